@@ -1,5 +1,5 @@
--- What `draftmill report` prints, as one JSON object from one snapshot. $1 is a batch, or null for
--- all jobs. The program runs the copy that is built into it.
+-- The metrics of `draftmill report`, as one JSON object from one snapshot. $1 is a batch, or null
+-- for all jobs. Money is in dollars. This file is embedded in the program at build time.
 with by_version as materialized (
 	select measure, kind, item, profile_sha, bin, sum(n) as n, sum(total) as total,
 		max(largest) as largest
@@ -22,24 +22,33 @@ jobs as (
 	select coalesce(sum(n) filter (where measure = 'end'), 0) as n_ended,
 		coalesce(sum(n) filter (where kind in ('passed', 'direct')
 			or item in ('approve', 'edit')), 0) as n_released,
+		coalesce(sum(n) filter (where item = 'reject'), 0) as n_rejected,
+		coalesce(sum(n) filter (where kind in ('closed undecided', 'replaced')
+			or draftmill.is_canceled_or_superseded(item)), 0) as n_withdrawn,
+		coalesce(sum(n) filter (where kind = 'failed'
+			and not draftmill.is_canceled_or_superseded(item)), 0) as n_failed,
 		(select count(*) from running where round = 0) as n_open
 	from s where measure in ('end', 'review'))
 
 select json_build_object(
 'batch', $1::text,
 'n_jobs', n_ended + n_open,
-'n_open', n_open,
 'n_released', n_released,
+'n_needs_review', (select count(*) from draftmill.open_review
+	where state <> 'closing' and ($1::text is null or batch = $1)),
+'n_rejected', n_rejected,
+'n_withdrawn', n_withdrawn,
+'n_failed', n_failed,
+'n_running', (select count(*) from running), -- includes later rounds, unlike n_jobs
+'n_dead_letters', (select count(*) from draftmill.dead_letter),
 'n_reflect', (select coalesce(sum(n), 0) from by_version join versions using (profile_sha)
 	where (measure, kind, mode) = ('end', 'passed', 'reflect')),
 'outcomes', array(select to_json(x) from (
 	select kind as outcome, item as stop_reason, n, rank
 	from s left join draftmill.stop_reason on name = item where measure = 'end'
-	order by rank, item) x),
+	order by n desc, rank) x),
 'reviews', array(select to_json(x) from (
 	select kind as state, item as reason, n from s where measure = 'review' order by 1, 2) x),
-'n_reviews_waiting', (select count(*) from draftmill.open_review
-	where state <> 'closing' and ($1::text is null or batch = $1)),
 'sample', (select to_json(x) from (
 	select count(*) as n_scores, round(100 * avg(score)) as mean_hundredths,
 		round(1000 * avg((score < 3)::int)) as under_3_permille
@@ -55,7 +64,7 @@ select json_build_object(
 	select reason, count(*) as n from draftmill.dead_letter
 	group by 1 order by n desc, reason) x),
 'violations', (select to_json(x) from (
-	select coalesce(sum(n), 0) as n_jobs,
+	select coalesce(sum(n), 0) as n_jobs, coalesce(sum(total), 0) as n_refined,
 		coalesce(sum(n) filter (where kind = 'failing'), 0) as n_before,
 		coalesce(sum(n) filter (where item = 'failing'), 0) as n_after
 	from s where measure = 'checks') x),
@@ -67,8 +76,8 @@ select json_build_object(
 			sum(n * (item = 'failing')::int) as n_after,
 		round(sum(total) filter (where kind in ('input_tokens', 'output_tokens'))
 			/ sum(n) filter (where measure = 'end')) as tokens_per_job,
-		round(sum(total) filter (where kind = 'cost')
-			/ sum(n) filter (where measure = 'end')) as cost_micro_usd_per_job,
+		round(sum(total) filter (where kind = 'cost') / 1e6
+			/ sum(n) filter (where measure = 'end'), 6) as cost_usd_per_job,
 		draftmill.percentile(0.95, array_agg(n) filter (where kind = 'elapsed'),
 			array_agg(largest) filter (where kind = 'elapsed')) as p95_ms
 	from by_version join versions using (profile_sha)
@@ -79,7 +88,7 @@ select json_build_object(
 		|| jsonb_build_object('score_mean_tenths',
 		(select round(10 * total / n) from s where (measure, kind) = ('critique', 'score')))
 	from unnest(array['valid', 'invalid', 'fence', 'prose', 'thinking', 'cut', 'unlisted',
-		'unanchored', 'invalid_citation']) as kind
+		'unanchored', 'invalid_citations']) as kind
 	left join (select * from s where measure in ('critique', 'issue')) counted using (kind)),
 'refinements', (select to_json(x) from (
 	select coalesce(sum(total) filter (where item = 'spans'), 0) as n_spans,
@@ -98,24 +107,24 @@ select json_build_object(
 		coalesce(sum(total) filter (where kind = 'input_tokens'), 0) as input_tokens,
 		coalesce(sum(total) filter (where kind = 'cached_tokens'), 0) as cached_tokens,
 		coalesce(sum(total) filter (where kind = 'output_tokens'), 0) as output_tokens,
-		coalesce(sum(total) filter (where kind = 'cost'), 0) as cost_micro_usd,
-		round(sum(total) filter (where kind = 'cost') / nullif(n_released, 0))
-			as cost_micro_usd_per_sendable,
-		round(sum(total) filter (where kind = 'cost') / nullif(n_ended, 0))
-			as cost_micro_usd_per_job
+		trim_scale(coalesce(sum(total) filter (where kind = 'cost'), 0) / 1e6) as cost_usd,
+		round(sum(total) filter (where kind = 'cost') / 1e6 / nullif(n_released, 0), 6)
+			as cost_usd_per_output,
+		round(sum(total) filter (where kind = 'cost') / 1e6 / nullif(n_ended, 0), 6)
+			as cost_usd_per_job
 	from s where measure = 'usage') x),
 'calls', array(select to_json(x) from (
 	select kind as role, sum(n * (item = 'cost')::int) as n,
 		sum(n * (item = 'failed')::int) as n_failed,
 		sum(total * (item = 'input_tokens')::int) as input_tokens,
 		sum(total * (item = 'output_tokens')::int) as output_tokens,
-		sum(total * (item = 'cost')::int) as cost_micro_usd,
+		trim_scale(sum(total * (item = 'cost')::int) / 1e6) as cost_usd,
 		max(p50_ms) filter (where measure = 'time') as p50_ms,
 		max(p95_ms) filter (where measure = 'time') as p95_ms
 	from s where measure in ('call', 'time') and kind <> 'job'
 	group by 1
 	order by array_position(array['generator', 'tool', 'critic', 'refiner'], kind)) x),
--- Running jobs count here too, because no job ends while a model is down.
+-- Includes running jobs, because jobs do not finish while their model is unavailable.
 'failures', array(select to_json(x) from (
 	select kind as model, item as class, sum(n) as n
 	from (select kind, item, n from s where measure = 'failure'

@@ -173,7 +173,7 @@ groups:
         annotations:
           summary: "a job costs over a fifth more than last week"
           runbook: >-
-            A job costs more. Run `draftmill report --batch NAME`.
+            A job costs more. Run `draftmill report --full --batch NAME`.
             Compare CALLS with an older batch. Undo the change of the dearer role's prompt or model.
 
       - alert: DraftmillCriticInputUp
@@ -186,7 +186,7 @@ groups:
         annotations:
           summary: "the critic reads half as much again as last week"
           runbook: >-
-            The critic reads much more. Run `draftmill report`.
+            The critic reads much more. Run `draftmill report --full`.
             Shorten the critic's prompt, its examples, or the sources of the jobs.
 
       - alert: DraftmillOneSeverity

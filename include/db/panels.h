@@ -1,8 +1,8 @@
 /*
- * db/panels.h - the five panels and the closing sentence, for `report` and for the web UI.
+ * db/panels.h - the five dashboard panels, shared by `report` and the web UI.
  *
- * The SQL function dashboard() computes every number. This module only words them, so the terminal
- * and the web UI cannot differ from the views or from each other.
+ * The SQL function dashboard() computes every number. This module only formats them, so the
+ * terminal, the web UI and the views always agree.
  */
 #ifndef DB_PANELS_H
 #define DB_PANELS_H
@@ -14,9 +14,9 @@ enum panel_kind { PANEL_ENDS, PANEL_CHECKS, PANEL_WINS, PANEL_TIMES, PANEL_COST,
 enum panel_unit { PANEL_COUNT, PANEL_PERCENT, PANEL_MS, PANEL_USD };
 enum { PANEL_WEEKS = 12, PANEL_ROWS = PANEL_WEEKS + N_STOP_REASONS, PANEL_COLUMNS = 6 };
 
-/* Where texts are made, and in which language. */
+/* The language of the results, and the arena that owns them. */
 struct wording {
-	struct arena *a; /* holds all that this module returns */
+	struct arena *a; /* owns everything that this module returns */
 	const char *(*translate)(void *owner, const char *english); /* NULL: English */
 	void *owner;
 	const char *gap; /* between a number and its unit */
@@ -32,29 +32,31 @@ struct panel_column {
 struct panel_row {
 	const char *name;	     /* a week; in PANEL_ENDS a stop reason, not translated */
 	int64_t day;		     /* the week's Monday, in days since 1970 */
-	double value[PANEL_COLUMNS]; /* NAN: there is none */
+	double value[PANEL_COLUMNS]; /* NAN if there is no data */
 };
 
-/* The rows are the newest weeks that have figures, oldest first. PANEL_ENDS has the commonest stop
- * reason first, and its columns are the newest week and the one before. */
+/* The rows are the latest weeks with data, oldest first. In PANEL_ENDS the rows are stop reasons,
+ * most frequent first, and the columns are the latest two weeks. */
 struct panel {
-	const char *heading, *sentence, *row_head;
+	const char *heading, *row_head;
+	const char *sentence; /* the latest week's values and trend */
+	const char *trend;    /* the trend alone; NULL if there is no earlier week */
 	struct panel_column column[PANEL_COLUMNS];
 	struct panel_row row[PANEL_ROWS];
 	int n_column, n_row;
 };
 
-/* @dashboard is the answer of the SQL function dashboard(). */
+/* @dashboard is the result of the SQL function dashboard(). */
 const struct panel *panel_make(const struct wording *, const struct json *dashboard,
 			       enum panel_kind);
 
-/* One sentence: whether the loop is worth its money. */
+/* Explains whether the loop is worth its cost. */
 const char *panels_worth(const struct wording *, const struct json *dashboard);
 
-/* One sentence: what was spent in all, and how many texts took a person. */
+/* States the total cost and how many jobs needed review. */
 const char *panels_totals(const struct wording *, const struct json *dashboard);
 
-/* A value with its unit, rounded for people. NAN gives a dash. */
+/* Formats a rounded value with its unit, or a dash for NAN. */
 const char *panel_value(const struct wording *, enum panel_unit, double value);
 
 #endif

@@ -714,10 +714,10 @@ insert into quality_alert_rule values
 	'Undo the last change of prompt or model, or raise the limit that `draftmill show` names.'),
 ('slow', 2, 'A stage takes much longer.', 'draftmill check config',
 	'Wait for the provider, lower the model''s reasoning, or take another model.'),
-('cost_up', 1.2, 'A job costs more.', 'draftmill report --batch NAME',
-	'Compare CALLS with an older batch. '
+('cost_up', 1.2, 'A job costs more.', 'draftmill report --full --batch NAME',
+	'Compare "Model calls" with an older batch. '
 	'Undo the change of the dearer role''s prompt or model.'),
-('critic_input_up', 1.5, 'The critic reads much more.', 'draftmill report',
+('critic_input_up', 1.5, 'The critic reads much more.', 'draftmill report --full',
 	'Shorten the critic''s prompt, its examples, or the sources of the jobs.'),
 ('one_severity', 0.9, 'The critic no longer tells grave issues from small ones.',
 	'draftmill profile test PROFILE --live', 'Give each level of the rubric an example.'),

@@ -247,7 +247,7 @@ begin
 			lateral (values ('severity', severity::text, by_critic),
 				('category', category, by_critic),
 				('unanchored', '', is_unanchored),
-				('invalid_citation', '', has_invalid_citation)) v (kind, item,
+				('invalid_citations', '', has_invalid_citation)) v (kind, item,
 					counts)
 		where v.counts
 		union all

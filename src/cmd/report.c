@@ -1,9 +1,8 @@
 /*
- * cmd/report.c - `draftmill report` tells what became of a batch, whether the loop pays, and which
- * alerts are on.
+ * cmd/report.c - `draftmill report` shows outcomes, cost and quality metrics, or the drift alerts.
  *
- * One query, sql/report.sql, gives all figures as JSON, so they are of one moment. sql/README.md
- * says what is counted. This file only lays them out.
+ * One query, sql/report.sql, returns all metrics as JSON from a single snapshot, and sql/README.md
+ * defines them. This file only formats them. The summary fits in 24 lines of 80 columns.
  */
 #include "report.h"
 
@@ -13,9 +12,9 @@
 
 #include <ctype.h>
 
-enum { LINE_COLUMNS = 96, NAME_COLUMNS = 22, CELL_COLUMNS = 12 };
-enum { WEEKS_SHOWN = 4 };
-enum { EDITS_PERMILLE_MAX = 100 }; /* over it, early drafts mislead their readers */
+enum { SCREEN_COLUMNS = 80, BATCH_NAME_BYTES = 48, TOP_REASONS = 3, WEEKS_SHOWN = 4 };
+enum { TABLE_COLUMNS = 1 + PANEL_COLUMNS };
+enum { EDITS_PERMILLE_MAX = 100 }; /* above this, early drafts mislead their readers */
 enum { RETIREMENTS_BYTES_MAX = 1 << 20 };
 
 EMBED(report_sql, "sql/report.sql");
@@ -28,7 +27,7 @@ static bool will_be_slow(struct pg *pg)
 
 	if (ask(pg, "select to_json(count(*) > 20000) from draftmill.rollup_queue, unnest(jobs)",
 		NULL, 0, &answer, &err) != ST_OK)
-		return false; /* the report itself will tell the error */
+		return false; /* the main query will report the error */
 
 	const bool is_behind = json_bool(answer);
 
@@ -41,289 +40,317 @@ enum status report_load(struct pg *pg, const char *batch, struct json **out, str
 	return ask(pg, report_sql, &batch, 1, out, err);
 }
 
-/* ---- the tables: a name takes 36 columns, and each figure 12 ---- */
+/* ---- layout ---- */
 
-static void put_share(struct terminal *term, int64_t n, int64_t of)
+static const char *filled(struct arena *a, const struct json *object, const char *template)
 {
-	int64_t permille = of > 0 ? (n * 1000 + of / 2) / of : 0;
+	struct terminal term = TERMINAL(false);
 
-	terminal_printf(term, "%12lld%8lld.%lld %%\n", (long long)n, (long long)permille / 10,
-			(long long)permille % 10);
+	terminal_fill(&term, object, template);
+	return arena_take(a, &term.text).p;
 }
 
-static void put_people(struct terminal *term, const struct json *report)
+/* Prints @text from column @indent, which the cursor has reached, and wraps it at spaces. */
+static void put_wrapped(struct terminal *term, int indent, const char *text)
 {
-	const struct json *reviews = json_get(report, "reviews"),
-			  *sample = json_get(report, "sample");
+	const size_t width = (size_t)(SCREEN_COLUMNS - indent);
+	const char *space;
 
-	if (json_size(reviews) || ask_number(report, "n_reviews_waiting") > 0) {
-		terminal_fill(term, report,
-			      "\n*REVIEWS                               *       reviews\n"
-			      "  waiting                           {n_reviews_waiting:12}\n");
-		terminal_fill_each(term, reviews, "  {state:-17}{reason:-17}{n:12}\n");
+	for (; strlen(text) > width && (space = memrchr(text, ' ', width + 1)); text = space + 1)
+		terminal_printf(term, "%.*s\n%*s", (int)(space - text), text, indent, "");
+	terminal_say(term, "{}\n", str_c(text));
+}
+
+static void put_note(struct terminal *term, const char *text)
+{
+	terminal_printf(term, "  ");
+	put_wrapped(term, 2, text);
+}
+
+struct table_row {
+	const char *cell[TABLE_COLUMNS];
+};
+
+/* Prints a table whose first row is the header. The first column is aligned left and the others
+ * right. A column without any values is omitted. */
+static void put_grid(struct terminal *term, const struct table_row *row, size_t n_row)
+{
+	int width[TABLE_COLUMNS] = {0};
+
+	for (int c = 0; c < TABLE_COLUMNS && row[0].cell[c]; c++) {
+		bool has_value = false;
+
+		for (size_t r = 0; r < n_row; r++) {
+			const int n = (int)strlen(row[r].cell[c]);
+
+			width[c] = n > width[c] ? n : width[c];
+			has_value |= r > 0 && n > 0 && strcmp(row[r].cell[c], "-") != 0;
+		}
+		if (!has_value)
+			width[c] = 0;
 	}
-	if (ask_number(sample, "n_scores") > 0)
-		terminal_fill(
-			term, sample,
-			"\n*SAMPLE of passed texts              *      scores"
-			"        mean     under 3\n"
-			"  scored by people, 1 to 5          {n_scores:12}{mean_hundredths/2:12}"
-			"{under_3_permille/1:10} %\n");
-}
-
-static void put_jobs(struct terminal *term, const struct json *report, bool of_all)
-{
-	const struct json *outcomes = json_get(report, "outcomes");
-	const struct json *dead_letters = json_get(report, "dead_letters");
-	int64_t n_job = ask_number(report, "n_jobs");
-
-	terminal_fill(term, report,
-		      "\n*JOBS                                *        jobs       share\n");
-	for (size_t i = 0; i < json_size(outcomes); i++) {
-		const struct json *o = json_item(outcomes, i);
-		terminal_fill(term, o, "  {outcome:-9} {stop_reason:-24}");
-		put_share(term, ask_number(o, "n"), n_job);
-	}
-	terminal_printf(term, "  still running                     ");
-	put_share(term, ask_number(report, "n_open"), n_job);
-	terminal_fill(term, report,
-		      "  all                               {n_jobs:12}\n"
-		      "[  passed by their own writer alone  {n_reflect:11}  (mode reflect)\n]");
-	terminal_printf(term, "  texts that may be sent            ");
-	put_share(term, ask_number(report, "n_released"), n_job);
-	put_people(term, report);
-	terminal_fill(term, report,
-		      of_all ? "\n*DEAD LETTERS                        *    messages\n"
-			     : "\n*DEAD LETTERS of all batches         *    messages\n");
-	if (!json_size(dead_letters))
-		terminal_printf(term, "  none\n");
-	terminal_fill_each(term, dead_letters, "  {reason:-34}{n:12}\n");
-}
-
-static void put_texts(struct terminal *term, const struct json *texts)
-{
-	int64_t of = ask_number(texts, "n_jobs");
-
-	terminal_fill(term, texts,
-		      "\n*TEXTS WITH A FAILED CHECK, of {n_jobs:-9}*        jobs       share\n"
-		      "  before: the first draft           ");
-	put_share(term, ask_number(texts, "n_before"), of);
-	terminal_printf(term, "  after: the draft named at the end ");
-	put_share(term, ask_number(texts, "n_after"), of);
-}
-
-static const char profile_form[] =
-	"  {profile:-34}{n_jobs:12}{n_outputs:12}{n_before:12}{n_after:12}{tokens_per_job:12}"
-	"{cost_micro_usd_per_job/6:12}{p95_ms:12}  {mode}\n";
-
-static void put_profiles(struct terminal *term, const struct json *profiles)
-{
-	if (json_size(profiles) < 2)
-		return;
-	terminal_fill(term, profiles,
-		      "\n*PROFILES side by side               *        jobs       texts  red before"
-		      "   red after  tokens/job     USD/job  p95 ms/job\n");
-	terminal_fill_each(term, profiles, profile_form);
-}
-
-static const char critiques_form[] =
-	"\n*CRITIQUES                           *   critiques  mean score\n"
-	"  valid                             {n_valid:12}{score_mean_tenths/1:12}\n"
-	"  invalid, left out of the mean     {n_invalid:12}\n"
-	"[  repaired: taken out of a fence    {n_fence:11}\n]"
-	"[  repaired: taken out of prose      {n_prose:11}\n]"
-	"[  repaired: behind a thinking block {n_thinking:11}\n]"
-	"[  cut to five issues                {n_cut:11}\n]"
-	"[  a rating without its issue          {n_unlisted:11}\n]"
-	"[  issues that quote what is nowhere {n_unanchored:12}\n]"
-	"[  issues that cite what is nowhere  {n_invalid_citations:12}\n]";
-static const char refinements_form[] =
-	"\n*FIXES                               *   asked for       taken\n"
-	"  edits of a span                   {n_spans:12}{n_edits:12}\n"
-	"  rewrites of the whole text        {n_rewrites:12}{n_rewrites_taken:12}\n";
-static const char spent_form[] =
-	"\n*SPENT by jobs that have ended       *      tokens\n"
-	"  in                                {input_tokens:12}\n"
-	"  of these cached                   {cached_tokens:12}\n"
-	"  out                               {output_tokens:12}\n"
-	"\n*                                    *         USD\n"
-	"  in all                            {cost_micro_usd/6:12}\n"
-	"  a job                             {cost_micro_usd_per_job/6:12}\n"
-	"  a text that may be sent           {cost_micro_usd_per_sendable/6:12}\n";
-static const char call_form[] =
-	"  {role:-34}{n:12}{n_failed:12}{p50_ms:12}{p95_ms:12}{cost_micro_usd:12}\n";
-
-/* This includes the failed attempts of calls that were answered in the end. */
-static void put_failures(struct terminal *term, const struct json *failures)
-{
-	terminal_fill(term, failures,
-		      "\n*ATTEMPTS THAT FAILED, by model      *   attempts  class\n");
-	if (!json_size(failures))
-		terminal_printf(term, "  none\n");
-	terminal_fill_each(term, failures, "  {model:-34}{n:12}  {class}\n");
-}
-
-/* Writes two tables: how each arm's jobs ended, and what they cost. */
-static void put_arms(struct terminal *term, const struct json *arms)
-{
-	if (!json_size(arms))
-		return;
-	terminal_fill(term, arms,
-		      "\n*ARMS                                *        jobs delivered %        95 %"
-		      "   red first    red last        95 %\n");
-	terminal_fill_each(
-		term, arms,
-		"  {profile:-18} {arm:-8} {version.6}"
-		"{n_jobs:12}{delivered_permille/1:12}{delivered_low/1:6}-{delivered_high/1:5}"
-		"{n_failed_before:12}{n_failed_after:12}{failed_after_low/1:6}-{failed_after_high/1:5}\n");
-	terminal_fill(term, arms,
-		      "\n*                                    *   tokens in         out   micro-USD"
-		      "   ... a job      p95 ms\n");
-	terminal_fill_each(term, arms,
-			   "  {profile:-18} {arm:-8} {version.6}"
-			   "{input_tokens:12}{output_tokens:12}{cost_micro_usd:12}"
-			   "{cost_micro_usd_per_job:12}{p95_ms:12}\n");
-}
-
-static void put_critic_input(struct terminal *term, const struct json *versions)
-{
-	if (!json_size(versions))
-		return;
-	terminal_fill(term, versions,
-		      "\n*CRITIC'S INPUT, tokens a call       *       calls    baseline       first"
-		      "       later    last day   of base %\n");
-	terminal_fill_each(
-		term, versions,
-		"  {profile:-18} {arm:-8} {version.6}"
-		"{n_calls:12}{baseline:12}{first_mean:12}{later_mean:12}{last_day_mean:12}"
-		"{growth_permille/1:12}\n");
-}
-
-static void put_early_drafts(struct terminal *term, const struct json *profiles)
-{
-	if (!json_size(profiles))
-		return;
-	terminal_fill(term, profiles,
-		      "\n*EARLY DRAFTS: text that edits change*        jobs       share\n");
-	for (size_t i = 0; i < json_size(profiles); i++) {
-		const struct json *profile = json_item(profiles, i);
-
-		terminal_fill(term, profile, "  {profile:-34}{n_jobs:12}{changed_permille/1:10} %");
-		if (ask_number(profile, "changed_permille") > EDITS_PERMILLE_MAX)
-			terminal_printf(term, "  over 10 %%: do not show them early");
+	for (size_t r = 0; r < n_row; r++) {
+		for (int c = 0; c < TABLE_COLUMNS; c++)
+			if (width[c])
+				buf_printf(&term->text, "  %*s", c ? width[c] : -width[c],
+					   *row[r].cell[c] || r == 0 ? row[r].cell[c] : "-");
 		terminal_printf(term, "\n");
 	}
-}
-
-static void put_judge(struct terminal *term, const struct json *questions)
-{
-	if (!json_size(questions))
-		return;
-	terminal_fill(term, questions,
-		      "\n*JUDGE, all weeks        *        wins        ties      losses  win rate %"
-		      "        95 %  more pairs\n");
-	terminal_fill_each(
-		term, questions,
-		"  {kind:-22}{n_win:12}{n_tie:12}{n_loss:12}{rate/1:12}{low/1:6}-{high/1:5}"
-		"{n_more:12}\n");
-}
-
-/* ---- the panels ---- */
-
-/* Breaks the text at blanks, but not between a number and the word after it. */
-static void put_paragraph(struct terminal *term, const char *text)
-{
-	while (strlen(text) > LINE_COLUMNS) {
-		int n = LINE_COLUMNS;
-
-		while (n > 1 && (text[n] != ' ' || isdigit((unsigned char)text[n - 1])))
-			n--;
-		terminal_printf(term, "  %.*s\n", n, text);
-		text += n + 1;
-	}
-	terminal_printf(term, "  %s\n", text);
 }
 
 static void put_heading(struct terminal *term, const char *heading)
 {
 	terminal_printf(term, "\n");
 	terminal_ink(term, INK_BOLD);
-	for (; *heading; heading++)
-		terminal_printf(term, "%c", toupper((unsigned char)*heading));
+	terminal_printf(term, "%s", heading);
 	terminal_ink(term, INK_PLAIN);
 	terminal_printf(term, "\n");
 }
 
-static void put_cell(struct terminal *term, const char *text)
+/* ---- the summary ---- */
+
+static void put_jobs(struct terminal *term, struct arena *a, const struct json *report)
 {
-	/* The cent sign takes two bytes and one column. */
-	terminal_printf(term, "%*s", CELL_COLUMNS + (strstr(text, "¢") ? 1 : 0), text);
+	const struct str batch = str_c(filled(a, report, "[Batch {batch}]"));
+	const struct str name = batch.n ? str_cut(batch, BATCH_NAME_BYTES) : str_c("All batches");
+
+	terminal_ink(term, INK_BOLD);
+	terminal_say(term, "{}{}: ", name, str_c(name.n < batch.n ? "..." : ""));
+	terminal_ink(term, INK_PLAIN);
+	terminal_fill(term, report,
+		      "*{n_jobs,#job}*\n"
+		      "[  Released      {n_released,:11}]"
+		      "[  ({n_reflect,} by self-review, mode reflect)]");
+	if (ask_number(report, "n_released") > 0)
+		terminal_printf(term, "\n");
+	terminal_fill(term, report,
+		      "[  Needs review  {n_needs_review,:11}\n]"
+		      "[  Rejected      {n_rejected,:11}\n]"
+		      "[  Withdrawn     {n_withdrawn,:11}  (canceled, expired or replaced)\n]"
+		      "[  Failed        {n_failed,:11}\n]"
+		      "[  Running       {n_running,:11}\n]");
 }
 
-static void put_panel(struct terminal *term, const struct wording *w, const struct panel *panel,
-		      int n_shown)
+static void put_review_reasons(struct terminal *term, struct arena *a, const struct json *outcomes)
 {
-	put_heading(term, panel->heading);
-	put_paragraph(term, panel->sentence);
-	if (panel->n_row == 0)
-		return;
-	terminal_printf(term, "  %-*s", NAME_COLUMNS, "");
-	for (int c = 0; c < panel->n_column; c++)
-		put_cell(term, panel->column[c].head);
-	for (int r = panel->n_row > n_shown ? panel->n_row - n_shown : 0; r < panel->n_row; r++) {
-		terminal_printf(term, "\n  %-*s", NAME_COLUMNS, panel->row[r].name);
-		for (int c = 0; c < panel->n_column; c++)
-			put_cell(term,
-				 panel_value(w, panel->column[c].unit, panel->row[r].value[c]));
+	for (size_t i = 0, n_shown = 0; i < json_size(outcomes) && n_shown < TOP_REASONS; i++) {
+		const struct json *row = json_item(outcomes, i);
+		const enum stop_reason reason = stop_reason_read(ask_text(row, "stop_reason"));
+
+		if (reason == STOP_NONE || stop_reason_outcome(reason) != OUTCOME_escalated)
+			continue;
+		if (n_shown++ == 0)
+			put_heading(term, "Top reasons for review");
+
+		const char *count = filled(a, row, "  {n,:5}  ");
+
+		terminal_printf(term, "%s", count);
+		put_wrapped(term, (int)strlen(count),
+			    arena_printf(a, "%s (%s)", stop_reason_sentence(reason, false),
+					 stop_reason_names[reason])
+				    .p);
 	}
-	terminal_printf(term, "\n");
 }
 
-static void put_panels(struct terminal *term, const struct json *figures)
+static void put_totals(struct terminal *term, const struct json *report)
 {
-	const struct wording english = {.a = arena_new(), .gap = " "};
+	const struct json *checks = json_get(report, "violations");
 
-	for (enum panel_kind kind = 0; kind < N_PANELS; kind++)
-		put_panel(term, &english, panel_make(&english, figures, kind),
-			  kind == PANEL_ENDS ? PANEL_ROWS : WEEKS_SHOWN);
-	put_heading(term, "Is it worth it here?");
-	put_paragraph(term, panels_worth(&english, figures));
-	arena_free(english.a);
+	if (ask_number(json_get(report, "spent"), "n_jobs") > 0) {
+		terminal_fill(term, json_get(report, "spent"),
+			      "\n*Cost*           {cost_usd$}"
+			      "[, or {cost_usd_per_output$} per released output]\n");
+		terminal_fill(
+			term, json_get(report, "elapsed"),
+			"*Latency*        p50 {p50_ms~}, p95 {p95_ms~}, from intake to outcome\n");
+	}
+	terminal_fill(term, checks, "[*Refined*        {n_refined,} of {n_jobs,#first draft}\n]");
+	if (ask_number(checks, "n_before") > 0 || ask_number(checks, "n_after") > 0)
+		terminal_fill(term, checks,
+			      "*Failed checks*  {n_before,#draft} before the loop, "
+			      "{n_after,} after it\n");
+	terminal_fill(term, report, "[*Dead letters*   {n_dead_letters,} across all batches\n]");
 }
 
 void report_text(const struct json *report, struct terminal *term)
 {
-	bool of_all = json_kind(json_get(report, "batch")) != JSON_STRING;
+	struct arena *a = arena_new();
 
-	terminal_fill(term, report,
-		      of_all ? "*REPORT of all batches*\n" : "*REPORT of batch {batch}*\n");
-	put_jobs(term, report, of_all);
-	put_texts(term, json_get(report, "violations"));
-	put_profiles(term, json_get(report, "profiles"));
-	terminal_fill(term, json_get(report, "critiques"), critiques_form);
-	terminal_fill(term, json_get(report, "refinements"), refinements_form);
-	put_early_drafts(term, json_get(report, "early_drafts"));
-	terminal_fill(term, json_get(report, "spent"), spent_form);
-	terminal_fill(term, report,
-		      "\n*CALLS by role                       *"
-		      "       calls      failed      p50 ms      p95 ms   micro-USD\n");
-	terminal_fill_each(term, json_get(report, "calls"), call_form);
-	put_critic_input(term, json_get(report, "critic_input"));
-	put_failures(term, json_get(report, "failures"));
-	put_arms(term, json_get(report, "arms"));
-	terminal_fill(
-		term, json_get(report, "elapsed"),
-		"\n*TIME OF A JOB, intake to outcome    *        jobs      p50 ms      p95 ms\n"
-		"  in all                            {n:12}{p50_ms:12}{p95_ms:12}\n");
-	terminal_fill(term, json_get(report, "own"),
-		      "  without its model calls           {n:12}{p50_ms:12}{p95_ms:12}\n");
-	put_judge(term, json_get(report, "judge"));
-	put_panels(term, json_get(report, "panels"));
+	put_jobs(term, a, report);
+	put_review_reasons(term, a, json_get(report, "outcomes"));
+	put_totals(term, report);
+	if (json_size(json_get(report, "outcomes")))
+		terminal_printf(term, "\nAdd --full for details and weekly trends.\n");
+	arena_free(a);
+}
+
+/* ---- --full ---- */
+
+#define VERSION "{profile}[ {arm}] {version.6}"
+
+/* Each table has one row for each item of a list in the report. The cells are templates. */
+static const struct table {
+	const char *heading, *list;
+	size_t min_rows;
+	struct {
+		const char *head, *template;
+	} column[TABLE_COLUMNS];
+} tables[] = {
+	/* clang-format off */
+	{"Jobs by outcome", "outcomes", 1, {{"Outcome", "{outcome:-9}  {stop_reason}"}, {"Jobs", "{n,}"}}},
+	{"Finished reviews", "reviews", 1, {{"Result", "{state}: {reason}"}, {"Reviews", "{n,}"}}},
+	{"Dead letters by reason", "dead_letters", 1, {{"Reason", "{reason}"}, {"Messages", "{n,}"}}},
+	{"Quality by profile", "profiles", 2,
+	 {{"Profile", "{profile} ({mode})"}, {"Jobs", "{n_jobs,}"},
+	  {"Failed checks before", "{n_before,}"}, {"After", "{n_after,}"}}},
+	{"Cost by profile", "profiles", 2,
+	 {{"Profile", "{profile} ({mode})"}, {"Tokens/job", "{tokens_per_job,}"},
+	  {"Cost/job", "{cost_usd_per_job$}"}, {"p95", "{p95_ms~}"}}},
+	{"Outcomes by A/B arm", "arms", 1,
+	 {{"Arm", VERSION}, {"Jobs", "{n_jobs,}"}, {"No review", "{delivered_permille%}"},
+	  {"95% CI", "{delivered_low/1|}[-{delivered_high%}]"}}},
+	{"Failed checks by A/B arm", "arms", 1,
+	 {{"Arm", VERSION}, {"Drafts before", "{n_failed_before,}"},
+	  {"After", "{n_failed_after,}"},
+	  {"95% CI after", "{failed_after_low/1|}[-{failed_after_high%}]"}}},
+	{"Cost by A/B arm", "arms", 1,
+	 {{"Arm", VERSION}, {"Tokens in", "{input_tokens,}"}, {"Out", "{output_tokens,}"},
+	  {"Cost/job", "{cost_usd_per_job$}"}, {"p95", "{p95_ms~}"}}},
+	{"Model calls", "calls", 1,
+	 {{"Role", "{role}"}, {"Calls", "{n,}"}, {"Failed", "[{n_failed,}]"}, {"p50", "{p50_ms~}"},
+	  {"p95", "{p95_ms~}"}, {"Cost", "{cost_usd$}"}}},
+	{"Failed attempts", "failures", 1, {{"Model", "{model}: {class}"}, {"Attempts", "{n,}"}}},
+	{"Critic input tokens per call", "critic_input", 1,
+	 {{"Version", VERSION}, {"Baseline", "{baseline,}"}, {"First critique", "{first_mean,}"},
+	  {"Later", "{later_mean,}"}, {"Last day", "{last_day_mean,}"}}},
+	{"Judge, all weeks", "judge", 1,
+	 {{"Comparison", "{kind}"}, {"Wins", "{n_win,}"}, {"Ties", "{n_tie,}"},
+	  {"Losses", "{n_loss,}"}, {"Win rate", "{rate%}"}, {"95% CI", "{low/1|}[-{high%}]"},
+	  {"More pairs needed", "[{n_more,}]"}}},
+	{"Text changed after the first draft", "early_drafts", 1,
+	 {{"Profile", "{profile}"}, {"Changed", "{changed_permille%}"}}},
+	/* clang-format on */
+};
+
+static void put_table(struct terminal *term, struct arena *a, const struct json *report,
+		      const struct table *table)
+{
+	const struct json *list = json_get(report, table->list);
+	const size_t n = json_size(list);
+	struct table_row *row = arena_alloc(a, (1 + n) * sizeof(*row));
+
+	if (n < table->min_rows)
+		return;
+	for (int c = 0; c < TABLE_COLUMNS && table->column[c].head; c++) {
+		row[0].cell[c] = table->column[c].head;
+		for (size_t i = 0; i < n; i++)
+			row[1 + i].cell[c] =
+				filled(a, json_item(list, i), table->column[c].template);
+	}
+	put_heading(term, table->heading);
+	put_grid(term, row, 1 + n);
+}
+
+static void put_early_draft_warnings(struct terminal *term, const struct json *profiles)
+{
+	for (size_t i = 0; i < json_size(profiles); i++)
+		if (ask_number(json_item(profiles, i), "changed_permille") > EDITS_PERMILLE_MAX)
+			terminal_fill(term, json_item(profiles, i),
+				      "  Over 10%: do not show early drafts of {profile}.\n");
+}
+
+/* Prints the lines of @template that apply under @heading, or nothing if none does. */
+static void put_section(struct terminal *term, struct arena *a, const char *heading,
+			const struct json *object, const char *template)
+{
+	if (!*filled(a, object, template))
+		return;
+	put_heading(term, heading);
+	terminal_fill(term, object, template);
+}
+
+static void put_counters(struct terminal *term, struct arena *a, const struct json *report)
+{
+	put_section(term, a, "Critiques", json_get(report, "critiques"),
+		    "[  Valid                              {n_valid,:13}\n]"
+		    "[  Mean score                         {score_mean_tenths/1:13}\n]"
+		    "[  Invalid                            {n_invalid,:13}\n]"
+		    "[  Extracted from a code fence        {n_fence,:13}\n]"
+		    "[  Extracted from prose               {n_prose,:13}\n]"
+		    "[  Extracted after a thinking block   {n_thinking,:13}\n]"
+		    "[  Truncated to five issues           {n_cut,:13}\n]"
+		    "[  With a rating but no matching issue{n_unlisted,:13}\n]"
+		    "[  Issues that misquote the draft     {n_unanchored,:13}\n]"
+		    "[  Issues that cite an unknown source {n_invalid_citations,:13}\n]");
+	put_section(term, a, "Refinements", json_get(report, "refinements"),
+		    "[  Spans flagged                      {n_spans,:13}\n]"
+		    "[  Edits accepted                     {n_edits,:13}\n]"
+		    "[  Full rewrites requested            {n_rewrites,:13}\n]"
+		    "[  Full rewrites accepted             {n_rewrites_taken,:13}\n]");
+	put_section(term, a, "Tokens", json_get(report, "spent"),
+		    "[  Input                              {input_tokens,:13}\n]"
+		    "[    of which cached                  {cached_tokens,:13}\n]"
+		    "[  Output                             {output_tokens,:13}\n]");
+	put_section(term, a, "Latency outside model calls", json_get(report, "own"),
+		    "[  p50                                {p50_ms~:13}\n]"
+		    "[  p95                                {p95_ms~:13}\n]");
+	put_section(term, a, "Human sample of passed outputs", json_get(report, "sample"),
+		    "[  Scores                             {n_scores,:13}\n]"
+		    "[  Mean score (1 to 5)                {mean_hundredths/2:13}\n]"
+		    "[  Scored below 3                     {under_3_permille%:13}\n]");
+}
+
+/* Prints the last @n_shown rows of a panel, and whether the latest week is a significant change. */
+static void put_panel(struct terminal *term, const struct wording *w, const struct panel *panel,
+		      int n_shown)
+{
+	struct table_row row[1 + PANEL_ROWS] = {{{panel->row_head}}};
+	size_t n = 1;
+
+	if (panel->n_row == 0)
+		return;
+	for (int c = 0; c < panel->n_column; c++)
+		row[0].cell[1 + c] = arena_printf(w->a, "%c%s", toupper(panel->column[c].head[0]),
+						  panel->column[c].head + 1)
+					     .p;
+	for (int r = panel->n_row > n_shown ? panel->n_row - n_shown : 0; r < panel->n_row; r++) {
+		row[n].cell[0] = panel->row[r].name;
+		for (int c = 0; c < panel->n_column; c++)
+			row[n].cell[1 + c] =
+				panel_value(w, panel->column[c].unit, panel->row[r].value[c]);
+		n++;
+	}
+	put_heading(term, panel->heading);
+	put_grid(term, row, n);
+	if (panel->trend)
+		put_note(term, panel->trend);
+}
+
+void report_full_text(const struct json *report, struct terminal *term)
+{
+	struct arena *a = arena_new();
+	const struct wording english = {.a = a, .gap = " "};
+	const struct json *panels = json_get(report, "panels");
+
+	put_jobs(term, a, report);
+	put_totals(term, report);
+	for (size_t i = 0; i < sizeof(tables) / sizeof(*tables); i++)
+		put_table(term, a, report, &tables[i]);
+	put_early_draft_warnings(term, json_get(report, "early_drafts"));
+	put_counters(term, a, report);
+	for (enum panel_kind kind = 0; kind < N_PANELS; kind++)
+		put_panel(term, &english, panel_make(&english, panels, kind),
+			  kind == PANEL_ENDS ? PANEL_ROWS : WEEKS_SHOWN);
+	if (ask_number(json_get(panels, "loop_roi"), "n_outputs") > 0) {
+		put_heading(term, "Is the loop worth its cost?");
+		put_note(term, panels_worth(&english, panels));
+	}
+	arena_free(a);
 }
 
 /* ---- alerts ---- */
 
-/* $1 maps the names of models to their retirements, in Unix milliseconds. */
+/* $1 maps model names to their retirement dates, in Unix milliseconds. */
 static const char alerts_sql[] =
 	"select json_build_object("
 	" 'profiles', array(select to_json(p) from draftmill.v_quality_alert_period p order by profile),"
@@ -332,7 +359,7 @@ static const char alerts_sql[] =
 	"   replace(command, 'PROFILE', coalesce(profile, '')) as command"
 	"  from (select * from draftmill.v_quality_alert"
 	"   union all"
-	"   select alert, null, format('the retirement date of model %s is on %s', key, retirement_date::date)"
+	"   select alert, null, format('model %s retires on %s', key, retirement::date)"
 	"   from json_each_text($1), to_timestamp(value::bigint / 1000) as retirement,"
 	"    draftmill.quality_alert_rule"
 	"   where alert = 'model_retiring' and retirement < now() + threshold * interval '1 day') found"
@@ -363,23 +390,20 @@ static void put_alerts(const struct json *answer, struct terminal *term)
 	const struct json *alerts = json_get(answer, "alerts");
 	const struct json *profiles = json_get(answer, "profiles");
 
+	if (!json_size(alerts))
+		terminal_printf(term, "No alerts.\n");
 	terminal_fill_each(term, alerts,
-			   "*ALERT {alert}*[, profile {profile}]\n"
-			   "  found  {finding}\n"
-			   "  means  {meaning}\n"
-			   "  first  {command}\n"
-			   "  fix    {fix}\n\n");
-	for (size_t i = 0; i < json_size(profiles); i++) {
-		const struct json *profile = json_item(profiles, i);
-
-		terminal_fill(term, profile, "Profile {profile} has {n_jobs#job} since {since}");
-		terminal_printf(term, "%s.\n",
-				ask_true(profile, "has_enough") ? "" : ": too few to judge");
-	}
+			   "*Alert {alert}*[ for profile {profile}]: {meaning}\n"
+			   "  Evidence  {finding}\n"
+			   "  Run       {command}\n"
+			   "  Fix       {fix}\n\n");
+	for (size_t i = 0; i < json_size(profiles); i++)
+		if (!ask_true(json_item(profiles, i), "has_enough"))
+			terminal_fill(term, json_item(profiles, i),
+				      "Profile {profile} has too few jobs to evaluate "
+				      "({n_jobs,} since {since}).\n");
 	if (!json_size(profiles))
-		terminal_printf(term, "No job has ended in the last 7 days.\n");
-	terminal_count(term, (int64_t)json_size(alerts), "alert");
-	terminal_printf(term, ".\n");
+		terminal_printf(term, "No job has finished in the last 7 days.\n");
 }
 
 /* ---- the command ---- */
@@ -388,22 +412,24 @@ static int run(const struct command *self, const struct command_line *line)
 {
 	const char *batch = command_value(line, "batch");
 	const bool wants_alerts = command_value(line, "alerts");
+	command_text_fn *put_report = command_value(line, "full") ? report_full_text : report_text;
 	struct json *answer;
 	struct err err;
 	int exit_status;
 
 	if (batch && wants_alerts)
 		return command_fail(self, EXIT_USAGE,
-				    "--alerts judges the newest jobs of all batches; drop --batch");
+				    "--alerts covers all batches; remove --batch");
 
 	struct pg *pg = command_connect(self, line);
 
 	if (!pg)
 		return EXIT_UNAVAILABLE;
 	if (will_be_slow(pg))
-		terminal_complain(NULL, 0, "draftmill report",
-				  "this is slow until a worker has summed the newest jobs; "
-				  "`call draftmill.drain_rollup_queue()` in psql does that too");
+		terminal_complain(
+			NULL, 0, "draftmill report",
+			"this will be slow because the rollups are behind; start a worker, "
+			"or run `call draftmill.drain_rollup_queue()` in psql");
 
 	const enum status status = wants_alerts ? load_alerts(pg, &line->settings, &answer, &err)
 						: report_load(pg, batch, &answer, &err);
@@ -412,11 +438,10 @@ static int run(const struct command *self, const struct command_line *line)
 	if (status != ST_OK)
 		return command_fail(self, EXIT_UNAVAILABLE, err.text);
 	if (batch && ask_number(answer, "n_jobs") == 0)
-		exit_status =
-			command_fail(self, EXIT_DATA, "--batch: no job of this batch is known");
+		exit_status = command_fail(self, EXIT_DATA, "--batch: no jobs found in this batch");
 	else
 		exit_status =
-			command_print(self, line, answer, wants_alerts ? put_alerts : report_text);
+			command_print(self, line, answer, wants_alerts ? put_alerts : put_report);
 	if (exit_status == EXIT_DONE && json_size(json_get(answer, "alerts")))
 		exit_status = EXIT_NO;
 	json_free(answer);
@@ -425,15 +450,16 @@ static int run(const struct command *self, const struct command_line *line)
 
 static const struct option options[] = {
 	{"batch", "BATCH", "report only on this batch"},
-	{"alerts", NULL, "print only the alerts; exit with 1 if one is on"},
+	{"full", NULL, "add detailed tables and weekly trends"},
+	{"alerts", NULL, "print only the drift alerts; exit with 1 if any is firing"},
 	{"json", NULL, "print the answer as JSON"},
 	{.name = NULL},
 };
 
 const struct command report_command = {
 	.name = "report",
-	.usage = "[--batch BATCH | --alerts] [--json]",
-	.summary = "Tells how texts end, what they cost, and whether it pays",
+	.usage = "[--batch BATCH | --alerts] [--full] [--json]",
+	.summary = "Show outcomes, cost and quality metrics",
 	.option = options,
 	.run = run,
 };

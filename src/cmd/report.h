@@ -1,5 +1,5 @@
 /*
- * cmd/report.h - the two halves of `draftmill report`, which its unit test calls apart.
+ * cmd/report.h - loads and prints the metrics of `draftmill report`.
  */
 #ifndef CMD_REPORT_H
 #define CMD_REPORT_H
@@ -9,6 +9,10 @@
 /* Reports on all jobs if @batch is NULL. The caller frees *out with json_free(). */
 enum status report_load(struct pg *, const char *batch, struct json **out,
 			struct err *err) MUST_CHECK;
+
+/* Prints the summary, which takes at most 24 lines of 80 columns. */
 void report_text(const struct json *report, struct terminal *);
+/* Prints the totals, every table that has data, and the weekly panels. */
+void report_full_text(const struct json *report, struct terminal *);
 
 #endif

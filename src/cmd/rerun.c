@@ -382,9 +382,10 @@ static int run(const struct command *self, const struct command_line *line)
 	if (!again.batch)
 		return command_fail(self, EXIT_USAGE, "--batch is missing");
 	if (again.reason && !opens_review(again.reason))
-		return command_fail(self, EXIT_USAGE,
-				    "--reason: takes the stop reason of a review, such as "
-				    "max_iterations; `draftmill report` lists those of a batch");
+		return command_fail(
+			self, EXIT_USAGE,
+			"--reason: takes the stop reason of a review, such as "
+			"max_iterations; `draftmill report --full` lists those of a batch");
 	again.profiles = command_profiles(line, NULL);
 	if (!again.profiles)
 		return EXIT_CONFIG;

@@ -1,5 +1,5 @@
 /*
- * cmd/show.c - `draftmill show` prints the job record of one job: why was this text sent?
+ * cmd/show.c - `draftmill show` prints a job's output and how it came about.
  */
 #include "cmd/shared/command.h"
 
@@ -11,35 +11,41 @@
 
 static int print_record(const struct command *self, const struct command_line *line, struct pg *pg)
 {
-	struct json *file;
+	struct json *record;
 	struct err err;
 
-	if (job_record_load(pg, line->operand[0], command_value(line, "source"), &file, &err) !=
+	if (job_record_load(pg, line->operand[0], command_value(line, "source"), &record, &err) !=
 	    ST_OK)
 		return command_fail(self, EXIT_UNAVAILABLE, err.text);
-	enum job_record kind = job_record_kind(file);
-	int exit_status = kind == JOB_RECORD_NONE
-				  ? command_fail(self, EXIT_DATA,
-						 "no job and no dead letter has this number or id")
-				  : command_print(self, line, file, job_record_text);
+
+	const enum job_record kind = job_record_kind(record);
+	int exit_status;
+
+	if (kind == JOB_RECORD_NONE)
+		exit_status = command_fail(self, EXIT_DATA,
+					   "no job or dead letter has this id or number");
+	else
+		exit_status = command_print(self, line, record,
+					    command_value(line, "full") ? job_record_full_text
+									: job_record_text);
 	if (exit_status == EXIT_DONE && kind == JOB_RECORD_SEVERAL)
 		exit_status = command_fail(
 			self, EXIT_DATA,
-			"several have this id: name one by its number, or give --source");
-	json_free(file);
+			"this id has several matches; pass a number from the list, or --source");
+	json_free(record);
 	return exit_status;
 }
 
 static void put_warning(const struct json *result, struct terminal *term)
 {
 	terminal_ink(term, INK_RED);
-	terminal_printf(term, "THIS JOB DOES NOT VERIFY. Do not trust what follows.\n");
+	terminal_printf(term, "THIS JOB FAILS VERIFICATION. Do not trust what follows.\n");
 	terminal_ink(term, INK_PLAIN);
 	verify_put_faults(result, term);
 	terminal_printf(term, "\n");
 }
 
-/* Verifies first, because a changed row may keep the review from loading. Both see one snapshot. */
+/* Verifies first, because a tampered row may keep the record from loading. Both use one snapshot. */
 static int run(const struct command *self, const struct command_line *line)
 {
 	const struct verify_scope scope = {.job = line->operand[0],
@@ -64,24 +70,25 @@ static int run(const struct command *self, const struct command_line *line)
 		return exit_status;
 	fflush(stdout);
 	return command_fail(self, EXIT_NO,
-			    "this job does not verify; `draftmill verify` names the rows");
+			    "this job fails verification; `draftmill verify` lists the rows");
 }
 
 static const struct option options[] = {
-	{"source", "SOURCE", "take the job of this source"},
+	{"source", "SOURCE", "only match jobs from this source"},
+	{"full", NULL, "add full drafts, the task, model calls and events"},
 	{"json", NULL, "print the answer as JSON"},
 	{.name = NULL},
 };
 
 const struct command show_command = {
 	.name = "show",
-	.usage = "[--source SOURCE] [--json] JOB",
-	.summary = "Shows all that is known of one job",
+	.usage = "[--source SOURCE] [--full] [--json] JOB",
+	.summary = "Show a job's output, status and history",
 	.option = options,
 	.operands_min = 1,
 	.operands_max = 1,
-	.operands = "give one job: its id or its number",
+	.operands = "expected one job id or number",
 	.run = run,
-	.notes = "JOB is a job's id or number. It shows the task, the drafts, the critiques,\n"
-		 "the calls and the decisions, and warns if the job's trail does not verify.",
+	.notes = "JOB is the id or number of a job or a dead letter. A warning is printed if\n"
+		 "the job's audit trail fails verification.",
 };

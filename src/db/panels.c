@@ -1,6 +1,6 @@
 /*
  * db/panels.c - turns the rows of the panel views into tables and sentences.
- * Each English text in this file needs its entry in the web UI's translations.json.
+ * Every English string here needs a Japanese entry in the web UI's translations.json.
  */
 #include "db/panels.h"
 
@@ -18,31 +18,31 @@ static const struct layout {
 	const char *member, *heading;
 	struct panel_column column[PANEL_COLUMNS];
 } layouts[N_PANELS] = {
-	[PANEL_ENDS] = {.member = "ends", .heading = "How texts end"},
+	[PANEL_ENDS] = {.member = "ends", .heading = "Outcomes by stop reason"},
 	[PANEL_CHECKS] = {"checks",
 			  "Failed checks",
-			  {{"final text", PANEL_PERCENT, "after_percent", NULL},
+			  {{"final draft", PANEL_PERCENT, "after_percent", NULL},
 			   {"first draft", PANEL_PERCENT, "before_percent", NULL},
-			   {"texts", PANEL_COUNT, "n_outputs", NULL}}},
+			   {"jobs", PANEL_COUNT, "n_outputs", NULL}}},
 	[PANEL_WINS] = {"wins",
-			"Is the final text better than the first draft?",
+			"Is the final draft better than the first?",
 			{{"win rate", PANEL_PERCENT, "win_percent", NULL},
-			 {"from", PANEL_PERCENT, "low_percent", NULL},
-			 {"to", PANEL_PERCENT, "high_percent", NULL},
+			 {"95% CI low", PANEL_PERCENT, "low_percent", NULL},
+			 {"95% CI high", PANEL_PERCENT, "high_percent", NULL},
 			 {"wins", PANEL_COUNT, "n_win", NULL},
 			 {"ties", PANEL_COUNT, "n_tie", NULL},
 			 {"losses", PANEL_COUNT, "n_loss", NULL}}},
 	[PANEL_TIMES] = {"times",
-			 "How long a text takes",
-			 {{"in all", PANEL_MS, "p95_ms", "job"},
-			  {"writing", PANEL_MS, "p95_ms", "generator"},
-			  {"judging", PANEL_MS, "p95_ms", "critic"},
-			  {"fixing", PANEL_MS, "p95_ms", "refiner"}}},
+			 "p95 latency, excluding queue time",
+			 {{"total", PANEL_MS, "p95_ms", "job"},
+			  {"generator", PANEL_MS, "p95_ms", "generator"},
+			  {"critic", PANEL_MS, "p95_ms", "critic"},
+			  {"refiner", PANEL_MS, "p95_ms", "refiner"}}},
 	[PANEL_COST] = {"cost",
-			"What a text costs",
-			{{"in all", PANEL_USD, "job_usd", NULL},
+			"Cost per job",
+			{{"total", PANEL_USD, "job_usd", NULL},
 			 {"first draft", PANEL_USD, "one_shot_usd", NULL},
-			 {"texts", PANEL_COUNT, "n_jobs", NULL}}},
+			 {"jobs", PANEL_COUNT, "n_jobs", NULL}}},
 };
 
 /* ---- words and numbers ---- */
@@ -52,7 +52,7 @@ static const char *translate(const struct wording *w, const char *english)
 	return w->translate ? w->translate(w->owner, english) : english;
 }
 
-/* Translates a text and puts the values in place of {0}, {1} and so on. */
+/* Translates a template and substitutes the values for {0}, {1} and so on. */
 #define phrase(w, english, ...)                                                                    \
 	fill(w, english, (const char *[]){__VA_ARGS__},                                            \
 	     sizeof((const char *[]){__VA_ARGS__}) / sizeof(const char *))
@@ -72,15 +72,10 @@ static const char *fill(const struct wording *w, const char *english, const char
 	return arena_take(w->a, &text).p;
 }
 
-/* Japanese has no blank between two sentences. */
+/* Joins two sentences. The separator is translated because Japanese has none. */
 static const char *then(const struct wording *w, const char *first, const char *second)
 {
 	return phrase(w, "{0} {1}", first, second);
-}
-
-static const char *amount(const struct wording *w, double value, int n_decimals, const char *unit)
-{
-	return arena_printf(w->a, "%.*f%s%s", n_decimals, value, w->gap, unit).p;
 }
 
 const char *panel_value(const struct wording *w, enum panel_unit unit, double value)
@@ -91,15 +86,17 @@ const char *panel_value(const struct wording *w, enum panel_unit unit, double va
 		return "-";
 	switch (unit) {
 	case PANEL_PERCENT: {
-		/* A few must not look like none, nor nearly all like all. */
+		/* Avoid rounding a small share to 0% or a large one to 100%. */
 		const bool is_near_an_end = fmod(value, 100) > 0 && (value < 1 || value > 99);
 
-		return amount(w, value, is_near_an_end ? 1 : 0, "%");
+		return arena_printf(w->a, "%.*f%%", is_near_an_end ? 1 : 0, value).p;
 	}
 	case PANEL_MS: {
 		const double seconds = value / SECOND_MS;
 
-		return amount(w, seconds, seconds < 10 ? 2 : 1, translate(w, "s"));
+		return arena_printf(w->a, "%.*f%s%s", seconds < 10 ? 2 : 1, seconds, w->gap,
+				    translate(w, "s"))
+			.p;
 	}
 	case PANEL_USD:
 		return arena_printf(w->a, "%s", usd_format(llround(value * 1e6)).text).p;
@@ -131,7 +128,7 @@ static const char *money(const struct wording *w, const struct json *row, const 
 	return panel_value(w, PANEL_USD, number(row, member));
 }
 
-/* Days since 1970; 0 if the member is no date. */
+/* Returns days since 1970, or 0 if the member is not a date. */
 static int64_t day_of(const struct json *row, const char *member)
 {
 	const struct str date = ask_text(row, member);
@@ -158,7 +155,7 @@ static const char *week_name(const struct wording *w, const struct json *dashboa
 
 /* ---- tables ---- */
 
-/* A row of a view in this week. With @name, the row whose @member has that value. NULL: none. */
+/* Returns the row for a week, or NULL. If @name is given, the row's @member must equal it. */
 static const struct json *find_row(const struct json *rows, int64_t monday, const char *member,
 				   const char *name)
 {
@@ -171,7 +168,7 @@ static const struct json *find_row(const struct json *rows, int64_t monday, cons
 	return NULL;
 }
 
-/* Lists the newest weeks of a view, newest first as its rows are, and returns their number. */
+/* Lists the latest weeks of a view, newest first, and returns how many there are. */
 static int list_weeks(const struct json *rows, int64_t monday[PANEL_WEEKS])
 {
 	int n = 0;
@@ -190,7 +187,7 @@ static void tabulate_ends(const struct wording *w, const struct json *dashboard,
 {
 	const struct json *rows = json_get(dashboard, layouts[PANEL_ENDS].member);
 
-	p->row_head = translate(w, "End");
+	p->row_head = translate(w, "Stop reason");
 	for (; p->n_column < 2 && monday[p->n_column]; p->n_column++)
 		p->column[p->n_column] =
 			(struct panel_column){.head = week_name(w, dashboard, monday[p->n_column]),
@@ -234,22 +231,20 @@ static void tabulate_weeks(const struct wording *w, const struct json *dashboard
 
 /* ---- sentences ---- */
 
-/* Says whether a figure has changed. The view has decided that. @was is the earlier value. */
+/* Says whether the view found a significant change. @was follows the name of the earlier week. */
 static const char *comparison(const struct wording *w, const struct json *now,
 			      const struct json *before, const char *was)
 {
-	if (!before)
-		return translate(w, "Nothing to compare with.");
-
 	const int64_t monday = day_of(before, "week");
 	const char *week = day_of(now, "week") - monday == WEEK_DAYS
 				   ? translate(w, "the week before")
 				   : phrase(w, "the week of {0}", day_name(w, monday));
 
 	if (json_kind(json_get(now, "changed")) == JSON_NULL)
-		return phrase(w, "Too few to compare with {0}.", week);
-	return ask_true(now, "changed") ? phrase(w, "A clear change from {0} ({1}).", week, was)
-					: phrase(w, "No clear change from {0} ({1}).", week, was);
+		return phrase(w, "Too few jobs to compare with {0}.", week);
+	return ask_true(now, "changed")
+		       ? phrase(w, "A significant change from {0}{1}.", week, was)
+		       : phrase(w, "No significant change from {0}{1}.", week, was);
 }
 
 static const char *wins_sentence(const struct wording *w, const struct json *now)
@@ -261,13 +256,11 @@ static const char *wins_sentence(const struct wording *w, const struct json *now
 		return phrase(w, "The judge saw no difference in {0} pairs.",
 			      count(w, now, "n_tie"));
 
-	const char *rate =
-		phrase(w,
-		       "A judge prefers it in {0} of {1} pairs ({2} to {3}, allowing for chance; "
-		       "{4} more tied).",
-		       percent(w, now, "win_percent"), panel_value(w, PANEL_COUNT, n_win + n_loss),
-		       percent(w, now, "low_percent"), percent(w, now, "high_percent"),
-		       count(w, now, "n_tie"));
+	const char *rate = phrase(
+		w, "The judge prefers it in {0} of {1} pairs (95% CI: {2} to {3}; {4} more tied).",
+		percent(w, now, "win_percent"), panel_value(w, PANEL_COUNT, n_win + n_loss),
+		percent(w, now, "low_percent"), percent(w, now, "high_percent"),
+		count(w, now, "n_tie"));
 
 	if (n_more == 0)
 		return then(w, n_win > n_loss ? translate(w, "Yes.") : translate(w, "No."), rate);
@@ -284,12 +277,12 @@ static const char *sentence(const struct wording *w, enum panel_kind kind, const
 
 	switch (kind) {
 	case PANEL_ENDS:
-		fact = phrase(w, "{0} of {1} texts needed no person.",
+		fact = phrase(w, "{0} of {1} jobs needed no review.",
 			      percent(w, now, "automatic_percent"), count(w, now, "n_jobs"));
 		was = percent(w, before, "automatic_percent");
 		break;
 	case PANEL_CHECKS:
-		fact = phrase(w, "{0} of first drafts had a failed check, {1} of final texts.",
+		fact = phrase(w, "{0} of first drafts and {1} of final drafts failed a check.",
 			      percent(w, now, "before_percent"), percent(w, now, "after_percent"));
 		was = phrase(w, "{0} and {1}", percent(w, before, "before_percent"),
 			     percent(w, before, "after_percent"));
@@ -299,16 +292,16 @@ static const char *sentence(const struct wording *w, enum panel_kind kind, const
 		was = percent(w, before, "win_percent");
 		break;
 	case PANEL_TIMES:
-		fact = phrase(w, "95 of 100 texts are done within {0}, waiting aside.",
+		fact = phrase(w, "95% of jobs finish within {0}.",
 			      panel_value(w, PANEL_MS, number(now, "p95_ms")));
 		was = panel_value(w, PANEL_MS, number(before, "p95_ms"));
 		break;
 	default:
-		fact = phrase(w, "{0}, against {1} for the first draft alone.",
+		fact = phrase(w, "{0}, compared with {1} for the first draft alone.",
 			      money(w, now, "job_usd"), money(w, now, "one_shot_usd"));
 		was = money(w, before, "job_usd");
 	}
-	return then(w, fact, comparison(w, now, before, was));
+	return before ? then(w, fact, comparison(w, now, before, phrase(w, " ({0})", was))) : fact;
 }
 
 const struct panel *panel_make(const struct wording *w, const struct json *dashboard,
@@ -324,17 +317,20 @@ const struct panel *panel_make(const struct wording *w, const struct json *dashb
 	p->heading = translate(w, layout->heading);
 	if (n_week == 0) {
 		p->sentence = kind == PANEL_WINS
-				      ? translate(w, "No judge has compared them yet. The command "
-						     "draftmill judge asks one.")
-				      : translate(w, "There are no figures yet.");
+				      ? translate(w, "Run draftmill judge to compare them.")
+				      : translate(w, "No data yet.");
 		return p;
 	}
 	if (kind == PANEL_ENDS)
 		tabulate_ends(w, dashboard, monday, p);
 	else
 		tabulate_weeks(w, dashboard, layout, monday, n_week, p);
-	p->sentence = sentence(w, kind, find_row(rows, monday[0], "stage", stage),
-			       find_row(rows, monday[1], "stage", stage));
+
+	const struct json *now = find_row(rows, monday[0], "stage", stage);
+	const struct json *before = find_row(rows, monday[1], "stage", stage);
+
+	p->sentence = sentence(w, kind, now, before);
+	p->trend = before ? comparison(w, now, before, "") : NULL;
 	if (monday[0] != day_of(dashboard, "this_week"))
 		p->sentence = phrase(w, "Week of {0}: {1}", day_name(w, monday[0]), p->sentence);
 	return p;
@@ -348,17 +344,17 @@ static const char *worth_gain(const struct wording *w, const struct json *roi)
 	const char *n_outputs = count(w, roi, "n_outputs");
 
 	if (str_is(verdict, "better") && number(roi, "n_fixed") > 0)
-		return phrase(w,
-			      "took the failed checks out of {0} of {1} texts and made about {2} "
-			      "better in the judge's eyes",
-			      count(w, roi, "n_fixed"), n_outputs, count(w, roi, "n_better"));
+		return phrase(
+			w,
+			"fixed failed checks in {0} of {1} drafts and, according to the judge, improved about {2}",
+			count(w, roi, "n_fixed"), n_outputs, count(w, roi, "n_better"));
 	if (str_is(verdict, "better"))
-		return phrase(w, "made about {0} of {1} texts better in the judge's eyes",
+		return phrase(w, "improved about {0} of {1} drafts, according to the judge",
 			      count(w, roi, "n_better"), n_outputs);
 	if (number(roi, "n_fixed") > 0)
-		return phrase(w, "took the failed checks out of {0} of {1} texts",
+		return phrase(w, "fixed failed checks in {0} of {1} drafts",
 			      count(w, roi, "n_fixed"), n_outputs);
-	return phrase(w, "rewrote {0} of {1} texts and left no fewer with a failed check",
+	return phrase(w, "refined {0} of {1} drafts without reducing failed checks",
 		      count(w, roi, "n_refined"), n_outputs);
 }
 
@@ -367,17 +363,20 @@ static const char *worth_conclusion(const struct wording *w, const struct json *
 	const struct str verdict = ask_text(roi, "verdict");
 
 	if (str_is(verdict, "worse"))
-		return translate(w, "it does not pay, because the judge prefers the first drafts");
+		return translate(w,
+				 "It does not pay off, because the judge prefers the first drafts");
 	if (str_is(verdict, "too_few"))
-		return phrase(w, "about {0} more jobs would tell whether it pays",
+		return phrase(w, "About {0} more jobs are needed to tell whether it pays off",
 			      count(w, roi, "n_more"));
 	if (str_is(verdict, "unjudged"))
-		return translate(w, "no gain is proven, and draftmill judge would tell whether the "
-				    "rewritten texts are better");
+		return translate(
+			w,
+			"There is no proven gain. Run draftmill judge to see whether the refined drafts are better");
 	if (str_is(verdict, "no_gain"))
-		return translate(w, "no gain is proven, so consider mode: oneshot");
-	return phrase(w, "people's time aside, it pays if a bad text costs you more than {0}",
-		      money(w, roi, "break_even_usd"));
+		return translate(w, "There is no proven gain, so consider mode: oneshot");
+	return phrase(
+		w, "Excluding reviewers' time, it pays off if a bad output costs you more than {0}",
+		money(w, roi, "break_even_usd"));
 }
 
 const char *panels_worth(const struct wording *w, const struct json *dashboard)
@@ -386,18 +385,19 @@ const char *panels_worth(const struct wording *w, const struct json *dashboard)
 	const int64_t since = day_of(roi, "since");
 
 	if (!(number(roi, "n_outputs") > 0))
-		return translate(w, "No text has gone through the loop, so nothing tells whether "
-				    "it pays.");
-	return phrase(w, "{0} {1}, for {2} more a text than one shot, and {3} took a person: {4}.",
-		      since ? phrase(w, "Since {0} the loop", day_name(w, since))
-			    : translate(w, "The loop"),
-		      worth_gain(w, roi), money(w, roi, "extra_usd"),
-		      count(w, roi, "n_needs_review"), worth_conclusion(w, roi));
+		return translate(w, "No job has gone through the loop yet.");
+	return phrase(
+		w,
+		"{0} {1}. It cost {2} more per job than one-shot generation, and {3} needed review. {4}.",
+		since ? phrase(w, "Since {0}, the loop", day_name(w, since))
+		      : translate(w, "The loop"),
+		worth_gain(w, roi), money(w, roi, "extra_usd"), count(w, roi, "n_needs_review"),
+		worth_conclusion(w, roi));
 }
 
 const char *panels_totals(const struct wording *w, const struct json *dashboard)
 {
-	return phrase(w, "In all, {0} texts cost {1}, and {2} of them took a person.",
+	return phrase(w, "In total, {0} jobs cost {1}, and {2} of them needed review.",
 		      count(w, dashboard, "n_ended"), money(w, dashboard, "cost_usd"),
 		      count(w, dashboard, "n_needs_review"));
 }

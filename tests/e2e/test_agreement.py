@@ -163,13 +163,10 @@ def test_the_demo_is_cheap_and_leaves_few_reviews_to_people(stack, demo, results
 
 def test_the_readme_quotes_an_email_of_the_demo(stack, results):
     readme = pathlib.Path(ROOT, "README.md").read_text()
-    id, example = re.search(r"This is `(\S+)` of the demo.*?\n\n(.*?)\n\n", readme, re.S).groups()
+    id, example = re.search(r"This is `(\S+)` of the demo.*?\n\n(.*?)\n\n\S", readme, re.S).groups()
     shown = stack.draftmill("show", id).stdout
-    # Removes the margin and the markup of the diff.
-    shown = re.sub(r"(?m)^  \||\[-.*?-\]|\{\+|\+\}", "", shown)
-    shown = " ".join(shown.split())
-    quotes = re.split(r"(?m)^    \w+|\[\.\.\]", example)
+    quotes = re.split(r"\n|\[\.\.\]", example)
     assert len(quotes) > 10
     at = 0
     for quote in quotes:
-        at = shown.index(" ".join(quote.split()), at)
+        at = shown.index(quote.strip(), at)

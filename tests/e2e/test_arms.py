@@ -85,9 +85,9 @@ def test_arms_stand_side_by_side(stack):
         assert a["input_tokens"] > a["output_tokens"] > 0 and a["cost_usd_per_job"] > 0 and a["p95_ms"] > 0
     assert sum(a["n_failed_before"] for a in (plain, strict)) == stack.sql(
         "SELECT count(*) FROM draftmill.v_violation WHERE batch = 'ab' AND first_n_failed > 0")[0][0]
-    text = stack.draftmill("report", "--batch", "ab").stdout
-    assert "ARMS" in text and f"customer-letter    strict   {strict['version'][:6]}" in text
-    assert f"arm         {arm_of('mail-0')}" in stack.draftmill("show", "mail-0").stdout
+    text = stack.draftmill("report", "--full", "--batch", "ab").stdout
+    assert "A/B arm" in text and f"customer-letter strict {strict['version'][:6]}" in text
+    assert f", arm {arm_of('mail-0')}" in stack.draftmill("show", "mail-0").stdout
     for role in ("draftmill_reader", "draftmill_worker"):
         assert stack.sql("SELECT count(*) FROM draftmill.v_arm", role=role) == [(2,)]
 
@@ -102,7 +102,7 @@ def test_what_the_critic_reads_is_told_against_its_baseline(stack):
         first = read[:20]
         assert row["n_calls"] == len(read) and abs(row["baseline"] - sum(first) / len(first)) <= 0.5
         assert abs(row["growth_permille"] - 1000 * row["last_day_mean"] / row["baseline"]) <= 0.5
-    assert "CRITIC'S INPUT" in stack.draftmill("report").stdout
+    assert "Critic input tokens" in stack.draftmill("report", "--full").stdout
     assert stack.sql("SELECT count(*) FROM draftmill.v_critic_input", role="draftmill_reader") == [(2,)]
     stack.sql("SELECT draftmill.record_baselines()", role="draftmill_worker")
     assert stack.sql("SELECT count(*) FROM draftmill.critic_input_baseline")[0][0] == sum(row["n_calls"] >= 20 for row in rows)

@@ -63,7 +63,7 @@ def test_the_critique_and_the_refinement_are_of_the_chosen_one(stack):
 def test_a_person_is_shown_both_and_why(stack):
     id = stack.sql("SELECT id FROM draftmill.job JOIN draftmill.step USING (job_no) WHERE chosen_by IS NOT NULL AND id LIKE 'stubborn-en'")[0][0]
     text = stack.draftmill("show", id).stdout
-    assert "DRAFT 0" in text and "DRAFT 1" in text and "CHOSEN: draft " in text
+    assert "Draft 0" in text and "Draft 1" in text and "Chose draft " in text
     ((payload,),) = stack.sql("SELECT outbox.payload FROM draftmill.outbox JOIN draftmill.job USING (job_no) WHERE id = %s AND kind = 'opened'", [id])
     event = json.loads(bytes(payload))
     assert event["candidates"]["chosen_draft_no"] in (0, 1) and len(event["drafts"]) >= 2

@@ -453,15 +453,18 @@ def shown(stack):
 
 
 def test_show_tells_the_whole_job(run, stack, shown):
-    told = run("show", "r-forbidden").stdout
+    brief = run("show", "r-forbidden").stdout
+    assert re.match(r"r-forbidden: released automatically at .* UTC\n\nOUTPUT\n  \| Dear Baker", brief)
+    assert "gpt-6" not in brief and "offset" not in brief
+    told = run("show", "--full", "r-forbidden").stdout
     for word in ("Confirm the change of plan.", "passed", "no_issues", "the critic found nothing to fix", "guarantee", "forbidden",
                  "gpt-6.2-sol", "gpt-6-luna", "R-r-forbidden", "Dear Baker", "crm"):
         assert word in told, told
-    assert run("show", shown["r-forbidden"]).stdout == told
+    assert run("show", "--full", shown["r-forbidden"]).stdout == told
     file = json.loads(run("show", "--json", "r-stubborn").stdout)
     assert (file["outcome"]["outcome"], file["outcome"]["stop_reason"]) == ("escalated", "max_iterations")
     assert len(file["drafts"]) == 2 and len(file["critiques"]) == 2 and len(file["calls"]) == 4
-    assert file["outcome"]["chain_head"] and all(call["cost_micro_usd"] > 0 and call["latency_ms"] >= 0 for call in file["calls"])
+    assert file["outcome"]["chain_head"] and all(call["cost_usd"] > 0 and call["latency_ms"] >= 0 for call in file["calls"])
     assert "max_iterations" in run("show", "r-stubborn").stdout
 
 
@@ -486,29 +489,29 @@ def test_show_of_an_id_that_several_have(run, stack, shown):
 
 
 def test_nothing_shown_steers_a_terminal(run, shown):
-    for words in (["show", "r-evil[31m"], ["report"]):
+    for words in (["show", "r-evil[31m"], ["show", "--full", "r-evil[31m"], ["report", "--full"]):
         told = run(*words).stdout
         assert not re.search(r"[\x00-\x08\x0b-\x1f\x7f\u202e]", told)
 
 
 def test_report_counts_what_is_in_the_trail(run, stack, shown):
     told = json.loads(run("report", "--batch", "shown", "--json").stdout)
-    assert (told["n_jobs"], told["n_open"]) == (7, 0)
+    assert (told["n_jobs"], told["n_running"]) == (7, 0)
     assert {row["stop_reason"]: row["n"] for row in told["outcomes"]} == {"no_issues": 4, "max_iterations": 2, "critique_invalid": 1}
-    assert told["violations"] == {"n_jobs": 7, "n_before": 2, "n_after": 1}
+    assert told["violations"] == {"n_jobs": 7, "n_refined": 5, "n_before": 2, "n_after": 1}
     assert stack.sql("SELECT left(id, 6) FROM draftmill.v_violation JOIN draftmill.job USING (job_no, batch) "
                      "WHERE batch = 'shown' AND last_n_failed > 0") == [("r-evil",)]
     cost, tokens = stack.sql("SELECT sum(cost_micro_usd)::int, sum(input_tokens)::int FROM draftmill.outcome JOIN draftmill.job USING (job_no) "
                              "WHERE batch = 'shown'")[0]
-    assert (told["spent"]["cost_micro_usd"], told["spent"]["input_tokens"]) == (cost, tokens)
+    assert (round(told["spent"]["cost_usd"] * 1e6), told["spent"]["input_tokens"]) == (cost, tokens)
     assert {row["role"] for row in told["calls"]} == {"generator", "critic", "refiner"}
     assert told["elapsed"]["p50_ms"] >= 0 and told["own"]["p95_ms"] >= told["own"]["p50_ms"] >= 0
-    text = run("report", "--batch", "shown").stdout
-    for word in ("max_iterations", "critique_invalid", "generator", "critic", "refiner", "p95", "USD", "before", "after"):
+    text = run("report", "--full", "--batch", "shown").stdout
+    for word in ("max_iterations", "critique_invalid", "generator", "critic", "refiner", "p95", "$0.0", "before", "after"):
         assert word in text
     for form in ([], ["--json"]):
         unknown = run("report", "--batch", "none of that name", *form, status=65)
-        assert "no job of this batch" in unknown.stderr and not unknown.stdout
+        assert "no jobs found in this batch" in unknown.stderr and not unknown.stdout
 
 
 def test_reading_commands_need_no_more_than_to_read(run, stack, shown):

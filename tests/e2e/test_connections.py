@@ -347,7 +347,7 @@ def test_commands_work_behind_pgbouncer(pooled):
     drain(pooled)
     pooled.settings["DRAFTMILL_DATABASE_CONNINFO"] = pooled.through("draftmill_reader")
     assert "passed" in pooled.draftmill("show", "pool", *CONFIG).stdout
-    assert "passed" in pooled.draftmill("report", *CONFIG).stdout
+    assert "Released" in pooled.draftmill("report", *CONFIG).stdout
 
 
 def test_a_worker_refuses_pgbouncer_by_name(pooled):

@@ -64,12 +64,12 @@ def test_an_issue_cites_a_source_of_the_job_or_counts_against_its_critic(stack):
                       "WHERE starts_with(id, 'citing') ORDER BY 1")
     assert cited == [("citing-house-rules", "house-rules", None), ("citing-style-guide", None, "style-guide")]
     reader = ("--database.conninfo", stack.conninfo_of("draftmill_reader"))
-    assert ", source house-rules: \"You should have" in stack.draftmill("show", "citing-house-rules", *reader).stdout
-    assert ", citing style-guide, which is no source of the job: " in stack.draftmill("show", "citing-style-guide", *reader).stdout
+    assert ", source house-rules\n      \"You should have" in stack.draftmill("show", "citing-house-rules", *reader).stdout
+    assert ", cites unknown source style-guide\n" in stack.draftmill("show", "citing-style-guide", *reader).stdout
     n, = stack.sql("SELECT sum(n_invalid_citations)::int FROM draftmill.v_critique WHERE profile = 'citing'")
     report = json.loads(stack.draftmill("report", "--json", *reader).stdout)
     assert report["critiques"]["n_invalid_citations"] == n[0] > 0
-    assert "issues that cite what is nowhere" in stack.draftmill("report", *reader).stdout
+    assert "Issues that cite an unknown source" in stack.draftmill("report", "--full", *reader).stdout
     (payload,), = stack.sql("SELECT convert_from(b.payload, 'UTF8') FROM draftmill.outbox b JOIN draftmill.job j USING (job_no) "
                             "WHERE id = 'citing-style-guide' AND kind = 'opened'")
     with open(f"{ROOT}/config/schema/review-opened.schema.json") as schema:
@@ -89,8 +89,8 @@ def test_a_citation_is_told_as_it_comes(stack):
 def test_what_a_verdict_of_ones_own_is_worth_is_said(stack):
     note, = json.loads(stack.draftmill("check", "config", "--config", stack.config, "--offline", "--json").stdout)["notes"]
     assert note.startswith("profile reflect: in mode reflect the writer judges itself")
-    assert "judged by   the model that wrote it (mode reflect)" in stack.draftmill("show", "reflect-tone").stdout
-    assert "judged by" not in stack.draftmill("show", "of-ten-tone").stdout
+    assert "the model that wrote the draft (mode reflect)" in stack.draftmill("show", "reflect-tone").stdout
+    assert "mode reflect" not in stack.draftmill("show", "of-ten-tone").stdout
     report = stack.draftmill("report").stdout
-    line, = [line for line in report.splitlines() if "(mode reflect)" in line]
-    assert line.split() == "passed by their own writer alone 2 (mode reflect)".split()
+    line, = [line for line in report.splitlines() if "mode reflect" in line]
+    assert line.endswith("(2 by self-review, mode reflect)")

@@ -42,15 +42,15 @@ def report(stack, *words):
 
 def sentences(stack, batch):
     """The panels of the report, without line breaks."""
-    text = stack.draftmill("report", "--batch", batch).stdout
-    return " ".join(text[text.index("HOW TEXTS END"):].split())
+    text = stack.draftmill("report", "--full", "--batch", batch).stdout
+    return " ".join(text[text.index("Outcomes by stop reason"):].split())
 
 
 @pytest.fixture(scope="module", autouse=True)
 def three_weeks(stack):
     """The newest jobs are not in the sums yet."""
     avoid_midnight()
-    assert stack.draftmill("report").stdout.endswith("nothing tells whether it pays.\n")
+    assert stack.draftmill("report").stdout == "All batches: 0 jobs\n"
     for days_ago in (14, 7, 0):
         judge(stack, plant(stack, 300, days_ago), wins=30 + days_ago, ties=9, losses=11)
         sum_all(stack)
@@ -110,7 +110,7 @@ def cells_of_views(stack):
     reasons = sorted({reason for _, reason in share}, key=lambda name: (-share[now, name], name))
 
     def percents(*values):
-        return [f"{value:.{int(0 < value < 1)}f} %" for value in values]
+        return [f"{value:.{int(0 < value < 1)}f}%" for value in values]
 
     return [
         [percents(share[now, reason], share[before, reason]) for reason in reasons],
@@ -123,8 +123,8 @@ def cells_of_views(stack):
 
 
 def test_the_report_shows_the_views_cell_by_cell(stack):
-    blocks = stack.draftmill("report").stdout.split("\n\n")[-6:-1]
-    tables = [re.split(r"\n {24}.*\n", block)[1].splitlines() for block in blocks]
+    blocks = stack.draftmill("report", "--full").stdout.split("\n\n")[-6:-1]
+    tables = [block.splitlines()[2:-1] for block in blocks]
     assert [[re.split("  +", line.strip())[1:] for line in table]
             for table in tables] == cells_of_views(stack)
 
@@ -136,12 +136,12 @@ def test_the_ui_shows_the_views_cell_by_cell_and_obeys_its_filter(stack):
         assert [[re.findall("<td>(.*?)</td>", row.replace("\u00a0", " "))
                  for row in table.split("<tr>")[1:]] for table in tables] == cells_of_views(stack)
         other = ana.get("/dashboard?batch=other").text
-        assert sentences(stack, "other").split("HERE? ")[1] in other
-        assert "In all, 240 texts cost" in other and "of 8 pairs" in other
+        assert sentences(stack, "other").split("its cost? ")[1] in other
+        assert "In total, 240 jobs cost" in other and "of 8 pairs" in other
         letters = ana.get("/dashboard?profile=letters")
-        assert "draftmill judge asks one" in letters.text and letters.html.count("<svg") == 4
+        assert "Run draftmill judge" in letters.text and letters.html.count("<svg") == 4
         nothing = ana.get("/dashboard?batch=%3Cb%3E").html
-        assert "There are no figures yet." in nothing and "<b>" not in nothing
+        assert "No data yet." in nothing and "<b>" not in nothing
         japanese = ui.person("aki", "ja").get("/dashboard").html
         shown = re.sub("<.*?>", "", japanese[japanese.index('<div class="panels">'):])
         assert "秒" in shown and "$0.0" in shown and not re.search("[a-z]", shown)
@@ -215,9 +215,9 @@ def test_a_change_is_claimed_only_where_chance_is_ruled_out(stack):
         judge(stack, plant(stack, 600, days_ago=7, batch=batch), 40, 5, 10)
         judge(stack, plant(stack, n, batch=batch, **changes), *pairs)
     sum_all(stack)
-    assert sentences(stack, "quiet").count("No clear change from the week before") == 5
-    assert sentences(stack, "worse").count("A clear change from the week before") == 5
-    assert sentences(stack, "few").count("Too few to compare with the week before") == 5
+    assert sentences(stack, "quiet").count("No significant change from the week before") == 5
+    assert sentences(stack, "worse").count("A significant change from the week before") == 5
+    assert sentences(stack, "few").count("Too few jobs to compare with the week before") == 5
 
 
 def test_the_test_of_two_shares_matches_newcombes_examples(stack):
@@ -232,7 +232,7 @@ def test_a_past_batch_does_not_say_this_week(stack):
         plant(stack, 100, days_ago, batch="past")
     told = sentences(stack, "past")
     assert "this week" not in told and "the week before" not in told
-    assert "from the week of" in told and "draftmill judge" in told
+    assert "from the week of" in told and "Is the final draft better" not in told
     assert report(stack, "--batch", "past")["panels"]["loop_roi"]["n_outputs"] == 200
     everything = report(stack)
     assert everything["panels"]["loop_roi"]["n_outputs"] == everything["n_jobs"] - 200
@@ -247,29 +247,35 @@ def test_the_closing_sentence_follows_from_the_tables(stack):
         from draftmill.v_violation join draftmill.outcome o using (job_no)
         join draftmill.step s using (job_no) where batch = 'worth' and step_no = 1""")
     plant(stack, 50, batch="worth", mode="oneshot")
-    price = (f"for {dollars(extra / 400)} more a text than one shot, and {people} took a person: "
-             "people's time aside, it pays if a bad text costs you more than")
+    price = (f"It cost {dollars(extra / 400)} more per job than one-shot generation, and {people} "
+             "needed review. Excluding reviewers' time, it pays off if a bad output costs you "
+             "more than")
     assert sentences(stack, "worth").endswith(
-        f"The loop took the failed checks out of {fixed} of 400 texts, {price} {dollars(extra / fixed)}.")
+        f"The loop fixed failed checks in {fixed} of 400 drafts. {price} {dollars(extra / fixed)}.")
     judge(stack, first, wins=70, ties=20, losses=10)
     better = round(0.6 * refined)
     assert sentences(stack, "worth").endswith(
-        f"{fixed} of 400 texts and made about {better} better in the judge's eyes, "
+        f"{fixed} of 400 drafts and, according to the judge, improved about {better}. "
         f"{price} {dollars(extra / better)}.")
 
 
 @pytest.mark.parametrize("batch, n, changes, pairs, end", [
-    ("three", 3, dict(failed=1, stays_failed=0), None, "3 more jobs would tell whether it pays."),
-    ("clean", 100, dict(failed=0), None, "200 more jobs would tell whether it pays."),
-    ("unjudged", 300, dict(failed=0), None, "whether the rewritten texts are better."),
+    ("three", 3, dict(failed=1, stays_failed=0), None, "3 more jobs are needed to tell whether it pays off."),
+    ("clean", 100, dict(failed=0), None, "200 more jobs are needed to tell whether it pays off."),
+    ("unjudged", 300, dict(failed=0), None, "whether the refined drafts are better."),
     ("level", 300, dict(stays_failed=1), (30, 20, 28), "so consider mode: oneshot."),
-    ("harmful", 300, {}, (10, 5, 40), "the judge prefers the first drafts."),
-    ("oneshot", 50, dict(mode="oneshot"), None, "so nothing tells whether it pays.")])
+    ("harmful", 300, {}, (10, 5, 40), "the judge prefers the first drafts.")])
 def test_the_closing_sentence_claims_no_gain_without_proof(stack, batch, n, changes, pairs, end):
     first = plant(stack, n, batch=batch, **changes)
     if pairs:
         judge(stack, first, *pairs)
     assert sentences(stack, batch).endswith(end)
+
+
+def test_the_loop_is_not_evaluated_for_one_shot_jobs(stack):
+    plant(stack, 50, batch="oneshot", mode="oneshot")
+    assert loop_roi(stack, "oneshot")["verdict"] == "no_loop"
+    assert "worth its cost" not in sentences(stack, "oneshot")
 
 
 def loop_roi(stack, batch):
@@ -282,7 +288,7 @@ def test_a_handful_of_pairs_proves_nothing(stack, wins, losses):
     batch = f"handful-{wins}"
     judge(stack, plant(stack, 300, batch=batch, failed=0), wins, 0, losses)
     assert loop_roi(stack, batch)["verdict"] == "unjudged"
-    assert f"About {6 - wins - losses} more pairs would settle it." in sentences(stack, batch)
+    assert report(stack, "--batch", batch)["judge"][0]["n_more"] == 6 - wins - losses
 
 
 def test_one_fix_among_many_texts_points_to_the_judge(stack):
@@ -331,8 +337,8 @@ def test_a_few_old_jobs_are_summed_before_their_month_can_be_dropped(stack):
 def test_a_calm_profile_does_not_hide_the_edits_of_another(stack):
     plant(stack, 20, batch="screens", profile="restless", failed=1)
     plant(stack, 200, batch="screens", profile="calm", mode="oneshot")
-    text = " ".join(stack.draftmill("report", "--batch", "screens").stdout.split())
-    assert "calm 200 0.0 % restless 20 13.3 % over 10 %: do not show" in text
+    text = " ".join(stack.draftmill("report", "--full", "--batch", "screens").stdout.split())
+    assert "calm 0.0% restless 13.3% Over 10%: do not show early drafts of restless." in text
 
 
 def test_the_report_tells_of_people_the_judge_and_the_edits(stack):
@@ -345,11 +351,11 @@ def test_the_report_tells_of_people_the_judge_and_the_edits(stack):
         stack.sql("insert into draftmill.score (job_no, score_id, reviewer, score) "
                   "values (%s, gen_random_uuid(), 'ana', %s)", [first + i, score])
     judge(stack, first, wins=12, ties=5, losses=8)
-    text = " ".join(stack.draftmill("report", "--batch", "people").stdout.split())
-    for line in ("texts that may be sent 27 67.5 %", "waiting 10", "closed undecided expired 1",
-                 "decided edit 3", "1 to 5 4 3.50 25.0 %",
-                 "emails 40 13.3 % over 10 %",
-                 "60 % of 20 pairs (39 % to 78 %", "About 96 more pairs would settle it."):
+    text = " ".join(stack.draftmill("report", "--full", "--batch", "people").stdout.split())
+    for line in ("40 jobs Released 27 Needs review 10 Rejected 2 Withdrawn 1",
+                 "closed undecided: expired 1", "decided: edit 3",
+                 "Scores 4 Mean score (1 to 5) 3.50 Scored below 3 25.0%", "emails 13.3% Over 10%",
+                 "loop 12 5 8 60.0% 38.7-78.1% 96"):
         assert line in text
 
 
@@ -381,4 +387,4 @@ def test_one_key_turns_the_loop_off_and_leaves_results_ui_and_trail():
         cost, = told["panels"]["cost"]
         assert cost["job_usd"] == cost["one_shot_usd"] > 0
         ana = WebUI(own).person("ana")
-        assert ana.get("/").job_no and "of 2 texts needed no person" in ana.get("/dashboard").text
+        assert ana.get("/").job_no and "of 2 jobs needed no review" in ana.get("/dashboard").text

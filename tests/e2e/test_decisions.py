@@ -74,7 +74,7 @@ def test_an_approved_text_may_be_sent_once_the_undo_time_is_over(stack):
     assert undo(stack, answer.decision_id, reviewer="Ana").reason == "undo_expired"
     assert state_of(stack, answer.decision_id) == ("final", None)
     shown = stack.draftmill("show", "approved").stdout
-    assert "DECISION approve by Ana: final" in shown and "The text may be sent" in shown
+    assert shown.startswith("approved: approved and released by Ana at 20") and "\nOUTPUT\n" in shown
 
 
 def test_the_first_decision_wins_until_it_is_undone(stack):
@@ -236,7 +236,7 @@ def test_time_closes_a_review_and_never_approves_it(stack):
     assert wait_until(lambda: stack.sql(
         "SELECT e.reason, e.at >= not_after, text FROM draftmill.review_end e JOIN draftmill.job j USING (job_no) "
         "JOIN draftmill.v_output USING (job_no) WHERE j.id = 'expired'")) == [("expired", True, None)]
-    assert "CLOSED UNDECIDED" in stack.draftmill("show", "expired").stdout
+    assert "expired: closed without a decision" in stack.draftmill("show", "expired").stdout
 
 
 def test_a_locked_review_and_a_broken_one_hold_up_no_other(stack, worker):

@@ -86,7 +86,8 @@ def test_others_keep_their_texts(stack):
 def test_the_chain_still_verifies(stack):
     assert "4 jobs and 8 dead letters, 9 erased" in stack.draftmill("verify", "--results").stdout
     for (number,) in stack.sql("SELECT job_no::text FROM draftmill.erasure"):
-        assert NAME not in stack.draftmill("show", number).stdout
+        shown = stack.draftmill("show", "--full", number).stdout
+        assert NAME not in shown and "Its content was erased by" in shown
     stack.draftmill("report")
 
 

@@ -94,7 +94,7 @@ def test_each_draft_is_examined_before_the_critic(stack, tools):
                       "WHERE id = 'ground-tone' AND category LIKE 'tool:%'")
     assert found == [(0, "tool:tone", 5, "You should have read our last message", "no reproach", True, None)]
     page = stack.draftmill("show", "ground-tone", "--database.conninfo", stack.conninfo_of("draftmill_reader")).stdout
-    assert "tool:tone on draft 0: 1 finding\n" in page and "tool:sums on draft 1: 0 findings\n" in page
+    assert "tool:tone on draft 0: 1 finding\n" in page and "tool:sums on draft 1" not in page
 
 
 @needs_bubblewrap

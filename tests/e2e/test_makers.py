@@ -137,7 +137,7 @@ def test_the_trail_tells_the_cap_and_the_cost_of_a_text_that_may_be_sent(stack):
     (review,) = stack.consume("draftmill.review")
     assert json.loads(review.value)["reason"].endswith(f"{cap} を引き上げてください")
     spent = json.loads(stack.draftmill("report", "--json").stdout)["spent"]
-    assert spent["cost_micro_usd_per_sendable"] == (spent["cost_micro_usd"] + 1) // 2
+    assert round(spent["cost_usd_per_output"] * 1e6) == (round(spent["cost_usd"] * 1e6) + 1) // 2
     verify.everything(stack)
 
 

@@ -210,7 +210,7 @@ def test_a_job_told_to_wait_long_is_parked_until_then(stack):
     ids = send_many(stack, "long", 1)
     wait_parked(stack, 1, "retry")
     assert select(stack, "parked_until > now() + '9 min'", "queue", "long") == [(True,)]
-    assert "parked (reason: retry)" in stack.draftmill("show", "long-0").stdout
+    assert "parked\nA call failed, and will be retried after 20" in stack.draftmill("show", "long-0").stdout
     stack.sql("UPDATE draftmill.queue SET parked_until = now()")
     all_pass(stack, ids)
 

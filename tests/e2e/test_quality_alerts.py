@@ -43,7 +43,7 @@ def alerts(stack, *words):
 
 
 def test_an_empty_trail_says_so(stack):
-    assert "No job has ended in the last 7 days." in stack.draftmill("report", "--alerts").stdout
+    assert "No job has finished in the last 7 days." in stack.draftmill("report", "--alerts").stdout
     assert stack.draftmill("report", "--alerts", "--batch", "b", check=False).returncode == 64
 
 
@@ -75,7 +75,7 @@ def test_too_few_jobs_raise_no_alarm(stack):
         plant(stack, 40, profile=profile, **changes)
     sum_all(stack)
     text = stack.draftmill("report", "--alerts").stdout
-    assert f"Profile dear has 40 jobs since {today()}: too few to judge." in text
+    assert f"Profile dear has too few jobs to evaluate (40 since {today()})." in text
 
 
 def test_each_regression_raises_its_alert_and_no_other(stack):
@@ -86,7 +86,7 @@ def test_each_regression_raises_its_alert_and_no_other(stack):
     sum_all(stack)
     assert alerts(stack) == expected
     text = stack.draftmill("report", "--alerts", check=False).stdout
-    assert "first  draftmill profile test blind --live" in text
+    assert "Run       draftmill profile test blind --live" in text
 
 
 def test_a_good_yesterday_does_not_hide_a_small_bad_day(stack):

@@ -72,7 +72,7 @@ def test_a_text_goes_back_twice_and_is_sent_once(stack):
     assert "texts that may be sent: 1" in again.stdout
     assert len(rounds(stack, "twice")) == 3
     assert stack.draftmill("export", "--batch", "may").stdout.count("SAVE20") == 1
-    assert f"sent back job {second.job_no}" in stack.draftmill("show", "twice").stdout
+    assert f"changes were requested on job {second.job_no}" in stack.draftmill("show", "twice").stdout
 
 
 def test_fields_and_the_envelope_stay(stack):

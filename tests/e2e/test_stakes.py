@@ -43,8 +43,8 @@ def test_the_highest_of_job_profile_and_rules_holds_and_the_trail_says_which(sta
     assert ends(stack, "stakes-") == {f"stakes-{id}": end for id, (*_, end) in expected.items()}
     assert stakes(stack, "stakes-") == {f"stakes-{id}": (level, by) for id, (_, _, level, by, _) in expected.items()}
     verify.everything(stack)  # they are in the chain
-    shown = stack.draftmill("show", "stakes-court", "--database.conninfo", stack.conninfo_of("draftmill_reader")).stdout
-    assert "  stakes      high\n  set by      stakes_rules[1] audience\n" in shown
+    shown = stack.draftmill("show", "--full", "stakes-court", "--database.conninfo", stack.conninfo_of("draftmill_reader")).stdout
+    assert "  Stakes        high, set by stakes_rules[1] audience\n" in shown
     (payload,), = stack.sql("SELECT convert_from(b.payload, 'UTF8') FROM draftmill.outbox b JOIN draftmill.job j USING (job_no) "
                             "WHERE id = 'stakes-segment' AND kind = 'opened'")
     review = json.loads(payload)

@@ -163,9 +163,9 @@ def test_a_result_that_never_reached_the_topic(stack):
 def test_show_says_when_its_job_does_not_verify(stack, change):
     with tampered(stack, f"UPDATE {change} WHERE job_no = {VICTIM}"):
         text, as_json = (stack.draftmill("show", *words, "victim", check=False) for words in ([], ["--json"]))
-        assert text.stdout.startswith("THIS JOB DOES NOT VERIFY") and f"table {change.split()[0]}" in text.stdout
-        assert text.returncode == as_json.returncode == 1 and "does not verify" in as_json.stderr
-        assert "VERIFY" not in stack.draftmill("show", "fellow").stdout
+        assert text.stdout.startswith("THIS JOB FAILS VERIFICATION") and f"table {change.split()[0]}" in text.stdout
+        assert text.returncode == as_json.returncode == 1 and "fails verification" in as_json.stderr
+        assert "VERIFICATION" not in stack.draftmill("show", "fellow").stdout
 
 
 def test_the_operator_submits_and_reports(stack):

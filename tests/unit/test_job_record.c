@@ -1,6 +1,7 @@
 /*
  * tests/unit/test_job_record.c - the record of a job that `draftmill show` loads and prints.
- * tests/data/job_record/NAME.json must print as NAME.txt. GOLDEN=1 rewrites those files.
+ * tests/data/job_record/NAME.json must print as NAME.txt, and with --full as NAME.full.txt.
+ * GOLDEN=1 rewrites those files.
  */
 #include "cmd/show/job_record.h"
 
@@ -32,28 +33,29 @@ static int free_arena(void **state)
 
 /* ---- as text ---- */
 
-static struct json *case_of(const char *name)
+static struct json *record_of(const char *name)
 {
 	struct str text;
-	struct json *file;
+	struct json *record;
 	struct err err = {""};
 
 	assert_int_equal(
 		file_read(a, arena_printf(a, "tests/data/job_record/%s.json", name).p, &text, &err),
 		ST_OK);
-	assert_int_equal(json_read(text, &file, &err), JSON_FINE);
-	return file;
+	assert_int_equal(json_read(text, &record, &err), JSON_FINE);
+	return record;
 }
 
-static void assert_shown_as_before(const char *name)
+static void assert_golden(const char *name, const char *suffix,
+			  void (*put)(const struct json *, struct terminal *))
 {
-	const char *path = arena_printf(a, "tests/data/job_record/%s.txt", name).p;
+	const char *path = arena_printf(a, "tests/data/job_record/%s%s", name, suffix).p;
 	struct terminal term = TERMINAL(false);
-	struct json *file = case_of(name);
+	struct json *record = record_of(name);
 	struct str want;
 	struct err err = {""};
 
-	job_record_text(file, &term);
+	put(record, &term);
 	if (getenv("GOLDEN")) {
 		FILE *f = fopen(path, "w");
 		assert_non_null(f);
@@ -63,7 +65,13 @@ static void assert_shown_as_before(const char *name)
 	assert_int_equal(file_read(a, path, &want, &err), ST_OK);
 	assert_string_equal(term.text.p, want.p);
 	buf_release(&term.text);
-	json_free(file);
+	json_free(record);
+}
+
+static void assert_shown_as_before(const char *name)
+{
+	assert_golden(name, ".txt", job_record_text);
+	assert_golden(name, ".full.txt", job_record_full_text);
 }
 
 static void an_ended_job_is_shown_from_task_to_events(void **state)
@@ -93,30 +101,30 @@ static void fields_of_a_draft_are_shown_separately(void **state)
 
 static void a_job_cannot_control_the_terminal(void **state)
 {
-	struct json *file = case_of("ended");
+	struct json *record = record_of("ended");
 	struct terminal term = TERMINAL(false);
 
-	job_record_text(file, &term);
+	job_record_full_text(record, &term);
 	for (size_t i = 0; i < term.text.n; i++) {
 		unsigned char c = (unsigned char)term.text.p[i];
 		assert_true(c == '\n' || c == '\t' || (c >= 0x20 && c != 0x7F));
 	}
 	assert_null(strstr(term.text.p, "\nCHECKS")); /* a variable tries to forge this line */
 	buf_release(&term.text);
-	json_free(file);
+	json_free(record);
 }
 
 static void with_colours_changes_are_red_and_green_without_brackets(void **state)
 {
-	struct json *file = case_of("ended");
+	struct json *record = record_of("ended");
 	struct terminal term = TERMINAL(true);
 
-	job_record_text(file, &term);
+	job_record_text(record, &term);
 	assert_non_null(strstr(term.text.p, "costs 5 \033[31mUSD\033[0m\033[32mEUR\033[0m."));
 	assert_null(strstr(term.text.p, "[-"));
 	assert_null(strstr(term.text.p, "{+"));
 	buf_release(&term.text);
-	json_free(file);
+	json_free(record);
 }
 
 /* ---- from the database ---- */
@@ -182,15 +190,15 @@ static int start_with_rows(void **state)
 static struct json *load(const char *name, const char *source)
 {
 	struct pg *pg;
-	struct json *file = NULL;
+	struct json *record = NULL;
 	struct err err = {""};
 	const char *conninfo = arena_printf(a, "%s user=draftmill_reader", database_conninfo()).p;
 
 	if (pg_connect(conninfo, "test", &pg, &err) != ST_OK ||
-	    job_record_load(pg, name, source, &file, &err) != ST_OK)
+	    job_record_load(pg, name, source, &record, &err) != ST_OK)
 		fail_msg("%s", err.text);
 	pg_free(pg);
-	return file;
+	return record;
 }
 
 static void assert_text(const struct json *object, const char *key, const char *want)
@@ -201,9 +209,9 @@ static void assert_text(const struct json *object, const char *key, const char *
 		fail_msg("%s is '%.*s', not '%s'", key, STR_ARG(got), want);
 }
 
-static const struct json *item(const struct json *file, const char *list, size_t i)
+static const struct json *item(const struct json *record, const char *list, size_t i)
 {
-	const struct json *items = json_get(file, list);
+	const struct json *items = json_get(record, list);
 
 	assert_true(i < json_size(items));
 	return json_item(items, i);
@@ -211,76 +219,79 @@ static const struct json *item(const struct json *file, const char *list, size_t
 
 static void a_job_is_found_by_its_number(void **state)
 {
-	struct json *file = load("5", NULL);
-	const struct json *outcome = json_get(file, "outcome");
+	struct json *record = load("5", NULL);
+	const struct json *outcome = json_get(record, "outcome");
 
-	assert_int_equal(job_record_kind(file), JOB_RECORD_JOB);
-	assert_text(json_get(file, "job"), "id", "a");
-	assert_text(json_get(file, "job"), "at", "2026-11-30T12:00:00.123+00:00");
-	assert_text(json_get(file, "request"), "task", "Write.");
-	assert_text(item(file, "drafts", 0), "text", "Text");
-	assert_text(json_item(json_get(item(file, "drafts", 0), "checks"), 0), "name", "length");
-	assert_text(json_item(json_get(item(file, "critiques", 0), "issues"), 0), "suggestion",
+	assert_int_equal(job_record_kind(record), JOB_RECORD_JOB);
+	assert_text(json_get(record, "job"), "id", "a");
+	assert_text(json_get(record, "job"), "at", "2026-11-30T12:00:00.123+00:00");
+	assert_text(json_get(record, "request"), "task", "Write.");
+	assert_text(item(record, "drafts", 0), "text", "Text");
+	assert_text(json_item(json_get(item(record, "drafts", 0), "checks"), 0), "name", "length");
+	assert_text(json_item(json_get(item(record, "critiques", 0), "issues"), 0), "suggestion",
 		    "Better");
 	assert_text(outcome, "reason",
 		    "the next call could exceed the job's cap of tokens or money");
 	assert_text(outcome, "chain_head", "abcd");
-	assert_int_equal(ask_number(outcome, "cost_micro_usd"), 16);
-	assert_text(item(file, "events", 0), "kind", "opened");
-	assert_int_equal(ask_number(item(file, "events", 0), "offset"), ROW_NULL);
-	assert_int_equal(ask_number(item(file, "events", 1), "offset"), 2);
-	assert_text(item(file, "conflicts", 0), "dead_letter_no", "11");
-	json_free(file);
+	assert_true(json_double(json_get(outcome, "cost_usd")) == 0.000016);
+	assert_text(json_get(record, "status"), "state", "needs_review");
+	assert_text(item(record, "events", 0), "kind", "opened");
+	assert_int_equal(ask_number(item(record, "events", 0), "offset"), ROW_NULL);
+	assert_int_equal(ask_number(item(record, "events", 1), "offset"), 2);
+	assert_text(item(record, "conflicts", 0), "dead_letter_no", "11");
+	json_free(record);
 }
 
 static void calls_count_every_intent(void **state)
 {
-	struct json *file = load("5", NULL);
+	struct json *record = load("5", NULL);
 
-	assert_int_equal(json_size(json_get(file, "calls")), 3);
-	assert_int_equal(ask_number(item(file, "calls", 0), "n_attempts"), 1);
-	assert_int_equal(ask_number(item(file, "calls", 0), "latency_ms"), 40);
-	assert_int_equal(ask_number(item(file, "calls", 1), "n_attempts"),
+	assert_int_equal(json_size(json_get(record, "calls")), 3);
+	assert_int_equal(ask_number(item(record, "calls", 0), "n_attempts"), 1);
+	assert_int_equal(ask_number(item(record, "calls", 0), "latency_ms"), 40);
+	assert_int_equal(ask_number(item(record, "calls", 1), "n_attempts"),
 			 2); /* step 1 and its attempt row */
-	assert_int_equal(ask_number(item(file, "calls", 2), "n_attempts"), 1); /* step 2 */
-	assert_text(item(file, "calls", 2), "role", "refiner");
-	assert_text(json_item(json_get(item(file, "calls", 1), "attempts"), 0), "reason", "intent");
-	assert_int_equal(ask_number(item(file, "takeovers", 0), "n_lost"), 2);
-	json_free(file);
+	assert_int_equal(ask_number(item(record, "calls", 2), "n_attempts"), 1); /* step 2 */
+	assert_text(item(record, "calls", 2), "role", "refiner");
+	assert_text(json_item(json_get(item(record, "calls", 1), "attempts"), 0), "reason",
+		    "intent");
+	assert_int_equal(ask_number(item(record, "takeovers", 0), "n_lost"), 2);
+	json_free(record);
 }
 
 static void a_running_job_has_its_worker(void **state)
 {
-	struct json *file = load("b", NULL);
+	struct json *record = load("b", NULL);
 
-	assert_int_equal(json_kind(json_get(file, "outcome")), JSON_NULL);
-	assert_text(json_get(file, "waits"), "host", "host-a");
-	assert_true(ask_true(json_get(file, "waits"), "alive"));
-	assert_int_equal(ask_number(item(file, "calls", 0), "n_attempts"), 0);
-	assert_text(json_get(file, "request"), "task", "Inner.");
-	json_free(file);
+	assert_int_equal(json_kind(json_get(record, "outcome")), JSON_NULL);
+	assert_text(json_get(record, "status"), "state", "running");
+	assert_text(json_get(record, "waits"), "host", "host-a");
+	assert_true(ask_true(json_get(record, "waits"), "alive"));
+	assert_int_equal(ask_number(item(record, "calls", 0), "n_attempts"), 0);
+	assert_text(json_get(record, "request"), "task", "Inner.");
+	json_free(record);
 }
 
 static void an_erased_job_is_shown_without_its_texts(void **state)
 {
-	struct json *file = load("7", NULL);
+	struct json *record = load("7", NULL);
 
-	assert_int_equal(json_kind(json_get(file, "request")), JSON_NULL);
-	assert_int_equal(json_kind(json_get(file, "waits")), JSON_NULL);
-	json_free(file);
+	assert_int_equal(json_kind(json_get(record, "request")), JSON_NULL);
+	assert_int_equal(json_kind(json_get(record, "waits")), JSON_NULL);
+	json_free(record);
 }
 
 static void an_id_of_two_sources_gives_both(void **state)
 {
-	struct json *file = load("a", NULL);
+	struct json *record = load("a", NULL);
 
-	assert_int_equal(job_record_kind(file), JOB_RECORD_SEVERAL);
-	assert_text(item(file, "jobs", 0), "outcome", "escalated");
-	assert_text(item(file, "jobs", 1), "source", "web");
-	json_free(file);
-	file = load("a", "crm");
-	assert_text(json_get(file, "job"), "job_no", "5");
-	json_free(file);
+	assert_int_equal(job_record_kind(record), JOB_RECORD_SEVERAL);
+	assert_text(item(record, "jobs", 0), "outcome", "escalated");
+	assert_text(item(record, "jobs", 1), "source", "web");
+	json_free(record);
+	record = load("a", "crm");
+	assert_text(json_get(record, "job"), "job_no", "5");
+	json_free(record);
 }
 
 static void a_dead_letter_is_found_by_number_id_or_key(void **state)
@@ -289,19 +300,19 @@ static void a_dead_letter_is_found_by_number_id_or_key(void **state)
 										 "12"};
 
 	for (int i = 0; i < 4; i++) {
-		struct json *file = load(name[i], NULL);
-		assert_int_equal(job_record_kind(file), JOB_RECORD_DEAD_LETTER);
-		assert_text(item(file, "dead_letters", 0), "dead_letter_no", want[i]);
-		json_free(file);
+		struct json *record = load(name[i], NULL);
+		assert_int_equal(job_record_kind(record), JOB_RECORD_DEAD_LETTER);
+		assert_text(item(record, "dead_letters", 0), "dead_letter_no", want[i]);
+		json_free(record);
 	}
 }
 
 static void an_unknown_name_gives_nothing(void **state)
 {
-	struct json *file = load("99999999999999999999", NULL); /* over 64 bits: an id */
+	struct json *record = load("99999999999999999999", NULL); /* over 64 bits: an id */
 
-	assert_int_equal(job_record_kind(file), JOB_RECORD_NONE);
-	json_free(file);
+	assert_int_equal(job_record_kind(record), JOB_RECORD_NONE);
+	json_free(record);
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, new_arena, free_arena)

@@ -1,6 +1,7 @@
 /*
- * tests/unit/test_report.c - the figures that `draftmill report` loads and prints.
- * tests/data/report/NAME.json must print as NAME.txt. GOLDEN=1 rewrites those files.
+ * tests/unit/test_report.c - the metrics that `draftmill report` loads and prints.
+ * tests/data/report/NAME.json must print as NAME.txt, and with --full as NAME.full.txt.
+ * GOLDEN=1 rewrites those files.
  */
 #include "cmd/report.h"
 
@@ -15,6 +16,7 @@
 #include "database.h"
 #include "db/ask.h"
 #include "loop/row.h"
+#include "loop/stop_reason.h"
 
 /* ---- as text ---- */
 
@@ -28,17 +30,17 @@ static struct str file_of(struct arena *a, const char *name)
 	return text;
 }
 
-static void assert_shown_as_before(const char *name)
+static void assert_golden(const char *name, const char *suffix, command_text_fn *put)
 {
 	struct arena *a = arena_new();
 	struct terminal term = TERMINAL(false);
 	struct json *figures;
 	struct err err;
-	const char *txt = arena_printf(a, "%s.txt", name).p;
+	const char *txt = arena_printf(a, "%s%s", name, suffix).p;
 
 	assert_int_equal(json_read(file_of(a, arena_printf(a, "%s.json", name).p), &figures, &err),
 			 JSON_FINE);
-	report_text(figures, &term);
+	put(figures, &term);
 	if (getenv("GOLDEN")) {
 		FILE *f = fopen(arena_printf(a, "tests/data/report/%s", txt).p, "w");
 		assert_non_null(f);
@@ -53,12 +55,54 @@ static void assert_shown_as_before(const char *name)
 
 static void figures_stand_in_columns(void **state)
 {
-	assert_shown_as_before("batch");
+	assert_golden("batch", ".txt", report_text);
+	assert_golden("batch", ".full.txt", report_full_text);
 }
 
 static void no_jobs_make_no_shares_and_no_means(void **state)
 {
-	assert_shown_as_before("empty");
+	assert_golden("empty", ".txt", report_text);
+	assert_golden("empty", ".full.txt", report_full_text);
+}
+
+/* Every line of the summary is present, the numbers are huge, and so is the batch name. */
+static void the_summary_fits_one_screen(void **state)
+{
+	static const char worst[] =
+		"{'batch': '%0200d', 'n_jobs': N, 'n_released': N, 'n_reflect': N, 'n_rejected': N,"
+		" 'n_needs_review': N, 'n_withdrawn': N, 'n_failed': N, 'n_running': N,"
+		" 'n_dead_letters': N, 'elapsed': {'p50_ms': N, 'p95_ms': N},"
+		" 'spent': {'n_jobs': N, 'cost_usd': N, 'cost_usd_per_output': N},"
+		" 'violations': {'n_jobs': N, 'n_refined': N, 'n_before': N, 'n_after': N},"
+		" 'outcomes': [R, R, R, R, R]}";
+	struct arena *a = arena_new();
+
+	for (int reason = 0; reason < N_STOP_REASONS; reason++) {
+		struct buf text = BUF(1 << 16);
+		struct terminal term = TERMINAL(false);
+		struct json *report;
+		struct err err;
+		int n_lines = 0;
+
+		for (const char *c = arena_printf(a, worst, 0).p; *c; c++) {
+			if (*c == 'N')
+				buf_puts(&text, "9999999999");
+			else if (*c == 'R')
+				buf_printf(&text, "{\"stop_reason\": \"%s\", \"n\": 9999999999}",
+					   stop_reason_names[reason]);
+			else
+				buf_putc(&text, *c == '\'' ? '"' : *c);
+		}
+		assert_int_equal(json_read(arena_take(a, &text), &report, &err), JSON_FINE);
+		report_text(report, &term);
+		for (const char *line = term.text.p; *line;
+		     line = strchr(line, '\n') + 1, n_lines++)
+			assert_in_range(strcspn(line, "\n"), 0, 80);
+		assert_in_range(n_lines, 15, 24);
+		buf_release(&term.text);
+		json_free(report);
+	}
+	arena_free(a);
 }
 
 /* ---- from the database ---- */
@@ -173,7 +217,7 @@ static void a_batch_counts_its_own_jobs(void **state)
 	struct json *r = load("b");
 
 	assert_number(r, "n_jobs", 21);
-	assert_number(r, "n_open", 1);
+	assert_number(r, "n_running", 1);
 	assert_int_equal(json_size(json_get(r, "outcomes")), 1);
 	assert_number(json_item(json_get(r, "outcomes"), 0), "n", 20);
 	assert_number(json_item(json_get(r, "dead_letters"), 0), "n", 1);
@@ -311,8 +355,8 @@ static void tokens_and_money_are_those_of_the_outcomes(void **state)
 	assert_number(s, "input_tokens", 2000);
 	assert_number(s, "cached_tokens", 800);
 	assert_number(s, "output_tokens", 400);
-	assert_number(s, "cost_micro_usd", 600);
-	assert_number(s, "cost_micro_usd_per_job", 30);
+	assert_true(json_double(json_get(s, "cost_usd")) == 0.0006);
+	assert_true(json_double(json_get(s, "cost_usd_per_job")) == 0.00003);
 	json_free(r);
 }
 
@@ -335,6 +379,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(figures_stand_in_columns),
+		cmocka_unit_test(the_summary_fits_one_screen),
 		cmocka_unit_test(no_jobs_make_no_shares_and_no_means),
 		cmocka_unit_test(queries_run_without_jit),
 		cmocka_unit_test(a_batch_counts_its_own_jobs),

@@ -12,6 +12,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { PRINTF_BYTES_MAX = 512, KEY_BYTES_MAX = 64, REPLACEMENT_CHARACTER = 0xFFFD };
@@ -105,7 +106,7 @@ void terminal_text(struct terminal *term, struct str s)
 
 	for (; (c = text_next(s, &at)) >= 0; from = at) {
 		if (!term->is_in_line)
-			buf_puts(&term->text, "  | ");
+			buf_printf(&term->text, "  %*s| ", term->indent, "");
 		term->is_in_line = c != '\n';
 		if (c == '\n' || c == '\t')
 			buf_putc(&term->text, (char)c);
@@ -193,6 +194,15 @@ static void put_integer(struct buf *out, int64_t n, const struct slot *slot)
 		put_word(out, n, slot->word);
 }
 
+static void put_time(struct buf *out, int64_t unix_ms)
+{
+	struct tm utc;
+	char text[32];
+
+	strftime(text, sizeof(text), "%F %T UTC", gmtime_r(&(time_t){unix_ms / 1000}, &utc));
+	buf_puts(out, text);
+}
+
 static void put_slot(struct terminal *term, const struct slot *slot)
 {
 	const enum json_kind kind = json_kind(slot->value);
@@ -212,7 +222,7 @@ static void put_slot(struct terminal *term, const struct slot *slot)
 	else if (kind != JSON_STRING)
 		buf_str(&cell.text, slot->instead);
 	else if (slot->style == '@' && timestamp_read(json_str(slot->value), &unix_ms))
-		timestamp_write(&cell.text, unix_ms);
+		put_time(&cell.text, unix_ms);
 	else
 		terminal_line(&cell, slot->max_bytes ? str_cut(json_str(slot->value),
 							       (size_t)slot->max_bytes)

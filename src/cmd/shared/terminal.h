@@ -16,6 +16,7 @@ struct terminal {
 	struct buf text;
 	bool colour;	 /* without it, terminal_ink() writes nothing */
 	bool is_in_line; /* terminal_text() has begun a line and not ended it */
+	int indent;	 /* extra spaces before the bar of terminal_text() */
 };
 
 enum { TERMINAL_BYTES_MAX = 256 << 20 };
@@ -71,7 +72,7 @@ void terminal_text_end(struct terminal *);
  *	{key%}      permille as a percentage: "12.5%"
  *	{key~}      milliseconds as seconds: "0.25 s"
  *	{key#call}  "1 call" or "2 calls"
- *	{key@}      a PostgreSQL timestamp, written as timestamp_write() does
+ *	{key@}      a PostgreSQL timestamp, written as "2026-11-30 12:00:00 UTC"
  *	[...]       left out if a member in it is null, 0, "" or absent
  *	*...*       bold
  */

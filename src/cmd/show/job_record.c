@@ -1,5 +1,5 @@
 /*
- * cmd/show/job_record.c - finds the job that a name stands for, and loads its job record.
+ * cmd/show/job_record.c - finds a job by its id or number, and loads its record.
  */
 #include "job_record.h"
 
@@ -16,7 +16,7 @@ static const char candidates_sql[] =
 	"  select j.job_no::text, source, id, revision, j.at, batch, outcome "
 	"  from draftmill.job j left join draftmill.outcome o on o.job_no = j.job_no "
 	"  where (j.job_no = $1::bigint or id = $2) and ($3::text is null or source = $3) "
-	"    and (j.job_no = $1::bigint " /* an id names the last round */
+	"    and (j.job_no = $1::bigint " /* an id refers to the latest round */
 	"      or not exists (select from draftmill.job n where n.parent_no = j.job_no)) "
 	"  order by j.job_no limit 100) x), "
 	"'dead_letters', (select coalesce(json_agg(x), '[]') from ( "
@@ -24,18 +24,48 @@ static const char candidates_sql[] =
 	"    l.partition, l.\"offset\", "
 	"    octet_length(value) as n_bytes, encode(value_sha, 'hex') as value_sha, "
 	"      first_job_no::text, "
-	"    encode(first_sha, 'hex') as first_sha, event_id, s.at as sent_at "
+	"    encode(first_sha, 'hex') as first_sha, event_id, s.at as sent_at, "
+	"    z.at as erased_at, z.login as erased_by "
 	"  from draftmill.dead_letter l "
+	"    left join draftmill.erasure z on z.job_no = dead_letter_no "
 	"    left join draftmill.outbox b on b.job_no = dead_letter_no "
 	"    left join draftmill.outbox_sent s on s.job_no = dead_letter_no "
 	"  where (dead_letter_no = $1::bigint or id = $2 or l.key = convert_to($2, 'UTF8')) "
 	"    and ($3::text is null or source = $3) "
 	"  order by dead_letter_no limit 100) x))";
 
-/* $1 is the job's number, and $2 maps stop reasons to their sentences. A call has no row of its own
- * until it ends. So calls are found in the actions of the steps, such as "call critic 1". */
+/* $1 is the job's number, and $2 maps stop reasons to their sentences. A call has no row
+ * until it ends, so calls are taken from the actions of the steps, such as "call critic 1". */
 static const char record_sql[] =
 	"select json_build_object( "
+	"'status', (select row_to_json(x) from ( "
+	"  select case "
+	"      when r.job_no is not null then case d.verdict "
+	"        when 'approve' then 'approved' when 'edit' then 'edited' else 'released' end "
+	"      when p.job_no is not null then 'replaced' "
+	"      when o.job_no is null then "
+	"        case when t.parked_for is null then 'running' else 'parked' end "
+	"      when draftmill.is_canceled_or_superseded(stop_reason) then 'withdrawn' "
+	"      when outcome = 'failed' then 'failed' "
+	"      when d.state = 'pending' then 'pending' "
+	"      when e.job_no is null then 'needs_review' "
+	"      when e.n is null then 'closed' "
+	"      when d.verdict = 'reject' then 'rejected' else 'revised' end as state, "
+	"    coalesce(r.ready_at, p.at, e.at, d.due_at, o.at) as at, d.reviewer, d.verdict, "
+	"    case when e.reason is not null and e.n is null then draftmill.closed_message(e.reason) end "
+	"      as detail, "
+	"    coalesce(p.by_job_no, (select min(job_no) from draftmill.job "
+	"      where id = j.id and parent_no = j.job_no))::text as next_job_no, "
+	"    z.at as erased_at, z.login as erased_by "
+	"  from draftmill.job j left join draftmill.outcome o using (job_no) "
+	"    left join draftmill.release r using (job_no) "
+	"    left join draftmill.replacement p using (job_no) "
+	"    left join draftmill.review_end e using (job_no) "
+	"    left join draftmill.erasure z using (job_no) "
+	"    left join draftmill.queue t on t.job_no = j.job_no and t.kind = 'run' "
+	"    left join draftmill.v_decision d on d.job_no = j.job_no "
+	"      and d.state in ('pending', 'final') "
+	"  where j.job_no = $1::bigint) x), "
 	"'job', (select row_to_json(x) from ( "
 	"  select job_no::text, source, id, revision, batch, tenant, data_subject, tags::json, profile, "
 	"    nullif(round, 0) as round, parent_no::text, "
@@ -66,10 +96,10 @@ static const char record_sql[] =
 	"  from draftmill.step where job_no = $1::bigint and (better is not null "
 	"    or chosen_by is not null)) x), "
 	"'calls', (select coalesce(json_agg(x order by call_no), '[]') from ( "
-	"  select o.call_no, o.role, o.at as opened_at, requested_model, model, class, http_status, "
-	"    finish_reason, request_id, "
-	"    input_tokens, cached_tokens, output_tokens, cost_micro_usd, latency_ms, n_spans, n_edits, "
-	"      rejected, "
+	"  select o.call_no, s.step_no, o.role, o.at as opened_at, requested_model, model, class, "
+	"    http_status, finish_reason, request_id, "
+	"    input_tokens, cached_tokens, output_tokens, trim_scale(cost_micro_usd / 1e6) as cost_usd, "
+	"    latency_ms, n_spans, n_edits, rejected, "
 	"    (select count(*) from draftmill.v_intent i where i.job_no = $1::bigint "
 	"      and i.call_no = o.call_no) as n_attempts, "
 	"    (select coalesce(json_agg(a order by attempt_no), '[]') from ( "
@@ -82,25 +112,21 @@ static const char record_sql[] =
 	"      where job_no = $1::bigint and action like 'call %' group by 1) o "
 	"    left join draftmill.step s on s.job_no = $1::bigint and s.call_no = o.call_no) x), "
 	"'takeovers', (select coalesce(json_agg(x order by step_no), '[]') from ( "
-	"  select step_no, at, worker_id, (lost & 255) + (lost >> 8) as n_lost, cost_micro_usd, "
-	"    requested_model, models::json "
+	"  select step_no, at, worker_id, (lost & 255) + (lost >> 8) as n_lost, "
+	"    trim_scale(cost_micro_usd / 1e6) as cost_usd, requested_model, models::json "
 	"  from draftmill.step where job_no = $1::bigint and input = 'resumed') x), "
 	"'outcome', (select row_to_json(x) from ( "
 	"  select outcome, stop_reason, concat($2::json ->> stop_reason, "
 	"    '" STOP_ADVICE "' || cap) as reason, "
 	"    draft_no, score, n_iterations, n_calls, input_tokens, "
-	"    cached_tokens, output_tokens, cost_micro_usd, active_ms, at, encode(head, "
-	"      'hex') as chain_head "
+	"    cached_tokens, output_tokens, trim_scale(cost_micro_usd / 1e6) as cost_usd, "
+	"    active_ms, at, encode(head, 'hex') as chain_head "
 	"  from draftmill.outcome where job_no = $1::bigint) x), "
 	"'decisions', (select coalesce(json_agg(x order by n), '[]') from ( "
 	"  select n, v.decision_id, v.verdict, v.reviewer, v.login, v.at, v.due_at, state, reason, "
 	"    detail, note, override::json, body as text, fields::json "
 	"  from draftmill.v_decision v join draftmill.decision using (job_no, n) "
 	"  where job_no = $1::bigint) x), "
-	"'review_end', (select row_to_json(x) from ( "
-	"  select reason, at, case when n is null then draftmill.closed_message(reason) end as detail, "
-	"    reason in ('approve', 'edit') as may_be_sent "
-	"  from draftmill.review_end where job_no = $1::bigint) x), "
 	"'waits', (select row_to_json(x) from ( "
 	"  select t.worker_id, host, w.worker_id is not null and ended_at is null as alive, "
 	"    parked_for, parked_on, parked_until "
@@ -159,12 +185,12 @@ enum status job_record_load(struct pg *pg, const char *name, const char *source,
 	return status;
 }
 
-enum job_record job_record_kind(const struct json *file)
+enum job_record job_record_kind(const struct json *record)
 {
-	size_t n_job = json_size(json_get(file, "jobs"));
-	size_t n_dead_letter = json_size(json_get(file, "dead_letters"));
+	size_t n_job = json_size(json_get(record, "jobs"));
+	size_t n_dead_letter = json_size(json_get(record, "dead_letters"));
 
-	if (json_get(file, "job"))
+	if (json_get(record, "job"))
 		return JOB_RECORD_JOB;
 	if (n_job + n_dead_letter == 0)
 		return JOB_RECORD_NONE;

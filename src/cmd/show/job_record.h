@@ -1,11 +1,12 @@
 /*
- * cmd/show/job_record.h - everything that the trail knows about one job.
+ * cmd/show/job_record.h - everything that the audit trail holds about one job.
  *
- * A job record is one JSON object. One query makes it, so it shows one moment. Its members are job,
- * request, drafts, critiques, comparisons, calls, takeovers, outcome, decisions, review_end, waits,
- * events and conflicts. `outcome` is null while the job runs, and `waits` is null after that.
+ * A job record is one JSON object, read by a single query so that it is consistent. Its members are
+ * status, job, request, drafts, critiques, comparisons, calls, takeovers, outcome, decisions, waits,
+ * events and conflicts. `outcome` is null while the job runs, and `waits` is null afterward.
+ * Money is in dollars, and durations are in milliseconds.
  *
- * If a name fits no job or several, the object lists what fits, as {"jobs", "dead_letters"}.
+ * If a name does not match exactly one job, the object lists the matches: {"jobs", "dead_letters"}.
  */
 #ifndef CMD_SHOW_JOB_RECORD_H
 #define CMD_SHOW_JOB_RECORD_H
@@ -21,7 +22,11 @@ enum job_record { JOB_RECORD_JOB, JOB_RECORD_DEAD_LETTER, JOB_RECORD_NONE, JOB_R
 enum status job_record_load(struct pg *, const char *name, const char *source, struct json **out,
 			    struct err *err) MUST_CHECK;
 
-enum job_record job_record_kind(const struct json *);
-void job_record_text(const struct json *, struct terminal *);
+enum job_record job_record_kind(const struct json *record);
+
+/* Prints the status, the output and a compact history. */
+void job_record_text(const struct json *record, struct terminal *);
+/* Also prints each draft in full, the task, the model calls and the events. */
+void job_record_full_text(const struct json *record, struct terminal *);
 
 #endif

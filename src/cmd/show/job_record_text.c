@@ -1,35 +1,31 @@
 /*
- * cmd/show/job_record_text.c - writes a job record for a person.
- * The forms are those of terminal_fill(), and their slots name the columns of job_record.c's queries.
+ * cmd/show/job_record_text.c - prints a job record: its status, output, history and details.
+ *
+ * The templates are those of terminal_fill(), and their slots name columns of the queries in
+ * job_record.c.
  */
 #include "job_record.h"
 
-#include "base/text.h"
 #include "check/text/similarity.h"
 #include "db/ask.h"
+#include "db/trail.h"
 #include "llm/wire/wire.h"
 #include "loop/compare.h"
 #include "loop/refinement.h"
 #include "loop/unwrap.h"
 
-#define RECORD "{topic} partition {partition} offset {offset}"
+#define KAFKA_POSITION "{topic} partition {partition} offset {offset}"
+#define ERASURE "[Its content was erased by {erased_by} at {erased_at@}.\n]"
 
-/* ---- what was asked for ---- */
+enum { CONTEXT_BYTES = 30 }; /* of unchanged text on each side of an edit */
 
-static const char job_form[] = "*JOB {job_no}*\n"
-			       "[  id          {id}\n]"
-			       "[  source      {source}\n]"
-			       "[  revision    {revision}\n]"
-			       "[  round       {round}, after a person sent back job {parent_no}\n]"
-			       "[  batch       {batch}\n]"
-			       "[  tenant      {tenant}\n]"
-			       "[  data_subject     {data_subject}\n]"
-			       "  profile     {profile} {profile_sha.12}\n"
-			       "[  arm         {arm}\n]"
-			       "[  stakes      {stakes}\n]"
-			       "[  set by      {stakes_source}\n]"
-			       "[  not after   {not_after@}\n]"
-			       "  received    {at@} from " RECORD "\n";
+struct page {
+	struct terminal *term;
+	const struct json *record;
+	bool is_full;
+};
+
+/* ---- texts and edits ---- */
 
 static void put_text(struct terminal *term, struct str text)
 {
@@ -37,460 +33,598 @@ static void put_text(struct terminal *term, struct str text)
 	terminal_text_end(term);
 }
 
-static void put_given_issues(struct terminal *term, const struct json *issues)
+static void put_marked(struct terminal *term, struct str text, enum ink ink, const char *before,
+		       const char *after)
 {
-	if (json_size(issues))
-		terminal_fill(term, issues, "\n*CHANGES THAT WERE ASKED FOR*\n");
-	for (size_t i = 0; i < json_size(issues); i++) {
-		const struct json *issue = json_item(issues, i);
+	terminal_text(term, str_c(term->colour ? "" : before));
+	terminal_ink(term, ink);
+	terminal_text(term, text);
+	terminal_ink(term, INK_PLAIN);
+	terminal_text(term, str_c(term->colour ? "" : after));
+}
 
-		terminal_fill(term, issue,
-			      json_kind(issue) == JSON_STRING
-				      ? "  - {}\n"
-				      : "  - [\"{snippet}\" -> ]{suggestion}\n");
+/* Returns the start of @text, up to a line break or the last whole word that fits. */
+static struct str context_after_edit(struct str text)
+{
+	const struct str head = str_cut(text, CONTEXT_BYTES);
+	const char *end = memchr(head.p, '\n', head.n);
+
+	if (!end && head.n < text.n)
+		end = memrchr(head.p, ' ', head.n);
+	return end ? str_sub(head, 0, (size_t)(end - head.p)) : head;
+}
+
+/* Returns the end of @text, from a line break or the first whole word that fits. */
+static struct str context_before_edit(struct str text)
+{
+	const size_t skip = text.n > CONTEXT_BYTES ? str_cut(text, text.n - CONTEXT_BYTES).n : 0;
+	const struct str tail = str_sub(text, skip, text.n - skip);
+	const char *start = memrchr(tail.p, '\n', tail.n);
+
+	if (!start && skip)
+		start = memchr(tail.p, ' ', tail.n);
+	return start ? (struct str){start + 1, (size_t)(tail.p + tail.n - start - 1)} : tail;
+}
+
+/* Prints only those parts of an unchanged passage that are next to an edit. */
+static void put_context(struct terminal *term, struct str text, bool follows_edit,
+			bool precedes_edit)
+{
+	const struct str head = follows_edit ? context_after_edit(text) : str_sub(text, 0, 0);
+	const struct str tail = precedes_edit ? context_before_edit(text) : str_sub(text, 0, 0);
+
+	if (head.n + tail.n + 1 >= text.n) {
+		terminal_text(term, text);
+		return;
 	}
+	terminal_text(term, head);
+	if (follows_edit && text.p[head.n] != '\n')
+		terminal_text(term, str_c(" ..."));
+	terminal_text_end(term);
+	if (precedes_edit && text.p[text.n - tail.n - 1] != '\n')
+		terminal_text(term, str_c("... "));
+	terminal_text(term, tail);
+}
+
+/* Prints @after with its differences from @before, or as it is if @before is absent. */
+static void put_diff(const struct page *p, struct str before, struct str after)
+{
+	if (!before.p) {
+		put_text(p->term, after);
+		return;
+	}
+
+	struct arena *a = arena_new();
+	int n;
+	const struct diff *run = diff_words(a, before, after, &n);
+
+	for (int i = 0; i < n; i++) {
+		if (run[i].kind == DIFF_CUT)
+			put_marked(p->term, run[i].text, INK_RED, "[-", "-]");
+		else if (run[i].kind != DIFF_KEPT)
+			put_marked(p->term, run[i].text, INK_GREEN, "{+", "+}");
+		else if (p->is_full)
+			terminal_text(p->term, run[i].text);
+		else
+			put_context(p->term, run[i].text, i > 0, i < n - 1);
+	}
+	terminal_text_end(p->term);
+	arena_free(a);
+}
+
+/* Returns one field of a draft. The member `fields` holds its offset and length in bytes. */
+static struct str field_of(const struct json *draft, const char *name)
+{
+	const struct json *range = json_get(json_get(draft, "fields"), name);
+
+	if (json_kind(range) != JSON_ARRAY || json_size(range) != 2 ||
+	    json_kind(json_item(range, 0)) != JSON_INT ||
+	    json_kind(json_item(range, 1)) != JSON_INT)
+		return str_c(NULL);
+	return str_sub(ask_text(draft, "text"), (size_t)json_int(json_item(range, 0)),
+		       (size_t)json_int(json_item(range, 1)));
+}
+
+/* Prints a draft or a reviewer's edit, compared with @earlier unless that is NULL. */
+static void put_version(const struct page *p, const struct json *earlier,
+			const struct json *version)
+{
+	const struct json *fields = json_get(version, "fields"), *range;
+	struct str name;
+
+	if (!ask_text(version, "text").p)
+		return;
+	if (!json_size(fields))
+		put_diff(p, ask_text(earlier, "text"), ask_text(version, "text"));
+	for (size_t i = 0; i < json_size(fields) && json_member(fields, i, &name, &range); i++) {
+		const struct str before = field_of(earlier, name.p);
+		const struct str after = field_of(version, name.p);
+
+		if (before.p && str_eq(before, after) && !p->is_full)
+			continue;
+		terminal_printf(p->term, "  %*s%.*s:\n", p->term->indent, "", STR_ARG(name));
+		put_diff(p, before, after);
+	}
+}
+
+/* Returns the draft whose number is in the member @key of @row, or NULL. */
+static const struct json *draft_of(const struct page *p, const struct json *row, const char *key)
+{
+	const struct json *drafts = json_get(p->record, "drafts");
+	const int64_t no = ask_number(row, key);
+
+	return no >= 0 && (size_t)no < json_size(drafts) ? json_item(drafts, (size_t)no) : NULL;
+}
+
+/* ---- status and output ---- */
+
+static const struct state {
+	const char *name;
+	enum { RELEASED, STOPPED, OTHER } kind; /* STOPPED: the outcome explains the state */
+	const char *template;
+} states[] = {
+	{"released", RELEASED, "*released automatically at {at@}*\n"},
+	{"approved", RELEASED, "*approved and released by {reviewer} at {at@}*\n"},
+	{"edited", RELEASED, "*edited and released by {reviewer} at {at@}*\n"},
+	{"running", OTHER, "*running*\n"},
+	{"parked", OTHER, "*parked*\n"},
+	{"needs_review", STOPPED, "*needs review*\n"},
+	{"pending", OTHER,
+	 "*decision pending*\n{reviewer} chose \"{verdict}\". "
+	 "Unless it is undone, it takes effect at {at@}.\n"},
+	{"rejected", OTHER, "*rejected by {reviewer} at {at@}*\n"},
+	{"revised", OTHER,
+	 "*changes requested by {reviewer} at {at@}*\n"
+	 "[For the next round, run `draftmill show {next_job_no}`.\n]"},
+	{"replaced", OTHER,
+	 "*replaced at {at@}*\nFor the new job, run `draftmill show {next_job_no}`.\n"},
+	{"closed", OTHER, "*closed without a decision at {at@}*\n{detail}\n"},
+	{"withdrawn", STOPPED, "*withdrawn at {at@}*\n"},
+	{"failed", STOPPED, "*failed at {at@}*\n"},
+};
+
+static const char *const parking_reasons[][2] = {
+	{PARKED_FOR_MODEL, "It resumes when its model is available again.\n"},
+	{PARKED_FOR_RETRY, "A call failed, and will be retried after {parked_until@}.\n"},
+	{PARKED_FOR_SETTINGS, "It resumes when a worker has the models and tools that it needs.\n"},
+	{PARKED_FOR_BUDGET, "It resumes when the budget of its batch is raised.\n"},
+	{PARKED_FOR_DAY, "It resumes at 00:00 UTC, or when the daily spending cap is raised.\n"},
+	{PARKED_FOR_FLEX, "The flex tier is full. It will try again after {parked_until@}.\n"},
+	{PARKED_FOR_PAUSE, "Its batch is paused. `draftmill batch` shows why.\n"},
+	{PARKED_FOR_TURN, "It resumes when a worker has capacity for its batch.\n"},
+};
+
+/* Explains what an unfinished job is waiting for. */
+static void put_progress(const struct page *p)
+{
+	const struct json *waits = json_get(p->record, "waits");
+	const struct json *calls = json_get(p->record, "calls");
+
+	if (json_kind(waits) != JSON_OBJECT) {
+		terminal_printf(p->term, "It is missing from the queue. To restore it, call "
+					 "draftmill.requeue() as draftmill_owner.\n");
+		return;
+	}
+	for (size_t i = 0; i < sizeof(parking_reasons) / sizeof(*parking_reasons); i++) {
+		if (str_is(ask_text(waits, "parked_for"), parking_reasons[i][0])) {
+			terminal_fill(p->term, waits, parking_reasons[i][1]);
+			return;
+		}
+	}
+	if (!ask_true(waits, "alive")) {
+		terminal_printf(p->term, "It is waiting for a worker to take it over.\n");
+		return;
+	}
+	for (size_t i = 0; i < json_size(calls); i++) {
+		const struct json *call = json_item(calls, i);
+
+		if (!ask_text(call, "class").p)
+			terminal_fill(
+				p->term, call,
+				ask_number(call, "n_attempts")
+					? "It is waiting for the {role} to respond.\n"
+					: "It is waiting for a free slot to call the {role}.\n");
+	}
+}
+
+static void put_outcome(const struct page *p, const char *prefix)
+{
+	terminal_printf(p->term, "%s", prefix);
+	terminal_fill(p->term, json_get(p->record, "outcome"),
+		      "Outcome: {outcome} ({stop_reason})[, because {reason}]\n");
+}
+
+static const struct state *state_of(const struct page *p)
+{
+	const struct str name = ask_text(json_get(p->record, "status"), "state");
+
+	for (size_t i = 0; i < sizeof(states) / sizeof(*states); i++)
+		if (str_is(name, states[i].name))
+			return &states[i];
+	BUG("a job record has the unknown state '%.*s'", STR_ARG(name));
+}
+
+static bool has_ended(const struct page *p)
+{
+	return json_kind(json_get(p->record, "outcome")) == JSON_OBJECT;
+}
+
+static void put_status(const struct page *p)
+{
+	const struct json *job = json_get(p->record, "job");
+	const struct json *status = json_get(p->record, "status");
+
+	terminal_fill(p->term, job, ask_text(job, "id").p ? "*{id}:* " : "*Job {job_no}:* ");
+	terminal_fill(p->term, status, state_of(p)->template);
+	if (state_of(p)->kind == STOPPED)
+		put_outcome(p, "");
+	if (strcmp(state_of(p)->name, "needs_review") == 0)
+		terminal_printf(p->term,
+				"A reviewer can approve, edit or reject it in `draftmill ui`.\n");
+	if (!has_ended(p))
+		put_progress(p);
+	terminal_fill(p->term, status, ERASURE);
+}
+
+/* Prints the released output, or else the draft that is closest to becoming one. */
+static void put_output(const struct page *p)
+{
+	const struct json *drafts = json_get(p->record, "drafts");
+	const struct json *decisions = json_get(p->record, "decisions");
+	const struct json *version = draft_of(p, json_get(p->record, "outcome"), "draft_no");
+	const char *heading = "\n*DRAFT {draft_no} (not released)*\n";
+
+	if (!has_ended(p) && json_size(drafts))
+		version = json_item(drafts, json_size(drafts) - 1);
+	if (state_of(p)->kind == RELEASED) {
+		heading = "\n*OUTPUT*\n";
+		for (size_t i = 0; i < json_size(decisions); i++) {
+			const struct json *d = json_item(decisions, i);
+
+			if (str_is(ask_text(d, "state"), "final") && ask_text(d, "text").p)
+				version = d;
+		}
+	}
+	if (!ask_text(version, "text").p)
+		return;
+	terminal_fill(p->term, version, heading);
+	put_version(p, NULL, version);
+}
+
+/* ---- history ---- */
+
+static void put_draft(const struct page *p, const struct json *draft)
+{
+	const struct json *earlier = draft_of(p, draft, "from_draft_no");
+	const struct json *checks = json_get(draft, "checks");
+
+	terminal_fill(p->term, draft, "  *Draft {draft_no}*");
+	if (earlier)
+		terminal_fill(p->term, draft, ", refined from draft {from_draft_no}");
+	else
+		terminal_printf(p->term, ask_number(draft, "step_no") == 0
+						 ? ", supplied with the job"
+						 : ", generated");
+	terminal_fill(p->term, draft, "[, confidence {confidence_permille%}]\n");
+	if (earlier || p->is_full)
+		put_version(p, earlier, draft);
+	for (size_t i = 0; i < json_size(checks); i++) {
+		const struct json *check = json_item(checks, i);
+
+		if (!ask_true(check, "ok"))
+			terminal_fill(p->term, check,
+				      ask_true(check, "hard")
+					      ? "    Failed check \"{name}\": {detail}\n"
+					      : "    Failed soft check \"{name}\": {detail}\n");
+	}
+}
+
+static void put_issue(struct terminal *term, const struct json *issue)
+{
+	terminal_fill(term, issue,
+		      "    Issue: [{category}, ]severity {severity}[, source {source}]"
+		      "[, cites unknown source {invalid_citation}]\n");
+	terminal_fill(term, issue,
+		      ask_number(issue, "at") >= 0 ? "[      \"{snippet}\"\n]"
+						   : "[      \"{snippet}\" (not in the draft)\n]");
+	terminal_fill(term, issue, "[      -> {suggestion}\n]");
+}
+
+/* Prints a critique, or the findings of a tool. */
+static void put_critique(const struct page *p, const struct json *critique)
+{
+	const struct json *issues = json_get(critique, "issues");
+	const struct str shape = ask_text(critique, "shape");
+	const bool is_tool = ask_text(critique, "tool").p, is_valid = ask_true(critique, "valid");
+
+	if (is_tool && is_valid && !json_size(issues))
+		return;
+	terminal_fill(p->term, critique, "  *{tool|Critic}* on draft {draft_no}: ");
+	terminal_fill(p->term, critique,
+		      !is_valid ? "invalid response[ ({invalid_reason})]\n"
+		      : is_tool ? "{n_issue#finding}\n"
+				: "{verdict}[, score {score}]\n");
+	if (p->is_full || (!json_size(issues) && !str_is(ask_text(critique, "verdict"), "pass")))
+		put_text(p->term, ask_text(critique, "reasons"));
+	for (size_t i = 0; i < json_size(issues); i++)
+		put_issue(p->term, json_item(issues, i));
+	terminal_fill(p->term, critique,
+		      "[    {n_unlisted#rating} reported a problem without listing an issue\n]");
+	if (!p->is_full)
+		return;
+	terminal_fill(p->term, critique, "[    {n_cut#less severe issue} omitted\n]");
+	if (shape.p && !str_is(shape, shape_names[SHAPE_whole]))
+		terminal_fill(p->term, critique, "    The JSON was extracted from: {shape}\n");
+}
+
+/* Prints which of two candidates the critic preferred, and which one was chosen. */
+static void put_comparison(const struct page *p, const struct json *comparison)
+{
+	const struct str chosen_by = ask_text(comparison, "chosen_by");
+
+	terminal_fill(p->term, comparison, "[  *Critic* compared the candidates: {better}\n]");
+	put_text(p->term, ask_text(comparison, "better_reasons"));
+	if (chosen_by.p) {
+		terminal_fill(p->term, comparison, "  *Chose draft {chosen_draft_no}*");
+		terminal_say(p->term, ": {}\n", str_c(compare_explain(chosen_by)));
+	}
+}
+
+static void put_rejected_refinement(const struct page *p, const struct json *call)
+{
+	const struct str reason = ask_text(call, "rejected");
+
+	if (!reason.p)
+		return;
+	terminal_fill(p->term, call, "  *Refinement rejected* ({rejected})");
+	terminal_say(p->term, ": {}\n", str_c(refinement_explain(reason)));
+}
+
+static void put_decision(const struct page *p, const struct json *decision)
+{
+	terminal_fill(p->term, decision, "  *Review* by {reviewer}: {verdict}");
+	if (!str_is(ask_text(decision, "state"), "final"))
+		terminal_fill(p->term, decision, " ({state})");
+	terminal_fill(p->term, decision, "\n[    {detail}\n][    Note: {note}\n]");
+	terminal_fill_each(p->term, json_get(decision, "override"),
+			   "    Overrode the failed check \"{}\"\n");
+	put_version(p, draft_of(p, json_get(p->record, "outcome"), "draft_no"), decision);
+	if (p->is_full)
+		terminal_fill(p->term, decision,
+			      "    Decision {decision_id}, login {login}\n"
+			      "    Made at {at@}, undo deadline {due_at@}\n");
+}
+
+/* Merges the lists of the record by step number. Within a step, the order below applies. */
+static void put_steps(const struct page *p)
+{
+	struct list {
+		const struct json *rows;
+		void (*put)(const struct page *, const struct json *row);
+		size_t next;
+	} lists[] = {
+		{json_get(p->record, "drafts"), put_draft, 0},
+		{json_get(p->record, "comparisons"), put_comparison, 0},
+		{json_get(p->record, "critiques"), put_critique, 0},
+		{json_get(p->record, "calls"), put_rejected_refinement, 0},
+	};
+
+	for (;;) {
+		struct list *first = NULL;
+		int64_t first_step = INT64_MAX;
+
+		for (struct list *l = lists; l < lists + sizeof(lists) / sizeof(*lists); l++) {
+			if (l->next == json_size(l->rows))
+				continue;
+
+			const int64_t step = ask_number(json_item(l->rows, l->next), "step_no");
+
+			if (step < first_step) {
+				first = l;
+				first_step = step;
+			}
+		}
+		if (!first)
+			return;
+		first->put(p, json_item(first->rows, first->next++));
+	}
+}
+
+static void put_history(const struct page *p)
+{
+	const struct json *requested = json_get(json_get(p->record, "request"), "issues");
+	const struct json *decisions = json_get(p->record, "decisions");
+	const bool shows_outcome = has_ended(p) && state_of(p)->kind != STOPPED;
+
+	if (!json_size(json_get(p->record, "drafts")) && !json_size(decisions) && !shows_outcome)
+		return;
+	terminal_fill(p->term, NULL, "\n*HISTORY*\n");
+	for (size_t i = 0; i < json_size(requested); i++) {
+		const struct json *issue = json_item(requested, i);
+
+		terminal_fill(p->term, issue,
+			      json_kind(issue) == JSON_STRING
+				      ? "  *Requested change*: {}\n"
+				      : "  *Requested change*: [\"{snippet}\" -> ]{suggestion}\n");
+	}
+	p->term->indent = 2;
+	put_steps(p);
+	if (shows_outcome)
+		put_outcome(p, "  ");
+	for (size_t i = 0; i < json_size(decisions); i++)
+		put_decision(p, json_item(decisions, i));
+	p->term->indent = 0;
+}
+
+/* ---- details ---- */
+
+static void put_job(const struct page *p)
+{
+	const struct json *job = json_get(p->record, "job");
+	const struct json *outcome = json_get(p->record, "outcome");
+
+	terminal_fill(p->term, job,
+		      "\n*JOB {job_no}*\n"
+		      "[  Batch         {batch}\n]"
+		      "[  Revision      {revision}\n]"
+		      "[  Round         {round}, after changes were requested on job {parent_no}\n]"
+		      "  Profile       {profile}[, arm {arm}]\n");
+	if (str_is(ask_text(job, "mode"), "reflect"))
+		terminal_printf(p->term, "  Critic        the model that wrote the draft "
+					 "(mode reflect), so a pass is weak evidence\n");
+	terminal_fill(p->term, outcome, "[  Cost          {cost_usd$}\n]");
+	if (!p->is_full)
+		return;
+	terminal_fill(p->term, outcome,
+		      "[  Active time   {active_ms~}\n]"
+		      "[  Finished      {at@}\n]"
+		      "[  Chain head    {chain_head}\n]");
+	terminal_fill(p->term, json_get(p->record, "waits"),
+		      "[  Worker        {worker_id} on {host}\n]"
+		      "[  Parked for    {parked_for} ({parked_on})\n]");
+	terminal_fill(p->term, job,
+		      "  Version       {profile_sha.12}\n"
+		      "[  Source        {source}\n]"
+		      "[  Tenant        {tenant}\n]"
+		      "[  Data subject  {data_subject}\n]"
+		      "  Stakes        {stakes}[, set by {stakes_source}]\n"
+		      "[  Deadline      {not_after@}\n]"
+		      "  Received      {at@}, " KAFKA_POSITION "\n");
+	terminal_fill_each(p->term, json_get(p->record, "conflicts"),
+			   "  Conflict      dead letter {dead_letter_no} has the same id\n");
 }
 
 static void put_request(struct terminal *term, const struct json *request)
 {
 	const struct json *variables = json_get(request, "variables"), *value;
-	const struct json *constraints = json_get(request, "constraints");
 	const struct json *sources = json_get(request, "sources");
 	struct str name;
 
-	terminal_fill(term, request, "\n*TASK*\n");
 	if (json_kind(request) != JSON_OBJECT)
-		terminal_printf(term, "  (erased)\n");
+		return;
+	terminal_fill(term, NULL, "\n*TASK*\n");
 	put_text(term, ask_text(request, "task"));
 	for (size_t i = 0; i < json_size(variables) && json_member(variables, i, &name, &value);
 	     i++) {
 		terminal_say(term, "  {}", name);
 		terminal_fill(term, value, ": {}\n");
 	}
-	if (json_size(constraints))
-		terminal_fill(term, request, "\n*CONSTRAINTS OF ITS OWN*\n");
-	terminal_fill_each(term, constraints, "  - {}\n");
-	put_given_issues(term, json_get(request, "issues"));
+	terminal_fill_each(term, json_get(request, "constraints"), "  Constraint: {}\n");
 	for (size_t i = 0; i < json_size(sources); i++) {
-		const struct json *source = json_item(sources, i);
-		terminal_ink(term, INK_BOLD);
-		terminal_printf(term, "\nSOURCE DOCUMENT %zu", i + 1);
-		terminal_ink(term, INK_PLAIN);
-		terminal_fill(term, source, "\n[  id          {id}\n]");
-		put_text(term, ask_text(source, "text"));
+		terminal_fill(term, json_item(sources, i), "\n*SOURCE[ {id}]*\n");
+		put_text(term, ask_text(json_item(sources, i), "text"));
 	}
 }
-
-/* ---- drafts ---- */
-
-static void put_marked(struct terminal *term, struct str text, enum ink ink, const char *before,
-		       const char *after)
-{
-	terminal_ink(term, ink);
-	terminal_text(term, str_c(term->colour ? "" : before));
-	terminal_text(term, text);
-	terminal_text(term, str_c(term->colour ? "" : after));
-	terminal_ink(term, INK_PLAIN);
-}
-
-static void put_changes(struct terminal *term, struct str before, struct str after)
-{
-	struct arena *a = arena_new();
-	int n;
-	const struct diff *run = diff_words(a, before, after, &n);
-
-	for (int i = 0; i < n; i++) {
-		if (run[i].kind == DIFF_KEPT)
-			terminal_text(term, run[i].text);
-		else if (run[i].kind == DIFF_CUT)
-			put_marked(term, run[i].text, INK_RED, "[-", "-]");
-		else
-			put_marked(term, run[i].text, INK_GREEN, "{+", "+}");
-	}
-	arena_free(a);
-}
-
-static void put_version(struct terminal *term, struct str before, struct str after)
-{
-	if (before.p)
-		put_changes(term, before, after);
-	else
-		terminal_text(term, after);
-	terminal_text_end(term);
-}
-
-/* Returns a field of the draft. The member `fields` has its start and its length in bytes. */
-static struct str field_of(const struct json *draft, const char *name)
-{
-	const struct json *place = json_get(json_get(draft, "fields"), name);
-
-	if (json_kind(place) != JSON_ARRAY || json_size(place) != 2 ||
-	    json_kind(json_item(place, 0)) != JSON_INT ||
-	    json_kind(json_item(place, 1)) != JSON_INT)
-		return str_c(NULL);
-	return str_sub(ask_text(draft, "text"), (size_t)json_int(json_item(place, 0)),
-		       (size_t)json_int(json_item(place, 1)));
-}
-
-static void put_fields(struct terminal *term, const struct json *from, const struct json *d)
-{
-	const struct json *fields = json_get(d, "fields"), *place;
-	struct str name;
-
-	for (size_t i = 0; json_member(fields, i, &name, &place); i++) {
-		terminal_printf(term, "  %.*s:\n", STR_ARG(name));
-		put_version(term, field_of(from, name.p), field_of(d, name.p));
-	}
-}
-
-static void put_check(struct terminal *term, const struct json *c)
-{
-	bool ok = ask_true(c, "ok");
-
-	terminal_printf(term, "  ");
-	terminal_ink(term, ok ? INK_GREEN : INK_RED);
-	terminal_printf(term, "%-5s", ok ? "green" : "red");
-	terminal_ink(term, INK_PLAIN);
-	terminal_fill(term, c,
-		      ok		    ? " {name}\n"
-		      : ask_true(c, "hard") ? " {name} (hard, severity {severity}): {detail}\n"
-					    : " {name} (soft, severity {severity}): {detail}\n");
-}
-
-static void put_draft(struct terminal *term, const struct json *drafts, const struct json *d)
-{
-	/* A draft's number is its index in @drafts. */
-	const int64_t from_no = ask_number(d, "from_draft_no");
-	const struct json *from = from_no < 0 || (size_t)from_no >= json_size(drafts)
-					  ? NULL
-					  : json_item(drafts, (size_t)from_no);
-	const struct json *checks = json_get(d, "checks");
-	struct str text = ask_text(d, "text");
-
-	if (from)
-		terminal_fill(term, d, "\n*DRAFT {draft_no}, draft {from_draft_no} fixed*\n");
-	else if (ask_number(d, "step_no") == 0)
-		terminal_fill(term, d, "\n*DRAFT {draft_no}, which came with the job*\n");
-	else
-		terminal_fill(term, d, "\n*DRAFT {draft_no}*\n");
-	if (!text.p)
-		terminal_printf(term, "  (erased)\n");
-	else if (json_kind(json_get(d, "fields")) == JSON_OBJECT)
-		put_fields(term, from, d);
-	else
-		put_version(term, ask_text(from, "text"), text);
-	if (ask_number(d, "confidence_permille") >= 0)
-		terminal_fill(term, d, "  confidence {confidence_permille/1} %\n");
-	for (size_t i = 0; i < json_size(checks); i++)
-		put_check(term, json_item(checks, i));
-}
-
-/* ---- critiques, and what tools found ---- */
-
-#define ISSUE                                                                                            \
-	"  severity {severity}, {category}[, source {source}][, citing {invalid_citation}, which is no " \
-	"source of the job]: "
-
-static const char *critique_form(const struct json *c)
-{
-	const bool valid = ask_true(c, "valid");
-
-	if (ask_text(c, "tool").p)
-		return valid ? "\n*{tool} on draft {draft_no}: {n_issue#finding}*\n"
-			     : "\n*{tool} on draft {draft_no}: no answer*\n"
-			       "[  fault       {invalid_reason}\n]";
-	return valid ? "\n*CRITIQUE of draft {draft_no}: {verdict}, score {score}*\n"
-		     : "\n*CRITIQUE of draft {draft_no}: cannot be read*\n"
-		       "[  fault       {invalid_reason}\n]";
-}
-
-static const char *issue_form(const struct json *issue)
-{
-	if (!ask_text(issue, "category").p)
-		return "  severity {severity}: (erased)\n";
-	if (ask_number(issue, "at") >= 0)
-		return ISSUE "\"{snippet}\" -> {suggestion}\n";
-	if (text_trim(ask_text(issue, "snippet")).n)
-		return ISSUE "\"{snippet}\" (not in the draft) -> {suggestion}\n";
-	return ISSUE "(the whole text) {suggestion}\n";
-}
-
-static void put_critique(struct terminal *term, const struct json *c)
-{
-	const struct json *issues = json_get(c, "issues");
-	const struct str shape = ask_text(c, "shape");
-
-	terminal_fill(term, c, critique_form(c));
-	if (shape.p && !str_is(shape, shape_names[SHAPE_whole]))
-		terminal_fill(term, c, "  repaired    taken out of its {shape}\n");
-	terminal_fill(term, c,
-		      "[  left out    {n_cut#issue} over five, the least severe\n]"
-		      "[  no pass     {n_unlisted#rating} without a listed issue\n]");
-	put_text(term, ask_text(c, "reasons"));
-	for (size_t i = 0; i < json_size(issues); i++)
-		terminal_fill(term, json_item(issues, i), issue_form(json_item(issues, i)));
-}
-
-/* Writes which of two candidates the critic preferred, and which was chosen. */
-static void put_comparison(struct terminal *term, const struct json *c)
-{
-	const struct str better = ask_text(c, "better"), by = ask_text(c, "chosen_by");
-
-	if (better.p)
-		terminal_fill(term, c, "\n*COMPARISON of the candidates: {better}*\n");
-	put_text(term, ask_text(c, "better_reasons"));
-	if (by.p) {
-		terminal_fill(term, c, "\n*CHOSEN: draft {chosen_draft_no}, {chosen_by}*\n");
-		terminal_say(term, "  {}\n", str_c(compare_explain(by)));
-	}
-}
-
-static int64_t step_of(const struct json *list, size_t i)
-{
-	return i < json_size(list) ? ask_number(json_item(list, i), "step_no") : INT64_MAX;
-}
-
-/* Writes drafts, comparisons and critiques in the order of their steps. */
-static void put_story(struct terminal *term, const struct json *file)
-{
-	const struct json *drafts = json_get(file, "drafts");
-	const struct json *compared = json_get(file, "comparisons");
-	const struct json *critiques = json_get(file, "critiques");
-	size_t d = 0, m = 0, c = 0;
-
-	while (d < json_size(drafts) || m < json_size(compared) || c < json_size(critiques)) {
-		const int64_t draft = step_of(drafts, d), comparison = step_of(compared, m);
-		const int64_t critique = step_of(critiques, c);
-
-		if (draft <= comparison && draft <= critique)
-			put_draft(term, drafts, json_item(drafts, d++));
-		else if (comparison <= critique)
-			put_comparison(term, json_item(compared, m++));
-		else
-			put_critique(term, json_item(critiques, c++));
-	}
-}
-
-/* ---- calls ---- */
-
-static const char attempt_form[] = "     failed at {at@}: {reason}[ (HTTP {http_status})]"
-				   " in {latency_ms} ms[: {detail}]\n";
 
 static void put_call(struct terminal *term, const struct json *call)
 {
 	const struct json *attempts = json_get(call, "attempts");
-	struct str asked = ask_text(call, "requested_model"), answered = ask_text(call, "model");
-	struct str class = ask_text(call, "class"), rejected = ask_text(call, "rejected");
+	const struct str class = ask_text(call, "class"), model = ask_text(call, "model");
 
-	terminal_fill(term, call,
-		      "{call_no:4}  {role:-9}{input_tokens:10}{cached_tokens:7}{output_tokens:11}"
-		      "{cost_micro_usd:10}{latency_ms:8}{n_attempts:9}  ");
-	terminal_fill(term, call,
-		      class.p ? "{requested_model}" : "no answer yet, asked at {opened_at@}");
-	if (class.p && answered.p && !str_eq(asked, answered))
-		terminal_fill(term, call, ", answered by {model}");
+	terminal_fill(
+		term, call,
+		"  {role:-9}{input_tokens,:11}{cached_tokens,:8}{output_tokens,:8}{cost_usd$:11}"
+		"{latency_ms~:9}  {requested_model|in progress}");
+	if (model.p && !str_eq(model, ask_text(call, "requested_model")))
+		terminal_fill(term, call, ", served by {model}");
 	if (class.p && !str_is(class, "complete"))
-		terminal_fill(term, call, ": {class}");
-	if (ask_number(call, "n_spans") > 0)
-		terminal_fill(term, call, ": {n_edits} of {n_spans#span} edited");
-	if (rejected.p) {
-		terminal_fill(term, call, "; rejected ({rejected}): ");
-		terminal_line(term, str_c(refinement_explain(rejected)));
-	}
+		terminal_fill(term, call, " ({class})");
 	terminal_printf(term, "\n");
 	for (size_t i = 0; i < json_size(attempts); i++) {
 		if (response_class_read(ask_text(json_item(attempts, i), "reason")) <
 		    N_RESPONSE_CLASSES)
-			terminal_fill(term, json_item(attempts, i), attempt_form);
+			terminal_fill(term, json_item(attempts, i),
+				      "    Attempt failed at {at@}[ after {latency_ms~}]: {reason}"
+				      "[ (HTTP {http_status})][: {detail}]\n");
 	}
 }
 
-static void put_calls(struct terminal *term, const struct json *file)
+static void put_calls(struct terminal *term, const struct json *record)
 {
-	const struct json *calls = json_get(file, "calls");
+	const struct json *calls = json_get(record, "calls");
 
-	terminal_fill(term, file, "\n*CALLS*\n");
-	terminal_printf(term, json_size(calls)
-				      ? "  no  role      tokens in cached tokens out micro-USD"
-					"      ms attempts  model\n"
-				      : "  none\n");
+	if (json_size(calls))
+		terminal_fill(
+			term, NULL,
+			"\n*CALLS*\n"
+			"  Role       Tokens in  Cached     Out       Cost  Latency  Model\n");
 	for (size_t i = 0; i < json_size(calls); i++)
 		put_call(term, json_item(calls, i));
-	terminal_fill_each(
-		term, json_get(file, "takeovers"),
-		"  worker {worker_id} took the job over at {at@}: {n_lost#attempt} lost, "
-		"{cost_micro_usd} micro-USD charged for them[; it asked {requested_model}]\n");
+	terminal_fill_each(term, json_get(record, "takeovers"),
+			   "  Worker {worker_id} took over at {at@}[, using {requested_model}]"
+			   "[; {n_lost#attempt} lost][, charged {cost_usd$}]\n");
 }
 
-/* ---- the end ---- */
-
-static const char end_form[] =
-	"\n*OUTCOME {outcome}: {stop_reason}*\n"
-	"[  why         {reason}\n]"
-	"  best draft  {draft_no}, score {score}\n"
-	"  in all      {n_calls#call}, {n_iterations#iteration}, "
-	"{input_tokens#token} in ({cached_tokens} cached), "
-	"{output_tokens} out, {cost_micro_usd/6} USD, {active_ms} ms active\n"
-	"[  at          {at@}\n]"
-	"[  chain head  {chain_head}\n]";
-
-static void put_waits(struct terminal *term, const struct json *file)
+static void put_events(struct terminal *term, const struct json *events)
 {
-	const struct json *waits = json_get(file, "waits"), *calls = json_get(file, "calls");
-
-	terminal_fill(term, file, "\n*STILL RUNNING*\n");
-	if (json_kind(waits) != JSON_OBJECT) {
-		terminal_printf(term, "  it is not in the queue: see requeue() in sql/README.md\n");
-		return;
-	}
-	if (ask_text(waits, "parked_for").p) {
-		terminal_fill(term, waits,
-			      "  parked (reason: {parked_for}), at least until {parked_until@}\n"
-			      "  waits on {parked_on}\n");
-		return;
-	}
-	if (!ask_true(waits, "alive")) {
-		terminal_printf(term, "  waits for a worker to take it over\n");
-		return;
-	}
-	terminal_fill(term, waits, "  at worker {worker_id} on {host}\n");
-	for (size_t i = 0; i < json_size(calls); i++) {
-		const struct json *call = json_item(calls, i);
-		if (!ask_text(call, "class").p)
-			terminal_fill(
-				term, call,
-				ask_number(call, "n_attempts")
-					? "  waits for the answer of call {call_no} ({role})\n"
-					: "  waits for a slot for call {call_no} ({role})\n");
-	}
-}
-
-static void put_decision(struct terminal *term, const struct json *shown, const struct json *d)
-{
-	const struct json *override = json_get(d, "override");
-
-	terminal_fill(term, d,
-		      "\n*DECISION {verdict} by {reviewer}: {state}*\n"
-		      "[  why         {detail}\n]"
-		      "  id          {decision_id}\n"
-		      "  at          {at@}, with the login {login}\n"
-		      "  undo until  {due_at@}\n"
-		      "[  note        {note}\n]");
-	terminal_fill_each(term, override, "  override      the check {} may be red\n");
-	if (!ask_text(d, "text").p)
-		return;
-	if (json_size(json_get(d, "fields")))
-		put_fields(term, shown, d);
-	else
-		put_version(term, ask_text(shown, "text"), ask_text(d, "text"));
-}
-
-static void put_review(struct terminal *term, const struct json *file)
-{
-	const struct json *outcome = json_get(file, "outcome"), *end = json_get(file, "review_end");
-	const struct json *drafts = json_get(file, "drafts"),
-			  *decisions = json_get(file, "decisions");
-	const size_t draft_no = (size_t)ask_number(outcome, "draft_no");
-	const struct json *shown =
-		draft_no < json_size(drafts) ? json_item(drafts, draft_no) : NULL;
-	bool is_open = str_is(ask_text(outcome, "outcome"), "escalated");
-
-	for (size_t i = 0; i < json_size(decisions); i++) {
-		put_decision(term, shown, json_item(decisions, i));
-		is_open = !str_is(ask_text(json_item(decisions, i), "state"), "pending");
-	}
-	if (ask_text(end, "detail").p)
-		terminal_fill(
-			term, end,
-			"\n*CLOSED UNDECIDED*\n  why         {detail}\n  at          {at@}\n");
-	else if (ask_true(end, "may_be_sent"))
-		terminal_fill(term, end,
-			      "\n*READY*\n  The text may be sent. It was released at {at@}.\n");
-	else if (is_open && !ask_text(end, "reason").p)
-		terminal_fill(term, file,
-			      "\n*WAITS FOR A PERSON*\n  `draftmill ui` shows the review.\n");
-}
-
-static void put_events(struct terminal *term, const struct json *file)
-{
-	const struct json *events = json_get(file, "events");
-	const struct json *conflicts = json_get(file, "conflicts");
-
 	if (json_size(events))
-		terminal_fill(term, file, "\n*EVENTS*\n");
+		terminal_fill(term, NULL, "\n*EVENTS*\n");
 	for (size_t i = 0; i < json_size(events); i++) {
 		const struct json *event = json_item(events, i);
+
+		terminal_fill(term, event, "  {kind:-12}  {event_id}\n");
 		terminal_fill(term, event,
-			      ask_text(event, "at").p
-				      ? "  {kind:-11} {event_id}  " RECORD " at {at@}\n"
-				      : "  {kind:-11} {event_id}  {topic}: not sent yet\n");
+			      ask_text(event, "at").p ? "    Published at {at@}, " KAFKA_POSITION
+							"\n"
+						      : "    Queued for {topic}\n");
 	}
-	if (json_size(conflicts))
-		terminal_fill(term, file, "\n*MESSAGES OF THE SAME IDENTITY WITH OTHER BYTES*\n");
-	terminal_fill_each(term, conflicts, "  dead letter {dead_letter_no}, " RECORD "\n");
 }
 
-/* ---- a dead letter, or several jobs ---- */
+/* ---- dead letters, and names with several matches ---- */
 
-static const char dead_letter_form[] = "*DEAD LETTER {dead_letter_no}: {reason}*\n"
-				       "[  why         {detail}\n]"
-				       "[  id          {id}\n]"
-				       "[  source      {source}\n]"
-				       "  received    {at@} from " RECORD "\n"
-				       "  value       {n_bytes#byte|null}";
-static const char dead_letter_end_form[] = "\n[  first job   {first_job_no}\n]"
-					   "[  its SHA-256 {first_sha}\n]"
-					   "[  event       {event_id}\n]"
-					   "[  sent        {sent_at@}\n]";
-
-static void put_dead_letter(struct terminal *term, const struct json *dead_letter)
+static void put_dead_letter(const struct page *p, const struct json *dead_letter)
 {
-	terminal_fill(term, dead_letter, dead_letter_form);
-	if (ask_number(dead_letter, "n_bytes") >= 0)
-		terminal_fill(term, dead_letter, ", SHA-256 {value_sha}");
-	terminal_fill(term, dead_letter, dead_letter_end_form);
+	terminal_fill(p->term, dead_letter,
+		      "*Dead letter {dead_letter_no}: {reason}*\n"
+		      "[{detail}\n]"
+		      "The message was rejected at {at@}, so there is no output.\n" ERASURE
+		      "[  ID            {id}\n]"
+		      "[  Source        {source}\n]"
+		      "[  Existing job  {first_job_no}\n]");
+	if (p->is_full)
+		terminal_fill(p->term, dead_letter,
+			      "  Message       " KAFKA_POSITION "[, {n_bytes#byte}]\n"
+			      "[  SHA-256       {value_sha}\n]"
+			      "[  Job's SHA-256 {first_sha}\n]"
+			      "[  Event         {event_id}\n]"
+			      "[  Published     {sent_at@}\n]");
 }
 
-#define CANDIDATE "{at@}  source \"{source}\" id \"{id}\" revision {revision}  "
+#define MATCH "  {at@}[  source {source}][  revision {revision}]  "
 
-static void put_candidates(struct terminal *term, const struct json *jobs,
-			   const struct json *dead_letters)
+static void put_record(const struct page *p)
 {
-	terminal_ink(term, INK_BOLD);
-	terminal_count(term, (int64_t)json_size(jobs), "job");
-	terminal_printf(term, ", ");
-	terminal_count(term, (int64_t)json_size(dead_letters), "dead letter");
-	terminal_printf(term, "\n");
-	terminal_ink(term, INK_PLAIN);
-	terminal_fill_each(term, jobs, "  {job_no}  " CANDIDATE "{outcome|still running}\n");
-	terminal_fill_each(term, dead_letters, "  {dead_letter_no}  " CANDIDATE "{reason}\n");
+	const struct json *dead_letters = json_get(p->record, "dead_letters");
+
+	switch (job_record_kind(p->record)) {
+	case JOB_RECORD_DEAD_LETTER:
+		put_dead_letter(p, json_item(dead_letters, 0));
+		break;
+	case JOB_RECORD_JOB:
+		put_status(p);
+		put_output(p);
+		put_history(p);
+		put_job(p);
+		if (p->is_full) {
+			put_request(p->term, json_get(p->record, "request"));
+			put_calls(p->term, p->record);
+			put_events(p->term, json_get(p->record, "events"));
+		}
+		break;
+	default:
+		terminal_fill_each(p->term, json_get(p->record, "jobs"),
+				   "*Job {job_no}*" MATCH "{outcome|running}\n");
+		terminal_fill_each(p->term, dead_letters,
+				   "*Dead letter {dead_letter_no}*" MATCH "{reason}\n");
+	}
 }
 
-void job_record_text(const struct json *file, struct terminal *term)
+void job_record_text(const struct json *record, struct terminal *term)
 {
-	const struct json *jobs = json_get(file, "jobs"),
-			  *dead_letters = json_get(file, "dead_letters");
-	enum job_record kind = job_record_kind(file);
+	put_record(&(struct page){term, record, .is_full = false});
+}
 
-	if (kind == JOB_RECORD_DEAD_LETTER) {
-		put_dead_letter(term, json_item(dead_letters, 0));
-		return;
-	}
-	if (kind != JOB_RECORD_JOB) {
-		put_candidates(term, jobs, dead_letters);
-		return;
-	}
-	terminal_fill(term, json_get(file, "job"), job_form);
-	if (str_is(ask_text(json_get(file, "job"), "mode"), "reflect"))
-		terminal_printf(term, "  judged by   the model that wrote it (mode reflect), "
-				      "which is weak evidence: see config/README.md\n");
-	put_request(term, json_get(file, "request"));
-	put_story(term, file);
-	put_calls(term, file);
-	if (json_kind(json_get(file, "outcome")) == JSON_OBJECT)
-		terminal_fill(term, json_get(file, "outcome"), end_form);
-	else
-		put_waits(term, file);
-	put_review(term, file);
-	put_events(term, file);
+void job_record_full_text(const struct json *record, struct terminal *term)
+{
+	put_record(&(struct page){term, record, .is_full = true});
 }

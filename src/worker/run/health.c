@@ -263,10 +263,11 @@ static void probe_answered(struct route *route)
 		*streak = (struct streak){0}; /* the outage explains those failures */
 		end_alert_if_sound(route->runs, route->service);
 	} else if (streak->trial_has_failed) {
-		raise_alarm(route,
-			    "ten jobs failed in a row; `draftmill show JOB` has each response",
-			    streak->class, streak->http_status,
-			    (struct str){streak->detail, streak->n_detail_bytes});
+		raise_alarm(
+			route,
+			"ten jobs failed in a row; `draftmill show --full JOB` has each response",
+			streak->class, streak->http_status,
+			(struct str){streak->detail, streak->n_detail_bytes});
 	}
 	if (is_probing(route))
 		plan_probe(route, 0);
