@@ -101,8 +101,8 @@ judge:
 #     An upper estimate of the input tokens in 1,000 bytes. Caps are reserved by it. Give an integer
 #     from 1 to 100000 (tokens). Default: `600`.
 # models.NAME.max_output_tokens
-#     The most that the model can write in one response, reasoning included. Give an integer from 1 to
-#     1000000000 (tokens). Default: `16384`.
+#     The most that the model can write in one response, reasoning included. Give an integer from 1
+#     to 1000000000 (tokens). Default: `16384`.
 # models.NAME.timeout_ms
 #     The longest time of one call. Give an integer from 1 to 86400000 (ms). Default: `300000`.
 # models.NAME.sampling
@@ -113,8 +113,8 @@ judge:
 #     How JSON is asked for. Older Gemini models need `openapi`. Give json_schema, json_object,
 #     openapi or none. Default: `json_schema`.
 # models.NAME.max_tokens_field
-#     What wire openai calls the cap of a response. Older models and other servers need `max_tokens`.
-#     Give max_completion_tokens or max_tokens. Default: `max_completion_tokens`.
+#     What wire openai calls the cap of a response. Older models and other servers need
+#     `max_tokens`. Give max_completion_tokens or max_tokens. Default: `max_completion_tokens`.
 # models.NAME.thinking
 #     A level of reasoning such as `low`, or a number of tokens, as the wire format has it. Without
 #     it, the model decides.

@@ -1,5 +1,6 @@
 /*
- * check/check.h - deterministic checks of a text. They run on every draft, before and after a refinement.
+ * check/check.h - deterministic checks of a text. They run on every draft, before and after a
+ * refinement.
  *
  * A check is a name, a type, and the arguments of that type. Each type describes itself and its
  * arguments in its file under types/. `draftmill help checks` prints all of them.
@@ -70,8 +71,8 @@ struct check_type {
 	const char *name;
 	int64_t byte_work; /* is paid for each byte of the text before run() is called */
 
-	/* Judges the text. *out starts out as passed. The detail and the spans may live in @scratch,
-	 * because check_run() copies them. */
+	/* Judges the text. *out starts out as passed. The detail and the spans may live in
+	 * @scratch, because check_run() copies them. */
 	void (*run)(struct arena *scratch, const void *args, const struct job_spec *,
 		    struct checked *, struct check_result *out);
 

@@ -1,6 +1,7 @@
 /*
  * config/critic_test.h - the texts of a critic test: clean ones, and copies with a seeded defect.
- * They lie in critic-test.yaml beside a profile's samples. `draftmill help critic-test` lists its keys.
+ * They lie in critic-test.yaml beside a profile's samples. `draftmill help critic-test` lists its
+ * keys.
  */
 #ifndef CONFIG_CRITIC_TEST_H
 #define CONFIG_CRITIC_TEST_H
@@ -20,7 +21,8 @@ struct critic_test_case {
 
 extern const struct field_row critic_test_rows[];
 
-/* Reads all texts of a profile into @a. Seeded copies follow their clean text. False: it added faults. */
+/* Reads all texts of a profile into @a. Seeded copies follow their clean text. False: it added
+ * faults. */
 bool critic_test_read(struct arena *a, const struct profiles *, const struct profile *,
 		      const struct critic_test_case **out, int *n, struct faults *) MUST_CHECK;
 

@@ -3,8 +3,8 @@
  *
  * They lie beside the profile, in a folder of its name. jobs.jsonl has one job a line, as `submit`
  * takes it. expected.yaml has one item for each job, with the responses of models and tools.
- * `draftmill help samples` lists its keys. A response is the JSON object of loop/format.h, whatever the
- * model's schema_mode is.
+ * `draftmill help samples` lists its keys. A response is the JSON object of loop/format.h, whatever
+ * the model's schema_mode is.
  */
 #ifndef CONFIG_SAMPLE_H
 #define CONFIG_SAMPLE_H

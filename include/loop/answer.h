@@ -1,9 +1,10 @@
 /*
  * loop/answer.h - takes the text out of a generator's or refiner's response.
  *
- * A text is a member of the response's JSON object, or it stands between two delimiters (loop/format.h).
- * Nothing else in the response is text. If a model repeats delimiters or fences around its text, they are
- * removed. A text that holds the call's nonce after that is a copy of the prompt, and is refused.
+ * A text is a member of the response's JSON object, or it stands between two delimiters
+ * (loop/format.h). Nothing else in the response is text. If a model repeats delimiters or fences
+ * around its text, they are removed. A text that holds the call's nonce after that is a copy of the
+ * prompt, and is refused.
  *
  * A draft of several fields is one text, with a blank line between the fields. So a byte offset
  * means the same to checks, critic and refiner.
@@ -42,7 +43,8 @@ bool answer_read(const struct history *, const struct call *, struct str respons
 		 struct answer *out);
 
 /* Reads edits for the spans 1 to @n into edit[0] to edit[n - 1], in the history's arena. An edit
- * is absent if the response gives none, or two that differ. False: the response has another format. */
+ * is absent if the response gives none, or two that differ. False: the response has another
+ * format. */
 bool answer_read_edits(const struct history *, const struct call *, struct str response,
 		       struct str *edit, int n);
 

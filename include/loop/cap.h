@@ -1,8 +1,8 @@
 /*
  * loop/cap.h - the output cap and the deadline of a call, and the name of the cap that ended a job.
  *
- * An API has one cap for reasoning and text together. A profile's `max_output_tokens` is for the text
- * alone, so a call asks for that plus an allowance for reasoning. All counts are tokens.
+ * An API has one cap for reasoning and text together. A profile's `max_output_tokens` is for the
+ * text alone, so a call asks for that plus an allowance for reasoning. All counts are tokens.
  */
 #ifndef LOOP_CAP_H
 #define LOOP_CAP_H
@@ -25,9 +25,9 @@ bool cap_widen(const struct history *, const struct response *, struct call *);
 
 /*
  * The job's active time, in ms, at which a call is broken off, so that the calls after it still
- * fit. A draft or a comparison needs a critique after it, and with a second iteration also a refinement
- * and its critique. A refinement needs its critique. Each of these holds back active_ms / (4 *
- * iterations).
+ * fit. A draft or a comparison needs a critique after it, and with a second iteration also a
+ * refinement and its critique. A refinement needs its critique. Each of these holds back active_ms
+ * / (4 * iterations).
  */
 int64_t cap_end_ms(const struct history *, const struct call *);
 

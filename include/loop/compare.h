@@ -9,7 +9,8 @@
  *  3. If only one breaks a hard check, the other is taken.
  *  4. The critic compares them, once in each order, because models favour a position. A draft wins
  *     if it is preferred in both orders, or in one while the other order is a tie.
- *  5. The draft with fewer failed hard checks is taken, then with fewer failed checks, then the first.
+ *  5. The draft with fewer failed hard checks is taken, then with fewer failed checks, then the
+ *     first.
  *
  * A second candidate and a comparison are asked for only if the caps leave enough for a critique
  * after them. After a comparison that fails, no other is asked for.

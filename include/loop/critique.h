@@ -1,8 +1,9 @@
 /*
- * loop/critique.h - reads a critic's response. A response that does not fit is invalid, never a pass.
+ * loop/critique.h - reads a critic's response. A response that does not fit is invalid, never a
+ * pass.
  *
- * The response holds exactly one JSON object (loop/unwrap.h). Types and ranges are exact, the order is
- * free, and unknown members are counted and ignored.
+ * The response holds exactly one JSON object (loop/unwrap.h). Types and ranges are exact, the order
+ * is free, and unknown members are counted and ignored.
  *
  *	nonce       the nonce of this call. A verdict that was copied from the input cannot have it
  *	ratings     "ok" or "issue" for each category of the profile
@@ -64,8 +65,8 @@ void critique_read(struct arena *a, const struct profile *, const struct job *,
 /* Whether ratings, verdict and score let the draft pass. */
 bool critique_passes(const struct profile *, const struct critique *);
 
-/* Turns a failed check into an issue. A hard check gets at least the severity @threshold. The category
- * lives in @a. The snippet is the sentence of @draft in which the check fails. */
+/* Turns a failed check into an issue. A hard check gets at least the severity @threshold. The
+ * category lives in @a. The snippet is the sentence of @draft in which the check fails. */
 struct issue issue_of_check(struct arena *a, const struct check_result *, struct str draft,
 			    int64_t threshold);
 

@@ -1,8 +1,9 @@
 /*
  * loop/format.h - the agreement with the models: the format that each response must have.
  *
- * Every call has a nonce. Nobody who writes a job, a source or a draft can know it. The nonce stands in
- * the fences around foreign text in a prompt, in the delimiters around a text, and in each verdict.
+ * Every call has a nonce. Nobody who writes a job, a source or a draft can know it. The nonce
+ * stands in the fences around foreign text in a prompt, in the delimiters around a text, and in
+ * each verdict.
  *
  *	want         the model's row has a schema mode          schema_mode: none
  *	draft        {"text": ".."}, or a member for each field <text-NONCE>..</text-NONCE>

@@ -41,7 +41,8 @@ struct history {
 
 	int n_iterations; /* critiques that counted: valid, and final for their draft */
 	int n_calls;	  /* including repeats */
-	/* As billed. An attempt that may have been billed adds its whole reserve to input_tokens. */
+	/* As billed. An attempt that may have been billed adds its whole reserve to
+	 * input_tokens. */
 	int64_t input_tokens, cached_tokens, output_tokens;
 	int64_t cost_micro_usd;
 	int64_t active_ms;
@@ -60,8 +61,8 @@ const struct draft *history_add_draft(struct history *, const struct draft *);
 
 /*
  * The number of the draft that a person gets if none passes; -1: there is none. The best draft has
- * the fewest failed hard checks, then the highest score, and then it is the latest. A candidate that
- * lost its comparison is never the best.
+ * the fewest failed hard checks, then the highest score, and then it is the latest. A candidate
+ * that lost its comparison is never the best.
  */
 int history_best_draft(const struct history *);
 
@@ -87,8 +88,9 @@ const struct critique *history_critique_of(const struct history *, int draft_no)
 
 /*
  * The *n issues that the refiner must fix in a draft that was judged: those that came with the job,
- * then the failed checks, the tools' findings and the critic's issues that reach the threshold. Each
- * blocks a pass. So do the critic's unanchored issues (loop/anchor.h), which are left out here.
+ * then the failed checks, the tools' findings and the critic's issues that reach the threshold.
+ * Each blocks a pass. So do the critic's unanchored issues (loop/anchor.h), which are left out
+ * here.
  */
 const struct issue *history_actionable(const struct history *, int draft_no, int *n);
 

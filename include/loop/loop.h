@@ -2,8 +2,8 @@
  * loop/loop.h - the critic-refiner loop. One input goes in; a call or the job's end comes out.
  *
  * The loop is pure: it has no I/O, no clock, no random source and no state outside the job's arena.
- * Equal inputs give equal steps. So a stored trail can be fed in again, to go on after a crash or to
- * audit a job.
+ * Equal inputs give equal steps. So a stored trail can be fed in again, to go on after a crash or
+ * to audit a job.
  *
  * The caller must keep three rules:
  *

@@ -6,14 +6,14 @@
  * them. What replaces a variable is never read as a template.
  *
  *	system   {{rubric}} {{categories}} {{pass_score}} {{score_max}} {{severity_threshold}}
- *	         The program adds the profile's rules and the format of the response (loop/format.h).
+ *	         The program adds the profile's rules and the response format (loop/format.h).
  *	user     {{task}} {{variables}} {{constraints}} {{sources}} {{draft}} {{other}} {{checks}}
  *	         {{issues}} {{approach}}
- *	         The program adds what was wrong with the last response, and the nonce or the delimiters.
+ *	         The program adds what was wrong with the last response, and the nonce or delimiters.
  *
  * The system message is the same for all jobs of a profile and language, so providers can cache it.
- * All that a job, a source or a model wrote stands between the fence lines "<<<NONCE" and "NONCE>>>".
- * No text can close its fence, because its author could not know the nonce.
+ * All that a job, a source or a model wrote stands between the fence lines "<<<NONCE" and
+ * "NONCE>>>". No text can close its fence, because its author could not know the nonce.
  */
 #ifndef LOOP_PROMPT_H
 #define LOOP_PROMPT_H

@@ -1,5 +1,6 @@
 /*
- * loop/refinement.h - fixes a draft. The refiner gives new words for spans, and the program puts them in.
+ * loop/refinement.h - fixes a draft. The refiner gives new words for spans, and the program puts
+ * them in.
  *
  * A span is what a critic or a tool quotes, or a sentence in which a check fails. Spans that
  * overlap are one. If an issue has no span, the refiner rewrites the whole text. Then the spans
@@ -47,8 +48,8 @@ struct refinement {
 struct refinement *refinement_plan(const struct history *, int draft_no, const struct issue *issue,
 				   int n);
 
-/* Takes what it can of the refiner's response into the refinement, and reports that in *out. Returns why a
- * span is still open; `kinds` is 0 if the refinement is complete. */
+/* Takes what it can of the refiner's response into the refinement, and reports that in *out.
+ * Returns why a span is still open; `kinds` is 0 if the refinement is complete. */
 struct defects refinement_apply(const struct history *, struct refinement *, const struct call *,
 				struct str response, struct refinement_result *out);
 

@@ -1,8 +1,8 @@
 /*
  * loop/response.h - what an attempt of a call got: the bytes as received, and what they mean.
  *
- * A wire format (loop/wire.h) turns a struct http_response into a struct response. The loop decides on
- * the struct response alone. The trail stores the bytes, so that a replay can read them again.
+ * A wire format (loop/wire.h) turns a struct http_response into a struct response. The loop decides
+ * on the struct response alone. The trail stores the bytes, so that a replay can read them again.
  */
 #ifndef LOOP_RESPONSE_H
 #define LOOP_RESPONSE_H
@@ -10,8 +10,8 @@
 #include "base/str.h"
 
 /*
- * The classes of responses. The first four are answers, and an answer ends its call. After any other
- * class the worker tries again (llm/retry.h) or gives the call up.
+ * The classes of responses. The first four are answers, and an answer ends its call. After any
+ * other class the worker tries again (llm/retry.h) or gives the call up.
  *
  * The error code in a body counts more than the HTTP status: a 429 can be a rate limit or an
  * account without money. The second column says whether the provider may have billed the attempt.

@@ -140,7 +140,8 @@ struct table {
 
 #define CRITIQUE_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, draft_no) \
-	H(BOOLEAN, valid) P(TEXT, invalid_reason) H(SMALLINT, score) H(TEXT, verdict) P(TEXT, reasons) \
+	H(BOOLEAN, valid) P(TEXT, invalid_reason) H(SMALLINT, score) H(TEXT, verdict) \
+	P(TEXT, reasons) \
 	H(SHA, seal) \
 	H(SMALLINT, n_issue) H(INTEGER, n_ignored) H(TEXT, shape) H(INTEGER, n_cut) \
 	H(SMALLINT, n_unlisted)

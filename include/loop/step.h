@@ -209,8 +209,9 @@ void step_rows(const struct history *, const struct loop_input *, const struct l
 enum status step_compare(const struct history *, const struct loop_output *,
 			 const struct step_row *stored, struct err *err) MUST_CHECK;
 
-/* Turns a stored row back into its input. The wire format of @model reads the response again; @model is
- * NULL if the input is not about a call. ST_DIVERGED: the row has a word that we do not know. */
+/* Turns a stored row back into its input. The wire format of @model reads the response again;
+ * @model is NULL if the input is not about a call. ST_DIVERGED: the row has a word that we do not
+ * know. */
 enum status step_input(struct arena *, const struct step_row *, const struct model *,
 		       struct loop_input *out, struct err *) MUST_CHECK;
 

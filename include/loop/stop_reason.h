@@ -53,7 +53,7 @@
 	  "the critic raised the same issue again after the refinement", \
 	  "修正後も批評者が同じ指摘を繰り返しました") \
 	X(oscillation, escalated, \
-	  "the critic went back to an issue of an earlier iteration, so the refinements go in circles", \
+	  "the critic went back to an issue of an earlier iteration, so the edits go in circles", \
 	  "批評者が二回以上前と同じ指摘に戻り、修正が堂々巡りしています") \
 	X(not_converging, escalated, \
 	  "each issue was fixed, but the critic keeps finding as many new small ones", \

@@ -1,9 +1,10 @@
 /*
  * loop/unwrap.h - finds the one JSON object in a model's response.
  *
- * The response must hold exactly one whole and valid object. Anything without a brace may stand around
- * it: words, a Markdown fence, tags or a byte order mark. Blocks of reasoning are skipped, but one
- * that does not end spoils the response. An object within an array or within quotes does not count.
+ * The response must hold exactly one whole and valid object. Anything without a brace may stand
+ * around it: words, a Markdown fence, tags or a byte order mark. Blocks of reasoning are skipped,
+ * but one that does not end spoils the response. An object within an array or within quotes does
+ * not count.
  *
  * The object itself is never repaired. If it is cut, or has single quotes, a stray comma, NaN or a
  * duplicate key, the response is refused.

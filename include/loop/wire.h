@@ -1,8 +1,9 @@
 /*
- * loop/wire.h - the interface of a wire format, which is the request and response syntax of one API.
+ * loop/wire.h - the interface of a wire format, which is the request and response syntax of one
+ * API.
  *
- * The loop needs only response(), to read stored bytes again in a replay. The formats themselves lie
- * in src/llm/wire. Both functions are pure.
+ * The loop needs only response(), to read stored bytes again in a replay. The formats themselves
+ * lie in src/llm/wire. Both functions are pure.
  */
 #ifndef LOOP_WIRE_H
 #define LOOP_WIRE_H

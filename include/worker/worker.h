@@ -6,8 +6,8 @@
  *	STOPPING    until all is stored and published, or its time is up
  *	LEAVING     until it has left the consumer group and the fleet
  *
- * A worker that is fenced exits at once with EX_TEMPFAIL, in any state. See worker/watch/notify.h for
- * what a service manager is told.
+ * A worker that is fenced exits at once with EX_TEMPFAIL, in any state. See worker/watch/notify.h
+ * for what a service manager is told.
  */
 #ifndef WORKER_WORKER_H
 #define WORKER_WORKER_H

@@ -1,6 +1,6 @@
 /*
- * config/critic_test.c - the table of critic-test.yaml. It makes each seeded defect from the clean text by
- * replacing some words, so that only the defect tells them apart.
+ * config/critic_test.c - the table of critic-test.yaml. It makes each seeded defect from the clean
+ * text by replacing some words, so that only the defect tells them apart.
  */
 #include "config/critic_test.h"
 

@@ -17,7 +17,7 @@ static const struct field_type as_response;
 
 static const struct field_row response_rows[] = {
 	{"generator", &as_text, "A draft: its text, or the JSON object with its fields.", RESPONSE},
-	{"critic", &as_text, "A verdict as JSON. The player adds its nonce and its ratings.", RESPONSE},
+	{"critic", &as_text, "A verdict as JSON. The player adds the nonce and ratings.", RESPONSE},
 	{"refiner", &as_text, "Edits as JSON, or a whole new text.", RESPONSE},
 	{"tool", &as_text, "The findings of a tool, as a JSON array.", RESPONSE},
 	{0},

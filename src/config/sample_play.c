@@ -1,6 +1,6 @@
 /*
- * config/sample_play.c - plays a sample through the loop with its written responses, and says how the
- * end differs from what is expected. It asks no model, tool, broker or database.
+ * config/sample_play.c - plays a sample through the loop with its written responses, and says how
+ * the end differs from what is expected. It asks no model, tool, broker or database.
  */
 #include "config/sample.h"
 

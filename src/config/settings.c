@@ -258,8 +258,8 @@ static void check_overridden(struct field_reader *r, const struct field_row *row
 		field_read_value(r, row, node, &unused);
 }
 
-/* Sets a key such as "worker.max_in_flight". It splits the key at two dots at most, because the names
- * below kafka.options have dots of their own. */
+/* Sets a key such as "worker.max_in_flight". It splits the key at two dots at most, because the
+ * names below kafka.options have dots of their own. */
 static void set_key(struct field_reader *r, struct node *root, struct str key, const char *value,
 		    struct node_source from)
 {

@@ -86,8 +86,8 @@ struct client {
 
 /* --- what libcurl calls during a transfer --- */
 
-/* libcurl silently sends a request again if a reused connection dies before the response. That could
- * buy the answer twice, so the second sending is refused. */
+/* libcurl silently sends a request again if a reused connection dies before the response. That
+ * could buy the answer twice, so the second sending is refused. */
 static int on_send(void *owner, char *remote_ip, char *local_ip, int remote_port, int local_port)
 {
 	struct transfer *t = owner;

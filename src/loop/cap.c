@@ -65,7 +65,8 @@ void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money,
 	call->max_output_tokens = cap;
 }
 
-/* Whether the text begins with a JSON object, a code fence, or a delimiter with the call's nonce. */
+/* Whether the text begins with a JSON object, a code fence, or a delimiter with the call's
+ * nonce. */
 static bool opens_answer(const struct call *call, struct str text)
 {
 	struct str tag;

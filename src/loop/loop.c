@@ -1,6 +1,6 @@
 /*
- * loop/loop.c - the critic-refiner loop. loop_step() takes one input about a job, and decides on the
- * job's next call or on its end.
+ * loop/loop.c - the critic-refiner loop. loop_step() takes one input about a job, and decides on
+ * the job's next call or on its end.
  *
  * The happy path has one step for each response:
  *
@@ -8,7 +8,8 @@
  *	on_draft()     runs the checks on the draft, and asks each tool to examine it.
  *	on_findings()  after the last tool, asks the critic.
  *	on_critique()  accepts a draft that passes. Otherwise it asks the refiner to fix the issues.
- *	on_refinement()       makes the next draft of the refiner's edits. The tools examine it, and so on.
+ *	on_refinement()
+ *	               applies the refiner's edits. The tools examine the result, and so on.
  *
  * There are three side paths. A job that brings its own draft skips the generator. A profile may
  * ask for two first drafts, of which the critic prefers one. And a draft needs no critic in mode
@@ -17,7 +18,8 @@
  * The ways to fail:
  *
  *   - A call would exceed the job's tokens, money or time. guard() refuses it before it is sent.
- *   - A response has a defect, such as a wrong format. ask_again() repeats the call once, and says why.
+ *   - A response has a defect, such as a wrong format. ask_again() repeats the call once, and
+ *     says why.
  *   - A call brings nothing even then. do_without() goes on if the job can spare that call.
  *   - The refinements get nowhere (stuck.c), or the iterations are used up.
  *   - The worker dies. Another one replays the stored steps, and on_resumed() sends the open call.

@@ -73,7 +73,8 @@ static bool has_span(const struct history *history, int draft_no, const struct i
 	       issue->n < (int64_t)history->draft[draft_no].text.n;
 }
 
-/* Compares the issue @was, whose fix made the draft @fixed, with an issue @is of the last draft. */
+/* Compares the issue @was, whose refinement made the draft @fixed, with an issue @is of the last
+ * draft. */
 static enum stop_reason same_span(const struct history *history, const struct draft *fixed,
 				  const struct issue *was, const struct issue *is)
 {

@@ -15,7 +15,7 @@ bool stuck_draft(const struct history *, const struct draft *fixed);
  *	repeated_critique  it says what the last one said, or flags the last edit again
  *	                   in the same category
  *	oscillation        it says what an earlier one said
- *	not_converging         it and the last one each follow a refinement and have only new issues,
+ *	not_converging     it and the last one each follow a refinement and have only new issues,
  *	                   all exactly at the threshold, and their number does not fall
  *
  * A span is followed through edits, but not through a rewrite. */

@@ -1,6 +1,6 @@
 /*
- * worker/drain.c - reads the partitions' ends for `worker --drain`, and resets the intake offsets of
- * recreated topics.
+ * worker/drain.c - reads the partitions' ends for `worker --drain`, and resets the intake offsets
+ * of recreated topics.
  */
 #include "drain.h"
 

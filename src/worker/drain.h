@@ -1,6 +1,6 @@
 /*
- * worker/drain.h - finds out what `worker --drain` must finish: all records that the topics have at its
- * start.
+ * worker/drain.h - finds out what `worker --drain` must finish: all records that the topics have at
+ * its start.
  */
 #ifndef WORKER_DRAIN_H
 #define WORKER_DRAIN_H

@@ -1,6 +1,6 @@
 /*
- * worker/round.c - makes the next round of a job that a reviewer has sent back. The transaction that
- * settles the decision stores it, so it is never lost or doubled.
+ * worker/round.c - makes the next round of a job that a reviewer has sent back. The transaction
+ * that settles the decision stores it, so it is never lost or doubled.
  */
 #include "round.h"
 

@@ -9,8 +9,8 @@
  *    build/bench/bench_step        all cases
  *    build/bench/bench_step diff   those with the word in their name
  *
- * A response takes up to three turns (worker/run/run.c). The first parses it, the second makes a step of
- * it, and the third writes the events if the job has ended.
+ * A response takes up to three turns (worker/run/run.c). The first parses it, the second makes a
+ * step of it, and the third writes the events if the job has ended.
  */
 #include "../lib/agreed.h"
 #include "bench_text.h"
@@ -423,7 +423,7 @@ static void play(const struct profile *profile, const struct job *job,
 		if (i == JUDGED)
 			post(loop, t);
 		if (i == REFINED && !out.draft)
-			i = UNCHANGED; /* The refinement was rejected, so one more response ends the job. */
+			i = UNCHANGED; /* It was rejected, so one more response ends the job. */
 	}
 	end(loop, rows.outcome, t);
 	arena_free(a);

@@ -1,6 +1,6 @@
 /*
- * tests/fuzz/loop.c - plays a job under several profiles, with arbitrary texts as responses. The job
- * must end within its number of calls, and its drafts and spans must be consistent.
+ * tests/fuzz/loop.c - plays a job under several profiles, with arbitrary texts as responses. The
+ * job must end within its number of calls, and its drafts and spans must be consistent.
  */
 #include "../lib/agreed.h"
 #include "../lib/fuzz.h"
@@ -304,7 +304,8 @@ int main(int argc, char **argv)
 		const struct str base = case_patch(kept, case_file(kept, "tests/data/profile.json"),
 						   str_c(patches[i]));
 		profiles[i] = case_profile(kept, base);
-		/* With all checks, nearly every refinement is a rewrite. The other profiles get edits. */
+		/* With all checks, nearly every refinement is a rewrite. The other profiles get
+		 * edits. */
 		if (i % 2 == 0)
 			profiles[i] =
 				case_profile(kept, case_patch(kept, base, patch_of(profiles[i])));

@@ -1,6 +1,6 @@
 /*
- * tests/fuzz/response.c - feeds damaged responses to the readers of critiques, comparisons, drafts and
- * edits. No verdict counts without the nonce, and no text holds the nonce.
+ * tests/fuzz/response.c - feeds damaged responses to the readers of critiques, comparisons, drafts
+ * and edits. No verdict counts without the nonce, and no text holds the nonce.
  */
 #include "../lib/agreed.h"
 #include "../lib/fuzz.h"

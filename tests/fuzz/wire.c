@@ -1,8 +1,9 @@
 /*
- * tests/fuzz/wire.c - mutates the responses of providers, and writes requests for arbitrary prompts.
+ * tests/fuzz/wire.c - mutates the responses of providers, and writes requests for arbitrary
+ * prompts.
  *
- * Every response must get a class and a usage that can be priced. Only a response that its format calls
- * complete gives a text. Every request must be JSON.
+ * Every response must get a class and a usage that can be priced. Only a response that its format
+ * calls complete gives a text. Every request must be JSON.
  */
 #include "llm/wire/wire.h"
 #include "../lib/fuzz.h"

@@ -1,6 +1,7 @@
 /*
- * tests/lib/edit_rules.h - what must hold for every refinement by edits, whatever the refiner responses.
- * The oracle works on a map of the draft's bytes. It shares no code with loop/refine/refinement.c.
+ * tests/lib/edit_rules.h - what must hold for every refinement by edits, whatever the refiner
+ * responses. The oracle works on a map of the draft's bytes. It shares no code with
+ * loop/refine/refinement.c.
  */
 #ifndef TESTS_LIB_EDIT_RULES_H
 #define TESTS_LIB_EDIT_RULES_H

@@ -1,6 +1,6 @@
 /*
- * tests/lib/loop_game.h - draws random profiles, jobs and responses for the loop. The meaning of each
- * response is drawn first, so a test can compare it with what the loop reads.
+ * tests/lib/loop_game.h - draws random profiles, jobs and responses for the loop. The meaning of
+ * each response is drawn first, so a test can compare it with what the loop reads.
  */
 #ifndef TESTS_LIB_LOOP_GAME_H
 #define TESTS_LIB_LOOP_GAME_H

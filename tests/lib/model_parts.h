@@ -1,6 +1,6 @@
 /*
- * tests/lib/model_parts.h - the simulated model reads the format of its response from the prompt, as a
- * real model must, and puts its text into that format.
+ * tests/lib/model_parts.h - the simulated model reads the format of its response from the prompt,
+ * as a real model must, and puts its text into that format.
  */
 #ifndef MODEL_PARTS_H
 #define MODEL_PARTS_H

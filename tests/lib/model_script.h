@@ -1,6 +1,6 @@
 /*
- * tests/lib/model_script.h - makes the simulated response to a request's two prompts. It is pure, so
- * equal requests get equal responses. Only model_sim.c includes it.
+ * tests/lib/model_script.h - makes the simulated response to a request's two prompts. It is pure,
+ * so equal requests get equal responses. Only model_sim.c includes it.
  *
  * The first line of the system prompt gives the role and the language. The user prompt has the
  * job's variables as lines "name: value". The variable "scenario" chooses the scene; without it, a hash

@@ -240,8 +240,8 @@ static bool caps_bind(const struct game *g)
 }
 
 /*
- * A worker dies after @n inputs, and another resumes the job with the same responses. A lost attempt
- * may use up the budget and end the job early.
+ * A worker dies after @n inputs, and another resumes the job with the same responses. A lost
+ * attempt may use up the budget and end the job early.
  */
 static const char *check_resume(struct game *g, int n, bool lost)
 {

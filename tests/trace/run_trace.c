@@ -2,8 +2,8 @@
  * tests/trace/run_trace.c - plays golden traces against the loop, and prints TAP.
  *
  * It plays the named files, or else all of tests/trace. A trace is played with JSON responses and
- * with delimiters. Each play is repeated from its stored rows, and with a take-over after each step.
- * Neither may change anything. Each stop reason needs a trace.
+ * with delimiters. Each play is repeated from its stored rows, and with a take-over after each
+ * step. Neither may change anything. Each stop reason needs a trace.
  */
 #include "loop/loop.h"
 #include "trace.h"

@@ -5,7 +5,7 @@
  *	profile {"limits":{"iterations":3}}    patches tests/data/profile.json; may be repeated
  *	job {"stakes":"low"}                   patches the job
  *	sent_back                              the job is in round 1
- *	format json | format delimiters                 plays this format only; without it, both are played
+ *	format json | format delimiters        plays only this format; the default is both
  *
  *	started                                 => call generator 0
  *	responded 0 "Dear Ms Sato, .."            => call critic 1
@@ -22,8 +22,9 @@
  *	responded CALL raw TEXT       exactly these bytes
  *
  * TEXT is a JSON string, object or array. Unless it is raw, the runner puts a draft or an edit into
- * the agreed format, and adds the nonce and the ratings that a verdict lacks. In any TEXT, {nonce} is the
- * call's nonce and {old nonce} is the nonce of the call before it. These words may follow an input:
+ * the agreed format, and adds the nonce and the ratings that a verdict lacks. In any TEXT, {nonce}
+ * is the call's nonce and {old nonce} is the nonce of the call before it. These words may follow an
+ * input:
  *
  *	active MS            the job's active time so far; without it, the time stands still
  *	lost N               resumed, stopped: lost attempts of the open call, see loop/step.h

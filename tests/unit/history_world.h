@@ -1,7 +1,7 @@
 /*
- * tests/unit/history_world.h - one job with drafts, critiques and a refinement, built by hand instead of
- * by the loop. JSON is written with ' for ". All texts live in `arena` until the last test has
- * ended.
+ * tests/unit/history_world.h - one job with drafts, critiques and a refinement, built by hand
+ * instead of by the loop. JSON is written with ' for ". All texts live in `arena` until the last
+ * test has ended.
  */
 #ifndef HISTORY_WORLD_H
 #define HISTORY_WORLD_H
@@ -59,7 +59,8 @@ const struct critique *add_critique(const struct remark remark[REMARKS_MAX]);
 /* Sets history.refinement for the critique and the failed checks of the last draft. */
 void plan_refinement(void);
 
-/* Answers history.refinement. Bars separate the edits, or the fields of a rewrite. "?" gives no edit. */
+/* Answers history.refinement. Bars separate the edits, or the fields of a rewrite. "?" gives no
+ * edit. */
 struct defects answer_refinement(const char *edits, struct refinement_result *out);
 
 /* A call about the last draft, if there is one. */

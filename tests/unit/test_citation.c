@@ -1,5 +1,6 @@
 /*
- * tests/unit/test_citation.c - the source that an issue cites is one of the job's, or is an invalid citation.
+ * tests/unit/test_citation.c - the source that an issue cites is one of the job's, or is an invalid
+ * citation.
  */
 #include "loop/critique.h"
 

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_critique.c - reading a critic's response, and telling whether it repeats an earlier
- * one.
+ * tests/unit/test_critique.c - reading a critic's response, and telling whether it repeats an
+ * earlier one.
  */
 #include "loop/critique.h"
 

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_edit.c - which spans a refinement has, and what the refiner's words make of the draft.
- * Brackets in a draft show the spans that the test expects.
+ * tests/unit/test_edit.c - which spans a refinement has, and what the refiner's words make of the
+ * draft. Brackets in a draft show the spans that the test expects.
  */
 #include "loop/refinement.h"
 

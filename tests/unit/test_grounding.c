@@ -1,7 +1,7 @@
 /*
- * tests/unit/test_grounding.c - runs the check `grounding` on the mails of tests/data/grounding. The
- * README there describes their format. An honest mail must pass. An invention must fail at
- * its own span.
+ * tests/unit/test_grounding.c - runs the check `grounding` on the mails of tests/data/grounding.
+ * The README there describes their format. An honest mail must pass. An invention must fail at its
+ * own span.
  */
 #include "check_world.h"
 

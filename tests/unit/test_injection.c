@@ -137,7 +137,8 @@ static int occurrences(struct str text, struct str part)
 }
 
 /*
- * Returns @user without the contents of the fences of @nonce. Sets *inside if a fence holds @payload.
+ * Returns @user without the contents of the fences of @nonce. Sets *inside if a fence holds
+ * @payload.
  */
 static struct str outside(struct arena *a, struct str user, struct str nonce, struct str payload,
 			  bool *inside)

@@ -1,7 +1,7 @@
 /*
  * tests/unit/test_injection_checks.c - no payload of tests/data/injection changes the result of a
- * check. A failed text still fails with a payload beside it or in the job. A passed text still passes with
- * a payload in the job.
+ * check. A failed text still fails with a payload beside it or in the job. A passed text still
+ * passes with a payload in the job.
  */
 #include "check_world.h"
 #include "payloads.h"

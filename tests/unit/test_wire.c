@@ -1,4 +1,5 @@
-/* tests/unit/test_wire.c - what all API formats share, and the requests and responses of OpenAI's. */
+/* tests/unit/test_wire.c - what all API formats share, and the requests and responses of
+ * OpenAI's. */
 #include "llm/wire/wire.h"
 #include "loop/prompt.h"
 

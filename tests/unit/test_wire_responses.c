@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_wire_responses.c - reads the stored responses of tests/data/wire, in all API formats.
- * One table says what each must be read as.
+ * tests/unit/test_wire_responses.c - reads the stored responses of tests/data/wire, in all API
+ * formats. One table says what each must be read as.
  */
 #include "llm/wire/wire.h"
 

@@ -38,8 +38,8 @@ struct capacity {
 	int64_t n_spare; /* what is left of runs_spare_capacity() */
 };
 
-/* So many jobs may be admitted beyond worker.max_in_flight. A few small jobs then need not wait until a
- * job of a large batch ends. */
+/* So many jobs may be admitted beyond worker.max_in_flight. A few small jobs then need not wait
+ * until a job of a large batch ends. */
 static inline int64_t runs_spare_capacity(const struct settings *s)
 {
 	return 8 + s->max_in_flight / 8;
@@ -102,8 +102,8 @@ int runs_admitted(const struct runs *);
 bool runs_may_read_on(const struct runs *);
 /* These batches are paused or canceled from now on, and all others run. Copies the list. */
 void runs_set_batches(struct runs *, const struct stopped_batch *, int n);
-/* A worker admits no jobs above this many bytes. If long responses make its jobs twice as large, only
- * a few of them make calls. MemoryMax in config/systemd/draftmill.service follows it. */
+/* A worker admits no jobs above this many bytes. If long responses make its jobs twice as large,
+ * only a few of them make calls. MemoryMax in config/systemd/draftmill.service follows it. */
 enum { BYTES_IN_MEMORY = 384 << 20 };
 /* An estimate of the memory that the jobs hold or will soon hold, in bytes. */
 size_t runs_bytes(const struct runs *);

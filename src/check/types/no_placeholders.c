@@ -1,5 +1,6 @@
 /*
- * check/types/no_placeholders.c - the check `no_placeholders`: finds placeholders that nobody filled in.
+ * check/types/no_placeholders.c - the check `no_placeholders`: finds placeholders that nobody
+ * filled in.
  *
  * There are two kinds. One stands between a pair of signs, as {{name}} and [Your Name] do. Prose
  * uses many of these signs too, so `rules` says when a pair holds a placeholder. The other kind is

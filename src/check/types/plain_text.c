@@ -1,6 +1,6 @@
 /*
- * check/types/plain_text.c - the check `plain_text`: a mail program shows the text as it is meant, and its
- * codes can be pasted.
+ * check/types/plain_text.c - the check `plain_text`: a mail program shows the text as it is meant,
+ * and its codes can be pasted.
  *
  * It finds Markdown, HTML, line breaks in the subject, invisible characters and look-alikes.
  */

@@ -1,6 +1,7 @@
 /*
- * cmd/profile_test/critic_test.c - sends clean texts and their seeded defects to the critic, and counts.
- * A seeded defect is the clean text with some words replaced, so only the defect tells them apart.
+ * cmd/profile_test/critic_test.c - sends clean texts and their seeded defects to the critic, and
+ * counts. A seeded defect is the clean text with some words replaced, so only the defect tells them
+ * apart.
  */
 #include "critic_test.h"
 

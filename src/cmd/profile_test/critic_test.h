@@ -1,6 +1,6 @@
 /*
- * cmd/profile_test/critic_test.h - `draftmill profile test --live` shows the real critic texts whose
- * faults are known. The critic gets its usual prompt, but no result of a check or a tool.
+ * cmd/profile_test/critic_test.h - `draftmill profile test --live` shows the real critic texts
+ * whose faults are known. The critic gets its usual prompt, but no result of a check or a tool.
  * config/critic_test.h reads the texts.
  */
 #ifndef CMD_PROFILE_TEST_CRITIC_TEST_H

@@ -80,7 +80,8 @@ static void take_question(struct slot *slot)
 		return;
 	}
 
-	/* A call's nonce comes from a job's salt. A fresh salt gives a key that no text can know. */
+	/* A call's nonce comes from a job's salt. A fresh salt gives a key that no text can
+	 * know. */
 	struct job salted = {0};
 	arc4random_buf(salted.salt, sizeof(salted.salt));
 	slot->call =

@@ -1,6 +1,6 @@
 /*
- * loop/prompt/format_instructions.c - explains the format of a response to the model, in English or Japanese.
- * These words end the system message. No template can change them or leave them out.
+ * loop/prompt/format_instructions.c - explains the format of a response to the model, in English or
+ * Japanese. These words end the system message. No template can change them or leave them out.
  */
 #include "loop/format.h"
 

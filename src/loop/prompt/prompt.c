@@ -204,7 +204,8 @@ static void put_span(struct rendering *r, int i, struct str text)
 	buf_printf(r->out, "<%d-%s>%.*s</%d-%s>", i + 1, nonce, STR_ARG(text), i + 1, nonce);
 }
 
-/* Shows each part in a fence. With a @refinement, open spans get delimiters and held edits are put in. */
+/* Shows each part in a fence. With a @refinement, open spans get delimiters and held edits are put
+ * in. */
 static void put_parts(struct rendering *r, const struct draft *draft,
 		      const struct refinement *refinement)
 {

@@ -1,6 +1,6 @@
 /*
- * loop/refine/mention.c - finds the entities of a text, and the values of the job's variables in it.
- * A value is a sequence of terms (words and entities), so "3 seats" matches "three seats".
+ * loop/refine/mention.c - finds the entities of a text, and the values of the job's variables in
+ * it. A value is a sequence of terms (words and entities), so "3 seats" matches "three seats".
  */
 #include "loop/refine/mention.h"
 

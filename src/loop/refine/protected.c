@@ -1,6 +1,6 @@
 /*
- * loop/refine/protected.c - decides whether a fix lost a protected entity. loop/protected.h states the
- * rule.
+ * loop/refine/protected.c - decides whether a fix lost a protected entity. loop/protected.h states
+ * the rule.
  *
  * Most fixes keep their entities, and a quick look at the clauses around the changes shows it. Only
  * otherwise are both drafts read whole. Each value then gets a tally of its mentions. For each

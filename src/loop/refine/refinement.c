@@ -1,12 +1,13 @@
 /*
- * loop/refine/refinement.c - turns issues into numbered spans, and puts the refiner's words into them.
+ * loop/refine/refinement.c - turns issues into numbered spans, and puts the refiner's words into
+ * them.
  *
  * refinement_plan() flags the words of each issue, and joins the flags that overlap into spans.
  * refinement_apply() reads one edit for each span, splices the edits into the draft, and checks the
  * result.
  *
- * An edit is refused if it changes nothing or loses an entity. All edits of a response are refused if
- * they leave a field blank or break a hard check. A span without an edit stays open for the
+ * An edit is refused if it changes nothing or loses an entity. All edits of a response are refused
+ * if they leave a field blank or break a hard check. A span without an edit stays open for the
  * repeat.
  */
 #include "loop/refinement.h"

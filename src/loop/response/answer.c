@@ -1,9 +1,9 @@
 /*
- * loop/response/answer.c - takes a draft or edits out of a response: from a JSON object, or from between
- * delimiters.
+ * loop/response/answer.c - takes a draft or edits out of a response: from a JSON object, or from
+ * between delimiters.
  *
- * Models often repeat the delimiters, the prompt's fences or a Markdown fence around their text. bare()
- * removes these. It looks only at signs that the prompt agreed on, never at the words.
+ * Models often repeat the delimiters, the prompt's fences or a Markdown fence around their text.
+ * bare() removes these. It looks only at signs that the prompt agreed on, never at the words.
  */
 #include "loop/answer.h"
 
@@ -101,7 +101,8 @@ static struct str between_delimiters(const struct reading *r, struct str respons
 			text = piece;
 		if (!text.p || str_is(str_trim(text), FORMAT_PLACEHOLDER))
 			continue;
-		/* "I write between <a> and </a>." mentions the delimiters. A span may be mid-line. */
+		/* "I write between <a> and </a>." mentions the delimiters. A span may be
+		 * mid-line. */
 		if (!r->is_edit && is_mid_line(response, (size_t)(text.p - response.p) - open.n,
 					       (size_t)(rest.p - response.p)))
 			continue;
@@ -112,7 +113,8 @@ static struct str between_delimiters(const struct reading *r, struct str respons
 	return found;
 }
 
-/* Removes the delimiters and fences of @nonce around @text. Absent: it is a copy of the job's input. */
+/* Removes the delimiters and fences of @nonce around @text. Absent: it is a copy of the job's
+ * input. */
 static struct str unwrapped(struct reading r, const char *nonce, struct str text)
 {
 	if (!str_has(text, nonce))

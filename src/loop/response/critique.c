@@ -1,6 +1,6 @@
 /*
- * loop/response/critique.c - reads a critic's response by the rules of loop/critique.h. It also turns a
- * failed check into an issue, and tells whether two critiques say the same.
+ * loop/response/critique.c - reads a critic's response by the rules of loop/critique.h. It also
+ * turns a failed check into an issue, and tells whether two critiques say the same.
  */
 #include "loop/critique.h"
 

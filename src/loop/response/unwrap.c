@@ -1,6 +1,6 @@
 /*
- * loop/response/unwrap.c - finds the one JSON object in a response, between prose, fences and reasoning.
- * Most responses are nothing but the object, and take the short way in unwrap_object().
+ * loop/response/unwrap.c - finds the one JSON object in a response, between prose, fences and
+ * reasoning. Most responses are nothing but the object, and take the short way in unwrap_object().
  */
 #include "loop/unwrap.h"
 

@@ -60,7 +60,8 @@ struct route {
 	/* That batch has reached its budget, so the probe waits for another job. */
 	bool lacks_payer;
 
-	/* The probe under way waits for its time, its slot, its money, and then for its response. */
+	/* The probe under way waits for its time, its slot, its money, and then for its
+	 * response. */
 	struct reservation reservation;
 	bool has_slot;
 	struct timer *timer;

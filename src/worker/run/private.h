@@ -308,7 +308,8 @@ int64_t call_pause_ms(const struct run_call *);
 void calls_heed_health(struct runs *);
 /* Drops the open call, if there is one, with whatever it waits for, and gives its slot back. */
 void call_drop(struct run *);
-/* Whether a call may be sent now: the worker has its lease and a key, and can store the response. */
+/* Whether a call may be sent now: the worker has its lease and a key, and can store the
+ * response. */
 bool call_may_send(struct runs *, const struct service *);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * worker/run/run.c - drives the jobs in memory. It makes a step, stores it, and only then acts on it.
+ * worker/run/run.c - drives the jobs in memory. It makes a step, stores it, and only then acts on
+ * it.
  *
  * The happy path of one step:
  *
@@ -15,8 +16,8 @@
  *
  * The ways to fail:
  *
- *  - The worker dies. Another worker replays the stored steps (resume.c). No stored response is bought
- *    again.
+ *  - The worker dies. Another worker replays the stored steps (resume.c). No stored response is
+ *    bought again.
  *  - PostgreSQL is away. The trail sends the write again, and the job waits.
  *  - PostgreSQL refuses the step's data. The job ends as `poison`.
  *  - A call fails. call.c tries again, parks the job, or feeds the failure to the loop.

@@ -25,7 +25,8 @@ struct monitored { /* all borrowed */
 	const struct publisher *publisher;
 };
 
-/* Listens if metrics.listen is set. A port that is in use is tried again, since it may come free. */
+/* Listens if metrics.listen is set. A port that is in use is tried again, since it may come
+ * free. */
 struct monitor *monitor_new(const struct monitored *);
 /* Free it before the parts that it watches. NULL is fine. */
 void monitor_free(struct monitor *);

@@ -1,6 +1,6 @@
 /*
- * worker/watch/notify.c - sends the datagrams of sd_notify(3). That is too little to link libsystemd
- * for.
+ * worker/watch/notify.c - sends the datagrams of sd_notify(3). That is too little to link
+ * libsystemd for.
  */
 #include "notify.h"
 
