@@ -32,9 +32,8 @@ begin
 end $$;
 
 -- The mean input tokens of a version's first critic calls. n_call is their number, at most 20.
-create
-	or replace function first_critic_input(version bytea, out n_call int,
-		out input_tokens bigint)
+create or replace function first_critic_input(version bytea, out n_call int,
+	out input_tokens bigint)
 language sql stable as $$
 	select count(*)::int, round(avg(c.input_tokens))::bigint from (
 		select s.input_tokens from draftmill.step s

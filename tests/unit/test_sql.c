@@ -88,7 +88,7 @@ static void test_arms_stand_side_by_side(void **state)
 			 110);
 	assert_int_equal(database_int("select n_failed_before * 10 + n_failed_after from v_arm"),
 			 11);
-	assert_int_equal(database_int("select cost_micro_usd_per_job from v_arm"), 30);
+	assert_int_equal(database_int("select (cost_usd_per_job * 1000000)::bigint from v_arm"), 30);
 	assert_int_equal(database_int("select p95_ms from v_arm"), 10000);
 	assert_int_equal(database_int("select count(*) from arms('b')"), 1);
 	assert_int_equal(database_int("select count(*) from arms('c')"), 0);
