@@ -100,7 +100,7 @@ def dead_letters_of(stack, topic, messages):
     stack.produce(topic, *map(json.dumps, messages), partition=0)
     if not stack.workers:
         stack.start_worker()
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.intake_offset WHERE topic = %s AND part = 0 AND next_offset = %s",
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.intake_offset WHERE topic = %s AND partition = 0 AND next_offset = %s",
                                  [topic, len(messages)]), what=f"the end of {topic}")
     rows = stack.sql('SELECT "offset", reason, detail FROM draftmill.dead_letter WHERE topic = %s', [topic])
     found = {offset: (reason, detail) for offset, reason, detail in rows}
