@@ -4,7 +4,8 @@
  * A row gives a key its name, type, sentence, place in a struct, default, range and unit:
  *
  *	{"lease_timeout_ms", &as_integer, "A worker that is silent for so long counts as dead.",
- *	 MEMBER(struct settings, lease_timeout_ms), .fallback = "10000", RANGE(1000, 600000), .unit = "ms"},
+ *	 MEMBER(struct settings, lease_timeout_ms), .fallback = "10000",
+ *	 RANGE(1000, 600000), .unit = "ms"},
  *
  * A table ends with {0}. The same rows read a tree (base/node.h) into the struct, write the struct
  * back as a tree, and print the manuals (cmd/help.c). Each fault reads

@@ -375,9 +375,9 @@ bool field_read_known(struct field_reader *r, const struct field_row *rows, cons
 			continue;
 		const struct node *node = node_get(map, str_c(key));
 		if (r->is_message && row->type == &as_pattern && (node || row->required)) {
-			field_refuse(
-				r, map, key,
-				"a job cannot contain a regular expression; put this check into the profile");
+			field_refuse(r, map, key,
+				     "a job cannot contain a regular expression; "
+				     "put this check into the profile");
 		} else if (!is_left_out(r, row, node)) {
 			field_read_value(r, row, node, base);
 		} else if (row->required) {

@@ -197,7 +197,7 @@ static void print_result(struct terminal *term, const struct answer *answer,
 	terminal_ink(term, r->ok ? INK_GREEN : INK_RED);
 	terminal_printf(term, r->ok ? "ok" : "FAIL");
 	terminal_ink(term, INK_PLAIN);
-	terminal_printf(term, r->ok ? "   " : "  ");
+	terminal_printf(term, r->ok ? "   " : " ");
 	if (answer->n_field && r->check->field.p)
 		terminal_say(term, "{}: ", r->check->field);
 	terminal_say(term, check_is_hard(r) ? "{}" : "{} (soft)", r->check->name);

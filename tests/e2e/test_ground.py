@@ -192,7 +192,7 @@ def test_a_draft_is_validated_against_a_json_schema(stack, tools, tmp_path):
     assert stack.sql("SELECT j.id, i.severity, i.suggestion FROM draftmill.issue i JOIN draftmill.critique c USING (job_no, step_no) "
                      "JOIN draftmill.job j USING (job_no) WHERE category = 'tool:order' AND c.draft_no = 0") == [
         ("schema-invalid", 5, "$.price: 0 is less than the minimum of 1")]
-    assert ("tool:order", "complete") in steps(stack, "schema-valid", "model_asked, class")
+    assert ("tool:order", "complete") in steps(stack, "schema-valid", "requested_model, class")
     assert ends(stack, "schema-invalid")["schema-invalid"][0] == "escalated"
 
 

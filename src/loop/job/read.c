@@ -249,10 +249,10 @@ static enum dead_reason check_source_ids(const struct source *source, int n, str
 	for (int i = 0; i < n; i++)
 		for (int k = 0; k < i; k++)
 			if (str_eq(str_trim(source[k].id), str_trim(source[i].id)))
-				return ERR_SET(
-					err, DEAD_out_of_range,
-					"sources[%d].id: sources[%d] has the same id; give each source its own",
-					i, k);
+				return ERR_SET(err, DEAD_out_of_range,
+					       "sources[%d].id: sources[%d] has the same id; "
+					       "give each source its own",
+					       i, k);
 	return DEAD_NONE;
 }
 

@@ -1,7 +1,7 @@
 /*
  * loop/record/decision.c - reads a decision from its topic, checks the text of an edit, and makes
- * the events that end a review. The events need only stored rows, so a review can end even if its job
- * cannot be read.
+ * the events that end a review. The events need only stored rows, so a review can end even if its
+ * job cannot be read.
  */
 #include "loop/decision.h"
 
