@@ -16,7 +16,7 @@ from patience import avoid_midnight
 from planted import end_reviews, judge, plant, sum_all, today
 from stack import ROOT, Stack, own_config, wait_until
 
-PANELS = ["ends", "checks", "wins", "times", "cost"]
+PANELS = ["outcomes", "checks", "wins", "latency", "cost"]
 
 
 def mondays():

@@ -71,7 +71,7 @@ def test_a_decided_text_comes_in_the_window_of_its_decision(stack):
     (row,), _ = export(stack, "--since", mark)
     assert (row["id"], row["reviewer"]) == ("approved", "ana")
     assert ids(stack, "--since", row["ready_at"]) == ["approved"]
-    assert ids(stack, "--until", row["ready_at"]) == ["letter", "email", "other"]
+    assert ids(stack, "--until", row["ready_at"]) == ["email", "letter", "other"]
 
 
 def test_missing_names_everybody_else(stack):
