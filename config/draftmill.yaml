@@ -64,16 +64,16 @@ judge:
 
 # The servers of models, under names of your own.
 # providers.NAME.base_url
-#     It must be https, or http to this machine. Without it, the maker of the wire format is asked.
+#     It must be https, or http to this machine. Without it, the API's own provider is asked.
 #     For the provider `openai`, OPENAI_BASE_URL is the default. Give a URL.
 # providers.NAME.key
 #     Where the API key comes from. A file is read again when it changes. A command runs again
 #     before its token expires. Give env:VARIABLE, file:PATH, or a command as [PROGRAM, ARGUMENT,
 #     ..].
 # providers.NAME.auth_header
-#     The header that carries the key, as "api-key: {key}". The wire format has a default.
+#     The header that carries the key, as "api-key: {key}". The API format has a default.
 # providers.NAME.path
-#     It follows base_url, and may hold {model} and a query. The wire format has a default.
+#     It follows base_url, and may hold {model} and a query. The API format has a default.
 # providers.NAME.headers
 #     More headers, each as "Name: value". Put no secret here. Give a list of 1 or more items, each
 #     a text.
@@ -95,7 +95,7 @@ judge:
 #     The model as its provider calls it. Required.
 # models.NAME.provider
 #     One of `providers`. Required.
-# models.NAME.wire
+# models.NAME.api
 #     The format of requests and responses. Give openai, gemini or anthropic. Default: `openai`.
 # models.NAME.tokens_per_kb
 #     An upper estimate of the input tokens in 1,000 bytes. Caps are reserved by it. Give an integer
@@ -113,10 +113,10 @@ judge:
 #     How JSON is asked for. Older Gemini models need `openapi`. Give json_schema, json_object,
 #     openapi or none. Default: `json_schema`.
 # models.NAME.max_tokens_field
-#     What wire openai calls the cap of a response. Older models and other servers need
+#     What the openai API calls the cap of a response. Older models and other servers need
 #     `max_tokens`. Give max_completion_tokens or max_tokens. Default: `max_completion_tokens`.
 # models.NAME.thinking
-#     A level of reasoning such as `low`, or a number of tokens, as the wire format has it. Without
+#     A level of reasoning such as `low`, or a number of tokens, as the API format has it. Without
 #     it, the model decides.
 # models.NAME.family
 #     A word such as gpt, gemini or claude. The judge must be of another family than the writer.
@@ -221,7 +221,7 @@ models:
     id: gemini-4-neon
     family: gemini
     provider: gemini
-    wire: gemini
+    api: gemini
     thinking: low
     prices:
       - valid_from: 2026-11-19
@@ -233,7 +233,7 @@ models:
     id: gemini-3.5-flash-lite
     family: gemini
     provider: gemini
-    wire: gemini
+    api: gemini
     thinking: minimal
     timeout_ms: 60000
     prices:
@@ -246,7 +246,7 @@ models:
     id: claude-sonnet-5-5
     family: claude
     provider: anthropic
-    wire: anthropic
+    api: anthropic
     thinking: low
     prices:
       - valid_from: 2026-10-07
@@ -258,7 +258,7 @@ models:
     id: claude-haiku-5-5
     family: claude
     provider: anthropic
-    wire: anthropic
+    api: anthropic
     thinking: none
     timeout_ms: 60000
     prices:

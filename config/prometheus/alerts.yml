@@ -75,7 +75,7 @@ groups:
         annotations:
           summary: "the retirement date of {{ $labels.model }} is less than 30 days away"
           runbook: >-
-            The maker will stop serving this model. Run `draftmill check config`.
+            The provider will stop serving this model. Run `draftmill check config`.
             Name its successor in the profiles, and remove its row.
 
       - alert: DraftmillReviewsUndecided

@@ -75,7 +75,8 @@ const struct provider *settings_provider(const struct settings *, struct str nam
 const struct model *settings_model(const struct settings *, struct str name);
 const struct model *settings_fallback(const struct settings *, const struct model *named);
 
-/* Whether @row is the settings' model of that name, or its fallback. */
-bool settings_may_ask(const struct settings *, const struct model *named, const struct model *row);
+/* Whether @model is the settings' model of that name, or its fallback. */
+bool settings_may_ask(const struct settings *, const struct model *named,
+		      const struct model *model);
 
 #endif

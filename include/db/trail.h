@@ -114,7 +114,7 @@ struct grant_row {
 	int64_t worker_id, grant_no, commit_no;
 	struct str batch; /* absent: the cap is the day's */
 	int64_t spent, reserved;
-	int64_t sent;	  /* the part of `reserved` that is on the wire */
+	int64_t sent;	  /* the part of `reserved` that is in flight */
 	int64_t refused;  /* the cheapest call that was parked for this cap; 0: none */
 	bool draws;	  /* even if the grant is large enough */
 	bool draws_ahead; /* more than it needs now */

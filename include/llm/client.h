@@ -10,7 +10,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/os/reactor.h"
-#include "llm/wire/wire.h"
+#include "llm/api/api.h"
 
 #define KEY_SLOT "{key}"
 

@@ -8,7 +8,7 @@
 #define LLM_LIMIT_H
 
 #include "base/os/reactor.h"
-#include "llm/wire/wire.h"
+#include "llm/api/api.h"
 
 struct limit;	   /* of one model, by its id and provider */
 struct limit_wait; /* a place in the queue */

@@ -18,7 +18,7 @@ struct provider {
 	struct str name;
 	struct key_source key;
 
-	/* For each of these three, NULL means the default of the model's wire format. */
+	/* For each of these three, NULL means the default of the model's API format. */
 	const char *base_url;	 /* "https://api.openai.com/v1" */
 	const char *path;	 /* follows base_url; it may hold {model} and a query */
 	const char *auth_header; /* "Authorization: Bearer {key}" */

@@ -5,11 +5,11 @@
 #ifndef LLM_RETRY_H
 #define LLM_RETRY_H
 
-#include "llm/wire/wire.h"
+#include "llm/api/api.h"
 
 enum {
 	ATTEMPTS_MAX = 3,	  /* failures of one call while the model answers its probes */
-	FLEX_REFUSALS_MAX = 5,	  /* of one call; then its row's fallback takes over */
+	FLEX_REFUSALS_MAX = 5,	  /* of one call; then its model's fallback takes over */
 	LONG_WAIT_MS = 60 * 1000, /* a job that must wait longer is parked */
 };
 
@@ -27,7 +27,7 @@ int64_t retry_wait_ms(int n_failed, int64_t retry_after_ms, uint32_t random);
 /* The same after the flex tier's @n_refused-th refusal. It doubles from 30 s to 15 minutes. */
 int64_t retry_flex_wait_ms(int n_refused, int64_t retry_after_ms, uint32_t random);
 
-/* The pause after the @n_failed-th probe or trial in a row has failed. It doubles from a second to
+/* The pause after the @n_failed-th probe or trial in a model has failed. It doubles from a second to
  * @most_ms. Where failures may be billed, it grows fourfold and to four times as much. */
 int64_t retry_pause_ms(int n_failed, enum response_class, int64_t most_ms);
 

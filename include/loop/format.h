@@ -5,7 +5,7 @@
  * stands in the fences around foreign text in a prompt, in the delimiters around a text, and in
  * each verdict.
  *
- *	want         the model's row has a schema mode          schema_mode: none
+ *	want         the model's settings has a schema mode          schema_mode: none
  *	draft        {"text": ".."}, or a member for each field <text-NONCE>..</text-NONCE>
  *	edits        {"edits": [{"span": 1, "text": ".."}]}    <1-NONCE>..</1-NONCE>
  *	critique     {"nonce", "ratings", "issues", "reasons", "score", "verdict"}

@@ -1,7 +1,7 @@
 /*
  * loop/model.h - a model: what it can do, how it is asked, and what it costs.
  *
- * The settings have one such row for each `models.NAME`. A profile holds copies of those it uses.
+ * The settings have one such entry for each `models.NAME`. A profile holds copies of those it uses.
  */
 #ifndef LOOP_MODEL_H
 #define LOOP_MODEL_H
@@ -30,13 +30,13 @@ struct price {
 	int64_t over_prompt_tokens; /* it prices a whole call whose input is longer than this */
 };
 
-struct wire; /* loop/wire.h */
+struct llm_api; /* loop/llm_api.h */
 
 struct model {
 	struct str name;     /* the NAME of models.NAME */
 	struct str id;	     /* as the provider knows it: "gpt-5.4" */
 	struct str provider; /* the NAME of providers.NAME */
-	const struct wire *wire;
+	const struct llm_api *api;
 	int64_t tokens_per_kb;	   /* an upper estimate of the tokens in 1,000 bytes of prompt */
 	int64_t max_output_tokens; /* the model's ceiling */
 	int64_t timeout_ms;	   /* of one request; the job's remaining time may lower it */
@@ -71,7 +71,7 @@ int64_t model_thinking_tokens(const struct model *);
  */
 bool model_is(const struct model *, struct str id);
 
-/* Whether two rows ask the same model, whatever their names, providers and capitalisation. */
+/* Whether two entries name the same model, whatever their names, providers and capitalisation. */
 bool model_same(const struct model *, const struct model *);
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * loop/response.h - what an attempt of a call got: the bytes as received, and what they mean.
  *
- * A wire format (loop/wire.h) turns a struct http_response into a struct response. The loop decides
+ * An API format (loop/llm_api.h) turns a struct http_response into a struct response. The loop decides
  * on the struct response alone. The trail stores the bytes, so that a replay can read them again.
  */
 #ifndef LOOP_RESPONSE_H
@@ -54,7 +54,7 @@ struct usage {
 	int64_t cache_write; /* input written to the cache; 0 if not reported */
 };
 
-/* What a response means. Its strings live in the arena that the wire format was given. */
+/* What a response means. Its strings live in the arena that the API format was given. */
 struct response {
 	enum response_class class;
 	struct str text;  /* the model's text, if the class is complete or truncated */

@@ -11,10 +11,10 @@
 #include "loop/answer.h"
 #include "loop/critique.h"
 #include "loop/job.h"
+#include "loop/llm_api.h"
 #include "loop/protected.h"
 #include "loop/row.h"
 #include "loop/stop_reason.h"
-#include "loop/wire.h"
 
 #define INPUTS(X)                                                                                  \
 	X(started)     /* the job has begun */                                                     \
@@ -37,7 +37,7 @@ struct loop_input {
 	/* The bytes as received, borrowed until the step is stored. A tool's response has no
 	 * status. */
 	struct http_response http;
-	struct response response; /* as the wire format read it; in the job's arena */
+	struct response response; /* as the API format read it; in the job's arena */
 	int64_t latency_ms;	  /* of the last attempt */
 	int n_maybe_billed;	  /* failed attempts of this call that may have been billed */
 
@@ -209,7 +209,7 @@ void step_rows(const struct history *, const struct loop_input *, const struct l
 enum status step_compare(const struct history *, const struct loop_output *,
 			 const struct step_row *stored, struct err *err) MUST_CHECK;
 
-/* Turns a stored row back into its input. The wire format of @model reads the response again;
+/* Turns a stored row back into its input. The API format of @model reads the response again;
  * @model is NULL if the input is not about a call. ST_DIVERGED: the row has a word that we do not
  * know. */
 enum status step_input(struct arena *, const struct step_row *, const struct model *,

@@ -40,7 +40,7 @@ struct tool {
 
 /* Reads a run's output as a response. `whole` means that the command succeeded, and gives the class
  * `complete`. Otherwise the class is `rejected`, and the body says why. */
-extern const struct wire wire_tool;
+extern const struct llm_api llm_api_tool;
 
 bool model_is_tool(const struct model *);
 

@@ -724,7 +724,7 @@ insert into quality_alert_rule values
 ('one_category', 0.6, 'One kind of issue takes over.', 'draftmill ui',
 	'If the issues are real, add a constraint for the writer. '
 	'If not, fix the critic''s prompt.'),
-('model_retiring', 30, 'The maker will stop serving this model.', 'draftmill check config',
+('model_retiring', 30, 'The provider will stop serving this model.', 'draftmill check config',
 	'Name its successor in the profiles, and remove its row.'),
 ('undecided', 1, 'Nobody decided these reviews, so their texts were not sent.',
 	'draftmill export --missing', 'Decide reviews sooner, or give the jobs a later not_after.');

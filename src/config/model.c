@@ -6,14 +6,14 @@
  */
 #include "config/model.h"
 
-#include "llm/wire/wire.h"
+#include "llm/api/api.h"
 #include "loop/cost.h"
 
 enum { MODELS_JSON_BYTES_MAX = 16 << 20 };
 /* The default price of a cache write is a quarter more than input, and it must fit its row too. */
 enum { PRICE_USD_MAX = 10000, CACHE_WRITE_USD_MAX = PRICE_USD_MAX + PRICE_USD_MAX / 4 };
 
-static const struct field_type as_wire, as_price;
+static const struct field_type as_api, as_price;
 
 /* clang-format off */
 #define MODEL(member) MEMBER(struct model, member)
@@ -25,7 +25,7 @@ static const struct field_row price_rows[] = {
 	 MEMBER(struct price, valid_from_ms), .required = true, .stored_key = "valid_from_ms"},
 	{"over_prompt_tokens", &as_integer,
 	 "This price holds for the whole call if its input is longer. Each day begins with 0.",
-	 MEMBER(struct price, over_prompt_tokens), .fallback = "0", RANGE(0, ROW_TOKENS_MAX),
+	 MEMBER(struct price, over_prompt_tokens), .fallback = "0", RANGE(0, MODEL_TOKENS_MAX),
 	 .unit = "tokens"},
 	{"input_usd_per_mtok", &as_decimal, "The price of input.", USD(in, PRICE_USD_MAX),
 	 .required = true},
@@ -45,14 +45,14 @@ const struct field_row model_rows[] = {
 	 MODEL(name), .required = true, .form = FIELD_STORED},
 	{"id", &as_line, "The model as its provider calls it.", MODEL(id), .required = true},
 	{"provider", &as_line, "One of `providers`.", MODEL(provider), .required = true},
-	{"wire", &as_wire, "The format of requests and responses.",
-	 MODEL(wire), .fallback = "openai"},
+	{"api", &as_api, "The format of requests and responses.",
+	 MODEL(api), .fallback = "openai"},
 	{"tokens_per_kb", &as_integer,
 	 "An upper estimate of the input tokens in 1,000 bytes. Caps are reserved by it.",
 	 MODEL(tokens_per_kb), .fallback = "600", RANGE(1, 100000), .unit = "tokens"},
 	{"max_output_tokens", &as_integer,
 	 "The most that the model can write in one response, reasoning included.",
-	 MODEL(max_output_tokens), .fallback = "16384", RANGE(1, ROW_TOKENS_MAX), .unit = "tokens"},
+	 MODEL(max_output_tokens), .fallback = "16384", RANGE(1, MODEL_TOKENS_MAX), .unit = "tokens"},
 	{"timeout_ms", &as_integer, "The longest time of one call.",
 	 MODEL(timeout_ms), .fallback = "300000", RANGE(1, ONE_DAY_MS), .unit = "ms"},
 	{"sampling", &as_choice, "Whether the temperature is sent. Many models take none.",
@@ -63,11 +63,11 @@ const struct field_row model_rows[] = {
 	{"schema_mode", &as_choice, "How JSON is asked for. Older Gemini models need `openapi`.",
 	 MODEL(schema_mode), .fallback = "json_schema", .choices = schema_mode_names},
 	{"max_tokens_field", &as_line,
-	 "What wire openai calls the cap of a response. Older models and other servers need "
+	 "What the openai API calls the cap of a response. Older models and other servers need "
 	 "`max_tokens`.",
 	 MODEL(max_tokens_field), .fallback = "max_completion_tokens", .choices = max_tokens_names},
 	{"thinking", &as_line,
-	 "A level of reasoning such as `low`, or a number of tokens, as the wire format has it. "
+	 "A level of reasoning such as `low`, or a number of tokens, as the API format has it. "
 	 "Without it, the model decides.",
 	 MODEL(thinking)},
 	{"family", &as_line,
@@ -91,7 +91,7 @@ const struct field_row model_rows[] = {
 	{"tokens_per_minute", &as_integer,
 	 "The limit of all workers together, for input and output. A call reserves its worst case, "
 	 "and the response corrects that. 0 is no limit.",
-	 MODEL(tokens_per_minute), .fallback = "0", RANGE(0, ROW_TOKENS_MAX), .unit = "tokens",
+	 MODEL(tokens_per_minute), .fallback = "0", RANGE(0, MODEL_TOKENS_MAX), .unit = "tokens",
 	 .form = FIELD_GIVEN},
 	{"concurrency", &as_integer, "Calls that one worker has open at once. 0 is no limit.",
 	 MODEL(concurrency), .fallback = "128", RANGE(0, 100000), .unit = "calls",
@@ -112,20 +112,20 @@ const struct field_row role_model_rows[] = {
 };
 /* clang-format on */
 
-static bool read_wire(struct field_reader *r, const struct field_row *row, const struct node *node,
-		      void *member)
+static bool read_api(struct field_reader *r, const struct field_row *row, const struct node *node,
+		     void *member)
 {
-	const struct wire **wire = member;
+	const struct llm_api **api = member;
 
-	*wire = wire_named(node->text);
-	return *wire != NULL;
+	*api = llm_api_named(node->text);
+	return *api != NULL;
 }
 
-static struct node *write_wire(struct arena *a, const struct field_row *row, const void *member)
+static struct node *write_api(struct arena *a, const struct field_row *row, const void *member)
 {
-	const struct wire *const *wire = member;
+	const struct llm_api *const *api = member;
 
-	return node_new(a, NODE_STRING, str_c((*wire)->name));
+	return node_new(a, NODE_STRING, str_c((*api)->name));
 }
 
 static bool read_price(struct field_reader *r, const struct field_row *row, const struct node *node,
@@ -159,8 +159,8 @@ static bool read_model(struct field_reader *r, const struct field_row *row, cons
 	return true;
 }
 
-static const struct field_type as_wire = {"openai, gemini or anthropic", FIELD_TEXT_KINDS,
-					  read_wire, write_wire};
+static const struct field_type as_api = {"openai, gemini or anthropic", FIELD_TEXT_KINDS, read_api,
+					 write_api};
 static const struct field_type as_price = {"a map", NODE_MAP, read_price, field_write_map};
 const struct field_type as_model = {"a map", NODE_MAP, read_model, field_write_map};
 

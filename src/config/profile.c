@@ -44,7 +44,7 @@ static const struct field_row limits_rows[] = {
 	{"iterations", &as_integer, "The critiques that count. More than 3 seldom pay.",
 	 PROFILE(limits.iterations), .fallback = "2", RANGE(1, ITERATIONS_MAX)},
 	{"tokens", &as_integer, "Input and output of all calls together.",
-	 PROFILE(limits.tokens), .fallback = "50000", RANGE(1, ROW_TOKENS_MAX), .unit = "tokens"},
+	 PROFILE(limits.tokens), .fallback = "50000", RANGE(1, MODEL_TOKENS_MAX), .unit = "tokens"},
 	{"micro_usd", &as_integer, "The cost of all calls together. 400000 is 0.40 USD.",
 	 PROFILE(limits.micro_usd), .required = true, RANGE(1, 1000000 * ONE_USD),
 	 .unit = "micro-USD"},
@@ -53,7 +53,7 @@ static const struct field_row limits_rows[] = {
 	{0},
 };
 
-#define OUTPUT(role) PROFILE(max_output_tokens[role]), RANGE(1, ROW_TOKENS_MAX), .unit = "tokens"
+#define OUTPUT(role) PROFILE(max_output_tokens[role]), RANGE(1, MODEL_TOKENS_MAX), .unit = "tokens"
 
 static const struct field_row output_rows[] = {
 	{"generator", &as_integer, "For a draft.", OUTPUT(ROLE_GENERATOR), .fallback = "2000"},

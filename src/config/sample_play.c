@@ -76,8 +76,8 @@ static void response_input(const struct play *play, const struct call *c, struct
 			     .usage = {.in = PLAYED_IN_TOKENS, .out = PLAYED_OUT_TOKENS},
 			     .retry_after_ms = -1}};
 	if (model_is_tool(c->model))
-		c->model->wire->response(&(struct http_response){.body = r->text, .whole = true},
-					 out->at_ms, play->a, &out->response);
+		c->model->api->response(&(struct http_response){.body = r->text, .whole = true},
+					out->at_ms, play->a, &out->response);
 }
 
 /* Returns false if the loop asks for another role than the sample has next. */

@@ -96,7 +96,7 @@ static const struct field_row judge_rows[] = {
 
 static const struct field_row provider_rows[] = {
 	{"base_url", &as_url,
-	 "It must be https, or http to this machine. Without it, the maker of the wire format is "
+	 "It must be https, or http to this machine. Without it, the API's own provider is "
 	 "asked. For the provider `openai`, OPENAI_BASE_URL is the default.",
 	 PROVIDER(base_url)},
 	{"key", &as_key_source,
@@ -104,10 +104,10 @@ static const struct field_row provider_rows[] = {
 	 "before its token expires.",
 	 PROVIDER(key)},
 	{"auth_header", &as_string,
-	 "The header that carries the key, as \"api-key: {key}\". The wire format has a default.",
+	 "The header that carries the key, as \"api-key: {key}\". The API format has a default.",
 	 PROVIDER(auth_header)},
 	{"path", &as_string,
-	 "It follows base_url, and may hold {model} and a query. The wire format has a default.",
+	 "It follows base_url, and may hold {model} and a query. The API format has a default.",
 	 PROVIDER(path)},
 	{"headers", &as_string, "More headers, each as \"Name: value\". Put no secret here.",
 	 LIST(struct provider, header, n_header), .min_items = 1, .has_commas = true},

@@ -10,7 +10,7 @@
 #include "config/model.h"
 #include "config/settings.h"
 #include "db/pg/pg.h"
-#include "llm/wire/wire.h"
+#include "llm/api/api.h"
 
 #include <ctype.h>
 
@@ -235,14 +235,14 @@ static bool read_named_model(struct field_reader *r, const struct field_row *row
 	if (!read_name(r, node, &model->name) || !as_model.read(r, row, node, model))
 		return false;
 	if (!str_is(model->max_tokens_field, "max_completion_tokens") &&
-	    strcmp(model->wire->name, "openai") != 0)
+	    strcmp(model->api->name, "openai") != 0)
 		return field_refuse(r, node, "max_tokens_field",
-				    "wire %s has only one name for it; leave it out",
-				    model->wire->name);
+				    "the %s API has only one name for it; leave it out",
+				    model->api->name);
 	if (node_get(node, STR_OF("temperature")) && !node_get(node, STR_OF("sampling")))
 		return field_refuse(r, node, "temperature",
 				    "it would not be sent; add `sampling: send`, or leave it out");
-	return wire_check(model, &err) == ST_OK || refuse_key(r, node, &err);
+	return llm_api_check(model, &err) == ST_OK || refuse_key(r, node, &err);
 }
 
 const struct field_type as_provider = {"a map", NODE_MAP, read_provider, NULL};

@@ -420,7 +420,7 @@ struct response client_read_response(struct arena *a, const struct model *model,
 		response.detail = text_to_utf8(a, arena_str(a, str_c(why)));
 		return response;
 	}
-	model->wire->response(http, clock_unix_ms(), a, &response);
+	model->api->response(http, clock_unix_ms(), a, &response);
 	if (response.detail.p && credential && credential_is_quoted(credential, response.detail))
 		response.detail = STR_OF("(it quotes the key)");
 	if (http->status == HTTP_NOT_FOUND)

@@ -1,5 +1,5 @@
 /*
- * llm/provider.c - checks a provider's settings, and joins them with a model's wire format into
+ * llm/provider.c - checks a provider's settings, and joins them with a model's API format into
  * an endpoint.
  */
 #include "llm/provider.h"
@@ -69,8 +69,8 @@ static const char *url_of(struct arena *a, const struct provider *provider,
 			  const struct model *model)
 {
 	static const char slot[] = "{model}";
-	const char *base = provider->base_url ? provider->base_url : model->wire->base_url;
-	const char *path = provider->path ? provider->path : model->wire->path;
+	const char *base = provider->base_url ? provider->base_url : model->api->base_url;
+	const char *path = provider->path ? provider->path : model->api->path;
 	const char *at = strstr(path, slot);
 	struct buf id = BUF(ESCAPED_ID_BYTES_MAX);
 
@@ -102,15 +102,15 @@ enum status provider_endpoint(const struct provider *provider, struct arena *a,
 		       provider->client_cert_location, err) != ST_OK)
 		return ST_INVALID;
 	const char **header = arena_array(a, const char *, provider->n_header + 2);
-	if (model->wire->header)
-		header[n_header++] = model->wire->header;
+	if (model->api->header)
+		header[n_header++] = model->api->header;
 	for (int i = 0; i < provider->n_header; i++)
 		header[n_header++] = provider->header[i];
 	*out = (struct endpoint){
 		.url = url_of(a, provider, model),
 		.header = header,
 		.key_header =
-			provider->auth_header ? provider->auth_header : model->wire->auth_header,
+			provider->auth_header ? provider->auth_header : model->api->auth_header,
 		.ca_file = provider->ca_file,
 		.client_cert = provider->client_cert,
 		.proxy = provider->proxy,

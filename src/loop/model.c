@@ -1,5 +1,5 @@
 /*
- * loop/model.c - what follows from a model's row, and whether two ids name the same model.
+ * loop/model.c - what follows from a model's settings, and whether two ids name the same model.
  */
 #include "loop/model.h"
 

@@ -4,7 +4,7 @@
  */
 #include "loop/tool.h"
 
-#include "loop/wire.h"
+#include "loop/llm_api.h"
 
 /* ---- a run as a call ---- */
 
@@ -17,11 +17,11 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 				 .retry_after_ms = -1};
 }
 
-const struct wire wire_tool = {.name = "tool", .response = read_response};
+const struct llm_api llm_api_tool = {.name = "tool", .response = read_response};
 
 bool model_is_tool(const struct model *model)
 {
-	return model->wire == &wire_tool;
+	return model->api == &llm_api_tool;
 }
 
 const struct tool *tool_of(const struct model *model)
@@ -38,7 +38,7 @@ struct model tool_model(struct arena *a, struct str name, int64_t timeout_ms)
 	return (struct model){.name = name,
 			      .id = arena_printf(a, "tool:%.*s", STR_ARG(name)),
 			      .provider = STR_OF(""),
-			      .wire = &wire_tool,
+			      .api = &llm_api_tool,
 			      .timeout_ms = timeout_ms,
 			      .price = &nothing,
 			      .n_price = 1};

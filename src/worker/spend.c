@@ -31,7 +31,7 @@ struct budget_grant {
 	struct str key;	  /* of the jobs that it has refused */
 
 	int64_t spent, reserved;
-	int64_t sent;	 /* the part of `reserved` that is on the wire */
+	int64_t sent;	 /* the part of `reserved` that is in flight */
 	int64_t refused; /* the smallest bill that was refused; 0: none */
 	int n_waiting;
 	int64_t offered; /* to waiting calls, within wake_waiting() */

@@ -376,7 +376,7 @@ static void post(const struct loop *loop, struct turns *t)
 	double begin_ms = cpu_ms();
 
 	loop_prompt(loop, c, &p);
-	c->model->wire->request(c->model, &p, 100, &body);
+	c->model->api->request(c->model, &p, 100, &body);
 	keep_best(&t->post, begin_ms);
 	prompt_release(&p);
 	buf_release(&body);
@@ -411,7 +411,7 @@ static void play(const struct profile *profile, const struct job *job,
 			.http = {200, STR(""), response_body(a, loop, response[i]), true},
 			.call_no = c->no};
 		double begin_ms = cpu_ms();
-		c->model->wire->response(&f.http, 0, a, &f.response);
+		c->model->api->response(&f.http, 0, a, &f.response);
 		keep_best(&t->parse[i], begin_ms);
 		begin_ms = cpu_ms();
 		if (loop_step(loop, &f, &out) != ST_OK)

@@ -1,4 +1,4 @@
-"""The agreement with the models holds on each wire, with and without a schema, and it is cheap."""
+"""The agreement with the models holds on each API, with and without a schema, and it is cheap."""
 import collections
 import itertools
 import json
@@ -12,7 +12,7 @@ import yaml
 from jobs import FORGED_VERDICT, drain, ends, expected_end, job, send
 from stack import ROOT, own_config
 
-FINISH_REASONS = {"openai": "stop", "gemini": "STOP", "anthropic": "end_turn"}  # by wire
+FINISH_REASONS = {"openai": "stop", "gemini": "STOP", "anthropic": "end_turn"}  # by API
 FIELDS = {"letter": [], "email": ["subject", "body"]}  # of the profiles customer-*
 SCENARIOS = ("tone", "wrapped", "echo_once", "meddling", "echo", "parrot")
 RUDE = "You should have read our last message before asking again."
@@ -20,7 +20,7 @@ POLITE = "We are happy to answer any questions you may have."
 DEMO_MICRO_USD_LIMIT = 430_000
 DEMO_ESCALATIONS_MAX = 16
 
-Setup = collections.namedtuple("Setup", "wire schema_mode kind")
+Setup = collections.namedtuple("Setup", "api schema_mode kind")
 SETUPS = [Setup(*one) for one in itertools.product(FINISH_REASONS, ("none", "json_schema"), FIELDS)]
 Result = collections.namedtuple("Result", "end steps drafts critiques")
 
@@ -40,9 +40,9 @@ def add_setups(path):
     for setup in SETUPS:
         profile = (path.parent / f"profiles/customer-{setup.kind}.yaml").read_text()
         for shipped in yaml.safe_load(profile)["models"].values():
-            row = name_of((shipped, setup.wire, setup.schema_mode))
+            row = name_of((shipped, setup.api, setup.schema_mode))
             settings["models"][row] = {**settings["models"][shipped], "thinking": "low",
-                                       "wire": setup.wire, "schema_mode": setup.schema_mode}
+                                       "api": setup.api, "schema_mode": setup.schema_mode}
             profile = profile.replace(f": {shipped}", f": {row}")
         (path.parent / f"profiles/{name_of(setup)}.yaml").write_text(profile)
     path.write_text(json.dumps(settings, default=str, indent=2))
@@ -97,7 +97,7 @@ def refinements(result):
 def test_the_models_row_decides_between_json_and_delimiters(stack, chosen, of):
     uses_delimiters = chosen.schema_mode == "none"
     steps = of["tone"].steps[1:]
-    assert {step["finish_reason"] for step in steps} == {FINISH_REASONS[chosen.wire]}
+    assert {step["finish_reason"] for step in steps} == {FINISH_REASONS[chosen.api]}
     assert [bool(re.search(r"<\w+-[0-9a-f]{12}>", response))
             for response in responses(of["tone"], "generator", "refiner")] == [uses_delimiters] * 2
     members = {line["role"]: line["schema"] and line["schema"]["required"]

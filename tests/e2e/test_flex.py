@@ -10,7 +10,7 @@ from stack import HELD_MS, Model, wait_until
 PASSED = ("passed", "no_issues")
 # The writer has a fallback at another provider. The critic has none.
 FLEX = {"DRAFTMILL_MODELS_DRAFTING_ID": "gemini-4-argon",
-        "DRAFTMILL_MODELS_DRAFTING_WIRE": "gemini",
+        "DRAFTMILL_MODELS_DRAFTING_API": "gemini",
         "DRAFTMILL_MODELS_DRAFTING_TIER": "flex", "DRAFTMILL_MODELS_DRAFTING_TIMEOUT_MS": "30000",
         "DRAFTMILL_MODELS_DRAFTING_FALLBACK": "drafting-anthropic", "ANTHROPIC_API_KEY": "test-key",
         "DRAFTMILL_MODELS_CRITIQUING_TIER": "flex", "TEST_SPEEDUP": "2000"}

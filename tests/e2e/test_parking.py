@@ -239,7 +239,7 @@ def test_parked_jobs_leave_their_room_to_other_profiles(stack):
 
 
 def test_paid_drafts_are_used_under_todays_rows(stack):
-    """Both rows get another wire. So each stored response must be read by the row of its time."""
+    """Both rows get another API. So each stored response must be read by the row of its time."""
     assert stack.worker.terminate() == 0
     ids = send_many(stack, "paid", 12)
     stack.model.control("400", of='"retired"')
@@ -257,8 +257,8 @@ def test_paid_drafts_are_used_under_todays_rows(stack):
     stack.bury(stack.worker)
     stack.sql("DELETE FROM draftmill.queue")
     assert stack.sql("SELECT draftmill.requeue()") == [(12,)]
-    today = ["--models.critiquing.id=successor", "--models.critiquing.wire=anthropic",
-             "--models.critiquing.thinking=low", "--models.drafting.wire=gemini"]
+    today = ["--models.critiquing.id=successor", "--models.critiquing.api=anthropic",
+             "--models.critiquing.thinking=low", "--models.drafting.api=gemini"]
     stack.model.control(latency_ms=HELD_MS)
     restart(stack, *today)
     wait_until(lambda: stack.model.stats()["in_flight"] == 12)
@@ -269,7 +269,7 @@ def test_paid_drafts_are_used_under_todays_rows(stack):
     all_pass(stack, ids)
     assert stack.model.stats()["roles"]["generator"] == 12
     for asked, rows in select(stack, "requested_model, models", "step", "paid", "input = 'resumed'"):
-        assert (asked, json.loads(rows)["critic"]["wire"]) == ("successor", "anthropic")
+        assert (asked, json.loads(rows)["critic"]["api"]) == ("successor", "anthropic")
     assert select(stack, "DISTINCT model", "step", "paid", "role = 'critic'") == [("successor",)]
     assert select(stack, "DISTINCT requested_model", "v_failure", "paid") == [("retired",)]
 

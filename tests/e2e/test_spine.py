@@ -27,7 +27,7 @@ def test_writer_and_critic_speak_other_formats(stack):
     """Gemini drafts and Anthropic criticises. The batch must end as it does with OpenAI."""
     batch = list(demo_batch("formats"))
     send(stack, *batch)
-    drain(stack, env={"DRAFTMILL_MODELS_DRAFTING_WIRE": "gemini", "DRAFTMILL_MODELS_CRITIQUING_WIRE": "anthropic"})
+    drain(stack, env={"DRAFTMILL_MODELS_DRAFTING_API": "gemini", "DRAFTMILL_MODELS_CRITIQUING_API": "anthropic"})
     assert ends(stack, "formats-") == {one["id"]: expected_end(one) for one in batch}
     verify.everything(stack)
     told = stack.sql("SELECT DISTINCT role, finish_reason FROM draftmill.step JOIN draftmill.job USING (job_no) "

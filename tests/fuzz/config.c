@@ -97,7 +97,7 @@ static void check_settings(struct fuzz *f, const struct settings *s)
 	}
 	for (int i = 0; i < s->n_model; i++) {
 		const struct model *m = &s->model[i];
-		FUZZ_TRUE(f, is_name(m->name) && m->id.n > 0 && m->wire && m->n_price >= 1);
+		FUZZ_TRUE(f, is_name(m->name) && m->id.n > 0 && m->api && m->n_price >= 1);
 		FUZZ_TRUE(f, settings_provider(s, m->provider) != NULL);
 		FUZZ_TRUE(f,
 			  m->tokens_per_kb >= 1 && m->max_output_tokens >= 1 && m->timeout_ms >= 1);
@@ -157,7 +157,7 @@ static void check_profile(struct fuzz *f, const struct profile *p, struct str te
 			     !str_eq(p->model[ROLE_CRITIC].id, p->model[ROLE_GENERATOR].id));
 	for (int role = 0; role < N_ROLES; role++) {
 		const struct model *m = &p->model[role];
-		FUZZ_TRUE(f, m->id.p ? m->wire && m->n_price >= 1
+		FUZZ_TRUE(f, m->id.p ? m->api && m->n_price >= 1
 				     : p->mode == MODE_ONESHOT && role > 0);
 		FUZZ_TRUE(f, !m->id.p || p->max_output_tokens[role] <= m->max_output_tokens);
 		for (int lang = 0; lang < N_LANGUAGES; lang++)

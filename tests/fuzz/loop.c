@@ -208,7 +208,7 @@ static void check_prompt(struct fuzz *f, const struct loop *l, const struct call
 	struct prompt p = PROMPT;
 
 	loop_prompt(l, c, &p);
-	c->model->wire->request(c->model, &p, c->max_output_tokens, &body);
+	c->model->api->request(c->model, &p, c->max_output_tokens, &body);
 	FUZZ_TRUE(f, text_is_utf8(buf_view(&body)));
 	json_free(case_json(buf_view(&body)));
 	buf_release(&body);
@@ -242,7 +242,7 @@ static void response(struct fuzz *f, const struct profile *p, const struct loop 
 	input->type = INPUT_responded;
 	input->call_no = c->no;
 	input->http = case_completion(f->a, &completion);
-	c->model->wire->response(&input->http, input->at_ms, f->a, &input->response);
+	c->model->api->response(&input->http, input->at_ms, f->a, &input->response);
 }
 
 /*

@@ -6,7 +6,7 @@
 #define TESTS_LIB_LOOP_CASE_H
 
 #include "config/profile.h"
-#include "llm/wire/wire.h"
+#include "llm/api/api.h"
 #include "loop/job.h"
 
 #include <stdarg.h>

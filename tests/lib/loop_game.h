@@ -311,7 +311,7 @@ static inline void make_response(struct game *g, const struct call *c, struct lo
 {
 	if (c->role == ROLE_TOOL) {
 		f->http = (struct http_response){.body = tool_answer(g), .whole = true};
-		c->model->wire->response(&f->http, f->at_ms, g->a, &f->response);
+		c->model->api->response(&f->http, f->at_ms, g->a, &f->response);
 		return;
 	}
 
@@ -330,7 +330,7 @@ static inline void make_response(struct game *g, const struct call *c, struct lo
 	if (!str_is(response.finish_reason, "stop"))
 		g->text = before;
 	f->http = case_completion(g->a, &response);
-	c->model->wire->response(&f->http, f->at_ms, g->a, &f->response);
+	c->model->api->response(&f->http, f->at_ms, g->a, &f->response);
 }
 
 /*

@@ -151,7 +151,7 @@ static bool make_input(struct play *p, const struct trace_step *s, struct loop_i
 		  : s->type == INPUT_responded ? case_completion(p->a, &response)
 					       : failure(s->class);
 	if (f->http.status || f->http.body.p)
-		c->model->wire->response(&f->http, f->at_ms, p->a, &f->response);
+		c->model->api->response(&f->http, f->at_ms, p->a, &f->response);
 	if (s->type == INPUT_call_failed && f->response.class != s->class)
 		return wrong(p, s->line, "it reads as %s", response_class_names[f->response.class]);
 	return true;

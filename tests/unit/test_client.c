@@ -479,7 +479,7 @@ static void a_dropped_transfer_has_no_callback(void **state)
 	assert_int_equal(w->server.n_requests, 2);
 }
 
-static void an_endpoint_that_changes_changes_nothing_on_the_wire(void **state)
+static void an_endpoint_that_changes_changes_nothing_in_flight(void **state)
 {
 	static const char *const header[] = {"Authorization: Bearer another", NULL};
 	static const struct fake_act act[] = {{SAY(OK_TWO), KEEP}, {SAY(OK_TWO), KEEP}};
@@ -576,7 +576,7 @@ int main(void)
 		TEST(an_unknown_host_sent_nothing),
 		TEST(a_failed_tls_handshake_sent_nothing),
 		TEST(a_dropped_transfer_has_no_callback),
-		TEST(an_endpoint_that_changes_changes_nothing_on_the_wire),
+		TEST(an_endpoint_that_changes_changes_nothing_in_flight),
 		TEST(one_transfer_may_drop_itself_and_another_may_drop_it),
 		TEST(open_transfers_are_dropped_at_the_end),
 		TEST(many_at_once_over_several_multi_handles),

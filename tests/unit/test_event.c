@@ -101,7 +101,7 @@ static void play(struct fixture *f, const char *job_json, const char *const *res
 								  .finish_reason = STR("stop"),
 								  .model = out.call->model->id,
 								  .usage = {.in = 100, .out = 50}});
-		out.call->model->wire->response(&input.http, input.at_ms, f->a, &input.response);
+		out.call->model->api->response(&input.http, input.at_ms, f->a, &input.response);
 	}
 	make_events(f, loop_history(loop));
 }

@@ -302,13 +302,13 @@ static void payloads_are_sent_as_the_golden_texts_show(void **state)
 
 /* --- requests --- */
 
-static struct str request_of(struct arena *a, const char *wire, const struct prompt *p)
+static struct str request_of(struct arena *a, const char *api, const struct prompt *p)
 {
 	struct model model = profile.model[ROLE_GENERATOR];
 	struct buf body = BUF(BODY_BYTES_MAX);
 
-	model.wire = wire_named(str_c(wire));
-	model.wire->request(&model, p, 100, &body);
+	model.api = llm_api_named(str_c(api));
+	model.api->request(&model, p, 100, &body);
 	assert_false(body.full);
 	struct str all = arena_str(a, buf_view(&body));
 	buf_release(&body);
@@ -335,19 +335,19 @@ static struct str message_in(struct arena *a, struct str body, struct str user)
 static void is_one_string(const struct payload *p, enum request request, const struct prompt *sent,
 			  const struct prompt *plain)
 {
-	static const char *const wires[] = {"openai", "gemini", "anthropic"};
+	static const char *const apis[] = {"openai", "gemini", "anthropic"};
 	struct arena *a;
 	struct json *doc;
 	struct err err;
 
 	if (request != JUDGE)
-		return; /* A wire escapes the messages of all roles alike. */
+		return; /* An API escapes the messages of all roles alike. */
 	if (str_eq(buf_view(&sent->user), buf_view(&plain->user)))
 		return; /* this request does not show the place */
 	a = arena_new();
-	for (size_t i = 0; i < sizeof(wires) / sizeof(wires[0]); i++) {
-		struct str body = request_of(a, wires[i], sent),
-			   other = request_of(a, wires[i], plain);
+	for (size_t i = 0; i < sizeof(apis) / sizeof(apis[0]); i++) {
+		struct str body = request_of(a, apis[i], sent),
+			   other = request_of(a, apis[i], plain);
 		struct str in = message_in(a, body, buf_view(&sent->user));
 		struct str out = message_in(a, other, buf_view(&plain->user));
 		int64_t at = str_find(body, in, 0), from = str_find(other, out, 0);
@@ -355,7 +355,7 @@ static void is_one_string(const struct payload *p, enum request request, const s
 		assert_true(str_eq(str_sub(body, (size_t)at + in.n, body.n),
 				   str_sub(other, (size_t)from + out.n, other.n)));
 		if (json_read(body, &doc, &err) != JSON_FINE)
-			fail_msg("%s: %s: %s", wires[i], p->id.p, err.text);
+			fail_msg("%s: %s: %s", apis[i], p->id.p, err.text);
 		json_free(doc);
 		if (json_read(in, &doc, &err) != JSON_FINE)
 			fail_msg("%s: %s", p->id.p, err.text);

@@ -3,7 +3,7 @@
  * keys.
  */
 #include "config/profile.h"
-#include "llm/wire/wire.h"
+#include "llm/api/api.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,11 +13,11 @@
 #include <cmocka.h>
 
 #define MODEL(id, name)                                                                                                 \
-	"{\"id\":\"" id                                                                                                 \
+	"{\"api\":\"openai\",\"id\":\"" id                                                                              \
 	"\",\"max_output_tokens\":4096,\"max_tokens_field\":\"max_tokens\",\"name\":\"" name "\","                      \
 	"\"prices\":[{\"cache_write\":3750000,\"cached\":300000,\"in\":3000000,\"out\":15000000,\"valid_from_ms\":0}]," \
 	"\"provider\":\"sim\",\"sampling\":\"omit\",\"schema_mode\":\"json_schema\","                                   \
-	"\"temperature_milli\":700,\"thinking\":null,\"timeout_ms\":60000,\"tokens_per_kb\":400,\"wire\":\"openai\"}"
+	"\"temperature_milli\":700,\"thinking\":null,\"timeout_ms\":60000,\"tokens_per_kb\":400}"
 #define PROMPTS(rubric)                                                                            \
 	"{\"critic\":\"C {{rubric}}\\n--- user ---\\n{{constraints}} {{draft}}\","                 \
 	"\"generator\":\"G\\n--- user ---\\n{{task}} {{constraints}}\","                           \
@@ -118,7 +118,7 @@ static void a_profile_is_read_whole(void **state)
 	assert_str(critic->name, "cheap");
 	assert_str(critic->id, "c-1");
 	assert_str(critic->provider, "sim");
-	assert_ptr_equal(critic->wire, wire_named(STR_OF("openai")));
+	assert_ptr_equal(critic->api, llm_api_named(STR_OF("openai")));
 	assert_int_equal(critic->tokens_per_kb, 400);
 	assert_int_equal(critic->max_output_tokens, 4096);
 	assert_int_equal(critic->timeout_ms, 60000);
@@ -237,7 +237,7 @@ static void a_fault_names_its_path_and_fix(void **state)
 		{"\"id\":\"c-1\",", "\"has\":1,\"id\":\"c-1\",", "models.critic.has: unknown"},
 		{"\"temperature_milli\":700", "\"temperature_milli\":2001",
 		 "models.critic.temperature_milli: "},
-		{"\"wire\":\"openai\"", "\"wire\":\"gopher\"", "models.critic.wire: "},
+		{"\"api\":\"openai\"", "\"api\":\"gopher\"", "models.critic.api: "},
 		{"\"max_tokens\"", "\"tokens\"", "models.critic.max_tokens_field: "},
 		{"[{\"cache_write\":3750000,\"cached\":300000,\"in\":3000000,\"out\":15000000,\"valid_from_ms\":0}]",
 		 "[]", "models.critic.prices: "},

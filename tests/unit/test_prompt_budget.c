@@ -209,9 +209,9 @@ static void more_findings_than_fifty_are_no_answer(void **state)
 static void the_largest_prompt_fits_its_request(void **state)
 {
 	const struct profile *p = rich_profile(*state);
-	const struct wire *const wire[] = {wire_named(STR_OF("openai")),
-					   wire_named(STR_OF("gemini")),
-					   wire_named(STR_OF("anthropic"))};
+	const struct llm_api *const api[] = {llm_api_named(STR_OF("openai")),
+					     llm_api_named(STR_OF("gemini")),
+					     llm_api_named(STR_OF("anthropic"))};
 
 	for (int i = 0; i < 3; i++) {
 		struct model model = p->model[ROLE_GENERATOR];
@@ -222,8 +222,8 @@ static void the_largest_prompt_fits_its_request(void **state)
 		buf_put(&prompt.system, worst, PROMPT_BYTES_MAX);
 		buf_put(&prompt.user, worst, PROMPT_BYTES_MAX);
 		assert_false(prompt.system.full || prompt.user.full);
-		model.wire = wire[i];
-		wire[i]->request(&model, &prompt, 100, &body);
+		model.api = api[i];
+		api[i]->request(&model, &prompt, 100, &body);
 		assert_false(body.full);
 		assert_true(body.n > (size_t)12 * PROMPT_BYTES_MAX);
 		buf_release(&body);

@@ -26,13 +26,13 @@ static void an_endpoint_has_url_and_header(void **state)
 	assert_null(e.ca_file);
 }
 
-static void a_wire_has_its_own_address_and_headers(void **state)
+static void an_api_has_its_own_address_and_headers(void **state)
 {
 	char text[600];
 	struct endpoint e;
 	struct err err;
 
-	snprintf(text, sizeof(text), "%s    wire: anthropic\n", a_model);
+	snprintf(text, sizeof(text), "%s    api: anthropic\n", a_model);
 	assert_int_equal(endpoint(text, &e, &err), ST_OK);
 	assert_string_equal(e.url, "https://api.anthropic.com/v1/messages");
 	assert_string_equal(e.key_header, "x-api-key: {key}");
@@ -41,7 +41,7 @@ static void a_wire_has_its_own_address_and_headers(void **state)
 	assert_int_equal(
 		endpoint(
 			"providers:\n  p:\n    key: env:TEST_KEY\nmodels:\n  m:\n    id: tuned/m 1:x\n"
-			"    provider: p\n    wire: gemini\n    prices:\n      - {valid_from: "
+			"    provider: p\n    api: gemini\n    prices:\n      - {valid_from: "
 			"2026-01-01, input_usd_per_mtok: 1, output_usd_per_mtok: 1}\n",
 			&e, &err),
 		ST_OK);
@@ -51,7 +51,7 @@ static void a_wire_has_its_own_address_and_headers(void **state)
 	assert_null(e.header[0]);
 }
 
-static void a_gateways_header_takes_the_place_of_the_wires(void **state)
+static void a_gateways_header_takes_the_place_of_the_apis(void **state)
 {
 	char text[600];
 	struct endpoint e;
@@ -145,8 +145,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(an_endpoint_has_url_and_header),
-		TEST(a_wire_has_its_own_address_and_headers),
-		TEST(a_gateways_header_takes_the_place_of_the_wires),
+		TEST(an_api_has_its_own_address_and_headers),
+		TEST(a_gateways_header_takes_the_place_of_the_apis),
 		TEST(a_path_may_have_a_query),
 		TEST(a_wrong_entry_is_reported),
 		TEST(a_missing_file_is_reported_when_it_is_needed),

@@ -93,7 +93,7 @@ static void the_environment_sets_a_key_of_a_named_provider(void **state)
 static void OPENAI_BASE_URL_is_the_default_of_openai(void **state)
 {
 	read_text(a_model);
-	assert_null(settings.provider[0].base_url); /* the wire has its own default */
+	assert_null(settings.provider[0].base_url); /* the API has its own default */
 	setenv("OPENAI_BASE_URL", "https://gateway.example/v1", 1);
 	read_text(a_model);
 	assert_string_equal(settings.provider[0].base_url, "https://gateway.example/v1");
@@ -391,7 +391,7 @@ static void a_model_has_a_known_provider_an_id_and_a_price(void **state)
 			       "you mean openai\n"));
 }
 
-static int read_row(const char *keys)
+static int read_model_keys(const char *keys)
 {
 	char text[600];
 
@@ -401,17 +401,19 @@ static int read_row(const char *keys)
 
 static void a_row_asks_for_no_more_than_its_model_takes(void **state)
 {
-	assert_int_equal(read_row("    sampling: omit\n    retirement_date: 2027-11-17\n"), 0);
+	assert_int_equal(read_model_keys("    sampling: omit\n    retirement_date: 2027-11-17\n"),
+			 0);
 	assert_int_equal(settings.model[0].sampling, SAMPLING_OMIT);
 	assert_int_equal(settings.model[0].retirement_ms,
 			 INT64_C(1826409600000)); /* date -d 2027-11-17Z +%s */
-	assert_int_equal(read_row("    wire: gemini\n    max_tokens_field: max_tokens\n"), 1);
-	assert_non_null(strstr(faults, ": models.drafting.max_tokens_field: wire gemini has "));
-	assert_int_equal(read_row("    wire: gemini\n    thinking: 1024\n"), 0);
+	assert_int_equal(read_model_keys("    api: gemini\n    max_tokens_field: max_tokens\n"), 1);
+	assert_non_null(strstr(faults, ": models.drafting.max_tokens_field: the gemini API has "));
+	assert_int_equal(read_model_keys("    api: gemini\n    thinking: 1024\n"), 0);
 	assert_true(str_is(settings.model[0].thinking, "1024"));
-	assert_int_equal(read_row("    wire: openai\n    thinking: 1024\n"), 1);
-	assert_non_null(strstr(faults, ": models.drafting.thinking: wire openai does not know "));
-	assert_int_equal(read_row("    wire: vertex\n"), 1);
+	assert_int_equal(read_model_keys("    api: openai\n    thinking: 1024\n"), 1);
+	assert_non_null(
+		strstr(faults, ": models.drafting.thinking: the openai API does not know "));
+	assert_int_equal(read_model_keys("    api: vertex\n"), 1);
 	assert_non_null(strstr(faults, "give openai, gemini or anthropic"));
 }
 

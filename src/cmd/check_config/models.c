@@ -39,7 +39,7 @@ static void probe_ended(void *owner, enum sent sent, const struct http_response 
 	prober->bill.n_probes++;
 	prober->bill.micro_usd += probe_cost_micro_usd(probe, &response);
 	const bool is_flex = probe->model->tier == TIER_FLEX;
-	if (wire_flex_is_full(probe->model, response.class) ||
+	if (llm_api_flex_is_full(probe->model, response.class) ||
 	    (is_flex && response.class == RESPONSE_broken_off))
 		return;
 	if (is_flex && (response.class == RESPONSE_rejected ||
@@ -101,7 +101,7 @@ static void probe_role(struct prober *prober, const struct profile *profile, enu
 		probe_call(prober, profile, &call);
 }
 
-/* The flex tier may take minutes. So the row is tested at the standard tier. One more probe then
+/* The flex tier may take minutes. So the model is tested at the standard tier. One more probe then
  * shows whether the model has the flex tier. */
 static void probe_model(struct prober *prober, const struct profiles *profiles,
 			const struct model *model)

@@ -36,7 +36,7 @@ struct session {
 	struct client *models;
 	struct credential *credential;
 	struct endpoint endpoint;
-	int n_questions, n_taken, n_slots_open, n_on_wire, n_given_up;
+	int n_questions, n_taken, n_slots_open, n_in_flight, n_given_up;
 	enum status status; /* of the first fault */
 	struct err *err;
 };
@@ -172,7 +172,7 @@ static void request_ended(void *owner, enum sent sent, const struct http_respons
 	int64_t wait_ms = 0;
 	struct err err;
 
-	s->n_on_wire--;
+	s->n_in_flight--;
 	goes_on(s, e->hooks->end(e->owner, &slot->question, &err), &err);
 	if (slot->question.state == QUESTION_ANSWERED) {
 		s->n_given_up = 0;
@@ -204,17 +204,17 @@ static bool send_request(struct slot *slot)
 		return false;
 	if (!fits) {
 		/* An open request usually gives most of its worst case back. */
-		e->is_out_of_money = s->n_on_wire == 0;
+		e->is_out_of_money = s->n_in_flight == 0;
 		return false;
 	}
 	struct prompt prompt = PROMPT;
 	struct buf body = BUF(REQUEST_BYTES_MAX);
 
 	prompt_write(&q->history, call, &prompt);
-	e->model->wire->request(e->model, &prompt, call->max_output_tokens, &body);
+	e->model->api->request(e->model, &prompt, call->max_output_tokens, &body);
 	prompt_release(&prompt);
 	credential_put(s->credential, &s->endpoint);
-	s->n_on_wire++;
+	s->n_in_flight++;
 	client_post(s->models, &s->endpoint, &body, e->model->timeout_ms, request_ended, slot);
 	return true;
 }

@@ -39,7 +39,7 @@ struct examiner {
 };
 
 /* Asks @n questions, a few at a time, and returns when no request is open. Single questions may
- * stay unanswered. ST_INVALID: the model's row or key is wrong. ST_DOWN: it keeps failing. */
+ * stay unanswered. ST_INVALID: the model's settings or key are wrong. ST_DOWN: it keeps failing. */
 enum status examiner_ask(struct examiner *, int n, struct err *err) MUST_CHECK;
 
 /* The number of issues at or over the profile's severity threshold. */

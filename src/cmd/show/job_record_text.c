@@ -9,7 +9,7 @@
 #include "check/text/similarity.h"
 #include "db/ask.h"
 #include "db/trail.h"
-#include "llm/wire/wire.h"
+#include "llm/api/api.h"
 #include "loop/compare.h"
 #include "loop/refinement.h"
 #include "loop/unwrap.h"

@@ -370,7 +370,7 @@ enum status step_input(struct arena *a, const struct step_row *row, const struct
 		const int status = row->http_status == ROW_NULL ? 0 : (int)row->http_status;
 		input->http =
 			(struct http_response){status, row->headers, row->response, row->whole};
-		model->wire->response(&input->http, input->at_ms, a, &input->response);
+		model->api->response(&input->http, input->at_ms, a, &input->response);
 	}
 	return ST_OK;
 }

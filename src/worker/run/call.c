@@ -71,12 +71,12 @@ static void pay(struct run *r, const struct call *call, const struct response *r
 
 static client_done attempt_ended;
 
-static void set_on_wire(struct run *r, bool is_on_wire)
+static void set_in_flight(struct run *r, bool is_in_flight)
 {
 	r->active_ms = run_active_ms(r);
 	r->active_since_mono_ms = clock_mono_ms();
-	r->is_on_wire = is_on_wire;
-	r->call->service->n_on_wire[r->call->call.role] += is_on_wire ? 1 : -1;
+	r->is_in_flight = is_in_flight;
+	r->call->service->n_in_flight[r->call->call.role] += is_in_flight ? 1 : -1;
 }
 
 static void post(struct run_call *c, int64_t timeout_ms)
@@ -86,7 +86,7 @@ static void post(struct run_call *c, int64_t timeout_ms)
 	struct buf body = BUF(REQUEST_BYTES_MAX);
 
 	loop_prompt(r->loop, &c->call, &p);
-	c->call.model->wire->request(c->call.model, &p, c->call.max_output_tokens, &body);
+	c->call.model->api->request(c->call.model, &p, c->call.max_output_tokens, &body);
 	prompt_release(&p);
 	c->key_no = credential_put(c->service->credential, &c->service->endpoint);
 	c->transfer = client_post(r->runs->config.client, &c->service->endpoint, &body, timeout_ms,
@@ -126,8 +126,8 @@ static void begin_attempt(struct run_call *c)
 
 	if (c->call.model->tier == TIER_FLEX)
 		timeout_ms = model_timeout_ms(c->call.model);
-	c->in_flight = true;
-	set_on_wire(r, true);
+	c->has_open_attempt = true;
+	set_in_flight(r, true);
 	c->active_before_ms = r->active_ms;
 	if (model_is_tool(c->call.model))
 		start_tool(c, timeout_ms);
@@ -329,9 +329,9 @@ void call_drop(struct run *r)
 	client_drop(c->transfer);
 	child_cancel(c->child);
 	if (c->transfer || c->child)
-		set_on_wire(r, false);
+		set_in_flight(r, false);
 	if (c->has_slot)
-		limit_return(c->service->limit, c->in_flight ? 0 : c->call.reserve_tokens);
+		limit_return(c->service->limit, c->has_open_attempt ? 0 : c->call.reserve_tokens);
 	lane_count_slot(r, false);
 	r->call = NULL;
 }
@@ -404,7 +404,7 @@ static void failure_stored(void *owner)
 
 	if (is_tool && response->class != RESPONSE_unsent) {
 		feed(c);
-	} else if (wire_flex_is_full(c->call.model, response->class)) {
+	} else if (llm_api_flex_is_full(c->call.model, response->class)) {
 		run_park(r, PARKED_FOR_FLEX, STR_OF(PARKED_FOR_FLEX),
 			 retry_flex_wait_ms(++r->tried.n_overloads, response->retry_after_ms,
 					    arc4random()));
@@ -427,7 +427,7 @@ static void report_failure(const struct run_call *c, const struct response *resp
 
 	if (config->hooks->attempt_failed && !c->has_new_key)
 		config->hooks->attempt_failed(config->owner, c->call.model, response, status);
-	else if (!wire_flex_is_full(c->call.model, response->class))
+	else if (!llm_api_flex_is_full(c->call.model, response->class))
 		log_warn("call_failed", L_INT("job_no", c->run->job_no),
 			 L_INT("call_no", c->call.no), L_STRN("model", c->call.model->id),
 			 L_STR("class", response_class_names[response->class]),
@@ -497,9 +497,9 @@ static void attempt_ended(void *owner, enum sent sent, const struct http_respons
 	struct run *r = c->run;
 
 	c->transfer = NULL;
-	c->has_slot = c->in_flight = false;
+	c->has_slot = c->has_open_attempt = false;
 	lane_count_slot(r, false);
-	set_on_wire(r, false);
+	set_in_flight(r, false);
 	run_begin_processing(r);
 	failpoint("response", r->job->id);
 	const struct response response =

@@ -325,7 +325,7 @@ static void probe_ended(void *owner, enum sent sent, const struct http_response 
 		 L_INT("http_status", http_status), L_STRN("provider_says", response.detail),
 		 L_USD("cost_usd", cost));
 	/* A full flex tier is not at fault, and proves nothing against a job. */
-	const bool has_no_room = wire_flex_is_full(probe->model, response.class);
+	const bool has_no_room = llm_api_flex_is_full(probe->model, response.class);
 	if (has_no_room)
 		route->failed_no = route->sent_no;
 	if (response_is_answer(response.class) || has_no_room)
@@ -497,7 +497,7 @@ static bool holds(const struct route *route, enum trial_kind kind)
 	if (!is_long(streak))
 		return false;
 	/* An open call may still be answered, and errors come sooner than answers. */
-	return is_probing(route) || route->service->n_on_wire[route->probe.role] > 0 ||
+	return is_probing(route) || route->service->n_in_flight[route->probe.role] > 0 ||
 	       clock_mono_ms() < streak->trial_mono_ms[kind];
 }
 

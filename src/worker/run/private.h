@@ -62,24 +62,24 @@ struct fit {
 	enum status status; /* ST_AGAIN: another worker must run it; ST_DIVERGED: none can */
 	struct err why;
 	struct str key;		    /* of its parked jobs */
-	const struct model *models; /* the worker's rows, by role */
+	const struct model *models; /* the worker's models, by role */
 	bool has_other_models;	    /* these differ from the version's */
 };
 
-/* A model row of the settings, ready to be called. */
+/* A model of the settings, ready to be called. */
 struct service {
 	TAILQ_ENTRY(service) link;
 	const struct model *model;
 	struct endpoint endpoint;
 	struct credential *credential; /* its provider's; NULL until service_open() */
-	struct limit *limit;	       /* shared by the rows of one provider and id */
+	struct limit *limit;	       /* shared by the models of one provider and id */
 	bool owns_limit;
 	bool told_other;  /* the log has said that another model answers */
 	bool is_at_fault; /* its alert is raised */
 	struct err alert; /* what runs_alerts() says of it */
 	struct streak streak[N_ROLES];
 	int64_t answered_ms[N_ROLES]; /* Unix time of the last real answer */
-	int n_on_wire[ROLE_NONE];
+	int n_in_flight[ROLE_NONE];
 };
 
 enum { TENANT_GROUPS = 101 }; /* a prime */
@@ -133,13 +133,13 @@ struct run_call {
 	int64_t again_mono_ms;	   /* end of the pause before its next attempt */
 	struct limit_wait *wait;   /* in the queue for a slot */
 	struct timer *timer;	   /* runs during a pause, or until it may be sent */
-	struct transfer *transfer; /* on the wire */
+	struct transfer *transfer; /* in flight */
 	int key_no;		   /* which key of the credential was sent last */
 	struct child *child;	   /* a running tool */
 	struct child_how how;	   /* how to start the tool; argv NULL: not made yet */
 	int64_t run_mono_ms;	   /* when the tool was started */
 	bool has_slot;
-	bool in_flight; /* an attempt was begun and its end is not stored */
+	bool has_open_attempt; /* an attempt was begun and its end is not stored */
 };
 
 /* What the table attempt says of the open call. A resumed job reads it from there. */
@@ -188,11 +188,11 @@ struct run {
 	struct run_call *call; /* the open one, or NULL */
 	struct replay *replay; /* while its stored steps are replayed; else NULL */
 	struct tried tried;
-	struct reservation reservation; /* of its next attempt, or of the one on the wire */
+	struct reservation reservation; /* of its next attempt, or of the one in flight */
 	bool is_trial;			/* its next attempt may go to a model that is at fault */
 	struct parking parking;		/* being stored */
 	int64_t active_ms, active_since_mono_ms;
-	bool is_on_wire; /* its request is open since active_since_mono_ms */
+	bool is_in_flight; /* its request is open since active_since_mono_ms */
 };
 
 /* ---- run.c ---- */
@@ -277,7 +277,7 @@ bool run_has_fit(const struct run *, const struct profile *);
 void fits_held(const struct runs *, struct buf *keys); /* part of runs_held() */
 
 /* ---- intake.c ---- */
-/* Sets the input of the first step, with this worker's model rows. */
+/* Sets the input of the first step, with this worker's models. */
 void run_set_started(struct run *, const struct fit *);
 /* Takes PostgreSQL's answer to a new job: it is stored, a duplicate, or a dead letter. */
 stored_fn run_taken_in;
@@ -286,11 +286,11 @@ stored_fn run_taken_in;
 void replay_free(struct replay *); /* NULL is fine */
 
 /* ---- service.c ---- */
-/* Returns this worker's row with the model's name, or else with its id and provider, or NULL. */
+/* Returns this worker's model with the model's name, or else with its id and provider, or NULL. */
 const struct model *runs_model_today(const struct runs *, const struct model *);
 /* Gets the key of a model that no profile file used at the start. Fails as runs_new() does. */
 enum status service_open(struct runs *, struct service *, struct err *err) MUST_CHECK;
-/* The model must be a tool or a row of this worker's settings. */
+/* The model must be a tool or a model in this worker's settings. */
 struct service *service_of(struct runs *, const struct model *);
 enum status services_open(struct runs *, struct err *err) MUST_CHECK; /* fails as runs_new() does */
 void services_free(struct runs *);

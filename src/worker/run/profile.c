@@ -1,6 +1,6 @@
 /*
  * worker/run/profile.c - fits profile versions to this worker, and follows its profile files.
- * A version brings prompts, checks and limits. Model rows and tools are always the worker's own.
+ * A version brings prompts, checks and limits. Model models and tools are always the worker's own.
  *
  * A job whose version needs a model or a tool that this worker lacks is parked for another worker.
  */
@@ -10,11 +10,11 @@
 #include "config/model.h"
 #include "loop/tool.h"
 
-/* Takes the worker's rows by name. If one was retired, takes all those of today's profile. */
+/* Takes the worker's models by name. If one was retired, takes all those of today's profile. */
 static enum status find_models(const struct runs *runs, struct fit *fit, struct model *models)
 {
 	const struct profile *profile = fit->profile;
-	/* Settings that are older than the version cannot have retired its row. They do not have it
+	/* Settings that are older than the version cannot have retired its model. They do not have it
 	 * yet. */
 	const bool may_be_behind =
 		fit->is_pinned && runs->config.settings->modified_ms < fit->stored_ms;
@@ -77,7 +77,7 @@ static void assess(struct runs *runs, struct fit *fit)
 	if (fit->has_other_models)
 		log_warn("profile_has_other_models", L_STRN("profile", profile->name),
 			 L_STR("reason",
-			       "its jobs were submitted with other model rows; this worker uses "
+			       "its jobs were submitted with other models; this worker uses "
 			       "the rows that it read at its start"));
 	arena_free(a);
 }

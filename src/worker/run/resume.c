@@ -165,7 +165,7 @@ static enum status replay_step(struct run *r, const struct step_row *s, struct e
 	if (step_input(r->arena, s, requested_model(r->loop, s), &input, err) != ST_OK)
 		return ST_DIVERGED;
 	if (input.models_json.p && !(input.models = role_models_read(r->arena, input.models_json)))
-		return err_set(err, ST_DIVERGED, "step %d: its model rows cannot be read",
+		return err_set(err, ST_DIVERGED, "step %d: its models cannot be read",
 			       (int)s->step_no);
 	if (loop_step(r->loop, &input, &r->out) != ST_OK)
 		return err_set(err, ST_DIVERGED, "step %d answers no open call", (int)s->step_no);

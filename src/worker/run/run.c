@@ -145,7 +145,7 @@ bool run_may_grow(struct run *r)
 /* A call of the flex tier mostly waits in the provider's queue. That is not active time. */
 int64_t run_active_ms(const struct run *r)
 {
-	const bool is_active = r->is_on_wire && r->call->call.model->tier != TIER_FLEX;
+	const bool is_active = r->is_in_flight && r->call->call.model->tier != TIER_FLEX;
 
 	return r->active_ms + (is_active ? clock_mono_ms() - r->active_since_mono_ms : 0);
 }
@@ -358,7 +358,7 @@ void run_heed_stop(struct run *r)
 	if (r->stop == STOP_NONE || r->storing)
 		return;
 	if (r->call)
-		f.n_lost = r->call->n_maybe_billed + r->call->in_flight;
+		f.n_lost = r->call->n_maybe_billed + r->call->has_open_attempt;
 	call_drop(r);
 	run_feed(r, &f);
 }
@@ -501,7 +501,7 @@ int runs_busy(const struct runs *runs)
 
 	/* A run without a loop is a dead letter, or a job on its way in. */
 	LIST_FOREACH(r, &runs->all, link)
-		n += r->storing || r->is_on_wire || !r->loop;
+		n += r->storing || r->is_in_flight || !r->loop;
 	return n;
 }
 

@@ -14,7 +14,7 @@ static bool is_one_model(const struct model *a, const struct model *b)
 
 static bool is_same(const struct model *a, const struct model *b)
 {
-	return str_eq(a->name, b->name) && is_one_model(a, b) && a->wire == b->wire;
+	return str_eq(a->name, b->name) && is_one_model(a, b) && a->api == b->api;
 }
 
 static struct service *service_same(const struct runs *runs, const struct model *m)
@@ -64,7 +64,7 @@ static void tighten(int64_t *most, int64_t other)
 		*most = other;
 }
 
-/* Returns the strictest rates of all rows of the model. */
+/* Returns the strictest rates of all models of the model. */
 static struct rates rates_of(const struct settings *s, const struct model *m)
 {
 	struct rates most = {0};

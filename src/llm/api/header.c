@@ -1,5 +1,5 @@
 /*
- * llm/wire/header.c - reads the headers of a response, and from them how long to wait for a retry.
+ * llm/api/header.c - reads the headers of a response, and from them how long to wait for a retry.
  */
 #include "parts.h"
 

@@ -1,5 +1,5 @@
 /*
- * llm/wire/response.c - reads what the responses of all formats share: ids, waits and errors.
+ * llm/api/response.c - reads what the responses of all formats share: ids, waits and errors.
  *
  * response_read() hands a good response to the format's own reader. Anything else gets a class
  * here: from a known code in the body if there is one, else from the HTTP status. Gateways mix the

@@ -1,6 +1,6 @@
-/* tests/unit/test_wire.c - what all API formats share, and the requests and responses of
+/* tests/unit/test_api.c - what all API formats share, and the requests and responses of
  * OpenAI's. */
-#include "llm/wire/wire.h"
+#include "llm/api/api.h"
 #include "loop/prompt.h"
 
 #include <setjmp.h>
@@ -24,9 +24,9 @@ static int free_arena(void **state)
 	return 0;
 }
 
-static const struct wire *openai(void)
+static const struct llm_api *openai(void)
 {
-	return wire_named(STR_OF("openai"));
+	return llm_api_named(STR_OF("openai"));
 }
 
 static void assert_str(struct str got, const char *want)
@@ -40,7 +40,7 @@ static void assert_str(struct str got, const char *want)
 static void formats_and_classes_are_found_by_name(void **state)
 {
 	assert_string_equal(openai()->name, "openai");
-	assert_null(wire_named(STR_OF("openai2")));
+	assert_null(llm_api_named(STR_OF("openai2")));
 	for (int i = 0; i < N_RESPONSE_CLASSES; i++)
 		assert_int_equal(response_class_read(str_c(response_class_names[i])), i);
 	assert_string_equal(response_class_names[RESPONSE_broken_off], "broken_off");

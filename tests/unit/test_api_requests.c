@@ -1,8 +1,8 @@
 /*
- * tests/unit/test_wire_requests.c - requests to Gemini and Anthropic, and the model settings that
- * each format supports. test_wire.c has the requests to OpenAI.
+ * tests/unit/test_api_requests.c - requests to Gemini and Anthropic, and the model settings that
+ * each format supports. test_api.c has the requests to OpenAI.
  */
-#include "llm/wire/wire.h"
+#include "llm/api/api.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,10 +11,10 @@
 
 #include <cmocka.h>
 
-static struct model row(const char *wire)
+static struct model row(const char *api)
 {
 	return (struct model){.id = STR("m-1"),
-			      .wire = wire_named(str_c(wire)),
+			      .api = llm_api_named(str_c(api)),
 			      .sampling = SAMPLING_OMIT,
 			      .temperature_milli = 700,
 			      .max_output_tokens = 4000,
@@ -33,7 +33,7 @@ static void check_request(const struct model *model, enum want want, const char 
 
 	buf_puts(&prompt.system, "Judge.");
 	buf_puts(&prompt.user, "Say \"hi\"");
-	model->wire->request(model, &prompt, 64, &body);
+	model->api->request(model, &prompt, 64, &body);
 	if (!str_is(buf_view(&body), expected))
 		fail_msg("%.*s\nnot\n%s", STR_ARG(buf_view(&body)), expected);
 	assert_int_equal(json_read(buf_view(&body), &root, NULL), JSON_FINE);
@@ -150,7 +150,7 @@ static void anthropic_takes_a_schema_beside_the_effort(void **state)
 /* --- supported model settings --- */
 
 struct combination {
-	const char *wire, *thinking;
+	const char *api, *thinking;
 	enum schema_mode schema_mode;
 	enum sampling sampling;
 	int64_t temperature_milli;
@@ -164,15 +164,15 @@ static void an_unsupported_setting_is_refused_by_name(void **state)
 		{"openai", "none", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, NULL},
 		{"openai", "max", SCHEMA_MODE_JSON_SCHEMA, SAMPLING_OMIT, 0, NULL},
 		{"openai", "2048", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0,
-		 "thinking: wire openai does not know \"2048\"; give one of none, minimal, low, medium, high, xhigh, max"},
+		 "thinking: the openai API does not know \"2048\"; give one of none, minimal, low, medium, high, xhigh, max"},
 		{"openai", "lots", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, "thinking: "},
 		{"openai", NULL, SCHEMA_MODE_OPENAPI, SAMPLING_OMIT, 0,
-		 "schema_mode: wire openai "},
+		 "schema_mode: the openai API "},
 		{"gemini", "minimal", SCHEMA_MODE_OPENAPI, SAMPLING_SEND, 2000, NULL},
 		{"gemini", "0", SCHEMA_MODE_JSON_OBJECT, SAMPLING_OMIT, 0, NULL},
 		{"gemini", "3999", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, NULL},
 		{"gemini", "4000", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0,
-		 "thinking: wire gemini does not know \"4000\"; give one of minimal, low, medium, "
+		 "thinking: the gemini API does not know \"4000\"; give one of minimal, low, medium, "
 		 "high, xhigh, or tokens from 0 to under max_output_tokens"},
 		{"gemini", "-1", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, "thinking: "},
 		{"gemini", "none", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, "thinking: "},
@@ -180,25 +180,25 @@ static void an_unsupported_setting_is_refused_by_name(void **state)
 		{"anthropic", "1023", SCHEMA_MODE_JSON_SCHEMA, SAMPLING_OMIT, 0, "thinking: "},
 		{"anthropic", "minimal", SCHEMA_MODE_JSON_SCHEMA, SAMPLING_OMIT, 0, "thinking: "},
 		{"anthropic", NULL, SCHEMA_MODE_JSON_OBJECT, SAMPLING_OMIT, 0,
-		 "schema_mode: wire anthropic "},
+		 "schema_mode: the anthropic API "},
 		{"anthropic", NULL, SCHEMA_MODE_NONE, SAMPLING_SEND, 1000, NULL},
 		{"anthropic", "none", SCHEMA_MODE_NONE, SAMPLING_SEND, 1000, NULL},
 		{"anthropic", NULL, SCHEMA_MODE_NONE, SAMPLING_SEND, 1001,
-		 "temperature: wire anthropic takes at most 1; "},
+		 "temperature: the anthropic API takes at most 1; "},
 		{"anthropic", "low", SCHEMA_MODE_NONE, SAMPLING_SEND, 1000,
-		 "sampling: wire anthropic takes no temperature from a model that thinks; "},
+		 "sampling: the anthropic API takes no temperature from a model that thinks; "},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		const struct combination *c = &cases[i];
-		struct model m = row(c->wire);
+		struct model m = row(c->api);
 		struct err err = {""};
 
 		m.thinking = str_c(c->thinking);
 		m.schema_mode = c->schema_mode;
 		m.sampling = c->sampling;
 		m.temperature_milli = c->temperature_milli;
-		enum status status = wire_check(&m, &err);
+		enum status status = llm_api_check(&m, &err);
 		if (status != (c->fault ? ST_INVALID : ST_OK) ||
 		    (c->fault && !str_starts(str_c(err.text), c->fault)))
 			fail_msg("case %zu: '%s', not '%s'", i, err.text, c->fault ? c->fault : "");

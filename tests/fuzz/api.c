@@ -1,11 +1,11 @@
 /*
- * tests/fuzz/wire.c - mutates the responses of providers, and writes requests for arbitrary
+ * tests/fuzz/api.c - mutates the responses of providers, and writes requests for arbitrary
  * prompts.
  *
  * Every response must get a class and a usage that can be priced. Only a response that its format
  * calls complete gives a text. Every request must be JSON.
  */
-#include "llm/wire/wire.h"
+#include "llm/api/api.h"
 #include "../lib/fuzz.h"
 
 #include "loop/cost.h"
@@ -43,7 +43,7 @@ static const struct str anthropic[] = {
 };
 #define CORPUS(c) (c), sizeof(c) / sizeof(*(c))
 static const struct format {
-	const char *wire;
+	const char *api;
 	const struct str *body;
 	int n_body;
 } formats[] = {
@@ -71,20 +71,20 @@ static bool word_is(const struct json *o, const char *key, const char *word)
 	return json_get_str(o, key, &s) && str_is(s, word);
 }
 
-static bool ends_well(const char *wire, const struct json *doc)
+static bool ends_well(const char *api, const struct json *doc)
 {
 	const struct json *choice = first(json_get(doc, "choices"));
 	struct str refusal = {NULL, 0};
 
-	if (strcmp(wire, "gemini") == 0)
+	if (strcmp(api, "gemini") == 0)
 		return word_is(first(json_get(doc, "candidates")), "finishReason", "STOP");
-	if (strcmp(wire, "anthropic") == 0)
+	if (strcmp(api, "anthropic") == 0)
 		return word_is(doc, "stop_reason", "end_turn");
 	(void)json_get_str(json_get(choice, "message"), "refusal", &refusal);
 	return word_is(choice, "finish_reason", "stop") && refusal.n == 0;
 }
 
-static bool may_be_complete(const char *wire, const struct http_response *http)
+static bool may_be_complete(const char *api, const struct http_response *http)
 {
 	struct json *doc;
 	struct err err;
@@ -92,7 +92,7 @@ static bool may_be_complete(const char *wire, const struct http_response *http)
 	if (http->status != 200 || !http->whole ||
 	    json_read_exact(http->body, &doc, &err) != JSON_FINE)
 		return false;
-	bool fine = ends_well(wire, doc);
+	bool fine = ends_well(api, doc);
 	json_free(doc);
 	return fine;
 }
@@ -119,13 +119,13 @@ static void a_response_has_a_class_whatever_it_is(struct fuzz *f)
 	struct response r;
 
 	memset(&r, 0xA5, sizeof(r));
-	wire_named(str_c(format->wire))->response(&http, received_ms, f->a, &r);
+	llm_api_named(str_c(format->api))->response(&http, received_ms, f->a, &r);
 	FUZZ_TRUE(f, r.class < N_RESPONSE_CLASSES && r.class != RESPONSE_unsent);
 	if (r.class == RESPONSE_complete || r.class == RESPONSE_truncated)
 		FUZZ_TRUE(f, http.status == 200 && http.whole && text_is_utf8(r.text));
 	else
 		FUZZ_TRUE(f, r.text.n == 0);
-	FUZZ_TRUE(f, r.class != RESPONSE_complete || may_be_complete(format->wire, &http));
+	FUZZ_TRUE(f, r.class != RESPONSE_complete || may_be_complete(format->api, &http));
 	const struct str words[] = {r.model, r.request_id, r.finish_reason, r.detail};
 	for (int i = 0; i < 4; i++)
 		FUZZ_TRUE(f, text_is_utf8(words[i]) && words[i].n <= 300);
@@ -157,7 +157,7 @@ static void a_request_is_json_whatever_the_prompt(struct fuzz *f)
 	static const struct str thoughts[] = {STR("low"), STR("none"), STR("2048"), {NULL, 0}};
 	static const enum want wants[] = {WANT_EDITS, WANT_CRITIQUE, WANT_DRAFT};
 	struct model m = {.id = STR("m-1"),
-			  .wire = wire_named(str_c(FUZZ_PICK(f, formats).wire)),
+			  .api = llm_api_named(str_c(FUZZ_PICK(f, formats).api)),
 			  .max_output_tokens = 4096,
 			  .max_tokens_field = STR("max_tokens"),
 			  .thinking = FUZZ_PICK(f, thoughts),
@@ -169,11 +169,11 @@ static void a_request_is_json_whatever_the_prompt(struct fuzz *f)
 	struct json *doc = NULL;
 	struct err err = {""};
 
-	if (wire_check(&m, &err) == ST_OK) {
+	if (llm_api_check(&m, &err) == ST_OK) {
 		buf_str(&p.system, fuzz_mutate(f, texts, 3));
 		buf_str(&p.user, fuzz_mutate(f, texts, 3));
 		buf_puts(&p.schema, "{}");
-		m.wire->request(&m, &p, 4096, &body);
+		m.api->request(&m, &p, 4096, &body);
 		enum json_fault fault = json_read(buf_view(&body), &doc, &err);
 		/* A real prompt never holds a NUL, and the JSON reader refuses one. */
 		bool has_nul = memchr(p.system.p ? p.system.p : "", 0, p.system.n) ||

@@ -1,20 +1,20 @@
 /*
- * llm/wire/parts.h - the parts that all wire formats are built from.
+ * llm/api/parts.h - the parts that all API formats are built from.
  */
-#ifndef LLM_WIRE_PARTS_H
-#define LLM_WIRE_PARTS_H
+#ifndef LLM_API_PARTS_H
+#define LLM_API_PARTS_H
 
-#include "llm/wire/wire.h"
+#include "llm/api/api.h"
 
-/* Writes the member "temperature", if the model's row says that it is sent. */
-void wire_put_temperature(struct json_out *, const struct model *);
+/* Writes the member "temperature", if the model's settings say that it is sent. */
+void llm_api_put_temperature(struct json_out *, const struct model *);
 
 /* A format's two readers. The first also gets the bodies of errors, and NULL if there is no JSON.
  * The second gets only a whole 200 without an error; it sets class, text, finish_reason, detail. */
 typedef struct usage read_usage(const struct json *root);
 typedef void read_answer(struct arena *, const struct json *root, struct response *out);
 
-/* Implements wire.response() with these readers. It handles the errors of all formats itself. */
+/* Implements api.response() with these readers. It handles the errors of all formats itself. */
 void response_read(read_usage *, read_answer *, const struct http_response *, int64_t received_ms,
 		   struct arena *, struct response *out);
 

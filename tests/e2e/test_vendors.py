@@ -1,4 +1,4 @@
-"""The shipped rows of three makers, and a server of one's own: reasoning, caps, slips and keys."""
+"""The shipped models of three providers, and a server of one's own: reasoning, caps, slips and keys."""
 import contextlib
 import json
 import re
@@ -10,25 +10,25 @@ import verify
 from jobs import QUICK_MODEL, drain, job, send
 from stack import BUILD, ROOT, Stack, replace_in
 
-MAKERS = ("openai", "gemini", "anthropic")
+PROVIDERS = ("openai", "gemini", "anthropic")
 OWN = "qwen3:8b"
 
 
-def reach(maker, model):
-    """The environment of a user who has this maker's key and no other."""
-    if maker == OWN:
+def reach(provider, model):
+    """The environment of a user who has this provider's key and no other."""
+    if provider == OWN:
         return {"OPENAI_API_KEY": "", "OPENAI_BASE_URL": f"{model.url}/v1"}
-    return {"OPENAI_API_KEY": "", f"{maker.upper()}_API_KEY": "k",
-            f"DRAFTMILL_PROVIDERS_{maker.upper()}_BASE_URL": f"{model.url}/v1"}
+    return {"OPENAI_API_KEY": "", f"{provider.upper()}_API_KEY": "k",
+            f"DRAFTMILL_PROVIDERS_{provider.upper()}_BASE_URL": f"{model.url}/v1"}
 
 
 @contextlib.contextmanager
-def served(maker, **options):
+def served(provider, **options):
     with Stack() as stack:
-        model = stack.start_model(key="" if maker == OWN else "k", **QUICK_MODEL, **options)
+        model = stack.start_model(key="" if provider == OWN else "k", **QUICK_MODEL, **options)
         del stack.settings["DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"]
-        stack.settings.update(reach(maker, model))
-        stack.config = subprocess.check_output([f"{ROOT}/scripts/support/demo-config", stack.folder, maker],
+        stack.settings.update(reach(provider, model))
+        stack.config = subprocess.check_output([f"{ROOT}/scripts/support/demo-config", stack.folder, provider],
                                                env=stack.environment(), text=True).strip()
         yield stack
 
@@ -47,16 +47,16 @@ def write(stack, *flags, scenario="clean", **fields):
     return event, int(calls[1])
 
 
-@pytest.mark.parametrize("maker", [*MAKERS, OWN])
-def test_a_reasoning_model_writes_the_shipped_profile_without_a_wasted_call(maker):
-    with served(maker, reasoning=1700) as stack:
+@pytest.mark.parametrize("provider", [*PROVIDERS, OWN])
+def test_a_reasoning_model_writes_the_shipped_profile_without_a_wasted_call(provider):
+    with served(provider, reasoning=1700) as stack:
         event, calls = write(stack, scenario="forbidden")
         assert (event["outcome"], calls) == ("passed", 4)
 
 
-@pytest.mark.parametrize("maker, inline", [("gemini", 0), (OWN, 1)])
-def test_long_reasoning_costs_a_job_one_more_call(maker, inline):
-    with served(maker, reasoning=7000, inline=inline) as stack:
+@pytest.mark.parametrize("provider, inline", [("gemini", 0), (OWN, 1)])
+def test_long_reasoning_costs_a_job_one_more_call(provider, inline):
+    with served(provider, reasoning=7000, inline=inline) as stack:
         event, calls = write(stack, scenario="forbidden")
         assert (event["outcome"], calls) == ("passed", 5)
 
@@ -83,20 +83,20 @@ def test_the_cap_that_ends_a_job_is_named(reasoning, fields, reason, cap):
         assert (event["stop_reason"], event["reason"].split("; raise ")[-1]) == (reason, cap)
 
 
-@pytest.mark.parametrize("maker", MAKERS)
+@pytest.mark.parametrize("provider", PROVIDERS)
 @pytest.mark.parametrize("slip", ["empty", "broken"])
 @pytest.mark.parametrize("count, end", [(1, ("no_issues", 3)), (2, ("model_refusal", 2))])
-def test_a_slip_is_asked_for_once_more(maker, slip, count, end):
-    with served(maker) as stack:
+def test_a_slip_is_asked_for_once_more(provider, slip, count, end):
+    with served(provider) as stack:
         stack.model.control(fail=slip, count=count)
         event, calls = write(stack)
         assert (event["stop_reason"], calls) == end
 
 
-@pytest.mark.parametrize("maker", MAKERS)
-def test_only_long_prompts_are_cached_and_cost_less(maker):
+@pytest.mark.parametrize("provider", PROVIDERS)
+def test_only_long_prompts_are_cached_and_cost_less(provider):
     """The generator's prompt is too short for the cache until the profile gains 1,100 tokens."""
-    with served(maker) as stack:
+    with served(provider) as stack:
         short, _ = write(stack)
         rules = f"  - {'Write clearly. ' * 30}\n" * 10
         replace_in(f"{stack.folder}/config/profiles/customer-email.yaml",
@@ -146,14 +146,14 @@ def demo(stack, **env):
                           env=stack.environment(**{"BUILD": BUILD, "MODEL": "", **env}))
 
 
-@pytest.mark.parametrize("maker, writer", [
+@pytest.mark.parametrize("provider, writer", [
     ("gemini", "gemini-4-neon"), ("anthropic", "claude-sonnet-5-5")])
-def test_the_demo_uses_the_only_key_that_is_set(maker, writer, tmp_path):
-    with served(maker, shares="clean=1", bill=tmp_path / "bill.jsonl") as stack:
+def test_the_demo_uses_the_only_key_that_is_set(provider, writer, tmp_path):
+    with served(provider, shares="clean=1", bill=tmp_path / "bill.jsonl") as stack:
         done = demo(stack)
         assert done.returncode == 0, done.stdout[-2000:] + done.stderr
         assert int(re.search(r"Results +(\d+) passed", done.stdout)[1]) > 0.9 * 72
-        assert f"the {maker} API" in done.stdout
+        assert f"the {provider} API" in done.stdout
         with open(tmp_path / "bill.jsonl", encoding="utf-8") as bill:
             assert writer in {json.loads(line)["model"] for line in bill}
 

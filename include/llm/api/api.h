@@ -1,26 +1,26 @@
 /*
- * llm/wire/wire.h - finds a wire format by its name, and checks a model's row against it.
+ * llm/api/api.h - finds an API format by its name, and checks a model's settings against it.
  *
  * The formats are openai (Chat Completions; also llama.cpp, vLLM, Ollama and LiteLLM), gemini
- * (generateContent) and anthropic (Messages). loop/wire.h has their interface. All is pure.
+ * (generateContent) and anthropic (Messages). loop/llm_api.h has their interface. All is pure.
  */
-#ifndef LLM_WIRE_WIRE_H
-#define LLM_WIRE_WIRE_H
+#ifndef LLM_API_API_H
+#define LLM_API_API_H
 
 #include "base/http_status.h"
 #include "base/json.h"
+#include "loop/llm_api.h"
 #include "loop/model.h"
-#include "loop/wire.h"
 
 /* Returns NULL if no format has this name. */
-const struct wire *wire_named(struct str name);
+const struct llm_api *llm_api_named(struct str name);
 
-/* Checks that the row's format can express all that the row asks for.
+/* Checks that the model's format can express all that the model asks for.
  * ST_INVALID: *err is "key: what is wrong; the fix". */
-enum status wire_check(const struct model *, struct err *err) MUST_CHECK;
+enum status llm_api_check(const struct model *, struct err *err) MUST_CHECK;
 
 /* Whether a failure of this class means that the model's flex tier has no capacity. */
-bool wire_flex_is_full(const struct model *, enum response_class);
+bool llm_api_flex_is_full(const struct model *, enum response_class);
 
 /* The value of a header in http_response.headers; absent if there is none. @name is lower case. */
 struct str http_header(struct str headers, const char *name);

@@ -1,12 +1,12 @@
 /*
- * loop/wire.h - the interface of a wire format, which is the request and response syntax of one
+ * loop/llm_api.h - the interface of an API format, which is the request and response syntax of one
  * API.
  *
  * The loop needs only response(), to read stored bytes again in a replay. The formats themselves
- * lie in src/llm/wire. Both functions are pure.
+ * lie in src/llm/api. Both functions are pure.
  */
-#ifndef LOOP_WIRE_H
-#define LOOP_WIRE_H
+#ifndef LOOP_LLM_API_H
+#define LOOP_LLM_API_H
 
 #include "base/buf.h"
 #include "loop/profile.h"
@@ -19,7 +19,7 @@ struct prompt {
 	struct buf schema; /* the JSON Schema of the response; empty if none is sent */
 };
 
-struct wire {
+struct llm_api {
 	const char *name;
 
 	/* Defaults that a provider may override. */
@@ -29,7 +29,7 @@ struct wire {
 
 	const char *header; /* a "Name: value" that every request needs; NULL: none */
 
-	/* What a model's row may ask for. wire_check() enforces it. */
+	/* What a model's settings may ask for. llm_api_check() enforces it. */
 	const char *const *level;  /* the words allowed for `thinking`; NULL at the end */
 	int64_t budget_min_tokens; /* the least number allowed for `thinking`; -1: no number is */
 	unsigned schema_modes;	   /* a set of 1 << enum schema_mode */

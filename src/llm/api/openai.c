@@ -1,5 +1,5 @@
 /*
- * llm/wire/openai.c - OpenAI's Chat Completions, not streamed, and the servers that imitate it.
+ * llm/api/openai.c - OpenAI's Chat Completions, not streamed, and the servers that imitate it.
  * The format is described at https://platform.openai.com/docs/api-reference/chat.
  */
 #include "parts.h"
@@ -43,7 +43,7 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	put_message(&o, "user", &prompt->user);
 	json_close(&o, ']');
 	json_put_int(&o, model->max_tokens_field.p, max_output_tokens);
-	wire_put_temperature(&o, model);
+	llm_api_put_temperature(&o, model);
 	if (model->thinking.p)
 		json_put_str(&o, "reasoning_effort", model->thinking);
 	if (model->tier == TIER_FLEX)
@@ -116,7 +116,7 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 static const char *const levels[] = {"none", "minimal", "low", "medium",
 				     "high", "xhigh",	"max", NULL};
 
-const struct wire wire_openai = {
+const struct llm_api llm_api_openai = {
 	.name = "openai",
 	.base_url = "https://api.openai.com/v1",
 	.path = "/chat/completions",

@@ -1,8 +1,8 @@
 /*
- * tests/unit/test_wire_responses.c - reads the stored responses of tests/data/wire, in all API
+ * tests/unit/test_api_responses.c - reads the stored responses of tests/data/api, in all API
  * formats. One table says what each must be read as.
  */
-#include "llm/wire/wire.h"
+#include "llm/api/api.h"
 
 #include <dirent.h>
 #include <setjmp.h>
@@ -27,7 +27,7 @@ static int free_arena(void **state)
 }
 
 struct expected {
-	const char *file; /* WIRE/NAME */
+	const char *file; /* API/NAME */
 	enum response_class class;
 	const char *text;				  /* NULL: there is none */
 	const char *finish, *model, *request_id, *detail; /* NULL: not compared */
@@ -210,7 +210,7 @@ enum { N_TABLE = sizeof(table) / sizeof(table[0]) };
  */
 static struct http_response read_fixture(struct arena *a, const char *file)
 {
-	struct str path = arena_printf(a, "tests/data/wire/%s.http", file);
+	struct str path = arena_printf(a, "tests/data/api/%s.http", file);
 	char *text = arena_alloc(a, 65536);
 	FILE *f = fopen(path.p, "r");
 
@@ -230,9 +230,9 @@ static struct http_response read_fixture(struct arena *a, const char *file)
 	return http;
 }
 
-static const struct wire *wire_of(const char *file)
+static const struct llm_api *api_of(const char *file)
 {
-	return wire_named((struct str){file, strcspn(file, "/")});
+	return llm_api_named((struct str){file, strcspn(file, "/")});
 }
 
 static void same(const char *file, const char *what, struct str got, const char *want)
@@ -255,7 +255,7 @@ static void each_stored_response_is_read_as_the_table_says(void **state)
 		const struct http_response http = read_fixture(*state, e->file);
 		struct response r;
 
-		wire_of(e->file)->response(&http, RECEIVED_MS, *state, &r);
+		api_of(e->file)->response(&http, RECEIVED_MS, *state, &r);
 		if (r.class != e->class)
 			fail_msg("%s: %s, not %s (%.*s)", e->file, response_class_names[r.class],
 				 response_class_names[e->class], STR_ARG(r.detail));
@@ -278,11 +278,11 @@ static void each_stored_response_is_read_as_the_table_says(void **state)
 
 static void no_stored_response_is_without_a_row(void **state)
 {
-	static const char *const wires[] = {"openai", "gemini", "anthropic"};
+	static const char *const apis[] = {"openai", "gemini", "anthropic"};
 	int n = 0;
 
 	for (int i = 0; i < 3; i++) {
-		DIR *folder = opendir(arena_printf(*state, "tests/data/wire/%s", wires[i]).p);
+		DIR *folder = opendir(arena_printf(*state, "tests/data/api/%s", apis[i]).p);
 		assert_non_null(folder);
 		for (struct dirent *entry; (entry = readdir(folder));)
 			n += strstr(entry->d_name, ".http") != NULL;
@@ -293,7 +293,7 @@ static void no_stored_response_is_without_a_row(void **state)
 
 /* --- cases that need no file --- */
 
-static enum response_class class_of(struct arena *a, const char *wire, const char *format,
+static enum response_class class_of(struct arena *a, const char *api, const char *format,
 				    const char *word)
 {
 	char body[500];
@@ -301,7 +301,7 @@ static enum response_class class_of(struct arena *a, const char *wire, const cha
 
 	snprintf(body, sizeof(body), format, word);
 	const struct http_response http = {200, STR(""), str_c(body), true};
-	wire_named(str_c(wire))->response(&http, RECEIVED_MS, a, &r);
+	llm_api_named(str_c(api))->response(&http, RECEIVED_MS, a, &r);
 	return r.class;
 }
 

@@ -1,5 +1,5 @@
 /*
- * llm/wire/anthropic.c - Anthropic's Messages API, without streaming.
+ * llm/api/anthropic.c - Anthropic's Messages API, without streaming.
  * The format is described at https://docs.anthropic.com/en/api/messages.
  */
 #include "parts.h"
@@ -80,7 +80,7 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	json_put_str(&o, "content", buf_view(&prompt->user));
 	json_close(&o, '}');
 	json_close(&o, ']');
-	wire_put_temperature(&o, model);
+	llm_api_put_temperature(&o, model);
 	put_thinking(&o, model, is_effort);
 	put_output_config(&o, model, is_effort, buf_view(&prompt->schema));
 	json_close(&o, '}');
@@ -131,7 +131,7 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 	response_read(usage_of, answer_of, http, received_ms, a, out);
 }
 
-const struct wire wire_anthropic = {
+const struct llm_api llm_api_anthropic = {
 	.name = "anthropic",
 	.base_url = "https://api.anthropic.com/v1",
 	.path = "/messages",

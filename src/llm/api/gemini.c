@@ -1,5 +1,5 @@
 /*
- * llm/wire/gemini.c - Google's generateContent, for the Gemini API and for Vertex AI.
+ * llm/api/gemini.c - Google's generateContent, for the Gemini API and for Vertex AI.
  * The format is described at https://ai.google.dev/api/generate-content.
  */
 #include "parts.h"
@@ -58,7 +58,7 @@ static void write_request(const struct model *model, const struct prompt *prompt
 		json_put_str(&o, "serviceTier", STR_OF("flex"));
 	json_open(&o, "generationConfig", '{');
 	json_put_int(&o, "maxOutputTokens", max_output_tokens);
-	wire_put_temperature(&o, model);
+	llm_api_put_temperature(&o, model);
 	put_schema(&o, model->schema_mode, buf_view(&prompt->schema));
 	put_thinking(&o, model);
 	json_close(&o, '}');
@@ -149,7 +149,7 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 
 static const char *const levels[] = {"minimal", "low", "medium", "high", "xhigh", NULL};
 
-const struct wire wire_gemini = {
+const struct llm_api llm_api_gemini = {
 	.name = "gemini",
 	.base_url = "https://generativelanguage.googleapis.com/v1beta",
 	.path = "/models/{model}:generateContent",
