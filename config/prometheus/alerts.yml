@@ -20,16 +20,16 @@ groups:
             The worker has stopped, and others take its jobs. Run `journalctl -u draftmill`. Fix
             what its last line says, and start it.
 
-      - alert: DraftmillModelAtFault
-        expr: min_over_time(draftmill_model_at_fault[5m]) > 0
+      - alert: DraftmillModelUnavailable
+        expr: min_over_time(draftmill_model_unavailable[5m]) > 0
         annotations:
-          summary: "the jobs of {{ $labels.model }} are parked; see model_at_fault in the log"
+          summary: "the jobs of {{ $labels.model }} are parked; see model_unavailable in the log"
           runbook: >-
             The model fails even a probe. Run `draftmill check config`. Fix the key, the quota or
             the model's id.
 
-      - alert: DraftmillProfilesRefused
-        expr: min_over_time(draftmill_profile_faults[5m]) > 0
+      - alert: DraftmillProfileErrors
+        expr: min_over_time(draftmill_profile_errors[5m]) > 0
         annotations:
           summary: "changed profiles are not in force at {{ $labels.instance }}"
           runbook: >-
@@ -45,8 +45,8 @@ groups:
             Jobs wait for a model, a batch or money. Run `draftmill batch`. Resume the batch or
             raise its cap.
 
-      - alert: DraftmillBehind
-        expr: sum by (topic) (draftmill_queue_lag_records) > 0 and on () sum(rate(draftmill_jobs_ended_total[15m])) == 0
+      - alert: DraftmillConsumerLagHigh
+        expr: sum by (topic) (draftmill_consumer_lag_records) > 0 and on () sum(rate(draftmill_jobs_ended_total[15m])) == 0
         for: 15m
         annotations:
           summary: "{{ $labels.topic }} has jobs, and none has ended for 15 minutes"
@@ -61,7 +61,7 @@ groups:
             Jobs outlived the topic's retention. Run `kafka-topics.sh --describe`. Raise the retention and
             submit the same file again.
 
-      - alert: DraftmillEscalates
+      - alert: DraftmillEscalationRateHigh
         expr: sum(rate(draftmill_jobs_ended_total{outcome="escalated"}[1h])) > 0.3 * sum(rate(draftmill_jobs_ended_total[1h]))
         for: 30m
         annotations:
@@ -100,7 +100,7 @@ groups:
       - record: draftmill:jobs:before
         expr: sum(increase(draftmill_jobs_ended_total{outcome!="failed"}[7d] offset 1d)) >= 200
 
-      - alert: DraftmillNoIssuesHigh
+      - alert: DraftmillNoIssuesRateHigh
         expr: >-
           sum(increase(draftmill_jobs_ended_total{stop_reason="no_issues"}[6h]))
             / draftmill:jobs:recent > 0.8
@@ -111,7 +111,7 @@ groups:
             The critic may be too lenient. Run `draftmill judge --passed 50`. Raise pass_score or
             lower severity_threshold. If the texts are sound, raise this threshold.
 
-      - alert: DraftmillAllPass
+      - alert: DraftmillPassRateHigh
         expr: >-
           sum(increase(draftmill_jobs_ended_total{stop_reason=~"no_issues|high_stakes"}[6h]))
             / (sum(increase(draftmill_jobs_ended_total{outcome=~"passed|escalated"}[6h])) >= 200)
@@ -123,7 +123,7 @@ groups:
             The critic holds next to no text back. Run `draftmill profile test PROFILE --live`.
             If it misses faults, take a critic of another family. If not, raise this threshold.
 
-      - alert: DraftmillRedChecksStay
+      - alert: DraftmillChecksStillFailing
         expr: >-
           (sum(increase(draftmill_final_texts_failed_checks_total[6h])) >= 10)
             >= sum(increase(draftmill_first_drafts_failed_checks_total[6h]))
@@ -150,7 +150,7 @@ groups:
             More jobs run into a limit. Run `draftmill report`. Undo the last change of prompt or
             model, or raise the limit that `draftmill show` names.
 
-      - alert: DraftmillSlow
+      - alert: DraftmillLatencyHigh
         expr: >-
           histogram_quantile(0.95, sum by (stage, le) (increase(
             draftmill_stage_seconds_bucket{stage=~"job|generator|critic|refiner"}[6h])))
@@ -165,7 +165,7 @@ groups:
             A stage takes much longer. Run `draftmill check config`.
             Wait for the provider, lower the model's reasoning, or take another model.
 
-      - alert: DraftmillCostUp
+      - alert: DraftmillCostIncreased
         expr: >-
           sum(increase(draftmill_cost_usd_total[6h])) / draftmill:jobs:recent
           > 1.2 * sum(increase(draftmill_cost_usd_total[7d] offset 1d)) / draftmill:jobs:before
@@ -176,7 +176,7 @@ groups:
             A job costs more. Run `draftmill report --full --batch NAME`.
             Compare CALLS with an older batch. Undo the change of the dearer role's prompt or model.
 
-      - alert: DraftmillCriticInputUp
+      - alert: DraftmillCriticInputIncreased
         expr: >-
           sum(increase(draftmill_critic_tokens_total[6h]))
             / (sum(increase(draftmill_critiques_total[6h])) >= 200)
@@ -189,7 +189,7 @@ groups:
             The critic reads much more. Run `draftmill report --full`.
             Shorten the critic's prompt, its examples, or the sources of the jobs.
 
-      - alert: DraftmillOneSeverity
+      - alert: DraftmillSeverityUniform
         expr: >-
           sum by (severity) (increase(draftmill_issues_total[6h]))
             / scalar(sum(increase(draftmill_issues_total[6h])) >= 100) > 0.9

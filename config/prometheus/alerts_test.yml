@@ -7,13 +7,13 @@ tests:
     input_series:
       - series: 'draftmill_ready{instance="a", part="months"}'
         values: "1x5 0x10"
-      - series: 'draftmill_model_at_fault{instance="a", model="judging"}'
+      - series: 'draftmill_model_unavailable{instance="a", model="judging"}'
         values: "0x5 1x10"
-      - series: 'draftmill_profile_faults{instance="a"}'
+      - series: 'draftmill_profile_errors{instance="a"}'
         values: "0x5 1x10"
       - series: 'draftmill_jobs_parked{instance="a"}'
         values: "3x60"
-      - series: 'draftmill_queue_lag_records{instance="a", topic="draftmill.jobs"}'
+      - series: 'draftmill_consumer_lag_records{instance="a", topic="draftmill.jobs"}'
         values: "5x60"
       - series: 'draftmill_jobs_ended_total{instance="a", outcome="passed", stop_reason="no_issues"}'
         values: "7x60"
@@ -44,10 +44,10 @@ tests:
               runbook: >-
                 The worker takes no jobs. Run `curl HOST:9464/readyz`. Restore the part that it
                 names.
-      - alertname: DraftmillProfilesRefused
+      - alertname: DraftmillProfileErrors
         eval_time: 9m
         exp_alerts: []
-      - alertname: DraftmillProfilesRefused
+      - alertname: DraftmillProfileErrors
         eval_time: 12m
         exp_alerts:
           - exp_labels: {instance: a}
@@ -56,15 +56,15 @@ tests:
               runbook: >-
                 The worker keeps its old profiles. Run `draftmill check config`. Fix the file that
                 it names. If it names none, restart the worker.
-      - alertname: DraftmillModelAtFault
+      - alertname: DraftmillModelUnavailable
         eval_time: 9m
         exp_alerts: []
-      - alertname: DraftmillModelAtFault
+      - alertname: DraftmillModelUnavailable
         eval_time: 12m
         exp_alerts:
           - exp_labels: {instance: a, model: judging}
             exp_annotations:
-              summary: "the jobs of judging are parked; see model_at_fault in the log"
+              summary: "the jobs of judging are parked; see model_unavailable in the log"
               runbook: >-
                 The model fails even a probe. Run `draftmill check config`. Fix the key, the quota
                 or the model's id.
@@ -76,7 +76,7 @@ tests:
               runbook: >-
                 Jobs wait for a model, a batch or money. Run `draftmill batch`. Resume the batch or
                 raise its cap.
-      - alertname: DraftmillBehind
+      - alertname: DraftmillConsumerLagHigh
         eval_time: 40m
         exp_alerts:
           - exp_labels: {topic: draftmill.jobs}

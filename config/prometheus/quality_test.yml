@@ -42,7 +42,7 @@ tests:
       - series: 'draftmill_issues_total{severity="4"}'
         values: 0+20x29 600+5x8
     promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalationRateHigh"})
         eval_time: 38h
         exp_samples: []
 
@@ -84,15 +84,15 @@ tests:
       - series: 'draftmill_issues_total{severity="4"}'
         values: 0+20x29 600+1x8
     promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalationRateHigh"})
         eval_time: 38h
         exp_samples:
-          - {labels: '{alertname="DraftmillRedChecksStay"}', value: 1}
+          - {labels: '{alertname="DraftmillChecksStillFailing"}', value: 1}
           - {labels: '{alertname="DraftmillCapReached"}', value: 3}
-          - {labels: '{alertname="DraftmillSlow"}', value: 1}
-          - {labels: '{alertname="DraftmillCostUp"}', value: 1}
-          - {labels: '{alertname="DraftmillCriticInputUp"}', value: 1}
-          - {labels: '{alertname="DraftmillOneSeverity"}', value: 1}
+          - {labels: '{alertname="DraftmillLatencyHigh"}', value: 1}
+          - {labels: '{alertname="DraftmillCostIncreased"}', value: 1}
+          - {labels: '{alertname="DraftmillCriticInputIncreased"}', value: 1}
+          - {labels: '{alertname="DraftmillSeverityUniform"}', value: 1}
 
   - name: the same regressions in too few jobs
     interval: 1h
@@ -132,7 +132,7 @@ tests:
       - series: 'draftmill_issues_total{severity="4"}'
         values: 0+20x29 600+0.2x8
     promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalationRateHigh"})
         eval_time: 38h
         exp_samples: []
 
@@ -150,10 +150,10 @@ tests:
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
         values: 0+0x29 0+0x8
     promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalationRateHigh"})
         eval_time: 38h
         exp_samples:
-          - {labels: '{alertname="DraftmillNoIssuesHigh"}', value: 1}
+          - {labels: '{alertname="DraftmillNoIssuesRateHigh"}', value: 1}
 
   - name: next to all pass
     interval: 1h
@@ -169,11 +169,11 @@ tests:
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
         values: 0+0x29 0+0x8
     promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalationRateHigh"})
         eval_time: 38h
         exp_samples:
-          - {labels: '{alertname="DraftmillNoIssuesHigh"}', value: 1}
-          - {labels: '{alertname="DraftmillAllPass"}', value: 1}
+          - {labels: '{alertname="DraftmillNoIssuesRateHigh"}', value: 1}
+          - {labels: '{alertname="DraftmillPassRateHigh"}', value: 1}
 
   - name: next to all of too few jobs pass
     interval: 1h
@@ -189,7 +189,7 @@ tests:
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
         values: 0+0x29 0+0x8
     promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalationRateHigh"})
         eval_time: 38h
         exp_samples: []
 

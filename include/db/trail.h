@@ -81,8 +81,8 @@ void trail_step(struct trail *, const struct step_rows *, stored_fn *, void *own
 void trail_attempt(struct trail *, const struct attempt_row *, stored_fn *, void *owner);
 
 /* Why a job is parked. */
-#define PARKED_FOR_MODEL "model"       /* its model is at fault, or has to answer a probe first */
-#define PARKED_FOR_RETRY "retry"       /* its next attempt is more than a minute away */
+#define PARKED_FOR_MODEL "model" /* its model is unavailable, or has to answer a probe first */
+#define PARKED_FOR_RETRY "retry" /* its next attempt is more than a minute away */
 #define PARKED_FOR_SETTINGS "settings" /* the worker lacks one of its models or tools */
 #define PARKED_FOR_BUDGET "budget"     /* its call does not fit into its batch's budget */
 #define PARKED_FOR_DAY "day"	       /* its call does not fit into spend.daily_cap_usd */

@@ -251,8 +251,8 @@ static void attempt_failed(void *owner, const struct model *m, const struct resp
 }
 
 /* Nobody waits at a terminal for a key to become right, or for the end of an outage. */
-static void model_at_fault(void *owner, const struct model *m, enum response_class class,
-			   struct str setting)
+static void model_unavailable(void *owner, const struct model *m, enum response_class class,
+			      struct str setting)
 {
 	struct tryout *tryout = owner;
 
@@ -324,7 +324,7 @@ static const struct run_hooks hooks = {
 	.dead = dead,
 	.stepped = stepped,
 	.attempt_failed = attempt_failed,
-	.model_at_fault = model_at_fault,
+	.model_unavailable = model_unavailable,
 	.parked = parked,
 };
 static const struct trail_events trail_events = {.fenced = fenced, .offset_stored = offset_stored};

@@ -487,7 +487,7 @@ static void end_write(struct trail *t, struct write *w)
 	if (w->fn)
 		w->fn(w->owner, w->stored, &w->why);
 	else if (w->stored == STORED_REFUSED)
-		log_error("trail_ride_dropped",
+		log_error("trail_deferred_write_dropped",
 			  L_INT("job_no", w->kind == WRITE_SENT ? w->job_no : 0));
 	else if (w->kind == WRITE_OFFSET)
 		t->events.offset_stored(t->owner, w->offset.topic, (int32_t)w->offset.partition,
@@ -535,8 +535,8 @@ static void fence(struct trail *t, const char *why)
 
 static void on_data_error(struct trail *t, const struct pg_error *error)
 {
-	log_warn("trail_data_error", L_STR("sqlstate", error->sqlstate), L_STR("text", error->text),
-		 L_INT("n_writes", t->n_write));
+	log_warn("trail_data_error", L_STR("sqlstate", error->sqlstate),
+		 L_STR("message", error->text), L_INT("n_writes", t->n_write));
 	if (t->n_write == 1) {
 		t->write[0]->stored = STORED_REFUSED;
 		t->write[0]->why.sqlstate = error->sqlstate;
@@ -552,8 +552,8 @@ static void on_data_error(struct trail *t, const struct pg_error *error)
 
 static void on_trouble(struct trail *t, const struct pg_error *error)
 {
-	log_warn("trail_trouble", L_STR("sqlstate", error->sqlstate), L_STR("text", error->text),
-		 L_INT("again_in_ms", t->retry_ms));
+	log_warn("trail_error", L_STR("sqlstate", error->sqlstate), L_STR("message", error->text),
+		 L_INT("retry_in_ms", t->retry_ms));
 	t->is_retry = true;
 	pause_for(t, t->retry_ms);
 	t->retry_ms = t->retry_ms * 2 > RETRY_MAX_MS ? RETRY_MAX_MS : t->retry_ms * 2;

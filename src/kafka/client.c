@@ -36,7 +36,7 @@ static void on_log(const rd_kafka_t *rk, int level, const char *facility, const 
 	if (level > SYSLOG_INFO || is_noise(facility))
 		ours = LOG_DEBUG;
 	LOG_AT(ours, "kafka_client", L_STR("client", rk ? rd_kafka_name(rk) : ""),
-	       L_STR("facility", facility), L_STR("text", text));
+	       L_STR("facility", facility), L_STR("message", text));
 }
 
 static void set_all(rd_kafka_conf_t *conf, const struct kafka_option *option, int n)
@@ -98,9 +98,9 @@ void kafka_warn(struct kafka_trouble *t, const rd_kafka_t *rk, rd_kafka_resp_err
 		return;
 	t->last[i].code = code;
 	t->last[i].logged_ms = now_ms;
-	log_warn("kafka_trouble", L_STR("client", rd_kafka_name(rk)),
-		 L_STR("code", rd_kafka_err2name(code)), L_STR("text", text),
-		 L_STR("fix", kafka_fix(text)));
+	log_warn("kafka_error", L_STR("client", rd_kafka_name(rk)),
+		 L_STR("code", rd_kafka_err2name(code)), L_STR("message", text),
+		 L_STR("hint", kafka_fix(text)));
 }
 
 static void on_ring(void *owner, int events)

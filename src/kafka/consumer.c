@@ -415,8 +415,8 @@ static void notice_loss(struct consumer *c, struct str topic, const rd_kafka_mes
 		return;
 	log_error("offsets_lost", L_STRN("topic", topic), L_INT("partition", m->partition),
 		  L_INT("from", from), L_INT("count", n),
-		  L_STR("fix", "the broker deleted unread jobs; raise the topic's retention, and "
-			       "send the same jobs again: known ones are skipped"));
+		  L_STR("hint", "the broker deleted unread jobs; raise the topic's retention, and "
+				"send the same jobs again: known ones are skipped"));
 	c->events.lost(c->owner, topic, m->partition, n);
 }
 

@@ -68,7 +68,7 @@ bool job_view_load(struct ui_request *req, const char *job_no, struct job_view *
 			profile_read(req->a, ask_text(row, "version"), &(struct faults){.n = 0});
 	if (!out->profile) {
 		log_error("ui_job_unreadable", L_STR("job_no", job_no),
-			  L_STR("fix", "run the same version of draftmill as the workers"));
+			  L_STR("hint", "run the same version of draftmill as the workers"));
 		return false;
 	}
 	read_text(req, out);

@@ -99,7 +99,7 @@ void preflight_options(const struct settings *s, struct faults *notes)
 
 static void log_note(void *owner, const struct err *note)
 {
-	log_warn("kafka_fault", L_STR("what", note->text));
+	log_warn("kafka_known_bug", L_STR("message", note->text));
 }
 
 void preflight_log(const struct settings *s, struct cluster *cluster)

@@ -507,7 +507,7 @@ static void roll_back(struct reviews *reviews, const struct pg_error *error)
 	const bool is_bad_data = strncmp(error->sqlstate, "22", 2) == 0;
 	const bool has_lost_a_race = strncmp(error->sqlstate, "40", 2) == 0;
 
-	log_warn("reviews_trouble", L_STR("sqlstate", error->sqlstate), L_STR("text", error->text),
+	log_warn("reviews_error", L_STR("sqlstate", error->sqlstate), L_STR("message", error->text),
 		 L_INT("job_no", reviews->n_taken == 1 ? reviews->taken[0].job.job_no : 0));
 	pg_send(reviews->pg, NULL, "rollback", NULL, 0);
 	if (reviews->is_for_message && is_bad_data) {

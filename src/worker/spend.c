@@ -214,7 +214,7 @@ void spend_settle(struct reservation *c, int64_t micro_usd)
 	if (c->n_grant && micro_usd > c->micro_usd)
 		log_warn("cost_over_bound", L_USD("cost_usd", micro_usd),
 			 L_USD("bound_usd", c->micro_usd),
-			 L_STR("fix", "check the model's id, max_tokens_field and tokens_per_kb"));
+			 L_STR("hint", "check the model's id, max_tokens_field and tokens_per_kb"));
 	for (int i = 0; i < c->n_grant; i++) {
 		struct budget_grant *s = c->grant[i];
 
@@ -379,7 +379,7 @@ static void set_reached(struct spend *spend, struct budget_grant *s, bool is_rea
 	if (is_reached)
 		log_warn("cap_reached", L_STR("cap", cap), L_STRN("batch", s->batch),
 			 L_USD("cap_usd", s->draw.cap), L_USD("unspent_usd", s->draw.unspent),
-			 L_USD("next_call_usd", s->refused), L_STR("fix", fix));
+			 L_USD("next_call_usd", s->refused), L_STR("hint", fix));
 	else
 		log_info("cap_lifted", L_STR("cap", cap), L_STRN("batch", s->batch));
 }

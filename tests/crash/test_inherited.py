@@ -100,8 +100,8 @@ def test_a_job_waits_for_a_key_that_only_its_old_profile_needs(stack, tmp_path):
     worker = stack.start_worker(f"--providers.other.key=file:{tmp_path}/key",
                                 f"--providers.other.base_url={stack.model.url}/v1",
                                 "--models.critiquing.provider=other")
-    (alert,) = wait_until(lambda: events(worker, "model_at_fault"))
-    assert f"{tmp_path}/key" in alert["provider_says"]
+    (alert,) = wait_until(lambda: events(worker, "model_unavailable"))
+    assert f"{tmp_path}/key" in alert["provider_message"]
     (tmp_path / "key").write_text("test-key")
     wait_all_ended(stack, batch)
     end(worker)

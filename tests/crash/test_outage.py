@@ -115,11 +115,11 @@ def test_a_worker_with_parked_jobs_is_killed_while_the_model_is_down(stack, batc
     before = stack.model.stats()["answers"]
     stack.model.control("503", latency_ms=5)
     first = stack.start_worker()
-    wait_until(lambda: events(first, "model_at_fault"), every_s=0.005)
+    wait_until(lambda: events(first, "model_unavailable"), every_s=0.005)
     first.kill()
     stack.bury(first)
     heir = stack.start_worker()
-    wait_until(lambda: events(heir, "model_at_fault"))
+    wait_until(lambda: events(heir, "model_unavailable"))
     assert stack.model.stats()["answers"] == before
     stack.model.control("none", latency_ms=5)
     wait_all_ended(stack, batch)

@@ -205,8 +205,8 @@ def test_a_batch_pauses_itself_over_30_percent_and_only_once(stack):
                + many(f"{batch}-n", 5, "nonsense")
                + many(f"{batch}-h", 70, stakes="high") + many(batch, 125 - n_refused))
         wait_until(lambda: count(stack, "outcome", batch) == 200, every_s=0.2)
-    (event,) = wait_until(lambda: events(stack.workers[-1], "batch_paused_itself"))
-    assert (event["batch"], event["commonest_reason"]) == ("bad", "model_refusal")
+    (event,) = wait_until(lambda: events(stack.workers[-1], "batch_auto_paused"))
+    assert (event["batch"], event["top_stop_reason"]) == ("bad", "model_refusal")
     assert "The commonest reason is refused: " in operator(stack, "batch")
     operator(stack, "batch", "resume", "bad")
     submit(stack, "bad", many("bad-more", 5, "refused"), "--wait")
@@ -327,6 +327,6 @@ def test_nobody_has_two_texts_and_the_trail_verifies(stack):
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"))
     assert stack.sql("SELECT id FROM draftmill.v_output GROUP BY id HAVING count(text) > 1") == []
     # On a busy machine a test may hold its lock for longer than the worker waits for it.
-    troubles = [line for worker in stack.workers for line in events(worker, "fleet_trouble")]
+    troubles = [line for worker in stack.workers for line in events(worker, "fleet_error")]
     assert not [line for line in troubles if line["sqlstate"] != LOCK_NOT_AVAILABLE]
     verify.everything(stack, lost=True)

@@ -250,7 +250,7 @@ def test_a_locked_review_and_a_broken_one_hold_up_no_other(stack, worker):
         decide(stack, free, "approve")
         end_of(stack, free)
     end_of(stack, locked)
-    wait_until(lambda: events(worker, "reviews_trouble"), what="the trouble with the broken review")
+    wait_until(lambda: events(worker, "reviews_error"), what="the trouble with the broken review")
     assert state_of(stack, stuck.decision_id) == ("pending", None)
     stack.sql("ALTER TABLE draftmill.review_end DROP CONSTRAINT fault")
     stack.sql("UPDATE draftmill.open_review SET wake_at = now()")

@@ -130,9 +130,9 @@ def test_time_with_a_call_open_is_limited(stack):
 def test_a_model_that_answers_too_late_for_a_job_is_not_down(stack):
     stack.model.control(latency_ms=700)
     assert run(stack, "in time") == PASSED
-    n_alerts = len(events(stack.worker, "model_at_fault"))
+    n_alerts = len(events(stack.worker, "model_unavailable"))
     assert run(stack, "late", limits={"active_ms": 500}) == ("escalated", "timeout")
-    assert attempts(stack, "late") == [] and len(events(stack.worker, "model_at_fault")) == n_alerts
+    assert attempts(stack, "late") == [] and len(events(stack.worker, "model_unavailable")) == n_alerts
 
 
 def moment(seconds):

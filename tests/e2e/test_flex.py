@@ -56,7 +56,7 @@ def test_without_a_fallback_a_job_waits_and_raises_no_alarm(stack, worker):
     wait_until(lambda: stack.model.stats()["faults"]["429"] > 6, what="seven refusals")
     stack.model.control(fail="none")
     assert wait_ended(stack, "patient") == {"patient": PASSED}
-    assert not events(worker, "model_at_fault")
+    assert not events(worker, "model_unavailable")
     verify.everything(stack)
 
 

@@ -99,7 +99,7 @@ def test_a_budget_under_one_call_buys_nothing_and_a_cancel_ends_its_jobs(stack):
 
 
 @pytest.mark.parametrize("fail, words", [("401", "key refused"), ("503", "model down")])
-def test_wait_names_a_model_at_fault(stack, fail, words):
+def test_wait_names_an_unavailable_model(stack, fail, words):
     stack.model.control(fail=fail)
     wait_says(stack, fail, 2, f"waiting: {words}: drafting")
     stack.model.control(fail="none")

@@ -1,4 +1,4 @@
-"""Whose fault a failure is, and how jobs wait for a model at fault. Waits are sped up."""
+"""Whose fault a failure is, and how jobs wait for an unavailable model. Waits are sped up."""
 import datetime
 import json
 import time
@@ -59,7 +59,7 @@ def wait_parked(stack, n, reason="model"):
 
 
 def wait_alarm(stack):
-    return wait_until(lambda: logged(stack, "model_at_fault"), what="an alert")[0]
+    return wait_until(lambda: logged(stack, "model_unavailable"), what="an alert")[0]
 
 
 def wait_probes(stack, n):
@@ -85,12 +85,12 @@ def restart(stack, *words, env=None):
     ("400", 100, "models.drafting (id "), ("401", 3, "providers.openai.key"),
     ("quota", 3, "credit"), ("429", 3, "quota"), ("503", 12, "providers.openai"),
     ("hang", 12, "models.drafting.timeout_ms"), ("html", 1, "providers.openai")])
-def test_a_model_at_fault_raises_one_alert_and_escalates_nothing(stack, fault, n, setting):
+def test_an_unavailable_model_raises_one_alert_and_escalates_nothing(stack, fault, n, setting):
     stack.model.control(fault)
     ids = send_many(stack, f"{fault}-early", n)
     alert = wait_alarm(stack)
     assert (alert["level"], alert["model"]) == ("error", "drafting") and setting in alert["setting"]
-    assert fault != "400" or alert["provider_says"].startswith("model_decommissioned: ")
+    assert fault != "400" or alert["provider_message"].startswith("model_decommissioned: ")
     ids += send_many(stack, f"{fault}-late", 3)
     wait_parked(stack, len(ids))
     assert select(stack, "call_no", "v_intent", f"{fault}-late") == []
@@ -100,14 +100,14 @@ def test_a_model_at_fault_raises_one_alert_and_escalates_nothing(stack, fault, n
 
     stack.model.control("none")
     all_pass(stack, ids)
-    assert len(logged(stack, "model_at_fault")) == len(logged(stack, "model_recovered")) == 1
+    assert len(logged(stack, "model_unavailable")) == len(logged(stack, "model_recovered")) == 1
     assert stack.model.stats()["probes"] < 25, "the jobs share their probes"
     resumed = select(stack, "active_ms, lost", "step", f"{fault}-early", "input = 'resumed'")
     assert set(resumed) == {(0, int(fault in ("hang", "html")))}
 
 
 @pytest.mark.parametrize("fault", ["400", "404", "500", "hang", "garbage"])
-def test_a_lone_job_at_fault_ends_after_three_attempts(stack, fault):
+def test_a_lone_rejected_request_ends_after_three_attempts(stack, fault):
     id = f"lone-{fault}"
     stack.model.control(fault, of=f"R-{id}")
     send(stack, job(id))
@@ -115,7 +115,7 @@ def test_a_lone_job_at_fault_ends_after_three_attempts(stack, fault):
     assert stack.model.stats()["faults"][fault] == 3
     assert select(stack, "count(*)", "v_failure", id) == [(3,)]
     assert [line["cost_usd"] > 0 for line in logged(stack, "probe")] == [True] * 3
-    assert not logged(stack, "model_at_fault")
+    assert not logged(stack, "model_unavailable")
 
 
 def test_jobs_whose_budgets_give_them_different_caps_share_probes(stack):
@@ -131,7 +131,7 @@ def test_a_rate_limited_probe_decides_nothing(stack):
     stack.model.control("429", count=4, of="connection test")
     send(stack, job("limited", "rejected"))
     assert wait_ended(stack, "limited") == {"limited": FAILED}
-    assert stack.model.stats()["probes"] == 4 + 3 and not logged(stack, "model_at_fault")
+    assert stack.model.stats()["probes"] == 4 + 3 and not logged(stack, "model_unavailable")
     all_pass(stack, send_many(stack, "after-limited", 1))
 
 
@@ -142,7 +142,7 @@ def test_a_batch_that_fails_though_probes_are_answered_is_parked(stack):
     stack.model.control("400", of="R-all-")
     ids = send_many(stack, "all", 40)
     alert = wait_alarm(stack)
-    assert "ten jobs" in alert["reason"] and "model_decommissioned" in alert["provider_says"]
+    assert "ten jobs" in alert["reason"] and "model_decommissioned" in alert["provider_message"]
     restart(stack, env=real_time)
     wait_alarm(stack)
     assert ends(stack, "all-") == {}
@@ -177,7 +177,7 @@ def test_bad_jobs_that_fail_sooner_than_a_good_one_is_answered_raise_no_alarm(st
     stack.model.control(latency_ms=-1)
     all_pass(stack, good)
     assert set(wait_ended(stack, *bad).values()) == {FAILED}
-    assert not logged(stack, "model_at_fault")
+    assert not logged(stack, "model_unavailable")
 
 
 def test_a_filter_ends_one_of_fifty(stack):

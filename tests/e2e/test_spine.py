@@ -39,8 +39,8 @@ def test_another_model_that_answers_is_told_once_and_priced_as_itself(stack):
     """The writer's id is an alias of the critic's model. verify checks each response's price."""
     send(stack, *(job(f"alias-{number}") for number in range(3)))
     (worker,) = drain(stack, env={"DRAFTMILL_MODELS_DRAFTING_ID": "alias-gpt-6-luna"})
-    (told,) = events(worker, "other_model")
-    assert (told["asked"], told["answered"]) == ("alias-gpt-6-luna", "gpt-6-luna")
+    (told,) = events(worker, "model_mismatch")
+    assert (told["requested_model"], told["response_model"]) == ("alias-gpt-6-luna", "gpt-6-luna")
     rows = stack.sql("SELECT DISTINCT requested_model, model FROM draftmill.step JOIN draftmill.job USING (job_no) WHERE id LIKE 'alias-%' "
                      "AND role = 'generator'")
     assert rows == [("alias-gpt-6-luna", "gpt-6-luna")]

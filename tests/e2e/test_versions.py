@@ -38,7 +38,7 @@ def edit(config, name, old, new):
     replace_in(pathlib.Path(config).parent / name, old, new)
 
 
-def edit_worker(stack, *change, event="profiles_read"):
+def edit_worker(stack, *change, event="profiles_reloaded"):
     """Edits a file of the worker, and returns the line that it logs."""
     n_before = len(events(stack.worker, event))
     edit(stack.config, *change)
@@ -95,7 +95,7 @@ def test_the_workers_model_and_price_hold(stack, sender):
     assert end_of(stack, "priced") == PASSED
     model, cost = generator_of(stack, "before")
     assert generator_of(stack, "priced") == (model, pytest.approx(cost, rel=0.1))
-    assert events(stack.worker, "profile_has_other_models")
+    assert events(stack.worker, "profile_models_differ")
 
 
 def test_a_version_must_be_stored_valid_and_of_that_profile(stack):
@@ -118,9 +118,9 @@ def test_changed_files_are_taken_whole_or_not_at_all(stack):
     send(stack, job("running"))
     wait_until(lambda: stack.model.stats()["in_flight"] == 1)
     prompt = "prompts/ja/generator.txt"
-    refusal = edit_worker(stack, prompt, "{{task}}", "{{tasks}}", event="profiles_refused")
+    refusal = edit_worker(stack, prompt, "{{task}}", "{{tasks}}", event="profiles_rejected")
     assert prompt in refusal["reason"] and "tasks" in refusal["reason"]
-    edit_worker(stack, *ONESHOT, event="profiles_refused")
+    edit_worker(stack, *ONESHOT, event="profiles_rejected")
     send(stack, job("meanwhile"))
     wait_until(lambda: stack.model.stats()["in_flight"] == 2)
     edit_worker(stack, prompt, "{{tasks}}", "{{task}}")

@@ -22,7 +22,7 @@ MODEL_IDS = dict(re.findall(r"^  (\w+):\n(?:    .*\n)*?    id: (\S+)", open(f"{R
 
 
 def port_of(worker):
-    return wait_until(lambda: events(worker, "web_listening"), what="a port")[0]["port"]
+    return wait_until(lambda: events(worker, "metrics_listening"), what="a port")[0]["port"]
 
 
 def ask(port, path, method="GET", **request):
@@ -92,7 +92,7 @@ def port(stack):
     stack.produce("draftmill.jobs", b"no job")
     wait_until(lambda: len(without_zeros(metrics(port)["messages_total"])) == 3)
     wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.queue") == [(0,)])
-    wait_until(lambda: metrics(port)["trail_waiting_bytes"] == {(): 0}, what="the answer to the last commit")
+    wait_until(lambda: metrics(port)["db_pending_bytes"] == {(): 0}, what="the answer to the last commit")
     return port
 
 
@@ -154,11 +154,11 @@ def test_the_counters_of_quality_agree_with_the_trail_and_the_report(stack, port
 
 def test_all_is_idle_afterwards(stack, port):
     told = metrics(port)
-    for name in ("jobs_in_flight", "jobs_parked", "events_unpublished", "trail_waiting_bytes", "jobs_orphaned"):
+    for name in ("jobs_in_flight", "jobs_parked", "events_unpublished", "db_pending_bytes", "jobs_orphaned"):
         assert told[name] == {(): 0}, name
-    assert told["queue_lag_records"] == {("draftmill.jobs",): 0} and told["partitions_assigned"] == {("draftmill.jobs",): 8}
+    assert told["consumer_lag_records"] == {("draftmill.jobs",): 0} and told["partitions_assigned"] == {("draftmill.jobs",): 8}
     assert told["workers_alive"] == {(): 1} and set(told["ready"].values()) == {1}
-    assert not any([*told["calls_open"].values(), *told["model_at_fault"].values()])
+    assert not any([*told["calls_in_flight"].values(), *told["model_unavailable"].values()])
     n_events = stack.sql("SELECT count(*) FROM draftmill.outbox_sent")[0][0]
     assert told["stage_seconds_count"]["publish",] == n_events
     assert told["commit_writes_count"][()] == told["stage_seconds_count"]["commit",] > 10
@@ -270,17 +270,17 @@ def test_readyz_follows_the_database(stack, port):
     wait_ended(stack, "web-after")
 
 
-def test_a_model_at_fault_and_parked_jobs(stack, port):
+def test_an_unavailable_model_and_parked_jobs(stack, port):
     stack.model.control("401")
     try:
         send(stack, *(job(f"web-parked-{i}") for i in range(6)))
-        wait_until(lambda: max(metrics(port)["model_at_fault"].values()) == 1)
+        wait_until(lambda: max(metrics(port)["model_unavailable"].values()) == 1)
         wait_until(lambda: metrics(port)["jobs_parked"][()] == 6)
         assert metrics(port)["jobs_in_flight"] == {(): 0}
     finally:
         stack.model.control("none")
     wait_ended(stack, *(f"web-parked-{i}" for i in range(6)))
-    wait_until(lambda: not any(metrics(port)["model_at_fault"].values()))
+    wait_until(lambda: not any(metrics(port)["model_unavailable"].values()))
     assert sum(metrics(port)["probes_total"].values()) >= 2
     assert sum(metrics(port)["probe_cost_usd_total"].values()) > 0
 
@@ -293,11 +293,11 @@ def test_a_taken_port_stops_no_worker(stack, port):
     assert port_of(first) == port
     wait_ready(port)
     second = stack.start_worker(env=taken)
-    wait_until(lambda: events(second, "web_not_listening") and events(second, "worker_ready"))
+    wait_until(lambda: events(second, "metrics_not_listening") and events(second, "worker_ready"))
     wait_until(lambda: metrics(port)["workers_alive"] == {(): 2})
     first.kill()
     stack.bury(first)
-    assert port_of(second) == port and len(events(second, "web_not_listening")) == 1
+    assert port_of(second) == port and len(events(second, "metrics_not_listening")) == 1
     wait_until(lambda: metrics(port)["fences_total"] == {(): 1}, what="the dead worker is ended")
     wait_ready(port)
     assert second.terminate() == 0
@@ -319,7 +319,7 @@ def test_not_ready_without_months_broker_and_while_stopping(stack):
     send(stack, job("web-hangs"))
     # The metric counts a call before it is sent, and a worker that stops does not wait for that one.
     wait_until(lambda: stack.model.stats()["in_flight"] == 1, what="the request at the model")
-    assert sum(metrics(port)["calls_open"].values()) == 1
+    assert sum(metrics(port)["calls_in_flight"].values()) == 1
     worker.send(signal.SIGTERM)
     wait_ready(port, 503, "worker: told to stop")
     assert ask(port, "/healthz")[0] == 200

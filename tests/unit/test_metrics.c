@@ -87,10 +87,10 @@ static void every_value_of_one_label_is_listed_from_the_start(void **state)
 {
 	struct world *w = *state;
 
-	metrics_set(w->metrics, queue_lag_records, 7, 1);
-	assert_string_equal(lines_of(w, "queue_lag_records"),
-			    "draftmill_queue_lag_records{topic=\"p.jobs\"} 0\n"
-			    "draftmill_queue_lag_records{topic=\"p.urgent\"} 7\n");
+	metrics_set(w->metrics, consumer_lag_records, 7, 1);
+	assert_string_equal(lines_of(w, "consumer_lag_records"),
+			    "draftmill_consumer_lag_records{topic=\"p.jobs\"} 0\n"
+			    "draftmill_consumer_lag_records{topic=\"p.urgent\"} 7\n");
 	metrics_add(w->metrics, messages_total, 1, 2);
 	metrics_add(w->metrics, messages_total, 2, 2);
 	assert_string_equal(lines_of(w, "messages_total"),

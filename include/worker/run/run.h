@@ -67,9 +67,9 @@ struct run_hooks {
 	/* Replaces the log line about an attempt that brought no answer. May be NULL. */
 	void (*attempt_failed)(void *owner, const struct model *, const struct response *,
 			       int http_status);
-	/* Replaces the log line about a model that is at fault. May be NULL. */
-	void (*model_at_fault)(void *owner, const struct model *, enum response_class,
-			       struct str setting);
+	/* Replaces the log line about an unavailable model. May be NULL. */
+	void (*model_unavailable)(void *owner, const struct model *, enum response_class,
+				  struct str setting);
 	/* A job was parked. May be NULL. */
 	void (*parked)(void *owner, const struct parking *);
 };
@@ -123,7 +123,7 @@ void runs_follow_files(struct runs *);
 bool runs_wait_for_profile(const struct runs *);
 /* Writes the keys of the parked jobs that cannot go on at this worker, one a line. */
 void runs_held(const struct runs *, struct buf *keys);
-/* Writes one line for each model at fault: what is wrong, and which setting to check. */
+/* Writes one line for each unavailable model: what is wrong, and which setting to check. */
 void runs_alerts(const struct runs *, struct buf *lines);
 
 /* Makes a job or a dead letter of a record, and copies what it keeps. @n_crash is the record's
@@ -136,7 +136,7 @@ void runs_dead_letter(struct runs *, const struct record *, struct str reason, s
  * frees the orphan. */
 void runs_orphan(struct runs *, struct orphan_job *);
 
-/* Ends what has expired, and parks what waits for a model at fault. Call it twice a second. */
+/* Ends what has expired, and parks what waits for an unavailable model. Call it twice a second. */
 void runs_sweep(struct runs *);
 
 #endif

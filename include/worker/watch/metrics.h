@@ -63,13 +63,13 @@
 	  "reviews that this worker has ended, by verdict or by what closed them") \
 	X(calls_total, counter, 1, (MODEL, ROLE, CLASS), \
 	  "attempts that have ended, including retries, by the class of the response") \
-	X(calls_open, gauge, 1, (MODEL), \
+	X(calls_in_flight, gauge, 1, (MODEL), \
 	  "calls that hold a slot: they are sent or about to be sent") \
-	X(model_at_fault, gauge, 1, (MODEL), \
-	  "1 while the model is at fault and this worker parks its jobs") \
+	X(model_unavailable, gauge, 1, (MODEL), \
+	  "1 while the model is unavailable and this worker parks its jobs") \
 	X(model_retirement_seconds, gauge, 1000, (MODEL), \
 	  "Unix time at which the provider retires the model; 0 if its row names none") \
-	X(profile_faults, gauge, 1, (NONE), \
+	X(profile_errors, gauge, 1, (NONE), \
 	  "errors that keep changed profile files from taking effect") \
 	X(probes_total, counter, 1, (MODEL, CLASS), \
 	  "probes that have ended") \
@@ -85,13 +85,13 @@
 	  "duration of a wait for a slot, an attempt, a commit, a delivery, or a job's calls") \
 	X(commit_writes, histogram, 1, (NONE), \
 	  "writes in one commit of the trail") \
-	X(trail_waiting_bytes, gauge, 1, (NONE), \
+	X(db_pending_bytes, gauge, 1, (NONE), \
 	  "approximate size of the writes that wait for PostgreSQL") \
 	X(events_unpublished, gauge, 1, (NONE), \
 	  "events that are committed but not on their topic yet") \
 	X(partitions_assigned, gauge, 1, (TOPIC), \
 	  "partitions that this worker reads") \
-	X(queue_lag_records, gauge, 1, (TOPIC), \
+	X(consumer_lag_records, gauge, 1, (TOPIC), \
 	  "unread records of those partitions; not updated while the worker is full") \
 	X(offsets_lost_total, counter, 1, (TOPIC, PARTITION), \
 	  "offsets that the broker deleted before a worker read them") \

@@ -62,7 +62,7 @@ static void log_address(int fd)
 	if (getsockname(fd, (struct sockaddr *)&own, &n) == 0 &&
 	    getnameinfo((struct sockaddr *)&own, n, host, sizeof(host), port, sizeof(port),
 			NI_NUMERICHOST | NI_NUMERICSERV) == 0)
-		log_info("web_listening", L_STR("ip", host), L_INT("port", atoi(port)));
+		log_info("metrics_listening", L_STR("ip", host), L_INT("port", atoi(port)));
 }
 
 /* ---- requests ---- */

@@ -17,7 +17,7 @@ enum {
 	SLOTS_MAX = 4,
 	UNREADABLE_MAX = 2, /* responses to one question */
 	FAILURES_MAX = 6,   /* of one question; the waits between them add up to some 15 s */
-	GIVEN_UP_MAX = 8,   /* questions in a row; then the model is at fault */
+	GIVEN_UP_MAX = 8,   /* questions in a row; then the model is unavailable */
 	MONEY_WAIT_MS = 100,
 	WHY_BYTES_MAX = 200,
 };

@@ -16,10 +16,10 @@ static void tend_finish(struct fleet *f, struct op *op)
 	f->batches.is_tending = false;
 	f->orphan_events |= pg_int(op->rows[1], 0, 0) > 0;
 	for (int i = 0; i < pg_n(paused); i++)
-		log_warn("batch_paused_itself", L_STRN("batch", pg_text(paused, i, 0)),
-			 L_INT("percent_for_person", pg_int(paused, i, 1)),
-			 L_STRN("commonest_reason", pg_text(paused, i, 2)),
-			 L_STR("fix",
+		log_warn("batch_auto_paused", L_STRN("batch", pg_text(paused, i, 0)),
+			 L_INT("percent_needs_review", pg_int(paused, i, 1)),
+			 L_STRN("top_stop_reason", pg_text(paused, i, 2)),
+			 L_STR("hint",
 			       "fix the profile, run `draftmill rerun`, and resume the batch"));
 }
 

@@ -143,8 +143,8 @@ static void on_synced(void *owner, const struct pg_error *error)
 	if (error && strcmp(error->sqlstate, PG_FENCED) == 0)
 		fleet_fence(f, error->text);
 	else if (error)
-		log_warn("fleet_trouble", L_STR("what", op->kind->name),
-			 L_STR("sqlstate", error->sqlstate), L_STR("text", error->text));
+		log_warn("fleet_error", L_STR("message", op->kind->name),
+			 L_STR("sqlstate", error->sqlstate), L_STR("message", error->text));
 	if (error)
 		drop_answers(op);
 	if (error && !f->fenced && !op->kind->once) {

@@ -315,7 +315,7 @@ static void adopt_finish(struct fleet *f, struct op *op)
 			f->n_orphans = 0;
 	}
 	if (n_orphans)
-		log_info("orphans_taken", L_INT("n", n_orphans));
+		log_info("orphans_adopted", L_INT("n", n_orphans));
 	load_next(f);
 }
 
@@ -392,7 +392,7 @@ static void look_finish(struct fleet *f, struct op *op)
 	t->looked_mono_ms = clock_mono_ms();
 	t->look_mono_ms = t->looked_mono_ms + (t->suspect.n ? LOOK_AGAIN_MS : LOOK_MS);
 	if (t->list.n)
-		log_info("lost_answers_found", L_INT("n", t->list.n));
+		log_info("lost_rows_recovered", L_INT("n", t->list.n));
 	load_next(f);
 }
 

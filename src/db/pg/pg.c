@@ -196,7 +196,7 @@ static void log_notice(void *owner, const PGresult *notice)
 	const char *severity = PQresultErrorField(notice, PG_DIAG_SEVERITY_NONLOCALIZED);
 	if (severity && strcmp(severity, "WARNING") == 0)
 		log_warn("database_warning",
-			 L_STR("text", PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY)));
+			 L_STR("message", PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY)));
 }
 
 enum status pg_connect(const char *conninfo, const char *application_name, struct pg **out,

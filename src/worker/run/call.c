@@ -159,7 +159,7 @@ static void attempt_stored(void *owner, enum stored how, const struct stored_why
 	r->storing = false;
 	if (how == STORED_REFUSED) {
 		log_error("attempt_refused", L_INT("job_no", r->job_no),
-			  L_STR("sqlstate", why->sqlstate), L_STR("text", why->text));
+			  L_STR("sqlstate", why->sqlstate), L_STR("message", why->text));
 		r->stop = STOP_poison;
 	} else {
 		fold_add(&r->chain.attempts, &attempt_table, &c->attempt);
@@ -474,7 +474,8 @@ static void warn_of_other_model(struct service *s, const struct response *respon
 	if (s->told_other || !response->model.n || model_is(s->model, response->model))
 		return;
 	s->told_other = true;
-	log_warn("other_model", L_STRN("asked", s->model->id), L_STRN("answered", response->model));
+	log_warn("model_mismatch", L_STRN("requested_model", s->model->id),
+		 L_STRN("response_model", response->model));
 }
 
 _Static_assert(STAGE_critic - STAGE_generator == ROLE_CRITIC - ROLE_GENERATOR &&

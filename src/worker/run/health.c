@@ -1,8 +1,8 @@
 /*
- * worker/run/health.c - finds out whether a model is at fault, and holds its jobs back while it is.
+ * worker/run/health.c - finds out whether a model is unavailable, and holds its jobs back while it is.
  * Each worker finds this out for itself.
  *
- * A model is at fault in one of two ways:
+ * A model is unavailable in one of two ways:
  *
  *  - It does not answer a probe. All calls with the same parameters share one `struct route` and
  *    its probes. The probe is repeated until it is answered. No job pays for that.
@@ -171,23 +171,23 @@ static void raise_alarm(const struct route *route, const char *why, enum respons
 	const struct runs_config *config = &route->runs->config;
 	const struct model *model = route->probe.model;
 
-	if (route->service->is_at_fault)
+	if (route->service->is_unavailable)
 		return;
-	route->service->is_at_fault = true;
+	route->service->is_unavailable = true;
 	struct arena *a = arena_new();
 	const struct str setting = probe_setting(a, &route->probe, class, http_status);
 	const bool is_key = class == RESPONSE_credentials || http_status == HTTP_FORBIDDEN;
 	(void)err_set(&route->service->alert, ST_DOWN, "%s: %.*s (%s); check %s",
 		      is_key ? "key refused" : "model down", STR_ARG(model->name),
 		      response_class_names[class], setting.p);
-	if (config->hooks->model_at_fault)
-		config->hooks->model_at_fault(config->owner, model, class, setting);
+	if (config->hooks->model_unavailable)
+		config->hooks->model_unavailable(config->owner, model, class, setting);
 	else
-		log_error("model_at_fault", L_STRN("model", model->name), L_STRN("id", model->id),
-			  L_STRN("provider", model->provider),
+		log_error("model_unavailable", L_STRN("model", model->name),
+			  L_STRN("id", model->id), L_STRN("provider", model->provider),
 			  L_STR("role", role_names[route->probe.role]), L_STR("reason", why),
 			  L_STR("class", response_class_names[class]),
-			  L_INT("http_status", http_status), L_STRN("provider_says", detail),
+			  L_INT("http_status", http_status), L_STRN("provider_message", detail),
 			  L_STRN("setting", setting));
 	arena_free(a);
 }
@@ -196,12 +196,12 @@ static void end_alert_if_sound(struct runs *runs, struct service *service)
 {
 	const struct route *route;
 
-	if (!service->is_at_fault)
+	if (!service->is_unavailable)
 		return;
 	LIST_FOREACH(route, &runs->routes, link)
 		if (route->service == service && (route->is_down || is_long(streak_of(route))))
 			return;
-	service->is_at_fault = false;
+	service->is_unavailable = false;
 	limit_start_slowly(service->limit);
 	log_info("model_recovered", L_STRN("model", service->model->name));
 }
@@ -211,7 +211,7 @@ void runs_alerts(const struct runs *runs, struct buf *lines)
 	const struct service *service;
 
 	TAILQ_FOREACH(service, &runs->services, link)
-		if (service->is_at_fault)
+		if (service->is_unavailable)
 			buf_printf(lines, "%s\n", service->alert.text);
 }
 
@@ -322,9 +322,9 @@ static void probe_ended(void *owner, enum sent sent, const struct http_response 
 	log_info("probe", L_STRN("model", probe->model->name),
 		 L_STR("role", role_names[probe->role]),
 		 L_STR("class", response_class_names[response.class]),
-		 L_INT("http_status", http_status), L_STRN("provider_says", response.detail),
+		 L_INT("http_status", http_status), L_STRN("provider_message", response.detail),
 		 L_USD("cost_usd", cost));
-	/* A full flex tier is not at fault, and proves nothing against a job. */
+	/* A full flex tier is not unavailable, and proves nothing against a job. */
 	const bool has_no_room = llm_api_flex_is_full(probe->model, response.class);
 	if (has_no_room)
 		route->failed_no = route->sent_no;

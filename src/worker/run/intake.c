@@ -39,7 +39,7 @@ static void dead_letter_stored(void *owner, enum stored how, const struct stored
 
 	if (how == STORED_REFUSED)
 		log_error("dead_letter_refused", L_STR("sqlstate", why->sqlstate),
-			  L_STR("text", why->text));
+			  L_STR("message", why->text));
 	if (how == STORED)
 		c->hooks->dead(c->owner, &r->dead_letter_event, &r->dead_letter);
 	if (how != STORED_REFUSED)

@@ -74,9 +74,9 @@ struct service {
 	struct credential *credential; /* its provider's; NULL until service_open() */
 	struct limit *limit;	       /* shared by the models of one provider and id */
 	bool owns_limit;
-	bool told_other;  /* the log has said that another model answers */
-	bool is_at_fault; /* its alert is raised */
-	struct err alert; /* what runs_alerts() says of it */
+	bool told_other;     /* the log has said that another model answers */
+	bool is_unavailable; /* its alert is raised */
+	struct err alert;    /* what runs_alerts() says of it */
 	struct streak streak[N_ROLES];
 	int64_t answered_ms[N_ROLES]; /* Unix time of the last real answer */
 	int n_in_flight[ROLE_NONE];
@@ -189,7 +189,7 @@ struct run {
 	struct replay *replay; /* while its stored steps are replayed; else NULL */
 	struct tried tried;
 	struct reservation reservation; /* of its next attempt, or of the one in flight */
-	bool is_trial;			/* its next attempt may go to a model that is at fault */
+	bool is_trial;			/* its next attempt may go to an unavailable model */
 	struct parking parking;		/* being stored */
 	int64_t active_ms, active_since_mono_ms;
 	bool is_in_flight; /* its request is open since active_since_mono_ms */

@@ -75,7 +75,7 @@ static void assess(struct runs *runs, struct fit *fit)
 		log_error("profile_cannot_run", L_STRN("profile", profile->name),
 			  L_STRN("key", fit->key), L_STR("reason", fit->why.text));
 	if (fit->has_other_models)
-		log_warn("profile_has_other_models", L_STRN("profile", profile->name),
+		log_warn("profile_models_differ", L_STRN("profile", profile->name),
 			 L_STR("reason",
 			       "its jobs were submitted with other models; this worker uses "
 			       "the rows that it read at its start"));
@@ -127,7 +127,7 @@ void fits_held(const struct runs *runs, struct buf *keys)
 
 static void log_fault(void *owner, const struct err *err)
 {
-	log_error("profiles_refused", L_STR("reason", err->text));
+	log_error("profiles_rejected", L_STR("reason", err->text));
 }
 
 void runs_follow_files(struct runs *runs)
@@ -136,10 +136,10 @@ void runs_follow_files(struct runs *runs)
 
 	if (!profiles_refresh(runs->config.profiles, &faults))
 		return;
-	metrics_set(runs->config.metrics, profile_faults, faults.n, 0);
+	metrics_set(runs->config.metrics, profile_errors, faults.n, 0);
 	if (faults.n)
 		return;
-	log_info("profiles_read", L_STR("folder", runs->config.settings->directory));
+	log_info("profiles_reloaded", L_STR("folder", runs->config.settings->directory));
 	for (struct fit *fit = runs->fits; fit; fit = fit->next)
 		fit->is_current = false;
 }

@@ -403,7 +403,7 @@ static void act(struct run *r)
 static void refused(struct run *r, const struct stored_why *why)
 {
 	log_error("job_refused", L_INT("job_no", r->job_no), L_STR("sqlstate", why->sqlstate),
-		  L_STR("text", why->text));
+		  L_STR("message", why->text));
 	if (!r->loop || (r->input.type == INPUT_stopped && r->input.stop == STOP_poison)) {
 		/* Even its end cannot be stored. Its queue row stays for a person to look at. */
 		run_free(r);

@@ -34,8 +34,9 @@ void runs_measure_models(const struct runs *runs)
 	TAILQ_FOREACH(service, &runs->services, link) {
 		const int name = metrics_model(runs->config.metrics, service->model);
 
-		metrics_set(runs->config.metrics, calls_open, limit_n_out(service->limit), name);
-		metrics_set(runs->config.metrics, model_at_fault, service->is_at_fault, name);
+		metrics_set(runs->config.metrics, calls_in_flight, limit_n_out(service->limit),
+			    name);
+		metrics_set(runs->config.metrics, model_unavailable, service->is_unavailable, name);
 	}
 }
 

@@ -95,7 +95,7 @@ static void set_gauges(const struct monitor *m)
 	metrics_set(of->metrics, jobs_in_flight, n_in_flight, 0);
 	metrics_set(of->metrics, jobs_parked, fleet_n_parked(of->fleet), 0);
 	metrics_set(of->metrics, jobs_waiting, n_in_flight - runs_busy(of->runs), 0);
-	metrics_set(of->metrics, trail_waiting_bytes, (int64_t)trail_bytes(of->trail), 0);
+	metrics_set(of->metrics, db_pending_bytes, (int64_t)trail_bytes(of->trail), 0);
 	metrics_set(of->metrics, events_unpublished, publisher_count(of->publisher), 0);
 	metrics_set(of->metrics, workers_alive, fleet_n_alive(of->fleet), 0);
 	metrics_set(of->metrics, jobs_orphaned, fleet_n_orphans(of->fleet), 0);
@@ -108,7 +108,7 @@ static void set_gauges(const struct monitor *m)
 		const int n = consumer_lag(of->consumer, of->settings->job_topic[i], &n_behind);
 
 		metrics_set(of->metrics, partitions_assigned, n, i);
-		metrics_set(of->metrics, queue_lag_records, n_behind, i);
+		metrics_set(of->metrics, consumer_lag_records, n_behind, i);
 	}
 }
 
@@ -159,7 +159,7 @@ static void listen_now(void *owner)
 	    ST_OK)
 		return;
 	if (!m->has_warned)
-		log_warn("web_not_listening", L_STR("reason", err.text));
+		log_warn("metrics_not_listening", L_STR("reason", err.text));
 	m->has_warned = true;
 	timer_start(m->again, LISTEN_AGAIN_MS, 0);
 }
