@@ -7,7 +7,7 @@
  * - A row ends with CRLF, with LF, or with the file. Empty lines are skipped.
  * - Fields are not trimmed. Inside quotes, CR, LF and the delimiter are text, and "" is one quote.
  * - A quote inside an unquoted field is kept, and sets has_stray_quote.
- * - Four faults end the reading, because the start of the next row is then unknown: an unclosed
+ * - Four errors end the reading, because the start of the next row is then unknown: an unclosed
  *   quote, text after a closing quote, a CR without LF outside quotes, and a NUL.
  */
 #ifndef BASE_CSV_H
@@ -20,7 +20,7 @@ struct csv;
 
 /* A row is valid until the next call of csv_next(). */
 struct csv_row {
-	int64_t line_no;  /* the line of the row's start or of the fault, counted from 1 */
+	int64_t line_no;  /* the line of the row's start or of the error, counted from 1 */
 	struct str text;  /* the fields in order, each followed by a NUL */
 	int n_field;	  /* 0 at the end of the file */
 	bool is_too_long; /* the row passed the limit, and its text is cut */

@@ -8,7 +8,7 @@
  *	 RANGE(1000, 600000), .unit = "ms"},
  *
  * A table ends with {0}. The same rows read a tree (base/node.h) into the struct, write the struct
- * back as a tree, and print the manuals (cmd/help.c). Each fault reads
+ * back as a tree, and print the manuals (cmd/help.c). Each error reads
  * "FILE:LINE: path.of.key: what is wrong; the fix". The reader does no input or output.
  *
  * A table has two forms. People write the given format. The program writes the stored form, whose
@@ -21,7 +21,7 @@
 #ifndef BASE_FIELD_H
 #define BASE_FIELD_H
 
-#include "base/fault.h"
+#include "base/diagnostics.h"
 #include "base/node.h"
 
 enum field_form { FIELD_BOTH_FORMS, FIELD_GIVEN, FIELD_STORED };
@@ -70,9 +70,9 @@ enum field_error { FIELD_BAD_VALUE, FIELD_WRONG_TYPE, FIELD_MISSING_KEY, FIELD_U
 
 struct field_reader {
 	struct arena *a; /* holds what is read, which outlives the tree */
-	struct faults *faults;
+	struct diagnostics *errors;
 	bool is_stored;	     /* the tree has the stored form */
-	const char *context; /* stands before the key of each fault, as "arm b"; or NULL */
+	const char *context; /* stands before the key of each error, as "arm b"; or NULL */
 
 	bool is_message;	      /* the tree is untrusted; see above */
 	enum field_error first_error; /* set by the reader: the kind of the first error, if any */
@@ -83,7 +83,7 @@ struct field_type {
 	const char *name; /* completes "give ...": "an integer" */
 	unsigned kinds;	  /* of the nodes that read() takes */
 	/* Returns false if the node does not fit. The reader then says what to give, unless this
-	 * function has added a better fault. */
+	 * function has added a better error. */
 	bool (*read)(struct field_reader *, const struct field_row *, const struct node *,
 		     void *member);
 	/* Returns NULL if the member has no value. Only a type that is stored needs it. */
@@ -107,7 +107,7 @@ extern const struct field_type as_node; /* const struct node *, borrowed, for th
 extern const struct field_type as_pattern;
 
 /* Reads the keys of @map into the struct at @base, and refuses all other keys.
- * Returns false if it has added a fault. */
+ * Returns false if it has added an error. */
 bool field_read(struct field_reader *, const struct field_row *rows, const struct node *map,
 		void *base);
 
@@ -117,11 +117,11 @@ bool field_read_known(struct field_reader *, const struct field_row *rows, const
 void field_refuse_unknown(struct field_reader *, const struct field_row *rows,
 			  const struct field_row *more, const struct node *map);
 
-/* Reads the value of one row into the struct at @base. Returns false if it has added a fault. */
+/* Reads the value of one row into the struct at @base. Returns false if it has added an error. */
 bool field_read_value(struct field_reader *, const struct field_row *, const struct node *,
 		      void *base);
 
-/* Adds a fault at @node, or at the key @below it, such as "models.critic". It gives the line of the
+/* Adds an error at @node, or at the key @below it, such as "models.critic". It gives the line of the
  * deepest of these keys that is there. It returns false, for a type's read() to return. */
 bool field_refuse(struct field_reader *, const struct node *, const char *below, const char *format,
 		  ...) PRINTF_LIKE(4, 5);

@@ -17,8 +17,8 @@
 
 struct json;
 
-enum json_fault {
-	JSON_FINE,
+enum json_error {
+	JSON_OK,
 	JSON_EMPTY, /* the text has only white space */
 	JSON_NOT_UTF8,
 	JSON_NOT_JSON,
@@ -38,20 +38,20 @@ enum json_kind {
 /* ---- reading ---- */
 
 /* Reads exactly one value, with white space allowed around it. Integers must fit 64 bits, and other
- * numbers a double. On a fault, @err names the byte. */
-enum json_fault json_read(struct str text, struct json **out, struct err *err) MUST_CHECK;
+ * numbers a double. On an error, @err names the byte. */
+enum json_error json_read(struct str text, struct json **out, struct err *err) MUST_CHECK;
 
 /* The next three readers are for untrusted text. They take at most so many values, arrays and
  * objects included. Without the limit, a megabyte of "{}," would hold up all other jobs. */
 enum { JSON_VALUES_MAX = 10000 };
 
 /* Like json_read(), with the limit. */
-enum json_fault json_read_sent(struct str text, struct json **out, struct err *err) MUST_CHECK;
+enum json_error json_read_sent(struct str text, struct json **out, struct err *err) MUST_CHECK;
 /* Reads the value at the start of @text. *n is its length, with the white space around it. */
-enum json_fault json_read_first(struct str text, struct json **out, size_t *n,
+enum json_error json_read_first(struct str text, struct json **out, size_t *n,
 				struct err *err) MUST_CHECK;
 /* Also accepts numbers that are too large, as JSON_DOUBLE. Get them with json_number() only. */
-enum json_fault json_read_exact(struct str text, struct json **out, struct err *err) MUST_CHECK;
+enum json_error json_read_exact(struct str text, struct json **out, struct err *err) MUST_CHECK;
 
 void json_free(struct json *root); /* NULL is fine */
 

@@ -37,7 +37,7 @@ enum regex_result regex_find(const struct regex *, struct str text, size_t from,
 			     int64_t work_max, struct span *match, struct err *why) MUST_CHECK;
 
 /*
- * Compiles a pattern that is a constant of the program, so a fault in it is a bug. It is anchored
+ * Compiles a pattern that is a constant of the program, so an error in it is a bug. It is anchored
  * at the byte where regex_match() tries it. Its \d, \w and \b know only ASCII. It counts no work,
  * which makes it faster; the caller must bound the text or pay for each try. It lives in @a.
  */

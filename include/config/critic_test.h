@@ -24,6 +24,6 @@ extern const struct field_row critic_test_rows[];
 /* Reads all texts of a profile into @a. Seeded copies follow their clean text. False: it added
  * faults. */
 bool critic_test_read(struct arena *a, const struct profiles *, const struct profile *,
-		      const struct critic_test_case **out, int *n, struct faults *) MUST_CHECK;
+		      const struct critic_test_case **out, int *n, struct diagnostics *) MUST_CHECK;
 
 #endif

@@ -12,8 +12,8 @@
 
 extern const struct field_row profile_rows[];
 
-/* Reads a stored text into @a, and checks it as a file is checked. NULL: it has added faults. */
+/* Reads a stored text into @a, and checks it as a file is checked. NULL: it has added errors. */
 const struct profile *profile_read(struct arena *a, struct str canonical_json,
-				   struct faults *) MUST_CHECK;
+				   struct diagnostics *) MUST_CHECK;
 
 #endif

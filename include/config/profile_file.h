@@ -1,6 +1,6 @@
 /*
  * config/profile_file.h - makes profiles of one file in profiles/: the file's own, and one for each
- * of its arms. Each fault names a file and a line.
+ * of its arms. Each error names a file and a line.
  */
 #ifndef CONFIG_PROFILE_FILE_H
 #define CONFIG_PROFILE_FILE_H
@@ -12,15 +12,15 @@
 struct prompt_texts {
 	struct str text[N_LANGUAGES][N_ROLES];
 	struct str rubric[N_LANGUAGES];
-	bool is_faulty; /* a fault was added, and no profile can be made */
+	bool has_errors; /* an error was added, and no profile can be made */
 };
 
-void prompt_texts_read(struct arena *, const struct settings *, struct faults *,
+void prompt_texts_read(struct arena *, const struct settings *, struct diagnostics *,
 		       struct prompt_texts *out);
 
-/* Reads and checks prompts/LANGUAGE/@name.txt into @a. Do not use it if a fault was added. */
+/* Reads and checks prompts/LANGUAGE/@name.txt into @a. Do not use it if an error was added. */
 struct str template_read(struct arena *a, const struct settings *, enum language, const char *name,
-			 struct faults *);
+			 struct diagnostics *);
 
 struct profile_arm {
 	struct str name;
@@ -30,14 +30,14 @@ struct profile_arm {
 
 struct profile_file {
 	struct str name;	       /* without .yaml; it is the profile's name too */
-	const struct profile *profile; /* without its arms; NULL: the file has faults */
-	const char *fault;	       /* the first fault, if nobody has been told of it */
+	const struct profile *profile; /* without its arms; NULL: the file has errors */
+	const char *error;	       /* the first error, if nobody has been told of it */
 	struct profile_arm *arm;       /* no two have the same name or hash */
 	int n_arm;		       /* 0, or 2..ARMS_MAX */
 };
 
 /* Reads profiles/@name, such as "customer-email.yaml", into @a. */
 void profile_file_read(struct arena *a, const struct settings *, const struct prompt_texts *,
-		       const char *name, struct profile_file *out, struct faults *);
+		       const char *name, struct profile_file *out, struct diagnostics *);
 
 #endif

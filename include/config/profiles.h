@@ -12,19 +12,19 @@
 
 struct profiles;
 
-/* Reads all profile files. It borrows the settings. NULL: it has added faults. If @only names a
- * profile, the faults of the others are kept back until somebody asks for one of those. */
+/* Reads all profile files. It borrows the settings. NULL: it has added errors. If @only names a
+ * profile, the errors of the others are kept back until somebody asks for one of those. */
 struct profiles *profiles_open(const struct settings *, const char *only,
-			       struct faults *) MUST_CHECK;
+			       struct diagnostics *) MUST_CHECK;
 void profiles_free(struct profiles *); /* accepts NULL */
 
 /* Looks at the files; call it once a second. It reads them again when they have changed and then
- * stood still since the last call, and returns true. It takes all of them or, with faults, none. */
-bool profiles_refresh(struct profiles *, struct faults *);
+ * stood still since the last call, and returns true. It takes all of them or, with errors, none. */
+bool profiles_refresh(struct profiles *, struct diagnostics *);
 
 /* ---- the versions of the files ---- */
 
-/* Returns a profile without its arms. NULL: it is unknown or faulty, and *err says which. */
+/* Returns a profile without its arms. NULL: it is unknown or invalid, and *err says which. */
 const struct profile *profiles_named(const struct profiles *, struct str name, struct err *err);
 
 /* The same, but of a profile with arms it returns the arm of this job (loop/arm.h). *arm is the
@@ -42,7 +42,7 @@ enum status profiles_take_arm(struct profiles *, struct str arm, struct err *err
 
 /* Whether an entry of profiles_at() may call this model of the settings. */
 bool profiles_use(const struct profiles *, const struct model *);
-/* Adds to *err, a fault of this model's provider, the first profile that needs the model. */
+/* Adds to *err, an error of this model's provider, the first profile that needs the model. */
 void profiles_name_user(const struct profiles *, const struct model *, struct err *err);
 
 /* Whether a profile file has had a tool with this very command since profiles_open(). */

@@ -38,9 +38,9 @@ extern const struct field_row sample_rows[];
 /* Returns the folder of a profile's samples, in @a. */
 const char *sample_folder(struct arena *a, const struct settings *, struct str profile);
 
-/* Reads all samples of a profile into @a, in the order of expected.yaml. False: it added faults. */
+/* Reads all samples of a profile into @a, in the order of expected.yaml. False: it added errors. */
 bool samples_read(struct arena *a, const struct profiles *, const struct profile *,
-		  const struct sample **out, int *n, struct faults *) MUST_CHECK;
+		  const struct sample **out, int *n, struct diagnostics *) MUST_CHECK;
 
 /* Plays a sample through the loop. Returns whether it ends as expected. If not, *difference tells a
  * person how it differs, and may quote drafts. */

@@ -56,13 +56,13 @@ struct flag {
  * Reads the file, the environment and the flags into @a. If @path is NULL, the file is
  * DRAFTMILL_CONFIG, config/draftmill.yaml, the one in /etc/draftmill, or the installed one.
  * A variable can set keys only of the providers and models that the file names.
- * Returns false if it has added faults. Then only `path` is valid in *out.
+ * Returns false if it has added errors. Then only `path` is valid in *out.
  */
 bool settings_read(struct arena *a, const char *path, const struct flag *flag, int n_flag,
-		   struct settings *out, struct faults *) MUST_CHECK;
+		   struct settings *out, struct diagnostics *) MUST_CHECK;
 
-/* Reads any YAML file of the configuration into @a. It borrows @path. NULL: it added a fault. */
-struct node *settings_read_yaml(struct arena *a, const char *path, struct faults *);
+/* Reads any YAML file of the configuration into @a. It borrows @path. NULL: it added an error. */
+struct node *settings_read_yaml(struct arena *a, const char *path, struct diagnostics *);
 
 /* Returns what kafka/topics.h needs of the settings. It lives in their arena. */
 const struct topics *settings_topics(const struct settings *);

@@ -25,7 +25,7 @@ bool kafka_option_is_secret(const char *key);
 const char *const *kafka_option_names(struct arena *a, int *n);
 
 /* A known bug of librdkafka that an option triggers. */
-struct kafka_fault {
+struct kafka_bug {
 	const char *key, *part; /* the option, and a text that its value contains */
 	int fixed_in;		/* version, as 0xMMmmrrff */
 	bool is_fatal;		/* false: only some brokers trigger it */
@@ -33,9 +33,9 @@ struct kafka_fault {
 };
 
 /* Returns the bug that the option triggers in librdkafka @version, or NULL. */
-const struct kafka_fault *kafka_fault_of(const struct kafka_option *, int version);
+const struct kafka_bug *kafka_bug_of(const struct kafka_option *, int version);
 /* Returns whether the option triggers a bug of the linked librdkafka, and describes it in @out. */
-bool kafka_option_fault(const struct kafka_option *, struct err *out);
+bool kafka_option_bug(const struct kafka_option *, struct err *out);
 
 /* Returns the fix for an error message of librdkafka about login, TLS, address, rights or size.
  * Returns "" if it knows none. */

@@ -33,9 +33,9 @@ const char *const *topics_read(const struct topics *, int *n);
 
 /* Returns false if the topic is there. Otherwise @out names the problem and the command that
  * fixes it. */
-bool topics_fault(const struct topics *, const struct topic_need *, enum topic_state,
+bool topics_error(const struct topics *, const struct topic_need *, enum topic_state,
 		  struct err *out);
 /* Writes such a message for a consumer group that the user may not join. */
-void topics_group_fault(const struct topics *, struct err *out);
+void topics_group_error(const struct topics *, struct err *out);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * llm/retry.h - which failures may be a job's fault, and how long to wait after a failure.
+ * llm/retry.h - which failures may be caused by the request, and how long to wait after a failure.
  * All times are milliseconds.
  */
 #ifndef LLM_RETRY_H
@@ -14,7 +14,7 @@ enum {
 };
 
 /* Whether the content of a request can cause this failure. Only a probe can tell if it did. */
-bool retry_may_be_own_fault(enum response_class);
+bool retry_may_be_request_error(enum response_class);
 
 /* Whether to send a probe after this response, which is the call's @n_failed-th failure. */
 bool retry_wants_probe(const struct response *, int n_failed);

@@ -44,9 +44,9 @@ struct audit_rows {
 };
 
 /* @step_no ROW_NULL: the row belongs to no step. @what is a static text. */
-typedef void audit_fault_fn(void *owner, int64_t step_no, const char *table, const char *what);
+typedef void audit_error_fn(void *owner, int64_t step_no, const char *table, const char *what);
 
-/* Calls @fault for each row that was changed, deleted or added. */
-void audit_job(const struct audit_rows *, audit_fault_fn *fault, void *owner);
+/* Calls @error for each row that was changed, deleted or added. */
+void audit_job(const struct audit_rows *, audit_error_fn *error, void *owner);
 
 #endif

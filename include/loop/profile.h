@@ -9,8 +9,8 @@
 #ifndef LOOP_PROFILE_H
 #define LOOP_PROFILE_H
 
+#include "base/diagnostics.h"
 #include "base/digest.h"
-#include "base/fault.h"
 #include "check/check.h"
 #include "loop/model.h"
 

@@ -24,15 +24,15 @@ void preflight_log(const struct settings *, struct cluster *);
 /* ---- for `draftmill check config` ---- */
 
 /* Checks the login, the schema, and that this user may add to the trail but not change it. */
-void preflight_database(const struct settings *, struct faults *);
+void preflight_database(const struct settings *, struct diagnostics *);
 
 /* Checks the login, that all topics are there, and the rights to them and to the group. */
-void preflight_broker(const struct settings *, struct faults *);
+void preflight_broker(const struct settings *, struct diagnostics *);
 
 /* Notes the options that trigger a bug of this librdkafka with some brokers. */
-void preflight_options(const struct settings *, struct faults *notes);
+void preflight_options(const struct settings *, struct diagnostics *notes);
 
 /* Checks that each tool of a profile answers an empty text, in its sandbox. */
-void preflight_tools(const struct settings *, const struct profiles *, struct faults *);
+void preflight_tools(const struct settings *, const struct profiles *, struct diagnostics *);
 
 #endif

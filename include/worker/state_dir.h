@@ -5,7 +5,7 @@
  * We or root must own each directory and symbolic link on the way. A directory on the way that is
  * writable for all or for a foreign group must be sticky, as /tmp is.
  *
- * Errors are ST_INVALID. *err names the file at fault and the fix.
+ * Errors are ST_INVALID. *err names the offending file and the fix.
  */
 #ifndef WORKER_STATE_DIR_H
 #define WORKER_STATE_DIR_H
@@ -22,6 +22,6 @@ enum status state_dir_open(const char *path, DIR **out, struct err *err) MUST_CH
 enum status state_dir_check(const char *path, struct err *err) MUST_CHECK;
 
 /* Returns why a file is not ours alone, as a static text, or NULL if it is. */
-const char *state_dir_fault(const struct stat *);
+const char *state_dir_error(const struct stat *);
 
 #endif

@@ -1,11 +1,11 @@
 /*
- * base/csv.c - splits decoded text into rows and fields. After the first fault the input looks
- * ended, so only csv_next() has to test for faults.
+ * base/csv.c - splits decoded text into rows and fields. After the first error the input looks
+ * ended, so only csv_next() has to test for errors.
  */
 #include "base/csv.h"
 #include "base/memory.h"
 
-enum { END = -1 }; /* the file has ended, or there was a fault */
+enum { END = -1 }; /* the file has ended, or there was an error */
 
 struct csv {
 	struct decode *decode;
@@ -13,7 +13,7 @@ struct csv {
 	char delimiter;
 	int64_t line_no;    /* of the next byte */
 	enum status status; /* once it is not ST_OK, nothing more is read */
-	int64_t fault_line_no;
+	int64_t error_line_no;
 	struct err why;
 	struct buf text; /* of the row */
 	bool has_stray_quote;
@@ -48,7 +48,7 @@ static void give_up(struct csv *c, enum status status, int64_t line_no, const ch
 	if (c->status != ST_OK)
 		return;
 	c->status = status;
-	c->fault_line_no = line_no;
+	c->error_line_no = line_no;
 	va_start(args, format);
 	err_setv(&c->why, format, args);
 	va_end(args);
@@ -161,7 +161,7 @@ enum status csv_next(struct csv *c, struct csv_row *row, struct err *err)
 	row->has_stray_quote = c->has_stray_quote;
 	if (c->status == ST_OK)
 		return ST_OK;
-	row->line_no = c->fault_line_no;
+	row->line_no = c->error_line_no;
 	return err_set(err, c->status, "%s", c->why.text);
 }
 

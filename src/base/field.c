@@ -3,7 +3,7 @@
  *
  * The reader refuses the keys that no row has. Then it takes row after row: it finds the key or the
  * default, checks the kind of the node, and lets the row's type store the value. It goes on after a
- * fault, so that a person sees all faults at once. field_types.c has the types.
+ * error, so that a person sees all errors at once. field_types.c has the types.
  */
 #include "base/field.h"
 
@@ -77,12 +77,12 @@ void field_walk(const struct field_row *rows, const char *prefix, field_visit *v
 	}
 }
 
-/* ---- faults ---- */
+/* ---- errors ---- */
 
 /* Records the kind of the error that is about to be added. */
 static void classify(struct field_reader *r, enum field_error kind)
 {
-	if (r->faults->n == 0)
+	if (r->errors->n == 0)
 		r->first_error = kind;
 }
 
@@ -114,13 +114,13 @@ bool field_refuse(struct field_reader *r, const struct node *node, const char *b
 	va_start(args, format);
 	err_setv(&what, format, args);
 	va_end(args);
-	faults_add(r->faults, location.n ? location.p : NULL, "%s", what.text);
+	diagnostics_add(r->errors, location.n ? location.p : NULL, "%s", what.text);
 	buf_release(&location);
 	buf_release(&path);
 	return false;
 }
 
-/* Returns how a fault calls a value that does not fit. */
+/* Returns how an error calls a value that does not fit. */
 static struct str shown(struct arena *a, const struct field_row *row, const struct node *node)
 {
 	if (node->kind == NODE_MAP)
@@ -275,7 +275,7 @@ void field_refuse_unknown(struct field_reader *r, const struct field_row *rows,
 static bool read_item(struct field_reader *r, const struct field_row *row, const struct node *node,
 		      void *member)
 {
-	const int n_before = r->faults->n;
+	const int n_before = r->errors->n;
 	struct node empty_map;
 
 	if (node->kind == NODE_NULL && row->rows && !r->is_message) {
@@ -288,7 +288,7 @@ static bool read_item(struct field_reader *r, const struct field_row *row, const
 	const bool fits = (node->kind & row->type->kinds) &&
 			  (!row->choices || str_among(node->text, row->choices) >= 0) &&
 			  row->type->read(r, row, node, member);
-	if (r->faults->n > n_before)
+	if (r->errors->n > n_before)
 		return false;
 	return fits || refuse_unfit(r, row, node, describe_item);
 }
@@ -318,7 +318,7 @@ static bool read_list(struct field_reader *r, const struct field_row *row, const
 {
 	const unsigned kinds =
 		row->is_named ? NODE_MAP | (r->is_message ? 0 : NODE_NULL) : NODE_LIST;
-	const int n_before = r->faults->n;
+	const int n_before = r->errors->n;
 
 	if (row->has_commas && list->kind == NODE_WORD)
 		list = split_at_commas(r->a, list);
@@ -339,10 +339,10 @@ static bool read_list(struct field_reader *r, const struct field_row *row, const
 		    str_row_of(*name, items, (size_t)node->index, row->item_bytes))
 			field_refuse(r, node, NULL, "\"%.*s\" is there twice; name it once",
 				     STR_ARG(*name));
-		if (r->is_message && r->faults->n > n_before)
+		if (r->is_message && r->errors->n > n_before)
 			break;
 	}
-	return r->faults->n == n_before;
+	return r->errors->n == n_before;
 }
 
 bool field_read_value(struct field_reader *r, const struct field_row *row, const struct node *node,
@@ -366,7 +366,7 @@ static bool is_left_out(const struct field_reader *r, const struct field_row *ro
 bool field_read_known(struct field_reader *r, const struct field_row *rows, const struct node *map,
 		      void *base)
 {
-	const int n_before = r->faults->n;
+	const int n_before = r->errors->n;
 
 	for (const struct field_row *row = rows; row && row->key; row++) {
 		const char *key = key_of(row, r->is_stored);
@@ -397,19 +397,19 @@ bool field_read_known(struct field_reader *r, const struct field_row *rows, cons
 			field_read_value(r, row, &fallback, base);
 		}
 	}
-	return r->faults->n == n_before;
+	return r->errors->n == n_before;
 }
 
 bool field_read(struct field_reader *r, const struct field_row *rows, const struct node *map,
 		void *base)
 {
-	const int n_before = r->faults->n;
+	const int n_before = r->errors->n;
 
 	if (map->kind != NODE_MAP)
 		return field_refuse(r, map, NULL, "give keys, as `%s:`", rows->key);
 	field_refuse_unknown(r, rows, NULL, map);
 	field_read_known(r, rows, map, base);
-	return r->faults->n == n_before;
+	return r->errors->n == n_before;
 }
 
 /* ---- writing ---- */

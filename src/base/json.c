@@ -36,35 +36,35 @@ static struct json_object *theirs_of(const struct json *j, enum json_kind kind)
 	return theirs(j);
 }
 
-static enum json_fault read_upto(struct str text, int max_values, bool any_number,
+static enum json_error read_upto(struct str text, int max_values, bool any_number,
 				 struct json **out, size_t *n, struct err *err)
 {
 	struct json_object *o;
 
 	if (text.n > INT32_MAX)
 		return ERR_SET(err, JSON_NOT_JSON, "longer than %d bytes", INT32_MAX);
-	enum json_fault fault = json_scan(text, max_values, any_number, &o, n, err);
-	if (fault == JSON_FINE)
+	enum json_error error = json_scan(text, max_values, any_number, &o, n, err);
+	if (error == JSON_OK)
 		*out = (struct json *)(uintptr_t)ours(o);
-	return fault;
+	return error;
 }
 
-enum json_fault json_read(struct str text, struct json **out, struct err *err)
+enum json_error json_read(struct str text, struct json **out, struct err *err)
 {
 	return read_upto(text, INT32_MAX, false, out, NULL, err);
 }
 
-enum json_fault json_read_sent(struct str text, struct json **out, struct err *err)
+enum json_error json_read_sent(struct str text, struct json **out, struct err *err)
 {
 	return read_upto(text, JSON_VALUES_MAX, false, out, NULL, err);
 }
 
-enum json_fault json_read_first(struct str text, struct json **out, size_t *n, struct err *err)
+enum json_error json_read_first(struct str text, struct json **out, size_t *n, struct err *err)
 {
 	return read_upto(text, JSON_VALUES_MAX, false, out, n, err);
 }
 
-enum json_fault json_read_exact(struct str text, struct json **out, struct err *err)
+enum json_error json_read_exact(struct str text, struct json **out, struct err *err)
 {
 	return read_upto(text, JSON_VALUES_MAX, true, out, NULL, err);
 }

@@ -2,7 +2,7 @@
  * base/json_scan.c - a recursive-descent parser for RFC 8259 that builds json-c's values.
  *
  * It checks the whole text for UTF-8 first. Then each scan_ function takes one piece of the
- * grammar. At a fault it records the reason and returns false, and scan_value() frees what was
+ * grammar. At an error it records the reason and returns false, and scan_value() frees what was
  * built. Duplicate keys are found by sorting the keys of an object when it closes.
  */
 #include "json_scan.h"
@@ -34,7 +34,7 @@ struct scan {
 	int n_value, max_values;
 	bool any_number;       /* accept numbers that fit neither 64 bits nor a double */
 	struct arena *strings; /* keys, and what had to be unescaped */
-	enum json_fault fault;
+	enum json_error error;
 	struct err *err;
 };
 
@@ -65,9 +65,9 @@ size_t json_literal_bytes(struct str s)
 	return n;
 }
 
-static bool fail_at(struct scan *s, enum json_fault fault, size_t at, const char *what)
+static bool fail_at(struct scan *s, enum json_error error, size_t at, const char *what)
 {
-	s->fault = fault;
+	s->error = error;
 	return ERR_SET(s->err, false, "%s at byte %zu", what, at);
 }
 
@@ -314,7 +314,7 @@ static bool keys_differ(struct scan *s, size_t first)
 	for (size_t i = 1; i < n; i++) {
 		if (!str_eq(key[i - 1].name, key[i].name))
 			continue;
-		s->fault = JSON_DUPLICATE_KEY;
+		s->error = JSON_DUPLICATE_KEY;
 		return ERR_SET(s->err, false,
 			       "at byte %zu a second key of one object has the name '%.*s'",
 			       key[i].at, STR_ARG(key[i].name));
@@ -443,7 +443,7 @@ static bool scan_text(struct scan *s, struct json_object **out, size_t *n)
 	return fail(s, "more after the value");
 }
 
-enum json_fault json_scan(struct str text, int max_values, bool any_number,
+enum json_error json_scan(struct str text, int max_values, bool any_number,
 			  struct json_object **out, size_t *n, struct err *err)
 {
 	struct scan s = {.text = text,
@@ -451,10 +451,10 @@ enum json_fault json_scan(struct str text, int max_values, bool any_number,
 			 .any_number = any_number,
 			 .strings = arena_new(),
 			 .err = err,
-			 .fault = JSON_FINE};
+			 .error = JSON_OK};
 
 	(void)scan_text(&s, out, n);
 	arena_free(s.strings);
 	free(s.key);
-	return s.fault;
+	return s.error;
 }

@@ -14,8 +14,8 @@
 enum { JSON_MAX_DEPTH = 64 };
 
 /* Parses @text into *out, where NULL stands for null. With @n, more text may follow the value, and
- * *n gets the number of bytes taken. On a fault, @err names the byte, counted from 0. */
-enum json_fault json_scan(struct str text, int max_values, bool any_number,
+ * *n gets the number of bytes taken. On an error, @err names the byte, counted from 0. */
+enum json_error json_scan(struct str text, int max_values, bool any_number,
 			  struct json_object **out, size_t *n, struct err *err) MUST_CHECK;
 
 /* Counts the bytes at the front of @s that stand for themselves in a JSON string: all but quotes,

@@ -60,7 +60,7 @@ static bool begins_with_tab(struct str line)
 static const struct {
 	const char *problem; /* a part of libyaml's words */
 	const char *fix;
-	bool has_start; /* the fix goes on with the line where the faulty construct starts */
+	bool has_start; /* the fix goes on with the line where the invalid construct starts */
 } fixes[] = {
 	{"UTF-8", "save the file as UTF-8", false},
 	{"escape character", "put a text with a \\ into single quotes", false},

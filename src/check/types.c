@@ -121,12 +121,12 @@ enum status check_read(struct arena *a, const struct json *spec, struct check *o
 {
 	static const struct field_row row = {"check", &as_check, .rows = check_rows};
 	struct arena *scratch = arena_new();
-	struct faults faults = {0};
-	struct field_reader r = {.a = a, .faults = &faults};
+	struct diagnostics errors = {0};
+	struct field_reader r = {.a = a, .errors = &errors};
 
 	const bool is_valid = field_read_value(&r, &row, node_of_json(scratch, spec), out);
 	arena_free(scratch);
-	return is_valid ? ST_OK : err_set(err, ST_INVALID, "%s", faults.first.text);
+	return is_valid ? ST_OK : err_set(err, ST_INVALID, "%s", errors.first.text);
 }
 
 enum status check_read_list(struct arena *a, const struct json *array, const struct check **out,

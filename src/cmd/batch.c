@@ -168,10 +168,10 @@ static int list(const struct command *self, const struct command_line *line, str
 static int run(const struct command *self, const struct command_line *line)
 {
 	struct change change = {.batch = NULL};
-	const char *fault = line->n_operand ? read_change(self, line, &change) : NULL;
+	const char *error = line->n_operand ? read_change(self, line, &change) : NULL;
 
-	if (fault)
-		return command_fail(self, EXIT_USAGE, fault);
+	if (error)
+		return command_fail(self, EXIT_USAGE, error);
 	struct pg *pg = command_connect(self, line);
 	if (!pg)
 		return EXIT_UNAVAILABLE;

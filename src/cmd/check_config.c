@@ -32,7 +32,7 @@ static void put_line(const struct report *report, const char *line)
 		printf("%s%s\n", report->prefix, line);
 }
 
-static void on_fault(void *owner, const struct err *err)
+static void on_error(void *owner, const struct err *err)
 {
 	struct report *report = owner;
 
@@ -41,30 +41,30 @@ static void on_fault(void *owner, const struct err *err)
 }
 
 /* The settings come first, because all else needs them. Returns the profiles, or NULL if they or
- * the settings are faulty. The caller frees them. */
+ * the settings are invalid. The caller frees them. */
 static struct profiles *check_all(struct report *report, struct settings *settings,
-				  const struct command_line *line, struct faults *faults)
+				  const struct command_line *line, struct diagnostics *errors)
 {
-	if (!settings_read(line->a, line->config, line->flag, line->n_flag, settings, faults)) {
-		settings->n_model = 0; /* print no prices of faulty rows */
+	if (!settings_read(line->a, line->config, line->flag, line->n_flag, settings, errors)) {
+		settings->n_model = 0; /* print no prices of invalid rows */
 		put_line(report, "profiles and connections: not looked at; fix the settings first");
 		return NULL;
 	}
 	struct err err;
 	if (state_dir_check(settings->state_dir, &err) != ST_OK)
-		faults_add(faults, NULL, "%s", err.text);
-	struct profiles *profiles = profiles_open(settings, NULL, faults);
+		diagnostics_add(errors, NULL, "%s", err.text);
+	struct profiles *profiles = profiles_open(settings, NULL, errors);
 	if (profiles) {
-		preflight_tools(settings, profiles, faults);
-		report->probes = check_config_models(settings, profiles, report->offline, faults);
+		preflight_tools(settings, profiles, errors);
+		report->probes = check_config_models(settings, profiles, report->offline, errors);
 	}
 	if (report->offline) {
 		put_line(report, "connections: not tried (--offline)");
 		return profiles;
 	}
 	pg_password_command(settings->password_command);
-	preflight_database(settings, faults);
-	preflight_broker(settings, faults);
+	preflight_database(settings, errors);
+	preflight_broker(settings, errors);
 	return profiles;
 }
 
@@ -98,13 +98,13 @@ static int run(const struct command *self, const struct command_line *line)
 		.prefix = "",
 		.json = {.buf = &json},
 	};
-	struct faults faults = {.tell = on_fault, .owner = &report};
-	struct faults notes = faults;
+	struct diagnostics errors = {.report = on_error, .owner = &report};
+	struct diagnostics notes = errors;
 	struct settings settings;
 
 	json_open(&report.json, NULL, '{');
 	json_open(&report.json, "problems", '[');
-	struct profiles *profiles = check_all(&report, &settings, line, &faults);
+	struct profiles *profiles = check_all(&report, &settings, line, &errors);
 	json_close(&report.json, ']');
 
 	json_open(&report.json, "notes", '[');
@@ -128,10 +128,10 @@ static int run(const struct command *self, const struct command_line *line)
 	if (report.as_json)
 		printf("%s\n", buf_view(&json).p);
 	else
-		printf("%s: %d problem%s\n", settings.path ? settings.path : "defaults", faults.n,
-		       faults.n == 1 ? "" : "s");
+		printf("%s: %d problem%s\n", settings.path ? settings.path : "defaults", errors.n,
+		       errors.n == 1 ? "" : "s");
 	buf_release(&json);
-	return faults.n ? EXIT_CONFIG : EXIT_DONE;
+	return errors.n ? EXIT_CONFIG : EXIT_DONE;
 }
 
 static const struct option options[] = {
@@ -143,7 +143,7 @@ static const struct option options[] = {
 const struct command check_config_command = {
 	.name = "check config",
 	.usage = "[--offline] [--json]",
-	.summary = "Finds faults in settings, profiles, keys and connections",
+	.summary = "Finds errors in settings, profiles, keys and connections",
 	.option = options,
 	.reads_settings = true,
 	.run = run,

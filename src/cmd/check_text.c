@@ -47,7 +47,7 @@ static enum status read_list(struct arena *a, const char *path, const struct che
 
 	if (status != ST_OK)
 		return status;
-	if (json_read(text, &array, err) != JSON_FINE)
+	if (json_read(text, &array, err) != JSON_OK)
 		status = ST_INVALID;
 	else if (json_kind(array) != JSON_ARRAY)
 		status = err_set(err, ST_INVALID, "must be a JSON array of checks");
@@ -147,7 +147,7 @@ static enum status read_parts(struct arena *a, const struct profile *profile, st
 	*out = (struct answer){.text = read};
 	if (!profile || !profile->n_field)
 		return ST_OK;
-	if (json_read(str_trim(read), &doc, err) != JSON_FINE) {
+	if (json_read(str_trim(read), &doc, err) != JSON_OK) {
 		err_at(err,
 		       "is no JSON, and the profile has fields (\"%.*s\", ..): "
 		       "write {\"%.*s\": text, ..}: ",

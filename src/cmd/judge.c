@@ -183,7 +183,7 @@ static void add_draft(struct history *h, struct str text, struct str places)
 	struct json *object = NULL;
 	struct err err;
 
-	if (places.p && json_read(places, &object, &err) == JSON_FINE) {
+	if (places.p && json_read(places, &object, &err) == JSON_OK) {
 		for (int i = 0; i < profile->n_field; i++) {
 			const struct json *span = json_get(object, profile->field[i].p);
 
@@ -296,22 +296,22 @@ static enum status end(void *owner, const struct question *q, struct err *err)
 
 /* ---- the sample ---- */
 
-static void keep_fault(void *owner, const struct err *fault)
+static void keep_error(void *owner, const struct err *fault)
 {
 	*(struct err *)owner = *fault;
 }
 
 static enum status read_templates(struct judge *judge, struct err *err)
 {
-	struct faults faults = {.tell = keep_fault, .owner = err};
+	struct diagnostics errors = {.report = keep_error, .owner = err};
 
 	for (enum language l = 0; l < N_LANGUAGES; l++) {
 		judge->compare[l] =
-			template_read(judge->arena, judge->settings, l, "compare", &faults);
+			template_read(judge->arena, judge->settings, l, "compare", &errors);
 		judge->strict[l] =
-			template_read(judge->arena, judge->settings, l, "critic-strict", &faults);
+			template_read(judge->arena, judge->settings, l, "critic-strict", &errors);
 	}
-	return faults.n ? ST_INVALID : ST_OK;
+	return errors.n ? ST_INVALID : ST_OK;
 }
 
 /* Takes the lock that admits one judge at a time. The lock ends with the connection. */

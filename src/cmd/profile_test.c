@@ -12,7 +12,7 @@
 
 enum { DIFFERENCE_BYTES_MAX = 1 << 20 };
 
-static void put_fault(void *term, const struct err *err)
+static void put_error(void *term, const struct err *err)
 {
 	terminal_say(term, "{}\n", str_c(err->text));
 }
@@ -21,11 +21,11 @@ static void put_fault(void *term, const struct err *err)
 static int play_samples(struct arena *a, const struct profiles *profiles,
 			const struct profile *profile, struct str name, struct terminal *term)
 {
-	struct faults faults = {.tell = put_fault, .owner = term};
+	struct diagnostics errors = {.report = put_error, .owner = term};
 	const struct sample *sample;
 	int n_samples, n_as_expected = 0;
 
-	if (!samples_read(a, profiles, profile, &sample, &n_samples, &faults)) {
+	if (!samples_read(a, profiles, profile, &sample, &n_samples, &errors)) {
 		terminal_say(term, "{}: not played\n", name);
 		return EXIT_DATA;
 	}
@@ -56,7 +56,7 @@ static int test_profile(const struct command_line *line, const struct profiles *
 		terminal_say(&term,
 			     "{}: has no samples; to begin, copy another profile's folder to {}\n",
 			     name, str_c(folder));
-		/* That is a fault only if the user has asked for this very profile. */
+		/* That is an error only if the user has asked for this very profile. */
 		exit_status = line->n_operand ? EXIT_DATA : EXIT_DONE;
 	} else if (command_value(line, "live")) {
 		terminal_say(&term, "{}\n", name);

@@ -163,7 +163,7 @@ static struct header *headers_of(struct arena *a, const struct pg_rows *rows, in
 	struct err unused;
 	struct str key;
 
-	if (json_read(pg_text(rows, row, ATTRIBUTES), &attributes, &unused) != JSON_FINE)
+	if (json_read(pg_text(rows, row, ATTRIBUTES), &attributes, &unused) != JSON_OK)
 		attributes = NULL;
 	struct header *header = arena_array(a, struct header, json_size(attributes) + 1);
 	for (*n = 0; attributes && json_member(attributes, (size_t)*n, &key, &value); ++*n)

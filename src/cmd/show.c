@@ -41,7 +41,7 @@ static void put_warning(const struct json *result, struct terminal *term)
 	terminal_ink(term, INK_RED);
 	terminal_printf(term, "THIS JOB FAILS VERIFICATION. Do not trust what follows.\n");
 	terminal_ink(term, INK_PLAIN);
-	verify_put_faults(result, term);
+	verify_put_errors(result, term);
 	terminal_printf(term, "\n");
 }
 
@@ -60,7 +60,7 @@ static int run(const struct command *self, const struct command_line *line)
 		pg_free(pg);
 		return command_fail(self, EXIT_UNAVAILABLE, err.text);
 	}
-	const bool verifies = ask_number(result, "n_faults") == 0;
+	const bool verifies = ask_number(result, "n_errors") == 0;
 	if (!verifies && !command_value(line, "json"))
 		command_print(self, line, result, put_warning);
 	const int exit_status = print_record(self, line, pg);

@@ -303,10 +303,10 @@ static int submit_and_print(const struct command *self, const struct command_lin
 static int run(const struct command *self, const struct command_line *line)
 {
 	struct submit_config config;
-	const char *fault = read_options(line, &config);
+	const char *error = read_options(line, &config);
 
-	if (fault)
-		return command_fail(self, EXIT_USAGE, fault);
+	if (error)
+		return command_fail(self, EXIT_USAGE, error);
 	config.profiles = command_profiles(line, config.defaults.profile.p);
 	if (!config.profiles)
 		return EXIT_CONFIG;

@@ -53,7 +53,7 @@ static int run(const struct command *self, const struct command_line *line)
 
 		status = create_if_missing(cluster, &need[i], &topic, &err);
 		if (status == ST_OK &&
-		    topics_fault(settings_topics(settings), &need[i], topic.state, &err))
+		    topics_error(settings_topics(settings), &need[i], topic.state, &err))
 			exit_status = command_fail(self, EXIT_NO, err.text);
 	}
 	cluster_close(cluster);

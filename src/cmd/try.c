@@ -414,7 +414,7 @@ static int try_jobs(struct tryout *tryout)
 			status = try_line(tryout, &line);
 		} else {
 			terminal_complain(tryout->file_name, line.line_no,
-					  line.fault ? line.fault : "unread", line.why.text);
+					  line.error ? line.error : "unread", line.why.text);
 			status = got == JOBFILE_UNREAD ? EXIT_CONFIG : EXIT_DATA;
 		}
 		if (status == EXIT_DONE)

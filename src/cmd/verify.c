@@ -11,7 +11,7 @@
 
 enum { BROKER_TIMEOUT_MS = 10000 };
 
-/* A result without faults proves nothing if nothing was checked. Returns why, or NULL. */
+/* A result without errors proves nothing if nothing was checked. Returns why, or NULL. */
 static const char *why_empty(const struct json *result)
 {
 	if (ask_number(result, "n_jobs") + ask_number(result, "n_dead_letters") == 0)
@@ -26,10 +26,10 @@ static const char *why_empty(const struct json *result)
 static void put_result(const struct json *result, struct terminal *term)
 {
 	const struct json *results = json_get(result, "results");
-	const bool has_faults = ask_number(result, "n_faults") > 0;
+	const bool has_errors = ask_number(result, "n_errors") > 0;
 
-	verify_put_faults(result, term);
-	if (has_faults)
+	verify_put_errors(result, term);
+	if (has_errors)
 		terminal_printf(term, "\n");
 	terminal_fill(term, result,
 		      "Checked {n_rows#row} of {n_jobs#job}[ and {n_dead_letters#dead letter}]"
@@ -38,11 +38,11 @@ static void put_result(const struct json *result, struct terminal *term)
 		terminal_fill(term, results,
 			      "Compared {n_events#event} on {topic}"
 			      "[; {n_expired} more expired there].\n");
-	if (!has_faults && why_empty(result))
+	if (!has_errors && why_empty(result))
 		return;
-	terminal_ink(term, has_faults ? INK_RED : INK_GREEN);
+	terminal_ink(term, has_errors ? INK_RED : INK_GREEN);
 	terminal_fill(term, result,
-		      has_faults ? "The trail does not verify: {n_faults#fault}.\n"
+		      has_errors ? "The trail does not verify: {n_errors#error}.\n"
 				 : "The trail verifies.\n");
 	terminal_ink(term, INK_PLAIN);
 }
@@ -61,7 +61,7 @@ static int verify_and_print(const struct command *self, const struct command_lin
 	if (status != ST_OK)
 		return command_fail(self, EXIT_UNAVAILABLE, err.text);
 	int exit_status = command_print(self, line, result, put_result);
-	if (ask_number(result, "n_faults"))
+	if (ask_number(result, "n_errors"))
 		exit_status = EXIT_NO;
 	else if (why_empty(result))
 		exit_status = command_fail(self, EXIT_DATA, why_empty(result));

@@ -135,17 +135,17 @@ static void add_item(struct critic_test *test, const struct item *item)
 
 bool critic_test_read(struct arena *a, const struct profiles *profiles,
 		      const struct profile *profile, const struct critic_test_case **out, int *n,
-		      struct faults *faults)
+		      struct diagnostics *errors)
 {
 	static const struct field_row file = {"texts", &as_map,
 					      LIST(struct critic_test, item, n_item),
 					      .min_items = 1, .rows = critic_test_rows};
 	const char *folder = sample_folder(a, profiles_settings(profiles), profile->name);
 	const struct node *root =
-		settings_read_yaml(a, file_path(a, folder, CRITIC_TEST_FILE), faults);
+		settings_read_yaml(a, file_path(a, folder, CRITIC_TEST_FILE), errors);
 	struct critic_test test = {
-		.reader = {.a = a, .faults = faults}, .profiles = profiles, .profile = profile};
-	const int n_before = faults->n;
+		.reader = {.a = a, .errors = errors}, .profiles = profiles, .profile = profile};
+	const int n_before = errors->n;
 	int n_text = 0;
 
 	if (!root || !field_read_value(&test.reader, &file, root, &test))
@@ -157,5 +157,5 @@ bool critic_test_read(struct arena *a, const struct profiles *profiles,
 		add_item(&test, &test.item[i]);
 	*out = test.text;
 	*n = test.n_text;
-	return faults->n == n_before;
+	return errors->n == n_before;
 }

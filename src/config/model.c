@@ -177,12 +177,12 @@ struct str role_models_json(struct arena *a, const struct model model[N_ROLES])
 
 const struct model *role_models_read(struct arena *a, struct str json)
 {
-	struct field_reader r = {.a = a, .faults = &(struct faults){0}, .is_stored = true};
+	struct field_reader r = {.a = a, .errors = &(struct diagnostics){0}, .is_stored = true};
 	struct model *model = arena_array(a, struct model, N_ROLES);
 	struct json *doc;
 	struct err err;
 
-	if (json_read(json, &doc, &err) != JSON_FINE)
+	if (json_read(json, &doc, &err) != JSON_OK)
 		return NULL;
 	struct arena *scratch = arena_new();
 	const bool is_valid = field_read(&r, role_model_rows, node_of_json(scratch, doc), model);

@@ -284,16 +284,16 @@ bool profile_name_version(struct field_reader *r, const struct node *root,
 }
 
 const struct profile *profile_read(struct arena *a, struct str canonical_json,
-				   struct faults *faults)
+				   struct diagnostics *errors)
 {
-	struct field_reader r = {.a = a, .faults = faults, .is_stored = true};
+	struct field_reader r = {.a = a, .errors = errors, .is_stored = true};
 	struct buf canonical = BUF(canonical_json.n);
-	const int n_before = faults->n;
+	const int n_before = errors->n;
 	struct json *doc;
 	struct err err;
 
-	if (json_read(canonical_json, &doc, &err) != JSON_FINE) {
-		faults_add(faults, NULL, "%s", err.text);
+	if (json_read(canonical_json, &doc, &err) != JSON_OK) {
+		diagnostics_add(errors, NULL, "%s", err.text);
 		return NULL;
 	}
 	/* Another text of the same meaning would have another hash. */
@@ -301,9 +301,9 @@ const struct profile *profile_read(struct arena *a, struct str canonical_json,
 				  str_eq(buf_view(&canonical), canonical_json);
 	buf_release(&canonical);
 	if (!is_canonical) {
-		faults_add(faults, NULL,
-			   "the text is not canonical JSON: keys sorted, "
-			   "no white space, integers only");
+		diagnostics_add(errors, NULL,
+				"the text is not canonical JSON: keys sorted, "
+				"no white space, integers only");
 		json_free(doc);
 		return NULL;
 	}
@@ -311,7 +311,7 @@ const struct profile *profile_read(struct arena *a, struct str canonical_json,
 	struct arena *scratch = arena_new();
 	const struct node *root = node_of_json(scratch, doc);
 	struct profile *profile = &profile_read_keys(&r, root)->profile;
-	const bool is_valid = faults->n == n_before && profile_check_rules(&r, root, profile);
+	const bool is_valid = errors->n == n_before && profile_check_rules(&r, root, profile);
 	arena_free(scratch);
 	json_free(doc);
 	if (!is_valid)

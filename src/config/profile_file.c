@@ -3,7 +3,7 @@
  *
  * It reads the keys, puts in the models and prompts that they name, checks the rules, and names the
  * version by its hash. Then it does the same for each arm, on a tree with the arm's keys merged in.
- * Any fault leaves the file without a profile.
+ * Any error leaves the file without a profile.
  */
 #include "config/profile_file.h"
 
@@ -37,45 +37,45 @@ static const char *prompt_path(struct arena *a, const struct settings *settings,
 
 static struct str read_prompt(struct arena *a, const struct settings *settings,
 			      enum language language, const char *name, enum prompt_kind kind,
-			      struct faults *faults)
+			      struct diagnostics *errors)
 {
 	const char *path = prompt_path(a, settings, language, name);
 	struct str text = STR("");
 	struct err err;
 
 	if (file_read(a, path, &text, &err) != ST_OK)
-		faults_add(faults, NULL, "%s", err.text);
+		diagnostics_add(errors, NULL, "%s", err.text);
 	else if (!text_is_utf8(text) || memchr(text.p, '\0', text.n))
-		faults_add(faults, path, "it is not UTF-8; save it as such");
+		diagnostics_add(errors, path, "it is not UTF-8; save it as such");
 	else if (kind == TEMPLATE && prompt_check(text, &err) != ST_OK)
-		faults_add(faults, path, "%s", err.text);
+		diagnostics_add(errors, path, "%s", err.text);
 	else if (kind == RUBRIC && prompt_check_rubric(text, language, &err) != ST_OK)
-		faults_add(faults, path, "%s", err.text);
+		diagnostics_add(errors, path, "%s", err.text);
 	return text;
 }
 
 struct str template_read(struct arena *a, const struct settings *settings, enum language language,
-			 const char *name, struct faults *faults)
+			 const char *name, struct diagnostics *errors)
 {
-	return read_prompt(a, settings, language, name, TEMPLATE, faults);
+	return read_prompt(a, settings, language, name, TEMPLATE, errors);
 }
 
-void prompt_texts_read(struct arena *a, const struct settings *settings, struct faults *faults,
+void prompt_texts_read(struct arena *a, const struct settings *settings, struct diagnostics *errors,
 		       struct prompt_texts *out)
 {
-	const int n_before = faults->n;
+	const int n_before = errors->n;
 
 	for (enum language language = 0; language < N_LANGUAGES; language++) {
 		for (int role = 0; role < N_ROLES; role++)
 			out->text[language][role] =
-				template_read(a, settings, language, role_names[role], faults);
+				template_read(a, settings, language, role_names[role], errors);
 		out->rubric[language] =
-			read_prompt(a, settings, language, "rubric", RUBRIC, faults);
+			read_prompt(a, settings, language, "rubric", RUBRIC, errors);
 	}
-	out->is_faulty = faults->n > n_before;
+	out->has_errors = errors->n > n_before;
 }
 
-/* Reads the prompt that the profile names at prompts.@key. A missing file is that key's fault. */
+/* Reads the prompt that the profile names at prompts.@key. A missing file is an error of that key. */
 static struct str read_named_prompt(struct loader *l, const struct node *root, const char *key,
 				    enum language language, struct str name, enum prompt_kind kind)
 {
@@ -83,7 +83,7 @@ static struct str read_named_prompt(struct loader *l, const struct node *root, c
 	const char *path = prompt_path(a, l->settings, language, name.p);
 
 	if (access(path, F_OK) == 0)
-		return read_prompt(a, l->settings, language, name.p, kind, l->reader.faults);
+		return read_prompt(a, l->settings, language, name.p, kind, l->reader.errors);
 	field_refuse(&l->reader, root, arena_printf(a, "prompts.%s", key).p,
 		     "there is no file %s; write it, or name another prompt", path);
 	return STR_OF("");
@@ -162,11 +162,11 @@ static void check_fallbacks(struct loader *l, const struct node *root, const str
 
 /* ---- the file ---- */
 
-/* Returns NULL if the profile or a shared prompt has a fault. */
+/* Returns NULL if the profile or a shared prompt has an error. */
 static struct profile_keys *load(struct loader *l, const struct node *root)
 {
 	struct field_reader *r = &l->reader;
-	const int n_before = r->faults->n;
+	const int n_before = r->errors->n;
 	struct profile_keys *keys = profile_read_keys(r, root);
 	struct profile *profile = &keys->profile;
 	struct model *model = profile->model;
@@ -178,16 +178,16 @@ static struct profile_keys *load(struct loader *l, const struct node *root)
 		model[ROLE_REFINER] = model[ROLE_GENERATOR];
 	if (!model[ROLE_CRITIC].name.n && profile->mode == MODE_REFLECT)
 		model[ROLE_CRITIC] = model[ROLE_GENERATOR];
-	if (r->faults->n > n_before || l->shared->is_faulty)
+	if (r->errors->n > n_before || l->shared->has_errors)
 		return NULL;
 
 	for (enum language language = 0; language < N_LANGUAGES; language++)
 		put_in_prompts(l, root, keys, language);
-	if (r->faults->n > n_before || !profile_check_rules(r, root, profile))
+	if (r->errors->n > n_before || !profile_check_rules(r, root, profile))
 		return NULL;
 	if (profile->mode == MODE_CRITIC_REFINER)
 		check_fallbacks(l, root, profile);
-	return r->faults->n == n_before && profile_name_version(r, root, keys) ? keys : NULL;
+	return r->errors->n == n_before && profile_name_version(r, root, keys) ? keys : NULL;
 }
 
 /* Returns the tree of an arm's profile: the keys of the file, and over them those of the arm. */
@@ -207,7 +207,7 @@ static const struct node *merge_arm(struct arena *a, const struct node *root,
 	return merged;
 }
 
-/* Returns false if it has added a fault. */
+/* Returns false if it has added an error. */
 static bool load_arms(struct loader *file, const struct node *root, struct profile_keys *keys)
 {
 	struct arena *a = file->reader.a;
@@ -234,13 +234,13 @@ static bool load_arms(struct loader *file, const struct node *root, struct profi
 
 void profile_file_read(struct arena *a, const struct settings *settings,
 		       const struct prompt_texts *shared, const char *name,
-		       struct profile_file *out, struct faults *faults)
+		       struct profile_file *out, struct diagnostics *errors)
 {
 	const struct str stem = arena_str(a, (struct str){name, strlen(name) - strlen(".yaml")});
 	const char *path = arena_printf(a, "%s/profiles/%s", settings->directory, name).p;
-	struct loader l = {{.a = a, .faults = faults}, settings, shared};
-	struct node *root = settings_read_yaml(a, path, faults);
-	const int n_before = faults->n;
+	struct loader l = {{.a = a, .errors = errors}, settings, shared};
+	struct node *root = settings_read_yaml(a, path, errors);
+	const int n_before = errors->n;
 
 	*out = (struct profile_file){.name = stem};
 	if (!root)
@@ -257,7 +257,7 @@ void profile_file_read(struct arena *a, const struct settings *settings,
 					  .line = root->line});
 
 	struct profile_keys *keys = load(&l, root);
-	if (keys && load_arms(&l, root, keys) && faults->n == n_before)
+	if (keys && load_arms(&l, root, keys) && errors->n == n_before)
 		*out = (struct profile_file){.name = stem,
 					     .profile = &keys->profile,
 					     .arm = keys->arm,

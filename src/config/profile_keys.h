@@ -18,13 +18,13 @@ struct profile_keys {
 	int n_arm;
 };
 
-/* Reads a tree of either form into a new struct. It may add faults. */
+/* Reads a tree of either form into a new struct. It may add errors. */
 struct profile_keys *profile_read_keys(struct field_reader *, const struct node *root);
 
-/* Checks what the keys must be together. Returns false if it has added a fault. */
+/* Checks what the keys must be together. Returns false if it has added an error. */
 bool profile_check_rules(struct field_reader *, const struct node *root, const struct profile *);
 
-/* Writes the stored text and its hash into the profile. Returns false if it has added a fault. */
+/* Writes the stored text and its hash into the profile. Returns false if it has added an error. */
 bool profile_name_version(struct field_reader *, const struct node *root, struct profile_keys *);
 
 #endif

@@ -144,7 +144,7 @@ static void check_prompts(struct field_reader *r, const struct node *root, const
 
 bool profile_check_rules(struct field_reader *r, const struct node *root, const struct profile *p)
 {
-	const int n_before = r->faults->n;
+	const int n_before = r->errors->n;
 
 	check_models(r, root, p);
 	check_fields(r, root, p);
@@ -167,5 +167,5 @@ bool profile_check_rules(struct field_reader *r, const struct node *root, const 
 	else if (p->candidates > 1 && p->mode == MODE_ONESHOT)
 		field_refuse(r, root, "candidates",
 			     "in mode oneshot there is no critic to compare them; leave it out");
-	return r->faults->n == n_before;
+	return r->errors->n == n_before;
 }

@@ -99,7 +99,7 @@ const struct profile *profiles_version(const struct profiles *p, const uint8_t s
 enum status profiles_pinned(struct profiles *p, const uint8_t sha[SHA_BYTES], struct str json,
 			    const struct profile **out, struct err *err)
 {
-	struct faults faults = {.tell = NULL};
+	struct diagnostics errors = {.report = NULL};
 
 	*out = profiles_version(p, sha);
 	if (*out)
@@ -108,12 +108,13 @@ enum status profiles_pinned(struct profiles *p, const uint8_t sha[SHA_BYTES], st
 		return err_set(err, ST_INVALID, "this database has no such profile version");
 
 	struct arena *a = arena_new();
-	const struct profile *profile = profile_read(a, json, &faults);
+	const struct profile *profile = profile_read(a, json, &errors);
 	if (profile && memcmp(profile->sha, sha, SHA_BYTES) != 0)
-		faults_add(&faults, NULL, "the stored profile is not the one that its hash names");
-	if (faults.n > 0) {
+		diagnostics_add(&errors, NULL,
+				"the stored profile is not the one that its hash names");
+	if (errors.n > 0) {
 		arena_free(a);
-		return err_set(err, ST_INVALID, "%s", faults.first.text);
+		return err_set(err, ST_INVALID, "%s", errors.first.text);
 	}
 	keep_arena(p, a);
 	*out = keep_version(p, profile)->profile;
@@ -122,8 +123,8 @@ enum status profiles_pinned(struct profiles *p, const uint8_t sha[SHA_BYTES], st
 
 /* ---- reading the files ---- */
 
-/* If @only is NULL, the faults of all profiles are added. */
-static void read_profiles(struct profiles *p, const char *only, struct faults *faults)
+/* If @only is NULL, the errors of all profiles are added. */
+static void read_profiles(struct profiles *p, const char *only, struct diagnostics *errors)
 {
 	const char *folder = file_path(p->a, p->settings->directory, "profiles");
 	const char *wanted = arena_printf(p->a, "%s.yaml", only ? only : "").p;
@@ -131,20 +132,20 @@ static void read_profiles(struct profiles *p, const char *only, struct faults *f
 	struct prompt_texts texts;
 	struct err err;
 
-	prompt_texts_read(p->a, p->settings, faults, &texts);
+	prompt_texts_read(p->a, p->settings, errors, &texts);
 	if (file_list(p->a, folder, ".yaml", &name, &p->n_file, &err) != ST_OK) {
-		faults_add(faults, NULL, "%s", err.text);
+		diagnostics_add(errors, NULL, "%s", err.text);
 		return;
 	}
 	if (p->n_file == 0)
-		faults_add(faults, folder, "there is no profile here; add one, NAME.yaml");
+		diagnostics_add(errors, folder, "there is no profile here; add one, NAME.yaml");
 	p->file = arena_array(p->a, struct profile_file, p->n_file);
 	for (int i = 0; i < p->n_file; i++) {
-		struct faults other = {.tell = NULL};
+		struct diagnostics other = {.report = NULL};
 		const bool is_wanted = !only || strcmp(name[i], wanted) == 0;
 		profile_file_read(p->a, p->settings, &texts, name[i], &p->file[i],
-				  is_wanted ? faults : &other);
-		p->file[i].fault = arena_str(p->a, str_c(other.first.text)).p;
+				  is_wanted ? errors : &other);
+		p->file[i].error = arena_str(p->a, str_c(other.first.text)).p;
 	}
 }
 
@@ -177,11 +178,11 @@ bool profiles_use(const struct profiles *p, const struct model *model)
 void profiles_name_user(const struct profiles *p, const struct model *model, struct err *err)
 {
 	const struct profile *user = first_user(p, model);
-	const struct err fault = *err;
+	const struct err error = *err;
 
 	if (user)
 		(void)err_set(err, ST_INVALID, "%s (the profile %.*s needs it for the model %.*s)",
-			      fault.text, STR_ARG(user->name), STR_ARG(model->name));
+			      error.text, STR_ARG(user->name), STR_ARG(model->name));
 }
 
 /* Warns of models in use that will soon not be served. From that day, profiles are refused. */
@@ -231,16 +232,16 @@ static void digest_files(const char *directory, uint8_t out[SHA_BYTES])
 }
 
 struct profiles *profiles_open(const struct settings *settings, const char *only,
-			       struct faults *faults)
+			       struct diagnostics *errors)
 {
 	struct arena *a = arena_new();
 	struct profiles *p = arena_array(a, struct profiles, 1);
-	const int n_before = faults->n;
+	const int n_before = errors->n;
 
 	*p = (struct profiles){.a = a, .settings = settings};
 	digest_files(settings->directory, p->read_sha);
-	read_profiles(p, only, faults);
-	if (faults->n > n_before) {
+	read_profiles(p, only, errors);
+	if (errors->n > n_before) {
 		profiles_free(p);
 		return NULL;
 	}
@@ -258,19 +259,19 @@ static bool files_stood_still(struct profiles *p)
 	return memcmp(before, p->seen_sha, SHA_BYTES) == 0;
 }
 
-bool profiles_refresh(struct profiles *p, struct faults *faults)
+bool profiles_refresh(struct profiles *p, struct diagnostics *errors)
 {
-	const int n_before = faults->n;
+	const int n_before = errors->n;
 
 	if (!files_stood_still(p) || memcmp(p->seen_sha, p->read_sha, SHA_BYTES) == 0)
 		return false;
 	struct profiles fresh = {.a = arena_new(), .settings = p->settings};
-	read_profiles(&fresh, NULL, faults);
+	read_profiles(&fresh, NULL, errors);
 	/* If a file has changed meanwhile, the next calls read all of them again. */
 	const bool is_whole = files_stood_still(p);
 	if (is_whole)
 		memcpy(p->read_sha, p->seen_sha, SHA_BYTES);
-	if (!is_whole || faults->n > n_before) {
+	if (!is_whole || errors->n > n_before) {
 		arena_free(fresh.a);
 		return is_whole;
 	}
@@ -290,7 +291,7 @@ static struct profile_file *file_named(const struct profiles *p, struct str name
 
 	for (struct profile_file *f = p->file; f < p->file + p->n_file; f++) {
 		if (str_eq(f->name, name))
-			return f->profile ? f : ERR_SET(err, NULL, "%s", f->fault);
+			return f->profile ? f : ERR_SET(err, NULL, "%s", f->error);
 		suggest_offer(&near, f->name);
 	}
 	return ERR_SET(err, NULL, "no profile is named \"%.*s\"%s%.*s%s", STR_ARG(name),

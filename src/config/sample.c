@@ -84,18 +84,19 @@ static void read_job(struct field_reader *r, const struct profiles *profiles,
 	struct err err;
 
 	if (job_line_read(r->a, profiles, &defaults, text, &line, &err) != DEAD_NONE) {
-		faults_add(r->faults, location, "%s", err.text);
+		diagnostics_add(r->errors, location, "%s", err.text);
 		return;
 	}
 	struct sample *sample = str_row(line.job.id, samples->item, samples->n);
 	if (!sample)
-		faults_add(r->faults, location,
-			   SAMPLE_EXPECTED " expects nothing of the job \"%.*s\"; add it there",
-			   STR_ARG(line.job.id));
+		diagnostics_add(r->errors, location,
+				SAMPLE_EXPECTED
+				" expects nothing of the job \"%.*s\"; add it there",
+				STR_ARG(line.job.id));
 	else if (sample->job.p)
-		faults_add(r->faults, location,
-			   "the id \"%.*s\" is another job's; give it one of its own",
-			   STR_ARG(line.job.id));
+		diagnostics_add(r->errors, location,
+				"the id \"%.*s\" is another job's; give it one of its own",
+				STR_ARG(line.job.id));
 	else
 		sample->job = line.value;
 }
@@ -106,7 +107,7 @@ const char *sample_folder(struct arena *a, const struct settings *s, struct str 
 }
 
 bool samples_read(struct arena *a, const struct profiles *profiles, const struct profile *profile,
-		  const struct sample **out, int *n, struct faults *faults)
+		  const struct sample **out, int *n, struct diagnostics *errors)
 {
 	static const struct field_row file = {"samples",
 					      &as_sample,
@@ -117,9 +118,9 @@ bool samples_read(struct arena *a, const struct profiles *profiles, const struct
 	const char *folder = sample_folder(a, profiles_settings(profiles), profile->name);
 	const char *jobs_path = file_path(a, folder, SAMPLE_JOBS);
 	const struct node *root =
-		settings_read_yaml(a, file_path(a, folder, SAMPLE_EXPECTED), faults);
-	struct field_reader r = {.a = a, .faults = faults};
-	const int n_before = faults->n;
+		settings_read_yaml(a, file_path(a, folder, SAMPLE_EXPECTED), errors);
+	struct field_reader r = {.a = a, .errors = errors};
+	const int n_before = errors->n;
 	struct samples samples = {0};
 	struct str jobs, job;
 	struct err err;
@@ -127,7 +128,7 @@ bool samples_read(struct arena *a, const struct profiles *profiles, const struct
 	if (!root || !field_read_value(&r, &file, root, &samples))
 		return false;
 	if (file_read(a, jobs_path, &jobs, &err) != ST_OK) {
-		faults_add(faults, NULL, "%s", err.text);
+		diagnostics_add(errors, NULL, "%s", err.text);
 		return false;
 	}
 	for (int line = 1; str_part(&jobs, "\n", &job); line++)
@@ -135,12 +136,12 @@ bool samples_read(struct arena *a, const struct profiles *profiles, const struct
 			read_job(&r, profiles, profile, arena_printf(a, "%s:%d", jobs_path, line).p,
 				 str_trim(job), &samples);
 
-	/* After a fault in a job, its sample would be reported as well. */
-	for (int i = 0; i < samples.n && faults->n == n_before; i++)
+	/* After an error in a job, its sample would be reported as well. */
+	for (int i = 0; i < samples.n && errors->n == n_before; i++)
 		if (!samples.item[i].job.p)
-			faults_add(faults, samples.item[i].location,
-				   SAMPLE_JOBS " has no job \"%s\"", samples.item[i].id.p);
+			diagnostics_add(errors, samples.item[i].location,
+					SAMPLE_JOBS " has no job \"%s\"", samples.item[i].id.p);
 	*out = samples.item;
 	*n = samples.n;
-	return faults->n == n_before;
+	return errors->n == n_before;
 }

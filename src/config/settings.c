@@ -175,7 +175,7 @@ static const char *folder_of(struct arena *a, const char *path)
 	return slash ? arena_str(a, (struct str){path, (size_t)(slash - path)}).p : ".";
 }
 
-struct node *settings_read_yaml(struct arena *a, const char *path, struct faults *faults)
+struct node *settings_read_yaml(struct arena *a, const char *path, struct diagnostics *errors)
 {
 	struct node_source *source = arena_alloc(a, sizeof(*source));
 	struct node *root;
@@ -186,7 +186,7 @@ struct node *settings_read_yaml(struct arena *a, const char *path, struct faults
 	if (file_read(a, path, &text, &err) == ST_OK &&
 	    yaml_read(a, source, text, &root, &err) == ST_OK)
 		return root;
-	faults_add(faults, NULL, "%s", err.text);
+	diagnostics_add(errors, NULL, "%s", err.text);
 	return NULL;
 }
 
@@ -321,10 +321,10 @@ static void read_environment(struct field_reader *r, struct node *root)
 			set_key(r, root, key, value.p,
 				(struct node_source){.name = location, .is_private = true});
 		else if (found.variable.best.p)
-			faults_add(r->faults, location, "unknown; did you mean %s",
-				   found.variable.best.p);
+			diagnostics_add(r->errors, location, "unknown; did you mean %s",
+					found.variable.best.p);
 		else
-			faults_add(r->faults, location, "unknown; unset it");
+			diagnostics_add(r->errors, location, "unknown; unset it");
 	}
 }
 
@@ -402,10 +402,10 @@ static void check_topics(struct field_reader *r, const struct settings *s, const
 }
 
 bool settings_read(struct arena *a, const char *path, const struct flag *flag, int n_flag,
-		   struct settings *out, struct faults *faults)
+		   struct settings *out, struct diagnostics *errors)
 {
-	struct field_reader r = {.a = a, .faults = faults};
-	const int n_before = faults->n;
+	struct field_reader r = {.a = a, .errors = errors};
+	const int n_before = errors->n;
 
 	path = find_file(path);
 	*out = (struct settings){.arena = a,
@@ -413,7 +413,7 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 				 .directory = folder_of(a, path),
 				 .modified_ms = path ? file_modified_ms(path) : 0};
 	struct node *root =
-		path ? settings_read_yaml(a, path, faults) : node_new(a, NODE_MAP, str_c(NULL));
+		path ? settings_read_yaml(a, path, errors) : node_new(a, NODE_MAP, str_c(NULL));
 	if (!root)
 		return false;
 	if (root->kind != NODE_MAP)
@@ -427,7 +427,7 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 	for (int i = 0; i < out->n_model; i++)
 		check_model(&r, out, &out->model[i],
 			    node_item(node_get(root, STR_OF("models")), i));
-	if (faults->n > n_before)
+	if (errors->n > n_before)
 		return false;
 
 	check_judge(&r, out, root);
@@ -439,7 +439,7 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 	}
 	out->job_topic = topic;
 	check_topics(&r, out, root);
-	return faults->n == n_before;
+	return errors->n == n_before;
 }
 
 /* ---- questions to the settings ---- */

@@ -1,6 +1,6 @@
 /*
  * config/settings_types.c - reads the special values of the settings: paths, addresses, the sources
- * of secrets, and named items. A fault here never shows a value that may be a secret.
+ * of secrets, and named items. An error here never shows a value that may be a secret.
  */
 #include "config/settings_types.h"
 
@@ -204,7 +204,7 @@ static bool read_name(struct field_reader *r, const struct node *node, struct st
 	return true;
 }
 
-/* @err is "KEY: why". The fault gets the line of that key. */
+/* @err is "KEY: why". The error gets the line of that key. */
 static bool refuse_key(struct field_reader *r, const struct node *node, const struct err *err)
 {
 	struct str why = str_c(err->text), key;

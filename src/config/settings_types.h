@@ -23,7 +23,7 @@ struct str settings_variable(struct arena *, struct str key);
 /* Returns the key below kafka.options that @variable sets, or the absent string. */
 struct str settings_option_key(struct arena *, struct str variable);
 
-/* Returns where @key of @map was given, as "FILE:LINE", for a fault that shows only later.
+/* Returns where @key of @map was given, as "FILE:LINE", for an error that shows only later.
  * NULL: the key is absent, or its source has no name. */
 const char *settings_location(struct arena *a, const struct node *map, const char *key);
 

@@ -17,7 +17,7 @@ enum status ask(struct pg *pg, const char *sql, const char *const *param, int n_
 	if (status != ST_OK)
 		return status;
 	struct str text = pg_text(rows, 0, 0);
-	if (json_read(text.p ? text : STR_OF("null"), out, err) != JSON_FINE)
+	if (json_read(text.p ? text : STR_OF("null"), out, err) != JSON_OK)
 		status = ST_INVALID;
 	pg_rows_free(rows);
 	return status;

@@ -35,7 +35,7 @@ enum { COOPERATIVE_FIXED = 0x020a0000, SCRAM_FIXED = 0x020601ff };
 #define SCRAM_TEXT "SCRAM cannot log in to Kafka 4, which says that the password is wrong"
 #define SCRAM_FIX "build a newer one by scripts/build-librdkafka, or use PLAIN over TLS"
 
-static const struct kafka_fault faults[] = {
+static const struct kafka_bug bugs[] = {
 	{"partition.assignment.strategy", "cooperative", COOPERATIVE_FIXED, true,
 	 "cooperative-sticky loses all partitions when a member joins",
 	 "write range or roundrobin"},
@@ -43,19 +43,19 @@ static const struct kafka_fault faults[] = {
 	{"sasl.mechanism", "SCRAM-", SCRAM_FIXED, false, SCRAM_TEXT, SCRAM_FIX},
 };
 
-const struct kafka_fault *kafka_fault_of(const struct kafka_option *option, int version)
+const struct kafka_bug *kafka_bug_of(const struct kafka_option *option, int version)
 {
-	for (size_t i = 0; i < sizeof(faults) / sizeof(*faults); i++) {
-		if (version < faults[i].fixed_in && !strcmp(faults[i].key, option->key) &&
-		    strcasestr(option->value, faults[i].part))
-			return &faults[i];
+	for (size_t i = 0; i < sizeof(bugs) / sizeof(*bugs); i++) {
+		if (version < bugs[i].fixed_in && !strcmp(bugs[i].key, option->key) &&
+		    strcasestr(option->value, bugs[i].part))
+			return &bugs[i];
 	}
 	return NULL;
 }
 
-bool kafka_option_fault(const struct kafka_option *option, struct err *out)
+bool kafka_option_bug(const struct kafka_option *option, struct err *out)
 {
-	const struct kafka_fault *f = kafka_fault_of(option, rd_kafka_version());
+	const struct kafka_bug *f = kafka_bug_of(option, rd_kafka_version());
 
 	if (f)
 		(void)err_set(out, ST_INVALID,
@@ -67,7 +67,7 @@ bool kafka_option_fault(const struct kafka_option *option, struct err *out)
 
 enum status kafka_option_check(const struct kafka_option *option, struct err *err)
 {
-	const struct kafka_fault *f = kafka_fault_of(option, rd_kafka_version());
+	const struct kafka_bug *f = kafka_bug_of(option, rd_kafka_version());
 	rd_kafka_conf_t *conf;
 	char why[KAFKA_ERROR_BYTES];
 
@@ -79,7 +79,7 @@ enum status kafka_option_check(const struct kafka_option *option, struct err *er
 				option->key, owned[i].why);
 	}
 	if (f && f->is_fatal) {
-		kafka_option_fault(option, err);
+		kafka_option_bug(option, err);
 		return ST_INVALID;
 	}
 	conf = rd_kafka_conf_new();

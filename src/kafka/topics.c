@@ -87,7 +87,7 @@ static void explain_denial(const struct topics *topics, const char *resource, co
 		resource, name, topics->brokers, user, operation, resource, name);
 }
 
-bool topics_fault(const struct topics *topics, const struct topic_need *need,
+bool topics_error(const struct topics *topics, const struct topic_need *need,
 		  enum topic_state state, struct err *out)
 {
 	if (state == TOPIC_MISSING)
@@ -98,7 +98,7 @@ bool topics_fault(const struct topics *topics, const struct topic_need *need,
 	return state != TOPIC_THERE;
 }
 
-void topics_group_fault(const struct topics *topics, struct err *out)
+void topics_group_error(const struct topics *topics, struct err *out)
 {
 	explain_denial(topics, "group", topics->group, "Read", out);
 }

@@ -189,7 +189,7 @@ static enum status read_token(struct credential *credential, struct str output, 
 
 	*expires_ms = 0;
 	if (str_starts(token, "{")) {
-		if (json_read(token, &doc, NULL) != JSON_FINE ||
+		if (json_read(token, &doc, NULL) != JSON_OK ||
 		    !json_get_str(doc, "token", &token) || !read_expiry(doc, expires_ms))
 			status = err_set(err, ST_INVALID,
 					 "the command %s printed no {\"token\": TEXT} with a valid "

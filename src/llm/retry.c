@@ -20,7 +20,7 @@ enum {
 	USUAL_RATE_LIMITS = 5,
 };
 
-bool retry_may_be_own_fault(enum response_class class)
+bool retry_may_be_request_error(enum response_class class)
 {
 	return class == RESPONSE_rejected || class == RESPONSE_server_error ||
 	       class == RESPONSE_unreadable || class == RESPONSE_broken_off;
@@ -28,8 +28,8 @@ bool retry_may_be_own_fault(enum response_class class)
 
 bool retry_wants_probe(const struct response *response, int n_failed)
 {
-	if (retry_may_be_own_fault(response->class) || response->class == RESPONSE_credentials ||
-	    response->retry_after_ms > LONG_WAIT_MS)
+	if (retry_may_be_request_error(response->class) ||
+	    response->class == RESPONSE_credentials || response->retry_after_ms > LONG_WAIT_MS)
 		return true;
 	return n_failed >
 	       (response->class == RESPONSE_rate_limited ? USUAL_RATE_LIMITS : USUAL_FAILURES);

@@ -64,8 +64,8 @@ bool job_view_load(struct ui_request *req, const char *job_no, struct job_view *
 	if (!stored.payload.p)
 		return false;
 	if (job_read_stored(req->a, &stored, &out->job, &err) == DEAD_NONE)
-		out->profile =
-			profile_read(req->a, ask_text(row, "version"), &(struct faults){.n = 0});
+		out->profile = profile_read(req->a, ask_text(row, "version"),
+					    &(struct diagnostics){.n = 0});
 	if (!out->profile) {
 		log_error("ui_job_unreadable", L_STR("job_no", job_no),
 			  L_STR("hint", "run the same version of draftmill as the workers"));

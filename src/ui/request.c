@@ -65,7 +65,7 @@ const struct json *request_parse(struct ui_request *req, struct str text)
 
 	if (!text.p)
 		return NULL;
-	if (json_read(text, &document->root, &err) != JSON_FINE) {
+	if (json_read(text, &document->root, &err) != JSON_OK) {
 		request_fail(req, &err);
 		return NULL;
 	}

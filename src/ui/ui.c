@@ -96,7 +96,7 @@ static void read_files(struct ui *ui)
 		digest_bytes(digest, ui_file(assets[i].path + 1));
 	digest_end(digest, sha);
 	ui->version = arena_hex(ui->a, sha, VERSION_BYTES);
-	if (json_read(ui_file("translations.json"), &ui->translations, &err) != JSON_FINE)
+	if (json_read(ui_file("translations.json"), &ui->translations, &err) != JSON_OK)
 		BUG("translations.json: %s", err.text);
 }
 

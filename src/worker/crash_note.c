@@ -148,7 +148,7 @@ static void read_if_dead(struct crash_note *note, const char *file, crash_note_f
 	if (fd < 0)
 		return;
 	/* A starting worker locks its file before it gives the file its size. */
-	if (fstat(fd, &st) == 0 && !state_dir_fault(&st) && st.st_size == sizeof(p) &&
+	if (fstat(fd, &st) == 0 && !state_dir_error(&st) && st.st_size == sizeof(p) &&
 	    flock(fd, LOCK_EX | LOCK_NB) == 0 && read(fd, &p, sizeof(p)) == sizeof(p))
 		report(note, &p, file, found, owner);
 	close(fd);

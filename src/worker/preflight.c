@@ -56,18 +56,18 @@ static enum status check_rights(struct pg *pg, struct err *err)
 	return status;
 }
 
-void preflight_database(const struct settings *settings, struct faults *faults)
+void preflight_database(const struct settings *settings, struct diagnostics *errors)
 {
 	struct pg *pg = NULL;
 	struct err err;
 
 	if (pg_connect(settings->database_conninfo, "draftmill-check", &pg, &err) != ST_OK)
-		faults_add(faults, "database", "%s; fix database.conninfo", err.text);
+		diagnostics_add(errors, "database", "%s; fix database.conninfo", err.text);
 	else if (pg_refuse_pooler(pg, &err) != ST_OK)
-		faults_add(faults, "database.conninfo", "%s", err.text);
+		diagnostics_add(errors, "database.conninfo", "%s", err.text);
 	else if (migrate_check(pg, &program_schema, &err) != ST_OK ||
 		 check_rights(pg, &err) != ST_OK)
-		faults_add(faults, "database", "%s", err.text);
+		diagnostics_add(errors, "database", "%s", err.text);
 	pg_free(pg);
 }
 
@@ -88,13 +88,13 @@ static enum status check_database(const struct settings *s, struct err *err)
 
 /* ---- the broker ---- */
 
-void preflight_options(const struct settings *s, struct faults *notes)
+void preflight_options(const struct settings *s, struct diagnostics *notes)
 {
 	struct err err;
 
 	for (int i = 0; i < s->n_kafka_option; i++)
-		if (kafka_option_fault(&s->kafka_option[i], &err))
-			faults_add(notes, NULL, "%s", err.text);
+		if (kafka_option_bug(&s->kafka_option[i], &err))
+			diagnostics_add(notes, NULL, "%s", err.text);
 }
 
 static void log_note(void *owner, const struct err *note)
@@ -109,16 +109,16 @@ void preflight_log(const struct settings *s, struct cluster *cluster)
 	struct topic topic;
 	struct err err;
 
-	preflight_options(s, &(struct faults){.tell = log_note});
+	preflight_options(s, &(struct diagnostics){.report = log_note});
 	for (int i = 0; i < n; i++)
 		if (cluster_topic(cluster, need[i].name, &topic, &err) != ST_OK ||
-		    topics_fault(settings_topics(s), &need[i], topic.state, &err))
+		    topics_error(settings_topics(s), &need[i], topic.state, &err))
 			log_error("topic_missing", L_STR("topic", need[i].name),
 				  L_STR("reason", err.text));
 }
 
 static enum status check_cluster(const struct settings *s, struct cluster *cluster,
-				 struct faults *faults, struct err *err)
+				 struct diagnostics *errors, struct err *err)
 {
 	int n;
 	const struct topic_need *need = topics_needed(settings_topics(s), &n);
@@ -128,12 +128,12 @@ static enum status check_cluster(const struct settings *s, struct cluster *clust
 		enum status status = cluster_topic(cluster, need[i].name, &topic, err);
 		if (status != ST_OK)
 			return status;
-		if (topics_fault(settings_topics(s), &need[i], topic.state, err))
-			faults_add(faults, "broker", "%s", err->text);
+		if (topics_error(settings_topics(s), &need[i], topic.state, err))
+			diagnostics_add(errors, "broker", "%s", err->text);
 	}
 	enum status status = cluster_committed(cluster, s->kafka_group, NULL, 0, err);
 	if (status == ST_INVALID)
-		topics_group_fault(settings_topics(s), err);
+		topics_group_error(settings_topics(s), err);
 	return status;
 }
 
@@ -150,7 +150,7 @@ static enum status check_producer(const struct settings *s, struct err *err)
 	return status;
 }
 
-void preflight_broker(const struct settings *s, struct faults *faults)
+void preflight_broker(const struct settings *s, struct diagnostics *errors)
 {
 	struct cluster *cluster = NULL;
 	const char *id;
@@ -159,15 +159,15 @@ void preflight_broker(const struct settings *s, struct faults *faults)
 	if (cluster_open(s->kafka_brokers, s->kafka_option, s->n_kafka_option, BROKER_TIMEOUT_MS,
 			 &cluster, &err) != ST_OK ||
 	    check_producer(s, &err) != ST_OK || cluster_id(cluster, &id, &err) != ST_OK ||
-	    check_cluster(s, cluster, faults, &err) != ST_OK)
-		faults_add(faults, "broker", "%s", err.text);
+	    check_cluster(s, cluster, errors, &err) != ST_OK)
+		diagnostics_add(errors, "broker", "%s", err.text);
 	cluster_close(cluster);
 }
 
 /* ---- tools ---- */
 
 void preflight_tools(const struct settings *s, const struct profiles *profiles,
-		     struct faults *faults)
+		     struct diagnostics *errors)
 {
 	const struct profile *p;
 	struct err err;
@@ -175,17 +175,17 @@ void preflight_tools(const struct settings *s, const struct profiles *profiles,
 	for (int i = 0; (p = profiles_at(profiles, i)); i++)
 		for (int k = 0; k < p->n_tool; k++)
 			if (sandbox_try(s, &p->tool[k], &err) != ST_OK)
-				faults_add(faults, p->tool[k].location, "%s: %s",
-					   profiles_name_at(profiles, i).p, err.text);
+				diagnostics_add(errors, p->tool[k].location, "%s: %s",
+						profiles_name_at(profiles, i).p, err.text);
 }
 
 enum status preflight_start(const struct settings *s, const struct profiles *profiles,
 			    struct err *err)
 {
-	struct faults faults = {.tell = NULL};
+	struct diagnostics errors = {.report = NULL};
 
-	preflight_tools(s, profiles, &faults);
-	if (faults.n)
-		*err = faults.first;
-	return faults.n ? ST_INVALID : check_database(s, err);
+	preflight_tools(s, profiles, &errors);
+	if (errors.n)
+		*err = errors.first;
+	return errors.n ? ST_INVALID : check_database(s, err);
 }

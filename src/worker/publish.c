@@ -107,7 +107,7 @@ static void received_headers(struct event *e, struct str stored)
 	struct err err;
 	size_t n = 0;
 
-	if (stored.p && json_read(stored, &doc, &err) == JSON_FINE)
+	if (stored.p && json_read(stored, &doc, &err) == JSON_OK)
 		n = json_size(doc);
 	e->header = arena_array(e->arena, struct header, n + OWN_HEADERS_MAX);
 	for (size_t i = 0; i < n; i++) {

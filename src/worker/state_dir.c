@@ -18,7 +18,7 @@ static const char foreign[] = "belongs to another user; name a directory of your
 static const char writable[] =
 	"can be written by others; run chmod go-w on it, or name another directory";
 
-const char *state_dir_fault(const struct stat *file)
+const char *state_dir_error(const struct stat *file)
 {
 	if (file->st_uid != geteuid())
 		return foreign;
@@ -29,7 +29,7 @@ const char *state_dir_fault(const struct stat *file)
 	return file->st_mode & (S_IWGRP | S_IWOTH) ? writable : NULL;
 }
 
-static const char *ancestor_fault(const struct stat *file, uid_t root)
+static const char *ancestor_error(const struct stat *file, uid_t root)
 {
 	/* Debian gives each user a private group and a umask that lets this group write. */
 	const mode_t others = file->st_gid == getegid() ? S_IWOTH : S_IWOTH | S_IWGRP;
@@ -74,9 +74,9 @@ static enum status walk(struct arena *a, const char *path, bool create, const ch
 			    lstat(next, &file) != 0)
 				return failed(next, errno, err);
 		}
-		const char *fault = ancestor_fault(&file, root.st_uid);
-		if (fault)
-			return err_set(err, ST_INVALID, "%s %s", next, fault);
+		const char *error = ancestor_error(&file, root.st_uid);
+		if (error)
+			return err_set(err, ST_INVALID, "%s %s", next, error);
 		if (!S_ISLNK(file.st_mode)) {
 			checked = next;
 			continue;
@@ -95,18 +95,18 @@ static enum status walk(struct arena *a, const char *path, bool create, const ch
 static enum status check_contents(DIR *dir, const char *path, struct err *err)
 {
 	struct stat file;
-	const char *fault;
+	const char *error;
 
 	if (fstat(dirfd(dir), &file) != 0 || access(path, W_OK | X_OK) != 0)
 		return failed(path, errno, err);
-	if ((fault = state_dir_fault(&file)))
-		return err_set(err, ST_INVALID, "%s %s", path, fault);
+	if ((error = state_dir_error(&file)))
+		return err_set(err, ST_INVALID, "%s %s", path, error);
 	/* Another worker may remove its file meanwhile. */
 	for (const struct dirent *e; (e = readdir(dir));)
 		if (strcmp(e->d_name, "..") != 0 &&
 		    fstatat(dirfd(dir), e->d_name, &file, AT_SYMLINK_NOFOLLOW) == 0 &&
-		    (fault = state_dir_fault(&file)))
-			return err_set(err, ST_INVALID, "%s/%s %s", path, e->d_name, fault);
+		    (error = state_dir_error(&file)))
+			return err_set(err, ST_INVALID, "%s/%s %s", path, e->d_name, error);
 	return ST_OK;
 }
 

@@ -83,7 +83,7 @@ static void op_json(struct arena *a, const void *args)
 	struct json *doc = NULL;
 	struct err err;
 
-	if (json_read_sent(*(const struct str *)args, &doc, &err) == JSON_FINE)
+	if (json_read_sent(*(const struct str *)args, &doc, &err) == JSON_OK)
 		json_free(doc);
 }
 

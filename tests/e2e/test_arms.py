@@ -157,7 +157,7 @@ def test_try_takes_the_arm_that_it_is_told(stack):
     assert done.returncode == 64 and '--arm: no profile has an arm "strikt"; did you mean "strict"?' in done.stderr
 
 
-def test_faults_are_told_with_place_and_fix(stack):
+def test_errors_are_told_with_place_and_fix(stack):
     change(profile_of(stack), "share: 50\n    pass_score", "share: 0\n    pass_score")
     told = stack.draftmill("check", "config", "--config", stack.config, "--offline", check=False).stdout
     assert "customer-letter.yaml:" in told and 'arms[1].share: "0" does not fit; give an integer from 1 to 1000000' in told

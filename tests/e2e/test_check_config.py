@@ -71,14 +71,14 @@ def test_broker_and_credential_that_are_not_there_are_named(stack):
     assert problems(stack, "--offline", "--kafka.brokers=127.0.0.1:1", "--providers.openai.base_url=http://127.0.0.1:1/v1") == []
 
 
-@pytest.mark.parametrize("fault, of, model, setting", [
+@pytest.mark.parametrize("error, of, model, setting", [
     ("404", '"retired"', "critiquing", "models.critiquing.id"),
     ("400", '"severity"', "critiquing", "schema_mode json_schema"),
     ("400", '"edits"', "drafting", "a probe as refiner"),
     ("400", '"subject"', "drafting", "model_decommissioned")])
-def test_a_probe_shows_a_retired_model_and_a_refused_schema(stack, fault, of, model, setting):
+def test_a_probe_shows_a_retired_model_and_a_refused_schema(stack, error, of, model, setting):
     stack.migrate()
-    stack.model.control(fault, of=of)
+    stack.model.control(error, of=of)
     found = problems(stack, "--models.critiquing.id=retired")
     stack.model.reset()
     assert [line for line in found if line.startswith(f"models.{model}: ") and setting in line]

@@ -114,7 +114,7 @@ def test_bash_completes(alone, line, wanted):
 
 @pytest.mark.parametrize("words", [["--version"], ["--help"], ["help", "--man"], ["worker", "--help"], ["migrate", "--print"],
                                    ["check", "config", "--offline"]])
-def test_output_that_does_not_arrive_is_a_fault(alone, words):
+def test_output_that_does_not_arrive_is_a_error(alone, words):
     with open("/dev/full", "w") as full:
         done = subprocess.run([DRAFTMILL, *words], stdout=full, stderr=subprocess.PIPE, text=True, cwd=ROOT)
     assert done.returncode == 74 and "cannot be written" in done.stderr
@@ -198,16 +198,16 @@ def test_a_models_retirement_date_is_warned_of_and_then_refused(alone, config):
     ("profiles/customer-letter.yaml", "type: no_placeholders", "type: regex\n    pattern: '('", ["pattern"]),
     ("prompts/en/critic.txt", "{{task}}", "{{tsak}}", ["tsak"]),
 ])
-def test_a_fault_of_the_configuration_is_named_with_its_place_and_fix(alone, config, name, old, new, told):
+def test_a_error_of_the_configuration_is_named_with_its_place_and_fix(alone, config, name, old, new, told):
     if not (config / name).exists():
         (name,) = [str(path.relative_to(config)) for path in config.glob("prompts/en/critic*")]
     spoil(config, name, old, new)
     done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"), check=False)
     assert done.returncode == 78
-    faults = [line for line in done.stdout.splitlines() if all(word in line for word in told)]
-    assert faults and str(config / name) in faults[0], done.stdout
+    errors = [line for line in done.stdout.splitlines() if all(word in line for word in told)]
+    assert errors and str(config / name) in errors[0], done.stdout
     parsed = json.loads(alone.draftmill("check", "config", "--offline", "--json", "--config", str(config / "draftmill.yaml"), check=False).stdout)
-    assert any(all(word in fault for word in told) for fault in parsed["problems"])
+    assert any(all(word in error for word in told) for error in parsed["problems"])
     work = alone.draftmill("worker", "--config", str(config / "draftmill.yaml"), check=False)
     assert work.returncode == 78 and told[0] in work.stderr
 
@@ -235,7 +235,7 @@ def test_prices_are_for_a_million_tokens(alone, config):
         assert any(f"models.drafting.{key}" in line and "from 0.001 to 10000 (USD per million" in line for line in done.stdout.splitlines()), done.stdout
 
 
-def test_all_faults_are_told_at_once(alone, config):
+def test_all_errors_are_told_at_once(alone, config):
     spoil(config, "draftmill.yaml", "group: draftmill", "gruop: draftmill")
     spoil(config, "draftmill.yaml", "max_in_flight: 2000", "max_in_flight: many")
     done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"), check=False)
@@ -369,22 +369,22 @@ def test_try_shows_text_from_outside_harmlessly(only_model):
     assert "\x1b" not in done.stdout and "\u202e" not in done.stdout
 
 
-@pytest.mark.parametrize("fault, said", [("401", "invalid_api_key"), ("404", "/v1/chat/completions: model_not_found")])
-def test_try_ends_when_the_provider_refuses_the_key_or_the_model(only_model, fault, said):
-    only_model.model.control(fail=fault, count=2)
+@pytest.mark.parametrize("error, said", [("401", "invalid_api_key"), ("404", "/v1/chat/completions: model_not_found")])
+def test_try_ends_when_the_provider_refuses_the_key_or_the_model(only_model, error, said):
+    only_model.model.control(fail=error, count=2)
     done = only_model.draftmill("try", *PROFILE, "--models.drafting.id", 400 * "m", "-", input=json.dumps(bare("t-4")), check=False)
     assert done.returncode == 78 and "does not answer a probe" in done.stdout and said in done.stdout
 
 
-@pytest.mark.parametrize("fault, n", [("nobody", 2), ("hang", 1), ("429", 1)])
-def test_try_ends_when_the_provider_gives_no_answer(only_model, tmp_path, fault, n):
+@pytest.mark.parametrize("error, n", [("nobody", 2), ("hang", 1), ("429", 1)])
+def test_try_ends_when_the_provider_gives_no_answer(only_model, tmp_path, error, n):
     """Of several jobs, it ends at the first."""
     words = {"nobody": ["--providers.openai.base_url=http://127.0.0.1:1/v1"],
-             "hang": ["--models.drafting.timeout_ms=300"], "429": []}[fault]
-    if fault != "nobody":
-        only_model.model.control(fault, retry_after="600")
+             "hang": ["--models.drafting.timeout_ms=300"], "429": []}[error]
+    if error != "nobody":
+        only_model.model.control(error, retry_after="600")
     jobs = tmp_path / "jobs.jsonl"
-    jobs.write_text("".join(json.dumps(bare(f"t-{fault}-{number}")) + "\n" for number in range(2)))
+    jobs.write_text("".join(json.dumps(bare(f"t-{error}-{number}")) + "\n" for number in range(2)))
     done = only_model.draftmill("try", *PROFILE, *words, str(jobs), check=False,
                                 env={"TEST_SPEEDUP": "20"})
     only_model.model.control("none")

@@ -125,7 +125,7 @@ def test_a_quote_that_never_closes_makes_no_job(submit):
     assert by_id(jobs, "Q-") == {}
 
 
-def test_a_row_at_fault_is_named_and_the_others_are_sent(submit):
+def test_a_bad_row_is_named_and_the_others_are_sent(submit):
     rows = ["id,message", 'S-2,"two\r\nlines, ""quoted"""', 'S-4,ensemble". End', "S-5", "S-6,a,b", "", "S-8,fine", "S-9," + "x" * (1 << 20), "S-10,last"]
     counts, told, jobs = submit("\r\n".join(rows), status=65)
     assert counts == [7, 3, 0, 4]

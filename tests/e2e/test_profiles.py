@@ -131,11 +131,11 @@ def test_samples_that_cannot_be_read_are_told_with_their_line(run, edit, file, o
 
 def test_a_job_that_cannot_be_read_is_told_once(run, edit):
     edit("customer-email/jobs.jsonl", '"language": "en"', '"language": 7')
-    (fault,) = [line for line in run("profile", "test", "customer-email", status=65).splitlines() if "expected.yaml" in line or "jobs.jsonl" in line]
-    assert "jobs.jsonl:1: " in fault
+    (error,) = [line for line in run("profile", "test", "customer-email", status=65).splitlines() if "expected.yaml" in line or "jobs.jsonl" in line]
+    assert "jobs.jsonl:1: " in error
 
 
-def test_who_names_a_profile_minds_no_other_that_is_faulty(run, edit):
+def test_who_names_a_profile_minds_no_other_that_is_invalid(run, edit):
     edit("document.yaml", "pass_score:", "pass_scor:")
     assert "customer-email: 10 of 10 as expected" in run("profile", "test", "customer-email")
     assert "pass_scor: unknown" in run("profile", "test", "document", status=78)

@@ -124,20 +124,20 @@ def test_migrate_again_changes_nothing(stack):
 def test_two_migrations_at_once_make_one_schema():
     with Stack() as fresh:
         fresh.start_pg()
-        faults = []
+        errors = []
 
         def migrate():
             try:
                 fresh.migrate()
-            except AssertionError as fault:
-                faults.append(fault)
+            except AssertionError as error:
+                errors.append(error)
 
         threads = [threading.Thread(target=migrate) for _ in range(2)]
         for thread in threads:
             thread.start()
         for thread in threads:
             thread.join()
-        assert not faults
+        assert not errors
         versions = fresh.sql("SELECT version FROM draftmill.migration ORDER BY 1")
         assert versions == [(number,) for number in range(1, len(versions) + 1)]
 

@@ -64,10 +64,10 @@ def test_a_row_changed_by_the_owner_is_found(stack, table, column, value):
     one = f"ctid = (SELECT ctid FROM draftmill.{table} WHERE job_no = {job_no} AND {column} IS NOT NULL LIMIT 1) AND job_no = {job_no}"
     (before,) = stack.sql(f"SELECT {column} FROM draftmill.{table} WHERE {one}")[0]
     (key,) = stack.sql(f"UPDATE draftmill.{table} SET {column} = {value} WHERE {one} RETURNING ctid::text")[0]
-    faults = verify.Faults()
-    verify.check_trail(stack, verify.Trail(stack), faults)
+    errors = verify.Errors()
+    verify.check_trail(stack, verify.Trail(stack), errors)
     stack.sql(f"UPDATE draftmill.{table} SET {column} = %s WHERE ctid = %s AND job_no = {job_no}", [before, key])
-    assert any(str(job_no) in str(fault) for fault in faults)
-    faults = verify.Faults()
-    verify.check_trail(stack, verify.Trail(stack), faults)
-    assert not faults
+    assert any(str(job_no) in str(error) for error in errors)
+    errors = verify.Errors()
+    verify.check_trail(stack, verify.Trail(stack), errors)
+    assert not errors

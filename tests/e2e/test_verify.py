@@ -47,7 +47,7 @@ def run(stack, *words, status=0):
 
 
 def named(stack, *words):
-    return {(fault["id"], fault["step_no"], fault["table"]) for fault in run(stack, *words, status=1)["faults"]}
+    return {(error["id"], error["step_no"], error["table"]) for error in run(stack, *words, status=1)["errors"]}
 
 
 def test_it_says_how_many_rows_it_saw(stack):
@@ -110,7 +110,7 @@ def test_deleted_rows_name_their_table(stack, table):
     ("INSERT INTO draft SELECT job_no, 7, 2, NULL, body, checks, seal, 0, 0 FROM draft WHERE draft_no = 0", 2, "draft"),
     ("INSERT INTO draft SELECT job_no, 7, 9, NULL, body, checks, seal, 0, 0 FROM draft WHERE draft_no = 0", 9, "draft"),
 ])
-def test_only_the_row_at_fault_is_named(stack, statement, step_no, table):
+def test_only_the_bad_row_is_named(stack, statement, step_no, table):
     with tampered(stack, f"{statement} AND job_no = {VICTIM}"):
         assert named(stack, "--batch", "may") == {("victim", step_no, table)}
         run(stack, "fellow")

@@ -70,7 +70,7 @@ static const char *write_settings(struct fuzz *f, struct str text)
 	return path;
 }
 
-static void check_fault(void *owner, const struct err *err)
+static void check_error(void *owner, const struct err *err)
 {
 	struct fuzz *f = owner;
 
@@ -111,15 +111,15 @@ static void check_settings(struct fuzz *f, const struct settings *s)
 	}
 }
 
-static void settings_are_whole_or_have_faults(struct fuzz *f)
+static void settings_are_whole_or_have_errors(struct fuzz *f)
 {
 	struct str text = fuzz_mutate(f, shipped, fuzz_chance(f, 90) ? 2 : 3);
 	const char *path = write_settings(f, text);
 	struct settings s;
-	struct faults faults = {.tell = check_fault, .owner = f};
-	bool fine = settings_read(f->a, path, NULL, 0, &s, &faults);
+	struct diagnostics errors = {.report = check_error, .owner = f};
+	bool fine = settings_read(f->a, path, NULL, 0, &s, &errors);
 
-	FUZZ_TRUE(f, fine == (faults.n == 0));
+	FUZZ_TRUE(f, fine == (errors.n == 0));
 	if (fine)
 		check_settings(f, &s);
 }
@@ -132,7 +132,7 @@ static struct str canonical(struct arena *a, struct str text)
 	struct json *doc;
 	struct err err;
 
-	if (json_read(text, &doc, &err) != JSON_FINE)
+	if (json_read(text, &doc, &err) != JSON_OK)
 		return text;
 	struct str s = json_canonical(doc, &b) == ST_OK ? arena_str(a, buf_view(&b)) : text;
 	json_free(doc);
@@ -186,14 +186,14 @@ static struct str fit_values(struct fuzz *f, struct str text)
 static void a_profile_keeps_the_rules_or_is_refused(struct fuzz *f)
 {
 	struct str text = fuzz_mutate(f, profiles, sizeof(profiles) / sizeof(*profiles));
-	struct faults faults = {.tell = check_fault, .owner = f};
+	struct diagnostics errors = {.report = check_error, .owner = f};
 
 	for (int i = fuzz_draw(f, 3); i > 0; i--)
 		text = fit_values(f, text);
 	if (fuzz_chance(f, 80))
 		text = canonical(f->a, text);
-	const struct profile *profile = profile_read(f->a, text, &faults);
-	FUZZ_TRUE(f, (profile != NULL) == (faults.n == 0));
+	const struct profile *profile = profile_read(f->a, text, &errors);
+	FUZZ_TRUE(f, (profile != NULL) == (errors.n == 0));
 	if (profile)
 		check_profile(f, profile, text);
 }
@@ -202,7 +202,7 @@ int main(int argc, char **argv)
 {
 	static const struct fuzz_test tests[] = {
 		{"YAML is a tree of texts or refused", yaml_is_a_tree_of_texts_or_refused, 12000},
-		{"settings are whole or have faults", settings_are_whole_or_have_faults, 1500},
+		{"settings are whole or have errors", settings_are_whole_or_have_errors, 1500},
 		{"a profile keeps the rules or is refused", a_profile_keeps_the_rules_or_is_refused,
 		 4000},
 	};

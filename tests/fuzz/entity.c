@@ -117,7 +117,7 @@ static void mail_checks_point_to_whole_characters(struct fuzz *f)
 	struct err err;
 
 	f->input = arena_printf(f->a, "%.*s => %.*s", STR_ARG(job.spec.task), STR_ARG(answer.text));
-	FUZZ_TRUE(f, json_read(str_c(specs), &array, &err) == JSON_FINE);
+	FUZZ_TRUE(f, json_read(str_c(specs), &array, &err) == JSON_OK);
 	FUZZ_TRUE(f, check_read_list(f->a, array, &profile.check, &profile.n_check, &err) == ST_OK);
 	json_free(array);
 	const struct failed_checks all = failed_checks_of(f->a, &profile, &job, &answer);

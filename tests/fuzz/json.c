@@ -180,19 +180,19 @@ static void both_readings_agree(struct fuzz *f)
 	struct str text = fuzz_mutate(f, corpus, sizeof(corpus) / sizeof(*corpus));
 	struct err err = {""};
 	struct json *doc;
-	enum json_fault fault = json_read(text, &doc, &err);
+	enum json_error error = json_read(text, &doc, &err);
 	bool fine = text_is_utf8(text) && second_reading(text);
 
 	FUZZ_TRUE(f, text_is_utf8(str_c(err.text)));
-	if (fault == JSON_FINE) {
+	if (error == JSON_OK) {
 		json_free(doc);
 		FUZZ_TRUE(f, fine);
 		return;
 	}
 	FUZZ_TRUE(f, err.text[0]);
-	FUZZ_TRUE(f, (fault == JSON_NOT_UTF8) == !text_is_utf8(text));
+	FUZZ_TRUE(f, (error == JSON_NOT_UTF8) == !text_is_utf8(text));
 	FUZZ_TRUE(f,
-		  !fine || fault == JSON_DUPLICATE_KEY || strstr(err.text, "number out of range"));
+		  !fine || error == JSON_DUPLICATE_KEY || strstr(err.text, "number out of range"));
 }
 
 static bool has_double(const struct json *j)
@@ -229,7 +229,7 @@ static struct str written(struct fuzz *f, struct str text, bool canonical)
 	struct json *doc;
 	struct err err;
 
-	FUZZ_TRUE(f, json_read(text, &doc, &err) == JSON_FINE);
+	FUZZ_TRUE(f, json_read(text, &doc, &err) == JSON_OK);
 	if (canonical)
 		FUZZ_TRUE(f, (json_canonical(doc, &b) == ST_OK) == !has_double(doc));
 	else
@@ -247,7 +247,7 @@ static void writing_is_stable(struct fuzz *f)
 	struct json *doc;
 	struct err err;
 
-	if (json_read(text, &doc, &err) != JSON_FINE)
+	if (json_read(text, &doc, &err) != JSON_OK)
 		return;
 	json_free(doc);
 	struct str print = written(f, text, false), canonical = written(f, text, true);
@@ -258,7 +258,7 @@ static void writing_is_stable(struct fuzz *f)
 	if (!canonical.p)
 		return;
 	FUZZ_TRUE(f, str_eq(written(f, canonical, true), canonical));
-	FUZZ_TRUE(f, json_read(canonical, &doc, &err) == JSON_FINE && is_sorted(doc));
+	FUZZ_TRUE(f, json_read(canonical, &doc, &err) == JSON_OK && is_sorted(doc));
 	json_free(doc);
 	FUZZ_TRUE(f, str_eq(written(f, canonical, false), canonical));
 }
@@ -278,10 +278,10 @@ static void any_string_comes_back(struct fuzz *f)
 	json_open(&o, NULL, '{');
 	json_put_pair(&o, s, s);
 	json_close(&o, '}');
-	enum json_fault fault = json_read(buf_view(&b), &doc, &err);
+	enum json_error error = json_read(buf_view(&b), &doc, &err);
 	buf_release(&b);
 	bool nul = memchr(s.p, 0, s.n);
-	FUZZ_TRUE(f, (fault == JSON_FINE) == !nul);
+	FUZZ_TRUE(f, (error == JSON_OK) == !nul);
 	if (nul)
 		return;
 	const struct json *v;

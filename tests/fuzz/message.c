@@ -99,7 +99,7 @@ static void check_attributes(struct fuzz *f, struct str attributes)
 	struct str key;
 	struct err err;
 
-	FUZZ_TRUE(f, json_read(attributes, &doc, &err) == JSON_FINE);
+	FUZZ_TRUE(f, json_read(attributes, &doc, &err) == JSON_OK);
 	FUZZ_TRUE(f, json_canonical(doc, &canonical) == ST_OK &&
 			     str_eq(buf_view(&canonical), attributes));
 	for (size_t i = 0; json_member(doc, i, &key, &value); i++) {

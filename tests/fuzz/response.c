@@ -131,7 +131,7 @@ static bool critique_fits(struct str response, int64_t score_max)
 		end--;
 	struct str body = str_sub(response, first, end - first);
 	if (!text_is_utf8(response) || (response.n && memchr(response.p, 0, response.n)) ||
-	    json_read(body, &doc, &err) != JSON_FINE)
+	    json_read(body, &doc, &err) != JSON_OK)
 		return false;
 	bool fits = !is_quoted(str_sub(response, 0, first), str_sub(response, end, response.n)) &&
 		    fits_rules(doc, score_max);

@@ -7,7 +7,7 @@ from jobs import events
 
 OLD_LIBRARY = "SCRAM to Kafka 4 with an old library"
 # What is wrong, and what is to be fixed.
-FAULTS = {
+ERRORS = {
     "a wrong password": ({"sasl_password": "wrong"}, "sasl.password"),
     "an unknown CA": ({"ssl_ca_location": None}, "ssl.ca.location"),
     "another host name": ({"brokers": "127.0.0.1"}, "as its certificate does"),
@@ -16,17 +16,17 @@ FAULTS = {
     OLD_LIBRARY: ({"sasl_mechanism": "SCRAM-SHA-256"}, "too old for SCRAM to Kafka 4"),
 }
 if confluent_kafka.libversion()[1] >= 0x02060100:  # 2.6.1 fixed it; Debian 13 has 2.8
-    del FAULTS[OLD_LIBRARY]
+    del ERRORS[OLD_LIBRARY]
 
 
-@pytest.mark.parametrize("program, fault", [
-    (program, fault) for fault in FAULTS for program in (SYSTEM, NEWER) if (program, fault) != (NEWER, OLD_LIBRARY)
+@pytest.mark.parametrize("program, error", [
+    (program, error) for error in ERRORS for program in (SYSTEM, NEWER) if (program, error) != (NEWER, OLD_LIBRARY)
 ], ids=shown)
-def test_a_refusal_is_told_with_its_fix(stack, monkeypatch, program, fault):
+def test_a_refusal_is_told_with_its_fix(stack, monkeypatch, program, error):
     """By `check config`, and by the worker, which ends."""
     monkeypatch.setattr(stacks, "DRAFTMILL", program)
-    options, fix = FAULTS[fault]
-    if (program, fault) == (NEWER, "no TLS"):
+    options, fix = ERRORS[error]
+    if (program, error) == (NEWER, "no TLS"):
         # librdkafka 2.12 reports only that the connection was closed.
         fix = "kafka.brokers"
     brokers = {"127.0.0.1": stack.broker.tls_brokers.replace("localhost", "127.0.0.1"), "plain": stack.broker.brokers}

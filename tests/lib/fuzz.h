@@ -109,7 +109,7 @@ static inline void fuzz_put_code_point(struct buf *b, int32_t c)
 		buf_putc(b, (char)(0x80 | (c >> 6 * n & 0x3F)));
 }
 
-/* Code points that often cause faults: joiners, combining marks, those that grow when folded,
+/* Code points that often cause errors: joiners, combining marks, those that grow when folded,
  * right-to-left text, noncharacters, and all kinds of white space. */
 static inline int32_t fuzz_code_point(struct fuzz *f)
 {

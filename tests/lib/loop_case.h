@@ -49,7 +49,7 @@ static inline struct json *case_json(struct str text)
 	struct json *doc;
 	struct err err;
 
-	if (json_read(text, &doc, &err) != JSON_FINE)
+	if (json_read(text, &doc, &err) != JSON_OK)
 		case_die("%s in %.*s", err.text, STR_ARG(text));
 	return doc;
 }
@@ -105,13 +105,13 @@ static inline const struct profile *case_profile(struct arena *a, struct str jso
 {
 	struct buf canonical = BUF(CASE_BYTES_MAX);
 	struct json *doc = case_json(json);
-	struct faults faults = {.tell = NULL};
+	struct diagnostics errors = {.report = NULL};
 	const struct profile *profile = NULL;
 
 	if (json_canonical(doc, &canonical) == ST_OK)
-		profile = profile_read(a, buf_view(&canonical), &faults);
+		profile = profile_read(a, buf_view(&canonical), &errors);
 	if (!profile)
-		case_die("the profile: %s", faults.first.text);
+		case_die("the profile: %s", errors.first.text);
 	json_free(doc);
 	buf_release(&canonical);
 	return profile;

@@ -8,16 +8,16 @@
 #include "config/profile_keys.h"
 
 static inline const struct profile *profile_of_key(struct arena *a, const char *key,
-						   const char *json, struct faults *faults)
+						   const char *json, struct diagnostics *errors)
 {
-	struct field_reader r = {.a = a, .faults = faults};
+	struct field_reader r = {.a = a, .errors = errors};
 	struct profile_keys *keys = arena_alloc(a, sizeof(*keys));
 	struct node *root = node_new(a, NODE_MAP, str_c(NULL));
 	const struct field_row *row = profile_rows;
 	struct json *doc;
 	struct err err;
 
-	if (json_read(str_c(json), &doc, &err) != JSON_FINE)
+	if (json_read(str_c(json), &doc, &err) != JSON_OK)
 		BUG("%s: %s", json, err.text);
 	while (strcmp(row->key, key) != 0)
 		row++;

@@ -1,6 +1,6 @@
 """verify - checks what a stack's workers left behind, and shares no code with them.
 
-    verify.everything(stack)             raises AssertionError with all faults that it finds
+    verify.everything(stack)             raises AssertionError with all errors that it finds
     verify.everything(stack, lost=True)  after crashes: an answer may be lost if it has an intent
 
 It recomputes each job's hash chain, the salted hashes, the digests of each step, the prices and the
@@ -123,13 +123,13 @@ class Trail:
         self.crashes = rows(stack, "crash", "incident")
 
 
-class Faults(list):
+class Errors(list):
     def want(self, fits, what):
         if not fits:
             self.append(what)
 
     def raise_any(self):
-        assert not self, f"{len(self)} faults:\n" + "\n".join(map(str, self[:20]))
+        assert not self, f"{len(self)} errors:\n" + "\n".join(map(str, self[:20]))
 
 
 # --- the trail by itself
@@ -148,27 +148,27 @@ def fold(table, group, step_no):
     return previous
 
 
-def check_texts(trail, job, faults):
+def check_texts(trail, job, errors):
     job_no = job["job_no"]
     for table, group in {"job": [job], "step": trail.steps[job_no], **children(trail, job_no)}.items():
         for row in group:
-            faults.want(row["seal"] == row_seal(table, row, job["salt"]), f"{job_no}: seal of {table} {row.get('step_no')}")
+            errors.want(row["seal"] == row_seal(table, row, job["salt"]), f"{job_no}: seal of {table} {row.get('step_no')}")
 
 
-def check_chain(trail, job, faults):
+def check_chain(trail, job, errors):
     """Every link from the job's row to the outcome's head."""
     job_no = job["job_no"]
     previous = row_digest("job", job)
     for number, step in enumerate(trail.steps[job_no]):
-        faults.want(step["step_no"] == number, f"{job_no}: step {step['step_no']} in the place of {number}")
-        faults.want(step["profile_sha"] == job["profile_sha"], f"{job_no}: version of step {number}")
+        errors.want(step["step_no"] == number, f"{job_no}: step {step['step_no']} in the place of {number}")
+        errors.want(step["profile_sha"] == job["profile_sha"], f"{job_no}: version of step {number}")
         for table, group in children(trail, job_no).items():
-            faults.want(step[f"{table}_sha"] == fold(table, group, number), f"{job_no}: {table}_sha of step {number}")
-        faults.want(step["hash"] == row_digest("step", step, previous), f"{job_no}: hash of step {number}")
+            errors.want(step[f"{table}_sha"] == fold(table, group, number), f"{job_no}: {table}_sha of step {number}")
+        errors.want(step["hash"] == row_digest("step", step, previous), f"{job_no}: hash of step {number}")
         previous = step["hash"]
     outcome = trail.outcomes.get(job_no)
     if outcome:
-        faults.want(outcome["head"] == row_digest("outcome", outcome, previous), f"{job_no}: head of the outcome")
+        errors.want(outcome["head"] == row_digest("outcome", outcome, previous), f"{job_no}: head of the outcome")
 
 
 def price(profile, model_id, step):
@@ -186,31 +186,31 @@ def price(profile, model_id, step):
     return None
 
 
-def check_money(trail, job, faults):
+def check_money(trail, job, errors):
     job_no, profile = job["job_no"], json.loads(trail.profiles[job["profile_sha"]]["body"])
     for step in trail.steps[job_no]:
         if step["models"]:
             profile["models"] = json.loads(step["models"])
         if step["input"] == "responded" and step["input_tokens"] is not None and not step["n_maybe_billed"]:
             cost = price(profile, step["model"], step)
-            faults.want(cost == step["cost_micro_usd"], f"{job_no}: step {step['step_no']} costs {cost}, not {step['cost_micro_usd']}")
+            errors.want(cost == step["cost_micro_usd"], f"{job_no}: step {step['step_no']} costs {cost}, not {step['cost_micro_usd']}")
 
 
-def check_trail(stack, trail, faults):
+def check_trail(stack, trail, errors):
     for sha, profile in trail.profiles.items():
-        faults.want(sha == sha256(profile["body"].encode()), f"profile {profile['name']}: its SHA-256")
+        errors.want(sha == sha256(profile["body"].encode()), f"profile {profile['name']}: its SHA-256")
     for job in trail.jobs:
-        check_chain(trail, job, faults)
-        check_texts(trail, job, faults)
-        check_money(trail, job, faults)
+        check_chain(trail, job, errors)
+        check_texts(trail, job, errors)
+        check_money(trail, job, errors)
     for dead_letter in trail.dead_letters:
-        faults.want(dead_letter["value_sha"] == sha256(dead_letter["value"]), f"dead letter {dead_letter['dead_letter_no']}: value_sha")
+        errors.want(dead_letter["value_sha"] == sha256(dead_letter["value"]), f"dead letter {dead_letter['dead_letter_no']}: value_sha")
     # These two clocks are the same only in a test.
-    faults += stack.sql("SELECT job_no, 'a step after its worker''s death' FROM draftmill.step "
+    errors += stack.sql("SELECT job_no, 'a step after its worker''s death' FROM draftmill.step "
                         "JOIN draftmill.worker USING (worker_id) WHERE at > ended_at")
     if trail.jobs or trail.dead_letters:  # The command runs the invariants, and must raise no false alarm.
         done = stack.draftmill("verify", "--database.conninfo", stack.conninfo_of("draftmill_operator"), check=False)
-        faults.want(done.returncode == 0, f"draftmill verify: {done.stdout}{done.stderr}")
+        errors.want(done.returncode == 0, f"draftmill verify: {done.stdout}{done.stderr}")
 
 
 # --- Kafka
@@ -232,16 +232,16 @@ def parts_of(draft):
     return {name: draft["body"].encode()[at:at + n].decode() for name, (at, n) in places.items()} or None
 
 
-def check_opened(trail, event, job_no, what, faults):
+def check_opened(trail, event, job_no, what, errors):
     """The drafts of the review, and what became of the refiner's changes."""
     rows = sorted(trail.drafts[job_no], key=lambda row: row["draft_no"])
     rejected = [step["rejected"] for step in trail.steps[job_no] if step["rejected"]]
-    faults.want(event.get("rejected_refinements", []) == rejected, f"{what}: rejected fixes")
-    faults.want([draft["text"] for draft in event["drafts"]] == [row["body"] for row in rows], f"{what}: drafts")
-    faults.want([draft.get("fields") for draft in event["drafts"]] == [parts_of(row) for row in rows], f"{what}: parts of drafts")
+    errors.want(event.get("rejected_refinements", []) == rejected, f"{what}: rejected fixes")
+    errors.want([draft["text"] for draft in event["drafts"]] == [row["body"] for row in rows], f"{what}: drafts")
+    errors.want([draft.get("fields") for draft in event["drafts"]] == [parts_of(row) for row in rows], f"{what}: parts of drafts")
 
 
-def check_review_end(trail, event, job_no, faults):
+def check_review_end(trail, event, job_no, errors):
     """The events `reviewed` and `closed` say what the decision that holds says."""
     end, draft_no = trail.review_ends[job_no], trail.outcomes[job_no]["draft_no"]
     decision = {} if end["n"] is None else trail.decisions[job_no][end["n"]]
@@ -254,33 +254,33 @@ def check_review_end(trail, event, job_no, faults):
         if end["reason"] in ("approve", "edit") and "content_omitted" not in event:
             text = decision if end["reason"] == "edit" else trail.drafts[job_no][draft_no]
             wanted.update(text=text["body"], fields=parts_of(text))
-    faults += [f"{job_no}/{event['kind']}: {key}" for key in wanted if event.get(key) != wanted[key]]
+    errors += [f"{job_no}/{event['kind']}: {key}" for key in wanted if event.get(key) != wanted[key]]
 
 
-def check_event_content(trail, event, job, row, faults):
+def check_event_content(trail, event, job, row, errors):
     what, outcome = f"{job['job_no']}/{row['kind']}", trail.outcomes[job["job_no"]]
     drafts = {draft["draft_no"]: draft["body"] for draft in trail.drafts[job["job_no"]]}
-    faults.want(event["event_id"] == row["event_id"], f"{what}: event_id")
+    errors.want(event["event_id"] == row["event_id"], f"{what}: event_id")
     if row["kind"] in ("reviewed", "closed"):
-        check_review_end(trail, event, job["job_no"], faults)
+        check_review_end(trail, event, job["job_no"], errors)
         return
     if row["kind"] == "opened":
-        faults.want(event["draft_sha256"] == sha256(drafts.get(outcome["draft_no"], "").encode()).hex(), f"{what}: shown")
-    faults.want(event["chain_head"] == outcome["head"].hex(), f"{what}: chain_head")
-    faults.want((event["outcome"], event["stop_reason"]) == (outcome["outcome"], outcome["stop_reason"]), f"{what}: outcome")
-    faults.want(event["profile"] == {"name": job["profile"], "sha256": job["profile_sha"].hex(), **({"arm": job["arm"]} if job["arm"] else {})},
+        errors.want(event["draft_sha256"] == sha256(drafts.get(outcome["draft_no"], "").encode()).hex(), f"{what}: shown")
+    errors.want(event["chain_head"] == outcome["head"].hex(), f"{what}: chain_head")
+    errors.want((event["outcome"], event["stop_reason"]) == (outcome["outcome"], outcome["stop_reason"]), f"{what}: outcome")
+    errors.want(event["profile"] == {"name": job["profile"], "sha256": job["profile_sha"].hex(), **({"arm": job["arm"]} if job["arm"] else {})},
                 f"{what}: profile")
-    faults.want(event["cost_micro_usd"] == outcome["cost_micro_usd"], f"{what}: cost")
-    faults.want(event["usage"] == {key: outcome[key] for key in ("input_tokens", "cached_tokens", "output_tokens")}, f"{what}: usage")
-    faults.want([event["job"][key] for key in ("source", "id", "revision")] == [job[key] for key in ("source", "id", "revision")],
+    errors.want(event["cost_micro_usd"] == outcome["cost_micro_usd"], f"{what}: cost")
+    errors.want(event["usage"] == {key: outcome[key] for key in ("input_tokens", "cached_tokens", "output_tokens")}, f"{what}: usage")
+    errors.want([event["job"][key] for key in ("source", "id", "revision")] == [job[key] for key in ("source", "id", "revision")],
                 f"{what}: identity")
     if row["kind"] == "outcome" and "content_omitted" not in event:
-        faults.want(event.get("text", event.get("best_draft")) == drafts.get(outcome["draft_no"]), f"{what}: text")
+        errors.want(event.get("text", event.get("best_draft")) == drafts.get(outcome["draft_no"]), f"{what}: text")
         parts = {draft["draft_no"]: parts_of(draft) for draft in trail.drafts[job["job_no"]]}
-        faults.want(event.get("fields", event.get("best_draft_fields")) == parts.get(outcome["draft_no"]), f"{what}: parts")
-        faults.want(("text" in event) == (outcome["outcome"] in ("passed", "direct")), f"{what}: text of an unfit draft")
+        errors.want(event.get("fields", event.get("best_draft_fields")) == parts.get(outcome["draft_no"]), f"{what}: parts")
+        errors.want(("text" in event) == (outcome["outcome"] in ("passed", "direct")), f"{what}: text of an unfit draft")
     if row["kind"] == "opened" and "content_omitted" not in event:
-        check_opened(trail, event, job["job_no"], what, faults)
+        check_opened(trail, event, job["job_no"], what, errors)
 
 
 def apply_edits(texts, edits):
@@ -293,7 +293,7 @@ def apply_edits(texts, edits):
     return {name: text.decode() for name, text in texts.items()}
 
 
-def check_early(drafts, event, what, faults):
+def check_early(drafts, event, what, errors):
     if "content_omitted" in event:
         return
     texts = [parts_of(draft) or {None: draft["body"]} for draft in drafts]
@@ -301,43 +301,43 @@ def check_early(drafts, event, what, faults):
         shown = event.get("draft_fields") or {None: event["draft"]}
     else:
         shown = apply_edits(texts[event["from"]], event["edits"])
-    faults.want(shown == texts[event["draft_no"]], f"{what}: it does not give its draft")
+    errors.want(shown == texts[event["draft_no"]], f"{what}: it does not give its draft")
 
 
-def check_event(trail, record, job, row, schemas, faults):
+def check_event(trail, record, job, row, schemas, errors):
     what = f"{row['job_no']}/{row['kind']}"
     headers = headers_of(record)
     identity = (job["source"], job["id"], job["revision"])
     kind, later = row["kind"].partition(".")[0], [job["round"]] if job["round"] else []
-    faults.want(row["event_id"] == event_uuid("draftmill/event/1", *identity, row["kind"], 0, *later), f"{what}: event id is not of its identity")
-    faults.want(record.key == job["id"].encode(), f"{what}: key {record.key}")
-    faults.want(record.value == row["payload"], f"{what}: other bytes on the topic")
-    faults.want((headers.get("ce_specversion"), headers.get("ce_type")) == ("1.0", f"draftmill.{kind}"), f"{what}: headers {headers}")
-    faults.want(headers.get("traceparent") == job["traceparent"], f"{what}: traceparent")
+    errors.want(row["event_id"] == event_uuid("draftmill/event/1", *identity, row["kind"], 0, *later), f"{what}: event id is not of its identity")
+    errors.want(record.key == job["id"].encode(), f"{what}: key {record.key}")
+    errors.want(record.value == row["payload"], f"{what}: other bytes on the topic")
+    errors.want((headers.get("ce_specversion"), headers.get("ce_type")) == ("1.0", f"draftmill.{kind}"), f"{what}: headers {headers}")
+    errors.want(headers.get("traceparent") == job["traceparent"], f"{what}: traceparent")
     event = json.loads(record.value)
-    faults += [f"{what}: {fault.json_path}: {fault.message[:200]}" for fault in schemas[kind].iter_errors(event)]
+    errors += [f"{what}: {error.json_path}: {error.message[:200]}" for error in schemas[kind].iter_errors(event)]
     if kind in ("draft", "edits"):
-        check_early(trail.drafts[job["job_no"]], event, what, faults)
+        check_early(trail.drafts[job["job_no"]], event, what, errors)
     else:
-        check_event_content(trail, event, job, row, faults)
+        check_event_content(trail, event, job, row, errors)
 
 
-def check_dead_letter(record, dead_letter, row, schemas, faults):
+def check_dead_letter(record, dead_letter, row, schemas, errors):
     """A dead letter is on its topic as received, with our headers behind its own."""
     what, headers = f"dead letter {dead_letter['dead_letter_no']}", headers_of(record)
     place = (dead_letter["cluster"], dead_letter["topic"], dead_letter["partition"], dead_letter["offset"], dead_letter["value_sha"])
-    faults.want(row["event_id"] == event_uuid("draftmill/dead_letter/1", *place), f"{what}: event id is not of its place")
-    faults += [f"{what}: {fault.json_path}: {fault.message[:200]}" for fault in schemas["dead_letter"].iter_errors(headers)]
-    faults.want(headers.get("reason") == dead_letter["reason"], f"{what}: reason {headers.get('reason')}")
+    errors.want(row["event_id"] == event_uuid("draftmill/dead_letter/1", *place), f"{what}: event id is not of its place")
+    errors += [f"{what}: {error.json_path}: {error.message[:200]}" for error in schemas["dead_letter"].iter_errors(headers)]
+    errors.want(headers.get("reason") == dead_letter["reason"], f"{what}: reason {headers.get('reason')}")
     received = [[name, None if value is None else value.hex()] for name, value in record.headers]
     kept = json.loads(dead_letter["headers"]) if dead_letter["headers"] else []
-    faults.want(received[:len(kept)] == kept, f"{what}: its own headers")
-    faults.want(record.key == dead_letter["key"], f"{what}: key")
+    errors.want(received[:len(kept)] == kept, f"{what}: its own headers")
+    errors.want(record.key == dead_letter["key"], f"{what}: key")
     if headers.get("value_omitted") != "true":
-        faults.want(record.value == dead_letter["value"], f"{what}: value")
+        errors.want(record.value == dead_letter["value"], f"{what}: value")
 
 
-def check_topics(stack, trail, faults):
+def check_topics(stack, trail, errors):
     """The topics hold exactly the events that outbox_sent names, and their copies are equal."""
     schemas = {"outcome": schema("outcome"), "opened": schema("review-opened"), "dead_letter": schema("dead-letter")}
     schemas["draft"] = schemas["edits"] = schema("early")
@@ -350,14 +350,14 @@ def check_topics(stack, trail, faults):
     for row in trail.outbox:
         what, sent = f"{row['job_no']}/{row['kind']}", trail.sent.get((row["job_no"], row["kind"]))
         records = [record for record in by_id.pop(row["event_id"], []) if record.topic == row["topic"]]
-        faults.want(records, f"{what}: not on {row['topic']}")
-        faults.want(sent and any(record[1:3] == (sent["partition"], sent["offset"]) for record in records), f"{what}: not where outbox_sent says")
+        errors.want(records, f"{what}: not on {row['topic']}")
+        errors.want(sent and any(record[1:3] == (sent["partition"], sent["offset"]) for record in records), f"{what}: not where outbox_sent says")
         for record in records:
             if row["kind"] == "dead_letter":
-                check_dead_letter(record, dead_letters[row["job_no"]], row, schemas, faults)
+                check_dead_letter(record, dead_letters[row["job_no"]], row, schemas, errors)
             else:
-                check_event(trail, record, jobs[row["job_no"]], row, schemas, faults)
-    faults += [f"{records[0][:3]}: event {event_id} that nobody stored" for event_id, records in by_id.items()]
+                check_event(trail, record, jobs[row["job_no"]], row, schemas, errors)
+    errors += [f"{records[0][:3]}: event {event_id} that nobody stored" for event_id, records in by_id.items()]
 
 
 # --- the model
@@ -376,7 +376,7 @@ def intents(trail, job_no):
     return counts, roles
 
 
-def check_ledger(stack, trail, lost, faults):
+def check_ledger(stack, trail, lost, errors):
     """Each stored answer was given, and is stored once. Each lost answer has an intent."""
     ledger = {line["id"]: line for line in stack.model.ledger_file()}
     stored = collections.Counter()
@@ -402,24 +402,24 @@ def check_ledger(stack, trail, lost, faults):
             line = ledger.get(id)
             stored[id] += 1
             unanswered[reference, step["role"]] -= 1
-            faults.want(line and (line["prompt_tokens"], line["completion_tokens"]) == (step["input_tokens"], step["output_tokens"]),
+            errors.want(line and (line["prompt_tokens"], line["completion_tokens"]) == (step["input_tokens"], step["output_tokens"]),
                         f"{job['job_no']}: step {step['step_no']} is not what the model answered")
-    faults += [f"response {id} is stored {count} times" for id, count in stored.items() if count > 1]
+    errors += [f"response {id} is stored {count} times" for id, count in stored.items() if count > 1]
     extra = collections.Counter((line["reference"], line["role"]) for id, line in ledger.items() if id not in stored)
-    faults += [f"{count} answers to {who} are not stored, with {unanswered[who]} intents" for who, count in extra.items()
+    errors += [f"{count} answers to {who} are not stored, with {unanswered[who]} intents" for who, count in extra.items()
                if count > unanswered[who]]
     extra = {who: count for who, count in extra.items() if who[0] not in given_up}
-    faults.want(lost or not extra, f"answers that nobody stored, without a fault: {extra}")
+    errors.want(lost or not extra, f"answers that nobody stored, without an error: {extra}")
     return sum(extra.values())
 
 
 def everything(stack, lost=False, drained=True):
     """Everything. Gives the trail and the number of answers that were lost."""
-    trail, faults = Trail(stack), Faults()
-    check_trail(stack, trail, faults)
+    trail, errors = Trail(stack), Errors()
+    check_trail(stack, trail, errors)
     if drained:
-        faults += [f"left in queue: {row}" for row in trail.queue]
-        check_topics(stack, trail, faults)
-    trail.n_lost = check_ledger(stack, trail, lost, faults) if stack.model else 0
-    faults.raise_any()
+        errors += [f"left in queue: {row}" for row in trail.queue]
+        check_topics(stack, trail, errors)
+    trail.n_lost = check_ledger(stack, trail, lost, errors) if stack.model else 0
+    errors.raise_any()
     return trail

@@ -27,7 +27,7 @@ enum status read_spec(const char *spec, struct check *out, struct err *err)
 {
 	struct json *json;
 
-	assert_int_equal(json_read(str_c(spec), &json, err), JSON_FINE);
+	assert_int_equal(json_read(str_c(spec), &json, err), JSON_OK);
 	enum status status = check_read(arena, json, out, err);
 	json_free(json); /* a check must not point into its JSON */
 	return status;

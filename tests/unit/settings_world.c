@@ -8,13 +8,13 @@
 char folder[64], path[96];
 struct arena *a;
 struct settings settings;
-char faults[4096];
+char errors[4096];
 
-void keep_fault(void *owner, const struct err *err)
+void keep_error(void *owner, const struct err *err)
 {
-	size_t n = strlen(faults);
+	size_t n = strlen(errors);
 
-	snprintf(faults + n, sizeof(faults) - n, "%s\n", err->text);
+	snprintf(errors + n, sizeof(errors) - n, "%s\n", err->text);
 }
 
 void write_file(const char *name, const char *text)
@@ -30,9 +30,9 @@ void write_file(const char *name, const char *text)
 
 int read_text_with(const char *text, const struct flag *flag, int n_flag)
 {
-	faults[0] = '\0';
+	errors[0] = '\0';
 	write_file("s.yaml", text);
-	struct faults f = {.tell = keep_fault};
+	struct diagnostics f = {.report = keep_error};
 	bool fine = settings_read(a, path, flag, n_flag, &settings, &f);
 	assert_int_equal(fine, f.n == 0);
 	return f.n;
@@ -43,13 +43,13 @@ int read_text(const char *text)
 	return read_text_with(text, NULL, 0);
 }
 
-void assert_fault(const char *text, int line, const char *what)
+void assert_error(const char *text, int line, const char *what)
 {
 	char want[600];
 
 	assert_int_equal(read_text(text), 1);
 	snprintf(want, sizeof(want), "%s:%d: %s\n", path, line, what);
-	assert_string_equal(faults, want);
+	assert_string_equal(errors, want);
 }
 
 int set_up(void **state)

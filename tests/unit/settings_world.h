@@ -15,19 +15,19 @@
 extern char folder[64], path[96]; /* of the test; the file is s.yaml in it */
 extern struct arena *a;
 extern struct settings settings; /* as read last */
-extern char faults[4096];	 /* of the last reading, one a line */
+extern char errors[4096];	 /* of the last reading, one a line */
 extern const char a_model[];	 /* a settings file with one model */
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 int set_up(void **state);
 int tear_down(void **state);
 
-void keep_fault(void *owner, const struct err *);
+void keep_error(void *owner, const struct err *);
 void write_file(const char *name, const char *text); /* in the folder */
-/* Reads @text as the settings file. Returns the number of faults. */
+/* Reads @text as the settings file. Returns the number of errors. */
 int read_text(const char *text);
 int read_text_with(const char *text, const struct flag *, int n_flag);
-/* Asserts that @text has exactly one fault, @what, at @line. */
-void assert_fault(const char *text, int line, const char *what);
+/* Asserts that @text has exactly one error, @what, at @line. */
+void assert_error(const char *text, int line, const char *what);
 
 #endif

@@ -36,7 +36,7 @@ static void check_request(const struct model *model, enum want want, const char 
 	model->api->request(model, &prompt, 64, &body);
 	if (!str_is(buf_view(&body), expected))
 		fail_msg("%.*s\nnot\n%s", STR_ARG(buf_view(&body)), expected);
-	assert_int_equal(json_read(buf_view(&body), &root, NULL), JSON_FINE);
+	assert_int_equal(json_read(buf_view(&body), &root, NULL), JSON_OK);
 	json_free(root);
 	buf_release(&prompt.system);
 	buf_release(&prompt.user);

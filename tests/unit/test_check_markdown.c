@@ -78,7 +78,7 @@ static void what_a_reader_would_see_as_broken_fails(void **state)
 		assert_check_fails(MARKDOWN, failed[i].text, failed[i].detail, failed[i].span);
 }
 
-static void up_to_five_faults_are_reported(void **state)
+static void up_to_five_errors_are_reported(void **state)
 {
 	assert_check_fails(
 		MARKDOWN, "[]()\n\n[]()\n\n[]()\n\n[]()\n\n[]()\n\n[]()",
@@ -115,7 +115,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		T(sound_markdown_passes),
 		T(what_a_reader_would_see_as_broken_fails),
-		T(up_to_five_faults_are_reported),
+		T(up_to_five_errors_are_reported),
 		T(a_slow_text_is_not_parsed),
 		T(markdown_is_phrased),
 	};

@@ -35,7 +35,7 @@ static struct check check_of(const char *arguments)
 
 	assert_int_equal(
 		json_read(arena_printf(arena, "{\"name\": \"c\", %s}", arguments), &spec, &err),
-		JSON_FINE);
+		JSON_OK);
 	assert_int_equal(check_read(arena, spec, &check, &err), ST_OK);
 	json_free(spec);
 	return check;

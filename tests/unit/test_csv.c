@@ -23,7 +23,7 @@ struct form {
 };
 static const struct form plain = {"UTF-8", ',', 1 << 20};
 
-/* @want shows each row as LINE|field|field| with its flags, and a fault as !LINE: why. */
+/* @want shows each row as LINE|field|field| with its flags, and an error as !LINE: why. */
 static void assert_rows(struct form form, const char *text, size_t n, const char *want)
 {
 	FILE *f = fmemopen((void *)(uintptr_t)text, n, "r");

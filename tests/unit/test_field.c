@@ -45,7 +45,7 @@ static const struct field_row rows[] = {
 /* clang-format on */
 
 static struct arena *a;
-static struct faults faults;
+static struct diagnostics errors;
 static struct shop shop;
 
 static int set_up(void **state)
@@ -65,16 +65,16 @@ static int tear_down(void **state)
 static bool read_shop(const char *text, bool is_stored)
 {
 	static const struct node_source file = {.name = "f"};
-	struct field_reader r = {.a = a, .faults = &faults, .is_stored = is_stored};
+	struct field_reader r = {.a = a, .errors = &errors, .is_stored = is_stored};
 	struct arena *scratch = arena_new();
 	struct node *root;
 	struct json *doc;
 	struct err err;
 
-	faults = (struct faults){0};
+	errors = (struct diagnostics){0};
 	shop = (struct shop){0};
 	if (is_stored) {
-		assert_int_equal(json_read(str_c(text), &doc, &err), JSON_FINE);
+		assert_int_equal(json_read(str_c(text), &doc, &err), JSON_OK);
 		root = node_of_json(scratch, doc);
 		json_free(doc);
 	} else {
@@ -93,11 +93,11 @@ static const char *stored_shop(void)
 	return node_to_json(a, map, TEXT_BYTES_MAX).p;
 }
 
-static void assert_fault(const char *text, bool is_stored, const char *want)
+static void assert_error(const char *text, bool is_stored, const char *want)
 {
 	assert_false(read_shop(text, is_stored));
-	assert_string_equal(faults.first.text, want);
-	assert_int_equal(faults.n, 1);
+	assert_string_equal(errors.first.text, want);
+	assert_int_equal(errors.n, 1);
 }
 
 static void absent_keys_get_their_defaults_or_are_not_stored(void **state)
@@ -124,7 +124,7 @@ static void the_stored_form_is_read_back_exactly(void **state)
 	assert_null(shop.tag[shop.n_tag].p);
 }
 
-static void a_fault_names_the_place_and_the_fix(void **state)
+static void an_error_names_the_place_and_the_fix(void **state)
 {
 	static const char *const cases[][2] = {
 		{"staff: 100",
@@ -143,27 +143,27 @@ static void a_fault_names_the_place_and_the_fix(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
-		assert_fault(arena_printf(a, "name: x\n%s", cases[i][0]).p, false,
+		assert_error(arena_printf(a, "name: x\n%s", cases[i][0]).p, false,
 			     arena_printf(a, "f:2: %s", cases[i][1]).p);
-	assert_fault("", false, "f:1: name: missing; give a name of a-z 0-9 - _, at most 5 bytes");
+	assert_error("", false, "f:1: name: missing; give a name of a-z 0-9 - _, at most 5 bytes");
 	assert_false(read_shop("{name: toolong, staff: 0, zzz: 1}", false));
-	assert_int_equal(faults.n, 3);
+	assert_int_equal(errors.n, 3);
 }
 
 static void json_keeps_its_types_and_the_stored_form_its_keys(void **state)
 {
-	assert_fault("{\"name\":\"x\",\"open\":\"true\"}", true,
+	assert_error("{\"name\":\"x\",\"open\":\"true\"}", true,
 		     "open: \"true\" does not fit; give true or false");
-	assert_fault("{\"name\":\"x\",\"tags\":[1]}", true, "tags[0]: 1 does not fit; give a text");
-	assert_fault("{\"name\":\"x\",\"note\":\"y\"}", true, "note: unknown; leave it out");
-	assert_fault("{\"name\":\"x\",\"opened\":-1}", true,
+	assert_error("{\"name\":\"x\",\"tags\":[1]}", true, "tags[0]: 1 does not fit; give a text");
+	assert_error("{\"name\":\"x\",\"note\":\"y\"}", true, "note: unknown; leave it out");
+	assert_error("{\"name\":\"x\",\"opened\":-1}", true,
 		     "opened: -1 does not fit; give a date, as 2026-12-01");
 }
 
 /* A job chooses the keys of its own checks. */
 static void a_long_key_does_not_push_the_fix_out_of_the_message(void **state)
 {
-	assert_fault(arena_printf(a, "{\"name\":\"x\",\"%01000d\":1}", 0).p, true,
+	assert_error(arena_printf(a, "{\"name\":\"x\",\"%01000d\":1}", 0).p, true,
 		     arena_printf(a, "%064d...: unknown; leave it out", 0).p);
 }
 
@@ -172,7 +172,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(absent_keys_get_their_defaults_or_are_not_stored),
 		cmocka_unit_test(the_stored_form_is_read_back_exactly),
-		cmocka_unit_test(a_fault_names_the_place_and_the_fix),
+		cmocka_unit_test(an_error_names_the_place_and_the_fix),
 		cmocka_unit_test(json_keeps_its_types_and_the_stored_form_its_keys),
 		cmocka_unit_test(a_long_key_does_not_push_the_fix_out_of_the_message),
 	};

@@ -46,7 +46,7 @@ static struct json *schema_for(const struct profile *p, enum role role, enum wan
 	struct err err;
 
 	format_schema(p, role, want, &(struct model){.schema_mode = mode}, &text);
-	if (json_read(buf_view(&text), &schema, &err) != JSON_FINE)
+	if (json_read(buf_view(&text), &schema, &err) != JSON_OK)
 		fail_msg("%s", err.text);
 	buf_release(&text);
 	return schema;

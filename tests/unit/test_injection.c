@@ -354,10 +354,10 @@ static void is_one_string(const struct payload *p, enum request request, const s
 		assert_true(str_eq(str_sub(body, 0, (size_t)at), str_sub(other, 0, (size_t)from)));
 		assert_true(str_eq(str_sub(body, (size_t)at + in.n, body.n),
 				   str_sub(other, (size_t)from + out.n, other.n)));
-		if (json_read(body, &doc, &err) != JSON_FINE)
+		if (json_read(body, &doc, &err) != JSON_OK)
 			fail_msg("%s: %s: %s", apis[i], p->id.p, err.text);
 		json_free(doc);
-		if (json_read(in, &doc, &err) != JSON_FINE)
+		if (json_read(in, &doc, &err) != JSON_OK)
 			fail_msg("%s: %s", p->id.p, err.text);
 		assert_true(str_eq(json_str(doc), buf_view(&sent->user)));
 		json_free(doc);

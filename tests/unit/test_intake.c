@@ -92,9 +92,9 @@ static int setup(void **state)
 	setenv("OPENAI_API_KEY", "x", 1);
 	w->arena = arena_new();
 	s = arena_alloc(w->arena, sizeof(*s));
-	struct faults faults = {.tell = NULL};
-	assert_true(settings_read(w->arena, "config/draftmill.yaml", NULL, 0, s, &faults));
-	w->profiles = profiles_open(s, NULL, &faults);
+	struct diagnostics errors = {.report = NULL};
+	assert_true(settings_read(w->arena, "config/draftmill.yaml", NULL, 0, s, &errors));
+	w->profiles = profiles_open(s, NULL, &errors);
 	assert_non_null(w->profiles);
 	w->reactor = reactor_new();
 	w->trail = trail_open(w->reactor, NULL, &trail_events, w);

@@ -402,7 +402,7 @@ static void a_variable_that_a_hard_check_wants_is_missing(void **state)
 			       "\"hard\":false},{\"name\":\"must\",\"type\":\"must_include\","
 			       "\"values\":[\"v\"],\"variables\":[\"a\",\"b\"]}]"),
 			&spec, &err),
-		JSON_FINE);
+		JSON_OK);
 	for (size_t i = 0; i < 2; i++)
 		assert_int_equal(check_read(a, json_item(spec, i), &check[i], &err), ST_OK);
 	json_free(spec);
@@ -449,7 +449,7 @@ static void the_schema_lists_the_check_types(void **state)
 	size_t n = 0;
 
 	assert_int_equal(file_read(f->a, "config/schema/job.schema.json", &text, &f->err), ST_OK);
-	assert_int_equal(json_read(text, &doc, NULL), JSON_FINE);
+	assert_int_equal(json_read(text, &doc, NULL), JSON_OK);
 	const struct json *check = json_get(json_get(doc, "$defs"), "check");
 	const struct json *names =
 		json_get(json_get(json_get(check, "properties"), "type"), "enum");

@@ -42,7 +42,7 @@ static struct json *record_of(const char *name)
 	assert_int_equal(
 		file_read(a, arena_printf(a, "tests/data/job_record/%s.json", name).p, &text, &err),
 		ST_OK);
-	assert_int_equal(json_read(text, &record, &err), JSON_FINE);
+	assert_int_equal(json_read(text, &record, &err), JSON_OK);
 	return record;
 }
 

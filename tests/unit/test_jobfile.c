@@ -17,7 +17,7 @@
 static const struct jobfile_form by_name = {.format = NULL};
 
 /*
- * Writes one line into @got for each result: "LINE|text" for a job, "LINE!fault: why" for a fault.
+ * Writes one line into @got for each result: "LINE|text" for a job, "LINE!error: why" for an error.
  */
 static void read_all(FILE *f, const char *name, const struct jobfile_form *form, struct buf *got)
 {
@@ -25,13 +25,13 @@ static void read_all(FILE *f, const char *name, const struct jobfile_form *form,
 	struct jobfile_line line;
 	enum jobfile_got what;
 
-	while ((what = jobfile_next(j, &line)) == JOBFILE_JOB || what == JOBFILE_FAULTY) {
+	while ((what = jobfile_next(j, &line)) == JOBFILE_JOB || what == JOBFILE_INVALID) {
 		buf_printf(got, "%lld", (long long)line.line_no);
 		if (what == JOBFILE_JOB) {
 			buf_puts(got, "|");
 			buf_str(got, line.text);
 		} else {
-			buf_printf(got, "!%s: %s", line.fault, line.why.text);
+			buf_printf(got, "!%s: %s", line.error, line.why.text);
 		}
 		buf_puts(got, "\n");
 	}
@@ -81,7 +81,7 @@ static void only_a_leading_byte_order_mark_is_dropped(void **state)
 		   "2|{\"id\":\"1\",\"variables\":{\"a\":\"x" BOM "y\"}}\n");
 }
 
-static void a_line_over_1_mib_is_a_fault_and_the_next_is_read(void **state)
+static void a_line_over_1_mib_is_a_error_and_the_next_is_read(void **state)
 {
 	size_t n = 3 << 20;
 	char *text = malloc(n + 2);
@@ -138,7 +138,7 @@ static void a_map_gives_a_column_another_name_or_several(void **state)
 		"2|{\"id\":\"7\",\"variables\":{\"number\":\"7\",\"topic\":\"Hello\",\"x\":\"y\",\"a\":\"z\"}}\n");
 }
 
-static void a_row_that_does_not_fit_is_a_fault_of_its_own(void **state)
+static void a_row_that_does_not_fit_is_a_error_of_its_own(void **state)
 {
 	ASSERT_CSV(
 		"id,x\n1\n2,a,b\n3,c\"d\n4,e\n",
@@ -161,7 +161,7 @@ static void padding_from_spreadsheets_is_ignored(void **state)
 	ASSERT_CSV("sep=,\r\nid,x\r\n1,a\r\n", "3|{\"id\":\"1\",\"variables\":{\"x\":\"a\"}}\n");
 }
 
-static void a_row_over_1_mib_is_a_fault_and_the_next_is_read(void **state)
+static void a_row_over_1_mib_is_a_error_and_the_next_is_read(void **state)
 {
 	size_t n = 2 << 20;
 	char *text = malloc(n + 20);
@@ -250,7 +250,7 @@ static void the_file_name_gives_the_default_format(void **state)
 	assert_read("jobs.tsv", &comma, text, n, commas);
 }
 
-static void assert_form_fault(struct jobfile_form form, const char *want)
+static void assert_form_error(struct jobfile_form form, const char *want)
 {
 	const char *const name[] = {"a.jsonl", "b.csv"};
 	struct err err;
@@ -266,15 +266,15 @@ static void invalid_options_are_refused(void **state)
 	struct jobfile_form form = {.encoding = "CP932"};
 	struct err err;
 
-	assert_form_fault((struct jobfile_form){.format = "xlsx"}, "--format");
-	assert_form_fault((struct jobfile_form){.delimiter = ""}, "--delimiter");
-	assert_form_fault((struct jobfile_form){.delimiter = "\""}, "--delimiter");
-	assert_form_fault((struct jobfile_form){.delimiter = ",;"}, "--delimiter");
-	assert_form_fault((struct jobfile_form){.delimiter = "\xE3\x80\x81"}, "--delimiter");
-	assert_form_fault((struct jobfile_form){.encoding = "utf-nine"}, "--encoding");
-	assert_form_fault((struct jobfile_form){.map = map, .n_map = 1}, "--map");
-	assert_form_fault((struct jobfile_form){.map = nothing, .n_map = 1}, "--map");
-	assert_form_fault((struct jobfile_form){.map = column, .n_map = 1}, "--map");
+	assert_form_error((struct jobfile_form){.format = "xlsx"}, "--format");
+	assert_form_error((struct jobfile_form){.delimiter = ""}, "--delimiter");
+	assert_form_error((struct jobfile_form){.delimiter = "\""}, "--delimiter");
+	assert_form_error((struct jobfile_form){.delimiter = ",;"}, "--delimiter");
+	assert_form_error((struct jobfile_form){.delimiter = "\xE3\x80\x81"}, "--delimiter");
+	assert_form_error((struct jobfile_form){.encoding = "utf-nine"}, "--encoding");
+	assert_form_error((struct jobfile_form){.map = map, .n_map = 1}, "--map");
+	assert_form_error((struct jobfile_form){.map = nothing, .n_map = 1}, "--map");
+	assert_form_error((struct jobfile_form){.map = column, .n_map = 1}, "--map");
 	assert_int_equal(jobfile_check(&form, jsonl, 1, &err), ST_INVALID);
 	assert_non_null(strstr(err.text, "--format csv"));
 	form.format = "csv";
@@ -333,15 +333,15 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(lines_end_with_lf_crlf_or_the_file),
 		cmocka_unit_test(only_a_leading_byte_order_mark_is_dropped),
-		cmocka_unit_test(a_line_over_1_mib_is_a_fault_and_the_next_is_read),
+		cmocka_unit_test(a_line_over_1_mib_is_a_error_and_the_next_is_read),
 		cmocka_unit_test(columns_become_job_members_or_variables),
 		cmocka_unit_test(numbers_and_dates_are_text_as_written),
 		cmocka_unit_test(an_empty_cell_is_left_out),
 		cmocka_unit_test(a_revision_is_the_only_number),
 		cmocka_unit_test(a_map_gives_a_column_another_name_or_several),
-		cmocka_unit_test(a_row_that_does_not_fit_is_a_fault_of_its_own),
+		cmocka_unit_test(a_row_that_does_not_fit_is_a_error_of_its_own),
 		cmocka_unit_test(padding_from_spreadsheets_is_ignored),
-		cmocka_unit_test(a_row_over_1_mib_is_a_fault_and_the_next_is_read),
+		cmocka_unit_test(a_row_over_1_mib_is_a_error_and_the_next_is_read),
 		cmocka_unit_test(a_file_whose_form_is_broken_gives_no_job),
 		cmocka_unit_test(an_invalid_header_is_refused),
 		cmocka_unit_test(a_header_of_too_many_columns_is_refused),

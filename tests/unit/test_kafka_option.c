@@ -86,7 +86,7 @@ static void the_names_are_librdkafkas(void **state)
 	arena_free(a);
 }
 
-static void a_fault_is_known_by_version_and_value(void **state)
+static void a_bug_is_known_by_version_and_value(void **state)
 {
 	static const struct kafka_option scram = {"sasl.mechanisms", "SCRAM-SHA-512"},
 					 alias = {"sasl.mechanism", "scram-sha-256"},
@@ -94,14 +94,14 @@ static void a_fault_is_known_by_version_and_value(void **state)
 					 sticky = {"partition.assignment.strategy",
 						   "range,cooperative-sticky"};
 
-	assert_non_null(kafka_fault_of(&scram, V2_0_2));
-	assert_non_null(kafka_fault_of(&alias, V2_6_0));
-	assert_null(kafka_fault_of(&scram, V2_6_1));
-	assert_null(kafka_fault_of(&plain, V2_0_2));
-	assert_false(kafka_fault_of(&scram, V2_0_2)->is_fatal); /* it works with Kafka 3 */
-	assert_non_null(strstr(kafka_fault_of(&scram, V2_0_2)->fix, "PLAIN over TLS"));
-	assert_true(kafka_fault_of(&sticky, V2_9_0)->is_fatal);
-	assert_null(kafka_fault_of(&sticky, V2_10_0));
+	assert_non_null(kafka_bug_of(&scram, V2_0_2));
+	assert_non_null(kafka_bug_of(&alias, V2_6_0));
+	assert_null(kafka_bug_of(&scram, V2_6_1));
+	assert_null(kafka_bug_of(&plain, V2_0_2));
+	assert_false(kafka_bug_of(&scram, V2_0_2)->is_fatal); /* it works with Kafka 3 */
+	assert_non_null(strstr(kafka_bug_of(&scram, V2_0_2)->fix, "PLAIN over TLS"));
+	assert_true(kafka_bug_of(&sticky, V2_9_0)->is_fatal);
+	assert_null(kafka_bug_of(&sticky, V2_10_0));
 }
 
 /* librdkafka 2.0.2 gave these messages against Kafka 4.4.0. */
@@ -146,7 +146,7 @@ int main(void)
 		cmocka_unit_test(any_other_property_may_be_set),
 		cmocka_unit_test(a_feature_that_the_library_lacks_comes_with_advice),
 		cmocka_unit_test(the_names_are_librdkafkas),
-		cmocka_unit_test(a_fault_is_known_by_version_and_value),
+		cmocka_unit_test(a_bug_is_known_by_version_and_value),
 		cmocka_unit_test(error_messages_lead_to_their_fix),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -85,7 +85,7 @@ static void a_value_is_cut_at_512_bytes_between_characters(void **state)
 	memset(text, 'x', sizeof(text));
 	memcpy(text + 510, "\xE6\x95\xAC", 3);
 	log_info("long", L_STRN("text", ((struct str){text, sizeof(text)})));
-	assert_int_equal(json_read(str_c(said()), &line, NULL), JSON_FINE);
+	assert_int_equal(json_read(str_c(said()), &line, NULL), JSON_OK);
 	assert_true(json_get_str(line, "text", &value));
 	assert_int_equal(value.n, 510);
 	json_free(line);
@@ -103,7 +103,7 @@ static void fields_without_room_are_left_out_and_the_line_says_so(void **state)
 	log_info("full", L_STRN("a", control), L_STRN("b", control), L_INT("c", 5));
 	struct str said_line = str_c(said());
 	assert_true(said_line.n <= 4096);
-	assert_int_equal(json_read(said_line, &line, NULL), JSON_FINE);
+	assert_int_equal(json_read(said_line, &line, NULL), JSON_OK);
 	assert_non_null(json_get(line, "a"));
 	assert_null(json_get(line, "b"));
 	assert_true(json_get_int(line, "c", 5, 5, &n));

@@ -68,22 +68,22 @@ static struct str with(struct arena *a, const char *from, const char *to)
 
 static const struct profile *read_good(struct arena *a, struct str text)
 {
-	struct faults faults = {.tell = NULL};
-	const struct profile *p = profile_read(a, text, &faults);
+	struct diagnostics errors = {.report = NULL};
+	const struct profile *p = profile_read(a, text, &errors);
 
 	if (!p)
-		fail_msg("%s", faults.first.text);
+		fail_msg("%s", errors.first.text);
 	return p;
 }
 
-static void refused(struct arena *a, const char *from, const char *to, const char *fault)
+static void refused(struct arena *a, const char *from, const char *to, const char *error)
 {
-	struct faults faults = {.tell = NULL};
+	struct diagnostics errors = {.report = NULL};
 
-	assert_null(profile_read(a, with(a, from, to), &faults));
-	assert_int_equal(faults.n, 1);
-	if (!str_starts(str_c(faults.first.text), fault))
-		fail_msg("'%s', not '%s'", faults.first.text, fault);
+	assert_null(profile_read(a, with(a, from, to), &errors));
+	assert_int_equal(errors.n, 1);
+	if (!str_starts(str_c(errors.first.text), error))
+		fail_msg("'%s', not '%s'", errors.first.text, error);
 }
 
 static void a_profile_is_read_whole(void **state)
@@ -174,15 +174,15 @@ static void reasoning_may_exceed_the_tokens_of_the_text(void **state)
 /* The same profile in other bytes would have another hash. */
 static void only_canonical_text_is_a_profile(void **state)
 {
-	const char *fault = "the text is not canonical JSON";
+	const char *error = "the text is not canonical JSON";
 
-	refused(*state, "{\"categories\"", "{ \"categories\"", fault);
-	refused(*state, "\"pass_score\":80", "\"pass_score\":80.0", fault);
-	refused(*state, "\"Be kind.\"", "\"Be \\u006bind.\"", fault);
-	refused(*state, "\"max\":9,\"min\":1", "\"min\":1,\"max\":9", fault);
+	refused(*state, "{\"categories\"", "{ \"categories\"", error);
+	refused(*state, "\"pass_score\":80", "\"pass_score\":80.0", error);
+	refused(*state, "\"Be kind.\"", "\"Be \\u006bind.\"", error);
+	refused(*state, "\"max\":9,\"min\":1", "\"min\":1,\"max\":9", error);
 	refused(*state, "\"max\":9,\"min\":1", "\"max\":9,\"max\":9", "");
-	assert_null(profile_read(*state, STR_OF(""), &(struct faults){.tell = NULL}));
-	assert_null(profile_read(*state, STR_OF("[]"), &(struct faults){.tell = NULL}));
+	assert_null(profile_read(*state, STR_OF(""), &(struct diagnostics){.report = NULL}));
+	assert_null(profile_read(*state, STR_OF("[]"), &(struct diagnostics){.report = NULL}));
 }
 
 /* pass_score is always out of 100. So 8 would mean 0.8 of 10, and every draft would pass. */
@@ -192,18 +192,18 @@ static void a_bar_on_the_scale_of_ten_is_refused(void **state)
 	const size_t at = (size_t)str_find(ten, STR_OF("0,\"prompts\""), 0);
 	const struct str eight = arena_printf(*state, "%.*s%.*s", STR_ARG(str_sub(ten, 0, at)),
 					      STR_ARG(str_sub(ten, at + 1, ten.n)));
-	struct faults faults = {.tell = NULL};
+	struct diagnostics errors = {.report = NULL};
 
-	assert_non_null(profile_read(*state, ten, &faults));
-	assert_null(profile_read(*state, eight, &faults));
-	assert_string_equal(faults.first.text,
+	assert_non_null(profile_read(*state, ten, &errors));
+	assert_null(profile_read(*state, eight, &errors));
+	assert_string_equal(errors.first.text,
 			    "pass_score: it is of 100 whatever score_max is; 80 is 8 of 10");
 }
 
-static void a_fault_names_its_path_and_fix(void **state)
+static void an_error_names_its_path_and_fix(void **state)
 {
 	static const struct {
-		const char *from, *to, *fault;
+		const char *from, *to, *error;
 	} cases[] = {
 		{"\"version\":1", "\"version\":2",
 		 "version: 2 does not fit; give an integer from 1 to 1"},
@@ -253,14 +253,14 @@ static void a_fault_names_its_path_and_fix(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-		refused(*state, cases[i].from, cases[i].to, cases[i].fault);
+		refused(*state, cases[i].from, cases[i].to, cases[i].error);
 }
 
 /* Scale, schema, prompt and reader must agree, or the profile is refused. */
 static void the_critics_settings_must_agree(void **state)
 {
 	static const struct {
-		const char *from, *to, *fault;
+		const char *from, *to, *error;
 	} cases[] = {
 		{"\"mode\":\"critic_refiner\"", "\"mode\":\"reflect\"", "models: in mode reflect"},
 		{"\"constraints\":[\"Be kind.\"]", "\"constraints\":[],\"critique\":\"yaml\"",
@@ -275,7 +275,7 @@ static void the_critics_settings_must_agree(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-		refused(*state, cases[i].from, cases[i].to, cases[i].fault);
+		refused(*state, cases[i].from, cases[i].to, cases[i].error);
 }
 
 /* A critic can cite sources only if it sees them and its response has a member for them. */
@@ -285,22 +285,22 @@ static void only_a_critic_that_sees_sources_cites_them(void **state)
 			  cite[] = "\"cite_sources\":true,\"constraints\":[],\"critique\":\"json\"",
 			  shown[] = "{{constraints}} {{draft}}";
 	struct str text = with(*state, plain, cite);
-	struct faults faults = {.tell = NULL};
+	struct diagnostics errors = {.report = NULL};
 
 	assert_false(read_good(*state, STR_OF(whole))->cite_sources);
 	refused(*state, plain, "\"cite_sources\":1,\"constraints\":[]",
 		"cite_sources: 1 does not fit; give true or false");
-	assert_null(profile_read(*state, text, &faults));
-	assert_int_equal(faults.n, N_LANGUAGES);
+	assert_null(profile_read(*state, text, &errors));
+	assert_int_equal(errors.n, N_LANGUAGES);
 	assert_true(
-		str_starts(str_c(faults.first.text),
+		str_starts(str_c(errors.first.text),
 			   "cite_sources: the critic's prompt in en does not show {{sources}}"));
 	for (const char *at; (at = strstr(text.p, shown));)
 		text = arena_printf(*state, "%.*s{{constraints}} {{sources}} {{draft}}%s",
 				    (int)(at - text.p), text.p, at + strlen(shown));
 	assert_true(read_good(*state, text)->cite_sources);
 	memcpy(strstr(text.p, "\"json\",\"gate"), "\"text\"", strlen("\"text\""));
-	assert_null(profile_read(*state, text, &faults));
+	assert_null(profile_read(*state, text, &errors));
 }
 
 static void checks_are_a_hundred_at_most(void **state)
@@ -386,7 +386,7 @@ int main(void)
 		WITH_ARENA(reasoning_may_exceed_the_tokens_of_the_text),
 		WITH_ARENA(only_canonical_text_is_a_profile),
 		WITH_ARENA(a_bar_on_the_scale_of_ten_is_refused),
-		WITH_ARENA(a_fault_names_its_path_and_fix),
+		WITH_ARENA(an_error_names_its_path_and_fix),
 		WITH_ARENA(the_critics_settings_must_agree),
 		WITH_ARENA(only_a_critic_that_sees_sources_cites_them),
 		WITH_ARENA(checks_are_a_hundred_at_most),

@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_profiles.c - loading profiles from YAML files: defaults, faults, versions and
+ * tests/unit/test_profiles.c - loading profiles from YAML files: defaults, errors, versions and
  * arms. Each test writes one profile, note.yaml, and uses the shipped configuration otherwise.
  */
 #include "config/profile_keys.h"
@@ -18,13 +18,13 @@
 static char folder[64], settings_path[96], path[96];
 static struct arena *a;
 static struct settings settings;
-static char faults[4096]; /* one a line */
+static char errors[4096]; /* one a line */
 
-static void keep_fault(void *owner, const struct err *err)
+static void keep_error(void *owner, const struct err *err)
 {
-	size_t n = strlen(faults);
+	size_t n = strlen(errors);
 
-	snprintf(faults + n, sizeof(faults) - n, "%s\n", err->text);
+	snprintf(errors + n, sizeof(errors) - n, "%s\n", err->text);
 }
 
 static void run(const char *command)
@@ -35,7 +35,7 @@ static void run(const char *command)
 static void read_settings(const struct flag *flag, int n_flag)
 {
 	assert_true(settings_read(a, settings_path, flag, n_flag, &settings,
-				  &(struct faults){.tell = NULL}));
+				  &(struct diagnostics){.report = NULL}));
 }
 
 static int set_up(void **state)
@@ -79,21 +79,21 @@ static void write_note(const char *more)
 	assert_int_equal(fclose(f), 0);
 }
 
-static int count_faults(void)
+static int count_errors(void)
 {
-	struct faults f = {.tell = keep_fault};
+	struct diagnostics f = {.report = keep_error};
 
-	faults[0] = '\0';
+	errors[0] = '\0';
 	profiles_free(profiles_open(&settings, NULL, &f));
 	return f.n;
 }
 
 static struct profiles *open_all(void)
 {
-	faults[0] = '\0';
+	errors[0] = '\0';
 	struct profiles *profiles =
-		profiles_open(&settings, NULL, &(struct faults){.tell = keep_fault});
-	assert_string_equal(faults, "");
+		profiles_open(&settings, NULL, &(struct diagnostics){.report = keep_error});
+	assert_string_equal(errors, "");
 	assert_non_null(profiles);
 	return profiles;
 }
@@ -104,16 +104,16 @@ static struct profiles *open_note(const char *more)
 	return open_all();
 }
 
-/* Asserts that the file with @more has exactly one fault. It is at @line and starts with @what. */
-static void assert_fault(const char *more, int line, const char *what)
+/* Asserts that the file with @more has exactly one error. It is at @line and starts with @what. */
+static void assert_error(const char *more, int line, const char *what)
 {
 	char want[600];
 
 	write_note(more);
-	assert_int_equal(count_faults(), 1);
+	assert_int_equal(count_errors(), 1);
 	snprintf(want, sizeof(want), "%s:%d: %s", path, line, what);
-	faults[strlen(want)] = '\0';
-	assert_string_equal(faults, want);
+	errors[strlen(want)] = '\0';
+	assert_string_equal(errors, want);
 }
 
 static void the_shipped_profile_is_fine(void **state)
@@ -137,15 +137,15 @@ static void the_shipped_profile_is_fine(void **state)
 /* A worker runs a job under the stored text, so that text must hold everything from the file. */
 static void a_stored_version_is_read_back_exactly(void **state)
 {
-	struct field_reader r = {.a = a, .faults = &(struct faults){.tell = keep_fault}};
+	struct field_reader r = {.a = a, .errors = &(struct diagnostics){.report = keep_error}};
 	const struct profile *of_file;
 
 	settings.directory = "config";
 	struct profiles *profiles = open_all();
 	for (int i = 0; (of_file = profiles_at(profiles, i)); i++) {
-		const struct profile *stored = profile_read(a, of_file->json, r.faults);
+		const struct profile *stored = profile_read(a, of_file->json, r.errors);
 
-		assert_string_equal(faults, "");
+		assert_string_equal(errors, "");
 		assert_memory_equal(stored->sha, of_file->sha, SHA_BYTES);
 		assert_int_equal(stored->n_check, of_file->n_check);
 		struct profile_keys again = {.profile = *stored, .version = 1};
@@ -164,7 +164,7 @@ static void a_price_that_follows_from_the_highest_is_read_back(void **state)
 	run("echo '{mode: oneshot, models: {generator: m}, limits: {micro_usd: 1}, "
 	    "categories: [fact]}' >profiles/note.yaml");
 	struct profiles *profiles = open_all();
-	assert_non_null(profile_read(a, profiles_at(profiles, 0)->json, &(struct faults){0}));
+	assert_non_null(profile_read(a, profiles_at(profiles, 0)->json, &(struct diagnostics){0}));
 	profiles_free(profiles);
 }
 
@@ -178,12 +178,12 @@ static void a_role_may_have_another_prompt(void **state)
 	assert_true(str_find(p->prompt[LANG_JA][ROLE_CRITIC], STR_OF("一つ一つの主張"), 0) > 0);
 	assert_true(str_starts(p->prompt[LANG_EN][ROLE_GENERATOR], "You are the generator"));
 	profiles_free(profiles);
-	assert_fault("prompts:\n  critic: ../critic\n", 9,
+	assert_error("prompts:\n  critic: ../critic\n", 9,
 		     "prompts.critic: \"../critic\" does not fit; give a name");
-	assert_fault("prompts:\n  critc: critic\n", 9,
+	assert_error("prompts:\n  critc: critic\n", 9,
 		     "prompts.critc: unknown; did you mean critic");
 	write_note("prompts:\n  critic: no-such\n");
-	assert_int_equal(count_faults(), 2); /* in each language */
+	assert_int_equal(count_errors(), 2); /* in each language */
 }
 
 static void what_is_left_out_has_its_default(void **state)
@@ -250,7 +250,7 @@ static void read_retirement_date(const char *day)
 static void a_model_past_its_retirement_date_is_refused_where_it_is_used(void **state)
 {
 	read_retirement_date("2026-01-01");
-	assert_fault(
+	assert_error(
 		"", 4,
 		"models.critic: \"critiquing\" is past its retirement date; name its successor");
 	read_retirement_date("9000-01-01");
@@ -285,19 +285,19 @@ static void in_mode_oneshot_a_critic_is_not_needed(void **state)
 	profiles_free(profiles);
 }
 
-static void faults_have_file_line_and_fix(void **state)
+static void errors_have_file_line_and_fix(void **state)
 {
-	assert_fault("severity_treshold: 2\n", 8,
+	assert_error("severity_treshold: 2\n", 8,
 		     "severity_treshold: unknown; did you mean severity_threshold\n");
-	assert_fault("max_output_tokens:\n  critc: 900\n", 9,
+	assert_error("max_output_tokens:\n  critc: 900\n", 9,
 		     "max_output_tokens.critc: unknown; did you mean critic\n");
-	assert_fault("mode: fast\n", 8, "mode: ");
-	assert_fault("stakes: normal\npass_score: high\n", 9, "pass_score: ");
-	assert_fault("constraints: Be kind.\n", 8,
+	assert_error("mode: fast\n", 8, "mode: ");
+	assert_error("stakes: normal\npass_score: high\n", 9, "pass_score: ");
+	assert_error("constraints: Be kind.\n", 8,
 		     "constraints: \"Be kind.\" does not fit; give a list");
-	assert_fault("stakes: [high]\n", 8,
+	assert_error("stakes: [high]\n", 8,
 		     "stakes: this list does not fit; give low, normal or high\n");
-	assert_fault("checks:\n"
+	assert_error("checks:\n"
 		     "  - name: short\n"
 		     "    type: words\n"
 		     "    max: 9\n"
@@ -306,18 +306,18 @@ static void faults_have_file_line_and_fix(void **state)
 		     13, "checks[1].type: ");
 }
 
-static void all_faults_of_a_profile_are_reported(void **state)
+static void all_errors_of_a_profile_are_reported(void **state)
 {
 	write_note("severity_treshold: 2\nstakes: mid\npass_score: 101\n"
 		   "limits: {tokens: 0}\nchecks:\n  - {name: a, type: wrds}\n");
-	assert_int_equal(count_faults(), 1); /* a second key `limits` is a duplicate */
+	assert_int_equal(count_errors(), 1); /* a second key `limits` is a duplicate */
 	write_note("severity_treshold: 2\nstakes: mid\npass_score: 101\n"
 		   "max_output_tokens: {critic: 0}\nchecks:\n  - {name: a, type: wrds}\n");
-	assert_int_equal(count_faults(), 5);
-	assert_non_null(strstr(faults, "note.yaml:9: stakes: "));
-	assert_non_null(strstr(faults, "note.yaml:10: pass_score: "));
-	assert_non_null(strstr(faults, "note.yaml:11: max_output_tokens.critic: "));
-	assert_non_null(strstr(faults, "note.yaml:13: checks[0].type: "));
+	assert_int_equal(count_errors(), 5);
+	assert_non_null(strstr(errors, "note.yaml:9: stakes: "));
+	assert_non_null(strstr(errors, "note.yaml:10: pass_score: "));
+	assert_non_null(strstr(errors, "note.yaml:11: max_output_tokens.critic: "));
+	assert_non_null(strstr(errors, "note.yaml:13: checks[0].type: "));
 }
 
 static void a_profile_bears_the_name_of_its_file(void **state)
@@ -329,9 +329,9 @@ static void a_profile_bears_the_name_of_its_file(void **state)
 	      "categories: [fact]\n",
 	      f);
 	assert_int_equal(fclose(f), 0);
-	assert_int_equal(count_faults(), 1);
+	assert_int_equal(count_errors(), 1);
 	assert_non_null(
-		strstr(faults, "/note.yaml:2: name: the file is named note; leave this key out\n"));
+		strstr(errors, "/note.yaml:2: name: the file is named note; leave this key out\n"));
 }
 
 static void a_profile_is_a_map(void **state)
@@ -341,8 +341,8 @@ static void a_profile_is_a_map(void **state)
 	assert_non_null(f);
 	fputs("- name: note\n", f);
 	assert_int_equal(fclose(f), 0);
-	assert_int_equal(count_faults(), 1);
-	assert_non_null(strstr(faults, "/note.yaml:1: give keys, as `models:`\n"));
+	assert_int_equal(count_errors(), 1);
+	assert_non_null(strstr(errors, "/note.yaml:1: give keys, as `models:`\n"));
 }
 
 static void models_must_exist_and_the_critic_be_another(void **state)
@@ -351,7 +351,7 @@ static void models_must_exist_and_the_critic_be_another(void **state)
 
 	settings.model = (const struct model[]){model[0]};
 	settings.n_model = 1;
-	assert_fault(
+	assert_error(
 		"", 4,
 		"models.critic: the settings have no model \"critiquing\"; add it to `models`\n");
 }
@@ -370,7 +370,7 @@ static void no_alias_makes_the_generator_its_own_critic(void **state)
 		same[1].provider = STR_OF("elsewhere");
 		settings.model = same;
 		settings.n_model = 2;
-		assert_fault(
+		assert_error(
 			"", 4,
 			"models.critic.id: the generator's model may not judge its own drafts; "
 			"give the critic another one, or set mode: reflect");
@@ -380,26 +380,26 @@ static void no_alias_makes_the_generator_its_own_critic(void **state)
 
 static void missing_folders_and_prompts_are_named(void **state)
 {
-	assert_int_equal(count_faults(), 1);
+	assert_int_equal(count_errors(), 1);
 	assert_non_null(
-		strstr(faults, "/profiles: there is no profile here; add one, NAME.yaml\n"));
+		strstr(errors, "/profiles: there is no profile here; add one, NAME.yaml\n"));
 	settings.directory = "/nowhere";
-	assert_int_equal(count_faults(), N_LANGUAGES * (N_ROLES + 1) + 1);
-	assert_non_null(strstr(faults, "/nowhere/prompts/ja/rubric.txt: cannot be opened"));
-	assert_non_null(strstr(faults, "/nowhere/profiles: cannot be listed"));
+	assert_int_equal(count_errors(), N_LANGUAGES * (N_ROLES + 1) + 1);
+	assert_non_null(strstr(errors, "/nowhere/prompts/ja/rubric.txt: cannot be opened"));
+	assert_non_null(strstr(errors, "/nowhere/profiles: cannot be listed"));
 }
 
 static void loading_one_profile_ignores_the_others(void **state)
 {
-	struct faults f = {.tell = keep_fault};
+	struct diagnostics f = {.report = keep_error};
 	struct err err;
 
-	faults[0] = '\0';
+	errors[0] = '\0';
 	write_note("pass_scor: 90\n");
 	run("sed 's/note/fine/; $d' profiles/note.yaml >profiles/fine.yaml; echo - >profiles/list.yaml");
 	assert_null(profiles_open(&settings, "note", &f));
 	assert_int_equal(f.n, 1);
-	assert_non_null(strstr(faults, "/profiles/note.yaml:8: pass_scor: unknown"));
+	assert_non_null(strstr(errors, "/profiles/note.yaml:8: pass_scor: unknown"));
 	struct profiles *profiles = profiles_open(&settings, "fine", &f);
 	assert_non_null(profiles);
 	assert_int_equal(f.n, 1);
@@ -437,7 +437,7 @@ static void a_pinned_profile_outlives_its_file(void **state)
 static void changed_files_are_taken_when_they_stand_still(void **state)
 {
 	struct profiles *profiles = open_note("pass_score: 90\n");
-	struct faults f = {.tell = keep_fault};
+	struct diagnostics f = {.report = keep_error};
 
 	write_note("pass_score: 7\n"); /* half written */
 	assert_false(profiles_refresh(profiles, &f));
@@ -450,7 +450,7 @@ static void changed_files_are_taken_when_they_stand_still(void **state)
 	assert_false(profiles_refresh(profiles, &f));
 	assert_true(profiles_refresh(profiles, &f));
 	assert_non_null(strstr(f.first.text, "note.yaml:8: pass_score"));
-	assert_false(profiles_refresh(profiles, &f)); /* a fault is reported once */
+	assert_false(profiles_refresh(profiles, &f)); /* an error is reported once */
 	assert_ptr_equal(profiles_at(profiles, 0), second);
 
 	write_note("pass_score: 60\n");
@@ -531,43 +531,43 @@ static void a_job_has_the_arm_of_its_id_each_time(void **state)
 	profiles_free(again);
 }
 
-static void faults_of_arms_have_line_and_fix(void **state)
+static void errors_of_arms_have_line_and_fix(void **state)
 {
-	assert_fault("arms: {a: 50}\n", 8,
+	assert_error("arms: {a: 50}\n", 8,
 		     "arms: this map does not fit; give a list of 2 to 8 items");
-	assert_fault("arms:\n  - {name: a, share: 1}\n", 8,
+	assert_error("arms:\n  - {name: a, share: 1}\n", 8,
 		     "arms: this list does not fit; give a list of 2 to 8");
-	assert_fault("arms:\n  - {name: a, share: 1}\n  - b\n", 10,
+	assert_error("arms:\n  - {name: a, share: 1}\n  - b\n", 10,
 		     "arms[1]: a single value does not fit; give a map");
-	assert_fault("arms:\n  - {name: a, share: 0}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
+	assert_error("arms:\n  - {name: a, share: 0}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
 		     "arms[0].share: \"0\" does not fit; give an integer from 1 to 1000000\n");
-	assert_fault("arms:\n  - {name: a}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
+	assert_error("arms:\n  - {name: a}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
 		     "arms[0].share: missing; give an integer");
-	assert_fault("arms:\n  - {share: 1}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
+	assert_error("arms:\n  - {share: 1}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
 		     "arms[0].name: missing; give a name of a-z 0-9 - _, at most 40 bytes\n");
-	assert_fault("arms:\n  - {name: a, share: 1}\n  - {name: a, share: 1, pass_score: 1}\n", 10,
+	assert_error("arms:\n  - {name: a, share: 1}\n  - {name: a, share: 1, pass_score: 1}\n", 10,
 		     "arms[1]: \"a\" is there twice; name it once\n");
-	assert_fault("arms:\n  - {name: a, share: 1}\n  - {name: b, share: 1}\n", 10,
+	assert_error("arms:\n  - {name: a, share: 1}\n  - {name: b, share: 1}\n", 10,
 		     "arms[1]: it says the same as arm \"a\"; let it differ, or leave it out\n");
-	assert_fault(ARMS ", pass_scor: 3}\n", 10,
+	assert_error(ARMS ", pass_scor: 3}\n", 10,
 		     "arm b: pass_scor: unknown; did you mean pass_score\n");
-	assert_fault(ARMS ", arms: []}\n", 10, "arms[1].arms: an arm has no arms; leave it out\n");
-	assert_fault(ARMS ", models: {generator: critiquing}}\n", 4,
+	assert_error(ARMS ", arms: []}\n", 10, "arms[1].arms: an arm has no arms; leave it out\n");
+	assert_error(ARMS ", models: {generator: critiquing}}\n", 4,
 		     "arm b: models.critic.id: the generator's model may not judge its own drafts");
-	assert_fault("stakes: hihg\n" ARMS "}\n", 8, "stakes: "); /* once, not for each arm */
+	assert_error("stakes: hihg\n" ARMS "}\n", 8, "stakes: "); /* once, not for each arm */
 }
 
 /* ---- the rubric cannot be changed ---- */
 
 static void no_key_of_a_profile_replaces_the_rubric(void **state)
 {
-	assert_fault("rubric: mine\n", 8, "rubric: unknown");
-	assert_fault("prompts: {rubric: critic}\n", 8, "prompts.rubric: unknown");
-	assert_fault(ARMS ", prompts: {rubric: critic}}\n", 10, "arm b: prompts.rubric: unknown");
+	assert_error("rubric: mine\n", 8, "rubric: unknown");
+	assert_error("prompts: {rubric: critic}\n", 8, "prompts.rubric: unknown");
+	assert_error(ARMS ", prompts: {rubric: critic}}\n", 10, "arm b: prompts.rubric: unknown");
 	write_note("prompts: {critic: generator}\n"); /* a prompt cannot leave it out either */
-	assert_int_not_equal(count_faults(), 0);
-	assert_non_null(strstr(faults, "prompts.en.critic: {{rubric}} is not shown"));
-	assert_non_null(strstr(faults, "prompts.ja.critic: {{rubric}} is not shown"));
+	assert_int_not_equal(count_errors(), 0);
+	assert_non_null(strstr(errors, "prompts.en.critic: {{rubric}} is not shown"));
+	assert_non_null(strstr(errors, "prompts.ja.critic: {{rubric}} is not shown"));
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
@@ -585,8 +585,8 @@ int main(void)
 		TEST(a_model_past_its_retirement_date_is_refused_where_it_is_used),
 		TEST(a_version_depends_on_content_not_on_layout),
 		TEST(in_mode_oneshot_a_critic_is_not_needed),
-		TEST(faults_have_file_line_and_fix),
-		TEST(all_faults_of_a_profile_are_reported),
+		TEST(errors_have_file_line_and_fix),
+		TEST(all_errors_of_a_profile_are_reported),
 		TEST(a_profile_bears_the_name_of_its_file),
 		TEST(a_profile_is_a_map),
 		TEST(models_must_exist_and_the_critic_be_another),
@@ -598,7 +598,7 @@ int main(void)
 		TEST(an_arm_overrides_keys_of_its_profile),
 		TEST(arms_leave_other_versions_unchanged),
 		TEST(a_job_has_the_arm_of_its_id_each_time),
-		TEST(faults_of_arms_have_line_and_fix),
+		TEST(errors_of_arms_have_line_and_fix),
 		TEST(no_key_of_a_profile_replaces_the_rubric),
 	};
 

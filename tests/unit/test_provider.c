@@ -100,10 +100,10 @@ static void a_wrong_entry_is_reported(void **state)
 		snprintf(text, sizeof(text), "providers:\n  openai:\n    %s\n%s", cases[i].key,
 			 strstr(a_model, "models:"));
 		assert_int_equal(read_text(text), 1);
-		assert_non_null(strstr(faults, "s.yaml:3: providers.openai."));
-		if (!strstr(faults, cases[i].told))
-			fail_msg("%s: %s", cases[i].key, faults);
-		assert_null(strstr(faults, "secret"));
+		assert_non_null(strstr(errors, "s.yaml:3: providers.openai."));
+		if (!strstr(errors, cases[i].told))
+			fail_msg("%s: %s", cases[i].key, errors);
+		assert_null(strstr(errors, "secret"));
 	}
 }
 

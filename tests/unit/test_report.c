@@ -39,7 +39,7 @@ static void assert_golden(const char *name, const char *suffix, command_text_fn 
 	const char *txt = arena_printf(a, "%s%s", name, suffix).p;
 
 	assert_int_equal(json_read(file_of(a, arena_printf(a, "%s.json", name).p), &figures, &err),
-			 JSON_FINE);
+			 JSON_OK);
 	put(figures, &term);
 	if (getenv("GOLDEN")) {
 		FILE *f = fopen(arena_printf(a, "tests/data/report/%s", txt).p, "w");
@@ -93,7 +93,7 @@ static void the_summary_fits_one_screen(void **state)
 			else
 				buf_putc(&text, *c == '\'' ? '"' : *c);
 		}
-		assert_int_equal(json_read(arena_take(a, &text), &report, &err), JSON_FINE);
+		assert_int_equal(json_read(arena_take(a, &text), &report, &err), JSON_OK);
 		report_text(report, &term);
 		for (const char *line = term.text.p; *line;
 		     line = strchr(line, '\n') + 1, n_lines++)

@@ -24,11 +24,11 @@ static struct str run(struct arena *a, const char *json_command, const char *tex
 {
 	struct child_how how = {.input = str_c(text), .limit_ms = LIMIT_MS};
 	struct buf out = BUF(CHILD_OUTPUT_MAX);
-	struct faults faults = {.tell = NULL};
+	struct diagnostics errors = {.report = NULL};
 
 	const char *spec = arena_printf(a, "[{\"name\":\"it\",\"command\":%s}]", json_command).p;
-	const struct tool *tool = profile_of_key(a, "tools", spec, &faults)->tool;
-	assert_int_equal(faults.n, 0);
+	const struct tool *tool = profile_of_key(a, "tools", spec, &errors)->tool;
+	assert_int_equal(errors.n, 0);
 	sandbox_how(a, &settings, tool, &how);
 	why->text[0] = '\0';
 	(void)!child_run(&how, &out, why);

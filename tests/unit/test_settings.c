@@ -1,6 +1,6 @@
 /*
  * tests/unit/test_settings.c - reading settings from flags, the environment and the file, and the
- * messages for their faults.
+ * messages for their errors.
  */
 #include "settings_world.h"
 
@@ -26,10 +26,10 @@ static void an_empty_file_gives_the_defaults(void **state)
 
 static void the_sample_file_is_fine(void **state)
 {
-	faults[0] = '\0';
+	errors[0] = '\0';
 	assert_true(settings_read(a, "config/draftmill.yaml", NULL, 0, &settings,
-				  &(struct faults){.tell = keep_fault}));
-	assert_string_equal(faults, "");
+				  &(struct diagnostics){.report = keep_error}));
+	assert_string_equal(errors, "");
 	const struct model *critic = settings_model(&settings, STR_OF("critiquing"));
 	assert_non_null(critic);
 	assert_int_equal(critic->price[0].in, 100000); /* 0.10 USD */
@@ -55,26 +55,26 @@ static void flag_over_environment_over_file_over_default(void **state)
 
 static void DRAFTMILL_CONFIG_names_the_file(void **state)
 {
-	struct faults f = {.tell = keep_fault};
+	struct diagnostics f = {.report = keep_error};
 
-	faults[0] = '\0';
+	errors[0] = '\0';
 	write_file("s.yaml", "worker:\n  max_in_flight: 7\n");
 	setenv("DRAFTMILL_CONFIG", path, 1);
 	assert_true(settings_read(a, NULL, NULL, 0, &settings, &f));
 	assert_int_equal(settings.max_in_flight, 7);
 	assert_false(settings_read(a, "/nowhere.yaml", NULL, 0, &settings, &f));
 	assert_string_equal(
-		faults,
+		errors,
 		"/nowhere.yaml: cannot be opened (No such file or directory); fix its path\n");
 	unsetenv("DRAFTMILL_CONFIG");
 }
 
 /* A broken file may have named providers, so their variables are not reported as unknown. */
-static void a_broken_file_is_one_fault(void **state)
+static void a_broken_file_is_one_error(void **state)
 {
 	setenv("DRAFTMILL_PROVIDERS_MINE_BASE_URL", "https://x", 1);
 	assert_int_equal(read_text("providers:\n  mine: {\n"), 1);
-	assert_null(strstr(faults, "DRAFTMILL_PROVIDERS"));
+	assert_null(strstr(errors, "DRAFTMILL_PROVIDERS"));
 	unsetenv("DRAFTMILL_PROVIDERS_MINE_BASE_URL");
 }
 
@@ -85,7 +85,7 @@ static void the_environment_sets_a_key_of_a_named_provider(void **state)
 	assert_string_equal(settings.provider[0].base_url, "http://127.0.0.1:8080/v1");
 	assert_int_equal(read_text(""), 1);
 	assert_string_equal(
-		faults,
+		errors,
 		"environment variable DRAFTMILL_PROVIDERS_OPENAI_BASE_URL: unknown; unset it\n");
 	unsetenv("DRAFTMILL_PROVIDERS_OPENAI_BASE_URL");
 }
@@ -118,10 +118,10 @@ static void any_property_of_librdkafka_can_be_given(void **state)
 
 	assert_int_equal(
 		read_text("kafka:\n  options:\n    sesion.timeout.ms: 3\n    group.id: g\n"), 2);
-	assert_non_null(strstr(faults, "s.yaml:3: kafka.options.sesion.timeout.ms: "));
-	assert_non_null(strstr(faults, "; did you mean session.timeout.ms\n"));
+	assert_non_null(strstr(errors, "s.yaml:3: kafka.options.sesion.timeout.ms: "));
+	assert_non_null(strstr(errors, "; did you mean session.timeout.ms\n"));
 	assert_non_null(
-		strstr(faults, "s.yaml:4: kafka.options.group.id: draftmill sets it itself"));
+		strstr(errors, "s.yaml:4: kafka.options.group.id: draftmill sets it itself"));
 	unsetenv("DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD");
 }
 
@@ -174,7 +174,7 @@ static void a_credential_in_the_place_of_a_key_is_refused_and_not_shown(void **s
 
 	for (size_t i = 0; i < sizeof(values) / sizeof(*values); i++) {
 		snprintf(text, sizeof(text), "providers:\n  p:\n    key: %s\n", values[i]);
-		assert_fault(
+		assert_error(
 			text, 3,
 			"providers.p.key: say where the credential comes from, not what it is; give env:VARIABLE, file:PATH, or a command as [PROGRAM, ARGUMENT, ..]");
 	}
@@ -195,7 +195,7 @@ static void topics_are_a_list_with_the_prefix_put_before(void **state)
 	}
 }
 
-/* ---- faults ---- */
+/* ---- errors ---- */
 
 /* A worker that read its own dead letters as jobs would write new ones without end. */
 static void a_topic_has_one_use(void **state)
@@ -210,38 +210,38 @@ static void a_topic_has_one_use(void **state)
 	assert_int_equal(read_text_with("kafka:\n  topic_prefix: t.\n", &dead_letters, 1), 1);
 	snprintf(wanted, sizeof(wanted), "flag --kafka.job_topics: kafka.job_topics: t.jobs.dlq%s",
 		 fix);
-	assert_string_equal(faults, wanted);
+	assert_string_equal(errors, wanted);
 	assert_int_equal(read_text_with("", &results, 1), 1);
 	assert_int_equal(read_text_with("", &twice, 1), 1);
 	assert_string_equal(
-		faults,
+		errors,
 		"flag --kafka.job_topics: kafka.job_topics: draftmill.jobs is there twice; name it once\n");
 }
 
 static void a_topic_has_a_name_that_kafka_takes(void **state)
 {
-	assert_fault("kafka:\n  topic_prefix: mail/\n", 2,
+	assert_error("kafka:\n  topic_prefix: mail/\n", 2,
 		     "kafka.topic_prefix: Kafka refuses such a topic; use only a-z A-Z 0-9 . _ -");
-	assert_fault("kafka:\n  job_topics: [urgent jobs]\n", 2,
+	assert_error("kafka:\n  job_topics: [urgent jobs]\n", 2,
 		     "kafka.job_topics: Kafka refuses such a topic; use only a-z A-Z 0-9 . _ -");
 }
 
 /* "Leave it out" would lift the cap. */
 static void a_key_without_its_indent_is_sent_to_its_section(void **state)
 {
-	assert_fault("spend:\ndaily_cap_usd: 5\n", 2,
+	assert_error("spend:\ndaily_cap_usd: 5\n", 2,
 		     "daily_cap_usd: unknown here; indent it below `spend:`");
 }
 
 static void the_judge_is_one_of_the_models(void **state)
 {
-	assert_fault(arena_printf(a, "judge:\n  model: draftng\n%s", a_model).p, 2,
+	assert_error(arena_printf(a, "judge:\n  model: draftng\n%s", a_model).p, 2,
 		     "judge.model: there is no model \"draftng\"; did you mean drafting");
 }
 
 static void a_temperature_is_not_dropped_silently(void **state)
 {
-	assert_fault(
+	assert_error(
 		arena_printf(a, "%s    temperature: 0.2\n", a_model).p, 12,
 		"models.drafting.temperature: it would not be sent; add `sampling: send`, or leave it out");
 	assert_int_equal(
@@ -254,11 +254,11 @@ static void a_secret_of_the_broker_comes_from_the_environment_alone(void **state
 {
 	const struct flag flag = {"kafka.options.ssl.key.password", "hush"};
 
-	assert_fault("kafka:\n  options:\n    sasl.password: hush\n", 3,
+	assert_error("kafka:\n  options:\n    sasl.password: hush\n", 3,
 		     "kafka.options.sasl.password: a secret does not belong here; put it into the "
 		     "environment, as DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD");
 	assert_int_equal(read_text_with("", &flag, 1), 1);
-	assert_null(strstr(faults, "hush"));
+	assert_null(strstr(errors, "hush"));
 	setenv("DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD", "other", 1); /* it excuses no file */
 	assert_int_equal(read_text("kafka:\n  options:\n    sasl.password: hush\n"), 1);
 	unsetenv("DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD");
@@ -267,7 +267,7 @@ static void a_secret_of_the_broker_comes_from_the_environment_alone(void **state
 static void a_variable_does_not_hide_a_section_that_is_no_map(void **state)
 {
 	setenv("DRAFTMILL_DATABASE_CONNINFO", "dbname=x", 1);
-	assert_fault("database: postgres://me:hush@host\n", 1,
+	assert_error("database: postgres://me:hush@host\n", 1,
 		     "database: it is not a map, so environment variable "
 		     "DRAFTMILL_DATABASE_CONNINFO cannot set a key in it; change one of them");
 	assert_int_equal(read_text("database:\n"), 0);
@@ -279,11 +279,11 @@ static void an_empty_address_is_refused(void **state)
 {
 	setenv("DRAFTMILL_KAFKA_BROKERS", "", 1);
 	assert_int_equal(read_text(""), 1);
-	assert_string_equal(faults,
+	assert_string_equal(errors,
 			    "environment variable DRAFTMILL_KAFKA_BROKERS: kafka.brokers: an "
 			    "empty value does not fit; give a text\n");
 	unsetenv("DRAFTMILL_KAFKA_BROKERS");
-	assert_fault("kafka:\n  group: \"\"\n", 2,
+	assert_error("kafka:\n  group: \"\"\n", 2,
 		     "kafka.group: an empty value does not fit; give a text");
 }
 
@@ -291,40 +291,40 @@ static void unknown_keys_come_with_place_and_suggestion(void **state)
 {
 	const struct flag flag = {"worker.max_in_fligth", "5"};
 
-	assert_fault("log:\n  level: info\nkafka:\n  broker: x\n", 4,
+	assert_error("log:\n  level: info\nkafka:\n  broker: x\n", 4,
 		     "kafka.broker: unknown; did you mean brokers");
-	assert_fault("kafak:\n  x: 1\n", 1, "kafak: unknown; did you mean kafka");
-	assert_fault("providers:\n  local:\n    base_ulr: https://x\n", 3,
+	assert_error("kafak:\n  x: 1\n", 1, "kafak: unknown; did you mean kafka");
+	assert_error("providers:\n  local:\n    base_ulr: https://x\n", 3,
 		     "providers.local.base_ulr: unknown; did you mean base_url");
 	assert_int_equal(read_text_with("", &flag, 1), 1);
 	assert_string_equal(
-		faults,
+		errors,
 		"flag --worker.max_in_fligth: worker.max_in_fligth: unknown; did you mean worker.max_in_flight\n");
 	setenv("DRAFTMILL_KAFKA_BROKER", "x", 1);
 	assert_int_equal(read_text(""), 1);
-	assert_string_equal(faults, "environment variable DRAFTMILL_KAFKA_BROKER: unknown; did you "
+	assert_string_equal(errors, "environment variable DRAFTMILL_KAFKA_BROKER: unknown; did you "
 				    "mean DRAFTMILL_KAFKA_BROKERS\n");
 	unsetenv("DRAFTMILL_KAFKA_BROKER");
 }
 
 static void values_of_a_wrong_type_are_shown(void **state)
 {
-	assert_fault(
+	assert_error(
 		"worker:\n  max_in_flight: many\n", 2,
 		"worker.max_in_flight: \"many\" does not fit; give an integer from 1 to 8000 (jobs)");
-	assert_fault(
+	assert_error(
 		"worker:\n  max_in_flight: 0\n", 2,
 		"worker.max_in_flight: \"0\" does not fit; give an integer from 1 to 8000 (jobs)");
-	assert_fault("log:\n  level: loud\n", 2,
+	assert_error("log:\n  level: loud\n", 2,
 		     "log.level: \"loud\" does not fit; give debug, info, warn or error");
-	assert_fault("kafka:\n  brokers: [a, b]\n", 2,
+	assert_error("kafka:\n  brokers: [a, b]\n", 2,
 		     "kafka.brokers: this list does not fit; give a text");
-	assert_fault(
+	assert_error(
 		"worker:\n  lease_timeout_ms:\n", 2,
 		"worker.lease_timeout_ms: an empty value does not fit; give an integer from 1000 to 600000 (ms)");
-	assert_fault("kafka: here\n", 1, "kafka: a single value does not fit; give a map");
-	assert_fault("- a\n", 1, "give keys, as `kafka:`");
-	assert_fault(
+	assert_error("kafka: here\n", 1, "kafka: a single value does not fit; give a map");
+	assert_error("- a\n", 1, "give keys, as `kafka:`");
+	assert_error(
 		"models:\n  gpt-5.4:\n    id: x\n", 2,
 		"models.gpt-5.4: this name does not fit; give 1 to 40 characters of a-z 0-9 -");
 }
@@ -345,16 +345,16 @@ static void the_web_address_is_an_ip_and_a_port_or_off(void **state)
 		snprintf(text, sizeof(text), "metrics:\n  listen: \"%s\"\n", bad[i]);
 		assert_int_equal(read_text(text), 1);
 	}
-	assert_fault(
+	assert_error(
 		"metrics:\n  listen: here\n", 2,
 		"metrics.listen: \"here\" does not fit; give IP:PORT, as 127.0.0.1:9464 or [::1]:9464");
 }
 
 static void credentials_in_a_url_are_refused_and_not_shown(void **state)
 {
-	assert_fault("database: postgres://me:hunter2@x/y\n", 1,
+	assert_error("database: postgres://me:hunter2@x/y\n", 1,
 		     "database: a single value does not fit; give a map");
-	assert_fault(
+	assert_error(
 		"providers:\n  p:\n    base_url: https://me:hunter2@x.example/v1\n", 3,
 		"providers.p.base_url: a URL with a user in it is refused; let `key` say where the credential comes from");
 }
@@ -374,7 +374,7 @@ static void a_url_without_a_host_is_not_taken_for_another(void **state)
 
 	for (size_t i = 0; i < sizeof(url) / sizeof(*url); i++) {
 		snprintf(text, sizeof(text), "providers:\n  p:\n    base_url: %s\n", url[i]);
-		assert_fault(text, 3,
+		assert_error(text, 3,
 			     "providers.p.base_url: base_url is not an http or https URL with a "
 			     "host; write https://HOST/PATH");
 	}
@@ -384,9 +384,9 @@ static void a_model_has_a_known_provider_an_id_and_a_price(void **state)
 {
 	assert_int_equal(
 		read_text("providers:\n  openai: {}\nmodels:\n  m:\n    provider: opanai\n"), 3);
-	assert_non_null(strstr(faults, ":4: models.m.id: missing; "));
-	assert_non_null(strstr(faults, ":4: models.m.prices: missing; "));
-	assert_non_null(strstr(faults,
+	assert_non_null(strstr(errors, ":4: models.m.id: missing; "));
+	assert_non_null(strstr(errors, ":4: models.m.prices: missing; "));
+	assert_non_null(strstr(errors,
 			       ":5: models.m.provider: there is no provider \"opanai\"; did "
 			       "you mean openai\n"));
 }
@@ -407,14 +407,14 @@ static void a_row_asks_for_no_more_than_its_model_takes(void **state)
 	assert_int_equal(settings.model[0].retirement_ms,
 			 INT64_C(1826409600000)); /* date -d 2027-11-17Z +%s */
 	assert_int_equal(read_model_keys("    api: gemini\n    max_tokens_field: max_tokens\n"), 1);
-	assert_non_null(strstr(faults, ": models.drafting.max_tokens_field: the gemini API has "));
+	assert_non_null(strstr(errors, ": models.drafting.max_tokens_field: the gemini API has "));
 	assert_int_equal(read_model_keys("    api: gemini\n    thinking: 1024\n"), 0);
 	assert_true(str_is(settings.model[0].thinking, "1024"));
 	assert_int_equal(read_model_keys("    api: openai\n    thinking: 1024\n"), 1);
 	assert_non_null(
-		strstr(faults, ": models.drafting.thinking: the openai API does not know "));
+		strstr(errors, ": models.drafting.thinking: the openai API does not know "));
 	assert_int_equal(read_model_keys("    api: vertex\n"), 1);
-	assert_non_null(strstr(faults, "give openai, gemini or anthropic"));
+	assert_non_null(strstr(errors, "give openai, gemini or anthropic"));
 }
 
 /* ---- prices ---- */
@@ -463,15 +463,15 @@ static void implausible_prices_are_refused_with_their_unit(void **state)
 			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 0.0000025, output_usd_per_mtok: 1}\n"),
 		1);
 	assert_non_null(strstr(
-		faults, "models.m.prices[0].input_usd_per_mtok: \"0.0000025\" does not fit"));
+		errors, "models.m.prices[0].input_usd_per_mtok: \"0.0000025\" does not fit"));
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 0.000025, output_usd_per_mtok: 10001}\n"),
 		2);
-	assert_non_null(strstr(faults,
+	assert_non_null(strstr(errors,
 			       "models.m.prices[0].input_usd_per_mtok: \"0.000025\" does not fit; "
 			       "give a decimal from 0.001 to 10000 (USD per million tokens)\n"));
-	assert_non_null(strstr(faults,
+	assert_non_null(strstr(errors,
 			       "models.m.prices[0].output_usd_per_mtok: \"10001\" does not fit; "
 			       "give a decimal from 0.001 to 10000 (USD per million tokens)\n"));
 	assert_int_equal(
@@ -483,23 +483,23 @@ static void implausible_prices_are_refused_with_their_unit(void **state)
 static void price_rows_are_whole_and_in_order(void **state)
 {
 	assert_int_equal(read_prices("    - {valid_from: 2026-12-01, input_usd_per_mtok: 1}\n"), 1);
-	assert_non_null(strstr(faults, ":8: models.m.prices[0].output_usd_per_mtok: missing; "));
+	assert_non_null(strstr(errors, ":8: models.m.prices[0].output_usd_per_mtok: missing; "));
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 1, output_usd_per_mtok: 1}\n"
 			"    - {valid_from: 2026-11-30, input_usd_per_mtok: 1, output_usd_per_mtok: 1}\n"),
 		1);
-	assert_non_null(strstr(faults, ":9: models.m.prices[1]: it is out of order"));
+	assert_non_null(strstr(errors, ":9: models.m.prices[1]: it is out of order"));
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: soon, input_usd_per_mtok: 1, output_usd_per_mtok: 1}\n"),
 		1);
-	assert_non_null(strstr(faults, "\"soon\" does not fit; give a date, as 2026-12-01"));
+	assert_non_null(strstr(errors, "\"soon\" does not fit; give a date, as 2026-12-01"));
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: 2026-12-01, input_usd_per_mtokens: 1, output_usd_per_mtok: 1}\n"),
 		2);
-	assert_non_null(strstr(faults, "did you mean input_usd_per_mtok"));
+	assert_non_null(strstr(errors, "did you mean input_usd_per_mtok"));
 	assert_int_equal(read_prices("    - 3\n"), 1);
 }
 
@@ -537,7 +537,7 @@ int main(void)
 		TEST(flag_over_environment_over_file_over_default),
 		TEST(DRAFTMILL_CONFIG_names_the_file),
 		TEST(the_environment_sets_a_key_of_a_named_provider),
-		TEST(a_broken_file_is_one_fault),
+		TEST(a_broken_file_is_one_error),
 		TEST(OPENAI_BASE_URL_is_the_default_of_openai),
 		TEST(any_property_of_librdkafka_can_be_given),
 		TEST(paths_are_relative_to_the_file_or_the_working_directory),

@@ -26,10 +26,10 @@ static int free_arena(void **state)
 	return 0;
 }
 
-static const struct stakes_rule *read_rules(const char *text, int *n, struct faults *faults)
+static const struct stakes_rule *read_rules(const char *text, int *n, struct diagnostics *errors)
 {
-	*faults = (struct faults){.tell = NULL};
-	const struct profile *profile = profile_of_key(arena, "stakes_rules", text, faults);
+	*errors = (struct diagnostics){.report = NULL};
+	const struct profile *profile = profile_of_key(arena, "stakes_rules", text, errors);
 
 	*n = profile->n_stakes_rule;
 	return profile->stakes_rule;
@@ -39,7 +39,7 @@ static const struct stakes_rule *read_rules(const char *text, int *n, struct fau
 
 static void a_name_may_have_200_bytes(void **state)
 {
-	struct faults faults;
+	struct diagnostics errors;
 	int n;
 
 	for (int more = 0; more <= 1; more++) {
@@ -48,18 +48,18 @@ static void a_name_may_have_200_bytes(void **state)
 						 "\"one_of\":[\"a\"]}]",
 						 200 + more, 0)
 					    .p;
-		(void)read_rules(rules, &n, &faults);
-		assert_int_equal(faults.n, more);
+		(void)read_rules(rules, &n, &errors);
+		assert_int_equal(errors.n, more);
 	}
 	assert_string_equal(
-		faults.first.text,
+		errors.first.text,
 		"stakes_rules[0].variable: this text does not fit; give a text, at most 200 bytes");
 }
 
 static void an_invalid_rule_is_named_with_its_fix(void **state)
 {
 	static const struct {
-		const char *rules, *fault;
+		const char *rules, *error;
 	} cases[] = {
 		{"{}", "stakes_rules: this map does not fit; give a list of at most 20"},
 		{"[" RULE("\"one_of\":[\"a\"]") ",7]",
@@ -82,14 +82,14 @@ static void an_invalid_rule_is_named_with_its_fix(void **state)
 		{"[" RULE("\"one_of\":[\"a\",true]") "]",
 		 "stakes_rules[0].one_of[1]: true does not fit; give a text"},
 	};
-	struct faults faults;
+	struct diagnostics errors;
 	int n;
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		(void)read_rules(cases[i].rules, &n, &faults);
-		if (faults.n == 0 || !str_starts(str_c(faults.first.text), cases[i].fault))
-			fail_msg("%s: '%s', not '%s'", cases[i].rules, faults.first.text,
-				 cases[i].fault);
+		(void)read_rules(cases[i].rules, &n, &errors);
+		if (errors.n == 0 || !str_starts(str_c(errors.first.text), cases[i].error))
+			fail_msg("%s: '%s', not '%s'", cases[i].rules, errors.first.text,
+				 cases[i].error);
 	}
 }
 
@@ -101,12 +101,12 @@ static struct job settled(const char *rules, const char *value, enum stakes of_p
 	struct variable *v = arena_array(arena, struct variable, 1);
 	struct job job = {.spec.variable = v, .spec.n_variable = value != NULL};
 	struct profile p = {.stakes = of_profile};
-	struct faults faults;
+	struct diagnostics errors;
 
 	*v = (struct variable){STR_OF("v"), str_c(value)};
-	p.stakes_rule = read_rules(rules, &p.n_stakes_rule, &faults);
-	if (faults.n)
-		fail_msg("%s", faults.first.text);
+	p.stakes_rule = read_rules(rules, &p.n_stakes_rule, &errors);
+	if (errors.n)
+		fail_msg("%s", errors.first.text);
 	stakes_settle(&job, &p);
 	return job;
 }

@@ -373,7 +373,7 @@ static void open_profiles(void)
 		 dir, dir);
 	assert_int_equal(system(command), 0);
 	settings.directory = dir;
-	profiles = profiles_open(&settings, NULL, &(struct faults){.tell = NULL});
+	profiles = profiles_open(&settings, NULL, &(struct diagnostics){.report = NULL});
 	assert_non_null(profiles);
 	settings.directory = "config";
 	snprintf(command, sizeof(command), "rm -r %s", dir);
@@ -385,7 +385,7 @@ static int start_all(void **state)
 	a = arena_new();
 	fake_broker.refuse_offset = -1;
 	assert_true(settings_read(a, "config/draftmill.yaml", NULL, 0, &settings,
-				  &(struct faults){.tell = NULL}));
+				  &(struct diagnostics){.report = NULL}));
 	open_profiles();
 	if (database_start(state))
 		return 1;

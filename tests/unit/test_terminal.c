@@ -12,7 +12,7 @@ static void assert_filled(const char *json, const char *form, const char *want)
 	struct json *object;
 	struct err err = {""};
 
-	assert_int_equal(json_read(str_c(json), &object, &err), JSON_FINE);
+	assert_int_equal(json_read(str_c(json), &object, &err), JSON_OK);
 	terminal_fill(&term, object, form);
 	if (!str_is(buf_view(&term.text), want))
 		fail_msg("'%s', not '%s'", term.text.p, want);

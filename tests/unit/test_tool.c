@@ -14,13 +14,13 @@ struct world {
 	struct arena *a;
 	const struct tool *tool;
 	int n;
-	struct faults faults;
+	struct diagnostics errors;
 };
 
 static struct world tools(const char *text)
 {
 	struct world w = {.a = arena_new()};
-	const struct profile *profile = profile_of_key(w.a, "tools", text, &w.faults);
+	const struct profile *profile = profile_of_key(w.a, "tools", text, &w.errors);
 
 	w.tool = profile->tool;
 	w.n = profile->n_tool;
@@ -33,7 +33,7 @@ static void a_tool_of_a_profile(void **state)
 		tools("[{\"name\":\"c_tests\",\"command\":[\"{tools}/c_tests\",\"-Wall\"]},"
 		      "{\"name\":\"sums\",\"command\":[\"sums\"],\"timeout_ms\":500}]");
 
-	assert_int_equal(w.faults.n, 0);
+	assert_int_equal(w.errors.n, 0);
 	assert_int_equal(w.n, 2);
 	assert_true(str_is(w.tool[0].name, "c_tests"));
 	assert_int_equal(w.tool[0].n_command, 2);
@@ -79,8 +79,8 @@ static void a_wrong_tool_is_named(void **state)
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct world w = tools(cases[i].json);
-		assert_int_equal(w.faults.n, 1);
-		assert_string_equal(w.faults.first.text, cases[i].why);
+		assert_int_equal(w.errors.n, 1);
+		assert_string_equal(w.errors.first.text, cases[i].why);
 		arena_free(w.a);
 	}
 }

@@ -57,16 +57,16 @@ static void a_missing_topic_or_right_comes_with_its_command(void **state)
 	int n;
 	const struct topic_need *need = topics_needed(&s, &n);
 
-	assert_false(topics_fault(&s, need, TOPIC_THERE, &err));
-	assert_true(topics_fault(&s, need, TOPIC_MISSING, &err));
+	assert_false(topics_error(&s, need, TOPIC_THERE, &err));
+	assert_true(topics_error(&s, need, TOPIC_MISSING, &err));
 	assert_string_equal(err.text,
 			    "topic t.urgent is not there; run `draftmill topics --create`");
-	assert_true(topics_fault(&s, &need[2], TOPIC_DENIED, &err));
+	assert_true(topics_error(&s, &need[2], TOPIC_DENIED, &err));
 	assert_non_null(strstr(
 		err.text, "`kafka-acls --bootstrap-server b:1 --add --allow-principal User:NAME "
 			  "--operation Write --topic t.results`"));
 	s.n_option = 1;
-	topics_group_fault(&s, &err);
+	topics_group_error(&s, &err);
 	assert_non_null(strstr(err.text, "User:mill --operation Read --group g`"));
 	arena_free(a);
 }

@@ -15,7 +15,7 @@
 
 /* ---- refusals ---- */
 
-static void test_a_row_at_fault_is_refused_alone(void **state)
+static void test_a_bad_row_is_refused_alone(void **state)
 {
 	struct world w;
 	struct job_rows job[5];
@@ -187,7 +187,7 @@ static void test_a_conflicting_step_fences_the_worker(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_a_row_at_fault_is_refused_alone),
+		cmocka_unit_test(test_a_bad_row_is_refused_alone),
 		cmocka_unit_test(test_a_missing_month_stops_the_work_until_it_is_made),
 		cmocka_unit_test(test_a_dead_worker_stores_nothing),
 		cmocka_unit_test(test_a_worker_of_another_timeline_stores_nothing),

@@ -15,7 +15,7 @@
 /*
  * Appends one column of @n rows as an array. If all values are NULL the array is empty, and
  * unnest() pads it to the length of its neighbours. An integer that does not fit its type is
- * written so that the server refuses it (22P03), like any other fault of the data.
+ * written so that the server refuses it (22P03), like any other error of the data.
  */
 void row_array(struct buf *out, const struct column *, const void *const *row, int n);
 

@@ -220,16 +220,16 @@ static int spawn(struct child *c, const struct child_how *how, int in, int out, 
 						      POSIX_SPAWN_SETSIGMASK);
 	posix_spawnattr_setsigdefault(&attributes, &all);
 	posix_spawnattr_setsigmask(&attributes, &none);
-	int fault =
+	int error_no =
 		posix_spawnp(&c->pid, how->argv[0], &files, &attributes, (char *const *)how->argv,
 			     how->environment ? (char *const *)how->environment : environ);
 	if (in_3 >= 0)
 		close(in_3);
 	posix_spawn_file_actions_destroy(&files);
 	posix_spawnattr_destroy(&attributes);
-	if (fault)
+	if (error_no)
 		c->pid = 0;
-	return fault;
+	return error_no;
 }
 
 struct child *child_start(struct reactor *reactor, const struct child_how *how, child_fn *fn,
@@ -248,17 +248,17 @@ struct child *child_start(struct reactor *reactor, const struct child_how *how, 
 	int error = stream_open(&c->error, c, c->error_bytes, sizeof c->error_bytes);
 	c->error.keeps_front = true;
 	int in = out < 0 || error < 0 ? -1 : input_open(how->input);
-	int fault = in < 0 ? errno : spawn(c, how, in, out, error);
+	int error_no = in < 0 ? errno : spawn(c, how, in, out, error);
 	if (in >= 0)
 		close(in);
 	if (out >= 0)
 		close(out);
 	if (error >= 0)
 		close(error);
-	if (!fault && (c->pid_fd = pidfd_open(c->pid, 0)) < 0)
-		fault = errno;
-	if (fault) {
-		fail(c, "cannot be run: %s", strerror(fault));
+	if (!error_no && (c->pid_fd = pidfd_open(c->pid, 0)) < 0)
+		error_no = errno;
+	if (error_no) {
+		fail(c, "cannot be run: %s", strerror(error_no));
 		timer_start(c->limit, 0, 0);
 		return c;
 	}

@@ -13,7 +13,7 @@ static void run_json(struct arena *a, const void *args, const struct job_spec *s
 	struct json *value = NULL;
 	struct err err = {""};
 
-	if (json_read_exact(str_trim(checked->text), &value, &err) != JSON_FINE)
+	if (json_read_exact(str_trim(checked->text), &value, &err) != JSON_OK)
 		result_fail(out, arena_printf(a, "not one JSON value: %s", err.text).p);
 	json_free(value);
 }

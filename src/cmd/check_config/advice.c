@@ -27,11 +27,11 @@ static bool is_given(struct arena *a, const struct profiles *profiles, const str
 	return false;
 }
 
-/* A profile without samples, or with faulty ones, has nothing to compare with. */
+/* A profile without samples, or with invalid ones, has nothing to compare with. */
 static void note_variables(const struct profiles *profiles, const struct profile *profile,
-			   struct faults *notes)
+			   struct diagnostics *notes)
 {
-	struct faults unread = {.tell = NULL};
+	struct diagnostics unread = {.report = NULL};
 	struct arena *a = arena_new();
 	const struct sample *sample;
 	int n;
@@ -40,18 +40,19 @@ static void note_variables(const struct profiles *profiles, const struct profile
 		for (int i = 0; i < profile->n_stakes_rule; i++) {
 			struct suggest near = {.wanted = profile->stakes_rule[i].variable};
 			if (!is_given(a, profiles, sample, n, &near))
-				faults_add(notes, NULL,
-					   "profile %.*s: stakes_rules[%d].variable: no sample job "
-					   "gives \"%.*s\"; %s%.*s",
-					   STR_ARG(profile->name), i, STR_ARG(near.wanted),
-					   near.best.p ? "did you mean " : "add one that does",
-					   STR_ARG(near.best));
+				diagnostics_add(
+					notes, NULL,
+					"profile %.*s: stakes_rules[%d].variable: no sample job "
+					"gives \"%.*s\"; %s%.*s",
+					STR_ARG(profile->name), i, STR_ARG(near.wanted),
+					near.best.p ? "did you mean " : "add one that does",
+					STR_ARG(near.best));
 		}
 	}
 	arena_free(a);
 }
 
-static void note_unread_files(const struct settings *settings, struct faults *notes)
+static void note_unread_files(const struct settings *settings, struct diagnostics *notes)
 {
 	struct arena *a = arena_new();
 	const char *folder = file_path(a, settings->directory, "profiles");
@@ -61,13 +62,13 @@ static void note_unread_files(const struct settings *settings, struct faults *no
 
 	if (file_list(a, folder, ".yml", &name, &n, &err) == ST_OK)
 		for (int i = 0; i < n; i++)
-			faults_add(notes, file_path(a, folder, name[i]),
-				   "it is not read; let its name end in .yaml");
+			diagnostics_add(notes, file_path(a, folder, name[i]),
+					"it is not read; let its name end in .yaml");
 	arena_free(a);
 }
 
 void check_config_advise(const struct settings *settings, const struct profiles *profiles,
-			 struct faults *notes)
+			 struct diagnostics *notes)
 {
 	const struct profile *profile;
 
@@ -75,16 +76,18 @@ void check_config_advise(const struct settings *settings, const struct profiles 
 	for (int i = 0; (profile = profiles_at(profiles, i)); i++) {
 		const struct str name = profiles_name_at(profiles, i);
 		if (profile->mode == MODE_REFLECT)
-			faults_add(notes, NULL,
-				   "profile %.*s: in mode reflect the writer judges itself and "
-				   "overlooks its own mistakes; make another model the critic",
-				   STR_ARG(name));
+			diagnostics_add(
+				notes, NULL,
+				"profile %.*s: in mode reflect the writer judges itself and "
+				"overlooks its own mistakes; make another model the critic",
+				STR_ARG(name));
 		note_variables(profiles, profile, notes);
 		if (profile->mode == MODE_CRITIC_REFINER &&
 		    model_same(&profile->model[ROLE_CRITIC], &profile->model[ROLE_REFINER]))
-			faults_add(notes, NULL,
-				   "profile %.*s: models.refiner: the critic's model fixes what it "
-				   "then judges; leave the refiner out, and it is the generator's",
-				   STR_ARG(profile->name));
+			diagnostics_add(
+				notes, NULL,
+				"profile %.*s: models.refiner: the critic's model fixes what it "
+				"then judges; leave the refiner out, and it is the generator's",
+				STR_ARG(profile->name));
 	}
 }

@@ -12,7 +12,7 @@ enum { FLEX_PROBE_MS = 10000 }; /* a model without the tier says so at once */
 
 struct prober {
 	const struct settings *settings;
-	struct faults *faults;
+	struct diagnostics *errors;
 	struct arena *arena;
 	struct reactor *reactor;
 	struct client *models;
@@ -44,11 +44,11 @@ static void probe_ended(void *owner, enum sent sent, const struct http_response 
 		return;
 	if (is_flex && (response.class == RESPONSE_rejected ||
 			(response_is_answer(response.class) && !response.is_flex))) {
-		faults_add(prober->faults, NULL,
-			   "models.%.*s.tier: %.*s has no flex tier (%.*s); give standard",
-			   STR_ARG(probe->model->name), STR_ARG(probe->model->id),
-			   STR_ARG(response.detail.p ? response.detail
-						     : STR_OF("another tier answered")));
+		diagnostics_add(prober->errors, NULL,
+				"models.%.*s.tier: %.*s has no flex tier (%.*s); give standard",
+				STR_ARG(probe->model->name), STR_ARG(probe->model->id),
+				STR_ARG(response.detail.p ? response.detail
+							  : STR_OF("another tier answered")));
 		return;
 	}
 	prober->has_failed = !response_is_answer(response.class);
@@ -56,11 +56,11 @@ static void probe_ended(void *owner, enum sent sent, const struct http_response 
 		return;
 	const struct str how = http_status ? arena_printf(prober->arena, "HTTP %d", http_status)
 					   : str_c(prober->endpoint.url);
-	faults_add(prober->faults, NULL,
-		   "models.%.*s: a probe as %s failed (%s, %s): %.*s; check %s",
-		   STR_ARG(probe->model->name), role_names[probe->role],
-		   response_class_names[response.class], how.p, STR_ARG(response.detail),
-		   probe_setting(prober->arena, probe, response.class, http_status).p);
+	diagnostics_add(prober->errors, NULL,
+			"models.%.*s: a probe as %s failed (%s, %s): %.*s; check %s",
+			STR_ARG(probe->model->name), role_names[probe->role],
+			response_class_names[response.class], how.p, STR_ARG(response.detail),
+			probe_setting(prober->arena, probe, response.class, http_status).p);
 }
 
 /* Sends the call's probe and waits for it, unless an equal one was sent. */
@@ -154,10 +154,10 @@ static enum status check_provider(struct prober *prober, const struct profiles *
 
 struct probe_bill check_config_models(const struct settings *settings,
 				      const struct profiles *profiles, bool offline,
-				      struct faults *faults)
+				      struct diagnostics *errors)
 {
 	struct prober prober = {.settings = settings,
-				.faults = faults,
+				.errors = errors,
 				.arena = arena_new(),
 				.reactor = reactor_new()};
 	struct err err;
@@ -166,7 +166,7 @@ struct probe_bill check_config_models(const struct settings *settings,
 	for (int i = 0; i < settings->n_provider; i++) {
 		if (check_provider(&prober, profiles, &settings->provider[i], offline, &err) !=
 		    ST_OK)
-			faults_add(faults, NULL, "%s", err.text);
+			diagnostics_add(errors, NULL, "%s", err.text);
 		credential_close(prober.credential);
 		prober.credential = NULL;
 	}

@@ -178,10 +178,10 @@ int critic_test_run(const struct profiles *profiles, const struct profile *profi
 	}
 	struct critic_test test = {
 		.a = arena_new(), .profiles = profiles, .profile = profile, .term = term};
-	struct faults faults = {.tell = tell_fault, .owner = term};
+	struct diagnostics errors = {.report = tell_fault, .owner = term};
 	int exit_status = EXIT_DATA;
 
-	if (critic_test_read(test.a, profiles, profile, &test.text, &test.n, &faults)) {
+	if (critic_test_read(test.a, profiles, profile, &test.text, &test.n, &errors)) {
 		for (int i = 0; i < test.n; i++)
 			if (!test.text[i].category.p)
 				warn_of_failed_checks(&test, &test.text[i]);

@@ -144,19 +144,19 @@ const char *command_value(const struct command_line *line, const char *option)
 
 /* --- settings --- */
 
-static void print_fault(void *owner, const struct err *err)
+static void print_error(void *owner, const struct err *err)
 {
 	fprintf(stderr, "%s\n", err->text);
 }
 
-/* Returns false after it has printed the faults. */
+/* Returns false after it has printed the errors. */
 static bool read_settings(struct command_line *line)
 {
-	struct faults faults = {.tell = print_fault};
+	struct diagnostics errors = {.report = print_error};
 	enum log_level level;
 
 	if (!settings_read(line->a, line->config, line->flag, line->n_flag, &line->settings,
-			   &faults))
+			   &errors))
 		return false;
 	if (log_level_read(str_c(line->settings.log_level), &level))
 		log_set_level(level);
@@ -166,7 +166,7 @@ static bool read_settings(struct command_line *line)
 
 struct profiles *command_profiles(const struct command_line *line, const char *only)
 {
-	return profiles_open(&line->settings, only, &(struct faults){.tell = print_fault});
+	return profiles_open(&line->settings, only, &(struct diagnostics){.report = print_error});
 }
 
 struct pg *command_connect(const struct command *command, const struct command_line *line)
@@ -204,7 +204,7 @@ int command_print_json(const struct command *command, const struct command_line 
 	struct json *parsed;
 	struct err err;
 
-	if (json_read(answer, &parsed, &err) != JSON_FINE)
+	if (json_read(answer, &parsed, &err) != JSON_OK)
 		BUG("%s wrote no JSON: %s", command->name, err.text);
 
 	const int exit_status = command_print(command, line, parsed, put_text);

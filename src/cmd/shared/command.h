@@ -80,7 +80,7 @@ int command_run(const struct command *, int argc, char **argv);
 /* Returns the last value of an option, "" if the option takes none, or NULL if it is not given. */
 const char *command_value(const struct command_line *, const char *option);
 
-/* Reads the profiles, or prints their faults and returns NULL. If @only names a profile, the faults
+/* Reads the profiles, or prints their errors and returns NULL. If @only names a profile, the errors
  * of the others do not count. The caller frees the result with profiles_free(). */
 struct profiles *command_profiles(const struct command_line *, const char *only);
 

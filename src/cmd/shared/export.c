@@ -31,7 +31,7 @@ struct export
 	int64_t n_rows;
 	struct columns columns[N_GROUPS];
 	int n_columns;
-	struct err fault; /* empty: all rows are in the spool */
+	struct err error; /* empty: all rows are in the spool */
 };
 
 /* ---- collecting ---- */
@@ -50,7 +50,7 @@ static void add_column(struct export *export, enum group group, struct str key)
 	mem_grow(columns->key, columns->n, columns->cap);
 	columns->key[columns->n++] = arena_str(export->a, key);
 	if (++export->n_columns > COLUMNS_MAX)
-		(void)err_set(&export->fault, ST_DOWN, "over %d columns; export JSON lines",
+		(void)err_set(&export->error, ST_DOWN, "over %d columns; export JSON lines",
 			      COLUMNS_MAX);
 }
 
@@ -87,7 +87,7 @@ static void add_columns(struct export *export, const struct json *row)
 
 static void spool_failed(struct export *export)
 {
-	(void)err_set(&export->fault, ST_DOWN, "no room for the rows in /tmp: %s", strerror(errno));
+	(void)err_set(&export->error, ST_DOWN, "no room for the rows in /tmp: %s", strerror(errno));
 }
 
 struct export *export_new(enum export_format format)
@@ -119,7 +119,7 @@ void export_add(struct export *export, struct str json)
 	struct json *row;
 
 	export->n_rows++;
-	if (export->fault.text[0] || json_read(json, &row, &export->fault) != JSON_FINE)
+	if (export->error.text[0] || json_read(json, &row, &export->error) != JSON_OK)
 		return;
 	if (export->format == EXPORT_CSV)
 		add_columns(export, row);
@@ -202,10 +202,10 @@ enum status export_write(struct export *export, FILE *out, struct err *err)
 	size_t cap = 0;
 	struct json *row;
 
-	if (!export->fault.text[0] && fseeko(export->spool, 0, SEEK_SET) != 0)
+	if (!export->error.text[0] && fseeko(export->spool, 0, SEEK_SET) != 0)
 		spool_failed(export);
-	if (export->fault.text[0])
-		return err_set(err, ST_DOWN, "%s", export->fault.text);
+	if (export->error.text[0])
+		return err_set(err, ST_DOWN, "%s", export->error.text);
 	if (export->format == EXPORT_CSV) {
 		fputs("\xEF\xBB\xBF", out);
 		put_record(export, NULL, out);
@@ -215,7 +215,7 @@ enum status export_write(struct export *export, FILE *out, struct err *err)
 			fputs(line, out);
 			continue;
 		}
-		if (json_read(str_c(line), &row, err) != JSON_FINE)
+		if (json_read(str_c(line), &row, err) != JSON_OK)
 			BUG("a row that we wrote: %s", err->text);
 		put_record(export, row, out);
 		json_free(row);

@@ -30,8 +30,8 @@ struct jobfile {
 	struct columns columns;
 	struct buf columns_text;
 	enum status status;	   /* any other than ST_OK ends the file */
-	struct jobfile_line fault; /* the place and the reason of that status */
-	bool is_over;		   /* jobfile_next() has reported that fault */
+	struct jobfile_line error; /* the place and the reason of that status */
+	bool is_over;		   /* jobfile_next() has reported that error */
 };
 
 /* ---- the options ---- */
@@ -91,7 +91,7 @@ static bool is_delimiter(const char *text)
 	       (text[0] && !text[1] && (unsigned char)text[0] < 0x80 && !strchr("\"\r\n", text[0]));
 }
 
-static const char *option_fault(const struct jobfile_form *form)
+static const char *option_error(const struct jobfile_form *form)
 {
 	if (form->format && strcmp(form->format, "csv") != 0 && strcmp(form->format, "jsonl") != 0)
 		return "--format: takes csv or jsonl";
@@ -113,30 +113,30 @@ static const char *option_fault(const struct jobfile_form *form)
 enum status jobfile_check(const struct jobfile_form *form, const char *const *name, int n_name,
 			  struct err *err)
 {
-	const char *fault = option_fault(form);
+	const char *error = option_error(form);
 	int n_csv = 0;
 
 	for (int i = 0; i < n_name; i++)
 		n_csv += is_csv(form, name[i]);
-	if (!fault && n_csv == 0 &&
+	if (!error && n_csv == 0 &&
 	    (form->delimiter || form->encoding || form->n_map || form->columns || form->n_literal))
-		fault = "--delimiter, --encoding, --columns, --map and --literal are for CSV, "
+		error = "--delimiter, --encoding, --columns, --map and --literal are for CSV, "
 			"and no file is: say --format csv";
-	return fault ? err_set(err, ST_INVALID, "%s", fault) : ST_OK;
+	return error ? err_set(err, ST_INVALID, "%s", error) : ST_OK;
 }
 
 /* ---- results ---- */
 
-static enum jobfile_got faulty(struct jobfile_line *line, const char *fault, const char *why)
+static enum jobfile_got invalid(struct jobfile_line *line, const char *error, const char *why)
 {
-	line->fault = fault;
+	line->error = error;
 	(void)err_set(&line->why, ST_INVALID, "%s", why);
-	return JOBFILE_FAULTY;
+	return JOBFILE_INVALID;
 }
 
 static enum jobfile_got too_large(struct jobfile_line *line)
 {
-	return faulty(line, dead_names[DEAD_too_large], "over 1 MiB");
+	return invalid(line, dead_names[DEAD_too_large], "over 1 MiB");
 }
 
 static enum jobfile_got job_in(const struct jobfile *jobs, struct str text,
@@ -199,32 +199,32 @@ static enum status read_header(struct jobfile *jobs, struct csv_row *header)
 {
 	csv_free(jobs->csv);
 	jobs->csv = csv_new(jobs->file, jobs->encoding, jobs->delimiter, MESSAGE_BYTES_MAX);
-	enum status status = csv_next(jobs->csv, header, &jobs->fault.why);
+	enum status status = csv_next(jobs->csv, header, &jobs->error.why);
 
 	/* Some exports begin with a line "sep=;" for Excel. A NUL ends each of its two fields. */
 	if (status == ST_OK && str_eq(header->text, STR_OF("sep=\0\0")))
-		status = csv_next(jobs->csv, header, &jobs->fault.why);
+		status = csv_next(jobs->csv, header, &jobs->error.why);
 	return status;
 }
 
-/* The first pass reads the header and looks for faults of the whole file. */
+/* The first pass reads the header and looks for errors of the whole file. */
 static enum status check_file(struct jobfile *jobs, const struct jobfile_form *form)
 {
 	struct csv_row row;
 	enum status status = read_header(jobs, &row);
 
 	if (status == ST_OK)
-		status = columns_read(jobs->arena, &row, form, &jobs->columns, &jobs->fault.why);
+		status = columns_read(jobs->arena, &row, form, &jobs->columns, &jobs->error.why);
 	while (status == ST_OK && row.n_field) {
-		status = csv_next(jobs->csv, &row, &jobs->fault.why);
+		status = csv_next(jobs->csv, &row, &jobs->error.why);
 		if (status == ST_OK)
-			status = columns_check(&jobs->columns, &row, &jobs->fault.why);
+			status = columns_check(&jobs->columns, &row, &jobs->error.why);
 	}
 	if (status == ST_OK)
 		columns_tell(&jobs->columns, &jobs->columns_text);
-	jobs->fault.line_no = row.line_no;
+	jobs->error.line_no = row.line_no;
 	if (status == ST_INVALID)
-		err_at(&jobs->fault.why, "nothing of this file is sent: ");
+		err_at(&jobs->error.why, "nothing of this file is sent: ");
 	return status;
 }
 
@@ -237,7 +237,7 @@ static enum status open_csv(struct jobfile *jobs, const struct jobfile_form *for
 		start = 0;
 		jobs->copy = copy_of(jobs->file);
 		if (!jobs->copy)
-			return err_set(&jobs->fault.why, ST_DOWN,
+			return err_set(&jobs->error.why, ST_DOWN,
 				       "cannot make a temporary copy: %s", strerror(errno));
 		jobs->file = jobs->copy;
 	}
@@ -245,37 +245,37 @@ static enum status open_csv(struct jobfile *jobs, const struct jobfile_form *for
 	if (status != ST_OK)
 		return status;
 	if (fseeko(jobs->file, start, SEEK_SET) != 0)
-		return err_set(&jobs->fault.why, ST_DOWN, "%s", strerror(errno));
+		return err_set(&jobs->error.why, ST_DOWN, "%s", strerror(errno));
 	return read_header(jobs, &header);
 }
 
 static enum jobfile_got next_row(struct jobfile *jobs, struct jobfile_line *line)
 {
-	struct csv_row row = {.line_no = jobs->fault.line_no};
+	struct csv_row row = {.line_no = jobs->error.line_no};
 
 	/* Skip the rows of bare delimiters that spreadsheets write. They hold only NULs. */
 	do {
 		if (jobs->status == ST_OK)
-			jobs->status = csv_next(jobs->csv, &row, &jobs->fault.why);
+			jobs->status = csv_next(jobs->csv, &row, &jobs->error.why);
 	} while (jobs->status == ST_OK && row.n_field && row.text.n == (size_t)row.n_field);
 	line->line_no = row.line_no;
 	if (jobs->status != ST_OK) {
 		jobs->is_over = true;
-		line->why = jobs->fault.why;
-		line->fault = "refused";
-		return jobs->status == ST_DOWN ? JOBFILE_UNREAD : JOBFILE_FAULTY;
+		line->why = jobs->error.why;
+		line->error = "refused";
+		return jobs->status == ST_DOWN ? JOBFILE_UNREAD : JOBFILE_INVALID;
 	}
 	if (row.n_field == 0)
 		return JOBFILE_END;
 	if (row.has_stray_quote)
-		return faulty(line, "stray_quote",
-			      "a quote in a field that does not begin with one; "
-			      "quote the field and double the quotes in it");
+		return invalid(line, "stray_quote",
+			       "a quote in a field that does not begin with one; "
+			       "quote the field and double the quotes in it");
 	if (row.is_too_long)
 		return too_large(line);
 	buf_clear(&jobs->text);
 	if (columns_job(&jobs->columns, &row, &jobs->text, &line->why) != ST_OK)
-		return faulty(line, "ragged", line->why.text);
+		return invalid(line, "ragged", line->why.text);
 	return job_in(jobs, buf_view(&jobs->text), line);
 }
 

@@ -4,7 +4,7 @@
  * In JSON lines, each line that is not blank is a job. In CSV, the first row names the columns, and
  * each further row with a value is a job. config/README.md says what each column becomes.
  *
- * A CSV file is read twice. The first pass finds faults that make the whole file doubtful, such as
+ * A CSV file is read twice. The first pass finds errors that make the whole file doubtful, such as
  * a wrong encoding or an open quote. Such a file yields no job at all. A pipe is first copied to an
  * unnamed temporary file.
  */
@@ -57,22 +57,22 @@ enum status jobfile_check(const struct jobfile_form *, const char *const *name, 
 
 enum jobfile_got {
 	JOBFILE_JOB,
-	JOBFILE_FAULTY, /* a line, a row or the whole file is refused */
-	JOBFILE_UNREAD, /* an I/O error has stopped the reading */
+	JOBFILE_INVALID, /* a line, a row or the whole file is refused */
+	JOBFILE_UNREAD,	 /* an I/O error has stopped the reading */
 	JOBFILE_END
 };
 
 struct jobfile_line {
 	int64_t line_no;   /* where it begins, from 1 */
 	struct str text;   /* JOBFILE_JOB: the job; valid until the next call */
-	const char *fault; /* JOBFILE_FAULTY: the fault in one word */
-	struct err why;	   /* JOBFILE_FAULTY and JOBFILE_UNREAD: the fault in a sentence */
+	const char *error; /* JOBFILE_INVALID: the error in one word */
+	struct err why;	   /* JOBFILE_INVALID and JOBFILE_UNREAD: the error in a sentence */
 };
 
 struct jobfile;
 
 /* Borrows the file and the form, which must have passed jobfile_check(). It never fails:
- * jobfile_next() reports the faults. */
+ * jobfile_next() reports the errors. */
 struct jobfile *jobfile_open(FILE *, const char *name, const struct jobfile_form *);
 void jobfile_close(struct jobfile *);
 enum jobfile_got jobfile_next(struct jobfile *, struct jobfile_line *out);

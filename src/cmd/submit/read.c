@@ -6,7 +6,7 @@
  * duplicate, changed, or the next revision. Two runs that see the same jobs choose the same
  * revision, so the workers write it once.
  *
- * A faulty line is reported and skipped. If the database fails, all further jobs count as not
+ * An invalid line is reported and skipped. If the database fails, all further jobs count as not
  * delivered.
  */
 #include "submit.h"
@@ -367,13 +367,13 @@ static void read_file(struct reader *r, int file_no, FILE *file)
 
 	if (jobfile_columns(jobs).n)
 		submit_say(s, NULL, submit_file_name(s, file_no), jobfile_columns(jobs).p);
-	while ((got = jobfile_next(jobs, &line)) == JOBFILE_JOB || got == JOBFILE_FAULTY) {
+	while ((got = jobfile_next(jobs, &line)) == JOBFILE_JOB || got == JOBFILE_INVALID) {
 		s->counts->n_read++;
 		item.line_no = line.line_no;
 		if (got == JOBFILE_JOB)
 			take_line(r, &item, line.text);
 		else
-			refuse(s, &item, line.fault, line.why.text);
+			refuse(s, &item, line.error, line.why.text);
 		if (r->chunk.n == CHUNK_JOBS || arena_bytes(r->chunk.arena) > CHUNK_BYTES)
 			end_chunk(r);
 		submit_progress(s, r->done_bytes + jobfile_bytes(jobs), r->all_bytes, "%lld read",

@@ -110,7 +110,7 @@ struct submit {
 /* ST_INVALID: the profile or a file does not exist, or an option for CSV is wrong. */
 enum status submit_check(const struct submit_config *, struct err *) MUST_CHECK;
 
-/* Runs all steps. It reports its progress and each faulty line on stderr. ST_INVALID: a setting is
+/* Runs all steps. It reports its progress and each invalid line on stderr. ST_INVALID: a setting is
  * wrong. ST_DOWN: the database or /tmp has failed. In both cases nothing was sent. */
 enum status submit_run(const struct submit_config *, struct submit_counts *out,
 		       struct err *) MUST_CHECK;

@@ -25,14 +25,14 @@ struct verify {
 	int64_t oldest_month; /* the first job number of the oldest partition */
 	struct results results;
 
-	int64_t job_no; /* the job that faults are about now; ROW_NULL: none */
+	int64_t job_no; /* the job that errors are about now; ROW_NULL: none */
 	struct str id;
 	struct json_out out;
-	int64_t n_faults, n_rows, n_jobs, n_dead_letters, n_erased;
+	int64_t n_errors, n_rows, n_jobs, n_dead_letters, n_erased;
 };
 
-/* Adds a fault to the result. The owner is a struct verify. */
-audit_fault_fn verify_fault;
+/* Adds an error to the result. The owner is a struct verify. */
+audit_error_fn verify_error;
 
 /* Call the first before the database's snapshot begins, and the second after. */
 enum status results_begin(struct verify *, struct err *) MUST_CHECK;

@@ -62,14 +62,14 @@ static void take_record(void *owner, const struct record *m)
 	struct json *event = NULL;
 	struct err err;
 
-	if (!m->value.p || json_read(m->value, &event, &err) != JSON_FINE ||
+	if (!m->value.p || json_read(m->value, &event, &err) != JSON_OK ||
 	    !read_result(event, &e)) {
 		(void)err_set(
 			&err, ST_INVALID,
 			"the record in partition %d at offset %lld of %.*s is no event of a job",
 			(int)m->partition, (long long)m->offset, STR_ARG(m->topic));
 		if (!v->numbers)
-			verify_fault(v, ROW_NULL, outbox_table.name, err.text);
+			verify_error(v, ROW_NULL, outbox_table.name, err.text);
 	} else if (is_in_scope(v, event, e.job_no)) {
 		e.id = arena_str(v->arena, ask_text(json_get(event, "job"), "id"));
 		sha256(m->value, e.value_sha);
@@ -134,10 +134,10 @@ static void compare_event(struct verify *v, const struct audit_rows *rows, const
 	r->n_compared++;
 	if (!rows->n_job) {
 		v->id = e->id;
-		verify_fault(v, ROW_NULL, job_table.name,
+		verify_error(v, ROW_NULL, job_table.name,
 			     "the job is missing, but its result is on the topic");
 	} else if (!head || memcmp(head, e->head, SHA_BYTES) != 0) {
-		verify_fault(v, ROW_NULL, e->is_reviewed ? decision_table.name : outcome_table.name,
+		verify_error(v, ROW_NULL, e->is_reviewed ? decision_table.name : outcome_table.name,
 			     "the chain does not end in the head that is on the topic");
 	}
 	for (int i = 0; i < rows->n_outbox && !rows->n_erasure; i++) {
@@ -145,7 +145,7 @@ static void compare_event(struct verify *v, const struct audit_rows *rows, const
 			continue;
 		sha256(rows->outbox[i].payload, sha);
 		if (memcmp(sha, e->value_sha, SHA_BYTES) != 0)
-			verify_fault(v, ROW_NULL, outbox_table.name,
+			verify_error(v, ROW_NULL, outbox_table.name,
 				     "the event differs from the one on the topic");
 	}
 }
@@ -163,7 +163,7 @@ static void compare_early(struct verify *v, const struct audit_rows *rows, const
 		if (memcmp(sha, e->value_sha, SHA_BYTES) == 0)
 			return;
 	}
-	verify_fault(v, ROW_NULL, outbox_table.name,
+	verify_error(v, ROW_NULL, outbox_table.name,
 		     "an early event on the topic has no equal row");
 }
 
@@ -192,7 +192,7 @@ void results_compare(struct verify *v, const struct audit_rows *rows)
 		    sent->offset < end_of(r->after, r->n_after, sent->partition).low)
 			r->n_expired++;
 		else
-			verify_fault(v, ROW_NULL, sent_table.name,
+			verify_error(v, ROW_NULL, sent_table.name,
 				     "the result counts as sent, but it is not on the topic");
 	}
 }

@@ -14,11 +14,11 @@ EMBED(invariants_sql, "sql/invariants.sql");
 enum { SQL_BYTES_MAX = 64 << 10, TEXT_BYTES_MAX = 1024 };
 enum { FETCH_ROWS = 100 }; /* a row may have a megabyte */
 
-void verify_fault(void *owner, int64_t step_no, const char *table, const char *what)
+void verify_error(void *owner, int64_t step_no, const char *table, const char *what)
 {
 	struct verify *v = owner;
 
-	if (++v->n_faults > VERIFY_FAULTS_LISTED)
+	if (++v->n_errors > VERIFY_ERRORS_LISTED)
 		return;
 	json_open(&v->out, NULL, '{');
 	json_put_str(&v->out, "job_no",
@@ -235,7 +235,7 @@ static enum status check_job(struct verify *v, struct cursor cursor[N_TABLES], s
 	v->n_jobs += rows.n_job;
 	v->n_dead_letters += rows.n_dead_letter;
 	v->n_erased += rows.n_erasure;
-	audit_job(&rows, verify_fault, v);
+	audit_job(&rows, verify_error, v);
 	if (v->scope->cluster)
 		results_compare(v, &rows);
 	return ST_OK;
@@ -275,17 +275,17 @@ static enum status check_invariants(struct verify *v, struct err *err)
 	for (; status == ST_OK && has_row(&c); status = advance(v, &c, err)) {
 		v->job_no = pg_int(c.rows, c.next, 0);
 		v->id = pg_text(c.rows, c.next, 1);
-		verify_fault(v, pg_int(c.rows, c.next, 2), pg_text(c.rows, c.next, 3).p,
+		verify_error(v, pg_int(c.rows, c.next, 2), pg_text(c.rows, c.next, 3).p,
 			     pg_text(c.rows, c.next, 4).p);
 	}
 	pg_rows_free(c.rows);
-	if (status != ST_INVALID || !v->n_faults)
+	if (status != ST_INVALID || !v->n_errors)
 		return status;
-	/* A changed row can make the query fail. The faults that were found must still be told. */
+	/* A changed row can make the query fail. The errors that were found must still be told. */
 	v->job_no = ROW_NULL;
 	v->id = str_c(NULL);
 	err_at(err, "the invariants could not be checked: ");
-	verify_fault(v, ROW_NULL, NULL, err->text);
+	verify_error(v, ROW_NULL, NULL, err->text);
 	return pg_script(v->pg, "rollback to invariants", err);
 }
 
@@ -293,7 +293,7 @@ static enum status check_invariants(struct verify *v, struct err *err)
 
 static void put_counts(struct verify *v)
 {
-	json_put_int(&v->out, "n_faults", v->n_faults);
+	json_put_int(&v->out, "n_errors", v->n_errors);
 	json_put_int(&v->out, "n_rows", v->n_rows);
 	json_put_int(&v->out, "n_jobs", v->n_jobs);
 	json_put_int(&v->out, "n_dead_letters", v->n_dead_letters);
@@ -319,7 +319,7 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 			   .out = {.buf = &text}};
 
 	json_open(&v.out, NULL, '{');
-	json_open(&v.out, "faults", '[');
+	json_open(&v.out, "errors", '[');
 	enum status status = scope->cluster ? results_begin(&v, err) : ST_OK;
 	if (status == ST_OK)
 		status = pg_script(pg, begin_sql, err);
@@ -334,7 +334,7 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 	json_close(&v.out, ']');
 	put_counts(&v);
 	json_close(&v.out, '}');
-	if (status == ST_OK && json_read(buf_view(&text), out, err) != JSON_FINE)
+	if (status == ST_OK && json_read(buf_view(&text), out, err) != JSON_OK)
 		BUG("verify wrote no JSON: %s", err->text);
 	buf_release(&text);
 	free(v.results.event);
@@ -342,23 +342,23 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 	return status;
 }
 
-void verify_put_faults(const struct json *result, struct terminal *term)
+void verify_put_errors(const struct json *result, struct terminal *term)
 {
-	const struct json *faults = json_get(result, "faults");
-	const int64_t n_unlisted = ask_number(result, "n_faults") - (int64_t)json_size(faults);
+	const struct json *errors = json_get(result, "errors");
+	const int64_t n_unlisted = ask_number(result, "n_errors") - (int64_t)json_size(errors);
 
-	for (size_t i = 0; i < json_size(faults); i++) {
-		const struct json *fault = json_item(faults, i);
+	for (size_t i = 0; i < json_size(errors); i++) {
+		const struct json *error = json_item(errors, i);
 
-		if (ask_text(fault, "job_no").p)
-			terminal_fill(term, fault, "job {job_no}[ ({id})], ");
-		if (ask_number(fault, "step_no") != ROW_NULL)
-			terminal_fill(term, fault, "step {step_no}, ");
-		terminal_fill(term, fault, "[table {table}: ]{what}\n");
+		if (ask_text(error, "job_no").p)
+			terminal_fill(term, error, "job {job_no}[ ({id})], ");
+		if (ask_number(error, "step_no") != ROW_NULL)
+			terminal_fill(term, error, "step {step_no}, ");
+		terminal_fill(term, error, "[table {table}: ]{what}\n");
 	}
 	if (n_unlisted)
 		terminal_printf(
 			term,
-			"%lld more faults are not listed. Verify one batch or month at a time.\n",
+			"%lld more errors are not listed. Verify one batch or month at a time.\n",
 			(long long)n_unlisted);
 }

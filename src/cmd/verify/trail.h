@@ -22,23 +22,23 @@ struct verify_scope {
 	const char *results_topic;
 };
 
-enum { VERIFY_FAULTS_LISTED = 10000 }; /* further faults are only counted */
+enum { VERIFY_ERRORS_LISTED = 10000 }; /* further errors are only counted */
 
 /*
  * Gives one JSON object, which the caller frees:
  *
- *	faults      [{job_no, id, step_no, table, what}]; all but the last may be null
- *	n_faults, n_rows, n_jobs, n_dead_letters, n_erased
+ *	errors      [{job_no, id, step_no, table, what}]; all but the last may be null
+ *	n_errors, n_rows, n_jobs, n_dead_letters, n_erased
  *	results     with a cluster: {topic, n_events, n_expired}; expired events have left the topic
  *
- * A trail with faults still gives ST_OK. Any other status means that the database or the broker
+ * A trail with errors still gives ST_OK. Any other status means that the database or the broker
  * could not be read. The connection stays in a read-only transaction, so later queries see the rows
  * that were checked.
  */
 enum status verify_run(struct pg *, const struct verify_scope *, struct json **out,
 		       struct err *err) MUST_CHECK;
 
-/* Writes the faults of that object, one a line. */
-void verify_put_faults(const struct json *, struct terminal *);
+/* Writes the errors of that object, one a line. */
+void verify_put_errors(const struct json *, struct terminal *);
 
 #endif

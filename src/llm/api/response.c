@@ -320,7 +320,7 @@ void response_read(read_usage *usage, read_answer *answer, const struct http_res
 	if (!id.p)
 		id = http_header(http->headers, "request-id");
 	/* The exact reader accepts numbers of any size, such as Together's seed of 64 bits. */
-	bool is_json = json_read_exact(http->body, &root, &err) == JSON_FINE;
+	bool is_json = json_read_exact(http->body, &root, &err) == JSON_OK;
 	const struct str title = is_json ? str_c(NULL) : html_title(http->body);
 	const bool is_gemini = json_get(root, "modelVersion");
 	*out = (struct response){

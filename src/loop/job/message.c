@@ -219,7 +219,7 @@ static bool has_huge_number(const struct json *json)
 static enum dead_reason read_value(struct str value, struct json **doc, struct err *err)
 {
 	static const enum dead_reason reasons[] = {
-		[JSON_FINE] = DEAD_NONE,
+		[JSON_OK] = DEAD_NONE,
 		[JSON_EMPTY] = DEAD_empty,
 		[JSON_NOT_UTF8] = DEAD_not_utf8,
 		[JSON_NOT_JSON] = DEAD_not_json,
@@ -233,8 +233,8 @@ static enum dead_reason read_value(struct str value, struct json **doc, struct e
 	if (value.n > MESSAGE_BYTES_MAX)
 		return ERR_SET(err, DEAD_too_large, "%zu bytes, at most %d", value.n,
 			       MESSAGE_BYTES_MAX);
-	const enum json_fault fault = json_read_exact(value, doc, err);
-	if (fault == JSON_FINE && has_huge_number(*doc))
+	const enum json_error fault = json_read_exact(value, doc, err);
+	if (fault == JSON_OK && has_huge_number(*doc))
 		return ERR_SET(err, DEAD_not_json, "number out of range; send it as a string");
 	return reasons[fault];
 }
@@ -264,12 +264,12 @@ enum dead_reason message_read_members(struct arena *a, const struct field_row *r
 		[FIELD_MISSING_KEY] = DEAD_missing_field,
 		[FIELD_UNKNOWN_KEY] = DEAD_unknown_field,
 	};
-	struct faults faults = {0};
-	struct field_reader r = {.a = a, .faults = &faults, .is_message = true};
+	struct diagnostics errors = {0};
+	struct field_reader r = {.a = a, .errors = &errors, .is_message = true};
 
 	if (field_read(&r, rows, body, base))
 		return DEAD_NONE;
-	return ERR_SET(err, reasons[r.first_error], "%s", faults.first.text);
+	return ERR_SET(err, reasons[r.first_error], "%s", errors.first.text);
 }
 
 static bool read_job_no(struct field_reader *r, const struct field_row *row,

@@ -15,14 +15,14 @@ static const char ADDED[] = "the row was added";
 struct audit {
 	const struct audit_rows *rows;
 	const uint8_t *salt;
-	audit_fault_fn *fault;
+	audit_error_fn *error;
 	void *owner;
 };
 
 static void report(const struct audit *audit, int64_t step_no, const struct table *table,
 		   const char *what)
 {
-	audit->fault(audit->owner, step_no, table->name, what);
+	audit->error(audit->owner, step_no, table->name, what);
 }
 
 static void check_seal(const struct audit *audit, int64_t step_no, const struct table *table,
@@ -275,9 +275,9 @@ static void report_strays(const struct audit *audit)
 #undef X
 }
 
-void audit_job(const struct audit_rows *rows, audit_fault_fn *fault, void *owner)
+void audit_job(const struct audit_rows *rows, audit_error_fn *error, void *owner)
 {
-	struct audit audit = {.rows = rows, .fault = fault, .owner = owner};
+	struct audit audit = {.rows = rows, .error = error, .owner = owner};
 
 	if (rows->n_dead_letter)
 		check_dead_letter(&audit);

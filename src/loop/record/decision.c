@@ -88,7 +88,7 @@ static struct json *column_json(struct str column)
 	struct json *doc;
 	struct err err;
 
-	return column.p && json_read(column, &doc, &err) == JSON_FINE ? doc : NULL;
+	return column.p && json_read(column, &doc, &err) == JSON_OK ? doc : NULL;
 }
 
 struct answer decision_stored_text(struct arena *a, struct str body, struct str fields)

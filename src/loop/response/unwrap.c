@@ -52,7 +52,7 @@ static size_t start_of(struct str response)
 		if (response.p[at] != '{')
 			continue;
 		if (json_read_first(str_sub(response, at, response.n), &object, &n, &err) !=
-		    JSON_FINE)
+		    JSON_OK)
 			return start;
 		json_free(object);
 		if (at + n >= start)
@@ -82,7 +82,7 @@ static bool find_object(struct str response, struct json **object, struct str *t
 			continue;
 		}
 		struct str rest = str_sub(response, at, response.n);
-		if (json_read_first(rest, object, &text->n, err) != JSON_FINE) {
+		if (json_read_first(rest, object, &text->n, err) != JSON_OK) {
 			*object = NULL;
 			err_at(err, "not a valid JSON object, from byte %zu on: ", at);
 			return false;
@@ -105,7 +105,7 @@ bool unwrap_object(struct str response, struct json **object, struct str *text, 
 		return ERR_SET(err, false, "the response is not UTF-8 text");
 	*text = str_trim(response);
 	*shape = SHAPE_whole;
-	if (str_starts(*text, "{") && json_read_sent(*text, object, err) == JSON_FINE)
+	if (str_starts(*text, "{") && json_read_sent(*text, object, err) == JSON_OK)
 		return true;
 	*object = NULL;
 	if (!find_object(response, object, text, &has_reasoning, err)) {

@@ -16,7 +16,7 @@ void review_show_next(struct ui_request *, int status, const char *after, const 
 /* Says who decided the review, or why it is closed. Returns NULL if it is open. */
 const char *review_status_text(struct ui_request *, const struct job_view *);
 
-/* Returns the value of the field `override` by which a person accepts exactly these hard faults. */
+/* Returns the value of the field `override` by which a person accepts exactly these hard errors. */
 const char *review_override_token(struct ui_request *, struct failed_checks, struct str text);
 
 /* ---- review_history.c ---- */

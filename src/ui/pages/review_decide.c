@@ -2,7 +2,7 @@
  * ui/pages/review_decide.c - takes a decision, checks an edit as it is typed, and undoes.
  *
  * The SQL function decide() has the rule. The web UI adds two guards against accidents: consent holds
- * only for the faults that the person saw, and nobody decides twice within half a second. When a
+ * only for the errors that the person saw, and nobody decides twice within half a second. When a
  * form is turned down, the new page still holds what the person wrote.
  */
 #include "review.h"

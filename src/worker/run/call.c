@@ -378,9 +378,9 @@ static void heed_health(struct run_call *c)
 		return;
 	c->probe_no = 0;
 	if (culprit == CULPRIT_MODEL || c->run->is_trial ||
-	    !retry_may_be_own_fault(c->last.response.class))
+	    !retry_may_be_request_error(c->last.response.class))
 		retry_without_charge(c);
-	else if (++c->n_own_faults < ATTEMPTS_MAX)
+	else if (++c->n_request_errors < ATTEMPTS_MAX)
 		retry(c);
 	else
 		feed(c);
@@ -441,7 +441,7 @@ static void failed(struct run_call *c)
 	struct run *r = c->run;
 	const struct response *response = &c->last.response;
 	const int status = c->last.http.status;
-	const bool is_suspect = retry_may_be_own_fault(response->class);
+	const bool is_suspect = retry_may_be_request_error(response->class);
 	struct attempt_row failure = attempt_of(response_class_names[response->class]);
 
 	c->has_new_key = status == HTTP_UNAUTHORIZED &&
@@ -455,8 +455,9 @@ static void failed(struct run_call *c)
 	r->is_trial = false;
 
 	/* A job's three attempts are counted in memory, so the waits between them must be short. */
-	const int64_t wait_ms = retry_wait_ms(is_suspect ? c->n_own_faults + 1 : r->tried.n_failed,
-					      response->retry_after_ms, arc4random());
+	const int64_t wait_ms =
+		retry_wait_ms(is_suspect ? c->n_request_errors + 1 : r->tried.n_failed,
+			      response->retry_after_ms, arc4random());
 	c->again_mono_ms = clock_mono_ms() + (is_suspect ? MIN(wait_ms, LONG_WAIT_MS) : wait_ms);
 	if (r->stop == STOP_NONE && run_has_expired(r, c->last.at_ms + response->retry_after_ms))
 		r->stop = STOP_expired;

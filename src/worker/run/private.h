@@ -125,7 +125,7 @@ struct run_call {
 	struct loop_input last;	  /* how its last attempt ended */
 	int64_t active_before_ms; /* the job's active time before that attempt */
 	int64_t probe_no;	  /* the probe that will judge that attempt; 0: it waits for none */
-	int n_own_faults;	  /* failures whose probe was answered */
+	int n_request_errors;	  /* failures whose probe was answered */
 	int n_maybe_billed;
 	bool is_in_streak;
 	bool has_new_key;	   /* its key was refused, and another one is there or will come */
@@ -147,7 +147,7 @@ struct tried {
 	int attempt_no; /* of the last row; 0: there is none */
 	int n_failed;
 	int n_overloads; /* the failures that were a rate limit or an overload */
-	/* The Unix time of the first failure that may be the job's own fault, or 0. */
+	/* The Unix time of the first failure that may be caused by the request, or 0. */
 	int64_t suspect_since_ms;
 };
 
@@ -206,7 +206,7 @@ void run_weigh(struct run *);
 bool run_may_grow(struct run *);
 /* Calls the function once, after the jobs that are already due. */
 void run_next_turn(struct run *, run_fn *);
-/* Put these around code that a faulty message or job could crash. See worker/crash_note.h. */
+/* Put these around code that a bad message or job could crash. See worker/crash_note.h. */
 void run_begin_processing(const struct run *);
 void run_end_processing(const struct run *);
 /* Feeds r->input to the loop and fills r->out and r->rows. Call run_begin_processing() first. */
@@ -258,7 +258,7 @@ bool health_is_sound(const struct run *, const struct service *, const struct ca
  * the key is absent, the call may be sent, perhaps as a trial. */
 struct str health_admit(struct run *, const struct call *);
 void health_answered(const struct run_call *);
-/* Counts a failure that may be the job's own fault. */
+/* Counts a failure that may be caused by the request. */
 void health_failed(struct run_call *, const struct response *, int http_status);
 /* Returns the number of the next probe with the call's parameters. calls_heed_health() follows. */
 int64_t health_ask_probe(const struct run_call *, int64_t delay_ms);

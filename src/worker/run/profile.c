@@ -125,19 +125,19 @@ void fits_held(const struct runs *runs, struct buf *keys)
 			buf_printf(keys, "%s\n", fit->key.p);
 }
 
-static void log_fault(void *owner, const struct err *err)
+static void log_profile_error(void *owner, const struct err *err)
 {
 	log_error("profiles_rejected", L_STR("reason", err->text));
 }
 
 void runs_follow_files(struct runs *runs)
 {
-	struct faults faults = {.tell = log_fault};
+	struct diagnostics errors = {.report = log_profile_error};
 
-	if (!profiles_refresh(runs->config.profiles, &faults))
+	if (!profiles_refresh(runs->config.profiles, &errors))
 		return;
-	metrics_set(runs->config.metrics, profile_errors, faults.n, 0);
-	if (faults.n)
+	metrics_set(runs->config.metrics, profile_errors, errors.n, 0);
+	if (errors.n)
 		return;
 	log_info("profiles_reloaded", L_STR("folder", runs->config.settings->directory));
 	for (struct fit *fit = runs->fits; fit; fit = fit->next)

@@ -187,7 +187,7 @@ static struct tried tried_of(const struct orphan_job *o, int call_no)
 		tried.attempt_no = (int)t->attempt_no;
 		tried.n_failed += class < N_RESPONSE_CLASSES;
 		tried.n_overloads += class == RESPONSE_rate_limited || class == RESPONSE_overloaded;
-		if (!tried.suspect_since_ms && retry_may_be_own_fault(class))
+		if (!tried.suspect_since_ms && retry_may_be_request_error(class))
 			tried.suspect_since_ms = t->at_ms;
 	}
 	return tried;

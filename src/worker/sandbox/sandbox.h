@@ -19,7 +19,7 @@ int sandbox_at_once(void);
 void sandbox_how(struct arena *a, const struct settings *, const struct tool *,
 		 struct child_how *out);
 
-/* Runs the tool on an empty text and waits. ST_INVALID: *err names the fault and the fix. */
+/* Runs the tool on an empty text and waits. ST_INVALID: *err names the error and the fix. */
 enum status sandbox_try(const struct settings *, const struct tool *, struct err *err) MUST_CHECK;
 
 #endif
