@@ -27,7 +27,7 @@ struct csv_row {
 	bool has_stray_quote;
 };
 
-/* Borrows the file and @encoding, which decode_knows() must accept. */
+/* Borrows the file and @encoding, which decode_supports() must accept. */
 struct csv *csv_new(FILE *, const char *encoding, char delimiter, size_t row_bytes_max);
 void csv_free(struct csv *); /* NULL is fine */
 

@@ -13,8 +13,8 @@
 
 struct decode;
 
-bool decode_knows(const char *encoding);
-/* decode_knows() must accept @encoding. Both arguments are borrowed until decode_free(). */
+bool decode_supports(const char *encoding);
+/* decode_supports() must accept @encoding. Both arguments are borrowed until decode_free(). */
 struct decode *decode_new(FILE *, const char *encoding);
 void decode_free(struct decode *); /* NULL is fine */
 

@@ -46,7 +46,7 @@ enum json_error json_read(struct str text, struct json **out, struct err *err) M
 enum { JSON_VALUES_MAX = 10000 };
 
 /* Like json_read(), with the limit. */
-enum json_error json_read_sent(struct str text, struct json **out, struct err *err) MUST_CHECK;
+enum json_error json_read_untrusted(struct str text, struct json **out, struct err *err) MUST_CHECK;
 /* Reads the value at the start of @text. *n is its length, with the white space around it. */
 enum json_error json_read_first(struct str text, struct json **out, size_t *n,
 				struct err *err) MUST_CHECK;

@@ -13,9 +13,9 @@ struct range {
 };
 
 /* @range must be an array, not a pointer, and in ascending order. */
-#define IS_IN(c, range) range_holds((c), (range), sizeof(range) / sizeof((range)[0]))
+#define IS_IN(c, range) range_contains((c), (range), sizeof(range) / sizeof((range)[0]))
 
-static inline bool range_holds(int32_t c, const struct range *range, size_t n)
+static inline bool range_contains(int32_t c, const struct range *range, size_t n)
 {
 	for (size_t i = 0; i < n && c >= range[i].first; i++) {
 		if (c <= range[i].last)

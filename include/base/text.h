@@ -44,7 +44,7 @@ int64_t text_graphemes(struct str);
 /* Returns the end of the grapheme that begins at @at, which must be less than s.n. */
 size_t text_grapheme_end(struct str s, size_t at);
 /* A quick test. True: a grapheme surely ends between the two code points. False: it may not. */
-bool text_apart(int32_t before, int32_t c);
+bool text_is_sure_break(int32_t before, int32_t c);
 
 /* Counts runs of letters, combining marks and digits. An apostrophe or hyphen joins two runs. In
  * scripts without spaces (Han, kana, Thai, Lao, Khmer, Myanmar) each grapheme counts as a word,
@@ -58,7 +58,7 @@ bool text_in_word(struct str, size_t at);
 /* Removes white space of any script from both ends. */
 struct str text_trim(struct str);
 /* Removes white space inside the text next to Han or kana: "5 月" becomes "5月". */
-struct str text_close_cjk(struct arena *, struct str);
+struct str text_remove_cjk_spaces(struct arena *, struct str);
 /* Lowers each letter by itself, without the rule for a final sigma. Only U+0130 becomes two code
  * points. */
 struct str text_lower(struct arena *, struct str);
@@ -75,10 +75,10 @@ struct str text_fold(struct arena *, struct str);
  * that runs out. */
 struct str text_fold_within(struct arena *, struct str, int64_t *slow_bytes);
 /* Folds the text and removes all white space. */
-struct str text_bare(struct arena *, struct str);
+struct str text_fold_compact(struct arena *, struct str);
 /* Makes the form in which we ask whether a text has changed: NFC, trimmed, and with one space for
  * each run of white space. It skips NFC if the text has over 64 KiB of slow characters. */
-struct str text_squeeze(struct arena *, struct str);
+struct str text_normalize(struct arena *, struct str);
 
 /*
  * Maps @n non-empty spans of @folded, which is fold(@text), back to the graphemes of @text that

@@ -61,7 +61,7 @@ struct checked {
 	struct facts *facts; /* see check/entity/facts.h; if NULL, the job spec alone gives them */
 	int64_t extra_work;  /* allowed beyond CHECK_WORK_MAX, where no other job waits */
 
-	/* The text after text_fold(), and that after text_close_cjk(). Each is made on demand. */
+	/* The text after text_fold(), and that after text_remove_cjk_spaces(). Each is made on demand. */
 	struct str folded, closed;
 	int64_t work;	  /* done so far */
 	int64_t n_walked; /* bytes passed to map spans from `folded` back to `text` */

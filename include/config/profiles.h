@@ -38,12 +38,12 @@ const struct profile *profiles_at(const struct profiles *, int i);
 struct str profiles_name_at(const struct profiles *, int i);
 
 /* Gives all jobs the arm of this name, in each profile that has it. ST_INVALID: none has it. */
-enum status profiles_take_arm(struct profiles *, struct str arm, struct err *err) MUST_CHECK;
+enum status profiles_select_arm(struct profiles *, struct str arm, struct err *err) MUST_CHECK;
 
 /* Whether an entry of profiles_at() may call this model of the settings. */
 bool profiles_use(const struct profiles *, const struct model *);
 /* Adds to *err, an error of this model's provider, the first profile that needs the model. */
-void profiles_name_user(const struct profiles *, const struct model *, struct err *err);
+void profiles_annotate_error(const struct profiles *, const struct model *, struct err *err);
 
 /* Whether a profile file has had a tool with this very command since profiles_open(). */
 bool profiles_allow_tool(const struct profiles *, const struct tool *);

@@ -76,7 +76,7 @@ const struct model *settings_model(const struct settings *, struct str name);
 const struct model *settings_fallback(const struct settings *, const struct model *named);
 
 /* Whether @model is the settings' model of that name, or its fallback. */
-bool settings_may_ask(const struct settings *, const struct model *named,
-		      const struct model *model);
+bool settings_may_call(const struct settings *, const struct model *named,
+		       const struct model *model);
 
 #endif

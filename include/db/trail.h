@@ -25,7 +25,7 @@ enum stored {
 };
 
 /* The details of an answer. They are borrowed for the callback. */
-struct stored_why {
+struct stored_detail {
 	int64_t first_job_no;	      /* CONFLICT, DUPLICATE: the job that has the identity */
 	uint8_t first_sha[SHA_BYTES]; /* CONFLICT: the hash of that job's content */
 	struct str canceled_in;	      /* the batch in which that job was canceled, or absent */
@@ -35,7 +35,7 @@ struct stored_why {
 };
 
 /* Runs once for each write, from the event loop. It never runs inside the call that queued it. */
-typedef void stored_fn(void *owner, enum stored, const struct stored_why *why);
+typedef void stored_fn(void *owner, enum stored, const struct stored_detail *why);
 
 struct trail_events {
 	/* The worker was declared dead. Nothing more will be stored. */
@@ -94,7 +94,7 @@ void trail_attempt(struct trail *, const struct attempt_row *, stored_fn *, void
 struct parking {
 	int64_t job_no, worker_id;
 	struct str reason;
-	struct str key;	      /* what it waits on, not empty; see fleet_events.held */
+	struct str key;	      /* what it waits on, not empty; see fleet_events.blocked_keys */
 	int64_t until_ms;     /* Unix time; it resumes no sooner */
 	int64_t not_after_ms; /* Unix time; then it is taken over in any case. ROW_NULL: never */
 };

@@ -27,7 +27,7 @@ void cluster_close(struct cluster *); /* NULL is fine */
 enum status cluster_id(struct cluster *, const char **id, struct err *err) MUST_CHECK;
 
 /* A topic is denied if this user has no right to it. */
-enum topic_state { TOPIC_MISSING, TOPIC_DENIED, TOPIC_THERE };
+enum topic_state { TOPIC_MISSING, TOPIC_DENIED, TOPIC_EXISTS };
 struct topic {
 	enum topic_state state;
 	int n_partitions, n_replicas;

@@ -39,6 +39,6 @@ bool kafka_option_bug(const struct kafka_option *, struct err *out);
 
 /* Returns the fix for an error message of librdkafka about login, TLS, address, rights or size.
  * Returns "" if it knows none. */
-const char *kafka_fix(const char *text);
+const char *kafka_error_hint(const char *text);
 
 #endif

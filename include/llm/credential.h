@@ -30,7 +30,7 @@ enum status credential_open(struct reactor *, const struct provider *, bool wait
 enum status credential_check(const struct provider *, struct err *err) MUST_CHECK;
 
 /* Adds a reference. Each reference needs a credential_close(), which accepts NULL. */
-struct credential *credential_hold(struct credential *);
+struct credential *credential_ref(struct credential *);
 void credential_close(struct credential *);
 
 /* False while the command is fetching a key that calls must wait for. Ask again soon. */
@@ -38,7 +38,7 @@ bool credential_ready(const struct credential *);
 
 /* Lends the current secrets to @endpoint. Call it before each post, because a renewal overwrites
  * them. Returns the key's number, which rises with each new key. */
-int credential_put(struct credential *, struct endpoint *endpoint);
+int credential_apply(struct credential *, struct endpoint *endpoint);
 
 /*
  * Reports that the provider refused the key with this number. True: a newer key exists or is on its

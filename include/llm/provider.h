@@ -40,7 +40,7 @@ struct provider {
 enum status provider_check(const struct provider *, struct err *err) MUST_CHECK;
 
 /*
- * Makes the endpoint of a model at its provider, in @a. credential_put() adds the secrets.
+ * Makes the endpoint of a model at its provider, in @a. credential_apply() adds the secrets.
  * ST_INVALID: the provider is NULL, or one of its files cannot be read; *err names the setting.
  */
 enum status provider_endpoint(const struct provider *, struct arena *a, const struct model *,

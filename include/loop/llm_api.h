@@ -35,7 +35,7 @@ struct llm_api {
 	unsigned schema_modes;	   /* a set of 1 << enum schema_mode */
 	int64_t temperature_max_milli;
 	bool has_flex;
-	bool thinking_bars_temperature; /* unless `thinking` is "none" */
+	bool thinking_excludes_temperature; /* unless `thinking` is "none" */
 
 	/* Appends the body of a request. It asks for structured output as schema_mode says. */
 	void (*request)(const struct model *, const struct prompt *, int64_t max_output_tokens,

@@ -65,9 +65,10 @@ struct draft {
 	int64_t score;		     /* of its latest valid critique; -1: none yet */
 	const struct change *change; /* against the draft `from` */
 	int n_change;
-	bool rewritten;			 /* it was made by a whole new text, not by edits */
-	int64_t confidence_permille;	 /* the generator's own; -1: none was given */
-	uint8_t squeezed_sha[SHA_BYTES]; /* of text_squeeze(), to notice when a draft comes back */
+	bool rewritten;		     /* it was made by a whole new text, not by edits */
+	int64_t confidence_permille; /* the generator's own; -1: none was given */
+	uint8_t squeezed_sha
+		[SHA_BYTES]; /* of text_normalize(), to notice when a draft comes back */
 };
 
 /* A first draft, not checked yet. It borrows from the answer. */

@@ -74,9 +74,9 @@ struct refusal {
 	struct str key;	    /* borrowed until the next turn */
 };
 /* Refuses a bill that would not fit even if all open requests cost nothing. The cap then counts as
- * reached, and the key is held until the bill fits. */
+ * reached, and the key is blocked until the bill fits. */
 struct refusal spend_refuses(struct spend *, struct bill);
-/* Writes the held keys, one a line. */
-void spend_held(const struct spend *, struct buf *keys);
+/* Writes the blocked keys, one a line. */
+void spend_blocked_keys(const struct spend *, struct buf *keys);
 
 #endif

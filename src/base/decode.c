@@ -30,7 +30,7 @@ static iconv_t open_strict(const char *encoding)
 	return iconv_open("UTF-8", encoding);
 }
 
-bool decode_knows(const char *encoding)
+bool decode_supports(const char *encoding)
 {
 	iconv_t probe = open_strict(encoding);
 

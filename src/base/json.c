@@ -54,7 +54,7 @@ enum json_error json_read(struct str text, struct json **out, struct err *err)
 	return read_upto(text, INT32_MAX, false, out, NULL, err);
 }
 
-enum json_error json_read_sent(struct str text, struct json **out, struct err *err)
+enum json_error json_read_untrusted(struct str text, struct json **out, struct err *err)
 {
 	return read_upto(text, JSON_VALUES_MAX, false, out, NULL, err);
 }

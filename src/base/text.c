@@ -95,7 +95,7 @@ bool text_is_among(int32_t c, const char *set)
 	return utf8proc_encode_char(c, (utf8proc_uint8_t *)one) > 0 && strstr(set, one);
 }
 
-bool text_apart(int32_t before, int32_t c)
+bool text_is_sure_break(int32_t before, int32_t c)
 {
 	if ((before | c) < 0x80)
 		return before != '\r';
@@ -108,7 +108,8 @@ size_t text_grapheme_end(struct str s, size_t at)
 
 	before = text_next(s, &at);
 	for (size_t end = at; (c = text_next(s, &end)) >= 0; at = end, before = c) {
-		if (text_apart(before, c) || utf8proc_grapheme_break_stateful(before, c, &state))
+		if (text_is_sure_break(before, c) ||
+		    utf8proc_grapheme_break_stateful(before, c, &state))
 			break;
 	}
 	return at;

@@ -267,7 +267,7 @@ struct str text_fold(struct arena *a, struct str s)
 	return text_fold_within(a, s, NULL);
 }
 
-struct str text_squeeze(struct arena *a, struct str s)
+struct str text_normalize(struct arena *a, struct str s)
 {
 	int64_t slow_bytes = SQUEEZE_SLOW_BYTES;
 	struct str composed = map(a, s, UTF8PROC_STABLE | UTF8PROC_COMPOSE, NULL, &slow_bytes);
@@ -275,7 +275,7 @@ struct str text_squeeze(struct arena *a, struct str s)
 	return replace_space(composed.p ? composed : arena_str(a, s), " ");
 }
 
-struct str text_bare(struct arena *a, struct str s)
+struct str text_fold_compact(struct arena *a, struct str s)
 {
 	return replace_space(text_fold(a, s), "");
 }
@@ -286,7 +286,7 @@ static bool is_cjk(int32_t c)
 	return c >= 0x2E80 && !(c >= 0xA9E0 && c <= 0xAA7F) && is_unspaced(c);
 }
 
-struct str text_close_cjk(struct arena *a, struct str s)
+struct str text_remove_cjk_spaces(struct arena *a, struct str s)
 {
 	struct buf closed = BUF(s.n + 1);
 	int32_t before = -1;

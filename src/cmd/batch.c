@@ -5,7 +5,7 @@
 #include "cmd/shared/command.h"
 
 #include "base/decimal.h"
-#include "db/ask.h"
+#include "db/query.h"
 #include "loop/row.h"
 #include "loop/stop_reason.h"
 
@@ -33,16 +33,16 @@ static const char change_sql[] = "select draftmill.change_batch($1, $2, $3, $4)"
 /* The name comes last, because it may have any width. */
 static void put_row(struct terminal *term, const struct json *batch)
 {
-	const int64_t n_jobs = ask_number(batch, "n_jobs"), n_done = ask_number(batch, "n_done");
+	const int64_t n_jobs = member_int(batch, "n_jobs"), n_done = member_int(batch, "n_done");
 
-	if (str_is(ask_text(batch, "state"), "running") && n_done == n_jobs)
+	if (str_is(member_str(batch, "state"), "running") && n_done == n_jobs)
 		terminal_printf(term, "%-9s", n_jobs > 0 ? "done" : "empty");
 	else
 		terminal_fill(term, batch, "{state:-9}");
 	terminal_fill(term, batch, " {n_done:8} {n_jobs:8}");
 	if (n_done > 0)
 		terminal_printf(term, " %11.1f %%",
-				100.0 * (double)ask_number(batch, "n_needs_review") /
+				100.0 * (double)member_int(batch, "n_needs_review") /
 					(double)n_done);
 	else
 		terminal_printf(term, " %13s", "-");
@@ -51,8 +51,8 @@ static void put_row(struct terminal *term, const struct json *batch)
 
 static void put_why_paused(struct terminal *term, const struct json *batch)
 {
-	const struct str why = ask_text(batch, "reason");
-	const enum stop_reason reason = stop_reason_read(ask_text(batch, "commonest_reason"));
+	const struct str why = member_str(batch, "reason");
+	const enum stop_reason reason = stop_reason_read(member_str(batch, "commonest_reason"));
 
 	if (str_is(why, "manual")) {
 		terminal_fill(term, batch, "\n*{batch}* was paused by {actor} at {since@}.\n");
@@ -87,7 +87,7 @@ static void put_text(const struct json *list, struct terminal *term)
 	for (size_t i = 0; i < json_size(list); i++)
 		put_row(term, json_item(list, i));
 	for (size_t i = 0; i < json_size(list); i++)
-		if (str_is(ask_text(json_item(list, i), "state"), "paused"))
+		if (str_is(member_str(json_item(list, i), "state"), "paused"))
 			put_why_paused(term, json_item(list, i));
 }
 
@@ -154,13 +154,13 @@ static int list(const struct command *self, const struct command_line *line, str
 	struct json *batches;
 	struct err err;
 
-	if (ask(pg, list_sql, &batch, 1, &batches, &err) != ST_OK)
+	if (query_json(pg, list_sql, &batch, 1, &batches, &err) != ST_OK)
 		return command_fail(self, EXIT_UNAVAILABLE, err.text);
 	const int exit_status = command_print(self, line, batches, put_text);
-	if (batch && ask_number(json_item(batches, 0), "n_jobs") == 0)
-		terminal_complain(NULL, 0, batch,
-				  "no job of this batch has been read yet, so check the name; the "
-				  "change holds for those that come");
+	if (batch && member_int(json_item(batches, 0), "n_jobs") == 0)
+		terminal_error(NULL, 0, batch,
+			       "no job of this batch has been read yet, so check the name; the "
+			       "change holds for those that come");
 	json_free(batches);
 	return exit_status;
 }

@@ -229,7 +229,7 @@ static void put_result(struct json_out *o, const struct answer *answer,
 static void print_text(const char *name, const struct answer *answer,
 		       const struct check_result *result, int n)
 {
-	struct terminal term = TERMINAL(terminal_wants_colour(STDOUT_FILENO));
+	struct terminal term = TERMINAL(terminal_wants_color(STDOUT_FILENO));
 	int n_failed_checks = 0;
 
 	for (int i = 0; i < n; i++)

@@ -231,7 +231,7 @@ static void put_man(struct arena *a)
 	put_term("DRAFTMILL_KEY", NULL);
 	fputs("A setting: its name in capitals, with _ for each dot.\n", stdout);
 	put_term("NO_COLOR", NULL);
-	fputs("Print without colours.\n.SH FILES\n", stdout);
+	fputs("Print without colors.\n.SH FILES\n", stdout);
 	put_term("config/draftmill.yaml", NULL);
 	fputs("The settings file here, else the one in /etc/draftmill, else the sample.\n", stdout);
 	put_term(DRAFTMILL_DATADIR "/config/README.md", NULL);

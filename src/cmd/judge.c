@@ -11,9 +11,9 @@
 #include "cmd/shared/command.h"
 
 #include "base/decimal.h"
-#include "cmd/shared/examiner.h"
+#include "cmd/shared/grader.h"
 #include "config/profile_file.h"
-#include "db/ask.h"
+#include "db/query.h"
 #include "loop/anchor.h"
 #include "loop/row.h"
 
@@ -277,7 +277,7 @@ static const char *verdict_of(const struct question *q)
 		return better_names[q->comparison.better];
 	const int n_misquoted =
 		anchor_missing(&q->critique, q->history.profile->severity_threshold);
-	return examiner_serious_issues(q) > n_misquoted ? "flawed" : "acceptable";
+	return grader_serious_issues(q) > n_misquoted ? "flawed" : "acceptable";
 }
 
 static enum status end(void *owner, const struct question *q, struct err *err)
@@ -333,22 +333,22 @@ static enum status draw(struct judge *judge, struct err *err)
 
 static enum status buy_verdicts(struct judge *judge, struct json **summary, struct err *err)
 {
-	static const struct examiner_hooks hooks = {.prepare = prepare, .begin = begin, .end = end};
-	struct examiner examiner = {.settings = judge->settings,
-				    .model = judge->model,
-				    .hooks = &hooks,
-				    .owner = judge};
+	static const struct grader_hooks hooks = {.prepare = prepare, .begin = begin, .end = end};
+	struct grader grader = {.settings = judge->settings,
+				.model = judge->model,
+				.hooks = &hooks,
+				.owner = judge};
 	enum status status = ST_OK;
 	struct err later;
 
 	if (pg_n(judge->missing) > 0) {
 		judge->spent_micro_usd = pg_int(judge->missing, 0, MISSING_SPENT);
-		status = examiner_ask(&examiner, pg_n(judge->missing), err);
+		status = grader_run(&grader, pg_n(judge->missing), err);
 	}
-	const char *param[] = {judge->sample, examiner.is_out_of_money ? "true" : "false",
+	const char *param[] = {judge->sample, grader.is_out_of_money ? "true" : "false",
 			       judge->batch};
-	const enum status summed =
-		ask(judge->pg, summary_sql, param, 3, summary, status == ST_OK ? err : &later);
+	const enum status summed = query_json(judge->pg, summary_sql, param, 3, summary,
+					      status == ST_OK ? err : &later);
 	return status == ST_OK ? summed : status;
 }
 
@@ -359,22 +359,22 @@ enum { SELDOM_PERMILLE = 100 };
 
 static void put_pairs(struct terminal *term, const struct json *pairs, const char *heading)
 {
-	const int64_t n_more = ask_number(pairs, "n_more");
+	const int64_t n_more = member_int(pairs, "n_more");
 
 	if (json_kind(pairs) != JSON_OBJECT)
 		return;
 	terminal_fill(term, pairs, heading);
 	terminal_fill(term, pairs, "  {n#pair}: {n_win} better, {n_tie} tied, {n_loss} worse\n");
-	if (ask_number(pairs, "rate") != ROW_NULL)
+	if (member_int(pairs, "rate") != ROW_NULL)
 		terminal_fill(term, pairs,
 			      "  win rate without ties: {rate/1} % ({low/1} to {high/1} %)\n");
-	if (n_more == 0 && ask_number(pairs, "n_win") > ask_number(pairs, "n_loss"))
+	if (n_more == 0 && member_int(pairs, "n_win") > member_int(pairs, "n_loss"))
 		terminal_fill(term, pairs,
 			      "  Yes. Each better text cost {cost_usd_per_gain$}, "
 			      "net of the worse ones.\n");
 	else if (n_more == 0)
 		terminal_fill(term, pairs, "  No. These texts got worse, for {cost_usd$}.\n");
-	else if (ask_number(pairs, "wins_at_most") < SELDOM_PERMILLE)
+	else if (member_int(pairs, "wins_at_most") < SELDOM_PERMILLE)
 		terminal_fill(term, pairs,
 			      "  No. At most {wins_at_most/1} % get better; "
 			      "these cost {cost_usd$}.\n");
@@ -394,7 +394,7 @@ static void put_passed(struct terminal *term, const struct json *passed)
 		      "*Does a stricter critic find real issues in passed texts?*\n"
 		      "  in {n_flawed} of {n}: {rate/1} % ({low/1} to {high/1} %)\n");
 	terminal_fill_each(term, json_get(passed, "flawed"), "    {}\n");
-	if (ask_true(passed, "warns"))
+	if (member_bool(passed, "warns"))
 		terminal_printf(
 			term,
 			"  Warning: that is 10 %% or more. Read them with `draftmill show ID`,\n"
@@ -404,7 +404,7 @@ static void put_passed(struct terminal *term, const struct json *passed)
 
 static void put_verdicts(const struct json *summary, struct terminal *term)
 {
-	if (ask_number(summary, "n_wanted") == 0) {
+	if (member_int(summary, "n_wanted") == 0) {
 		terminal_printf(term,
 				"No finished job fits the question, so nothing was judged.\n");
 		return;
@@ -415,17 +415,17 @@ static void put_verdicts(const struct json *summary, struct terminal *term)
 		  "*Was the last round worth its money, where every round was used?*\n");
 	put_passed(term, json_get(summary, "passed"));
 	terminal_fill(term, summary, "[Judged by {model}. ]This sample has cost {cost_usd$}.\n");
-	if (ask_number(summary, "n_missing") > 0)
+	if (member_int(summary, "n_missing") > 0)
 		terminal_fill(term, summary, "It lacks {n_missing} of {n_wanted#verdict}.\n");
 }
 
 static void put_verdicts_and_advice(const struct json *summary, struct terminal *term)
 {
 	put_verdicts(summary, term);
-	if (ask_number(summary, "n_missing") == 0)
+	if (member_int(summary, "n_missing") == 0)
 		return;
 	terminal_printf(term, "%s\n",
-			ask_true(summary, "is_out_of_money")
+			member_bool(summary, "is_out_of_money")
 				? "The next one could pass --budget or spend.daily_cap_usd; "
 				  "raise it to go on."
 				: "Run this again to ask for them.");
@@ -455,11 +455,11 @@ static const char *read_options(const struct command_line *line, struct judge *j
 
 static int exit_status_of(const struct json *summary)
 {
-	if (ask_true(json_get(summary, "passed"), "warns"))
+	if (member_bool(json_get(summary, "passed"), "warns"))
 		return EXIT_NO;
-	if (ask_true(summary, "is_out_of_money"))
+	if (member_bool(summary, "is_out_of_money"))
 		return EXIT_PAUSED;
-	return ask_number(summary, "n_missing") > 0 ? EXIT_TEMPORARY : EXIT_DONE;
+	return member_int(summary, "n_missing") > 0 ? EXIT_TEMPORARY : EXIT_DONE;
 }
 
 static int judge_and_print(const struct command *self, const struct command_line *line,
@@ -482,7 +482,7 @@ static int judge_and_print(const struct command *self, const struct command_line
 
 	/* After a failure, the summary still tells what was judged before it. It gives no advice
 	 * after a fault of the settings, because a second run would fail too. */
-	if (summary && !ask_true(summary, "is_batch_known"))
+	if (summary && !member_bool(summary, "is_batch_known"))
 		exit_status = command_fail(
 			self, EXIT_DATA, "--batch: no batch has this name; see `draftmill batch`");
 	else if (summary)

@@ -7,8 +7,8 @@
 #include "report.h"
 
 #include "base/embed.h"
-#include "db/ask.h"
 #include "db/panels.h"
+#include "db/query.h"
 
 #include <ctype.h>
 
@@ -25,8 +25,9 @@ static bool will_be_slow(struct pg *pg)
 	struct json *answer;
 	struct err err;
 
-	if (ask(pg, "select to_json(count(*) > 20000) from draftmill.rollup_queue, unnest(jobs)",
-		NULL, 0, &answer, &err) != ST_OK)
+	if (query_json(pg,
+		       "select to_json(count(*) > 20000) from draftmill.rollup_queue, unnest(jobs)",
+		       NULL, 0, &answer, &err) != ST_OK)
 		return false; /* the main query will report the error */
 
 	const bool is_behind = json_bool(answer);
@@ -37,7 +38,7 @@ static bool will_be_slow(struct pg *pg)
 
 enum status report_load(struct pg *pg, const char *batch, struct json **out, struct err *err)
 {
-	return ask(pg, report_sql, &batch, 1, out, err);
+	return query_json(pg, report_sql, &batch, 1, out, err);
 }
 
 /* ---- layout ---- */
@@ -121,7 +122,7 @@ static void put_jobs(struct terminal *term, struct arena *a, const struct json *
 		      "*{n_jobs,#job}*\n"
 		      "[  Released      {n_released,:11}]"
 		      "[  ({n_reflect,} by self-review, mode reflect)]");
-	if (ask_number(report, "n_released") > 0)
+	if (member_int(report, "n_released") > 0)
 		terminal_printf(term, "\n");
 	terminal_fill(term, report,
 		      "[  Needs review  {n_needs_review,:11}\n]"
@@ -135,7 +136,7 @@ static void put_review_reasons(struct terminal *term, struct arena *a, const str
 {
 	for (size_t i = 0, n_shown = 0; i < json_size(outcomes) && n_shown < TOP_REASONS; i++) {
 		const struct json *row = json_item(outcomes, i);
-		const enum stop_reason reason = stop_reason_read(ask_text(row, "stop_reason"));
+		const enum stop_reason reason = stop_reason_read(member_str(row, "stop_reason"));
 
 		if (reason == STOP_NONE || stop_reason_outcome(reason) != OUTCOME_escalated)
 			continue;
@@ -156,7 +157,7 @@ static void put_totals(struct terminal *term, const struct json *report)
 {
 	const struct json *checks = json_get(report, "violations");
 
-	if (ask_number(json_get(report, "spent"), "n_jobs") > 0) {
+	if (member_int(json_get(report, "spent"), "n_jobs") > 0) {
 		terminal_fill(term, json_get(report, "spent"),
 			      "\n*Cost*           {cost_usd$}"
 			      "[, or {cost_usd_per_output$} per released output]\n");
@@ -165,7 +166,7 @@ static void put_totals(struct terminal *term, const struct json *report)
 			"*Latency*        p50 {p50_ms~}, p95 {p95_ms~}, from intake to outcome\n");
 	}
 	terminal_fill(term, checks, "[*Refined*        {n_refined,} of {n_jobs,#first draft}\n]");
-	if (ask_number(checks, "n_before") > 0 || ask_number(checks, "n_after") > 0)
+	if (member_int(checks, "n_before") > 0 || member_int(checks, "n_after") > 0)
 		terminal_fill(term, checks,
 			      "*Failed checks*  {n_before,#draft} before the loop, "
 			      "{n_after,} after it\n");
@@ -254,7 +255,7 @@ static void put_table(struct terminal *term, struct arena *a, const struct json 
 static void put_early_draft_warnings(struct terminal *term, const struct json *profiles)
 {
 	for (size_t i = 0; i < json_size(profiles); i++)
-		if (ask_number(json_item(profiles, i), "changed_permille") > EDITS_PERMILLE_MAX)
+		if (member_int(json_item(profiles, i), "changed_permille") > EDITS_PERMILLE_MAX)
 			terminal_fill(term, json_item(profiles, i),
 				      "  Over 10%: do not show early drafts of {profile}.\n");
 }
@@ -341,7 +342,7 @@ void report_full_text(const struct json *report, struct terminal *term)
 	for (enum panel_kind kind = 0; kind < N_PANELS; kind++)
 		put_panel(term, &english, panel_make(&english, panels, kind),
 			  kind == PANEL_ENDS ? PANEL_ROWS : WEEKS_SHOWN);
-	if (ask_number(json_get(panels, "loop_roi"), "n_outputs") > 0) {
+	if (member_int(json_get(panels, "loop_roi"), "n_outputs") > 0) {
 		put_heading(term, "Is the loop worth its cost?");
 		put_note(term, panels_worth(&english, panels));
 	}
@@ -379,7 +380,7 @@ static enum status load_alerts(struct pg *pg, const struct settings *settings, s
 	json_close(&o, '}');
 
 	const enum status status =
-		ask(pg, alerts_sql, (const char *[]){retirements.p}, 1, out, err);
+		query_json(pg, alerts_sql, (const char *[]){retirements.p}, 1, out, err);
 
 	buf_release(&retirements);
 	return status;
@@ -398,7 +399,7 @@ static void put_alerts(const struct json *answer, struct terminal *term)
 			   "  Run       {command}\n"
 			   "  Fix       {fix}\n\n");
 	for (size_t i = 0; i < json_size(profiles); i++)
-		if (!ask_true(json_item(profiles, i), "has_enough"))
+		if (!member_bool(json_item(profiles, i), "has_enough"))
 			terminal_fill(term, json_item(profiles, i),
 				      "Profile {profile} has too few jobs to evaluate "
 				      "({n_jobs,} since {since}).\n");
@@ -426,10 +427,9 @@ static int run(const struct command *self, const struct command_line *line)
 	if (!pg)
 		return EXIT_UNAVAILABLE;
 	if (will_be_slow(pg))
-		terminal_complain(
-			NULL, 0, "draftmill report",
-			"this will be slow because the rollups are behind; start a worker, "
-			"or run `call draftmill.drain_rollup_queue()` in psql");
+		terminal_error(NULL, 0, "draftmill report",
+			       "this will be slow because the rollups are behind; start a worker, "
+			       "or run `call draftmill.drain_rollup_queue()` in psql");
 
 	const enum status status = wants_alerts ? load_alerts(pg, &line->settings, &answer, &err)
 						: report_load(pg, batch, &answer, &err);
@@ -437,7 +437,7 @@ static int run(const struct command *self, const struct command_line *line)
 	pg_free(pg);
 	if (status != ST_OK)
 		return command_fail(self, EXIT_UNAVAILABLE, err.text);
-	if (batch && ask_number(answer, "n_jobs") == 0)
+	if (batch && member_int(answer, "n_jobs") == 0)
 		exit_status = command_fail(self, EXIT_DATA, "--batch: no jobs found in this batch");
 	else
 		exit_status =

@@ -13,8 +13,8 @@
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
 #include "config/job_line.h"
-#include "db/ask.h"
 #include "db/profile_store.h"
+#include "db/query.h"
 #include "kafka/cluster.h"
 #include "kafka/producer.h"
 #include "loop/stop_reason.h"
@@ -216,7 +216,7 @@ static enum status replace(struct again *again, struct arena *a, const struct pg
 	struct err why;
 
 	if (job_line_read(a, again->profiles, &none, message, &line, &why) != DEAD_NONE) {
-		terminal_complain(NULL, 0, pg_text(rows, row, ID).p, why.text);
+		terminal_error(NULL, 0, pg_text(rows, row, ID).p, why.text);
 		again->n_invalid++;
 		return ST_OK;
 	}
@@ -339,7 +339,7 @@ static void put_text(const struct json *counts, struct terminal *term)
 		"[Left alone, because today's profile refuses them: {invalid}.\n]"
 		"[Begun under an older profile: {begun}. In a paused batch, --begun starts "
 		"them anew too.\n]");
-	if (ask_true(counts, "paused"))
+	if (member_bool(counts, "paused"))
 		terminal_fill(
 			term, counts,
 			"The batch is still paused. To go on: draftmill batch resume '{batch}'\n");

@@ -5,7 +5,7 @@
 
 #include "cmd/show/job_record.h"
 #include "cmd/verify/trail.h"
-#include "db/ask.h"
+#include "db/query.h"
 
 #include <stdio.h>
 
@@ -60,7 +60,7 @@ static int run(const struct command *self, const struct command_line *line)
 		pg_free(pg);
 		return command_fail(self, EXIT_UNAVAILABLE, err.text);
 	}
-	const bool verifies = ask_number(result, "n_errors") == 0;
+	const bool verifies = member_int(result, "n_errors") == 0;
 	if (!verifies && !command_value(line, "json"))
 		command_print(self, line, result, put_warning);
 	const int exit_status = print_record(self, line, pg);

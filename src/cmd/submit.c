@@ -74,21 +74,21 @@ const char *submit_file_name(const struct submit *s, int file)
 	return strcmp(s->config->file[file], "-") == 0 ? "stdin" : s->config->file[file];
 }
 
-void submit_say(struct submit *s, const struct item *item, const char *what, const char *why)
+void submit_log(struct submit *s, const struct item *item, const char *what, const char *why)
 {
 	clear_progress(s);
-	terminal_complain(item ? submit_file_name(s, item->file) : NULL, item ? item->line_no : 0,
-			  what, why);
+	terminal_error(item ? submit_file_name(s, item->file) : NULL, item ? item->line_no : 0,
+		       what, why);
 }
 
-void submit_give_up(struct submit *s, struct item *item, const char *why, const char *fix)
+void submit_mark_undelivered(struct submit *s, struct item *item, const char *why, const char *fix)
 {
 	struct err err;
 
-	item->state = ITEM_OVER;
+	item->state = ITEM_DONE;
 	s->counts->n_undelivered++;
 	(void)err_set(&err, ST_DOWN, "%s%s%s", why, *fix ? "; " : "", fix);
-	submit_say(s, item, "not delivered", err.text);
+	submit_log(s, item, "not delivered", err.text);
 }
 
 bool submit_connect(struct submit *s, struct err *err)

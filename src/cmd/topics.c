@@ -16,7 +16,7 @@ static enum status create_if_missing(struct cluster *cluster, const struct topic
 
 	if (status != ST_OK)
 		return status;
-	if (topic->state == TOPIC_THERE)
+	if (topic->state == TOPIC_EXISTS)
 		printf("%s is there already.\n", need->name);
 	if (topic->state != TOPIC_MISSING)
 		return ST_OK;

@@ -198,7 +198,7 @@ static bool write_csv(const struct tryout *tryout)
 	(void)!ftruncate(fileno(tryout->out), 0);
 	if (export_write(tryout->export, tryout->out, &err) == ST_OK)
 		return true;
-	terminal_complain(NULL, 0, "--out", err.text);
+	terminal_error(NULL, 0, "--out", err.text);
 	return false;
 }
 
@@ -378,7 +378,7 @@ static int try_line(struct tryout *tryout, const struct jobfile_line *from)
 		job_line_read(a, tryout->profiles, &defaults, from->text, &line, &err);
 
 	if (why != DEAD_NONE) {
-		terminal_complain(tryout->file_name, from->line_no, dead_names[why], err.text);
+		terminal_error(tryout->file_name, from->line_no, dead_names[why], err.text);
 	} else {
 		if (!tryout->form.is_one_job)
 			printf("\n--- line %lld\n", (long long)from->line_no);
@@ -403,19 +403,19 @@ static int try_jobs(struct tryout *tryout)
 	int n_passed = 0, n_not_passed = 0, n_invalid = 0, status = EXIT_DONE;
 
 	if (jobfile_columns(jobs).n)
-		terminal_complain(NULL, 0, tryout->file_name, jobfile_columns(jobs).p);
+		terminal_error(NULL, 0, tryout->file_name, jobfile_columns(jobs).p);
 	for (int i = 0; i < tryout->n_jobs_max && !is_fatal(status); i++) {
 		struct jobfile_line line;
-		const enum jobfile_got got = jobfile_next(jobs, &line);
+		const enum jobfile_result got = jobfile_next(jobs, &line);
 
 		if (got == JOBFILE_END)
 			break;
 		if (got == JOBFILE_JOB) {
 			status = try_line(tryout, &line);
 		} else {
-			terminal_complain(tryout->file_name, line.line_no,
-					  line.error ? line.error : "unread", line.why.text);
-			status = got == JOBFILE_UNREAD ? EXIT_CONFIG : EXIT_DATA;
+			terminal_error(tryout->file_name, line.line_no,
+				       line.error ? line.error : "unread", line.why.text);
+			status = got == JOBFILE_IO_ERROR ? EXIT_CONFIG : EXIT_DATA;
 		}
 		if (status == EXIT_DONE)
 			n_passed++;
@@ -476,7 +476,7 @@ static enum status choose_profile(struct tryout *tryout, const char *arm, struct
 		err_at(err, "--profile: ");
 		return ST_INVALID;
 	}
-	if (arm && profiles_take_arm(tryout->profiles, str_c(arm), err) != ST_OK) {
+	if (arm && profiles_select_arm(tryout->profiles, str_c(arm), err) != ST_OK) {
 		err_at(err, "--arm: ");
 		return ST_INVALID;
 	}
@@ -501,13 +501,13 @@ static int open_and_try(const struct command *self, struct tryout *tryout, const
 	if (strcmp(tryout->file_name, "-") == 0) {
 		tryout->file_name = "stdin";
 	} else if (!freopen(tryout->file_name, "r", stdin)) {
-		terminal_complain(NULL, 0, tryout->file_name, strerror(errno));
+		terminal_error(NULL, 0, tryout->file_name, strerror(errno));
 		return EXIT_DATA;
 	}
 	if (!out_path)
 		return try_jobs(tryout);
 	if (!open_out(tryout, out_path)) {
-		terminal_complain(NULL, 0, out_path, strerror(errno));
+		terminal_error(NULL, 0, out_path, strerror(errno));
 		return EXIT_IO;
 	}
 

@@ -6,7 +6,7 @@
 
 #include "base/timestamp.h"
 #include "cmd/verify/trail.h"
-#include "db/ask.h"
+#include "db/query.h"
 #include "loop/event.h"
 
 enum { BROKER_TIMEOUT_MS = 10000 };
@@ -14,10 +14,10 @@ enum { BROKER_TIMEOUT_MS = 10000 };
 /* A result without errors proves nothing if nothing was checked. Returns why, or NULL. */
 static const char *why_empty(const struct json *result)
 {
-	if (ask_number(result, "n_jobs") + ask_number(result, "n_dead_letters") == 0)
+	if (member_int(result, "n_jobs") + member_int(result, "n_dead_letters") == 0)
 		return "nothing was verified: found no job and no dead letter; "
 		       "check the name and database.conninfo";
-	if (ask_number(json_get(result, "results"), "n_events") == 0)
+	if (member_int(json_get(result, "results"), "n_events") == 0)
 		return "nothing was compared: the results of these jobs are not on the "
 		       "topic yet, or have expired; try later, or leave out --results";
 	return NULL;
@@ -26,7 +26,7 @@ static const char *why_empty(const struct json *result)
 static void put_result(const struct json *result, struct terminal *term)
 {
 	const struct json *results = json_get(result, "results");
-	const bool has_errors = ask_number(result, "n_errors") > 0;
+	const bool has_errors = member_int(result, "n_errors") > 0;
 
 	verify_put_errors(result, term);
 	if (has_errors)
@@ -61,7 +61,7 @@ static int verify_and_print(const struct command *self, const struct command_lin
 	if (status != ST_OK)
 		return command_fail(self, EXIT_UNAVAILABLE, err.text);
 	int exit_status = command_print(self, line, result, put_result);
-	if (ask_number(result, "n_errors"))
+	if (member_int(result, "n_errors"))
 		exit_status = EXIT_NO;
 	else if (why_empty(result))
 		exit_status = command_fail(self, EXIT_DATA, why_empty(result));

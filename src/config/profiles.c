@@ -165,7 +165,7 @@ static const struct profile *first_user(const struct profiles *p, const struct m
 
 	for (int i = 0; (profile = profiles_at(p, i)); i++)
 		for (int role = 0; role < profile_n_roles(profile); role++)
-			if (settings_may_ask(p->settings, &profile->model[role], model))
+			if (settings_may_call(p->settings, &profile->model[role], model))
 				return profile;
 	return NULL;
 }
@@ -175,7 +175,7 @@ bool profiles_use(const struct profiles *p, const struct model *model)
 	return first_user(p, model) != NULL;
 }
 
-void profiles_name_user(const struct profiles *p, const struct model *model, struct err *err)
+void profiles_annotate_error(const struct profiles *p, const struct model *model, struct err *err)
 {
 	const struct profile *user = first_user(p, model);
 	const struct err error = *err;
@@ -357,7 +357,7 @@ struct str profiles_name_at(const struct profiles *p, int i)
 		   : f->profile->name;
 }
 
-enum status profiles_take_arm(struct profiles *p, struct str arm, struct err *err)
+enum status profiles_select_arm(struct profiles *p, struct str arm, struct err *err)
 {
 	struct suggest near = {.wanted = arm};
 	bool found = false;

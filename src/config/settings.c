@@ -480,7 +480,7 @@ const struct model *settings_fallback(const struct settings *s, const struct mod
 	return row && row->fallback.n ? settings_model(s, row->fallback) : NULL;
 }
 
-bool settings_may_ask(const struct settings *s, const struct model *named, const struct model *row)
+bool settings_may_call(const struct settings *s, const struct model *named, const struct model *row)
 {
 	return str_eq(named->name, row->name) || settings_fallback(s, named) == row;
 }

@@ -5,7 +5,7 @@
 #include "db/panels.h"
 
 #include "base/decimal.h"
-#include "db/ask.h"
+#include "db/query.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -131,7 +131,7 @@ static const char *money(const struct wording *w, const struct json *row, const 
 /* Returns days since 1970, or 0 if the member is not a date. */
 static int64_t day_of(const struct json *row, const char *member)
 {
-	const struct str date = ask_text(row, member);
+	const struct str date = member_str(row, member);
 	struct tm time = {0};
 
 	return date.p && strptime(date.p, "%F", &time) ? timegm(&time) / DAY_SECONDS : 0;
@@ -162,7 +162,8 @@ static const struct json *find_row(const struct json *rows, int64_t monday, cons
 	for (size_t i = 0; i < json_size(rows); i++) {
 		const struct json *row = json_item(rows, i);
 
-		if ((!name || str_is(ask_text(row, member), name)) && day_of(row, "week") == monday)
+		if ((!name || str_is(member_str(row, member), name)) &&
+		    day_of(row, "week") == monday)
 			return row;
 	}
 	return NULL;
@@ -194,7 +195,7 @@ static void tabulate_ends(const struct wording *w, const struct json *dashboard,
 					      .unit = PANEL_PERCENT};
 	for (size_t i = 0; i < json_size(rows) && p->n_row < PANEL_ROWS; i++) {
 		const struct json *row = json_item(rows, i);
-		const char *reason = arena_str(w->a, ask_text(row, "stop_reason")).p;
+		const char *reason = arena_str(w->a, member_str(row, "stop_reason")).p;
 		const struct json *now = find_row(rows, monday[0], "stop_reason", reason);
 		const struct json *before = find_row(rows, monday[1], "stop_reason", reason);
 
@@ -242,7 +243,7 @@ static const char *comparison(const struct wording *w, const struct json *now,
 
 	if (json_kind(json_get(now, "changed")) == JSON_NULL)
 		return phrase(w, "Too few jobs to compare with {0}.", week);
-	return ask_true(now, "changed")
+	return member_bool(now, "changed")
 		       ? phrase(w, "A significant change from {0}{1}.", week, was)
 		       : phrase(w, "No significant change from {0}{1}.", week, was);
 }
@@ -340,7 +341,7 @@ const struct panel *panel_make(const struct wording *w, const struct json *dashb
 
 static const char *worth_gain(const struct wording *w, const struct json *roi)
 {
-	const struct str verdict = ask_text(roi, "verdict");
+	const struct str verdict = member_str(roi, "verdict");
 	const char *n_outputs = count(w, roi, "n_outputs");
 
 	if (str_is(verdict, "better") && number(roi, "n_fixed") > 0)
@@ -360,7 +361,7 @@ static const char *worth_gain(const struct wording *w, const struct json *roi)
 
 static const char *worth_conclusion(const struct wording *w, const struct json *roi)
 {
-	const struct str verdict = ask_text(roi, "verdict");
+	const struct str verdict = member_str(roi, "verdict");
 
 	if (str_is(verdict, "worse"))
 		return translate(w,

@@ -65,7 +65,7 @@ struct write {
 	stored_fn *fn; /* NULL: it rides along */
 	void *owner;
 	enum stored stored;
-	struct stored_why why;
+	struct stored_detail why;
 	char text[]; /* the strings of `sent` or `offset` */
 };
 
@@ -140,7 +140,7 @@ static void queue_write(struct trail *t, const struct write *given, stored_fn *f
 	t->waiting_bytes += w->bytes;
 	t->n_waiting++;
 	STAILQ_INSERT_TAIL(&t->waiting, w, link);
-	reactor_again(t->reactor);
+	reactor_wake(t->reactor);
 }
 
 void trail_intake(struct trail *t, const struct intake *intake, stored_fn *fn, void *owner)
@@ -261,7 +261,7 @@ void trail_grant(struct trail *t, struct grant_row *row)
 void trail_commit_soon(struct trail *t)
 {
 	t->rides_due = true;
-	reactor_again(t->reactor);
+	reactor_wake(t->reactor);
 }
 
 static void read_grant(struct trail *t, const struct pg_rows *rows, int i)
@@ -383,7 +383,7 @@ static void add_dead_letter(struct trail *t, struct write *w)
 static void add_write(struct trail *t, struct write *w)
 {
 	w->stored = STORED;
-	w->why = (struct stored_why){.first_job_no = ROW_NULL};
+	w->why = (struct stored_detail){.first_job_no = ROW_NULL};
 	switch (w->kind) {
 	case WRITE_INTAKE:
 		add_intake(t, w);
@@ -671,7 +671,7 @@ static void acknowledge(struct trail *t)
 		t->write[i]->stored = STORED;
 	on_committed(t);
 	if (!STAILQ_EMPTY(&t->waiting))
-		reactor_again(t->reactor);
+		reactor_wake(t->reactor);
 }
 
 static void on_turn(void *owner)

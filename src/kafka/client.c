@@ -88,11 +88,11 @@ const rd_kafka_topic_partition_list_t *kafka_committed_offsets(rd_kafka_event_t 
 	return rd_kafka_group_result_partitions(group[0]);
 }
 
-void kafka_warn(struct kafka_trouble *t, const rd_kafka_t *rk, rd_kafka_resp_err_t code,
+void kafka_warn(struct kafka_log_throttle *t, const rd_kafka_t *rk, rd_kafka_resp_err_t code,
 		const char *text)
 {
 	int64_t now_ms = clock_mono_ms();
-	size_t i = (unsigned)code % KAFKA_TROUBLE_CODES;
+	size_t i = (unsigned)code % KAFKA_THROTTLED_CODES;
 
 	if (t->last[i].code == code && now_ms - t->last[i].logged_ms < WARN_AGAIN_MS)
 		return;
@@ -100,12 +100,12 @@ void kafka_warn(struct kafka_trouble *t, const rd_kafka_t *rk, rd_kafka_resp_err
 	t->last[i].logged_ms = now_ms;
 	log_warn("kafka_error", L_STR("client", rd_kafka_name(rk)),
 		 L_STR("code", rd_kafka_err2name(code)), L_STR("message", text),
-		 L_STR("hint", kafka_fix(text)));
+		 L_STR("hint", kafka_error_hint(text)));
 }
 
 static void on_ring(void *owner, int events)
 {
-	struct bell *b = owner;
+	struct wakeup *b = owner;
 	uint64_t n;
 
 	if (read(b->fd, &n, sizeof(n)) == sizeof(n))
@@ -114,11 +114,11 @@ static void on_ring(void *owner, int events)
 
 static void on_time(void *owner)
 {
-	struct bell *b = owner;
+	struct wakeup *b = owner;
 	b->fn(b->owner);
 }
 
-void bell_open(struct bell *b, struct reactor *r, reactor_fn *fn, void *owner)
+void wakeup_open(struct wakeup *b, struct reactor *r, reactor_fn *fn, void *owner)
 {
 	b->fn = fn;
 	b->owner = owner;
@@ -128,22 +128,22 @@ void bell_open(struct bell *b, struct reactor *r, reactor_fn *fn, void *owner)
 	b->watch = watch_new(r, b->fd, on_ring, b);
 	watch_set(b->watch, WATCH_READ);
 	b->timer = timer_new(r, on_time, b);
-	/* It rings at once, because elements from before bell_tie() send no signal. */
+	/* It rings at once, because elements from before wakeup_attach() send no signal. */
 	timer_start(b->timer, 1, RING_MS);
 }
 
-void bell_tie(struct bell *b, rd_kafka_queue_t *queue)
+void wakeup_attach(struct wakeup *b, rd_kafka_queue_t *queue)
 {
 	static const uint64_t one = 1;
 	rd_kafka_queue_io_event_enable(queue, b->fd, &one, sizeof(one));
 }
 
-void bell_untie(rd_kafka_queue_t *queue)
+void wakeup_detach(rd_kafka_queue_t *queue)
 {
 	rd_kafka_queue_io_event_enable(queue, -1, NULL, 0);
 }
 
-void bell_close(struct bell *b)
+void wakeup_close(struct wakeup *b)
 {
 	watch_close(b->watch);
 	timer_close(b->timer);

@@ -27,28 +27,29 @@ bool kafka_topic(struct str topic, char text[TOPIC_NAME_BYTES]);
 const rd_kafka_topic_partition_list_t *kafka_committed_offsets(rd_kafka_event_t *answer);
 
 /* Errors come in storms, so kafka_warn() logs each code only once in 10 seconds. */
-enum { KAFKA_TROUBLE_CODES = 16 };
-struct kafka_trouble {
+enum { KAFKA_THROTTLED_CODES = 16 };
+struct kafka_log_throttle {
 	struct {
 		rd_kafka_resp_err_t code;
 		int64_t logged_ms;
-	} last[KAFKA_TROUBLE_CODES];
+	} last[KAFKA_THROTTLED_CODES];
 };
-void kafka_warn(struct kafka_trouble *, const rd_kafka_t *, rd_kafka_resp_err_t, const char *text);
+void kafka_warn(struct kafka_log_throttle *, const rd_kafka_t *, rd_kafka_resp_err_t,
+		const char *text);
 
-/* A bell wakes the event loop when a tied queue gets an element. librdkafka signals only the first
- * element, so the callback must poll until the queue is empty. The bell also rings twice a second,
+/* A wakeup wakes the event loop when an attached queue gets an element. librdkafka signals only the first
+ * element, so the callback must poll until the queue is empty. The wakeup also fires twice a second,
  * because a group member must be polled even when its queue is empty. */
-struct bell {
+struct wakeup {
 	int fd;
 	struct watch *watch;
 	struct timer *timer;
 	reactor_fn *fn;
 	void *owner;
 };
-void bell_open(struct bell *, struct reactor *, reactor_fn *, void *owner);
-void bell_tie(struct bell *, rd_kafka_queue_t *);
-void bell_untie(rd_kafka_queue_t *);
-void bell_close(struct bell *); /* call it after the client is destroyed */
+void wakeup_open(struct wakeup *, struct reactor *, reactor_fn *, void *owner);
+void wakeup_attach(struct wakeup *, rd_kafka_queue_t *);
+void wakeup_detach(rd_kafka_queue_t *);
+void wakeup_close(struct wakeup *); /* call it after the client is destroyed */
 
 #endif

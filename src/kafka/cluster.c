@@ -45,7 +45,7 @@ static const char *fix_of(const struct cluster *c, const char *text)
 		return "no CA that is known here has signed its certificate; fix "
 		       "kafka.options.ssl.ca.location";
 	}
-	return kafka_fix(text);
+	return kafka_error_hint(text);
 }
 
 /* It runs within rd_kafka_poll(). It cuts off librdkafka's "(after 3 ms in state ...)". */
@@ -193,7 +193,7 @@ enum status cluster_topic(struct cluster *c, const char *name, struct topic *out
 			out->state = TOPIC_DENIED;
 		} else if (t->partition_cnt > 0 &&
 			   (!t->err || t->err == RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE)) {
-			out->state = TOPIC_THERE;
+			out->state = TOPIC_EXISTS;
 			out->n_partitions = t->partition_cnt;
 			out->n_replicas = t->partitions[0].replica_cnt;
 		}
@@ -320,7 +320,7 @@ enum status cluster_create(struct cluster *c, const char *name, struct topic *to
 	rd_kafka_NewTopic_destroy(new);
 	if (status == ST_OK) {
 		await_topic(c, name);
-		topic->state = TOPIC_THERE;
+		topic->state = TOPIC_EXISTS;
 	}
 	return status;
 }
@@ -335,7 +335,7 @@ static enum status topic_ends(struct cluster *c, const char *name, struct buf *e
 
 	if (cluster_topic(c, name, &topic, err) != ST_OK)
 		return ST_DOWN;
-	if (topic.state != TOPIC_THERE)
+	if (topic.state != TOPIC_EXISTS)
 		return err_set(err, ST_DOWN, "kafka: topic %s is not there, or not for this user",
 			       name);
 	for (; end.partition < topic.n_partitions; end.partition++) {

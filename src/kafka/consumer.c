@@ -26,7 +26,7 @@
 
 #include <sys/param.h>
 
-enum { ASK_AGAIN_MS = 1000, COMMIT_MS = 1000 };
+enum { RECHECK_MS = 1000, COMMIT_MS = 1000 };
 
 enum membership {
 	OUTSIDE,     /* before the first poll */
@@ -50,13 +50,13 @@ struct consumer {
 	struct timer *ask_again, *commit;
 	char *group;
 	enum membership membership;
-	struct bell bell;
+	struct wakeup wakeup;
 	struct consumer_events events;
 	void *owner;
 	bool ready;	       /* there may be something to poll */
 	struct header *header; /* of the record that is being delivered */
 	size_t n_header_max;
-	struct kafka_trouble trouble;
+	struct kafka_log_throttle log_throttle;
 	reactor_fn *closed; /* NULL: it is not closing, or this was called */
 	void *closed_owner;
 };
@@ -72,7 +72,7 @@ static bool is_cooperative(rd_kafka_t *rk)
 static void warn_error(struct consumer *c, rd_kafka_error_t *error)
 {
 	if (error)
-		kafka_warn(&c->trouble, c->member, rd_kafka_error_code(error),
+		kafka_warn(&c->log_throttle, c->member, rd_kafka_error_code(error),
 			   rd_kafka_error_string(error));
 	rd_kafka_error_destroy(error);
 }
@@ -80,7 +80,7 @@ static void warn_error(struct consumer *c, rd_kafka_error_t *error)
 static void warn_code(struct consumer *c, rd_kafka_resp_err_t code)
 {
 	if (code)
-		kafka_warn(&c->trouble, c->member, code, rd_kafka_err2str(code));
+		kafka_warn(&c->log_throttle, c->member, code, rd_kafka_err2str(code));
 }
 
 /*
@@ -171,7 +171,7 @@ static const rd_kafka_topic_partition_list_t *committed_of(struct consumer *c,
 	rd_kafka_resp_err_t code = rd_kafka_event_error(answer);
 
 	if (code) {
-		kafka_warn(&c->trouble, c->member, code, rd_kafka_event_error_string(answer));
+		kafka_warn(&c->log_throttle, c->member, code, rd_kafka_event_error_string(answer));
 		return NULL;
 	}
 	return kafka_committed_offsets(answer);
@@ -197,7 +197,7 @@ static void serve_answer(struct consumer *c, rd_kafka_event_t *answer)
 	if (committed && has_same_partitions(c->granted, committed))
 		start_reading(c, committed);
 	else
-		timer_start(c->ask_again, ASK_AGAIN_MS, 0);
+		timer_start(c->ask_again, RECHECK_MS, 0);
 }
 
 static void serve_answers(struct consumer *c)
@@ -265,7 +265,7 @@ static void on_rebalance(rd_kafka_t *rk, rd_kafka_resp_err_t code,
 static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 {
 	struct consumer *c = owner;
-	kafka_warn(&c->trouble, rk, (rd_kafka_resp_err_t)code, text);
+	kafka_warn(&c->log_throttle, rk, (rd_kafka_resp_err_t)code, text);
 }
 
 /* Returns NULL if an option is wrong. */
@@ -308,7 +308,7 @@ static void close_client(rd_kafka_t *rk)
 		rd_kafka_destroy_flags(rk, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
 }
 
-static void on_bell(void *owner);
+static void on_wakeup(void *owner);
 
 static enum status set_topics(struct consumer *c, const struct consumer_config *config,
 			      struct err *err)
@@ -349,15 +349,15 @@ enum status consumer_open(struct reactor *r, const struct consumer_config *confi
 	c->group_events = rd_kafka_queue_get_consumer(c->member);
 	c->answers = rd_kafka_queue_new(c->member);
 	c->records = rd_kafka_queue_get_consumer(c->reader);
-	bell_open(&c->bell, r, on_bell, c);
-	bell_tie(&c->bell, c->group_events);
-	bell_tie(&c->bell, c->answers);
-	bell_tie(&c->bell, c->records);
+	wakeup_open(&c->wakeup, r, on_wakeup, c);
+	wakeup_attach(&c->wakeup, c->group_events);
+	wakeup_attach(&c->wakeup, c->answers);
+	wakeup_attach(&c->wakeup, c->records);
 	c->urgent = mem_must(calloc((size_t)config->n_topic, sizeof(*c->urgent)));
 	c->n_urgent = config->n_topic - 1;
 	for (int i = 0; i < c->n_urgent; i++) {
 		c->urgent[i] = rd_kafka_queue_new(c->reader);
-		bell_tie(&c->bell, c->urgent[i]);
+		wakeup_attach(&c->wakeup, c->urgent[i]);
 	}
 	c->ask_again = timer_new(r, ask_committed, c);
 	c->commit = timer_new(r, commit, c);
@@ -432,7 +432,7 @@ static bool deliver(struct consumer *c, const rd_kafka_message_t *m)
 		return false;
 	}
 	if (m->err) {
-		kafka_warn(&c->trouble, c->reader, m->err, rd_kafka_message_errstr(m));
+		kafka_warn(&c->log_throttle, c->reader, m->err, rd_kafka_message_errstr(m));
 		return false;
 	}
 	struct record record = {
@@ -568,12 +568,12 @@ static void serve_group(struct consumer *c)
 	rd_kafka_message_t *m;
 
 	while ((m = rd_kafka_consumer_poll(c->member, 0))) {
-		kafka_warn(&c->trouble, c->member, m->err, rd_kafka_message_errstr(m));
+		kafka_warn(&c->log_throttle, c->member, m->err, rd_kafka_message_errstr(m));
 		rd_kafka_message_destroy(m);
 	}
 }
 
-static void on_bell(void *owner)
+static void on_wakeup(void *owner)
 {
 	struct consumer *c = owner;
 
@@ -594,7 +594,7 @@ void consumer_close(struct consumer *c, reactor_fn *done, void *owner)
 	stop_reading(c);
 	c->membership = REBALANCING;
 	c->closing = rd_kafka_queue_new(c->member);
-	bell_tie(&c->bell, c->closing);
+	wakeup_attach(&c->wakeup, c->closing);
 	warn_error(c, rd_kafka_consumer_close_queue(c->member, c->closing));
 }
 
@@ -602,7 +602,7 @@ static void close_queue(rd_kafka_queue_t *queue)
 {
 	if (!queue)
 		return;
-	bell_untie(queue);
+	wakeup_detach(queue);
 	rd_kafka_queue_destroy(queue);
 }
 
@@ -626,7 +626,7 @@ void consumer_free(struct consumer *c)
 	rd_kafka_topic_partition_list_destroy(c->stored);
 	close_client(c->reader);
 	close_client(c->member);
-	bell_close(&c->bell);
+	wakeup_close(&c->wakeup);
 	free(c->header);
 	free(c->group);
 	free(c);

@@ -165,7 +165,7 @@ static const struct {
 	{"Connection refused", 0, "start the broker, or fix the port in kafka.brokers"},
 };
 
-const char *kafka_fix(const char *text)
+const char *kafka_error_hint(const char *text)
 {
 	for (size_t i = 0; i < sizeof(fixes) / sizeof(*fixes); i++) {
 		if (strstr(text, fixes[i].part) &&

@@ -13,14 +13,14 @@ struct producer {
 	rd_kafka_conf_t *conf; /* each client gets a copy */
 	rd_kafka_t *rk;
 	rd_kafka_queue_t *queue; /* of the reports */
-	struct bell bell;
+	struct wakeup wakeup;
 	producer_done *done; /* NULL: reports are dropped */
 	void *owner;
 	int n_queued;
 	bool failed;	     /* the client is replaced once all its reports are in */
 	pthread_t destroyer; /* destroys the previous client */
 	bool has_destroyer;
-	struct kafka_trouble trouble;
+	struct kafka_log_throttle log_throttle;
 };
 
 static enum status report_status(rd_kafka_resp_err_t code)
@@ -42,7 +42,7 @@ static void on_report(rd_kafka_t *rk, const rd_kafka_message_t *m, void *owner)
 
 	p->n_queued--;
 	if (m->err)
-		kafka_warn(&p->trouble, rk, m->err, rd_kafka_err2str(m->err));
+		kafka_warn(&p->log_throttle, rk, m->err, rd_kafka_err2str(m->err));
 	if (p->done)
 		p->done(p->owner, m->_private, report_status(m->err), rd_kafka_err2str(m->err),
 			m->partition, m->offset);
@@ -51,7 +51,7 @@ static void on_report(rd_kafka_t *rk, const rd_kafka_message_t *m, void *owner)
 static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 {
 	struct producer *p = owner;
-	kafka_warn(&p->trouble, rk, (rd_kafka_resp_err_t)code, text);
+	kafka_warn(&p->log_throttle, rk, (rd_kafka_resp_err_t)code, text);
 }
 
 static enum status open_client(struct producer *p, struct err *err)
@@ -65,7 +65,7 @@ static enum status open_client(struct producer *p, struct err *err)
 		return err_set(err, ST_INVALID, "kafka.options: %s", why);
 	}
 	p->queue = rd_kafka_queue_get_main(p->rk);
-	bell_tie(&p->bell, p->queue);
+	wakeup_attach(&p->wakeup, p->queue);
 	return ST_OK;
 }
 
@@ -88,7 +88,7 @@ static void close_client(struct producer *p)
 {
 	if (!p->rk)
 		return;
-	bell_untie(p->queue);
+	wakeup_detach(p->queue);
 	rd_kafka_queue_destroy(p->queue);
 	join_destroyer(p);
 	if (pthread_create(&p->destroyer, NULL, destroy, p->rk))
@@ -151,7 +151,7 @@ enum status producer_open(struct reactor *r, const char *brokers, const struct k
 	rd_kafka_conf_set_opaque(conf, p);
 	rd_kafka_conf_set_dr_msg_cb(conf, on_report);
 	rd_kafka_conf_set_error_cb(conf, on_error);
-	bell_open(&p->bell, r, serve, p);
+	wakeup_open(&p->wakeup, r, serve, p);
 	enum status status = open_client(p, err);
 	if (status != ST_OK) {
 		producer_free(p);
@@ -217,7 +217,7 @@ void producer_free(struct producer *p)
 	p->done = NULL;
 	close_client(p);
 	join_destroyer(p);
-	bell_close(&p->bell);
+	wakeup_close(&p->wakeup);
 	rd_kafka_conf_destroy(p->conf);
 	free(p);
 }

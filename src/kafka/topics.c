@@ -95,7 +95,7 @@ bool topics_error(const struct topics *topics, const struct topic_need *need,
 			      "topic %s is not there; run `draftmill topics --create`", need->name);
 	else if (state == TOPIC_DENIED)
 		explain_denial(topics, "topic", need->name, need->operation, out);
-	return state != TOPIC_THERE;
+	return state != TOPIC_EXISTS;
 }
 
 void topics_group_error(const struct topics *topics, struct err *out)

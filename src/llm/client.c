@@ -214,7 +214,7 @@ static int on_timer_change(CURLM *multi, long timeout_ms, void *owner)
 		timer_stop(s->timer);
 	} else if (timeout_ms == 0) {
 		s->is_due = true;
-		reactor_again(s->client->reactor);
+		reactor_wake(s->client->reactor);
 	} else {
 		timer_start(s->timer, timeout_ms, 0);
 	}
@@ -397,7 +397,7 @@ static void on_turn(void *owner)
 			struct transfer *t = NULL;
 			curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, (char **)&t);
 			deliver(t, msg->data.result);
-			reactor_again(
+			reactor_wake(
 				client->reactor); /* the callback may have made work for others */
 		}
 	}

@@ -234,15 +234,15 @@ static void on_output(void *owner, enum status status, struct str output, const 
 	timer_start(credential->timer, COMMAND_RETRY_MS, 0);
 }
 
-static struct child_how command_of(const struct credential *credential)
+static struct child_options command_of(const struct credential *credential)
 {
-	return (struct child_how){.argv = credential->key.from.word, .limit_ms = COMMAND_MS};
+	return (struct child_options){.argv = credential->key.from.word, .limit_ms = COMMAND_MS};
 }
 
 static void run_command(void *owner)
 {
 	struct credential *credential = owner;
-	const struct child_how how = command_of(credential);
+	const struct child_options how = command_of(credential);
 
 	if (!credential->child)
 		credential->child = child_start(credential->reactor, &how, on_output, credential);
@@ -250,7 +250,7 @@ static void run_command(void *owner)
 
 static enum status run_first(struct credential *credential, struct err *err)
 {
-	const struct child_how how = command_of(credential);
+	const struct child_options how = command_of(credential);
 	struct buf output = BUF(CHILD_OUTPUT_MAX);
 	int64_t expires_ms;
 	enum status status = child_run(&how, &output, err);
@@ -317,7 +317,7 @@ enum status credential_open(struct reactor *reactor, const struct provider *p, b
 	return status;
 }
 
-struct credential *credential_hold(struct credential *credential)
+struct credential *credential_ref(struct credential *credential)
 {
 	credential->n_references++;
 	return credential;
@@ -346,7 +346,7 @@ static struct str value_of(struct credential *credential, struct secret *s)
 	return s->value.n ? buf_view(&s->value) : str_c(NULL);
 }
 
-int credential_put(struct credential *credential, struct endpoint *e)
+int credential_apply(struct credential *credential, struct endpoint *e)
 {
 	e->key = value_of(credential, &credential->key);
 	e->proxy_login = value_of(credential, &credential->proxy);

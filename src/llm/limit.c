@@ -21,7 +21,7 @@ enum {
 struct limit_wait {
 	TAILQ_ENTRY(limit_wait) link;
 	struct limit *limit;
-	const struct party *party;
+	const struct requester *requester;
 	int64_t tokens;
 	slot_fn *slot;
 	void *owner;
@@ -134,7 +134,7 @@ static void take(struct limit *limit, int64_t tokens)
 	bucket_spend(&limit->tokens, tokens);
 }
 
-static bool goes_before(const struct party *a, const struct party *b)
+static bool goes_before(const struct requester *a, const struct requester *b)
 {
 	if (a == b || !a || !b)
 		return !a && b;
@@ -158,7 +158,7 @@ static struct limit_wait *next_served(struct limit *limit)
 	if (limit->n_out >= most_out(limit))
 		return NULL;
 	TAILQ_FOREACH(wait, &limit->waiting, link)
-		if (goes_before(wait->party, best->party))
+		if (goes_before(wait->requester, best->requester))
 			best = wait;
 	return best;
 }
@@ -188,7 +188,7 @@ static void serve_soon(struct limit *limit)
 		timer_start(limit->timer, 0, 0);
 }
 
-bool limit_take(struct limit *limit, int64_t tokens)
+bool limit_try_acquire(struct limit *limit, int64_t tokens)
 {
 	if (!TAILQ_EMPTY(&limit->waiting) || wait_ms(limit, tokens) != 0)
 		return false;
@@ -196,13 +196,16 @@ bool limit_take(struct limit *limit, int64_t tokens)
 	return true;
 }
 
-struct limit_wait *limit_wait(struct limit *limit, const struct party *party, int64_t tokens,
-			      slot_fn *slot, void *owner)
+struct limit_wait *limit_wait(struct limit *limit, const struct requester *requester,
+			      int64_t tokens, slot_fn *slot, void *owner)
 {
 	struct limit_wait *wait = mem_new(struct limit_wait);
 
-	*wait = (struct limit_wait){
-		.limit = limit, .party = party, .tokens = tokens, .slot = slot, .owner = owner};
+	*wait = (struct limit_wait){.limit = limit,
+				    .requester = requester,
+				    .tokens = tokens,
+				    .slot = slot,
+				    .owner = owner};
 	TAILQ_INSERT_TAIL(&limit->waiting, wait, link);
 	serve_soon(limit);
 	return wait;
@@ -216,14 +219,14 @@ void limit_cancel(struct limit_wait *wait)
 	free(wait);
 }
 
-void limit_return(struct limit *limit, int64_t unused_tokens)
+void limit_release_unused(struct limit *limit, int64_t unused_tokens)
 {
 	limit->n_out--;
 	bucket_spend(&limit->tokens, -unused_tokens);
 	serve_soon(limit);
 }
 
-void limit_give(struct limit *limit, int64_t tokens, const struct response *response)
+void limit_release(struct limit *limit, int64_t tokens, const struct response *response)
 {
 	int64_t used = response_maybe_billed(response->class) ? tokens : 0;
 
@@ -231,15 +234,15 @@ void limit_give(struct limit *limit, int64_t tokens, const struct response *resp
 		used = response->usage.in + response->usage.out;
 	if (limit->ramp && response_is_answer(response->class) && ++limit->ramp > RAMP_LAST)
 		limit->ramp = 0;
-	limit_return(limit, used < tokens ? tokens - used : 0);
+	limit_release_unused(limit, used < tokens ? tokens - used : 0);
 }
 
-void limit_start_slowly(struct limit *limit)
+void limit_slow_start(struct limit *limit)
 {
 	limit->ramp = RAMP_FIRST;
 }
 
-int64_t limit_n_out(const struct limit *limit)
+int64_t limit_n_acquired(const struct limit *limit)
 {
 	return limit->n_out;
 }

@@ -91,7 +91,7 @@ void history_check_draft(const struct history *history, struct draft *draft)
 			draft->n_hard_failed += check_is_hard(&result[i]);
 		}
 	}
-	sha256(text_squeeze(whole.scratch, draft->text), draft->squeezed_sha);
+	sha256(text_normalize(whole.scratch, draft->text), draft->squeezed_sha);
 	arena_free(whole.scratch);
 }
 

@@ -119,7 +119,7 @@ void tool_read_findings(struct arena *a, const struct tool *tool, struct str ans
 	struct err err = {""};
 
 	*out = (struct critique){.valid = true, .tool = tool->name, .score = -1};
-	if (json_read_sent(str_trim(answer), &in, &err) != JSON_OK)
+	if (json_read_untrusted(str_trim(answer), &in, &err) != JSON_OK)
 		err_at(&err, "not exactly one JSON array: ");
 	if (err.text[0] || !read_findings(a, tool, in, draft, out, &err))
 		*out = (struct critique){.invalid_reason = arena_str(a, str_c(err.text)),

@@ -76,9 +76,9 @@ static struct highlights find_highlights(struct ui_request *req, const struct jo
 	for (size_t i = 0; i < json_size(issues); i++) {
 		const struct json *issue = json_item(issues, i);
 
-		all.remark[all.n_remark++].sentence = ask_text(issue, "advice").p;
+		all.remark[all.n_remark++].sentence = member_str(issue, "advice").p;
 		add_highlight(&all, view,
-			      (struct span){ask_number(issue, "at"), ask_number(issue, "length")});
+			      (struct span){member_int(issue, "at"), member_int(issue, "length")});
 	}
 	qsort(all.highlight, (size_t)all.n_highlight, sizeof(*all.highlight), by_end);
 	for (int i = 0, no = 0; i < all.n_highlight; i++) {

@@ -33,7 +33,7 @@ static void read_text(struct ui_request *req, struct job_view *view)
 {
 	struct field *field = arena_array(req->a, struct field, view->profile->n_field);
 
-	view->text.text = ask_text(view->row, "body");
+	view->text.text = member_str(view->row, "body");
 	view->text.field = field;
 	view->text.n_field = view->profile->n_field;
 	for (int i = 0; i < view->profile->n_field; i++) {
@@ -52,11 +52,11 @@ bool job_view_load(struct ui_request *req, const char *job_no, struct job_view *
 {
 	const struct json *row = request_query(req, load_sql, job_no);
 	const struct job_row stored = {
-		.source = ask_text(row, "source"),
-		.id = ask_text(row, "id"),
-		.revision = ask_number(row, "revision"),
-		.round = ask_number(row, "round"),
-		.payload = ask_text(row, "payload"),
+		.source = member_str(row, "source"),
+		.id = member_str(row, "id"),
+		.revision = member_int(row, "revision"),
+		.round = member_int(row, "round"),
+		.payload = member_str(row, "payload"),
 	};
 	struct err err;
 
@@ -64,7 +64,7 @@ bool job_view_load(struct ui_request *req, const char *job_no, struct job_view *
 	if (!stored.payload.p)
 		return false;
 	if (job_read_stored(req->a, &stored, &out->job, &err) == DEAD_NONE)
-		out->profile = profile_read(req->a, ask_text(row, "version"),
+		out->profile = profile_read(req->a, member_str(row, "version"),
 					    &(struct diagnostics){.n = 0});
 	if (!out->profile) {
 		log_error("ui_job_unreadable", L_STR("job_no", job_no),

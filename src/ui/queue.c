@@ -53,13 +53,13 @@ static struct queue_size add_up(const struct json *rows, const char *reads, cons
 	for (size_t i = 0; i < json_size(rows); i++) {
 		const struct json *row = json_item(rows, i);
 
-		if (batch && !str_is(ask_text(row, "batch"), batch))
+		if (batch && !str_is(member_str(row, "batch"), batch))
 			continue;
-		if (is_read(reads, ask_text(row, "language"))) {
-			size.n_open += ask_number(row, "n_open");
-			size.n_decided_today += ask_number(row, "n_decided");
+		if (is_read(reads, member_str(row, "language"))) {
+			size.n_open += member_int(row, "n_open");
+			size.n_decided_today += member_int(row, "n_decided");
 		} else {
-			size.n_foreign += ask_number(row, "n_open");
+			size.n_foreign += member_int(row, "n_open");
 		}
 	}
 	return size;

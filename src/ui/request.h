@@ -10,7 +10,7 @@
 
 #include "base/http_status.h"
 #include "base/server/site.h"
-#include "db/ask.h"
+#include "db/query.h"
 #include "loop/job.h"
 #include "ui/ui.h"
 

@@ -47,7 +47,7 @@ void choose_language(struct ui_request *req)
 const char *find_translation(const struct json *translations, enum language language,
 			     const char *english)
 {
-	const char *found = ask_text(json_get(translations, language_names[language]), english).p;
+	const char *found = member_str(json_get(translations, language_names[language]), english).p;
 
 	return found ? found : english;
 }

@@ -111,17 +111,17 @@ static enum status read_login(struct ui *ui, struct pg *pg, struct err *err)
 	enum status status = migrate_check(pg, &program_schema, err);
 
 	if (status == ST_OK)
-		status = ask(pg, rights_sql, NULL, 0, &rights, err);
-	ui->may_change_batches = ask_true(rights, "operator");
-	const bool may_decide = ui->may_change_batches || ask_true(rights, "reviewer");
-	if (status == ST_OK && (!may_decide || ask_true(rights, "too_strong")))
+		status = query_json(pg, rights_sql, NULL, 0, &rights, err);
+	ui->may_change_batches = member_bool(rights, "operator");
+	const bool may_decide = ui->may_change_batches || member_bool(rights, "reviewer");
+	if (status == ST_OK && (!may_decide || member_bool(rights, "too_strong")))
 		status = err_set(
 			err, ST_INVALID,
 			"the login %s is not for the web UI; give --database.conninfo with "
 			"user=draftmill_reviewer, or user=draftmill_operator to steer batches",
-			ask_text(rights, "login").p);
+			member_str(rights, "login").p);
 	if (status == ST_OK)
-		status = ask(pg, "select to_json(ui_key())", NULL, 0, &key, err);
+		status = query_json(pg, "select to_json(ui_key())", NULL, 0, &key, err);
 	if (status == ST_OK)
 		ui->key = arena_str(ui->a, json_str(key));
 	json_free(rights);

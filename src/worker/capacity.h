@@ -9,7 +9,7 @@
 #include "worker/run/run.h"
 
 /* The parts of a worker that hold memory. All are borrowed. */
-struct holders {
+struct memory_users {
 	const struct settings *settings;
 	const struct runs *runs;
 	const struct reviews *reviews;
@@ -17,11 +17,11 @@ struct holders {
 	const struct fleet *fleet;
 };
 
-bool capacity_lacks_bytes(const struct holders *);
+bool capacity_lacks_bytes(const struct memory_users *);
 /* If this is false, take no job in, not even to park it or to end it. */
-bool capacity_allows_intake(const struct holders *);
+bool capacity_allows_intake(const struct memory_users *);
 /* Returns how many orphaned and parked jobs to take over now. */
-int capacity_for_orphans(const struct holders *);
-struct capacity capacity_for_new_jobs(const struct holders *);
+int capacity_for_orphans(const struct memory_users *);
+struct capacity capacity_for_new_jobs(const struct memory_users *);
 
 #endif

@@ -174,7 +174,7 @@ void preflight_tools(const struct settings *s, const struct profiles *profiles,
 
 	for (int i = 0; (p = profiles_at(profiles, i)); i++)
 		for (int k = 0; k < p->n_tool; k++)
-			if (sandbox_try(s, &p->tool[k], &err) != ST_OK)
+			if (sandbox_self_test(s, &p->tool[k], &err) != ST_OK)
 				diagnostics_add(errors, p->tool[k].location, "%s: %s",
 						profiles_name_at(profiles, i).p, err.text);
 }

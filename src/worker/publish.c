@@ -274,7 +274,7 @@ static void on_delivered(void *owner, void *cookie, enum status s, const char *w
 		(void)omit_some(e);
 	log_warn("event_not_delivered", L_STRN("topic", e->row.topic),
 		 L_INT("job_no", e->row.job_no), L_STRN("kind", e->row.kind), L_STR("reason", why),
-		 L_STR("hint", kafka_fix(why)));
+		 L_STR("hint", kafka_error_hint(why)));
 	send_later(p);
 }
 

@@ -308,7 +308,7 @@ struct refusal spend_refuses(struct spend *spend, struct bill bill)
 	return (struct refusal){.reason = NULL};
 }
 
-void spend_held(const struct spend *spend, struct buf *keys)
+void spend_blocked_keys(const struct spend *spend, struct buf *keys)
 {
 	const struct budget_grant *s;
 

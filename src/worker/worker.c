@@ -77,7 +77,7 @@ struct worker {
 	struct crash_note *crash_note;
 	struct metrics *metrics;
 	struct monitor *monitor;
-	struct holders holders;
+	struct memory_users memory_users;
 	struct timer *watchdog, *tick;
 	struct timer *deadline; /* ends STOPPING, and then LEAVING */
 	bool has_left_fleet;
@@ -208,7 +208,7 @@ static void parked(void *owner, const struct parking *parking)
 
 static struct capacity capacity(void *owner)
 {
-	return capacity_for_new_jobs(&((struct worker *)owner)->holders);
+	return capacity_for_new_jobs(&((struct worker *)owner)->memory_users);
 }
 
 static const struct run_hooks hooks = {
@@ -345,15 +345,15 @@ static bool is_full(void *owner)
 {
 	const struct worker *w = owner;
 
-	return w->state == LEAVING || capacity_lacks_bytes(&w->holders);
+	return w->state == LEAVING || capacity_lacks_bytes(&w->memory_users);
 }
 
-static void held(void *owner, struct buf *keys)
+static void blocked_keys(void *owner, struct buf *keys)
 {
 	const struct worker *w = owner;
 
 	if (w->runs)
-		runs_held(w->runs, keys);
+		runs_blocked_keys(w->runs, keys);
 }
 
 static void on_batches(void *owner, const struct stopped_batch *stopped, int n)
@@ -378,7 +378,7 @@ static const struct fleet_events fleet_events = {
 	.job = on_orphan_job,
 	.event = on_orphan_event,
 	.is_full = is_full,
-	.held = held,
+	.blocked_keys = blocked_keys,
 	.unavailable_models = unavailable_models,
 };
 
@@ -505,7 +505,7 @@ static void on_drained(void *owner, bool drained, int64_t n_left)
 static bool may_take_jobs(const struct worker *w)
 {
 	return w->state == WORKING && !w->n_uncounted && fleet_knows_batches(w->fleet) &&
-	       capacity_allows_intake(&w->holders);
+	       capacity_allows_intake(&w->memory_users);
 }
 
 /* Each unsettled message may still need a number for a dead letter. */
@@ -526,14 +526,14 @@ static void take_records(struct worker *w)
 	consumer_poll(w->consumer, 0);
 	for (; n_taken < RECORDS_PER_TURN && w->turn_bytes < BYTES_PER_TURN && may_read(w);
 	     n_taken++) {
-		const bool reads_all = capacity(w).n_free > 0 || runs_may_read_on(w->runs);
+		const bool reads_all = capacity(w).n_free > 0 || runs_may_keep_reading(w->runs);
 
 		if (!(reads_all ? consumer_poll(w->consumer, 1)
 				: consumer_poll_urgent(w->consumer)))
 			break;
 	}
 	if (n_taken && consumer_ready(w->consumer))
-		reactor_again(w->reactor);
+		reactor_wake(w->reactor);
 }
 
 static void turn(void *owner)
@@ -544,7 +544,7 @@ static void turn(void *owner)
 		return;
 	atomic_store(&lease_until_mono_ms, fleet_lease_until_mono_ms(w->fleet));
 	if (may_take_jobs(w))
-		fleet_adopt(w->fleet, capacity_for_orphans(&w->holders));
+		fleet_adopt(w->fleet, capacity_for_orphans(&w->memory_users));
 	take_records(w);
 	if (w->state == STOPPING && !runs_busy(w->runs) && !publisher_count(w->publisher) &&
 	    trail_is_idle(w->trail) && !reviews_busy(w->reviews))
@@ -591,7 +591,7 @@ static void tick(void *owner)
 	if (++w->n_tick % TICKS_PER_SECOND == 0 && !w->n_uncounted)
 		crash_note_collect(w->crash_note, on_crash_found, w);
 	if (w->n_tick % TICKS_PER_SECOND == 0)
-		runs_follow_files(w->runs);
+		runs_reload_profiles(w->runs);
 	if (w->n_tick % PROGRESS_TICKS == 0) {
 		log_progress(w, "progress");
 		/* A drain at another worker may have lowered a stored offset. */
@@ -661,7 +661,7 @@ static void open_fleet(struct worker *w)
 
 	gethostname(host, sizeof(host) - 1);
 	w->fleet = fleet_open(w->reactor, &c, &fleet_events, w);
-	fleet_knows(w->fleet, in_memory, w);
+	fleet_set_known_fn(w->fleet, in_memory, w);
 	fleet_watch_batches(w->fleet, on_batches);
 }
 
@@ -708,7 +708,8 @@ static enum status open_all(struct worker *w, struct err *err)
 							  .metrics = w->metrics,
 							  .settled = settled,
 							  .owner = w});
-	w->holders = (struct holders){w->settings, w->runs, w->reviews, w->publisher, w->fleet};
+	w->memory_users =
+		(struct memory_users){w->settings, w->runs, w->reviews, w->publisher, w->fleet};
 	w->monitor =
 		monitor_new(&(struct monitored){w->reactor, w->settings, w->metrics, w->runs,
 						w->consumer, w->fleet, w->trail, w->publisher});

@@ -83,7 +83,7 @@ static void op_json(struct arena *a, const void *args)
 	struct json *doc = NULL;
 	struct err err;
 
-	if (json_read_sent(*(const struct str *)args, &doc, &err) == JSON_OK)
+	if (json_read_untrusted(*(const struct str *)args, &doc, &err) == JSON_OK)
 		json_free(doc);
 }
 
@@ -128,7 +128,7 @@ static void op_fold(struct arena *a, const void *args)
 
 static void op_squeeze(struct arena *a, const void *args)
 {
-	text_squeeze(a, *(const struct str *)args);
+	text_normalize(a, *(const struct str *)args);
 }
 
 static void op_graphemes(struct arena *a, const void *args)

@@ -75,7 +75,7 @@ def assert_ends(stack, jobs):
     assert not others, f"ended and expected: {others}"
 
 
-def assert_sound(stack, jobs, lost):
+def assert_consistent(stack, jobs, lost):
     """Checks that no job is lost or doubled and that the trail verifies. Returns the trail.
 
     `lost` is the most answers of the model that may have been lost since the stack began.

@@ -1,6 +1,6 @@
 """A connection is cut or held up at each edge of each Sync. Its worker loses nothing."""
 import pytest
-from crashes import assert_sound, crash_stack, end, jobs_of, n_inputs, wait_all_ended
+from crashes import assert_consistent, crash_stack, end, jobs_of, n_inputs, wait_all_ended
 from jobs import events, send
 from stack import wait_until
 
@@ -46,7 +46,7 @@ def run_cases(stack, strike, prefix):
 def test_the_trail_is_cut_off_and_nothing_is_lost(stack, strike):
     jobs, n_fired = run_cases(stack, strike, strike)
     assert n_fired >= len(EDGES) * LAST_SYNC // 2
-    assert_sound(stack, jobs, lost=0)
+    assert_consistent(stack, jobs, lost=0)
     assert n_inputs(stack, "resumed") == 0
 
 
@@ -63,4 +63,4 @@ def test_a_start_survives_cuts_of_its_control_connection(control_stack, edge):
     send(stack, *batch)
     wait_all_ended(stack, batch)
     end(worker)
-    assert_sound(stack, batch, lost=0)
+    assert_consistent(stack, batch, lost=0)

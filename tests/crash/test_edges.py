@@ -3,7 +3,7 @@ import concurrent.futures
 import contextlib
 
 import pytest
-from crashes import all_ended, assert_sound, crash_stack, end, jobs_of, n_inputs, wait_all_ended
+from crashes import all_ended, assert_consistent, crash_stack, end, jobs_of, n_inputs, wait_all_ended
 from jobs import events, send
 from stack import wait_until
 
@@ -52,7 +52,7 @@ class Lane:
         for edge, n in cases:
             self.run(edge, n)
         end(self.worker)
-        assert_sound(self.stack, self.jobs, lost=len(CASES) * len(cases))
+        assert_consistent(self.stack, self.jobs, lost=len(CASES) * len(cases))
 
 
 @pytest.fixture(scope="module")

@@ -2,7 +2,7 @@
 import time
 
 import pytest
-from crashes import assert_sound, end, seeded, wait_all_ended
+from crashes import assert_consistent, end, seeded, wait_all_ended
 from jobs import demo_batch, ends, send
 from stack import HELD_MS, wait_until
 
@@ -83,6 +83,6 @@ def test_kills_lose_nothing_and_buy_nothing_twice(stack, n_workers):
     wait_all_ended(stack, work.batch)
     end(*workers)
     print(f"{n_killed} killed, then all")
-    trail = assert_sound(stack, work.batch, lost=n_workers * (len(MOMENTS) + 1) * IN_FLIGHT)
+    trail = assert_consistent(stack, work.batch, lost=n_workers * (len(MOMENTS) + 1) * IN_FLIGHT)
     mine = {one["job_no"] for one in trail.jobs if one["id"].startswith(f"kill{n_workers}")}
     assert len({step["job_no"] for no in mine for step in trail.steps[no] if step["input"] == "resumed"}) >= N_HIT

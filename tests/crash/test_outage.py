@@ -2,7 +2,7 @@
 import time
 
 import pytest
-from crashes import assert_sound, crash_stack, end, n_inputs, ready, wait_all_ended
+from crashes import assert_consistent, crash_stack, end, n_inputs, ready, wait_all_ended
 from jobs import demo_batch, events, send
 from stack import HELD_MS, wait_until
 
@@ -47,7 +47,7 @@ def test_all_connections_are_ended_every_two_seconds(stack, batch):
     stack.model.control(latency_ms=20)
     wait_all_ended(stack, batch)
     end(*workers)
-    assert_sound(stack, batch, lost=0)
+    assert_consistent(stack, batch, lost=0)
 
 
 def test_a_fellow_comes_and_goes_every_four_seconds(stack, batch):
@@ -60,7 +60,7 @@ def test_a_fellow_comes_and_goes_every_four_seconds(stack, batch):
     stack.model.control(latency_ms=20)
     wait_all_ended(stack, batch)
     end(worker)
-    assert_sound(stack, batch, lost=0)
+    assert_consistent(stack, batch, lost=0)
 
 
 def test_the_broker_says_nothing_for_eight_seconds(stack, batch):
@@ -75,7 +75,7 @@ def test_the_broker_says_nothing_for_eight_seconds(stack, batch):
     stack.model.control(latency_ms=20)
     wait_all_ended(stack, batch)
     end(*workers)
-    assert_sound(stack, batch, lost=0)
+    assert_consistent(stack, batch, lost=0)
 
 
 @pytest.mark.parametrize("n_workers", [1, 2])
@@ -94,7 +94,7 @@ def test_the_database_is_down_for_longer_than_a_lease(stack, batch, n_workers):
     wait_all_ended(stack, batch)
     end(*workers)  # they are there when the database comes back, so they keep what they have
     assert n_inputs(stack, "resumed") == resumed
-    assert_sound(stack, batch, lost=0)
+    assert_consistent(stack, batch, lost=0)
 
 
 def test_the_model_is_killed_and_started_again(stack, batch):
@@ -107,7 +107,7 @@ def test_the_model_is_killed_and_started_again(stack, batch):
     wait_all_ended(stack, batch)
     end(worker)
     assert events(worker, "probe")
-    assert_sound(stack, batch, lost=lost + len(batch))
+    assert_consistent(stack, batch, lost=lost + len(batch))
 
 
 def test_a_worker_with_parked_jobs_is_killed_while_the_model_is_down(stack, batch):
@@ -124,4 +124,4 @@ def test_a_worker_with_parked_jobs_is_killed_while_the_model_is_down(stack, batc
     stack.model.control("none", latency_ms=5)
     wait_all_ended(stack, batch)
     end(heir)
-    assert_sound(stack, batch, lost=len(batch))
+    assert_consistent(stack, batch, lost=len(batch))

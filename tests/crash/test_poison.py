@@ -1,6 +1,6 @@
 """A job that always crashes its worker is set aside. A job that was merely running is not."""
 import pytest
-from crashes import assert_sound, end, jobs_of, wait_all_ended
+from crashes import assert_consistent, end, jobs_of, wait_all_ended
 from jobs import ends, send
 from stack import HELD_MS, wait_until
 
@@ -27,7 +27,7 @@ def test_a_job_that_crashes_three_times_fails_alone(stack, place):
     (last,) = stack.sql("SELECT s.input, s.action, o.draft_no FROM draftmill.step s JOIN draftmill.outcome o USING (job_no) "
                         "JOIN draftmill.job j USING (job_no) WHERE j.id = %s ORDER BY step_no DESC LIMIT 1", [bad["id"]])
     assert last == ("stopped", "finish failed poison", None)
-    assert_sound(stack, others, lost=20)
+    assert_consistent(stack, others, lost=20)
 
 
 def test_a_job_that_crashes_its_first_step_is_a_dead_letter(stack):
@@ -42,7 +42,7 @@ def test_a_job_that_crashes_its_first_step_is_a_dead_letter(stack):
     wait_all_ended(stack, others)
     end(worker)
     assert bad["id"] not in ends(stack)
-    assert_sound(stack, others, lost=20)
+    assert_consistent(stack, others, lost=20)
 
 
 def test_kills_during_slow_calls_poison_nobody(stack):
@@ -61,4 +61,4 @@ def test_kills_during_slow_calls_poison_nobody(stack):
     end(worker)
     assert not [1 for crash in stack.sql("SELECT target FROM draftmill.crash WHERE target NOT LIKE '%/%'")
                 if crash[0] in {str(n) for (n,) in stack.sql("SELECT job_no FROM draftmill.job WHERE id LIKE 'slow-%'")}]
-    assert_sound(stack, batch, lost=5 * len(batch) + 20)
+    assert_consistent(stack, batch, lost=5 * len(batch) + 20)

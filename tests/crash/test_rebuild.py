@@ -1,7 +1,7 @@
 """All workers die during a batch and the queue is lost. It is rebuilt from the trail."""
 import psycopg2
 import pytest
-from crashes import assert_sound, end, n_left, wait_all_ended
+from crashes import assert_consistent, end, n_left, wait_all_ended
 from jobs import demo_batch, send
 from stack import HELD_MS, wait_until
 
@@ -31,4 +31,4 @@ def test_an_emptied_queue_is_rebuilt_from_the_trail(stack):
     wait_all_ended(stack, batch)
     end(worker)
     assert n_left(stack) == 0
-    assert_sound(stack, batch, lost=len(batch))
+    assert_consistent(stack, batch, lost=len(batch))

@@ -2,7 +2,7 @@
 import time
 
 import pytest
-from crashes import assert_sound, crash_stack, end, jobs_of, wait_all_ended
+from crashes import assert_consistent, crash_stack, end, jobs_of, wait_all_ended
 from jobs import events, send
 from stack import HELD_MS, wait_until
 
@@ -68,7 +68,7 @@ def test_another_has_finished_its_jobs(stack):
     wait_all_ended(stack, batch)
     assert_ends_and_does_nothing(stack, stopped)
     end(other)
-    assert_sound(stack, batch, lost=CONCURRENCY)
+    assert_consistent(stack, batch, lost=CONCURRENCY)
 
 
 def test_another_is_at_work_on_its_jobs(stack):
@@ -83,7 +83,7 @@ def test_another_is_at_work_on_its_jobs(stack):
     wait_all_ended(stack, batch)
     assert written_by(stack, stopped) == before
     end(other)
-    assert_sound(stack, batch, lost=2 * CONCURRENCY)
+    assert_consistent(stack, batch, lost=2 * CONCURRENCY)
 
 
 def test_nobody_was_there_to_take_over(stack):
@@ -95,7 +95,7 @@ def test_nobody_was_there_to_take_over(stack):
     other = start(stack, concurrency=100)
     wait_all_ended(stack, batch)
     end(other)
-    assert_sound(stack, batch, lost=3 * CONCURRENCY)
+    assert_consistent(stack, batch, lost=3 * CONCURRENCY)
 
 
 def test_a_stop_shorter_than_the_lease_is_nothing(stack):
@@ -107,4 +107,4 @@ def test_a_stop_shorter_than_the_lease_is_nothing(stack):
     end(worker)
     assert not stack.sql("SELECT 1 FROM draftmill.step JOIN draftmill.job USING (job_no) "
                          "WHERE starts_with(id, 'short-') AND input = 'resumed'")
-    assert_sound(stack, batch, lost=3 * CONCURRENCY)
+    assert_consistent(stack, batch, lost=3 * CONCURRENCY)

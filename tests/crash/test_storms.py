@@ -5,7 +5,7 @@ import signal
 import time
 
 import pytest
-from crashes import assert_sound, crash_stack, end, jobs_of, n_inputs, ready, wait_all_ended
+from crashes import assert_consistent, crash_stack, end, jobs_of, n_inputs, ready, wait_all_ended
 from jobs import events, send
 from stack import HELD_MS, wait_until
 
@@ -37,7 +37,7 @@ def assert_all_survive(stack, workers, batch):
     assert count(stack, "worker WHERE end_reason = 'lease'") == 0
     end(*workers)
     assert n_inputs(stack, "resumed") == 0
-    assert_sound(stack, batch, lost=0)
+    assert_consistent(stack, batch, lost=0)
 
 
 @contextlib.contextmanager
@@ -131,7 +131,7 @@ def assert_the_heir_charges_nothing(stack, dead, batch):
     end(heir)
     assert stack.sql("SELECT count(*) > 0, sum(lost), sum(cost_micro_usd) FROM draftmill.step "
                      "WHERE input = 'resumed'") == [(True, 0, 0)]
-    assert_sound(stack, batch, lost=0)
+    assert_consistent(stack, batch, lost=0)
 
 
 def test_calls_that_were_turned_away_cost_nothing_after_a_kill(stack):
@@ -205,4 +205,4 @@ def test_work_goes_on_while_the_group_waits_for_a_killed_member(stack):
     stack.model.control(latency_ms=1)
     wait_all_ended(stack, batch)
     end(*workers)
-    assert_sound(stack, batch, lost=2)
+    assert_consistent(stack, batch, lost=2)

@@ -3,7 +3,7 @@ import concurrent.futures
 import contextlib
 
 import pytest
-from crashes import assert_sound, crash_stack, end, jobs_of, wait_all_ended
+from crashes import assert_consistent, crash_stack, end, jobs_of, wait_all_ended
 from jobs import events, send
 from stack import HELD_MS, TOPICS, wait_until
 
@@ -40,7 +40,7 @@ def run_lane(stack, cases):
         wait_all_ended(stack, batch)
         done += batch
     end(worker)
-    assert_sound(stack, done, lost=2 * len(done))
+    assert_consistent(stack, done, lost=2 * len(done))
 
 
 @pytest.fixture(scope="module")

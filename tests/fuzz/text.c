@@ -193,12 +193,12 @@ static void a_number_is_met_where_it_stands_alone(struct fuzz *f)
 static void folding_twice_is_folding_once(struct fuzz *f)
 {
 	struct str text = fuzz_unicode(f, 60);
-	struct str folded = text_fold(f->a, text), squeezed = text_squeeze(f->a, text);
+	struct str folded = text_fold(f->a, text), squeezed = text_normalize(f->a, text);
 
 	f->input = text;
 	FUZZ_TRUE(f, text_is_utf8(folded) && str_eq(text_fold(f->a, folded), folded));
-	FUZZ_TRUE(f, text_is_utf8(squeezed) && str_eq(text_squeeze(f->a, squeezed), squeezed));
-	FUZZ_TRUE(f, text_is_utf8(text_bare(f->a, text)));
+	FUZZ_TRUE(f, text_is_utf8(squeezed) && str_eq(text_normalize(f->a, squeezed), squeezed));
+	FUZZ_TRUE(f, text_is_utf8(text_fold_compact(f->a, text)));
 	FUZZ_TRUE(f, text_graphemes(text) <= (int64_t)text.n &&
 			     text_words(text) <= text_graphemes(text));
 }

@@ -277,7 +277,7 @@ static void edits_in_json_go_by_their_numbers(void **state)
 		{EDITS(EDIT(1, MARKED("2", "b"))), "?|?"},
 		{EDITS(EDIT(1, JSON_FENCED(TASK))), "?|?"},
 		{EDITS(EDIT(1, "...")), "?|?"},
-		{EDITS(EDIT(1, "<think>Which colour?")), "?|?"},
+		{EDITS(EDIT(1, "<think>Which color?")), "?|?"},
 		{EDITS("{'span': 1, 'text': null}"), NULL},
 		{EDITS("{'text': 'a'}"), NULL},
 		{EDITS("'a', 'b'"), NULL},

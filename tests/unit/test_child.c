@@ -41,7 +41,7 @@ static void stop(void *owner)
 }
 
 /* Runs the command until it ends. */
-static struct world run_how(const struct child_how *how)
+static struct world run_how(const struct child_options *how)
 {
 	struct world w = {.reactor = reactor_new()};
 
@@ -55,7 +55,7 @@ static struct world run_how(const struct child_how *how)
 
 static struct world run(const char *const *argv, int64_t limit_ms)
 {
-	return run_how(&(struct child_how){.argv = argv, .limit_ms = limit_ms});
+	return run_how(&(struct child_options){.argv = argv, .limit_ms = limit_ms});
 }
 
 static struct world shell(const char *script, int64_t limit_ms)
@@ -98,9 +98,9 @@ static void test_failures_are_named(void **state)
 static void test_input(void **state)
 {
 	static char draft[256 << 10]; /* four times what a pipe holds */
-	struct child_how how = {.argv = (const char *const[]){"wc", "-c", NULL},
-				.input = {draft, sizeof(draft)},
-				.limit_ms = LIMIT_MS};
+	struct child_options how = {.argv = (const char *const[]){"wc", "-c", NULL},
+				    .input = {draft, sizeof(draft)},
+				    .limit_ms = LIMIT_MS};
 
 	assert_string_equal(run_how(&how).output, "262144\n");
 	how.argv = (const char *const[]){"cat", NULL};
@@ -113,9 +113,9 @@ static void test_input(void **state)
 
 static void test_environment(void **state)
 {
-	struct child_how how = {.argv = (const char *const[]){"env", NULL},
-				.environment = (const char *const[]){"LANG=C.UTF-8", NULL},
-				.limit_ms = LIMIT_MS};
+	struct child_options how = {.argv = (const char *const[]){"env", NULL},
+				    .environment = (const char *const[]){"LANG=C.UTF-8", NULL},
+				    .limit_ms = LIMIT_MS};
 
 	setenv("KEY_OF_A_PROVIDER", "secret", 1);
 	assert_string_equal(run_how(&how).output, "LANG=C.UTF-8\n");
@@ -173,7 +173,7 @@ static void test_a_grandchild_does_not_delay_the_result(void **state)
 static void test_canceled(void **state)
 {
 	struct world w = {.reactor = reactor_new()};
-	struct child_how how = {.limit_ms = LIMIT_MS};
+	struct child_options how = {.limit_ms = LIMIT_MS};
 	struct timer *timer = timer_new(w.reactor, stop, &w);
 
 	child_cancel(NULL);
@@ -205,8 +205,8 @@ static void test_inherits_no_file_and_no_signal(void **state)
 
 static void test_blocking_run(void **state)
 {
-	struct child_how how = {.argv = (const char *const[]){"echo", "secret", NULL},
-				.limit_ms = LIMIT_MS};
+	struct child_options how = {.argv = (const char *const[]){"echo", "secret", NULL},
+				    .limit_ms = LIMIT_MS};
 	struct buf out = BUF(100);
 	struct err err;
 

@@ -64,7 +64,7 @@ static void a_topic_is_there_or_missing_or_denied(void **state)
 	struct err err;
 
 	assert_int_equal(cluster_topic(w->cluster, "jobs", &topic, &err), ST_OK);
-	assert_int_equal(topic.state, TOPIC_THERE);
+	assert_int_equal(topic.state, TOPIC_EXISTS);
 	assert_int_equal(topic.n_partitions, 4);
 	assert_int_equal(topic.n_replicas, 1);
 	fake_kafka_topic_fails(w->kafka, "jobs", UNKNOWN_TOPIC_OR_PART);

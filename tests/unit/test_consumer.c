@@ -117,14 +117,14 @@ static void turn(void *owner)
 	if (w->enough(w))
 		reactor_stop(w->reactor);
 	else if (n && consumer_ready(w->consumer))
-		reactor_again(w->reactor);
+		reactor_wake(w->reactor);
 }
 
 static void run_until(struct world *w, bool (*enough)(struct world *))
 {
 	w->enough = enough;
 	timer_start(w->limit, LIMIT_MS, 0);
-	reactor_again(w->reactor); /* n_want has changed */
+	reactor_wake(w->reactor); /* n_want has changed */
 	reactor_run(w->reactor);
 }
 

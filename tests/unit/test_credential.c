@@ -83,7 +83,7 @@ static void open_fails(const char *why)
 /* Asserts that the current key is @want, and returns its number. */
 static int expect_key(const char *want)
 {
-	int no = credential_put(c, &e);
+	int no = credential_apply(c, &e);
 
 	assert_true(str_is(e.key, want));
 	return no;
@@ -109,7 +109,7 @@ static int wait_key(const char *want)
 	const int64_t end = clock_mono_ms() + 60000;
 	int no;
 
-	while (no = credential_put(c, &e), !str_is(e.key, want)) {
+	while (no = credential_apply(c, &e), !str_is(e.key, want)) {
 		assert_true(clock_mono_ms() < end);
 		let_pass(20);
 	}
@@ -127,7 +127,7 @@ static void command(const char *text)
 static void a_provider_may_need_no_key(void **state)
 {
 	open_fine();
-	assert_int_equal(credential_put(c, &e), 0);
+	assert_int_equal(credential_apply(c, &e), 0);
 	assert_null(e.key.p);
 	assert_null(e.proxy_login.p);
 	assert_true(credential_ready(c));
@@ -171,7 +171,7 @@ static void a_proxys_login_is_user_and_password(void **state)
 	open_fails("TEST_KEY holds no USER:PASSWORD");
 	setenv("TEST_KEY", "me:a b:c", 1);
 	open_fine();
-	credential_put(c, &e);
+	credential_apply(c, &e);
 	assert_true(str_is(e.proxy_login, "me:a b:c"));
 	assert_null(e.key.p);
 }
@@ -336,7 +336,7 @@ static void a_credential_lives_while_it_is_held(void **state)
 {
 	command("echo k-1\n");
 	open_fine();
-	credential_close(credential_hold(c));
+	credential_close(credential_ref(c));
 	expect_key("k-1");
 }
 

@@ -211,14 +211,14 @@ static void the_first_byte_that_does_not_fit_is_named(void **state)
 
 static void lossy_encodings_are_refused(void **state)
 {
-	assert_true(decode_knows("UTF-8"));
-	assert_true(decode_knows("cp932"));
-	assert_true(decode_knows("EUC-JP"));
-	assert_true(decode_knows("UTF-16"));
-	assert_false(decode_knows("UTF-8//IGNORE"));
-	assert_false(decode_knows("CP932//TRANSLIT"));
-	assert_false(decode_knows("utf-nine"));
-	assert_false(decode_knows(""));
+	assert_true(decode_supports("UTF-8"));
+	assert_true(decode_supports("cp932"));
+	assert_true(decode_supports("EUC-JP"));
+	assert_true(decode_supports("UTF-16"));
+	assert_false(decode_supports("UTF-8//IGNORE"));
+	assert_false(decode_supports("CP932//TRANSLIT"));
+	assert_false(decode_supports("utf-nine"));
+	assert_false(decode_supports(""));
 }
 
 static void a_file_that_cannot_be_read_is_no_empty_file(void **state)

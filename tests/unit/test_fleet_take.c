@@ -367,7 +367,7 @@ static void test_an_owned_row_that_is_unknown_twice_is_reported_lost(void **stat
 	start(w, 1);
 	w->n = plain_job(w->worker[0].worker_id, 0); /* in memory */
 	int64_t lost = plain_job(w->worker[0].worker_id, 1);
-	fleet_knows(w->worker[0].fleet, knows_first, w);
+	fleet_set_known_fn(w->worker[0].fleet, knows_first, w);
 	assert_false(happens(w, first_has_job, 4900));
 	assert_true(happens(w, first_has_job, SOON_MS));
 	assert_int_equal(w->worker[0].n_job, 1);
@@ -394,7 +394,7 @@ static void test_a_lost_answer_to_an_adoption_loses_no_job(void **state)
 	assert_true(happens(w, first_ready, SOON_MS));
 	relay_lose_answers(relay, 1);
 	fleet_adopt(w->worker[0].fleet, 1);
-	fleet_knows(w->worker[0].fleet, knows_none, NULL);
+	fleet_set_known_fn(w->worker[0].fleet, knows_none, NULL);
 	assert_true(happens(w, lost_is, SOON_MS));
 	assert_int_equal(relay_n_lost(relay), 1);
 	assert_int_equal(w->worker[0].job_no[0], job_no);

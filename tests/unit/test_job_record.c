@@ -14,7 +14,7 @@
 
 #include "base/os/file.h"
 #include "database.h"
-#include "db/ask.h"
+#include "db/query.h"
 #include "loop/row.h"
 
 static struct arena *a;
@@ -203,7 +203,7 @@ static struct json *load(const char *name, const char *source)
 
 static void assert_text(const struct json *object, const char *key, const char *want)
 {
-	struct str got = ask_text(object, key);
+	struct str got = member_str(object, key);
 
 	if (!str_is(got, want))
 		fail_msg("%s is '%.*s', not '%s'", key, STR_ARG(got), want);
@@ -236,8 +236,8 @@ static void a_job_is_found_by_its_number(void **state)
 	assert_true(json_double(json_get(outcome, "cost_usd")) == 0.000016);
 	assert_text(json_get(record, "status"), "state", "needs_review");
 	assert_text(item(record, "events", 0), "kind", "opened");
-	assert_int_equal(ask_number(item(record, "events", 0), "offset"), ROW_NULL);
-	assert_int_equal(ask_number(item(record, "events", 1), "offset"), 2);
+	assert_int_equal(member_int(item(record, "events", 0), "offset"), ROW_NULL);
+	assert_int_equal(member_int(item(record, "events", 1), "offset"), 2);
 	assert_text(item(record, "conflicts", 0), "dead_letter_no", "11");
 	json_free(record);
 }
@@ -247,15 +247,15 @@ static void calls_count_every_intent(void **state)
 	struct json *record = load("5", NULL);
 
 	assert_int_equal(json_size(json_get(record, "calls")), 3);
-	assert_int_equal(ask_number(item(record, "calls", 0), "n_attempts"), 1);
-	assert_int_equal(ask_number(item(record, "calls", 0), "latency_ms"), 40);
-	assert_int_equal(ask_number(item(record, "calls", 1), "n_attempts"),
+	assert_int_equal(member_int(item(record, "calls", 0), "n_attempts"), 1);
+	assert_int_equal(member_int(item(record, "calls", 0), "latency_ms"), 40);
+	assert_int_equal(member_int(item(record, "calls", 1), "n_attempts"),
 			 2); /* step 1 and its attempt row */
-	assert_int_equal(ask_number(item(record, "calls", 2), "n_attempts"), 1); /* step 2 */
+	assert_int_equal(member_int(item(record, "calls", 2), "n_attempts"), 1); /* step 2 */
 	assert_text(item(record, "calls", 2), "role", "refiner");
 	assert_text(json_item(json_get(item(record, "calls", 1), "attempts"), 0), "reason",
 		    "intent");
-	assert_int_equal(ask_number(item(record, "takeovers", 0), "n_lost"), 2);
+	assert_int_equal(member_int(item(record, "takeovers", 0), "n_lost"), 2);
 	json_free(record);
 }
 
@@ -266,8 +266,8 @@ static void a_running_job_has_its_worker(void **state)
 	assert_int_equal(json_kind(json_get(record, "outcome")), JSON_NULL);
 	assert_text(json_get(record, "status"), "state", "running");
 	assert_text(json_get(record, "waits"), "host", "host-a");
-	assert_true(ask_true(json_get(record, "waits"), "alive"));
-	assert_int_equal(ask_number(item(record, "calls", 0), "n_attempts"), 0);
+	assert_true(member_bool(json_get(record, "waits"), "alive"));
+	assert_int_equal(member_int(item(record, "calls", 0), "n_attempts"), 0);
 	assert_text(json_get(record, "request"), "task", "Inner.");
 	json_free(record);
 }

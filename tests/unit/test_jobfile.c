@@ -23,7 +23,7 @@ static void read_all(FILE *f, const char *name, const struct jobfile_form *form,
 {
 	struct jobfile *j = jobfile_open(f, name, form);
 	struct jobfile_line line;
-	enum jobfile_got what;
+	enum jobfile_result what;
 
 	while ((what = jobfile_next(j, &line)) == JOBFILE_JOB || what == JOBFILE_INVALID) {
 		buf_printf(got, "%lld", (long long)line.line_no);
@@ -35,7 +35,7 @@ static void read_all(FILE *f, const char *name, const struct jobfile_form *form,
 		}
 		buf_puts(got, "\n");
 	}
-	if (what == JOBFILE_UNREAD)
+	if (what == JOBFILE_IO_ERROR)
 		buf_printf(got, "unread: %s\n", line.why.text);
 	else
 		assert_int_equal(jobfile_next(j, &line), JOBFILE_END);

@@ -241,7 +241,7 @@ static enum json_error read_ones(int n, struct err *err)
 	for (int i = 1; i < n; i++)
 		buf_puts(&text, ",1");
 	buf_puts(&text, "]");
-	enum json_error error = json_read_sent(buf_view(&text), &j, err);
+	enum json_error error = json_read_untrusted(buf_view(&text), &j, err);
 	assert_int_equal(json_read(buf_view(&text), &j, err), JSON_OK);
 	json_free(j);
 	buf_release(&text);
@@ -253,7 +253,7 @@ static void the_number_of_values_is_limited(void **state)
 	struct json *j = NULL;
 	struct err err = {""};
 
-	assert_int_equal(json_read_sent(str_c("{\"a\":[1]}"), &j, &err), JSON_OK);
+	assert_int_equal(json_read_untrusted(str_c("{\"a\":[1]}"), &j, &err), JSON_OK);
 	json_free(j);
 	assert_int_equal(read_ones(JSON_VALUES_MAX, &err), JSON_NOT_JSON);
 	assert_string_equal(err.text, "more than 10000 values at byte 19999");

@@ -133,9 +133,9 @@ static void error_messages_lead_to_their_fix(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(said) / sizeof(*said); i++)
-		if (!strstr(kafka_fix(said[i].text), said[i].fix))
-			fail_msg("%s: %s", said[i].text, kafka_fix(said[i].text));
-	assert_string_equal(kafka_fix("1/1 brokers are down"), "");
+		if (!strstr(kafka_error_hint(said[i].text), said[i].fix))
+			fail_msg("%s: %s", said[i].text, kafka_error_hint(said[i].text));
+	assert_string_equal(kafka_error_hint("1/1 brokers are down"), "");
 }
 
 int main(void)

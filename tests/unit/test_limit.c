@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-static const struct party anybody;
+static const struct requester anybody;
 
 struct world {
 	struct limit *limit;
@@ -58,12 +58,12 @@ static int64_t run(struct world *w, size_t n, int64_t ms)
 static void take(struct world *w, int n)
 {
 	for (int i = 0; i < n; i++)
-		assert_true(limit_take(w->limit, 0));
+		assert_true(limit_try_acquire(w->limit, 0));
 }
 
 static void give(struct world *w, enum response_class class, int64_t unused_tokens)
 {
-	limit_give(w->limit, unused_tokens, &(struct response){.class = class});
+	limit_release(w->limit, unused_tokens, &(struct response){.class = class});
 }
 
 static struct limit *limit_of(struct world *w, int64_t requests_per_minute, int64_t concurrency)
@@ -86,19 +86,19 @@ static void concurrency_is_kept(void **state)
 
 	w->limit = limit_of(w, 0, 2);
 	take(w, 2);
-	assert_false(limit_take(w->limit, 0));
+	assert_false(limit_try_acquire(w->limit, 0));
 	give(w, RESPONSE_complete, 0);
 	take(w, 1);
-	assert_false(limit_take(w->limit, 0));
-	limit_return(w->limit, 0);
+	assert_false(limit_try_acquire(w->limit, 0));
+	limit_release_unused(w->limit, 0);
 	take(w, 1);
 }
 
-static void the_least_served_party_goes_first(void **state)
+static void the_least_served_requester_goes_first(void **state)
 {
 	struct world *w = *state;
 	struct load idle = {.n_calls = 0}, recent = {.served_no = 9}, busy = {.n_calls = 3};
-	const struct party party[] = {
+	const struct requester requester[] = {
 		{.rank = 1, .batch = &busy, .tenant = &busy},
 		{.rank = 1, .batch = &idle, .tenant = &busy},
 		{.rank = 1, .batch = &recent, .tenant = &idle},
@@ -109,7 +109,7 @@ static void the_least_served_party_goes_first(void **state)
 
 	w->limit = limit_of(w, 0, 5);
 	for (int i = 0; i < 5; i++)
-		limit_wait(w->limit, &party[i], 0, on_slot, &waiter[i]);
+		limit_wait(w->limit, &requester[i], 0, on_slot, &waiter[i]);
 	run(w, 5, 1000);
 	assert_string_equal(w->served, "edcba");
 }
@@ -132,7 +132,7 @@ static void those_who_wait_are_served_in_their_order(void **state)
 	give(w, RESPONSE_complete, 0);
 	run(w, 2, 500);
 	assert_string_equal(w->served, "ac");
-	assert_false(limit_take(w->limit, 0));
+	assert_false(limit_try_acquire(w->limit, 0));
 }
 
 /* A newcomer does not overtake a waiter when a slot has just become free. */
@@ -145,7 +145,7 @@ static void the_queue_comes_before_a_newcomer(void **state)
 	take(w, 1);
 	limit_wait(w->limit, &anybody, 0, on_slot, &a);
 	give(w, RESPONSE_complete, 0);
-	assert_false(limit_take(w->limit, 0));
+	assert_false(limit_try_acquire(w->limit, 0));
 	run(w, 1, 500);
 	assert_string_equal(w->served, "a");
 }
@@ -159,7 +159,7 @@ static void the_rate_is_kept_after_one_seconds_worth(void **state)
 
 	w->limit = limit_of(w, 1200, 0);
 	take(w, 20);
-	assert_false(limit_take(w->limit, 0));
+	assert_false(limit_try_acquire(w->limit, 0));
 	limit_wait(w->limit, &anybody, 0, on_slot, &a);
 	limit_wait(w->limit, &anybody, 0, on_slot, &b);
 	took_ms = run(w, 2, 1000);
@@ -205,15 +205,16 @@ static void a_slow_start_grows_with_each_answer(void **state)
 	struct world *w = *state;
 
 	w->limit = limit_of(w, 0, 0);
-	limit_start_slowly(w->limit);
+	limit_slow_start(w->limit);
 	take(w, 2);
-	assert_false(limit_take(w->limit, 0)); /* two at once */
+	assert_false(limit_try_acquire(w->limit, 0)); /* two at once */
 	give(w, RESPONSE_rate_limited, 0);
 	take(w, 1);
-	assert_false(limit_take(w->limit, 0)); /* a refused request does not raise the limit */
+	assert_false(
+		limit_try_acquire(w->limit, 0)); /* a refused request does not raise the limit */
 	give_n(w, RESPONSE_complete, 2);
 	take(w, 4);
-	assert_false(limit_take(w->limit, 0));
+	assert_false(limit_try_acquire(w->limit, 0));
 }
 
 /*
@@ -227,15 +228,15 @@ static void tokens_are_limited_at_their_worst_case_and_corrected(void **state)
 	int64_t took_ms;
 
 	w->limit = limit_new(NULL, &(struct rates){.tokens_per_minute = 60000});
-	assert_true(limit_take(w->limit, 1300));
-	assert_false(limit_take(w->limit, 200));
+	assert_true(limit_try_acquire(w->limit, 1300));
+	assert_false(limit_try_acquire(w->limit, 200));
 	limit_wait(w->limit, &anybody, 200, on_slot, &a);
 	took_ms = run(w, 1, 1500);
 	assert_int_equal(w->n_served, 1);
 	assert_in_range(took_ms, 495, 505); /* 300 tokens of debt, and 200 for this call */
 	give(w, RESPONSE_complete, 900);
-	assert_true(limit_take(w->limit, 700));
-	assert_false(limit_take(w->limit, 500));
+	assert_true(limit_try_acquire(w->limit, 700));
+	assert_false(limit_try_acquire(w->limit, 500));
 }
 
 int main(void)
@@ -245,7 +246,7 @@ int main(void)
 		TEST(without_a_limit_there_is_always_a_slot),
 		TEST(concurrency_is_kept),
 		TEST(those_who_wait_are_served_in_their_order),
-		TEST(the_least_served_party_goes_first),
+		TEST(the_least_served_requester_goes_first),
 		TEST(the_queue_comes_before_a_newcomer),
 		TEST(the_rate_is_kept_after_one_seconds_worth),
 		TEST(a_fleet_shares_the_rate),

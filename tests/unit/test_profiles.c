@@ -519,13 +519,13 @@ static void a_job_has_the_arm_of_its_id_each_time(void **state)
 	}
 	assert_in_range(n[0], 440, 560); /* 4 standard deviations are 63 */
 	struct err err;
-	assert_int_equal(profiles_take_arm(profiles, STR_OF("b"), &err), ST_OK);
+	assert_int_equal(profiles_select_arm(profiles, STR_OF("b"), &err), ST_OK);
 	for (int i = 0; i < 50; i++) {
 		snprintf(id, sizeof(id), "job-%d", i);
 		(void)profiles_of_job(profiles, STR_OF("note"), str_c(id), &arm, NULL);
 		assert_true(str_is(arm, "b"));
 	}
-	assert_int_equal(profiles_take_arm(profiles, STR_OF("bb"), &err), ST_INVALID);
+	assert_int_equal(profiles_select_arm(profiles, STR_OF("bb"), &err), ST_INVALID);
 	assert_string_equal(err.text, "no profile has an arm \"bb\"; did you mean \"b\"?");
 	profiles_free(profiles);
 	profiles_free(again);

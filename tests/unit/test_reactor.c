@@ -127,7 +127,7 @@ static void turn_five_times(void *owner)
 	struct world *w = owner;
 
 	if (++w->n < 5)
-		reactor_again(w->reactor);
+		reactor_wake(w->reactor);
 	else
 		reactor_stop(w->reactor);
 }
@@ -137,7 +137,7 @@ static void again_gives_a_turn_with_nothing_to_wake_for(void **state)
 	struct world *w = *state;
 
 	reactor_turn(w->reactor, turn_five_times, w);
-	reactor_again(w->reactor);
+	reactor_wake(w->reactor);
 	reactor_run(w->reactor);
 	assert_int_equal(w->n, 5);
 }
@@ -156,7 +156,7 @@ static void other_turn(void *owner)
 
 	if (++(*w)->address_text[0] == 3)
 		reactor_stop((*w)->reactor);
-	reactor_again((*w)->reactor);
+	reactor_wake((*w)->reactor);
 }
 
 static void an_ended_turn_function_is_not_called_again(void **state)
@@ -165,7 +165,7 @@ static void an_ended_turn_function_is_not_called_again(void **state)
 
 	reactor_turn(w->reactor, turn_ends_itself, w);
 	reactor_turn(w->reactor, other_turn, state);
-	reactor_again(w->reactor);
+	reactor_wake(w->reactor);
 	reactor_run(w->reactor);
 	assert_int_equal(w->n, 1);
 	assert_int_equal(w->address_text[0], 3);

@@ -14,7 +14,7 @@
 
 #include "base/os/file.h"
 #include "database.h"
-#include "db/ask.h"
+#include "db/query.h"
 #include "loop/row.h"
 #include "loop/stop_reason.h"
 
@@ -196,17 +196,17 @@ static void queries_run_without_jit(void **state)
 	struct json *jit;
 	struct err err;
 
-	assert_int_equal(ask(pg, "select json_build_object('is', current_setting('jit'))", NULL, 0,
-			     &jit, &err),
+	assert_int_equal(query_json(pg, "select json_build_object('is', current_setting('jit'))",
+				    NULL, 0, &jit, &err),
 			 ST_OK);
-	assert_true(str_is(ask_text(jit, "is"), "off"));
+	assert_true(str_is(member_str(jit, "is"), "off"));
 	json_free(jit);
 	pg_free(pg);
 }
 
 static void assert_number(const struct json *object, const char *key, int64_t want)
 {
-	int64_t got = ask_number(object, key);
+	int64_t got = member_int(object, key);
 
 	if (got != want)
 		fail_msg("%s is %lld, not %lld", key, (long long)got, (long long)want);
@@ -265,7 +265,7 @@ static void the_profiles_of_a_batch_stand_side_by_side(void **state)
 		const struct json *list = json_get(r, "profiles"), *loop = NULL;
 		assert_int_equal(json_size(list), i - 1);
 		for (size_t k = 0; k < json_size(list); k++)
-			if (str_is(ask_text(json_item(list, k), "profile"), "loop"))
+			if (str_is(member_str(json_item(list, k), "profile"), "loop"))
 				loop = json_item(list, k);
 		assert_true(loop != NULL);
 		assert_number(loop, "n_jobs", 10);
@@ -337,8 +337,8 @@ static void attempts_that_failed_are_counted_by_model_and_class(void **state)
 	for (int i = 0; i < 3; i++) {
 		static const char *const want[][2] = {
 			{"judge", "broken_off"}, {"judge", "overloaded"}, {"writer", "unsent"}};
-		assert_true(str_is(ask_text(json_item(f, i), "model"), want[i][0]));
-		assert_true(str_is(ask_text(json_item(f, i), "class"), want[i][1]));
+		assert_true(str_is(member_str(json_item(f, i), "model"), want[i][0]));
+		assert_true(str_is(member_str(json_item(f, i), "class"), want[i][1]));
 		assert_number(json_item(f, i), "n", i == 0 ? 2 : 1);
 	}
 	json_free(r);

@@ -22,14 +22,14 @@ static struct settings settings = {.directory = directory};
 /* Returns the command's raw output. If the command fails, returns "" and sets @why. */
 static struct str run(struct arena *a, const char *json_command, const char *text, struct err *why)
 {
-	struct child_how how = {.input = str_c(text), .limit_ms = LIMIT_MS};
+	struct child_options how = {.input = str_c(text), .limit_ms = LIMIT_MS};
 	struct buf out = BUF(CHILD_OUTPUT_MAX);
 	struct diagnostics errors = {.report = NULL};
 
 	const char *spec = arena_printf(a, "[{\"name\":\"it\",\"command\":%s}]", json_command).p;
 	const struct tool *tool = profile_of_key(a, "tools", spec, &errors)->tool;
 	assert_int_equal(errors.n, 0);
-	sandbox_how(a, &settings, tool, &how);
+	sandbox_child_options(a, &settings, tool, &how);
 	why->text[0] = '\0';
 	(void)!child_run(&how, &out, why);
 	struct str said = arena_str(a, buf_view(&out));
@@ -373,7 +373,7 @@ static void a_trial_tells_what_is_wrong(void **state)
 	struct err err;
 
 	NEEDS_BUBBLEWRAP();
-	assert_int_equal(sandbox_try(&without_tools_folder, &tool, &err), ST_INVALID);
+	assert_int_equal(sandbox_self_test(&without_tools_folder, &tool, &err), ST_INVALID);
 	assert_non_null(strstr(err.text, "its answer: not exactly one JSON array"));
 }
 

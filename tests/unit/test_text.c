@@ -222,19 +222,20 @@ static void folding_makes_spellings_of_a_term_equal(void **state)
 
 static void squeezing_forgets_only_white_space_and_composition(void **state)
 {
-	check_str(text_squeeze(*state, str_c(" \n a \t\r\n b  ")), "a b");
-	check_str(text_squeeze(*state, str_c("\xE3\x80\x80拝啓\xE3\x80\x80\xC2\xA0様\xE2\x80\xA8")),
-		  "拝啓 様");
-	check_str(text_squeeze(*state, str_c("e\xCC\x81")), "\xC3\xA9");
-	check_str(text_squeeze(*state, str_c("Ａ ﬁ \xE2\x80\x8B")), "Ａ ﬁ \xE2\x80\x8B");
-	check_str(text_squeeze(*state, str_c(" \n")), "");
-	assert_null(text_squeeze(*state, str_c(NULL)).p);
+	check_str(text_normalize(*state, str_c(" \n a \t\r\n b  ")), "a b");
+	check_str(
+		text_normalize(*state, str_c("\xE3\x80\x80拝啓\xE3\x80\x80\xC2\xA0様\xE2\x80\xA8")),
+		"拝啓 様");
+	check_str(text_normalize(*state, str_c("e\xCC\x81")), "\xC3\xA9");
+	check_str(text_normalize(*state, str_c("Ａ ﬁ \xE2\x80\x8B")), "Ａ ﬁ \xE2\x80\x8B");
+	check_str(text_normalize(*state, str_c(" \n")), "");
+	assert_null(text_normalize(*state, str_c(NULL)).p);
 }
 
 static void bare_text_has_no_white_space(void **state)
 {
-	check_str(text_bare(*state, str_c(" Ａ B\n\xE3\x80\x80ｃ ")), "abc");
-	check_str(text_bare(*state, str_c("")), "");
+	check_str(text_fold_compact(*state, str_c(" Ａ B\n\xE3\x80\x80ｃ ")), "abc");
+	check_str(text_fold_compact(*state, str_c("")), "");
 }
 
 static void white_space_inside_japanese_is_closed(void **state)
@@ -254,7 +255,7 @@ static void white_space_inside_japanese_is_closed(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-		check_str(text_close_cjk(*state, str_c(cases[i][0])), cases[i][1]);
+		check_str(text_remove_cjk_spaces(*state, str_c(cases[i][0])), cases[i][1]);
 }
 
 static void trimming_knows_all_white_space(void **state)
@@ -329,7 +330,7 @@ static void what_is_too_slow_to_compose_is_squeezed_as_it_is(void **state)
 	buf_puts(&heap, " e\xCC\x81 ");
 	while (heap.n < 70000)
 		buf_puts(&heap, "\xCC\xA3\xCC\x81");
-	struct str s = text_squeeze(*state, buf_view(&heap));
+	struct str s = text_normalize(*state, buf_view(&heap));
 	assert_int_equal(s.n, heap.n - 1);
 	assert_true(str_starts(s, "e\xCC\x81 "));
 	buf_release(&heap);
@@ -412,7 +413,7 @@ static void every_code_point_is_mapped_as_utf8proc_does(void **state)
 			      UTF8PROC_STABLE | UTF8PROC_COMPAT | UTF8PROC_COMPOSE |
 				      UTF8PROC_CASEFOLD | UTF8PROC_IGNORE,
 			      to_tilde);
-		struct str squeezed = text_squeeze(a, s);
+		struct str squeezed = text_normalize(a, s);
 		if (!(c >= 9 && c <= 13) && c != ' ' && c != 0x85 && c != 0xA0 && c != 0x1680 &&
 		    !(c >= 0x2000 && c <= 0x200A) && c != 0x2028 && c != 0x2029 && c != 0x202F &&
 		    c != 0x205F && c != 0x3000)

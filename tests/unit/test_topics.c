@@ -57,7 +57,7 @@ static void a_missing_topic_or_right_comes_with_its_command(void **state)
 	int n;
 	const struct topic_need *need = topics_needed(&s, &n);
 
-	assert_false(topics_error(&s, need, TOPIC_THERE, &err));
+	assert_false(topics_error(&s, need, TOPIC_EXISTS, &err));
 	assert_true(topics_error(&s, need, TOPIC_MISSING, &err));
 	assert_string_equal(err.text,
 			    "topic t.urgent is not there; run `draftmill topics --create`");

@@ -12,7 +12,7 @@
 
 struct slot slot[WRITES];
 
-void stored(void *owner, enum stored how, const struct stored_why *why)
+void stored(void *owner, enum stored how, const struct stored_detail *why)
 {
 	struct slot *s = owner;
 	s->w->stored[s->i] = how;

@@ -17,7 +17,7 @@ struct world {
 	int64_t base; /* job numbers of this test are base, base + 1 .. */
 	int n_done, wait_for;
 	enum stored stored[WRITES];
-	struct stored_why why[WRITES];
+	struct stored_detail why[WRITES];
 	char sqlstate[WRITES][6];
 	bool fenced;
 	int64_t stored_offset;

@@ -18,7 +18,7 @@ enum { CHILD_OUTPUT_MAX = 64 << 10 }; /* bytes; more is a failure */
 struct child;
 
 /* child_start() copies the inputs. It borrows @argv and @name until the callback. */
-struct child_how {
+struct child_options {
 	const char *const *argv;	/* ends with NULL; PATH is searched for a bare name */
 	const char *const *environment; /* "NAME=value", ends with NULL; NULL inherits ours */
 	struct str input;		/* the whole standard input */
@@ -35,11 +35,11 @@ struct child_how {
  */
 typedef void child_fn(void *owner, enum status, struct str output, const struct err *why);
 
-struct child *child_start(struct reactor *, const struct child_how *, child_fn *, void *owner);
+struct child *child_start(struct reactor *, const struct child_options *, child_fn *, void *owner);
 /* Kills and frees the child. No callback follows. NULL is fine. */
 void child_cancel(struct child *);
 
 /* Runs the command, waits for it, and appends its output to @out. Any failure is ST_DOWN. */
-enum status child_run(const struct child_how *, struct buf *out, struct err *err) MUST_CHECK;
+enum status child_run(const struct child_options *, struct buf *out, struct err *err) MUST_CHECK;
 
 #endif

@@ -31,7 +31,7 @@ void reactor_turn(struct reactor *, reactor_fn *, void *owner);
 void reactor_turn_end(struct reactor *, void *owner);
 /* Makes the next turn come without sleeping. A turn function calls this when it has work left, or
  * has given work to an earlier turn function. Other callbacks need not: a turn follows them. */
-void reactor_again(struct reactor *);
+void reactor_wake(struct reactor *);
 
 enum { WATCH_READ = 1, WATCH_WRITE = 2 };
 typedef void watch_fn(void *owner, int events); /* an error sets both events */
@@ -53,7 +53,7 @@ struct resolving;
 typedef void resolved_fn(void *owner, struct str address);
 struct resolving *reactor_resolve(struct reactor *, const char *host, resolved_fn *, void *owner);
 /* Cancels the callback, which must not have come yet. NULL is fine. */
-void resolving_drop(struct resolving *);
+void resolving_cancel(struct resolving *);
 
 /* The handler runs as a callback. Signals stay handled until reactor_free(). */
 typedef void signal_fn(void *owner, int signal_no);

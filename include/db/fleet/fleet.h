@@ -75,7 +75,7 @@ struct fleet_events {
 	bool (*is_full)(void *owner);
 	/* Writes the keys whose parked jobs this worker skips, one a line. Any other parked job
 	 * counts as an orphan once its time has come. May be NULL. */
-	void (*held)(void *owner, struct buf *keys);
+	void (*blocked_keys)(void *owner, struct buf *keys);
 	/* Writes what is wrong with models, one a line, for `submit --wait`. May be NULL. */
 	void (*unavailable_models)(void *owner, struct buf *lines);
 };
@@ -112,7 +112,7 @@ void fleet_adopt(struct fleet *, int n_jobs);
  * apart, was lost with the answer to its commit. It then arrives like an orphan.
  */
 typedef bool fleet_known_fn(void *owner, int64_t job_no, struct str what);
-void fleet_knows(struct fleet *, fleet_known_fn *, void *owner);
+void fleet_set_known_fn(struct fleet *, fleet_known_fn *, void *owner);
 /* Roughly the jobs that wait to be taken over or are loading. Intake leaves memory for them. */
 int64_t fleet_n_orphans(const struct fleet *);
 

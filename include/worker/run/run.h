@@ -99,7 +99,7 @@ int runs_count(const struct runs *);
 /* Counts the admitted jobs. The others are only stored, and then parked or ended. */
 int runs_admitted(const struct runs *);
 /* Whether intake should read on although memory is full. */
-bool runs_may_read_on(const struct runs *);
+bool runs_may_keep_reading(const struct runs *);
 /* These batches are paused or canceled from now on, and all others run. Copies the list. */
 void runs_set_batches(struct runs *, const struct stopped_batch *, int n);
 /* A worker admits no jobs above this many bytes. If long responses make its jobs twice as large,
@@ -118,11 +118,11 @@ void runs_measure_models(const struct runs *);
 void runs_set_fleet(struct runs *, int n_workers);
 
 /* Reads changed profile files, for the jobs that name no version. Call it once a second. */
-void runs_follow_files(struct runs *);
+void runs_reload_profiles(struct runs *);
 /* Whether a message waits for its profile version. Pass no other one in: it could overtake. */
 bool runs_wait_for_profile(const struct runs *);
 /* Writes the keys of the parked jobs that cannot go on at this worker, one a line. */
-void runs_held(const struct runs *, struct buf *keys);
+void runs_blocked_keys(const struct runs *, struct buf *keys);
 /* Writes one line for each unavailable model: what is wrong, and which setting to check. */
 void runs_alerts(const struct runs *, struct buf *lines);
 

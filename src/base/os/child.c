@@ -198,7 +198,7 @@ static int input_open(struct str input)
 }
 
 /* Returns 0 or an errno value. The child does not inherit the signals that we ignore or block. */
-static int spawn(struct child *c, const struct child_how *how, int in, int out, int error)
+static int spawn(struct child *c, const struct child_options *how, int in, int out, int error)
 {
 	const int in_3 = how->input_3.p ? input_open(how->input_3) : -1;
 	if (how->input_3.p && in_3 < 0)
@@ -232,7 +232,7 @@ static int spawn(struct child *c, const struct child_how *how, int in, int out, 
 	return error_no;
 }
 
-struct child *child_start(struct reactor *reactor, const struct child_how *how, child_fn *fn,
+struct child *child_start(struct reactor *reactor, const struct child_options *how, child_fn *fn,
 			  void *owner)
 {
 	struct child *c = mem_new(struct child);
@@ -299,7 +299,7 @@ static void on_done(void *owner, enum status status, struct str output, const st
 	reactor_stop(w->reactor);
 }
 
-enum status child_run(const struct child_how *how, struct buf *out, struct err *err)
+enum status child_run(const struct child_options *how, struct buf *out, struct err *err)
 {
 	struct waiting w = {reactor_new(), out, err, ST_OK};
 	child_start(w.reactor, how, on_done, &w);

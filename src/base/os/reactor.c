@@ -162,7 +162,7 @@ void reactor_turn_end(struct reactor *r, void *owner)
 	}
 }
 
-void reactor_again(struct reactor *r)
+void reactor_wake(struct reactor *r)
 {
 	uv_idle_start(&r->again, on_again);
 }
@@ -226,7 +226,7 @@ static void on_timer(uv_timer_t *handle)
 
 	ask_guard(t->reactor);
 	/* libuv runs timers after the turn of their wake. So what this one queues needs another. */
-	reactor_again(t->reactor);
+	reactor_wake(t->reactor);
 	t->fn(t->owner);
 }
 
@@ -305,7 +305,7 @@ struct resolving *reactor_resolve(struct reactor *r, const char *host, resolved_
 	return g;
 }
 
-void resolving_drop(struct resolving *g)
+void resolving_cancel(struct resolving *g)
 {
 	if (g)
 		g->fn = NULL;

@@ -92,7 +92,7 @@ static bool token_ends(struct str s, size_t at)
 	const int32_t before = text_ending_at(s, at), c = text_at(s, at);
 
 	return before < 0 || c < 0 ||
-	       (text_apart(before, c) &&
+	       (text_is_sure_break(before, c) &&
 		(kind_of(c) == KIND_ALONE || kind_of(c) != kind_of(before)));
 }
 

@@ -231,13 +231,13 @@ static bool close_text(struct checked *checked, struct check_result *out)
 	if (!check_folded(checked, out) ||
 	    !check_afford(checked, CLOSE_WORK * (int64_t)checked->folded.n, out))
 		return false;
-	checked->closed = text_close_cjk(checked->scratch, checked->folded);
+	checked->closed = text_remove_cjk_spaces(checked->scratch, checked->folded);
 	return true;
 }
 
 static bool lacks(const struct search *s, struct str folded, occurrence_test *counts)
 {
-	return find(s, text_close_cjk(s->scratch, folded), counts) == NOWHERE;
+	return find(s, text_remove_cjk_spaces(s->scratch, folded), counts) == NOWHERE;
 }
 
 /* Returns what stands before a final honorific. It is empty if there is no honorific. */

@@ -76,7 +76,7 @@ static void probe_call(struct prober *prober, const struct profile *profile,
 			return;
 	mem_grow(prober->sent, prober->n_sent, prober->cap_sent);
 	prober->sent[prober->n_sent++] = probe;
-	credential_put(prober->credential, &prober->endpoint);
+	credential_apply(prober->credential, &prober->endpoint);
 	probe_post(&probe, prober->models, &prober->endpoint, probe_ended, prober);
 	reactor_run(prober->reactor);
 }
@@ -115,7 +115,7 @@ static void probe_model(struct prober *prober, const struct profiles *profiles,
 	prober->has_failed = false;
 	for (int i = 0; (profile = profiles_at(profiles, i)); i++)
 		for (int role = 0; role < profile_n_roles(profile); role++)
-			if (settings_may_ask(prober->settings, &profile->model[role], model)) {
+			if (settings_may_call(prober->settings, &profile->model[role], model)) {
 				probe_role(prober, profile, (enum role)role, &standard);
 				last_profile = profile;
 				last_call = first_call(profile, (enum role)role, model);
@@ -141,7 +141,7 @@ static enum status check_provider(struct prober *prober, const struct profiles *
 		else if (!prober->credential)
 			status = credential_open(NULL, provider, true, &prober->credential, err);
 		if (status == ST_INVALID)
-			profiles_name_user(profiles, model, err);
+			profiles_annotate_error(profiles, model, err);
 		if (status != ST_OK) {
 			err_at(err, "providers.%.*s: ", STR_ARG(provider->name));
 			return status;

@@ -6,7 +6,7 @@
 #include "critic_test.h"
 
 #include "base/decimal.h"
-#include "cmd/shared/examiner.h"
+#include "cmd/shared/grader.h"
 #include "config/critic_test.h"
 
 enum verdict { NO_VERDICT, PASSED, FAILED };
@@ -70,7 +70,7 @@ static enum status end(void *owner, const struct question *q, struct err *err)
 	test->cost_micro_usd += q->cost_micro_usd;
 	if (q->state == QUESTION_ANSWERED) {
 		const bool passes = critique_passes(test->profile, &q->critique) &&
-				    examiner_serious_issues(q) == 0;
+				    grader_serious_issues(q) == 0;
 
 		test->verdict[q->no] = passes ? PASSED : FAILED;
 	}
@@ -154,15 +154,15 @@ static int put_results(struct critic_test *test)
 
 static int ask_critic(struct critic_test *test)
 {
-	static const struct examiner_hooks hooks = {.prepare = prepare, .end = end};
+	static const struct grader_hooks hooks = {.prepare = prepare, .end = end};
 	const struct settings *settings = profiles_settings(test->profiles);
-	struct examiner examiner = {
+	struct grader grader = {
 		.settings = settings,
 		.model = settings_model(settings, test->profile->model[ROLE_CRITIC].name),
 		.hooks = &hooks,
 		.owner = test};
 	struct err err;
-	const enum status status = examiner_ask(&examiner, test->n, &err);
+	const enum status status = grader_run(&grader, test->n, &err);
 
 	if (status != ST_OK)
 		terminal_say(test->term, "  {}\n", str_c(err.text));

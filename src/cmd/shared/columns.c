@@ -262,7 +262,7 @@ static void list_targets(const struct columns *c, bool is_member, const char *wh
 		buf_printf(out, " and %d more", n - NAMES_SHOWN_MAX);
 }
 
-void columns_tell(const struct columns *c, struct buf *out)
+void columns_describe(const struct columns *c, struct buf *out)
 {
 	static const char *const offered[] = {"task", "language", "stakes", "not_after", NULL};
 

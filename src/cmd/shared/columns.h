@@ -30,7 +30,7 @@ enum status columns_read(struct arena *, const struct csv_row *header, const str
 			 struct columns *out, struct err *err) MUST_CHECK;
 
 /* Tells a person what the columns have become. */
-void columns_tell(const struct columns *, struct buf *out);
+void columns_describe(const struct columns *, struct buf *out);
 
 /* ST_INVALID: the row shows that the choice of columns is wrong for the whole file. */
 enum status columns_check(const struct columns *, const struct csv_row *,

@@ -186,7 +186,7 @@ int command_print(const struct command *command, const struct command_line *line
 		  const struct json *answer, command_text_fn *put_text)
 {
 	bool as_json = command_value(line, "json");
-	struct terminal term = TERMINAL(!as_json && terminal_wants_colour(STDOUT_FILENO));
+	struct terminal term = TERMINAL(!as_json && terminal_wants_color(STDOUT_FILENO));
 
 	if (as_json)
 		terminal_json(answer, &term);

@@ -97,7 +97,7 @@ static const char *option_error(const struct jobfile_form *form)
 		return "--format: takes csv or jsonl";
 	if (form->delimiter && !is_delimiter(form->delimiter))
 		return "--delimiter: takes one ASCII character other than a quote, or the word tab";
-	if (form->encoding && !decode_knows(form->encoding))
+	if (form->encoding && !decode_supports(form->encoding))
 		return "--encoding: this encoding is unknown; `iconv -l` lists them";
 	for (int i = 0; i < form->n_map; i++) {
 		const char *equals = strchr(form->map[i], '=');
@@ -127,20 +127,20 @@ enum status jobfile_check(const struct jobfile_form *form, const char *const *na
 
 /* ---- results ---- */
 
-static enum jobfile_got invalid(struct jobfile_line *line, const char *error, const char *why)
+static enum jobfile_result invalid(struct jobfile_line *line, const char *error, const char *why)
 {
 	line->error = error;
 	(void)err_set(&line->why, ST_INVALID, "%s", why);
 	return JOBFILE_INVALID;
 }
 
-static enum jobfile_got too_large(struct jobfile_line *line)
+static enum jobfile_result too_large(struct jobfile_line *line)
 {
 	return invalid(line, dead_names[DEAD_too_large], "over 1 MiB");
 }
 
-static enum jobfile_got job_in(const struct jobfile *jobs, struct str text,
-			       struct jobfile_line *line)
+static enum jobfile_result job_in(const struct jobfile *jobs, struct str text,
+				  struct jobfile_line *line)
 {
 	if (jobs->text.full)
 		return too_large(line);
@@ -150,7 +150,7 @@ static enum jobfile_got job_in(const struct jobfile *jobs, struct str text,
 
 /* ---- JSON lines ---- */
 
-static enum jobfile_got next_line(struct jobfile *jobs, struct jobfile_line *line)
+static enum jobfile_result next_line(struct jobfile *jobs, struct jobfile_line *line)
 {
 	struct str text;
 	int c;
@@ -167,7 +167,7 @@ static enum jobfile_got next_line(struct jobfile *jobs, struct jobfile_line *lin
 	line->line_no = jobs->line_no;
 	if (ferror(jobs->file)) {
 		(void)err_set(&line->why, ST_DOWN, "%s", strerror(errno));
-		return JOBFILE_UNREAD;
+		return JOBFILE_IO_ERROR;
 	}
 	if (text.n == 0 && !jobs->text.full && !(jobs->is_one_job && jobs->line_no == 1))
 		return JOBFILE_END;
@@ -221,7 +221,7 @@ static enum status check_file(struct jobfile *jobs, const struct jobfile_form *f
 			status = columns_check(&jobs->columns, &row, &jobs->error.why);
 	}
 	if (status == ST_OK)
-		columns_tell(&jobs->columns, &jobs->columns_text);
+		columns_describe(&jobs->columns, &jobs->columns_text);
 	jobs->error.line_no = row.line_no;
 	if (status == ST_INVALID)
 		err_at(&jobs->error.why, "nothing of this file is sent: ");
@@ -249,7 +249,7 @@ static enum status open_csv(struct jobfile *jobs, const struct jobfile_form *for
 	return read_header(jobs, &header);
 }
 
-static enum jobfile_got next_row(struct jobfile *jobs, struct jobfile_line *line)
+static enum jobfile_result next_row(struct jobfile *jobs, struct jobfile_line *line)
 {
 	struct csv_row row = {.line_no = jobs->error.line_no};
 
@@ -263,7 +263,7 @@ static enum jobfile_got next_row(struct jobfile *jobs, struct jobfile_line *line
 		jobs->is_over = true;
 		line->why = jobs->error.why;
 		line->error = "refused";
-		return jobs->status == ST_DOWN ? JOBFILE_UNREAD : JOBFILE_INVALID;
+		return jobs->status == ST_DOWN ? JOBFILE_IO_ERROR : JOBFILE_INVALID;
 	}
 	if (row.n_field == 0)
 		return JOBFILE_END;
@@ -309,7 +309,7 @@ void jobfile_close(struct jobfile *jobs)
 	free(jobs);
 }
 
-enum jobfile_got jobfile_next(struct jobfile *jobs, struct jobfile_line *out)
+enum jobfile_result jobfile_next(struct jobfile *jobs, struct jobfile_line *out)
 {
 	*out = (struct jobfile_line){0};
 	if (jobs->is_over)

@@ -55,10 +55,10 @@ bool jobfile_has_format(const struct jobfile_form *, const char *name);
 enum status jobfile_check(const struct jobfile_form *, const char *const *name, int n_name,
 			  struct err *err) MUST_CHECK;
 
-enum jobfile_got {
+enum jobfile_result {
 	JOBFILE_JOB,
-	JOBFILE_INVALID, /* a line, a row or the whole file is refused */
-	JOBFILE_UNREAD,	 /* an I/O error has stopped the reading */
+	JOBFILE_INVALID,  /* a line, a row or the whole file is refused */
+	JOBFILE_IO_ERROR, /* an I/O error has stopped the reading */
 	JOBFILE_END
 };
 
@@ -66,7 +66,7 @@ struct jobfile_line {
 	int64_t line_no;   /* where it begins, from 1 */
 	struct str text;   /* JOBFILE_JOB: the job; valid until the next call */
 	const char *error; /* JOBFILE_INVALID: the error in one word */
-	struct err why;	   /* JOBFILE_INVALID and JOBFILE_UNREAD: the error in a sentence */
+	struct err why;	   /* JOBFILE_INVALID and JOBFILE_IO_ERROR: the error in a sentence */
 };
 
 struct jobfile;
@@ -75,7 +75,7 @@ struct jobfile;
  * jobfile_next() reports the errors. */
 struct jobfile *jobfile_open(FILE *, const char *name, const struct jobfile_form *);
 void jobfile_close(struct jobfile *);
-enum jobfile_got jobfile_next(struct jobfile *, struct jobfile_line *out);
+enum jobfile_result jobfile_next(struct jobfile *, struct jobfile_line *out);
 
 /* Tells a person what the columns have become. It is empty for JSON lines, and valid until
  * jobfile_close(). */

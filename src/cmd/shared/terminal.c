@@ -53,7 +53,7 @@ void terminal_ink(struct terminal *term, enum ink ink)
 		[INK_GREEN] = "\033[32m",
 	};
 
-	if (term->colour)
+	if (term->color)
 		buf_puts(&term->text, code[ink]);
 }
 
@@ -273,7 +273,7 @@ void terminal_json(const struct json *value, struct terminal *term)
 	buf_putc(&term->text, '\n');
 }
 
-bool terminal_wants_colour(int fd)
+bool terminal_wants_color(int fd)
 {
 	const char *off = getenv("NO_COLOR"), *term = getenv("TERM");
 
@@ -289,7 +289,7 @@ bool terminal_print(struct terminal *term)
 	return fine;
 }
 
-void terminal_complain(const char *file, int64_t line_no, const char *what, const char *why)
+void terminal_error(const char *file, int64_t line_no, const char *what, const char *why)
 {
 	struct terminal term = TERMINAL(false);
 

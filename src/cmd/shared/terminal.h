@@ -14,24 +14,24 @@ enum ink { INK_PLAIN, INK_BOLD, INK_RED, INK_GREEN };
 /* Make one with TERMINAL(). Free it with buf_release(&term.text). */
 struct terminal {
 	struct buf text;
-	bool colour;	 /* without it, terminal_ink() writes nothing */
+	bool color;	 /* without it, terminal_ink() writes nothing */
 	bool is_in_line; /* terminal_text() has begun a line and not ended it */
 	int indent;	 /* extra spaces before the bar of terminal_text() */
 };
 
 enum { TERMINAL_BYTES_MAX = 256 << 20 };
-#define TERMINAL(with_colour)                                                                      \
-	((struct terminal){.text = BUF(TERMINAL_BYTES_MAX), .colour = (with_colour)})
+#define TERMINAL(with_color)                                                                       \
+	((struct terminal){.text = BUF(TERMINAL_BYTES_MAX), .color = (with_color)})
 
-/* Whether @fd is a terminal with colours, and NO_COLOR (no-color.org) is not set. */
-bool terminal_wants_colour(int fd);
+/* Whether @fd is a terminal with colors, and NO_COLOR (no-color.org) is not set. */
+bool terminal_wants_color(int fd);
 
 /* Writes the text to stdout and empties it. Returns false if it was over TERMINAL_BYTES_MAX.
  * main() checks at the end whether the output has arrived. */
 bool terminal_print(struct terminal *);
 
 /* Prints "FILE:LINE: WHAT: WHY" to stderr at once, or "WHAT: WHY" if @file is NULL. */
-void terminal_complain(const char *file, int64_t line_no, const char *what, const char *why);
+void terminal_error(const char *file, int64_t line_no, const char *what, const char *why);
 
 /* ---- our own words ---- */
 

@@ -3,7 +3,7 @@
  */
 #include "job_record.h"
 
-#include "db/ask.h"
+#include "db/query.h"
 #include "loop/stop_reason.h"
 
 enum { NUMBER_BYTES_MAX = 64, SENTENCES_BYTES_MAX = 16 << 10 };
@@ -158,7 +158,7 @@ static enum status load_job(struct pg *pg, struct str job_no, struct json **out,
 	buf_str(&number, job_no);
 	put_sentences(&sentences);
 	const char *param[] = {number.p, sentences.p};
-	enum status status = ask(pg, record_sql, param, 2, out, err);
+	enum status status = query_json(pg, record_sql, param, 2, out, err);
 	buf_release(&number);
 	buf_release(&sentences);
 	return status;
@@ -172,7 +172,7 @@ enum status job_record_load(struct pg *pg, const char *name, const char *source,
 	const char *param[] = {is_number ? name : NULL, name, source};
 	struct json *found;
 	struct str job_no;
-	enum status status = ask(pg, candidates_sql, param, 3, &found, err);
+	enum status status = query_json(pg, candidates_sql, param, 3, &found, err);
 
 	if (status != ST_OK)
 		return status;

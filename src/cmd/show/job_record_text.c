@@ -7,7 +7,7 @@
 #include "job_record.h"
 
 #include "check/text/similarity.h"
-#include "db/ask.h"
+#include "db/query.h"
 #include "db/trail.h"
 #include "llm/api/api.h"
 #include "loop/compare.h"
@@ -36,11 +36,11 @@ static void put_text(struct terminal *term, struct str text)
 static void put_marked(struct terminal *term, struct str text, enum ink ink, const char *before,
 		       const char *after)
 {
-	terminal_text(term, str_c(term->colour ? "" : before));
+	terminal_text(term, str_c(term->color ? "" : before));
 	terminal_ink(term, ink);
 	terminal_text(term, text);
 	terminal_ink(term, INK_PLAIN);
-	terminal_text(term, str_c(term->colour ? "" : after));
+	terminal_text(term, str_c(term->color ? "" : after));
 }
 
 /* Returns the start of @text, up to a line break or the last whole word that fits. */
@@ -121,7 +121,7 @@ static struct str field_of(const struct json *draft, const char *name)
 	    json_kind(json_item(range, 0)) != JSON_INT ||
 	    json_kind(json_item(range, 1)) != JSON_INT)
 		return str_c(NULL);
-	return str_sub(ask_text(draft, "text"), (size_t)json_int(json_item(range, 0)),
+	return str_sub(member_str(draft, "text"), (size_t)json_int(json_item(range, 0)),
 		       (size_t)json_int(json_item(range, 1)));
 }
 
@@ -132,10 +132,10 @@ static void put_version(const struct page *p, const struct json *earlier,
 	const struct json *fields = json_get(version, "fields"), *range;
 	struct str name;
 
-	if (!ask_text(version, "text").p)
+	if (!member_str(version, "text").p)
 		return;
 	if (!json_size(fields))
-		put_diff(p, ask_text(earlier, "text"), ask_text(version, "text"));
+		put_diff(p, member_str(earlier, "text"), member_str(version, "text"));
 	for (size_t i = 0; i < json_size(fields) && json_member(fields, i, &name, &range); i++) {
 		const struct str before = field_of(earlier, name.p);
 		const struct str after = field_of(version, name.p);
@@ -151,7 +151,7 @@ static void put_version(const struct page *p, const struct json *earlier,
 static const struct json *draft_of(const struct page *p, const struct json *row, const char *key)
 {
 	const struct json *drafts = json_get(p->record, "drafts");
-	const int64_t no = ask_number(row, key);
+	const int64_t no = member_int(row, key);
 
 	return no >= 0 && (size_t)no < json_size(drafts) ? json_item(drafts, (size_t)no) : NULL;
 }
@@ -206,22 +206,22 @@ static void put_progress(const struct page *p)
 		return;
 	}
 	for (size_t i = 0; i < sizeof(parking_reasons) / sizeof(*parking_reasons); i++) {
-		if (str_is(ask_text(waits, "parked_for"), parking_reasons[i][0])) {
+		if (str_is(member_str(waits, "parked_for"), parking_reasons[i][0])) {
 			terminal_fill(p->term, waits, parking_reasons[i][1]);
 			return;
 		}
 	}
-	if (!ask_true(waits, "alive")) {
+	if (!member_bool(waits, "alive")) {
 		terminal_printf(p->term, "It is waiting for a worker to take it over.\n");
 		return;
 	}
 	for (size_t i = 0; i < json_size(calls); i++) {
 		const struct json *call = json_item(calls, i);
 
-		if (!ask_text(call, "class").p)
+		if (!member_str(call, "class").p)
 			terminal_fill(
 				p->term, call,
-				ask_number(call, "n_attempts")
+				member_int(call, "n_attempts")
 					? "It is waiting for the {role} to respond.\n"
 					: "It is waiting for a free slot to call the {role}.\n");
 	}
@@ -236,7 +236,7 @@ static void put_outcome(const struct page *p, const char *prefix)
 
 static const struct state *state_of(const struct page *p)
 {
-	const struct str name = ask_text(json_get(p->record, "status"), "state");
+	const struct str name = member_str(json_get(p->record, "status"), "state");
 
 	for (size_t i = 0; i < sizeof(states) / sizeof(*states); i++)
 		if (str_is(name, states[i].name))
@@ -254,7 +254,7 @@ static void put_status(const struct page *p)
 	const struct json *job = json_get(p->record, "job");
 	const struct json *status = json_get(p->record, "status");
 
-	terminal_fill(p->term, job, ask_text(job, "id").p ? "*{id}:* " : "*Job {job_no}:* ");
+	terminal_fill(p->term, job, member_str(job, "id").p ? "*{id}:* " : "*Job {job_no}:* ");
 	terminal_fill(p->term, status, state_of(p)->template);
 	if (state_of(p)->kind == STOPPED)
 		put_outcome(p, "");
@@ -281,11 +281,11 @@ static void put_output(const struct page *p)
 		for (size_t i = 0; i < json_size(decisions); i++) {
 			const struct json *d = json_item(decisions, i);
 
-			if (str_is(ask_text(d, "state"), "final") && ask_text(d, "text").p)
+			if (str_is(member_str(d, "state"), "final") && member_str(d, "text").p)
 				version = d;
 		}
 	}
-	if (!ask_text(version, "text").p)
+	if (!member_str(version, "text").p)
 		return;
 	terminal_fill(p->term, version, heading);
 	put_version(p, NULL, version);
@@ -302,7 +302,7 @@ static void put_draft(const struct page *p, const struct json *draft)
 	if (earlier)
 		terminal_fill(p->term, draft, ", refined from draft {from_draft_no}");
 	else
-		terminal_printf(p->term, ask_number(draft, "step_no") == 0
+		terminal_printf(p->term, member_int(draft, "step_no") == 0
 						 ? ", supplied with the job"
 						 : ", generated");
 	terminal_fill(p->term, draft, "[, confidence {confidence_permille%}]\n");
@@ -311,9 +311,9 @@ static void put_draft(const struct page *p, const struct json *draft)
 	for (size_t i = 0; i < json_size(checks); i++) {
 		const struct json *check = json_item(checks, i);
 
-		if (!ask_true(check, "ok"))
+		if (!member_bool(check, "ok"))
 			terminal_fill(p->term, check,
-				      ask_true(check, "hard")
+				      member_bool(check, "hard")
 					      ? "    Failed check \"{name}\": {detail}\n"
 					      : "    Failed soft check \"{name}\": {detail}\n");
 	}
@@ -325,7 +325,7 @@ static void put_issue(struct terminal *term, const struct json *issue)
 		      "    Issue: [{category}, ]severity {severity}[, source {source}]"
 		      "[, cites unknown source {invalid_citation}]\n");
 	terminal_fill(term, issue,
-		      ask_number(issue, "at") >= 0 ? "[      \"{snippet}\"\n]"
+		      member_int(issue, "at") >= 0 ? "[      \"{snippet}\"\n]"
 						   : "[      \"{snippet}\" (not in the draft)\n]");
 	terminal_fill(term, issue, "[      -> {suggestion}\n]");
 }
@@ -334,8 +334,9 @@ static void put_issue(struct terminal *term, const struct json *issue)
 static void put_critique(const struct page *p, const struct json *critique)
 {
 	const struct json *issues = json_get(critique, "issues");
-	const struct str shape = ask_text(critique, "shape");
-	const bool is_tool = ask_text(critique, "tool").p, is_valid = ask_true(critique, "valid");
+	const struct str shape = member_str(critique, "shape");
+	const bool is_tool = member_str(critique, "tool").p,
+		   is_valid = member_bool(critique, "valid");
 
 	if (is_tool && is_valid && !json_size(issues))
 		return;
@@ -344,8 +345,8 @@ static void put_critique(const struct page *p, const struct json *critique)
 		      !is_valid ? "invalid response[ ({invalid_reason})]\n"
 		      : is_tool ? "{n_issue#finding}\n"
 				: "{verdict}[, score {score}]\n");
-	if (p->is_full || (!json_size(issues) && !str_is(ask_text(critique, "verdict"), "pass")))
-		put_text(p->term, ask_text(critique, "reasons"));
+	if (p->is_full || (!json_size(issues) && !str_is(member_str(critique, "verdict"), "pass")))
+		put_text(p->term, member_str(critique, "reasons"));
 	for (size_t i = 0; i < json_size(issues); i++)
 		put_issue(p->term, json_item(issues, i));
 	terminal_fill(p->term, critique,
@@ -360,10 +361,10 @@ static void put_critique(const struct page *p, const struct json *critique)
 /* Prints which of two candidates the critic preferred, and which one was chosen. */
 static void put_comparison(const struct page *p, const struct json *comparison)
 {
-	const struct str chosen_by = ask_text(comparison, "chosen_by");
+	const struct str chosen_by = member_str(comparison, "chosen_by");
 
 	terminal_fill(p->term, comparison, "[  *Critic* compared the candidates: {better}\n]");
-	put_text(p->term, ask_text(comparison, "better_reasons"));
+	put_text(p->term, member_str(comparison, "better_reasons"));
 	if (chosen_by.p) {
 		terminal_fill(p->term, comparison, "  *Chose draft {chosen_draft_no}*");
 		terminal_say(p->term, ": {}\n", str_c(compare_explain(chosen_by)));
@@ -372,7 +373,7 @@ static void put_comparison(const struct page *p, const struct json *comparison)
 
 static void put_rejected_refinement(const struct page *p, const struct json *call)
 {
-	const struct str reason = ask_text(call, "rejected");
+	const struct str reason = member_str(call, "rejected");
 
 	if (!reason.p)
 		return;
@@ -383,7 +384,7 @@ static void put_rejected_refinement(const struct page *p, const struct json *cal
 static void put_decision(const struct page *p, const struct json *decision)
 {
 	terminal_fill(p->term, decision, "  *Review* by {reviewer}: {verdict}");
-	if (!str_is(ask_text(decision, "state"), "final"))
+	if (!str_is(member_str(decision, "state"), "final"))
 		terminal_fill(p->term, decision, " ({state})");
 	terminal_fill(p->term, decision, "\n[    {detail}\n][    Note: {note}\n]");
 	terminal_fill_each(p->term, json_get(decision, "override"),
@@ -417,7 +418,7 @@ static void put_steps(const struct page *p)
 			if (l->next == json_size(l->rows))
 				continue;
 
-			const int64_t step = ask_number(json_item(l->rows, l->next), "step_no");
+			const int64_t step = member_int(json_item(l->rows, l->next), "step_no");
 
 			if (step < first_step) {
 				first = l;
@@ -469,7 +470,7 @@ static void put_job(const struct page *p)
 		      "[  Revision      {revision}\n]"
 		      "[  Round         {round}, after changes were requested on job {parent_no}\n]"
 		      "  Profile       {profile}[, arm {arm}]\n");
-	if (str_is(ask_text(job, "mode"), "reflect"))
+	if (str_is(member_str(job, "mode"), "reflect"))
 		terminal_printf(p->term, "  Critic        the model that wrote the draft "
 					 "(mode reflect), so a pass is weak evidence\n");
 	terminal_fill(p->term, outcome, "[  Cost          {cost_usd$}\n]");
@@ -503,7 +504,7 @@ static void put_request(struct terminal *term, const struct json *request)
 	if (json_kind(request) != JSON_OBJECT)
 		return;
 	terminal_fill(term, NULL, "\n*TASK*\n");
-	put_text(term, ask_text(request, "task"));
+	put_text(term, member_str(request, "task"));
 	for (size_t i = 0; i < json_size(variables) && json_member(variables, i, &name, &value);
 	     i++) {
 		terminal_say(term, "  {}", name);
@@ -512,26 +513,26 @@ static void put_request(struct terminal *term, const struct json *request)
 	terminal_fill_each(term, json_get(request, "constraints"), "  Constraint: {}\n");
 	for (size_t i = 0; i < json_size(sources); i++) {
 		terminal_fill(term, json_item(sources, i), "\n*SOURCE[ {id}]*\n");
-		put_text(term, ask_text(json_item(sources, i), "text"));
+		put_text(term, member_str(json_item(sources, i), "text"));
 	}
 }
 
 static void put_call(struct terminal *term, const struct json *call)
 {
 	const struct json *attempts = json_get(call, "attempts");
-	const struct str class = ask_text(call, "class"), model = ask_text(call, "model");
+	const struct str class = member_str(call, "class"), model = member_str(call, "model");
 
 	terminal_fill(
 		term, call,
 		"  {role:-9}{input_tokens,:11}{cached_tokens,:8}{output_tokens,:8}{cost_usd$:11}"
 		"{latency_ms~:9}  {requested_model|in progress}");
-	if (model.p && !str_eq(model, ask_text(call, "requested_model")))
+	if (model.p && !str_eq(model, member_str(call, "requested_model")))
 		terminal_fill(term, call, ", served by {model}");
 	if (class.p && !str_is(class, "complete"))
 		terminal_fill(term, call, " ({class})");
 	terminal_printf(term, "\n");
 	for (size_t i = 0; i < json_size(attempts); i++) {
-		if (response_class_read(ask_text(json_item(attempts, i), "reason")) <
+		if (response_class_read(member_str(json_item(attempts, i), "reason")) <
 		    N_RESPONSE_CLASSES)
 			terminal_fill(term, json_item(attempts, i),
 				      "    Attempt failed at {at@}[ after {latency_ms~}]: {reason}"
@@ -564,9 +565,9 @@ static void put_events(struct terminal *term, const struct json *events)
 
 		terminal_fill(term, event, "  {kind:-12}  {event_id}\n");
 		terminal_fill(term, event,
-			      ask_text(event, "at").p ? "    Published at {at@}, " KAFKA_POSITION
-							"\n"
-						      : "    Queued for {topic}\n");
+			      member_str(event, "at").p ? "    Published at {at@}, " KAFKA_POSITION
+							  "\n"
+							: "    Queued for {topic}\n");
 	}
 }
 

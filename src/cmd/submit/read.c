@@ -116,9 +116,9 @@ static void decide(struct reader *r, int i, const struct pg_rows *rows, int from
 	if (line->job.revision > newest) /* the sender asks for a new revision */
 		return;
 	if (has_ending(rows, from, to)) {
-		item->state = ITEM_OVER;
+		item->state = ITEM_DONE;
 		r->submit->counts->n_undelivered++;
-		submit_say(r->submit, item, "not sent",
+		submit_log(r->submit, item, "not sent",
 			   "a worker has yet to end its last job; submit it again");
 		return;
 	}
@@ -138,9 +138,9 @@ static void decide(struct reader *r, int i, const struct pg_rows *rows, int from
 		item->state = ITEM_KNOWN;
 		r->submit->counts->n_duplicate++;
 	} else if (standing >= 0 && !r->submit->config->rewrites) {
-		item->state = ITEM_OVER;
+		item->state = ITEM_DONE;
 		r->submit->counts->n_changed++;
-		submit_say(r->submit, item, "changed",
+		submit_log(r->submit, item, "changed",
 			   arena_printf(r->chunk.arena,
 					"skipped: %s came before with other content, as job %s",
 					line->job.id.p, pg_text(rows, standing, JOB_NO).p)
@@ -160,11 +160,11 @@ static void refuse_canceled(struct reader *r, struct str batch)
 
 		if (item->state != ITEM_READ || !str_eq(r->chunk.line[i].job.batch, batch))
 			continue;
-		item->state = ITEM_OVER;
+		item->state = ITEM_DONE;
 		r->submit->counts->n_invalid++;
 		r->submit->counts->n_revised -= memcmp(item->key, item->line_key, UUID_BYTES) != 0;
 		if (!r->has_told_canceled)
-			submit_say(r->submit, NULL, batch.p,
+			submit_log(r->submit, NULL, batch.p,
 				   "this batch is canceled; choose another --batch");
 		r->has_told_canceled = true;
 	}
@@ -243,13 +243,14 @@ static void end_chunk(struct reader *r)
 
 	if (chunk->n && s->pg &&
 	    (store_versions(s, chunk, &err) != ST_OK || find_known(r, &err) != ST_OK)) {
-		submit_say(s, NULL, "no more is sent", err.text);
+		submit_log(s, NULL, "no more is sent", err.text);
 		pg_free(s->pg);
 		s->pg = NULL;
 	}
 	for (int i = 0; i < chunk->n; i++) {
 		if (!s->pg)
-			submit_give_up(s, chunk->item[i], "no database", "submit it again");
+			submit_mark_undelivered(s, chunk->item[i], "no database",
+						"submit it again");
 		else if (chunk->item[i]->state == ITEM_READ)
 			plan_add(s, chunk->item[i], &chunk->line[i]);
 	}
@@ -278,7 +279,7 @@ static struct item *add_item(struct reader *r, const struct item *item)
 static void refuse(struct submit *s, const struct item *item, const char *reason, const char *why)
 {
 	s->counts->n_invalid++;
-	submit_say(s, item, reason, why);
+	submit_log(s, item, reason, why);
 }
 
 /* Counts an item whose identity came earlier in the input, as @first. */
@@ -299,7 +300,7 @@ static void count_repeat(struct submit *s, const struct item *first, const struc
 	s->counts->n_duplicate++;
 	/* Two equal rows without an id may be meant for two readers, so say it. */
 	if (is_id_made)
-		submit_say(s, item, "duplicate", why.text);
+		submit_log(s, item, "duplicate", why.text);
 }
 
 /* Names the first rows in which a word such as NULL stands for a value. */
@@ -312,7 +313,7 @@ static void tell_nulls(struct reader *r, const struct item *item, const struct j
 	(void)err_set(&why, ST_INVALID, "%.*s is \"%.*s\" and is left out%s",
 		      STR_ARG(job->null->name), STR_ARG(job->null->value),
 		      job->n_null > 1 ? ", like others in this row" : "");
-	submit_say(r->submit, item, "no value", why.text);
+	submit_log(r->submit, item, "no value", why.text);
 }
 
 /* @item has the line's place. It is copied if the job enters the chunk. */
@@ -363,10 +364,10 @@ static void read_file(struct reader *r, int file_no, FILE *file)
 	struct jobfile *jobs = jobfile_open(file, s->config->file[file_no], &s->config->form);
 	struct item item = {.file = file_no, .state = ITEM_READ, .partition = -1, .offset = -1};
 	struct jobfile_line line;
-	enum jobfile_got got;
+	enum jobfile_result got;
 
 	if (jobfile_columns(jobs).n)
-		submit_say(s, NULL, submit_file_name(s, file_no), jobfile_columns(jobs).p);
+		submit_log(s, NULL, submit_file_name(s, file_no), jobfile_columns(jobs).p);
 	while ((got = jobfile_next(jobs, &line)) == JOBFILE_JOB || got == JOBFILE_INVALID) {
 		s->counts->n_read++;
 		item.line_no = line.line_no;
@@ -379,10 +380,10 @@ static void read_file(struct reader *r, int file_no, FILE *file)
 		submit_progress(s, r->done_bytes + jobfile_bytes(jobs), r->all_bytes, "%lld read",
 				(long long)s->counts->n_read);
 	}
-	if (got == JOBFILE_UNREAD) {
+	if (got == JOBFILE_IO_ERROR) {
 		s->counts->n_unread++;
 		item.line_no = line.line_no;
-		submit_say(s, &item, "the rest cannot be read", line.why.text);
+		submit_log(s, &item, "the rest cannot be read", line.why.text);
 	}
 	r->done_bytes += jobfile_bytes(jobs);
 	jobfile_close(jobs);
@@ -409,13 +410,13 @@ static void tell_totals(struct reader *r)
 	struct submit *s = r->submit;
 
 	if (r->n_with_null)
-		submit_say(s, NULL, "rows with a word for no value",
+		submit_log(s, NULL, "rows with a word for no value",
 			   arena_printf(s->arena,
 					"%lld; --literal NAME=VALUE keeps a real value of CSV",
 					(long long)r->n_with_null)
 				   .p);
 	if (r->n_without_id)
-		submit_say(s, NULL, "rows without id",
+		submit_log(s, NULL, "rows without id",
 			   arena_printf(s->arena,
 					"%lld; such a row gets a second text if its cells or "
 					"columns change",
@@ -442,7 +443,7 @@ void submit_read(struct submit *s)
 
 		if (!file) { /* it has vanished since submit_check() */
 			s->counts->n_unread++;
-			submit_say(s, NULL, name, strerror(errno));
+			submit_log(s, NULL, name, strerror(errno));
 			continue;
 		}
 		read_file(r, i, file);

@@ -26,9 +26,9 @@ static void on_delivery(void *owner, void *cookie, enum status status, const cha
 
 	sender->heard_mono_ms = clock_mono_ms();
 	if (status != ST_OK) {
-		const char *fix = kafka_fix(why);
+		const char *fix = kafka_error_hint(why);
 
-		submit_give_up(sender->submit, item, why, *fix ? fix : "submit it again");
+		submit_mark_undelivered(sender->submit, item, why, *fix ? fix : "submit it again");
 		return;
 	}
 	item->state = ITEM_DELIVERED;
@@ -73,7 +73,7 @@ static void send_message(void *owner, struct item *item, struct str id, struct s
 			wait_for_broker(sender);
 	}
 	if (status != ST_OK)
-		submit_give_up(sender->submit, item, err.text, "");
+		submit_mark_undelivered(sender->submit, item, err.text, "");
 }
 
 static void await_reports(struct sender *sender)
@@ -82,11 +82,11 @@ static void await_reports(struct sender *sender)
 		wait_for_broker(sender);
 	for (struct item *item = sender->submit->first; item; item = item->next) {
 		if (item->state == ITEM_SENT)
-			submit_give_up(sender->submit, item, "the broker does not answer",
-				       "submit it again");
+			submit_mark_undelivered(sender->submit, item, "the broker does not answer",
+						"submit it again");
 		else if (item->state == ITEM_READ)
-			submit_give_up(sender->submit, item, "a file in /tmp is unreadable",
-				       "submit it again");
+			submit_mark_undelivered(sender->submit, item,
+						"a file in /tmp is unreadable", "submit it again");
 	}
 }
 

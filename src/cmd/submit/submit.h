@@ -67,7 +67,7 @@ enum item_state {
 	ITEM_KNOWN, /* the database has it already */
 	ITEM_SENT,  /* the broker's report is due */
 	ITEM_DELIVERED,
-	ITEM_OVER /* it was skipped, was not delivered, or has ended */
+	ITEM_DONE /* it was skipped, was not delivered, or has ended */
 };
 
 /* One valid job of the input. It does not hold the job's text, so millions fit into memory. */
@@ -116,13 +116,13 @@ enum status submit_run(const struct submit_config *, struct submit_counts *out,
 		       struct err *) MUST_CHECK;
 
 /* Prints "FILE:LINE: what: why" to stderr, or "what: why" if @item is NULL. */
-void submit_say(struct submit *, const struct item *, const char *what, const char *why);
+void submit_log(struct submit *, const struct item *, const char *what, const char *why);
 /* Prints the text to stderr if the last one is old enough. A terminal also gets a bar, unless
  * @whole is 0. */
 void submit_progress(struct submit *, int64_t part, int64_t whole, const char *format, ...)
 	PRINTF_LIKE(4, 5);
 /* Counts and reports the item as not delivered. @fix may be empty. */
-void submit_give_up(struct submit *, struct item *, const char *why, const char *fix);
+void submit_mark_undelivered(struct submit *, struct item *, const char *why, const char *fix);
 const char *submit_file_name(const struct submit *, int file);
 /* Connects to the database if there is no connection. */
 bool submit_connect(struct submit *, struct err *);

@@ -116,11 +116,11 @@ static void count_late_change(struct submit *s, const struct item *item)
 	s->counts->n_sent--;
 	if (s->config->rewrites) {
 		s->counts->n_undelivered++;
-		submit_say(s, item, "changed",
+		submit_log(s, item, "changed",
 			   "an earlier version was still unread; submit it again");
 	} else {
 		s->counts->n_changed++;
-		submit_say(s, item, "changed", "skipped: its id came before with other content");
+		submit_log(s, item, "changed", "skipped: its id came before with other content");
 	}
 }
 
@@ -129,8 +129,8 @@ static void count_canceled_elsewhere(struct submit *s, struct item *item)
 	s->counts->n_sent -= item->state == ITEM_DELIVERED;
 	s->counts->n_duplicate -= item->state == ITEM_KNOWN;
 	s->counts->n_undelivered++;
-	item->state = ITEM_OVER;
-	submit_say(s, item, "no text yet",
+	item->state = ITEM_DONE;
+	submit_log(s, item, "no text yet",
 		   "another batch had it and was canceled; submit it again");
 }
 
@@ -153,12 +153,12 @@ static void count_end(struct submit *s, struct item *item, const struct pg_rows 
 		return;
 	}
 	if (is_canceled && s->counts->n_canceled++ == 0)
-		submit_say(s, NULL, canceled_in.p, "this batch was canceled");
+		submit_log(s, NULL, canceled_in.p, "this batch was canceled");
 	if (str_starts(why_dead, dead_names[DEAD_conflict])) {
 		count_late_change(s, item);
 	} else if (str_is(how, "dead")) {
 		s->counts->n_dead++;
-		submit_say(s, item, "dead letter", why_dead.p);
+		submit_log(s, item, "dead letter", why_dead.p);
 	}
 	for (int i = 0; i < N_OUTCOMES; i++)
 		s->counts->n_outcome[i] += str_is(how, outcome_names[i]);
@@ -167,7 +167,7 @@ static void count_end(struct submit *s, struct item *item, const struct pg_rows 
 		s->counts->n_sent--;
 		s->counts->n_duplicate++;
 	}
-	item->state = ITEM_OVER;
+	item->state = ITEM_DONE;
 }
 
 /* Counts the ends among the next awaited items, and moves *from past them. */
@@ -182,7 +182,7 @@ static enum status count_ends(struct submit *s, struct item **from)
 		return ST_OK;
 	enum status status = ask_ended(s, asked, n, &rows, &err);
 	if (status != ST_OK) {
-		submit_say(s, NULL, "waiting", err.text);
+		submit_log(s, NULL, "waiting", err.text);
 		pg_free(s->pg);
 		s->pg = NULL;
 		return status;
@@ -224,7 +224,7 @@ static void count_approved(struct submit *s)
 			pg_query(s->pg, approved_sql, &param, 1, &rows, &err) == ST_OK;
 		buf_release(&keys);
 		if (!is_answered) {
-			submit_say(s, NULL, "decided texts are not counted", err.text);
+			submit_log(s, NULL, "decided texts are not counted", err.text);
 			return;
 		}
 		s->counts->n_approved += pg_int(rows, 0, 0);
@@ -318,13 +318,13 @@ static void say_reason(struct submit *s, const struct pg_rows *jobs, int row)
 	while (reason->word && !str_is(word, reason->word))
 		reason++;
 	if (!str_starts(word, "paused ")) {
-		submit_say(s, NULL, reason->what, reason->why);
+		submit_log(s, NULL, reason->what, reason->why);
 		return;
 	}
 	terminal_say(&term, detail.p ? "batch {} (mostly {})" : "batch {}", batch, detail);
 	terminal_say(&term, ": {} {}{}", str_c(reason->why), batch,
 		     str_c(str_is(word, "paused budget") ? " DOLLARS" : ""));
-	submit_say(s, NULL, reason->what, term.text.p);
+	submit_log(s, NULL, reason->what, term.text.p);
 	buf_release(&term.text);
 }
 
@@ -334,11 +334,11 @@ static void say_reasons(struct submit *s, const struct pg_rows *jobs)
 	struct err err;
 
 	if (pg_query(s->pg, alerts_sql, NULL, 0, &unavailable_models, &err) != ST_OK) {
-		submit_say(s, NULL, "waiting", err.text);
+		submit_log(s, NULL, "waiting", err.text);
 		return;
 	}
 	if (!pg_n(unavailable_models))
-		submit_say(s, NULL, "waiting", "no worker is alive; start one: draftmill worker");
+		submit_log(s, NULL, "waiting", "no worker is alive; start one: draftmill worker");
 	for (int i = 0; pg_n(unavailable_models) && i < pg_n(jobs); i++) {
 		if (!str_is(pg_text(jobs, i, 0), PARKED_FOR_MODEL) ||
 		    !pg_text(unavailable_models, 0, 0).p) {
@@ -347,7 +347,7 @@ static void say_reasons(struct submit *s, const struct pg_rows *jobs)
 		}
 		for (int k = 0; k < pg_n(unavailable_models) && pg_text(unavailable_models, k, 0).p;
 		     k++)
-			submit_say(s, NULL, "waiting", pg_text(unavailable_models, k, 0).p);
+			submit_log(s, NULL, "waiting", pg_text(unavailable_models, k, 0).p);
 	}
 	pg_rows_free(unavailable_models);
 }
@@ -364,7 +364,7 @@ static bool is_all_paused(struct submit *s, bool says_why)
 	while (are_all_paused(jobs) && (n = next_awaited(&from, asked))) {
 		pg_rows_free(jobs);
 		if (ask_jobs(s, asked, n, &jobs, &err) != ST_OK) {
-			submit_say(s, NULL, "waiting", err.text);
+			submit_log(s, NULL, "waiting", err.text);
 			return false;
 		}
 	}
@@ -398,7 +398,7 @@ void submit_wait(struct submit *s)
 		enum status status = submit_connect(s, &err) ? ST_OK : ST_DOWN;
 
 		if (status != ST_OK && is_stalled)
-			submit_say(s, NULL, "waiting for the database", err.text);
+			submit_log(s, NULL, "waiting for the database", err.text);
 		for (struct item *from = s->first; from && status == ST_OK;)
 			status = count_ends(s, &from);
 

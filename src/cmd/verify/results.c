@@ -9,7 +9,7 @@
 #include "private.h"
 
 #include "base/memory.h"
-#include "db/ask.h"
+#include "db/query.h"
 #include "loop/decision.h"
 #include "loop/event.h"
 
@@ -36,22 +36,22 @@ static bool is_in_scope(const struct verify *v, const struct json *event, int64_
 	const struct json *job = json_get(event, "job");
 
 	if (s->batch)
-		return ask_text(job, "batch").p && str_is(ask_text(job, "batch"), s->batch);
+		return member_str(job, "batch").p && str_is(member_str(job, "batch"), s->batch);
 	if (!s->job)
 		return job_no >= v->low && job_no <= v->high;
-	return str_is(ask_text(event, "job_no"), s->job) ||
-	       (str_is(ask_text(job, "id"), s->job) &&
-		(!s->source || str_is(ask_text(job, "source"), s->source)));
+	return str_is(member_str(event, "job_no"), s->job) ||
+	       (str_is(member_str(job, "id"), s->job) &&
+		(!s->source || str_is(member_str(job, "source"), s->source)));
 }
 
 static bool read_result(const struct json *event, struct result *e)
 {
-	const struct str kind = ask_text(event, "kind");
+	const struct str kind = member_str(event, "kind");
 
 	e->is_reviewed = str_is(kind, REVIEWED_KIND);
 	e->is_early = str_is(kind, "draft") || str_is(kind, "edits");
-	return str_to_int(ask_text(event, "job_no"), 0, INT64_MAX, &e->job_no) &&
-	       (e->is_early || hex_read(ask_text(event, "chain_head"), e->head, SHA_BYTES));
+	return str_to_int(member_str(event, "job_no"), 0, INT64_MAX, &e->job_no) &&
+	       (e->is_early || hex_read(member_str(event, "chain_head"), e->head, SHA_BYTES));
 }
 
 static void take_record(void *owner, const struct record *m)
@@ -71,7 +71,7 @@ static void take_record(void *owner, const struct record *m)
 		if (!v->numbers)
 			verify_error(v, ROW_NULL, outbox_table.name, err.text);
 	} else if (is_in_scope(v, event, e.job_no)) {
-		e.id = arena_str(v->arena, ask_text(json_get(event, "job"), "id"));
+		e.id = arena_str(v->arena, member_str(json_get(event, "job"), "id"));
 		sha256(m->value, e.value_sha);
 		mem_grow(r->event, r->n, r->cap);
 		r->event[r->n++] = e;

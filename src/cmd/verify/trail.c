@@ -6,8 +6,8 @@
 
 #include "base/embed.h"
 #include "base/memory.h"
-#include "db/ask.h"
 #include "db/pg/row.h"
+#include "db/query.h"
 
 EMBED(invariants_sql, "sql/invariants.sql");
 
@@ -345,14 +345,14 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 void verify_put_errors(const struct json *result, struct terminal *term)
 {
 	const struct json *errors = json_get(result, "errors");
-	const int64_t n_unlisted = ask_number(result, "n_errors") - (int64_t)json_size(errors);
+	const int64_t n_unlisted = member_int(result, "n_errors") - (int64_t)json_size(errors);
 
 	for (size_t i = 0; i < json_size(errors); i++) {
 		const struct json *error = json_item(errors, i);
 
-		if (ask_text(error, "job_no").p)
+		if (member_str(error, "job_no").p)
 			terminal_fill(term, error, "job {job_no}[ ({id})], ");
-		if (ask_number(error, "step_no") != ROW_NULL)
+		if (member_int(error, "step_no") != ROW_NULL)
 			terminal_fill(term, error, "step {step_no}, ");
 		terminal_fill(term, error, "[table {table}: ]{what}\n");
 	}

@@ -13,7 +13,7 @@ static void tend_finish(struct fleet *f, struct op *op)
 {
 	const struct pg_rows *paused = op->rows[0];
 
-	f->batches.is_tending = false;
+	f->batches.is_updating = false;
 	f->orphan_events |= pg_int(op->rows[1], 0, 0) > 0;
 	for (int i = 0; i < pg_n(paused); i++)
 		log_warn("batch_auto_paused", L_STRN("batch", pg_text(paused, i, 0)),
@@ -68,16 +68,16 @@ static const struct op_kind read_states = {
 	.finish = read_finish,
 };
 
-void fleet_tend_batches(struct fleet *f)
+void fleet_update_batches(struct fleet *f)
 {
 	struct batch_watch *w = &f->batches;
 
-	if (w->is_tending || (w->ended.n == 0 && !w->has_canceled))
+	if (w->is_updating || (w->ended.n == 0 && !w->has_canceled))
 		return;
 	struct op *op = op_new(&tend);
 	op_text(op, buf_view(&w->ended));
 	buf_clear(&w->ended);
-	w->is_tending = true;
+	w->is_updating = true;
 	fleet_queue(f, op);
 }
 
@@ -87,7 +87,7 @@ static void poll_batches(void *owner)
 
 	if (f->leaving || f->fenced || f->batches.is_reading)
 		return;
-	fleet_tend_batches(f);
+	fleet_update_batches(f);
 	f->batches.is_reading = true;
 	fleet_queue(f, op_new(&read_states, f->batches.n_changes));
 }

@@ -171,7 +171,7 @@ void fleet_leave(struct fleet *f, reactor_fn *done, void *owner)
 {
 	if (f->leaving)
 		BUG("fleet_leave() was called twice");
-	fleet_tend_batches(f);
+	fleet_update_batches(f);
 	f->leaving = true;
 	f->left = done;
 	f->left_owner = owner;

@@ -75,10 +75,12 @@ static bool count_beat(struct fleet *f, const struct op *op)
 {
 	const int64_t now_ms = clock_mono_ms();
 
-	if (!f->last_beat_mono_ms || now_ms - f->last_beat_mono_ms > f->lease_timeout_ms / 2)
-		f->first_beat_mono_ms = now_ms;
-	f->last_beat_mono_ms = now_ms;
-	return op->sent_mono_ms - f->first_beat_mono_ms >= pg_reconnect_ms() + f->lease_timeout_ms;
+	if (!f->last_heartbeat_mono_ms ||
+	    now_ms - f->last_heartbeat_mono_ms > f->lease_timeout_ms / 2)
+		f->first_heartbeat_mono_ms = now_ms;
+	f->last_heartbeat_mono_ms = now_ms;
+	return op->sent_mono_ms - f->first_heartbeat_mono_ms >=
+	       pg_reconnect_ms() + f->lease_timeout_ms;
 }
 
 static void beat_finish(struct fleet *f, struct op *op)
@@ -86,7 +88,7 @@ static void beat_finish(struct fleet *f, struct op *op)
 	enum { N_ALIVE, N_EXPIRED, N_ORPHANS, HAS_ORPHAN_EVENTS, TIMELINE, NOW };
 	const struct pg_rows *rows = op->rows[0];
 
-	f->beating = false;
+	f->is_heartbeat_pending = false;
 	if (f->leaving)
 		return;
 	if (pg_n(rows) == 0) {
@@ -147,8 +149,8 @@ static const struct op_kind beat = {
 
 static void queue_beat(struct fleet *f)
 {
-	struct op *op =
-		op_with_held(f, op_new(&beat, f->worker_id, f->lease_timeout_ms, ORPHANS_MAX));
+	struct op *op = op_with_blocked_keys(
+		f, op_new(&beat, f->worker_id, f->lease_timeout_ms, ORPHANS_MAX));
 	struct buf unavailable_models = BUF(UNAVAILABLE_MODELS_BYTES_MAX);
 
 	if (f->events.unavailable_models)
@@ -192,12 +194,12 @@ static void on_tick(void *owner)
 {
 	struct fleet *f = owner;
 	if (f->worker_id && !f->leaving && !f->fenced) {
-		if (!f->beating)
+		if (!f->is_heartbeat_pending)
 			queue_beat(f);
-		f->beating = true;
+		f->is_heartbeat_pending = true;
 		fleet_read_ledger(f);
 		make_months(f);
-		fleet_look(f);
+		fleet_find_lost_rows(f);
 		fleet_count_parked(f);
 	}
 	fleet_send(f);

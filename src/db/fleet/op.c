@@ -112,7 +112,7 @@ static void on_up(void *owner)
 {
 	struct fleet *f = owner;
 	log_info("fleet_up", L_INT("worker_id", f->worker_id));
-	fleet_look_again(f);
+	fleet_find_lost_rows_soon(f);
 	fleet_send(f);
 }
 
@@ -120,7 +120,7 @@ static void on_down(void *owner, const char *why)
 {
 	struct fleet *f = owner;
 	log_warn("fleet_down", L_INT("worker_id", f->worker_id), L_STR("reason", why));
-	f->last_beat_mono_ms = 0;
+	f->last_heartbeat_mono_ms = 0;
 	struct op *op;
 	STAILQ_FOREACH(op, &f->queue, link)
 		op->sent_mono_ms = 0; /* Send it again, although it may be committed. */

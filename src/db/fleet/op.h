@@ -88,8 +88,8 @@ struct take {
 	fleet_known_fn *knows;
 	void *knows_owner;
 	struct queue_list suspect; /* ours but not in memory, at the last look */
-	int64_t looked_mono_ms;	   /* the last look */
-	int64_t look_mono_ms;	   /* the next look */
+	int64_t last_scan_mono_ms; /* the last look */
+	int64_t next_scan_mono_ms; /* the next look */
 
 	int64_t n_parked;
 	int64_t count_mono_ms; /* when they are counted next */
@@ -121,7 +121,7 @@ struct batch_watch {
 	int64_t n_changes; /* rows of batch_change at the last reading */
 	int64_t known_until_mono_ms;
 	struct buf ended; /* job numbers, each followed by a blank */
-	bool is_reading, is_tending, has_canceled;
+	bool is_reading, is_updating, has_canceled;
 };
 
 struct number_block {
@@ -141,12 +141,12 @@ struct fleet {
 	int64_t worker_id; /* 0: not registered */
 	char timeline[16]; /* the server's, at the registration */
 	bool ready, fenced, leaving;
-	bool beating, reaping, reading_ledger; /* that operation is under way */
+	bool is_heartbeat_pending, reaping, reading_ledger; /* that operation is under way */
 
 	int64_t lease_timeout_ms;
 	int64_t lease_until_mono_ms; /* 0: no heartbeat was answered yet */
 	/* The first and the last answer of an unbroken run of heartbeats. Last 0: it is broken. */
-	int64_t first_beat_mono_ms, last_beat_mono_ms;
+	int64_t first_heartbeat_mono_ms, last_heartbeat_mono_ms;
 	int64_t n_alive, n_orphans, n_ended;
 	bool orphan_events; /* or parked jobs that must end; neither takes memory for long */
 
@@ -181,16 +181,17 @@ void fleet_fence(struct fleet *, const char *why);
 void fleet_reap(struct fleet *, struct str expired_by);
 
 /* ---- take.c ---- */
-void fleet_look(struct fleet *);	 /* looks for lost rows, if it is time */
-void fleet_look_again(struct fleet *);	 /* makes it time soon, because answers may be lost */
+void fleet_find_lost_rows(struct fleet *); /* looks for lost rows, if it is time */
+void fleet_find_lost_rows_soon(
+	struct fleet *);		 /* makes it time soon, because answers may be lost */
 void fleet_count_parked(struct fleet *); /* if it is time */
 /* Adds the keys that the worker holds as the next parameter, and returns the operation. */
-struct op *op_with_held(struct fleet *, struct op *);
+struct op *op_with_blocked_keys(struct fleet *, struct op *);
 void take_release(struct take *);
 
 /* ---- batch.c ---- */
 /* Reports the ended jobs and wakes those of canceled batches, if there are any. */
-void fleet_tend_batches(struct fleet *);
+void fleet_update_batches(struct fleet *);
 
 /* ---- ledger.c ---- */
 void fleet_read_ledger(struct fleet *);

@@ -251,12 +251,12 @@ static void load_next(struct fleet *f)
 
 /* ---- parked jobs ---- */
 
-struct op *op_with_held(struct fleet *f, struct op *op)
+struct op *op_with_blocked_keys(struct fleet *f, struct op *op)
 {
 	struct buf keys = BUF(HELD_BYTES_MAX);
 
-	if (f->events.held)
-		f->events.held(f->owner, &keys);
+	if (f->events.blocked_keys)
+		f->events.blocked_keys(f->owner, &keys);
 	op_text(op, buf_view(&keys));
 	buf_release(&keys);
 	return op;
@@ -362,12 +362,12 @@ void fleet_adopt(struct fleet *f, int n_jobs)
 		return;
 	f->take.busy = true;
 	f->take.wants_jobs = n_jobs > 0;
-	fleet_queue(f, op_with_held(f, op_new(&adopt, f->worker_id, n_jobs, EVENTS_MAX)));
+	fleet_queue(f, op_with_blocked_keys(f, op_new(&adopt, f->worker_id, n_jobs, EVENTS_MAX)));
 }
 
 /* ---- lost rows ---- */
 
-void fleet_knows(struct fleet *f, fleet_known_fn *knows, void *owner)
+void fleet_set_known_fn(struct fleet *f, fleet_known_fn *knows, void *owner)
 {
 	f->take.knows = knows;
 	f->take.knows_owner = owner;
@@ -389,8 +389,8 @@ static void look_finish(struct fleet *f, struct op *op)
 	}
 	list_release(&t->suspect);
 	t->suspect = unknown;
-	t->looked_mono_ms = clock_mono_ms();
-	t->look_mono_ms = t->looked_mono_ms + (t->suspect.n ? LOOK_AGAIN_MS : LOOK_MS);
+	t->last_scan_mono_ms = clock_mono_ms();
+	t->next_scan_mono_ms = t->last_scan_mono_ms + (t->suspect.n ? LOOK_AGAIN_MS : LOOK_MS);
 	if (t->list.n)
 		log_info("lost_rows_recovered", L_INT("n", t->list.n));
 	load_next(f);
@@ -405,16 +405,16 @@ static const struct op_kind look = {
 	.finish = look_finish,
 };
 
-void fleet_look(struct fleet *f)
+void fleet_find_lost_rows(struct fleet *f)
 {
 	struct take *t = &f->take;
-	if (!t->knows || !f->ready || t->busy || clock_mono_ms() < t->look_mono_ms)
+	if (!t->knows || !f->ready || t->busy || clock_mono_ms() < t->next_scan_mono_ms)
 		return;
 	t->busy = true;
 	fleet_queue(f, op_new(&look, f->worker_id));
 }
 
-void fleet_look_again(struct fleet *f)
+void fleet_find_lost_rows_soon(struct fleet *f)
 {
-	f->take.look_mono_ms = f->take.looked_mono_ms + LOOK_AGAIN_MS;
+	f->take.next_scan_mono_ms = f->take.last_scan_mono_ms + LOOK_AGAIN_MS;
 }

@@ -184,7 +184,7 @@ static void ask_password(struct pg *pg)
 		connect_with(pg, NULL);
 		return;
 	}
-	const struct child_how how = {.argv = conn_password_command(), .limit_ms = PASSWORD_MS};
+	const struct child_options how = {.argv = conn_password_command(), .limit_ms = PASSWORD_MS};
 	pg->child = child_start(pg->reactor, &how, on_password, pg);
 }
 
@@ -263,7 +263,7 @@ void pg_free(struct pg *pg)
 	if (!pg)
 		return;
 	disconnect(pg);
-	resolving_drop(pg->resolving);
+	resolving_cancel(pg->resolving);
 	timer_close(pg->timer);
 	free(pg->conninfo);
 	free(pg->application_name);

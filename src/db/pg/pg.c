@@ -113,7 +113,7 @@ static enum status ask_password(struct conn_options *options, char password[PASS
 	if (!command)
 		return ST_OK;
 	enum status status = child_run(
-		&(struct child_how){.argv = command, .limit_ms = PASSWORD_MS}, &output, err);
+		&(struct child_options){.argv = command, .limit_ms = PASSWORD_MS}, &output, err);
 	if (status == ST_OK)
 		status = conn_read_password(buf_view(&output), password, err);
 	if (status == ST_OK)

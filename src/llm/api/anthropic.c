@@ -106,7 +106,7 @@ static struct usage usage_of(const struct json *root)
 
 static void answer_of(struct arena *a, const struct json *root, struct response *out)
 {
-	static const struct meaning endings[] = {
+	static const struct class_mapping endings[] = {
 		{"end_turn", RESPONSE_complete},
 		{"max_tokens", RESPONSE_truncated},
 		{"model_context_window_exceeded", RESPONSE_truncated},
@@ -141,7 +141,7 @@ const struct llm_api llm_api_anthropic = {
 	.budget_min_tokens = 1024,
 	.schema_modes = 1 << SCHEMA_MODE_JSON_SCHEMA | 1 << SCHEMA_MODE_NONE,
 	.temperature_max_milli = 1000,
-	.thinking_bars_temperature = true,
+	.thinking_excludes_temperature = true,
 	.request = write_request,
 	.response = read_response,
 };

@@ -84,7 +84,7 @@ enum status llm_api_check(const struct model *model, struct err *err)
 		return err_set(err, ST_INVALID,
 			       "temperature: the %s API takes at most %" PRId64 "; lower it",
 			       api->name, api->temperature_max_milli / 1000);
-	if (thinks && api->thinking_bars_temperature)
+	if (thinks && api->thinking_excludes_temperature)
 		return err_set(err, ST_INVALID,
 			       "sampling: the %s API takes no temperature from a model that "
 			       "thinks; give omit",

@@ -99,19 +99,20 @@ static bool is_text(const struct json *part)
 
 static void read_candidate(struct arena *a, const struct json *candidate, struct response *out)
 {
-	static const struct meaning endings[] = {{"STOP", RESPONSE_complete},
-						 {"MAX_TOKENS", RESPONSE_truncated},
-						 {"CONTINUATION", RESPONSE_truncated},
-						 {"SAFETY", RESPONSE_blocked},
-						 {"RECITATION", RESPONSE_blocked},
-						 {"BLOCKLIST", RESPONSE_blocked},
-						 {"PROHIBITED_CONTENT", RESPONSE_blocked},
-						 {"SPII", RESPONSE_blocked},
-						 {"MODEL_ARMOR", RESPONSE_blocked},
-						 {"IMAGE_SAFETY", RESPONSE_blocked},
-						 {"IMAGE_PROHIBITED_CONTENT", RESPONSE_blocked},
-						 {"IMAGE_RECITATION", RESPONSE_blocked},
-						 {0}};
+	static const struct class_mapping endings[] = {
+		{"STOP", RESPONSE_complete},
+		{"MAX_TOKENS", RESPONSE_truncated},
+		{"CONTINUATION", RESPONSE_truncated},
+		{"SAFETY", RESPONSE_blocked},
+		{"RECITATION", RESPONSE_blocked},
+		{"BLOCKLIST", RESPONSE_blocked},
+		{"PROHIBITED_CONTENT", RESPONSE_blocked},
+		{"SPII", RESPONSE_blocked},
+		{"MODEL_ARMOR", RESPONSE_blocked},
+		{"IMAGE_SAFETY", RESPONSE_blocked},
+		{"IMAGE_PROHIBITED_CONTENT", RESPONSE_blocked},
+		{"IMAGE_RECITATION", RESPONSE_blocked},
+		{0}};
 	const struct json *parts = json_get(json_get(candidate, "content"), "parts");
 
 	out->finish_reason = response_word(a, candidate, "finishReason");

@@ -74,7 +74,7 @@ static struct usage usage_of(const struct json *root)
 
 static void answer_of(struct arena *a, const struct json *root, struct response *out)
 {
-	static const struct meaning endings[] = {
+	static const struct class_mapping endings[] = {
 		{"stop", RESPONSE_complete},
 		{"eos", RESPONSE_complete}, /* Together */
 		{"length", RESPONSE_truncated},

@@ -19,14 +19,14 @@ void response_read(read_usage *, read_answer *, const struct http_response *, in
 		   struct arena *, struct response *out);
 
 /* A finish reason or an error code, and what it means. A table of them ends with a NULL word. */
-struct meaning {
+struct class_mapping {
 	const char *word;
 	enum response_class class;
 };
 
 /* Sets the class by out->finish_reason, and keeps @text if it is usable. An unknown finish reason
  * counts as a refusal. */
-void response_end(struct arena *, const struct meaning *endings, struct str text,
+void response_end(struct arena *, const struct class_mapping *endings, struct str text,
 		  struct response *out);
 
 /* Sets the class, and a shortened copy of @detail. */

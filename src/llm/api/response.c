@@ -74,7 +74,7 @@ void response_fail(struct arena *a, enum response_class class, struct str detail
 	out->detail = keep(a, detail, DETAIL_BYTES_MAX);
 }
 
-void response_end(struct arena *a, const struct meaning *ending, struct str text,
+void response_end(struct arena *a, const struct class_mapping *ending, struct str text,
 		  struct response *out)
 {
 	struct str why = out->finish_reason;
@@ -92,7 +92,7 @@ void response_end(struct arena *a, const struct meaning *ending, struct str text
 /* --- errors --- */
 
 /* Codes that say more than the status. They come from the three API references and gateways. */
-static const struct meaning error_codes[] = {
+static const struct class_mapping error_codes[] = {
 	{"rate_limit_exceeded", RESPONSE_rate_limited},
 	{"slow_down", RESPONSE_overloaded},
 	{"resource_unavailable", RESPONSE_overloaded},
@@ -114,7 +114,7 @@ static const struct meaning error_codes[] = {
 };
 
 /* Errors without a code, by the first words of their message or HTML title. */
-static const struct meaning error_messages[] = {
+static const struct class_mapping error_messages[] = {
 	{"Content violates usage guidelines", RESPONSE_blocked}, /* xAI, with 403 */
 	{0},
 };
@@ -126,7 +126,7 @@ static bool class_of_code(const struct json *object, const char *key, enum respo
 
 	if (!json_get_str(object, key, &code))
 		return false;
-	for (const struct meaning *known = error_codes; known->word; known++) {
+	for (const struct class_mapping *known = error_codes; known->word; known++) {
 		if (str_is(code, known->word)) {
 			*class = known->class;
 			return true;
@@ -185,7 +185,7 @@ static bool class_of_body(const struct json *error, struct str message, enum res
 			return true;
 		}
 	}
-	for (const struct meaning *known = error_messages; known->word; known++) {
+	for (const struct class_mapping *known = error_messages; known->word; known++) {
 		if (str_starts(message, known->word)) {
 			*class = known->class;
 			return true;

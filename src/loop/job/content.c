@@ -77,14 +77,14 @@ struct str content_clean_id(struct arena *a, struct str id)
 		memcpy(visible + n, character.p, character.n);
 		n += character.n;
 	}
-	return text_squeeze(a, (struct str){visible, n});
+	return text_normalize(a, (struct str){visible, n});
 }
 
 static struct str normal_text(struct arena *a, const struct json *value)
 {
 	const struct str text = content_text(a, value);
 
-	return content_is_null(text) ? str_c(NULL) : text_squeeze(a, text);
+	return content_is_null(text) ? str_c(NULL) : text_normalize(a, text);
 }
 
 static int by_name_and_value(const void *x, const void *y)

@@ -29,7 +29,7 @@ static size_t quote_size(struct str s)
 /* Returns @text in NFC, without white space, and with one sign for all quotes. */
 static struct str fold(struct arena *a, struct str text)
 {
-	struct str s = text_squeeze(a, text);
+	struct str s = text_normalize(a, text);
 	char *out = arena_alloc(a, s.n + 1);
 	size_t n = 0;
 

@@ -382,7 +382,7 @@ static bool read_edits(const struct history *history, const struct refinement *r
 static bool changes_nothing(struct arena *a, struct str old, struct str edit)
 {
 	return line_breaks(old) == line_breaks(edit) &&
-	       str_eq(text_squeeze(a, old), text_squeeze(a, edit));
+	       str_eq(text_normalize(a, old), text_normalize(a, edit));
 }
 
 static struct str lost_entity(const struct history *history, const struct refinement *refinement,

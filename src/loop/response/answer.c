@@ -191,7 +191,7 @@ static int64_t delimited_confidence(struct reading r, struct str response)
 
 	r.name = STR_OF("confidence");
 	const struct str text = between_delimiters(&r, response);
-	if (!text.n || json_read_sent(text, &number, &err) != JSON_OK)
+	if (!text.n || json_read_untrusted(text, &number, &err) != JSON_OK)
 		return -1;
 	const int64_t confidence = permille(number);
 	json_free(number);

@@ -325,7 +325,8 @@ static bool is_alike(struct arena *a, struct str was, struct str is)
 {
 	if (text_words(was) <= 1 || text_words(is) <= 1)
 		return false;
-	return similarity_permille(text_bare(a, was), text_bare(a, is)) > REPEATS_OVER_PERMILLE;
+	return similarity_permille(text_fold_compact(a, was), text_fold_compact(a, is)) >
+	       REPEATS_OVER_PERMILLE;
 }
 
 bool critique_repeats(struct arena *a, const struct critique *before, const struct critique *now)

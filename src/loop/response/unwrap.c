@@ -105,7 +105,7 @@ bool unwrap_object(struct str response, struct json **object, struct str *text, 
 		return ERR_SET(err, false, "the response is not UTF-8 text");
 	*text = str_trim(response);
 	*shape = SHAPE_whole;
-	if (str_starts(*text, "{") && json_read_sent(*text, object, err) == JSON_OK)
+	if (str_starts(*text, "{") && json_read_untrusted(*text, object, err) == JSON_OK)
 		return true;
 	*object = NULL;
 	if (!find_object(response, object, text, &has_reasoning, err)) {

@@ -18,10 +18,10 @@ static const char *out_of(struct ui_request *req, const char *part, const char *
 
 static void put_batch(struct ui_request *req, const struct json *row)
 {
-	const char *name = ask_text(row, "batch").p;
-	const struct str state = ask_text(row, "shown_state");
-	const int64_t n_jobs = ask_number(row, "n_jobs"), n_done = ask_number(row, "n_done");
-	const int64_t spent = ask_number(row, "spent"), budget = ask_number(row, "budget");
+	const char *name = member_str(row, "batch").p;
+	const struct str state = member_str(row, "shown_state");
+	const int64_t n_jobs = member_int(row, "n_jobs"), n_done = member_int(row, "n_done");
+	const int64_t spent = member_int(row, "spent"), budget = member_int(row, "budget");
 	const bool has_budget = budget != ROW_NULL, is_paused = str_is(state, "paused");
 
 	json_open(&req->data, NULL, '{');
@@ -30,13 +30,13 @@ static void put_batch(struct ui_request *req, const struct json *row)
 	request_put(req, "reviews_link", request_link(req, "/", "batch", name));
 	request_put(req, "state", state.p);
 	request_put(req, "state_text", translate_name(req, "states", state.p));
-	if (is_paused && ask_text(row, "reason").p)
+	if (is_paused && member_str(row, "reason").p)
 		request_put(req, "reason",
-			    translate_name(req, "pauses", ask_text(row, "reason").p));
+			    translate_name(req, "pauses", member_str(row, "reason").p));
 	request_put(req, "progress", out_of(req, say_number(req, n_done), say_number(req, n_jobs)));
 	json_put_int(&req->data, "n_done", n_done);
 	json_put_int(&req->data, "n_jobs", n_jobs);
-	json_put_int(&req->data, "percent", ask_number(row, "percent"));
+	json_put_int(&req->data, "percent", member_int(row, "percent"));
 	request_put(req, "spent",
 		    has_budget ? out_of(req, say_dollars(req, spent), say_dollars(req, budget))
 			       : say_dollars(req, spent));
@@ -68,7 +68,7 @@ static void show(struct ui_request *req, int status, const char *notice)
 	json_put_bool(&req->data, "may_change_batches", req->ui->may_change_batches);
 	json_put_bool(&req->data, "has_batches", n > 0);
 	json_put_bool(&req->data, "has_more",
-		      n > 0 && ask_number(json_item(rows, 0), "n_batches") > (int64_t)n);
+		      n > 0 && member_int(json_item(rows, 0), "n_batches") > (int64_t)n);
 	json_open(&req->data, "batches", '[');
 	for (size_t i = 0; i < n; i++)
 		put_batch(req, json_item(rows, i));

@@ -27,14 +27,14 @@ static const char *const keys[] = {
 
 const char *review_status_text(struct ui_request *req, const struct job_view *view)
 {
-	const char *verdict = ask_text(view->row, "verdict").p;
+	const char *verdict = member_str(view->row, "verdict").p;
 
-	if (ask_true(view->row, "is_open"))
+	if (member_bool(view->row, "is_open"))
 		return NULL;
 	if (!verdict)
-		return translate_name(req, "closed", ask_text(view->row, "closed_message").p);
+		return translate_name(req, "closed", member_str(view->row, "closed_message").p);
 	return say(req, translate_name(req, "decided_by", verdict), "who",
-		   ask_text(view->row, "reviewer").p, "text", job_view_caption(req, view->job_no),
+		   member_str(view->row, "reviewer").p, "text", job_view_caption(req, view->job_no),
 		   NULL);
 }
 
@@ -78,10 +78,10 @@ static void put_last(struct ui_request *req)
 
 	if (!last)
 		return;
-	const char *job_no = ask_text(last, "job_no").p;
-	const bool is_refused = ask_text(last, "reason").p;
-	const char *verdict = is_refused ? "refused" : ask_text(last, "verdict").p;
-	const int64_t seconds = ask_number(last, "seconds");
+	const char *job_no = member_str(last, "job_no").p;
+	const bool is_refused = member_str(last, "reason").p;
+	const char *verdict = is_refused ? "refused" : member_str(last, "verdict").p;
+	const int64_t seconds = member_int(last, "seconds");
 
 	json_open(&req->data, "last", '{');
 	request_put(req, "last_job_no", job_no);
@@ -90,7 +90,8 @@ static void put_last(struct ui_request *req)
 	request_put(req, "last_link", queue_link_to(req, job_no));
 	request_put(req, "afterwards", translate_name(req, "afterwards", verdict));
 	json_put_bool(&req->data, "stands", !is_refused);
-	json_put_bool(&req->data, "undo", !is_refused && ask_true(last, "is_ours") && seconds > 0);
+	json_put_bool(&req->data, "undo",
+		      !is_refused && member_bool(last, "is_ours") && seconds > 0);
 	json_put_int(&req->data, "seconds", seconds);
 	json_close(&req->data, '}');
 }
@@ -134,21 +135,21 @@ static void put_objections(struct ui_request *req, const struct job_view *view,
 
 static void put_decision(struct ui_request *req, const struct job_view *view)
 {
-	json_put_str(&req->data, "their_note", ask_text(view->row, "note"));
-	if (ask_true(view->row, "is_final"))
+	json_put_str(&req->data, "their_note", member_str(view->row, "note"));
+	if (member_bool(view->row, "is_final"))
 		request_put(req, "consequence",
-			    translate_name(req, "afterwards", ask_text(view->row, "verdict").p));
+			    translate_name(req, "afterwards", member_str(view->row, "verdict").p));
 }
 
 void review_show(struct ui_request *req, int status, const struct job_view *view,
 		 const struct answer *typed, const char *notice)
 {
-	if (!ask_true(view->row, "is_review")) {
+	if (!member_bool(view->row, "is_review")) {
 		request_error_page(req, HTTP_NOT_FOUND, say(req, "There is no such case.", NULL));
 		return;
 	}
 	const char *status_text = review_status_text(req, view);
-	const char *now = ask_text(view->row, "now").p;
+	const char *now = member_str(view->row, "now").p;
 
 	request_put(req, "next",
 		    request_link(req, queue_link_after(req, view->job_no), "since", now));
@@ -170,11 +171,11 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 	request_put(req, "position", position);
 	request_put(req, "reason",
 		    status_text ? status_text
-				: translate_stop_reason(req, ask_text(view->row, "stop_reason")));
+				: translate_stop_reason(req, member_str(view->row, "stop_reason")));
 	request_put(req, "here", queue_link_to(req, view->job_no));
 	request_put(req, "since", now);
-	json_put_str(&req->data, "draft_no", ask_text(view->row, "draft_no"));
-	json_put_str(&req->data, "not_after", ask_text(view->row, "not_after"));
+	json_put_str(&req->data, "draft_no", member_str(view->row, "draft_no"));
+	json_put_str(&req->data, "not_after", member_str(view->row, "not_after"));
 	json_put_bool(&req->data, "open", !status_text);
 	json_put_bool(&req->data, "editing", typed != NULL);
 	json_put_bool(&req->data, "may_revise", view->job.round < ROUND_LAST);
@@ -195,7 +196,7 @@ void review_show_next(struct ui_request *req, int status, const char *after, con
 	/* Somebody may decide the review between our two queries. */
 	while ((after = queue_next(req, after))) {
 		job_view_load(req, after, &view);
-		if (!view.row || ask_true(view.row, "is_open")) {
+		if (!view.row || member_bool(view.row, "is_open")) {
 			if (notice)
 				notice = say_both(req, notice,
 						  say(req, "Here is the next case.", NULL));

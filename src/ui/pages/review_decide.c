@@ -71,7 +71,7 @@ void review_check_post(struct ui_request *req)
 	const bool is_readable =
 		job_view_load(req, request_number(req, "job_no", INT64_MAX), &view);
 
-	if (!ask_true(view.row, "is_review")) {
+	if (!member_bool(view.row, "is_review")) {
 		request_bad_form(req);
 		return;
 	}
@@ -132,7 +132,7 @@ static const struct json *store(struct ui_request *req, const struct job_view *v
 	const bool has_fields = p->text.n_field > 0;
 
 	return request_query(req, sql, view->job_no, request_field(req, "verdict"),
-			     ask_text(view->row, "draft_sha256").p, req->reviewer,
+			     member_str(view->row, "draft_sha256").p, req->reviewer,
 			     request_field(req, "note"),
 			     is_edit && !has_fields ? p->text.text.p : NULL,
 			     is_edit && has_fields ? fields_json(req, &p->text) : NULL,
@@ -167,12 +167,13 @@ void review_decide_post(struct ui_request *req)
 	const bool is_readable =
 		job_view_load(req, request_number(req, "job_no", INT64_MAX), &view);
 
-	if (verdict < 0 || !request_uuid(req, "decision_id") || !ask_true(view.row, "is_review")) {
+	if (verdict < 0 || !request_uuid(req, "decision_id") ||
+	    !member_bool(view.row, "is_review")) {
 		request_bad_form(req);
 		return;
 	}
 	if (!is_readable ||
-	    !str_is(ask_text(view.row, "draft_no"), request_field(req, "draft_no"))) {
+	    !str_is(member_str(view.row, "draft_no"), request_field(req, "draft_no"))) {
 		turn_down(req, HTTP_CONFLICT, &view, NULL,
 			  translate_name(req, "refusals", "text_mismatch"));
 		return;
@@ -195,7 +196,7 @@ void review_decide_post(struct ui_request *req)
 	}
 
 	const struct json *stored = store(req, &view, &p, verdict == EDIT);
-	const char *reason = ask_text(stored, "reason").p;
+	const char *reason = member_str(stored, "reason").p;
 
 	if (!stored)
 		turn_down(req, HTTP_TOO_MANY_REQUESTS, &view, edit,
@@ -203,7 +204,7 @@ void review_decide_post(struct ui_request *req)
 	else if (reason)
 		turn_down(req, HTTP_UNPROCESSABLE, &view, edit,
 			  translate_name(req, "refusals", reason));
-	else if (str_is(ask_text(stored, "state"), "undone"))
+	else if (str_is(member_str(stored, "state"), "undone"))
 		turn_down(req, HTTP_CONFLICT, &view, edit,
 			  translate_name(req, "refusals", "id_in_use"));
 	else
@@ -219,12 +220,13 @@ void review_undo_post(struct ui_request *req)
 	const struct json *undone = request_query(req, sql, job_no, req->reviewer);
 	struct job_view view;
 
-	if (str_is(ask_text(undone, "state"), "undone")) {
+	if (str_is(member_str(undone, "state"), "undone")) {
 		request_redirect(req, queue_link_to(req, job_no));
 	} else if (!undone && sample_undo(req, job_no)) {
 		request_redirect(req, request_link(req, "/sample", "job_no", job_no));
 	} else {
-		const bool is_foreign = !undone || str_is(ask_text(undone, "reason"), "not_owner");
+		const bool is_foreign =
+			!undone || str_is(member_str(undone, "reason"), "not_owner");
 
 		job_view_load(req, job_no, &view);
 		review_show(

@@ -75,14 +75,14 @@ static void put_sources(struct ui_request *req, const struct job *job)
 
 static const char *say_round(struct ui_request *req, const struct json *round)
 {
-	const int64_t n_failed_checks = ask_number(round, "n_failed"),
-		      score = ask_number(round, "score");
+	const int64_t n_failed_checks = member_int(round, "n_failed"),
+		      score = member_int(round, "score");
 
 	if (n_failed_checks != ROW_NULL)
 		return say(req, "Draft {n}. Failed checks: {red}.", "n",
-			   say_number(req, ask_number(round, "draft_no") + 1), "red",
+			   say_number(req, member_int(round, "draft_no") + 1), "red",
 			   say_number(req, n_failed_checks), NULL);
-	if (!ask_true(round, "valid"))
+	if (!member_bool(round, "valid"))
 		return say(req, "Critic: the answer could not be read.", NULL);
 	if (score == ROW_NULL)
 		return say(req, "Judged without a score.", NULL);
@@ -95,7 +95,7 @@ static void put_rounds(struct ui_request *req, const struct json *rounds)
 	for (size_t i = 0; i < json_size(rounds); i++) {
 		json_open(&req->data, NULL, '{');
 		request_put(req, "round", say_round(req, json_item(rounds, i)));
-		json_put_str(&req->data, "said", ask_text(json_item(rounds, i), "said"));
+		json_put_str(&req->data, "said", member_str(json_item(rounds, i), "said"));
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');
@@ -111,19 +111,20 @@ static void put_wish(struct ui_request *req, const struct job_view *view)
 	const struct json *decision =
 		view->job.round > 0 ? request_query(req, sql, view->job_no) : NULL;
 
-	request_put(req, "wisher",
-		    say(req, "Sent back by {who}", "who", ask_text(decision, "reviewer").p, NULL));
-	json_put_str(&req->data, "wish", ask_text(decision, "note"));
+	request_put(
+		req, "wisher",
+		say(req, "Sent back by {who}", "who", member_str(decision, "reviewer").p, NULL));
+	json_put_str(&req->data, "wish", member_str(decision, "note"));
 }
 
 const struct json *review_put_history(struct ui_request *req, const struct job_view *view)
 {
 	const struct json *history = request_query(req, history_sql, view->job_no);
-	const bool is_edited = str_is(ask_text(view->row, "verdict"), "edit");
+	const bool is_edited = str_is(member_str(view->row, "verdict"), "edit");
 
 	put_wish(req, view);
 	if (!is_edited)
-		put_changes(req, ask_text(history, "first_text"), view->text.text);
+		put_changes(req, member_str(history, "first_text"), view->text.text);
 	json_put_bool(&req->data, "has_rules",
 		      view->profile->n_constraint + view->job.spec.n_constraint > 0);
 	json_open(&req->data, "rules", '[');
@@ -134,12 +135,12 @@ const struct json *review_put_history(struct ui_request *req, const struct job_v
 	put_rounds(req, json_get(history, "rounds"));
 	request_put(req, "cost",
 		    say(req, "{calls} calls, {tokens} tokens, {cost}.", "calls",
-			say_number(req, ask_number(history, "n_calls")), "tokens",
-			say_number(req, ask_number(history, "tokens")), "cost",
-			usd_format(ask_number(history, "cost_micro_usd")).text, NULL));
+			say_number(req, member_int(history, "n_calls")), "tokens",
+			say_number(req, member_int(history, "tokens")), "cost",
+			usd_format(member_int(history, "cost_micro_usd")).text, NULL));
 	json_put_str(&req->data, "job_id", view->job.id);
-	json_put_str(&req->data, "batch", ask_text(view->row, "batch"));
-	json_put_str(&req->data, "profile", ask_text(view->row, "profile"));
-	json_put_str(&req->data, "ended", ask_text(history, "ended"));
-	return ask_true(history, "is_judged") && !is_edited ? json_get(history, "issues") : NULL;
+	json_put_str(&req->data, "batch", member_str(view->row, "batch"));
+	json_put_str(&req->data, "profile", member_str(view->row, "profile"));
+	json_put_str(&req->data, "ended", member_str(history, "ended"));
+	return member_bool(history, "is_judged") && !is_edited ? json_get(history, "issues") : NULL;
 }

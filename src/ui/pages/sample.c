@@ -51,18 +51,18 @@ static void sample_get(struct ui_request *req)
 	const struct json *today = request_query(req, sql, req->reviewer, req->reads,
 						 request_number(req, "job_no", INT64_MAX));
 	const struct json *waiting = json_get(today, "waiting");
-	const int64_t n_scored = ask_number(today, "n_scored");
+	const int64_t n_scored = member_int(today, "n_scored");
 	struct job_view view;
 
 	request_put_keys(req, keys);
 	if (n_scored > 0)
-		put_last(req, ask_text(today, "last").p);
+		put_last(req, member_str(today, "last").p);
 	for (size_t i = 0; i < json_size(waiting); i++) {
 		if (!job_view_load(req, json_str(json_item(waiting, i)).p, &view))
 			continue;
 		const char *position =
 			say(req, "{n} of {total}", "n", say_number(req, n_scored + 1), "total",
-			    say_number(req, ask_number(today, "n")), NULL);
+			    say_number(req, member_int(today, "n")), NULL);
 
 		request_put(req, "position", position);
 		job_view_put_request(req, &view);
@@ -74,7 +74,7 @@ static void sample_get(struct ui_request *req)
 	if (n_scored > 0)
 		request_put(req, "done_text",
 			    say(req, "You scored {n}, with {mean} of 5 on average.", "n",
-				say_number(req, n_scored), "mean", ask_text(today, "mean").p,
+				say_number(req, n_scored), "mean", member_str(today, "mean").p,
 				NULL));
 	request_page(req, HTTP_OK, "sample",
 		     n_scored > 0 ? say(req, "Today's sample is done.", NULL)

@@ -38,7 +38,7 @@ struct batch {
 struct lane {
 	LIST_ENTRY(lane) link;
 	struct batch *batch;
-	struct party party;
+	struct requester requester;
 	int n_jobs; /* in memory */
 	int n_admitted;
 	char key[LANE_KEY_BYTES];
@@ -92,10 +92,10 @@ void runs_set_batches(struct runs *runs, const struct stopped_batch *stopped, in
 	for (int i = 0; i < n; i++)
 		batch_named(all, stopped[i].name)->state =
 			stopped[i].is_canceled ? BATCH_CANCELED : BATCH_PAUSED;
-	runs_heed_stops(runs);
+	runs_handle_stops(runs);
 }
 
-void batches_held(const struct runs *runs, struct buf *keys)
+void batches_blocked_keys(const struct runs *runs, struct buf *keys)
 {
 	const struct batch *batch;
 
@@ -116,12 +116,12 @@ bool run_may_call(const struct run *r)
 	return r->lane->batch->state == BATCH_RUNNING && r->is_admitted && r->stop == STOP_NONE;
 }
 
-bool run_hold_back(struct run *r)
+bool run_park_or_end(struct run *r)
 {
 	if (run_may_call(r))
 		return false;
 	if (run_is_stopped(r))
-		run_heed_stop(r);
+		run_handle_stop(r);
 	else
 		run_park(r,
 			 r->lane->batch->state == BATCH_PAUSED ? PARKED_FOR_PAUSE : PARKED_FOR_TURN,
@@ -146,17 +146,19 @@ static struct lane *lane_of(struct runs *runs, const struct job *job, struct str
 {
 	struct batch *batch = batch_named(&runs->lanes, job->batch.p ? job->batch : STR_OF(""));
 	const unsigned group = group_of(job->tenant);
-	const struct party party = {.rank = settings_topic_rank(runs->config.settings, topic),
-				    .batch = &batch->load,
-				    .tenant = &runs->lanes.tenant[group]};
+	const struct requester requester = {
+		.rank = settings_topic_rank(runs->config.settings, topic),
+		.batch = &batch->load,
+		.tenant = &runs->lanes.tenant[group]};
 	struct lane *lane;
 
 	LIST_FOREACH(lane, &batch->lanes, link)
-		if (lane->party.rank == party.rank && lane->party.tenant == party.tenant)
+		if (lane->requester.rank == requester.rank &&
+		    lane->requester.tenant == requester.tenant)
 			return lane;
 	lane = mem_new(struct lane);
-	*lane = (struct lane){.batch = batch, .party = party};
-	snprintf(lane->key, sizeof(lane->key), LANE_KEY "%02d/%s/%u", party.rank, batch->hash.p,
+	*lane = (struct lane){.batch = batch, .requester = requester};
+	snprintf(lane->key, sizeof(lane->key), LANE_KEY "%02d/%s/%u", requester.rank, batch->hash.p,
 		 group);
 	LIST_INSERT_HEAD(&batch->lanes, lane, link);
 	return lane;
@@ -170,7 +172,7 @@ static bool may_admit(const struct runs *runs, const struct lane *lane)
 		return true;
 	const struct capacity capacity = runs->config.hooks->capacity(runs->config.owner);
 	const struct settings *s = runs->config.settings;
-	const bool is_urgent = lane->party.rank < s->n_job_topic - 1;
+	const bool is_urgent = lane->requester.rank < s->n_job_topic - 1;
 	const int64_t n_spare = capacity.n_spare - (is_urgent ? 0 : runs_spare_capacity(s) / 2);
 	const bool is_small = 2 * lane->n_admitted < runs->lanes.n_admitted;
 
@@ -208,21 +210,22 @@ void lane_leave(struct run *r)
 	free(lane);
 }
 
-const struct party *lane_party(const struct run *r)
+const struct requester *lane_requester(const struct run *r)
 {
-	return &r->lane->party;
+	return &r->lane->requester;
 }
 
 void lane_count_slot(struct run *r, bool has_slot)
 {
-	const struct party *party = lane_party(r);
+	const struct requester *requester = lane_requester(r);
 	const int more = has_slot - r->is_in_load;
 
 	r->is_in_load = has_slot;
-	party->batch->n_calls += more;
-	party->tenant->n_calls += more;
+	requester->batch->n_calls += more;
+	requester->tenant->n_calls += more;
 	if (has_slot)
-		party->batch->served_no = party->tenant->served_no = ++r->runs->lanes.n_served;
+		requester->batch->served_no = requester->tenant->served_no =
+			++r->runs->lanes.n_served;
 }
 
 /* ---- reading on ---- */
@@ -249,7 +252,7 @@ void lanes_sweep(struct runs *runs)
 	all->n_overflow = all->n_ended = 0;
 }
 
-bool runs_may_read_on(const struct runs *runs)
+bool runs_may_keep_reading(const struct runs *runs)
 {
 	return runs->lanes.n_overflow < FEW_TO_PARK || runs->lanes.n_slow_sweeps == SLOW_SWEEPS;
 }

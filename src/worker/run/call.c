@@ -88,7 +88,7 @@ static void post(struct run_call *c, int64_t timeout_ms)
 	loop_prompt(r->loop, &c->call, &p);
 	c->call.model->api->request(c->call.model, &p, c->call.max_output_tokens, &body);
 	prompt_release(&p);
-	c->key_no = credential_put(c->service->credential, &c->service->endpoint);
+	c->key_no = credential_apply(c->service->credential, &c->service->endpoint);
 	c->transfer = client_post(r->runs->config.client, &c->service->endpoint, &body, timeout_ms,
 				  attempt_ended, c);
 }
@@ -110,12 +110,13 @@ static void start_tool(struct run_call *c, int64_t timeout_ms)
 {
 	struct run *r = c->run;
 
-	if (!c->how.argv)
-		sandbox_how(r->arena, r->runs->config.settings, tool_of(c->call.model), &c->how);
-	c->how.input = loop_history(r->loop)->draft[c->call.draft_no].text;
-	c->how.limit_ms = timeout_ms;
+	if (!c->child_options.argv)
+		sandbox_child_options(r->arena, r->runs->config.settings, tool_of(c->call.model),
+				      &c->child_options);
+	c->child_options.input = loop_history(r->loop)->draft[c->call.draft_no].text;
+	c->child_options.limit_ms = timeout_ms;
 	c->run_mono_ms = clock_mono_ms();
-	c->child = child_start(r->runs->config.reactor, &c->how, tool_ended, c);
+	c->child = child_start(r->runs->config.reactor, &c->child_options, tool_ended, c);
 }
 
 static void begin_attempt(struct run_call *c)
@@ -151,7 +152,7 @@ bool call_may_send(struct runs *runs, const struct service *service)
 
 /* ---- rows of the table attempt ---- */
 
-static void attempt_stored(void *owner, enum stored how, const struct stored_why *why)
+static void attempt_stored(void *owner, enum stored how, const struct stored_detail *why)
 {
 	struct run_call *c = owner;
 	struct run *r = c->run;
@@ -165,7 +166,7 @@ static void attempt_stored(void *owner, enum stored how, const struct stored_why
 		fold_add(&r->chain.attempts, &attempt_table, &c->attempt);
 	}
 	if (run_is_stopped(r))
-		run_heed_stop(r);
+		run_handle_stop(r);
 	else
 		c->when_stored(c);
 }
@@ -185,7 +186,7 @@ static void store_attempt(struct run_call *c, struct attempt_row row, reactor_fn
 	row.job_no = r->job_no;
 	row.step_no = r->out.step_no + 1;
 	row.call_no = c->call.no;
-	row.attempt_no = ++r->tried.attempt_no;
+	row.attempt_no = ++r->attempt_stats.attempt_no;
 	row.worker_id = trail_worker_id(r->runs->config.trail);
 	row.at_ms = clock_unix_ms();
 	row_seal(&attempt_table, &row, r->job->salt, row.seal);
@@ -207,7 +208,7 @@ static bool waits_for_money(struct run_call *c)
 	if (spend_fits(r->runs->config.spend, bill))
 		return false;
 	if (c->has_slot)
-		limit_return(c->service->limit, c->call.reserve_tokens);
+		limit_release_unused(c->service->limit, c->call.reserve_tokens);
 	c->has_slot = false;
 	lane_count_slot(r, false);
 	spend_wait(r->runs->config.spend, bill, c->call.no > 0, &r->reservation, take_slot, c);
@@ -232,10 +233,10 @@ static void store_intent(void *owner)
 {
 	struct run_call *c = owner;
 
-	if (run_hold_back(c->run))
+	if (run_park_or_end(c->run))
 		return;
 	if (!call_may_send(c->run->runs, c->service)) {
-		call_later(c, store_intent, ASK_AGAIN_MS);
+		call_later(c, store_intent, RECHECK_MS);
 	} else if (!waits_for_money(c)) {
 		spend_reserve(c->run->runs->config.spend, run_bill(c->run, &c->call),
 			      &c->run->reservation);
@@ -245,20 +246,20 @@ static void store_intent(void *owner)
 
 int64_t call_pause_ms(const struct run_call *c)
 {
-	const int64_t left_ms = c ? c->again_mono_ms - clock_mono_ms() : 0;
+	const int64_t left_ms = c ? c->retry_mono_ms - clock_mono_ms() : 0;
 
 	return left_ms > 0 ? left_ms : 0;
 }
 
 /* Parks the job if its batch, a cap or its model holds it back. If it returns true, the call is
  * dropped. */
-static bool park_if_held(struct run_call *c)
+static bool park_if_blocked(struct run_call *c)
 {
 	struct run *r = c->run;
 
-	if (run_hold_back(r) || run_park_at_cap(r, &c->call))
+	if (run_park_or_end(r) || run_park_at_cap(r, &c->call))
 		return true;
-	if (health_is_sound(r, c->service, &c->call))
+	if (health_is_ok(r, c->service, &c->call))
 		return false;
 	const struct str key = health_admit(r, &c->call);
 	if (key.p)
@@ -272,16 +273,16 @@ static void on_slot(void *owner)
 
 	c->wait = NULL;
 	if (!run_may_grow(c->run)) { /* a job that may grow needs the slot */
-		limit_return(c->service->limit, c->call.reserve_tokens);
-		call_later(c, take_slot, ASK_AGAIN_MS);
+		limit_release_unused(c->service->limit, c->call.reserve_tokens);
+		call_later(c, take_slot, RECHECK_MS);
 		return;
 	}
 	c->has_slot = true;
 	lane_count_slot(c->run, true);
-	if (park_if_held(c))
+	if (park_if_blocked(c))
 		return;
 	metrics_observe(c->run->runs->config.metrics, stage_seconds,
-			clock_mono_ms() - c->asked_mono_ms, STAGE_slot);
+			clock_mono_ms() - c->queued_mono_ms, STAGE_slot);
 	store_intent(c);
 }
 
@@ -289,14 +290,14 @@ static void take_slot(void *owner)
 {
 	struct run_call *c = owner;
 
-	if (c->run->runs->stopping || park_if_held(c) || waits_for_money(c))
+	if (c->run->runs->stopping || park_if_blocked(c) || waits_for_money(c))
 		return;
-	c->asked_mono_ms = clock_mono_ms();
+	c->queued_mono_ms = clock_mono_ms();
 	if (run_may_grow(c->run))
-		c->wait = limit_wait(c->service->limit, lane_party(c->run), c->call.reserve_tokens,
-				     on_slot, c);
+		c->wait = limit_wait(c->service->limit, lane_requester(c->run),
+				     c->call.reserve_tokens, on_slot, c);
 	else
-		call_later(c, take_slot, ASK_AGAIN_MS);
+		call_later(c, take_slot, RECHECK_MS);
 }
 
 void call_begin(struct run *r, const struct call *call, bool has_slot)
@@ -331,7 +332,8 @@ void call_drop(struct run *r)
 	if (c->transfer || c->child)
 		set_in_flight(r, false);
 	if (c->has_slot)
-		limit_return(c->service->limit, c->has_open_attempt ? 0 : c->call.reserve_tokens);
+		limit_release_unused(c->service->limit,
+				     c->has_open_attempt ? 0 : c->call.reserve_tokens);
 	lane_count_slot(r, false);
 	r->call = NULL;
 }
@@ -343,7 +345,7 @@ static void feed(struct run_call *c)
 {
 	struct run *r = c->run;
 
-	r->tried = (struct tried){0};
+	r->attempt_stats = (struct attempt_stats){0};
 	r->is_trial = false;
 	call_drop(r);
 	run_feed(r, &c->last);
@@ -369,15 +371,15 @@ static void retry_without_charge(struct run_call *c)
 	retry(c);
 }
 
-static void heed_health(struct run_call *c)
+static void apply_health(struct run_call *c)
 {
-	if (park_if_held(c) || !c->probe_no)
+	if (park_if_blocked(c) || !c->probe_no)
 		return;
-	const enum culprit culprit = health_culprit(c);
-	if (culprit == CULPRIT_UNKNOWN)
+	const enum failure_cause cause = health_failure_cause(c);
+	if (cause == CAUSE_UNKNOWN)
 		return;
 	c->probe_no = 0;
-	if (culprit == CULPRIT_MODEL || c->run->is_trial ||
+	if (cause == CAUSE_MODEL || c->run->is_trial ||
 	    !retry_may_be_request_error(c->last.response.class))
 		retry_without_charge(c);
 	else if (++c->n_request_errors < ATTEMPTS_MAX)
@@ -386,13 +388,13 @@ static void heed_health(struct run_call *c)
 		feed(c);
 }
 
-void calls_heed_health(struct runs *runs)
+void calls_apply_health(struct runs *runs)
 {
 	struct run *r;
 
 	LIST_FOREACH(r, &runs->all, link)
 		if (r->call && !r->call->has_slot && !r->storing)
-			heed_health(r->call);
+			apply_health(r->call);
 }
 
 static void failure_stored(void *owner)
@@ -406,16 +408,17 @@ static void failure_stored(void *owner)
 		feed(c);
 	} else if (llm_api_flex_is_full(c->call.model, response->class)) {
 		run_park(r, PARKED_FOR_FLEX, STR_OF(PARKED_FOR_FLEX),
-			 retry_flex_wait_ms(++r->tried.n_overloads, response->retry_after_ms,
-					    arc4random()));
-	} else if (is_tool || c->has_new_key || !retry_wants_probe(response, r->tried.n_failed)) {
+			 retry_flex_wait_ms(++r->attempt_stats.n_overloads,
+					    response->retry_after_ms, arc4random()));
+	} else if (is_tool || c->has_new_key ||
+		   !retry_wants_probe(response, r->attempt_stats.n_failed)) {
 		retry_without_charge(c);
 	} else {
 		/* A long Retry-After may be meant for this request alone. The probe finds out. */
 		const bool waits =
 			response->retry_after_ms > 0 && response->retry_after_ms <= LONG_WAIT_MS;
-		c->probe_no = health_ask_probe(c, waits ? response->retry_after_ms : 0);
-		heed_health(c);
+		c->probe_no = health_request_probe(c, waits ? response->retry_after_ms : 0);
+		apply_health(c);
 	}
 }
 
@@ -447,18 +450,18 @@ static void failed(struct run_call *c)
 	c->has_new_key = status == HTTP_UNAUTHORIZED &&
 			 credential_refused(c->service->credential, c->key_no);
 	report_failure(c, response, status);
-	r->tried.n_failed++;
-	if (is_suspect && !r->tried.suspect_since_ms)
-		r->tried.suspect_since_ms = c->last.at_ms;
+	r->attempt_stats.n_failed++;
+	if (is_suspect && !r->attempt_stats.suspect_since_ms)
+		r->attempt_stats.suspect_since_ms = c->last.at_ms;
 	if (is_suspect && c->call.role != ROLE_TOOL)
 		health_failed(c, response, status);
 	r->is_trial = false;
 
 	/* A job's three attempts are counted in memory, so the waits between them must be short. */
 	const int64_t wait_ms =
-		retry_wait_ms(is_suspect ? c->n_request_errors + 1 : r->tried.n_failed,
+		retry_wait_ms(is_suspect ? c->n_request_errors + 1 : r->attempt_stats.n_failed,
 			      response->retry_after_ms, arc4random());
-	c->again_mono_ms = clock_mono_ms() + (is_suspect ? MIN(wait_ms, LONG_WAIT_MS) : wait_ms);
+	c->retry_mono_ms = clock_mono_ms() + (is_suspect ? MIN(wait_ms, LONG_WAIT_MS) : wait_ms);
 	if (r->stop == STOP_NONE && run_has_expired(r, c->last.at_ms + response->retry_after_ms))
 		r->stop = STOP_expired;
 
@@ -472,9 +475,9 @@ static void failed(struct run_call *c)
 /* It warns only once, because every response of an alias names another model. */
 static void warn_of_other_model(struct service *s, const struct response *response)
 {
-	if (s->told_other || !response->model.n || model_is(s->model, response->model))
+	if (s->has_logged_mismatch || !response->model.n || model_is(s->model, response->model))
 		return;
-	s->told_other = true;
+	s->has_logged_mismatch = true;
 	log_warn("model_mismatch", L_STRN("requested_model", s->model->id),
 		 L_STRN("response_model", response->model));
 }
@@ -508,7 +511,7 @@ static void attempt_ended(void *owner, enum sent sent, const struct http_respons
 		client_read_response(r->arena, c->call.model, c->service->credential,
 				     &c->service->endpoint, sent, http, why);
 	run_end_processing(r);
-	limit_give(c->service->limit, c->call.reserve_tokens, &response);
+	limit_release(c->service->limit, c->call.reserve_tokens, &response);
 	pay(r, &c->call, &response);
 	count_attempt(c, response.class, latency_ms);
 
@@ -529,7 +532,7 @@ static void attempt_ended(void *owner, enum sent sent, const struct http_respons
 					       buf_view(&r->response), http->whole};
 	}
 	if (!is_answer) {
-		run_weigh(r);
+		run_update_bytes(r);
 		failed(c);
 		return;
 	}

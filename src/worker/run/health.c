@@ -10,7 +10,7 @@
  *    ends that, so now and then one job is sent as a trial.
  *
  * Jobs are parked under the key of their route. The worker passes by the parked jobs whose keys
- * runs_held() lists.
+ * runs_blocked_keys() lists.
  */
 #include "private.h"
 
@@ -91,7 +91,7 @@ static int64_t cap_class_of(const struct run *r, const struct call *call)
 static void write_probe(struct route *route, const struct run *r, const struct call *call)
 {
 	route->probe = probe_of(route->arena, r->profile, call);
-	route->probe.model = runs_model_today(r->runs, call->model); /* it outlives the job */
+	route->probe.model = runs_current_model(r->runs, call->model); /* it outlives the job */
 }
 
 static struct route *route_find(const struct run *r, const struct service *service,
@@ -143,7 +143,7 @@ static void route_free(struct route *route)
 	spend_drop(&route->reservation);
 	buf_release(&route->payer);
 	if (route->has_slot)
-		limit_return(route->service->limit, 0);
+		limit_release_unused(route->service->limit, 0);
 	LIST_REMOVE(route, link);
 	arena_free(route->arena);
 }
@@ -202,7 +202,7 @@ static void end_alert_if_sound(struct runs *runs, struct service *service)
 		if (route->service == service && (route->is_down || is_long(streak_of(route))))
 			return;
 	service->is_unavailable = false;
-	limit_start_slowly(service->limit);
+	limit_slow_start(service->limit);
 	log_info("model_recovered", L_STRN("model", service->model->name));
 }
 
@@ -316,7 +316,7 @@ static void probe_ended(void *owner, enum sent sent, const struct http_response 
 	route->transfer = NULL;
 	route->has_slot = false;
 	spend_settle(&route->reservation, cost);
-	limit_give(service->limit, probe->reserve_tokens, &response);
+	limit_release(service->limit, probe->reserve_tokens, &response);
 	metrics_add(metrics, probes_total, 1, metrics_model(metrics, probe->model), response.class);
 	metrics_add(metrics, probe_cost_usd_total, cost, metrics_model(metrics, probe->model));
 	log_info("probe", L_STRN("model", probe->model->name),
@@ -325,10 +325,10 @@ static void probe_ended(void *owner, enum sent sent, const struct http_response 
 		 L_INT("http_status", http_status), L_STRN("provider_message", response.detail),
 		 L_USD("cost_usd", cost));
 	/* A full flex tier is not unavailable, and proves nothing against a job. */
-	const bool has_no_room = llm_api_flex_is_full(probe->model, response.class);
-	if (has_no_room)
+	const bool has_no_capacity = llm_api_flex_is_full(probe->model, response.class);
+	if (has_no_capacity)
 		route->failed_no = route->sent_no;
-	if (response_is_answer(response.class) || has_no_room)
+	if (response_is_answer(response.class) || has_no_capacity)
 		probe_answered(route);
 	else if (http_status == HTTP_UNAUTHORIZED &&
 		 credential_refused(service->credential, route->key_no))
@@ -336,15 +336,15 @@ static void probe_ended(void *owner, enum sent sent, const struct http_response 
 	else
 		probe_failed(route, &response, http_status);
 	arena_free(a);
-	calls_heed_health(route->runs);
+	calls_apply_health(route->runs);
 }
 
 static void put_probe_off(struct route *route)
 {
 	spend_drop(&route->reservation);
 	route->has_slot = false;
-	limit_return(route->service->limit, route->probe.reserve_tokens);
-	timer_start(route->timer, ASK_AGAIN_MS, 0);
+	limit_release_unused(route->service->limit, route->probe.reserve_tokens);
+	timer_start(route->timer, RECHECK_MS, 0);
 }
 
 static void send_probe(void *owner)
@@ -359,7 +359,7 @@ static void send_probe(void *owner)
 		return;
 	}
 	route->sent_no++;
-	route->key_no = credential_put(service->credential, &service->endpoint);
+	route->key_no = credential_apply(service->credential, &service->endpoint);
 	route->transfer = probe_post(&route->probe, route->runs->config.client, &service->endpoint,
 				     probe_ended, route);
 }
@@ -392,7 +392,7 @@ static void queue_probe(void *owner)
 	if (str_is(str_c(refused_for), PARKED_FOR_BUDGET))
 		route->lacks_payer = true;
 	else if (refused_for)
-		timer_start(route->timer, ASK_AGAIN_MS, 0);
+		timer_start(route->timer, RECHECK_MS, 0);
 	else if (!spend_fits(spend, bill_of(route)))
 		spend_wait(spend, bill_of(route), true, &route->reservation, queue_probe, route);
 	else
@@ -400,7 +400,7 @@ static void queue_probe(void *owner)
 					 reserve_probe, route);
 }
 
-int64_t health_ask_probe(const struct run_call *c, int64_t delay_ms)
+int64_t health_request_probe(const struct run_call *c, int64_t delay_ms)
 {
 	struct route *route = route_of(c->run, c->service, &c->call);
 
@@ -410,21 +410,21 @@ int64_t health_ask_probe(const struct run_call *c, int64_t delay_ms)
 	return want_probe(route, delay_ms);
 }
 
-enum culprit health_culprit(const struct run_call *c)
+enum failure_cause health_failure_cause(const struct run_call *c)
 {
 	struct route *route = route_of(c->run, c->service, &c->call);
 
 	set_payer(route, c->run);
 	if (route->answered_no < c->probe_no)
-		return CULPRIT_UNKNOWN;
-	return route->failed_no >= c->probe_no ? CULPRIT_MODEL : CULPRIT_JOB;
+		return CAUSE_UNKNOWN;
+	return route->failed_no >= c->probe_no ? CAUSE_MODEL : CAUSE_REQUEST;
 }
 
 /* ---- ten in a row ---- */
 
 static enum trial_kind trial_kind_of(const struct run *r)
 {
-	return r->tried.suspect_since_ms ? TRIAL_REPEAT : TRIAL_UNTRIED;
+	return r->attempt_stats.suspect_since_ms ? TRIAL_REPEAT : TRIAL_UNTRIED;
 }
 
 static void plan_trial(struct streak *streak, enum trial_kind kind)
@@ -460,7 +460,8 @@ void health_failed(struct run_call *c, const struct response *response, int http
 		return;
 	}
 	/* A real answer since the job's first failure has ended the streak that it belonged to. */
-	if (c->is_in_streak || r->tried.suspect_since_ms <= c->service->answered_ms[c->call.role])
+	if (c->is_in_streak ||
+	    r->attempt_stats.suspect_since_ms <= c->service->answered_ms[c->call.role])
 		return;
 	c->is_in_streak = true;
 	keep_common_prefix(streak, response->detail);
@@ -501,7 +502,7 @@ static bool holds(const struct route *route, enum trial_kind kind)
 	       clock_mono_ms() < streak->trial_mono_ms[kind];
 }
 
-bool health_is_sound(const struct run *r, const struct service *service, const struct call *call)
+bool health_is_ok(const struct run *r, const struct service *service, const struct call *call)
 {
 	if (call->role == ROLE_TOOL)
 		return true;
@@ -526,17 +527,17 @@ struct str health_admit(struct run *r, const struct call *call)
 	return str_c(NULL);
 }
 
-void runs_held(const struct runs *runs, struct buf *keys)
+void runs_blocked_keys(const struct runs *runs, struct buf *keys)
 {
 	const struct route *route;
 
-	batches_held(runs, keys);
-	spend_held(runs->config.spend, keys);
+	batches_blocked_keys(runs, keys);
+	spend_blocked_keys(runs->config.spend, keys);
 	LIST_FOREACH(route, &runs->routes, link)
 		for (int kind = 0; kind < N_TRIAL_KINDS; kind++)
 			if (!route->lacks_payer && holds(route, (enum trial_kind)kind))
 				buf_printf(keys, "%s\n", route->key[kind].p);
-	fits_held(runs, keys);
+	bindings_blocked_keys(runs, keys);
 }
 
 void health_sweep(struct runs *runs)

@@ -32,7 +32,7 @@ static void settled(const struct run *r, enum settled how)
 
 /* ---- a message that is no job ---- */
 
-static void dead_letter_stored(void *owner, enum stored how, const struct stored_why *why)
+static void dead_letter_stored(void *owner, enum stored how, const struct stored_detail *why)
 {
 	struct run *r = owner;
 	const struct runs_config *c = &r->runs->config;
@@ -74,7 +74,7 @@ static struct str headers_json(struct arena *a, const struct record *m)
 
 /* @first describes the earlier job with the same identity. It is NULL if there is no conflict. */
 static void store_dead_letter(struct run *r, struct str reason, struct str detail,
-			      const struct stored_why *first)
+			      const struct stored_detail *first)
 {
 	const struct record *m = r->message;
 	const struct runs_config *c = &r->runs->config;
@@ -114,14 +114,14 @@ static void store_dead_letter(struct run *r, struct str reason, struct str detai
 	event_dead_letter_id(row, r->dead_letter_event.event_id);
 	row_seal(&outbox_table, &r->dead_letter_event, row->salt, r->dead_letter_event.seal);
 	row_digest(&outbox_table, &r->dead_letter_event, row->hash, r->dead_letter_event.hash);
-	run_weigh(r);
+	run_update_bytes(r);
 	log_warn("dead_letter", L_STRN("reason", row->reason), L_STRN("topic", row->topic),
 		 L_INT("partition", row->partition), L_INT("offset", row->offset));
 	trail_dead_letter(c->trail, row, &r->dead_letter_event, dead_letter_stored, r);
 }
 
 static void dead(struct run *r, enum dead_reason reason, struct str detail,
-		 const struct stored_why *first)
+		 const struct stored_detail *first)
 {
 	store_dead_letter(r, str_c(dead_names[reason]), detail, first);
 }
@@ -137,7 +137,7 @@ void runs_dead_letter(struct runs *runs, const struct record *m, struct str reas
 
 /* ---- a message that is a job ---- */
 
-static void conflict(struct run *r, const struct stored_why *why)
+static void conflict(struct run *r, const struct stored_detail *why)
 {
 	dead(r, DEAD_conflict,
 	     arena_printf(
@@ -149,7 +149,7 @@ static void conflict(struct run *r, const struct stored_why *why)
 
 /* `submit` gives the next revision to a row whose job was canceled. It cannot see a job that is
  * still on the topic, so intake does it then. Other producers count their revisions themselves. */
-static bool follows_canceled(const struct run *r, const struct stored_why *first)
+static bool follows_canceled(const struct run *r, const struct stored_detail *first)
 {
 	return first->canceled_in.p && !str_eq(first->canceled_in, r->job->batch) &&
 	       r->job->profile_version && !r->job->replaces && !run_is_canceled(r);
@@ -171,7 +171,7 @@ static void take_in_next_revision(struct run *r)
 	read_message(next);
 }
 
-void run_taken_in(void *owner, enum stored how, const struct stored_why *why)
+void run_intake_stored(void *owner, enum stored how, const struct stored_detail *why)
 {
 	struct run *r = owner;
 
@@ -238,7 +238,7 @@ static void fill_job_row(struct run *r)
 
 /* Finds the profile version that the job names, or else that of the files. @stored is what the
  * database has said of the named version. */
-static enum dead_reason bind_profile(struct run *r, const struct stored_why *stored,
+static enum dead_reason bind_profile(struct run *r, const struct stored_detail *stored,
 				     struct err *err)
 {
 	struct profiles *profiles = r->runs->config.profiles;
@@ -264,23 +264,23 @@ static enum dead_reason bind_profile(struct run *r, const struct stored_why *sto
 	return job_bind(r->job, r->profile, err);
 }
 
-void run_set_started(struct run *r, const struct fit *fit)
+void run_set_started(struct run *r, const struct profile_binding *binding)
 {
 	r->input =
 		(struct loop_input){.type = INPUT_started, .at_ms = clock_unix_ms(), .call_no = -1};
-	if (fit->status != ST_OK)
-		r->unfit_key = fit->key;
-	if (fit->status == ST_OK && fit->has_other_models)
-		run_set_models(r, &r->input, fit->models);
+	if (binding->status != ST_OK)
+		r->blocked_key = binding->key;
+	if (binding->status == ST_OK && binding->has_other_models)
+		run_set_models(r, &r->input, binding->models);
 }
 
 /* The first step is made before the job is stored, so that job, step and first intent are one
  * commit. A crash here counts against the message, because the job's number would never be used
  * again. */
-static void take_in(struct run *r, const struct fit *fit)
+static void take_in(struct run *r, const struct profile_binding *binding)
 {
 	arc4random_buf(r->job->salt, SALT_BYTES);
-	run_set_started(r, fit);
+	run_set_started(r, binding);
 	if (!r->job_no)
 		run_set_number(r, r->runs->config.hooks->number(r->runs->config.owner));
 	fill_job_row(r);
@@ -297,20 +297,20 @@ static void take_in(struct run *r, const struct fit *fit)
 	run_store(r);
 }
 
-static void start(struct run *r, const struct stored_why *stored)
+static void start(struct run *r, const struct stored_detail *stored)
 {
 	struct err err = {""};
 
 	run_begin_processing(r);
 	const enum dead_reason reason = bind_profile(r, stored, &err);
 	if (reason == DEAD_NONE)
-		take_in(r, run_fit(r, stored->profile_stored_ms));
+		take_in(r, run_binding(r, stored->profile_stored_ms));
 	run_end_processing(r);
 	if (reason != DEAD_NONE)
 		dead(r, reason, str_c(err.text), NULL);
 }
 
-static void looked_up(void *owner, enum stored how, const struct stored_why *stored)
+static void looked_up(void *owner, enum stored how, const struct stored_detail *stored)
 {
 	struct run *r = owner;
 
@@ -338,11 +338,12 @@ static void read_message(struct run *r)
 	const uint8_t *version = r->job->profile_version;
 	if (reason != DEAD_NONE) {
 		dead(r, reason, str_c(err.text), NULL);
-	} else if (version && !run_has_fit(r, profiles_version(runs->config.profiles, version))) {
+	} else if (version &&
+		   !run_has_binding(r, profiles_version(runs->config.profiles, version))) {
 		runs->n_lookups++;
 		trail_find_profile(runs->config.trail, version, looked_up, r);
 	} else {
-		start(r, &(struct stored_why){.profile_stored_ms = 0});
+		start(r, &(struct stored_detail){.profile_stored_ms = 0});
 	}
 }
 

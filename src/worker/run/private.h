@@ -33,7 +33,7 @@
 #include <sys/queue.h>
 
 /* A request that may not be sent yet asks again after this time. */
-enum { ASK_AGAIN_MS = 500 };
+enum { RECHECK_MS = 500 };
 /* So much of a provider's error message is kept. */
 enum { FAILURE_DETAIL_BYTES = 300 };
 
@@ -53,8 +53,8 @@ struct streak {
 };
 
 /* How this worker can run a profile version. */
-struct fit {
-	struct fit *next;
+struct profile_binding {
+	struct profile_binding *next;
 	const struct profile *profile;
 	bool is_pinned;	    /* a sender named the version; else some worker's files gave it */
 	int64_t stored_ms;  /* Unix time at which the database got it */
@@ -74,9 +74,9 @@ struct service {
 	struct credential *credential; /* its provider's; NULL until service_open() */
 	struct limit *limit;	       /* shared by the models of one provider and id */
 	bool owns_limit;
-	bool told_other;     /* the log has said that another model answers */
-	bool is_unavailable; /* its alert is raised */
-	struct err alert;    /* what runs_alerts() says of it */
+	bool has_logged_mismatch; /* the log has said that another model answers */
+	bool is_unavailable;	  /* its alert is raised */
+	struct err alert;	  /* what runs_alerts() says of it */
 	struct streak streak[N_ROLES];
 	int64_t answered_ms[N_ROLES]; /* Unix time of the last real answer */
 	int n_in_flight[ROLE_NONE];
@@ -104,15 +104,15 @@ struct runs {
 	TAILQ_HEAD(services, service) services;
 	struct service tools;	   /* stands for all tools; only its limit is used */
 	LIST_HEAD(, route) routes; /* see health.c */
-	struct fit *fits;
+	struct profile_binding *bindings;
 	int n_lookups; /* messages that wait for their profile version */
 	LIST_HEAD(, run) all;
 	TAILQ_HEAD(, run) due; /* those that wait for a turn, in order */
 	void *by_number;       /* those with a job number, as a tree of <search.h> */
 	int n_runs;
-	size_t bytes;	/* see runs_bytes() */
-	int n_favoured; /* see run_may_grow() */
-	bool stopping;	/* no further call is started */
+	size_t bytes;  /* see runs_bytes() */
+	int n_exempt;  /* see run_may_grow() */
+	bool stopping; /* no further call is started */
 };
 
 /* The call that the last stored step has opened. It lasts through all its attempts. */
@@ -129,21 +129,21 @@ struct run_call {
 	int n_maybe_billed;
 	bool is_in_streak;
 	bool has_new_key;	   /* its key was refused, and another one is there or will come */
-	int64_t asked_mono_ms;	   /* for its slot */
-	int64_t again_mono_ms;	   /* end of the pause before its next attempt */
+	int64_t queued_mono_ms;	   /* for its slot */
+	int64_t retry_mono_ms;	   /* end of the pause before its next attempt */
 	struct limit_wait *wait;   /* in the queue for a slot */
 	struct timer *timer;	   /* runs during a pause, or until it may be sent */
 	struct transfer *transfer; /* in flight */
 	int key_no;		   /* which key of the credential was sent last */
 	struct child *child;	   /* a running tool */
-	struct child_how how;	   /* how to start the tool; argv NULL: not made yet */
-	int64_t run_mono_ms;	   /* when the tool was started */
+	struct child_options child_options; /* how to start the tool; argv NULL: not made yet */
+	int64_t run_mono_ms;		    /* when the tool was started */
 	bool has_slot;
 	bool has_open_attempt; /* an attempt was begun and its end is not stored */
 };
 
 /* What the table attempt says of the open call. A resumed job reads it from there. */
-struct tried {
+struct attempt_stats {
 	int attempt_no; /* of the last row; 0: there is none */
 	int n_failed;
 	int n_overloads; /* the failures that were a rate limit or an overload */
@@ -162,8 +162,8 @@ struct run {
 	int64_t job_no;
 	struct job *job;
 	const struct profile *profile;
-	struct str arm;	      /* of that profile; absent: it has none */
-	struct str unfit_key; /* present: this worker stores the job, but cannot run it */
+	struct str arm;		/* of that profile; absent: it has none */
+	struct str blocked_key; /* present: this worker stores the job, but cannot run it */
 	struct loop *loop;
 	const struct record *message;	    /* until its row is stored; NULL for one taken over */
 	struct job_row row;		    /* until it is stored */
@@ -181,13 +181,13 @@ struct run {
 	struct buf response;   /* the bytes behind input.http */
 	struct chain chain;    /* as far as it is stored */
 	size_t bytes;	       /* its share of runs->bytes */
-	bool is_favoured;      /* it may grow while memory is short */
+	bool is_exempt;	       /* it may grow while memory is short */
 	bool storing;	       /* a step is being made or a write is unanswered */
 	enum stop_reason stop; /* why it must end from outside, or STOP_NONE */
 
 	struct run_call *call; /* the open one, or NULL */
 	struct replay *replay; /* while its stored steps are replayed; else NULL */
-	struct tried tried;
+	struct attempt_stats attempt_stats;
 	struct reservation reservation; /* of its next attempt, or of the one in flight */
 	bool is_trial;			/* its next attempt may go to an unavailable model */
 	struct parking parking;		/* being stored */
@@ -200,7 +200,7 @@ struct run *run_new(struct runs *);
 void run_set_number(struct run *, int64_t job_no); /* call it once */
 void run_free(struct run *);
 /* Updates the job's share of runs_bytes(). */
-void run_weigh(struct run *);
+void run_update_bytes(struct run *);
 /* Whether memory allows one more response. A few jobs may always go on, so that they end and free
  * their memory. */
 bool run_may_grow(struct run *);
@@ -221,9 +221,9 @@ bool run_has_expired(const struct run *, int64_t unix_ms);
 /* Whether the job must end from outside. It sets r->stop if the job is canceled or expired. */
 bool run_is_stopped(struct run *);
 /* Ends the job if r->stop is set and no write is open. */
-void run_heed_stop(struct run *);
+void run_handle_stop(struct run *);
 /* Ends or parks all jobs that may not go on. */
-void runs_heed_stops(struct runs *);
+void runs_handle_stops(struct runs *);
 /* Gives back the slot and the money of an intent in r->rows whose call will not be sent. */
 void run_return_slot(struct run *);
 /* Ends the job without its loop, because it is poison, has diverged, or is canceled before its
@@ -231,7 +231,7 @@ void run_return_slot(struct run *);
 void run_end_outside(struct run *, const struct loop_output *end, const struct history *);
 
 /* Takes the job out of memory. It resumes after @wait_ms, at a worker that does not hold @key; see
- * runs_held(). The job must have no open write and no open intent. */
+ * runs_blocked_keys(). The job must have no open write and no open intent. */
 void run_park(struct run *, const char *reason, struct str key, int64_t wait_ms);
 /* Makes the `resumed` step and stores it. If the model cannot be called, the job is parked instead,
  * and nothing is added to its trail. */
@@ -241,53 +241,54 @@ void run_resume(struct run *, const struct loop_input *resumed, bool was_parked)
 /* Puts the job into its lane and decides whether it is admitted. It came by @topic. */
 void lane_join(struct run *, struct str topic);
 void lane_leave(struct run *);
-const struct party *lane_party(const struct run *);
+const struct requester *lane_requester(const struct run *);
 void lane_count_slot(struct run *, bool has_slot); /* idempotent */
 void lanes_sweep(struct runs *);
-void batches_held(const struct runs *, struct buf *keys); /* a part of runs_held() */
+void batches_blocked_keys(const struct runs *,
+			  struct buf *keys); /* a part of runs_blocked_keys() */
 bool run_is_canceled(const struct run *);
 /* Whether its batch runs, it is admitted, and it need not stop. */
 bool run_may_call(const struct run *);
 /* Parks or ends a job that may not call. If it returns true, the call is dropped. */
-bool run_hold_back(struct run *);
+bool run_park_or_end(struct run *);
 
-/* ---- health.c; only health_is_sound() accepts a tool's call ---- */
+/* ---- health.c; only health_is_ok() accepts a tool's call ---- */
 /* Whether nothing is known against the call's model. */
-bool health_is_sound(const struct run *, const struct service *, const struct call *);
+bool health_is_ok(const struct run *, const struct service *, const struct call *);
 /* Decides on a call whose model is in doubt. Returns the key to park its job under, borrowed. If
  * the key is absent, the call may be sent, perhaps as a trial. */
 struct str health_admit(struct run *, const struct call *);
 void health_answered(const struct run_call *);
 /* Counts a failure that may be caused by the request. */
 void health_failed(struct run_call *, const struct response *, int http_status);
-/* Returns the number of the next probe with the call's parameters. calls_heed_health() follows. */
-int64_t health_ask_probe(const struct run_call *, int64_t delay_ms);
+/* Returns the number of the next probe with the call's parameters. calls_apply_health() follows. */
+int64_t health_request_probe(const struct run_call *, int64_t delay_ms);
 /* Tells by that probe who caused the call's last failure. */
-enum culprit { CULPRIT_UNKNOWN, CULPRIT_JOB, CULPRIT_MODEL };
-enum culprit health_culprit(const struct run_call *);
+enum failure_cause { CAUSE_UNKNOWN, CAUSE_REQUEST, CAUSE_MODEL };
+enum failure_cause health_failure_cause(const struct run_call *);
 void health_sweep(struct runs *); /* frees what is not needed any more */
 void health_free(struct runs *);
 
 /* ---- profile.c ---- */
-/* How this worker can run r->profile. @stored_ms counts only while run_has_fit() is false. */
-const struct fit *run_fit(const struct run *, int64_t stored_ms);
+/* How this worker can run r->profile. @stored_ms counts only while run_has_binding() is false. */
+const struct profile_binding *run_binding(const struct run *, int64_t stored_ms);
 /* Makes an input name the models of all roles. It borrows them. */
 void run_set_models(struct run *, struct loop_input *, const struct model *models);
-bool run_has_fit(const struct run *, const struct profile *);
-void fits_held(const struct runs *, struct buf *keys); /* part of runs_held() */
+bool run_has_binding(const struct run *, const struct profile *);
+void bindings_blocked_keys(const struct runs *, struct buf *keys); /* part of runs_blocked_keys() */
 
 /* ---- intake.c ---- */
 /* Sets the input of the first step, with this worker's models. */
-void run_set_started(struct run *, const struct fit *);
+void run_set_started(struct run *, const struct profile_binding *);
 /* Takes PostgreSQL's answer to a new job: it is stored, a duplicate, or a dead letter. */
-stored_fn run_taken_in;
+stored_fn run_intake_stored;
 
 /* ---- resume.c ---- */
 void replay_free(struct replay *); /* NULL is fine */
 
 /* ---- service.c ---- */
 /* Returns this worker's model with the model's name, or else with its id and provider, or NULL. */
-const struct model *runs_model_today(const struct runs *, const struct model *);
+const struct model *runs_current_model(const struct runs *, const struct model *);
 /* Gets the key of a model that no profile file used at the start. Fails as runs_new() does. */
 enum status service_open(struct runs *, struct service *, struct err *err) MUST_CHECK;
 /* The model must be a tool or a model in this worker's settings. */
@@ -305,7 +306,7 @@ void call_begin(struct run *, const struct call *, bool has_slot);
 /* The time until its next attempt is due; 0 for NULL. */
 int64_t call_pause_ms(const struct run_call *);
 /* Lets all waiting calls act on what is known of their models now. */
-void calls_heed_health(struct runs *);
+void calls_apply_health(struct runs *);
 /* Drops the open call, if there is one, with whatever it waits for, and gives its slot back. */
 void call_drop(struct run *);
 /* Whether a call may be sent now: the worker has its lease and a key, and can store the

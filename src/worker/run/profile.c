@@ -11,19 +11,20 @@
 #include "loop/tool.h"
 
 /* Takes the worker's models by name. If one was retired, takes all those of today's profile. */
-static enum status find_models(const struct runs *runs, struct fit *fit, struct model *models)
+static enum status find_models(const struct runs *runs, struct profile_binding *binding,
+			       struct model *models)
 {
-	const struct profile *profile = fit->profile;
+	const struct profile *profile = binding->profile;
 	/* Settings that are older than the version cannot have retired its model. They do not have it
 	 * yet. */
 	const bool may_be_behind =
-		fit->is_pinned && runs->config.settings->modified_ms < fit->stored_ms;
+		binding->is_pinned && runs->config.settings->modified_ms < binding->stored_ms;
 
 	for (int role = 0; role < profile_n_roles(profile); role++) {
 		const struct model *named = &profile->model[role];
 		const struct model *own =
 			may_be_behind ? settings_model(runs->config.settings, named->name)
-				      : runs_model_today(runs, named);
+				      : runs_current_model(runs, named);
 		if (own) {
 			models[role] = *own;
 			continue;
@@ -31,7 +32,7 @@ static enum status find_models(const struct runs *runs, struct fit *fit, struct 
 		const struct profile *today =
 			profiles_named(runs->config.profiles, profile->name, NULL);
 		if (may_be_behind || !today || today->mode != profile->mode)
-			return err_set(&fit->why, may_be_behind ? ST_AGAIN : ST_DIVERGED,
+			return err_set(&binding->why, may_be_behind ? ST_AGAIN : ST_DIVERGED,
 				       "its %s \"%.*s\" is no model of this worker; add it to the "
 				       "settings and restart the worker",
 				       role_names[role], STR_ARG(named->name));
@@ -42,13 +43,13 @@ static enum status find_models(const struct runs *runs, struct fit *fit, struct 
 }
 
 /* The right to store a version must not be the right to run any command on the workers. */
-static enum status allow_tools(const struct runs *runs, struct fit *fit)
+static enum status allow_tools(const struct runs *runs, struct profile_binding *binding)
 {
-	for (int i = 0; fit->is_pinned && i < fit->profile->n_tool; i++) {
-		const struct tool *tool = &fit->profile->tool[i];
+	for (int i = 0; binding->is_pinned && i < binding->profile->n_tool; i++) {
+		const struct tool *tool = &binding->profile->tool[i];
 
 		if (!profiles_allow_tool(runs->config.profiles, tool))
-			return err_set(&fit->why, ST_AGAIN,
+			return err_set(&binding->why, ST_AGAIN,
 				       "no profile file of this worker has the command of its tool "
 				       "\"%.*s\"; put the tool into one",
 				       STR_ARG(tool->name));
@@ -56,25 +57,25 @@ static enum status allow_tools(const struct runs *runs, struct fit *fit)
 	return ST_OK;
 }
 
-static void assess(struct runs *runs, struct fit *fit)
+static void assess(struct runs *runs, struct profile_binding *binding)
 {
-	const struct profile *profile = fit->profile;
+	const struct profile *profile = binding->profile;
 	struct model *models = arena_array(runs->arena, struct model, N_ROLES);
 	struct arena *a = arena_new();
 
 	memcpy(models, profile->model, sizeof(profile->model));
-	fit->models = models;
-	fit->status = allow_tools(runs, fit);
-	if (fit->status == ST_OK)
-		fit->status = find_models(runs, fit, models);
-	fit->has_other_models =
-		fit->status == ST_OK &&
+	binding->models = models;
+	binding->status = allow_tools(runs, binding);
+	if (binding->status == ST_OK)
+		binding->status = find_models(runs, binding, models);
+	binding->has_other_models =
+		binding->status == ST_OK &&
 		!str_eq(role_models_json(a, models), role_models_json(a, profile->model));
-	fit->is_current = true;
-	if (fit->status == ST_AGAIN)
+	binding->is_current = true;
+	if (binding->status == ST_AGAIN)
 		log_error("profile_cannot_run", L_STRN("profile", profile->name),
-			  L_STRN("key", fit->key), L_STR("reason", fit->why.text));
-	if (fit->has_other_models)
+			  L_STRN("key", binding->key), L_STR("reason", binding->why.text));
+	if (binding->has_other_models)
 		log_warn("profile_models_differ", L_STRN("profile", profile->name),
 			 L_STR("reason",
 			       "its jobs were submitted with other models; this worker uses "
@@ -82,47 +83,49 @@ static void assess(struct runs *runs, struct fit *fit)
 	arena_free(a);
 }
 
-static struct fit *find_fit(const struct run *r, const struct profile *profile)
+static struct profile_binding *find_binding(const struct run *r, const struct profile *profile)
 {
 	const bool is_pinned = r->job->profile_version != NULL;
-	struct fit *fit = r->runs->fits;
+	struct profile_binding *binding = r->runs->bindings;
 
-	while (fit && (fit->profile != profile || fit->is_pinned != is_pinned))
-		fit = fit->next;
-	return fit;
+	while (binding && (binding->profile != profile || binding->is_pinned != is_pinned))
+		binding = binding->next;
+	return binding;
 }
 
-bool run_has_fit(const struct run *r, const struct profile *profile)
+bool run_has_binding(const struct run *r, const struct profile *profile)
 {
-	return find_fit(r, profile) != NULL;
+	return find_binding(r, profile) != NULL;
 }
 
-const struct fit *run_fit(const struct run *r, int64_t stored_ms)
+const struct profile_binding *run_binding(const struct run *r, int64_t stored_ms)
 {
 	struct runs *runs = r->runs;
-	struct fit *fit = find_fit(r, r->profile);
+	struct profile_binding *binding = find_binding(r, r->profile);
 
-	if (!fit) {
+	if (!binding) {
 		const struct str hex = arena_hex(r->arena, r->profile->sha, SHA_BYTES);
 
-		fit = arena_alloc(runs->arena, sizeof(*fit));
-		*fit = (struct fit){.next = runs->fits,
-				    .profile = r->profile,
-				    .is_pinned = r->job->profile_version != NULL,
-				    .stored_ms = stored_ms,
-				    .key = arena_printf(runs->arena, "profile:%s", hex.p)};
-		runs->fits = fit;
+		binding = arena_alloc(runs->arena, sizeof(*binding));
+		*binding = (struct profile_binding){
+			.next = runs->bindings,
+			.profile = r->profile,
+			.is_pinned = r->job->profile_version != NULL,
+			.stored_ms = stored_ms,
+			.key = arena_printf(runs->arena, "profile:%s", hex.p)};
+		runs->bindings = binding;
 	}
-	if (!fit->is_current)
-		assess(runs, fit);
-	return fit;
+	if (!binding->is_current)
+		assess(runs, binding);
+	return binding;
 }
 
-void fits_held(const struct runs *runs, struct buf *keys)
+void bindings_blocked_keys(const struct runs *runs, struct buf *keys)
 {
-	for (const struct fit *fit = runs->fits; fit; fit = fit->next)
-		if (fit->is_current && fit->status == ST_AGAIN)
-			buf_printf(keys, "%s\n", fit->key.p);
+	for (const struct profile_binding *binding = runs->bindings; binding;
+	     binding = binding->next)
+		if (binding->is_current && binding->status == ST_AGAIN)
+			buf_printf(keys, "%s\n", binding->key.p);
 }
 
 static void log_profile_error(void *owner, const struct err *err)
@@ -130,7 +133,7 @@ static void log_profile_error(void *owner, const struct err *err)
 	log_error("profiles_rejected", L_STR("reason", err->text));
 }
 
-void runs_follow_files(struct runs *runs)
+void runs_reload_profiles(struct runs *runs)
 {
 	struct diagnostics errors = {.report = log_profile_error};
 
@@ -140,8 +143,8 @@ void runs_follow_files(struct runs *runs)
 	if (errors.n)
 		return;
 	log_info("profiles_reloaded", L_STR("folder", runs->config.settings->directory));
-	for (struct fit *fit = runs->fits; fit; fit = fit->next)
-		fit->is_current = false;
+	for (struct profile_binding *binding = runs->bindings; binding; binding = binding->next)
+		binding->is_current = false;
 }
 
 void run_set_models(struct run *r, struct loop_input *input, const struct model *models)

@@ -123,8 +123,8 @@ static const struct model *with_fallbacks(struct run *r, const struct model rows
 
 	for (int role = 0; role < N_ROLES; role++) {
 		const struct model *row = &rows[role];
-		const bool is_refused =
-			str_eq(row->name, asked) && r->tried.n_overloads >= FLEX_REFUSALS_MAX;
+		const bool is_refused = str_eq(row->name, asked) &&
+					r->attempt_stats.n_overloads >= FLEX_REFUSALS_MAX;
 
 		if (row->fallback.n && (is_refused || str_eq(before[role].name, row->fallback)))
 			row = settings_model(r->runs->config.settings, row->fallback);
@@ -174,9 +174,9 @@ static enum status replay_step(struct run *r, const struct step_row *s, struct e
 	return ST_OK;
 }
 
-static struct tried tried_of(const struct orphan_job *o, int call_no)
+static struct attempt_stats attempt_stats_of(const struct orphan_job *o, int call_no)
 {
-	struct tried tried = {0};
+	struct attempt_stats attempt_stats = {0};
 
 	for (int i = 0; i < o->n_attempt; i++) {
 		const struct attempt_row *t = &o->attempt[i];
@@ -184,13 +184,14 @@ static struct tried tried_of(const struct orphan_job *o, int call_no)
 
 		if (t->call_no != call_no)
 			continue;
-		tried.attempt_no = (int)t->attempt_no;
-		tried.n_failed += class < N_RESPONSE_CLASSES;
-		tried.n_overloads += class == RESPONSE_rate_limited || class == RESPONSE_overloaded;
-		if (!tried.suspect_since_ms && retry_may_be_request_error(class))
-			tried.suspect_since_ms = t->at_ms;
+		attempt_stats.attempt_no = (int)t->attempt_no;
+		attempt_stats.n_failed += class < N_RESPONSE_CLASSES;
+		attempt_stats.n_overloads +=
+			class == RESPONSE_rate_limited || class == RESPONSE_overloaded;
+		if (!attempt_stats.suspect_since_ms && retry_may_be_request_error(class))
+			attempt_stats.suspect_since_ms = t->at_ms;
 	}
-	return tried;
+	return attempt_stats;
 }
 
 /* Counts the attempts since the last step that may have been billed: those that broke off, and an
@@ -227,21 +228,21 @@ static enum status resume(struct run *r, struct loop_input *resumed, struct err 
 				       .call_no = -1,
 				       .n_lost = lost_attempts(o)};
 	resumed->active_ms = r->active_ms;
-	r->tried = tried_of(o, open->no);
-	const struct fit *fit = run_fit(r, o->profile_stored_ms);
-	if (fit->status == ST_DIVERGED)
-		return err_set(err, ST_DIVERGED, "%s", fit->why.text);
-	if (fit->status == ST_OK)
-		run_set_models(r, resumed, with_fallbacks(r, fit->models));
+	r->attempt_stats = attempt_stats_of(o, open->no);
+	const struct profile_binding *binding = run_binding(r, o->profile_stored_ms);
+	if (binding->status == ST_DIVERGED)
+		return err_set(err, ST_DIVERGED, "%s", binding->why.text);
+	if (binding->status == ST_OK)
+		run_set_models(r, resumed, with_fallbacks(r, binding->models));
 	else
-		r->unfit_key = fit->key;
+		r->blocked_key = binding->key;
 	return ST_OK;
 }
 
 /* A round has no step when it is adopted (worker/round.h). */
 static void start_round(struct run *r)
 {
-	run_set_started(r, run_fit(r, r->replay->orphan->profile_stored_ms));
+	run_set_started(r, run_binding(r, r->replay->orphan->profile_stored_ms));
 	leave_replay(r);
 	run_begin_processing(r);
 	failpoint("start", r->job->id);

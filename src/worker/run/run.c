@@ -57,14 +57,14 @@ static void take_turns(void *owner)
 		fn(r);
 	}
 	if (r)
-		reactor_again(runs->config.reactor);
+		reactor_wake(runs->config.reactor);
 }
 
 void run_next_turn(struct run *r, run_fn *fn)
 {
 	r->turn = fn;
 	TAILQ_INSERT_TAIL(&r->runs->due, r, due);
-	reactor_again(r->runs->config.reactor);
+	reactor_wake(r->runs->config.reactor);
 }
 
 /* ---- one job's life ---- */
@@ -106,7 +106,7 @@ void run_free(struct run *r)
 	if (r->job_no)
 		tdelete(r, &r->runs->by_number, by_number);
 	r->runs->n_runs--;
-	r->runs->n_favoured -= r->is_favoured;
+	r->runs->n_exempt -= r->is_exempt;
 	r->runs->bytes -= r->bytes;
 	buf_release(&r->response);
 	replay_free(r->replay);
@@ -115,7 +115,7 @@ void run_free(struct run *r)
 
 /* The arena counts twice, because a request or a write copies its contents. A job grows with each
  * response, so it weighs at least as much as the responses that its profile allows. */
-void run_weigh(struct run *r)
+void run_update_bytes(struct run *r)
 {
 	size_t bytes = 2 * arena_bytes(r->arena) + r->response.cap;
 
@@ -135,11 +135,11 @@ bool run_may_grow(struct run *r)
 {
 	struct runs *runs = r->runs;
 
-	if (runs->bytes < 2 * BYTES_IN_MEMORY || r->is_favoured)
+	if (runs->bytes < 2 * BYTES_IN_MEMORY || r->is_exempt)
 		return true;
-	r->is_favoured = runs->n_favoured < FAVOURED_MAX;
-	runs->n_favoured += r->is_favoured;
-	return r->is_favoured;
+	r->is_exempt = runs->n_exempt < FAVOURED_MAX;
+	runs->n_exempt += r->is_exempt;
+	return r->is_exempt;
 }
 
 /* A call of the flex tier mostly waits in the provider's queue. That is not active time. */
@@ -158,13 +158,13 @@ static bool take_slot(struct run *r)
 {
 	const struct call *c = r->out.call;
 
-	if (!c || !run_may_call(r) || r->unfit_key.p || !run_may_grow(r))
+	if (!c || !run_may_call(r) || r->blocked_key.p || !run_may_grow(r))
 		return false;
 	const struct service *service = service_of(r->runs, c->model);
 	const struct bill bill = run_bill(r, c);
-	if (!health_is_sound(r, service, c) || !call_may_send(r->runs, service) ||
+	if (!health_is_ok(r, service, c) || !call_may_send(r->runs, service) ||
 	    !spend_fits(r->runs->config.spend, bill) ||
-	    !limit_take(service->limit, c->reserve_tokens))
+	    !limit_try_acquire(service->limit, c->reserve_tokens))
 		return false;
 	spend_reserve(r->runs->config.spend, bill, &r->reservation);
 	return true;
@@ -211,14 +211,14 @@ static void store(struct run *r)
 
 	event_add_early(r->history, &r->out, str_c(r->runs->config.settings->kafka_topic_prefix),
 			&r->rows);
-	run_weigh(r);
+	run_update_bytes(r);
 	if (!r->message) {
 		trail_step(r->runs->config.trail, &r->rows, run_stored, r);
 		return;
 	}
 	job_key(r->job, in.key);
 	in.replaces = r->job->replaces;
-	trail_intake(r->runs->config.trail, &in, run_taken_in, r);
+	trail_intake(r->runs->config.trail, &in, run_intake_stored, r);
 }
 
 static void end_turn(struct run *r)
@@ -253,7 +253,7 @@ void run_feed(struct run *r, const struct loop_input *f)
 		BUG("an input while a step is unstored");
 	r->input = *f;
 	r->storing = true;
-	run_weigh(r); /* responses can come faster than their steps are made */
+	run_update_bytes(r); /* responses can come faster than their steps are made */
 	run_next_turn(r, step_turn);
 }
 
@@ -275,7 +275,7 @@ void run_end_outside(struct run *r, const struct loop_output *end, const struct 
 /* ---- park and resume ---- */
 
 /* If the write was refused, the row is still ours, and the fleet will find it again. */
-static void parked(void *owner, enum stored how, const struct stored_why *why)
+static void parked(void *owner, enum stored how, const struct stored_detail *why)
 {
 	struct run *r = owner;
 
@@ -306,7 +306,7 @@ void run_park(struct run *r, const char *reason, struct str key, int64_t wait_ms
 static bool wants_probe_first(struct run *r, const struct call *call)
 {
 	if (call->model->tier == TIER_FLEX)
-		return !health_is_sound(r, service_of(r->runs, call->model), call);
+		return !health_is_ok(r, service_of(r->runs, call->model), call);
 	return call->role != ROLE_TOOL;
 }
 
@@ -314,7 +314,7 @@ void run_resume(struct run *r, const struct loop_input *resumed, bool was_parked
 {
 	const int open_no = loop_open(r->loop)->no;
 
-	if (!run_is_stopped(r) && run_hold_back(r))
+	if (!run_is_stopped(r) && run_park_or_end(r))
 		return;
 	r->input = *resumed;
 	run_begin_processing(r);
@@ -325,9 +325,9 @@ void run_resume(struct run *r, const struct loop_input *resumed, bool was_parked
 
 	const struct call *call = r->out.call;
 	if (call && call->no != open_no)
-		r->tried = (struct tried){0};
-	if (call && r->unfit_key.p && !run_is_stopped(r)) {
-		run_park(r, PARKED_FOR_SETTINGS, r->unfit_key, 0);
+		r->attempt_stats = (struct attempt_stats){0};
+	if (call && r->blocked_key.p && !run_is_stopped(r)) {
+		run_park(r, PARKED_FOR_SETTINGS, r->blocked_key, 0);
 		return;
 	}
 	if (call && !run_is_stopped(r) && run_park_at_cap(r, call))
@@ -347,7 +347,7 @@ void run_resume(struct run *r, const struct loop_input *resumed, bool was_parked
 
 /* The call is dropped at once, although the step is made in a later turn. Nobody would wait for a
  * response or a slot that came in between. */
-void run_heed_stop(struct run *r)
+void run_handle_stop(struct run *r)
 {
 	struct loop_input f = {.type = INPUT_stopped,
 			       .at_ms = clock_unix_ms(),
@@ -369,7 +369,7 @@ void run_return_slot(struct run *r)
 
 	spend_drop(&r->reservation);
 	if (r->rows.step.intents)
-		limit_return(service_of(r->runs, c->model)->limit, c->reserve_tokens);
+		limit_release_unused(service_of(r->runs, c->model)->limit, c->reserve_tokens);
 }
 
 bool run_has_expired(const struct run *r, int64_t unix_ms)
@@ -390,9 +390,9 @@ static void act(struct run *r)
 {
 	if (run_is_stopped(r)) {
 		run_return_slot(r);
-		run_heed_stop(r);
-	} else if (r->unfit_key.p) {
-		run_park(r, PARKED_FOR_SETTINGS, r->unfit_key, 0);
+		run_handle_stop(r);
+	} else if (r->blocked_key.p) {
+		run_park(r, PARKED_FOR_SETTINGS, r->blocked_key, 0);
 	} else {
 		call_begin(r, r->out.call, r->rows.step.intents);
 	}
@@ -400,7 +400,7 @@ static void act(struct run *r)
 
 /* PostgreSQL has refused the step's data. A step that ends the job replaces it. That step names no
  * draft, but it keeps the cost, because the money was spent. */
-static void refused(struct run *r, const struct stored_why *why)
+static void refused(struct run *r, const struct stored_detail *why)
 {
 	log_error("job_refused", L_INT("job_no", r->job_no), L_STR("sqlstate", why->sqlstate),
 		  L_STR("message", why->text));
@@ -462,7 +462,7 @@ static void count_stored(const struct run *r)
 	}
 }
 
-void run_stored(void *owner, enum stored how, const struct stored_why *why)
+void run_stored(void *owner, enum stored how, const struct stored_detail *why)
 {
 	struct run *r = owner;
 	const struct run_hooks *hooks = r->runs->config.hooks;
@@ -474,7 +474,7 @@ void run_stored(void *owner, enum stored how, const struct stored_why *why)
 	}
 	r->chain = chain_from(r->rows.step.hash);
 	buf_release(&r->response);
-	run_weigh(r);
+	run_update_bytes(r);
 	count_stored(r);
 	if (hooks->stepped)
 		hooks->stepped(r->runs->config.owner, &r->rows, &r->out,
@@ -520,19 +520,19 @@ bool runs_has(const struct runs *runs, int64_t job_no)
 	return tfind(&(struct run){.job_no = job_no}, &runs->by_number, by_number);
 }
 
-void runs_heed_stops(struct runs *runs)
+void runs_handle_stops(struct runs *runs)
 {
 	struct run *r;
 
 	LIST_FOREACH(r, &runs->all, link)
 		if (r->loop && r->stop == STOP_NONE && run_is_stopped(r))
-			run_heed_stop(r);
-	calls_heed_health(runs);
+			run_handle_stop(r);
+	calls_apply_health(runs);
 }
 
 void runs_sweep(struct runs *runs)
 {
-	runs_heed_stops(runs);
+	runs_handle_stops(runs);
 	lanes_sweep(runs);
 	health_sweep(runs);
 }

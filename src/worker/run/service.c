@@ -34,7 +34,7 @@ void runs_measure_models(const struct runs *runs)
 	TAILQ_FOREACH(service, &runs->services, link) {
 		const int name = metrics_model(runs->config.metrics, service->model);
 
-		metrics_set(runs->config.metrics, calls_in_flight, limit_n_out(service->limit),
+		metrics_set(runs->config.metrics, calls_in_flight, limit_n_acquired(service->limit),
 			    name);
 		metrics_set(runs->config.metrics, model_unavailable, service->is_unavailable, name);
 	}
@@ -106,7 +106,7 @@ static enum status connect_service(struct runs *runs, struct service *service, b
 		return ST_INVALID;
 	TAILQ_FOREACH(other, &runs->services, link) {
 		if (other->credential && str_eq(other->model->provider, service->model->provider)) {
-			service->credential = credential_hold(other->credential);
+			service->credential = credential_ref(other->credential);
 			return ST_OK;
 		}
 	}
@@ -129,7 +129,7 @@ struct service *service_of(struct runs *runs, const struct model *m)
 	return model_is_tool(m) ? &runs->tools : service_same(runs, m);
 }
 
-const struct model *runs_model_today(const struct runs *runs, const struct model *m)
+const struct model *runs_current_model(const struct runs *runs, const struct model *m)
 {
 	const struct settings *s = runs->config.settings;
 	const struct model *today = settings_model(s, m->name);
@@ -149,7 +149,7 @@ static bool needs_key(const struct runs *runs, const struct model *m)
 enum status services_open(struct runs *runs, struct err *err)
 {
 	static const struct model any;
-	const struct rates most = {.concurrency = sandbox_at_once()};
+	const struct rates most = {.concurrency = sandbox_concurrency()};
 	enum status status = ST_OK;
 
 	TAILQ_INIT(&runs->services);
@@ -161,7 +161,7 @@ enum status services_open(struct runs *runs, struct err *err)
 		if (needs_key(runs, service->model))
 			status = connect_service(runs, service, true, err);
 		if (status == ST_INVALID && !runs->config.only)
-			profiles_name_user(runs->config.profiles, service->model, err);
+			profiles_annotate_error(runs->config.profiles, service->model, err);
 	}
 	return status;
 }

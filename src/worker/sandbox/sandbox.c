@@ -17,15 +17,15 @@ enum { GRACE_S = 5 };
 
 EMBED(sandbox_script, "src/worker/sandbox/sandbox.sh");
 
-int sandbox_at_once(void)
+int sandbox_concurrency(void)
 {
 	const long processors = sysconf(_SC_NPROCESSORS_ONLN);
 
 	return processors < AT_ONCE_MAX ? (int)processors : AT_ONCE_MAX;
 }
 
-void sandbox_how(struct arena *a, const struct settings *s, const struct tool *tool,
-		 struct child_how *out)
+void sandbox_child_options(struct arena *a, const struct settings *s, const struct tool *tool,
+			   struct child_options *out)
 {
 	static const char *const environment[] = {"PATH=/usr/bin:/bin", NULL};
 	const char *tools = file_path(a, s->directory, "tools");
@@ -67,10 +67,10 @@ static enum status ask_empty_text(const struct settings *s, const struct tool *t
 {
 	struct arena *a = arena_new();
 	struct buf answer = BUF(CHILD_OUTPUT_MAX);
-	struct child_how how = {.limit_ms = tool->model.timeout_ms};
+	struct child_options how = {.limit_ms = tool->model.timeout_ms};
 	struct critique found;
 
-	sandbox_how(a, s, tool, &how);
+	sandbox_child_options(a, s, tool, &how);
 	enum status status = child_run(&how, &answer, err) == ST_OK ? ST_OK : ST_INVALID;
 	if (status == ST_OK) {
 		tool_read_findings(a, tool, buf_view(&answer), STR_OF(""), &found);
@@ -83,7 +83,7 @@ static enum status ask_empty_text(const struct settings *s, const struct tool *t
 	return status;
 }
 
-enum status sandbox_try(const struct settings *s, const struct tool *tool, struct err *err)
+enum status sandbox_self_test(const struct settings *s, const struct tool *tool, struct err *err)
 {
 	static const struct str echo[] = {STR("echo"), STR("[]")};
 	struct tool probe = *tool; /* it tells a broken sandbox from a broken tool */

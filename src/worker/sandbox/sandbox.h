@@ -13,13 +13,14 @@
 #include "loop/tool.h"
 
 /* Returns how many sandboxes a worker runs at once: one per processor, at most 4. */
-int sandbox_at_once(void);
+int sandbox_concurrency(void);
 
 /* Fills *out except for input and time limit. It lives in @a and borrows from the tool. */
-void sandbox_how(struct arena *a, const struct settings *, const struct tool *,
-		 struct child_how *out);
+void sandbox_child_options(struct arena *a, const struct settings *, const struct tool *,
+			   struct child_options *out);
 
 /* Runs the tool on an empty text and waits. ST_INVALID: *err names the error and the fix. */
-enum status sandbox_try(const struct settings *, const struct tool *, struct err *err) MUST_CHECK;
+enum status sandbox_self_test(const struct settings *, const struct tool *,
+			      struct err *err) MUST_CHECK;
 
 #endif

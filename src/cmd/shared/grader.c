@@ -1,8 +1,8 @@
 /*
- * cmd/shared/examiner.c - sends questions about finished texts to one model.
+ * cmd/shared/grader.c - sends questions about finished texts to one model.
  * Each slot takes a question, asks until it is answered or given up, and takes the next one.
  */
-#include "examiner.h"
+#include "grader.h"
 
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
@@ -31,7 +31,7 @@ struct slot {
 };
 
 struct session {
-	struct examiner *examiner;
+	struct grader *grader;
 	struct reactor *reactor;
 	struct client *models;
 	struct credential *credential;
@@ -41,7 +41,7 @@ struct session {
 	struct err *err;
 };
 
-int examiner_serious_issues(const struct question *q)
+int grader_serious_issues(const struct question *q)
 {
 	int n = 0;
 
@@ -69,7 +69,7 @@ static void drop_question(struct slot *slot)
 static void take_question(struct slot *slot)
 {
 	struct session *s = slot->session;
-	const struct examiner *e = s->examiner;
+	const struct grader *e = s->grader;
 	struct history *h = &slot->question.history;
 	struct err err;
 
@@ -164,7 +164,7 @@ static void request_ended(void *owner, enum sent sent, const struct http_respons
 {
 	struct slot *slot = owner;
 	struct session *s = slot->session;
-	const struct examiner *e = s->examiner;
+	const struct grader *e = s->grader;
 	const struct response response =
 		client_read_response(slot->question.history.arena, e->model, s->credential,
 				     &s->endpoint, sent, http, why);
@@ -187,7 +187,7 @@ static void request_ended(void *owner, enum sent sent, const struct http_respons
 static bool send_request(struct slot *slot)
 {
 	struct session *s = slot->session;
-	struct examiner *e = s->examiner;
+	struct grader *e = s->grader;
 	struct question *q = &slot->question;
 	const struct call *call = &slot->call;
 	const int64_t n_bytes = prompt_bytes(&q->history, call);
@@ -213,7 +213,7 @@ static bool send_request(struct slot *slot)
 	prompt_write(&q->history, call, &prompt);
 	e->model->api->request(e->model, &prompt, call->max_output_tokens, &body);
 	prompt_release(&prompt);
-	credential_put(s->credential, &s->endpoint);
+	credential_apply(s->credential, &s->endpoint);
 	s->n_in_flight++;
 	client_post(s->models, &s->endpoint, &body, e->model->timeout_ms, request_ended, slot);
 	return true;
@@ -226,7 +226,7 @@ static void advance(void *owner)
 
 	while (!slot->question.history.arena && s->status == ST_OK && s->n_taken < s->n_questions)
 		take_question(slot);
-	if (!slot->question.history.arena || s->status != ST_OK || s->examiner->is_out_of_money) {
+	if (!slot->question.history.arena || s->status != ST_OK || s->grader->is_out_of_money) {
 		drop_question(slot);
 		timer_close(slot->timer);
 		if (--s->n_slots_open == 0)
@@ -236,11 +236,11 @@ static void advance(void *owner)
 	}
 }
 
-enum status examiner_ask(struct examiner *e, int n, struct err *err)
+enum status grader_run(struct grader *e, int n, struct err *err)
 {
 	const int64_t allowed = e->model->concurrency;
 	const int n_slots = allowed > 0 && allowed < SLOTS_MAX ? (int)allowed : SLOTS_MAX;
-	struct session s = {.examiner = e,
+	struct session s = {.grader = e,
 			    .reactor = reactor_new(),
 			    .n_questions = n,
 			    .n_slots_open = n_slots,

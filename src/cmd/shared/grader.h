@@ -1,9 +1,9 @@
 /*
- * cmd/shared/examiner.h - asks one model about texts that exist, outside the loop.
+ * cmd/shared/grader.h - asks one model about texts that exist, outside the loop.
  * `judge` and `profile test --live` use it. Prompts and responses have the loop's own forms.
  */
-#ifndef CMD_SHARED_EXAMINER_H
-#define CMD_SHARED_EXAMINER_H
+#ifndef CMD_SHARED_GRADER_H
+#define CMD_SHARED_GRADER_H
 
 #include "config/settings.h"
 #include "loop/history.h"
@@ -21,7 +21,7 @@ struct question {
 };
 
 /* A hook that returns another status than ST_OK fills *err. No further request starts then. */
-struct examiner_hooks {
+struct grader_hooks {
 	/* Fills job, profile and drafts. Without a draft, the question is skipped. */
 	enum status (*prepare)(void *owner, struct question *, struct err *err);
 	/* Runs before each request, and clears *fits if the money does not suffice. May be NULL. */
@@ -30,19 +30,19 @@ struct examiner_hooks {
 	enum status (*end)(void *owner, const struct question *, struct err *err);
 };
 
-struct examiner {
+struct grader {
 	const struct settings *settings;
 	const struct model *model;
-	const struct examiner_hooks *hooks;
+	const struct grader_hooks *hooks;
 	void *owner;
-	bool is_out_of_money; /* set by examiner_ask() */
+	bool is_out_of_money; /* set by grader_run() */
 };
 
 /* Asks @n questions, a few at a time, and returns when no request is open. Single questions may
  * stay unanswered. ST_INVALID: the model's settings or key are wrong. ST_DOWN: it keeps failing. */
-enum status examiner_ask(struct examiner *, int n, struct err *err) MUST_CHECK;
+enum status grader_run(struct grader *, int n, struct err *err) MUST_CHECK;
 
 /* The number of issues at or over the profile's severity threshold. */
-int examiner_serious_issues(const struct question *);
+int grader_serious_issues(const struct question *);
 
 #endif

@@ -1,12 +1,12 @@
 /*
- * db/ask.c - runs a query that answers with one JSON value, and reads members of that value.
+ * db/query.c - runs a query that answers with one JSON value, and reads members of that value.
  */
-#include "db/ask.h"
+#include "db/query.h"
 
 #include "loop/row.h"
 
-enum status ask(struct pg *pg, const char *sql, const char *const *param, int n_param,
-		struct json **out, struct err *err)
+enum status query_json(struct pg *pg, const char *sql, const char *const *param, int n_param,
+		       struct json **out, struct err *err)
 {
 	struct pg_rows *rows;
 	/* The JIT compiler may take a minute for a long query that runs in two seconds. */
@@ -23,7 +23,7 @@ enum status ask(struct pg *pg, const char *sql, const char *const *param, int n_
 	return status;
 }
 
-struct str ask_text(const struct json *object, const char *key)
+struct str member_str(const struct json *object, const char *key)
 {
 	struct str s = {NULL, 0};
 
@@ -31,7 +31,7 @@ struct str ask_text(const struct json *object, const char *key)
 	return s;
 }
 
-int64_t ask_number(const struct json *object, const char *key)
+int64_t member_int(const struct json *object, const char *key)
 {
 	int64_t n = ROW_NULL;
 
@@ -39,7 +39,7 @@ int64_t ask_number(const struct json *object, const char *key)
 	return n;
 }
 
-bool ask_true(const struct json *object, const char *key)
+bool member_bool(const struct json *object, const char *key)
 {
 	bool yes = false;
 

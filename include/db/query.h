@@ -1,0 +1,21 @@
+/*
+ * db/query.h - runs a query whose answer is one JSON value. Commands that read the trail print
+ * that value, or make their text from it.
+ */
+#ifndef DB_QUERY_H
+#define DB_QUERY_H
+
+#include "base/json.h"
+#include "db/pg/pg.h"
+
+/* @sql must return one row of one column; NULL becomes JSON null. Times are in UTC. The caller
+ * frees *out with json_free(). It blocks, and it fails as pg_query() does. */
+enum status query_json(struct pg *, const char *sql, const char *const *param, int n_param,
+		       struct json **out, struct err *err) MUST_CHECK;
+
+/* Members of the answer. One that is missing or of another type gives absent, ROW_NULL or false. */
+struct str member_str(const struct json *object, const char *key);
+int64_t member_int(const struct json *object, const char *key);
+bool member_bool(const struct json *object, const char *key);
+
+#endif
