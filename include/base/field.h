@@ -78,7 +78,7 @@ struct field_reader {
 	enum field_error first_error; /* set by the reader: the kind of the first error, if any */
 };
 
-/* How a node becomes a member. A room may define types of its own. */
+/* How a node becomes a member. A module may define types of its own. */
 struct field_type {
 	const char *name; /* completes "give ...": "an integer" */
 	unsigned kinds;	  /* of the nodes that read() takes */
@@ -140,7 +140,7 @@ bool field_is_too_long(const struct field_row *, const struct node *);
  * empty lists. Returns false if it has left out a required key. */
 bool field_write(struct arena *, const struct field_row *rows, const void *base, struct node *map);
 
-/* These two write() functions serve the types of other rooms. */
+/* These two write() functions serve the types of other modules. */
 struct node *field_write_text(struct arena *, const struct field_row *, const void *member);
 struct node *field_write_map(struct arena *, const struct field_row *, const void *member);
 

@@ -1,7 +1,7 @@
 /*
  * loop/profile.h - a profile: all that the loop's decisions depend on, except the job.
  *
- * The room `config` fills it. Its canonical JSON has the prompts, models and prices written out,
+ * The module `config` fills it. Its canonical JSON has the prompts, models and prices written out,
  * and the SHA-256 of that text names the version. So a hash says exactly what a job ran under, and
  * the table `profile` has all that is needed to run it again. A profile never changes once it is
  * made.

@@ -1,5 +1,5 @@
 /*
- * base/field_types.c - the types of rows that every room may use: numbers, words, texts, maps.
+ * base/field_types.c - the types of rows that every module may use: numbers, words, texts, maps.
  * Each has a function that reads a node into a member, and one that writes the member back.
  */
 #include "base/decimal.h"

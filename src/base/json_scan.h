@@ -1,5 +1,5 @@
 /*
- * base/json_scan.h - the JSON parser. Other rooms use it through base/json.h.
+ * base/json_scan.h - the JSON parser. Other modules use it through base/json.h.
  */
 #ifndef BASE_JSON_SCAN_H
 #define BASE_JSON_SCAN_H

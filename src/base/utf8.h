@@ -1,5 +1,5 @@
 /*
- * base/utf8.h - decodes untrusted UTF-8. Other rooms use it through base/text.h.
+ * base/utf8.h - decodes untrusted UTF-8. Other modules use it through base/text.h.
  */
 #ifndef BASE_UTF8_H
 #define BASE_UTF8_H

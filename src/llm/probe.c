@@ -1,6 +1,6 @@
 /*
  * llm/probe.c - writes and prices a probe, and names the setting that is to blame when one fails.
- * The room `work` decides when to send one.
+ * The module `work` decides when to send one.
  */
 #include "llm/probe.h"
 

@@ -1,6 +1,6 @@
 /*
  * loop/tool.c - lets a tool stand in for a model, and reads the findings that it prints.
- * The room `work` runs the command.
+ * The module `work` runs the command.
  */
 #include "loop/tool.h"
 

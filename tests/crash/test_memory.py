@@ -57,24 +57,24 @@ def test_jobs_of_a_megabyte(monkeypatch):
         second.kill()
         stack.bury(first, second)
 
-        # The heir gets jobs that had begun, and jobs that had been parked. It resumes both kinds.
+        # The successor gets jobs that had begun, and jobs that had been parked. It resumes both kinds.
         n_before = n_inputs(stack, "resumed")
-        heir = stack.start_worker()
+        successor = stack.start_worker()
 
         def n_resumed():
-            assert heir.alive, heir.log()[-3000:]
+            assert successor.alive, successor.log()[-3000:]
             return n_inputs(stack, "resumed") - n_before
 
-        wait_until(lambda: n_resumed() >= n_first, every_s=0.5, what="a full heir")
+        wait_until(lambda: n_resumed() >= n_first, every_s=0.5, what="a full successor")
         assert settled(n_resumed) < N_JOBS * 2 / 3
         stack.model.control("filter", latency_ms=1)
         for n in (1, N_JOBS // 2, N_JOBS):
-            wait_until(lambda: not heir.alive or len(ends(stack)) >= n, every_s=0.5, what=f"{n} ended jobs")
-            assert heir.alive, heir.log()[-3000:]
-        print(f"{n_first} jobs at once, peak {peak_bytes(heir) // MIB} MiB")
+            wait_until(lambda: not successor.alive or len(ends(stack)) >= n, every_s=0.5, what=f"{n} ended jobs")
+            assert successor.alive, successor.log()[-3000:]
+        print(f"{n_first} jobs at once, peak {peak_bytes(successor) // MIB} MiB")
         with open(f"{ROOT}/config/systemd/draftmill.service") as unit:
             limit = int(re.search(r"^MemoryMax=(\d+)M", unit.read(), re.M)[1]) * MIB
-        assert peak_bytes(heir) < limit / 2
+        assert peak_bytes(successor) < limit / 2
 
 
 class Talker(http.server.BaseHTTPRequestHandler):

@@ -118,10 +118,10 @@ def test_a_worker_with_parked_jobs_is_killed_while_the_model_is_down(stack, batc
     wait_until(lambda: events(first, "model_unavailable"), every_s=0.005)
     first.kill()
     stack.bury(first)
-    heir = stack.start_worker()
-    wait_until(lambda: events(heir, "model_unavailable"))
+    successor = stack.start_worker()
+    wait_until(lambda: events(successor, "model_unavailable"))
     assert stack.model.stats()["answers"] == before
     stack.model.control("none", latency_ms=5)
     wait_all_ended(stack, batch)
-    end(heir)
+    end(successor)
     assert_consistent(stack, batch, lost=len(batch))

@@ -124,11 +124,11 @@ def test_a_database_that_hangs_is_an_outage_too(stack):
 # --- only what may have been sent is charged
 
 
-def assert_the_heir_charges_nothing(stack, dead, batch):
+def assert_the_successor_charges_nothing(stack, dead, batch):
     stack.bury(dead)
-    heir = stack.start_worker()
+    successor = stack.start_worker()
     wait_all_ended(stack, batch)
-    end(heir)
+    end(successor)
     assert stack.sql("SELECT count(*) > 0, sum(lost), sum(cost_micro_usd) FROM draftmill.step "
                      "WHERE input = 'resumed'") == [(True, 0, 0)]
     assert_consistent(stack, batch, lost=0)
@@ -142,7 +142,7 @@ def test_calls_that_were_turned_away_cost_nothing_after_a_kill(stack):
     wait_until(lambda: count(stack, "v_failure") == len(batch), what="a stored end of each attempt")
     worker.kill()
     stack.model.control("none")
-    assert_the_heir_charges_nothing(stack, worker, batch)
+    assert_the_successor_charges_nothing(stack, worker, batch)
 
 
 def test_a_worker_without_a_lease_leaves_no_intent(stack):
@@ -154,7 +154,7 @@ def test_a_worker_without_a_lease_leaves_no_intent(stack):
         stack.model.control(latency_ms=5)
         wait_until(lambda: count(stack, "draft") == len(batch), what="the drafts")
         worker.kill()
-    assert_the_heir_charges_nothing(stack, worker, batch)
+    assert_the_successor_charges_nothing(stack, worker, batch)
 
 
 def test_a_worker_that_stops_withdraws_the_intents_it_has_not_used(stack):
@@ -170,7 +170,7 @@ def test_a_worker_that_stops_withdraws_the_intents_it_has_not_used(stack):
         wait_until(lambda: events(worker, "worker_stopping"))
     assert worker.wait() == 0
     assert stack.model.stats()["requests"] == 0
-    assert_the_heir_charges_nothing(stack, worker, batch)
+    assert_the_successor_charges_nothing(stack, worker, batch)
 
 
 # --- rebalances

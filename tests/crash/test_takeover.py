@@ -31,11 +31,11 @@ def run_lane(stack, cases):
         worker.kill()
         stack.bury(worker)
         stack.model.control(latency_ms=300)
-        heir = stack.start_worker()
-        stack.proxy.arm("kill", edge, n, heir.pid)
+        successor = stack.start_worker()
+        stack.proxy.arm("kill", edge, n, successor.pid)
         stack.proxy.wait_fired()
-        assert heir.wait() == -9
-        stack.bury(heir)
+        assert successor.wait() == -9
+        stack.bury(successor)
         worker = stack.start_worker()
         wait_all_ended(stack, batch)
         done += batch

@@ -129,7 +129,7 @@ def test_the_undo_time_is_30_seconds_and_longer_for_emails(stack):
                          "WHERE decision_id = %s", [answer.decision_id]) == [(seconds,)]
 
 
-def test_both_doors_refuse_for_the_same_reasons(stack):
+def test_both_interfaces_refuse_for_the_same_reasons(stack):
     review, textless = new_review(stack, "picky"), new_review(stack, "textless", "refused")
     email = new_review(stack, "picky-mail", profile="customer-email")
     attempts = [

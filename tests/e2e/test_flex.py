@@ -51,7 +51,7 @@ def test_five_refusals_lead_to_the_fallback(stack):
 
 def test_without_a_fallback_a_job_waits_and_raises_no_alarm(stack, worker):
     stack.model.control(fail="429", of="service_tier")
-    wait_until(lambda: "the flex tier has no room"
+    wait_until(lambda: "the flex tier has no capacity"
                in submit(stack, "night", [job("patient")], "--wait", "--timeout", "2").stderr)
     wait_until(lambda: stack.model.stats()["faults"]["429"] > 6, what="seven refusals")
     stack.model.control(fail="none")

@@ -114,7 +114,7 @@ def test_probes_stay_within_the_budget_and_another_batch_takes_them_over(stack):
     assert done.returncode == PAUSED and spent(stack, "probed") <= 150_000
     assert 2 <= stack.model.stats()["requests"] - before <= 4
     stack.model.control(fail="none")
-    assert submit(stack, "heir", jobs_of("heir", 2), "--wait").returncode == 0
+    assert submit(stack, "successor", jobs_of("successor", 2), "--wait").returncode == 0
 
 
 def test_a_killed_worker_is_charged_its_open_calls_and_no_more(stack):

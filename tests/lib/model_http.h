@@ -29,7 +29,7 @@ struct client {
 	bool answering, ended; /* a request is being answered; closing or closed */
 	bool keep_alive;
 	char *in; /* received bytes after the current request, NUL-terminated */
-	size_t n_in, room;
+	size_t n_in, capacity;
 	char *head; /* request line and header lines of the request being answered */
 	char *out;  /* its answer */
 	size_t n_out;
@@ -245,15 +245,15 @@ static void take_request(struct client *c)
 	free(body);
 }
 
-static void on_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
+static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 {
 	struct client *c = handle->data;
 
-	if (c->room - c->n_in < 4096) {
-		c->room = c->room * 2 + 8192;
-		c->in = realloc(c->in, c->room);
+	if (c->capacity - c->n_in < 4096) {
+		c->capacity = c->capacity * 2 + 8192;
+		c->in = realloc(c->in, c->capacity);
 	}
-	*buf = uv_buf_init(c->in + c->n_in, (unsigned)(c->room - c->n_in - 1));
+	*buf = uv_buf_init(c->in + c->n_in, (unsigned)(c->capacity - c->n_in - 1));
 }
 
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
@@ -286,7 +286,7 @@ static void on_connection(uv_stream_t *listener, int status)
 		return;
 	}
 	uv_tcp_nodelay(&c->tcp, 1);
-	uv_read_start((uv_stream_t *)&c->tcp, on_room, on_read);
+	uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read);
 }
 
 /* Listens on 127.0.0.1. Returns the port, or a negative errno. */

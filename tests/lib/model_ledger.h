@@ -14,7 +14,7 @@
 
 static struct {
 	char *lines; /* JSON objects with commas between them */
-	size_t n_bytes, room;
+	size_t n_bytes, capacity;
 	long n_answers, n_again; /* n_again: a body that was answered whole before */
 	int fd;
 } ledger = {.fd = -1};
@@ -31,7 +31,7 @@ struct seen {
  */
 static struct {
 	struct seen *rows;
-	size_t n, room;
+	size_t n, capacity;
 } seen;
 
 /* What the ledger will say of an answer. */
@@ -66,21 +66,21 @@ static json_object *add_object(json_object *o, const char *name)
 
 static struct seen *seen_row(uint64_t request)
 {
-	if (seen.n * 2 >= seen.room) {
+	if (seen.n * 2 >= seen.capacity) {
 		struct seen *old = seen.rows;
-		size_t n_old = seen.room;
+		size_t n_old = seen.capacity;
 
-		seen.room = n_old ? n_old * 2 : 4096;
-		seen.rows = calloc(seen.room, sizeof *seen.rows);
+		seen.capacity = n_old ? n_old * 2 : 4096;
+		seen.rows = calloc(seen.capacity, sizeof *seen.rows);
 		seen.n = 0;
 		for (size_t i = 0; i < n_old; i++)
 			if (old[i].used)
 				*seen_row(old[i].request) = old[i];
 		free(old);
 	}
-	size_t at = request & (seen.room - 1);
+	size_t at = request & (seen.capacity - 1);
 	while (seen.rows[at].used && seen.rows[at].request != request)
-		at = (at + 1) & (seen.room - 1);
+		at = (at + 1) & (seen.capacity - 1);
 	if (!seen.rows[at].used) {
 		seen.rows[at] = (struct seen){.request = request, .used = true};
 		seen.n++;
@@ -105,9 +105,9 @@ static void on_whole(struct client *c)
 		perror("model_sim: ledger");
 		exit(1); /* an answer nobody can account for must not go out */
 	}
-	if (ledger.n_bytes + n > ledger.room) {
-		ledger.room = (ledger.room + n) * 2;
-		ledger.lines = realloc(ledger.lines, ledger.room);
+	if (ledger.n_bytes + n > ledger.capacity) {
+		ledger.capacity = (ledger.capacity + n) * 2;
+		ledger.lines = realloc(ledger.lines, ledger.capacity);
 	}
 	memcpy(ledger.lines + ledger.n_bytes, text, n);
 	ledger.n_bytes += n;

@@ -53,7 +53,7 @@ struct end {
 	struct pair *pair;
 	struct end *other;
 	char *bytes;
-	size_t n, room;
+	size_t n, capacity;
 	bool looked_at; /* its first waiting message has been counted already */
 	bool eof, closed;
 };
@@ -349,15 +349,15 @@ static void pump(struct end *from)
 		end_shut(&p->client);
 }
 
-static void on_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
+static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 {
 	struct end *e = end_of(handle);
 
-	if (e->room - e->n < 65536) {
-		e->room = e->room * 2 + 65536;
-		e->bytes = realloc(e->bytes, e->room);
+	if (e->capacity - e->n < 65536) {
+		e->capacity = e->capacity * 2 + 65536;
+		e->bytes = realloc(e->bytes, e->capacity);
 	}
-	*buf = uv_buf_init(e->bytes + e->n, (unsigned)(e->room - e->n));
+	*buf = uv_buf_init(e->bytes + e->n, (unsigned)(e->capacity - e->n));
 }
 
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
@@ -384,7 +384,7 @@ static void on_connected(uv_connect_t *req, int status)
 		return;
 	}
 	p->connected = true;
-	uv_read_start(&p->server.io.stream, on_room, on_read);
+	uv_read_start(&p->server.io.stream, on_alloc, on_read);
 	pump(&p->client);
 }
 
@@ -426,7 +426,7 @@ static void on_connection(uv_stream_t *listener, int status)
 		return;
 	}
 	uv_tcp_nodelay(&p->client.io.tcp, 1);
-	uv_read_start(&p->client.io.stream, on_room, on_read);
+	uv_read_start(&p->client.io.stream, on_alloc, on_read);
 }
 
 /* --- commands --- */
@@ -470,7 +470,7 @@ static void take_command(const char *line)
 static char command[4096];
 static size_t n_command;
 
-static void on_command_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
+static void on_command_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 {
 	*buf = uv_buf_init(command + n_command, (unsigned)(sizeof command - 1 - n_command));
 }
@@ -557,7 +557,7 @@ int main(int argc, char **argv)
 	if (uv_guess_handle(STDIN_FILENO) == UV_NAMED_PIPE) {
 		uv_pipe_init(loop, &input, 0);
 		uv_pipe_open(&input, STDIN_FILENO);
-		uv_read_start((uv_stream_t *)&input, on_command_room, on_command);
+		uv_read_start((uv_stream_t *)&input, on_command_alloc, on_command);
 	}
 	uv_run(loop, UV_RUN_DEFAULT);
 	return 0;

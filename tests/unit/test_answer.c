@@ -2,7 +2,7 @@
  * tests/unit/test_answer.c - responses of the kinds that small models give, as JSON and between
  * delimiters. Each gives exactly the text, or no text at all.
  */
-#include "history_world.h"
+#include "history_fixture.h"
 
 #define LETTER "Dear Ms Baker, your plan stays."
 #define TASK "Tell her that her plan stays."
@@ -321,5 +321,5 @@ int main(void)
 		cmocka_unit_test(edits_between_delimiters_go_by_their_numbers),
 	};
 
-	return cmocka_run_group_tests(tests, world_start, world_stop);
+	return cmocka_run_group_tests(tests, fixture_start, fixture_stop);
 }

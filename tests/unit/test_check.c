@@ -2,7 +2,7 @@
  * tests/unit/test_check.c - reading a check, and the basic check types: lengths, required and
  * forbidden terms, patterns and JSON.
  */
-#include "check_world.h"
+#include "check_fixture.h"
 
 #include <time.h>
 

@@ -2,7 +2,7 @@
  * tests/unit/test_check_email.c - the checks for mails, through failed_checks_of(): verdicts, spans
  * and sentences for readers. test_grounding.c has whole mails for `grounding`.
  */
-#include "check_world.h"
+#include "check_fixture.h"
 
 #include "loop/failed_checks.h"
 

@@ -2,7 +2,7 @@
  * tests/unit/test_check_japanese.c - the checks `register` (polite or plain Japanese) and `glyphs`
  * (characters that are foreign to a language).
  */
-#include "check_world.h"
+#include "check_fixture.h"
 
 #include <iconv.h>
 

@@ -1,5 +1,5 @@
 /* tests/unit/test_check_json.c - the check `json`. */
-#include "check_world.h"
+#include "check_fixture.h"
 
 #define JSON "\"type\": \"json\""
 

@@ -1,5 +1,5 @@
 /* tests/unit/test_check_markdown.c - the check for Markdown that would be rendered wrongly. */
-#include "check_world.h"
+#include "check_fixture.h"
 
 #include <time.h>
 

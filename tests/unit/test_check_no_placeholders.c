@@ -2,7 +2,7 @@
  * tests/unit/test_check_no_placeholders.c - the check that finds placeholders and other leftovers
  * of a template in a text.
  */
-#include "check_world.h"
+#include "check_fixture.h"
 
 #define NO_PLACEHOLDERS "\"type\": \"no_placeholders\""
 

@@ -2,7 +2,7 @@
  * tests/unit/test_check_terms.c - how required and forbidden terms match: names, honorifics, kana
  * and disguised spellings.
  */
-#include "check_world.h"
+#include "check_fixture.h"
 
 static const struct variable people[] = {
 	{STR("spaced"), STR("山田 太郎")},  {STR("titled"), STR("山田 太郎 様")},

@@ -1,5 +1,5 @@
 /* tests/unit/test_check_url.c - the check that allows links only to listed hosts. */
-#include "check_world.h"
+#include "check_fixture.h"
 
 #define URLS                                                                                       \
 	"\"type\": \"urls\", \"hosts\": [\"good.example\", \"日本語.jp\", \"xn--eckwd4c7c.jp\"]"

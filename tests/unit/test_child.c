@@ -17,7 +17,7 @@
 
 enum { LIMIT_MS = 60000 };
 
-struct world {
+struct fixture {
 	struct reactor *reactor;
 	int n; /* callbacks */
 	enum status status;
@@ -26,7 +26,7 @@ struct world {
 
 static void on_done(void *owner, enum status status, struct str output, const struct err *why)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 
 	w->n++;
 	w->status = status;
@@ -37,13 +37,13 @@ static void on_done(void *owner, enum status status, struct str output, const st
 
 static void stop(void *owner)
 {
-	reactor_stop(((struct world *)owner)->reactor);
+	reactor_stop(((struct fixture *)owner)->reactor);
 }
 
 /* Runs the command until it ends. */
-static struct world run_how(const struct child_options *how)
+static struct fixture run_how(const struct child_options *how)
 {
-	struct world w = {.reactor = reactor_new()};
+	struct fixture w = {.reactor = reactor_new()};
 
 	child_start(w.reactor, how, on_done, &w);
 	assert_int_equal(w.n, 0);
@@ -53,20 +53,20 @@ static struct world run_how(const struct child_options *how)
 	return w;
 }
 
-static struct world run(const char *const *argv, int64_t limit_ms)
+static struct fixture run(const char *const *argv, int64_t limit_ms)
 {
 	return run_how(&(struct child_options){.argv = argv, .limit_ms = limit_ms});
 }
 
-static struct world shell(const char *script, int64_t limit_ms)
+static struct fixture shell(const char *script, int64_t limit_ms)
 {
 	return run((const char *const[]){"sh", "-c", script, NULL}, limit_ms);
 }
 
 static void test_output(void **state)
 {
-	struct world w = run((const char *const[]){"printf", "%s\\n", "two words", "*", NULL},
-			     LIMIT_MS); /* no shell: nothing is split or expanded */
+	struct fixture w = run((const char *const[]){"printf", "%s\\n", "two words", "*", NULL},
+			       LIMIT_MS); /* no shell: nothing is split or expanded */
 
 	assert_string_equal(w.output, "two words\n*\n");
 	assert_string_equal(w.why, "");
@@ -74,7 +74,7 @@ static void test_output(void **state)
 
 static void test_no_output_is_no_failure(void **state)
 {
-	struct world w = run((const char *const[]){"true", NULL}, LIMIT_MS);
+	struct fixture w = run((const char *const[]){"true", NULL}, LIMIT_MS);
 
 	assert_string_equal(w.why, "");
 	assert_string_equal(w.output, "");
@@ -82,7 +82,7 @@ static void test_no_output_is_no_failure(void **state)
 
 static void test_failures_are_named(void **state)
 {
-	struct world w = shell("echo half; echo no login >&2; echo more >&2; exit 3", LIMIT_MS);
+	struct fixture w = shell("echo half; echo no login >&2; echo more >&2; exit 3", LIMIT_MS);
 
 	assert_string_equal(w.why, "the command sh ended with status 3: no login");
 	assert_string_equal(w.output, "");
@@ -124,7 +124,7 @@ static void test_environment(void **state)
 
 static void test_too_much_output(void **state)
 {
-	struct world w = run((const char *const[]){"yes", NULL}, LIMIT_MS);
+	struct fixture w = run((const char *const[]){"yes", NULL}, LIMIT_MS);
 
 	assert_string_equal(w.why, "the command yes printed more than 65536 bytes; fix it");
 	w = shell("head -c 65536 /dev/zero", LIMIT_MS);
@@ -155,7 +155,7 @@ static void test_time_limit_kills_all_descendants(void **state)
 
 	snprintf(script, sizeof(script), "sleep 1000 & echo $! >%s; wait", path);
 	int64_t start_ms = clock_mono_ms();
-	struct world w = shell(script, 2000);
+	struct fixture w = shell(script, 2000);
 	assert_string_equal(w.why, "the command sh did not end within 2 s");
 	assert_true(clock_mono_ms() - start_ms < LIMIT_MS);
 	assert_false(is_there(path));
@@ -165,14 +165,14 @@ static void test_time_limit_kills_all_descendants(void **state)
 
 static void test_a_grandchild_does_not_delay_the_result(void **state)
 {
-	struct world w = shell("sleep 5 & echo ready", LIMIT_MS);
+	struct fixture w = shell("sleep 5 & echo ready", LIMIT_MS);
 
 	assert_string_equal(w.output, "ready\n");
 }
 
 static void test_canceled(void **state)
 {
-	struct world w = {.reactor = reactor_new()};
+	struct fixture w = {.reactor = reactor_new()};
 	struct child_options how = {.limit_ms = LIMIT_MS};
 	struct timer *timer = timer_new(w.reactor, stop, &w);
 
@@ -195,7 +195,7 @@ static void test_inherits_no_file_and_no_signal(void **state)
 
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGCHLD, SIG_IGN);
-	struct world w = shell("ls /proc/$$/fd; cat", LIMIT_MS);
+	struct fixture w = shell("ls /proc/$$/fd; cat", LIMIT_MS);
 	assert_string_equal(w.output, "0\n1\n2\n");
 	w = shell("kill -PIPE $$", LIMIT_MS);
 	assert_string_equal(w.why, "the command sh was ended by signal 13");

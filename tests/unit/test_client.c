@@ -15,7 +15,7 @@
 
 #include <cmocka.h>
 
-struct world {
+struct fixture {
 	struct reactor *reactor;
 	struct client *models;
 	struct fake_http server;
@@ -37,7 +37,7 @@ struct world {
 static int setup(void **state)
 {
 	static const char *const header[] = {"X-Team: letters", NULL};
-	struct world *w = calloc(1, sizeof(*w));
+	struct fixture *w = calloc(1, sizeof(*w));
 
 	w->reactor = reactor_new();
 	w->models = client_open(w->reactor, 2);
@@ -57,7 +57,7 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	client_free(w->models);
 	reactor_free(w->reactor);
@@ -69,7 +69,7 @@ static int teardown(void **state)
 static void done(void *owner, enum sent sent, const struct http_response *response,
 		 int64_t latency_ms, const char *why)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 
 	assert_false(w->posting);
 	assert_in_range(latency_ms, 0, 10000);
@@ -85,7 +85,7 @@ static void done(void *owner, enum sent sent, const struct http_response *respon
 		reactor_stop(w->reactor);
 }
 
-static struct transfer *post(struct world *w, int64_t timeout_ms)
+static struct transfer *post(struct fixture *w, int64_t timeout_ms)
 {
 	struct buf body = BUF(2 << 20);
 
@@ -97,7 +97,7 @@ static struct transfer *post(struct world *w, int64_t timeout_ms)
 	return t;
 }
 
-static void post_and_wait(struct world *w, int64_t timeout_ms)
+static void post_and_wait(struct fixture *w, int64_t timeout_ms)
 {
 	w->n_done = 0;
 	post(w, timeout_ms);
@@ -113,7 +113,7 @@ static void post_and_wait(struct world *w, int64_t timeout_ms)
 static void a_response_is_whole(void **state)
 {
 	static const struct fake_act act[] = {{SAY(OK_TWO), KEEP}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	post_and_wait(w, 5000);
@@ -127,7 +127,7 @@ static void a_response_is_whole(void **state)
 static void a_request_has_only_the_expected_headers(void **state)
 {
 	static const struct fake_act act[] = {{SAY(OK_TWO), KEEP}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 	const char *got = w->server.request;
 
 	START(w, act);
@@ -144,7 +144,7 @@ static void each_request_uses_the_current_key(void **state)
 {
 	static const struct fake_act act[] = {
 		{SAY(OK_TWO), KEEP}, {SAY(OK_TWO), KEEP}, {SAY(OK_TWO), KEEP}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 	const char *got = w->server.request;
 
 	START(w, act);
@@ -164,7 +164,7 @@ static void each_request_uses_the_current_key(void **state)
 static void a_large_request_goes_out_whole_and_without_expect(void **state)
 {
 	static const struct fake_act act[] = {{SAY(OK_TWO), KEEP}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct buf body = BUF(2 << 20);
 
 	for (int i = 0; i < 1200 * 1024; i++)
@@ -186,7 +186,7 @@ static void headers_are_kept_by_name(void **state)
 		     "Set-Cookie: a=b\r\nX-Request-ID: r1\r\nrequest-id: caf\xe9\r\nrequest-id: r2\r\nServer: s\r\n"
 		     "Date: Mon, 30 Nov 2026 12:00:00 GMT\r\nContent-Length: 0\r\n\r\n"),
 		 KEEP}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	post_and_wait(w, 5000);
@@ -201,7 +201,7 @@ static void a_connection_is_kept_and_used_again(void **state)
 {
 	static const struct fake_act act[] = {
 		{SAY(OK_TWO), KEEP}, {SAY(OK_TWO), KEEP}, {SAY(OK_TWO), KEEP}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	for (int i = 0; i < 3; i++)
@@ -215,7 +215,7 @@ static void a_request_is_not_resent_when_a_kept_connection_dies(void **state)
 {
 	static const struct fake_act act[] = {
 		{SAY(OK_TWO), KEEP}, {SAY(""), CLOSE}, {SAY(OK_TWO), KEEP}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	post_and_wait(w, 5000);
@@ -231,7 +231,7 @@ static void a_request_is_not_resent_when_a_kept_connection_dies(void **state)
 static void a_kept_connection_that_was_closed_meanwhile_is_replaced(void **state)
 {
 	static const struct fake_act act[] = {{SAY(OK_TWO), CLOSE}, {SAY(OK_TWO), KEEP}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	post_and_wait(w, 5000);
@@ -247,7 +247,7 @@ static void a_connection_idle_for_4_seconds_is_not_used_again(void **state)
 {
 	static const struct fake_act act[] = {
 		{SAY(OK_TWO), KEEP}, {SAY(OK_TWO), KEEP}, {SAY(OK_TWO), KEEP}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	post_and_wait(w, 5000);
@@ -263,7 +263,7 @@ static void a_connection_idle_for_4_seconds_is_not_used_again(void **state)
 static void a_new_connection_that_dies_before_the_response_may_be_billed(void **state)
 {
 	static const struct fake_act act[] = {{SAY(""), CLOSE}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	post_and_wait(w, 5000);
@@ -275,7 +275,7 @@ static void a_new_connection_that_dies_before_the_response_may_be_billed(void **
 static void half_the_headers_are_no_response(void **state)
 {
 	static const struct fake_act act[] = {{SAY(OK "Content-Length: 2\r\n"), CLOSE}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	post_and_wait(w, 5000);
@@ -284,7 +284,7 @@ static void half_the_headers_are_no_response(void **state)
 	assert_string_equal(w->headers, "");
 }
 
-static void expect_not_whole(struct world *w, const char *body)
+static void expect_not_whole(struct fixture *w, const char *body)
 {
 	post_and_wait(w, 5000);
 	assert_int_equal(w->sent, SENT_WHOLE);
@@ -297,7 +297,7 @@ static void a_body_cut_short_is_not_whole(void **state)
 {
 	static const struct fake_act act[] = {{SAY(OK "Content-Length: 9\r\n\r\n{}"), CLOSE}};
 
-	START((struct world *)*state, act);
+	START((struct fixture *)*state, act);
 	expect_not_whole(*state, "{}");
 }
 
@@ -306,7 +306,7 @@ static void chunks_cut_short_are_not_whole(void **state)
 	static const struct fake_act act[] = {
 		{SAY(OK "Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n"), CLOSE}};
 
-	START((struct world *)*state, act);
+	START((struct fixture *)*state, act);
 	expect_not_whole(*state, "{}");
 }
 
@@ -316,7 +316,7 @@ static void chunks_with_their_end_are_whole(void **state)
 		{SAY(OK "Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n"
 			"x-request-id: trailer\r\n\r\n"),
 		 KEEP}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	post_and_wait(w, 5000);
@@ -329,7 +329,7 @@ static void chunks_with_their_end_are_whole(void **state)
 static void a_body_may_end_with_its_connection(void **state)
 {
 	static const struct fake_act act[] = {{SAY(OK "Connection: close\r\n\r\n{}"), CLOSE}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	post_and_wait(w, 5000);
@@ -343,7 +343,7 @@ static void a_body_over_the_limit_is_not_whole(void **state)
 	static char response[BODY + 128];
 	int n = snprintf(response, sizeof(response), OK "Content-Length: %d\r\n\r\n", BODY);
 	struct fake_act act[] = {{response, (size_t)n + BODY, CLOSE}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	memset(response + n, 'x', BODY);
 	START(w, act);
@@ -360,7 +360,7 @@ static void a_body_at_the_limit_is_whole(void **state)
 	int n = snprintf(response, sizeof(response), OK "Content-Length: %d\r\n\r\n",
 			 RESPONSE_BYTES_MAX);
 	struct fake_act act[] = {{response, (size_t)n + RESPONSE_BYTES_MAX, KEEP}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	memset(response + n, 'x', RESPONSE_BYTES_MAX);
 	START(w, act);
@@ -374,7 +374,7 @@ static void a_redirect_is_a_response(void **state)
 	static const struct fake_act act[] = {
 		{SAY("HTTP/1.1 307 Moved\r\nLocation: /elsewhere\r\nContent-Length: 0\r\n\r\n"),
 		 KEEP}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	post_and_wait(w, 5000);
@@ -385,7 +385,7 @@ static void a_redirect_is_a_response(void **state)
 static void a_timeout_after_the_request_may_be_billed(void **state)
 {
 	static const struct fake_act act[] = {{SAY(""), HANG}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	post_and_wait(w, 60);
@@ -396,7 +396,7 @@ static void a_timeout_after_the_request_may_be_billed(void **state)
 static void a_timeout_in_the_body_is_not_whole(void **state)
 {
 	static const struct fake_act act[] = {{SAY(OK "Content-Length: 9\r\n\r\n{}"), HANG}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	post_and_wait(w, 60);
@@ -406,7 +406,7 @@ static void a_timeout_in_the_body_is_not_whole(void **state)
 
 static void a_timeout_before_the_request_sent_nothing(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct sockaddr_in a = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
 	int port, filler[4];
 	int fd = fake_http_listen(0, &port);
@@ -427,7 +427,7 @@ static void a_timeout_before_the_request_sent_nothing(void **state)
 
 static void a_refused_connection_sent_nothing(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	int port;
 
 	close(fake_http_listen(1, &port));
@@ -443,7 +443,7 @@ static void a_refused_connection_sent_nothing(void **state)
  */
 static void an_unknown_host_sent_nothing(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	snprintf(w->url, sizeof(w->url), "https://no-such-host.invalid/");
 	for (int i = 0; i < 3; i++) {
@@ -456,7 +456,7 @@ static void an_unknown_host_sent_nothing(void **state)
 static void a_failed_tls_handshake_sent_nothing(void **state)
 {
 	static const struct fake_act act[] = {{NULL, 0, DEAF}, {NULL, 0, DEAF}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	snprintf(w->url, sizeof(w->url), "https://127.0.0.1:%d/", w->server.port);
@@ -467,7 +467,7 @@ static void a_failed_tls_handshake_sent_nothing(void **state)
 static void a_dropped_transfer_has_no_callback(void **state)
 {
 	static const struct fake_act act[] = {{SAY(""), HANG}, {SAY(OK_TWO), KEEP}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	client_drop(NULL);
@@ -483,7 +483,7 @@ static void an_endpoint_that_changes_changes_nothing_in_flight(void **state)
 {
 	static const char *const header[] = {"Authorization: Bearer another", NULL};
 	static const struct fake_act act[] = {{SAY(OK_TWO), KEEP}, {SAY(OK_TWO), KEEP}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	post(w, 5000);
@@ -499,7 +499,7 @@ static void an_endpoint_that_changes_changes_nothing_in_flight(void **state)
 static void one_transfer_may_drop_itself_and_another_may_drop_it(void **state)
 {
 	static const struct fake_act act[] = {{SAY(OK_TWO), HANG}, {SAY(OK_TWO), KEEP}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	w->drop = post(w, 5000);
@@ -520,7 +520,7 @@ static void one_transfer_may_drop_itself_and_another_may_drop_it(void **state)
 static void open_transfers_are_dropped_at_the_end(void **state)
 {
 	static const struct fake_act act[] = {{SAY(""), HANG}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	START(w, act);
 	for (int i = 0; i < 300; i++)
@@ -532,7 +532,7 @@ static void many_at_once_over_several_multi_handles(void **state)
 {
 	enum { N = 300 };
 	static struct fake_act act[N];
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	client_free(w->models);
 	w->models = client_open(w->reactor, N);

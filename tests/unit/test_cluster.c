@@ -15,7 +15,7 @@ enum { TIMEOUT_MS = 2000, GROUP_AUTHORIZATION_FAILED = 30 };
 enum { UNKNOWN_TOPIC_OR_PART = 3, TOPIC_AUTHORIZATION_FAILED = 29 };
 enum { NOT_LEADER_FOR_PARTITION = 6, COORDINATOR_LOAD_IN_PROGRESS = 14, NOT_COORDINATOR = 16 };
 
-struct world {
+struct fixture {
 	struct fake_kafka *kafka;
 	struct cluster *cluster;
 	struct arena *arena;
@@ -23,7 +23,7 @@ struct world {
 
 static int setup(void **state)
 {
-	struct world *w = calloc(1, sizeof(*w));
+	struct fixture *w = calloc(1, sizeof(*w));
 	struct err err;
 
 	w->kafka = fake_kafka_new();
@@ -38,7 +38,7 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	cluster_close(w->cluster);
 	fake_kafka_free(w->kafka);
@@ -49,7 +49,7 @@ static int teardown(void **state)
 
 static void the_cluster_has_an_id(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	const char *id = NULL;
 	struct err err;
 
@@ -59,7 +59,7 @@ static void the_cluster_has_an_id(void **state)
 
 static void a_topic_is_there_or_missing_or_denied(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct topic topic;
 	struct err err;
 
@@ -80,7 +80,7 @@ static void a_topic_is_there_or_missing_or_denied(void **state)
 static void end_offsets_cover_all_partitions(void **state)
 {
 	static const char *const name[] = {"jobs"};
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct partition_end *end;
 	struct err err = {""};
 	int n;
@@ -101,7 +101,7 @@ static void end_offsets_cover_all_partitions(void **state)
 
 static void a_group_may_be_denied(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct err err;
 
 	assert_int_equal(cluster_committed(w->cluster, "g", NULL, 0, &err), ST_OK);
@@ -112,7 +112,7 @@ static void a_group_may_be_denied(void **state)
 static void a_transient_error_is_retried(void **state)
 {
 	static const char *const name[] = {"jobs"};
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct partition_end *end;
 	struct err err = {""};
 	int n;
@@ -131,7 +131,7 @@ static void a_transient_error_is_retried(void **state)
 static void a_group_without_commits_is_recognized(void **state)
 {
 	static const char *const name[] = {"jobs"};
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct partition_end *end;
 	struct err err = {""};
 	int n;
@@ -148,7 +148,7 @@ static void a_group_without_commits_is_recognized(void **state)
 static void an_unsupported_request_is_reported(void **state)
 {
 	struct topic wanted = {.n_partitions = 1, .retention_ms = 1000};
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct err err = {""};
 
 	assert_int_not_equal(cluster_create(w->cluster, "new", &wanted, &err), ST_OK);
@@ -157,7 +157,7 @@ static void an_unsupported_request_is_reported(void **state)
 
 static void a_missing_answer_is_reported_with_its_reason(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	const char *id;
 	struct err err = {""};
 

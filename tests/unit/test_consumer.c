@@ -6,9 +6,9 @@
  * consumers together, before the first test runs.
  */
 #include "base/os/clock.h"
-#include "beat.h"
 #include "fake_kafka.h"
 #include "kafka/consumer.h"
+#include "stall_detector.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -26,7 +26,7 @@ struct seen { /* what one partition has delivered */
 	int64_t end;	     /* the last end that was reported; -1 = none */
 };
 
-struct world {
+struct fixture {
 	struct fake_kafka *kafka;
 	struct reactor *reactor;
 	struct consumer *consumer;
@@ -35,7 +35,7 @@ struct world {
 	int64_t intake_offset[N_PARTITIONS];
 	int n_want; /* how many more records the test accepts */
 	int n_records;
-	bool (*enough)(struct world *);
+	bool (*enough)(struct fixture *);
 	int64_t until_ms;
 	bool closed;
 	/* The last record. */
@@ -51,7 +51,7 @@ static void out_of_time(void *owner)
 
 static void on_record(void *owner, const struct record *r)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	struct seen *s = &w->seen[r->partition];
 
 	assert_true(str_is(r->topic, "jobs"));
@@ -74,7 +74,7 @@ static void on_record(void *owner, const struct record *r)
 
 static int64_t on_assigned(void *owner, struct str topic, int32_t partition)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	struct seen *s = &w->seen[partition];
 
 	s->n_assigned++;
@@ -85,13 +85,13 @@ static int64_t on_assigned(void *owner, struct str topic, int32_t partition)
 
 static void on_revoked(void *owner, struct str topic, int32_t partition)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	w->seen[partition].n_revoked++;
 }
 
 static void on_at_end(void *owner, struct str topic, int32_t partition, int64_t next_offset)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	w->seen[partition].end = next_offset;
 }
 
@@ -102,13 +102,13 @@ static void on_lost(void *owner, struct str topic, int32_t partition, int64_t n)
 
 static void on_closed(void *owner)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	w->closed = true;
 }
 
 static void turn(void *owner)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 
 	if (!w->consumer)
 		return;
@@ -120,7 +120,7 @@ static void turn(void *owner)
 		reactor_wake(w->reactor);
 }
 
-static void run_until(struct world *w, bool (*enough)(struct world *))
+static void run_until(struct fixture *w, bool (*enough)(struct fixture *))
 {
 	w->enough = enough;
 	timer_start(w->limit, LIMIT_MS, 0);
@@ -134,7 +134,7 @@ static const struct kafka_option quick[] = {
 	{"fetch.wait.max.ms", "50"},
 };
 
-static enum status try_open(struct world *w, const struct kafka_option *option, int n_option,
+static enum status try_open(struct fixture *w, const struct kafka_option *option, int n_option,
 			    struct err *err)
 {
 	static const struct consumer_events events = {on_record, on_assigned, on_revoked, on_at_end,
@@ -151,7 +151,7 @@ static enum status try_open(struct world *w, const struct kafka_option *option, 
 	return consumer_open(w->reactor, &config, &events, w, &w->consumer, err);
 }
 
-static void open_again(struct world *w, int n_want)
+static void open_again(struct fixture *w, int n_want)
 {
 	struct err err = {""};
 
@@ -163,12 +163,12 @@ static void open_again(struct world *w, int n_want)
 		fail_msg("%s", err.text);
 }
 
-static bool is_closed(struct world *w)
+static bool is_closed(struct fixture *w)
 {
 	return w->closed;
 }
 
-static void close_it(struct world *w)
+static void close_it(struct fixture *w)
 {
 	consumer_close(w->consumer, on_closed, w);
 	assert_false(w->closed);
@@ -177,9 +177,9 @@ static void close_it(struct world *w)
 	w->consumer = NULL;
 }
 
-static struct world *world_new(void)
+static struct fixture *fixture_new(void)
 {
-	struct world *w = calloc(1, sizeof(*w));
+	struct fixture *w = calloc(1, sizeof(*w));
 
 	w->kafka = fake_kafka_new();
 	fake_kafka_topic(w->kafka, "jobs", N_PARTITIONS);
@@ -194,18 +194,18 @@ static struct world *world_new(void)
 
 static int setup(void **state)
 {
-	*state = world_new();
+	*state = fixture_new();
 	return 0;
 }
 
 /* Each has its own group. other_member shares the group of the first. */
-static struct world *joining[4], other_member;
+static struct fixture *joining[4], other_member;
 static int n_taken;
 
 static int group_setup(void **state)
 {
 	for (int i = 0; i < 4; i++) {
-		joining[i] = world_new();
+		joining[i] = fixture_new();
 		open_again(joining[i], 0);
 	}
 	other_member = *joining[0];
@@ -221,7 +221,7 @@ static int setup_joining(void **state)
 
 static int teardown(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	consumer_free(w->consumer);
 	timer_close(w->limit);
@@ -232,19 +232,19 @@ static int teardown(void **state)
 	return 0;
 }
 
-static void put(struct world *w, int32_t partition, const char *value, const char *header_value)
+static void put(struct fixture *w, int32_t partition, const char *value, const char *header_value)
 {
 	fake_kafka_put(w->kafka, "jobs", partition, value, value ? strlen(value) : 0, header_value,
 		       1);
 }
 
-static void put_all(struct world *w)
+static void put_all(struct fixture *w)
 {
 	for (int i = 0; i < N_PARTITIONS; i++)
 		fake_kafka_put(w->kafka, "jobs", i, "v", 1, NULL, N_RECORDS / N_PARTITIONS);
 }
 
-static bool all_at_end(struct world *w)
+static bool all_at_end(struct fixture *w)
 {
 	for (int i = 0; i < N_PARTITIONS; i++) {
 		if (w->seen[i].n_assigned == 0 || w->seen[i].end < 0)
@@ -253,7 +253,7 @@ static bool all_at_end(struct world *w)
 	return true;
 }
 
-static void assert_lag(struct world *w, const char *topic, int n_partitions, int64_t n_behind)
+static void assert_lag(struct fixture *w, const char *topic, int n_partitions, int64_t n_behind)
 {
 	int64_t n = -1;
 
@@ -263,7 +263,7 @@ static void assert_lag(struct world *w, const char *topic, int n_partitions, int
 
 static void stored_records_return_only_for_a_lower_intake_offset(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	put_all(w);
 	w->n_want = N_RECORDS + 1;
@@ -300,12 +300,12 @@ static void stored_records_return_only_for_a_lower_intake_offset(void **state)
 	assert_int_equal(w->seen[3].n_records, 25);
 }
 
-static bool n_want_is_0(struct world *w)
+static bool n_want_is_0(struct fixture *w)
 {
 	return w->n_want == 0;
 }
 
-static bool any_assigned(struct world *w)
+static bool any_assigned(struct fixture *w)
 {
 	for (int i = 0; i < N_PARTITIONS; i++) {
 		if (w->seen[i].n_assigned)
@@ -314,12 +314,12 @@ static bool any_assigned(struct world *w)
 	return false;
 }
 
-static bool time_is_over(struct world *w)
+static bool time_is_over(struct fixture *w)
 {
 	return clock_mono_ms() >= w->until_ms;
 }
 
-static void want_nothing_for_a_while(struct world *w)
+static void want_nothing_for_a_while(struct fixture *w)
 {
 	int n_before = w->n_records;
 
@@ -331,7 +331,7 @@ static void want_nothing_for_a_while(struct world *w)
 
 static void a_pause_loses_nothing_and_gives_nothing_twice(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	put_all(w);
 	/* The test wants no records yet, so the partitions are assigned during a pause. */
@@ -353,7 +353,7 @@ static void a_pause_loses_nothing_and_gives_nothing_twice(void **state)
 	assert_true(str_is(w->record.value, "late"));
 }
 
-static int n_held(const struct world *w)
+static int n_held(const struct fixture *w)
 {
 	int n = 0;
 
@@ -362,17 +362,17 @@ static int n_held(const struct world *w)
 	return n;
 }
 
-static bool has_its_half(struct world *w)
+static bool has_its_half(struct fixture *w)
 {
 	return n_held(w) == N_PARTITIONS / 2;
 }
 
-static bool has_all(struct world *w)
+static bool has_all(struct fixture *w)
 {
 	return n_held(w) == N_PARTITIONS;
 }
 
-static bool never(struct world *w)
+static bool never(struct fixture *w)
 {
 	return false;
 }
@@ -380,7 +380,7 @@ static bool never(struct world *w)
 /* The two members get their partitions at different times. */
 static void a_member_that_wants_nothing_follows_a_rebalance(void **state)
 {
-	struct world *w = *state, *other = &other_member;
+	struct fixture *w = *state, *other = &other_member;
 
 	put_all(w);
 	run_until(w, any_assigned);
@@ -406,8 +406,8 @@ static void a_member_that_wants_nothing_follows_a_rebalance(void **state)
 /* Asked for the committed offsets, the broker is first silent, then not ready, and then answers. */
 static void a_silent_broker_at_a_rebalance_does_not_hold_up_the_loop(void **state)
 {
-	struct world *w = *state;
-	struct beat beat;
+	struct fixture *w = *state;
+	struct stall_detector stalls;
 
 	open_again(w, 0);
 	put_all(w);
@@ -421,9 +421,9 @@ static void a_silent_broker_at_a_rebalance_does_not_hold_up_the_loop(void **stat
 
 	fake_kafka_fail(w->kafka, OFFSET_FETCH, 1, COORDINATOR_LOAD_IN_PROGRESS, 3500);
 	open_again(w, N_RECORDS + 1);
-	beat_start(&beat, w->reactor);
+	stall_detector_start(&stalls, w->reactor);
 	run_until(w, all_at_end);
-	beat_end(&beat);
+	stall_detector_end(&stalls);
 	for (int i = 0; i < N_PARTITIONS; i++) {
 		assert_int_equal(w->seen[i].n_assigned, 1);
 		assert_int_equal(w->seen[i].first, 20); /* not the beginning */
@@ -442,7 +442,7 @@ static void a_silent_broker_at_a_rebalance_does_not_hold_up_the_loop(void **stat
 static void a_record_comes_as_it_is(void **state)
 {
 	enum { BYTES = 2 << 20 };
-	struct world *w = *state;
+	struct fixture *w = *state;
 	char *big = malloc(BYTES);
 
 	put(w, 0, "{\"a\":1}", "v1");
@@ -474,7 +474,7 @@ static void a_record_comes_as_it_is(void **state)
 
 static void a_consumer_that_never_joined_closes_too(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	open_again(w, 1);
 	close_it(w);

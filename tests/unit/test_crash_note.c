@@ -19,7 +19,7 @@
 
 #include <cmocka.h>
 
-struct world {
+struct fixture {
 	char dir[64];
 	struct crash_note *crash_note; /* of the worker that looks for crashes */
 	char told[512];	    /* "TOPIC/PARTITION/OFFSET " or "JOB " for each crash found */
@@ -28,7 +28,7 @@ struct world {
 
 static void on_found(void *owner, const struct crash *s, const char *incident)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	const size_t n = strlen(w->told);
 
 	if (s->topic.p)
@@ -41,7 +41,7 @@ static void on_found(void *owner, const struct crash *s, const char *incident)
 
 static int setup(void **state)
 {
-	struct world *w = calloc(1, sizeof(*w));
+	struct fixture *w = calloc(1, sizeof(*w));
 	struct err err;
 
 	snprintf(w->dir, sizeof(w->dir), "/tmp/draftmill-note-XXXXXX");
@@ -51,7 +51,7 @@ static int setup(void **state)
 	return 0;
 }
 
-static int n_files(const struct world *w)
+static int n_files(const struct fixture *w)
 {
 	DIR *d = opendir(w->dir);
 	int n = 0;
@@ -65,7 +65,7 @@ static int n_files(const struct world *w)
 
 static int teardown(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	int n;
 
 	crash_note_close(w->crash_note);
@@ -76,7 +76,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-static void collect(struct world *w)
+static void collect(struct fixture *w)
 {
 	w->told[0] = 0;
 	crash_note_collect(w->crash_note, on_found, w);
@@ -85,7 +85,7 @@ static void collect(struct world *w)
 /* What another worker does before it dies. */
 typedef void life_fn(struct crash_note *);
 
-static void live_and_die(const struct world *w, life_fn *life)
+static void live_and_die(const struct fixture *w, life_fn *life)
 {
 	struct crash_note *b;
 	struct err err;
@@ -125,7 +125,7 @@ static void die_waiting(struct crash_note *b)
 
 static void a_crash_names_the_current_message(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	live_and_die(w, die_parsing);
 	collect(w);
@@ -135,7 +135,7 @@ static void a_crash_names_the_current_message(void **state)
 
 static void a_crash_names_the_current_job(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	live_and_die(w, die_stepping);
 	collect(w);
@@ -145,7 +145,7 @@ static void a_crash_names_the_current_job(void **state)
 
 static void a_kill_between_steps_names_nothing(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	live_and_die(w, die_waiting);
 	assert_int_equal(n_files(w), 2);
@@ -157,7 +157,7 @@ static void a_kill_between_steps_names_nothing(void **state)
 /* Storing the crash count may fail, so the crash is reported until the caller forgets it. */
 static void a_crash_is_reported_until_it_is_forgotten(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	char first[256];
 
 	live_and_die(w, die_stepping);
@@ -173,7 +173,7 @@ static void a_crash_is_reported_until_it_is_forgotten(void **state)
 
 static void crashes_of_one_job_are_incidents_of_their_own(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	char first[256];
 
 	live_and_die(w, die_stepping);
@@ -189,7 +189,7 @@ static void crashes_of_one_job_are_incidents_of_their_own(void **state)
 /* The file of a living worker stays locked, even against another reader in the same process. */
 static void notes_of_living_workers_are_skipped(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct crash_note *other;
 	struct err err;
 
@@ -206,7 +206,7 @@ static void notes_of_living_workers_are_skipped(void **state)
 
 static void other_files_are_left_alone(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	char path[128];
 	FILE *f;
 
@@ -236,7 +236,7 @@ static void a_folder_that_cannot_be_made_is_named(void **state)
 /* A file size limit simulates a full disk. */
 static void a_full_disk_is_reported_and_leaves_no_file(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct crash_note *none = NULL;
 	char dir[128];
 	struct rlimit old, full;
@@ -257,7 +257,7 @@ static void a_full_disk_is_reported_and_leaves_no_file(void **state)
 
 static void the_folder_is_made_if_it_is_missing(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct crash_note *b;
 	char dir[128];
 	struct err err;
@@ -268,7 +268,7 @@ static void the_folder_is_made_if_it_is_missing(void **state)
 	assert_int_equal(rmdir(dir), 0);
 }
 
-static void shell(const struct world *w, const char *script)
+static void shell(const struct fixture *w, const char *script)
 {
 	char command[512];
 
@@ -280,7 +280,7 @@ static void shell(const struct world *w, const char *script)
  * Runs @script on the private directory a/state, and then opens it. @why is the expected error, or
  * NULL.
  */
-static void opens_after(const struct world *w, const char *script, const char *why)
+static void opens_after(const struct fixture *w, const char *script, const char *why)
 {
 	struct crash_note *b = NULL;
 	struct err err = {""};
@@ -327,7 +327,7 @@ static void what_another_user_owns_is_refused(void **state)
 
 static void what_is_planted_later_is_ignored(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	live_and_die(w, die_stepping);
 	collect(w);
@@ -343,7 +343,7 @@ static void what_is_planted_later_is_ignored(void **state)
 
 static void a_folder_that_is_swapped_later_is_not_read(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	shell(w, "mv $PWD $PWD.ours");
 	live_and_die(w, die_stepping);

@@ -4,7 +4,7 @@
  */
 #include "loop/refinement.h"
 
-#include "history_world.h"
+#include "history_fixture.h"
 
 #define FIELDS "'fields': ['subject', 'body']"
 #define TERMS "'name': 'c', 'type': 'forbidden', 'terms': ['guarantee', 'free', '絶対', '無料']"
@@ -270,5 +270,5 @@ int main(void)
 		cmocka_unit_test(a_joined_span_tells_what_each_issue_is_about),
 	};
 
-	return cmocka_run_group_tests(tests, world_start, world_stop);
+	return cmocka_run_group_tests(tests, fixture_start, fixture_stop);
 }

@@ -13,19 +13,19 @@
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "database.h"
-#include "fleet_world.h"
+#include "fleet_fixture.h"
 #include "relay.h"
 
 /* ---- life ---- */
 
-static bool two_alive(struct world *w)
+static bool two_alive(struct fixture *w)
 {
 	return fleet_n_alive(w->worker[0].fleet) == 2 && fleet_n_alive(w->worker[1].fleet) == 2;
 }
 
 static void test_workers_register_and_see_each_other(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	open_worker(w, 0, database_conninfo_worker());
 	assert_int_equal(fleet_worker_id(w->worker[0].fleet), 0);
 	assert_int_equal(fleet_n_alive(w->worker[0].fleet), 1);
@@ -59,7 +59,7 @@ static void test_workers_register_and_see_each_other(void **state)
 			 1);
 }
 
-static bool has_numbers(struct world *w)
+static bool has_numbers(struct fixture *w)
 {
 	return fleet_n_numbers(w->worker[0].fleet) >= w->n;
 }
@@ -74,7 +74,7 @@ static void test_numbers_rise_and_never_repeat(void **state)
 {
 	enum { MANY = 30000 };
 	static int64_t number[2 * MANY];
-	struct world *w = *state;
+	struct fixture *w = *state;
 	int n = 0;
 	start(w, 2);
 	assert_int_equal(fleet_n_numbers(w->worker[0].fleet), 8192);
@@ -95,14 +95,14 @@ static void test_numbers_rise_and_never_repeat(void **state)
 		assert_true(number[i - 1] < number[i]);
 }
 
-static bool is_fenced(struct world *w)
+static bool is_fenced(struct fixture *w)
 {
 	return w->worker[0].n_fenced;
 }
 
 static void test_a_worker_marked_dead_is_fenced(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	start(w, 1);
 	sql_int("update draftmill.worker set ended_at = now(), end_reason = 'test' where worker_id = %lld"
 		" returning 1",
@@ -116,7 +116,7 @@ static void test_a_worker_marked_dead_is_fenced(void **state)
 
 static void test_another_timeline_fences(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	start(w, 1);
 	database_run("alter function draftmill.timeline() rename to timeline_kept;"
 		     "create function draftmill.timeline() returns text language sql as"
@@ -129,22 +129,22 @@ static void test_another_timeline_fences(void **state)
 	assert_false(fleet_may_act(w->worker[0].fleet));
 }
 
-static bool may_not_act(struct world *w)
+static bool may_not_act(struct fixture *w)
 {
 	return !fleet_may_act(w->worker[0].fleet);
 }
 
-static bool may_act(struct world *w)
+static bool may_act(struct fixture *w)
 {
 	return fleet_may_act(w->worker[0].fleet);
 }
 
-static bool other_is_dead(struct world *w)
+static bool other_is_dead(struct fixture *w)
 {
 	return is_dead(w->n);
 }
 
-static bool second_ready(struct world *w)
+static bool second_ready(struct fixture *w)
 {
 	return w->worker[1].n_ready;
 }
@@ -152,7 +152,7 @@ static bool second_ready(struct world *w)
 /* Otherwise workers would publish each other's results to the wrong topics. */
 static void test_one_fleet_has_one_set_of_topics(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	int64_t fellow = other_worker(false);
 	sql_int("update draftmill.worker set topics = 'staging.*' where worker_id = %lld returning 1",
 		(long long)fellow);
@@ -167,7 +167,7 @@ static void test_one_fleet_has_one_set_of_topics(void **state)
 
 static void test_without_a_database_the_lease_runs_out_and_comes_back(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	start(w, 1);
 	database_run("alter role draftmill_worker connection limit 0");
 	cut_connections();
@@ -192,7 +192,7 @@ static void test_without_a_database_the_lease_runs_out_and_comes_back(void **sta
 
 static void test_registration_survives_a_lost_answer(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	int64_t before = database_int("select count(*) from draftmill.worker");
 	struct relay *relay = relay_start(database_conninfo_worker());
 	relay_lose_answers(relay, 1);
@@ -207,14 +207,14 @@ static void test_registration_survives_a_lost_answer(void **state)
 
 /* ---- death ---- */
 
-static bool first_has_orphans(struct world *w)
+static bool first_has_orphans(struct fixture *w)
 {
 	return fleet_n_orphans(w->worker[0].fleet) == w->n;
 }
 
 static void test_an_expired_worker_is_ended_and_its_rows_are_orphans(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	int64_t dead = other_worker(true), alive = other_worker(false);
 	int64_t job_no = plain_job(dead, 0);
 	plain_job(alive, 1);
@@ -251,7 +251,7 @@ static struct pg *hold_fence(int64_t worker_id, const char *application_name)
 
 static void test_connections_of_an_expired_worker_are_terminated(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	char name[64];
 	struct err err;
 	w->n = other_worker(true);
@@ -265,7 +265,7 @@ static void test_connections_of_an_expired_worker_are_terminated(void **state)
 
 static void test_a_commit_under_way_holds_up_its_own_death_only(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct err err;
 	w->n = other_worker(true);
 	struct pg *busy = hold_fence(w->n, "by another name");
@@ -279,7 +279,7 @@ static void test_a_commit_under_way_holds_up_its_own_death_only(void **state)
 
 static void test_leaving_orphans_what_is_left(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	start(w, 1);
 	int64_t id = w->worker[0].worker_id;
 	plain_job(id, 0);
@@ -302,7 +302,7 @@ static void test_leaving_orphans_what_is_left(void **state)
 
 static void test_leaving_without_a_database_takes_two_seconds(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	start(w, 1);
 	database_run("alter role draftmill_worker connection limit 0");
 	cut_connections();
@@ -318,7 +318,7 @@ static void test_leaving_without_a_database_takes_two_seconds(void **state)
 
 static void test_leaving_before_registration_is_quick(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	open_worker(w, 0, "host=/nowhere");
 	fleet_leave(w->worker[0].fleet, on_done, &w->worker[0]);
 	w->n = 1;

@@ -12,17 +12,17 @@
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "database.h"
-#include "fleet_world.h"
+#include "fleet_fixture.h"
 #include "relay.h"
 
 /* ---- crashes, offsets, drain ---- */
 
-static bool crashes_are(struct world *w)
+static bool crashes_are(struct fixture *w)
 {
 	return fleet_n_crashes(w->worker[0].fleet, STR_OF("jobs"), 1, 7) == w->n;
 }
 
-static void crash(struct world *w, const struct crash *what, const char *incident)
+static void crash(struct fixture *w, const struct crash *what, const char *incident)
 {
 	w->n = w->worker[0].n_done + 1;
 	fleet_add_crash(w->worker[0].fleet, what, incident, on_done, &w->worker[0]);
@@ -31,7 +31,7 @@ static void crash(struct world *w, const struct crash *what, const char *inciden
 
 static void test_a_crash_counts_once(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct crash message = {STR("jobs"), 1, 7}, neighbour = {STR("jobs"), 1, 8};
 	start(w, 1);
 	assert_int_equal(fleet_n_crashes(w->worker[0].fleet, STR_OF("jobs"), 1, 7), 0);
@@ -48,7 +48,7 @@ static void test_a_crash_counts_once(void **state)
 
 static void test_a_job_is_adopted_with_its_crash_count(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	int64_t job_no = plain_job(0, 0);
 	struct crash job = {.offset = job_no}, other = {.offset = job_no + 1};
 	start(w, 1);
@@ -62,14 +62,14 @@ static void test_a_job_is_adopted_with_its_crash_count(void **state)
 	assert_int_equal(w->worker[0].n_step, 0);
 }
 
-static bool offset_is(struct world *w)
+static bool offset_is(struct fixture *w)
 {
 	return fleet_offset(w->worker[0].fleet, "c", STR_OF("jobs"), 2) == w->n;
 }
 
 static void test_offsets_are_read_with_each_heartbeat(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	database_run("insert into draftmill.intake_offset values ('c', 'jobs', 2, 17)");
 	start(w, 1);
 	assert_int_equal(fleet_offset(w->worker[0].fleet, "c", STR_OF("jobs"), 2), 17);
@@ -88,12 +88,12 @@ static void on_drained(void *owner, bool drained, int64_t n_left)
 	k->n_left = n_left;
 }
 
-static bool is_drained_told(struct world *w)
+static bool is_drained_told(struct fixture *w)
 {
 	return w->worker[0].n_drained;
 }
 
-static bool drained(struct world *w)
+static bool drained(struct fixture *w)
 {
 	/* Partition 0 has the records 5 to 9, partition 1 none. */
 	static const struct partition_end end[] = {{STR("jobs"), 0, 5, 10, 5},
@@ -106,7 +106,7 @@ static bool drained(struct world *w)
 
 static void test_drained_needs_all_offsets_reached_and_no_earlier_job(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	start(w, 1);
 	assert_false(drained(w));
 	database_run("insert into draftmill.intake_offset values ('c', 'jobs', 0, 9)");
@@ -226,7 +226,7 @@ static void is_whole_job(const struct orphan_job *o)
 	assert_int_equal(o->attempt[1].latency_ms, 80);
 }
 
-static bool all_taken(struct world *w)
+static bool all_taken(struct fixture *w)
 {
 	const struct worker *k = w->worker;
 	return k[0].n_job + k[0].n_event + k[1].n_job + k[1].n_event == w->n;
@@ -234,7 +234,7 @@ static bool all_taken(struct world *w)
 
 static void test_an_orphan_job_comes_whole(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	run_sql(WHOLE_JOB, database_int("select draftmill.allocate_job_numbers()"));
 	start(w, 1);
 	w->worker[0].check_job = is_whole_job;
@@ -253,7 +253,7 @@ static void rest_waits(const struct orphan_job *o)
 /* The jobs at offsets 0 to 2 are taken over. Those at 3 and 4 are not. */
 static void test_intake_leaves_room_for_what_is_being_loaded(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	for (int i = 0; i < 5; i++)
 		plain_job(0, i);
 	start(w, 1);
@@ -279,7 +279,7 @@ static void is_outcome(const struct orphan_event *e)
 
 static void test_an_orphan_event_comes_with_its_payload(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	run_sql("insert into draftmill.outbox values (%1$lld, 'outcome', repeat('ab', 16)::uuid,"
 		" 'draftmill.results', 'crm-1', '{}',"
 		" decode(repeat('33', 32), 'hex'), null);"
@@ -308,7 +308,7 @@ static void is_dead_letter(const struct orphan_event *e)
 
 static void test_an_orphan_dead_letter_comes_with_what_was_received(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	run_sql("insert into draftmill.outbox values (%1$lld, 'dead_letter', repeat('ab', 16)::uuid,"
 		" 'draftmill.jobs.dlq', 'k', null, '', null);"
 		"insert into draftmill.dead_letter values (%1$lld, 'c', 'jobs', 0, 1, '', 'not_json',"
@@ -324,7 +324,7 @@ static void test_an_orphan_dead_letter_comes_with_what_was_received(void **state
 
 static void test_two_workers_share_orphans_out(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct worker *k = w->worker;
 	for (int i = 0; i < 10; i++)
 		plain_job(0, i);
@@ -352,18 +352,18 @@ static void test_two_workers_share_orphans_out(void **state)
 
 static bool knows_first(void *owner, int64_t job_no, struct str what)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	return job_no == w->n;
 }
 
-static bool first_has_job(struct world *w)
+static bool first_has_job(struct fixture *w)
 {
 	return w->worker[0].n_job > 0;
 }
 
 static void test_an_owned_row_that_is_unknown_twice_is_reported_lost(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	start(w, 1);
 	w->n = plain_job(w->worker[0].worker_id, 0); /* in memory */
 	int64_t lost = plain_job(w->worker[0].worker_id, 1);
@@ -374,7 +374,7 @@ static void test_an_owned_row_that_is_unknown_twice_is_reported_lost(void **stat
 	assert_int_equal(w->worker[0].job_no[0], lost);
 }
 
-static bool lost_is(struct world *w)
+static bool lost_is(struct fixture *w)
 {
 	return w->worker[0].n_job == 1;
 }
@@ -387,7 +387,7 @@ static bool knows_none(void *owner, int64_t job_no, struct str what)
 /* The server has given the job to the worker, but its answer is lost. */
 static void test_a_lost_answer_to_an_adoption_loses_no_job(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct relay *relay = relay_start(database_conninfo_worker());
 	int64_t job_no = plain_job(0, 0);
 	open_worker(w, 0, relay_conninfo(relay));

@@ -3,7 +3,7 @@
  * The README there describes their format. An honest mail must pass. An invention must fail at its
  * own span.
  */
-#include "check_world.h"
+#include "check_fixture.h"
 
 #include "base/os/file.h"
 

@@ -36,7 +36,7 @@ static const struct job nobody; /* a job whose sources do not matter */
 
 /* --- building prompts --- */
 
-struct world {
+struct fixture {
 	struct variable variable;
 	struct source source;
 	struct str constraint;
@@ -59,7 +59,7 @@ static void phrase(const void *args, const struct job_spec *spec, bool japanese,
 static const struct check_type type = {.name = "brief", .phrase = phrase};
 static const struct check spec = {.name = STR("brief"), .type = &type, .severity = 4};
 
-static void build(struct world *w, enum language language, const struct str at[N_PLACES])
+static void build(struct fixture *w, enum language language, const struct str at[N_PLACES])
 {
 	w->variable = (struct variable){at[PLACE_name], at[PLACE_variable]};
 	w->source = (struct source){at[PLACE_source_id], at[PLACE_source]};
@@ -102,7 +102,7 @@ static struct prompt prompt_with(enum language language, enum request request,
 				 const struct str at[N_PLACES])
 {
 	struct prompt p = PROMPT;
-	struct world w;
+	struct fixture w;
 
 	build(&w, language, at);
 	w.refinement.whole = request == REWRITE;

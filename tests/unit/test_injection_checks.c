@@ -3,7 +3,7 @@
  * check. A failed text still fails with a payload beside it or in the job. A passed text still
  * passes with a payload in the job.
  */
-#include "check_world.h"
+#include "check_fixture.h"
 #include "payloads.h"
 
 /* For each check: a text that fails it whatever is added, and a text that passes it. */

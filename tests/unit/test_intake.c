@@ -13,7 +13,7 @@
 
 enum { LARGE_BYTES = 10 << 20 };
 
-struct world {
+struct fixture {
 	struct arena *arena;
 	struct reactor *reactor;
 	struct profiles *profiles;
@@ -30,7 +30,7 @@ struct world {
 
 static int64_t number(void *owner)
 {
-	return ++((struct world *)owner)->n_number;
+	return ++((struct fixture *)owner)->n_number;
 }
 
 static bool may_act(void *owner)
@@ -44,7 +44,7 @@ static void processing(void *owner, const struct record *m, int64_t job_no)
 
 static void settled(void *owner, const struct record *m, enum settled how)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 
 	w->n_settled[how]++;
 	reactor_stop(w->reactor);
@@ -56,7 +56,7 @@ static void ended(void *owner, const struct step_rows *last)
 
 static void dead(void *owner, const struct outbox_row *event, const struct dead_letter_row *l)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 
 	snprintf(w->reason, sizeof(w->reason), "%.*s", STR_ARG(l->reason));
 	w->value_bytes = l->value.n;
@@ -85,7 +85,7 @@ static const struct trail_events trail_events = {.fenced = fenced, .offset_store
 
 static int setup(void **state)
 {
-	struct world *w = calloc(1, sizeof(*w));
+	struct fixture *w = calloc(1, sizeof(*w));
 	struct settings *s;
 	struct err err;
 
@@ -115,7 +115,7 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	trail_free(w->trail);
 	runs_free(w->runs);
@@ -127,7 +127,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-static void take(struct world *w, struct str key, struct str value, int n_crash)
+static void take(struct fixture *w, struct str key, struct str value, int n_crash)
 {
 	const struct record m = {.topic = STR_OF("jobs"), .key = key, .value = value};
 
@@ -138,7 +138,7 @@ static void take(struct world *w, struct str key, struct str value, int n_crash)
 
 static void ten_megabytes_become_a_dead_letter_with_all_their_bytes(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	char *large = malloc(LARGE_BYTES);
 
 	memset(large, ' ', LARGE_BYTES);
@@ -155,7 +155,7 @@ static void ten_megabytes_become_a_dead_letter_with_all_their_bytes(void **state
 
 static void a_job_after_a_dead_letter_is_taken(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	take(w, STR_OF("k"), STR_OF("nonsense"), 0);
 	assert_string_equal(w->reason, "not_json");
@@ -169,7 +169,7 @@ static void a_job_after_a_dead_letter_is_taken(void **state)
 
 static void after_three_crashes_a_message_is_not_parsed(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	take(w, STR_OF("k"), STR_OF("nonsense"), 3);
 	assert_string_equal(w->reason, "poison");

@@ -6,7 +6,7 @@
  */
 #include "loop/job.h"
 
-#include "check_world.h"
+#include "check_fixture.h"
 
 #include <time.h>
 

@@ -11,26 +11,26 @@
 
 static const struct requester anybody;
 
-struct world {
+struct fixture {
 	struct limit *limit;
 	char served[16]; /* who got a slot from the queue, in order */
 	size_t n_served;
 };
 
 struct waiter {
-	struct world *world;
+	struct fixture *fixture;
 	char name;
 };
 
 static int setup(void **state)
 {
-	*state = calloc(1, sizeof(struct world));
+	*state = calloc(1, sizeof(struct fixture));
 	return 0;
 }
 
 static int teardown(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	limit_free(w->limit);
 	free(w);
@@ -40,13 +40,13 @@ static int teardown(void **state)
 static void on_slot(void *owner)
 {
 	struct waiter *who = owner;
-	struct world *w = who->world;
+	struct fixture *w = who->fixture;
 
 	w->served[w->n_served++] = who->name;
 }
 
 /* Runs until @n more waiters are served or @ms have passed. Returns the milliseconds it took. */
-static int64_t run(struct world *w, size_t n, int64_t ms)
+static int64_t run(struct fixture *w, size_t n, int64_t ms)
 {
 	const int64_t begin_ms = clock_mono_ms();
 
@@ -55,18 +55,18 @@ static int64_t run(struct world *w, size_t n, int64_t ms)
 	return clock_mono_ms() - begin_ms;
 }
 
-static void take(struct world *w, int n)
+static void take(struct fixture *w, int n)
 {
 	for (int i = 0; i < n; i++)
 		assert_true(limit_try_acquire(w->limit, 0));
 }
 
-static void give(struct world *w, enum response_class class, int64_t unused_tokens)
+static void give(struct fixture *w, enum response_class class, int64_t unused_tokens)
 {
 	limit_release(w->limit, unused_tokens, &(struct response){.class = class});
 }
 
-static struct limit *limit_of(struct world *w, int64_t requests_per_minute, int64_t concurrency)
+static struct limit *limit_of(struct fixture *w, int64_t requests_per_minute, int64_t concurrency)
 {
 	return limit_new(NULL, &(struct rates){.requests_per_minute = requests_per_minute,
 					       .concurrency = concurrency});
@@ -74,7 +74,7 @@ static struct limit *limit_of(struct world *w, int64_t requests_per_minute, int6
 
 static void without_a_limit_there_is_always_a_slot(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	w->limit = limit_of(w, 0, 0);
 	take(w, 1000);
@@ -82,7 +82,7 @@ static void without_a_limit_there_is_always_a_slot(void **state)
 
 static void concurrency_is_kept(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	w->limit = limit_of(w, 0, 2);
 	take(w, 2);
@@ -96,7 +96,7 @@ static void concurrency_is_kept(void **state)
 
 static void the_least_served_requester_goes_first(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct load idle = {.n_calls = 0}, recent = {.served_no = 9}, busy = {.n_calls = 3};
 	const struct requester requester[] = {
 		{.rank = 1, .batch = &busy, .tenant = &busy},
@@ -116,7 +116,7 @@ static void the_least_served_requester_goes_first(void **state)
 
 static void those_who_wait_are_served_in_their_order(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct waiter a = {w, 'a'}, b = {w, 'b'}, c = {w, 'c'};
 	struct limit_wait *gives_up;
 
@@ -138,7 +138,7 @@ static void those_who_wait_are_served_in_their_order(void **state)
 /* A newcomer does not overtake a waiter when a slot has just become free. */
 static void the_queue_comes_before_a_newcomer(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct waiter a = {w, 'a'};
 
 	w->limit = limit_of(w, 0, 1);
@@ -153,7 +153,7 @@ static void the_queue_comes_before_a_newcomer(void **state)
 /* 1200 a minute are twenty a second: twenty at once, then one each 50 ms. */
 static void the_rate_is_kept_after_one_seconds_worth(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct waiter a = {w, 'a'}, b = {w, 'b'};
 	int64_t took_ms;
 
@@ -169,7 +169,7 @@ static void the_rate_is_kept_after_one_seconds_worth(void **state)
 
 static void a_fleet_shares_the_rate(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct waiter a = {w, 'a'};
 	int64_t took_ms;
 
@@ -182,7 +182,7 @@ static void a_fleet_shares_the_rate(void **state)
 	assert_in_range(took_ms, 245, 255);
 }
 
-static void give_n(struct world *w, enum response_class class, int n)
+static void give_n(struct fixture *w, enum response_class class, int n)
 {
 	for (int i = 0; i < n; i++)
 		give(w, class, 0);
@@ -190,7 +190,7 @@ static void give_n(struct world *w, enum response_class class, int n)
 
 static void a_probe_goes_first(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct waiter call = {w, 'c'}, probe = {w, 'p'};
 
 	w->limit = limit_of(w, 0, 1);
@@ -202,7 +202,7 @@ static void a_probe_goes_first(void **state)
 
 static void a_slow_start_grows_with_each_answer(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	w->limit = limit_of(w, 0, 0);
 	limit_slow_start(w->limit);
@@ -223,7 +223,7 @@ static void a_slow_start_grows_with_each_answer(void **state)
  */
 static void tokens_are_limited_at_their_worst_case_and_corrected(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct waiter a = {w, 'a'};
 	int64_t took_ms;
 

@@ -13,7 +13,7 @@
 
 #include "loop/stop_reason.h"
 
-struct world {
+struct fixture {
 	struct metrics *metrics;
 	struct buf text;
 };
@@ -25,7 +25,7 @@ static const struct settings settings = {
 
 static int setup(void **state)
 {
-	struct world *w = calloc(1, sizeof(*w));
+	struct fixture *w = calloc(1, sizeof(*w));
 
 	w->metrics = metrics_new(&settings);
 	for (int i = 0; i < 2; i++)
@@ -37,7 +37,7 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	metrics_free(w->metrics);
 	buf_release(&w->text);
@@ -46,7 +46,7 @@ static int teardown(void **state)
 }
 
 /* Returns the sample lines of one metric, without HELP and TYPE. */
-static const char *lines_of(struct world *w, const char *name)
+static const char *lines_of(struct fixture *w, const char *name)
 {
 	static char found[32768];
 	char prefix[64];
@@ -72,7 +72,7 @@ static const char *lines_of(struct world *w, const char *name)
 
 static void a_plain_number_has_a_head_and_a_line(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	metrics_set(w->metrics, jobs_in_flight, 12, 0);
 	assert_string_equal(lines_of(w, "jobs_in_flight"), "draftmill_jobs_in_flight 12\n");
@@ -85,7 +85,7 @@ static void a_plain_number_has_a_head_and_a_line(void **state)
 
 static void every_value_of_one_label_is_listed_from_the_start(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	metrics_set(w->metrics, consumer_lag_records, 7, 1);
 	assert_string_equal(lines_of(w, "consumer_lag_records"),
@@ -102,7 +102,7 @@ static void every_value_of_one_label_is_listed_from_the_start(void **state)
 
 static void a_stop_reason_brings_its_outcome(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	metrics_add(w->metrics, jobs_ended_total, 5, STOP_budget);
 	assert_non_null(strstr(lines_of(w, "jobs_ended_total"),
@@ -115,7 +115,7 @@ static void a_stop_reason_brings_its_outcome(void **state)
 
 static void with_several_labels_only_counted_series_are_listed(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	assert_string_equal(lines_of(w, "calls_total"), "");
 	metrics_add(w->metrics, calls_total, 1, 1, ROLE_GENERATOR, RESPONSE_complete);
@@ -131,7 +131,7 @@ static void with_several_labels_only_counted_series_are_listed(void **state)
 
 static void money_is_exact_to_the_micro_dollar(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	metrics_add(w->metrics, cost_usd_total, 1234567, metrics_model(w->metrics, &models[0]));
 	metrics_add(w->metrics, cost_usd_total, 2000000, metrics_model(w->metrics, &models[1]));
@@ -144,7 +144,7 @@ static void money_is_exact_to_the_micro_dollar(void **state)
 
 static void models_beyond_200_share_the_empty_name(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	char name[16];
 
 	for (int i = 2; i < 202; i++) {
@@ -166,7 +166,7 @@ static void models_beyond_200_share_the_empty_name(void **state)
 static void buckets_count_what_is_at_most_their_bound(void **state)
 {
 	static const int64_t writes[] = {1, 2, 3, 501, 200000, 200001};
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	for (int i = 0; i < 6; i++)
 		metrics_observe(w->metrics, commit_writes, writes[i], 0);
@@ -204,7 +204,7 @@ static void buckets_count_what_is_at_most_their_bound(void **state)
 
 static void times_are_given_in_seconds(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	metrics_observe(w->metrics, stage_seconds, 0, STAGE_slot);
 	metrics_observe(w->metrics, stage_seconds, 1500, STAGE_critic);

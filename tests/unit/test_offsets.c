@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-struct world {
+struct fixture {
 	struct offsets *offsets;
 	char told[256]; /* "TOPIC/PARTITION:OFFSET " for each offset that is reported */
 };
@@ -17,7 +17,7 @@ static const struct str jobs = STR("jobs"), urgent = STR("urgent");
 
 static void on_raised(void *owner, struct str topic, int32_t partition, int64_t next_offset)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	const size_t n = strlen(w->told);
 
 	snprintf(w->told + n, sizeof(w->told) - n, "%.*s/%d:%lld ", STR_ARG(topic), (int)partition,
@@ -26,7 +26,7 @@ static void on_raised(void *owner, struct str topic, int32_t partition, int64_t 
 
 static int setup(void **state)
 {
-	struct world *w = calloc(1, sizeof(*w));
+	struct fixture *w = calloc(1, sizeof(*w));
 
 	w->offsets = offsets_new(on_raised, w);
 	*state = w;
@@ -35,27 +35,27 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	offsets_free(w->offsets);
 	free(w);
 	return 0;
 }
 
-static void begin(struct world *w, int64_t first, int64_t last)
+static void begin(struct fixture *w, int64_t first, int64_t last)
 {
 	for (int64_t offset = first; offset <= last; offset++)
 		offsets_begin(w->offsets, jobs, 0, offset);
 }
 
-static void settle(struct world *w, int64_t offset)
+static void settle(struct fixture *w, int64_t offset)
 {
 	offsets_settle(w->offsets, jobs, 0, offset);
 }
 
 static void in_order_each_settled_record_raises_the_offset(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	begin(w, 7, 9);
 	settle(w, 7);
@@ -66,7 +66,7 @@ static void in_order_each_settled_record_raises_the_offset(void **state)
 
 static void the_oldest_open_record_holds_the_offset_back(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	begin(w, 0, 3);
 	settle(w, 2);
@@ -80,7 +80,7 @@ static void the_oldest_open_record_holds_the_offset_back(void **state)
 
 static void offsets_without_a_record_are_skipped(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	begin(w, 5, 5);
 	offsets_pass(w->offsets, jobs, 0, 9);
@@ -93,7 +93,7 @@ static void offsets_without_a_record_are_skipped(void **state)
 
 static void a_recreated_topic_has_a_lower_end(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	begin(w, 5, 8);
 	settle(w, 5);
@@ -109,7 +109,7 @@ static void a_recreated_topic_has_a_lower_end(void **state)
 
 static void all_offsets_can_be_reported_again(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	offsets_begin(w->offsets, urgent, 2, 4); /* a partition's first offset is reported too */
 	begin(w, 0, 1);
@@ -121,7 +121,7 @@ static void all_offsets_can_be_reported_again(void **state)
 
 static void a_gap_between_records_is_no_hole(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	begin(w, 3, 3);
 	begin(w, 8, 8);
@@ -132,7 +132,7 @@ static void a_gap_between_records_is_no_hole(void **state)
 
 static void an_empty_partition_reports_its_end(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	offsets_pass(w->offsets, jobs, 0, 0);
 	assert_string_equal(w->told, "jobs/0:0 ");
@@ -140,7 +140,7 @@ static void an_empty_partition_reports_its_end(void **state)
 
 static void partitions_and_topics_are_apart(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	offsets_begin(w->offsets, jobs, 0, 1);
 	offsets_begin(w->offsets, jobs, 1, 1);
@@ -152,7 +152,7 @@ static void partitions_and_topics_are_apart(void **state)
 
 static void what_is_not_open_is_ignored(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	settle(w, 4); /* no such partition */
 	begin(w, 5, 6);
@@ -165,7 +165,7 @@ static void what_is_not_open_is_ignored(void **state)
 
 static void a_partition_that_went_away_raises_nothing(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	begin(w, 0, 1);
 	offsets_begin(w->offsets, jobs, 1, 0);
@@ -179,7 +179,7 @@ static void a_partition_that_went_away_raises_nothing(void **state)
 
 static void a_returning_partition_is_read_again(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	begin(w, 0, 2);
 	settle(w, 0);
@@ -192,7 +192,7 @@ static void a_returning_partition_is_read_again(void **state)
 
 static void thousands_may_be_open(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	begin(w, 0, 4999);
 	for (int64_t offset = 4999; offset > 0; offset--)

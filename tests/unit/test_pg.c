@@ -68,7 +68,7 @@ static void test_errors_of_a_query_are_reported(void **state)
 
 /* ---- on the loop ---- */
 
-struct world {
+struct fixture {
 	struct reactor *reactor;
 	struct timer *limit;
 	struct pg *pg;
@@ -77,11 +77,11 @@ struct world {
 	 * s = synced, SSQLSTATE = synced with an error.
 	 */
 	char story[400];
-	void (*on_up)(struct world *);
+	void (*on_up)(struct fixture *);
 	int n_up, stop_after_ups, n_down, stop_after_downs, n_sync, stop_after_syncs;
 };
 
-static void tell(struct world *w, const char *what, const char *more)
+static void tell(struct fixture *w, const char *what, const char *more)
 {
 	size_t n = strlen(w->story);
 	snprintf(w->story + n, sizeof w->story - n, "%s%s ", what, more);
@@ -89,7 +89,7 @@ static void tell(struct world *w, const char *what, const char *more)
 
 static void up(void *owner)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	tell(w, "u", "");
 	w->n_up++;
 	if (w->on_up)
@@ -100,7 +100,7 @@ static void up(void *owner)
 
 static void down(void *owner, const char *why)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	assert_true(strlen(why) > 0);
 	tell(w, "d", "");
 	if (++w->n_down == w->stop_after_downs)
@@ -123,7 +123,7 @@ static void answer(void *owner, struct pg_rows *rows)
 
 static void synced(void *owner, const struct pg_error *error)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	tell(w, error ? "S" : "s", error ? error->sqlstate : "");
 	if (++w->n_sync == w->stop_after_syncs)
 		reactor_stop(w->reactor);
@@ -133,11 +133,11 @@ static const struct pg_events events = {up, down, answer, synced};
 
 static void too_long(void *owner)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	fail_msg("nothing more happened after: %s", w->story);
 }
 
-static void run(struct world *w, const char *conninfo)
+static void run(struct fixture *w, const char *conninfo)
 {
 	w->reactor = reactor_new();
 	w->limit = timer_new(w->reactor, too_long, w);
@@ -149,12 +149,12 @@ static void run(struct world *w, const char *conninfo)
 	reactor_free(w->reactor);
 }
 
-static void send(struct world *w, const char *name, const char *sql)
+static void send(struct fixture *w, const char *name, const char *sql)
 {
 	pg_send(w->pg, name, sql, NULL, 0);
 }
 
-static void two_batches(struct world *w)
+static void two_batches(struct fixture *w)
 {
 	send(w, NULL, "select 1");
 	send(w, "two", "select 2");
@@ -165,12 +165,12 @@ static void two_batches(struct world *w)
 
 static void test_answers_come_in_order_and_names_are_prepared_once(void **state)
 {
-	struct world w = {.on_up = two_batches, .stop_after_syncs = 2};
+	struct fixture w = {.on_up = two_batches, .stop_after_syncs = 2};
 	run(&w, database_conninfo());
 	assert_string_equal(w.story, "u a1 a2 s a2 s ");
 }
 
-static void failing_batch(struct world *w)
+static void failing_batch(struct fixture *w)
 {
 	send(w, NULL, "create table kept_not (i int)");
 	send(w, NULL, "select 1/0");
@@ -183,12 +183,12 @@ static void failing_batch(struct world *w)
 
 static void test_an_error_ends_its_batch_alone_and_names_the_first(void **state)
 {
-	struct world w = {.on_up = failing_batch, .stop_after_syncs = 2};
+	struct fixture w = {.on_up = failing_batch, .stop_after_syncs = 2};
 	run(&w, database_conninfo());
 	assert_string_equal(w.story, "u a e e S22012 a3 a0 s ");
 }
 
-static void prepare_again(struct world *w)
+static void prepare_again(struct fixture *w)
 {
 	send(w, NULL, "select 1/0");
 	send(w, "three", "select 3");
@@ -197,7 +197,7 @@ static void prepare_again(struct world *w)
 
 static void test_a_name_skipped_by_an_error_is_prepared_later(void **state)
 {
-	struct world w = {.on_up = prepare_again, .stop_after_syncs = 1};
+	struct fixture w = {.on_up = prepare_again, .stop_after_syncs = 1};
 	w.reactor = reactor_new();
 	w.limit = timer_new(w.reactor, too_long, &w);
 	timer_start(w.limit, 60000, 0);
@@ -213,7 +213,7 @@ static void test_a_name_skipped_by_an_error_is_prepared_later(void **state)
 	reactor_free(w.reactor);
 }
 
-static void die_once(struct world *w)
+static void die_once(struct fixture *w)
 {
 	if (w->n_up > 1)
 		return;
@@ -223,13 +223,13 @@ static void die_once(struct world *w)
 
 static void test_a_lost_connection_comes_back(void **state)
 {
-	struct world w = {.on_up = die_once, .stop_after_ups = 2};
+	struct fixture w = {.on_up = die_once, .stop_after_ups = 2};
 	run(&w, database_conninfo());
 	assert_true(strcmp(w.story, "u e d u ") == 0 || strcmp(w.story, "u d u ") == 0);
 }
 
 /* Sends and receives more than a socket holds. It deadlocks if either side waits for the other. */
-static void much(struct world *w)
+static void much(struct fixture *w)
 {
 	struct buf text = BUF(64 << 20);
 	for (int i = 0; i < 4 << 20; i++)
@@ -245,7 +245,7 @@ static void much(struct world *w)
  * The server ends the session while we send. libpq then closes the socket itself, before the event
  * loop reports anything.
  */
-static void end_session(struct world *w)
+static void end_session(struct fixture *w)
 {
 	struct pg *other;
 	struct err err;
@@ -265,7 +265,7 @@ static void on_nothing(void *owner, int watched)
 {
 }
 
-static void lose_socket_to_another(struct world *w)
+static void lose_socket_to_another(struct fixture *w)
 {
 	if (w->n_up > 1)
 		return;
@@ -279,12 +279,12 @@ static void lose_socket_to_another(struct world *w)
 
 static void test_the_descriptor_of_a_lost_socket_is_free_at_once(void **state)
 {
-	struct world w = {.on_up = lose_socket_to_another, .stop_after_ups = 2};
+	struct fixture w = {.on_up = lose_socket_to_another, .stop_after_ups = 2};
 	run(&w, database_conninfo());
 	assert_string_equal(w.story, "u d u ");
 }
 
-static void lose_half_sent(struct world *w)
+static void lose_half_sent(struct fixture *w)
 {
 	if (w->n_up > 1)
 		return;
@@ -294,14 +294,14 @@ static void lose_half_sent(struct world *w)
 
 static void test_a_socket_lost_with_unsent_bytes_is_watched_no_more(void **state)
 {
-	struct world w = {.on_up = lose_half_sent, .stop_after_ups = 2};
+	struct fixture w = {.on_up = lose_half_sent, .stop_after_ups = 2};
 	run(&w, database_conninfo());
 	assert_string_equal(w.story, "u d u ");
 }
 
 static void test_an_absent_server_is_tried_again_and_again(void **state)
 {
-	struct world w = {.stop_after_downs = 4};
+	struct fixture w = {.stop_after_downs = 4};
 	int64_t begin_ms = clock_mono_ms();
 	w.reactor = reactor_new();
 	w.limit = timer_new(w.reactor, too_long, &w);
@@ -319,7 +319,7 @@ static void test_an_absent_server_is_tried_again_and_again(void **state)
 
 static void test_large_batches_flow_both_ways(void **state)
 {
-	struct world w = {.on_up = much, .stop_after_syncs = 1};
+	struct fixture w = {.on_up = much, .stop_after_syncs = 1};
 	run(&w, database_conninfo());
 	assert_string_equal(w.story, "u a4194304 a4194304 a4194304 a4194304 s ");
 }
@@ -337,14 +337,14 @@ static void test_a_host_name_is_resolved(void **state)
 		 STR_ARG(pg_text(rows, 0, 0)));
 	pg_rows_free(rows);
 	pg_free(pg);
-	struct world w = {.on_up = two_batches, .stop_after_syncs = 2};
+	struct fixture w = {.on_up = two_batches, .stop_after_syncs = 2};
 	run(&w, conninfo);
 	assert_string_equal(w.story, "u a1 a2 s a2 s ");
 }
 
 /* ---- session settings ---- */
 
-static void look_at_settings(struct world *w)
+static void look_at_settings(struct fixture *w)
 {
 	send(w, NULL, "select current_setting('plan_cache_mode')");
 	send(w, NULL, "select current_setting('statement_timeout')");
@@ -355,13 +355,13 @@ static void look_at_settings(struct world *w)
 static void test_the_users_session_settings_override_ours(void **state)
 {
 	char conninfo[800];
-	struct world w = {.on_up = look_at_settings, .stop_after_syncs = 1};
+	struct fixture w = {.on_up = look_at_settings, .stop_after_syncs = 1};
 	snprintf(conninfo, sizeof conninfo, "%s options='-c statement_timeout=7s'",
 		 database_conninfo());
 	run(&w, conninfo);
 	assert_string_equal(w.story, "u aforce_generic_plan a7s a5s s ");
 	setenv("PGOPTIONS", "-c lock_timeout=9s", 1);
-	w = (struct world){.on_up = look_at_settings, .stop_after_syncs = 1};
+	w = (struct fixture){.on_up = look_at_settings, .stop_after_syncs = 1};
 	run(&w, database_conninfo());
 	unsetenv("PGOPTIONS");
 	assert_string_equal(w.story, "u aforce_generic_plan a30s a9s s ");
@@ -379,11 +379,11 @@ static void test_without_the_commands_password_there_is_no_connection(void **sta
 	assert_int_equal(pg_connect(database_conninfo(), "test", &pg, &err), ST_DOWN);
 	assert_string_equal(err.text, "database.password_command: "
 				      "the command false ended with status 1");
-	struct world w = {.stop_after_downs = 2};
+	struct fixture w = {.stop_after_downs = 2};
 	run(&w, database_conninfo());
 	assert_string_equal(w.story, "d d ");
 	pg_password_command(fine);
-	w = (struct world){.on_up = two_batches, .stop_after_syncs = 2};
+	w = (struct fixture){.on_up = two_batches, .stop_after_syncs = 2};
 	run(&w, database_conninfo());
 	assert_string_equal(w.story, "u a1 a2 s a2 s ");
 	pg_password_command((const char *const[]){"sleep", "1000", NULL});
@@ -433,7 +433,7 @@ static const struct thing things[] = {
 	{ROW_NULL, ROW_NULL, ROW_NULL, false, {NULL, 0}, {NULL, 0}, {0}},
 };
 
-static void send_array(struct world *w, const struct column *c, const char *sql)
+static void send_array(struct fixture *w, const struct column *c, const char *sql)
 {
 	const void *row[] = {&things[0], &things[1]};
 	struct buf array = BUF(1000);
@@ -443,7 +443,7 @@ static void send_array(struct world *w, const struct column *c, const char *sql)
 	buf_release(&array);
 }
 
-static void arrays(struct world *w)
+static void arrays(struct fixture *w)
 {
 	send_array(w, &big, "select $1::bigint[]");
 	send_array(w, &small, "select $1::smallint[]");
@@ -457,7 +457,7 @@ static void arrays(struct world *w)
 
 static void test_arrays_mean_what_their_rows_say(void **state)
 {
-	struct world w = {.on_up = arrays, .stop_after_syncs = 1};
+	struct fixture w = {.on_up = arrays, .stop_after_syncs = 1};
 	run(&w, database_conninfo());
 	assert_string_equal(w.story, "u a{-5,NULL} a{300,NULL} at a{t,f} "
 				     "a{\"a\\\"\\\\ ,{}\",NULL} a{\"\\\\x0102\",NULL} "
@@ -466,7 +466,7 @@ static void test_arrays_mean_what_their_rows_say(void **state)
 
 static const struct thing too_big = {.small = 32768};
 
-static void overflow(struct world *w)
+static void overflow(struct fixture *w)
 {
 	const void *row[] = {&too_big};
 	struct buf array = BUF(1000);
@@ -479,7 +479,7 @@ static void overflow(struct world *w)
 
 static void test_an_integer_that_does_not_fit_is_refused_as_data(void **state)
 {
-	struct world w = {.on_up = overflow, .stop_after_syncs = 1};
+	struct fixture w = {.on_up = overflow, .stop_after_syncs = 1};
 	run(&w, database_conninfo());
 	assert_string_equal(w.story, "u e S22P03 ");
 }

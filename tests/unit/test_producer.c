@@ -2,10 +2,10 @@
  * tests/unit/test_producer.c - records arrive unchanged, and each gets exactly one delivery report,
  * whatever the cluster does.
  */
-#include "beat.h"
 #include "fake_kafka.h"
 #include "fake_resolver.h"
 #include "kafka/producer.h"
+#include "stall_detector.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,7 +16,7 @@
 
 enum { NOT_ENOUGH_REPLICAS = 19, MSG_SIZE_TOO_LARGE = 10, OUT_OF_ORDER_SEQUENCE = 45 };
 
-struct world {
+struct fixture {
 	struct fake_kafka *kafka;
 	struct reactor *reactor;
 	struct producer *producer;
@@ -36,7 +36,7 @@ static void out_of_time(void *owner)
 static void reported(void *owner, void *cookie, enum status status, const char *why,
 		     int32_t partition, int64_t offset)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	struct err err;
 
 	w->n_reports++;
@@ -53,7 +53,7 @@ static void reported(void *owner, void *cookie, enum status status, const char *
 
 static int setup(void **state)
 {
-	struct world *w = calloc(1, sizeof(*w));
+	struct fixture *w = calloc(1, sizeof(*w));
 	struct err err;
 
 	w->kafka = fake_kafka_new();
@@ -71,7 +71,7 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	producer_free(w->producer);
 	timer_close(w->limit);
@@ -81,7 +81,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-static void send(struct world *w, const char *key, struct str value, const struct header *header,
+static void send(struct fixture *w, const char *key, struct str value, const struct header *header,
 		 int n_header)
 {
 	struct err err;
@@ -94,7 +94,7 @@ static void send(struct world *w, const char *key, struct str value, const struc
 static void a_record_arrives_as_given(void **state)
 {
 	static const struct header header[] = {{STR("h"), STR("v1")}, {STR("ce_id"), STR("e1")}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct fake_record r;
 
 	send(w, "k1", STR_OF("{\"a\":1}"), header, 2);
@@ -114,7 +114,7 @@ static void a_record_arrives_as_given(void **state)
 static void null_stays_null_and_empty_stays_empty(void **state)
 {
 	static const struct header header[] = {{STR("h"), {NULL, 0}}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct fake_record r;
 
 	w->stop_at = 2;
@@ -133,7 +133,7 @@ static void null_stays_null_and_empty_stays_empty(void **state)
 
 static void records_of_a_partition_keep_their_order(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct fake_record r;
 	char key[8] = "k000";
 
@@ -153,7 +153,7 @@ static void records_of_a_partition_keep_their_order(void **state)
 
 static void a_flush_gives_the_reports_without_the_loop(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	send(w, "k", STR_OF("v"), NULL, 0);
 	assert_int_equal(producer_flush(w->producer, 5000), ST_OK);
@@ -164,7 +164,7 @@ static void a_flush_gives_the_reports_without_the_loop(void **state)
 static void a_record_over_the_limit_is_refused_at_once(void **state)
 {
 	enum { BYTES = 11 << 20 };
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct err err = {""};
 	char *big = calloc(1, BYTES);
 
@@ -179,7 +179,7 @@ static void a_record_over_the_limit_is_refused_at_once(void **state)
 static void a_record_of_2_MiB_passes(void **state)
 {
 	enum { BYTES = 2 << 20 };
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct fake_record r;
 	char *big = malloc(BYTES);
 
@@ -194,7 +194,7 @@ static void a_record_of_2_MiB_passes(void **state)
 
 static void a_record_that_the_broker_finds_too_large_is_invalid(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	fake_kafka_fail(w->kafka, PRODUCE, 1, MSG_SIZE_TOO_LARGE, 0);
 	send(w, "k", STR_OF("v"), NULL, 0);
@@ -209,7 +209,7 @@ static void a_record_that_the_broker_finds_too_large_is_invalid(void **state)
 
 static void a_transient_error_is_not_reported(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	fake_kafka_fail(w->kafka, PRODUCE, 2, NOT_ENOUGH_REPLICAS, 0);
 	send(w, "k", STR_OF("v"), NULL, 0);
@@ -220,7 +220,7 @@ static void a_transient_error_is_not_reported(void **state)
 
 static void after_a_fatal_error_all_is_reported_and_a_new_producer_goes_on(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	/* After a sequence error from the broker, librdkafka gives up for good. */
 	fake_kafka_fail(w->kafka, PRODUCE, 1, OUT_OF_ORDER_SEQUENCE, 0);
@@ -243,8 +243,8 @@ static void a_fatal_error_does_not_hold_up_the_loop(void **state)
 {
 	static const struct kafka_option option[] = {{"enable.sparse.connections", "false"},
 						     {"linger.ms", "0"}};
-	struct world *w = *state;
-	struct beat beat;
+	struct fixture *w = *state;
+	struct stall_detector stalls;
 	struct err err;
 	char brokers[100];
 
@@ -261,7 +261,7 @@ static void a_fatal_error_does_not_hold_up_the_loop(void **state)
 	assert_int_equal(producer_flush(w->producer, 100), ST_DOWN);
 	send(w, "k", STR_OF("v"), NULL, 0);
 	w->stop_at = 3;
-	beat_start(&beat, w->reactor);
+	stall_detector_start(&stalls, w->reactor);
 	reactor_run(w->reactor);
 	assert_int_equal(w->status, ST_DOWN);
 	assert_int_equal(producer_queued(w->producer), 0);
@@ -271,13 +271,13 @@ static void a_fatal_error_does_not_hold_up_the_loop(void **state)
 		assert_int_equal(producer_flush(w->producer, 0), ST_OK);
 	reactor_run(w->reactor);
 	assert_int_equal(w->status, ST_OK);
-	beat_end(&beat);
+	stall_detector_end(&stalls);
 }
 
 static void without_a_broker_a_record_times_out(void **state)
 {
 	static const struct kafka_option option[] = {{"message.timeout.ms", "300"}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct err err;
 
 	producer_free(w->producer);
@@ -292,7 +292,7 @@ static void without_a_broker_a_record_times_out(void **state)
 
 static void nothing_is_reported_after_the_end(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	send(w, "k", STR_OF("v"), NULL, 0);
 	producer_free(w->producer);
@@ -304,7 +304,7 @@ static void wrong_options_are_named(void **state)
 {
 	static const struct kafka_option unknown[] = {{"linger.mss", "1"}};
 	static const struct kafka_option fixed[] = {{"acks", "1"}};
-	struct world *w = *state;
+	struct fixture *w = *state;
 	struct producer *p;
 	struct err err;
 

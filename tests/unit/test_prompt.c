@@ -6,7 +6,7 @@
 #include "loop/refinement.h"
 
 #include "../lib/loop_case.h"
-#include "history_world.h"
+#include "history_fixture.h"
 
 #define EMAIL "Your plan|You can cancel within 30 days. We guarantee it."
 
@@ -264,5 +264,5 @@ int main(void)
 		cmocka_unit_test(the_rubric_is_five_lines_with_an_example_each),
 	};
 
-	return cmocka_run_group_tests(tests, world_start, world_stop);
+	return cmocka_run_group_tests(tests, fixture_start, fixture_stop);
 }

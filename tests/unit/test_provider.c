@@ -2,7 +2,7 @@
  * tests/unit/test_provider.c - a provider's settings become the URL and the headers of its
  * requests.
  */
-#include "settings_world.h"
+#include "settings_fixture.h"
 
 #include <stdio.h>
 

@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-struct world {
+struct fixture {
 	struct reactor *reactor;
 	struct watch *watch;
 	struct timer *timer;
@@ -27,7 +27,7 @@ struct world {
 	char address_text[64];
 };
 
-static void tell(struct world *w, char c)
+static void tell(struct fixture *w, char c)
 {
 	size_t n = strlen(w->story);
 	assert_true(n + 1 < sizeof(w->story));
@@ -36,7 +36,7 @@ static void tell(struct world *w, char c)
 
 static int setup(void **state)
 {
-	struct world *w = calloc(1, sizeof(*w));
+	struct fixture *w = calloc(1, sizeof(*w));
 
 	w->reactor = reactor_new();
 	*state = w;
@@ -45,7 +45,7 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	watch_close(w->watch);
 	timer_close(w->timer);
@@ -68,7 +68,7 @@ static void turn_a(void *owner)
 
 static void turn_b_stops(void *owner)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 
 	tell(w, 'b');
 	if (strchr(w->story, 'r') || strchr(w->story, 't'))
@@ -77,7 +77,7 @@ static void turn_b_stops(void *owner)
 
 static void read_one(void *owner, int events)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	char c;
 
 	assert_int_equal(events, WATCH_READ);
@@ -87,7 +87,7 @@ static void read_one(void *owner, int events)
 
 static void a_wake_is_guard_then_callbacks_then_turns_in_order(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	reactor_guard(w->reactor, guard, w);
 	reactor_turn(w->reactor, turn_a, w);
@@ -110,7 +110,7 @@ static void tell_timer(void *owner)
  */
 static void a_turn_follows_a_timer_without_sleep(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	int64_t begin_ms = clock_mono_ms();
 
 	reactor_turn(w->reactor, turn_b_stops, w);
@@ -124,7 +124,7 @@ static void a_turn_follows_a_timer_without_sleep(void **state)
 
 static void turn_five_times(void *owner)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 
 	if (++w->n < 5)
 		reactor_wake(w->reactor);
@@ -134,7 +134,7 @@ static void turn_five_times(void *owner)
 
 static void again_gives_a_turn_with_nothing_to_wake_for(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	reactor_turn(w->reactor, turn_five_times, w);
 	reactor_wake(w->reactor);
@@ -144,7 +144,7 @@ static void again_gives_a_turn_with_nothing_to_wake_for(void **state)
 
 static void turn_ends_itself(void *owner)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 
 	w->n++;
 	reactor_turn_end(w->reactor, w);
@@ -152,7 +152,7 @@ static void turn_ends_itself(void *owner)
 
 static void other_turn(void *owner)
 {
-	struct world **w = owner;
+	struct fixture **w = owner;
 
 	if (++(*w)->address_text[0] == 3)
 		reactor_stop((*w)->reactor);
@@ -161,7 +161,7 @@ static void other_turn(void *owner)
 
 static void an_ended_turn_function_is_not_called_again(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	reactor_turn(w->reactor, turn_ends_itself, w);
 	reactor_turn(w->reactor, other_turn, state);
@@ -173,7 +173,7 @@ static void an_ended_turn_function_is_not_called_again(void **state)
 
 static void close_in_callback(void *owner, int events)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 
 	w->n++;
 	watch_close(w->watch);
@@ -182,13 +182,13 @@ static void close_in_callback(void *owner, int events)
 
 static void stop_now(void *owner)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	reactor_stop(w->reactor);
 }
 
 static void no_callback_follows_a_close(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	w->watch = watch_new(w->reactor, w->pipe[0], close_in_callback, w);
 	watch_set(w->watch, WATCH_READ);
@@ -201,7 +201,7 @@ static void no_callback_follows_a_close(void **state)
 
 static void see_error(void *owner, int events)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 
 	w->n |= events;
 	if (w->n == (WATCH_READ | WATCH_WRITE))
@@ -210,7 +210,7 @@ static void see_error(void *owner, int events)
 
 static void an_error_shows_as_readable_and_writable(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	/*
 	 * The pipe's reader is gone. The writing end gets EPOLLERR, although it only waits for
@@ -226,7 +226,7 @@ static void an_error_shows_as_readable_and_writable(void **state)
 
 static void count_and_stop_timer(void *owner)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 
 	if (++w->n == 3) {
 		timer_stop(w->timer);
@@ -236,7 +236,7 @@ static void count_and_stop_timer(void *owner)
 
 static void a_repeating_timer_repeats(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	w->timer = timer_new(w->reactor, count_and_stop_timer, w);
 	timer_start(w->timer, 0, 2);
@@ -246,7 +246,7 @@ static void a_repeating_timer_repeats(void **state)
 
 static void resolved(void *owner, struct str address)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 
 	snprintf(w->address_text, sizeof(w->address_text), "%.*s", STR_ARG(address));
 	w->address = address;
@@ -256,7 +256,7 @@ static void resolved(void *owner, struct str address)
 
 static void a_name_becomes_an_address_later(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	reactor_resolve(w->reactor, "127.0.0.1", resolved, w);
 	assert_int_equal(w->n, 0);
@@ -267,7 +267,7 @@ static void a_name_becomes_an_address_later(void **state)
 
 static void an_unknown_name_gives_no_address(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	w->address = STR_OF("before");
 	reactor_resolve(w->reactor, "no host\xff", resolved, w);
@@ -278,7 +278,7 @@ static void an_unknown_name_gives_no_address(void **state)
 
 static void no_answer_comes_after_the_end(void **state)
 {
-	struct world w = {.reactor = reactor_new()};
+	struct fixture w = {.reactor = reactor_new()};
 
 	reactor_resolve(w.reactor, "127.0.0.1", resolved, &w);
 	reactor_stop(w.reactor);
@@ -288,7 +288,7 @@ static void no_answer_comes_after_the_end(void **state)
 
 static void got_signal(void *owner, int signal_no)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 
 	w->n = signal_no;
 	reactor_stop(w->reactor);
@@ -296,7 +296,7 @@ static void got_signal(void *owner, int signal_no)
 
 static void a_signal_is_a_callback(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 
 	reactor_signal(w->reactor, SIGUSR1, got_signal, w);
 	raise(SIGUSR1);

@@ -2,7 +2,7 @@
  * tests/unit/test_settings.c - reading settings from flags, the environment and the file, and the
  * messages for their errors.
  */
-#include "settings_world.h"
+#include "settings_fixture.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #include "loop/refinement.h"
 #include "loop/stuck.h"
 
-#include "history_world.h"
+#include "history_fixture.h"
 
 struct row {
 	struct remark first, second;
@@ -118,5 +118,5 @@ int main(void)
 		cmocka_unit_test(a_span_is_followed_through_later_edits),
 	};
 
-	return cmocka_run_group_tests(tests, world_start, world_stop);
+	return cmocka_run_group_tests(tests, fixture_start, fixture_stop);
 }

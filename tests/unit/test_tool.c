@@ -10,16 +10,16 @@
 
 #include <cmocka.h>
 
-struct world {
+struct fixture {
 	struct arena *a;
 	const struct tool *tool;
 	int n;
 	struct diagnostics errors;
 };
 
-static struct world tools(const char *text)
+static struct fixture tools(const char *text)
 {
-	struct world w = {.a = arena_new()};
+	struct fixture w = {.a = arena_new()};
 	const struct profile *profile = profile_of_key(w.a, "tools", text, &w.errors);
 
 	w.tool = profile->tool;
@@ -29,7 +29,7 @@ static struct world tools(const char *text)
 
 static void a_tool_of_a_profile(void **state)
 {
-	struct world w =
+	struct fixture w =
 		tools("[{\"name\":\"c_tests\",\"command\":[\"{tools}/c_tests\",\"-Wall\"]},"
 		      "{\"name\":\"sums\",\"command\":[\"sums\"],\"timeout_ms\":500}]");
 
@@ -78,7 +78,7 @@ static void a_wrong_tool_is_named(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct world w = tools(cases[i].json);
+		struct fixture w = tools(cases[i].json);
 		assert_int_equal(w.errors.n, 1);
 		assert_string_equal(w.errors.first.text, cases[i].why);
 		arena_free(w.a);
@@ -87,7 +87,7 @@ static void a_wrong_tool_is_named(void **state)
 
 static const char draft[] = "12 x 3 = 38, so 12 x 3 = 38 it is.";
 
-static struct critique found(struct world *w, const char *answer)
+static struct critique found(struct fixture *w, const char *answer)
 {
 	struct critique c;
 
@@ -101,7 +101,7 @@ static struct critique found(struct world *w, const char *answer)
 
 static void findings_are_issues(void **state)
 {
-	struct world w;
+	struct fixture w;
 	struct critique c = found(
 		&w, "\n[{\"severity\":5,\"snippet\":\"38\",\"message\":\"it is 36\",\"line\":1},"
 		    "{\"severity\":1,\"suggestion\":\"say it once\",\"category\":\"style\"},"
@@ -151,7 +151,7 @@ static void any_other_answer_is_invalid(void **state)
 		"[{\"severity\":3,\"message\":\"a\",\"message\":\"b\"}]",
 		"[{\"severity\":3,\"message\":\"\xff\"}]",
 	};
-	struct world w;
+	struct fixture w;
 
 	for (size_t i = 0; i < sizeof(answers) / sizeof(answers[0]); i++) {
 		struct critique c = found(&w, answers[i]);
@@ -164,7 +164,7 @@ static void any_other_answer_is_invalid(void **state)
 static void fifty_findings_and_no_more(void **state)
 {
 	struct buf answer = BUF(10000);
-	struct world w;
+	struct fixture w;
 
 	buf_puts(&answer, "[{\"severity\":1,\"message\":\"a\"}");
 	for (int i = 1; i < 50; i++)

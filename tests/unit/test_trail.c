@@ -9,15 +9,15 @@
 #include "base/os/log.h"
 #include "database.h"
 #include "db/pg/pg.h"
-#include "trail_world.h"
+#include "trail_fixture.h"
 
 /* ---- intake ---- */
 
 static void test_one_batch_tells_new_duplicate_and_conflict(void **state)
 {
-	struct world w;
+	struct fixture w;
 	struct job_rows job[5];
-	open_world(&w, database_conninfo_worker());
+	open_fixture(&w, database_conninfo_worker());
 	for (int i = 0; i < 3; i++)
 		make_job(&job[i], &w, w.base + i, i, "payload");
 	make_job(&job[3], &w, w.base + 3, 1, "payload");
@@ -42,15 +42,15 @@ static void test_one_batch_tells_new_duplicate_and_conflict(void **state)
 				      " and body = '{\"a\":1}'"),
 			 1);
 	assert_true(trail_is_idle(w.trail));
-	close_world(&w);
+	close_fixture(&w);
 }
 
 static void test_a_first_step_may_end_the_job(void **state)
 {
-	struct world w;
+	struct fixture w;
 	struct job_rows job[2];
 	struct ending_rows end[2];
-	open_world(&w, database_conninfo_worker());
+	open_fixture(&w, database_conninfo_worker());
 	for (int i = 0; i < 2; i++) { /* the second is a duplicate */
 		make_job(&job[i], &w, w.base + i, 0, "payload");
 		make_ending(&end[i], &w, w.base + i, 0);
@@ -65,17 +65,18 @@ static void test_a_first_step_may_end_the_job(void **state)
 	assert_int_equal(count("outbox", &w), 1);
 	assert_int_equal(count_queued(&w, "run"), 0);
 	assert_int_equal(count_queued(&w, "outcome"), 1);
-	close_world(&w);
+	close_fixture(&w);
 }
 
 /* Two workers get the same 60 messages at the same time, in opposite order. */
 static void test_two_racing_workers_share_the_jobs_out(void **state)
 {
 	enum { N = 60 };
-	struct world w;
+	struct fixture w;
 	static struct job_rows job[2 * N];
-	open_world(&w, database_conninfo_worker());
-	struct trail *other = trail_open(w.reactor, database_conninfo_worker(), &world_events, &w);
+	open_fixture(&w, database_conninfo_worker());
+	struct trail *other =
+		trail_open(w.reactor, database_conninfo_worker(), &fixture_events, &w);
 	trail_start(other, new_worker());
 	for (int i = 0; i < N; i++) {
 		make_job(&job[i], &w, w.base + i, i, "payload");
@@ -90,18 +91,18 @@ static void test_two_racing_workers_share_the_jobs_out(void **state)
 	assert_int_equal(count("step", &w), N);
 	assert_int_equal(count("queue", &w), N);
 	trail_free(other);
-	close_world(&w);
+	close_fixture(&w);
 }
 
 /* ---- steps and events ---- */
 
 static void test_a_job_goes_from_intake_to_sent(void **state)
 {
-	struct world w;
+	struct fixture w;
 	struct job_rows job[1];
 	struct ending_rows end;
 	struct attempt_row attempt;
-	open_world(&w, database_conninfo_worker());
+	open_fixture(&w, database_conninfo_worker());
 	take_in(&w, job, 1);
 	attempt = (struct attempt_row){.job_no = w.base,
 				       .attempt_no = 1,
@@ -140,14 +141,14 @@ static void test_a_job_goes_from_intake_to_sent(void **state)
 	assert_int_equal(count("outbox_sent", &w), 1);
 	assert_int_equal(count_queued(&w, "outcome"), 0);
 	assert_int_equal(count_queued(&w, "opened"), 1);
-	close_world(&w);
+	close_fixture(&w);
 }
 
 static void test_values_come_back_as_they_were(void **state)
 {
-	struct world w;
+	struct fixture w;
 	struct job_rows job[1];
-	open_world(&w, database_conninfo_worker());
+	open_fixture(&w, database_conninfo_worker());
 	take_in(&w, job, 1);
 	char sql[500];
 	snprintf(
@@ -159,13 +160,13 @@ static void test_values_come_back_as_they_were(void **state)
 		" and s.response = '\\x7b227265706c79223a00317d' and get_byte(s.hash, 1) = 1",
 		(long long)w.base);
 	assert_int_equal(database_int(sql), 1);
-	close_world(&w);
+	close_fixture(&w);
 }
 
 static void test_the_database_keeps_the_higher_intake_offset(void **state)
 {
-	struct world w;
-	open_world(&w, database_conninfo_worker());
+	struct fixture w;
+	open_fixture(&w, database_conninfo_worker());
 	database_run("insert into draftmill.intake_offset values ('m', 'jobs', 3, 100)");
 	trail_offset(w.trail, "m", STR_OF("jobs"), 3, 90); /* another worker was further */
 	run(&w, 0);
@@ -185,17 +186,17 @@ static void test_the_database_keeps_the_higher_intake_offset(void **state)
 	assert_int_equal(database_int("select next_offset from draftmill.intake_offset"
 				      " where cluster = 'm'"),
 			 120);
-	close_world(&w);
+	close_fixture(&w);
 }
 
 /* ---- dead letters ---- */
 
 static void test_the_same_record_makes_one_dead_letter(void **state)
 {
-	struct world w;
+	struct fixture w;
 	struct dead_letter_row dead_letter[3];
 	struct outbox_row event[3];
-	open_world(&w, database_conninfo_worker());
+	open_fixture(&w, database_conninfo_worker());
 	for (int i = 0; i < 3; i++) {
 		dead_letter[i] = (struct dead_letter_row){.dead_letter_no = w.base + i,
 							  .cluster = STR_OF("c"),
@@ -218,7 +219,7 @@ static void test_the_same_record_makes_one_dead_letter(void **state)
 	assert_int_equal(w.stored[2], STORED_DUPLICATE);
 	assert_int_equal(count("outbox", &w), 1);
 	assert_int_equal(count_queued(&w, "dead_letter"), 1);
-	close_world(&w);
+	close_fixture(&w);
 }
 
 /*
@@ -228,11 +229,11 @@ static void test_the_same_record_makes_one_dead_letter(void **state)
 static void test_large_keys_do_not_make_a_large_batch(void **state)
 {
 	enum { N_DEAD_LETTERS = 20, KEY_BYTES = 1 << 20 };
-	struct world w;
+	struct fixture w;
 	struct dead_letter_row dead_letter[N_DEAD_LETTERS];
 	struct outbox_row event[N_DEAD_LETTERS];
 	char *key = calloc(1, KEY_BYTES);
-	open_world(&w, database_conninfo_worker());
+	open_fixture(&w, database_conninfo_worker());
 	for (int i = 0; i < N_DEAD_LETTERS; i++) {
 		dead_letter[i] = (struct dead_letter_row){.dead_letter_no = w.base + i,
 							  .cluster = STR_OF("c"),
@@ -252,7 +253,7 @@ static void test_large_keys_do_not_make_a_large_batch(void **state)
 	assert_int_equal(database_int("select count(distinct xmin::text) from draftmill.dead_letter"
 				      " where topic = 'large'"),
 			 3);
-	close_world(&w);
+	close_fixture(&w);
 	free(key);
 }
 
@@ -285,9 +286,9 @@ static void test_the_worker_role_cannot_change_the_trail(void **state)
 
 static void test_without_a_conninfo_all_is_acknowledged_and_nothing_kept(void **state)
 {
-	struct world w;
+	struct fixture w;
 	struct job_rows job[3];
-	open_world(&w, NULL);
+	open_fixture(&w, NULL);
 	assert_true(trail_is_up(w.trail));
 	take_in(&w, job, 3);
 	for (int i = 0; i < 3; i++)
@@ -298,17 +299,17 @@ static void test_without_a_conninfo_all_is_acknowledged_and_nothing_kept(void **
 	assert_int_equal(w.stored_offset, 5);
 	assert_true(trail_is_idle(w.trail));
 	assert_int_equal(count("job", &w), 0);
-	close_world(&w);
+	close_fixture(&w);
 }
 
 /* A batch is sent again when the answer to its commit is lost. */
 static void test_a_parking_sent_again_leaves_a_resumed_job_with_its_worker(void **state)
 {
-	struct world w;
+	struct fixture w;
 	struct job_rows job[1];
 	char resume[200];
 
-	open_world(&w, database_conninfo_worker());
+	open_fixture(&w, database_conninfo_worker());
 	take_in(&w, job, 1);
 	struct parking parking = {w.base, w.worker_id, STR("model"), STR("k"), 1000, ROW_NULL};
 	trail_park(w.trail, &parking, stored, &slot[1]);
@@ -326,7 +327,7 @@ static void test_a_parking_sent_again_leaves_a_resumed_job_with_its_worker(void 
 	trail_park(w.trail, &parking, stored, &slot[3]);
 	run(&w, 4);
 	assert_int_equal(count_queued(&w, "run"), 0);
-	close_world(&w);
+	close_fixture(&w);
 }
 
 int main(void)

@@ -87,7 +87,8 @@ static void add_columns(struct export *export, const struct json *row)
 
 static void spool_failed(struct export *export)
 {
-	(void)err_set(&export->error, ST_DOWN, "no room for the rows in /tmp: %s", strerror(errno));
+	(void)err_set(&export->error, ST_DOWN, "no space for the rows in /tmp: %s",
+		      strerror(errno));
 }
 
 struct export *export_new(enum export_format format)

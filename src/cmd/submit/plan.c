@@ -182,7 +182,7 @@ enum status plan_finish(struct submit *s, struct err *err)
 	struct forecast *forecast = &s->counts->forecast;
 
 	if (fflush(s->spool) != 0 || ferror(s->spool))
-		return err_set(err, ST_DOWN, "nothing was sent: /tmp has no room for the jobs");
+		return err_set(err, ST_DOWN, "nothing was sent: /tmp has no space for the jobs");
 	if (!submit_connect(s, err) || find_probable(s, forecast, err) != ST_OK ||
 	    find_budget(s, forecast, err) != ST_OK || store_batch(s, err) != ST_OK) {
 		err_at(err, "nothing was sent: ");

@@ -270,7 +270,7 @@ static const struct reason {
 	{PARKED_FOR_BUDGET, "waiting", "cap: the batch has reached its budget"},
 	{PARKED_FOR_DAY, "waiting",
 	 "cap: spend.daily_cap_usd is reached; jobs go on at 00:00 UTC, or when all workers have more"},
-	{PARKED_FOR_FLEX, "waiting", "the flex tier has no room; jobs ask again later"},
+	{PARKED_FOR_FLEX, "waiting", "the flex tier has no capacity; jobs ask again later"},
 	{PARKED_FOR_MODEL, "waiting", "jobs are parked until their model answers a probe"},
 	{PARKED_FOR_RETRY, "waiting", "calls have failed; jobs try again later"},
 	{PARKED_FOR_SETTINGS, "waiting",

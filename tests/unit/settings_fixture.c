@@ -1,5 +1,5 @@
-/* tests/unit/settings_world.c - the shared set-up and assertions of the tests of settings. */
-#include "settings_world.h"
+/* tests/unit/settings_fixture.c - the shared set-up and assertions of the tests of settings. */
+#include "settings_fixture.h"
 
 #include <stdio.h>
 #include <stdlib.h>

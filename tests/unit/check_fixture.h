@@ -1,9 +1,9 @@
 /*
- * tests/unit/check_world.h - the shared set-up of the tests of checks: an arena, a job, and
+ * tests/unit/check_fixture.h - the shared set-up of the tests of checks: an arena, a job, and
  * assertions on verdicts and spans.
  */
-#ifndef CHECK_WORLD_H
-#define CHECK_WORLD_H
+#ifndef CHECK_FIXTURE_H
+#define CHECK_FIXTURE_H
 
 #include "check/check.h"
 

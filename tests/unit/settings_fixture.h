@@ -1,9 +1,9 @@
 /*
- * tests/unit/settings_world.h - the shared set-up of the tests of settings: a temporary folder for
+ * tests/unit/settings_fixture.h - the shared set-up of the tests of settings: a temporary folder for
  * the file, and an environment without draftmill's variables.
  */
-#ifndef SETTINGS_WORLD_H
-#define SETTINGS_WORLD_H
+#ifndef SETTINGS_FIXTURE_H
+#define SETTINGS_FIXTURE_H
 
 #include "config/settings.h"
 

@@ -1,5 +1,5 @@
-/* tests/unit/check_world.c - the shared set-up and assertions of the tests of checks. */
-#include "check_world.h"
+/* tests/unit/check_fixture.c - the shared set-up and assertions of the tests of checks. */
+#include "check_fixture.h"
 
 struct arena *arena;
 

@@ -1,15 +1,15 @@
 /*
- * tests/unit/trail_world.h - the shared set-up of the tests of the trail: a trail on an event loop,
+ * tests/unit/trail_fixture.h - the shared set-up of the tests of the trail: a trail on an event loop,
  * the answers to its writes, and minimal rows that PostgreSQL accepts.
  */
-#ifndef TESTS_TRAIL_WORLD_H
-#define TESTS_TRAIL_WORLD_H
+#ifndef TESTS_TRAIL_FIXTURE_H
+#define TESTS_TRAIL_FIXTURE_H
 
 #include "db/trail.h"
 
 enum { WRITES = 200 };
 
-struct world {
+struct fixture {
 	struct reactor *reactor;
 	struct timer *limit, *tick;
 	struct trail *trail;
@@ -24,22 +24,22 @@ struct world {
 };
 
 struct slot { /* owner of the i-th write */
-	struct world *w;
+	struct fixture *w;
 	int i;
 };
 extern struct slot slot[WRITES];
 stored_fn stored;
-extern const struct trail_events world_events;
+extern const struct trail_events fixture_events;
 
-void open_world(struct world *, const char *conninfo);
-void close_world(struct world *);
+void open_fixture(struct fixture *, const char *conninfo);
+void close_fixture(struct fixture *);
 int64_t new_worker(void);
 /* Runs until @n writes in all are answered, or an event stops it. */
-void run(struct world *, int n);
+void run(struct fixture *, int n);
 
 /* Counts the rows of this test's jobs in @table. */
-int64_t count(const char *table, const struct world *);
-int64_t count_queued(const struct world *, const char *what); /* of its worker */
+int64_t count(const char *table, const struct fixture *);
+int64_t count_queued(const struct fixture *, const char *what); /* of its worker */
 
 struct job_rows {
 	struct job_row job;
@@ -47,9 +47,9 @@ struct job_rows {
 	struct intake intake;
 };
 /* Jobs of one test with the same @key have the same identity. */
-void make_job(struct job_rows *, const struct world *, int64_t job_no, int key,
+void make_job(struct job_rows *, const struct fixture *, int64_t job_no, int key,
 	      const char *payload);
-void make_step(struct step_rows *, const struct world *, int64_t job_no, int64_t step_no);
+void make_step(struct step_rows *, const struct fixture *, int64_t job_no, int64_t step_no);
 
 struct ending_rows {
 	struct step_rows step;
@@ -60,10 +60,10 @@ struct ending_rows {
 	struct outbox_row event[2];
 };
 /* A last step with everything that a step can make, and its two events. */
-void make_ending(struct ending_rows *, const struct world *, int64_t job_no, int64_t step_no);
+void make_ending(struct ending_rows *, const struct fixture *, int64_t job_no, int64_t step_no);
 struct outbox_row event_row(int64_t job_no, const char *kind);
 
 /* Takes in jobs base .. base + n - 1. */
-void take_in(struct world *, struct job_rows *, int n);
+void take_in(struct fixture *, struct job_rows *, int n);
 
 #endif

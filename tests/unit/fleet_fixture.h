@@ -1,9 +1,9 @@
 /*
- * tests/unit/fleet_world.h - workers that share one event loop and the test's PostgreSQL. The test
+ * tests/unit/fleet_fixture.h - workers that share one event loop and the test's PostgreSQL. The test
  * plays all other workers by plain SQL.
  */
-#ifndef TESTS_FLEET_WORLD_H
-#define TESTS_FLEET_WORLD_H
+#ifndef TESTS_FLEET_FIXTURE_H
+#define TESTS_FLEET_FIXTURE_H
 
 #include "db/fleet/fleet.h"
 #include "db/pg/pg.h"
@@ -27,30 +27,30 @@ struct worker { /* with what its callbacks reported */
 	void (*check_event)(const struct orphan_event *);
 };
 
-struct world {
+struct fixture {
 	struct reactor *reactor;
 	struct timer *poll;
 	int64_t give_up_ms;
-	bool (*until)(struct world *);
+	bool (*until)(struct fixture *);
 	struct worker worker[WORKERS];
 	int64_t n; /* the number that a condition waits for */
 };
 
-/* cmocka fixtures of a test; *state is the world. */
+/* cmocka fixtures of a test; *state is the fixture. */
 int fleet_setup(void **state);
 int fleet_teardown(void **state);
 #define FLEET_TEST(test) cmocka_unit_test_setup_teardown(test, fleet_setup, fleet_teardown)
 
-void open_worker(struct world *, int i, const char *conninfo);
+void open_worker(struct fixture *, int i, const char *conninfo);
 /* Starts @n_workers and waits until they are ready. */
-void start(struct world *, int n_workers);
+void start(struct fixture *, int n_workers);
 
 /* Runs the loop until @what is true. Returns false on a timeout. @what may read w->n. */
-bool happens(struct world *, bool (*what)(struct world *), int64_t within_ms);
-bool never(struct world *);
-bool both_ready(struct world *);
-bool first_ready(struct world *);
-bool is_done(struct world *); /* at least w->n times */
+bool happens(struct fixture *, bool (*what)(struct fixture *), int64_t within_ms);
+bool never(struct fixture *);
+bool both_ready(struct fixture *);
+bool first_ready(struct fixture *);
+bool is_done(struct fixture *); /* at least w->n times */
 void on_done(void *worker);
 
 /* ---- by plain SQL, as superuser ---- */

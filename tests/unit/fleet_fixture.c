@@ -1,5 +1,5 @@
-/* tests/unit/fleet_world.c - the shared set-up of the tests of the fleet. */
-#include "fleet_world.h"
+/* tests/unit/fleet_fixture.c - the shared set-up of the tests of the fleet. */
+#include "fleet_fixture.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -53,12 +53,12 @@ void on_done(void *owner)
 
 static void on_poll(void *owner)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	if (w->until(w) || clock_mono_ms() > w->give_up_ms)
 		reactor_stop(w->reactor);
 }
 
-bool happens(struct world *w, bool (*what)(struct world *), int64_t within_ms)
+bool happens(struct fixture *w, bool (*what)(struct fixture *), int64_t within_ms)
 {
 	w->until = what;
 	w->give_up_ms = clock_mono_ms() + within_ms;
@@ -66,27 +66,27 @@ bool happens(struct world *w, bool (*what)(struct world *), int64_t within_ms)
 	return what(w);
 }
 
-bool never(struct world *w)
+bool never(struct fixture *w)
 {
 	return false;
 }
 
-bool both_ready(struct world *w)
+bool both_ready(struct fixture *w)
 {
 	return w->worker[0].n_ready && w->worker[1].n_ready;
 }
 
-bool first_ready(struct world *w)
+bool first_ready(struct fixture *w)
 {
 	return w->worker[0].n_ready;
 }
 
-bool is_done(struct world *w)
+bool is_done(struct fixture *w)
 {
 	return w->worker[0].n_done >= w->n;
 }
 
-void open_worker(struct world *w, int i, const char *conninfo)
+void open_worker(struct fixture *w, int i, const char *conninfo)
 {
 	static const struct fleet_events events = {
 		.ready = on_ready, .fenced = on_fenced, .job = on_job, .event = on_event};
@@ -98,7 +98,7 @@ void open_worker(struct world *w, int i, const char *conninfo)
 	w->worker[i].fleet = fleet_open(w->reactor, &config, &events, &w->worker[i]);
 }
 
-void start(struct world *w, int n_workers)
+void start(struct fixture *w, int n_workers)
 {
 	for (int i = 0; i < n_workers; i++)
 		open_worker(w, i, database_conninfo_worker());
@@ -107,7 +107,7 @@ void start(struct world *w, int n_workers)
 
 int fleet_setup(void **state)
 {
-	struct world *w = calloc(1, sizeof *w);
+	struct fixture *w = calloc(1, sizeof *w);
 	w->reactor = reactor_new();
 	w->poll = timer_new(w->reactor, on_poll, w);
 	timer_start(w->poll, 5, 5);
@@ -117,7 +117,7 @@ int fleet_setup(void **state)
 
 int fleet_teardown(void **state)
 {
-	struct world *w = *state;
+	struct fixture *w = *state;
 	for (int i = 0; i < WORKERS; i++)
 		fleet_free(w->worker[i].fleet);
 	timer_close(w->poll);

@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_trail_trouble.c - the trail when PostgreSQL refuses a row, loses the connection
+ * tests/unit/test_trail_errors.c - the trail when PostgreSQL refuses a row, loses the connection
  * or has fenced the worker.
  */
 #include <setjmp.h>
@@ -11,15 +11,15 @@
 #include "base/os/log.h"
 #include "database.h"
 #include "relay.h"
-#include "trail_world.h"
+#include "trail_fixture.h"
 
 /* ---- refusals ---- */
 
 static void test_a_bad_row_is_refused_alone(void **state)
 {
-	struct world w;
+	struct fixture w;
 	struct job_rows job[5];
-	open_world(&w, database_conninfo_worker());
+	open_fixture(&w, database_conninfo_worker());
 	for (int i = 0; i < 5; i++)
 		make_job(&job[i], &w, w.base + i, i, "payload");
 	job[1].job.data_subject = (struct str){"a\0b", 3}; /* no NUL in a text */
@@ -36,7 +36,7 @@ static void test_a_bad_row_is_refused_alone(void **state)
 	assert_int_equal(count("queue", &w), 3);
 	run(&w, 0); /* the intake offset was not lost */
 	assert_int_equal(w.stored_offset, 900);
-	close_world(&w);
+	close_fixture(&w);
 }
 
 static void make_months(void *owner)
@@ -47,26 +47,26 @@ static void make_months(void *owner)
 /* Without the month's partition no row can be stored. That is not the row's fault. */
 static void test_a_missing_month_stops_the_work_until_it_is_made(void **state)
 {
-	struct world w;
+	struct fixture w;
 	struct job_rows job[1];
-	open_world(&w, database_conninfo_worker());
+	open_fixture(&w, database_conninfo_worker());
 	w.base = database_int("select draftmill.job_no_at(now() + interval '6 months')");
 	w.tick = timer_new(w.reactor, make_months, &w);
 	timer_start(w.tick, 150, 0);
 	take_in(&w, job, 1);
 	assert_int_equal(w.stored[0], STORED);
 	assert_int_equal(count("job", &w), 1);
-	close_world(&w);
+	close_fixture(&w);
 }
 
 /* ---- the fence ---- */
 
 static void expect_fenced(const char *sql_end)
 {
-	struct world w;
+	struct fixture w;
 	struct job_rows job[1];
 	char sql[200];
-	open_world(&w, database_conninfo_worker());
+	open_fixture(&w, database_conninfo_worker());
 	snprintf(sql, sizeof sql, "update draftmill.worker set %s where worker_id = %lld", sql_end,
 		 (long long)w.worker_id);
 	database_run(sql);
@@ -75,7 +75,7 @@ static void expect_fenced(const char *sql_end)
 	assert_int_equal(w.n_done, 0);
 	assert_false(trail_is_up(w.trail));
 	assert_int_equal(count("job", &w), 0);
-	close_world(&w);
+	close_fixture(&w);
 }
 
 static void test_a_dead_worker_stores_nothing(void **state)
@@ -92,7 +92,7 @@ static void test_a_worker_of_another_timeline_stores_nothing(void **state)
 
 static void cut(void *owner)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	char sql[200];
 	snprintf(sql, sizeof sql,
 		 "select pg_terminate_backend(pid) from pg_stat_activity"
@@ -105,11 +105,11 @@ static void cut(void *owner)
 static void test_a_cut_connection_stores_each_write_once(void **state)
 {
 	enum { JOBS = 40, CUTS = 20 };
-	struct world w;
+	struct fixture w;
 	static struct job_rows job[JOBS];
 	static struct ending_rows end[JOBS];
 	int n_cut = 0;
-	open_world(&w, database_conninfo_worker());
+	open_fixture(&w, database_conninfo_worker());
 	w.tick = timer_new(w.reactor, cut, &w);
 	take_in(&w, job, JOBS);
 	for (; n_cut < CUTS; n_cut++) {
@@ -124,17 +124,17 @@ static void test_a_cut_connection_stores_each_write_once(void **state)
 			assert_int_equal(w.stored[i], STORED);
 	}
 	assert_int_equal(count("step", &w), JOBS * (1 + CUTS));
-	close_world(&w);
+	close_fixture(&w);
 }
 
 /* The worst case: the server commits, and its answer is lost. */
 static void test_a_lost_answer_stores_each_write_once(void **state)
 {
-	struct world w;
+	struct fixture w;
 	struct job_rows job[2];
 	struct ending_rows end[2];
 	struct relay *relay = relay_start(database_conninfo_worker());
-	open_world(&w, relay_conninfo(relay));
+	open_fixture(&w, relay_conninfo(relay));
 	relay_lose_answers(relay, 1);
 	take_in(&w, job, 2);
 	assert_int_equal(w.stored[0], STORED);
@@ -152,18 +152,18 @@ static void test_a_lost_answer_stores_each_write_once(void **state)
 	assert_int_equal(count("step", &w), 4);
 	assert_int_equal(count("outcome", &w), 2);
 	assert_int_equal(count("queue", &w), 4);
-	close_world(&w);
+	close_fixture(&w);
 	relay_stop(relay);
 }
 
 static void test_a_conflicting_step_fences_the_worker(void **state)
 {
-	struct world w;
+	struct fixture w;
 	struct job_rows job[1];
 	struct step_rows step;
 	char sql[400];
 	struct relay *relay = relay_start(database_conninfo_worker());
-	open_world(&w, relay_conninfo(relay));
+	open_fixture(&w, relay_conninfo(relay));
 	take_in(&w, job, 1);
 	make_step(&step, &w, w.base, 1);
 	trail_step(w.trail, &step, stored, &slot[1]);
@@ -180,7 +180,7 @@ static void test_a_conflicting_step_fences_the_worker(void **state)
 	database_run("drop trigger spoil on draftmill.step; drop function draftmill.spoil()");
 	assert_true(w.fenced);
 	assert_int_equal(w.n_done, 1);
-	close_world(&w);
+	close_fixture(&w);
 	relay_stop(relay);
 }
 

@@ -1,5 +1,5 @@
-/* tests/unit/trail_world.c - the shared set-up of the tests of the trail. */
-#include "trail_world.h"
+/* tests/unit/trail_fixture.c - the shared set-up of the tests of the trail. */
+#include "trail_fixture.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -25,25 +25,25 @@ void stored(void *owner, enum stored how, const struct stored_detail *why)
 
 static void fenced(void *owner, const char *why)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	w->fenced = true;
 	reactor_stop(w->reactor);
 }
 
 static void offset_stored(void *owner, struct str topic, int32_t partition, int64_t next_offset)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	assert_true(str_is(topic, "jobs"));
 	assert_int_equal(partition, 3);
 	w->stored_offset = next_offset;
 	reactor_stop(w->reactor);
 }
 
-const struct trail_events world_events = {.fenced = fenced, .offset_stored = offset_stored};
+const struct trail_events fixture_events = {.fenced = fenced, .offset_stored = offset_stored};
 
 static void too_long(void *owner)
 {
-	struct world *w = owner;
+	struct fixture *w = owner;
 	fail_msg("only %d of %d writes were answered", w->n_done, w->wait_for);
 }
 
@@ -53,19 +53,19 @@ int64_t new_worker(void)
 			    " values ('test', 1, 'test') returning worker_id");
 }
 
-void open_world(struct world *w, const char *conninfo)
+void open_fixture(struct fixture *w, const char *conninfo)
 {
-	*w = (struct world){.reactor = reactor_new(), .stored_offset = -1};
+	*w = (struct fixture){.reactor = reactor_new(), .stored_offset = -1};
 	w->limit = timer_new(w->reactor, too_long, w);
 	w->base = database_int("select draftmill.allocate_job_numbers()");
 	w->worker_id = new_worker();
-	w->trail = trail_open(w->reactor, conninfo, &world_events, w);
+	w->trail = trail_open(w->reactor, conninfo, &fixture_events, w);
 	trail_start(w->trail, w->worker_id);
 	for (int i = 0; i < WRITES; i++)
 		slot[i] = (struct slot){w, i};
 }
 
-void close_world(struct world *w)
+void close_fixture(struct fixture *w)
 {
 	trail_free(w->trail);
 	timer_close(w->limit);
@@ -73,7 +73,7 @@ void close_world(struct world *w)
 	reactor_free(w->reactor);
 }
 
-void run(struct world *w, int n)
+void run(struct fixture *w, int n)
 {
 	w->wait_for = n;
 	timer_start(w->limit, 60000, 0);
@@ -82,7 +82,7 @@ void run(struct world *w, int n)
 	timer_stop(w->limit);
 }
 
-int64_t count(const char *table, const struct world *w)
+int64_t count(const char *table, const struct fixture *w)
 {
 	char sql[200];
 	snprintf(sql, sizeof sql,
@@ -91,7 +91,7 @@ int64_t count(const char *table, const struct world *w)
 	return database_int(sql);
 }
 
-int64_t count_queued(const struct world *w, const char *what)
+int64_t count_queued(const struct fixture *w, const char *what)
 {
 	char sql[300];
 	snprintf(sql, sizeof sql,
@@ -106,7 +106,7 @@ int64_t count_queued(const struct world *w, const char *what)
 static const struct profile profile = {
 	.sha = {9, 9}, .name = STR("email"), .json = STR("{\"a\":1}")};
 
-void make_step(struct step_rows *rows, const struct world *w, int64_t job_no, int64_t step_no)
+void make_step(struct step_rows *rows, const struct fixture *w, int64_t job_no, int64_t step_no)
 {
 	*rows = (struct step_rows){.step = {.job_no = job_no,
 					    .step_no = step_no,
@@ -129,7 +129,7 @@ void make_step(struct step_rows *rows, const struct world *w, int64_t job_no, in
 					    .hash = {(uint8_t)step_no, 1}}};
 }
 
-void make_job(struct job_rows *j, const struct world *w, int64_t job_no, int key,
+void make_job(struct job_rows *j, const struct fixture *w, int64_t job_no, int key,
 	      const char *payload)
 {
 	*j = (struct job_rows){.job = {.job_no = job_no,
@@ -162,7 +162,7 @@ struct outbox_row event_row(int64_t job_no, const char *kind)
 				   .payload = STR_OF("{}")};
 }
 
-void make_ending(struct ending_rows *e, const struct world *w, int64_t job_no, int64_t step_no)
+void make_ending(struct ending_rows *e, const struct fixture *w, int64_t job_no, int64_t step_no)
 {
 	*e = (struct ending_rows){
 		.draft = {.job_no = job_no,
@@ -198,7 +198,7 @@ void make_ending(struct ending_rows *e, const struct world *w, int64_t job_no, i
 	e->step.n_event = 2;
 }
 
-void take_in(struct world *w, struct job_rows *job, int n)
+void take_in(struct fixture *w, struct job_rows *job, int n)
 {
 	for (int i = 0; i < n; i++) {
 		make_job(&job[i], w, w->base + i, i, "payload");

@@ -1,10 +1,10 @@
 /*
- * tests/unit/history_world.h - one job with drafts, critiques and a refinement, built by hand
+ * tests/unit/history_fixture.h - one job with drafts, critiques and a refinement, built by hand
  * instead of by the loop. JSON is written with ' for ". All texts live in `arena` until the last
  * test has ended.
  */
-#ifndef HISTORY_WORLD_H
-#define HISTORY_WORLD_H
+#ifndef HISTORY_FIXTURE_H
+#define HISTORY_FIXTURE_H
 
 #include "loop/history.h"
 
@@ -30,8 +30,8 @@ extern struct job job;
 extern struct history history;
 
 /* Set-up and tear-down of a group of tests. */
-int world_start(void **state);
-int world_stop(void **state);
+int fixture_start(void **state);
+int fixture_stop(void **state);
 
 /* Replaces each ' by ". */
 struct str double_quoted(const char *text);

@@ -1,5 +1,5 @@
 /*
- * tests/unit/history_world.c - builds the history of one job for the tests of prompts, answers and
+ * tests/unit/history_fixture.c - builds the history of one job for the tests of prompts, answers and
  * edits.
  */
 #include "loop/anchor.h"
@@ -7,20 +7,20 @@
 #include "loop/refinement.h"
 
 #include "../lib/loop_case.h"
-#include "history_world.h"
+#include "history_fixture.h"
 
 struct arena *arena;
 struct profile profile;
 struct job job;
 struct history history;
 
-int world_start(void **state)
+int fixture_start(void **state)
 {
 	arena = arena_new();
 	return 0;
 }
 
-int world_stop(void **state)
+int fixture_stop(void **state)
 {
 	arena_free(arena);
 	return 0;
