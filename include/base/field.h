@@ -80,7 +80,7 @@ struct field_reader {
 
 /* How a node becomes a member. A module may define types of its own. */
 struct field_type {
-	const char *name; /* completes "give ...": "an integer" */
+	const char *name; /* a singular noun, for help and errors: "integer" */
 	unsigned kinds;	  /* of the nodes that read() takes */
 	/* Returns false if the node does not fit. The reader then says what to give, unless this
 	 * function has added a better error. */
@@ -88,6 +88,7 @@ struct field_type {
 		     void *member);
 	/* Returns NULL if the member has no value. Only a type that is stored needs it. */
 	struct node *(*write)(struct arena *, const struct field_row *, const void *member);
+	const char *syntax; /* shown after the name: "YYYY-MM-DD"; may be NULL */
 };
 
 enum { FIELD_TEXT_KINDS = NODE_WORD | NODE_STRING };
@@ -144,7 +145,7 @@ bool field_write(struct arena *, const struct field_row *rows, const void *base,
 struct node *field_write_text(struct arena *, const struct field_row *, const void *member);
 struct node *field_write_map(struct arena *, const struct field_row *, const void *member);
 
-/* Says which values fit a row: "an integer from 1 to 8000 (jobs)". */
+/* Writes the type of a row and its constraints: "integer (1 to 8000 jobs)". */
 void field_describe(const struct field_row *, struct buf *out);
 
 /* Visits each row of the given format, and then the rows below it. @key is the whole key behind

@@ -21,45 +21,72 @@ static const char *key_of(const struct field_row *row, bool is_stored)
 	return is_stored && row->stored_key ? row->stored_key : row->key;
 }
 
-/* ---- what fits ---- */
+/* ---- describing ---- */
 
-static void describe_item(const struct field_row *row, struct buf *out)
+/* Begins the next entry of a comma-separated list, and returns the list. */
+static struct buf *next_entry(struct buf *list)
 {
-	if (row->choices) {
-		for (const char *const *word = row->choices; *word; word++) {
-			const char *between = word[1] ? ", " : " or ";
+	if (list->n)
+		buf_puts(list, ", ");
+	return list;
+}
 
-			buf_printf(out, "%s%s", word == row->choices ? "" : between, *word);
-		}
+static void put_choices(const struct field_row *row, struct buf *out)
+{
+	buf_puts(out, "one of: ");
+	for (const char *const *word = row->choices; *word; word++)
+		buf_printf(out, "%s%s", word == row->choices ? "" : ", ", *word);
+}
+
+static void put_list_size(const struct field_row *row, struct buf *out)
+{
+	if (row->min_items && row->max_items)
+		buf_printf(out, "%d to %d items", row->min_items, row->max_items);
+	else if (row->max_items)
+		buf_printf(out, "up to %d items", row->max_items);
+	else if (row->min_items == 1)
+		buf_puts(out, "not empty");
+	else if (row->min_items)
+		buf_printf(out, "at least %d items", row->min_items);
+}
+
+/* Writes the type of a row, or of one of its items, followed by its constraints in parentheses. */
+static void describe(const struct field_row *row, bool is_list, struct buf *out)
+{
+	const struct field_type *type = row->type;
+	struct buf constraints = BUF(PHRASE_BYTES_MAX);
+
+	if (is_list) {
+		buf_printf(out, "%s of %ss", row->is_named ? "map" : "list", type->name);
+		put_list_size(row, &constraints);
+	} else if (row->choices) {
+		put_choices(row, out);
 		return;
+	} else {
+		buf_puts(out, type->name);
 	}
-	buf_puts(out, row->type->name);
-	if (row->max && row->type->kinds & NODE_STRING) {
-		buf_printf(out, ", at most %lld %s", (long long)row->max,
-			   row->counts_characters ? "characters" : "bytes");
+	if (type->syntax)
+		buf_puts(next_entry(&constraints), type->syntax);
+	if (row->choices) {
+		put_choices(row, next_entry(&constraints));
+	} else if (row->max && type->kinds & NODE_STRING) {
+		buf_printf(next_entry(&constraints), "up to %lld bytes%s", (long long)row->max,
+			   is_list ? " each" : "");
 	} else if (row->max) {
-		buf_puts(out, " from ");
-		buf_decimal(out, row->min, row->scale ? row->scale : 1);
-		buf_puts(out, " to ");
-		buf_decimal(out, row->max, row->scale ? row->scale : 1);
+		buf_decimal(next_entry(&constraints), row->min, row->scale ? row->scale : 1);
+		buf_puts(&constraints, " to ");
+		buf_decimal(&constraints, row->max, row->scale ? row->scale : 1);
 	}
 	if (row->unit)
-		buf_printf(out, " (%s)", row->unit);
+		buf_printf(&constraints, "%s%s", constraints.n ? " " : "", row->unit);
+	if (constraints.n)
+		buf_printf(out, " (%s)", constraints.p);
+	buf_release(&constraints);
 }
 
 void field_describe(const struct field_row *row, struct buf *out)
 {
-	if (row->is_named)
-		buf_puts(out, "a map of names, each with ");
-	else if (row->min_items && row->max_items)
-		buf_printf(out, "a list of %d to %d items, each ", row->min_items, row->max_items);
-	else if (row->max_items)
-		buf_printf(out, "a list of at most %d items, each ", row->max_items);
-	else if (row->min_items)
-		buf_printf(out, "a list of %d or more items, each ", row->min_items);
-	else if (row->item_bytes)
-		buf_puts(out, "a list, each item ");
-	describe_item(row, out);
+	describe(row, row->item_bytes != 0, out);
 }
 
 void field_walk(const struct field_row *rows, const char *prefix, field_visit *visit, void *owner)
@@ -120,7 +147,7 @@ bool field_refuse(struct field_reader *r, const struct node *node, const char *b
 	return false;
 }
 
-/* Returns how an error calls a value that does not fit. */
+/* Returns the words by which an error refers to an invalid value. */
 static struct str shown(struct arena *a, const struct field_row *row, const struct node *node)
 {
 	if (node->kind == NODE_MAP)
@@ -133,7 +160,7 @@ static struct str shown(struct arena *a, const struct field_row *row, const stru
 	if (row->rows || row->is_named)
 		return STR_OF("a single value");
 	if (node->text.n > SHOWN_BYTES_MAX || strpbrk(node->text.p, "\r\n\033"))
-		return STR_OF("this text");
+		return STR_OF("this string");
 	return node->kind == NODE_LITERAL ? node->text : arena_printf(a, "\"%s\"", node->text.p);
 }
 
@@ -166,21 +193,20 @@ static const char *problem_in_message(const struct field_reader *r, const struct
 	}
 }
 
-static bool refuse_unfit(struct field_reader *r, const struct field_row *row,
-			 const struct node *node,
-			 void (*describe)(const struct field_row *, struct buf *))
+static bool refuse_invalid(struct field_reader *r, const struct field_row *row,
+			   const struct node *node, bool is_list)
 {
 	struct buf wanted = BUF(PHRASE_BYTES_MAX);
 
-	describe(row, &wanted);
+	describe(row, is_list, &wanted);
 	if (r->is_message)
 		return field_refuse(r, node, NULL, "%s; give %s", problem_in_message(r, row, node),
 				    arena_take(r->a, &wanted).p);
 	/* YAML takes the item `- Note: be brief` for a map. */
 	if (row->type->kinds & NODE_STRING && node->kind == NODE_MAP && node->n_child == 1 &&
 	    node->line && node->parent && node->parent->kind == NODE_LIST)
-		buf_puts(&wanted, "; quote a text that has \": \" in it");
-	return field_refuse(r, node, NULL, "%s does not fit; give %s", shown(r->a, row, node).p,
+		buf_puts(&wanted, "; put a string that contains \": \" in quotes");
+	return field_refuse(r, node, NULL, "%s is not valid; expected %s", shown(r->a, row, node).p,
 			    arena_take(r->a, &wanted).p);
 }
 
@@ -252,12 +278,12 @@ void field_refuse_unknown(struct field_reader *r, const struct field_row *rows,
 		const struct field_row *home =
 			member->line ? section_with(rows, member->key) : NULL;
 		if (home) {
-			field_refuse(r, member, NULL, "unknown here; indent it below `%s:`",
+			field_refuse(r, member, NULL, "unknown key here; indent it under `%s:`",
 				     home->key);
 			continue;
 		}
 		if (!meant.best.p) {
-			field_refuse(r, member, NULL, "unknown; leave it out");
+			field_refuse(r, member, NULL, "unknown key; remove it");
 			continue;
 		}
 		/* A flag has no lines, and it spells the whole key. */
@@ -290,7 +316,7 @@ static bool read_item(struct field_reader *r, const struct field_row *row, const
 			  row->type->read(r, row, node, member);
 	if (r->errors->n > n_before)
 		return false;
-	return fits || refuse_unfit(r, row, node, describe_item);
+	return fits || refuse_invalid(r, row, node, false);
 }
 
 /* Returns the list that "a, b" or "[a, b]" stands for. */
@@ -326,7 +352,7 @@ static bool read_list(struct field_reader *r, const struct field_row *row, const
 		classify(r, FIELD_WRONG_TYPE);
 	if (!(list->kind & kinds) || list->n_child < row->min_items ||
 	    (row->max_items && list->n_child > row->max_items))
-		return refuse_unfit(r, row, list, field_describe);
+		return refuse_invalid(r, row, list, true);
 
 	char *items = arena_alloc(r->a, (size_t)(list->n_child + 1) * row->item_bytes);
 	memcpy(base + row->offset, &items, sizeof(items));
@@ -337,7 +363,7 @@ static bool read_list(struct field_reader *r, const struct field_row *row, const
 
 		if (read_item(r, row, node, item) && row->is_unique &&
 		    str_row_of(*name, items, (size_t)node->index, row->item_bytes))
-			field_refuse(r, node, NULL, "\"%.*s\" is there twice; name it once",
+			field_refuse(r, node, NULL, "\"%.*s\" is listed twice; remove one",
 				     STR_ARG(*name));
 		if (r->is_message && r->errors->n > n_before)
 			break;
@@ -385,7 +411,8 @@ bool field_read_known(struct field_reader *r, const struct field_row *rows, cons
 
 			field_describe(row, &wanted);
 			classify(r, FIELD_MISSING_KEY);
-			field_refuse(r, map, key, "missing; give %s", arena_take(r->a, &wanted).p);
+			field_refuse(r, map, key, "missing; expected %s",
+				     arena_take(r->a, &wanted).p);
 		} else if (row->fallback || (row->type == &as_map && !row->item_bytes)) {
 			const struct node fallback = {.kind = row->fallback ? NODE_WORD : NODE_MAP,
 						      .key = str_c(key),
@@ -406,7 +433,8 @@ bool field_read(struct field_reader *r, const struct field_row *rows, const stru
 	const int n_before = r->errors->n;
 
 	if (map->kind != NODE_MAP)
-		return field_refuse(r, map, NULL, "give keys, as `%s:`", rows->key);
+		return field_refuse(r, map, NULL, "expected a map with keys such as `%s:`",
+				    rows->key);
 	field_refuse_unknown(r, rows, NULL, map);
 	field_read_known(r, rows, map, base);
 	return r->errors->n == n_before;

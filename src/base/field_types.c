@@ -71,9 +71,10 @@ static struct node *write_scaled(struct arena *a, const struct field_row *row, c
 	return integer_node(a, *(const int64_t *)member);
 }
 
-const struct field_type as_integer = {"an integer", LITERAL_KINDS, read_integer, write_integer};
-const struct field_type as_decimal = {"a decimal", LITERAL_KINDS, read_decimal, write_scaled};
-const struct field_type as_date = {"a date, as 2026-12-01", LITERAL_KINDS, read_date, write_scaled};
+const struct field_type as_integer = {"integer", LITERAL_KINDS, read_integer, write_integer, NULL};
+const struct field_type as_decimal = {"decimal", LITERAL_KINDS, read_decimal, write_scaled, NULL};
+const struct field_type as_date = {"date", LITERAL_KINDS, read_date, write_scaled,
+				   .syntax = "YYYY-MM-DD"};
 
 /* ---- one of few ---- */
 
@@ -104,8 +105,8 @@ static struct node *write_choice(struct arena *a, const struct field_row *row, c
 	return NULL;
 }
 
-const struct field_type as_bool = {"true or false", LITERAL_KINDS, read_bool, write_bool};
-const struct field_type as_choice = {"a word", FIELD_TEXT_KINDS, read_choice, write_choice};
+const struct field_type as_bool = {"boolean", LITERAL_KINDS, read_bool, write_bool, NULL};
+const struct field_type as_choice = {"string", FIELD_TEXT_KINDS, read_choice, write_choice, NULL};
 
 /* ---- texts ---- */
 
@@ -134,9 +135,9 @@ static bool read_line(struct field_reader *r, const struct field_row *row, const
 {
 	for (size_t i = 0; i < node->text.n; i++)
 		if (iscntrl((unsigned char)node->text.p[i]))
-			return field_refuse(r, node, NULL,
-					    "it has a line end or another control character; "
-					    "leave that out");
+			return field_refuse(
+				r, node, NULL,
+				"contains a line break or another control character; remove it");
 	return read_text(r, row, node, member);
 }
 
@@ -158,11 +159,11 @@ static bool read_name(struct field_reader *r, const struct field_row *row, const
 	       str_only(node->text, "abcdefghijklmnopqrstuvwxyz0123456789_-");
 }
 
-const struct field_type as_text = {"a text", FIELD_TEXT_KINDS, read_text, field_write_text};
-const struct field_type as_line = {"a text", FIELD_TEXT_KINDS, read_line, field_write_text};
-const struct field_type as_string = {"a text", FIELD_TEXT_KINDS, read_string, NULL};
-const struct field_type as_name = {"a name of a-z 0-9 - _", FIELD_TEXT_KINDS, read_name,
-				   field_write_text};
+const struct field_type as_text = {"string", FIELD_TEXT_KINDS, read_text, field_write_text, NULL};
+const struct field_type as_line = {"string", FIELD_TEXT_KINDS, read_line, field_write_text, NULL};
+const struct field_type as_string = {"string", FIELD_TEXT_KINDS, read_string, NULL, NULL};
+const struct field_type as_name = {"name", FIELD_TEXT_KINDS, read_name, field_write_text,
+				   .syntax = "characters a-z 0-9 _ -"};
 
 /* ---- regular expressions ---- */
 
@@ -183,8 +184,8 @@ static struct node *write_pattern(struct arena *a, const struct field_row *row, 
 	return field_write_text(a, row, &((const struct regex *)member)->pattern);
 }
 
-const struct field_type as_pattern = {"a regular expression", FIELD_TEXT_KINDS, read_pattern,
-				      write_pattern};
+const struct field_type as_pattern = {"regular expression", FIELD_TEXT_KINDS, read_pattern,
+				      write_pattern, NULL};
 
 /* ---- maps ---- */
 
@@ -208,5 +209,5 @@ static bool read_node(struct field_reader *r, const struct field_row *row, const
 	return true;
 }
 
-const struct field_type as_map = {"a map", NODE_MAP, read_map, field_write_map};
-const struct field_type as_node = {"a value", ALL_KINDS, read_node, NULL};
+const struct field_type as_map = {"map", NODE_MAP, read_map, field_write_map, NULL};
+const struct field_type as_node = {"value", ALL_KINDS, read_node, NULL, NULL};

@@ -70,8 +70,8 @@ static const struct {
 	{"expected ':'", "write KEY: VALUE", true},
 	{"'-' indicator", "indent it like the other items of the list that begins", true},
 	{"expected key", "quote the whole value, or indent it like the keys that begin", true},
-	{"mapping values", "quote a text that has \": \" in it, or indent the key like the others",
-	 false},
+	{"mapping values",
+	 "put a string that contains \": \" in quotes, or indent the key like the others", false},
 	{"cannot start any token", "quote a text that begins with this character", false},
 };
 

@@ -68,8 +68,8 @@ static struct node *write_type(struct arena *a, const struct field_row *row, con
 	return node_new(a, NODE_STRING, str_c((*(const struct check_type *const *)member)->name));
 }
 
-static const struct field_type as_type = {"a type from `draftmill help checks`", FIELD_TEXT_KINDS,
-					  read_type, write_type};
+static const struct field_type as_type = {"check type", FIELD_TEXT_KINDS, read_type, write_type,
+					  .syntax = "see `draftmill help checks`"};
 
 const struct field_row check_rows[] = {
 	{"name", &as_name, "Events and reports call the check by this name.",
@@ -115,7 +115,7 @@ static struct node *write_check(struct arena *a, const struct field_row *row, co
 	return field_write(a, check->type->arg, check->args, map) ? map : NULL;
 }
 
-const struct field_type as_check = {"a check", NODE_MAP, read_check, write_check};
+const struct field_type as_check = {"check", NODE_MAP, read_check, write_check, NULL};
 
 enum status check_read(struct arena *a, const struct json *spec, struct check *out, struct err *err)
 {

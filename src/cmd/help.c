@@ -44,7 +44,7 @@ static bool is_section(const struct field_row *row)
 	return row->is_named ? row->rows != NULL : row->type == &as_map && !row->item_bytes;
 }
 
-/* Returns the row's sentences, followed by what to give and by the default. */
+/* Returns the row's sentences, followed by its type and its default. */
 static const char *explain(struct arena *a, const struct field_row *row)
 {
 	struct buf text = BUF(PHRASE_BYTES_MAX), value = BUF(PHRASE_BYTES_MAX);
@@ -54,7 +54,8 @@ static const char *explain(struct arena *a, const struct field_row *row)
 	field_describe(row, &value);
 	buf_puts(&text, row->about);
 	if (!str_is(buf_view(&value), as_text.name))
-		buf_printf(&text, " Give %s.", value.p);
+		buf_printf(&text, row->choices && !row->item_bytes ? " Must be %s." : " Type: %s.",
+			   value.p);
 	buf_release(&value);
 	if (row->fallback)
 		buf_printf(&text, " Default: `%s`.", row->fallback);

@@ -159,10 +159,10 @@ static bool read_model(struct field_reader *r, const struct field_row *row, cons
 	return true;
 }
 
-static const struct field_type as_api = {"openai, gemini or anthropic", FIELD_TEXT_KINDS, read_api,
-					 write_api};
-static const struct field_type as_price = {"a map", NODE_MAP, read_price, field_write_map};
-const struct field_type as_model = {"a map", NODE_MAP, read_model, field_write_map};
+static const struct field_type as_api = {"string", FIELD_TEXT_KINDS, read_api, write_api,
+					 .syntax = "one of: openai, gemini, anthropic"};
+static const struct field_type as_price = {"map", NODE_MAP, read_price, field_write_map, NULL};
+const struct field_type as_model = {"map", NODE_MAP, read_model, field_write_map, NULL};
 
 struct str role_models_json(struct arena *a, const struct model model[N_ROLES])
 {

@@ -246,10 +246,10 @@ static bool read_arm(struct field_reader *r, const struct field_row *row, const 
 	return field_read_known(r, arm_rows, node, member);
 }
 
-static const struct field_type as_stakes_rule = {"a map", NODE_MAP, read_stakes_rule,
-						 field_write_map};
-static const struct field_type as_tool = {"a map", NODE_MAP, read_tool, field_write_map};
-static const struct field_type as_arm = {"a map", NODE_MAP, read_arm, NULL};
+static const struct field_type as_stakes_rule = {"map", NODE_MAP, read_stakes_rule, field_write_map,
+						 NULL};
+static const struct field_type as_tool = {"map", NODE_MAP, read_tool, field_write_map, NULL};
+static const struct field_type as_arm = {"map", NODE_MAP, read_arm, NULL, NULL};
 
 /* ---- the whole ---- */
 

@@ -67,8 +67,10 @@ static bool read_sample(struct field_reader *r, const struct field_row *row,
 	return true;
 }
 
-static const struct field_type as_response = {"`ROLE: text`", NODE_MAP, read_response, NULL};
-static const struct field_type as_sample = {"a map, as `- id: ...`", NODE_MAP, read_sample, NULL};
+static const struct field_type as_response = {"map", NODE_MAP, read_response, NULL,
+					      .syntax = "`ROLE: text`"};
+static const struct field_type as_sample = {"map", NODE_MAP, read_sample, NULL,
+					    .syntax = "such as `- id: ...`"};
 
 struct samples {
 	struct sample *item;

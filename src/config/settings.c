@@ -393,7 +393,7 @@ static void check_topics(struct field_reader *r, const struct settings *s, const
 		while (same < n_topic && strcmp(topic[i].name, topic[same].name) != 0)
 			same++;
 		if (same < s->n_job_topic)
-			why = "is there twice; name it once";
+			why = "is listed twice; remove one";
 		else if (same == n_topic - 1)
 			why = "is the topic of decisions; leave it out";
 		if (same < n_topic)
@@ -417,7 +417,7 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 	if (!root)
 		return false;
 	if (root->kind != NODE_MAP)
-		return field_refuse(&r, root, NULL, "give keys, as `kafka:`");
+		return field_refuse(&r, root, NULL, "expected a map with keys such as `kafka:`");
 	read_environment(&r, root);
 	for (int i = 0; i < n_flag; i++)
 		set_key(&r, root, str_c(flag[i].key), flag[i].value,

@@ -107,10 +107,10 @@ static bool read_address(struct field_reader *r, const struct field_row *row,
 	       web_check(node->text.p, &(struct err){""}) == ST_OK;
 }
 
-const struct field_type as_path = {"a path", NODE_WORD, read_path, NULL};
-const struct field_type as_url = {"a URL", NODE_WORD, read_url, NULL};
-const struct field_type as_address = {"IP:PORT, as 127.0.0.1:9464 or [::1]:9464", NODE_WORD,
-				      read_address, NULL};
+const struct field_type as_path = {"path", NODE_WORD, read_path, NULL, NULL};
+const struct field_type as_url = {"URL", NODE_WORD, read_url, NULL, NULL};
+const struct field_type as_address = {"address", NODE_WORD, read_address, NULL,
+				      .syntax = "IP:PORT, such as 127.0.0.1:9464 or [::1]:9464"};
 
 /* ---- what may hold a secret ---- */
 
@@ -185,11 +185,11 @@ static bool read_kafka_option(struct field_reader *r, const struct field_row *ro
 	return field_refuse(r, node, NULL, "%s", why);
 }
 
-const struct field_type as_conninfo = {"a text", NODE_WORD, read_conninfo, NULL};
+const struct field_type as_conninfo = {"string", NODE_WORD, read_conninfo, NULL, NULL};
 const struct field_type as_key_source = {
-	"env:VARIABLE, file:PATH, or a command as [PROGRAM, ARGUMENT, ..]", NODE_WORD | NODE_LIST,
-	read_key_source, NULL};
-const struct field_type as_kafka_option = {"a text", NODE_WORD, read_kafka_option, NULL};
+	"secret source", NODE_WORD | NODE_LIST, read_key_source, NULL,
+	.syntax = "env:VARIABLE, file:PATH or [PROGRAM, ARGUMENT, ...]"};
+const struct field_type as_kafka_option = {"string", NODE_WORD, read_kafka_option, NULL, NULL};
 
 /* ---- providers and models ---- */
 
@@ -198,9 +198,10 @@ static bool read_name(struct field_reader *r, const struct node *node, struct st
 {
 	*name = arena_str(r->a, node->key);
 	if (name->n == 0 || name->n > NAME_BYTES_MAX || !str_only(*name, LOWER_CASE_AND_DIGITS "-"))
-		return field_refuse(r, node, NULL,
-				    "this name does not fit; give 1 to %d characters of a-z 0-9 -",
-				    NAME_BYTES_MAX);
+		return field_refuse(
+			r, node, NULL,
+			"this name is not valid; expected 1 to %d characters of a-z 0-9 -",
+			NAME_BYTES_MAX);
 	return true;
 }
 
@@ -245,5 +246,5 @@ static bool read_named_model(struct field_reader *r, const struct field_row *row
 	return llm_api_check(model, &err) == ST_OK || refuse_key(r, node, &err);
 }
 
-const struct field_type as_provider = {"a map", NODE_MAP, read_provider, NULL};
-const struct field_type as_named_model = {"a map", NODE_MAP, read_named_model, NULL};
+const struct field_type as_provider = {"map", NODE_MAP, read_provider, NULL, NULL};
+const struct field_type as_named_model = {"map", NODE_MAP, read_named_model, NULL, NULL};

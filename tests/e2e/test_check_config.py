@@ -168,7 +168,7 @@ def test_the_price_of_a_call_is_told(stack):
     (["check"], 64, "did you mean `draftmill check config`"),
     (["migrate", "--config"], 64, "--config: a value is missing"),
     (["migrate", "now"], 64, "give no operands"),
-    (["migrate", "--worker.max_in_flight=many"], 78, 'flag --worker.max_in_flight: worker.max_in_flight: "many" does not fit; give an integer'),
+    (["migrate", "--worker.max_in_flight=many"], 78, 'flag --worker.max_in_flight: worker.max_in_flight: "many" is not valid; expected integer'),
     (["migrate", "--database.conninfo=host=/nowhere"], 69, "no connection to PostgreSQL"),
 ])
 def test_exit_statuses(stack, words, status, said):

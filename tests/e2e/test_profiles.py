@@ -114,11 +114,11 @@ def test_another_citation_and_other_stakes_are_named(run, edit, old, new, words)
 
 @pytest.mark.parametrize("file, old, new, words", [
     ("expected.yaml", "outcome: passed", "outcome: direct", "outcome: that of no_issues is passed"),
-    ("expected.yaml", "stop_reason: no_issues", "stop_reason: fine", 'stop_reason: "fine" does not fit; give '),
+    ("expected.yaml", "stop_reason: no_issues", "stop_reason: fine", 'stop_reason: "fine" is not valid; expected '),
     ("expected.yaml", "  score: 92\n", "  points: 92\n", "points: unknown"),
-    ("expected.yaml", "score: 92", "score: 920", 'score: "920" does not fit; give an integer from 0 to 100'),
+    ("expected.yaml", "score: 92", "score: 920", 'score: "920" is not valid; expected integer (0 to 100)'),
     ("expected.yaml", "    - critic: ", "    - judge: ", "responses[1].judge: unknown"),
-    ("expected.yaml", "- id: en-wrong-date", "- id: en-new", '"en-new" is there twice'),
+    ("expected.yaml", "- id: en-wrong-date", "- id: en-new", '"en-new" is listed twice'),
     ("expected.yaml", "- id: en-new", "- id: en-old", 'expects nothing of the job "en-new"'),
     ("jobs.jsonl", '"id": "en-short"', '"id": "en-new"', 'the id "en-new" is another job\'s'),
     ("jobs.jsonl", '"language": "en"', '"language": 7', "jobs.jsonl:1: "),

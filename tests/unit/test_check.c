@@ -23,20 +23,20 @@ static void a_check_is_hard_and_of_severity_4_unless_it_says_otherwise(void **st
 
 static void common_keys_are_read_strictly(void **state)
 {
-	assert_refused("[]", "an empty list does not fit; give a check");
+	assert_refused("[]", "an empty list is not valid; expected check");
 	assert_refused("{\"type\": \"json\"}",
-		       "name: missing; give a name of a-z 0-9 - _, at most 40 bytes");
+		       "name: missing; expected name (characters a-z 0-9 _ -, up to 40 bytes)");
 	assert_refused(
 		"{\"name\": \"No Spaces\", \"type\": \"json\"}",
-		"name: \"No Spaces\" does not fit; give a name of a-z 0-9 - _, at most 40 bytes");
+		"name: \"No Spaces\" is not valid; expected name (characters a-z 0-9 _ -, up to 40 bytes)");
 	assert_refused("{\"name\": \"c\"}",
-		       "type: missing; give a type from `draftmill help checks`");
+		       "type: missing; expected check type (see `draftmill help checks`)");
 	assert_refused("{\"name\": \"c\", \"type\": \"json\", \"severity\": 6}",
-		       "severity: 6 does not fit; give an integer from 1 to 5");
+		       "severity: 6 is not valid; expected integer (1 to 5)");
 	assert_refused("{\"name\": \"c\", \"type\": \"json\", \"severity\": 4.5}",
-		       "severity: 4.5 does not fit; give an integer from 1 to 5");
+		       "severity: 4.5 is not valid; expected integer (1 to 5)");
 	assert_refused("{\"name\": \"c\", \"type\": \"json\", \"hard\": 1}",
-		       "hard: 1 does not fit; give true or false");
+		       "hard: 1 is not valid; expected boolean");
 }
 
 static void a_name_has_at_most_40_characters(void **state)
@@ -50,7 +50,7 @@ static void a_name_has_at_most_40_characters(void **state)
 			 ST_OK);
 	assert_refused(
 		"{\"name\": \"a234567890b234567890c234567890d2345678901\", \"type\": \"json\"}",
-		"name: \"a234567890b234567890c234567890d2345678901\" does not fit; give a name of a-z 0-9 - _, at most 40 bytes");
+		"name: \"a234567890b234567890c234567890d2345678901\" is not valid; expected name (characters a-z 0-9 _ -, up to 40 bytes)");
 }
 
 static void a_mistyped_type_gets_a_suggestion(void **state)
@@ -59,8 +59,9 @@ static void a_mistyped_type_gets_a_suggestion(void **state)
 		       "type: \"character\" is unknown; did you mean characters");
 	assert_refused("{\"name\": \"c\", \"type\": \"must-include\"}",
 		       "type: \"must-include\" is unknown; did you mean must_include");
-	assert_refused("{\"name\": \"c\", \"type\": \"zzz\"}",
-		       "type: \"zzz\" does not fit; give a type from `draftmill help checks`");
+	assert_refused(
+		"{\"name\": \"c\", \"type\": \"zzz\"}",
+		"type: \"zzz\" is not valid; expected check type (see `draftmill help checks`)");
 }
 
 static void an_unknown_key_is_refused_with_those_allowed(void **state)
@@ -69,7 +70,7 @@ static void an_unknown_key_is_refused_with_those_allowed(void **state)
 		       "mni: unknown; did you mean min");
 	/* This key belongs to another type. */
 	assert_refused("{\"name\": \"c\", \"type\": \"json\", \"pattern\": \"x\"}",
-		       "pattern: unknown; leave it out");
+		       "pattern: unknown key; remove it");
 }
 
 static void the_table_of_types_ends(void **state)
@@ -130,9 +131,9 @@ static void length_needs_sensible_bounds(void **state)
 	assert_refused("{\"name\": \"c\", \"type\": \"words\", \"min\": 3, \"max\": 2}",
 		       "min: it is over max; lower it");
 	assert_refused("{\"name\": \"c\", \"type\": \"words\", \"max\": \"3\"}",
-		       "max: \"3\" does not fit; give an integer from 0 to 1000000");
+		       "max: \"3\" is not valid; expected integer (0 to 1000000)");
 	assert_refused("{\"name\": \"c\", \"type\": \"words\", \"min\": -1}",
-		       "min: -1 does not fit; give an integer from 0 to 1000000");
+		       "min: -1 is not valid; expected integer (0 to 1000000)");
 }
 
 static void length_is_phrased_by_its_bounds(void **state)
@@ -221,14 +222,13 @@ static void terms_are_lists_of_visible_strings(void **state)
 	assert_refused("{\"name\": \"c\", \"type\": \"must_include\"}",
 		       "give values, variables or both");
 	assert_refused("{\"name\": \"c\", \"type\": \"must_include\", \"values\": \"A\"}",
-		       "values: \"A\" does not fit; give a list of 1 or more items, each a text");
+		       "values: \"A\" is not valid; expected list of strings (not empty)");
 	assert_refused("{\"name\": \"c\", \"type\": \"forbidden\"}",
 		       "give terms, variables or both");
-	assert_refused(
-		"{\"name\": \"c\", \"type\": \"forbidden\", \"terms\": []}",
-		"terms: an empty list does not fit; give a list of 1 or more items, each a text");
+	assert_refused("{\"name\": \"c\", \"type\": \"forbidden\", \"terms\": []}",
+		       "terms: an empty list is not valid; expected list of strings (not empty)");
 	assert_refused("{\"name\": \"c\", \"type\": \"forbidden\", \"terms\": [\"a\", 1]}",
-		       "terms[1]: 1 does not fit; give a text");
+		       "terms[1]: 1 is not valid; expected string");
 	assert_refused("{\"name\": \"c\", \"type\": \"forbidden\", \"terms\": [\"\\u200B\"]}",
 		       "terms[0]: it has no visible character; leave it out");
 }
@@ -359,12 +359,12 @@ static void a_pattern_is_compiled_when_read(void **state)
 	assert_refused("{\"name\": \"c\", \"type\": \"regex\", \"pattern\": \"ab(\"}",
 		       "pattern: missing closing parenthesis, at byte 3");
 	assert_refused("{\"name\": \"c\", \"type\": \"regex\"}",
-		       "pattern: missing; give a regular expression, at most 4096 bytes");
+		       "pattern: missing; expected regular expression (up to 4096 bytes)");
 	assert_refused("{\"name\": \"c\", \"type\": \"regex\", \"pattern\": \"a\", \"match\": 1}",
-		       "match: 1 does not fit; give true or false");
+		       "match: 1 is not valid; expected boolean");
 	assert_refused(
 		"{\"name\": \"c\", \"type\": \"regex\", \"pattern\": \"a\", \"describe\": \"\"}",
-		"describe: an empty value does not fit; give a text, at most 1000 bytes");
+		"describe: an empty value is not valid; expected string (up to 1000 bytes)");
 }
 
 /* ---- json ---- */
@@ -404,7 +404,7 @@ static void a_message_cuts_a_name_between_characters(void **state)
 {
 	assert_refused(
 		"{\"name\": \"c\", \"type\": \"ああああああああああああああ\"}",
-		"type: \"ああああああああああああああ\" does not fit; give a type from `draftmill help checks`");
+		"type: \"ああああああああああああああ\" is not valid; expected check type (see `draftmill help checks`)");
 }
 
 int main(void)

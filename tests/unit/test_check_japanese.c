@@ -168,7 +168,7 @@ static void register_is_phrased(void **state)
 	assert_phrase(POLITE, "Japanese sentences must be in polite style (です・ます).",
 		      "敬体(です・ます)で書くこと。");
 	assert_refused("{\"name\": \"c\", \"type\": \"register\", \"style\": \"formal\"}",
-		       "style: \"formal\" does not fit; give either, polite or plain");
+		       "style: \"formal\" is not valid; expected one of: either, polite, plain");
 }
 
 /* ---- glyphs ---- */
@@ -304,7 +304,7 @@ static void glyphs_are_phrased(void **state)
 		"other foreign characters.",
 		"日本語で使わない文字(簡体字やハングルなど)を使わないこと。");
 	assert_refused("{\"name\": \"c\", \"type\": \"glyphs\", \"language\": \"fr\"}",
-		       "language: \"fr\" does not fit; give en or ja");
+		       "language: \"fr\" is not valid; expected one of: en, ja");
 }
 
 int main(void)

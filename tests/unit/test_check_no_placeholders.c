@@ -117,9 +117,8 @@ static void allowed_placeholders_pass(void **state)
 	assert_check_fails(NO_PLACEHOLDERS ", \"allow\": [\"{{coupon}}\", \"TBD\"]",
 			   "{{coupon}} TBD {{name}} TBA", "left over: \"{{name}}\", \"TBA\"",
 			   "{{name}}");
-	assert_refused(
-		"{\"name\": \"c\", \"type\": \"no_placeholders\", \"allow\": []}",
-		"allow: an empty list does not fit; give a list of 1 or more items, each a text");
+	assert_refused("{\"name\": \"c\", \"type\": \"no_placeholders\", \"allow\": []}",
+		       "allow: an empty list is not valid; expected list of strings (not empty)");
 	assert_phrase(NO_PLACEHOLDERS, "Do not leave placeholders such as {{name}}, [NAME] or TBD.",
 		      "{{name}}、[NAME]、〇〇様、TBDのような未記入の箇所を残さないこと。");
 }

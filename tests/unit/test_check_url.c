@@ -156,7 +156,7 @@ static void a_listed_host_must_be_a_host_name(void **state)
 				       .p,
 			       "hosts[0]: it is no host; give one as example.com");
 	assert_refused("{\"name\": \"c\", \"type\": \"urls\", \"hosts\": [\"\"]}",
-		       "hosts[0]: an empty value does not fit; give a text");
+		       "hosts[0]: an empty value is not valid; expected string");
 	assert_phrase("\"type\": \"urls\", \"hosts\": [\"A.example\", \"b.example\"]",
 		      "URLs must point to these hosts or their subdomains: \"a.example\", "
 		      "\"b.example\".",

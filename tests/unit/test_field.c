@@ -127,25 +127,25 @@ static void the_stored_form_is_read_back_exactly(void **state)
 static void an_error_names_the_place_and_the_fix(void **state)
 {
 	static const char *const cases[][2] = {
-		{"staff: 100",
-		 "staff: \"100\" does not fit; give an integer from 1 to 99 (people)"},
-		{"price: 0.001", "price: \"0.001\" does not fit; give a decimal from 0.01 to 2"},
+		{"staff: 100", "staff: \"100\" is not valid; expected integer (1 to 99 people)"},
+		{"price: 0.001", "price: \"0.001\" is not valid; expected decimal (0.01 to 2)"},
 		{"opened: 2026-02-30",
-		 "opened: \"2026-02-30\" does not fit; give a date, as 2026-12-01"},
-		{"open: yes", "open: \"yes\" does not fit; give true or false"},
-		{"size:", "size: an empty value does not fit; give small or large"},
-		{"tags: [a, a]", "tags[1]: \"a\" is there twice; name it once"},
+		 "opened: \"2026-02-30\" is not valid; expected date (YYYY-MM-DD)"},
+		{"open: yes", "open: \"yes\" is not valid; expected boolean"},
+		{"size:", "size: an empty value is not valid; expected one of: small, large"},
+		{"tags: [a, a]", "tags[1]: \"a\" is listed twice; remove one"},
 		{"tags: [a, b, c]",
-		 "tags: this list does not fit; give a list of at most 2 items, each a text"},
-		{"store: secret", "store: a single value does not fit; give a map"},
+		 "tags: this list is not valid; expected list of strings (up to 2 items)"},
+		{"store: secret", "store: a single value is not valid; expected map"},
 		{"store: {shelfes: 1}", "store.shelfes: unknown; did you mean shelves"},
-		{"zzz: 1", "zzz: unknown; leave it out"},
+		{"zzz: 1", "zzz: unknown key; remove it"},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
 		assert_error(arena_printf(a, "name: x\n%s", cases[i][0]).p, false,
 			     arena_printf(a, "f:2: %s", cases[i][1]).p);
-	assert_error("", false, "f:1: name: missing; give a name of a-z 0-9 - _, at most 5 bytes");
+	assert_error("", false,
+		     "f:1: name: missing; expected name (characters a-z 0-9 _ -, up to 5 bytes)");
 	assert_false(read_shop("{name: toolong, staff: 0, zzz: 1}", false));
 	assert_int_equal(errors.n, 3);
 }
@@ -153,18 +153,19 @@ static void an_error_names_the_place_and_the_fix(void **state)
 static void json_keeps_its_types_and_the_stored_form_its_keys(void **state)
 {
 	assert_error("{\"name\":\"x\",\"open\":\"true\"}", true,
-		     "open: \"true\" does not fit; give true or false");
-	assert_error("{\"name\":\"x\",\"tags\":[1]}", true, "tags[0]: 1 does not fit; give a text");
-	assert_error("{\"name\":\"x\",\"note\":\"y\"}", true, "note: unknown; leave it out");
+		     "open: \"true\" is not valid; expected boolean");
+	assert_error("{\"name\":\"x\",\"tags\":[1]}", true,
+		     "tags[0]: 1 is not valid; expected string");
+	assert_error("{\"name\":\"x\",\"note\":\"y\"}", true, "note: unknown key; remove it");
 	assert_error("{\"name\":\"x\",\"opened\":-1}", true,
-		     "opened: -1 does not fit; give a date, as 2026-12-01");
+		     "opened: -1 is not valid; expected date (YYYY-MM-DD)");
 }
 
 /* A job chooses the keys of its own checks. */
 static void a_long_key_does_not_push_the_fix_out_of_the_message(void **state)
 {
 	assert_error(arena_printf(a, "{\"name\":\"x\",\"%01000d\":1}", 0).p, true,
-		     arena_printf(a, "%064d...: unknown; leave it out", 0).p);
+		     arena_printf(a, "%064d...: unknown key; remove it", 0).p);
 }
 
 int main(void)

@@ -293,7 +293,7 @@ static void the_envelope_gives_what_the_body_lacks(void **state)
 	assert_str(f->job.id, "a");
 	assert_str(f->job.source, "");
 	assert_int_equal(read_with(f, "{}", header, 3), DEAD_missing_field);
-	assert_true(str_starts(str_c(f->err.text), "profile: missing; give "));
+	assert_true(str_starts(str_c(f->err.text), "profile: missing; expected "));
 	assert_int_equal(read_with(f, "{\"profile\":\"p\"}", only_source, 1), DEAD_missing_field);
 	assert_int_equal(read_with(f, "{\"profile\":\"p\"}", empty, 1), DEAD_out_of_range);
 }

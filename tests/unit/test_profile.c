@@ -206,30 +206,30 @@ static void an_error_names_its_path_and_fix(void **state)
 		const char *from, *to, *error;
 	} cases[] = {
 		{"\"version\":1", "\"version\":2",
-		 "version: 2 does not fit; give an integer from 1 to 1"},
+		 "version: 2 is not valid; expected integer (1 to 1)"},
 		{"\"stakes\":\"low\"", "\"stakes\":\"mid\"",
-		 "stakes: \"mid\" does not fit; give low, normal or high"},
-		{"\"categories\":[\"fact\",\"tone\"],", "", "categories: missing; give a list"},
+		 "stakes: \"mid\" is not valid; expected one of: low, normal, high"},
+		{"\"categories\":[\"fact\",\"tone\"],", "", "categories: missing; expected list"},
 		{"\"score_max\":100", "\"score_max\":50",
-		 "score_max: 50 does not fit; give 10 or 100"},
+		 "score_max: 50 is not valid; expected one of: 10, 100"},
 		{"\"version\":1", "\"version\":1,\"zebra\":1", "zebra: unknown"},
 		{"\"name\":\"customer-email\"", "\"name\":\"a b\"", "name: "},
 		{"\"mode\":\"critic_refiner\"", "\"mode\":\"reflex\"", "mode: "},
 		{"\"gate_permille\":900", "\"gate_permille\":1001", "gate_permille: "},
 		{",\"version\":1", "", "version: missing"},
 		{"\"iterations\":2", "\"iterations\":6",
-		 "limits.iterations: 6 does not fit; give an integer from 1 to 5"},
+		 "limits.iterations: 6 is not valid; expected integer (1 to 5)"},
 		{"\"tokens\":50000", "\"tokens\":0", "limits.tokens: "},
 		{"\"micro_usd\":200000", "\"micro_usd\":null",
-		 "limits.micro_usd: missing; give an integer from 1 to "},
+		 "limits.micro_usd: missing; expected integer (1 to "},
 		{"\"tokens\":50000", "\"tokens\":50000,\"usd\":1", "limits.usd: unknown"},
 		{"\"fact\",", "\"\",", "categories[0]: "},
 		{"[\"fact\",\"tone\"]", "[]",
-		 "categories: an empty list does not fit; give a list of 1 or more"},
+		 "categories: an empty list is not valid; expected list of strings (not empty"},
 		{"[\"Be kind.\"]", "[7]", "constraints[0]: "},
 		{"\"type\":\"words\"", "\"type\":\"sords\"", "checks[0].type: "},
 		{"{\"max\":9,", "{\"max\":9,\"name\":\"length\",\"type\":\"words\"},{\"max\":9,",
-		 "checks[1]: \"length\" is there twice"},
+		 "checks[1]: \"length\" is listed twice"},
 		{"\"critic\":800", "\"critic\":0", "max_output_tokens.critic: "},
 		{"\"models\":{\"critic\":" MODEL("c-1", "cheap"), "\"models\":{\"critic\":null",
 		 "models.critic: "},
@@ -289,7 +289,7 @@ static void only_a_critic_that_sees_sources_cites_them(void **state)
 
 	assert_false(read_good(*state, STR_OF(whole))->cite_sources);
 	refused(*state, plain, "\"cite_sources\":1,\"constraints\":[]",
-		"cite_sources: 1 does not fit; give true or false");
+		"cite_sources: 1 is not valid; expected boolean");
 	assert_null(profile_read(*state, text, &errors));
 	assert_int_equal(errors.n, N_LANGUAGES);
 	assert_true(
@@ -313,7 +313,7 @@ static void checks_are_a_hundred_at_most(void **state)
 	(void)read_good(*state, with(*state, "{\"max\":9,", checks.p));
 	buf_puts(&checks, "\"name\":\"c\",\"type\":\"words\"},{\"max\":9,");
 	refused(*state, "{\"max\":9,", checks.p,
-		"checks: this list does not fit; give a list of at most 100 items");
+		"checks: this list is not valid; expected list of checks (up to 100 items");
 	buf_release(&checks);
 }
 

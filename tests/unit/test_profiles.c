@@ -179,7 +179,7 @@ static void a_role_may_have_another_prompt(void **state)
 	assert_true(str_starts(p->prompt[LANG_EN][ROLE_GENERATOR], "You are the generator"));
 	profiles_free(profiles);
 	assert_error("prompts:\n  critic: ../critic\n", 9,
-		     "prompts.critic: \"../critic\" does not fit; give a name");
+		     "prompts.critic: \"../critic\" is not valid; expected name");
 	assert_error("prompts:\n  critc: critic\n", 9,
 		     "prompts.critc: unknown; did you mean critic");
 	write_note("prompts:\n  critic: no-such\n");
@@ -294,9 +294,9 @@ static void errors_have_file_line_and_fix(void **state)
 	assert_error("mode: fast\n", 8, "mode: ");
 	assert_error("stakes: normal\npass_score: high\n", 9, "pass_score: ");
 	assert_error("constraints: Be kind.\n", 8,
-		     "constraints: \"Be kind.\" does not fit; give a list");
+		     "constraints: \"Be kind.\" is not valid; expected list");
 	assert_error("stakes: [high]\n", 8,
-		     "stakes: this list does not fit; give low, normal or high\n");
+		     "stakes: this list is not valid; expected one of: low, normal, high\n");
 	assert_error("checks:\n"
 		     "  - name: short\n"
 		     "    type: words\n"
@@ -342,7 +342,8 @@ static void a_profile_is_a_map(void **state)
 	fputs("- name: note\n", f);
 	assert_int_equal(fclose(f), 0);
 	assert_int_equal(count_errors(), 1);
-	assert_non_null(strstr(errors, "/note.yaml:1: give keys, as `models:`\n"));
+	assert_non_null(
+		strstr(errors, "/note.yaml:1: expected a map with keys such as `models:`\n"));
 }
 
 static void models_must_exist_and_the_critic_be_another(void **state)
@@ -534,19 +535,20 @@ static void a_job_has_the_arm_of_its_id_each_time(void **state)
 static void errors_of_arms_have_line_and_fix(void **state)
 {
 	assert_error("arms: {a: 50}\n", 8,
-		     "arms: this map does not fit; give a list of 2 to 8 items");
+		     "arms: this map is not valid; expected list of maps (2 to 8 items");
 	assert_error("arms:\n  - {name: a, share: 1}\n", 8,
-		     "arms: this list does not fit; give a list of 2 to 8");
+		     "arms: this list is not valid; expected list of maps (2 to 8 items");
 	assert_error("arms:\n  - {name: a, share: 1}\n  - b\n", 10,
-		     "arms[1]: a single value does not fit; give a map");
+		     "arms[1]: a single value is not valid; expected map");
 	assert_error("arms:\n  - {name: a, share: 0}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
-		     "arms[0].share: \"0\" does not fit; give an integer from 1 to 1000000\n");
+		     "arms[0].share: \"0\" is not valid; expected integer (1 to 1000000)\n");
 	assert_error("arms:\n  - {name: a}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
-		     "arms[0].share: missing; give an integer");
-	assert_error("arms:\n  - {share: 1}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
-		     "arms[0].name: missing; give a name of a-z 0-9 - _, at most 40 bytes\n");
+		     "arms[0].share: missing; expected integer");
+	assert_error(
+		"arms:\n  - {share: 1}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
+		"arms[0].name: missing; expected name (characters a-z 0-9 _ -, up to 40 bytes)\n");
 	assert_error("arms:\n  - {name: a, share: 1}\n  - {name: a, share: 1, pass_score: 1}\n", 10,
-		     "arms[1]: \"a\" is there twice; name it once\n");
+		     "arms[1]: \"a\" is listed twice; remove one\n");
 	assert_error("arms:\n  - {name: a, share: 1}\n  - {name: b, share: 1}\n", 10,
 		     "arms[1]: it says the same as arm \"a\"; let it differ, or leave it out\n");
 	assert_error(ARMS ", pass_scor: 3}\n", 10,

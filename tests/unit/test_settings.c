@@ -215,7 +215,7 @@ static void a_topic_has_one_use(void **state)
 	assert_int_equal(read_text_with("", &twice, 1), 1);
 	assert_string_equal(
 		errors,
-		"flag --kafka.job_topics: kafka.job_topics: draftmill.jobs is there twice; name it once\n");
+		"flag --kafka.job_topics: kafka.job_topics: draftmill.jobs is listed twice; remove one\n");
 }
 
 static void a_topic_has_a_name_that_kafka_takes(void **state)
@@ -230,7 +230,7 @@ static void a_topic_has_a_name_that_kafka_takes(void **state)
 static void a_key_without_its_indent_is_sent_to_its_section(void **state)
 {
 	assert_error("spend:\ndaily_cap_usd: 5\n", 2,
-		     "daily_cap_usd: unknown here; indent it below `spend:`");
+		     "daily_cap_usd: unknown key here; indent it under `spend:`");
 }
 
 static void the_judge_is_one_of_the_models(void **state)
@@ -281,10 +281,10 @@ static void an_empty_address_is_refused(void **state)
 	assert_int_equal(read_text(""), 1);
 	assert_string_equal(errors,
 			    "environment variable DRAFTMILL_KAFKA_BROKERS: kafka.brokers: an "
-			    "empty value does not fit; give a text\n");
+			    "empty value is not valid; expected string\n");
 	unsetenv("DRAFTMILL_KAFKA_BROKERS");
 	assert_error("kafka:\n  group: \"\"\n", 2,
-		     "kafka.group: an empty value does not fit; give a text");
+		     "kafka.group: an empty value is not valid; expected string");
 }
 
 static void unknown_keys_come_with_place_and_suggestion(void **state)
@@ -311,22 +311,21 @@ static void values_of_a_wrong_type_are_shown(void **state)
 {
 	assert_error(
 		"worker:\n  max_in_flight: many\n", 2,
-		"worker.max_in_flight: \"many\" does not fit; give an integer from 1 to 8000 (jobs)");
-	assert_error(
-		"worker:\n  max_in_flight: 0\n", 2,
-		"worker.max_in_flight: \"0\" does not fit; give an integer from 1 to 8000 (jobs)");
+		"worker.max_in_flight: \"many\" is not valid; expected integer (1 to 8000 jobs)");
+	assert_error("worker:\n  max_in_flight: 0\n", 2,
+		     "worker.max_in_flight: \"0\" is not valid; expected integer (1 to 8000 jobs)");
 	assert_error("log:\n  level: loud\n", 2,
-		     "log.level: \"loud\" does not fit; give debug, info, warn or error");
+		     "log.level: \"loud\" is not valid; expected one of: debug, info, warn, error");
 	assert_error("kafka:\n  brokers: [a, b]\n", 2,
-		     "kafka.brokers: this list does not fit; give a text");
+		     "kafka.brokers: this list is not valid; expected string");
 	assert_error(
 		"worker:\n  lease_timeout_ms:\n", 2,
-		"worker.lease_timeout_ms: an empty value does not fit; give an integer from 1000 to 600000 (ms)");
-	assert_error("kafka: here\n", 1, "kafka: a single value does not fit; give a map");
-	assert_error("- a\n", 1, "give keys, as `kafka:`");
+		"worker.lease_timeout_ms: an empty value is not valid; expected integer (1000 to 600000 ms)");
+	assert_error("kafka: here\n", 1, "kafka: a single value is not valid; expected map");
+	assert_error("- a\n", 1, "expected a map with keys such as `kafka:`");
 	assert_error(
 		"models:\n  gpt-5.4:\n    id: x\n", 2,
-		"models.gpt-5.4: this name does not fit; give 1 to 40 characters of a-z 0-9 -");
+		"models.gpt-5.4: this name is not valid; expected 1 to 40 characters of a-z 0-9 -");
 }
 
 static void the_web_address_is_an_ip_and_a_port_or_off(void **state)
@@ -347,13 +346,13 @@ static void the_web_address_is_an_ip_and_a_port_or_off(void **state)
 	}
 	assert_error(
 		"metrics:\n  listen: here\n", 2,
-		"metrics.listen: \"here\" does not fit; give IP:PORT, as 127.0.0.1:9464 or [::1]:9464");
+		"metrics.listen: \"here\" is not valid; expected address (IP:PORT, such as 127.0.0.1:9464 or [::1]:9464)");
 }
 
 static void credentials_in_a_url_are_refused_and_not_shown(void **state)
 {
 	assert_error("database: postgres://me:hunter2@x/y\n", 1,
-		     "database: a single value does not fit; give a map");
+		     "database: a single value is not valid; expected map");
 	assert_error(
 		"providers:\n  p:\n    base_url: https://me:hunter2@x.example/v1\n", 3,
 		"providers.p.base_url: a URL with a user in it is refused; let `key` say where the credential comes from");
@@ -463,17 +462,17 @@ static void implausible_prices_are_refused_with_their_unit(void **state)
 			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 0.0000025, output_usd_per_mtok: 1}\n"),
 		1);
 	assert_non_null(strstr(
-		errors, "models.m.prices[0].input_usd_per_mtok: \"0.0000025\" does not fit"));
+		errors, "models.m.prices[0].input_usd_per_mtok: \"0.0000025\" is not valid"));
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 0.000025, output_usd_per_mtok: 10001}\n"),
 		2);
-	assert_non_null(strstr(errors,
-			       "models.m.prices[0].input_usd_per_mtok: \"0.000025\" does not fit; "
-			       "give a decimal from 0.001 to 10000 (USD per million tokens)\n"));
-	assert_non_null(strstr(errors,
-			       "models.m.prices[0].output_usd_per_mtok: \"10001\" does not fit; "
-			       "give a decimal from 0.001 to 10000 (USD per million tokens)\n"));
+	assert_non_null(strstr(
+		errors,
+		"models.m.prices[0].input_usd_per_mtok: \"0.000025\" is not valid; expected decimal (0.001 to 10000 USD per million tokens)\n"));
+	assert_non_null(strstr(
+		errors,
+		"models.m.prices[0].output_usd_per_mtok: \"10001\" is not valid; expected decimal (0.001 to 10000 USD per million tokens)\n"));
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 1e3, output_usd_per_mtok: -1}\n"),
@@ -494,7 +493,7 @@ static void price_rows_are_whole_and_in_order(void **state)
 		read_prices(
 			"    - {valid_from: soon, input_usd_per_mtok: 1, output_usd_per_mtok: 1}\n"),
 		1);
-	assert_non_null(strstr(errors, "\"soon\" does not fit; give a date, as 2026-12-01"));
+	assert_non_null(strstr(errors, "\"soon\" is not valid; expected date (YYYY-MM-DD)"));
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: 2026-12-01, input_usd_per_mtokens: 1, output_usd_per_mtok: 1}\n"),

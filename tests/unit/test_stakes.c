@@ -53,7 +53,7 @@ static void a_name_may_have_200_bytes(void **state)
 	}
 	assert_string_equal(
 		errors.first.text,
-		"stakes_rules[0].variable: this text does not fit; give a text, at most 200 bytes");
+		"stakes_rules[0].variable: this string is not valid; expected string (up to 200 bytes)");
 }
 
 static void an_invalid_rule_is_named_with_its_fix(void **state)
@@ -61,26 +61,27 @@ static void an_invalid_rule_is_named_with_its_fix(void **state)
 	static const struct {
 		const char *rules, *error;
 	} cases[] = {
-		{"{}", "stakes_rules: this map does not fit; give a list of at most 20"},
+		{"{}",
+		 "stakes_rules: this map is not valid; expected list of maps (up to 20 items"},
 		{"[" RULE("\"one_of\":[\"a\"]") ",7]",
-		 "stakes_rules[1]: a single value does not fit; give a map"},
-		{"[" RULE("\"equal\":\"a\"") "]", "stakes_rules[0].equal: unknown; leave it out"},
+		 "stakes_rules[1]: a single value is not valid; expected map"},
+		{"[" RULE("\"equal\":\"a\"") "]", "stakes_rules[0].equal: unknown key; remove it"},
 		{"[{\"variable\":\"v\",\"stakes\":\"high\"}]",
-		 "stakes_rules[0].one_of: missing; give a list"},
+		 "stakes_rules[0].one_of: missing; expected list"},
 		{"[{\"variable\":\"\",\"stakes\":\"high\",\"one_of\":[\"a\"]}]",
-		 "stakes_rules[0].variable: an empty value does not fit; give a text"},
+		 "stakes_rules[0].variable: an empty value is not valid; expected string"},
 		{"[{\"variable\":\"v\",\"one_of\":[\"a\"]}]",
-		 "stakes_rules[0].stakes: missing; give low, normal or high"},
+		 "stakes_rules[0].stakes: missing; expected one of: low, normal, high"},
 		{"[" RULE("\"one_of\":[\" \"]") "]",
 		 "stakes_rules[0].one_of[0]: it has no visible character"},
 		{"[" RULE("\"one_of\":[\"\u200b\"]") "]",
 		 "stakes_rules[0].one_of[0]: it has no visible character"},
 		{"[" RULE("\"one_of\":\"a\"") "]",
-		 "stakes_rules[0].one_of: \"a\" does not fit; give a list of 1"},
+		 "stakes_rules[0].one_of: \"a\" is not valid; expected list of strings (not empty"},
 		{"[" RULE("\"one_of\":[]") "]",
-		 "stakes_rules[0].one_of: an empty list does not fit; give a list of 1"},
+		 "stakes_rules[0].one_of: an empty list is not valid; expected list of strings (not empty"},
 		{"[" RULE("\"one_of\":[\"a\",true]") "]",
-		 "stakes_rules[0].one_of[1]: true does not fit; give a text"},
+		 "stakes_rules[0].one_of[1]: true is not valid; expected string"},
 	};
 	struct diagnostics errors;
 	int n;

@@ -175,7 +175,7 @@ static void a_slip_comes_with_its_fix(void **state)
 	check_refused(*state, "a: \"\\d+\"\n", "into single quotes");
 	check_refused(*state, "a:\n  - b: 1\n   - b: 2\n", "the list that begins on line 2");
 	check_refused(*state, "a: \"Dear\" comes first\n", "quote the whole value");
-	check_refused(*state, "a: Note: be brief\n", "quote a text that has \": \" in it");
+	check_refused(*state, "a: Note: be brief\n", "put a string that contains \": \" in quotes");
 	check_refused(*state, "a: @home\n", "quote a text that begins with this character");
 	check_refused(*state, "a: \xFF\n", "save the file as UTF-8");
 }

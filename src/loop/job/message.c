@@ -279,8 +279,8 @@ static bool read_job_no(struct field_reader *r, const struct field_row *row,
 	       !str_starts(node->text, "0") && as_text.read(r, row, node, member);
 }
 
-const struct field_type as_job_no = {"a job number as a string, such as \"42\"", NODE_STRING,
-				     .read = read_job_no};
+const struct field_type as_job_no = {"string", NODE_STRING, .read = read_job_no,
+				     .syntax = "a job number, such as \"42\""};
 
 const struct record *record_copy(struct arena *a, const struct record *record)
 {

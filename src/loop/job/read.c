@@ -100,21 +100,22 @@ static bool read_issue(struct field_reader *r, const struct field_row *row, cons
 	return field_read(r, row->rows, node, issue);
 }
 
-static const struct field_type as_label = {"a string or an integer", NODE_STRING | NODE_LITERAL,
-					   .read = read_label};
-static const struct field_type as_id = {"a string or an integer", NODE_STRING | NODE_LITERAL,
-					.read = read_id};
-static const struct field_type as_version = {"64 hexadecimal digits", NODE_STRING,
-					     .read = read_version};
-static const struct field_type as_time = {"a time like 2026-11-30T12:00:00Z (RFC 3339)",
-					  NODE_STRING, .read = read_time};
-static const struct field_type as_variable = {"a string, a number, a boolean or null",
-					      NODE_STRING | NODE_LITERAL | NODE_NULL,
-					      .read = read_variable};
-static const struct field_type as_draft = {"a string, or a map with a string for each field",
-					   NODE_STRING | NODE_MAP | NODE_NULL, .read = read_draft};
-static const struct field_type as_issue = {"a string, or a map with a suggestion",
-					   NODE_STRING | NODE_MAP, .read = read_issue};
+static const struct field_type as_label = {"value", NODE_STRING | NODE_LITERAL, .read = read_label,
+					   .syntax = "string or integer"};
+static const struct field_type as_id = {"value", NODE_STRING | NODE_LITERAL, .read = read_id,
+					.syntax = "string or integer"};
+static const struct field_type as_version = {"string", NODE_STRING, .read = read_version,
+					     .syntax = "64 hexadecimal digits"};
+static const struct field_type as_time = {"timestamp", NODE_STRING, .read = read_time,
+					  .syntax = "RFC 3339, such as 2026-11-30T12:00:00Z"};
+static const struct field_type as_variable = {"scalar", NODE_STRING | NODE_LITERAL | NODE_NULL,
+					      .read = read_variable,
+					      .syntax = "string, number, boolean or null"};
+static const struct field_type as_draft = {
+	"draft", NODE_STRING | NODE_MAP | NODE_NULL, .read = read_draft,
+	.syntax = "a string, or a map with a string for each field"};
+static const struct field_type as_issue = {"issue", NODE_STRING | NODE_MAP, .read = read_issue,
+					   .syntax = "a string, or a map with a suggestion"};
 
 /* ---- the members ---- */
 

@@ -39,7 +39,7 @@ static bool read_uuid(struct field_reader *r, const struct field_row *row, const
 	return !*next && as_text.read(r, row, node, member);
 }
 
-static const struct field_type as_uuid = {"a UUID", NODE_STRING, .read = read_uuid};
+static const struct field_type as_uuid = {"UUID", NODE_STRING, .read = read_uuid};
 
 #define STRING(member) &as_text, MEMBER(struct decision_message, member), .may_be_empty = true
 
