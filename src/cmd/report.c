@@ -198,9 +198,11 @@ static const struct table {
 	} column[TABLE_COLUMNS];
 } tables[] = {
 	/* clang-format off */
-	{"Jobs by outcome", "outcomes", 1, {{"Outcome", "{outcome:-9}  {stop_reason}"}, {"Jobs", "{n,}"}}},
+	{"Jobs by outcome", "outcomes", 1,
+	 {{"Outcome", "{outcome:-9}  {stop_reason}"}, {"Jobs", "{n,}"}}},
 	{"Finished reviews", "reviews", 1, {{"Result", "{state}: {reason}"}, {"Reviews", "{n,}"}}},
-	{"Dead letters by reason", "dead_letters", 1, {{"Reason", "{reason}"}, {"Messages", "{n,}"}}},
+	{"Dead letters by reason", "dead_letters", 1,
+	 {{"Reason", "{reason}"}, {"Messages", "{n,}"}}},
 	{"Quality by profile", "profiles", 2,
 	 {{"Profile", "{profile} ({mode})"}, {"Jobs", "{n_jobs,}"},
 	  {"Failed checks before", "{n_before,}"}, {"After", "{n_after,}"}}},
@@ -354,7 +356,8 @@ void report_full_text(const struct json *report, struct terminal *term)
 /* $1 maps model names to their retirement dates, in Unix milliseconds. */
 static const char alerts_sql[] =
 	"select json_build_object("
-	" 'profiles', array(select to_json(p) from draftmill.v_quality_alert_period p order by profile),"
+	" 'profiles', array(select to_json(p) from draftmill.v_quality_alert_period p "
+	"   order by profile),"
 	" 'alerts', array(select to_json(x) from ("
 	"  select alert, profile, finding, meaning, fix,"
 	"   replace(command, 'PROFILE', coalesce(profile, '')) as command"
@@ -363,7 +366,8 @@ static const char alerts_sql[] =
 	"   select alert, null, format('model %s retires on %s', key, retirement::date)"
 	"   from json_each_text($1), to_timestamp(value::bigint / 1000) as retirement,"
 	"    draftmill.quality_alert_rule"
-	"   where alert = 'model_retiring' and retirement < now() + threshold * interval '1 day') found"
+	"   where alert = 'model_retiring' "
+	"     and retirement < now() + threshold * interval '1 day') found"
 	"  join draftmill.quality_alert_rule using (alert) order by profile, alert, finding) x))";
 
 static enum status load_alerts(struct pg *pg, const struct settings *settings, struct json **out,
@@ -451,7 +455,7 @@ static int run(const struct command *self, const struct command_line *line)
 static const struct option options[] = {
 	{"batch", "BATCH", "report only on this batch"},
 	{"full", NULL, "add detailed tables and weekly trends"},
-	{"alerts", NULL, "print only the drift alerts; exit with 1 if any is firing"},
+	{"alerts", NULL, "print only drift alerts; exit with 1 if any fires"},
 	{"json", NULL, "print the answer as JSON"},
 	{.name = NULL},
 };

@@ -45,7 +45,8 @@ static void put_warning(const struct json *result, struct terminal *term)
 	terminal_printf(term, "\n");
 }
 
-/* Verifies first, because a tampered row may keep the record from loading. Both use one snapshot. */
+/* Verifies first, because a tampered row may keep the record from loading. They share a
+ * snapshot. */
 static int run(const struct command *self, const struct command_line *line)
 {
 	const struct verify_scope scope = {.job = line->operand[0],

@@ -345,10 +345,10 @@ static const char *worth_gain(const struct wording *w, const struct json *roi)
 	const char *n_outputs = count(w, roi, "n_outputs");
 
 	if (str_is(verdict, "better") && number(roi, "n_fixed") > 0)
-		return phrase(
-			w,
-			"fixed failed checks in {0} of {1} drafts and, according to the judge, improved about {2}",
-			count(w, roi, "n_fixed"), n_outputs, count(w, roi, "n_better"));
+		return phrase(w,
+			      "fixed failed checks in {0} of {1} drafts and, "
+			      "according to the judge, improved about {2}",
+			      count(w, roi, "n_fixed"), n_outputs, count(w, roi, "n_better"));
 	if (str_is(verdict, "better"))
 		return phrase(w, "improved about {0} of {1} drafts, according to the judge",
 			      count(w, roi, "n_better"), n_outputs);
@@ -370,9 +370,8 @@ static const char *worth_conclusion(const struct wording *w, const struct json *
 		return phrase(w, "About {0} more jobs are needed to tell whether it pays off",
 			      count(w, roi, "n_more"));
 	if (str_is(verdict, "unjudged"))
-		return translate(
-			w,
-			"There is no proven gain. Run draftmill judge to see whether the refined drafts are better");
+		return translate(w, "There is no proven gain. Run draftmill judge to see "
+				    "whether the refined drafts are better");
 	if (str_is(verdict, "no_gain"))
 		return translate(w, "There is no proven gain, so consider mode: oneshot");
 	return phrase(
@@ -387,13 +386,13 @@ const char *panels_worth(const struct wording *w, const struct json *dashboard)
 
 	if (!(number(roi, "n_outputs") > 0))
 		return translate(w, "No job has gone through the loop yet.");
-	return phrase(
-		w,
-		"{0} {1}. It cost {2} more per job than one-shot generation, and {3} needed review. {4}.",
-		since ? phrase(w, "Since {0}, the loop", day_name(w, since))
-		      : translate(w, "The loop"),
-		worth_gain(w, roi), money(w, roi, "extra_usd"), count(w, roi, "n_needs_review"),
-		worth_conclusion(w, roi));
+	return phrase(w,
+		      "{0} {1}. It cost {2} more per job than one-shot generation, "
+		      "and {3} needed review. {4}.",
+		      since ? phrase(w, "Since {0}, the loop", day_name(w, since))
+			    : translate(w, "The loop"),
+		      worth_gain(w, roi), money(w, roi, "extra_usd"),
+		      count(w, roi, "n_needs_review"), worth_conclusion(w, roi));
 }
 
 const char *panels_totals(const struct wording *w, const struct json *dashboard)

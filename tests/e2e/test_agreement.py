@@ -169,4 +169,5 @@ def test_the_readme_quotes_an_email_of_the_demo(stack, results):
     assert len(quotes) > 10
     at = 0
     for quote in quotes:
-        at = shown.index(quote.strip(), at)
+        at = shown.find(quote.strip(), at)
+        assert at >= 0, f"{quote!r} is not in:\n{shown}"
