@@ -363,6 +363,6 @@ const struct command check_text_command = {
 	.run = run,
 	.notes = "Without FILE, or for -, it reads standard input. A text is UTF-8 of at most\n"
 		 "64 MiB. If the profile has fields, write them as JSON: {\"subject\": \"..\",\n"
-		 "\"body\": \"..\"}. Positions are LINE:COLUMN within a field. config/README.md\n"
+		 "\"body\": \"..\"}. Positions are LINE:COLUMN within a field. config/settings.md\n"
 		 "lists the types of checks.",
 };

@@ -236,7 +236,7 @@ static void put_man(struct arena *a)
 	put_term("config/draftmill.yaml", NULL);
 	fputs("The settings file here, else the one in /etc/draftmill, else the sample.\n", stdout);
 	put_term(DRAFTMILL_DATADIR "/config/README.md", NULL);
-	fputs("The manual, which messages call config/README.md.\n", stdout);
+	fputs("The index of the manuals. Messages refer to its directory as config/.\n", stdout);
 }
 
 /* ---- bash ---- */

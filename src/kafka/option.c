@@ -157,7 +157,7 @@ static const struct {
 	{"Failed to resolve", 0,
 	 "fix the host in kafka.brokers, or the broker's advertised.listeners"},
 	{"Topic authorization failed", 0,
-	 "let this user read or write the topic by kafka-acls (config/README.md, \"Your broker\")"},
+	 "let this user read or write the topic by kafka-acls (see config/operations.md)"},
 	{"Unknown topic", 0, "make the topic by `draftmill topics --create`, or fix its name"},
 	{"Message size too large", 0,
 	 "raise the topic's max.message.bytes; if the record is smaller, keep "

@@ -95,7 +95,7 @@ def test_the_readme_has_the_exit_statuses_of_the_man_page(alone):
     page = alone.draftmill("help", "--man").stdout.replace("\\-", "-")
     statuses = re.findall(r"^\.TP\n\\fB(\d+)\\fR\n(.*)$", page, re.M)
     assert len(statuses) > 5
-    with open(f"{ROOT}/config/README.md", encoding="utf-8") as readme:
+    with open(f"{ROOT}/config/operations.md", encoding="utf-8") as readme:
         assert re.findall(r"^\| (\d+) \| (.*) \|$", readme.read(), re.M)[:len(statuses)] == statuses
 
 

@@ -23,7 +23,7 @@ def login(broker, brokers=None, **options):
 
 def rights():
     """Yields the rows of the README's table of rights as (program, resources, operations)."""
-    with open(f"{ROOT}/config/README.md") as file:
+    with open(f"{ROOT}/config/operations.md") as file:
         table = re.search(r"<!-- acl: .*?-->\n(.*?)<!-- end -->", file.read(), re.S)[1]
     for line in table.splitlines()[2:]:
         program, kind, names, operations = (cell.strip() for cell in line.strip("|").split("|"))

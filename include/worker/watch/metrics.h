@@ -2,7 +2,7 @@
  * worker/watch/metrics.h - what a worker counts since its start, for Prometheus.
  *
  * A new metric is one row of METRICS. The text of /metrics follows from that table, and
- * scripts/checks/metrics holds config/README.md to it. Use the functions only on the event loop.
+ * scripts/checks/metrics checks the manual against it. Use the functions only on the event loop.
  *
  * Label values come only from fixed lists and from the settings. So their number is bounded, and no
  * text of a job is among them.

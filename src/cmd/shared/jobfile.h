@@ -2,7 +2,7 @@
  * cmd/shared/jobfile.h - reads a file of jobs, and returns each job as JSON text.
  *
  * In JSON lines, each line that is not blank is a job. In CSV, the first row names the columns, and
- * each further row with a value is a job. config/README.md says what each column becomes.
+ * each further row with a value is a job. config/batches.md says what each column becomes.
  *
  * A CSV file is read twice. The first pass finds errors that make the whole file doubtful, such as
  * a wrong encoding or an open quote. Such a file yields no job at all. A pipe is first copied to an
@@ -29,7 +29,7 @@
 	"The first row of a CSV file names the columns. id, task, language, stakes,\n" \
 	"not_after, profile, batch, tenant, data_subject and draft belong to the job. All\n" \
 	"other columns become variables. nan, NULL, #N/A and the like count as empty.\n" \
-	"A job without an id gets one from its content. config/README.md says more."
+	"A job without an id gets one from its content. config/batches.md says more."
 /* clang-format on */
 
 /* How the files are written. A member that is NULL has its default. */

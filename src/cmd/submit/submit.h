@@ -6,7 +6,7 @@
  *	send.c   sends them to Kafka
  *	wait.c   with --wait, polls the database until they have ended
  *
- * Nothing is sent before all input is read. config/README.md says what becomes of known rows.
+ * Nothing is sent before all input is read. config/batches.md says what becomes of known rows.
  */
 #ifndef CMD_SUBMIT_SUBMIT_H
 #define CMD_SUBMIT_SUBMIT_H

@@ -524,7 +524,7 @@ static enum status check_part(struct str whole, struct str part, bool of_job, st
 		if (i == N_SLOTS)
 			return err_set(err, ST_INVALID,
 				       "line %d: there is no variable %.*s; take it out, or "
-				       "use one that config/README.md lists",
+				       "use one that config/profiles/README.md lists",
 				       line, STR_ARG(shown));
 		if (slots[i].of_job != of_job)
 			return err_set(err, ST_INVALID,

@@ -3,7 +3,7 @@
  *
  * The tool never runs as root. It has no network, no /proc and none of our environment. It reads
  * /usr and /tools and writes /tmp. It has 8 processes of 256 MiB, and they end with the worker. The
- * command `untrusted` separates a draft's code from the tool. config/README.md has the details.
+ * command `untrusted` separates a draft's code from the tool. See config/tools/README.md.
  */
 #ifndef WORKER_SANDBOX_SANDBOX_H
 #define WORKER_SANDBOX_SANDBOX_H
