@@ -8,7 +8,7 @@ with version as materialized (
 		body::json ->> 'events' as events, (body::json ->> 'candidates')::int as candidates,
 		(body::json ->> 'pass_score')::int as pass_score,
 		(body::json ->> 'severity_threshold')::int as severity_threshold,
-		(body::json -> 'limits' ->> 'iterations')::int as iterations
+		(body::json #>> '{limits,max_refinements}')::int + 1 as iterations
 	from profile where profile_sha = sha256(convert_to(body, 'UTF8'))),
 
 -- The decisions that are pending or hold.

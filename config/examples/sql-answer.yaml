@@ -14,10 +14,10 @@ models:
   critic: critiquing            # a light model judges
 
 limits:
-  iterations: 2
-  tokens: 60000
-  micro_usd: 400000             # 0.40 USD
-  active_ms: 300000
+  max_refinements: 1
+  max_total_tokens: 60000
+  max_cost_usd: 0.40
+  max_active_ms: 300000
 
 pass_score: 80
 severity_threshold: 3

@@ -11,10 +11,10 @@ models:
   critic: critiquing            # a light model judges
 
 limits:
-  iterations: 2
-  tokens: 40000
-  micro_usd: 300000             # 0.30 USD
-  active_ms: 240000
+  max_refinements: 1
+  max_total_tokens: 40000
+  max_cost_usd: 0.30
+  max_active_ms: 240000
 
 pass_score: 80
 undo_seconds: 60                # a reviewer can undo a decision for so long; the default is 30

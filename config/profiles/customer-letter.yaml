@@ -10,10 +10,10 @@ models:
 
 # Caps of one job. A job may ask for less, never for more.
 limits:
-  iterations: 2                 # critiques that count, 1 to 5; more than 3 seldom pay
-  tokens: 50000                 # input and output of all calls
-  micro_usd: 400000             # 0.40 USD
-  active_ms: 240000             # time with an open call; waiting does not count
+  max_refinements: 1            # 0 to 4; more than 2 seldom help
+  max_total_tokens: 50000       # input and output of all calls
+  max_cost_usd: 0.40
+  max_active_ms: 240000         # time with an open call; waiting does not count
 
 # A draft passes if it reaches the score, and if no issue reaches the severity threshold.
 pass_score: 80
@@ -26,7 +26,7 @@ severity_threshold: 3
 #   - {name: b, share: 50, prompts: {critic: critic-sources}}
 
 stakes: normal                  # if high, a person decides even about a text that has passed
-# gate_permille: 900            # at low stakes, a confident draft with passed checks needs no critic
+# confidence_gate: 0.9          # at low stakes, a confident draft with passed checks needs no critic
 
 # stakes_rules:                 # they raise the stakes by a job's variables
 #   - {variable: segment, one_of: [churn-risk], stakes: high}

@@ -8,10 +8,10 @@ models:
   critic: critiquing            # a light model judges
 
 limits:
-  iterations: 3
-  tokens: 200000
-  micro_usd: 1000000            # 1 USD
-  active_ms: 840000
+  max_refinements: 2
+  max_total_tokens: 200000
+  max_cost_usd: 1.00
+  max_active_ms: 840000
 
 stakes_rules:                   # a person reads these reports, even if they pass
   - variable: audience

@@ -9,10 +9,10 @@ models:
   critic: critiquing
 
 limits:
-  iterations: 2
-  tokens: 50000
-  micro_usd: 300000             # 0.30 USD
-  active_ms: 240000
+  max_refinements: 1
+  max_total_tokens: 50000
+  max_cost_usd: 0.30
+  max_active_ms: 240000
 
 pass_score: 80
 severity_threshold: 3           # matters of taste (1 and 2) stay as the author wrote them

@@ -9,10 +9,10 @@ models:
   critic: critiquing            # a light model judges
 
 limits:
-  iterations: 3
-  tokens: 80000
-  micro_usd: 400000             # 0.40 USD
-  active_ms: 360000
+  max_refinements: 2
+  max_total_tokens: 80000
+  max_cost_usd: 0.40
+  max_active_ms: 360000
 
 critique: plain_issues          # an issue is a sentence about the whole assessment
 score_max: 10

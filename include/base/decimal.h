@@ -30,6 +30,19 @@ void decimal_put(const struct decimal *, struct buf *out);
 /* Reads a decimal and multiplies it by @scale, a power of ten. Fails if the text has a sign or an
  * exponent, or if the result is too large or not an integer. */
 bool str_to_scaled(struct str, int64_t scale, int64_t *out) MUST_CHECK;
+/* Multiplies @d by @scale, a power of ten, and rounds down. Fails if @d is negative, or if the
+ * result has more than 18 digits. */
+bool decimal_to_scaled(const struct decimal *d, int64_t scale, int64_t *out) MUST_CHECK;
+
+struct decimal_text {
+	char text[32];
+};
+
+/* Formats @value / @scale exactly and without trailing zeros. @value must not be negative. */
+struct decimal_text decimal_format(int64_t value, int64_t scale);
+
+#define ONE_USD INT64_C(1000000) /* in micro-USD */
+
 /* Reads US dollars, such as "120" or "0.50", in the same way. */
 bool usd_read(struct str, int64_t *micro_usd) MUST_CHECK;
 

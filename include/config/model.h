@@ -9,7 +9,6 @@
 
 /* For the ranges of rows. */
 #define ONE_DAY_MS INT64_C(86400000)
-#define ONE_USD INT64_C(1000000) /* in micro-USD */
 #define MODEL_TOKENS_MAX INT64_C(1000000000)
 
 extern const struct field_row model_rows[];	 /* fill a struct model */

@@ -26,13 +26,13 @@ bool cap_widen(const struct history *, const struct response *, struct call *);
 /*
  * The job's active time, in ms, at which a call is broken off, so that the calls after it still
  * fit. A draft or a comparison needs a critique after it, and with a second iteration also a
- * refinement and its critique. A refinement needs its critique. Each of these holds back active_ms
- * / (4 * iterations).
+ * refinement and its critique. A refinement needs its critique. Each of these holds back
+ * max_active_ms / (4 * (max_refinements + 1)).
  */
 int64_t cap_end_ms(const struct history *, const struct call *);
 
 /* Names the setting that ended a job, where it stands and its value, in the history's arena:
- * "limits.tokens (profile document: 40000)". Absent if no cap ended the job.
+ * "limits.max_total_tokens (profile document: 40000)". Absent if no cap ended the job.
  * @last: the call that was last opened, or refused by a guard. @input: of the last step. */
 struct str cap_name(const struct history *, enum stop_reason, const struct call *last,
 		    const struct loop_input *input);

@@ -12,9 +12,8 @@
 
 /* The most that one job can have. */
 enum {
-	LOOP_DRAFTS =
-		CANDIDATES_MAX + ITERATIONS_MAX - 1, /* the last iteration makes no refinement */
-	LOOP_CRITIQUES = 2 * ITERATIONS_MAX,	     /* each may be asked for again */
+	LOOP_DRAFTS = CANDIDATES_MAX + REFINEMENTS_MAX,
+	LOOP_CRITIQUES = 2 * ITERATIONS_MAX, /* each may be asked for again */
 	LOOP_TOOL_RESULTS = TOOLS_MAX * LOOP_DRAFTS,
 	LOOP_COMPARISONS = 2, /* one in each order */
 };

@@ -40,7 +40,7 @@ struct job {
 	int n_issue;
 
 	/* job_bind() replaces these by the values in force. */
-	struct limits limits; /* 0: the profile's */
+	struct limits limits;
 	enum stakes stakes;
 	bool has_stakes;	  /* the sender named them */
 	struct str stakes_source; /* what set them, see loop/stakes.h */

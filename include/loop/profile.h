@@ -42,15 +42,24 @@ extern const char *const language_names[];
 struct tool;	    /* loop/tool.h */
 struct stakes_rule; /* loop/stakes.h */
 
-/* The caps of one job. */
+enum { REFINEMENTS_UNSET = -1 };
+
+/* The limits of one job. Until job_bind(), an omitted one is 0 or REFINEMENTS_UNSET. */
 struct limits {
-	int64_t iterations; /* critiques that count; 1..5 */
-	int64_t tokens;	    /* input and output of all calls */
-	int64_t micro_usd;
-	int64_t active_ms;
+	int64_t max_refinements;  /* 0 to REFINEMENTS_MAX; each is followed by a critique */
+	int64_t max_total_tokens; /* input and output of all calls */
+	int64_t max_cost_micro_usd;
+	int64_t max_active_ms;
 };
 
-enum { ITERATIONS_MAX = 5, FIELDS_MAX = 8, CANDIDATES_MAX = 2 };
+/* The most critiques that count: one of the first draft, and one after each refinement. */
+static inline int64_t limits_max_iterations(const struct limits *limits)
+{
+	return limits->max_refinements + 1;
+}
+
+enum { REFINEMENTS_MAX = 4, ITERATIONS_MAX = REFINEMENTS_MAX + 1 };
+enum { FIELDS_MAX = 8, CANDIDATES_MAX = 2 };
 
 /* The prompts for two candidates, in one language. */
 struct candidate_texts {

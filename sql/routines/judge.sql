@@ -7,7 +7,7 @@
 create or replace function draw_judge_sample(of_kind text, of_batch text, max_rows int)
 returns setof judge_sample language sql security definer set search_path = draftmill, pg_temp as $$
 	with rounds as materialized (
-		select profile_sha, (body::json -> 'limits' ->> 'iterations')::int as allowed
+		select profile_sha, (body::json #>> '{limits,max_refinements}')::int + 1 as allowed
 		from profile),
 	shuffled as (
 		select job_no, o.draft_no

@@ -84,11 +84,40 @@ bool str_to_scaled(struct str s, int64_t scale, int64_t *out)
 	return true;
 }
 
-enum { DOLLAR = 1000000, CENT = 10000 }; /* in micro-USD */
+enum { CENT = 10000 }; /* in micro-USD */
+
+bool decimal_to_scaled(const struct decimal *d, int64_t scale, int64_t *out)
+{
+	enum { DIGITS_MAX = 18 };
+	int64_t n_whole = d->n_digit + d->exponent;
+
+	for (; scale > 1; scale /= 10)
+		n_whole++;
+	if (d->negative || n_whole > DIGITS_MAX)
+		return false;
+	*out = 0;
+	for (size_t at = 0; n_whole > 0; n_whole--, at++) {
+		if (at < d->digits.n && d->digits.p[at] == '.')
+			at++;
+		*out = *out * 10 + (at < d->digits.n ? d->digits.p[at] - '0' : 0);
+	}
+	return true;
+}
+
+struct decimal_text decimal_format(int64_t value, int64_t scale)
+{
+	struct decimal_text number;
+	struct buf out = BUF(sizeof(number.text));
+
+	buf_decimal(&out, value, scale);
+	memcpy(number.text, out.p, out.n + 1);
+	buf_release(&out);
+	return number;
+}
 
 bool usd_read(struct str text, int64_t *micro_usd)
 {
-	return str_to_scaled(text, DOLLAR, micro_usd);
+	return str_to_scaled(text, ONE_USD, micro_usd);
 }
 
 struct usd_text usd_format(int64_t micro_usd)
@@ -104,8 +133,8 @@ struct usd_text usd_format(int64_t micro_usd)
 	const uint64_t rounded = (exact + step / 2) / step * step;
 
 	buf_puts(&out, micro_usd < 0 ? "-$" : "$");
-	buf_number(&out, (int64_t)(rounded / DOLLAR));
-	buf_printf(&out, ".%02d", (int)(rounded % DOLLAR / CENT));
+	buf_number(&out, (int64_t)(rounded / ONE_USD));
+	buf_printf(&out, ".%02d", (int)(rounded % ONE_USD / CENT));
 	for (uint64_t rest = rounded % CENT; rest; rest = rest * 10 % CENT)
 		buf_printf(&out, "%d", (int)(rest * 10 / CENT));
 	memcpy(usd.text, out.p, out.n + 1);

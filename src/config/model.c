@@ -6,6 +6,7 @@
  */
 #include "config/model.h"
 
+#include "base/decimal.h"
 #include "llm/api/api.h"
 #include "loop/cost.h"
 

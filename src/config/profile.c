@@ -3,10 +3,11 @@
  * writes and reads the stored text that names a profile version.
  *
  * SQL reads these members of the stored text: name, mode, events, candidates, pass_score,
- * severity_threshold, undo_seconds, categories, checks, fields, limits.iterations and models.
+ * severity_threshold, undo_seconds, categories, checks, fields, limits.max_refinements and models.
  */
 #include "config/profile.h"
 
+#include "base/decimal.h"
 #include "base/text.h"
 #include "config/model.h"
 #include "config/profile_keys.h"
@@ -41,15 +42,20 @@ static const struct field_row model_name_rows[] = {
 };
 
 static const struct field_row limits_rows[] = {
-	{"iterations", &as_integer, "The critiques that count. More than 3 seldom pay.",
-	 PROFILE(limits.iterations), .fallback = "2", RANGE(1, ITERATIONS_MAX)},
-	{"tokens", &as_integer, "Input and output of all calls together.",
-	 PROFILE(limits.tokens), .fallback = "50000", RANGE(1, MODEL_TOKENS_MAX), .unit = "tokens"},
-	{"micro_usd", &as_integer, "The cost of all calls together. 400000 is 0.40 USD.",
-	 PROFILE(limits.micro_usd), .required = true, RANGE(1, 1000000 * ONE_USD),
-	 .unit = "micro-USD"},
-	{"active_ms", &as_integer, "The time with an open call. Waiting does not count.",
-	 PROFILE(limits.active_ms), .fallback = "240000", RANGE(1, ONE_DAY_MS), .unit = "ms"},
+	{"max_refinements", &as_integer,
+	 "The most times that a draft is refined. More than 2 seldom help.",
+	 PROFILE(limits.max_refinements), .fallback = "1", RANGE(0, REFINEMENTS_MAX)},
+	{"max_total_tokens", &as_integer, "Input and output of all calls together.",
+	 PROFILE(limits.max_total_tokens), .fallback = "50000", RANGE(1, MODEL_TOKENS_MAX),
+	 .unit = "tokens"},
+	{"max_cost_usd", &as_decimal, "The cost of all calls together.",
+	 PROFILE(limits.max_cost_micro_usd), .required = true, .scale = ONE_USD,
+	 RANGE(1, 1000000 * ONE_USD), .unit = "USD", .form = FIELD_GIVEN},
+	{"max_cost_micro_usd", &as_integer, "The same; the stored form has only integers.",
+	 PROFILE(limits.max_cost_micro_usd), .required = true, RANGE(1, 1000000 * ONE_USD),
+	 .form = FIELD_STORED},
+	{"max_active_ms", &as_integer, "The time with an open call. Waiting does not count.",
+	 PROFILE(limits.max_active_ms), .fallback = "240000", RANGE(1, ONE_DAY_MS), .unit = "ms"},
 	{0},
 };
 
@@ -174,10 +180,12 @@ const struct field_row profile_rows[] = {
 	 PROFILE(stakes), .fallback = "normal", .choices = stakes_names},
 	{"stakes_rules", &as_stakes_rule, "They raise the stakes of a job by its variables.",
 	 PROFILE_LIST(stakes_rule), .rows = stakes_rule_rows, .max_items = STAKES_RULES_MAX},
-	{"gate_permille", &as_integer,
+	{"confidence_gate", &as_decimal,
 	 "With low stakes and passed checks, a generator that is so confident needs no critic. "
 	 "Without it, the critic is always asked.",
-	 PROFILE(gate_permille), RANGE(0, 1000)},
+	 PROFILE(gate_permille), .scale = 1000, RANGE(0, 1000), .form = FIELD_GIVEN},
+	{"gate_permille", &as_integer, "The same; the stored form has only integers.",
+	 PROFILE(gate_permille), RANGE(0, 1000), .form = FIELD_STORED},
 	{"events", &as_choice, "With `drafts`, drafts are published before the outcome.",
 	 PROFILE(events), .fallback = "outcome", .choices = events_names},
 	{"undo_seconds", &as_integer, "A reviewer can undo a decision for so long. Without it, 30.",

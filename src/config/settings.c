@@ -7,6 +7,7 @@
  */
 #include "config/settings.h"
 
+#include "base/decimal.h"
 #include "base/os/file.h"
 #include "base/suggest.h"
 #include "base/yaml.h"

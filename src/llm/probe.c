@@ -72,7 +72,8 @@ struct str probe_setting(struct arena *a, const struct probe *probe, enum respon
 		return arena_printf(a, "models.%.*s.id and providers.%.*s.base_url",
 				    STR_ARG(model->name), STR_ARG(model->provider));
 	if (class == RESPONSE_broken_off)
-		return arena_printf(a, "models.%.*s.timeout_ms and the profile's limits.active_ms",
+		return arena_printf(a,
+				    "models.%.*s.timeout_ms and the profile's limits.max_active_ms",
 				    STR_ARG(model->name));
 	if (class != RESPONSE_rejected)
 		return arena_printf(a, "providers.%.*s and whether its server is up",

@@ -4,6 +4,7 @@
  */
 #include "loop/cap.h"
 
+#include "base/decimal.h"
 #include "loop/cost.h"
 
 #include <sys/param.h>
@@ -125,27 +126,22 @@ static int calls_after(const struct limits *limits, const struct call *call)
 		return 1; /* its critique */
 	if (call->role != ROLE_GENERATOR && call->want != WANT_COMPARISON)
 		return 0;
-	return limits->iterations > 1 ? 3 : 1; /* a critique; then a refinement and its critique */
+	return limits->max_refinements > 0 ? 3
+					   : 1; /* a critique; then a refinement and its critique */
 }
 
 int64_t cap_end_ms(const struct history *history, const struct call *call)
 {
 	const struct limits *limits = &history->job->limits;
-	const int64_t share_ms = limits->active_ms / (CALLS_PER_ITERATION * limits->iterations);
+	const int64_t share_ms =
+		limits->max_active_ms / (CALLS_PER_ITERATION * limits_max_iterations(limits));
 
 	if (history->profile->mode == MODE_ONESHOT)
-		return limits->active_ms;
-	return limits->active_ms - calls_after(limits, call) * (share_ms / 2);
+		return limits->max_active_ms;
+	return limits->max_active_ms - calls_after(limits, call) * (share_ms / 2);
 }
 
 /* ---- names ---- */
-
-static struct str in_profile(const struct history *history, const char *section, const char *key,
-			     int64_t value)
-{
-	return arena_printf(history->arena, "%s.%s (profile %.*s: %lld)", section, key,
-			    STR_ARG(history->profile->name), (long long)value);
-}
 
 static struct str in_model(const struct history *history, const struct model *model,
 			   const char *key, int64_t value)
@@ -155,31 +151,40 @@ static struct str in_model(const struct history *history, const struct model *mo
 }
 
 /* A job may set a lower limit than its profile. */
-static struct str in_limits(const struct history *history, const char *key, int64_t of_job,
-			    int64_t of_profile)
+static struct str in_limits(const struct history *history, const char *key, int64_t scale,
+			    int64_t of_job, int64_t of_profile)
 {
 	if (of_job < of_profile)
-		return arena_printf(history->arena, "limits.%s (job: %lld)", key,
-				    (long long)of_job);
-	return in_profile(history, "limits", key, of_profile);
+		return arena_printf(history->arena, "limits.%s (job: %s)", key,
+				    decimal_format(of_job, scale).text);
+	return arena_printf(history->arena, "limits.%s (profile %.*s: %s)", key,
+			    STR_ARG(history->profile->name),
+			    decimal_format(of_profile, scale).text);
 }
 
 #define LIMIT(history, key)                                                                        \
-	in_limits(history, #key, (history)->job->limits.key, (history)->profile->limits.key)
+	in_limits(history, #key, 1, (history)->job->limits.key, (history)->profile->limits.key)
+
+static struct str cost_limit(const struct history *history)
+{
+	return in_limits(history, "max_cost_usd", ONE_USD, history->job->limits.max_cost_micro_usd,
+			 history->profile->limits.max_cost_micro_usd);
+}
 
 static struct str output_cap_name(const struct history *history, const struct call *call)
 {
 	switch (call->capped_by) {
 	case CAPPED_BY_TOKENS:
-		return LIMIT(history, tokens);
+		return LIMIT(history, max_total_tokens);
 	case CAPPED_BY_MONEY:
-		return LIMIT(history, micro_usd);
+		return cost_limit(history);
 	case CAPPED_BY_MODEL:
 		return in_model(history, call->model, "max_output_tokens",
 				call->model->max_output_tokens);
 	default:
-		return in_profile(history, "max_output_tokens", role_names[call->role],
-				  history->profile->max_output_tokens[call->role]);
+		return arena_printf(history->arena, "max_output_tokens.%s (profile %.*s: %lld)",
+				    role_names[call->role], STR_ARG(history->profile->name),
+				    (long long)history->profile->max_output_tokens[call->role]);
 	}
 }
 
@@ -196,14 +201,15 @@ struct str cap_name(const struct history *history, enum stop_reason why, const s
 		history->input_tokens + history->output_tokens + last->reserve_tokens;
 
 	if (why == STOP_budget)
-		return tokens > history->job->limits.tokens ? LIMIT(history, tokens)
-							    : LIMIT(history, micro_usd);
+		return tokens > history->job->limits.max_total_tokens
+			       ? LIMIT(history, max_total_tokens)
+			       : cost_limit(history);
 	if (why == STOP_truncated)
 		return output_cap_name(history, last);
 	if (why == STOP_timeout)
-		return LIMIT(history, active_ms);
-	if (why == STOP_max_iterations && history->job->limits.iterations < ITERATIONS_MAX)
-		return LIMIT(history, iterations);
+		return LIMIT(history, max_active_ms);
+	if (why == STOP_max_iterations && history->job->limits.max_refinements < REFINEMENTS_MAX)
+		return LIMIT(history, max_refinements);
 	if (why == STOP_request_failed && timed_out(last, input))
 		return in_model(history, last->model, "timeout_ms", model_timeout_ms(last->model));
 	return str_c(NULL);

@@ -28,8 +28,9 @@ void charge_ahead(const struct history *history, int64_t at_ms, struct call *cal
 {
 	const struct limits *limits = &history->job->limits;
 	const struct draft *draft = history->draft;
-	const int64_t tokens = limits->tokens - history->input_tokens - history->output_tokens;
-	const int64_t micro_usd = limits->micro_usd - history->cost_micro_usd;
+	const int64_t tokens =
+		limits->max_total_tokens - history->input_tokens - history->output_tokens;
+	const int64_t micro_usd = limits->max_cost_micro_usd - history->cost_micro_usd;
 	struct call critique = {.role = ROLE_CRITIC, .want = WANT_CRITIQUE, .nonce = call->nonce};
 
 	if (call->want == WANT_COMPARISON || (call->candidate > 0 && history->n_draft > 0)) {

@@ -96,7 +96,7 @@ static enum stop_reason guard(const struct loop *loop, const struct call *call, 
 	const int64_t micro_usd = history->cost_micro_usd + n_attempts * call->reserve_micro_usd +
 				  call->ahead_micro_usd;
 
-	if (tokens > limits->tokens || micro_usd > limits->micro_usd)
+	if (tokens > limits->max_total_tokens || micro_usd > limits->max_cost_micro_usd)
 		return STOP_budget;
 	if (active_ms >= call->end_ms)
 		return STOP_timeout;
@@ -314,7 +314,7 @@ static void on_critique(struct loop *loop, const struct call *call)
 
 	if (stuck != STOP_NONE)
 		give_up(loop, stuck);
-	else if (history->n_iterations >= history->job->limits.iterations)
+	else if (history->n_iterations >= limits_max_iterations(&history->job->limits))
 		give_up(loop, STOP_max_iterations);
 	else
 		refine(loop, draft, issue, n_issue);

@@ -430,10 +430,10 @@ static void play(const struct profile *profile, const struct job *job,
 }
 
 /* Checks that take all the work that there is, the folding of the text among it. */
-#define PATCH                                                                                        \
-	"{\"limits\":{\"tokens\":1000000000,\"micro_usd\":1000000000,\"iterations\":3},\"checks\":[" \
-	"{\"name\":\"a\",\"type\":\"forbidden\",\"terms\":[\"guarantee\"]},"                         \
-	"{\"name\":\"b\",\"type\":\"regex\",\"hard\":false,\"severity\":1,"                          \
+#define PATCH                                                                                                                \
+	"{\"limits\":{\"max_total_tokens\":1000000000,\"max_cost_micro_usd\":1000000000,\"max_refinements\":2},\"checks\":[" \
+	"{\"name\":\"a\",\"type\":\"forbidden\",\"terms\":[\"guarantee\"]},"                                                 \
+	"{\"name\":\"b\",\"type\":\"regex\",\"hard\":false,\"severity\":1,"                                                  \
 	"\"pattern\":\"[^\\u0001\\u0002]*+[\\u0001\\u0002]\"}]}"
 
 static struct str quoted(struct arena *a, struct str text)

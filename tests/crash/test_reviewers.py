@@ -24,7 +24,7 @@ name: quick
 mode: oneshot
 models: {generator: drafting, critic: critiquing}
 categories: [tone]
-limits: {micro_usd: 400000}
+limits: {max_cost_usd: 0.4}
 stakes: high
 checks: [{name: promises, type: forbidden, terms: [guaranteed]}]
 """

@@ -194,7 +194,7 @@ def test_a_models_retirement_date_is_warned_of_and_then_refused(alone, config):
     ("profiles/customer-email.yaml", "field: body", "field: bdy", ["bdy", "name one of `fields`"]),
     ("profiles/customer-letter.yaml", "pass_score: 80", "pass_socre: 80", ["pass_socre", "pass_score"]),
     ("profiles/customer-letter.yaml", "type: characters", "type: charakters", ["charakters", "characters"]),
-    ("profiles/customer-letter.yaml", "iterations: 2", "iterations: 9", ["iterations"]),
+    ("profiles/customer-letter.yaml", "iterations: 2", "iterations: 9", ["max_refinements"]),
     ("profiles/customer-letter.yaml", "type: no_placeholders", "type: regex\n    pattern: '('", ["pattern"]),
     ("prompts/en/critic.txt", "{{task}}", "{{tsak}}", ["tsak"]),
 ])

@@ -39,7 +39,7 @@ def kinds(stack, id):
 def test_the_edits_turn_the_draft_into_the_text(stack):
     send(stack, email("clean", "clean"), email("ja", "tone", language="ja"), job("two", "tone"),
          email("whole", "missing"), email("none", "refused"),
-         job("poor", draft="Dear Baker", limits={"tokens": 1}))
+         job("poor", draft="Dear Baker", limits={"max_total_tokens": 1}))
     drain(stack)
     assert kinds(stack, "clean") == kinds(stack, "poor") == ["draft", "outcome"]
     assert kinds(stack, "none") == ["outcome"]

@@ -105,13 +105,13 @@ def test_a_filter_ends_its_own_job_alone(stack):
 
 def test_caps_hold_before_a_call_is_sent(stack):
     before = stack.model.stats()["requests"]
-    assert run(stack, "cap-none", limits={"tokens": 600}) == ("escalated", "budget")
-    assert run(stack, "cap-money", limits={"micro_usd": 100}) == ("escalated", "budget")
+    assert run(stack, "cap-none", limits={"max_total_tokens": 600}) == ("escalated", "budget")
+    assert run(stack, "cap-money", limits={"max_cost_usd": 0.0001}) == ("escalated", "budget")
     japanese = "お客様へのご案内を丁寧に書いてください。" * 150
-    assert run(stack, "cap-japanese", task=japanese, language="ja", limits={"tokens": 3000}) == ("escalated", "budget")
+    assert run(stack, "cap-japanese", task=japanese, language="ja", limits={"max_total_tokens": 3000}) == ("escalated", "budget")
     assert stack.model.stats()["requests"] == before
     assert outcome(stack, "cap-none") == {"n_calls": 0, "input_tokens": 0, "output_tokens": 0, "cost_micro_usd": 0, "draft_no": None, "active_ms": 0}
-    assert run(stack, "cap-one", limits={"tokens": 3600}) == ("escalated", "budget")
+    assert run(stack, "cap-one", limits={"max_total_tokens": 3600}) == ("escalated", "budget")
     one = outcome(stack, "cap-one")
     assert one["n_calls"] == 1 and one["draft_no"] == 0 and one["input_tokens"] + one["output_tokens"] <= 3600
 
@@ -119,11 +119,11 @@ def test_caps_hold_before_a_call_is_sent(stack):
 def test_time_with_a_call_open_is_limited(stack):
     stack.model.control("hang", of="R-time")
     # The draft gets 10 s. Three eighths of the limit are kept for the calls that would follow it.
-    assert run(stack, "time", limits={"active_ms": 16000}) == ("escalated", "timeout")
+    assert run(stack, "time", limits={"max_active_ms": 16000}) == ("escalated", "timeout")
     assert 9950 <= outcome(stack, "time")["active_ms"] < 16000
     assert outcome(stack, "time")["draft_no"] is None and attempts(stack, "time") == []
     # With one iteration it gets 15 s. One quarter is kept for the critique.
-    assert run(stack, "time-1", limits={"active_ms": 20000, "iterations": 1}) == ("escalated", "timeout")
+    assert run(stack, "time-1", limits={"max_active_ms": 20000, "max_refinements": 0}) == ("escalated", "timeout")
     assert 14950 <= outcome(stack, "time-1")["active_ms"] < 20000
 
 
@@ -131,7 +131,7 @@ def test_a_model_that_answers_too_late_for_a_job_is_not_down(stack):
     stack.model.control(latency_ms=700)
     assert run(stack, "in time") == PASSED
     n_alerts = len(events(stack.worker, "model_unavailable"))
-    assert run(stack, "late", limits={"active_ms": 500}) == ("escalated", "timeout")
+    assert run(stack, "late", limits={"max_active_ms": 500}) == ("escalated", "timeout")
     assert attempts(stack, "late") == [] and len(events(stack.worker, "model_unavailable")) == n_alerts
 
 

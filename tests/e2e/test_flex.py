@@ -29,7 +29,7 @@ def responses(stack, id, columns):
 
 def test_a_slow_answer_passes_the_time_limits_and_costs_half(stack):
     stack.model.control(latency_ms=HELD_MS)
-    send(stack, job("slow", language="ja", limits={"active_ms": 1000}))
+    send(stack, job("slow", language="ja", limits={"max_active_ms": 1000}))
     wait_until(lambda: stack.model.stats()["in_flight"], what="the call")
     time.sleep(1.2)
     stack.model.control(latency_ms=-1)

@@ -26,7 +26,7 @@ def roles(stack, id):
 
 def test_a_draft_is_content_and_is_stored_once(stack):
     send(stack, email("m"), email("m"), email("m", issues=["Be warmer."]),
-         email("m", draft=email("other")["draft"]), email("poor", limits={"tokens": 1}), partition=0)
+         email("m", draft=email("other")["draft"]), email("poor", limits={"max_total_tokens": 1}), partition=0)
     drain(stack)
     assert ends(stack) == {"m": ("passed", "no_issues"), "poor": ("escalated", "budget")}
     assert roles(stack, "m") == ["critic"]

@@ -44,7 +44,7 @@ def wait_says(stack, batch, n, words):
 
 
 def test_a_dry_run_says_the_most_and_changes_nothing(stack):
-    jobs = jobs_of("dry", 10) + [job("dry-cheap", limits={"micro_usd": 50000})]
+    jobs = jobs_of("dry", 10) + [job("dry-cheap", limits={"max_cost_usd": 0.05})]
     done = submit(stack, "dry", jobs, "--dry-run", "--budget", "2.5", "--wait")
     assert (done.returncode, done.stderr) == (0, "")
     assert done.stdout == ("cost: at most $4.05 for 11 new jobs\n"

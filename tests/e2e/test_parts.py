@@ -29,7 +29,7 @@ def stack(tmp_path_factory):
         # What the middle lacks is in the part behind it.
         lacking = {"name": "signed-early", "type": "must_include", "values": ["Customer Team"], "field": "middle"}
         send(stack, {**job("whole"), "profile": "parts", "checks": CHECKS},
-             {**job("lacking"), "profile": "parts", "checks": [*CHECKS, lacking], "limits": {"iterations": 1}})
+             {**job("lacking"), "profile": "parts", "checks": [*CHECKS, lacking], "limits": {"max_refinements": 0}})
         drain(stack, env=QUICK_GROUP)
         yield stack
 

@@ -61,7 +61,7 @@ def test_long_reasoning_costs_a_job_one_more_call(provider, inline):
         assert (event["outcome"], calls) == ("passed", 5)
 
 
-@pytest.mark.parametrize("limits", [{"micro_usd": 26000}, {"tokens": 9000}])
+@pytest.mark.parametrize("limits", [{"max_cost_usd": 0.026}, {"max_total_tokens": 9000}])
 def test_the_room_for_reasoning_shrinks_to_the_budget(limits):
     with served("openai", reasoning=1700) as stack:
         event, calls = write(stack, "--models.drafting.thinking=high", limits=limits)
@@ -71,11 +71,11 @@ def test_the_room_for_reasoning_shrinks_to_the_budget(limits):
 @pytest.mark.parametrize("reasoning, fields, reason, cap", [
     (0, {"scenario": "truncated"}, "truncated", "max_output_tokens.generator (profile customer-email: 800)"),
     (20000, {}, "truncated", "models.drafting.max_output_tokens (settings: 16384)"),
-    (20000, {"limits": {"micro_usd": 100000}}, "truncated", "limits.micro_usd (job: 100000)"),
-    (20000, {"limits": {"tokens": 12000}}, "truncated", "limits.tokens (job: 12000)"),
-    (20000, {"limits": {"micro_usd": 40000}}, "budget", "limits.micro_usd (job: 40000)"),
-    (0, {"limits": {"tokens": 900}}, "budget", "limits.tokens (job: 900)"),
-    (0, {"scenario": "stubborn"}, "max_iterations", "limits.iterations (profile customer-email: 2)"),
+    (20000, {"limits": {"max_cost_usd": 0.1}}, "truncated", "limits.max_cost_usd (job: 0.1)"),
+    (20000, {"limits": {"max_total_tokens": 12000}}, "truncated", "limits.max_total_tokens (job: 12000)"),
+    (20000, {"limits": {"max_cost_usd": 0.04}}, "budget", "limits.max_cost_usd (job: 0.04)"),
+    (0, {"limits": {"max_total_tokens": 900}}, "budget", "limits.max_total_tokens (job: 900)"),
+    (0, {"scenario": "stubborn"}, "max_iterations", "limits.max_refinements (profile customer-email: 1)"),
 ])
 def test_the_cap_that_ends_a_job_is_named(reasoning, fields, reason, cap):
     with served("openai", reasoning=reasoning) as stack:

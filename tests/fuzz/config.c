@@ -148,8 +148,10 @@ static void check_profile(struct fuzz *f, const struct profile *p, struct str te
 	sha256(text, sha);
 	FUZZ_TRUE(f, memcmp(sha, p->sha, SHA_BYTES) == 0 && str_eq(p->json, text));
 	FUZZ_TRUE(f, str_eq(canonical(f->a, text), text));
-	FUZZ_TRUE(f, p->limits.iterations >= 1 && p->limits.iterations <= ITERATIONS_MAX);
-	FUZZ_TRUE(f, p->limits.tokens >= 1 && p->limits.micro_usd >= 1 && p->limits.active_ms >= 1);
+	FUZZ_TRUE(f,
+		  p->limits.max_refinements >= 0 && p->limits.max_refinements <= REFINEMENTS_MAX);
+	FUZZ_TRUE(f, p->limits.max_total_tokens >= 1 && p->limits.max_cost_micro_usd >= 1 &&
+			     p->limits.max_active_ms >= 1);
 	FUZZ_TRUE(f, p->severity_threshold >= 1 && p->severity_threshold <= 5 &&
 			     p->n_check <= CHECKS_MAX);
 	FUZZ_TRUE(f, p->pass_score >= 0 && p->pass_score <= 100 && p->n_category >= 1);
@@ -172,7 +174,7 @@ static struct str fit_values(struct fuzz *f, struct str text)
 		struct str from, to;
 	} change[] = {
 		{STR("judge-1"), STR("writer-1")},
-		{STR("\"iterations\":2"), STR("\"iterations\":4")},
+		{STR("\"max_refinements\":1"), STR("\"max_refinements\":3")},
 		{STR("\"critic\":500"), STR("\"critic\":5000")},
 		{STR("critic_refiner"), STR("oneshot")},
 		{STR("{{draft}}"), STR("{{task}}")},

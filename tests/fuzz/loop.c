@@ -13,11 +13,11 @@ enum { PROFILES = 6 };
 
 /* Each of these patches for the base profile makes one profile of the test. */
 static const char *const patches[PROFILES] = {
-	"{\"limits\":{\"iterations\":3}}",
-	"{\"fields\":[\"subject\",\"body\",\"end\"],\"limits\":{\"iterations\":3}}",
+	"{\"limits\":{\"max_refinements\":2}}",
+	"{\"fields\":[\"subject\",\"body\",\"end\"],\"limits\":{\"max_refinements\":2}}",
 	"{\"fields\":[\"subject\",\"body\",\"more\",\"end\"],\"gate_permille\":500}",
 	"{\"candidates\":2,\"fields\":[\"subject\",\"body\",\"end\"]}",
-	"{\"candidates\":2,\"limits\":{\"iterations\":3}}",
+	"{\"candidates\":2,\"limits\":{\"max_refinements\":2}}",
 	AGREED_DELIMITERS,
 };
 /* %s becomes nothing, or the member that names a field. */

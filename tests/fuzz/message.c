@@ -9,15 +9,15 @@ static const struct str corpus[] = {
 	STR("{\"id\":\"order-1/welcome\",\"profile\":\"letter\",\"source\":\"crm\",\"revision\":2,\"task\":\"Welcome them.\","
 	    "\"language\":\"ja-JP\",\"variables\":{\"customer\":\"山田様\",\"plan\":\"Gold\"},\"constraints\":[\"Be brief.\"],"
 	    "\"checks\":[{\"name\":\"n\",\"type\":\"must_include\",\"variables\":[\"customer\"],\"values\":[\"42\"]}]}"),
-	STR("{\"id\":\"a\",\"profile\":\"letter\",\"sources\":[{\"id\":\"terms\",\"text\":\"14 days.\"}],\"limits\":{\"iterations\":1,"
-	    "\"tokens\":40000,\"micro_usd\":90000,\"active_ms\":1000},\"stakes\":\"high\",\"not_after\":\"2026-12-01T09:00:00+09:00\","
+	STR("{\"id\":\"a\",\"profile\":\"letter\",\"sources\":[{\"id\":\"terms\",\"text\":\"14 days.\"}],\"limits\":{\"max_refinements\":0,"
+	    "\"max_total_tokens\":40000,\"max_cost_usd\":0.09,\"max_active_ms\":1000},\"stakes\":\"high\",\"not_after\":\"2026-12-01T09:00:00+09:00\","
 	    "\"batch\":\"b\",\"tenant\":\"t\",\"data_subject\":\"s\",\"tags\":[\"x\",\"y\"]}"),
 	STR("{\"id\":\"a\",\"profile\":\"letter\",\"checks\":[{\"name\":\"w\",\"type\":\"words\",\"min\":1,\"max\":9,\"hard\":false,"
 	    "\"severity\":3},{\"name\":\"r\",\"type\":\"urls\",\"hosts\":[\"example.com\"]},"
 	    "{\"name\":\"f\",\"type\":\"forbidden\",\"terms\":[\"絶対\",\"free\"]},{\"name\":\"j\",\"type\":\"json\"}]}"),
 	STR("{\"specversion\":\"1.0\",\"id\":\"e-1\",\"source\":\"/crm\",\"type\":\"job\",\"time\":\"2026-11-30T00:00:00Z\",\"n\":7,"
 	    "\"yes\":true,\"traceparent\":\"00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01\","
-	    "\"data\":{\"profile\":\"letter\",\"task\":\"x\",\"limits\":{\"tokens\":1.0}}}"),
+	    "\"data\":{\"profile\":\"letter\",\"task\":\"x\",\"limits\":{\"max_total_tokens\":1.0}}}"),
 	STR("{\"profile\":\"letter\",\"stakes\":\"low\",\"variables\":{}}"),
 	STR("\xEF\xBB\xBF{\"id\":\"a\",\"profile\":\"nobody\"} "),
 };
@@ -157,10 +157,11 @@ static void a_record_is_a_job_or_has_a_reason(struct fuzz *f)
 	if (reason != DEAD_NONE)
 		return;
 	const struct limits *own = &job.limits, *most = &profile->limits;
-	FUZZ_TRUE(f, own->iterations >= 1 && own->iterations <= most->iterations);
-	FUZZ_TRUE(f, own->tokens >= 1 && own->tokens <= most->tokens);
-	FUZZ_TRUE(f, own->micro_usd >= 1 && own->micro_usd <= most->micro_usd);
-	FUZZ_TRUE(f, own->active_ms >= 1 && own->active_ms <= most->active_ms);
+	FUZZ_TRUE(f, own->max_refinements >= 0 && own->max_refinements <= most->max_refinements);
+	FUZZ_TRUE(f, own->max_total_tokens >= 1 && own->max_total_tokens <= most->max_total_tokens);
+	FUZZ_TRUE(f, own->max_cost_micro_usd >= 1 &&
+			     own->max_cost_micro_usd <= most->max_cost_micro_usd);
+	FUZZ_TRUE(f, own->max_active_ms >= 1 && own->max_active_ms <= most->max_active_ms);
 	FUZZ_TRUE(f, job.stakes >= profile->stakes && job.stakes_source.n > 0);
 }
 

@@ -57,19 +57,19 @@ static inline void put_drawn(struct game *g, struct json_out *o, const char *key
 static inline void put_limits(struct game *g, struct json_out *o)
 {
 	json_open(o, "limits", '{');
-	put_drawn(g, o, "iterations", 1, ITERATIONS_MAX);
+	put_drawn(g, o, "max_refinements", 0, REFINEMENTS_MAX + 1);
 	if (chance(g, 25))
-		put_drawn(g, o, "tokens", 2000, 15000);
+		put_drawn(g, o, "max_total_tokens", 2000, 15000);
 	else
-		json_put_int(o, "tokens", 1000000);
+		json_put_int(o, "max_total_tokens", 1000000);
 	if (chance(g, 15))
-		put_drawn(g, o, "micro_usd", 6000, 30000);
+		put_drawn(g, o, "max_cost_micro_usd", 6000, 30000);
 	else
-		json_put_int(o, "micro_usd", 10000000);
+		json_put_int(o, "max_cost_micro_usd", 10000000);
 	if (chance(g, 15))
-		put_drawn(g, o, "active_ms", 1, 20000);
+		put_drawn(g, o, "max_active_ms", 1, 20000);
 	else
-		json_put_int(o, "active_ms", 3600000);
+		json_put_int(o, "max_active_ms", 3600000);
 	json_close(o, '}');
 }
 
@@ -162,13 +162,13 @@ static inline void begin(struct game *g, uint64_t seed, int job_no)
 		draw(g, 2);
 	g->profile = case_profile(g->a, draw_profile(g));
 	const char *stakes = stakes_names[draw(g, N_STAKES)];
-	int iterations = 1 + draw(g, (int)g->profile->limits.iterations);
+	int max_refinements = draw(g, (int)g->profile->limits.max_refinements + 1);
 	struct job *job =
 		case_job(g->a, g->profile,
 			 arena_printf(g->a,
 				      "{\"id\":\"%d\",\"profile\":\"letter\",\"stakes\":\"%s\","
-				      "\"limits\":{\"iterations\":%d}}",
-				      job_no, stakes, iterations));
+				      "\"limits\":{\"max_refinements\":%d}}",
+				      job_no, stakes, max_refinements));
 	if (chance(g, 25))
 		give_draft(g, job);
 	g->job = job;

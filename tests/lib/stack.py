@@ -98,7 +98,8 @@ def widen_caps(config):
         with open(path, encoding="utf-8") as file:
             profile = file.read()
         with open(path, "w", encoding="utf-8") as file:
-            file.write(re.sub(r"^(  (?:tokens|micro_usd|active_ms): \d+)", r"\g<1>00", profile, flags=re.M))
+            file.write(re.sub(r"^(  max_(?:total_tokens|cost_usd|active_ms): )([\d.]+)",
+                              lambda m: f"{m[1]}{float(m[2]) * 100:.0f}", profile, flags=re.M))
 
 
 class Process:

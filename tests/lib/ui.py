@@ -125,7 +125,7 @@ class Person:
 
 def email(body=BODY, **members):
     """The members of a job that becomes a review with exactly this text: it can pay for no call."""
-    return {"draft": {"subject": "Your plan", "body": body}, "limits": {"tokens": 1}, **members}
+    return {"draft": {"subject": "Your plan", "body": body}, "limits": {"max_total_tokens": 1}, **members}
 
 
 def run_jobs(stack, batch, *members):

@@ -208,15 +208,16 @@ static const char *check_caps(const struct game *g, const struct promise *p)
 
 	const int besides = g->profile->candidates > 1 ? 6 : 0; /* a draft and two comparisons */
 
-	if (h->n_calls - g->n_tool_calls > p->calls_an_iteration * max->iterations + besides)
+	if (h->n_calls - g->n_tool_calls >
+	    p->calls_an_iteration * limits_max_iterations(max) + besides)
 		return "more than 4N calls of models";
 	if (g->n_tool_calls > g->profile->n_tool * h->n_draft)
 		return "a tool's second look at a draft";
-	if (h->n_iterations > max->iterations)
+	if (h->n_iterations > limits_max_iterations(max))
 		return "more iterations than allowed";
-	if (h->input_tokens + h->output_tokens > max->tokens + g->over_tokens)
+	if (h->input_tokens + h->output_tokens > max->max_total_tokens + g->over_tokens)
 		return "over the cap of tokens";
-	if (h->cost_micro_usd > max->micro_usd + g->over_micro_usd)
+	if (h->cost_micro_usd > max->max_cost_micro_usd + g->over_micro_usd)
 		return "over the cap of money";
 	return NULL;
 }
@@ -236,7 +237,8 @@ static const char *check_replay(struct game *g)
 /* Whether the job's caps are lower than the generous ones that never bind. */
 static bool caps_bind(const struct game *g)
 {
-	return g->job->limits.tokens < 1000000 || g->job->limits.micro_usd < 10000000;
+	return g->job->limits.max_total_tokens < 1000000 ||
+	       g->job->limits.max_cost_micro_usd < 10000000;
 }
 
 /*
@@ -353,7 +355,8 @@ static void a_prompt_that_cannot_be_whole_is_not_sent(void **state)
 	struct buf job = BUF(CASE_BYTES_MAX);
 	struct loop_output out;
 	const struct loop_input started = {.type = INPUT_started, .call_no = -1};
-	struct str patch = STR("{\"limits\":{\"tokens\":1000000000,\"micro_usd\":1000000000000}}");
+	struct str patch = STR(
+		"{\"limits\":{\"max_total_tokens\":1000000000,\"max_cost_micro_usd\":1000000000000}}");
 	const struct profile *profile =
 		case_profile(a, case_patch(a, case_file(a, "tests/data/profile.json"), patch));
 

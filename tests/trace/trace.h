@@ -2,7 +2,7 @@
  * tests/trace/trace.h - the format of a golden trace, which describes one job in a text file.
  *
  *	# what it shows
- *	profile {"limits":{"iterations":3}}    patches tests/data/profile.json; may be repeated
+ *	profile {"limits":{"max_refinements":2}}    patches tests/data/profile.json; may be repeated
  *	job {"stakes":"low"}                   patches the job
  *	sent_back                              the job is in round 1
  *	format json | format delimiters        plays only this format; the default is both

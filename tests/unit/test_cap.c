@@ -47,15 +47,15 @@ static void each_cap_of_time_has_its_name(void **state)
 	const char *impatient = "{\"models\":{\"generator\":{\"timeout_ms\":900}}}";
 
 	assert_string_equal(cap_after_break("{}", 19000),
-			    "limits.active_ms (profile letter: 30000)");
+			    "limits.max_active_ms (profile letter: 30000)");
 	assert_string_equal(cap_after_break(impatient, 900),
 			    "models.writer.timeout_ms (settings: 900)");
 	assert_null(cap_after_break(impatient, 100));
 }
 
 #define THINKING(level, tokens)                                                                    \
-	"{\"models\":{\"generator\":{\"thinking\":\"" level "\"}},\"limits\":{\"tokens\":" #tokens \
-	"}}"
+	"{\"models\":{\"generator\":{\"thinking\":\"" level                                        \
+	"\"}},\"limits\":{\"max_total_tokens\":" #tokens "}}"
 
 static void a_reasoning_level_shrinks_but_a_fixed_budget_does_not(void **state)
 {

@@ -199,7 +199,7 @@ static void fields_of_a_text_are_listed_separately(void **state)
 	assert_member(json_get(f->event[0], "fields"), "end", "敬具");
 	for (int i = 0; i < f->n_row; i++)
 		json_free(f->event[i]);
-	play(f, JOB ",\"limits\":{\"iterations\":1}}", opened);
+	play(f, JOB ",\"limits\":{\"max_refinements\":0}}", opened);
 	validate("outcome", f->event[0]);
 	validate("review-opened", f->event[1]);
 	assert_null(json_get(f->event[0], "fields"));
@@ -215,7 +215,7 @@ static void rows_name_topic_key_and_digest(void **state)
 	uint8_t id[UUID_BYTES], sha[SHA_BYTES];
 	char text[UUID_TEXT + 1], head[2 * SHA_BYTES + 1];
 
-	play(f, JOB ",\"limits\":{\"iterations\":1}}", responses);
+	play(f, JOB ",\"limits\":{\"max_refinements\":0}}", responses);
 	assert_int_equal(f->n_row, 2);
 	for (int i = 0; i < 2; i++) {
 		const struct outbox_row *r = &f->row[i];

@@ -2,6 +2,7 @@
  * tests/unit/test_job.c - reading a job from a message: its members, limits and dead-letter
  * reasons.
  */
+#include "base/decimal.h"
 #include "loop/job.h"
 
 #include "base/os/file.h"
@@ -81,7 +82,7 @@ static void the_smallest_job(void **state)
 	assert_int_equal(job->spec.n_variable + job->spec.n_constraint + job->spec.n_check +
 				 job->spec.n_source + job->n_tag,
 			 0);
-	assert_int_equal(job->limits.iterations, 0);
+	assert_int_equal(job->limits.max_refinements, REFINEMENTS_UNSET);
 	assert_false(job->has_stakes);
 	assert_null(job->spec.task.p);
 	assert_null(job->batch.p);
@@ -100,7 +101,7 @@ static void a_job_with_everything(void **state)
 			    "\"variables\":{\"k\":\"v\",\"name\":12.50},\"constraints\":[\"c1\",\"c2\"],"
 			    "\"checks\":[{\"name\":\"len\",\"type\":\"words\",\"max\":9}],"
 			    "\"sources\":[{\"id\":\"d\",\"text\":\"e\"}],"
-			    "\"limits\":{\"iterations\":1,\"tokens\":2,\"micro_usd\":3,\"active_ms\":4},"
+			    "\"limits\":{\"max_refinements\":0,\"max_total_tokens\":2,\"max_cost_usd\":0.000003,\"max_active_ms\":4},"
 			    "\"stakes\":\"high\",\"not_after\":\"1970-01-01T09:00:01+09:00\","
 			    "\"batch\":\"b\",\"tenant\":\"o\",\"data_subject\":\"u\",\"tags\":[\"x\",\"y\"]")),
 		"none");
@@ -119,10 +120,10 @@ static void a_job_with_everything(void **state)
 	assert_int_equal(job->spec.n_source, 1);
 	assert_str(job->spec.sources[0].id, "d");
 	assert_str(job->spec.sources[0].text, "e");
-	assert_int_equal(job->limits.iterations, 1);
-	assert_int_equal(job->limits.tokens, 2);
-	assert_int_equal(job->limits.micro_usd, 3);
-	assert_int_equal(job->limits.active_ms, 4);
+	assert_int_equal(job->limits.max_refinements, 0);
+	assert_int_equal(job->limits.max_total_tokens, 2);
+	assert_int_equal(job->limits.max_cost_micro_usd, 3);
+	assert_int_equal(job->limits.max_active_ms, 4);
 	assert_true(job->has_stakes);
 	assert_int_equal(job->stakes, STAKES_HIGH);
 	assert_int_equal(job->not_after_ms, 1000);
@@ -210,8 +211,10 @@ static void each_fault_has_its_reason(void **state)
 		{JOB("\"language\":\"Python\""), "out_of_range", "language: "},
 		{"{\"id\":\"nan\"" PROFILE "}", "missing_field", "id: "},
 		{"{\"id\":7.0" PROFILE "}", "out_of_range", "id: "},
-		{JOB("\"limits\":{\"tokens\":0}"), "out_of_range", "limits.tokens: "},
-		{JOB("\"limits\":{\"iterations\":6}"), "out_of_range", "limits.iterations: "},
+		{JOB("\"limits\":{\"max_total_tokens\":0}"), "out_of_range",
+		 "limits.max_total_tokens: "},
+		{JOB("\"limits\":{\"max_refinements\":5}"), "out_of_range",
+		 "limits.max_refinements: "},
 		{JOB("\"stakes\":\"medium\""), "out_of_range", "stakes: "},
 		{JOB("\"checks\":[{\"type\":\"words\"}]"), "missing_field", "checks[0].name: "},
 		{JOB("\"checks\":[{\"name\":\"a\",\"type\":\"sonnet\"}]"), "out_of_range",
@@ -351,28 +354,53 @@ static void a_stored_job_reads_as_it_was(void **state)
 	assert_int_equal(job_read_stored(f->a, &row, job, &f->err), DEAD_not_json);
 }
 
+static void a_cost_limit_is_read_exactly_and_rounded_down(void **state)
+{
+	static const struct {
+		const char *number;
+		int64_t micro_usd;
+	} rows[] = {
+		{"0.29", 290000}, {"1.005", 1005000},	 {"2", 2000000},
+		{"1e-05", 10},	  {"12.5E1", 125000000}, {"0.30000000000000004", 300000},
+		{"0.0000019", 1},
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		struct decimal number;
+		int64_t micro_usd;
+
+		assert_true(decimal_read(str_c(rows[i].number), &number));
+		assert_true(decimal_to_scaled(&number, ONE_USD, &micro_usd));
+		assert_int_equal(micro_usd, rows[i].micro_usd);
+	}
+}
+
 static void a_job_may_tighten_its_profile_never_loosen_it(void **state)
 {
 	const struct profile profile = {
-		.limits = {.iterations = 2, .tokens = 100, .micro_usd = 100, .active_ms = 100},
+		.limits = {.max_refinements = 1,
+			   .max_total_tokens = 100,
+			   .max_cost_micro_usd = 100,
+			   .max_active_ms = 100},
 		.stakes = STAKES_NORMAL,
 	};
-	struct job same = {.limits = {.iterations = 1, .tokens = 100},
+	struct job same = {.limits = {.max_refinements = 0, .max_total_tokens = 100},
 			   .stakes = STAKES_LOW,
 			   .has_stakes = true};
-	struct job more = {.limits = {.active_ms = 101}};
+	struct job more = {.limits = {.max_active_ms = 101}};
 	struct job high = {.stakes = STAKES_HIGH, .has_stakes = true};
 	struct err err;
 
 	assert_int_equal(job_bind(&same, &profile, &err), DEAD_NONE);
-	assert_int_equal(same.limits.iterations, 1);
-	assert_int_equal(same.limits.tokens, 100);
-	assert_int_equal(same.limits.micro_usd, 100);
+	assert_int_equal(same.limits.max_refinements, 0);
+	assert_int_equal(same.limits.max_total_tokens, 100);
+	assert_int_equal(same.limits.max_cost_micro_usd, 100);
 	assert_int_equal(same.stakes, STAKES_NORMAL);
 	assert_int_equal(job_bind(&high, &profile, &err), DEAD_NONE);
 	assert_int_equal(high.stakes, STAKES_HIGH);
 	assert_int_equal(job_bind(&more, &profile, &err), DEAD_limits_loosened);
-	assert_string_equal(err.text, "limits.active_ms: is 101, the profile allows at most 100");
+	assert_string_equal(err.text,
+			    "limits.max_active_ms: is 101, the profile allows at most 100");
 }
 
 static void a_check_may_not_take_the_name_of_its_profiles(void **state)
@@ -479,6 +507,7 @@ int main(void)
 		TEST(a_structured_event_is_a_job),
 		TEST(a_refused_job_keeps_its_identity),
 		TEST(a_stored_job_reads_as_it_was),
+		TEST(a_cost_limit_is_read_exactly_and_rounded_down),
 		TEST(a_job_may_tighten_its_profile_never_loosen_it),
 		TEST(a_check_may_not_take_the_name_of_its_profiles),
 		TEST(a_variable_that_a_hard_check_wants_is_missing),

@@ -26,12 +26,13 @@
 static const char whole[] =
 	"{\"categories\":[\"fact\",\"tone\"],\"checks\":[{\"max\":9,\"min\":1,\"name\":\"length\",\"type\":\"words\"}],"
 	"\"constraints\":[\"Be kind.\"],\"gate_permille\":900,"
-	"\"limits\":{\"active_ms\":30000,\"iterations\":2,\"micro_usd\":200000,\"tokens\":50000},"
+	"\"limits\":{\"max_active_ms\":30000,\"max_cost_micro_usd\":200000,\"max_refinements\":1,\"max_total_tokens\":50000},"
+	"\"max_output_tokens\":{\"critic\":800,\"generator\":1200,\"refiner\":1300},"
 	"\"mode\":\"critic_refiner\",\"models\":{\"critic\":" MODEL("c-1", "cheap") ",\"generator\":" MODEL(
 		"g-1",
 		"strong") ",\"refiner\":" MODEL("g-1",
 						"strong") "},\"name\":\"customer-email\","
-							  "\"max_output_tokens\":{\"critic\":800,\"generator\":1200,\"refiner\":1300},\"pass_score\":80,"
+							  "\"pass_score\":80,"
 							  "\"prompts\":{\"en\":" PROMPTS("5: wrong") ",\"ja\":" PROMPTS(
 								  "5: 誤り") "},\"score_max\":100,"
 									     "\"severity_threshold\":3,\"stakes\":\"low\",\"version\":1}";
@@ -94,10 +95,10 @@ static void a_profile_is_read_whole(void **state)
 	assert_str(p->name, "customer-email");
 	assert_str(p->json, whole);
 	assert_int_equal(p->mode, MODE_CRITIC_REFINER);
-	assert_int_equal(p->limits.iterations, 2);
-	assert_int_equal(p->limits.tokens, 50000);
-	assert_int_equal(p->limits.micro_usd, 200000);
-	assert_int_equal(p->limits.active_ms, 30000);
+	assert_int_equal(p->limits.max_refinements, 1);
+	assert_int_equal(p->limits.max_total_tokens, 50000);
+	assert_int_equal(p->limits.max_cost_micro_usd, 200000);
+	assert_int_equal(p->limits.max_active_ms, 30000);
 	assert_int_equal(p->severity_threshold, 3);
 	assert_int_equal(p->pass_score, 80);
 	assert_int_equal(p->score_max, 100);
@@ -217,12 +218,14 @@ static void an_error_names_its_path_and_fix(void **state)
 		{"\"mode\":\"critic_refiner\"", "\"mode\":\"reflex\"", "mode: "},
 		{"\"gate_permille\":900", "\"gate_permille\":1001", "gate_permille: "},
 		{",\"version\":1", "", "version: missing"},
-		{"\"iterations\":2", "\"iterations\":6",
-		 "limits.iterations: 6 is not valid; expected integer (1 to 5)"},
-		{"\"tokens\":50000", "\"tokens\":0", "limits.tokens: "},
-		{"\"micro_usd\":200000", "\"micro_usd\":null",
-		 "limits.micro_usd: missing; expected integer (1 to "},
-		{"\"tokens\":50000", "\"tokens\":50000,\"usd\":1", "limits.usd: unknown"},
+		{"\"max_refinements\":1", "\"max_refinements\":5",
+		 "limits.max_refinements: 5 is not valid; expected integer (0 to 4)"},
+		{"\"max_total_tokens\":50000", "\"max_total_tokens\":0",
+		 "limits.max_total_tokens: "},
+		{"\"max_cost_micro_usd\":200000", "\"max_cost_micro_usd\":null",
+		 "limits.max_cost_micro_usd: missing; expected integer (1 to "},
+		{"\"max_total_tokens\":50000", "\"max_total_tokens\":50000,\"usd\":1",
+		 "limits.usd: unknown"},
 		{"\"fact\",", "\"\",", "categories[0]: "},
 		{"[\"fact\",\"tone\"]", "[]",
 		 "categories: an empty list is not valid; expected list of strings (not empty"},

@@ -72,7 +72,7 @@ static void write_note(const char *more)
 		"  generator: drafting\n"
 		"  critic: critiquing\n"
 		"limits:\n"
-		"  micro_usd: 100000\n"
+		"  max_cost_usd: 0.1\n"
 		"categories: [fact, tone]\n"
 		"%s",
 		more);
@@ -161,7 +161,7 @@ static void a_price_that_follows_from_the_highest_is_read_back(void **state)
 	    "[{valid_from: 2026-01-01, input_usd_per_mtok: 10000, output_usd_per_mtok: 1}]}}}' "
 	    ">draftmill.yaml");
 	read_settings(NULL, 0);
-	run("echo '{mode: oneshot, models: {generator: m}, limits: {micro_usd: 1}, "
+	run("echo '{mode: oneshot, models: {generator: m}, limits: {max_cost_usd: 0.000001}, "
 	    "categories: [fact]}' >profiles/note.yaml");
 	struct profiles *profiles = open_all();
 	assert_non_null(profile_read(a, profiles_at(profiles, 0)->json, &(struct diagnostics){0}));
@@ -192,10 +192,10 @@ static void what_is_left_out_has_its_default(void **state)
 	const struct profile *p = profiles_named(profiles, STR_OF("note"), NULL);
 
 	assert_int_equal(p->mode, MODE_CRITIC_REFINER);
-	assert_int_equal(p->limits.iterations, 2);
-	assert_int_equal(p->limits.tokens, 50000);
-	assert_int_equal(p->limits.micro_usd, 100000);
-	assert_int_equal(p->limits.active_ms, 240000);
+	assert_int_equal(p->limits.max_refinements, 1);
+	assert_int_equal(p->limits.max_total_tokens, 50000);
+	assert_int_equal(p->limits.max_cost_micro_usd, 100000);
+	assert_int_equal(p->limits.max_active_ms, 240000);
 	assert_int_equal(p->pass_score, 80);
 	assert_int_equal(p->severity_threshold, 3);
 	assert_int_equal(p->stakes, STAKES_NORMAL);
@@ -207,7 +207,7 @@ static void what_is_left_out_has_its_default(void **state)
 static void scalars_have_the_type_of_their_key(void **state)
 {
 	struct profiles *profiles =
-		open_note("gate_permille: 900\n"
+		open_note("confidence_gate: 0.9\n"
 			  "constraints: [42, true]\n"
 			  "checks:\n"
 			  "  - {name: short, type: words, max: 300, hard: false}\n"
@@ -276,7 +276,7 @@ static void in_mode_oneshot_a_critic_is_not_needed(void **state)
 	FILE *f = fopen(path, "w");
 
 	assert_non_null(f);
-	fputs("name: note\nmode: oneshot\nmodels: {generator: drafting}\nlimits: {micro_usd: 1}\n"
+	fputs("name: note\nmode: oneshot\nmodels: {generator: drafting}\nlimits: {max_cost_usd: 0.000001}\n"
 	      "categories: [fact]\n",
 	      f);
 	assert_int_equal(fclose(f), 0);
@@ -309,7 +309,7 @@ static void errors_have_file_line_and_fix(void **state)
 static void all_errors_of_a_profile_are_reported(void **state)
 {
 	write_note("severity_treshold: 2\nstakes: mid\npass_score: 101\n"
-		   "limits: {tokens: 0}\nchecks:\n  - {name: a, type: wrds}\n");
+		   "limits: {max_total_tokens: 0}\nchecks:\n  - {name: a, type: wrds}\n");
 	assert_int_equal(count_errors(), 1); /* a second key `limits` is a duplicate */
 	write_note("severity_treshold: 2\nstakes: mid\npass_score: 101\n"
 		   "max_output_tokens: {critic: 0}\nchecks:\n  - {name: a, type: wrds}\n");
@@ -325,7 +325,7 @@ static void a_profile_bears_the_name_of_its_file(void **state)
 	FILE *f = fopen(path, "w");
 
 	assert_non_null(f);
-	fputs("mode: oneshot\nname: letter\nmodels: {generator: drafting}\nlimits: {micro_usd: 1}\n"
+	fputs("mode: oneshot\nname: letter\nmodels: {generator: drafting}\nlimits: {max_cost_usd: 0.000001}\n"
 	      "categories: [fact]\n",
 	      f);
 	assert_int_equal(fclose(f), 0);

@@ -72,9 +72,10 @@ static const struct profile *rich_profile(struct arena *a)
 {
 	return case_profile(
 		a,
-		case_patch(a, case_file(a, "tests/data/profile.json"),
-			   STR_OF("{\"limits\":{\"tokens\":1000000000,\"micro_usd\":900000000000},"
-				  "\"max_output_tokens\":{\"generator\":1000}}")));
+		case_patch(
+			a, case_file(a, "tests/data/profile.json"),
+			STR_OF("{\"limits\":{\"max_total_tokens\":1000000000,\"max_cost_micro_usd\":900000000000},"
+			       "\"max_output_tokens\":{\"generator\":1000}}")));
 }
 
 static int64_t user_bytes(const struct profile *p, const struct job *job)
@@ -127,9 +128,9 @@ static void a_prompt_over_the_tokens_of_its_job_ends_it(void **state)
 
 	assert_int_equal(loop_step(loop, &started, &out), ST_OK);
 	assert_non_null(out.call);
-	job->limits.tokens = out.call->reserve_tokens;
+	job->limits.max_total_tokens = out.call->reserve_tokens;
 	assert_int_equal(first(*state, p, job), STOP_NONE);
-	job->limits.tokens--;
+	job->limits.max_total_tokens--;
 	assert_int_equal(first(*state, p, job), STOP_budget);
 }
 

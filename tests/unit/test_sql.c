@@ -21,7 +21,7 @@ static const char JOB[] =
 	"set search_path = draftmill;"
 	"insert into worker (host, pid, version) values ('h', 1, 'v');"
 	"insert into stop_reason values ('no_issues', 'passed', 0) on conflict do nothing;"
-	"insert into profile values ('\\x01', 'p', '{\"limits\":{\"iterations\":2},\"pass_score\":80,"
+	"insert into profile values ('\\x01', 'p', '{\"limits\":{\"max_refinements\":1},\"pass_score\":80,"
 	"\"severity_threshold\":3}');"
 	"create table n as select job_no_at(now()) as j;"
 	"insert into job_key select gen_random_uuid(), '\\x02', j from n;"
@@ -88,7 +88,8 @@ static void test_arms_stand_side_by_side(void **state)
 			 110);
 	assert_int_equal(database_int("select n_failed_before * 10 + n_failed_after from v_arm"),
 			 11);
-	assert_int_equal(database_int("select (cost_usd_per_job * 1000000)::bigint from v_arm"), 30);
+	assert_int_equal(database_int("select (cost_usd_per_job * 1000000)::bigint from v_arm"),
+			 30);
 	assert_int_equal(database_int("select p95_ms from v_arm"), 10000);
 	assert_int_equal(database_int("select count(*) from arms('b')"), 1);
 	assert_int_equal(database_int("select count(*) from arms('c')"), 0);

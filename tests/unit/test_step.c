@@ -23,7 +23,9 @@ static const struct profile *profile_with_all_checks(struct arena *a)
 	buf_puts(&patch, "{\"checks\":[");
 	for (int i = 0; i < CHECKS_MAX; i++)
 		put_check(&patch, "profile", i);
-	buf_puts(&patch, "],\"limits\":{\"tokens\":1000000000,\"micro_usd\":1000000000000}}");
+	buf_puts(
+		&patch,
+		"],\"limits\":{\"max_total_tokens\":1000000000,\"max_cost_micro_usd\":1000000000000}}");
 	struct str base = case_file(a, "tests/data/profile.json");
 	const struct profile *p = case_profile(a, case_patch(a, base, buf_view(&patch)));
 	buf_release(&patch);

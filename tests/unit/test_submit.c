@@ -114,8 +114,9 @@ static void a_line_is_judged_as_by_the_worker(void **state)
 	assert_int_equal(read_line("{\"sources\":[{\"id\":\"1\"}]}", &line), DEAD_missing_field);
 	assert_int_equal(read_line("{\"id\":\"1\",\"id\":\"2\"}", &line), DEAD_duplicate_key);
 	assert_int_equal(read_line("{\"id\":\"1\",\"x\":1}", &line), DEAD_unknown_field);
-	assert_int_equal(read_line("{\"id\":\"1\",\"limits\":{\"tokens\":9000000}}", &line),
-			 DEAD_limits_loosened);
+	assert_int_equal(
+		read_line("{\"id\":\"1\",\"limits\":{\"max_total_tokens\":9000000}}", &line),
+		DEAD_limits_loosened);
 	assert_int_equal(read_line("{\"id\":\"\xff\"}", &line), DEAD_not_utf8);
 }
 

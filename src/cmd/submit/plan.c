@@ -56,7 +56,7 @@ void plan_add(struct submit *s, struct item *item, const struct job_line *line)
 	share->n_jobs++;
 	forecast->n_jobs++;
 	if (forecast->most_micro_usd < COST_MAX)
-		forecast->most_micro_usd += line->job.limits.micro_usd;
+		forecast->most_micro_usd += line->job.limits.max_cost_micro_usd;
 	if (s->config->is_dry_run)
 		return;
 	fwrite(&head, sizeof(head), 1, s->spool);

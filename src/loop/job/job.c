@@ -4,6 +4,7 @@
  */
 #include "loop/job.h"
 
+#include "base/decimal.h"
 #include "base/suggest.h"
 #include "check/entity/facts.h"
 #include "loop/job/given.h"
@@ -13,14 +14,16 @@
 
 enum { TAGS_JSON_BYTES_MAX = 64 << 10 };
 
-/* A job may lower a limit but not raise it. 0 stands for the profile's limit. */
-static bool bind_limit(const char *name, int64_t *own, int64_t allowed, struct err *err)
+/* A job may lower a limit but not raise it. The limit is stored times @scale, and it is @unset if
+ * the job leaves it to the profile. */
+static bool bind_limit(const char *name, int64_t *own, int64_t allowed, int64_t unset,
+		       int64_t scale, struct err *err)
 {
 	if (*own > allowed)
-		return ERR_SET(err, false,
-			       "limits.%s: is %" PRId64 ", the profile allows at most %" PRId64,
-			       name, *own, allowed);
-	if (*own == 0)
+		return ERR_SET(err, false, "limits.%s: is %s, the profile allows at most %s", name,
+			       decimal_format(*own, scale).text,
+			       decimal_format(allowed, scale).text);
+	if (*own == unset)
 		*own = allowed;
 	return true;
 }
@@ -78,10 +81,13 @@ enum dead_reason job_bind(struct job *job, const struct profile *profile, struct
 		    !str_row(job->spec.check[i].field, profile->field, profile->n_field))
 			return ERR_SET(err, DEAD_out_of_range,
 				       "checks[%d].field: the profile has no such field", i);
-	if (!bind_limit("iterations", &own->iterations, allowed->iterations, err) ||
-	    !bind_limit("tokens", &own->tokens, allowed->tokens, err) ||
-	    !bind_limit("micro_usd", &own->micro_usd, allowed->micro_usd, err) ||
-	    !bind_limit("active_ms", &own->active_ms, allowed->active_ms, err))
+	if (!bind_limit("max_refinements", &own->max_refinements, allowed->max_refinements,
+			REFINEMENTS_UNSET, 1, err) ||
+	    !bind_limit("max_total_tokens", &own->max_total_tokens, allowed->max_total_tokens, 0, 1,
+			err) ||
+	    !bind_limit("max_cost_usd", &own->max_cost_micro_usd, allowed->max_cost_micro_usd, 0,
+			ONE_USD, err) ||
+	    !bind_limit("max_active_ms", &own->max_active_ms, allowed->max_active_ms, 0, 1, err))
 		return DEAD_limits_loosened;
 	stakes_settle(job, profile);
 	const enum dead_reason reason = check_variables(job, profile, err);

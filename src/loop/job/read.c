@@ -8,6 +8,7 @@
  */
 #include "loop/job.h"
 
+#include "base/decimal.h"
 #include "base/text.h"
 #include "base/timestamp.h"
 #include "check/text/locale.h"
@@ -131,11 +132,31 @@ static const struct field_row issue_rows[] = {
 	{0},
 };
 
+/* Programs write numbers such as 1e-05 or 0.30000000000000004, so an amount is rounded down. */
+static bool read_usd(struct field_reader *r, const struct field_row *row, const struct node *node,
+		     void *member)
+{
+	int64_t *micro_usd = member;
+	struct decimal number;
+
+	if (str_is(node->text, "true") || str_is(node->text, "false"))
+		return field_wrong_type(r);
+	return decimal_read(node->text, &number) &&
+	       decimal_to_scaled(&number, ONE_USD, micro_usd) && *micro_usd >= row->min &&
+	       *micro_usd <= row->max;
+}
+
+static const struct field_type as_usd = {"number", NODE_LITERAL, .read = read_usd};
+
 static const struct field_row limit_rows[] = {
-	{"iterations", &as_integer, MEMBER(struct limits, iterations), RANGE(1, 5)},
-	{"tokens", &as_integer, MEMBER(struct limits, tokens), RANGE(1, EXACT_INTEGER_MAX)},
-	{"micro_usd", &as_integer, MEMBER(struct limits, micro_usd), RANGE(1, EXACT_INTEGER_MAX)},
-	{"active_ms", &as_integer, MEMBER(struct limits, active_ms), RANGE(1, EXACT_INTEGER_MAX)},
+	{"max_refinements", &as_integer, MEMBER(struct limits, max_refinements),
+	 RANGE(0, REFINEMENTS_MAX)},
+	{"max_total_tokens", &as_integer, MEMBER(struct limits, max_total_tokens),
+	 RANGE(1, EXACT_INTEGER_MAX)},
+	{"max_cost_usd", &as_usd, MEMBER(struct limits, max_cost_micro_usd), .scale = ONE_USD,
+	 RANGE(1, 1000000 * ONE_USD)},
+	{"max_active_ms", &as_integer, MEMBER(struct limits, max_active_ms),
+	 RANGE(1, EXACT_INTEGER_MAX)},
 	{0},
 };
 
@@ -308,7 +329,8 @@ static enum dead_reason finish_job(struct arena *a, const struct message *messag
 static enum dead_reason read_record(struct arena *a, const struct record *record,
 				    const struct job_row *row, struct job *out, struct err *err)
 {
-	struct body body = {.job.round = row ? (int)row->round : 0};
+	struct body body = {.job.round = row ? (int)row->round : 0,
+			    .job.limits.max_refinements = REFINEMENTS_UNSET};
 	struct message message;
 	enum dead_reason reason = message_read(a, record, &message, err);
 

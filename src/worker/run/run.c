@@ -121,9 +121,9 @@ void run_update_bytes(struct run *r)
 
 	if (r->loop) {
 		const int64_t *cap = r->profile->max_output_tokens;
-		const int64_t tokens =
-			r->profile->candidates * cap[ROLE_GENERATOR] +
-			r->job->limits.iterations * (cap[ROLE_CRITIC] + cap[ROLE_REFINER]);
+		const int64_t tokens = r->profile->candidates * cap[ROLE_GENERATOR] +
+				       limits_max_iterations(&r->job->limits) *
+					       (cap[ROLE_CRITIC] + cap[ROLE_REFINER]);
 		const size_t expected = (size_t)tokens * KEPT_BYTES_PER_TOKEN;
 		bytes = MAX(bytes, expected);
 	}
