@@ -13,7 +13,8 @@ from (select *, worker_id in (select worker_id from worker_lease) as is_alive fr
 
 -- What counts against each batch's budget.
 create or replace view v_spend as
-select batch, sum(spent)::bigint as spent, sum(reserved)::bigint as reserved
+select batch, trim_scale(sum(spent) / 1e6) as spent_usd,
+	trim_scale(sum(reserved) / 1e6) as reserved_usd
 from v_budget_grant where batch is not null group by batch;
 
 create or replace function utc_day() returns date language sql volatile as
@@ -130,9 +131,11 @@ end $$;
 
 -- What the fleet has used of today's cap.
 create or replace view v_spend_today as
-select (select min(daily_cap) from worker_lease where lease_until > '-infinity') as cap,
-	coalesce(sum(spent - spent_earlier) filter (where day >= today), 0)::bigint as spent,
-	coalesce(sum(reserved), 0)::bigint as reserved
+select (select trim_scale(min(daily_cap) / 1e6) from worker_lease
+		where lease_until > '-infinity') as daily_cap_usd,
+	trim_scale(coalesce(sum(spent - spent_earlier) filter (where day >= today), 0) / 1e6)
+		as spent_usd,
+	trim_scale(coalesce(sum(reserved), 0) / 1e6) as reserved_usd
 from v_budget_grant, cast(now() at time zone 'UTC' as date) as today
 where batch is null and day >= today - 1;
 

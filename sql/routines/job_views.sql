@@ -7,7 +7,8 @@ create or replace view v_call as
 select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no, s.input, s.role,
 	s.requested_model, s.model, s.class, s.finish_reason, s.http_status, s.request_id,
 		s.latency_ms,
-	s.input_tokens, s.cached_tokens, s.output_tokens, s.cost_micro_usd, s.n_maybe_billed,
+	s.input_tokens, s.cached_tokens, s.output_tokens,
+	trim_scale(s.cost_micro_usd / 1e6) as cost_usd, s.n_maybe_billed,
 		s.worker_id,
 	s.at, s.n_spans, s.n_edits, s.rejected, s.better, s.chosen_draft_no, s.chosen_by
 from step s join job j using (job_no)
@@ -77,7 +78,7 @@ select j.job_no, j.source, j.id, j.revision, j.batch, j.tenant, j.data_subject, 
 		o.stop_reason,
 	o.draft_no, o.score, o.n_iterations, o.n_calls, o.input_tokens, o.cached_tokens,
 		o.output_tokens,
-	o.cost_micro_usd, o.active_ms, c.model_ms, e.elapsed_ms,
+	trim_scale(o.cost_micro_usd / 1e6) as cost_usd, o.active_ms, c.model_ms, e.elapsed_ms,
 	greatest(e.elapsed_ms - c.model_ms, 0) as overhead_ms
 from job j
 left join outcome o using (job_no)

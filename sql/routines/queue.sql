@@ -101,7 +101,8 @@ end $$;
 
 -- The workers that are alive, and what each says of models at fault.
 create or replace view v_worker as
-select worker_id, host, pid, version, started_at, daily_cap, unavailable_models
+select worker_id, host, pid, version, started_at,
+	trim_scale(daily_cap / 1e6) as daily_cap_usd, unavailable_models
 from worker join worker_lease using (worker_id) where lease_until >= clock_timestamp();
 
 -- ---- privileges ----

@@ -406,7 +406,7 @@ select job_no, batch, profile, profile_sha, arm, round, at from queue join job u
 where kind = 'run';
 
 -- One row for each batch that has a job or was changed. A replaced job does not count.
--- Money is in micro-USD; `spent` is what counts against the budget.
+-- spent_usd is what counts against the budget.
 create or replace view v_batch as
 with parts (batch, n_running, n_done, n_needs_review, cost, started_at) as (
 	select batch, count(*), 0, 0, 0, min(at) from v_running r
@@ -427,7 +427,8 @@ with parts (batch, n_running, n_done, n_needs_review, cost, started_at) as (
 	select batch, 0, 0, 0, 0, null from batch)
 select batch, coalesce(b.state, 'running') as state, b.reason, b.detail, n_jobs, n_done,
 	n_needs_review,
-	greatest(cost, s.spent) as spent, b.budget,
+	trim_scale(greatest(cost / 1e6, s.spent_usd)) as spent_usd,
+	trim_scale(b.budget / 1e6) as budget_usd,
 		coalesce(started_at, b.changed_at) as started_at,
 	b.changed_at
 from (select batch collate "default" as batch, sum(n_running + n_done)::bigint as n_jobs,

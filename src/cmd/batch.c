@@ -18,7 +18,7 @@
 static const char list_sql[] =
 	"select coalesce(json_agg(b order by started_at, batch), '[]') from ("
 	" select batch, state, reason, detail as commonest_reason, n_jobs, n_done, n_needs_review,"
-	"  trim_scale(spent / 1e6) as spent_usd, trim_scale(budget / 1e6) as budget_usd,"
+	"  spent_usd, budget_usd,"
 	"  started_at, c.actor, c.since"
 	" from draftmill.v_batch left join ("
 	"  select distinct on (batch) batch, actor, at::timestamptz(0) as since from ("

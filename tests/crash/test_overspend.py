@@ -13,7 +13,8 @@ CASES = ("stubborn", "nonsense", "truncated", "echo", "truncated_once", "nagging
 
 def counted(stack, cap):
     view = "v_spend" if cap == "budget" else "v_spend_today"
-    return stack.sql(f"SELECT coalesce(sum(spent), 0)::bigint, coalesce(sum(reserved), 0)::bigint "
+    return stack.sql(f"SELECT coalesce(sum(spent_usd) * 1e6, 0)::bigint, "
+                     f"coalesce(sum(reserved_usd) * 1e6, 0)::bigint "
                      f"FROM draftmill.{view}")[0]
 
 

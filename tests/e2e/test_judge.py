@@ -109,7 +109,7 @@ def test_both_orders_are_bought_once_and_without_scores(stack, server):
     assert len(server.asked) == 2 * N
     assert summary["cost_usd"] == 2 * N * MICRO_USD_A_CALL / 1e6
     assert not re.search("score|severity|verdict", json.dumps(server.asked))
-    (last_rounds,), = stack.sql("SELECT sum(cost_micro_usd) FROM draftmill.v_call WHERE batch = 'wins' AND call_no >= 2")
+    (last_rounds,), = stack.sql("SELECT sum(cost_usd) * 1e6 FROM draftmill.v_call WHERE batch = 'wins' AND call_no >= 2")
     assert summary["last_round"]["cost_usd"] == last_rounds / 1e6
     assert [(round(summary["loop"]["cost_usd"] * 1e6),)] == stack.sql(
         "SELECT sum(cost_micro_usd) FROM draftmill.step JOIN draftmill.job USING (job_no) "

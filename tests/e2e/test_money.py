@@ -143,7 +143,7 @@ def test_the_days_cap_parks_until_the_next_day_or_a_higher_cap(stack):
         wait_until(lambda: sum(line["cap"] == "spend.daily_cap_usd"
                                for line in events(stack.worker, "cap_reached")) == day + 1)
         wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue WHERE worker_id > 0"))
-        today = stack.sql("SELECT spent + reserved FROM draftmill.v_spend_today")[0][0]
+        today = stack.sql("SELECT ((spent_usd + reserved_usd) * 1e6)::bigint FROM draftmill.v_spend_today")[0][0]
         assert 30_000 < billed(stack) - before <= today <= 100_000
     assert stack.sql("SELECT draftmill.charge_day(100000), draftmill.charge_day(1)") == [(False, True)]
     assert stack.worker.terminate() == 0

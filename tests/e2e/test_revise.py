@@ -62,7 +62,7 @@ def test_a_text_goes_back_twice_and_is_sent_once(stack):
     results = [json.loads(record.value) for record in stack.consume("draftmill.results")]
     assert [event["text"] for event in results if "text" in event] == [third.text]
     assert [event["job"].get("round") for event in results if "verdict" in event] == [None, 1, 2]
-    assert stack.sql("SELECT n_jobs, n_done, spent = (SELECT sum(cost_micro_usd) "
+    assert stack.sql("SELECT n_jobs, n_done, spent_usd * 1e6 = (SELECT sum(cost_micro_usd) "
                      "FROM draftmill.outcome) FROM draftmill.v_batch") == [(1, 1, True)]
     told = json.loads(stack.draftmill("report", "--json").stdout)
     assert (told["n_jobs"], told["n_released"], told["panels"]["n_needs_review"]) == (1, 1, 1)

@@ -31,7 +31,8 @@ def submit(stack, batch, jobs, *words):
 
 
 def spent(stack, batch):
-    return stack.sql("SELECT coalesce(sum(spent + reserved), 0)::bigint FROM draftmill.v_spend "
+    return stack.sql("SELECT coalesce(sum(spent_usd + reserved_usd) * 1e6, 0)::bigint "
+                     "FROM draftmill.v_spend "
                      "WHERE batch = %s", [batch])[0][0]
 
 

@@ -270,7 +270,7 @@ def check_event_content(trail, event, job, row, errors):
     errors.want((event["outcome"], event["stop_reason"]) == (outcome["outcome"], outcome["stop_reason"]), f"{what}: outcome")
     errors.want(event["profile"] == {"name": job["profile"], "sha256": job["profile_sha"].hex(), **({"arm": job["arm"]} if job["arm"] else {})},
                 f"{what}: profile")
-    errors.want(event["cost_micro_usd"] == outcome["cost_micro_usd"], f"{what}: cost")
+    errors.want(event["cost_usd"] == outcome["cost_micro_usd"] / 1_000_000, f"{what}: cost")
     errors.want(event["usage"] == {key: outcome[key] for key in ("input_tokens", "cached_tokens", "output_tokens")}, f"{what}: usage")
     errors.want([event["job"][key] for key in ("source", "id", "revision")] == [job[key] for key in ("source", "id", "revision")],
                 f"{what}: identity")

@@ -67,7 +67,8 @@ static void test_the_views_count_what_was_written(void **state)
 	assert_int_equal(database_int("select overhead_ms from v_job"), 4500);
 	assert_int_equal(database_int("select count(*) from v_call"), 4);
 	assert_int_equal(
-		database_int("select sum(cost_micro_usd) from v_call where role = 'critic'"), 10);
+		database_int("select (sum(cost_usd) * 1e6)::int from v_call where role = 'critic'"),
+		10);
 	/* Calls 0, 1 and 3 have one intent each. Call 2 waited and was retried, so it has two. */
 	assert_int_equal(database_int("select count(*) from v_intent"), 5);
 	assert_int_equal(database_int("select count(*) from v_intent where call_no = 2"), 2);

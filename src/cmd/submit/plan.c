@@ -93,7 +93,8 @@ static const char probable_sql[] =
 
 static const char budget_sql[] =
 	"select (select budget from draftmill.batch where batch = $1),"
-	" coalesce((select spent from draftmill.v_spend where batch = $1), 0)";
+	" coalesce((select (spent_usd * 1e6)::bigint from draftmill.v_spend"
+	" where batch = $1), 0)";
 
 static enum status find_probable(struct submit *s, struct forecast *forecast, struct err *err)
 {

@@ -134,7 +134,7 @@ static void put_tail(struct json_out *o, const struct ending *ending)
 	json_put_int(o, "cached_tokens", end->cached_tokens);
 	json_put_int(o, "output_tokens", end->output_tokens);
 	json_close(o, '}');
-	json_put_int(o, "cost_micro_usd", end->cost_micro_usd);
+	json_put_usd(o, "cost_usd", end->cost_micro_usd);
 	json_put_int(o, "active_ms", end->active_ms);
 	event_put_time(o, "at", end->at_ms);
 	json_put_str(o, "chain_head", arena_hex(ending->history->arena, end->head, SHA_BYTES));

@@ -57,6 +57,7 @@ static void show(struct ui_request *req, int status, const char *notice)
 {
 	static const char sql[] =
 		"select json_agg(t) from (select *, count(*) over () as n_batches,"
+		" (spent_usd * 1e6)::bigint as spent, (budget_usd * 1e6)::bigint as budget,"
 		" round(100.0 * n_needs_review / greatest(n_done, 1)) as percent"
 		" from v_batch, lateral (select case when state = 'running' and n_jobs > 0"
 		"  and n_done >= n_jobs then 'done' else state end as shown_state) s"
