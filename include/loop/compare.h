@@ -25,10 +25,10 @@
 bool compare_read(struct arena *a, struct str response, const struct nonce *,
 		  struct comparison *out);
 
-/* True: *out is the choice. False, only if @may_ask: the critic must make one more comparison. */
-bool compare_choose(const struct history *, bool may_ask, struct choice *out);
+/* True: *out is the choice. False, only if @may_compare: the critic must make one more comparison. */
+bool compare_choose(const struct history *, bool may_compare, struct choice *out);
 
 /* Explains choice.why to a person. NULL: the word is unknown. */
-const char *compare_explain(struct str why);
+const char *compare_explain(struct str reason);
 
 #endif

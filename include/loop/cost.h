@@ -20,9 +20,9 @@ bool price_follows(const struct price *before, const struct price *row);
  * that day. Unknown counts are a bug: the caller charges such a call at its reserve. */
 int64_t cost_micro_usd(const struct model *, struct usage, int64_t at_ms);
 
-/* Prices a response to @asked by the tier that answered, and by the model that answered if that is
+/* Prices a response to @requested by the tier that answered, and by the model that answered if that is
  * one of the profile's. The profile may be NULL. -1: the response reports no usage. */
-int64_t cost_response_micro_usd(const struct profile *, const struct model *asked,
+int64_t cost_response_micro_usd(const struct profile *, const struct model *requested,
 				const struct response *, int64_t at_ms);
 
 /* An upper estimate of the tokens in so many bytes. */

@@ -40,7 +40,7 @@ struct event_kind {
 	const char *name;		    /* "outcome", "opened" */
 	const char *topic;		    /* "results", "review" */
 	bool (*due)(const struct ending *); /* whether this job gets one; NULL: always */
-	void (*write)(const struct ending *, const uint8_t event_id[UUID_BYTES], bool with_texts,
+	void (*write)(const struct ending *, const uint8_t event_id[UUID_BYTES], bool with_content,
 		      struct buf *out);
 };
 

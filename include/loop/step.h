@@ -117,7 +117,7 @@ struct comparison {
 /* The candidate that the loop goes on with, see loop/compare.h. */
 struct choice {
 	int draft_no;
-	struct str why; /* a word that compare_explain() knows */
+	struct str reason; /* a word that compare_explain() knows */
 };
 
 /* What keeps a call's max_output_tokens from being higher. */
@@ -152,7 +152,7 @@ struct call {
 };
 
 struct finish {
-	enum stop_reason why;
+	enum stop_reason reason;
 	int draft_no;	/* the draft that passed, else the best; -1: none */
 	struct str cap; /* the setting that ended the job, see cap_name(); else absent */
 };

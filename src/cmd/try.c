@@ -109,7 +109,7 @@ static void print_comparison(struct terminal *term, const struct loop_output *ou
 		terminal_say(term, "  comparison cannot be read: {}\n", c->invalid_reason);
 	if (out->choice)
 		terminal_printf(term, "  chosen: draft %d (%s)\n", out->choice->draft_no,
-				compare_explain(out->choice->why));
+				compare_explain(out->choice->reason));
 }
 
 static void print_response(struct terminal *term, const struct step_row *s)

@@ -184,7 +184,7 @@ static void compare_citations(struct play *play)
 
 static void compare(struct play *play)
 {
-	const enum stop_reason why = play->out.finish.why;
+	const enum stop_reason why = play->out.finish.reason;
 	const struct sample *s = play->sample;
 
 	if (why != s->why) {

@@ -26,7 +26,7 @@ static const struct {
 	{"medium", 4096}, {"high", 8192},	{"xhigh", 16384}, {"max", 32768},
 };
 
-static int64_t allowance_by_row(const struct model *model)
+static int64_t configured_allowance(const struct model *model)
 {
 	const int64_t tokens = model_thinking_tokens(model);
 
@@ -38,7 +38,7 @@ static int64_t allowance_by_row(const struct model *model)
 
 int64_t cap_first(const struct profile *profile, enum role role, const struct model *model)
 {
-	return MIN(profile->max_output_tokens[role] + allowance_by_row(model),
+	return MIN(profile->max_output_tokens[role] + configured_allowance(model),
 		   model->max_output_tokens);
 }
 
@@ -46,17 +46,17 @@ void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money,
 {
 	const int64_t text = history->profile->max_output_tokens[call->role];
 	const int64_t ceiling = call->model->max_output_tokens;
-	const int64_t allowance = MAX(allowance_by_row(call->model),
+	const int64_t allowance = MAX(configured_allowance(call->model),
 				      SEEN_MARGIN * history->reasoning_tokens[call->role]);
 	const int64_t affordable = MIN(by_tokens, by_money);
 	/* A number in `thinking` goes to the API as it is, so that allowance cannot shrink. */
 	const int64_t fixed_allowance = MAX(model_thinking_tokens(call->model), 0);
-	const int64_t least = MAX(text + fixed_allowance, call->min_output_tokens);
-	int64_t cap = call->needs_ceiling ? ceiling : MAX(text + allowance, least);
+	const int64_t minimum = MAX(text + fixed_allowance, call->min_output_tokens);
+	int64_t cap = call->needs_ceiling ? ceiling : MAX(text + allowance, minimum);
 
 	call->capped_by = CAPPED_BY_PROFILE;
 	if (cap > affordable) {
-		cap = MAX(affordable, least);
+		cap = MAX(affordable, minimum);
 		call->capped_by = by_tokens < by_money ? CAPPED_BY_TOKENS : CAPPED_BY_MONEY;
 	}
 	if (cap >= ceiling) {
@@ -143,16 +143,16 @@ int64_t cap_end_ms(const struct history *history, const struct call *call)
 
 /* ---- names ---- */
 
-static struct str in_model(const struct history *history, const struct model *model,
-			   const char *key, int64_t value)
+static struct str model_setting(const struct history *history, const struct model *model,
+				const char *key, int64_t value)
 {
 	return arena_printf(history->arena, "models.%.*s.%s (settings: %lld)", STR_ARG(model->name),
 			    key, (long long)value);
 }
 
 /* A job may set a lower limit than its profile. */
-static struct str in_limits(const struct history *history, const char *key, int64_t scale,
-			    int64_t of_job, int64_t of_profile)
+static struct str limit_setting(const struct history *history, const char *key, int64_t scale,
+				int64_t of_job, int64_t of_profile)
 {
 	if (of_job < of_profile)
 		return arena_printf(history->arena, "limits.%s (job: %s)", key,
@@ -163,12 +163,13 @@ static struct str in_limits(const struct history *history, const char *key, int6
 }
 
 #define LIMIT(history, key)                                                                        \
-	in_limits(history, #key, 1, (history)->job->limits.key, (history)->profile->limits.key)
+	limit_setting(history, #key, 1, (history)->job->limits.key, (history)->profile->limits.key)
 
 static struct str cost_limit(const struct history *history)
 {
-	return in_limits(history, "max_cost_usd", ONE_USD, history->job->limits.max_cost_micro_usd,
-			 history->profile->limits.max_cost_micro_usd);
+	return limit_setting(history, "max_cost_usd", ONE_USD,
+			     history->job->limits.max_cost_micro_usd,
+			     history->profile->limits.max_cost_micro_usd);
 }
 
 static struct str output_cap_name(const struct history *history, const struct call *call)
@@ -179,8 +180,8 @@ static struct str output_cap_name(const struct history *history, const struct ca
 	case CAPPED_BY_MONEY:
 		return cost_limit(history);
 	case CAPPED_BY_MODEL:
-		return in_model(history, call->model, "max_output_tokens",
-				call->model->max_output_tokens);
+		return model_setting(history, call->model, "max_output_tokens",
+				     call->model->max_output_tokens);
 	default:
 		return arena_printf(history->arena, "max_output_tokens.%s (profile %.*s: %lld)",
 				    role_names[call->role], STR_ARG(history->profile->name),
@@ -194,23 +195,24 @@ static bool timed_out(const struct call *call, const struct loop_input *input)
 	       input->latency_ms + TIMER_SLACK_MS >= model_timeout_ms(call->model);
 }
 
-struct str cap_name(const struct history *history, enum stop_reason why, const struct call *last,
+struct str cap_name(const struct history *history, enum stop_reason reason, const struct call *last,
 		    const struct loop_input *input)
 {
 	const int64_t tokens =
 		history->input_tokens + history->output_tokens + last->reserve_tokens;
 
-	if (why == STOP_budget)
+	if (reason == STOP_budget)
 		return tokens > history->job->limits.max_total_tokens
 			       ? LIMIT(history, max_total_tokens)
 			       : cost_limit(history);
-	if (why == STOP_truncated)
+	if (reason == STOP_truncated)
 		return output_cap_name(history, last);
-	if (why == STOP_timeout)
+	if (reason == STOP_timeout)
 		return LIMIT(history, max_active_ms);
-	if (why == STOP_max_iterations && history->job->limits.max_refinements < REFINEMENTS_MAX)
+	if (reason == STOP_max_iterations && history->job->limits.max_refinements < REFINEMENTS_MAX)
 		return LIMIT(history, max_refinements);
-	if (why == STOP_request_failed && timed_out(last, input))
-		return in_model(history, last->model, "timeout_ms", model_timeout_ms(last->model));
+	if (reason == STOP_request_failed && timed_out(last, input))
+		return model_setting(history, last->model, "timeout_ms",
+				     model_timeout_ms(last->model));
 	return str_c(NULL);
 }

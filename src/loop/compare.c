@@ -6,9 +6,9 @@
 
 #include "loop/unwrap.h"
 
-/* The values of choice.why. */
+/* The values of choice.reason. */
 static const struct {
-	const char *why, *sentence;
+	const char *reason, *sentence;
 } choices[] = {
 	{"only_candidate", "the other one could not be had"},
 	{"equal", "both are the same text"},
@@ -79,7 +79,7 @@ static struct choice by_preference(const struct history *history)
 	return (struct choice){with_fewer_failed_checks(history->draft), STR("tie_rule")};
 }
 
-bool compare_choose(const struct history *history, bool may_ask, struct choice *out)
+bool compare_choose(const struct history *history, bool may_compare, struct choice *out)
 {
 	const struct draft *draft = history->draft;
 	const int n = history->n_comparison;
@@ -90,7 +90,7 @@ bool compare_choose(const struct history *history, bool may_ask, struct choice *
 		*out = (struct choice){0, STR("equal")};
 	else if ((draft[0].n_hard_failed > 0) != (draft[1].n_hard_failed > 0))
 		*out = (struct choice){with_fewer_failed_checks(draft), STR("checks")};
-	else if (may_ask && n < LOOP_COMPARISONS &&
+	else if (may_compare && n < LOOP_COMPARISONS &&
 		 (n == 0 || history->comparison[n - 1].better != BETTER_invalid))
 		return false;
 	else
@@ -98,10 +98,10 @@ bool compare_choose(const struct history *history, bool may_ask, struct choice *
 	return true;
 }
 
-const char *compare_explain(struct str why)
+const char *compare_explain(struct str reason)
 {
 	for (size_t i = 0; i < sizeof(choices) / sizeof(*choices); i++)
-		if (str_is(why, choices[i].why))
+		if (str_is(reason, choices[i].reason))
 			return choices[i].sentence;
 	return NULL;
 }

@@ -33,7 +33,7 @@ static int64_t divide_up(int64_t a, int64_t b)
 	return a == INT64_MAX ? a : a / b + (a % b != 0);
 }
 
-static int64_t at_most(int64_t n)
+static int64_t saturate(int64_t n)
 {
 	return n < COST_MAX ? n : COST_MAX;
 }
@@ -91,13 +91,13 @@ int64_t cost_micro_usd(const struct model *model, struct usage usage, int64_t at
 	int64_t cached = add(multiply(usage.cached, price->cached),
 			     multiply(usage.cache_write, price->cache_write));
 	int64_t out = multiply(usage.out, price->out);
-	return at_most(divide_up(add(add(in, cached), out), TOKENS_PER_PRICE));
+	return saturate(divide_up(add(add(in, cached), out), TOKENS_PER_PRICE));
 }
 
-int64_t cost_response_micro_usd(const struct profile *profile, const struct model *asked,
+int64_t cost_response_micro_usd(const struct profile *profile, const struct model *requested,
 				const struct response *response, int64_t at_ms)
 {
-	const struct model *answered = asked;
+	const struct model *answered = requested;
 
 	if (response->usage.in < 0 || response->usage.out < 0)
 		return -1;
@@ -105,20 +105,20 @@ int64_t cost_response_micro_usd(const struct profile *profile, const struct mode
 		if (model_is(&profile->model[i], response->model))
 			answered = &profile->model[i];
 	const int64_t standard = cost_micro_usd(answered, response->usage, at_ms);
-	if (asked->tier != TIER_FLEX || !response->is_flex)
+	if (requested->tier != TIER_FLEX || !response->is_flex)
 		return standard;
-	return divide_up(standard * asked->flex_price_percent, PERCENT);
+	return divide_up(standard * requested->flex_price_percent, PERCENT);
 }
 
 int64_t cost_estimate_tokens(const struct model *model, int64_t bytes)
 {
-	return at_most(divide_up(multiply(bytes, model->tokens_per_kb), BYTES_PER_KB));
+	return saturate(divide_up(multiply(bytes, model->tokens_per_kb), BYTES_PER_KB));
 }
 
 int64_t cost_reserve_tokens(const struct model *model, int64_t prompt_bytes,
 			    int64_t max_output_tokens)
 {
-	return at_most(add(cost_estimate_tokens(model, prompt_bytes), max_output_tokens));
+	return saturate(add(cost_estimate_tokens(model, prompt_bytes), max_output_tokens));
 }
 
 static int64_t worst_micro_usd(const struct model *model, int64_t in, int64_t out, int64_t at_ms)
@@ -126,7 +126,7 @@ static int64_t worst_micro_usd(const struct model *model, int64_t in, int64_t ou
 	const struct price price = worst_price(model, in, at_ms);
 	const int64_t sum = add(multiply(in, price.in), multiply(out, price.out));
 
-	return at_most(divide_up(sum, TOKENS_PER_PRICE));
+	return saturate(divide_up(sum, TOKENS_PER_PRICE));
 }
 
 int64_t cost_reserve_micro_usd(const struct model *model, int64_t prompt_bytes,
@@ -153,5 +153,5 @@ int64_t cost_affordable_output_tokens(const struct model *model, int64_t prompt_
 
 	if (left < 0)
 		return 0;
-	return price.out ? at_most(left / price.out) : COST_MAX;
+	return price.out ? saturate(left / price.out) : COST_MAX;
 }

@@ -241,11 +241,11 @@ const struct issue *history_actionable(const struct history *history, int draft_
 
 void history_use_models(struct history *history, const struct model model[N_ROLES])
 {
-	struct profile *today = arena_alloc(history->arena, sizeof(*today));
+	struct profile *current = arena_alloc(history->arena, sizeof(*current));
 
-	*today = *history->profile;
+	*current = *history->profile;
 	for (int role = 0; role < N_ROLES; role++)
 		if (model[role].name.p)
-			today->model[role] = model[role];
-	history->profile = today;
+			current->model[role] = model[role];
+	history->profile = current;
 }

@@ -17,10 +17,10 @@
  *
  * The ways to fail:
  *
- *   - A call would exceed the job's tokens, money or time. guard() refuses it before it is sent.
- *   - A response has a defect, such as a wrong format. ask_again() repeats the call once, and
+ *   - A call would exceed the job's tokens, money or time. check_limits() refuses it before it is sent.
+ *   - A response has a defect, such as a wrong format. repeat_call() repeats the call once, and
  *     says why.
- *   - A call brings nothing even then. do_without() goes on if the job can spare that call.
+ *   - A call brings nothing even then. skip_or_give_up() goes on if the job can spare that call.
  *   - The refinements get nowhere (stuck.c), or the iterations are used up.
  *   - The worker dies. Another one replays the stored steps, and on_resumed() sends the open call.
  *
@@ -45,7 +45,7 @@ struct loop {
 	int n_step;
 	bool is_open;	  /* false before the first step and after the last */
 	struct call open; /* the call that waits for its response */
-	struct call last; /* the latest call that was opened, or that guard() refused */
+	struct call last; /* the latest call that was opened, or that check_limits() refused */
 
 	/* The step that is being made. */
 	const struct loop_input *input;
@@ -54,40 +54,40 @@ struct loop {
 
 /* --- the ends of a job --- */
 
-static void finish(struct loop *loop, enum stop_reason why, int draft_no)
+static void finish(struct loop *loop, enum stop_reason reason, int draft_no)
 {
 	loop->is_open = false;
 	loop->out->call = NULL;
 	loop->out->finished = true;
 	loop->out->finish = (struct finish){
-		.why = why,
+		.reason = reason,
 		.draft_no = draft_no,
-		.cap = cap_name(&loop->history, why, &loop->last, loop->input),
+		.cap = cap_name(&loop->history, reason, &loop->last, loop->input),
 	};
 }
 
-static void give_up(struct loop *loop, enum stop_reason why)
+static void give_up(struct loop *loop, enum stop_reason reason)
 {
-	finish(loop, why, history_best_draft(&loop->history));
+	finish(loop, reason, history_best_draft(&loop->history));
 }
 
 /* The draft is good. It ships, unless a person has sent it back or its stakes are high. */
-static void accept(struct loop *loop, enum stop_reason why, const struct draft *draft)
+static void accept(struct loop *loop, enum stop_reason reason, const struct draft *draft)
 {
 	const struct job *job = loop->history.job;
 
 	if (job->round)
-		why = STOP_changes_requested;
+		reason = STOP_changes_requested;
 	else if (job->stakes == STAKES_HIGH)
-		why = STOP_high_stakes;
-	finish(loop, why, draft->no);
+		reason = STOP_high_stakes;
+	finish(loop, reason, draft->no);
 }
 
 /* --- calls --- */
 
 /* Returns STOP_NONE if the job's caps hold even if @n_attempts of the call cost their most. */
-static enum stop_reason guard(const struct loop *loop, const struct call *call, int n_attempts,
-			      int64_t active_ms)
+static enum stop_reason check_limits(const struct loop *loop, const struct call *call,
+				     int n_attempts, int64_t active_ms)
 {
 	const struct history *history = &loop->history;
 	const struct limits *limits = &history->job->limits;
@@ -111,10 +111,10 @@ static enum stop_reason open_call(struct loop *loop, struct call call)
 	charge_ahead(&loop->history, loop->input->at_ms, &call);
 	loop->last = call;
 
-	const enum stop_reason why = guard(loop, &call, 1, active_ms);
+	const enum stop_reason reason = check_limits(loop, &call, 1, active_ms);
 
-	if (why != STOP_NONE)
-		return why;
+	if (reason != STOP_NONE)
+		return reason;
 	call.timeout_ms = MIN(call.model->timeout_ms, call.end_ms - active_ms);
 	loop->open = call;
 	loop->is_open = true;
@@ -123,7 +123,7 @@ static enum stop_reason open_call(struct loop *loop, struct call call)
 }
 
 /* The same for a new call, which gets its number, its nonce and its deadline here. */
-static enum stop_reason try_ask(struct loop *loop, struct call call)
+static enum stop_reason try_call(struct loop *loop, struct call call)
 {
 	struct history *history = &loop->history;
 
@@ -131,27 +131,27 @@ static enum stop_reason try_ask(struct loop *loop, struct call call)
 	call.nonce = format_nonce(history->job, call.no);
 	call.end_ms = cap_end_ms(history, &call);
 
-	const enum stop_reason why = open_call(loop, call);
+	const enum stop_reason reason = open_call(loop, call);
 
-	if (why == STOP_NONE)
+	if (reason == STOP_NONE)
 		history->n_calls++;
-	return why;
+	return reason;
 }
 
 /* Opens a call that the job cannot do without, or ends the job. */
-static void ask(struct loop *loop, struct call call)
+static void call_or_give_up(struct loop *loop, struct call call)
 {
-	const enum stop_reason why = try_ask(loop, call);
+	const enum stop_reason reason = try_call(loop, call);
 
-	if (why != STOP_NONE)
-		give_up(loop, why);
+	if (reason != STOP_NONE)
+		give_up(loop, reason);
 }
 
-static void do_without(struct loop *loop, const struct call *call, enum stop_reason why);
+static void skip_or_give_up(struct loop *loop, const struct call *call, enum stop_reason reason);
 
-/* Repeats a call whose response had defects. If that was already the repeat, it fails as @why. */
-static void ask_again(struct loop *loop, const struct call *call, struct defects defects,
-		      enum stop_reason why)
+/* Repeats a call whose response had defects. If that was already the repeat, it fails as @reason. */
+static void repeat_call(struct loop *loop, const struct call *call, struct defects defects,
+			enum stop_reason reason)
 {
 	const bool was_repeat = call->defects.kinds != 0;
 
@@ -159,18 +159,19 @@ static void ask_again(struct loop *loop, const struct call *call, struct defects
 		struct call again = *call;
 
 		again.defects = defects;
-		why = try_ask(loop, again);
+		reason = try_call(loop, again);
 	}
-	if (why != STOP_NONE)
-		do_without(loop, call, why);
+	if (reason != STOP_NONE)
+		skip_or_give_up(loop, call, reason);
 }
 
-static void ask_critic_again(struct loop *loop, const struct call *call, struct str invalid_reason)
+static void repeat_critic_call(struct loop *loop, const struct call *call,
+			       struct str invalid_reason)
 {
 	struct defects defects = DEFECT(DEFECT_FORMAT);
 
 	defects.detail[DEFECT_FORMAT] = invalid_reason;
-	ask_again(loop, call, defects, STOP_critique_invalid);
+	repeat_call(loop, call, defects, STOP_critique_invalid);
 }
 
 /* --- the happy path, from the top --- */
@@ -182,9 +183,9 @@ static const struct draft *add_first_draft(struct loop *loop, struct draft draft
 	return loop->out->draft;
 }
 
-static void examine(struct loop *loop, const struct draft *draft);
+static void assess_draft(struct loop *loop, const struct draft *draft);
 static void refine(struct loop *loop, const struct draft *draft, const struct issue *issue, int n);
-static void next_candidate(struct loop *loop, const struct call *call, enum stop_reason why);
+static void next_candidate(struct loop *loop, const struct call *call, enum stop_reason reason);
 
 static void on_started(struct loop *loop)
 {
@@ -193,7 +194,7 @@ static void on_started(struct loop *loop)
 	if (loop->input->models)
 		history_use_models(history, loop->input->models);
 	if (history->job->n_draft_part == 0) {
-		ask(loop, (struct call){.role = ROLE_GENERATOR, .draft_no = -1});
+		call_or_give_up(loop, (struct call){.role = ROLE_GENERATOR, .draft_no = -1});
 		return;
 	}
 
@@ -206,7 +207,7 @@ static void on_started(struct loop *loop)
 
 		refine(loop, draft, issue, n_issue);
 	} else {
-		examine(loop, draft);
+		assess_draft(loop, draft);
 	}
 }
 
@@ -215,7 +216,7 @@ static void on_draft(struct loop *loop, const struct call *call)
 	struct answer answer;
 
 	if (!answer_read(&loop->history, call, loop->input->response.text, &answer)) {
-		ask_again(loop, call, DEFECT(DEFECT_FORMAT), STOP_model_refusal);
+		repeat_call(loop, call, DEFECT(DEFECT_FORMAT), STOP_model_refusal);
 		return;
 	}
 
@@ -224,7 +225,7 @@ static void on_draft(struct loop *loop, const struct call *call)
 	if (loop->history.profile->candidates > 1)
 		next_candidate(loop, call, STOP_NONE);
 	else
-		examine(loop, draft);
+		assess_draft(loop, draft);
 }
 
 /* A first draft of low stakes needs no critic if its author is confident and nothing fails. */
@@ -238,7 +239,7 @@ static bool passes_gate(const struct history *history, const struct draft *draft
 }
 
 /* Asks the next tool about the draft. After the last tool it asks the critic, if one is needed. */
-static void examine(struct loop *loop, const struct draft *draft)
+static void assess_draft(struct loop *loop, const struct draft *draft)
 {
 	const struct history *history = &loop->history;
 	const struct profile *profile = history->profile;
@@ -246,9 +247,9 @@ static void examine(struct loop *loop, const struct draft *draft)
 
 	history_tool_results(history, draft->no, &n_done);
 	if (n_done < profile->n_tool) {
-		ask(loop, (struct call){.role = ROLE_TOOL,
-					.model = &profile->tool[n_done].model,
-					.draft_no = draft->no});
+		call_or_give_up(loop, (struct call){.role = ROLE_TOOL,
+						    .model = &profile->tool[n_done].model,
+						    .draft_no = draft->no});
 	} else if (profile->mode == MODE_ONESHOT) {
 		if (draft->n_hard_failed > 0 ||
 		    history_findings(history, draft->no, profile->severity_threshold, NULL) > 0)
@@ -258,9 +259,9 @@ static void examine(struct loop *loop, const struct draft *draft)
 	} else if (passes_gate(history, draft)) {
 		accept(loop, STOP_confidence_gate, draft);
 	} else {
-		ask(loop, (struct call){.role = ROLE_CRITIC,
-					.want = WANT_CRITIQUE,
-					.draft_no = draft->no});
+		call_or_give_up(loop, (struct call){.role = ROLE_CRITIC,
+						    .want = WANT_CRITIQUE,
+						    .draft_no = draft->no});
 	}
 }
 
@@ -269,7 +270,7 @@ static void on_findings(struct loop *loop, const struct call *call)
 {
 	loop->out->critique = history_add_tool_result(&loop->history, call, &loop->input->response);
 	if (loop->out->critique->valid)
-		examine(loop, &loop->history.draft[call->draft_no]);
+		assess_draft(loop, &loop->history.draft[call->draft_no]);
 	else
 		give_up(loop, STOP_request_failed);
 }
@@ -286,7 +287,7 @@ static void on_critique(struct loop *loop, const struct call *call)
 	critique->draft_no = draft->no;
 	loop->out->critique = critique;
 	if (!critique->valid) {
-		ask_critic_again(loop, call, critique->invalid_reason);
+		repeat_critic_call(loop, call, critique->invalid_reason);
 		return;
 	}
 	draft->score = critique->score;
@@ -301,7 +302,7 @@ static void on_critique(struct loop *loop, const struct call *call)
 		/* The critic objects but names nothing to fix. Only its second try counts. */
 		if (call->defects.kinds)
 			history->n_iterations++;
-		ask_again(loop, call, DEFECT(DEFECT_UNACTIONABLE), STOP_unactionable);
+		repeat_call(loop, call, DEFECT(DEFECT_UNACTIONABLE), STOP_unactionable);
 		return;
 	}
 	history->n_iterations++;
@@ -325,13 +326,13 @@ static void refine(struct loop *loop, const struct draft *draft, const struct is
 	struct refinement *refinement = refinement_plan(&loop->history, draft->no, issue, n);
 
 	loop->history.refinement = refinement;
-	ask(loop, (struct call){.role = ROLE_REFINER,
-				.want = refinement->whole ? WANT_DRAFT : WANT_EDITS,
-				.draft_no = draft->no});
+	call_or_give_up(loop, (struct call){.role = ROLE_REFINER,
+					    .want = refinement->whole ? WANT_DRAFT : WANT_EDITS,
+					    .draft_no = draft->no});
 }
 
 /* Makes the next draft of the edits that were taken, and closes the circle. */
-static void add_fixed_draft(struct loop *loop)
+static void add_refined_draft(struct loop *loop)
 {
 	const struct draft *draft =
 		history_add_draft(&loop->history, loop->history.refinement->result);
@@ -340,7 +341,7 @@ static void add_fixed_draft(struct loop *loop)
 	if (stuck_draft(&loop->history, draft))
 		give_up(loop, STOP_loop_detected);
 	else
-		examine(loop, draft);
+		assess_draft(loop, draft);
 }
 
 static void on_refinement(struct loop *loop, const struct call *call)
@@ -353,11 +354,11 @@ static void on_refinement(struct loop *loop, const struct call *call)
 
 	loop->out->refinement = refinement;
 	if (!defects.kinds) {
-		add_fixed_draft(loop);
+		add_refined_draft(loop);
 		return;
 	}
 	history->rejected[history->n_rejected++] = refinement->rejected;
-	ask_again(loop, call, defects, is_only_format ? STOP_model_refusal : STOP_no_progress);
+	repeat_call(loop, call, defects, is_only_format ? STOP_model_refusal : STOP_no_progress);
 }
 
 /* --- two candidates for the first draft --- */
@@ -374,33 +375,33 @@ static void choose_candidate(struct loop *loop)
 						.want = WANT_COMPARISON,
 						.draft_no = history->n_comparison};
 
-		if (try_ask(loop, comparison) == STOP_NONE)
+		if (try_call(loop, comparison) == STOP_NONE)
 			return;
 		(void)compare_choose(history, false, choice);
 	}
 	history->choice = choice;
 	loop->out->choice = choice;
-	examine(loop, &history->draft[choice->draft_no]);
+	assess_draft(loop, &history->draft[choice->draft_no]);
 }
 
-/* The call for a candidate is over. It brought a draft, or it failed as @why. */
-static void next_candidate(struct loop *loop, const struct call *call, enum stop_reason why)
+/* The call for a candidate is over. It brought a draft, or it failed as @reason. */
+static void next_candidate(struct loop *loop, const struct call *call, enum stop_reason reason)
 {
 	if (call->candidate == 0) {
 		const struct call first = loop->last;
 		const struct call second = {.role = ROLE_GENERATOR, .draft_no = -1, .candidate = 1};
-		const enum stop_reason refusal = try_ask(loop, second);
+		const enum stop_reason denied = try_call(loop, second);
 
-		if (refusal == STOP_NONE)
+		if (denied == STOP_NONE)
 			return;
 		loop->last = first; /* if the job has no draft, the first call's cap is to blame */
-		if (why == STOP_NONE)
-			why = refusal;
+		if (reason == STOP_NONE)
+			reason = denied;
 	}
 	if (loop->history.n_draft > 0)
 		choose_candidate(loop);
 	else
-		give_up(loop, why);
+		give_up(loop, reason);
 }
 
 static void on_comparison(struct loop *loop, const struct call *call)
@@ -411,7 +412,7 @@ static void on_comparison(struct loop *loop, const struct call *call)
 	*comparison = (struct comparison){.first_no = call->draft_no};
 	loop->out->comparison = comparison;
 	if (!compare_read(history->arena, loop->input->response.text, &call->nonce, comparison)) {
-		ask_critic_again(loop, call, comparison->invalid_reason);
+		repeat_critic_call(loop, call, comparison->invalid_reason);
 		return;
 	}
 	history->n_comparison++;
@@ -420,8 +421,8 @@ static void on_comparison(struct loop *loop, const struct call *call)
 
 /* --- failures --- */
 
-/* A call brought nothing. The job ends as @why, unless it can spare this call. */
-static void do_without(struct loop *loop, const struct call *call, enum stop_reason why)
+/* A call brought nothing. The job ends as @reason, unless it can spare this call. */
+static void skip_or_give_up(struct loop *loop, const struct call *call, enum stop_reason reason)
 {
 	struct history *history = &loop->history;
 
@@ -429,11 +430,11 @@ static void do_without(struct loop *loop, const struct call *call, enum stop_rea
 		history->comparison[history->n_comparison++].first_no = call->draft_no;
 		choose_candidate(loop);
 	} else if (call->role == ROLE_GENERATOR && history->profile->candidates > 1) {
-		next_candidate(loop, call, why);
+		next_candidate(loop, call, reason);
 	} else if (call->role == ROLE_REFINER && history->refinement->result) {
-		add_fixed_draft(loop); /* some of the edits were good */
+		add_refined_draft(loop); /* some of the edits were good */
 	} else {
-		give_up(loop, why);
+		give_up(loop, reason);
 	}
 }
 
@@ -443,20 +444,20 @@ static void on_truncated(struct loop *loop, const struct call *call)
 	struct call longer = *call;
 
 	if (cap_widen(&loop->history, &loop->input->response, &longer))
-		ask_again(loop, &longer, DEFECT(DEFECT_TRUNCATED), STOP_truncated);
+		repeat_call(loop, &longer, DEFECT(DEFECT_TRUNCATED), STOP_truncated);
 	else
-		do_without(loop, call, STOP_truncated);
+		skip_or_give_up(loop, call, STOP_truncated);
 }
 
 /* The worker stopped trying. Either a cap forbids another attempt, or the request is at fault. */
 static void on_call_failed(struct loop *loop, const struct call *call)
 {
-	const enum stop_reason cap = guard(loop, call, 1, loop->history.active_ms);
+	const enum stop_reason cap = check_limits(loop, call, 1, loop->history.active_ms);
 
 	if (call->role == ROLE_TOOL)
 		loop->out->critique =
 			history_add_tool_result(&loop->history, call, &loop->input->response);
-	do_without(loop, call, cap != STOP_NONE ? cap : STOP_request_failed);
+	skip_or_give_up(loop, call, cap != STOP_NONE ? cap : STOP_request_failed);
 }
 
 /* A worker has taken the job over. It sends the open call again, to the model that it has today. */
@@ -471,10 +472,10 @@ static void on_resumed(struct loop *loop)
 	if (call.role != ROLE_TOOL)
 		call.model = profile_model(history->profile, call.role);
 
-	const enum stop_reason why = open_call(loop, call);
+	const enum stop_reason reason = open_call(loop, call);
 
-	if (why != STOP_NONE)
-		do_without(loop, &call, why);
+	if (reason != STOP_NONE)
+		skip_or_give_up(loop, &call, reason);
 }
 
 static void on_stopped(struct loop *loop)
@@ -509,7 +510,7 @@ static void on_call_ended(struct loop *loop)
 	if (input->response.class == RESPONSE_truncated)
 		on_truncated(loop, &call);
 	else if (input->response.class != RESPONSE_complete)
-		do_without(loop, &call, STOP_model_refusal);
+		skip_or_give_up(loop, &call, STOP_model_refusal);
 	else if (call.role == ROLE_GENERATOR)
 		on_draft(loop, &call);
 	else if (call.role == ROLE_TOOL)
@@ -587,7 +588,7 @@ const struct call *loop_open(const struct loop *loop)
 
 enum stop_reason loop_may_retry(const struct loop *loop, int n_maybe_billed, int64_t active_ms)
 {
-	return guard(loop, &loop->open, 1 + n_maybe_billed, active_ms);
+	return check_limits(loop, &loop->open, 1 + n_maybe_billed, active_ms);
 }
 
 void loop_prompt(const struct loop *loop, const struct call *call, struct prompt *out)

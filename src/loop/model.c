@@ -42,15 +42,15 @@ static struct str without_prefixes(struct str id)
 
 bool model_is(const struct model *model, struct str answered)
 {
-	const struct str asked = without_prefixes(model->id), id = without_prefixes(answered);
+	const struct str requested = without_prefixes(model->id), id = without_prefixes(answered);
 
-	if (asked.n == 0 || id.n < asked.n || memcmp(id.p, asked.p, asked.n) != 0)
+	if (requested.n == 0 || id.n < requested.n || memcmp(id.p, requested.p, requested.n) != 0)
 		return false;
-	if (id.n == asked.n)
+	if (id.n == requested.n)
 		return true;
 
-	const char separator = id.p[asked.n];
-	const struct str version = str_sub(id, asked.n + 1, id.n);
+	const char separator = id.p[requested.n];
+	const struct str version = str_sub(id, requested.n + 1, id.n);
 
 	return (separator == '-' || separator == '@') && version.n >= VERSION_DIGITS_MIN &&
 	       str_only(str_sub(version, 0, VERSION_DIGITS_MIN), DIGITS) &&

@@ -8,20 +8,20 @@
 
 enum {
 	SUGGESTION_BYTES_MAX = 1 << 10, /* a longer one is not searched */
-	BESIDE_BYTES = 2,		/* a quote this near to a deletion is about it */
+	ADJACENT_BYTES = 2,		/* a quote this near to a deletion is about it */
 };
 
-bool stuck_draft(const struct history *history, const struct draft *fixed)
+bool stuck_draft(const struct history *history, const struct draft *refined)
 {
-	for (int i = 0; i < fixed->from; i++)
-		if (memcmp(history->draft[i].squeezed_sha, fixed->squeezed_sha, SHA_BYTES) == 0)
+	for (int i = 0; i < refined->from; i++)
+		if (memcmp(history->draft[i].squeezed_sha, refined->squeezed_sha, SHA_BYTES) == 0)
 			return true;
 	return false;
 }
 
 /* Where a span of the draft before @draft lies in it. It grows to all of an edit that it
  * overlaps. */
-static struct span follow(const struct draft *draft, struct span span)
+static struct span map_span(const struct draft *draft, struct span span)
 {
 	int64_t from = span.at, to = span_end(span);
 
@@ -38,7 +38,7 @@ static struct span follow(const struct draft *draft, struct span span)
 
 /* The words of @text from its first to its last difference from @other. A single character takes
  * a neighbour with it, so that 月 of 月曜日 is not found in 来月. */
-static struct str own_words(struct str text, struct str other)
+static struct str differing_words(struct str text, struct str other)
 {
 	size_t from = str_common_head(text, other);
 	size_t to = text.n -
@@ -59,10 +59,11 @@ static bool suggests(struct arena *a, const struct issue *issue, struct str word
 {
 	if (issue->suggestion.n > SUGGESTION_BYTES_MAX)
 		return false;
-	const struct str said = text_fold(a, issue->suggestion);
+	const struct str suggestion = text_fold(a, issue->suggestion);
 	words = text_trim(text_fold(a, words));
-	for (int64_t at = -1; (at = str_find(said, words, (size_t)(at + 1))) >= 0;)
-		if (!text_in_word(said, (size_t)at) && !text_in_word(said, (size_t)at + words.n))
+	for (int64_t at = -1; (at = str_find(suggestion, words, (size_t)(at + 1))) >= 0;)
+		if (!text_in_word(suggestion, (size_t)at) &&
+		    !text_in_word(suggestion, (size_t)at + words.n))
 			return true;
 	return false;
 }
@@ -73,38 +74,39 @@ static bool has_span(const struct history *history, int draft_no, const struct i
 	       issue->n < (int64_t)history->draft[draft_no].text.n;
 }
 
-/* Compares the issue @was, whose refinement made the draft @fixed, with an issue @is of the last
+/* Compares the issue @earlier, whose refinement made the draft @refined, with an issue @current of the last
  * draft. */
-static enum stop_reason same_span(const struct history *history, const struct draft *fixed,
-				  const struct issue *was, const struct issue *is)
+static enum stop_reason compare_at_span(const struct history *history, const struct draft *refined,
+					const struct issue *earlier, const struct issue *current)
 {
 	const struct draft *last = &history->draft[history->n_draft - 1];
-	const struct span quote = {was->at, was->n};
+	const struct span quote = {earlier->at, earlier->n};
 	struct span span = quote;
 
-	if (!has_span(history, fixed->from, was) || !has_span(history, last->no, is))
+	if (!has_span(history, refined->from, earlier) || !has_span(history, last->no, current))
 		return STOP_NONE;
-	for (const struct draft *draft = fixed; draft <= last; draft++) {
+	for (const struct draft *draft = refined; draft <= last; draft++) {
 		if (draft->rewritten)
 			return STOP_NONE;
-		span = follow(draft, span);
+		span = map_span(draft, span);
 	}
 	const bool deleted = span.n == 0;
 
 	if (deleted)
-		span = span_between(span.at - BESIDE_BYTES, span.at + BESIDE_BYTES);
-	if (span_overlap(span, (struct span){is->at, is->n}).n == 0)
+		span = span_between(span.at - ADJACENT_BYTES, span.at + ADJACENT_BYTES);
+	if (span_overlap(span, (struct span){current->at, current->n}).n == 0)
 		return STOP_NONE;
 
-	const struct str old = span_text(history->draft[fixed->from].text, quote);
-	const struct str new = span_text(fixed->text, follow(fixed, quote));
-	const struct str taken_out = own_words(old, new);
+	const struct str old = span_text(history->draft[refined->from].text, quote);
+	const struct str new = span_text(refined->text, map_span(refined, quote));
+	const struct str removed = differing_words(old, new);
 	/* "Not Monday", said twice, names the old words without wanting them back. */
-	if (suggests(history->arena, is, taken_out) && !str_eq(was->suggestion, is->suggestion) &&
-	    (suggests(history->arena, was, own_words(new, old)) ||
-	     !suggests(history->arena, was, taken_out)))
+	if (suggests(history->arena, current, removed) &&
+	    !str_eq(earlier->suggestion, current->suggestion) &&
+	    (suggests(history->arena, earlier, differing_words(new, old)) ||
+	     !suggests(history->arena, earlier, removed)))
 		return STOP_contradiction;
-	if (fixed == last && !deleted && str_eq(was->category, is->category))
+	if (refined == last && !deleted && str_eq(earlier->category, current->category))
 		return STOP_repeated_critique;
 	return STOP_NONE;
 }
@@ -145,27 +147,30 @@ static bool is_not_converging(const struct history *history, int draft_no)
 }
 
 /* The reason that stands higher in the list. STOP_NONE is the last of all. */
-static enum stop_reason first_of(enum stop_reason a, enum stop_reason b)
+static enum stop_reason higher_priority(enum stop_reason a, enum stop_reason b)
 {
 	return a < b ? a : b;
 }
 
 enum stop_reason stuck_critique(const struct history *history, const struct critique *now)
 {
-	enum stop_reason why = STOP_NONE;
+	enum stop_reason reason = STOP_NONE;
 
 	for (const struct draft *draft = &history->draft[now->draft_no]; draft->from >= 0;
 	     draft = &history->draft[draft->from]) {
 		const struct critique *before = history_critique_of(history, draft->from);
 
 		if (critique_repeats(history->arena, before, now))
-			why = first_of(why, draft->no == now->draft_no ? STOP_repeated_critique
-								       : STOP_oscillation);
+			reason = higher_priority(reason, draft->no == now->draft_no
+								 ? STOP_repeated_critique
+								 : STOP_oscillation);
 		for (int i = 0; i < before->n_issue; i++)
 			for (int k = 0; k < now->n_issue; k++)
-				why = first_of(why, same_span(history, draft, &before->issue[i],
-							      &now->issue[k]));
+				reason = higher_priority(reason, compare_at_span(history, draft,
+										 &before->issue[i],
+										 &now->issue[k]));
 	}
-	return why == STOP_NONE && is_not_converging(history, now->draft_no) ? STOP_not_converging
-									     : why;
+	return reason == STOP_NONE && is_not_converging(history, now->draft_no)
+		       ? STOP_not_converging
+		       : reason;
 }

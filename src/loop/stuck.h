@@ -7,7 +7,7 @@
 #include "loop/history.h"
 
 /* Whether a refinement brought back an earlier draft, apart from white space and Unicode form. */
-bool stuck_draft(const struct history *, const struct draft *fixed);
+bool stuck_draft(const struct history *, const struct draft *refined);
 
 /* Compares a critique with those of the drafts before. Returns the first that holds, or STOP_NONE.
  *

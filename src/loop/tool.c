@@ -33,14 +33,14 @@ const struct tool *tool_of(const struct model *model)
 
 struct model tool_model(struct arena *a, struct str name, int64_t timeout_ms)
 {
-	static const struct price nothing;
+	static const struct price free_of_charge;
 
 	return (struct model){.name = name,
 			      .id = arena_printf(a, "tool:%.*s", STR_ARG(name)),
 			      .provider = STR_OF(""),
 			      .api = &llm_api_tool,
 			      .timeout_ms = timeout_ms,
-			      .price = &nothing,
+			      .price = &free_of_charge,
 			      .n_price = 1};
 }
 

@@ -12,8 +12,8 @@ static struct issue issue_at(struct span quote)
 }
 
 /* A draft of 1 to WORDS_MAX of the @words in each field, with one of the @gaps between two. */
-static struct edit_case *any_case(struct fuzz *f, const char *const *words, int n_words,
-				  const char *const *gaps, int n_gaps)
+static struct edit_case *random_case(struct fuzz *f, const char *const *words, int n_words,
+				     const char *const *gaps, int n_gaps)
 {
 	struct str part[EDIT_FIELDS];
 
@@ -32,7 +32,7 @@ static struct edit_case *any_case(struct fuzz *f, const char *const *words, int 
 #define WITH_COUNT(array) (array), (int)(sizeof(array) / sizeof(*(array)))
 
 /* Quotes may overlap, touch each other, cut words and span fields. */
-static struct refinement *any_plan(struct fuzz *f, const struct edit_case *e)
+static struct refinement *random_plan(struct fuzz *f, const struct edit_case *e)
 {
 	const struct str text = e->draft->text;
 	const int n = 1 + fuzz_draw(f, QUOTES_MAX);
@@ -63,8 +63,8 @@ static struct refinement *plan_for_word(struct fuzz *f, const struct edit_case *
 }
 
 /* Responses with the edits, and returns the kinds of defects. */
-static unsigned response(struct fuzz *f, const struct edit_case *e, struct refinement *refinement,
-			 const struct str *edit)
+static unsigned respond(struct fuzz *f, const struct edit_case *e, struct refinement *refinement,
+			const struct str *edit)
 {
 	const struct str text = agreed_edits(f->a, &e->call, edit, refinement->n_span);
 	struct refinement_result made;
@@ -78,26 +78,26 @@ static unsigned response(struct fuzz *f, const struct edit_case *e, struct refin
 	return defects.kinds;
 }
 
-static unsigned response_to_all(struct fuzz *f, const struct edit_case *e,
-				struct refinement *refinement, struct str text)
+static unsigned respond_to_all(struct fuzz *f, const struct edit_case *e,
+			       struct refinement *refinement, struct str text)
 {
 	struct str edit[FLAGS_MAX];
 
 	for (int i = 0; i < refinement->n_span; i++)
 		edit[i] = text;
-	return response(f, e, refinement, edit);
+	return respond(f, e, refinement, edit);
 }
 
 /* The edits share no character with the draft. So each one must be taken, and must stay. */
-static void edits_change_their_spans_alone(struct fuzz *f)
+static void edits_change_only_their_spans(struct fuzz *f)
 {
 	static const char *const words[] = {"ab", "abab", "届きます。", "e\u0301",
 					    "😀",  ".",	  ",",		"-"};
 	static const char *const gaps[] = {"",	   " ",	   " ",	   "  ",  "\n",
 					   "\r\n", "\n\n", "\n- ", "\n・"};
 	static const struct str edits[] = {STR("Q"), STR("Z\nZ"), STR("猫"), STR(""), {NULL, 0}};
-	const struct edit_case *e = any_case(f, WITH_COUNT(words), WITH_COUNT(gaps));
-	struct refinement *refinement = any_plan(f, e);
+	const struct edit_case *e = random_case(f, WITH_COUNT(words), WITH_COUNT(gaps));
+	struct refinement *refinement = random_plan(f, e);
 	struct str edit[FLAGS_MAX], held[FLAGS_MAX] = {{NULL, 0}};
 	bool deletes = false, is_open = true;
 
@@ -109,7 +109,7 @@ static void edits_change_their_spans_alone(struct fuzz *f)
 			deletes = deletes || (edit[i].p && edit[i].n == 0);
 			is_empty = is_empty && !edit[i].p;
 		}
-		const unsigned defects = response(f, e, refinement, edit);
+		const unsigned defects = respond(f, e, refinement, edit);
 		const bool refused = defects == 1u << DEFECT_FORMAT;
 		FUZZ_TRUE(f,
 			  !refused || is_empty || deletes); /* deletions may leave a field blank */
@@ -132,7 +132,7 @@ static void deletions_leave_a_tidy_text(struct fuzz *f)
 	static const char *const gaps[] = {" ", "\n", "\n\n", "\n- ", "\n\n- "};
 	static const char *const untidy[] = {"cut",    "keepkeep", "  ", " \n", "\n ",
 					     "\n\n\n", "-\n",	   "-k", "p-",	" -"};
-	const struct edit_case *e = any_case(f, WITH_COUNT(words), WITH_COUNT(gaps));
+	const struct edit_case *e = random_case(f, WITH_COUNT(words), WITH_COUNT(gaps));
 	struct refinement *refinement = plan_for_word(f, e, STR_OF("cut"));
 	bool keeps_each_part = true;
 
@@ -141,7 +141,7 @@ static void deletions_leave_a_tidy_text(struct fuzz *f)
 	for (int i = 0; i < draft_parts(e->draft); i++)
 		keeps_each_part &=
 			str_has(span_text(e->draft->text, draft_part(e->draft, i)), "keep");
-	FUZZ_TRUE(f, keeps_each_part == (response_to_all(f, e, refinement, STR_OF("")) == 0));
+	FUZZ_TRUE(f, keeps_each_part == (respond_to_all(f, e, refinement, STR_OF("")) == 0));
 	if (!keeps_each_part)
 		return;
 	const struct str text = refinement->result->text;
@@ -150,7 +150,7 @@ static void deletions_leave_a_tidy_text(struct fuzz *f)
 		FUZZ_TRUE(f, !str_has(text, untidy[i]));
 }
 
-static void spans_over_the_limit_stay_for_the_next_round(struct fuzz *f)
+static void excess_spans_wait_for_the_next_iteration(struct fuzz *f)
 {
 	struct buf words = BUF(FUZZ_BYTES_MAX);
 
@@ -160,7 +160,7 @@ static void spans_over_the_limit_stay_for_the_next_round(struct fuzz *f)
 	const struct edit_case *e = edit_case_new(f, (struct str[]){text, text, text});
 	struct refinement *refinement = plan_for_word(f, e, STR_OF("old"));
 
-	FUZZ_TRUE(f, response_to_all(f, e, refinement, STR_OF("new")) == 0);
+	FUZZ_TRUE(f, respond_to_all(f, e, refinement, STR_OF("new")) == 0);
 	FUZZ_TRUE(f, str_find(refinement->result->text, STR_OF("old"), 0) ==
 			     FLAGS_MAX * strlen("new "));
 }
@@ -201,10 +201,10 @@ static void a_rewrite_keeps_every_entity(struct fuzz *f)
 int main(int argc, char **argv)
 {
 	static const struct fuzz_test tests[] = {
-		{"edits change their spans alone", edits_change_their_spans_alone, 3000},
+		{"edits change their spans alone", edits_change_only_their_spans, 3000},
 		{"deletions leave a tidy text", deletions_leave_a_tidy_text, 1000},
 		{"spans over the limit stay for the next round",
-		 spans_over_the_limit_stay_for_the_next_round, 10},
+		 excess_spans_wait_for_the_next_iteration, 10},
 		{"a rewrite keeps every entity", a_rewrite_keeps_every_entity, 300},
 	};
 

@@ -12,17 +12,17 @@
 enum { JOBS = 2000, SEED_DEFAULT = 20261130 };
 
 /* What the loop promises. One test makes false promises, to show that they are caught. */
-struct promise {
+struct invariants {
 	int calls_an_iteration; /* most model calls; a tool adds one for each draft */
 	int score_over_the_bar; /* least margin of a passing score */
 	/* A passed draft's gravest issue is at least so far under the threshold. */
 	int severity_under;
 };
-static const struct promise promised = {4, 0, 0};
+static const struct invariants guaranteed = {4, 0, 0};
 
 /* ---- inputs ---- */
 
-static void draw_input(struct game *g, const struct call *c, struct loop_input *f)
+static void random_input(struct game *g, const struct call *c, struct loop_input *f)
 {
 	static const enum stop_reason stops[] = {STOP_expired, STOP_diverged, STOP_canceled,
 						 STOP_poison};
@@ -51,7 +51,7 @@ static void draw_input(struct game *g, const struct call *c, struct loop_input *
 }
 
 /* The loop must refuse an input that does not fit its state, and stay unchanged. */
-static const char *refuses_nonsense(struct game *g, const struct call *c)
+static const char *rejects_invalid_input(struct game *g, const struct call *c)
 {
 	const int64_t active_ms = g->input[g->n_input - 1].active_ms;
 	const struct loop_input nonsense[] = {
@@ -90,8 +90,8 @@ static enum status feed(struct game *g, struct loop *l, const struct loop_input 
 
 static regex_t grammar;
 
-static void note_bill(struct game *g, const struct call *c, const struct loop_input *f,
-		      int64_t tokens, int64_t micro_usd)
+static void record_charge(struct game *g, const struct call *c, const struct loop_input *f,
+			  int64_t tokens, int64_t micro_usd)
 {
 	const int64_t over_tokens = tokens - c->reserve_tokens * (f->n_maybe_billed + 1);
 	const int64_t over_micro_usd = micro_usd - c->reserve_micro_usd * (f->n_maybe_billed + 1);
@@ -118,8 +118,8 @@ static const char *step(struct game *g)
 	} else {
 		c = *open;
 		if (chance(g, 5))
-			fault = refuses_nonsense(g, &c);
-		draw_input(g, &c, f);
+			fault = rejects_invalid_input(g, &c);
+		random_input(g, &c, f);
 	}
 	if (feed(g, g->loop, f, &g->out, g->head) != ST_OK)
 		return "it refuses an input that fits";
@@ -133,8 +133,8 @@ static const char *step(struct game *g)
 		g->found = 0;
 	}
 	if (f->type == INPUT_responded)
-		note_bill(g, &c, f, h->input_tokens + h->output_tokens - tokens,
-			  h->cost_micro_usd - micro_usd);
+		record_charge(g, &c, f, h->input_tokens + h->output_tokens - tokens,
+			      h->cost_micro_usd - micro_usd);
 	g->n_tool_calls += g->out.call && g->out.call->no != c.no && g->out.call->role == ROLE_TOOL;
 	if (regexec(&grammar, g->out.action.p, 0, NULL, 0) != 0)
 		return "the action is not in the grammar";
@@ -146,7 +146,7 @@ static const char *step(struct game *g)
 /* ---- what must hold at the end ---- */
 
 /* Whether the job may pass according to the test's own records. */
-static bool may_pass(const struct game *g, const struct promise *p)
+static bool may_pass(const struct game *g, const struct invariants *p)
 {
 	return g->profile->mode == MODE_CRITIC_REFINER && g->readable && g->pass &&
 	       g->score >= g->profile->pass_score + p->score_over_the_bar &&
@@ -154,17 +154,17 @@ static bool may_pass(const struct game *g, const struct promise *p)
 	       g->found < g->profile->severity_threshold && !has_promise(g->text);
 }
 
-static bool names_the_text(const struct game *g)
+static bool outcome_has_expected_text(const struct game *g)
 {
 	const int best = g->out.finish.draft_no;
 
 	return best >= 0 && str_is(loop_history(g->loop)->draft[best].text, g->text);
 }
 
-static const char *check_release(const struct game *g, const struct promise *p)
+static const char *check_release(const struct game *g, const struct invariants *p)
 {
 	const bool oneshot = g->profile->mode == MODE_ONESHOT;
-	const enum outcome outcome = stop_reason_outcome(g->out.finish.why);
+	const enum outcome outcome = stop_reason_outcome(g->out.finish.reason);
 	const bool ships = outcome == OUTCOME_passed || outcome == OUTCOME_direct;
 
 	if (ships && g->job->round)
@@ -173,12 +173,12 @@ static const char *check_release(const struct game *g, const struct promise *p)
 		return "a draft ships with the issue that it came with";
 	if (outcome == OUTCOME_escalated && g->job->n_draft_part && g->out.finish.draft_no < 0)
 		return "the job's own draft is lost";
-	switch (g->out.finish.why) {
+	switch (g->out.finish.reason) {
 	case STOP_changes_requested:
 		return g->job->round && (oneshot || may_pass(g, p)) ? NULL
 								    : "returned without a pass";
 	case STOP_no_issues:
-		if (!may_pass(g, p) || !names_the_text(g))
+		if (!may_pass(g, p) || !outcome_has_expected_text(g))
 			return "passed without the four conditions";
 		return g->job->stakes == STAKES_HIGH ? "passed with high stakes" : NULL;
 	case STOP_high_stakes:
@@ -186,14 +186,14 @@ static const char *check_release(const struct game *g, const struct promise *p)
 			return "high_stakes of what did not pass";
 		return g->job->stakes != STAKES_HIGH ? "high_stakes without high stakes" : NULL;
 	case STOP_oneshot:
-		return !oneshot || has_promise(g->text) || !names_the_text(g) ||
+		return !oneshot || has_promise(g->text) || !outcome_has_expected_text(g) ||
 				       g->found >= g->profile->severity_threshold
 			       ? "oneshot without passed checks"
 			       : NULL;
 	case STOP_confidence_gate:
 		return g->job->stakes != STAKES_LOW || g->confidence < g->profile->gate_permille ||
 				       has_promise(g->text) || is_long(g->text) || g->found ||
-				       !names_the_text(g)
+				       !outcome_has_expected_text(g)
 			       ? "through a gate that is closed"
 			       : NULL;
 	default:
@@ -201,7 +201,7 @@ static const char *check_release(const struct game *g, const struct promise *p)
 	}
 }
 
-static const char *check_caps(const struct game *g, const struct promise *p)
+static const char *check_caps(const struct game *g, const struct invariants *p)
 {
 	const struct history *h = loop_history(g->loop);
 	const struct limits *max = &g->job->limits;
@@ -265,9 +265,9 @@ static const char *check_resume(struct game *g, int n, bool lost)
 		if (!out.finished && feed(g, l, &g->input[i], &out, head) != ST_OK)
 			return "after RESUMED it refuses an input";
 	}
-	if (lost && out.finished && out.finish.why == STOP_budget)
+	if (lost && out.finished && out.finish.reason == STOP_budget)
 		return NULL;
-	if (!out.finished || out.finish.why != g->out.finish.why ||
+	if (!out.finished || out.finish.reason != g->out.finish.reason ||
 	    out.finish.draft_no != g->out.finish.draft_no || h->n_draft != was->n_draft)
 		return "another end after RESUMED";
 	for (int i = 0; i < h->n_draft; i++)
@@ -277,7 +277,8 @@ static const char *check_resume(struct game *g, int n, bool lost)
 }
 
 /* Plays a job to its end. Returns what is wrong, or NULL. */
-static const char *play(uint64_t seed, int job_no, const struct promise *p, enum stop_reason *why)
+static const char *play(uint64_t seed, int job_no, const struct invariants *p,
+			enum stop_reason *reason)
 {
 	const char *fault = NULL;
 	struct game *g = malloc(sizeof(*g));
@@ -293,30 +294,30 @@ static const char *play(uint64_t seed, int job_no, const struct promise *p, enum
 		fault = check_replay(g);
 	if (!fault && g->n_input > 1)
 		fault = check_resume(g, 1 + draw(g, g->n_input - 1), job_no % 2);
-	*why = g->out.finish.why;
+	*reason = g->out.finish.reason;
 	arena_free(g->a);
 	free(g);
 	return fault;
 }
 
-static uint64_t seed_of_run(void)
+static uint64_t test_seed(void)
 {
 	const char *text = getenv("SEED");
 
 	return text ? strtoull(text, NULL, 10) : SEED_DEFAULT;
 }
 
-static void random_jobs_keep_every_promise(void **state)
+static void random_jobs_satisfy_all_invariants(void **state)
 {
-	const uint64_t seed = seed_of_run();
+	const uint64_t seed = test_seed();
 	int n[N_STOP_REASONS] = {0};
 
 	for (int i = 0; i < JOBS; i++) {
-		enum stop_reason why;
-		const char *fault = play(seed, i, &promised, &why);
+		enum stop_reason reason;
+		const char *fault = play(seed, i, &guaranteed, &reason);
 		if (fault)
 			fail_msg("SEED=%llu, job %d: %s", (unsigned long long)seed, i, fault);
-		n[why]++;
+		n[reason]++;
 	}
 	printf("# SEED=%llu:", (unsigned long long)seed);
 	for (int i = 0; i < N_STOP_REASONS; i++)
@@ -326,30 +327,30 @@ static void random_jobs_keep_every_promise(void **state)
 }
 
 /* How many of the first jobs break @p. */
-static int n_broken(const struct promise *p)
+static int count_violations(const struct invariants *p)
 {
 	int n = 0;
 
 	for (int i = 0; i < JOBS / 10; i++) {
-		enum stop_reason why;
-		n += play(seed_of_run(), i, p, &why) != NULL;
+		enum stop_reason reason;
+		n += play(test_seed(), i, p, &reason) != NULL;
 	}
 	return n;
 }
 
 /* Tests the oracle: it must reject promises that the loop does not make. */
-static void a_false_promise_is_caught(void **state)
+static void false_invariant_is_detected(void **state)
 {
-	assert_true(n_broken(&(struct promise){3, 0, 0}) > 0);
-	assert_true(n_broken(&(struct promise){4, 15, 0}) > 0);
-	assert_true(n_broken(&(struct promise){4, 0, 1}) > 0);
+	assert_true(count_violations(&(struct invariants){3, 0, 0}) > 0);
+	assert_true(count_violations(&(struct invariants){4, 15, 0}) > 0);
+	assert_true(count_violations(&(struct invariants){4, 0, 1}) > 0);
 }
 
 /*
  * 100 checks quote 100,000 bytes each, which makes the prompt too large. It must not be sent with a
  * part missing.
  */
-static void a_prompt_that_cannot_be_whole_is_not_sent(void **state)
+static void oversized_prompt_is_not_sent(void **state)
 {
 	struct arena *a = arena_new();
 	struct buf job = BUF(CASE_BYTES_MAX);
@@ -379,9 +380,9 @@ static void a_prompt_that_cannot_be_whole_is_not_sent(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(random_jobs_keep_every_promise),
-		cmocka_unit_test(a_false_promise_is_caught),
-		cmocka_unit_test(a_prompt_that_cannot_be_whole_is_not_sent),
+		cmocka_unit_test(random_jobs_satisfy_all_invariants),
+		cmocka_unit_test(false_invariant_is_detected),
+		cmocka_unit_test(oversized_prompt_is_not_sent),
 	};
 
 	if (regcomp(&grammar,

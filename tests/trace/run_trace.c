@@ -87,7 +87,7 @@ static struct http_response failure(enum response_class class)
 }
 
 /* The output of a tool's run, in the format of a response. */
-static struct http_response run_of(const struct trace_step *s)
+static struct http_response tool_response(const struct trace_step *s)
 {
 	if (s->type == INPUT_responded)
 		return (struct http_response){.body = s->response.text, .whole = true};
@@ -147,7 +147,7 @@ static bool make_input(struct play *p, const struct trace_step *s, struct loop_i
 	if (!response.model.p)
 		response.model = c->model->id;
 	f->response.class = s->class;
-	f->http = model_is_tool(c->model)      ? run_of(s)
+	f->http = model_is_tool(c->model)      ? tool_response(s)
 		  : s->type == INPUT_responded ? case_completion(p->a, &response)
 					       : failure(s->class);
 	if (f->http.status || f->http.body.p)
@@ -159,7 +159,7 @@ static bool make_input(struct play *p, const struct trace_step *s, struct loop_i
 
 /* ---- steps ---- */
 
-static bool take(struct play *p, const struct loop_input *f, int line)
+static bool run_step(struct play *p, const struct loop_input *f, int line)
 {
 	const struct chain chain =
 		chain_from(p->n_row ? p->rows[p->n_row - 1].step.hash : first_hash);
@@ -170,7 +170,7 @@ static bool take(struct play *p, const struct loop_input *f, int line)
 	return true;
 }
 
-static bool opens_as_told(const struct play *p, const struct trace_step *s)
+static bool call_matches(const struct play *p, const struct trace_step *s)
 {
 	const struct call *c = p->out.call;
 	bool ok = true;
@@ -196,19 +196,19 @@ static bool opens_as_told(const struct play *p, const struct trace_step *s)
 	return ok;
 }
 
-static bool chooses_as_told(const struct play *p, const struct trace_step *s)
+static bool choice_matches(const struct play *p, const struct trace_step *s)
 {
 	const struct choice *c = p->out.choice;
 
 	if (!c && s->chosen_no < 0)
 		return true;
-	if (!c || s->chosen_no != c->draft_no || !str_eq(s->chosen_by, c->why))
+	if (!c || s->chosen_no != c->draft_no || !str_eq(s->chosen_by, c->reason))
 		return wrong(p, s->line, "chosen is %d %.*s", c ? c->draft_no : -1,
-			     STR_ARG(c ? c->why : STR_OF("")));
+			     STR_ARG(c ? c->reason : STR_OF("")));
 	return true;
 }
 
-static bool writes_as_told(const struct play *p, const struct trace_step *s)
+static bool draft_matches(const struct play *p, const struct trace_step *s)
 {
 	const struct str text = p->out.draft ? p->out.draft->text : STR_OF("");
 	const struct refinement_result *refinement = p->out.refinement;
@@ -226,22 +226,22 @@ static bool play_step(struct play *p, const struct trace_step *s)
 {
 	struct loop_input f;
 
-	if (!make_input(p, s, &f) || !take(p, &f, s->line))
+	if (!make_input(p, s, &f) || !run_step(p, &f, s->line))
 		return false;
 	if (!str_eq(p->out.action, s->action))
 		return wrong(p, s->line, "expected \"%.*s\", the loop says \"%.*s\"",
 			     STR_ARG(s->action), STR_ARG(p->out.action));
-	return writes_as_told(p, s) && chooses_as_told(p, s) && opens_as_told(p, s);
+	return draft_matches(p, s) && choice_matches(p, s) && call_matches(p, s);
 }
 
-static bool is(const struct play *p, const char *what, int64_t told, int64_t found)
+static bool expect_equal(const struct play *p, const char *what, int64_t expected, int64_t found)
 {
-	return told < 0 || told == found ||
+	return expected < 0 || expected == found ||
 	       wrong(p, p->t->step[p->t->n_step - 1].line, "%s: expected %lld, it is %lld", what,
-		     (long long)told, (long long)found);
+		     (long long)expected, (long long)found);
 }
 
-static bool ends_as_told(const struct play *p)
+static bool outcome_matches(const struct play *p)
 {
 	const struct history *h = loop_history(p->loop);
 	const struct trace *t = p->t;
@@ -251,10 +251,10 @@ static bool ends_as_told(const struct play *p)
 		return wrong(p, last, "the trace ends before its job");
 	if (best != t->best_draft_no)
 		return wrong(p, last, "the best draft is %d", best);
-	return is(p, "iterations", t->n_iterations, h->n_iterations) &&
-	       is(p, "calls", t->n_calls, h->n_calls) &&
-	       is(p, "used", t->used_tokens, h->input_tokens + h->output_tokens) &&
-	       is(p, "cost", t->cost_micro_usd, h->cost_micro_usd);
+	return expect_equal(p, "iterations", t->n_iterations, h->n_iterations) &&
+	       expect_equal(p, "calls", t->n_calls, h->n_calls) &&
+	       expect_equal(p, "used", t->used_tokens, h->input_tokens + h->output_tokens) &&
+	       expect_equal(p, "cost", t->cost_micro_usd, h->cost_micro_usd);
 }
 
 static bool play_through(struct play *p)
@@ -262,7 +262,7 @@ static bool play_through(struct play *p)
 	for (int i = 0; i < p->t->n_step; i++)
 		if (!play_step(p, &p->t->step[i]))
 			return false;
-	return ends_as_told(p);
+	return outcome_matches(p);
 }
 
 /* ---- replay ---- */
@@ -277,7 +277,7 @@ static bool replay_row(struct play *p, const struct step_row *row)
 
 	if (step_input(p->a, row, c ? c->model : NULL, &f, &err) != ST_OK)
 		return wrong(p, line, "replay: %s", err.text);
-	if (!take(p, &f, line))
+	if (!run_step(p, &f, line))
 		return false;
 	p->active_ms = f.active_ms;
 	return step_compare(loop_history(p->loop), &p->out, row, &err) == ST_OK ||
@@ -300,7 +300,7 @@ static bool replays(const struct play *stored)
 }
 
 /* Whether the replay notices a row with a wrong digest. */
-static bool notices_a_change(const struct play *stored)
+static bool detects_tampering(const struct play *stored)
 {
 	struct step_row row = stored->rows[0].step;
 	struct play p;
@@ -309,7 +309,7 @@ static bool notices_a_change(const struct play *stored)
 
 	play_begin(&p, stored);
 	row.draft_sha = STR_OF("another");
-	bool ok = step_input(p.a, &row, NULL, &f, &err) == ST_OK && take(&p, &f, 0) &&
+	bool ok = step_input(p.a, &row, NULL, &f, &err) == ST_OK && run_step(&p, &f, 0) &&
 		  step_compare(loop_history(p.loop), &p.out, &row, &err) == ST_DIVERGED;
 	play_end(&p);
 	return ok || wrong(stored, stored->t->step[0].line, "a changed digest goes unnoticed");
@@ -319,7 +319,7 @@ static bool notices_a_change(const struct play *stored)
  * Replays the first @n steps from their rows, and resumes without a lost attempt. The rest of the
  * trace must then play as before.
  */
-static bool goes_on_after(const struct play *stored, int n)
+static bool resumes_after(const struct play *stored, int n)
 {
 	static const struct trace_step resumed = {
 		.type = INPUT_resumed, .call_no = -1, .active_ms = -1};
@@ -331,15 +331,16 @@ static bool goes_on_after(const struct play *stored, int n)
 	play_begin(&p, stored);
 	for (int i = 0; ok && i < n; i++)
 		ok = replay_row(&p, &stored->rows[i].step);
-	ok = ok && make_input(&p, &resumed, &f) && take(&p, &f, t->step[n - 1].line);
+	ok = ok && make_input(&p, &resumed, &f) && run_step(&p, &f, t->step[n - 1].line);
 	for (int i = n; ok && i < t->n_step; i++)
 		ok = play_step(&p, &t->step[i]);
-	ok = ok && ends_as_told(&p);
+	ok = ok && outcome_matches(&p);
 	play_end(&p);
 	return ok || wrong(stored, t->step[n - 1].line, "not the same after RESUMED behind this");
 }
 
-static bool plays_format(const struct trace *t, enum trace_format format, bool met[N_STOP_REASONS])
+static bool plays_format(const struct trace *t, enum trace_format format,
+			 bool covered[N_STOP_REASONS])
 {
 	struct arena *a = arena_new();
 	const struct str patch = str_c(format == FORMAT_DELIMITERS ? AGREED_DELIMITERS : "{}");
@@ -350,17 +351,17 @@ static bool plays_format(const struct trace *t, enum trace_format format, bool m
 	job->round = t->is_revised;
 	setting.job = job;
 	play_begin(&p, &setting);
-	bool ok = play_through(&p) && replays(&p) && notices_a_change(&p);
+	bool ok = play_through(&p) && replays(&p) && detects_tampering(&p);
 	for (int n = 1; ok && n < t->n_step; n++)
-		ok = goes_on_after(&p, n);
+		ok = resumes_after(&p, n);
 	if (ok)
-		met[p.out.finish.why] = true;
+		covered[p.out.finish.reason] = true;
 	play_end(&p);
 	arena_free(a);
 	return ok;
 }
 
-static bool plays(const char *path, bool met[N_STOP_REASONS])
+static bool plays(const char *path, bool covered[N_STOP_REASONS])
 {
 	struct arena *a = arena_new();
 	struct trace *t = arena_alloc(a, sizeof(*t));
@@ -369,14 +370,14 @@ static bool plays(const char *path, bool met[N_STOP_REASONS])
 	trace_read(a, path, t);
 	for (int format = 0; ok && format < N_FORMATS; format++)
 		if (t->only_format < 0 || t->only_format == format)
-			ok = plays_format(t, (enum trace_format)format, met);
+			ok = plays_format(t, (enum trace_format)format, covered);
 	arena_free(a);
 	return ok;
 }
 
 int main(int argc, char **argv)
 {
-	bool met[N_STOP_REASONS] = {false}, all = true, all_met = true;
+	bool covered[N_STOP_REASONS] = {false}, all = true, all_met = true;
 	char **path = argv + 1;
 	size_t n = (size_t)argc - 1;
 	glob_t found = {0};
@@ -390,14 +391,14 @@ int main(int argc, char **argv)
 	}
 	printf("1..%zu\n", n + (argc < 2));
 	for (size_t i = 0; i < n; i++) {
-		bool ok = plays(path[i], met);
+		bool ok = plays(path[i], covered);
 		printf("%sok %zu - %s\n", ok ? "" : "not ", i + 1, path[i]);
 		all &= ok;
 	}
 	for (int i = 0; argc < 2 && i < N_STOP_REASONS; i++) {
-		if (!met[i])
+		if (!covered[i])
 			printf("# no trace ends with %s\n", stop_reason_names[i]);
-		all_met &= met[i];
+		all_met &= covered[i];
 	}
 	if (argc < 2)
 		printf("%sok %zu - each stop reason ends a trace\n", all_met ? "" : "not ", n + 1);

@@ -83,7 +83,7 @@ static struct str text(struct reader *r)
 }
 
 /* Takes the next word if it is @wanted. */
-static bool takes(struct reader *r, const char *wanted)
+static bool accept_word(struct reader *r, const char *wanted)
 {
 	const struct str before = r->rest;
 
@@ -97,7 +97,7 @@ static bool takes(struct reader *r, const char *wanted)
 
 static void read_response(struct reader *r, struct trace_step *s)
 {
-	while (takes(r, "edit")) {
+	while (accept_word(r, "edit")) {
 		const int64_t span = number(r);
 
 		if (span < 1 || span > TRACE_TEXTS_MAX)
@@ -107,15 +107,15 @@ static void read_response(struct reader *r, struct trace_step *s)
 	}
 	if (s->gives == GIVES_EDITS)
 		return;
-	if (takes(r, "rewrite"))
+	if (accept_word(r, "rewrite"))
 		s->gives = GIVES_REWRITE;
-	else if (takes(r, "raw"))
+	else if (accept_word(r, "raw"))
 		s->gives = GIVES_RAW;
 	s->is_object = str_starts(str_trim(r->rest), "{");
 	s->response.text = text(r);
 }
 
-static void read_extra(struct reader *r, struct str name, struct trace_step *s)
+static void read_modifier(struct reader *r, struct str name, struct trace_step *s)
 {
 	if (str_is(name, "active"))
 		s->active_ms = number(r);
@@ -131,7 +131,7 @@ static void read_extra(struct reader *r, struct str name, struct trace_step *s)
 		s->response.refused = true;
 	else if (str_is(name, "cached"))
 		s->response.usage.cached = number(r);
-	else if (str_is(name, "untold"))
+	else if (str_is(name, "no_usage"))
 		s->response.usage.in = -1;
 	else if (str_is(name, "from"))
 		s->response.model = word(r);
@@ -168,7 +168,7 @@ static void read_input(struct reader *r, struct trace_step *s)
 	if (s->type == INPUT_stopped && (s->stop = stop_reason_read(word(r))) == STOP_NONE)
 		REFUSE(r, "no such stop reason");
 	while ((name = word(r)).n)
-		read_extra(r, name, s);
+		read_modifier(r, name, s);
 }
 
 /* ---- other lines ---- */
@@ -176,9 +176,9 @@ static void read_input(struct reader *r, struct trace_step *s)
 /* Reads an expectation about the last step. Returns false if @name is not one. */
 static bool read_call(struct reader *r, struct str name, struct trace_step *s)
 {
-	if (str_is(name, "asks") && s->n_has < TRACE_TEXTS_MAX)
+	if (str_is(name, "prompt_has") && s->n_has < TRACE_TEXTS_MAX)
 		s->has[s->n_has++] = text(r);
-	else if (str_is(name, "asks_not") && s->n_has_not < TRACE_TEXTS_MAX)
+	else if (str_is(name, "prompt_lacks") && s->n_has_not < TRACE_TEXTS_MAX)
 		s->has_not[s->n_has_not++] = text(r);
 	else if (str_is(name, "text"))
 		s->text = text(r);
@@ -222,13 +222,13 @@ static void read_other(struct reader *r)
 
 	if (str_is(name, "profile"))
 		t->profile = case_patch(r->a, t->profile, word(r));
-	else if (str_is(name, "sent_back"))
+	else if (str_is(name, "revised"))
 		t->is_revised = true;
 	else if (str_is(name, "job"))
 		t->job = case_patch(r->a, t->job, word(r));
-	else if (str_is(name, "format") && takes(r, trace_format_names[FORMAT_JSON]))
+	else if (str_is(name, "format") && accept_word(r, trace_format_names[FORMAT_JSON]))
 		t->only_format = FORMAT_JSON;
-	else if (str_is(name, "format") && takes(r, trace_format_names[FORMAT_DELIMITERS]))
+	else if (str_is(name, "format") && accept_word(r, trace_format_names[FORMAT_DELIMITERS]))
 		t->only_format = FORMAT_DELIMITERS;
 	else if (!t->n_step || !read_call(r, name, &t->step[t->n_step - 1]))
 		read_end(r, name);

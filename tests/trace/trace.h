@@ -4,7 +4,7 @@
  *	# what it shows
  *	profile {"limits":{"max_refinements":2}}    patches tests/data/profile.json; may be repeated
  *	job {"stakes":"low"}                   patches the job
- *	sent_back                              the job is in round 1
+ *	revised                                the job is in round 1
  *	format json | format delimiters        plays only this format; the default is both
  *
  *	started                                 => call generator 0
@@ -34,13 +34,13 @@
  *	refused              the text is the model's refusal
  *	tokens IN OUT        the response's usage; the default is 100 and 50
  *	cached N             so many input tokens came from the cache
- *	untold               the response reports no usage
+ *	no_usage             the response reports no usage
  *	from MODEL           another model answered than the one that was asked
  *
  * These lines after a step check the call that it opens:
  *
- *	asks TEXT            the prompt holds this text
- *	asks_not TEXT        the prompt does not hold it
+ *	prompt_has TEXT      the prompt holds this text
+ *	prompt_lacks TEXT    the prompt does not hold it
  *	output_cap TOKENS    the call's max_output_tokens
  *	time_left MS         the call's timeout
  *

@@ -60,7 +60,7 @@ static void each_cap_of_time_has_its_name(void **state)
 static void a_reasoning_level_shrinks_but_a_fixed_budget_does_not(void **state)
 {
 	assert_int_equal(start(THINKING("2048", 9000)).call->max_output_tokens, 1000 + 2048);
-	assert_int_equal(start(THINKING("2048", 3000)).finish.why, STOP_budget);
+	assert_int_equal(start(THINKING("2048", 3000)).finish.reason, STOP_budget);
 	assert_int_equal(start(THINKING("low", 3000)).call->reserve_tokens, 3000);
 }
 

@@ -89,9 +89,9 @@ static void the_choice_follows_both_orders(void **state)
 			h.comparison[k] =
 				(struct comparison){k, cases[i].in_order[k], {NULL, 0}, {NULL, 0}};
 		assert_true(compare_choose(&h, true, &choice));
-		if (choice.draft_no != cases[i].draft_no || !str_is(choice.why, cases[i].why))
-			fail_msg("case %zu: draft %d, %s", i, choice.draft_no, choice.why.p);
-		assert_non_null(compare_explain(choice.why));
+		if (choice.draft_no != cases[i].draft_no || !str_is(choice.reason, cases[i].why))
+			fail_msg("case %zu: draft %d, %s", i, choice.draft_no, choice.reason.p);
+		assert_non_null(compare_explain(choice.reason));
 	}
 }
 
@@ -102,11 +102,11 @@ static void an_obvious_choice_needs_no_comparison(void **state)
 
 	assert_false(compare_choose(&h, true, &choice));
 	assert_true(compare_choose(&h, false, &choice));
-	assert_string_equal(choice.why.p, "tie_rule");
+	assert_string_equal(choice.reason.p, "tie_rule");
 	assert_int_equal(choice.draft_no, 0);
 	h.draft[0].n_hard_failed = 2;
 	assert_true(compare_choose(&h, true, &choice));
-	assert_string_equal(choice.why.p, "checks");
+	assert_string_equal(choice.reason.p, "checks");
 	assert_int_equal(choice.draft_no, 1);
 	h.draft[1].n_hard_failed = 1; /* both fail: the critic may still prefer one */
 	assert_false(compare_choose(&h, true, &choice));
@@ -114,10 +114,10 @@ static void an_obvious_choice_needs_no_comparison(void **state)
 	assert_int_equal(choice.draft_no, 1);
 	h.draft[1].squeezed_sha[0] = 1;
 	assert_true(compare_choose(&h, true, &choice));
-	assert_string_equal(choice.why.p, "equal");
+	assert_string_equal(choice.reason.p, "equal");
 	h.n_draft = 1;
 	assert_true(compare_choose(&h, true, &choice));
-	assert_string_equal(choice.why.p, "only_candidate");
+	assert_string_equal(choice.reason.p, "only_candidate");
 	assert_null(compare_explain(STR_OF("by_lot")));
 }
 

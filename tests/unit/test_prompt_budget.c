@@ -100,7 +100,7 @@ static enum stop_reason first(struct arena *a, const struct profile *p, const st
 
 	assert_int_equal(loop_step(loop, &started, &out), ST_OK);
 	assert_int_equal(!out.call, out.finished);
-	return out.finished ? out.finish.why : STOP_NONE;
+	return out.finished ? out.finish.reason : STOP_NONE;
 }
 
 static void a_prompt_over_eight_mebibytes_ends_its_job(void **state)

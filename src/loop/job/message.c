@@ -233,10 +233,10 @@ static enum dead_reason read_value(struct str value, struct json **doc, struct e
 	if (value.n > MESSAGE_BYTES_MAX)
 		return ERR_SET(err, DEAD_too_large, "%zu bytes, at most %d", value.n,
 			       MESSAGE_BYTES_MAX);
-	const enum json_error fault = json_read_exact(value, doc, err);
-	if (fault == JSON_OK && has_huge_number(*doc))
+	const enum json_error error = json_read_exact(value, doc, err);
+	if (error == JSON_OK && has_huge_number(*doc))
 		return ERR_SET(err, DEAD_not_json, "number out of range; send it as a string");
-	return reasons[fault];
+	return reasons[error];
 }
 
 enum dead_reason message_read(struct arena *a, const struct record *record, struct message *out,

@@ -11,7 +11,7 @@
 
 #include <inttypes.h>
 
-enum { SHOWN_BYTES_MAX = 40 }; /* of a wrong variable in an error message */
+enum { QUOTED_BYTES_MAX = 40 }; /* of a wrong variable in an error message */
 
 /* A message that is being written. */
 struct rendering {
@@ -453,7 +453,7 @@ static void put_delimiters(struct rendering *r)
 
 static const struct slot {
 	const char *name;
-	bool of_job; /* it belongs in the user message, not in the system message */
+	bool per_job; /* it belongs in the user message, not in the system message */
 	void (*put)(struct rendering *);
 } slots[] = {
 	{"{{rubric}}", false, put_rubric},
@@ -511,7 +511,7 @@ static int slot_named(struct str name)
 	return i;
 }
 
-static enum status check_part(struct str whole, struct str part, bool of_job, struct err *err)
+static enum status check_part(struct str whole, struct str part, bool per_job, struct err *err)
 {
 	struct str before, name;
 	bool seen[N_SLOTS] = {false};
@@ -520,21 +520,21 @@ static enum status check_part(struct str whole, struct str part, bool of_job, st
 		int line = 1, i = slot_named(name);
 		for (const char *p = whole.p; p < name.p; p++)
 			line += *p == '\n';
-		struct str shown = str_cut(name, SHOWN_BYTES_MAX);
+		struct str quoted = str_cut(name, QUOTED_BYTES_MAX);
 		if (i == N_SLOTS)
 			return err_set(err, ST_INVALID,
 				       "line %d: there is no variable %.*s; take it out, or "
 				       "use one that config/profiles/README.md lists",
-				       line, STR_ARG(shown));
-		if (slots[i].of_job != of_job)
+				       line, STR_ARG(quoted));
+		if (slots[i].per_job != per_job)
 			return err_set(err, ST_INVALID,
 				       "line %d: %.*s belongs %s the line \"--- user ---\"", line,
-				       STR_ARG(shown), slots[i].of_job ? "after" : "before");
-		if (of_job && seen[i])
+				       STR_ARG(quoted), slots[i].per_job ? "after" : "before");
+		if (per_job && seen[i])
 			return err_set(
 				err, ST_INVALID,
 				"line %d: %.*s stands here for the second time; once is enough",
-				line, STR_ARG(shown));
+				line, STR_ARG(quoted));
 		seen[i] = true;
 	}
 	return ST_OK;

@@ -257,7 +257,7 @@ static void check_dead_letter(struct audit *audit)
 }
 
 /* Names each table that has rows although there is no job. */
-static void report_strays(const struct audit *audit)
+static void report_orphans(const struct audit *audit)
 {
 	struct audit_rows rows = *audit->rows;
 
@@ -282,7 +282,7 @@ void audit_job(const struct audit_rows *rows, audit_error_fn *error, void *owner
 	if (rows->n_dead_letter)
 		check_dead_letter(&audit);
 	if (!rows->n_job) {
-		report_strays(&audit);
+		report_orphans(&audit);
 		return;
 	}
 	/* The primary keys forbid a second row, but a superuser can drop them. */

@@ -154,7 +154,7 @@ static void put_text(struct json_out *o, const struct answer *text)
 }
 
 static void put_reviewed(struct arena *a, struct json_out *o, const struct review_ending *ending,
-			 bool with_texts)
+			 bool with_content)
 {
 	const struct decision_row *decision = ending->decision;
 
@@ -163,7 +163,7 @@ static void put_reviewed(struct arena *a, struct json_out *o, const struct revie
 	event_put_some(o, "note", decision->note);
 	if (decision->override.p)
 		json_put_raw(o, "override", decision->override);
-	if (!with_texts)
+	if (!with_content)
 		json_put_bool(o, "content_omitted", true);
 	else if (str_is(decision->verdict, "approve") || str_is(decision->verdict, "edit"))
 		put_text(o, &ending->text);
@@ -173,7 +173,7 @@ static void put_reviewed(struct arena *a, struct json_out *o, const struct revie
 
 /* Absent: it is too large. */
 static struct str payload_of(struct arena *a, const struct review_ending *ending,
-			     const struct outbox_row *row, bool with_texts)
+			     const struct outbox_row *row, bool with_content)
 {
 	struct buf body = BUF(EVENT_BYTES_MAX);
 	struct json_out o = {.buf = &body};
@@ -190,7 +190,7 @@ static struct str payload_of(struct arena *a, const struct review_ending *ending
 		put_uuid(&o, "refused_decision_id", ending->decision->decision_id);
 	}
 	if (str_is(row->kind, REVIEWED_KIND))
-		put_reviewed(a, &o, ending, with_texts);
+		put_reviewed(a, &o, ending, with_content);
 	else
 		json_put_str(&o, "reason",
 			     ending->closed_reason.p ? ending->closed_reason

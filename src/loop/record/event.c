@@ -12,8 +12,8 @@
 enum { TIME_BYTES_MAX = 64 };
 
 /* The name space of our event ids (UUIDv5, RFC 9562). It was drawn once and must never change. */
-static const uint8_t name_space[UUID_BYTES] = {0x5b, 0x0c, 0x1e, 0x7a, 0x93, 0xd4, 0x4c, 0x8f,
-					       0xa6, 0x21, 0xf0, 0x3b, 0x6d, 0x58, 0xe9, 0x47};
+static const uint8_t id_namespace[UUID_BYTES] = {0x5b, 0x0c, 0x1e, 0x7a, 0x93, 0xd4, 0x4c, 0x8f,
+						 0xa6, 0x21, 0xf0, 0x3b, 0x6d, 0x58, 0xe9, 0x47};
 
 /* The draft that the outcome names; NULL: none. */
 static const struct draft *best_of(const struct ending *ending)
@@ -30,7 +30,7 @@ void event_put_some(struct json_out *o, const char *key, struct str s)
 }
 
 /* Leaves the member out if @n is ROW_NULL or -1. */
-static void put_known(struct json_out *o, const char *key, int64_t n)
+static void put_optional_int(struct json_out *o, const char *key, int64_t n)
 {
 	if (n >= 0)
 		json_put_int(o, key, n);
@@ -126,7 +126,7 @@ static void put_tail(struct json_out *o, const struct ending *ending)
 {
 	const struct outcome_row *end = ending->outcome;
 
-	put_known(o, "score", end->score);
+	put_optional_int(o, "score", end->score);
 	json_put_int(o, "n_iterations", end->n_iterations);
 	json_put_int(o, "n_calls", end->n_calls);
 	json_open(o, "usage", '{');
@@ -153,14 +153,14 @@ static void put_best(struct json_out *o, const struct draft *best, struct str ou
 }
 
 static void write_outcome(const struct ending *ending, const uint8_t event_id[UUID_BYTES],
-			  bool with_texts, struct buf *out)
+			  bool with_content, struct buf *out)
 {
 	struct json_out o = {.buf = out};
 
 	json_open(&o, NULL, '{');
 	put_head(&o, ending, "outcome", event_id);
-	put_known(&o, "draft_no", ending->outcome->draft_no);
-	if (!with_texts)
+	put_optional_int(&o, "draft_no", ending->outcome->draft_no);
+	if (!with_content)
 		json_put_bool(&o, "content_omitted", true);
 	else if (best_of(ending))
 		put_best(&o, best_of(ending), ending->outcome->outcome);
@@ -175,7 +175,7 @@ static bool is_escalated(const struct ending *ending)
 	return str_is(ending->outcome->outcome, outcome_names[OUTCOME_escalated]);
 }
 
-static void put_drafts(struct json_out *o, const struct history *history, bool with_texts)
+static void put_drafts(struct json_out *o, const struct history *history, bool with_content)
 {
 	json_open(o, "drafts", '[');
 	for (int i = 0; i < history->n_draft; i++) {
@@ -185,15 +185,15 @@ static void put_drafts(struct json_out *o, const struct history *history, bool w
 		json_put_int(o, "draft_no", d->no);
 		if (d->from >= 0)
 			json_put_int(o, "from", d->from);
-		if (with_texts) {
+		if (with_content) {
 			json_put_str(o, "text", d->text);
 			put_fields(o, "fields", d);
 		}
-		put_known(o, "score", d->score);
+		put_optional_int(o, "score", d->score);
 		json_open(o, "checks", '[');
 		for (int j = 0; j < d->n_result; j++) {
 			json_open(o, NULL, '{');
-			check_put(&d->result[j], with_texts, o);
+			check_put(&d->result[j], with_content, o);
 			json_close(o, '}');
 		}
 		json_close(o, ']');
@@ -215,7 +215,7 @@ static void put_issue(struct json_out *o, const struct issue *issue)
 	json_close(o, '}');
 }
 
-static void put_critique(struct json_out *o, const struct critique *c, bool with_texts)
+static void put_critique(struct json_out *o, const struct critique *c, bool with_content)
 {
 	json_open(o, NULL, '{');
 	event_put_some(o, "tool", c->tool);
@@ -224,27 +224,27 @@ static void put_critique(struct json_out *o, const struct critique *c, bool with
 	event_put_some(o, "invalid_reason", c->invalid_reason);
 	if (c->valid && !c->tool.p) {
 		json_put_str(o, "verdict", str_c(c->pass ? "pass" : "fail"));
-		put_known(o, "score", c->score);
+		put_optional_int(o, "score", c->score);
 	}
-	if (with_texts)
+	if (with_content)
 		event_put_some(o, "reasons", c->reasons);
 	json_open(o, "issues", '[');
-	for (int i = 0; with_texts && i < c->n_issue; i++)
+	for (int i = 0; with_content && i < c->n_issue; i++)
 		put_issue(o, &c->issue[i]);
 	json_close(o, ']');
 	json_close(o, '}');
 }
 
 static void put_critiques(struct json_out *o, const char *key, const struct critique *c, int n,
-			  bool with_texts)
+			  bool with_content)
 {
 	json_open(o, key, '[');
 	for (int i = 0; i < n; i++)
-		put_critique(o, &c[i], with_texts);
+		put_critique(o, &c[i], with_content);
 	json_close(o, ']');
 }
 
-static void put_comparisons(struct json_out *o, const struct history *history, bool with_texts)
+static void put_comparisons(struct json_out *o, const struct history *history, bool with_content)
 {
 	json_open(o, "candidates", '{');
 	json_open(o, "comparisons", '[');
@@ -255,14 +255,14 @@ static void put_comparisons(struct json_out *o, const struct history *history, b
 		json_put_int(o, "first_draft_no", c->first_no);
 		json_put_str(o, "better", str_c(better_names[c->better]));
 		event_put_some(o, "invalid_reason", c->invalid_reason);
-		if (with_texts)
+		if (with_content)
 			event_put_some(o, "reasons", c->reasons);
 		json_close(o, '}');
 	}
 	json_close(o, ']');
 	if (history->choice) {
 		json_put_int(o, "chosen_draft_no", history->choice->draft_no);
-		json_put_str(o, "chosen_by", history->choice->why);
+		json_put_str(o, "chosen_by", history->choice->reason);
 	}
 	json_close(o, '}');
 }
@@ -333,7 +333,7 @@ static void put_request(struct json_out *o, const struct ending *ending)
 }
 
 static void write_opened(const struct ending *ending, const uint8_t event_id[UUID_BYTES],
-			 bool with_texts, struct buf *out)
+			 bool with_content, struct buf *out)
 {
 	const struct history *history = ending->history;
 	struct json_out o = {.buf = out};
@@ -343,22 +343,22 @@ static void write_opened(const struct ending *ending, const uint8_t event_id[UUI
 	put_head(&o, ending, "opened", event_id);
 	json_put_str(&o, "stakes", str_c(stakes_names[ending->history->job->stakes]));
 	event_put_some(&o, "stakes_source", ending->history->job->stakes_source);
-	if (with_texts)
+	if (with_content)
 		put_request(&o, ending);
-	put_drafts(&o, history, with_texts);
+	put_drafts(&o, history, with_content);
 	if (ending->history->profile->candidates > 1)
-		put_comparisons(&o, history, with_texts);
-	put_critiques(&o, "critiques", history->critique, history->n_critique, with_texts);
+		put_comparisons(&o, history, with_content);
+	put_critiques(&o, "critiques", history->critique, history->n_critique, with_content);
 	if (history->n_rejected)
 		json_put_strs(&o, "rejected_refinements", history->rejected, history->n_rejected);
 	if (history->n_tool_result)
 		put_critiques(&o, "tools", history->tool_result, history->n_tool_result,
-			      with_texts);
-	if (with_texts)
+			      with_content);
+	if (with_content)
 		put_diff(&o, ending);
 	else
 		json_put_bool(&o, "content_omitted", true);
-	put_known(&o, "best_draft_no", ending->outcome->draft_no);
+	put_optional_int(&o, "best_draft_no", ending->outcome->draft_no);
 	sha256(best_of(ending) ? best_of(ending)->text : STR_OF(""), shown);
 	json_put_str(&o, "draft_sha256", arena_hex(history->arena, shown, SHA_BYTES));
 	put_tail(&o, ending);
@@ -383,7 +383,7 @@ static void id_of(struct digest *d, uint8_t out[UUID_BYTES])
 	uint8_t sha[SHA_BYTES];
 
 	digest_end(d, sha);
-	uuid5(name_space, (struct str){(const char *)sha, SHA_BYTES}, out);
+	uuid5(id_namespace, (struct str){(const char *)sha, SHA_BYTES}, out);
 }
 
 void event_id(const struct job *job, const char *kind, int n, uint8_t out[UUID_BYTES])
@@ -483,7 +483,7 @@ static void put_edits(struct json_out *o, const struct draft *before, const stru
 
 /* It has no member `text` or `fields`, so that nobody sends it by mistake. */
 static void write_early(const struct history *history, const struct draft *d,
-			const struct outbox_row *row, bool with_texts, struct buf *out)
+			const struct outbox_row *row, bool with_content, struct buf *out)
 {
 	struct json_out o = {.buf = out};
 	char id[UUID_TEXT + 1];
@@ -496,9 +496,9 @@ static void write_early(const struct history *history, const struct draft *d,
 	put_job(&o, history);
 	json_put_str(&o, "job_no", arena_printf(history->arena, "%lld", (long long)row->job_no));
 	json_put_int(&o, "draft_no", d->no);
-	put_known(&o, "from", d->from);
+	put_optional_int(&o, "from", d->from);
 	json_put_int(&o, "n_hard_failed", d->n_hard_failed);
-	if (!with_texts) {
+	if (!with_content) {
 		json_put_bool(&o, "content_omitted", true);
 	} else if (d->from < 0) {
 		json_put_str(&o, "draft", d->text);

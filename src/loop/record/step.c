@@ -27,8 +27,9 @@ struct str step_action(struct arena *a, const struct loop_output *out)
 {
 	if (out->call)
 		return arena_printf(a, "call %s %d", role_names[out->call->role], out->call->no);
-	return arena_printf(a, "finish %s %s", outcome_names[stop_reason_outcome(out->finish.why)],
-			    stop_reason_names[out->finish.why]);
+	return arena_printf(a, "finish %s %s",
+			    outcome_names[stop_reason_outcome(out->finish.reason)],
+			    stop_reason_names[out->finish.reason]);
 }
 
 /* ---- what a step made ---- */
@@ -255,7 +256,7 @@ static void fill_response(const struct loop_input *input, const struct loop_outp
 		row->better_reasons = out->comparison->invalid_reason.p
 					      ? out->comparison->invalid_reason
 					      : out->comparison->reasons;
-	row->chosen_by = out->choice ? out->choice->why : str_c(NULL);
+	row->chosen_by = out->choice ? out->choice->reason : str_c(NULL);
 }
 
 static const struct outcome_row *make_outcome_row(const struct history *history,
@@ -267,8 +268,8 @@ static const struct outcome_row *make_outcome_row(const struct history *history,
 
 	*row = (struct outcome_row){
 		.job_no = last->job_no,
-		.outcome = str_c(outcome_names[stop_reason_outcome(out->finish.why)]),
-		.stop_reason = str_c(stop_reason_names[out->finish.why]),
+		.outcome = str_c(outcome_names[stop_reason_outcome(out->finish.reason)]),
+		.stop_reason = str_c(stop_reason_names[out->finish.reason]),
 		.cap = out->finish.cap,
 		.draft_no = or_null(no),
 		.score = no >= 0 && no < history->n_draft ? or_null(history->draft[no].score)
@@ -325,15 +326,16 @@ void step_rows(const struct history *history, const struct loop_input *input,
 enum status step_compare(const struct history *history, const struct loop_output *out,
 			 const struct step_row *stored, struct err *err)
 {
-	const struct step_row today = make_rows(history, stored->job_no, out).step;
+	const struct step_row current = make_rows(history, stored->job_no, out).step;
 
 	if (!str_eq(out->action, stored->action))
 		return err_set(err, ST_DIVERGED, "step %d: stored \"%.*s\", today \"%.*s\"",
 			       out->step_no, STR_ARG(stored->action), STR_ARG(out->action));
-	if (!str_eq(today.draft_sha, stored->draft_sha) ||
-	    !str_eq(today.critique_sha, stored->critique_sha) ||
-	    !str_eq(today.issue_sha, stored->issue_sha) || !str_eq(today.better, stored->better) ||
-	    today.chosen_draft_no != stored->chosen_draft_no)
+	if (!str_eq(current.draft_sha, stored->draft_sha) ||
+	    !str_eq(current.critique_sha, stored->critique_sha) ||
+	    !str_eq(current.issue_sha, stored->issue_sha) ||
+	    !str_eq(current.better, stored->better) ||
+	    current.chosen_draft_no != stored->chosen_draft_no)
 		return err_set(err, ST_DIVERGED,
 			       "step %d: draft, checks or critique differ from what is stored",
 			       out->step_no);

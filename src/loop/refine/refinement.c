@@ -54,11 +54,11 @@ static void flag_issue(const struct job *job, const struct draft *draft, int i,
 		add_flag(all, (struct flagged){quote, quote, issue, i});
 	} else if (issue->failed) {
 		struct span found[CHECK_SPANS_MAX];
-		const bool looks_here = !issue->failed->check->field.p ||
-					str_eq(issue->failed->check->field, draft->field[i].name);
+		const bool applies_here = !issue->failed->check->field.p ||
+					  str_eq(issue->failed->check->field, draft->field[i].name);
 		int n = 0;
 
-		if (looks_here && issue->failed->local)
+		if (applies_here && issue->failed->local)
 			n = check_spans(issue->failed, &job->spec, draft->text, part, &all->work,
 					found);
 		if (n == 0 && here.n > 0)
@@ -176,7 +176,7 @@ static struct span deleted_words(const struct refinement *refinement, const stru
 				 int *i)
 {
 	const struct str text = refinement->draft->text;
-	const int64_t least = *i > 0 ? span_end(refinement->span[*i - 1].range) : 0;
+	const int64_t min_offset = *i > 0 ? span_end(refinement->span[*i - 1].range) : 0;
 	int64_t from = refinement->span[*i].range.at, to = span_end(refinement->span[*i].range),
 		line = from;
 
@@ -188,7 +188,7 @@ static struct span deleted_words(const struct refinement *refinement, const stru
 			break;
 		to = span_end(refinement->span[++*i].range);
 	}
-	while (line > least && !starts_line(text, line))
+	while (line > min_offset && !starts_line(text, line))
 		line--;
 	if (starts_line(text, line) && ends_line(text, to) &&
 	    is_bullet(span_text(text, span_between(line, from))))
@@ -217,13 +217,14 @@ static struct span deleted_lines(const struct refinement *refinement, const stru
 }
 
 /* Widens a deletion inside @part so that it leaves no double space or empty line. It takes nothing
- * before the offset @least. */
-static struct span with_its_space(struct str text, struct span part, int64_t least, struct span cut)
+ * before the offset @min_offset. */
+static struct span with_adjacent_space(struct str text, struct span part, int64_t min_offset,
+				       struct span cut)
 {
 	const int64_t from = cut.at, to = span_end(cut);
 	int64_t left = from, right = to;
 
-	while (left > least && strchr(" \t\r\n", text.p[left - 1]))
+	while (left > min_offset && strchr(" \t\r\n", text.p[left - 1]))
 		left--;
 	while (right < span_end(part) && strchr(" \t\r\n", text.p[right]))
 		right++;
@@ -259,8 +260,9 @@ static struct draft splice(const struct history *history, const struct refinemen
 		if (!edit[i].p)
 			continue;
 		if (is_deletion(edit[i]))
-			old = with_its_space(draft->text, part, done > part.at ? done : part.at,
-					     deleted_lines(refinement, edit, &i));
+			old = with_adjacent_space(draft->text, part,
+						  done > part.at ? done : part.at,
+						  deleted_lines(refinement, edit, &i));
 		buf_str(&text, span_text(draft->text, span_between(done, old.at)));
 		change[n++] = (struct change){old, {(int64_t)text.n, (int64_t)edit[i].n}};
 		buf_str(&text, edit[i]);
@@ -311,7 +313,7 @@ static struct str without_repeat(struct str text, struct span context, struct sp
 }
 
 /* Widens @span by up to @n words on each side, within @limit. */
-static struct span with_neighbours(struct str text, struct span limit, struct span span, int n)
+static struct span with_neighbors(struct str text, struct span limit, struct span span, int n)
 {
 	int64_t from = span.at, to = span_end(span);
 
@@ -368,9 +370,8 @@ static bool read_edits(const struct history *history, const struct refinement *r
 				text_words(edit[i]) - text_words(span_text(draft->text, span));
 			for (int n = (int)MIN(more, REPEATED_WORDS_MAX); n > 0; n--)
 				edit[i] = without_repeat(
-					draft->text,
-					with_neighbours(draft->text, sentence, span, n), span,
-					edit[i]);
+					draft->text, with_neighbors(draft->text, sentence, span, n),
+					span, edit[i]);
 			edit[i] = with_leading_space(history->arena, span_text(draft->text, span),
 						     edit[i]);
 		}
@@ -421,7 +422,7 @@ static int count_new(const struct refinement *refinement, const struct str *edit
 	return n;
 }
 
-static void note(struct defects *defects, enum defect kind, struct str detail)
+static void add_defect(struct defects *defects, enum defect kind, struct str detail)
 {
 	defects->kinds |= 1u << kind;
 	defects->detail[kind] = detail;
@@ -429,7 +430,7 @@ static void note(struct defects *defects, enum defect kind, struct str detail)
 
 /* Splices the edits into *next, without those that lose an entity. False: no new edit is left. A
  * rewrite is taken whole or not at all. */
-static bool splice_sound_edits(const struct history *history, const struct refinement *refinement,
+static bool splice_valid_edits(const struct history *history, const struct refinement *refinement,
 			       struct str *edit, struct draft *next, struct defects *defects)
 {
 	enum { SPLICES_MAX = 4 }; /* bounds the work for a response that is wrong all over */
@@ -439,7 +440,7 @@ static bool splice_sound_edits(const struct history *history, const struct refin
 		const struct str lost = lost_entity(history, refinement, next);
 		if (!lost.p)
 			return true;
-		note(defects, DEFECT_ENTITY, lost);
+		add_defect(defects, DEFECT_ENTITY, lost);
 		if (refinement->whole)
 			return false;
 		for (int i = 0; i < refinement->n_span; i++)
@@ -500,7 +501,7 @@ struct defects refinement_apply(const struct history *history, struct refinement
 		defects = DEFECT(DEFECT_UNCHANGED);
 	}
 
-	const bool has_new = splice_sound_edits(history, refinement, edit, next, &defects);
+	const bool has_new = splice_valid_edits(history, refinement, edit, next, &defects);
 	if (defects.detail[DEFECT_ENTITY].p)
 		out->rejected = STR_OF("entity");
 	if (!has_new)
@@ -515,9 +516,9 @@ struct defects refinement_apply(const struct history *history, struct refinement
 	if (broken) {
 		out->rejected =
 			arena_printf(history->arena, "check:%.*s", STR_ARG(broken->check->name));
-		note(&defects, DEFECT_CHECK,
-		     arena_printf(history->arena, "%.*s: %.*s", STR_ARG(broken->check->name),
-				  STR_ARG(broken->detail)));
+		add_defect(&defects, DEFECT_CHECK,
+			   arena_printf(history->arena, "%.*s: %.*s", STR_ARG(broken->check->name),
+					STR_ARG(broken->detail)));
 		return defects;
 	}
 

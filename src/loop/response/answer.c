@@ -3,7 +3,7 @@
  * between delimiters.
  *
  * Models often repeat the delimiters, the prompt's fences or a Markdown fence around their text.
- * bare() removes these. It looks only at signs that the prompt agreed on, never at the words.
+ * clean_text() removes these. It looks only at signs that the prompt agreed on, never at the words.
  */
 #include "loop/answer.h"
 
@@ -14,7 +14,7 @@
 
 static const struct str FIELD_GAP = STR("\n\n"), NO_TEXT = {NULL, 0};
 
-struct reading {
+struct parser {
 	const struct history *history;
 	const struct call *call;
 	struct arena *a;
@@ -88,7 +88,7 @@ static bool is_mid_line(struct str s, size_t from, size_t to)
 }
 
 /* The one text between the delimiters of this name. Absent: there is none, or two that differ. */
-static struct str between_delimiters(const struct reading *r, struct str response)
+static struct str between_delimiters(const struct parser *r, struct str response)
 {
 	const struct str open = arena_printf(r->a, "<%s-%s>", r->name.p, r->nonce);
 	const struct str close = arena_printf(r->a, "</%s-%s>", r->name.p, r->nonce);
@@ -115,13 +115,13 @@ static struct str between_delimiters(const struct reading *r, struct str respons
 
 /* Removes the delimiters and fences of @nonce around @text. Absent: it is a copy of the job's
  * input. */
-static struct str unwrapped(struct reading r, const char *nonce, struct str text)
+static struct str unwrapped(struct parser r, const char *nonce, struct str text)
 {
 	if (!str_has(text, nonce))
 		return text;
 	r.nonce = nonce;
-	const struct str marked = between_delimiters(&r, text);
-	text = marked.p ? marked : without_backticks(text);
+	const struct str delimited = between_delimiters(&r, text);
+	text = delimited.p ? delimited : without_backticks(text);
 	if (str_has(text, r.call->nonce.text) && prompt_has_input(r.history, r.call, text))
 		return NO_TEXT;
 	return strip(text, arena_printf(r.a, "<<<%s", nonce), arena_printf(r.a, "%s>>>", nonce));
@@ -145,7 +145,7 @@ static bool has_half_of(struct str text, const char *nonce)
 }
 
 /* @text without what a model may repeat around it. Absent: it is not a text. */
-static struct str bare(const struct reading *r, struct str text)
+static struct str clean_text(const struct parser *r, struct str text)
 {
 	text = unwrapped(*r, r->nonce, without_reasoning(text));
 	text = unwrapped(*r, "NONCE", text); /* The system message shows this word for the nonce. */
@@ -157,7 +157,7 @@ static struct str bare(const struct reading *r, struct str text)
 
 /* Small models imitate the prompt: they put each part into a fence, perhaps under "NAME:". Takes
  * such a part from the start of *rest, with its fence. */
-static struct str take_fenced(const struct reading *r, struct str *rest)
+static struct str take_fenced(const struct parser *r, struct str *rest)
 {
 	const struct str close = arena_printf(r->a, "%s>>>", r->nonce);
 	const struct str label = arena_printf(r->a, "%s:", r->name.p);
@@ -184,7 +184,7 @@ static int64_t permille(const struct json *number)
 	return x >= 0 && x <= 1 ? (int64_t)(x * 1000 + slack) : -1;
 }
 
-static int64_t delimited_confidence(struct reading r, struct str response)
+static int64_t delimited_confidence(struct parser r, struct str response)
 {
 	struct json *number;
 	struct err err;
@@ -213,11 +213,11 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 		 struct answer *out)
 {
 	const bool uses_delimiters = format_uses_delimiters(call->want, call->model);
-	const struct str said = uses_delimiters ? reasoning_cut(response) : NO_TEXT;
+	const struct str body = uses_delimiters ? reasoning_cut(response) : NO_TEXT;
 	struct json *object = uses_delimiters ? NULL : object_of(response);
-	struct reading r = {
+	struct parser r = {
 		.history = history, .call = call, .a = history->arena, .nonce = call->nonce.text};
-	struct str text[FIELDS_MAX] = {{NULL, 0}}, rest = said;
+	struct str text[FIELDS_MAX] = {{NULL, 0}}, rest = body;
 	bool is_whole = true;
 	int n;
 	const struct str *part = format_parts(history->profile, &n);
@@ -225,22 +225,22 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 	for (int i = 0; i < n; i++) {
 		r.name = part[i];
 		if (uses_delimiters)
-			text[i] = between_delimiters(&r, said);
+			text[i] = between_delimiters(&r, body);
 		else
 			(void)json_get_str(object, part[i].p, &text[i]);
 		if (uses_delimiters && !text[i].p)
 			text[i] = take_fenced(&r, &rest);
-		text[i] = bare(&r, text[i]);
+		text[i] = clean_text(&r, text[i]);
 		is_whole = is_whole && text_trim(text[i]).n > 0;
 	}
 	/* With more fences than parts, nobody can tell which of them is the text. */
-	if (rest.p != said.p && take_fenced(&r, &rest).p)
+	if (rest.p != body.p && take_fenced(&r, &rest).p)
 		is_whole = false;
 	if (is_whole)
 		answer_join(history->arena, history->profile, text, out);
 	if (is_whole && format_has_confidence(history->profile, call->role))
 		out->confidence_permille = uses_delimiters
-						   ? delimited_confidence(r, said)
+						   ? delimited_confidence(r, body)
 						   : permille(json_get(object, "confidence"));
 	json_free(object);
 	return is_whole;
@@ -281,11 +281,11 @@ bool answer_read_edits(const struct history *history, const struct call *call, s
 		       struct str *edit, int n)
 {
 	const bool uses_delimiters = format_uses_delimiters(call->want, call->model);
-	struct reading r = {.history = history,
-			    .call = call,
-			    .a = history->arena,
-			    .nonce = call->nonce.text,
-			    .is_edit = true};
+	struct parser r = {.history = history,
+			   .call = call,
+			   .a = history->arena,
+			   .nonce = call->nonce.text,
+			   .is_edit = true};
 	bool has_format = false;
 
 	memset(edit, 0, (size_t)n * sizeof(*edit));
@@ -299,7 +299,8 @@ bool answer_read_edits(const struct history *history, const struct call *call, s
 	}
 	for (int i = 0; i < n; i++) {
 		r.name = arena_printf(history->arena, "%d", i + 1);
-		edit[i] = bare(&r, uses_delimiters ? between_delimiters(&r, response) : edit[i]);
+		edit[i] = clean_text(&r,
+				     uses_delimiters ? between_delimiters(&r, response) : edit[i]);
 		if (uses_delimiters && edit[i].p)
 			has_format = true;
 	}

@@ -26,7 +26,7 @@ static const char *const issue_keys[] = {"source",     "category", "snippet",
 static const struct str text_category = STR("text"); /* of an issue that has none of its own */
 
 /* A response being read. */
-struct reading {
+struct parser {
 	struct arena *a;
 	const struct profile *profile;
 	const struct job *job;
@@ -46,7 +46,7 @@ static int count_unknown(const struct json *object, const char *const *known)
 	return n;
 }
 
-static bool wrong_type(const struct reading *r, const struct json *object, const char *key,
+static bool wrong_type(const struct parser *r, const struct json *object, const char *key,
 		       const char *must_be)
 {
 	const struct json *value = json_get(object, key);
@@ -55,7 +55,7 @@ static bool wrong_type(const struct reading *r, const struct json *object, const
 		       value ? json_kind_names[json_kind(value)] : "absent", must_be);
 }
 
-static bool read_str(const struct reading *r, const struct json *object, const char *key,
+static bool read_str(const struct parser *r, const struct json *object, const char *key,
 		     struct str *out)
 {
 	if (!json_get_str(object, key, out))
@@ -65,7 +65,7 @@ static bool read_str(const struct reading *r, const struct json *object, const c
 }
 
 /* A plain string is about the whole text. It gets the least severity that must be fixed. */
-static struct issue plain_issue(const struct reading *r, struct str text)
+static struct issue plain_issue(const struct parser *r, struct str text)
 {
 	return (struct issue){.category = text_category,
 			      .suggestion = arena_str(r->a, text),
@@ -74,7 +74,7 @@ static struct issue plain_issue(const struct reading *r, struct str text)
 }
 
 /* An unknown source does not spoil the issue. It is kept apart, for people to see. */
-static bool read_citation(const struct reading *r, const struct json *object, struct issue *out)
+static bool read_citation(const struct parser *r, const struct json *object, struct issue *out)
 {
 	const struct json *value = json_get(object, "source");
 	const struct source *source;
@@ -93,7 +93,7 @@ static bool read_citation(const struct reading *r, const struct json *object, st
 	return true;
 }
 
-static bool read_issue(const struct reading *r, const struct json *object, struct issue *out)
+static bool read_issue(const struct parser *r, const struct json *object, struct issue *out)
 {
 	if (json_kind(object) != JSON_OBJECT)
 		return ERR_SET(r->err, false, "is %s, must be an object",
@@ -112,7 +112,7 @@ static bool read_issue(const struct reading *r, const struct json *object, struc
 }
 
 /* Keeps the most severe issues. Those of equal severity keep their order. */
-static void keep_issues(const struct reading *r, const struct issue *all, int n)
+static void keep_issues(const struct parser *r, const struct issue *all, int n)
 {
 	struct issue *kept = arena_array(r->a, struct issue, FORMAT_ISSUES_MAX);
 	int n_kept = 0;
@@ -127,7 +127,7 @@ static void keep_issues(const struct reading *r, const struct issue *all, int n)
 	r->out->n_cut = n - n_kept;
 }
 
-static bool read_issues(const struct reading *r, const struct json *object)
+static bool read_issues(const struct parser *r, const struct json *object)
 {
 	const bool plain = r->profile->critique == CRITIQUE_PLAIN_ISSUES;
 	const struct json *array = json_get(object, "issues");
@@ -150,7 +150,7 @@ static bool read_issues(const struct reading *r, const struct json *object)
 }
 
 /* Scales the score to 0..100. It rounds down, so that what is just under the bar stays under it. */
-static bool read_score(const struct reading *r, const struct json *object)
+static bool read_score(const struct parser *r, const struct json *object)
 {
 	const struct json *value = json_get(object, "score");
 	const int64_t max = r->profile->score_max;
@@ -166,7 +166,7 @@ static bool read_score(const struct reading *r, const struct json *object)
 	return true;
 }
 
-static bool read_verdict(const struct reading *r, const struct json *object)
+static bool read_verdict(const struct parser *r, const struct json *object)
 {
 	struct str verdict;
 
@@ -189,7 +189,7 @@ static bool is_listed(const struct json *issues, struct str category)
 	return false;
 }
 
-static bool read_ratings(const struct reading *r, const struct json *object)
+static bool read_ratings(const struct parser *r, const struct json *object)
 {
 	const struct json *ratings = json_get(object, "ratings");
 	const struct profile *p = r->profile;
@@ -210,7 +210,7 @@ static bool read_ratings(const struct reading *r, const struct json *object)
 	       ERR_SET(r->err, false, "ratings has an unknown category");
 }
 
-static bool read_object(const struct reading *r, const struct json *object)
+static bool read_object(const struct parser *r, const struct json *object)
 {
 	struct critique *out = r->out;
 
@@ -235,7 +235,7 @@ static bool is_example(struct str before)
 }
 
 /* Words around the object may say that it is not a verdict, or take it back. */
-static bool read_json(const struct reading *r, struct str response)
+static bool read_json(const struct parser *r, struct str response)
 {
 	struct json *object;
 	struct str text;
@@ -261,13 +261,13 @@ void critique_read(struct arena *a, const struct profile *profile, const struct 
 		   struct critique *out)
 {
 	struct err err = {""};
-	const struct reading r = {.a = a,
-				  .profile = profile,
-				  .job = job,
-				  .nonce = nonce,
-				  .draft = draft,
-				  .out = out,
-				  .err = &err};
+	const struct parser r = {.a = a,
+				 .profile = profile,
+				 .job = job,
+				 .nonce = nonce,
+				 .draft = draft,
+				 .out = out,
+				 .err = &err};
 
 	*out = (struct critique){.valid = true, .score = -1, .shape = N_SHAPES};
 	if (!read_json(&r, response))
@@ -321,22 +321,22 @@ static struct str issue_text(struct arena *scratch, const struct issue *issue, i
 	return str_cut(arena_take(scratch, &all), max);
 }
 
-static bool is_alike(struct arena *a, struct str was, struct str is)
+static bool is_similar(struct arena *a, struct str before, struct str now)
 {
-	if (text_words(was) <= 1 || text_words(is) <= 1)
+	if (text_words(before) <= 1 || text_words(now) <= 1)
 		return false;
-	return similarity_permille(text_fold_compact(a, was), text_fold_compact(a, is)) >
+	return similarity_permille(text_fold_compact(a, before), text_fold_compact(a, now)) >
 	       REPEATS_OVER_PERMILLE;
 }
 
 bool critique_repeats(struct arena *a, const struct critique *before, const struct critique *now)
 {
-	return is_alike(a, issue_text(a, before->issue, before->n_issue, COMPARED_BYTES_MAX),
-			issue_text(a, now->issue, now->n_issue, COMPARED_BYTES_MAX));
+	return is_similar(a, issue_text(a, before->issue, before->n_issue, COMPARED_BYTES_MAX),
+			  issue_text(a, now->issue, now->n_issue, COMPARED_BYTES_MAX));
 }
 
 bool issue_repeats(struct arena *a, const struct issue *before, const struct issue *now)
 {
-	return is_alike(a, issue_text(a, before, 1, ISSUE_BYTES_MAX),
-			issue_text(a, now, 1, ISSUE_BYTES_MAX));
+	return is_similar(a, issue_text(a, before, 1, ISSUE_BYTES_MAX),
+			  issue_text(a, now, 1, ISSUE_BYTES_MAX));
 }

@@ -14,7 +14,7 @@ const char *const shape_names[] = {SHAPES(X) NULL};
 #undef X
 
 /* Whether its neighbours make the object a part of an array, a quotation or another object. */
-static bool is_part(struct str before, struct str after)
+static bool is_nested(struct str before, struct str after)
 {
 	before = text_trim(before);
 
@@ -118,7 +118,7 @@ bool unwrap_object(struct str response, struct json **object, struct str *text, 
 
 	*text = str_trim(*text);
 	*shape = shape_of(before, after, has_reasoning);
-	if (is_part(before, after)) {
+	if (is_nested(before, after)) {
 		json_free(*object);
 		return ERR_SET(err, false, "the JSON object stands in an array or in quotes");
 	}

@@ -288,7 +288,8 @@ static void take_in(struct run *r, const struct profile_binding *binding)
 	r->chain = chain_from(r->row.hash);
 	r->loop = loop_new(r->arena, r->job, r->profile);
 	if (run_is_canceled(r)) { /* a job that brings its draft could pass without a call */
-		const struct loop_output end = {.finish = {.why = STOP_canceled, .draft_no = -1}};
+		const struct loop_output end = {
+			.finish = {.reason = STOP_canceled, .draft_no = -1}};
 		run_end_outside(r, &end, loop_history(r->loop));
 		return;
 	}

@@ -106,7 +106,7 @@ static void end_outside(struct run *r, enum stop_reason why)
 	run_end_outside(r,
 			&(struct loop_output){
 				.step_no = n_step,
-				.finish = {.why = why,
+				.finish = {.reason = why,
 					   .draft_no = why == STOP_poison ? -1 : h->n_draft - 1}},
 			h);
 }

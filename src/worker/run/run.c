@@ -263,7 +263,7 @@ void run_end_outside(struct run *r, const struct loop_output *end, const struct 
 				       .at_ms = clock_unix_ms(),
 				       .call_no = -1,
 				       .active_ms = h->active_ms,
-				       .stop = end->finish.why};
+				       .stop = end->finish.reason};
 	r->out = *end;
 	r->out.role = ROLE_NONE;
 	r->out.finished = true;
@@ -413,7 +413,7 @@ static void refused(struct run *r, const struct stored_detail *why)
 	run_end_outside(r,
 			&(struct loop_output){.step_no = r->out.step_no,
 					      .cost_micro_usd = r->out.cost_micro_usd,
-					      .finish = {.why = STOP_poison, .draft_no = -1}},
+					      .finish = {.reason = STOP_poison, .draft_no = -1}},
 			loop_history(r->loop));
 }
 
@@ -457,7 +457,7 @@ static void count_stored(const struct run *r)
 		if (tokens[kind] != ROW_NULL)
 			metrics_add(m, tokens_total, tokens[kind], model, kind);
 	if (r->out.finished) {
-		metrics_add(m, jobs_ended_total, 1, (int)r->out.finish.why);
+		metrics_add(m, jobs_ended_total, 1, (int)r->out.finish.reason);
 		metrics_observe(m, stage_seconds, r->rows.outcome->active_ms, STAGE_job);
 	}
 }
