@@ -1,13 +1,12 @@
 /*
- * loop/answer.h - takes the text out of a generator's or refiner's response.
+ * loop/answer.h - extracts the text from a generator's or refiner's response.
  *
- * A text is a member of the response's JSON object, or it stands between two delimiters
- * (loop/format.h). Nothing else in the response is text. If a model repeats delimiters or fences
- * around its text, they are removed. A text that holds the call's nonce after that is a copy of the
- * prompt, and is refused.
+ * The text is either a member of a JSON object or enclosed in delimiters (loop/format.h); the rest
+ * of the response is discarded. Extra delimiters or fences around the text are stripped. Text that
+ * still contains the call's nonce was copied from the prompt, and is rejected.
  *
- * A draft of several fields is one text, with a blank line between the fields. So a byte offset
- * means the same to checks, critic and refiner.
+ * A draft with several fields is stored as one string, with a blank line between fields, so that
+ * the checks, the critic and the refiner all use the same byte offsets.
  */
 #ifndef LOOP_ANSWER_H
 #define LOOP_ANSWER_H
@@ -17,7 +16,7 @@
 struct call;	/* loop/step.h */
 struct history; /* loop/history.h */
 
-/* Where a named part of a draft lies, in bytes. */
+/* The byte range of a named field within a draft. */
 struct field {
 	struct str name;
 	int64_t at, n;
@@ -31,20 +30,20 @@ struct answer {
 };
 
 struct str field_text(const struct field *, struct str whole);
-/* Where the field "subject" lies; n is 0 if there is none. */
+/* Returns the span of the field "subject"; n is 0 if there is no such field. */
 struct span subject_of(const struct field *, int n_field);
 
-/* Joins one text for each of format_parts() to a draft, in @a. */
+/* Joins one string per entry of format_parts() into a draft, allocated in @a. */
 void answer_join(struct arena *a, const struct profile *, const struct str *text,
 		 struct answer *out);
 
-/* Reads a whole draft into the history's arena. False: a part is missing, blank or ambiguous. */
+/* Parses a draft into the history's arena. Returns false if a part is missing, blank or
+ * ambiguous. */
 bool answer_read(const struct history *, const struct call *, struct str response,
 		 struct answer *out);
 
-/* Reads edits for the spans 1 to @n into edit[0] to edit[n - 1], in the history's arena. An edit
- * is absent if the response gives none, or two that differ. False: the response has another
- * format. */
+/* Parses the edits for spans 1 to @n into edit[0] to edit[n - 1], in the history's arena. A missing
+ * or conflicting edit is left absent. Returns false if the response has the wrong format. */
 bool answer_read_edits(const struct history *, const struct call *, struct str response,
 		       struct str *edit, int n);
 

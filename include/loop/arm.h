@@ -1,9 +1,9 @@
 /*
  * loop/arm.h - assigns a job to one arm of an A/B comparison.
  *
- * The assignment is a hash of the profile's name and the job's id. So an id has the same arm on
- * every worker, after a redelivery, and in each revision and source, as long as the shares stay the
- * same. Two profiles divide the same ids independently of each other. See Kohavi, Tang and Xu,
+ * The assignment is a hash of the profile's name and the job's id. An id therefore gets the same
+ * arm on every worker, after redelivery, and for every revision and source, as long as the shares
+ * are unchanged. Assignments in different profiles are independent. See Kohavi, Tang and Xu,
  * Trustworthy Online Controlled Experiments (2020), chapter 4.
  */
 #ifndef LOOP_ARM_H

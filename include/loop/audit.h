@@ -1,19 +1,19 @@
 /*
- * loop/audit.h - checks the stored rows of one job against their hashes (loop/row.h).
+ * loop/audit.h - verifies the stored rows of one job against their hashes (loop/row.h).
  *
  *	job -> step 0 -> step 1 -> ... -> outcome -> events        dead letter -> event
  *	                   ^                 +-> decision 0 -> revocation 0 -> ... -> review_end
  *	                   attempts, draft, critique, issues
  *
- * The hashes have no secret. Someone who may write the tables can compute a whole new chain; only
- * a head that has left the database shows that.
+ * The hashes are not keyed, so anyone with write access to the tables can compute a new chain. That
+ * can only be detected by comparing with a chain head kept outside the database.
  */
 #ifndef LOOP_AUDIT_H
 #define LOOP_AUDIT_H
 
 #include "loop/row.h"
 
-/* X(NAME, the column with the job's number, the order of a job's rows); see struct NAME_row. */
+/* X(NAME, job number column, sort order within a job); see struct NAME_row. */
 #define AUDITED_TABLES(X)                                                                          \
 	X(job, "job_no", "job_no")                                                                 \
 	X(key, "job_no", "key")                                                                    \
@@ -31,8 +31,8 @@
 	X(erasure, "job_no", "job_no")                                                             \
 	X(dead_letter, "dead_letter_no", "dead_letter_no")
 
-/* All rows with one number, which is a job's or a dead letter's. They are borrowed, and they may
- * hold anything that their column types allow. */
+/* All rows of one job or dead letter. They are borrowed and untrusted: a column may contain any
+ * value that its type allows. */
 struct audit_rows {
 	int64_t job_no;
 	bool month_is_dropped; /* the number is older than the oldest partition */
@@ -43,7 +43,7 @@ struct audit_rows {
 #undef X
 };
 
-/* @step_no ROW_NULL: the row belongs to no step. @what is a static text. */
+/* @step_no is ROW_NULL if the row does not belong to a step. @what is a static string. */
 typedef void audit_error_fn(void *owner, int64_t step_no, const char *table, const char *what);
 
 /* Calls @error for each row that was changed, deleted or added. */

@@ -1,8 +1,8 @@
 /*
- * loop/content.h - what a job says, apart from how an export spells it.
+ * loop/content.h - normalizes and hashes a job's content, ignoring differences between exports.
  *
- * The database keeps hashes of content. If you change a rule here, known rows look changed, and
- * rows without an id look new.
+ * Content hashes are stored in the database. Changing a rule here makes previously submitted rows
+ * look modified, and rows without an id look new.
  */
 #ifndef LOOP_CONTENT_H
 #define LOOP_CONTENT_H
@@ -10,22 +10,22 @@
 #include "base/digest.h"
 #include "base/json.h"
 
-/* Returns a string, number or boolean as text in @a, digit for digit. Anything else is absent. */
+/* Returns a string, number or boolean as text in @a, with its exact digits; otherwise absent. */
 struct str content_text(struct arena *a, const struct json *value);
 
-/* Whether @text is blank, or what exports write for a missing value: nan, NULL, #N/A and others.
- * Case counts, so Nan and Null are names. */
+/* Whether @text is blank or a null marker from an export, such as nan, NULL or #N/A. The match is
+ * case-sensitive, because Nan and Null are real names. */
 bool content_is_null(struct str text);
 
-/* Returns @id in NFC, without invisible characters and outer blanks. It may borrow from @id. */
+/* Returns @id in NFC, trimmed and without invisible characters. It may borrow from @id. */
 struct str content_clean_id(struct arena *a, struct str id);
 
 /* Hashes the content of a job @message; submit, the worker and verify all use it. Content is
  * profile, task, language, variables, constraints, checks, sources, draft, issues, stakes, tenant
  * and data_subject.
  *
- * The order of members, missing values, runs of blanks and the case of a variable's name do not
- * count. A message that is not a JSON object gets the hash of its bytes. */
+ * Member order, missing values, repeated whitespace and the case of variable names are ignored. A
+ * message that is not a JSON object is hashed as raw bytes. */
 void content_sha(struct str message, uint8_t out[SHA_BYTES]);
 
 #endif

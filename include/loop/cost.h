@@ -1,8 +1,8 @@
 /*
- * loop/cost.h - the tokens and the money of calls.
+ * loop/cost.h - token estimates and prices of LLM calls.
  *
- * Money is in micro-USD, rounded up for each call. A result never exceeds COST_MAX, which is above
- * every cap and still small enough that a thousand of them can be added up.
+ * Costs are in micro-USD, rounded up per call. Results saturate at COST_MAX, which exceeds every
+ * limit but is small enough that a thousand of them can be summed without overflow.
  */
 #ifndef LOOP_COST_H
 #define LOOP_COST_H
@@ -12,20 +12,20 @@
 
 #define COST_MAX (INT64_C(1) << 53)
 
-/* Whether @row may stand after @before, which is NULL for the first row. Rows go by day. A day
- * opens with its base price, and its steps follow by rising prompt length. */
+/* Whether @row may follow @before (NULL for the first row) in a price list. Rows are sorted by
+ * date; each date has a base price followed by tiers of increasing prompt length. */
 bool price_follows(const struct price *before, const struct price *row);
 
-/* Prices a call by the row for its input's length at @at_ms. The first day's rows also hold before
- * that day. Unknown counts are a bug: the caller charges such a call at its reserve. */
+/* Prices a call using the row for its input length at @at_ms. The earliest rows also apply before
+ * their date. Usage must be known; otherwise the caller charges the call's reserve instead. */
 int64_t cost_micro_usd(const struct model *, struct usage, int64_t at_ms);
 
-/* Prices a response to @requested by the tier that answered, and by the model that answered if that is
- * one of the profile's. The profile may be NULL. -1: the response reports no usage. */
+/* Prices a response from @requested at the tier that served it. If another of the profile's models
+ * served it, that model's prices apply. The profile may be NULL. Returns -1 if usage is unknown. */
 int64_t cost_response_micro_usd(const struct profile *, const struct model *requested,
 				const struct response *, int64_t at_ms);
 
-/* An upper estimate of the tokens in so many bytes. */
+/* Returns a conservative estimate of the number of tokens in @bytes of text. */
 int64_t cost_estimate_tokens(const struct model *, int64_t bytes);
 
 /* The worst case of a call: no input from the cache, the whole output cap, and the highest price
@@ -34,8 +34,8 @@ int64_t cost_reserve_tokens(const struct model *, int64_t prompt_bytes, int64_t 
 int64_t cost_reserve_micro_usd(const struct model *, int64_t prompt_bytes,
 			       int64_t max_output_tokens, int64_t at_ms);
 
-/* The same without an estimate, for the fleet's caps: each byte may be a token. It holds for any
- * text, if the provider heeds the output cap and charges the row's prices. */
+/* Like cost_reserve_micro_usd(), but a strict upper bound for the budgets that workers share: it
+ * counts each byte as a token. It assumes that the provider honors the output cap and prices. */
 int64_t cost_bound_micro_usd(const struct model *, int64_t prompt_bytes, int64_t max_output_tokens,
 			     int64_t at_ms);
 

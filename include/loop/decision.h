@@ -1,7 +1,7 @@
 /*
- * loop/decision.h - a person's decision: its message, the checks of its text, and its events.
+ * loop/decision.h - a reviewer's decision: parsing it, checking edited text, and building events.
  *
- * The rule that accepts or refuses a decision is the SQL function decide(). The shapes are in
+ * The SQL function decide() accepts or rejects a decision. The JSON formats are defined in
  * config/schema: decision, reviewed and review-closed.
  */
 #ifndef LOOP_DECISION_H
@@ -18,17 +18,17 @@
 enum { N_REVIEW_ENDS = 9 };
 extern const char *const review_end_names[N_REVIEW_ENDS + 1];
 
-/* Reads a record of the decisions topic, and puts its decision into @a as a JSON object.
- * *job_no is its member "job_no". It fails as job_read() does. */
+/* Parses a record from the decisions topic, and sets *json to the decision as a JSON object in @a
+ * and *job_no to its member "job_no". Errors are as for job_read(). */
 enum dead_reason decision_read(struct arena *a, const struct record *, struct str *json,
 			       struct str *job_no, struct err *err) MUST_CHECK;
 
-/* A stored text with its parts. @fields is the column of that name. The result borrows @body and
- * lives in @a. */
+/* Rebuilds an answer from the columns `body` and `fields`. It borrows @body and is allocated in
+ * @a. */
 struct answer decision_stored_text(struct arena *a, struct str body, struct str fields);
 
-/* The names of the hard checks that an edit fails and that its `override` does not name, with commas,
- * in @a. Empty: the edit may be sent. */
+/* Returns a comma-separated list, in @a, of the hard checks that an edit fails and does not
+ * override. If the list is empty, the edit can be released. */
 struct str decision_failed_checks(struct arena *a, const struct profile *, const struct job *,
 				  const struct decision_row *edit);
 
@@ -36,7 +36,7 @@ struct str decision_failed_checks(struct arena *a, const struct profile *, const
 struct review_ending {
 	const struct job_row *job;
 	const uint8_t *outcome_head;
-	struct str closed_reason; /* of a review that ends undecided; absent: the decision holds */
+	struct str closed_reason; /* if the review ends undecided; otherwise absent */
 	/* With @closed_reason: the decision that was pending then, or NULL. */
 	const struct decision_row *decision;
 	struct answer text; /* the edit, or else the draft that was shown */
@@ -45,7 +45,7 @@ struct review_ending {
 
 enum { REVIEW_EVENTS_MAX = 2 };
 
-/* Makes the event `reviewed` if a decision holds, and always `closed`, in @a. Returns how many. */
+/* Builds `reviewed` if a decision took effect, and always `closed`, in @a. Returns the count. */
 int decision_events(struct arena *a, const struct review_ending *, struct str topic_prefix,
 		    struct outbox_row out[REVIEW_EVENTS_MAX]);
 

@@ -1,27 +1,27 @@
 /*
  * loop/event.h - the events that are published about a job.
  *
- * An event is made as a row of the outbox, and stored with the step that causes it. Its JSON is
- * described in config/schema: outcome, review-opened and early.
+ * Each event is an outbox row, stored in the same transaction as the step that causes it. The JSON
+ * formats are defined in config/schema: outcome, review-opened and early.
  */
 #ifndef LOOP_EVENT_H
 #define LOOP_EVENT_H
 
 #include "loop/loop.h"
 
-/* A broker refuses records over 1 MB by default. An event that would be larger than this leaves its
- * texts out, and says "content_omitted": true. */
+/* Kafka brokers reject records over 1 MB by default. An event that would exceed this size is
+ * published without its content, and with "content_omitted": true. */
 enum { EVENT_BYTES_MAX = 900000 };
 
-/* The event of every job's end. Topics are named without the topic prefix. */
+/* The event published when any job ends. Topic names exclude the topic prefix. */
 #define RESULTS_TOPIC "results"
 #define RESULT_KIND "outcome"
 
-#define REVIEW_TOPIC "review" /* of the reviews */
+#define REVIEW_TOPIC "review" /* reviews being opened and closed */
 
-/* Under `events: drafts` early events go before the outcome: the first draft, then the edits that
- * make draft N. Shape: config/schema/early.schema.json. Their kinds sort in that order, and before
- * those of the job's end. NULL ends the list. */
+/* With `events: drafts`, early events precede the outcome: the first draft, then the edits that
+ * produce draft N (config/schema/early.schema.json). The kinds sort in that order, and before the
+ * kinds of the final events. NULL-terminated. */
 extern const char *const early_kinds[LOOP_DRAFTS + 1];
 bool event_is_early(struct str kind);
 
@@ -29,7 +29,7 @@ bool event_is_early(struct str kind);
 #define DEAD_LETTER_TOPIC "jobs.dlq"
 #define DEAD_LETTER_KIND "dead_letter"
 
-/* All that the events of a job's end tell. It is borrowed. */
+/* The data for a job's final events. Everything is borrowed. */
 struct ending {
 	const struct history *history;
 	const struct outcome_row *outcome;
@@ -46,23 +46,23 @@ struct event_kind {
 
 const struct event_kind *event_kind_at(int i); /* NULL past the end */
 
-/* Members as all events write them: an absent text is left out, and a time is RFC 3339 in UTC. */
+/* Shared member writers. An absent string is omitted, and times are RFC 3339 in UTC. */
 void event_put_some(struct json_out *, const char *key, struct str);
 void event_put_time(struct json_out *, const char *key, int64_t unix_ms);
 /* Writes the member `job`: its identity and its labels. */
 void event_put_job(struct json_out *, const struct job_row *);
 
-/* UUIDv5 over the canonical fields source, id, revision, kind, n, and the round unless it is 0.
- * It is the same after a restore. */
+/* UUIDv5 over the canonical fields source, id, revision, kind, n, and the round unless it is 0. It
+ * is deterministic, so it survives a database restore. */
 void event_id(const struct job *, const char *kind, int n, uint8_t out[UUID_BYTES]);
 /* The same for a dead letter, over cluster, topic, partition, offset and the value's SHA-256. */
 void event_dead_letter_id(const struct dead_letter_row *, uint8_t out[UUID_BYTES]);
 
-/* Makes the *n events of a job that has ended, in its arena. */
+/* Builds the *n final events of a job, in the job's arena. */
 const struct outbox_row *event_rows(const struct ending *, struct str topic_prefix, int *n);
 
-/* Puts the step's early event, if it has one, before the events in *rows. It lives in the history's
- * arena. The step must be the latest of the history. */
+/* Prepends the step's early event, if any, to the events in *rows, using the history's arena. The
+ * step must be the most recent one. */
 void event_add_early(const struct history *, const struct loop_output *, struct str topic_prefix,
 		     struct step_rows *rows);
 

@@ -1,7 +1,7 @@
 /*
- * loop/failed_checks.h - checks any text as the loop checks a draft, and tells a person what fails.
+ * loop/failed_checks.h - runs the loop's checks on any text, and explains failures to reviewers.
  *
- * It is pure and runs no tools. The same profile, job and text give the same result everywhere.
+ * This is pure and runs no tools, so the result depends only on the profile, job and text.
  */
 #ifndef LOOP_FAILED_CHECKS_H
 #define LOOP_FAILED_CHECKS_H
@@ -11,12 +11,12 @@
 
 struct failed_check {
 	const struct check *check; /* its name and its field */
-	bool hard;		   /* use this one: a hard check can have a soft finding */
-	/* For readers, by enum language, without check names or patterns. It does not name the
-	 * field. It can quote the text and the job, so it is personal data. */
+	bool hard; /* use this, not check->hard: a hard check can have a soft finding */
+	/* An explanation for reviewers in each language, without check names, patterns or the field
+	 * name. It can quote the text and the job, so it is personal data. */
 	struct str sentence[N_LANGUAGES];
 	const struct span *span; /* bytes of the joined text, in reading order */
-	int n_span;		 /* 0: the fault is about the whole text or field */
+	int n_span;		 /* 0 if the whole text or field fails */
 };
 
 struct failed_checks {
@@ -24,7 +24,7 @@ struct failed_checks {
 	int n, n_hard;
 };
 
-/* @text comes from answer_join() and is valid UTF-8. The result lives in @a. It cannot fail. */
+/* @text comes from answer_join() and is valid UTF-8. The result is allocated in @a. */
 struct failed_checks failed_checks_of(struct arena *a, const struct profile *, const struct job *,
 				      const struct answer *text);
 

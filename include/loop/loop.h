@@ -1,20 +1,19 @@
 /*
- * loop/loop.h - the critic-refiner loop. One input goes in; a call or the job's end comes out.
+ * loop/loop.h - the critic-refiner loop: a state machine that maps an input to the next action.
  *
- * The loop is pure: it has no I/O, no clock, no random source and no state outside the job's arena.
- * Equal inputs give equal steps. So a stored trail can be fed in again, to go on after a crash or
- * to audit a job.
+ * The loop is pure: it uses no I/O, clock, randomness or state outside the job's arena. Because it
+ * is deterministic, the audit trail can be replayed to resume a job after a crash or to verify it.
  *
- * The caller must keep three rules:
+ * The caller must follow three rules:
  *
- *  1. Give the next input only after the last step is stored.
+ *  1. Pass the next input only after the previous step is stored.
  *  2. Store a step with the intent of its call before sending that call.
  *  3. Drop the open call when the job finishes.
  *
- * Each call is repeated at most once. So a job makes at most 4 calls to models per iteration, and 6
- * more if it has two candidates. Each tool runs once per draft.
+ * Each call is repeated at most once, so a job makes at most 4 LLM calls per iteration, plus 6 if
+ * it has two candidates. Each tool runs once per draft.
  *
- * A bad response is an input like any other, never an error. A bug aborts the process.
+ * A malformed response is an ordinary input, not an error. A bug aborts the process.
  */
 #ifndef LOOP_LOOP_H
 #define LOOP_LOOP_H
@@ -24,24 +23,24 @@
 
 struct loop; /* lives in the job's arena, so there is no loop_free() */
 
-/* Borrows the job and the profile for the arena's life. job_bind() must have joined them. */
+/* Borrows the job and the profile for the lifetime of the arena. Call job_bind() first. */
 struct loop *loop_new(struct arena *, const struct job *, const struct profile *);
 
 /*
- * Makes one step. What *out points to stays valid until the next step.
+ * Runs one step. The pointers in *out remain valid until the next step.
  *
- * ST_DIVERGED: the input cannot happen now, for example a response to a call that is not open. In a
- * live job that is a bug. In a replay it means that another program wrote the trail.
+ * Returns ST_DIVERGED if the input is impossible in this state, such as a response to a call that
+ * is not open. In a live job that is a bug; in a replay, another version wrote the audit trail.
  */
 enum status loop_step(struct loop *, const struct loop_input *, struct loop_output *out) MUST_CHECK;
 
-/* The one call that waits for its response. NULL: the job has not begun, or it has ended. */
+/* Returns the call that is awaiting a response, or NULL if the job has not started or has ended. */
 const struct call *loop_open(const struct loop *);
 
 /*
- * Whether one more attempt of the open call fits the job's caps, if @n_maybe_billed earlier
- * attempts cost their reserve. Returns STOP_NONE, STOP_budget or STOP_timeout. Ask before each
- * retry.
+ * Call before each retry, to check that another attempt of the open call stays within the job's
+ * limits when @n_maybe_billed earlier attempts are charged at their reserve. Returns STOP_NONE,
+ * STOP_budget or STOP_timeout.
  */
 enum stop_reason loop_may_retry(const struct loop *, int n_maybe_billed, int64_t active_ms);
 

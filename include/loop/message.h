@@ -1,10 +1,11 @@
 /*
- * loop/message.h - finds the job in a Kafka record.
+ * loop/message.h - extracts the job from a Kafka record.
  *
- * A record holds plain JSON, or a CloudEvent 1.0 in one of two modes. In structured mode the value
- * is an object with `specversion`, and the job is its `data`. In binary mode the attributes are
- * headers named ce_*, and the value is the job. The mode is told from the content, not from a
- * content type, so kcat can send any of them. Structured mode reads no header but `traceparent`.
+ * A record contains plain JSON, or a CloudEvent 1.0 in one of two modes. In structured mode the
+ * value is an object with `specversion`, and the job is its `data`. In binary mode the attributes
+ * are headers named ce_*, and the value is the job. The mode is detected from the content rather
+ * than the content type, so kcat can send any of them. Structured mode ignores all headers except
+ * `traceparent`.
  */
 #ifndef LOOP_MESSAGE_H
 #define LOOP_MESSAGE_H
@@ -14,7 +15,7 @@
 /* Why a message becomes a dead letter, in the order in which the reasons are tested. */
 #define DEAD_REASONS(X)                                                                            \
 	X(null)	     /* no value: a tombstone */                                                   \
-	X(empty)     /* nothing but white space */                                                 \
+	X(empty)     /* only whitespace */                                                         \
 	X(too_large) /* over MESSAGE_BYTES_MAX */                                                  \
 	X(not_utf8)                                                                                \
 	X(not_json)                                                                                \
@@ -24,8 +25,8 @@
 	X(unknown_field)                                                                           \
 	X(out_of_range) /* length, number, enum, time, or a regular expression in a job */         \
 	X(unknown_profile)                                                                         \
-	X(limits_loosened) /* the job asks for more than its profile allows */                     \
-	X(conflict)	   /* its identity is known with other content */                          \
+	X(limits_loosened) /* a limit of the job exceeds its profile's */                          \
+	X(conflict)	   /* the job exists with different content */                             \
 	X(poison)	   /* it crashed the worker three times; not parsed */
 
 #define X(name) DEAD_##name,
@@ -35,7 +36,8 @@ extern const char *const dead_names[]; /* NULL at the end */
 
 enum {
 	MESSAGE_BYTES_MAX = 1 << 20, /* of a record's value */
-	/* Further CloudEvents attributes travel in every event of the job, so they are bounded. */
+	/* Other CloudEvents attributes are copied into every event of the job, so they are
+	 * limited. */
 	ATTRIBUTES_MAX = 64,
 	ATTRIBUTES_BYTES_MAX = 16 << 10, /* as JSON */
 };
@@ -55,7 +57,7 @@ struct record {
 	int n_header;
 };
 
-/* Copies a record with all that it points to into @a. */
+/* Deep-copies a record into @a. */
 const struct record *record_copy(struct arena *a, const struct record *);
 
 /* A parsed record. Its strings live as long as the record, `doc` and the arena. */
@@ -68,29 +70,29 @@ struct message {
 	struct str traceparent; /* of W3C Trace Context; absent if there is no valid one */
 };
 
-/* Returns DEAD_NONE, or the reason for a dead letter; *err then names the location. */
+/* Returns DEAD_NONE, or a dead letter reason with the details in *err. */
 enum dead_reason message_read(struct arena *a, const struct record *, struct message *out,
 			      struct err *err) MUST_CHECK;
 
 /* Reads a message's @body (node_of_json()) into the struct at @base, with the rules for untrusted
- * input in base/field.h. What it reads lives in @a. It fails as message_read() does, and has then
- * still read the members that are valid. */
+ * input in base/field.h. Values are allocated in @a. Errors are as for message_read(); the valid
+ * members are filled in even on failure. */
 enum dead_reason message_read_members(struct arena *a, const struct field_row *rows,
 				      const struct node *body, void *base,
 				      struct err *err) MUST_CHECK;
 
-/* struct str: a job number of 1 to 19 digits. Messages hold it as a string, because many JSON
- * readers round large integers. */
+/* struct str: a job number of 1 to 19 digits. Messages carry it as a string, because many JSON
+ * parsers round large integers. */
 extern const struct field_type as_job_no;
 
-/* Returns @s if it is a traceparent of W3C Trace Context level 1, version 00. Else absent. */
+/* Returns @s if it is a valid W3C Trace Context traceparent (version 00), otherwise absent. */
 struct str traceparent_read(struct str s);
 
-/* Returns the job @message in @a, with other values for @keys, which end with NULL. An absent value
- * removes its member. A message that cannot be read is returned as it is. */
+/* Returns a copy of @message in @a with new values for the NULL-terminated @keys. An absent value
+ * removes its member. A message that cannot be parsed is returned unchanged. */
 struct str message_with_members(struct arena *a, struct str message, const char *const *keys,
 				const struct str *json_values);
-/* Returns the valid job @message with another revision, in @a. */
+/* Returns a copy of the valid job @message in @a, with its revision replaced. */
 struct str message_with_revision(struct arena *a, struct str message, int64_t revision);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * loop/model.h - a model: what it can do, how it is asked, and what it costs.
+ * loop/model.h - an LLM's capabilities, request parameters and prices.
  *
- * The settings have one such entry for each `models.NAME`. A profile holds copies of those it uses.
+ * There is one struct model per `models.NAME` in the settings. A profile copies those it uses.
  */
 #ifndef LOOP_MODEL_H
 #define LOOP_MODEL_H
@@ -14,31 +14,31 @@ enum tier { TIER_STANDARD, TIER_FLEX };
 /* How a request asks for structured output. */
 enum schema_mode {
 	SCHEMA_MODE_JSON_SCHEMA,
-	SCHEMA_MODE_JSON_OBJECT, /* any JSON object; only the prompt tells its format */
+	SCHEMA_MODE_JSON_OBJECT, /* any JSON object; only the prompt specifies the format */
 	SCHEMA_MODE_OPENAPI,
 	SCHEMA_MODE_NONE
 };
 
-/* The names of these enums' values, each list with NULL at the end. */
+/* NULL-terminated lists of the names of the enum values. */
 extern const char *const sampling_names[], *const tier_names[], *const schema_mode_names[];
-extern const char *const max_tokens_names[]; /* what max_tokens_field may be */
+extern const char *const max_tokens_names[]; /* valid values of max_tokens_field */
 
 /* Prices are in micro-USD per million tokens. */
 struct price {
 	int64_t valid_from_ms; /* Unix time */
 	int64_t in, cached, out, cache_write;
-	int64_t over_prompt_tokens; /* it prices a whole call whose input is longer than this */
+	int64_t over_prompt_tokens; /* applies to the whole call if its input exceeds this */
 };
 
 struct llm_api; /* loop/llm_api.h */
 
 struct model {
 	struct str name;     /* the NAME of models.NAME */
-	struct str id;	     /* as the provider knows it: "gpt-5.4" */
+	struct str id;	     /* the provider's model id: "gpt-5.4" */
 	struct str provider; /* the NAME of providers.NAME */
 	const struct llm_api *api;
-	int64_t tokens_per_kb;	   /* an upper estimate of the tokens in 1,000 bytes of prompt */
-	int64_t max_output_tokens; /* the model's ceiling */
+	int64_t tokens_per_kb;	   /* conservative estimate of tokens per 1,000 bytes of prompt */
+	int64_t max_output_tokens; /* the model's maximum */
 	int64_t timeout_ms;	   /* of one request; the job's remaining time may lower it */
 	enum sampling sampling;
 	int64_t temperature_milli;
@@ -47,31 +47,31 @@ struct model {
 	struct str thinking;	     /* a level, or a number of tokens; absent: not sent */
 	const struct price *price;   /* at least one, in the order of price_follows() */
 	int n_price;
-	enum tier tier;		    /* the tier that is asked for */
+	enum tier tier;		    /* the requested service tier */
 	int64_t flex_price_percent; /* of `price`, for a response from the flex tier */
 
 	/* The rest is not stored in a profile's version. 0 or absent means none. */
 	struct str family;     /* models of one family do not judge each other */
 	struct str fallback;   /* the name of a model of the standard tier */
-	int64_t retirement_ms; /* the Unix time from which the provider no longer serves it */
+	int64_t retirement_ms; /* Unix time at which the provider retires the model */
 	int64_t requests_per_minute, tokens_per_minute; /* of all workers together */
 	int64_t concurrency;				/* of one worker */
 };
 
-/* The longest time of one request. The flex tier gets at least what its providers advise. */
+/* Returns the request timeout. For the flex tier it is at least what the providers recommend. */
 int64_t model_timeout_ms(const struct model *);
 
 /* `thinking` as a number of tokens; -1 if it is absent or a level. */
 int64_t model_thinking_tokens(const struct model *);
 
 /*
- * Whether @id, as a response gives it, names this model or a dated version of it.
+ * Whether @id, as reported in a response, names this model or a dated version of it.
  * "gpt-5.4-2026-03-05" is "gpt-5.4", but "gpt-5.4-mini" is not. Prefixes such as "models/" and
  * "openai/" are ignored. False if either id is absent.
  */
 bool model_is(const struct model *, struct str id);
 
-/* Whether two entries name the same model, whatever their names, providers and capitalisation. */
+/* Whether two entries name the same model, whatever their names, providers and letter case. */
 bool model_same(const struct model *, const struct model *);
 
 #endif

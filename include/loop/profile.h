@@ -1,10 +1,9 @@
 /*
- * loop/profile.h - a profile: all that the loop's decisions depend on, except the job.
+ * loop/profile.h - a profile: everything other than the job that the loop's decisions depend on.
  *
- * The module `config` fills it. Its canonical JSON has the prompts, models and prices written out,
- * and the SHA-256 of that text names the version. So a hash says exactly what a job ran under, and
- * the table `profile` has all that is needed to run it again. A profile never changes once it is
- * made.
+ * The `config` module builds it. Its canonical JSON includes the prompts, models and prices, and
+ * the SHA-256 of that JSON identifies the version. The hash therefore records exactly what a job
+ * ran with, and the `profile` table has everything needed to replay it. Profiles are immutable.
  */
 #ifndef LOOP_PROFILE_H
 #define LOOP_PROFILE_H
@@ -21,12 +20,12 @@ enum mode {
 	N_MODES
 };
 
-/* Models play the first N_ROLES. A tool's run is a call too, so it has a role. */
+/* The first N_ROLES are LLMs. Running a tool also counts as a call, so tools have a role. */
 enum role { ROLE_GENERATOR, ROLE_CRITIC, ROLE_REFINER, N_ROLES, ROLE_TOOL = N_ROLES, ROLE_NONE };
 
 enum stakes { STAKES_LOW, STAKES_NORMAL, STAKES_HIGH, N_STAKES };
 
-/* The kind of response that a call asks for, see loop/format.h. */
+/* The kind of response that a call expects; see loop/format.h. */
 enum want { WANT_DRAFT, WANT_EDITS, WANT_CRITIQUE, WANT_COMPARISON };
 
 /* A critic's issues are objects, or plain strings about the whole draft. */
@@ -35,7 +34,7 @@ enum critique_kind { CRITIQUE_JSON, CRITIQUE_PLAIN_ISSUES };
 /* The results topic carries only a job's outcome, or also its drafts before that. */
 enum events { EVENTS_OUTCOME, EVENTS_DRAFTS };
 
-/* The names of the enums' values, each list with NULL at the end. */
+/* NULL-terminated lists of the names of the enum values. */
 extern const char *const role_names[], *const stakes_names[], *const want_names[];
 extern const char *const language_names[];
 
@@ -52,7 +51,7 @@ struct limits {
 	int64_t max_active_ms;
 };
 
-/* The most critiques that count: one of the first draft, and one after each refinement. */
+/* The maximum number of counted critiques: one for the first draft and one per refinement. */
 static inline int64_t limits_max_iterations(const struct limits *limits)
 {
 	return limits->max_refinements + 1;
@@ -63,11 +62,11 @@ enum { FIELDS_MAX = 8, CANDIDATES_MAX = 2 };
 
 /* The prompts for two candidates, in one language. */
 struct candidate_texts {
-	struct str approach[CANDIDATES_MAX]; /* how each is to be written */
+	struct str approach[CANDIDATES_MAX]; /* writing instructions for each */
 	struct str compare;		     /* template, see loop/prompt.h */
 };
 
-/* What the web UI calls a variable or a field. */
+/* The display name of a variable or field in the web UI. */
 struct name_label {
 	struct str name;
 	struct str text[N_LANGUAGES]; /* absent: the name itself */
@@ -82,18 +81,18 @@ struct profile {
 	enum events events;
 	int64_t undo_seconds; /* not used in C: decide() in SQL reads it from the JSON */
 
-	/* How a text is written. */
+	/* Generation. */
 	struct model model[N_ROLES];
 	int64_t max_output_tokens[N_ROLES];	 /* for the text of a response, see loop/cap.h */
 	struct str prompt[N_LANGUAGES][N_ROLES]; /* templates, see loop/prompt.h */
 	const struct str *constraint;		 /* sentences that generator and critic both see */
 	int n_constraint;
-	const struct str *field; /* the names of a draft's parts; none: it is one text */
+	const struct str *field; /* names of the draft's fields; may be empty */
 	int n_field;
 	int64_t candidates; /* first drafts, 1 or 2; see loop/compare.h */
 	struct candidate_texts candidate[N_LANGUAGES];
 
-	/* How it is judged. */
+	/* Checks and critique. */
 	const struct check *check;
 	int n_check;
 	const struct tool *tool; /* they run in this order */
@@ -102,28 +101,28 @@ struct profile {
 	struct str rubric[N_LANGUAGES];
 	const struct str *category;
 	int n_category;
-	bool cite_sources;	    /* a critic's issue may name the source that it rests on */
+	bool cite_sources;	    /* an issue may cite the source that supports it */
 	int64_t severity_threshold; /* 1..5; an issue that reaches it must be fixed */
 	int64_t pass_score;	    /* 0..100 */
 	int64_t score_max;	    /* the critic's own scale is 0..score_max: 10 or 100 */
-	bool gate;		    /* the generator is asked for its confidence */
-	int64_t gate_permille;	    /* from this confidence on, low stakes need no critic */
+	bool gate;		    /* the generator must report its confidence */
+	int64_t gate_permille;	    /* at or above this, low-stakes drafts skip the critic */
 
-	/* When a person must see it, and how. */
-	enum stakes stakes; /* unless the job or a rule says higher */
+	/* Human review. */
+	enum stakes stakes; /* the job or a rule may raise it */
 	const struct stakes_rule *stakes_rule;
 	int n_stakes_rule;
 	const struct name_label *label;
 	int n_label;
 };
 
-/* How many roles it calls, from ROLE_GENERATOR on. */
+/* Returns the number of roles that the profile uses, starting with ROLE_GENERATOR. */
 int profile_n_roles(const struct profile *);
 
-/* The model that plays a role. In mode oneshot the generator's model fixes given issues. */
+/* Returns a role's model. In oneshot mode, the generator's model also fixes supplied issues. */
 const struct model *profile_model(const struct profile *, enum role);
 
-/* Whether one of the roles that it calls has a model of this name. */
+/* Whether any role that the profile uses has a model with this name. */
 bool profile_uses(const struct profile *, struct str model_name);
 
 #endif

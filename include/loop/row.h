@@ -1,12 +1,12 @@
 /*
- * loop/row.h - the rows of the trail, each as one list of columns.
+ * loop/row.h - the rows of the audit trail, each defined by a single list of columns.
  *
- * From a list follow the struct, the INSERT and the SELECT, and the bytes that enter the hash
+ * Each list generates the struct, the INSERT and SELECT statements, and the input to the hash
  * chain. scripts/checks/trail-columns compares the lists with sql/.
  *
  * Each column is plain, personal or unhashed. A row's `seal` is a salted hash of its personal
- * columns, and its digest covers the plain columns and the seal. Erasing a person takes the
- * personal columns and the salt away. The digests still hold, and nobody can test a guess.
+ * columns, and its digest covers the plain columns and the seal. Erasure deletes the personal
+ * columns and the salt, so the digests remain valid but cannot be used to confirm a guess.
  *
  * SQL's NULL is ROW_NULL in an integer and an absent str in a string. Strings are borrowed.
  */
@@ -33,11 +33,11 @@ enum column_type {
 enum column_use {
 	USE_UNHASHED, /* a salt, or the row's own hash */
 	USE_PLAIN,
-	USE_PERSONAL, /* may hold a person's text, or an unsalted hash of it; NULL once erased */
+	USE_PERSONAL, /* personal data, or an unsalted hash of it; NULL once erased */
 	USE_ID,	      /* a job's id: plain, but personal if it is a hash of the job's content */
 };
 
-/* An id that `submit` makes for a job without one: this prefix and 32 hex digits. */
+/* An id that `submit` generates for a job without one: this prefix and 32 hex digits. */
 #define CONTENT_ID_PREFIX "content-"
 
 struct column {
@@ -84,12 +84,12 @@ struct table {
 	H(SMALLINT, round) H(BIGINT, parent_no) H(BOOLEAN, has_initial_draft) H(TEXT, language) \
 	U(SHA, hash)        /* the start of the chain */
 
-/* What makes a job unique. It follows from the job's row, and it outlives that row's month. */
+/* A job's idempotency key. It is derived from the job's row, and outlives that row's partition. */
 #define KEY_ROW(H, P, I, U, T) \
 	H(UUID, key) \
 	P(SHA, sha)         /* content_sha() */ \
 	H(BIGINT, job_no) \
-	P(TEXT, data_subject) H(BOOLEAN, is_content_id) /* for erase(), when the job's row is gone */ \
+	P(TEXT, data_subject) H(BOOLEAN, is_content_id) /* for erase() without the job row */ \
 	H(BIGINT, revision) H(SMALLINT, round) \
 	H(UUID, first_key)  /* the key of revision 0 */
 
@@ -109,11 +109,11 @@ struct table {
 	H(BIGINT, cost_micro_usd) H(BIGINT, latency_ms) \
 	/* A refinement. */ \
 	H(INTEGER, n_spans) H(INTEGER, n_edits) H(TEXT, rejected) \
-	/* A comparison and a choice. The reasons of an invalid comparison are its fault. */ \
+	/* A comparison and a choice. The reasons of an invalid comparison are the parse error. */ \
 	H(TEXT, better) P(TEXT, better_reasons) H(SMALLINT, chosen_draft_no) H(TEXT, chosen_by) \
 	P(BYTES, response)      /* the body as received */ \
 	H(SHA, seal) H(TEXT, action) \
-	/* The folds of the step's rows in four tables; NULL: it has none there. */ \
+	/* Digests of the step's rows in four child tables; NULL if there are none. */ \
 	H(BYTES, attempt_sha) H(BYTES, draft_sha) H(BYTES, critique_sha) H(BYTES, issue_sha) \
 	U(SHA, hash)         /* follows the hash of the step before, or of the job */
 
@@ -125,8 +125,8 @@ struct table {
 	H(BIGINT, job_no) H(SMALLINT, call_no) \
 	H(INTEGER, attempt_no) /* counts the call's rows from 1 */ \
 	H(BIGINT, worker_id) T(at) H(TEXT, reason) H(SMALLINT, http_status) H(BIGINT, latency_ms) \
-	P(TEXT, detail)        /* the provider's words */ \
-	H(INTEGER, step_no)    /* the next step, which takes the row into the chain */ \
+	P(TEXT, detail)        /* the provider's error message */ \
+	H(INTEGER, step_no)    /* the next step, which adds the row to the chain */ \
 	H(SHA, seal)
 
 #define DRAFT_ROW(H, P, I, U, T) \
@@ -160,8 +160,8 @@ struct table {
 	U(SHA, head) /* follows the hash of the last step */ \
 	H(TEXT, cap) /* the setting that ended the job, see loop/cap.h */
 
-/* An event. Its hash follows the outcome's head or the dead letter's hash. That of an early event
- * follows nothing. */
+/* An event. Its hash is chained to the outcome's head or the dead letter's hash. Early events are
+ * not chained. */
 #define OUTBOX_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, kind) P(UUID, event_id) H(TEXT, topic) P(BYTES, key) \
 	P(BYTES, payload) /* NULL for a dead letter, whose own row has the bytes */ \
@@ -171,12 +171,12 @@ struct table {
 	H(BIGINT, job_no) H(TEXT, kind) H(INTEGER, partition) H(BIGINT, offset) T(at) U(SHA, hash)
 
 #define DEAD_LETTER_ROW(H, P, I, U, T) \
-	H(BIGINT, dead_letter_no) /* drawn like a job number; names it in outbox and queue */ \
+	H(BIGINT, dead_letter_no) /* from the job number sequence; its key in outbox and queue */ \
 	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, partition) H(BIGINT, offset) \
 	P(SHA, value_sha)         /* for a null value, that of the empty text */ \
 	H(TEXT, reason) P(TEXT, detail) P(BYTES, key) P(BYTES, value) \
 	P(TEXT, headers)          /* a JSON array of [key, the value in hex or null] */ \
-	/* As far as they could be read. */ \
+	/* NULL if they could not be parsed. */ \
 	P(TEXT, source) P(TEXT, id) H(BIGINT, revision) P(TEXT, data_subject) \
 	/* For a conflict: the job that already has this identity, and its content_sha(). */ \
 	H(BIGINT, first_job_no) P(BYTES, first_sha) \
@@ -235,21 +235,20 @@ extern const struct table job_table, key_table, step_table, attempt_table, draft
 	critique_table, issue_table, outcome_table, outbox_table, sent_table, dead_letter_table,
 	decision_table, revocation_table, review_end_table, erasure_table;
 
-/* The row of job_key for a job. @key is its job_key(). The result borrows from @job. */
+/* Builds a job's row in the job_key table. @key is its job_key(). The result borrows from @job. */
 struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTES]);
 
 /* SHA-256 over canonical fields (base/digest.h): "draftmill/TABLE/2", @previous (NULL is null),
  * then the plain columns in table order. Times are Unix milliseconds, and booleans are 0 or 1. */
 void row_digest(const struct table *, const void *row, const uint8_t *previous,
 		uint8_t out[SHA_BYTES]);
-/* The same over "draftmill/seal/2", @salt and the personal columns. */
+/* Like row_digest(), over "draftmill/seal/2", @salt and the personal columns. */
 void row_seal(const struct table *, const void *row, const uint8_t salt[SALT_BYTES],
 	      uint8_t out[SHA_BYTES]);
 /* Whether all personal columns are NULL. */
 bool row_is_erased(const struct table *, const void *row);
 
-/* The digest of a list of rows: each row's digest follows the one before it. Zeroed, it is
- * empty. */
+/* The digest of a list of rows, each chained to the previous one. A zeroed fold is empty. */
 struct fold {
 	bool has_rows;
 	uint8_t sha[SHA_BYTES];

@@ -1,8 +1,8 @@
 /*
- * loop/step.h - a step of a job: one input, what it meant, and what was decided on it.
+ * loop/step.h - one step of a job: an input, its parsed result, and the loop's decision.
  *
  * A step is the unit of storage, of replay and of the hash chain. A struct loop_input goes into
- * loop_step(), and a struct loop_output comes out. step_rows() turns both into rows of the trail,
+ * loop_step(), and a struct loop_output comes out. step_rows() turns both into audit trail rows,
  * and step_input() turns a stored row back into its input.
  */
 #ifndef LOOP_STEP_H
@@ -21,23 +21,23 @@
 	X(responded)   /* a call got its response */                                               \
 	X(call_failed) /* the worker has stopped trying a call */                                  \
 	X(resumed)     /* a worker took the job over and has replayed its steps */                 \
-	X(stopped)     /* the job was ended from outside */
+	X(stopped)     /* the job was stopped externally */
 #define X(name) INPUT_##name,
 enum input_type { INPUTS(X) N_INPUT_TYPES };
 #undef X
-enum input_type input_read(struct str name); /* N_INPUT_TYPES: none of that name */
+enum input_type input_read(struct str name); /* N_INPUT_TYPES if unknown */
 
 struct loop_input {
 	enum input_type type;
 	int64_t at_ms;	   /* Unix time; the loop reads it only to find prices */
-	int64_t active_ms; /* how long the job has had a call open, under all workers together */
+	int64_t active_ms; /* total time with a call open, across all workers */
 
 	/* For responded and call_failed. */
 	int call_no; /* -1 in other inputs */
 	/* The bytes as received, borrowed until the step is stored. A tool's response has no
 	 * status. */
 	struct http_response http;
-	struct response response; /* as the API format read it; in the job's arena */
+	struct response response; /* parsed by the API adapter; in the job's arena */
 	int64_t latency_ms;	  /* of the last attempt */
 	int n_maybe_billed;	  /* failed attempts of this call that may have been billed */
 
@@ -47,16 +47,15 @@ struct loop_input {
 
 	enum stop_reason stop; /* for stopped */
 
-	/* For started and resumed: the models of all roles from now on, borrowed. NULL: as
-	 * before. */
+	/* For started and resumed: the new model of each role, borrowed; NULL if unchanged. */
 	const struct model *models;
-	/* The same as they are stored. step_input() sets only this; its caller reads `models`. */
+	/* `models` in stored form. step_input() sets only this; its caller parses it. */
 	struct str models_json;
 };
 
 struct draft {
 	int no;
-	int from; /* the draft that it fixes; -1: it is a first draft */
+	int from; /* the draft that it refines; -1 for a first draft */
 	struct str text;
 	const struct field *field; /* parts of the text, see loop/answer.h */
 	int n_field;
@@ -65,10 +64,9 @@ struct draft {
 	int64_t score;		     /* of its latest valid critique; -1: none yet */
 	const struct change *change; /* against the draft `from` */
 	int n_change;
-	bool rewritten;		     /* it was made by a whole new text, not by edits */
-	int64_t confidence_permille; /* the generator's own; -1: none was given */
-	uint8_t squeezed_sha
-		[SHA_BYTES]; /* of text_normalize(), to notice when a draft comes back */
+	bool rewritten;			 /* produced by a rewrite, not by edits */
+	int64_t confidence_permille;	 /* reported by the generator, or -1 */
+	uint8_t squeezed_sha[SHA_BYTES]; /* to detect a repeated draft */
 };
 
 /* A first draft, not checked yet. It borrows from the answer. */
@@ -78,15 +76,15 @@ struct draft draft_of_answer(const struct answer *);
 int draft_parts(const struct draft *);
 struct span draft_part(const struct draft *, int i);
 
-/* What became of a refiner's response, see loop/refinement.h. */
+/* The result of applying a refiner's response; see loop/refinement.h. */
 struct refinement_result {
-	int n_spans; /* that were asked for; 0 for the whole text */
-	int n_edits; /* that were taken */
-	/* Why an edit was refused: "format", "unchanged", "entity" or "check:NAME"; or absent. */
+	int n_spans; /* requested; 0 for a rewrite */
+	int n_edits; /* accepted */
+	/* Why an edit was rejected: "format", "unchanged", "entity" or "check:NAME"; or absent. */
 	struct str rejected;
 };
 
-/* Why a call is made once more. Its prompt tells the model. */
+/* Why a call is repeated. The repeat's prompt explains the defect to the model. */
 enum defect {
 	DEFECT_TRUNCATED,
 	DEFECT_FORMAT,
@@ -114,40 +112,40 @@ struct comparison {
 	struct str invalid_reason; /* why it is invalid, or absent */
 };
 
-/* The candidate that the loop goes on with, see loop/compare.h. */
+/* The candidate that the loop continues with; see loop/compare.h. */
 struct choice {
 	int draft_no;
-	struct str reason; /* a word that compare_explain() knows */
+	struct str reason; /* see compare_explain() */
 };
 
-/* What keeps a call's max_output_tokens from being higher. */
+/* The limit that determined a call's max_output_tokens. */
 enum capped_by { CAPPED_BY_PROFILE, CAPPED_BY_MODEL, CAPPED_BY_TOKENS, CAPPED_BY_MONEY };
 
-/* One question to a model or a tool. It gets at most one stored response, ever. */
+/* One request to a model or a tool. At most one response is ever stored for it. */
 struct call {
 	int no; /* counts from 0 within the job */
 	enum role role;
 	enum want want;
-	const struct model *model; /* for a tool, the tool's own */
-	int draft_no;  /* the draft it is about, or -1; in a comparison, the one shown first */
+	const struct model *model; /* for a tool, see tool_model() */
+	int draft_no;  /* the draft under review, or -1; in a comparison, the first shown */
 	int candidate; /* which first draft the generator writes, 0 or 1 */
 	struct nonce nonce;
 	struct defects defects; /* of the last response; `kinds` is 0 unless the call is a repeat */
 
-	/* Its output, see loop/cap.h. */
+	/* Output cap; see loop/cap.h. */
 	int64_t max_output_tokens;
 	enum capped_by capped_by;
-	int64_t min_output_tokens; /* after a truncated response, a lower cap is of no use */
-	bool needs_ceiling;	   /* the last response was truncated while the model reasoned */
+	int64_t min_output_tokens; /* lower bound after a truncated response */
+	bool needs_ceiling;	   /* the last response was truncated during reasoning */
 
-	/* Its time. */
-	int64_t end_ms;	    /* the job's active time at which it is too late */
-	int64_t timeout_ms; /* what is left until then, but at most the model's timeout */
+	/* Timing. */
+	int64_t end_ms;	    /* deadline, in the job's active time */
+	int64_t timeout_ms; /* time until the deadline, at most the model's timeout */
 
-	/* Its worst case. */
+	/* Worst-case cost. */
 	int64_t prompt_bytes;
 	int64_t reserve_tokens, reserve_micro_usd;
-	/* A call that the job can spare must leave this much for the critique after it. */
+	/* An optional call must leave this much budget for the critique that follows it. */
 	int64_t ahead_tokens, ahead_micro_usd;
 };
 
@@ -157,7 +155,7 @@ struct finish {
 	struct str cap; /* the setting that ended the job, see cap_name(); else absent */
 };
 
-/* The result of loop_step(): what the input meant, and a call or a finish. */
+/* The result of loop_step(): the parsed input, and either a call or a finish. */
 struct loop_output {
 	int step_no;
 	const struct draft *draft;	 /* made by this step, or NULL */
@@ -166,7 +164,7 @@ struct loop_output {
 	const struct comparison *comparison;	    /* read by this step, or NULL */
 	const struct choice *choice;		    /* made by this step, or NULL */
 	enum role role;		   /* of the call that the input is about, or ROLE_NONE */
-	const struct model *model; /* that this call asked, or NULL */
+	const struct model *model; /* of that call, or NULL */
 	int64_t cost_micro_usd;	   /* charged by this step */
 	const struct call *call;   /* to be sent once stored, or NULL */
 	bool finished;
@@ -182,7 +180,7 @@ struct step_rows {
 	const struct issue_row *issue;
 	int n_issue;
 	const struct outcome_row *outcome;
-	const struct outbox_row *event; /* loop/event.h makes them */
+	const struct outbox_row *event; /* loop/event.h builds them */
 	int n_event;
 };
 
@@ -191,28 +189,28 @@ struct history;
 /* The action of @out as one line, in @a. */
 struct str step_action(struct arena *a, const struct loop_output *out);
 
-/* Where a job's hash chain stands. */
+/* The current state of a job's hash chain. */
 struct chain {
 	uint8_t hash[SHA_BYTES]; /* of the last step; before the first step, of the job's row */
-	struct fold attempts;	 /* the rows of the table attempt since then */
+	struct fold attempts;	 /* the attempt rows since then */
 };
 struct chain chain_from(const uint8_t hash[SHA_BYTES]);
 
 /* Fills *rows from input and output, in the history's arena. The rows are sealed and continue the
- * chain. A finish also makes the outcome. @intent: out->call may be sent once the step is
- * stored. */
+ * chain. A finish also produces the outcome. If @intent is set, out->call may be sent once the step
+ * is stored. */
 void step_rows(const struct history *, const struct loop_input *, const struct loop_output *,
 	       int64_t job_no, int64_t worker_id, bool intent, const struct chain *,
 	       struct step_rows *rows);
 
-/* Checks in a replay that today's output has the action and the digest of the stored row.
- * ST_DIVERGED: *err says which of them differs. */
+/* During replay, verifies that the output has the same action and digests as the stored row. On
+ * ST_DIVERGED, *err describes the difference. */
 enum status step_compare(const struct history *, const struct loop_output *,
 			 const struct step_row *stored, struct err *err) MUST_CHECK;
 
-/* Turns a stored row back into its input. The API format of @model reads the response again;
- * @model is NULL if the input is not about a call. ST_DIVERGED: the row has a word that we do not
- * know. */
+/* Converts a stored row back to its input, parsing the response again with the API adapter of
+ * @model, which is NULL if no call is involved. Returns ST_DIVERGED if the row has an unknown
+ * value. */
 enum status step_input(struct arena *, const struct step_row *, const struct model *,
 		       struct loop_input *out, struct err *) MUST_CHECK;
 

@@ -1,20 +1,20 @@
 /*
- * loop/tool.h - a tool is a command of the profile that examines each draft.
+ * loop/tool.h - tools: external commands that a profile runs on each draft.
  *
- * It gets the draft on standard input, and prints exactly one JSON array of findings; `[]` if it
- * has none. Any other output is not an answer, and the draft cannot pass. A finding has these
+ * A tool reads the draft from standard input and prints exactly one JSON array of findings, or `[]`
+ * if there are none. Any other output is an error, and the draft cannot pass. A finding has these
  * members:
  *
- * 	severity               an integer from 1 to 5
- * 	suggestion or message  exactly one of them, and not empty
- * 	snippet                optional: the text, copied exactly from the draft
- * 	category               optional
+ *	severity               an integer from 1 to 5
+ *	suggestion or message  exactly one of them, and not empty
+ *	snippet                optional: the text, copied exactly from the draft
+ *	category               optional
  *
- * A finding whose snippet is not in the draft is about the whole text. Other members are counted
+ * A finding whose snippet is not in the draft applies to the whole text. Other members are counted
  * and ignored.
  *
- * To the loop, a run is a call of the role `tool` to a model that costs nothing. So it is stored
- * and replayed like any other call.
+ * The loop treats a run as a call to a free model with the role `tool`, so it is stored and
+ * replayed like any other call.
  */
 #ifndef LOOP_TOOL_H
 #define LOOP_TOOL_H
@@ -23,11 +23,11 @@
 #include "loop/profile.h"
 
 enum {
-	TOOLS_MAX = 4,		/* of one profile */
-	TOOL_FINDINGS_MAX = 50, /* of one answer */
+	TOOLS_MAX = 4,		/* per profile */
+	TOOL_FINDINGS_MAX = 50, /* per run */
 };
 
-/* At the start of a command's word, this stands for the folder tools/ beside the settings. */
+/* At the start of an argument, expands to the tools/ directory next to the settings file. */
 #define TOOLS_DIR "{tools}"
 
 struct tool {
@@ -38,20 +38,20 @@ struct tool {
 	const char *location; /* of the command, as "FILE:LINE"; NULL in a stored profile version */
 };
 
-/* Reads a run's output as a response. `whole` means that the command succeeded, and gives the class
- * `complete`. Otherwise the class is `rejected`, and the body says why. */
+/* Presents a run's output as a response. If the command succeeded (`whole`), the class is
+ * `complete`. Otherwise it is `rejected`, and the body contains the error. */
 extern const struct llm_api llm_api_tool;
 
 bool model_is_tool(const struct model *);
 
-/* The tool that has this model as its member. Any other model is a bug. */
+/* Returns the tool that contains this model. Passing any other model is a bug. */
 const struct tool *tool_of(const struct model *);
 
-/* The model that stands for the tool @name in a call. Its id, "tool:NAME", lives in @a. */
+/* Returns the pseudo-model for calls to the tool @name. Its id, "tool:NAME", is allocated in @a. */
 struct model tool_model(struct arena *a, struct str name, int64_t timeout_ms);
 
-/* Reads a tool's answer about @draft into a critique without score and verdict. Its issues have the
- * category "tool:NAME" or "tool:NAME/CATEGORY". It always fills *out; look at `valid`. */
+/* Parses a tool's output for @draft into a critique with no score or verdict. The issues have the
+ * category "tool:NAME" or "tool:NAME/CATEGORY". Always fills *out; check out->valid. */
 void tool_read_findings(struct arena *a, const struct tool *, struct str answer, struct str draft,
 			struct critique *out);
 

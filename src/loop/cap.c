@@ -1,6 +1,6 @@
 /*
- * loop/cap.c - gives a call its share of the job's tokens and time, and names the setting to raise
- * when a cap ends a job.
+ * loop/cap.c - allocates part of the job's tokens and time to a call, and names the setting to
+ * raise when a limit ends the job.
  */
 #include "loop/cap.h"
 
@@ -10,14 +10,14 @@
 #include <sys/param.h>
 
 enum {
-	DEFAULT_ALLOWANCE_TOKENS = 4096, /* where the row leaves the level to the model */
-	SEEN_MARGIN = 2, /* a model's next reasoning may be this many times as long */
+	DEFAULT_ALLOWANCE_TOKENS = 4096, /* when `thinking` is unset or unknown */
+	SEEN_MARGIN = 2,		 /* safety factor over the reasoning observed so far */
 	CALLS_PER_ITERATION = 2,
 	TIMER_SLACK_MS = 20, /* a call that timed out may report slightly less time */
 };
 
-/* The tokens allowed for reasoning at each level. No vendor states them. A guess that is too low
- * costs one more call. */
+/* Reasoning allowance for each level. Providers do not document these, so they are estimates; one
+ * that is too low costs an extra call. */
 static const struct {
 	const char *level;
 	int64_t tokens;
@@ -49,7 +49,7 @@ void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money,
 	const int64_t allowance = MAX(configured_allowance(call->model),
 				      SEEN_MARGIN * history->reasoning_tokens[call->role]);
 	const int64_t affordable = MIN(by_tokens, by_money);
-	/* A number in `thinking` goes to the API as it is, so that allowance cannot shrink. */
+	/* A numeric `thinking` is sent to the API unchanged, so that allowance cannot shrink. */
 	const int64_t fixed_allowance = MAX(model_thinking_tokens(call->model), 0);
 	const int64_t minimum = MAX(text + fixed_allowance, call->min_output_tokens);
 	int64_t cap = call->needs_ceiling ? ceiling : MAX(text + allowance, minimum);
@@ -66,8 +66,7 @@ void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money,
 	call->max_output_tokens = cap;
 }
 
-/* Whether the text begins with a JSON object, a code fence, or a delimiter with the call's
- * nonce. */
+/* Whether the text starts with a JSON object, a code fence, or a delimiter with the nonce. */
 static bool opens_answer(const struct call *call, struct str text)
 {
 	struct str tag;
@@ -77,8 +76,8 @@ static bool opens_answer(const struct call *call, struct str text)
 	return str_starts(text, "{") || str_starts(text, "```");
 }
 
-/* Estimates the output that was not the answer. Many servers do not count it apart, and some put it
- * before the answer. Then all of the text counts. The estimate only sizes later calls. */
+/* Estimates the reasoning tokens, because many servers do not report them separately. If the
+ * reasoning is inline before the answer, all output counts. Used only to size later calls. */
 static int64_t reasoning_tokens(const struct call *call, const struct response *response)
 {
 	const struct str text = str_trim(response->text);
@@ -105,8 +104,8 @@ void cap_learn(struct history *history, const struct call *call, const struct re
 				MAX(history->reasoning_tokens[role], seen);
 }
 
-/* The second call has the text's tokens twice. If reasoning crowded the text out, nobody knows how
- * long it would have gone on. There is no third call, so the second gets all that is allowed. */
+/* Adds the text's token cap again. If reasoning crowded out the text, we cannot know how much more
+ * it needed, and there is no third call, so the repeat gets the highest cap allowed. */
 bool cap_widen(const struct history *history, const struct response *response, struct call *call)
 {
 	const int64_t text = history->profile->max_output_tokens[call->role];
@@ -119,15 +118,15 @@ bool cap_widen(const struct history *history, const struct response *response, s
 
 /* ---- time ---- */
 
-/* How many calls must still fit after this one. */
+/* Returns the number of calls that need time after this one. */
 static int calls_after(const struct limits *limits, const struct call *call)
 {
 	if (call->role == ROLE_REFINER)
 		return 1; /* its critique */
 	if (call->role != ROLE_GENERATOR && call->want != WANT_COMPARISON)
 		return 0;
-	return limits->max_refinements > 0 ? 3
-					   : 1; /* a critique; then a refinement and its critique */
+	/* A critique, and possibly a refinement and its critique. */
+	return limits->max_refinements > 0 ? 3 : 1;
 }
 
 int64_t cap_end_ms(const struct history *history, const struct call *call)

@@ -1,5 +1,5 @@
 /*
- * loop/charge.c - reserves the worst case of a call within the job's budget, and charges responses
+ * loop/charge.c - reserves a call's worst-case cost within the job's budget, and charges responses
  * and lost attempts to the job's history.
  */
 #include "charge.h"
@@ -8,7 +8,7 @@
 #include "loop/cost.h"
 #include "loop/prompt.h"
 
-/* Fits the call to these tokens and this money as far as it can shrink, and sets its reserves. */
+/* Shrinks the call's output cap toward the given budget, and computes its reserves. */
 static void reserve(const struct history *history, int64_t at_ms, int64_t tokens, int64_t micro_usd,
 		    struct call *call)
 {
@@ -34,7 +34,7 @@ void charge_ahead(const struct history *history, int64_t at_ms, struct call *cal
 	struct call critique = {.role = ROLE_CRITIC, .want = WANT_CRITIQUE, .nonce = call->nonce};
 
 	if (call->want == WANT_COMPARISON || (call->candidate > 0 && history->n_draft > 0)) {
-		/* Either candidate may win, so the longer one is reserved for. */
+		/* Either candidate may win, so reserve for the longer one. */
 		critique.draft_no =
 			history->n_draft > 1 && draft[1].text.n > draft[0].text.n ? 1 : 0;
 		reserve(history, at_ms, tokens, micro_usd, &critique);

@@ -1,5 +1,5 @@
 /*
- * loop/compare.c - reads the critic's comparison of two candidates, and chooses one of them.
+ * loop/compare.c - parses the critic's comparison of two candidates, and chooses one of them.
  * loop/compare.h lists the rules.
  */
 #include "loop/compare.h"
@@ -10,12 +10,12 @@
 static const struct {
 	const char *reason, *sentence;
 } choices[] = {
-	{"only_candidate", "the other one could not be had"},
-	{"equal", "both are the same text"},
-	{"checks", "the other one breaks a hard check"},
+	{"only_candidate", "no other candidate was generated"},
+	{"equal", "both candidates are identical"},
+	{"checks", "the other candidate fails a hard check"},
 	{"both_orders", "the critic preferred it in both orders"},
-	{"one_order", "the critic preferred it in one order, and none in the other"},
-	{"tie_rule", "the critic preferred neither, so checks and order decide"},
+	{"one_order", "the critic preferred it in one order, and the other was a tie"},
+	{"tie_rule", "the critic preferred neither, so failed checks and order broke the tie"},
 };
 
 bool compare_read(struct arena *a, struct str response, const struct nonce *nonce,
@@ -47,7 +47,7 @@ bool compare_read(struct arena *a, struct str response, const struct nonce *nonc
 	return out->better != BETTER_invalid;
 }
 
-/* The draft that a comparison prefers; -1: none. */
+/* Returns the number of the preferred draft, or -1 if there is none. */
 static int preferred(const struct comparison *comparison)
 {
 	if (comparison->better == BETTER_first)

@@ -10,9 +10,9 @@
 
 enum { TOKENS_PER_PRICE = 1000000, BYTES_PER_KB = 1000, DAY_MS = 24 * 60 * 60 * 1000 };
 enum { PERCENT = 100 };
-enum { FRAMING_TOKENS = 1024 }; /* what a provider adds: roles, and instructions for a schema */
+enum { FRAMING_TOKENS = 1024 }; /* provider overhead: roles and schema instructions */
 
-/* Sums and products stop at INT64_MAX. Counts and prices are never negative. */
+/* Sums and products saturate at INT64_MAX. Counts and prices are never negative. */
 static int64_t add(int64_t a, int64_t b)
 {
 	int64_t sum;
@@ -27,7 +27,7 @@ static int64_t multiply(int64_t a, int64_t b)
 	return __builtin_mul_overflow(a, b, &product) ? INT64_MAX : product;
 }
 
-/* Rounds up. INT64_MAX stays as it is, because it means "too large to count". */
+/* Rounds up. INT64_MAX is preserved, because it marks an overflow. */
 static int64_t divide_up(int64_t a, int64_t b)
 {
 	return a == INT64_MAX ? a : a / b + (a % b != 0);
@@ -62,8 +62,8 @@ static const struct price *price_at(const struct model *model, int64_t prompt_to
 	return row;
 }
 
-/* The real prompt may be shorter than its estimate, and the response may come on the next day.
- * So this takes the highest prices of all rows that could apply. */
+/* Takes the highest prices of all rows that could apply, because the prompt may be shorter than
+ * estimated and the response may arrive the next day. */
 static struct price worst_price(const struct model *model, int64_t prompt_tokens, int64_t at_ms)
 {
 	const struct price *end = model->price + model->n_price;
@@ -84,7 +84,7 @@ int64_t cost_micro_usd(const struct model *model, struct usage usage, int64_t at
 
 	if (usage.in < 0 || usage.out < 0 || usage.cached < 0 || usage.cached > usage.in ||
 	    usage.cache_write < 0 || usage.cache_write > usage.in - usage.cached)
-		BUG("a price asked for %lld tokens in, %lld and %lld of them cached, %lld out",
+		BUG("invalid usage: %lld input, %lld cached, %lld cache write, %lld output",
 		    (long long)usage.in, (long long)usage.cached, (long long)usage.cache_write,
 		    (long long)usage.out);
 	int64_t in = multiply(usage.in - usage.cached - usage.cache_write, price->in);

@@ -1,6 +1,6 @@
 /*
- * loop/failed_checks.c - runs the loop's checks on a text that a person reads or writes. Each
- * failed result becomes spans and a sentence for readers.
+ * loop/failed_checks.c - runs the loop's checks on text that a reviewer views or edits, and
+ * converts each failure to spans and an explanation.
  */
 #include "loop/failed_checks.h"
 

@@ -1,6 +1,6 @@
 /*
- * loop/history.c - keeps the drafts, findings and critiques of a job. It runs the checks on each
- * draft, and tells which draft is the best and which issues must be fixed.
+ * loop/history.c - stores the drafts, tool findings and critiques of a job. It also runs the checks
+ * on each draft, picks the best draft, and collects the issues that must be fixed.
  */
 #include "loop/history.h"
 
@@ -32,8 +32,8 @@ struct span draft_part(const struct draft *draft, int i)
 }
 
 /*
- * Runs a check on the whole draft, or on the field that it names. Spans in the result are bytes of
- * the whole draft. All checks of a draft share one budget of work, which @whole holds.
+ * Runs a check on the whole draft, or on the field that it names. Spans in the result are relative
+ * to the whole draft. All checks of a draft share the work budget in @whole.
  */
 static void run_check(const struct history *history, const struct check *check,
 		      const struct draft *draft, struct checked *whole, struct checked *fields,
@@ -53,7 +53,7 @@ static void run_check(const struct history *history, const struct check *check,
 	whole->work = part->work;
 	if (out->ok)
 		return;
-	if (out->at < 0) { /* it is about the whole field */
+	if (out->at < 0) { /* the whole field fails */
 		out->at = 0;
 		out->n = field->n;
 	}
@@ -121,7 +121,7 @@ int history_best_draft(const struct history *history)
 	return best ? best->no : -1;
 }
 
-/* ---- what tools found ---- */
+/* ---- tool findings ---- */
 
 const struct critique *history_add_tool_result(struct history *history, const struct call *call,
 					       const struct response *response)
@@ -140,11 +140,11 @@ const struct critique *history_add_tool_result(struct history *history, const st
 		tool_read_findings(history->arena, tool, response->text,
 				   history->draft[call->draft_no].text, found);
 	else
-		*found = (struct critique){.invalid_reason =
-						   STR_OF("it could not be run, or failed"),
-					   .reasons = text_to_utf8(history->arena, response->text),
-					   .tool = tool->name,
-					   .score = -1};
+		*found = (struct critique){
+			.invalid_reason = STR_OF("the command failed or could not be started"),
+			.reasons = text_to_utf8(history->arena, response->text),
+			.tool = tool->name,
+			.score = -1};
 	found->draft_no = call->draft_no;
 	return found;
 }
@@ -204,7 +204,7 @@ const struct critique *history_critique_of(const struct history *history, int dr
 	for (int i = history->n_critique - 1; i >= 0; i--)
 		if (history->critique[i].draft_no == draft_no && history->critique[i].valid)
 			return &history->critique[i];
-	BUG("draft %draft has not been judged", draft_no);
+	BUG("draft %d has no valid critique", draft_no);
 }
 
 const struct issue *history_actionable(const struct history *history, int draft_no, int *n)

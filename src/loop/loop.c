@@ -1,31 +1,31 @@
 /*
- * loop/loop.c - the critic-refiner loop. loop_step() takes one input about a job, and decides on
- * the job's next call or on its end.
+ * loop/loop.c - the critic-refiner loop. loop_step() takes one input for a job, and either opens
+ * the job's next call or ends the job.
  *
  * The happy path has one step for each response:
  *
- *	on_started()   asks the generator for a draft.
- *	on_draft()     runs the checks on the draft, and asks each tool to examine it.
- *	on_findings()  after the last tool, asks the critic.
- *	on_critique()  accepts a draft that passes. Otherwise it asks the refiner to fix the issues.
+ *	on_started()   calls the generator for a draft.
+ *	on_draft()     runs the checks on the draft, and then starts the first tool, if any.
+ *	on_findings()  starts the next tool. After the last one, it calls the critic.
+ *	on_critique()  accepts a draft that passes. Otherwise it calls the refiner with the issues.
  *	on_refinement()
- *	               applies the refiner's edits. The tools examine the result, and so on.
+ *	               applies the refiner's edits. The new draft goes back to the tools and critic.
  *
- * There are three side paths. A job that brings its own draft skips the generator. A profile may
- * ask for two first drafts, of which the critic prefers one. And a draft needs no critic in mode
- * oneshot, or if it passes the confidence gate.
+ * There are three variations. A job that supplies a draft skips the generator. A profile may
+ * request two candidates for the first draft, which the critic compares. The critic is skipped in
+ * oneshot mode and for drafts that pass the confidence gate.
  *
- * The ways to fail:
+ * What can go wrong:
  *
- *   - A call would exceed the job's tokens, money or time. check_limits() refuses it before it is sent.
- *   - A response has a defect, such as a wrong format. repeat_call() repeats the call once, and
- *     says why.
- *   - A call brings nothing even then. skip_or_give_up() goes on if the job can spare that call.
- *   - The refinements get nowhere (stuck.c), or the iterations are used up.
- *   - The worker dies. Another one replays the stored steps, and on_resumed() sends the open call.
+ *   - A call would exceed the job's token, cost or time limit. check_limits() denies it.
+ *   - A response has a defect, such as the wrong format. repeat_call() tries once more, and
+ *     explains the defect in the prompt.
+ *   - The repeat fails too. skip_or_give_up() continues only if the call was optional.
+ *   - Refinement makes no progress (stuck.c), or max_refinements is reached.
+ *   - The worker dies. Another replays the stored steps, and on_resumed() resends the open call.
  *
- * A job that cannot go on ends in give_up(), which names its best draft for a person to decide on.
- * Only accept() lets a text ship, so an error is never a pass.
+ * A job that cannot continue ends in give_up(), which escalates its best draft for review. Only
+ * accept() can release an output, so an error is never mistaken for a pass.
  */
 #include "loop/loop.h"
 
@@ -44,15 +44,15 @@ struct loop {
 	struct history history;
 	int n_step;
 	bool is_open;	  /* false before the first step and after the last */
-	struct call open; /* the call that waits for its response */
-	struct call last; /* the latest call that was opened, or that check_limits() refused */
+	struct call open; /* the call awaiting a response */
+	struct call last; /* the latest call that was opened or denied by check_limits() */
 
-	/* The step that is being made. */
+	/* The step in progress. */
 	const struct loop_input *input;
 	struct loop_output *out;
 };
 
-/* --- the ends of a job --- */
+/* --- ending a job --- */
 
 static void finish(struct loop *loop, enum stop_reason reason, int draft_no)
 {
@@ -71,7 +71,7 @@ static void give_up(struct loop *loop, enum stop_reason reason)
 	finish(loop, reason, history_best_draft(&loop->history));
 }
 
-/* The draft is good. It ships, unless a person has sent it back or its stakes are high. */
+/* Releases a good draft, unless it needs review because of a change request or high stakes. */
 static void accept(struct loop *loop, enum stop_reason reason, const struct draft *draft)
 {
 	const struct job *job = loop->history.job;
@@ -85,7 +85,7 @@ static void accept(struct loop *loop, enum stop_reason reason, const struct draf
 
 /* --- calls --- */
 
-/* Returns STOP_NONE if the job's caps hold even if @n_attempts of the call cost their most. */
+/* Returns STOP_NONE if the job stays within its limits even if @n_attempts cost their reserve. */
 static enum stop_reason check_limits(const struct loop *loop, const struct call *call,
 				     int n_attempts, int64_t active_ms)
 {
@@ -103,7 +103,7 @@ static enum stop_reason check_limits(const struct loop *loop, const struct call 
 	return STOP_NONE;
 }
 
-/* Makes @call the output of this step. Returns STOP_NONE, or the cap that forbids it. */
+/* Makes @call the output of this step. Returns STOP_NONE, or the limit that prevents it. */
 static enum stop_reason open_call(struct loop *loop, struct call call)
 {
 	const int64_t active_ms = loop->history.active_ms;
@@ -122,7 +122,7 @@ static enum stop_reason open_call(struct loop *loop, struct call call)
 	return STOP_NONE;
 }
 
-/* The same for a new call, which gets its number, its nonce and its deadline here. */
+/* Like open_call(), but first assigns a new call its number, nonce and deadline. */
 static enum stop_reason try_call(struct loop *loop, struct call call)
 {
 	struct history *history = &loop->history;
@@ -138,7 +138,7 @@ static enum stop_reason try_call(struct loop *loop, struct call call)
 	return reason;
 }
 
-/* Opens a call that the job cannot do without, or ends the job. */
+/* Opens a required call, or ends the job if a limit prevents it. */
 static void call_or_give_up(struct loop *loop, struct call call)
 {
 	const enum stop_reason reason = try_call(loop, call);
@@ -149,7 +149,7 @@ static void call_or_give_up(struct loop *loop, struct call call)
 
 static void skip_or_give_up(struct loop *loop, const struct call *call, enum stop_reason reason);
 
-/* Repeats a call whose response had defects. If that was already the repeat, it fails as @reason. */
+/* Repeats a call whose response had defects. If it was already a repeat, fails with @reason. */
 static void repeat_call(struct loop *loop, const struct call *call, struct defects defects,
 			enum stop_reason reason)
 {
@@ -174,7 +174,7 @@ static void repeat_critic_call(struct loop *loop, const struct call *call,
 	repeat_call(loop, call, defects, STOP_critique_invalid);
 }
 
-/* --- the happy path, from the top --- */
+/* --- the happy path, in order --- */
 
 static const struct draft *add_first_draft(struct loop *loop, struct draft draft)
 {
@@ -228,7 +228,8 @@ static void on_draft(struct loop *loop, const struct call *call)
 		assess_draft(loop, draft);
 }
 
-/* A first draft of low stakes needs no critic if its author is confident and nothing fails. */
+/* A low-stakes first draft skips the critic if the generator is confident and nothing is
+ * flagged. */
 static bool passes_gate(const struct history *history, const struct draft *draft)
 {
 	const struct profile *profile = history->profile;
@@ -238,7 +239,7 @@ static bool passes_gate(const struct history *history, const struct draft *draft
 	       history_findings(history, draft->no, ISSUE_SEVERITY_MIN, NULL) == 0;
 }
 
-/* Asks the next tool about the draft. After the last tool it asks the critic, if one is needed. */
+/* Runs the next tool on the draft. After the last tool, calls the critic if one is required. */
 static void assess_draft(struct loop *loop, const struct draft *draft)
 {
 	const struct history *history = &loop->history;
@@ -265,7 +266,7 @@ static void assess_draft(struct loop *loop, const struct draft *draft)
 	}
 }
 
-/* A tool whose answer cannot be read is not asked again: a program would say the same. */
+/* Invalid tool output is not retried, because the tool would print the same thing again. */
 static void on_findings(struct loop *loop, const struct call *call)
 {
 	loop->out->critique = history_add_tool_result(&loop->history, call, &loop->input->response);
@@ -299,7 +300,7 @@ static void on_critique(struct loop *loop, const struct call *call)
 			    anchor_missing(critique, profile->severity_threshold) == 0;
 
 	if (!passes && n_issue == 0) {
-		/* The critic objects but names nothing to fix. Only its second try counts. */
+		/* A rejection with nothing to fix. Only the repeat counts as an iteration. */
 		if (call->defects.kinds)
 			history->n_iterations++;
 		repeat_call(loop, call, DEFECT(DEFECT_UNACTIONABLE), STOP_unactionable);
@@ -331,7 +332,7 @@ static void refine(struct loop *loop, const struct draft *draft, const struct is
 					    .draft_no = draft->no});
 }
 
-/* Makes the next draft of the edits that were taken, and closes the circle. */
+/* Adds the draft that results from the accepted edits, and starts the next iteration. */
 static void add_refined_draft(struct loop *loop)
 {
 	const struct draft *draft =
@@ -363,7 +364,7 @@ static void on_refinement(struct loop *loop, const struct call *call)
 
 /* --- two candidates for the first draft --- */
 
-/* Goes on with the better candidate, or asks the critic which one that is. */
+/* Continues with the better candidate, or calls the critic to compare them. */
 static void choose_candidate(struct loop *loop)
 {
 	struct history *history = &loop->history;
@@ -384,7 +385,7 @@ static void choose_candidate(struct loop *loop)
 	assess_draft(loop, &history->draft[choice->draft_no]);
 }
 
-/* The call for a candidate is over. It brought a draft, or it failed as @reason. */
+/* Continues after a candidate's call, which either produced a draft or failed with @reason. */
 static void next_candidate(struct loop *loop, const struct call *call, enum stop_reason reason)
 {
 	if (call->candidate == 0) {
@@ -394,7 +395,7 @@ static void next_candidate(struct loop *loop, const struct call *call, enum stop
 
 		if (denied == STOP_NONE)
 			return;
-		loop->last = first; /* if the job has no draft, the first call's cap is to blame */
+		loop->last = first; /* with no draft, report the first call's limit */
 		if (reason == STOP_NONE)
 			reason = denied;
 	}
@@ -421,7 +422,7 @@ static void on_comparison(struct loop *loop, const struct call *call)
 
 /* --- failures --- */
 
-/* A call brought nothing. The job ends as @reason, unless it can spare this call. */
+/* Handles a call that produced nothing usable: ends the job, unless the call was optional. */
 static void skip_or_give_up(struct loop *loop, const struct call *call, enum stop_reason reason)
 {
 	struct history *history = &loop->history;
@@ -432,13 +433,13 @@ static void skip_or_give_up(struct loop *loop, const struct call *call, enum sto
 	} else if (call->role == ROLE_GENERATOR && history->profile->candidates > 1) {
 		next_candidate(loop, call, reason);
 	} else if (call->role == ROLE_REFINER && history->refinement->result) {
-		add_refined_draft(loop); /* some of the edits were good */
+		add_refined_draft(loop); /* some edits were accepted */
 	} else {
 		give_up(loop, reason);
 	}
 }
 
-/* Under the same output cap the response would be cut again, so a repeat needs a higher one. */
+/* A repeat needs a higher output cap, or the response would be truncated again. */
 static void on_truncated(struct loop *loop, const struct call *call)
 {
 	struct call longer = *call;
@@ -449,7 +450,7 @@ static void on_truncated(struct loop *loop, const struct call *call)
 		skip_or_give_up(loop, call, STOP_truncated);
 }
 
-/* The worker stopped trying. Either a cap forbids another attempt, or the request is at fault. */
+/* The worker gave up, because a limit prevents another attempt or the request keeps failing. */
 static void on_call_failed(struct loop *loop, const struct call *call)
 {
 	const enum stop_reason cap = check_limits(loop, call, 1, loop->history.active_ms);
@@ -460,7 +461,7 @@ static void on_call_failed(struct loop *loop, const struct call *call)
 	skip_or_give_up(loop, call, cap != STOP_NONE ? cap : STOP_request_failed);
 }
 
-/* A worker has taken the job over. It sends the open call again, to the model that it has today. */
+/* Another worker took over the job. Reopens the call, with that worker's current model. */
 static void on_resumed(struct loop *loop)
 {
 	struct history *history = &loop->history;
@@ -491,11 +492,11 @@ static void on_stopped(struct loop *loop)
 
 /* --- one step --- */
 
-/* Charges the open call, and passes its response on to the function that reads this kind. */
+/* Charges the open call, and dispatches its response to the matching handler. */
 static void on_call_ended(struct loop *loop)
 {
 	const struct loop_input *input = loop->input;
-	const struct call call = loop->open; /* a copy, because the next call takes its place */
+	const struct call call = loop->open; /* copied, because the next call overwrites it */
 
 	loop->out->role = call.role;
 	loop->out->model = call.model;
@@ -523,7 +524,7 @@ static void on_call_ended(struct loop *loop)
 		on_critique(loop, &call);
 }
 
-/* Whether the input can happen now. One that cannot comes from a bug or from a foreign trail. */
+/* Whether the input is valid in this state. If not, there is a bug or the replay has diverged. */
 static bool is_possible(const struct loop *loop, const struct loop_input *input)
 {
 	switch (input->type) {

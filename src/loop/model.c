@@ -1,5 +1,5 @@
 /*
- * loop/model.c - what follows from a model's settings, and whether two ids name the same model.
+ * loop/model.c - values derived from a model's settings, and comparison of model ids.
  */
 #include "loop/model.h"
 
@@ -7,7 +7,7 @@
 
 #define DIGITS "0123456789"
 
-/* A date or a build number has at least so many digits: "4-5" is not a version of "4". */
+/* Minimum digits in a date or build number, so that "4-5" is not taken for a version of "4". */
 enum { VERSION_DIGITS_MIN = 3 };
 enum { FLEX_TIMEOUT_MS = 20 * 60 * 1000, THINKING_TOKENS_MAX = 1000000000 };
 

@@ -1,5 +1,5 @@
 /*
- * loop/profile.c - the names of a profile's enums, and what follows from its members.
+ * loop/profile.c - the names of a profile's enum values, and lookup of its models by role.
  */
 #include "loop/profile.h"
 

@@ -1,5 +1,5 @@
 /*
- * loop/stop_reason.c - the names, outcomes and sentences of the stop reasons.
+ * loop/stop_reason.c - the names, outcomes and descriptions of the stop reasons.
  */
 #include "loop/stop_reason.h"
 

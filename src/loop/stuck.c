@@ -1,14 +1,14 @@
 /*
- * loop/stuck.c - tells when the loop gets nowhere: a draft comes back, or the critic repeats
- * itself, contradicts itself or never runs out of small issues.
+ * loop/stuck.c - detects a loop that is not making progress: an earlier draft reappears, or the
+ * critic repeats itself, contradicts itself or keeps finding new minor issues.
  */
 #include "stuck.h"
 
 #include "base/text.h"
 
 enum {
-	SUGGESTION_BYTES_MAX = 1 << 10, /* a longer one is not searched */
-	ADJACENT_BYTES = 2,		/* a quote this near to a deletion is about it */
+	SUGGESTION_BYTES_MAX = 1 << 10, /* longer ones are not searched */
+	ADJACENT_BYTES = 2,		/* a quote this close to a deletion refers to it */
 };
 
 bool stuck_draft(const struct history *history, const struct draft *refined)
@@ -19,8 +19,7 @@ bool stuck_draft(const struct history *history, const struct draft *refined)
 	return false;
 }
 
-/* Where a span of the draft before @draft lies in it. It grows to all of an edit that it
- * overlaps. */
+/* Maps a span from the previous draft into @draft, extending it over any edit that it overlaps. */
 static struct span map_span(const struct draft *draft, struct span span)
 {
 	int64_t from = span.at, to = span_end(span);
@@ -36,8 +35,8 @@ static struct span map_span(const struct draft *draft, struct span span)
 	return span_between(from, to);
 }
 
-/* The words of @text from its first to its last difference from @other. A single character takes
- * a neighbour with it, so that 月 of 月曜日 is not found in 来月. */
+/* Returns the words of @text between its first and last difference from @other. A single character
+ * is extended by a neighbor, so that the 月 in 月曜日 does not match 来月. */
 static struct str differing_words(struct str text, struct str other)
 {
 	size_t from = str_common_head(text, other);
@@ -74,7 +73,7 @@ static bool has_span(const struct history *history, int draft_no, const struct i
 	       issue->n < (int64_t)history->draft[draft_no].text.n;
 }
 
-/* Compares the issue @earlier, whose refinement made the draft @refined, with an issue @current of the last
+/* Compares the issue @earlier, which led to the draft @refined, with an issue of the latest
  * draft. */
 static enum stop_reason compare_at_span(const struct history *history, const struct draft *refined,
 					const struct issue *earlier, const struct issue *current)
@@ -100,7 +99,7 @@ static enum stop_reason compare_at_span(const struct history *history, const str
 	const struct str old = span_text(history->draft[refined->from].text, quote);
 	const struct str new = span_text(refined->text, map_span(refined, quote));
 	const struct str removed = differing_words(old, new);
-	/* "Not Monday", said twice, names the old words without wanting them back. */
+	/* Saying "Not Monday" twice mentions the old words, but does not ask to restore them. */
 	if (suggests(history->arena, current, removed) &&
 	    !str_eq(earlier->suggestion, current->suggestion) &&
 	    (suggests(history->arena, earlier, differing_words(new, old)) ||
@@ -111,8 +110,8 @@ static enum stop_reason compare_at_span(const struct history *history, const str
 	return STOP_NONE;
 }
 
-/* Counts the issues that block a draft, if all are the critic's, new, and exactly at the threshold.
- * Otherwise returns 0. */
+/* Counts a draft's blocking issues if all of them are new, from the critic, and exactly at the
+ * threshold. Otherwise returns 0. */
 static int count_small_and_new(const struct history *history, int draft_no)
 {
 	const int64_t threshold = history->profile->severity_threshold;
@@ -146,7 +145,7 @@ static bool is_not_converging(const struct history *history, int draft_no)
 	return n_before > 0 && n_now >= n_before;
 }
 
-/* The reason that stands higher in the list. STOP_NONE is the last of all. */
+/* Returns the reason that comes first in STOP_REASONS. STOP_NONE sorts last. */
 static enum stop_reason higher_priority(enum stop_reason a, enum stop_reason b)
 {
 	return a < b ? a : b;

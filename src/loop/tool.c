@@ -1,6 +1,6 @@
 /*
- * loop/tool.c - lets a tool stand in for a model, and reads the findings that it prints.
- * The module `work` runs the command.
+ * loop/tool.c - presents a tool as a model, and parses the findings that it prints. The `worker`
+ * module runs the command.
  */
 #include "loop/tool.h"
 
@@ -44,9 +44,9 @@ struct model tool_model(struct arena *a, struct str name, int64_t timeout_ms)
 			      .n_price = 1};
 }
 
-/* ---- its answer ---- */
+/* ---- findings ---- */
 
-/* Reads an optional string. An empty one counts as absent. False: the member has another type. */
+/* Reads an optional string, treating an empty one as absent. Returns false for any other type. */
 static bool read_text(struct arena *a, const struct json *finding, const char *key, struct str *out)
 {
 	const struct json *value = json_get(finding, key);
@@ -87,7 +87,7 @@ static bool read_finding(struct arena *a, const struct tool *tool, const struct 
 				   : tool->model.id;
 	out->at = out->snippet.p ? str_find(draft, out->snippet, 0) : -1;
 	out->n = out->at < 0 ? 0 : (int64_t)out->snippet.n;
-	if (out->at < 0) /* it is about the whole text */
+	if (out->at < 0) /* applies to the whole text */
 		out->snippet = STR_OF("");
 	return true;
 }
@@ -99,13 +99,14 @@ static bool read_findings(struct arena *a, const struct tool *tool, const struct
 	struct issue *issue = arena_array(a, struct issue, n);
 
 	if (json_kind(array) != JSON_ARRAY || n > TOOL_FINDINGS_MAX)
-		return ERR_SET(err, false, "no array of at most %d findings", TOOL_FINDINGS_MAX);
+		return ERR_SET(err, false, "expected an array of at most %d findings",
+			       TOOL_FINDINGS_MAX);
 	for (int i = 0; i < n; i++)
 		if (!read_finding(a, tool, json_item(array, (size_t)i), draft, &issue[i],
 				  &out->n_ignored))
 			return ERR_SET(err, false,
-				       "finding %d: give severity 1 to 5 and a suggestion or a "
-				       "message, snippet and category as texts",
+				       "finding %d: expected a severity from 1 to 5 and either a "
+				       "suggestion or a message; other members must be strings",
 				       i + 1);
 	out->issue = issue;
 	out->n_issue = n;

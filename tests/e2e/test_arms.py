@@ -163,4 +163,4 @@ def test_errors_are_told_with_place_and_fix(stack):
     assert "customer-letter.yaml:" in told and 'arms[1].share: "0" is not valid; expected integer (1 to 1000000)' in told
     change(f"{stack.folder}/config/prompts/ja/rubric.txt", "4: ", "４： ")
     told = stack.draftmill("check", "config", "--config", stack.config, "--offline", check=False).stdout
-    assert 'prompts/ja/rubric.txt: line 2: the rubric is five lines, 5 to 1; give this one as "4: .. 例: .."' in told
+    assert 'prompts/ja/rubric.txt: line 2: the rubric must have five lines, 5 to 1; expected "4: .. 例: .."' in told

@@ -57,12 +57,12 @@ def test_the_recipe_does_what_it_says(stack):
     ({"draft": {"subject": "Hello", "body": "nan"}}, "draft.body: has no value"),
     ({"draft": {"subject": "a", "body": "b", "footer": "c"}}, "draft.footer: the profile has no"),
     ({"draft": {"subject": 1}}, "draft.subject"),
-    ({"profile": "proofread"}, "give the draft as one text"),
-    ({"draft": " ", "task": None}, "or a task to write it from"),
-    ({"draft": None, "issues": ["Shorter."]}, "the text that the issues are about"),
+    ({"profile": "proofread"}, "draft must be a single string"),
+    ({"draft": " ", "task": None}, "set either a draft or a task"),
+    ({"draft": None, "issues": ["Shorter."]}, "the text that the issues refer to"),
     ({"issues": [{"snippet": "Monday", "suggestion": "Tuesday"}]}, "issues[0].snippet: is not in"),
     ({"issues": [{"snippet": "Team"}]}, "suggestion"),
-    ({"issues": ["Shorter."] * 21}, "send at most 20"),
+    ({"issues": ["Shorter."] * 21}, "the maximum is 20"),
     ({"round": 1}, "round"),
 ])
 def test_what_does_not_fit_is_refused_with_its_place(stack, more, message):

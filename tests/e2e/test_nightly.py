@@ -101,7 +101,7 @@ def test_a_missing_value_is_named_and_a_name_is_not(stack):
     names = ["nan", "None", "NULL", "#N/A", "#REF!", "undefined", "Nan", "Null", "NA"]
     counts, said = submit(stack, [f"n-{name},{name},Team,R-1" for name in names], *WAIT,
                           "--literal", "customer=NA", status=65)
-    assert counts == {"sent": 3, "invalid": 6} and 'exports write "#REF!"' in said
+    assert counts == {"sent": 3, "invalid": 6} and '"#REF!" is treated as a missing value' in said
     assert stack.sql("SELECT count(text) FROM draftmill.v_output WHERE starts_with(id, 'n-')") == [(3,)]
 
 

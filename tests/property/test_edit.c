@@ -1,6 +1,6 @@
 /*
- * tests/property/test_edit.c - plays random drafts, quotes and edits against the promises of
- * loop/refinement.h. SEED=n plays other cases, and ROUND=n plays one.
+ * tests/property/test_edit.c - tests the guarantees of loop/refinement.h with random drafts, quotes
+ * and edits. SEED=n selects other cases, and ROUND=n runs a single one.
  */
 #include "../lib/edit_rules.h"
 
@@ -62,7 +62,7 @@ static struct refinement *plan_for_word(struct fuzz *f, const struct edit_case *
 	return n ? refinement_plan(&e->history, 0, issue, n) : NULL;
 }
 
-/* Responses with the edits, and returns the kinds of defects. */
+/* Responds with the edits, and returns the kinds of defects. */
 static unsigned respond(struct fuzz *f, const struct edit_case *e, struct refinement *refinement,
 			const struct str *edit)
 {
@@ -88,7 +88,8 @@ static unsigned respond_to_all(struct fuzz *f, const struct edit_case *e,
 	return respond(f, e, refinement, edit);
 }
 
-/* The edits share no character with the draft. So each one must be taken, and must stay. */
+/* The edits share no characters with the draft, so each must be accepted and appear in the
+ * result. */
 static void edits_change_only_their_spans(struct fuzz *f)
 {
 	static const char *const words[] = {"ab", "abab", "届きます。", "e\u0301",
@@ -165,7 +166,7 @@ static void excess_spans_wait_for_the_next_iteration(struct fuzz *f)
 			     FLAGS_MAX * strlen("new "));
 }
 
-/* The issue is about the tone of the whole text. A rewrite is taken if it keeps every entity. */
+/* The issue is about the tone of the whole text. A rewrite is accepted if it keeps every entity. */
 static void a_rewrite_keeps_every_entity(struct fuzz *f)
 {
 	static const char *const entities[] = {"417 EUR",	"14 days", "2026-12-01",
@@ -201,9 +202,9 @@ static void a_rewrite_keeps_every_entity(struct fuzz *f)
 int main(int argc, char **argv)
 {
 	static const struct fuzz_test tests[] = {
-		{"edits change their spans alone", edits_change_only_their_spans, 3000},
+		{"edits change only their spans", edits_change_only_their_spans, 3000},
 		{"deletions leave a tidy text", deletions_leave_a_tidy_text, 1000},
-		{"spans over the limit stay for the next round",
+		{"excess spans wait for the next iteration",
 		 excess_spans_wait_for_the_next_iteration, 10},
 		{"a rewrite keeps every entity", a_rewrite_keeps_every_entity, 300},
 	};

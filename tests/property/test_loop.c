@@ -1,6 +1,6 @@
 /*
- * tests/property/test_loop.c - plays random jobs against the promises of the loop. A failure names
- * its seed and job. SEED=n plays other jobs.
+ * tests/property/test_loop.c - tests the loop's invariants with random jobs. A failure reports its
+ * seed and job number. SEED=n selects other jobs.
  */
 #include "../lib/loop_game.h"
 
@@ -11,11 +11,11 @@
 
 enum { JOBS = 2000, SEED_DEFAULT = 20261130 };
 
-/* What the loop promises. One test makes false promises, to show that they are caught. */
+/* The loop's invariants. One test uses false ones, to show that violations are detected. */
 struct invariants {
-	int calls_an_iteration; /* most model calls; a tool adds one for each draft */
-	int score_over_the_bar; /* least margin of a passing score */
-	/* A passed draft's gravest issue is at least so far under the threshold. */
+	int calls_an_iteration; /* maximum LLM calls; each tool adds one per draft */
+	int score_over_the_bar; /* minimum margin of a passing score */
+	/* Minimum distance of a passed draft's worst issue below the threshold. */
 	int severity_under;
 };
 static const struct invariants guaranteed = {4, 0, 0};
@@ -50,7 +50,7 @@ static void random_input(struct game *g, const struct call *c, struct loop_input
 	}
 }
 
-/* The loop must refuse an input that does not fit its state, and stay unchanged. */
+/* The loop must reject an input that is invalid in its state, and stay unchanged. */
 static const char *rejects_invalid_input(struct game *g, const struct call *c)
 {
 	const int64_t active_ms = g->input[g->n_input - 1].active_ms;
@@ -68,7 +68,7 @@ static const char *rejects_invalid_input(struct game *g, const struct call *c)
 
 	return loop_step(g->loop, &nonsense[draw(g, 5)], &out) == ST_DIVERGED
 		       ? NULL
-		       : "it takes an input that fits nothing";
+		       : "an invalid input was accepted";
 }
 
 /* ---- one run of the loop over inputs ---- */
@@ -102,7 +102,7 @@ static void record_charge(struct game *g, const struct call *c, const struct loo
 		g->over_micro_usd = over_micro_usd;
 }
 
-/* Plays one step. Returns what is wrong, or NULL. */
+/* Runs one step. Returns a description of the violation, or NULL. */
 static const char *step(struct game *g)
 {
 	const struct history *h = loop_history(g->loop);
@@ -122,7 +122,7 @@ static const char *step(struct game *g)
 		random_input(g, &c, f);
 	}
 	if (feed(g, g->loop, f, &g->out, g->head) != ST_OK)
-		return "it refuses an input that fits";
+		return "a valid input was rejected";
 	g->n_input++;
 	if (g->out.draft && c.role == ROLE_REFINER) { /* test_edit.c checks this text */
 		g->text = g->out.draft->text.p;
@@ -143,7 +143,7 @@ static const char *step(struct game *g)
 	return fault;
 }
 
-/* ---- what must hold at the end ---- */
+/* ---- final invariants ---- */
 
 /* Whether the job may pass according to the test's own records. */
 static bool may_pass(const struct game *g, const struct invariants *p)
@@ -168,22 +168,23 @@ static const char *check_release(const struct game *g, const struct invariants *
 	const bool ships = outcome == OUTCOME_passed || outcome == OUTCOME_direct;
 
 	if (ships && g->job->round)
-		return "a text that was sent back ships unseen";
+		return "a revised draft was released without review";
 	if (ships && g->job->n_issue && g->out.finish.draft_no == 0)
-		return "a draft ships with the issue that it came with";
+		return "a supplied draft was released with its issue unfixed";
 	if (outcome == OUTCOME_escalated && g->job->n_draft_part && g->out.finish.draft_no < 0)
 		return "the job's own draft is lost";
 	switch (g->out.finish.reason) {
 	case STOP_changes_requested:
-		return g->job->round && (oneshot || may_pass(g, p)) ? NULL
-								    : "returned without a pass";
+		return g->job->round && (oneshot || may_pass(g, p))
+			       ? NULL
+			       : "changes_requested without a pass";
 	case STOP_no_issues:
 		if (!may_pass(g, p) || !outcome_has_expected_text(g))
 			return "passed without the four conditions";
 		return g->job->stakes == STAKES_HIGH ? "passed with high stakes" : NULL;
 	case STOP_high_stakes:
 		if (!oneshot && !may_pass(g, p))
-			return "high_stakes of what did not pass";
+			return "high_stakes without a pass";
 		return g->job->stakes != STAKES_HIGH ? "high_stakes without high stakes" : NULL;
 	case STOP_oneshot:
 		return !oneshot || has_promise(g->text) || !outcome_has_expected_text(g) ||
@@ -194,7 +195,7 @@ static const char *check_release(const struct game *g, const struct invariants *
 		return g->job->stakes != STAKES_LOW || g->confidence < g->profile->gate_permille ||
 				       has_promise(g->text) || is_long(g->text) || g->found ||
 				       !outcome_has_expected_text(g)
-			       ? "through a gate that is closed"
+			       ? "passed a closed confidence gate"
 			       : NULL;
 	default:
 		return NULL;
@@ -210,15 +211,15 @@ static const char *check_caps(const struct game *g, const struct invariants *p)
 
 	if (h->n_calls - g->n_tool_calls >
 	    p->calls_an_iteration * limits_max_iterations(max) + besides)
-		return "more than 4N calls of models";
+		return "more than 4N LLM calls";
 	if (g->n_tool_calls > g->profile->n_tool * h->n_draft)
-		return "a tool's second look at a draft";
+		return "a tool ran twice on one draft";
 	if (h->n_iterations > limits_max_iterations(max))
 		return "more iterations than allowed";
 	if (h->input_tokens + h->output_tokens > max->max_total_tokens + g->over_tokens)
-		return "over the cap of tokens";
+		return "token limit exceeded";
 	if (h->cost_micro_usd > max->max_cost_micro_usd + g->over_micro_usd)
-		return "over the cap of money";
+		return "cost limit exceeded";
 	return NULL;
 }
 
@@ -230,8 +231,8 @@ static const char *check_replay(struct game *g)
 
 	for (int i = 0; i < g->n_input; i++)
 		if (feed(g, l, &g->input[i], &out, head) != ST_OK)
-			return "replay refuses an input";
-	return memcmp(head, g->head, SHA_BYTES) ? "replay gives another hash" : NULL;
+			return "replay rejected an input";
+	return memcmp(head, g->head, SHA_BYTES) ? "replay produced a different hash" : NULL;
 }
 
 /* Whether the job's caps are lower than the generous ones that never bind. */
@@ -261,22 +262,22 @@ static const char *check_resume(struct game *g, int n, bool lost)
 		return NULL; /* the loss may rule out an optional call */
 	for (int i = 0; i < g->n_input && !out.finished; i++) {
 		if (i == n && feed(g, l, &resumed, &out, head) != ST_OK)
-			return "RESUMED is refused";
+			return "the resumed input was rejected";
 		if (!out.finished && feed(g, l, &g->input[i], &out, head) != ST_OK)
-			return "after RESUMED it refuses an input";
+			return "an input was rejected after resuming";
 	}
 	if (lost && out.finished && out.finish.reason == STOP_budget)
 		return NULL;
 	if (!out.finished || out.finish.reason != g->out.finish.reason ||
 	    out.finish.draft_no != g->out.finish.draft_no || h->n_draft != was->n_draft)
-		return "another end after RESUMED";
+		return "different outcome after resuming";
 	for (int i = 0; i < h->n_draft; i++)
 		if (!str_eq(h->draft[i].text, was->draft[i].text))
-			return "another text after RESUMED";
+			return "different text after resuming";
 	return NULL;
 }
 
-/* Plays a job to its end. Returns what is wrong, or NULL. */
+/* Runs a job to completion. Returns a description of the violation, or NULL. */
 static const char *play(uint64_t seed, int job_no, const struct invariants *p,
 			enum stop_reason *reason)
 {
@@ -285,7 +286,7 @@ static const char *play(uint64_t seed, int job_no, const struct invariants *p,
 
 	begin(g, seed, job_no);
 	while (!fault && !g->out.finished)
-		fault = g->n_input == INPUTS_MAX ? "it does not end" : step(g);
+		fault = g->n_input == INPUTS_MAX ? "the job does not terminate" : step(g);
 	if (!fault)
 		fault = check_release(g, p);
 	if (!fault)
@@ -323,10 +324,10 @@ static void random_jobs_satisfy_all_invariants(void **state)
 	for (int i = 0; i < N_STOP_REASONS; i++)
 		printf(" %s %d", stop_reason_names[i], n[i]);
 	puts("");
-	assert_true(n[STOP_no_issues] > JOBS / 100); /* else little was tested */
+	assert_true(n[STOP_no_issues] > JOBS / 100); /* otherwise the test covers too little */
 }
 
-/* How many of the first jobs break @p. */
+/* Counts how many of the first jobs violate @p. */
 static int count_violations(const struct invariants *p)
 {
 	int n = 0;
@@ -338,7 +339,7 @@ static int count_violations(const struct invariants *p)
 	return n;
 }
 
-/* Tests the oracle: it must reject promises that the loop does not make. */
+/* Tests the oracle: it must reject invariants that the loop does not guarantee. */
 static void false_invariant_is_detected(void **state)
 {
 	assert_true(count_violations(&(struct invariants){3, 0, 0}) > 0);

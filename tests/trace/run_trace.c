@@ -1,9 +1,9 @@
 /*
- * tests/trace/run_trace.c - plays golden traces against the loop, and prints TAP.
+ * tests/trace/run_trace.c - runs golden traces against the loop, and prints TAP.
  *
- * It plays the named files, or else all of tests/trace. A trace is played with JSON responses and
- * with delimiters. Each play is repeated from its stored rows, and with a take-over after each
- * step. Neither may change anything. Each stop reason needs a trace.
+ * It runs the named files, or all of tests/trace by default. Each trace runs once with JSON
+ * responses and once with delimiters. Each run is then replayed from its stored rows, and resumed
+ * after every step; the results must be identical. Every stop reason must be covered by a trace.
  */
 #include "loop/loop.h"
 #include "trace.h"
@@ -40,7 +40,7 @@ __attribute__((format(printf, 3, 4))) static bool wrong(const struct play *p, in
 	return false;
 }
 
-/* Starts a new play of the job of @like. */
+/* Starts a new run of the same job as @like. */
 static void play_begin(struct play *p, const struct play *like)
 {
 	struct arena *a = arena_new();
@@ -101,7 +101,7 @@ static struct str with_nonces(const struct play *p, const struct call *c, struct
 	return agreed_nonce(p->a, text, "{nonce}", c->nonce);
 }
 
-/* Writes the model's response into *text. False: the call asks for another kind of response. */
+/* Writes the model's response into *text. Returns false if the call expects another kind. */
 static bool write_response(const struct play *p, const struct trace_step *s, const struct call *c,
 			   struct str *text)
 {
@@ -165,7 +165,7 @@ static bool run_step(struct play *p, const struct loop_input *f, int line)
 		chain_from(p->n_row ? p->rows[p->n_row - 1].step.hash : first_hash);
 
 	if (loop_step(p->loop, f, &p->out) != ST_OK)
-		return wrong(p, line, "the loop does not take this input");
+		return wrong(p, line, "the loop rejects this input");
 	step_rows(loop_history(p->loop), f, &p->out, 7, 1, 0, &chain, &p->rows[p->n_row++]);
 	return true;
 }
@@ -183,11 +183,12 @@ static bool call_matches(const struct play *p, const struct trace_step *s)
 	loop_prompt(p->loop, c, &prompt);
 	for (int i = 0; i < s->n_has; i++)
 		if (str_find(buf_view(&prompt.user), with_nonces(p, c, s->has[i]), 0) < 0)
-			ok = wrong(p, s->line, "asked without \"%.*s\":\n%s", STR_ARG(s->has[i]),
+			ok = wrong(p, s->line, "the prompt lacks \"%.*s\":\n%s", STR_ARG(s->has[i]),
 				   prompt.user.p);
 	for (int i = 0; i < s->n_has_not; i++)
 		if (str_find(buf_view(&prompt.user), with_nonces(p, c, s->has_not[i]), 0) >= 0)
-			ok = wrong(p, s->line, "asked with \"%.*s\"", STR_ARG(s->has_not[i]));
+			ok = wrong(p, s->line, "the prompt contains \"%.*s\"",
+				   STR_ARG(s->has_not[i]));
 	if (s->output_cap >= 0 && s->output_cap != c->max_output_tokens)
 		ok = wrong(p, s->line, "output cap %d", (int)c->max_output_tokens);
 	if (s->time_left_ms >= 0 && s->time_left_ms != c->timeout_ms)
@@ -237,7 +238,7 @@ static bool play_step(struct play *p, const struct trace_step *s)
 static bool expect_equal(const struct play *p, const char *what, int64_t expected, int64_t found)
 {
 	return expected < 0 || expected == found ||
-	       wrong(p, p->t->step[p->t->n_step - 1].line, "%s: expected %lld, it is %lld", what,
+	       wrong(p, p->t->step[p->t->n_step - 1].line, "%s: expected %lld, got %lld", what,
 		     (long long)expected, (long long)found);
 }
 
@@ -267,7 +268,7 @@ static bool play_through(struct play *p)
 
 /* ---- replay ---- */
 
-/* Feeds a stored row in again, as a worker does when it takes the job over. */
+/* Replays a stored row, as a worker does when it takes the job over. */
 static bool replay_row(struct play *p, const struct step_row *row)
 {
 	const int line = p->t->step[p->n_row].line;
@@ -293,13 +294,13 @@ static bool replays(const struct play *stored)
 	for (int i = 0; ok && i < stored->n_row; i++) {
 		ok = replay_row(&p, &stored->rows[i].step);
 		if (ok && memcmp(p.rows[i].step.hash, stored->rows[i].step.hash, SHA_BYTES) != 0)
-			ok = wrong(&p, stored->t->step[i].line, "replay: another hash");
+			ok = wrong(&p, stored->t->step[i].line, "replay: the hash differs");
 	}
 	play_end(&p);
 	return ok;
 }
 
-/* Whether the replay notices a row with a wrong digest. */
+/* Whether the replay detects a row with a wrong digest. */
 static bool detects_tampering(const struct play *stored)
 {
 	struct step_row row = stored->rows[0].step;
@@ -312,12 +313,12 @@ static bool detects_tampering(const struct play *stored)
 	bool ok = step_input(p.a, &row, NULL, &f, &err) == ST_OK && run_step(&p, &f, 0) &&
 		  step_compare(loop_history(p.loop), &p.out, &row, &err) == ST_DIVERGED;
 	play_end(&p);
-	return ok || wrong(stored, stored->t->step[0].line, "a changed digest goes unnoticed");
+	return ok || wrong(stored, stored->t->step[0].line, "a changed digest was not detected");
 }
 
 /*
  * Replays the first @n steps from their rows, and resumes without a lost attempt. The rest of the
- * trace must then play as before.
+ * trace must then run as before.
  */
 static bool resumes_after(const struct play *stored, int n)
 {
@@ -336,7 +337,8 @@ static bool resumes_after(const struct play *stored, int n)
 		ok = play_step(&p, &t->step[i]);
 	ok = ok && outcome_matches(&p);
 	play_end(&p);
-	return ok || wrong(stored, t->step[n - 1].line, "not the same after RESUMED behind this");
+	return ok || wrong(stored, t->step[n - 1].line,
+			   "the result differs when the job is resumed after this step");
 }
 
 static bool plays_format(const struct trace *t, enum trace_format format,

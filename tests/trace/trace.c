@@ -63,7 +63,7 @@ static int64_t number(struct reader *r)
 	int64_t n;
 
 	if (!str_to_int(s, 0, INT64_MAX, &n))
-		REFUSE(r, "\"%.*s\" is no number", STR_ARG(s));
+		REFUSE(r, "\"%.*s\" is not a number", STR_ARG(s));
 	return n;
 }
 
@@ -136,7 +136,7 @@ static void read_modifier(struct reader *r, struct str name, struct trace_step *
 	else if (str_is(name, "from"))
 		s->response.model = word(r);
 	else if (!str_is(name, "tokens"))
-		REFUSE(r, "there is no word \"%.*s\" behind an input", STR_ARG(name));
+		REFUSE(r, "unknown modifier \"%.*s\" after an input", STR_ARG(name));
 	if (str_is(name, "tokens")) {
 		s->response.usage.in = number(r);
 		s->response.usage.out = number(r);
@@ -157,14 +157,14 @@ static void read_input(struct reader *r, struct trace_step *s)
 		.chosen_no = -1,
 		.time_left_ms = -1};
 	if (s->type == N_INPUT_TYPES)
-		REFUSE(r, "there is no input \"%.*s\"", STR_ARG(name));
+		REFUSE(r, "unknown input \"%.*s\"", STR_ARG(name));
 	if (s->type == INPUT_responded || s->type == INPUT_call_failed)
 		s->call_no = (int)number(r);
 	if (s->type == INPUT_responded)
 		read_response(r, s);
 	if (s->type == INPUT_call_failed &&
 	    (s->class = response_class_read(word(r))) == N_RESPONSE_CLASSES)
-		REFUSE(r, "no such class of a response");
+		REFUSE(r, "unknown response class");
 	if (s->type == INPUT_stopped && (s->stop = stop_reason_read(word(r))) == STOP_NONE)
 		REFUSE(r, "no such stop reason");
 	while ((name = word(r)).n)
@@ -233,7 +233,7 @@ static void read_other(struct reader *r)
 	else if (!t->n_step || !read_call(r, name, &t->step[t->n_step - 1]))
 		read_end(r, name);
 	if (str_trim(r->rest).n)
-		REFUSE(r, "too much: %.*s", STR_ARG(r->rest));
+		REFUSE(r, "unexpected text: %.*s", STR_ARG(r->rest));
 }
 
 /* Returns the position of the last " => " in the line, or -1. */
@@ -286,5 +286,5 @@ void trace_read(struct arena *a, const char *path, struct trace *t)
 		read_line(&r, line);
 	}
 	if (!t->n_step || t->best_draft_no == -2)
-		REFUSE(&r, "a trace needs steps and says which draft is the best");
+		REFUSE(&r, "a trace needs at least one step and a \"best\" line");
 }

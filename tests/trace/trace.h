@@ -1,14 +1,14 @@
 /*
  * tests/trace/trace.h - the format of a golden trace, which describes one job in a text file.
  *
- *	# what it shows
+ *	# what the trace tests
  *	profile {"limits":{"max_refinements":2}}    patches tests/data/profile.json; may be repeated
  *	job {"stakes":"low"}                   patches the job
  *	revised                                the job is in round 1
- *	format json | format delimiters        plays only this format; the default is both
+ *	format json | format delimiters        runs only this format; the default is both
  *
  *	started                                 => call generator 0
- *	responded 0 "Dear Ms Sato, .."            => call critic 1
+ *	=> responded 0 "Dear Ms Sato, .."          => => call critic 1
  *	responded 1 {"issues":[],"score":92,"verdict":"pass"} => finish passed no_issues
  *	best 0
  *
@@ -22,29 +22,29 @@
  *	responded CALL raw TEXT       exactly these bytes
  *
  * TEXT is a JSON string, object or array. Unless it is raw, the runner puts a draft or an edit into
- * the agreed format, and adds the nonce and the ratings that a verdict lacks. In any TEXT, {nonce}
- * is the call's nonce and {old nonce} is the nonce of the call before it. These words may follow an
- * input:
+ * the required format, and adds the nonce and the ratings that a verdict lacks. In any TEXT,
+ * {nonce} is the call's nonce and {old nonce} is the nonce of the call before it. These modifiers
+ * may follow an input:
  *
- *	active MS            the job's active time so far; without it, the time stands still
+ *	active MS            the job's active time so far; without it, the time does not advance
  *	lost N               resumed, stopped: lost attempts of the open call, see loop/step.h
  *	maybe_billed N       responded, call_failed: attempts that may have been billed
  *	truncated            the response ended at its output cap
  *	finish_reason WORD   the response ended for this reason
  *	refused              the text is the model's refusal
  *	tokens IN OUT        the response's usage; the default is 100 and 50
- *	cached N             so many input tokens came from the cache
+ *	cached N             the number of cached input tokens
  *	no_usage             the response reports no usage
- *	from MODEL           another model answered than the one that was asked
+ *	from MODEL           the response comes from a model other than the requested one
  *
  * These lines after a step check the call that it opens:
  *
- *	prompt_has TEXT      the prompt holds this text
- *	prompt_lacks TEXT    the prompt does not hold it
+ *	prompt_has TEXT      the prompt contains this text
+ *	prompt_lacks TEXT    the prompt does not contain it
  *	output_cap TOKENS    the call's max_output_tokens
  *	time_left MS         the call's timeout
  *
- * These check what the step made:
+ * These check what the step produced:
  *
  *	text TEXT            the new draft, byte for byte
  *	rejected WHY         required if a part of a refinement was rejected, see loop/step.h
@@ -99,7 +99,7 @@ struct trace {
 	int64_t n_iterations, n_calls, used_tokens, cost_micro_usd; /* -1: not checked */
 };
 
-/* The result lives in @a. A line that cannot be read ends the program. */
+/* The result is allocated in @a. Exits on a syntax error. */
 void trace_read(struct arena *a, const char *path, struct trace *out);
 
 #endif

@@ -412,8 +412,8 @@ static void a_check_may_not_take_the_name_of_its_profiles(void **state)
 	struct err err;
 
 	assert_int_equal(job_bind(&same, &profile, &err), DEAD_out_of_range);
-	assert_string_equal(err.text,
-			    "checks[0].name: the profile has a check of this name; choose another");
+	assert_string_equal(
+		err.text, "checks[0].name: the profile has a check with this name; choose another");
 	assert_int_equal(job_bind(&own, &profile, &err), DEAD_NONE);
 }
 
@@ -441,7 +441,7 @@ static void a_variable_that_a_hard_check_wants_is_missing(void **state)
 	assert_int_equal(job_bind(&job, &profile, &err), DEAD_missing_field);
 	assert_string_equal(
 		err.text,
-		"variables.b: has no value, but the profile's check \"must\" wants it in the text");
+		"variables.b: has no value, but the profile's check \"must\" requires it");
 	variable[1].value = STR_OF("2");
 	assert_int_equal(job_bind(&job, &profile, &err), DEAD_NONE);
 	job.spec.n_variable = 0;

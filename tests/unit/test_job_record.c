@@ -230,8 +230,7 @@ static void a_job_is_found_by_its_number(void **state)
 	assert_text(json_item(json_get(item(record, "drafts", 0), "checks"), 0), "name", "length");
 	assert_text(json_item(json_get(item(record, "critiques", 0), "issues"), 0), "suggestion",
 		    "Better");
-	assert_text(outcome, "reason",
-		    "the next call could exceed the job's cap of tokens or money");
+	assert_text(outcome, "reason", "the next call could exceed the job's token or cost limit");
 	assert_text(outcome, "chain_head", "abcd");
 	assert_true(json_double(json_get(outcome, "cost_usd")) == 0.000016);
 	assert_text(json_get(record, "status"), "state", "needs_review");

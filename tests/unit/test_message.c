@@ -224,7 +224,7 @@ static void header_bytes_are_made_text_or_refused(void **state)
 	assert_int_equal(read_with(f, STR_OF("{}"), latin1, 1), DEAD_NONE);
 	assert_str(f->m.id, "caf\xEF\xBF\xBD");
 	assert_int_equal(read_with(f, STR_OF("{}"), nul, 1), DEAD_out_of_range);
-	assert_string_equal(f->err.text, "a NUL byte in header ce_id");
+	assert_string_equal(f->err.text, "header ce_id contains a NUL byte");
 	assert_int_equal(read_with(f, STR_OF("{}"), old, 1), DEAD_out_of_range);
 }
 

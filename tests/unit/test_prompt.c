@@ -193,17 +193,16 @@ static void a_template_that_cannot_be_filled_in_is_refused(void **state)
 	static const struct {
 		const char *text, *fault;
 	} cases[] = {
-		{"no separator", "there is no line \"--- user ---\""},
-		{"a --- user ---\nb", "there is no line \"--- user ---\""},
-		{"a\n--- user ---", "there is no line \"--- user ---\""},
-		{"a\n{{rubrik}}\n--- user ---\nb", "line 2: there is no variable {{rubrik}}"},
-		{"a\n--- user ---\nb\n\n{{ task }}", "line 5: there is no variable {{ task }}"},
-		{"a\n--- user ---\n{{task", "line 3: there is no variable {{task; "},
-		{"a\n--- user ---\n{{}}", "line 3: there is no variable {{}}"},
+		{"no separator", "missing line \"--- user ---\""},
+		{"a --- user ---\nb", "missing line \"--- user ---\""},
+		{"a\n--- user ---", "missing line \"--- user ---\""},
+		{"a\n{{rubrik}}\n--- user ---\nb", "line 2: unknown variable {{rubrik}}"},
+		{"a\n--- user ---\nb\n\n{{ task }}", "line 5: unknown variable {{ task }}"},
+		{"a\n--- user ---\n{{task", "line 3: unknown variable {{task; "},
+		{"a\n--- user ---\n{{}}", "line 3: unknown variable {{}}"},
 		{"{{task}}\n--- user ---\nb", "line 1: {{task}} belongs after the line"},
 		{"a\n--- user ---\n{{rubric}}", "line 3: {{rubric}} belongs before the line"},
-		{"a\n--- user ---\n{{task}}\n{{task}}",
-		 "line 4: {{task}} stands here for the second time"},
+		{"a\n--- user ---\n{{task}}\n{{task}}", "line 4: {{task}} is used twice"},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

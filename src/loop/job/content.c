@@ -1,6 +1,6 @@
 /*
- * loop/job/content.c - reads values as exports write them, and hashes what a job says.
- * Two messages with the same hash ask for the same text.
+ * loop/job/content.c - normalizes values from data exports, and hashes a job's content. Two
+ * messages with the same hash request the same output.
  */
 #include "loop/content.h"
 
@@ -12,7 +12,7 @@
 #include <stdlib.h>
 
 /* clang-format off */
-/* What exports write for a missing value. */
+/* Null markers: what exports write for a missing value. */
 static const char *const nulls[] = {
 	/* Python, R, JavaScript, Go, Ruby */
 	"nan", "NaN", "NAN", "-nan", "NaT", "None", "<NA>", "NA", "undefined", "[object Object]",
@@ -24,7 +24,7 @@ static const char *const nulls[] = {
 	"#N/A", "#NA", "#REF!", "#VALUE!", "#DIV/0!", "#NAME?", "#NUM!", "#NULL!", "#SPILL!",
 	"#CALC!", "#ERROR!", "#NV", "#WERT!", "#BEZUG!", "#VALEUR!", "#NOM?", "#N/D", "#¡REF!",
 	"#¡VALOR!",
-	/* reports and people */
+	/* reports and manual entry */
 	"N/A", "n/a", "(blank)", "(empty)", "(none)", "(not set)", "-", "--", "—",
 	NULL};
 /* clang-format on */
@@ -55,7 +55,7 @@ bool content_is_null(struct str text)
 		return false;
 	if (rest.n == 0 || str_among(rest, nulls) >= 0)
 		return true;
-	/* A first and a last name that are both missing give "nan nan". */
+	/* Concatenating a missing first and last name produces "nan nan". */
 	while (str_part(&rest, " ", &word))
 		if (word.n && str_among(word, nulls) < 0)
 			return false;
@@ -127,7 +127,7 @@ static void digest_list(struct digest *digest, const struct json *array)
 	buf_release(&list);
 }
 
-/* A job without a draft gets no field for it. A null field sets the draft apart from variables. */
+/* Adds nothing for a job without a draft. A null field separates the draft from the variables. */
 static void digest_given(struct digest *digest, struct arena *a, const struct json *body)
 {
 	const struct json *draft = json_get(body, "draft"), *part;

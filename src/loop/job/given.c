@@ -1,6 +1,6 @@
 /*
- * loop/job/given.c - reads the draft and the issues that come with a job. It turns them into what
- * the loop would otherwise get from the generator and the critic.
+ * loop/job/given.c - parses the draft and issues supplied with a job, and converts them to what the
+ * loop would otherwise get from the generator and the critic.
  */
 #include "loop/job/given.h"
 
@@ -10,7 +10,7 @@
 static void add_part(struct arena *a, struct str name, struct str text, struct variable *part,
 		     struct job *job)
 {
-	/* A text that was sent back is not an export. It stays exactly as it was shown. */
+	/* A draft returned by a reviewer is not export data, so it is kept exactly as shown. */
 	const struct str value = job->round ? text : str_trim(text);
 
 	if (job->round || !content_is_null(value))
@@ -34,17 +34,17 @@ enum dead_reason given_read(struct arena *a, const struct node *draft, struct jo
 {
 	if (draft)
 		read_draft(a, draft, job);
-	if (job->round) /* A reviewer may send back a review that has no text. */
+	if (job->round) /* a reviewer may request changes even if there is no draft */
 		return DEAD_NONE;
 	if (job->n_issue > GIVEN_ISSUES_MAX)
-		return ERR_SET(err, DEAD_out_of_range, "issues: there are %d; send at most %d",
+		return ERR_SET(err, DEAD_out_of_range, "issues: has %d items; the maximum is %d",
 			       job->n_issue, GIVEN_ISSUES_MAX);
 	if (!job->n_draft_part && job->n_issue)
 		return ERR_SET(err, DEAD_missing_field,
-			       "draft: has no value; give the text that the issues are about");
+			       "draft: has no value; set it to the text that the issues refer to");
 	if (!job->n_draft_part && draft && !job->spec.task.p)
 		return ERR_SET(err, DEAD_missing_field,
-			       "draft: has no value; give the text, or a task to write it from");
+			       "draft: has no value; set either a draft or a task");
 	return DEAD_NONE;
 }
 
@@ -57,7 +57,7 @@ static enum dead_reason check_parts(const struct job *job, const struct profile 
 	for (int i = 0; i < profile->n_field; i++)
 		if (!str_row(name[i], job->draft, job->n_draft_part))
 			return ERR_SET(err, DEAD_missing_field,
-				       "draft.%s: has no value; give the draft as an object with "
+				       "draft.%s: has no value; draft must be an object with "
 				       "each field of the profile (CSV: a column draft.%s)",
 				       name[i].p, name[i].p);
 	for (int i = 0; i < job->n_draft_part; i++)
@@ -65,8 +65,8 @@ static enum dead_reason check_parts(const struct job *job, const struct profile 
 			return ERR_SET(err, DEAD_unknown_field,
 				       "draft.%.*s: the profile has no such field; %s",
 				       STR_ARG(job->draft[i].name),
-				       profile->n_field ? "take it out"
-							: "give the draft as one text");
+				       profile->n_field ? "remove it"
+							: "draft must be a single string");
 	return DEAD_NONE;
 }
 
@@ -85,7 +85,7 @@ enum dead_reason given_bind(const struct job *job, const struct profile *profile
 		if (issue_is_unanchored(&issue[i]))
 			reason = ERR_SET(err, DEAD_out_of_range,
 					 "issues[%d].snippet: is not in the draft; quote the "
-					 "draft exactly, or leave the snippet out",
+					 "draft exactly, or omit the snippet",
 					 i);
 	arena_free(a);
 	return reason;

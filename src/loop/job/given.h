@@ -1,11 +1,11 @@
 /*
- * loop/job/given.h - the draft and the issues that come with a job.
+ * loop/job/given.h - the draft and issues supplied with a job.
  *
- * Such a draft takes the place of the generator's. It is checked and judged like any other, and it
- * is not a source of facts. Its issues are fixed before the critic is asked. They stay in the
- * prompts as constraints, so the critic sees whether they were fixed and does not ask to undo them.
+ * A supplied draft replaces the generator's. It is checked and critiqued like any other, and is not
+ * used for grounding. Its issues are fixed before the critic is called. They remain in the prompts
+ * as constraints, so that the critic can verify the fixes and does not ask to undo them.
  *
- * After the verdict `revise` only the last issue is open: it is the reviewer's note.
+ * After a `revise` verdict, only the last issue, the reviewer's note, is open.
  */
 #ifndef LOOP_JOB_GIVEN_H
 #define LOOP_JOB_GIVEN_H
@@ -14,20 +14,20 @@
 
 enum { GIVEN_ISSUES_MAX = 20 }; /* from the sender; each later round adds one */
 
-/* Reads the member `draft`, which may be NULL, into @a, and checks that the job's issues have a
- * draft to refer to. The task and the issues must have been read. Fails as job_read() does. */
+/* Parses the member `draft` (may be NULL) into @a, and checks that the job's issues have a draft to
+ * refer to. Parse the task and issues first. Errors are as for job_read(). */
 enum dead_reason given_read(struct arena *a, const struct node *draft, struct job *,
 			    struct err *err) MUST_CHECK;
 
 /* Checks that the draft has the profile's fields, and that each open issue quotes it correctly.
- * Fails as job_bind() does. */
+ * Errors are as for job_bind(). */
 enum dead_reason given_bind(const struct job *, const struct profile *, struct err *err) MUST_CHECK;
 
-/* The draft of a bound job that has one, in @a. It is not checked yet. */
+/* Returns the supplied draft of a bound job, in @a. The checks have not been run on it. */
 struct draft given_draft(struct arena *a, const struct job *, const struct profile *);
 
-/* Writes the open issues with their spans in @draft to @out, and returns their number. @out has
- * space for all issues of the job. They borrow from the job. */
+/* Writes the open issues with their spans in @draft to @out, and returns their number. @out must
+ * have space for all of the job's issues. They borrow from the job. */
 int given_issues(const struct job *, struct str draft, struct issue *out);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * loop/job/job.c - joins a job with its profile, and derives its key, its tags and the data that
- * its checks rely on.
+ * loop/job/job.c - binds a job to its profile, and derives its key, its tags and the data that its
+ * checks rely on.
  */
 #include "loop/job.h"
 
@@ -14,8 +14,8 @@
 
 enum { TAGS_JSON_BYTES_MAX = 64 << 10 };
 
-/* A job may lower a limit but not raise it. The limit is stored times @scale, and it is @unset if
- * the job leaves it to the profile. */
+/* A job may lower a limit but not raise it. The stored value is multiplied by @scale, and is @unset
+ * if the job uses the profile's limit. */
 static bool bind_limit(const char *name, int64_t *own, int64_t allowed, int64_t unset,
 		       int64_t scale, struct err *err)
 {
@@ -28,7 +28,7 @@ static bool bind_limit(const char *name, int64_t *own, int64_t allowed, int64_t 
 	return true;
 }
 
-/* Says why the variable @name has no value, and what may be meant. */
+/* Reports that the variable @name has no value, with a hint about the likely cause. */
 static enum dead_reason explain_missing(const struct job *job, const struct check *check,
 					struct str name, struct err *err)
 {
@@ -39,20 +39,20 @@ static enum dead_reason explain_missing(const struct job *job, const struct chec
 	for (int i = 0; i < job->spec.n_variable; i++)
 		suggest_offer(&near, job->spec.variable[i].name);
 	if (null)
-		(void)err_set(&hint, ST_INVALID,
-			      "; exports write \"%.*s\" for a missing value, so fill it in",
+		(void)err_set(&hint, ST_INVALID, "; \"%.*s\" is treated as a missing value",
 			      STR_ARG(null->value));
 	else if (near.best.p && near.distance < name.n && !str_eq(near.best, name))
 		(void)err_set(&hint, ST_INVALID,
-			      "; if \"%.*s\" is meant, rename it (CSV: --map '%.*s=%.*s')",
+			      "; if you meant \"%.*s\", rename it (CSV: --map '%.*s=%.*s')",
 			      STR_ARG(near.best), STR_ARG(name), STR_ARG(near.best));
 	return ERR_SET(err, DEAD_missing_field,
 		       "variables.%.*s: has no value, but the profile's check \"%.*s\" "
-		       "wants it in the text%s",
+		       "requires it%s",
 		       STR_ARG(name), STR_ARG(check->name), hint.text);
 }
 
-/* A hard check that lacks its variable can never be met, so no call should be paid for. */
+/* A hard check whose variable is missing can never pass, so reject the job before paying for
+ * calls. */
 static enum dead_reason check_variables(const struct job *job, const struct profile *profile,
 					struct err *err)
 {
@@ -73,7 +73,7 @@ enum dead_reason job_bind(struct job *job, const struct profile *profile, struct
 	for (int i = 0; i < job->spec.n_check; i++)
 		if (str_row(job->spec.check[i].name, profile->check, profile->n_check))
 			return ERR_SET(err, DEAD_out_of_range,
-				       "checks[%d].name: the profile has a check of this name; "
+				       "checks[%d].name: the profile has a check with this name; "
 				       "choose another",
 				       i);
 	for (int i = 0; i < job->spec.n_check; i++)

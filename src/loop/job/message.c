@@ -1,6 +1,6 @@
 /*
- * loop/job/message.c - parses a record's JSON, and takes the job out of its CloudEvents envelope.
- * It also writes a message again with some members changed.
+ * loop/job/message.c - parses a record's JSON and unwraps its CloudEvents envelope. It also
+ * rewrites messages with modified members.
  */
 #include "loop/message.h"
 
@@ -49,7 +49,7 @@ struct str traceparent_read(struct str s)
 	return (struct str){0};
 }
 
-/* Of a header that is sent twice, the last value counts. */
+/* If a header is repeated, the last value wins. */
 static enum dead_reason keep_attribute(struct envelope *envelope, struct str key, struct str value)
 {
 	int i = 0;
@@ -93,7 +93,7 @@ static enum dead_reason read_headers(struct envelope *envelope, const struct rec
 			envelope->a, str_sub(header->key, strlen(HEADER_PREFIX), header->key.n));
 		if (header->value.n > 0 && memchr(header->value.p, 0, header->value.n))
 			return ERR_SET(envelope->err, DEAD_out_of_range,
-				       "a NUL byte in header ce_%.*s", STR_ARG(key));
+				       "header ce_%.*s contains a NUL byte", STR_ARG(key));
 		reason = read_attribute(envelope, key, text_to_utf8(envelope->a, header->value));
 	}
 	return reason;
@@ -119,7 +119,7 @@ static enum dead_reason read_member(struct envelope *envelope, struct str key,
 	return read_attribute(envelope, key, arena_take(envelope->a, &text));
 }
 
-/* All members of a structured event but the body are attributes. */
+/* In structured mode, every member except `data` is an attribute. */
 static enum dead_reason read_structured(struct envelope *envelope, const struct json *event)
 {
 	enum dead_reason reason = DEAD_NONE;
@@ -132,7 +132,7 @@ static enum dead_reason read_structured(struct envelope *envelope, const struct 
 	for (size_t i = 0; json_member(event, i, &key, &value) && reason == DEAD_NONE; i++)
 		if (str_is(key, "data_base64"))
 			reason = ERR_SET(envelope->err, DEAD_unknown_field,
-					 "data_base64: is not read; give the job as an object "
+					 "data_base64: is not supported; send the job as an object "
 					 "in \"data\"");
 		else if (!str_is(key, "data"))
 			reason = read_member(envelope, key, value);
@@ -166,8 +166,7 @@ static enum dead_reason write_attributes(struct envelope *envelope)
 	envelope->message->attributes = arena_take(envelope->a, &text);
 	if (full)
 		return ERR_SET(envelope->err, DEAD_out_of_range,
-			       "CloudEvents attributes of more than %d bytes",
-			       ATTRIBUTES_BYTES_MAX);
+			       "CloudEvents attributes exceed %d bytes", ATTRIBUTES_BYTES_MAX);
 	return DEAD_NONE;
 }
 
@@ -192,7 +191,7 @@ static enum dead_reason read_envelope(struct arena *a, const struct record *reco
 		       json_kind_names[json_kind(m->body)]);
 }
 
-/* The views read a payload as jsonb, and fail at a number that PostgreSQL cannot hold. */
+/* The views cast the payload to jsonb, which fails on numbers that PostgreSQL cannot represent. */
 static bool has_huge_number(const struct json *json)
 {
 	enum { NUMBER_BYTES_MAX = 255, EXPONENT_MAX = 324 /* of a double */ };
@@ -215,7 +214,7 @@ static bool has_huge_number(const struct json *json)
 	return number.n > NUMBER_BYTES_MAX || exponent > EXPONENT_MAX || exponent < -EXPONENT_MAX;
 }
 
-/* Parses the record's value. The tests stand in the order of DEAD_REASONS. */
+/* Parses the record's value. Errors are detected in the order of DEAD_REASONS. */
 static enum dead_reason read_value(struct str value, struct json **doc, struct err *err)
 {
 	static const enum dead_reason reasons[] = {
@@ -227,12 +226,12 @@ static enum dead_reason read_value(struct str value, struct json **doc, struct e
 	};
 
 	if (!value.p)
-		return ERR_SET(err, DEAD_null, "no value: a tombstone");
+		return ERR_SET(err, DEAD_null, "the message has no value (a tombstone)");
 	if (str_trim(value).n == 0)
-		return ERR_SET(err, DEAD_empty, "nothing but white space");
+		return ERR_SET(err, DEAD_empty, "the message is blank");
 	if (value.n > MESSAGE_BYTES_MAX)
-		return ERR_SET(err, DEAD_too_large, "%zu bytes, at most %d", value.n,
-			       MESSAGE_BYTES_MAX);
+		return ERR_SET(err, DEAD_too_large, "the message has %zu bytes; the maximum is %d",
+			       value.n, MESSAGE_BYTES_MAX);
 	const enum json_error error = json_read_exact(value, doc, err);
 	if (error == JSON_OK && has_huge_number(*doc))
 		return ERR_SET(err, DEAD_not_json, "number out of range; send it as a string");

@@ -1,5 +1,5 @@
 /*
- * loop/job/read.c - reads a message into a job.
+ * loop/job/read.c - parses and validates a job message.
  *
  * `submit` and the worker both use it, so they reject the same jobs. The table job_rows checks the
  * type and the range of each member, and the functions below it apply the rules that involve
@@ -15,14 +15,14 @@
 #include "loop/content.h"
 #include "loop/job/given.h"
 
-#define EXACT_INTEGER_MAX ((INT64_C(1) << 53) - 1) /* every JSON reader can hold it exactly */
+#define EXACT_INTEGER_MAX ((INT64_C(1) << 53) - 1) /* exact in every JSON parser */
 
 enum { NAME_CHARACTERS_MAX = 100, LABEL_CHARACTERS_MAX = 256, ARM_BYTES_MAX = 40 };
 enum { LANGUAGE_NAME_MAX = 64, TIME_BYTES_MAX = 64, SOURCES_MAX = 100 };
 enum { LITERALS_MAX = 20, LITERAL_CHARACTERS_MAX = 200 };
 enum { CONSTRAINTS_MAX = 100, CONSTRAINT_CHARACTERS_MAX = 2000 };
 
-/* The job, and the members of its message that need more work before they go into it. */
+/* The job, plus the message members that need further processing. */
 struct body {
 	struct job job;
 	struct str id, source, replaces, task, language;
@@ -42,14 +42,14 @@ static bool read_label(struct field_reader *r, const struct field_row *row, cons
 	return as_text.read(r, row, node, member);
 }
 
-/* An id is compared as text, so 7.0 would be a second job for 7. */
+/* Ids are compared as strings, so 7.0 and 7 would be different jobs. */
 static bool read_id(struct field_reader *r, const struct field_row *row, const struct node *node,
 		    void *member)
 {
 	if (field_is_json_integer(node) && strpbrk(node->text.p, ".eE"))
 		return field_refuse(
 			r, node, NULL,
-			"has a decimal point or an exponent; give only digits, or a string");
+			"has a decimal point or an exponent; use an integer or a string");
 	return read_label(r, row, node, member);
 }
 
@@ -84,12 +84,12 @@ static bool read_draft(struct field_reader *r, const struct field_row *row, cons
 		if (part->kind == NODE_STRING)
 			continue;
 		field_wrong_type(r);
-		return field_refuse(r, part, NULL, "is not a string; give the text of this field");
+		return field_refuse(r, part, NULL, "must be a string");
 	}
 	return as_node.read(r, row, node, member);
 }
 
-/* A string is short for an issue that has only a suggestion. */
+/* A string is shorthand for an issue with only a suggestion. */
 static bool read_issue(struct field_reader *r, const struct field_row *row, const struct node *node,
 		       void *member)
 {
@@ -132,7 +132,7 @@ static const struct field_row issue_rows[] = {
 	{0},
 };
 
-/* Programs write numbers such as 1e-05 or 0.30000000000000004, so an amount is rounded down. */
+/* Accepts floating-point output such as 1e-05 or 0.30000000000000004, and rounds it down. */
 static bool read_usd(struct field_reader *r, const struct field_row *row, const struct node *node,
 		     void *member)
 {
@@ -163,7 +163,7 @@ static const struct field_row limit_rows[] = {
 #define BODY(member) MEMBER(struct body, member)
 
 static const struct field_row job_rows[] = {
-	{"id", &as_id, BODY(id), .max = JOB_ID_BYTES_MAX}, /* the envelope may have it instead */
+	{"id", &as_id, BODY(id), .max = JOB_ID_BYTES_MAX}, /* or in the CloudEvents envelope */
 	{"source", &as_text, BODY(source), .max = JOB_ID_BYTES_MAX, .may_be_empty = true},
 	{"revision", &as_integer, BODY(job.revision), RANGE(0, EXACT_INTEGER_MAX)},
 	{"replaces", &as_job_no, BODY(replaces)},
@@ -215,7 +215,7 @@ static bool is_null(const struct body *body, struct str name, struct str value)
 	return true;
 }
 
-/* Returns @text, or absent if it means "no value". Adds a word such as NULL to the list @null. */
+/* Returns @text, or absent if it means "no value". Records null markers such as NULL in @null. */
 static struct str value_of(struct body *body, struct str name, struct str text,
 			   struct variable *null)
 {
@@ -233,7 +233,7 @@ static enum dead_reason read_language(struct arena *a, struct str text, struct j
 
 	if (text.p && !locale_read(a, text, &locale))
 		return ERR_SET(err, DEAD_out_of_range,
-			       "language: \"%.*s\" is not a known language; write it like de, "
+			       "language: \"%.*s\" is not a known language; use a value like de, "
 			       "pt-BR or Korean. If this column is a variable, rename it",
 			       STR_ARG(text));
 	job->spec.language_code = locale.code;
@@ -259,13 +259,13 @@ static enum dead_reason read_values(struct arena *a, struct body *body, struct e
 	}
 	if (job->spec.n_variable > JOB_VARIABLES_MAX)
 		return ERR_SET(err, DEAD_out_of_range,
-			       "variables: %d have a value; send at most %d", job->spec.n_variable,
-			       JOB_VARIABLES_MAX);
+			       "variables: %d have a value; the maximum is %d",
+			       job->spec.n_variable, JOB_VARIABLES_MAX);
 	job->spec.task = value_of(body, STR_OF("task"), body->task, null);
 	return read_language(a, value_of(body, STR_OF("language"), body->language, null), job, err);
 }
 
-/* A critic cites a source by its id, so the ids must differ in more than white space. */
+/* A critic cites a source by its id, so the ids must differ in more than whitespace. */
 static enum dead_reason check_source_ids(const struct source *source, int n, struct err *err)
 {
 	for (int i = 0; i < n; i++)
@@ -273,7 +273,7 @@ static enum dead_reason check_source_ids(const struct source *source, int n, str
 			if (str_eq(str_trim(source[k].id), str_trim(source[i].id)))
 				return ERR_SET(err, DEAD_out_of_range,
 					       "sources[%d].id: sources[%d] has the same id; "
-					       "give each source its own",
+					       "source ids must be unique",
 					       i, k);
 	return DEAD_NONE;
 }
@@ -286,16 +286,17 @@ static enum dead_reason read_identity(struct arena *a, const struct message *mes
 	struct str source = body->source.p ? body->source : message->source;
 
 	if (!id.p)
-		return ERR_SET(err, DEAD_missing_field, "id: missing; give %s", as_id.name);
+		return ERR_SET(err, DEAD_missing_field,
+			       "id: missing; expected a string or an integer");
 	if (id.n > JOB_ID_BYTES_MAX || source.n > JOB_ID_BYTES_MAX)
-		return ERR_SET(err, DEAD_out_of_range, "%s: is too long; give at most %d bytes",
+		return ERR_SET(err, DEAD_out_of_range, "%s: is too long; the maximum is %d bytes",
 			       id.n > JOB_ID_BYTES_MAX ? "id" : "source", JOB_ID_BYTES_MAX);
 	id = content_clean_id(a, id);
 	source = content_clean_id(a, source.p ? source : STR_OF(""));
 	/* Normalization can make a string longer. */
 	if (id.n < 1 || id.n > JOB_ID_BYTES_MAX || source.n > JOB_ID_BYTES_MAX)
 		return ERR_SET(err, DEAD_out_of_range,
-			       "%s: give 1 to %d bytes of visible characters",
+			       "%s: expected 1 to %d bytes of visible characters",
 			       source.n > JOB_ID_BYTES_MAX ? "source" : "id", JOB_ID_BYTES_MAX);
 	body->job.source = source;
 	body->job.id = id;
@@ -309,10 +310,10 @@ static enum dead_reason finish_job(struct arena *a, const struct message *messag
 
 	if (is_null(body, STR_OF("id"), job->id))
 		return ERR_SET(err, DEAD_missing_field,
-			       "id: \"%.*s\" means no value; give the row its id",
-			       STR_ARG(job->id));
+			       "id: \"%.*s\" means no value; set a real id", STR_ARG(job->id));
 	if (body->replaces.p && !str_to_int(body->replaces, 1, INT64_MAX, &job->replaces))
-		return ERR_SET(err, DEAD_out_of_range, "replaces: is too large; give a job number");
+		return ERR_SET(err, DEAD_out_of_range,
+			       "replaces: is too large; expected a job number");
 	if (!job->profile_version)
 		job->profile_arm = str_c(NULL);
 	job->has_stakes = json_kind(json_get(message->body, "stakes")) != JSON_NULL;

@@ -1,5 +1,5 @@
 /*
- * loop/job/stakes.c - settles the stakes of a job from the job, its profile and the rules.
+ * loop/job/stakes.c - determines a job's stakes from the job, its profile and the stakes rules.
  */
 #include "loop/stakes.h"
 

@@ -1,6 +1,6 @@
 /*
  * loop/prompt/format.c - the nonce of a call, and the JSON Schema of each kind of response.
- * format_instructions.c says the same in words.
+ * format_instructions.c describes the same formats in prose.
  */
 #include "loop/format.h"
 
@@ -15,7 +15,7 @@ struct nonce format_nonce(const struct job *job, int call_no)
 	digest_bytes(digest, (struct str){(const char *)job->salt, JOB_SALT_BYTES});
 	digest_int(digest, call_no);
 	digest_end(digest, sha);
-	sha[0] |= 0xC0; /* It starts with c, d, e or f, so no model returns it as a number. */
+	sha[0] |= 0xC0; /* start with c to f, so that no model returns it as a number */
 	hex_text(sha, NONCE_DIGITS / 2, nonce.text);
 	return nonce;
 }
@@ -61,10 +61,10 @@ static const struct str STRING = STR("{\"type\":\"string\"}"),
 
 struct writer {
 	struct json_out *o;
-	bool openapi; /* OpenAPI 3.0 has no additionalProperties, and its enums hold strings only */
+	bool openapi; /* OpenAPI 3.0 has no additionalProperties, and its enums must be strings */
 };
 
-/* Strict decoders want every member required and no other member allowed. */
+/* Strict mode needs every member to be required, and no additional members to be allowed. */
 static void open_object(struct writer w, const char *key, const struct str *member, int n)
 {
 	json_open(w.o, key, '{');

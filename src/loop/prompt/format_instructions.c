@@ -1,6 +1,6 @@
 /*
  * loop/prompt/format_instructions.c - explains the format of a response to the model, in English or
- * Japanese. These words end the system message. No template can change them or leave them out.
+ * Japanese. This text ends the system message, and templates cannot change or omit it.
  */
 #include "loop/format.h"
 

@@ -1,9 +1,9 @@
 /*
- * loop/prompt/prompt.c - writes the messages of a call from a template, the job and its history.
+ * loop/prompt/prompt.c - renders the messages of a call from a template, the job and its history.
  *
- * Each variable of a template has a put_ function, and the table `slots` lists them. The file has
- * three parts: the variables, what the program adds to every template, and the reading of
- * templates. A template was checked when its profile was read, so rendering cannot fail.
+ * Each template variable has a put_ function, listed in the table `slots`. The file has three
+ * parts: the variables, the text appended to every template, and template parsing. Templates are
+ * validated when their profile is loaded, so rendering cannot fail.
  */
 #include "loop/prompt.h"
 
@@ -11,15 +11,15 @@
 
 #include <inttypes.h>
 
-enum { QUOTED_BYTES_MAX = 40 }; /* of a wrong variable in an error message */
+enum { QUOTED_BYTES_MAX = 40 }; /* of an invalid variable in an error message */
 
-/* A message that is being written. */
+/* The message being rendered. */
 struct rendering {
 	const struct history *history;
 	const struct profile *profile;
 	const struct job *job;
 	const struct call *call;
-	const struct draft *draft; /* that the call is about, or NULL */
+	const struct draft *draft; /* the call's draft, or NULL */
 	bool japanese;
 	int n_item; /* of the list that is being written */
 	struct buf *out;
@@ -204,8 +204,8 @@ static void put_span(struct rendering *r, int i, struct str text)
 	buf_printf(r->out, "<%d-%s>%.*s</%d-%s>", i + 1, nonce, STR_ARG(text), i + 1, nonce);
 }
 
-/* Shows each part in a fence. With a @refinement, open spans get delimiters and held edits are put
- * in. */
+/* Writes each part in a fence. With a @refinement, delimits open spans and applies accepted
+ * edits. */
 static void put_parts(struct rendering *r, const struct draft *draft,
 		      const struct refinement *refinement)
 {
@@ -248,7 +248,7 @@ static void put_other(struct rendering *r)
 	put_parts(r, compares ? &r->history->draft[1 - r->call->draft_no] : NULL, NULL);
 }
 
-/* How this one of two candidates is to be written. */
+/* The writing instructions for this candidate. */
 static void put_approach(struct rendering *r)
 {
 	const struct candidate_texts *texts = &r->profile->candidate[r->job->spec.language];
@@ -360,9 +360,9 @@ static void put_issues(struct rendering *r)
 	close_fence(r);
 }
 
-/* ---- what the program adds to every template ---- */
+/* ---- text appended to every template ---- */
 
-/* The profile's constraints and checks. No job wrote them, so they need no fence. */
+/* The profile's constraints and checks. They are trusted, so they need no fence. */
 static void put_rules(struct rendering *r)
 {
 	const struct profile *p = r->profile;
@@ -378,7 +378,7 @@ static void put_rules(struct rendering *r)
 	buf_puts(r->out, "\n\n");
 }
 
-/* The templates know only English and Japanese, so any other language is named here. The name comes
+/* Templates exist only in English and Japanese, so any other language is named here. The name comes
  * from our own list (check/text/locale.h) and needs no fence. */
 static void put_language(struct rendering *r)
 {
@@ -486,7 +486,8 @@ static bool split(struct str text, struct str *system, struct str *user)
 	return true;
 }
 
-/* Takes the next "{{name}}" and the text before it off *text. False: there is none. */
+/* Consumes the next "{{name}}" and the text before it from *text. Returns false if there is
+ * none. */
 static bool next_slot(struct str *text, struct str *before, struct str *name)
 {
 	int64_t at = str_find(*text, STR_OF("{{"), 0);
@@ -523,7 +524,7 @@ static enum status check_part(struct str whole, struct str part, bool per_job, s
 		struct str quoted = str_cut(name, QUOTED_BYTES_MAX);
 		if (i == N_SLOTS)
 			return err_set(err, ST_INVALID,
-				       "line %d: there is no variable %.*s; take it out, or "
+				       "line %d: unknown variable %.*s; remove it, or "
 				       "use one that config/profiles/README.md lists",
 				       line, STR_ARG(quoted));
 		if (slots[i].per_job != per_job)
@@ -531,10 +532,8 @@ static enum status check_part(struct str whole, struct str part, bool per_job, s
 				       "line %d: %.*s belongs %s the line \"--- user ---\"", line,
 				       STR_ARG(quoted), slots[i].per_job ? "after" : "before");
 		if (per_job && seen[i])
-			return err_set(
-				err, ST_INVALID,
-				"line %d: %.*s stands here for the second time; once is enough",
-				line, STR_ARG(quoted));
+			return err_set(err, ST_INVALID, "line %d: %.*s is used twice; remove one",
+				       line, STR_ARG(quoted));
 		seen[i] = true;
 	}
 	return ST_OK;
@@ -546,8 +545,8 @@ enum status prompt_check(struct str text, struct err *err)
 
 	if (!split(text, &system, &user))
 		return err_set(err, ST_INVALID,
-			       "there is no line \"--- user ---\"; put it between the part "
-			       "that is the same for all jobs and the part of the job");
+			       "missing line \"--- user ---\"; add it between the system "
+			       "message and the user message");
 	if (check_part(text, system, false, err) != ST_OK)
 		return ST_INVALID;
 	return check_part(text, user, true, err);
@@ -570,16 +569,15 @@ enum status prompt_check_rubric(struct str rubric, enum language language, struc
 
 		if (!str_starts(line, begin) || str_find(line, examples[language], 0) < 0 ||
 		    is_last != (i == LINES))
-			return err_set(
-				err, ST_INVALID,
-				"line %d: the rubric is five lines, 5 to 1; give this one as "
-				"\"%s.. %.*s..\"",
-				i, begin, STR_ARG(examples[language]));
+			return err_set(err, ST_INVALID,
+				       "line %d: the rubric must have five lines, 5 to 1; expected "
+				       "\"%s.. %.*s..\"",
+				       i, begin, STR_ARG(examples[language]));
 	}
 	return ST_OK;
 }
 
-/* A line that holds only an empty variable is left out. */
+/* A line that contains only an empty variable is omitted. */
 static void render(struct rendering *r, struct str text)
 {
 	struct str before, name;
@@ -619,7 +617,7 @@ void prompt_write(const struct history *history, const struct call *call, struct
 	if (!split(call->want == WANT_COMPARISON ? p->candidate[language].compare
 						 : p->prompt[language][call->role],
 		   &system, &user))
-		BUG("a template of %s without its separator", role_names[call->role]);
+		BUG("the %s template has no separator", role_names[call->role]);
 	out->want = call->want;
 	format_schema(p, call->role, call->want, call->model, &out->schema);
 

@@ -1,7 +1,6 @@
 /*
- * loop/record/audit.c - computes the seals and the hash chain of one job again from its stored
- * rows. Each link starts from the stored hash before it, so a changed row is the only one that is
- * named.
+ * loop/record/audit.c - recomputes the seals and hash chain of one job from its stored rows. Each
+ * link is computed from the previous stored hash, so only the modified row is reported.
  */
 #include "loop/audit.h"
 
@@ -32,13 +31,12 @@ static void check_seal(const struct audit *audit, int64_t step_no, const struct 
 
 	if (audit->rows->n_erasure) {
 		if (!row_is_erased(table, row))
-			report(audit, step_no, table,
-			       "the row holds a text although it was erased");
+			report(audit, step_no, table, "the row still has content after erasure");
 		return;
 	}
 	row_seal(table, row, audit->salt, seal);
 	if (memcmp(seal, stored, SHA_BYTES) != 0)
-		report(audit, step_no, table, "a text of the row was changed");
+		report(audit, step_no, table, "the row's content was changed");
 }
 
 static void check_hash(const struct audit *audit, int64_t step_no, const struct table *table,
@@ -53,7 +51,7 @@ static void check_hash(const struct audit *audit, int64_t step_no, const struct 
 
 /* ---- the rows that belong to a step ---- */
 
-/* The rows of one of the four tables whose digest stands in a step's row. */
+/* The rows of one of the four child tables whose digest is stored in the step's row. */
 struct children {
 	const struct table *table;
 	const char *rows;
@@ -98,7 +96,7 @@ static void check_children(const struct audit *audit, const struct children *chi
 		check_seal(audit, step_no, children->table, row,
 			   (const uint8_t *)row + children->seal_at);
 		if (!has_step(rows, step_no) && !awaits_step)
-			report(audit, step_no, children->table, "the row belongs to no step");
+			report(audit, step_no, children->table, "the row has no matching step");
 	}
 	for (const struct step_row *step = rows->step; step < rows->step + rows->n_step; step++) {
 		const struct str *stored = (const void *)((const char *)step + children->fold_at);
@@ -121,7 +119,7 @@ static void check_children(const struct audit *audit, const struct children *chi
 
 /* ---- the chain ---- */
 
-/* The key follows from the job's row. It is erased with an id that was a hash of the content. */
+/* The key is derived from the job's row. If the id was a content hash, erasure deletes both. */
 static void check_key(const struct audit *audit)
 {
 	const struct job_row *job = audit->rows->job;
@@ -206,13 +204,13 @@ static void check_review(const struct audit *audit, const uint8_t *previous)
 		}
 	}
 	if (n_revoked < rows->n_revocation)
-		report(audit, ROW_NULL, &revocation_table, "the row belongs to no decision");
+		report(audit, ROW_NULL, &revocation_table, "the row has no matching decision");
 	for (int i = 0; i < rows->n_review_end; i++)
 		check_hash(audit, ROW_NULL, &review_end_table, &rows->review_end[i], previous,
 			   rows->review_end[i].hash);
 }
 
-/* An erasure closes the open review. That event has no salt, and it holds nothing personal. */
+/* An erasure closes the open review. That event has no salt, and contains no personal data. */
 static bool follows_erasure(const struct audit *audit, const struct outbox_row *event)
 {
 	static const uint8_t no_salt[SALT_BYTES];
@@ -224,7 +222,7 @@ static bool follows_erasure(const struct audit *audit, const struct outbox_row *
 	return memcmp(seal, event->seal, SHA_BYTES) == 0;
 }
 
-/* @previous NULL: nothing has happened that makes an event. */
+/* @previous is NULL if the job has no outcome yet. */
 static void check_events(const struct audit *audit, const uint8_t *previous)
 {
 	const struct audit_rows *rows = audit->rows;
@@ -238,7 +236,7 @@ static void check_events(const struct audit *audit, const uint8_t *previous)
 		else if (previous)
 			check_hash(audit, ROW_NULL, &outbox_table, event, previous, event->hash);
 		else
-			report(audit, ROW_NULL, &outbox_table, "the event belongs to no outcome");
+			report(audit, ROW_NULL, &outbox_table, "the event has no matching outcome");
 	}
 	for (int i = 0; i < rows->n_sent; i++)
 		check_hash(audit, ROW_NULL, &sent_table, &rows->sent[i], NULL, rows->sent[i].hash);
@@ -256,21 +254,20 @@ static void check_dead_letter(struct audit *audit)
 		report(audit, ROW_NULL, &outbox_table, DELETED);
 }
 
-/* Names each table that has rows although there is no job. */
+/* Reports each table that has rows for a job that does not exist. */
 static void report_orphans(const struct audit *audit)
 {
 	struct audit_rows rows = *audit->rows;
 
 	if (rows.n_dead_letter)
 		rows.n_dead_letter = rows.n_outbox = rows.n_sent = rows.n_erasure = 0;
-	if (rows.month_is_dropped) /* these two tables have no months */
+	if (rows.month_is_dropped) /* these two tables are not partitioned */
 		rows.n_key = rows.n_erasure = 0;
 	if (rows.n_key)
 		report(audit, ROW_NULL, &job_table, DELETED);
 #define X(name, number, order)                                                                     \
 	if (rows.n_##name)                                                                         \
-		report(audit, ROW_NULL, &name##_table,                                             \
-		       "a row belongs to no job and no dead letter");
+		report(audit, ROW_NULL, &name##_table, "a row has no matching job or dead letter");
 	AUDITED_TABLES(X)
 #undef X
 }

@@ -1,7 +1,7 @@
 /*
- * loop/record/decision.c - reads a decision from its topic, checks the text of an edit, and makes
- * the events that end a review. The events need only stored rows, so a review can end even if its
- * job cannot be read.
+ * loop/record/decision.c - parses decision messages, checks edited text, and builds the events that
+ * close a review. The events depend only on stored rows, so a review can be closed even if its job
+ * can no longer be parsed.
  */
 #include "loop/decision.h"
 
@@ -15,9 +15,9 @@ const char *const review_end_names[N_REVIEW_ENDS + 1] = {"approve",  "edit",	"re
 							 "revise",   "expired", "superseded",
 							 "canceled", "erased",	"rerun"};
 
-/* ---- its message ---- */
+/* ---- the message ---- */
 
-/* decide() in the database takes the message as JSON, and checks what the values mean. */
+/* Only the types are checked here. decide() in the database validates the values. */
 struct decision_message {
 	struct str decision_id, job_no, verdict, reviewer, draft_sha256, text, note;
 	struct str *field, *override;
@@ -80,7 +80,7 @@ enum dead_reason decision_read(struct arena *a, const struct record *record, str
 	return reason;
 }
 
-/* ---- its text ---- */
+/* ---- edited text ---- */
 
 /* NULL if the column is NULL or not JSON. */
 static struct json *column_json(struct str column)
@@ -171,7 +171,7 @@ static void put_reviewed(struct arena *a, struct json_out *o, const struct revie
 	json_put_str(o, "chain_head", arena_hex(a, decision->hash, SHA_BYTES));
 }
 
-/* Absent: it is too large. */
+/* Returns absent if the payload is too large. */
 static struct str payload_of(struct arena *a, const struct review_ending *ending,
 			     const struct outbox_row *row, bool with_content)
 {
@@ -207,7 +207,7 @@ static struct outbox_row row_of(struct arena *a, const struct review_ending *end
 				const char *kind, struct str topic_prefix, const char *topic)
 {
 	const struct job_row *job = ending->job;
-	/* Where the id was erased, the job's number tells the events apart. */
+	/* If the id was erased, the job number keeps the event ids distinct. */
 	const struct job identity = {.source = job->source,
 				     .id = job->id,
 				     .revision = job->id.p ? job->revision : job->job_no,

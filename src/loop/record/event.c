@@ -1,8 +1,8 @@
 /*
- * loop/record/event.c - writes the events of a job as rows of the outbox.
+ * loop/record/event.c - builds the events of a job as outbox rows.
  *
- * Every job ends with an event `outcome`. An escalated job also gets `opened`, which has the whole
- * review. A profile may ask for early events, one for each draft. decision.c ends a review.
+ * Every job ends with an `outcome` event. An escalated job also gets `opened`, which has all that a
+ * reviewer needs. A profile can enable an early event for each draft. See also decision.c.
  */
 #include "loop/event.h"
 
@@ -11,11 +11,11 @@
 
 enum { TIME_BYTES_MAX = 64 };
 
-/* The name space of our event ids (UUIDv5, RFC 9562). It was drawn once and must never change. */
+/* The namespace of our event ids (UUIDv5, RFC 9562). It is random and must never change. */
 static const uint8_t id_namespace[UUID_BYTES] = {0x5b, 0x0c, 0x1e, 0x7a, 0x93, 0xd4, 0x4c, 0x8f,
 						 0xa6, 0x21, 0xf0, 0x3b, 0x6d, 0x58, 0xe9, 0x47};
 
-/* The draft that the outcome names; NULL: none. */
+/* Returns the outcome's draft, or NULL if it has none. */
 static const struct draft *best_of(const struct ending *ending)
 {
 	const int64_t no = ending->outcome->draft_no;
@@ -29,14 +29,14 @@ void event_put_some(struct json_out *o, const char *key, struct str s)
 		json_put_str(o, key, s);
 }
 
-/* Leaves the member out if @n is ROW_NULL or -1. */
+/* Omits the member if @n is ROW_NULL or -1. */
 static void put_optional_int(struct json_out *o, const char *key, int64_t n)
 {
 	if (n >= 0)
 		json_put_int(o, key, n);
 }
 
-/* The parts of a draft by their names. */
+/* Writes the fields of a draft as an object. */
 static void put_fields(struct json_out *o, const char *key, const struct draft *d)
 {
 	if (!d->n_field)
@@ -56,7 +56,7 @@ void event_put_time(struct json_out *o, const char *key, int64_t unix_ms)
 	buf_release(&text);
 }
 
-/* ---- what `outcome` and `opened` share ---- */
+/* ---- members shared by `outcome` and `opened` ---- */
 
 void event_put_job(struct json_out *o, const struct job_row *job)
 {
@@ -142,7 +142,7 @@ static void put_tail(struct json_out *o, const struct ending *ending)
 
 /* ---- outcome ---- */
 
-/* A draft that may not ship gets another member name, so that nobody sends it by mistake. */
+/* An unreleased draft uses a different member name, so that no consumer sends it by mistake. */
 static void put_best(struct json_out *o, const struct draft *best, struct str outcome)
 {
 	const bool released = str_is(outcome, outcome_names[OUTCOME_passed]) ||
@@ -377,7 +377,7 @@ const struct event_kind *event_kind_at(int i)
 	return i < (int)(sizeof(kinds) / sizeof(kinds[0])) ? &kinds[i] : NULL;
 }
 
-/* The UUID's name is the digest, in which the fields cannot run into each other. */
+/* The UUID's name is a digest, which keeps the boundaries between fields unambiguous. */
 static void id_of(struct digest *d, uint8_t out[UUID_BYTES])
 {
 	uint8_t sha[SHA_BYTES];
@@ -430,7 +430,7 @@ static void fill_row(const struct ending *ending, const struct event_kind *kind,
 		kind->write(ending, row->event_id, false, &body);
 	}
 	if (body.full)
-		BUG("an event without texts over %d bytes", EVENT_BYTES_MAX);
+		BUG("an event exceeds %d bytes even without content", EVENT_BYTES_MAX);
 	row->payload = arena_take(a, &body);
 	row_seal(&outbox_table, row, ending->history->job->salt, row->seal);
 	row_digest(&outbox_table, row, ending->outcome->head, row->hash);
@@ -460,7 +460,7 @@ bool event_is_early(struct str kind)
 	return str_among(kind, early_kinds) >= 0;
 }
 
-/* Spans count in bytes of the draft before, from the start of their field. */
+/* Offsets are bytes in the previous draft, relative to the start of their field. */
 static void put_edits(struct json_out *o, const struct draft *before, const struct draft *after)
 {
 	int part = 0;
@@ -481,7 +481,7 @@ static void put_edits(struct json_out *o, const struct draft *before, const stru
 	json_close(o, ']');
 }
 
-/* It has no member `text` or `fields`, so that nobody sends it by mistake. */
+/* An early event has no `text` or `fields` member, so that no consumer sends it by mistake. */
 static void write_early(const struct history *history, const struct draft *d,
 			const struct outbox_row *row, bool with_content, struct buf *out)
 {
@@ -509,8 +509,8 @@ static void write_early(const struct history *history, const struct draft *d,
 	json_close(&o, '}');
 }
 
-/* The draft that a screen gets after this step, or NULL. Of two candidates it gets the chosen one.
- * A later round is only for the reviewer. */
+/* Returns the draft to publish early after this step, or NULL. With two candidates, only the chosen
+ * one is published. Later rounds are visible only to the reviewer. */
 static const struct draft *early_draft(const struct history *history, const struct loop_output *out)
 {
 	if (history->profile->events != EVENTS_DRAFTS || history->job->round)

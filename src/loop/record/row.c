@@ -1,6 +1,6 @@
 /*
- * loop/record/row.c - describes the tables of the trail, and hashes their rows.
- * The worker and `draftmill verify` both go through these functions.
+ * loop/record/row.c - defines the audit trail's tables and hashes their rows. The worker and
+ * `draftmill verify` share these functions.
  */
 #include "loop/row.h"
 
@@ -11,7 +11,7 @@
 
 enum { LABEL_BYTES_MAX = 64 };
 
-/* Each letter makes a column of one use. loop/row.h has the lists of columns. */
+/* Each macro defines a column with one enum column_use. The column lists are in loop/row.h. */
 /* clang-format off */
 #define H(type, name) {#name, COL_##type, USE_PLAIN, offsetof(ROW, name)},
 #define P(type, name) {#name, COL_##type, USE_PERSONAL, offsetof(ROW, name)},
@@ -142,7 +142,7 @@ struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTE
 	return row;
 }
 
-/* An id that was made from the job's content is as personal as that content. */
+/* An id derived from the job's content is as personal as that content. */
 static enum column_use use_of(const struct column *column, const void *row)
 {
 	if (column->use != USE_ID)

@@ -1,9 +1,8 @@
 /*
- * loop/record/step.c - turns a step into rows of the trail, and a stored row back into its input.
+ * loop/record/step.c - converts a step to audit trail rows, and a stored row back to its input.
  *
- * A step's row holds a digest of the draft, critique and issues that the step made. A replay makes
- * these rows again and compares the digests. So it notices if today's program would decide
- * otherwise.
+ * A step's row has digests of the draft, critique and issues that the step produced. A replay
+ * rebuilds those rows and compares the digests, which detects any change in the program's behavior.
  */
 #include "loop/step.h"
 
@@ -32,7 +31,7 @@ struct str step_action(struct arena *a, const struct loop_output *out)
 			    stop_reason_names[out->finish.reason]);
 }
 
-/* ---- what a step made ---- */
+/* ---- drafts, critiques and issues ---- */
 
 enum {
 	ESCAPE_BYTES = 6,	  /* JSON may write one byte as \u00xx */
@@ -180,7 +179,7 @@ static const struct issue_row *make_issue_rows(const struct history *history, in
 	return row;
 }
 
-/* The rows that the step made. Of the step's own row it fills what a replay must give again. */
+/* Builds the step's child rows, and the columns of its own row that a replay must reproduce. */
 static struct step_rows make_rows(const struct history *history, int64_t job_no,
 				  const struct loop_output *out)
 {
@@ -329,7 +328,7 @@ enum status step_compare(const struct history *history, const struct loop_output
 	const struct step_row current = make_rows(history, stored->job_no, out).step;
 
 	if (!str_eq(out->action, stored->action))
-		return err_set(err, ST_DIVERGED, "step %d: stored \"%.*s\", today \"%.*s\"",
+		return err_set(err, ST_DIVERGED, "step %d: stored \"%.*s\", replayed \"%.*s\"",
 			       out->step_no, STR_ARG(stored->action), STR_ARG(out->action));
 	if (!str_eq(current.draft_sha, stored->draft_sha) ||
 	    !str_eq(current.critique_sha, stored->critique_sha) ||

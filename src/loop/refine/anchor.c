@@ -9,13 +9,13 @@
 
 enum { SENTENCE_BYTES_MAX = 500, LOOSE_BYTES_MAX = 4000 };
 
-/* In a folded text, QUOTE stands for each of these quotation marks and dashes. */
+/* Folding replaces each of these quotation marks and dashes with QUOTE. */
 static const char QUOTE = '\'';
 static const char *const quotes[] = {"\"", "`", "´", "“", "”", "„",  "‟",  "‘",	 "’",  "‚",
 				     "‛",  "«", "»", "‹", "›", "「", "」", "『", "』", "＂",
 				     "＇", "-", "‐", "‑", "‒", "–",  "—",  "−",	 NULL};
 
-/* The bytes of the quote that @s begins with, or 0. */
+/* Returns the length in bytes of the quote at the start of @s, or 0. */
 static size_t quote_size(struct str s)
 {
 	if (!strchr("\"`-\xC2\xE2\xE3\xEF", s.p[0])) /* the first bytes of all quotes */
@@ -26,7 +26,7 @@ static size_t quote_size(struct str s)
 	return 0;
 }
 
-/* Returns @text in NFC, without white space, and with one sign for all quotes. */
+/* Returns @text in NFC, without whitespace, and with every quote replaced by QUOTE. */
 static struct str fold(struct arena *a, struct str text)
 {
 	struct str s = text_normalize(a, text);
@@ -44,7 +44,7 @@ static struct str fold(struct arena *a, struct str text)
 	return (struct str){out, n};
 }
 
-/* Both texts are folded. If the snippet is found only without its outer quotes, it loses them. */
+/* Both strings are folded. If the snippet matches only without its outer quotes, strips them. */
 static int64_t find_loosely(struct str draft, struct str *snippet)
 {
 	int64_t at = str_find(draft, *snippet, 0);
@@ -115,7 +115,7 @@ int anchor_missing(const struct critique *c, int64_t severity)
 	return n;
 }
 
-/* Prefers whole words: "5 EUR" does not mean the end of "15 EUR" if it also stands alone. */
+/* Prefers whole words, so "5 EUR" matches the end of "15 EUR" only as a last resort. */
 static int64_t find_exactly(struct str draft, struct str snippet)
 {
 	enum { TRIES_MAX = 32 };

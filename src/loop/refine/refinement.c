@@ -1,14 +1,13 @@
 /*
- * loop/refine/refinement.c - turns issues into numbered spans, and puts the refiner's words into
- * them.
+ * loop/refine/refinement.c - converts issues to numbered spans, and applies the refiner's edits.
  *
- * refinement_plan() flags the words of each issue, and joins the flags that overlap into spans.
+ * refinement_plan() flags the words of each issue, and merges overlapping flags into spans.
  * refinement_apply() reads one edit for each span, splices the edits into the draft, and checks the
  * result.
  *
- * An edit is refused if it changes nothing or loses an entity. All edits of a response are refused
- * if they leave a field blank or break a hard check. A span without an edit stays open for the
- * repeat.
+ * An edit is rejected if it changes nothing or loses an entity. All edits in a response are
+ * rejected if they leave a field blank or break a hard check. Spans without an accepted edit stay
+ * open for the repeated call.
  */
 #include "loop/refinement.h"
 
@@ -35,7 +34,7 @@ static void add_flag(struct flags *all, struct flagged flag)
 		all->flag[all->n++] = flag;
 }
 
-/* Flags what @issue is about in one part of the draft. */
+/* Flags the text that @issue refers to in part @i of the draft. */
 static void flag_issue(const struct job *job, const struct draft *draft, int i,
 		       const struct issue *issue, struct flags *all)
 {
@@ -74,7 +73,7 @@ static void flag_issue(const struct job *job, const struct draft *draft, int i,
 	}
 }
 
-/* A total order, so that a replay sorts alike on any machine. */
+/* A total order, so that a replay sorts identically on every machine. */
 static int flag_order(const void *a, const void *b)
 {
 	const struct flagged *x = a, *y = b;
@@ -98,7 +97,7 @@ struct refinement *refinement_plan(const struct history *history, int draft_no,
 
 		for (int part = 0; part < draft_parts(draft); part++)
 			flag_issue(history->job, draft, part, &issue[i], &all);
-		/* A check may fail on mere white space. Then the whole text is flagged. */
+		/* A check can fail on whitespace alone; in that case flag the whole text. */
 		const bool has_span = all.n > n_before;
 		for (int part = 0; !has_span && part < draft_parts(draft); part++)
 			add_flag(&all, (struct flagged){
@@ -163,15 +162,15 @@ static bool ends_line(struct str text, int64_t at)
 	return at == (int64_t)text.n || strchr("\r\n", text.p[at]);
 }
 
-/* Whether the span after span @i is deleted, and lies in the same part. */
+/* Whether the span after span @i is in the same part and is deleted. */
 static bool deletion_follows(const struct refinement *refinement, const struct str *edit, int i)
 {
 	return i + 1 < refinement->n_span && is_deletion(edit[i + 1]) &&
 	       refinement->span[i + 1].flag->part == refinement->span[i].flag->part;
 }
 
-/* Joins the deletions from span *i on that have only spaces between them, and moves *i to the last
- * one. If they are a whole list item, its bullet goes too. */
+/* Merges consecutive deletions, starting at span *i, that are separated only by spaces, and
+ * advances *i to the last one. If they cover a whole list item, its bullet is included. */
 static struct span deleted_words(const struct refinement *refinement, const struct str *edit,
 				 int *i)
 {
@@ -196,7 +195,7 @@ static struct span deleted_words(const struct refinement *refinement, const stru
 	return span_between(from, to);
 }
 
-/* Like deleted_words(), but also joins the deleted lines that follow. */
+/* Like deleted_words(), but also merges the deleted lines that follow. */
 static struct span deleted_lines(const struct refinement *refinement, const struct str *edit,
 				 int *i)
 {
@@ -216,8 +215,8 @@ static struct span deleted_lines(const struct refinement *refinement, const stru
 	return cut;
 }
 
-/* Widens a deletion inside @part so that it leaves no double space or empty line. It takes nothing
- * before the offset @min_offset. */
+/* Widens a deletion inside @part so that it leaves no double space or empty line. It never extends
+ * before @min_offset. */
 static struct span with_adjacent_space(struct str text, struct span part, int64_t min_offset,
 				       struct span cut)
 {
@@ -231,7 +230,7 @@ static struct span with_adjacent_space(struct str text, struct span part, int64_
 	const int breaks_left = line_breaks(span_text(text, span_between(left, from)));
 	const int breaks_right = line_breaks(span_text(text, span_between(to, right)));
 
-	/* At the start of something the space after it goes; elsewhere the space before it. */
+	/* At the start of a part, line or parenthesis, take the following space instead. */
 	if (from == part.at || text.p[from - 1] == '(' ||
 	    (starts_line(text, from) && !ends_line(text, to)) ||
 	    (breaks_left > breaks_right && to < span_end(part)))
@@ -288,8 +287,8 @@ static struct draft splice(const struct history *history, const struct refinemen
 
 /* ---- the response ---- */
 
-/* Models often return all of @context, though only @span was asked for. The words around the span
- * are still in the draft, so an exact repeat of them is not part of the edit. */
+/* Models often return all of @context instead of just @span. The surrounding words remain in the
+ * draft, so strip an exact copy of them from the edit. */
 static struct str without_repeat(struct str text, struct span context, struct span span,
 				 struct str edit)
 {
@@ -328,8 +327,8 @@ static struct span with_neighbors(struct str text, struct span limit, struct spa
 	return span_between(from, to);
 }
 
-/* A span such as ", at no cost" holds the space after the word before it. An edit that starts with
- * a word needs that space too. */
+/* A span such as ", at no cost" includes the space that separates it from the previous word. An
+ * edit that starts with a word needs that space too. */
 static struct str with_leading_space(struct arena *a, struct str old, struct str edit)
 {
 	size_t first_end = 0;
@@ -365,7 +364,7 @@ static bool read_edits(const struct history *history, const struct refinement *r
 			edit[i] =
 				without_repeat(draft->text, draft_part(draft, part), span, edit[i]);
 			edit[i] = without_repeat(draft->text, sentence, span, edit[i]);
-			/* Only a longer edit can hold a repeat: "sign in" + "in May" is sound. */
+			/* Only a longer edit can contain a copy: "sign in" + "in May" is fine. */
 			const int64_t more =
 				text_words(edit[i]) - text_words(span_text(draft->text, span));
 			for (int n = (int)MIN(more, REPEATED_WORDS_MAX); n > 0; n--)
@@ -379,7 +378,7 @@ static bool read_edits(const struct history *history, const struct refinement *r
 	return true;
 }
 
-/* Other spaces or another Unicode form do not count as a change. A new line break does. */
+/* Spacing and Unicode normalization do not count as a change, but a new line break does. */
 static bool changes_nothing(struct arena *a, struct str old, struct str edit)
 {
 	return line_breaks(old) == line_breaks(edit) &&
@@ -393,13 +392,13 @@ static struct str lost_entity(const struct history *history, const struct refine
 	struct complaint complaint[FLAGS_MAX];
 	int n = 0;
 
-	/* A reviewer may ask to drop any fact, and reads the result before it can ship. */
+	/* A reviewer may ask to drop any fact, and reads the result before it is released. */
 	if (is_given && history->job->round)
 		return str_c(NULL);
 	for (const struct edit_span *p = refinement->span;
 	     p < refinement->span + refinement->n_span; p++) {
 		for (const struct flagged *f = p->flag; f < p->flag + p->n_flag; f++) {
-			/* An issue that is a plain sentence counts as a quote of everything. */
+			/* A plain-string issue is treated as quoting the whole span. */
 			const bool plain =
 				(is_given || history->profile->critique == CRITIQUE_PLAIN_ISSUES) &&
 				!f->issue->failed;
@@ -428,12 +427,12 @@ static void add_defect(struct defects *defects, enum defect kind, struct str det
 	defects->detail[kind] = detail;
 }
 
-/* Splices the edits into *next, without those that lose an entity. False: no new edit is left. A
- * rewrite is taken whole or not at all. */
+/* Splices the edits into *next, dropping those that lose an entity. Returns false if no new edit
+ * remains. A rewrite is all or nothing. */
 static bool splice_valid_edits(const struct history *history, const struct refinement *refinement,
 			       struct str *edit, struct draft *next, struct defects *defects)
 {
-	enum { SPLICES_MAX = 4 }; /* bounds the work for a response that is wrong all over */
+	enum { SPLICES_MAX = 4 }; /* bounds the work if many edits are bad */
 
 	for (int n_tried = 0; n_tried < SPLICES_MAX && count_new(refinement, edit) > 0; n_tried++) {
 		*next = splice(history, refinement, edit);
@@ -460,7 +459,7 @@ static bool has_blank_part(const struct draft *draft)
 	return false;
 }
 
-/* The result of a hard check that @before met and @after does not; or NULL. */
+/* Returns the result of a hard check that @before passes and @after fails, or NULL. */
 static const struct check_result *broken_check(const struct draft *before,
 					       const struct draft *after)
 {
@@ -532,10 +531,10 @@ struct defects refinement_apply(const struct history *history, struct refinement
 const char *refinement_explain(struct str rejected)
 {
 	if (str_is(rejected, "format"))
-		return "the response has no text in the agreed format";
+		return "the response has no text in the required format";
 	if (str_is(rejected, "unchanged"))
 		return "the refinement is missing or changes nothing";
 	if (str_is(rejected, "entity"))
-		return "the refinement loses a number, an address or a value of the job";
+		return "the refinement loses a number, an address or the value of a variable";
 	return str_starts(rejected, "check:") ? "the refinement breaks a hard check" : NULL;
 }

@@ -1,9 +1,9 @@
 /*
- * loop/response/answer.c - takes a draft or edits out of a response: from a JSON object, or from
- * between delimiters.
+ * loop/response/answer.c - extracts a draft or edits from a response, either from a JSON object or
+ * from between delimiters.
  *
- * Models often repeat the delimiters, the prompt's fences or a Markdown fence around their text.
- * clean_text() removes these. It looks only at signs that the prompt agreed on, never at the words.
+ * Models often echo the delimiters, the prompt's fences or a Markdown fence around their text.
+ * clean_text() strips these. It matches only markup, never the wording.
  */
 #include "loop/answer.h"
 
@@ -19,7 +19,7 @@ struct parser {
 	const struct call *call;
 	struct arena *a;
 	const char *nonce;
-	struct str name; /* of the part or span that is wanted */
+	struct str name; /* of the part or span being extracted */
 	bool is_edit;
 };
 
@@ -53,7 +53,7 @@ void answer_join(struct arena *a, const struct profile *profile, const struct st
 
 /* ---- delimiters and fences ---- */
 
-/* Removes @open from the start and @close from the end, as often as they stand there. */
+/* Removes @open from the start and @close from the end, repeatedly. */
 static struct str strip(struct str text, struct str open, struct str close)
 {
 	for (text = str_trim(text); str_starts(text, open.p);)
@@ -77,7 +77,7 @@ static struct str without_backticks(struct str text)
 	return str_has(rest, "```") ? text : str_trim(rest);
 }
 
-/* Whether other words stand both before and after [from, to) on their lines. */
+/* Whether [from, to) has other text on the same line both before and after it. */
 static bool is_mid_line(struct str s, size_t from, size_t to)
 {
 	while (from > 0 && s.p[from - 1] == ' ')
@@ -87,7 +87,7 @@ static bool is_mid_line(struct str s, size_t from, size_t to)
 	return from > 0 && !strchr("\n>", s.p[from - 1]) && to < s.n && !strchr("\r\n<", s.p[to]);
 }
 
-/* The one text between the delimiters of this name. Absent: there is none, or two that differ. */
+/* Returns the text between the named delimiters; absent if it is missing or ambiguous. */
 static struct str between_delimiters(const struct parser *r, struct str response)
 {
 	const struct str open = arena_printf(r->a, "<%s-%s>", r->name.p, r->nonce);
@@ -113,7 +113,7 @@ static struct str between_delimiters(const struct parser *r, struct str response
 	return found;
 }
 
-/* Removes the delimiters and fences of @nonce around @text. Absent: it is a copy of the job's
+/* Strips delimiters and fences that contain @nonce. Absent if @text is a copy of the job's
  * input. */
 static struct str unwrapped(struct parser r, const char *nonce, struct str text)
 {
@@ -127,7 +127,7 @@ static struct str unwrapped(struct parser r, const char *nonce, struct str text)
 	return strip(text, arena_printf(r.a, "<<<%s", nonce), arena_printf(r.a, "%s>>>", nonce));
 }
 
-/* Absent: @text is nothing but reasoning. That must not count as an empty edit. */
+/* Returns absent if @text is only reasoning, which must not be mistaken for an empty edit. */
 static struct str without_reasoning(struct str text)
 {
 	if (!text.p)
@@ -136,7 +136,7 @@ static struct str without_reasoning(struct str text)
 	return rest.n == 0 && str_trim(text).n > 0 ? NO_TEXT : rest;
 }
 
-/* A nonce that a model copied with one mistake still has one right half. */
+/* If a model copies the nonce with one mistake, half of it is still intact. */
 static bool has_half_of(struct str text, const char *nonce)
 {
 	enum { HALF = NONCE_DIGITS / 2 };
@@ -144,19 +144,20 @@ static bool has_half_of(struct str text, const char *nonce)
 	return str_find(text, (struct str){nonce, HALF}, 0) >= 0 || str_has(text, nonce + HALF);
 }
 
-/* @text without what a model may repeat around it. Absent: it is not a text. */
+/* Strips the markup that a model may echo around @text. Returns absent if no usable text
+ * remains. */
 static struct str clean_text(const struct parser *r, struct str text)
 {
 	text = unwrapped(*r, r->nonce, without_reasoning(text));
-	text = unwrapped(*r, "NONCE", text); /* The system message shows this word for the nonce. */
+	text = unwrapped(*r, "NONCE", text); /* the system message's placeholder */
 	text = without_reasoning(text);
 	if (!text.p || has_half_of(text, r->nonce) || str_is(text, FORMAT_PLACEHOLDER))
 		return NO_TEXT;
 	return r->is_edit ? text : without_backticks(text);
 }
 
-/* Small models imitate the prompt: they put each part into a fence, perhaps under "NAME:". Takes
- * such a part from the start of *rest, with its fence. */
+/* Small models imitate the prompt by fencing each part, sometimes after a "NAME:" label. Consumes
+ * such a part, including its fence, from the start of *rest. */
 static struct str take_fenced(const struct parser *r, struct str *rest)
 {
 	const struct str close = arena_printf(r->a, "%s>>>", r->nonce);
@@ -174,10 +175,10 @@ static struct str take_fenced(const struct parser *r, struct str *rest)
 
 /* ---- drafts ---- */
 
-/* A number from 0 to 1 in thousandths, rounded down. -1: it is anything else. */
+/* Converts a number from 0 to 1 to thousandths, rounding down. Returns -1 for anything else. */
 static int64_t permille(const struct json *number)
 {
-	const double slack = 1e-6; /* a double may lie just under the decimal that it stands for */
+	const double slack = 1e-6; /* a double can be slightly below its decimal value */
 	const enum json_kind kind = json_kind(number);
 	const double x = kind == JSON_INT || kind == JSON_DOUBLE ? json_double(number) : -1;
 
@@ -198,7 +199,7 @@ static int64_t delimited_confidence(struct parser r, struct str response)
 	return confidence;
 }
 
-/* The response's one JSON object, to be freed; or NULL. */
+/* Returns the response's JSON object, which the caller frees, or NULL. */
 static struct json *object_of(struct str response)
 {
 	struct json *object;
@@ -233,7 +234,7 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 		text[i] = clean_text(&r, text[i]);
 		is_whole = is_whole && text_trim(text[i]).n > 0;
 	}
-	/* With more fences than parts, nobody can tell which of them is the text. */
+	/* With more fences than parts, the response is ambiguous. */
 	if (rest.p != body.p && take_fenced(&r, &rest).p)
 		is_whole = false;
 	if (is_whole)
@@ -270,7 +271,7 @@ static bool read_json_edits(struct arena *a, const struct json *list, struct str
 			edit[no - 1] = NO_TEXT;
 		}
 	}
-	/* A stray number beside a missing one: the model counts differently. Trust none. */
+	/* An unknown span number plus a missing one suggests misnumbering, so reject all edits. */
 	for (int i = 0; has_stray && i < n; i++)
 		if (!answered[i])
 			return false;

@@ -1,6 +1,6 @@
 /*
- * loop/response/critique.c - reads a critic's response by the rules of loop/critique.h. It also
- * turns a failed check into an issue, and tells whether two critiques say the same.
+ * loop/response/critique.c - parses a critic's response as specified in loop/critique.h. It also
+ * converts failed checks to issues, and detects repeated critiques.
  */
 #include "loop/critique.h"
 
@@ -11,21 +11,21 @@
 #include <math.h>
 
 enum {
-	EXAMPLE_BYTES_MAX = 60, /* how far before an object the word "example" counts */
+	EXAMPLE_BYTES_MAX = 60, /* how far before an object to look for "example" */
 	REPEATS_OVER_PERMILLE = 900,
-	/* Each critique and each issue is compared with all earlier ones, so only its start is. */
+	/* Only a prefix is compared, because each is compared with all earlier ones. */
 	COMPARED_BYTES_MAX = 8 << 10,
 	ISSUE_BYTES_MAX = 500,
 };
 
 static const char *const keys[] = {"issues",  "reasons", "nonce", "ratings",
 				   "verdict", "score",	 NULL};
-/* "source" stands first, so that a profile without citations can leave it out. */
+/* "source" is first so that it can be skipped for profiles without citations. */
 static const char *const issue_keys[] = {"source",     "category", "snippet",
 					 "suggestion", "severity", NULL};
-static const struct str text_category = STR("text"); /* of an issue that has none of its own */
+static const struct str text_category = STR("text"); /* default for plain-string issues */
 
-/* A response being read. */
+/* Parser state. */
 struct parser {
 	struct arena *a;
 	const struct profile *profile;
@@ -64,7 +64,7 @@ static bool read_str(const struct parser *r, const struct json *object, const ch
 	return true;
 }
 
-/* A plain string is about the whole text. It gets the least severity that must be fixed. */
+/* A plain string applies to the whole text, and gets the lowest severity that must be fixed. */
 static struct issue plain_issue(const struct parser *r, struct str text)
 {
 	return (struct issue){.category = text_category,
@@ -73,7 +73,7 @@ static struct issue plain_issue(const struct parser *r, struct str text)
 			      .at = -1};
 }
 
-/* An unknown source does not spoil the issue. It is kept apart, for people to see. */
+/* An unknown source does not invalidate the issue. It is stored separately for reviewers. */
 static bool read_citation(const struct parser *r, const struct json *object, struct issue *out)
 {
 	const struct json *value = json_get(object, "source");
@@ -149,7 +149,7 @@ static bool read_issues(const struct parser *r, const struct json *object)
 	return true;
 }
 
-/* Scales the score to 0..100. It rounds down, so that what is just under the bar stays under it. */
+/* Scales the score to 0..100, rounding down so that a score just below pass_score still fails. */
 static bool read_score(const struct parser *r, const struct json *object)
 {
 	const struct json *value = json_get(object, "score");
@@ -177,7 +177,7 @@ static bool read_verdict(const struct parser *r, const struct json *object)
 	       ERR_SET(r->err, false, "verdict is neither \"pass\" nor \"fail\"");
 }
 
-/* Whether an issue has this category. A plain string has none, so it stands for any. */
+/* Whether an issue has this category. A plain string has none, so it matches any. */
 static bool is_listed(const struct json *issues, struct str category)
 {
 	struct str named;
@@ -234,7 +234,7 @@ static bool is_example(struct str before)
 	return str_has(before, "xample") || str_has(before, "例:") || str_has(before, "例：");
 }
 
-/* Words around the object may say that it is not a verdict, or take it back. */
+/* The surrounding text can mark the object as an example, or retract the verdict. */
 static bool read_json(const struct parser *r, struct str response)
 {
 	struct json *object;

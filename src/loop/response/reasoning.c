@@ -1,13 +1,12 @@
 /*
- * loop/response/reasoning.c - knows the tags that models put around their reasoning, and skips such
- * blocks.
+ * loop/response/reasoning.c - recognizes and skips the reasoning blocks in a model's response.
  */
 #include "loop/response/reasoning.h"
 
 #include <string.h>
 #include <strings.h>
 
-/* Tags match in upper and lower case. A block ends at the first end tag: blocks do not nest. */
+/* Tags are case-insensitive. Blocks do not nest, so a block ends at the first end tag. */
 static const struct block {
 	struct str begin, end;
 	bool opens_in_prompt; /* with some chat templates */
@@ -33,7 +32,7 @@ static const struct block {
 
 enum { N_BLOCKS = sizeof(blocks) / sizeof(blocks[0]) };
 
-/* A quick test of the first byte. Extend it when a new tag begins with another one. */
+/* Fast check of the first byte. Extend it when adding a tag that starts with a different byte. */
 static bool may_begin(struct str s, size_t at)
 {
 	return strchr("<[aA\xE2", s.p[at]) && s.p[at];
@@ -44,7 +43,7 @@ static bool has_tag_at(struct str s, size_t at, struct str tag)
 	return tag.n && s.n - at >= tag.n && strncasecmp(s.p + at, tag.p, tag.n) == 0;
 }
 
-/* The block whose opening tag stands at @at, or NULL. */
+/* Returns the block whose opening tag is at @at, or NULL. */
 static const struct block *block_at(struct str s, size_t at)
 {
 	for (int i = 0; i < N_BLOCKS && may_begin(s, at); i++)

@@ -1,6 +1,6 @@
 /*
- * loop/response/unwrap.c - finds the one JSON object in a response, between prose, fences and
- * reasoning. Most responses are nothing but the object, and take the short way in unwrap_object().
+ * loop/response/unwrap.c - finds the single JSON object in a response, among prose, fences and
+ * reasoning. Most responses are just the object, and take the fast path in unwrap_object().
  */
 #include "loop/unwrap.h"
 
@@ -13,7 +13,7 @@
 const char *const shape_names[] = {SHAPES(X) NULL};
 #undef X
 
-/* Whether its neighbours make the object a part of an array, a quotation or another object. */
+/* Whether the surrounding text places the object inside an array, quotes or another object. */
 static bool is_nested(struct str before, struct str after)
 {
 	before = text_trim(before);
@@ -38,8 +38,8 @@ static enum shape shape_of(struct str before, struct str after, bool has_reasoni
 	return str_trim(before).n || str_trim(after).n ? SHAPE_prose : SHAPE_whole;
 }
 
-/* The offset after any reasoning that began in the prompt. An end tag within a JSON object ends no
- * reasoning: a critic may write "Leave out </think>." */
+/* Returns the offset after any reasoning that was opened in the prompt. An end tag inside a JSON
+ * object is ignored, because a critic may write "Leave out </think>." */
 static size_t start_of(struct str response)
 {
 	const size_t start = reasoning_open(response);
@@ -61,7 +61,7 @@ static size_t start_of(struct str response)
 	return start;
 }
 
-/* Reads the first object and makes sure that there is no second. */
+/* Parses the first object, and verifies that there is no second one. */
 static bool find_object(struct str response, struct json **object, struct str *text,
 			bool *has_reasoning, struct err *err)
 {
