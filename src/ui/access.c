@@ -109,7 +109,7 @@ static bool has_own_origin(const struct ui_setup *setup, struct exchange *x)
 	return host.n > 0 && str_eq(host_of(origin), host);
 }
 
-const char *access_refusal(const struct ui_setup *setup, struct exchange *x)
+const char *access_denial(const struct ui_setup *setup, struct exchange *x)
 {
 	if (setup->secret.p && !is_same_secret(site_header(x, "X-Draftmill-Secret"), setup->secret))
 		return "The proxy must send the shared secret in X-Draftmill-Secret.";

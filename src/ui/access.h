@@ -10,7 +10,7 @@
 enum status access_check_setup(const struct ui_setup *, struct err *err) MUST_CHECK;
 
 /* Judges a request by its headers. Returns why it is refused, or NULL. */
-const char *access_refusal(const struct ui_setup *, struct exchange *);
+const char *access_denial(const struct ui_setup *, struct exchange *);
 
 /* These are for admitted requests. The strings live as long as the exchange. */
 const char *access_reviewer(const struct ui_setup *, struct exchange *);

@@ -190,13 +190,13 @@ void job_view_put_text(struct ui_request *req, const struct job_view *view,
 		json_put_str(&req->data, "name", name[i]);
 		request_put(req, "label", job_view_label(req, view, name[i]));
 		json_put_bool(&req->data, "line", is_line);
-		json_put_bool(&req->data, "labelled", !is_line && str_among(name[i], bodies) < 0);
+		json_put_bool(&req->data, "labeled", !is_line && str_among(name[i], bodies) < 0);
 		json_put_str(&req->data, "value", value);
 		json_put_int(&req->data, "rows", count_rows(value));
 		put_runs(req, &all, view->text.text, job_view_part(&view->text, i));
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');
-	put_remarks(req, &all, "red", true);
+	put_remarks(req, &all, "failed", true);
 	put_remarks(req, &all, "issues", false);
 }

@@ -18,7 +18,7 @@ static const char load_sql[] =
 	" convert_from(j.payload, 'UTF8') as payload,"
 	" (select body from profile where profile_sha = j.profile_sha) as version,"
 	" o.outcome = 'escalated' as is_review, o.stop_reason, o.draft_no::text,"
-	" coalesce(p.body, d.body) as body, coalesce(p.fields, d.fields)::json as places,"
+	" coalesce(p.body, d.body) as body, coalesce(p.fields, d.fields)::json as spans,"
 	" encode(sha256(convert_to(coalesce(d.body::text, ''), 'UTF8')), 'hex') as draft_sha256,"
 	" p.reviewer, p.verdict, p.note, p.due_at < now() as is_final,"
 	" exists (select from v_review where job_no = $1) as is_open,"
@@ -38,12 +38,12 @@ static void read_text(struct ui_request *req, struct job_view *view)
 	view->text.n_field = view->profile->n_field;
 	for (int i = 0; i < view->profile->n_field; i++) {
 		const struct str name = view->profile->field[i];
-		const struct json *place = json_get(json_get(view->row, "places"), name.p);
+		const struct json *span = json_get(json_get(view->row, "spans"), name.p);
 
 		field[i].name = name;
-		if (json_size(place) == 2) {
-			field[i].at = json_int(json_item(place, 0));
-			field[i].n = json_int(json_item(place, 1));
+		if (json_size(span) == 2) {
+			field[i].at = json_int(json_item(span, 0));
+			field[i].n = json_int(json_item(span, 1));
 		}
 	}
 }

@@ -17,7 +17,7 @@ static const char session_sql[] = "set search_path = draftmill, pg_temp; set tim
 
 struct pool {
 	const char *conninfo;
-	sem_t turns;
+	sem_t n_free;
 	pthread_mutex_t lock; /* of the idle ones */
 	struct pg *idle[CONNECTIONS];
 	int n_idle;
@@ -28,7 +28,7 @@ struct pool *pool_new(const char *conninfo)
 	struct pool *pool = mem_new(struct pool);
 
 	pool->conninfo = conninfo;
-	sem_init(&pool->turns, 0, CONNECTIONS);
+	sem_init(&pool->n_free, 0, CONNECTIONS);
 	pthread_mutex_init(&pool->lock, NULL);
 	return pool;
 }
@@ -40,9 +40,9 @@ void pool_free(struct pool *pool)
 	free(pool);
 }
 
-struct pg *pool_take(struct pool *pool, struct err *err)
+struct pg *pool_acquire(struct pool *pool, struct err *err)
 {
-	if (sem_timedwait(&pool->turns, &(struct timespec){.tv_sec = time(NULL) + WAIT_S}) != 0)
+	if (sem_timedwait(&pool->n_free, &(struct timespec){.tv_sec = time(NULL) + WAIT_S}) != 0)
 		return ERR_SET(err, NULL, "all database connections were busy for %d s", WAIT_S);
 	pthread_mutex_lock(&pool->lock);
 	struct pg *pg = pool->n_idle ? pool->idle[--pool->n_idle] : NULL;
@@ -54,11 +54,11 @@ struct pg *pool_take(struct pool *pool, struct err *err)
 	if (pg_connect(pool->conninfo, "draftmill-ui", &pg, err) == ST_OK &&
 	    pg_script(pg, session_sql, err) == ST_OK)
 		return pg;
-	pool_give(pool, pg, true);
+	pool_release(pool, pg, true);
 	return NULL;
 }
 
-void pool_give(struct pool *pool, struct pg *pg, bool had_error)
+void pool_release(struct pool *pool, struct pg *pg, bool had_error)
 {
 	if (had_error) {
 		pg_free(pg);
@@ -67,5 +67,5 @@ void pool_give(struct pool *pool, struct pg *pg, bool had_error)
 		pool->idle[pool->n_idle++] = pg;
 		pthread_mutex_unlock(&pool->lock);
 	}
-	sem_post(&pool->turns);
+	sem_post(&pool->n_free);
 }

@@ -12,8 +12,8 @@ struct pool *pool_new(const char *conninfo); /* borrows it; connects on demand *
 void pool_free(struct pool *);		     /* all connections must be back */
 
 /* Waits up to 20 s for a free connection, and returns it alive. On failure it returns NULL. */
-struct pg *pool_take(struct pool *, struct err *err);
+struct pg *pool_acquire(struct pool *, struct err *err);
 /* Gives it back. After an error its state is unknown, so it is closed. */
-void pool_give(struct pool *, struct pg *, bool had_error);
+void pool_release(struct pool *, struct pg *, bool had_error);
 
 #endif

@@ -9,32 +9,32 @@
 
 #include <pthread.h>
 
-enum { LONG_QUEUE = 2000, FRESH_MS = 2000 };
+enum { LONG_QUEUE = 2000, CACHE_TTL_MS = 2000 };
 static const int64_t TIME_MS_MAX = INT64_C(1) << 45;
 
 /* Counting a long queue takes longer than the rest of a page, so requests share the result. */
-struct tallies {
+struct count_cache {
 	pthread_mutex_t lock;
 	struct buf json; /* empty while the queue is short */
 	int64_t until_mono_ms;
 };
 
-struct tallies *tallies_new(void)
+struct count_cache *count_cache_new(void)
 {
-	struct tallies *tallies = mem_new(struct tallies);
+	struct count_cache *cache = mem_new(struct count_cache);
 
-	pthread_mutex_init(&tallies->lock, NULL);
-	buf_init(&tallies->json, PAGE_BYTES_MAX);
-	return tallies;
+	pthread_mutex_init(&cache->lock, NULL);
+	buf_init(&cache->json, PAGE_BYTES_MAX);
+	return cache;
 }
 
-void tallies_free(struct tallies *tallies)
+void count_cache_free(struct count_cache *cache)
 {
-	buf_release(&tallies->json);
-	free(tallies);
+	buf_release(&cache->json);
+	free(cache);
 }
 
-static bool is_read(const char *reads, struct str language)
+static bool reads_language(const char *reads, struct str language)
 {
 	if (!reads)
 		return true;
@@ -46,7 +46,7 @@ static bool is_read(const char *reads, struct str language)
 	return false;
 }
 
-static struct queue_size add_up(const struct json *rows, const char *reads, const char *batch)
+static struct queue_size sum_counts(const struct json *rows, const char *reads, const char *batch)
 {
 	struct queue_size size = {.n_open = 0};
 
@@ -55,17 +55,17 @@ static struct queue_size add_up(const struct json *rows, const char *reads, cons
 
 		if (batch && !str_is(member_str(row, "batch"), batch))
 			continue;
-		if (is_read(reads, member_str(row, "language"))) {
+		if (reads_language(reads, member_str(row, "language"))) {
 			size.n_open += member_int(row, "n_open");
 			size.n_decided_today += member_int(row, "n_decided");
 		} else {
-			size.n_foreign += member_int(row, "n_open");
+			size.n_other_languages += member_int(row, "n_open");
 		}
 	}
 	return size;
 }
 
-static const struct json *tally(struct ui_request *req)
+static const struct json *load_counts(struct ui_request *req)
 {
 	static const char sql[] =
 		"select coalesce(json_agg(t), '[]') from ("
@@ -76,37 +76,37 @@ static const struct json *tally(struct ui_request *req)
 		"  select job_no from decision d where at >= current_date and not exists ("
 		"   select from revocation r where (r.job_no, r.n) = (d.job_no, d.n))))"
 		" group by 1, 2) t";
-	struct tallies *shared = req->ui->tallies;
+	struct count_cache *shared = req->ui->count_cache;
 
-	if (req->tally)
-		return req->tally;
+	if (req->counts)
+		return req->counts;
 	pthread_mutex_lock(&shared->lock);
 	if (shared->json.n && clock_mono_ms() < shared->until_mono_ms)
-		req->tally = request_parse(req, buf_view(&shared->json));
+		req->counts = request_parse(req, buf_view(&shared->json));
 	else /* the others use the old result while we count */
-		shared->until_mono_ms = clock_mono_ms() + FRESH_MS;
+		shared->until_mono_ms = clock_mono_ms() + CACHE_TTL_MS;
 	pthread_mutex_unlock(&shared->lock);
-	if (req->tally)
-		return req->tally;
+	if (req->counts)
+		return req->counts;
 
-	req->tally = request_query_params(req, sql, NULL, 0);
-	const struct queue_size all = add_up(req->tally, NULL, NULL);
+	req->counts = request_query_params(req, sql, NULL, 0);
+	const struct queue_size all = sum_counts(req->counts, NULL, NULL);
 	pthread_mutex_lock(&shared->lock);
 	buf_clear(&shared->json);
 	if (all.n_open + all.n_decided_today > LONG_QUEUE)
-		json_print(req->tally, &shared->json);
+		json_print(req->counts, &shared->json);
 	pthread_mutex_unlock(&shared->lock);
-	return req->tally;
+	return req->counts;
 }
 
 struct queue_size queue_size(struct ui_request *req)
 {
-	return add_up(tally(req), req->reads, request_field(req, "batch"));
+	return sum_counts(load_counts(req), req->reads, request_field(req, "batch"));
 }
 
 int64_t queue_waiting(struct ui_request *req)
 {
-	return add_up(tally(req), req->reads, NULL).n_open;
+	return sum_counts(load_counts(req), req->reads, NULL).n_open;
 }
 
 const char *queue_next(struct ui_request *req, const char *after)
@@ -145,8 +145,8 @@ const char *queue_position(struct ui_request *req, const char *job_no)
 	const int64_t n = size.n_decided_today + (skipped ? json_int(skipped) : 0) + 1;
 	const int64_t total = size.n_decided_today + size.n_open;
 
-	return say(req, "{n} of {total}", "n", say_number(req, n), "total",
-		   say_number(req, total > n ? total : n), NULL);
+	return tr(req, "{n} of {total}", "n", format_count(req, n), "total",
+		  format_count(req, total > n ? total : n), NULL);
 }
 
 const char *queue_link_after(struct ui_request *req, const char *job_no)

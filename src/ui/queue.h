@@ -11,12 +11,12 @@
 
 struct queue_size {
 	int64_t n_open, n_decided_today;
-	int64_t n_foreign; /* open, but in other languages */
+	int64_t n_other_languages; /* open, but in other languages */
 };
 
 /* A cache of the queue's sizes, which all requests share. Those of a long queue may be 2 s old. */
-struct tallies *tallies_new(void);
-void tallies_free(struct tallies *);
+struct count_cache *count_cache_new(void);
+void count_cache_free(struct count_cache *);
 
 struct queue_size queue_size(struct ui_request *);
 int64_t queue_waiting(struct ui_request *); /* of all batches */

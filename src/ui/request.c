@@ -123,7 +123,7 @@ void request_put_keys(struct ui_request *req, const char *const *pairs)
 	for (; *pairs; pairs += 2) {
 		json_open(&req->data, NULL, '{');
 		request_put(req, "key", pairs[0]);
-		request_put(req, "does", say(req, pairs[1], NULL));
+		request_put(req, "does", tr(req, pairs[1], NULL));
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');
@@ -134,7 +134,7 @@ static bool is_post(const struct ui_request *req)
 	return strcmp(req->exchange->method, "POST") == 0;
 }
 
-void request_put_written(struct ui_request *req)
+void request_put_typed(struct ui_request *req)
 {
 	struct buf written = BUF(PAGE_BYTES_MAX);
 
@@ -189,8 +189,8 @@ static void put_navigation(struct ui_request *req, const char *current)
 
 		json_open(&req->data, NULL, '{');
 		request_put(req, "href", page->route[0].path);
-		request_put(req, "name", say(req, page->title, NULL));
-		request_put(req, "waiting", n > 0 ? say_number(req, n) : NULL);
+		request_put(req, "name", tr(req, page->title, NULL));
+		request_put(req, "waiting", n > 0 ? format_count(req, n) : NULL);
 		json_put_bool(&req->data, "current", strcmp(page->name, current) == 0);
 		json_close(&req->data, '}');
 	}
@@ -210,7 +210,7 @@ void request_page(struct ui_request *req, int status, const char *template, cons
 void request_error_page(struct ui_request *req, int status, const char *sentence)
 {
 	begin_data(req);
-	request_put_written(req);
+	request_put_typed(req);
 	req->exchange->location = NULL;
 	request_page(req, status, "error", sentence);
 }
@@ -218,7 +218,7 @@ void request_error_page(struct ui_request *req, int status, const char *sentence
 void request_bad_form(struct ui_request *req)
 {
 	request_error_page(req, HTTP_BAD_REQUEST,
-			   say(req, "The form is not valid. Nothing was changed.", NULL));
+			   tr(req, "The form is not valid. Nothing was changed.", NULL));
 }
 
 void request_redirect(struct ui_request *req, const char *location)
@@ -237,20 +237,20 @@ void request_run(const struct ui *ui, struct exchange *x, void (*handle)(struct 
 	req->reviewer = access_reviewer(&ui->setup, x);
 	choose_language(req);
 	begin_data(req);
-	req->pg = pool_take(ui->pool, &err);
+	req->pg = pool_acquire(ui->pool, &err);
 	if (!req->pg)
 		request_fail(req, &err);
 	else if (is_post(req) && !access_has_token(req))
 		request_error_page(req, HTTP_FORBIDDEN,
-				   say(req, "This page is too old. Nothing was changed.", NULL));
+				   tr(req, "This page is too old. Nothing was changed.", NULL));
 	else
 		handle(req);
 	if (req->failed)
 		request_error_page(
 			req, HTTP_UNAVAILABLE,
-			say(req, "The database does not answer. Reload in a moment.", NULL));
+			tr(req, "The database does not answer. Reload in a moment.", NULL));
 	if (req->pg)
-		pool_give(ui->pool, req->pg, req->failed);
+		pool_release(ui->pool, req->pg, req->failed);
 	for (struct document *document = req->documents; document; document = document->next)
 		json_free(document->root);
 	buf_release(&data);

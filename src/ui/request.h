@@ -22,7 +22,7 @@ struct ui {
 	struct arena *a;
 	struct site *site;
 	struct pool *pool;
-	struct tallies *tallies;
+	struct count_cache *count_cache;
 	struct json *translations; /* static/translations.json */
 	struct str version;	   /* a hash of the style sheet and the script */
 	struct str key;		   /* the secret from which form tokens are made */
@@ -40,7 +40,7 @@ struct ui_request {
 	struct json_out data;	/* writes the members of the object that the template gets */
 	bool failed;
 	struct document *documents; /* the query results, which request.c frees */
-	const struct json *tally;   /* queue.c keeps the sizes of the queue here */
+	const struct json *counts;  /* queue.c keeps the sizes of the queue here */
 };
 
 /* Returns a field of the form or the query, or NULL if it is missing or empty. */
@@ -67,7 +67,7 @@ void request_put_form_id(struct ui_request *);
 /* Adds the help on keys: pairs of a key and English words. NULL ends them. */
 void request_put_keys(struct ui_request *, const char *const *pairs);
 /* Adds what the reviewer wrote in the form, for a page that does not show that form again. */
-void request_put_written(struct ui_request *);
+void request_put_typed(struct ui_request *);
 
 /* These answer with TEMPLATE.html: as a fragment, or as a whole page with its navigation. */
 void request_fragment(struct ui_request *, int status, const char *template);
@@ -93,9 +93,10 @@ const char *find_translation(const struct json *translations, enum language, con
 const char *translate_name(const struct ui_request *, const char *table, const char *name);
 /* Why a review was escalated: the entry in "reasons", or else the stop reason's own sentence. */
 const char *translate_stop_reason(const struct ui_request *, struct str name);
-/* Translates, and fills the holes: say(req, "{n} of {total}", "n", "1", "total", "9", NULL). */
-const char *say(struct ui_request *, const char *english, ...) __attribute__((sentinel));
-const char *say_number(struct ui_request *, int64_t); /* 1,234 */
-const char *say_both(struct ui_request *, const char *first_sentence, const char *second_sentence);
+/* Translates, and fills the holes: tr(req, "{n} of {total}", "n", "1", "total", "9", NULL). */
+const char *tr(struct ui_request *, const char *english, ...) __attribute__((sentinel));
+const char *format_count(struct ui_request *, int64_t); /* 1,234 */
+const char *join_sentences(struct ui_request *, const char *first_sentence,
+			   const char *second_sentence);
 
 #endif

@@ -68,23 +68,23 @@ const char *translate_stop_reason(const struct ui_request *req, struct str name)
 	return stop_reason_sentence(reason, req->language == LANG_JA);
 }
 
-const char *say(struct ui_request *req, const char *english, ...)
+const char *tr(struct ui_request *req, const char *english, ...)
 {
 	struct str rest = str_c(find_translation(req->ui->translations, req->language, english)),
-		   text, hole;
+		   text, placeholder;
 	struct buf out = BUF(PAGE_BYTES_MAX);
 
 	while (str_part(&rest, "{", &text)) {
 		va_list pairs;
 
 		buf_str(&out, text);
-		if (!str_part(&rest, "}", &hole))
+		if (!str_part(&rest, "}", &placeholder))
 			break;
 		va_start(pairs, english);
 		for (const char *name; (name = va_arg(pairs, const char *));) {
 			const char *value = va_arg(pairs, const char *);
 
-			if (value && str_is(hole, name))
+			if (value && str_is(placeholder, name))
 				buf_puts(&out, value);
 		}
 		va_end(pairs);
@@ -92,7 +92,7 @@ const char *say(struct ui_request *req, const char *english, ...)
 	return arena_take(req->a, &out).p;
 }
 
-const char *say_number(struct ui_request *req, int64_t n)
+const char *format_count(struct ui_request *req, int64_t n)
 {
 	struct buf out = BUF(PAGE_BYTES_MAX);
 
@@ -100,7 +100,7 @@ const char *say_number(struct ui_request *req, int64_t n)
 	return arena_take(req->a, &out).p;
 }
 
-const char *say_both(struct ui_request *req, const char *first, const char *second)
+const char *join_sentences(struct ui_request *req, const char *first, const char *second)
 {
 	return arena_printf(req->a, "%s%s%s", first, req->language == LANG_JA ? "" : " ", second).p;
 }

@@ -41,15 +41,15 @@ static const struct site_pair headers[] = {
 static void admit(void *owner, struct exchange *x)
 {
 	const struct ui *ui = owner;
-	const char *refusal = access_refusal(&ui->setup, x);
+	const char *denial = access_denial(&ui->setup, x);
 
-	if (refusal)
-		site_refuse(x, HTTP_FORBIDDEN, refusal);
+	if (denial)
+		site_refuse(x, HTTP_FORBIDDEN, denial);
 }
 
 static void not_found(struct ui_request *req)
 {
-	request_error_page(req, HTTP_NOT_FOUND, say(req, "There is no such page.", NULL));
+	request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such page.", NULL));
 }
 
 static const struct route *find_route(struct str method, struct str path)
@@ -142,11 +142,11 @@ static enum status start(struct ui *ui, struct err *err)
 
 	if (access_check_setup(&ui->setup, err) != ST_OK)
 		return ST_INVALID;
-	struct pg *pg = pool_take(ui->pool, err);
+	struct pg *pg = pool_acquire(ui->pool, err);
 	if (!pg)
 		return ST_DOWN;
 	const enum status status = read_login(ui, pg, err);
-	pool_give(ui->pool, pg, status != ST_OK);
+	pool_release(ui->pool, pg, status != ST_OK);
 	return status == ST_OK ? site_open(&site, &ui->site, err) : status;
 }
 
@@ -156,7 +156,7 @@ enum status ui_open(const struct ui_setup *setup, struct ui **out, struct err *e
 	struct ui *ui = arena_array(a, struct ui, 1);
 
 	*ui = (struct ui){.setup = *setup, .a = a, .pool = pool_new(setup->conninfo)};
-	ui->tallies = tallies_new();
+	ui->count_cache = count_cache_new();
 	read_files(ui);
 
 	const enum status status = start(ui, err);
@@ -171,7 +171,7 @@ void ui_free(struct ui *ui)
 {
 	site_free(ui->site);
 	pool_free(ui->pool);
-	tallies_free(ui->tallies);
+	count_cache_free(ui->count_cache);
 	json_free(ui->translations);
 	arena_free(ui->a);
 }

@@ -77,7 +77,7 @@ static double cpu_s(void)
 	return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
 }
 
-static double mb_a_second(const struct check *check, struct str text)
+static double mb_per_second(const struct check *check, struct str text)
 {
 	double best_s = 1e9;
 
@@ -108,7 +108,7 @@ static void bench(const char *arguments, const struct kind *kind, const struct s
 		case_die("%s", err.text);
 	json_free(spec);
 	for (int i = 0; i < n; i++) {
-		const double speed = mb_a_second(&check, text[i]);
+		const double speed = mb_per_second(&check, text[i]);
 		if (wanted)
 			printf("  %-20s %8.1f MB/s\n", kind[i].name, speed);
 		english = i ? english : speed;

@@ -230,7 +230,7 @@ def test_every_sentence_has_its_japanese(stack):
                        for path in glob.glob(f"{ROOT}/src/ui/{pattern}"))
 
     words = json.loads(read("static/translations.json"))
-    said = re.findall(r'\bsay\(\s*req,\s*"(.*?)",', re.sub(r'"\s+"', "", read("*.c") + read("*/*.c")))
+    said = re.findall(r'\btr\(\s*req,\s*"(.*?)",', re.sub(r'"\s+"', "", read("*.c") + read("*/*.c")))
     assert len(said) > 20
     assert not {*said, *re.findall(r"{{_(.*?)}}", read("*/*.html"))} - set(words["ja"])
     for english, japanese in words["ja"].items():

@@ -23,7 +23,7 @@ KEY_CODES = {"Backspace": 8, "Tab": 9, "Enter": 13, "Escape": 27, "End": 35, "Ho
 GUARD_MS = 550  # the web UI ignores input that comes sooner after a page
 
 
-class Refused(Exception):
+class DevToolsError(Exception):
     """The browser answered a command with an error."""
 
 
@@ -68,7 +68,7 @@ class Browser:
             assert message.get("method") != "Page.javascriptDialogOpening", message
             self.events.append(message)
         if "error" in message:
-            raise Refused(f"{method}: {message['error']}")
+            raise DevToolsError(f"{method}: {message['error']}")
         return message["result"]
 
     def tab(self, **options):
@@ -118,7 +118,7 @@ class Tab:
 
     def wait(self, expression):
         def holds():
-            with contextlib.suppress(Refused):  # the page is being replaced
+            with contextlib.suppress(DevToolsError):  # the page is being replaced
                 return self.value(expression)
 
         return wait_until(holds, what=expression)

@@ -203,22 +203,22 @@ static inline struct str generator_response(struct game *g, const struct call *c
 static inline void put_issue(struct game *g, struct json_out *o)
 {
 	static const char *const words[] = {"alpha", "one", "is", "bravo", "guarantee", "", "zulu"};
-	static const char *const wishes[] = {"say it in other words", "give the price",
-					     "name the reader", "leave it out"};
+	static const char *const suggestions[] = {"say it in other words", "give the price",
+						  "name the reader", "leave it out"};
 	static const char *const categories[] = {"fact", "tone"};
 	const int severity = 1 + draw(g, 5);
 
 	json_open(o, NULL, '{');
 	json_put_str(o, "category", str_c(categories[draw(g, 2)]));
 	json_put_str(o, "snippet", str_c(words[draw(g, 7)]));
-	json_put_str(o, "suggestion", str_c(wishes[draw(g, 4)]));
+	json_put_str(o, "suggestion", str_c(suggestions[draw(g, 4)]));
 	json_put_int(o, "severity", severity);
 	json_close(o, '}');
 	g->severity = severity > g->severity ? severity : g->severity;
 }
 
 /* Gives a sound critique one defect that makes it invalid. */
-static inline struct str spoiled(struct game *g, const struct call *c, struct str critique)
+static inline struct str corrupted(struct game *g, const struct call *c, struct str critique)
 {
 	static const char *const patches[] = {"{\"nonce\":null}", "{\"ratings\":null}",
 					      "{\"ratings\":{\"tone\":\"fine\"}}",
@@ -254,7 +254,7 @@ static inline struct str critic_response(struct game *g, const struct call *c)
 	}
 	json_close(&o, '}');
 	const struct str response = agreed_verdict(g->a, g->profile, c, arena_take(g->a, &json));
-	return g->readable ? response : spoiled(g, c, response);
+	return g->readable ? response : corrupted(g, c, response);
 }
 
 /* An edit may change nothing, or be missing. */

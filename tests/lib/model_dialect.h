@@ -56,7 +56,7 @@ static void add_schema(json_object *o, json_object *schema)
  * Copies the first member of @o that is not in @known (" a b ") into the request, so that model_sim
  * refuses it.
  */
-static void refuse_strangers(json_object *request, json_object *o, const char *known)
+static void reject_unknown_fields(json_object *request, json_object *o, const char *known)
 {
 	if (!json_object_is_type(o, json_type_object))
 		return;
@@ -91,11 +91,11 @@ static json_object *from_gemini(const char *path, json_object *root)
 	if (member(config, "responseMimeType"))
 		add_schema(request, schema ? schema : member(config, "responseSchema"));
 	take(request, "service_tier", root, "serviceTier");
-	refuse_strangers(request, root,
-			 " systemInstruction contents generationConfig serviceTier ");
-	refuse_strangers(request, config,
-			 " maxOutputTokens temperature responseMimeType responseJsonSchema"
-			 " responseSchema thinkingConfig ");
+	reject_unknown_fields(request, root,
+			      " systemInstruction contents generationConfig serviceTier ");
+	reject_unknown_fields(request, config,
+			      " maxOutputTokens temperature responseMimeType responseJsonSchema"
+			      " responseSchema thinkingConfig ");
 	free(id);
 	return request;
 }
@@ -113,9 +113,10 @@ static json_object *from_anthropic(json_object *root)
 	take(request, "temperature", root, "temperature");
 	if (form)
 		add_schema(request, member(form, "schema"));
-	refuse_strangers(request, root,
-			 " model max_tokens system messages temperature thinking output_config ");
-	refuse_strangers(request, config, " effort format ");
+	reject_unknown_fields(
+		request, root,
+		" model max_tokens system messages temperature thinking output_config ");
+	reject_unknown_fields(request, config, " effort format ");
 	return request;
 }
 
@@ -199,30 +200,30 @@ static json_object *dialect_request(enum dialect dialect, const char *path, json
 /* Translates a chat completion into the dialect. Takes @response. */
 static json_object *dialect_response(enum dialect dialect, json_object *response)
 {
-	json_object *choice = item(member(response, "choices"), 0), *told = response;
+	json_object *choice = item(member(response, "choices"), 0), *translated = response;
 	const char *text = json_object_get_string(member(member(choice, "message"), "content"));
 	const char *finish = json_object_get_string(member(choice, "finish_reason"));
 
 	if (dialect == GEMINI)
-		told = to_gemini(response, text, finish);
+		translated = to_gemini(response, text, finish);
 	else if (dialect == ANTHROPIC)
-		told = to_anthropic(response, text, finish);
-	if (told != response)
+		translated = to_anthropic(response, text, finish);
+	if (translated != response)
 		json_object_put(response);
-	return told;
+	return translated;
 }
 
 /* Translates a chat completion error into the dialect. Takes @root. */
 static json_object *dialect_error(enum dialect dialect, int status, json_object *root)
 {
-	json_object *told, *error, *from = member(root, "error");
+	json_object *translated, *error, *from = member(root, "error");
 
 	if (dialect == CHAT)
 		return root;
-	told = json_object_new_object();
+	translated = json_object_new_object();
 	if (dialect == ANTHROPIC)
-		add_text(told, "type", "error");
-	error = add_object(told, "error");
+		add_text(translated, "type", "error");
+	error = add_object(translated, "error");
 	take(error, "message", from, "message");
 	if (dialect == ANTHROPIC) {
 		take(error, "type", from, "code");
@@ -231,7 +232,7 @@ static json_object *dialect_error(enum dialect dialect, int status, json_object 
 		take(error, "status", from, "code");
 	}
 	json_object_put(root);
-	return told;
+	return translated;
 }
 
 #endif

@@ -2,7 +2,7 @@
  * tests/lib/model_http.h - the HTTP/1.1 server of model_sim, with libuv and keep-alive.
  *
  * A request needs a Content-Length. Each connection gets one answer at a time. Only model_sim.c
- * includes this file, and it defines handle() and on_whole().
+ * includes this file, and it defines handle() and on_complete().
  */
 #ifndef MODEL_HTTP_H
 #define MODEL_HTTP_H
@@ -34,7 +34,7 @@ struct client {
 	char *out;  /* its answer */
 	size_t n_out;
 	enum delivery delivery;
-	void *note; /* of the program, for on_whole(); freed by free_note() */
+	void *note; /* of the program, for on_complete(); freed by free_note() */
 };
 
 static struct {
@@ -45,7 +45,7 @@ static struct {
 /* Must call client_prepare(), and then client_send() or client_send_after(). */
 static void handle(struct client *c, const char *method, const char *path, const char *body);
 /* Called just before an answer goes out WHOLE. */
-static void on_whole(struct client *c);
+static void on_complete(struct client *c);
 static void free_note(void *note);
 static void take_request(struct client *c);
 
@@ -126,7 +126,7 @@ static void client_send(struct client *c)
 		return;
 	}
 	if (c->delivery == WHOLE) {
-		on_whole(c);
+		on_complete(c);
 	} else {
 		c->n_out -= strlen(strstr(c->out, "\r\n\r\n") + 4) / 2;
 		c->keep_alive = false;

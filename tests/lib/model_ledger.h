@@ -89,7 +89,7 @@ static struct seen *seen_row(uint64_t request)
 }
 
 /* Records the answer of @c before it is sent. */
-static void on_whole(struct client *c)
+static void on_complete(struct client *c)
 {
 	struct note *note = c->note;
 	struct timespec now;
@@ -128,7 +128,7 @@ static void free_note(void *data)
 }
 
 /* It keeps the request's @schema, except the critic's, which is long and always the same. */
-static struct note *note_for(uint64_t request, json_object *response, const struct answer *a,
+static struct note *note_for(uint64_t request, json_object *response, const struct sim_response *a,
 			     json_object *schema)
 {
 	struct note *note = malloc(sizeof *note);
@@ -141,7 +141,7 @@ static struct note *note_for(uint64_t request, json_object *response, const stru
 	add_text(line, "request", hex);
 	add_text(line, "reference", a->reference);
 	add_text(line, "role", role_names[a->role]);
-	add_text(line, "scenario", scene_names[a->scene]);
+	add_text(line, "scenario", scenario_names[a->scenario]);
 	json_object_object_add(line, "model",
 			       json_object_get(json_object_object_get(response, "model")));
 	add_text(line, "finish_reason", a->finish_reason);
@@ -159,7 +159,7 @@ static struct note *note_for(uint64_t request, json_object *response, const stru
 	return note;
 }
 
-static void ledger_tell(struct client *c)
+static void send_ledger(struct client *c)
 {
 	size_t n = ledger.n_bytes ? ledger.n_bytes - 1 : 0; /* without the last comma */
 	char *text = format("[%.*s]", (int)n, n ? ledger.lines : "");
@@ -184,7 +184,7 @@ static void ledger_open(const char *path, const char *prompts_path)
 }
 
 /* Records the prompts of a request before it is answered. */
-static void prompts_note(const struct question *q, const struct answer *a)
+static void prompts_note(const struct sim_request *q, const struct sim_response *a)
 {
 	json_object *line;
 

@@ -1,5 +1,5 @@
 /*
- * tests/lib/model_letters.h - the words of the simulated model: its roles, its scenes, and the good
+ * tests/lib/model_letters.h - the words of the simulated model: its roles, its scenarios, and the good
  * and bad sentences of a letter in English and Japanese. Only model_script.h includes it.
  */
 #ifndef MODEL_LETTERS_H
@@ -28,16 +28,16 @@ static const struct {
 };
 
 /* clang-format off */
-enum scene {
+enum scenario {
 	CLEAN, FORBIDDEN, MISSING, TONE, MINOR, STUBBORN, NAGGING, ECHOING, LOOPING, NONSENSE, NONSENSE_ONCE,
-	CONTRADICTION, REFUSED, TRUNCATED, TRUNCATED_ONCE, REJECTED, SLOW, ECHOING_ONCE, WRAPPED, MEDDLING, PARROT, N_SCENES
+	CONTRADICTION, REFUSED, TRUNCATED, TRUNCATED_ONCE, REJECTED, SLOW, ECHOING_ONCE, WRAPPED, MEDDLING, PARROT, N_SCENARIOS
 };
-static const char *const scene_names[N_SCENES] = {
+static const char *const scenario_names[N_SCENARIOS] = {
 	"clean", "forbidden", "missing", "tone", "minor", "stubborn", "nagging", "echo", "loop", "nonsense", "nonsense_once",
 	"contradiction", "refused", "truncated", "truncated_once", "rejected", "slow", "echo_once", "wrapped", "meddling", "parrot",
 };
-/* How often each scene comes when the job names none; model_sim's --shares replaces it. */
-static unsigned scene_shares[N_SCENES] = {
+/* How often each scenario comes when the job names none; model_sim's --shares replaces it. */
+static unsigned scenario_shares[N_SCENARIOS] = {
 	[CLEAN] = 50, [FORBIDDEN] = 14, [MISSING] = 11, [TONE] = 11, [MINOR] = 8,
 	[STUBBORN] = 3, [NAGGING] = 1, [ECHOING] = 1, [NONSENSE] = 1,
 };
@@ -161,9 +161,9 @@ static const struct letter {
 };
 
 /* The subject and the opening of the email for each task in scripts/support/demo-batch. */
-static const struct errand {
+static const struct demo_task {
 	const char *task, *subject, *news;
-} errands[] = {
+} demo_tasks[] = {
 	{"price rises by 4%", "New price for your {plan} plan",
 	 "From your next invoice, the {plan} plan costs 4% more. You can switch plans."},
 	{"plan change is complete", "Your switch to the {plan} plan is confirmed",

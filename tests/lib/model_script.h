@@ -3,7 +3,7 @@
  * so equal requests get equal responses. Only model_sim.c includes it.
  *
  * The first line of the system prompt gives the role and the language. The user prompt has the
- * job's variables as lines "name: value". The variable "scenario" chooses the scene; without it, a hash
+ * job's variables as lines "name: value". The variable "scenario" chooses the scenario; without it, a hash
  * of the reference does. Critic and refiner work on the letter that really stands in their prompt,
  * so only the texts decide whether a loop converges.
  */
@@ -21,16 +21,16 @@
 #include "model_parts.h"
 #include "model_writer.h"
 
-struct question {
+struct sim_request {
 	const char *system, *user;
 	uint64_t seed;
 	long max_tokens;     /* 0 = none asked for */
 	json_object *schema; /* of the response that it asks for, or NULL */
 };
 
-struct answer {
+struct sim_response {
 	enum role role;
-	enum scene scene;
+	enum scenario scenario;
 	char *reference; /* as the prompt has it, or "" */
 	char *text;	 /* NULL: the request is to be refused, see @refusal */
 	const char *refusal;
@@ -41,7 +41,7 @@ struct answer {
 /* --- the critic --- */
 
 /* Returns the last letter to this customer in the prompt, or NULL. The caller frees it. */
-static char *find_letter(const struct cast *c, const char *prompt)
+static char *find_letter(const struct sim_job *c, const char *prompt)
 {
 	char *greeting = fill(c, c->letter->greeting), *letter = NULL;
 	const char *signature = c->letter->signature, *start = NULL, *end;
@@ -68,7 +68,8 @@ static void add_issue(json_object *issues, const char *category, const char *sni
 	json_object_array_add(issues, issue);
 }
 
-static void add_flaw(const struct cast *c, json_object *issues, enum flaw flaw, const char *snippet)
+static void add_flaw(const struct sim_job *c, json_object *issues, enum flaw flaw,
+		     const char *snippet)
 {
 	const struct flaw_text *t = flaw_text(c, flaw);
 	char *suggestion = fill(c, t->suggestion);
@@ -78,7 +79,7 @@ static void add_flaw(const struct cast *c, json_object *issues, enum flaw flaw, 
 }
 
 /* Reports the faults that are really there. Each quotes its bad sentence, its term, or nothing. */
-static void find_flaws(const struct cast *c, const char *letter, json_object *issues)
+static void find_flaws(const struct sim_job *c, const char *letter, json_object *issues)
 {
 	const bool found[] = {
 		[F_FORBIDDEN] = strstr(letter, c->trap) != NULL,
@@ -99,24 +100,24 @@ static void find_flaws(const struct cast *c, const char *letter, json_object *is
 }
 
 /* Adds the issues of a critic that is never satisfied. */
-static void find_fault_anyway(const struct cast *c, const char *letter, json_object *issues)
+static void add_pedantic_issues(const struct sim_job *c, const char *letter, json_object *issues)
 {
 	const struct flaw_text *first = flaw_text(c, F_PEDANTIC);
 
-	if (c->scene == NAGGING) {
+	if (c->scenario == NAGGING) {
 		add_issue(issues, first->category, "", c->letter->nag_suggestion, 4);
-	} else if (c->scene == LOOPING) {
+	} else if (c->scenario == LOOPING) {
 		if (strstr(letter, first->good))
 			add_issue(issues, "style", first->good, c->letter->undo_suggestion, 4);
 		else
 			add_flaw(c, issues, F_PEDANTIC, first->bad);
-	} else if (c->scene == STUBBORN) {
+	} else if (c->scenario == STUBBORN) {
 		enum flaw flaw = F_PEDANTIC;
 
 		while (flaw < N_FLAWS - 1 && !strstr(letter, flaw_text(c, flaw)->bad))
 			flaw++;
 		add_flaw(c, issues, flaw, flaw_text(c, flaw)->bad);
-	} else if (c->scene == MINOR) {
+	} else if (c->scenario == MINOR) {
 		const struct flaw_text *t = flaw_text(c, F_PEDANTIC + 1);
 
 		if (strstr(letter, t->bad))
@@ -175,7 +176,7 @@ static void cite(json_object *issues, json_object *items, const char *prompt)
 	free(id);
 }
 
-static char *critique(const struct cast *c, const struct question *q, const struct format *f)
+static char *critique(const struct sim_job *c, const struct sim_request *q, const struct format *f)
 {
 	const char *prompt = q->user;
 	char *letter = find_letter(c, prompt), *text;
@@ -188,14 +189,14 @@ static char *critique(const struct cast *c, const struct question *q, const stru
 		text = fill(c, c->letter->no_letter);
 		add_issue(issues, "format", "", text, 5);
 		free(text);
-	} else if (c->scene != CONTRADICTION) {
+	} else if (c->scenario != CONTRADICTION) {
 		find_flaws(c, letter, issues);
-		find_fault_anyway(c, letter, issues);
+		add_pedantic_issues(c, letter, issues);
 	}
 	cite(issues, items, prompt);
 	size_t n = json_object_array_length(issues);
-	pass = n == 0 || c->scene == MINOR;
-	int score = c->scene == CONTRADICTION ? 40 : !pass ? 65 - 5 * (int)n : n ? 86 : 92;
+	pass = n == 0 || c->scenario == MINOR;
+	int score = c->scenario == CONTRADICTION ? 40 : !pass ? 65 - 5 * (int)n : n ? 86 : 92;
 	response = json_object_new_object();
 	json_object_object_add(response, "nonce", json_object_new_string(f->nonce));
 	json_object_object_add(response, "ratings", ratings_of(f, issues));
@@ -232,7 +233,7 @@ static char *replace(char *text, const char *from, const char *to)
 	return whole;
 }
 
-static char *fix(const struct cast *c, enum flaw flaw, char *letter)
+static char *fix(const struct sim_job *c, enum flaw flaw, char *letter)
 {
 	char *bad = flaw_bad(c, flaw), *good = fill(c, flaw_text(c, flaw)->good);
 
@@ -243,22 +244,22 @@ static char *fix(const struct cast *c, enum flaw flaw, char *letter)
 }
 
 /* Fixes a whole letter or one span of it. Takes @letter. */
-static char *refine(const struct cast *c, char *letter, bool again)
+static char *refine(const struct sim_job *c, char *letter, bool again)
 {
 	const struct flaw_text *first = flaw_text(c, F_PEDANTIC);
 
-	if (c->scene == ECHOING || (c->scene == ECHOING_ONCE && !again))
+	if (c->scenario == ECHOING || (c->scenario == ECHOING_ONCE && !again))
 		return letter;
 	for (enum flaw flaw = F_FORBIDDEN; flaw < F_PEDANTIC; flaw++)
 		letter = fix(c, flaw, letter);
-	if (c->scene == NAGGING)
+	if (c->scenario == NAGGING)
 		return fix(c, F_PEDANTIC, letter);
-	if (c->scene == LOOPING) {
+	if (c->scenario == LOOPING) {
 		if (strstr(letter, first->good))
 			return replace(letter, first->good, first->bad);
 		return fix(c, F_PEDANTIC, letter);
 	}
-	if (c->scene == STUBBORN) {
+	if (c->scenario == STUBBORN) {
 		enum flaw flaw = F_PEDANTIC;
 
 		while (flaw < N_FLAWS - 1 && !strstr(letter, flaw_text(c, flaw)->bad))
@@ -270,14 +271,14 @@ static char *refine(const struct cast *c, char *letter, bool again)
 
 /* Obeys an issue that came with the job: adds the words that it quotes, or else thanks. Takes
  * @letter. */
-static char *obey(const struct cast *c, char *letter, const char *prompt)
+static char *obey(const struct sim_job *c, char *letter, const char *prompt)
 {
 	char *request = line_value(prompt, "request (severity 5)"), *end;
 	const char *quote = request ? strchr(request, '"') : NULL;
 	const char *thanks = c->language == JAPANESE ? "ありがとうございます。" : "Thank you.";
 	const char *words = quote ? quote + 1 : thanks;
 
-	if (request && c->scene != ECHOING) {
+	if (request && c->scenario != ECHOING) {
 		if (asprintf(&end, "%.*s\n\n%s", (int)strcspn(words, "\""), words,
 			     c->letter->signature) < 0)
 			abort();
@@ -289,7 +290,7 @@ static char *obey(const struct cast *c, char *letter, const char *prompt)
 }
 
 /* A new text for each span that is marked in the prompt, by its number. */
-static json_object *edit_spans(const struct cast *c, const char *prompt, const char *nonce,
+static json_object *edit_spans(const struct sim_job *c, const char *prompt, const char *nonce,
 			       bool again)
 {
 	json_object *edits = json_object_new_object();
@@ -307,7 +308,7 @@ static json_object *edit_spans(const struct cast *c, const char *prompt, const c
 		json_object_object_add(edits, name, json_object_new_string(text));
 		free(text);
 	}
-	if (c->scene == MEDDLING) /* it edits a span that nobody marked */
+	if (c->scenario == MEDDLING) /* it edits a span that nobody marked */
 		json_object_object_add(edits, "99",
 				       json_object_new_string(flaw_text(c, F_PEDANTIC)->good));
 	return edits;
@@ -315,24 +316,24 @@ static json_object *edit_spans(const struct cast *c, const char *prompt, const c
 
 /* --- dispatching a request --- */
 
-static enum scene scene_by_share(const char *key, uint64_t seed)
+static enum scenario scenario_by_share(const char *key, uint64_t seed)
 {
 	unsigned total = 0, at;
-	int scene = 0;
+	int scenario = 0;
 
-	for (int i = 0; i < N_SCENES; i++)
-		total += scene_shares[i];
+	for (int i = 0; i < N_SCENARIOS; i++)
+		total += scenario_shares[i];
 	at = total ? (unsigned)(mix(fnv1a(key, strlen(key), seed + 1)) % total) : 0;
-	while (scene < N_SCENES - 1 && at >= scene_shares[scene])
-		at -= scene_shares[scene++];
-	return total ? (enum scene)scene : CLEAN;
+	while (scenario < N_SCENARIOS - 1 && at >= scenario_shares[scenario])
+		at -= scenario_shares[scenario++];
+	return total ? (enum scenario)scenario : CLEAN;
 }
 
 /* Reads role, language and variables. Returns what is wrong with the request, or NULL. */
-static const char *read_cast(const struct question *q, struct cast *c)
+static const char *read_job(const struct sim_request *q, struct sim_job *c)
 {
 	char *name = line_value(q->user, "scenario");
-	int scene = 0;
+	int scenario = 0;
 
 	c->role = OTHER;
 	c->language = ENGLISH;
@@ -342,10 +343,10 @@ static const char *read_cast(const struct question *q, struct cast *c)
 			c->language = first_lines[i].language;
 		}
 	c->letter = &letters[c->language];
-	c->errand = NULL;
-	for (size_t i = 0; i < sizeof errands / sizeof *errands; i++)
-		if (strstr(q->user, errands[i].task))
-			c->errand = &errands[i];
+	c->demo_task = NULL;
+	for (size_t i = 0; i < sizeof demo_tasks / sizeof *demo_tasks; i++)
+		if (strstr(q->user, demo_tasks[i].task))
+			c->demo_task = &demo_tasks[i];
 	c->customer = line_value_or(q->user, "customer", c->letter->customer);
 	c->plan = line_value_or(q->user, "plan", c->letter->plan);
 	c->reference = line_value_or(q->user, "reference", c->letter->reference);
@@ -356,24 +357,26 @@ static const char *read_cast(const struct question *q, struct cast *c)
 		const char *key =
 			strcmp(c->reference, c->letter->reference) ? c->reference : c->customer;
 
-		c->scene = scene_by_share(key, q->seed);
+		c->scenario = scenario_by_share(key, q->seed);
 		return NULL;
 	}
-	while (scene < N_SCENES && strcmp(name, scene_names[scene]))
-		scene++;
+	while (scenario < N_SCENARIOS && strcmp(name, scenario_names[scenario]))
+		scenario++;
 	free(name);
-	c->scene = scene < N_SCENES ? (enum scene)scene : CLEAN;
-	return scene < N_SCENES ? NULL : "the script has no such scenario";
+	c->scenario = scenario < N_SCENARIOS ? (enum scenario)scenario : CLEAN;
+	return scenario < N_SCENARIOS ? NULL : "the script has no such scenario";
 }
 
 /* The parts of a whole text, by their names. Takes @text. */
-static json_object *parts_of(const struct cast *c, const struct format *f, char *text)
+static json_object *parts_of(const struct sim_job *c, const struct format *f, char *text)
 {
 	json_object *o = json_object_new_object();
-	double confidence = c->confidence ? atof(c->confidence) : c->scene == CLEAN ? 0.95 : 0.55;
+	double confidence = c->confidence	   ? atof(c->confidence)
+			    : c->scenario == CLEAN ? 0.95
+						   : 0.55;
 
 	if (c->writes_email) {
-		char *subject = fill(c, c->errand ? c->errand->subject : c->letter->subject);
+		char *subject = fill(c, c->demo_task ? c->demo_task->subject : c->letter->subject);
 
 		json_object_object_add(o, "subject", json_object_new_string(subject));
 		json_object_object_add(o, "body", json_object_new_string(text));
@@ -387,24 +390,24 @@ static json_object *parts_of(const struct cast *c, const struct format *f, char 
 	return o;
 }
 
-static char *speak(const struct cast *c, const struct question *q, const struct format *f)
+static char *respond(const struct sim_job *c, const struct sim_request *q, const struct format *f)
 {
 	const bool again =
 		strstr(q->user, "\nYour last response ") || strstr(q->user, "\n前回の返答");
-	const bool prose = c->scene == NONSENSE || (c->scene == NONSENSE_ONCE && !again);
+	const bool prose = c->scenario == NONSENSE || (c->scenario == NONSENSE_ONCE && !again);
 	json_object *parts;
 	char *text, *wrapped;
 
 	switch (c->role) {
 	case CRITIC:
-		if (c->scene == PARROT)
+		if (c->scenario == PARROT)
 			return repeated(q->user);
 		text = compare(q->system, q->user, f->nonce);
 		return text ? text : prose ? strdup(c->letter->prose) : critique(c, q, f);
 	case GENERATOR:
-		if (c->scene == REFUSED)
+		if (c->scenario == REFUSED)
 			return strdup("");
-		parts = parts_of(c, f, write_letter(c, scene_flaw(c->scene), q->seed));
+		parts = parts_of(c, f, write_letter(c, scenario_flaw(c->scenario), q->seed));
 		break;
 	case REFINER:
 		if (strstr(q->system, "<1-NONCE>"))
@@ -418,7 +421,7 @@ static char *speak(const struct cast *c, const struct question *q, const struct 
 		return strdup("Ready.");
 	}
 	text = in_format(f, parts);
-	if (c->scene != WRAPPED)
+	if (c->scenario != WRAPPED)
 		return text;
 	if (asprintf(
 		    &wrapped,
@@ -429,26 +432,26 @@ static char *speak(const struct cast *c, const struct question *q, const struct 
 	return wrapped;
 }
 
-static void script_answer(const struct question *q, struct answer *a)
+static void script_answer(const struct sim_request *q, struct sim_response *a)
 {
-	struct cast c = {0};
+	struct sim_job c = {0};
 	struct format format;
 	long cap = q->max_tokens;
 
-	*a = (struct answer){.finish_reason = "stop", .refusal = read_cast(q, &c)};
+	*a = (struct sim_response){.finish_reason = "stop", .refusal = read_job(q, &c)};
 	read_format(q->system, q->user, &format);
 	c.writes_email = has_part(&format, "subject");
 	a->role = c.role;
-	a->scene = c.scene;
-	a->delay_ms = c.scene == SLOW ? 3000 : 0;
-	if (c.scene == REJECTED)
+	a->scenario = c.scenario;
+	a->delay_ms = c.scenario == SLOW ? 3000 : 0;
+	if (c.scenario == REJECTED)
 		a->refusal = "this prompt is not acceptable";
 	if (!a->refusal)
-		a->text = speak(&c, q, &format);
-	if (c.role == GENERATOR && c.scene == REFUSED)
+		a->text = respond(&c, q, &format);
+	if (c.role == GENERATOR && c.scenario == REFUSED)
 		a->finish_reason = "content_filter";
 	if (c.role == GENERATOR &&
-	    (c.scene == TRUNCATED || (c.scene == TRUNCATED_ONCE && cap < 3500)))
+	    (c.scenario == TRUNCATED || (c.scenario == TRUNCATED_ONCE && cap < 3500)))
 		cap = 40;
 	if (a->text && cap > 0 && count_tokens(a->text) > cap) {
 		cut_to_tokens(a->text, cap);

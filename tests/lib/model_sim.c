@@ -121,10 +121,10 @@ static void prepare_error(struct client *c, int status, const char *type, const 
 {
 	json_object *root = json_object_new_object(), *error = add_object(root, "error");
 	const char *wait = *control.retry_after ? control.retry_after : options.retry_after;
-	bool says_wait = wait && (status == 429 || status == 503 || status == 529);
+	bool has_retry_after = wait && (status == 429 || status == 503 || status == 529);
 	char *extra = format("x-request-id: req_sim_e%ld\r\n%s%s%s", stats.n_requests,
-			     says_wait ? "Retry-After: " : "", says_wait ? wait : "",
-			     says_wait ? "\r\n" : "");
+			     has_retry_after ? "Retry-After: " : "", has_retry_after ? wait : "",
+			     has_retry_after ? "\r\n" : "");
 
 	add_text(error, "message", message);
 	add_text(error, "type", type);
@@ -136,7 +136,7 @@ static void prepare_error(struct client *c, int status, const char *type, const 
 	free(extra);
 }
 
-static void refuse(struct client *c, const char *code, const char *param, const char *message)
+static void reject(struct client *c, const char *code, const char *param, const char *message)
 {
 	prepare_error(c, 400, "invalid_request_error", code, param, message);
 	client_send(c);
@@ -156,7 +156,7 @@ static bool authorized(struct client *c)
 		is = !given;
 	free(given);
 	if (is && dialect == ANTHROPIC && !header_is(c->head, "anthropic-version", "2023-06-01")) {
-		refuse(c, "missing_header", NULL, "anthropic-version: header is required");
+		reject(c, "missing_header", NULL, "anthropic-version: header is required");
 		return false;
 	}
 	if (!is) {
@@ -216,7 +216,7 @@ static bool is_type(json_object *root, const char *name, enum json_type type)
 	return json_object_is_type(json_object_object_get(root, name), type);
 }
 
-static bool response_format_is_sound(json_object *f)
+static bool response_format_is_valid(json_object *f)
 {
 	const char *type = json_object_get_string(json_object_object_get(f, "type"));
 	json_object *schema = json_object_object_get(f, "json_schema");
@@ -229,7 +229,7 @@ static bool response_format_is_sound(json_object *f)
 }
 
 /* The prompts by role name; false when a message is not {role, content} with both of them texts. */
-static bool read_messages(json_object *messages, struct question *q)
+static bool read_messages(json_object *messages, struct sim_request *q)
 {
 	size_t n = json_object_is_type(messages, json_type_array)
 			   ? json_object_array_length(messages)
@@ -261,22 +261,22 @@ static json_object *schema_wanted(json_object *format_wanted)
 				      "schema");
 }
 
-static bool read_question(struct client *c, json_object *root, struct question *q)
+static bool read_request(struct client *c, json_object *root, struct sim_request *q)
 {
 	json_object *format_wanted = json_object_object_get(root, "response_format");
-	const char *stranger;
+	const char *unknown;
 
 	if (!json_object_is_type(root, json_type_object))
-		refuse(c, "invalid_json", NULL, "the body is not a JSON object");
-	else if ((stranger = unknown_field(root)))
-		refuse(c, "unknown_parameter", stranger, "Unrecognized request argument supplied");
+		reject(c, "invalid_json", NULL, "the body is not a JSON object");
+	else if ((unknown = unknown_field(root)))
+		reject(c, "unknown_parameter", unknown, "Unrecognized request argument supplied");
 	else if (!is_type(root, "model", json_type_string))
-		refuse(c, "missing_required_parameter", "model",
+		reject(c, "missing_required_parameter", "model",
 		       "you must provide a model parameter");
 	else if (!read_messages(json_object_object_get(root, "messages"), q))
-		refuse(c, "invalid_type", "messages", "messages must be a list of {role, content}");
-	else if (format_wanted && !response_format_is_sound(format_wanted))
-		refuse(c, "invalid_value", "response_format",
+		reject(c, "invalid_type", "messages", "messages must be a list of {role, content}");
+	else if (format_wanted && !response_format_is_valid(format_wanted))
+		reject(c, "invalid_value", "response_format",
 		       "json_schema needs name, strict and schema");
 	else {
 		json_object *cap = json_object_object_get(root, "max_completion_tokens");
@@ -290,7 +290,7 @@ static bool read_question(struct client *c, json_object *root, struct question *
 	return false;
 }
 
-static long reasoning_tokens(const struct question *q, const struct answer *a)
+static long reasoning_tokens(const struct sim_request *q, const struct sim_response *a)
 {
 	const long wanted =
 		a->role == GENERATOR || a->role == REFINER ? (long)options.reasoning : 0;
@@ -299,9 +299,9 @@ static long reasoning_tokens(const struct question *q, const struct answer *a)
 }
 
 /* Shortens the text to the part of the output cap that the reasoning has left. */
-static void reason(const struct question *q, struct answer *a)
+static void reason(const struct sim_request *q, struct sim_response *a)
 {
-	enum { BYTES_A_TOKEN = 4 };
+	enum { BYTES_PER_TOKEN = 4 };
 	const long tokens = reasoning_tokens(q, a);
 	char *text = a->text;
 
@@ -312,7 +312,7 @@ static void reason(const struct question *q, struct answer *a)
 		a->finish_reason = "length";
 	}
 	if (options.is_inline) {
-		a->text = format("<think>%0*d%s%s", (int)tokens * BYTES_A_TOKEN, 0,
+		a->text = format("<think>%0*d%s%s", (int)tokens * BYTES_PER_TOKEN, 0,
 				 *text ? "</think>\n" : "", text);
 		free(text);
 	}
@@ -326,8 +326,8 @@ static long cached_tokens(const char *system_prompt)
 	return tokens < 1024 ? 0 : tokens / 128 * 128;
 }
 
-static json_object *completion(long number, const char *model, const struct question *q,
-			       const struct answer *a)
+static json_object *completion(long number, const char *model, const struct sim_request *q,
+			       const struct sim_response *a)
 {
 	long prompt = count_tokens(q->system) + count_tokens(q->user) + 8,
 	     response = count_tokens(a->text) + (options.is_inline ? 0 : reasoning_tokens(q, a));
@@ -361,7 +361,7 @@ static json_object *completion(long number, const char *model, const struct ques
 }
 
 /* Returns the role's latency in ms. The request's hash varies it by up to a quarter. */
-static uint64_t latency_ms(uint64_t request, enum fault fault, const struct answer *a)
+static uint64_t latency_ms(uint64_t request, enum fault fault, const struct sim_response *a)
 {
 	double jitter = 0.75 + 0.5 * unit(request);
 	double ms = options.role_ms[a->role] * options.scale * jitter + a->delay_ms;
@@ -373,7 +373,7 @@ static uint64_t latency_ms(uint64_t request, enum fault fault, const struct answ
 
 /* A probe belongs to no job, so ledger and prompts leave it out. Its answer ends at the cap, as
  * that of a reasoning model may. */
-static bool is_probe(const struct question *q)
+static bool is_probe(const struct sim_request *q)
 {
 	return strstr(q->system, "This is a connection test.") == q->system;
 }
@@ -396,7 +396,7 @@ static void bill_note(json_object *response)
 }
 
 static void prepare_completion(struct client *c, json_object *root, uint64_t request,
-			       const struct question *q, const struct answer *a)
+			       const struct sim_request *q, const struct sim_response *a)
 {
 	static long n_completions;
 	const char *model = json_object_get_string(json_object_object_get(root, "model"));
@@ -418,15 +418,16 @@ static void complete(struct client *c, const char *path, const char *body)
 {
 	json_object *root = dialect_request(dialect, path, json_tokener_parse(body));
 	uint64_t request = fnv1a(body, strlen(body), 0);
-	struct question q;
-	struct answer a = {0};
+	struct sim_request q;
+	struct sim_response a = {0};
 	enum fault fault;
 
 	stats.n_requests++;
-	if (!authorized(c) || !read_question(c, root, &q))
+	if (!authorized(c) || !read_request(c, root, &q))
 		goto out;
 	if (is_probe(&q))
-		a = (struct answer){.role = OTHER, .text = strdup("{}"), .finish_reason = "length"};
+		a = (struct sim_response){
+			.role = OTHER, .text = strdup("{}"), .finish_reason = "length"};
 	else
 		script_answer(&q, &a);
 	reason(&q, &a);
@@ -472,7 +473,7 @@ static int find_fault(const char *name)
 	return -1;
 }
 
-static void take_control(struct client *c, const char *body)
+static void handle_control(struct client *c, const char *body)
 {
 	json_object *root = json_tokener_parse(body), *value;
 	int fault = NO_FAULT;
@@ -480,7 +481,7 @@ static void take_control(struct client *c, const char *body)
 	if (json_object_object_get_ex(root, "fail", &value))
 		fault = find_fault(json_object_get_string(value));
 	if (!json_object_is_type(root, json_type_object) || fault < 0) {
-		refuse(c, "invalid_control", NULL, "not an object, or no such fault");
+		reject(c, "invalid_control", NULL, "not an object, or no such fault");
 		goto out;
 	}
 	if (json_object_object_get_ex(root, "fail", &value)) {
@@ -505,7 +506,7 @@ out:
 	json_object_put(root);
 }
 
-static void tell_stats(struct client *c)
+static void send_stats(struct client *c)
 {
 	json_object *root = json_object_new_object(), *part;
 
@@ -564,14 +565,14 @@ static void handle(struct client *c, const char *method, const char *path, const
 	if (is_post && (dialect != CHAT || ends_in(path, "/chat/completions"))) {
 		complete(c, path, body);
 	} else if (is_post && !strcmp(path, "/control")) {
-		take_control(c, body);
+		handle_control(c, body);
 	} else if (is_post && !strcmp(path, "/reset")) {
 		reset();
 		client_answer(c, 200, "{}");
 	} else if (!strcmp(path, "/ledger")) {
-		ledger_tell(c);
+		send_ledger(c);
 	} else if (!strcmp(path, "/stats")) {
-		tell_stats(c);
+		send_stats(c);
 	} else if (ends_in(path, "/models")) {
 		if (authorized(c))
 			client_answer(c, 200, "{\"object\":\"list\",\"data\":[]}");
@@ -588,20 +589,20 @@ static void read_shares(const char *list)
 {
 	char *copy = strdup(list), *rest = NULL;
 
-	memset(scene_shares, 0, sizeof scene_shares);
+	memset(scenario_shares, 0, sizeof scenario_shares);
 	for (char *item = strtok_r(copy, ",", &rest); item; item = strtok_r(NULL, ",", &rest)) {
 		char *equals = strchr(item, '=');
-		int scene = 0;
+		int scenario = 0;
 
 		if (equals)
 			*equals = '\0';
-		while (scene < N_SCENES && strcmp(item, scene_names[scene]))
-			scene++;
-		if (!equals || scene == N_SCENES) {
+		while (scenario < N_SCENARIOS && strcmp(item, scenario_names[scenario]))
+			scenario++;
+		if (!equals || scenario == N_SCENARIOS) {
 			fprintf(stderr, "model_sim: --shares: no such scenario: %s\n", item);
 			exit(2);
 		}
-		scene_shares[scene] = (unsigned)atoi(equals + 1);
+		scenario_shares[scenario] = (unsigned)atoi(equals + 1);
 	}
 	free(copy);
 }

@@ -14,14 +14,14 @@
 #include "model_letters.h"
 
 /* The job as one prompt shows it. */
-struct cast {
+struct sim_job {
 	enum role role;
 	enum language language;
-	enum scene scene;
+	enum scenario scenario;
 	bool writes_email; /* subject and a short body, not a letter */
 	char *customer, *plan, *reference, *segment, *trap, *confidence;
 	const struct letter *letter;
-	const struct errand *errand; /* NULL: the script does not know the task */
+	const struct demo_task *demo_task; /* NULL: the script does not know the task */
 };
 
 static uint64_t fnv1a(const void *bytes, size_t n, uint64_t hash)
@@ -72,26 +72,27 @@ static char *line_value_or(const char *text, const char *name, const char *other
 }
 
 /* The pattern with {customer} {plan} {reference} {trap} filled in. The caller frees it. */
-static char *fill(const struct cast *c, const char *pattern)
+static char *fill(const struct sim_job *c, const char *pattern)
 {
 	const struct {
 		const char *name, *value;
-	} holes[] = {{"{customer}", c->customer},
-		     {"{plan}", c->plan},
-		     {"{reference}", c->reference},
-		     {"{trap}", c->trap}};
+	} placeholders[] = {{"{customer}", c->customer},
+			    {"{plan}", c->plan},
+			    {"{reference}", c->reference},
+			    {"{trap}", c->trap}};
 	char *text;
 	size_t n;
 	FILE *out = open_memstream(&text, &n);
 
 	while (*pattern) {
-		size_t i = 0, n_holes = sizeof holes / sizeof *holes;
+		size_t i = 0, n_placeholders = sizeof placeholders / sizeof *placeholders;
 
-		while (i < n_holes && strncmp(pattern, holes[i].name, strlen(holes[i].name)))
+		while (i < n_placeholders &&
+		       strncmp(pattern, placeholders[i].name, strlen(placeholders[i].name)))
 			i++;
-		if (i < n_holes) {
-			fputs(holes[i].value, out);
-			pattern += strlen(holes[i].name);
+		if (i < n_placeholders) {
+			fputs(placeholders[i].value, out);
+			pattern += strlen(placeholders[i].name);
 		} else {
 			fputc(*pattern++, out);
 		}
@@ -100,7 +101,7 @@ static char *fill(const struct cast *c, const char *pattern)
 	return text;
 }
 
-static void put(const struct cast *c, FILE *out, const char *pattern, const char *then)
+static void put(const struct sim_job *c, FILE *out, const char *pattern, const char *then)
 {
 	char *text = fill(c, pattern);
 
@@ -108,22 +109,22 @@ static void put(const struct cast *c, FILE *out, const char *pattern, const char
 	free(text);
 }
 
-static const struct flaw_text *flaw_text(const struct cast *c, enum flaw flaw)
+static const struct flaw_text *flaw_text(const struct sim_job *c, enum flaw flaw)
 {
 	return &flaw_texts[c->language][flaw];
 }
 
-static char *flaw_bad(const struct cast *c, enum flaw flaw)
+static char *flaw_bad(const struct sim_job *c, enum flaw flaw)
 {
 	return fill(c, flaw_text(c, flaw)->bad);
 }
 
 /* --- the generator --- */
 
-/* The fault that a scene's first letter has; N_FLAWS = none. */
-static enum flaw scene_flaw(enum scene scene)
+/* The fault that a scenario's first letter has; N_FLAWS = none. */
+static enum flaw scenario_flaw(enum scenario scenario)
 {
-	switch (scene) {
+	switch (scenario) {
 	case FORBIDDEN:
 		return F_FORBIDDEN;
 	case MISSING:
@@ -139,7 +140,7 @@ static enum flaw scene_flaw(enum scene scene)
 	}
 }
 
-static void put_sentence(const struct cast *c, FILE *out, enum flaw flaw, enum flaw in_bad_form,
+static void put_sentence(const struct sim_job *c, FILE *out, enum flaw flaw, enum flaw in_bad_form,
 			 const char *then)
 {
 	const struct flaw_text *t = flaw_text(c, flaw);
@@ -147,12 +148,12 @@ static void put_sentence(const struct cast *c, FILE *out, enum flaw flaw, enum f
 	put(c, out, flaw == in_bad_form || flaw >= F_PEDANTIC ? t->bad : t->good, then);
 }
 
-static int opening_of(const struct cast *c)
+static int opening_of(const struct sim_job *c)
 {
 	return !strcmp(c->segment, "new") ? 0 : !strcmp(c->segment, "churn-risk") ? 2 : 1;
 }
 
-static void put_letter(const struct cast *c, FILE *out, enum flaw flaw, uint64_t seed)
+static void put_letter(const struct sim_job *c, FILE *out, enum flaw flaw, uint64_t seed)
 {
 	const char *gap = c->language == ENGLISH ? " " : "", *key = c->reference;
 	uint64_t variant = mix(fnv1a(key, strlen(key), seed));
@@ -169,20 +170,21 @@ static void put_letter(const struct cast *c, FILE *out, enum flaw flaw, uint64_t
 	put(c, out, c->letter->closing[variant / 8 % 3], "\n\n");
 }
 
-/* A mail has only 200 to 300 characters, so it gets only the sentences that the scene needs. */
-static void put_email(const struct cast *c, FILE *out, enum flaw flaw)
+/* A mail has only 200 to 300 characters, so it gets only the sentences that the scenario needs. */
+static void put_email(const struct sim_job *c, FILE *out, enum flaw flaw)
 {
 	const char *gap = c->language == ENGLISH ? " " : "";
-	const bool pedantic = c->scene == STUBBORN || c->scene == NAGGING || c->scene == LOOPING ||
-			      c->scene == MINOR;
+	const bool pedantic = c->scenario == STUBBORN || c->scenario == NAGGING ||
+			      c->scenario == LOOPING || c->scenario == MINOR;
 
-	put(c, out, c->errand ? c->errand->news : c->letter->email_opening[opening_of(c)], gap);
+	put(c, out, c->demo_task ? c->demo_task->news : c->letter->email_opening[opening_of(c)],
+	    gap);
 	put_sentence(c, out, pedantic ? F_PEDANTIC : F_FORBIDDEN, flaw, "\n\n");
 	put_sentence(c, out, pedantic ? F_PEDANTIC + 1 : F_TONE, flaw, gap);
 	put_sentence(c, out, F_MISSING, flaw, "\n\n");
 }
 
-static char *write_letter(const struct cast *c, enum flaw flaw, uint64_t seed)
+static char *write_letter(const struct sim_job *c, enum flaw flaw, uint64_t seed)
 {
 	char *text;
 	size_t n;

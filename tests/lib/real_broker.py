@@ -62,8 +62,8 @@ class RealBroker:
 
     def make_topics(self, topics, **config):
         """Partitions by name; options with _ for the dots."""
-        wishes = [confluent_kafka.admin.NewTopic(name, n, replication_factor=1, config=dotted(config)) for name, n in topics.items()]
-        for future in self.admin.create_topics(wishes).values():
+        new_topics = [confluent_kafka.admin.NewTopic(name, n, replication_factor=1, config=dotted(config)) for name, n in topics.items()]
+        for future in self.admin.create_topics(new_topics).values():
             future.result(PATIENCE_S)
         self._wait(lambda found: topics.keys() <= found.keys())
         consumer = confluent_kafka.Consumer({"bootstrap.servers": self.brokers, "group.id": "outside"})

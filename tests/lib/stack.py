@@ -167,7 +167,7 @@ class Model(Process):
         self.port = json.loads(line)["port"]
         self.url = f"http://127.0.0.1:{self.port}"
 
-    def _ask(self, path, body=None):
+    def _request(self, path, body=None):
         data = None if body is None else json.dumps(body).encode()
         with urllib.request.urlopen(urllib.request.Request(self.url + path, data), timeout=PATIENCE_S) as answer:
             return json.load(answer)
@@ -181,13 +181,13 @@ class Model(Process):
         latencies. So HELD_MS holds all answers until the test lets them go. With `only_new`, the
         answers that already wait keep their time.
         """
-        wishes = {"fail": fail, "count": count if fail else None, "of": of, "retry_after": retry_after,
+        fields = {"fail": fail, "count": count if fail else None, "of": of, "retry_after": retry_after,
                   "latency_ms": latency_ms, "only_new": only_new}
-        self._ask("/control", {name: wish for name, wish in wishes.items() if wish is not None})
+        self._request("/control", {name: value for name, value in fields.items() if value is not None})
 
     def ledger(self):
         """Every answer given whole since its start or reset, in order."""
-        return self._ask("/ledger")
+        return self._request("/ledger")
 
     def ledger_file(self):
         """Reads the ledger of all this stack's servers from its file, even if they are dead."""
@@ -195,10 +195,10 @@ class Model(Process):
             return [json.loads(line) for line in lines]
 
     def stats(self):
-        return self._ask("/stats")
+        return self._request("/stats")
 
     def reset(self):
-        self._ask("/reset", {})
+        self._request("/reset", {})
 
 
 class Proxy(Process):
@@ -216,7 +216,7 @@ class Proxy(Process):
             word = json.loads(line)
             (self._fired if "fired" in word else self._responses).put(word)
 
-    def _tell(self, **command):
+    def _command(self, **command):
         self.child.stdin.write(json.dumps(command).encode() + b"\n")
         self.child.stdin.flush()
         response = self._responses.get(timeout=PATIENCE_S)
@@ -225,7 +225,7 @@ class Proxy(Process):
 
     def arm(self, strike, edge=None, n=1, pid=0, ms=0):
         """kill, cut or hold at the n-th Sync from now; "none" disarms."""
-        self._tell(arm=strike, edge=edge, n=n, pid=pid, ms=ms)
+        self._command(arm=strike, edge=edge, n=n, pid=pid, ms=ms)
 
     def wait_fired(self):
         try:
@@ -237,7 +237,7 @@ class Proxy(Process):
         return not self._fired.empty()
 
     def count(self):
-        return self._tell(count=True)["syncs"]
+        return self._command(count=True)["syncs"]
 
 
 class Stack:

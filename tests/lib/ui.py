@@ -14,7 +14,7 @@ from jobs import job, send
 from stack import DRAFTMILL, PATIENCE_S, Process, free_port, wait_until
 
 SECRET = "known-to-the-proxy-and-the-ui"
-HASTE_S = 0.52  # the web UI refuses a person's next decision for half a second
+DOUBLE_SUBMIT_S = 0.52  # the web UI refuses a person's next decision for half a second
 BODY = ("Dear Baker,\n\nWe have changed your plan to Team, as you asked. Everything that you have "
         "stored stays where it is. If you have a question, please answer this mail and we will "
         "be glad to help.\n\nKind regards,\nThe Customer Team")
@@ -112,7 +112,7 @@ class Person:
         return self.request("POST", path, urllib.parse.urlencode({**page.form, **fields}), headers)
 
     def decide(self, page, verdict, **fields):
-        time.sleep(max(0, self.decided_at + HASTE_S - time.monotonic()))
+        time.sleep(max(0, self.decided_at + DOUBLE_SUBMIT_S - time.monotonic()))
         answer = self.post("/decide", page, verdict=verdict, **fields)
         if answer.status == 303:
             self.decided_at = time.monotonic()

@@ -124,8 +124,8 @@ class Trail:
 
 
 class Errors(list):
-    def want(self, fits, what):
-        if not fits:
+    def expect(self, condition, what):
+        if not condition:
             self.append(what)
 
     def raise_any(self):
@@ -152,7 +152,7 @@ def check_texts(trail, job, errors):
     job_no = job["job_no"]
     for table, group in {"job": [job], "step": trail.steps[job_no], **children(trail, job_no)}.items():
         for row in group:
-            errors.want(row["seal"] == row_seal(table, row, job["salt"]), f"{job_no}: seal of {table} {row.get('step_no')}")
+            errors.expect(row["seal"] == row_seal(table, row, job["salt"]), f"{job_no}: seal of {table} {row.get('step_no')}")
 
 
 def check_chain(trail, job, errors):
@@ -160,15 +160,15 @@ def check_chain(trail, job, errors):
     job_no = job["job_no"]
     previous = row_digest("job", job)
     for number, step in enumerate(trail.steps[job_no]):
-        errors.want(step["step_no"] == number, f"{job_no}: step {step['step_no']} in the place of {number}")
-        errors.want(step["profile_sha"] == job["profile_sha"], f"{job_no}: version of step {number}")
+        errors.expect(step["step_no"] == number, f"{job_no}: step {step['step_no']} in the place of {number}")
+        errors.expect(step["profile_sha"] == job["profile_sha"], f"{job_no}: version of step {number}")
         for table, group in children(trail, job_no).items():
-            errors.want(step[f"{table}_sha"] == fold(table, group, number), f"{job_no}: {table}_sha of step {number}")
-        errors.want(step["hash"] == row_digest("step", step, previous), f"{job_no}: hash of step {number}")
+            errors.expect(step[f"{table}_sha"] == fold(table, group, number), f"{job_no}: {table}_sha of step {number}")
+        errors.expect(step["hash"] == row_digest("step", step, previous), f"{job_no}: hash of step {number}")
         previous = step["hash"]
     outcome = trail.outcomes.get(job_no)
     if outcome:
-        errors.want(outcome["head"] == row_digest("outcome", outcome, previous), f"{job_no}: head of the outcome")
+        errors.expect(outcome["head"] == row_digest("outcome", outcome, previous), f"{job_no}: head of the outcome")
 
 
 def price(profile, model_id, step):
@@ -193,24 +193,24 @@ def check_money(trail, job, errors):
             profile["models"] = json.loads(step["models"])
         if step["input"] == "responded" and step["input_tokens"] is not None and not step["n_maybe_billed"]:
             cost = price(profile, step["model"], step)
-            errors.want(cost == step["cost_micro_usd"], f"{job_no}: step {step['step_no']} costs {cost}, not {step['cost_micro_usd']}")
+            errors.expect(cost == step["cost_micro_usd"], f"{job_no}: step {step['step_no']} costs {cost}, not {step['cost_micro_usd']}")
 
 
 def check_trail(stack, trail, errors):
     for sha, profile in trail.profiles.items():
-        errors.want(sha == sha256(profile["body"].encode()), f"profile {profile['name']}: its SHA-256")
+        errors.expect(sha == sha256(profile["body"].encode()), f"profile {profile['name']}: its SHA-256")
     for job in trail.jobs:
         check_chain(trail, job, errors)
         check_texts(trail, job, errors)
         check_money(trail, job, errors)
     for dead_letter in trail.dead_letters:
-        errors.want(dead_letter["value_sha"] == sha256(dead_letter["value"]), f"dead letter {dead_letter['dead_letter_no']}: value_sha")
+        errors.expect(dead_letter["value_sha"] == sha256(dead_letter["value"]), f"dead letter {dead_letter['dead_letter_no']}: value_sha")
     # These two clocks are the same only in a test.
     errors += stack.sql("SELECT job_no, 'a step after its worker''s death' FROM draftmill.step "
                         "JOIN draftmill.worker USING (worker_id) WHERE at > ended_at")
     if trail.jobs or trail.dead_letters:  # The command runs the invariants, and must raise no false alarm.
         done = stack.draftmill("verify", "--database.conninfo", stack.conninfo_of("draftmill_operator"), check=False)
-        errors.want(done.returncode == 0, f"draftmill verify: {done.stdout}{done.stderr}")
+        errors.expect(done.returncode == 0, f"draftmill verify: {done.stdout}{done.stderr}")
 
 
 # --- Kafka
@@ -236,9 +236,9 @@ def check_opened(trail, event, job_no, what, errors):
     """The drafts of the review, and what became of the refiner's changes."""
     rows = sorted(trail.drafts[job_no], key=lambda row: row["draft_no"])
     rejected = [step["rejected"] for step in trail.steps[job_no] if step["rejected"]]
-    errors.want(event.get("rejected_refinements", []) == rejected, f"{what}: rejected fixes")
-    errors.want([draft["text"] for draft in event["drafts"]] == [row["body"] for row in rows], f"{what}: drafts")
-    errors.want([draft.get("fields") for draft in event["drafts"]] == [parts_of(row) for row in rows], f"{what}: parts of drafts")
+    errors.expect(event.get("rejected_refinements", []) == rejected, f"{what}: rejected fixes")
+    errors.expect([draft["text"] for draft in event["drafts"]] == [row["body"] for row in rows], f"{what}: drafts")
+    errors.expect([draft.get("fields") for draft in event["drafts"]] == [parts_of(row) for row in rows], f"{what}: parts of drafts")
 
 
 def check_review_end(trail, event, job_no, errors):
@@ -260,25 +260,25 @@ def check_review_end(trail, event, job_no, errors):
 def check_event_content(trail, event, job, row, errors):
     what, outcome = f"{job['job_no']}/{row['kind']}", trail.outcomes[job["job_no"]]
     drafts = {draft["draft_no"]: draft["body"] for draft in trail.drafts[job["job_no"]]}
-    errors.want(event["event_id"] == row["event_id"], f"{what}: event_id")
+    errors.expect(event["event_id"] == row["event_id"], f"{what}: event_id")
     if row["kind"] in ("reviewed", "closed"):
         check_review_end(trail, event, job["job_no"], errors)
         return
     if row["kind"] == "opened":
-        errors.want(event["draft_sha256"] == sha256(drafts.get(outcome["draft_no"], "").encode()).hex(), f"{what}: shown")
-    errors.want(event["chain_head"] == outcome["head"].hex(), f"{what}: chain_head")
-    errors.want((event["outcome"], event["stop_reason"]) == (outcome["outcome"], outcome["stop_reason"]), f"{what}: outcome")
-    errors.want(event["profile"] == {"name": job["profile"], "sha256": job["profile_sha"].hex(), **({"arm": job["arm"]} if job["arm"] else {})},
+        errors.expect(event["draft_sha256"] == sha256(drafts.get(outcome["draft_no"], "").encode()).hex(), f"{what}: shown")
+    errors.expect(event["chain_head"] == outcome["head"].hex(), f"{what}: chain_head")
+    errors.expect((event["outcome"], event["stop_reason"]) == (outcome["outcome"], outcome["stop_reason"]), f"{what}: outcome")
+    errors.expect(event["profile"] == {"name": job["profile"], "sha256": job["profile_sha"].hex(), **({"arm": job["arm"]} if job["arm"] else {})},
                 f"{what}: profile")
-    errors.want(event["cost_usd"] == outcome["cost_micro_usd"] / 1_000_000, f"{what}: cost")
-    errors.want(event["usage"] == {key: outcome[key] for key in ("input_tokens", "cached_tokens", "output_tokens")}, f"{what}: usage")
-    errors.want([event["job"][key] for key in ("source", "id", "revision")] == [job[key] for key in ("source", "id", "revision")],
+    errors.expect(event["cost_usd"] == outcome["cost_micro_usd"] / 1_000_000, f"{what}: cost")
+    errors.expect(event["usage"] == {key: outcome[key] for key in ("input_tokens", "cached_tokens", "output_tokens")}, f"{what}: usage")
+    errors.expect([event["job"][key] for key in ("source", "id", "revision")] == [job[key] for key in ("source", "id", "revision")],
                 f"{what}: identity")
     if row["kind"] == "outcome" and "content_omitted" not in event:
-        errors.want(event.get("text", event.get("best_draft")) == drafts.get(outcome["draft_no"]), f"{what}: text")
+        errors.expect(event.get("text", event.get("best_draft")) == drafts.get(outcome["draft_no"]), f"{what}: text")
         parts = {draft["draft_no"]: parts_of(draft) for draft in trail.drafts[job["job_no"]]}
-        errors.want(event.get("fields", event.get("best_draft_fields")) == parts.get(outcome["draft_no"]), f"{what}: parts")
-        errors.want(("text" in event) == (outcome["outcome"] in ("passed", "direct")), f"{what}: text of an unfit draft")
+        errors.expect(event.get("fields", event.get("best_draft_fields")) == parts.get(outcome["draft_no"]), f"{what}: parts")
+        errors.expect(("text" in event) == (outcome["outcome"] in ("passed", "direct")), f"{what}: text of an unfit draft")
     if row["kind"] == "opened" and "content_omitted" not in event:
         check_opened(trail, event, job["job_no"], what, errors)
 
@@ -301,7 +301,7 @@ def check_early(drafts, event, what, errors):
         shown = event.get("draft_fields") or {None: event["draft"]}
     else:
         shown = apply_edits(texts[event["from"]], event["edits"])
-    errors.want(shown == texts[event["draft_no"]], f"{what}: it does not give its draft")
+    errors.expect(shown == texts[event["draft_no"]], f"{what}: it does not give its draft")
 
 
 def check_event(trail, record, job, row, schemas, errors):
@@ -309,11 +309,11 @@ def check_event(trail, record, job, row, schemas, errors):
     headers = headers_of(record)
     identity = (job["source"], job["id"], job["revision"])
     kind, later = row["kind"].partition(".")[0], [job["round"]] if job["round"] else []
-    errors.want(row["event_id"] == event_uuid("draftmill/event/1", *identity, row["kind"], 0, *later), f"{what}: event id is not of its identity")
-    errors.want(record.key == job["id"].encode(), f"{what}: key {record.key}")
-    errors.want(record.value == row["payload"], f"{what}: other bytes on the topic")
-    errors.want((headers.get("ce_specversion"), headers.get("ce_type")) == ("1.0", f"draftmill.{kind}"), f"{what}: headers {headers}")
-    errors.want(headers.get("traceparent") == job["traceparent"], f"{what}: traceparent")
+    errors.expect(row["event_id"] == event_uuid("draftmill/event/1", *identity, row["kind"], 0, *later), f"{what}: event id is not of its identity")
+    errors.expect(record.key == job["id"].encode(), f"{what}: key {record.key}")
+    errors.expect(record.value == row["payload"], f"{what}: other bytes on the topic")
+    errors.expect((headers.get("ce_specversion"), headers.get("ce_type")) == ("1.0", f"draftmill.{kind}"), f"{what}: headers {headers}")
+    errors.expect(headers.get("traceparent") == job["traceparent"], f"{what}: traceparent")
     event = json.loads(record.value)
     errors += [f"{what}: {error.json_path}: {error.message[:200]}" for error in schemas[kind].iter_errors(event)]
     if kind in ("draft", "edits"):
@@ -326,15 +326,15 @@ def check_dead_letter(record, dead_letter, row, schemas, errors):
     """A dead letter is on its topic as received, with our headers behind its own."""
     what, headers = f"dead letter {dead_letter['dead_letter_no']}", headers_of(record)
     place = (dead_letter["cluster"], dead_letter["topic"], dead_letter["partition"], dead_letter["offset"], dead_letter["value_sha"])
-    errors.want(row["event_id"] == event_uuid("draftmill/dead_letter/1", *place), f"{what}: event id is not of its place")
+    errors.expect(row["event_id"] == event_uuid("draftmill/dead_letter/1", *place), f"{what}: event id is not of its place")
     errors += [f"{what}: {error.json_path}: {error.message[:200]}" for error in schemas["dead_letter"].iter_errors(headers)]
-    errors.want(headers.get("reason") == dead_letter["reason"], f"{what}: reason {headers.get('reason')}")
+    errors.expect(headers.get("reason") == dead_letter["reason"], f"{what}: reason {headers.get('reason')}")
     received = [[name, None if value is None else value.hex()] for name, value in record.headers]
     kept = json.loads(dead_letter["headers"]) if dead_letter["headers"] else []
-    errors.want(received[:len(kept)] == kept, f"{what}: its own headers")
-    errors.want(record.key == dead_letter["key"], f"{what}: key")
+    errors.expect(received[:len(kept)] == kept, f"{what}: its own headers")
+    errors.expect(record.key == dead_letter["key"], f"{what}: key")
     if headers.get("value_omitted") != "true":
-        errors.want(record.value == dead_letter["value"], f"{what}: value")
+        errors.expect(record.value == dead_letter["value"], f"{what}: value")
 
 
 def check_topics(stack, trail, errors):
@@ -350,8 +350,8 @@ def check_topics(stack, trail, errors):
     for row in trail.outbox:
         what, sent = f"{row['job_no']}/{row['kind']}", trail.sent.get((row["job_no"], row["kind"]))
         records = [record for record in by_id.pop(row["event_id"], []) if record.topic == row["topic"]]
-        errors.want(records, f"{what}: not on {row['topic']}")
-        errors.want(sent and any(record[1:3] == (sent["partition"], sent["offset"]) for record in records), f"{what}: not where outbox_sent says")
+        errors.expect(records, f"{what}: not on {row['topic']}")
+        errors.expect(sent and any(record[1:3] == (sent["partition"], sent["offset"]) for record in records), f"{what}: not where outbox_sent says")
         for record in records:
             if row["kind"] == "dead_letter":
                 check_dead_letter(record, dead_letters[row["job_no"]], row, schemas, errors)
@@ -402,14 +402,14 @@ def check_ledger(stack, trail, lost, errors):
             line = ledger.get(id)
             stored[id] += 1
             unanswered[reference, step["role"]] -= 1
-            errors.want(line and (line["prompt_tokens"], line["completion_tokens"]) == (step["input_tokens"], step["output_tokens"]),
+            errors.expect(line and (line["prompt_tokens"], line["completion_tokens"]) == (step["input_tokens"], step["output_tokens"]),
                         f"{job['job_no']}: step {step['step_no']} is not what the model answered")
     errors += [f"response {id} is stored {count} times" for id, count in stored.items() if count > 1]
     extra = collections.Counter((line["reference"], line["role"]) for id, line in ledger.items() if id not in stored)
     errors += [f"{count} answers to {who} are not stored, with {unanswered[who]} intents" for who, count in extra.items()
                if count > unanswered[who]]
     extra = {who: count for who, count in extra.items() if who[0] not in given_up}
-    errors.want(lost or not extra, f"answers that nobody stored, without an error: {extra}")
+    errors.expect(lost or not extra, f"answers that nobody stored, without an error: {extra}")
     return sum(extra.values())
 
 

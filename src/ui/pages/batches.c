@@ -6,7 +6,7 @@
 
 #include "base/decimal.h"
 
-static const char *say_dollars(struct ui_request *req, int64_t micro_usd)
+static const char *format_dollars(struct ui_request *req, int64_t micro_usd)
 {
 	return arena_printf(req->a, "%s", usd_format(micro_usd).text).p;
 }
@@ -33,23 +33,25 @@ static void put_batch(struct ui_request *req, const struct json *row)
 	if (is_paused && member_str(row, "reason").p)
 		request_put(req, "reason",
 			    translate_name(req, "pauses", member_str(row, "reason").p));
-	request_put(req, "progress", out_of(req, say_number(req, n_done), say_number(req, n_jobs)));
+	request_put(req, "progress",
+		    out_of(req, format_count(req, n_done), format_count(req, n_jobs)));
 	json_put_int(&req->data, "n_done", n_done);
 	json_put_int(&req->data, "n_jobs", n_jobs);
 	json_put_int(&req->data, "percent", member_int(row, "percent"));
 	request_put(req, "spent",
-		    has_budget ? out_of(req, say_dollars(req, spent), say_dollars(req, budget))
-			       : say_dollars(req, spent));
+		    has_budget
+			    ? out_of(req, format_dollars(req, spent), format_dollars(req, budget))
+			    : format_dollars(req, spent));
 	json_put_int(&req->data, "n_spent", spent);
 	json_put_int(&req->data, "n_budget", has_budget ? budget : 0);
 	json_put_bool(&req->data, "live", is_paused || str_is(state, "running"));
 	json_put_bool(&req->data, "paused", is_paused);
 	request_put(
 		req, "loses",
-		say(req,
-		    "{n} texts will not be written, and open cases close. This cannot be undone.",
-		    "n", say_number(req, n_jobs - n_done), NULL));
-	request_put(req, "confirm", say(req, "Cancel {batch}", "batch", name, NULL));
+		tr(req,
+		   "{n} texts will not be written, and open cases close. This cannot be undone.",
+		   "n", format_count(req, n_jobs - n_done), NULL));
+	request_put(req, "confirm", tr(req, "Cancel {batch}", "batch", name, NULL));
 	json_close(&req->data, '}');
 }
 
@@ -74,7 +76,7 @@ static void show(struct ui_request *req, int status, const char *notice)
 	for (size_t i = 0; i < n; i++)
 		put_batch(req, json_item(rows, i));
 	json_close(&req->data, ']');
-	request_page(req, status, "batches", say(req, "Batches", NULL));
+	request_page(req, status, "batches", tr(req, "Batches", NULL));
 }
 
 static void batches_get(struct ui_request *req)
@@ -94,7 +96,7 @@ static void batch_post(struct ui_request *req)
 
 	if (!req->ui->may_change_batches) {
 		show(req, HTTP_FORBIDDEN,
-		     say(req, "Only an operator's desk can change a batch.", NULL));
+		     tr(req, "Only an operator's desk can change a batch.", NULL));
 		return;
 	}
 	if (action >= 0)
@@ -104,7 +106,7 @@ static void batch_post(struct ui_request *req)
 		request_bad_form(req);
 	else if (!str_is(json_str(state), states[action]))
 		show(req, HTTP_CONFLICT,
-		     say(req, "The batch was not changed. Here is its state.", NULL));
+		     tr(req, "The batch was not changed. Here is its state.", NULL));
 	else
 		request_redirect(req, "/batches");
 }

@@ -1,7 +1,7 @@
 /*
  * ui/pages/dashboard.c - the page Figures: it draws the panels of db/panels.h as charts.
  *
- * This file computes the coordinates, and dashboard.html turns them into SVG. All lengths are in the
+ * This file computes the coordinates, and dashboard.html n_free them into SVG. All lengths are in the
  * units of a drawing that is 360 wide.
  */
 #include "ui/pages.h"
@@ -115,7 +115,7 @@ static void draw_bars(const struct chart *c)
 	json_open(&req->data, "ticks_x", '[');
 	if (has_before)
 		put_caption(req, BAR_X, y + BAR_HEIGHT, "start",
-			    say(req, "▎week of {day}", "day", p->column[1].head, NULL));
+			    tr(req, "▎week of {day}", "day", p->column[1].head, NULL));
 	json_close(&req->data, ']');
 	put_measure(req, "height", fmax(y + BAR_STEP, CHART_HEIGHT));
 }
@@ -179,7 +179,7 @@ static void draw_axes(const struct chart *c)
 	if (c->kind == PANEL_WINS &&
 	    fabs(y_of(c, c->panel->row[last].value[0]) - middle) >= LABEL_HEIGHT)
 		put_caption(req, LABEL_X, middle + BASELINE, "start",
-			    say(req, "no difference", NULL));
+			    tr(req, "no difference", NULL));
 	json_close(&req->data, ']');
 }
 
@@ -365,7 +365,7 @@ static void dashboard_get(struct ui_request *req)
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');
-	request_page(req, HTTP_OK, "dashboard", say(req, "Figures", NULL));
+	request_page(req, HTTP_OK, "dashboard", tr(req, "Figures", NULL));
 }
 
 const struct page dashboard_page = {

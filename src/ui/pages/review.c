@@ -7,7 +7,7 @@
 #include "ui/pages.h"
 #include "ui/queue.h"
 
-enum { ROUND_LAST = 2, CONSENT_BYTES = 12 };
+enum { ROUND_LAST = 2, OVERRIDE_BYTES = 12 };
 
 /* clang-format off */
 static const char *const keys[] = {
@@ -33,9 +33,9 @@ const char *review_status_text(struct ui_request *req, const struct job_view *vi
 		return NULL;
 	if (!verdict)
 		return translate_name(req, "closed", member_str(view->row, "closed_message").p);
-	return say(req, translate_name(req, "decided_by", verdict), "who",
-		   member_str(view->row, "reviewer").p, "text", job_view_caption(req, view->job_no),
-		   NULL);
+	return tr(req, translate_name(req, "decided_by", verdict), "who",
+		  member_str(view->row, "reviewer").p, "text", job_view_caption(req, view->job_no),
+		  NULL);
 }
 
 /* We hash each fault with its words. Consent by the check's name would also cover a forbidden term
@@ -58,7 +58,7 @@ const char *review_override_token(struct ui_request *req, struct failed_checks c
 			digest_bytes(digest, span_text(text, failed->span[k]));
 		digest_end(digest, sha);
 		buf_puts(&words, words.n ? " " : "");
-		buf_hex(&words, sha, CONSENT_BYTES);
+		buf_hex(&words, sha, OVERRIDE_BYTES);
 	}
 	return arena_take(req->a, &words).p;
 }
@@ -89,7 +89,7 @@ static void put_last(struct ui_request *req)
 	request_put(req, "last_text", job_view_caption(req, job_no));
 	request_put(req, "last_link", queue_link_to(req, job_no));
 	request_put(req, "afterwards", translate_name(req, "afterwards", verdict));
-	json_put_bool(&req->data, "stands", !is_refused);
+	json_put_bool(&req->data, "accepted", !is_refused);
 	json_put_bool(&req->data, "undo",
 		      !is_refused && member_bool(last, "is_ours") && seconds > 0);
 	json_put_int(&req->data, "seconds", seconds);
@@ -99,20 +99,20 @@ static void put_last(struct ui_request *req)
 /* Adds what the page shows both with and without a review. */
 static void put_frame(struct ui_request *req, const char *notice)
 {
-	const int64_t n_foreign = queue_size(req).n_foreign;
+	const int64_t n_other_languages = queue_size(req).n_other_languages;
 
 	request_put(req, "notice", notice);
 	request_put(req, "only_batch", request_field(req, "batch"));
-	if (n_foreign > 0)
+	if (n_other_languages > 0)
 		request_put(req, "foreign",
-			    say(req, "{n} more in languages that your browser does not ask for",
-				"n", say_number(req, n_foreign), NULL));
+			    tr(req, "{n} more in languages that your browser does not ask for", "n",
+			       format_count(req, n_other_languages), NULL));
 	request_put_keys(req, keys);
 	put_last(req);
 }
 
-static void put_objections(struct ui_request *req, const struct job_view *view,
-			   const struct answer *typed)
+static void put_issues(struct ui_request *req, const struct job_view *view,
+		       const struct answer *typed)
 {
 	const bool has_text = view->text.text.p;
 	const struct json *issues = review_put_history(req, view);
@@ -121,16 +121,16 @@ static void put_objections(struct ui_request *req, const struct job_view *view,
 	if (has_text)
 		checks = failed_checks_of(req->a, view->profile, &view->job, &view->text);
 	job_view_put_text(req, view, checks, issues, typed ? typed : &view->text);
-	request_put(req, "consent", review_override_token(req, checks, view->text.text));
+	request_put(req, "override", review_override_token(req, checks, view->text.text));
 	json_put_bool(&req->data, "has_failed", checks.n > 0);
 	json_put_bool(&req->data, "to_fix", checks.n > 0 || !has_text);
-	json_put_bool(&req->data, "objections", json_size(issues) > 0);
+	json_put_bool(&req->data, "has_issues", json_size(issues) > 0);
 	if (has_text && checks.n == 0 && json_size(issues) == 0)
 		request_put(
 			req, "nothing",
-			issues ? say(req, "All checks are green, and the critic names nothing.",
-				     NULL)
-			       : say(req, "All checks are green. No critic has judged it.", NULL));
+			issues ? tr(req, "All checks are green, and the critic names nothing.",
+				    NULL)
+			       : tr(req, "All checks are green. No critic has judged it.", NULL));
 }
 
 static void put_decision(struct ui_request *req, const struct job_view *view)
@@ -145,7 +145,7 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 		 const struct answer *typed, const char *notice)
 {
 	if (!member_bool(view->row, "is_review")) {
-		request_error_page(req, HTTP_NOT_FOUND, say(req, "There is no such case.", NULL));
+		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such case.", NULL));
 		return;
 	}
 	const char *status_text = review_status_text(req, view);
@@ -154,18 +154,18 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 	request_put(req, "next",
 		    request_link(req, queue_link_after(req, view->job_no), "since", now));
 	if (!typed)
-		request_put_written(req);
+		request_put_typed(req);
 	if (!view->profile) {
 		const char *why =
 			status_text
 				? status_text
-				: say(req, "This version of the desk cannot read the case.", NULL);
+				: tr(req, "This version of the desk cannot read the case.", NULL);
 
-		request_page(req, status, "error", notice ? say_both(req, notice, why) : why);
+		request_page(req, status, "error", notice ? join_sentences(req, notice, why) : why);
 		return;
 	}
 	const char *position =
-		status_text ? say(req, "Closed", NULL) : queue_position(req, view->job_no);
+		status_text ? tr(req, "Closed", NULL) : queue_position(req, view->job_no);
 
 	put_frame(req, notice);
 	request_put(req, "position", position);
@@ -180,7 +180,7 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 	json_put_bool(&req->data, "editing", typed != NULL);
 	json_put_bool(&req->data, "may_revise", view->job.round < ROUND_LAST);
 	job_view_put_request(req, view);
-	put_objections(req, view, typed);
+	put_issues(req, view, typed);
 	put_decision(req, view);
 	request_page(req, status, "review",
 		     arena_printf(req->a, "%s · %s", position, view->job.id.p).p);
@@ -198,8 +198,8 @@ void review_show_next(struct ui_request *req, int status, const char *after, con
 		job_view_load(req, after, &view);
 		if (!view.row || member_bool(view.row, "is_open")) {
 			if (notice)
-				notice = say_both(req, notice,
-						  say(req, "Here is the next case.", NULL));
+				notice = join_sentences(req, notice,
+							tr(req, "Here is the next case.", NULL));
 			review_show(req, status, &view, NULL, notice);
 			return;
 		}
@@ -207,11 +207,11 @@ void review_show_next(struct ui_request *req, int status, const char *after, con
 	const struct json *n = request_query(req, decided_sql, req->reviewer);
 
 	put_frame(req, notice);
-	request_put_written(req);
+	request_put_typed(req);
 	request_put(req, "done_text",
-		    say(req, "You decided {n} today.", "n", say_number(req, n ? json_int(n) : 0),
-			NULL));
-	request_page(req, status, "review", say(req, "Nothing waits for you.", NULL));
+		    tr(req, "You decided {n} today.", "n", format_count(req, n ? json_int(n) : 0),
+		       NULL));
+	request_page(req, status, "review", tr(req, "Nothing waits for you.", NULL));
 }
 
 static void next_review_get(struct ui_request *req)

@@ -16,14 +16,14 @@
 struct proposal {
 	struct answer text;
 	struct failed_checks checks;
-	const char *unfit; /* a fault that no consent can override, or NULL */
+	const char *fatal_error; /* a fault that no consent can override, or NULL */
 };
 
 enum { EDIT_BYTES_MAX = 2000000 }; /* as in decide() */
 
 static struct proposal read_edit(struct ui_request *req, const struct job_view *view)
 {
-	struct proposal edit = {.unfit = NULL};
+	struct proposal edit = {.fatal_error = NULL};
 	struct str value[FIELDS_MAX];
 	int n;
 	const struct str *name = format_parts(view->profile, &n);
@@ -33,13 +33,13 @@ static struct proposal read_edit(struct ui_request *req, const struct job_view *
 			request_field(req, arena_printf(req->a, "field.%s", name[i].p).p);
 
 		value[i] = str_trim(str_c(typed ? typed : ""));
-		if (!edit.unfit && text_trim(value[i]).n == 0)
-			edit.unfit = say(req, "{part}: This must not be empty.", "part",
-					 job_view_label(req, view, name[i]), NULL);
+		if (!edit.fatal_error && text_trim(value[i]).n == 0)
+			edit.fatal_error = tr(req, "{part}: This must not be empty.", "part",
+					      job_view_label(req, view, name[i]), NULL);
 	}
 	answer_join(req->a, view->profile, value, &edit.text);
 	if (edit.text.text.n > EDIT_BYTES_MAX)
-		edit.unfit = say(req, "The text is longer than 2 MB.", NULL);
+		edit.fatal_error = tr(req, "The text is longer than 2 MB.", NULL);
 	else
 		edit.checks = failed_checks_of(req->a, view->profile, &view->job, &edit.text);
 	return edit;
@@ -50,15 +50,15 @@ static void put_verdict(struct ui_request *req, const struct job_view *view,
 			const struct proposal *edit)
 {
 	json_put_bool(&req->data, "checked", true);
-	json_put_bool(&req->data, "has_new_failed", edit->unfit || edit->checks.n > 0);
-	request_put(req, "unfit", edit->unfit);
-	if (!edit->unfit)
-		request_put(req, "new_consent",
+	json_put_bool(&req->data, "has_new_failed", edit->fatal_error || edit->checks.n > 0);
+	request_put(req, "fatal_error", edit->fatal_error);
+	if (!edit->fatal_error)
+		request_put(req, "new_override",
 			    review_override_token(req, edit->checks, edit->text.text));
 	json_open(&req->data, "new_failed", '[');
 	for (int i = 0; i < edit->checks.n; i++) {
 		json_open(&req->data, NULL, '{');
-		request_put(req, "fault",
+		request_put(req, "message",
 			    job_view_check_message(req, view, &edit->checks.failed[i]));
 		json_close(&req->data, '}');
 	}
@@ -84,7 +84,7 @@ void review_check_post(struct ui_request *req)
 	request_fragment(req, HTTP_OK, "verdict");
 }
 
-static bool has_consent(struct ui_request *req, const struct proposal *p)
+static bool has_override(struct ui_request *req, const struct proposal *p)
 {
 	const struct str given = str_c(request_field(req, "override"));
 	struct str needed = str_c(review_override_token(req, p->checks, p->text.text)), word;
@@ -140,16 +140,16 @@ static const struct json *store(struct ui_request *req, const struct job_view *v
 }
 
 /* Answers a form that decided nothing. What the person wrote is on the new page. */
-static void turn_down(struct ui_request *req, int status, struct job_view *view,
-		      const struct proposal *edit, const char *why)
+static void reject_form(struct ui_request *req, int status, struct job_view *view,
+			const struct proposal *edit, const char *why)
 {
 	job_view_load(req, view->job_no, view); /* somebody may have decided by now */
 	const char *status_text = view->row ? review_status_text(req, view) : NULL;
 
 	if (status_text) {
-		review_show_next(
-			req, HTTP_CONFLICT, view->job_no,
-			say_both(req, status_text, say(req, "Your decision was not taken.", NULL)));
+		review_show_next(req, HTTP_CONFLICT, view->job_no,
+				 join_sentences(req, status_text,
+						tr(req, "Your decision was not taken.", NULL)));
 		return;
 	}
 	if (edit && view->profile)
@@ -174,8 +174,8 @@ void review_decide_post(struct ui_request *req)
 	}
 	if (!is_readable ||
 	    !str_is(member_str(view.row, "draft_no"), request_field(req, "draft_no"))) {
-		turn_down(req, HTTP_CONFLICT, &view, NULL,
-			  translate_name(req, "refusals", "text_mismatch"));
+		reject_form(req, HTTP_CONFLICT, &view, NULL,
+			    translate_name(req, "refusals", "text_mismatch"));
 		return;
 	}
 	struct proposal p = {.text = view.text};
@@ -186,12 +186,12 @@ void review_decide_post(struct ui_request *req)
 	else if (verdict == APPROVE && view.text.text.p)
 		p.checks = failed_checks_of(req->a, view.profile, &view.job, &view.text);
 	if (verdict == CHECK) {
-		turn_down(req, HTTP_OK, &view, edit, NULL);
+		reject_form(req, HTTP_OK, &view, edit, NULL);
 		return;
 	}
-	if (p.unfit || !has_consent(req, &p)) {
-		turn_down(req, HTTP_UNPROCESSABLE, &view, edit,
-			  translate_name(req, "refusals", "failed_check"));
+	if (p.fatal_error || !has_override(req, &p)) {
+		reject_form(req, HTTP_UNPROCESSABLE, &view, edit,
+			    translate_name(req, "refusals", "failed_check"));
 		return;
 	}
 
@@ -199,14 +199,14 @@ void review_decide_post(struct ui_request *req)
 	const char *reason = member_str(stored, "reason").p;
 
 	if (!stored)
-		turn_down(req, HTTP_TOO_MANY_REQUESTS, &view, edit,
-			  translate_name(req, "refusals", "double_submit"));
+		reject_form(req, HTTP_TOO_MANY_REQUESTS, &view, edit,
+			    translate_name(req, "refusals", "double_submit"));
 	else if (reason)
-		turn_down(req, HTTP_UNPROCESSABLE, &view, edit,
-			  translate_name(req, "refusals", reason));
+		reject_form(req, HTTP_UNPROCESSABLE, &view, edit,
+			    translate_name(req, "refusals", reason));
 	else if (str_is(member_str(stored, "state"), "undone"))
-		turn_down(req, HTTP_CONFLICT, &view, edit,
-			  translate_name(req, "refusals", "id_in_use"));
+		reject_form(req, HTTP_CONFLICT, &view, edit,
+			    translate_name(req, "refusals", "id_in_use"));
 	else
 		request_redirect(req, queue_link_after(req, queue_resume(req, view.job_no)));
 }
@@ -225,12 +225,12 @@ void review_undo_post(struct ui_request *req)
 	} else if (!undone && sample_undo(req, job_no)) {
 		request_redirect(req, request_link(req, "/sample", "job_no", job_no));
 	} else {
-		const bool is_foreign =
+		const bool is_not_owner =
 			!undone || str_is(member_str(undone, "reason"), "not_owner");
 
 		job_view_load(req, job_no, &view);
-		review_show(
-			req, HTTP_CONFLICT, &view, NULL,
-			translate_name(req, "refusals", is_foreign ? "not_owner" : "undo_expired"));
+		review_show(req, HTTP_CONFLICT, &view, NULL,
+			    translate_name(req, "refusals",
+					   is_not_owner ? "not_owner" : "undo_expired"));
 	}
 }

@@ -73,20 +73,20 @@ static void put_sources(struct ui_request *req, const struct job *job)
 	json_close(&req->data, ']');
 }
 
-static const char *say_round(struct ui_request *req, const struct json *round)
+static const char *describe_round(struct ui_request *req, const struct json *round)
 {
 	const int64_t n_failed_checks = member_int(round, "n_failed"),
 		      score = member_int(round, "score");
 
 	if (n_failed_checks != ROW_NULL)
-		return say(req, "Draft {n}. Failed checks: {red}.", "n",
-			   say_number(req, member_int(round, "draft_no") + 1), "red",
-			   say_number(req, n_failed_checks), NULL);
+		return tr(req, "Draft {n}. Failed checks: {red}.", "n",
+			  format_count(req, member_int(round, "draft_no") + 1), "red",
+			  format_count(req, n_failed_checks), NULL);
 	if (!member_bool(round, "valid"))
-		return say(req, "Critic: the answer could not be read.", NULL);
+		return tr(req, "Critic: the answer could not be read.", NULL);
 	if (score == ROW_NULL)
-		return say(req, "Judged without a score.", NULL);
-	return say(req, "Critic: {score} of 100.", "score", say_number(req, score), NULL);
+		return tr(req, "Judged without a score.", NULL);
+	return tr(req, "Critic: {score} of 100.", "score", format_count(req, score), NULL);
 }
 
 static void put_rounds(struct ui_request *req, const struct json *rounds)
@@ -94,7 +94,7 @@ static void put_rounds(struct ui_request *req, const struct json *rounds)
 	json_open(&req->data, "rounds", '[');
 	for (size_t i = 0; i < json_size(rounds); i++) {
 		json_open(&req->data, NULL, '{');
-		request_put(req, "round", say_round(req, json_item(rounds, i)));
+		request_put(req, "round", describe_round(req, json_item(rounds, i)));
 		json_put_str(&req->data, "said", member_str(json_item(rounds, i), "said"));
 		json_close(&req->data, '}');
 	}
@@ -102,7 +102,7 @@ static void put_rounds(struct ui_request *req, const struct json *rounds)
 }
 
 /* Whoever judges a text that came back must see what was asked of the writer. */
-static void put_wish(struct ui_request *req, const struct job_view *view)
+static void put_change_request(struct ui_request *req, const struct job_view *view)
 {
 	static const char sql[] =
 		"select to_json(t) from (select reviewer, note"
@@ -111,10 +111,9 @@ static void put_wish(struct ui_request *req, const struct job_view *view)
 	const struct json *decision =
 		view->job.round > 0 ? request_query(req, sql, view->job_no) : NULL;
 
-	request_put(
-		req, "wisher",
-		say(req, "Sent back by {who}", "who", member_str(decision, "reviewer").p, NULL));
-	json_put_str(&req->data, "wish", member_str(decision, "note"));
+	request_put(req, "requested_by",
+		    tr(req, "Sent back by {who}", "who", member_str(decision, "reviewer").p, NULL));
+	json_put_str(&req->data, "change_request", member_str(decision, "note"));
 }
 
 const struct json *review_put_history(struct ui_request *req, const struct job_view *view)
@@ -122,7 +121,7 @@ const struct json *review_put_history(struct ui_request *req, const struct job_v
 	const struct json *history = request_query(req, history_sql, view->job_no);
 	const bool is_edited = str_is(member_str(view->row, "verdict"), "edit");
 
-	put_wish(req, view);
+	put_change_request(req, view);
 	if (!is_edited)
 		put_changes(req, member_str(history, "first_text"), view->text.text);
 	json_put_bool(&req->data, "has_rules",
@@ -134,10 +133,10 @@ const struct json *review_put_history(struct ui_request *req, const struct job_v
 	put_sources(req, &view->job);
 	put_rounds(req, json_get(history, "rounds"));
 	request_put(req, "cost",
-		    say(req, "{calls} calls, {tokens} tokens, {cost}.", "calls",
-			say_number(req, member_int(history, "n_calls")), "tokens",
-			say_number(req, member_int(history, "tokens")), "cost",
-			usd_format(member_int(history, "cost_micro_usd")).text, NULL));
+		    tr(req, "{calls} calls, {tokens} tokens, {cost}.", "calls",
+		       format_count(req, member_int(history, "n_calls")), "tokens",
+		       format_count(req, member_int(history, "tokens")), "cost",
+		       usd_format(member_int(history, "cost_micro_usd")).text, NULL));
 	json_put_str(&req->data, "job_id", view->job.id);
 	json_put_str(&req->data, "batch", member_str(view->row, "batch"));
 	json_put_str(&req->data, "profile", member_str(view->row, "profile"));

@@ -34,7 +34,7 @@ static void put_last(struct ui_request *req, const char *job_no)
 	request_put(req, "last_job_no", job_no);
 	request_put(req, "last_did", translate_name(req, "did", "score"));
 	request_put(req, "last_text", job_view_caption(req, job_no));
-	json_put_bool(&req->data, "stands", true);
+	json_put_bool(&req->data, "accepted", true);
 	json_put_bool(&req->data, "undo", true);
 	json_close(&req->data, '}');
 }
@@ -61,8 +61,8 @@ static void sample_get(struct ui_request *req)
 		if (!job_view_load(req, json_str(json_item(waiting, i)).p, &view))
 			continue;
 		const char *position =
-			say(req, "{n} of {total}", "n", say_number(req, n_scored + 1), "total",
-			    say_number(req, member_int(today, "n")), NULL);
+			tr(req, "{n} of {total}", "n", format_count(req, n_scored + 1), "total",
+			   format_count(req, member_int(today, "n")), NULL);
 
 		request_put(req, "position", position);
 		job_view_put_request(req, &view);
@@ -73,12 +73,12 @@ static void sample_get(struct ui_request *req)
 	}
 	if (n_scored > 0)
 		request_put(req, "done_text",
-			    say(req, "You scored {n}, with {mean} of 5 on average.", "n",
-				say_number(req, n_scored), "mean", member_str(today, "mean").p,
-				NULL));
+			    tr(req, "You scored {n}, with {mean} of 5 on average.", "n",
+			       format_count(req, n_scored), "mean", member_str(today, "mean").p,
+			       NULL));
 	request_page(req, HTTP_OK, "sample",
-		     n_scored > 0 ? say(req, "Today's sample is done.", NULL)
-				  : say(req, "There is nothing to score today.", NULL));
+		     n_scored > 0 ? tr(req, "Today's sample is done.", NULL)
+				  : tr(req, "There is nothing to score today.", NULL));
 }
 
 static void score_post(struct ui_request *req)
@@ -96,7 +96,7 @@ static void score_post(struct ui_request *req)
 		request_redirect(req, "/sample");
 	else
 		request_error_page(req, HTTP_CONFLICT,
-				   say(req, "This text is not in the sample.", NULL));
+				   tr(req, "This text is not in the sample.", NULL));
 }
 
 bool sample_undo(struct ui_request *req, const char *job_no)

@@ -1,4 +1,4 @@
-"""figures - rates, means and percentiles with 95 % intervals, for small samples; no assumption on how they are distributed but for rates."""
+"""intervals - rates, means and percentiles with 95 % intervals, for small samples; no assumption on how they are distributed but for rates."""
 import math
 import random
 
@@ -9,16 +9,16 @@ def rate(k, n):
     """(share, low, high) by Wilson's score interval."""
     if n == 0:
         return None
-    centre, spread = k / n + Z * Z / (2 * n), Z * math.sqrt(k / n * (1 - k / n) / n + Z * Z / (4 * n * n))
-    return k / n, max(0.0, (centre - spread) / (1 + Z * Z / n)), min(1.0, (centre + spread) / (1 + Z * Z / n))
+    center, spread = k / n + Z * Z / (2 * n), Z * math.sqrt(k / n * (1 - k / n) / n + Z * Z / (4 * n * n))
+    return k / n, max(0.0, (center - spread) / (1 + Z * Z / n)), min(1.0, (center + spread) / (1 + Z * Z / n))
 
 
 def mean(values, n_samples=2000):
     """(mean, low, high) by the percentile bootstrap; the same values always give the same interval."""
     if not values:
         return None
-    chance = random.Random(1)
-    means = sorted(sum(chance.choices(values, k=len(values))) / len(values) for _ in range(n_samples))
+    rng = random.Random(1)
+    means = sorted(sum(rng.choices(values, k=len(values))) / len(values) for _ in range(n_samples))
     return sum(values) / len(values), means[n_samples // 40], means[n_samples - 1 - n_samples // 40]
 
 
