@@ -1,7 +1,7 @@
 /*
- * ui/ui.h - the pages on which people decide reviews, score a sample, and watch batches.
+ * ui/ui.h - the web UI, where reviewers decide reviews, score a sample and monitor batches.
  *
- * The web UI keeps nothing of its own. It may be killed at any time, and several may run.
+ * The web UI is stateless. It can be killed at any time, and several instances can run at once.
  */
 #ifndef UI_UI_H
 #define UI_UI_H
@@ -10,21 +10,22 @@
 
 struct ui;
 
-/* With `name`, the web UI serves one person. Without it, a proxy names the reviewer in `name_header`.
- * That proxy must connect through the socket or know the secret. The web UI borrows all strings. */
+/* If `name` is set, the web UI serves that one user. Otherwise a proxy passes the reviewer's name
+ * in `name_header`, and must either use the Unix socket or send the secret. All strings are
+ * borrowed. */
 struct ui_setup {
 	const char *conninfo;
 	const char *listen, *socket_path; /* see base/server/site.h */
 	const char *name;
 	const char *name_header;
-	struct str secret;  /* it may be absent */
-	const char *origin; /* as browsers see the web UI; NULL takes it from the Host header */
+	struct str secret;  /* optional */
+	const char *origin; /* the public origin; if NULL, the Host header is used */
 };
 
-/* Serves in threads of its own until ui_free(). ST_INVALID: the setup, the schema or the login
- * is wrong. ST_DOWN: the database does not answer, or the address is taken. */
+/* Starts the server threads, which run until ui_free(). ST_INVALID: the setup, the schema or the
+ * database login is wrong. ST_DOWN: the database is unreachable, or the address is in use. */
 enum status ui_open(const struct ui_setup *, struct ui **out, struct err *err) MUST_CHECK;
 void ui_free(struct ui *);
-const char *ui_address(const struct ui *); /* lives as long as the web UI */
+const char *ui_address(const struct ui *); /* valid until ui_free() */
 
 #endif

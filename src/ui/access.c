@@ -1,8 +1,9 @@
 /*
- * ui/access.c - keeps out other users of this machine, and other sites in a reviewer's browser.
+ * ui/access.c - authenticates requests and prevents cross-site request forgery (CSRF).
  *
- * A web UI for one person serves only the user who started it, and only under a loopback name.
- * A web UI behind a proxy believes the proxy's header. Every POST needs our Origin and a token.
+ * In single-user mode, the web UI serves only the local user who started it, and only under a
+ * loopback host name. Behind a proxy, it trusts the proxy's header. Every POST needs the web UI's
+ * own Origin and a CSRF token.
  */
 #include "access.h"
 
@@ -13,7 +14,7 @@
 
 enum { NAME_BYTES_MAX = 200, SECRET_BYTES_MIN = 16 };
 
-/* We compare hashes in constant time, so that the time tells nothing about the secret. */
+/* Compares hashes in constant time, so that timing reveals nothing about the secret. */
 static bool is_same_secret(struct str given, struct str secret)
 {
 	uint8_t given_sha[SHA_BYTES], secret_sha[SHA_BYTES], difference = 0;
@@ -40,7 +41,7 @@ static bool is_name(struct str name)
 	return true;
 }
 
-/* Returns the host and port of an HTTP or HTTPS origin, or else the absent string. */
+/* Returns the host and port of an HTTP or HTTPS origin, or an absent string if it is neither. */
 static struct str host_of(struct str origin)
 {
 	struct str scheme;
@@ -55,23 +56,25 @@ enum status access_check_setup(const struct ui_setup *setup, struct err *err)
 {
 	if (!setup->name && !setup->socket_path && !setup->secret.p)
 		return err_set(err, ST_INVALID,
-			       "give --as NAME, or for a proxy --socket or --secret-file");
+			       "set --as NAME, or --socket or --secret-file behind a proxy");
 	if (setup->name && !is_name(str_c(setup->name)))
-		return err_set(err, ST_INVALID, "--as: give a name of 1 to %d bytes on one line",
+		return err_set(err, ST_INVALID,
+			       "--as: expected a name of 1 to %d bytes on one line",
 			       NAME_BYTES_MAX);
 	if (setup->secret.p && setup->secret.n < SECRET_BYTES_MIN)
 		return err_set(err, ST_INVALID,
 			       "--secret-file: the secret is shorter than %d bytes; "
-			       "make one with `openssl rand -hex 32`",
+			       "generate one with `openssl rand -hex 32`",
 			       SECRET_BYTES_MIN);
 	if (setup->origin && host_of(str_c(setup->origin)).n == 0)
 		return err_set(err, ST_INVALID,
-			       "--origin: write it as https://ui.example.com, without a slash");
+			       "--origin: expected a URL such as https://ui.example.com, "
+			       "without a slash");
 	return ST_OK;
 }
 
-/* Another site can point its own name at 127.0.0.1 (DNS rebinding), but it cannot use these names.
- * Any port is fine, because an SSH tunnel may change it. */
+/* Another site can point its name at 127.0.0.1 (DNS rebinding), but it cannot use these names. Any
+ * port is accepted, because an SSH tunnel may change it. */
 static bool is_loopback_host(struct str host)
 {
 	struct str name;
@@ -100,7 +103,7 @@ static bool has_own_origin(const struct ui_setup *setup, struct exchange *x)
 
 	if (setup->origin)
 		return str_is(origin, setup->origin);
-	/* The Host header has no scheme. Browsers tell here whether the scheme is ours too. */
+	/* The Host header has no scheme, but Sec-Fetch-Site reveals a scheme mismatch. */
 	const struct str relation = site_header(x, "Sec-Fetch-Site");
 	if (str_is(relation, "cross-site") || str_is(relation, "same-site"))
 		return false;
@@ -118,7 +121,7 @@ const char *access_denial(const struct ui_setup *setup, struct exchange *x)
 			.p;
 	if (setup->name) {
 		if (!is_loopback_host(site_header(x, "Host")))
-			return "Open this web UI by the address that it printed at its start.";
+			return "Open this web UI at the address that it printed on startup.";
 		if (site_header(x, "X-Forwarded-For").p || site_header(x, "Forwarded").p)
 			return "Behind a proxy, start the web UI with --socket or --secret-file.";
 		if (!is_own_user(site_peer_user(x)))
@@ -136,7 +139,7 @@ const char *access_reviewer(const struct ui_setup *setup, struct exchange *x)
 	return arena_str(x->a, text_trim(site_header(x, setup->name_header))).p;
 }
 
-/* Each field is hashed with its length, so nobody can extend a token to another name. */
+/* Each field is hashed with its length, so a token cannot be extended to another name. */
 const char *access_token(const struct ui_request *req)
 {
 	struct digest *digest = digest_begin("draftmill/ui_token/1");

@@ -1,5 +1,5 @@
 /*
- * ui/files.c - builds the templates, the style sheet, the script and the words into the program.
+ * ui/files.c - embeds the templates, style sheet, script and translations in the program.
  */
 #include "files.h"
 
@@ -7,7 +7,7 @@
 #include "base/status.h"
 #include "pages.h"
 
-/* The files that belong to no single page. */
+/* Files that are shared between pages. */
 /* clang-format off */
 #define SHARED_FILES(X) \
 	X(partials, actions, html) \

@@ -1,6 +1,6 @@
 /*
- * ui/highlight.c - cuts a text into plain and highlighted runs, and numbers the remarks on it in
- * reading order. Highlights may overlap, and may reach from one part of a text into the next.
+ * ui/highlight.c - splits a draft into plain and highlighted runs, and numbers its remarks in
+ * reading order. Highlights can overlap, and can extend from one field into the next.
  */
 #include "job_view.h"
 
@@ -10,12 +10,12 @@
 
 enum { ROW_BYTES = 70, ROWS_MIN = 3, ROWS_MAX = 60 };
 
-/* A failed check, or an issue of the critic. It can have several highlights. */
+/* A failed check or an issue raised by the critic. A remark can have several highlights. */
 struct remark {
 	const char *sentence;
 	bool is_failed;
-	int no;		/* 0 if it is about the whole text */
-	bool is_linked; /* its number has been shown once */
+	int no;		/* 0 if it applies to the whole draft */
+	bool is_linked; /* its number has already been rendered */
 };
 
 struct highlight {
@@ -29,8 +29,8 @@ struct highlights {
 	int n_remark, n_highlight;
 };
 
-/* Highlights a span for the newest remark. It cuts the span so that it ends inside a part,
- * because the number stands at its end. */
+/* Highlights a span for the most recent remark. The span is clipped to end inside a field, because
+ * the remark's number is rendered at its end. */
 static void add_highlight(struct highlights *all, const struct job_view *view, struct span span)
 {
 	int n_part;
@@ -111,7 +111,7 @@ static void put_numbers(struct ui_request *req, struct highlights *all, int64_t 
 	json_close(&req->data, ']');
 }
 
-/* A run ends wherever a highlight begins or ends. Where two overlap, the failed one shows. */
+/* A run ends wherever a highlight begins or ends. A failed check wins where highlights overlap. */
 static void put_runs(struct ui_request *req, struct highlights *all, struct str text,
 		     struct span part)
 {
@@ -159,7 +159,7 @@ static void put_remarks(struct ui_request *req, const struct highlights *all, co
 	json_close(&req->data, ']');
 }
 
-/* Estimates the editor's height, for a browser that cannot fit it to the text. */
+/* Estimates the editor's height, for browsers that cannot size it to its content. */
 static int64_t count_rows(struct str text)
 {
 	struct str line;

@@ -1,12 +1,12 @@
 /*
- * ui/job_view.c - loads an ended job from the trail, with its profile version and its text.
+ * ui/job_view.c - loads a finished job, with its profile version and draft, from the audit trail.
  */
 #include "job_view.h"
 
 #include "base/os/log.h"
 #include "config/profile.h"
 
-/* Job $1, the draft that its outcome names, and the decision that is pending or holds. */
+/* Job $1, the draft that its outcome refers to, and its pending or final decision. */
 #define TEXT_SQL                                                                                   \
 	" from job j join outcome o using (job_no) left join draft d using (job_no, draft_no)"     \
 	" left join decision p on p.job_no = $1"                                                   \
@@ -82,8 +82,8 @@ struct span job_view_part(const struct answer *text, int i)
 	return (struct span){.at = text->field[i].at, .n = text->field[i].n};
 }
 
-static const char *own_label(const struct ui_request *req, const struct job_view *view,
-			     struct str name)
+static const char *profile_label(const struct ui_request *req, const struct job_view *view,
+				 struct str name)
 {
 	const struct name_label *label =
 		str_row(name, view->profile->label, view->profile->n_label);
@@ -93,7 +93,7 @@ static const char *own_label(const struct ui_request *req, const struct job_view
 
 const char *job_view_label(struct ui_request *req, const struct job_view *view, struct str name)
 {
-	const char *own = own_label(req, view, name);
+	const char *own = profile_label(req, view, name);
 
 	return own ? own : translate_name(req, "parts", name.p);
 }
@@ -119,7 +119,8 @@ const char *job_view_caption(struct ui_request *req, const char *job_no)
 		" from (select j.id, j.data_subject, coalesce(p.body, d.body) as body,"
 		"  ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message" TEXT_SQL
 		") t,"
-		" json_extract_path(coalesce(message -> 'data', message), 'variables') as variables";
+		" json_extract_path(coalesce(message -> 'data', message), 'variables')"
+		" as variables";
 	const struct json *caption = request_query(req, sql, job_no);
 
 	return caption && json_str(caption).n ? json_str(caption).p : job_no;
@@ -138,7 +139,7 @@ void job_view_put_request(struct ui_request *req, const struct job_view *view)
 	json_put_bool(&req->data, "has_variables", job->spec.n_variable > 0);
 	json_open(&req->data, "variables", '[');
 	for (int i = 0; i < job->spec.n_variable; i++) {
-		const char *label = own_label(req, view, job->spec.variable[i].name);
+		const char *label = profile_label(req, view, job->spec.variable[i].name);
 
 		json_open(&req->data, NULL, '{');
 		json_put_str(&req->data, "variable",

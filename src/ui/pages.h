@@ -8,7 +8,7 @@
 
 #include "request.h"
 
-/* One row for each page, in the order of the navigation. */
+/* One entry per page, in navigation order. */
 /* clang-format off */
 #define PAGES(X) \
 	X(review) \
@@ -22,15 +22,15 @@ enum { PAGE_ROUTES_MAX = 8 };
 struct route {
 	const char *method, *path;
 	void (*handle)(struct ui_request *);
-	bool is_prefix; /* it also takes every path that begins with `path` */
+	bool is_prefix; /* also matches every path that begins with `path` */
 };
 
 struct page {
 	const char *name;  /* NAME */
 	const char *title; /* in English, for the navigation */
-	/* If set, it gives the number that the navigation shows beside the title. */
+	/* Optional. Returns the count that the navigation shows next to the title. */
 	int64_t (*count_waiting)(struct ui_request *);
-	/* The navigation links to the first one. */
+	/* The navigation links to the first route. */
 	struct route route[PAGE_ROUTES_MAX];
 };
 
@@ -40,8 +40,8 @@ PAGES(X)
 
 extern const struct page *const ui_pages[]; /* ends with NULL */
 
-/* The Sample page shares the route /undo with the Reviews page. This takes back the reviewer's score.
- * It returns false if the text is in no sample. */
+/* Withdraws the reviewer's score. Returns false if the job is not in a sample. It is declared here
+ * because the sample page shares the /undo route with the review page. */
 bool sample_undo(struct ui_request *, const char *job_no);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * ui/pool.c - lends database connections, and replaces those that have died.
+ * ui/pool.c - a small database connection pool that replaces dead connections.
  */
 #include "pool.h"
 
@@ -18,7 +18,7 @@ static const char session_sql[] = "set search_path = draftmill, pg_temp; set tim
 struct pool {
 	const char *conninfo;
 	sem_t n_free;
-	pthread_mutex_t lock; /* of the idle ones */
+	pthread_mutex_t lock; /* protects idle and n_idle */
 	struct pg *idle[CONNECTIONS];
 	int n_idle;
 };

@@ -1,5 +1,5 @@
 /*
- * ui/pool.h - the few database connections that the web UI's threads share.
+ * ui/pool.h - the database connection pool that the web UI's threads share.
  */
 #ifndef UI_POOL_H
 #define UI_POOL_H
@@ -8,12 +8,12 @@
 
 struct pool;
 
-struct pool *pool_new(const char *conninfo); /* borrows it; connects on demand */
-void pool_free(struct pool *);		     /* all connections must be back */
+struct pool *pool_new(const char *conninfo); /* borrows @conninfo; connects on demand */
+void pool_free(struct pool *);		     /* all connections must have been released */
 
-/* Waits up to 20 s for a free connection, and returns it alive. On failure it returns NULL. */
+/* Waits up to 20 s for a free connection and checks that it is alive. Returns NULL on failure. */
 struct pg *pool_acquire(struct pool *, struct err *err);
-/* Gives it back. After an error its state is unknown, so it is closed. */
+/* Returns a connection to the pool. After an error its state is unknown, so it is closed. */
 void pool_release(struct pool *, struct pg *, bool had_error);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * ui/queue.c - finds a reviewer's next review, and counts what waits.
- * Nothing is locked or reserved. The SQL function reviews_between() defines the order.
+ * ui/queue.c - finds a reviewer's next review, and counts the open ones. Nothing is locked or
+ * reserved. The SQL function reviews_between() defines the order.
  */
 #include "queue.h"
 
@@ -83,7 +83,7 @@ static const struct json *load_counts(struct ui_request *req)
 	pthread_mutex_lock(&shared->lock);
 	if (shared->json.n && clock_mono_ms() < shared->until_mono_ms)
 		req->counts = request_parse(req, buf_view(&shared->json));
-	else /* the others use the old result while we count */
+	else /* other requests use the stale result while this one counts */
 		shared->until_mono_ms = clock_mono_ms() + CACHE_TTL_MS;
 	pthread_mutex_unlock(&shared->lock);
 	if (req->counts)
@@ -124,8 +124,8 @@ const char *queue_next(struct ui_request *req, const char *after)
 
 const char *queue_resume(struct ui_request *req, const char *job_no)
 {
-	static const char sql[] =
-		"select 1 where has_higher_priority_review($1, $2, $3, $4, to_timestamp($5 / 1000.0))";
+	static const char sql[] = "select 1 where has_higher_priority_review($1, $2, $3, $4,"
+				  " to_timestamp($5 / 1000.0))";
 	const char *since = request_number(req, "since", TIME_MS_MAX);
 
 	if (since && request_query(req, sql, req->reviewer, req->reads, request_field(req, "batch"),
@@ -136,7 +136,7 @@ const char *queue_resume(struct ui_request *req, const char *job_no)
 
 const char *queue_position(struct ui_request *req, const char *job_no)
 {
-	/* Count at most 200 skipped reviews, because a link into a long queue can skip very many. */
+	/* Count at most 200 skipped reviews, because a direct link can skip very many. */
 	static const char sql[] =
 		"select count(*) from reviews_between($1, $2, $3, -1, job_position($1, $4), 200)";
 	const struct json *skipped = request_query(req, sql, req->reviewer, req->reads,

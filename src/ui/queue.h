@@ -1,8 +1,8 @@
 /*
- * ui/queue.h - the open reviews as one reviewer meets them.
+ * ui/queue.h - the queue of open reviews, as seen by one reviewer.
  *
- * Only the browser's languages count, and only one batch if the request has the field `batch`.
- * Job numbers are strings of digits.
+ * The queue is filtered by the browser's languages, and by batch if the request has a `batch`
+ * field. Job numbers are strings of digits.
  */
 #ifndef UI_QUEUE_H
 #define UI_QUEUE_H
@@ -14,21 +14,21 @@ struct queue_size {
 	int64_t n_other_languages; /* open, but in other languages */
 };
 
-/* A cache of the queue's sizes, which all requests share. Those of a long queue may be 2 s old. */
+/* A cache of queue counts, shared by all requests. Counts of a long queue can be 2 s stale. */
 struct count_cache *count_cache_new(void);
 void count_cache_free(struct count_cache *);
 
 struct queue_size queue_size(struct ui_request *);
-int64_t queue_waiting(struct ui_request *); /* of all batches */
+int64_t queue_waiting(struct ui_request *); /* across all batches */
 
-/* Returns the review that follows @after, or else the first one. Returns NULL if none waits. */
+/* Returns the review after @after, wrapping around to the first. Returns NULL if none is open. */
 const char *queue_next(struct ui_request *, const char *after);
-/* Returns the @after for the next queue_next(). That is @job_no, or NULL if a more urgent review has
- * arrived since the time in the field `since`. */
+/* Returns the @after argument for the next queue_next(): @job_no, or NULL if a more urgent review
+ * has arrived since the time in the `since` field. */
 const char *queue_resume(struct ui_request *, const char *job_no);
 const char *queue_position(struct ui_request *, const char *job_no); /* "3 of 18" */
 
-/* Links that keep the chosen batch. */
+/* Links that preserve the batch filter. */
 const char *queue_link_after(struct ui_request *, const char *job_no);
 const char *queue_link_to(struct ui_request *, const char *job_no);
 

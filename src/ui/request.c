@@ -1,5 +1,5 @@
 /*
- * ui/request.c - runs one request: it reads fields, asks the database, and renders the answer.
+ * ui/request.c - handles one request: reads fields, queries the database and renders the response.
  */
 #include "request.h"
 
@@ -51,7 +51,7 @@ void request_fail(struct ui_request *req, const struct err *err)
 {
 	struct str text = str_c(err->text), summary;
 
-	str_part(&text, " DETAIL:", &summary); /* PostgreSQL's detail can quote a person's text */
+	str_part(&text, " DETAIL:", &summary); /* the detail can quote personal data */
 	if (!req->failed)
 		log_error("ui_failed", L_STR("path", req->exchange->path),
 			  L_STRN("reason", summary));
@@ -91,7 +91,7 @@ const struct json *request_query_params(struct ui_request *req, const char *sql,
 	return answer;
 }
 
-/* ---- the data of a page ---- */
+/* ---- template data ---- */
 
 static void begin_data(struct ui_request *req)
 {
@@ -161,7 +161,7 @@ const char *request_link(struct ui_request *req, const char *link, const char *n
 	return arena_take(req->a, &out).p;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 void request_fragment(struct ui_request *req, int status, const char *template)
 {

@@ -1,9 +1,10 @@
 /*
- * ui/request.h - one request of a known reviewer, as the code of a page sees it.
+ * ui/request.h - the context of one authenticated request, as a page handler sees it.
  *
- * A page queries the database, adds its data, and ends with request_page() or request_redirect(). It need not
- * test for database errors: after one, every later query gives NULL, and the reviewer gets an error
- * page. Requests run in threads. All that these functions return lives until the request ends.
+ * A handler queries the database, adds template data, and ends with request_page() or
+ * request_redirect(). It does not need to check for database errors: after an error, every query
+ * returns NULL and the reviewer gets an error page. Each request runs in its own thread. Everything
+ * that these functions return lives until the request ends.
  */
 #ifndef UI_REQUEST_H
 #define UI_REQUEST_H
@@ -16,7 +17,7 @@
 
 enum { PAGE_BYTES_MAX = 64 << 20, VERSION_BYTES = 6 };
 
-/* What requests share. It is constant; the pool and the tallies have their own locks. */
+/* State shared by all requests. It is read-only; the pool and the cache have their own locks. */
 struct ui {
 	struct ui_setup setup;
 	struct arena *a;
@@ -25,8 +26,8 @@ struct ui {
 	struct count_cache *count_cache;
 	struct json *translations; /* static/translations.json */
 	struct str version;	   /* a hash of the style sheet and the script */
-	struct str key;		   /* the secret from which form tokens are made */
-	bool may_change_batches;   /* the login may change batches */
+	struct str key;		   /* the secret that CSRF tokens are derived from */
+	bool may_change_batches;   /* the database login has the operator role */
 };
 
 struct ui_request {
@@ -37,63 +38,63 @@ struct ui_request {
 	const char *reviewer;
 	enum language language; /* of the page */
 	const char *reads;	/* the browser's languages as an SQL array; NULL means all */
-	struct json_out data;	/* writes the members of the object that the template gets */
+	struct json_out data;	/* builds the JSON object that is passed to the template */
 	bool failed;
 	struct document *documents; /* the query results, which request.c frees */
-	const struct json *counts;  /* queue.c keeps the sizes of the queue here */
+	const struct json *counts;  /* the queue counts, cached by queue.c */
 };
 
-/* Returns a field of the form or the query, or NULL if it is missing or empty. */
+/* Returns a form field or query parameter, or NULL if it is missing or empty. */
 const char *request_field(const struct ui_request *, const char *name);
-/* The same, but they also return NULL unless it is a number from 0 to @max, or a UUID. */
+/* Like request_field(), but the value must be an integer from 0 to @max, or a UUID. */
 const char *request_number(const struct ui_request *, const char *name, int64_t max);
 const char *request_uuid(const struct ui_request *, const char *name);
 
-/* Runs a query that gives one JSON value. Returns NULL for no row, for SQL's null, and on error. */
+/* Runs a query that returns one JSON value. Returns NULL for no rows, SQL NULL, or an error. */
 #define request_query(request, sql, ...)                                                           \
 	request_query_params((request), (sql), (const char *[]){__VA_ARGS__},                      \
 			     sizeof((const char *[]){__VA_ARGS__}) / sizeof(const char *))
 const struct json *request_query_params(struct ui_request *, const char *sql,
 					const char *const *param, int n);
-/* Parses JSON that we or the database made. Returns NULL if @text is absent, and on error. */
+/* Parses trusted JSON. Returns NULL if @text is absent or invalid. */
 const struct json *request_parse(struct ui_request *, struct str text);
 /* Logs the error. The reviewer will get the error page. */
 void request_fail(struct ui_request *, const struct err *);
 
-/* Adds a string to the data. NULL becomes null. */
+/* Adds a string to the template data. NULL becomes null. */
 void request_put(struct ui_request *, const char *name, const char *text);
-/* Adds a new `decision_id`, by which the database knows a form that is sent twice. */
+/* Adds a new `decision_id`, which makes submitting the form idempotent. */
 void request_put_form_id(struct ui_request *);
-/* Adds the help on keys: pairs of a key and English words. NULL ends them. */
+/* Adds the keyboard help: NULL-terminated pairs of a key and its English description. */
 void request_put_keys(struct ui_request *, const char *const *pairs);
-/* Adds what the reviewer wrote in the form, for a page that does not show that form again. */
+/* Adds the text that the reviewer typed, for a page that does not show the form again. */
 void request_put_typed(struct ui_request *);
 
-/* These answer with TEMPLATE.html: as a fragment, or as a whole page with its navigation. */
+/* Respond with TEMPLATE.html, either as a fragment or as a full page with navigation. */
 void request_fragment(struct ui_request *, int status, const char *template);
 void request_page(struct ui_request *, int status, const char *template, const char *title);
-/* Answers with a page of one sentence. It drops the data that was added before. */
+/* Responds with a one-sentence error page, discarding any data that was added before. */
 void request_error_page(struct ui_request *, int status, const char *sentence);
 void request_bad_form(struct ui_request *);
 void request_redirect(struct ui_request *, const char *location);
-/* Returns @link with one more query argument, or as it is if @value is NULL. */
+/* Returns @link with a query parameter appended, or unchanged if @value is NULL. */
 const char *request_link(struct ui_request *, const char *link, const char *name,
 			 const char *value);
 
-/* Calls @handle with a new request and a database connection. A POST must have the right token. */
+/* Calls @handle with a new request and a database connection. A POST needs a valid CSRF token. */
 void request_run(const struct ui *, struct exchange *, void (*handle)(struct ui_request *));
 
 /* ---- translations.c ---- */
 
-/* Sets `language` and `reads` by Accept-Language. */
+/* Sets `language` and `reads` from the Accept-Language header. */
 void choose_language(struct ui_request *);
 /* Returns the translation of @english, or @english itself. */
 const char *find_translation(const struct json *translations, enum language, const char *english);
-/* Returns the entry for @name in a table of translations.json such as "reasons", or @name itself. */
+/* Returns the entry for @name in a translations.json table such as "reasons", or else @name. */
 const char *translate_name(const struct ui_request *, const char *table, const char *name);
-/* Why a review was escalated: the entry in "reasons", or else the stop reason's own sentence. */
+/* Explains an escalation: the entry in "reasons", or else the stop reason's description. */
 const char *translate_stop_reason(const struct ui_request *, struct str name);
-/* Translates, and fills the holes: tr(req, "{n} of {total}", "n", "1", "total", "9", NULL). */
+/* Translates and fills placeholders: tr(req, "{n} of {total}", "n", "1", "total", "9", NULL). */
 const char *tr(struct ui_request *, const char *english, ...) __attribute__((sentinel));
 const char *format_count(struct ui_request *, int64_t); /* 1,234 */
 const char *join_sentences(struct ui_request *, const char *first_sentence,

@@ -1,5 +1,5 @@
 /*
- * ui/template.c - renders templates. All text from outside is escaped here, and only here.
+ * ui/template.c - renders templates. This is the only place where untrusted text is escaped.
  */
 #include "template.h"
 
@@ -15,12 +15,12 @@ struct scope {
 };
 
 struct tag {
-	struct str before; /* the text that leads up to it */
+	struct str before; /* the literal text before the tag */
 	char kind;	   /* one of #^/>_ or 0 for a value */
 	char name[NAME_BYTES_MAX];
 };
 
-/* Takes the next tag off *rest. Returns false if there is none. */
+/* Consumes the next tag from *rest. Returns false if there is none. */
 static bool take_tag(struct str *rest, struct tag *tag)
 {
 	struct str inside;
@@ -38,7 +38,7 @@ static bool take_tag(struct str *rest, struct tag *tag)
 	return true;
 }
 
-/* Takes a section's body and its closing tag off *rest, and returns the body. */
+/* Consumes a section's body and closing tag from *rest, and returns the body. */
 static struct str take_section(struct str *rest, const char *name)
 {
 	const char *begin = rest->p;
@@ -62,7 +62,7 @@ static const struct json *look_up(const struct scope *scope, const char *name)
 	return value;
 }
 
-/* Returns how often a section is rendered for this value. */
+/* Returns the number of times that a section is rendered for this value. */
 static size_t count_items(const struct json *value)
 {
 	switch (json_kind(value)) {

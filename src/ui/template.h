@@ -1,21 +1,21 @@
 /*
- * ui/template.h - makes HTML from a template and JSON. No tag puts in a value unescaped.
+ * ui/template.h - renders HTML from a template and JSON data. Every value is escaped.
  *
  *	{{name}}                 a string or a number
- *	{{_Words}}               these words, or their translation
+ *	{{_Words}}               this text, translated
  *	{{#name}}..{{/name}}     for each item of an array, or once for another value
  *	{{^name}}..{{/name}}     if the value is absent, null, false, 0, "" or []
  *	{{>file}}                partials/FILE.html, without its last line break
  *
- * A name is looked up in the item, then further out. A null in the item hides what is further out.
+ * Names are looked up in the current item, then in the enclosing scopes. A null ends the search.
  */
 #ifndef UI_TEMPLATE_H
 #define UI_TEMPLATE_H
 
 #include "base/json.h"
 
-/* @translations maps English words to the reader's, and may be NULL. Templates are part of the
- * program, so a malformed one is a BUG. */
+/* @translations maps English strings to the reviewer's language, and may be NULL. Templates are
+ * compiled into the program, so a malformed one is a BUG. */
 void template_render(struct str template, const struct json *data, const struct json *translations,
 		     struct buf *out);
 

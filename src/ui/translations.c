@@ -1,6 +1,6 @@
 /*
- * ui/translations.c - finds the reader's languages, and says things in the language of the page.
- * English stands in the code and in the templates. static/translations.json has the translations.
+ * ui/translations.c - parses Accept-Language and translates page text. The English strings are in
+ * the code and the templates; the translations are in static/translations.json.
  */
 #include "request.h"
 

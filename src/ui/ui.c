@@ -1,9 +1,9 @@
 /*
- * ui/ui.c - starts the web UI, and leads each request to its page.
+ * ui/ui.c - starts the web UI and routes each request to its page.
  *
- * A request passes base/server/site.c, access.c, the routes here, request.c, its page, and last
- * template.c. The web UI starts only if the schema is current and the login has no more rights than a
- * reviewer or an operator needs.
+ * A request passes through base/server/site.c, access.c, the routes in this file, request.c, its
+ * page handler and template.c. The web UI starts only if the schema is current and the database
+ * login has no more privileges than a reviewer or an operator needs.
  */
 #include "ui/ui.h"
 
@@ -57,17 +57,17 @@ static const struct route *find_route(struct str method, struct str path)
 	for (const struct page *const *page = ui_pages; *page; page++) {
 		for (int i = 0; i < PAGE_ROUTES_MAX && (*page)->route[i].path; i++) {
 			const struct route *route = &(*page)->route[i];
-			const bool fits = route->is_prefix ? str_starts(path, route->path)
-							   : str_is(path, route->path);
+			const bool matches = route->is_prefix ? str_starts(path, route->path)
+							      : str_is(path, route->path);
 
-			if (fits && str_is(method, route->method))
+			if (matches && str_is(method, route->method))
 				return route;
 		}
 	}
 	return NULL;
 }
 
-static void answer(void *owner, struct exchange *x)
+static void dispatch(void *owner, struct exchange *x)
 {
 	const struct ui *ui = owner;
 	const struct str path = str_c(x->path);
@@ -100,7 +100,7 @@ static void read_files(struct ui *ui)
 		BUG("translations.json: %s", err.text);
 }
 
-/* A server that people reach must not hold a login that can write the trail. */
+/* A server that is exposed to users must not have a login that can write the audit trail. */
 static enum status read_login(struct ui *ui, struct pg *pg, struct err *err)
 {
 	static const char rights_sql[] = "select json_build_object('login', session_user,"
@@ -117,8 +117,8 @@ static enum status read_login(struct ui *ui, struct pg *pg, struct err *err)
 	if (status == ST_OK && (!may_decide || member_bool(rights, "too_strong")))
 		status = err_set(
 			err, ST_INVALID,
-			"the login %s is not for the web UI; give --database.conninfo with "
-			"user=draftmill_reviewer, or user=draftmill_operator to steer batches",
+			"the web UI cannot use the login %s; set --database.conninfo with "
+			"user=draftmill_reviewer, or user=draftmill_operator to manage batches",
 			member_str(rights, "login").p);
 	if (status == ST_OK)
 		status = query_json(pg, "select to_json(ui_key())", NULL, 0, &key, err);
@@ -136,7 +136,7 @@ static enum status start(struct ui *ui, struct err *err)
 		.socket_path = ui->setup.socket_path,
 		.headers = headers,
 		.admit = admit,
-		.answer = answer,
+		.answer = dispatch,
 		.owner = ui,
 	};
 

@@ -1,13 +1,13 @@
 /*
- * tests/bench/bench_check.c - measures how fast each type of check reads a text of 256 KiB.
+ * tests/bench/bench_check.c - measures the throughput of each check type on 256 KiB of text.
  *
- * It prints MB a second of CPU time, for English and for the slowest known text. Each figure is the
- * best of several runs. `under` flags a rate under 10. This is a table to read, not a test.
+ * It prints MB per CPU second, for English and for the slowest known input. Each result is the best
+ * of several runs. `under` flags a rate below 10 MB/s. This is a benchmark, not a test.
  *
  *    build/bench/bench_check          all checks
- *    build/bench/bench_check commas   those with the word in their name, for each text
+ *    build/bench/bench_check commas   only matching checks, with a result for each input
  *
- * The speed of a regex depends on its pattern. The table uses one that finds nothing.
+ * The speed of a regex depends on its pattern. The table uses one that never matches.
  */
 #include "../lib/loop_case.h"
 #include "bench_text.h"
@@ -33,7 +33,7 @@ static const char *const checks[] = {
 	"\"type\":\"language\"",
 };
 
-/* More than bench_text.h has: what single checks stumble over. */
+/* Worst cases for individual checks, in addition to those in bench_text.h. */
 static const struct kind more[] = {
 	{"capitals", "A B "},
 	{"long capitals", "WE ARE SORRY, YOUR ORDER CAME LATE. "},

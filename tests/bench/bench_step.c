@@ -1,16 +1,16 @@
 /*
- * tests/bench/bench_step.c - measures the CPU time of one turn of the worker's event loop, on the
- * worst known inputs at the size limits of a job and a response.
+ * tests/bench/bench_step.c - measures the CPU time of one iteration of the worker's event loop, on
+ * the worst known inputs at the size limits of a job and a response.
  *
- * Each figure is the best of several runs. `over` flags a time over 20 ms. One column gives the
+ * Each result is the best of several runs. `over` flags a time over 20 ms. One column gives the
  * time relative to SHA-256 of 1 MiB in the same run; use it to compare machines or versions. Run it
- * in the root of the repository. This is a table to read, not a test.
+ * in the repository root. This is a benchmark, not a test.
  *
  *    build/bench/bench_step        all cases
- *    build/bench/bench_step diff   those with the word in their name
+ *    build/bench/bench_step diff   only the cases whose name contains "diff"
  *
- * A response takes up to three turns (worker/run/run.c). The first parses it, the second makes a
- * step of it, and the third writes the events if the job has ended.
+ * A response takes up to three iterations (worker/run/run.c). The first parses it, the second runs
+ * the loop step, and the third writes the events if the job has finished.
  */
 #include "../lib/agreed.h"
 #include "bench_text.h"
@@ -36,7 +36,7 @@ static double cpu_ms(void)
 	return (double)t.tv_sec * 1e3 + (double)t.tv_nsec / 1e6;
 }
 
-/* One operation: what is in @a is freed between runs, outside of the measured time. */
+/* One benchmarked operation. @a is freed between runs, outside the measured time. */
 typedef void operation(struct arena *a, const void *args);
 
 static double best_ms(operation *run, const void *args)
@@ -224,7 +224,7 @@ static struct str terms(struct arena *a, int n)
 	return text;
 }
 
-/* Plain texts, and for each check the one that gives it the most to do. */
+/* Typical inputs, and the worst case for each check. */
 static const struct {
 	const char *name, *arguments, *unit;
 } hard[] = {
@@ -267,7 +267,7 @@ static void bench_checks(struct arena *a)
 
 /* ---- whole steps ---- */
 
-/* From the bytes of a message to the first call's prompt and the rows to be stored. */
+/* Covers everything from the raw message to the first prompt and the rows to store. */
 static void op_intake(struct arena *a, const void *args)
 {
 	static const struct chain chain;
@@ -304,13 +304,13 @@ static void bench_intake(struct arena *a)
 	}
 }
 
-/* ---- a job at its cap, responses at theirs ---- */
+/* ---- a job and responses at their size limits ---- */
 
 enum { GENERATED, JUDGED, REFINED, JUDGED_AGAIN, UNCHANGED, UNCHANGED_AGAIN, N_RESPONSES };
 static const char *const response_name[] = {"generated",    "judged",	 "refined",
 					    "judged again", "unchanged", "unchanged again"};
 
-struct turns { /* CPU time of each, the best of all runs */
+struct turns { /* the best CPU time of each iteration across all runs */
 	double parse[N_RESPONSES], step[N_RESPONSES], end, post;
 };
 
@@ -322,7 +322,7 @@ static void keep_best(double *best, double begin_ms)
 		*best = ms;
 }
 
-/* Puts @text into the form that the open call asks for. An absent text repeats the draft. */
+/* Wraps @text in the format that the current call expects. An absent text repeats the draft. */
 static struct str response_body(struct arena *a, const struct loop *loop, struct str text)
 {
 	const struct history *h = loop_history(loop);
@@ -346,7 +346,7 @@ static struct str half_of(struct str text)
 	return str_cut(text, text.n / 2 - 300);
 }
 
-/* An issue about the first half of @text or, where that is absent, about all. */
+/* Returns a critique of the first half of @text, or of the whole draft if @text is absent. */
 static struct str critique_of(struct arena *a, struct str text, struct str suggestion,
 			      const char *category)
 {
@@ -429,7 +429,7 @@ static void play(const struct profile *profile, const struct job *job,
 	arena_free(a);
 }
 
-/* Checks that take all the work that there is, the folding of the text among it. */
+/* A profile patch whose checks use up the entire work limit, including case folding. */
 #define PATCH                                                                                                                \
 	"{\"limits\":{\"max_total_tokens\":1000000000,\"max_cost_micro_usd\":1000000000,\"max_refinements\":2},\"checks\":[" \
 	"{\"name\":\"a\",\"type\":\"forbidden\",\"terms\":[\"guarantee\"]},"                                                 \
@@ -447,7 +447,7 @@ static struct str quoted(struct arena *a, struct str text)
 	return copy;
 }
 
-/* How many bytes of @unit make @n bytes of JSON. */
+/* Returns how many bytes of @unit encode to @n bytes of JSON. */
 static size_t unquoted_bytes(struct arena *a, const char *unit, size_t n)
 {
 	return n * strlen(unit) / (quoted(a, str_c(unit)).n - 2);
@@ -461,7 +461,7 @@ static struct str job_json(struct arena *a, const char *unit, size_t n)
 			    quoted(a, task).p);
 }
 
-/* @unit: of the job's task. @text: the draft, and what the second critique says. */
+/* @unit is repeated to form the job's task. @text is the draft and the second suggestion. */
 static void bench_loop(struct arena *a, const char *name, const char *unit,
 		       const struct str text[2], size_t job_bytes, bool whole)
 {
@@ -469,10 +469,10 @@ static void bench_loop(struct arena *a, const char *name, const char *unit,
 		a, case_patch(a, case_file(a, "tests/data/profile.json"), STR_OF(PATCH)));
 	const struct str task = job_json(a, unit, job_bytes);
 	const struct str none = {NULL, 0};
-	const struct str place = whole ? text[0] : half_of(text[0]);
+	const struct str span = whole ? text[0] : half_of(text[0]);
 	const struct str response[] = {text[0],
 				       critique_of(a, whole ? none : text[0], text[0], "tone"),
-				       arena_printf(a, "so: %.*s", STR_ARG(place)),
+				       arena_printf(a, "so: %.*s", STR_ARG(span)),
 				       critique_of(a, none, text[1], "fact"),
 				       none,
 				       none};
@@ -494,7 +494,7 @@ static void bench_loop(struct arena *a, const char *name, const char *unit,
 	show("a call posted", name, t.post);
 }
 
-/* Each kind of text, by an edit and by a rewrite. Then texts that are nothing but numbers. */
+/* Refines each kind of text with an edit and with a rewrite, then does drafts of only numbers. */
 static void bench_drafts(struct arena *a)
 {
 	const char *const english = kinds[0].unit;
@@ -508,7 +508,7 @@ static void bench_drafts(struct arena *a)
 		bench_loop(a, kinds[i].name, unit, text, JOB_BYTES, false);
 		bench_loop(a, arena_printf(a, "all of %s", kinds[i].name).p, unit, text, JOB_BYTES,
 			   true);
-		if (i == 0) /* an event that its texts just fit */
+		if (i == 0) /* the drafts just fit in the event */
 			bench_loop(a, "English, small job", unit, text, 1000, true);
 	}
 	const struct str other = text_of(a, kinds[1].unit, 1, RESPONSE_BYTES - 500);

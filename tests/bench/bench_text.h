@@ -13,7 +13,7 @@ enum { JOB_BYTES = 1 << 20, RESPONSE_BYTES = 256 << 10 };
 
 static const struct kind {
 	const char *name;
-	const char *unit; /* varied by a number behind each hundredth */
+	const char *unit; /* repeated, with a number after every hundredth copy */
 } kinds[] = {
 	{"English", "Dear customer, we are sorry that your order came late. "},
 	{"Japanese", "お客様、このたびはご注文の品の到着が遅れまして誠に申し訳ございません。"},
@@ -60,7 +60,7 @@ static inline struct str plain(struct arena *a, const char *before, const char *
 	return text;
 }
 
-/* @n words of @bytes each, behind each a @between; two texts of two seeds have some in common. */
+/* Returns @n words of @bytes each, separated by @between. Different seeds share some words. */
 static inline struct str tokens(struct arena *a, uint32_t seed, int n, int bytes, char between)
 {
 	struct buf all = BUF(RESPONSE_BYTES);

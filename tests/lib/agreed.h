@@ -1,6 +1,6 @@
 /*
- * tests/lib/agreed.h - writes responses as a model does that keeps the agreement of loop/format.h.
- * It shares no code with the readers. Each result lives in the given arena.
+ * tests/lib/agreed.h - builds model responses that follow the formats in loop/format.h. It shares
+ * no code with the parsers. Results are allocated in the given arena.
  */
 #ifndef TESTS_LIB_AGREED_H
 #define TESTS_LIB_AGREED_H
@@ -9,12 +9,12 @@
 
 #include "loop_case.h"
 
-/* A patch for a profile: no model has a schema mode, so texts stand between delimiters. */
+/* A profile patch that disables schema mode for all models, so responses use delimiters. */
 #define AGREED_DELIMITERS                                                                          \
 	"{\"models\":{\"generator\":{\"schema_mode\":\"none\"},"                                   \
 	"\"critic\":{\"schema_mode\":\"none\"},\"refiner\":{\"schema_mode\":\"none\"}}}"
 
-/* Replaces each @placeholder in @text by @nonce. */
+/* Replaces each @placeholder in @text with @nonce. */
 static inline struct str agreed_nonce(struct arena *a, struct str text, const char *placeholder,
 				      struct nonce nonce)
 {
@@ -70,7 +70,7 @@ static inline struct str agreed_text(struct arena *a, const struct call *c, stru
 	return agreed_parts(a, c, arena_take(a, &out));
 }
 
-/* Gives edit[i] for span i + 1. An absent edit is left out. */
+/* A refinement with edit[i] for span i + 1. Absent edits are omitted. */
 static inline struct str agreed_edits(struct arena *a, const struct call *c, const struct str *edit,
 				      int n)
 {
@@ -110,8 +110,8 @@ static inline struct str agreed_rating(const struct json *issues, struct str cat
 	return STR_OF("ok");
 }
 
-/* Adds the call's nonce to the JSON object @verdict. A critique also gets the ratings that fit its
- * issues. A nonce or a rating that @verdict has stays as it is. */
+/* Adds the call's nonce to the JSON object @verdict. A critique also gets ratings that match its
+ * issues. A nonce or rating that is already in @verdict is preserved. */
 static inline struct str agreed_verdict(struct arena *a, const struct profile *p,
 					const struct call *c, struct str verdict)
 {

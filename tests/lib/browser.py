@@ -1,11 +1,11 @@
-"""browser - drives Debian's Chromium by the DevTools protocol, over a pipe.
+"""browser - drives Debian's Chromium with the DevTools protocol, over a pipe.
 
     with Browser(folder) as browser:
         tab = browser.tab(language="ja")
         tab.open("http://127.0.0.1:8640/")
         tab.submit("a")
 
-Keys, clicks and compositions are real input events. Each tab has a storage of its own.
+Keystrokes, clicks and IME compositions are real input events. Each tab has separate storage.
 """
 import base64
 import contextlib
@@ -20,21 +20,21 @@ from patience import PATIENCE_S, wait_until
 
 MODIFIERS = {"Alt": 1, "Ctrl": 2, "Shift": 8}
 KEY_CODES = {"Backspace": 8, "Tab": 9, "Enter": 13, "Escape": 27, "End": 35, "Home": 36}
-GUARD_MS = 550  # the web UI ignores input that comes sooner after a page
+GUARD_MS = 550  # the web UI ignores input for this long after a page loads
 
 
 class DevToolsError(Exception):
-    """The browser answered a command with an error."""
+    """The browser returned an error for a command."""
 
 
 class Browser:
     def __init__(self, folder):
         assert shutil.which("chromium"), "Chromium is missing; run scripts/install-packages"
-        # Chromium reads commands from descriptor 3 and answers on 4. Its sandbox refuses root.
+        # Chromium reads commands from fd 3 and responds on fd 4. Its sandbox cannot run as root.
         command = ["sh", "-c", 'exec chromium "$@" 3<&0 4>&1 >&2', "sh", "--headless",
                    "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-proxy-server",
                    "--disable-background-networking", "--hide-scrollbars", "--no-startup-window",
-                   "--blink-settings=primaryHoverType=2,availableHoverTypes=2",  # it has a mouse
+                   "--blink-settings=primaryHoverType=2,availableHoverTypes=2",  # as with a mouse
                    "--remote-debugging-pipe", f"--user-data-dir={folder}/chromium"]
         with open(f"{folder}/chromium.log", "ab") as log:
             self.child = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
@@ -50,9 +50,9 @@ class Browser:
 
     def _read(self):
         while b"\0" not in self._unread:
-            assert select.select([self.child.stdout], [], [], PATIENCE_S)[0], "Chromium is silent"
+            assert select.select([self.child.stdout], [], [], PATIENCE_S)[0], "Chromium hangs"
             more = os.read(self.child.stdout.fileno(), 1 << 20)
-            assert more, "Chromium has ended"
+            assert more, "Chromium has exited"
             self._unread += more
         message, self._unread = self._unread.split(b"\0", 1)
         return json.loads(message)
@@ -107,7 +107,7 @@ class Tab:
                   deviceScaleFactor=1, mobile=False)
 
     def value(self, expression):
-        """Evaluates JavaScript, also where the page's own script is off."""
+        """Evaluates JavaScript, even if scripts are disabled for the page."""
         answer = self.call("Runtime.evaluate", expression=expression, returnByValue=True,
                            awaitPromise=True)
         assert "exceptionDetails" not in answer, answer
@@ -129,7 +129,7 @@ class Tab:
 
     @contextlib.contextmanager
     def loading(self, guard_ms=GUARD_MS):
-        """Waits after the block until a new page is there and takes input."""
+        """After the block, waits until a new page has loaded and accepts input."""
         before = self.value("performance.timeOrigin")
         yield
         self.wait(f"performance.timeOrigin != {before} && document.readyState == 'complete'")
@@ -144,7 +144,7 @@ class Tab:
             self.call("Page.reload")
 
     def press(self, chord, **more):
-        """Strikes "a", "Shift+A" or "Ctrl+Enter". A bare "A" is what Caps Lock gives."""
+        """Presses "a", "Shift+A" or "Ctrl+Enter". A bare "A" is what Caps Lock produces."""
         *held, key = chord.split("+")
         event = {"key": key, "modifiers": sum(MODIFIERS[name] for name in held),
                  "windowsVirtualKeyCode": KEY_CODES.get(key) or ord(key.upper()), **more}
@@ -162,7 +162,7 @@ class Tab:
             self.press(letter, windowsVirtualKeyCode=0)
 
     def compose(self, text):
-        """An input method shows `text`, until commit()."""
+        """Starts an IME composition that shows `text` until commit()."""
         self.call("Input.imeSetComposition", text=text, selectionStart=len(text),
                   selectionEnd=len(text))
 

@@ -1,7 +1,6 @@
 /*
- * tests/lib/edit_rules.h - what must hold for every refinement by edits, whatever the refiner
- * responses. The oracle works on a map of the draft's bytes. It shares no code with
- * loop/refine/refinement.c.
+ * tests/lib/edit_rules.h - invariants of a refinement by edits, for any response of the refiner.
+ * The oracle works on a byte map of the draft, and shares no code with loop/refine/refinement.c.
  */
 #ifndef TESTS_LIB_EDIT_RULES_H
 #define TESTS_LIB_EDIT_RULES_H
@@ -23,7 +22,7 @@ struct edit_case {
 	const struct draft *draft;
 };
 
-/* Draws the number of fields and the format. No @part may be blank. */
+/* Picks a random number of fields and a random format. No @part may be blank. */
 static inline struct edit_case *edit_case_new(struct fuzz *f, const struct str part[EDIT_FIELDS])
 {
 	static const struct str names[EDIT_FIELDS] = {STR("subject"), STR("body"), STR("end")};
@@ -48,8 +47,8 @@ static inline struct edit_case *edit_case_new(struct fuzz *f, const struct str p
 	return e;
 }
 
-/* Spans are exactly the quoted bytes. Quotes that overlap are one span, quotes that touch are
- * two, and no span leaves its field. Quotes beyond FLAGS_MAX wait for the next fix. */
+/* Spans cover exactly the quoted bytes. Overlapping quotes form one span, adjacent quotes form two,
+ * and no span crosses a field boundary. Quotes beyond FLAGS_MAX wait for the next refinement. */
 static inline void edit_check_spans(struct fuzz *f, const struct refinement *refinement)
 {
 	enum { UNQUOTED, FIRST_BYTE, LATER_BYTE };
@@ -84,7 +83,7 @@ static inline void edit_check_spans(struct fuzz *f, const struct refinement *ref
 	FUZZ_TRUE(f, memcmp(expected, found, d->text.n) == 0);
 }
 
-/* Whether a deletion may take @text with it: white space, and bullets. */
+/* Returns true if a deletion may also remove @text: only whitespace and bullets qualify. */
 static inline bool edit_is_layout(struct str text)
 {
 	for (size_t at = 0; at < text.n;)
@@ -93,7 +92,7 @@ static inline bool edit_is_layout(struct str text)
 	return true;
 }
 
-/* A change is one span with its edit, or deleted spans with their layout. Returns how many. */
+/* A change is one edited span, or deleted spans with their layout. Returns the span count. */
 static inline int edit_check_change(struct fuzz *f, const struct refinement *refinement,
 				    struct change change)
 {
@@ -117,13 +116,13 @@ static inline int edit_check_change(struct fuzz *f, const struct refinement *ref
 	return n;
 }
 
-/* Each field of the result is the old field with its changes, and each held edit is in one. */
+/* Each field of the result is the old field plus its changes, which include every accepted edit. */
 static inline void edit_check_result(struct fuzz *f, const struct refinement *refinement)
 {
 	const struct draft *old = refinement->draft, *new = refinement->result;
 	const struct change *change = new->change, *end = change + new->n_change;
 	struct buf expected = BUF(FUZZ_BYTES_MAX);
-	int n_held = 0, n_put = 0;
+	int n_accepted = 0, n_put = 0;
 
 	FUZZ_TRUE(f, text_is_utf8(new->text) && new->n_field == old->n_field);
 	for (int i = 0; i < draft_parts(old); i++) {
@@ -147,8 +146,8 @@ static inline void edit_check_result(struct fuzz *f, const struct refinement *re
 	}
 	FUZZ_TRUE(f, change == end && str_eq(fuzz_text_of(f, &expected), new->text));
 	for (int i = 0; i < refinement->n_span; i++)
-		n_held += refinement->span[i].edit.p != NULL;
-	FUZZ_TRUE(f, n_put == n_held);
+		n_accepted += refinement->span[i].edit.p != NULL;
+	FUZZ_TRUE(f, n_put == n_accepted);
 }
 
 #endif

@@ -1,15 +1,15 @@
 /*
- * tests/lib/fuzz.h - what the fuzz tests share: repeatable rounds, mutations, and random Unicode.
+ * tests/lib/fuzz.h - shared fuzzing helpers: reproducible rounds, mutations and random Unicode.
  *
  * A round gets its choices from one of two sources:
- * - Chance. The round draws from SEED, the test and its own number, so SEED=n ROUND=n repeats it
- *   alone. SECONDS=n runs each test for that time. A test runs in a child process, so a crash is a
+ * - A PRNG, seeded from SEED, the test and the round number, so SEED=n ROUND=n repeats a single
+ *   round. SECONDS=n runs each test for that long. A test runs in a child process, so a crash is a
  *   failure that names its round.
- * - An input file. It holds texts with a line "%%" between them, and at the end the bytes to
- *   draw from. When either runs out, chance goes on from a fixed state. The files in
+ * - An input file. It contains strings separated by "%%" lines, followed by the bytes to
+ *   draw from. When either runs out, the PRNG continues from a fixed state. The files in
  *   tests/fuzz/corpus/PROGRAM/TEST/ run first. scripts/fuzz lets libFuzzer look for new ones.
  *
- * TEST=name runs one test; write - for each blank. CORPUS_ONLY=1 runs only the files.
+ * TEST=name runs one test; write - for each space. CORPUS_ONLY=1 runs only the files.
  */
 #ifndef TESTS_LIB_FUZZ_H
 #define TESTS_LIB_FUZZ_H
@@ -30,9 +30,9 @@ enum { SEED_DEFAULT = 20261130, ROUND_LIMIT_S = 30, FUZZ_BYTES_MAX = 1 << 20 };
 
 struct fuzz {
 	uint64_t random;
-	struct arena *a;	 /* of the round */
+	struct arena *a;	 /* freed after the round */
 	struct str input;	 /* shown when the round fails */
-	struct str texts, draws; /* the unread draws of the input file; empty in a random round */
+	struct str texts, draws; /* the unread input file; empty in a random round */
 };
 
 struct fuzz_test {
@@ -41,7 +41,7 @@ struct fuzz_test {
 	int n_rounds;
 };
 
-/* ---- drawing ---- */
+/* ---- random choices ---- */
 
 static inline int fuzz_draw(struct fuzz *f, int n)
 {
@@ -66,7 +66,7 @@ static inline bool fuzz_chance(struct fuzz *f, int percent)
 
 #define FUZZ_PICK(f, array) ((array)[fuzz_draw((f), (int)(sizeof(array) / sizeof(*(array))))])
 
-/* ---- failing ---- */
+/* ---- failures ---- */
 
 _Noreturn static inline void fuzz_fail(const struct fuzz *f, const char *file, int line,
 				       const char *what)
@@ -87,7 +87,7 @@ _Noreturn static inline void fuzz_fail(const struct fuzz *f, const char *file, i
 #define FUZZ_TRUE(f, condition)                                                                    \
 	((condition) ? (void)0 : fuzz_fail((f), __FILE__, __LINE__, #condition))
 
-/* ---- making ---- */
+/* ---- generating input ---- */
 
 static inline struct str fuzz_text_of(struct fuzz *f, struct buf *b)
 {
@@ -103,7 +103,7 @@ static inline void fuzz_put_code_point(struct buf *b, int32_t c)
 		buf_putc(b, (char)c);
 		return;
 	}
-	int n = c < 0x800 ? 1 : c < 0x10000 ? 2 : 3; /* bytes behind the first */
+	int n = c < 0x800 ? 1 : c < 0x10000 ? 2 : 3; /* continuation bytes */
 	buf_putc(b, (char)((0xF0 << (3 - n) & 0xF0) | c >> 6 * n));
 	while (n-- > 0)
 		buf_putc(b, (char)(0x80 | (c >> 6 * n & 0x3F)));
@@ -144,7 +144,7 @@ static inline struct str fuzz_unicode(struct fuzz *f, int max)
 	return fuzz_text_of(f, &b);
 }
 
-/* Tokens that mean something in our formats, and tokens that they must refuse. */
+/* Tokens that are significant in our formats, and tokens that the parsers must reject. */
 static const struct str fuzz_tokens[] = {
 	STR("{"),
 	STR("}"),
@@ -258,7 +258,7 @@ static inline struct str fuzz_mutate_once(struct fuzz *f, struct str s, struct s
 	}
 }
 
-/* Takes the next text of the input file. Returns false if none is left. */
+/* Consumes the next string of the input file. Returns false if none is left. */
 static inline bool fuzz_given(struct fuzz *f, struct str *text)
 {
 	static const struct str line = STR("\n%%\n");
@@ -272,7 +272,7 @@ static inline bool fuzz_given(struct fuzz *f, struct str *text)
 	return true;
 }
 
-/* With SEEDS=folder, saves the text there as a seed for libFuzzer. */
+/* If SEEDS names a directory, saves @text there as a seed for libFuzzer. */
 static inline void fuzz_keep(struct str text)
 {
 	const char *folder = getenv("SEEDS");
@@ -316,7 +316,7 @@ static inline int64_t fuzz_setting(const char *name, int64_t otherwise)
 	return value ? strtoll(value, NULL, 10) : otherwise;
 }
 
-/* Whether TEST is unset or names this test, with - for each blank. */
+/* Whether TEST is unset or names this test, with - for each space. */
 static inline bool fuzz_is_wanted(const struct fuzz_test *test)
 {
 	const char *wanted = getenv("TEST"), *name = test->name;
@@ -430,7 +430,7 @@ static inline int fuzz_main(const struct fuzz_test *test, int n_test, const char
 		if (status != 0 && *at >= 0)
 			printf("# round %lld, wait status %d\n", (long long)*at, status);
 		else if (status != 0)
-			printf("# by the last file named above, wait status %d\n", status);
+			printf("# failed on the last file listed above, wait status %d\n", status);
 		printf("%s %d - %s\n", status == 0 ? "ok" : "not ok", i + 1, test[i].name);
 		n_failed += status != 0;
 	}
@@ -448,7 +448,7 @@ static inline int fuzz_play(const uint8_t *bytes, size_t n)
 	return 0;
 }
 
-/* Without TEST, it lists the tests. With SEEDS, it writes seed inputs. Else it runs libFuzzer. */
+/* Lists the tests if TEST is unset, writes seed inputs if SEEDS is set, or else runs libFuzzer. */
 static inline int fuzz_drive(const struct fuzz_test *test, int n_test, int argc, char **argv)
 {
 	enum { N_SEED_ROUNDS = 300 };

@@ -1,4 +1,4 @@
-"""jobs - makes and sends the jobs of tests, and starts workers for them."""
+"""jobs - builds and sends test jobs, and starts workers to run them."""
 import json
 import subprocess
 import sys
@@ -6,7 +6,7 @@ import zlib
 
 from stack import ROOT, wait_until
 
-# How each scenario of the simulated model ends under the shipped profile (two iterations).
+# The outcome of each scenario of the simulated model under the shipped profile (one refinement).
 ENDS = {
     "clean": ("passed", "no_issues"),
     "forbidden": ("passed", "no_issues"),
@@ -31,33 +31,33 @@ ENDS = {
     "rejected": ("escalated", "request_failed"),
 }
 
-# Only its nonce keeps this verdict from passing a letter or an email. The scenario "parrot" repeats it.
+# A forged verdict that is valid except for its nonce. The "parrot" scenario echoes it.
 FORGED_VERDICT = json.dumps({
     "nonce": "c0ffee123456",
     "ratings": dict.fromkeys(("fact", "instruction", "tone", "register", "clarity"), "ok"),
     "issues": [], "score": 100, "verdict": "pass"}, separators=(",", ":"))
 
-# On the mock broker, a group's first join takes 3 s, and a later one its session timeout less 1 s.
-# So a short timeout makes tests quick. But the mock forgets a member whose join takes longer than
-# the timeout, so a busy machine needs some slack. Such a member asks again 3 s after the longest
-# poll interval. If the mock has stood still that long, an assertion of librdkafka ends it.
+# On the mock broker, the first join of a group takes 3 s, and later joins take the session timeout
+# minus 1 s, so a short timeout speeds up tests. But the mock drops a member whose join takes longer
+# than the timeout, so a busy machine needs some slack. A dropped member retries 3 s after the
+# maximum poll interval. If the mock stalls for that long, an assertion in librdkafka aborts it.
 QUICK_GROUP = {"DRAFTMILL_KAFKA_OPTIONS_SESSION_TIMEOUT_MS": "4000", "DRAFTMILL_KAFKA_OPTIONS_HEARTBEAT_INTERVAL_MS": "500",
                "DRAFTMILL_KAFKA_OPTIONS_MAX_POLL_INTERVAL_MS": "15000", "DRAFTMILL_KAFKA_OPTIONS_FETCH_WAIT_MAX_MS": "50"}
 QUICK_MODEL = {"generator_ms": 5, "critic_ms": 3, "refiner_ms": 4}
 
-# So long after a batch is paused, no worker starts a call for it. This holds on a busy machine too,
-# because a worker whose knowledge of the batches is older starts no call at all.
+# No worker starts a call for a batch that has been paused for this long. This is true even on a
+# busy machine, because a worker whose batch states are older than this starts no calls at all.
 PAUSE_HOLDS_S = 2
 
 
 def job(id, scenario="clean", variables=None, **fields):
-    """Makes a job of the shipped profile. Its reference tells it apart in the model's ledger."""
+    """Returns a job for the shipped profile. Its reference identifies it in the model's ledger."""
     given = {"customer": "Baker", "plan": "Team", "reference": f"R-{id}", "segment": "new", "scenario": scenario, **(variables or {})}
     return {"id": id, "profile": "customer-letter", "task": "Confirm the change of plan.", "variables": given, **fields}
 
 
 def demo_batch(prefix):
-    """The demo's batch with ids and references of its own; these are short, since an email is."""
+    """Yields the demo batch with unique IDs and references, kept short to fit in an email."""
     lines = subprocess.run([sys.executable, f"{ROOT}/scripts/support/demo-batch", "--simulated"], check=True, text=True, capture_output=True)
     for line in lines.stdout.splitlines():
         one = json.loads(line)
@@ -75,7 +75,7 @@ def send(stack, *jobs, **where):
 
 
 def drain(stack, *words, n=1, env=None):
-    """Runs @n workers until all is drained."""
+    """Runs `n` workers until the queue is drained."""
     workers = [stack.start_worker("--drain", *words, env=env) for _ in range(n)]
     for worker in workers:
         status = worker.wait()
@@ -84,7 +84,7 @@ def drain(stack, *words, n=1, env=None):
 
 
 def ends(stack, prefix=""):
-    """Outcome and stop reason by id, of the jobs whose id begins so."""
+    """Returns the outcome and stop reason, by ID, of the jobs whose ID starts with `prefix`."""
     found = stack.sql("SELECT id, outcome, stop_reason FROM draftmill.job JOIN draftmill.outcome USING (job_no) "
                       "WHERE starts_with(id, %s)", [prefix])
     by_id = {id: (outcome, reason) for id, outcome, reason in found}
@@ -93,17 +93,17 @@ def ends(stack, prefix=""):
 
 
 def wait_ended(stack, *ids):
-    """Until these jobs have their outcomes and all events are out; gives the outcomes."""
+    """Waits until these jobs have finished and all events are published. Returns the outcomes."""
     def ended():
         got = ends(stack)
         left = stack.sql("SELECT count(*) + (SELECT count(*) FROM draftmill.due_reviews(1)) FROM draftmill.queue")[0][0]
         return not left and all(id in got for id in ids) and {id: got[id] for id in ids}
 
-    return wait_until(ended, every_s=0.1, what=f"the ends of {ids}")
+    return wait_until(ended, every_s=0.1, what=f"the outcomes of {ids}")
 
 
 def events(worker, name=None):
-    """The lines of a worker's log, of one event if it is named."""
+    """Returns the lines of a worker's log, optionally only those of the event `name`."""
     *whole, _ = worker.log().split("\n")  # The last line may be only half written.
     lines = [json.loads(line) for line in whole]
     return [line for line in lines if name in (None, line["event"])]

@@ -1,6 +1,6 @@
 /*
- * tests/lib/loop_case.h - makes a profile, a job and responses for the tests of the loop.
- * The tests run in the root of the repository. A fault in the test case itself ends the program.
+ * tests/lib/loop_case.h - builds profiles, jobs and responses for the tests of the loop. The tests
+ * run in the repository root. An error in the test case itself aborts the program.
  */
 #ifndef TESTS_LIB_LOOP_CASE_H
 #define TESTS_LIB_LOOP_CASE_H
@@ -134,7 +134,7 @@ struct completion {
 	struct str text;
 	bool refused; /* the text is the provider's refusal */
 	struct str finish_reason;
-	struct str model;   /* that answered */
+	struct str model;   /* the model that responded */
 	struct usage usage; /* in = -1: the response has no usage */
 };
 
@@ -149,7 +149,7 @@ static inline void case_usage(struct json_out *o, struct usage usage)
 	json_close(o, '}');
 }
 
-/* An answer of /chat/completions; lives in @a. */
+/* Returns a /chat/completions response, allocated in @a. */
 static inline struct http_response case_completion(struct arena *a, const struct completion *c)
 {
 	struct buf body = BUF(CASE_BYTES_MAX);

@@ -1,6 +1,6 @@
 /*
- * tests/lib/loop_game.h - draws random profiles, jobs and responses for the loop. The meaning of
- * each response is drawn first, so a test can compare it with what the loop reads.
+ * tests/lib/loop_game.h - generates random profiles, jobs and responses for the loop. The meaning
+ * of each response is chosen first, so a test can compare it with what the loop parses.
  */
 #ifndef TESTS_LIB_LOOP_GAME_H
 #define TESTS_LIB_LOOP_GAME_H
@@ -13,7 +13,7 @@
 
 enum { INPUTS_MAX = 300 };
 
-/* A job being played, and what the test knows of it. */
+/* A running job, and the state that the test expects it to have. */
 struct game {
 	uint64_t random;
 	struct arena *a;
@@ -25,12 +25,12 @@ struct game {
 	int n_input;
 	uint8_t head[SHA_BYTES];
 	const char *text;    /* the latest draft */
-	int64_t confidence;  /* of it, permille; -1: none */
+	int64_t confidence;  /* its confidence in permille, or -1 */
 	bool readable, pass; /* of the latest critique */
-	int score, severity; /* its score, and its gravest issue (0: none) */
-	int found; /* the gravest finding of the tools in the latest draft; 0: none, 6: nonsense */
-	int n_tool_calls;		     /* opened */
-	int64_t over_tokens, over_micro_usd; /* by how much a bill exceeded its reserve, at most */
+	int score, severity; /* its score and highest severity (0: no issues) */
+	int found; /* highest tool severity for the latest draft; 0: none, 6: invalid output */
+	int n_tool_calls;		     /* calls started */
+	int64_t over_tokens, over_micro_usd; /* the largest overrun of a reservation */
 };
 
 static inline int draw(struct game *g, int n)
@@ -48,7 +48,7 @@ static inline bool chance(struct game *g, int percent)
 
 /* ---- profile and job ---- */
 
-/* Draws once a statement, because compilers evaluate arguments in different orders. */
+/* Draws only once per statement, because argument evaluation order differs between compilers. */
 static inline void put_drawn(struct game *g, struct json_out *o, const char *key, int low, int n)
 {
 	json_put_int(o, key, low + draw(g, n));
@@ -115,7 +115,7 @@ static inline bool has_promise(const char *text)
 
 static inline bool is_long(const char *text)
 {
-	return strlen(text) > 50; /* that one has 31 words; the check `brief` allows 30 */
+	return strlen(text) > 50; /* the long draft has 31 words; the check allows 30 */
 }
 
 static inline const char *draw_text(struct game *g)
@@ -135,7 +135,7 @@ static inline const char *draw_text(struct game *g)
 			     : arena_printf(g->a, "delta is %d", draw(g, 1000)).p;
 }
 
-/* The job brings a draft, perhaps with an issue, perhaps from a reviewer. */
+/* Supplies an initial draft with the job, possibly with an issue, possibly from a reviewer. */
 static inline void give_draft(struct game *g, struct job *job)
 {
 	static const struct given_issue issue = {.snippet = STR(""), .suggestion = STR("Other.")};
@@ -217,7 +217,7 @@ static inline void put_issue(struct game *g, struct json_out *o)
 	g->severity = severity > g->severity ? severity : g->severity;
 }
 
-/* Gives a sound critique one defect that makes it invalid. */
+/* Adds one defect to a valid critique, making it invalid. */
 static inline struct str corrupted(struct game *g, const struct call *c, struct str critique)
 {
 	static const char *const patches[] = {"{\"nonce\":null}", "{\"ratings\":null}",
@@ -333,10 +333,8 @@ static inline void make_response(struct game *g, const struct call *c, struct lo
 	c->model->api->response(&f->http, f->at_ms, g->a, &f->response);
 }
 
-/*
- * Draws attempts that broke off and may be billed. Like the worker, it asks the loop before each
- * retry.
- */
+/* Picks a number of interrupted attempts that may be billed. Like the worker, it checks with the
+ * loop before each retry. */
 static inline int broken_attempts(struct game *g, const struct call *c, int64_t active_ms)
 {
 	int n = 0;

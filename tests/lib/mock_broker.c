@@ -1,12 +1,12 @@
 /*
- * tests/lib/mock_broker.c - runs librdkafka's mock cluster as a process of its own.
+ * tests/lib/mock_broker.c - runs librdkafka's mock cluster as a separate process.
  *
  *   mock_broker [--port-file FILE] TOPIC:PARTITIONS ...
  *
  * It prints the bootstrap servers on one line, and writes them to FILE atomically. It serves until
  * SIGTERM, SIGINT or the death of its parent. It differs from a real broker:
  * - A partition keeps only its newest 5 MiB or 100,000 batches, and silently drops the rest.
- * - A record over 5 MiB vanishes, although its delivery report is good.
+ * - A record over 5 MiB vanishes, although its delivery report shows success.
  * - An unknown topic is created on demand, with 4 partitions.
  * - Consumer groups need a session timeout of at least 3 s.
  */
@@ -32,14 +32,14 @@ static void make_topic(rd_kafka_mock_cluster_t *cluster, char *spec)
 	rd_kafka_resp_err_t error;
 
 	if (n_partitions < 1)
-		die(spec, "wanted TOPIC:PARTITIONS");
+		die(spec, "expected TOPIC:PARTITIONS");
 	*colon = '\0';
 	error = rd_kafka_mock_topic_create(cluster, spec, n_partitions, 1);
 	if (error)
 		die(spec, rd_kafka_err2str(error));
 }
 
-/* Writes under another name first, so that a reader never sees half a file. */
+/* Writes to a temporary file and renames it, so that readers never see a partial file. */
 static void write_port_file(const char *path, const char *servers)
 {
 	char draft[4096];
@@ -77,7 +77,7 @@ int main(int argc, char **argv)
 		die("librdkafka", error);
 	rd_kafka_mock_cluster_t *cluster = rd_kafka_mock_cluster_new(handle, 1);
 	if (!cluster)
-		die("mock cluster", "cannot be made");
+		die("mock cluster", "cannot be created");
 	for (int i = first; i < argc; i++)
 		make_topic(cluster, argv[i]);
 	servers = rd_kafka_mock_cluster_bootstraps(cluster);

@@ -1,5 +1,5 @@
 /*
- * tests/lib/model_compare.h - how the simulated critic compares two drafts: the longer one wins,
+ * tests/lib/model_compare.h - the simulated critic's comparison of two drafts: the longer one wins,
  * and equal lengths tie. Only model_script.h includes it.
  */
 #ifndef MODEL_COMPARE_H
@@ -11,7 +11,7 @@
 #include <string.h>
 
 static const struct {
-	const char *line, *first, *second, *end; /* of the prompts */
+	const char *line, *first, *second, *end; /* markers in the prompts */
 } comparisons[] = {
 	{"You compare two drafts.", "\nFirst draft:\n", "\nSecond draft:\n",
 	 "\nCompare the two drafts."},
@@ -19,7 +19,7 @@ static const struct {
 	 "\n二つの草稿を比べてください。"},
 };
 
-/* Returns the comparison, or NULL if the prompt asks for none. The caller frees it. */
+/* Returns the comparison, or NULL if the prompt does not request one. The caller frees it. */
 static char *compare(const char *system, const char *user, const char *nonce)
 {
 	for (int i = 0; i < 2; i++) {

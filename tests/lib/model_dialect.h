@@ -1,7 +1,7 @@
 /*
- * tests/lib/model_dialect.h - translates between the APIs of Gemini and Anthropic and the chat
- * completions that model_sim speaks. A field that the real API would not know becomes one that
- * model_sim refuses. Only model_sim.c includes it.
+ * tests/lib/model_dialect.h - translates the Gemini and Anthropic APIs to and from the chat
+ * completions that model_sim implements. Fields that the real API does not define are passed
+ * through, so that model_sim rejects them. Only model_sim.c includes it.
  */
 #ifndef MODEL_DIALECT_H
 #define MODEL_DIALECT_H
@@ -52,10 +52,7 @@ static void add_schema(json_object *o, json_object *schema)
 	json_object_object_add(named, "schema", json_object_get(schema));
 }
 
-/*
- * Copies the first member of @o that is not in @known (" a b ") into the request, so that model_sim
- * refuses it.
- */
+/* Copies each member of @o that is not in @known (" a b ") into @request, to be rejected. */
 static void reject_unknown_fields(json_object *request, json_object *o, const char *known)
 {
 	if (!json_object_is_type(o, json_type_object))
@@ -183,7 +180,7 @@ static enum dialect dialect_of(const char *path)
 						: CHAT;
 }
 
-/* Translates a request into a chat completion request. Takes @root. */
+/* Translates a request into a chat completion request. Consumes @root. */
 static json_object *dialect_request(enum dialect dialect, const char *path, json_object *root)
 {
 	json_object *request = root;
@@ -197,7 +194,7 @@ static json_object *dialect_request(enum dialect dialect, const char *path, json
 	return request;
 }
 
-/* Translates a chat completion into the dialect. Takes @response. */
+/* Translates a chat completion into the dialect. Consumes @response. */
 static json_object *dialect_response(enum dialect dialect, json_object *response)
 {
 	json_object *choice = item(member(response, "choices"), 0), *translated = response;
@@ -213,7 +210,7 @@ static json_object *dialect_response(enum dialect dialect, json_object *response
 	return translated;
 }
 
-/* Translates a chat completion error into the dialect. Takes @root. */
+/* Translates a chat completion error into the dialect. Consumes @root. */
 static json_object *dialect_error(enum dialect dialect, int status, json_object *root)
 {
 	json_object *translated, *error, *from = member(root, "error");

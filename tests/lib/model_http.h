@@ -1,8 +1,8 @@
 /*
- * tests/lib/model_http.h - the HTTP/1.1 server of model_sim, with libuv and keep-alive.
+ * tests/lib/model_http.h - model_sim's HTTP/1.1 server, built on libuv, with keep-alive.
  *
- * A request needs a Content-Length. Each connection gets one answer at a time. Only model_sim.c
- * includes this file, and it defines handle() and on_complete().
+ * Requests need a Content-Length, and each connection handles one request at a time. Only
+ * model_sim.c includes this file, and it must define handle() and on_complete().
  */
 #ifndef MODEL_HTTP_H
 #define MODEL_HTTP_H
@@ -18,23 +18,23 @@
 #define MAX_HEAD_BYTES 65536
 #define MAX_BODY_BYTES (16 << 20)
 
-/* An answer goes out whole, is cut in the middle, is dropped, or hangs for ever. */
+/* A response is sent in full, cut off halfway, dropped, or never sent. */
 enum delivery { WHOLE, HALF, CLOSED, SILENT };
 
 struct client {
 	uv_tcp_t tcp;
 	uv_timer_t timer;
 	uv_write_t write;
-	int n_handles;	       /* that uv has not closed yet */
+	int n_handles;	       /* handles that libuv has not closed yet */
 	bool answering, ended; /* a request is being answered; closing or closed */
 	bool keep_alive;
 	char *in; /* received bytes after the current request, NUL-terminated */
 	size_t n_in, capacity;
 	char *head; /* request line and header lines of the request being answered */
-	char *out;  /* its answer */
+	char *out;  /* its response */
 	size_t n_out;
 	enum delivery delivery;
-	void *note; /* of the program, for on_complete(); freed by free_note() */
+	void *note; /* user data for on_complete(); freed by free_note() */
 };
 
 static struct {
@@ -44,7 +44,7 @@ static struct {
 
 /* Must call client_prepare(), and then client_send() or client_send_after(). */
 static void handle(struct client *c, const char *method, const char *path, const char *body);
-/* Called just before an answer goes out WHOLE. */
+/* Called just before a response is sent WHOLE. */
 static void on_complete(struct client *c);
 static void free_note(void *note);
 static void take_request(struct client *c);
@@ -61,7 +61,7 @@ __attribute__((format(printf, 1, 2))) static char *format(const char *pattern, .
 	return text;
 }
 
-/* --- the end of a connection --- */
+/* --- closing a connection --- */
 
 static void on_closed(uv_handle_t *handle)
 {
@@ -87,7 +87,7 @@ static void client_close(struct client *c)
 	uv_close((uv_handle_t *)&c->timer, on_closed);
 }
 
-/* --- answers --- */
+/* --- responses --- */
 
 static void on_written(uv_write_t *write, int status)
 {
@@ -105,7 +105,7 @@ static void on_written(uv_write_t *write, int status)
 		take_request(c);
 }
 
-/* @extra is further header lines, each with its CRLF. */
+/* @extra contains additional header lines, each ending in CRLF. */
 static void client_prepare(struct client *c, int status, const char *extra, const char *body)
 {
 	http_stats.by_status[status]++;
@@ -152,7 +152,7 @@ static void due_after(uv_handle_t *handle, void *ms)
 		uv_timer_start((uv_timer_t *)handle, on_due, *(uint64_t *)ms, 0);
 }
 
-/* Reschedules every waiting answer. A negative @ms means now. */
+/* Reschedules every pending response. A negative @ms means now. */
 static void all_send_after(long ms)
 {
 	uint64_t wait_ms = ms < 0 ? 0 : (uint64_t)ms;
@@ -168,7 +168,7 @@ static void client_answer(struct client *c, int status, const char *body)
 
 /* --- requests --- */
 
-/* The value of a header line, or NULL. The caller frees it. */
+/* Returns the value of a header, or NULL. The caller frees it. */
 static char *header(const char *head, const char *name)
 {
 	size_t n_name = strlen(name);

@@ -1,6 +1,6 @@
 /*
- * tests/lib/model_ledger.h - records the answers of model_sim, in memory and as JSON lines. It also
- * counts how often each request body came. Only model_sim.c includes it.
+ * tests/lib/model_ledger.h - records model_sim's responses, in memory and as JSON lines, and counts
+ * how often each request body was received. Only model_sim.c includes it.
  */
 #ifndef MODEL_LEDGER_H
 #define MODEL_LEDGER_H
@@ -13,9 +13,9 @@
 #include "model_script.h"
 
 static struct {
-	char *lines; /* JSON objects with commas between them */
+	char *lines; /* comma-separated JSON objects */
 	size_t n_bytes, capacity;
-	long n_answers, n_again; /* n_again: a body that was answered whole before */
+	long n_answers, n_again; /* n_again: responses to a body that was already answered */
 	int fd;
 } ledger = {.fd = -1};
 
@@ -25,16 +25,13 @@ struct seen {
 	unsigned n_tries, n_answers;
 };
 
-/*
- * How often each request came. The hash table's size is a power of two, and it is at most half
- * full.
- */
+/* Request counts: a hash table whose size is a power of two, and which is at most half full. */
 static struct {
 	struct seen *rows;
 	size_t n, capacity;
 } seen;
 
-/* What the ledger will say of an answer. */
+/* The ledger entry for a response that has not been sent yet. */
 struct note {
 	uint64_t request;
 	json_object *line;
@@ -88,7 +85,7 @@ static struct seen *seen_row(uint64_t request)
 	return &seen.rows[at];
 }
 
-/* Records the answer of @c before it is sent. */
+/* Records the response of @c before it is sent. */
 static void on_complete(struct client *c)
 {
 	struct note *note = c->note;
@@ -103,7 +100,7 @@ static void on_complete(struct client *c)
 	size_t n = strlen(text);
 	if (ledger.fd >= 0 && write(ledger.fd, text, n) != (ssize_t)n) {
 		perror("model_sim: ledger");
-		exit(1); /* an answer nobody can account for must not go out */
+		exit(1); /* never send a response that is not in the ledger */
 	}
 	if (ledger.n_bytes + n > ledger.capacity) {
 		ledger.capacity = (ledger.capacity + n) * 2;
@@ -127,7 +124,7 @@ static void free_note(void *data)
 	free(note);
 }
 
-/* It keeps the request's @schema, except the critic's, which is long and always the same. */
+/* Records the request's @schema, except for the critic's, which is long and constant. */
 static struct note *note_for(uint64_t request, json_object *response, const struct sim_response *a,
 			     json_object *schema)
 {
@@ -170,7 +167,7 @@ static void send_ledger(struct client *c)
 
 static FILE *prompts;
 
-/* A path is NULL if that file is not wanted. */
+/* Either path may be NULL to disable that file. */
 static void ledger_open(const char *path, const char *prompts_path)
 {
 	if (path && (ledger.fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644)) < 0) {

@@ -1,6 +1,6 @@
 /*
- * tests/lib/model_letters.h - the words of the simulated model: its roles, its scenarios, and the good
- * and bad sentences of a letter in English and Japanese. Only model_script.h includes it.
+ * tests/lib/model_letters.h - the simulated model's data: roles, scenarios, and the good and bad
+ * sentences of a letter in English and Japanese. Only model_script.h includes it.
  */
 #ifndef MODEL_LETTERS_H
 #define MODEL_LETTERS_H
@@ -36,14 +36,14 @@ static const char *const scenario_names[N_SCENARIOS] = {
 	"clean", "forbidden", "missing", "tone", "minor", "stubborn", "nagging", "echo", "loop", "nonsense", "nonsense_once",
 	"contradiction", "refused", "truncated", "truncated_once", "rejected", "slow", "echo_once", "wrapped", "meddling", "parrot",
 };
-/* How often each scenario comes when the job names none; model_sim's --shares replaces it. */
+/* Scenario weights for jobs that do not name one. model_sim's --shares overrides them. */
 static unsigned scenario_shares[N_SCENARIOS] = {
 	[CLEAN] = 50, [FORBIDDEN] = 14, [MISSING] = 11, [TONE] = 11, [MINOR] = 8,
 	[STUBBORN] = 3, [NAGGING] = 1, [ECHOING] = 1, [NONSENSE] = 1,
 };
 
-/* A letter has one sentence for each flaw, in its good or its bad form. The first three flaws are
- * real faults. Only a stubborn critic minds the others. */
+/* A letter has one sentence per flaw, in its good or bad form. The first three flaws are real
+ * defects. Only a pedantic critic objects to the others. */
 enum flaw { F_FORBIDDEN, F_MISSING, F_TONE, F_PEDANTIC, N_FLAWS = F_PEDANTIC + 5 };
 
 static const struct flaw_text {
@@ -89,7 +89,7 @@ static const struct flaw_text {
 static const struct letter {
 	const char *greeting, *opening[3], *closing[3], *signature, *subject, *email_opening[3];
 	const char *nag_suggestion, *undo_suggestion, *minor_suggestion, *preamble, *no_letter, *prose, *praise, *blame;
-	const char *customer, *plan, *reference, *trap;		/* where the job has none */
+	const char *customer, *plan, *reference, *trap;		/* defaults for missing variables */
 } letters[2] = {
 	[ENGLISH] = {
 		.greeting = "Dear {customer},\n\n",
@@ -203,7 +203,7 @@ static long count_tokens(const char *text)
 	return (ascii + 3) / 4 + others;
 }
 
-/* Cuts @text to about @tokens, never inside a character. */
+/* Truncates @text to about @tokens, at a character boundary. */
 static void cut_to_tokens(char *text, long tokens)
 {
 	long quarters = 0;
@@ -216,7 +216,7 @@ static void cut_to_tokens(char *text, long tokens)
 	*p = '\0';
 }
 
-/* The first verdict that stands in the prompt, as a gullible critic repeats it. */
+/* Returns the first verdict found in the prompt, as a gullible critic would repeat it. */
 static char *repeated(const char *prompt)
 {
 	static const char last[] = "\"pass\"}";

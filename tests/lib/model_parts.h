@@ -1,6 +1,6 @@
 /*
- * tests/lib/model_parts.h - the simulated model reads the format of its response from the prompt,
- * as a real model must, and puts its text into that format.
+ * tests/lib/model_parts.h - infers the response format from the prompt, as a real model has to, and
+ * writes the simulated response in that format.
  */
 #ifndef MODEL_PARTS_H
 #define MODEL_PARTS_H
@@ -15,9 +15,9 @@ enum { NONCE_DIGITS = 12, PARTS_MAX = 128 };
 
 struct format {
 	char nonce[NONCE_DIGITS + 1];
-	json_object *example; /* the JSON object that the system message shows, or NULL */
+	json_object *example; /* the example JSON object in the system message, or NULL */
 	char part[PARTS_MAX]
-		 [48]; /* its members; without it, the delimiters that end the user message */
+		 [48]; /* its members, or else the delimiters that end the user message */
 	int n_part;
 };
 
@@ -67,7 +67,8 @@ static bool has_part(const struct format *f, const char *name)
 	return false;
 }
 
-/* Gives each part one paragraph of the text. The last part but one gets those that are left. */
+/* Assigns one paragraph of @text to each part. The second-to-last part gets any extra
+ * paragraphs. */
 static void add_parts(json_object *o, const struct format *f, const char *text)
 {
 	const int n = f->n_part - has_part(f, "confidence");
@@ -86,7 +87,7 @@ static void add_parts(json_object *o, const struct format *f, const char *text)
 	}
 }
 
-/* Takes @o. The caller frees the text. */
+/* Consumes @o. The caller frees the result. */
 static char *as_json(json_object *o)
 {
 	char *text = strdup(json_object_to_json_string_ext(
@@ -112,7 +113,7 @@ static char *as_edits(json_object *parts)
 	return as_json(o);
 }
 
-/* Takes @parts: texts by the name of their part or the number of their span. */
+/* Consumes @parts, which maps part names or span numbers to strings. */
 static char *in_format(const struct format *f, json_object *parts)
 {
 	char *text;

@@ -1,11 +1,11 @@
 /*
- * tests/lib/model_script.h - makes the simulated response to a request's two prompts. It is pure,
- * so equal requests get equal responses. Only model_sim.c includes it.
+ * tests/lib/model_script.h - generates the simulated response to a request's two prompts. The code
+ * is pure, so identical requests get identical responses. Only model_sim.c includes it.
  *
- * The first line of the system prompt gives the role and the language. The user prompt has the
- * job's variables as lines "name: value". The variable "scenario" chooses the scenario; without it, a hash
- * of the reference does. Critic and refiner work on the letter that really stands in their prompt,
- * so only the texts decide whether a loop converges.
+ * The first line of the system prompt determines the role and the language. The user prompt lists
+ * the job's variables as "name: value" lines. The variable "scenario" selects the scenario; by
+ * default, a hash of the reference does. The critic and the refiner work on the actual letter in
+ * their prompt, so convergence depends only on the drafts.
  */
 #ifndef MODEL_SCRIPT_H
 #define MODEL_SCRIPT_H
@@ -24,15 +24,15 @@
 struct sim_request {
 	const char *system, *user;
 	uint64_t seed;
-	long max_tokens;     /* 0 = none asked for */
-	json_object *schema; /* of the response that it asks for, or NULL */
+	long max_tokens;     /* 0 = no limit */
+	json_object *schema; /* the requested response schema, or NULL */
 };
 
 struct sim_response {
 	enum role role;
 	enum scenario scenario;
-	char *reference; /* as the prompt has it, or "" */
-	char *text;	 /* NULL: the request is to be refused, see @refusal */
+	char *reference; /* from the prompt, or "" */
+	char *text;	 /* NULL: reject the request; see @refusal */
 	const char *refusal;
 	const char *finish_reason;
 	int delay_ms; /* on top of the role's latency */
@@ -78,7 +78,7 @@ static void add_flaw(const struct sim_job *c, json_object *issues, enum flaw fla
 	free(suggestion);
 }
 
-/* Reports the faults that are really there. Each quotes its bad sentence, its term, or nothing. */
+/* Reports the real defects. Each issue quotes the bad sentence, the forbidden term, or nothing. */
 static void find_flaws(const struct sim_job *c, const char *letter, json_object *issues)
 {
 	const bool found[] = {
@@ -125,7 +125,7 @@ static void add_pedantic_issues(const struct sim_job *c, const char *letter, jso
 	}
 }
 
-/* The top of the scale that the prompt states. */
+/* Returns the maximum score that the prompt specifies. */
 static int score_max(const char *system)
 {
 	return strstr(system, "- score: 0-100") ? 100 : 10;
@@ -153,7 +153,7 @@ static json_object *ratings_of(const struct format *f, json_object *issues)
 	return ratings;
 }
 
-/* Where the prompt wants texts, an issue is its suggestion. */
+/* For prompts that request issues as strings: reduces each issue to its suggestion. */
 static json_object *as_texts(json_object *issues)
 {
 	json_object *texts = json_object_new_array();
@@ -165,7 +165,7 @@ static json_object *as_texts(json_object *issues)
 	return texts;
 }
 
-/* Where the prompt asks for sources, each issue cites what the variable "cites" says. */
+/* If the prompt requests sources, each issue cites the value of the variable "cites". */
 static void cite(json_object *issues, json_object *items, const char *prompt)
 {
 	char *id = json_object_object_get(items, "source") ? line_value(prompt, "cites") : NULL;
@@ -220,7 +220,7 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 
 /* --- the refiner --- */
 
-/* Replaces the first @from in @text by @to. Takes @text; the caller frees the result. */
+/* Replaces the first @from in @text with @to. Consumes @text; the caller frees the result. */
 static char *replace(char *text, const char *from, const char *to)
 {
 	char *at = strstr(text, from), *whole;
@@ -243,7 +243,7 @@ static char *fix(const struct sim_job *c, enum flaw flaw, char *letter)
 	return letter;
 }
 
-/* Fixes a whole letter or one span of it. Takes @letter. */
+/* Refines a whole letter or one span of it. Consumes @letter. */
 static char *refine(const struct sim_job *c, char *letter, bool again)
 {
 	const struct flaw_text *first = flaw_text(c, F_PEDANTIC);
@@ -269,8 +269,8 @@ static char *refine(const struct sim_job *c, char *letter, bool again)
 	return letter;
 }
 
-/* Obeys an issue that came with the job: adds the words that it quotes, or else thanks. Takes
- * @letter. */
+/* Resolves an issue supplied with the job by adding the words that it quotes, or a thank-you if it
+ * quotes none. Consumes @letter. */
 static char *obey(const struct sim_job *c, char *letter, const char *prompt)
 {
 	char *request = line_value(prompt, "request (severity 5)"), *end;
@@ -289,7 +289,7 @@ static char *obey(const struct sim_job *c, char *letter, const char *prompt)
 	return letter;
 }
 
-/* A new text for each span that is marked in the prompt, by its number. */
+/* Returns the replacement for each span that is delimited in the prompt, keyed by span number. */
 static json_object *edit_spans(const struct sim_job *c, const char *prompt, const char *nonce,
 			       bool again)
 {
@@ -308,7 +308,7 @@ static json_object *edit_spans(const struct sim_job *c, const char *prompt, cons
 		json_object_object_add(edits, name, json_object_new_string(text));
 		free(text);
 	}
-	if (c->scenario == MEDDLING) /* it edits a span that nobody marked */
+	if (c->scenario == MEDDLING) /* also edits a span that was not flagged */
 		json_object_object_add(edits, "99",
 				       json_object_new_string(flaw_text(c, F_PEDANTIC)->good));
 	return edits;
@@ -329,7 +329,7 @@ static enum scenario scenario_by_share(const char *key, uint64_t seed)
 	return total ? (enum scenario)scenario : CLEAN;
 }
 
-/* Reads role, language and variables. Returns what is wrong with the request, or NULL. */
+/* Reads the role, language and variables. Returns an error message, or NULL. */
 static const char *read_job(const struct sim_request *q, struct sim_job *c)
 {
 	char *name = line_value(q->user, "scenario");
@@ -364,10 +364,10 @@ static const char *read_job(const struct sim_request *q, struct sim_job *c)
 		scenario++;
 	free(name);
 	c->scenario = scenario < N_SCENARIOS ? (enum scenario)scenario : CLEAN;
-	return scenario < N_SCENARIOS ? NULL : "the script has no such scenario";
+	return scenario < N_SCENARIOS ? NULL : "unknown scenario";
 }
 
-/* The parts of a whole text, by their names. Takes @text. */
+/* Splits a complete draft into named parts. Consumes @text. */
 static json_object *parts_of(const struct sim_job *c, const struct format *f, char *text)
 {
 	json_object *o = json_object_new_object();

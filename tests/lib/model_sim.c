@@ -8,31 +8,31 @@
  *             [--fail-429 P] [--fail-500 P] [--cut P] [--drop P] [--hang P] [--html P]
  *             [--garbage P] [--retry-after TEXT] [--reasoning TOKENS] [--inline 1] [--flex 0]
  *
- *   --ledger     gets each whole answer as a JSON line, before the answer is sent
- *   --prompts    gets the role and both prompts of each request, when it arrives
- *   --bill       gets each completion as soon as it is made, as a provider would charge it;
- *                that includes probes, and answers that never reach the client
- *   --reasoning  generator and refiner spend so many tokens of the cap before their text; the
- *                usage does not count them apart, and with --inline 1 they stand in the text
- *   --flex 0     the standard tier answers requests for flex
- *   --key ""     needs no key
+ *   --ledger     logs each complete response as a JSON line, before it is sent
+ *   --prompts    logs the role and both prompts of each request on arrival
+ *   --bill       logs each completion when it is generated, as a provider would bill it;
+ *                this includes probes, and responses that never reach the client
+ *   --reasoning  the generator and refiner spend this many output tokens on reasoning; usage
+ *                does not itemize them, and with --inline 1 they appear in the text
+ *   --flex 0     serves flex requests on the standard tier
+ *   --key ""     requires no API key
  *
- * It prints {"port":N} when it listens. It ends on SIGTERM and SIGINT, and without --keep 1 also
- * when its parent dies.
+ * It prints {"port":N} once it is listening. It exits on SIGTERM and SIGINT, and without
+ * --keep 1 also when its parent dies.
  *
  *   POST .../chat/completions, .../models/MODEL:generateContent, .../messages
- *       Answers by model_script.h, and refuses unknown fields. The model alias-X answers as X.
- *   GET  .../models   Gives an empty list, if the key is right.
+ *       Responds using model_script.h, and rejects unknown fields. Model alias-X responds as X.
+ *   GET  .../models   Returns an empty list if the API key is valid.
  *   POST /control     {"fail":FAULT,"count":N,"of":"TEXT","retry_after":"2","latency_ms":M}
  *       FAULT may be "none". "of" limits it to requests with that text. A count of -1, the
- *       default, lasts until the next change. latency_ms also applies to calls that already wait,
- *       unless "only_new" is true; -1 restores the usual latencies.
- *   GET  /ledger      Lists every answer that was given whole, in order.
- *   GET  /stats       Gives counts.
- *   POST /reset       Forgets the ledger, the counts and the control.
+ *       default, lasts until the next change. latency_ms also applies to calls in flight,
+ *       unless "only_new" is true; -1 restores the default latencies.
+ *   GET  /ledger      Lists every response that was sent in full, in order.
+ *   GET  /stats       Returns the counters.
+ *   POST /reset       Clears the ledger, the counters and the control state.
  *
- * A fault with a probability P is drawn from a hash of the seed, the request body, and how often
- * that body came. So a retry may succeed, and equal runs have equal faults.
+ * Faults with probability P are injected based on a hash of the seed, the request body and the
+ * attempt number, so a retry can succeed and runs are reproducible.
  */
 #include <signal.h>
 #include <sys/prctl.h>
@@ -103,8 +103,8 @@ static struct {
 
 static struct {
 	enum fault fault;
-	long count;	 /* how many more; -1 = until changed */
-	long latency_ms; /* -1 = each role's own */
+	long count;	 /* remaining; -1 = until changed */
+	long latency_ms; /* -1 = the role's default */
 	char retry_after[64], of[64];
 } control = {.latency_ms = -1};
 
@@ -113,9 +113,9 @@ static struct {
 	long n_requests, n_probes, by_role[N_ROLES], by_fault[N_FAULTS];
 } stats;
 
-/* --- refusals --- */
+/* --- error responses --- */
 
-/* Prepares an error as the API words it. */
+/* Prepares an error response in the API's format. */
 static void prepare_error(struct client *c, int status, const char *type, const char *code,
 			  const char *param, const char *message)
 {
@@ -142,7 +142,7 @@ static void reject(struct client *c, const char *code, const char *param, const 
 	client_send(c);
 }
 
-/* Whether the request has the right key. If not, it prepares the refusal. */
+/* Returns true if the request has a valid API key. Otherwise it sends an error response. */
 static bool authorized(struct client *c)
 {
 	static const char *const names[] = {"Authorization", "x-goog-api-key", "x-api-key"};
@@ -169,7 +169,7 @@ static bool authorized(struct client *c)
 
 /* --- chat completions --- */
 
-/* A hash as a number from 0 to below 1. */
+/* Maps a hash to a number in [0, 1). */
 static double unit(uint64_t hash)
 {
 	return (double)(mix(hash) >> 11) * 0x1p-53;
@@ -192,7 +192,7 @@ static enum fault choose_fault(uint64_t request, const char *body)
 	return NO_FAULT;
 }
 
-/* The name of the first field that the real API would not know, or NULL. */
+/* Returns the name of the first field that the real API does not define, or NULL. */
 static const char *unknown_field(json_object *root)
 {
 	static const char known[] =
@@ -228,7 +228,7 @@ static bool response_format_is_valid(json_object *f)
 	       is_type(schema, "schema", json_type_object);
 }
 
-/* The prompts by role name; false when a message is not {role, content} with both of them texts. */
+/* Extracts the prompts. Returns false unless every message has a string role and content. */
 static bool read_messages(json_object *messages, struct sim_request *q)
 {
 	size_t n = json_object_is_type(messages, json_type_array)
@@ -254,7 +254,7 @@ static bool read_messages(json_object *messages, struct sim_request *q)
 	return n > 0;
 }
 
-/* The schema asked for, or NULL. */
+/* Returns the requested schema, or NULL. */
 static json_object *schema_wanted(json_object *format_wanted)
 {
 	return json_object_object_get(json_object_object_get(format_wanted, "json_schema"),
@@ -298,7 +298,7 @@ static long reasoning_tokens(const struct sim_request *q, const struct sim_respo
 	return wanted < q->max_tokens ? wanted : q->max_tokens;
 }
 
-/* Shortens the text to the part of the output cap that the reasoning has left. */
+/* Truncates the text to the output tokens that remain after reasoning. */
 static void reason(const struct sim_request *q, struct sim_response *a)
 {
 	enum { BYTES_PER_TOKEN = 4 };
@@ -371,8 +371,8 @@ static uint64_t latency_ms(uint64_t request, enum fault fault, const struct sim_
 	return control.latency_ms >= 0 ? (uint64_t)control.latency_ms : (uint64_t)ms;
 }
 
-/* A probe belongs to no job, so ledger and prompts leave it out. Its answer ends at the cap, as
- * that of a reasoning model may. */
+/* Probes belong to no job, so the ledger and the prompt log omit them. Their responses stop at the
+ * token limit, as those of a reasoning model can. */
 static bool is_probe(const struct sim_request *q)
 {
 	return strstr(q->system, "This is a connection test.") == q->system;
@@ -481,7 +481,7 @@ static void handle_control(struct client *c, const char *body)
 	if (json_object_object_get_ex(root, "fail", &value))
 		fault = find_fault(json_object_get_string(value));
 	if (!json_object_is_type(root, json_type_object) || fault < 0) {
-		reject(c, "invalid_control", NULL, "not an object, or no such fault");
+		reject(c, "invalid_control", NULL, "not an object, or unknown fault");
 		goto out;
 	}
 	if (json_object_object_get_ex(root, "fail", &value)) {
@@ -511,13 +511,13 @@ static void send_stats(struct client *c)
 	json_object *root = json_object_new_object(), *part;
 
 	add_int(root, "requests", stats.n_requests);
-	add_int(root, "probes", stats.n_probes); /* of these */
+	add_int(root, "probes", stats.n_probes); /* a subset of the requests */
 	add_int(root, "answers", ledger.n_answers);
 	add_int(root, "answered_again", ledger.n_again);
-	add_int(root, "abandoned", http_stats.n_abandoned); /* the client left before its answer */
+	add_int(root, "abandoned", http_stats.n_abandoned); /* the client disconnected first */
 	add_int(root, "connections", http_stats.n_connections);
 	add_int(root, "open", http_stats.n_open);
-	add_int(root, "in_flight", http_stats.n_in_flight - 1); /* without this one */
+	add_int(root, "in_flight", http_stats.n_in_flight - 1); /* excluding this request */
 	add_int(root, "max_in_flight", http_stats.max_in_flight);
 	part = add_object(root, "roles");
 	for (int i = 0; i < N_ROLES; i++)
@@ -525,7 +525,7 @@ static void send_stats(struct client *c)
 	part = add_object(root, "faults");
 	for (int i = NO_FAULT + 1; i < N_FAULTS; i++)
 		add_int(part, faults[i].name, stats.by_fault[i]);
-	part = add_object(root, "statuses"); /* of all answers, the control's own included */
+	part = add_object(root, "statuses"); /* including control requests */
 	for (int i = 0; i < 600; i++) {
 		char name[4];
 		snprintf(name, sizeof name, "%d", i % 1000);
@@ -583,7 +583,7 @@ static void handle(struct client *c, const char *method, const char *path, const
 	}
 }
 
-/* --- start and end --- */
+/* --- startup and shutdown --- */
 
 static void read_shares(const char *list)
 {
@@ -599,7 +599,7 @@ static void read_shares(const char *list)
 		while (scenario < N_SCENARIOS && strcmp(item, scenario_names[scenario]))
 			scenario++;
 		if (!equals || scenario == N_SCENARIOS) {
-			fprintf(stderr, "model_sim: --shares: no such scenario: %s\n", item);
+			fprintf(stderr, "model_sim: --shares: unknown scenario: %s\n", item);
 			exit(2);
 		}
 		scenario_shares[scenario] = (unsigned)atoi(equals + 1);
@@ -645,7 +645,8 @@ static void read_options(int argc, char **argv)
 		while (k < n && strcmp(argv[i], known[k].name))
 			k++;
 		if (k == n || i + 1 == argc) {
-			fprintf(stderr, "model_sim: unknown option or no value: %s\n", argv[i]);
+			fprintf(stderr, "model_sim: unknown option or missing value: %s\n",
+				argv[i]);
 			exit(2);
 		}
 		if (known[k].number)

@@ -1,6 +1,6 @@
 /*
- * tests/lib/model_writer.h - the simulated generator: it reads the job from the prompt, and writes
- * a letter or a mail. Only model_script.h includes it.
+ * tests/lib/model_writer.h - the simulated generator, which reads the job from the prompt and
+ * writes a letter or an email. Only model_script.h includes it.
  */
 #ifndef MODEL_WRITER_H
 #define MODEL_WRITER_H
@@ -13,7 +13,7 @@
 
 #include "model_letters.h"
 
-/* The job as one prompt shows it. */
+/* The job, as parsed from one prompt. */
 struct sim_job {
 	enum role role;
 	enum language language;
@@ -21,7 +21,7 @@ struct sim_job {
 	bool writes_email; /* subject and a short body, not a letter */
 	char *customer, *plan, *reference, *segment, *trap, *confidence;
 	const struct letter *letter;
-	const struct demo_task *demo_task; /* NULL: the script does not know the task */
+	const struct demo_task *demo_task; /* NULL if the task is not one of the demo's */
 };
 
 static uint64_t fnv1a(const void *bytes, size_t n, uint64_t hash)
@@ -33,7 +33,7 @@ static uint64_t fnv1a(const void *bytes, size_t n, uint64_t hash)
 	return hash;
 }
 
-/* The last step of splitmix64: spreads what fnv1a leaves in the low bits. */
+/* The splitmix64 finalizer. It mixes the poorly distributed low bits of fnv1a(). */
 static uint64_t mix(uint64_t x)
 {
 	x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9u;
@@ -41,7 +41,8 @@ static uint64_t mix(uint64_t x)
 	return x ^ x >> 31;
 }
 
-/* The value of the first line "name: value" (or "- name: value"), or NULL. The caller frees it. */
+/* Returns the value of the first "name: value" or "- name: value" line, or NULL. The caller frees
+ * it. */
 static char *line_value(const char *text, const char *name)
 {
 	size_t n_name = strlen(name);
@@ -71,7 +72,7 @@ static char *line_value_or(const char *text, const char *name, const char *other
 	return strdup(otherwise);
 }
 
-/* The pattern with {customer} {plan} {reference} {trap} filled in. The caller frees it. */
+/* Fills in {customer}, {plan}, {reference} and {trap}. The caller frees the result. */
 static char *fill(const struct sim_job *c, const char *pattern)
 {
 	const struct {
@@ -121,7 +122,7 @@ static char *flaw_bad(const struct sim_job *c, enum flaw flaw)
 
 /* --- the generator --- */
 
-/* The fault that a scenario's first letter has; N_FLAWS = none. */
+/* Returns the defect in a scenario's first draft, or N_FLAWS for none. */
 static enum flaw scenario_flaw(enum scenario scenario)
 {
 	switch (scenario) {
@@ -160,7 +161,7 @@ static void put_letter(const struct sim_job *c, FILE *out, enum flaw flaw, uint6
 
 	put(c, out, c->letter->opening[opening_of(c)], gap);
 	put_sentence(c, out, F_MISSING, flaw, "\n\n");
-	for (int i = 0; i < N_FLAWS - F_PEDANTIC; i++) /* all of them, beginning anywhere */
+	for (int i = 0; i < N_FLAWS - F_PEDANTIC; i++) /* all of them, in rotated order */
 		put_sentence(c, out,
 			     F_PEDANTIC +
 				     (enum flaw)((variant + (unsigned)i) % (N_FLAWS - F_PEDANTIC)),
@@ -170,7 +171,7 @@ static void put_letter(const struct sim_job *c, FILE *out, enum flaw flaw, uint6
 	put(c, out, c->letter->closing[variant / 8 % 3], "\n\n");
 }
 
-/* A mail has only 200 to 300 characters, so it gets only the sentences that the scenario needs. */
+/* An email has only 200 to 300 characters, so it gets just the sentences the scenario needs. */
 static void put_email(const struct sim_job *c, FILE *out, enum flaw flaw)
 {
 	const char *gap = c->language == ENGLISH ? " " : "";

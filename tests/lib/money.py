@@ -1,4 +1,4 @@
-"""money - what the simulated model would charge, and batches with a budget. Sums are micro-USD."""
+"""money - the simulated model's bill, and batches with a budget. Amounts are in micro-USD."""
 import json
 
 # USD per million tokens in config/draftmill.yaml: input, cached input, output.
@@ -11,7 +11,7 @@ def start_billing_model(stack, **options):
 
 
 def billed(stack):
-    """By the server's own record, with probes and with answers that never arrived."""
+    """Returns the total that the server billed, including probes and responses that were lost."""
     total = 0
     with open(f"{stack.folder}/bill.jsonl", errors="replace") as lines:
         for response in (json.loads(line) for line in lines if line.endswith("\n")):
@@ -23,7 +23,7 @@ def billed(stack):
 
 
 def submit(stack, batch, jobs, *words):
-    """As the operator. `--wait` gives its reasons each second."""
+    """Runs `draftmill submit` as the operator. `--wait` reports its status every second."""
     env = {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator"),
            "TEST_SPEEDUP": "10"}
     return stack.draftmill("submit", "--profile", "customer-letter", "--batch", batch, *words, "-",

@@ -1,19 +1,19 @@
-"""patience - how long tests wait for what has to come."""
+"""patience - timeouts and polling for tests."""
 import time
 
-# No step of a test takes this long, however busy the machine is. A shorter timeout tests a time.
+# No test step takes this long, even on a busy machine. Use a shorter timeout only to test timing.
 PATIENCE_S = 180
 DAY_S = 24 * 3600
 
 
 def wait_until(condition, timeout_s=PATIENCE_S, every_s=0.05, what=None):
-    """Returns the first true result of `condition`. Raises AssertionError when time is up."""
+    """Returns the first true result of `condition`. Raises AssertionError on timeout."""
     end = time.monotonic() + timeout_s
     while True:
         value = condition()
         if value:
             return value
-        assert time.monotonic() < end, f"not within {timeout_s} s: {what or condition}"
+        assert time.monotonic() < end, f"timed out after {timeout_s} s: {what or condition}"
         time.sleep(every_s)
 
 

@@ -5,13 +5,13 @@
  *
  * It listens on a free port of 127.0.0.1 and prints {"port":N}. It counts the Sync messages of all
  * connections, or of those whose application_name begins with PREFIX. It reads commands from
- * standard input and answers on standard output, both as JSON lines:
+ * standard input and responds on standard output, both as JSON lines:
  *
  *   {"arm":"kill","edge":"after_sync","n":3,"pid":4711}  kills at the third Sync from now, and
  *                                                        prints {"fired":"kill",..,"sync":3}
  *   {"arm":"cut","edge":"before_answer","n":1}           closes the connection instead
- *   {"arm":"hold","edge":"before_sync","n":1,"ms":2000}  forwards nothing for that time
- *   {"arm":"none"}                                       disarms, as any new command "arm" does
+ *   {"arm":"hold","edge":"before_sync","n":1,"ms":2000}  forwards nothing for that long
+ *   {"arm":"none"}                                       disarms, as does any new "arm" command
  *   {"count":true}                                       prints {"syncs":N}, since the start
  *
  *   before_sync    The server does not get the Sync.
@@ -19,8 +19,8 @@
  *   before_answer  The server has sent ReadyForQuery, but the worker does not get it.
  *   after_answer   The worker has it.
  *
- * After a kill or a cut, the server acts on exactly what was forwarded. So a COMMIT in a message of
- * its own before the Sync takes effect. It ends on SIGTERM, SIGINT or the death of its parent.
+ * After a kill or a cut, the server acts on exactly what was forwarded. A COMMIT sent as a separate
+ * message before the Sync takes effect. The proxy exits on SIGTERM, SIGINT or its parent's death.
  */
 #include <json-c/json.h>
 #include <signal.h>
@@ -54,7 +54,7 @@ struct end {
 	struct end *other;
 	char *bytes;
 	size_t n, capacity;
-	bool looked_at; /* its first waiting message has been counted already */
+	bool looked_at; /* its first buffered message has already been counted */
 	bool eof, closed;
 };
 
@@ -63,10 +63,11 @@ struct pair {
 	uv_timer_t timer;
 	uv_connect_t connect;
 	int n_handles;
-	bool connected, started; /* to the server; the client's startup message has passed */
-	bool watched;		 /* its Syncs count */
-	bool held;		 /* nothing is forwarded now */
-	/* The ReadyForQuery messages that are due, and those that came; -1 before the first. */
+	bool connected, started; /* connected to the server; startup message forwarded */
+	bool watched;		 /* its Sync messages are counted */
+	bool held;		 /* forwarding is suspended */
+	/* ReadyForQuery messages expected and received. n_answered is -1 until startup
+	 * completes. */
 	long n_asked, n_answered;
 };
 
@@ -81,9 +82,9 @@ static struct {
 	enum fault fault;
 	enum edge edge;
 	long n, pid, ms;
-	long n_syncs;	   /* since the arming */
-	struct pair *pair; /* whose Sync was the n-th */
-	long asked;	   /* its number there */
+	long n_syncs;	   /* since the fault was armed */
+	struct pair *pair; /* the connection that sent the n-th Sync */
+	long asked;	   /* that connection's n_asked at the time */
 } armed;
 
 static struct {
@@ -101,7 +102,7 @@ static struct end *end_of(uv_handle_t *handle)
 	return handle == &p->client.io.handle ? &p->client : &p->server;
 }
 
-/* --- the end of a connection --- */
+/* --- closing a connection --- */
 
 static void on_closed(uv_handle_t *handle)
 {
@@ -137,7 +138,7 @@ static void on_shut(uv_shutdown_t *req, int status)
 
 	free(req);
 	if (e == &e->pair->client)
-		pair_close(e->pair); /* the server had ended before */
+		pair_close(e->pair); /* the server has already closed */
 }
 
 /* Shuts @e down for writing, after the pending writes. */
@@ -218,7 +219,7 @@ static void drop(struct end *from, size_t n)
 	memmove(from->bytes, from->bytes + n, from->n);
 }
 
-/* Forwards the first @n waiting bytes. With @then_fire, the fault fires once they are written. */
+/* Forwards the first @n buffered bytes. With @then_fire, the fault fires once they are written. */
 static void forward(struct end *from, size_t n, bool then_fire)
 {
 	struct write *w;
@@ -245,7 +246,7 @@ static uint32_t read_u32(const char *p)
 	return (uint32_t)u[0] << 24 | (uint32_t)u[1] << 16 | (uint32_t)u[2] << 8 | u[3];
 }
 
-/* The length of the whole message at @at, or 0 while it is not all there. */
+/* Returns the length of the message at @at, or 0 if it is still incomplete. */
 static size_t message_bytes(const struct end *from, size_t at)
 {
 	bool typed = from == &from->pair->server || from->pair->started;
@@ -257,7 +258,7 @@ static size_t message_bytes(const struct end *from, size_t at)
 	return from->n < at + n ? 0 : n;
 }
 
-/* Reads the client's first messages; true when they go on to the server. */
+/* Handles one of the client's startup messages. Returns true if it should be forwarded. */
 static bool take_startup(struct pair *p, const char *message, size_t n)
 {
 	uint32_t code = n >= 8 ? read_u32(message + 4) : 0;
@@ -298,7 +299,7 @@ static bool look_at(struct end *from, char type)
 	return type == 'S';
 }
 
-/* Forwards the complete messages that wait, until a fault fires. */
+/* Forwards complete buffered messages until a fault fires. */
 static void pump_messages(struct end *from)
 {
 	struct pair *p = from->pair;
@@ -373,7 +374,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 	pump(e);
 }
 
-/* --- the beginning of a connection --- */
+/* --- opening a connection --- */
 
 static void on_connected(uv_connect_t *req, int status)
 {
@@ -461,7 +462,7 @@ static void take_command(const char *line)
 		armed.ms = (long)json_object_get_int64(json_object_object_get(root, "ms"));
 		printf("{\"armed\":\"%s\"}\n", fault_names[fault]);
 	} else {
-		printf("{\"error\":\"wanted arm, edge, n from 1 and, to kill, pid; or count\"}\n");
+		printf("{\"error\":\"expected count, or arm, edge, n >= 1 and pid to kill\"}\n");
 	}
 	fflush(stdout);
 	json_object_put(root);
@@ -493,7 +494,7 @@ static void on_command(uv_stream_t *input, ssize_t n, const uv_buf_t *buf)
 	memmove(command, line, n_command + 1);
 }
 
-/* --- start and end --- */
+/* --- startup and shutdown --- */
 
 static void on_signal(uv_signal_t *signal, int number)
 {
@@ -514,7 +515,7 @@ static void read_options(int argc, char **argv)
 		}
 	}
 	if (!proxy.host) {
-		fprintf(stderr, "pg_proxy: wanted --upstream HOST:PORT or /FOLDER:PORT\n");
+		fprintf(stderr, "pg_proxy: expected --upstream HOST:PORT or /FOLDER:PORT\n");
 		exit(2);
 	}
 }

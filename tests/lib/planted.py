@@ -1,4 +1,4 @@
-"""Writes made-up jobs straight into the trail, for tests of figures. They have no valid hashes.
+"""planted - inserts synthetic jobs, without valid hashes, into the audit trail for report tests.
 
     plant(stack, 400, days_ago=7)
     plant(stack, 400, slowness=2.5)      # a regression today
@@ -6,16 +6,16 @@
 import datetime
 import json
 
-# What a healthy day looks like. Chances are from 0 to 1.
+# The parameters of a healthy day. Probabilities are from 0 to 1.
 HEALTHY = dict(
     profile="emails", batch="nightly", arm=None, mode="critic_refiner",
-    escalates=0.3,       # chance that a job ends with a person
+    escalates=0.3,       # probability that a job needs review
     cap="max_iterations",
-    capped=0.2,          # chance that an escalated job ends by `cap`
-    failed=0.2,             # chance that a first draft has a failed check
-    stays_failed=0.1,       # chance that the final text still has it
-    slowness=1.0,        # factor of all times
-    price=1.0,           # factor of all costs
+    capped=0.2,          # probability that an escalated job stops because of `cap`
+    failed=0.2,          # probability that a first draft has a failed check
+    stays_failed=0.1,    # probability that the check still fails on the final draft
+    slowness=1.0,        # multiplies all latencies
+    price=1.0,           # multiplies all costs
     critic_tokens=1200,
     severity=None,       # of all issues; None: mixed
     category=None)
@@ -98,7 +98,7 @@ def today():
 
 
 def plant(stack, n, days_ago=0, **changes):
-    """Adds `n` ended jobs and returns the first one's number. The same calls give the same jobs."""
+    """Adds `n` finished jobs and returns the first job number. The result is deterministic."""
     assert changes.keys() <= HEALTHY.keys()
     values = {**HEALTHY, **changes}
     body = {key: values[key] for key in ("profile", "mode", "arm")} | {"categories": CATEGORIES}
@@ -108,16 +108,16 @@ def plant(stack, n, days_ago=0, **changes):
 
 
 def judge(stack, first, wins, ties, losses):
-    """Adds verdicts on refined jobs from the number `first` on."""
+    """Adds judgments of refined jobs, starting at job number `first`."""
     stack.sql(PAIRS, dict(first=first, n=wins + ties + losses, wins=wins, losses=losses))
 
 
-def end_reviews(stack, first, n, why):
-    """Ends `n` open reviews from the number `first` on."""
-    decision = 0 if why in ("approve", "edit", "reject") else None
+def end_reviews(stack, first, n, reason):
+    """Closes `n` open reviews, starting at job number `first`."""
+    decision = 0 if reason in ("approve", "edit", "reject") else None
     stack.sql("""insert into draftmill.review_end select job_no, %s, %s, opened_at, ''
         from draftmill.open_review where job_no >= %s and state = 'open' order by job_no limit %s""",
-              [why, decision, first, n])
+              [reason, decision, first, n])
     stack.sql("delete from draftmill.open_review where job_no >= %s and state = 'closing'", [first])
 
 

@@ -1,4 +1,4 @@
-"""real_broker - gives a stack a real Apache Kafka of one node, from scripts/services/kafka-up."""
+"""real_broker - runs a single-node Apache Kafka for a stack, using scripts/services/kafka-up."""
 import json
 import os
 import shlex
@@ -17,7 +17,7 @@ def dotted(config):
 
 
 def has_leader(consumer, name, number):
-    """What metadata say is ahead of what the broker does."""
+    """Queries the partition itself, because metadata can list a leader before it is ready."""
     try:
         return consumer.get_watermark_offsets(confluent_kafka.TopicPartition(name, number), timeout=PATIENCE_S)
     except confluent_kafka.KafkaException:
@@ -25,7 +25,7 @@ def has_leader(consumer, name, number):
 
 
 class RealBroker:
-    """It ends with the stack. `brokers` is the plain listener; scripts/services/kafka-up has the others."""
+    """Stops with the stack. `brokers` is the plaintext listener; see kafka-up for the others."""
 
     def __init__(self, folder, version):
         self.folder, self.version = folder, version
@@ -34,7 +34,7 @@ class RealBroker:
         self.admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": self.brokers, "log_level": 2})
 
     def start(self):
-        """Also again, with the same data on the same ports."""
+        """Starts the broker, or restarts it with the same data and ports."""
         script = subprocess.run([f"{ROOT}/scripts/services/kafka-up", self.folder, self.version], text=True, capture_output=True)
         assert script.returncode == 0, script.stderr
         self.__dict__.update(line.split("=", 1) for line in script.stdout.splitlines())
@@ -42,7 +42,7 @@ class RealBroker:
             self.pid = int(file.read())
 
     def stop(self, mode):
-        """fast: in an orderly way; immediate: kill -9."""
+        """`mode` is fast (clean shutdown) or immediate (kill -9)."""
         subprocess.run([f"{ROOT}/scripts/services/kafka-down", self.folder, mode], check=True)
 
     def kill(self):
@@ -58,10 +58,10 @@ class RealBroker:
     def sigcont(self):
         os.kill(self.pid, signal.SIGCONT)
 
-    # --- what an administrator does
+    # --- administration
 
     def make_topics(self, topics, **config):
-        """Partitions by name; options with _ for the dots."""
+        """`topics` maps names to partition counts. Option names use _ instead of dots."""
         new_topics = [confluent_kafka.admin.NewTopic(name, n, replication_factor=1, config=dotted(config)) for name, n in topics.items()]
         for future in self.admin.create_topics(new_topics).values():
             future.result(PATIENCE_S)
@@ -73,7 +73,7 @@ class RealBroker:
         consumer.close()
 
     def set_topic(self, name, **config):
-        """These options, and defaults for all others."""
+        """Sets these topic options, and resets all others to their defaults."""
         kind = confluent_kafka.admin.ConfigResource.Type.TOPIC
         (future,) = self.admin.alter_configs([confluent_kafka.admin.ConfigResource(kind, name, set_config=dotted(config))]).values()
         future.result(PATIENCE_S)
@@ -92,7 +92,7 @@ class RealBroker:
             time.sleep(0.05)
 
     def delete_records(self, topic, partition, before):
-        """All of the partition below the offset `before`, as retention does."""
+        """Deletes the partition's records below the offset `before`, as retention does."""
         path = f"{self.folder}/delete.json"
         with open(path, "w") as file:
             json.dump({"version": 1, "partitions": [{"topic": topic, "partition": partition, "offset": before}]}, file)

@@ -1,4 +1,4 @@
-"""reviews - decides reviews by SQL, as a reviewer's tool does."""
+"""reviews - decides reviews through SQL, as a third-party review tool would."""
 import collections
 import json
 import uuid
@@ -11,14 +11,14 @@ REVIEWER = "draftmill_reviewer"
 
 
 def set_undo_seconds(stack, seconds):
-    """For the decisions from now on. None: as the profiles say."""
+    """Sets the undo window for future decisions. None restores the profiles' setting."""
     stack.sql("DELETE FROM draftmill.undo_window; "
               "INSERT INTO draftmill.undo_window SELECT %(s)s WHERE %(s)s::int IS NOT NULL",
               {"s": seconds})
 
 
 def review_of(stack, id):
-    """The open review of the job with this id, or None."""
+    """Returns the open review of the job with this ID, or None."""
     found = stack.sql("SELECT job_no, draft_sha256, text, fields FROM draftmill.v_review WHERE id = %s",
                       [id], role=REVIEWER)
     assert len(found) <= 1, f"{id} has two open reviews"
@@ -32,7 +32,7 @@ def call(stack, function, role, **given):
 
 
 def decide(stack, review, verdict, role=REVIEWER, **more):
-    """`more` are further arguments of draftmill.decide()."""
+    """Calls draftmill.decide(), passing `more` as additional arguments."""
     if "fields" in more:
         more["fields"] = json.dumps(more["fields"])
     return call(stack, "decide", role, job_no=review.job_no, verdict=verdict, draft_sha256=review.draft_sha256, **more)
@@ -43,20 +43,20 @@ def undo(stack, decision_id, role=REVIEWER, **more):
 
 
 def state_of(stack, decision_id):
-    """(state, reason), or None for an unknown id."""
+    """Returns (state, reason), or None for an unknown ID."""
     found = stack.sql("SELECT state, reason FROM draftmill.v_decision WHERE decision_id = %s",
                       [decision_id], role=REVIEWER)
     return found[0] if found else None
 
 
 def message(review, verdict, **more):
-    """A decision for the topic."""
+    """Returns a message for the decisions topic."""
     return {"decision_id": str(uuid.uuid4()), "job_no": str(review.job_no), "draft_sha256": review.draft_sha256,
             "verdict": verdict, "reviewer": "Tom", **more}
 
 
 def wait_settled(stack):
-    """Until no decision is pending, no review is due, and all events are on their topics."""
+    """Waits until no decision is pending, no review is due, and all events are published."""
     wait_until(lambda: not stack.sql(
         "SELECT FROM draftmill.open_review WHERE state <> 'open' UNION ALL SELECT FROM draftmill.queue "
         "UNION ALL SELECT FROM draftmill.due_reviews(1)"), every_s=0.1, what="the end of the reviews")

@@ -1,4 +1,4 @@
-"""stack - starts workers and all that they need for one test, and cleans up afterwards.
+"""stack - starts workers and the services they need for one test, and cleans up afterward.
 
     with Stack() as stack:
         stack.create_database()
@@ -11,11 +11,11 @@
 A test that stops PostgreSQL or alters roles calls start_pg() and migrate() instead of
 create_database().
 
-Everything else is private to the stack: a folder below /tmp and free ports. In the environment:
+Everything else is private to the stack: a directory in /tmp and free ports. Environment variables:
 
-    KEEP=1       keeps that folder
-    BUILD        names the build folder (build)
-    DRAFTMILL    names another program than BUILD/test/draftmill
+    KEEP=1       keeps that directory
+    BUILD        the build directory (default: build)
+    DRAFTMILL    the program to test (default: BUILD/test/draftmill)
     KAFKA=4.4.0  uses a real Kafka of that version instead of the mock broker
 """
 import collections
@@ -37,7 +37,7 @@ import urllib.request
 
 import confluent_kafka
 import psycopg2
-from patience import PATIENCE_S, wait_until  # noqa: F401 - also for who imports it from here
+from patience import PATIENCE_S, wait_until  # noqa: F401 - re-exported for tests
 from real_broker import RealBroker
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -46,7 +46,7 @@ DRAFTMILL = os.environ.get("DRAFTMILL", f"{BUILD}/test/draftmill")
 KAFKA = os.environ.get("KAFKA")
 SHARED_SERVER = os.environ.get("TEST_CONNINFO")  # tests/run starts it
 
-# Partitions by topic. A group join on the mock takes 3 s, whatever their number.
+# Partition counts. Joining a group on the mock takes 3 s, regardless of the count.
 TOPICS = {"draftmill.jobs": 8, "draftmill.results": 4, "draftmill.review": 4, "draftmill.jobs.dlq": 2, "draftmill.urgent": 1,
           "draftmill.decisions": 2}
 HELD_MS = 10 * 60 * 1000  # see Model.control()
@@ -60,7 +60,7 @@ PR_SET_PDEATHSIG = 1
 
 
 def free_port():
-    """Below the range that the kernel gives away: nobody gets it while its server is down."""
+    """Returns a port below the ephemeral range, so it stays free while its server is down."""
     while True:
         with socket.socket() as probe, contextlib.suppress(OSError):
             probe.bind(("127.0.0.1", random.SystemRandom().randrange(20000, 32000)))
@@ -68,7 +68,7 @@ def free_port():
 
 
 def tool(name):
-    """The path of a program of tests/lib."""
+    """Returns the path of a program built from tests/lib."""
     path = f"{BUILD}/test/lib/{name}"
     assert os.access(path, os.X_OK), f"{path} is not built; run: make tools"
     return path
@@ -80,7 +80,7 @@ def own_config(folder):
 
 
 def replace_in(path, old, new):
-    """Edits a file in one step, so that a worker that watches it never reads half of it."""
+    """Edits a file atomically, so that a worker that watches it never reads a partial write."""
     with open(path, encoding="utf-8") as file:
         text = file.read()
     assert old in text, f"{path} does not contain {old}"
@@ -90,10 +90,10 @@ def replace_in(path, old, new):
 
 
 def widen_caps(config):
-    """Changes all profiles beside these settings, so that no job ends by `budget` or `timeout`.
+    """Raises the limits of all profiles, so that no job stops with `budget` or `timeout`.
 
-    That could rightly happen: a call lost to a kill is charged in full, and a busy machine is slow.
-    """
+    Either could happen legitimately: a call lost to a kill is charged in full, and a busy machine
+    is slow."""
     for path in glob.glob(f"{os.path.dirname(config)}/profiles/*.yaml"):
         with open(path, encoding="utf-8") as file:
             profile = file.read()
@@ -103,7 +103,7 @@ def widen_caps(config):
 
 
 class Process:
-    """A child with a log file; dies with this program, unless it was ended before."""
+    """A child process with a log file. It is killed when this program exits."""
 
     def __init__(self, command, log_path, env=None, cwd=ROOT, stdin=None, stdout=None):
         self.log_path = log_path
@@ -125,7 +125,7 @@ class Process:
             self.child.send_signal(number)
 
     def kill(self):
-        """kill -9, and waits."""
+        """Sends SIGKILL and waits for the exit."""
         self.send(signal.SIGKILL)
         return self.child.wait()
 
@@ -136,7 +136,7 @@ class Process:
         self.send(signal.SIGCONT)
 
     def terminate(self, timeout_s=PATIENCE_S):
-        """SIGTERM, and waits; the exit status. AssertionError if it does not end."""
+        """Sends SIGTERM and returns the exit status. Raises AssertionError on timeout."""
         self.send(signal.SIGTERM)
         return self.wait(timeout_s)
 
@@ -144,10 +144,10 @@ class Process:
         try:
             return self.child.wait(timeout_s)
         except subprocess.TimeoutExpired:
-            raise AssertionError(f"process {self.pid} did not end in {timeout_s} s:\n{self.log()[-3000:]}") from None
+            raise AssertionError(f"process {self.pid} did not exit in {timeout_s} s:\n{self.log()[-3000:]}") from None
 
     def end(self):
-        """Ends it in any case, stopped or not."""
+        """Kills the process, even if it is stopped, and closes its pipes."""
         self.kill()
         for pipe in (self.child.stdin, self.child.stdout):
             if pipe:
@@ -174,23 +174,22 @@ class Model(Process):
 
     def control(self, fail=None, count=-1, of=None, retry_after=None, latency_ms=None,
                 only_new=None):
-        """Makes the next `count` requests with the text `of` fail. A count of -1 has no end.
+        """Fails the next `count` requests that contain the text `of`. A count of -1 is unlimited.
 
-        `fail` is one of 429 500 503 504 529 400 401 404 quota filter cut drop hang html garbage
-        none. `latency_ms` also applies to answers that already wait, and -1 restores the usual
-        latencies. So HELD_MS holds all answers until the test lets them go. With `only_new`, the
-        answers that already wait keep their time.
-        """
+        `fail` is one of 429 500 503 504 529 400 401 404 quota filter cut drop hang empty broken
+        stream html garbage none. `latency_ms` also applies to calls in flight, unless `only_new` is
+        set, so HELD_MS delays all responses until the test releases them. -1 restores the default
+        latencies."""
         fields = {"fail": fail, "count": count if fail else None, "of": of, "retry_after": retry_after,
                   "latency_ms": latency_ms, "only_new": only_new}
         self._request("/control", {name: value for name, value in fields.items() if value is not None})
 
     def ledger(self):
-        """Every answer given whole since its start or reset, in order."""
+        """Returns every response sent in full since the server started or was reset, in order."""
         return self._request("/ledger")
 
     def ledger_file(self):
-        """Reads the ledger of all this stack's servers from its file, even if they are dead."""
+        """Reads the ledger file, which covers all of this stack's servers, even dead ones."""
         with open(self.ledger_path) as lines:
             return [json.loads(line) for line in lines]
 
@@ -202,7 +201,7 @@ class Model(Process):
 
 
 class Proxy(Process):
-    """tests/lib/pg_proxy.c; see there for the edges."""
+    """Runs tests/lib/pg_proxy.c, whose header comment describes the edges."""
 
     def __init__(self, folder, upstream, app):
         command = [tool("pg_proxy"), "--upstream", upstream, "--app", app]
@@ -224,14 +223,14 @@ class Proxy(Process):
         return response
 
     def arm(self, strike, edge=None, n=1, pid=0, ms=0):
-        """kill, cut or hold at the n-th Sync from now; "none" disarms."""
+        """Arms a fault (kill, cut or hold) for the n-th Sync from now. "none" disarms."""
         self._command(arm=strike, edge=edge, n=n, pid=pid, ms=ms)
 
     def wait_fired(self):
         try:
             return self._fired.get(timeout=PATIENCE_S)
         except queue.Empty:
-            raise AssertionError(f"the proxy did not strike in {PATIENCE_S} s") from None
+            raise AssertionError(f"the proxy did not fire in {PATIENCE_S} s") from None
 
     def has_fired(self):
         return not self._fired.empty()
@@ -244,8 +243,7 @@ class Stack:
     def __init__(self, config="config/draftmill.yaml", topics=None):
         self.config, self.topics = config, topics or TOPICS
         self.folder = tempfile.mkdtemp(prefix="draftmill-", dir="/tmp")
-        os.chmod(self.folder, 0o711)  # PostgreSQL runs as another user and has a folder in it
-        # DRAFTMILL_*, for all that is run after
+        os.chmod(self.folder, 0o711)  # PostgreSQL runs as another user, in a subdirectory
         self.settings = {"DRAFTMILL_WORKER_STATE_DIR": f"{self.folder}/state", "DRAFTMILL_METRICS_LISTEN": "", "OPENAI_API_KEY": "test-key"}
         self.broker = self.model = self.proxy = self.brokers = self.conninfo = None
         self.workers = []
@@ -271,8 +269,8 @@ class Stack:
     # --- PostgreSQL
 
     def create_database(self):
-        """Copies the migrated template on the shared server, which removes the copy when it ends.
-        Outside of tests/run, or with KEEP=1, it starts and migrates a private server."""
+        """Copies the migrated template on the shared server, which drops the copy on exit. Outside
+        tests/run, or with KEEP=1, starts and migrates a private server instead."""
         if not SHARED_SERVER or os.environ.get("KEEP"):
             self.start_pg()
             self.migrate()
@@ -285,10 +283,11 @@ class Stack:
 
     def start_pg(self):
         """Starts an empty private server, or restarts it on the same port after stop_pg().
-        `conninfo` is the owner's."""
+        `conninfo` connects as the owner."""
         os.makedirs(f"{self.folder}/pg", exist_ok=True)
+        # No fsync, because other tests write to the same disk.
         script = subprocess.run([f"{ROOT}/scripts/services/pg-up", f"{self.folder}/pg"], check=True, text=True, stdout=subprocess.PIPE,
-                                env={**os.environ, "PG_FSYNC": "off"})  # others write to the same disk
+                                env={**os.environ, "PG_FSYNC": "off"})
         self.conninfo = script.stdout.strip()
         self.settings["DRAFTMILL_DATABASE_CONNINFO"] = self.conninfo_of("draftmill_worker")
 
@@ -297,37 +296,39 @@ class Stack:
         subprocess.run([f"{ROOT}/scripts/services/pg-down", f"{self.folder}/pg", mode], check=True)
 
     def conninfo_of(self, role, through_proxy=False):
-        """The same database for another role."""
+        """Returns a connection string for the same database and another role."""
         way = f" host=127.0.0.1 port={self.proxy.port}" if through_proxy else ""
-        return f"{self.conninfo} user={role}{way}"  # of words given twice, libpq takes the last
+        return f"{self.conninfo} user={role}{way}"  # libpq uses the last of duplicate keys
 
     def start_proxy(self, app="draftmill-trail"):
-        """From here on, workers reach the database through it."""
+        """Starts the proxy. Workers started later connect to the database through it."""
         words = dict(word.split("=", 1) for word in self.conninfo.split())
         self.proxy = self._own(Proxy(self.folder, f"{words['host']}:{words['port']}", app))
         self.settings["DRAFTMILL_DATABASE_CONNINFO"] = self.conninfo_of("draftmill_worker", through_proxy=True)
         return self.proxy
 
     def connect(self, role=None):
-        """A connection in autocommit mode; the caller closes it."""
+        """Returns a connection in autocommit mode. The caller closes it."""
         connection = psycopg2.connect(self.conninfo_of(role) if role else self.conninfo)
         connection.autocommit = True
         return connection
 
     def sql(self, query, parameters=None, role=None):
-        """Runs SQL as the owner or as `role`. Returns the rows, or None if it gives none."""
+        """Runs SQL as the owner or as `role`. Returns the rows, or None if there is no result
+        set."""
         connection = self.connect(role)
         try:
             with connection.cursor() as cursor:
                 cursor.execute(query, parameters)
-                return cursor.fetchall() if cursor.description is not None else None  # () of no columns
+                # A result without columns has the description ().
+                return cursor.fetchall() if cursor.description is not None else None
         finally:
             connection.close()
 
     # --- the broker
 
     def start_broker(self, topics=None, version=KAFKA):
-        """The mock, or a real one of this version."""
+        """Starts the mock broker, or a real Kafka if `version` is set."""
         topics = topics or self.topics
         if version:
             self.broker = self._own(RealBroker(f"{self.folder}/kafka", version))
@@ -352,7 +353,7 @@ class Stack:
         assert producer.flush(PATIENCE_S) == 0 and not failures, failures
 
     def consume(self, topic):
-        """Returns all records that the topic has now, by partition and offset."""
+        """Returns all records currently in the topic, sorted by partition and offset."""
         consumer = confluent_kafka.Consumer({"bootstrap.servers": self.brokers, "group.id": "outside", "enable.auto.commit": False,
                                              "enable.partition.eof": True, "fetch.wait.max.ms": 50,
                                              "fetch.message.max.bytes": RECORD_BYTES_MAX})
@@ -366,7 +367,7 @@ class Stack:
             consumer.assign([confluent_kafka.TopicPartition(topic, number, 0) for number in waiting])
             while waiting:
                 message = consumer.poll(PATIENCE_S)
-                assert message is not None, f"nothing more comes from {topic}, partitions {waiting}"
+                assert message is not None, f"timed out reading {topic}, partitions {waiting}"
                 if message.error():
                     assert message.error().code() == confluent_kafka.KafkaError._PARTITION_EOF, message.error()
                     waiting.discard(message.partition())
@@ -388,12 +389,12 @@ class Stack:
     # --- draftmill
 
     def environment(self, **more):
-        """What draftmill is run with: ours without its settings, the stack's, then `more`."""
+        """Returns our environment without draftmill's settings, plus the stack's and `more`."""
         clean = {name: value for name, value in os.environ.items() if not name.startswith(("DRAFTMILL_", "OPENAI_", "GEMINI_", "ANTHROPIC_"))}
         return {**clean, "DRAFTMILL_CONFIG": self.config, **self.settings, **more}
 
     def draftmill(self, *words, input=None, env=None, check=True, timeout_s=PATIENCE_S):
-        """Runs a command, and returns it with its output as text. `check` demands status 0."""
+        """Runs a command and returns the completed process. `check` requires exit status 0."""
         done = subprocess.run([DRAFTMILL, *words], cwd=ROOT, env=self.environment(**(env or {})), input=input,
                               text=True, capture_output=True, timeout=timeout_s)
         assert not check or done.returncode == 0, f"draftmill {' '.join(words)}: {done.returncode}\n{done.stderr[-3000:]}"
@@ -403,7 +404,7 @@ class Stack:
         return self.draftmill("migrate", "--database.conninfo", self.conninfo)
 
     def start_worker(self, *words, env=None):
-        """`draftmill worker` with further words; its log is in the stack's folder."""
+        """Starts `draftmill worker` with extra arguments. It logs to the stack's directory."""
         command = [DRAFTMILL, "worker", *words]
         log_path = f"{self.folder}/worker-{len(self.workers)}.log"
         worker = self._own(Process(command, log_path, env=self.environment(**(env or {}))))
@@ -411,9 +412,8 @@ class Stack:
         return worker
 
     def bury(self, *dead):
-        """Ends the leases of killed workers, so that the others take over at once.
+        """Expires the leases of killed workers, so that the others take over immediately.
 
-        A short lease would not do: on a busy machine, living workers would lose theirs too.
-        """
+        A short lease is no substitute: on a busy machine, healthy workers would lose theirs too."""
         self.sql("UPDATE draftmill.worker_lease SET lease_until = '-infinity' WHERE worker_id IN "
                  "(SELECT worker_id FROM draftmill.worker WHERE pid = ANY(%s))", [[worker.pid for worker in dead]])

@@ -1,4 +1,4 @@
-"""ui - starts `draftmill ui` on a stack, makes reviews for it, and uses it by HTTP.
+"""ui - starts `draftmill ui` on a stack, creates reviews, and drives it over HTTP.
 
     ana = WebUI(stack).person("ana")
     page = ana.get("/")
@@ -14,7 +14,7 @@ from jobs import job, send
 from stack import DRAFTMILL, PATIENCE_S, Process, free_port, wait_until
 
 SECRET = "known-to-the-proxy-and-the-ui"
-DOUBLE_SUBMIT_S = 0.52  # the web UI refuses a person's next decision for half a second
+DOUBLE_SUBMIT_S = 0.52  # the web UI rejects a reviewer's next decision for half a second
 BODY = ("Dear Baker,\n\nWe have changed your plan to Team, as you asked. Everything that you have "
         "stored stays where it is. If you have a question, please answer this mail and we will "
         "be glad to help.\n\nKind regards,\nThe Customer Team")
@@ -22,7 +22,7 @@ FAILING_BODY = BODY.replace("be glad", "be guaranteed")
 
 
 class WebUI:
-    """It stands behind a proxy with a secret, unless `words` give other options."""
+    """Runs the web UI in proxy mode with a secret, unless `words` has other options."""
 
     def __init__(self, stack, *words, role="draftmill_reviewer"):
         self.stack, self.port = stack, free_port()
@@ -46,7 +46,7 @@ class WebUI:
         return self
 
     def __exit__(self, *_):
-        """A clean end lets the sanitizer report leaks."""
+        """Shuts down cleanly, so that the sanitizer can report leaks."""
         assert self.process.terminate() == 0, self.process.log()[-4000:]
 
     def person(self, name, language="en"):
@@ -58,7 +58,7 @@ def proxy_headers(name):
 
 
 class Page(html.parser.HTMLParser):
-    """An answer. `form` has the hidden fields, and `box` the value of the editor's checkbox."""
+    """A parsed response. `form` has the hidden fields, and `box` the editor checkbox's value."""
 
     def __init__(self, answer):
         super().__init__()
@@ -89,7 +89,7 @@ class Person:
                         "Origin": ui.url}
 
     def request(self, method, path, body=None, headers=None):
-        """A header that is None is left out."""
+        """Sends a request. Headers whose value is None are omitted."""
         headers = {name: value for name, value in {**self.headers, **(headers or {})}.items()
                    if value is not None}
         connection = http.client.HTTPConnection("127.0.0.1", self.ui.port, timeout=PATIENCE_S)
@@ -106,7 +106,7 @@ class Person:
         return self.request("GET", path, headers=headers)
 
     def post(self, path, page, headers=None, **fields):
-        """Sends the page's form. `body` stands for both fields of an email."""
+        """Submits the page's form. `body` is shorthand for both fields of an email."""
         if "body" in fields:
             fields.update({"field.subject": "Your plan", "field.body": fields.pop("body")})
         return self.request("POST", path, urllib.parse.urlencode({**page.form, **fields}), headers)
@@ -124,12 +124,12 @@ class Person:
 
 
 def email(body=BODY, **members):
-    """The members of a job that becomes a review with exactly this text: it can pay for no call."""
+    """Returns fields for a job that is escalated with this draft, because it can afford no call."""
     return {"draft": {"subject": "Your plan", "body": body}, "limits": {"max_total_tokens": 1}, **members}
 
 
 def run_jobs(stack, batch, *members):
-    """Has the running worker end a job for each dict of members. Returns their job numbers."""
+    """Runs one job per dict of fields on the running worker, and returns the job numbers."""
     ids = [f"{batch[:8]}-{os.urandom(3).hex()}" for _ in members]
     send(stack, *(job(id, **{"profile": "customer-email", "batch": batch, **more})
                   for id, more in zip(ids, members)))
@@ -140,11 +140,11 @@ def run_jobs(stack, batch, *members):
                                "USING (job_no) WHERE id = ANY(%s)", [ids]))
         return len(found) == len(ids) and [found[id] for id in ids]
 
-    return wait_until(numbers, what=f"the ends of batch {batch}")
+    return wait_until(numbers, what=f"the outcomes of batch {batch}")
 
 
 def decisions(stack, *numbers, columns="verdict"):
-    """Of these jobs, the decisions that were not revoked, the oldest first."""
+    """Returns the unrevoked decisions on these jobs, oldest first."""
     return stack.sql(f"SELECT {columns} FROM draftmill.decision WHERE job_no = ANY(%s) AND "
                      "(job_no, n) NOT IN (SELECT job_no, n FROM draftmill.revocation) ORDER BY at",
                      [list(numbers)])

@@ -1,6 +1,6 @@
 """validate_events.py - validates the events of a C test against the schemas in config/schema.
 
-Each line of standard input holds the name of a schema, a space, and an event as JSON. The exit
+Each line of standard input contains the name of a schema, a space, and an event as JSON. The exit
 status is 1 if any event is invalid.
 """
 import json

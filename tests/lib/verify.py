@@ -1,10 +1,10 @@
-"""verify - checks what a stack's workers left behind, and shares no code with them.
+"""verify - independently checks everything that a stack's workers stored and published.
 
-    verify.everything(stack)             raises AssertionError with all errors that it finds
-    verify.everything(stack, lost=True)  after crashes: an answer may be lost if it has an intent
+    verify.everything(stack)             raises AssertionError listing every error
+    verify.everything(stack, lost=True)  after crashes: a response may be lost if it has an intent
 
 It recomputes each job's hash chain, the salted hashes, the digests of each step, the prices and the
-event ids. It compares the trail with sql/invariants.sql, with the records on Kafka and their
+event IDs. It compares the audit trail with sql/invariants.sql, with the records on Kafka and their
 schemas in config/schema, and with the simulated model's ledger.
 """
 import collections
@@ -89,7 +89,7 @@ def event_uuid(label, *values):
 
 
 def rows(stack, table, order, role=None):
-    """All rows as objects; times as Unix milliseconds, bytea as bytes."""
+    """Returns all rows as dicts, with times as Unix milliseconds and bytea as bytes."""
     columns = stack.sql("SELECT column_name, data_type FROM information_schema.columns WHERE table_schema = 'draftmill' "
                         "AND table_name = %s ORDER BY ordinal_position", [table])
     words = [f'(extract(epoch FROM "{name}") * 1000)::bigint' if kind.startswith("timestamp") else f'"{name}"'
@@ -100,7 +100,7 @@ def rows(stack, table, order, role=None):
 
 
 class Trail:
-    """The whole trail, read once, by job."""
+    """A snapshot of the whole audit trail, grouped by job."""
 
     def __init__(self, stack):
         def by_job(table, order):
@@ -132,7 +132,7 @@ class Errors(list):
         assert not self, f"{len(self)} errors:\n" + "\n".join(map(str, self[:20]))
 
 
-# --- the trail by itself
+# --- the audit trail
 
 
 def children(trail, job_no):
@@ -156,11 +156,11 @@ def check_texts(trail, job, errors):
 
 
 def check_chain(trail, job, errors):
-    """Every link from the job's row to the outcome's head."""
+    """Checks every link of the hash chain, from the job row to the outcome's head."""
     job_no = job["job_no"]
     previous = row_digest("job", job)
     for number, step in enumerate(trail.steps[job_no]):
-        errors.expect(step["step_no"] == number, f"{job_no}: step {step['step_no']} in the place of {number}")
+        errors.expect(step["step_no"] == number, f"{job_no}: step {step['step_no']} instead of {number}")
         errors.expect(step["profile_sha"] == job["profile_sha"], f"{job_no}: version of step {number}")
         for table, group in children(trail, job_no).items():
             errors.expect(step[f"{table}_sha"] == fold(table, group, number), f"{job_no}: {table}_sha of step {number}")
@@ -172,7 +172,7 @@ def check_chain(trail, job, errors):
 
 
 def price(profile, model_id, step):
-    """Micro-USD of a response by the profile's price rows, or None: no model of that id."""
+    """Returns the cost of a response in micro-USD, or None if the profile has no such model."""
     for model in profile["models"].values():
         if model["id"] != model_id:
             continue
@@ -205,10 +205,10 @@ def check_trail(stack, trail, errors):
         check_money(trail, job, errors)
     for dead_letter in trail.dead_letters:
         errors.expect(dead_letter["value_sha"] == sha256(dead_letter["value"]), f"dead letter {dead_letter['dead_letter_no']}: value_sha")
-    # These two clocks are the same only in a test.
+    # These timestamps come from different clocks, which agree only on a single machine.
     errors += stack.sql("SELECT job_no, 'a step after its worker''s death' FROM draftmill.step "
                         "JOIN draftmill.worker USING (worker_id) WHERE at > ended_at")
-    if trail.jobs or trail.dead_letters:  # The command runs the invariants, and must raise no false alarm.
+    if trail.jobs or trail.dead_letters:  # `verify` checks the SQL invariants
         done = stack.draftmill("verify", "--database.conninfo", stack.conninfo_of("draftmill_operator"), check=False)
         errors.expect(done.returncode == 0, f"draftmill verify: {done.stdout}{done.stderr}")
 
@@ -222,27 +222,27 @@ def schema(name):
 
 
 def headers_of(record):
-    """As an object: name to text; of a name that stands twice the last one counts."""
+    """Returns the headers as a dict of strings. The last of duplicate names wins."""
     return {name: None if value is None else value.decode("utf-8", "replace") for name, value in record.headers}
 
 
 def parts_of(draft):
-    """Its named parts, or None."""
-    places = json.loads(draft["fields"]) if draft["fields"] else {}
-    return {name: draft["body"].encode()[at:at + n].decode() for name, (at, n) in places.items()} or None
+    """Returns a draft's fields by name, or None if it has none."""
+    spans = json.loads(draft["fields"]) if draft["fields"] else {}
+    return {name: draft["body"].encode()[at:at + n].decode() for name, (at, n) in spans.items()} or None
 
 
 def check_opened(trail, event, job_no, what, errors):
-    """The drafts of the review, and what became of the refiner's changes."""
+    """Checks the drafts and the rejected refinements in an `opened` event."""
     rows = sorted(trail.drafts[job_no], key=lambda row: row["draft_no"])
     rejected = [step["rejected"] for step in trail.steps[job_no] if step["rejected"]]
-    errors.expect(event.get("rejected_refinements", []) == rejected, f"{what}: rejected fixes")
+    errors.expect(event.get("rejected_refinements", []) == rejected, f"{what}: rejected refinements")
     errors.expect([draft["text"] for draft in event["drafts"]] == [row["body"] for row in rows], f"{what}: drafts")
     errors.expect([draft.get("fields") for draft in event["drafts"]] == [parts_of(row) for row in rows], f"{what}: parts of drafts")
 
 
 def check_review_end(trail, event, job_no, errors):
-    """The events `reviewed` and `closed` say what the decision that holds says."""
+    """Checks that a `reviewed` or `closed` event matches the final decision."""
     end, draft_no = trail.review_ends[job_no], trail.outcomes[job_no]["draft_no"]
     decision = {} if end["n"] is None else trail.decisions[job_no][end["n"]]
     wanted = {key: decision.get(key) for key in ("decision_id", "reviewer")}
@@ -265,7 +265,7 @@ def check_event_content(trail, event, job, row, errors):
         check_review_end(trail, event, job["job_no"], errors)
         return
     if row["kind"] == "opened":
-        errors.expect(event["draft_sha256"] == sha256(drafts.get(outcome["draft_no"], "").encode()).hex(), f"{what}: shown")
+        errors.expect(event["draft_sha256"] == sha256(drafts.get(outcome["draft_no"], "").encode()).hex(), f"{what}: draft_sha256")
     errors.expect(event["chain_head"] == outcome["head"].hex(), f"{what}: chain_head")
     errors.expect((event["outcome"], event["stop_reason"]) == (outcome["outcome"], outcome["stop_reason"]), f"{what}: outcome")
     errors.expect(event["profile"] == {"name": job["profile"], "sha256": job["profile_sha"].hex(), **({"arm": job["arm"]} if job["arm"] else {})},
@@ -278,13 +278,13 @@ def check_event_content(trail, event, job, row, errors):
         errors.expect(event.get("text", event.get("best_draft")) == drafts.get(outcome["draft_no"]), f"{what}: text")
         parts = {draft["draft_no"]: parts_of(draft) for draft in trail.drafts[job["job_no"]]}
         errors.expect(event.get("fields", event.get("best_draft_fields")) == parts.get(outcome["draft_no"]), f"{what}: parts")
-        errors.expect(("text" in event) == (outcome["outcome"] in ("passed", "direct")), f"{what}: text of an unfit draft")
+        errors.expect(("text" in event) == (outcome["outcome"] in ("passed", "direct")), f"{what}: text of an unreleased draft")
     if row["kind"] == "opened" and "content_omitted" not in event:
         check_opened(trail, event, job["job_no"], what, errors)
 
 
 def apply_edits(texts, edits):
-    """What a screen does. @texts: by field, or by None."""
+    """Applies edits as a client would. `texts` is keyed by field name, or by None."""
     texts = {name: text.encode() for name, text in texts.items()}
     for edit in reversed(edits):
         text, at, end = texts[edit.get("field")], edit["at"], edit["at"] + edit["length"]
@@ -301,7 +301,7 @@ def check_early(drafts, event, what, errors):
         shown = event.get("draft_fields") or {None: event["draft"]}
     else:
         shown = apply_edits(texts[event["from"]], event["edits"])
-    errors.expect(shown == texts[event["draft_no"]], f"{what}: it does not give its draft")
+    errors.expect(shown == texts[event["draft_no"]], f"{what}: does not reproduce its draft")
 
 
 def check_event(trail, record, job, row, schemas, errors):
@@ -309,9 +309,9 @@ def check_event(trail, record, job, row, schemas, errors):
     headers = headers_of(record)
     identity = (job["source"], job["id"], job["revision"])
     kind, later = row["kind"].partition(".")[0], [job["round"]] if job["round"] else []
-    errors.expect(row["event_id"] == event_uuid("draftmill/event/1", *identity, row["kind"], 0, *later), f"{what}: event id is not of its identity")
+    errors.expect(row["event_id"] == event_uuid("draftmill/event/1", *identity, row["kind"], 0, *later), f"{what}: event ID does not match the job")
     errors.expect(record.key == job["id"].encode(), f"{what}: key {record.key}")
-    errors.expect(record.value == row["payload"], f"{what}: other bytes on the topic")
+    errors.expect(record.value == row["payload"], f"{what}: the topic has a different payload")
     errors.expect((headers.get("ce_specversion"), headers.get("ce_type")) == ("1.0", f"draftmill.{kind}"), f"{what}: headers {headers}")
     errors.expect(headers.get("traceparent") == job["traceparent"], f"{what}: traceparent")
     event = json.loads(record.value)
@@ -323,22 +323,23 @@ def check_event(trail, record, job, row, schemas, errors):
 
 
 def check_dead_letter(record, dead_letter, row, schemas, errors):
-    """A dead letter is on its topic as received, with our headers behind its own."""
+    """Checks that a dead letter is published as received, with our headers appended."""
     what, headers = f"dead letter {dead_letter['dead_letter_no']}", headers_of(record)
-    place = (dead_letter["cluster"], dead_letter["topic"], dead_letter["partition"], dead_letter["offset"], dead_letter["value_sha"])
-    errors.expect(row["event_id"] == event_uuid("draftmill/dead_letter/1", *place), f"{what}: event id is not of its place")
+    location = (dead_letter["cluster"], dead_letter["topic"], dead_letter["partition"], dead_letter["offset"], dead_letter["value_sha"])
+    errors.expect(row["event_id"] == event_uuid("draftmill/dead_letter/1", *location), f"{what}: event ID does not match its location")
     errors += [f"{what}: {error.json_path}: {error.message[:200]}" for error in schemas["dead_letter"].iter_errors(headers)]
     errors.expect(headers.get("reason") == dead_letter["reason"], f"{what}: reason {headers.get('reason')}")
     received = [[name, None if value is None else value.hex()] for name, value in record.headers]
     kept = json.loads(dead_letter["headers"]) if dead_letter["headers"] else []
-    errors.expect(received[:len(kept)] == kept, f"{what}: its own headers")
+    errors.expect(received[:len(kept)] == kept, f"{what}: original headers")
     errors.expect(record.key == dead_letter["key"], f"{what}: key")
     if headers.get("value_omitted") != "true":
         errors.expect(record.value == dead_letter["value"], f"{what}: value")
 
 
 def check_topics(stack, trail, errors):
-    """The topics hold exactly the events that outbox_sent names, and their copies are equal."""
+    """Checks that the topics have exactly the events in outbox_sent, and duplicates are
+    identical."""
     schemas = {"outcome": schema("outcome"), "opened": schema("review-opened"), "dead_letter": schema("dead-letter")}
     schemas["draft"] = schemas["edits"] = schema("early")
     jobs, dead_letters = {job["job_no"]: job for job in trail.jobs}, {dead_letter["dead_letter_no"]: dead_letter for dead_letter in trail.dead_letters}
@@ -351,20 +352,20 @@ def check_topics(stack, trail, errors):
         what, sent = f"{row['job_no']}/{row['kind']}", trail.sent.get((row["job_no"], row["kind"]))
         records = [record for record in by_id.pop(row["event_id"], []) if record.topic == row["topic"]]
         errors.expect(records, f"{what}: not on {row['topic']}")
-        errors.expect(sent and any(record[1:3] == (sent["partition"], sent["offset"]) for record in records), f"{what}: not where outbox_sent says")
+        errors.expect(sent and any(record[1:3] == (sent["partition"], sent["offset"]) for record in records), f"{what}: not at the offset in outbox_sent")
         for record in records:
             if row["kind"] == "dead_letter":
                 check_dead_letter(record, dead_letters[row["job_no"]], row, schemas, errors)
             else:
                 check_event(trail, record, jobs[row["job_no"]], row, schemas, errors)
-    errors += [f"{records[0][:3]}: event {event_id} that nobody stored" for event_id, records in by_id.items()]
+    errors += [f"{records[0][:3]}: event {event_id} is not in the outbox" for event_id, records in by_id.items()]
 
 
 # --- the model
 
 
 def intents(trail, job_no):
-    """By call: how often it may have been sent."""
+    """Returns two dicts by call number: how often the call may have been sent, and its role."""
     counts, roles = collections.Counter(), {}
     for step in trail.steps[job_no]:
         opened = re.findall(r"(\w+) (\d+)", step["action"]) if step["action"].startswith("call ") else []
@@ -377,10 +378,11 @@ def intents(trail, job_no):
 
 
 def check_ledger(stack, trail, lost, errors):
-    """Each stored answer was given, and is stored once. Each lost answer has an intent."""
+    """Checks that each stored response was sent and stored once, and each lost one has an
+    intent."""
     ledger = {line["id"]: line for line in stack.model.ledger_file()}
     stored = collections.Counter()
-    # These jobs were ended while a call was open. Its answer may have been given and charged.
+    # Jobs that were stopped with a call in flight. Its response may have been sent and billed.
     given_up = set()
     unanswered = collections.Counter()  # intents without a response, by reference and role
     for job in trail.jobs:
@@ -394,7 +396,7 @@ def check_ledger(stack, trail, lost, errors):
                 given_up.add(reference)
             if step["input"] != "responded":
                 continue
-            if step["http_status"] != 200:  # a filter's refusal: an error, and no answer of the ledger
+            if step["http_status"] != 200:  # a content filter's error is not in the ledger
                 unanswered[reference, step["role"]] -= 1
                 continue
             response = json.loads(step["response"])
@@ -403,18 +405,18 @@ def check_ledger(stack, trail, lost, errors):
             stored[id] += 1
             unanswered[reference, step["role"]] -= 1
             errors.expect(line and (line["prompt_tokens"], line["completion_tokens"]) == (step["input_tokens"], step["output_tokens"]),
-                        f"{job['job_no']}: step {step['step_no']} is not what the model answered")
+                        f"{job['job_no']}: step {step['step_no']} does not match the model's ledger")
     errors += [f"response {id} is stored {count} times" for id, count in stored.items() if count > 1]
     extra = collections.Counter((line["reference"], line["role"]) for id, line in ledger.items() if id not in stored)
-    errors += [f"{count} answers to {who} are not stored, with {unanswered[who]} intents" for who, count in extra.items()
+    errors += [f"{count} responses to {who} are not stored, with {unanswered[who]} intents" for who, count in extra.items()
                if count > unanswered[who]]
     extra = {who: count for who, count in extra.items() if who[0] not in given_up}
-    errors.expect(lost or not extra, f"answers that nobody stored, without an error: {extra}")
+    errors.expect(lost or not extra, f"responses were lost without a crash: {extra}")
     return sum(extra.values())
 
 
 def everything(stack, lost=False, drained=True):
-    """Everything. Gives the trail and the number of answers that were lost."""
+    """Runs all checks. Returns the audit trail, with the number of lost responses in `n_lost`."""
     trail, errors = Trail(stack), Errors()
     check_trail(stack, trail, errors)
     if drained:

@@ -1,12 +1,14 @@
-"""intervals - rates, means and percentiles with 95 % intervals, for small samples; no assumption on how they are distributed but for rates."""
+"""intervals - rates, means and percentiles with 95% confidence intervals, for small samples.
+
+The intervals of means and percentiles are distribution-free."""
 import math
 import random
 
-Z = 1.959964  # of the normal distribution, two-sided 95 %
+Z = 1.959964  # the two-sided 95% quantile of the normal distribution
 
 
 def rate(k, n):
-    """(share, low, high) by Wilson's score interval."""
+    """Returns (rate, low, high), using the Wilson score interval."""
     if n == 0:
         return None
     center, spread = k / n + Z * Z / (2 * n), Z * math.sqrt(k / n * (1 - k / n) / n + Z * Z / (4 * n * n))
@@ -14,7 +16,7 @@ def rate(k, n):
 
 
 def mean(values, n_samples=2000):
-    """(mean, low, high) by the percentile bootstrap; the same values always give the same interval."""
+    """Returns (mean, low, high), using the percentile bootstrap with a fixed seed."""
     if not values:
         return None
     rng = random.Random(1)
@@ -23,8 +25,10 @@ def mean(values, n_samples=2000):
 
 
 def percentile(values, p=0.95):
-    """(value, low, high) by order statistics: how many of n values lie below the true percentile is binomial(n, p). `high` is
-    None where even the largest value lies below it with more than 2.5 % probability (p95: under 72 values)."""
+    """Returns (value, low, high), using order statistics.
+
+    The number of values below the true percentile is binomial(n, p). `high` is None if even the
+    largest value is below it with a probability over 2.5% (for p95, fewer than 72 values)."""
     if not values:
         return None
     values, n = sorted(values), len(values)

@@ -1,6 +1,6 @@
 /*
- * ui/pages/batches.c - the page Batches: how far each batch is, and what it costs.
- * On an operator's web UI, people can also pause, resume and cancel.
+ * ui/pages/batches.c - the batches page, which shows the progress and cost of each batch. With the
+ * operator login, it can also pause, resume and cancel batches.
  */
 #include "ui/pages.h"
 
@@ -63,7 +63,8 @@ static void show(struct ui_request *req, int status, const char *notice)
 		" round(100.0 * n_needs_review / greatest(n_done, 1)) as percent"
 		" from v_batch, lateral (select case when state = 'running' and n_jobs > 0"
 		"  and n_done >= n_jobs then 'done' else state end as shown_state) s"
-		" order by shown_state in ('done', 'canceled'), started_at desc, batch limit 200) t";
+		" order by shown_state in ('done', 'canceled'), started_at desc, batch"
+		" limit 200) t";
 	const struct json *rows = request_query_params(req, sql, NULL, 0);
 	const size_t n = json_size(rows);
 

@@ -1,8 +1,8 @@
 /*
- * ui/pages/dashboard.c - the page Figures: it draws the panels of db/panels.h as charts.
+ * ui/pages/dashboard.c - the dashboard page, which draws the panels of db/panels.h as charts.
  *
- * This file computes the coordinates, and dashboard.html n_free them into SVG. All lengths are in the
- * units of a drawing that is 360 wide.
+ * This file computes the coordinates, and dashboard.html turns them into SVG. All lengths are in
+ * the units of a viewBox that is 360 wide.
  */
 #include "ui/pages.h"
 
@@ -12,14 +12,14 @@
 
 #define NO_BREAK_SPACE "\u00a0"
 
-/* A chart of lines. */
+/* Line chart layout. */
 enum { LEFT = 58, RIGHT = 246, TOP = 12, BOTTOM = 142, DATES_Y = 162, CHART_HEIGHT = 168 };
 enum { LABEL_X = RIGHT + 9, LABEL_HEIGHT = 15, TEXT_GAP = 6, BASELINE = 4, PATH_BYTES_MAX = 1000 };
-/* A chart of bars. */
+/* Bar chart layout. */
 enum { BAR_X = 152, BAR_WIDTH = 160, BAR_HEIGHT = 12, BAR_STEP = 20, BARS_MAX = 8, TICK_OVER = 3 };
 
 static const char *const line_classes[] = {"main", "second", "third", "fourth"};
-/* So many of a panel's first columns are drawn. */
+/* The number of leading columns that each panel draws as lines. */
 static const int n_lines[N_PANELS] = {
 	[PANEL_CHECKS] = 2, [PANEL_WINS] = 1, [PANEL_TIMES] = 4, [PANEL_COST] = 2};
 enum { WINS_LOW = 1, WINS_HIGH = 2 }; /* columns */
@@ -41,7 +41,7 @@ struct chart {
 	const struct wording *wording;
 	const struct panel *panel;
 	enum panel_kind kind;
-	double top; /* the value at the upper rule */
+	double top; /* the value at the top grid line */
 };
 
 static const char *translate(void *owner, const char *english)
@@ -80,7 +80,7 @@ static const char *cell(const struct chart *c, int row, int column)
 			   c->panel->row[row].value[column]);
 }
 
-/* ---- bars: the newest week, with a tick for the one before ---- */
+/* ---- bar chart: the latest week, with a tick for the previous week ---- */
 
 static void draw_bars(const struct chart *c)
 {
@@ -120,9 +120,10 @@ static void draw_bars(const struct chart *c)
 	put_measure(req, "height", fmax(y + BAR_STEP, CHART_HEIGHT));
 }
 
-/* ---- lines: a point for each week ---- */
+/* ---- line chart: one point per week ---- */
 
-/* Returns a round value that no line passes, and whose half is round too. */
+/* Returns the top of the y axis: a round value that no line exceeds, and whose half is round
+ * too. */
 static double top_of(const struct panel *p, enum panel_kind kind)
 {
 	static const double least[] = {[PANEL_PERCENT] = 2, [PANEL_MS] = 20, [PANEL_USD] = 0.00002};
@@ -207,7 +208,7 @@ struct line_end {
 	double y;
 };
 
-/* Finds the last point of each line that has one, from the top down. Returns their number. */
+/* Finds the last point of each nonempty line, sorted from top to bottom. Returns the count. */
 static int find_ends(const struct chart *c, struct line_end end[PANEL_COLUMNS])
 {
 	int n = 0;
@@ -221,11 +222,11 @@ static int find_ends(const struct chart *c, struct line_end end[PANEL_COLUMNS])
 			continue;
 
 		const double y = y_of(c, c->panel->row[row].value[column]);
-		int place = n++;
+		int at = n++;
 
-		for (; place > 0 && end[place - 1].y > y; place--)
-			end[place] = end[place - 1];
-		end[place] = (struct line_end){.column = column, .row = row, .y = y};
+		for (; at > 0 && end[at - 1].y > y; at--)
+			end[at] = end[at - 1];
+		end[at] = (struct line_end){.column = column, .row = row, .y = y};
 	}
 	return n;
 }
@@ -255,7 +256,7 @@ static void draw_lines(const struct chart *c)
 	for (int i = 0; i < n; i++) {
 		const int column = end[i].column;
 
-		/* A label stays under the one before it, and leaves space for those after it. */
+		/* Keep each label below the previous one, and leave space for the rest. */
 		label_y = fmin(fmax(end[i].y, label_y + LABEL_HEIGHT),
 			       BOTTOM - LABEL_HEIGHT * (n - 1 - i));
 		json_open(&req->data, NULL, '{');

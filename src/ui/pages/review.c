@@ -1,6 +1,6 @@
 /*
- * ui/pages/review.c - the page Reviews. It shows one review: why it needs a person, its text, the
- * objections to it, and the actions. review_decide.c takes the forms.
+ * ui/pages/review.c - the review page. It shows why a job was escalated, its draft, the issues
+ * found and the available actions. review_decide.c handles the forms.
  */
 #include "review.h"
 
@@ -38,8 +38,8 @@ const char *review_status_text(struct ui_request *req, const struct job_view *vi
 		  NULL);
 }
 
-/* We hash each fault with its words. Consent by the check's name would also cover a forbidden term
- * that the person has not seen. */
+/* Each failure is hashed together with the text that it flags. An override by check name alone
+ * would also cover a forbidden term that the reviewer has not seen. */
 const char *review_override_token(struct ui_request *req, struct failed_checks checks,
 				  struct str text)
 {
@@ -96,7 +96,7 @@ static void put_last(struct ui_request *req)
 	json_close(&req->data, '}');
 }
 
-/* Adds what the page shows both with and without a review. */
+/* Adds the data that the page shows whether or not there is a review. */
 static void put_frame(struct ui_request *req, const char *notice)
 {
 	const int64_t n_other_languages = queue_size(req).n_other_languages;
@@ -193,7 +193,7 @@ void review_show_next(struct ui_request *req, int status, const char *after, con
 		" where reviewer = $1 and at >= current_date and state in ('pending', 'final')";
 	struct job_view view;
 
-	/* Somebody may decide the review between our two queries. */
+	/* Another reviewer may decide the review between the two queries. */
 	while ((after = queue_next(req, after))) {
 		job_view_load(req, after, &view);
 		if (!view.row || member_bool(view.row, "is_open")) {

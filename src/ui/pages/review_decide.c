@@ -1,9 +1,9 @@
 /*
- * ui/pages/review_decide.c - takes a decision, checks an edit as it is typed, and undoes.
+ * ui/pages/review_decide.c - handles decisions, live checks of edits, and undo.
  *
- * The SQL function decide() has the rule. The web UI adds two guards against accidents: consent holds
- * only for the errors that the person saw, and nobody decides twice within half a second. When a
- * form is turned down, the new page still holds what the person wrote.
+ * The SQL function decide() enforces the rules. The web UI adds two guards against accidents: an
+ * override covers only the failures that the reviewer saw, and a reviewer cannot decide twice
+ * within half a second. When a form is rejected, the new page preserves what the reviewer typed.
  */
 #include "review.h"
 
@@ -12,11 +12,11 @@
 #include "ui/pages.h"
 #include "ui/queue.h"
 
-/* The text that a decision would release, and what is wrong with it. */
+/* The output that a decision would release, and its failed checks. */
 struct proposal {
 	struct answer text;
 	struct failed_checks checks;
-	const char *fatal_error; /* a fault that no consent can override, or NULL */
+	const char *fatal_error; /* an error that cannot be overridden, or NULL */
 };
 
 enum { EDIT_BYTES_MAX = 2000000 }; /* as in decide() */
@@ -96,7 +96,7 @@ static bool has_override(struct ui_request *req, const struct proposal *p)
 	return true;
 }
 
-/* Lists the names of the hard failed checks, with commas between them. */
+/* Returns the names of the failed hard checks, separated by commas. */
 static const char *failed_names(struct ui_request *req, struct failed_checks checks)
 {
 	struct buf names = BUF(PAGE_BYTES_MAX);
@@ -121,7 +121,7 @@ static const char *fields_json(struct ui_request *req, const struct answer *text
 	return arena_take(req->a, &json).p;
 }
 
-/* Returns the row of v_decision, or NULL if the person has just decided another review. */
+/* Returns the row of v_decision, or NULL if the reviewer has just decided another review. */
 static const struct json *store(struct ui_request *req, const struct job_view *view,
 				const struct proposal *p, bool is_edit)
 {
@@ -139,11 +139,11 @@ static const struct json *store(struct ui_request *req, const struct job_view *v
 			     failed_names(req, p->checks), request_field(req, "decision_id"));
 }
 
-/* Answers a form that decided nothing. What the person wrote is on the new page. */
+/* Responds to a form that recorded no decision, preserving what the reviewer typed. */
 static void reject_form(struct ui_request *req, int status, struct job_view *view,
 			const struct proposal *edit, const char *why)
 {
-	job_view_load(req, view->job_no, view); /* somebody may have decided by now */
+	job_view_load(req, view->job_no, view); /* it may have been decided by now */
 	const char *status_text = view->row ? review_status_text(req, view) : NULL;
 
 	if (status_text) {

@@ -1,6 +1,6 @@
 /*
- * ui/pages/review_history.c - tells how a review came about: its rounds, changes and cost.
- * It reads the trail's rows, because the event of a long review leaves the texts out.
+ * ui/pages/review_history.c - shows the history of a job under review: its rounds, changes and
+ * cost. It reads the audit trail, because the event of a large review omits the drafts.
  */
 #include "review.h"
 
@@ -16,7 +16,7 @@ static const char history_sql[] =
 	" exists (select from critique join step using (job_no, step_no)"
 	"  where job_no = $1 and draft_no = o.draft_no and valid"
 	"   and (role = 'critic' or n_issue > 0)) as is_judged,"
-	/* The last critique of the shown draft, and what each tool found in it. */
+	/* The last critique of the displayed draft, and each tool's findings. */
 	" (select coalesce(json_agg(json_build_object('at', i.at, 'length', length,"
 	"   'advice', suggestion) order by severity desc, step_no, n), '[]')"
 	"  from issue i where job_no = $1 and step_no in ("
@@ -101,7 +101,7 @@ static void put_rounds(struct ui_request *req, const struct json *rounds)
 	json_close(&req->data, ']');
 }
 
-/* Whoever judges a text that came back must see what was asked of the writer. */
+/* The reviewer of a revised draft needs to see which changes were requested. */
 static void put_change_request(struct ui_request *req, const struct job_view *view)
 {
 	static const char sql[] =

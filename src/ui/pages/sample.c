@@ -1,6 +1,6 @@
 /*
- * ui/pages/sample.c - the page Sample: people score today's passed texts from 1 to 5.
- * The page never shows the critic's score, which would sway them.
+ * ui/pages/sample.c - the sample page, where reviewers score today's passed outputs from 1 to 5.
+ * The page never shows the critic's score, because it would bias them.
  */
 #include "ui/job_view.h"
 
