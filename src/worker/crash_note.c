@@ -37,12 +37,12 @@ struct crash_note {
 	struct contents *mapped;
 };
 
-static enum status cannot_map(const char *path, int why, struct err *err)
+static enum status cannot_map(const char *path, int error_no, struct err *err)
 {
 	return err_set(err, ST_INVALID,
 		       "worker.state_dir %s: %s; free some disk space, or name a directory "
 		       "that can be written",
-		       path, strerror(why));
+		       path, strerror(error_no));
 }
 
 static enum status map(struct crash_note *note, const char *path, struct err *err)
@@ -51,19 +51,19 @@ static enum status map(struct crash_note *note, const char *path, struct err *er
 		openat(dirfd(note->dir), note->file, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (note->fd < 0)
 		return cannot_map(path, errno, err);
-	int why = flock(note->fd, LOCK_EX | LOCK_NB) != 0 ? errno : 0;
-	if (!why)
-		why = posix_fallocate(note->fd, 0,
-				      sizeof(struct contents)); /* leaves errno alone */
-	if (!why) {
+	int error_no = flock(note->fd, LOCK_EX | LOCK_NB) != 0 ? errno : 0;
+	if (!error_no)
+		error_no = posix_fallocate(note->fd, 0,
+					   sizeof(struct contents)); /* leaves errno alone */
+	if (!error_no) {
 		note->mapped = mmap(NULL, sizeof(struct contents), PROT_READ | PROT_WRITE,
 				    MAP_SHARED, note->fd, 0);
-		why = note->mapped == MAP_FAILED ? errno : 0;
+		error_no = note->mapped == MAP_FAILED ? errno : 0;
 	}
-	if (!why)
+	if (!error_no)
 		return ST_OK;
 	crash_note_forget(note, note->file);
-	return cannot_map(path, why, err);
+	return cannot_map(path, error_no, err);
 }
 
 enum status crash_note_open(const char *state_dir, struct crash_note **out, struct err *err)

@@ -17,14 +17,14 @@ enum { BROKER_TIMEOUT_MS = 5000, TABLE_NAMES_BYTES_MAX = 1000 };
 
 /* $1 lists the trail's tables. Returns the user, the tables on which it lacks a right, and those on
  * which it has too many. */
-static const char rights_sql[] =
+static const char privileges_sql[] =
 	"select current_user,"
 	" string_agg(t, ', ') filter (where not (has_table_privilege(q, 'SELECT')"
 	"  and has_table_privilege(q, 'INSERT'))),"
 	" string_agg(t, ', ') filter (where has_table_privilege(q, 'UPDATE, DELETE, TRUNCATE'))"
 	" from unnest(string_to_array($1, ' ')) t, lateral (values ('draftmill.' || t)) v (q)";
 
-static enum status check_rights(struct pg *pg, struct err *err)
+static enum status check_privileges(struct pg *pg, struct err *err)
 {
 	static const struct table *const trail[] = {
 		&job_table,   &step_table,    &attempt_table, &draft_table, &critique_table,
@@ -35,18 +35,18 @@ static enum status check_rights(struct pg *pg, struct err *err)
 
 	for (size_t i = 0; i < sizeof(trail) / sizeof(*trail); i++)
 		buf_printf(&names, "%s%s", i ? " " : "", trail[i]->name);
-	enum status status =
-		pg_query(pg, rights_sql, (const char *const[]){buf_view(&names).p}, 1, &rows, err);
+	enum status status = pg_query(pg, privileges_sql, (const char *const[]){buf_view(&names).p},
+				      1, &rows, err);
 	buf_release(&names);
 	if (status != ST_OK)
 		return status;
-	struct str user = pg_text(rows, 0, 0), lacking = pg_text(rows, 0, 1),
+	struct str user = pg_text(rows, 0, 0), missing = pg_text(rows, 0, 1),
 		   excess = pg_text(rows, 0, 2);
-	if (lacking.p)
+	if (missing.p)
 		status = err_set(
 			err, ST_INVALID,
 			"user %.*s may not read and add to %.*s; connect as draftmill_worker",
-			STR_ARG(user), STR_ARG(lacking));
+			STR_ARG(user), STR_ARG(missing));
 	else if (excess.p)
 		status = err_set(err, ST_INVALID,
 				 "user %.*s may change the trail (%.*s), which no auditor will "
@@ -66,7 +66,7 @@ void preflight_database(const struct settings *settings, struct diagnostics *err
 	else if (pg_refuse_pooler(pg, &err) != ST_OK)
 		diagnostics_add(errors, "database.conninfo", "%s", err.text);
 	else if (migrate_check(pg, &program_schema, &err) != ST_OK ||
-		 check_rights(pg, &err) != ST_OK)
+		 check_privileges(pg, &err) != ST_OK)
 		diagnostics_add(errors, "database", "%s", err.text);
 	pg_free(pg);
 }

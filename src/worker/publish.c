@@ -8,7 +8,7 @@
  *
  *  - The producer does not take the event, or the delivery fails. It is sent again after a second,
  *    for as long as the worker lives.
- *  - A dead letter is too large for the broker. It is sent without its value; see omit_some().
+ *  - A dead letter is too large for the broker. It is sent without its value; see shrink_dead_letter().
  *  - A repeated event could be overtaken. So an event waits for the early events of its job.
  */
 #include "publish.h"
@@ -23,7 +23,7 @@
 #include <search.h>
 #include <sys/queue.h>
 
-enum { SEND_AGAIN_MS = 1000 };
+enum { RESEND_MS = 1000 };
 enum { OWN_HEADERS_MAX = 12 }; /* that this file adds to one event */
 
 /* An event that is not delivered yet. */
@@ -36,10 +36,10 @@ struct event {
 	struct header *header;
 	/* A dead letter's first n_received headers are those of its message. */
 	int n_header, n_received;
-	bool with_producer;	  /* its delivery report is awaited */
-	bool is_held;		  /* until an early event of its job is delivered */
-	SLIST_HEAD(, event) held; /* the events that wait for this one */
-	SLIST_ENTRY(event) held_link;
+	bool with_producer;	     /* its delivery report is awaited */
+	bool is_blocked;	     /* until an early event of its job is delivered */
+	SLIST_HEAD(, event) blocked; /* the events that wait for this one */
+	SLIST_ENTRY(event) blocked_link;
 	int64_t since_mono_ms;
 	size_t bytes; /* ours and those of the producer's copy */
 };
@@ -48,7 +48,7 @@ struct publisher {
 	struct trail *trail;
 	struct metrics *metrics;
 	struct producer *producer;
-	struct timer *again;
+	struct timer *resend_timer;
 	publish_may_fn *may;
 	void *owner;
 	LIST_HEAD(, event) all;
@@ -70,7 +70,7 @@ static void add_number(struct event *e, const char *key, int64_t n)
 }
 
 /* CloudEvents 1.0 in binary mode. */
-static void own_headers(struct event *e, struct str id)
+static void cloudevents_headers(struct event *e, struct str id)
 {
 	struct str kind = e->row.kind, type;
 
@@ -162,13 +162,13 @@ static void event_free(struct event *e)
 
 static void send_later(struct publisher *p)
 {
-	timer_start(p->again, SEND_AGAIN_MS, 0);
+	timer_start(p->resend_timer, RESEND_MS, 0);
 }
 
 /* Shrinks a dead letter that is over the broker's limit. The first call omits its value, and the
  * second its key and its received headers. The table keeps all bytes. Returns false if nothing more
  * can be omitted. */
-static bool omit_some(struct event *e)
+static bool shrink_dead_letter(struct event *e)
 {
 	if (!str_is(e->row.kind, DEAD_LETTER_KIND))
 		return false;
@@ -199,7 +199,7 @@ static void send_event(struct event *e)
 	do
 		s = producer_send(p->producer, e->row.topic, e->row.key, e->value, e->header,
 				  e->n_header, e, &err);
-	while (s == ST_INVALID && omit_some(e));
+	while (s == ST_INVALID && shrink_dead_letter(e));
 	e->with_producer = s == ST_OK;
 	if (s == ST_OK)
 		return;
@@ -215,7 +215,7 @@ static void send_waiting(void *owner)
 	struct event *e;
 
 	LIST_FOREACH(e, &p->all, link)
-		if (!e->with_producer && !e->is_held)
+		if (!e->with_producer && !e->is_blocked)
 			send_event(e);
 }
 
@@ -231,25 +231,25 @@ static void send_in_order(struct event *e)
 		struct event **earlier = tfind(&key, &p->by_key, by_key);
 
 		if (earlier && by_key(*earlier, e) < 0) {
-			e->is_held = true;
-			SLIST_INSERT_HEAD(&(*earlier)->held, e, held_link);
+			e->is_blocked = true;
+			SLIST_INSERT_HEAD(&(*earlier)->blocked, e, blocked_link);
 			return;
 		}
 	}
 	send_event(e);
 }
 
-static void send_held(struct event *delivered)
+static void send_blocked(struct event *delivered)
 {
 	struct event *e;
 
-	SLIST_FOREACH(e, &delivered->held, held_link) {
-		e->is_held = false;
+	SLIST_FOREACH(e, &delivered->blocked, blocked_link) {
+		e->is_blocked = false;
 		send_event(e);
 	}
 }
 
-static void on_delivered(void *owner, void *cookie, enum status s, const char *why,
+static void on_delivered(void *owner, void *cookie, enum status s, const char *reason,
 			 int32_t partition, int64_t offset)
 {
 	struct publisher *p = owner;
@@ -266,15 +266,15 @@ static void on_delivered(void *owner, void *cookie, enum status s, const char *w
 		trail_sent(p->trail, &sent);
 		metrics_observe(p->metrics, stage_seconds, clock_mono_ms() - e->since_mono_ms,
 				STAGE_publish);
-		send_held(e);
+		send_blocked(e);
 		event_free(e);
 		return;
 	}
 	if (s == ST_INVALID)
-		(void)omit_some(e);
+		(void)shrink_dead_letter(e);
 	log_warn("event_not_delivered", L_STRN("topic", e->row.topic),
-		 L_INT("job_no", e->row.job_no), L_STRN("kind", e->row.kind), L_STR("reason", why),
-		 L_STR("hint", kafka_error_hint(why)));
+		 L_INT("job_no", e->row.job_no), L_STRN("kind", e->row.kind),
+		 L_STR("reason", reason), L_STR("hint", kafka_error_hint(reason)));
 	send_later(p);
 }
 
@@ -296,7 +296,7 @@ void publisher_add(struct publisher *p, const struct outbox_row *row,
 	if (dead_letter)
 		dead_letter_headers(e, dead_letter, arena_str(a, str_c(id)));
 	else
-		own_headers(e, arena_str(a, str_c(id)));
+		cloudevents_headers(e, arena_str(a, str_c(id)));
 	LIST_INSERT_HEAD(&p->all, e, link);
 	mem_must(tsearch(e, &p->by_key, by_key));
 	p->n++;
@@ -316,7 +316,7 @@ enum status publisher_open(struct reactor *reactor, const struct settings *s, st
 
 	p->trail = trail;
 	p->metrics = metrics;
-	p->again = timer_new(reactor, send_waiting, p);
+	p->resend_timer = timer_new(reactor, send_waiting, p);
 	p->may = may;
 	p->owner = owner;
 	return producer_open(reactor, s->kafka_brokers, s->kafka_option, s->n_kafka_option,
@@ -330,7 +330,7 @@ void publisher_free(struct publisher *p)
 	producer_free(p->producer);
 	while (!LIST_EMPTY(&p->all))
 		event_free(LIST_FIRST(&p->all));
-	timer_close(p->again);
+	timer_close(p->resend_timer);
 	free(p);
 }
 

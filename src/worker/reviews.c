@@ -29,7 +29,7 @@
 #include <sys/queue.h>
 
 enum {
-	REVIEWS_AT_ONCE = 16,
+	CLAIM_MAX = 16,
 	UNPUBLISHED_MAX = 1024, /* no review is taken while so many events wait */
 	SQL_BYTES_MAX = 8 << 10,
 	MESSAGE_RETRY_MS = 2000,
@@ -45,7 +45,7 @@ struct waiting {
 };
 
 /* A review that the transaction has locked. */
-struct taken {
+struct claimed {
 	struct job_row job;
 	struct decision_row decision;
 	struct review_ending ending;
@@ -56,31 +56,31 @@ struct taken {
 	int n_event;
 };
 
-typedef void answered_fn(struct reviews *);
+typedef void stage_fn(struct reviews *);
 
 struct reviews {
 	struct reviews_config config;
-	struct arena *lasting; /* outlives the transactions */
-	struct pg *pg;	       /* NULL before the first tick */
+	struct arena *name_arena; /* outlives the transactions */
+	struct pg *pg;		  /* NULL before the first tick */
 	STAILQ_HEAD(, waiting) waiting;
 	int n_waiting;
 	size_t waiting_bytes;
-	bool should_look, is_stopped;
-	int n_singly; /* after a failure, so many transactions take one review each */
+	bool should_poll, is_stopped;
+	int n_single_claims; /* after a failure, so many transactions take one review each */
 
 	/* the transaction */
-	answered_fn *answered; /* NULL: none is open */
+	stage_fn *next_stage; /* NULL: none is open */
 	bool is_for_message;
 	struct arena *arena;
-	struct pg_rows **answer; /* to the statements that were sent last */
-	int n_answer, cap_answer;
-	struct taken taken[REVIEWS_AT_ONCE];
-	int n_taken;
+	struct pg_rows **result; /* to the statements that were sent last */
+	int n_result, cap_result;
+	struct claimed claimed[CLAIM_MAX];
+	int n_claimed;
 	struct str reason, detail; /* why the message is refused; absent: it is not */
-	struct str stand_in;	   /* replaces its value if its job is erased */
+	struct str redacted_value; /* replaces its value if its job is erased */
 };
 
-static void go_on(struct reviews *reviews);
+static void start_next(struct reviews *reviews);
 
 /* ---- statements ---- */
 
@@ -90,17 +90,17 @@ static void go_on(struct reviews *reviews);
 		sizeof((struct pg_param[]){__VA_ARGS__}) / sizeof(struct pg_param))
 #define NUMBER(value) pg_param_int8((uint8_t[8]){0}, value)
 
-static void drop_answers(struct reviews *reviews)
+static void free_results(struct reviews *reviews)
 {
-	while (reviews->n_answer)
-		pg_rows_free(reviews->answer[--reviews->n_answer]);
+	while (reviews->n_result)
+		pg_rows_free(reviews->result[--reviews->n_result]);
 }
 
 /* Sends the statements that are queued. @next runs if all of them succeed. */
-static void then(struct reviews *reviews, answered_fn *next)
+static void then(struct reviews *reviews, stage_fn *next)
 {
-	drop_answers(reviews);
-	reviews->answered = next;
+	free_results(reviews);
+	reviews->next_stage = next;
 	pg_sync(reviews->pg);
 }
 
@@ -113,15 +113,15 @@ static void begin(struct reviews *reviews)
 	     NUMBER(fleet_worker_id(reviews->config.fleet)));
 }
 
-static void commit(struct reviews *reviews, answered_fn *next)
+static void commit(struct reviews *reviews, stage_fn *next)
 {
 	pg_send(reviews->pg, NULL, "commit", NULL, 0);
 	then(reviews, next);
 }
 
-static const struct pg_rows *last_answer(const struct reviews *reviews)
+static const struct pg_rows *last_result(const struct reviews *reviews)
 {
-	return reviews->answer[reviews->n_answer - 1];
+	return reviews->result[reviews->n_result - 1];
 }
 
 static void insert_row(struct reviews *reviews, const struct table *table, const void *row)
@@ -149,14 +149,14 @@ static const char job_sql[] =
 	" (select reason from draftmill.review_end where job_no = $1),"
 	" (select count(*) from draftmill.crash where target = $1::text)"
 	" from draftmill.job where job_no = $1";
-enum { OUTCOME_HEAD, CLOSED_WHY, N_CRASH };
+enum { OUTCOME_HEAD, CLOSED_REASON, N_CRASH };
 
 /* The decision that is pending, or that was pending when the review closed. */
-#define OF_SHOWN_DRAFT \
+#define OF_FINAL_DRAFT \
 	" from draftmill.draft where job_no = $1" \
 	" and draft_no = (select draft_no from draftmill.outcome where job_no = $1)"
 static const char decision_sql[] =
-	", (select body" OF_SHOWN_DRAFT "), (select fields" OF_SHOWN_DRAFT "),"
+	", (select body" OF_FINAL_DRAFT "), (select fields" OF_FINAL_DRAFT "),"
 	" (select body from draftmill.profile"
 	"   where profile_sha = (select profile_sha from draftmill.job where job_no = $1)),"
 	" case verdict when 'revise' then draftmill.allocate_job_numbers() end"
@@ -180,18 +180,18 @@ static void select_row(struct reviews *reviews, const char *name, const struct t
 
 static void load_review(struct reviews *reviews, int64_t job_no)
 {
-	reviews->taken[reviews->n_taken++] = (struct taken){.job.job_no = job_no};
+	reviews->claimed[reviews->n_claimed++] = (struct claimed){.job.job_no = job_no};
 	select_row(reviews, "load_job", &job_table, job_sql, job_no);
 	select_row(reviews, "load_decision", &decision_table, decision_sql, job_no);
 }
 
 /* Reads the answers to the @i-th load_review(). */
-static struct taken *read_review(struct reviews *reviews, int i)
+static struct claimed *read_review(struct reviews *reviews, int i)
 {
-	const struct pg_rows *job = reviews->answer[2 * i], *decision = reviews->answer[2 * i + 1];
+	const struct pg_rows *job = reviews->result[2 * i], *decision = reviews->result[2 * i + 1];
 	const int after_job = job_table.n_column, after_decision = decision_table.n_column;
 	struct arena *a = reviews->arena;
-	struct taken *t = &reviews->taken[i];
+	struct claimed *t = &reviews->claimed[i];
 	const struct str stored_head = pg_bytes(job, a, 0, after_job + OUTCOME_HEAD);
 
 	row_read(&job_table, job, 0, a, &t->job);
@@ -199,7 +199,7 @@ static struct taken *read_review(struct reviews *reviews, int i)
 	t->ending = (struct review_ending){
 		.job = &t->job,
 		.outcome_head = stored_head.n == SHA_BYTES ? (const uint8_t *)stored_head.p : NULL,
-		.closed_reason = arena_str(a, pg_text(job, 0, after_job + CLOSED_WHY)),
+		.closed_reason = arena_str(a, pg_text(job, 0, after_job + CLOSED_REASON)),
 		.at_ms = clock_unix_ms()};
 	if (!pg_n(decision))
 		return t;
@@ -218,7 +218,7 @@ static struct taken *read_review(struct reviews *reviews, int i)
 
 /* Returns the checks that the edit fails. If the result is absent, *err says why it cannot
  * check. */
-static struct str check_edit(struct reviews *reviews, const struct taken *t, struct err *err)
+static struct str check_edit(struct reviews *reviews, const struct claimed *t, struct err *err)
 {
 	struct profiles *profiles = reviews->config.profiles;
 	const struct profile *profile;
@@ -236,7 +236,7 @@ static struct str check_edit(struct reviews *reviews, const struct taken *t, str
 
 /* Revokes the pending decision if it is an edit that may not be sent. decide() itself has compared
  * an approval with the stored checks of its draft. */
-static bool refuse_if_failed(struct reviews *reviews, const struct taken *t)
+static bool reject_if_failed(struct reviews *reviews, const struct claimed *t)
 {
 	struct err err = {""};
 
@@ -258,7 +258,7 @@ static bool refuse_if_failed(struct reviews *reviews, const struct taken *t)
 /* ---- reviews that are due ---- */
 
 /* The round is queued as an orphan, so any worker with free capacity begins it. */
-static void add_round(struct reviews *reviews, const struct taken *t)
+static void add_round(struct reviews *reviews, const struct claimed *t)
 {
 	const struct round next = round_after(reviews->arena, &t->ending, t->round_no,
 					      fleet_worker_id(reviews->config.fleet));
@@ -269,10 +269,10 @@ static void add_round(struct reviews *reviews, const struct taken *t)
 	     "insert into draftmill.queue (job_no, kind) values ($1, 'run')", NUMBER(t->round_no));
 }
 
-static void settle(struct reviews *reviews, struct taken *t)
+static void settle(struct reviews *reviews, struct claimed *t)
 {
 	if (!t->ending.closed_reason.p) {
-		if (refuse_if_failed(reviews, t))
+		if (reject_if_failed(reviews, t))
 			return;
 		SEND(reviews, "settle", "select draftmill.settle_decision($1, $2::int)",
 		     NUMBER(t->job.job_no), NUMBER(t->decision.n));
@@ -293,53 +293,54 @@ static void settle(struct reviews *reviews, struct taken *t)
 /* If this answer is lost, the fleet finds the events among this worker's rows of queue. */
 static void on_settled(struct reviews *reviews)
 {
-	for (const struct taken *t = reviews->taken; t < reviews->taken + reviews->n_taken; t++) {
-		const struct str why =
+	for (const struct claimed *t = reviews->claimed; t < reviews->claimed + reviews->n_claimed;
+	     t++) {
+		const struct str reason =
 			t->ending.closed_reason.p ? t->ending.closed_reason : t->decision.verdict;
 
 		if (!t->n_event)
 			continue;
-		log_info("review_ended", L_INT("job_no", t->job.job_no), L_STRN("reason", why));
+		log_info("review_ended", L_INT("job_no", t->job.job_no), L_STRN("reason", reason));
 		for (int i = 0; i < N_REVIEW_ENDS; i++)
 			metrics_add(reviews->config.metrics, reviews_ended_total,
-				    str_is(why, review_end_names[i]), i);
+				    str_is(reason, review_end_names[i]), i);
 		for (int i = 0; i < t->n_event; i++)
 			if (!publisher_has(reviews->config.publisher, t->job.job_no,
 					   t->event[i].kind))
 				publisher_add(reviews->config.publisher, &t->event[i], NULL);
 	}
-	reviews->n_singly -= reviews->n_singly > 0;
-	go_on(reviews);
+	reviews->n_single_claims -= reviews->n_single_claims > 0;
+	start_next(reviews);
 }
 
 static void on_reviews_loaded(struct reviews *reviews)
 {
-	for (int i = 0; i < reviews->n_taken; i++)
+	for (int i = 0; i < reviews->n_claimed; i++)
 		settle(reviews, read_review(reviews, i));
 	commit(reviews, on_settled);
 }
 
-static void on_taken(struct reviews *reviews)
+static void on_claimed(struct reviews *reviews)
 {
-	const struct pg_rows *rows = last_answer(reviews);
+	const struct pg_rows *rows = last_result(reviews);
 
 	for (int i = 0; i < pg_n(rows); i++)
 		if (str_is(pg_text(rows, i, 1), "t"))
 			load_review(reviews, pg_int(rows, i, 0));
-	reviews->should_look = pg_n(rows) > 0;
+	reviews->should_poll = pg_n(rows) > 0;
 	then(reviews, on_reviews_loaded);
 }
 
-static void on_looked(struct reviews *reviews)
+static void on_polled(struct reviews *reviews)
 {
-	if (!pg_n(last_answer(reviews))) {
-		go_on(reviews);
+	if (!pg_n(last_result(reviews))) {
+		start_next(reviews);
 		return;
 	}
 	begin(reviews);
 	SEND(reviews, "take", "select number, is_due from draftmill.claim_reviews($1::int)",
-	     NUMBER(reviews->n_singly ? 1 : REVIEWS_AT_ONCE));
-	then(reviews, on_taken);
+	     NUMBER(reviews->n_single_claims ? 1 : CLAIM_MAX));
+	then(reviews, on_claimed);
 }
 
 /* ---- messages ---- */
@@ -391,7 +392,7 @@ static void postpone_messages(struct reviews *reviews)
 			w->due_mono_ms = due_mono_ms;
 }
 
-static void read_refusal(struct reviews *reviews, const struct pg_rows *rows)
+static void read_rejection(struct reviews *reviews, const struct pg_rows *rows)
 {
 	reviews->reason = arena_str(reviews->arena, pg_text(rows, 0, REASON));
 	reviews->detail = arena_str(reviews->arena, pg_text(rows, 0, DETAIL));
@@ -401,40 +402,40 @@ static void on_message_stored(struct reviews *reviews)
 {
 	struct record m = STAILQ_FIRST(&reviews->waiting)->record;
 
-	if (reviews->stand_in.p)
+	if (reviews->redacted_value.p)
 		m = (struct record){.topic = m.topic,
 				    .partition = m.partition,
 				    .offset = m.offset,
-				    .value = reviews->stand_in};
+				    .value = reviews->redacted_value};
 	metrics_add(reviews->config.metrics, messages_total, !reviews->reason.p, SETTLED_DECISION);
 	if (reviews->reason.p)
 		runs_dead_letter(reviews->config.runs, &m, reviews->reason, reviews->detail);
 	else
 		reviews->config.settled(reviews->config.owner, &m, SETTLED_DECISION);
 	drop_message(reviews);
-	go_on(reviews);
+	start_next(reviews);
 }
 
-static void on_edit_refused(struct reviews *reviews)
+static void on_edit_rejected(struct reviews *reviews)
 {
-	read_refusal(reviews, reviews->answer[0]);
+	read_rejection(reviews, reviews->result[0]);
 	on_message_stored(reviews);
 }
 
 static void on_edit_loaded(struct reviews *reviews)
 {
-	commit(reviews, refuse_if_failed(reviews, read_review(reviews, 0)) ? on_edit_refused
+	commit(reviews, reject_if_failed(reviews, read_review(reviews, 0)) ? on_edit_rejected
 									   : on_message_stored);
 }
 
 static void on_decided(struct reviews *reviews)
 {
-	const struct pg_rows *rows = reviews->answer[reviews->n_answer - 2];
-	const bool is_erased = pg_n(last_answer(reviews)) > 0;
+	const struct pg_rows *rows = reviews->result[reviews->n_result - 2];
+	const bool is_erased = pg_n(last_result(reviews)) > 0;
 
-	read_refusal(reviews, rows);
+	read_rejection(reviews, rows);
 	if (is_erased)
-		reviews->stand_in = arena_str(reviews->arena, pg_text(rows, 0, IDS));
+		reviews->redacted_value = arena_str(reviews->arena, pg_text(rows, 0, IDS));
 	if (str_is(pg_text(rows, 0, NEEDS_CHECK), "t")) {
 		load_review(reviews, pg_int(rows, 0, JOB_NO));
 		then(reviews, on_edit_loaded);
@@ -468,35 +469,35 @@ void reviews_message(struct reviews *reviews, const struct record *m)
 	STAILQ_INSERT_TAIL(&reviews->waiting, w, link);
 	reviews->n_waiting++;
 	reviews->waiting_bytes += arena_bytes(a);
-	go_on(reviews);
+	start_next(reviews);
 }
 
 /* ---- the connection ---- */
 
 /* Messages and due reviews take turns. */
-static void go_on(struct reviews *reviews)
+static void start_next(struct reviews *reviews)
 {
-	if (reviews->answered || reviews->is_stopped || !reviews->pg || !pg_is_up(reviews->pg))
+	if (reviews->next_stage || reviews->is_stopped || !reviews->pg || !pg_is_up(reviews->pg))
 		return;
-	const bool may_look = reviews->should_look &&
+	const bool may_poll = reviews->should_poll &&
 			      publisher_count(reviews->config.publisher) < UNPUBLISHED_MAX;
 
-	reviews->n_taken = 0;
-	reviews->is_for_message = !(may_look && reviews->is_for_message) && pick_message(reviews);
+	reviews->n_claimed = 0;
+	reviews->is_for_message = !(may_poll && reviews->is_for_message) && pick_message(reviews);
 	if (reviews->is_for_message) {
 		const struct pg_param json = pg_param_text(STAILQ_FIRST(&reviews->waiting)->json);
 
 		begin(reviews);
-		reviews->stand_in = str_c(NULL);
+		reviews->redacted_value = str_c(NULL);
 		/* A reviewer's open transaction may hold the job for hours. */
 		pg_send(reviews->pg, NULL, "set local lock_timeout = '250ms'", NULL, 0);
 		SEND(reviews, "decide", decide_sql, json);
 		SEND(reviews, "is_erased", is_erased_sql, json);
 		then(reviews, on_decided);
-	} else if (may_look) {
-		reviews->should_look = false;
+	} else if (may_poll) {
+		reviews->should_poll = false;
 		pg_send(reviews->pg, "look", "select from draftmill.due_reviews(1)", NULL, 0);
-		then(reviews, on_looked);
+		then(reviews, on_polled);
 	}
 }
 
@@ -508,7 +509,7 @@ static void roll_back(struct reviews *reviews, const struct pg_error *error)
 	const bool has_lost_a_race = strncmp(error->sqlstate, "40", 2) == 0;
 
 	log_warn("reviews_error", L_STR("sqlstate", error->sqlstate), L_STR("message", error->text),
-		 L_INT("job_no", reviews->n_taken == 1 ? reviews->taken[0].job.job_no : 0));
+		 L_INT("job_no", reviews->n_claimed == 1 ? reviews->claimed[0].job.job_no : 0));
 	pg_send(reviews->pg, NULL, "rollback", NULL, 0);
 	if (reviews->is_for_message && is_bad_data) {
 		reviews->reason = str_c(dead_names[DEAD_poison]);
@@ -520,42 +521,42 @@ static void roll_back(struct reviews *reviews, const struct pg_error *error)
 	if (reviews->is_for_message) {
 		postpone_messages(reviews);
 	} else if (!has_lost_a_race) {
-		if (reviews->n_singly && reviews->n_taken)
+		if (reviews->n_single_claims && reviews->n_claimed)
 			SEND(reviews, "postpone", "select draftmill.postpone_review($1)",
-			     NUMBER(reviews->taken[0].job.job_no));
-		reviews->n_singly = REVIEWS_AT_ONCE;
+			     NUMBER(reviews->claimed[0].job.job_no));
+		reviews->n_single_claims = CLAIM_MAX;
 	}
-	reviews->n_taken = 0;
-	then(reviews, drop_answers);
+	reviews->n_claimed = 0;
+	then(reviews, free_results);
 }
 
 static void on_up(void *owner)
 {
-	go_on(owner);
+	start_next(owner);
 }
 
-static void on_down(void *owner, const char *why)
+static void on_down(void *owner, const char *reason)
 {
 	struct reviews *reviews = owner;
 
-	log_warn("reviews_down", L_STR("reason", why));
-	reviews->answered = NULL;
+	log_warn("reviews_down", L_STR("reason", reason));
+	reviews->next_stage = NULL;
 }
 
 static void on_answer(void *owner, struct pg_rows *rows)
 {
 	struct reviews *reviews = owner;
 
-	mem_grow(reviews->answer, reviews->n_answer, reviews->cap_answer);
-	reviews->answer[reviews->n_answer++] = rows;
+	mem_grow(reviews->result, reviews->n_result, reviews->cap_result);
+	reviews->result[reviews->n_result++] = rows;
 }
 
 static void on_synced(void *owner, const struct pg_error *error)
 {
 	struct reviews *reviews = owner;
-	answered_fn *next = reviews->answered;
+	stage_fn *next = reviews->next_stage;
 
-	reviews->answered = NULL;
+	reviews->next_stage = NULL;
 	if (error)
 		roll_back(reviews, error);
 	else
@@ -567,7 +568,7 @@ struct reviews *reviews_new(const struct reviews_config *c)
 	struct reviews *reviews = mem_new(struct reviews);
 
 	reviews->config = *c;
-	reviews->lasting = arena_new();
+	reviews->name_arena = arena_new();
 	STAILQ_INIT(&reviews->waiting);
 	return reviews;
 }
@@ -580,14 +581,14 @@ void reviews_tick(struct reviews *reviews)
 	if (!reviews->pg) {
 		/* Whoever ends this worker finds the connection by its name. */
 		const struct str name =
-			arena_printf(reviews->lasting, "draftmill-reviews/%lld",
+			arena_printf(reviews->name_arena, "draftmill-reviews/%lld",
 				     (long long)fleet_worker_id(reviews->config.fleet));
 		reviews->pg = pg_open(reviews->config.reactor,
 				      reviews->config.settings->database_conninfo, name.p, &events,
 				      reviews);
 	}
-	reviews->should_look = true;
-	go_on(reviews);
+	reviews->should_poll = true;
+	start_next(reviews);
 }
 
 void reviews_stop(struct reviews *reviews)
@@ -597,7 +598,7 @@ void reviews_stop(struct reviews *reviews)
 
 bool reviews_busy(const struct reviews *reviews)
 {
-	return reviews->answered != NULL;
+	return reviews->next_stage != NULL;
 }
 
 int reviews_n_waiting(const struct reviews *reviews)
@@ -617,9 +618,9 @@ void reviews_free(struct reviews *reviews)
 	pg_free(reviews->pg);
 	while (reviews->n_waiting)
 		drop_message(reviews);
-	drop_answers(reviews);
-	free(reviews->answer);
+	free_results(reviews);
+	free(reviews->result);
 	arena_free(reviews->arena);
-	arena_free(reviews->lasting);
+	arena_free(reviews->name_arena);
 	free(reviews);
 }

@@ -14,14 +14,14 @@
 
 enum {
 	TICK_MS = 200,
-	REDRAW_MS = 1000,  /* so a changed cap holds soon, and unused money goes back */
-	FORGET_MS = 30000, /* an unused grant is freed after this time */
+	REDRAW_MS = 1000, /* so a changed cap holds soon, and unused money goes back */
+	IDLE_MS = 30000,  /* an unused grant is freed after this time */
 	KEY_SHA_BYTES = 16,
 };
 
 /* The key of jobs whose call is dearer than a whole day. They are refused each morning, and must
  * not keep the day's other jobs parked. */
-#define OVER_A_DAY_KEY PARKED_FOR_DAY ":over"
+#define OVER_DAILY_CAP_KEY PARKED_FOR_DAY ":over"
 
 struct budget_grant {
 	LIST_ENTRY(budget_grant) link;
@@ -52,7 +52,7 @@ struct spend {
 	LIST_HEAD(, budget_grant) grants;
 	void *by_batch; /* those of batches, as a tree of <search.h> */
 	struct budget_grant *day;
-	int64_t n_made;
+	int64_t n_created;
 	int64_t sent_no, stored_no;  /* of commits */
 	struct reservations waiting; /* for money or for a commit */
 };
@@ -69,50 +69,51 @@ static int by_batch(const void *a, const void *b)
 static struct budget_grant *grant_new(struct spend *spend, struct str batch)
 {
 	struct arena *a = arena_new();
-	struct budget_grant *s = arena_alloc(a, sizeof(*s));
+	struct budget_grant *grant = arena_alloc(a, sizeof(*grant));
 	uint8_t sha[SHA_BYTES];
 
-	*s = (struct budget_grant){.arena = a,
-				   .no = ++spend->n_made,
-				   .batch = arena_str(a, batch),
-				   .key = STR_OF(PARKED_FOR_DAY),
-				   .draw = {.cap = ROW_NULL}};
-	LIST_INSERT_HEAD(&spend->grants, s, link);
+	*grant = (struct budget_grant){.arena = a,
+				       .no = ++spend->n_created,
+				       .batch = arena_str(a, batch),
+				       .key = STR_OF(PARKED_FOR_DAY),
+				       .draw = {.cap = ROW_NULL}};
+	LIST_INSERT_HEAD(&spend->grants, grant, link);
 	if (batch.p) {
 		sha256(batch, sha);
-		s->key = arena_printf(a, PARKED_FOR_BUDGET ":%s",
-				      arena_hex(a, sha, KEY_SHA_BYTES).p);
-		mem_must(tsearch(s, &spend->by_batch, by_batch));
+		grant->key = arena_printf(a, PARKED_FOR_BUDGET ":%s",
+					  arena_hex(a, sha, KEY_SHA_BYTES).p);
+		mem_must(tsearch(grant, &spend->by_batch, by_batch));
 	}
-	return s;
+	return grant;
 }
 
-static void grant_free(struct spend *spend, struct budget_grant *s)
+static void grant_free(struct spend *spend, struct budget_grant *grant)
 {
-	if (s->batch.p)
-		tdelete(s, &spend->by_batch, by_batch);
-	LIST_REMOVE(s, link);
-	arena_free(s->arena);
+	if (grant->batch.p)
+		tdelete(grant, &spend->by_batch, by_batch);
+	LIST_REMOVE(grant, link);
+	arena_free(grant->arena);
 }
 
-static bool is_capped(const struct budget_grant *s)
+static bool is_capped(const struct budget_grant *grant)
 {
-	return s->draw.cap != ROW_NULL;
+	return grant->draw.cap != ROW_NULL;
 }
 
-static bool can_reserve(const struct budget_grant *s, int64_t micro_usd)
+static bool can_reserve(const struct budget_grant *grant, int64_t micro_usd)
 {
-	return !is_capped(s) || s->spent + s->reserved + micro_usd <= s->draw.ceiling;
+	return !is_capped(grant) ||
+	       grant->spent + grant->reserved + micro_usd <= grant->draw.ceiling;
 }
 
-static bool exceeds_unspent(const struct budget_grant *s, int64_t micro_usd)
+static bool exceeds_unspent(const struct budget_grant *grant, int64_t micro_usd)
 {
-	return is_capped(s) && micro_usd > s->draw.unspent;
+	return is_capped(grant) && micro_usd > grant->draw.unspent;
 }
 
-static bool is_over_a_day(const struct budget_grant *s, int64_t micro_usd)
+static bool exceeds_daily_cap(const struct budget_grant *grant, int64_t micro_usd)
 {
-	return !s->batch.p && micro_usd > s->draw.cap;
+	return !grant->batch.p && micro_usd > grant->draw.cap;
 }
 
 /* ---- reservations ---- */
@@ -120,150 +121,151 @@ static bool is_over_a_day(const struct budget_grant *s, int64_t micro_usd)
 /* An empty reservation that names the grants which pay the bill. */
 static struct reservation reservation_of(struct spend *spend, struct bill bill)
 {
-	struct reservation c = {.micro_usd = bill.micro_usd};
+	struct reservation res = {.micro_usd = bill.micro_usd};
 
 	if (!spend || !bill.micro_usd)
-		return c;
+		return res;
 	if (bill.batch.p) {
 		struct budget_grant **found = tfind(&(struct budget_grant){.batch = bill.batch},
 						    &spend->by_batch, by_batch);
-		c.grant[c.n_grant++] = found ? *found : grant_new(spend, bill.batch);
+		res.grant[res.n_grant++] = found ? *found : grant_new(spend, bill.batch);
 	}
-	c.grant[c.n_grant++] = spend->day;
-	c.commit_no = spend->sent_no + 1;
-	return c;
+	res.grant[res.n_grant++] = spend->day;
+	res.commit_no = spend->sent_no + 1;
+	return res;
 }
 
-static void open_reservation(struct spend *spend, struct bill bill, struct reservation *c)
+static void open_reservation(struct spend *spend, struct bill bill, struct reservation *res)
 {
-	if (c->state != RESERVATION_EMPTY)
+	if (res->state != RESERVATION_EMPTY)
 		BUG("a reservation is opened twice");
-	*c = reservation_of(spend, bill);
+	*res = reservation_of(spend, bill);
 }
 
-static void leave_queue(struct reservation *c)
+static void leave_queue(struct reservation *res)
 {
-	if (c->queue)
-		TAILQ_REMOVE(c->queue, c, link);
-	c->queue = NULL;
+	if (res->queue)
+		TAILQ_REMOVE(res->queue, res, link);
+	res->queue = NULL;
 }
 
-static void join_queue(struct reservations *queue, struct reservation *c, bool goes_first)
+static void join_queue(struct reservations *queue, struct reservation *res, bool goes_first)
 {
-	leave_queue(c);
-	c->queue = queue;
+	leave_queue(res);
+	res->queue = queue;
 	if (goes_first)
-		TAILQ_INSERT_HEAD(queue, c, link);
+		TAILQ_INSERT_HEAD(queue, res, link);
 	else
-		TAILQ_INSERT_TAIL(queue, c, link);
+		TAILQ_INSERT_TAIL(queue, res, link);
 }
 
 bool spend_fits(struct spend *spend, struct bill bill)
 {
-	const struct reservation c = reservation_of(spend, bill);
+	const struct reservation res = reservation_of(spend, bill);
 
-	for (int i = 0; i < c.n_grant; i++)
-		if (!can_reserve(c.grant[i], c.micro_usd))
+	for (int i = 0; i < res.n_grant; i++)
+		if (!can_reserve(res.grant[i], res.micro_usd))
 			return false;
 	return true;
 }
 
-void spend_reserve(struct spend *spend, struct bill bill, struct reservation *c)
+void spend_reserve(struct spend *spend, struct bill bill, struct reservation *res)
 {
-	open_reservation(spend, bill, c);
-	c->state = RESERVATION_RESERVED;
-	for (int i = 0; i < c->n_grant; i++) {
-		c->grant[i]->reserved += c->micro_usd;
-		c->grant[i]->has_changed = true;
+	open_reservation(spend, bill, res);
+	res->state = RESERVATION_RESERVED;
+	for (int i = 0; i < res->n_grant; i++) {
+		res->grant[i]->reserved += res->micro_usd;
+		res->grant[i]->has_changed = true;
 	}
 }
 
-void spend_when_stored(struct spend *spend, struct reservation *c, reactor_fn *wake, void *owner)
+void spend_when_stored(struct spend *spend, struct reservation *res, reactor_fn *wake, void *owner)
 {
-	if (!c->n_grant) {
+	if (!res->n_grant) {
 		wake(owner);
 		return;
 	}
-	c->wake = wake;
-	c->owner = owner;
-	join_queue(&spend->waiting, c, true);
+	res->wake = wake;
+	res->owner = owner;
+	join_queue(&spend->waiting, res, true);
 	trail_commit_soon(spend->trail);
 }
 
-bool spend_start(struct spend *spend, struct reservation *c)
+bool spend_start(struct spend *spend, struct reservation *res)
 {
-	if (c->state != RESERVATION_RESERVED)
+	if (res->state != RESERVATION_RESERVED)
 		BUG("a request without a reservation");
-	for (int i = 0; i < c->n_grant; i++) {
-		const struct budget_grant *s = c->grant[i];
+	for (int i = 0; i < res->n_grant; i++) {
+		const struct budget_grant *grant = res->grant[i];
 
 		/* A commit that is under way may shrink the grant. */
-		if (c->commit_no > spend->stored_no || s->is_in_commit)
+		if (res->commit_no > spend->stored_no || grant->is_in_commit)
 			return false;
-		if (is_capped(s) && s->spent + s->sent + c->micro_usd > s->granted)
+		if (is_capped(grant) &&
+		    grant->spent + grant->sent + res->micro_usd > grant->granted)
 			return false;
 	}
-	c->state = RESERVATION_SENT;
-	for (int i = 0; i < c->n_grant; i++)
-		c->grant[i]->sent += c->micro_usd;
+	res->state = RESERVATION_SENT;
+	for (int i = 0; i < res->n_grant; i++)
+		res->grant[i]->sent += res->micro_usd;
 	return true;
 }
 
-void spend_settle(struct reservation *c, int64_t micro_usd)
+void spend_settle(struct reservation *res, int64_t micro_usd)
 {
-	if (c->n_grant && micro_usd > c->micro_usd)
+	if (res->n_grant && micro_usd > res->micro_usd)
 		log_warn("cost_over_bound", L_USD("cost_usd", micro_usd),
-			 L_USD("bound_usd", c->micro_usd),
+			 L_USD("bound_usd", res->micro_usd),
 			 L_STR("hint", "check the model's id, max_tokens_field and tokens_per_kb"));
-	for (int i = 0; i < c->n_grant; i++) {
-		struct budget_grant *s = c->grant[i];
+	for (int i = 0; i < res->n_grant; i++) {
+		struct budget_grant *grant = res->grant[i];
 
-		if (c->state == RESERVATION_WAITING) {
-			s->n_waiting--;
+		if (res->state == RESERVATION_WAITING) {
+			grant->n_waiting--;
 			continue;
 		}
-		s->spent = MIN(s->spent + micro_usd, COST_MAX);
-		s->reserved -= c->micro_usd;
-		s->sent -= c->state == RESERVATION_SENT ? c->micro_usd : 0;
-		s->has_changed = true;
+		grant->spent = MIN(grant->spent + micro_usd, COST_MAX);
+		grant->reserved -= res->micro_usd;
+		grant->sent -= res->state == RESERVATION_SENT ? res->micro_usd : 0;
+		grant->has_changed = true;
 	}
-	leave_queue(c);
-	*c = (struct reservation){.state = RESERVATION_EMPTY};
+	leave_queue(res);
+	*res = (struct reservation){.state = RESERVATION_EMPTY};
 }
 
-void spend_drop(struct reservation *c)
+void spend_drop(struct reservation *res)
 {
-	spend_settle(c, c->state == RESERVATION_SENT ? c->micro_usd : 0);
+	spend_settle(res, res->state == RESERVATION_SENT ? res->micro_usd : 0);
 }
 
 /* ---- calls that get no money ---- */
 
-void spend_wait(struct spend *spend, struct bill bill, bool goes_first, struct reservation *c,
+void spend_wait(struct spend *spend, struct bill bill, bool goes_first, struct reservation *res,
 		reactor_fn *wake, void *owner)
 {
-	open_reservation(spend, bill, c);
-	c->state = RESERVATION_WAITING;
-	c->wake = wake;
-	c->owner = owner;
-	for (int i = 0; i < c->n_grant; i++)
-		c->grant[i]->n_waiting++;
-	join_queue(&spend->waiting, c, goes_first);
+	open_reservation(spend, bill, res);
+	res->state = RESERVATION_WAITING;
+	res->wake = wake;
+	res->owner = owner;
+	for (int i = 0; i < res->n_grant; i++)
+		res->grant[i]->n_waiting++;
+	join_queue(&spend->waiting, res, goes_first);
 }
 
 /* Whether the reservation's wait is over. The same money is offered to one call only. */
-static bool offer(const struct spend *spend, const struct reservation *c)
+static bool offer(const struct spend *spend, const struct reservation *res)
 {
 	bool fits = true;
 
-	if (c->state == RESERVATION_RESERVED)
-		return c->commit_no <= spend->stored_no;
-	for (int i = 0; i < c->n_grant; i++) {
-		if (exceeds_unspent(c->grant[i], c->micro_usd))
+	if (res->state == RESERVATION_RESERVED)
+		return res->commit_no <= spend->stored_no;
+	for (int i = 0; i < res->n_grant; i++) {
+		if (exceeds_unspent(res->grant[i], res->micro_usd))
 			return true;
-		fits &= can_reserve(c->grant[i], c->grant[i]->offered + c->micro_usd);
+		fits &= can_reserve(res->grant[i], res->grant[i]->offered + res->micro_usd);
 	}
-	for (int i = 0; fits && i < c->n_grant; i++)
-		c->grant[i]->offered += c->micro_usd;
+	for (int i = 0; fits && i < res->n_grant; i++)
+		res->grant[i]->offered += res->micro_usd;
 	return fits;
 }
 
@@ -271,142 +273,146 @@ static bool offer(const struct spend *spend, const struct reservation *c)
 static void wake_waiting(struct spend *spend)
 {
 	struct reservations woken = TAILQ_HEAD_INITIALIZER(woken);
-	struct reservation *c, *next;
+	struct reservation *res, *next;
 
-	for (c = TAILQ_FIRST(&spend->waiting); c; c = next) {
-		next = TAILQ_NEXT(c, link);
-		if (offer(spend, c))
-			join_queue(&woken, c, false);
+	for (res = TAILQ_FIRST(&spend->waiting); res; res = next) {
+		next = TAILQ_NEXT(res, link);
+		if (offer(spend, res))
+			join_queue(&woken, res, false);
 	}
-	while ((c = TAILQ_FIRST(&woken))) {
-		reactor_fn *wake = c->wake;
-		void *owner = c->owner;
+	while ((res = TAILQ_FIRST(&woken))) {
+		reactor_fn *wake = res->wake;
+		void *owner = res->owner;
 
-		leave_queue(c);
-		if (c->state == RESERVATION_WAITING)
-			spend_drop(c);
+		leave_queue(res);
+		if (res->state == RESERVATION_WAITING)
+			spend_drop(res);
 		wake(owner);
 	}
 }
 
 struct refusal spend_refuses(struct spend *spend, struct bill bill)
 {
-	const struct reservation c = reservation_of(spend, bill);
+	const struct reservation res = reservation_of(spend, bill);
 
-	for (int i = 0; i < c.n_grant; i++) {
-		struct budget_grant *s = c.grant[i];
+	for (int i = 0; i < res.n_grant; i++) {
+		struct budget_grant *grant = res.grant[i];
 
-		if (!exceeds_unspent(s, c.micro_usd))
+		if (!exceeds_unspent(grant, res.micro_usd))
 			continue;
-		s->refused = s->refused ? MIN(s->refused, c.micro_usd) : c.micro_usd;
-		if (is_over_a_day(s, c.micro_usd))
+		grant->refused =
+			grant->refused ? MIN(grant->refused, res.micro_usd) : res.micro_usd;
+		if (exceeds_daily_cap(grant, res.micro_usd))
 			return (struct refusal){.reason = PARKED_FOR_DAY,
-						.key = STR_OF(OVER_A_DAY_KEY)};
-		return (struct refusal){.reason = s->batch.p ? PARKED_FOR_BUDGET : PARKED_FOR_DAY,
-					.key = s->key};
+						.key = STR_OF(OVER_DAILY_CAP_KEY)};
+		return (struct refusal){.reason =
+						grant->batch.p ? PARKED_FOR_BUDGET : PARKED_FOR_DAY,
+					.key = grant->key};
 	}
 	return (struct refusal){.reason = NULL};
 }
 
 void spend_blocked_keys(const struct spend *spend, struct buf *keys)
 {
-	const struct budget_grant *s;
+	const struct budget_grant *grant;
 
 	if (!spend)
 		return;
 	if (spend->day->refused)
-		buf_puts(keys, OVER_A_DAY_KEY "\n");
-	LIST_FOREACH(s, &spend->grants, link)
-		if (s->refused && !is_over_a_day(s, s->refused))
-			buf_printf(keys, "%s\n", s->key.p);
+		buf_puts(keys, OVER_DAILY_CAP_KEY "\n");
+	LIST_FOREACH(grant, &spend->grants, link)
+		if (grant->refused && !exceeds_daily_cap(grant, grant->refused))
+			buf_printf(keys, "%s\n", grant->key.p);
 }
 
 /* ---- commits ---- */
 
-static bool is_stale(const struct budget_grant *s, int64_t now_ms)
+static bool is_stale(const struct budget_grant *grant, int64_t now_ms)
 {
-	return now_ms - s->drawn_mono_ms >= (s->n_waiting ? TICK_MS : REDRAW_MS);
+	return now_ms - grant->drawn_mono_ms >= (grant->n_waiting ? TICK_MS : REDRAW_MS);
 }
 
-static bool needs_commit(const struct budget_grant *s, int64_t now_ms)
+static bool needs_commit(const struct budget_grant *grant, int64_t now_ms)
 {
-	const bool has_spare = s->granted > s->spent + s->reserved;
+	const bool has_spare = grant->granted > grant->spent + grant->reserved;
 
-	return s->has_changed || s->is_in_commit ||
-	       (is_capped(s) && (has_spare || s->refused || s->n_waiting) && is_stale(s, now_ms));
+	return grant->has_changed || grant->is_in_commit ||
+	       (is_capped(grant) && (has_spare || grant->refused || grant->n_waiting) &&
+		is_stale(grant, now_ms));
 }
 
 static void add_rows(void *owner)
 {
 	struct spend *spend = owner;
 	const int64_t now_ms = clock_mono_ms();
-	struct budget_grant *s;
+	struct budget_grant *grant;
 
 	spend->sent_no++;
-	LIST_FOREACH(s, &spend->grants, link) {
-		if (!needs_commit(s, now_ms))
+	LIST_FOREACH(grant, &spend->grants, link) {
+		if (!needs_commit(grant, now_ms))
 			continue;
-		s->row = (struct grant_row){.worker_id = trail_worker_id(spend->trail),
-					    .grant_no = s->no,
-					    .commit_no = spend->sent_no,
-					    .batch = s->batch,
-					    .spent = s->spent,
-					    .reserved = s->reserved,
-					    .sent = s->sent,
-					    .refused = s->refused,
-					    .draws_ahead = s->has_changed,
-					    .draws = !is_capped(s) || !s->reserved ||
-						     is_stale(s, now_ms)};
-		s->has_changed = false;
-		s->is_in_commit = true;
-		s->used_mono_ms = now_ms;
-		trail_grant(spend->trail, &s->row);
+		grant->row = (struct grant_row){.worker_id = trail_worker_id(spend->trail),
+						.grant_no = grant->no,
+						.commit_no = spend->sent_no,
+						.batch = grant->batch,
+						.spent = grant->spent,
+						.reserved = grant->reserved,
+						.sent = grant->sent,
+						.refused = grant->refused,
+						.draws_ahead = grant->has_changed,
+						.draws = !is_capped(grant) || !grant->reserved ||
+							 is_stale(grant, now_ms)};
+		grant->has_changed = false;
+		grant->is_in_commit = true;
+		grant->used_mono_ms = now_ms;
+		trail_grant(spend->trail, &grant->row);
 	}
 }
 
-static void set_reached(struct spend *spend, struct budget_grant *s, bool is_reached)
+static void set_reached(struct spend *spend, struct budget_grant *grant, bool is_reached)
 {
-	const char *cap = s->batch.p ? "budget" : "spend.daily_cap_usd";
-	const char *fix =
-		s->batch.p ? "the batch pauses; raise it: draftmill batch budget NAME DOLLARS"
-			   : "jobs wait until 00:00 UTC, or raise it at all workers";
+	const char *cap = grant->batch.p ? "budget" : "spend.daily_cap_usd";
+	const char *hint =
+		grant->batch.p ? "the batch pauses; raise it: draftmill batch budget NAME DOLLARS"
+			       : "jobs wait until 00:00 UTC, or raise it at all workers";
 
-	if (is_reached == s->is_reached)
+	if (is_reached == grant->is_reached)
 		return;
-	s->is_reached = is_reached;
+	grant->is_reached = is_reached;
 	metrics_add(spend->metrics, caps_reached, is_reached ? 1 : -1,
-		    s->batch.p ? CAP_BATCH : CAP_DAY);
+		    grant->batch.p ? CAP_BATCH : CAP_DAY);
 	if (is_reached)
-		log_warn("cap_reached", L_STR("cap", cap), L_STRN("batch", s->batch),
-			 L_USD("cap_usd", s->draw.cap), L_USD("unspent_usd", s->draw.unspent),
-			 L_USD("next_call_usd", s->refused), L_STR("hint", fix));
+		log_warn("cap_reached", L_STR("cap", cap), L_STRN("batch", grant->batch),
+			 L_USD("cap_usd", grant->draw.cap),
+			 L_USD("unspent_usd", grant->draw.unspent),
+			 L_USD("next_call_usd", grant->refused), L_STR("hint", hint));
 	else
-		log_info("cap_lifted", L_STR("cap", cap), L_STRN("batch", s->batch));
+		log_info("cap_lifted", L_STR("cap", cap), L_STRN("batch", grant->batch));
 }
 
-static void take_answer(struct spend *spend, struct budget_grant *s)
+static void apply_stored_row(struct spend *spend, struct budget_grant *grant)
 {
-	s->is_in_commit = false;
-	s->granted = s->row.granted;
-	if (!s->row.has_drawn)
+	grant->is_in_commit = false;
+	grant->granted = grant->row.granted;
+	if (!grant->row.has_drawn)
 		return;
-	s->draw = s->row.draw;
-	s->drawn_mono_ms = clock_mono_ms();
-	if (s->draw.is_canceled || !exceeds_unspent(s, s->refused))
-		s->refused = 0;
-	set_reached(spend, s, s->refused > 0);
+	grant->draw = grant->row.draw;
+	grant->drawn_mono_ms = clock_mono_ms();
+	if (grant->draw.is_canceled || !exceeds_unspent(grant, grant->refused))
+		grant->refused = 0;
+	set_reached(spend, grant, grant->refused > 0);
 }
 
 static void rows_stored(void *owner)
 {
 	struct spend *spend = owner;
-	struct budget_grant *s;
+	struct budget_grant *grant;
 
 	spend->stored_no = spend->sent_no;
-	LIST_FOREACH(s, &spend->grants, link) {
-		s->offered = 0;
-		if (s->is_in_commit)
-			take_answer(spend, s);
+	LIST_FOREACH(grant, &spend->grants, link) {
+		grant->offered = 0;
+		if (grant->is_in_commit)
+			apply_stored_row(spend, grant);
 	}
 	wake_waiting(spend);
 }
@@ -417,14 +423,15 @@ static void tick(void *owner)
 	struct spend *spend = owner;
 	const int64_t now_ms = clock_mono_ms();
 
-	for (struct budget_grant *s = LIST_FIRST(&spend->grants), *next; s; s = next) {
-		const bool is_in_use = s == spend->day || s->reserved || s->n_waiting || s->refused;
+	for (struct budget_grant *grant = LIST_FIRST(&spend->grants), *next; grant; grant = next) {
+		const bool is_in_use = grant == spend->day || grant->reserved || grant->n_waiting ||
+				       grant->refused;
 
-		next = LIST_NEXT(s, link);
-		if (needs_commit(s, now_ms))
+		next = LIST_NEXT(grant, link);
+		if (needs_commit(grant, now_ms))
 			trail_commit_soon(spend->trail);
-		else if (!is_in_use && now_ms - s->used_mono_ms > FORGET_MS)
-			grant_free(spend, s);
+		else if (!is_in_use && now_ms - grant->used_mono_ms > IDLE_MS)
+			grant_free(spend, grant);
 	}
 }
 

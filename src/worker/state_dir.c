@@ -41,10 +41,10 @@ static const char *ancestor_error(const struct stat *file, uid_t root)
 	return NULL;
 }
 
-static enum status failed(const char *path, int why, struct err *err)
+static enum status failed(const char *path, int error_no, struct err *err)
 {
 	return err_set(err, ST_INVALID, "%s: %s; name a directory that can be made and written",
-		       path, strerror(why));
+		       path, strerror(error_no));
 }
 
 /* Sets *out to the path without symbolic links. It leaves *out alone if @create is false and the

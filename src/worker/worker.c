@@ -81,12 +81,12 @@ struct worker {
 	struct timer *watchdog, *tick;
 	struct timer *deadline; /* ends STOPPING, and then LEAVING */
 	bool has_left_fleet;
-	bool broker_is_silent; /* it did not answer when the consumer left its group */
+	bool broker_timed_out; /* it did not answer when the consumer left its group */
 	struct arena *arena;   /* of what lives as long as the worker */
 	const char *cluster, *decisions_topic;
 
 	/* For --drain. `end` tells where the partitions ended at the start. */
-	bool drain, asks_drained;
+	bool drain, is_checking_drained;
 	struct partition_end *end;
 	int n_end;
 
@@ -111,17 +111,17 @@ static void on_continue(int signal_no)
 }
 
 /* No cleanup is needed. Everything that counts is in the trail, and other workers go on. */
-static void on_fenced(void *owner, const char *why)
+static void on_fenced(void *owner, const char *reason)
 {
 	const struct worker *w = owner;
 
 	log_error("fenced", L_INT("worker_id", w->fleet ? fleet_worker_id(w->fleet) : 0),
-		  L_STR("reason", why));
+		  L_STR("reason", reason));
 	_exit(EX_TEMPFAIL);
 }
 
 /* A paused machine sends no SIGCONT. The pause shows when the event loop wakes up too late. */
-static void guard(void *owner)
+static void check_for_pause(void *owner)
 {
 	struct worker *w = owner;
 	const int64_t now = clock_mono_ms();
@@ -382,14 +382,14 @@ static const struct fleet_events fleet_events = {
 	.unavailable_models = unavailable_models,
 };
 
-static bool in_memory(void *owner, int64_t job_no, struct str what)
+static bool in_memory(void *owner, int64_t job_no, struct str kind)
 {
 	struct worker *w = owner;
 
 	if (w->state == LEAVING) /* the fleet must not hand it back now */
 		return true;
-	return str_is(what, "run") ? runs_has(w->runs, job_no)
-				   : publisher_has(w->publisher, job_no, what);
+	return str_is(kind, "run") ? runs_has(w->runs, job_no)
+				   : publisher_has(w->publisher, job_no, kind);
 }
 
 /* ---- the end ---- */
@@ -453,18 +453,18 @@ static void on_deadline(void *owner)
 	struct worker *w = owner;
 
 	if (w->state == LEAVING) {
-		w->broker_is_silent = true;
+		w->broker_timed_out = true;
 		leave_fleet(w);
 	} else {
 		leave(w);
 	}
 }
 
-static void stop(struct worker *w, const char *why)
+static void stop(struct worker *w, const char *reason)
 {
 	if (w->state >= STOPPING)
 		return;
-	log_info("worker_stopping", L_STR("reason", why),
+	log_info("worker_stopping", L_STR("reason", reason),
 		 L_INT("n_in_flight", runs_count(w->runs)));
 	w->state = STOPPING;
 	runs_stop(w->runs);
@@ -495,14 +495,14 @@ static void on_drained(void *owner, bool drained, int64_t n_left)
 {
 	struct worker *w = owner;
 
-	w->asks_drained = false;
+	w->is_checking_drained = false;
 	if (drained)
 		stop(w, "drained");
 }
 
 /* ---- turn and tick ---- */
 
-static bool may_take_jobs(const struct worker *w)
+static bool may_accept_jobs(const struct worker *w)
 {
 	return w->state == WORKING && !w->n_uncounted && fleet_knows_batches(w->fleet) &&
 	       capacity_allows_intake(&w->memory_users);
@@ -511,14 +511,14 @@ static bool may_take_jobs(const struct worker *w)
 /* Each unsettled message may still need a number for a dead letter. */
 static bool may_read(const struct worker *w)
 {
-	return may_take_jobs(w) && trail_is_up(w->trail) && fleet_may_act(w->fleet) &&
+	return may_accept_jobs(w) && trail_is_up(w->trail) && fleet_may_act(w->fleet) &&
 	       trail_bytes(w->trail) <= QUEUED_BYTES_MAX &&
 	       fleet_n_numbers(w->fleet) >= w->n_unsettled + NUMBERS_PER_MESSAGE &&
 	       !runs_wait_for_profile(w->runs);
 }
 
 /* Urgent topics are read even when memory is full. */
-static void take_records(struct worker *w)
+static void poll_records(struct worker *w)
 {
 	int n_taken = 0;
 
@@ -543,9 +543,9 @@ static void turn(void *owner)
 	if (w->state == STARTING || w->state == LEAVING)
 		return;
 	atomic_store(&lease_until_mono_ms, fleet_lease_until_mono_ms(w->fleet));
-	if (may_take_jobs(w))
+	if (may_accept_jobs(w))
 		fleet_adopt(w->fleet, capacity_for_orphans(&w->memory_users));
-	take_records(w);
+	poll_records(w);
 	if (w->state == STOPPING && !runs_busy(w->runs) && !publisher_count(w->publisher) &&
 	    trail_is_idle(w->trail) && !reviews_busy(w->reviews))
 		leave(w);
@@ -597,8 +597,8 @@ static void tick(void *owner)
 		/* A drain at another worker may have lowered a stored offset. */
 		offsets_report_again(w->offsets);
 	}
-	if (w->drain && w->state == WORKING && !w->asks_drained) {
-		w->asks_drained = true; /* one query at a time; heartbeats wait behind it */
+	if (w->drain && w->state == WORKING && !w->is_checking_drained) {
+		w->is_checking_drained = true; /* one query at a time; heartbeats wait behind it */
 		fleet_drained(w->fleet, w->cluster, w->end, w->n_end, on_drained, w);
 	}
 }
@@ -606,7 +606,7 @@ static void tick(void *owner)
 /* ---- start ---- */
 
 /* Asks the broker all blocking questions, before the event loop runs. */
-static enum status ask_cluster(struct worker *w, struct err *err)
+static enum status query_cluster(struct worker *w, struct err *err)
 {
 	const struct settings *s = w->settings;
 	struct cluster *cluster = NULL;
@@ -639,7 +639,7 @@ static enum status open_kafka(struct worker *w, struct err *err)
 					  .n_option = s->n_kafka_option};
 
 	w->decisions_topic = topic[0];
-	enum status status = ask_cluster(w, err);
+	enum status status = query_cluster(w, err);
 	if (status != ST_OK)
 		return status;
 	if (consumer_open(w->reactor, &c, &consumer_events, w, &w->consumer, err) != ST_OK)
@@ -674,7 +674,7 @@ static enum status open_all(struct worker *w, struct err *err)
 	w->arena = arena_new();
 	w->metrics = c.metrics = metrics_new(w->settings);
 	w->reactor = c.reactor = reactor_new();
-	reactor_guard(w->reactor, guard, w);
+	reactor_guard(w->reactor, check_for_pause, w);
 	/* This turn runs before the trail's, so the rows that it makes are sent at once. */
 	reactor_turn(w->reactor, turn, w);
 	w->trail = c.trail =
@@ -749,7 +749,7 @@ int worker_run(const struct settings *s, struct profiles *profiles, bool drain)
 			 L_STR("cluster", w.cluster));
 		reactor_run(w.reactor);
 		log_progress(&w, "worker_ended");
-		if (w.broker_is_silent) { /* librdkafka's cleanup would wait a minute */
+		if (w.broker_timed_out) { /* librdkafka's cleanup would wait a minute */
 			crash_note_close(w.crash_note);
 			_exit(EX_OK);
 		}

@@ -3,7 +3,7 @@
  *
  * The happy path of an attempt:
  *
- *  1. take_slot() waits for money and for a slot of the model's rate limit.
+ *  1. acquire_slot() waits for money and for a slot of the model's rate limit.
  *  2. store_intent() commits a row that announces the request. Usually the step before has carried
  *     the intent, and these two stages are skipped.
  *  3. send_call() sends the request, or starts the tool in its sandbox.
@@ -54,7 +54,7 @@ bool run_park_at_cap(struct run *r, const struct call *call)
 }
 
 /* Books the attempt that this response ends. An unknown cost is booked at its upper bound. */
-static void pay(struct run *r, const struct call *call, const struct response *response)
+static void record_cost(struct run *r, const struct call *call, const struct response *response)
 {
 	const int64_t cost = cost_response_micro_usd(loop_history(r->loop)->profile, call->model,
 						     response, clock_unix_ms());
@@ -196,11 +196,11 @@ static void store_attempt(struct run_call *c, struct attempt_row row, reactor_fn
 	trail_attempt(r->runs->config.trail, &c->attempt, attempt_stored, c);
 }
 
-static reactor_fn store_intent, take_slot;
+static reactor_fn store_intent, acquire_slot;
 
 /* Makes the call wait if its bill does not fit. It waits without a slot, because other batches may
  * have money. A job that has begun goes first, so that the money buys finished texts. */
-static bool waits_for_money(struct run_call *c)
+static bool waits_for_budget(struct run_call *c)
 {
 	struct run *r = c->run;
 	const struct bill bill = run_bill(r, &c->call);
@@ -211,7 +211,7 @@ static bool waits_for_money(struct run_call *c)
 		limit_release_unused(c->service->limit, c->call.reserve_tokens);
 	c->has_slot = false;
 	lane_count_slot(r, false);
-	spend_wait(r->runs->config.spend, bill, c->call.no > 0, &r->reservation, take_slot, c);
+	spend_wait(r->runs->config.spend, bill, c->call.no > 0, &r->reservation, acquire_slot, c);
 	return true;
 }
 
@@ -237,7 +237,7 @@ static void store_intent(void *owner)
 		return;
 	if (!call_may_send(c->run->runs, c->service)) {
 		call_later(c, store_intent, RECHECK_MS);
-	} else if (!waits_for_money(c)) {
+	} else if (!waits_for_budget(c)) {
 		spend_reserve(c->run->runs->config.spend, run_bill(c->run, &c->call),
 			      &c->run->reservation);
 		store_attempt(c, attempt_of(ATTEMPT_INTENT), send_call);
@@ -274,7 +274,7 @@ static void on_slot(void *owner)
 	c->wait = NULL;
 	if (!run_may_grow(c->run)) { /* a job that may grow needs the slot */
 		limit_release_unused(c->service->limit, c->call.reserve_tokens);
-		call_later(c, take_slot, RECHECK_MS);
+		call_later(c, acquire_slot, RECHECK_MS);
 		return;
 	}
 	c->has_slot = true;
@@ -286,18 +286,18 @@ static void on_slot(void *owner)
 	store_intent(c);
 }
 
-static void take_slot(void *owner)
+static void acquire_slot(void *owner)
 {
 	struct run_call *c = owner;
 
-	if (c->run->runs->stopping || park_if_blocked(c) || waits_for_money(c))
+	if (c->run->runs->stopping || park_if_blocked(c) || waits_for_budget(c))
 		return;
 	c->queued_mono_ms = clock_mono_ms();
 	if (run_may_grow(c->run))
 		c->wait = limit_wait(c->service->limit, lane_requester(c->run),
 				     c->call.reserve_tokens, on_slot, c);
 	else
-		call_later(c, take_slot, RECHECK_MS);
+		call_later(c, acquire_slot, RECHECK_MS);
 }
 
 void call_begin(struct run *r, const struct call *call, bool has_slot)
@@ -314,7 +314,7 @@ void call_begin(struct run *r, const struct call *call, bool has_slot)
 		metrics_observe(r->runs->config.metrics, stage_seconds, 0, STAGE_slot);
 		send_call(c);
 	} else {
-		take_slot(c);
+		acquire_slot(c);
 	}
 }
 
@@ -361,7 +361,7 @@ static void retry(struct run_call *c)
 	else if (call_pause_ms(c) > LONG_WAIT_MS)
 		run_park(r, PARKED_FOR_RETRY, STR_OF(PARKED_FOR_RETRY), call_pause_ms(c));
 	else
-		call_later(c, take_slot, call_pause_ms(c));
+		call_later(c, acquire_slot, call_pause_ms(c));
 }
 
 /* Tries again without charging the failed attempt's time to the job. */
@@ -473,7 +473,7 @@ static void failed(struct run_call *c)
 }
 
 /* It warns only once, because every response of an alias names another model. */
-static void warn_of_other_model(struct service *s, const struct response *response)
+static void warn_model_mismatch(struct service *s, const struct response *response)
 {
 	if (s->has_logged_mismatch || !response->model.n || model_is(s->model, response->model))
 		return;
@@ -512,7 +512,7 @@ static void attempt_ended(void *owner, enum sent sent, const struct http_respons
 				     &c->service->endpoint, sent, http, why);
 	run_end_processing(r);
 	limit_release(c->service->limit, c->call.reserve_tokens, &response);
-	pay(r, &c->call, &response);
+	record_cost(r, &c->call, &response);
 	count_attempt(c, response.class, latency_ms);
 
 	const bool is_answer = response_is_answer(response.class);
@@ -536,7 +536,7 @@ static void attempt_ended(void *owner, enum sent sent, const struct http_respons
 		failed(c);
 		return;
 	}
-	warn_of_other_model(c->service, &response);
+	warn_model_mismatch(c->service, &response);
 	if (c->call.role != ROLE_TOOL)
 		health_answered(c);
 	feed(c);

@@ -32,7 +32,7 @@ enum {
 	IDLE_MS = 60 * 1000, /* a sound route is forgotten after this idle time */
 	KEY_SHA_BYTES = 4,
 	BATCH_BYTES_MAX = 4096,
-	/* So many probes must fail in a row before a route is down. See n_probes_for_proof(). */
+	/* So many probes must fail in a row before a route is down. See n_probes_until_down(). */
 	BILLED_PROBES = 2,
 	UNBILLED_PROBES = 3,
 	RATE_LIMITED_PROBES = 6,
@@ -165,7 +165,7 @@ static bool is_long(const struct streak *streak)
 
 /* ---- the alert: one for a model, however many of its routes fail ---- */
 
-static void raise_alarm(const struct route *route, const char *why, enum response_class class,
+static void raise_alert(const struct route *route, const char *why, enum response_class class,
 			int http_status, struct str detail)
 {
 	const struct runs_config *config = &route->runs->config;
@@ -192,7 +192,7 @@ static void raise_alarm(const struct route *route, const char *why, enum respons
 	arena_free(a);
 }
 
-static void end_alert_if_sound(struct runs *runs, struct service *service)
+static void clear_alert_if_healthy(struct runs *runs, struct service *service)
 {
 	const struct route *route;
 
@@ -233,7 +233,7 @@ static struct bill bill_of(const struct route *route)
 }
 
 /* Sends the next probe after @delay_ms, or later if the route has used up its burst. */
-static void plan_probe(struct route *route, int64_t delay_ms)
+static void schedule_probe(struct route *route, int64_t delay_ms)
 {
 	const int64_t now_ms = clock_mono_ms(), every_ms = speedup_ms(PROBE_EVERY_MS);
 
@@ -244,10 +244,10 @@ static void plan_probe(struct route *route, int64_t delay_ms)
 	timer_start(route->timer, MAX(paced_ms, delay_ms), 0);
 }
 
-static int64_t want_probe(struct route *route, int64_t delay_ms)
+static int64_t request_probe(struct route *route, int64_t delay_ms)
 {
 	if (!is_probing(route))
-		plan_probe(route, delay_ms);
+		schedule_probe(route, delay_ms);
 	route->wanted_no = route->sent_no + 1;
 	return route->wanted_no;
 }
@@ -262,20 +262,20 @@ static void probe_answered(struct route *route)
 	if (route->is_down) {
 		route->is_down = false;
 		*streak = (struct streak){0}; /* the outage explains those failures */
-		end_alert_if_sound(route->runs, route->service);
+		clear_alert_if_healthy(route->runs, route->service);
 	} else if (streak->trial_has_failed) {
-		raise_alarm(
+		raise_alert(
 			route,
 			"ten jobs failed in a row; `draftmill show --full JOB` has each response",
 			streak->class, streak->http_status,
 			(struct str){streak->detail, streak->n_detail_bytes});
 	}
 	if (is_probing(route))
-		plan_probe(route, 0);
+		schedule_probe(route, 0);
 }
 
 /* A sound model drops a request now and then, and a busy one limits its rate. */
-static int n_probes_for_proof(const struct response *response)
+static int n_probes_until_down(const struct response *response)
 {
 	if (response->class == RESPONSE_rejected || response->class == RESPONSE_credentials ||
 	    response->retry_after_ms > LONG_WAIT_MS)
@@ -291,13 +291,13 @@ static void probe_failed(struct route *route, const struct response *response, i
 
 	if (response->class != RESPONSE_rate_limited)
 		route->failed_no = route->sent_no;
-	if (route->n_failed >= n_probes_for_proof(response)) {
+	if (route->n_failed >= n_probes_until_down(response)) {
 		route->is_down = true;
-		raise_alarm(route, "it does not answer a probe", response->class, http_status,
+		raise_alert(route, "it does not answer a probe", response->class, http_status,
 			    response->detail);
 	}
 	pause_ms = MAX(pause_ms, response->retry_after_ms);
-	plan_probe(route, MIN(pause_ms, RETRY_AFTER_MAX_MS));
+	schedule_probe(route, MIN(pause_ms, RETRY_AFTER_MAX_MS));
 }
 
 static void probe_ended(void *owner, enum sent sent, const struct http_response *http,
@@ -332,14 +332,14 @@ static void probe_ended(void *owner, enum sent sent, const struct http_response 
 		probe_answered(route);
 	else if (http_status == HTTP_UNAUTHORIZED &&
 		 credential_refused(service->credential, route->key_no))
-		plan_probe(route, 0); /* with the new key */
+		schedule_probe(route, 0); /* with the new key */
 	else
 		probe_failed(route, &response, http_status);
 	arena_free(a);
 	calls_apply_health(route->runs);
 }
 
-static void put_probe_off(struct route *route)
+static void postpone_probe(struct route *route)
 {
 	spend_drop(&route->reservation);
 	route->has_slot = false;
@@ -355,7 +355,7 @@ static void send_probe(void *owner)
 
 	if (has_grown || !call_may_send(route->runs, service) ||
 	    !spend_start(route->runs->config.spend, &route->reservation)) {
-		put_probe_off(route);
+		postpone_probe(route);
 		return;
 	}
 	route->sent_no++;
@@ -376,7 +376,7 @@ static void reserve_probe(void *owner)
 		probe_ended(route, SENT_REFUSED, NULL, 0, err.text);
 	} else if (!call_may_send(route->runs, route->service) ||
 		   !spend_fits(spend, bill_of(route))) {
-		put_probe_off(route);
+		postpone_probe(route);
 	} else {
 		spend_reserve(spend, bill_of(route), &route->reservation);
 		spend_when_stored(spend, &route->reservation, send_probe, route);
@@ -407,7 +407,7 @@ int64_t health_request_probe(const struct run_call *c, int64_t delay_ms)
 	if (c->call.max_output_tokens > route->probe.max_output_tokens)
 		write_probe(route, c->run, &c->call);
 	set_payer(route, c->run);
-	return want_probe(route, delay_ms);
+	return request_probe(route, delay_ms);
 }
 
 enum failure_cause health_failure_cause(const struct run_call *c)
@@ -427,12 +427,12 @@ static enum trial_kind trial_kind_of(const struct run *r)
 	return r->attempt_stats.suspect_since_ms ? TRIAL_REPEAT : TRIAL_UNTRIED;
 }
 
-static void plan_trial(struct streak *streak, enum trial_kind kind)
+static void schedule_trial(struct streak *streak, enum trial_kind kind)
 {
-	const int64_t most_ms = kind == TRIAL_REPEAT ? REPEAT_PAUSE_MAX_MS : PAUSE_MAX_MS;
+	const int64_t max_ms = kind == TRIAL_REPEAT ? REPEAT_PAUSE_MAX_MS : PAUSE_MAX_MS;
 
 	streak->trial_mono_ms[kind] =
-		clock_mono_ms() + retry_pause_ms(++streak->n_trials[kind], streak->class, most_ms);
+		clock_mono_ms() + retry_pause_ms(++streak->n_trials[kind], streak->class, max_ms);
 }
 
 /* A provider may quote a job's text, which no log may show. So the alert gets only the beginning
@@ -468,8 +468,8 @@ void health_failed(struct run_call *c, const struct response *response, int http
 	streak->class = response->class;
 	streak->http_status = http_status;
 	if (++streak->n_jobs == STREAK_JOBS) {
-		plan_trial(streak, TRIAL_UNTRIED);
-		plan_trial(streak, TRIAL_REPEAT);
+		schedule_trial(streak, TRIAL_UNTRIED);
+		schedule_trial(streak, TRIAL_REPEAT);
 	}
 }
 
@@ -483,13 +483,13 @@ void health_answered(const struct run_call *c)
 		route->n_failed = 0;
 		route->used_mono_ms = clock_mono_ms();
 	}
-	end_alert_if_sound(c->run->runs, c->service);
+	clear_alert_if_healthy(c->run->runs, c->service);
 }
 
 /* ---- who may go on ---- */
 
 /* Whether the route keeps jobs of this kind parked. */
-static bool holds(const struct route *route, enum trial_kind kind)
+static bool blocks(const struct route *route, enum trial_kind kind)
 {
 	const struct streak *streak = streak_of(route);
 
@@ -518,12 +518,12 @@ struct str health_admit(struct run *r, const struct call *call)
 
 	set_payer(route, r);
 	if (!route->wanted_no)
-		want_probe(route, 0);
-	if (holds(route, kind))
+		request_probe(route, 0);
+	if (blocks(route, kind))
 		return route->key[kind];
 	r->is_trial = is_long(streak_of(route));
 	if (r->is_trial)
-		plan_trial(streak_of(route), kind);
+		schedule_trial(streak_of(route), kind);
 	return str_c(NULL);
 }
 
@@ -535,7 +535,7 @@ void runs_blocked_keys(const struct runs *runs, struct buf *keys)
 	spend_blocked_keys(runs->config.spend, keys);
 	LIST_FOREACH(route, &runs->routes, link)
 		for (int kind = 0; kind < N_TRIAL_KINDS; kind++)
-			if (!route->lacks_payer && holds(route, (enum trial_kind)kind))
+			if (!route->lacks_payer && blocks(route, (enum trial_kind)kind))
 				buf_printf(keys, "%s\n", route->key[kind].p);
 	bindings_blocked_keys(runs, keys);
 }

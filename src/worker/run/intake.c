@@ -1,7 +1,7 @@
 /*
  * worker/run/intake.c - turns a message into a stored job, a duplicate or a dead letter.
  *
- * The happy path: read_message() parses the message, start() finds its profile, and take_in() makes
+ * The happy path: read_message() parses the message, start() finds its profile, and accept_job() makes
  * the first step. Job, step and first intent are one commit. Only after that commit is the message
  * settled, and its offset may advance.
  *
@@ -158,7 +158,7 @@ static bool follows_canceled(const struct run *r, const struct stored_detail *fi
 static run_fn read_message;
 
 /* It keeps the unused job number, because intake has set no third one aside for a message. */
-static void take_in_next_revision(struct run *r)
+static void accept_next_revision(struct run *r)
 {
 	struct run *next = run_new(r->runs);
 	struct record message = *r->message;
@@ -185,7 +185,7 @@ void run_intake_stored(void *owner, enum stored how, const struct stored_detail 
 	run_return_slot(r); /* its call will not be made */
 	r->loop = NULL;
 	if (how != STORED_REFUSED && follows_canceled(r, why)) {
-		run_next_turn(r, take_in_next_revision);
+		run_next_turn(r, accept_next_revision);
 	} else if (how == STORED_DUPLICATE) {
 		settled(r, SETTLED_DUPLICATE);
 		run_free(r);
@@ -277,7 +277,7 @@ void run_set_started(struct run *r, const struct profile_binding *binding)
 /* The first step is made before the job is stored, so that job, step and first intent are one
  * commit. A crash here counts against the message, because the job's number would never be used
  * again. */
-static void take_in(struct run *r, const struct profile_binding *binding)
+static void accept_job(struct run *r, const struct profile_binding *binding)
 {
 	arc4random_buf(r->job->salt, SALT_BYTES);
 	run_set_started(r, binding);
@@ -305,7 +305,7 @@ static void start(struct run *r, const struct stored_detail *stored)
 	run_begin_processing(r);
 	const enum dead_reason reason = bind_profile(r, stored, &err);
 	if (reason == DEAD_NONE)
-		take_in(r, run_binding(r, stored->profile_stored_ms));
+		accept_job(r, run_binding(r, stored->profile_stored_ms));
 	run_end_processing(r);
 	if (reason != DEAD_NONE)
 		dead(r, reason, str_c(err.text), NULL);

@@ -29,14 +29,14 @@ static enum status find_models(const struct runs *runs, struct profile_binding *
 			models[role] = *own;
 			continue;
 		}
-		const struct profile *today =
+		const struct profile *current =
 			profiles_named(runs->config.profiles, profile->name, NULL);
-		if (may_be_behind || !today || today->mode != profile->mode)
+		if (may_be_behind || !current || current->mode != profile->mode)
 			return err_set(&binding->why, may_be_behind ? ST_AGAIN : ST_DIVERGED,
 				       "its %s \"%.*s\" is no model of this worker; add it to the "
 				       "settings and restart the worker",
 				       role_names[role], STR_ARG(named->name));
-		memcpy(models, today->model, sizeof(today->model));
+		memcpy(models, current->model, sizeof(current->model));
 		break;
 	}
 	return ST_OK;

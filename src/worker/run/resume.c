@@ -34,25 +34,25 @@ void replay_free(struct replay *p)
 /* ---- without the loop ---- */
 
 /* Fills the job from its row, without parsing its message. That suffices for its last events. */
-static void job_of_row(struct run *r, const struct job_row *row)
+static void job_of_row(struct run *r, const struct job_row *model)
 {
 	struct profile *p = arena_alloc(r->arena, sizeof(*p));
 	struct job *job = arena_alloc(r->arena, sizeof(*job));
 
-	p->name = arena_str(r->arena, row->profile);
-	memcpy(p->sha, row->profile_sha, SHA_BYTES);
-	job->source = arena_str(r->arena, row->source);
-	job->id = arena_str(r->arena, row->id);
-	job->revision = row->revision;
-	job->round = (int)row->round;
-	job->batch = arena_str(r->arena, row->batch);
-	job->tenant = arena_str(r->arena, row->tenant);
-	job->data_subject = arena_str(r->arena, row->data_subject);
-	job->traceparent = arena_str(r->arena, row->traceparent);
-	memcpy(job->salt, row->salt, SALT_BYTES);
-	stakes_stored(r->arena, job, row);
+	p->name = arena_str(r->arena, model->profile);
+	memcpy(p->sha, model->profile_sha, SHA_BYTES);
+	job->source = arena_str(r->arena, model->source);
+	job->id = arena_str(r->arena, model->id);
+	job->revision = model->revision;
+	job->round = (int)model->round;
+	job->batch = arena_str(r->arena, model->batch);
+	job->tenant = arena_str(r->arena, model->tenant);
+	job->data_subject = arena_str(r->arena, model->data_subject);
+	job->traceparent = arena_str(r->arena, model->traceparent);
+	memcpy(job->salt, model->salt, SALT_BYTES);
+	stakes_stored(r->arena, job, model);
 	r->profile = p;
-	r->arm = arena_str(r->arena, row->arm);
+	r->arm = arena_str(r->arena, model->arm);
 	r->job = job;
 }
 
@@ -115,38 +115,39 @@ static void end_outside(struct run *r, enum stop_reason why)
 
 /* Returns the rows to go on with. After repeated refusals of a call, its flex row's fallback takes
  * all roles of that row for the rest of the job. */
-static const struct model *with_fallbacks(struct run *r, const struct model rows[N_ROLES])
+static const struct model *with_fallbacks(struct run *r, const struct model configured[N_ROLES])
 {
 	const struct model *before = loop_history(r->loop)->profile->model;
-	const struct str asked = loop_open(r->loop)->model->name;
+	const struct str requested = loop_open(r->loop)->model->name;
 	struct model *models = arena_array(r->arena, struct model, N_ROLES);
 
 	for (int role = 0; role < N_ROLES; role++) {
-		const struct model *row = &rows[role];
-		const bool is_refused = str_eq(row->name, asked) &&
-					r->attempt_stats.n_overloads >= FLEX_REFUSALS_MAX;
+		const struct model *model = &configured[role];
+		const bool is_overloaded = str_eq(model->name, requested) &&
+					   r->attempt_stats.n_overloads >= FLEX_REFUSALS_MAX;
 
-		if (row->fallback.n && (is_refused || str_eq(before[role].name, row->fallback)))
-			row = settings_model(r->runs->config.settings, row->fallback);
-		models[role] = *row;
+		if (model->fallback.n &&
+		    (is_overloaded || str_eq(before[role].name, model->fallback)))
+			model = settings_model(r->runs->config.settings, model->fallback);
+		models[role] = *model;
 	}
 	return models;
 }
 
 static enum status read_job(struct run *r, const struct orphan_job *o, struct err *err)
 {
-	const struct job_row *row = o->job;
+	const struct job_row *model = o->job;
 	struct profiles *profiles = r->runs->config.profiles;
 	struct job *job = arena_alloc(r->arena, sizeof(*job));
 	const struct profile *profile;
 
-	if (profiles_pinned(profiles, row->profile_sha, o->profile_json, &profile, err) != ST_OK)
+	if (profiles_pinned(profiles, model->profile_sha, o->profile_json, &profile, err) != ST_OK)
 		return ST_DIVERGED;
 	r->profile = profile;
-	if (job_read_stored(r->arena, row, job, err) != DEAD_NONE ||
+	if (job_read_stored(r->arena, model, job, err) != DEAD_NONE ||
 	    job_bind(job, profile, err) != DEAD_NONE)
 		return ST_DIVERGED;
-	stakes_stored(r->arena, job, row);
+	stakes_stored(r->arena, job, model);
 	r->job = job;
 	return ST_OK;
 }

@@ -40,11 +40,11 @@ enum { TURN_MS = 1 };
 /* A token is about 4 bytes. A job keeps a text as a response, as a draft and in two events. */
 enum { KEPT_BYTES_PER_TOKEN = 16 };
 /* So many jobs may go on while memory is short. */
-enum { FAVOURED_MAX = 32 };
+enum { EXEMPT_MAX = 32 };
 
 /* ---- turns ---- */
 
-static void take_turns(void *owner)
+static void run_due_jobs(void *owner)
 {
 	struct runs *runs = owner;
 	const int64_t begin_ms = clock_mono_ms();
@@ -137,7 +137,7 @@ bool run_may_grow(struct run *r)
 
 	if (runs->bytes < 2 * BYTES_IN_MEMORY || r->is_exempt)
 		return true;
-	r->is_exempt = runs->n_exempt < FAVOURED_MAX;
+	r->is_exempt = runs->n_exempt < EXEMPT_MAX;
 	runs->n_exempt += r->is_exempt;
 	return r->is_exempt;
 }
@@ -154,7 +154,7 @@ int64_t run_active_ms(const struct run *r)
 
 /* Takes a slot and money for the next call if both are free now. The step then carries the call's
  * intent. Otherwise the call waits, and its intent needs a write of its own. */
-static bool take_slot(struct run *r)
+static bool try_acquire_slot(struct run *r)
 {
 	const struct call *c = r->out.call;
 
@@ -183,7 +183,7 @@ static void make_rows(struct run *r, const struct history *h)
 {
 	r->history = h;
 	step_rows(h, &r->input, &r->out, r->job_no, trail_worker_id(r->runs->config.trail),
-		  take_slot(r), &r->chain, &r->rows);
+		  try_acquire_slot(r), &r->chain, &r->rows);
 	if (r->out.finished)
 		call_drop(r);
 }
@@ -247,11 +247,11 @@ static void step_turn(struct run *r)
 	run_store(r);
 }
 
-void run_feed(struct run *r, const struct loop_input *f)
+void run_feed(struct run *r, const struct loop_input *input)
 {
 	if (r->storing)
 		BUG("an input while a step is unstored");
-	r->input = *f;
+	r->input = *input;
 	r->storing = true;
 	run_update_bytes(r); /* responses can come faster than their steps are made */
 	run_next_turn(r, step_turn);
@@ -349,18 +349,18 @@ void run_resume(struct run *r, const struct loop_input *resumed, bool was_parked
  * response or a slot that came in between. */
 void run_handle_stop(struct run *r)
 {
-	struct loop_input f = {.type = INPUT_stopped,
-			       .at_ms = clock_unix_ms(),
-			       .call_no = -1,
-			       .active_ms = run_active_ms(r),
-			       .stop = r->stop};
+	struct loop_input input = {.type = INPUT_stopped,
+				   .at_ms = clock_unix_ms(),
+				   .call_no = -1,
+				   .active_ms = run_active_ms(r),
+				   .stop = r->stop};
 
 	if (r->stop == STOP_NONE || r->storing)
 		return;
 	if (r->call)
-		f.n_lost = r->call->n_maybe_billed + r->call->has_open_attempt;
+		input.n_lost = r->call->n_maybe_billed + r->call->has_open_attempt;
 	call_drop(r);
-	run_feed(r, &f);
+	run_feed(r, &input);
 }
 
 void run_return_slot(struct run *r)
@@ -400,7 +400,7 @@ static void act(struct run *r)
 
 /* PostgreSQL has refused the step's data. A step that ends the job replaces it. That step names no
  * draft, but it keeps the cost, because the money was spent. */
-static void refused(struct run *r, const struct stored_detail *why)
+static void step_rejected(struct run *r, const struct stored_detail *why)
 {
 	log_error("job_refused", L_INT("job_no", r->job_no), L_STR("sqlstate", why->sqlstate),
 		  L_STR("message", why->text));
@@ -469,7 +469,7 @@ void run_stored(void *owner, enum stored how, const struct stored_detail *why)
 
 	r->storing = false;
 	if (how == STORED_REFUSED) {
-		refused(r, why);
+		step_rejected(r, why);
 		return;
 	}
 	r->chain = chain_from(r->rows.step.hash);
@@ -544,7 +544,7 @@ enum status runs_new(const struct runs_config *c, struct runs **out, struct err 
 
 	*runs = (struct runs){.config = *c, .arena = a};
 	TAILQ_INIT(&runs->due);
-	reactor_turn(c->reactor, take_turns, runs);
+	reactor_turn(c->reactor, run_due_jobs, runs);
 	*out = runs;
 	enum status status = services_open(runs, err);
 	if (status == ST_OK)

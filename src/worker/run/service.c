@@ -7,14 +7,14 @@
 #include "loop/tool.h"
 #include "worker/sandbox/sandbox.h"
 
-static bool is_one_model(const struct model *a, const struct model *b)
+static bool is_same_provider_model(const struct model *a, const struct model *b)
 {
 	return str_eq(a->id, b->id) && str_eq(a->provider, b->provider);
 }
 
 static bool is_same(const struct model *a, const struct model *b)
 {
-	return str_eq(a->name, b->name) && is_one_model(a, b) && a->api == b->api;
+	return str_eq(a->name, b->name) && is_same_provider_model(a, b) && a->api == b->api;
 }
 
 static struct service *service_same(const struct runs *runs, const struct model *m)
@@ -54,42 +54,42 @@ static struct limit *shared_limit(const struct runs *runs, const struct model *m
 	struct service *service;
 
 	TAILQ_FOREACH(service, &runs->services, link)
-		if (is_one_model(service->model, m))
+		if (is_same_provider_model(service->model, m))
 			return service->limit;
 	return NULL;
 }
 
-static void tighten(int64_t *most, int64_t other)
+static void tighten(int64_t *strictest, int64_t other)
 {
-	if (other && (!*most || other < *most))
-		*most = other;
+	if (other && (!*strictest || other < *strictest))
+		*strictest = other;
 }
 
 /* Returns the strictest rates of all models of the model. */
 static struct rates rates_of(const struct settings *s, const struct model *m)
 {
-	struct rates most = {0};
+	struct rates strictest = {0};
 
 	for (int i = 0; i < s->n_model; i++) {
-		if (!is_one_model(&s->model[i], m))
+		if (!is_same_provider_model(&s->model[i], m))
 			continue;
-		tighten(&most.requests_per_minute, s->model[i].requests_per_minute);
-		tighten(&most.tokens_per_minute, s->model[i].tokens_per_minute);
-		tighten(&most.concurrency, s->model[i].concurrency);
+		tighten(&strictest.requests_per_minute, s->model[i].requests_per_minute);
+		tighten(&strictest.tokens_per_minute, s->model[i].tokens_per_minute);
+		tighten(&strictest.concurrency, s->model[i].concurrency);
 	}
-	return most;
+	return strictest;
 }
 
 static struct service *service_add(struct runs *runs, const struct model *m)
 {
 	struct service *service = arena_alloc(runs->arena, sizeof(*service));
-	const struct rates most = rates_of(runs->config.settings, m);
+	const struct rates strictest = rates_of(runs->config.settings, m);
 
 	service->model = m;
 	service->limit = shared_limit(runs, m);
 	service->owns_limit = !service->limit;
 	if (service->owns_limit)
-		service->limit = limit_new(runs->config.reactor, &most);
+		service->limit = limit_new(runs->config.reactor, &strictest);
 	TAILQ_INSERT_TAIL(&runs->services, service, link);
 	return service;
 }
@@ -132,12 +132,12 @@ struct service *service_of(struct runs *runs, const struct model *m)
 const struct model *runs_current_model(const struct runs *runs, const struct model *m)
 {
 	const struct settings *s = runs->config.settings;
-	const struct model *today = settings_model(s, m->name);
+	const struct model *current = settings_model(s, m->name);
 
-	for (int i = 0; !today && i < s->n_model; i++)
-		if (is_one_model(&s->model[i], m))
-			today = &s->model[i];
-	return today;
+	for (int i = 0; !current && i < s->n_model; i++)
+		if (is_same_provider_model(&s->model[i], m))
+			current = &s->model[i];
+	return current;
 }
 
 static bool needs_key(const struct runs *runs, const struct model *m)
@@ -149,12 +149,12 @@ static bool needs_key(const struct runs *runs, const struct model *m)
 enum status services_open(struct runs *runs, struct err *err)
 {
 	static const struct model any;
-	const struct rates most = {.concurrency = sandbox_concurrency()};
+	const struct rates strictest = {.concurrency = sandbox_concurrency()};
 	enum status status = ST_OK;
 
 	TAILQ_INIT(&runs->services);
 	runs->tools = (struct service){.model = &any};
-	runs->tools.limit = limit_new(runs->config.reactor, &most);
+	runs->tools.limit = limit_new(runs->config.reactor, &strictest);
 	for (int i = 0; status == ST_OK && i < runs->config.settings->n_model; i++) {
 		struct service *service = service_add(runs, &runs->config.settings->model[i]);
 

@@ -11,7 +11,7 @@
 #include <inttypes.h>
 #include <unistd.h>
 
-enum { AT_ONCE_MAX = 4 };
+enum { CONCURRENCY_MAX = 4 };
 /* A sandbox ends itself this long after the tool's timeout, in case its worker is stopped. */
 enum { GRACE_S = 5 };
 
@@ -21,7 +21,7 @@ int sandbox_concurrency(void)
 {
 	const long processors = sysconf(_SC_NPROCESSORS_ONLN);
 
-	return processors < AT_ONCE_MAX ? (int)processors : AT_ONCE_MAX;
+	return processors < CONCURRENCY_MAX ? (int)processors : CONCURRENCY_MAX;
 }
 
 void sandbox_child_options(struct arena *a, const struct settings *s, const struct tool *tool,
@@ -62,23 +62,23 @@ void sandbox_child_options(struct arena *a, const struct settings *s, const stru
 	out->input_3 = syscalls_filter();
 }
 
-static enum status ask_empty_text(const struct settings *s, const struct tool *tool,
-				  struct err *err)
+static enum status run_on_empty_input(const struct settings *s, const struct tool *tool,
+				      struct err *err)
 {
 	struct arena *a = arena_new();
-	struct buf answer = BUF(CHILD_OUTPUT_MAX);
-	struct child_options how = {.limit_ms = tool->model.timeout_ms};
+	struct buf output = BUF(CHILD_OUTPUT_MAX);
+	struct child_options options = {.limit_ms = tool->model.timeout_ms};
 	struct critique found;
 
-	sandbox_child_options(a, s, tool, &how);
-	enum status status = child_run(&how, &answer, err) == ST_OK ? ST_OK : ST_INVALID;
+	sandbox_child_options(a, s, tool, &options);
+	enum status status = child_run(&options, &output, err) == ST_OK ? ST_OK : ST_INVALID;
 	if (status == ST_OK) {
-		tool_read_findings(a, tool, buf_view(&answer), STR_OF(""), &found);
+		tool_read_findings(a, tool, buf_view(&output), STR_OF(""), &found);
 		if (!found.valid)
 			status = err_set(err, ST_INVALID, "its answer: %.*s",
 					 STR_ARG(found.invalid_reason));
 	}
-	buf_release(&answer);
+	buf_release(&output);
 	arena_free(a);
 	return status;
 }
@@ -88,11 +88,11 @@ enum status sandbox_self_test(const struct settings *s, const struct tool *tool,
 	static const struct str echo[] = {STR("echo"), STR("[]")};
 	struct tool probe = *tool; /* it tells a broken sandbox from a broken tool */
 
-	if (ask_empty_text(s, tool, err) == ST_OK)
+	if (run_on_empty_input(s, tool, err) == ST_OK)
 		return ST_OK;
 	probe.command = echo;
 	probe.n_command = sizeof(echo) / sizeof(*echo);
-	if (ask_empty_text(s, &probe, &(struct err){""}) == ST_OK)
+	if (run_on_empty_input(s, &probe, &(struct err){""}) == ST_OK)
 		err_at(err, "tool %.*s does not answer an empty text; fix its command: ",
 		       STR_ARG(tool->name));
 	else

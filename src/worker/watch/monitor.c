@@ -11,7 +11,7 @@
 
 #include <sys/resource.h>
 
-enum { LISTEN_AGAIN_MS = 5000 };
+enum { LISTEN_RETRY_MS = 5000 };
 enum { WINDOW_MS = 100, RENDERS_PER_WINDOW = 5 };
 enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404, STATUS_ERROR = 500, STATUS_UNAVAILABLE = 503 };
 
@@ -21,7 +21,7 @@ struct monitor {
 	int n_renders; /* in this window */
 	struct monitored of;
 	struct web *web;
-	struct timer *again;
+	struct timer *retry_timer;
 	bool has_warned; /* that it cannot listen */
 	bool stopping;
 };
@@ -32,19 +32,19 @@ struct monitor {
 static const char *const part_name[] = {READY_PARTS(X)};
 #undef X
 
-static bool trail_has_begun(const struct monitor *m)
+static bool is_registered(const struct monitor *m)
 {
 	return trail_worker_id(m->of.trail) != 0;
 }
 
 /* Returns NULL if the part is ready. */
-static const char *why_not_ready(const struct monitor *m, enum ready_part part)
+static const char *not_ready_reason(const struct monitor *m, enum ready_part part)
 {
 	const struct monitored *of = &m->of;
 
 	switch (part) {
 	case READY_database:
-		if (trail_has_begun(m) && !trail_is_up(of->trail))
+		if (is_registered(m) && !trail_is_up(of->trail))
 			return "not connected";
 		return fleet_may_act(of->fleet) ? NULL : "no heartbeat answered within the lease";
 	case READY_broker:
@@ -57,19 +57,19 @@ static const char *why_not_ready(const struct monitor *m, enum ready_part part)
 	default:
 		if (m->stopping)
 			return "told to stop";
-		return trail_has_begun(m) ? NULL : "starting";
+		return is_registered(m) ? NULL : "starting";
 	}
 }
 
-static int answer_ready(const struct monitor *m, struct buf *body)
+static int serve_readyz(const struct monitor *m, struct buf *body)
 {
 	int status = STATUS_OK;
 
 	for (int i = 0; i < N_READY_PARTS; i++) {
-		const char *why = why_not_ready(m, (enum ready_part)i);
+		const char *reason = not_ready_reason(m, (enum ready_part)i);
 
-		buf_printf(body, "%s: %s\n", part_name[i], why ? why : "ok");
-		if (why)
+		buf_printf(body, "%s: %s\n", part_name[i], reason ? reason : "ok");
+		if (reason)
 			status = STATUS_UNAVAILABLE;
 	}
 	return status;
@@ -101,7 +101,7 @@ static void set_gauges(const struct monitor *m)
 	metrics_set(of->metrics, jobs_orphaned, fleet_n_orphans(of->fleet), 0);
 	metrics_set(of->metrics, fences_total, fleet_n_ended(of->fleet), 0);
 	for (int i = 0; i < N_READY_PARTS; i++)
-		metrics_set(of->metrics, ready, !why_not_ready(m, (enum ready_part)i), i);
+		metrics_set(of->metrics, ready, !not_ready_reason(m, (enum ready_part)i), i);
 	runs_measure_models(of->runs);
 	for (int i = 0; i < of->settings->n_job_topic; i++) {
 		int64_t n_behind;
@@ -115,7 +115,7 @@ static void set_gauges(const struct monitor *m)
 /* ---- the server ---- */
 
 /* A crowd of clients shares one text. Rendering it for each would delay health checks and jobs. */
-static int answer_metrics(struct monitor *m, struct buf *body)
+static int serve_metrics(struct monitor *m, struct buf *body)
 {
 	const int64_t now = clock_mono_ms();
 
@@ -134,14 +134,14 @@ static int answer_metrics(struct monitor *m, struct buf *body)
 	return m->text.full ? STATUS_ERROR : STATUS_OK;
 }
 
-static int answer(void *owner, const char *path, struct buf *body)
+static int serve(void *owner, const char *path, struct buf *body)
 {
 	struct monitor *m = owner;
 
 	if (strcmp(path, "/readyz") == 0)
-		return answer_ready(m, body);
+		return serve_readyz(m, body);
 	if (strcmp(path, "/metrics") == 0)
-		return answer_metrics(m, body);
+		return serve_metrics(m, body);
 	if (strcmp(path, "/healthz") == 0) {
 		buf_puts(body, "ok\n"); /* the event loop has run, or it could not answer */
 		return STATUS_OK;
@@ -150,18 +150,18 @@ static int answer(void *owner, const char *path, struct buf *body)
 	return STATUS_NOT_FOUND;
 }
 
-static void listen_now(void *owner)
+static void try_listen(void *owner)
 {
 	struct monitor *m = owner;
 	struct err err;
 
-	if (web_open(m->of.reactor, m->of.settings->metrics_listen, answer, m, &m->web, &err) ==
+	if (web_open(m->of.reactor, m->of.settings->metrics_listen, serve, m, &m->web, &err) ==
 	    ST_OK)
 		return;
 	if (!m->has_warned)
 		log_warn("metrics_not_listening", L_STR("reason", err.text));
 	m->has_warned = true;
-	timer_start(m->again, LISTEN_AGAIN_MS, 0);
+	timer_start(m->retry_timer, LISTEN_RETRY_MS, 0);
 }
 
 void monitor_stopping(struct monitor *m)
@@ -174,10 +174,10 @@ struct monitor *monitor_new(const struct monitored *of)
 	struct monitor *m = mem_new(struct monitor);
 
 	m->of = *of;
-	m->again = timer_new(of->reactor, listen_now, m);
+	m->retry_timer = timer_new(of->reactor, try_listen, m);
 	metrics_set(of->metrics, start_time_seconds, clock_unix_ms(), 0);
 	if (of->settings->metrics_listen)
-		listen_now(m);
+		try_listen(m);
 	return m;
 }
 
@@ -187,6 +187,6 @@ void monitor_free(struct monitor *m)
 		return;
 	web_free(m->web);
 	buf_release(&m->text);
-	timer_close(m->again);
+	timer_close(m->retry_timer);
 	free(m);
 }
