@@ -1,6 +1,6 @@
 /*
- * worker/preflight.h - checks whether a worker with these settings finds what it needs. It changes
- * nothing and calls no model. Every function blocks.
+ * worker/preflight.h - checks that the database, the broker and the tools are usable with these
+ * settings. The checks change nothing and call no model. Every function blocks.
  */
 #ifndef WORKER_PREFLIGHT_H
 #define WORKER_PREFLIGHT_H
@@ -9,30 +9,31 @@
 
 struct cluster;
 
-/* ---- for a worker that starts ---- */
+/* ---- at worker startup ---- */
 
-/* Checks the tools and the database. Without this, a worker would look alive while it can finish no
- * job. Returns ST_DOWN if the database does not let it in, and ST_INVALID if the schema is wrong or
- * a tool does not answer. */
+/* Checks the tools and the database, so that a worker does not look healthy while it cannot finish
+ * any job. Returns ST_DOWN if it cannot connect to the database, and ST_INVALID if the schema is
+ * wrong or a tool fails its self-test. */
 enum status preflight_start(const struct settings *, const struct profiles *,
 			    struct err *err) MUST_CHECK;
 
-/* Logs the notes of preflight_options(), and each topic that is missing or denied. That does not
- * stop the worker, because a person can fix it while the worker runs. */
+/* Logs the warnings of preflight_options(), and each topic that is missing or not authorized.
+ * Neither stops the worker, because an operator can fix them while it runs. */
 void preflight_log(const struct settings *, struct cluster *);
 
 /* ---- for `draftmill check config` ---- */
 
-/* Checks the login, the schema, and that this user may add to the trail but not change it. */
+/* Checks the login, the schema, and that this user can append to the audit trail but not modify
+ * it. */
 void preflight_database(const struct settings *, struct diagnostics *);
 
-/* Checks the login, that all topics are there, and the rights to them and to the group. */
+/* Checks the login, that all topics exist, and access to the topics and the consumer group. */
 void preflight_broker(const struct settings *, struct diagnostics *);
 
-/* Notes the options that trigger a bug of this librdkafka with some brokers. */
+/* Reports options that trigger a known bug in this librdkafka version with some brokers. */
 void preflight_options(const struct settings *, struct diagnostics *notes);
 
-/* Checks that each tool of a profile answers an empty text, in its sandbox. */
+/* Runs each tool of each profile in its sandbox on empty input, and validates its output. */
 void preflight_tools(const struct settings *, const struct profiles *, struct diagnostics *);
 
 #endif

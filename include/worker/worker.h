@@ -1,13 +1,13 @@
 /*
- * worker/worker.h - runs a worker until it is told to stop.
+ * worker/worker.h - runs a worker until it is shut down. Its states are:
  *
  *	STARTING    until it is registered in the database
  *	WORKING     until SIGTERM or SIGINT, or until the topics are drained
- *	STOPPING    until all is stored and published, or its time is up
+ *	STOPPING    until everything is stored and published, or the drain timeout expires
  *	LEAVING     until it has left the consumer group and the fleet
  *
- * A worker that is fenced exits at once with EX_TEMPFAIL, in any state. See worker/watch/notify.h
- * for what a service manager is told.
+ * A fenced worker exits immediately with EX_TEMPFAIL, in any state. See worker/watch/notify.h for
+ * the notifications to the service manager.
  */
 #ifndef WORKER_WORKER_H
 #define WORKER_WORKER_H
@@ -17,12 +17,12 @@
 /*
  * Returns the exit status:
  *
- *	EX_OK        it has ended in order
- *	EX_TEMPFAIL  the broker or the database was down at the start
- *	EX_CONFIG    the configuration is wrong
+ *	EX_OK        clean shutdown
+ *	EX_TEMPFAIL  the broker or the database was down at startup
+ *	EX_CONFIG    the configuration is invalid
  *
- * With @drain it ends when all jobs that were on the topics at its start have an outcome, whichever
- * worker made it.
+ * With @drain, the worker exits once every job that was on the topics at startup has an outcome, no
+ * matter which worker produced it.
  */
 int worker_run(const struct settings *, struct profiles *, bool drain);
 

@@ -1,6 +1,6 @@
 /*
- * worker/capacity.c - counts the free memory of a worker. When memory is full, a little is still
- * spare for small batches, and a little more for jobs that are only read and parked.
+ * worker/capacity.c - computes a worker's free capacity. When memory is full, a small reserve
+ * remains for small batches, and a second one for jobs that are only read and parked.
  */
 #include "capacity.h"
 
@@ -8,7 +8,7 @@
 
 enum {
 	UNADMITTED_MAX = 256, /* messages and jobs in memory that are not admitted */
-	ADOPTED_MAX = 256,    /* jobs at a time, so a late lane does not wait long */
+	ADOPTED_MAX = 256,    /* per takeover, so that a new lane does not wait long */
 	JOBS_PER_PENDING_EVENT = 8,
 	BYTES_SPARE = BYTES_IN_MEMORY / 16,
 };
@@ -24,8 +24,8 @@ bool capacity_lacks_bytes(const struct memory_users *users)
 	return bytes_used(users) >= BYTES_IN_MEMORY;
 }
 
-/* Some events are always on their way to the broker, and new jobs need not wait for them. Each
- * further event counts like a job, so a broker that is down stops intake. */
+/* A few events are always in flight to the broker, and new jobs need not wait for them. Each event
+ * beyond those counts as a job, so a broker outage stops intake. */
 static int64_t n_free(const struct memory_users *users)
 {
 	const int64_t n_expected = users->settings->max_in_flight / JOBS_PER_PENDING_EVENT;

@@ -1,5 +1,6 @@
 /*
- * worker/capacity.h - tells how many more jobs fit into a worker's memory, by count and by bytes.
+ * worker/capacity.h - computes how many more jobs fit into a worker's memory, by count and by
+ * bytes.
  */
 #ifndef WORKER_CAPACITY_H
 #define WORKER_CAPACITY_H
@@ -8,7 +9,7 @@
 #include "reviews.h"
 #include "worker/run/run.h"
 
-/* The parts of a worker that hold memory. All are borrowed. */
+/* The parts of a worker that use memory. All are borrowed. */
 struct memory_users {
 	const struct settings *settings;
 	const struct runs *runs;
@@ -18,7 +19,7 @@ struct memory_users {
 };
 
 bool capacity_lacks_bytes(const struct memory_users *);
-/* If this is false, take no job in, not even to park it or to end it. */
+/* If false, accept no job, not even to park it or end it. */
 bool capacity_allows_intake(const struct memory_users *);
 /* Returns how many orphaned and parked jobs to take over now. */
 int capacity_for_orphans(const struct memory_users *);

@@ -1,6 +1,6 @@
 /*
- * worker/crash_note.c - notes the current message or job in a mapped file, and reads the notes of
- * dead workers. All access goes through the descriptor of the checked state directory.
+ * worker/crash_note.c - records the current message or job in a memory-mapped file, and reads the
+ * notes of dead workers. All access goes through the descriptor of the validated state directory.
  */
 #include "crash_note.h"
 
@@ -20,7 +20,7 @@
 
 #define FILE_PREFIX "crash."
 
-enum { TOPIC_BYTES = 256 }; /* a topic's name has at most 249 */
+enum { TOPIC_BYTES = 256 }; /* a topic name has at most 249 bytes */
 enum { NOTED_NOTHING, NOTED_MESSAGE, NOTED_JOB };
 
 /* The file is read only on the machine that wrote it, so byte order does not matter. */
@@ -40,8 +40,8 @@ struct crash_note {
 static enum status cannot_map(const char *path, int error_no, struct err *err)
 {
 	return err_set(err, ST_INVALID,
-		       "worker.state_dir %s: %s; free some disk space, or name a directory "
-		       "that can be written",
+		       "worker.state_dir %s: %s; free some disk space, or choose a "
+		       "writable directory",
 		       path, strerror(error_no));
 }
 
@@ -147,7 +147,7 @@ static void read_if_dead(struct crash_note *note, const char *file, crash_note_f
 
 	if (fd < 0)
 		return;
-	/* A starting worker locks its file before it gives the file its size. */
+	/* Check the size first: a starting worker locks its file before it allocates it. */
 	if (fstat(fd, &st) == 0 && !state_dir_error(&st) && st.st_size == sizeof(p) &&
 	    flock(fd, LOCK_EX | LOCK_NB) == 0 && read(fd, &p, sizeof(p)) == sizeof(p))
 		report(note, &p, file, found, owner);

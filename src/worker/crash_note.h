@@ -1,12 +1,12 @@
 /*
- * worker/crash_note.h - finds out which message or job has crashed a worker.
+ * worker/crash_note.h - identifies the message or job that crashed a worker.
  *
- * Before the worker parses a message or makes a step, it writes the name of the message or job into
- * a mapped file. Afterwards it clears the name. So a crash in between leaves the name, and a kill
- * during a slow call leaves none.
+ * Before the worker parses a message or computes a step, it writes the identity of the message or
+ * job to a memory-mapped file, and it clears the file afterward. A crash in between leaves the
+ * identity behind, whereas a kill during a slow call leaves nothing.
  *
- * Each worker has one file, "crash.PID.START", in the state directory. It holds a lock on it. A
- * file that can be locked belongs to a dead worker.
+ * Each worker keeps a lock on its own file, "crash.PID.START", in the state directory. A file that
+ * can be locked therefore belongs to a dead worker.
  */
 #ifndef WORKER_CRASH_NOTE_H
 #define WORKER_CRASH_NOTE_H
@@ -17,8 +17,8 @@
 
 struct crash_note;
 
-/* Creates the directory if it is missing. ST_INVALID: state_dir_open() refuses it, or the disk
- * is full. The caller closes *out. */
+/* Creates the directory if it is missing. Returns ST_INVALID if state_dir_open() rejects it or the
+ * disk is full. The caller closes *out. */
 enum status crash_note_open(const char *state_dir, struct crash_note **out,
 			    struct err *err) MUST_CHECK;
 void crash_note_close(struct crash_note *); /* removes the file; NULL is fine */
@@ -26,12 +26,12 @@ void crash_note_close(struct crash_note *); /* removes the file; NULL is fine */
 /* Notes the record if there is one, or else the job. NULL and 0 clear the note. */
 void crash_note_set(struct crash_note *, const struct record *, int64_t job_no);
 
-/* Gets a crash that a dead worker has left. @incident is unique to it. Both are borrowed. */
+/* Receives a crash that a dead worker left behind, and its unique @incident. Both are borrowed. */
 typedef void crash_note_found_fn(void *owner, const struct crash *, const char *incident);
 /* Calls back for each note of a dead worker, and removes their empty files. It blocks, but reads
  * only small local files. */
 void crash_note_collect(struct crash_note *, crash_note_found_fn *, void *owner);
-/* Removes the file of a crash that is counted. */
+/* Removes the file of a crash that has been counted. */
 void crash_note_forget(struct crash_note *, const char *incident);
 
 #endif

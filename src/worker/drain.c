@@ -1,6 +1,6 @@
 /*
- * worker/drain.c - reads the partitions' ends for `worker --drain`, and resets the intake offsets
- * of recreated topics.
+ * worker/drain.c - reads the partitions' end offsets for `worker --drain`, and resets the intake
+ * offsets of recreated topics.
  */
 #include "drain.h"
 
@@ -13,14 +13,15 @@
 static const char offsets_sql[] =
 	"select topic, partition, next_offset from draftmill.intake_offset where cluster = $1";
 
-/* An offset that has moved meanwhile stays, because another worker is reading the partition. */
+/* An offset that has changed in the meantime is kept: another worker is reading the partition. */
 static const char lower_sql[] =
 	"update draftmill.intake_offset set next_offset = $5"
 	" where cluster = $1 and topic = $2 and partition = $3 and next_offset = $4";
 
-/* Whether the intake offset belongs to a deleted topic of the same name. Not every librdkafka tells
- * a topic's id, so there are two other signs. The offset lies past the end, although it was read
- * first. Or the group has no committed offset: the broker deletes those with the topic. */
+/* Whether the intake offset belongs to a deleted topic of the same name. Not every librdkafka
+ * version exposes topic ids, so use two other signs: the offset is past the end although it was
+ * read before the end was, or the group has no committed offset (the broker deletes those with the
+ * topic). */
 static bool is_stale(const struct partition_end *e, int64_t intake_offset)
 {
 	return intake_offset > e->low && (intake_offset > e->end || e->committed < 0);

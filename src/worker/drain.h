@@ -1,6 +1,6 @@
 /*
- * worker/drain.h - finds out what `worker --drain` must finish: all records that the topics have at
- * its start.
+ * worker/drain.h - determines what `worker --drain` must finish: all records that are on the topics
+ * at startup.
  */
 #ifndef WORKER_DRAIN_H
 #define WORKER_DRAIN_H
@@ -8,9 +8,9 @@
 #include "config/settings.h"
 #include "kafka/cluster.h"
 
-/* Lists the ends of all partitions, in @a. If a topic was recreated, it lowers the old intake
- * offsets to the partitions' beginnings; otherwise unread records would count as settled. It blocks
- * on the broker and the database. */
+/* Lists the end offsets of all partitions, allocated in @a. If a topic was recreated, resets its
+ * old intake offsets to the start of each partition, because unread records would otherwise count
+ * as settled. Blocks on the broker and the database. */
 enum status drain_start(const struct settings *, struct cluster *, struct arena *a,
 			struct partition_end **end, int *n, struct err *err) MUST_CHECK;
 

@@ -12,7 +12,7 @@ struct partition {
 	LIST_ENTRY(partition) link;
 	char *topic;
 	int32_t partition;
-	int64_t *open; /* begun and not settled, rising; there are few */
+	int64_t *open; /* begun but not settled, ascending; usually few */
 	size_t n, cap;
 	int64_t next_offset; /* after the last record that was seen; -1: none yet */
 	int64_t reported;    /* the intake offset as last reported; -1: none */

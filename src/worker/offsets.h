@@ -17,16 +17,16 @@ typedef void offsets_advanced_fn(void *owner, struct str topic, int32_t partitio
 struct offsets *offsets_new(offsets_advanced_fn *, void *owner);
 void offsets_free(struct offsets *);
 
-/* Intake has begun with a record. The offsets of a partition must rise, unless it is read again. */
+/* Marks a record as open. A partition's offsets must increase, unless it is being read again. */
 void offsets_begin(struct offsets *, struct str topic, int32_t partition, int64_t offset);
-/* The record is settled. An unknown one is ignored; its partition was revoked meanwhile. */
+/* Marks a record as settled. An unknown record is ignored, because its partition was revoked. */
 void offsets_settle(struct offsets *, struct str topic, int32_t partition, int64_t offset);
 /* The consumer has reached the partition's end at @next_offset. This skips offsets without a
  * record. */
 void offsets_pass(struct offsets *, struct str topic, int32_t partition, int64_t next_offset);
 /* Reports every intake offset again, in case the stored one is lower. */
 void offsets_report_again(struct offsets *);
-/* The partition is revoked. Its next reader gets the open records again. */
+/* Forgets a revoked partition. Its next consumer receives the open records again. */
 void offsets_drop(struct offsets *, struct str topic, int32_t partition);
 
 #endif

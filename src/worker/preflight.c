@@ -1,6 +1,6 @@
 /*
- * worker/preflight.c - checks the database, the broker and the tools, for a worker that starts and
- * for `draftmill check config`.
+ * worker/preflight.c - checks the database, the broker and the tools, at worker startup and for
+ * `draftmill check config`.
  */
 #include "worker/preflight.h"
 
@@ -15,8 +15,8 @@ enum { BROKER_TIMEOUT_MS = 5000, TABLE_NAMES_BYTES_MAX = 1000 };
 
 /* ---- the database ---- */
 
-/* $1 lists the trail's tables. Returns the user, the tables on which it lacks a right, and those on
- * which it has too many. */
+/* $1 lists the audit trail's tables. Returns the user, the tables on which the user lacks a
+ * privilege, and those on which the user has too many. */
 static const char privileges_sql[] =
 	"select current_user,"
 	" string_agg(t, ', ') filter (where not (has_table_privilege(q, 'SELECT')"
@@ -45,12 +45,12 @@ static enum status check_privileges(struct pg *pg, struct err *err)
 	if (missing.p)
 		status = err_set(
 			err, ST_INVALID,
-			"user %.*s may not read and add to %.*s; connect as draftmill_worker",
+			"user %.*s lacks SELECT or INSERT on %.*s; connect as draftmill_worker",
 			STR_ARG(user), STR_ARG(missing));
 	else if (excess.p)
 		status = err_set(err, ST_INVALID,
-				 "user %.*s may change the trail (%.*s), which no auditor will "
-				 "accept; connect as draftmill_worker",
+				 "user %.*s can modify the audit trail (%.*s); "
+				 "connect as draftmill_worker",
 				 STR_ARG(user), STR_ARG(excess));
 	pg_rows_free(rows);
 	return status;
@@ -137,7 +137,7 @@ static enum status check_cluster(const struct settings *s, struct cluster *clust
 	return status;
 }
 
-/* Only a producer refuses producer options that conflict. The cluster's client is a consumer. */
+/* The cluster's client is a consumer, and only a producer detects conflicting producer options. */
 static enum status check_producer(const struct settings *s, struct err *err)
 {
 	struct reactor *reactor = reactor_new();

@@ -1,15 +1,15 @@
 /*
- * worker/publish.c - gives events their Kafka headers, and sends each one until it is delivered.
+ * worker/publish.c - adds Kafka headers to events, and retries each event until it is delivered.
  *
- * The happy path: publisher_add() hands the event to the producer. on_delivered() tells the trail,
- * which removes the event's row from queue.
+ * The happy path: publisher_add() hands the event to the producer. on_delivered() records the
+ * delivery in the audit trail, which deletes the event's queue row.
  *
- * The ways to fail:
+ * Failure modes:
  *
- *  - The producer does not take the event, or the delivery fails. It is sent again after a second,
- *    for as long as the worker lives.
- *  - A dead letter is too large for the broker. It is sent without its value; see shrink_dead_letter().
- *  - A repeated event could be overtaken. So an event waits for the early events of its job.
+ *  - The producer rejects the event, or the delivery fails. The event is retried every second for
+ *    as long as the worker runs.
+ *  - A dead letter is too large for the broker. shrink_dead_letter() omits its value.
+ *  - A retried event could be overtaken, so an event waits for the early events of its job.
  */
 #include "publish.h"
 
@@ -34,9 +34,9 @@ struct event {
 	struct outbox_row row;
 	struct str value; /* absent: it is sent as null */
 	struct header *header;
-	/* A dead letter's first n_received headers are those of its message. */
+	/* A dead letter's first n_received headers are copied from the original message. */
 	int n_header, n_received;
-	bool with_producer;	     /* its delivery report is awaited */
+	bool with_producer;	     /* waiting for its delivery report */
 	bool is_blocked;	     /* until an early event of its job is delivered */
 	SLIST_HEAD(, event) blocked; /* the events that wait for this one */
 	SLIST_ENTRY(event) blocked_link;
@@ -52,7 +52,7 @@ struct publisher {
 	publish_may_fn *may;
 	void *owner;
 	LIST_HEAD(, event) all;
-	void *by_key; /* the same by job and kind, as a tree of <search.h> */
+	void *by_key; /* the same events by job and kind, in a tsearch() tree */
 	int n, n_early;
 	size_t bytes;
 };
@@ -74,7 +74,7 @@ static void cloudevents_headers(struct event *e, struct str id)
 {
 	struct str kind = e->row.kind, type;
 
-	(void)str_part(&kind, ".", &type); /* edits.1 is of the type edits */
+	(void)str_part(&kind, ".", &type); /* edits.1 has the type edits */
 	e->header = arena_array(e->arena, struct header, OWN_HEADERS_MAX);
 	add_header(e, "content-type", STR_OF("application/json"));
 	add_header(e, "ce_specversion", STR_OF("1.0"));
@@ -219,8 +219,8 @@ static void send_waiting(void *owner)
 			send_event(e);
 }
 
-/* The producer keeps the order only while no delivery fails. So an event waits for the latest early
- * event that must go before it. */
+/* The producer preserves order only as long as no delivery fails, so an event waits for the latest
+ * early event that must precede it. */
 static void send_in_order(struct event *e)
 {
 	struct publisher *p = e->publisher;

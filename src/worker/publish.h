@@ -1,7 +1,7 @@
 /*
- * worker/publish.h - sends committed rows of the outbox to Kafka, until the broker has them.
+ * worker/publish.h - publishes committed outbox rows to Kafka, retrying until they are delivered.
  *
- * Delivery is at least once. After a crash, the worker that takes a row over sends it again with
+ * Delivery is at least once. After a crash, the worker that takes over a row sends it again with
  * the same event id.
  */
 #ifndef WORKER_PUBLISH_H
@@ -13,10 +13,10 @@
 
 struct publisher;
 
-/* Returns false if the lease is in doubt. Then nothing is sent. */
+/* Returns false if the lease may have expired, in which case nothing is sent. */
 typedef bool publish_may_fn(void *owner);
 
-/* Returns ST_INVALID if a Kafka option is wrong; *err names it. Free *out in either case. */
+/* Returns ST_INVALID if a Kafka option is invalid; *err names it. Free *out in either case. */
 enum status publisher_open(struct reactor *, const struct settings *, struct trail *,
 			   struct metrics *, publish_may_fn *, void *owner, struct publisher **out,
 			   struct err *err) MUST_CHECK;

@@ -1,20 +1,20 @@
 /*
- * worker/reviews.c - stores the decisions that come by Kafka, and settles the reviews that are due.
+ * worker/reviews.c - stores the decisions that arrive via Kafka, and settles reviews that are due.
  *
- * It runs two kinds of transaction, one at a time. Each begins with the fence:
+ * It runs two kinds of transaction, one at a time. Each begins with a fencing check:
  *
- *	a message    decide()        load the review     check an edit                    commit
- *	due reviews    claim_reviews()    load the reviews    check, settle, add the events    commit
+ *	a message      decide()           load the review     check an edit                commit
+ *	due reviews    claim_reviews()    load the reviews    check, settle, add events    commit
  *
  * The first SQL function locks the jobs, so nothing changes between loading and the commit. Each
- * stage sends its statements and names the function that gets the answers; see then().
+ * stage sends its statements and names the function that handles the results; see then().
  *
- * The ways to fail:
+ * Failure modes:
  *
- *  - A message is invalid, or the database refuses the decision. It becomes a dead letter.
- *  - An edited text fails a check. The decision is revoked, and the review stays open.
+ *  - A message is invalid, or the database rejects the decision. It becomes a dead letter.
+ *  - An edited output fails a check. The decision is revoked, and the review stays open.
  *  - A statement fails, the connection breaks, or the worker dies. The whole transaction is
- *    repeated. See roll_back() for how one bad review is kept from blocking the others.
+ *    retried. See roll_back() for how one bad review is kept from blocking the others.
  */
 #include "reviews.h"
 
@@ -30,7 +30,7 @@
 
 enum {
 	CLAIM_MAX = 16,
-	UNPUBLISHED_MAX = 1024, /* no review is taken while so many events wait */
+	UNPUBLISHED_MAX = 1024, /* claim no reviews while this many events are pending */
 	SQL_BYTES_MAX = 8 << 10,
 	MESSAGE_RETRY_MS = 2000,
 };
@@ -51,7 +51,7 @@ struct claimed {
 	struct review_ending ending;
 	struct str profile_json;
 	int64_t n_crash;
-	int64_t round_no; /* the number for the next round; ROW_NULL unless the verdict is back */
+	int64_t round_no; /* the next round's job number; ROW_NULL unless `revise` */
 	struct outbox_row event[REVIEW_EVENTS_MAX];
 	int n_event;
 };
@@ -66,18 +66,18 @@ struct reviews {
 	int n_waiting;
 	size_t waiting_bytes;
 	bool should_poll, is_stopped;
-	int n_single_claims; /* after a failure, so many transactions take one review each */
+	int n_single_claims; /* after a failure, this many transactions claim one review each */
 
 	/* the transaction */
 	stage_fn *next_stage; /* NULL: none is open */
 	bool is_for_message;
 	struct arena *arena;
-	struct pg_rows **result; /* to the statements that were sent last */
+	struct pg_rows **result; /* of the statements that were sent last */
 	int n_result, cap_result;
 	struct claimed claimed[CLAIM_MAX];
 	int n_claimed;
-	struct str reason, detail; /* why the message is refused; absent: it is not */
-	struct str redacted_value; /* replaces its value if its job is erased */
+	struct str reason, detail; /* why the message was rejected; absent if it was not */
+	struct str redacted_value; /* replaces the message's value if its job is erased */
 };
 
 static void start_next(struct reviews *reviews);
@@ -185,7 +185,7 @@ static void load_review(struct reviews *reviews, int64_t job_no)
 	select_row(reviews, "load_decision", &decision_table, decision_sql, job_no);
 }
 
-/* Reads the answers to the @i-th load_review(). */
+/* Reads the results of the @i-th load_review(). */
 static struct claimed *read_review(struct reviews *reviews, int i)
 {
 	const struct pg_rows *job = reviews->result[2 * i], *decision = reviews->result[2 * i + 1];
@@ -216,8 +216,7 @@ static struct claimed *read_review(struct reviews *reviews, int i)
 	return t;
 }
 
-/* Returns the checks that the edit fails. If the result is absent, *err says why it cannot
- * check. */
+/* Returns the checks that the edit fails. If they cannot be run, returns absent and sets *err. */
 static struct str check_edit(struct reviews *reviews, const struct claimed *t, struct err *err)
 {
 	struct profiles *profiles = reviews->config.profiles;
@@ -234,8 +233,8 @@ static struct str check_edit(struct reviews *reviews, const struct claimed *t, s
 	return decision_failed_checks(reviews->arena, profile, &job, &t->decision);
 }
 
-/* Revokes the pending decision if it is an edit that may not be sent. decide() itself has compared
- * an approval with the stored checks of its draft. */
+/* Revokes the pending decision if it is an edit that must not be released. An approval needs no
+ * check here, because decide() has validated it against the stored check results of its draft. */
 static bool reject_if_failed(struct reviews *reviews, const struct claimed *t)
 {
 	struct err err = {""};
@@ -290,7 +289,7 @@ static void settle(struct reviews *reviews, struct claimed *t)
 	}
 }
 
-/* If this answer is lost, the fleet finds the events among this worker's rows of queue. */
+/* If the commit's result is lost, the fleet finds the events in this worker's queue rows. */
 static void on_settled(struct reviews *reviews)
 {
 	for (const struct claimed *t = reviews->claimed; t < reviews->claimed + reviews->n_claimed;
@@ -346,7 +345,7 @@ static void on_polled(struct reviews *reviews)
 /* ---- messages ---- */
 
 /* clang-format off */
-/* The dead letter of an erased job keeps only the ids: the person's text must not return. */
+/* The dead letter of an erased job keeps only the ids, so that no personal data is stored again. */
 static const char decide_sql[] =
 	"select reason, detail, job_no, state = 'pending' and verdict = 'edit',"
 	" json_build_object('decision_id', decision_id, 'job_no', job_no::text)"
@@ -366,7 +365,7 @@ static void drop_message(struct reviews *reviews)
 	arena_free(w->arena);
 }
 
-/* Moves the message that has been due longest to the front. False: none is due. */
+/* Moves the longest-due message to the front. Returns false if none is due. */
 static bool pick_message(struct reviews *reviews)
 {
 	struct waiting *next = STAILQ_FIRST(&reviews->waiting);
@@ -381,7 +380,7 @@ static bool pick_message(struct reviews *reviews)
 	return true;
 }
 
-/* The first message has failed. All messages about its job wait, and the others pass them. */
+/* The first message has failed. Delays all messages about its job; others overtake them. */
 static void postpone_messages(struct reviews *reviews)
 {
 	struct waiting *failed = STAILQ_FIRST(&reviews->waiting);
@@ -489,7 +488,7 @@ static void start_next(struct reviews *reviews)
 
 		begin(reviews);
 		reviews->redacted_value = str_c(NULL);
-		/* A reviewer's open transaction may hold the job for hours. */
+		/* A reviewer's open transaction may lock the job for hours. */
 		pg_send(reviews->pg, NULL, "set local lock_timeout = '250ms'", NULL, 0);
 		SEND(reviews, "decide", decide_sql, json);
 		SEND(reviews, "is_erased", is_erased_sql, json);
@@ -501,8 +500,8 @@ static void start_next(struct reviews *reviews)
 	}
 }
 
-/* A message that PostgreSQL cannot take becomes a dead letter. Anything else is tried again
- * later. Reviews are then taken one by one, and one that fails alone is postponed. */
+/* A message whose data PostgreSQL rejects becomes a dead letter; any other failure is retried
+ * later. Reviews are then claimed one at a time, and one that fails on its own is postponed. */
 static void roll_back(struct reviews *reviews, const struct pg_error *error)
 {
 	const bool is_bad_data = strncmp(error->sqlstate, "22", 2) == 0;
@@ -514,7 +513,7 @@ static void roll_back(struct reviews *reviews, const struct pg_error *error)
 	if (reviews->is_for_message && is_bad_data) {
 		reviews->reason = str_c(dead_names[DEAD_poison]);
 		reviews->detail =
-			arena_printf(reviews->arena, "PostgreSQL refuses it: %s", error->text);
+			arena_printf(reviews->arena, "PostgreSQL rejected it: %s", error->text);
 		then(reviews, on_message_stored);
 		return;
 	}
@@ -579,7 +578,7 @@ void reviews_tick(struct reviews *reviews)
 		.up = on_up, .down = on_down, .answer = on_answer, .synced = on_synced};
 
 	if (!reviews->pg) {
-		/* Whoever ends this worker finds the connection by its name. */
+		/* The worker that fences this one finds the connection by this name. */
 		const struct str name =
 			arena_printf(reviews->name_arena, "draftmill-reviews/%lld",
 				     (long long)fleet_worker_id(reviews->config.fleet));

@@ -1,8 +1,10 @@
 /*
- * worker/reviews.h - the worker's part in a review. It stores the decisions that come by the topic,
- * settles decisions when their undo time is over, and makes the events of each review that ends.
+ * worker/reviews.h - the worker's part in a review. It stores the decisions from the decisions
+ * topic, settles them when their undo window has passed, and creates the events of each finished
+ * review.
  *
- * It has a connection of its own, so a reviewer's open transaction delays no job and no heartbeat.
+ * It has its own database connection, so a reviewer's open transaction delays no job and no
+ * heartbeat.
  */
 #ifndef WORKER_REVIEWS_H
 #define WORKER_REVIEWS_H
@@ -28,12 +30,12 @@ struct reviews_config {
 };
 
 struct reviews *reviews_new(const struct reviews_config *);
-/* A transaction that is open rolls back, and another worker repeats it. NULL is fine. */
+/* An open transaction is rolled back, and another worker retries it. NULL is fine. */
 void reviews_free(struct reviews *);
 
 /* Looks for reviews that are due. Call it a few times a second while the worker is registered. */
 void reviews_tick(struct reviews *);
-/* Begins no further transaction. */
+/* Stops starting new transactions. */
 void reviews_stop(struct reviews *);
 /* Whether a transaction is open. */
 bool reviews_busy(const struct reviews *);
@@ -41,7 +43,7 @@ bool reviews_busy(const struct reviews *);
 /* Copies a record of the decisions topic. The record is settled once the decision or its dead
  * letter is stored. Decisions about one job are stored in the order of these calls. */
 void reviews_message(struct reviews *, const struct record *);
-/* These count the records that wait, and their memory. */
+/* Return the number of waiting records and the memory they use. */
 int reviews_n_waiting(const struct reviews *);
 size_t reviews_bytes(const struct reviews *);
 

@@ -1,6 +1,6 @@
 /*
- * worker/round.c - makes the next round of a job that a reviewer has sent back. The transaction
- * that settles the decision stores it, so it is never lost or doubled.
+ * worker/round.c - builds the next round of a job after a reviewer has requested changes. The round
+ * is stored in the transaction that settles the decision, so it is never lost or duplicated.
  */
 #include "round.h"
 
@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-/* The member `draft`. It is null if the review had no text: then the generator tries again. */
+/* Builds the member `draft`. It is null if the review had no draft, so the generator runs again. */
 static struct str draft_json(struct arena *a, const struct answer *shown)
 {
 	struct buf json = BUF(MESSAGE_BYTES_MAX);
@@ -25,7 +25,8 @@ static struct str draft_json(struct arena *a, const struct answer *shown)
 	return arena_take(a, &json);
 }
 
-/* The member `issues`. Earlier ones stay, because the text may rest on facts that they gave. */
+/* Builds the member `issues`. Earlier issues are kept, because the draft may rely on their
+ * facts. */
 static struct str issues_json(struct arena *a, struct str message, struct str note)
 {
 	struct buf json = BUF(MESSAGE_BYTES_MAX);

@@ -1,6 +1,7 @@
 /*
- * worker/spend.c - a worker's grants of the fleet's caps, and the calls that wait for money.
- * acquire_budget_grant() in SQL keeps the sum of all grants within a cap. This file keeps within the grant.
+ * worker/spend.c - a worker's budget grants, and the calls that wait for budget. The SQL function
+ * acquire_budget_grant() keeps the sum of all grants within a cap; this file keeps the worker's
+ * spending within its grant.
  */
 #include "worker/spend.h"
 
@@ -14,21 +15,21 @@
 
 enum {
 	TICK_MS = 200,
-	REDRAW_MS = 1000, /* so a changed cap holds soon, and unused money goes back */
+	REDRAW_MS = 1000, /* so that cap changes apply soon and unused budget is returned */
 	IDLE_MS = 30000,  /* an unused grant is freed after this time */
 	KEY_SHA_BYTES = 16,
 };
 
-/* The key of jobs whose call is dearer than a whole day. They are refused each morning, and must
- * not keep the day's other jobs parked. */
+/* The parking key of jobs whose call costs more than the whole daily cap. They are refused again
+ * every day, and must not keep other jobs parked. */
 #define OVER_DAILY_CAP_KEY PARKED_FOR_DAY ":over"
 
 struct budget_grant {
 	LIST_ENTRY(budget_grant) link;
 	struct arena *arena;
 	int64_t no;
-	struct str batch; /* absent: the day's */
-	struct str key;	  /* of the jobs that it has refused */
+	struct str batch; /* absent for the daily cap */
+	struct str key;	  /* the parking key of the jobs it refused */
 
 	int64_t spent, reserved;
 	int64_t sent;	 /* the part of `reserved` that is in flight */
@@ -36,10 +37,10 @@ struct budget_grant {
 	int n_waiting;
 	int64_t offered; /* to waiting calls, within wake_waiting() */
 	int64_t granted;
-	struct draw draw; /* the database's last answer */
-	bool is_reached;  /* the log has said that the cap is reached */
+	struct draw draw; /* the last result from the database */
+	bool is_reached;  /* cap_reached has been logged */
 
-	bool has_changed;  /* since its row was made */
+	bool has_changed;  /* since its row was built */
 	bool is_in_commit; /* its row is not known to be stored */
 	struct grant_row row;
 	int64_t drawn_mono_ms, used_mono_ms;
@@ -50,11 +51,11 @@ struct spend {
 	struct metrics *metrics;
 	struct timer *tick;
 	LIST_HEAD(, budget_grant) grants;
-	void *by_batch; /* those of batches, as a tree of <search.h> */
+	void *by_batch; /* the batches' grants, in a tsearch() tree */
 	struct budget_grant *day;
 	int64_t n_created;
 	int64_t sent_no, stored_no;  /* of commits */
-	struct reservations waiting; /* for money or for a commit */
+	struct reservations waiting; /* for budget or for a commit */
 };
 
 /* ---- grants ---- */
@@ -65,7 +66,7 @@ static int by_batch(const void *a, const void *b)
 		       ((const struct budget_grant *)b)->batch);
 }
 
-/* A new grant knows no cap. Its first commit brings the cap before any request is sent. */
+/* A new grant has no cap yet. Its first commit fetches the cap before any request is sent. */
 static struct budget_grant *grant_new(struct spend *spend, struct str batch)
 {
 	struct arena *a = arena_new();
@@ -118,7 +119,7 @@ static bool exceeds_daily_cap(const struct budget_grant *grant, int64_t micro_us
 
 /* ---- reservations ---- */
 
-/* An empty reservation that names the grants which pay the bill. */
+/* Returns an empty reservation that lists the grants to be charged for the bill. */
 static struct reservation reservation_of(struct spend *spend, struct bill bill)
 {
 	struct reservation res = {.micro_usd = bill.micro_usd};
@@ -198,7 +199,7 @@ bool spend_start(struct spend *spend, struct reservation *res)
 	for (int i = 0; i < res->n_grant; i++) {
 		const struct budget_grant *grant = res->grant[i];
 
-		/* A commit that is under way may shrink the grant. */
+		/* A commit in progress may shrink the grant. */
 		if (res->commit_no > spend->stored_no || grant->is_in_commit)
 			return false;
 		if (is_capped(grant) &&
@@ -238,7 +239,7 @@ void spend_drop(struct reservation *res)
 	spend_settle(res, res->state == RESERVATION_SENT ? res->micro_usd : 0);
 }
 
-/* ---- calls that get no money ---- */
+/* ---- calls that wait for budget ---- */
 
 void spend_wait(struct spend *spend, struct bill bill, bool goes_first, struct reservation *res,
 		reactor_fn *wake, void *owner)
@@ -252,7 +253,7 @@ void spend_wait(struct spend *spend, struct bill bill, bool goes_first, struct r
 	join_queue(&spend->waiting, res, goes_first);
 }
 
-/* Whether the reservation's wait is over. The same money is offered to one call only. */
+/* Whether the reservation's wait is over. The same budget is never offered to two calls. */
 static bool offer(const struct spend *spend, const struct reservation *res)
 {
 	bool fits = true;
@@ -373,8 +374,9 @@ static void set_reached(struct spend *spend, struct budget_grant *grant, bool is
 {
 	const char *cap = grant->batch.p ? "budget" : "spend.daily_cap_usd";
 	const char *hint =
-		grant->batch.p ? "the batch pauses; raise it: draftmill batch budget NAME DOLLARS"
-			       : "jobs wait until 00:00 UTC, or raise it at all workers";
+		grant->batch.p
+			? "the batch pauses; raise its budget: draftmill batch budget NAME DOLLARS"
+			: "jobs wait until 00:00 UTC, unless you raise the cap on all workers";
 
 	if (is_reached == grant->is_reached)
 		return;
@@ -417,7 +419,7 @@ static void rows_stored(void *owner)
 	wake_waiting(spend);
 }
 
-/* Grants are stored with the commits of jobs. This asks for a commit in case no job makes one. */
+/* Grants are stored along with job commits. This requests a commit in case no job triggers one. */
 static void tick(void *owner)
 {
 	struct spend *spend = owner;

@@ -1,7 +1,7 @@
 /*
- * worker/state_dir.c - walks to the state directory one name at a time, and checks who can change
- * each. A directory is checked before it is entered, so no other user can swap a part behind the
- * walk.
+ * worker/state_dir.c - resolves the state directory one path component at a time, and checks who
+ * can modify each. A directory is checked before it is entered, so no other user can replace a
+ * component that has already been checked.
  */
 #include "worker/state_dir.h"
 
@@ -14,9 +14,9 @@
 
 enum { SYMLINKS_MAX = 40 };
 
-static const char foreign[] = "belongs to another user; name a directory of your own";
+static const char foreign[] = "belongs to another user; choose a directory that you own";
 static const char writable[] =
-	"can be written by others; run chmod go-w on it, or name another directory";
+	"can be written by others; run chmod go-w on it, or choose another directory";
 
 const char *state_dir_error(const struct stat *file)
 {
@@ -43,8 +43,9 @@ static const char *ancestor_error(const struct stat *file, uid_t root)
 
 static enum status failed(const char *path, int error_no, struct err *err)
 {
-	return err_set(err, ST_INVALID, "%s: %s; name a directory that can be made and written",
-		       path, strerror(error_no));
+	return err_set(err, ST_INVALID,
+		       "%s: %s; choose a directory that can be created and written", path,
+		       strerror(error_no));
 }
 
 /* Sets *out to the path without symbolic links. It leaves *out alone if @create is false and the
@@ -101,7 +102,7 @@ static enum status check_contents(DIR *dir, const char *path, struct err *err)
 		return failed(path, errno, err);
 	if ((error = state_dir_error(&file)))
 		return err_set(err, ST_INVALID, "%s %s", path, error);
-	/* Another worker may remove its file meanwhile. */
+	/* Another worker may remove its file concurrently. */
 	for (const struct dirent *e; (e = readdir(dir));)
 		if (strcmp(e->d_name, "..") != 0 &&
 		    fstatat(dirfd(dir), e->d_name, &file, AT_SYMLINK_NOFOLLOW) == 0 &&

@@ -1,10 +1,10 @@
 /*
- * worker/worker.c - the process of `draftmill worker`. It joins consumer, jobs, trail, fleet and
- * publisher on one event loop.
+ * worker/worker.c - the `draftmill worker` process. It connects the Kafka consumer, the jobs, the
+ * audit trail, the fleet and the publisher on one event loop.
  *
  * The happy path of a message:
  *
- *  1. turn() polls the consumer while memory, database and lease allow it.
+ *  1. turn() polls the consumer while memory is free, the database is up and the lease is valid.
  *  2. on_record() passes the record to the jobs (run/), or to reviews.c if it is a decision.
  *  3. settled() runs when its row is committed. Its offset goes to PostgreSQL, and only then to the
  *     broker.
@@ -12,17 +12,18 @@
  *
  * turn() also takes over orphaned and parked jobs. tick() does the periodic work.
  *
- * The ways to fail:
+ * Failure modes:
  *
- *  - The broker or the database is away at the start. The worker exits with EX_TEMPFAIL.
- *  - The database goes away later. The worker takes nothing in and sends no request until it is
- *    back.
- *  - The broker goes away later. Events pile up in memory until the worker stops taking jobs.
- *  - The worker is fenced, or has slept past its lease. Other workers may have its jobs, so it
- *    exits at once.
+ *  - The broker or the database is down at startup. The worker exits with EX_TEMPFAIL.
+ *  - The database goes down later. The worker stops consuming and sends no requests until it
+ *    reconnects.
+ *  - The broker goes down later. Events accumulate in memory until the worker stops accepting jobs.
+ *  - The worker is fenced, or was suspended until after its lease expired. It exits immediately,
+ *    because other workers may have taken over its jobs.
  *  - The worker crashes. Its crash note names the message or job, and the next worker with the same
  *    state directory counts the crash.
- *  - SIGTERM comes. Open calls have some time to end, and other workers get the remaining jobs.
+ *  - SIGTERM arrives. Calls in flight get worker.drain_timeout_ms to finish, and other workers take
+ *    over the remaining jobs.
  */
 #include "worker/worker.h"
 
@@ -50,12 +51,12 @@ enum {
 	TICK_MS = 500,
 	RECORDS_PER_TURN = 64, /* so that a turn stays short */
 	BYTES_PER_TURN = 8 << 20,
-	QUEUED_BYTES_MAX = 64 << 20, /* intake pauses while more waits for PostgreSQL */
+	QUEUED_BYTES_MAX = 64 << 20, /* intake pauses above this many pending bytes */
 	CLUSTER_WAIT_MS = 10000,
 	LEAVE_MS = 5000, /* for leaving the consumer group */
 	TICKS_PER_SECOND = 1000 / TICK_MS,
 	PROGRESS_TICKS = 10 * TICKS_PER_SECOND,
-	NUMBERS_PER_MESSAGE = 2, /* one for its job, and one if it then becomes a dead letter */
+	NUMBERS_PER_MESSAGE = 2, /* one for the job, one in case it becomes a dead letter */
 };
 
 enum state { STARTING, WORKING, STOPPING, LEAVING };
@@ -81,11 +82,11 @@ struct worker {
 	struct timer *watchdog, *tick;
 	struct timer *deadline; /* ends STOPPING, and then LEAVING */
 	bool has_left_fleet;
-	bool broker_timed_out; /* it did not answer when the consumer left its group */
-	struct arena *arena;   /* of what lives as long as the worker */
+	bool broker_timed_out; /* while the consumer was leaving its group */
+	struct arena *arena;   /* for data that lives as long as the worker */
 	const char *cluster, *decisions_topic;
 
-	/* For --drain. `end` tells where the partitions ended at the start. */
+	/* For --drain. `end` has the end offsets of the partitions at startup. */
 	bool drain, is_checking_drained;
 	struct partition_end *end;
 	int n_end;
@@ -102,15 +103,15 @@ struct worker {
 
 static _Atomic int64_t lease_until_mono_ms = INT64_MAX;
 
-/* A process that was stopped past its lease must end before any other code runs. This is a signal
- * handler, so it cannot log. */
+/* A process that was suspended until after its lease expired must exit before any other code runs.
+ * This is a signal handler, so it cannot log. */
 static void on_continue(int signal_no)
 {
 	if (clock_mono_ms() > atomic_load(&lease_until_mono_ms))
 		_exit(EX_TEMPFAIL);
 }
 
-/* No cleanup is needed. Everything that counts is in the trail, and other workers go on. */
+/* No cleanup is needed, because other workers resume the jobs from the audit trail. */
 static void on_fenced(void *owner, const char *reason)
 {
 	const struct worker *w = owner;
@@ -120,7 +121,7 @@ static void on_fenced(void *owner, const char *reason)
 	_exit(EX_TEMPFAIL);
 }
 
-/* A paused machine sends no SIGCONT. The pause shows when the event loop wakes up too late. */
+/* A paused virtual machine sends no SIGCONT, so detect the pause by a late event loop wakeup. */
 static void check_for_pause(void *owner)
 {
 	struct worker *w = owner;
@@ -140,7 +141,7 @@ static bool may_act(void *owner)
 
 /* ---- jobs ---- */
 
-/* Each job that ends adds events, and these stay in memory while the broker is away. */
+/* Each job that ends adds events, and these stay in memory while the broker is down. */
 static bool may_call(void *owner)
 {
 	const struct worker *w = owner;
@@ -155,7 +156,7 @@ static int64_t new_number(void *owner)
 	const int64_t n = fleet_number(w->fleet);
 
 	if (!n)
-		BUG("no job number left; intake asked for more than there are");
+		BUG("intake ran out of job numbers");
 	return n;
 }
 
@@ -309,7 +310,7 @@ static void on_ready(void *owner, int64_t id)
 {
 	struct worker *w = owner;
 
-	if (w->state != STARTING) /* it was told to stop meanwhile */
+	if (w->state != STARTING) /* a shutdown began in the meantime */
 		return;
 	log_info("worker_ready", L_INT("worker_id", id));
 	trail_start(w->trail, id);
@@ -392,7 +393,7 @@ static bool in_memory(void *owner, int64_t job_no, struct str kind)
 				   : publisher_has(w->publisher, job_no, kind);
 }
 
-/* ---- the end ---- */
+/* ---- shutdown ---- */
 
 static void end_loop(void *owner)
 {
@@ -437,14 +438,14 @@ static void close_work(struct worker *w)
 	w->runs = NULL;
 }
 
-/* Leaves the unfinished jobs to other workers; they are all in the trail. Freeing the producer
- * waits for librdkafka's threads, but that holds up no job now. */
+/* Leaves the unfinished jobs to other workers, which resume them from the audit trail. Freeing the
+ * producer blocks on librdkafka's threads, but no job is running anymore. */
 static void leave(struct worker *w)
 {
 	w->state = LEAVING;
 	log_progress(w, "worker_leaving");
 	close_work(w);
-	timer_start(w->deadline, LEAVE_MS, 0); /* a broker that is down never answers */
+	timer_start(w->deadline, LEAVE_MS, 0); /* a broker that is down never responds */
 	consumer_close(w->consumer, leave_fleet, w);
 }
 
@@ -483,12 +484,13 @@ static void on_signal(void *owner, int signal_no)
 	stop(w, strsignal(signal_no));
 }
 
-/* People expect SIGHUP to reload a daemon, so it neither kills this one nor passes in silence. */
+/* Operators expect SIGHUP to reload a daemon, so log a warning instead of dying or staying
+ * silent. */
 static void on_hangup(void *owner, int signal_no)
 {
 	log_warn("sighup_ignored",
-		 L_STR("reason", "changed profiles and key files are read anyway; "
-				 "restart the worker for changed settings"));
+		 L_STR("reason", "profiles and key files are reloaded automatically; "
+				 "restart the worker to apply changed settings"));
 }
 
 static void on_drained(void *owner, bool drained, int64_t n_left)
@@ -598,14 +600,14 @@ static void tick(void *owner)
 		offsets_report_again(w->offsets);
 	}
 	if (w->drain && w->state == WORKING && !w->is_checking_drained) {
-		w->is_checking_drained = true; /* one query at a time; heartbeats wait behind it */
+		w->is_checking_drained = true; /* one query at a time: heartbeats queue behind it */
 		fleet_drained(w->fleet, w->cluster, w->end, w->n_end, on_drained, w);
 	}
 }
 
-/* ---- start ---- */
+/* ---- startup ---- */
 
-/* Asks the broker all blocking questions, before the event loop runs. */
+/* Makes all blocking broker requests before the event loop starts. */
 static enum status query_cluster(struct worker *w, struct err *err)
 {
 	const struct settings *s = w->settings;
@@ -675,7 +677,7 @@ static enum status open_all(struct worker *w, struct err *err)
 	w->metrics = c.metrics = metrics_new(w->settings);
 	w->reactor = c.reactor = reactor_new();
 	reactor_guard(w->reactor, check_for_pause, w);
-	/* This turn runs before the trail's, so the rows that it makes are sent at once. */
+	/* This callback runs before the audit trail's, so its rows are sent in the same turn. */
 	reactor_turn(w->reactor, turn, w);
 	w->trail = c.trail =
 		trail_open(w->reactor, w->settings->database_conninfo, &trail_events, w);

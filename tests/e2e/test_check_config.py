@@ -54,9 +54,9 @@ def test_a_worker_refuses_an_older_schema_and_takes_a_newer_one(stack):
 def test_a_user_with_other_rights_than_a_worker_is_refused(stack):
     stack.migrate()
     (found,) = problems(stack, "--database.conninfo", stack.conninfo)
-    assert "may change the trail" in found and found.endswith("connect as draftmill_worker")
+    assert "can modify the audit trail" in found and found.endswith("connect as draftmill_worker")
     (found,) = problems(stack, "--database.conninfo", stack.conninfo_of("draftmill_reader"))
-    assert "draftmill_reader may not read and add to" in found
+    assert "draftmill_reader lacks SELECT or INSERT on" in found
 
 
 def test_broker_and_credential_that_are_not_there_are_named(stack):

@@ -162,7 +162,7 @@ def test_a_new_model_waits_for_a_restart_and_a_retired_one_has_a_successor(stack
 
     replace_model(sender)
     submit(stack, sender, job("new"))
-    assert '"writing" is no model of this worker' in wait_parked(stack)
+    assert '"writing" is not configured on this worker' in wait_parked(stack)
     assert stack.worker.terminate() == 0
     submit(stack, stack.config, job("retired"))
     replace_model(stack.config)

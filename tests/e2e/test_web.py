@@ -311,7 +311,7 @@ def test_not_ready_without_months_broker_and_while_stopping(stack):
     stack.broker.sigstop()
     try:
         stack.sql("GRANT EXECUTE ON FUNCTION draftmill.ensure_partitions(int) TO draftmill_worker")
-        wait_ready(port, 503, "broker: the group has assigned nothing yet", "months: ok", "worker: ok")
+        wait_ready(port, 503, "broker: waiting for a partition assignment", "months: ok", "worker: ok")
     finally:
         stack.broker.sigcont()
     wait_ready(port)
@@ -321,7 +321,7 @@ def test_not_ready_without_months_broker_and_while_stopping(stack):
     wait_until(lambda: stack.model.stats()["in_flight"] == 1, what="the request at the model")
     assert sum(metrics(port)["calls_in_flight"].values()) == 1
     worker.send(signal.SIGTERM)
-    wait_ready(port, 503, "worker: told to stop")
+    wait_ready(port, 503, "worker: shutting down")
     assert ask(port, "/healthz")[0] == 200
     worker.kill()
 
@@ -331,4 +331,4 @@ def test_not_ready_without_a_broker(stack):
     port = port_of(stack.start_worker())
     wait_ready(port)
     stack.broker.kill()
-    wait_ready(port, 503, "database: ok", "broker: the group has assigned nothing yet", "months: ok", "worker: ok")
+    wait_ready(port, 503, "database: ok", "broker: waiting for a partition assignment", "months: ok", "worker: ok")

@@ -374,7 +374,7 @@ static void a_trial_tells_what_is_wrong(void **state)
 
 	NEEDS_BUBBLEWRAP();
 	assert_int_equal(sandbox_self_test(&without_tools_folder, &tool, &err), ST_INVALID);
-	assert_non_null(strstr(err.text, "its answer: not exactly one JSON array"));
+	assert_non_null(strstr(err.text, "invalid output: not exactly one JSON array"));
 }
 
 int main(void)

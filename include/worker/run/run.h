@@ -1,14 +1,14 @@
 /*
  * worker/run/run.h - the jobs in a process's memory. A run is one such job.
  *
- * A run makes a step, stores it, and only then acts on it:
+ * A run computes a step, stores it, and only then acts on it:
  *
  *	message --> step --> store --> wait for a slot --> call --> step --> store --> ... --> end
  *
- * A job that must wait long is parked. It leaves memory and comes back as an orphan does.
+ * A job that faces a long wait is parked: it leaves memory and is later resumed like an orphan.
  *
- * The owner is the worker or `draftmill try`. It passes messages and orphans in, and hears through
- * `struct run_hooks` what becomes of them. Everything runs on one event loop.
+ * The owner is the worker or `draftmill try`. It passes messages and orphans in, and is notified of
+ * their progress through `struct run_hooks`. Everything runs on one event loop.
  */
 #ifndef WORKER_RUN_RUN_H
 #define WORKER_RUN_RUN_H
@@ -25,7 +25,7 @@
 
 struct runs; /* all jobs of the process */
 
-/* A message or job is poison once workers have crashed this often while they processed it. */
+/* A message or job is poison once it has crashed a worker this many times. */
 enum { CRASHES_MAX = 3 };
 
 /* What a message has become when its row is committed. */
@@ -34,12 +34,12 @@ enum settled { SETTLED_JOB, SETTLED_DUPLICATE, SETTLED_DEAD, SETTLED_DECISION, N
 /* How many more jobs may be admitted, that is, may stay in memory and make calls. Either number may
  * be negative. */
 struct capacity {
-	int64_t n_free;	 /* of worker.max_in_flight, less what orphans wait for */
+	int64_t n_free;	 /* of worker.max_in_flight, minus the waiting orphans */
 	int64_t n_spare; /* what is left of runs_spare_capacity() */
 };
 
-/* So many jobs may be admitted beyond worker.max_in_flight. A few small jobs then need not wait
- * until a job of a large batch ends. */
+/* Returns how many jobs may be admitted beyond worker.max_in_flight, so that a small batch need not
+ * wait for the jobs of a large one to finish. */
 static inline int64_t runs_spare_capacity(const struct settings *s)
 {
 	return 8 + s->max_in_flight / 8;
@@ -50,10 +50,10 @@ struct run_hooks {
 	struct capacity (*capacity)(void *owner);
 	/* Returns a positive number for a new job or dead letter. */
 	int64_t (*number)(void *owner);
-	/* Returns false if no request may be sent now. The job asks again twice a second. */
+	/* Returns false if no request may be sent now. The job checks again twice a second. */
 	bool (*may_act)(void *owner);
-	/* Names what a crash would be charged to: a message until its row is stored, and then its
-	 * job. NULL and 0 mean nothing. */
+	/* Reports what a crash would be attributed to: the message until its row is stored, and
+	 * then the job. NULL and 0 mean that nothing is being processed. */
 	void (*processing)(void *owner, const struct record *, int64_t job_no);
 	/* The message's row is committed. */
 	void (*settled)(void *owner, const struct record *, enum settled);
@@ -64,7 +64,7 @@ struct run_hooks {
 	/* A step is committed, and the owner must publish its events. Borrowed. May be NULL. */
 	void (*stepped)(void *owner, const struct step_rows *, const struct loop_output *,
 			const struct history *);
-	/* Replaces the log line about an attempt that brought no answer. May be NULL. */
+	/* Replaces the log line about a failed attempt. May be NULL. */
 	void (*attempt_failed)(void *owner, const struct model *, const struct response *,
 			       int http_status);
 	/* Replaces the log line about an unavailable model. May be NULL. */
@@ -89,27 +89,27 @@ struct runs_config {
 	struct metrics *metrics; /* NULL: nothing is counted */
 };
 
-/* Returns ST_INVALID if a model's endpoint or credential is wrong, and ST_DOWN if the command for a
- * credential gave none. */
+/* Returns ST_INVALID if a model's endpoint or credential is invalid, and ST_DOWN if a credential
+ * command produced no key. */
 enum status runs_new(const struct runs_config *, struct runs **out, struct err *err) MUST_CHECK;
-/* Drops every job at once. Another worker goes on from what is stored. NULL is fine. */
+/* Drops all jobs immediately; other workers resume them from their stored steps. NULL is fine. */
 void runs_free(struct runs *);
 
 int runs_count(const struct runs *);
 /* Counts the admitted jobs. The others are only stored, and then parked or ended. */
 int runs_admitted(const struct runs *);
-/* Whether intake should read on although memory is full. */
+/* Whether intake should keep consuming although memory is full. */
 bool runs_may_keep_reading(const struct runs *);
-/* These batches are paused or canceled from now on, and all others run. Copies the list. */
+/* Sets the paused and canceled batches; all others are running. Copies the list. */
 void runs_set_batches(struct runs *, const struct stopped_batch *, int n);
-/* A worker admits no jobs above this many bytes. If long responses make its jobs twice as large,
- * only a few of them make calls. MemoryMax in config/systemd/draftmill.service follows it. */
+/* A worker admits no more jobs above this many bytes. If long responses double that amount, only a
+ * few jobs keep making calls. Keep MemoryMax in config/systemd/draftmill.service in sync. */
 enum { BYTES_IN_MEMORY = 384 << 20 };
-/* An estimate of the memory that the jobs hold or will soon hold, in bytes. */
+/* An estimate of the memory that the jobs use or will soon use, in bytes. */
 size_t runs_bytes(const struct runs *);
-/* Starts no further call. Open calls end and are stored. Other workers do the rest. */
+/* Stops starting calls. Calls in flight finish and are stored; other workers do the rest. */
 void runs_stop(struct runs *);
-/* Counts the jobs with an open request or write. A worker waits for them after runs_stop(). */
+/* Counts the jobs with a request or write in flight. A worker waits for them after runs_stop(). */
 int runs_busy(const struct runs *);
 bool runs_has(const struct runs *, int64_t job_no);
 /* Sets the gauges that have a model as their label. */
@@ -117,26 +117,27 @@ void runs_measure_models(const struct runs *);
 /* Divides the models' rate limits among this many workers. */
 void runs_set_fleet(struct runs *, int n_workers);
 
-/* Reads changed profile files, for the jobs that name no version. Call it once a second. */
+/* Reloads changed profile files, for jobs that do not pin a version. Call it once a second. */
 void runs_reload_profiles(struct runs *);
-/* Whether a message waits for its profile version. Pass no other one in: it could overtake. */
+/* Whether a message is waiting for its profile version. If so, do not pass in another message,
+ * which could overtake it. */
 bool runs_wait_for_profile(const struct runs *);
-/* Writes the keys of the parked jobs that cannot go on at this worker, one a line. */
+/* Writes the keys of the parked jobs that this worker cannot resume, one per line. */
 void runs_blocked_keys(const struct runs *, struct buf *keys);
 /* Writes one line for each unavailable model: what is wrong, and which setting to check. */
 void runs_alerts(const struct runs *, struct buf *lines);
 
-/* Makes a job or a dead letter of a record, and copies what it keeps. @n_crash is the record's
+/* Turns a record into a job or a dead letter, and copies what it keeps. @n_crash is the record's
  * crash count. */
 void runs_message(struct runs *, const struct record *, int n_crash);
 /* Stores a record as a dead letter. Copies what it keeps. */
 void runs_dead_letter(struct runs *, const struct record *, struct str reason, struct str detail);
 
-/* Takes over a job that was parked, that another worker left, or that this one lost sight of. It
- * frees the orphan. */
+/* Takes over a job that was parked, abandoned by another worker, or dropped by this one. Takes
+ * ownership of the orphan. */
 void runs_orphan(struct runs *, struct orphan_job *);
 
-/* Ends what has expired, and parks what waits for an unavailable model. Call it twice a second. */
+/* Ends expired jobs, and parks those that wait for an unavailable model. Call it twice a second. */
 void runs_sweep(struct runs *);
 
 #endif

@@ -1,11 +1,11 @@
 /*
- * worker/watch/metrics.h - what a worker counts since its start, for Prometheus.
+ * worker/watch/metrics.h - a worker's Prometheus metrics, counted since startup.
  *
- * A new metric is one row of METRICS. The text of /metrics follows from that table, and
+ * A new metric is one row of METRICS. /metrics is generated from that table, and
  * scripts/checks/metrics checks the manual against it. Use the functions only on the event loop.
  *
- * Label values come only from fixed lists and from the settings. So their number is bounded, and no
- * text of a job is among them.
+ * Label values come only from fixed lists and from the settings, so cardinality is bounded and
+ * labels never contain job content.
  */
 #ifndef WORKER_WATCH_METRICS_H
 #define WORKER_WATCH_METRICS_H

@@ -1,11 +1,11 @@
 /*
- * worker/run/batch.c - holds back the jobs of paused batches, ends those of canceled ones, and
- * shares memory and slots among the others.
+ * worker/run/batch.c - parks the jobs of paused batches, ends those of canceled ones, and shares
+ * memory and slots fairly among the rest.
  *
- * The jobs of one topic, batch and tenant form a lane. Lanes take turns in three ways:
+ * The jobs of one topic, batch and tenant form a lane. Three mechanisms keep lanes fair:
  *
- *  - Slots go to the lane whose batch and tenant have the fewest calls open (llm/limit.h).
- *  - When memory is full, intake reads on. A job of a small lane is admitted from the spare
+ *  - Slots go to the lane whose batch and tenant have the fewest calls in flight (llm/limit.h).
+ *  - When memory is full, intake keeps consuming. A job of a small lane is admitted from the spare
  *    capacity. Any other job is stored and then parked under the key of its lane.
  *  - Free memory is filled evenly from all keys. See lock_due_jobs() in the schema.
  */
@@ -20,16 +20,16 @@ enum {
 	BATCH_HASH_BYTES = 8,
 	LANE_KEY_BYTES = 48,
 	FEW_TO_PARK = 8, /* jobs that intake may always park between two sweeps */
-	FAST_ENDS = 200, /* if so many jobs end between two sweeps, intake moves on anyway */
-	SLOW_SWEEPS = 4, /* after so many sweeps with fewer ends, intake parks without a limit */
+	FAST_ENDS = 200, /* at this many jobs ended per sweep, intake advances anyway */
+	SLOW_SWEEPS = 4, /* after this many slower sweeps, parking is unlimited */
 };
 
-/* A batch that has jobs in memory, or does not run. Jobs without a batch have the empty name. */
+/* A batch that has jobs in memory, or is not running. Jobs without a batch have the empty name. */
 struct batch {
 	struct str name;
 	LIST_ENTRY(batch) link;
 	struct arena *arena;
-	struct str hash; /* stands for the name in keys */
+	struct str hash; /* replaces the name in parking keys */
 	enum { BATCH_RUNNING, BATCH_PAUSED, BATCH_CANCELED } state;
 	struct load load;
 	LIST_HEAD(, lane) lanes;
@@ -131,8 +131,8 @@ bool run_park_or_end(struct run *r)
 
 /* ---- lanes ---- */
 
-/* Tenants share a fixed number of groups. Else a batch with a tenant for each job would have as
- * many lanes and keys, and would crowd out all other batches. */
+/* Tenants are hashed into a fixed number of groups. Otherwise a batch with one tenant per job would
+ * have one lane and key per job, and would starve all other batches. */
 static unsigned group_of(struct str tenant)
 {
 	unsigned group = 0;
@@ -164,8 +164,8 @@ static struct lane *lane_of(struct runs *runs, const struct job *job, struct str
 	return lane;
 }
 
-/* A lane gets spare capacity only while it has fewer jobs admitted than are still spare. So each
- * lane leaves some for the next. Half of the spare capacity is kept for urgent topics. */
+/* A lane gets spare capacity only while it has fewer admitted jobs than there is spare capacity
+ * left, so each lane leaves some for the next. Half of it is reserved for urgent topics. */
 static bool may_admit(const struct runs *runs, const struct lane *lane)
 {
 	if (!runs->config.hooks->capacity)
@@ -228,15 +228,16 @@ void lane_count_slot(struct run *r, bool has_slot)
 			++r->runs->lanes.n_served;
 }
 
-/* ---- reading on ---- */
+/* ---- consuming while memory is full ---- */
 
 int runs_admitted(const struct runs *runs)
 {
 	return runs->lanes.n_admitted;
 }
 
-/* A parked job is read twice. That is wasted while jobs end so fast that intake moves on anyway.
- * So intake parks only a few, until jobs end slowly for a while or most of them wait for slots. */
+/* A parked job is read twice, which is wasted work while jobs finish fast enough for intake to
+ * advance anyway. So intake parks only a few, unless throughput stays low or most jobs are waiting
+ * for slots. */
 void lanes_sweep(struct runs *runs)
 {
 	struct lanes *all = &runs->lanes;

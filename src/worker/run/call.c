@@ -3,21 +3,22 @@
  *
  * The happy path of an attempt:
  *
- *  1. acquire_slot() waits for money and for a slot of the model's rate limit.
- *  2. store_intent() commits a row that announces the request. Usually the step before has carried
+ *  1. acquire_slot() waits for budget and for a slot in the model's rate limit.
+ *  2. store_intent() commits a row that announces the request. Usually the previous step included
  *     the intent, and these two stages are skipped.
  *  3. send_call() sends the request, or starts the tool in its sandbox.
- *  4. attempt_ended() books the cost and feeds the response to the loop.
+ *  4. attempt_ended() records the cost and feeds the response to the loop.
  *
- * The ways to fail:
+ * Failure modes:
  *
- *  - The lease, the key or the money ends while the intent is being stored. A row withdraws the
- *    intent.
- *  - The attempt fails. A row closes the intent, and a probe may ask who is at fault (health.c). If
- *    the job is, the loop gets the failure after ATTEMPTS_MAX attempts. If the model is, the
- *    attempt's time does not count, and the job tries again or is parked.
- *  - The worker dies. Whoever takes the job over charges an open intent, because the call may have
- *    been sent. That is why an intent is stored only when its call can be sent at once.
+ *  - The lease, the API key or the budget runs out while the intent is being stored. Another row
+ *    withdraws the intent.
+ *  - The attempt fails. A row closes the intent, and a probe may determine the cause (health.c). If
+ *    the request is the cause, the loop gets the failure after ATTEMPTS_MAX attempts. If the model
+ *    is unavailable, the attempt's time is not charged, and the job retries or is parked.
+ *  - The worker dies. The worker that takes over the job charges an open intent, because the call
+ *    may have been sent. That is why an intent is stored only when its call can be sent
+ *    immediately.
  */
 #include "private.h"
 
@@ -32,7 +33,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* ---- money ---- */
+/* ---- budget ---- */
 
 struct bill run_bill(const struct run *r, const struct call *call)
 {
@@ -53,7 +54,7 @@ bool run_park_at_cap(struct run *r, const struct call *call)
 	return refusal.reason != NULL;
 }
 
-/* Books the attempt that this response ends. An unknown cost is booked at its upper bound. */
+/* Records the cost of the attempt. An unknown cost is charged at its upper bound. */
 static void record_cost(struct run *r, const struct call *call, const struct response *response)
 {
 	const int64_t cost = cost_response_micro_usd(loop_history(r->loop)->profile, call->model,
@@ -94,7 +95,7 @@ static void post(struct run_call *c, int64_t timeout_ms)
 }
 
 /* A tool's response is its output, or the reason why it failed. A tool that could not be started is
- * tried again, like a model that cannot be reached. */
+ * retried, like a model that cannot be reached. */
 static void tool_ended(void *owner, enum status status, struct str output, const struct err *why)
 {
 	struct run_call *c = owner;
@@ -150,7 +151,7 @@ bool call_may_send(struct runs *runs, const struct service *service)
 	       (service == &runs->tools || credential_ready(service->credential));
 }
 
-/* ---- rows of the table attempt ---- */
+/* ---- attempt rows ---- */
 
 static void attempt_stored(void *owner, enum stored how, const struct stored_detail *why)
 {
@@ -182,7 +183,7 @@ static void store_attempt(struct run_call *c, struct attempt_row row, reactor_fn
 	struct run *r = c->run;
 
 	if (r->storing)
-		BUG("a write while another is unanswered: the loop opens one call at a time");
+		BUG("two writes in flight, although the loop opens one call at a time");
 	row.job_no = r->job_no;
 	row.step_no = r->out.step_no + 1;
 	row.call_no = c->call.no;
@@ -198,8 +199,9 @@ static void store_attempt(struct run_call *c, struct attempt_row row, reactor_fn
 
 static reactor_fn store_intent, acquire_slot;
 
-/* Makes the call wait if its bill does not fit. It waits without a slot, because other batches may
- * have money. A job that has begun goes first, so that the money buys finished texts. */
+/* Makes the call wait if its bill does not fit. It releases its slot, because other batches may
+ * still have budget. Jobs in progress go first, so that the remaining budget buys finished
+ * outputs. */
 static bool waits_for_budget(struct run_call *c)
 {
 	struct run *r = c->run;
@@ -215,7 +217,7 @@ static bool waits_for_budget(struct run_call *c)
 	return true;
 }
 
-/* The intent is stored. The lease, the key or the money may have ended during that commit. */
+/* The intent is stored, but the lease, the API key or the budget may have run out meanwhile. */
 static void send_call(void *owner)
 {
 	struct run_call *c = owner;
@@ -251,7 +253,7 @@ int64_t call_pause_ms(const struct run_call *c)
 	return left_ms > 0 ? left_ms : 0;
 }
 
-/* Parks the job if its batch, a cap or its model holds it back. If it returns true, the call is
+/* Parks the job if its batch, a cap or its model blocks it. If it returns true, the call is
  * dropped. */
 static bool park_if_blocked(struct run_call *c)
 {
@@ -340,7 +342,7 @@ void call_drop(struct run *r)
 
 /* ---- after an attempt ---- */
 
-/* Gives the loop the answer, or the last failure. */
+/* Feeds the response, or the last failure, to the loop. */
 static void feed(struct run_call *c)
 {
 	struct run *r = c->run;
@@ -351,7 +353,7 @@ static void feed(struct run_call *c)
 	run_feed(r, &c->last);
 }
 
-/* Tries again after the call's pause, if the job's caps allow it. */
+/* Retries after the backoff, if the job's limits allow it. */
 static void retry(struct run_call *c)
 {
 	struct run *r = c->run;
@@ -364,7 +366,7 @@ static void retry(struct run_call *c)
 		call_later(c, acquire_slot, call_pause_ms(c));
 }
 
-/* Tries again without charging the failed attempt's time to the job. */
+/* Retries without charging the failed attempt's time to the job. */
 static void retry_without_charge(struct run_call *c)
 {
 	c->run->active_ms = c->last.active_ms = c->active_before_ms;
@@ -414,7 +416,7 @@ static void failure_stored(void *owner)
 		   !retry_wants_probe(response, r->attempt_stats.n_failed)) {
 		retry_without_charge(c);
 	} else {
-		/* A long Retry-After may be meant for this request alone. The probe finds out. */
+		/* A long Retry-After may apply only to this request; the probe will show. */
 		const bool waits =
 			response->retry_after_ms > 0 && response->retry_after_ms <= LONG_WAIT_MS;
 		c->probe_no = health_request_probe(c, waits ? response->retry_after_ms : 0);
@@ -422,7 +424,7 @@ static void failure_stored(void *owner)
 	}
 }
 
-/* The log gets the provider's words only where they cannot quote a text or a key. */
+/* Logs the provider's message only in cases where it cannot quote job content or an API key. */
 static void report_failure(const struct run_call *c, const struct response *response, int status)
 {
 	const struct runs_config *config = &c->run->runs->config;
@@ -472,7 +474,7 @@ static void failed(struct run_call *c)
 	store_attempt(c, failure, failure_stored);
 }
 
-/* It warns only once, because every response of an alias names another model. */
+/* Warns only once, because every response to a model alias reports a different id. */
 static void warn_model_mismatch(struct service *s, const struct response *response)
 {
 	if (s->has_logged_mismatch || !response->model.n || model_is(s->model, response->model))

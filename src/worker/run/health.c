@@ -1,15 +1,15 @@
 /*
- * worker/run/health.c - finds out whether a model is unavailable, and holds its jobs back while it is.
- * Each worker finds this out for itself.
+ * worker/run/health.c - a circuit breaker: detects that a model is unavailable, and parks its jobs
+ * until it recovers. Each worker does this independently.
  *
  * A model is unavailable in one of two ways:
  *
- *  - It does not answer a probe. All calls with the same parameters share one `struct route` and
- *    its probes. The probe is repeated until it is answered. No job pays for that.
- *  - It answers probes, but ten jobs have failed in a row: a `struct streak`. Only a real answer
- *    ends that, so now and then one job is sent as a trial.
+ *  - It fails a probe. All calls with the same parameters share one `struct route` and its probes.
+ *    The probe is repeated until it succeeds, and no job is charged for it.
+ *  - Probes succeed, but ten jobs have failed in a row (`struct streak`). Only a successful real
+ *    call ends a streak, so one job is occasionally sent as a trial.
  *
- * Jobs are parked under the key of their route. The worker passes by the parked jobs whose keys
+ * Jobs are parked under the key of their route. The worker skips the parked jobs whose keys
  * runs_blocked_keys() lists.
  */
 #include "private.h"
@@ -24,15 +24,15 @@
 
 enum {
 	STREAK_JOBS = 10,
-	PROBE_BURST = 10,	  /* a route may send so many probes without a pause */
-	PROBE_EVERY_MS = 10000,	  /* after those, it sends one in this time */
+	PROBE_BURST = 10,	  /* probes that a route may send back to back */
+	PROBE_EVERY_MS = 10000,	  /* the probe interval after a burst */
 	PAUSE_MAX_MS = 60 * 1000, /* between probes, and between trials of untried jobs */
 	REPEAT_PAUSE_MAX_MS = 15 * 60 * 1000, /* between trials of jobs that have failed before */
 	RETRY_AFTER_MAX_MS = 60 * 60 * 1000,
-	IDLE_MS = 60 * 1000, /* a sound route is forgotten after this idle time */
+	IDLE_MS = 60 * 1000, /* a healthy route is freed after this idle time */
 	KEY_SHA_BYTES = 4,
 	BATCH_BYTES_MAX = 4096,
-	/* So many probes must fail in a row before a route is down. See n_probes_until_down(). */
+	/* Consecutive probe failures that mark a route as down. See n_probes_until_down(). */
 	BILLED_PROBES = 2,
 	UNBILLED_PROBES = 3,
 	RATE_LIMITED_PROBES = 6,
@@ -47,9 +47,9 @@ struct route {
 	enum want want;
 	int64_t cap_class;
 	struct probe probe;
-	struct str key[N_TRIAL_KINDS]; /* of its parked jobs */
+	struct str key[N_TRIAL_KINDS]; /* the parking keys of its jobs */
 
-	/* Probes are numbered from 1. A failure is judged by a probe that was sent after it. */
+	/* Probes are numbered from 1. A failure is diagnosed by a probe that was sent after it. */
 	int64_t sent_no, wanted_no, answered_no, failed_no;
 	int n_failed; /* in a row */
 	bool is_down;
@@ -60,23 +60,22 @@ struct route {
 	/* That batch has reached its budget, so the probe waits for another job. */
 	bool lacks_payer;
 
-	/* The probe under way waits for its time, its slot, its money, and then for its
-	 * response. */
+	/* The current probe waits for its timer, a slot, budget, and finally its response. */
 	struct reservation reservation;
 	bool has_slot;
 	struct timer *timer;
 	struct limit_wait *wait;
 	struct transfer *transfer;
-	int key_no; /* which key of the credential it carries */
+	int key_no; /* which key of the credential it was sent with */
 };
 
 static reactor_fn queue_probe;
 
 /* ---- routes ---- */
 
-/* Caps differ from job to job. Those up to the same power of two share a route, and its probe has
- * the highest one that failed. A cap over the usual one never shares a route with it, so a server
- * that refuses one long call does not stop the other jobs. */
+/* Output token caps differ between jobs. Caps that round up to the same power of two share a route,
+ * whose probe uses the highest cap that failed. A cap above the usual one never shares its route,
+ * so a server that rejects one long call does not block the other jobs. */
 static int64_t cap_class_of(const struct run *r, const struct call *call)
 {
 	const int64_t usual =
@@ -107,7 +106,7 @@ static struct route *route_find(const struct run *r, const struct service *servi
 	return NULL;
 }
 
-/* Makes the route if it is new. */
+/* Creates the route if it does not exist. */
 static struct route *route_of(const struct run *r, struct service *service, const struct call *call)
 {
 	struct route *route = route_find(r, service, call);
@@ -163,7 +162,7 @@ static bool is_long(const struct streak *streak)
 	return streak->n_jobs >= STREAK_JOBS;
 }
 
-/* ---- the alert: one for a model, however many of its routes fail ---- */
+/* ---- alerts: one per model, however many of its routes fail ---- */
 
 static void raise_alert(const struct route *route, const char *why, enum response_class class,
 			int http_status, struct str detail)
@@ -274,7 +273,7 @@ static void probe_answered(struct route *route)
 		schedule_probe(route, 0);
 }
 
-/* A sound model drops a request now and then, and a busy one limits its rate. */
+/* Even a healthy model drops the occasional request, and a busy one applies rate limits. */
 static int n_probes_until_down(const struct response *response)
 {
 	if (response->class == RESPONSE_rejected || response->class == RESPONSE_credentials ||
@@ -324,7 +323,7 @@ static void probe_ended(void *owner, enum sent sent, const struct http_response 
 		 L_STR("class", response_class_names[response.class]),
 		 L_INT("http_status", http_status), L_STRN("provider_message", response.detail),
 		 L_USD("cost_usd", cost));
-	/* A full flex tier is not unavailable, and proves nothing against a job. */
+	/* A full flex tier is not an outage, nor evidence that the request is bad. */
 	const bool has_no_capacity = llm_api_flex_is_full(probe->model, response.class);
 	if (has_no_capacity)
 		route->failed_no = route->sent_no;
@@ -420,7 +419,7 @@ enum failure_cause health_failure_cause(const struct run_call *c)
 	return route->failed_no >= c->probe_no ? CAUSE_MODEL : CAUSE_REQUEST;
 }
 
-/* ---- ten in a row ---- */
+/* ---- failure streaks ---- */
 
 static enum trial_kind trial_kind_of(const struct run *r)
 {
@@ -435,8 +434,8 @@ static void schedule_trial(struct streak *streak, enum trial_kind kind)
 		clock_mono_ms() + retry_pause_ms(++streak->n_trials[kind], streak->class, max_ms);
 }
 
-/* A provider may quote a job's text, which no log may show. So the alert gets only the beginning
- * that the responses to all ten jobs have in common. */
+/* A provider's message may quote job content, which must not be logged, so the alert shows only the
+ * prefix that the responses to all ten jobs have in common. */
 static void keep_common_prefix(struct streak *streak, struct str detail)
 {
 	size_t n = 0;
@@ -459,7 +458,8 @@ void health_failed(struct run_call *c, const struct response *response, int http
 		streak->trial_has_failed |= r->is_trial;
 		return;
 	}
-	/* A real answer since the job's first failure has ended the streak that it belonged to. */
+	/* A real response since the job's first failure has ended the streak that it belonged
+	 * to. */
 	if (c->is_in_streak ||
 	    r->attempt_stats.suspect_since_ms <= c->service->answered_ms[c->call.role])
 		return;
@@ -486,7 +486,7 @@ void health_answered(const struct run_call *c)
 	clear_alert_if_healthy(c->run->runs, c->service);
 }
 
-/* ---- who may go on ---- */
+/* ---- admission ---- */
 
 /* Whether the route keeps jobs of this kind parked. */
 static bool blocks(const struct route *route, enum trial_kind kind)
@@ -497,7 +497,7 @@ static bool blocks(const struct route *route, enum trial_kind kind)
 		return true;
 	if (!is_long(streak))
 		return false;
-	/* An open call may still be answered, and errors come sooner than answers. */
+	/* A call in flight may still succeed, because errors arrive faster than responses. */
 	return is_probing(route) || route->service->n_in_flight[route->probe.role] > 0 ||
 	       clock_mono_ms() < streak->trial_mono_ms[kind];
 }

@@ -1,16 +1,17 @@
 /*
  * worker/run/intake.c - turns a message into a stored job, a duplicate or a dead letter.
  *
- * The happy path: read_message() parses the message, start() finds its profile, and accept_job() makes
- * the first step. Job, step and first intent are one commit. Only after that commit is the message
- * settled, and its offset may advance.
+ * The happy path: read_message() parses the message, start() finds its profile, and accept_job()
+ * computes the first step. The job, the step and the first intent are committed together. Only then
+ * is the message settled, which lets its offset advance.
  *
- * The other ways:
+ * Other paths:
  *
- *  - The message names a profile version that is new here. Intake waits for the database.
+ *  - The message names a profile version that this worker has not loaded. Intake waits for the
+ *    database.
  *  - The same job is already stored. The message is a duplicate and is dropped.
- *  - The message is invalid, reuses an identity with other content, is refused by PostgreSQL, or
- *    has crashed workers. It is stored as a dead letter.
+ *  - The message is invalid, reuses an identity with different content, is rejected by PostgreSQL,
+ *    or has crashed workers. It is stored as a dead letter.
  */
 #include "private.h"
 
@@ -30,7 +31,7 @@ static void settled(const struct run *r, enum settled how)
 	c->hooks->settled(c->owner, r->message, how);
 }
 
-/* ---- a message that is no job ---- */
+/* ---- dead letters ---- */
 
 static void dead_letter_stored(void *owner, enum stored how, const struct stored_detail *why)
 {
@@ -135,20 +136,21 @@ void runs_dead_letter(struct runs *runs, const struct record *m, struct str reas
 	store_dead_letter(r, reason, detail, NULL);
 }
 
-/* ---- a message that is a job ---- */
+/* ---- jobs ---- */
 
 static void conflict(struct run *r, const struct stored_detail *why)
 {
 	dead(r, DEAD_conflict,
 	     arena_printf(
 		     r->arena,
-		     "this source, id and revision came before with other content, as job %lld",
+		     "this source, id and revision were already used with different content by job %lld",
 		     (long long)why->first_job_no),
 	     why);
 }
 
-/* `submit` gives the next revision to a row whose job was canceled. It cannot see a job that is
- * still on the topic, so intake does it then. Other producers count their revisions themselves. */
+/* `submit` assigns the next revision to a row whose job was canceled. It cannot see a job that is
+ * still on the topic, so intake does it in that case. Other producers manage their own
+ * revisions. */
 static bool follows_canceled(const struct run *r, const struct stored_detail *first)
 {
 	return first->canceled_in.p && !str_eq(first->canceled_in, r->job->batch) &&
@@ -157,7 +159,7 @@ static bool follows_canceled(const struct run *r, const struct stored_detail *fi
 
 static run_fn read_message;
 
-/* It keeps the unused job number, because intake has set no third one aside for a message. */
+/* Reuses the unused job number, because intake reserves only two numbers per message. */
 static void accept_next_revision(struct run *r)
 {
 	struct run *next = run_new(r->runs);
@@ -193,7 +195,7 @@ void run_intake_stored(void *owner, enum stored how, const struct stored_detail 
 		conflict(r, why);
 	} else {
 		dead(r, DEAD_poison,
-		     arena_printf(r->arena, "PostgreSQL refuses it: %s %s", why->sqlstate,
+		     arena_printf(r->arena, "PostgreSQL rejected it: %s %s", why->sqlstate,
 				  why->text),
 		     NULL);
 	}
@@ -236,8 +238,8 @@ static void fill_job_row(struct run *r)
 	row_digest(&job_table, &r->row, NULL, r->row.hash);
 }
 
-/* Finds the profile version that the job names, or else that of the files. @stored is what the
- * database has said of the named version. */
+/* Finds the profile version that the job pins, or else the one in the profile files. @stored is the
+ * result of looking up the pinned version in the database. */
 static enum dead_reason bind_profile(struct run *r, const struct stored_detail *stored,
 				     struct err *err)
 {
@@ -253,11 +255,11 @@ static enum dead_reason bind_profile(struct run *r, const struct stored_detail *
 		}
 	} else if (profiles_pinned(profiles, job->profile_version, stored->profile_json,
 				   &r->profile, err) != ST_OK) {
-		err_at(err, "profile_version: submit the job again or leave this out: ");
+		err_at(err, "profile_version: resubmit the job or omit this field: ");
 		return DEAD_unknown_profile;
 	} else if (!str_eq(r->profile->name, job->profile_name)) {
 		return ERR_SET(err, DEAD_unknown_profile,
-			       "profile_version: is a version of \"%.*s\"; leave it out",
+			       "profile_version: is a version of \"%.*s\"; omit this field",
 			       STR_ARG(r->profile->name));
 	}
 	r->arm = arena_str(r->arena, arm);
@@ -274,9 +276,9 @@ void run_set_started(struct run *r, const struct profile_binding *binding)
 		run_set_models(r, &r->input, binding->models);
 }
 
-/* The first step is made before the job is stored, so that job, step and first intent are one
- * commit. A crash here counts against the message, because the job's number would never be used
- * again. */
+/* The first step is computed before the job is stored, so that the job, the step and the first
+ * intent share one commit. A crash here counts against the message, because the job's number would
+ * never be used again. */
 static void accept_job(struct run *r, const struct profile_binding *binding)
 {
 	arc4random_buf(r->job->salt, SALT_BYTES);
@@ -287,7 +289,7 @@ static void accept_job(struct run *r, const struct profile_binding *binding)
 	lane_join(r, r->message->topic);
 	r->chain = chain_from(r->row.hash);
 	r->loop = loop_new(r->arena, r->job, r->profile);
-	if (run_is_canceled(r)) { /* a job that brings its draft could pass without a call */
+	if (run_is_canceled(r)) { /* a job with an initial draft could pass without a call */
 		const struct loop_output end = {
 			.finish = {.reason = STOP_canceled, .draft_no = -1}};
 		run_end_outside(r, &end, loop_history(r->loop));

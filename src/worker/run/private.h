@@ -1,26 +1,26 @@
 /*
- * worker/run/private.h - a job in memory and its open call, as the files of this folder share them.
+ * worker/run/private.h - the state of a job in memory and of its open call, shared by the files in
+ * this directory.
  *
  * A `struct run` always waits for one of these:
  *
  *	a turn of the event loop    run->turn                      run.c
- *	an answer of PostgreSQL     run->storing                   run.c, call.c
- *	money                       run->reservation               call.c, worker/spend.c
- *	a slot of its model         call->wait                     call.c
+ *	a result from PostgreSQL    run->storing                   run.c, call.c
+ *	budget                      run->reservation               call.c, worker/spend.c
+ *	a rate limit slot           call->wait                     call.c
  *	a model or a tool           call->transfer, call->child    call.c
  *	the result of a probe       call->probe_no                 health.c
- *	the end of a pause          call->timer                    call.c
+ *	the end of a backoff        call->timer                    call.c
  *
  * Only a message that is not a job yet may wait for something else; see intake.c.
  *
- * Three rules keep the delivery promises:
+ * Three invariants uphold the delivery guarantees:
  *
- *  - A job has at most one write that PostgreSQL has not answered.
+ *  - A job has at most one write in flight to PostgreSQL.
  *  - No request of a job is sent before its intent is stored.
- *  - A wish to stop a job stays in run->stop. It is read again after every write, so it never
- *    interrupts one.
+ *  - A stop request is kept in run->stop and checked after every write, so it never interrupts one.
  *
- * run.c tells the happy path and the ways to fail.
+ * run.c describes the happy path and the failure modes.
  */
 #ifndef WORKER_RUN_PRIVATE_H
 #define WORKER_RUN_PRIVATE_H
@@ -32,20 +32,21 @@
 
 #include <sys/queue.h>
 
-/* A request that may not be sent yet asks again after this time. */
+/* A request that cannot be sent yet is checked again after this delay. */
 enum { RECHECK_MS = 500 };
-/* So much of a provider's error message is kept. */
+/* A provider's error message is truncated to this length. */
 enum { FAILURE_DETAIL_BYTES = 300 };
 
-/* An untried job is the better trial, because a job that has failed may be at fault itself. */
+/* An untried job makes a better trial, because a job that has failed may itself be the cause. */
 enum trial_kind { TRIAL_UNTRIED, TRIAL_REPEAT, N_TRIAL_KINDS };
 
-/* The jobs that have failed since a model last answered a real call of one role. */
+/* The jobs that have failed since a model last responded to a real call (not a probe) in one
+ * role. */
 struct streak {
 	int n_jobs;
 	enum response_class class; /* of the last one */
 	int http_status;
-	char detail[FAILURE_DETAIL_BYTES]; /* the common beginning of their error messages */
+	char detail[FAILURE_DETAIL_BYTES]; /* the common prefix of their error messages */
 	size_t n_detail_bytes;
 	int n_trials[N_TRIAL_KINDS];
 	int64_t trial_mono_ms[N_TRIAL_KINDS]; /* when the next one is due */
@@ -56,17 +57,17 @@ struct streak {
 struct profile_binding {
 	struct profile_binding *next;
 	const struct profile *profile;
-	bool is_pinned;	    /* a sender named the version; else some worker's files gave it */
-	int64_t stored_ms;  /* Unix time at which the database got it */
+	bool is_pinned;	    /* the producer named the version; otherwise a worker chose it */
+	int64_t stored_ms;  /* Unix time at which the version was stored */
 	bool is_current;    /* false: the files have changed; assess it again */
 	enum status status; /* ST_AGAIN: another worker must run it; ST_DIVERGED: none can */
 	struct err why;
-	struct str key;		    /* of its parked jobs */
+	struct str key;		    /* the parking key of its jobs */
 	const struct model *models; /* the worker's models, by role */
 	bool has_other_models;	    /* these differ from the version's */
 };
 
-/* A model of the settings, ready to be called. */
+/* A configured model, ready to be called. */
 struct service {
 	TAILQ_ENTRY(service) link;
 	const struct model *model;
@@ -74,11 +75,11 @@ struct service {
 	struct credential *credential; /* its provider's; NULL until service_open() */
 	struct limit *limit;	       /* shared by the models of one provider and id */
 	bool owns_limit;
-	bool has_logged_mismatch; /* the log has said that another model answers */
+	bool has_logged_mismatch; /* model_mismatch has been logged */
 	bool is_unavailable;	  /* its alert is raised */
-	struct err alert;	  /* what runs_alerts() says of it */
+	struct err alert;	  /* its line in runs_alerts() */
 	struct streak streak[N_ROLES];
-	int64_t answered_ms[N_ROLES]; /* Unix time of the last real answer */
+	int64_t answered_ms[N_ROLES]; /* Unix time of the last real response */
 	int n_in_flight[ROLE_NONE];
 };
 
@@ -87,12 +88,11 @@ enum { TENANT_GROUPS = 101 }; /* a prime */
 /* The state of batch.c. */
 struct lanes {
 	LIST_HEAD(, batch) batches;
-	void *by_name; /* the same, as a tree of <search.h> */
+	void *by_name; /* the same batches, in a tsearch() tree */
 	struct load tenant[TENANT_GROUPS];
 	int64_t n_served;
 	int n_admitted;
-	/* Since the last sweep: the jobs that were not admitted, and the admitted ones that
-	 * ended. */
+	/* Jobs that were not admitted, and admitted jobs that ended, since the last sweep. */
 	int n_overflow, n_ended;
 	int n_slow_sweeps;
 };
@@ -102,13 +102,13 @@ struct runs {
 	struct lanes lanes;
 	struct arena *arena;
 	TAILQ_HEAD(services, service) services;
-	struct service tools;	   /* stands for all tools; only its limit is used */
+	struct service tools;	   /* represents all tools; only its limit is used */
 	LIST_HEAD(, route) routes; /* see health.c */
 	struct profile_binding *bindings;
 	int n_lookups; /* messages that wait for their profile version */
 	LIST_HEAD(, run) all;
 	TAILQ_HEAD(, run) due; /* those that wait for a turn, in order */
-	void *by_number;       /* those with a job number, as a tree of <search.h> */
+	void *by_number;       /* jobs that have a number, in a tsearch() tree */
 	int n_runs;
 	size_t bytes;  /* see runs_bytes() */
 	int n_exempt;  /* see run_may_grow() */
@@ -124,25 +124,25 @@ struct run_call {
 	reactor_fn *when_stored;
 	struct loop_input last;	  /* how its last attempt ended */
 	int64_t active_before_ms; /* the job's active time before that attempt */
-	int64_t probe_no;	  /* the probe that will judge that attempt; 0: it waits for none */
-	int n_request_errors;	  /* failures whose probe was answered */
+	int64_t probe_no;	  /* the probe that will diagnose that attempt, or 0 */
+	int n_request_errors;	  /* failures after which the probe succeeded */
 	int n_maybe_billed;
 	bool is_in_streak;
-	bool has_new_key;	   /* its key was refused, and another one is there or will come */
-	int64_t queued_mono_ms;	   /* for its slot */
-	int64_t retry_mono_ms;	   /* end of the pause before its next attempt */
-	struct limit_wait *wait;   /* in the queue for a slot */
-	struct timer *timer;	   /* runs during a pause, or until it may be sent */
-	struct transfer *transfer; /* in flight */
-	int key_no;		   /* which key of the credential was sent last */
-	struct child *child;	   /* a running tool */
-	struct child_options child_options; /* how to start the tool; argv NULL: not made yet */
+	bool has_new_key;		    /* its API key was rejected, and a new one is coming */
+	int64_t queued_mono_ms;		    /* for its slot */
+	int64_t retry_mono_ms;		    /* end of the backoff before its next attempt */
+	struct limit_wait *wait;	    /* in the queue for a slot */
+	struct timer *timer;		    /* runs during a backoff, or until it may be sent */
+	struct transfer *transfer;	    /* in flight */
+	int key_no;			    /* which key of the credential was sent last */
+	struct child *child;		    /* a running tool */
+	struct child_options child_options; /* how to start the tool; argv is NULL until built */
 	int64_t run_mono_ms;		    /* when the tool was started */
 	bool has_slot;
 	bool has_open_attempt; /* an attempt was begun and its end is not stored */
 };
 
-/* What the table attempt says of the open call. A resumed job reads it from there. */
+/* A summary of the open call's rows in the attempt table. A resumed job rebuilds it from them. */
 struct attempt_stats {
 	int attempt_no; /* of the last row; 0: there is none */
 	int n_failed;
@@ -158,19 +158,19 @@ struct run {
 	LIST_ENTRY(run) link;
 	TAILQ_ENTRY(run) due;
 	run_fn *turn;	     /* what it does in its next turn; NULL: none is due */
-	struct arena *arena; /* the job, the loop and everything they made */
+	struct arena *arena; /* the job, the loop and all their allocations */
 	int64_t job_no;
 	struct job *job;
 	const struct profile *profile;
 	struct str arm;		/* of that profile; absent: it has none */
-	struct str blocked_key; /* present: this worker stores the job, but cannot run it */
+	struct str blocked_key; /* if set, this worker stores the job but cannot run it */
 	struct loop *loop;
 	const struct record *message;	    /* until its row is stored; NULL for one taken over */
 	struct job_row row;		    /* until it is stored */
-	struct dead_letter_row dead_letter; /* instead of the row, if it is no job */
+	struct dead_letter_row dead_letter; /* replaces the row if it is not a job */
 	struct outbox_row dead_letter_event;
 
-	struct lane *lane; /* NULL: the message is no job */
+	struct lane *lane; /* NULL if the message is not a job */
 	bool is_admitted;  /* false: it is only stored, and then parked or ended */
 	bool is_in_load;   /* its call counts for its batch and tenant */
 
@@ -182,8 +182,8 @@ struct run {
 	struct chain chain;    /* as far as it is stored */
 	size_t bytes;	       /* its share of runs->bytes */
 	bool is_exempt;	       /* it may grow while memory is short */
-	bool storing;	       /* a step is being made or a write is unanswered */
-	enum stop_reason stop; /* why it must end from outside, or STOP_NONE */
+	bool storing;	       /* a step is being computed, or a write is in flight */
+	enum stop_reason stop; /* the external reason to stop, or STOP_NONE */
 
 	struct run_call *call; /* the open one, or NULL */
 	struct replay *replay; /* while its stored steps are replayed; else NULL */
@@ -201,8 +201,8 @@ void run_set_number(struct run *, int64_t job_no); /* call it once */
 void run_free(struct run *);
 /* Updates the job's share of runs_bytes(). */
 void run_update_bytes(struct run *);
-/* Whether memory allows one more response. A few jobs may always go on, so that they end and free
- * their memory. */
+/* Whether there is memory for one more response. A few jobs are always allowed to continue, so that
+ * they finish and free their memory. */
 bool run_may_grow(struct run *);
 /* Calls the function once, after the jobs that are already due. */
 void run_next_turn(struct run *, run_fn *);
@@ -211,34 +211,34 @@ void run_begin_processing(const struct run *);
 void run_end_processing(const struct run *);
 /* Feeds r->input to the loop and fills r->out and r->rows. Call run_begin_processing() first. */
 void run_step(struct run *);
-/* Stores the step that was made. run_stored() follows and acts on it. */
+/* Stores the computed step. After the commit, run_stored() acts on it. */
 void run_store(struct run *);
-/* Makes a step of the input and stores it, in later turns. */
+/* Computes a step from the input and stores it, in later turns. */
 void run_feed(struct run *, const struct loop_input *);
 int64_t run_active_ms(const struct run *);
 stored_fn run_stored;
 bool run_has_expired(const struct run *, int64_t unix_ms);
-/* Whether the job must end from outside. It sets r->stop if the job is canceled or expired. */
+/* Whether the job must be stopped. Sets r->stop if the job is canceled or expired. */
 bool run_is_stopped(struct run *);
-/* Ends the job if r->stop is set and no write is open. */
+/* Ends the job if r->stop is set and no write is in flight. */
 void run_handle_stop(struct run *);
-/* Ends or parks all jobs that may not go on. */
+/* Ends or parks all jobs that cannot continue. */
 void runs_handle_stops(struct runs *);
-/* Gives back the slot and the money of an intent in r->rows whose call will not be sent. */
+/* Releases the slot and the budget of an intent in r->rows whose call will not be sent. */
 void run_return_slot(struct run *);
 /* Ends the job without its loop, because it is poison, has diverged, or is canceled before its
- * first step. @end gives step_no, cost_micro_usd and finish. */
+ * first step. @end supplies step_no, cost_micro_usd and finish. */
 void run_end_outside(struct run *, const struct loop_output *end, const struct history *);
 
-/* Takes the job out of memory. It resumes after @wait_ms, at a worker that does not hold @key; see
- * runs_blocked_keys(). The job must have no open write and no open intent. */
+/* Evicts the job from memory. It resumes after @wait_ms, on a worker that does not block @key; see
+ * runs_blocked_keys(). The job must have no write in flight and no open intent. */
 void run_park(struct run *, const char *reason, struct str key, int64_t wait_ms);
-/* Makes the `resumed` step and stores it. If the model cannot be called, the job is parked instead,
- * and nothing is added to its trail. */
+/* Computes the `resumed` step and stores it. If the model cannot be called, the job is parked
+ * instead, and nothing is added to its audit trail. */
 void run_resume(struct run *, const struct loop_input *resumed, bool was_parked);
 
 /* ---- batch.c ---- */
-/* Puts the job into its lane and decides whether it is admitted. It came by @topic. */
+/* Adds the job, which arrived on @topic, to its lane and decides whether to admit it. */
 void lane_join(struct run *, struct str topic);
 void lane_leave(struct run *);
 const struct requester *lane_requester(const struct run *);
@@ -247,32 +247,32 @@ void lanes_sweep(struct runs *);
 void batches_blocked_keys(const struct runs *,
 			  struct buf *keys); /* a part of runs_blocked_keys() */
 bool run_is_canceled(const struct run *);
-/* Whether its batch runs, it is admitted, and it need not stop. */
+/* Whether the job's batch is running, and the job is admitted and not stopped. */
 bool run_may_call(const struct run *);
 /* Parks or ends a job that may not call. If it returns true, the call is dropped. */
 bool run_park_or_end(struct run *);
 
 /* ---- health.c; only health_is_ok() accepts a tool's call ---- */
-/* Whether nothing is known against the call's model. */
+/* Whether the call's model is presumed healthy. */
 bool health_is_ok(const struct run *, const struct service *, const struct call *);
-/* Decides on a call whose model is in doubt. Returns the key to park its job under, borrowed. If
- * the key is absent, the call may be sent, perhaps as a trial. */
+/* Admission control for a call whose model may be unavailable. Returns the borrowed key to park the
+ * job under, or an absent string if the call may be sent, possibly as a trial. */
 struct str health_admit(struct run *, const struct call *);
 void health_answered(const struct run_call *);
 /* Counts a failure that may be caused by the request. */
 void health_failed(struct run_call *, const struct response *, int http_status);
 /* Returns the number of the next probe with the call's parameters. calls_apply_health() follows. */
 int64_t health_request_probe(const struct run_call *, int64_t delay_ms);
-/* Tells by that probe who caused the call's last failure. */
+/* Uses that probe to attribute the call's last failure to the request or to the model. */
 enum failure_cause { CAUSE_UNKNOWN, CAUSE_REQUEST, CAUSE_MODEL };
 enum failure_cause health_failure_cause(const struct run_call *);
-void health_sweep(struct runs *); /* frees what is not needed any more */
+void health_sweep(struct runs *); /* frees idle routes */
 void health_free(struct runs *);
 
 /* ---- profile.c ---- */
-/* How this worker can run r->profile. @stored_ms counts only while run_has_binding() is false. */
+/* Returns the binding of r->profile. @stored_ms is used only if run_has_binding() is false. */
 const struct profile_binding *run_binding(const struct run *, int64_t stored_ms);
-/* Makes an input name the models of all roles. It borrows them. */
+/* Sets the models of all roles in the input, which borrows them. */
 void run_set_models(struct run *, struct loop_input *, const struct model *models);
 bool run_has_binding(const struct run *, const struct profile *);
 void bindings_blocked_keys(const struct runs *, struct buf *keys); /* part of runs_blocked_keys() */
@@ -280,7 +280,7 @@ void bindings_blocked_keys(const struct runs *, struct buf *keys); /* part of ru
 /* ---- intake.c ---- */
 /* Sets the input of the first step, with this worker's models. */
 void run_set_started(struct run *, const struct profile_binding *);
-/* Takes PostgreSQL's answer to a new job: it is stored, a duplicate, or a dead letter. */
+/* Handles the result of storing a new job: stored, duplicate or dead letter. */
 stored_fn run_intake_stored;
 
 /* ---- resume.c ---- */
@@ -289,7 +289,7 @@ void replay_free(struct replay *); /* NULL is fine */
 /* ---- service.c ---- */
 /* Returns this worker's model with the model's name, or else with its id and provider, or NULL. */
 const struct model *runs_current_model(const struct runs *, const struct model *);
-/* Gets the key of a model that no profile file used at the start. Fails as runs_new() does. */
+/* Loads the API key of a model that no profile used at startup. Fails as runs_new() does. */
 enum status service_open(struct runs *, struct service *, struct err *err) MUST_CHECK;
 /* The model must be a tool or a model in this worker's settings. */
 struct service *service_of(struct runs *, const struct model *);
@@ -297,19 +297,19 @@ enum status services_open(struct runs *, struct err *err) MUST_CHECK; /* fails a
 void services_free(struct runs *);
 
 /* ---- call.c ---- */
-/* Returns the most that one attempt of the call can cost, and who pays. */
+/* Returns the maximum cost of one attempt of the call, and the batch that is charged. */
 struct bill run_bill(const struct run *, const struct call *);
 /* Parks the job if its budget or the daily cap refuses the call. Returns whether it did. */
 bool run_park_at_cap(struct run *, const struct call *);
-/* Begins the call that a stored step has opened. With @has_slot, that step holds its intent. */
+/* Begins the call that a stored step has opened. With @has_slot, that step includes its intent. */
 void call_begin(struct run *, const struct call *, bool has_slot);
 /* The time until its next attempt is due; 0 for NULL. */
 int64_t call_pause_ms(const struct run_call *);
-/* Lets all waiting calls act on what is known of their models now. */
+/* Applies the current health of the models to all waiting calls. */
 void calls_apply_health(struct runs *);
-/* Drops the open call, if there is one, with whatever it waits for, and gives its slot back. */
+/* Drops the open call, if any, cancels whatever it is waiting for, and releases its slot. */
 void call_drop(struct run *);
-/* Whether a call may be sent now: the worker has its lease and a key, and can store the
+/* Whether a call may be sent now: the worker has a valid lease and an API key, and can store the
  * response. */
 bool call_may_send(struct runs *, const struct service *);
 

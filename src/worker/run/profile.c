@@ -1,6 +1,6 @@
 /*
- * worker/run/profile.c - fits profile versions to this worker, and follows its profile files.
- * A version brings prompts, checks and limits. Model models and tools are always the worker's own.
+ * worker/run/profile.c - binds profile versions to this worker, and reloads its profile files. A
+ * version supplies prompts, checks and limits, but models and tools are always the worker's own.
  *
  * A job whose version needs a model or a tool that this worker lacks is parked for another worker.
  */
@@ -10,13 +10,14 @@
 #include "config/model.h"
 #include "loop/tool.h"
 
-/* Takes the worker's models by name. If one was retired, takes all those of today's profile. */
+/* Looks up the worker's models by name. If one was retired, uses all models of the current
+ * profile. */
 static enum status find_models(const struct runs *runs, struct profile_binding *binding,
 			       struct model *models)
 {
 	const struct profile *profile = binding->profile;
-	/* Settings that are older than the version cannot have retired its model. They do not have it
-	 * yet. */
+	/* If the settings are older than the version, a missing model is not retired but not yet
+	 * configured. */
 	const bool may_be_behind =
 		binding->is_pinned && runs->config.settings->modified_ms < binding->stored_ms;
 
@@ -33,8 +34,8 @@ static enum status find_models(const struct runs *runs, struct profile_binding *
 			profiles_named(runs->config.profiles, profile->name, NULL);
 		if (may_be_behind || !current || current->mode != profile->mode)
 			return err_set(&binding->why, may_be_behind ? ST_AGAIN : ST_DIVERGED,
-				       "its %s \"%.*s\" is no model of this worker; add it to the "
-				       "settings and restart the worker",
+				       "its %s \"%.*s\" is not configured on this worker; add it "
+				       "to the settings and restart the worker",
 				       role_names[role], STR_ARG(named->name));
 		memcpy(models, current->model, sizeof(current->model));
 		break;
@@ -42,7 +43,8 @@ static enum status find_models(const struct runs *runs, struct profile_binding *
 	return ST_OK;
 }
 
-/* The right to store a version must not be the right to run any command on the workers. */
+/* Permission to store a profile version must not allow running arbitrary commands on the
+ * workers. */
 static enum status allow_tools(const struct runs *runs, struct profile_binding *binding)
 {
 	for (int i = 0; binding->is_pinned && i < binding->profile->n_tool; i++) {
@@ -78,8 +80,8 @@ static void assess(struct runs *runs, struct profile_binding *binding)
 	if (binding->has_other_models)
 		log_warn("profile_models_differ", L_STRN("profile", profile->name),
 			 L_STR("reason",
-			       "its jobs were submitted with other models; this worker uses "
-			       "the rows that it read at its start"));
+			       "its jobs were submitted with different models; this worker "
+			       "uses the models that it loaded at startup"));
 	arena_free(a);
 }
 

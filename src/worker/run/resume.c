@@ -1,15 +1,15 @@
 /*
  * worker/run/resume.c - resumes an orphaned or parked job from its stored steps.
  *
- * The happy path: replay_turn() reads the job again and feeds the stored steps to a new loop, one
- * in each turn. Each must lead to what was stored. Then a `resumed` step puts this worker's model
- * rows in force and opens the unanswered call again.
+ * The happy path: replay_turn() parses the job again and feeds the stored steps to a new loop, one
+ * per turn. Each step must reproduce what was stored. A `resumed` step then switches to this
+ * worker's models and reopens the pending call.
  *
- * The ways to fail:
+ * Failure modes:
  *
  *  - The job has crashed workers too often. It ends as `poison`, and its message is not parsed.
- *  - This program cannot read the job, or decides a step differently. The job ends as `diverged`,
- *    with its last draft.
+ *  - This version of the program cannot parse the job, or decides a step differently. The job ends
+ *    as `diverged`, with its last draft.
  *  - This worker lacks a model or a tool of the job. The job is parked for another worker.
  */
 #include "private.h"
@@ -33,7 +33,7 @@ void replay_free(struct replay *p)
 
 /* ---- without the loop ---- */
 
-/* Fills the job from its row, without parsing its message. That suffices for its last events. */
+/* Fills the job from its row, without parsing its message. That is enough for its final events. */
 static void job_of_row(struct run *r, const struct job_row *model)
 {
 	struct profile *p = arena_alloc(r->arena, sizeof(*p));
@@ -113,8 +113,8 @@ static void end_outside(struct run *r, enum stop_reason why)
 
 /* ---- with the loop ---- */
 
-/* Returns the rows to go on with. After repeated refusals of a call, its flex row's fallback takes
- * all roles of that row for the rest of the job. */
+/* Returns the models to continue with. After the flex tier has repeatedly rejected a call, the flex
+ * model's fallback replaces it in all roles for the rest of the job. */
 static const struct model *with_fallbacks(struct run *r, const struct model configured[N_ROLES])
 {
 	const struct model *before = loop_history(r->loop)->profile->model;
@@ -195,8 +195,8 @@ static struct attempt_stats attempt_stats_of(const struct orphan_job *o, int cal
 	return attempt_stats;
 }
 
-/* Counts the attempts since the last step that may have been billed: those that broke off, and an
- * intent that no row has closed. Their money is charged, but their time is not. */
+/* Counts the attempts since the last step that may have been billed: interrupted ones, and an
+ * intent that was never closed. Their cost is charged, but their time is not. */
 static int lost_attempts(const struct orphan_job *o)
 {
 	bool is_open = o->step[o->n_step - 1].intents;
@@ -312,6 +312,6 @@ void runs_orphan(struct runs *runs, struct orphan_job *o)
 		end_outside(r, STOP_poison);
 		return;
 	}
-	r->storing = true; /* keeps other inputs out during the replay */
+	r->storing = true; /* blocks other inputs during the replay */
 	run_next_turn(r, replay_turn);
 }

@@ -1,29 +1,29 @@
 /*
- * worker/run/run.c - drives the jobs in memory. It makes a step, stores it, and only then acts on
+ * worker/run/run.c - drives the jobs in memory: computes a step, stores it, and only then acts on
  * it.
  *
  * The happy path of one step:
  *
- *  1. run_feed() gets an input, usually a model's response.
- *  2. run_step() gives the input to loop_step(), which answers with the next call or with the end.
- *     If a slot and money are free, the step also carries the intent of that call.
+ *  1. run_feed() receives an input, usually a model's response.
+ *  2. run_step() passes the input to loop_step(), which returns the next call or the outcome. If a
+ *     slot and budget are available, the step also includes the intent of that call.
  *  3. run_store() queues the step's rows for PostgreSQL.
  *  4. run_stored() runs after the commit. It hands the events to the owner. Then it begins the
  *     call, or frees the job that has ended.
  *
- * Making a step and writing a job's last events each take a turn of their own. So a large text does
- * not hold up the other jobs for long.
+ * Computing a step and building a job's final events each get their own event loop turn, so that a
+ * large draft does not delay other jobs for long.
  *
- * The ways to fail:
+ * Failure modes:
  *
  *  - The worker dies. Another worker replays the stored steps (resume.c). No stored response is
- *    bought again.
- *  - PostgreSQL is away. The trail sends the write again, and the job waits.
- *  - PostgreSQL refuses the step's data. The job ends as `poison`.
- *  - A call fails. call.c tries again, parks the job, or feeds the failure to the loop.
+ *    paid for twice.
+ *  - PostgreSQL is down. The job waits while the write is retried.
+ *  - PostgreSQL rejects the step's data. The job ends as `poison`.
+ *  - A call fails. call.c retries it, parks the job, or feeds the failure to the loop.
  *  - The job is canceled, superseded or expired. Its call is dropped, and the loop gets the input
  *    `stopped`.
- *  - The job must wait long. run_park() takes it out of memory.
+ *  - The job faces a long wait. run_park() evicts it from memory.
  */
 #include "private.h"
 
@@ -35,11 +35,12 @@
 #include <search.h>
 #include <sys/param.h>
 
-/* Due jobs take their turns for this long. Then the event loop polls again. */
+/* How long due jobs may run before the event loop polls again. */
 enum { TURN_MS = 1 };
-/* A token is about 4 bytes. A job keeps a text as a response, as a draft and in two events. */
+/* A token is about 4 bytes. A job keeps the same text as a response, as a draft and in two
+ * events. */
 enum { KEPT_BYTES_PER_TOKEN = 16 };
-/* So many jobs may go on while memory is short. */
+/* Maximum number of jobs that keep running under memory pressure. */
 enum { EXEMPT_MAX = 32 };
 
 /* ---- turns ---- */
@@ -67,7 +68,7 @@ void run_next_turn(struct run *r, run_fn *fn)
 	reactor_wake(r->runs->config.reactor);
 }
 
-/* ---- one job's life ---- */
+/* ---- job lifecycle ---- */
 
 struct run *run_new(struct runs *runs)
 {
@@ -114,7 +115,7 @@ void run_free(struct run *r)
 }
 
 /* The arena counts twice, because a request or a write copies its contents. A job grows with each
- * response, so it weighs at least as much as the responses that its profile allows. */
+ * response, so its estimate is at least the size of all the responses that its profile allows. */
 void run_update_bytes(struct run *r)
 {
 	size_t bytes = 2 * arena_bytes(r->arena) + r->response.cap;
@@ -142,7 +143,7 @@ bool run_may_grow(struct run *r)
 	return r->is_exempt;
 }
 
-/* A call of the flex tier mostly waits in the provider's queue. That is not active time. */
+/* A flex tier call mostly waits in the provider's queue, so it does not count as active time. */
 int64_t run_active_ms(const struct run *r)
 {
 	const bool is_active = r->is_in_flight && r->call->call.model->tier != TIER_FLEX;
@@ -152,8 +153,8 @@ int64_t run_active_ms(const struct run *r)
 
 /* ---- step, store ---- */
 
-/* Takes a slot and money for the next call if both are free now. The step then carries the call's
- * intent. Otherwise the call waits, and its intent needs a write of its own. */
+/* Acquires a slot and budget for the next call if both are available now, so that the step can
+ * include the call's intent. Otherwise the call waits, and its intent needs a separate write. */
 static bool try_acquire_slot(struct run *r)
 {
 	const struct call *c = r->out.call;
@@ -191,7 +192,7 @@ static void make_rows(struct run *r, const struct history *h)
 void run_step(struct run *r)
 {
 	if (loop_step(r->loop, &r->input, &r->out) != ST_OK)
-		BUG("job %lld: an input that answers no open call", (long long)r->job_no);
+		BUG("job %lld: the input matches no open call", (long long)r->job_no);
 	make_rows(r, loop_history(r->loop));
 }
 
@@ -250,10 +251,10 @@ static void step_turn(struct run *r)
 void run_feed(struct run *r, const struct loop_input *input)
 {
 	if (r->storing)
-		BUG("an input while a step is unstored");
+		BUG("input received before the previous step was stored");
 	r->input = *input;
 	r->storing = true;
-	run_update_bytes(r); /* responses can come faster than their steps are made */
+	run_update_bytes(r); /* responses can arrive faster than they are processed */
 	run_next_turn(r, step_turn);
 }
 
@@ -274,7 +275,7 @@ void run_end_outside(struct run *r, const struct loop_output *end, const struct 
 
 /* ---- park and resume ---- */
 
-/* If the write was refused, the row is still ours, and the fleet will find it again. */
+/* If the write was rejected, the row is still ours, and the fleet will find it again. */
 static void parked(void *owner, enum stored how, const struct stored_detail *why)
 {
 	struct run *r = owner;
@@ -287,7 +288,7 @@ static void parked(void *owner, enum stored how, const struct stored_detail *why
 void run_park(struct run *r, const char *reason, struct str key, int64_t wait_ms)
 {
 	if (r->storing)
-		BUG("job %lld is parked while a write is unanswered", (long long)r->job_no);
+		BUG("job %lld is parked while a write is in flight", (long long)r->job_no);
 	r->parking = (struct parking){.job_no = r->job_no,
 				      .worker_id = trail_worker_id(r->runs->config.trail),
 				      .reason = str_c(reason),
@@ -301,8 +302,8 @@ void run_park(struct run *r, const char *reason, struct str key, int64_t wait_ms
 	trail_park(r->runs->config.trail, &r->parking, parked, r);
 }
 
-/* This worker may be new to the fault. It sends a probe before it risks a parked job's money.
- * On the flex tier parking is normal, and a probe may take minutes. */
+/* This worker may not have seen the outage yet, so it sends a probe before it risks a parked job's
+ * budget. The flex tier is an exception: parking is normal there, and a probe may take minutes. */
 static bool wants_probe_first(struct run *r, const struct call *call)
 {
 	if (call->model->tier == TIER_FLEX)
@@ -345,8 +346,8 @@ void run_resume(struct run *r, const struct loop_input *resumed, bool was_parked
 
 /* ---- act ---- */
 
-/* The call is dropped at once, although the step is made in a later turn. Nobody would wait for a
- * response or a slot that came in between. */
+/* The call is dropped immediately, although the step is computed in a later turn, because nothing
+ * would handle a response or a slot that arrived in between. */
 void run_handle_stop(struct run *r)
 {
 	struct loop_input input = {.type = INPUT_stopped,
@@ -398,14 +399,15 @@ static void act(struct run *r)
 	}
 }
 
-/* PostgreSQL has refused the step's data. A step that ends the job replaces it. That step names no
- * draft, but it keeps the cost, because the money was spent. */
+/* PostgreSQL rejected the step's data, so replace the step with one that ends the job. The
+ * replacement has no draft but keeps the cost, because the money was spent. */
 static void step_rejected(struct run *r, const struct stored_detail *why)
 {
 	log_error("job_refused", L_INT("job_no", r->job_no), L_STR("sqlstate", why->sqlstate),
 		  L_STR("message", why->text));
 	if (!r->loop || (r->input.type == INPUT_stopped && r->input.stop == STOP_poison)) {
-		/* Even its end cannot be stored. Its queue row stays for a person to look at. */
+		/* Even the final step was rejected. The queue row stays for an operator to
+		 * inspect. */
 		run_free(r);
 		return;
 	}
@@ -417,7 +419,7 @@ static void step_rejected(struct run *r, const struct stored_detail *why)
 			loop_history(r->loop));
 }
 
-/* Counts what the alerts about the quality of the loop need. */
+/* Updates the metrics behind the quality alerts. */
 static void count_quality(const struct run *r)
 {
 	struct metrics *m = r->runs->config.metrics;
@@ -499,7 +501,7 @@ int runs_busy(const struct runs *runs)
 	const struct run *r;
 	int n = 0;
 
-	/* A run without a loop is a dead letter, or a job on its way in. */
+	/* A run without a loop is a dead letter, or a job still in intake. */
 	LIST_FOREACH(r, &runs->all, link)
 		n += r->storing || r->is_in_flight || !r->loop;
 	return n;

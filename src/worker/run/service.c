@@ -1,6 +1,6 @@
 /*
- * worker/run/service.c - the models of the settings, ready to be called.
- * Each has an endpoint, its provider's key and a limit.
+ * worker/run/service.c - the configured models, ready to be called. Each has an endpoint, its
+ * provider's API key and a rate limit.
  */
 #include "private.h"
 
@@ -48,7 +48,7 @@ void runs_set_fleet(struct runs *runs, int n_workers)
 		limit_set_fleet(service->limit, n_workers);
 }
 
-/* Rows of one model share its limit, even if they differ in other keys. */
+/* Models with the same provider and id share a rate limit, even if their other settings differ. */
 static struct limit *shared_limit(const struct runs *runs, const struct model *m)
 {
 	struct service *service;
@@ -65,7 +65,7 @@ static void tighten(int64_t *strictest, int64_t other)
 		*strictest = other;
 }
 
-/* Returns the strictest rates of all models of the model. */
+/* Returns the strictest rates among the models with the same provider and id. */
 static struct rates rates_of(const struct settings *s, const struct model *m)
 {
 	struct rates strictest = {0};
@@ -118,7 +118,7 @@ static enum status connect_service(struct runs *runs, struct service *service, b
 	return status;
 }
 
-/* A running worker must not wait for a key's command: its lease would run out. */
+/* A running worker must not block on a credential command, because its lease could expire. */
 enum status service_open(struct runs *runs, struct service *service, struct err *err)
 {
 	return service->credential ? ST_OK : connect_service(runs, service, false, err);

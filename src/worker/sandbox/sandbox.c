@@ -1,6 +1,6 @@
 /*
- * worker/sandbox/sandbox.c - makes the command line that gives up root and runs a tool through
- * sandbox.sh. Each program of that line executes the next, so a step that fails runs no tool.
+ * worker/sandbox/sandbox.c - builds the command line that drops root and runs a tool through
+ * sandbox.sh. Each program on that line execs the next, so the tool never runs if a step fails.
  */
 #include "sandbox.h"
 
@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 enum { CONCURRENCY_MAX = 4 };
-/* A sandbox ends itself this long after the tool's timeout, in case its worker is stopped. */
+/* A sandbox kills itself this long after the tool's timeout, in case its worker is stopped. */
 enum { GRACE_S = 5 };
 
 EMBED(sandbox_script, "src/worker/sandbox/sandbox.sh");
@@ -34,7 +34,7 @@ void sandbox_child_options(struct arena *a, const struct settings *s, const stru
 	const char *seconds =
 		arena_printf(a, "%" PRId64, tool->model.timeout_ms / 1000 + GRACE_S).p;
 	const char *const before[] = {
-		/* Enter the tools folder while we still have the right to. */
+		/* Enter the tools directory while we still have permission. */
 		"/usr/bin/env", "--chdir", has_tools ? tools : "/",
 		/* Root becomes nobody. */
 		"setpriv", "--no-new-privs", "--pdeathsig=ALRM", is_root ? "--reuid=65534" : NULL,
@@ -75,7 +75,7 @@ static enum status run_on_empty_input(const struct settings *s, const struct too
 	if (status == ST_OK) {
 		tool_read_findings(a, tool, buf_view(&output), STR_OF(""), &found);
 		if (!found.valid)
-			status = err_set(err, ST_INVALID, "its answer: %.*s",
+			status = err_set(err, ST_INVALID, "invalid output: %.*s",
 					 STR_ARG(found.invalid_reason));
 	}
 	buf_release(&output);
@@ -86,15 +86,15 @@ static enum status run_on_empty_input(const struct settings *s, const struct too
 enum status sandbox_self_test(const struct settings *s, const struct tool *tool, struct err *err)
 {
 	static const struct str echo[] = {STR("echo"), STR("[]")};
-	struct tool probe = *tool; /* it tells a broken sandbox from a broken tool */
+	struct tool probe = *tool; /* distinguishes a broken sandbox from a broken tool */
 
 	if (run_on_empty_input(s, tool, err) == ST_OK)
 		return ST_OK;
 	probe.command = echo;
 	probe.n_command = sizeof(echo) / sizeof(*echo);
 	if (run_on_empty_input(s, &probe, &(struct err){""}) == ST_OK)
-		err_at(err, "tool %.*s does not answer an empty text; fix its command: ",
-		       STR_ARG(tool->name));
+		err_at(err,
+		       "tool %.*s fails on empty input; fix its command: ", STR_ARG(tool->name));
 	else
 		err_at(err,
 		       "tool %.*s cannot run without its sandbox; install bubblewrap and allow "

@@ -5,7 +5,7 @@ set -eu
 worker=$1 seconds=$2 tools=$3
 shift 3
 
-# A worker that died before setpriv asked for the parent death signal sends none.
+# A worker that died before setpriv set the parent death signal would never send it.
 [ "$PPID" = "$worker" ]
 if [ ! -d /proc/sys/kernel ] || [ -O /proc/sys/kernel ]; then
 	echo "/proc/sys does not show that root was given up" >&2
@@ -17,7 +17,7 @@ scratch=size=64m,nr_inodes=4096,nosuid,nodev
 mount -n -t tmpfs -o $scratch tool /tmp
 mkdir /tmp/tool /tmp/tools /tmp/untrusted
 mount -n -t tmpfs -o $scratch,nosymfollow untrusted /tmp/untrusted
-# TOOLS is "." or empty. We may have no right to walk the full path of the working directory.
+# TOOLS is "." or empty. We may lack permission to traverse the full path of the working directory.
 [ -z "$tools" ] || mount -n --no-canonicalize --rbind "$tools" /tmp/tools
 
 # The tool's root directory holds a second one for untrusted code. Neither has a /proc.

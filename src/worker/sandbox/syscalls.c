@@ -1,6 +1,6 @@
 /*
- * worker/sandbox/syscalls.c - compiles the sandbox's allowlist of system calls with libseccomp.
- * The list omits calls that reach into another process or take memory outside the rlimits.
+ * worker/sandbox/syscalls.c - compiles the sandbox's allowlist of system calls with libseccomp. The
+ * list omits calls that reach into another process or allocate memory outside the rlimits.
  */
 #include "syscalls.h"
 

@@ -7,8 +7,8 @@
 
 #include "base/str.h"
 
-/* Returns the filter as a BPF program for `bwrap --seccomp`. It lives as long as the process.
- * On failure it is empty, and bubblewrap refuses it. Not thread-safe. */
+/* Returns the filter as a BPF program for `bwrap --seccomp`. It lives as long as the process. On
+ * failure it is empty, and bubblewrap rejects it. Not thread-safe. */
 struct str syscalls_filter(void);
 
 #endif

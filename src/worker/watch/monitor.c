@@ -1,6 +1,6 @@
 /*
- * worker/watch/monitor.c - answers /metrics, /healthz and /readyz from the state of the worker's
- * parts.
+ * worker/watch/monitor.c - serves /metrics, /healthz and /readyz from the state of the worker's
+ * components.
  */
 #include "monitor.h"
 
@@ -22,7 +22,7 @@ struct monitor {
 	struct monitored of;
 	struct web *web;
 	struct timer *retry_timer;
-	bool has_warned; /* that it cannot listen */
+	bool has_warned; /* about a failure to listen */
 	bool stopping;
 };
 
@@ -46,17 +46,17 @@ static const char *not_ready_reason(const struct monitor *m, enum ready_part par
 	case READY_database:
 		if (is_registered(m) && !trail_is_up(of->trail))
 			return "not connected";
-		return fleet_may_act(of->fleet) ? NULL : "no heartbeat answered within the lease";
+		return fleet_may_act(of->fleet) ? NULL : "no heartbeat within the lease timeout";
 	case READY_broker:
 		return consumer_is_assigned(of->consumer) ? NULL
-							  : "the group has assigned nothing yet";
+							  : "waiting for a partition assignment";
 	case READY_months:
 		return fleet_has_next_month(of->fleet, clock_unix_ms())
 			       ? NULL
 			       : "next month's partitions are missing";
 	default:
 		if (m->stopping)
-			return "told to stop";
+			return "shutting down";
 		return is_registered(m) ? NULL : "starting";
 	}
 }
@@ -114,7 +114,7 @@ static void set_gauges(const struct monitor *m)
 
 /* ---- the server ---- */
 
-/* A crowd of clients shares one text. Rendering it for each would delay health checks and jobs. */
+/* Bursts of requests share one rendering, so that they cannot delay health checks and jobs. */
 static int serve_metrics(struct monitor *m, struct buf *body)
 {
 	const int64_t now = clock_mono_ms();
@@ -143,10 +143,10 @@ static int serve(void *owner, const char *path, struct buf *body)
 	if (strcmp(path, "/metrics") == 0)
 		return serve_metrics(m, body);
 	if (strcmp(path, "/healthz") == 0) {
-		buf_puts(body, "ok\n"); /* the event loop has run, or it could not answer */
+		buf_puts(body, "ok\n"); /* responding proves that the event loop is running */
 		return STATUS_OK;
 	}
-	buf_puts(body, "there are /metrics, /healthz and /readyz\n");
+	buf_puts(body, "not found; try /metrics, /healthz or /readyz\n");
 	return STATUS_NOT_FOUND;
 }
 

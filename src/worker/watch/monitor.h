@@ -3,7 +3,7 @@
  *
  *	/metrics    for Prometheus
  *	/healthz    200 while the event loop runs
- *	/readyz     200 if the worker can take jobs in; else 503 and what is missing
+ *	/readyz     200 if the worker can accept jobs; otherwise 503 with the reason
  */
 #ifndef WORKER_WATCH_MONITOR_H
 #define WORKER_WATCH_MONITOR_H
@@ -25,12 +25,11 @@ struct monitored { /* all borrowed */
 	const struct publisher *publisher;
 };
 
-/* Listens if metrics.listen is set. A port that is in use is tried again, since it may come
- * free. */
+/* Listens if metrics.listen is set. If the port is in use, retries until it becomes free. */
 struct monitor *monitor_new(const struct monitored *);
 /* Free it before the parts that it watches. NULL is fine. */
 void monitor_free(struct monitor *);
 
-void monitor_stopping(struct monitor *); /* /readyz answers 503 from now on */
+void monitor_stopping(struct monitor *); /* /readyz returns 503 from now on */
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * worker/watch/notify.c - sends the datagrams of sd_notify(3). That is too little to link
- * libsystemd for.
+ * worker/watch/notify.c - sends sd_notify(3) datagrams. The protocol is too simple to justify
+ * linking libsystemd.
  */
 #include "notify.h"
 
@@ -25,7 +25,7 @@ void notify(const char *state)
 	if (path[0] == '@')
 		to.sun_path[0] = '\0'; /* the abstract namespace */
 	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	/* The kernel refuses the address if the path was too long. */
+	/* The kernel rejects the address if the path was too long. */
 	if (fd < 0 || sendto(fd, state, strlen(state), MSG_DONTWAIT | MSG_NOSIGNAL,
 			     (const struct sockaddr *)&to,
 			     (socklen_t)(offsetof(struct sockaddr_un, sun_path) + n)) < 0)

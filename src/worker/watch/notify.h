@@ -1,9 +1,9 @@
 /*
- * worker/watch/notify.h - reports the worker's state to a service manager, by the protocol of
- * sd_notify(3).
+ * worker/watch/notify.h - reports the worker's state to a service manager, using the sd_notify(3)
+ * protocol.
  *
  * A report is one datagram to the socket that NOTIFY_SOCKET names. Without that variable nothing is
- * sent. Sending never blocks: a report that the socket does not take is logged and lost.
+ * sent. Sending never blocks: a report that the socket does not accept is logged and dropped.
  */
 #ifndef WORKER_WATCH_NOTIFY_H
 #define WORKER_WATCH_NOTIFY_H
@@ -13,8 +13,8 @@
 /* @state is "READY=1" or "STOPPING=1". */
 void notify(const char *state);
 
-/* Returns a timer that sends WATCHDOG=1 twice in each WATCHDOG_USEC. The caller closes it. Returns
- * NULL if the manager does not watch this process. */
+/* Returns a timer that sends WATCHDOG=1 twice per WATCHDOG_USEC. The caller closes it. Returns NULL
+ * if the manager does not watch this process. */
 struct timer *notify_watchdog(struct reactor *);
 
 #endif
