@@ -204,7 +204,7 @@ static void send_event(struct event *e)
 	if (s == ST_OK)
 		return;
 	if (s == ST_INVALID)
-		log_error("event_refused", L_INT("job_no", e->row.job_no),
+		log_error("event_rejected", L_INT("job_no", e->row.job_no),
 			  L_STRN("kind", e->row.kind), L_STR("reason", err.text));
 	send_later(p);
 }

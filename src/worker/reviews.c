@@ -246,7 +246,7 @@ static bool reject_if_failed(struct reviews *reviews, const struct claimed *t)
 	crash_note_set(reviews->config.crash_note, NULL, 0);
 	if (failed.p && !failed.n)
 		return false;
-	log_warn("edit_refused", L_INT("job_no", t->job.job_no),
+	log_warn("edit_rejected", L_INT("job_no", t->job.job_no),
 		 L_STR(failed.p ? "failed_checks" : "reason", failed.p ? failed.p : err.text));
 	SEND(reviews, "refuse",
 	     "select reason, detail from draftmill.refuse_decision($1, $2::int, $3)",

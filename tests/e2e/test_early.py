@@ -69,8 +69,8 @@ def test_the_order_holds_when_another_worker_has_the_earlier_events(stack, has_e
     stack.model.control(latency_ms=0 if has_ended else HELD_MS)
     send(stack, job(id, "tone", draft=LETTER.format(id=id)))
     wait_until(lambda: {"draft", "outcome" if has_ended else "run"} <= queue())
-    n_refused = len(events(first, "event_refused"))
-    wait_until(lambda: len(events(first, "event_refused")) > n_refused)
+    n_refused = len(events(first, "event_rejected"))
+    wait_until(lambda: len(events(first, "event_rejected")) > n_refused)
     first.kill()
     assert kinds(stack, id) == []
     stack.sql("UPDATE draftmill.queue SET worker_id = -1 WHERE kind IN ('draft', 'edits.1')")

@@ -32,75 +32,75 @@
 	X(build_info, gauge, 1, (VERSION), \
 	  "always 1; the label has the program's version") \
 	X(start_time_seconds, gauge, 1000, (NONE), \
-	  "Unix time of the worker's start") \
+	  "Unix time at which the worker started") \
 	X(cpu_seconds_total, counter, 1000000, (NONE), \
-	  "processor time of the process, all threads") \
+	  "CPU time used by all threads of the process") \
 	X(ready, gauge, 1, (PART), \
-	  "1 for each part that is ready: database, broker, months, worker") \
+	  "1 for each component that is ready: database, broker, months, worker") \
 	X(messages_total, counter, 1, (RESULT), \
-	  "job and decision messages whose row is committed") \
+	  "job and decision messages consumed and committed to the database") \
 	X(jobs_taken_over_total, counter, 1, (NONE), \
-	  "jobs resumed after another worker left them or after they were parked") \
+	  "orphaned or parked jobs that this worker resumed") \
 	X(jobs_ended_total, counter, 1, (OUTCOME_AND_STOP_REASON), \
 	  "jobs whose outcome this worker has committed") \
 	X(first_drafts_failed_checks_total, counter, 1, (NONE), \
-	  "ended jobs with a loop whose first draft failed a check") \
+	  "finished jobs whose first draft failed a check, excluding one-shot jobs") \
 	X(final_texts_failed_checks_total, counter, 1, (NONE), \
-	  "ended jobs with a loop whose final text fails a check") \
+	  "finished jobs whose final draft fails a check, excluding one-shot jobs") \
 	X(critiques_total, counter, 1, (NONE), \
-	  "critiques whose input tokens are known") \
+	  "critiques with a known input token count") \
 	X(critic_tokens_total, counter, 1, (NONE), \
-	  "input tokens of those critiques") \
+	  "input tokens of the critiques in critiques_total") \
 	X(issues_total, counter, 1, (SEVERITY), \
-	  "issues that the critic has named") \
+	  "issues raised by the critic") \
 	X(jobs_in_flight, gauge, 1, (NONE), \
 	  "jobs and messages in memory") \
 	X(jobs_waiting, gauge, 1, (NONE), \
 	  "jobs in memory that wait for a slot, a retry or a probe") \
 	X(jobs_parked, gauge, 1, (NONE), \
-	  "parked jobs of the whole fleet, except those that only wait for their turn") \
+	  "parked jobs across all workers, excluding those only waiting for capacity") \
 	X(reviews_ended_total, counter, 1, (REASON), \
-	  "reviews that this worker has ended, by verdict or by what closed them") \
+	  "reviews that this worker has ended, by verdict or close reason") \
 	X(calls_total, counter, 1, (MODEL, ROLE, CLASS), \
-	  "attempts that have ended, including retries, by the class of the response") \
+	  "completed call attempts, including retries, by response class") \
 	X(calls_in_flight, gauge, 1, (MODEL), \
-	  "calls that hold a slot: they are sent or about to be sent") \
+	  "calls that are in flight or about to be sent") \
 	X(model_unavailable, gauge, 1, (MODEL), \
 	  "1 while the model is unavailable and this worker parks its jobs") \
 	X(model_retirement_seconds, gauge, 1000, (MODEL), \
-	  "Unix time at which the provider retires the model; 0 if its row names none") \
+	  "Unix time at which the provider retires the model; 0 if no date is set") \
 	X(profile_errors, gauge, 1, (NONE), \
 	  "errors that keep changed profile files from taking effect") \
 	X(probes_total, counter, 1, (MODEL, CLASS), \
-	  "probes that have ended") \
+	  "completed probes") \
 	X(probe_cost_usd_total, counter, 1000000, (MODEL), \
-	  "money spent on probes; no job is charged") \
+	  "dollars spent on probes, which are not charged to any job") \
 	X(tokens_total, counter, 1, (MODEL, KIND), \
-	  "tokens as the responses report them; cached tokens also count as input") \
+	  "tokens reported by the provider; cached tokens also count as input") \
 	X(cost_usd_total, counter, 1000000, (MODEL), \
-	  "money charged to jobs; the empty model has attempts that a crash or a stop cut off") \
+	  "dollars charged to jobs; the model is empty for attempts lost to a crash or stop") \
 	X(caps_reached, gauge, 1, (CAP), \
-	  "batch budgets or daily caps for which this worker parks jobs") \
+	  "batch budgets or daily caps that are causing this worker to park jobs") \
 	X(stage_seconds, histogram, 1000, (STAGE), \
-	  "duration of a wait for a slot, an attempt, a commit, a delivery, or a job's calls") \
+	  "latency of a slot wait, an attempt, a commit, a delivery, or all calls of a job") \
 	X(commit_writes, histogram, 1, (NONE), \
-	  "writes in one commit of the trail") \
+	  "writes per audit trail commit") \
 	X(db_pending_bytes, gauge, 1, (NONE), \
-	  "approximate size of the writes that wait for PostgreSQL") \
+	  "approximate size of the writes queued for PostgreSQL") \
 	X(events_unpublished, gauge, 1, (NONE), \
-	  "events that are committed but not on their topic yet") \
+	  "events committed but not yet delivered to Kafka") \
 	X(partitions_assigned, gauge, 1, (TOPIC), \
-	  "partitions that this worker reads") \
+	  "partitions assigned to this worker") \
 	X(consumer_lag_records, gauge, 1, (TOPIC), \
-	  "unread records of those partitions; not updated while the worker is full") \
+	  "unread records in the assigned partitions; not updated while the worker is full") \
 	X(offsets_lost_total, counter, 1, (TOPIC, PARTITION), \
 	  "offsets that the broker deleted before a worker read them") \
 	X(workers_alive, gauge, 1, (NONE), \
 	  "workers with a lease, as of the last heartbeat") \
 	X(jobs_orphaned, gauge, 1, (NONE), \
-	  "jobs that wait for a worker to take them over") \
+	  "jobs waiting for a worker to take them over") \
 	X(fences_total, counter, 1, (NONE), \
-	  "workers that this one ended because their lease had run out")
+	  "workers that this worker fenced because their lease had expired")
 /* clang-format on */
 
 #define X(name, ...) METRIC_##name,

@@ -160,7 +160,7 @@ static void attempt_stored(void *owner, enum stored how, const struct stored_det
 
 	r->storing = false;
 	if (how == STORED_REFUSED) {
-		log_error("attempt_refused", L_INT("job_no", r->job_no),
+		log_error("attempt_rejected", L_INT("job_no", r->job_no),
 			  L_STR("sqlstate", why->sqlstate), L_STR("message", why->text));
 		r->stop = STOP_poison;
 	} else {

@@ -292,7 +292,7 @@ static void probe_failed(struct route *route, const struct response *response, i
 		route->failed_no = route->sent_no;
 	if (route->n_failed >= n_probes_until_down(response)) {
 		route->is_down = true;
-		raise_alert(route, "it does not answer a probe", response->class, http_status,
+		raise_alert(route, "probes are failing", response->class, http_status,
 			    response->detail);
 	}
 	pause_ms = MAX(pause_ms, response->retry_after_ms);

@@ -39,7 +39,7 @@ static void dead_letter_stored(void *owner, enum stored how, const struct stored
 	const struct runs_config *c = &r->runs->config;
 
 	if (how == STORED_REFUSED)
-		log_error("dead_letter_refused", L_STR("sqlstate", why->sqlstate),
+		log_error("dead_letter_rejected", L_STR("sqlstate", why->sqlstate),
 			  L_STR("message", why->text));
 	if (how == STORED)
 		c->hooks->dead(c->owner, &r->dead_letter_event, &r->dead_letter);

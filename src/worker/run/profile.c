@@ -52,8 +52,8 @@ static enum status allow_tools(const struct runs *runs, struct profile_binding *
 
 		if (!profiles_allow_tool(runs->config.profiles, tool))
 			return err_set(&binding->why, ST_AGAIN,
-				       "no profile file of this worker has the command of its tool "
-				       "\"%.*s\"; put the tool into one",
+				       "the command of its tool \"%.*s\" is not allowed; add the "
+				       "tool to one of this worker's profile files",
 				       STR_ARG(tool->name));
 	}
 	return ST_OK;
@@ -144,7 +144,7 @@ void runs_reload_profiles(struct runs *runs)
 	metrics_set(runs->config.metrics, profile_errors, errors.n, 0);
 	if (errors.n)
 		return;
-	log_info("profiles_reloaded", L_STR("folder", runs->config.settings->directory));
+	log_info("profiles_reloaded", L_STR("directory", runs->config.settings->directory));
 	for (struct profile_binding *binding = runs->bindings; binding; binding = binding->next)
 		binding->is_current = false;
 }

@@ -169,7 +169,7 @@ static enum status replay_step(struct run *r, const struct step_row *s, struct e
 		return err_set(err, ST_DIVERGED, "step %d: its models cannot be read",
 			       (int)s->step_no);
 	if (loop_step(r->loop, &input, &r->out) != ST_OK)
-		return err_set(err, ST_DIVERGED, "step %d answers no open call", (int)s->step_no);
+		return err_set(err, ST_DIVERGED, "step %d matches no open call", (int)s->step_no);
 	if (step_compare(loop_history(r->loop), &r->out, s, err) != ST_OK)
 		return ST_DIVERGED;
 	return ST_OK;

@@ -403,7 +403,7 @@ static void act(struct run *r)
  * replacement has no draft but keeps the cost, because the money was spent. */
 static void step_rejected(struct run *r, const struct stored_detail *why)
 {
-	log_error("job_refused", L_INT("job_no", r->job_no), L_STR("sqlstate", why->sqlstate),
+	log_error("job_rejected", L_INT("job_no", r->job_no), L_STR("sqlstate", why->sqlstate),
 		  L_STR("message", why->text));
 	if (!r->loop || (r->input.type == INPUT_stopped && r->input.stop == STOP_poison)) {
 		/* Even the final step was rejected. The queue row stays for an operator to
