@@ -1,5 +1,5 @@
-# Samples: change the thresholds to what your batches do. Each runbook line says what the alert
-# means, the first command, and the usual fix.
+# Sample alerts: adjust the thresholds to your workload. Each runbook entry gives the meaning of the
+# alert, the first command to run, and the usual fix.
 groups:
   - name: draftmill
     rules:
@@ -7,43 +7,44 @@ groups:
         expr: draftmill_ready == 0
         for: 5m
         annotations:
-          summary: "{{ $labels.instance }}: {{ $labels.part }} is not ready; /readyz says why"
+          summary: "{{ $labels.instance }}: {{ $labels.part }} is not ready; see /readyz"
           runbook: >-
-            The worker takes no jobs. Run `curl HOST:9464/readyz`. Restore the part that it names.
+            The worker accepts no jobs. Run `curl HOST:9464/readyz`. Restore the component that it
+            reports.
 
       - alert: DraftmillDown
         expr: up{job="draftmill"} == 0
         for: 5m
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is not responding"
           runbook: >-
-            The worker has stopped, and others take its jobs. Run `journalctl -u draftmill`. Fix
-            what its last line says, and start it.
+            The worker has stopped, and other workers take over its jobs. Run `journalctl -u
+            draftmill`. Fix the error in the last line, and restart the worker.
 
       - alert: DraftmillModelUnavailable
         expr: min_over_time(draftmill_model_unavailable[5m]) > 0
         annotations:
           summary: "the jobs of {{ $labels.model }} are parked; see model_unavailable in the log"
           runbook: >-
-            The model fails even a probe. Run `draftmill check config`. Fix the key, the quota or
-            the model's id.
+            Even probes to the model fail. Run `draftmill check config`. Fix the API key, the quota
+            or the model id.
 
       - alert: DraftmillProfileErrors
         expr: min_over_time(draftmill_profile_errors[5m]) > 0
         annotations:
-          summary: "changed profiles are not in force at {{ $labels.instance }}"
+          summary: "profile changes were not applied on {{ $labels.instance }}"
           runbook: >-
             The worker keeps its old profiles. Run `draftmill check config`. Fix the file that it
-            names. If it names none, restart the worker.
+            reports. If it reports none, restart the worker.
 
       - alert: DraftmillJobsParked
         expr: max(draftmill_jobs_parked) > 0
         for: 30m
         annotations:
-          summary: "jobs have been parked for 30 minutes; queue.parked_for says why"
+          summary: "jobs have been parked for 30 minutes; see queue.parked_for"
           runbook: >-
-            Jobs wait for a model, a batch or money. Run `draftmill batch`. Resume the batch or
-            raise its cap.
+            Jobs are waiting for a model, a paused batch or budget. Run `draftmill batch`. Resume
+            the batch or raise its cap.
 
       - alert: DraftmillConsumerLagHigh
         expr: sum by (topic) (draftmill_consumer_lag_records) > 0 and on () sum(rate(draftmill_jobs_ended_total[15m])) == 0
@@ -56,42 +57,41 @@ groups:
       - alert: DraftmillJobsLost
         expr: draftmill_offsets_lost_total unless draftmill_offsets_lost_total == draftmill_offsets_lost_total offset 1h
         annotations:
-          summary: "the broker deleted unread jobs of {{ $labels.topic }}; the log has offsets_lost"
+          summary: "the broker deleted unread jobs of {{ $labels.topic }}; see offsets_lost in the log"
           runbook: >-
-            Jobs outlived the topic's retention. Run `kafka-topics.sh --describe`. Raise the retention and
-            submit the same file again.
+            Jobs outlived the topic's retention. Run `kafka-topics.sh --describe`. Raise the
+            retention and resubmit the same file.
 
       - alert: DraftmillEscalationRateHigh
         expr: sum(rate(draftmill_jobs_ended_total{outcome="escalated"}[1h])) > 0.3 * sum(rate(draftmill_jobs_ended_total[1h]))
         for: 30m
         annotations:
-          summary: "over 30 % of the jobs go to people"
+          summary: "over 30% of jobs are escalated"
           runbook: >-
-            A profile does not fit its jobs. Run `draftmill report`. Fix the commonest stop reason,
-            then use `draftmill rerun`.
+            A profile does not fit its jobs. Run `draftmill report`. Fix the most common stop
+            reason, then use `draftmill rerun`.
 
       - alert: DraftmillModelRetiring
         expr: min by (model) (draftmill_model_retirement_seconds > 0) - time() < 30 * 86400
         annotations:
           summary: "the retirement date of {{ $labels.model }} is less than 30 days away"
           runbook: >-
-            The provider will stop serving this model. Run `draftmill check config`.
-            Name its successor in the profiles, and remove its row.
+            The provider will stop serving this model. Run `draftmill check config`. Switch the
+            profiles to its successor, and remove the model from the settings.
 
       - alert: DraftmillReviewsUndecided
         expr: >-
           sum by (reason) (increase(
             draftmill_reviews_ended_total{reason=~"expired|superseded|canceled|erased"}[6h])) > 0
         annotations:
-          summary: "reviews have closed undecided: {{ $labels.reason }}"
+          summary: "reviews were closed without a decision: {{ $labels.reason }}"
           runbook: >-
-            Nobody decided these reviews, so their texts were not sent.
-            Run `draftmill export --missing`.
-            Decide reviews sooner, or give the jobs a later not_after.
+            Nobody decided these reviews, so their outputs were not released. Run `draftmill export
+            --missing`. Decide reviews sooner, or give the jobs a later not_after.
 
-  # Does the loop still pay? These rules judge the last 6 hours of the whole fleet, against the week
-  # that ended a day ago. They are silent under 200 jobs. `draftmill report --alerts` judges each
-  # profile by itself, needs fewer jobs, and also sees one category of issues take over.
+  # Quality alerts compare the last 6 hours, across all workers, with the week that ended a day ago.
+  # They need at least 200 jobs. `draftmill report --alerts` evaluates each profile separately,
+  # needs fewer jobs, and also detects when one issue category dominates.
   - name: draftmill-quality
     interval: 2m
     rules:
@@ -109,7 +109,7 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the jobs end as no_issues"
           runbook: >-
             The critic may be too lenient. Run `draftmill judge --passed 50`. Raise pass_score or
-            lower severity_threshold. If the texts are sound, raise this threshold.
+            lower severity_threshold. If the outputs are good, raise this threshold.
 
       - alert: DraftmillPassRateHigh
         expr: >-
@@ -118,10 +118,10 @@ groups:
             > 0.95
         for: 30m
         annotations:
-          summary: "the critic passes {{ $value | humanizePercentage }} of the texts"
+          summary: "the critic passes {{ $value | humanizePercentage }} of drafts"
           runbook: >-
-            The critic holds next to no text back. Run `draftmill profile test PROFILE --live`.
-            If it misses faults, take a critic of another family. If not, raise this threshold.
+            The critic passes almost every draft. Run `draftmill profile test PROFILE --live`. If it
+            misses defects, use a critic from another model family. If not, raise this threshold.
 
       - alert: DraftmillChecksStillFailing
         expr: >-
@@ -130,12 +130,12 @@ groups:
           and draftmill:jobs:recent
         for: 30m
         annotations:
-          summary: "final texts have failed checks as often as first drafts"
+          summary: "final drafts fail checks as often as first drafts"
           runbook: >-
-            The loop does not take failed checks out. Run `draftmill report`. Look for checks that
-            contradict each other or the task, or take a stronger generator.
+            Refinement is not fixing failed checks. Run `draftmill report`. Look for checks that
+            contradict each other or the task, or use a stronger generator.
 
-      # Half as many again, and 4 points more: at 200 jobs, chance gives less.
+      # Up 50% plus 4 percentage points, which is more than random variation at 200 jobs.
       - alert: DraftmillCapReached
         expr: >-
           sum by (stop_reason) (increase(
@@ -147,8 +147,8 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the jobs end as {{ $labels.stop_reason }}"
           runbook: >-
-            More jobs run into a limit. Run `draftmill report`. Undo the last change of prompt or
-            model, or raise the limit that `draftmill show` names.
+            More jobs are hitting a limit. Run `draftmill report`. Revert the last prompt or model
+            change, or raise the limit that `draftmill show` names.
 
       - alert: DraftmillLatencyHigh
         expr: >-
@@ -160,10 +160,10 @@ groups:
           and on () draftmill:jobs:before
         for: 30m
         annotations:
-          summary: "p95 of the {{ $labels.stage }} is twice last week's"
+          summary: "p95 {{ $labels.stage }} latency has doubled since last week"
           runbook: >-
-            A stage takes much longer. Run `draftmill check config`.
-            Wait for the provider, lower the model's reasoning, or take another model.
+            A stage has become much slower. Run `draftmill check config`. Wait for the provider,
+            lower the model's reasoning, or switch models.
 
       - alert: DraftmillCostIncreased
         expr: >-
@@ -171,10 +171,11 @@ groups:
           > 1.2 * sum(increase(draftmill_cost_usd_total[7d] offset 1d)) / draftmill:jobs:before
         for: 30m
         annotations:
-          summary: "a job costs over a fifth more than last week"
+          summary: "the cost per job is up more than 20% from last week"
           runbook: >-
-            A job costs more. Run `draftmill report --full --batch NAME`.
-            Compare CALLS with an older batch. Undo the change of the dearer role's prompt or model.
+            Jobs have become more expensive. Run `draftmill report --full --batch NAME`. Compare
+            CALLS with an older batch. Revert the prompt or model change for the role whose cost
+            rose.
 
       - alert: DraftmillCriticInputIncreased
         expr: >-
@@ -184,10 +185,10 @@ groups:
             / (sum(increase(draftmill_critiques_total[7d] offset 1d)) >= 200)
         for: 30m
         annotations:
-          summary: "the critic reads half as much again as last week"
+          summary: "input tokens per critique are up 50% from last week"
           runbook: >-
-            The critic reads much more. Run `draftmill report --full`.
-            Shorten the critic's prompt, its examples, or the sources of the jobs.
+            The critic's input has grown. Run `draftmill report --full`. Shorten the critic's
+            prompt, its examples, or the sources of the jobs.
 
       - alert: DraftmillSeverityUniform
         expr: >-
@@ -195,7 +196,7 @@ groups:
             / scalar(sum(increase(draftmill_issues_total[6h])) >= 100) > 0.9
         for: 30m
         annotations:
-          summary: "over 90 % of the issues have severity {{ $labels.severity }}"
+          summary: "over 90% of issues have severity {{ $labels.severity }}"
           runbook: >-
-            The critic no longer tells grave issues from small ones.
-            Run `draftmill profile test PROFILE --live`. Give each level of the rubric an example.
+            The critic no longer distinguishes serious issues from minor ones. Run `draftmill
+            profile test PROFILE --live`. Give each level of the rubric an example.

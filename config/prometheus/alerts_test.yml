@@ -25,10 +25,10 @@ tests:
         exp_alerts:
           - exp_labels: {topic: jobs, partition: "1"}
             exp_annotations:
-              summary: "the broker deleted unread jobs of jobs; the log has offsets_lost"
+              summary: "the broker deleted unread jobs of jobs; see offsets_lost in the log"
               runbook: >-
-                Jobs outlived the topic's retention. Run `kafka-topics.sh --describe`. Raise the retention and
-                submit the same file again.
+                Jobs outlived the topic's retention. Run `kafka-topics.sh --describe`. Raise the
+                retention and resubmit the same file.
       - alertname: DraftmillJobsLost
         eval_time: 70m
         exp_alerts: []
@@ -40,10 +40,10 @@ tests:
         exp_alerts:
           - exp_labels: {instance: a, part: months}
             exp_annotations:
-              summary: "a: months is not ready; /readyz says why"
+              summary: "a: months is not ready; see /readyz"
               runbook: >-
-                The worker takes no jobs. Run `curl HOST:9464/readyz`. Restore the part that it
-                names.
+                The worker accepts no jobs. Run `curl HOST:9464/readyz`. Restore the component that
+                it reports.
       - alertname: DraftmillProfileErrors
         eval_time: 9m
         exp_alerts: []
@@ -52,10 +52,10 @@ tests:
         exp_alerts:
           - exp_labels: {instance: a}
             exp_annotations:
-              summary: "changed profiles are not in force at a"
+              summary: "profile changes were not applied on a"
               runbook: >-
                 The worker keeps its old profiles. Run `draftmill check config`. Fix the file that
-                it names. If it names none, restart the worker.
+                it reports. If it reports none, restart the worker.
       - alertname: DraftmillModelUnavailable
         eval_time: 9m
         exp_alerts: []
@@ -66,16 +66,16 @@ tests:
             exp_annotations:
               summary: "the jobs of judging are parked; see model_unavailable in the log"
               runbook: >-
-                The model fails even a probe. Run `draftmill check config`. Fix the key, the quota
-                or the model's id.
+                Even probes to the model fail. Run `draftmill check config`. Fix the API key, the
+                quota or the model id.
       - alertname: DraftmillJobsParked
         eval_time: 31m
         exp_alerts:
           - exp_annotations:
-              summary: "jobs have been parked for 30 minutes; queue.parked_for says why"
+              summary: "jobs have been parked for 30 minutes; see queue.parked_for"
               runbook: >-
-                Jobs wait for a model, a batch or money. Run `draftmill batch`. Resume the batch or
-                raise its cap.
+                Jobs are waiting for a model, a paused batch or budget. Run `draftmill batch`.
+                Resume the batch or raise its cap.
       - alertname: DraftmillConsumerLagHigh
         eval_time: 40m
         exp_alerts:

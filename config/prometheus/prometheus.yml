@@ -1,5 +1,5 @@
-# A sample: what Prometheus needs to know of draftmill's workers. Each tells of itself at its own metrics.listen; several on one host
-# need a port each.
+# Sample scrape configuration. Each worker serves its metrics at metrics.listen, so workers on the
+# same host need different ports.
 scrape_configs:
   - job_name: draftmill
     static_configs:

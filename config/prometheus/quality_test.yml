@@ -1,5 +1,5 @@
 # promtool test rules quality_test.yml
-# Each series has 30 healthy hours, and then 8 hours that the test is about.
+# Each series has 30 healthy hours, and then the 8 hours under test.
 rule_files:
   - alerts.yml
 evaluation_interval: 10m
@@ -155,7 +155,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="DraftmillNoIssuesRateHigh"}', value: 1}
 
-  - name: next to all pass
+  - name: almost all pass
     interval: 1h
     input_series:
       - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
@@ -175,7 +175,7 @@ tests:
           - {labels: '{alertname="DraftmillNoIssuesRateHigh"}', value: 1}
           - {labels: '{alertname="DraftmillPassRateHigh"}', value: 1}
 
-  - name: next to all of too few jobs pass
+  - name: almost all of too few jobs pass
     interval: 1h
     input_series:
       - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
