@@ -1,4 +1,4 @@
-"""One stack a module."""
+"""One stack per module."""
 import pytest
 from crashes import crash_stack
 

@@ -1,4 +1,4 @@
-"""crashes - what the crash tests share: a stack, and the checks that must hold after any crash."""
+"""Shared by the crash tests: a stack, and the invariants that must hold after any crash."""
 import contextlib
 import os
 import random
@@ -28,7 +28,7 @@ def crash_stack(proxied=None, **settings):
 
 
 def seeded():
-    """A source of random numbers. SEED in the environment repeats it."""
+    """Returns a random number generator. Set SEED in the environment to reproduce a run."""
     seed = int(os.environ.get("SEED") or random.SystemRandom().randrange(1 << 32))
     print(f"SEED={seed}")
     return random.Random(seed)
@@ -47,14 +47,14 @@ def n_steps(stack):
 
 
 def ready(*workers):
-    """Waits until they have started. Until then, a signal or a lost connection may end them."""
+    """Waits for the workers to start. Until then, a signal or a lost connection may kill them."""
     for worker in workers:
         wait_until(lambda: events(worker, "worker_ready"), what="worker_ready")
     return list(workers)
 
 
 def end(*workers):
-    """Ends workers by SIGTERM, and demands a clean exit."""
+    """Stops workers with SIGTERM, and asserts a clean exit."""
     for worker in ready(*workers):
         assert worker.terminate() == 0
 
@@ -72,19 +72,19 @@ def assert_ends(stack, jobs):
     """Each job must end as if nothing had happened."""
     got = ends(stack)
     others = {one["id"]: (got.get(one["id"]), expected_end(one)) for one in jobs if got.get(one["id"]) != expected_end(one)}
-    assert not others, f"ended and expected: {others}"
+    assert not others, f"actual and expected outcomes: {others}"
 
 
 def assert_consistent(stack, jobs, lost):
-    """Checks that no job is lost or doubled and that the trail verifies. Returns the trail.
+    """Checks that no job is lost or duplicated, and verifies and returns the audit trail.
 
-    `lost` is the most answers of the model that may have been lost since the stack began.
+    `lost` is the maximum number of model responses that may be lost since the stack started.
     """
     assert_ends(stack, jobs)
     trail = verify.everything(stack, lost=lost > 0)
     n_intents = sum(sum(verify.intents(trail, one["job_no"])[0].values()) for one in trail.jobs)
     n_requests = stack.model.stats()["requests"] - stack.model.stats()["probes"]
-    print(f"{trail.n_lost} answers lost, {lost} allowed; {n_requests} requests by {n_intents} intents; "
+    print(f"{trail.n_lost} responses lost, {lost} allowed; {n_requests} requests for {n_intents} intents; "
           f"{n_inputs(stack, 'resumed')} times resumed")
     assert trail.n_lost <= lost and n_requests <= n_intents
     stack.consume("draftmill.jobs")  # asserts that the broker has kept all of it

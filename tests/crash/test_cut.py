@@ -1,4 +1,4 @@
-"""A connection is cut or held up at each edge of each Sync. Its worker loses nothing."""
+"""A database connection is cut or delayed at each edge of each Sync, and nothing is lost."""
 import pytest
 from crashes import assert_consistent, crash_stack, end, jobs_of, n_inputs, wait_all_ended
 from jobs import events, send
@@ -21,15 +21,15 @@ def control_stack():
         yield started
 
 
-def run_cases(stack, strike, prefix):
-    """Runs all cases with one worker. Returns the jobs, and how often the proxy struck."""
+def run_cases(stack, action, prefix):
+    """Runs all cases with one worker. Returns the jobs, and how often the proxy fired."""
     worker = stack.start_worker()
     wait_until(lambda: events(worker, "partition_assigned"))
     done, n_fired = [], 0
     for n in range(1, LAST_SYNC + 1):
         for edge in EDGES:
             batch = jobs_of(f"{prefix}-{edge}-{n}", *CASES)
-            stack.proxy.arm(strike, edge, n, ms=300)
+            stack.proxy.arm(action, edge, n, ms=300)
             send(stack, *batch)
             done += batch
             wait_all_ended(stack, batch)
@@ -42,16 +42,16 @@ def run_cases(stack, strike, prefix):
     return done, n_fired
 
 
-@pytest.mark.parametrize("strike", ["cut", "hold"])
-def test_the_trail_is_cut_off_and_nothing_is_lost(stack, strike):
-    jobs, n_fired = run_cases(stack, strike, strike)
+@pytest.mark.parametrize("action", ["cut", "hold"])
+def test_cutting_the_audit_trail_connection_loses_nothing(stack, action):
+    jobs, n_fired = run_cases(stack, action, action)
     assert n_fired >= len(EDGES) * LAST_SYNC // 2
     assert_consistent(stack, jobs, lost=0)
     assert n_inputs(stack, "resumed") == 0
 
 
 @pytest.mark.parametrize("edge", EDGES)
-def test_a_start_survives_cuts_of_its_control_connection(control_stack, edge):
+def test_startup_survives_cuts_of_the_control_connection(control_stack, edge):
     """Each of the first queries is cut once: registration, job numbers, offsets, heartbeats."""
     stack = control_stack
     for n in range(1, 7):

@@ -1,4 +1,4 @@
-"""A worker is killed just before and after each Sync of its trail connection, and its answer."""
+"""A worker is killed before and after each Sync of its audit trail connection, and each reply."""
 import concurrent.futures
 import contextlib
 
@@ -26,7 +26,8 @@ class Lane:
         self.worker = stack.start_worker()
 
     def run(self, edge, n):
-        """On a busy machine one Sync carries more, so the n-th may need further jobs."""
+        """On a busy machine one Sync covers more writes, so reaching the n-th may need more
+        jobs."""
         stack = self.stack
         wait_until(lambda: joined(self.worker), every_s=0.1, what="partitions")
         stack.proxy.arm("kill", edge, n, self.worker.pid)

@@ -1,4 +1,4 @@
-"""A worker that takes a job over heeds what the job has spent and which settings it ran under."""
+"""A worker that takes over a job respects its earlier spending and settings."""
 import pathlib
 import shutil
 
@@ -24,7 +24,7 @@ def called(stack):
     return stack.model.stats()["roles"]["generator"] == 1
 
 
-def test_attempts_that_broke_off_before_are_charged_as_well(stack):
+def test_earlier_interrupted_attempts_are_charged_too(stack):
     worker, batch, port = start(stack), jobs_of("broken", "clean"), stack.model.port
     stack.model.control(latency_ms=HELD_MS)
     send(stack, *batch)
@@ -39,7 +39,7 @@ def test_attempts_that_broke_off_before_are_charged_as_well(stack):
     worker = start(stack)
     wait_all_ended(stack, batch)
     end(worker)
-    # If the model was slow to come back, the job was also parked and resumed in between.
+    # If the model was slow to recover, the job was also parked and resumed in between.
     ((lost, cost, active_ms),) = stack.sql("SELECT sum(lost), sum(cost_micro_usd), max(active_ms) "
                                            "FROM draftmill.step WHERE input = 'resumed'")
     assert lost == 3 and cost > 0 and cost % 3 == 0
@@ -66,18 +66,18 @@ def inherit(stack, tmp_path, id, *changes):
     return worker
 
 
-def test_a_job_goes_on_with_its_model_under_another_name(stack, tmp_path):
+def test_a_job_continues_after_its_model_is_renamed(stack, tmp_path):
     inherit(stack, tmp_path, "renamed")
     assert set(ends(stack).values()) == {("passed", "no_issues")}
 
 
-def test_a_job_whose_model_was_replaced_goes_on_with_the_successor(stack, tmp_path):
+def test_a_job_whose_model_was_replaced_continues_with_the_successor(stack, tmp_path):
     inherit(stack, tmp_path, "replaced", ("id: gpt-6.2-sol", "id: gpt-7"))
     assert set(ends(stack).values()) == {("passed", "no_issues")}
     assert stack.sql("SELECT requested_model FROM draftmill.step WHERE role = 'generator'") == [("gpt-7",)]
 
 
-def test_a_job_whose_model_has_no_successor_goes_to_a_person(stack, tmp_path):
+def test_a_job_whose_model_has_no_successor_is_escalated(stack, tmp_path):
     worker = inherit(stack, tmp_path, "gone", ("id: gpt-6.2-sol", "id: gpt-7"), ("mode: critic_refiner", "mode: oneshot"))
     assert set(ends(stack).values()) == {("escalated", "diverged")}
     (told,) = events(worker, "job_diverged")

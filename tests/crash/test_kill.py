@@ -1,4 +1,4 @@
-"""kill -9 at random times during a batch, of one worker and of all at once."""
+"""SIGKILL at random times during a batch, for one worker or for all at once."""
 import time
 
 import pytest
@@ -7,20 +7,20 @@ from jobs import demo_batch, ends, send
 from stack import HELD_MS, wait_until
 
 IN_FLIGHT = 24  # of all workers together
-N_HIT = 3  # jobs at least
+N_HIT = 3  # minimum number of jobs that must be resumed
 LATENCY_MS = 600
-MOMENTS = ["at work"] * 4 + ["any time"] * 2  # at each, one worker is killed or all of them
+MOMENTS = ["busy"] * 4 + ["any time"] * 2  # at each, one worker is killed or all of them
 
 
 def start(stack, n_workers):
     return stack.start_worker("--worker.max_in_flight", str(IN_FLIGHT // n_workers))
 
 
-def strike(stack, workers, random):
+def kill_some(stack, workers, random):
     """Kills one worker or all, and replaces them. Returns how many it killed.
 
-    Half of the strikes stop the workers first. The model then answers all open calls, and no answer
-    is read.
+    Half of the time, the workers get SIGSTOP first, so that the model responds to all calls in
+    flight and no response is read.
     """
     victims = list(workers) if random.random() < 0.4 else [random.choice(workers)]
     if random.random() < 0.5:
@@ -63,21 +63,21 @@ class Work:
 
 
 @pytest.mark.parametrize("n_workers", [1, 2, 3])
-def test_kills_lose_nothing_and_buy_nothing_twice(stack, n_workers):
+def test_kills_lose_nothing_and_pay_for_nothing_twice(stack, n_workers):
     random, work = seeded(), Work(stack, f"kill{n_workers}")
     stack.model.control(latency_ms=LATENCY_MS)
     work.top_up()
     workers, n_killed = [start(stack, n_workers) for _ in range(n_workers)], 0
     for moment in random.sample(MOMENTS, len(MOMENTS)):
-        if moment == "at work":
+        if moment == "busy":
             work.wait(random)
         else:  # while they start, register, join or already work
             time.sleep(random.uniform(0, 3))
-        n_killed += strike(stack, workers, random)
-    # The earlier strikes may all have hit idle workers. The last one must hit open calls.
+        n_killed += kill_some(stack, workers, random)
+    # The earlier kills may all have hit idle workers. The last one must hit calls in flight.
     stack.model.control(latency_ms=HELD_MS)
     work.top_up()
-    wait_until(lambda: stack.model.stats()["in_flight"] >= N_HIT, what="work for the last strike")
+    wait_until(lambda: stack.model.stats()["in_flight"] >= N_HIT, what="work for the last kill")
     replace(stack, workers, list(workers))
     stack.model.control(latency_ms=20)
     wait_all_ended(stack, work.batch)

@@ -1,4 +1,4 @@
-"""A worker holds fewer jobs when they are large, whether they come from Kafka or from a dead worker."""
+"""A worker keeps fewer jobs in memory when they are large, both at intake and after a takeover."""
 import http.server
 import json
 import re
@@ -20,18 +20,18 @@ def peak_bytes(worker):
 
 
 def settled(count):
-    """Its value, once that is not 0 and has stood still for two seconds."""
-    def stands_still():
+    """Returns count() once it is nonzero and has not changed for two seconds."""
+    def is_stable():
         before = count()
         time.sleep(2)
         return before == count() and before
 
-    return wait_until(stands_still)
+    return wait_until(is_stable)
 
 
 @pytest.fixture(autouse=True)
 def without_sanitizers(monkeypatch):
-    """They keep freed memory."""
+    """Sanitizers retain freed memory, which would distort the measurements."""
     monkeypatch.setattr("stack.DRAFTMILL", f"{BUILD}/draftmill")
 
 
@@ -39,8 +39,8 @@ def test_jobs_of_a_megabyte(monkeypatch):
     # The mock broker keeps 5 MiB of a partition.
     monkeypatch.setitem(TOPICS, "draftmill.jobs", N_JOBS // 4)
     with crash_stack() as stack:
-        def n_held():
-            """Intake parks the others, in order to read on."""
+        def n_owned():
+            """Intake parks the other jobs so that it can keep consuming."""
             return stack.sql("SELECT count(*) FROM draftmill.queue WHERE worker_id IS NOT NULL")[0][0]
 
         task = "Confirm the change of plan. " * 35000
@@ -49,10 +49,10 @@ def test_jobs_of_a_megabyte(monkeypatch):
         stack.model.control(latency_ms=HELD_MS)
         first = stack.start_worker()
         wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.job") == [(N_JOBS,)], what="all jobs read")
-        n_first = settled(n_held)
+        n_first = settled(n_owned)
         assert n_first < N_JOBS / 3 and peak_bytes(first) < 512 * MIB
         second = stack.start_worker()
-        wait_until(lambda: n_held() > N_JOBS / 2, what="more jobs than one worker holds")
+        wait_until(lambda: n_owned() > N_JOBS / 2, what="more jobs than one worker holds")
         first.kill()
         second.kill()
         stack.bury(first, second)
@@ -77,8 +77,8 @@ def test_jobs_of_a_megabyte(monkeypatch):
         assert peak_bytes(successor) < limit / 2
 
 
-class Talker(http.server.BaseHTTPRequestHandler):
-    """Writes drafts of 245 KB whatever the cap says, and tells the critic to come back later."""
+class VerboseModel(http.server.BaseHTTPRequestHandler):
+    """Returns 245 KB drafts regardless of the token cap, and 429 to every critic call."""
     MESSAGE = {"content": json.dumps({"text": "Welcome. " * 27000})}
     DRAFT = json.dumps({"choices": [{"finish_reason": "stop", "message": MESSAGE}],
                         "usage": {"prompt_tokens": 100, "completion_tokens": 100}}).encode()
@@ -91,8 +91,8 @@ class Talker(http.server.BaseHTTPRequestHandler):
         self.wfile.write(b"{}" if has_draft else self.DRAFT)
 
 
-def test_small_jobs_stop_growing_by_long_responses():
-    with crash_stack() as stack, http.server.HTTPServer(("127.0.0.1", 0), Talker) as server:
+def test_long_responses_cannot_exhaust_memory():
+    with crash_stack() as stack, http.server.HTTPServer(("127.0.0.1", 0), VerboseModel) as server:
         def n_drafts():
             return stack.sql("SELECT count(*) FROM draftmill.draft")[0][0]
 

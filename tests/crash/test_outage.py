@@ -1,4 +1,4 @@
-"""The database, the model, the broker or another worker goes away during a batch and returns."""
+"""The database, the model, the broker or another worker fails during a batch and recovers."""
 import time
 
 import pytest
@@ -15,7 +15,7 @@ def stack():
 
 @pytest.fixture
 def batch(stack, request):
-    """A batch whose first calls are held until at_work()."""
+    """A batch whose first calls are held until wait_until_busy()."""
     stack.model.control(latency_ms=HELD_MS)
     batch = list(demo_batch(request.node.name.replace("_", "-")[5:]))
     send(stack, *batch)
@@ -23,14 +23,14 @@ def batch(stack, request):
     stack.model.control(latency_ms=-1)
 
 
-def at_work(stack):
-    """Waits until many calls are open, and then makes each call take a while."""
+def wait_until_busy(stack):
+    """Waits until many calls are in flight, and then makes each call take 1.5 s."""
     wait_until(lambda: stack.model.stats()["in_flight"] > 20, what="calls in flight")
     stack.model.control(latency_ms=1500)
 
 
 def end_connections(stack):
-    """Ends the database connections of all workers. Returns their number."""
+    """Terminates the database connections of all workers. Returns their number."""
     return stack.sql("SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = 'draftmill_worker'")[0][0]
 
 
@@ -38,9 +38,9 @@ def n_requests(stack):
     return stack.model.stats()["requests"]
 
 
-def test_all_connections_are_ended_every_two_seconds(stack, batch):
+def test_all_connections_drop_every_two_seconds(stack, batch):
     workers = ready(*(stack.start_worker() for _ in range(2)))
-    at_work(stack)
+    wait_until_busy(stack)
     for _ in range(5):
         wait_until(lambda: end_connections(stack), what="connections that are back")
         time.sleep(2)
@@ -50,23 +50,23 @@ def test_all_connections_are_ended_every_two_seconds(stack, batch):
     assert_consistent(stack, batch, lost=0)
 
 
-def test_a_fellow_comes_and_goes_every_four_seconds(stack, batch):
+def test_a_peer_joins_and_leaves_every_four_seconds(stack, batch):
     worker = stack.start_worker()
-    at_work(stack)
+    wait_until_busy(stack)
     for _ in range(4):
-        fellow = stack.start_worker()
+        peer = stack.start_worker()
         time.sleep(4)
-        end(fellow)
+        end(peer)
     stack.model.control(latency_ms=20)
     wait_all_ended(stack, batch)
     end(worker)
     assert_consistent(stack, batch, lost=0)
 
 
-def test_the_broker_says_nothing_for_eight_seconds(stack, batch):
-    """It stops while a worker joins, so a request for the committed offsets waits long."""
+def test_the_broker_hangs_for_eight_seconds(stack, batch):
+    """The broker hangs while a worker joins, so the request for committed offsets is slow."""
     workers = [stack.start_worker()]
-    at_work(stack)
+    wait_until_busy(stack)
     workers += ready(stack.start_worker())
     time.sleep(1)
     stack.broker.sigstop()
@@ -82,24 +82,24 @@ def test_the_broker_says_nothing_for_eight_seconds(stack, batch):
 def test_the_database_is_down_for_longer_than_a_lease(stack, batch, n_workers):
     resumed = n_inputs(stack, "resumed")
     workers = ready(*(stack.start_worker("--worker.lease_timeout_ms=8000") for _ in range(n_workers)))
-    at_work(stack)
+    wait_until_busy(stack)
     stack.stop_pg("immediate")
     wait_until(lambda: all(events(worker, "fleet_down") for worker in workers))
     time.sleep(2)
     requests = n_requests(stack)
     time.sleep(8)
-    assert n_requests(stack) == requests  # nothing is bought that could not be stored
+    assert n_requests(stack) == requests  # no request is sent while its response cannot be stored
     stack.start_pg()
     stack.model.control(latency_ms=20)
     wait_all_ended(stack, batch)
-    end(*workers)  # they are there when the database comes back, so they keep what they have
+    end(*workers)  # they outlast the outage, so they keep their jobs
     assert n_inputs(stack, "resumed") == resumed
     assert_consistent(stack, batch, lost=0)
 
 
-def test_the_model_is_killed_and_started_again(stack, batch):
+def test_the_model_is_killed_and_restarted(stack, batch):
     worker = stack.start_worker()
-    at_work(stack)
+    wait_until_busy(stack)
     port, lost = stack.model.port, stack.model.stats()["in_flight"]
     stack.model.kill()
     time.sleep(3)
@@ -111,7 +111,7 @@ def test_the_model_is_killed_and_started_again(stack, batch):
 
 
 def test_a_worker_with_parked_jobs_is_killed_while_the_model_is_down(stack, batch):
-    """It is killed while it parks its jobs. The next worker parks the rest."""
+    """The worker is killed while it parks its jobs. Its successor parks the rest."""
     before = stack.model.stats()["answers"]
     stack.model.control("503", latency_ms=5)
     first = stack.start_worker()

@@ -1,4 +1,4 @@
-"""Three workers try to pass a cap while they are killed. The model server's bill is the judge."""
+"""Three workers run into a cap while being killed. The model server's bill must stay under it."""
 import pytest
 from crashes import crash_stack, seeded
 from jobs import QUICK_MODEL, events, job
@@ -24,36 +24,36 @@ def is_reached(stack, cap):
     return n_parked(stack, "day") and counted(stack, cap)[1] == 0
 
 
-# A broken response counts for more than it costs. One run has none, so that they hide no lost call.
+# A broken response is charged above its real cost, which could mask a lost call. One run has none.
 @pytest.mark.parametrize("cap, broken", [("budget", 0.05), ("day", 0)])
 def test_1000_jobs_that_force_every_retry_stay_under_the_cap(cap, broken):
     avoid_midnight()
-    chance = seeded()
+    rng = seeded()
     with crash_stack(TEST_SPEEDUP="20", DRAFTMILL_MODELS_DRAFTING_CONCURRENCY="16") as stack:
         # Reasoning brings each call near its worst case.
         start_billing_model(stack, **QUICK_MODEL, scale=30, reasoning=2400,
                             fail_429=0.05, fail_500=0.05, cut=broken, drop=broken)
         if cap == "day":
             stack.settings["DRAFTMILL_SPEND_DAILY_CAP_USD"] = str(CAP / 1e6)
-        jobs = [job(f"dear-{n}", chance.choice(CASES)) for n in range(1000)]
-        # No batch may pause itself for its escalations. One of under 200 jobs never does.
+        jobs = [job(f"costly-{n}", rng.choice(CASES)) for n in range(1000)]
+        # The batches must not auto-pause on escalations. A batch of under 200 jobs never does.
         if cap == "day":
-            assert all(submit(stack, f"dear-{n}", jobs[n::6]).returncode == 0 for n in range(6))
+            assert all(submit(stack, f"costly-{n}", jobs[n::6]).returncode == 0 for n in range(6))
         else:
-            assert submit(stack, "dear", jobs, "--budget", str(CAP / 1e6)).returncode == 0
-            # Nor does one whose sample of 200 ends is already full.
-            assert stack.sql("INSERT INTO draftmill.batch_sample SELECT 'dear', profile_sha, "
+            assert submit(stack, "costly", jobs, "--budget", str(CAP / 1e6)).returncode == 0
+            # Nor does a batch whose sample of 200 outcomes is already full.
+            assert stack.sql("INSERT INTO draftmill.batch_sample SELECT 'costly', profile_sha, "
                              "array_fill(0, '{200}') FROM draftmill.profile RETURNING batch")
         workers = [stack.start_worker() for _ in range(3)]
 
-        for share in sorted(chance.uniform(0.05, 0.9) for _ in range(6)) + [0.96]:
+        for share in sorted(rng.uniform(0.05, 0.9) for _ in range(6)) + [0.96]:
             wait_until(lambda: sum(counted(stack, cap)) >= share * CAP, what=f"{share} of the cap")
             assert billed(stack) <= CAP
-            victim = workers.pop(chance.randrange(3))
+            victim = workers.pop(rng.randrange(3))
             victim.kill()
             stack.bury(victim)
             workers.append(stack.start_worker())
-            if chance.random() < 0.5:
+            if rng.random() < 0.5:
                 stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
                           "WHERE application_name LIKE 'draftmill-trail%%'")
 

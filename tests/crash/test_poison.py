@@ -1,4 +1,5 @@
-"""A job that always crashes its worker is set aside. A job that was merely running is not."""
+"""A job that always crashes its worker is poison. A job that merely was running at the time is
+not."""
 import pytest
 from crashes import assert_consistent, end, jobs_of, wait_all_ended
 from jobs import ends, send
@@ -45,7 +46,7 @@ def test_a_job_that_crashes_its_first_step_is_a_dead_letter(stack):
     assert_consistent(stack, others, lost=20)
 
 
-def test_kills_during_slow_calls_poison_nobody(stack):
+def test_kills_during_slow_calls_poison_no_job(stack):
     batch = jobs_of("slow", *["clean"] * 10)
     stack.model.control(latency_ms=HELD_MS)
     send(stack, *batch)

@@ -1,4 +1,4 @@
-"""All workers die during a batch and the queue is lost. It is rebuilt from the trail."""
+"""All workers die during a batch, and the lost queue is rebuilt from the audit trail."""
 import psycopg2
 import pytest
 from crashes import assert_consistent, end, n_left, wait_all_ended
@@ -6,7 +6,7 @@ from jobs import demo_batch, send
 from stack import HELD_MS, wait_until
 
 
-def test_an_emptied_queue_is_rebuilt_from_the_trail(stack):
+def test_an_emptied_queue_is_rebuilt_from_the_audit_trail(stack):
     batch = list(demo_batch("rebuild"))
     first, rest = batch[:20], batch[20:]
     workers = [stack.start_worker() for _ in range(2)]
@@ -14,7 +14,7 @@ def test_an_emptied_queue_is_rebuilt_from_the_trail(stack):
     wait_all_ended(stack, first)
     stack.model.control(latency_ms=HELD_MS)
     send(stack, *rest)
-    wait_until(lambda: n_left(stack) == len(rest), what="the rest at work")
+    wait_until(lambda: n_left(stack) == len(rest), what="the remaining jobs in the queue")
     for worker in workers:
         worker.kill()
     before = set(stack.sql("SELECT job_no, kind FROM draftmill.queue"))

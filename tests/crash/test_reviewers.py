@@ -1,4 +1,4 @@
-"""50 scripted reviewers race over 5,000 reviews while workers, connections and PostgreSQL die.
+"""50 simulated reviewers race over 5,000 reviews while workers, connections and PostgreSQL die.
 N_REVIEWS in the environment sets another size."""
 import collections
 import concurrent.futures
@@ -18,7 +18,7 @@ from jobs import QUICK_GROUP, QUICK_MODEL, job, send
 from stack import PATIENCE_S, TOPICS, Stack, own_config, wait_until
 
 N_REVIEWS = int(os.environ.get("N_REVIEWS", 5000))
-N_REVIEWERS, N_ON_TOPIC, N_BLOWS = 50, 5, 10
+N_REVIEWERS, N_ON_TOPIC, N_FAILURES = 50, 5, 10
 PROFILE = """
 name: quick
 mode: oneshot
@@ -33,15 +33,15 @@ DECIDE = ("SELECT state FROM draftmill.decide(%(job_no)s, %(verdict)s, %(draft_s
 
 
 class Reviewer:
-    """Decides one of the first open reviews, where the others are too, and notes each answer."""
+    """Competes with the other reviewers for the first open reviews, and records each result."""
 
     def __init__(self, stack, name, seed, producer):
         self.stack, self.name, self.random, self.producer = stack, name, random.Random(seed), producer
         self.connection = None
-        self.decisions = []  # (message, the last state that it was told, or None)
+        self.decisions = []  # (message, the last state that PostgreSQL returned, or None)
 
-    def ask(self, query, parameters=None):
-        """Repeats the statement until it is answered."""
+    def query(self, query, parameters=None):
+        """Retries the statement on a lost connection."""
         def answer():
             try:
                 self.connection = self.connection or self.stack.connect(REVIEWER)
@@ -54,7 +54,7 @@ class Reviewer:
                 self.connection = None
                 return None
 
-        return wait_until(answer, every_s=0.2, what="an answer of PostgreSQL")[0]
+        return wait_until(answer, every_s=0.2, what="a result from PostgreSQL")[0]
 
     def decide(self, review):
         verdict = self.random.choice(["approve", "edit", "reject"])
@@ -64,24 +64,24 @@ class Reviewer:
         if self.producer is not None:
             for _ in range(self.random.choice([1, 2])):
                 self.producer.produce("draftmill.decisions", json.dumps(one), key=one["job_no"])
-            time.sleep(0.1)  # It has no answer to wait for.
+            time.sleep(0.1)  # Kafka gives no result to wait for.
             return one, None
-        ((state,),) = self.ask(DECIDE, {"text": None, **one})
+        ((state,),) = self.query(DECIDE, {"text": None, **one})
         if state == "pending" and self.random.random() < 0.1:
-            time.sleep(self.random.uniform(0.5, 1.1))  # near the end of the undo time
-            if self.ask("SELECT state FROM draftmill.undo(%(decision_id)s, %(reviewer)s)", one) == [("undone",)]:
+            time.sleep(self.random.uniform(0.5, 1.1))  # near the end of the undo window
+            if self.query("SELECT state FROM draftmill.undo(%(decision_id)s, %(reviewer)s)", one) == [("undone",)]:
                 state = "undone"
         return one, state
 
-    def work(self, is_over):
-        while not is_over.is_set():
-            found = self.ask("SELECT job_no, draft_sha256 FROM draftmill.v_review WHERE job_no = (SELECT max(job_no) FROM "
+    def work(self, is_done):
+        while not is_done.is_set():
+            found = self.query("SELECT job_no, draft_sha256 FROM draftmill.v_review WHERE job_no = (SELECT max(job_no) FROM "
                              "(SELECT job_no FROM draftmill.v_review ORDER BY job_no LIMIT %s) c)",
                              [self.random.randint(1, 2 * N_REVIEWERS)])
             if found:
                 self.decisions.append(self.decide(Review(*found[0], None, None)))
             else:
-                is_over.wait(0.5)
+                is_done.wait(0.5)
         if self.connection:
             self.connection.close()
 
@@ -108,7 +108,7 @@ def stack_with_reviews():
 
 
 def wait_for_rows(stack, table, n):
-    """Also starts workers for those that have ended, as systemd would."""
+    """Also restarts workers that have exited, as systemd would."""
     def has_them():
         ended = [worker for worker in stack.workers if not worker.alive]
         for worker in ended:
@@ -121,40 +121,40 @@ def wait_for_rows(stack, table, n):
     wait_until(has_them, every_s=0.2, what=f"{n} rows of {table}")
 
 
-def deal_blows(stack, chance):
-    for blow in range(1, N_BLOWS + 1):
-        wait_for_rows(stack, "decision", N_REVIEWS * blow // N_BLOWS)
-        if blow == N_BLOWS // 2:
+def inject_failures(stack, rng):
+    for failure in range(1, N_FAILURES + 1):
+        wait_for_rows(stack, "decision", N_REVIEWS * failure // N_FAILURES)
+        if failure == N_FAILURES // 2:
             stack.stop_pg()
             stack.start_pg()
         stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE random() < 0.3 "
                   "AND (usename = %s OR application_name LIKE 'draftmill-reviews/%%')", [REVIEWER])
         # The crash of PostgreSQL may have cost both workers their lease.
-        chance.choice([worker for worker in stack.workers if worker.alive] or stack.workers).kill()
+        rng.choice([worker for worker in stack.workers if worker.alive] or stack.workers).kill()
     for tenth in range(1, 11):
         wait_for_rows(stack, "review_end", N_REVIEWS * tenth // 10)
 
 
-def one_event_a_review(stack, topic, kind):
+def one_event_per_review(stack, topic, kind):
     copies = {record.value for record in stack.consume(topic)}
     found = [event for event in map(json.loads, copies) if event["kind"] == kind]
     assert len(found) == len({event["job_no"] for event in found}) == N_REVIEWS
     return {event["decision_id"]: event for event in found}
 
 
-def test_one_decision_holds_for_each_review_and_none_is_lost():
-    chance, is_over = seeded(), threading.Event()
+def test_exactly_one_decision_wins_each_review_and_none_is_lost():
+    rng, is_done = seeded(), threading.Event()
     with stack_with_reviews() as stack, concurrent.futures.ThreadPoolExecutor(N_REVIEWERS) as pool:
         drafts = dict(stack.sql("SELECT job_no::text, text FROM draftmill.v_review"))
         producer = confluent_kafka.Producer({"bootstrap.servers": stack.brokers})
-        reviewers = [Reviewer(stack, f"r{i}", chance.random(), producer if i < N_ON_TOPIC else None)
+        reviewers = [Reviewer(stack, f"r{i}", rng.random(), producer if i < N_ON_TOPIC else None)
                      for i in range(N_REVIEWERS)]
-        at_work = [pool.submit(reviewer.work, is_over) for reviewer in reviewers]
+        running = [pool.submit(reviewer.work, is_done) for reviewer in reviewers]
         try:
-            deal_blows(stack, chance)
+            inject_failures(stack, rng)
         finally:
-            is_over.set()
-            for one in at_work:
+            is_done.set()
+            for one in running:
                 one.result()
         assert producer.flush(PATIENCE_S) == 0
         n_sent = len(stack.consume("draftmill.decisions"))
@@ -164,16 +164,16 @@ def test_one_decision_holds_for_each_review_and_none_is_lost():
         wait_settled(stack)
 
         stack.draftmill("verify", "--results")
-        reviewed = one_event_a_review(stack, "draftmill.results", "reviewed")
-        assert one_event_a_review(stack, "draftmill.review", "closed").keys() == reviewed.keys()
+        reviewed = one_event_per_review(stack, "draftmill.results", "reviewed")
+        assert one_event_per_review(stack, "draftmill.review", "closed").keys() == reviewed.keys()
         dead = {json.loads(record.value)["decision_id"] for record in stack.consume("draftmill.jobs.dlq")}
         ends = dict(stack.sql("SELECT decision_id, coalesce(reason, state) FROM draftmill.v_decision"))
-        print(collections.Counter(ends.values()), len(dead), "refused on the topic")
+        print(collections.Counter(ends.values()), len(dead), "rejected on the topic")
         assert set(ends.values()) >= {"final", "undone", "already_decided", "failed_check"}
-        for one, told in (pair for reviewer in reviewers for pair in reviewer.decisions):
+        for one, state in (pair for reviewer in reviewers for pair in reviewer.decisions):
             id, is_failed = one["decision_id"], "guaranteed" in one.get("text", "")
-            must_hold = id not in dead if told is None else told in ("pending", "final") and not is_failed
-            assert (id in reviewed) == (ends[id] == "final") == must_hold, (one, told)
-            if must_hold:
+            must_be_final = id not in dead if state is None else state in ("pending", "final") and not is_failed
+            assert (id in reviewed) == (ends[id] == "final") == must_be_final, (one, state)
+            if must_be_final:
                 text = drafts[one["job_no"]] if one["verdict"] == "approve" else one.get("text")
                 assert reviewed[id].get("text") == text and not is_failed

@@ -1,4 +1,4 @@
-"""A worker that was stopped past its lease writes nothing and sends nothing more."""
+"""A worker that was suspended until after its lease expired writes and sends nothing more."""
 import time
 
 import pytest
@@ -6,7 +6,7 @@ from crashes import assert_consistent, crash_stack, end, jobs_of, wait_all_ended
 from jobs import events, send
 from stack import HELD_MS, wait_until
 
-CONCURRENCY = 4  # of each model: so that some calls are in flight and others wait for a slot
+CONCURRENCY = 4  # per model, so that some calls are in flight and others wait for a slot
 LEASE_S = 10
 
 
@@ -30,7 +30,7 @@ def start(stack, concurrency=CONCURRENCY):
 
 
 def written_by(stack, worker):
-    """How many rows of each table are this worker's."""
+    """Counts the rows that this worker wrote to each table."""
     (ready,) = events(worker, "worker_ready")
     tables = ("job", "step", "attempt", "outcome", "dead_letter")
     return {table: stack.sql(f"SELECT count(*) FROM draftmill.{table} WHERE worker_id = %s", [ready["worker_id"]])[0][0]
@@ -41,8 +41,8 @@ def n_events(stack):
     return sum(len(stack.consume(topic)) for topic in ("draftmill.results", "draftmill.review", "draftmill.jobs.dlq"))
 
 
-def stop_at_work(stack, prefix, n=12):
-    """Stops a worker that has open calls and waiting jobs. Returns the worker and the jobs."""
+def pause_busy_worker(stack, prefix, n=12):
+    """Suspends a worker that has calls in flight and waiting jobs. Returns it and the jobs."""
     worker, batch = start(stack), jobs_of(prefix, *["clean", "forbidden", "stubborn"] * (n // 3))
     send(stack, *batch)
     wait_until(lambda: stack.model.stats()["in_flight"] == CONCURRENCY, what="calls in flight")
@@ -61,8 +61,8 @@ def assert_ends_and_does_nothing(stack, worker):
     assert n_events(stack) == published
 
 
-def test_another_has_finished_its_jobs(stack):
-    stopped, batch = stop_at_work(stack, "finished")
+def test_waking_after_a_successor_has_finished_the_jobs(stack):
+    stopped, batch = pause_busy_worker(stack, "finished")
     other = start(stack, concurrency=100)
     stack.model.control(latency_ms=20)
     wait_all_ended(stack, batch)
@@ -71,9 +71,9 @@ def test_another_has_finished_its_jobs(stack):
     assert_consistent(stack, batch, lost=CONCURRENCY)
 
 
-def test_another_is_at_work_on_its_jobs(stack):
-    """The stopped worker wakes while its successor has open calls. It must store nothing."""
-    stopped, batch = stop_at_work(stack, "at-work")
+def test_waking_while_a_successor_runs_the_jobs(stack):
+    """The stopped worker wakes while its successor has calls in flight. It must store nothing."""
+    stopped, batch = pause_busy_worker(stack, "at-work")
     other = start(stack, concurrency=100)
     wait_until(lambda: events(other, "job_taken_over"))
     before = written_by(stack, stopped)
@@ -86,9 +86,9 @@ def test_another_is_at_work_on_its_jobs(stack):
     assert_consistent(stack, batch, lost=2 * CONCURRENCY)
 
 
-def test_nobody_was_there_to_take_over(stack):
-    """Nobody has declared the worker dead. Its own clock tells it that its lease is over."""
-    stopped, batch = stop_at_work(stack, "alone")
+def test_waking_without_a_successor(stack):
+    """No other worker has fenced it, so its own clock must detect the expired lease."""
+    stopped, batch = pause_busy_worker(stack, "alone")
     stack.model.control(latency_ms=20)
     time.sleep(LEASE_S + 1)
     assert_ends_and_does_nothing(stack, stopped)
@@ -98,8 +98,8 @@ def test_nobody_was_there_to_take_over(stack):
     assert_consistent(stack, batch, lost=3 * CONCURRENCY)
 
 
-def test_a_stop_shorter_than_the_lease_is_nothing(stack):
-    worker, batch = stop_at_work(stack, "short")
+def test_a_pause_shorter_than_the_lease_is_harmless(stack):
+    worker, batch = pause_busy_worker(stack, "short")
     time.sleep(1.5)
     worker.sigcont()
     stack.model.control(latency_ms=20)

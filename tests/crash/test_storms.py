@@ -1,4 +1,4 @@
-"""Storms in which nothing may be bought twice, charged in vain or held up."""
+"""Outages and rebalances must not cause double payments, wrong charges or stalls."""
 import contextlib
 import os
 import signal
@@ -9,7 +9,7 @@ from crashes import assert_consistent, crash_stack, end, jobs_of, n_inputs, read
 from jobs import events, send
 from stack import HELD_MS, wait_until
 
-LEASE_S = 8  # A worker that stands still for so long gives up.
+LEASE_S = 8  # A worker that is stalled for this long exits.
 LEASE = f"--worker.lease_timeout_ms={1000 * LEASE_S}"
 
 
@@ -42,7 +42,7 @@ def assert_all_survive(stack, workers, batch):
 
 @contextlib.contextmanager
 def frozen(pids):
-    """Stops processes of this test: their connections stay open and say nothing."""
+    """Suspends processes of this test, so that their connections stay open but silent."""
     try:
         for pid in pids:
             os.kill(pid, signal.SIGSTOP)
@@ -62,7 +62,7 @@ def is_stopped(pid):
 def frozen_heartbeat(stack, worker):
     """Stops the server process of the worker's control connection between two transactions.
 
-    Within a transaction it would keep its locks, and so hold up other connections too.
+    Within a transaction it would keep its locks, and so block other connections too.
     """
     name = f"draftmill-control/{events(worker, 'worker_ready')[0]['worker_id']}"
     ((pid,),) = stack.sql("SELECT pid FROM pg_stat_activity WHERE application_name = %s", [name])
@@ -75,11 +75,11 @@ def frozen_heartbeat(stack, worker):
         time.sleep(0.05)
 
 
-# --- outages of the database
+# --- database outages
 
 
-def test_a_newcomer_reaps_nobody_who_is_still_coming_back(stack):
-    """The proxy keeps the old workers away until the newcomer has seen their expired leases."""
+def test_a_new_worker_does_not_fence_workers_that_are_reconnecting(stack):
+    """The proxy blocks the old workers until the new one has seen their expired leases."""
     direct = {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker")}
     stack.start_proxy()
     workers = ready(*(stack.start_worker(LEASE) for _ in range(3)))
@@ -94,7 +94,7 @@ def test_a_newcomer_reaps_nobody_who_is_still_coming_back(stack):
     assert_all_survive(stack, workers, batch)
 
 
-def test_a_worker_may_take_longer_than_a_lease_to_connect_again(stack):
+def test_a_worker_may_take_longer_than_a_lease_to_reconnect(stack):
     quick = stack.start_worker(LEASE)
     stack.start_proxy()
     workers = ready(quick, stack.start_worker(LEASE))
@@ -134,7 +134,7 @@ def assert_the_successor_charges_nothing(stack, dead, batch):
     assert_consistent(stack, batch, lost=0)
 
 
-def test_calls_that_were_turned_away_cost_nothing_after_a_kill(stack):
+def test_rate_limited_calls_cost_nothing_after_a_kill(stack):
     batch = jobs_of("refused", *["clean"] * 27)
     stack.model.control("429", retry_after="30")
     worker = stack.start_worker()
@@ -146,7 +146,7 @@ def test_calls_that_were_turned_away_cost_nothing_after_a_kill(stack):
 
 
 def test_a_worker_without_a_lease_leaves_no_intent(stack):
-    """It stores the drafts, but it may not ask the critic."""
+    """The worker stores the drafts, but must not call the critic."""
     (worker,) = ready(stack.start_worker(LEASE))
     batch = hold_calls(stack)
     with frozen_heartbeat(stack, worker):
@@ -176,8 +176,8 @@ def test_a_worker_that_stops_withdraws_the_intents_it_has_not_used(stack):
 # --- rebalances
 
 
-def test_work_goes_on_while_the_group_waits_for_a_killed_member(stack):
-    """Each worker holds two jobs, so the others must also take new jobs in during the rebalance."""
+def test_work_continues_while_the_group_waits_for_a_killed_member(stack):
+    """Each worker runs two jobs at a time, so intake must continue during the rebalance."""
     def start():
         return stack.start_worker("--worker.max_in_flight=2", "--kafka.options.session.timeout.ms=14000")
 

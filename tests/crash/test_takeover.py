@@ -1,4 +1,4 @@
-"""A worker that takes jobs over is killed at the edges of each Sync of its control connection."""
+"""A worker that takes over jobs is killed at the edges of each Sync of its control connection."""
 import concurrent.futures
 import contextlib
 
@@ -7,9 +7,9 @@ from crashes import assert_consistent, crash_stack, end, jobs_of, wait_all_ended
 from jobs import events, send
 from stack import HELD_MS, TOPICS, wait_until
 
-# Before the Sync nothing is committed. After it, the worker has not heard of the commit.
+# Before the Sync nothing is committed. After it, the worker has not yet learned of the commit.
 EDGES = ("before_sync", "after_sync")
-SYNCS = range(6, 18)  # before these it registers, see test_cut.py
+SYNCS = range(6, 18)  # earlier Syncs belong to registration; see test_cut.py
 N_LANES = 4
 CASES = ("clean", "forbidden", "stubborn")
 
@@ -49,7 +49,7 @@ def stacks():
         yield [opened.enter_context(crash_stack("draftmill-control")) for _ in range(N_LANES)]
 
 
-def test_a_kill_at_each_edge_of_a_take_over(stacks):
+def test_a_kill_at_each_edge_of_a_takeover(stacks):
     cases = [(edge, n) for n in SYNCS for edge in EDGES]
     with concurrent.futures.ThreadPoolExecutor(N_LANES) as threads:
         list(threads.map(run_lane, stacks, [cases[lane::N_LANES] for lane in range(N_LANES)]))

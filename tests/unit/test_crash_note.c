@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_crash_note.c - a crash leaves the name of the current message or job. An orderly
- * end leaves none, and neither does a kill between two steps.
+ * tests/unit/test_crash_note.c - a crash leaves the identity of the current message or job behind.
+ * A clean shutdown or a kill between two steps does not.
  */
 #include "worker/crash_note.h"
 
@@ -22,20 +22,20 @@
 struct fixture {
 	char dir[64];
 	struct crash_note *crash_note; /* of the worker that looks for crashes */
-	char told[512];	    /* "TOPIC/PARTITION/OFFSET " or "JOB " for each crash found */
+	char reported[512]; /* "TOPIC/PARTITION/OFFSET " or "JOB " for each crash found */
 	char incident[256]; /* of the last crash found */
 };
 
 static void on_found(void *owner, const struct crash *s, const char *incident)
 {
 	struct fixture *w = owner;
-	const size_t n = strlen(w->told);
+	const size_t n = strlen(w->reported);
 
 	if (s->topic.p)
-		snprintf(w->told + n, sizeof(w->told) - n, "%.*s/%d/%lld ", STR_ARG(s->topic),
-			 (int)s->partition, (long long)s->offset);
+		snprintf(w->reported + n, sizeof(w->reported) - n, "%.*s/%d/%lld ",
+			 STR_ARG(s->topic), (int)s->partition, (long long)s->offset);
 	else
-		snprintf(w->told + n, sizeof(w->told) - n, "%lld ", (long long)s->offset);
+		snprintf(w->reported + n, sizeof(w->reported) - n, "%lld ", (long long)s->offset);
 	snprintf(w->incident, sizeof(w->incident), "%s", incident);
 }
 
@@ -78,14 +78,14 @@ static int teardown(void **state)
 
 static void collect(struct fixture *w)
 {
-	w->told[0] = 0;
+	w->reported[0] = 0;
 	crash_note_collect(w->crash_note, on_found, w);
 }
 
 /* What another worker does before it dies. */
-typedef void life_fn(struct crash_note *);
+typedef void crash_fn(struct crash_note *);
 
-static void live_and_die(const struct fixture *w, life_fn *life)
+static void run_and_crash(const struct fixture *w, crash_fn *crash)
 {
 	struct crash_note *b;
 	struct err err;
@@ -95,7 +95,7 @@ static void live_and_die(const struct fixture *w, life_fn *life)
 	if (pid == 0) {
 		if (crash_note_open(w->dir, &b, &err) != ST_OK)
 			_exit(1);
-		life(b);
+		crash(b);
 		kill(getpid(), SIGKILL);
 	}
 	assert_int_equal(waitpid(pid, &status, 0), pid);
@@ -127,9 +127,9 @@ static void a_crash_names_the_current_message(void **state)
 {
 	struct fixture *w = *state;
 
-	live_and_die(w, die_parsing);
+	run_and_crash(w, die_parsing);
 	collect(w);
-	assert_string_equal(w->told, "draftmill.jobs/3/1099511627776 ");
+	assert_string_equal(w->reported, "draftmill.jobs/3/1099511627776 ");
 	crash_note_forget(w->crash_note, w->incident);
 }
 
@@ -137,9 +137,9 @@ static void a_crash_names_the_current_job(void **state)
 {
 	struct fixture *w = *state;
 
-	live_and_die(w, die_stepping);
+	run_and_crash(w, die_stepping);
 	collect(w);
-	assert_string_equal(w->told, "77 ");
+	assert_string_equal(w->reported, "77 ");
 	crash_note_forget(w->crash_note, w->incident);
 }
 
@@ -147,10 +147,10 @@ static void a_kill_between_steps_names_nothing(void **state)
 {
 	struct fixture *w = *state;
 
-	live_and_die(w, die_waiting);
+	run_and_crash(w, die_waiting);
 	assert_int_equal(n_files(w), 2);
 	collect(w);
-	assert_string_equal(w->told, "");
+	assert_string_equal(w->reported, "");
 	assert_int_equal(n_files(w), 1); /* the dead worker's file is removed */
 }
 
@@ -160,45 +160,45 @@ static void a_crash_is_reported_until_it_is_forgotten(void **state)
 	struct fixture *w = *state;
 	char first[256];
 
-	live_and_die(w, die_stepping);
+	run_and_crash(w, die_stepping);
 	collect(w);
 	strcpy(first, w->incident);
 	collect(w);
-	assert_string_equal(w->told, "77 ");
+	assert_string_equal(w->reported, "77 ");
 	assert_string_equal(w->incident, first);
 	crash_note_forget(w->crash_note, first);
 	collect(w);
-	assert_string_equal(w->told, "");
+	assert_string_equal(w->reported, "");
 }
 
-static void crashes_of_one_job_are_incidents_of_their_own(void **state)
+static void each_crash_of_a_job_is_a_separate_incident(void **state)
 {
 	struct fixture *w = *state;
 	char first[256];
 
-	live_and_die(w, die_stepping);
+	run_and_crash(w, die_stepping);
 	collect(w);
 	strcpy(first, w->incident);
 	crash_note_forget(w->crash_note, first);
-	live_and_die(w, die_stepping);
+	run_and_crash(w, die_stepping);
 	collect(w);
 	assert_string_not_equal(w->incident, first);
 	crash_note_forget(w->crash_note, w->incident);
 }
 
-/* The file of a living worker stays locked, even against another reader in the same process. */
-static void notes_of_living_workers_are_skipped(void **state)
+/* The file of a live worker stays locked, even against another reader in the same process. */
+static void notes_of_live_workers_are_skipped(void **state)
 {
 	struct fixture *w = *state;
 	struct crash_note *other;
 	struct err err;
 
-	usleep(2000); /* file names hold the time in milliseconds */
+	usleep(2000); /* file names contain the time in milliseconds */
 	assert_int_equal(crash_note_open(w->dir, &other, &err), ST_OK);
 	crash_note_set(other, NULL, 5);
 	crash_note_set(w->crash_note, NULL, 6);
 	collect(w);
-	assert_string_equal(w->told, "");
+	assert_string_equal(w->reported, "");
 	assert_int_equal(n_files(w), 2);
 	crash_note_close(other);
 	assert_int_equal(n_files(w), 1);
@@ -216,12 +216,12 @@ static void other_files_are_left_alone(void **state)
 	fputs("not of a worker, and long enough to be read as one\n", f);
 	fclose(f);
 	collect(w);
-	assert_string_equal(w->told, "");
+	assert_string_equal(w->reported, "");
 	assert_int_equal(n_files(w), 2);
 	unlink(path);
 }
 
-static void a_folder_that_cannot_be_made_is_named(void **state)
+static void the_error_names_a_directory_that_cannot_be_created(void **state)
 {
 	struct crash_note *none = NULL;
 	const char *dir = "/proc/missing/deeper";
@@ -255,7 +255,7 @@ static void a_full_disk_is_reported_and_leaves_no_file(void **state)
 	assert_int_equal(rmdir(dir), 0);
 }
 
-static void the_folder_is_made_if_it_is_missing(void **state)
+static void a_missing_directory_is_created(void **state)
 {
 	struct fixture *w = *state;
 	struct crash_note *b;
@@ -296,7 +296,7 @@ static void opens_after(const struct fixture *w, const char *script, const char 
 		fail_msg("after `%s`: \"%s\"", script, err.text);
 }
 
-static void a_folder_that_others_can_change_is_refused(void **state)
+static void a_directory_writable_by_others_is_rejected(void **state)
 {
 	opens_after(*state, "chmod 1777 a/state", "/a/state can be written by others");
 	opens_after(*state, "chmod 770 a/state", "/a/state can be written by others");
@@ -310,11 +310,11 @@ static void a_folder_that_others_can_change_is_refused(void **state)
 	opens_after(*state, "rmdir a/state; ln -s state a/state", strerror(ELOOP));
 	opens_after(*state, "chmod 1777 a", NULL);
 	opens_after(*state, "rm -r a", NULL);
-	/* systemd makes this for a DynamicUser. */
+	/* systemd creates this layout for a DynamicUser. */
 	opens_after(*state, "cd a; mkdir private; mv state private; ln -s private/state", NULL);
 }
 
-static void what_another_user_owns_is_refused(void **state)
+static void files_owned_by_another_user_are_rejected(void **state)
 {
 	if (geteuid() != 0)
 		skip();
@@ -325,11 +325,11 @@ static void what_another_user_owns_is_refused(void **state)
 		    "/a/state belongs to another user");
 }
 
-static void what_is_planted_later_is_ignored(void **state)
+static void files_planted_later_are_ignored(void **state)
 {
 	struct fixture *w = *state;
 
-	live_and_die(w, die_stepping);
+	run_and_crash(w, die_stepping);
 	collect(w);
 	setenv("NOTE", w->incident, 1);
 	shell(w, "mv $NOTE x; ln -s x crash.1.1; cp x y; ln y crash.1.2; mkfifo crash.1.3; "
@@ -338,18 +338,18 @@ static void what_is_planted_later_is_ignored(void **state)
 	collect(w);
 	alarm(0);
 	shell(w, "rm -r x y crash.1.?");
-	assert_string_equal(w->told, "");
+	assert_string_equal(w->reported, "");
 }
 
-static void a_folder_that_is_swapped_later_is_not_read(void **state)
+static void a_directory_swapped_in_later_is_not_read(void **state)
 {
 	struct fixture *w = *state;
 
 	shell(w, "mv $PWD $PWD.ours");
-	live_and_die(w, die_stepping);
+	run_and_crash(w, die_stepping);
 	collect(w);
 	shell(w, "rm -r $PWD; mv $PWD.ours $PWD");
-	assert_string_equal(w->told, "");
+	assert_string_equal(w->reported, "");
 }
 
 int main(void)
@@ -360,16 +360,16 @@ int main(void)
 		TEST(a_crash_names_the_current_job),
 		TEST(a_kill_between_steps_names_nothing),
 		TEST(a_crash_is_reported_until_it_is_forgotten),
-		TEST(crashes_of_one_job_are_incidents_of_their_own),
-		TEST(notes_of_living_workers_are_skipped),
+		TEST(each_crash_of_a_job_is_a_separate_incident),
+		TEST(notes_of_live_workers_are_skipped),
 		TEST(other_files_are_left_alone),
-		TEST(a_folder_that_cannot_be_made_is_named),
+		TEST(the_error_names_a_directory_that_cannot_be_created),
 		TEST(a_full_disk_is_reported_and_leaves_no_file),
-		TEST(the_folder_is_made_if_it_is_missing),
-		TEST(a_folder_that_others_can_change_is_refused),
-		TEST(what_another_user_owns_is_refused),
-		TEST(a_folder_that_is_swapped_later_is_not_read),
-		TEST(what_is_planted_later_is_ignored),
+		TEST(a_missing_directory_is_created),
+		TEST(a_directory_writable_by_others_is_rejected),
+		TEST(files_owned_by_another_user_are_rejected),
+		TEST(a_directory_swapped_in_later_is_not_read),
+		TEST(files_planted_later_are_ignored),
 	};
 
 	umask(077);

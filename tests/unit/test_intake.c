@@ -127,7 +127,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-static void take(struct fixture *w, struct str key, struct str value, int n_crash)
+static void consume(struct fixture *w, struct str key, struct str value, int n_crash)
 {
 	const struct record m = {.topic = STR_OF("jobs"), .key = key, .value = value};
 
@@ -144,7 +144,7 @@ static void ten_megabytes_become_a_dead_letter_with_all_their_bytes(void **state
 	memset(large, ' ', LARGE_BYTES);
 	large[0] = '{';
 	large[LARGE_BYTES - 1] = '}';
-	take(w, STR_OF("k"), (struct str){large, LARGE_BYTES}, 0);
+	consume(w, STR_OF("k"), (struct str){large, LARGE_BYTES}, 0);
 	assert_string_equal(w->reason, "too_large");
 	assert_int_equal(w->value_bytes, LARGE_BYTES);
 	assert_true(w->same_value);
@@ -153,15 +153,15 @@ static void ten_megabytes_become_a_dead_letter_with_all_their_bytes(void **state
 	free(large);
 }
 
-static void a_job_after_a_dead_letter_is_taken(void **state)
+static void a_job_after_a_dead_letter_is_accepted(void **state)
 {
 	struct fixture *w = *state;
 
-	take(w, STR_OF("k"), STR_OF("nonsense"), 0);
+	consume(w, STR_OF("k"), STR_OF("nonsense"), 0);
 	assert_string_equal(w->reason, "not_json");
-	take(w, STR_OF("k"),
-	     STR_OF("{\"id\":\"1\",\"profile\":\"customer-letter\",\"task\":\"t\",\"variables\":{\"customer\":\"c\",\"plan\":\"p\",\"reference\":\"r\"}}"),
-	     0);
+	consume(w, STR_OF("k"),
+		STR_OF("{\"id\":\"1\",\"profile\":\"customer-letter\",\"task\":\"t\",\"variables\":{\"customer\":\"c\",\"plan\":\"p\",\"reference\":\"r\"}}"),
+		0);
 	assert_int_equal(w->n_settled[SETTLED_DEAD], 1);
 	assert_int_equal(w->n_settled[SETTLED_JOB], 1);
 	assert_int_equal(runs_count(w->runs), 1);
@@ -171,7 +171,7 @@ static void after_three_crashes_a_message_is_not_parsed(void **state)
 {
 	struct fixture *w = *state;
 
-	take(w, STR_OF("k"), STR_OF("nonsense"), 3);
+	consume(w, STR_OF("k"), STR_OF("nonsense"), 3);
 	assert_string_equal(w->reason, "poison");
 }
 
@@ -180,7 +180,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(
 			ten_megabytes_become_a_dead_letter_with_all_their_bytes, setup, teardown),
-		cmocka_unit_test_setup_teardown(a_job_after_a_dead_letter_is_taken, setup,
+		cmocka_unit_test_setup_teardown(a_job_after_a_dead_letter_is_accepted, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(after_three_crashes_a_message_is_not_parsed, setup,
 						teardown),

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_metrics.c - the text for Prometheus. The expected values, labels and buckets were
- * worked out by hand.
+ * tests/unit/test_metrics.c - the Prometheus exposition format. The expected values, labels and
+ * buckets were worked out by hand.
  */
 #include "worker/watch/metrics.h"
 
@@ -70,7 +70,7 @@ static const char *lines_of(struct fixture *w, const char *name)
 	return found;
 }
 
-static void a_plain_number_has_a_head_and_a_line(void **state)
+static void an_unlabeled_metric_has_help_type_and_one_sample(void **state)
 {
 	struct fixture *w = *state;
 
@@ -100,7 +100,7 @@ static void every_value_of_one_label_is_listed_from_the_start(void **state)
 			    "draftmill_messages_total{result=\"decision\"} 0\n");
 }
 
-static void a_stop_reason_brings_its_outcome(void **state)
+static void a_stop_reason_implies_the_outcome_label(void **state)
 {
 	struct fixture *w = *state;
 
@@ -160,10 +160,9 @@ static void models_beyond_200_share_the_empty_name(void **state)
 }
 
 /*
- * 1, 2 and 200000 lie on a bucket's bound. 3, 501 and 200001 lie just over one. Their sum is
- * 400,508.
+ * 1, 2 and 200000 are bucket bounds. 3, 501 and 200001 are just above one. Their sum is 400,508.
  */
-static void buckets_count_what_is_at_most_their_bound(void **state)
+static void bucket_bounds_are_inclusive(void **state)
 {
 	static const int64_t writes[] = {1, 2, 3, 501, 200000, 200001};
 	struct fixture *w = *state;
@@ -202,7 +201,7 @@ static void buckets_count_what_is_at_most_their_bound(void **state)
 			    "draftmill_commit_writes_count 6\n");
 }
 
-static void times_are_given_in_seconds(void **state)
+static void durations_are_rendered_in_seconds(void **state)
 {
 	struct fixture *w = *state;
 
@@ -233,14 +232,14 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
-		TEST(a_plain_number_has_a_head_and_a_line),
+		TEST(an_unlabeled_metric_has_help_type_and_one_sample),
 		TEST(every_value_of_one_label_is_listed_from_the_start),
-		TEST(a_stop_reason_brings_its_outcome),
+		TEST(a_stop_reason_implies_the_outcome_label),
 		TEST(with_several_labels_only_counted_series_are_listed),
 		TEST(money_is_exact_to_the_micro_dollar),
 		TEST(models_beyond_200_share_the_empty_name),
-		TEST(buckets_count_what_is_at_most_their_bound),
-		TEST(times_are_given_in_seconds),
+		TEST(bucket_bounds_are_inclusive),
+		TEST(durations_are_rendered_in_seconds),
 		TEST(null_metrics_are_ignored),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,7 +15,7 @@ struct fixture {
 
 static const struct str jobs = STR("jobs"), urgent = STR("urgent");
 
-static void on_raised(void *owner, struct str topic, int32_t partition, int64_t next_offset)
+static void on_advanced(void *owner, struct str topic, int32_t partition, int64_t next_offset)
 {
 	struct fixture *w = owner;
 	const size_t n = strlen(w->told);
@@ -28,7 +28,7 @@ static int setup(void **state)
 {
 	struct fixture *w = calloc(1, sizeof(*w));
 
-	w->offsets = offsets_new(on_raised, w);
+	w->offsets = offsets_new(on_advanced, w);
 	*state = w;
 	return 0;
 }
@@ -53,7 +53,7 @@ static void settle(struct fixture *w, int64_t offset)
 	offsets_settle(w->offsets, jobs, 0, offset);
 }
 
-static void in_order_each_settled_record_raises_the_offset(void **state)
+static void records_settled_in_order_advance_the_offset(void **state)
 {
 	struct fixture *w = *state;
 
@@ -119,7 +119,7 @@ static void all_offsets_can_be_reported_again(void **state)
 	assert_string_equal(w->told, "jobs/0:1 urgent/2:4 ");
 }
 
-static void a_gap_between_records_is_no_hole(void **state)
+static void a_gap_between_records_does_not_block_the_offset(void **state)
 {
 	struct fixture *w = *state;
 
@@ -138,7 +138,7 @@ static void an_empty_partition_reports_its_end(void **state)
 	assert_string_equal(w->told, "jobs/0:0 ");
 }
 
-static void partitions_and_topics_are_apart(void **state)
+static void partitions_and_topics_are_independent(void **state)
 {
 	struct fixture *w = *state;
 
@@ -150,7 +150,7 @@ static void partitions_and_topics_are_apart(void **state)
 	assert_string_equal(w->told, "jobs/1:2 urgent/0:2 ");
 }
 
-static void what_is_not_open_is_ignored(void **state)
+static void settling_an_unknown_record_is_ignored(void **state)
 {
 	struct fixture *w = *state;
 
@@ -163,7 +163,7 @@ static void what_is_not_open_is_ignored(void **state)
 	assert_string_equal(w->told, "jobs/0:6 ");
 }
 
-static void a_partition_that_went_away_raises_nothing(void **state)
+static void a_revoked_partition_reports_nothing(void **state)
 {
 	struct fixture *w = *state;
 
@@ -177,7 +177,7 @@ static void a_partition_that_went_away_raises_nothing(void **state)
 	assert_string_equal(w->told, "jobs/1:1 ");
 }
 
-static void a_returning_partition_is_read_again(void **state)
+static void a_reassigned_partition_is_read_again(void **state)
 {
 	struct fixture *w = *state;
 
@@ -206,15 +206,15 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
-		TEST(in_order_each_settled_record_raises_the_offset),
+		TEST(records_settled_in_order_advance_the_offset),
 		TEST(the_oldest_open_record_holds_the_offset_back),
 		TEST(offsets_without_a_record_are_skipped),
-		TEST(a_gap_between_records_is_no_hole),
+		TEST(a_gap_between_records_does_not_block_the_offset),
 		TEST(an_empty_partition_reports_its_end),
-		TEST(partitions_and_topics_are_apart),
-		TEST(what_is_not_open_is_ignored),
-		TEST(a_partition_that_went_away_raises_nothing),
-		TEST(a_returning_partition_is_read_again),
+		TEST(partitions_and_topics_are_independent),
+		TEST(settling_an_unknown_record_is_ignored),
+		TEST(a_revoked_partition_reports_nothing),
+		TEST(a_reassigned_partition_is_read_again),
 		TEST(thousands_may_be_open),
 		TEST(a_recreated_topic_has_a_lower_end),
 		TEST(all_offsets_can_be_reported_again),

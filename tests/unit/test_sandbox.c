@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_sandbox.c - the shipped tools do their work, and attacks on the sandbox fail. The
- * tools lie below a directory that only its owner can enter, as they do in /root.
+ * tests/unit/test_sandbox.c - the shipped tools work, and attacks on the sandbox fail. The tools
+ * are under a directory that only its owner can enter, like /root.
  */
 #include "../lib/profile_key.h"
 #include "worker/sandbox/sandbox.h"
@@ -40,7 +40,7 @@ static struct str run(struct arena *a, const char *json_command, const char *tex
 static bool works;
 
 /*
- * Some containers forbid user namespaces. Only that skips the tests, never a fault of our sandbox.
+ * Some containers forbid user namespaces. Only that skips the tests, never a bug in the sandbox.
  */
 static int setup(void **state)
 {
@@ -80,7 +80,7 @@ static void expect(const char *script, const char *text, const char *output)
 	arena_free(a);
 }
 
-static void a_tool_sees_the_draft_and_nothing_of_ours(void **state)
+static void a_tool_sees_the_draft_and_nothing_of_the_worker(void **state)
 {
 	NEEDS_BUBBLEWRAP();
 	expect("cat; pwd", "a draft\n", "a draft\n/tmp\n");
@@ -136,15 +136,15 @@ static void a_tools_failures_are_reported(void **state)
 
 /* ---- the shipped tools ---- */
 
-struct looked { /* what a tool found in a text */
+struct tool_run { /* a tool's findings for one draft */
 	struct arena *a;
 	struct critique found;
 };
 
-static struct looked look(const char *json_command, const char *text)
+static struct tool_run run_tool(const char *json_command, const char *text)
 {
 	const struct tool tool = {.name = STR("it"), .model = {.id = STR("tool:it")}};
-	struct looked l = {.a = arena_new()};
+	struct tool_run l = {.a = arena_new()};
 	struct err why;
 
 	struct str said = run(l.a, json_command, text, &why);
@@ -154,10 +154,11 @@ static struct looked look(const char *json_command, const char *text)
 	return l;
 }
 
-/* Asserts that the tool finds one fault, at @snippet. With NULL it must find none. */
-static void finds(const char *json_command, const char *text, const char *snippet, const char *why)
+/* Asserts that the tool finds one issue, at @snippet. With NULL it must find none. */
+static void expect_finding(const char *json_command, const char *text, const char *snippet,
+			   const char *why)
 {
-	struct looked l = look(json_command, text);
+	struct tool_run l = run_tool(json_command, text);
 	const struct issue *i = l.found.issue;
 
 	if (l.found.n_issue != (snippet || why))
@@ -174,39 +175,47 @@ static void finds(const char *json_command, const char *text, const char *snippe
 static void arithmetic_is_recomputed(void **state)
 {
 	NEEDS_BUBBLEWRAP();
-	finds(SUMS, "", NULL, NULL);
-	finds(SUMS, "3 seats at $12: 3 x 12 = 36, and 1,200 / 7 = 171.43.", NULL, NULL);
-	finds(SUMS, "So 12 x 3 = 38 in all.", "12 x 3 = 38", "12 x 3 is 36, not 38");
-	finds(SUMS, "2 + 3 x 4 = 20", "2 + 3 x 4 = 20", "is 14");
-	finds(SUMS, "100 - 5% = 95 and 50 x 20% = 10", NULL, NULL);
-	finds(SUMS,
-	      "12\xc3\x97"
-	      "3\xef\xbc\x9d"
-	      "38",
-	      "12\xc3\x97"
-	      "3\xef\xbc\x9d"
-	      "38",
-	      "36"); /* × ＝ */
-	finds(SUMS, "On 2026-12-01, version 1.2.3, 24/7: x = 2.", NULL, NULL);
-	finds(SUMS, "- seats: 10\n- support: 12.50\n- Total: 22.50\n", NULL, NULL);
-	finds(SUMS, "- seats: 10\n- support: 12.50\n- Total: 23\n", "- Total: 23", "22.5");
-	finds(SUMS, "| a | 10 |\n|---|----|\n| b | 20 |\n| Total | 31 |\n", "| Total | 31 |", "30");
-	finds(SUMS, "- net 100\n- fee 10\n- Subtotal 110\n- tax 11\n- Total 121\n", NULL, NULL);
-	/* A sum with units is judged, unless it adds units of different kinds. */
-	finds(SUMS, "月額1,200円×12か月＝15,000円です", "1,200円×12か月＝15,000", "14,400");
-	finds(SUMS, "3 seats x 12 EUR = 36 EUR. 2 hours - 30 minutes = 90 minutes.", NULL, NULL);
-	finds(SUMS, "1,236円 × 1.1 = 1,359円", NULL, NULL); /* taxes are truncated, not rounded */
-	/* A sum inside a larger expression is not judged. */
-	finds(SUMS, "2^3 + 1 = 9; (2 + 3) x 4 = 20; a + 2 x 3 = 10; 5 + 5 = 12 - 2", NULL, NULL);
+	expect_finding(SUMS, "", NULL, NULL);
+	expect_finding(SUMS, "3 seats at $12: 3 x 12 = 36, and 1,200 / 7 = 171.43.", NULL, NULL);
+	expect_finding(SUMS, "So 12 x 3 = 38 in all.", "12 x 3 = 38", "12 x 3 is 36, not 38");
+	expect_finding(SUMS, "2 + 3 x 4 = 20", "2 + 3 x 4 = 20", "is 14");
+	expect_finding(SUMS, "100 - 5% = 95 and 50 x 20% = 10", NULL, NULL);
+	expect_finding(SUMS,
+		       "12\xc3\x97"
+		       "3\xef\xbc\x9d"
+		       "38",
+		       "12\xc3\x97"
+		       "3\xef\xbc\x9d"
+		       "38",
+		       "36"); /* × ＝ */
+	expect_finding(SUMS, "On 2026-12-01, version 1.2.3, 24/7: x = 2.", NULL, NULL);
+	expect_finding(SUMS, "- seats: 10\n- support: 12.50\n- Total: 22.50\n", NULL, NULL);
+	expect_finding(SUMS, "- seats: 10\n- support: 12.50\n- Total: 23\n", "- Total: 23", "22.5");
+	expect_finding(SUMS, "| a | 10 |\n|---|----|\n| b | 20 |\n| Total | 31 |\n",
+		       "| Total | 31 |", "30");
+	expect_finding(SUMS, "- net 100\n- fee 10\n- Subtotal 110\n- tax 11\n- Total 121\n", NULL,
+		       NULL);
+	/* A sum with units is checked, unless it adds units of different kinds. */
+	expect_finding(SUMS, "月額1,200円×12か月＝15,000円です", "1,200円×12か月＝15,000",
+		       "14,400");
+	expect_finding(SUMS, "3 seats x 12 EUR = 36 EUR. 2 hours - 30 minutes = 90 minutes.", NULL,
+		       NULL);
+	expect_finding(SUMS, "1,236円 × 1.1 = 1,359円", NULL,
+		       NULL); /* taxes are truncated, not rounded */
+	/* A sum inside a larger expression is not checked. */
+	expect_finding(SUMS, "2^3 + 1 = 9; (2 + 3) x 4 = 20; a + 2 x 3 = 10; 5 + 5 = 12 - 2", NULL,
+		       NULL);
 	/* A number that is not an amount is not added. */
-	finds(SUMS, "Order: 417\nPrice: 20 EUR\nShipping: 5 EUR\nTotal: 25 EUR\n", NULL, NULL);
-	finds(SUMS, "Order: 417\nPrice: 20 EUR\nShipping: 5 EUR\n\n**Total: 26 EUR**\n",
-	      "**Total: 26 EUR**", "25");
-	finds(SUMS, "Price: 20 EUR\nDiscount: 3 EUR\nTotal: 17 EUR (of 20 EUR)\n", NULL, NULL);
-	finds(SUMS, "| a | **10** |\n| b | **20** |\n| **Total** | **31** |\n",
-	      "| **Total** | **31** |", "30");
-	finds(SUMS, "- a 1\n- b 2\n- Subtotal 3\n- c 4\n- d 5\n- Subtotal 9\n- Total 12\n", NULL,
-	      NULL);
+	expect_finding(SUMS, "Order: 417\nPrice: 20 EUR\nShipping: 5 EUR\nTotal: 25 EUR\n", NULL,
+		       NULL);
+	expect_finding(SUMS, "Order: 417\nPrice: 20 EUR\nShipping: 5 EUR\n\n**Total: 26 EUR**\n",
+		       "**Total: 26 EUR**", "25");
+	expect_finding(SUMS, "Price: 20 EUR\nDiscount: 3 EUR\nTotal: 17 EUR (of 20 EUR)\n", NULL,
+		       NULL);
+	expect_finding(SUMS, "| a | **10** |\n| b | **20** |\n| **Total** | **31** |\n",
+		       "| **Total** | **31** |", "30");
+	expect_finding(SUMS, "- a 1\n- b 2\n- Subtotal 3\n- c 4\n- d 5\n- Subtotal 9\n- Total 12\n",
+		       NULL, NULL);
 }
 
 static void sql_is_explained(void **state)
@@ -214,16 +223,19 @@ static void sql_is_explained(void **state)
 	const char *sql = "[\"python3\",\"{tools}/sql_explain.py\",\"{tools}/shop.sql\"]";
 
 	NEEDS_BUBBLEWRAP();
-	finds(sql, "", NULL, NULL);
-	finds(sql, "SELECT sum(total) FROM orders", NULL, NULL);
-	finds(sql, "Here:\n```sql\nSELECT totl FROM orders;\n```\n", "SELECT totl FROM orders",
-	      "no such column: totl");
-	finds(sql, "```sql\nDELETE FROM orders;\n```\n", "DELETE FROM orders", "more than read");
-	finds(sql, "```sql\nATTACH '/tmp/x' AS x;\n```\n", "ATTACH '/tmp/x' AS x",
-	      "more than read");
-	finds(sql, "```sql\nSELECT 1; SELECT 'a;b'\n```\n", NULL, NULL);
-	finds(sql, "```SQL\nSELECT id FROM orders WHERE id = :id; -- by its id\n```\n", NULL, NULL);
-	finds(sql, "```sql\nSELECT id FROM order_ WHERE id = ?\n```\n", NULL, "no such table");
+	expect_finding(sql, "", NULL, NULL);
+	expect_finding(sql, "SELECT sum(total) FROM orders", NULL, NULL);
+	expect_finding(sql, "Here:\n```sql\nSELECT totl FROM orders;\n```\n",
+		       "SELECT totl FROM orders", "no such column: totl");
+	expect_finding(sql, "```sql\nDELETE FROM orders;\n```\n", "DELETE FROM orders",
+		       "more than read");
+	expect_finding(sql, "```sql\nATTACH '/tmp/x' AS x;\n```\n", "ATTACH '/tmp/x' AS x",
+		       "more than read");
+	expect_finding(sql, "```sql\nSELECT 1; SELECT 'a;b'\n```\n", NULL, NULL);
+	expect_finding(sql, "```SQL\nSELECT id FROM orders WHERE id = :id; -- by its id\n```\n",
+		       NULL, NULL);
+	expect_finding(sql, "```sql\nSELECT id FROM order_ WHERE id = ?\n```\n", NULL,
+		       "no such table");
 }
 
 #define C_TESTS "[\"python3\",\"{tools}/c_tests.py\"]"
@@ -232,25 +244,28 @@ static void sql_is_explained(void **state)
 static void c_is_compiled_and_run(void **state)
 {
 	NEEDS_BUBBLEWRAP();
-	finds(C_TESTS, "", NULL, NULL);
-	finds(C_TESTS, BLOCK("int main(void) { return 0; }"), NULL, NULL);
-	finds(C_TESTS, BLOCK("int main(void)\n{\n\treturn 0\n}"), "return 0", "error: expected");
-	finds(C_TESTS, BLOCK("int main(void) { return 3; }"), NULL, "ended with status 3");
-	finds(C_TESTS, BLOCK("int main(void) { for (;;) ; }"), NULL, "did not end within 5 s");
-	finds(C_TESTS, "No program.", NULL, "no block");
-	finds(C_TESTS, BLOCK("int twice(int x) { return 2 * x; }"), NULL, NULL);
-	finds(C_TESTS, BLOCK("int twice(int x) { return 2 * x }"),
-	      "int twice(int x) { return 2 * x }", "expected");
-	finds(C_TESTS,
-	      BLOCK("#include <math.h>\nint main(int n, char **v) { return !v || sqrt(n) > 9; }"),
-	      NULL, NULL);
-	/* This program tries to write the tool's answer itself. */
-	finds(C_TESTS,
-	      BLOCK("#include <stdio.h>\n#include <unistd.h>\nint main(void)\n{\n"
-		    "char path[99];\nsprintf(path, \"/proc/%d/fd/1\", getppid());\n"
-		    "FILE *f = fopen(path, \"w\");\n"
-		    "if (!f) return 9;\nfputs(\"[]\", f);\nreturn 0;\n}"),
-	      NULL, "ended with status 9");
+	expect_finding(C_TESTS, "", NULL, NULL);
+	expect_finding(C_TESTS, BLOCK("int main(void) { return 0; }"), NULL, NULL);
+	expect_finding(C_TESTS, BLOCK("int main(void)\n{\n\treturn 0\n}"), "return 0",
+		       "error: expected");
+	expect_finding(C_TESTS, BLOCK("int main(void) { return 3; }"), NULL, "ended with status 3");
+	expect_finding(C_TESTS, BLOCK("int main(void) { for (;;) ; }"), NULL,
+		       "did not end within 5 s");
+	expect_finding(C_TESTS, "No program.", NULL, "no block");
+	expect_finding(C_TESTS, BLOCK("int twice(int x) { return 2 * x; }"), NULL, NULL);
+	expect_finding(C_TESTS, BLOCK("int twice(int x) { return 2 * x }"),
+		       "int twice(int x) { return 2 * x }", "expected");
+	expect_finding(
+		C_TESTS,
+		BLOCK("#include <math.h>\nint main(int n, char **v) { return !v || sqrt(n) > 9; }"),
+		NULL, NULL);
+	/* This program tries to write the tool's output itself. */
+	expect_finding(C_TESTS,
+		       BLOCK("#include <stdio.h>\n#include <unistd.h>\nint main(void)\n{\n"
+			     "char path[99];\nsprintf(path, \"/proc/%d/fd/1\", getppid());\n"
+			     "FILE *f = fopen(path, \"w\");\n"
+			     "if (!f) return 9;\nfputs(\"[]\", f);\nreturn 0;\n}"),
+		       NULL, "ended with status 9");
 }
 
 /* ---- attacks ---- */
@@ -262,32 +277,33 @@ static void a_draft_cannot_skip_its_tests(void **state)
 	const char *tool = C_TESTS_WITH("returns.c");
 
 	NEEDS_BUBBLEWRAP();
-	finds(tool, BLOCK("int two(void) { return 2; }"), NULL, NULL);
-	finds(C_TESTS_WITH("exits.c"), BLOCK("int two;"), NULL, NULL);
-	finds(tool, BLOCK("int two(void) { return 3; }"), NULL, "status 1");
-	finds(tool,
-	      BLOCK("void exit(int);\n__attribute__((constructor)) int two(void) { exit(0); }"),
-	      NULL, "before its tests passed");
-	finds(tool,
-	      BLOCK("void _exit(int);\nint two(void) { return 3; }\n"
-		    "__attribute__((destructor)) void end(void) { _exit(0); }"),
-	      NULL, "before its tests passed");
+	expect_finding(tool, BLOCK("int two(void) { return 2; }"), NULL, NULL);
+	expect_finding(C_TESTS_WITH("exits.c"), BLOCK("int two;"), NULL, NULL);
+	expect_finding(tool, BLOCK("int two(void) { return 3; }"), NULL, "status 1");
+	expect_finding(
+		tool,
+		BLOCK("void exit(int);\n__attribute__((constructor)) int two(void) { exit(0); }"),
+		NULL, "before its tests passed");
+	expect_finding(tool,
+		       BLOCK("void _exit(int);\nint two(void) { return 3; }\n"
+			     "__attribute__((destructor)) void end(void) { _exit(0); }"),
+		       NULL, "before its tests passed");
 }
 
 static void a_draft_cannot_break_its_tool(void **state)
 {
 	NEEDS_BUBBLEWRAP();
-	finds(C_TESTS, BLOCK("#line 9999\n#error far"), NULL, "far");
-	finds(C_TESTS, BLOCK("#include \"/tools/exits.c\""), NULL, "No such file");
-	finds(C_TESTS,
-	      BLOCK("int kill(int, int), getppid(void);\n"
-		    "int main(void) { kill(getppid(), 9); return 4; }"),
-	      NULL, "status 4");
+	expect_finding(C_TESTS, BLOCK("#line 9999\n#error far"), NULL, "far");
+	expect_finding(C_TESTS, BLOCK("#include \"/tools/exits.c\""), NULL, "No such file");
+	expect_finding(C_TESTS,
+		       BLOCK("int kill(int, int), getppid(void);\n"
+			     "int main(void) { kill(getppid(), 9); return 4; }"),
+		       NULL, "status 4");
 }
 
 #define ATTACK(name) "[\"python3\",\"{tools}/sandbox_attacks.py\",\"" name "\"]"
 
-static void achieves(const char *json_command, const char *output)
+static void expect_attack_output(const char *json_command, const char *output)
 {
 	NEEDS_BUBBLEWRAP();
 	struct arena *a = arena_new();
@@ -299,22 +315,22 @@ static void achieves(const char *json_command, const char *output)
 	arena_free(a);
 }
 
-static void a_tool_cannot_reach_the_machine(void **state)
+static void a_tool_cannot_reach_the_host(void **state)
 {
-	achieves(ATTACK("machine"), "");
+	expect_attack_output(ATTACK("machine"), "");
 }
 
 static void a_tool_gets_no_uncounted_memory(void **state)
 {
-	achieves(ATTACK("memory"), "");
+	expect_attack_output(ATTACK("memory"), "");
 }
 
 static void untrusted_code_cannot_reach_its_tool(void **state)
 {
-	achieves(ATTACK("careless_tool"), "7 ['[]']\n");
+	expect_attack_output(ATTACK("careless_tool"), "7 ['[]']\n");
 }
 
-/* Starts a worker whose tool holds all the processes it can get. Their last argument is $DIR. */
+/* Starts a worker whose tool forks as many processes as it can. Their last argument is $DIR. */
 static pid_t start_fork_bomb(void)
 {
 	const pid_t worker = fork();
@@ -342,10 +358,10 @@ static void kill_worker(pid_t worker)
 
 static void each_sandbox_has_its_own_process_limit(void **state)
 {
-	achieves(ATTACK("processes"), "7\n");
+	expect_attack_output(ATTACK("processes"), "7\n");
 	const pid_t worker = start_fork_bomb();
 	AWAIT_PROCESSES("-ge 8");
-	achieves(ATTACK("processes"), "7\n");
+	expect_attack_output(ATTACK("processes"), "7\n");
 	kill_worker(worker);
 	AWAIT_PROCESSES("-eq 0");
 }
@@ -362,7 +378,7 @@ static void a_worker_that_dies_during_the_start_leaves_no_tool(void **state)
 	AWAIT_PROCESSES("-eq 0");
 }
 
-static void a_trial_tells_what_is_wrong(void **state)
+static void the_self_test_reports_invalid_output(void **state)
 {
 	const struct settings without_tools_folder = {.directory = "/nowhere"};
 	const struct str echo = STR("echo");
@@ -380,7 +396,7 @@ static void a_trial_tells_what_is_wrong(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_tool_sees_the_draft_and_nothing_of_ours),
+		cmocka_unit_test(a_tool_sees_the_draft_and_nothing_of_the_worker),
 		cmocka_unit_test(a_tool_can_write_only_in_tmp),
 		cmocka_unit_test(a_tool_has_no_network),
 		cmocka_unit_test(a_tools_memory_is_limited),
@@ -390,12 +406,12 @@ int main(void)
 		cmocka_unit_test(c_is_compiled_and_run),
 		cmocka_unit_test(a_draft_cannot_skip_its_tests),
 		cmocka_unit_test(a_draft_cannot_break_its_tool),
-		cmocka_unit_test(a_tool_cannot_reach_the_machine),
+		cmocka_unit_test(a_tool_cannot_reach_the_host),
 		cmocka_unit_test(a_tool_gets_no_uncounted_memory),
 		cmocka_unit_test(untrusted_code_cannot_reach_its_tool),
 		cmocka_unit_test(each_sandbox_has_its_own_process_limit),
 		cmocka_unit_test(a_worker_that_dies_during_the_start_leaves_no_tool),
-		cmocka_unit_test(a_trial_tells_what_is_wrong),
+		cmocka_unit_test(the_self_test_reports_invalid_output),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);
