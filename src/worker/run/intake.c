@@ -143,7 +143,7 @@ static void conflict(struct run *r, const struct stored_detail *why)
 	dead(r, DEAD_conflict,
 	     arena_printf(
 		     r->arena,
-		     "this source, id and revision were already used with different content by job %lld",
+		     "this source, id and revision came before with different content, as job %lld",
 		     (long long)why->first_job_no),
 	     why);
 }
