@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Reviews in a tool of your own: reviewer.py BROKERS NAME. It needs python3-confluent-kafka."""
+"""reviewer.py BROKERS NAME - a minimal review tool. Requires python3-confluent-kafka."""
 import json
 import sys
 import uuid
@@ -7,23 +7,26 @@ import uuid
 from confluent_kafka import Consumer, KafkaException, Producer
 
 kafka, reviewer = {"bootstrap.servers": sys.argv[1]}, sys.argv[2]
-answers, errors = Producer(kafka), []
+decisions, errors = Producer(kafka), []
 reviews = Consumer({**kafka, "group.id": "reviewer", "auto.offset.reset": "earliest",
-                  "enable.auto.commit": False, "max.poll.interval.ms": 86400000})
+                    "enable.auto.commit": False, "max.poll.interval.ms": 86400000})
 reviews.subscribe(["draftmill.review"])
 while True:
     record = reviews.poll()
     if record.error():
         raise KafkaException(record.error())
     review = json.loads(record.value())
-    if review["kind"] == "opened" and "content_omitted" not in case:  # `closed`: drop it from your list
-        texts = {draft["draft_no"]: draft["text"] for draft in case["drafts"]}
-        print(review["job"]["id"], review["reason"], texts.get(review.get("best_draft_no")), sep="\n")
+    # A tool that keeps a list of reviews would remove an entry when `kind` is "closed".
+    if review["kind"] == "opened" and "content_omitted" not in review:
+        drafts = {draft["draft_no"]: draft["text"] for draft in review["drafts"]}
+        best_draft = drafts.get(review.get("best_draft_no"))
+        print(review["job"]["id"], review["reason"], best_draft, sep="\n")
         verdict, _, note = input("approve, reject or revise, then a note: ").partition(" ")
-        decision = {"decision_id": str(uuid.uuid4()), "job_no": review["job_no"], "note": note,
-                    "draft_sha256": review["draft_sha256"], "reviewer": reviewer, "verdict": verdict}
-        answers.produce("draftmill.decisions", json.dumps(decision), key=record.key(),
-                        on_delivery=lambda error, _: error and errors.append(error))
-        if answers.flush(60) or errors:
-            sys.exit(f"The decision was not sent: {errors or 'no answer from Kafka'}")
-    reviews.commit(record, asynchronous=False)  # A refused decision is on draftmill.jobs.dlq.
+        decision = {"decision_id": str(uuid.uuid4()), "job_no": review["job_no"],
+                    "draft_sha256": review["draft_sha256"], "reviewer": reviewer,
+                    "verdict": verdict, "note": note}
+        decisions.produce("draftmill.decisions", json.dumps(decision), key=record.key(),
+                          on_delivery=lambda error, _: error and errors.append(error))
+        if decisions.flush(60) or errors:
+            sys.exit(f"The decision was not sent: {errors or 'Kafka did not respond'}")
+    reviews.commit(record, asynchronous=False)  # Rejected decisions go to draftmill.jobs.dlq.
