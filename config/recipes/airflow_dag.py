@@ -1,6 +1,6 @@
 """The nightly run as a DAG for Airflow 3.3.
 
-The Airflow worker needs the package, psql, and the variables of /etc/draftmill/operator.
+The Airflow worker needs the draftmill package, psql, and the variables in /etc/draftmill/operator.
 """
 import os
 import subprocess
@@ -19,9 +19,9 @@ def draftmill_renewals():
     def submit():
         status = subprocess.run(COMMAND).returncode
         if status == os.EX_TEMPFAIL:
-            raise RuntimeError("not done yet; Airflow runs this task again")
+            raise RuntimeError("temporary failure; Airflow will retry this task")
         if status != os.EX_OK:
-            raise AirflowFailException(f"exit status {status}; running it again will not help")
+            raise AirflowFailException(f"exit status {status}; retrying will not help")
 
     submit()
 

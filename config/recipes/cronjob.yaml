@@ -1,4 +1,4 @@
-# The nightly run on Kubernetes 1.27 or later. README.md says how to make the image and the secret.
+# The nightly batch on Kubernetes 1.27 or later. See README.md for the image and the secret.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -12,9 +12,9 @@ spec:
       backoffLimit: 6
       podFailurePolicy:
         rules:
-          - action: Ignore # an evicted pod starts again, and that does not count
+          - action: Ignore # evictions do not count against backoffLimit
             onPodConditions: [{type: DisruptionTarget, status: "True"}]
-          - action: FailJob # only 75 means "again"
+          - action: FailJob # retry only after exit status 75
             onExitCodes: {operator: NotIn, values: [75]}
       template:
         spec:

@@ -1,9 +1,9 @@
--- Prints the dead letters of one reason as JSON lines for `draftmill submit`. See README.md.
--- It takes the newest one of each id, and leaves out those that have become a job since.
+-- Prints the dead letters with one reason as JSON lines for `draftmill submit`. See README.md.
+-- Selects the latest one for each ID, and skips IDs that have since been accepted as jobs.
 \set ON_ERROR_STOP on
 \encoding UTF8
 select distinct on (source, id)
-	-- A binary CloudEvent had these two in its headers. Without them it would be another job.
+	-- A binary CloudEvent has these in its headers, and they are part of the job's identity.
 	ltrim(convert_from(value, 'UTF8'), chr(65279))::jsonb
 		|| jsonb_build_object('source', source, 'id', id)
 from draftmill.dead_letter d

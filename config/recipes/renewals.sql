@@ -1,5 +1,5 @@
--- Who gets an email. Each customer stays in the result for 30 nights, so a failed night loses nobody.
--- The id names the occasion: next year's renewal is another email.
+-- Selects the recipients. Each stays in the result for 30 days, so a failed run skips nobody.
+-- The ID includes the date, so next year's renewal is a new job.
 select 'renewal-' || customer_no || '-' || renews_on as id,
 	'Remind the customer of the day on which the plan renews.' as task,
 	language, name as customer, plan, renews_on

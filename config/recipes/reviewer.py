@@ -16,7 +16,6 @@ while True:
     if record.error():
         raise KafkaException(record.error())
     review = json.loads(record.value())
-    # A tool that keeps a list of reviews would remove an entry when `kind` is "closed".
     if review["kind"] == "opened" and "content_omitted" not in review:
         drafts = {draft["draft_no"]: draft["text"] for draft in review["drafts"]}
         best_draft = drafts.get(review.get("best_draft_no"))

@@ -104,7 +104,7 @@ def test_an_export_that_is_killed_at_any_step_has_each_text_once(stack, tmp_path
     command, sent = f"export-outputs {tmp_path}", []
 
     def send_and_remove_the_files():
-        for path in tmp_path.glob("texts-*.csv"):
+        for path in tmp_path.glob("outputs-*.csv"):
             with open(path, encoding="utf-8-sig", newline="") as file:
                 sent.extend(row["id"] for row in csv.DictReader(file))
             path.unlink()
