@@ -2,13 +2,14 @@
  * tests/trace/trace.h - the format of a golden trace, which describes one job in a text file.
  *
  *	# what the trace tests
- *	profile {"limits":{"max_refinements":2}}    patches tests/data/profile.json; may be repeated
+ *	profile {"limits":{"max_refinements":2}}
+ *	                                       patches tests/data/profile.json; may be repeated
  *	job {"stakes":"low"}                   patches the job
  *	revised                                the job is in round 1
  *	format json | format delimiters        runs only this format; the default is both
  *
  *	started                                 => call generator 0
- *	=> responded 0 "Dear Ms Sato, .."          => => call critic 1
+ *	responded 0 "Dear Ms Sato, .."          => call critic 1
  *	responded 1 {"issues":[],"score":92,"verdict":"pass"} => finish passed no_issues
  *	best 0
  *
@@ -16,10 +17,10 @@
  *
  *	started | resumed | stopped REASON
  *	call_failed CALL CLASS      a class of loop/response.h; for a tool, rejected or unsent
- *	responded CALL TEXT           a draft, a verdict, or a tool's output
- *	responded CALL edit 1 TEXT    an edit for span 1; more edits may follow
+ *	responded CALL TEXT         a draft, a verdict, or a tool's output
+ *	responded CALL edit 1 TEXT  an edit for span 1; more edits may follow
  *	responded CALL rewrite TEXT   the refiner's whole text
- *	responded CALL raw TEXT       exactly these bytes
+ *	responded CALL raw TEXT     exactly these bytes
  *
  * TEXT is a JSON string, object or array. Unless it is raw, the runner puts a draft or an edit into
  * the required format, and adds the nonce and the ratings that a verdict lacks. In any TEXT,
