@@ -6,7 +6,7 @@ import uuid
 
 from confluent_kafka import Consumer, KafkaException, Producer
 
-kafka, reviewer = {"bootstrap.servers": sys.argv[1]}, sys.argv[2]
+kafka, name = {"bootstrap.servers": sys.argv[1]}, sys.argv[2]
 decisions, errors = Producer(kafka), []
 reviews = Consumer({**kafka, "group.id": "reviewer", "auto.offset.reset": "earliest",
                     "enable.auto.commit": False, "max.poll.interval.ms": 86400000})
@@ -21,9 +21,8 @@ while True:
         best_draft = drafts.get(review.get("best_draft_no"))
         print(review["job"]["id"], review["reason"], best_draft, sep="\n")
         verdict, _, note = input("approve, reject or revise, then a note: ").partition(" ")
-        decision = {"decision_id": str(uuid.uuid4()), "job_no": review["job_no"],
-                    "draft_sha256": review["draft_sha256"], "reviewer": reviewer,
-                    "verdict": verdict, "note": note}
+        decision = {"decision_id": str(uuid.uuid4()), "job_no": review["job_no"], "note": note,
+                    "draft_sha256": review["draft_sha256"], "reviewer": name, "verdict": verdict}
         decisions.produce("draftmill.decisions", json.dumps(decision), key=record.key(),
                           on_delivery=lambda error, _: error and errors.append(error))
         if decisions.flush(60) or errors:
