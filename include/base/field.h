@@ -122,8 +122,8 @@ void field_refuse_unknown(struct field_reader *, const struct field_row *rows,
 bool field_read_value(struct field_reader *, const struct field_row *, const struct node *,
 		      void *base);
 
-/* Adds an error at @node, or at the key @below it, such as "models.critic". It gives the line of the
- * deepest of these keys that is there. It returns false, for a type's read() to return. */
+/* Adds an error at @node, or at the key @below it, such as "models.critic". It names the line of
+ * the deepest of these keys that exists. It returns false, for a type's read() to return. */
 bool field_refuse(struct field_reader *, const struct node *, const char *below, const char *format,
 		  ...) PRINTF_LIKE(4, 5);
 

@@ -38,8 +38,8 @@ void limit_set_fleet(struct limit *, int n_workers);
 
 /* Takes a slot if one is free and nobody waits. @tokens is the most that the call may use. */
 bool limit_try_acquire(struct limit *, int64_t tokens);
-/* Waits for a slot, and calls back once from the event loop. It borrows the requester. A NULL requester
- * goes before all others. */
+/* Waits for a slot, and calls back once from the event loop. It borrows the requester. A NULL
+ * requester goes before all others. */
 struct limit_wait *limit_wait(struct limit *, const struct requester *, int64_t tokens, slot_fn *,
 			      void *owner);
 /* Leaves the queue. Call it only before the callback. NULL is allowed. */

@@ -27,7 +27,7 @@ int64_t retry_wait_ms(int n_failed, int64_t retry_after_ms, uint32_t random);
 /* The same after the flex tier's @n_refused-th refusal. It doubles from 30 s to 15 minutes. */
 int64_t retry_flex_wait_ms(int n_refused, int64_t retry_after_ms, uint32_t random);
 
-/* The pause after the @n_failed-th probe or trial in a model has failed. It doubles from a second to
+/* The pause after the @n_failed-th probe or trial in a row has failed. It doubles from a second to
  * @most_ms. Where failures may be billed, it grows fourfold and to four times as much. */
 int64_t retry_pause_ms(int n_failed, enum response_class, int64_t most_ms);
 

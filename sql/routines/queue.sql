@@ -99,7 +99,7 @@ begin
 	return n_made;
 end $$;
 
--- The workers that are alive, and what each says of models at fault.
+-- The workers that are alive, and what each reports about unavailable models.
 create or replace view v_worker as
 select worker_id, host, pid, version, started_at,
 	trim_scale(daily_cap / 1e6) as daily_cap_usd, unavailable_models

@@ -152,7 +152,7 @@ bool profile_check_rules(struct field_reader *r, const struct node *root, const 
 		check_prompts(r, root, p, language);
 
 	if (p->score_max != 10 && p->score_max != 100)
-		field_refuse(r, root, "score_max", "%d does not fit; give 10 or 100",
+		field_refuse(r, root, "score_max", "%d is not valid; expected one of: 10, 100",
 			     (int)p->score_max);
 	if (p->score_max == 10 && p->pass_score > 0 && p->pass_score <= 10)
 		field_refuse(r, root, "pass_score",

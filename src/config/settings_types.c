@@ -149,8 +149,8 @@ static bool read_key_source(struct field_reader *r, const struct field_row *row,
 		word[0] = path_from(r->a, node->source, rest.p);
 	} else {
 		return field_refuse(r, node, NULL,
-				    "say where the credential comes from, not what it is; give %s",
-				    as_key_source.name);
+				    "say where the credential comes from, not what it is; use %s",
+				    as_key_source.syntax);
 	}
 	return true;
 }

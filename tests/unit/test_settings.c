@@ -176,7 +176,7 @@ static void a_credential_in_the_place_of_a_key_is_refused_and_not_shown(void **s
 		snprintf(text, sizeof(text), "providers:\n  p:\n    key: %s\n", values[i]);
 		assert_error(
 			text, 3,
-			"providers.p.key: say where the credential comes from, not what it is; give env:VARIABLE, file:PATH, or a command as [PROGRAM, ARGUMENT, ..]");
+			"providers.p.key: say where the credential comes from, not what it is; use env:VARIABLE, file:PATH or [PROGRAM, ARGUMENT, ...]");
 	}
 }
 
@@ -413,7 +413,7 @@ static void a_row_asks_for_no_more_than_its_model_takes(void **state)
 	assert_non_null(
 		strstr(errors, ": models.drafting.thinking: the openai API does not know "));
 	assert_int_equal(read_model_keys("    api: vertex\n"), 1);
-	assert_non_null(strstr(errors, "give openai, gemini or anthropic"));
+	assert_non_null(strstr(errors, "one of: openai, gemini, anthropic"));
 }
 
 /* ---- prices ---- */

@@ -77,9 +77,9 @@ static void an_invalid_rule_is_named_with_its_fix(void **state)
 		{"[" RULE("\"one_of\":[\"\u200b\"]") "]",
 		 "stakes_rules[0].one_of[0]: it has no visible character"},
 		{"[" RULE("\"one_of\":\"a\"") "]",
-		 "stakes_rules[0].one_of: \"a\" is not valid; expected list of strings (not empty"},
+		 "stakes_rules[0].one_of: \"a\" is not valid; expected list of strings (1 to 100 items"},
 		{"[" RULE("\"one_of\":[]") "]",
-		 "stakes_rules[0].one_of: an empty list is not valid; expected list of strings (not empty"},
+		 "stakes_rules[0].one_of: an empty list is not valid; expected list of strings (1 to 100 items"},
 		{"[" RULE("\"one_of\":[\"a\",true]") "]",
 		 "stakes_rules[0].one_of[1]: true is not valid; expected string"},
 	};
