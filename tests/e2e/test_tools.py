@@ -48,7 +48,7 @@ def post(model, body, key="secret", connection=None):
 
 
 def request(role, scenario, draft=None, language="en", segment="new", more="", **fields):
-    user = f"customer: {CUSTOMERS[language]}\nplan: Pro\nreference: DM-1001\nsegment: {segment}\ncase: {scenario}\n"
+    user = f"customer: {CUSTOMERS[language]}\nplan: Pro\nreference: DM-1001\nsegment: {segment}\nscenario: {scenario}\n"
     if draft is not None:
         user += f"<<<{NONCE}\n{draft}\n{NONCE}>>>\n"
     messages = [{"role": "system", "content": FIRST_LINES[language][role] + "\n" + FORMATS[role]},

@@ -54,7 +54,7 @@ def status_of(address, *headers):
     ("draftmill_reviewer", ["--listen", "[::]:0"], "no loopback"),
     ("draftmill_reviewer", ["--name-header", "X-User"], "--secret-file"),
     ("draftmill_reviewer", ["--secret-file", "/etc/passwd"], "chmod"),
-    ("draftmill_reviewer", ["--as", " "], "give a name"),
+    ("draftmill_reviewer", ["--as", " "], "expected a name"),
 ])
 def test_an_unsafe_setup_does_not_start(stack, role, words, advice):
     done = stack.draftmill("ui", "--database.conninfo", stack.conninfo_of(role), *words,
