@@ -46,7 +46,7 @@ def test_the_recipe_does_what_it_says(stack):
     assert worker.terminate() == 0
     assert "3 passed" in told["try"]
     assert "Draft 0, supplied with the job" in told["show"] and "[-You should" in told["show"]
-    assert "Your case is R-18. We are glad" in told["export"] and "Thank you." in told["export"]
+    assert "Your case is R-18. We are happy" in told["export"] and "Thank you." in told["export"]
     assert [roles(stack, f"reply-{n}") for n in (1, 2, 3)] == [
         ["critic"], ["critic", "refiner", "critic"], ["refiner", "critic"]]
     assert "Requested change: Thank the customer." in stack.draftmill("show", "reply-3").stdout
