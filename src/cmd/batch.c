@@ -22,7 +22,8 @@ static const char list_sql[] =
 	"  started_at, c.actor, c.since"
 	" from draftmill.v_batch left join ("
 	"  select distinct on (batch) batch, actor, at::timestamptz(0) as since from ("
-	"   select *, lag(state || coalesce(reason, '')) over (partition by batch order by change_no)"
+	"   select *, lag(state || coalesce(reason, '')) over (partition by batch order by "
+	"change_no)"
 	"    as before from draftmill.batch_change) l"
 	"  where before is distinct from state || coalesce(reason, '')"
 	"  order by batch, change_no desc) c using (batch)"
@@ -41,7 +42,7 @@ static void put_row(struct terminal *term, const struct json *batch)
 		terminal_fill(term, batch, "{state:-9}");
 	terminal_fill(term, batch, " {n_done:8} {n_jobs:8}");
 	if (n_done > 0)
-		terminal_printf(term, " %11.1f %%",
+		terminal_printf(term, " %12.1f%%",
 				100.0 * (double)member_int(batch, "n_needs_review") /
 					(double)n_done);
 	else
@@ -58,13 +59,13 @@ static void put_why_paused(struct terminal *term, const struct json *batch)
 		terminal_fill(term, batch, "\n*{batch}* was paused by {actor} at {since@}.\n");
 	} else if (str_is(why, "budget")) {
 		terminal_fill(term, batch,
-			      "\n*{batch}* has reached its budget. To go on, raise it:\n"
+			      "\n*{batch}* has reached its budget. To continue, raise it:\n"
 			      "  draftmill batch budget '{batch}' DOLLARS\n");
 	} else {
 		terminal_fill(
 			term, batch,
-			"\n*{batch}* paused itself: over 30 % of its first 200 finished jobs need "
-			"a person.\nThe commonest reason is {commonest_reason}");
+			"\n*{batch}* was paused automatically: over 30% of its first 200 finished "
+			"jobs need review.\nThe most common reason is {commonest_reason}");
 		if (reason != STOP_NONE)
 			terminal_printf(term, ": %s", stop_reason_sentence(reason, false));
 		terminal_fill(term, batch,
@@ -78,12 +79,11 @@ static void put_text(const struct json *list, struct terminal *term)
 {
 	if (json_size(list) == 0) {
 		terminal_printf(
-			term,
-			"There is no batch yet. `draftmill submit --batch NAME` sends one.\n");
+			term, "No batches yet. Create one with `draftmill submit --batch NAME`.\n");
 		return;
 	}
 	terminal_fill(term, list,
-		      "*state         done     jobs  for a person      spent     budget  batch*\n");
+		      "*state         done     jobs  needs review      spent     budget  batch*\n");
 	for (size_t i = 0; i < json_size(list); i++)
 		put_row(term, json_item(list, i));
 	for (size_t i = 0; i < json_size(list); i++)
@@ -109,13 +109,13 @@ static const char *read_change(const struct command *self, const struct command_
 		change->state = states[verb];
 	} else if (strcmp(line->operand[0], "budget") == 0 && line->n_operand == 3) {
 		if (!usd_read(str_c(line->operand[2]), &micro_usd))
-			return "budget: takes US dollars, such as 120 or 0.50";
+			return "budget: expected US dollars, such as 120 or 0.50";
 		change->budget_micro_usd = arena_printf(line->a, "%lld", (long long)micro_usd).p;
 	} else {
 		return self->operands;
 	}
 	change->batch = line->operand[1];
-	return *change->batch ? NULL : "the name of the batch is empty";
+	return *change->batch ? NULL : "the batch name is empty";
 }
 
 /* Several people may share one database login, so a change also records the account's name.
@@ -142,9 +142,10 @@ static int make_change(const struct command *self, struct pg *pg, const struct c
 	const bool is_canceled = str_is(pg_text(rows, 0, 0), "canceled");
 	pg_rows_free(rows);
 	if (is_canceled && !str_is(str_c(change->state), "canceled"))
-		return command_fail(self, EXIT_DATA,
-				    "this batch is canceled for good; submit its rows under "
-				    "another batch name, and those that have a text are skipped");
+		return command_fail(
+			self, EXIT_DATA,
+			"this batch is canceled permanently; submit its rows under another batch "
+			"name (rows that already have an output are skipped)");
 	return EXIT_DONE;
 }
 
@@ -158,9 +159,10 @@ static int list(const struct command *self, const struct command_line *line, str
 		return command_fail(self, EXIT_UNAVAILABLE, err.text);
 	const int exit_status = command_print(self, line, batches, put_text);
 	if (batch && member_int(json_item(batches, 0), "n_jobs") == 0)
-		terminal_error(NULL, 0, batch,
-			       "no job of this batch has been read yet, so check the name; the "
-			       "change holds for those that come");
+		terminal_error(
+			NULL, 0, batch,
+			"this batch has no jobs yet, so check the name; the change applies to jobs "
+			"that arrive later");
 	json_free(batches);
 	return exit_status;
 }
@@ -183,18 +185,18 @@ static int run(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"json", NULL, "print the answer as JSON"},
+	{"json", NULL, "print the result as JSON"},
 	{.name = NULL},
 };
 
 const struct command batch_command = {
 	.name = "batch",
 	.usage = "[--json] [pause|resume|cancel NAME | budget NAME DOLLARS]",
-	.summary = "Lists batches; pauses, resumes or cancels one; sets a budget",
+	.summary = "List, pause, resume or cancel batches, or set a budget",
 	.option = options,
 	.operands_max = 3,
-	.operands = "give pause NAME, resume NAME, cancel NAME or budget NAME DOLLARS, or nothing",
+	.operands = "expected pause NAME, resume NAME, cancel NAME or budget NAME DOLLARS",
 	.run = run,
-	.notes = "A change holds for all workers within 2 seconds. A pause loses nothing. A\n"
-		 "cancel cannot be undone, but texts that are finished may still be sent.",
+	.notes = "Changes reach all workers within 2 seconds. Pausing loses no work. Canceling\n"
+		 "cannot be undone, but outputs that were already released remain available.",
 };

@@ -47,7 +47,7 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 {
 	if (!settings_read(line->a, line->config, line->flag, line->n_flag, settings, errors)) {
 		settings->n_model = 0; /* print no prices of invalid rows */
-		put_line(report, "profiles and connections: not looked at; fix the settings first");
+		put_line(report, "profiles and connections: not checked; fix the settings first");
 		return NULL;
 	}
 	struct err err;
@@ -59,7 +59,7 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 		report->probes = check_config_models(settings, profiles, report->offline, errors);
 	}
 	if (report->offline) {
-		put_line(report, "connections: not tried (--offline)");
+		put_line(report, "connections: not checked (--offline)");
 		return profiles;
 	}
 	pg_password_command(settings->password_command);
@@ -82,7 +82,7 @@ static void put_prices(struct report *report, const struct settings *settings)
 		json_put_usd(&report->json, "reference_call_usd", cost);
 		json_close(&report->json, '}');
 		if (!report->as_json)
-			printf("%.*s (%.*s): a call with %d tokens in and %d out costs %s\n",
+			printf("%.*s (%.*s): a call with %d input and %d output tokens costs %s\n",
 			       STR_ARG(m->name), STR_ARG(m->id), REFERENCE_IN_TOKENS,
 			       REFERENCE_OUT_TOKENS, usd_format(cost).text);
 	}
@@ -135,18 +135,18 @@ static int run(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"offline", NULL, "try no connection, and ask no model"},
-	{"json", NULL, "print the answer as JSON"},
+	{"offline", NULL, "do not connect to PostgreSQL, Kafka or any model"},
+	{"json", NULL, "print the result as JSON"},
 	{.name = NULL},
 };
 
 const struct command check_config_command = {
 	.name = "check config",
 	.usage = "[--offline] [--json]",
-	.summary = "Finds errors in settings, profiles, keys and connections",
+	.summary = "Validate settings, profiles, API keys and connections",
 	.option = options,
 	.reads_settings = true,
 	.run = run,
-	.notes = "Without --offline it sends each model a few short probes, which cost a\n"
-		 "little money.",
+	.notes = "Without --offline, each model receives a few short test calls (probes), which\n"
+		 "the provider bills as usual.",
 };

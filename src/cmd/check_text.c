@@ -72,7 +72,7 @@ static enum status read_job(struct arena *a, const struct profiles *profiles,
 	if (status != ST_OK)
 		return status;
 	if (job_line_read(a, profiles, &defaults, str_trim(text), &line, err) != DEAD_NONE) {
-		err_at(err, "%s: no valid job: ", path);
+		err_at(err, "%s: invalid job: ", path);
 		return ST_INVALID;
 	}
 	list->job = line.job;
@@ -122,7 +122,7 @@ static enum status read_text(const char *name, struct buf *text, struct err *err
 	struct str piece;
 
 	if (!file)
-		return err_set(err, ST_INVALID, "cannot be opened (%s); fix its path",
+		return err_set(err, ST_INVALID, "cannot be opened (%s); check the path",
 			       strerror(errno));
 	struct decode *decode = decode_new(file, "UTF-8");
 	while ((status = decode_next(decode, &piece, err)) == ST_OK && piece.n > 0)
@@ -149,16 +149,17 @@ static enum status read_parts(struct arena *a, const struct profile *profile, st
 		return ST_OK;
 	if (json_read(str_trim(read), &doc, err) != JSON_OK) {
 		err_at(err,
-		       "is no JSON, and the profile has fields (\"%.*s\", ..): "
-		       "write {\"%.*s\": text, ..}: ",
+		       "is not JSON, but the profile has fields (\"%.*s\", ..): "
+		       "expected {\"%.*s\": \"..\", ..}: ",
 		       STR_ARG(profile->field[0]), STR_ARG(profile->field[0]));
 		status = ST_INVALID;
 	}
 	for (int i = 0; status == ST_OK && i < profile->n_field; i++)
 		if (!json_get_str(doc, profile->field[i].p, &part[i]))
-			status = err_set(err, ST_INVALID,
-					 "has no text \"%.*s\", a field of the profile",
-					 STR_ARG(profile->field[i]));
+			status = err_set(
+				err, ST_INVALID,
+				"lacks the string \"%.*s\", which is a field of the profile",
+				STR_ARG(profile->field[i]));
 	if (status == ST_OK)
 		answer_join(a, profile, part, out);
 	json_free(doc);
@@ -323,7 +324,7 @@ static int run(const struct command *self, const struct command_line *line)
 	struct err err;
 
 	if (!needs_profiles && !command_value(line, "checks"))
-		return command_fail(self, EXIT_USAGE, "give --profile, --job or --checks");
+		return command_fail(self, EXIT_USAGE, "expected --profile, --job or --checks");
 	if (needs_profiles) {
 		profiles = command_profiles(line, command_value(line, "profile"));
 		if (!profiles)
@@ -348,21 +349,22 @@ static int run(const struct command *self, const struct command_line *line)
 
 static const struct option options[] = {
 	{"profile", "NAME", "run the checks of this profile"},
-	{"job", "FILE", "run this job's checks and its profile's, with its variables"},
+	{"job", "FILE", "use the checks, profile and variables of this job"},
 	{"checks", "FILE", "run the checks in this JSON array"},
-	{"json", NULL, "print a line of JSON for each text"},
+	{"json", NULL, "print one line of JSON per file"},
 	{.name = NULL},
 };
 
 const struct command check_text_command = {
 	.name = "check text",
 	.usage = "[OPTION...] [FILE...]",
-	.summary = "Runs checks on texts, without a model or a server",
+	.summary = "Run checks on text files, without a model or a server",
 	.option = options,
 	.operands_max = INT_MAX,
 	.run = run,
-	.notes = "Without FILE, or for -, it reads standard input. A text is UTF-8 of at most\n"
-		 "64 MiB. If the profile has fields, write them as JSON: {\"subject\": \"..\",\n"
-		 "\"body\": \"..\"}. Positions are LINE:COLUMN within a field. config/settings.md\n"
-		 "lists the types of checks.",
+	.notes = "With no FILE, or when FILE is -, read standard input. Input must be UTF-8 and\n"
+		 "at most 64 MiB. If the profile has fields, pass them as a JSON object:\n"
+		 "{\"subject\": \"...\", \"body\": \"...\"}. Positions are LINE:COLUMN within a "
+		 "field.\n"
+		 "`draftmill help checks` lists the check types.",
 };

@@ -77,15 +77,14 @@ static struct str why_missing(struct arena *a, const struct pg_rows *rows, int i
 	if (pg_text(rows, i, DETAIL).p)
 		return pg_text(rows, i, DETAIL);
 	if (str_is(state, "running"))
-		return STR_OF("the text is being written");
+		return STR_OF("the job is still running");
 	if (str_is(state, "erased"))
-		return STR_OF("the person's data were erased");
+		return STR_OF("the data subject's data was erased");
 	if (str_is(state, "rejected"))
-		return STR_OF("a person rejected the text");
+		return STR_OF("a reviewer rejected the draft");
 	if (str_is(state, "closed"))
-		return STR_OF("the review closed before anybody decided it");
-	return arena_printf(a, "%s%s",
-			    str_is(state, "needs_review") ? "it waits for a person: " : "",
+		return STR_OF("the review was closed without a decision");
+	return arena_printf(a, "%s%s", str_is(state, "needs_review") ? "it needs review: " : "",
 			    stop == STOP_NONE ? reason.p : stop_reason_sentence(stop, false));
 }
 
@@ -97,7 +96,7 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 	struct str why = why_missing(a, rows, i);
 
 	if (str_is(pg_text(rows, i, HAS_EARLIER_TEXT), "t"))
-		why = arena_printf(a, "%s; an earlier revision has a text", why.p);
+		why = arena_printf(a, "%s; an earlier revision has an output", why.p);
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "id", pg_text(rows, i, ID));
 	json_put_str(&o, "state", pg_text(rows, i, STATE));
@@ -219,7 +218,7 @@ static int read_window(const struct command_line *line, int64_t now_ms, struct o
 		       struct err *err)
 {
 	static const char forms[] =
-		"give yesterday, today, now, 2027-05-01 or 2027-05-01T06:00:00+09:00";
+		"expected yesterday, today, now, 2027-05-01 or 2027-05-01T06:00:00+09:00";
 	const char *since = command_value(line, "since"), *until = command_value(line, "until");
 
 	if (!until)
@@ -229,12 +228,14 @@ static int read_window(const struct command_line *line, int64_t now_ms, struct o
 	if (!read_time(line->a, until, now_ms, &query->until_ms))
 		return ERR_SET(err, EXIT_USAGE, "--until: %s", forms);
 	if (query->until_ms > now_ms)
-		return ERR_SET(err, EXIT_TEMPORARY,
-			       "--until: it is only %s at the database, so more texts can come; "
-			       "run this later, or leave --until out",
-			       time_text(line->a, now_ms));
+		return ERR_SET(
+			err, EXIT_TEMPORARY,
+			"--until: the database clock is only at %s, so more outputs may arrive; "
+			"run this later, or omit --until",
+			time_text(line->a, now_ms));
 	if (query->since_ms > query->until_ms)
-		return ERR_SET(err, EXIT_USAGE, "--since: give a time before the window's end, %s",
+		return ERR_SET(err, EXIT_USAGE,
+			       "--since: expected a time before the end of the window, %s",
 			       time_text(line->a, query->until_ms));
 	return EXIT_DONE;
 }
@@ -246,11 +247,11 @@ static void print_summary(const struct command_line *line, const struct outputs_
 	const char *plural = n == 1 ? "" : "s";
 
 	if (is_only_yesterday(line))
-		fputs("This is yesterday alone (UTC). --since today has the rest.\n", stderr);
+		fputs("Exported yesterday only (UTC). Use --since today for the rest.\n", stderr);
 	if (query->wants_missing)
-		fprintf(stderr, "%lld row%s without a text.\n", n, plural);
+		fprintf(stderr, "%lld row%s without an output.\n", n, plural);
 	else
-		fprintf(stderr, "%lld text%s. Go on next time with --since %s\n", n, plural,
+		fprintf(stderr, "%lld output%s. To continue from here, use --since %s\n", n, plural,
 			time_text(line->a, query->until_ms));
 }
 
@@ -294,10 +295,10 @@ static int run(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"batch", "BATCH", "only the texts of this batch"},
-	{"since", "TIME", "only texts that became ready at this time or later"},
-	{"until", "TIME", "only texts that became ready before this time"},
-	{"missing", NULL, "list who has no text, and why"},
+	{"batch", "BATCH", "export only this batch"},
+	{"since", "TIME", "export outputs released at or after this time"},
+	{"until", "TIME", "export outputs released before this time"},
+	{"missing", NULL, "list the jobs without an output, with the reason"},
 	{"json", NULL, "write JSON lines instead of CSV"},
 	{.name = NULL},
 };
@@ -305,11 +306,11 @@ static const struct option options[] = {
 const struct command export_command = {
 	.name = "export",
 	.usage = "[OPTION...]",
-	.summary = "Writes the texts that may be sent, as CSV or JSON lines",
+	.summary = "Export released outputs as CSV or JSON lines",
 	.option = options,
 	.run = run,
-	.notes = "TIME is yesterday, today, now, a day such as 2027-05-01, or a time such as\n"
-		 "2027-05-01T06:00:00+09:00. Days begin at midnight UTC. --since yesterday\n"
-		 "without --until means that one day, so a daily export has no text twice.\n"
-		 "With --missing, the times are those at which the jobs came.",
+	.notes = "TIME is yesterday, today, now, a date such as 2027-05-01, or a timestamp such\n"
+		 "as 2027-05-01T06:00:00+09:00. Days begin at midnight UTC. --since yesterday\n"
+		 "without --until covers only that day, so daily exports never overlap.\n"
+		 "With --missing, the times refer to when the jobs were received.",
 };

@@ -121,15 +121,16 @@ static enum status find_model(struct judge *judge, struct err *err)
 {
 	judge->model = settings_model(judge->settings, judge->settings->judge_model);
 	if (!judge->model)
-		return err_set(err, ST_INVALID,
-			       "judge.model: \"%.*s\" is no row of `models`; name a row of another "
-			       "family than the generator's",
-			       STR_ARG(judge->settings->judge_model));
-	if (!judge->model->family.n)
 		return err_set(
 			err, ST_INVALID,
-			"models.%.*s.family: the judge needs one; add it, such as `family: claude`",
-			STR_ARG(judge->model->name));
+			"judge.model: \"%.*s\" is not defined in `models`; choose a model from a "
+			"different family than the generator",
+			STR_ARG(judge->settings->judge_model));
+	if (!judge->model->family.n)
+		return err_set(err, ST_INVALID,
+			       "models.%.*s.family: required for the judge; add it, as in "
+			       "`family: claude`",
+			       STR_ARG(judge->model->name));
 	return ST_OK;
 }
 
@@ -149,15 +150,17 @@ static enum status check_writer(const struct judge *judge, struct str id, struct
 		    strncasecmp(row->family.p, judge->model->family.p, row->family.n) == 0)
 			return err_set(
 				err, ST_INVALID,
-				"the judge %.*s and the writer %.*s are both of the family "
-				"\"%.*s\"; name a row of another family with --judge.model NAME",
+				"the judge %.*s and the generator %.*s both belong to the family "
+				"\"%.*s\"; choose a model from another family with "
+				"--judge.model NAME",
 				STR_ARG(judge->model->id), STR_ARG(id), STR_ARG(row->family));
 	}
 	if (!is_known)
-		return err_set(err, ST_INVALID,
-			       "%.*s wrote some of these texts, and its family is unknown; give "
-			       "`models` a row with this id and a `family`",
-			       STR_ARG(id));
+		return err_set(
+			err, ST_INVALID,
+			"%.*s wrote some of these drafts, but its family is unknown; add it to "
+			"`models` with this id and a `family`",
+			STR_ARG(id));
 	return ST_OK;
 }
 
@@ -327,7 +330,7 @@ static enum status draw(struct judge *judge, struct err *err)
 	judge->sample = pg_n(rows) ? arena_str(judge->arena, pg_text(rows, 0, 0)).p : NULL;
 	pg_rows_free(rows);
 	if (!judge->sample)
-		return err_set(err, ST_DOWN, "another judge is running; wait for its end");
+		return err_set(err, ST_DOWN, "another judge is running; wait for it to finish");
 	return pg_query(judge->pg, missing_sql, &judge->sample, 1, &judge->missing, err);
 }
 
@@ -367,22 +370,23 @@ static void put_pairs(struct terminal *term, const struct json *pairs, const cha
 	terminal_fill(term, pairs, "  {n#pair}: {n_win} better, {n_tie} tied, {n_loss} worse\n");
 	if (member_int(pairs, "rate") != ROW_NULL)
 		terminal_fill(term, pairs,
-			      "  win rate without ties: {rate/1} % ({low/1} to {high/1} %)\n");
+			      "  win rate without ties: {rate%} (95% CI {low%} to {high%})\n");
 	if (n_more == 0 && member_int(pairs, "n_win") > member_int(pairs, "n_loss"))
 		terminal_fill(term, pairs,
-			      "  Yes. Each better text cost {cost_usd_per_gain$}, "
+			      "  Yes. Each improved output cost {cost_usd_per_gain$}, "
 			      "net of the worse ones.\n");
 	else if (n_more == 0)
-		terminal_fill(term, pairs, "  No. These texts got worse, for {cost_usd$}.\n");
+		terminal_fill(term, pairs,
+			      "  No. These outputs got worse, at a cost of {cost_usd$}.\n");
 	else if (member_int(pairs, "wins_at_most") < SELDOM_PERMILLE)
 		terminal_fill(term, pairs,
-			      "  No. At most {wins_at_most/1} % get better; "
+			      "  No. At most {wins_at_most%} get better; "
 			      "these cost {cost_usd$}.\n");
 	else if (n_more == ROW_NULL)
-		terminal_printf(term, "  Not shown: neither side leads.\n");
+		terminal_printf(term, "  Inconclusive: neither side leads.\n");
 	else
 		terminal_fill(term, pairs,
-			      "  Not shown yet: about {n_more#more pair} would settle it.\n");
+			      "  Inconclusive: about {n_more#more pair} would settle it.\n");
 	terminal_printf(term, "\n");
 }
 
@@ -391,13 +395,13 @@ static void put_passed(struct terminal *term, const struct json *passed)
 	if (json_kind(passed) != JSON_OBJECT)
 		return;
 	terminal_fill(term, passed,
-		      "*Does a stricter critic find real issues in passed texts?*\n"
-		      "  in {n_flawed} of {n}: {rate/1} % ({low/1} to {high/1} %)\n");
+		      "*Does a stricter critic find real issues in passed outputs?*\n"
+		      "  in {n_flawed} of {n}: {rate%} (95% CI {low%} to {high%})\n");
 	terminal_fill_each(term, json_get(passed, "flawed"), "    {}\n");
 	if (member_bool(passed, "warns"))
 		terminal_printf(
 			term,
-			"  Warning: that is 10 %% or more. Read them with `draftmill show ID`,\n"
+			"  Warning: that is 10%% or more. Read them with `draftmill show ID`,\n"
 			"  then test the critic with `draftmill profile test PROFILE --live`.\n");
 	terminal_printf(term, "\n");
 }
@@ -405,18 +409,17 @@ static void put_passed(struct terminal *term, const struct json *passed)
 static void put_verdicts(const struct json *summary, struct terminal *term)
 {
 	if (member_int(summary, "n_wanted") == 0) {
-		terminal_printf(term,
-				"No finished job fits the question, so nothing was judged.\n");
+		terminal_printf(term, "No finished jobs qualify, so nothing was judged.\n");
 		return;
 	}
 	put_pairs(term, json_get(summary, "loop"),
-		  "*Is the final text better than the first draft?*\n");
+		  "*Is the final draft better than the first draft?*\n");
 	put_pairs(term, json_get(summary, "last_round"),
-		  "*Was the last round worth its money, where every round was used?*\n");
+		  "*For jobs that used every refinement, was the last one worth its cost?*\n");
 	put_passed(term, json_get(summary, "passed"));
 	terminal_fill(term, summary, "[Judged by {model}. ]This sample has cost {cost_usd$}.\n");
 	if (member_int(summary, "n_missing") > 0)
-		terminal_fill(term, summary, "It lacks {n_missing} of {n_wanted#verdict}.\n");
+		terminal_fill(term, summary, "Missing {n_missing} of {n_wanted#verdict}.\n");
 }
 
 static void put_verdicts_and_advice(const struct json *summary, struct terminal *term)
@@ -426,9 +429,9 @@ static void put_verdicts_and_advice(const struct json *summary, struct terminal 
 		return;
 	terminal_printf(term, "%s\n",
 			member_bool(summary, "is_out_of_money")
-				? "The next one could pass --budget or spend.daily_cap_usd; "
-				  "raise it to go on."
-				: "Run this again to ask for them.");
+				? "The next call could exceed --budget or spend.daily_cap_usd; "
+				  "raise it to continue."
+				: "Run this command again to request them.");
 }
 
 /* ---- the command ---- */
@@ -445,11 +448,11 @@ static const char *read_options(const struct command_line *line, struct judge *j
 				.n_pairs = passed ? 0 : PAIRS_DEFAULT,
 				.budget_micro_usd = BUDGET_DEFAULT_MICRO_USD};
 	if (sample && !str_to_int(str_c(sample), 1, SAMPLE_MAX, &judge->n_pairs))
-		return "--sample: give a number from 1 to 100000";
+		return "--sample: expected an integer from 1 to 100000";
 	if (passed && !str_to_int(str_c(passed), 1, SAMPLE_MAX, &judge->n_passed))
-		return "--passed: give a number from 1 to 100000";
+		return "--passed: expected an integer from 1 to 100000";
 	if (budget && !usd_read(str_c(budget), &judge->budget_micro_usd))
-		return "--budget: give an amount in dollars, such as 2.50";
+		return "--budget: expected US dollars, such as 2.50";
 	return NULL;
 }
 
@@ -516,21 +519,21 @@ static int run(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"batch", "BATCH", "draw from this batch (default: the last 8 days)"},
-	{"sample", "N", "pairs of drafts for each comparison (default: 100)"},
-	{"passed", "N", "show N passed texts to a stricter critic"},
-	{"budget", "DOLLARS", "the most that the sample may cost (default: 5)"},
-	{"json", NULL, "print the answer as JSON"},
+	{"batch", "BATCH", "sample from this batch (default: the last 8 days)"},
+	{"sample", "N", "number of draft pairs per comparison (default: 100)"},
+	{"passed", "N", "recheck N passed outputs with a stricter critic"},
+	{"budget", "DOLLARS", "maximum cost of the sample (default: 5)"},
+	{"json", NULL, "print the result as JSON"},
 	{.name = NULL},
 };
 
 const struct command judge_command = {
 	.name = "judge",
 	.usage = "[OPTION...]",
-	.summary = "Lets an independent model say whether the loop helps",
+	.summary = "Measure whether the loop helps, using an independent model",
 	.option = options,
 	.run = run,
-	.notes = "The setting judge.model names the model. --passed without --sample compares\n"
-		 "no drafts. Verdicts are stored, so a second run asks only for missing ones,\n"
-		 "and the budget covers both runs.",
+	.notes = "The setting judge.model selects the model. --passed without --sample skips the\n"
+		 "comparisons. Verdicts are stored, so a second run requests only the missing\n"
+		 "ones, and the budget covers both runs.",
 };

@@ -80,14 +80,14 @@ static bool print_noun_help(const char *word)
 static void print_help(FILE *out)
 {
 	fputs("usage: draftmill COMMAND ...\n\n"
-	      "Writes texts in bulk with language models. Checks and a critic examine each\n"
-	      "draft. What does not pass goes to a person.\n\n"
+	      "Generate emails and documents in bulk with LLMs. Checks and a critic model\n"
+	      "review every draft, and anything that still fails is escalated to a human.\n\n"
 	      "commands:\n",
 	      out);
 	for (int i = 0; i < N_COMMANDS; i++)
 		fprintf(out, "  %-14s %s\n", commands[i]->name, commands[i]->summary);
-	fputs("\n`draftmill COMMAND --help` explains a command.\n"
-	      "`draftmill --version` lists the versions of the program and its libraries.\n",
+	fputs("\nRun `draftmill COMMAND --help` for the options of a command.\n"
+	      "Run `draftmill --version` for the program and library versions.\n",
 	      out);
 }
 
@@ -149,8 +149,8 @@ static int refuse(char **argv)
 {
 	const struct str nearest = nearest_command(argv);
 
-	fprintf(stderr, "draftmill: there is no %s \"%s\"",
-		argv[0][0] == '-' ? "option" : "command", argv[0]);
+	fprintf(stderr, "draftmill: unknown %s \"%s\"", argv[0][0] == '-' ? "option" : "command",
+		argv[0]);
 	if (nearest.p)
 		fprintf(stderr, "; did you mean `draftmill %.*s`", STR_ARG(nearest));
 	fprintf(stderr, "; `draftmill --help` lists the commands\n");
@@ -210,6 +210,6 @@ int main(int argc, char **argv)
 
 	if (fflush(stdout) == 0 && !ferror(stdout))
 		return exit_status;
-	fprintf(stderr, "draftmill: standard output cannot be written\n");
+	fprintf(stderr, "draftmill: cannot write to standard output\n");
 	return EXIT_IO;
 }

@@ -26,7 +26,7 @@ static int play_samples(struct arena *a, const struct profiles *profiles,
 	int n_samples, n_as_expected = 0;
 
 	if (!samples_read(a, profiles, profile, &sample, &n_samples, &errors)) {
-		terminal_say(term, "{}: not played\n", name);
+		terminal_say(term, "{}: not run\n", name);
 		return EXIT_DATA;
 	}
 	for (int i = 0; i < n_samples; i++) {
@@ -54,7 +54,8 @@ static int test_profile(const struct command_line *line, const struct profiles *
 
 	if (access(folder, F_OK) != 0) {
 		terminal_say(&term,
-			     "{}: has no samples; to begin, copy another profile's folder to {}\n",
+			     "{}: has no samples; to get started, copy another profile's "
+			     "samples to {}\n",
 			     name, str_c(folder));
 		/* That is an error only if the user has asked for this very profile. */
 		exit_status = line->n_operand ? EXIT_DATA : EXIT_DONE;
@@ -96,18 +97,18 @@ static int run(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"live", NULL, "send critic-test.yaml to the real critic; this costs money"},
+	{"live", NULL, "run critic-test.yaml against the real critic (billed)"},
 	{.name = NULL},
 };
 
 const struct command profile_test_command = {
 	.name = "profile test",
 	.usage = "[--live] [PROFILE]",
-	.summary = "Tests a profile with its samples",
+	.summary = "Test a profile against its sample jobs",
 	.option = options,
 	.operands_max = 1,
-	.operands = "give one profile, or none for all",
+	.operands = "expected at most one profile",
 	.run = run,
-	.notes = "The samples lie in the folder profiles/PROFILE. Without --live no model is\n"
-		 "asked: the responses come from expected.yaml. Without PROFILE it tests all.",
+	.notes = "Samples are read from profiles/PROFILE/. Without --live, no model is called and\n"
+		 "the responses come from expected.yaml. Without PROFILE, all profiles are tested.",
 };

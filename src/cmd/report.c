@@ -456,7 +456,7 @@ static const struct option options[] = {
 	{"batch", "BATCH", "report only on this batch"},
 	{"full", NULL, "add detailed tables and weekly trends"},
 	{"alerts", NULL, "print only drift alerts; exit with 1 if any fires"},
-	{"json", NULL, "print the answer as JSON"},
+	{"json", NULL, "print the result as JSON"},
 	{.name = NULL},
 };
 

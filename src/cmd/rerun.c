@@ -6,7 +6,7 @@
  * a person's decision at any moment leaves each reader with one job, and a second run is safe.
  *
  * It waits for the workers twice: first to see all jobs of the batch, then to count what was
- * replaced. It fails if no worker reads the job topics.
+ * replaced. It fails if no worker is consuming the job topics.
  */
 #include "cmd/shared/command.h"
 
@@ -137,9 +137,10 @@ static enum status await_intake(struct again *again, struct err *err)
 			moved_mono_ms = clock_mono_ms();
 		n_before = n;
 		if (clock_mono_ms() - moved_mono_ms > speedup_ms(STALL_MS))
-			return err_set(err, ST_DOWN,
-				       "no worker reads the job topics; start one, and run this "
-				       "command again before you resume the batch");
+			return err_set(
+				err, ST_DOWN,
+				"no worker is consuming the job topics; start one, and run this "
+				"command again before you resume the batch");
 		poll(NULL, 0, POLL_MS);
 	}
 }
@@ -252,7 +253,7 @@ static enum status replace_some(struct again *again, const struct pg_rows *found
 	}
 	pg_rows_free(rows);
 	if (status == ST_OK && producer_flush(again->producer, BROKER_MS) != ST_OK)
-		return err_set(err, ST_DOWN, "the broker does not answer");
+		return err_set(err, ST_DOWN, "the broker is not responding");
 	if (status == ST_OK && again->undelivered.text[0])
 		return err_set(err, ST_DOWN, "not delivered: %s", again->undelivered.text);
 	return status;
@@ -270,11 +271,11 @@ static enum status check_batch(struct again *again, struct err *err)
 	if (status == ST_OK)
 		status = pg_query(again->pg, has_jobs_sql, &again->batch, 1, &jobs, err);
 	if (status == ST_OK && pg_n(jobs) == 0)
-		status = err_set(err, ST_INVALID, "--batch: no job of this batch is known");
+		status = err_set(err, ST_INVALID, "--batch: no jobs found in this batch");
 	if (str_is(name, "canceled"))
-		status = err_set(
-			err, ST_INVALID,
-			"--batch: it is canceled; submit its rows under another batch name");
+		status = err_set(err, ST_INVALID,
+				 "--batch: this batch is canceled; submit its rows under another "
+				 "batch name");
 	pg_rows_free(state);
 	pg_rows_free(jobs);
 	return status;
@@ -334,15 +335,15 @@ static void put_text(const struct json *counts, struct terminal *term)
 {
 	terminal_fill(
 		term, counts,
-		"Queued again under today's profile: {reviews#open review}, {waiting#waiting job}.\n"
-		"[Left alone, because a person or a worker came first: {overtaken}.\n]"
-		"[Left alone, because today's profile refuses them: {invalid}.\n]"
-		"[Begun under an older profile: {begun}. In a paused batch, --begun starts "
-		"them anew too.\n]");
+		"Requeued with the current profile: {reviews#open review}, {waiting#waiting job}.\n"
+		"[Skipped because a reviewer or a worker got there first: {overtaken}.\n]"
+		"[Skipped because the current profile rejects them: {invalid}.\n]"
+		"[Already started with an older profile: {begun}. To restart them too, pause the "
+		"batch and add --begun.\n]");
 	if (member_bool(counts, "paused"))
-		terminal_fill(
-			term, counts,
-			"The batch is still paused. To go on: draftmill batch resume '{batch}'\n");
+		terminal_fill(term, counts,
+			      "The batch is still paused. To continue: draftmill batch resume "
+			      "'{batch}'\n");
 }
 
 static struct str counts_json(const struct again *again)
@@ -380,11 +381,11 @@ static int run(const struct command *self, const struct command_line *line)
 	struct err err;
 
 	if (!again.batch)
-		return command_fail(self, EXIT_USAGE, "--batch is missing");
+		return command_fail(self, EXIT_USAGE, "--batch is required");
 	if (again.reason && !opens_review(again.reason))
 		return command_fail(
 			self, EXIT_USAGE,
-			"--reason: takes the stop reason of a review, such as "
+			"--reason: expected the stop reason of a review, such as "
 			"max_iterations; `draftmill report --full` lists those of a batch");
 	again.profiles = command_profiles(line, NULL);
 	if (!again.profiles)
@@ -409,9 +410,9 @@ static int run(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"batch", "BATCH", "the batch whose jobs run again"},
-	{"reason", "REASON", "take only the open reviews with this stop reason"},
-	{"begun", NULL, "also take parked jobs that have a paid draft"},
+	{"batch", "BATCH", "the batch to rerun"},
+	{"reason", "REASON", "rerun only the open reviews with this stop reason"},
+	{"begun", NULL, "also restart parked jobs that already have a draft"},
 	{"json", NULL, "print the counts as JSON"},
 	{.name = NULL},
 };
@@ -419,10 +420,10 @@ static const struct option options[] = {
 const struct command rerun_command = {
 	.name = "rerun",
 	.usage = "--batch BATCH [--reason REASON] [--begun] [--json]",
-	.summary = "Runs a batch's unfinished jobs under the edited profile",
+	.summary = "Rerun a batch's unfinished jobs with the current profile",
 	.option = options,
 	.run = run,
-	.notes = "It takes the open reviews and the jobs that have not begun, and needs a\n"
-		 "running worker. What a person has decided stays decided, and nobody gets two\n"
-		 "texts. A paused batch stays paused.",
+	.notes = "Reruns the jobs that need review or have not started. A worker must be running.\n"
+		 "Reviewers' decisions are kept, and no job produces a second output. A paused\n"
+		 "batch stays paused.",
 };

@@ -77,7 +77,7 @@ static int run(const struct command *self, const struct command_line *line)
 static const struct option options[] = {
 	{"source", "SOURCE", "only match jobs from this source"},
 	{"full", NULL, "add full drafts, the task, model calls and events"},
-	{"json", NULL, "print the answer as JSON"},
+	{"json", NULL, "print the result as JSON"},
 	{.name = NULL},
 };
 

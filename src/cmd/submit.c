@@ -179,11 +179,11 @@ static void put_text(const struct json *counts, struct terminal *term)
 		      "[, NOT DELIVERED {undelivered}]\n");
 	if (!json_get(counts, "ended"))
 		return;
-	terminal_fill(
-		term, json_get(counts, "ended"),
-		"ended: passed {passed}, direct {direct}, escalated {escalated}, failed {failed}, "
-		"dead letters {dead_letters}");
-	terminal_fill(term, counts, "; still open {open}\ntexts that may be sent: {ready}\n");
+	terminal_fill(term, json_get(counts, "ended"),
+		      "finished: passed {passed}, direct {direct}, escalated {escalated}, failed "
+		      "{failed}, "
+		      "dead letters {dead_letters}");
+	terminal_fill(term, counts, "; still open {open}\nreleased outputs: {ready}\n");
 }
 
 static void put_forecast(struct json_out *o, const struct forecast *forecast)
@@ -264,17 +264,17 @@ static const char *read_options(const struct command_line *line, struct submit_c
 		.has_budget = budget != NULL,
 	};
 	if (!config->defaults.profile.p)
-		return "--profile is missing; give the profile for jobs that name none";
+		return "--profile is required; it applies to jobs that do not specify one";
 	if (changed && !config->rewrites && strcmp(changed, "skip") != 0)
-		return "--changed: takes skip or rewrite";
+		return "--changed: expected skip or rewrite";
 	if (budget && !config->defaults.batch.n)
-		return "--budget goes with --batch";
+		return "--budget requires --batch";
 	if (budget && !usd_read(str_c(budget), &config->budget_micro_usd))
-		return "--budget: takes US dollars, such as 120 or 0.50";
+		return "--budget: expected US dollars, such as 120 or 0.50";
 	if (timeout && !config->wait)
-		return "--timeout goes with --wait";
+		return "--timeout requires --wait";
 	if (timeout && !str_to_int(str_c(timeout), 1, WAIT_SECONDS_MAX, &seconds))
-		return "--timeout: takes seconds, 1 to 2592000";
+		return "--timeout: expected seconds, from 1 to 2592000";
 	config->timeout_ms = seconds * 1000;
 	return NULL;
 }
@@ -318,15 +318,15 @@ static int run(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"profile", "PROFILE", "the profile for jobs that name none"},
-	{"batch", "BATCH", "the batch of all jobs; it overrides a row's own"},
+	{"profile", "PROFILE", "profile for jobs that do not specify one"},
+	{"batch", "BATCH", "add all jobs to this batch, overriding any batch column"},
 	{"budget", "DOLLARS", "pause the batch before it costs more than this"},
-	{"dry-run", NULL, "say what the new jobs would cost, and send nothing"},
-	{"wait", NULL, "wait until all jobs have ended or are paused"},
+	{"dry-run", NULL, "estimate the cost without submitting anything"},
+	{"wait", NULL, "wait until all jobs have finished or are paused"},
 	{"timeout", "SECONDS", "stop waiting after this time, with exit status 75"},
-	{"changed", "MODE", "for a changed row: skip (default), or rewrite its text"},
-	{"source", "SOURCE", "the system that gave the ids; the same in every run"},
-	{"topic", "TOPIC", "its full name (default: the last of kafka.job_topics)"},
+	{"changed", "MODE", "how to handle changed rows: skip (default) or rewrite"},
+	{"source", "SOURCE", "namespace of the job ids; use the same one in every run"},
+	{"topic", "TOPIC", "full topic name (default: last of kafka.job_topics)"},
 	{"json", NULL, "print the counts as JSON"},
 	JOBFILE_OPTIONS,
 	{.name = NULL},
@@ -335,12 +335,12 @@ static const struct option options[] = {
 const struct command submit_command = {
 	.name = "submit",
 	.usage = "--profile PROFILE [OPTION...] FILE...",
-	.summary = "Sends jobs from CSV or JSON lines to the workers",
+	.summary = "Submit jobs from CSV or JSON lines files",
 	.option = options,
 	.operands_min = 1,
 	.operands_max = INT_MAX,
-	.operands = "give files of CSV or JSON lines, or - for standard input",
+	.operands = "expected CSV or JSON lines files, or - for standard input",
 	.run = run,
-	.notes = "The FILE - is standard input. Known rows are skipped, so it is safe to run the\n"
-		 "same command again.\n\n" JOBFILE_NOTES,
+	.notes = "When FILE is -, read standard input. Submitting is idempotent: rows that were\n"
+		 "submitted before are skipped.\n\n" JOBFILE_NOTES,
 };

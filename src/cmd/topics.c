@@ -17,17 +17,17 @@ static enum status create_if_missing(struct cluster *cluster, const struct topic
 	if (status != ST_OK)
 		return status;
 	if (topic->state == TOPIC_EXISTS)
-		printf("%s is there already.\n", need->name);
+		printf("%s already exists.\n", need->name);
 	if (topic->state != TOPIC_MISSING)
 		return ST_OK;
 
 	*topic = need->recommended;
 	status = cluster_create(cluster, need->name, topic, err);
 	if (status == ST_OK)
-		printf("%s was made; partitions: %d, replicas: %d.\n", need->name,
+		printf("%s was created; partitions: %d, replicas: %d.\n", need->name,
 		       topic->n_partitions, topic->n_replicas);
 	else
-		err_at(err, "topic %s cannot be made: ", need->name);
+		err_at(err, "topic %s cannot be created: ", need->name);
 	return status;
 }
 
@@ -40,8 +40,9 @@ static int run(const struct command *self, const struct command_line *line)
 	int n_topics;
 
 	if (!command_value(line, "create"))
-		return command_fail(self, EXIT_USAGE,
-				    "give --create; `draftmill check config` names missing topics");
+		return command_fail(
+			self, EXIT_USAGE,
+			"--create is required; `draftmill check config` lists missing topics");
 
 	const struct topic_need *need = topics_needed(settings_topics(settings), &n_topics);
 	enum status status =
@@ -64,16 +65,16 @@ static int run(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"create", NULL, "make the topics"},
+	{"create", NULL, "create the missing topics"},
 	{.name = NULL},
 };
 
 const struct command topics_command = {
 	.name = "topics",
 	.usage = "--create",
-	.summary = "Makes the Kafka topics that are missing",
+	.summary = "Create the Kafka topics",
 	.option = options,
 	.run = run,
-	.notes = "A new topic gets three replicas, or one on each broker if there are fewer.\n"
+	.notes = "New topics get three replicas, or one per broker on a smaller cluster.\n"
 		 "Use kafka-topics.sh to list topics or to change their partitions.",
 };

@@ -60,7 +60,7 @@ static void print_refinement(struct terminal *term, const struct refinement_resu
 		terminal_printf(term, "  refinement: %d of %d spans edited", r->n_edits,
 				r->n_spans);
 	else
-		terminal_printf(term, "  refinement: the whole text");
+		terminal_printf(term, "  refinement: full rewrite");
 	if (r->rejected.p)
 		terminal_printf(term, "; rejected (%.*s): %s", STR_ARG(r->rejected),
 				refinement_explain(r->rejected));
@@ -74,15 +74,14 @@ static void print_issue(struct terminal *term, const struct issue *i)
 	if (i->source.p)
 		terminal_say(term, ", source {}", i->source);
 	else if (i->invalid_citation.p)
-		terminal_say(term, ", citing {}, which is no source of the job",
-			     i->invalid_citation);
+		terminal_say(term, ", cites unknown source {}", i->invalid_citation);
 	terminal_say(term, ": \"{}\" -> {}\n", i->snippet, i->suggestion);
 }
 
 static void print_critique(struct terminal *term, const struct critique *c)
 {
 	if (!c->valid) {
-		terminal_say(term, c->tool.p ? "  no answer: {}" : "  critique cannot be read: {}",
+		terminal_say(term, c->tool.p ? "  tool failed: {}" : "  invalid critique: {}",
 			     c->invalid_reason);
 		if (c->reasons.p)
 			terminal_say(term, "; {}", c->reasons);
@@ -106,7 +105,7 @@ static void print_comparison(struct terminal *term, const struct loop_output *ou
 		terminal_printf(term, "  comparison, draft %d first: %s\n", c->first_no,
 				better_names[c->better]);
 	if (c && c->better == BETTER_invalid)
-		terminal_say(term, "  comparison cannot be read: {}\n", c->invalid_reason);
+		terminal_say(term, "  invalid comparison: {}\n", c->invalid_reason);
 	if (out->choice)
 		terminal_printf(term, "  chosen: draft %d (%s)\n", out->choice->draft_no,
 				compare_explain(out->choice->reason));
@@ -131,7 +130,7 @@ static void print_end(struct terminal *term, const struct outcome_row *o, const 
 	terminal_count(term, o->n_calls, "call");
 	terminal_printf(term, ", ");
 	terminal_count(term, o->input_tokens, "token");
-	terminal_printf(term, " in, %lld out, %s, %lld ms with the models\n\n",
+	terminal_printf(term, " in, %lld out, %s, %lld ms in model calls\n\n",
 			(long long)o->output_tokens, usd_format(o->cost_micro_usd).text,
 			(long long)o->active_ms);
 	if (o->draft_no == ROW_NULL)
@@ -256,8 +255,7 @@ static void model_unavailable(void *owner, const struct model *m, enum response_
 {
 	struct tryout *tryout = owner;
 
-	terminal_say(&tryout->term,
-		     "the model {} of provider {} does not answer a probe either; check {}\n",
+	terminal_say(&tryout->term, "the model {} of provider {} also failed a probe; check {}\n",
 		     m->id, m->provider, setting);
 	show_now(tryout);
 	tryout->job_status = class == RESPONSE_credentials || class == RESPONSE_rejected
@@ -269,7 +267,7 @@ static void parked(void *owner, const struct parking *parking)
 {
 	struct tryout *tryout = owner;
 
-	terminal_printf(&tryout->term, "a worker would park this job and go on with it later\n");
+	terminal_printf(&tryout->term, "a worker would park this job and resume it later\n");
 	show_now(tryout);
 	if (tryout->job_status != EXIT_CONFIG)
 		tryout->job_status = EXIT_TEMPORARY;
@@ -383,7 +381,7 @@ static int try_line(struct tryout *tryout, const struct jobfile_line *from)
 		if (!tryout->form.is_one_job)
 			printf("\n--- line %lld\n", (long long)from->line_no);
 		if (line.arm.p)
-			printf("under the arm %.*s\n", STR_ARG(line.arm));
+			printf("using arm %.*s\n", STR_ARG(line.arm));
 		exit_status = try_job(tryout, &line);
 	}
 	arena_free(a);
@@ -429,7 +427,7 @@ static int try_jobs(struct tryout *tryout)
 	printf("\n%d tried: %d passed or direct, %d not; %d invalid\n", n_passed + n_not_passed,
 	       n_passed, n_not_passed, n_invalid);
 	if (!tryout->out)
-		printf("Nothing was kept: `try` has no database; --out FILE keeps the texts.\n");
+		printf("Nothing was saved. Add --out FILE to save the outputs.\n");
 	if (is_fatal(status))
 		return status;
 	if (n_invalid)
@@ -462,9 +460,9 @@ static enum status read_options(const struct command_line *line, struct tryout *
 	if (first && (tryout->form.is_one_job ||
 		      !str_to_int(str_c(first), 1, JOBS_MAX, &tryout->n_jobs_max)))
 		return err_set(err, ST_INVALID,
-			       "--first: takes 1 to %d, and needs CSV or JSON lines", JOBS_MAX);
+			       "--first: expected 1 to %d, with CSV or JSON lines input", JOBS_MAX);
 	if (out && is_same_file(out, tryout->file_name))
-		return err_set(err, ST_INVALID, "--out: is the file of jobs; name another");
+		return err_set(err, ST_INVALID, "--out: this is the input file; choose another");
 	return tryout->form.is_one_job ? ST_OK
 				       : jobfile_check(&tryout->form, &tryout->file_name, 1, err);
 }
@@ -516,7 +514,7 @@ static int open_and_try(const struct command *self, struct tryout *tryout, const
 
 	export_free(tryout->export);
 	if (fclose(tryout->out) != 0 || has_failed)
-		return command_fail(self, EXIT_IO, "--out: not all could be written");
+		return command_fail(self, EXIT_IO, "--out: could not write the whole file");
 	return exit_status;
 }
 
@@ -541,10 +539,10 @@ static int run(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"profile", "NAME", "the profile for jobs that name none"},
+	{"profile", "NAME", "profile for jobs that do not specify one"},
 	{"first", "N", "run only the first N jobs (default: 10)"},
-	{"out", "FILE", "write the texts there: CSV for .csv, else JSON events"},
-	{"arm", "NAME", "run all jobs under this arm of their profile"},
+	{"out", "FILE", "save the results: CSV for *.csv, otherwise JSON lines"},
+	{"arm", "NAME", "run all jobs with this A/B arm of their profile"},
 	JOBFILE_OPTIONS,
 	{.name = NULL},
 };
@@ -552,12 +550,13 @@ static const struct option options[] = {
 const struct command try_command = {
 	.name = "try",
 	.usage = "[OPTION...] [FILE]",
-	.summary = "Writes a few texts, without Kafka or a database",
+	.summary = "Run a few jobs locally, without Kafka or a database",
 	.option = options,
 	.operands_max = 1,
-	.operands = "give one file, or none for standard input",
+	.operands = "expected at most one file",
 	.run = run,
-	.notes = "FILE has CSV or JSON lines if its name ends in .csv, .tsv or .jsonl, or with\n"
-		 "--format. Otherwise it has one job as JSON. The default is standard input.\n"
+	.notes = "FILE is read as CSV or JSON lines if it ends in .csv, .tsv or .jsonl, or if\n"
+		 "--format is given. Otherwise it must contain a single job as JSON. With no\n"
+		 "FILE, read standard input.\n"
 		 "\n" JOBFILE_NOTES,
 };

@@ -19,8 +19,8 @@ static enum status read_secret(struct arena *a, const char *path, struct str *ou
 	if (file_read(a, path, out, err) != ST_OK)
 		return ST_INVALID;
 	if (stat(path, &file) != 0 || (file.st_mode & (S_IROTH | S_IWOTH)))
-		return err_set(err, ST_INVALID, "%s is open to all users; run `chmod o= %s`", path,
-			       path);
+		return err_set(err, ST_INVALID, "%s is accessible to all users; run `chmod o= %s`",
+			       path, path);
 	*out = str_trim(*out);
 	return ST_OK;
 }
@@ -39,9 +39,9 @@ static enum status read_setup(const struct command_line *line, struct ui_setup *
 		.origin = command_value(line, "origin"),
 	};
 	if (setup->listen && setup->socket_path)
-		return err_set(err, ST_INVALID, "give --listen or --socket, not both");
+		return err_set(err, ST_INVALID, "use either --listen or --socket, not both");
 	if (setup->name && setup->name_header)
-		return err_set(err, ST_INVALID, "give --as or --name-header, not both");
+		return err_set(err, ST_INVALID, "use either --as or --name-header, not both");
 
 	/* Without a proxy, the one reviewer is whoever has started the web UI. */
 	const bool has_proxy =
@@ -84,21 +84,22 @@ static int run(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"as", "NAME", "the one reviewer (default: your account's name)"},
-	{"listen", "IP:PORT", "a loopback address (default: 127.0.0.1:8640)"},
-	{"socket", "PATH", "behind a proxy: listen on this Unix socket"},
-	{"secret-file", "FILE", "behind a proxy: the secret it sends in X-Draftmill-Secret"},
-	{"name-header", "NAME", "behind a proxy: the reviewer's header (X-Reviewer)"},
-	{"origin", "URL", "behind a proxy: its address in the browser"},
+	{"as", "NAME", "reviewer name (default: your user name)"},
+	{"listen", "IP:PORT", "loopback address to listen on (default: 127.0.0.1:8640)"},
+	{"socket", "PATH", "proxy: listen on this Unix socket"},
+	{"secret-file", "FILE", "proxy: file with the secret sent in X-Draftmill-Secret"},
+	{"name-header", "NAME", "proxy: reviewer name header (default: X-Reviewer)"},
+	{"origin", "URL", "proxy: public URL, as seen by the browser"},
 	{.name = NULL},
 };
 
 const struct command ui_command = {
 	.name = "ui",
 	.usage = "[--as NAME | --socket PATH | --secret-file FILE]",
-	.summary = "Serves the pages on which people decide reviews",
+	.summary = "Serve the web UI for reviews and the dashboard",
 	.option = options,
 	.run = run,
-	.notes = "It needs the database login draftmill_reviewer. With draftmill_operator,\n"
-		 "everybody at this web UI can also pause, resume and cancel batches.",
+	.notes = "Connect to the database as draftmill_reviewer. With draftmill_operator, every\n"
+		 "user of the web UI can also pause, resume and cancel batches. The options\n"
+		 "marked \"proxy\" are for running behind an authenticating reverse proxy.",
 };

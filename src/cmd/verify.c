@@ -15,11 +15,11 @@ enum { BROKER_TIMEOUT_MS = 10000 };
 static const char *why_empty(const struct json *result)
 {
 	if (member_int(result, "n_jobs") + member_int(result, "n_dead_letters") == 0)
-		return "nothing was verified: found no job and no dead letter; "
+		return "nothing was verified: no jobs or dead letters found; "
 		       "check the name and database.conninfo";
 	if (member_int(json_get(result, "results"), "n_events") == 0)
 		return "nothing was compared: the results of these jobs are not on the "
-		       "topic yet, or have expired; try later, or leave out --results";
+		       "topic yet, or have expired; try later, or omit --results";
 	return NULL;
 }
 
@@ -37,13 +37,13 @@ static void put_result(const struct json *result, struct terminal *term)
 	if (results)
 		terminal_fill(term, results,
 			      "Compared {n_events#event} on {topic}"
-			      "[; {n_expired} more expired there].\n");
+			      "[; {n_expired} more have expired].\n");
 	if (!has_errors && why_empty(result))
 		return;
 	terminal_ink(term, has_errors ? INK_RED : INK_GREEN);
 	terminal_fill(term, result,
-		      has_errors ? "The trail does not verify: {n_errors#error}.\n"
-				 : "The trail verifies.\n");
+		      has_errors ? "The audit trail fails verification: {n_errors#error}.\n"
+				 : "The audit trail is intact.\n");
 	terminal_ink(term, INK_PLAIN);
 }
 
@@ -84,12 +84,13 @@ static int run(const struct command *self, const struct command_line *line)
 	struct err err;
 
 	if ((scope.job != NULL) + (scope.batch != NULL) + (scope.month != NULL) > 1)
-		return command_fail(self, EXIT_USAGE, "give only one of JOB, --batch and --month");
+		return command_fail(self, EXIT_USAGE,
+				    "expected only one of JOB, --batch and --month");
 	if (scope.source && !scope.job)
-		return command_fail(self, EXIT_USAGE, "--source needs a job's id");
+		return command_fail(self, EXIT_USAGE, "--source requires a job id");
 	if (scope.month &&
 	    !timestamp_read(arena_printf(line->a, "%s-01T00:00:00Z", scope.month), &month_ms))
-		return command_fail(self, EXIT_USAGE, "--month: write it like 2026-12");
+		return command_fail(self, EXIT_USAGE, "--month: expected YYYY-MM, such as 2026-12");
 	if (command_value(line, "results") &&
 	    cluster_open(settings->kafka_brokers, settings->kafka_option, settings->n_kafka_option,
 			 BROKER_TIMEOUT_MS, &scope.cluster, &err) != ST_OK)
@@ -102,21 +103,21 @@ static int run(const struct command *self, const struct command_line *line)
 static const struct option options[] = {
 	{"batch", "BATCH", "check only this batch"},
 	{"month", "YYYY-MM", "check only this month, in UTC"},
-	{"source", "SOURCE", "take the job of this source"},
+	{"source", "SOURCE", "only match jobs from this source"},
 	{"results", NULL, "also compare with the events on the results topic"},
-	{"json", NULL, "print the answer as JSON"},
+	{"json", NULL, "print the result as JSON"},
 	{.name = NULL},
 };
 
 const struct command verify_command = {
 	.name = "verify",
 	.usage = "[OPTION...] [JOB]",
-	.summary = "Names each row of the trail that was changed, added or removed",
+	.summary = "Check the audit trail for changed, added or deleted rows",
 	.option = options,
 	.operands_max = 1,
-	.operands = "give at most one job: its id or its number",
+	.operands = "expected at most one job id or number",
 	.run = run,
-	.notes = "Without JOB, --batch or --month it checks everything. It only reads. Only\n"
-		 "--results can show a job that was deleted whole, or a chain that was\n"
-		 "computed anew.",
+	.notes = "Without JOB, --batch or --month, the whole audit trail is checked. Nothing is\n"
+		 "modified. Only --results can detect a job that was deleted entirely or a hash\n"
+		 "chain that was recomputed.",
 };

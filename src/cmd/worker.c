@@ -18,16 +18,16 @@ static int run(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"drain", NULL, "stop when all jobs that are queued now have ended"},
+	{"drain", NULL, "exit once all currently queued jobs have finished"},
 	{.name = NULL},
 };
 
 const struct command worker_command = {
 	.name = "worker",
 	.usage = "[--drain]",
-	.summary = "Runs a worker, which takes jobs from Kafka and writes texts",
+	.summary = "Run a worker that processes jobs from Kafka",
 	.option = options,
 	.run = run,
-	.notes = "On SIGTERM it waits for open calls, for up to worker.drain_timeout_ms. A second\n"
-		 "SIGTERM ends it at once, which loses no job.",
+	.notes = "On SIGTERM, the worker waits up to worker.drain_timeout_ms for calls in flight.\n"
+		 "A second SIGTERM stops it immediately. No job is lost in either case.",
 };

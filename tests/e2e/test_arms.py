@@ -149,7 +149,7 @@ def test_try_takes_the_arm_that_it_is_told(stack):
     try:
         for arm, status in (("strict", 0), ("plain", 1)):
             done = stack.draftmill(*words, "--arm", arm, input=json.dumps(job(f"tried-{arm}")), check=False)
-            assert done.stdout.startswith(f"under the arm {arm}\n")
+            assert done.stdout.startswith(f"using arm {arm}\n")
             assert done.returncode == status and ("model_refusal" in done.stdout) == (arm == "plain"), done.stdout + done.stderr
     finally:
         stack.model.control()

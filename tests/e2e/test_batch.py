@@ -207,7 +207,7 @@ def test_a_batch_pauses_itself_over_30_percent_and_only_once(stack):
         wait_until(lambda: count(stack, "outcome", batch) == 200, every_s=0.2)
     (event,) = wait_until(lambda: events(stack.workers[-1], "batch_auto_paused"))
     assert (event["batch"], event["top_stop_reason"]) == ("bad", "model_refusal")
-    assert "The commonest reason is refused: " in operator(stack, "batch")
+    assert "The most common reason is model_refusal: " in operator(stack, "batch")
     operator(stack, "batch", "resume", "bad")
     submit(stack, "bad", many("bad-more", 5, "refused"), "--wait")
     time.sleep(1)

@@ -151,7 +151,7 @@ def test_what_this_librdkafka_cannot_do_is_noted(stack):
 
 def test_topics_that_are_there_are_left_alone(stack):
     assert stack.draftmill("topics", "--create", *CONFIG).stdout.splitlines() == [
-        f"draftmill.{name} is there already." for name in ("jobs", "results", "review", "jobs.dlq", "decisions")]
+        f"draftmill.{name} already exists." for name in ("jobs", "results", "review", "jobs.dlq", "decisions")]
     assert stack.draftmill("topics", *CONFIG, check=False).returncode == 64
     done = stack.draftmill("topics", "--create", *CONFIG, "--kafka.brokers=127.0.0.1:1", check=False)
     assert done.returncode == 69 and "Connection refused" in done.stderr and "fix the port in kafka.brokers" in done.stderr
@@ -160,14 +160,14 @@ def test_topics_that_are_there_are_left_alone(stack):
 def test_the_price_of_a_call_is_told(stack):
     out = stack.draftmill("check", "config", "--offline", *CONFIG).stdout
     # 1,000 x 2.00 + 200 x 10.00 USD per million tokens
-    assert "drafting (gpt-6.2-sol): a call with 1000 tokens in and 200 out costs $0.004\n" in out
+    assert "drafting (gpt-6.2-sol): a call with 1000 input and 200 output tokens costs $0.004\n" in out
 
 
 @pytest.mark.parametrize("words, status, said", [
     ([], 64, "usage: draftmill"),
     (["check"], 64, "did you mean `draftmill check config`"),
-    (["migrate", "--config"], 64, "--config: a value is missing"),
-    (["migrate", "now"], 64, "give no operands"),
+    (["migrate", "--config"], 64, "--config: requires a value"),
+    (["migrate", "now"], 64, "this command takes no arguments"),
     (["migrate", "--worker.max_in_flight=many"], 78, 'flag --worker.max_in_flight: worker.max_in_flight: "many" is not valid; expected integer'),
     (["migrate", "--database.conninfo=host=/nowhere"], 69, "no connection to PostgreSQL"),
 ])

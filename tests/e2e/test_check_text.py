@@ -95,7 +95,7 @@ def test_a_job_cannot_bring_a_regular_expression(check, tmp_path):
 
 
 def test_without_checks_or_with_an_unknown_profile_it_says_so(check):
-    assert "give --profile, --job or --checks" in check(input="x", status=64).stderr
+    assert "expected --profile, --job or --checks" in check(input="x", status=64).stderr
     assert "customer-letter" in check("--profile", "customer-leter", input="x", status=64).stderr
 
 
@@ -121,7 +121,7 @@ def test_a_profile_with_fields_takes_them_as_json(check):
     done = check("--profile", "customer-email", input="Your price stays\n\nDear Ms. Baker", status=65)
     assert 'write {"subject": text, ..}' in done.stderr
     done = check("--profile", "customer-email", input='{"subject": "x"}', status=65)
-    assert 'has no text "body", a field of the profile' in done.stderr
+    assert 'lacks the string "body", which is a field of the profile' in done.stderr
 
 
 def test_a_pipe_without_a_writer_is_not_waited_for(check, tmp_path):

@@ -215,7 +215,7 @@ def test_a_error_of_the_configuration_is_named_with_its_place_and_fix(alone, con
 def test_a_profile_that_is_not_read_is_noted(alone, config):
     (config / "profiles/proofread.yaml").rename(config / "profiles/proofread.yml")
     done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"))
-    assert f"note: {config}/profiles/proofread.yml: it is not read; let its name end in .yaml" in done.stdout
+    assert f"note: {config}/profiles/proofread.yml: this file is ignored; rename it to end in .yaml" in done.stdout
 
 
 def test_prices_are_for_a_million_tokens(alone, config):
@@ -226,7 +226,7 @@ def test_prices_are_for_a_million_tokens(alone, config):
     check = ["check", "config", "--offline", "--config", str(config / "draftmill.yaml")]
     spoil(config, "draftmill.yaml", "input_usd_per_mtok: 2.00", "input_usd_per_mtok: 3.00")
     spoil(config, "draftmill.yaml", "output_usd_per_mtok: 10.00", "output_usd_per_mtok: 15.00")
-    assert "a call with 1000 tokens in and 200 out costs $0.006\n" in alone.draftmill(*check).stdout
+    assert "a call with 1000 input and 200 output tokens costs $0.006\n" in alone.draftmill(*check).stdout
     spoil(config, "draftmill.yaml", "input_usd_per_mtok: 3.00", "input_usd_per_mtok: 0.000003")
     spoil(config, "draftmill.yaml", "output_usd_per_mtok: 15.00", "output_usd_per_mtok: 0.000015")
     done = alone.draftmill(*check, check=False)
@@ -353,7 +353,7 @@ def test_try_of_a_job_that_does_not_pass_has_another_status(only_model, tmp_path
     path.write_text(json.dumps(job("t-2", "nonsense")))
     done = only_model.draftmill("try", str(path), check=False)
     assert done.returncode == 1 and "critique_invalid" in done.stdout
-    assert "critique cannot be read: no JSON object in the response\n" in done.stdout
+    assert "invalid critique: no JSON object in the response\n" in done.stdout
 
 
 @pytest.mark.parametrize("text, reason", [("{", "not_json"), ("", "empty"), ('{"id": [4], "profile": "customer-letter"}', "wrong_type"),

@@ -80,7 +80,7 @@ def test_an_issue_cites_a_source_of_the_job_or_counts_against_its_critic(stack):
 
 
 def test_a_citation_is_told_as_it_comes(stack):
-    for cites, words in ("house-rules", ", source house-rules: "), ("guide", ", citing guide, which is no source of the job: "):
+    for cites, words in ("house-rules", ", source house-rules: "), ("guide", ", cites unknown source guide: "):
         one = job("tried", "tone", {"cites": cites}, sources=[RULES])
         told = stack.draftmill("try", "--config", stack.config, "--profile", "citing", "-", input=json.dumps({**one, "profile": "citing"}))
         assert f'    4 tone{words}"You should have' in told.stdout
@@ -88,7 +88,7 @@ def test_a_citation_is_told_as_it_comes(stack):
 
 def test_what_a_verdict_of_ones_own_is_worth_is_said(stack):
     note, = json.loads(stack.draftmill("check", "config", "--config", stack.config, "--offline", "--json").stdout)["notes"]
-    assert note.startswith("profile reflect: in mode reflect the writer judges itself")
+    assert note.startswith("profile reflect: in mode reflect the generator reviews its own drafts")
     assert "the model that wrote the draft (mode reflect)" in stack.draftmill("show", "reflect-tone").stdout
     assert "mode reflect" not in stack.draftmill("show", "of-ten-tone").stdout
     report = stack.draftmill("report").stdout

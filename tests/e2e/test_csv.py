@@ -134,7 +134,7 @@ def test_a_bad_row_is_named_and_the_others_are_sent(submit):
 
 
 @pytest.mark.parametrize("data, line, said", [
-    ("", 1, "a header is missing"),
+    ("", 1, "expected a header row"),
     ("id,id\n1,2\n", 1, '"id" twice'),
     (",id\n1,2\n", 1, "column 1"),
     ("id,\n1,2\n", 2, "2 fields"),
@@ -186,7 +186,7 @@ def test_columns_are_found_by_name_and_by_map(stack, submit):
 def test_the_columns_are_told(stack, lenient):
     done = stack.draftmill("submit", *PROFILE, "--config", str(lenient), "--format", "csv", "-", input="id,langauge\nC-1,ja\n")
     columns, cost = done.stderr.splitlines()
-    assert columns == ("stdin: of the job: id; variables: langauge; did you mean the job's own? "
+    assert columns == ("stdin: job fields: id; variables: langauge; if you meant the job field, use "
                        '--map language="langauge"')
     assert cost.startswith("cost: at most $0.40 for 1 new job")
 

@@ -112,12 +112,12 @@ def test_submit_counts_a_decided_text_of_any_round(stack):
         return stack.draftmill("submit", "--profile", "customer-letter", "--batch", "rows", "--wait", "-",
                                input="\n".join(map(json.dumps, rows))).stdout
 
-    assert "texts that may be sent: 1\n" in submit()
+    assert "released outputs: 1\n" in submit()
     for id, verdict in zip(ids, ("approve", "revise", "reject")):
         decide(stack, review_of(stack, id), verdict, note="Be warmer.")
     decide(stack, wait_until(lambda: review_of(stack, "row-revise")), "approve")
     wait_settled(stack)
-    assert "texts that may be sent: 3\n" in submit()
+    assert "released outputs: 3\n" in submit()
 
 
 def test_the_undo_time_is_30_seconds_and_longer_for_emails(stack):

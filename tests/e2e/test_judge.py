@@ -105,7 +105,7 @@ def test_both_orders_are_bought_once_and_without_scores(stack, server):
     assert len(server.asked) == 6
     summary = judge(stack, "wins", "--json")
     assert results(summary["loop"]) == results(summary["last_round"]) == (N, 0, 0)
-    assert "100.0 % (72.2 to 100.0 %)\n  Yes." in judge(stack, "wins")
+    assert "100.0% (95% CI 72.2% to 100.0%)\n  Yes." in judge(stack, "wins")
     assert len(server.asked) == 2 * N
     assert summary["cost_usd"] == 2 * N * MICRO_USD_A_CALL / 1e6
     assert not re.search("score|severity|verdict", json.dumps(server.asked))
@@ -119,14 +119,14 @@ def test_both_orders_are_bought_once_and_without_scores(stack, server):
 def test_a_preference_for_a_place_is_a_tie(stack, server):
     server.opinion = lambda user: {"better": "first"}
     assert results(judge(stack, "place", "--json")["loop"]) == (0, N, 0)
-    assert "Not shown" in judge(stack, "place")
+    assert "Inconclusive" in judge(stack, "place")
     judge(stack, "email")
     assert "二つ目の草稿:\nsubject:\n" in server.asked[-1]["messages"][-1]["content"]
 
 
 def test_a_loop_that_harms_is_named(stack, server):
     server.opinion = lambda user: {"better": {"first": "second", "second": "first"}[prefers_fixed(user)["better"]]}
-    assert judge(stack, "losses").count("No. These texts got worse") == 2
+    assert judge(stack, "losses").count("No. These outputs got worse") == 2
 
 
 def test_a_killed_judge_buys_only_the_lost_requests_again(stack, server):
@@ -227,14 +227,14 @@ def live(stack, tmp_path, reviews):
 
 
 @pytest.mark.parametrize("seen, status, row", [
-    ("WRONG|RUDE", 0, "1 of 1 100 % 0 of 1 0 % tone"),
+    ("WRONG|RUDE", 0, "1 of 1 100% 0 of 1 0% tone"),
     ("WRONG", 1, "critic-test.yaml:5: passed, but must fail (tone)"),
-    ("Baker", 0, "2 of 2 100 % 1 of 1 100 % all")])
+    ("Baker", 0, "2 of 2 100% 1 of 1 100% all")])
 def test_live_counts_recall_and_false_alarms(stack, server, tmp_path, seen, status, row):
     server.opinion = lambda user: critique(*re.findall(seen, user)[:1])
     done = live(stack, tmp_path, CRITIC_TEST)
     assert done.returncode == status and row in " ".join(done.stdout.split()), done.stdout
-    assert "the clean text breaks the check length" in done.stdout
+    assert "the clean text fails the check length" in done.stdout
 
 
 def test_live_takes_no_error_for_a_catch(stack, server, tmp_path):
@@ -262,5 +262,5 @@ def test_each_shipped_profile_exposes_a_critic_that_passes_all(stack, server, tm
     done = stack.draftmill("profile", "test", "copy", "--live", env=env, check=False)
     assert done.returncode == 1 and "warning" not in done.stdout, done.stdout
     for category in ("commas", "few-shot", "markdown"):
-        assert f"0 of 2 0 % 0 of 2 0 % {category}" in " ".join(done.stdout.split())
+        assert f"0 of 2 0% 0 of 2 0% {category}" in " ".join(done.stdout.split())
     assert {"批評者" in str(request) for request in server.asked} == {True, False}

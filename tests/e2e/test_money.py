@@ -59,7 +59,7 @@ def test_a_wrong_budget_sends_nothing(stack, budget):
 
 
 def test_wait_says_that_there_is_no_worker(stack):
-    wait_says(stack, "first", 5, "waiting: no worker is alive")
+    wait_says(stack, "first", 5, "waiting: no worker is running")
     start_worker(stack)
     assert submit(stack, "first", jobs_of("first", 5), "--wait").returncode == 0
     wait_until(lambda: stack.sql("SELECT sum(cost_micro_usd) FROM draftmill.outcome")

@@ -146,7 +146,7 @@ def test_who_names_a_profile_minds_no_other_that_is_invalid(run, edit):
 def test_a_profile_that_was_named_has_to_have_samples(run, tmp_path):
     shutil.rmtree(tmp_path / "config/profiles/customer-letter")
     assert "customer-letter: has no samples" in run("profile", "test")
-    assert "has no samples; to begin, copy" in run("profile", "test", "customer-letter", status=65)
+    assert "has no samples; to get started, copy" in run("profile", "test", "customer-letter", status=65)
     assert "did you mean" in run("profile", "test", "dokument", status=65)
 
 

@@ -69,7 +69,7 @@ def test_a_text_goes_back_twice_and_is_sent_once(stack):
     assert [(round(told["panels"]["cost"][0]["job_usd"] * 1e6),)] == stack.sql(
         "SELECT sum(cost_micro_usd) FROM draftmill.outcome")
     again = stack.draftmill("submit", "--profile", "customer-letter", "--wait", "-", input=row)
-    assert "texts that may be sent: 1" in again.stdout
+    assert "released outputs: 1" in again.stdout
     assert len(rounds(stack, "twice")) == 3
     assert stack.draftmill("export", "--batch", "may").stdout.count("SAVE20") == 1
     assert f"changes were requested on job {second.job_no}" in stack.draftmill("show", "twice").stdout

@@ -80,5 +80,5 @@ def test_a_rule_that_is_none_and_a_variable_that_nobody_gives_are_named(stack, r
         return done.stdout.replace(f"{path}:{line}: ", "HERE: ")
 
     assert "HERE: stakes_rules[0].equal: unknown key; remove it\n" in check("one_of: [churn", "equal: [churn", 78)
-    assert ('note: profile customer-letter: stakes_rules[0].variable: no sample job gives "segmnt"; did you mean segment\n'
+    assert ('note: profile customer-letter: stakes_rules[0].variable: no sample job has "segmnt"; did you mean segment\n'
             in check("variable: segment", "variable: segmnt", 0))

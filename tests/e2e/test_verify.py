@@ -54,7 +54,7 @@ def test_it_says_how_many_rows_it_saw(stack):
     n_rows = sum(stack.sql(f"SELECT count(*) FROM draftmill.{table}")[0][0] for table in (*TABLES, "dead_letter"))
     assert stack.draftmill("verify", "--results").stdout == (
         f"Checked {n_rows} rows of 3 jobs and 1 dead letter.\n"
-        "Compared 4 events on draftmill.results.\nThe trail verifies.\n")
+        "Compared 4 events on draftmill.results.\nThe audit trail is intact.\n")
 
 
 def test_a_job_a_batch_or_a_month(stack):

@@ -47,10 +47,10 @@ def test_a_missing_topic_is_named_with_the_command(stack, env):
 def test_topics_are_made_with_the_right_to(stack, env):
     stack.broker.delete_topic("draftmill.jobs.dlq")
     done = stack.draftmill("topics", "--create", env=env, check=False)
-    assert done.returncode != 0 and "draftmill.jobs.dlq cannot be made: " in done.stderr
+    assert done.returncode != 0 and "draftmill.jobs.dlq cannot be created: " in done.stderr
     grant(stack.broker, "topics --create")
     lines = stack.draftmill("topics", "--create", env=env).stdout.splitlines()
-    assert any(line.startswith("draftmill.jobs.dlq was made") for line in lines)
+    assert any(line.startswith("draftmill.jobs.dlq was created") for line in lines)
 
 
 def test_submit_without_its_right_says_which(stack, env):

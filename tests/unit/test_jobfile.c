@@ -142,8 +142,10 @@ static void a_row_that_does_not_fit_is_a_error_of_its_own(void **state)
 {
 	ASSERT_CSV(
 		"id,x\n1\n2,a,b\n3,c\"d\n4,e\n",
-		"2!ragged: 1 fields, but the header has 2\n3!ragged: 3 fields, but the header has 2\n"
-		"4!stray_quote: a quote in a field that does not begin with one; quote the field and double the quotes in it\n"
+		"2!ragged: 1 fields, but the header has 2\n"
+		"3!ragged: 3 fields, but the header has 2\n"
+		"4!stray_quote: a quote in a field that does not begin with one; quote the field "
+		"and double the quotes in it\n"
 		"5|{\"id\":\"4\",\"variables\":{\"x\":\"e\"}}\n");
 }
 
@@ -174,43 +176,45 @@ static void a_row_over_1_mib_is_a_error_and_the_next_is_read(void **state)
 	free(text);
 }
 
-#define NONE "nothing of this file is sent: "
+#define NONE "the whole file is rejected: "
 
 static void a_file_whose_form_is_broken_gives_no_job(void **state)
 {
 	ASSERT_CSV("id,x\n1,a\n2,\"b\n3,c\n",
 		   "3!refused: " NONE "the quote that opens here is never closed\n");
-	ASSERT_CSV(
-		"id,x\n1,a\n2,\x83\n",
-		"3!refused: " NONE
-		"byte 11 of the file (0x83) is not UTF-8; name its own by --encoding, as CP932, windows-1252 or UTF-16\n");
-	ASSERT_CSV(
-		"id,x\n1,\"a\"b\n",
-		"2!refused: " NONE
-		"the quote that opens here is closed in line 2 before a character that is no delimiter; --delimiter names another\n");
+	ASSERT_CSV("id,x\n1,a\n2,\x83\n",
+		   "3!refused: " NONE
+		   "byte 11 of the file (0x83) is not UTF-8; name its own by --encoding, as CP932, "
+		   "windows-1252 or UTF-16\n");
+	ASSERT_CSV("id,x\n1,\"a\"b\n",
+		   "2!refused: " NONE
+		   "the quote that opens here is closed in line 2 before a character that is no "
+		   "delimiter; --delimiter names another\n");
 }
 
 static void an_invalid_header_is_refused(void **state)
 {
 	const char *const unknown[] = {"id=nmae"}, *const met[] = {"name=id"};
 
-	ASSERT_CSV("\n", "2!refused: " NONE "the file is empty: a header is missing\n");
-	ASSERT_CSV("id,,x\n", "1!refused: " NONE
-			      "column 2 of the header has no name; choose others by --columns\n");
+	ASSERT_CSV("\n", "2!refused: " NONE "the file is empty; expected a header row\n");
+	ASSERT_CSV("id,,x\n",
+		   "1!refused: " NONE
+		   "column 2 of the header has no name; select the others with --columns\n");
 	ASSERT_CSV("id,x,id\n", "1!refused: " NONE "the header names \"id\" twice\n");
 	ASSERT_CSV("id;task\n1;x\n",
-		   "1!refused: " NONE "the header is one column: say --delimiter ';'\n");
+		   "1!refused: " NONE "the header has only one column; try --delimiter ';'\n");
 	ASSERT_CSV("id\ttask\n1\tx\n",
-		   "1!refused: " NONE "the header is one column: say --delimiter tab\n");
-	ASSERT_CSV("id,a\"b\n", "1!refused: " NONE "the header has a quote inside a plain name\n");
+		   "1!refused: " NONE "the header has only one column; try --delimiter tab\n");
+	ASSERT_CSV("id,a\"b\n",
+		   "1!refused: " NONE "the header has a quote inside an unquoted name\n");
 	ASSERT_CSV("id,tags\n",
 		   "1!refused: " NONE
-		   "a column cannot hold a job's tags; rename it by --map, or send JSON lines\n");
+		   "a column cannot hold a job's tags; rename it with --map, or send JSON lines\n");
 	assert_mapped(unknown, 1, "name\nx\n",
 		      "1!refused: " NONE
 		      "--map id=nmae: the header has no such column; did you mean \"name\"?\n");
 	assert_mapped(met, 1, "id,name\n1,x\n",
-		      "1!refused: " NONE "two columns are named \"name\"; rename one by --map\n");
+		      "1!refused: " NONE "two columns are named \"name\"; rename one with --map\n");
 	ASSERT_CSV("id,x\n", "");
 }
 
@@ -319,7 +323,7 @@ static void the_use_of_each_column_is_reported(void **state)
 	FILE *f = fmemopen((void *)(uintptr_t)text, sizeof(text) - 1, "r");
 	struct jobfile *j = jobfile_open(f, "x.csv", &by_name);
 
-	assert_string_equal(jobfile_columns(j).p, "of the job: id, task; variables: name, plan");
+	assert_string_equal(jobfile_columns(j).p, "job fields: id, task; variables: name, plan");
 	jobfile_close(j);
 	rewind(f);
 	j = jobfile_open(f, "x.jsonl", &by_name);

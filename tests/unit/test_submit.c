@@ -184,21 +184,21 @@ static void take_in(int job_no, const char *id, const char *value, int offset, c
 	uuid_text(key, uuid);
 	content_sha(str_c(value), sha);
 	hex_text(sha, SHA_BYTES, hex);
-	snprintf(
-		sql, sizeof(sql),
-		"insert into draftmill.job_key (key, first_key, sha, job_no)"
-		" values ('%s', '%s', '\\x%s', %d);"
-		"insert into draftmill.job (job_no, source, id, revision, profile, profile_sha, stakes, cluster, topic, partition, \"offset\","
-		" worker_id, at, seal) values (%d, '', '%s', 0, 'p', '', 'normal', 'c', '" TOPIC
-		"', 3, %d, 1, now(), '')",
-		uuid, uuid, hex, job_no, job_no, id, offset);
+	snprintf(sql, sizeof(sql),
+		 "insert into draftmill.job_key (key, first_key, sha, job_no)"
+		 " values ('%s', '%s', '\\x%s', %d);"
+		 "insert into draftmill.job (job_no, source, id, revision, profile, profile_sha, "
+		 "stakes, cluster, topic, partition, \"offset\","
+		 " worker_id, at, seal) values (%d, '', '%s', 0, 'p', '', 'normal', 'c', '" TOPIC
+		 "', 3, %d, 1, now(), '')",
+		 uuid, uuid, hex, job_no, job_no, id, offset);
 	database_run(sql);
 	if (!outcome)
 		return;
-	snprintf(
-		sql, sizeof(sql),
-		"insert into draftmill.outcome values (%d, '%s', 'x', null, null, 0, 0, 0, 0, 0, 0, 0, 1, now(), '')",
-		job_no, outcome);
+	snprintf(sql, sizeof(sql),
+		 "insert into draftmill.outcome values (%d, '%s', 'x', null, null, 0, 0, 0, 0, 0, "
+		 "0, 0, 1, now(), '')",
+		 job_no, outcome);
 	database_run(sql);
 }
 
@@ -208,8 +208,8 @@ static void valid_lines_are_sent_and_the_others_named(void **state)
 {
 	struct outcome_of_run r;
 
-	run(BOM
-	    "{\"id\":\"1\"}\r\n\n{\"id\":[]}\n{\"id\":\"1\"}\n{\"id\":\"1\",\"task\":\"t\"}\n{\"id\":\"3\"}",
+	run(BOM "{\"id\":\"1\"}\r\n\n{\"id\":[]}\n{\"id\":\"1\"}\n{\"id\":\"1\",\"task\":\"t\"}\n"
+		"{\"id\":\"3\"}",
 	    false, database_conninfo(), &r);
 	assert_counts(&r, 5, 2, 1, 2);
 	assert_int_equal(fake_broker.n, 2);
@@ -219,7 +219,7 @@ static void valid_lines_are_sent_and_the_others_named(void **state)
 	assert_string_equal(fake_broker.record[1].value, pinned(VALUE("3")));
 	assert_non_null(strstr(r.said, ":3: wrong_type: id"));
 	assert_non_null(strstr(r.said, ":5: conflict: "));
-	assert_non_null(strstr(r.said, ":1 has the same id with other content"));
+	assert_non_null(strstr(r.said, ":1 has the same id but different content"));
 }
 
 static void a_byte_order_mark_changes_no_message(void **state)
@@ -278,7 +278,8 @@ static void a_canceled_rewrite_leaves_the_first_text_standing(void **state)
 static void refuse(int dead_letter_no, int offset, const char *message, const char *reason)
 {
 	static const char sql[] =
-		"insert into draftmill.dead_letter (dead_letter_no, cluster, topic, partition, \"offset\","
+		"insert into draftmill.dead_letter (dead_letter_no, cluster, topic, partition, "
+		"\"offset\","
 		" value_sha, reason, detail, worker_id, at) values (%d, 'c', '" TOPIC "', 3, %d,"
 		" sha256('%s'), '%s', 'profile: \"x\"', 1, now())";
 

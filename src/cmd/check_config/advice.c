@@ -43,7 +43,7 @@ static void note_variables(const struct profiles *profiles, const struct profile
 				diagnostics_add(
 					notes, NULL,
 					"profile %.*s: stakes_rules[%d].variable: no sample job "
-					"gives \"%.*s\"; %s%.*s",
+					"has \"%.*s\"; %s%.*s",
 					STR_ARG(profile->name), i, STR_ARG(near.wanted),
 					near.best.p ? "did you mean " : "add one that does",
 					STR_ARG(near.best));
@@ -63,7 +63,7 @@ static void note_unread_files(const struct settings *settings, struct diagnostic
 	if (file_list(a, folder, ".yml", &name, &n, &err) == ST_OK)
 		for (int i = 0; i < n; i++)
 			diagnostics_add(notes, file_path(a, folder, name[i]),
-					"it is not read; let its name end in .yaml");
+					"this file is ignored; rename it to end in .yaml");
 	arena_free(a);
 }
 
@@ -78,16 +78,17 @@ void check_config_advise(const struct settings *settings, const struct profiles 
 		if (profile->mode == MODE_REFLECT)
 			diagnostics_add(
 				notes, NULL,
-				"profile %.*s: in mode reflect the writer judges itself and "
-				"overlooks its own mistakes; make another model the critic",
+				"profile %.*s: in mode reflect the generator reviews its own "
+				"drafts and tends to miss its own mistakes; use another model as "
+				"the critic",
 				STR_ARG(name));
 		note_variables(profiles, profile, notes);
 		if (profile->mode == MODE_CRITIC_REFINER &&
 		    model_same(&profile->model[ROLE_CRITIC], &profile->model[ROLE_REFINER]))
 			diagnostics_add(
 				notes, NULL,
-				"profile %.*s: models.refiner: the critic's model fixes what it "
-				"then judges; leave the refiner out, and it is the generator's",
+				"profile %.*s: models.refiner: the critic would review its own "
+				"edits; omit the refiner to use the generator's model",
 				STR_ARG(profile->name));
 	}
 }

@@ -44,11 +44,12 @@ static void probe_ended(void *owner, enum sent sent, const struct http_response 
 		return;
 	if (is_flex && (response.class == RESPONSE_rejected ||
 			(response_is_answer(response.class) && !response.is_flex))) {
-		diagnostics_add(prober->errors, NULL,
-				"models.%.*s.tier: %.*s has no flex tier (%.*s); give standard",
-				STR_ARG(probe->model->name), STR_ARG(probe->model->id),
-				STR_ARG(response.detail.p ? response.detail
-							  : STR_OF("another tier answered")));
+		diagnostics_add(
+			prober->errors, NULL,
+			"models.%.*s.tier: %.*s has no flex tier (%.*s); set it to standard",
+			STR_ARG(probe->model->name), STR_ARG(probe->model->id),
+			STR_ARG(response.detail.p ? response.detail
+						  : STR_OF("another tier answered")));
 		return;
 	}
 	prober->has_failed = !response_is_answer(response.class);

@@ -45,7 +45,7 @@ static void warn_of_failed_checks(struct critic_test *test, const struct critic_
 		if (result->ok)
 			continue;
 		const struct str warning =
-			arena_printf(test->a, "warning: the clean text breaks the check %.*s: %.*s",
+			arena_printf(test->a, "warning: the clean text fails the check %.*s: %.*s",
 				     STR_ARG(result->check->name), STR_ARG(result->detail));
 		tell(test, clean, warning.p);
 	}
@@ -93,7 +93,7 @@ static void put_share(struct terminal *term, struct share s)
 {
 	terminal_printf(term, "  %3d of %-3d", s.n_failed, s.n_judged);
 	if (s.n_judged)
-		terminal_printf(term, " %3d %%", 100 * s.n_failed / s.n_judged);
+		terminal_printf(term, " %4d%%", 100 * s.n_failed / s.n_judged);
 	else
 		terminal_printf(term, "     -");
 }
@@ -173,7 +173,7 @@ int critic_test_run(const struct profiles *profiles, const struct profile *profi
 		    struct terminal *term)
 {
 	if (profile->mode == MODE_ONESHOT) {
-		terminal_printf(term, "  It has no critic to test.\n");
+		terminal_printf(term, "  This profile has no critic to test.\n");
 		return EXIT_DONE;
 	}
 	struct critic_test test = {

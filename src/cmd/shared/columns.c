@@ -59,18 +59,19 @@ static enum status add_target(struct columns *c, int field, struct str name, boo
 	for (int i = 0; i < c->n_target; i++)
 		if (str_eq(c->target[i].name, name) && c->target[i].is_member == is_member)
 			return err_set(err, ST_INVALID,
-				       "two columns are named \"%.*s\"; rename one by --map",
+				       "two columns are named \"%.*s\"; rename one with --map",
 				       STR_ARG(name));
 	for (int i = 0; i < c->n_target && is_draft(name); i++)
 		if (is_draft(c->target[i].name) &&
 		    str_is(name, "draft") != str_is(c->target[i].name, "draft"))
-			return err_set(err, ST_INVALID,
-				       "give a column draft, or a column draft.FIELD for each "
-				       "field, but not both; rename one by --map");
+			return err_set(
+				err, ST_INVALID,
+				"expected either a draft column or one draft.FIELD column per "
+				"field, but not both; rename one with --map");
 	if (str_among(name, structures) >= 0)
 		return err_set(err, ST_INVALID,
 			       "a column cannot hold a job's %.*s; "
-			       "rename it by --map, or send JSON lines",
+			       "rename it with --map, or send JSON lines",
 			       STR_ARG(name));
 	c->target[c->n_target++] = (struct target){name, field, is_member, is_mapped};
 	return ST_OK;
@@ -130,9 +131,10 @@ static enum status add_column(struct arena *a, struct columns *c, int field, str
 	if (!is_own && !is_chosen(c->form, own))
 		return ST_OK;
 	if (own.n == 0)
-		return err_set(err, ST_INVALID,
-			       "column %d of the header has no name; choose others by --columns",
-			       field + 1);
+		return err_set(
+			err, ST_INVALID,
+			"column %d of the header has no name; select the others with --columns",
+			field + 1);
 	if (str_row(own, c->field, field))
 		return err_set(err, ST_INVALID, "the header names \"%.*s\" twice", STR_ARG(own));
 	return add_target(c, field, name, false, err);
@@ -177,11 +179,11 @@ enum status columns_read(struct arena *a, const struct csv_row *header,
 	enum status status = ST_OK;
 
 	if (row.n_field == 0)
-		return err_set(err, ST_INVALID, "the file is empty: a header is missing");
+		return err_set(err, ST_INVALID, "the file is empty; expected a header row");
 	if (row.is_too_long || row.has_stray_quote)
 		return err_set(err, ST_INVALID, "the header %s",
 			       row.is_too_long ? "is over 1 MiB"
-					       : "has a quote inside a plain name");
+					       : "has a quote inside an unquoted name");
 	if (row.n_field > COLUMNS_MAX)
 		return err_set(err, ST_INVALID,
 			       "the header has %d columns, but at most %d are allowed", row.n_field,
@@ -189,7 +191,8 @@ enum status columns_read(struct arena *a, const struct csv_row *header,
 	row.text = arena_str(a, row.text);
 	const bool has_tab = str_has(row.text, "\t");
 	if (row.n_field == 1 && (has_tab || str_has(row.text, ";")))
-		return err_set(err, ST_INVALID, "the header is one column: say --delimiter %s",
+		return err_set(err, ST_INVALID,
+			       "the header has only one column; try --delimiter %s",
 			       has_tab ? "tab" : "';'");
 	*out = (struct columns){
 		.form = form,
@@ -240,13 +243,13 @@ enum status columns_check(const struct columns *c, const struct csv_row *row, st
 		if (str_is(t->name, "draft") && !t->is_mapped && is_key(value))
 			return err_set(
 				err, ST_INVALID,
-				"a job's draft is the text to judge, but this is one word; say "
-				"--map state=COLUMN if this column is a variable, or "
+				"the draft column should contain the text to review, but this is "
+				"one word; use --map state=COLUMN if this column is a variable, or "
 				"--map draft=COLUMN if it is the text");
 	}
 	if (n_filled > JOB_VARIABLES_MAX)
 		return err_set(err, ST_INVALID,
-			       "%d columns have a value; choose at most %d by --columns A,B,C",
+			       "%d columns have a value; select at most %d with --columns A,B,C",
 			       n_filled, JOB_VARIABLES_MAX);
 	return ST_OK;
 }
@@ -266,13 +269,12 @@ void columns_describe(const struct columns *c, struct buf *out)
 {
 	static const char *const offered[] = {"task", "language", "stakes", "not_after", NULL};
 
-	list_targets(c, true, "of the job: ", out);
+	list_targets(c, true, "job fields: ", out);
 	list_targets(c, false, out->n ? "; variables: " : "variables: ", out);
 	if (str_row(STR_OF("data_subject"), c->target, c->n_target))
-		buf_puts(out,
-			 "; data_subject is the key for erasing, which the writer does not see");
+		buf_puts(out, "; data_subject is used for erasure and is not sent to the model");
 	if (str_row(STR_OF("profile"), c->target, c->n_target))
-		buf_puts(out, "; --profile holds only where the column profile is empty");
+		buf_puts(out, "; --profile applies only where the profile column is empty");
 	/* Without an id, a job's content is its identity. Whoever followed the advice below and
 	 * sent the file again would then make each job twice. */
 	if (!str_row(STR_OF("id"), c->target, c->n_target))
@@ -284,7 +286,7 @@ void columns_describe(const struct columns *c, struct buf *out)
 		for (const char *const *m = offered; *m && !c->target[i].is_member; m++)
 			suggest_offer(&meant, str_c(*m));
 		if (meant.best.p)
-			buf_printf(out, "; did you mean the job's own? --map %.*s=\"%.*s\"",
+			buf_printf(out, "; if you meant the job field, use --map %.*s=\"%.*s\"",
 				   STR_ARG(meant.best), STR_ARG(name));
 	}
 }

@@ -15,8 +15,8 @@ enum { NAME_BYTES_MAX = 60 };
 const struct option command_common_options[] = {
 	{.name = "config",
 	 .value = "FILE",
-	 .text = "the settings file (default: config/draftmill.yaml)"},
-	{.name = "help", .text = "print this text"},
+	 .text = "settings file (default: config/draftmill.yaml)"},
+	{.name = "help", .text = "show this help"},
 	{.name = NULL},
 };
 
@@ -44,7 +44,7 @@ static void print_help(const struct command *command)
 	       *command->usage ? " " : "", command->usage, command->summary);
 	print_options(command->option);
 	print_options(command_common_options);
-	printf("  %-21s %s\n", "--KEY VALUE", "a setting; `draftmill help settings` lists them");
+	printf("  %-21s %s\n", "--KEY VALUE", "override a setting (see `draftmill help settings`)");
 	if (command->notes)
 		printf("\n%s\n", command->notes);
 }
@@ -84,14 +84,14 @@ static bool read_option(const struct command *command, char ***argv, struct comm
 
 	/* A name with a dot is a setting. settings_read() checks it later. */
 	if (!option && !str_has(name, "."))
-		return refuse_option(command, name, "unknown", near.best);
+		return refuse_option(command, name, "unknown option", near.best);
 	if (option && !option->value) {
 		if (equals)
 			return refuse_option(command, name, "takes no value", str_c(NULL));
 	} else {
 		value = equals ? equals + 1 : *++*argv;
 		if (!value)
-			return refuse_option(command, name, "a value is missing", str_c(NULL));
+			return refuse_option(command, name, "requires a value", str_c(NULL));
 	}
 
 	if (own)
@@ -205,7 +205,7 @@ int command_print_json(const struct command *command, const struct command_line 
 	struct err err;
 
 	if (json_read(answer, &parsed, &err) != JSON_OK)
-		BUG("%s wrote no JSON: %s", command->name, err.text);
+		BUG("%s produced invalid JSON: %s", command->name, err.text);
 
 	const int exit_status = command_print(command, line, parsed, put_text);
 
@@ -221,7 +221,8 @@ static int run(const struct command *command, int argc, char **argv, struct comm
 		return EXIT_USAGE;
 	if (line->n_operand < command->operands_min || line->n_operand > command->operands_max)
 		return command_fail(command, EXIT_USAGE,
-				    command->operands ? command->operands : "give no operands");
+				    command->operands ? command->operands
+						      : "this command takes no arguments");
 	if (!command->reads_settings && !read_settings(line))
 		return EXIT_CONFIG;
 	return command->run(command, line);

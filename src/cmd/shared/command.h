@@ -13,24 +13,23 @@
 /* The exit statuses, for the code and the man page. Those from 64 on follow <sysexits.h>. */
 /* clang-format off */
 #define EXIT_STATUSES(X) \
-	X(DONE, 0, "done") \
-	X(NO, 1, "the answer is no: a text did not pass (`try`), a hard check fails " \
-	  "(`check text`), a sample or the critic failed (`profile test`), an " \
-	  "alert is on (`report --alerts`), 10 % or more have real issues " \
-	  "(`judge --passed`), the trail does not verify (`verify`, `show`), or" \
-	  " a topic is denied (`topics`)") \
-	X(PAUSED, 3, "the batch is paused (`submit --wait`), or a cap is reached " \
-	  "(`judge`); run it again later") \
-	X(USAGE, 64, "the command line is wrong") \
-	X(DATA, 65, "some input is invalid or became a dead letter, and the rest was " \
-	  "done; or a name fits no job, batch or profile, or fits several jobs") \
-	X(UNAVAILABLE, 69, "the database or the broker does not answer, or the database has no " \
-	  "schema") \
-	X(SOFTWARE, 70, "the program has a bug") \
-	X(IO, 74, "the output could not be written") \
-	X(TEMPORARY, 75, "try again: a server is down, a time limit has passed, or this worker" \
-	  " was declared dead") \
-	X(CONFIG, 78, "a setting, a profile or a key is wrong")
+	X(DONE, 0, "Success.") \
+	X(NO, 1, "Negative result: a job did not pass (`try`), a hard check failed " \
+	  "(`check text`), a sample or the critic failed (`profile test`), an alert is firing " \
+	  "(`report --alerts`), 10% or more of the outputs have real issues (`judge --passed`), " \
+	  "the audit trail fails verification (`verify`, `show`), or access to a topic is " \
+	  "denied (`topics`).") \
+	X(PAUSED, 3, "The batch is paused (`submit --wait`), or a spending cap was reached " \
+	  "(`judge`).") \
+	X(USAGE, 64, "Invalid command line.") \
+	X(DATA, 65, "Some input was invalid or became a dead letter, and the rest was processed; " \
+	  "or a name matches no job, batch or profile, or matches several jobs.") \
+	X(UNAVAILABLE, 69, "The database or the broker is unreachable, or the schema is missing.") \
+	X(SOFTWARE, 70, "Internal error (a bug).") \
+	X(IO, 74, "The output could not be written.") \
+	X(TEMPORARY, 75, "Temporary failure, so try again: a server is down, a timeout expired, " \
+	  "or this worker was declared dead.") \
+	X(CONFIG, 78, "Invalid setting, profile or API key.")
 /* clang-format on */
 #define X(name, status, text) EXIT_##name = status,
 enum { EXIT_STATUSES(X) };

@@ -50,7 +50,7 @@ static void add_column(struct export *export, enum group group, struct str key)
 	mem_grow(columns->key, columns->n, columns->cap);
 	columns->key[columns->n++] = arena_str(export->a, key);
 	if (++export->n_columns > COLUMNS_MAX)
-		(void)err_set(&export->error, ST_DOWN, "over %d columns; export JSON lines",
+		(void)err_set(&export->error, ST_DOWN, "over %d columns; export JSON lines instead",
 			      COLUMNS_MAX);
 }
 
@@ -87,8 +87,8 @@ static void add_columns(struct export *export, const struct json *row)
 
 static void spool_failed(struct export *export)
 {
-	(void)err_set(&export->error, ST_DOWN, "no space for the rows in /tmp: %s",
-		      strerror(errno));
+	(void)err_set(&export->error, ST_DOWN,
+		      "cannot write the rows to a temporary file in /tmp: %s", strerror(errno));
 }
 
 struct export *export_new(enum export_format format)
@@ -217,12 +217,12 @@ enum status export_write(struct export *export, FILE *out, struct err *err)
 			continue;
 		}
 		if (json_read(str_c(line), &row, err) != JSON_OK)
-			BUG("a row that we wrote: %s", err->text);
+			BUG("cannot parse a spooled row: %s", err->text);
 		put_record(export, row, out);
 		json_free(row);
 	}
 	free(line);
 	if (!feof(export->spool) || fflush(out) != 0 || ferror(out))
-		return err_set(err, ST_DOWN, "the output is not complete: %s", strerror(errno));
+		return err_set(err, ST_DOWN, "the output is incomplete: %s", strerror(errno));
 	return ST_OK;
 }

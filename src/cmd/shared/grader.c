@@ -151,7 +151,7 @@ static void give_up(struct slot *slot, enum response_class class, struct str why
 	    class == RESPONSE_credentials)
 		goes_on(s,
 			err_set(&err, is_setup ? ST_INVALID : ST_DOWN,
-				"the model gives no verdict (%.*s); "
+				"the model returned no verdict (%.*s); "
 				"check models.%.*s and providers.%.*s",
 				STR_ARG(str_cut(why, WHY_BYTES_MAX)), STR_ARG(model->name),
 				STR_ARG(model->provider)),

@@ -94,19 +94,19 @@ static bool is_delimiter(const char *text)
 static const char *option_error(const struct jobfile_form *form)
 {
 	if (form->format && strcmp(form->format, "csv") != 0 && strcmp(form->format, "jsonl") != 0)
-		return "--format: takes csv or jsonl";
+		return "--format: expected csv or jsonl";
 	if (form->delimiter && !is_delimiter(form->delimiter))
-		return "--delimiter: takes one ASCII character other than a quote, or the word tab";
+		return "--delimiter: expected one ASCII character other than a quote, or the word tab";
 	if (form->encoding && !decode_supports(form->encoding))
-		return "--encoding: this encoding is unknown; `iconv -l` lists them";
+		return "--encoding: unknown encoding; `iconv -l` lists the valid names";
 	for (int i = 0; i < form->n_map; i++) {
 		const char *equals = strchr(form->map[i], '=');
 		if (!equals || equals == form->map[i] || !equals[1])
-			return "--map: takes NAME=COLUMN";
+			return "--map: expected NAME=COLUMN";
 	}
 	for (int i = 0; i < form->n_literal; i++)
 		if (!str_has(form->literal[i], "="))
-			return "--literal: takes NAME=VALUE, as in country=NA";
+			return "--literal: expected NAME=VALUE, as in country=NA";
 	return NULL;
 }
 
@@ -120,8 +120,7 @@ enum status jobfile_check(const struct jobfile_form *form, const char *const *na
 		n_csv += is_csv(form, name[i]);
 	if (!error && n_csv == 0 &&
 	    (form->delimiter || form->encoding || form->n_map || form->columns || form->n_literal))
-		error = "--delimiter, --encoding, --columns, --map and --literal are for CSV, "
-			"and no file is: say --format csv";
+		error = "--delimiter, --encoding, --columns, --map and --literal apply only to CSV files; add --format csv";
 	return error ? err_set(err, ST_INVALID, "%s", error) : ST_OK;
 }
 
@@ -224,7 +223,7 @@ static enum status check_file(struct jobfile *jobs, const struct jobfile_form *f
 		columns_describe(&jobs->columns, &jobs->columns_text);
 	jobs->error.line_no = row.line_no;
 	if (status == ST_INVALID)
-		err_at(&jobs->error.why, "nothing of this file is sent: ");
+		err_at(&jobs->error.why, "the whole file is rejected: ");
 	return status;
 }
 
@@ -238,7 +237,7 @@ static enum status open_csv(struct jobfile *jobs, const struct jobfile_form *for
 		jobs->copy = copy_of(jobs->file);
 		if (!jobs->copy)
 			return err_set(&jobs->error.why, ST_DOWN,
-				       "cannot make a temporary copy: %s", strerror(errno));
+				       "cannot create a temporary copy: %s", strerror(errno));
 		jobs->file = jobs->copy;
 	}
 	enum status status = check_file(jobs, form);

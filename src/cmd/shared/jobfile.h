@@ -18,18 +18,19 @@
 /* The options that `submit` and `try` share, and their help. */
 /* clang-format off */
 #define JOBFILE_OPTIONS \
-	{"format", "csv|jsonl", "the format of the input (default: by the file's name)"}, \
-	{"delimiter", "CHAR", "CSV: one character, or the word tab (default: comma)"}, \
-	{"encoding", "NAME", "CSV: such as CP932 or UTF-16 (default: UTF-8)"}, \
-	{"columns", "A,B", "CSV: take only these columns as variables"}, \
+	{"format", "csv|jsonl", "input format (default: from the file extension)"}, \
+	{"delimiter", "CHAR", "CSV: one character, or \"tab\" (default: comma)"}, \
+	{"encoding", "NAME", "CSV: encoding, such as CP932 or UTF-16 (default: UTF-8)"}, \
+	{"columns", "A,B", "CSV: use only these columns as variables"}, \
 	{"map", "NAME=COLUMN", "CSV: read this column as NAME; may be repeated"}, \
-	{"literal", "NAME=VALUE", "CSV: keep a value such as country=NA; may be repeated"}
+	{"literal", "NAME=VALUE", "CSV: do not treat this value as empty, as in country=NA"}
 
 #define JOBFILE_NOTES \
-	"The first row of a CSV file names the columns. id, task, language, stakes,\n" \
-	"not_after, profile, batch, tenant, data_subject and draft belong to the job. All\n" \
-	"other columns become variables. nan, NULL, #N/A and the like count as empty.\n" \
-	"A job without an id gets one from its content. config/batches.md says more."
+	"The first row of a CSV file is the header. The columns id, task, language,\n" \
+	"stakes, not_after, profile, batch, tenant, data_subject and draft set job\n" \
+	"fields, and all other columns become variables. Null markers such as NULL, nan\n" \
+	"and #N/A count as empty. A job without an id gets one derived from its content.\n" \
+	"See config/batches.md for details."
 /* clang-format on */
 
 /* How the files are written. A member that is NULL has its default. */

@@ -28,8 +28,7 @@ void terminal_printf(struct terminal *term, const char *format, ...)
 	int n = vsnprintf(line, sizeof(line), format, args);
 	va_end(args);
 	if (n < 0 || (size_t)n >= sizeof(line))
-		BUG("terminal_printf: a line too long for '%s'; give texts to terminal_line()",
-		    format);
+		BUG("terminal_printf: output of '%s' is too long; use terminal_line()", format);
 	buf_put(&term->text, line, (size_t)n);
 }
 
@@ -92,7 +91,7 @@ void terminal_put(struct terminal *term, const char *form, const struct str *tex
 {
 	for (const char *slot; (slot = strstr(form, "{}")); form = slot + 2) {
 		if (n-- == 0)
-			BUG("terminal_say: no text for a {} of '%s'", form);
+			BUG("terminal_say: missing argument for a {} in '%s'", form);
 		buf_put(&term->text, form, (size_t)(slot - form));
 		terminal_line(term, *text++);
 	}
@@ -146,7 +145,7 @@ static struct slot read_slot(const struct json *object, const char *at)
 	at += key_bytes;
 	while (*at != '}') {
 		if (!*at)
-			BUG("a form ends inside {%s", key);
+			BUG("a template ends inside {%s", key);
 
 		const char sign = *at++;
 		const struct str text = {at, strcspn(at, SLOT_SIGNS)};

@@ -34,9 +34,9 @@ enum status plan_open(struct submit *s, struct err *err)
 	s->spool = tmpfile();
 	if (!s->spool) /* a container may have no writable folder */
 		s->spool = fdopen(memfd_create("draftmill-submit", MFD_CLOEXEC), "w+");
-	return s->spool
-		       ? ST_OK
-		       : err_set(err, ST_DOWN, "cannot make a temporary file: %s", strerror(errno));
+	return s->spool ? ST_OK
+			: err_set(err, ST_DOWN, "cannot create a temporary file: %s",
+				  strerror(errno));
 }
 
 void plan_add(struct submit *s, struct item *item, const struct job_line *line)
@@ -162,7 +162,7 @@ void plan_print_forecast(const struct forecast *forecast, FILE *out)
 		usd_format(most_cents * CENT_MICRO_USD).text, (long long)forecast->n_jobs,
 		forecast->n_jobs == 1 ? "" : "s");
 	if (forecast->n_seen)
-		fprintf(out, "; probably %s, going by %lld earlier",
+		fprintf(out, "; probably %s, based on %lld earlier jobs",
 			usd_format(forecast->probable_micro_usd).text, (long long)forecast->n_seen);
 	fputc('\n', out);
 	if (forecast->budget_micro_usd != ROW_NULL) {

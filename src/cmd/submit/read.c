@@ -119,7 +119,7 @@ static void decide(struct reader *r, int i, const struct pg_rows *rows, int from
 		item->state = ITEM_DONE;
 		r->submit->counts->n_undelivered++;
 		submit_log(r->submit, item, "not sent",
-			   "a worker has yet to end its last job; submit it again");
+			   "its previous job is still being canceled; submit it again");
 		return;
 	}
 	for (int row = from; row < to; row++) {
@@ -142,7 +142,8 @@ static void decide(struct reader *r, int i, const struct pg_rows *rows, int from
 		r->submit->counts->n_changed++;
 		submit_log(r->submit, item, "changed",
 			   arena_printf(r->chunk.arena,
-					"skipped: %s came before with other content, as job %s",
+					"skipped: %s was already submitted with different content, "
+					"as job %s",
 					line->job.id.p, pg_text(rows, standing, JOB_NO).p)
 				   .p);
 	} else {
@@ -243,7 +244,7 @@ static void end_chunk(struct reader *r)
 
 	if (chunk->n && s->pg &&
 	    (store_versions(s, chunk, &err) != ST_OK || find_known(r, &err) != ST_OK)) {
-		submit_log(s, NULL, "no more is sent", err.text);
+		submit_log(s, NULL, "cannot continue", err.text);
 		pg_free(s->pg);
 		s->pg = NULL;
 	}
@@ -292,7 +293,7 @@ static void count_repeat(struct submit *s, const struct item *first, const struc
 	(void)err_set(&why, ST_INVALID, "%s:%lld %s", submit_file_name(s, first->file),
 		      (long long)first->line_no,
 		      is_same ? "is the same"
-			      : "has the same id with other content, and only that row counts");
+			      : "has the same id but different content; only that row is used");
 	if (!is_same) {
 		refuse(s, item, dead_names[DEAD_conflict], why.text);
 		return;
@@ -310,7 +311,7 @@ static void tell_nulls(struct reader *r, const struct item *item, const struct j
 
 	if (job->n_null == 0 || r->n_with_null++ >= NULL_ROWS_NAMED_MAX)
 		return;
-	(void)err_set(&why, ST_INVALID, "%.*s is \"%.*s\" and is left out%s",
+	(void)err_set(&why, ST_INVALID, "%.*s is \"%.*s\" and is treated as empty%s",
 		      STR_ARG(job->null->name), STR_ARG(job->null->value),
 		      job->n_null > 1 ? ", like others in this row" : "");
 	submit_log(r->submit, item, "no value", why.text);
@@ -333,7 +334,7 @@ static void take_line(struct reader *r, struct item *item, struct str text)
 	/* Only a CloudEvent keeps its own batch against --batch. */
 	if (config->has_budget && !str_eq(line.job.batch, config->defaults.batch)) {
 		refuse(s, item, dead_names[DEAD_conflict],
-		       "--budget would not cover this event; give it the batch of --batch");
+		       "--budget would not cover this event; set its batch to match --batch");
 		return;
 	}
 	tell_nulls(r, item, &line.job);
@@ -383,7 +384,7 @@ static void read_file(struct reader *r, int file_no, FILE *file)
 	if (got == JOBFILE_IO_ERROR) {
 		s->counts->n_unread++;
 		item.line_no = line.line_no;
-		submit_log(s, &item, "the rest cannot be read", line.why.text);
+		submit_log(s, &item, "cannot read the rest of the file", line.why.text);
 	}
 	r->done_bytes += jobfile_bytes(jobs);
 	jobfile_close(jobs);
@@ -410,15 +411,16 @@ static void tell_totals(struct reader *r)
 	struct submit *s = r->submit;
 
 	if (r->n_with_null)
-		submit_log(s, NULL, "rows with a word for no value",
+		submit_log(s, NULL, "rows with null markers",
 			   arena_printf(s->arena,
-					"%lld; --literal NAME=VALUE keeps a real value of CSV",
+					"%lld; if one is a real value in a CSV file, use --literal "
+					"NAME=VALUE",
 					(long long)r->n_with_null)
 				   .p);
 	if (r->n_without_id)
 		submit_log(s, NULL, "rows without id",
 			   arena_printf(s->arena,
-					"%lld; such a row gets a second text if its cells or "
+					"%lld; such a row becomes a new job if its cells or "
 					"columns change",
 					(long long)r->n_without_id)
 				   .p);

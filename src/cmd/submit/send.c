@@ -47,7 +47,7 @@ static void wait_for_broker(struct sender *sender)
 	else if (producer_flush(sender->producer, TICK_MS) == ST_OK)
 		return;
 	submit_progress(sender->submit, counts->n_sent, counts->forecast.n_jobs,
-			"%lld delivered, %lld under way", (long long)counts->n_sent,
+			"%lld delivered, %lld in flight", (long long)counts->n_sent,
 			(long long)producer_queued(sender->producer));
 	sender->has_given_up = clock_mono_ms() - sender->heard_mono_ms > SILENCE_MAX_MS;
 }
@@ -56,7 +56,7 @@ static void send_message(void *owner, struct item *item, struct str id, struct s
 {
 	struct sender *sender = owner;
 	enum status status = ST_AGAIN;
-	struct err err = {"the broker does not answer"};
+	struct err err = {"the broker is not responding"};
 
 	/* Silence counts only while a report is due. */
 	if (!producer_queued(sender->producer))
@@ -82,11 +82,12 @@ static void await_reports(struct sender *sender)
 		wait_for_broker(sender);
 	for (struct item *item = sender->submit->first; item; item = item->next) {
 		if (item->state == ITEM_SENT)
-			submit_mark_undelivered(sender->submit, item, "the broker does not answer",
-						"submit it again");
+			submit_mark_undelivered(sender->submit, item,
+						"the broker is not responding", "submit it again");
 		else if (item->state == ITEM_READ)
 			submit_mark_undelivered(sender->submit, item,
-						"a file in /tmp is unreadable", "submit it again");
+						"cannot read the temporary file in /tmp",
+						"submit it again");
 	}
 }
 

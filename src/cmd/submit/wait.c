@@ -51,7 +51,8 @@ static const char ended_sql[] =
 	"    where job_no = any(array(select job_no from k))), "
 	"  j as materialized (select job_no, batch, cluster, topic, partition, \"offset\" "
 	"    from draftmill.job where job_no = any(array(select job_no from k))) "
-	"select w.n, o.outcome, (j.topic, j.partition, j.\"offset\") = ($5, w.partition, w.\"offset\"), "
+	"select w.n, o.outcome, (j.topic, j.partition, j.\"offset\") = ($5, w.partition, "
+	"w.\"offset\"), "
 	"  null, case when stop_reason = 'canceled' and k.sha is not null then j.batch end, "
 	"  case when stop_reason in ('canceled', 'superseded') then ("
 	"    select replace(h.key::text, '-', '') from draftmill.job_key h "
@@ -120,7 +121,8 @@ static void count_late_change(struct submit *s, const struct item *item)
 			   "an earlier version was still unread; submit it again");
 	} else {
 		s->counts->n_changed++;
-		submit_log(s, item, "changed", "skipped: its id came before with other content");
+		submit_log(s, item, "changed",
+			   "skipped: its id was already submitted with different content");
 	}
 }
 
@@ -130,8 +132,8 @@ static void count_canceled_elsewhere(struct submit *s, struct item *item)
 	s->counts->n_duplicate -= item->state == ITEM_KNOWN;
 	s->counts->n_undelivered++;
 	item->state = ITEM_DONE;
-	submit_log(s, item, "no text yet",
-		   "another batch had it and was canceled; submit it again");
+	submit_log(s, item, "no output yet",
+		   "it belonged to another batch, which was canceled; submit it again");
 }
 
 static void count_end(struct submit *s, struct item *item, const struct pg_rows *rows, int row)
@@ -224,7 +226,7 @@ static void count_approved(struct submit *s)
 			pg_query(s->pg, approved_sql, &param, 1, &rows, &err) == ST_OK;
 		buf_release(&keys);
 		if (!is_answered) {
-			submit_log(s, NULL, "decided texts are not counted", err.text);
+			submit_log(s, NULL, "cannot count approved outputs", err.text);
 			return;
 		}
 		s->counts->n_approved += pg_int(rows, 0, 0);
@@ -247,7 +249,8 @@ static const char jobs_sql[] =
 	"  t as materialized (select job_no, parked_for from draftmill.queue "
 	"    where job_no = any(array(select job_no from k)) and kind = 'run') "
 	"select distinct case when k.job_no is not null and t.job_no is null then 'running' "
-	"    when b.batch is not null then 'paused ' || b.reason when k.job_no is null then 'unread' "
+	"    when b.batch is not null then 'paused ' || b.reason when k.job_no is null then "
+	"'unread' "
 	"    else coalesce(t.parked_for, 'running') end, b.batch, b.detail "
 	"from w left join k using (key) left join j using (job_no) left join t using (job_no) "
 	"left join draftmill.batch b on b.state = 'paused' "
@@ -257,27 +260,29 @@ static const char jobs_sql[] =
 /* Without a row, no worker is alive. A worker without an alert gives a null. */
 static const char alerts_sql[] =
 	"select distinct line from draftmill.v_worker "
-	"left join string_to_table(rtrim(unavailable_models, E'\\n'), E'\\n') as line on true order by 1";
+	"left join string_to_table(rtrim(unavailable_models, E'\\n'), E'\\n"
+	"') as line on true order by 1";
 
 static const struct reason {
 	const char *word, *what, *why;
 } reasons[] = {
-	{"paused manual", "paused", "a person paused it; to go on: draftmill batch resume"},
+	{"paused manual", "paused", "it was paused manually; to continue: draftmill batch resume"},
 	{"paused budget", "paused",
 	 "it has reached its budget; to raise it: draftmill batch budget"},
 	{"paused escalations", "paused",
-	 "too many texts need a person; fix the profile, then: draftmill rerun --batch"},
+	 "too many jobs need review; fix the profile, then: draftmill rerun --batch"},
 	{PARKED_FOR_BUDGET, "waiting", "cap: the batch has reached its budget"},
 	{PARKED_FOR_DAY, "waiting",
-	 "cap: spend.daily_cap_usd is reached; jobs go on at 00:00 UTC, or when all workers have more"},
-	{PARKED_FOR_FLEX, "waiting", "the flex tier has no capacity; jobs ask again later"},
+	 "cap: spend.daily_cap_usd is reached; jobs resume at 00:00 UTC, or when it is raised on "
+	 "all workers"},
+	{PARKED_FOR_FLEX, "waiting", "the flex tier has no capacity; jobs will retry later"},
 	{PARKED_FOR_MODEL, "waiting", "jobs are parked until their model answers a probe"},
-	{PARKED_FOR_RETRY, "waiting", "calls have failed; jobs try again later"},
+	{PARKED_FOR_RETRY, "waiting", "calls have failed; jobs will retry later"},
 	{PARKED_FOR_SETTINGS, "waiting",
 	 "the workers lack a model or a tool; see profile_cannot_run in their log"},
-	{"unread", "waiting", "jobs are still on the topic; the workers are busy, or read another"},
-	{"running", "waiting", "jobs wait for a model's answer or its rate limit"},
-	{NULL, "waiting", "jobs wait for their turn"},
+	{"unread", "waiting", "jobs are still on the topic; the workers are busy or consume another topic"},
+	{"running", "waiting", "jobs are waiting for a model's response or rate limit"},
+	{NULL, "waiting", "jobs are queued behind other work"},
 };
 /* clang-format on */
 
@@ -338,7 +343,8 @@ static void say_reasons(struct submit *s, const struct pg_rows *jobs)
 		return;
 	}
 	if (!pg_n(unavailable_models))
-		submit_log(s, NULL, "waiting", "no worker is alive; start one: draftmill worker");
+		submit_log(s, NULL, "waiting",
+			   "no worker is running; start one with `draftmill worker`");
 	for (int i = 0; pg_n(unavailable_models) && i < pg_n(jobs); i++) {
 		if (!str_is(pg_text(jobs, i, 0), PARKED_FOR_MODEL) ||
 		    !pg_text(unavailable_models, 0, 0).p) {

@@ -66,7 +66,7 @@ static void take_record(void *owner, const struct record *m)
 	    !read_result(event, &e)) {
 		(void)err_set(
 			&err, ST_INVALID,
-			"the record in partition %d at offset %lld of %.*s is no event of a job",
+			"the record in partition %d at offset %lld of %.*s is not a job event",
 			(int)m->partition, (long long)m->offset, STR_ARG(m->topic));
 		if (!v->numbers)
 			verify_error(v, ROW_NULL, outbox_table.name, err.text);
@@ -164,7 +164,7 @@ static void compare_early(struct verify *v, const struct audit_rows *rows, const
 			return;
 	}
 	verify_error(v, ROW_NULL, outbox_table.name,
-		     "an early event on the topic has no equal row");
+		     "an early event on the topic has no matching row");
 }
 
 void results_compare(struct verify *v, const struct audit_rows *rows)
@@ -193,6 +193,6 @@ void results_compare(struct verify *v, const struct audit_rows *rows)
 			r->n_expired++;
 		else
 			verify_error(v, ROW_NULL, sent_table.name,
-				     "the result counts as sent, but it is not on the topic");
+				     "the result is marked as sent, but it is not on the topic");
 	}
 }

@@ -335,7 +335,7 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 	put_counts(&v);
 	json_close(&v.out, '}');
 	if (status == ST_OK && json_read(buf_view(&text), out, err) != JSON_OK)
-		BUG("verify wrote no JSON: %s", err->text);
+		BUG("verify produced invalid JSON: %s", err->text);
 	buf_release(&text);
 	free(v.results.event);
 	arena_free(v.arena);
