@@ -127,6 +127,25 @@ static void with_colours_changes_are_red_and_green_without_brackets(void **state
 	json_free(record);
 }
 
+static void changes_that_only_spaces_separate_are_joined(void **state)
+{
+	static const char json[] =
+		"{\"job\":{},\"status\":{\"state\":\"running\"},\"drafts\":["
+		"{\"text\":\"We guarantee it. Pay 5 now.\"},"
+		"{\"text\":\"Nothing else changes. Pay 6 now.\",\"from_draft_no\":0}]}";
+	struct terminal term = TERMINAL(false);
+	struct json *record;
+	struct err err;
+
+	assert_int_equal(json_read(str_c(json), &record, &err), JSON_OK);
+	job_record_text(record, &term);
+	assert_non_null(
+		strstr(term.text.p,
+		       "| [-We guarantee it-]{+Nothing else changes+}. Pay [-5-]{+6+} now.\n"));
+	buf_release(&term.text);
+	json_free(record);
+}
+
 /* ---- from the database ---- */
 
 #define JOB(no, source, id, payload)                                                                                              \
@@ -324,6 +343,7 @@ int main(void)
 		TEST(a_dead_letter_says_why),
 		TEST(several_jobs_with_one_id_are_listed),
 		TEST(fields_of_a_draft_are_shown_separately),
+		TEST(changes_that_only_spaces_separate_are_joined),
 		TEST(a_job_cannot_control_the_terminal),
 		TEST(with_colours_changes_are_red_and_green_without_brackets),
 	};

@@ -86,6 +86,33 @@ static void put_context(struct terminal *term, struct str text, bool follows_edi
 	terminal_text(term, tail);
 }
 
+/*
+ * Prints the change that starts at @run as one deletion and one insertion. Changes that only spaces
+ * separate are joined, because a rewritten sentence is unreadable word by word. Returns how many
+ * of the @n runs were printed.
+ */
+static int put_change(struct terminal *term, const struct diff *run, int n)
+{
+	struct buf deleted = BUF(TERMINAL_BYTES_MAX), inserted = BUF(TERMINAL_BYTES_MAX);
+	int i;
+
+	for (i = 0; i < n; i++) {
+		if (run[i].kind == DIFF_KEPT && (i == n - 1 || !str_only(run[i].text, " ")))
+			break;
+		if (run[i].kind != DIFF_PUT)
+			buf_str(&deleted, run[i].text);
+		if (run[i].kind != DIFF_CUT)
+			buf_str(&inserted, run[i].text);
+	}
+	if (deleted.n)
+		put_marked(term, buf_view(&deleted), INK_RED, "[-", "-]");
+	if (inserted.n)
+		put_marked(term, buf_view(&inserted), INK_GREEN, "{+", "+}");
+	buf_release(&deleted);
+	buf_release(&inserted);
+	return i;
+}
+
 /* Prints @after with its differences from @before, or as it is if @before is absent. */
 static void put_diff(const struct page *p, struct str before, struct str after)
 {
@@ -98,15 +125,16 @@ static void put_diff(const struct page *p, struct str before, struct str after)
 	int n;
 	const struct diff *run = diff_words(a, before, after, &n);
 
-	for (int i = 0; i < n; i++) {
-		if (run[i].kind == DIFF_CUT)
-			put_marked(p->term, run[i].text, INK_RED, "[-", "-]");
-		else if (run[i].kind != DIFF_KEPT)
-			put_marked(p->term, run[i].text, INK_GREEN, "{+", "+}");
-		else if (p->is_full)
+	for (int i = 0; i < n;) {
+		if (run[i].kind != DIFF_KEPT) {
+			i += put_change(p->term, &run[i], n - i);
+			continue;
+		}
+		if (p->is_full)
 			terminal_text(p->term, run[i].text);
 		else
 			put_context(p->term, run[i].text, i > 0, i < n - 1);
+		i++;
 	}
 	terminal_text_end(p->term);
 	arena_free(a);
