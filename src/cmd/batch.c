@@ -50,7 +50,7 @@ static void put_row(struct terminal *term, const struct json *batch)
 	terminal_fill(term, batch, " {spent_usd$:10} {budget_usd$:10}  {batch}\n");
 }
 
-static void put_why_paused(struct terminal *term, const struct json *batch)
+static void put_pause_reason(struct terminal *term, const struct json *batch)
 {
 	const struct str why = member_str(batch, "reason");
 	const enum stop_reason reason = stop_reason_read(member_str(batch, "commonest_reason"));
@@ -88,7 +88,7 @@ static void put_text(const struct json *list, struct terminal *term)
 		put_row(term, json_item(list, i));
 	for (size_t i = 0; i < json_size(list); i++)
 		if (str_is(member_str(json_item(list, i), "state"), "paused"))
-			put_why_paused(term, json_item(list, i));
+			put_pause_reason(term, json_item(list, i));
 }
 
 /* The arguments of change_batch() in SQL. A member that is NULL changes nothing. */
@@ -130,7 +130,7 @@ static const char *user_name(void)
 	return user ? user->pw_name : NULL;
 }
 
-static int make_change(const struct command *self, struct pg *pg, const struct change *change)
+static int apply_change(const struct command *self, struct pg *pg, const struct change *change)
 {
 	const char *const param[] = {change->batch, change->state, change->budget_micro_usd,
 				     user_name()};
@@ -177,7 +177,7 @@ static int run(const struct command *self, const struct command_line *line)
 	struct pg *pg = command_connect(self, line);
 	if (!pg)
 		return EXIT_UNAVAILABLE;
-	int exit_status = change.batch ? make_change(self, pg, &change) : EXIT_DONE;
+	int exit_status = change.batch ? apply_change(self, pg, &change) : EXIT_DONE;
 	if (exit_status == EXIT_DONE)
 		exit_status = list(self, line, pg, change.batch);
 	pg_free(pg);

@@ -137,8 +137,8 @@ static enum status read_text(const char *name, struct buf *text, struct err *err
 }
 
 /* If the profile has fields, the file must hold them as a JSON object, as a model would answer. */
-static enum status read_parts(struct arena *a, const struct profile *profile, struct str read,
-			      struct answer *out, struct err *err)
+static enum status read_fields(struct arena *a, const struct profile *profile, struct str read,
+			       struct answer *out, struct err *err)
 {
 	struct str part[FIELDS_MAX];
 	struct json *doc = NULL;
@@ -167,7 +167,7 @@ static enum status read_parts(struct arena *a, const struct profile *profile, st
 }
 
 /* Returns the field that @check looks at, or else the whole text. */
-static struct str seen_by(const struct check *check, const struct answer *answer)
+static struct str checked_text(const struct check *check, const struct answer *answer)
 {
 	const struct field *f = str_row(check->field, answer->field, answer->n_field);
 
@@ -205,7 +205,7 @@ static void print_result(struct terminal *term, const struct answer *answer,
 	if (!r->ok)
 		terminal_say(term, ": {}", r->detail);
 	if (r->at >= 0) {
-		const struct position position = position_of(seen_by(r->check, answer), r->at);
+		const struct position position = position_of(checked_text(r->check, answer), r->at);
 		terminal_printf(term, ", at %lld:%lld", (long long)position.line,
 				(long long)position.column);
 	}
@@ -218,7 +218,7 @@ static void put_result(struct json_out *o, const struct answer *answer,
 	json_open(o, NULL, '{');
 	check_put(r, true, o);
 	if (r->at >= 0) {
-		const struct position position = position_of(seen_by(r->check, answer), r->at);
+		const struct position position = position_of(checked_text(r->check, answer), r->at);
 		json_put_int(o, "line", position.line);
 		json_put_int(o, "column", position.column);
 		json_put_int(o, "at", r->at);
@@ -296,7 +296,7 @@ static int check_file(const struct command *self, const struct checklist *list, 
 	int exit_status;
 
 	if (read_text(name, &text, &err) == ST_OK &&
-	    read_parts(a, list->profile, buf_view(&text), &answer, &err) == ST_OK) {
+	    read_fields(a, list->profile, buf_view(&text), &answer, &err) == ST_OK) {
 		struct check_result *result = arena_array(a, struct check_result, list->n_check);
 		const bool passed = run_checks(a, list, &answer, result);
 

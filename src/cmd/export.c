@@ -69,7 +69,7 @@ static const char missing_sql[] =
 /* clang-format on */
 enum { ID, STATE, REASON, DETAIL, SOURCE, REVISION, BATCH, VARIABLES, HAS_EARLIER_TEXT };
 
-static struct str why_missing(struct arena *a, const struct pg_rows *rows, int i)
+static struct str missing_reason(struct arena *a, const struct pg_rows *rows, int i)
 {
 	const struct str state = pg_text(rows, i, STATE), reason = pg_text(rows, i, REASON);
 	const enum stop_reason stop = stop_reason_read(reason);
@@ -93,7 +93,7 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 	struct buf text = BUF(ROW_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 	struct arena *a = arena_new();
-	struct str why = why_missing(a, rows, i);
+	struct str why = missing_reason(a, rows, i);
 
 	if (str_is(pg_text(rows, i, HAS_EARLIER_TEXT), "t"))
 		why = arena_printf(a, "%s; an earlier revision has an output", why.p);
@@ -256,8 +256,8 @@ static void print_summary(const struct command_line *line, const struct outputs_
 }
 
 /* Returns an exit status. */
-static int write_texts(const struct command_line *line, struct pg *pg, struct export *export,
-		       struct err *err)
+static int write_outputs(const struct command_line *line, struct pg *pg, struct export *export,
+			 struct err *err)
 {
 	struct outputs_query query = {.batch = command_value(line, "batch"),
 				      .wants_missing = command_value(line, "missing")};
@@ -288,7 +288,7 @@ static int run(const struct command *self, const struct command_line *line)
 	if (!pg)
 		return EXIT_UNAVAILABLE;
 	struct export *export = export_new(as_json ? EXPORT_JSONL : EXPORT_CSV);
-	const int exit_status = write_texts(line, pg, export, &err);
+	const int exit_status = write_outputs(line, pg, export, &err);
 	export_free(export);
 	pg_free(pg);
 	return exit_status == EXIT_DONE ? EXIT_DONE : command_fail(self, exit_status, err.text);

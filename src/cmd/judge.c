@@ -62,7 +62,7 @@ static const char missing_sql[] =
 		    "  md5(job_no::text), first_no + second_no, first_no";
 enum { MISSING_JOB_NO, MISSING_FIRST_NO, MISSING_SECOND_NO, MISSING_SPENT };
 
-static const char writers_sql[] =
+static const char generators_sql[] =
 	WITH_SAMPLE "select distinct requested_model from draftmill.step"
 		    " join draftmill.draft using (job_no, step_no)"
 		    " where job_no in (select job_no from missing) and requested_model is not null";
@@ -135,7 +135,7 @@ static enum status find_model(struct judge *judge, struct err *err)
 }
 
 /* A model prefers the texts of its own family. An unknown family counts as the judge's own. */
-static enum status check_writer(const struct judge *judge, struct str id, struct err *err)
+static enum status check_generator(const struct judge *judge, struct str id, struct err *err)
 {
 	const struct model writer = {.id = id};
 	bool is_known = false;
@@ -164,21 +164,21 @@ static enum status check_writer(const struct judge *judge, struct str id, struct
 	return ST_OK;
 }
 
-static enum status check_writers(const struct judge *judge, struct err *err)
+static enum status check_generators(const struct judge *judge, struct err *err)
 {
 	struct pg_rows *rows = NULL;
-	enum status status = pg_query(judge->pg, writers_sql, &judge->sample, 1, &rows, err);
+	enum status status = pg_query(judge->pg, generators_sql, &judge->sample, 1, &rows, err);
 
 	for (int i = 0; status == ST_OK && i < pg_n(rows); i++)
-		status = check_writer(judge, pg_text(rows, i, 0), err);
+		status = check_generator(judge, pg_text(rows, i, 0), err);
 	pg_rows_free(rows);
 	return status;
 }
 
 /* ---- one question ---- */
 
-/* @places is the column draft.fields: the start and the length of each field, as JSON. */
-static void add_draft(struct history *h, struct str text, struct str places)
+/* @ranges is the column draft.fields: the start and the length of each field, as JSON. */
+static void add_draft(struct history *h, struct str text, struct str ranges)
 {
 	const struct profile *profile = h->profile;
 	struct field *field = arena_array(h->arena, struct field, profile->n_field);
@@ -186,7 +186,7 @@ static void add_draft(struct history *h, struct str text, struct str places)
 	struct json *object = NULL;
 	struct err err;
 
-	if (places.p && json_read(places, &object, &err) == JSON_OK) {
+	if (ranges.p && json_read(ranges, &object, &err) == JSON_OK) {
 		for (int i = 0; i < profile->n_field; i++) {
 			const struct json *span = json_get(object, profile->field[i].p);
 
@@ -200,8 +200,8 @@ static void add_draft(struct history *h, struct str text, struct str places)
 }
 
 /* The job keeps the rules of its own profile version. Only the prompts are the judge's. */
-static enum status read_texts(const struct judge *judge, const struct pg_rows *rows,
-			      struct history *h, struct err *err)
+static enum status read_drafts(const struct judge *judge, const struct pg_rows *rows,
+			       struct history *h, struct err *err)
 {
 	struct profiles *profiles = judge->profiles;
 	const struct job_row row = {.id = pg_text(rows, 0, COLUMN_ID),
@@ -237,7 +237,7 @@ static enum status prepare(void *owner, struct question *q, struct err *err)
 	enum status status = pg_query(judge->pg, outputs_sql, param, 3, &rows, err);
 
 	if (status == ST_OK && pg_n(rows) > 0) /* else it was erased a moment ago */
-		status = read_texts(judge, rows, &q->history, err);
+		status = read_drafts(judge, rows, &q->history, err);
 	if (status != ST_OK)
 		err_at(err, "job %s: ", param[0]);
 	pg_rows_free(rows);
@@ -299,9 +299,9 @@ static enum status end(void *owner, const struct question *q, struct err *err)
 
 /* ---- the sample ---- */
 
-static void keep_error(void *owner, const struct err *fault)
+static void keep_error(void *owner, const struct err *error)
 {
-	*(struct err *)owner = *fault;
+	*(struct err *)owner = *error;
 }
 
 static enum status read_templates(struct judge *judge, struct err *err)
@@ -334,7 +334,7 @@ static enum status draw(struct judge *judge, struct err *err)
 	return pg_query(judge->pg, missing_sql, &judge->sample, 1, &judge->missing, err);
 }
 
-static enum status buy_verdicts(struct judge *judge, struct json **summary, struct err *err)
+static enum status request_verdicts(struct judge *judge, struct json **summary, struct err *err)
 {
 	static const struct grader_hooks hooks = {.prepare = prepare, .begin = begin, .end = end};
 	struct grader grader = {.settings = judge->settings,
@@ -478,13 +478,13 @@ static int judge_and_print(const struct command *self, const struct command_line
 	if (status == ST_OK)
 		status = draw(judge, &err);
 	if (status == ST_OK)
-		status = check_writers(judge, &err);
+		status = check_generators(judge, &err);
 	if (status == ST_OK)
-		status = buy_verdicts(judge, &summary, &err);
+		status = request_verdicts(judge, &summary, &err);
 	pg_rows_free(judge->missing);
 
 	/* After a failure, the summary still tells what was judged before it. It gives no advice
-	 * after a fault of the settings, because a second run would fail too. */
+	 * after a error of the settings, because a second run would fail too. */
 	if (summary && !member_bool(summary, "is_batch_known"))
 		exit_status = command_fail(
 			self, EXIT_DATA, "--batch: no batch has this name; see `draftmill batch`");
@@ -504,10 +504,10 @@ static int judge_and_print(const struct command *self, const struct command_line
 static int run(const struct command *self, const struct command_line *line)
 {
 	struct judge judge;
-	const char *fault = read_options(line, &judge);
+	const char *error = read_options(line, &judge);
 
-	if (fault)
-		return command_fail(self, EXIT_USAGE, fault);
+	if (error)
+		return command_fail(self, EXIT_USAGE, error);
 	judge.profiles = command_profiles(line, NULL);
 	if (!judge.profiles)
 		return EXIT_CONFIG;

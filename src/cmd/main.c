@@ -56,25 +56,25 @@ const struct command *command_at(int i)
 }
 
 /* Whether the command has two words and begins with @word, as "check config" does with "check". */
-static bool is_of_noun(const struct command *c, const char *word)
+static bool is_in_group(const struct command *c, const char *word)
 {
 	return str_starts(str_c(c->name), word) && c->name[strlen(word)] == ' ';
 }
 
 /* Answers `draftmill check --help`. Returns false if no command begins with @word. */
-static bool print_noun_help(const char *word)
+static bool print_group_help(const char *word)
 {
-	bool is_noun = false;
+	bool is_group = false;
 
 	for (int i = 0; i < N_COMMANDS; i++) {
-		if (!is_of_noun(commands[i], word))
+		if (!is_in_group(commands[i], word))
 			continue;
-		if (!is_noun)
+		if (!is_group)
 			printf("usage: draftmill %s COMMAND ...\n\ncommands:\n", word);
 		printf("  %-14s %s\n", commands[i]->name, commands[i]->summary);
-		is_noun = true;
+		is_group = true;
 	}
-	return is_noun;
+	return is_group;
 }
 
 static void print_help(FILE *out)
@@ -130,22 +130,22 @@ static struct str nearest_command(char **argv)
 		 argv[1] ? argv[1] : "");
 
 	struct suggest by_one = {.wanted = str_c(argv[0])}, by_two = {.wanted = str_c(two_words)};
-	struct str of_noun = str_c(NULL); /* the first command that begins with argv[0] */
+	struct str first_in_group = str_c(NULL); /* the first command that begins with argv[0] */
 
 	for (int i = 0; i < N_COMMANDS; i++) {
 		const struct str name = str_c(commands[i]->name);
 
 		suggest_offer(&by_one, name);
 		suggest_offer(&by_two, name);
-		if (!of_noun.p && is_of_noun(commands[i], argv[0]))
-			of_noun = name;
+		if (!first_in_group.p && is_in_group(commands[i], argv[0]))
+			first_in_group = name;
 	}
-	if (of_noun.p)
-		return by_two.best.p ? by_two.best : of_noun;
+	if (first_in_group.p)
+		return by_two.best.p ? by_two.best : first_in_group;
 	return by_one.best.p ? by_one.best : by_two.best;
 }
 
-static int refuse(char **argv)
+static int reject_unknown_command(char **argv)
 {
 	const struct str nearest = nearest_command(argv);
 
@@ -179,8 +179,8 @@ static int run(int argc, char **argv)
 		return EXIT_DONE;
 	}
 	int n_words;
-	const bool is_about = strcmp(*word, "help") == 0; /* as in `draftmill help submit` */
-	const struct command *command = is_about ? command_named(word + 1, &n_words) : NULL;
+	const bool is_help_command = strcmp(*word, "help") == 0; /* as in `draftmill help submit` */
+	const struct command *command = is_help_command ? command_named(word + 1, &n_words) : NULL;
 	char help[] = "--help";
 
 	if (command)
@@ -188,14 +188,14 @@ static int run(int argc, char **argv)
 	command = command_named(word, &n_words);
 	if (command)
 		return command_run(command, argc - 1 - n_words, word + n_words);
-	if (argc == 3 && is_help(word[1]) && print_noun_help(*word))
+	if (argc == 3 && is_help(word[1]) && print_group_help(*word))
 		return EXIT_DONE;
-	return refuse(word);
+	return reject_unknown_command(word);
 }
 
 /* If the caller has closed a standard file, the next connection would take its number and receive
  * our output. So /dev/null takes the number. It is opened the wrong way round, so any use fails. */
-static void fill_standard_files(void)
+static void reserve_standard_fds(void)
 {
 	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
 		if (fcntl(fd, F_GETFD) < 0)
@@ -205,7 +205,7 @@ static void fill_standard_files(void)
 /* Output that did not arrive, as on a full disk, is a failure of any command. */
 int main(int argc, char **argv)
 {
-	fill_standard_files();
+	reserve_standard_fds();
 	int exit_status = run(argc, argv);
 
 	if (fflush(stdout) == 0 && !ferror(stdout))

@@ -60,10 +60,10 @@ static const char replaced_sql[] = "select count(*), count(e.job_no) from draftm
 				   " left join draftmill.review_end e using (job_no)"
 				   " where job_no in (select string_to_table($1, ',')::bigint)";
 
-struct again {
+struct rerun {
 	const char *batch;
-	const char *reason; /* only reviews with this stop reason; NULL: all */
-	bool takes_begun;   /* also parked jobs that have a response */
+	const char *reason;  /* only reviews with this stop reason; NULL: all */
+	bool includes_begun; /* also parked jobs that have a response */
 
 	const struct settings *settings;
 	struct profiles *profiles;
@@ -107,30 +107,30 @@ static int64_t n_unread(const struct partition_end *end, const struct pg_rows *o
 }
 
 /* Waits until workers have read all that is on the job topics now. Fails if they stall. */
-static enum status await_intake(struct again *again, struct err *err)
+static enum status await_intake(struct rerun *rerun, struct err *err)
 {
-	const struct settings *settings = again->settings;
+	const struct settings *settings = rerun->settings;
 	int64_t n_before = INT64_MAX, moved_mono_ms = 0;
 	struct partition_end *end;
 	struct pg_rows *offsets;
 	const char *cluster;
 	int n_end;
 
-	if (cluster_id(again->cluster, &cluster, err) != ST_OK ||
-	    cluster_ends(again->cluster, settings->job_topic, settings->n_job_topic, again->arena,
+	if (cluster_id(rerun->cluster, &cluster, err) != ST_OK ||
+	    cluster_ends(rerun->cluster, settings->job_topic, settings->n_job_topic, rerun->arena,
 			 &end, &n_end, err) != ST_OK)
 		return ST_DOWN;
-	for (bool has_told = false;; has_told = true) {
+	for (bool has_logged = false;; has_logged = true) {
 		int64_t n = 0;
 
-		if (pg_query(again->pg, offsets_sql, &cluster, 1, &offsets, err) != ST_OK)
+		if (pg_query(rerun->pg, offsets_sql, &cluster, 1, &offsets, err) != ST_OK)
 			return ST_DOWN;
 		for (int i = 0; i < n_end; i++)
 			n += n_unread(&end[i], offsets);
 		pg_rows_free(offsets);
 		if (n == 0)
 			return ST_OK;
-		if (!has_told)
+		if (!has_logged)
 			fprintf(stderr, "waiting for workers to read %lld messages\n",
 				(long long)n);
 		if (n < n_before)
@@ -150,10 +150,10 @@ static enum status await_intake(struct again *again, struct err *err)
 static void on_delivery(void *owner, void *cookie, enum status status, const char *why,
 			int32_t partition, int64_t offset)
 {
-	struct again *again = owner;
+	struct rerun *rerun = owner;
 
 	if (status != ST_OK)
-		(void)err_set(&again->undelivered, status, "%s", why);
+		(void)err_set(&rerun->undelivered, status, "%s", why);
 }
 
 /* The old record may have had its trace and its CloudEvents attributes in headers. */
@@ -177,10 +177,10 @@ static struct header *headers_of(struct arena *a, const struct pg_rows *rows, in
 	return header;
 }
 
-static enum status send_line(struct again *again, struct arena *a, const struct job_line *line,
+static enum status send_line(struct rerun *rerun, struct arena *a, const struct job_line *line,
 			     const struct pg_rows *rows, int row, struct err *err)
 {
-	const struct settings *settings = again->settings;
+	const struct settings *settings = rerun->settings;
 	const char *topic =
 		settings->job_topic[settings_topic_rank(settings, pg_text(rows, row, TOPIC))];
 	const int64_t until_mono_ms = clock_mono_ms() + BROKER_MS;
@@ -188,22 +188,22 @@ static enum status send_line(struct again *again, struct arena *a, const struct 
 	const struct header *header = headers_of(a, rows, row, &n_header);
 	enum status status;
 
-	if (line->profile != again->stored && profile_store(again->pg, line->profile, err) != ST_OK)
+	if (line->profile != rerun->stored && profile_store(rerun->pg, line->profile, err) != ST_OK)
 		return ST_DOWN;
-	again->stored = line->profile;
-	while ((status = producer_send(again->producer, str_c(topic), line->job.id, line->value,
+	rerun->stored = line->profile;
+	while ((status = producer_send(rerun->producer, str_c(topic), line->job.id, line->value,
 				       header, n_header, NULL, err)) == ST_AGAIN) {
 		if (clock_mono_ms() > until_mono_ms ||
-		    producer_flush(again->producer, BROKER_MS) != ST_OK)
+		    producer_flush(rerun->producer, BROKER_MS) != ST_OK)
 			return ST_DOWN;
 		poll(NULL, 0, POLL_MS);
 	}
-	put_number(&again->sent, pg_text(rows, row, JOB_NO));
-	again->n_sent++;
+	put_number(&rerun->sent, pg_text(rows, row, JOB_NO));
+	rerun->n_sent++;
 	return status;
 }
 
-static enum status replace(struct again *again, struct arena *a, const struct pg_rows *rows,
+static enum status replace(struct rerun *rerun, struct arena *a, const struct pg_rows *rows,
 			   int row, struct err *err)
 {
 	static const char *const keys[] = {"replaces", "revision", "id", "source", NULL};
@@ -216,25 +216,25 @@ static enum status replace(struct again *again, struct arena *a, const struct pg
 	struct job_line line;
 	struct err why;
 
-	if (job_line_read(a, again->profiles, &none, message, &line, &why) != DEAD_NONE) {
+	if (job_line_read(a, rerun->profiles, &none, message, &line, &why) != DEAD_NONE) {
 		terminal_error(NULL, 0, pg_text(rows, row, ID).p, why.text);
-		again->n_invalid++;
+		rerun->n_invalid++;
 		return ST_OK;
 	}
 	if (is_true(rows, row, HAS_ENDED))
-		return send_line(again, a, &line, rows, row, err);
+		return send_line(rerun, a, &line, rows, row, err);
 	if (memcmp(pg_bytes(rows, a, row, PROFILE_SHA).p, line.profile->sha, SHA_BYTES) == 0)
 		return ST_OK; /* it runs under today's version already */
 	if (is_true(rows, row, IS_AT_WORKER) ||
-	    (is_true(rows, row, HAS_RESPONSE) && !again->takes_begun)) {
-		again->n_begun++;
+	    (is_true(rows, row, HAS_RESPONSE) && !rerun->includes_begun)) {
+		rerun->n_begun++;
 		return ST_OK;
 	}
-	return send_line(again, a, &line, rows, row, err);
+	return send_line(rerun, a, &line, rows, row, err);
 }
 
 /* Takes up to JOBS_AT_ONCE rows of @found, and waits for the broker's reports. */
-static enum status replace_some(struct again *again, const struct pg_rows *found, int from,
+static enum status replace_some(struct rerun *rerun, const struct pg_rows *found, int from,
 				struct err *err)
 {
 	struct buf numbers = BUF(LIST_BYTES_MAX);
@@ -243,33 +243,33 @@ static enum status replace_some(struct again *again, const struct pg_rows *found
 	for (int i = from; i < pg_n(found) && i < from + JOBS_AT_ONCE; i++)
 		put_number(&numbers, pg_text(found, i, 0));
 	enum status status =
-		pg_query(again->pg, load_sql, (const char *const[]){numbers.p}, 1, &rows, err);
+		pg_query(rerun->pg, load_sql, (const char *const[]){numbers.p}, 1, &rows, err);
 	buf_release(&numbers);
 	for (int i = 0; i < pg_n(rows) && status == ST_OK; i++) {
 		struct arena *a = arena_new();
 
-		status = replace(again, a, rows, i, err);
+		status = replace(rerun, a, rows, i, err);
 		arena_free(a);
 	}
 	pg_rows_free(rows);
-	if (status == ST_OK && producer_flush(again->producer, BROKER_MS) != ST_OK)
+	if (status == ST_OK && producer_flush(rerun->producer, BROKER_MS) != ST_OK)
 		return err_set(err, ST_DOWN, "the broker is not responding");
-	if (status == ST_OK && again->undelivered.text[0])
-		return err_set(err, ST_DOWN, "not delivered: %s", again->undelivered.text);
+	if (status == ST_OK && rerun->undelivered.text[0])
+		return err_set(err, ST_DOWN, "not delivered: %s", rerun->undelivered.text);
 	return status;
 }
 
 /* ---- the batch ---- */
 
-static enum status check_batch(struct again *again, struct err *err)
+static enum status check_batch(struct rerun *rerun, struct err *err)
 {
 	struct pg_rows *state = NULL, *jobs = NULL;
-	enum status status = pg_query(again->pg, state_sql, &again->batch, 1, &state, err);
+	enum status status = pg_query(rerun->pg, state_sql, &rerun->batch, 1, &state, err);
 	const struct str name = pg_n(state) ? pg_text(state, 0, 0) : STR_OF("running");
 
-	again->is_paused = str_is(name, "paused");
+	rerun->is_paused = str_is(name, "paused");
 	if (status == ST_OK)
-		status = pg_query(again->pg, has_jobs_sql, &again->batch, 1, &jobs, err);
+		status = pg_query(rerun->pg, has_jobs_sql, &rerun->batch, 1, &jobs, err);
 	if (status == ST_OK && pg_n(jobs) == 0)
 		status = err_set(err, ST_INVALID, "--batch: no jobs found in this batch");
 	if (str_is(name, "canceled"))
@@ -281,51 +281,51 @@ static enum status check_batch(struct again *again, struct err *err)
 	return status;
 }
 
-static enum status replace_all(struct again *again, struct err *err)
+static enum status replace_all(struct rerun *rerun, struct err *err)
 {
-	const char *const param[] = {again->batch, again->reason};
+	const char *const param[] = {rerun->batch, rerun->reason};
 	struct pg_rows *rows = NULL;
-	enum status status = pg_query(again->pg, find_sql, param, 2, &rows, err);
+	enum status status = pg_query(rerun->pg, find_sql, param, 2, &rows, err);
 
 	for (int from = 0; from < pg_n(rows) && status == ST_OK; from += JOBS_AT_ONCE)
-		status = replace_some(again, rows, from, err);
+		status = replace_some(rerun, rows, from, err);
 	pg_rows_free(rows);
-	if (status != ST_OK || again->n_sent == 0)
+	if (status != ST_OK || rerun->n_sent == 0)
 		return status;
-	if (await_intake(again, err) != ST_OK ||
-	    pg_query(again->pg, replaced_sql, (const char *const[]){again->sent.p}, 1, &rows,
+	if (await_intake(rerun, err) != ST_OK ||
+	    pg_query(rerun->pg, replaced_sql, (const char *const[]){rerun->sent.p}, 1, &rows,
 		     err) != ST_OK)
 		return ST_DOWN;
-	again->n_reviews = pg_int(rows, 0, 1);
-	again->n_waiting = pg_int(rows, 0, 0) - again->n_reviews;
-	again->n_overtaken = again->n_sent - pg_int(rows, 0, 0);
+	rerun->n_reviews = pg_int(rows, 0, 1);
+	rerun->n_waiting = pg_int(rows, 0, 0) - rerun->n_reviews;
+	rerun->n_overtaken = rerun->n_sent - pg_int(rows, 0, 0);
 	pg_rows_free(rows);
 	return ST_OK;
 }
 
 /* ST_INVALID: the batch is unknown or canceled, or a server refuses. ST_DOWN: run it again. */
-static enum status replace_batch(struct again *again, struct err *err)
+static enum status replace_batch(struct rerun *rerun, struct err *err)
 {
-	const struct settings *settings = again->settings;
+	const struct settings *settings = rerun->settings;
 	struct reactor *reactor = reactor_new();
 	enum status status =
 		cluster_open(settings->kafka_brokers, settings->kafka_option,
-			     settings->n_kafka_option, BROKER_MS, &again->cluster, err);
+			     settings->n_kafka_option, BROKER_MS, &rerun->cluster, err);
 
 	if (status == ST_OK)
-		status = await_intake(again, err);
+		status = await_intake(rerun, err);
 	if (status == ST_OK)
-		status = check_batch(again, err);
+		status = check_batch(rerun, err);
 	if (status == ST_OK)
 		status = producer_open(reactor, settings->kafka_brokers, settings->kafka_option,
-				       settings->n_kafka_option, on_delivery, again,
-				       &again->producer, err);
+				       settings->n_kafka_option, on_delivery, rerun,
+				       &rerun->producer, err);
 	if (status == ST_OK)
-		status = replace_all(again, err);
-	producer_free(again->producer);
-	cluster_close(again->cluster);
+		status = replace_all(rerun, err);
+	producer_free(rerun->producer);
+	cluster_close(rerun->cluster);
 	reactor_free(reactor);
-	buf_release(&again->sent);
+	buf_release(&rerun->sent);
 	return status;
 }
 
@@ -346,21 +346,21 @@ static void put_text(const struct json *counts, struct terminal *term)
 			      "'{batch}'\n");
 }
 
-static struct str counts_json(const struct again *again)
+static struct str counts_json(const struct rerun *rerun)
 {
 	struct buf text = BUF(COUNTS_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
 	json_open(&o, NULL, '{');
-	json_put_str(&o, "batch", str_c(again->batch));
-	json_put_bool(&o, "paused", again->is_paused);
-	json_put_int(&o, "reviews", again->n_reviews);
-	json_put_int(&o, "waiting", again->n_waiting);
-	json_put_int(&o, "overtaken", again->n_overtaken);
-	json_put_int(&o, "invalid", again->n_invalid);
-	json_put_int(&o, "begun", again->n_begun);
+	json_put_str(&o, "batch", str_c(rerun->batch));
+	json_put_bool(&o, "paused", rerun->is_paused);
+	json_put_int(&o, "reviews", rerun->n_reviews);
+	json_put_int(&o, "waiting", rerun->n_waiting);
+	json_put_int(&o, "overtaken", rerun->n_overtaken);
+	json_put_int(&o, "invalid", rerun->n_invalid);
+	json_put_int(&o, "begun", rerun->n_begun);
 	json_close(&o, '}');
-	return arena_take(again->arena, &text);
+	return arena_take(rerun->arena, &text);
 }
 
 static bool opens_review(const char *name)
@@ -372,41 +372,41 @@ static bool opens_review(const char *name)
 
 static int run(const struct command *self, const struct command_line *line)
 {
-	struct again again = {.batch = command_value(line, "batch"),
+	struct rerun rerun = {.batch = command_value(line, "batch"),
 			      .reason = command_value(line, "reason"),
-			      .takes_begun = command_value(line, "begun") != NULL,
+			      .includes_begun = command_value(line, "begun") != NULL,
 			      .settings = &line->settings,
 			      .arena = line->a,
 			      .sent = BUF(LIST_BYTES_MAX)};
 	struct err err;
 
-	if (!again.batch)
+	if (!rerun.batch)
 		return command_fail(self, EXIT_USAGE, "--batch is required");
-	if (again.reason && !opens_review(again.reason))
+	if (rerun.reason && !opens_review(rerun.reason))
 		return command_fail(
 			self, EXIT_USAGE,
 			"--reason: expected the stop reason of a review, such as "
 			"max_iterations; `draftmill report --full` lists those of a batch");
-	again.profiles = command_profiles(line, NULL);
-	if (!again.profiles)
+	rerun.profiles = command_profiles(line, NULL);
+	if (!rerun.profiles)
 		return EXIT_CONFIG;
-	again.pg = command_connect(self, line);
-	if (!again.pg) {
-		profiles_free(again.profiles);
+	rerun.pg = command_connect(self, line);
+	if (!rerun.pg) {
+		profiles_free(rerun.profiles);
 		return EXIT_UNAVAILABLE;
 	}
 
-	const enum status status = replace_batch(&again, &err);
+	const enum status status = replace_batch(&rerun, &err);
 
-	pg_free(again.pg);
-	profiles_free(again.profiles);
+	pg_free(rerun.pg);
+	profiles_free(rerun.profiles);
 	if (status != ST_OK)
 		return command_fail(self, status == ST_INVALID ? EXIT_DATA : EXIT_TEMPORARY,
 				    err.text);
 
-	const int exit_status = command_print_json(self, line, counts_json(&again), put_text);
+	const int exit_status = command_print_json(self, line, counts_json(&rerun), put_text);
 
-	return again.n_invalid ? EXIT_DATA : exit_status;
+	return rerun.n_invalid ? EXIT_DATA : exit_status;
 }
 
 static const struct option options[] = {

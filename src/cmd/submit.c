@@ -120,7 +120,7 @@ enum status submit_check(const struct submit_config *config, struct err *err)
 	for (int i = 0; i < config->n_file; i++)
 		if (strcmp(config->file[i], "-") != 0 && access(config->file[i], R_OK) != 0)
 			return err_set(err, ST_INVALID, "%s: %s", config->file[i], strerror(errno));
-	return jobfile_check(&config->form, config->file, config->n_file, err);
+	return jobfile_check(&config->input, config->file, config->n_file, err);
 }
 
 static enum status read_and_send(struct submit *s, struct err *err)
@@ -255,7 +255,7 @@ static const char *read_options(const struct command_line *line, struct submit_c
 			     .batch = str_c(command_value(line, "batch")),
 			     .source = str_c(command_value(line, "source"))},
 		.topic = str_c(command_value(line, "topic")),
-		.form = jobfile_form_of(line),
+		.input = jobfile_options_of(line),
 		.file = (const char *const *)line->operand,
 		.n_file = line->n_operand,
 		.rewrites = changed && strcmp(changed, "rewrite") == 0,

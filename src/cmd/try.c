@@ -26,7 +26,7 @@ struct tryout {
 	struct profiles *profiles;
 	struct str profile_name; /* for jobs that name none; may be absent */
 	const char *file_name;
-	struct jobfile_form form;
+	struct jobfile_options input;
 	int64_t n_jobs_max;
 	FILE *out;	       /* the file of --out, or NULL */
 	struct export *export; /* its rows if it is CSV; otherwise NULL */
@@ -139,7 +139,7 @@ static void print_end(struct terminal *term, const struct outcome_row *o, const 
 	terminal_text_end(term);
 }
 
-static void show_now(struct tryout *tryout)
+static void flush_terminal(struct tryout *tryout)
 {
 	terminal_print(&tryout->term);
 	fflush(stdout);
@@ -147,7 +147,7 @@ static void show_now(struct tryout *tryout)
 
 /* ---- the results ---- */
 
-static bool may_be_sent(const struct outcome_row *end)
+static bool is_released(const struct outcome_row *end)
 {
 	const enum outcome outcome = stop_reason_outcome(stop_reason_read(end->stop_reason));
 
@@ -165,7 +165,7 @@ static void write_event(FILE *results, struct str event)
 /* As in `export`, a row has a text only if that may be sent. */
 static void add_row(struct export *export, const struct outcome_row *end, const struct history *h)
 {
-	const struct draft *draft = may_be_sent(end) ? &h->draft[end->draft_no] : NULL;
+	const struct draft *draft = is_released(end) ? &h->draft[end->draft_no] : NULL;
 	struct buf row = BUF(ROW_BYTES_MAX);
 	struct json_out o = {.buf = &row};
 
@@ -204,7 +204,7 @@ static bool write_csv(const struct tryout *tryout)
 static void end_job(struct tryout *tryout, const struct step_rows *rows, const struct history *h)
 {
 	print_end(&tryout->term, rows->outcome, h);
-	tryout->job_status = may_be_sent(rows->outcome) ? EXIT_DONE : EXIT_NO;
+	tryout->job_status = is_released(rows->outcome) ? EXIT_DONE : EXIT_NO;
 	if (tryout->export) {
 		add_row(tryout->export, rows->outcome, h);
 		if (!write_csv(tryout))
@@ -235,7 +235,7 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	terminal_printf(&tryout->term, "=> %.*s\n", STR_ARG(out->action));
 	if (rows->outcome)
 		end_job(tryout, rows, h);
-	show_now(tryout);
+	flush_terminal(tryout);
 }
 
 static void attempt_failed(void *owner, const struct model *m, const struct response *response,
@@ -246,7 +246,7 @@ static void attempt_failed(void *owner, const struct model *m, const struct resp
 	terminal_printf(&tryout->term, "  attempt failed: %s, HTTP status %d: ",
 			response_class_names[response->class], http_status);
 	terminal_say(&tryout->term, "{}\n", response->detail);
-	show_now(tryout);
+	flush_terminal(tryout);
 }
 
 /* Nobody waits at a terminal for a key to become right, or for the end of an outage. */
@@ -257,7 +257,7 @@ static void model_unavailable(void *owner, const struct model *m, enum response_
 
 	terminal_say(&tryout->term, "the model {} of provider {} also failed a probe; check {}\n",
 		     m->id, m->provider, setting);
-	show_now(tryout);
+	flush_terminal(tryout);
 	tryout->job_status = class == RESPONSE_credentials || class == RESPONSE_rejected
 				     ? EXIT_CONFIG
 				     : EXIT_TEMPORARY;
@@ -268,7 +268,7 @@ static void parked(void *owner, const struct parking *parking)
 	struct tryout *tryout = owner;
 
 	terminal_printf(&tryout->term, "a worker would park this job and resume it later\n");
-	show_now(tryout);
+	flush_terminal(tryout);
 	if (tryout->job_status != EXIT_CONFIG)
 		tryout->job_status = EXIT_TEMPORARY;
 	reactor_stop(tryout->reactor);
@@ -378,7 +378,7 @@ static int try_line(struct tryout *tryout, const struct jobfile_line *from)
 	if (why != DEAD_NONE) {
 		terminal_error(tryout->file_name, from->line_no, dead_names[why], err.text);
 	} else {
-		if (!tryout->form.is_one_job)
+		if (!tryout->input.is_one_job)
 			printf("\n--- line %lld\n", (long long)from->line_no);
 		if (line.arm.p)
 			printf("using arm %.*s\n", STR_ARG(line.arm));
@@ -397,7 +397,7 @@ static bool is_fatal(int exit_status)
 /* Reads the jobs from stdin, and returns an exit status. */
 static int try_jobs(struct tryout *tryout)
 {
-	struct jobfile *jobs = jobfile_open(stdin, tryout->file_name, &tryout->form);
+	struct jobfile *jobs = jobfile_open(stdin, tryout->file_name, &tryout->input);
 	int n_passed = 0, n_not_passed = 0, n_invalid = 0, status = EXIT_DONE;
 
 	if (jobfile_columns(jobs).n)
@@ -453,18 +453,18 @@ static enum status read_options(const struct command_line *line, struct tryout *
 	*tryout = (struct tryout){.settings = &line->settings,
 				  .profile_name = str_c(command_value(line, "profile")),
 				  .file_name = line->n_operand ? line->operand[0] : "-",
-				  .form = jobfile_form_of(line),
+				  .input = jobfile_options_of(line),
 				  .n_jobs_max = JOBS_DEFAULT,
 				  .term = TERMINAL(false)};
-	tryout->form.is_one_job = !jobfile_has_format(&tryout->form, tryout->file_name);
-	if (first && (tryout->form.is_one_job ||
+	tryout->input.is_one_job = !jobfile_has_format(&tryout->input, tryout->file_name);
+	if (first && (tryout->input.is_one_job ||
 		      !str_to_int(str_c(first), 1, JOBS_MAX, &tryout->n_jobs_max)))
 		return err_set(err, ST_INVALID,
 			       "--first: expected 1 to %d, with CSV or JSON lines input", JOBS_MAX);
 	if (out && is_same_file(out, tryout->file_name))
 		return err_set(err, ST_INVALID, "--out: this is the input file; choose another");
-	return tryout->form.is_one_job ? ST_OK
-				       : jobfile_check(&tryout->form, &tryout->file_name, 1, err);
+	return tryout->input.is_one_job ? ST_OK
+					: jobfile_check(&tryout->input, &tryout->file_name, 1, err);
 }
 
 static enum status choose_profile(struct tryout *tryout, const char *arm, struct err *err)

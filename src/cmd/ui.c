@@ -61,15 +61,15 @@ static int run(const struct command *self, const struct command_line *line)
 	struct ui_setup setup;
 	struct ui *ui;
 	struct err err;
-	sigset_t endings;
+	sigset_t stop_signals;
 
 	if (read_setup(line, &setup, &err) != ST_OK)
 		return command_fail(self, EXIT_CONFIG, err.text);
 	/* The server's threads inherit this mask, so only sigwait() sees the signals. */
-	sigemptyset(&endings);
-	sigaddset(&endings, SIGINT);
-	sigaddset(&endings, SIGTERM);
-	sigprocmask(SIG_BLOCK, &endings, NULL);
+	sigemptyset(&stop_signals);
+	sigaddset(&stop_signals, SIGINT);
+	sigaddset(&stop_signals, SIGTERM);
+	sigprocmask(SIG_BLOCK, &stop_signals, NULL);
 	signal(SIGPIPE, SIG_IGN);
 
 	const enum status status = ui_open(&setup, &ui, &err);
@@ -78,7 +78,7 @@ static int run(const struct command *self, const struct command_line *line)
 				    err.text);
 	printf("The web UI is open at %s\n", ui_address(ui));
 	fflush(stdout);
-	sigwait(&endings, &(int){0});
+	sigwait(&stop_signals, &(int){0});
 	ui_free(ui);
 	return EXIT_DONE;
 }

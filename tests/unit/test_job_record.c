@@ -68,7 +68,7 @@ static void assert_golden(const char *name, const char *suffix,
 	json_free(record);
 }
 
-static void assert_shown_as_before(const char *name)
+static void assert_matches_golden(const char *name)
 {
 	assert_golden(name, ".txt", job_record_text);
 	assert_golden(name, ".full.txt", job_record_full_text);
@@ -76,27 +76,27 @@ static void assert_shown_as_before(const char *name)
 
 static void an_ended_job_is_shown_from_task_to_events(void **state)
 {
-	assert_shown_as_before("ended");
+	assert_matches_golden("ended");
 }
 
-static void a_running_job_says_what_it_waits_for(void **state)
+static void a_running_job_shows_what_it_is_waiting_for(void **state)
 {
-	assert_shown_as_before("running");
+	assert_matches_golden("running");
 }
 
-static void a_dead_letter_says_why(void **state)
+static void a_dead_letter_shows_its_reason(void **state)
 {
-	assert_shown_as_before("dead_letter");
+	assert_matches_golden("dead_letter");
 }
 
 static void several_jobs_with_one_id_are_listed(void **state)
 {
-	assert_shown_as_before("several");
+	assert_matches_golden("several");
 }
 
 static void fields_of_a_draft_are_shown_separately(void **state)
 {
-	assert_shown_as_before("parts");
+	assert_matches_golden("parts");
 }
 
 static void a_job_cannot_control_the_terminal(void **state)
@@ -114,7 +114,7 @@ static void a_job_cannot_control_the_terminal(void **state)
 	json_free(record);
 }
 
-static void with_colours_changes_are_red_and_green_without_brackets(void **state)
+static void with_colors_changes_are_red_and_green_without_brackets(void **state)
 {
 	struct json *record = record_of("ended");
 	struct terminal term = TERMINAL(true);
@@ -339,13 +339,13 @@ int main(void)
 {
 	const struct CMUnitTest texts[] = {
 		TEST(an_ended_job_is_shown_from_task_to_events),
-		TEST(a_running_job_says_what_it_waits_for),
-		TEST(a_dead_letter_says_why),
+		TEST(a_running_job_shows_what_it_is_waiting_for),
+		TEST(a_dead_letter_shows_its_reason),
 		TEST(several_jobs_with_one_id_are_listed),
 		TEST(fields_of_a_draft_are_shown_separately),
 		TEST(changes_that_only_spaces_separate_are_joined),
 		TEST(a_job_cannot_control_the_terminal),
-		TEST(with_colours_changes_are_red_and_green_without_brackets),
+		TEST(with_colors_changes_are_red_and_green_without_brackets),
 	};
 	const struct CMUnitTest loads[] = {
 		TEST(a_job_is_found_by_its_number),

@@ -14,14 +14,15 @@
 
 #define BOM "\xEF\xBB\xBF"
 
-static const struct jobfile_form by_name = {.format = NULL};
+static const struct jobfile_options by_name = {.format = NULL};
 
 /*
  * Writes one line into @got for each result: "LINE|text" for a job, "LINE!error: why" for an error.
  */
-static void read_all(FILE *f, const char *name, const struct jobfile_form *form, struct buf *got)
+static void read_all(FILE *f, const char *name, const struct jobfile_options *options,
+		     struct buf *got)
 {
-	struct jobfile *j = jobfile_open(f, name, form);
+	struct jobfile *j = jobfile_open(f, name, options);
 	struct jobfile_line line;
 	enum jobfile_result what;
 
@@ -42,14 +43,14 @@ static void read_all(FILE *f, const char *name, const struct jobfile_form *form,
 	jobfile_close(j);
 }
 
-static void assert_read(const char *name, const struct jobfile_form *form, const char *text,
+static void assert_read(const char *name, const struct jobfile_options *options, const char *text,
 			size_t n, const char *want)
 {
 	FILE *f = fmemopen((void *)(uintptr_t)text, n, "r");
 	struct buf got = BUF(1 << 20);
 
 	assert_non_null(f);
-	read_all(f, name, form, &got);
+	read_all(f, name, options, &got);
 	fclose(f);
 	buf_putc(&got, '\0');
 	assert_string_equal(got.p, want);
@@ -60,9 +61,9 @@ static void assert_read(const char *name, const struct jobfile_form *form, const
 
 static void assert_mapped(const char *const *map, int n_map, const char *text, const char *want)
 {
-	const struct jobfile_form form = {.map = map, .n_map = n_map};
+	const struct jobfile_options options = {.map = map, .n_map = n_map};
 
-	assert_read("x.csv", &form, text, strlen(text), want);
+	assert_read("x.csv", &options, text, strlen(text), want);
 }
 
 /* ---- JSON lines ---- */
@@ -81,7 +82,7 @@ static void only_a_leading_byte_order_mark_is_dropped(void **state)
 		   "2|{\"id\":\"1\",\"variables\":{\"a\":\"x" BOM "y\"}}\n");
 }
 
-static void a_line_over_1_mib_is_a_error_and_the_next_is_read(void **state)
+static void a_line_over_1_mib_is_an_error_and_the_next_is_read(void **state)
 {
 	size_t n = 3 << 20;
 	char *text = malloc(n + 2);
@@ -121,7 +122,7 @@ static void an_empty_cell_is_left_out(void **state)
 		   "2|{\"id\":\"\",\"variables\":{\"y\":\"z\"}}\n");
 }
 
-/* A value that is not a number stays a text, and the schema then refuses it. */
+/* A value that is not a number stays a string, which validation then rejects. */
 static void a_revision_is_the_only_number(void **state)
 {
 	assert_mapped((const char *const[]){"revision=revision"}, 1, "id,revision\n1,07\n1,7\n",
@@ -138,7 +139,7 @@ static void a_map_gives_a_column_another_name_or_several(void **state)
 		"2|{\"id\":\"7\",\"variables\":{\"number\":\"7\",\"topic\":\"Hello\",\"x\":\"y\",\"a\":\"z\"}}\n");
 }
 
-static void a_row_that_does_not_fit_is_a_error_of_its_own(void **state)
+static void a_malformed_row_is_rejected_individually(void **state)
 {
 	ASSERT_CSV(
 		"id,x\n1\n2,a,b\n3,c\"d\n4,e\n",
@@ -163,7 +164,7 @@ static void padding_from_spreadsheets_is_ignored(void **state)
 	ASSERT_CSV("sep=,\r\nid,x\r\n1,a\r\n", "3|{\"id\":\"1\",\"variables\":{\"x\":\"a\"}}\n");
 }
 
-static void a_row_over_1_mib_is_a_error_and_the_next_is_read(void **state)
+static void a_row_over_1_mib_is_an_error_and_the_next_is_read(void **state)
 {
 	size_t n = 2 << 20;
 	char *text = malloc(n + 20);
@@ -178,7 +179,7 @@ static void a_row_over_1_mib_is_a_error_and_the_next_is_read(void **state)
 
 #define NONE "the whole file is rejected: "
 
-static void a_file_whose_form_is_broken_gives_no_job(void **state)
+static void a_malformed_file_yields_no_jobs(void **state)
 {
 	ASSERT_CSV("id,x\n1,a\n2,\"b\n3,c\n",
 		   "3!refused: " NONE "the quote that opens here is never closed\n");
@@ -192,7 +193,7 @@ static void a_file_whose_form_is_broken_gives_no_job(void **state)
 		   "delimiter; --delimiter names another\n");
 }
 
-static void an_invalid_header_is_refused(void **state)
+static void an_invalid_header_is_rejected(void **state)
 {
 	const char *const unknown[] = {"id=nmae"}, *const met[] = {"name=id"};
 
@@ -218,7 +219,7 @@ static void an_invalid_header_is_refused(void **state)
 	ASSERT_CSV("id,x\n", "");
 }
 
-static void a_header_of_too_many_columns_is_refused(void **state)
+static void a_header_of_too_many_columns_is_rejected(void **state)
 {
 	struct buf text = BUF(1 << 20);
 
@@ -238,9 +239,9 @@ static void the_file_name_gives_the_default_format(void **state)
 	static const char tabs[] = "2|{\"id\":\"1\",\"variables\":{\"x,y\":\"2,3\"}}\n";
 	static const char commas[] = "2|{\"variables\":{\"id\\tx\":\"1\\t2\",\"y\":\"3\"}}\n";
 	static const char lines[] = "1|id\tx,y\n2|1\t2,3\n";
-	const struct jobfile_form csv = {.format = "csv"}, jsonl = {.format = "jsonl"},
-				  tab = {.format = "csv", .delimiter = "tab"},
-				  comma = {.delimiter = ","};
+	const struct jobfile_options csv = {.format = "csv"}, jsonl = {.format = "jsonl"},
+				     tab = {.format = "csv", .delimiter = "tab"},
+				     comma = {.delimiter = ","};
 	const size_t n = sizeof(text) - 1;
 
 	assert_read("jobs.tsv", &by_name, text, n, tabs);
@@ -254,35 +255,35 @@ static void the_file_name_gives_the_default_format(void **state)
 	assert_read("jobs.tsv", &comma, text, n, commas);
 }
 
-static void assert_form_error(struct jobfile_form form, const char *want)
+static void assert_form_error(struct jobfile_options options, const char *want)
 {
 	const char *const name[] = {"a.jsonl", "b.csv"};
 	struct err err;
 
-	assert_int_equal(jobfile_check(&form, name, 2, &err), ST_INVALID);
+	assert_int_equal(jobfile_check(&options, name, 2, &err), ST_INVALID);
 	assert_non_null(strstr(err.text, want));
 }
 
-static void invalid_options_are_refused(void **state)
+static void invalid_options_are_rejected(void **state)
 {
 	const char *const map[] = {"name"}, *const nothing[] = {"=name"}, *const column[] = {"a="};
 	const char *const jsonl[] = {"-"};
-	struct jobfile_form form = {.encoding = "CP932"};
+	struct jobfile_options options = {.encoding = "CP932"};
 	struct err err;
 
-	assert_form_error((struct jobfile_form){.format = "xlsx"}, "--format");
-	assert_form_error((struct jobfile_form){.delimiter = ""}, "--delimiter");
-	assert_form_error((struct jobfile_form){.delimiter = "\""}, "--delimiter");
-	assert_form_error((struct jobfile_form){.delimiter = ",;"}, "--delimiter");
-	assert_form_error((struct jobfile_form){.delimiter = "\xE3\x80\x81"}, "--delimiter");
-	assert_form_error((struct jobfile_form){.encoding = "utf-nine"}, "--encoding");
-	assert_form_error((struct jobfile_form){.map = map, .n_map = 1}, "--map");
-	assert_form_error((struct jobfile_form){.map = nothing, .n_map = 1}, "--map");
-	assert_form_error((struct jobfile_form){.map = column, .n_map = 1}, "--map");
-	assert_int_equal(jobfile_check(&form, jsonl, 1, &err), ST_INVALID);
+	assert_form_error((struct jobfile_options){.format = "xlsx"}, "--format");
+	assert_form_error((struct jobfile_options){.delimiter = ""}, "--delimiter");
+	assert_form_error((struct jobfile_options){.delimiter = "\""}, "--delimiter");
+	assert_form_error((struct jobfile_options){.delimiter = ",;"}, "--delimiter");
+	assert_form_error((struct jobfile_options){.delimiter = "\xE3\x80\x81"}, "--delimiter");
+	assert_form_error((struct jobfile_options){.encoding = "utf-nine"}, "--encoding");
+	assert_form_error((struct jobfile_options){.map = map, .n_map = 1}, "--map");
+	assert_form_error((struct jobfile_options){.map = nothing, .n_map = 1}, "--map");
+	assert_form_error((struct jobfile_options){.map = column, .n_map = 1}, "--map");
+	assert_int_equal(jobfile_check(&options, jsonl, 1, &err), ST_INVALID);
 	assert_non_null(strstr(err.text, "--format csv"));
-	form.format = "csv";
-	assert_int_equal(jobfile_check(&form, jsonl, 1, &err), ST_OK);
+	options.format = "csv";
+	assert_int_equal(jobfile_check(&options, jsonl, 1, &err), ST_OK);
 }
 
 /* ---- pipes and unreadable files ---- */
@@ -337,20 +338,20 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(lines_end_with_lf_crlf_or_the_file),
 		cmocka_unit_test(only_a_leading_byte_order_mark_is_dropped),
-		cmocka_unit_test(a_line_over_1_mib_is_a_error_and_the_next_is_read),
+		cmocka_unit_test(a_line_over_1_mib_is_an_error_and_the_next_is_read),
 		cmocka_unit_test(columns_become_job_members_or_variables),
 		cmocka_unit_test(numbers_and_dates_are_text_as_written),
 		cmocka_unit_test(an_empty_cell_is_left_out),
 		cmocka_unit_test(a_revision_is_the_only_number),
 		cmocka_unit_test(a_map_gives_a_column_another_name_or_several),
-		cmocka_unit_test(a_row_that_does_not_fit_is_a_error_of_its_own),
+		cmocka_unit_test(a_malformed_row_is_rejected_individually),
 		cmocka_unit_test(padding_from_spreadsheets_is_ignored),
-		cmocka_unit_test(a_row_over_1_mib_is_a_error_and_the_next_is_read),
-		cmocka_unit_test(a_file_whose_form_is_broken_gives_no_job),
-		cmocka_unit_test(an_invalid_header_is_refused),
-		cmocka_unit_test(a_header_of_too_many_columns_is_refused),
+		cmocka_unit_test(a_row_over_1_mib_is_an_error_and_the_next_is_read),
+		cmocka_unit_test(a_malformed_file_yields_no_jobs),
+		cmocka_unit_test(an_invalid_header_is_rejected),
+		cmocka_unit_test(a_header_of_too_many_columns_is_rejected),
 		cmocka_unit_test(the_file_name_gives_the_default_format),
-		cmocka_unit_test(invalid_options_are_refused),
+		cmocka_unit_test(invalid_options_are_rejected),
 		cmocka_unit_test(a_pipe_is_read_twice_as_well),
 		cmocka_unit_test(a_read_error_is_not_an_empty_file),
 		cmocka_unit_test(the_use_of_each_column_is_reported),

@@ -53,13 +53,13 @@ static void assert_golden(const char *name, const char *suffix, command_text_fn 
 	arena_free(a);
 }
 
-static void figures_stand_in_columns(void **state)
+static void the_report_matches_its_golden_files(void **state)
 {
 	assert_golden("batch", ".txt", report_text);
 	assert_golden("batch", ".full.txt", report_full_text);
 }
 
-static void no_jobs_make_no_shares_and_no_means(void **state)
+static void an_empty_report_has_no_rates_or_means(void **state)
 {
 	assert_golden("empty", ".txt", report_text);
 	assert_golden("empty", ".full.txt", report_full_text);
@@ -239,7 +239,7 @@ static void violations_are_counted_before_and_after(void **state)
 	json_free(r);
 }
 
-static void the_profiles_of_a_batch_stand_side_by_side(void **state)
+static void the_profiles_of_a_batch_are_reported_separately(void **state)
 {
 	static const char job[] =
 		"insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, partition,"
@@ -378,13 +378,13 @@ static void percentiles_are_values_that_occurred(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(figures_stand_in_columns),
+		cmocka_unit_test(the_report_matches_its_golden_files),
 		cmocka_unit_test(the_summary_fits_one_screen),
-		cmocka_unit_test(no_jobs_make_no_shares_and_no_means),
+		cmocka_unit_test(an_empty_report_has_no_rates_or_means),
 		cmocka_unit_test(queries_run_without_jit),
 		cmocka_unit_test(a_batch_counts_its_own_jobs),
 		cmocka_unit_test(violations_are_counted_before_and_after),
-		cmocka_unit_test(the_profiles_of_a_batch_stand_side_by_side),
+		cmocka_unit_test(the_profiles_of_a_batch_are_reported_separately),
 		cmocka_unit_test(an_invalid_critique_stays_out_of_the_mean),
 		cmocka_unit_test(repaired_critiques_are_counted_by_shape),
 		cmocka_unit_test(passes_by_the_writing_model_are_counted),

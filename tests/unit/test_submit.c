@@ -78,8 +78,8 @@ static void a_cloudevent_gets_only_its_profile_version(void **state)
 		STR_OF("\"t\",\"data\":{\"revision\":2,\"profile\":\"customer-letter\"}}")));
 }
 
-/* Another program computed this id. If it changes, every row without id gets a second text. */
-static void a_line_without_id_gets_one_of_its_content(void **state)
+/* Another program computed this id. If it changes, every row without id becomes a second job. */
+static void a_line_without_id_gets_one_from_its_content(void **state)
 {
 	struct job_line line, other;
 
@@ -97,7 +97,7 @@ static void a_line_without_id_gets_one_of_its_content(void **state)
 	assert_int_equal(read_line("{\"id\":null}", &line), DEAD_wrong_type);
 }
 
-static void an_unknown_profile_in_a_line_is_refused(void **state)
+static void an_unknown_profile_in_a_line_is_rejected(void **state)
 {
 	struct job_line line;
 
@@ -105,7 +105,7 @@ static void an_unknown_profile_in_a_line_is_refused(void **state)
 			 DEAD_unknown_profile);
 }
 
-static void a_line_is_judged_as_by_the_worker(void **state)
+static void a_line_is_validated_like_in_the_worker(void **state)
 {
 	struct job_line line;
 
@@ -122,13 +122,13 @@ static void a_line_is_judged_as_by_the_worker(void **state)
 
 /* ---- whole runs, with a real database and a fake producer ---- */
 
-struct outcome_of_run {
+struct run_result {
 	enum status status;
 	struct submit_counts counts;
-	char said[4096]; /* on stderr */
+	char log[4096]; /* on stderr */
 };
 
-static void run(const char *text, bool wait, const char *conninfo, struct outcome_of_run *out)
+static void run(const char *text, bool wait, const char *conninfo, struct run_result *out)
 {
 	char path[] = "/tmp/submit-XXXXXX", errors[] = "/tmp/submit-XXXXXX";
 	int fd = mkstemp(path), err_fd = mkstemp(errors), stderr_fd = dup(2);
@@ -153,14 +153,14 @@ static void run(const char *text, bool wait, const char *conninfo, struct outcom
 	out->status = submit_run(&c, &out->counts, &err);
 	dup2(stderr_fd, 2);
 	close(stderr_fd);
-	ssize_t n = pread(err_fd, out->said, sizeof(out->said) - 1, 0);
-	out->said[n] = '\0';
+	ssize_t n = pread(err_fd, out->log, sizeof(out->log) - 1, 0);
+	out->log[n] = '\0';
 	close(err_fd);
 	unlink(path);
 	unlink(errors);
 }
 
-static void assert_counts(const struct outcome_of_run *r, int n_read, int n_sent, int n_duplicate,
+static void assert_counts(const struct run_result *r, int n_read, int n_sent, int n_duplicate,
 			  int n_invalid)
 {
 	assert_int_equal(r->status, ST_OK);
@@ -174,7 +174,8 @@ static void assert_counts(const struct outcome_of_run *r, int n_read, int n_sent
  * Stores the job @id as a worker would for the message @value. @outcome is NULL if the job has not
  * ended.
  */
-static void take_in(int job_no, const char *id, const char *value, int offset, const char *outcome)
+static void store_job(int job_no, const char *id, const char *value, int offset,
+		      const char *outcome)
 {
 	struct job job = {.source = STR_OF(""), .id = str_c(id)};
 	uint8_t key[UUID_BYTES], sha[SHA_BYTES];
@@ -204,9 +205,9 @@ static void take_in(int job_no, const char *id, const char *value, int offset, c
 
 #define VALUE(id) "{\"profile\":\"customer-letter\",\"id\":\"" id "\"}"
 
-static void valid_lines_are_sent_and_the_others_named(void **state)
+static void valid_lines_are_sent_and_invalid_ones_reported(void **state)
 {
-	struct outcome_of_run r;
+	struct run_result r;
 
 	run(BOM "{\"id\":\"1\"}\r\n\n{\"id\":[]}\n{\"id\":\"1\"}\n{\"id\":\"1\",\"task\":\"t\"}\n"
 		"{\"id\":\"3\"}",
@@ -217,17 +218,17 @@ static void valid_lines_are_sent_and_the_others_named(void **state)
 	assert_string_equal(fake_broker.record[0].key, "1");
 	assert_string_equal(fake_broker.record[0].value, pinned(VALUE("1")));
 	assert_string_equal(fake_broker.record[1].value, pinned(VALUE("3")));
-	assert_non_null(strstr(r.said, ":3: wrong_type: id"));
-	assert_non_null(strstr(r.said, ":5: conflict: "));
-	assert_non_null(strstr(r.said, ":1 has the same id but different content"));
+	assert_non_null(strstr(r.log, ":3: wrong_type: id"));
+	assert_non_null(strstr(r.log, ":5: conflict: "));
+	assert_non_null(strstr(r.log, ":1 has the same id but different content"));
 }
 
 static void a_byte_order_mark_changes_no_message(void **state)
 {
-	struct outcome_of_run r;
+	struct run_result r;
 
-	take_in(1, "r02-a", VALUE("r02-a"), 0, NULL);
-	take_in(2, "r02-b", VALUE("r02-b"), 1, NULL);
+	store_job(1, "r02-a", VALUE("r02-a"), 0, NULL);
+	store_job(2, "r02-b", VALUE("r02-b"), 1, NULL);
 	run(BOM "{\"id\":\"r02-a\"}\r\n{\"id\":\"r02-b\"}\r\n", false, database_conninfo(), &r);
 	assert_counts(&r, 2, 0, 2, 0);
 	assert_int_equal(fake_broker.n, 0);
@@ -235,23 +236,23 @@ static void a_byte_order_mark_changes_no_message(void **state)
 
 static void a_duplicate_line_without_id_is_reported(void **state)
 {
-	struct outcome_of_run r;
+	struct run_result r;
 
 	run("{\"task\":\"t\"}\n{\"task\":\"t\"}\n{\"id\":\"1\"}\n{\"id\":\"1\"}\n", false,
 	    database_conninfo(), &r);
 	assert_counts(&r, 4, 2, 2, 0);
-	assert_non_null(strstr(r.said, ":2: duplicate: "));
-	assert_non_null(strstr(r.said, ":1 is the same\n"));
-	assert_null(strstr(r.said, ":4: "));
+	assert_non_null(strstr(r.log, ":2: duplicate: "));
+	assert_non_null(strstr(r.log, ":1 is the same\n"));
+	assert_null(strstr(r.log, ":4: "));
 }
 
 static void a_canceled_row_is_the_next_revision(void **state)
 {
-	struct outcome_of_run r;
+	struct run_result r;
 
-	take_in(3, "canceled", VALUE("canceled"), 2, "failed");
-	take_in(4, "poison", VALUE("poison"), 3, "failed");
-	take_in(5, "erased", VALUE("erased"), 4, "failed");
+	store_job(3, "canceled", VALUE("canceled"), 2, "failed");
+	store_job(4, "poison", VALUE("poison"), 3, "failed");
+	store_job(5, "erased", VALUE("erased"), 4, "failed");
 	database_run("update draftmill.outcome set stop_reason = 'canceled' where job_no in (3, 5);"
 		     "update draftmill.job_key set sha = null where job_no = 5");
 	run(VALUE("canceled") "\n" VALUE("poison") "\n" VALUE("erased"), false, database_conninfo(),
@@ -261,12 +262,12 @@ static void a_canceled_row_is_the_next_revision(void **state)
 	assert_non_null(strstr(fake_broker.record[0].value, "\"revision\":1,"));
 }
 
-static void a_canceled_rewrite_leaves_the_first_text_standing(void **state)
+static void a_canceled_rewrite_keeps_the_first_output(void **state)
 {
-	struct outcome_of_run r;
+	struct run_result r;
 
-	take_in(6, "mailed", VALUE("mailed"), 5, "passed");
-	take_in(7, "its rewrite", "{}", 6, "failed");
+	store_job(6, "mailed", VALUE("mailed"), 5, "passed");
+	store_job(7, "its rewrite", "{}", 6, "failed");
 	database_run("update draftmill.outcome set stop_reason = 'canceled' where job_no = 7;"
 		     "update draftmill.job_key set revision = 1, first_key ="
 		     " (select key from draftmill.job_key where job_no = 6) where job_no = 7");
@@ -275,7 +276,8 @@ static void a_canceled_rewrite_leaves_the_first_text_standing(void **state)
 }
 
 /* Stores the dead letter that a worker would make of @message at this offset. */
-static void refuse(int dead_letter_no, int offset, const char *message, const char *reason)
+static void store_dead_letter(int dead_letter_no, int offset, const char *message,
+			      const char *reason)
 {
 	static const char sql[] =
 		"insert into draftmill.dead_letter (dead_letter_no, cluster, topic, partition, "
@@ -286,11 +288,11 @@ static void refuse(int dead_letter_no, int offset, const char *message, const ch
 	database_run(arena_printf(a, sql, dead_letter_no, offset, message, reason).p);
 }
 
-static void a_change_that_only_the_worker_sees_is_no_error(void **state)
+static void a_change_that_only_the_worker_sees_is_not_an_error(void **state)
 {
-	struct outcome_of_run r;
+	struct run_result r;
 
-	refuse(8, 0, pinned(VALUE("late")), "conflict");
+	store_dead_letter(8, 0, pinned(VALUE("late")), "conflict");
 	run(VALUE("late"), true, database_conninfo(), &r);
 	assert_counts(&r, 1, 0, 0, 0);
 	assert_int_equal(r.counts.n_changed, 1);
@@ -299,16 +301,16 @@ static void a_change_that_only_the_worker_sees_is_no_error(void **state)
 
 static void without_a_database_nothing_is_sent(void **state)
 {
-	struct outcome_of_run r;
+	struct run_result r;
 
 	run("{\"id\":\"1\"}\n", false, "host=/nonexistent", &r);
 	assert_int_equal(r.status, ST_DOWN);
 	assert_int_equal(fake_broker.n, 0);
 }
 
-static void a_refused_record_is_reported_with_its_line(void **state)
+static void a_rejected_record_is_reported_with_its_line(void **state)
 {
-	struct outcome_of_run r;
+	struct run_result r;
 
 	fake_broker.refuse_offset = 1;
 	run("{\"id\":\"1\"}\n{\"id\":\"2\"}\n", false, database_conninfo(), &r);
@@ -316,7 +318,7 @@ static void a_refused_record_is_reported_with_its_line(void **state)
 	assert_counts(&r, 2, 1, 0, 0);
 	assert_int_equal(r.counts.n_undelivered, 1);
 	assert_non_null(
-		strstr(r.said, ":2: not delivered: Broker: Topic authorization failed; let "));
+		strstr(r.log, ":2: not delivered: Broker: Topic authorization failed; let "));
 }
 
 /*
@@ -326,15 +328,15 @@ static void a_refused_record_is_reported_with_its_line(void **state)
 static void workers_answer(void)
 {
 	fake_broker.reported = NULL;
-	take_in(11, "w-new", VALUE("w-new"), 0, "passed");
-	take_in(12, "w-known", VALUE("w-known"), 77, "escalated");
-	refuse(13, 2, pinned(VALUE("w-dead")), "unknown_profile");
-	refuse(14, 3, "of an older topic", "not_json");
+	store_job(11, "w-new", VALUE("w-new"), 0, "passed");
+	store_job(12, "w-known", VALUE("w-known"), 77, "escalated");
+	store_dead_letter(13, 2, pinned(VALUE("w-dead")), "unknown_profile");
+	store_dead_letter(14, 3, "of an older topic", "not_json");
 }
 
 static void waiting_counts_ended_and_known_jobs(void **state)
 {
-	struct outcome_of_run r;
+	struct run_result r;
 	int64_t start_ms = clock_mono_ms();
 
 	fake_broker.reported = workers_answer;
@@ -344,16 +346,16 @@ static void waiting_counts_ended_and_known_jobs(void **state)
 	assert_int_equal(r.counts.n_outcome[OUTCOME_passed], 1);
 	assert_int_equal(r.counts.n_outcome[OUTCOME_escalated], 1);
 	assert_int_equal(r.counts.n_dead, 1);
-	assert_non_null(strstr(r.said, ":3: dead letter: unknown_profile: profile: \"x\"\n"));
+	assert_non_null(strstr(r.log, ":3: dead letter: unknown_profile: profile: \"x\"\n"));
 	assert_int_equal(r.counts.n_open, 1);
 	assert_true(clock_mono_ms() - start_ms >= 1200); /* its time limit */
 }
 
 static void waiting_also_waits_for_what_was_known_already(void **state)
 {
-	struct outcome_of_run r;
+	struct run_result r;
 
-	take_in(21, "k-ended", VALUE("k-ended"), 5, "passed");
+	store_job(21, "k-ended", VALUE("k-ended"), 5, "passed");
 	run("{\"id\":\"k-ended\"}\n", true, database_conninfo_worker(), &r);
 	assert_counts(&r, 1, 0, 1, 0);
 	assert_int_equal(r.counts.n_outcome[OUTCOME_passed], 1);
@@ -408,18 +410,18 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(defaults_are_put_in_front_of_a_line),
-		cmocka_unit_test(a_line_without_id_gets_one_of_its_content),
+		cmocka_unit_test(a_line_without_id_gets_one_from_its_content),
 		cmocka_unit_test(a_cloudevent_gets_only_its_profile_version),
-		cmocka_unit_test(an_unknown_profile_in_a_line_is_refused),
-		cmocka_unit_test(a_line_is_judged_as_by_the_worker),
-		cmocka_unit_test(valid_lines_are_sent_and_the_others_named),
+		cmocka_unit_test(an_unknown_profile_in_a_line_is_rejected),
+		cmocka_unit_test(a_line_is_validated_like_in_the_worker),
+		cmocka_unit_test(valid_lines_are_sent_and_invalid_ones_reported),
 		cmocka_unit_test(a_byte_order_mark_changes_no_message),
 		cmocka_unit_test(a_duplicate_line_without_id_is_reported),
 		cmocka_unit_test(a_canceled_row_is_the_next_revision),
-		cmocka_unit_test(a_canceled_rewrite_leaves_the_first_text_standing),
-		cmocka_unit_test(a_change_that_only_the_worker_sees_is_no_error),
+		cmocka_unit_test(a_canceled_rewrite_keeps_the_first_output),
+		cmocka_unit_test(a_change_that_only_the_worker_sees_is_not_an_error),
 		cmocka_unit_test(without_a_database_nothing_is_sent),
-		cmocka_unit_test(a_refused_record_is_reported_with_its_line),
+		cmocka_unit_test(a_rejected_record_is_reported_with_its_line),
 		cmocka_unit_test(waiting_counts_ended_and_known_jobs),
 		cmocka_unit_test(waiting_also_waits_for_what_was_known_already),
 	};

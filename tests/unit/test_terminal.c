@@ -6,14 +6,14 @@
 
 #include <cmocka.h>
 
-static void assert_filled(const char *json, const char *form, const char *want)
+static void assert_filled(const char *json, const char *template, const char *want)
 {
 	struct terminal term = TERMINAL(false);
 	struct json *object;
 	struct err err = {""};
 
 	assert_int_equal(json_read(str_c(json), &object, &err), JSON_OK);
-	terminal_fill(&term, object, form);
+	terminal_fill(&term, object, template);
 	if (!str_is(buf_view(&term.text), want))
 		fail_msg("'%s', not '%s'", term.text.p, want);
 	buf_release(&term.text);
@@ -27,7 +27,7 @@ static void members_are_printed_where_the_template_names_them(void **state)
 	assert_filled("{\"a\":null}", "{a} {b} {b|none}", "- - none");
 }
 
-static void widths_cuts_decimals_counts_and_times(void **state)
+static void slots_support_widths_decimals_counts_and_times(void **state)
 {
 	assert_filled("{\"a\":\"abc\",\"n\":12}", "{a:-5}{n:4}{a:5}.", "abc    12  abc.");
 	assert_filled("{\"a\":\"abcdef\"}", "{a.3}", "abc");
@@ -40,11 +40,11 @@ static void widths_cuts_decimals_counts_and_times(void **state)
 
 static void a_group_with_an_absent_member_is_left_out(void **state)
 {
-	static const char form[] = "[a={a}][ b={b};][ {a} {b}]";
+	static const char template[] = "[a={a}][ b={b};][ {a} {b}]";
 
-	assert_filled("{\"a\":\"x\",\"b\":2}", form, "a=x b=2; x 2");
-	assert_filled("{\"a\":\"x\",\"b\":0}", form, "a=x");
-	assert_filled("{\"a\":\"\",\"b\":null}", form, "");
+	assert_filled("{\"a\":\"x\",\"b\":2}", template, "a=x b=2; x 2");
+	assert_filled("{\"a\":\"x\",\"b\":0}", template, "a=x");
+	assert_filled("{\"a\":\"\",\"b\":null}", template, "");
 }
 
 static void data_is_not_expanded_and_cannot_control_the_terminal(void **state)
@@ -56,7 +56,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(members_are_printed_where_the_template_names_them),
-		cmocka_unit_test(widths_cuts_decimals_counts_and_times),
+		cmocka_unit_test(slots_support_widths_decimals_counts_and_times),
 		cmocka_unit_test(a_group_with_an_absent_member_is_left_out),
 		cmocka_unit_test(data_is_not_expanded_and_cannot_control_the_terminal),
 	};

@@ -10,8 +10,8 @@
 #include "loop/stakes.h"
 
 /* Whether a sample job gives the wanted variable. @near collects the most similar name. */
-static bool is_given(struct arena *a, const struct profiles *profiles, const struct sample *sample,
-		     int n, struct suggest *near)
+static bool samples_have_variable(struct arena *a, const struct profiles *profiles,
+				  const struct sample *sample, int n, struct suggest *near)
 {
 	struct job job;
 	struct err err;
@@ -39,7 +39,7 @@ static void note_variables(const struct profiles *profiles, const struct profile
 	if (profile->n_stakes_rule && samples_read(a, profiles, profile, &sample, &n, &unread)) {
 		for (int i = 0; i < profile->n_stakes_rule; i++) {
 			struct suggest near = {.wanted = profile->stakes_rule[i].variable};
-			if (!is_given(a, profiles, sample, n, &near))
+			if (!samples_have_variable(a, profiles, sample, n, &near))
 				diagnostics_add(
 					notes, NULL,
 					"profile %.*s: stakes_rules[%d].variable: no sample job "

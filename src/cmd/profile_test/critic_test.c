@@ -22,14 +22,15 @@ struct critic_test {
 	int64_t cost_micro_usd;
 };
 
-static void tell(struct critic_test *test, const struct critic_test_case *text, const char *what)
+static void put_finding(struct critic_test *test, const struct critic_test_case *text,
+			const char *what)
 {
 	terminal_say(test->term, "  {}: {}\n", str_c(text->location), str_c(what));
 }
 
-static void tell_fault(void *term, const struct err *fault)
+static void put_error(void *term, const struct err *err)
 {
-	terminal_say(term, "  {}\n", str_c(fault->text));
+	terminal_say(term, "  {}\n", str_c(err->text));
 }
 
 /* The critic reads the profile's rules. It would be right to fail a text that breaks one. */
@@ -47,7 +48,7 @@ static void warn_of_failed_checks(struct critic_test *test, const struct critic_
 		const struct str warning =
 			arena_printf(test->a, "warning: the clean text fails the check %.*s: %.*s",
 				     STR_ARG(result->check->name), STR_ARG(result->detail));
-		tell(test, clean, warning.p);
+		put_finding(test, clean, warning.p);
 	}
 }
 
@@ -79,17 +80,17 @@ static enum status end(void *owner, const struct question *q, struct err *err)
 
 /* ---- counting ---- */
 
-struct share {
+struct rate {
 	int n_failed, n_judged;
 };
 
-static void count(struct share *share, enum verdict verdict)
+static void count(struct rate *rate, enum verdict verdict)
 {
-	share->n_failed += verdict == FAILED;
-	share->n_judged += verdict != NO_VERDICT;
+	rate->n_failed += verdict == FAILED;
+	rate->n_judged += verdict != NO_VERDICT;
 }
 
-static void put_share(struct terminal *term, struct share s)
+static void put_rate(struct terminal *term, struct rate s)
 {
 	terminal_printf(term, "  %3d of %-3d", s.n_failed, s.n_judged);
 	if (s.n_judged)
@@ -101,7 +102,7 @@ static void put_share(struct terminal *term, struct share s)
 /* A category's false alarms are those of its clean text. An absent @category takes all. */
 static void put_row(const struct critic_test *test, struct str category)
 {
-	struct share recall = {0}, false_alarms = {0};
+	struct rate recall = {0}, false_alarms = {0};
 	int counted = -1;
 
 	for (const struct critic_test_case *t = test->text; t < test->text + test->n; t++) {
@@ -112,8 +113,8 @@ static void put_row(const struct critic_test *test, struct str category)
 			count(&false_alarms, test->verdict[t->clean]);
 		counted = t->clean;
 	}
-	put_share(test->term, recall);
-	put_share(test->term, false_alarms);
+	put_rate(test->term, recall);
+	put_rate(test->term, false_alarms);
 	terminal_say(test->term, "   {}\n", category.p ? category : STR_OF("all"));
 }
 
@@ -135,14 +136,16 @@ static int put_results(struct critic_test *test)
 		const enum verdict verdict = test->verdict[t - test->text];
 
 		if (verdict == NO_VERDICT) {
-			tell(test, t, "got no verdict");
+			put_finding(test, t, "got no verdict");
 			n_unanswered++;
 		} else if (t->category.p && verdict == PASSED) {
-			tell(test, t,
-			     arena_printf(test->a, "passed, but must fail (%s)", t->category.p).p);
+			put_finding(
+				test, t,
+				arena_printf(test->a, "passed, but must fail (%s)", t->category.p)
+					.p);
 			n_missed++;
 		} else if (!t->category.p && verdict == FAILED) {
-			tell(test, t, "failed, but is clean");
+			put_finding(test, t, "failed, but is clean");
 		}
 	}
 	terminal_printf(test->term, "  This test cost %s.\n",
@@ -152,7 +155,7 @@ static int put_results(struct critic_test *test)
 	return n_unanswered ? EXIT_TEMPORARY : EXIT_DONE;
 }
 
-static int ask_critic(struct critic_test *test)
+static int run_critic(struct critic_test *test)
 {
 	static const struct grader_hooks hooks = {.prepare = prepare, .end = end};
 	const struct settings *settings = profiles_settings(test->profiles);
@@ -178,7 +181,7 @@ int critic_test_run(const struct profiles *profiles, const struct profile *profi
 	}
 	struct critic_test test = {
 		.a = arena_new(), .profiles = profiles, .profile = profile, .term = term};
-	struct diagnostics errors = {.report = tell_fault, .owner = term};
+	struct diagnostics errors = {.report = put_error, .owner = term};
 	int exit_status = EXIT_DATA;
 
 	if (critic_test_read(test.a, profiles, profile, &test.text, &test.n, &errors)) {
@@ -186,7 +189,7 @@ int critic_test_run(const struct profiles *profiles, const struct profile *profi
 			if (!test.text[i].category.p)
 				warn_of_failed_checks(&test, &test.text[i]);
 		test.verdict = arena_array(test.a, enum verdict, test.n);
-		exit_status = ask_critic(&test);
+		exit_status = run_critic(&test);
 	}
 	arena_free(test.a);
 	return exit_status;

@@ -14,12 +14,12 @@ static const char *const members[] = {"id",    "source",   "revision",	   "profi
 				      "task",  "language", "stakes",	   "not_after",
 				      "batch", "tenant",   "data_subject", NULL};
 /* These members are lists or objects, so a column of such a name is a mistake. */
-static const char *const structures[] = {"variables", "constraints", "checks", "sources",
-					 "limits",    "tags",	     NULL};
+static const char *const structured_members[] = {"variables", "constraints", "checks", "sources",
+						 "limits",    "tags",	     NULL};
 
 /* These members are found in any case. "Source" or "Profile" in an export means something else. */
-static const char *const in_any_case[] = {"id",	       "task",	"language", "stakes",
-					  "not_after", "draft", NULL};
+static const char *const case_insensitive[] = {"id",	    "task",  "language", "stakes",
+					       "not_after", "draft", NULL};
 /* These need --map. Otherwise an edit of a lead's source would make a second job of the row. */
 static const char *const by_map_only[] = {"source", "revision", NULL};
 
@@ -68,7 +68,7 @@ static enum status add_target(struct columns *c, int field, struct str name, boo
 				err, ST_INVALID,
 				"expected either a draft column or one draft.FIELD column per "
 				"field, but not both; rename one with --map");
-	if (str_among(name, structures) >= 0)
+	if (str_among(name, structured_members) >= 0)
 		return err_set(err, ST_INVALID,
 			       "a column cannot hold a job's %.*s; "
 			       "rename it with --map, or send JSON lines",
@@ -77,14 +77,14 @@ static enum status add_target(struct columns *c, int field, struct str name, boo
 	return ST_OK;
 }
 
-static bool is_chosen(const struct jobfile_form *form, struct str column)
+static bool is_chosen(const struct jobfile_options *options, struct str column)
 {
-	struct str rest = str_c(form->columns), name;
+	struct str rest = str_c(options->columns), name;
 
 	while (str_part(&rest, ",", &name))
 		if (str_eq(str_trim(name), column))
 			return true;
-	return !form->columns;
+	return !options->columns;
 }
 
 /* Returns "id" for "ID", unless the header or --map has an "id" already. */
@@ -92,10 +92,10 @@ static struct str name_of(struct arena *a, const struct columns *c, struct str c
 {
 	const struct str lower = text_lower(a, column);
 
-	if (str_among(lower, in_any_case) < 0 || str_row(lower, c->field, c->n_field))
+	if (str_among(lower, case_insensitive) < 0 || str_row(lower, c->field, c->n_field))
 		return column;
-	for (int i = 0; i < c->form->n_map; i++)
-		if (str_eq(map_name(c->form->map[i]), lower))
+	for (int i = 0; i < c->options->n_map; i++)
+		if (str_eq(map_name(c->options->map[i]), lower))
 			return column;
 	return lower;
 }
@@ -104,10 +104,10 @@ static bool becomes_draft(struct arena *a, const struct columns *c, struct str c
 {
 	bool is_mapped = false;
 
-	for (int i = 0; i < c->form->n_map; i++) {
-		if (!str_eq(map_column(c->form->map[i]), column))
+	for (int i = 0; i < c->options->n_map; i++) {
+		if (!str_eq(map_column(c->options->map[i]), column))
 			continue;
-		if (is_draft(map_name(c->form->map[i])))
+		if (is_draft(map_name(c->options->map[i])))
 			return true;
 		is_mapped = true;
 	}
@@ -120,15 +120,15 @@ static enum status add_column(struct arena *a, struct columns *c, int field, str
 	const struct str own = c->field[field], name = name_of(a, c, own);
 	const int n_before = c->n_target;
 
-	for (int i = 0; i < c->form->n_map; i++)
-		if (str_eq(map_column(c->form->map[i]), own) &&
-		    add_target(c, field, map_name(c->form->map[i]), true, err) != ST_OK)
+	for (int i = 0; i < c->options->n_map; i++)
+		if (str_eq(map_column(c->options->map[i]), own) &&
+		    add_target(c, field, map_name(c->options->map[i]), true, err) != ST_OK)
 			return ST_INVALID;
 	if (c->n_target > n_before)
 		return ST_OK;
 	/* --columns cannot drop the id or the language by oversight. */
 	const bool is_own = is_job_member(c, name) && str_among(name, by_map_only) < 0;
-	if (!is_own && !is_chosen(c->form, own))
+	if (!is_own && !is_chosen(c->options, own))
 		return ST_OK;
 	if (own.n == 0)
 		return err_set(
@@ -144,16 +144,16 @@ static enum status add_column(struct arena *a, struct columns *c, int field, str
 static enum status find_column(const struct columns *c, const char *option, struct str value,
 			       struct str column, struct err *err)
 {
-	struct suggest meant = {.wanted = column};
+	struct suggest near = {.wanted = column};
 
 	for (int i = 0; i < c->n_field; i++) {
 		if (str_eq(c->field[i], column))
 			return ST_OK;
-		suggest_offer(&meant, c->field[i]);
+		suggest_offer(&near, c->field[i]);
 	}
 	return err_set(err, ST_INVALID, "%s %.*s: the header has no such column%s%.*s%s", option,
-		       STR_ARG(value), meant.best.p ? "; did you mean \"" : "", STR_ARG(meant.best),
-		       meant.best.p ? "\"?" : "");
+		       STR_ARG(value), near.best.p ? "; did you mean \"" : "", STR_ARG(near.best),
+		       near.best.p ? "\"?" : "");
 }
 
 /* Fills c->field. Returns the surplus fields, in which each empty field is one NUL. */
@@ -167,13 +167,14 @@ static struct str split(const struct columns *c, const struct csv_row *row)
 }
 
 /* Splits the row if it has the header's fields. Spreadsheets put delimiters behind the last. */
-static bool split_fits(const struct columns *c, const struct csv_row *row)
+static bool split_if_valid(const struct columns *c, const struct csv_row *row)
 {
 	return row->n_field >= c->n_field && split(c, row).n == (size_t)(row->n_field - c->n_field);
 }
 
 enum status columns_read(struct arena *a, const struct csv_row *header,
-			 const struct jobfile_form *form, struct columns *out, struct err *err)
+			 const struct jobfile_options *options, struct columns *out,
+			 struct err *err)
 {
 	struct csv_row row = *header;
 	enum status status = ST_OK;
@@ -195,9 +196,9 @@ enum status columns_read(struct arena *a, const struct csv_row *header,
 			       "the header has only one column; try --delimiter %s",
 			       has_tab ? "tab" : "';'");
 	*out = (struct columns){
-		.form = form,
+		.options = options,
 		.n_field = row.n_field,
-		.target = arena_array(a, struct target, row.n_field + form->n_map),
+		.target = arena_array(a, struct target, row.n_field + options->n_map),
 		.field = arena_array(a, struct str, row.n_field),
 	};
 	(void)split(out, &row);
@@ -205,10 +206,10 @@ enum status columns_read(struct arena *a, const struct csv_row *header,
 		out->field[i] = text_trim(out->field[i]);
 	while (out->n_field > 1 && out->field[out->n_field - 1].n == 0)
 		out->n_field--;
-	for (int i = 0; i < form->n_map && status == ST_OK; i++)
-		status = find_column(out, "--map", str_c(form->map[i]), map_column(form->map[i]),
-				     err);
-	struct str chosen = str_c(form->columns), name;
+	for (int i = 0; i < options->n_map && status == ST_OK; i++)
+		status = find_column(out, "--map", str_c(options->map[i]),
+				     map_column(options->map[i]), err);
+	struct str chosen = str_c(options->columns), name;
 	while (status == ST_OK && str_part(&chosen, ",", &name))
 		status = find_column(out, "--columns", name, str_trim(name), err);
 	for (int i = 0; i < out->n_field; i++)
@@ -232,7 +233,7 @@ enum status columns_check(const struct columns *c, const struct csv_row *row, st
 	int n_filled = 0;
 
 	/* A broken row is reported later, when the rows become jobs. */
-	if (row->is_too_long || row->has_stray_quote || !split_fits(c, row))
+	if (row->is_too_long || row->has_stray_quote || !split_if_valid(c, row))
 		return ST_OK;
 	for (const struct target *t = c->target; t < c->target + c->n_target; t++) {
 		const struct str value = str_trim(c->field[t->field]);
@@ -281,29 +282,29 @@ void columns_describe(const struct columns *c, struct buf *out)
 		return;
 	for (int i = 0; i < c->n_target; i++) {
 		const struct str name = c->target[i].name;
-		struct suggest meant = {.wanted = name};
+		struct suggest near = {.wanted = name};
 
 		for (const char *const *m = offered; *m && !c->target[i].is_member; m++)
-			suggest_offer(&meant, str_c(*m));
-		if (meant.best.p)
-			buf_printf(out, "; if you meant the job field, use --map %.*s=\"%.*s\"",
-				   STR_ARG(meant.best), STR_ARG(name));
+			suggest_offer(&near, str_c(*m));
+		if (near.best.p)
+			buf_printf(out, "; if you near the job field, use --map %.*s=\"%.*s\"",
+				   STR_ARG(near.best), STR_ARG(name));
 	}
 }
 
 static void put_member(struct json_out *o, const struct target *t, struct str value)
 {
 	/* For these members the job's reader decides what a word such as "NULL" means. */
-	static const char *const judged_by_job[] = {"task", "language", "source", NULL};
-	const bool is_left_out =
-		str_among(t->name, judged_by_job) >= 0 ? value.n == 0 : content_is_null(value);
+	static const char *const keeps_null_markers[] = {"task", "language", "source", NULL};
+	const bool is_omitted =
+		str_among(t->name, keeps_null_markers) >= 0 ? value.n == 0 : content_is_null(value);
 	int64_t number;
 
 	if (str_is(t->name, "revision") && str_to_int(value, 0, INT64_MAX, &number))
 		json_put_int(o, "revision", number);
 	else if (str_is(t->name, "issues"))
-		json_put_strs(o, "issues", &value, is_left_out ? 0 : 1);
-	else if (!is_left_out || str_is(t->name, "id") || str_is(t->name, "draft"))
+		json_put_strs(o, "issues", &value, is_omitted ? 0 : 1);
+	else if (!is_omitted || str_is(t->name, "id") || str_is(t->name, "draft"))
 		json_put_pair(o, t->name, value);
 }
 
@@ -322,7 +323,7 @@ enum status columns_job(const struct columns *c, const struct csv_row *row, stru
 {
 	struct json_out o = {.buf = job};
 
-	if (!split_fits(c, row))
+	if (!split_if_valid(c, row))
 		return err_set(err, ST_INVALID, "%d fields, but the header has %d", row->n_field,
 			       c->n_field);
 	json_open(&o, NULL, '{');
@@ -331,8 +332,8 @@ enum status columns_job(const struct columns *c, const struct csv_row *row, stru
 			put_member(&o, &c->target[i], c->field[c->target[i].field]);
 	if (c->has_draft && !str_row(STR_OF("draft"), c->target, c->n_target))
 		put_draft_fields(&o, c);
-	if (c->form->n_literal)
-		json_put_strs(&o, "literal", c->form->literal, c->form->n_literal);
+	if (c->options->n_literal)
+		json_put_strs(&o, "literal", c->options->literal, c->options->n_literal);
 	json_open(&o, "variables", '{');
 	for (int i = 0; i < c->n_target; i++)
 		if (!c->target[i].is_member && c->field[c->target[i].field].n)

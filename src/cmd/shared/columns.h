@@ -17,7 +17,7 @@ struct target {
 };
 
 struct columns {
-	const struct jobfile_form *form;
+	const struct jobfile_options *options;
 	int n_field; /* of the header */
 	int n_target;
 	bool has_draft; /* a column holds the job's draft, or a field of it */
@@ -26,8 +26,9 @@ struct columns {
 };
 
 /* Reads the header. ST_INVALID: a name is empty, repeated or reserved. */
-enum status columns_read(struct arena *, const struct csv_row *header, const struct jobfile_form *,
-			 struct columns *out, struct err *err) MUST_CHECK;
+enum status columns_read(struct arena *, const struct csv_row *header,
+			 const struct jobfile_options *, struct columns *out,
+			 struct err *err) MUST_CHECK;
 
 /* Tells a person what the columns have become. */
 void columns_describe(const struct columns *, struct buf *out);

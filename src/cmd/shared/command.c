@@ -52,7 +52,7 @@ static void print_help(const struct command *command)
 /* --- the command line --- */
 
 /* Always returns false. @nearest may be absent. */
-static bool refuse_option(const struct command *command, struct str name, const char *why,
+static bool reject_option(const struct command *command, struct str name, const char *why,
 			  struct str nearest)
 {
 	fprintf(stderr, "draftmill %s: --%.*s: %s", command->name, STR_ARG(name), why);
@@ -84,14 +84,14 @@ static bool read_option(const struct command *command, char ***argv, struct comm
 
 	/* A name with a dot is a setting. settings_read() checks it later. */
 	if (!option && !str_has(name, "."))
-		return refuse_option(command, name, "unknown option", near.best);
+		return reject_option(command, name, "unknown option", near.best);
 	if (option && !option->value) {
 		if (equals)
-			return refuse_option(command, name, "takes no value", str_c(NULL));
+			return reject_option(command, name, "takes no value", str_c(NULL));
 	} else {
 		value = equals ? equals + 1 : *++*argv;
 		if (!value)
-			return refuse_option(command, name, "requires a value", str_c(NULL));
+			return reject_option(command, name, "requires a value", str_c(NULL));
 	}
 
 	if (own)
@@ -115,16 +115,16 @@ static bool asks_for_help(char **argv)
 static bool read_line(const struct command *command, int argc, char **argv,
 		      struct command_line *out)
 {
-	bool are_options_over = false;
+	bool saw_double_dash = false;
 
 	out->option = arena_array(out->a, struct flag, argc);
 	out->flag = arena_array(out->a, struct flag, argc);
 	out->operand = arena_array(out->a, char *, argc + 1);
 	for (; *argv; argv++) {
-		if (are_options_over || strncmp(*argv, "--", 2) != 0)
+		if (saw_double_dash || strncmp(*argv, "--", 2) != 0)
 			out->operand[out->n_operand++] = *argv;
 		else if (strcmp(*argv, "--") == 0)
-			are_options_over = true;
+			saw_double_dash = true;
 		else if (!read_option(command, &argv, out))
 			return false;
 	}

@@ -18,7 +18,7 @@ enum {
 	UNREADABLE_MAX = 2, /* responses to one question */
 	FAILURES_MAX = 6,   /* of one question; the waits between them add up to some 15 s */
 	GIVEN_UP_MAX = 8,   /* questions in a row; then the model is unavailable */
-	MONEY_WAIT_MS = 100,
+	BUDGET_WAIT_MS = 100,
 	WHY_BYTES_MAX = 200,
 };
 
@@ -37,7 +37,7 @@ struct session {
 	struct credential *credential;
 	struct endpoint endpoint;
 	int n_questions, n_taken, n_slots_open, n_in_flight, n_given_up;
-	enum status status; /* of the first fault */
+	enum status status; /* of the first error */
 	struct err *err;
 };
 
@@ -50,8 +50,8 @@ int grader_serious_issues(const struct question *q)
 	return n;
 }
 
-/* Keeps the first fault. Returns whether the session goes on. */
-static bool goes_on(struct session *s, enum status status, const struct err *err)
+/* Keeps the first error. Returns whether the session goes on. */
+static bool record_status(struct session *s, enum status status, const struct err *err)
 {
 	if (s->status == ST_OK && status != ST_OK) {
 		s->status = status;
@@ -69,13 +69,14 @@ static void drop_question(struct slot *slot)
 static void take_question(struct slot *slot)
 {
 	struct session *s = slot->session;
-	const struct grader *e = s->grader;
+	const struct grader *grader = s->grader;
 	struct history *h = &slot->question.history;
 	struct err err;
 
 	slot->question.no = s->n_taken++;
 	h->arena = arena_new();
-	if (!goes_on(s, e->hooks->prepare(e->owner, &slot->question, &err), &err) || !h->n_draft) {
+	if (!record_status(s, grader->hooks->prepare(grader->owner, &slot->question, &err), &err) ||
+	    !h->n_draft) {
 		drop_question(slot);
 		return;
 	}
@@ -84,12 +85,12 @@ static void take_question(struct slot *slot)
 	 * know. */
 	struct job salted = {0};
 	arc4random_buf(salted.salt, sizeof(salted.salt));
-	slot->call =
-		(struct call){.role = ROLE_CRITIC,
-			      .want = h->n_draft > 1 ? WANT_COMPARISON : WANT_CRITIQUE,
-			      .nonce = format_nonce(&salted, 0),
-			      .model = e->model,
-			      .max_output_tokens = cap_first(h->profile, ROLE_CRITIC, e->model)};
+	slot->call = (struct call){.role = ROLE_CRITIC,
+				   .want = h->n_draft > 1 ? WANT_COMPARISON : WANT_CRITIQUE,
+				   .nonce = format_nonce(&salted, 0),
+				   .model = grader->model,
+				   .max_output_tokens =
+					   cap_first(h->profile, ROLE_CRITIC, grader->model)};
 }
 
 /* Sets the question's state, answer and cost. Returns why there is no answer. */
@@ -149,13 +150,13 @@ static void give_up(struct slot *slot, enum response_class class, struct str why
 	s->n_given_up++;
 	if (s->n_given_up == GIVEN_UP_MAX || s->n_given_up == s->n_questions ||
 	    class == RESPONSE_credentials)
-		goes_on(s,
-			err_set(&err, is_setup ? ST_INVALID : ST_DOWN,
-				"the model returned no verdict (%.*s); "
-				"check models.%.*s and providers.%.*s",
-				STR_ARG(str_cut(why, WHY_BYTES_MAX)), STR_ARG(model->name),
-				STR_ARG(model->provider)),
-			&err);
+		record_status(s,
+			      err_set(&err, is_setup ? ST_INVALID : ST_DOWN,
+				      "the model returned no verdict (%.*s); "
+				      "check models.%.*s and providers.%.*s",
+				      STR_ARG(str_cut(why, WHY_BYTES_MAX)), STR_ARG(model->name),
+				      STR_ARG(model->provider)),
+			      &err);
 	drop_question(slot);
 }
 
@@ -164,21 +165,21 @@ static void request_ended(void *owner, enum sent sent, const struct http_respons
 {
 	struct slot *slot = owner;
 	struct session *s = slot->session;
-	const struct grader *e = s->grader;
+	const struct grader *grader = s->grader;
 	const struct response response =
-		client_read_response(slot->question.history.arena, e->model, s->credential,
+		client_read_response(slot->question.history.arena, grader->model, s->credential,
 				     &s->endpoint, sent, http, why);
-	const struct str fault = read_response(slot, &response);
+	const struct str error = read_response(slot, &response);
 	int64_t wait_ms = 0;
 	struct err err;
 
 	s->n_in_flight--;
-	goes_on(s, e->hooks->end(e->owner, &slot->question, &err), &err);
+	record_status(s, grader->hooks->end(grader->owner, &slot->question, &err), &err);
 	if (slot->question.state == QUESTION_ANSWERED) {
 		s->n_given_up = 0;
 		drop_question(slot);
 	} else if ((wait_ms = plan_retry(slot, &response)) < 0) {
-		give_up(slot, response.class, fault);
+		give_up(slot, response.class, error);
 	}
 	timer_start(slot->timer, wait_ms > 0 ? wait_ms : 0, 0);
 }
@@ -187,7 +188,7 @@ static void request_ended(void *owner, enum sent sent, const struct http_respons
 static bool send_request(struct slot *slot)
 {
 	struct session *s = slot->session;
-	struct grader *e = s->grader;
+	struct grader *grader = s->grader;
 	struct question *q = &slot->question;
 	const struct call *call = &slot->call;
 	const int64_t n_bytes = prompt_bytes(&q->history, call);
@@ -198,24 +199,25 @@ static bool send_request(struct slot *slot)
 		give_up(slot, RESPONSE_unsent, STR_OF("the prompt is too large"));
 		return false;
 	}
-	q->worst_micro_usd =
-		cost_bound_micro_usd(e->model, n_bytes, call->max_output_tokens, clock_unix_ms());
-	if (e->hooks->begin && !goes_on(s, e->hooks->begin(e->owner, q, &fits, &err), &err))
+	q->worst_micro_usd = cost_bound_micro_usd(grader->model, n_bytes, call->max_output_tokens,
+						  clock_unix_ms());
+	if (grader->hooks->begin &&
+	    !record_status(s, grader->hooks->begin(grader->owner, q, &fits, &err), &err))
 		return false;
 	if (!fits) {
 		/* An open request usually gives most of its worst case back. */
-		e->is_out_of_money = s->n_in_flight == 0;
+		grader->is_out_of_money = s->n_in_flight == 0;
 		return false;
 	}
 	struct prompt prompt = PROMPT;
 	struct buf body = BUF(REQUEST_BYTES_MAX);
 
 	prompt_write(&q->history, call, &prompt);
-	e->model->api->request(e->model, &prompt, call->max_output_tokens, &body);
+	grader->model->api->request(grader->model, &prompt, call->max_output_tokens, &body);
 	prompt_release(&prompt);
 	credential_apply(s->credential, &s->endpoint);
 	s->n_in_flight++;
-	client_post(s->models, &s->endpoint, &body, e->model->timeout_ms, request_ended, slot);
+	client_post(s->models, &s->endpoint, &body, grader->model->timeout_ms, request_ended, slot);
 	return true;
 }
 
@@ -232,15 +234,15 @@ static void advance(void *owner)
 		if (--s->n_slots_open == 0)
 			reactor_stop(s->reactor);
 	} else if (!send_request(slot)) {
-		timer_start(slot->timer, MONEY_WAIT_MS, 0);
+		timer_start(slot->timer, BUDGET_WAIT_MS, 0);
 	}
 }
 
-enum status grader_run(struct grader *e, int n, struct err *err)
+enum status grader_run(struct grader *grader, int n, struct err *err)
 {
-	const int64_t allowed = e->model->concurrency;
+	const int64_t allowed = grader->model->concurrency;
 	const int n_slots = allowed > 0 && allowed < SLOTS_MAX ? (int)allowed : SLOTS_MAX;
-	struct session s = {.grader = e,
+	struct session s = {.grader = grader,
 			    .reactor = reactor_new(),
 			    .n_questions = n,
 			    .n_slots_open = n_slots,
@@ -248,14 +250,14 @@ enum status grader_run(struct grader *e, int n, struct err *err)
 	struct arena *a = arena_new();
 	struct slot *slot = arena_array(a, struct slot, n_slots);
 
-	s.status = provider_endpoint(settings_provider(e->settings, e->model->provider), a,
-				     e->model, &s.endpoint, err);
+	s.status = provider_endpoint(settings_provider(grader->settings, grader->model->provider),
+				     a, grader->model, &s.endpoint, err);
 	if (s.status == ST_OK) {
-		s.status = credential_open(s.reactor,
-					   settings_provider(e->settings, e->model->provider), true,
-					   &s.credential, err);
+		s.status = credential_open(
+			s.reactor, settings_provider(grader->settings, grader->model->provider),
+			true, &s.credential, err);
 		if (s.status != ST_OK)
-			err_at(err, "providers.%.*s: ", STR_ARG(e->model->provider));
+			err_at(err, "providers.%.*s: ", STR_ARG(grader->model->provider));
 	}
 	if (s.status == ST_OK) {
 		s.models = client_open(s.reactor, n_slots);

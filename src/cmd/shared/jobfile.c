@@ -31,16 +31,16 @@ struct jobfile {
 	struct buf columns_text;
 	enum status status;	   /* any other than ST_OK ends the file */
 	struct jobfile_line error; /* the place and the reason of that status */
-	bool is_over;		   /* jobfile_next() has reported that error */
+	bool is_finished;	   /* jobfile_next() has reported that error */
 };
 
 /* ---- the options ---- */
 
-struct jobfile_form jobfile_form_of(const struct command_line *line)
+struct jobfile_options jobfile_options_of(const struct command_line *line)
 {
 	const char **map = arena_array(line->a, const char *, line->n_option);
 	struct str *literal = arena_array(line->a, struct str, line->n_option);
-	struct jobfile_form form = {
+	struct jobfile_options options = {
 		.format = command_value(line, "format"),
 		.delimiter = command_value(line, "delimiter"),
 		.encoding = command_value(line, "encoding"),
@@ -51,11 +51,11 @@ struct jobfile_form jobfile_form_of(const struct command_line *line)
 
 	for (int i = 0; i < line->n_option; i++) {
 		if (strcmp(line->option[i].key, "map") == 0)
-			map[form.n_map++] = line->option[i].value;
+			map[options.n_map++] = line->option[i].value;
 		if (strcmp(line->option[i].key, "literal") == 0)
-			literal[form.n_literal++] = str_c(line->option[i].value);
+			literal[options.n_literal++] = str_c(line->option[i].value);
 	}
-	return form;
+	return options;
 }
 
 static bool ends_with(const char *name, const char *ending)
@@ -65,24 +65,24 @@ static bool ends_with(const char *name, const char *ending)
 	return n >= n_ending && strcasecmp(name + n - n_ending, ending) == 0;
 }
 
-static bool is_csv(const struct jobfile_form *form, const char *name)
+static bool is_csv(const struct jobfile_options *options, const char *name)
 {
-	if (form->format)
-		return strcmp(form->format, "csv") == 0;
+	if (options->format)
+		return strcmp(options->format, "csv") == 0;
 	return ends_with(name, ".csv") || ends_with(name, ".tsv") ||
 	       ends_with(name, ".xlsx"); /* the CSV reader explains that it cannot read these */
 }
 
-bool jobfile_has_format(const struct jobfile_form *form, const char *name)
+bool jobfile_has_format(const struct jobfile_options *options, const char *name)
 {
-	return form->format || is_csv(form, name) || ends_with(name, ".jsonl");
+	return options->format || is_csv(options, name) || ends_with(name, ".jsonl");
 }
 
-static char delimiter_of(const struct jobfile_form *form, const char *name)
+static char delimiter_of(const struct jobfile_options *options, const char *name)
 {
-	if (!form->delimiter)
+	if (!options->delimiter)
 		return ends_with(name, ".tsv") ? '\t' : ',';
-	return strcmp(form->delimiter, "tab") == 0 ? '\t' : form->delimiter[0];
+	return strcmp(options->delimiter, "tab") == 0 ? '\t' : options->delimiter[0];
 }
 
 static bool is_delimiter(const char *text)
@@ -91,35 +91,37 @@ static bool is_delimiter(const char *text)
 	       (text[0] && !text[1] && (unsigned char)text[0] < 0x80 && !strchr("\"\r\n", text[0]));
 }
 
-static const char *option_error(const struct jobfile_form *form)
+static const char *option_error(const struct jobfile_options *options)
 {
-	if (form->format && strcmp(form->format, "csv") != 0 && strcmp(form->format, "jsonl") != 0)
+	if (options->format && strcmp(options->format, "csv") != 0 &&
+	    strcmp(options->format, "jsonl") != 0)
 		return "--format: expected csv or jsonl";
-	if (form->delimiter && !is_delimiter(form->delimiter))
+	if (options->delimiter && !is_delimiter(options->delimiter))
 		return "--delimiter: expected one ASCII character other than a quote, or the word tab";
-	if (form->encoding && !decode_supports(form->encoding))
+	if (options->encoding && !decode_supports(options->encoding))
 		return "--encoding: unknown encoding; `iconv -l` lists the valid names";
-	for (int i = 0; i < form->n_map; i++) {
-		const char *equals = strchr(form->map[i], '=');
-		if (!equals || equals == form->map[i] || !equals[1])
+	for (int i = 0; i < options->n_map; i++) {
+		const char *equals = strchr(options->map[i], '=');
+		if (!equals || equals == options->map[i] || !equals[1])
 			return "--map: expected NAME=COLUMN";
 	}
-	for (int i = 0; i < form->n_literal; i++)
-		if (!str_has(form->literal[i], "="))
+	for (int i = 0; i < options->n_literal; i++)
+		if (!str_has(options->literal[i], "="))
 			return "--literal: expected NAME=VALUE, as in country=NA";
 	return NULL;
 }
 
-enum status jobfile_check(const struct jobfile_form *form, const char *const *name, int n_name,
-			  struct err *err)
+enum status jobfile_check(const struct jobfile_options *options, const char *const *name,
+			  int n_name, struct err *err)
 {
-	const char *error = option_error(form);
+	const char *error = option_error(options);
 	int n_csv = 0;
 
 	for (int i = 0; i < n_name; i++)
-		n_csv += is_csv(form, name[i]);
+		n_csv += is_csv(options, name[i]);
 	if (!error && n_csv == 0 &&
-	    (form->delimiter || form->encoding || form->n_map || form->columns || form->n_literal))
+	    (options->delimiter || options->encoding || options->n_map || options->columns ||
+	     options->n_literal))
 		error = "--delimiter, --encoding, --columns, --map and --literal apply only to CSV files; add --format csv";
 	return error ? err_set(err, ST_INVALID, "%s", error) : ST_OK;
 }
@@ -207,13 +209,13 @@ static enum status read_header(struct jobfile *jobs, struct csv_row *header)
 }
 
 /* The first pass reads the header and looks for errors of the whole file. */
-static enum status check_file(struct jobfile *jobs, const struct jobfile_form *form)
+static enum status check_file(struct jobfile *jobs, const struct jobfile_options *options)
 {
 	struct csv_row row;
 	enum status status = read_header(jobs, &row);
 
 	if (status == ST_OK)
-		status = columns_read(jobs->arena, &row, form, &jobs->columns, &jobs->error.why);
+		status = columns_read(jobs->arena, &row, options, &jobs->columns, &jobs->error.why);
 	while (status == ST_OK && row.n_field) {
 		status = csv_next(jobs->csv, &row, &jobs->error.why);
 		if (status == ST_OK)
@@ -227,7 +229,7 @@ static enum status check_file(struct jobfile *jobs, const struct jobfile_form *f
 	return status;
 }
 
-static enum status open_csv(struct jobfile *jobs, const struct jobfile_form *form)
+static enum status open_csv(struct jobfile *jobs, const struct jobfile_options *options)
 {
 	off_t start = ftello(jobs->file);
 	struct csv_row header;
@@ -240,7 +242,7 @@ static enum status open_csv(struct jobfile *jobs, const struct jobfile_form *for
 				       "cannot create a temporary copy: %s", strerror(errno));
 		jobs->file = jobs->copy;
 	}
-	enum status status = check_file(jobs, form);
+	enum status status = check_file(jobs, options);
 	if (status != ST_OK)
 		return status;
 	if (fseeko(jobs->file, start, SEEK_SET) != 0)
@@ -259,7 +261,7 @@ static enum jobfile_result next_row(struct jobfile *jobs, struct jobfile_line *l
 	} while (jobs->status == ST_OK && row.n_field && row.text.n == (size_t)row.n_field);
 	line->line_no = row.line_no;
 	if (jobs->status != ST_OK) {
-		jobs->is_over = true;
+		jobs->is_finished = true;
 		line->why = jobs->error.why;
 		line->error = "refused";
 		return jobs->status == ST_DOWN ? JOBFILE_IO_ERROR : JOBFILE_INVALID;
@@ -280,19 +282,19 @@ static enum jobfile_result next_row(struct jobfile *jobs, struct jobfile_line *l
 
 /* ---- both formats ---- */
 
-struct jobfile *jobfile_open(FILE *file, const char *name, const struct jobfile_form *form)
+struct jobfile *jobfile_open(FILE *file, const char *name, const struct jobfile_options *options)
 {
 	struct jobfile *jobs = mem_new(struct jobfile);
 
 	jobs->file = file;
-	jobs->is_one_job = form->is_one_job;
+	jobs->is_one_job = options->is_one_job;
 	jobs->arena = arena_new();
 	buf_init(&jobs->text, 2 * MESSAGE_BYTES_MAX);
 	buf_init(&jobs->columns_text, MESSAGE_BYTES_MAX);
-	if (is_csv(form, name)) {
-		jobs->encoding = form->encoding ? form->encoding : "UTF-8";
-		jobs->delimiter = delimiter_of(form, name);
-		jobs->status = open_csv(jobs, form);
+	if (is_csv(options, name)) {
+		jobs->encoding = options->encoding ? options->encoding : "UTF-8";
+		jobs->delimiter = delimiter_of(options, name);
+		jobs->status = open_csv(jobs, options);
 	}
 	return jobs;
 }
@@ -311,7 +313,7 @@ void jobfile_close(struct jobfile *jobs)
 enum jobfile_result jobfile_next(struct jobfile *jobs, struct jobfile_line *out)
 {
 	*out = (struct jobfile_line){0};
-	if (jobs->is_over)
+	if (jobs->is_finished)
 		return JOBFILE_END;
 	return jobs->encoding ? next_row(jobs, out) : next_line(jobs, out);
 }

@@ -34,7 +34,7 @@
 /* clang-format on */
 
 /* How the files are written. A member that is NULL has its default. */
-struct jobfile_form {
+struct jobfile_options {
 	const char *format;	/* "csv" or "jsonl"; by default csv for .csv and .tsv */
 	const char *delimiter;	/* one ASCII character or "tab"; by default a tab only for .tsv */
 	const char *encoding;	/* a name that iconv knows; by default UTF-8 */
@@ -47,13 +47,13 @@ struct jobfile_form {
 };
 
 /* Reads JOBFILE_OPTIONS. The result borrows from the line. */
-struct jobfile_form jobfile_form_of(const struct command_line *);
+struct jobfile_options jobfile_options_of(const struct command_line *);
 
 /* Whether --format or the file's name says that it is CSV or JSON lines. */
-bool jobfile_has_format(const struct jobfile_form *, const char *name);
+bool jobfile_has_format(const struct jobfile_options *, const char *name);
 
 /* ST_INVALID: an option is wrong, or it is for CSV and none of the files is CSV. */
-enum status jobfile_check(const struct jobfile_form *, const char *const *name, int n_name,
+enum status jobfile_check(const struct jobfile_options *, const char *const *name, int n_name,
 			  struct err *err) MUST_CHECK;
 
 enum jobfile_result {
@@ -72,9 +72,9 @@ struct jobfile_line {
 
 struct jobfile;
 
-/* Borrows the file and the form, which must have passed jobfile_check(). It never fails:
+/* Borrows the file and the options, which must have passed jobfile_check(). It never fails:
  * jobfile_next() reports the errors. */
-struct jobfile *jobfile_open(FILE *, const char *name, const struct jobfile_form *);
+struct jobfile *jobfile_open(FILE *, const char *name, const struct jobfile_options *);
 void jobfile_close(struct jobfile *);
 enum jobfile_result jobfile_next(struct jobfile *, struct jobfile_line *out);
 

@@ -87,15 +87,15 @@ void terminal_line(struct terminal *term, struct str s)
 		put_code_point(term, str_sub(s, from, at - from), c);
 }
 
-void terminal_put(struct terminal *term, const char *form, const struct str *text, size_t n)
+void terminal_put(struct terminal *term, const char *template, const struct str *text, size_t n)
 {
-	for (const char *slot; (slot = strstr(form, "{}")); form = slot + 2) {
+	for (const char *slot; (slot = strstr(template, "{}")); template = slot + 2) {
 		if (n-- == 0)
-			BUG("terminal_say: missing argument for a {} in '%s'", form);
-		buf_put(&term->text, form, (size_t)(slot - form));
+			BUG("terminal_say: missing argument for a {} in '%s'", template);
+		buf_put(&term->text, template, (size_t)(slot - template));
 		terminal_line(term, *text++);
 	}
-	buf_puts(&term->text, form);
+	buf_puts(&term->text, template);
 }
 
 void terminal_text(struct terminal *term, struct str s)
@@ -240,11 +240,11 @@ static bool lacks_value(const struct json *object, const char *at)
 	return false;
 }
 
-void terminal_fill(struct terminal *term, const struct json *object, const char *form)
+void terminal_fill(struct terminal *term, const struct json *object, const char *template)
 {
 	bool is_bold = false;
 
-	for (const char *at = form; *at; at++) {
+	for (const char *at = template; *at; at++) {
 		if (*at == '{') {
 			struct slot slot = read_slot(object, at);
 			put_slot(term, &slot);
@@ -260,10 +260,10 @@ void terminal_fill(struct terminal *term, const struct json *object, const char 
 	}
 }
 
-void terminal_fill_each(struct terminal *term, const struct json *list, const char *form)
+void terminal_fill_each(struct terminal *term, const struct json *list, const char *template)
 {
 	for (size_t i = 0; i < json_size(list); i++)
-		terminal_fill(term, json_item(list, i), form);
+		terminal_fill(term, json_item(list, i), template);
 }
 
 void terminal_json(const struct json *value, struct terminal *term)

@@ -48,10 +48,10 @@ void terminal_ink(struct terminal *, enum ink);
 void terminal_line(struct terminal *, struct str);
 
 /* terminal_say(term, "{}: {}\n", name, why) replaces each {} as terminal_line() would write it. */
-#define terminal_say(term, form, ...)                                                              \
-	terminal_put(term, form, (const struct str[]){__VA_ARGS__},                                \
+#define terminal_say(term, template, ...)                                                          \
+	terminal_put(term, template, (const struct str[]){__VA_ARGS__},                            \
 		     sizeof((const struct str[]){__VA_ARGS__}) / sizeof(struct str))
-void terminal_put(struct terminal *, const char *form, const struct str *text, size_t n);
+void terminal_put(struct terminal *, const char *template, const struct str *text, size_t n);
 
 /* Writes a text of many lines, each behind a bar. It keeps tabs. The text may come in pieces, and
  * terminal_text_end() ends its last line. */
@@ -59,7 +59,7 @@ void terminal_text(struct terminal *, struct str);
 void terminal_text_end(struct terminal *);
 
 /*
- * Writes @form, and fills its slots with members of @object:
+ * Writes @template, and fills its slots with members of @object:
  *
  *	{key}       an integer, or a text as terminal_line() writes it; "-" if it is null or absent
  *	{}          @object itself
@@ -76,9 +76,9 @@ void terminal_text_end(struct terminal *);
  *	[...]       left out if a member in it is null, 0, "" or absent
  *	*...*       bold
  */
-void terminal_fill(struct terminal *, const struct json *object, const char *form);
+void terminal_fill(struct terminal *, const struct json *object, const char *template);
 /* The same for each item of @list. */
-void terminal_fill_each(struct terminal *, const struct json *list, const char *form);
+void terminal_fill_each(struct terminal *, const struct json *list, const char *template);
 
 /* Writes the value as one line of JSON. */
 void terminal_json(const struct json *, struct terminal *);

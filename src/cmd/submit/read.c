@@ -43,7 +43,7 @@ struct reader {
 	int64_t all_bytes;     /* of all files; 0: unknown */
 	int64_t n_with_null, n_without_id;
 	int64_t ending_waited_ms;
-	bool has_told_canceled;
+	bool has_logged_canceled;
 };
 
 /* ---- comparing a chunk with the database ---- */
@@ -62,7 +62,7 @@ static const char known_sql[] =
 	"from unnest($1) with ordinality w(key, n) join r on r.first_key = w.key and round = 0 "
 	"order by w.n, revision desc";
 /* clang-format on */
-enum { PLACE, REVISION, SHA, JOB_NO, MISSING_OUTPUT_REASON };
+enum { POSITION, REVISION, SHA, JOB_NO, MISSING_OUTPUT_REASON };
 
 static const char canceled_sql[] = "select batch from draftmill.batch where state = 'canceled'";
 
@@ -87,7 +87,7 @@ static bool matches(const struct item *item, const struct pg_rows *rows, int row
 }
 
 /* Whether a new revision may follow the known job. An expired job needs a new deadline for that. */
-static bool gives_way(const struct job *job, const struct pg_rows *rows, int row)
+static bool is_replaceable(const struct job *job, const struct pg_rows *rows, int row)
 {
 	const struct str why = pg_text(rows, row, MISSING_OUTPUT_REASON);
 	const bool has_time = !job->not_after_ms || job->not_after_ms > clock_unix_ms();
@@ -111,7 +111,7 @@ static void decide(struct reader *r, int i, const struct pg_rows *rows, int from
 	struct item *item = r->chunk.item[i];
 	struct job_line *line = &r->chunk.line[i];
 	const int64_t newest = pg_int(rows, from, REVISION);
-	int standing = -1; /* the job whose text the reader gets */
+	int current = -1; /* the job whose text the reader gets */
 
 	if (line->job.revision > newest) /* the sender asks for a new revision */
 		return;
@@ -126,25 +126,25 @@ static void decide(struct reader *r, int i, const struct pg_rows *rows, int from
 		const bool is_named =
 			line->has_revision && pg_int(rows, row, REVISION) == line->job.revision;
 
-		if (standing < 0 && !gives_way(&line->job, rows, row))
-			standing = row;
+		if (current < 0 && !is_replaceable(&line->job, rows, row))
+			current = row;
 		/* A line that names an older revision and equals it is a duplicate of that one. */
-		if (standing >= 0 && is_named && matches(item, rows, row) &&
-		    !matches(item, rows, standing))
-			standing = row;
+		if (current >= 0 && is_named && matches(item, rows, row) &&
+		    !matches(item, rows, current))
+			current = row;
 	}
-	if (standing >= 0 && matches(item, rows, standing)) {
-		set_key(item, &line->job, pg_int(rows, standing, REVISION));
+	if (current >= 0 && matches(item, rows, current)) {
+		set_key(item, &line->job, pg_int(rows, current, REVISION));
 		item->state = ITEM_KNOWN;
 		r->submit->counts->n_duplicate++;
-	} else if (standing >= 0 && !r->submit->config->rewrites) {
+	} else if (current >= 0 && !r->submit->config->rewrites) {
 		item->state = ITEM_DONE;
 		r->submit->counts->n_changed++;
 		submit_log(r->submit, item, "changed",
 			   arena_printf(r->chunk.arena,
 					"skipped: %s was already submitted with different content, "
 					"as job %s",
-					line->job.id.p, pg_text(rows, standing, JOB_NO).p)
+					line->job.id.p, pg_text(rows, current, JOB_NO).p)
 				   .p);
 	} else {
 		set_key(item, &line->job, newest + 1);
@@ -154,7 +154,7 @@ static void decide(struct reader *r, int i, const struct pg_rows *rows, int from
 }
 
 /* Workers would cancel such a job at once, and each run would use up a revision. */
-static void refuse_canceled(struct reader *r, struct str batch)
+static void reject_canceled(struct reader *r, struct str batch)
 {
 	for (int i = 0; i < r->chunk.n; i++) {
 		struct item *item = r->chunk.item[i];
@@ -164,15 +164,15 @@ static void refuse_canceled(struct reader *r, struct str batch)
 		item->state = ITEM_DONE;
 		r->submit->counts->n_invalid++;
 		r->submit->counts->n_revised -= memcmp(item->key, item->line_key, UUID_BYTES) != 0;
-		if (!r->has_told_canceled)
+		if (!r->has_logged_canceled)
 			submit_log(r->submit, NULL, batch.p,
 				   "this batch is canceled; choose another --batch");
-		r->has_told_canceled = true;
+		r->has_logged_canceled = true;
 	}
 }
 
-static enum status ask_known(struct reader *r, const char *keys, struct pg_rows **rows,
-			     struct err *err)
+static enum status query_known(struct reader *r, const char *keys, struct pg_rows **rows,
+			       struct err *err)
 {
 	enum status status;
 
@@ -201,17 +201,17 @@ static enum status find_known(struct reader *r, struct err *err)
 		memcpy(r->chunk.item[i]->key, r->chunk.line[i].key, UUID_BYTES);
 	enum status status = pg_query(r->submit->pg, canceled_sql, NULL, 0, &canceled, err);
 	if (status == ST_OK)
-		status = ask_known(r, keys.p, &rows, err);
+		status = query_known(r, keys.p, &rows, err);
 	buf_release(&keys);
 	for (int from = 0, to = 0; from < pg_n(rows); from = to) {
-		const int64_t place = pg_int(rows, from, PLACE);
+		const int64_t position = pg_int(rows, from, POSITION);
 
-		while (to < pg_n(rows) && pg_int(rows, to, PLACE) == place)
+		while (to < pg_n(rows) && pg_int(rows, to, POSITION) == position)
 			to++;
-		decide(r, (int)place, rows, from, to);
+		decide(r, (int)position, rows, from, to);
 	}
 	for (int i = 0; i < pg_n(canceled) && status == ST_OK; i++)
-		refuse_canceled(r, pg_text(canceled, i, 0));
+		reject_canceled(r, pg_text(canceled, i, 0));
 	pg_rows_free(canceled);
 	pg_rows_free(rows);
 	return status;
@@ -277,7 +277,7 @@ static struct item *add_item(struct reader *r, const struct item *item)
 	return added;
 }
 
-static void refuse(struct submit *s, const struct item *item, const char *reason, const char *why)
+static void reject(struct submit *s, const struct item *item, const char *reason, const char *why)
 {
 	s->counts->n_invalid++;
 	submit_log(s, item, reason, why);
@@ -295,7 +295,7 @@ static void count_repeat(struct submit *s, const struct item *first, const struc
 		      is_same ? "is the same"
 			      : "has the same id but different content; only that row is used");
 	if (!is_same) {
-		refuse(s, item, dead_names[DEAD_conflict], why.text);
+		reject(s, item, dead_names[DEAD_conflict], why.text);
 		return;
 	}
 	s->counts->n_duplicate++;
@@ -305,7 +305,7 @@ static void count_repeat(struct submit *s, const struct item *first, const struc
 }
 
 /* Names the first rows in which a word such as NULL stands for a value. */
-static void tell_nulls(struct reader *r, const struct item *item, const struct job *job)
+static void log_nulls(struct reader *r, const struct item *item, const struct job *job)
 {
 	struct err why;
 
@@ -317,8 +317,8 @@ static void tell_nulls(struct reader *r, const struct item *item, const struct j
 	submit_log(r->submit, item, "no value", why.text);
 }
 
-/* @item has the line's place. It is copied if the job enters the chunk. */
-static void take_line(struct reader *r, struct item *item, struct str text)
+/* @item has the line's position. It is copied if the job enters the chunk. */
+static void process_line(struct reader *r, struct item *item, struct str text)
 {
 	struct submit *s = r->submit;
 	const struct submit_config *config = s->config;
@@ -328,16 +328,16 @@ static void take_line(struct reader *r, struct item *item, struct str text)
 						      &config->defaults, text, &line, &err);
 
 	if (reason != DEAD_NONE) {
-		refuse(s, item, dead_names[reason], err.text);
+		reject(s, item, dead_names[reason], err.text);
 		return;
 	}
 	/* Only a CloudEvent keeps its own batch against --batch. */
 	if (config->has_budget && !str_eq(line.job.batch, config->defaults.batch)) {
-		refuse(s, item, dead_names[DEAD_conflict],
+		reject(s, item, dead_names[DEAD_conflict],
 		       "--budget would not cover this event; set its batch to match --batch");
 		return;
 	}
-	tell_nulls(r, item, &line.job);
+	log_nulls(r, item, &line.job);
 	r->n_without_id += line.is_id_made;
 
 	if (!str_eq(line.job.batch, r->last_batch))
@@ -362,7 +362,7 @@ static void take_line(struct reader *r, struct item *item, struct str text)
 static void read_file(struct reader *r, int file_no, FILE *file)
 {
 	struct submit *s = r->submit;
-	struct jobfile *jobs = jobfile_open(file, s->config->file[file_no], &s->config->form);
+	struct jobfile *jobs = jobfile_open(file, s->config->file[file_no], &s->config->input);
 	struct item item = {.file = file_no, .state = ITEM_READ, .partition = -1, .offset = -1};
 	struct jobfile_line line;
 	enum jobfile_result got;
@@ -373,9 +373,9 @@ static void read_file(struct reader *r, int file_no, FILE *file)
 		s->counts->n_read++;
 		item.line_no = line.line_no;
 		if (got == JOBFILE_JOB)
-			take_line(r, &item, line.text);
+			process_line(r, &item, line.text);
 		else
-			refuse(s, &item, line.error, line.why.text);
+			reject(s, &item, line.error, line.why.text);
 		if (r->chunk.n == CHUNK_JOBS || arena_bytes(r->chunk.arena) > CHUNK_BYTES)
 			end_chunk(r);
 		submit_progress(s, r->done_bytes + jobfile_bytes(jobs), r->all_bytes, "%lld read",
@@ -406,7 +406,7 @@ static int64_t size_of_all(const struct submit_config *config)
 	return all_bytes;
 }
 
-static void tell_totals(struct reader *r)
+static void log_totals(struct reader *r)
 {
 	struct submit *s = r->submit;
 
@@ -453,7 +453,7 @@ void submit_read(struct submit *s)
 			(void)fclose(file);
 	}
 	end_chunk(r);
-	tell_totals(r);
+	log_totals(r);
 	tdestroy(r->by_key, keep_item);
 	arena_free(r->chunk.arena);
 	free(r);

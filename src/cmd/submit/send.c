@@ -14,7 +14,7 @@ enum { QUEUED_MAX = 10000, SILENCE_MAX_MS = 30000, TICK_MS = 100 };
 struct sender {
 	struct submit *submit;
 	struct producer *producer;
-	int64_t heard_mono_ms; /* the time of the last delivery report */
+	int64_t last_report_mono_ms; /* the time of the last delivery report */
 	bool has_given_up;
 };
 
@@ -24,7 +24,7 @@ static void on_delivery(void *owner, void *cookie, enum status status, const cha
 	struct sender *sender = owner;
 	struct item *item = cookie;
 
-	sender->heard_mono_ms = clock_mono_ms();
+	sender->last_report_mono_ms = clock_mono_ms();
 	if (status != ST_OK) {
 		const char *fix = kafka_error_hint(why);
 
@@ -49,7 +49,7 @@ static void wait_for_broker(struct sender *sender)
 	submit_progress(sender->submit, counts->n_sent, counts->forecast.n_jobs,
 			"%lld delivered, %lld in flight", (long long)counts->n_sent,
 			(long long)producer_queued(sender->producer));
-	sender->has_given_up = clock_mono_ms() - sender->heard_mono_ms > SILENCE_MAX_MS;
+	sender->has_given_up = clock_mono_ms() - sender->last_report_mono_ms > SILENCE_MAX_MS;
 }
 
 static void send_message(void *owner, struct item *item, struct str id, struct str value)
@@ -60,7 +60,7 @@ static void send_message(void *owner, struct item *item, struct str id, struct s
 
 	/* Silence counts only while a report is due. */
 	if (!producer_queued(sender->producer))
-		sender->heard_mono_ms = clock_mono_ms();
+		sender->last_report_mono_ms = clock_mono_ms();
 	while (producer_queued(sender->producer) > QUEUED_MAX && !sender->has_given_up)
 		wait_for_broker(sender);
 

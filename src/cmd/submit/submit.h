@@ -21,7 +21,7 @@ struct submit_config {
 	struct profiles *profiles;
 	struct job_defaults defaults;
 	struct str topic; /* absent: the last job topic of the settings */
-	struct jobfile_form form;
+	struct jobfile_options input;
 	const char *const *file; /* "-" is standard input */
 	int n_file;
 	bool rewrites; /* a changed row becomes the next revision; otherwise it is skipped */

@@ -15,7 +15,7 @@
 #include <poll.h>
 
 enum { POLL_MS = 500, STALL_MS = 10000 };
-enum { ASKED_AT_ONCE = 2000, ASKED_BYTES_MAX = 8 << 20 }; /* items and bytes of one parameter */
+enum { QUERY_ITEMS = 2000, PARAM_BYTES_MAX = 8 << 20 }; /* items and bytes of one parameter */
 
 static bool is_awaited(const struct item *item)
 {
@@ -23,11 +23,11 @@ static bool is_awaited(const struct item *item)
 }
 
 /* Collects the next awaited items and moves *from past them. Returns their number. */
-static int next_awaited(struct item **from, struct item *out[ASKED_AT_ONCE])
+static int next_awaited(struct item **from, struct item *out[QUERY_ITEMS])
 {
 	int n = 0;
 
-	for (; *from && n < ASKED_AT_ONCE; *from = (*from)->next)
+	for (; *from && n < QUERY_ITEMS; *from = (*from)->next)
 		if (is_awaited(*from))
 			out[n++] = *from;
 	return n;
@@ -69,23 +69,23 @@ static const char ended_sql[] =
 	"  and (l.topic, l.partition, l.\"offset\") = ($5, w.partition, w.\"offset\")";
 /* clang-format on */
 enum {
-	PLACE,	/* in the arrays, from 1 */
-	HOW,	/* the outcome, or `dead` */
-	IS_OWN, /* the job came from the record that this run has sent */
-	WHY_DEAD,
-	CANCELED_IN, /* the name of the batch */
-	HEIR_KEY,    /* the heir is a later revision with the same content */
-	IS_UNREAD,   /* the job was canceled, and this run's record may become its heir */
+	POSITION, /* in the arrays, from 1 */
+	OUTCOME,  /* the outcome, or `dead` */
+	IS_OWN,	  /* the job came from the record that this run has sent */
+	DEAD_REASON,
+	CANCELED_IN,   /* the name of the batch */
+	SUCCESSOR_KEY, /* the heir is a later revision with the same content */
+	IS_UNREAD,     /* the job was canceled, and this run's record may become its heir */
 };
 
-static enum status ask_ended(struct submit *s, struct item *const *item, int n,
-			     struct pg_rows **rows, struct err *err)
+static enum status query_ended(struct submit *s, struct item *const *item, int n,
+			       struct pg_rows **rows, struct err *err)
 {
 	struct buf text[N_PARAMS];
 	const char *param[N_PARAMS];
 
 	for (int k = 0; k < N_PARAMS; k++)
-		buf_init(&text[k], ASKED_BYTES_MAX);
+		buf_init(&text[k], PARAM_BYTES_MAX);
 	submit_put_keys(&text[KEYS], item, n);
 	buf_str(&text[TOPIC], s->topic);
 	for (int i = 0; i < n; i++) {
@@ -138,14 +138,15 @@ static void count_canceled_elsewhere(struct submit *s, struct item *item)
 
 static void count_end(struct submit *s, struct item *item, const struct pg_rows *rows, int row)
 {
-	const struct str how = pg_text(rows, row, HOW), why_dead = pg_text(rows, row, WHY_DEAD);
+	const struct str outcome = pg_text(rows, row, OUTCOME),
+			 dead_reason = pg_text(rows, row, DEAD_REASON);
 	const struct str canceled_in = pg_text(rows, row, CANCELED_IN);
 	const bool is_canceled = canceled_in.p && str_eq(canceled_in, item->batch);
 
 	if (!is_awaited(item))
 		return;
 	item->has_made_job |= str_is(pg_text(rows, row, IS_OWN), "t");
-	if (!is_canceled && hex_read(pg_text(rows, row, HEIR_KEY), item->key, UUID_BYTES))
+	if (!is_canceled && hex_read(pg_text(rows, row, SUCCESSOR_KEY), item->key, UUID_BYTES))
 		return; /* from now on it waits for the heir */
 	if (!is_canceled && str_is(pg_text(rows, row, IS_UNREAD), "t"))
 		return;
@@ -156,15 +157,15 @@ static void count_end(struct submit *s, struct item *item, const struct pg_rows 
 	}
 	if (is_canceled && s->counts->n_canceled++ == 0)
 		submit_log(s, NULL, canceled_in.p, "this batch was canceled");
-	if (str_starts(why_dead, dead_names[DEAD_conflict])) {
+	if (str_starts(dead_reason, dead_names[DEAD_conflict])) {
 		count_late_change(s, item);
-	} else if (str_is(how, "dead")) {
+	} else if (str_is(outcome, "dead")) {
 		s->counts->n_dead++;
-		submit_log(s, item, "dead letter", why_dead.p);
+		submit_log(s, item, "dead letter", dead_reason.p);
 	}
 	for (int i = 0; i < N_OUTCOMES; i++)
-		s->counts->n_outcome[i] += str_is(how, outcome_names[i]);
-	item->is_escalated = str_is(how, outcome_names[OUTCOME_escalated]);
+		s->counts->n_outcome[i] += str_is(outcome, outcome_names[i]);
+	item->is_escalated = str_is(outcome, outcome_names[OUTCOME_escalated]);
 	if (item->state == ITEM_DELIVERED && !item->has_made_job) { /* a worker knew it before */
 		s->counts->n_sent--;
 		s->counts->n_duplicate++;
@@ -175,14 +176,14 @@ static void count_end(struct submit *s, struct item *item, const struct pg_rows 
 /* Counts the ends among the next awaited items, and moves *from past them. */
 static enum status count_ends(struct submit *s, struct item **from)
 {
-	struct item *asked[ASKED_AT_ONCE];
+	struct item *chunk[QUERY_ITEMS];
 	struct pg_rows *rows;
 	struct err err;
-	const int n = next_awaited(from, asked);
+	const int n = next_awaited(from, chunk);
 
 	if (n == 0)
 		return ST_OK;
-	enum status status = ask_ended(s, asked, n, &rows, &err);
+	enum status status = query_ended(s, chunk, n, &rows, &err);
 	if (status != ST_OK) {
 		submit_log(s, NULL, "waiting", err.text);
 		pg_free(s->pg);
@@ -190,7 +191,7 @@ static enum status count_ends(struct submit *s, struct item **from)
 		return status;
 	}
 	for (int i = 0; i < pg_n(rows); i++)
-		count_end(s, asked[pg_int(rows, i, PLACE) - 1], rows, i);
+		count_end(s, chunk[pg_int(rows, i, POSITION) - 1], rows, i);
 	pg_rows_free(rows);
 	return ST_OK;
 }
@@ -204,22 +205,22 @@ static const char approved_sql[] =
 	"select count(*) from draftmill.release"
 	"  where job_no = any(array(select unnest(numbers) from rounds))";
 
-/* People decide while the wait goes on, so this is asked at its end. */
+/* People decide while the wait goes on, so this is chunk at its end. */
 static void count_approved(struct submit *s)
 {
 	for (struct item *item = s->first; item;) {
-		struct item *asked[ASKED_AT_ONCE];
-		struct buf keys = BUF(ASKED_BYTES_MAX);
+		struct item *chunk[QUERY_ITEMS];
+		struct buf keys = BUF(PARAM_BYTES_MAX);
 		struct pg_rows *rows = NULL;
 		struct err err;
 		int n = 0;
 
-		for (; item && n < ASKED_AT_ONCE; item = item->next)
+		for (; item && n < QUERY_ITEMS; item = item->next)
 			if (item->is_escalated)
-				asked[n++] = item;
+				chunk[n++] = item;
 		if (n == 0)
 			return;
-		submit_put_keys(&keys, asked, n);
+		submit_put_keys(&keys, chunk, n);
 		const char *param = keys.p;
 		const bool is_answered =
 			submit_connect(s, &err) &&
@@ -258,7 +259,7 @@ static const char jobs_sql[] =
 	"order by 1, 2";
 
 /* Without a row, no worker is alive. A worker without an alert gives a null. */
-static const char alerts_sql[] =
+static const char unavailable_models_sql[] =
 	"select distinct line from draftmill.v_worker "
 	"left join string_to_table(rtrim(unavailable_models, E'\\n'), E'\\n"
 	"') as line on true order by 1";
@@ -286,10 +287,10 @@ static const struct reason {
 };
 /* clang-format on */
 
-static enum status ask_jobs(struct submit *s, struct item *const *item, int n,
-			    struct pg_rows **rows, struct err *err)
+static enum status query_jobs(struct submit *s, struct item *const *item, int n,
+			      struct pg_rows **rows, struct err *err)
 {
-	struct buf text = BUF(ASKED_BYTES_MAX);
+	struct buf text = BUF(PARAM_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 	char key[UUID_TEXT + 1];
 
@@ -313,7 +314,7 @@ static bool are_all_paused(const struct pg_rows *jobs)
 	return true;
 }
 
-static void say_reason(struct submit *s, const struct pg_rows *jobs, int row)
+static void log_reason(struct submit *s, const struct pg_rows *jobs, int row)
 {
 	const struct str word = pg_text(jobs, row, 0), batch = pg_text(jobs, row, 1),
 			 detail = pg_text(jobs, row, 2);
@@ -333,12 +334,12 @@ static void say_reason(struct submit *s, const struct pg_rows *jobs, int row)
 	buf_release(&term.text);
 }
 
-static void say_reasons(struct submit *s, const struct pg_rows *jobs)
+static void log_reasons(struct submit *s, const struct pg_rows *jobs)
 {
 	struct pg_rows *unavailable_models;
 	struct err err;
 
-	if (pg_query(s->pg, alerts_sql, NULL, 0, &unavailable_models, &err) != ST_OK) {
+	if (pg_query(s->pg, unavailable_models_sql, NULL, 0, &unavailable_models, &err) != ST_OK) {
 		submit_log(s, NULL, "waiting", err.text);
 		return;
 	}
@@ -348,7 +349,7 @@ static void say_reasons(struct submit *s, const struct pg_rows *jobs)
 	for (int i = 0; pg_n(unavailable_models) && i < pg_n(jobs); i++) {
 		if (!str_is(pg_text(jobs, i, 0), PARKED_FOR_MODEL) ||
 		    !pg_text(unavailable_models, 0, 0).p) {
-			say_reason(s, jobs, i);
+			log_reason(s, jobs, i);
 			continue;
 		}
 		for (int k = 0; k < pg_n(unavailable_models) && pg_text(unavailable_models, k, 0).p;
@@ -358,27 +359,27 @@ static void say_reasons(struct submit *s, const struct pg_rows *jobs)
 	pg_rows_free(unavailable_models);
 }
 
-/* Whether all open jobs are in paused batches. Then, or with @says_why, it says why they wait.
+/* Whether all open jobs are in paused batches. Then, or with @prints_reasons, it says why they wait.
  * The first jobs that are not paused stand for all, so that a large batch costs one query. */
-static bool is_all_paused(struct submit *s, bool says_why)
+static bool is_all_paused(struct submit *s, bool prints_reasons)
 {
-	struct item *asked[ASKED_AT_ONCE], *from = s->first;
+	struct item *chunk[QUERY_ITEMS], *from = s->first;
 	struct pg_rows *jobs = NULL;
 	struct err err;
 	int n;
 
-	while (are_all_paused(jobs) && (n = next_awaited(&from, asked))) {
+	while (are_all_paused(jobs) && (n = next_awaited(&from, chunk))) {
 		pg_rows_free(jobs);
-		if (ask_jobs(s, asked, n, &jobs, &err) != ST_OK) {
+		if (query_jobs(s, chunk, n, &jobs, &err) != ST_OK) {
 			submit_log(s, NULL, "waiting", err.text);
 			return false;
 		}
 	}
 	const bool is_paused = jobs && are_all_paused(jobs);
 	for (int i = 0; is_paused && i < pg_n(jobs); i++)
-		say_reason(s, jobs, i);
-	if (!is_paused && says_why)
-		say_reasons(s, jobs);
+		log_reason(s, jobs, i);
+	if (!is_paused && prints_reasons)
+		log_reasons(s, jobs);
 	pg_rows_free(jobs);
 	return is_paused;
 }
