@@ -13,8 +13,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* $1 is a batch, or null for all. The newest comes last, next to the prompt. `actor` and `since`
- * belong to the last change of state, because a new budget need not be one. */
+/* $1 is a batch, or null for all. The newest batch is listed last, next to the prompt. `actor` and
+ * `since` describe the last state change, which excludes budget changes. */
 static const char list_sql[] =
 	"select coalesce(json_agg(b order by started_at, batch), '[]') from ("
 	" select batch, state, reason, detail as commonest_reason, n_jobs, n_done, n_needs_review,"
@@ -91,12 +91,12 @@ static void put_text(const struct json *list, struct terminal *term)
 			put_pause_reason(term, json_item(list, i));
 }
 
-/* The arguments of change_batch() in SQL. A member that is NULL changes nothing. */
+/* The arguments of change_batch() in SQL. A NULL member is left unchanged. */
 struct change {
 	const char *batch, *state, *budget_micro_usd;
 };
 
-/* Returns what is wrong with the operands, or NULL. */
+/* Parses the operands. Returns an error message, or NULL. */
 static const char *read_change(const struct command *self, const struct command_line *line,
 			       struct change *change)
 {

@@ -1,6 +1,6 @@
 /*
- * cmd/check_config.c - `draftmill check config` finds what is wrong before the first job.
- * It prints each problem at once, as "location: what is wrong; the fix".
+ * cmd/check_config.c - `draftmill check config` validates the configuration before the first job
+ * runs. Each problem is printed as it is found, as "location: problem; fix".
  */
 #include "cmd/shared/command.h"
 
@@ -15,7 +15,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* It prints the price of a call of this size, so that a mistyped price stands out. */
+/* The price of a call of this size is printed, so that a mistyped price stands out. */
 enum { REFERENCE_IN_TOKENS = 1000, REFERENCE_OUT_TOKENS = 200 };
 enum { REPORT_BYTES_MAX = 1 << 20 };
 
@@ -40,13 +40,13 @@ static void on_error(void *owner, const struct err *err)
 	put_line(report, err->text);
 }
 
-/* The settings come first, because all else needs them. Returns the profiles, or NULL if they or
- * the settings are invalid. The caller frees them. */
+/* Checks the settings first, because everything else depends on them. Returns the profiles, which
+ * the caller frees, or NULL if they or the settings are invalid. */
 static struct profiles *check_all(struct report *report, struct settings *settings,
 				  const struct command_line *line, struct diagnostics *errors)
 {
 	if (!settings_read(line->a, line->config, line->flag, line->n_flag, settings, errors)) {
-		settings->n_model = 0; /* print no prices of invalid rows */
+		settings->n_model = 0; /* do not print prices of invalid models */
 		put_line(report, "profiles and connections: not checked; fix the settings first");
 		return NULL;
 	}

@@ -1,6 +1,6 @@
 /*
- * cmd/check_text.c - `draftmill check text` runs checks on the texts in files.
- * It needs no model, no database and no broker.
+ * cmd/check_text.c - `draftmill check text` runs checks on text files, without a model, a database
+ * or a broker.
  */
 #include "cmd/shared/command.h"
 
@@ -18,15 +18,15 @@
 
 enum { TEXT_BYTES_MAX = 64 << 20 };
 
-/* In a worker, other jobs wait while a draft is checked, so CHECK_WORK_MAX is small. Here nobody
- * waits. A text gets that allowance once more for each WORK_BYTES of its length. */
+/* CHECK_WORK_MAX is small because a check blocks a worker's other jobs. That does not apply here,
+ * so the allowance grows by CHECK_WORK_MAX for every WORK_BYTES of text. */
 enum { WORK_BYTES = 4096 };
 
 struct checklist {
 	const struct check **check; /* the profile's, the job's, and those of --checks */
 	int n_check;
 	const struct profile *profile; /* may be NULL */
-	struct job job;		       /* gives variables and language; all zero without --job */
+	struct job job;		       /* for variables and language; zero without --job */
 	bool as_json;
 };
 
@@ -59,7 +59,7 @@ static enum status read_list(struct arena *a, const char *path, const struct che
 	return status;
 }
 
-/* A job that names no profile gets @profile_name. */
+/* @profile_name applies if the job does not specify a profile. */
 static enum status read_job(struct arena *a, const struct profiles *profiles,
 			    const char *profile_name, const char *path, struct checklist *list,
 			    struct err *err)
@@ -136,7 +136,7 @@ static enum status read_text(const char *name, struct buf *text, struct err *err
 	return status == ST_OK ? ST_OK : ST_INVALID;
 }
 
-/* If the profile has fields, the file must hold them as a JSON object, as a model would answer. */
+/* If the profile has fields, the file must contain them as a JSON object, like a model response. */
 static enum status read_fields(struct arena *a, const struct profile *profile, struct str read,
 			       struct answer *out, struct err *err)
 {
@@ -261,7 +261,7 @@ static void print_json(const char *name, const struct answer *answer,
 	buf_release(&line);
 }
 
-/* Each field has its own allowance of work. Returns whether no hard check fails. */
+/* Each field has its own work allowance. Returns true if all hard checks pass. */
 static bool run_checks(struct arena *a, const struct checklist *list, const struct answer *answer,
 		       struct check_result *result)
 {

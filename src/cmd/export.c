@@ -1,9 +1,9 @@
 /*
- * cmd/export.c - `draftmill export` writes the texts that may be sent, or lists who gets none.
+ * cmd/export.c - `draftmill export` exports released outputs, or lists the jobs without one.
  *
- * Each text falls into exactly one window of time. The file sql/routines/outputs.sql explains
- * why. A window that ends in the future is refused and not shortened, because the next export
- * would then leave a gap.
+ * Each output falls into exactly one time window; sql/routines/outputs.sql explains why. A window
+ * that ends in the future is rejected rather than shortened, because the next export would then
+ * leave a gap.
  */
 #include "cmd/shared/command.h"
 
@@ -15,8 +15,8 @@ enum { DAY_MS = 24 * 3600 * 1000, TIME_BYTES_MAX = 32, ROW_BYTES_MAX = 16 << 20 
 
 struct outputs_query {
 	const char *batch;	    /* NULL: all */
-	int64_t since_ms, until_ms; /* Unix time; the window holds since, but not until */
-	bool wants_missing;	    /* then the window is about the time at which a job came */
+	int64_t since_ms, until_ms; /* Unix time; the window is [since, until) */
+	bool wants_missing;	    /* the window then applies to intake time */
 };
 
 /* ---- the database ---- */
@@ -38,8 +38,8 @@ static const char outputs_sql[] =
 	"  and text is not null "
 	"order by ready_at, job_no";
 
-/* A row is left out if a later revision has a text or stands in this list in its place. A dead
- * letter may not be JSON, so its batch is found in its bytes. */
+/* A job is omitted if a later revision has an output or is listed instead. A dead letter may not be
+ * valid JSON, so its batch is found by searching its bytes. */
 static const char missing_sql[] =
 	"declare export no scroll cursor for "
 	"select r.id, case when j.salt is null then 'erased' else r.state end, "
@@ -111,7 +111,7 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 	arena_free(a);
 }
 
-/* Gives the database's time. No further text can appear in a window that ends there. */
+/* Reads the export horizon: no more outputs can appear in a window that ends at that time. */
 static enum status read_horizon(struct pg *pg, int64_t *horizon_ms, struct err *err)
 {
 	static const char sql[] =
@@ -143,7 +143,7 @@ static enum status open_cursor(struct pg *pg, const struct outputs_query *query,
 	return status;
 }
 
-/* Adds the rows of one snapshot, the oldest first. A cursor fetches them in small parts. */
+/* Adds the rows of one snapshot, oldest first, fetching them in chunks through a cursor. */
 static enum status read_rows(struct pg *pg, const struct outputs_query *query,
 			     struct export *export, struct err *err)
 {
@@ -166,7 +166,7 @@ static enum status read_rows(struct pg *pg, const struct outputs_query *query,
 	return status == ST_OK ? pg_script(pg, "commit", err) : status;
 }
 
-/* True only if the database says so. An error counts as known. */
+/* Returns false if the query fails. */
 static bool is_unknown_batch(struct pg *pg, const char *batch)
 {
 	static const char sql[] = "select from draftmill.batch where batch = $1 union all "
@@ -206,7 +206,8 @@ static const char *time_text(struct arena *a, int64_t ms)
 	return arena_take(a, &text).p;
 }
 
-/* If `--since yesterday` ran until now, two nights would both export this morning's texts. */
+/* If `--since yesterday` ran until now, two nightly exports would both include this morning's
+ * outputs. */
 static bool is_only_yesterday(const struct command_line *line)
 {
 	return str_is(str_c(command_value(line, "since")), "yesterday") &&

@@ -1,6 +1,6 @@
 /*
- * cmd/help.c - `draftmill help` prints the tables of commands and keys: as text, as Markdown, as
- * the head of the sample file, as the man page, and as the completion for bash.
+ * cmd/help.c - `draftmill help` prints the command and configuration reference as text, Markdown, a
+ * sample settings file, a man page or a bash completion script.
  */
 #include "cmd/shared/command.h"
 
@@ -44,7 +44,7 @@ static bool is_section(const struct field_row *row)
 	return row->is_named ? row->rows != NULL : row->type == &as_map && !row->item_bytes;
 }
 
-/* Returns the row's sentences, followed by its type and its default. */
+/* Returns the description of a key, followed by its type and default. */
 static const char *explain(struct arena *a, const struct field_row *row)
 {
 	struct buf text = BUF(PHRASE_BYTES_MAX), value = BUF(PHRASE_BYTES_MAX);
@@ -106,7 +106,7 @@ static void put_markdown_row(void *arena, const char *key, const struct field_ro
 
 /* ---- the sample file ---- */
 
-/* A key of a provider or of a model is only explained, because its name is the user's. */
+/* Provider and model keys appear only as comments, because the user chooses their names. */
 static void put_yaml_row(void *arena, const char *key, const struct field_row *row)
 {
 	if (strstr(key, "NAME")) {
@@ -137,7 +137,7 @@ static void put_yaml(struct arena *a)
 
 /* ---- the man page, in the macros of man(7) ---- */
 
-/* Escapes @s, so that roff sees no command in it and a reader can copy its hyphens. */
+/* Escapes @s so that roff does not interpret it and its hyphens can be copied. */
 static void put_roff(const char *s)
 {
 	bool line_starts = true;
@@ -234,7 +234,8 @@ static void put_man(struct arena *a)
 	put_term("NO_COLOR", NULL);
 	fputs("Disables colored output.\n.SH FILES\n", stdout);
 	put_term("config/draftmill.yaml", NULL);
-	fputs("The settings file. If it is missing, the one in /etc/draftmill is used, and then the installed sample.\n",
+	fputs("The settings file. If it is missing, the one in /etc/draftmill is used, "
+	      "and then the installed sample.\n",
 	      stdout);
 	put_term(DRAFTMILL_DATADIR "/config/README.md", NULL);
 	fputs("The index of the manuals. Messages refer to its directory as config/.\n", stdout);
@@ -258,7 +259,7 @@ static void put_flag(void *arena, const char *key, const struct field_row *row)
 		printf("--%s ", key);
 }
 
-/* It completes a command word by word, then its options, or else settings, and then files. */
+/* The script completes command names, then options or settings, and otherwise file names. */
 static void put_bash(struct arena *a)
 {
 	const struct command *command;

@@ -1,12 +1,12 @@
 /*
- * cmd/judge.c - `draftmill judge` lets an independent model say whether the loop improves texts.
+ * cmd/judge.c - `draftmill judge` uses an independent model to measure whether the loop helps.
  *
- * It draws a sample of finished jobs, and buys the verdicts that the database lacks for it. The
- * model sees the job and the texts, but no score, critique or check result. Each request is stored
- * at its worst cost before it is sent, so a kill cannot pass the budget, and a second run goes on
- * where the first has stopped. The formulas are in sql/routines/judge.sql.
+ * It samples finished jobs and requests the verdicts that are not stored yet. The model sees the
+ * job and the drafts, but no scores, critiques or check results. Each request is recorded at its
+ * worst-case cost before it is sent, so a crash cannot exceed the budget and a second run resumes
+ * where the first stopped. The formulas are in sql/routines/judge.sql.
  *
- * It refuses a model of the writer's family, and a second judge at the same time.
+ * The judge must not be from the generator's model family, and only one judge can run at a time.
  */
 #include "cmd/shared/command.h"
 
@@ -24,8 +24,8 @@ enum { PAIRS_DEFAULT = 100, SAMPLE_MAX = 100000, BUDGET_DEFAULT_MICRO_USD = 5000
 struct judge {
 	const char *batch;	  /* NULL: today and the seven days before */
 	int64_t n_pairs;	  /* for each of the two comparisons; may be 0 */
-	int64_t n_passed;	  /* texts for the stricter critic; may be 0 */
-	int64_t budget_micro_usd; /* for the whole sample, with what earlier runs paid for it */
+	int64_t n_passed;	  /* outputs for the stricter critic; may be 0 */
+	int64_t budget_micro_usd; /* for the whole sample, including earlier runs */
 
 	struct pg *pg;
 	struct profiles *profiles;
@@ -33,9 +33,9 @@ struct judge {
 	const struct model *model;
 	struct arena *arena;
 	struct str compare[N_LANGUAGES], strict[N_LANGUAGES]; /* templates */
-	const char *sample;	 /* rows of judge_sample, as an array's text */
+	const char *sample;	 /* judge_sample rows, as an array literal */
 	struct pg_rows *missing; /* the result of missing_sql */
-	int64_t spent_micro_usd; /* on the sample, with open requests at their worst case */
+	int64_t spent_micro_usd; /* on the sample; calls in flight count at worst case */
 };
 
 /* $1 is the sample. `wanted` has each verdict that it needs. */
@@ -54,8 +54,8 @@ static const char draw_sql[] =
 	"  ('loop', $2::int), ('last_round', $2::int), ('passed', $3::int)) as q (kind, n))"
 	" where pg_try_advisory_lock('draftmill.judgment'::regclass::oid::bigint)";
 
-/* In the order of the draw, so that a sample that the budget cuts short is still random.
- * Jobs whose requests have failed come last, so that they cannot stop every run. */
+/* Rows are in sampling order, so that a sample cut short by the budget is still random. Jobs with
+ * failed requests come last, so that they cannot block every run. */
 static const char missing_sql[] =
 	WITH_SAMPLE "select *, (select coalesce(sum(cost_micro_usd), 0) from asked) from missing"
 		    " order by job_no in (select job_no from asked where not counts),"
@@ -115,7 +115,7 @@ static const char *digits(struct arena *a, int64_t n)
 	return arena_printf(a, "%" PRId64, n).p;
 }
 
-/* ---- who may judge ---- */
+/* ---- choosing the judge ---- */
 
 static enum status find_model(struct judge *judge, struct err *err)
 {
@@ -134,7 +134,7 @@ static enum status find_model(struct judge *judge, struct err *err)
 	return ST_OK;
 }
 
-/* A model prefers the texts of its own family. An unknown family counts as the judge's own. */
+/* Models favor text from their own family, so an unknown family is rejected too. */
 static enum status check_generator(const struct judge *judge, struct str id, struct err *err)
 {
 	const struct model writer = {.id = id};
@@ -199,7 +199,7 @@ static void add_draft(struct history *h, struct str text, struct str ranges)
 	history_add_draft(h, &draft);
 }
 
-/* The job keeps the rules of its own profile version. Only the prompts are the judge's. */
+/* Uses the job's pinned profile version, with the judge's prompts substituted. */
 static enum status read_drafts(const struct judge *judge, const struct pg_rows *rows,
 			       struct history *h, struct err *err)
 {
@@ -217,7 +217,7 @@ static enum status read_drafts(const struct judge *judge, const struct pg_rows *
 	    job_bind(job, pinned, err) != DEAD_NONE)
 		return ST_INVALID;
 	*profile = *pinned;
-	profile->critique = CRITIQUE_JSON; /* each issue must quote its place */
+	profile->critique = CRITIQUE_JSON; /* each issue must quote the draft */
 	profile->prompt[job->spec.language][ROLE_CRITIC] = judge->strict[job->spec.language];
 	profile->candidate[job->spec.language].compare = judge->compare[job->spec.language];
 	h->profile = profile;
@@ -236,7 +236,7 @@ static enum status prepare(void *owner, struct question *q, struct err *err)
 	struct pg_rows *rows = NULL;
 	enum status status = pg_query(judge->pg, outputs_sql, param, 3, &rows, err);
 
-	if (status == ST_OK && pg_n(rows) > 0) /* else it was erased a moment ago */
+	if (status == ST_OK && pg_n(rows) > 0) /* otherwise it was just erased */
 		status = read_drafts(judge, rows, &q->history, err);
 	if (status != ST_OK)
 		err_at(err, "job %s: ", param[0]);
@@ -271,7 +271,7 @@ static enum status begin(void *owner, struct question *q, bool *fits, struct err
 	return ST_OK;
 }
 
-/* A real issue is a serious one whose quote stands in the text. */
+/* A real issue is a serious one whose quote appears in the draft. */
 static const char *verdict_of(const struct question *q)
 {
 	if (q->state != QUESTION_ANSWERED)
@@ -317,7 +317,7 @@ static enum status read_templates(struct judge *judge, struct err *err)
 	return errors.n ? ST_INVALID : ST_OK;
 }
 
-/* Takes the lock that admits one judge at a time. The lock ends with the connection. */
+/* Draws the sample and takes the single-judge advisory lock, which is held until disconnect. */
 static enum status draw(struct judge *judge, struct err *err)
 {
 	const char *param[] = {judge->batch, digits(judge->arena, judge->n_pairs),
@@ -355,7 +355,7 @@ static enum status request_verdicts(struct judge *judge, struct json **summary, 
 	return status == ST_OK ? summed : status;
 }
 
-/* ---- what a person reads ---- */
+/* ---- output ---- */
 
 /* Ties alone never settle a win rate. They do show that an iteration seldom helps. */
 enum { SELDOM_PERMILLE = 100 };
@@ -436,7 +436,7 @@ static void put_verdicts_and_advice(const struct json *summary, struct terminal 
 
 /* ---- the command ---- */
 
-/* Returns what is wrong with the options, or NULL. */
+/* Parses the options. Returns an error message, or NULL. */
 static const char *read_options(const struct command_line *line, struct judge *judge)
 {
 	const char *sample = command_value(line, "sample"), *passed = command_value(line, "passed");
@@ -483,8 +483,8 @@ static int judge_and_print(const struct command *self, const struct command_line
 		status = request_verdicts(judge, &summary, &err);
 	pg_rows_free(judge->missing);
 
-	/* After a failure, the summary still tells what was judged before it. It gives no advice
-	 * after a error of the settings, because a second run would fail too. */
+	/* After a failure, the summary still covers the verdicts so far. After a configuration
+	 * error it does not suggest a second run, which would fail too. */
 	if (summary && !member_bool(summary, "is_batch_known"))
 		exit_status = command_fail(
 			self, EXIT_DATA, "--batch: no batch has this name; see `draftmill batch`");

@@ -1,5 +1,5 @@
 /*
- * cmd/main.c - the table of commands. main() finds the one that the command line names.
+ * cmd/main.c - the command table, and main(), which dispatches to a command.
  */
 #include "cmd/shared/command.h"
 
@@ -61,7 +61,7 @@ static bool is_in_group(const struct command *c, const char *word)
 	return str_starts(str_c(c->name), word) && c->name[strlen(word)] == ' ';
 }
 
-/* Answers `draftmill check --help`. Returns false if no command begins with @word. */
+/* Handles `draftmill check --help`. Returns false if no command begins with @word. */
 static bool print_group_help(const char *word)
 {
 	bool is_group = false;
@@ -121,7 +121,7 @@ static const struct command *command_named(char **argv, int *n_words)
 	return NULL;
 }
 
-/* Returns the command that the user has probably meant. It is absent if none is near. */
+/* Returns the most similar command name, or an absent string if none is close. */
 static struct str nearest_command(char **argv)
 {
 	char two_words[NAME_BYTES_MAX];
@@ -193,8 +193,8 @@ static int run(int argc, char **argv)
 	return reject_unknown_command(word);
 }
 
-/* If the caller has closed a standard file, the next connection would take its number and receive
- * our output. So /dev/null takes the number. It is opened the wrong way round, so any use fails. */
+/* If a standard descriptor is closed, the next socket would reuse its number and receive our
+ * output. Open /dev/null in its place, in the opposite mode so that any use still fails. */
 static void reserve_standard_fds(void)
 {
 	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
@@ -202,7 +202,7 @@ static void reserve_standard_fds(void)
 			(void)!open("/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY);
 }
 
-/* Output that did not arrive, as on a full disk, is a failure of any command. */
+/* Any command fails if its output cannot be written, for example to a full disk. */
 int main(int argc, char **argv)
 {
 	reserve_standard_fds();

@@ -1,6 +1,6 @@
 /*
- * cmd/profile_test.c - `draftmill profile test` plays a profile's sample jobs with their recorded
- * responses. With --live it tests the real critic instead.
+ * cmd/profile_test.c - `draftmill profile test` replays a profile's sample jobs with their recorded
+ * responses. With --live, it tests the real critic instead.
  */
 #include "cmd/shared/command.h"
 
@@ -57,7 +57,7 @@ static int test_profile(const struct command_line *line, const struct profiles *
 			     "{}: has no samples; to get started, copy another profile's "
 			     "samples to {}\n",
 			     name, str_c(folder));
-		/* That is an error only if the user has asked for this very profile. */
+		/* This is an error only if the user named this profile. */
 		exit_status = line->n_operand ? EXIT_DATA : EXIT_DONE;
 	} else if (command_value(line, "live")) {
 		terminal_say(&term, "{}\n", name);

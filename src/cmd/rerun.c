@@ -1,12 +1,12 @@
 /*
- * cmd/rerun.c - `draftmill rerun` runs a batch's open reviews and waiting jobs under today's profile.
+ * cmd/rerun.c - `draftmill rerun` reruns a batch's unfinished jobs with the current profile.
  *
- * It only sends messages: for each job the next revision, which names the job that it replaces.
- * A worker ends the old job and stores the new one in one commit, or does neither. So a crash or
- * a person's decision at any moment leaves each reader with one job, and a second run is safe.
+ * The command only produces messages: the next revision of each job, naming the job it replaces. A
+ * worker ends the old job and stores the new one in a single transaction. A crash or a concurrent
+ * review decision therefore leaves exactly one job per recipient, and running it twice is safe.
  *
- * It waits for the workers twice: first to see all jobs of the batch, then to count what was
- * replaced. It fails if no worker is consuming the job topics.
+ * It waits for the workers twice: first to see all jobs of the batch, then to count the
+ * replacements. It fails if no worker is consuming the job topics.
  */
 #include "cmd/shared/command.h"
 
@@ -32,7 +32,7 @@ static const char has_jobs_sql[] = "select from draftmill.job where batch = $1 l
 static const char offsets_sql[] =
 	"select topic, partition, next_offset from draftmill.intake_offset where cluster = $1";
 
-/* $1 is the batch, $2 a stop reason or null. A round that a person has asked for is left alone. */
+/* $1 is the batch, $2 a stop reason or null. Rounds requested by a reviewer are skipped. */
 static const char find_sql[] =
 	"select job_no from draftmill.job where batch = $1 and round = 0 and job_no in ("
 	" select job_no from draftmill.v_review"
@@ -76,10 +76,10 @@ struct rerun {
 	int64_t n_sent;
 	struct err undelivered; /* empty: all was delivered so far */
 
-	int64_t n_reviews, n_waiting; /* were replaced */
-	int64_t n_overtaken;	      /* a person or a worker took them first */
-	int64_t n_invalid;	      /* today's profile refuses them */
-	int64_t n_begun;	      /* stay under an older profile version */
+	int64_t n_reviews, n_waiting; /* successfully replaced */
+	int64_t n_overtaken;	      /* a reviewer or a worker got there first */
+	int64_t n_invalid;	      /* rejected by the current profile */
+	int64_t n_begun;	      /* keep their older profile version */
 	bool is_paused;
 };
 
@@ -106,7 +106,7 @@ static int64_t n_unread(const struct partition_end *end, const struct pg_rows *o
 	return end->end > next ? end->end - next : 0;
 }
 
-/* Waits until workers have read all that is on the job topics now. Fails if they stall. */
+/* Waits until the workers have consumed the current backlog. Fails if they stall. */
 static enum status await_intake(struct rerun *rerun, struct err *err)
 {
 	const struct settings *settings = rerun->settings;
@@ -224,7 +224,7 @@ static enum status replace(struct rerun *rerun, struct arena *a, const struct pg
 	if (is_true(rows, row, HAS_ENDED))
 		return send_line(rerun, a, &line, rows, row, err);
 	if (memcmp(pg_bytes(rows, a, row, PROFILE_SHA).p, line.profile->sha, SHA_BYTES) == 0)
-		return ST_OK; /* it runs under today's version already */
+		return ST_OK; /* already on the current version */
 	if (is_true(rows, row, IS_AT_WORKER) ||
 	    (is_true(rows, row, HAS_RESPONSE) && !rerun->includes_begun)) {
 		rerun->n_begun++;
@@ -233,7 +233,7 @@ static enum status replace(struct rerun *rerun, struct arena *a, const struct pg
 	return send_line(rerun, a, &line, rows, row, err);
 }
 
-/* Takes up to JOBS_AT_ONCE rows of @found, and waits for the broker's reports. */
+/* Replaces up to JOBS_AT_ONCE rows of @found, and waits for the delivery reports. */
 static enum status replace_some(struct rerun *rerun, const struct pg_rows *found, int from,
 				struct err *err)
 {
@@ -303,7 +303,8 @@ static enum status replace_all(struct rerun *rerun, struct err *err)
 	return ST_OK;
 }
 
-/* ST_INVALID: the batch is unknown or canceled, or a server refuses. ST_DOWN: run it again. */
+/* ST_INVALID: the batch is unknown or canceled, or a server rejected a request. ST_DOWN: temporary
+ * failure. */
 static enum status replace_batch(struct rerun *rerun, struct err *err)
 {
 	const struct settings *settings = rerun->settings;

@@ -1,5 +1,5 @@
 /*
- * cmd/show.c - `draftmill show` prints a job's output and how it came about.
+ * cmd/show.c - `draftmill show` prints a job's status, output and history.
  */
 #include "cmd/shared/command.h"
 

@@ -1,6 +1,6 @@
 /*
  * cmd/submit.c - `draftmill submit` sends jobs from CSV or JSON lines to the job topic.
- * submit_run() takes the steps in order. They lie in submit/, and submit/submit.h lists them.
+ * submit_run() runs the steps in submit/, which submit/submit.h lists.
  */
 #include "cmd/submit/submit.h"
 
@@ -229,7 +229,7 @@ static struct str counts_json(struct arena *a, const struct submit_config *confi
 	return arena_take(a, &text);
 }
 
-/* "Run it again" takes precedence over "some input is invalid", so that a scheduler retries. */
+/* A temporary failure takes precedence over invalid input, so that a scheduler retries. */
 static int exit_status_of(const struct submit_counts *counts)
 {
 	if (counts->n_undelivered || counts->n_unread)
@@ -241,7 +241,7 @@ static int exit_status_of(const struct submit_counts *counts)
 
 /* ---- the command ---- */
 
-/* Returns what is wrong with the options, or NULL. */
+/* Parses the options. Returns an error message, or NULL. */
 static const char *read_options(const struct command_line *line, struct submit_config *config)
 {
 	const char *timeout = command_value(line, "timeout");

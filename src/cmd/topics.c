@@ -1,5 +1,5 @@
 /*
- * cmd/topics.c - `draftmill topics --create` makes the topics that are missing.
+ * cmd/topics.c - `draftmill topics --create` creates the missing Kafka topics.
  */
 #include "cmd/shared/command.h"
 

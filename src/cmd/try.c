@@ -1,9 +1,9 @@
 /*
  * cmd/try.c - `draftmill try` runs jobs against the real models, without Kafka or a database.
  *
- * It uses the worker's own driver and loop, with a trail that confirms each step and stores
- * nothing. The jobs run one after the other, and each step is printed as it happens. Where a worker
- * would park a job, as for a wrong key or an outage, `try` stops.
+ * It uses the worker's driver and loop, with an audit trail that acknowledges each step without
+ * storing it. Jobs run sequentially, and each step is printed as it happens. Where a worker would
+ * park a job, such as for an invalid API key or an outage, `try` stops.
  */
 #include "cmd/shared/command.h"
 
@@ -24,7 +24,7 @@ enum { JOBS_DEFAULT = 10, JOBS_MAX = 1000, ROW_BYTES_MAX = 64 << 20 };
 struct tryout {
 	const struct settings *settings;
 	struct profiles *profiles;
-	struct str profile_name; /* for jobs that name none; may be absent */
+	struct str profile_name; /* default profile; may be absent */
 	const char *file_name;
 	struct jobfile_options input;
 	int64_t n_jobs_max;
@@ -38,7 +38,7 @@ struct tryout {
 	int job_status; /* an exit status */
 };
 
-/* ---- what a person sees ---- */
+/* ---- terminal output ---- */
 
 static void print_checks(struct terminal *term, const struct draft *d)
 {
@@ -154,7 +154,7 @@ static bool is_released(const struct outcome_row *end)
 	return outcome == OUTCOME_passed || outcome == OUTCOME_direct;
 }
 
-/* The file is emptied only for the first result, so a run that fails early leaves it alone. */
+/* The file is truncated at the first result, so a run that fails early leaves it intact. */
 static void write_event(FILE *results, struct str event)
 {
 	if (ftello(results) == 0)
@@ -162,7 +162,7 @@ static void write_event(FILE *results, struct str event)
 	fprintf(results, "%.*s\n", STR_ARG(event));
 }
 
-/* As in `export`, a row has a text only if that may be sent. */
+/* As in `export`, a row has text only if the output is released. */
 static void add_row(struct export *export, const struct outcome_row *end, const struct history *h)
 {
 	const struct draft *draft = is_released(end) ? &h->draft[end->draft_no] : NULL;
@@ -188,7 +188,8 @@ static void add_row(struct export *export, const struct outcome_row *end, const 
 	buf_release(&row);
 }
 
-/* The whole file is written after each job. A new row may add a column, and Ctrl-C loses no row. */
+/* Rewrites the file after each job, because a row may add a column and Ctrl-C must not lose
+ * rows. */
 static bool write_csv(const struct tryout *tryout)
 {
 	struct err err;
@@ -249,7 +250,7 @@ static void attempt_failed(void *owner, const struct model *m, const struct resp
 	flush_terminal(tryout);
 }
 
-/* Nobody waits at a terminal for a key to become right, or for the end of an outage. */
+/* An interactive run fails rather than wait for a corrected API key or the end of an outage. */
 static void model_unavailable(void *owner, const struct model *m, enum response_class class,
 			      struct str setting)
 {
@@ -333,7 +334,7 @@ static const struct trail_events trail_events = {.fenced = fenced, .offset_store
 static int try_job(struct tryout *tryout, const struct job_line *job)
 {
 	tryout->reactor = reactor_new();
-	tryout->job_status = EXIT_SOFTWARE; /* until a hook says otherwise */
+	tryout->job_status = EXIT_SOFTWARE; /* until a hook sets it */
 
 	struct runs_config config = {.reactor = tryout->reactor,
 				     .settings = tryout->settings,
@@ -388,7 +389,7 @@ static int try_line(struct tryout *tryout, const struct jobfile_line *from)
 	return exit_status;
 }
 
-/* Whether the next job would fail in the same way, as with a wrong key. */
+/* Whether the next job would fail in the same way, as with an invalid API key. */
 static bool is_fatal(int exit_status)
 {
 	return exit_status != EXIT_DONE && exit_status != EXIT_NO && exit_status != EXIT_DATA;

@@ -1,5 +1,5 @@
 /*
- * cmd/ui.c - `draftmill ui` serves the pages for people until a signal ends it.
+ * cmd/ui.c - `draftmill ui` serves the web UI until SIGINT or SIGTERM.
  */
 #include "cmd/shared/command.h"
 
@@ -43,7 +43,7 @@ static enum status read_setup(const struct command_line *line, struct ui_setup *
 	if (setup->name && setup->name_header)
 		return err_set(err, ST_INVALID, "use either --as or --name-header, not both");
 
-	/* Without a proxy, the one reviewer is whoever has started the web UI. */
+	/* Without a proxy, the only reviewer is the user who started the web UI. */
 	const bool has_proxy =
 		secret_file || setup->socket_path || setup->name_header || setup->origin;
 	const struct passwd *account = getpwuid(geteuid());

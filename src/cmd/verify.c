@@ -1,6 +1,6 @@
 /*
- * cmd/verify.c - `draftmill verify` checks that the trail is as the workers wrote it.
- * verify/trail.c does the checking. This file turns its result into text and an exit status.
+ * cmd/verify.c - `draftmill verify` checks the audit trail for tampering. verify/trail.c runs the
+ * checks, and this file turns the result into text and an exit status.
  */
 #include "cmd/shared/command.h"
 

@@ -1,5 +1,5 @@
 /*
- * cmd/worker.c - `draftmill worker` starts a worker. The worker itself lies in src/worker.
+ * cmd/worker.c - `draftmill worker` starts a worker. The implementation is in src/worker.
  */
 #include "cmd/shared/command.h"
 

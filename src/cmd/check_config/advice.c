@@ -1,5 +1,5 @@
 /*
- * cmd/check_config/advice.c - notes what is allowed in a profile, but probably a mistake.
+ * cmd/check_config/advice.c - warns about profile settings that are valid but probably mistakes.
  */
 #include "check_config.h"
 
@@ -9,7 +9,7 @@
 #include "loop/job.h"
 #include "loop/stakes.h"
 
-/* Whether a sample job gives the wanted variable. @near collects the most similar name. */
+/* Whether any sample job has the wanted variable. @near collects the most similar name. */
 static bool samples_have_variable(struct arena *a, const struct profiles *profiles,
 				  const struct sample *sample, int n, struct suggest *near)
 {
@@ -27,7 +27,7 @@ static bool samples_have_variable(struct arena *a, const struct profiles *profil
 	return false;
 }
 
-/* A profile without samples, or with invalid ones, has nothing to compare with. */
+/* Warns about stakes rules whose variable is in no sample job. Requires valid samples. */
 static void note_variables(const struct profiles *profiles, const struct profile *profile,
 			   struct diagnostics *notes)
 {

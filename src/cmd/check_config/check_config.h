@@ -1,6 +1,6 @@
 /*
- * cmd/check_config/check_config.h - what `draftmill check config` examines beyond a worker's own
- * checks in worker/preflight.h.
+ * cmd/check_config/check_config.h - the checks that `draftmill check config` adds to the worker's
+ * startup checks in worker/preflight.h.
  */
 #ifndef CMD_CHECK_CONFIG_CHECK_CONFIG_H
 #define CMD_CHECK_CONFIG_CHECK_CONFIG_H
@@ -12,13 +12,13 @@ struct probe_bill {
 	int64_t micro_usd;
 };
 
-/* Checks that each model of a profile has its key, and answers a probe for each kind of call that
- * the profiles make. Probes cost money. With @offline it only looks for the keys. */
+/* Checks that every model used by a profile has an API key and responds to a probe for each kind of
+ * call. Probes are billed. With @offline, only the keys are checked. */
 struct probe_bill check_config_models(const struct settings *, const struct profiles *,
 				      bool offline, struct diagnostics *);
 
-/* Notes what is allowed in a profile but unwise: a model that judges its own work, or a rule of
- * stakes whose variable no sample job gives. It also notes a profile that is named NAME.yml. */
+/* Warns about valid but unwise configuration: a model that reviews its own work, a stakes rule
+ * whose variable is in no sample job, or a profile named NAME.yml. */
 void check_config_advise(const struct settings *, const struct profiles *,
 			 struct diagnostics *notes);
 

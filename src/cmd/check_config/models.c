@@ -1,6 +1,6 @@
 /*
- * cmd/check_config/models.c - checks the keys that the profiles need, and probes their models.
- * Probes go one after the other, because a small server would queue them.
+ * cmd/check_config/models.c - checks the API keys that profiles need, and probes their models.
+ * Probes are sent one at a time, because a small server would queue them.
  */
 #include "check_config.h"
 
@@ -8,7 +8,7 @@
 #include "llm/probe.h"
 #include "loop/cap.h"
 
-enum { FLEX_PROBE_MS = 10000 }; /* a model without the tier says so at once */
+enum { FLEX_PROBE_MS = 10000 }; /* a model without the tier fails immediately */
 
 struct prober {
 	const struct settings *settings;
@@ -20,9 +20,9 @@ struct prober {
 
 	struct credential *credential; /* of the current provider */
 	struct endpoint endpoint;      /* of the current model */
-	struct probe *sent;	       /* to that model; the last one may be under way */
+	struct probe *sent;	       /* to that model; the last may be in flight */
 	int n_sent, cap_sent;
-	bool has_failed; /* then the model gets no further probe */
+	bool has_failed; /* no more probes are sent to this model */
 };
 
 static void probe_ended(void *owner, enum sent sent, const struct http_response *http,
@@ -64,7 +64,7 @@ static void probe_ended(void *owner, enum sent sent, const struct http_response 
 			probe_setting(prober->arena, probe, response.class, http_status).p);
 }
 
-/* Sends the call's probe and waits for it, unless an equal one was sent. */
+/* Sends the call's probe and waits for it, unless an identical one was already sent. */
 static void probe_call(struct prober *prober, const struct profile *profile,
 		       const struct call *call)
 {
@@ -102,8 +102,8 @@ static void probe_role(struct prober *prober, const struct profile *profile, enu
 		probe_call(prober, profile, &call);
 }
 
-/* The flex tier may take minutes. So the model is tested at the standard tier. One more probe then
- * shows whether the model has the flex tier. */
+/* A flex call can take minutes, so the model is tested at the standard tier. One more probe then
+ * shows whether it supports flex. */
 static void probe_model(struct prober *prober, const struct profiles *profiles,
 			const struct model *model)
 {

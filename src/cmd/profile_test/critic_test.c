@@ -1,7 +1,6 @@
 /*
- * cmd/profile_test/critic_test.c - sends clean texts and their seeded defects to the critic, and
- * counts. A seeded defect is the clean text with some words replaced, so only the defect tells them
- * apart.
+ * cmd/profile_test/critic_test.c - measures the critic's recall and false alarms. A seeded defect
+ * is a clean text with a few words replaced, so the defect is the only difference.
  */
 #include "critic_test.h"
 
@@ -33,7 +32,7 @@ static void put_error(void *term, const struct err *err)
 	terminal_say(term, "  {}\n", str_c(err->text));
 }
 
-/* The critic reads the profile's rules. It would be right to fail a text that breaks one. */
+/* The critic sees the profile's rules, so it would be right to fail a text that breaks one. */
 static void warn_of_failed_checks(struct critic_test *test, const struct critic_test_case *clean)
 {
 	const struct history h = {.arena = test->a, .job = clean->job, .profile = test->profile};
@@ -52,7 +51,7 @@ static void warn_of_failed_checks(struct critic_test *test, const struct critic_
 	}
 }
 
-/* ---- asking ---- */
+/* ---- grader hooks ---- */
 
 static enum status prepare(void *owner, struct question *q, struct err *err)
 {
@@ -99,7 +98,7 @@ static void put_rate(struct terminal *term, struct rate s)
 		terminal_printf(term, "     -");
 }
 
-/* A category's false alarms are those of its clean text. An absent @category takes all. */
+/* A category's false alarms are those of its clean text. An absent @category means all. */
 static void put_row(const struct critic_test *test, struct str category)
 {
 	struct rate recall = {0}, false_alarms = {0};

@@ -1,5 +1,5 @@
 /*
- * cmd/shared/columns.c - decides what each column of a CSV file becomes, and writes rows as jobs.
+ * cmd/shared/columns.c - maps CSV columns to job members and variables, and converts rows to jobs.
  */
 #include "columns.h"
 
@@ -17,17 +17,18 @@ static const char *const members[] = {"id",    "source",   "revision",	   "profi
 static const char *const structured_members[] = {"variables", "constraints", "checks", "sources",
 						 "limits",    "tags",	     NULL};
 
-/* These members are found in any case. "Source" or "Profile" in an export means something else. */
+/* These match case-insensitively. "Source" or "Profile" in an export usually means something
+ * else. */
 static const char *const case_insensitive[] = {"id",	    "task",  "language", "stakes",
 					       "not_after", "draft", NULL};
-/* These need --map. Otherwise an edit of a lead's source would make a second job of the row. */
+/* These require --map, or editing a CRM's "source" column would turn the row into a second job. */
 static const char *const by_map_only[] = {"source", "revision", NULL};
 
 #define DRAFT_FIELD "draft." /* before the name of a field */
 
 enum { COLUMNS_MAX = 5000, NAMES_SHOWN_MAX = 20 };
 
-/* @map is "NAME=COLUMN". jobfile_check() has made sure of the "=". */
+/* @map is "NAME=COLUMN". jobfile_check() has verified the "=". */
 static struct str map_name(const char *map)
 {
 	return (struct str){map, (size_t)(strchr(map, '=') - map)};
@@ -126,7 +127,7 @@ static enum status add_column(struct arena *a, struct columns *c, int field, str
 			return ST_INVALID;
 	if (c->n_target > n_before)
 		return ST_OK;
-	/* --columns cannot drop the id or the language by oversight. */
+	/* --columns never drops job members such as the id or the language. */
 	const bool is_own = is_job_member(c, name) && str_among(name, by_map_only) < 0;
 	if (!is_own && !is_chosen(c->options, own))
 		return ST_OK;
@@ -166,7 +167,7 @@ static struct str split(const struct columns *c, const struct csv_row *row)
 	return rest;
 }
 
-/* Splits the row if it has the header's fields. Spreadsheets put delimiters behind the last. */
+/* Splits the row if its field count matches the header. Trailing delimiters are allowed. */
 static bool split_if_valid(const struct columns *c, const struct csv_row *row)
 {
 	return row->n_field >= c->n_field && split(c, row).n == (size_t)(row->n_field - c->n_field);
@@ -276,8 +277,8 @@ void columns_describe(const struct columns *c, struct buf *out)
 		buf_puts(out, "; data_subject is used for erasure and is not sent to the model");
 	if (str_row(STR_OF("profile"), c->target, c->n_target))
 		buf_puts(out, "; --profile applies only where the profile column is empty");
-	/* Without an id, a job's content is its identity. Whoever followed the advice below and
-	 * sent the file again would then make each job twice. */
+	/* Without an id, a job is identified by its content, so following the advice below and
+	 * resubmitting the file would duplicate every job. */
 	if (!str_row(STR_OF("id"), c->target, c->n_target))
 		return;
 	for (int i = 0; i < c->n_target; i++) {
@@ -294,7 +295,7 @@ void columns_describe(const struct columns *c, struct buf *out)
 
 static void put_member(struct json_out *o, const struct target *t, struct str value)
 {
-	/* For these members the job's reader decides what a word such as "NULL" means. */
+	/* For these members, the job parser decides what a marker such as "NULL" means. */
 	static const char *const keeps_null_markers[] = {"task", "language", "source", NULL};
 	const bool is_omitted =
 		str_among(t->name, keeps_null_markers) >= 0 ? value.n == 0 : content_is_null(value);

@@ -30,7 +30,7 @@ enum status columns_read(struct arena *, const struct csv_row *header,
 			 const struct jobfile_options *, struct columns *out,
 			 struct err *err) MUST_CHECK;
 
-/* Tells a person what the columns have become. */
+/* Describes the column mapping for the user. */
 void columns_describe(const struct columns *, struct buf *out);
 
 /* ST_INVALID: the row shows that the choice of columns is wrong for the whole file. */

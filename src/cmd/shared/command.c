@@ -51,7 +51,7 @@ static void print_help(const struct command *command)
 
 /* --- the command line --- */
 
-/* Always returns false. @nearest may be absent. */
+/* Prints a usage error and returns false. @nearest may be absent. */
 static bool reject_option(const struct command *command, struct str name, const char *why,
 			  struct str nearest)
 {

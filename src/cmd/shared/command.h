@@ -57,12 +57,12 @@ struct command_line {
 struct command {
 	const char *name;	     /* one word or two: "migrate", "check config" */
 	const char *usage;	     /* what follows the name: "[--json] JOB" */
-	const char *summary;	     /* a sentence without its full stop */
+	const char *summary;	     /* imperative, without a final period */
 	const char *notes;	     /* more help, in lines of at most 80 columns; may be NULL */
 	const struct option *option; /* may be NULL */
 	int operands_min, operands_max;
 	const char *operands; /* the message for a wrong number of operands */
-	bool reads_settings;  /* the command does that itself, so the line's settings are empty */
+	bool reads_settings;  /* if set, command_line.settings is left empty */
 	int (*run)(const struct command *,
 		   const struct command_line *); /* returns the exit status */
 };
@@ -86,13 +86,13 @@ struct profiles *command_profiles(const struct command_line *, const char *only)
 /* Connects to the database, or prints the error and returns NULL. The caller calls pg_free(). */
 struct pg *command_connect(const struct command *, const struct command_line *);
 
-/* Writes a command's answer as text for a person. */
+/* Formats a command's result as human-readable text. */
 typedef void command_text_fn(const struct json *answer, struct terminal *);
 
 /* Prints @answer as text or, with the option --json, as JSON. Returns the exit status. */
 int command_print(const struct command *, const struct command_line *, const struct json *answer,
 		  command_text_fn *);
-/* The same for an answer that the command itself has written as valid JSON. */
+/* Like command_print(), for a result that is given as valid JSON text. */
 int command_print_json(const struct command *, const struct command_line *, struct str answer,
 		       command_text_fn *);
 

@@ -13,7 +13,7 @@
 enum { COLUMNS_MAX = 16384 }; /* Excel's limit */
 enum { ROW_BYTES_MAX = 256 << 20 };
 
-/* Columns stand in this order. */
+/* Column groups, in output order. */
 enum group { LEADING, FIELDS, VARIABLES, TRAILING, N_GROUPS };
 static const char *const object_names[N_GROUPS] = {[FIELDS] = "fields", [VARIABLES] = "variables"};
 static const char *const leading_names[] = {"id", "text", "state", "reason", "detail", NULL};
@@ -138,7 +138,7 @@ int64_t export_count(const struct export *export)
 
 /* ---- writing ---- */
 
-/* Whether a spreadsheet would run the cell. A signed amount or a phone number is harmless. */
+/* Whether a spreadsheet would evaluate the cell. Signed amounts and phone numbers are harmless. */
 static bool is_formula(struct str cell)
 {
 	cell = str_trim(cell);
@@ -165,7 +165,7 @@ static void put_cell(FILE *out, struct str cell, bool is_first)
 		putc('"', out);
 }
 
-/* A name that is taken gets its object as a prefix: "variables.subject". */
+/* A name that collides with another column gets a prefix: "variables.subject". */
 static struct str title_of(const struct export *export, struct arena *a, enum group group,
 			   struct str key)
 {

@@ -4,7 +4,7 @@
  * A row is a JSON object with an "id". In CSV each of its members is a column, and so is each
  * member of its objects "fields" and "variables". A row with fields has no cell "text".
  *
- * Rows wait in a temporary file without a name, so nothing is written before all are there.
+ * Rows are spooled to an unnamed temporary file, because the header depends on all of them.
  */
 #ifndef CMD_SHARED_EXPORT_H
 #define CMD_SHARED_EXPORT_H
@@ -20,7 +20,7 @@ struct export; /* the rows of one export */
 struct export *export_new(enum export_format);
 void export_free(struct export *); /* NULL is fine */
 
-/* Copies the row. export_write() reports what fails here. */
+/* Copies the row. Errors are deferred to export_write(). */
 void export_add(struct export *, struct str json);
 int64_t export_count(const struct export *);
 

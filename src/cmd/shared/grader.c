@@ -1,6 +1,6 @@
 /*
- * cmd/shared/grader.c - sends questions about finished texts to one model.
- * Each slot takes a question, asks until it is answered or given up, and takes the next one.
+ * cmd/shared/grader.c - sends questions about finished drafts to one model. Each slot retries its
+ * question until it is answered or abandoned, and then takes the next.
  */
 #include "grader.h"
 
@@ -16,7 +16,7 @@
 enum {
 	SLOTS_MAX = 4,
 	UNREADABLE_MAX = 2, /* responses to one question */
-	FAILURES_MAX = 6,   /* of one question; the waits between them add up to some 15 s */
+	FAILURES_MAX = 6,   /* per question; the backoff adds up to about 15 s */
 	GIVEN_UP_MAX = 8,   /* questions in a row; then the model is unavailable */
 	BUDGET_WAIT_MS = 100,
 	WHY_BYTES_MAX = 200,
@@ -25,7 +25,7 @@ enum {
 struct slot {
 	struct session *session;
 	struct timer *timer;
-	struct question question; /* without an arena the slot has none */
+	struct question question; /* no arena: the slot is idle */
 	struct call call;
 	int n_failed, n_unreadable;
 };
@@ -50,7 +50,7 @@ int grader_serious_issues(const struct question *q)
 	return n;
 }
 
-/* Keeps the first error. Returns whether the session goes on. */
+/* Records the first error. Returns whether the session can continue. */
 static bool record_status(struct session *s, enum status status, const struct err *err)
 {
 	if (s->status == ST_OK && status != ST_OK) {
@@ -81,8 +81,7 @@ static void take_question(struct slot *slot)
 		return;
 	}
 
-	/* A call's nonce comes from a job's salt. A fresh salt gives a key that no text can
-	 * know. */
+	/* The nonce derives from a job's salt. A fresh salt makes it unpredictable. */
 	struct job salted = {0};
 	arc4random_buf(salted.salt, sizeof(salted.salt));
 	slot->call = (struct call){.role = ROLE_CRITIC,
@@ -121,7 +120,7 @@ static struct str read_response(struct slot *slot, const struct response *respon
 	return q->critique.invalid_reason;
 }
 
-/* Prepares another request for an unanswered question. Returns the wait, or -1 to give it up. */
+/* Prepares a retry. Returns the backoff in milliseconds, or -1 to give up. */
 static int64_t plan_retry(struct slot *slot, const struct response *response)
 {
 	struct call *call = &slot->call;
@@ -205,7 +204,7 @@ static bool send_request(struct slot *slot)
 	    !record_status(s, grader->hooks->begin(grader->owner, q, &fits, &err), &err))
 		return false;
 	if (!fits) {
-		/* An open request usually gives most of its worst case back. */
+		/* A call in flight usually frees most of its reservation, so wait for it. */
 		grader->is_out_of_money = s->n_in_flight == 0;
 		return false;
 	}

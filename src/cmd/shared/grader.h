@@ -1,6 +1,6 @@
 /*
- * cmd/shared/grader.h - asks one model about texts that exist, outside the loop.
- * `judge` and `profile test --live` use it. Prompts and responses have the loop's own forms.
+ * cmd/shared/grader.h - has one model grade existing drafts, outside the loop. Used by `judge` and
+ * `profile test --live`. Prompts and responses use the loop's formats.
  */
 #ifndef CMD_SHARED_GRADER_H
 #define CMD_SHARED_GRADER_H
@@ -20,11 +20,11 @@ struct question {
 	int64_t worst_micro_usd, cost_micro_usd; /* of the request, before and after it */
 };
 
-/* A hook that returns another status than ST_OK fills *err. No further request starts then. */
+/* A hook that fails sets *err, and no further requests are started. */
 struct grader_hooks {
 	/* Fills job, profile and drafts. Without a draft, the question is skipped. */
 	enum status (*prepare)(void *owner, struct question *, struct err *err);
-	/* Runs before each request, and clears *fits if the money does not suffice. May be NULL. */
+	/* Runs before each request, and clears *fits if it would exceed the budget. May be NULL. */
 	enum status (*begin)(void *owner, struct question *, bool *fits, struct err *err);
 	/* Runs after each request. A question is asked again if it was not answered. */
 	enum status (*end)(void *owner, const struct question *, struct err *err);
@@ -38,8 +38,8 @@ struct grader {
 	bool is_out_of_money; /* set by grader_run() */
 };
 
-/* Asks @n questions, a few at a time, and returns when no request is open. Single questions may
- * stay unanswered. ST_INVALID: the model's settings or key are wrong. ST_DOWN: it keeps failing. */
+/* Asks @n questions, a few at a time, and returns when none is in flight. Some may remain
+ * unanswered. ST_INVALID: bad model settings or API key. ST_DOWN: the model keeps failing. */
 enum status grader_run(struct grader *, int n, struct err *err) MUST_CHECK;
 
 /* The number of issues at or over the profile's severity threshold. */

@@ -30,7 +30,7 @@ struct jobfile {
 	struct columns columns;
 	struct buf columns_text;
 	enum status status;	   /* any other than ST_OK ends the file */
-	struct jobfile_line error; /* the place and the reason of that status */
+	struct jobfile_line error; /* location and reason of that status */
 	bool is_finished;	   /* jobfile_next() has reported that error */
 };
 
@@ -97,7 +97,7 @@ static const char *option_error(const struct jobfile_options *options)
 	    strcmp(options->format, "jsonl") != 0)
 		return "--format: expected csv or jsonl";
 	if (options->delimiter && !is_delimiter(options->delimiter))
-		return "--delimiter: expected one ASCII character other than a quote, or the word tab";
+		return "--delimiter: expected one ASCII character other than a quote, or \"tab\"";
 	if (options->encoding && !decode_supports(options->encoding))
 		return "--encoding: unknown encoding; `iconv -l` lists the valid names";
 	for (int i = 0; i < options->n_map; i++) {
@@ -122,7 +122,8 @@ enum status jobfile_check(const struct jobfile_options *options, const char *con
 	if (!error && n_csv == 0 &&
 	    (options->delimiter || options->encoding || options->n_map || options->columns ||
 	     options->n_literal))
-		error = "--delimiter, --encoding, --columns, --map and --literal apply only to CSV files; add --format csv";
+		error = "--delimiter, --encoding, --columns, --map and --literal apply only to "
+			"CSV files; add --format csv";
 	return error ? err_set(err, ST_INVALID, "%s", error) : ST_OK;
 }
 
@@ -208,7 +209,7 @@ static enum status read_header(struct jobfile *jobs, struct csv_row *header)
 	return status;
 }
 
-/* The first pass reads the header and looks for errors of the whole file. */
+/* The first pass reads the header and looks for errors that affect the whole file. */
 static enum status check_file(struct jobfile *jobs, const struct jobfile_options *options)
 {
 	struct csv_row row;

@@ -1,11 +1,11 @@
 /*
  * cmd/shared/jobfile.h - reads a file of jobs, and returns each job as JSON text.
  *
- * In JSON lines, each line that is not blank is a job. In CSV, the first row names the columns, and
- * each further row with a value is a job. config/batches.md says what each column becomes.
+ * In JSON lines, every non-blank line is a job. In CSV, the first row is the header and every other
+ * non-empty row is a job. config/batches.md describes the column mapping.
  *
- * A CSV file is read twice. The first pass finds errors that make the whole file doubtful, such as
- * a wrong encoding or an open quote. Such a file yields no job at all. A pipe is first copied to an
+ * A CSV file is read twice. The first pass finds errors that affect the whole file, such as a wrong
+ * encoding or an unterminated quote; such a file yields no jobs. A pipe is first copied to an
  * unnamed temporary file.
  */
 #ifndef CMD_SHARED_JOBFILE_H
@@ -33,7 +33,7 @@
 	"See config/batches.md for details."
 /* clang-format on */
 
-/* How the files are written. A member that is NULL has its default. */
+/* Input format options. A NULL member selects the default. */
 struct jobfile_options {
 	const char *format;	/* "csv" or "jsonl"; by default csv for .csv and .tsv */
 	const char *delimiter;	/* one ASCII character or "tab"; by default a tab only for .tsv */
@@ -58,7 +58,7 @@ enum status jobfile_check(const struct jobfile_options *, const char *const *nam
 
 enum jobfile_result {
 	JOBFILE_JOB,
-	JOBFILE_INVALID,  /* a line, a row or the whole file is refused */
+	JOBFILE_INVALID,  /* a line, a row or the whole file is rejected */
 	JOBFILE_IO_ERROR, /* an I/O error has stopped the reading */
 	JOBFILE_END
 };
@@ -78,10 +78,10 @@ struct jobfile *jobfile_open(FILE *, const char *name, const struct jobfile_opti
 void jobfile_close(struct jobfile *);
 enum jobfile_result jobfile_next(struct jobfile *, struct jobfile_line *out);
 
-/* Tells a person what the columns have become. It is empty for JSON lines, and valid until
+/* Describes the column mapping for the user. The string is empty for JSON lines, and valid until
  * jobfile_close(). */
 struct str jobfile_columns(const struct jobfile *);
-/* Returns how many bytes of the file are read. */
+/* Returns the number of bytes read so far. */
 int64_t jobfile_bytes(const struct jobfile *);
 
 #endif

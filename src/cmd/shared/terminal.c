@@ -1,5 +1,5 @@
 /*
- * cmd/shared/terminal.c - escapes texts for a terminal, and fills forms from JSON objects.
+ * cmd/shared/terminal.c - escapes text for a terminal, and fills templates from JSON objects.
  */
 #include "terminal.h"
 
@@ -121,15 +121,15 @@ void terminal_text_end(struct terminal *term)
 	term->is_in_line = false;
 }
 
-/* --- forms --- */
+/* ---- templates ---- */
 
 struct slot {
-	const char *end; /* just behind its } */
+	const char *end; /* just past the closing } */
 	const struct json *value;
 	char style; /* one of "@$,%~", or 0 */
 	int width, max_bytes, n_decimals;
 	struct str word;    /* what the integer counts */
-	struct str instead; /* stands for a missing value */
+	struct str instead; /* printed for a missing value */
 };
 
 /* @at points to the slot's {. */

@@ -1,8 +1,8 @@
 /*
- * cmd/shared/terminal.h - collects text for a person in memory, and then prints it.
+ * cmd/shared/terminal.h - buffers and prints human-readable output.
  *
- * A job may contain any character. So its texts must go through terminal_line(), terminal_say(),
- * terminal_text() or terminal_fill(). Then they cannot control the terminal or imitate our lines.
+ * Job data is untrusted, so it must go through terminal_line(), terminal_say(), terminal_text() or
+ * terminal_fill(). These keep it from controlling the terminal or forging lines of output.
  */
 #ifndef CMD_SHARED_TERMINAL_H
 #define CMD_SHARED_TERMINAL_H
@@ -11,7 +11,7 @@
 
 enum ink { INK_PLAIN, INK_BOLD, INK_RED, INK_GREEN };
 
-/* Make one with TERMINAL(). Free it with buf_release(&term.text). */
+/* Initialize with TERMINAL(). Free with buf_release(&term.text). */
 struct terminal {
 	struct buf text;
 	bool color;	 /* without it, terminal_ink() writes nothing */
@@ -26,14 +26,14 @@ enum { TERMINAL_BYTES_MAX = 256 << 20 };
 /* Whether @fd is a terminal with colors, and NO_COLOR (no-color.org) is not set. */
 bool terminal_wants_color(int fd);
 
-/* Writes the text to stdout and empties it. Returns false if it was over TERMINAL_BYTES_MAX.
- * main() checks at the end whether the output has arrived. */
+/* Writes the text to stdout and empties it. Returns false if it was over TERMINAL_BYTES_MAX. main()
+ * checks for write errors on exit. */
 bool terminal_print(struct terminal *);
 
 /* Prints "FILE:LINE: WHAT: WHY" to stderr at once, or "WHAT: WHY" if @file is NULL. */
 void terminal_error(const char *file, int64_t line_no, const char *what, const char *why);
 
-/* ---- our own words ---- */
+/* ---- trusted text ---- */
 
 /* The result must be shorter than 512 bytes. */
 void terminal_printf(struct terminal *, const char *format, ...) PRINTF_LIKE(2, 3);
@@ -41,10 +41,10 @@ void terminal_printf(struct terminal *, const char *format, ...) PRINTF_LIKE(2, 
 void terminal_count(struct terminal *, int64_t n, const char *word);
 void terminal_ink(struct terminal *, enum ink);
 
-/* ---- texts from outside ---- */
+/* ---- untrusted text ---- */
 
-/* Writes the text on one line. Control characters and those that change the direction of writing
- * appear as \uXXXX. An absent text appears as "-". */
+/* Writes the text on one line. Control and bidirectional formatting characters appear as \uXXXX. An
+ * absent string appears as "-". */
 void terminal_line(struct terminal *, struct str);
 
 /* terminal_say(term, "{}: {}\n", name, why) replaces each {} as terminal_line() would write it. */
@@ -53,8 +53,8 @@ void terminal_line(struct terminal *, struct str);
 		     sizeof((const struct str[]){__VA_ARGS__}) / sizeof(struct str))
 void terminal_put(struct terminal *, const char *template, const struct str *text, size_t n);
 
-/* Writes a text of many lines, each behind a bar. It keeps tabs. The text may come in pieces, and
- * terminal_text_end() ends its last line. */
+/* Writes multi-line text, prefixing each line with a bar and keeping tabs. It may be called
+ * repeatedly; terminal_text_end() ends the last line. */
 void terminal_text(struct terminal *, struct str);
 void terminal_text_end(struct terminal *);
 

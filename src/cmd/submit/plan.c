@@ -1,6 +1,6 @@
 /*
- * cmd/submit/plan.c - keeps the new jobs in a temporary file until the whole input is read.
- * Then it forecasts their cost, and sets the batch's budget.
+ * cmd/submit/plan.c - spools the new jobs to a temporary file until all input is read, then
+ * forecasts their cost and sets the batch's budget.
  */
 #include "submit.h"
 
@@ -28,11 +28,11 @@ struct spool_header {
 
 /* ---- the spool ---- */
 
-/* The file has no name, so a kill leaves no personal data behind. */
+/* The file is unnamed, so a crash leaves no personal data behind. */
 enum status plan_open(struct submit *s, struct err *err)
 {
 	s->spool = tmpfile();
-	if (!s->spool) /* a container may have no writable folder */
+	if (!s->spool) /* a container may have no writable directory */
 		s->spool = fdopen(memfd_create("draftmill-submit", MFD_CLOEXEC), "w+");
 	return s->spool ? ST_OK
 			: err_set(err, ST_DOWN, "cannot create a temporary file: %s",
@@ -133,8 +133,8 @@ static enum status find_budget(struct submit *s, struct forecast *forecast, stru
 	return ST_OK;
 }
 
-/* Sets the budget. It also stores the name of a batch that has no new row. Otherwise the next
- * command of a nightly script, `export --batch`, would take that name for a mistake. */
+/* Sets the budget. A batch without new rows is registered too, or the `export --batch` that follows
+ * in a nightly script would reject its name. */
 static enum status store_batch(struct submit *s, struct err *err)
 {
 	const struct submit_config *config = s->config;

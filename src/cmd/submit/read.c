@@ -1,10 +1,10 @@
 /*
- * cmd/submit/read.c - reads the input, and decides for each job whether it is to be sent.
+ * cmd/submit/read.c - reads the input and decides which jobs to send.
  *
  * A line must be a valid job, and the first with its identity in the input. Such jobs are collected
- * in chunks, and each chunk is compared with the database in one query. A job is then new, a
- * duplicate, changed, or the next revision. Two runs that see the same jobs choose the same
- * revision, so the workers write it once.
+ * in chunks, and one query per chunk classifies each as new, duplicate, changed or the next
+ * revision. Concurrent runs with the same input choose the same revision, so it is processed only
+ * once.
  *
  * An invalid line is reported and skipped. If the database fails, all further jobs count as not
  * delivered.
@@ -23,7 +23,7 @@
 
 enum { CHUNK_JOBS = 500, CHUNK_BYTES = 8 << 20 }; /* either limit ends a chunk */
 enum { NULL_ROWS_NAMED_MAX = 10 };
-/* A run waits this long in all for the jobs of a batch that was canceled a moment ago. */
+/* Total time that a run waits for the jobs of a just-canceled batch to end. */
 enum { ENDING_WAIT_MS = 5000, ENDING_POLL_MS = 250 };
 
 struct chunk {
@@ -72,7 +72,7 @@ static void set_key(struct item *item, const struct job *job, int64_t revision)
 		item->key);
 }
 
-/* An erased job has no hash. It matches every row, so that the person's text does not return. */
+/* An erased job has no hash. It matches every row, so that erased data is not regenerated. */
 static bool is_erased(const struct pg_rows *rows, int row)
 {
 	return !pg_text(rows, row, SHA).p;
@@ -111,7 +111,7 @@ static void decide(struct reader *r, int i, const struct pg_rows *rows, int from
 	struct item *item = r->chunk.item[i];
 	struct job_line *line = &r->chunk.line[i];
 	const int64_t newest = pg_int(rows, from, REVISION);
-	int current = -1; /* the job whose text the reader gets */
+	int current = -1; /* the job whose output counts */
 
 	if (line->job.revision > newest) /* the sender asks for a new revision */
 		return;
@@ -153,7 +153,7 @@ static void decide(struct reader *r, int i, const struct pg_rows *rows, int from
 	}
 }
 
-/* Workers would cancel such a job at once, and each run would use up a revision. */
+/* Rejects jobs of a canceled batch. Workers would cancel them, wasting a revision on each run. */
 static void reject_canceled(struct reader *r, struct str batch)
 {
 	for (int i = 0; i < r->chunk.n; i++) {
@@ -299,12 +299,12 @@ static void count_repeat(struct submit *s, const struct item *first, const struc
 		return;
 	}
 	s->counts->n_duplicate++;
-	/* Two equal rows without an id may be meant for two readers, so say it. */
+	/* Identical rows without an id may be meant for two recipients, so warn. */
 	if (is_id_made)
 		submit_log(s, item, "duplicate", why.text);
 }
 
-/* Names the first rows in which a word such as NULL stands for a value. */
+/* Reports the first few rows that contain a null marker such as NULL. */
 static void log_nulls(struct reader *r, const struct item *item, const struct job *job)
 {
 	struct err why;
@@ -331,7 +331,7 @@ static void process_line(struct reader *r, struct item *item, struct str text)
 		reject(s, item, dead_names[reason], err.text);
 		return;
 	}
-	/* Only a CloudEvent keeps its own batch against --batch. */
+	/* --batch overrides the batch of every job except a CloudEvent. */
 	if (config->has_budget && !str_eq(line.job.batch, config->defaults.batch)) {
 		reject(s, item, dead_names[DEAD_conflict],
 		       "--budget would not cover this event; set its batch to match --batch");

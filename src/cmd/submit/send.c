@@ -58,7 +58,7 @@ static void send_message(void *owner, struct item *item, struct str id, struct s
 	enum status status = ST_AGAIN;
 	struct err err = {"the broker is not responding"};
 
-	/* Silence counts only while a report is due. */
+	/* The timeout runs only while a delivery report is pending. */
 	if (!producer_queued(sender->producer))
 		sender->last_report_mono_ms = clock_mono_ms();
 	while (producer_queued(sender->producer) > QUEUED_MAX && !sender->has_given_up)

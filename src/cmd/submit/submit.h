@@ -15,7 +15,7 @@
 #include "config/job_line.h"
 #include "loop/stop_reason.h"
 
-/* What the command line asks for. */
+/* The parsed command line. */
 struct submit_config {
 	const struct settings *settings;
 	struct profiles *profiles;
@@ -37,17 +37,17 @@ struct forecast {
 	int64_t n_jobs;
 	int64_t most_micro_usd; /* the sum of their limits */
 	int64_t probable_micro_usd;
-	int64_t n_seen;		  /* earlier jobs behind that figure; 0: there is no such figure */
+	int64_t n_seen;		  /* earlier jobs in that estimate; 0: no estimate */
 	int64_t budget_micro_usd; /* of the batch; ROW_NULL: it has none */
 	int64_t spent_micro_usd;
 };
 
 /* n_read = n_sent + n_duplicate + n_changed + n_invalid + n_undelivered */
 struct submit_counts {
-	int64_t n_read;	     /* lines and rows; a refused CSV file counts as one */
+	int64_t n_read;	     /* lines and rows; a rejected CSV file counts as one */
 	int64_t n_sent;	     /* delivered; --wait subtracts those that a worker knew already */
 	int64_t n_duplicate; /* the same id and content as in the input or in the database */
-	int64_t n_changed;   /* known with other content, and skipped */
+	int64_t n_changed;   /* submitted before with different content; skipped */
 	int64_t n_invalid;
 	int64_t n_undelivered;
 	int64_t n_revised; /* rows that got the next revision */
@@ -58,19 +58,19 @@ struct submit_counts {
 	int64_t n_open; /* jobs with neither an outcome nor a dead letter */
 	int64_t n_dead, n_outcome[N_OUTCOMES];
 	int64_t n_canceled; /* failed jobs whose batch was canceled */
-	int64_t n_approved; /* escalated jobs whose text a person has approved or edited */
+	int64_t n_approved; /* escalated jobs that a reviewer approved or edited */
 	bool is_paused;	    /* all open jobs belong to paused batches */
 };
 
 enum item_state {
 	ITEM_READ,  /* it is to be sent */
 	ITEM_KNOWN, /* the database has it already */
-	ITEM_SENT,  /* the broker's report is due */
+	ITEM_SENT,  /* the delivery report is pending */
 	ITEM_DELIVERED,
 	ITEM_DONE /* it was skipped, was not delivered, or has ended */
 };
 
-/* One valid job of the input. It does not hold the job's text, so millions fit into memory. */
+/* One valid job of the input. It omits the payload, so that millions fit in memory. */
 struct item {
 	uint8_t line_key[UUID_BYTES]; /* of the line's identity; first, as the tree sorts by it */
 	uint8_t key[UUID_BYTES];      /* of the revision that is sent or awaited */
@@ -99,7 +99,7 @@ struct submit {
 	FILE *spool;	      /* the messages that will be sent */
 	struct share *shares; /* their number for each profile version */
 
-	bool is_terminal; /* stderr is one, so each progress line replaces the last */
+	bool is_terminal; /* stderr is a terminal, so progress is redrawn in place */
 	bool has_progress_line;
 	int64_t progress_mono_ms, last_part;
 	char last_progress[PROGRESS_BYTES_MAX]; /* a log does not get the same line twice */
@@ -117,8 +117,7 @@ enum status submit_run(const struct submit_config *, struct submit_counts *out,
 
 /* Prints "FILE:LINE: what: why" to stderr, or "what: why" if @item is NULL. */
 void submit_log(struct submit *, const struct item *, const char *what, const char *why);
-/* Prints the text to stderr if the last one is old enough. A terminal also gets a bar, unless
- * @whole is 0. */
+/* Prints rate-limited progress to stderr. A terminal also gets a bar, unless @whole is 0. */
 void submit_progress(struct submit *, int64_t part, int64_t whole, const char *format, ...)
 	PRINTF_LIKE(4, 5);
 /* Counts and reports the item as not delivered. @fix may be empty. */
@@ -131,7 +130,7 @@ void submit_put_keys(struct buf *, struct item *const *, int n);
 
 /* ---- the steps ---- */
 
-/* Makes the list of items, and passes each new job to plan_add(). */
+/* Builds the list of items, and passes each new job to plan_add(). */
 void submit_read(struct submit *);
 
 /* Opens submit.spool, which the caller closes. */
@@ -147,7 +146,7 @@ void plan_each(struct submit *, plan_message_fn *fn, void *owner);
 /* Returns when each planned item is delivered or given up. ST_INVALID: a Kafka option is wrong. */
 enum status submit_send(struct submit *, struct err *) MUST_CHECK;
 
-/* Returns when all jobs have ended, all open ones are paused, or the time is up. */
+/* Returns when all jobs have finished, all open ones are paused, or the timeout expires. */
 void submit_wait(struct submit *);
 
 #endif

@@ -1,10 +1,10 @@
 /*
  * cmd/submit/wait.c - `submit --wait` polls the database until the jobs have ended.
  *
- * Each poll asks for the outcomes and dead letters of all open items. If `rerun` has replaced a
- * job, the item follows the new revision. If nothing ends for ten seconds, it says what the jobs
- * wait for. A lost connection is made anew. The wait ends early when all open jobs are paused, or
- * at the timeout.
+ * Each poll queries the outcomes and dead letters of all open items. If `rerun` has replaced a job,
+ * the item follows the new revision. After ten seconds without progress, the reasons are printed. A
+ * lost connection is reopened. The wait ends early when all open jobs are paused, or at the
+ * timeout.
  */
 #include "submit.h"
 
@@ -35,7 +35,7 @@ static int next_awaited(struct item **from, struct item *out[QUERY_ITEMS])
 
 /* ---- which jobs have ended ---- */
 
-/* The parameters of ended_sql, from $1 on. All but the topic are arrays with one entry an item. */
+/* The parameters of ended_sql, from $1 on. All but the topic are arrays, one entry per item. */
 enum { KEYS, VALUE_SHAS, PARTITIONS, OFFSETS, TOPIC, CONTENT_SHAS, N_PARAMS };
 
 /* The result has a row for each job that has ended and for each dead letter. Arrays are compared
@@ -74,8 +74,8 @@ enum {
 	IS_OWN,	  /* the job came from the record that this run has sent */
 	DEAD_REASON,
 	CANCELED_IN,   /* the name of the batch */
-	SUCCESSOR_KEY, /* the heir is a later revision with the same content */
-	IS_UNREAD,     /* the job was canceled, and this run's record may become its heir */
+	SUCCESSOR_KEY, /* the heir of a later revision with the same content */
+	IS_UNREAD,     /* canceled, but this run's record may succeed it */
 };
 
 static enum status query_ended(struct submit *s, struct item *const *item, int n,
@@ -147,7 +147,7 @@ static void count_end(struct submit *s, struct item *item, const struct pg_rows 
 		return;
 	item->has_made_job |= str_is(pg_text(rows, row, IS_OWN), "t");
 	if (!is_canceled && hex_read(pg_text(rows, row, SUCCESSOR_KEY), item->key, UUID_BYTES))
-		return; /* from now on it waits for the heir */
+		return; /* wait for the successor instead */
 	if (!is_canceled && str_is(pg_text(rows, row, IS_UNREAD), "t"))
 		return;
 	s->counts->n_open--;
@@ -173,7 +173,7 @@ static void count_end(struct submit *s, struct item *item, const struct pg_rows 
 	item->state = ITEM_DONE;
 }
 
-/* Counts the ends among the next awaited items, and moves *from past them. */
+/* Counts the finished jobs among the next awaited items, and moves *from past them. */
 static enum status count_ends(struct submit *s, struct item **from)
 {
 	struct item *chunk[QUERY_ITEMS];
@@ -205,7 +205,7 @@ static const char approved_sql[] =
 	"select count(*) from draftmill.release"
 	"  where job_no = any(array(select unnest(numbers) from rounds))";
 
-/* People decide while the wait goes on, so this is chunk at its end. */
+/* Reviews continue during the wait, so approvals are counted at its end. */
 static void count_approved(struct submit *s)
 {
 	for (struct item *item = s->first; item;) {
@@ -235,7 +235,7 @@ static void count_approved(struct submit *s)
 	}
 }
 
-/* ---- why the others wait ---- */
+/* ---- why jobs are waiting ---- */
 
 /* $1 maps keys to batches, because the database knows no batch for a job that is still on the
  * topic. The result has one row for each reason: a word, and for a paused batch its name and a
@@ -258,7 +258,7 @@ static const char jobs_sql[] =
 	"  and b.batch = case when k.job_no is null then w.batch else j.batch end "
 	"order by 1, 2";
 
-/* Without a row, no worker is alive. A worker without an alert gives a null. */
+/* No rows: no worker is running. A worker whose models are all available yields a null. */
 static const char unavailable_models_sql[] =
 	"select distinct line from draftmill.v_worker "
 	"left join string_to_table(rtrim(unavailable_models, E'\\n'), E'\\n"
@@ -281,7 +281,8 @@ static const struct reason {
 	{PARKED_FOR_RETRY, "waiting", "calls have failed; jobs will retry later"},
 	{PARKED_FOR_SETTINGS, "waiting",
 	 "the workers lack a model or a tool; see profile_cannot_run in their log"},
-	{"unread", "waiting", "jobs are still on the topic; the workers are busy or consume another topic"},
+	{"unread", "waiting",
+	 "jobs are still on the topic; the workers are busy or consume another topic"},
 	{"running", "waiting", "jobs are waiting for a model's response or rate limit"},
 	{NULL, "waiting", "jobs are queued behind other work"},
 };
@@ -359,8 +360,9 @@ static void log_reasons(struct submit *s, const struct pg_rows *jobs)
 	pg_rows_free(unavailable_models);
 }
 
-/* Whether all open jobs are in paused batches. Then, or with @prints_reasons, it says why they wait.
- * The first jobs that are not paused stand for all, so that a large batch costs one query. */
+/* Returns whether all open jobs are in paused batches. If so, or with @prints_reasons, prints why
+ * they are waiting. The first chunk with an unpaused job serves as a sample, so that a large batch
+ * costs one query. */
 static bool is_all_paused(struct submit *s, bool prints_reasons)
 {
 	struct item *chunk[QUERY_ITEMS], *from = s->first;

@@ -25,7 +25,7 @@ struct verify {
 	int64_t oldest_month; /* the first job number of the oldest partition */
 	struct results results;
 
-	int64_t job_no; /* the job that errors are about now; ROW_NULL: none */
+	int64_t job_no; /* the job being checked; ROW_NULL: none */
 	struct str id;
 	struct json_out out;
 	int64_t n_errors, n_rows, n_jobs, n_dead_letters, n_erased;
@@ -37,7 +37,7 @@ audit_error_fn verify_error;
 /* Call the first before the database's snapshot begins, and the second after. */
 enum status results_begin(struct verify *, struct err *) MUST_CHECK;
 enum status results_read(struct verify *, struct err *) MUST_CHECK;
-/* Gives the job of the next event to compare. Returns false if none is left. */
+/* Sets *job_no to the job of the next event to compare. Returns false if none is left. */
 bool results_next_job(const struct results *, int64_t *job_no);
 /* Compares the rows with the job's events. Jobs come in the order of their numbers. */
 void results_compare(struct verify *, const struct audit_rows *);

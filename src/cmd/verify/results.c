@@ -1,10 +1,10 @@
 /*
- * cmd/verify/results.c - compares the trail with the events on the results topic, in both
- * directions. This shows a job that was deleted whole, and a chain that was computed anew.
+ * cmd/verify/results.c - compares the audit trail with the results topic, in both directions. This
+ * detects a job that was deleted entirely, or a hash chain that was recomputed.
  *
- * A row is committed before its event is sent, and an event is sent before outbox_sent says so. So
- * an event from before the snapshot must have its rows. And a row of outbox_sent must have its
- * event on the topic, as the topic is after the snapshot began.
+ * A row is committed before its event is published, and the event is published before outbox_sent
+ * records it. An event from before the snapshot must therefore have its rows, and every outbox_sent
+ * row must have its event on the topic as read after the snapshot began.
  */
 #include "private.h"
 
@@ -16,8 +16,8 @@
 struct result {
 	int64_t job_no;
 	struct str id;
-	bool is_early;	  /* then it has no head */
-	bool is_reviewed; /* then its head is the last decision's hash */
+	bool is_early;	  /* an early event has no chain head */
+	bool is_reviewed; /* the head is the last decision's hash */
 	int32_t partition;
 	int64_t offset;
 	uint8_t head[SHA_BYTES], value_sha[SHA_BYTES];
@@ -29,7 +29,7 @@ static struct partition_end end_of(const struct partition_end *end, int n, int64
 	return partition >= 0 && partition < n ? end[partition] : (struct partition_end){0};
 }
 
-/* The event's own words decide, because the database may have lost the job. */
+/* Uses the event's fields, because the job may be missing from the database. */
 static bool is_in_scope(const struct verify *v, const struct json *event, int64_t job_no)
 {
 	const struct verify_scope *s = v->scope;

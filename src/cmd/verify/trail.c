@@ -1,6 +1,6 @@
 /*
- * cmd/verify/trail.c - reads the trail in one snapshot, job by job, and reports what does not fit.
- * One cursor for each table runs in the order of job numbers, so memory holds one job at a time.
+ * cmd/verify/trail.c - verifies the audit trail job by job, in one snapshot. Each table is read
+ * through a cursor in job number order, so only one job is in memory at a time.
  */
 #include "private.h"
 
@@ -12,7 +12,7 @@
 EMBED(invariants_sql, "sql/invariants.sql");
 
 enum { SQL_BYTES_MAX = 64 << 10, TEXT_BYTES_MAX = 1024 };
-enum { FETCH_ROWS = 100 }; /* a row may have a megabyte */
+enum { FETCH_ROWS = 100 }; /* a row can be a megabyte */
 
 void verify_error(void *owner, int64_t step_no, const char *table, const char *what)
 {
@@ -48,7 +48,7 @@ static const char oldest_month_sql[] =
 	"select job_no_at(to_timestamp(min(right(inhrelid::regclass::text, 7)), 'YYYY_MM')) "
 	"from pg_inherits where inhparent = 'draftmill.job'::regclass";
 
-/* Each of the next three gives low, high and numbers of struct verify. */
+/* The next three queries return low, high and numbers of struct verify. */
 #define NUMBERS(query) \
 	"select coalesce(min(n), 0), coalesce(max(n), 0), coalesce(array_agg(n), '{}') " \
 	"from (" query ") as found (n) where n is not null"
@@ -60,7 +60,8 @@ static const char job_sql[] = NUMBERS(
 	"  where (id = $1 or key = convert_to($1, 'UTF8')) and ($2::text is null or source = $2) "
 	"union select $3::bigint");
 
-/* A job's event names its batch too. So the job is found even if its row was changed or deleted. */
+/* A job's event also names its batch, so the job is found even if its row was changed or
+ * deleted. */
 static const char batch_sql[] = NUMBERS(
 	"select job_no from job where batch = $1 "
 	"union select job_no from outbox, convert_to('\"batch\":' || to_json($1::text), "
@@ -281,7 +282,7 @@ static enum status check_invariants(struct verify *v, struct err *err)
 	pg_rows_free(c.rows);
 	if (status != ST_INVALID || !v->n_errors)
 		return status;
-	/* A changed row can make the query fail. The errors that were found must still be told. */
+	/* A tampered row can make the query fail. Still report the errors found so far. */
 	v->job_no = ROW_NULL;
 	v->id = str_c(NULL);
 	err_at(err, "the invariants could not be checked: ");

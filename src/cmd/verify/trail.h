@@ -1,9 +1,9 @@
 /*
- * cmd/verify/trail.h - checks the trail, for `verify` and `show`.
+ * cmd/verify/trail.h - verifies the audit trail, for `verify` and `show`.
  *
  * It checks the hash chains (loop/audit.h), sql/invariants.sql and, if asked, the events on the
- * results topic. It only reads, and workers may run meanwhile. Memory holds one job at a time, and
- * about 150 bytes for each event that is compared.
+ * results topic. It is read-only, and workers may keep running. It needs memory for one job at a
+ * time, plus about 150 bytes per compared event.
  */
 #ifndef CMD_VERIFY_TRAIL_H
 #define CMD_VERIFY_TRAIL_H
@@ -25,20 +25,20 @@ struct verify_scope {
 enum { VERIFY_ERRORS_LISTED = 10000 }; /* further errors are only counted */
 
 /*
- * Gives one JSON object, which the caller frees:
+ * Sets *out to a JSON object, which the caller frees:
  *
  *	errors      [{job_no, id, step_no, table, what}]; all but the last may be null
  *	n_errors, n_rows, n_jobs, n_dead_letters, n_erased
  *	results     with a cluster: {topic, n_events, n_expired}; expired events have left the topic
  *
- * A trail with errors still gives ST_OK. Any other status means that the database or the broker
+ * Verification errors still return ST_OK. Any other status means that the database or the broker
  * could not be read. The connection stays in a read-only transaction, so later queries see the rows
  * that were checked.
  */
 enum status verify_run(struct pg *, const struct verify_scope *, struct json **out,
 		       struct err *err) MUST_CHECK;
 
-/* Writes the errors of that object, one a line. */
+/* Writes the errors of that object, one per line. */
 void verify_put_errors(const struct json *, struct terminal *);
 
 #endif
