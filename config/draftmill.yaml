@@ -1,6 +1,6 @@
-# The settings of draftmill. A variable (DRAFTMILL_KAFKA_BROKERS) overrides this file, and a flag
-# (--kafka.brokers) overrides both. Relative paths start in this file's folder, which also holds
-# profiles/, prompts/ and tools/. Put no secret here.
+# draftmill settings. Environment variables (DRAFTMILL_KAFKA_BROKERS) override this file, and flags
+# (--kafka.brokers) override both. Relative paths are resolved from this file's directory, which
+# also contains profiles/, prompts/ and tools/. Do not put secrets here.
 
 # The broker and the topics.
 kafka:
