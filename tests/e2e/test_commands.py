@@ -117,7 +117,7 @@ def test_bash_completes(alone, line, wanted):
 def test_output_that_does_not_arrive_is_a_error(alone, words):
     with open("/dev/full", "w") as full:
         done = subprocess.run([DRAFTMILL, *words], stdout=full, stderr=subprocess.PIPE, text=True, cwd=ROOT)
-    assert done.returncode == 74 and "cannot be written" in done.stderr
+    assert done.returncode == 74 and "cannot write to standard output" in done.stderr
 
 
 def test_a_reader_that_has_gone_ends_the_command_quietly(alone):
@@ -373,7 +373,7 @@ def test_try_shows_text_from_outside_harmlessly(only_model):
 def test_try_ends_when_the_provider_refuses_the_key_or_the_model(only_model, error, said):
     only_model.model.control(fail=error, count=2)
     done = only_model.draftmill("try", *PROFILE, "--models.drafting.id", 400 * "m", "-", input=json.dumps(bare("t-4")), check=False)
-    assert done.returncode == 78 and "does not answer a probe" in done.stdout and said in done.stdout
+    assert done.returncode == 78 and "also failed a probe" in done.stdout and said in done.stdout
 
 
 @pytest.mark.parametrize("error, n", [("nobody", 2), ("hang", 1), ("429", 1)])
