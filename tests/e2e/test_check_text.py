@@ -119,7 +119,7 @@ def test_a_profile_with_fields_takes_them_as_json(check):
     page = check("--profile", "customer-email", input=json.dumps(email), status=1).stdout
     assert "FAIL body: body-length: 53 characters" in page and "ok   subject: subject-length" in page
     done = check("--profile", "customer-email", input="Your price stays\n\nDear Ms. Baker", status=65)
-    assert 'write {"subject": text, ..}' in done.stderr
+    assert 'expected {"subject": "..", ..}' in done.stderr
     done = check("--profile", "customer-email", input='{"subject": "x"}', status=65)
     assert 'lacks the string "body", which is a field of the profile' in done.stderr
 

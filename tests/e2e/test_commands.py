@@ -190,11 +190,11 @@ def test_a_models_retirement_date_is_warned_of_and_then_refused(alone, config):
     ("profiles/customer-letter.yaml", "critic: critiquing", "critic: drafting", ["customer-letter.yaml", "critic"]),
     ("profiles/customer-letter.yaml", "critic: critiquing", "critic: critiqing", ["critiqing", "critiquing"]),
     ("profiles/customer-letter.yaml", "critic: critiquing", "critic: gpt-6-luna", ["gpt-6-luna", "did you mean critiquing"]),
-    ("profiles/customer-email.yaml", "- Say what", "- Note: say what", ["constraints[6]", "quote a text"]),
+    ("profiles/customer-email.yaml", "- Say what", "- Note: say what", ["constraints[6]", "in quotes"]),
     ("profiles/customer-email.yaml", "field: body", "field: bdy", ["bdy", "name one of `fields`"]),
     ("profiles/customer-letter.yaml", "pass_score: 80", "pass_socre: 80", ["pass_socre", "pass_score"]),
     ("profiles/customer-letter.yaml", "type: characters", "type: charakters", ["charakters", "characters"]),
-    ("profiles/customer-letter.yaml", "iterations: 2", "iterations: 9", ["max_refinements"]),
+    ("profiles/customer-letter.yaml", "max_refinements: 1", "max_refinements: 9", ["max_refinements"]),
     ("profiles/customer-letter.yaml", "type: no_placeholders", "type: regex\n    pattern: '('", ["pattern"]),
     ("prompts/en/critic.txt", "{{task}}", "{{tsak}}", ["tsak"]),
 ])
@@ -424,7 +424,7 @@ def test_try_of_a_csv_is_a_pilot_of_its_first_rows(only_model, tmp_path):
     done = only_model.draftmill("try", *PROFILE, "--first", "3", "--out", str(out), str(path))
     assert [f"Dear Baker {n}," in done.stdout for n in range(4)] == [True, True, True, False]
     assert "3 tried: 3 passed or direct, 0 not; 0 invalid" in done.stdout
-    assert done.stderr == f"{path}: of the job: task; variables: customer, plan, reference\n"
+    assert done.stderr == f"{path}: job fields: task; variables: customer, plan, reference\n"
     kept = [json.loads(line) for line in out.read_text().splitlines()]
     assert [f"Dear Baker {n}," in event["text"] for n, event in enumerate(kept)] == [True] * 3
 

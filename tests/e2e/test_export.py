@@ -79,7 +79,7 @@ def test_missing_names_everybody_else(stack):
     assert {id: (row["state"], row["reason"]) for id, row in rows.items()} == {
         "dead": ("dead_letter", "unknown_profile"), "erased": ("erased", "erased"),
         "rejected": ("rejected", "reject"), "open": ("needs_review", "high_stakes")}
-    assert rows["open"]["detail"].startswith("it needs review: the text passed")
+    assert rows["open"]["detail"].startswith("it needs review: the draft passed")
     assert rows["open"]["customer"] == "Baker"
     send(stack, job("rejected", revision=1), job("dead"), partition=0)
     wait_until(lambda: ids(stack, "--missing") == ["dead-2", "erased", "open"], every_s=0.5)

@@ -110,7 +110,7 @@ def test_both_orders_are_bought_once_and_without_scores(stack, server):
     assert summary["cost_usd"] == 2 * N * MICRO_USD_A_CALL / 1e6
     assert not re.search("score|severity|verdict", json.dumps(server.asked))
     (last_rounds,), = stack.sql("SELECT sum(cost_usd) * 1e6 FROM draftmill.v_call WHERE batch = 'wins' AND call_no >= 2")
-    assert summary["last_round"]["cost_usd"] == last_rounds / 1e6
+    assert summary["last_round"]["cost_usd"] == int(last_rounds) / 1e6
     assert [(round(summary["loop"]["cost_usd"] * 1e6),)] == stack.sql(
         "SELECT sum(cost_micro_usd) FROM draftmill.step JOIN draftmill.job USING (job_no) "
         "WHERE id LIKE 'wins-%' AND role <> 'generator'")
@@ -244,7 +244,7 @@ def test_live_takes_no_error_for_a_catch(stack, server, tmp_path):
 
 
 @pytest.mark.parametrize("old, new, told", [
-    ("replace: well", "replace: fine", "4: [0].faults[0].replace: these words"), ("[Oi, RUDE]", "Oi", "5: [0].faults[1].replace[0]: give other words"),
+    ("replace: well", "replace: fine", "4: [0].defects[0].replace: these words"), ("[Oi, RUDE]", "Oi", "5: [0].defects[1].replace[0]: give other words"),
     ("text:", "body:", "2: [0].clean: give its"), ("defects", "defect", "3: [0].defect: unknown; did you mean defects"), ('"task"', '"tusk"', "1: ")])
 def test_live_names_the_line_of_a_fault(stack, server, tmp_path, old, new, told):
     done = live(stack, tmp_path, CRITIC_TEST.replace(old, new))

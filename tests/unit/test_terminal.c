@@ -35,7 +35,7 @@ static void slots_support_widths_decimals_counts_and_times(void **state)
 	assert_filled("{\"n\":5}", "{n/6}", "0.000005");
 	assert_filled("{\"n\":1,\"m\":0}", "{n#call}, {m#job}", "1 call, 0 jobs");
 	assert_filled("{\"at\":\"2026-11-30T12:00:00.5+00:00\"}", "{at@}",
-		      "2026-11-30T12:00:00.500Z");
+		      "2026-11-30 12:00:00 UTC");
 }
 
 static void a_group_with_an_absent_member_is_left_out(void **state)

@@ -288,7 +288,7 @@ void columns_describe(const struct columns *c, struct buf *out)
 		for (const char *const *m = offered; *m && !c->target[i].is_member; m++)
 			suggest_offer(&near, str_c(*m));
 		if (near.best.p)
-			buf_printf(out, "; if you near the job field, use --map %.*s=\"%.*s\"",
+			buf_printf(out, "; if you meant the job field, use --map %.*s=\"%.*s\"",
 				   STR_ARG(near.best), STR_ARG(name));
 	}
 }

@@ -317,7 +317,7 @@ static void log_nulls(struct reader *r, const struct item *item, const struct jo
 	submit_log(r->submit, item, "no value", why.text);
 }
 
-/* @item has the line's position. It is copied if the job enters the chunk. */
+/* @item has the line's location. It is copied if the job enters the chunk. */
 static void process_line(struct reader *r, struct item *item, struct str text)
 {
 	struct submit *s = r->submit;
