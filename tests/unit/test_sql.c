@@ -204,7 +204,7 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 		{PAYLOAD "update draftmill.issue set source = 'S2'", "I4 "},
 		{"update draftmill.job set payload = '{}'; update draftmill.issue set source = 'S1'",
 		 "I4 "},
-		{"update draftmill.profile set body = replace(body, ':2', ':1');" REHASH, "I4 "},
+		{"update draftmill.profile set body = replace(body, ':1}', ':0}');" REHASH, "I4 "},
 		{"update profile set body = 'no JSON'", "I3 "},
 		{"update draftmill.step set worker_id = 2 where step_no = 3", "I5 "},
 		{"update draftmill.step set cost_micro_usd = 11 where step_no = 1", "I6 "},
