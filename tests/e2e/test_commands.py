@@ -232,7 +232,7 @@ def test_prices_are_for_a_million_tokens(alone, config):
     done = alone.draftmill(*check, check=False)
     assert done.returncode == 78
     for key in ("prices[0].input_usd_per_mtok", "prices[0].output_usd_per_mtok"):
-        assert any(f"models.drafting.{key}" in line and "from 0.001 to 10000 (USD per million" in line for line in done.stdout.splitlines()), done.stdout
+        assert any(f"models.drafting.{key}" in line and "(0.001 to 10000 USD per million" in line for line in done.stdout.splitlines()), done.stdout
 
 
 def test_all_errors_are_told_at_once(alone, config):
