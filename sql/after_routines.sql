@@ -21,7 +21,7 @@ begin
 	end loop;
 end $$;
 
--- New tables need these two steps, but a migration cannot call a routine.
+-- Every new table needs these two steps. They are here because migrations cannot call routines.
 do $$
 begin
 	perform disable_statistics(oid) from pg_class

@@ -1,8 +1,8 @@
--- What must hold in the database at any time. The query returns one row for each breach.
--- `draftmill verify` runs the copy that is built into the program. By hand:
+-- Invariants that the database must satisfy at all times. The query returns one row per violation.
+-- `draftmill verify` runs the copy that is embedded in the program. To run it by hand:
 --   PGOPTIONS=-csearch_path=draftmill psql -f sql/invariants.sql
 
--- The profile versions that match their hash. Only these are parsed, and each of them once.
+-- The profile versions that match their hash. Only these are parsed, once each.
 with version as materialized (
 	select profile_sha, name,
 		body::json ->> 'events' as events, (body::json ->> 'candidates')::int as candidates,
@@ -11,7 +11,7 @@ with version as materialized (
 		(body::json #>> '{limits,max_refinements}')::int + 1 as iterations
 	from profile where profile_sha = sha256(convert_to(body, 'UTF8'))),
 
--- The decisions that are pending or hold.
+-- The decisions that are pending or final.
 effective as not materialized (
 	select * from decision d
 	where not exists (select from revocation r where r.job_no = d.job_no and r.n = d.n))
@@ -50,7 +50,7 @@ select 'I3', null, null, 'critic_input_baseline', 'a baseline belongs to no prof
 from critic_input_baseline b
 where not exists (select from profile p where p.profile_sha = b.profile_sha)
 
--- I4: a critique judges a stored draft, and a draft is refined only for a reason.
+-- I4: a critique refers to a stored draft, and every refinement has a cause.
 union all
 select 'I4', job_no, step_no, 'critique', 'the critique judges a draft that is missing'
 from critique c
@@ -90,7 +90,7 @@ from (select job_no, step_no, input, worker_id,
 	lag(worker_id) over (partition by job_no order by step_no) as before from step) s
 where before <> worker_id and input not in ('resumed', 'stopped')
 
--- I6: an outcome costs what its steps cost.
+-- I6: the cost of an outcome is the sum of its steps.
 union all
 select 'I6', job_no, null, 'outcome', 'the cost is not the sum of the steps'
 from outcome o where cost_micro_usd
@@ -125,7 +125,7 @@ select 'I7', job_no, null, 'outbox', 'the event `' || kind || '` was sent, but i
 from outbox_sent s
 where not exists (select from outbox b where b.job_no = s.job_no and b.kind = s.kind)
 
--- I8: a text ships only if it met all conditions.
+-- I8: an output is released only if it met all conditions.
 union all
 select 'I8', job_no, step_no, 'outcome',
 	'the text shipped with a failed hard check, or has no draft'
@@ -161,7 +161,7 @@ select 'I8', job_no, null, 'release', 'the text was released although it may not
 from release x
 where not exists (select from v_job_status r where r.job_no = x.job_no and state = 'ready')
 
--- I9: an error is never a pass. A job can do without one of two candidates and their comparison.
+-- I9: an error never counts as a pass. The exception is a failed candidate or comparison.
 union all
 select 'I9', job_no, null, 'outcome', 'the text shipped although its last critique was invalid'
 from outcome o where outcome in ('passed', 'direct')
@@ -173,8 +173,8 @@ from outcome join step s using (job_no)
 where outcome in ('passed', 'direct') and input = 'call_failed' and not exists (select from step c
 	where c.job_no = s.job_no and c.step_no >= s.step_no and c.chosen_draft_no is not null)
 
--- I10: people decide about escalated jobs only. One decision holds, it has its events, and none
--- is lost.
+-- I10: only escalated jobs have decisions. One decision takes effect and has its events, and no
+-- decision is lost.
 union all
 select 'I10', job_no, null, 'decision', 'the decision belongs to no escalated job'
 from decision d
@@ -214,8 +214,8 @@ where outcome = 'escalated'
 	and not exists (select from outbox b where b.job_no = o.job_no and b.kind = 'closed')
 	and (c.state is null or c.state = case when d.n is null then 'pending' else 'open' end)
 
--- I11: no login may change the trail. Only workers add to it without a function. This holds
--- for members of our roles too, unless they are administrators.
+-- I11: no login may modify the audit trail, and only workers may insert into it directly. This also
+-- applies to members of draftmill's roles, unless they are administrators.
 union all
 select distinct 'I11', null::bigint, null::int, relname::text collate "default",
 	rolname::text collate "default" || ' has more rights than it needs'
@@ -239,7 +239,7 @@ select 'I14', job_no, null, 'draft', 'the outcome names draft ' || draft_no || '
 from outcome o where draft_no is not null
 	and not exists (select from draft d where d.job_no = o.job_no and d.draft_no = o.draft_no)
 
--- I15: each response answers an intent. Each intent is answered, unless the job was taken over or
+-- I15: every response has an intent. Every intent has a response, unless the job was taken over or
 -- stopped.
 union all
 select 'I15', job_no, step_no, 'step', 'call ' || call_no || ' was never answered'
@@ -257,7 +257,7 @@ select 'I15', job_no, null, 'outcome', 'no step ends the job with this outcome'
 from outcome o where not exists (select from step s
 	where s.job_no = o.job_no and s.action = 'finish ' || o.outcome || ' ' || o.stop_reason)
 
--- I16: the verdict `revise` starts exactly one round of the same job, from the text that was shown.
+-- I16: the verdict `revise` starts exactly one new round of the job, from the reviewed draft.
 union all
 select 'I16', e.job_no, null, 'job',
 	'the text was sent back, but ' || count(r.job_no) || ' rounds follow'

@@ -3,9 +3,8 @@
 with by_version as materialized (
 	select measure, kind, item, profile_sha, bin, sum(n) as n, sum(total) as total,
 		max(largest) as largest
-	from unnest(array['end', 'usage', 'checks', 'time', 'wall_time', 'call',
-		'critique', 'issue',
-		'failure', 'review', 'edits']) as wanted,
+	from unnest(array['end', 'usage', 'checks', 'time', 'wall_time', 'call', 'critique',
+		'issue', 'failure', 'review', 'edits']) as wanted,
 		lateral (select * from draftmill.rollups(wanted, $1, null) offset 0) rollups
 	group by 1, 2, 3, 4, 5),
 s as materialized (
@@ -73,7 +72,7 @@ select json_build_object(
 		sum(n * (measure = 'end')::int) as n_jobs,
 		sum(n * (measure = 'checks')::int) as n_outputs,
 		sum(n * (kind = 'failing')::int) as n_before,
-			sum(n * (item = 'failing')::int) as n_after,
+		sum(n * (item = 'failing')::int) as n_after,
 		round(sum(total) filter (where kind in ('input_tokens', 'output_tokens'))
 			/ sum(n) filter (where measure = 'end')) as tokens_per_job,
 		round(sum(total) filter (where kind = 'cost') / 1e6

@@ -3,20 +3,20 @@
 -- triggers are in sql/routines.
 --
 -- `draftmill migrate` runs this file once. It needs a superuser, unless the five roles already
--- exist. In that review, a member of draftmill_owner who may create a schema is enough.
+-- exist. In that case, a member of draftmill_owner who may create a schema is enough.
 --
 -- There are two kinds of table:
---   the trail        Rows are added and never changed, except by erase(). No login may update them.
---   the bookkeeping  Rows change all the time. Losing them loses no job.
--- Add a table only for another privilege, lifetime or number of rows. Otherwise add a column.
+--   audit trail  Append-only, except for erase(). No login may update these rows.
+--   bookkeeping  Updated in place. Losing these rows does not lose a job.
+-- Prefer a new column to a new table, unless privileges, lifetime or cardinality differ.
 
 -- ---- roles ----
 -- draftmill_owner     owns everything and cannot log in
--- draftmill_worker    `draftmill worker`: adds to the trail and does the bookkeeping
+-- draftmill_worker    `draftmill worker`: appends to the audit trail and updates the bookkeeping
 -- draftmill_operator  `submit`, `report`, `show`, `verify`: reads what these commands need
--- draftmill_reader    panels, auditors and your own SQL: reads everything
--- draftmill_reviewer  reads reviews and adds decisions; give each person a login in this role
--- The roles have no passwords; give them passwords or certificates. An existing role is left alone.
+-- draftmill_reader    dashboards, auditors and ad hoc queries: reads everything
+-- draftmill_reviewer  reads reviews and adds decisions; give each reviewer a login in this role
+-- The roles are created without passwords. Existing roles are not modified.
 do $$
 declare
 	name text;
@@ -45,8 +45,8 @@ set local role draftmill_owner;
 set local search_path = draftmill;
 
 -- ---- personal columns ----
--- A column of one of these types may hold a person's text, or a hash by which it can be guessed.
--- erase() finds the columns by their type, so it cannot forget one.
+-- A column of one of these types may contain personal data, or a hash from which it can be guessed.
+-- erase() finds the columns by type, so it cannot miss one.
 create domain personal_text as text;
 create domain personal_bytea as bytea;
 create domain personal_uuid as uuid;
@@ -70,8 +70,8 @@ create table routine_file (
 	at      timestamptz not null default now()
 );
 
--- One row for each start of a worker. It is updated once, when the worker ends. Each commit of the
--- worker holds a share lock on the row, so no commit can follow its death: see fence().
+-- One row per worker process, updated once, when the worker ends. Each of the worker's transactions
+-- holds a share lock on the row, so it cannot commit after being declared dead. See fence().
 create table worker (
 	worker_id  bigint generated always as identity primary key,
 	host       text not null,
@@ -84,58 +84,55 @@ create table worker (
 	end_reason text
 );
 
--- The lease has a table of its own, so that a heartbeat never waits for a commit.
+-- Leases are in a separate table so that a heartbeat never waits for a commit.
 create table worker_lease (
 	worker_id          bigint primary key,
 	lease_until        timestamptz not null,
 	daily_cap          bigint,                  -- its spend.daily_cap_usd, in micro-USD
-	unavailable_models text not null default '' -- its models at fault, one a line
+	unavailable_models text not null default '' -- one per line
 ) with (fillfactor = 10, autovacuum_vacuum_threshold = 50);
 
--- A worker's part of one cap, in micro-USD. acquire_budget_grant() writes it in the commit that
--- stores the worker's steps and intents. It cannot be rebuilt, because probes leave no trail.
+-- A worker's share of one cap, in micro-USD. acquire_budget_grant() writes it in the same commit as
+-- the worker's steps and intents. It cannot be rebuilt, because probes are not in the audit trail.
 create table budget_grant (
-	worker_id     bigint,                    -- 0: a command, see charge_day()
+	worker_id     bigint,                    -- 0: a command; see charge_day()
 	grant_no      bigint,
 	commit_no     bigint not null,
-	batch         text,                      -- null: it is a grant of the daily cap
+	batch         text,                      -- null: a grant of the daily cap
 	day           date not null,             -- of the last commit, UTC
 	spent         bigint not null,
-	spent_earlier bigint not null default 0, -- the part of it before that day
-	reserved      bigint not null,           -- the worst case of the open requests
-	granted       bigint not null,           -- spent and reserved stay within it
+	spent_earlier bigint not null default 0, -- the part spent before that day
+	reserved      bigint not null,           -- worst-case cost of the open calls
+	granted       bigint not null,           -- upper bound of spent + reserved
 	primary key (worker_id, grant_no)
 ) with (fillfactor = 50);
 create index budget_grant_batch on budget_grant (batch, day);
 
--- Makes sure that an identity (source, id, revision) becomes only one job. The key is 128 bits of
--- the identity's SHA-256. The table is not partitioned, so a row outlives the month of its job.
+-- Makes intake idempotent: an identity (source, id, revision) creates only one job. The key is 128
+-- bits of the identity's SHA-256. The table is not partitioned, so rows outlive their jobs.
 create table job_key (
 	key           uuid primary key,
-	-- of the content: tells a duplicate from a change
-	sha           personal_bytea,
+	sha           personal_bytea,                 -- of the content; detects conflicts
 	job_no        bigint not null,
-	-- erase() needs these two after the month is dropped
-	data_subject  personal_text,
+	data_subject  personal_text,                  -- for erase(), once the job is dropped
 	is_content_id boolean not null default false, -- the id is a hash of the job's content
 	revision      bigint not null default 0,
 	round         smallint not null default 0,    -- see table job
-	-- of revision 0; submit finds later ones by it
-	first_key     uuid
+	first_key     uuid                            -- key of revision 0; links all revisions
 );
 create index job_key_job_no on job_key (job_no);
 create index job_key_first_key on job_key (first_key) where revision > 0 or round > 0;
 
--- The queue of work. `kind` is 'run' for a job without an outcome. Otherwise it is the kind of an
--- event that is not on its topic yet. requeue() can rebuild the table from the trail.
+-- The work queue. `kind` is 'run' for an unfinished job, or else the kind of an unpublished event.
+-- requeue() can rebuild this table from the audit trail.
 create table queue (
 	job_no       bigint,
 	kind         text,
-	worker_id    bigint,         -- null: an orphan or parked
-	parked_for   text,           -- the reason; null: it is not parked
-	parked_on    text,           -- a key for what it waits on; kept afterwards
-	parked_until timestamptz(3), -- it resumes no sooner; kept afterwards
-	not_after    timestamptz(3), -- then a parked job is loaded, in order to end
+	worker_id    bigint,         -- null: orphaned or parked
+	parked_for   text,           -- the reason; null: not parked
+	parked_on    text,           -- the key that it waits on; kept after resuming
+	parked_until timestamptz(3), -- earliest time to resume; kept after resuming
+	not_after    timestamptz(3), -- when a parked job is loaded in order to end it
 	primary key (job_no, kind)
 ) with (fillfactor = 80);
 create index queue_orphan on queue (job_no) where worker_id is null and parked_for is null;
@@ -145,14 +142,14 @@ create index queue_deadline on queue (not_after) where not_after is not null;
 -- What a worker was processing when it crashed: a message as topic/partition/offset, or a job's
 -- number. After three crashes the message or job is poison.
 create table crash (
-	incident text primary key, -- one crash counts once
+	incident text primary key, -- ensures that a crash is counted once
 	target   text not null,
 	at       timestamptz not null default clock_timestamp()
 );
 create index crash_target on crash (target);
 
--- This database has stored all records of a Kafka partition below next_offset. After a restore from
--- a backup, intake starts again from there.
+-- All records of a Kafka partition below next_offset are stored in this database. After a restore
+-- from backup, intake resumes from there.
 create table intake_offset (
 	cluster     text,
 	topic       text,
@@ -161,36 +158,36 @@ create table intake_offset (
 	primary key (cluster, topic, partition)
 ) with (fillfactor = 10);
 
--- The last row of batch_change for each batch. A batch without a row runs and has no budget.
+-- The latest batch_change of each batch. A batch without a row is running and has no budget.
 create table batch (
 	batch      text primary key,
 	state      text not null default 'running', -- running paused canceled
-	reason     text,                            -- it does not run: manual budget escalations
-	detail     text,                            -- of escalations: the commonest stop reason
+	reason     text,                            -- if not running: manual budget escalations
+	detail     text,                            -- escalations: the most common stop reason
 	budget     bigint,                          -- micro-USD
 	changed_at timestamptz not null default clock_timestamp(),
 	swept_at   timestamptz                      -- when a canceled batch had no parked job left
 );
 
--- The ways in which a job can end, for reports. `migrate` fills it from the program's own list.
+-- All stop reasons, for reports. `migrate` fills the table from the list in the program.
 create table stop_reason (
 	name    text primary key,
 	outcome text not null,
 	rank    smallint not null -- if two reasons apply, the lower rank is reported
 );
 
--- ---- the trail ----
+-- ---- audit trail ----
 -- Most tables are partitioned into months by ranges of job_no, and each key begins with job_no.
--- include/loop/row.h lists the same columns, and says which of them enter the hash chain.
--- scripts/checks/trail-columns compares the two lists. Three things are left out on purpose:
---   foreign keys       They would triple the cost of an insert, and no month could be detached.
---   check constraints  A worker takes SQLSTATE 23514 for a missing month, and waits for it.
---   floats and jsonb   The hash chain needs exactly one spelling of each value.
+-- include/loop/row.h lists the same columns and defines which of them enter the hash chain.
+-- scripts/checks/trail-columns compares the two lists. Three features are avoided on purpose:
+--   foreign keys       They would triple the cost of an insert and prevent detaching a partition.
+--   check constraints  A worker interprets SQLSTATE 23514 as a missing partition, and retries.
+--   floats and jsonb   The hash chain needs a single representation of each value.
 --
--- A `seal` is the salted hash of a row's personal columns. The chain covers the seal and not the
--- texts, so it still verifies after an erasure. Money is in micro-USD.
+-- A `seal` is the salted hash of a row's personal columns. The chain covers the seal rather than
+-- the data, so it still verifies after an erasure. Money is in micro-USD.
 
--- A profile version: all rules and prompts that a job ran under. Its name is the SHA-256 of its
+-- A profile version: all rules and prompts that a job ran under, identified by the SHA-256 of its
 -- canonical JSON. The table is small, so it is not partitioned.
 create table profile (
 	profile_sha bytea primary key,
@@ -199,8 +196,8 @@ create table profile (
 	at          timestamptz not null default clock_timestamp()
 );
 
--- How many input tokens a version's critic read in its first 20 calls. v_critic_input measures
--- growth against this. The row stays when the months of those calls are dropped.
+-- The critic's input size in the first 20 calls of a profile version. v_critic_input measures
+-- growth against it. The row is kept when the partitions with those calls are dropped.
 create table critic_input_baseline (
 	profile_sha  bytea primary key,
 	n_call       smallint not null, -- always 20
@@ -208,28 +205,24 @@ create table critic_input_baseline (
 	at           timestamptz not null default clock_timestamp()
 );
 
--- A job as it was taken in.
+-- A job as it was received.
 create table job (
 	job_no            bigint primary key,
 	source            text not null,
-	-- null: it was a hash of the content and is erased
-	id                text,
+	id                text,                           -- null: a content hash that was erased
 	revision          bigint not null,
 	batch             text,
 	tenant            text,
-	data_subject      personal_text,                  -- the person written about
+	data_subject      personal_text,                  -- the person whom the data is about
 	tags              personal_text,                  -- JSON array
-	-- further CloudEvents attributes, JSON object
-	attributes        personal_text,
+	attributes        personal_text,                  -- CloudEvents extensions, JSON object
 	traceparent       text,
 	profile           text not null,
 	profile_sha       bytea not null,
-	-- of an A/B comparison; null: the profile has none
-	arm               text,
+	arm               text,                           -- of an A/B test; null: none
 	stakes            text not null,                  -- low normal high
 	not_after         timestamptz(3),
-	-- 16 bytes; null once the person's texts are erased
-	salt              personal_bytea,
+	salt              personal_bytea,                 -- 16 bytes; null after erasure
 	cluster           text not null,
 	topic             text not null,
 	partition         int not null,
@@ -241,18 +234,18 @@ create table job (
 	seal              bytea not null,
 	-- job, profile, or a rule: stakes_rules[0] VARIABLE
 	stakes_source     text,
-	round             smallint not null default 0,    -- 1 or 2: a person sent the text back
-	parent_no         bigint,                         -- the round before it; null in round 0
+	round             smallint not null default 0,    -- 1 or 2: after a `revise` verdict
+	parent_no         bigint,                         -- the previous round; null in round 0
 	has_initial_draft boolean not null default false, -- draft 0 came with the job
-	language          text,                           -- ISO 639 code; null: the job names none
+	language          text,                           -- ISO 639 code; null: unspecified
 	hash              bytea                           -- the start of the chain
 ) partition by range (job_no);
 create index job_batch on job (batch) where batch is not null;
 create index job_id on job (id text_pattern_ops); -- for `draftmill show ID`; it compares bytes
 create index job_parent on job (parent_no) where parent_no is not null;
 
--- One row for each input that reached a job's loop, with what the loop decided. Replaying the rows
--- in order gives the same decisions. So any worker can take a job over.
+-- One row for each input to a job's loop, with the resulting action. Replaying the rows in order
+-- yields the same actions, so any worker can take over a job.
 create table step (
 	job_no          bigint,
 	step_no         int,
@@ -263,17 +256,15 @@ create table step (
 	worker_id       bigint not null,
 	at              timestamptz(3) not null,
 	active_ms       bigint not null,
-	stop            text,                           -- stopped: why
+	stop            text,                           -- stopped: the reason
 	-- resumed, stopped: lost attempts of the open call
 	lost            smallint,
 	models          text compression lz4,           -- resumed: the models from here on, as JSON
-	-- earlier attempts that may have been billed
-	n_maybe_billed  smallint,
-	-- bit i: the action's call i may now be sent
-	intents         smallint,
+	n_maybe_billed  smallint,                       -- failed attempts that may be billed
+	intents         smallint,                       -- bit i: call i of the action may be sent
 	role            text,
 	requested_model text,
-	model           text,                           -- the one that answered; it sets the price
+	model           text,                           -- the model that responded; sets the price
 	request_id      personal_text,
 	class           text,
 	finish_reason   personal_text,
@@ -285,26 +276,23 @@ create table step (
 	output_tokens   bigint,
 	cost_micro_usd  bigint,
 	latency_ms      bigint,
-	n_spans         int,                            -- given to the refiner; 0: the whole text
-	n_edits         int,                            -- taken from the refiner's response
-	-- Why not all edits were taken: format, unchanged, entity or check:NAME.
+	n_spans         int,                            -- sent to the refiner; 0: the whole draft
+	n_edits         int,                            -- applied from the refiner's response
+	-- Why edits were rejected: format, unchanged, entity or check:NAME.
 	rejected        text,
 	response        personal_bytea compression lz4, -- the body as received
 	seal            bytea not null,
 	-- One of `call ROLE CALLNO[, ROLE CALLNO]`, `wait` and `finish OUTCOME REASON`.
 	action          text not null,
-	-- These four hash the step's rows in those tables. Null: it has no rows there.
+	-- Hashes of the step's rows in these four tables; null if there are none.
 	draft_sha       bytea,
 	critique_sha    bytea,
 	issue_sha       bytea,
 	attempt_sha     bytea,
-	-- the chain: covers this row and the hash before it
-	hash            bytea not null,
-	-- of two candidates: first second tie invalid
-	better          text,
-	-- the critic's, or why its answer is invalid
-	better_reasons  personal_text,
-	chosen_draft_no smallint,                       -- the candidate that the loop goes on with
+	hash            bytea not null,                 -- chains this row to the previous hash
+	better          text,                           -- comparison: first second tie invalid
+	better_reasons  personal_text,                  -- the critic's, or a validation error
+	chosen_draft_no smallint,                       -- the candidate that the loop chose
 	-- only_candidate equal checks both_orders one_order tie_rule
 	chosen_by       text,
 	primary key (job_no, step_no)
@@ -314,8 +302,8 @@ create unique index step_call on step (job_no, call_no) where call_no is not nul
 -- For first_critic_input().
 create index step_critic on step (profile_sha, job_no, step_no) where role = 'critic';
 
--- What happened to a call between two steps. A row is an intent to send it, or closes the intent
--- before it. The first intent of a call usually stands in the step that opens it.
+-- What happened to a call between two steps. A row is either an intent to send the call or the end
+-- of the previous intent. A call's first intent is usually stored in the step that opens it.
 create table attempt (
 	job_no      bigint,
 	call_no     smallint,
@@ -326,12 +314,12 @@ create table attempt (
 	http_status smallint,      -- these three describe a failure
 	latency_ms  bigint,
 	detail      personal_text,
-	step_no     int,           -- the next step; it takes the row into the chain
+	step_no     int,           -- the next step, whose hash covers this row
 	seal        bytea,
 	primary key (job_no, call_no, attempt_no)
 ) partition by range (job_no);
 
--- Each version of a job's text, with the results of its checks.
+-- Each draft of a job, with the results of its checks.
 create table draft (
 	job_no              bigint,
 	draft_no            smallint,
@@ -343,7 +331,7 @@ create table draft (
 	n_hard_failed       int not null,
 	n_failed            int not null,
 	confidence_permille smallint,
-	-- If the profile names parts of the text: JSON {NAME: [first byte in body, bytes]}.
+	-- If the profile defines fields: JSON {NAME: [byte offset in body, length]}.
 	fields              text,
 	n_bytes             int not null default 0,        -- of the body
 	n_changed           int not null default 0,        -- bytes that its edits changed
@@ -357,19 +345,19 @@ create table critique (
 	draft_no       smallint not null,
 	valid          boolean not null,
 	invalid_reason personal_text,
-	score          smallint,                    -- 0..100; null: not valid, or none is asked for
+	score          smallint,                    -- 0..100; null: invalid or not requested
 	verdict        text,
 	reasons        personal_text compression lz4,
 	seal           bytea not null,
 	n_issue        smallint not null,
 	n_ignored      int not null,
 	shape          text,                        -- of the response: whole fence prose thinking
-	n_cut          int not null default 0,      -- issues over five
-	n_unlisted     smallint not null default 0, -- marked categories without an issue
+	n_cut          int not null default 0,      -- issues dropped beyond the first five
+	n_unlisted     smallint not null default 0, -- failed categories without an issue
 	primary key (job_no, step_no)
 ) partition by range (job_no);
 
--- One fault that a critique names.
+-- An issue raised by a critique.
 create table issue (
 	job_no           bigint,
 	step_no          int,
@@ -386,7 +374,7 @@ create table issue (
 	primary key (job_no, step_no, n)
 ) partition by range (job_no);
 
--- How a job ended, and what it cost in all.
+-- How a job ended, and its total usage.
 create table outcome (
 	job_no         bigint primary key,
 	outcome        text not null,
@@ -406,7 +394,7 @@ create table outcome (
 	cap            text            -- the setting to raise, if a cap ended the job
 ) partition by range (job_no);
 
--- Since when the text of a job may be sent. Only release_output() adds rows.
+-- When a job's output was released. Only release_output() adds rows.
 create table release (
 	job_no   bigint primary key,
 	ready_at timestamptz(3) not null
@@ -427,7 +415,7 @@ create table outbox (
 	primary key (job_no, kind)
 ) partition by range (job_no);
 
--- Where an event lies on its topic.
+-- The partition and offset at which an event was published.
 create table outbox_sent (
 	job_no    bigint,
 	kind      text,
@@ -438,7 +426,7 @@ create table outbox_sent (
 	primary key (job_no, kind)
 ) partition by range (job_no);
 
--- A batch as it was after each change. `actor` is the name that the caller gave; `login` is proven.
+-- The state of a batch after each change. `actor` comes from the caller; `login` is authenticated.
 create table batch_change (
 	change_no bigint generated always as identity primary key,
 	batch     text not null,
@@ -451,7 +439,7 @@ create table batch_change (
 	at        timestamptz not null
 );
 
--- A newer revision has taken the place of a job that waited, or of its open review.
+-- A newer revision has replaced a waiting job or its open review.
 create table replacement (
 	job_no    bigint primary key,
 	by_job_no bigint not null,
@@ -466,8 +454,8 @@ create table erasure (
 	at     timestamptz not null default clock_timestamp()
 );
 
--- Messages that are not valid jobs. The table is not partitioned, so the unique key holds across
--- months: a record that is read again makes no second dead letter.
+-- Messages that are not valid jobs. The table is not partitioned, so the unique key applies across
+-- months, and a redelivered record does not create a second dead letter.
 create table dead_letter (
 	dead_letter_no bigint primary key,
 	cluster        text not null,
@@ -497,32 +485,32 @@ create table dead_letter (
 
 -- ---- the judge ----
 
--- The jobs that were drawn for a question:
---   loop        Is the final text better than the first draft?
+-- The jobs that were sampled for one of these questions:
+--   loop        Is the final draft better than the first?
 --   last_round  Is the last draft better than the one before it?
 --   passed      Does a stricter critic find a real issue?
 create table judge_sample (
 	job_no     bigint,
 	kind       text check (kind in ('loop', 'last_round', 'passed')),
-	later_no   smallint not null, -- numbers of drafts
+	later_no   smallint not null, -- draft numbers
 	earlier_no smallint not null, -- passed: the same as later_no
 	primary key (job_no, kind)
 );
 
--- One request, stored before it is sent. It names drafts and not a kind, so two questions about
--- the same pair share their verdicts.
+-- A call to the judge, stored before it is sent. It refers to drafts rather than to a kind, so two
+-- questions about the same pair share their verdicts.
 create table judgment (
 	judgment_no    bigint generated always as identity primary key,
 	job_no         bigint not null,
 	first_no       smallint not null,                           -- the drafts in the order shown
-	-- the same number: a critique of one draft
+	-- Equal to first_no for a critique of a single draft.
 	second_no      smallint not null,
 	model          text not null,
-	-- null: on its way, or lost in a crash
+	-- Null while the call is in flight, or if it was lost in a crash.
 	verdict        text check (verdict in
 		('first', 'second', 'tie', 'acceptable', 'flawed', 'unreadable', 'failed')),
 	counts         boolean generated always as (verdict not in ('unreadable', 'failed')) stored,
-	cost_micro_usd bigint not null check (cost_micro_usd >= 0), -- until it ends, the worst case
+	cost_micro_usd bigint not null check (cost_micro_usd >= 0), -- worst case while in flight
 	login          text not null default session_user,
 	at             timestamptz not null default clock_timestamp()
 );
@@ -531,7 +519,7 @@ create unique index judgment_once on judgment (job_no, first_no, second_no) wher
 
 -- ---- batches ----
 
--- The first 200 finished jobs of a batch. A fixed profile is a new version, and gets a new sample.
+-- The first 200 finished jobs of a batch. Each profile version gets a separate sample.
 create table batch_sample (
 	batch       text,
 	profile_sha bytea,
@@ -541,8 +529,8 @@ create table batch_sample (
 
 -- ---- outputs ----
 
--- The latest horizon, in milliseconds of Unix time. It is a sequence because all sessions see a
--- sequence's new value at once.
+-- The latest horizon, in Unix milliseconds. It is a sequence because a sequence's new value is
+-- visible to all sessions immediately.
 create sequence release_horizon;
 
 -- ---- reviews ----
@@ -551,15 +539,15 @@ create sequence release_horizon;
 create table decision (
 	job_no      bigint,
 	n           int,                           -- counts from 0
-	decision_id uuid not null,                 -- the caller chooses it
-	verdict     text not null,                 -- approve edit reject back
-	reviewer    text not null,                 -- the name that the caller gave
-	login       text not null,                 -- who called
+	decision_id uuid not null,                 -- chosen by the caller
+	verdict     text not null,                 -- approve edit reject revise
+	reviewer    text not null,                 -- supplied by the caller
+	login       text not null,                 -- the caller's authenticated role
 	at          timestamptz(3) not null,
-	due_at      timestamptz(3) not null,       -- the end of the undo time
-	draft_sha   personal_bytea,                -- SHA-256 of the text that the person saw
+	due_at      timestamptz(3) not null,       -- the end of the undo period
+	draft_sha   personal_bytea,                -- SHA-256 of the reviewed draft
 	body        personal_text compression lz4, -- of an edit
-	fields      text,                          -- where its parts lie, as in table draft
+	fields      text,                          -- field offsets, as in table draft
 	note        personal_text,
 	override    text,                          -- JSON array: hard checks that may fail
 	seal        bytea not null,
@@ -575,7 +563,7 @@ create table revocation (
 	job_no bigint,
 	n      int,
 	reason text not null, -- undone failed_check unchecked, or a review_blocker()
-	detail text not null, -- a sentence; it quotes no text
+	detail text not null, -- a message that never quotes a draft
 	at     timestamptz(3) not null,
 	hash   bytea not null,
 	primary key (job_no, n)
@@ -584,13 +572,13 @@ create table revocation (
 create table review_end (
 	job_no bigint primary key,
 	reason text not null, -- a verdict, a review_blocker(), or `rerun`
-	n      int,           -- the decision that holds; null: undecided
+	n      int,           -- the final decision; null: undecided
 	at     timestamptz(3) not null,
 	hash   bytea not null
 ) partition by range (job_no);
 create index review_end_undecided on review_end (at) where n is null;
 
--- What decide() did not accept, so that the caller can look it up. The job need not exist.
+-- Decisions that decide() refused, so that the caller can look them up. The job need not exist.
 create table refusal (
 	decision_id uuid primary key,
 	job_no      bigint,
@@ -600,22 +588,22 @@ create table refusal (
 	at          timestamptz(3) not null default clock_timestamp()
 );
 
--- The queue of reviews: one row until the event `closed` is made. refresh_review() computes it.
+-- The review queue. refresh_review() maintains a row until the `closed` event is created.
 create table open_review (
 	job_no               bigint primary key,
 	state                text not null,        -- open pending closing
-	wake_at              timestamptz not null, -- when a worker looks at it next
+	wake_at              timestamptz not null, -- when a worker next checks it
 	batch                text,
 	language             text not null,
 	not_after            timestamptz(3),
-	draft_no             smallint,             -- the text to show; null: there is none
+	draft_no             smallint,             -- the draft to review; null: none
 	changes_requested_by text,                 -- the reviewer who sent it back
 	opened_at            timestamptz(3) not null
 ) with (autovacuum_vacuum_scale_factor = 0.02);
 create index open_review_wake on open_review (state, wake_at);
 create index open_review_batch on open_review (batch);
 
--- A row here overrides `undo_seconds` of all profiles, also for the reviews that are open.
+-- A row here overrides `undo_seconds` in all profiles, including for reviews that are already open.
 create table undo_window (
 	seconds int not null check (seconds >= 0)
 );
@@ -623,7 +611,7 @@ create unique index undo_window_is_one_row on undo_window ((true));
 
 -- ---- budgets ----
 
--- Whoever draws locks this table. It has no rows, so no vacuum competes for the lock.
+-- Locked to acquire a budget grant. The table has no rows, so vacuum never competes for the lock.
 create table budget_lock ();
 
 -- ---- the web UI ----
@@ -634,29 +622,29 @@ create index open_review_lane on open_review
 	where state = 'open';
 create index open_review_due on open_review (not_after) where not_after is not null;
 create index open_review_changes_requested on open_review (changes_requested_by)
-where changes_requested_by is not null;
+	where changes_requested_by is not null;
 
--- The passed texts that everybody is asked to score on a day (UTC).
+-- The daily sample (UTC) of passed outputs, which every reviewer is asked to score.
 create table sample (
 	job_no bigint primary key,
 	day    date not null
 );
 create index sample_day on sample (day);
 
--- A person's newest row for a text counts.
+-- Only a reviewer's latest row for an output counts.
 create table score (
 	job_no   bigint,
-	score_id uuid,                                   -- a form that is sent twice makes one row
-	reviewer text not null,                          -- the name that the caller gave
+	score_id uuid,                                   -- makes submitting the form idempotent
+	reviewer text not null,                          -- supplied by the caller
 	login    text not null default session_user,
-	score    smallint check (score between 1 and 5), -- null: the person took the score back
+	score    smallint check (score between 1 and 5), -- null: the score was retracted
 	note     personal_text,
 	at       timestamptz not null default clock_timestamp(),
 	primary key (job_no, score_id)
 ) partition by range (job_no);
 
--- The database keeps it, so an open form outlives a restart and works on a second web UI.
-
+-- The key that signs forms. It is stored here so that open forms survive a restart of the web UI
+-- and work across instances.
 create table ui_secret (
 	secret uuid not null
 );
@@ -664,18 +652,18 @@ insert into ui_secret values (gen_random_uuid());
 
 -- ---- rollups ----
 
--- The jobs, or the reviews, that one statement has ended. A row for each job would cost the worker
--- an insert, an index entry and a delete for each.
+-- The jobs or reviews that one statement ended. They share a row because a row per job would cost
+-- an insert, an index entry and a delete each.
 create table rollup_queue (
 	jobs  bigint[] not null,
 	ended text not null -- the table with the new rows: outcome or review_end
 );
 alter table rollup_queue alter jobs set storage external;
 
--- A row describes the values of one measure on one day. The table holds no personal data, and it
--- outlives the months of the trail.
+-- Aggregates of one measure on one day. The table contains no personal data, and it outlives the
+-- partitions of the audit trail.
 create table daily_rollup (
-	batch       text collate "C", -- '': all jobs, with a batch or without
+	batch       text collate "C", -- '': all jobs, with or without a batch
 	measure     text collate "C", -- job_rollups() defines measure, kind and item
 	kind        text collate "C",
 	item        text collate "C",
@@ -683,23 +671,23 @@ create table daily_rollup (
 	profile     text collate "C",
 	profile_sha bytea,
 	arm         text collate "C", -- '': none
-	bin         int,              -- time_bin() of a time, else 0
+	bin         int,              -- time_bin() for durations, otherwise 0
 	n           bigint not null,
 	total       bigint not null,
 	squares     float8,           -- of the measures `cost` and `critic_input`
-	largest     bigint,           -- of times
+	largest     bigint,           -- for durations
 	primary key (measure, batch, kind, day, profile_sha, bin, item, profile, arm)
 ) with (fillfactor = 90);
 
 -- ---- alerts ----
 
--- The owner may change a threshold. Null switches the alert off.
+-- The owner may change a threshold. Null disables the alert.
 create table quality_alert_rule (
 	alert     text primary key,
 	threshold float8,        -- a share, a factor, a count or days
 	meaning   text not null,
-	command   text not null, -- the first one to run
-	fix       text not null  -- the usual one
+	command   text not null, -- the first command to run
+	fix       text not null  -- the usual remedy
 );
 insert into quality_alert_rule values
 ('no_issues_high', 0.8, 'The critic may be too lenient.', 'draftmill judge --passed 50',
@@ -733,15 +721,14 @@ insert into quality_alert_rule values
 grant usage on schema draftmill
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 
--- Reading. `show` and `verify` need the salts. A salt tells nothing to a login that can read the
--- text beside it, and it is erased with that text.
+-- `show` and `verify` need the salts. A salt reveals nothing to a role that can read the salted
+-- data, and it is erased together with that data.
 grant select on worker, job_key, queue, stop_reason, profile, critic_input_baseline, job, step,
-	attempt,
-	draft, critique, issue, outcome, outbox, outbox_sent, erasure, dead_letter
+	attempt, draft, critique, issue, outcome, outbox, outbox_sent, erasure, dead_letter
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on worker_lease, crash, intake_offset to draftmill_worker, draftmill_reader;
 
--- The worker alone adds to the trail and does the bookkeeping.
+-- Only the worker appends to the audit trail and updates the bookkeeping.
 grant insert on job_key, job, step, attempt, draft, critique, issue, outcome, outbox, outbox_sent,
 	dead_letter to draftmill_worker;
 grant insert (profile_sha, name, body) on profile to draftmill_worker;
@@ -755,7 +742,7 @@ grant insert (incident, target) on crash to draftmill_worker;
 grant insert, update (next_offset) on intake_offset to draftmill_worker;
 grant usage on sequence job_no_block to draftmill_worker;
 
--- The reviewer reads reviews, and decides by the function decide().
+-- The reviewer reads reviews, and writes only through functions such as decide().
 grant select (job_no, source, id, revision, batch, tenant, data_subject, tags, attributes, profile,
 	profile_sha, arm, stakes, stakes_source, not_after, at, payload, round, parent_no,
 	has_initial_draft, language) on job to draftmill_reviewer;

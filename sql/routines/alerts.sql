@@ -1,8 +1,8 @@
 -- The quality alerts of `draftmill report`. Each profile is evaluated separately.
 
 -- The two periods that the alerts compare, for each profile with jobs in the last 7 days.
---   recent  its newest days that hold @n_wanted jobs together, or else all of the last 7 days
---   before  the calendar week before them; if that had under 50 jobs, the 35 days before them
+--   recent  the latest days that add up to @n_wanted jobs, or else all of the last 7 days
+--   before  the preceding calendar week, or the preceding 35 days if that week had under 50 jobs
 create or replace function quality_alert_period(n_wanted int)
 returns table (profile text, since date, n_jobs bigint, has_enough boolean, before daterange)
 language sql stable set search_path = draftmill as $$
@@ -27,9 +27,9 @@ $$;
 
 create or replace view v_quality_alert_period as select * from quality_alert_period(200);
 
--- One row for each alert that is on. A share must be over its threshold with 95 % confidence. A
--- rise must be three standard deviations, because many figures are compared every day. The alert
--- `model_retiring` is not here: only the settings know it.
+-- One row for each firing alert. A proportion must exceed its threshold with 95% confidence. An
+-- increase must be three standard deviations, because many metrics are compared every day. The
+-- `model_retiring` alert is not evaluated here, because it depends on the settings.
 create or replace function quality_alerts(n_wanted int)
 returns table (alert text, profile text, finding text)
 language sql stable set search_path = draftmill set jit = off as $$
@@ -75,7 +75,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from figures left join critic_input_baseline b using (profile_sha)
 		where measure = 'critic_input'
 			or (measure, kind) = ('cost', 'job') group by 1, 2, 3),
-	-- Against its first calls, the critic's input also shows a growth that takes months.
+	-- Comparing the critic's input with its baseline also detects slow growth over months.
 	risen_means as (
 		select a.profile, a.measure, a.mean, least(
 			case when a.mean - b.mean > 3 * sqrt(a.variance + b.variance)
@@ -93,7 +93,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 			coalesce(percentile(0.95, array_agg(n), array_agg(largest), 1.96),
 				max(largest)) as high
 		from figures where measure = 'day_time' group by 1, 2, 3 having sum(n) >= 50),
-	-- Each finding with the level that is set against the threshold.
+	-- Each finding, with the level that is compared with the threshold.
 	findings (alert, profile, level, finding) as (
 		select 'no_issues_high', profile, low,
 			now_text || ' jobs ended as no_issues' || before_text
@@ -150,8 +150,8 @@ language sql stable set search_path = draftmill set jit = off as $$
 		where level >= threshold
 $$;
 
--- 200 jobs show a small change. 50 jobs show a large one on its first day, which the good days
--- among the 200 would hide.
+-- A window of 200 jobs detects small changes. A window of 50 detects a large change on its first
+-- day, when the earlier days in the larger window would still mask it.
 create or replace view v_quality_alert as
 with wide as (select * from quality_alerts(200))
 select * from wide

@@ -1,19 +1,18 @@
 -- Pausing, resuming and canceling batches, and replacing a job with a newer revision.
 
--- Locks the row of a batch until the commit, and makes the row if it is missing.
+-- Locks the row of a batch until commit, creating the row if necessary.
 create or replace function lock_batch(name text) returns batch
 language sql set search_path = draftmill, pg_temp as $$
 	insert into batch (batch) values (name) on conflict do nothing;
 	select * from batch where batch = name for update;
 $$;
 
--- Stores the new row of a locked batch. If it differs from the old one, the trail gets a row too.
+-- Updates a locked batch, and records the change in batch_change if anything differs.
 create or replace function store_batch(b batch, person text) returns void
 language sql set search_path = draftmill, pg_temp as $$
 	with changed as (
 		update batch set state = b.state, reason = b.reason, detail = b.detail,
-			budget = b.budget,
-			changed_at = clock_timestamp()
+			budget = b.budget, changed_at = clock_timestamp()
 		where batch = b.batch
 			and (state, reason, budget) is distinct from (b.state, b.reason, b.budget)
 		returning *)
@@ -22,9 +21,9 @@ language sql set search_path = draftmill, pg_temp as $$
 	from changed
 $$;
 
--- A person sets the state of a batch, its budget in micro-USD, or both. Null changes nothing.
--- Returns the state afterwards. A higher budget resumes a batch that its budget has paused.
--- A canceled batch never changes again.
+-- Sets the state of a batch, its budget in micro-USD, or both; a null argument changes nothing.
+-- Returns the resulting state. Raising the budget resumes a batch that was paused for its budget. A
+-- canceled batch never changes again.
 create or replace function change_batch(name text, new_state text default null,
 	new_budget bigint default null, actor text default null) returns text
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -53,8 +52,8 @@ begin
 	return b.state;
 end $$;
 
--- A batch pauses itself, for `budget` or `escalations`. Returns whether this call has paused it.
--- Escalations win over the budget, so that more money does not resume a wrong profile.
+-- Pauses a batch automatically, for `budget` or `escalations`, and returns whether it did.
+-- Escalations take precedence, so that raising the budget does not resume a faulty profile.
 create or replace function pause_batch(name text, reason text, detail text default null)
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -70,11 +69,11 @@ begin
 	return true;
 end $$;
 
--- Tells `submit` why a job has no text and may be written again. It returns null if the job has a
--- text or may still get one, if a person rejected it, and if it is poison.
+-- For `submit`: the reason why a job has no output and may be resubmitted. Returns null if the job
+-- has an output or may still get one, was rejected by a reviewer, or is poison.
 --   void     It was canceled or replaced.
---   expired  Its not_after passed before it was written or decided.
---   ending   It will be one of these in a moment, unless its text is being stored just now.
+--   expired  Its not_after passed before it was finished or reviewed.
+--   ending   It is about to become one of these, unless its output is being committed right now.
 create or replace function missing_output_reason(number bigint) returns text
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -97,16 +96,16 @@ begin
 		into canceled_at, has_expired from job j where job_no = number;
 	return case
 		when canceled_at is null and has_expired is not true then null
-		when canceled_at > now() - interval '2 seconds' -- a worker may not know it yet
+		when canceled_at > now() - interval '2 seconds' -- workers may not know yet
 			or exists (select from queue
 				where job_no = number and kind = 'run' and worker_id is not null)
 			or ((current_decision(number)).n is not null) then 'ending'
 		when canceled_at is null then 'expired' else 'void' end;
 end $$;
 
--- Adds jobs that have ended to their samples. When a sample becomes full and over 30 % of it need
--- a person, its batch pauses. Returns those batches. Heartbeats wait behind this function, so it
--- does not wait long for a lock.
+-- Adds finished jobs to their batches' samples. When a sample fills up and over 30% of it needs
+-- review, the batch is paused. Returns the paused batches. The lock timeout is short because
+-- heartbeats queue behind this function.
 create or replace function sample_batches(ended bigint[])
 returns table (name text, percent int, reason text)
 language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = 200 as $$
@@ -142,8 +141,8 @@ begin
 	end loop;
 end $$;
 
--- Makes parked jobs of a canceled batch due, whatever they wait for, and returns their number.
--- It looks again for a minute, because a worker may have parked a job before it knew.
+-- Makes the parked jobs of a canceled batch due, and returns their number. It keeps checking for a
+-- minute, because a worker may park a job before it learns of the cancellation.
 create or replace function wake_canceled() returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -167,7 +166,7 @@ begin
 	return n_woken;
 end $$;
 
--- The lowest revision of a job's id that is higher than its own; null: it is the newest.
+-- The next higher revision of a job's id, or null if the job is the latest revision.
 create or replace function next_revision(number bigint) returns bigint language plpgsql stable as $$
 declare
 	own draftmill.job_key;
@@ -177,8 +176,8 @@ begin
 		where first_key = own.first_key and revision > 0 and revision > own.revision);
 end $$;
 
--- The batch in which a job ended as `canceled`, so that the revision after it may write its text.
--- Null: it did not, its person is erased, or the sender has skipped that revision.
+-- The batch in which a job ended as `canceled`, which allows the next revision to run instead. Null
+-- if the job was not canceled, if it was erased, or if the producer has skipped that revision.
 create or replace function canceled_in(number bigint) returns text language plpgsql stable as $$
 begin
 	perform from draftmill.outcome where job_no = number and stop_reason = 'canceled';
@@ -189,10 +188,10 @@ begin
 		and coalesce(draftmill.next_revision(number) - revision, 1) = 1);
 end $$;
 
--- Intake calls this before it stores the job @new_no, a later revision. Older revisions that no
--- worker holds will end as `superseded`. If the job names one that it @replaces, that must be the
--- newest one, and its open review is closed too. Intake then stores the new job only if the table
--- replacement names it, so at most one of the two can ever have a text.
+-- Called by intake before it stores job @new_no, a later revision. Older revisions that no worker
+-- owns will end as `superseded`. If the job @replaces another, that one must be the latest
+-- revision, and its open review is closed too. Intake then stores the new job only if it appears in
+-- the table `replacement`, so at most one of the two jobs can ever have an output.
 create or replace function replace_job(new_no bigint, identity uuid, new_revision bigint,
 	replaces bigint)
 returns void language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -210,7 +209,7 @@ begin
 		older := array[replaces];
 		perform from job where job_no = replaces and salt is not null for update;
 		if not found then
-			return; -- an erased person's text must not come back
+			return; -- erased data must not be recreated
 		elsif close_review(replaces, 'rerun') then
 			insert into replacement values (replaces, new_no) on conflict do nothing;
 		end if;

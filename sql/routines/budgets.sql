@@ -1,9 +1,9 @@
 -- Enforces the two spending caps that all workers share: a batch's budget and the daily cap.
--- Workers acquire parts of a cap one at a time, and the parts never add up to more than the cap.
--- Within its part, a worker spends without taking a lock. Amounts are in micro-USD.
+-- Workers acquire grants one at a time, and the grants never add up to more than the cap. Within
+-- its grant, a worker spends without taking a lock. Amounts are in micro-USD.
 
--- Settles the grants of dead workers: their open requests count in full, and the rest is free.
--- A worker's lease is deleted only after the fence has stopped its commits.
+-- All grants. A dead worker's open calls count as spent, and the rest of its grant is released. A
+-- worker's lease is deleted only after fencing has stopped its commits.
 create or replace view v_budget_grant as
 select worker_id, grant_no, batch, day, spent_earlier,
 	case when is_alive then spent else spent + reserved end as spent,
@@ -20,20 +20,18 @@ from v_budget_grant where batch is not null group by batch;
 create or replace function utc_day() returns date language sql volatile as
 $$ select (clock_timestamp() at time zone 'UTC')::date $$;
 
--- The lowest spend.daily_cap_usd of the workers that have not ended; null: none has one.
+-- The lowest spend.daily_cap_usd among the workers that have not ended, or null if none sets it.
 create or replace function daily_cap() returns bigint language plpgsql stable as $$
 begin
 	return (select min(l.daily_cap) from draftmill.worker_lease l
 		where lease_until > '-infinity');
 end $$;
 
--- Adds up all grants but one of a batch's budget. With a null batch it adds those of today's cap.
--- `committed` is the most that they can come to. A request that is open at midnight counts on both
--- days.
+-- Sums all grants of a batch's budget except one, or of today's cap if the batch is null.
+-- `committed` is the most that they can spend. A call that is open at midnight counts on both days.
 create or replace function other_grants(of_batch text, today date, except_worker bigint,
-	except_grant bigint,
-	out spent numeric, out reserved numeric, out committed numeric)
-	language plpgsql stable as $$
+	except_grant bigint, out spent numeric, out reserved numeric, out committed numeric)
+language plpgsql stable as $$
 begin
 	select coalesce(sum(s.spent - earlier), 0), coalesce(sum(s.reserved), 0),
 		coalesce(sum(s.granted - earlier), 0) into spent, reserved, committed
@@ -45,12 +43,11 @@ begin
 	where (s.worker_id, s.grant_no) <> (except_worker, except_grant);
 end $$;
 
--- The last statement of a worker's commit. It stores the totals of one grant, and draws if the
--- worker asks for that or the grant is too small. `struct grant_row` in include/db/trail.h
--- explains the arguments and the results. Totals are absolute, so a commit may be sent again.
+-- The last statement of a worker's commit. It stores the totals of one grant, and resizes the grant
+-- on request or if it is too small. See `struct grant_row` in include/db/trail.h for the arguments
+-- and results. Totals are absolute, so retrying a commit is idempotent.
 create or replace function acquire_budget_grant(worker bigint, number bigint, commit_no bigint,
-	name text,
-	spent bigint, reserved bigint, sent bigint, refused bigint, draws boolean,
+	name text, spent bigint, reserved bigint, sent bigint, refused bigint, draws boolean,
 	draws_ahead boolean, out granted bigint, out has_drawn boolean, out cap bigint,
 	out ceiling bigint, out unspent bigint, out is_canceled boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -73,8 +70,7 @@ begin
 
 	if cap is not null then
 		select * into mine from budget_grant s where s.worker_id = worker
-			and s.grant_no = number
-			for update;
+			and s.grant_no = number for update;
 		has_drawn := not found or draws or needed > mine.granted or mine.day < today;
 		granted := mine.granted;
 	end if;
@@ -86,12 +82,12 @@ begin
 			when mine.day < today then mine.spent else mine.spent_earlier end;
 		unspent := greatest(ceiling - rest.spent - spent, 0);
 		ceiling := greatest(ceiling - rest.committed, 0);
-		-- Draw one more round of calls ahead, but leave most of the rest to others.
+		-- Acquire enough for one more round of calls, but leave most of the cap to others.
 		granted := least(ceiling, needed + case when draws_ahead
 			then least(reserved, greatest(ceiling - needed, 0) / 4) else 0 end);
-		granted := greatest(granted, spent + sent); -- a lowered cap cannot stop these
+		granted := greatest(granted, spent + sent); -- even if the cap was lowered
 
-		-- The pause waits for the open calls, so that cheaper calls can finish their jobs.
+		-- Pause only when no call is open, so that cheaper calls can finish their jobs.
 		if state = 'running' and refused > unspent and reserved + rest.reserved = 0 then
 			if (lock_batch(name)).budget = cap then
 				perform pause_batch(name, 'budget');
@@ -110,8 +106,8 @@ begin
 	where s.commit_no < excluded.commit_no; -- a lost connection may still deliver an older one
 end $$;
 
--- Charges a day for a request that no worker sends. False: it does not fit, and nothing is charged.
--- A negative amount is a refund. @own_cap is the caller's spend.daily_cap_usd.
+-- Charges a call made by a command to the daily cap. Returns false, and charges nothing, if that
+-- would exceed the cap. A negative amount is a refund. @own_cap is the caller's daily cap.
 create or replace function charge_day(micro_usd bigint, on_day date default utc_day(),
 	own_cap bigint default null) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
@@ -129,7 +125,7 @@ begin
 	return true;
 end $$;
 
--- What the fleet has used of today's cap.
+-- How much of today's cap all workers and commands have used.
 create or replace view v_spend_today as
 select (select trim_scale(min(daily_cap) / 1e6) from worker_lease
 		where lease_until > '-infinity') as daily_cap_usd,

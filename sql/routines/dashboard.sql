@@ -6,7 +6,7 @@
 
 -- ---- statistics: @z is the width of an interval in standard deviations ----
 
--- How far Wilson's interval of the share k / n reaches below it.
+-- The distance from the proportion k / n to the lower bound of its Wilson interval.
 create or replace function margin_below(k float8, n float8, z float8) returns float8
 language sql immutable parallel safe as $$
 	select case when n > 0
@@ -14,8 +14,8 @@ language sql immutable parallel safe as $$
 			- (k + z * z / 2 - z * sqrt(k * (n - k) / n + z * z / 4)) / (n + z * z) end
 $$;
 
--- Whether the interval of the difference of two shares leaves out zero (Newcombe 1998, method 10).
--- It is null if either has under 10 cases.
+-- Whether the confidence interval for the difference of two proportions excludes zero (Newcombe
+-- 1998, method 10). Null if either sample is smaller than 10.
 create or replace function proportions_differ(k1 float8, n1 float8, k2 float8, n2 float8,
 	z float8 default 1.96)
 returns boolean language sql immutable parallel safe set search_path = draftmill as $$
@@ -26,14 +26,14 @@ returns boolean language sql immutable parallel safe set search_path = draftmill
 			> sqrt(margin_below(k2, n2, z) ^ 2 + margin_below(n1 - k1, n1, z) ^ 2) end
 $$;
 
--- The squared standard error of a mean. It is null under 30 values, where it cannot be trusted.
+-- The squared standard error of a mean. Null for fewer than 30 values, where it is unreliable.
 create or replace function variance_of_mean(n float8, total float8, squares float8) returns float8
 language sql immutable parallel safe as
 $$ select case when n >= 30 then greatest(squares - total * total / n, 0) / (n - 1) / n end $$;
 
--- A percentile of binned times: the largest time in the bin that holds it. That is a time that
--- occurred, at most 2 % over the exact one. With @z it is an end of the percentile's interval, or
--- null if there are too few times to have one.
+-- A percentile of binned durations: the largest value in the bin that contains it, which is at most
+-- 2% above the exact percentile. With @z, returns a bound of its confidence interval instead, or
+-- null if the sample is too small.
 create or replace function percentile(share numeric, counts numeric[], largest bigint[],
 	z numeric default 0)
 returns bigint language sql immutable parallel safe as $$
@@ -45,8 +45,8 @@ $$;
 
 -- ---- the five panels ----
 
--- How jobs end. n_automatic of the week's n_jobs gave a text without a person; `changed` is about
--- them.
+-- Outcomes by week. n_automatic of the week's n_jobs released an output without review, and
+-- `changed` refers to that proportion.
 create or replace function panel_outcomes(of_batch text default null, of_profile text default null)
 returns table (week date, outcome text, stop_reason text, n bigint, percent float8, n_jobs bigint,
 	n_automatic bigint, automatic_percent float8, changed boolean) language sql stable as $$
@@ -60,8 +60,7 @@ returns table (week date, outcome text, stop_reason text, n bigint, percent floa
 			sum(n * (outcome in ('passed', 'direct'))::int) as n_automatic
 		from ends group by 1)
 	select week, outcome, stop_reason, n, 100 * n / n_jobs, n_jobs, n_automatic,
-		100 * n_automatic / n_jobs,
-		changed
+		100 * n_automatic / n_jobs, changed
 	from ends join (
 		select *, draftmill.proportions_differ(n_automatic, n_jobs,
 			lag(n_automatic) over w, lag(n_jobs) over w)
@@ -69,8 +68,8 @@ returns table (week date, outcome text, stop_reason text, n bigint, percent floa
 		from weeks window w as (order by week)) compared using (week)
 $$;
 
--- Texts with a failed check before the loop and after it. `changed` is about either share;
--- 2.24 standard deviations give 95 % confidence for the two tests together.
+-- Drafts with a failed check before and after the loop. `changed` refers to either proportion; 2.24
+-- standard deviations give 95% confidence for the two tests together.
 create or replace function panel_checks(of_batch text default null, of_profile text default null)
 returns table (week date, n_outputs bigint, n_before bigint, n_after bigint, before_percent float8,
 	after_percent float8, changed boolean) language sql stable as $$
@@ -85,8 +84,8 @@ returns table (week date, n_outputs bigint, n_before bigint, n_after bigint, bef
 	window w as (order by week)
 $$;
 
--- The judge's verdicts on final text against first draft, by the week in which the job came.
--- win_rate() explains the rate and n_more.
+-- The judge's verdicts on final versus first drafts, by the week in which the job was received. See
+-- win_rate() for the rate and n_more.
 create or replace function panel_wins(of_batch text default null, of_profile text default null)
 returns table (week date, n_win bigint, n_tie bigint, n_loss bigint, win_percent float8,
 	low_percent float8, high_percent float8, n_more bigint, changed boolean)
@@ -105,8 +104,8 @@ language sql stable as $$
 	window w as (order by week)
 $$;
 
--- The 95th percentile of one call by role. The stage `job` is all active time of a job, so pauses
--- and queues do not count. A change is at least a tenth, and the two intervals do not meet.
+-- The p95 latency of a call, by role. The stage `job` is a job's active time, which excludes pauses
+-- and queue time. `changed` requires a difference of 10% and disjoint confidence intervals.
 create or replace function panel_latency(of_batch text default null, of_profile text default null)
 returns table (week date, stage text, n bigint, p95_ms bigint, changed boolean)
 language sql stable as $$
@@ -118,14 +117,14 @@ language sql stable as $$
 			draftmill.percentile(0.95, array_agg(n), array_agg(largest), -1.96) as low,
 			draftmill.percentile(0.95, array_agg(n), array_agg(largest), 1.96) as high
 		from (select day as week, kind as stage, sum(n) as n, max(largest) as largest
-			from draftmill.rollups('time', of_batch, of_profile) group by 1, 2,
-				bin) bins
+			from draftmill.rollups('time', of_batch, of_profile)
+			group by 1, 2, bin) bins
 		group by 1, 2) weeks
 	window w as (partition by stage order by week)
 $$;
 
--- The mean cost of a job with all its rounds, and of its first draft alone. Jobs that brought
--- their own draft are left out. A change is at least a tenth.
+-- The mean cost of a job including all rounds, and of its first draft alone. Jobs that came with a
+-- draft are excluded. `changed` requires a difference of 10%.
 create or replace function panel_cost(of_batch text default null, of_profile text default null)
 returns table (week date, n_jobs bigint, job_usd float8, one_shot_usd float8,
 	changed boolean) language sql stable as $$
@@ -155,10 +154,10 @@ create or replace view v_panel_latency as select * from panel_latency();
 
 create or replace view v_panel_cost as select * from panel_cost();
 
--- ---- is it worth it? ----
+-- ---- return on investment ----
 
--- What the loop gained and what it cost, for a batch or else for the newest 28 days with jobs.
--- Profiles in mode oneshot are left out. sql/README.md explains the verdicts.
+-- The benefit and cost of the loop, for a batch or else for the latest 28 days. Profiles in oneshot
+-- mode are excluded. sql/README.md explains the verdicts.
 create or replace function loop_roi(of_batch text default null, of_profile text default null)
 returns table (verdict text, since date, n_outputs bigint, n_fixed bigint, n_refined bigint,
 	n_better bigint, n_needs_review bigint, extra_usd float8, break_even_usd float8,
@@ -183,7 +182,7 @@ returns table (verdict text, since date, n_outputs bigint, n_fixed bigint, n_ref
 				(select profile_sha from v_profile where mode = 'oneshot')),
 	counted as (
 		select coalesce(sum(n) filter (where measure = 'checks'), 0) as n_outputs,
-			-- A text that got a failed check counts against those that lost theirs.
+			-- Drafts that started to fail a check are subtracted from those fixed.
 			sum(n * ((kind = 'failing')::int - (item = 'failing')::int)) as n_fixed,
 			sum(n * ((kind = 'failing') <> (item = 'failing'))::int) as n_flipped,
 			sum(total) filter (where measure = 'checks') as n_refined,
@@ -202,7 +201,7 @@ returns table (verdict text, since date, n_outputs bigint, n_fixed bigint, n_ref
 			and (at at time zone 'UTC')::date
 				>= (select coalesce(since, '-infinity') from period)
 		group by profile),
-	-- The pairs are a sample of their profile's refined texts. Under 10 are not scaled up.
+	-- The pairs sample their profile's refined outputs. Fewer than 10 are not extrapolated.
 	judged as (
 		select coalesce(sum(n_pairs), 0)::bigint as n_pairs, sum(n_win)::bigint as n_win,
 			sum(n_loss)::bigint as n_loss,
@@ -212,9 +211,9 @@ returns table (verdict text, since date, n_outputs bigint, n_fixed bigint, n_ref
 		from pairs),
 	tested as (
 		select *,
-			-- The sign test holds when n_fixed - 1 >= 1.96 sqrt(n_flipped). n_needed is
-			-- the number of texts at which it would hold. If none was fixed, 300 texts
-			-- put the share under 1 %.
+			-- The sign test is significant when n_fixed - 1 >= 1.96 sqrt(n_flipped),
+			-- which would take n_needed outputs. If none was fixed, 300 outputs show
+			-- that the true proportion is under 1%.
 			case when n_fixed <= 0 then 300
 				else ceil(n_outputs * ((1.96 * sqrt(n_flipped)
 					+ sqrt(1.96 ^ 2 * n_flipped + 4 * n_fixed))
@@ -229,7 +228,7 @@ returns table (verdict text, since date, n_outputs bigint, n_fixed bigint, n_ref
 				and n_fixed >= coalesce(n_better, 0)
 				then 'fixes'
 			when n_better > 0 then 'better'
-			-- Where checks would need far more texts, the judge tells sooner.
+			-- If checks would need far more outputs, the judge is the faster test.
 			when n_outputs < n_needed and (n_outputs < 300 or n_needed <= 2 * n_outputs)
 				then 'too_few'
 			when n_pairs < least(n_refined, 50) then 'unjudged'
@@ -237,8 +236,8 @@ returns table (verdict text, since date, n_outputs bigint, n_fixed bigint, n_ref
 		from tested)
 	select verdict, since, n_outputs, n_fixed, n_refined, n_better, n_needs_review,
 		extra / 1e6 / nullif(n_outputs, 0),
-		extra / 1e6 / case verdict when 'fixes' then n_fixed when 'better'
-			then n_better end,
+		extra / 1e6
+			/ case verdict when 'fixes' then n_fixed when 'better' then n_better end,
 		case verdict when 'too_few' then n_needed - n_outputs end
 	from decided, period
 $$;
@@ -270,10 +269,10 @@ begin
 	from rollups('end', of_batch, of_profile) where not is_canceled_or_superseded(item));
 end $$;
 
--- ---- versions side by side ----
+-- ---- comparing profile versions ----
 
--- The arms of A/B comparisons, for a batch or (null) all jobs. Each version of an arm has its own
--- row. Shares are in permille of the ended jobs, with intervals. Delivered is passed or direct.
+-- The arms of A/B tests for a batch, or for all jobs if null, with one row per profile version.
+-- Proportions are in permille of finished jobs, with intervals. "Delivered" is passed or direct.
 create or replace function arms(of_batch text)
 returns table (profile text, arm text, profile_sha bytea,
 	n_jobs bigint, n_open bigint, n_passed bigint, n_direct bigint, n_escalated bigint,
@@ -284,8 +283,7 @@ returns table (profile text, arm text, profile_sha bytea,
 language sql stable set search_path = draftmill set jit = off as $$
 	with bins as (
 		select profile, arm, profile_sha, measure, kind, item, sum(n) as n,
-			sum(total) as total,
-			max(largest) as largest
+			sum(total) as total, max(largest) as largest
 		from (select * from rollups('end', of_batch, null)
 			union all select * from rollups('checks', of_batch, null)
 			union all select * from rollups('usage', of_batch, null)
@@ -316,7 +314,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 	select profile, arm, profile_sha, n_ended + n_open, n_open, n_passed, n_direct, n_escalated,
 		n_failed, 1000 * (n_passed + n_direct) / nullif(n_ended, 0), d.low, d.high,
 		n_drafted, n_failed_before, n_failed_after,
-			1000 * n_failed_after / nullif(n_drafted, 0),
+		1000 * n_failed_after / nullif(n_drafted, 0),
 		r.low, r.high, input_tokens, output_tokens, trim_scale(cost / 1e6),
 		round(cost / 1e6 / nullif(n_ended, 0), 6), p95_ms
 	from counted, wilson_interval(n_passed + n_direct, n_ended) d,
@@ -325,17 +323,16 @@ $$;
 
 create or replace view v_arm as select * from arms(null);
 
--- What the critic reads in one call, in tokens, by version, for a batch or (null) all jobs.
---   baseline         the version's first 20 calls, or those that it has had
---   first, later     a job's first critique, and those after it
---   growth_permille  the mean of the last day with jobs, against the baseline
+-- The critic's input tokens per call, by profile version, for a batch or (if null) all jobs.
+--   baseline         the mean of the version's first 20 calls, or of all if there are fewer
+--   first, later     a job's first critique, and its subsequent ones
+--   growth_permille  the mean of the last day with jobs, relative to the baseline
 create or replace function critic_input(of_batch text) returns table (profile text, arm text,
 	profile_sha bytea, n_calls bigint, baseline bigint, mean bigint, first_mean bigint,
 	later_mean bigint, last_day date, last_day_mean bigint, growth_permille bigint)
 language sql stable set search_path = draftmill set jit = off as $$
 	select profile, nullif(arm, ''), profile_sha, n_calls, baseline, mean, first_mean,
-		later_mean,
-		last_day, last_day_mean, 1000 * last_day_mean / nullif(baseline, 0)
+		later_mean, last_day, last_day_mean, 1000 * last_day_mean / nullif(baseline, 0)
 	from (select profile, arm, profile_sha, last_day, sum(n) as n_calls,
 			sum(total) / sum(n) as mean,
 			sum(total) filter (where kind = 'first')
@@ -359,10 +356,8 @@ create or replace view v_critic_input as select * from critic_input(null);
 grant execute on routine arms, critic_input
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine margin_below, proportions_differ, variance_of_mean, percentile,
-	panel_outcomes,
-	panel_checks, panel_wins, panel_latency, panel_cost, loop_roi, dashboard
+	panel_outcomes, panel_checks, panel_wins, panel_latency, panel_cost, loop_roi, dashboard
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_arm, v_critic_input to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_panel_outcomes, v_panel_checks, v_panel_wins, v_panel_latency, v_panel_cost,
-	v_loop_roi
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+	v_loop_roi to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -2,8 +2,8 @@
 -- type personal_* is set to null, including the salts. The seals remain, so the hash chain still
 -- verifies.
 
--- A pattern that finds @word in a broken message, after encode(message, 'escape'). Each character
--- may be UTF-8 or a JSON escape, which is a surrogate pair from U+10000 on (RFC 8259, section 7).
+-- A regular expression that finds @word in a malformed message after encode(message, 'escape').
+-- Each character may be UTF-8 or a JSON escape, including a surrogate pair (RFC 8259, section 7).
 create or replace function word_pattern(word text) returns text language sql immutable as $$
 	select string_agg(format('(?:\\*%s|%s|%s)',
 		regexp_replace(encode(convert_to(symbol, 'UTF8'), 'escape'), '\W', '\\\&', 'g'),
@@ -30,7 +30,7 @@ returns setof bigint language sql stable as $$
 			where key = convert_to(t.id, 'UTF8') or encode(value, 'escape') ~ t.has_id))
 $$;
 
--- All rounds of these jobs. Each round holds a copy of the text before it.
+-- All rounds of these jobs. Each round contains a copy of the previous round's draft.
 create or replace function rounds_of(jobs bigint[]) returns setof bigint language sql stable as $$
 	select r.job_no from draftmill.job_key own
 	join draftmill.job_key r on r.revision = own.revision and (r.key = own.first_key
@@ -38,9 +38,8 @@ create or replace function rounds_of(jobs bigint[]) returns setof bigint languag
 	where own.job_no = any(jobs)
 $$;
 
--- Erases the jobs and dead letters with these numbers, and the rounds and dead letters of those
--- jobs. Returns how many were not erased yet. It erases all or nothing.
--- Only the owner may call it.
+-- Atomically erases the jobs and dead letters with these numbers, including those jobs' rounds and
+-- dead letters. Returns how many were newly erased. Only the owner may call it.
 create or replace function erase_jobs(variadic numbers bigint[]) returns bigint
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -55,7 +54,7 @@ begin
 	end if;
 	numbers := numbers || array(select rounds_of(numbers));
 	numbers := numbers || array(select dead_letters_of(numbers));
-	-- This waits for a decision, or its events, under way.
+	-- Wait for any transaction that is storing a decision or its events.
 	perform from job where job_no = any(numbers) order by job_no for update;
 	-- That decision may have added a round.
 	numbers := numbers || array(select rounds_of(numbers));
@@ -85,8 +84,8 @@ begin
 	return n_erased;
 end $$;
 
--- Erases all jobs and dead letters whose `data_subject` is @data_subject. A dead letter without a
--- readable data_subject goes if that key stands in it between quotes, blanks or punctuation.
+-- Erases all jobs and dead letters of @data_subject. A dead letter without a readable data subject
+-- is erased if it contains the key, delimited by quotes, white space or punctuation.
 create or replace function erase(data_subject text) returns bigint
 language plpgsql strict set search_path = draftmill, pg_temp as $$
 declare

@@ -2,7 +2,7 @@
 -- view rather than a column. Views run as draftmill_owner, so a role needs no privilege on the
 -- underlying tables.
 
--- One row for each call that has a stored response, or that the worker gave up.
+-- One row for each call that has a stored response or has failed permanently.
 create or replace view v_call as
 select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no, s.input, s.role,
 	s.requested_model, s.model, s.class, s.finish_reason, s.http_status, s.request_id,
@@ -14,8 +14,8 @@ select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no,
 from step s join job j using (job_no)
 where s.call_no is not null;
 
--- One row for each attempt without an answer. The last `resumed` step before it names the model,
--- or else the job's profile does.
+-- One row for each failed attempt. The model comes from the latest preceding `resumed` step, or
+-- else from the job's profile.
 create or replace view v_failure as
 select a.job_no, j.batch, a.call_no, c.role,
 	coalesce((select s.models::json from step s
@@ -33,8 +33,8 @@ left join lateral (
 	order by s.step_no limit 1) c on true
 where a.reason not in ('intent', 'withdrawn');
 
--- One row for each intent: the call may have been sent once the intent was committed. A step holds
--- the intent of its action's call i if bit i of `intents` is set; attempt_no is then 0.
+-- One row for each intent. Once an intent is committed, its call may have been sent. A step carries
+-- the intent for call i of its action if bit i of `intents` is set; attempt_no is then 0.
 create or replace view v_intent as
 select s.job_no, s.step_no, split_part(c.words, ' ', 2)::int as call_no, 0 as attempt_no,
 	split_part(c.words, ' ', 1) as role, s.worker_id, s.at
@@ -45,9 +45,8 @@ union all
 select a.job_no, null, a.call_no, a.attempt_no, null, a.worker_id, a.at
 from attempt a where a.reason = 'intent';
 
--- One row for each critique that could be read. Two kinds of issue count against its critic:
--- unanchored ones quote words that the draft lacks, and invalid citations name a source that the
--- job lacks.
+-- One row for each valid critique. Two kinds of issue indicate an unreliable critic: unanchored
+-- issues quote words that are not in the draft, and invalid citations name an unknown source.
 create or replace view v_critique as
 select c.job_no, j.batch, j.profile, c.step_no, c.draft_no, s.model, c.verdict, c.score, c.n_issue,
 	(select count(*)::int from issue i where i.job_no = c.job_no and i.step_no = c.step_no
@@ -64,13 +63,13 @@ select i.job_no, i.n_intent, coalesce(r.n_response, 0) as n_response,
 	i.n_intent - coalesce(r.n_response, 0) as n_unanswered
 from (select job_no, count(*) as n_intent from v_intent group by job_no) i
 left join (select job_no, count(*) as n_response from step
-where input = 'responded' group by job_no) r
+	where input = 'responded' group by job_no) r
 	using (job_no)
 where i.n_intent > coalesce(r.n_response, 0);
 
--- One row for each job, with its outcome if it has one. elapsed_ms runs from intake to the end.
--- model_ms is the part that model calls took. overhead_ms is the rest: waiting for limits, pauses
--- before retries, the database and the worker itself.
+-- One row for each job, with its outcome if it has one. elapsed_ms is the time from intake to the
+-- outcome, model_ms is the part spent in model calls, and overhead_ms is the rest: rate limiting,
+-- retry backoff, the database and the worker itself.
 create or replace view v_job as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.tenant, j.data_subject, j.profile,
 	j.profile_sha,
@@ -89,8 +88,8 @@ cross join lateral (
 		+ coalesce((select sum(a.latency_ms) from attempt a
 			where a.job_no = j.job_no), 0)::bigint as model_ms) c;
 
--- One row for each job with a draft: the failed checks of its first draft and of its last. Of two
--- candidates, the chosen one is the first. The last is the one that the outcome names, if any.
+-- One row for each job with a draft: the failed checks of its first and last draft. With two
+-- candidates, the chosen one counts as the first. The last is the outcome's draft, if there is one.
 create or replace view v_violation as
 select j.job_no, j.batch, j.profile,
 	first.n_failed as first_n_failed, first.n_hard_failed as first_n_hard_failed,
@@ -106,7 +105,7 @@ cross join lateral (
 	where d.job_no = j.job_no and d.draft_no = coalesce(o.draft_no, d.draft_no)
 	order by d.draft_no desc limit 1) last;
 
--- The 95 % interval of the share k / n, in permille. It is Wilson's score interval (Wilson 1927).
+-- The 95% Wilson score interval of the proportion k / n, in permille (Wilson 1927).
 create or replace function wilson_interval(k bigint, n bigint, out low int, out high int)
 language sql immutable parallel safe as $$
 	select round(1000 * greatest(0, (centre - spread) / (1 + z * z / n)))::int,
@@ -118,15 +117,15 @@ language sql immutable parallel safe as $$
 	where n > 0
 $$;
 
--- One row for each ended job with a draft: the bytes of its longest draft, and how many of them the
--- edits changed. An edit counts from its first to its last difference.
+-- One row for each finished job with a draft: the size of its longest draft in bytes, and how many
+-- bytes the edits changed. An edit is measured from its first to its last differing byte.
 create or replace view v_edit_ratio as
 select job_no, max(n_bytes) as n_bytes, least(sum(n_changed), max(n_bytes)) as n_changed
 from draft join outcome using (job_no) join job using (job_no)
 where round = 0 group by job_no;
 
--- One row for each profile version, for results that stand side by side. Versions with the same
--- checks_sha run the same checks on the same parts.
+-- One row for each profile version. Versions with the same checks_sha run the same checks on the
+-- same fields, so their results are comparable.
 create or replace view v_profile as
 select profile_sha, name, body::json ->> 'mode' as mode,
 	sha256(convert_to(concat(body::json ->> 'checks', body::json ->> 'fields'), 'UTF8'))

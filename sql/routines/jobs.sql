@@ -1,8 +1,8 @@
 -- Job numbers, profile versions, and the baseline of the critic's input size.
 
 -- A job_no is the milliseconds since 2025-01-01 UTC, shifted left by 20 bits, plus a sequence
--- number. It is the job's identity, its partition key and roughly its age. So all rows of a job lie
--- in the same month, whenever they were written. Dead letters are numbered in the same way.
+-- number. It is also the partition key, so all rows of a job are in the same month's partitions,
+-- regardless of when they were written. Dead letters are numbered in the same way.
 create or replace function job_no_at(t timestamptz)
 returns bigint language sql immutable parallel safe as
 $$ select ((extract(epoch from t) * 1000)::bigint - 1735689600000) << 20 $$;
@@ -16,7 +16,8 @@ $$ select to_timestamp(((n >> 20) + 1735689600000) / 1000.0) $$;
 create or replace function allocate_job_numbers() returns bigint language sql volatile as
 $$ select draftmill.job_no_at(clock_timestamp()) | (nextval('draftmill.job_no_block') & 1044480) $$;
 
--- Stores a version for `submit`. Views cast these members, so one bad row would break them for all.
+-- Stores a profile version for `submit`. It validates the members that views cast, because one bad
+-- row would break those views for everyone.
 create or replace function store_profile(body text) returns void
 language plpgsql strict security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -37,14 +38,14 @@ create or replace function first_critic_input(version bytea, out n_call int,
 language sql stable as $$
 	select count(*)::int, round(avg(c.input_tokens))::bigint from (
 		select s.input_tokens from draftmill.step s
-		-- With `=` in place of `between`, the planner may scan all steps.
+		-- With `=` instead of `between`, the planner may scan all steps.
 		where s.profile_sha between version and version
 			and s.role = 'critic' and s.input_tokens is not null
 		order by s.profile_sha, s.job_no, s.step_no limit 20) c
 $$;
 
 -- Stores the baseline of each version that has had 20 critic calls, and returns their number.
--- Workers call it once a day, so it runs before the month of those calls can be dropped.
+-- Workers call it daily, so it runs before the partitions with those calls can be dropped.
 create or replace function record_baselines() returns bigint language sql volatile as $$
 	with noted as (
 		insert into draftmill.critic_input_baseline (profile_sha, n_call, input_tokens)

@@ -1,9 +1,8 @@
 -- Draws samples for `draftmill judge`, records its requests, and computes win rates.
 
--- Draws up to @max_rows jobs of a batch. With a null batch it draws from today and the 7 days
--- before.
--- The order is a hash of the job's number, so a second run gets the same jobs, and a larger sample
--- holds a smaller one. A round after `revise` follows a person's note, so it is not drawn.
+-- Samples up to @max_rows jobs of a batch or, if the batch is null, of today and the previous 7
+-- days. Jobs are ordered by a hash of their number, so the sample is repeatable and a larger one
+-- contains a smaller one. Rounds after `revise` are excluded, because a reviewer guided them.
 create or replace function draw_judge_sample(of_kind text, of_batch text, max_rows int)
 returns setof judge_sample language sql security definer set search_path = draftmill, pg_temp as $$
 	with rounds as materialized (
@@ -39,8 +38,8 @@ returns setof judge_sample language sql security definer set search_path = draft
 	select * from drawn
 $$;
 
--- Charges the day with a request's worst case, and returns the request's number. Null: it does not
--- fit. @daily_cap_micro_usd is the caller's spend.daily_cap_usd, or 0.
+-- Charges a call's worst-case cost to the daily cap and returns the call's number, or null if that
+-- would exceed the cap. @daily_cap_micro_usd is the caller's spend.daily_cap_usd, or 0.
 create or replace function begin_judgment(job bigint, first_draft int, second_draft int,
 	model_id text, worst_micro_usd bigint, daily_cap_micro_usd bigint, out number bigint)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -55,7 +54,7 @@ begin
 	end if;
 end $$;
 
--- Stores how a request ended, once, and gives the day back what it did not cost.
+-- Stores the result of a call, once, and refunds the unused part of its charge.
 create or replace function end_judgment(number bigint, said text, micro_usd bigint) returns void
 language plpgsql strict security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -82,12 +81,12 @@ join judgment one on one.counts
 join judgment other on other.counts
 	and (other.job_no, other.first_no, other.second_no) = (s.job_no, s.earlier_no, s.later_no);
 
--- The win rate is the share of wins among the pairs that are not tied, in permille, with its 95 %
--- interval. It is settled when the interval leaves out one half, that is when
+-- The win rate is the proportion of wins among untied pairs, in permille, with its 95% confidence
+-- interval. It is significant when the interval excludes one half, that is, when
 --   (wins - losses)^2 > z^2 (wins + losses).
--- n_more is the number of further pairs that would settle it if the shares stayed the same. It is 0
--- if the rate is settled, and null if wins and losses are equal. Fewer than 6 wins and losses
--- settle nothing, because five tosses of a coin show the same side in one try of 16.
+-- n_more is the number of additional pairs needed for significance at the current proportions: 0 if
+-- the rate is significant, and null if wins and losses are equal. At least 6 untied pairs are
+-- required, because five coin tosses all land on the same side one time in 16.
 create or replace function win_rate(n_win bigint, n_tie bigint, n_loss bigint,
 	out rate int, out low int, out high int, out n_more bigint)
 language sql immutable parallel safe as $$

@@ -3,15 +3,15 @@
 -- horizon is the time before which no new row can appear, so adjacent windows neither share nor
 -- miss an output.
 
--- Now, or the latest horizon if the server's clock has been set back behind that.
+-- The current time, or the latest horizon if the server's clock has been set back before it.
 create or replace function release_time() returns timestamptz language plpgsql as $$
 begin
 	return greatest(date_trunc('milliseconds', clock_timestamp()),
 		(select to_timestamp(last_value / 1000.0) from draftmill.release_horizon));
 end $$;
 
--- Releases the texts of these jobs. The insert locks the table before it reads the time, and holds
--- the lock until the commit.
+-- Releases the outputs of these jobs. The insert locks the table before it reads the clock, and
+-- holds the lock until commit.
 create or replace function release_output(variadic jobs bigint[]) returns void
 language plpgsql as $$
 begin
@@ -26,17 +26,17 @@ begin
 	return null;
 end $$;
 
--- Returns a time. Every text that will ever have an earlier ready_at is committed by now. Read the
--- texts in a later transaction.
+-- Returns a time such that every output with an earlier ready_at is already committed. Read the
+-- outputs in a later transaction.
 create or replace function output_horizon() returns timestamptz
 language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = '3s' as $$
 declare
 	horizon timestamptz;
 begin
-	lock table only release in share row exclusive mode; -- waits for the commits under way
+	lock table only release in share row exclusive mode; -- waits for commits in flight
 	horizon := release_time();
 	perform setval('release_horizon', (extract(epoch from horizon) * 1000)::bigint);
-	-- Rolling back frees the lock at once. So a caller's open transaction stops no worker.
+	-- Roll back to release the lock, so that the caller's open transaction blocks no worker.
 	raise sqlstate 'DM000';
 exception when sqlstate 'DM000' then
 	return horizon;
@@ -46,7 +46,7 @@ when read_only_sql_transaction then
 	raise exception 'a read-only session may miss texts; connect to the primary server';
 end $$;
 
--- The parts of a text by their names. @places is a column `fields`.
+-- Splits a draft into its named fields. @offsets is the value of a `fields` column.
 create or replace function split_fields(body text, places text)
 returns json language sql stable strict as $$
 	select json_object_agg(key, convert_from(
@@ -57,12 +57,12 @@ $$;
 
 -- One row for each (source, id, revision), with its last round, unless it was replaced.
 -- Its state and reason are:
---   running
---   ready       the text may be sent; the stop reason, or `approve` or `edit`
---   needs_review  the review is open, or its decision is pending; the stop reason
---   rejected    `reject`
---   closed      the review ended undecided; review_end.reason
---   failed      the stop reason
+--   running       null
+--   ready         the stop reason, `approve` or `edit`; the output is released
+--   needs_review  the stop reason; the review is open, or its decision is pending
+--   rejected      `reject`
+--   closed        review_end.reason; the review ended without a decision
+--   failed        the stop reason
 create or replace view v_job_status as
 select j.source, j.id, j.revision, j.batch, j.profile, j.job_no, j.round,
 	case when o.outcome is null then 'running'
@@ -77,8 +77,8 @@ from job j left join outcome o using (job_no) left join review_end e using (job_
 where e.reason is distinct from 'revise'
 	and not exists (select from replacement x where x.job_no = j.job_no);
 
--- The rows of v_job_status that have ended, with their variables. text and fields are null unless
--- the text may be sent.
+-- One row for each finished job, with its variables, except rounds that ended with `revise`. `text`
+-- and `fields` are null unless the output is released.
 create or replace view v_output as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
 	p.verdict, p.reviewer, coalesce(p.body, d.body)::text as text,

@@ -8,8 +8,8 @@ returns setof name language sql stable as $$
 		'draftmill.personal_uuid']::regtype[])
 $$;
 
--- The planner's statistics keep sample values, which pg_stats would show after an erasure. An id
--- and its key may be a hash of the job's content.
+-- Planner statistics contain sample values, which pg_stats would still show after an erasure. Ids
+-- and keys are included because they may be hashes of a job's content.
 create or replace function disable_statistics(of_table regclass) returns void language plpgsql as $$
 declare
 	column_name name;
@@ -23,9 +23,9 @@ begin
 	end loop;
 end $$;
 
--- Makes the missing partitions of this month and of the next @ahead months. Returns their number.
--- A worker may call it, but may make no other table. It uses `like` and `attach`, because
--- `partition of` would wait for every open reader and hold up all inserts meanwhile.
+-- Creates the missing partitions for this month and the next @ahead months, and returns their
+-- number. This is the only way in which a worker can create tables. It uses `like` and `attach`,
+-- because `partition of` would wait for every open reader and block all inserts meanwhile.
 create or replace function ensure_partitions(ahead int default 2) returns int
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -39,7 +39,7 @@ begin
 	if ahead not between 0 and 24 then
 		raise exception 'ahead is %, allowed is 0 to 24', ahead;
 	end if;
-	-- One caller at a time. Any login could hold an advisory lock; only the owner holds this.
+	-- Serialize callers. Any login could take an advisory lock, but only the owner this one.
 	lock table migration in share update exclusive mode;
 	for i in 0..ahead loop
 		month := date_trunc('month', now() at time zone 'UTC') + make_interval(months => i);

@@ -4,9 +4,9 @@
 create or replace function timeline() returns text language sql volatile as
 $$ select substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) $$;
 
--- Returns up to 1,000 keys whose parked jobs may resume. It skips the keys in @blocked, one a line.
--- The key of a lane is lane/RANK/BATCH/TENANT, and a line with BATCH holds all lanes of that batch.
--- It jumps from key to key in the index, so the number of held jobs does not matter.
+-- Returns up to 1,000 keys whose parked jobs may resume, skipping those in @blocked (one per line).
+-- A lane's key is lane/RANK/BATCH/TENANT, and a line with just BATCH blocks all lanes of the batch.
+-- This is a loose index scan, so its cost does not depend on the number of parked jobs.
 create or replace function due_keys(blocked text) returns text[] language plpgsql stable as $$
 declare
 	skipped constant text[] := string_to_array(blocked, E'\n');
@@ -26,9 +26,9 @@ begin
 	return due;
 end $$;
 
--- Locks up to @max_rows parked jobs that a worker may resume. Lanes of a lower rank go first, and
--- keys of one rank get equal parts. Other keys share the last rank. A few jobs whose deadline has
--- passed are added, held or not. They end at once, so they take no place in the worker's memory.
+-- Locks up to @max_rows parked jobs that may resume. Lanes with a lower rank come first, keys of
+-- the same rank get equal shares, and keys other than lanes share the last rank. A few jobs past
+-- their deadline are added even if blocked. They end immediately, so they need no worker capacity.
 create or replace function lock_due_jobs(blocked text, max_rows bigint)
 returns bigint[] language plpgsql as $$
 declare
@@ -54,9 +54,9 @@ begin
 		order by not_after limit 64 for update skip locked);
 end $$;
 
--- Each commit of a worker begins with this. It holds a share lock until the commit, and the worker
--- cannot be declared dead meanwhile. If the worker is dead already, or was started on another
--- timeline, it raises DM001 and the whole commit rolls back.
+-- The first statement of every worker transaction. It holds a share lock until commit, so the
+-- worker cannot be declared dead in the meantime. If the worker is already dead, or was started on
+-- another timeline, it raises DM001 and the transaction rolls back.
 create or replace function fence(id bigint) returns void language plpgsql as $$
 begin
 	perform from draftmill.worker w
@@ -67,17 +67,17 @@ begin
 	end if;
 end $$;
 
--- Rebuilds the queues queue and open_review from the trail, for example after a restore without
--- them. Only the owner may call it, and only while no worker is alive:
+-- Rebuilds `queue` and `open_review` from the audit trail, for example after a restore without
+-- them. Only the owner may call it, and only while no worker is running:
 --   set role draftmill_owner; select draftmill.requeue();
--- It returns the number of new rows in queue, and leaves existing rows alone. The new rows are
--- orphans, so the next workers take them over.
+-- Returns the number of rows added to `queue`; existing rows are kept. The new rows are orphans, so
+-- the next workers to start take them over.
 create or replace function requeue() returns bigint
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	n_made bigint;
 begin
-	lock table queue in share row exclusive mode; -- This waits for the commits under way.
+	lock table queue in share row exclusive mode; -- waits for commits in flight
 	if exists (select from worker join worker_lease using (worker_id)
 		where ended_at is null and lease_until > clock_timestamp()) then
 		raise exception 'a worker is alive' using hint =
@@ -99,7 +99,7 @@ begin
 	return n_made;
 end $$;
 
--- The workers that are alive, and what each reports about unavailable models.
+-- The live workers, with the models that each one reports as unavailable.
 create or replace view v_worker as
 select worker_id, host, pid, version, started_at,
 	trim_scale(daily_cap / 1e6) as daily_cap_usd, unavailable_models

@@ -33,7 +33,7 @@ end $$;
 
 -- ---- the state of a review ----
 
--- The decision that is pending or holds; all null: there is none.
+-- The pending or final decision, or a row of nulls if there is none.
 create or replace function current_decision(number bigint)
 returns decision language plpgsql stable as $$
 begin
@@ -50,7 +50,7 @@ begin
 		(select head from outcome where job_no = number));
 end $$;
 
--- One row for each job. `blocker` says why no text may come of its review any more; null: one may.
+-- One row for each job. If `blocker` is not null, the job's review can no longer release an output.
 create or replace view v_review_blocker as
 select job_no, batch, language, not_after, round, parent_no, case
 	when salt is null then 'erased'
@@ -83,13 +83,13 @@ begin
 	perform from job where job_no = number for update;
 end $$;
 
--- A worker looks at an open review again whenever its age has doubled. That finds a newer revision
--- which committed while the row of open_review was being computed.
+-- A worker rechecks an open review whenever its age has doubled. This catches a newer revision that
+-- was committed while the open_review row was being computed.
 create or replace function next_check_at(opened_at timestamptz)
 returns timestamptz language sql stable as
 $$ select now() + greatest(now() - opened_at, '1 minute') $$;
 
--- Computes the row of open_review from the trail.
+-- Recomputes a job's open_review row from the audit trail.
 create or replace function refresh_review(number bigint) returns void language plpgsql as $$
 declare
 	pending_until constant timestamptz := (current_decision(number)).due_at;
@@ -115,8 +115,8 @@ begin
 	on conflict (job_no) do update set state = excluded.state, wake_at = excluded.wake_at;
 end $$;
 
--- Opens the reviews of one commit together. It makes the rows that refresh_review() would make, but
--- a new review has no decision and no end to look for.
+-- Opens all reviews of one statement in bulk. The rows are the same as those of refresh_review(),
+-- but a new review cannot have a decision or an end, so those lookups are skipped.
 create or replace function open_reviews() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -157,7 +157,7 @@ begin
 	return null;
 end $$;
 
--- The caller of these two holds the job's lock.
+-- The caller of the next two functions must hold the job's lock.
 create or replace function add_revocation(d decision, reason text, detail text) returns void
 language plpgsql as $$
 declare
@@ -178,8 +178,8 @@ begin
 		hash_field(number), hash_field(reason), hash_field(n), hash_field(at)));
 end $$;
 
--- Ends a review undecided; a worker then makes the event `closed`. False: the job is no review, the
--- review has ended, or a decision is pending.
+-- Ends a review without a decision; a worker then creates the `closed` event. Returns false if the
+-- job was not escalated, the review has already ended, or a decision is pending.
 create or replace function close_review(number bigint, reason text) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
@@ -195,7 +195,7 @@ end $$;
 
 -- ---- views ----
 
--- One row for each review that waits for a person. A query pays only for the columns that it names.
+-- One row for each open review. The subqueries run only for the columns that a query selects.
 create or replace view v_review as
 select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
 	c.batch, c.language, c.not_after, c.changes_requested_by, c.opened_at, c.draft_no,
@@ -231,7 +231,7 @@ begin
 	return (select v from v_decision v where decision_id = id order by at limit 1);
 end $$;
 
--- An answer that is not stored.
+-- Builds a refusal that is returned without being stored.
 create or replace function refusal_result(id uuid, number bigint, reason text, detail text)
 returns v_decision language plpgsql as $$
 declare
@@ -242,17 +242,17 @@ begin
 	return answer;
 end $$;
 
--- \s alone depends on the database's locale, and may miss the wide and the no-break space.
+-- \s depends on the database's locale, and may miss the no-break and ideographic spaces.
 create or replace function is_blank(text) returns boolean language sql immutable as
 $$ select coalesce($1, '') !~ '[^\s\u00a0\u3000]' $$;
 
--- A name has no control characters, and none that change the order in which its letters are shown.
+-- A name must not contain control characters or bidirectional overrides.
 create or replace function is_name(text) returns boolean language sql immutable as $$
 	select not draftmill.is_blank($1) and $1 ~ '^[^[:cntrl:]\u202a-\u202e\u2066-\u2069]{1,200}$'
 $$;
 
--- Joins an edit as the loop joins a draft. @names: the profile's fields. body is null unless the
--- edit has exactly these, or a @whole text where there are none, and nothing is blank.
+-- Joins the fields of an edit as the loop joins those of a draft. @names are the profile's fields.
+-- `body` is null unless the edit has exactly those (or @whole, if there are none), none blank.
 create or replace function join_edit(names text[], whole text, parts jsonb, out body text,
 	out places text)
 language plpgsql immutable as $$
@@ -279,7 +279,7 @@ begin
 	places := '{' || places || '}';
 end $$;
 
--- Why @d cannot be accepted, as {reason, sentence}; null: it can.
+-- Returns {reason, message} if @d must be refused, or null if it is valid.
 create or replace function validate_decision(d decision, brings_text boolean, field_names text[])
 returns text[] language plpgsql as $$
 declare
@@ -332,7 +332,7 @@ begin
 		array['no_note', 'The verdict revise needs a note that says what to change.']
 	when d.verdict = 'revise' and (select round from job where job_no = d.job_no) >= 2 then
 		array['max_rounds', 'This text went back twice. Approve, edit or reject it.']
-	-- The round is a job, and a job has at most 1 MiB.
+	-- The new round is a job, and a job is limited to 1 MiB.
 	when d.verdict = 'revise' and octet_length(json_build_array(reviewed.body, d.note)::text)
 		+ (select octet_length(payload) from job where job_no = d.job_no) > 1040000 then
 		array['invalid',
@@ -346,13 +346,12 @@ language sql immutable as $$
 		|| '. Fix the text, or name them in `override`.'
 $$;
 
--- The web UI, the topic and SQL all decide through this. It returns a refusal and does not raise
--- it.
--- @draft_sha256 is v_review.draft_sha256. The same @decision_id again returns the state that it has
--- by now.
+-- Records a decision from the web UI, Kafka or SQL. A refusal is returned, not raised.
+-- @draft_sha256 is v_review.draft_sha256. The call is idempotent: repeating a @decision_id returns
+-- the current state of that decision.
 create or replace function decide(job_no bigint, verdict text, draft_sha256 text,
-	reviewer text default null,
-	note text default null, text text default null, fields jsonb default null,
+	reviewer text default null, note text default null,
+	text text default null, fields jsonb default null,
 	override text[] default null, decision_id uuid default null) returns v_decision
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 #variable_conflict use_column
@@ -375,8 +374,8 @@ begin
 	d.override := to_json(nullif(override, '{}'));
 
 	perform lock_job(d.job_no);
-	-- No index keeps an id unique across jobs, so calls with one id take turns. A generated id
-	-- needs no lock. That matters in bulk, because the server has only some thousand locks.
+	-- No index keeps ids unique across jobs, so calls with the same id are serialized.
+	-- Generated ids skip the lock, because bulk decisions would exhaust the lock table.
 	if decide.decision_id is not null then
 		perform pg_advisory_xact_lock(uuid_hash_extended(d.decision_id, 0));
 	end if;
@@ -400,7 +399,7 @@ begin
 	if fault is not null then
 		insert into refusal values (d.decision_id, d.job_no, fault[1], fault[2])
 			on conflict do nothing;
-		perform refresh_review(d.job_no); -- it may have been offered although it is barred
+		perform refresh_review(d.job_no); -- a blocked review may still be listed as open
 		return decision_by_id(d.decision_id);
 	end if;
 
@@ -410,16 +409,16 @@ begin
 		secs => coalesce((select seconds from undo_window),
 			(rules ->> 'undo_seconds')::int, 30));
 	d.hash := hash_of('decision', review_chain_head(d.job_no), hash_field(d.job_no),
-		hash_field(d.n),
-		uuid_send(d.decision_id), hash_field(d.verdict), hash_field(d.reviewer),
+		hash_field(d.n), uuid_send(d.decision_id),
+		hash_field(d.verdict), hash_field(d.reviewer),
 		hash_field(d.login), hash_field(d.at), hash_field(d.due_at), hash_field(d.fields),
 		hash_field(d.override), d.seal);
 	insert into decision values (d.*);
 	return decision_by_id(d.decision_id);
 end $$;
 
--- Takes back a pending decision of the same login and reviewer, and opens the review again. The
--- state in the answer is `undone`, or `refused`: then nothing has changed.
+-- Undoes a pending decision of the same login and reviewer, and reopens the review. The returned
+-- state is `undone`, or `refused` if nothing was changed.
 create or replace function undo(decision_id uuid, reviewer text default null) returns v_decision
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -446,7 +445,7 @@ end $$;
 
 -- ---- for workers ----
 
--- Takes a decision from the topic. @m fits config/schema/decision.schema.json.
+-- Applies a decision message from Kafka. @m conforms to config/schema/decision.schema.json.
 create or replace function decide_message(m jsonb) returns v_decision language plpgsql as $$
 declare
 	id constant uuid := m ->> 'decision_id';
@@ -459,7 +458,7 @@ begin
 		array(select jsonb_array_elements_text(m -> 'override')), id);
 end $$;
 
--- The reviews whose time has come, decided ones first, and up to @max_rows of each kind.
+-- The reviews that are due, decided ones first, with up to @max_rows of each kind.
 create or replace function due_reviews(max_rows int) returns setof bigint language sql stable as $$
 	(select job_no from draftmill.open_review where state = 'pending' and wake_at <= now()
 		order by wake_at limit max_rows)
@@ -470,7 +469,7 @@ create or replace function due_reviews(max_rows int) returns setof bigint langua
 	(select job_no from draftmill.open_review where state = 'open' and wake_at <= now()
 		order by wake_at limit max_rows)
 	union all
-	-- The odd spelling of `wake_at > now()` keeps the plan on the index of batches.
+	-- This form of `wake_at > now()` makes the planner use the index on batch.
 	(select job_no from draftmill.open_review
 		where batch = any(array(
 				select batch from draftmill.batch where state = 'canceled'))
@@ -478,12 +477,12 @@ create or replace function due_reviews(max_rows int) returns setof bigint langua
 		limit max_rows)
 $$;
 
--- Locks up to @max_rows due reviews, and ends those that are barred.
--- is_due: the caller must settle the review, and make its events, in this transaction.
+-- Locks up to @max_rows due reviews, and ends those that are blocked. If is_due is true, the caller
+-- must finalize the review and create its events in this transaction.
 create or replace function claim_reviews(max_rows int) returns table (number bigint, is_due boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
-	n_tried constant int := 16 * max_rows; -- other workers may hold the first ones
+	n_tried constant int := 16 * max_rows; -- other workers may have locked the first ones
 	standing decision;
 	blocker text;
 begin
@@ -510,7 +509,7 @@ begin
 	end loop;
 end $$;
 
--- The worker could not settle this review. It must not hold up the others.
+-- Postpones a review that the worker could not finalize, so that it does not block the others.
 create or replace function postpone_review(number bigint) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
 	update open_review set wake_at = now() + '1 minute',
@@ -518,7 +517,7 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	where job_no = number
 $$;
 
--- Lets a decision hold. The caller has checked its text, and adds its events in this transaction.
+-- Makes a decision final. The caller has run the checks, and adds the events in this transaction.
 create or replace function settle_decision(number bigint, decision_n int) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -537,7 +536,7 @@ begin
 	end if;
 end $$;
 
--- Revokes a pending decision whose text fails these checks; null: it could not be checked.
+-- Revokes a pending decision that fails @checks, or that could not be checked if @checks is null.
 create or replace function refuse_decision(number bigint, decision_n int, checks text)
 returns v_decision language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -557,8 +556,7 @@ end $$;
 -- ---- privileges ----
 
 grant execute on routine decide_message, due_reviews, claim_reviews, postpone_review,
-	settle_decision,
-	refuse_decision to draftmill_worker;
+	settle_decision, refuse_decision to draftmill_worker;
 grant execute on routine closed_message
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on routine decide, undo to draftmill_worker, draftmill_operator, draftmill_reviewer;

@@ -16,22 +16,21 @@ end $$;
 create or replace function week_of(day date) returns date language sql immutable parallel safe as
 $$ select day - (day - date '1970-01-05') % 7 $$;
 
--- Jobs that their owner took back say nothing about the loop.
+-- Canceled and superseded jobs are excluded from quality metrics.
 create or replace function is_canceled_or_superseded(stop_reason text) returns boolean
 language sql immutable parallel safe as $$ select stop_reason in ('canceled', 'superseded') $$;
 
--- Times fall into bins that are 2 % wide.
+-- Durations are grouped into bins that are 2% wide.
 create or replace function time_bin(ms bigint) returns int language sql immutable parallel safe as
 $$ select floor(ln(greatest(ms, 0.5::float8)) / ln(1.02::float8))::int $$;
 
--- The rollups of these ended jobs. A null measure, batch or profile means all. A round after
--- `revise` adds its money, calls and critiques, but it is no further text. Neither is a withdrawn
--- job.
+-- The rollups of these finished jobs. A null measure, batch or profile means all. Rounds after
+-- `revise` and canceled or superseded jobs add cost, calls and critiques, but no output.
 --
--- Every job passes through here, so the query is written for speed. Jobs end roughly in the order
--- of their numbers, so it reads each table once, by runs of consecutive numbers. It aggregates by
--- a small number, the `slot`, before it names the measures. `offset 0` and the settings pin the
--- plan: runs are found by index and joined by hash, however small the tables were at first.
+-- Every job passes through this query, so it is optimized for speed. Jobs finish roughly in
+-- numerical order, so it reads each table once, in runs of consecutive numbers. It aggregates by a
+-- small integer, the `slot`, before it attaches the names. `offset 0` and the settings pin the plan
+-- to index scans and hash joins, even if the tables were small when it was planned.
 create or replace function job_rollups(numbers bigint[], of_measure text, of_batch text,
 	of_profile text)
 returns setof daily_rollup language plpgsql stable security definer
@@ -50,7 +49,7 @@ begin
 		from (select number, number - row_number() over (order by number) as run
 			from unnest(numbers) number) numbered
 		group by run),
-	-- These six read the trail, each its own table.
+	-- Each of these six reads one table of the audit trail.
 	job_rows as (select j.* from runs, lateral (
 		select job_no, batch, profile, profile_sha, arm, round, j.at as received_at, o.at,
 			outcome, stop_reason, draft_no, n_calls, input_tokens, cached_tokens,
@@ -68,10 +67,8 @@ begin
 		from draft where job_no between low and high group by job_no) d offset 0),
 	step_rows as (select s.* from runs, lateral (
 		select job_no, step_no, call_no, input = 'responded' as is_response, role,
-			input_tokens,
-			output_tokens, cost_micro_usd as cost, latency_ms, n_spans, n_edits,
-				rejected,
-			chosen_draft_no
+			input_tokens, output_tokens, cost_micro_usd as cost, latency_ms, n_spans,
+			n_edits, rejected, chosen_draft_no
 		from step where job_no between low and high
 			and (call_no is not null or chosen_draft_no is not null)
 		offset 0) s offset 0),
@@ -87,7 +84,7 @@ begin
 			at is null and snippet ~ '\S' as is_unanchored
 		from issue where job_no between low and high offset 0) i offset 0),
 
-	-- These join the rows to jobs. For one measure, only those that it needs are computed.
+	-- These join the rows to jobs. Only those that the requested measure needs are evaluated.
 	ended as materialized (
 		select *, is_canceled_or_superseded(stop_reason) as is_excluded,
 			dense_rank() over (order by profile_sha, profile collate "C",
@@ -99,14 +96,14 @@ begin
 		from ended group by 1, 2, 3, 4, 5, 6),
 	drafted as materialized (
 		select slot, job_no, round, is_excluded, cost, n_bytes, n_changed, first_no,
-			failed_nos,
-			first_refined_no, drafted_in, coalesce(draft_no, last_no) as final_no,
+			failed_nos, first_refined_no, drafted_in,
+			coalesce(draft_no, last_no) as final_no,
 			(date_part('epoch', at - received_at) * 1000)::bigint as elapsed_ms
 		from ended left join draft_rows using (job_no)),
 	steps as materialized (
 		select slot, s.*, drafted_in from step_rows s join drafted using (job_no)),
-	-- One shot is what the generator cost up to its first draft. Sums of float8 are exact
-	-- here, and cheaper than those of bigint.
+	-- one_shot is the generator's cost up to the first draft. Sums of float8 are exact at this
+	-- magnitude, and cheaper than sums of bigint.
 	job_steps as (
 		select job_no, max(chosen_draft_no) as chosen_no,
 			sum(latency_ms::float8) filter (where is_response)::bigint as response_ms,
@@ -117,10 +114,10 @@ begin
 		from steps group by job_no),
 	jobs as materialized (
 		select slot, round, is_excluded, cost, first_no, final_no, failed_nos,
-			first_refined_no,
-			coalesce(chosen_no, 0) as chosen_no, one_shot, first_input, elapsed_ms,
-			elapsed_ms - coalesce(response_ms, 0) - coalesce(attempt_ms,
-				0) as overhead_ms
+			first_refined_no, coalesce(chosen_no, 0) as chosen_no, one_shot,
+			first_input, elapsed_ms,
+			elapsed_ms - coalesce(response_ms, 0) - coalesce(attempt_ms, 0)
+				as overhead_ms
 		from drafted left join job_steps using (job_no)
 			left join attempt_rows using (job_no)),
 	calls as materialized (
@@ -143,7 +140,7 @@ begin
 			null::bigint
 		from ended where 'end' like wanted and round = 0 group by 1, 3, 4
 		union all
-		-- How many ms before the day's start its oldest job came. v_batch needs it.
+		-- The age in ms of the oldest job at the start of the day, for v_batch.
 		select slot, 'age', '', '', 0, n_jobs, 0, null,
 			(extract(epoch from day::timestamptz - first_received_at) * 1000)::bigint
 		from slots where 'age' like wanted
@@ -152,25 +149,24 @@ begin
 		from (select slot, case when is_excluded then stop_reason else '' end as item,
 				count(*) as n, sum(input_tokens) as input_tokens,
 				sum(cached_tokens) as cached_tokens,
-					sum(output_tokens) as output_tokens,
-				sum(cost) as cost
+				sum(output_tokens) as output_tokens, sum(cost) as cost
 			from ended where 'usage' like wanted group by 1, 2) used,
 			lateral (values ('input_tokens', input_tokens),
 				('cached_tokens', cached_tokens),
 				('output_tokens', output_tokens), ('cost', cost)) v (kind, total)
 		union all
-		-- The checks of the first draft and of the final text. `total` counts fixed texts.
+		-- Check results of the first and final draft. `total` counts refined outputs.
 		select slot, 'checks',
 			case when chosen_no = any(failed_nos) then 'failing' else 'passing' end,
-			case when final_no = any(failed_nos) then 'failing'
-				else 'passing' end, 0, count(*),
+			case when final_no = any(failed_nos) then 'failing' else 'passing' end,
+			0, count(*),
 			count(*) filter (where final_no >= first_refined_no), null, null
 		from jobs
 		where 'checks' like wanted and round = 0 and not is_excluded
 			and first_no <= chosen_no
 		group by 1, 3, 4
 		union all
-		-- A job that never asked the generator has nothing to compare with.
+		-- A job that never called the generator has no one-shot cost to compare with.
 		select slot, 'cost', v.kind, '', 0, n, v.total, v.squares, null
 		from (select slot, round > 0 as is_later, count(*) as n,
 				sum(one_shot) as one_shot, sum(cost) as cost,
@@ -184,8 +180,8 @@ begin
 				v (kind, is_later, total, squares)
 		where v.is_later = paid.is_later
 		union all
-		-- Times fill many bins, so `time` and `wall_time` are kept by week. Alerts need
-		-- `day_time`.
+		-- Durations need many bins, so `time` and `wall_time` are stored by week.
+		-- `day_time` is the daily version for alerts.
 		select slot, measure, stage, '', bin, n, total, null, largest
 		from (select slot, role, bin, n, total_ms, largest_ms
 			from calls where bin is not null
@@ -208,12 +204,12 @@ begin
 		select slot, 'call', role, v.item, 0, sum(v.n)::bigint, sum(v.total), null, null
 		from calls, lateral (values ('cost', n, cost), ('failed', n_failed, n_failed),
 			('input_tokens', n_in, input_tokens),
-				('output_tokens', n_out, output_tokens),
+			('output_tokens', n_out, output_tokens),
 			('spans', n_asked, n_spans), ('edits', n_edited, n_edits),
 			('rewrites_taken', n_rewrites, n_taken)) v (item, n, total)
 		where 'call' like wanted group by 1, 3, 4
 		union all
-		-- The later calls of the critic are all its calls less each job's first.
+		-- The critic's later calls are all of its calls minus each job's first.
 		select slot, 'critic_input', v.kind, '', 0, v.n, v.total, v.squares, null
 		from (select slot, count(first_input) as n, sum(first_input) as total,
 				sum(first_input::float8 * first_input) as squares
@@ -238,8 +234,7 @@ begin
 		union all
 		select slot, 'issue', v.kind, v.item, 0, n, 0, null, null
 		from (select slot, severity, category, is_unanchored, has_invalid_citation,
-			count(*) as n,
-				tool.role is null as by_critic
+				count(*) as n, tool.role is null as by_critic
 			from issue_rows join ended using (job_no)
 			left join (select job_no, step_no, role from steps where role = 'tool') tool
 				using (job_no, step_no)
@@ -247,8 +242,8 @@ begin
 			lateral (values ('severity', severity::text, by_critic),
 				('category', category, by_critic),
 				('unanchored', '', is_unanchored),
-				('invalid_citations', '', has_invalid_citation)) v (kind, item,
-					counts)
+				('invalid_citations', '', has_invalid_citation))
+				v (kind, item, counts)
 		where v.counts
 		union all
 		-- This is v_edit_ratio.
@@ -267,7 +262,7 @@ begin
 		where 'failure' like wanted group by 1, 3, 4)
 
 	select batch, measure, coalesce(kind, ''),
-		-- A category that the critic made up may quote the text, so it is not kept.
+		-- A category that the critic invented may quote the draft, so it is dropped.
 		case when (measure, kind) <> ('issue', 'category') or (select body::jsonb
 				from profile p where p.profile_sha = s.profile_sha)
 				-> 'categories' ? item
@@ -312,8 +307,8 @@ begin
 	end if;
 end $$;
 
--- The rollups of one measure as they are now, for a batch and a profile; null means all. Several
--- rows may have the same key.
+-- The current rollups of one measure, for a batch and a profile (null means all). Several rows may
+-- have the same key.
 create or replace function rollups(of_measure text, of_batch text, of_profile text)
 returns setof daily_rollup language sql stable as $$
 	select * from draftmill.daily_rollup
@@ -324,28 +319,28 @@ returns setof daily_rollup language sql stable as $$
 		of_measure, of_batch, of_profile)
 $$;
 
--- The same for each batch by itself.
+-- The same, separately for each batch.
 create or replace function batch_rollups(of_measure text)
 returns setof daily_rollup language sql stable as $$
 	select * from (
 		select * from draftmill.daily_rollup where measure = of_measure
 		union all
-		select *
-			from draftmill.queued_rollups(array(select q from draftmill.rollup_queue q),
+		select * from draftmill.queued_rollups(
+			array(select q from draftmill.rollup_queue q),
 			of_measure, null, null)) s
 	where batch <> ''
 $$;
 
--- Whether so many jobs are queued that readers would feel it, or one is over a day old. A job that
--- is still queued when its month is dropped would be missing from the rollups.
+-- Whether the queue is long enough to slow down readers, or has a job that is over a day old. A job
+-- that is still queued when its partition is dropped would be missing from the rollups.
 create or replace function rollup_is_due() returns boolean language sql stable as $$
 	select count(*) > 500
 		or coalesce(min(job_no) < draftmill.job_no_at(now() - interval '24 hours'), false)
 	from (select unnest(jobs) as job_no from draftmill.rollup_queue limit 501) queued
 $$;
 
--- Moves about @max_rows queued jobs into the rollups, and returns their number. Several sessions
--- may call it at once: each takes other jobs, and all lock the rollups in the same order.
+-- Moves about @max_rows queued jobs into the rollups, and returns their number. Concurrent calls
+-- are safe, because each takes different jobs and all lock the rollups in the same order.
 create or replace function process_rollup_queue(max_rows int default 10000) returns int
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_nestloop = on set jit = off as $$
@@ -354,7 +349,7 @@ declare
 	taken rollup_queue[] := '{}';
 	n_taken int := 0;
 begin
-	lock table daily_rollup in row exclusive mode; -- This waits for reset_rollups().
+	lock table daily_rollup in row exclusive mode; -- waits for reset_rollups()
 	for entry in entries loop
 		delete from rollup_queue where current of entries;
 		taken := taken || (entry.jobs, entry.ended)::rollup_queue;
@@ -376,7 +371,7 @@ begin
 	return n_taken;
 end $$;
 
--- Does the workers' summing by hand, for example after a bulk load.
+-- Processes the whole queue without a worker, for example after a bulk load.
 create or replace procedure drain_rollup_queue() language plpgsql as $$
 begin
 	while draftmill.process_rollup_queue() > 0 loop
@@ -384,9 +379,8 @@ begin
 	end loop;
 end $$;
 
--- Forgets the rollups and queues the whole trail again. Only the owner may call it. Workers may go
--- on: one statement empties and fills the queue, so it sees each of their commits whole or not at
--- all.
+-- Deletes the rollups and requeues the whole audit trail. Only the owner may call it. Workers can
+-- keep running, because a single statement, with a single snapshot, empties and refills the queue.
 create or replace function reset_rollups()
 returns void language sql set search_path = draftmill, pg_temp as $$
 	lock table daily_rollup in exclusive mode;

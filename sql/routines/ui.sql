@@ -2,21 +2,20 @@
 -- forms.
 
 -- ---- the order of reviews ----
--- Each reviewer has an order of their own, so two people seldom meet. Sorting all reviews for each
--- page would be slow. So a hash deals the reviews into 256 lanes. A reviewer takes the lanes in a
--- personal order, and only the lane at hand is sorted.
--- A review's place in that order is one number: its tier, its lane's place, its place in the lane.
+-- Each reviewer gets a different order, so two reviewers rarely open the same review. Sorting all
+-- reviews for every page would be slow, so they are hashed into 256 lanes. A reviewer visits the
+-- lanes in a personal order, and only the current lane is sorted. A review's position is a single
+-- number that combines its tier, the position of its lane, and its position within the lane.
 create or replace function lane_of(job_no bigint) returns int language sql immutable
 	return hashint8(job_no) & 255;
 
--- What is due within a day comes first. Among equals, a text that came back goes first for the
--- person who sent it back, and last for all others.
+-- Reviews due within a day come first. Within each group, a revised draft comes first for the
+-- reviewer who requested the changes, and last for everyone else.
 create or replace function tier_of(person text, not_after timestamptz, changes_requested_by text)
-returns bigint
-language sql stable
+returns bigint language sql stable
 	return case when not_after < now() + '24 hours' then 0 else 3 end
-		+ case when changes_requested_by = person then 0 when changes_requested_by is null
-			then 1 else 2 end;
+		+ case when changes_requested_by = person then 0
+			when changes_requested_by is null then 1 else 2 end;
 
 create or replace function lane_start(person text, tier bigint, lane int)
 returns bigint language sql immutable
@@ -38,15 +37,15 @@ begin
 		from job where job_no = number);
 end $$;
 
--- Null stands for all languages, or all batches.
+-- Null means all languages or all batches.
 create or replace function offered_reviews(languages text[], of_batch text) returns setof v_review
 language sql stable as $$
 	select * from draftmill.v_review where (languages is null or language = any(languages))
 		and (of_batch is null or coalesce(batch, '') = of_batch)
 $$;
 
--- The first @max_rows open reviews whose places lie between @low and @high, in the person's order.
--- The conditions are spelled as in open_review_lane, so that the index alone rules reviews out.
+-- The first @max_rows open reviews with a position between @low and @high, in the reviewer's order.
+-- The conditions match the expressions of open_review_lane, so the index does the filtering.
 create or replace function reviews_between(person text, languages text[], of_batch text, low bigint,
 	high bigint, max_rows int) returns setof bigint language plpgsql stable
 security definer set search_path = draftmill, pg_temp
@@ -78,11 +77,9 @@ begin
 	select job_no from found where place > low and place < high order by place limit max_rows;
 end $$;
 
--- Whether a review has come back or become due since @since, and belongs before the tier of
--- @number.
+-- Whether a review in a higher tier than job @number has been revised or become due since @since.
 create or replace function has_higher_priority_review(person text, languages text[], of_batch text,
-	number bigint,
-	since timestamptz) returns boolean language plpgsql stable
+	number bigint, since timestamptz) returns boolean language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 declare
 	tier constant bigint := job_position(person, number) >> 56;
@@ -97,8 +94,8 @@ begin
 						> since));
 end $$;
 
--- Whether the person made another decision within the last half second, as a double click does.
--- The lock makes one person's decisions run one after the other.
+-- Whether the reviewer made another decision in the last half second, which suggests a double
+-- click. The lock serializes each reviewer's decisions.
 create or replace function is_double_submit(person text, id uuid) returns boolean language plpgsql
 security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -116,9 +113,9 @@ from (select distinct on (job_no, reviewer) * from score order by job_no, review
 join job j using (job_no)
 where s.score is not null;
 
--- Fills today's sample up. It draws from the texts of the last 24 hours, or else of the last
--- week, so that Monday has Friday's texts. The draw is stored, so new texts cannot shift it.
--- It tries a random thousandth first, which is enough on a day with millions of texts.
+-- Tops up today's sample from the outputs of the last 24 hours, or else of the last week, so that
+-- Monday can use Friday's outputs. The sample is stored, so new outputs do not change it. A random
+-- 0.1% of the outputs is tried first, which is enough on a day with millions of them.
 create or replace function draw_sample(today date, wanted int) returns void
 language plpgsql set plan_cache_mode = force_custom_plan set lock_timeout = '1s' as $$
 declare
@@ -142,11 +139,11 @@ begin
 			on conflict do nothing;
 	end loop;
 exception when lock_not_available then
-	-- Another session has drawn and not committed. Each page counts the sample; none may hang.
+	-- Another session is sampling. Every page counts the sample, so this must not block.
 	return;
 end $$;
 
--- Today's sample, with the person's scores.
+-- Today's sample, with the reviewer's scores.
 create or replace function sample_of(person text)
 returns table (job_no bigint, language text, score smallint, at timestamptz)
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -165,8 +162,8 @@ begin
 	where day = today and j.salt is not null;
 end $$;
 
--- Scores a text of a sample. Null @points take the person's score back.
--- False: the text is in no sample, or it is erased.
+-- Scores a sampled output. Null @points retracts the reviewer's score. Returns false if the output
+-- is not in a sample or was erased.
 create or replace function add_score(number bigint, id uuid, person text, points int, remark text)
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -186,7 +183,7 @@ end $$;
 
 -- ---- the key that signs forms ----
 
--- Each login gets another key, so a reviewer cannot make the tokens of an operator's web UI.
+-- Each login gets a different key, so a reviewer cannot forge tokens for an operator's web UI.
 create or replace function ui_key() returns text language sql stable
 security definer set search_path = draftmill, pg_temp as $$
 	select encode(hash_of('ui_key', uuid_send(secret), hash_field(session_user::text)), 'hex')
@@ -196,7 +193,6 @@ $$;
 -- ---- privileges ----
 
 grant execute on routine job_position, reviews_between, has_higher_priority_review,
-	is_double_submit, sample_of, add_score,
-	ui_key to draftmill_operator, draftmill_reviewer;
+	is_double_submit, sample_of, add_score, ui_key to draftmill_operator, draftmill_reviewer;
 grant select on v_score
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
