@@ -37,10 +37,10 @@ union all
 select 'I3', job_no, max(step_no), 'step', 'call ' || call_no || ' has two responses'
 from step where call_no is not null group by job_no, call_no having count(*) > 1
 union all
-select 'I3', job_no, step_no, 'step', 'only the first step may start the job, and it must'
+select 'I3', job_no, step_no, 'step', 'the first step, and no other, must start the job'
 from step where (step_no = 0) <> (input = 'started') and not (step_no = 0 and input = 'stopped')
 union all
-select 'I3', job_no, step_no, 'step', 'the step names another profile version than its job'
+select 'I3', job_no, step_no, 'step', 'the step has a different profile version from its job'
 from step s join job j using (job_no) where s.profile_sha <> j.profile_sha
 union all
 select 'I3', job_no, null, 'profile', 'the profile version of the job was changed or deleted'
@@ -65,7 +65,7 @@ from draft d where from_draft_no is not null
 	and not exists (select from draft f
 		where f.job_no = d.job_no and f.draft_no = d.from_draft_no and f.n_failed > 0)
 union all
-select 'I4', job_no, step_no, 'issue', 'the critique counts another number of issues'
+select 'I4', job_no, step_no, 'issue', 'the issue count does not match the critique'
 from critique c where valid
 	and n_issue <> (select count(*) from issue i
 		where i.job_no = c.job_no and i.step_no = c.step_no)
@@ -85,7 +85,7 @@ having count(distinct c.draft_no) > p.iterations
 
 -- I5: another worker adds a step only by taking the job over or ending it.
 union all
-select 'I5', job_no, step_no, 'step', 'another worker wrote the step without a take-over'
+select 'I5', job_no, step_no, 'step', 'another worker wrote the step without a takeover'
 from (select job_no, step_no, input, worker_id,
 	lag(worker_id) over (partition by job_no order by step_no) as before from step) s
 where before <> worker_id and input not in ('resumed', 'stopped')
@@ -128,17 +128,17 @@ where not exists (select from outbox b where b.job_no = s.job_no and b.kind = s.
 -- I8: an output is released only if it met all conditions.
 union all
 select 'I8', job_no, step_no, 'outcome',
-	'the text shipped with a failed hard check, or has no draft'
+	'the output was released with a failed hard check, or has no draft'
 from outcome left join draft using (job_no, draft_no)
 where outcome in ('passed', 'direct') and n_hard_failed is distinct from 0
 union all
-select 'I8', job_no, null, 'outcome', 'the text shipped although its stakes are high'
+select 'I8', job_no, null, 'outcome', 'the output was released although its stakes are high'
 from outcome join job using (job_no) where outcome in ('passed', 'direct') and stakes = 'high'
 union all
-select 'I8', job_no, null, 'outcome', 'the text shipped although a person had sent it back'
+select 'I8', job_no, null, 'outcome', 'a revised draft was released without review'
 from outcome join job using (job_no) where outcome in ('passed', 'direct') and round > 0
 union all
-select 'I8', o.job_no, c.step_no, 'outcome', 'the text passed without a critique that says so'
+select 'I8', o.job_no, c.step_no, 'outcome', 'the job passed without a passing critique'
 from outcome o join job j using (job_no) join version p using (profile_sha)
 left join lateral (select * from critique c where c.job_no = o.job_no and c.draft_no = o.draft_no
 	order by c.step_no desc limit 1) c on true
@@ -147,28 +147,28 @@ where o.outcome = 'passed' and (c.valid and c.verdict = 'pass'
 	and not exists (select from issue i where i.job_no = c.job_no and i.step_no = c.step_no
 		and i.severity >= p.severity_threshold)) is not true
 union all
-select 'I8', job_no, step_no, 'outcome', 'the text shipped although a tool found a fault'
+select 'I8', job_no, step_no, 'outcome', 'the output was released although a tool found a fault'
 from outcome join critique using (job_no, draft_no) join issue using (job_no, step_no)
 join step using (job_no, step_no) join version p using (profile_sha)
 where outcome in ('passed', 'direct') and role = 'tool'
 	and severity >= p.severity_threshold
 union all
-select 'I8', job_no, null, 'release', 'the text may be sent, but no export has it'
+select 'I8', job_no, null, 'release', 'the output is ready but was not released'
 from v_job_status r where state = 'ready'
 	and not exists (select from release x where x.job_no = r.job_no)
 union all
-select 'I8', job_no, null, 'release', 'the text was released although it may not be sent'
+select 'I8', job_no, null, 'release', 'the output was released but is not ready'
 from release x
 where not exists (select from v_job_status r where r.job_no = x.job_no and state = 'ready')
 
 -- I9: an error never counts as a pass. The exception is a failed candidate or comparison.
 union all
-select 'I9', job_no, null, 'outcome', 'the text shipped although its last critique was invalid'
+select 'I9', job_no, null, 'outcome', 'the output was released after an invalid critique'
 from outcome o where outcome in ('passed', 'direct')
 	and (select not valid from critique c where c.job_no = o.job_no
 		order by c.step_no desc limit 1)
 union all
-select 'I9', job_no, step_no, 'outcome', 'the text shipped although a call failed'
+select 'I9', job_no, step_no, 'outcome', 'the output was released although a call failed'
 from outcome join step s using (job_no)
 where outcome in ('passed', 'direct') and input = 'call_failed' and not exists (select from step c
 	where c.job_no = s.job_no and c.step_no >= s.step_no and c.chosen_draft_no is not null)
@@ -180,7 +180,7 @@ select 'I10', job_no, null, 'decision', 'the decision belongs to no escalated jo
 from decision d
 where not exists (select from outcome o where o.job_no = d.job_no and o.outcome = 'escalated')
 union all
-select 'I10', job_no, null, 'decision', 'the decision holds a text although its job was erased'
+select 'I10', job_no, null, 'decision', 'the decision contains personal data although its job was erased'
 from decision join erasure using (job_no) where body is not null or note is not null
 union all
 select 'I10', job_no, null, 'decision', 'the review has two effective decisions'
@@ -190,7 +190,7 @@ select 'I10', job_no, null, 'decision', 'the review did not end by its effective
 from review_end e left join effective d using (job_no)
 where e.n is distinct from d.n or e.reason <> d.verdict
 union all
-select 'I10', job_no, null, 'review_end', 'the decision took effect within its undo time'
+select 'I10', job_no, null, 'review_end', 'the decision took effect within its undo period'
 from review_end e join decision d using (job_no, n) where e.at < d.due_at
 union all
 select 'I10', job_no, null, 'outbox', 'the event `' || wanted || '` is missing'
@@ -218,7 +218,7 @@ where outcome = 'escalated'
 -- applies to members of draftmill's roles, unless they are administrators.
 union all
 select distinct 'I11', null::bigint, null::int, relname::text collate "default",
-	rolname::text collate "default" || ' has more rights than it needs'
+	rolname::text collate "default" || ' has more privileges than it needs'
 from pg_class c, pg_roles login, unnest(array['draftmill_worker', 'draftmill_operator',
 	'draftmill_reader', 'draftmill_reviewer']) as ours
 where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p') and (rolname = ours
@@ -260,16 +260,16 @@ from outcome o where not exists (select from step s
 -- I16: the verdict `revise` starts exactly one new round of the job, from the reviewed draft.
 union all
 select 'I16', e.job_no, null, 'job',
-	'the text was sent back, but ' || count(r.job_no) || ' rounds follow'
+	'changes were requested, but ' || count(r.job_no) || ' rounds follow'
 from review_end e left join job r on r.parent_no = e.job_no
 where e.reason = 'revise' group by e.job_no having count(r.job_no) <> 1
 union all
-select 'I16', r.job_no, null, 'job', 'the round does not continue a job that was sent back'
+select 'I16', r.job_no, null, 'job', 'the round does not follow a `revise` verdict'
 from job r join job p on p.job_no = r.parent_no left join review_end e on e.job_no = p.job_no
 where r.round > 2 or (e.reason, r.round - 1, r.source, r.id, r.revision, r.batch, r.profile_sha)
 	is distinct from ('revise', p.round, p.source, p.id, p.revision, p.batch, p.profile_sha)
 union all
-select 'I16', r.job_no, 0, 'draft', 'the round does not begin with the text that was shown'
+select 'I16', r.job_no, 0, 'draft', 'the round does not begin with the reviewed draft'
 from job r join outcome o on o.job_no = r.parent_no
 join draft shown on shown.job_no = o.job_no and shown.draft_no = o.draft_no
 join draft first on first.job_no = r.job_no and first.draft_no = 0

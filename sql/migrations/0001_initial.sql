@@ -35,8 +35,8 @@ begin
 exception when insufficient_privilege then
 	raise exception 'this user may not create the roles draftmill_owner, draftmill_worker, '
 		'draftmill_operator, draftmill_reader and draftmill_reviewer, '
-		'or is no member of draftmill_owner'
-		using hint = 'run migrate as a superuser, or let one create the roles '
+		'or is not a member of draftmill_owner'
+		using hint = 'run migrate as a superuser, or have one create the roles '
 			'and grant draftmill_owner to this user';
 end $$;
 
@@ -692,29 +692,29 @@ create table quality_alert_rule (
 insert into quality_alert_rule values
 ('no_issues_high', 0.8, 'The critic may be too lenient.', 'draftmill judge --passed 50',
 	'Raise pass_score or lower severity_threshold. '
-	'If the texts are sound, raise this threshold.'),
-('all_pass', 0.95, 'The critic holds next to no text back.',
+	'If the outputs are good, raise this threshold.'),
+('all_pass', 0.95, 'Almost every draft passes the critic.',
 	'draftmill profile test PROFILE --live',
-	'If it misses faults, take a critic of another family. If not, raise this threshold.'),
-('failed_checks_stay', 1, 'The loop does not take failed checks out.', 'draftmill report',
-	'Look for checks that contradict each other or the task, or take a stronger generator.'),
-('cap_reached', 1.5, 'More jobs run into a limit.', 'draftmill report',
+	'If it misses faults, use a critic from another family. If not, raise this threshold.'),
+('failed_checks_stay', 1, 'Refinement is not fixing failed checks.', 'draftmill report',
+	'Look for checks that contradict each other or the task, or use a stronger generator.'),
+('cap_reached', 1.5, 'More jobs are reaching a limit.', 'draftmill report',
 	'Undo the last change of prompt or model, or raise the limit that `draftmill show` names.'),
-('slow', 2, 'A stage takes much longer.', 'draftmill check config',
-	'Wait for the provider, lower the model''s reasoning, or take another model.'),
-('cost_up', 1.2, 'A job costs more.', 'draftmill report --full --batch NAME',
+('slow', 2, 'The latency of a stage has increased.', 'draftmill check config',
+	'Wait for the provider, lower the model''s reasoning, or use another model.'),
+('cost_up', 1.2, 'The cost per job has increased.', 'draftmill report --full --batch NAME',
 	'Compare "Model calls" with an older batch. '
-	'Undo the change of the dearer role''s prompt or model.'),
-('critic_input_up', 1.5, 'The critic reads much more.', 'draftmill report --full',
+	'Revert the prompt or model of the role whose cost rose.'),
+('critic_input_up', 1.5, 'The critic''s input has grown.', 'draftmill report --full',
 	'Shorten the critic''s prompt, its examples, or the sources of the jobs.'),
-('one_severity', 0.9, 'The critic no longer tells grave issues from small ones.',
+('one_severity', 0.9, 'The critic gives most issues the same severity.',
 	'draftmill profile test PROFILE --live', 'Give each level of the rubric an example.'),
-('one_category', 0.6, 'One kind of issue takes over.', 'draftmill ui',
-	'If the issues are real, add a constraint for the writer. '
+('one_category', 0.6, 'One issue category dominates.', 'draftmill ui',
+	'If the issues are real, add a constraint for the generator. '
 	'If not, fix the critic''s prompt.'),
 ('model_retiring', 30, 'The provider will stop serving this model.', 'draftmill check config',
-	'Name its successor in the profiles, and remove its row.'),
-('undecided', 1, 'Nobody decided these reviews, so their texts were not sent.',
+	'Name its successor in the profiles, and remove it from the settings.'),
+('undecided', 1, 'Reviews closed undecided, so their outputs were not released.',
 	'draftmill export --missing', 'Decide reviews sooner, or give the jobs a later not_after.');
 
 -- ---- privileges: each role gets only what its statements need ----

@@ -33,7 +33,7 @@ create or replace view v_quality_alert_period as select * from quality_alert_per
 create or replace function quality_alerts(n_wanted int)
 returns table (alert text, profile text, finding text)
 language sql stable set search_path = draftmill set jit = off as $$
-	with figures as (
+	with metrics as (
 		select profile, day >= since as is_recent, measure, kind, item, profile_sha, bin,
 			sum(n) as n, sum(total) as total, sum(squares) as squares,
 			max(largest) as largest,
@@ -52,7 +52,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from (select profile,
 				case measure when 'end' then 'end' else kind end as topic, item,
 				sum(n * is_recent::int) as k, sum(n * (not is_recent)::int) as k0
-			from figures where measure = 'end' or kind in ('severity', 'category')
+			from metrics where measure = 'end' or kind in ('severity', 'category')
 			group by 1, 2, 3) counts
 		window whole as (partition by profile, topic)),
 	tested_shares as (
@@ -66,13 +66,13 @@ language sql stable set search_path = draftmill set jit = off as $$
 	checks as (
 		select profile, sum(n * (kind = 'failing')::int) as n_before,
 			sum(n * (item = 'failing')::int) as n_after, sum(total) as n_refined
-		from figures where is_recent and loops and measure = 'checks' group by 1),
+		from metrics where is_recent and loops and measure = 'checks' group by 1),
 	means as (
 		select profile, measure, is_recent, sum(total) / sum(n) as mean,
 			variance_of_mean(sum(n), sum(total), sum(squares)) as variance,
 			sum(n * b.input_tokens) / sum(n) filter (where b.input_tokens is not null)
 				as baseline
-		from figures left join critic_input_baseline b using (profile_sha)
+		from metrics left join critic_input_baseline b using (profile_sha)
 		where measure = 'critic_input'
 			or (measure, kind) = ('cost', 'job') group by 1, 2, 3),
 	-- Comparing the critic's input with its baseline also detects slow growth over months.
@@ -92,7 +92,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 			percentile(0.95, array_agg(n), array_agg(largest), -3) as low,
 			coalesce(percentile(0.95, array_agg(n), array_agg(largest), 1.96),
 				max(largest)) as high
-		from figures where measure = 'day_time' group by 1, 2, 3 having sum(n) >= 50),
+		from metrics where measure = 'day_time' group by 1, 2, 3 having sum(n) >= 50),
 	-- Each finding, with the level that is compared with the threshold.
 	findings (alert, profile, level, finding) as (
 		select 'no_issues_high', profile, low,
@@ -100,11 +100,11 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from tested_shares where (topic, item) = ('end', 'no_issues')
 		union all
 		select 'all_pass', profile, k / n - margin_below(k, n, 1.96),
-			format('%s of %s texts passed in the end; the loop changed %s',
+			format('%s of %s jobs passed; the loop refined %s',
 				k, n, n_refined)
 		from (select profile,
 			sum(n * (item in ('no_issues', 'high_stakes'))::int) as k, sum(n) as n
-			from figures where is_recent and loops and measure = 'end'
+			from metrics where is_recent and loops and measure = 'end'
 				and kind <> 'direct'
 			group by 1) judged join checks using (profile)
 		union all
@@ -120,7 +120,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from tested_shares where topic <> 'end' and (has_risen or (n0 < 50 and item <> ''))
 		union all
 		select 'failed_checks_stay', profile, n_after / greatest(n_before, 1),
-			format('%s first drafts had a failed check, and %s final texts have one',
+			format('%s first drafts had a failed check, and %s final drafts have one',
 				n_before, n_after)
 		from checks where n_after >= 10
 		union all
@@ -131,12 +131,12 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from risen_means where measure = 'cost'
 		union all
 		select 'critic_input_up', profile, mean / nullif(mean0, 0),
-			format('the critic reads %s tokens a call, against %s before', round(mean),
+			format('critic input is %s tokens per call, up from %s', round(mean),
 				round(mean0))
 		from risen_means where measure = 'critic_input'
 		union all
 		select 'slow', profile, a.p95::float8 / greatest(b.p95, 1),
-			format('p95 of the %s is %s ms, against %s ms before', kind, a.p95, b.p95)
+			format('p95 of the %s is %s ms, up from %s ms', kind, a.p95, b.p95)
 		from times a join times b using (profile, kind)
 		where a.is_recent and not b.is_recent and a.low > b.high
 		union all

@@ -31,12 +31,12 @@ declare
 	b batch;
 begin
 	if new_state not in ('running', 'paused', 'canceled') then
-		raise exception 'the state of a batch is running, paused or canceled, not %',
+		raise exception 'the state of a batch must be running, paused or canceled, not %',
 			new_state;
 	elsif new_budget < 0 then
 		raise exception 'the budget of a batch cannot be negative';
 	elsif coalesce(length(name), 0) not between 1 and 256 then
-		raise exception 'the name of a batch has 1 to 256 characters';
+		raise exception 'the name of a batch must have 1 to 256 characters';
 	end if;
 	b := lock_batch(name);
 	if b.state = 'canceled' then

@@ -7,8 +7,8 @@
 create or replace function word_pattern(word text) returns text language sql immutable as $$
 	select string_agg(format('(?:\\*%s|%s|%s)',
 		regexp_replace(encode(convert_to(symbol, 'UTF8'), 'escape'), '\W', '\\\&', 'g'),
-		escaped, translate(escaped, 'abcdef', 'ABCDEF')), '' order by place)
-	from string_to_table(word, null) with ordinality as w (symbol, place),
+		escaped, translate(escaped, 'abcdef', 'ABCDEF')), '' order by pos)
+	from string_to_table(word, null) with ordinality as w (symbol, pos),
 		lateral (select ascii(symbol) - x'10000'::int) as b (beyond),
 		concat('\\\\u', case when beyond < 0 then lpad(to_hex(ascii(symbol)), 4, '0')
 			else to_hex(x'd800'::int + beyond / 1024) || '\\\\u'
@@ -60,7 +60,7 @@ begin
 	numbers := numbers || array(select rounds_of(numbers));
 	busy := (select min(job_no) from queue where job_no = any(numbers));
 	if busy is not null then
-		raise exception 'nothing was erased: job or dead letter % is still under way', busy
+		raise exception 'nothing was erased: job or dead letter % is still in progress', busy
 			using hint = 'let a worker finish it, then erase again';
 	end if;
 	insert into erasure (job_no)

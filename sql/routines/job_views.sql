@@ -108,10 +108,10 @@ cross join lateral (
 -- The 95% Wilson score interval of the proportion k / n, in permille (Wilson 1927).
 create or replace function wilson_interval(k bigint, n bigint, out low int, out high int)
 language sql immutable parallel safe as $$
-	select round(1000 * greatest(0, (centre - spread) / (1 + z * z / n)))::int,
-		round(1000 * least(1, (centre + spread) / (1 + z * z / n)))::int
+	select round(1000 * greatest(0, (center - spread) / (1 + z * z / n)))::int,
+		round(1000 * least(1, (center + spread) / (1 + z * z / n)))::int
 	from (select 1.959964::float8 as z) c
-	cross join lateral (select k / n::float8 + z * z / (2 * n) as centre,
+	cross join lateral (select k / n::float8 + z * z / (2 * n) as center,
 		z * sqrt(k / n::float8 * (1 - k / n::float8) / n + z * z / (4::float8 * n * n))
 			as spread) s
 	where n > 0

@@ -26,7 +26,7 @@ begin
 	if octet_length(body) > 4 << 20 or num_nulls(body::jsonb, (given ->> 'pass_score')::int,
 		(given ->> 'severity_threshold')::int, (given #>> '{limits,max_refinements}')::int) > 0
 	then
-		raise exception 'this is no profile version' using hint = 'use `draftmill submit`';
+		raise exception 'invalid profile version' using hint = 'use `draftmill submit`';
 	end if;
 	insert into profile values (sha256(convert_to(body, 'UTF8')), given ->> 'name', body)
 		on conflict do nothing;

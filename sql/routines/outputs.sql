@@ -41,18 +41,18 @@ begin
 exception when sqlstate 'DM000' then
 	return horizon;
 when lock_not_available then
-	raise exception 'a commit with new texts has been open for seconds; run this again';
+	raise exception 'timed out waiting for a transaction that releases outputs; try again';
 when read_only_sql_transaction then
-	raise exception 'a read-only session may miss texts; connect to the primary server';
+	raise exception 'a read-only session may miss outputs; connect to the primary server';
 end $$;
 
 -- Splits a draft into its named fields. @offsets is the value of a `fields` column.
-create or replace function split_fields(body text, places text)
+create or replace function split_fields(body text, offsets text)
 returns json language sql stable strict as $$
 	select json_object_agg(key, convert_from(
 		substr(convert_to(body, 'UTF8'), (value ->> 0)::int + 1, (value ->> 1)::int),
 		'UTF8'))
-	from json_each(places::json)
+	from json_each(offsets::json)
 $$;
 
 -- One row for each (source, id, revision), with its last round, unless it was replaced.

@@ -34,10 +34,10 @@ declare
 	child text;
 	low bigint;
 	high bigint;
-	n_made int := 0;
+	n_created int := 0;
 begin
 	if ahead not between 0 and 24 then
-		raise exception 'ahead is %, allowed is 0 to 24', ahead;
+		raise exception 'ahead must be between 0 and 24, not %', ahead;
 	end if;
 	-- Serialize callers. Any login could take an advisory lock, but only the owner this one.
 	lock table migration in share update exclusive mode;
@@ -59,10 +59,10 @@ begin
 				'for values from (%s) to (%s)', parent, child, low, high);
 			execute format('alter table %I drop constraint %I',
 				child, child || '_range');
-			n_made := n_made + 1;
+			n_created := n_created + 1;
 		end loop;
 	end loop;
-	return n_made;
+	return n_created;
 end $$;
 
 -- ---- privileges ----

@@ -37,11 +37,11 @@ declare
 	n_keys_left bigint;
 begin
 	for key, n_keys_left in
-		select k, row_number() over (partition by rank order by random()) as place
+		select k, row_number() over (partition by rank order by random()) as pos
 		from (select k, coalesce(own_rank, max(own_rank) over ()) as rank
 			from (select k, substring(k, '^lane/(\d+)/') as own_rank
 				from unnest(draftmill.due_keys(blocked)) k) keys) ranked
-		order by rank, place desc
+		order by rank, pos desc
 	loop
 		exit when cardinality(due) >= max_rows;
 		due := due || array(select job_no from draftmill.queue
@@ -75,13 +75,13 @@ end $$;
 create or replace function requeue() returns bigint
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
-	n_made bigint;
+	n_created bigint;
 begin
 	lock table queue in share row exclusive mode; -- waits for commits in flight
 	if exists (select from worker join worker_lease using (worker_id)
 		where ended_at is null and lease_until > clock_timestamp()) then
-		raise exception 'a worker is alive' using hint =
-			'stop all workers first; a killed one counts until its lease has run out';
+		raise exception 'cannot requeue while a worker is alive' using hint =
+			'stop all workers first; a killed one counts until its lease expires';
 	end if;
 	insert into queue (job_no, kind)
 	select j.job_no, 'run' from job j
@@ -91,12 +91,12 @@ begin
 		where not exists (select from outbox_sent s
 			where s.job_no = e.job_no and s.kind = e.kind)
 	on conflict do nothing;
-	get diagnostics n_made = row_count;
+	get diagnostics n_created = row_count;
 	perform refresh_review(job_no)
 	from (select job_no from outcome o where outcome = 'escalated' and not exists (
 			select from outbox b where b.job_no = o.job_no and b.kind = 'closed')) c,
 		lock_job(c.job_no);
-	return n_made;
+	return n_created;
 end $$;
 
 -- The live workers, with the models that each one reports as unavailable.

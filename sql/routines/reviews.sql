@@ -254,7 +254,7 @@ $$;
 -- Joins the fields of an edit as the loop joins those of a draft. @names are the profile's fields.
 -- `body` is null unless the edit has exactly those (or @whole, if there are none), none blank.
 create or replace function join_edit(names text[], whole text, parts jsonb, out body text,
-	out places text)
+	out offsets text)
 language plpgsql immutable as $$
 declare
 	gap constant text := E'\n\n';
@@ -271,16 +271,16 @@ begin
 	end if;
 	foreach name in array names loop
 		body := coalesce(body || gap, '');
-		places := concat_ws(',', places,
+		offsets := concat_ws(',', offsets,
 			format('"%s":[%s,%s]', name,
 				octet_length(body), octet_length(parts ->> name)));
 		body := body || (parts ->> name);
 	end loop;
-	places := '{' || places || '}';
+	offsets := '{' || offsets || '}';
 end $$;
 
 -- Returns {reason, message} if @d must be refused, or null if it is valid.
-create or replace function validate_decision(d decision, brings_text boolean, field_names text[])
+create or replace function validate_decision(d decision, has_edit boolean, field_names text[])
 returns text[] language plpgsql as $$
 declare
 	first constant decision := current_decision(d.job_no);
@@ -311,7 +311,7 @@ begin
 	when d.draft_sha is distinct from sha256(hash_field(coalesce(reviewed.body::text, ''))) then
 		array['text_mismatch',
 			'`draft_sha256` does not match the draft. Load the review again.']
-	when d.verdict <> 'edit' and brings_text then
+	when d.verdict <> 'edit' and has_edit then
 		array['text_mismatch', 'Only the verdict edit brings a text.']
 	when d.verdict = 'edit' and d.body is null and field_names = '{}' then
 		array['no_text', 'An edit needs `text`, not blank, and no `fields`.']
@@ -382,7 +382,7 @@ begin
 	select salt, (select body::json from profile p where p.profile_sha = j.profile_sha)
 	into job_salt, rules from job j where job_no = d.job_no;
 	field_names := array(select json_array_elements_text(rules -> 'fields'));
-	select body, places into d.body, d.fields from join_edit(field_names, decide.text, fields);
+	select body, offsets into d.body, d.fields from join_edit(field_names, decide.text, fields);
 	d.seal := hash_of('seal', job_salt, d.draft_sha, hash_field(d.body), hash_field(d.note));
 
 	select * into earlier from decision where decision_id = d.decision_id;
@@ -483,7 +483,7 @@ create or replace function claim_reviews(max_rows int) returns table (number big
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	n_tried constant int := 16 * max_rows; -- other workers may have locked the first ones
-	standing decision;
+	pending decision;
 	blocker text;
 begin
 	for number in select due_reviews(n_tried) loop
@@ -491,12 +491,12 @@ begin
 		continue when exists (select from queue where job_no = number);
 		perform from job where job_no = number for update skip locked;
 		continue when not found and exists (select from job where job_no = number);
-		standing := current_decision(number);
+		pending := current_decision(number);
 		blocker := review_blocker(number);
 		if blocker is not null
 			and not exists (select from review_end where job_no = number) then
-			if standing.n is not null then
-				perform add_revocation(standing, blocker, closed_message(blocker));
+			if pending.n is not null then
+				perform add_revocation(pending, blocker, closed_message(blocker));
 			end if;
 			perform add_review_end(number, blocker, null);
 		end if;

@@ -62,19 +62,19 @@ begin
 		where start >> 32 between low >> 32 and high >> 32
 		order by start
 	), found as (
-		(select job_no, place from lanes, lateral (
+		(select job_no, pos from lanes, lateral (
 			select job_no,
 				review_position(person, job_no, not_after,
-					changes_requested_by) as place
+					changes_requested_by) as pos
 			from offered_reviews(languages, of_batch) where lane_of(job_no) = lane
 				and coalesce(not_after, 'infinity') between earliest and latest
-			order by place) in_lane
-		where place >> 32 = start >> 32 and place > low and place < high
+			order by pos) in_lane
+		where pos >> 32 = start >> 32 and pos > low and pos < high
 		order by start fetch first (max_rows) rows with ties)
 		union all
 		select job_no, review_position(person, job_no, not_after, changes_requested_by)
 		from offered_reviews(languages, of_batch) where changes_requested_by is not null)
-	select job_no from found where place > low and place < high order by place limit max_rows;
+	select job_no from found where pos > low and pos < high order by pos limit max_rows;
 end $$;
 
 -- Whether a review in a higher tier than job @number has been revised or become due since @since.
@@ -169,7 +169,7 @@ returns boolean language plpgsql security definer set search_path = draftmill, p
 begin
 	if not is_name(person) or length(remark) > 10000 then
 		raise exception
-			'a name has 1 to 200 characters on one line, and a note at most 10,000';
+			'a name must be one line of 1 to 200 characters, and a note at most 10,000';
 	end if;
 	perform from job join sample using (job_no)
 		where job_no = number and salt is not null for share of job; -- waits for erase()

@@ -27,7 +27,7 @@
 
 enum { COMMIT_WRITES = 1024, COMMIT_BYTES = 16 << 20 };
 enum { GATHER_WRITES = 256, GATHER_MS_MAX = 15 }; /* gathering ends at either */
-enum { RETRY_MIN_MS = 50, RETRY_MAX_MS = 2000, RIDE_MS = 100 };
+enum { RETRY_MIN_MS = 50, RETRY_MAX_MS = 2000, FLUSH_MS = 100 };
 enum { WRITE_BYTES = 1000 }; /* roughly what a write holds besides its texts */
 
 enum write_kind {
@@ -81,12 +81,12 @@ struct trail {
 	struct statements *sql;
 	bool fenced;
 
-	struct queue waiting, riding;
+	struct queue waiting, deferred;
 	struct queue alone; /* the writes of a commit whose data was refused */
 	size_t waiting_bytes;
 	int n_waiting;
-	struct timer *ride_timer, *pause_timer;
-	bool rides_due;
+	struct timer *flush_timer, *pause_timer;
+	bool flush_due;
 	bool paused; /* before a retry, or to let writes gather */
 	int64_t retry_ms;
 
@@ -194,22 +194,22 @@ void trail_dead_letter(struct trail *t, const struct dead_letter_row *row,
 }
 
 /* Queues a write that rides along, with @text_bytes behind it for its strings. */
-static struct write *queue_ride(struct trail *t, enum write_kind kind, int64_t job_no,
-				size_t text_bytes)
+static struct write *queue_deferred(struct trail *t, enum write_kind kind, int64_t job_no,
+				    size_t text_bytes)
 {
 	struct write *w = mem_must(calloc(1, sizeof *w + text_bytes));
 
 	w->kind = kind;
 	w->job_no = job_no;
-	if (STAILQ_EMPTY(&t->riding))
-		timer_start(t->ride_timer, RIDE_MS, 0);
-	STAILQ_INSERT_TAIL(&t->riding, w, link);
+	if (STAILQ_EMPTY(&t->deferred))
+		timer_start(t->flush_timer, FLUSH_MS, 0);
+	STAILQ_INSERT_TAIL(&t->deferred, w, link);
 	return w;
 }
 
 void trail_sent(struct trail *t, const struct sent_row *row)
 {
-	struct write *w = queue_ride(t, WRITE_SENT, row->job_no, row->kind.n);
+	struct write *w = queue_deferred(t, WRITE_SENT, row->job_no, row->kind.n);
 
 	w->sent = *row;
 	w->sent.kind.p = memcpy(w->text, row->kind.p, row->kind.n);
@@ -222,13 +222,13 @@ void trail_offset(struct trail *t, const char *cluster, struct str topic, int32_
 	const size_t n = strlen(cluster);
 	struct write *w;
 
-	STAILQ_FOREACH(w, &t->riding, link) {
+	STAILQ_FOREACH(w, &t->deferred, link) {
 		if (w->kind == WRITE_OFFSET && w->offset.partition == partition &&
 		    str_eq(w->offset.topic, topic) && str_is(w->offset.cluster, cluster))
 			break;
 	}
 	if (!w) {
-		w = queue_ride(t, WRITE_OFFSET, INT64_MAX, n + topic.n);
+		w = queue_deferred(t, WRITE_OFFSET, INT64_MAX, n + topic.n);
 		w->offset.cluster = (struct str){memcpy(w->text, cluster, n), n};
 		w->offset.topic = (struct str){memcpy(w->text + n, topic.p, topic.n), topic.n};
 		w->offset.partition = partition;
@@ -236,10 +236,10 @@ void trail_offset(struct trail *t, const char *cluster, struct str topic, int32_
 	w->offset.next_offset = next_offset;
 }
 
-static void on_rides_due(void *owner)
+static void on_flush_due(void *owner)
 {
 	struct trail *t = owner;
-	t->rides_due = true;
+	t->flush_due = true;
 }
 
 /* ---- grants ---- */
@@ -260,14 +260,14 @@ void trail_grant(struct trail *t, struct grant_row *row)
 
 void trail_commit_soon(struct trail *t)
 {
-	t->rides_due = true;
+	t->flush_due = true;
 	reactor_wake(t->reactor);
 }
 
 static void read_grant(struct trail *t, const struct pg_rows *rows, int i)
 {
-	enum { PLACE, GRANTED, HAS_DRAWN, CAP, CEILING, UNSPENT, IS_CANCELED };
-	struct grant_row *row = t->grant[pg_int(rows, i, PLACE) - 1];
+	enum { POSITION, GRANTED, HAS_DRAWN, CAP, CEILING, UNSPENT, IS_CANCELED };
+	struct grant_row *row = t->grant[pg_int(rows, i, POSITION) - 1];
 
 	row->granted = pg_int(rows, i, GRANTED);
 	row->has_drawn = pg_bool(rows, i, HAS_DRAWN);
@@ -440,17 +440,17 @@ static void fill(struct trail *t)
 		t->write[t->n_write++] = queue_take(&t->alone);
 		return;
 	}
-	fill_from(t, &t->riding);
+	fill_from(t, &t->deferred);
 	fill_from(t, &t->waiting);
 	qsort(t->write, (size_t)t->n_write, sizeof(*t->write), by_job);
-	t->rides_due = !STAILQ_EMPTY(&t->riding);
-	if (!t->rides_due)
-		timer_stop(t->ride_timer);
+	t->flush_due = !STAILQ_EMPTY(&t->deferred);
+	if (!t->flush_due)
+		timer_stop(t->flush_timer);
 }
 
 static bool has_work(const struct trail *t)
 {
-	return t->n_write || t->rides_due || !STAILQ_EMPTY(&t->alone) || !STAILQ_EMPTY(&t->waiting);
+	return t->n_write || t->flush_due || !STAILQ_EMPTY(&t->alone) || !STAILQ_EMPTY(&t->waiting);
 }
 
 static void pause_for(struct trail *t, int64_t ms)
@@ -550,7 +550,7 @@ static void on_data_error(struct trail *t, const struct pg_error *error)
 	t->is_retry = false;
 }
 
-static void on_trouble(struct trail *t, const struct pg_error *error)
+static void on_transient_error(struct trail *t, const struct pg_error *error)
 {
 	log_warn("trail_error", L_STR("sqlstate", error->sqlstate), L_STR("message", error->text),
 		 L_INT("retry_in_ms", t->retry_ms));
@@ -587,14 +587,14 @@ static void on_synced(void *owner, const struct pg_error *error)
 	else if (is_data_error(error->sqlstate))
 		on_data_error(t, error);
 	else
-		on_trouble(t, error);
+		on_transient_error(t, error);
 }
 
 /* Reads which job has the key: this one, or an earlier one. */
 static void read_key(struct trail *t, const struct pg_rows *rows, int i)
 {
-	enum { PLACE, JOB_NO, SHA, CANCELED_IN };
-	struct write *w = t->intake[pg_int(rows, i, PLACE) - 1];
+	enum { POSITION, JOB_NO, SHA, CANCELED_IN };
+	struct write *w = t->intake[pg_int(rows, i, POSITION) - 1];
 	const int64_t first_job_no = pg_int(rows, i, JOB_NO);
 
 	if (first_job_no == w->job_no) {
@@ -697,10 +697,10 @@ struct trail *trail_open(struct reactor *reactor, const char *conninfo,
 	t->owner = owner;
 	t->sql = statements_new();
 	STAILQ_INIT(&t->waiting);
-	STAILQ_INIT(&t->riding);
+	STAILQ_INIT(&t->deferred);
 	STAILQ_INIT(&t->alone);
 	t->retry_ms = RETRY_MIN_MS;
-	t->ride_timer = timer_new(reactor, on_rides_due, t);
+	t->flush_timer = timer_new(reactor, on_flush_due, t);
 	t->pause_timer = timer_new(reactor, on_pause_over, t);
 	reactor_turn(reactor, on_turn, t);
 	return t;
@@ -729,7 +729,7 @@ bool trail_is_up(const struct trail *t)
 
 bool trail_is_idle(const struct trail *t)
 {
-	return !has_work(t) && !t->is_unanswered && STAILQ_EMPTY(&t->riding);
+	return !has_work(t) && !t->is_unanswered && STAILQ_EMPTY(&t->deferred);
 }
 
 size_t trail_bytes(const struct trail *t)
@@ -749,11 +749,11 @@ void trail_free(struct trail *t)
 		return;
 	reactor_turn_end(t->reactor, t);
 	pg_free(t->pg);
-	timer_close(t->ride_timer);
+	timer_close(t->flush_timer);
 	timer_close(t->pause_timer);
 	statements_free(t->sql);
 	free_writes(&t->waiting);
-	free_writes(&t->riding);
+	free_writes(&t->deferred);
 	free_writes(&t->alone);
 	for (int i = 0; i < t->n_write; i++)
 		free(t->write[i]);

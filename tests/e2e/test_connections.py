@@ -353,6 +353,6 @@ def test_commands_work_behind_pgbouncer(pooled):
 def test_a_worker_refuses_pgbouncer_by_name(pooled):
     pooled.draftmill("migrate", *CONFIG, "--database.conninfo", pooled.through("postgres"))
     conninfo = pooled.through("draftmill_worker")
-    said = "database.conninfo: a pooler such as PgBouncer is between us and PostgreSQL"
+    said = "database.conninfo: a pooler such as PgBouncer is in front of PostgreSQL"
     assert [problem[:len(said)] for problem in problems(pooled, conninfo)] == [said]
     assert refused_worker(pooled, 78, conninfo).startswith(said)

@@ -61,7 +61,7 @@ def hashes(stack):
 
 
 def test_it_erases_nothing_while_a_job_is_under_way(stack):
-    with pytest.raises(psycopg2.errors.RaiseException, match="still under way"):
+    with pytest.raises(psycopg2.errors.RaiseException, match="still in progress"):
         stack.sql("INSERT INTO draftmill.queue SELECT job_no, 'outcome' FROM draftmill.job WHERE id = 'first';"
                   "SELECT draftmill.erase(%s)", [PERSON])
 

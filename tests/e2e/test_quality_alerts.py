@@ -100,7 +100,7 @@ def test_all_pass_tells_a_loop_that_fixes_from_a_critic_that_sleeps(stack):
     plant(stack, 200, profile="fixing", escalates=0, failed=1)
     assert stack.sql("select finding from draftmill.v_quality_alert "
                      "where (alert, profile) = ('all_pass', 'fixing')") == [
-        ("200 of 200 texts passed in the end; the loop changed 200",)]
+        ("200 of 200 jobs passed; the loop refined 200",)]
 
 
 def test_a_slow_growth_of_the_critics_input_shows_against_its_first_calls(stack):

@@ -99,7 +99,7 @@ def test_the_workers_model_and_price_hold(stack, sender):
 
 
 def test_a_version_must_be_stored_valid_and_of_that_profile(stack):
-    with pytest.raises(psycopg2.Error, match="no profile version"):
+    with pytest.raises(psycopg2.Error, match="invalid profile version"):
         stack.sql("""SELECT draftmill.store_profile('{"name": "x"}')""", role="draftmill_operator")
     ((_, broken),) = stack.sql(
         "SELECT draftmill.store_profile(bad), encode(sha256(convert_to(bad, 'UTF8')), 'hex') "

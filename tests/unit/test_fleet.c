@@ -263,7 +263,7 @@ static void test_connections_of_an_expired_worker_are_terminated(void **state)
 	pg_free(stopped);
 }
 
-static void test_a_commit_under_way_holds_up_its_own_death_only(void **state)
+static void test_a_commit_in_flight_delays_only_its_own_workers_removal(void **state)
 {
 	struct fixture *w = *state;
 	struct err err;
@@ -337,7 +337,7 @@ int main(void)
 		FLEET_TEST(test_registration_survives_a_lost_answer),
 		FLEET_TEST(test_an_expired_worker_is_ended_and_its_rows_are_orphans),
 		FLEET_TEST(test_connections_of_an_expired_worker_are_terminated),
-		FLEET_TEST(test_a_commit_under_way_holds_up_its_own_death_only),
+		FLEET_TEST(test_a_commit_in_flight_delays_only_its_own_workers_removal),
 		FLEET_TEST(test_leaving_orphans_what_is_left),
 		FLEET_TEST(test_leaving_without_a_database_takes_two_seconds),
 		FLEET_TEST(test_leaving_before_registration_is_quick),

@@ -232,7 +232,7 @@ static bool all_taken(struct fixture *w)
 	return k[0].n_job + k[0].n_event + k[1].n_job + k[1].n_event == w->n;
 }
 
-static void test_an_orphan_job_comes_whole(void **state)
+static void test_an_orphan_job_is_loaded_with_all_its_rows(void **state)
 {
 	struct fixture *w = *state;
 	run_sql(WHOLE_JOB, database_int("select draftmill.allocate_job_numbers()"));
@@ -322,7 +322,7 @@ static void test_an_orphan_dead_letter_comes_with_what_was_received(void **state
 	assert_true(happens(w, all_taken, SOON_MS));
 }
 
-static void test_two_workers_share_orphans_out(void **state)
+static void test_two_workers_split_the_orphans(void **state)
 {
 	struct fixture *w = *state;
 	struct worker *k = w->worker;
@@ -411,11 +411,11 @@ int main(void)
 		FLEET_TEST(test_a_job_is_adopted_with_its_crash_count),
 		FLEET_TEST(test_offsets_are_read_with_each_heartbeat),
 		FLEET_TEST(test_drained_needs_all_offsets_reached_and_no_earlier_job),
-		FLEET_TEST(test_an_orphan_job_comes_whole),
+		FLEET_TEST(test_an_orphan_job_is_loaded_with_all_its_rows),
 		FLEET_TEST(test_an_orphan_event_comes_with_its_payload),
 		FLEET_TEST(test_an_orphan_dead_letter_comes_with_what_was_received),
 		FLEET_TEST(test_intake_leaves_room_for_what_is_being_loaded),
-		FLEET_TEST(test_two_workers_share_orphans_out),
+		FLEET_TEST(test_two_workers_split_the_orphans),
 		FLEET_TEST(test_an_owned_row_that_is_unknown_twice_is_reported_lost),
 		FLEET_TEST(test_a_lost_answer_to_an_adoption_loses_no_job),
 	};

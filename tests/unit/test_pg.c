@@ -221,7 +221,7 @@ static void die_once(struct fixture *w)
 	pg_sync(w->pg);
 }
 
-static void test_a_lost_connection_comes_back(void **state)
+static void test_a_lost_connection_is_reestablished(void **state)
 {
 	struct fixture w = {.on_up = die_once, .stop_after_ups = 2};
 	run(&w, database_conninfo());
@@ -299,7 +299,7 @@ static void test_a_socket_lost_with_unsent_bytes_is_watched_no_more(void **state
 	assert_string_equal(w.story, "u d u ");
 }
 
-static void test_an_absent_server_is_tried_again_and_again(void **state)
+static void test_connecting_is_retried_with_backoff(void **state)
 {
 	struct fixture w = {.stop_after_downs = 4};
 	int64_t begin_ms = clock_mono_ms();
@@ -455,7 +455,7 @@ static void arrays(struct fixture *w)
 	pg_sync(w->pg);
 }
 
-static void test_arrays_mean_what_their_rows_say(void **state)
+static void test_binary_arrays_match_their_rows(void **state)
 {
 	struct fixture w = {.on_up = arrays, .stop_after_syncs = 1};
 	run(&w, database_conninfo());
@@ -492,16 +492,16 @@ int main(void)
 		cmocka_unit_test(test_answers_come_in_order_and_names_are_prepared_once),
 		cmocka_unit_test(test_an_error_ends_its_batch_alone_and_names_the_first),
 		cmocka_unit_test(test_a_name_skipped_by_an_error_is_prepared_later),
-		cmocka_unit_test(test_a_lost_connection_comes_back),
+		cmocka_unit_test(test_a_lost_connection_is_reestablished),
 		cmocka_unit_test(test_the_descriptor_of_a_lost_socket_is_free_at_once),
 		cmocka_unit_test(test_a_socket_lost_with_unsent_bytes_is_watched_no_more),
-		cmocka_unit_test(test_an_absent_server_is_tried_again_and_again),
+		cmocka_unit_test(test_connecting_is_retried_with_backoff),
 		cmocka_unit_test(test_large_batches_flow_both_ways),
 		cmocka_unit_test(test_the_users_session_settings_override_ours),
 		cmocka_unit_test(test_without_the_commands_password_there_is_no_connection),
 		cmocka_unit_test(test_secrets_of_a_conninfo),
 		cmocka_unit_test(test_a_host_name_is_resolved),
-		cmocka_unit_test(test_arrays_mean_what_their_rows_say),
+		cmocka_unit_test(test_binary_arrays_match_their_rows),
 		cmocka_unit_test(test_an_integer_that_does_not_fit_is_refused_as_data),
 	};
 	return cmocka_run_group_tests(tests, database_start_private, database_stop);

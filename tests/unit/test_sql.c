@@ -80,7 +80,7 @@ static void test_the_views_count_what_was_written(void **state)
 	assert_int_equal(database_int("select last_draft_no from v_violation"), 1);
 }
 
-static void test_arms_stand_side_by_side(void **state)
+static void test_v_arm_compares_the_arms(void **state)
 {
 	assert_int_equal(database_int("select count(*) from v_arm where profile = 'p' and "
 				      "arm = 'arm' and profile_sha = '\\x01'"),
@@ -258,7 +258,7 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 
 /* ---- the queue, rebuilt ---- */
 
-static void test_requeue_makes_the_rows_that_the_trail_asks_for(void **state)
+static void test_requeue_rebuilds_the_queue_from_the_audit_trail(void **state)
 {
 	database_run(
 		"begin; insert into job select j + 1, '', 'b', 0, null, null, null, null, null, null, 'p', '\\x01',"
@@ -299,12 +299,12 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_the_views_count_what_was_written),
-		cmocka_unit_test(test_arms_stand_side_by_side),
+		cmocka_unit_test(test_v_arm_compares_the_arms),
 		cmocka_unit_test(test_the_interval_of_a_share_is_wilsons),
 		cmocka_unit_test(test_the_critics_input_is_compared_with_its_baseline),
 		cmocka_unit_test(test_two_calls_of_one_action_have_an_intent_each),
 		cmocka_unit_test(test_each_breach_is_found_by_its_invariant),
-		cmocka_unit_test(test_requeue_makes_the_rows_that_the_trail_asks_for),
+		cmocka_unit_test(test_requeue_rebuilds_the_queue_from_the_audit_trail),
 		cmocka_unit_test(test_requeue_waits_for_the_end_of_all_workers),
 	};
 	return cmocka_run_group_tests(tests, start, database_stop);

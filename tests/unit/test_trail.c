@@ -13,7 +13,7 @@
 
 /* ---- intake ---- */
 
-static void test_one_batch_tells_new_duplicate_and_conflict(void **state)
+static void test_one_commit_reports_new_duplicate_and_conflict(void **state)
 {
 	struct fixture w;
 	struct job_rows job[5];
@@ -69,7 +69,7 @@ static void test_a_first_step_may_end_the_job(void **state)
 }
 
 /* Two workers get the same 60 messages at the same time, in opposite order. */
-static void test_two_racing_workers_share_the_jobs_out(void **state)
+static void test_two_racing_workers_store_each_job_once(void **state)
 {
 	enum { N = 60 };
 	struct fixture w;
@@ -303,7 +303,7 @@ static void test_without_a_conninfo_all_is_acknowledged_and_nothing_kept(void **
 }
 
 /* A batch is sent again when the answer to its commit is lost. */
-static void test_a_parking_sent_again_leaves_a_resumed_job_with_its_worker(void **state)
+static void test_a_retried_park_leaves_a_resumed_job_with_its_worker(void **state)
 {
 	struct fixture w;
 	struct job_rows job[1];
@@ -333,11 +333,11 @@ static void test_a_parking_sent_again_leaves_a_resumed_job_with_its_worker(void 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_one_batch_tells_new_duplicate_and_conflict),
+		cmocka_unit_test(test_one_commit_reports_new_duplicate_and_conflict),
 		cmocka_unit_test(test_a_first_step_may_end_the_job),
-		cmocka_unit_test(test_two_racing_workers_share_the_jobs_out),
+		cmocka_unit_test(test_two_racing_workers_store_each_job_once),
 		cmocka_unit_test(test_a_job_goes_from_intake_to_sent),
-		cmocka_unit_test(test_a_parking_sent_again_leaves_a_resumed_job_with_its_worker),
+		cmocka_unit_test(test_a_retried_park_leaves_a_resumed_job_with_its_worker),
 		cmocka_unit_test(test_values_come_back_as_they_were),
 		cmocka_unit_test(test_the_database_keeps_the_higher_intake_offset),
 		cmocka_unit_test(test_the_same_record_makes_one_dead_letter),

@@ -9,7 +9,7 @@
 
 enum { POLL_MS = 250, ENDED_BYTES_MAX = 1 << 20 };
 
-static void tend_finish(struct fleet *f, struct op *op)
+static void maintain_finish(struct fleet *f, struct op *op)
 {
 	const struct pg_rows *paused = op->rows[0];
 
@@ -28,11 +28,11 @@ static const char sample_sql[] =
 	"select name, percent, reason"
 	" from draftmill.sample_batches(string_to_array(rtrim($1), ' ')::bigint[])";
 
-static const struct op_kind tend = {
-	.name = "tend_batches",
+static const struct op_kind maintain = {
+	.name = "maintain_batches",
 	.statement = {{.name = "fleet_sample", .sql = sample_sql},
 		      {.name = "fleet_wake_canceled", .sql = "select draftmill.wake_canceled()"}},
-	.finish = tend_finish,
+	.finish = maintain_finish,
 };
 
 static void read_finish(struct fleet *f, struct op *op)
@@ -74,7 +74,7 @@ void fleet_update_batches(struct fleet *f)
 
 	if (w->is_updating || (w->ended.n == 0 && !w->has_canceled))
 		return;
-	struct op *op = op_new(&tend);
+	struct op *op = op_new(&maintain);
 	op_text(op, buf_view(&w->ended));
 	buf_clear(&w->ended);
 	w->is_updating = true;

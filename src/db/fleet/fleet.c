@@ -26,7 +26,7 @@ static void draw_finish(struct fleet *f, struct op *op)
 	bool none = f->block[0].next == f->block[0].end;
 	int64_t first = pg_int(op->rows[0], 0, 0);
 	f->block[none ? 0 : 1] = (struct number_block){first, first + NUMBER_BLOCK};
-	f->n_drawing--;
+	f->n_allocating--;
 	fleet_get_ready(f);
 }
 
@@ -37,13 +37,13 @@ static const struct op_kind draw = {
 };
 
 /* One block in use, one ahead. */
-static void draw_ahead(struct fleet *f)
+static void allocate_ahead(struct fleet *f)
 {
-	int n = f->n_drawing;
+	int n = f->n_allocating;
 	for (int i = 0; i < 2; i++)
 		n += f->block[i].next < f->block[i].end;
 	for (; n < 2; n++) {
-		f->n_drawing++;
+		f->n_allocating++;
 		fleet_queue(f, op_new(&draw));
 	}
 }
@@ -56,7 +56,7 @@ int64_t fleet_number(struct fleet *f)
 	if (f->block[0].next == f->block[0].end) {
 		f->block[0] = f->block[1];
 		f->block[1] = (struct number_block){0, 0};
-		draw_ahead(f);
+		allocate_ahead(f);
 	}
 	return number;
 }
@@ -92,9 +92,7 @@ static void beat_finish(struct fleet *f, struct op *op)
 	if (f->leaving)
 		return;
 	if (pg_n(rows) == 0) {
-		fleet_fence(
-			f,
-			"this worker was marked dead: its lease had run out, or somebody ended it");
+		fleet_fence(f, "this worker was marked dead: its lease expired or was revoked");
 		return;
 	}
 	if (!str_is(pg_text(rows, 0, TIMELINE), f->timeline)) {
@@ -179,7 +177,7 @@ static const struct op_kind months = {
 	.finish = months_finish,
 };
 
-static void make_months(struct fleet *f)
+static void create_partitions(struct fleet *f)
 {
 	int64_t now_ms = clock_mono_ms();
 	if (now_ms < f->months_mono_ms)
@@ -198,7 +196,7 @@ static void on_tick(void *owner)
 			queue_beat(f);
 		f->is_heartbeat_pending = true;
 		fleet_read_ledger(f);
-		make_months(f);
+		create_partitions(f);
 		fleet_find_lost_rows(f);
 		fleet_count_parked(f);
 	}
@@ -223,7 +221,7 @@ static void register_finish(struct fleet *f, struct op *op)
 	}
 	f->worker_id = pg_int(op->rows[0], 0, WORKER_ID);
 	snprintf(f->timeline, sizeof f->timeline, "%.*s", STR_ARG(timeline));
-	draw_ahead(f);
+	allocate_ahead(f);
 	on_tick(f);
 }
 
@@ -234,15 +232,15 @@ static const char register_sql[] =
 	"    select host, topics"
 	"    from draftmill.worker join draftmill.worker_lease using (worker_id)"
 	"    where lease_until >= clock_timestamp() and topics <> $6 limit 1),"
-	" born as ("
+	" registered as ("
 	"    insert into draftmill.worker (host, pid, version, topics)"
 	"    select $4, $1::int, $5, $6 where not exists (select from other)"
 	"    returning worker_id, timeline),"
 	" lease as ("
 	"    insert into draftmill.worker_lease (worker_id, lease_until, daily_cap)"
 	"    select worker_id, clock_timestamp() + $2 * interval '1 millisecond', nullif($3, 0)"
-	"    from born)"
-	" select worker_id, timeline, null, null from born"
+	"    from registered)"
+	" select worker_id, timeline, null, null from registered"
 	" union all"
 	" select 0, '', host, topics from other";
 

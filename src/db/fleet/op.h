@@ -154,7 +154,7 @@ struct fleet {
 	int64_t last_month_ms;	/* the start of the last month that was made, Unix time; or 0 */
 
 	struct number_block block[2]; /* one in use, one ahead */
-	int n_drawing;
+	int n_allocating;
 
 	struct take take;
 	struct ledger ledger;

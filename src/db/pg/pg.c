@@ -59,8 +59,8 @@ enum status pg_conninfo_check(const char *conninfo, bool may_hold_secret, struct
 	if (!option)
 		return err_set(
 			err, ST_INVALID,
-			"no libpq connection string; write it as `host=.. dbname=.. user=..` or "
-			"as postgresql://..");
+			"invalid libpq connection string; expected `host=.. dbname=.. user=..` "
+			"or postgresql://..");
 	for (const PQconninfoOption *o = option; o->keyword && !may_hold_secret; o++) {
 		if (o->val && *o->dispchar == '*') /* So libpq flags a secret. */
 			secret = o->keyword;
@@ -68,7 +68,7 @@ enum status pg_conninfo_check(const char *conninfo, bool may_hold_secret, struct
 	enum status status =
 		secret ? err_set(err, ST_INVALID,
 				 "a %s does not belong here; put it into a file named by "
-				 "passfile=.., or give database.password_command",
+				 "passfile=.., or set database.password_command",
 				 secret)
 		       : ST_OK;
 	PQconninfoFree(option);
@@ -180,7 +180,7 @@ struct str pg_bytes(const struct pg_rows *rows, struct arena *a, int row, int co
 	size_t n = hex.n / 2 - 1;
 	uint8_t *p = arena_alloc(a, n + 1);
 	if (!str_starts(hex, "\\x") || !hex_read(str_sub(hex, 2, 2 * n), p, n))
-		BUG("column %d is no bytea in hex", column);
+		BUG("column %d is not a hex-encoded bytea", column);
 	return (struct str){(const char *)p, n};
 }
 
@@ -246,7 +246,7 @@ static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, stru
 		conn_copy_line(pg->sqlstate, sizeof pg->sqlstate, field);
 	PQclear(r);
 	if (PQstatus(pg->conn) != CONNECTION_OK)
-		return err_set(err, ST_DOWN, "the connection to PostgreSQL is gone: %s", why);
+		return err_set(err, ST_DOWN, "lost the connection to PostgreSQL: %s", why);
 	/* These are invalid_schema_name and undefined_table. */
 	bool no_schema = pg_failed_with(pg, "3F000") || pg_failed_with(pg, "42P01");
 	return err_set(err, ST_INVALID, "PostgreSQL (%s): %s%s", pg->sqlstate, why,
@@ -280,11 +280,10 @@ enum status pg_refuse_pooler(struct pg *pg, struct err *err)
 	if (status != ST_OK)
 		return status;
 	if (pg_int(rows, 0, 0) != PQbackendPID(pg->conn))
-		status = err_set(
-			err, ST_INVALID,
-			"a pooler such as PgBouncer is between us and PostgreSQL; a worker "
-			"needs sessions of its own (it ends a dead worker's), so connect to "
-			"PostgreSQL's own host and port");
+		status = err_set(err, ST_INVALID,
+				 "a pooler such as PgBouncer is in front of PostgreSQL; a worker "
+				 "terminates the sessions of dead workers, so it must connect to "
+				 "the server directly");
 	pg_rows_free(rows);
 	return status;
 }
