@@ -180,7 +180,7 @@ select 'I10', job_no, null, 'decision', 'the decision belongs to no escalated jo
 from decision d
 where not exists (select from outcome o where o.job_no = d.job_no and o.outcome = 'escalated')
 union all
-select 'I10', job_no, null, 'decision', 'the decision contains personal data although its job was erased'
+select 'I10', job_no, null, 'decision', 'the decision of an erased job has personal data'
 from decision join erasure using (job_no) where body is not null or note is not null
 union all
 select 'I10', job_no, null, 'decision', 'the review has two effective decisions'

@@ -1,5 +1,5 @@
 /*
- * db/profile_store.h - profile versions in PostgreSQL, for commands. It blocks.
+ * db/profile_store.h - stores profile versions in PostgreSQL, for commands. Calls block.
  *
  * A version is a resolved profile (loop/profile.h), named by its SHA-256. It never changes.
  */
@@ -9,7 +9,7 @@
 #include "db/pg/pg.h"
 #include "loop/profile.h"
 
-/* Stores the version unless it is there. Do this before a job names it. Fails as pg_query(). */
+/* Stores the version if it is new. Call this before a job refers to it. Fails like pg_query(). */
 enum status profile_store(struct pg *, const struct profile *, struct err *err) MUST_CHECK;
 
 #endif

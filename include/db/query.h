@@ -1,6 +1,6 @@
 /*
- * db/query.h - runs a query whose answer is one JSON value. Commands that read the trail print
- * that value, or make their text from it.
+ * db/query.h - runs a query that returns a single JSON value. Commands that read the audit trail
+ * print that value or format it as text.
  */
 #ifndef DB_QUERY_H
 #define DB_QUERY_H
@@ -13,7 +13,7 @@
 enum status query_json(struct pg *, const char *sql, const char *const *param, int n_param,
 		       struct json **out, struct err *err) MUST_CHECK;
 
-/* Members of the answer. One that is missing or of another type gives absent, ROW_NULL or false. */
+/* Read a member of the result. A missing or mistyped one yields absent, ROW_NULL or false. */
 struct str member_str(const struct json *object, const char *key);
 int64_t member_int(const struct json *object, const char *key);
 bool member_bool(const struct json *object, const char *key);

@@ -1,9 +1,10 @@
 /*
- * db/trail.h - a worker's writes to the trail. The same commits keep the table `queue`, the
- * intake offsets and the grants of money.
+ * db/trail.h - a worker's writes to the audit trail. The same transactions maintain the work queue,
+ * the intake offsets and the budget grants.
  *
- * Writes are queued and committed together. One commit is under way at a time, and each begins with
- * the fence. A write is retried until it is stored or refused, so callers see no outage.
+ * Writes are queued and committed in groups, with one transaction in flight at a time. Each begins
+ * with the fence. A write is retried until it is stored or rejected, so callers never see an
+ * outage.
  *
  * Rows are borrowed until the write's callback runs, unless a function says otherwise. A job may
  * have only one write queued.
@@ -21,10 +22,10 @@ enum stored {
 	STORED,
 	STORED_DUPLICATE, /* the same job, or the same dead letter, is stored already */
 	STORED_CONFLICT,  /* a job with this identity and other content is stored */
-	STORED_REFUSED,	  /* PostgreSQL refuses the data; nothing of this write is stored */
+	STORED_REFUSED,	  /* PostgreSQL rejected the data; nothing was stored */
 };
 
-/* The details of an answer. They are borrowed for the callback. */
+/* Details of a write's result, valid only during the callback. */
 struct stored_detail {
 	int64_t first_job_no;	      /* CONFLICT, DUPLICATE: the job that has the identity */
 	uint8_t first_sha[SHA_BYTES]; /* CONFLICT: the hash of that job's content */
@@ -53,11 +54,11 @@ struct trail *trail_open(struct reactor *, const char *conninfo, const struct tr
 /* Connects and begins to write. @worker_id comes from the fleet. */
 void trail_start(struct trail *, int64_t worker_id);
 int64_t trail_worker_id(const struct trail *);
-/* False: start no call, because its response could not be stored. */
+/* If false, do not start model calls, because their responses could not be stored. */
 bool trail_is_up(const struct trail *);
-bool trail_is_idle(const struct trail *); /* nothing is queued or unanswered */
+bool trail_is_idle(const struct trail *); /* nothing is queued or in flight */
 size_t trail_bytes(const struct trail *); /* roughly the size of the queued writes */
-/* Not from one of its callbacks. The callbacks of queued writes never run. NULL is fine. */
+/* Must not be called from a callback. Callbacks of queued writes never run. Accepts NULL. */
 void trail_free(struct trail *);
 
 struct intake {
@@ -74,7 +75,8 @@ void trail_intake(struct trail *, const struct intake *, stored_fn *, void *owne
 /* Reads a profile version in the next commit. */
 void trail_find_profile(struct trail *, const uint8_t sha[SHA_BYTES], stored_fn *, void *owner);
 
-/* Stores a step with its rows. If it ends the job, its events take the job's place in queue. */
+/* Stores a step with its rows. If it ends the job, the job is dequeued and its events are
+ * queued. */
 void trail_step(struct trail *, const struct step_rows *, stored_fn *, void *owner);
 
 /* Stores an intent that no step carries, or the end of an intent. */
@@ -84,12 +86,12 @@ void trail_attempt(struct trail *, const struct attempt_row *, stored_fn *, void
 #define PARKED_FOR_MODEL "model" /* its model is unavailable, or has to answer a probe first */
 #define PARKED_FOR_RETRY "retry" /* its next attempt is more than a minute away */
 #define PARKED_FOR_SETTINGS "settings" /* the worker lacks one of its models or tools */
-#define PARKED_FOR_BUDGET "budget"     /* its call does not fit into its batch's budget */
-#define PARKED_FOR_DAY "day"	       /* its call does not fit into spend.daily_cap_usd */
-#define PARKED_FOR_FLEX "flex"	       /* the slow tier has no capacity */
+#define PARKED_FOR_BUDGET "budget"     /* its call would exceed the batch's budget */
+#define PARKED_FOR_DAY "day"	       /* its call would exceed spend.daily_cap_usd */
+#define PARKED_FOR_FLEX "flex"	       /* the flex tier has no capacity */
 #define PARKED_FOR_PAUSE "pause"       /* its batch is paused */
 #define PARKED_FOR_TURN "turn"	       /* memory was full, and its batch had its share */
-#define LANE_KEY "lane/"	       /* begins the keys of these two */
+#define LANE_KEY "lane/"	       /* key prefix of the last two */
 
 struct parking {
 	int64_t job_no, worker_id;
@@ -98,28 +100,28 @@ struct parking {
 	int64_t until_ms;     /* Unix time; it resumes no sooner */
 	int64_t not_after_ms; /* Unix time; then it is taken over in any case. ROW_NULL: never */
 };
-/* The worker gives the job up. Only its queue row changes, so the trail does not grow. */
+/* Releases the job from this worker. Only its queue row changes, not the audit trail. */
 void trail_park(struct trail *, const struct parking *, stored_fn *, void *owner);
 
-/* How a cap stood when a worker drew on it. Micro-USD. */
+/* The state of a cap when a worker acquired a grant, in micro-USD. */
 struct draw {
-	int64_t cap;	  /* ROW_NULL: there is none, and the next two mean nothing */
-	int64_t ceiling;  /* the grant could grow to this */
-	int64_t unspent;  /* of the cap, by the whole fleet; reserves do not count */
+	int64_t cap;	  /* ROW_NULL: no cap; the next two are undefined */
+	int64_t ceiling;  /* the largest possible grant */
+	int64_t unspent;  /* across all workers; ignores reservations */
 	bool is_canceled; /* the batch */
 };
 
 /* A worker's totals under one cap, for acquire_budget_grant() in SQL. Micro-USD. */
 struct grant_row {
 	int64_t worker_id, grant_no, commit_no;
-	struct str batch; /* absent: the cap is the day's */
+	struct str batch; /* absent: the daily cap */
 	int64_t spent, reserved;
 	int64_t sent;	  /* the part of `reserved` that is in flight */
 	int64_t refused;  /* the cheapest call that was parked for this cap; 0: none */
-	bool draws;	  /* even if the grant is large enough */
-	bool draws_ahead; /* more than it needs now */
+	bool draws;	  /* resize even if the grant is large enough */
+	bool draws_ahead; /* acquire more than is needed now */
 
-	/* The answer. It holds once the commit is acknowledged. */
+	/* The result, valid once the commit is acknowledged. */
 	int64_t granted;
 	bool has_drawn;
 	struct draw draw;
@@ -128,19 +130,19 @@ struct grant_row {
  * the commit, before the callbacks of its writes. */
 void trail_carry_grants(struct trail *, reactor_fn *add, reactor_fn *stored, void *owner);
 void trail_grant(struct trail *, struct grant_row *); /* borrowed until either runs again */
-/* Makes a commit even if no write waits. */
+/* Triggers a commit even if no write is queued. */
 void trail_commit_soon(struct trail *);
 
 /* Stores a message that is not a valid job, with its event. */
 void trail_dead_letter(struct trail *, const struct dead_letter_row *, const struct outbox_row *,
 		       stored_fn *, void *owner);
 
-/* Stores that an event is on its topic, and deletes its row in queue. The row is copied. It goes
- * with the next commit, and causes one only after 100 ms. */
+/* Records that an event was published, and dequeues it. The row is copied. The write is deferred to
+ * the next commit, and triggers one itself only after 100 ms. */
 void trail_sent(struct trail *, const struct sent_row *);
 
-/* Stores that all records of the partition below @next_offset are settled. It is copied and sent
- * like trail_sent(). The database keeps the highest offset. */
+/* Records that all records of the partition below @next_offset are processed. It is deferred like
+ * trail_sent(). The database keeps the highest offset. */
 void trail_offset(struct trail *, const char *cluster, struct str topic, int32_t partition,
 		  int64_t next_offset);
 

@@ -60,7 +60,8 @@ begin
 	numbers := numbers || array(select rounds_of(numbers));
 	busy := (select min(job_no) from queue where job_no = any(numbers));
 	if busy is not null then
-		raise exception 'nothing was erased: job or dead letter % is still in progress', busy
+		raise exception 'nothing was erased: job or dead letter % is still in progress',
+			busy
 			using hint = 'let a worker finish it, then erase again';
 	end if;
 	insert into erasure (job_no)

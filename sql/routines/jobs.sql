@@ -24,7 +24,8 @@ declare
 	given constant json := body::json;
 begin
 	if octet_length(body) > 4 << 20 or num_nulls(body::jsonb, (given ->> 'pass_score')::int,
-		(given ->> 'severity_threshold')::int, (given #>> '{limits,max_refinements}')::int) > 0
+		(given ->> 'severity_threshold')::int,
+		(given #>> '{limits,max_refinements}')::int) > 0
 	then
 		raise exception 'invalid profile version' using hint = 'use `draftmill submit`';
 	end if;

@@ -55,14 +55,16 @@ begin
 end $$;
 
 -- Stores the result of a call, once, and refunds the unused part of its charge.
-create or replace function end_judgment(number bigint, new_verdict text, micro_usd bigint) returns void
-language plpgsql strict security definer set search_path = draftmill, pg_temp as $$
+create or replace function end_judgment(number bigint, new_verdict text, micro_usd bigint)
+returns void language plpgsql strict
+security definer set search_path = draftmill, pg_temp as $$
 declare
 	request judgment;
 begin
 	select * into strict request from judgment
 		where judgment_no = number and verdict is null and login = session_user for update;
-	update judgment set verdict = new_verdict, cost_micro_usd = micro_usd where judgment_no = number;
+	update judgment set verdict = new_verdict, cost_micro_usd = micro_usd
+		where judgment_no = number;
 	perform charge_day(micro_usd - request.cost_micro_usd,
 		(request.at at time zone 'UTC')::date);
 end $$;

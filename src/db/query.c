@@ -1,5 +1,5 @@
 /*
- * db/query.c - runs a query that answers with one JSON value, and reads members of that value.
+ * db/query.c - runs a query that returns one JSON value, and reads members of that value.
  */
 #include "db/query.h"
 

@@ -1,5 +1,5 @@
 /*
- * db/rollups.c - calls process_rollup_queue() in the background for as long as rollup_is_due() says so.
+ * db/rollups.c - calls process_rollup_queue() in the background while rollup_is_due() is true.
  */
 #include "rollups.h"
 

@@ -1,5 +1,5 @@
 /*
- * db/rollups.h - keeps the daily rollups up to date, which make reports quick.
+ * db/rollups.h - maintains the daily rollups that keep reports fast.
  *
  * It has a connection of its own, opened when it is first needed, so it never delays a heartbeat
  * or a commit. A failure is logged and loses nothing: the jobs stay queued.
@@ -14,7 +14,7 @@ struct rollups;
 struct rollups *rollups_new(struct reactor *, const char *conninfo); /* copies @conninfo */
 void rollups_free(struct rollups *);				     /* NULL is fine */
 
-/* Adds queued jobs to the rollups until few are left. It does nothing while that is under way. */
+/* Adds queued jobs to the rollups until few are left. Does nothing if it is already running. */
 void rollups_catch_up(struct rollups *);
 
 #endif

@@ -1,8 +1,8 @@
 /*
  * db/statements.c - the SQL of a commit, and how collected rows become its parameters.
  *
- * The worker's sessions allow no nested loops (pg/async.c). So each lookup says `= any($1)`, which
- * uses the index, and then joins by hash.
+ * Worker sessions disable nested loops (see pg/async.c), so each lookup filters with `= any($1)`,
+ * which uses the index, and then does a hash join.
  */
 #include "statements.h"
 
@@ -28,7 +28,8 @@ static const struct table revision_table = TABLE("replacement",
 	COLUMN(BIGINT, struct revision_row, replaces));
 static const struct table offset_table = TABLE("intake_offset",
 	COLUMN(TEXT, struct offset_row, cluster), COLUMN(TEXT, struct offset_row, topic),
-	COLUMN(INTEGER, struct offset_row, partition), COLUMN(BIGINT, struct offset_row, next_offset));
+	COLUMN(INTEGER, struct offset_row, partition),
+	COLUMN(BIGINT, struct offset_row, next_offset));
 static const struct table step_hash_table = TABLE("step",
 	COLUMN(BIGINT, struct step_row, job_no), COLUMN(INTEGER, struct step_row, step_no),
 	COLUMN(SHA, struct step_row, hash));
@@ -121,7 +122,7 @@ struct spec {
 	const struct table *table;
 
 	const char *sql;
-	int n_param; /* @sql takes the arrays of so many first columns */
+	int n_param; /* @sql takes arrays of the first n_param columns */
 	bool is_only_for_retry;
 
 	const char *where, *order; /* of an insert; may be NULL */
@@ -142,7 +143,8 @@ static const struct spec specs[N_STATEMENTS] = {
 	[PROFILE_FOUND] = {.name = "profile_found", .table = &profile_table,
 		.sql = profile_found_sql, .n_param = 1},
 	[DEAD_LETTER] = {.name = "dead_letter", .table = &dead_letter_table,
-		.order = "cluster, topic, partition, \"offset\", value_sha", .conflict = or_nothing},
+		.order = "cluster, topic, partition, \"offset\", value_sha",
+		.conflict = or_nothing},
 	[DEAD_LETTER_FOUND] = {.name = "dead_letter_found", .table = &dead_letter_table,
 		.sql = dead_letter_found_sql, .n_param = 1},
 

@@ -1,9 +1,9 @@
 /*
- * db/statements.h - the SQL statements of one commit of the trail.
+ * db/statements.h - the SQL statements of one audit trail transaction.
  *
- * The caller collects rows for each statement. Each statement then runs once, with its rows as
- * arrays, in the order below. All workers take their locks in this order, and within a statement in
- * the order of the rows. So they cannot deadlock.
+ * The caller collects rows for each statement. Each statement then runs once, in the order below,
+ * with its rows passed as arrays. Workers cannot deadlock, because they all take locks in this
+ * order, and in row order within a statement.
  */
 #ifndef DB_STATEMENTS_H
 #define DB_STATEMENTS_H
@@ -21,7 +21,7 @@ enum statement {
 	PROFILE,
 	PROFILE_FOUND, /* profile_row; it returns the hash, body and time of those that exist */
 	DEAD_LETTER,
-	DEAD_LETTER_FOUND, /* dead_letter_row; it returns the places of those that are stored */
+	DEAD_LETTER_FOUND, /* dead_letter_row; returns the positions of the stored ones */
 
 	/* These rows are stored only if their job got its key. */
 	NEW_JOB,
@@ -30,8 +30,8 @@ enum statement {
 	NEW_OUTCOME,
 	NEW_OUTBOX,
 	NEW_QUEUE,
-	/* key_row. For each key it returns the row's place, and the job_no, sha and canceled_in()
-	 * of the job that has the key. That may be the new job. Places count from 1. */
+	/* key_row. For each key, returns its position (from 1), and the job_no, sha and
+	 * canceled_in() of the job that has the key, which may be the new job. */
 	KEY_FOUND,
 
 	/* These rows are stored only if their dead letter is. */
@@ -52,7 +52,7 @@ enum statement {
 	SENT,
 	SENT_GONE,     /* sent_row; it deletes the event's row from queue */
 	INTAKE_OFFSET, /* offset_row; a lower offset changes nothing */
-	GRANT,	       /* grant_row; it comes last, because a draw blocks all other draws */
+	GRANT,	       /* grant_row; last, because it may take the global budget lock */
 	N_STATEMENTS
 };
 
@@ -92,7 +92,7 @@ void statements_add(struct statements *, enum statement, const void *row);
  * been committed already, so the inserts skip the rows that exist. */
 void statements_send(struct statements *, struct pg *, int64_t worker_id, bool is_retry);
 
-/* Returns the statement that the next answer belongs to. */
+/* Returns the statement that the next result belongs to. */
 enum statement statements_answered(struct statements *);
 
 #endif

@@ -1,16 +1,17 @@
 /*
  * db/trail.c - queues a worker's writes, and commits them in groups.
  *
- * At the end of a turn of the event loop, the waiting writes become one commit (statements.h).
- * Once it is answered, their callbacks run. The next commit follows within 15 ms. Sent events and
- * offsets ride along: nobody waits for them, so they cause a commit only after 100 ms.
+ * At the end of an event loop iteration, the waiting writes become one transaction (statements.h).
+ * Their callbacks run when it is acknowledged, and the next commit follows within 15 ms. Sent
+ * events and offsets are deferred: nothing waits for them, so they trigger a commit only after 100
+ * ms.
  *
  * A commit can fail in three ways:
  *
- *   The connection breaks, or the server is in trouble. The commit may have succeeded, so it is
- *   retried with statements that skip the rows that exist.
- *   The server refuses the data. Each write is sent again alone, and the guilty one is refused.
- *   The fence finds the worker dead. Nothing more is written.
+ *   The connection breaks, or the server reports a transient error. The commit may have succeeded,
+ *   so it is retried with statements that skip existing rows.
+ *   The server rejects the data. Each write is resent on its own, and only the bad one fails.
+ *   The fence finds that the worker was declared dead. Nothing more is written.
  */
 #include "db/trail.h"
 
@@ -28,7 +29,7 @@
 enum { COMMIT_WRITES = 1024, COMMIT_BYTES = 16 << 20 };
 enum { GATHER_WRITES = 256, GATHER_MS_MAX = 15 }; /* gathering ends at either */
 enum { RETRY_MIN_MS = 50, RETRY_MAX_MS = 2000, FLUSH_MS = 100 };
-enum { WRITE_BYTES = 1000 }; /* roughly what a write holds besides its texts */
+enum { WRITE_BYTES = 1000 }; /* approximate size of a write without its strings */
 
 enum write_kind {
 	WRITE_INTAKE,
@@ -37,7 +38,7 @@ enum write_kind {
 	WRITE_PARK,
 	WRITE_DEAD_LETTER,
 	WRITE_FIND_PROFILE,
-	WRITE_SENT, /* the last two ride along */
+	WRITE_SENT, /* the last two are deferred */
 	WRITE_OFFSET,
 };
 
@@ -62,7 +63,7 @@ struct write {
 		struct sent_row sent;
 		struct offset_row offset;
 	};
-	stored_fn *fn; /* NULL: it rides along */
+	stored_fn *fn; /* NULL: the write is deferred */
 	void *owner;
 	enum stored stored;
 	struct stored_detail why;
@@ -82,7 +83,7 @@ struct trail {
 	bool fenced;
 
 	struct queue waiting, deferred;
-	struct queue alone; /* the writes of a commit whose data was refused */
+	struct queue alone; /* writes of a rejected commit, to be resent one by one */
 	size_t waiting_bytes;
 	int n_waiting;
 	struct timer *flush_timer, *pause_timer;
@@ -103,7 +104,7 @@ struct trail {
 	bool is_unanswered, is_retry, step_differs;
 	int64_t sent_mono_ms;
 	struct arena *arena; /* of the rows that this file makes */
-	/* Answers name a row by its place in one of these lists. */
+	/* Results refer to a row by its position in one of these lists. */
 	struct write *intake[COMMIT_WRITES], *dead_letter[COMMIT_WRITES];
 	struct grant_row **grant;
 	int n_intake, n_dead_letter, n_grant, cap_grant;
@@ -193,7 +194,7 @@ void trail_dead_letter(struct trail *t, const struct dead_letter_row *row,
 	queue_write(t, &w, fn, owner);
 }
 
-/* Queues a write that rides along, with @text_bytes behind it for its strings. */
+/* Queues a deferred write, followed by @text_bytes of space for its strings. */
 static struct write *queue_deferred(struct trail *t, enum write_kind kind, int64_t job_no,
 				    size_t text_bytes)
 {
@@ -215,7 +216,7 @@ void trail_sent(struct trail *t, const struct sent_row *row)
 	w->sent.kind.p = memcpy(w->text, row->kind.p, row->kind.n);
 }
 
-/* Only a partition's latest offset rides, because one statement cannot update a row twice. */
+/* Keeps only a partition's latest offset, because one statement cannot update a row twice. */
 void trail_offset(struct trail *t, const char *cluster, struct str topic, int32_t partition,
 		  int64_t next_offset)
 {
@@ -513,8 +514,8 @@ static void on_committed(struct trail *t)
 
 	for (int i = 0; i < t->n_write; i++)
 		n_awaited += t->write[i]->fn != NULL;
-	/* Any commit costs the server as much as dozens of writes. So a busy worker lets the next
-	 * one gather, a millisecond for each write of this one. A lone job never waits. */
+	/* A commit costs the server as much as dozens of writes, so a busy worker delays the next
+	 * one by a millisecond for each write in this one. A single job never waits. */
 	if (t->pg && n_awaited > 1)
 		pause_for(t, n_awaited < GATHER_MS_MAX ? n_awaited : GATHER_MS_MAX);
 	t->retry_ms = RETRY_MIN_MS;
@@ -604,7 +605,7 @@ static void read_key(struct trail *t, const struct pg_rows *rows, int i)
 	const struct str sha = pg_bytes(rows, t->arena, i, SHA);
 	w->why.first_job_no = first_job_no;
 	w->why.canceled_in = arena_str(t->arena, pg_text(rows, i, CANCELED_IN));
-	/* An erased job has no hash. A conflict would store the person's text again. */
+	/* An erased job has no hash. Reporting a conflict would store the erased data again. */
 	if (!w->intake.replaces && sha.n == SHA_BYTES &&
 	    memcmp(sha.p, w->key.sha, SHA_BYTES) != 0) {
 		w->stored = STORED_CONFLICT;
@@ -663,7 +664,7 @@ static void on_down(void *owner, const char *why)
 
 /* ---- the trail ---- */
 
-/* Without a database, the writes that waited when the turn began count as stored. */
+/* Without a database, the waiting writes are acknowledged without being stored. */
 static void acknowledge(struct trail *t)
 {
 	fill(t);
@@ -711,7 +712,7 @@ void trail_start(struct trail *t, int64_t worker_id)
 	static const struct pg_events events = {on_up, on_down, on_answer, on_synced};
 	char name[64];
 	t->worker_id = worker_id;
-	/* A worker that ends this one finds the connection by this name. */
+	/* Other workers use this name to terminate the session if the lease expires. */
 	snprintf(name, sizeof name, "draftmill-trail/%lld", (long long)worker_id);
 	if (t->conninfo)
 		t->pg = pg_open(t->reactor, t->conninfo, name, &events, t);

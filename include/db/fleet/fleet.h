@@ -1,13 +1,13 @@
 /*
- * db/fleet/fleet.h - a worker's place among the other workers: its lease, job numbers, jobs to
- * take over, intake offsets, crash counts and the states of batches.
+ * db/fleet/fleet.h - coordination between workers: leases, job numbers, takeover of jobs, intake
+ * offsets, crash counts and batch states.
  *
  * It has a connection of its own, so a heartbeat never waits for a commit of the trail.
  *
- * Each start of a worker gets a row and a lease, which runs by the database's clock. When a lease
- * runs out, the other workers declare its owner dead, and its jobs and events become orphans.
- * A worker does so only after the database has answered its own heartbeats without a break for
- * pg_reconnect_ms() plus one lease. So neither a newcomer nor an outage ends a healthy worker.
+ * Each worker process registers and gets a lease, timed by the database's clock. When a lease
+ * expires, the other workers declare its owner dead, and its jobs and events become orphans. A
+ * worker does so only after its own heartbeats have succeeded continuously for pg_reconnect_ms()
+ * plus one lease timeout, so a database outage never causes a healthy worker to be declared dead.
  *
  * All callbacks come from the event loop.
  */
@@ -24,7 +24,7 @@ struct fleet;
 
 struct fleet_config {
 	const char *conninfo, *host, *version;
-	/* The Kafka cluster and topic prefix. If living workers have others, this one is fenced. */
+	/* The Kafka cluster and topic prefix. The worker is fenced if live workers use others. */
 	const char *topics;
 	int64_t lease_timeout_ms;    /* heartbeats are a third of it apart, and at most 1 s */
 	int64_t daily_cap_micro_usd; /* spend.daily_cap_usd; 0: none */
@@ -53,7 +53,7 @@ struct orphan_job {
 	int n_crash; /* how often a worker crashed while it processed this job */
 	bool was_parked;
 	bool was_in_lane; /* it was parked for its turn or for a pause */
-	bool is_replaced; /* by a newer revision: it must end without a text */
+	bool is_replaced; /* by a newer revision; it must end without an output */
 };
 
 /* An event that this worker must publish. It is borrowed for the callback. */
@@ -71,7 +71,7 @@ struct fleet_events {
 	/* The receiver owns the job, and frees it with orphan_free(). */
 	void (*job)(void *owner, struct orphan_job *);
 	void (*event)(void *owner, const struct orphan_event *);
-	/* Asked before each load. True: loading waits for the next fleet_adopt(). May be NULL. */
+	/* Called before each load; true defers it until the next fleet_adopt(). May be NULL. */
 	bool (*is_full)(void *owner);
 	/* Writes the keys whose parked jobs this worker skips, one a line. Any other parked job
 	 * counts as an orphan once its time has come. May be NULL. */
@@ -80,11 +80,11 @@ struct fleet_events {
 	void (*unavailable_models)(void *owner, struct buf *lines);
 };
 
-/* Frees the job, and lets the next one load. So only a few loaded trails are in memory. */
+/* Frees the job and lets the next one load, which bounds the memory used by loaded jobs. */
 void orphan_free(struct orphan_job *);
 
-/* Connects, registers and makes the coming months, all in the background. The strings are copied.
- * If the answer to a registration is lost, it registers again, and the first lease runs out. */
+/* Connects, registers and creates future partitions in the background. The strings are copied. If
+ * the response to a registration is lost, it registers again, and the first lease expires. */
 struct fleet *fleet_open(struct reactor *, const struct fleet_config *, const struct fleet_events *,
 			 void *owner);
 int64_t fleet_worker_id(const struct fleet *); /* 0: not registered yet */
@@ -93,8 +93,8 @@ int64_t fleet_n_ended(const struct fleet *);   /* dead workers whose jobs this o
 /* Whether this worker knows that the month after that of @unix_ms has its partitions. */
 bool fleet_has_next_month(const struct fleet *, int64_t unix_ms);
 
-/* Whether the lease is sure to hold. It counts from the sending of the last answered heartbeat.
- * False: send no call and no event, because another worker may have the jobs. */
+/* Whether the lease is certainly valid, counting from when the last acknowledged heartbeat was
+ * sent. If false, send no calls or events, because another worker may own the jobs. */
 bool fleet_may_act(const struct fleet *);
 /* The end of that lease by clock_mono_ms(). 0: no heartbeat was answered yet. */
 int64_t fleet_lease_until_mono_ms(const struct fleet *);
@@ -107,9 +107,9 @@ int64_t fleet_n_numbers(const struct fleet *); /* how many are left */
  * by the callbacks `job` and `event`. While they load, another call takes no more. */
 void fleet_adopt(struct fleet *, int n_jobs);
 /*
- * Sets the function that tells whether a row of queue is in memory. The fleet asks it about each of
- * this worker's rows, twice a minute and after each reconnect. A row that is unknown twice, 5 s
- * apart, was lost with the answer to its commit. It then arrives like an orphan.
+ * Sets the callback that reports whether a queue row is in memory. It is called for each of this
+ * worker's rows twice a minute and after a reconnect. If a row is unknown twice, 5 s apart, the
+ * acknowledgment of its commit was lost, and the row is delivered like an orphan.
  */
 typedef bool fleet_known_fn(void *owner, int64_t job_no, struct str what);
 void fleet_set_known_fn(struct fleet *, fleet_known_fn *, void *owner);
@@ -123,13 +123,13 @@ struct stopped_batch {
 	struct str name;
 	bool is_canceled; /* else it is paused */
 };
-/* Gets all batches that do not run, borrowed, whenever any batch has changed. */
+/* Receives all paused and canceled batches (borrowed) whenever any batch has changed. */
 typedef void batches_fn(void *owner, const struct stopped_batch *, int n);
 void fleet_watch_batches(struct fleet *, batches_fn *);
 /* False: the known states are older than BATCHES_KNOWN_MS, so send no call. */
 enum { BATCHES_KNOWN_MS = 2000 };
 bool fleet_knows_batches(const struct fleet *);
-/* The outcome of this job is stored. Its batch may pause itself for that. */
+/* Reports that a job's outcome is stored, which may pause its batch automatically. */
 void fleet_note_end(struct fleet *, int64_t job_no);
 
 /* The parked jobs of the whole fleet, as counted within the last seconds. */
@@ -144,14 +144,14 @@ int fleet_n_crashes(const struct fleet *, struct str topic, int32_t partition, i
 void fleet_add_crash(struct fleet *, const struct crash *, const char *incident, reactor_fn *done,
 		     void *owner);
 
-/* Asks whether all work up to the @n ends is done: each record is settled, none of their jobs or
- * events is in queue, and no review is due. @n_left counts the last two. */
+/* Checks whether all work up to the @n end offsets is done: every record is processed, none of
+ * their jobs or events is queued, and no review is due. @n_left counts the last two. */
 typedef void drained_fn(void *owner, bool drained, int64_t n_left);
 void fleet_drained(struct fleet *, const char *cluster, const struct partition_end *, int n,
 		   drained_fn *, void *owner);
 
-/* Ends this worker in order, and makes orphans of what it still has. @done runs once, at the latest
- * after 2 s. Only the callbacks of fleet_add_crash() and fleet_drained() may follow. */
+/* Deregisters this worker and orphans its remaining work. @done runs once, within 2 s. Only the
+ * callbacks of fleet_add_crash() and fleet_drained() may follow. */
 void fleet_leave(struct fleet *, reactor_fn *done, void *owner);
 void fleet_free(struct fleet *); /* not from one of its callbacks; NULL is fine */
 

@@ -19,11 +19,11 @@ struct pg;
 struct pg_rows; /* a result */
 
 struct pg_param {
-	uint32_t oid;	  /* 0: let the server tell */
+	uint32_t oid;	  /* 0: the server infers the type */
 	struct str value; /* binary; absent = NULL */
 };
 
-/* An error of the server. The SQLSTATE classes 22 and 23 blame the data. */
+/* A server error. SQLSTATE classes 22 and 23 indicate bad data. */
 #define PG_FENCED "DM001" /* the SQLSTATE of fence() in sql/routines/queue.sql */
 #define PG_LOCK_NOT_AVAILABLE "55P03"
 #define PG_DEADLOCK_DETECTED "40P01"
@@ -50,11 +50,11 @@ void pg_rows_free(struct pg_rows *); /* NULL is fine; pg_n(NULL) is 0 */
 
 /* ---- for both ways ---- */
 
-/* ST_INVALID: libpq cannot read @conninfo, or it holds a password although it may not. */
+/* ST_INVALID: libpq cannot parse @conninfo, or it contains a password that is not allowed. */
 enum status pg_conninfo_check(const char *conninfo, bool may_hold_secret,
 			      struct err *err) MUST_CHECK;
-/* Sets a command that runs before each connection of this process. The first line of its output is
- * the password, and it has 10 s. @argv must live as long as the process. NULL: no command. */
+/* Sets a command that runs before each connection attempt, with a 10 s timeout. The first line of
+ * its output is the password. @argv must remain valid until exit. NULL: no command. */
 void pg_password_command(const char *const *argv);
 void pg_free(struct pg *); /* not from one of its callbacks; NULL is fine */
 /* Writes libpq's name and version, for `draftmill --version`. */

@@ -1,9 +1,8 @@
 /*
  * db/pg/row.h - moves the rows of loop/row.h to PostgreSQL and back.
  *
- * Rows travel as one array for each column, so one statement takes many rows. The arrays are in
- * PostgreSQL's binary format (array_recv() in its source), because text costs the server half as
- * much again.
+ * Rows are sent as one array per column, so one statement inserts many rows. The arrays use
+ * PostgreSQL's binary format (see its array_recv()), because text costs the server 50% more.
  */
 #ifndef DB_PG_ROW_H
 #define DB_PG_ROW_H
@@ -13,9 +12,9 @@
 #include "loop/row.h"
 
 /*
- * Appends one column of @n rows as an array. If all values are NULL the array is empty, and
- * unnest() pads it to the length of its neighbours. An integer that does not fit its type is
- * written so that the server refuses it (22P03), like any other error of the data.
+ * Appends one column of @n rows as an array. If all values are NULL, the array is empty, and
+ * unnest() pads it to the length of the others. An integer that is out of range is written so that
+ * the server rejects it (22P03), like any other bad data.
  */
 void row_array(struct buf *out, const struct column *, const void *const *row, int n);
 

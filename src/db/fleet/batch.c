@@ -55,8 +55,8 @@ static void read_finish(struct fleet *f, struct op *op)
 	w->changed(f->owner, stopped, n);
 }
 
-/* $1: the number of changes at the last reading. It returns no row while that stays the same. It
- * counts the changes, because their numbers need not commit in order. */
+/* $1: the number of changes at the last poll. Returns no rows while that is unchanged. It counts
+ * the changes because their numbers may commit out of order. */
 static const char states_sql[] = "select c.n, b.batch, b.state"
 				 " from (select count(*) as n from draftmill.batch_change) c"
 				 " left join draftmill.batch b on b.state <> 'running'"

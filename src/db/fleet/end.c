@@ -1,17 +1,17 @@
 /*
- * db/fleet/end.c - ends workers: others whose lease has run out, and this one when it leaves.
+ * db/fleet/end.c - removes workers whose lease has expired, and deregisters this one on shutdown.
  *
  * Any worker that sees an expired lease runs three transactions, in this order:
  *
- *   terminate   It closes the silent worker's sessions. One that stopped in the middle of a commit
- *               holds locks, and no time limit of the server would end them.
- *   declare     It declares the worker dead. From now on the fence stops its commits. If a commit
- *               is under way, the worker is skipped until the next heartbeat.
- *   orphan      It frees the worker's rows in queue. This needs a later snapshot, which sees all
- *               that the worker ever committed.
+ *   terminate   Closes the unresponsive worker's sessions. A worker that hangs in the middle of
+ *               a commit holds locks that no server timeout would release.
+ *   declare     Declares the worker dead, so that the fence stops its commits. If a commit is in
+ *               flight, the worker is skipped until the next heartbeat.
+ *   orphan      Releases the worker's queue rows. This needs a later snapshot, which sees
+ *               everything that the worker ever committed.
  *
- * The heartbeat that saw the expired lease gives the time to compare with. An outage may delay
- * these transactions, and the leases that run out meanwhile do not count.
+ * Leases are compared with the time of the heartbeat that saw the expired one, so leases that
+ * expire while an outage delays these transactions do not count.
  *
  * Only the last transaction deletes the lease. So if this worker dies halfway, another starts over.
  */

@@ -1,9 +1,9 @@
 /*
  * db/fleet/fleet.c - registers a worker and keeps its lease.
  *
- * After the registration it draws job numbers, makes the coming months and reads the ledger. When
- * these and the first heartbeat are answered, the worker is ready. Each heartbeat extends the
- * lease, and tells how many workers live, how many leases have expired and how many orphans wait.
+ * After registering, it allocates job numbers, creates future partitions and reads the ledger. The
+ * worker is ready when these and the first heartbeat have completed. Each heartbeat extends the
+ * lease and returns the number of live workers, expired leases and waiting orphans.
  *
  * The worker is fenced if a heartbeat finds it dead, or finds the server on another timeline.
  */
@@ -68,9 +68,10 @@ int64_t fleet_n_numbers(const struct fleet *f)
 
 /* ---- heartbeat ---- */
 
-/* Counts an answered heartbeat. Returns whether every healthy worker has had the time to connect
- * and to renew its lease. An expired lease proves nothing before that: the database may have been
- * away. A database that hangs breaks no connection, so a late answer counts as an outage too. */
+/* Counts an acknowledged heartbeat. Returns whether every healthy worker has had time to reconnect
+ * and renew its lease. Before that, an expired lease may be due to a database outage. A late
+ * acknowledgment also counts as an outage, because a hung database does not break the
+ * connection. */
 static bool count_beat(struct fleet *f, const struct op *op)
 {
 	const int64_t now_ms = clock_mono_ms();
@@ -110,13 +111,14 @@ static void beat_finish(struct fleet *f, struct op *op)
 }
 
 /*
- * $1: this worker; $2: the lease in ms; $3: where counting stops; $4: held keys; $5: unavailable_models.
+ * $1: this worker; $2: lease in ms; $3: count limit; $4: blocked keys; $5: unavailable models.
  * Declaring a worker dead sets its lease to -infinity. So a heartbeat that waited for that commit
  * finds nothing to extend. It also names the session, which was opened without the worker's id.
  */
 static const char beat_sql[] =
 	"update draftmill.worker_lease"
-	" set lease_until = clock_timestamp() + $2 * interval '1 millisecond', unavailable_models = $5"
+	" set lease_until = clock_timestamp() + $2 * interval '1 millisecond',"
+	"     unavailable_models = $5"
 	" where worker_id = $1 and lease_until > '-infinity'"
 	"   and (select w.ended_at from draftmill.worker w where w.worker_id = $1) is null"
 	" returning"

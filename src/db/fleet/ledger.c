@@ -1,6 +1,6 @@
 /*
- * db/fleet/ledger.c - keeps a copy of the intake offsets and the crash counts, which each
- * heartbeat renews. It also asks whether all work up to given offsets is done.
+ * db/fleet/ledger.c - caches the intake offsets and crash counts, refreshed with each heartbeat. It
+ * also checks whether all work up to given offsets is done.
  */
 #include "op.h"
 

@@ -1,6 +1,6 @@
 /*
- * db/fleet/op.c - the fleet's queue of operations: it sends them, matches the answers to them,
- * and sends them again after a failure.
+ * db/fleet/op.c - the fleet's queue of operations: sends them, matches results to them, and retries
+ * them after a failure.
  */
 #include "op.h"
 
@@ -134,7 +134,7 @@ static void on_answer(void *owner, struct pg_rows *rows)
 	op->rows[op->n_answer++] = rows;
 }
 
-/* The cause of an error may pass, as a lock does. So the operation is queued again. */
+/* Errors such as a lock timeout are transient, so the operation is retried. */
 static void on_synced(void *owner, const struct pg_error *error)
 {
 	struct fleet *f = owner;

@@ -1,9 +1,9 @@
 /*
  * db/fleet/op.h - operations on the fleet's connection, and what the fleet's files share.
  *
- * An operation is one transaction. Each of its statements gets all its parameters, and the answers
- * are kept until the commit. An operation is sent again if the connection breaks or the server
- * refuses it. So each must be safe to run twice.
+ * An operation is one transaction. Every statement receives all of its parameters, and the results
+ * are kept until the commit. An operation is retried if the connection breaks or the server reports
+ * an error, so it must be idempotent.
  */
 #ifndef DB_FLEET_OP_H
 #define DB_FLEET_OP_H
@@ -80,14 +80,14 @@ struct take {
 	bool wants_jobs; /* the last fleet_adopt() asked for jobs */
 
 	struct queue_list list; /* the rows to load */
-	int next;		/* the first of them that is not asked for yet */
-	int n_loading;		/* asked for, and not yet freed by their receiver */
-	int n_asked;		/* of those, the jobs that the receiver has not got yet */
+	int next;		/* index of the first row not yet requested */
+	int n_loading;		/* requested, and not yet freed by the receiver */
+	int n_asked;		/* of those, the jobs not yet delivered */
 	bool last_was_small;	/* the job that was loaded last */
 
 	fleet_known_fn *knows;
 	void *knows_owner;
-	struct queue_list suspect; /* ours but not in memory, at the last look */
+	struct queue_list suspect; /* owned but not in memory at the last scan */
 	int64_t last_scan_mono_ms; /* the last look */
 	int64_t next_scan_mono_ms; /* the next look */
 
@@ -145,13 +145,13 @@ struct fleet {
 
 	int64_t lease_timeout_ms;
 	int64_t lease_until_mono_ms; /* 0: no heartbeat was answered yet */
-	/* The first and the last answer of an unbroken run of heartbeats. Last 0: it is broken. */
+	/* The first and last of a run of uninterrupted heartbeats. Last is 0 after an outage. */
 	int64_t first_heartbeat_mono_ms, last_heartbeat_mono_ms;
 	int64_t n_alive, n_orphans, n_ended;
 	bool orphan_events; /* or parked jobs that must end; neither takes memory for long */
 
-	int64_t months_mono_ms; /* when the coming months are made next */
-	int64_t last_month_ms;	/* the start of the last month that was made, Unix time; or 0 */
+	int64_t months_mono_ms; /* when to create future partitions next */
+	int64_t last_month_ms;	/* start of the latest partition, Unix time; or 0 */
 
 	struct number_block block[2]; /* one in use, one ahead */
 	int n_allocating;
@@ -173,7 +173,7 @@ void fleet_send(struct fleet *);	       /* sends what waits, if the connection i
 void op_queue_release(struct op_queue *);
 
 /* ---- fleet.c ---- */
-void fleet_get_ready(struct fleet *); /* calls `ready` once all that it promises is there */
+void fleet_get_ready(struct fleet *); /* calls `ready` once startup is complete */
 void fleet_fence(struct fleet *, const char *why);
 
 /* ---- end.c ---- */

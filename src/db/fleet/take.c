@@ -1,11 +1,11 @@
 /*
  * db/fleet/take.c - brings jobs and events from the database into memory.
  *
- * They have two sources. Orphans and parked jobs that are due belong to nobody, and are adopted.
- * Lost rows belong to this worker already, but the answer to their commit never came.
+ * There are two sources. Orphans and due parked jobs have no owner, and are adopted. Lost rows
+ * already belong to this worker, but the acknowledgment of their commit never arrived.
  *
- * First one operation lists the rows of queue. Then each is loaded by an operation of its own, one
- * at a time, so that memory holds only one more trail. Jobs from lanes load several at a time.
+ * One operation lists the queue rows. Each row is then loaded by a separate operation, one at a
+ * time, to bound memory use. Small jobs from lanes are loaded several at a time.
  */
 #include "op.h"
 
@@ -13,8 +13,8 @@
 #include "base/os/log.h"
 #include "db/trail.h"
 
-/* The answer to a row's commit may still be under way. So a row counts as lost only when two looks,
- * LOOK_AGAIN_MS apart, do not find it in memory. */
+/* The acknowledgment of a row's commit may still be in flight, so a row counts as lost only when
+ * two scans, LOOK_AGAIN_MS apart, do not find it in memory. */
 enum { LOOK_AGAIN_MS = 5000, LOOK_MS = 30000 };
 enum { EVENTS_MAX = 256, COUNT_PARKED_MS = 5000, HELD_BYTES_MAX = 1 << 20 };
 /* A whole backlog may come back from its lanes, and such jobs have short trails. Large jobs still
@@ -270,7 +270,7 @@ static void count_finish(struct fleet *f, struct op *op)
 		rollups_catch_up(f->rollups);
 }
 
-/* The question about the rollups goes along, because it is needed as often. */
+/* rollup_is_due() is included because it is needed at the same interval. */
 static const char count_sql[] = "select count(*), draftmill.rollup_is_due()"
 				" from draftmill.queue where parked_for <> '" PARKED_FOR_TURN "'";
 
@@ -321,8 +321,8 @@ static void adopt_finish(struct fleet *f, struct op *op)
 
 /*
  * $1: this worker; $2: the limit of jobs; $3: the limit of events; $4: held keys.
- * The three kinds of rows are locked, so their ctids hold until the update. Parked jobs load in
- * random order, because the first may be a model's trial and bad jobs come in runs.
+ * The selected rows are locked, so their ctids are stable until the update. Parked jobs load in
+ * random order, because the first may be used to test a model and bad jobs tend to be adjacent.
  */
 static const char adopt_sql[] =
 	"with job as ("

@@ -1,11 +1,11 @@
 /*
  * db/pg/async.c - a connection on the event loop, with libpq in pipeline mode.
  *
- * It resolves the host, runs the password command, and connects. Once it is up, statements go out
- * without waiting for answers. A queue remembers which answers the server owes.
+ * It resolves the host, runs the password command, and connects. Once connected, it sends
+ * statements without waiting for results, and tracks the outstanding results in a queue.
  *
- * Any failure closes the connection, empties that queue, tells the owner and starts a timer for
- * the next attempt. The owner decides what to send again.
+ * Any failure closes the connection, empties that queue, notifies the owner and schedules a
+ * reconnect. The owner decides what to retry.
  */
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -50,7 +50,7 @@ static void disconnect(struct pg *pg)
 	pg->error = (struct pg_error){"", ""};
 }
 
-/* The next attempt waits 50 to 100 % of the delay, so that workers do not all return together. */
+/* Exponential backoff with jitter (50 to 100%), so that workers do not all reconnect together. */
 static void lose(struct pg *pg, const char *message)
 {
 	char why[PG_MESSAGE_BYTES];
@@ -144,7 +144,7 @@ static void connect_with(struct pg *pg, const char *password)
 	struct conn_options options;
 	char silence_ms[16];
 	conn_options_init(&options, pg->conninfo, pg->application_name, "read-write");
-	/* A silent network ends a connection as soon as it ends an attempt to connect. */
+	/* Apply the connect timeout to an unresponsive established connection as well. */
 	snprintf(silence_ms, sizeof silence_ms, "%d", CONNECT_MS);
 	conn_options_put(&options, "tcp_user_timeout", silence_ms);
 	conn_options_put(&options, "keepalives_idle", "2");
@@ -363,7 +363,7 @@ void pg_send(struct pg *pg, const char *name, const char *sql, const struct pg_p
 		lose_later(pg);
 }
 
-/* What the socket does not take now goes out when it can be written. */
+/* Data that the socket does not accept now is sent when it becomes writable. */
 static bool flush(struct pg *pg)
 {
 	int left = PQflush(pg->conn);

@@ -16,7 +16,7 @@ enum pg_state {
 	PG_BROKEN, /* a send failed; down() follows from the loop */
 };
 
-/* An answer that the server owes. */
+/* An outstanding result. */
 struct expected {
 	enum { EXPECT_ANSWER, EXPECT_PREPARED, EXPECT_SYNC } what;
 	const char *name; /* of the statement that is being prepared */
@@ -56,7 +56,7 @@ struct pg {
 	struct pg_error error;	/* the first of the one that is being answered; text "": none */
 };
 
-/* The options for libpq. Of two with the same key the later one wins. The strings are borrowed. */
+/* Options for libpq. If a key is repeated, the later value wins. The strings are borrowed. */
 enum { CONN_OPTIONS_MAX = 20 };
 struct conn_options {
 	const char *key[CONN_OPTIONS_MAX], *value[CONN_OPTIONS_MAX];

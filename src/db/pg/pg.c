@@ -62,7 +62,7 @@ enum status pg_conninfo_check(const char *conninfo, bool may_hold_secret, struct
 			"invalid libpq connection string; expected `host=.. dbname=.. user=..` "
 			"or postgresql://..");
 	for (const PQconninfoOption *o = option; o->keyword && !may_hold_secret; o++) {
-		if (o->val && *o->dispchar == '*') /* So libpq flags a secret. */
+		if (o->val && *o->dispchar == '*') /* libpq's mark for a secret */
 			secret = o->keyword;
 	}
 	enum status status =

@@ -126,8 +126,8 @@ void row_array(struct buf *out, const struct column *column, const void *const *
 		put_field(out, column, row[i]);
 }
 
-/* Side by side in the select list, the arrays are read in step. In the from list PostgreSQL would
- * first copy each of them into a tuple store. */
+/* In the select list, the arrays are unnested in lockstep. In the from list, PostgreSQL would first
+ * copy each of them into a tuple store. */
 void row_insert(struct buf *sql, const struct table *table)
 {
 	buf_printf(sql, "insert into draftmill.%s (", table->name);
