@@ -157,7 +157,7 @@ static void test_values_come_back_as_they_were(void **state)
 		" where job_no = %lld and j.at = '2026-11-30 00:53:20.123Z' and j.not_after is null"
 		" and j.batch is null and j.source = '' and j.salt = decode(repeat('00', 16), 'hex')"
 		" and j.payload = 'payload' and s.call_no is null and s.whole"
-		" and s.response = '\\x7b227265706c79223a00317d' and get_byte(s.hash, 1) = 1",
+		" and s.response = '\\x7b22726573706f6e7365223a00317d' and get_byte(s.hash, 1) = 1",
 		(long long)w.base);
 	assert_int_equal(database_int(sql), 1);
 	close_fixture(&w);
