@@ -72,7 +72,7 @@ def test_each_step_names_the_version_that_it_was_made_under(stack):
         ((body,),) = stack.sql("SELECT body FROM draftmill.profile WHERE encode(profile_sha, 'hex') = %s", [sha])
         assert hashlib.sha256(body.encode()).hexdigest() == sha
         assert json.loads(body)["pass_score"] == (85 if arm == "strict" else 80)
-        assert ("apart into its claims" in json.loads(body)["prompts"]["en"]["critic"]) == (arm == "strict")
+        assert ("into individual claims" in json.loads(body)["prompts"]["en"]["critic"]) == (arm == "strict")
 
 
 def test_arms_stand_side_by_side(stack):
@@ -144,7 +144,7 @@ def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_cha
 
 def test_try_takes_the_arm_that_it_is_told(stack):
     """The test before this one has swapped the names of the arms."""
-    stack.model.control(fail="filter", of="apart into its claims")
+    stack.model.control(fail="filter", of="into individual claims")
     words = ["try", "--config", stack.config]
     try:
         for arm, status in (("strict", 0), ("plain", 1)):

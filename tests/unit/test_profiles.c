@@ -173,7 +173,7 @@ static void a_role_may_have_another_prompt(void **state)
 	struct profiles *profiles = open_note("prompts:\n  critic: critic-sources\n");
 	const struct profile *p = profiles_at(profiles, 0);
 
-	assert_true(str_find(p->prompt[LANG_EN][ROLE_CRITIC], STR_OF("apart into its claims"), 0) >
+	assert_true(str_find(p->prompt[LANG_EN][ROLE_CRITIC], STR_OF("into individual claims"), 0) >
 		    0);
 	assert_true(str_find(p->prompt[LANG_JA][ROLE_CRITIC], STR_OF("一つ一つの主張"), 0) > 0);
 	assert_true(str_starts(p->prompt[LANG_EN][ROLE_GENERATOR], "You are the generator"));
@@ -484,10 +484,10 @@ static void an_arm_overrides_keys_of_its_profile(void **state)
 	assert_int_equal(second->pass_score, 90);
 	assert_int_equal(second->max_output_tokens[ROLE_CRITIC], 900);
 	assert_int_equal(second->max_output_tokens[ROLE_REFINER], 800);
-	assert_true(str_find(first->prompt[LANG_EN][ROLE_CRITIC], STR_OF("into its claims"), 0) >
-		    0);
-	assert_true(str_find(second->prompt[LANG_EN][ROLE_CRITIC], STR_OF("into its claims"), 0) <
-		    0);
+	assert_true(str_find(first->prompt[LANG_EN][ROLE_CRITIC], STR_OF("into individual claims"),
+			     0) > 0);
+	assert_true(str_find(second->prompt[LANG_EN][ROLE_CRITIC], STR_OF("into individual claims"),
+			     0) < 0);
 	profiles_free(profiles);
 }
 
