@@ -1,7 +1,7 @@
-"""The package of `make deb` installs on a fresh Debian and writes an email there.
+"""The package from `make deb` installs on a fresh Debian system and generates an email there.
 
-Database, broker and model stay on this machine, so the fresh system gets only what the package
-depends on. A package that was built on Debian 12 is tried on both releases.
+The database, broker and model run on the host, so the fresh system gets only what the package
+depends on. A package that was built on Debian 12 is tested on both releases.
 """
 import glob
 import json

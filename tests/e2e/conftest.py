@@ -1,4 +1,4 @@
-"""One stack a module: a migrated database, a broker and a model."""
+"""Each test module gets one stack: a migrated database, a broker and a simulated model."""
 import pytest
 from jobs import QUICK_GROUP, QUICK_MODEL
 from stack import Stack

@@ -1,4 +1,4 @@
-"""The agreement with the models holds on each API, with and without a schema, and it is cheap."""
+"""The response formats work on each API, with and without a schema, and at low cost."""
 import collections
 import itertools
 import json
@@ -35,7 +35,7 @@ def reference_of(setup):
 
 
 def add_setups(path):
-    """Adds a profile and its models' rows for each setup, so that one worker serves them all."""
+    """Adds a profile and its models for each setup, so that one worker serves them all."""
     settings = {key: value for key, value in yaml.safe_load(path.read_text()).items() if value is not None}
     for setup in SETUPS:
         profile = (path.parent / f"profiles/customer-{setup.kind}.yaml").read_text()
@@ -94,7 +94,7 @@ def refinements(result):
             for step in result.steps if step["role"] == "refiner"]
 
 
-def test_the_models_row_decides_between_json_and_delimiters(stack, chosen, of):
+def test_the_model_settings_select_json_or_delimiters(stack, chosen, of):
     uses_delimiters = chosen.schema_mode == "none"
     steps = of["tone"].steps[1:]
     assert {step["finish_reason"] for step in steps} == {FINISH_REASONS[chosen.api]}
@@ -127,7 +127,7 @@ def test_reasoning_and_remarks_reach_no_draft(of):
         assert re.fullmatch(r"(Your Team plan\n\n)?Dear Baker,[^<>{}`]+The Customer Team", text)
 
 
-def test_an_edit_that_changes_nothing_is_asked_for_once_more(of):
+def test_an_edit_that_changes_nothing_is_retried_once(of):
     assert refinements(of["echo_once"]) == [(1, 0, "unchanged"), (1, 1, None)]
     assert of["echo_once"].end == ("passed", "no_issues")
     assert texts(of["echo_once"]) == texts(of["tone"])

@@ -20,7 +20,7 @@ IDS = [f"mail-{i}" for i in range(24)]
 
 
 def arm_of(id):
-    """By the rule of include/loop/arm.h, written anew."""
+    """An independent implementation of the rule in include/loop/arm.h."""
     fields = b"".join(len(text).to_bytes(4, "big") + text for text in (b"draftmill/arm/1", b"customer-letter", id.encode()))
     return ("plain", "strict")[int.from_bytes(hashlib.sha256(fields).digest()[:8], "big") % 100 >= 50]
 
@@ -65,7 +65,7 @@ def test_a_job_has_the_arm_of_its_id(stack):
     verify.everything(stack)
 
 
-def test_each_step_names_the_version_that_it_was_made_under(stack):
+def test_each_step_records_its_profile_version(stack):
     versions = dict(stack.sql("SELECT DISTINCT arm, encode(s.profile_sha, 'hex') FROM draftmill.step s JOIN draftmill.job USING (job_no) WHERE batch = 'ab'"))
     assert len(set(versions.values())) == len(versions) == 2
     for arm, sha in versions.items():
@@ -75,7 +75,7 @@ def test_each_step_names_the_version_that_it_was_made_under(stack):
         assert ("into individual claims" in json.loads(body)["prompts"]["en"]["critic"]) == (arm == "strict")
 
 
-def test_arms_stand_side_by_side(stack):
+def test_arms_are_reported_side_by_side(stack):
     plain, strict = figures(stack, "--batch", "ab")
     assert [(a["profile"], a["arm"], a["n_jobs"], a["n_passed"]) for a in (plain, strict)] == [
         ("customer-letter", arm, sum(arm_of(id) == arm for id in IDS), sum(arm_of(id) == arm for id in IDS)) for arm in ("plain", "strict")]
@@ -92,7 +92,7 @@ def test_arms_stand_side_by_side(stack):
         assert stack.sql("SELECT count(*) FROM draftmill.v_arm", role=role) == [(2,)]
 
 
-def test_what_the_critic_reads_is_told_against_its_baseline(stack):
+def test_critic_input_is_compared_with_its_baseline(stack):
     rows = json.loads(stack.draftmill("report", "--json", "--batch", "ab").stdout)["critic_input"]
     # The strict arm's prompt is longer.
     assert [row["arm"] for row in rows] == ["plain", "strict"] and rows[0]["baseline"] < rows[1]["baseline"]
@@ -142,7 +142,7 @@ def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_cha
     verify.everything(stack, lost=True)
 
 
-def test_try_takes_the_arm_that_it_is_told(stack):
+def test_try_uses_the_requested_arm(stack):
     """The test before this one has swapped the names of the arms."""
     stack.model.control(fail="filter", of="into individual claims")
     words = ["try", "--config", stack.config]
@@ -157,7 +157,7 @@ def test_try_takes_the_arm_that_it_is_told(stack):
     assert done.returncode == 64 and '--arm: no profile has an arm "strikt"; did you mean "strict"?' in done.stderr
 
 
-def test_errors_are_told_with_place_and_fix(stack):
+def test_errors_include_location_and_fix(stack):
     change(profile_of(stack), "share: 50\n    pass_score", "share: 0\n    pass_score")
     told = stack.draftmill("check", "config", "--config", stack.config, "--offline", check=False).stdout
     assert "customer-letter.yaml:" in told and 'arms[1].share: "0" is not valid; expected integer (1 to 1000000)' in told

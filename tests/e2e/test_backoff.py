@@ -32,7 +32,7 @@ def test_a_useless_retry_after_is_ignored(stack, header):
         assert (later - sooner) * SPEEDUP > 0.2 * 2**n
 
 
-def test_a_job_outlives_server_errors(stack):
+def test_a_job_survives_server_errors(stack):
     stack.model.control("500", count=2, of="R-burst")
     send(stack, job("burst"))
     assert wait_ended(stack, "burst") == {"burst": PASSED}

@@ -1,4 +1,4 @@
-"""Batches as their owners run them: pause, cancel, run again, and take turns with others."""
+"""Batch operations: pause, cancel, rerun, and fair scheduling between batches."""
 import collections
 import concurrent.futures
 import contextlib
@@ -60,7 +60,7 @@ def count(stack, table, batch, where="true"):
 
 
 def n_calls(stack, batch):
-    """A worker that stood still may withdraw an intent unused, and store another one later."""
+    """A stalled worker may withdraw an unused intent and store another one later."""
     return count(stack, "v_intent", batch) - count(stack, "attempt", batch, "reason = 'withdrawn'")
 
 
@@ -108,7 +108,7 @@ def wait_calls(stack, n):
     wait_until(lambda: stack.model.stats()["in_flight"] == n, what=f"{n} open calls")
 
 
-def test_a_pause_starts_no_call_loses_nothing_and_holds_up_nobody(stack):
+def test_a_pause_starts_no_call_loses_nothing_and_blocks_no_other_batch(stack):
     name = "五月\n/a"
     with responses_held(stack):
         submit(stack, name, many("pause", 40))
@@ -174,7 +174,7 @@ def test_a_cancel_is_final(stack):
     assert stack.sql("SELECT draftmill.pause_batch('wrong', 'budget')") == [(False,)]
 
 
-def test_more_money_lifts_only_a_pause_for_money(stack):
+def test_a_higher_budget_lifts_only_a_budget_pause(stack):
     operator(stack, "batch", "budget", "money", "1.50")
     for why, usd, state in (("budget", "2", "running"), ("escalations", "3", "paused")):
         stack.sql("SELECT draftmill.pause_batch('money', %s)", [why])
@@ -189,7 +189,7 @@ def test_wrong_usage(stack, line):
     operator(stack, *line.split(), status=64)
 
 
-def test_an_expired_row_is_written_when_it_has_time_again(stack):
+def test_an_expired_row_is_generated_with_a_new_deadline(stack):
     late = [job("expired", not_after="2020-01-01T00:00:00Z")]
     submit(stack, "late", late)
     wait_ends(stack, "late", expired=1)
@@ -214,7 +214,7 @@ def test_a_batch_pauses_itself_over_30_percent_and_only_once(stack):
     assert [listed(stack, batch)["state"] for batch in ("fair", "bad")] == ["running"] * 2
 
 
-def test_again_replaces_what_nobody_has_decided_or_begun(stack):
+def test_rerun_replaces_only_undecided_and_unstarted_jobs(stack):
     reviews.set_undo_seconds(stack, 3600)
     rows = [job("a-done"), job("a-high", stakes="high"), job("a-decided", "nagging"),
             job("a-open", "nagging")]
@@ -251,8 +251,8 @@ def test_again_replaces_what_nobody_has_decided_or_begun(stack):
     assert submit(stack, "next-night", rows)["duplicates"] == len(rows)
 
 
-def test_a_replacement_that_comes_too_late_makes_no_job(stack):
-    """The old job has a text, has a decision, is running, or is somebody else's."""
+def test_a_late_replacement_creates_no_job(stack):
+    """The old job has an output, has a decision, is running, or belongs to someone else."""
     def replacement(id, old_id):
         ((old,),) = stack.sql("SELECT max(job_no) FROM draftmill.job WHERE id = %s", [old_id])
         return job(id, batch="too-late", revision=5, replaces=str(old))
@@ -293,13 +293,13 @@ def test_few_jobs_start_although_a_large_batch_holds_all_memory(stack):
     assert set(order) == {("large",)}
 
 
-def test_a_row_whose_canceled_copy_was_still_unread_gets_its_text(stack):
+def test_a_row_whose_canceled_copy_was_still_unread_gets_an_output(stack):
     def copies():
         return [record for record in stack.consume("draftmill.jobs") if record.key == b"unread"]
 
     assert stack.workers[-1].terminate() == 0
     submit(stack, "unread", [job("unread")])
-    # These keep the two copies apart. Else the second one could be stored first.
+    # These separate the two copies. Otherwise the second one could be stored first.
     send(stack, *[job("c-done")] * 500, partition=copies()[0].partition)
     operator(stack, "batch", "cancel", "unread")
     with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -323,7 +323,7 @@ def test_a_free_slot_goes_to_the_urgent_topic_and_then_to_the_least_served(stack
     assert order[1:3] == [("slot-urgent",), ("slot-b",)]
 
 
-def test_nobody_has_two_texts_and_the_trail_verifies(stack):
+def test_no_row_has_two_outputs_and_the_audit_trail_verifies(stack):
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"))
     assert stack.sql("SELECT id FROM draftmill.v_output GROUP BY id HAVING count(text) > 1") == []
     # On a busy machine a test may hold its lock for longer than the worker waits for it.

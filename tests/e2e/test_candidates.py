@@ -1,4 +1,4 @@
-"""Two candidates for the first draft: each is bought once, both are compared, one goes on."""
+"""Two candidates for the first draft: each is generated once, and a comparison selects one."""
 import json
 import shutil
 
@@ -34,11 +34,11 @@ def stack(config):
         yield stack
 
 
-def test_the_trail_and_the_topics_hold_what_they_promise(stack):
+def test_the_audit_trail_and_the_topics_are_consistent(stack):
     verify.everything(stack)
 
 
-def test_each_job_has_two_drafts_and_says_which_one_it_went_on_with(stack):
+def test_each_job_has_two_drafts_and_records_the_chosen_one(stack):
     rows = stack.sql("SELECT id, chosen_draft_no, chosen_by, (SELECT count(*) FROM draftmill.draft d WHERE d.job_no = s.job_no AND from_draft_no IS NULL), "
                      "(SELECT count(*) FROM draftmill.step c WHERE c.job_no = s.job_no AND better IS NOT NULL) "
                      "FROM draftmill.step s JOIN draftmill.job USING (job_no) WHERE chosen_by IS NOT NULL")
@@ -48,7 +48,7 @@ def test_each_job_has_two_drafts_and_says_which_one_it_went_on_with(stack):
         assert (why, n_comparison) in (("equal", 0), ("checks", 0), ("both_orders", 2), ("tie_rule", 2)), (id, why, n_comparison)
 
 
-def test_a_candidate_that_cannot_be_had_twice_ends_the_job_by_its_own_reason(stack):
+def test_a_candidate_that_fails_twice_ends_the_job_with_its_stop_reason(stack):
     ends = stack.sql("SELECT DISTINCT outcome, stop_reason, n_calls FROM draftmill.v_job WHERE id LIKE 'truncated-%'")
     assert ends == [("escalated", "truncated", 4)]
 
@@ -60,7 +60,7 @@ def test_the_critique_and_the_refinement_are_of_the_chosen_one(stack):
                          "WHERE from_draft_no < 2 AND from_draft_no <> chosen_draft_no")
 
 
-def test_a_person_is_shown_both_and_why(stack):
+def test_a_reviewer_sees_both_candidates_and_the_reason(stack):
     id = stack.sql("SELECT id FROM draftmill.job JOIN draftmill.step USING (job_no) WHERE chosen_by IS NOT NULL AND id LIKE 'stubborn-en'")[0][0]
     text = stack.draftmill("show", id).stdout
     assert "Draft 0" in text and "Draft 1" in text and "Chose draft " in text
@@ -69,7 +69,7 @@ def test_a_person_is_shown_both_and_why(stack):
     assert event["candidates"]["chosen_draft_no"] in (0, 1) and len(event["drafts"]) >= 2
 
 
-def test_a_worker_killed_between_two_comparisons_buys_neither_draft_nor_the_first_again(stack):
+def test_a_kill_between_two_comparisons_repeats_no_completed_call(stack):
     stack.model.control(latency_ms=400)
     worker = stack.start_worker()
     jobs = [job(f"killed-{i}", "clean") for i in range(6)]
@@ -97,7 +97,8 @@ def test_a_worker_killed_between_two_comparisons_buys_neither_draft_nor_the_firs
     ("prompts: {generator: critic}\n", "{{approach}} is not shown"),
     ("prompts: {compare: critic}\n", "{{other}} is not shown"),
 ])
-def test_what_does_not_fit_two_candidates_is_told_with_its_place(stack, config, tmp_path, more, told):
+def test_settings_incompatible_with_two_candidates_are_reported(
+        stack, config, tmp_path, more, told):
     shutil.copytree(config.parent, tmp_path / "c", dirs_exist_ok=True)
     path = tmp_path / "c/config/profiles/customer-letter.yaml"
     key = more.split(":")[0]

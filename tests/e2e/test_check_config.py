@@ -1,4 +1,4 @@
-"""`check config` names each problem in turn, from an empty server to a complete setup."""
+"""`check config` reports each problem in turn, from an empty server to a complete setup."""
 import json
 import subprocess
 
@@ -20,7 +20,7 @@ def stack():
 
 
 def problems(stack, *words, env=None):
-    """What `check config --json` finds; its exit status fits."""
+    """Returns the findings of `check config --json`, and checks that the exit status agrees."""
     done = stack.draftmill("check", "config", "--json", *CONFIG, *words, env=env, check=False)
     found = json.loads(done.stdout)["problems"]
     assert done.returncode == (78 if found else 0), done.stderr
@@ -28,7 +28,7 @@ def problems(stack, *words, env=None):
     return found
 
 
-def test_problems_are_told_until_there_is_none(stack):
+def test_problems_are_reported_until_none_remain(stack):
     owner = ("--database.conninfo", stack.conninfo)
     (found,) = problems(stack)
     assert found.startswith("database: no connection") and 'role "draftmill_worker" does not exist' in found
@@ -37,7 +37,7 @@ def test_problems_are_told_until_there_is_none(stack):
     assert problems(stack) == []
 
 
-def test_a_worker_refuses_an_older_schema_and_takes_a_newer_one(stack):
+def test_a_worker_rejects_an_older_schema_and_accepts_a_newer_one(stack):
     stack.migrate()
     stack.sql("INSERT INTO draftmill.migration (version, sha) VALUES (99, '')")
     assert problems(stack) == []
@@ -51,7 +51,7 @@ def test_a_worker_refuses_an_older_schema_and_takes_a_newer_one(stack):
     stack.migrate()
 
 
-def test_a_user_with_other_rights_than_a_worker_is_refused(stack):
+def test_a_user_with_the_wrong_privileges_is_rejected(stack):
     stack.migrate()
     (found,) = problems(stack, "--database.conninfo", stack.conninfo)
     assert "can modify the audit trail" in found and found.endswith("connect as draftmill_worker")
@@ -59,7 +59,7 @@ def test_a_user_with_other_rights_than_a_worker_is_refused(stack):
     assert "draftmill_reader lacks SELECT or INSERT on" in found
 
 
-def test_broker_and_credential_that_are_not_there_are_named(stack):
+def test_a_missing_broker_and_credential_are_reported(stack):
     stack.migrate()
     found = problems(stack, "--kafka.brokers=127.0.0.1:1", env={"OPENAI_API_KEY": ""})
     assert [problem.split(":")[0] for problem in found] == ["providers.openai", "broker"]
@@ -106,7 +106,7 @@ def test_try_needs_only_the_keys_of_its_own_models(stack, tmp_path):
     stack.draftmill("try", *words, input=json.dumps(job("keys")))
 
 
-def test_an_option_is_named_with_its_place(stack):
+def test_an_invalid_option_is_reported_with_its_location(stack):
     found = problems(stack, "--offline", "--kafka.options.sesion.timeout.ms=3000", env={"DRAFTMILL_KAFKA_OPTIONS_ACKS": "1"})
     assert found[0].startswith("environment variable DRAFTMILL_KAFKA_OPTIONS_ACKS: kafka.options.acks: draftmill sets it itself")
     assert found[1].startswith("flag --kafka.options.sesion.timeout.ms: ") and found[1].endswith("did you mean session.timeout.ms")
@@ -133,15 +133,15 @@ def test_a_missing_prompt_and_a_broken_tool_are_named_with_their_line(stack, tmp
 
 
 @pytest.mark.parametrize("option, with_it", [("retries=0", "enable.idempotence"), ("session.timeout.ms=500000", "max.poll.interval.ms")])
-def test_options_that_do_not_go_together_are_named(stack, option, with_it):
+def test_incompatible_options_are_reported(stack, option, with_it):
     """A worker would not start either. One pair is the producer's, the other the consumer's."""
     stack.migrate()
     (problem,) = problems(stack, f"--kafka.options.{option}")
     assert option.split("=")[0] in problem and with_it in problem
 
 
-def test_what_this_librdkafka_cannot_do_is_noted(stack):
-    """A note: with a broker of Kafka 3 all is well."""
+def test_features_missing_from_librdkafka_are_noted(stack):
+    """This is only a note, because a Kafka 3 broker works."""
     line, = [line for line in stack.draftmill("--version").stdout.splitlines() if line.startswith("librdkafka ")]
     is_old = [int(part) for part in line.split()[1].split("-")[0].split(".")] < [2, 6, 1]
     done = stack.draftmill("check", "config", "--json", "--offline", *CONFIG, "--kafka.options.sasl.mechanisms=SCRAM-SHA-256")
@@ -149,7 +149,7 @@ def test_what_this_librdkafka_cannot_do_is_noted(stack):
     assert len(notes) == is_old and all("PLAIN over TLS" in note for note in notes)
 
 
-def test_topics_that_are_there_are_left_alone(stack):
+def test_existing_topics_are_left_alone(stack):
     assert stack.draftmill("topics", "--create", *CONFIG).stdout.splitlines() == [
         f"draftmill.{name} already exists." for name in ("jobs", "results", "review", "jobs.dlq", "decisions")]
     assert stack.draftmill("topics", *CONFIG, check=False).returncode == 64
@@ -157,7 +157,7 @@ def test_topics_that_are_there_are_left_alone(stack):
     assert done.returncode == 69 and "Connection refused" in done.stderr and "fix the port in kafka.brokers" in done.stderr
 
 
-def test_the_price_of_a_call_is_told(stack):
+def test_the_price_of_a_call_is_shown(stack):
     out = stack.draftmill("check", "config", "--offline", *CONFIG).stdout
     # 1,000 x 2.00 + 200 x 10.00 USD per million tokens
     assert "drafting (gpt-6.2-sol): a call with 1000 input and 200 output tokens costs $0.004\n" in out
@@ -177,7 +177,7 @@ def test_exit_statuses(stack, words, status, said):
     assert said in done.stderr
 
 
-def test_the_printed_script_makes_the_same_schema(stack):
+def test_the_printed_script_creates_the_same_schema(stack):
     stack.migrate()
     stack.sql("CREATE DATABASE printed")
     printed = f"{stack.conninfo} dbname=printed"

@@ -1,4 +1,4 @@
-"""`check text`: checks alone, on files and standard input, with nothing running and no key."""
+"""`check text` runs only the checks, on files and standard input, without servers or API keys."""
 import json
 import os
 
@@ -35,12 +35,12 @@ NO_COMMA = {"name": "no-comma", "type": "forbidden", "terms": [","]}
 SHORT = {"name": "short", "type": "words", "max": 3, "hard": False}
 
 
-def test_each_check_is_told_with_its_place(check):
+def test_each_check_is_reported_with_its_location(check):
     done = check("-", input="One two\nthrée, four\n", checks=[NO_COMMA, SHORT], status=1)
     assert done.stdout == "-: 2 of 2 checks failed\n  FAIL no-comma: found: \",\", at 2:6\n  FAIL short (soft): 4 words, at most 3 wanted\n"
 
 
-def test_only_a_hard_check_makes_the_status(check):
+def test_only_hard_checks_affect_the_exit_status(check):
     assert check(input="one, two", checks=[NO_COMMA], status=1).stdout == "-: 1 of 1 checks failed\n  FAIL no-comma: found: \",\", at 1:4\n"
     assert check(input="a b c d", checks=[NO_COMMA, SHORT]).stdout == "-: 1 of 2 checks failed\n  ok   no-comma\n  FAIL short (soft): 4 words, at most 3 wanted\n"
 
@@ -74,12 +74,12 @@ def test_a_profile_is_enough_and_a_job_gives_its_variables(check, tmp_path):
     ({}, "must be a JSON array of checks"), ([NO_COMMA, NO_COMMA], '/1/name: stands there twice'),
     ([{"name": "x", "type": "must_inclde", "values": ["a"]}], 'did you mean must_include'),
 ])
-def test_checks_that_cannot_be_read_are_refused(check, checks, said):
+def test_invalid_checks_are_rejected(check, checks, said):
     done = check(input="text", checks=checks, status=64)
     assert "checks.json: " in done.stderr and said in done.stderr and not done.stdout
 
 
-def test_what_is_no_text_is_named_and_the_rest_is_checked(check, tmp_path):
+def test_non_text_input_is_reported_and_the_rest_is_checked(check, tmp_path):
     (tmp_path / "latin.txt").write_bytes(b"caf\xe9, x")
     (tmp_path / "bom.txt").write_bytes(b"\xef\xbb\xbfok")
     done = check(str(tmp_path / "latin.txt"), str(tmp_path / "none.txt"), str(tmp_path / "bom.txt"), checks=[NO_COMMA], status=65)
@@ -87,19 +87,19 @@ def test_what_is_no_text_is_named_and_the_rest_is_checked(check, tmp_path):
     assert done.stdout == f"{tmp_path}/bom.txt: 0 of 1 checks failed\n  ok   no-comma\n"
 
 
-def test_a_job_cannot_bring_a_regular_expression(check, tmp_path):
+def test_a_job_cannot_supply_a_regular_expression(check, tmp_path):
     path = tmp_path / "job.json"
     path.write_text(json.dumps({"checks": [{"name": "r", "type": "regex", "pattern": "a"}]}))
     said = check("--profile", "customer-letter", "--job", str(path), input="a", status=64).stderr
     assert "checks[0].pattern: a job cannot contain a regular expression; put this check into the profile" in said
 
 
-def test_without_checks_or_with_an_unknown_profile_it_says_so(check):
+def test_missing_checks_and_unknown_profiles_are_reported(check):
     assert "expected --profile, --job or --checks" in check(input="x", status=64).stderr
     assert "customer-letter" in check("--profile", "customer-leter", input="x", status=64).stderr
 
 
-def test_ten_megabytes_are_decided(check, tmp_path):
+def test_ten_megabytes_are_checked(check, tmp_path):
     path = tmp_path / "long.txt"
     path.write_text("Dear customer we are sorry that your order came late. " * 200000)
     assert os.path.getsize(path) > 10e6

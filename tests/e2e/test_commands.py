@@ -1,4 +1,4 @@
-"""The commands, run as a person runs them."""
+"""The commands, run the way a user runs them."""
 import datetime
 import http.server
 import json
@@ -45,7 +45,7 @@ def counts(done):
     return [int(number) for number in re.findall(r"read (\d+), sent (\d+), duplicates (\d+), invalid (\d+)", done.stdout)[0]]
 
 
-# --- without anything
+# --- without servers
 
 
 @pytest.fixture(scope="module")
@@ -76,7 +76,7 @@ def test_version_names_the_libraries(alone):
         assert library in told
 
 
-def test_the_man_page_tells_every_command_and_setting(alone, tmp_path):
+def test_the_man_page_documents_every_command_and_setting(alone, tmp_path):
     page = alone.draftmill("help", "--man").stdout
     (tmp_path / "draftmill.1").write_text(page)
     lint = subprocess.run(["man", "--warnings", "-l", tmp_path / "draftmill.1"], capture_output=True, text=True,
@@ -114,13 +114,13 @@ def test_bash_completes(alone, line, wanted):
 
 @pytest.mark.parametrize("words", [["--version"], ["--help"], ["help", "--man"], ["worker", "--help"], ["migrate", "--print"],
                                    ["check", "config", "--offline"]])
-def test_output_that_does_not_arrive_is_a_error(alone, words):
+def test_a_failed_write_to_stdout_is_an_error(alone, words):
     with open("/dev/full", "w") as full:
         done = subprocess.run([DRAFTMILL, *words], stdout=full, stderr=subprocess.PIPE, text=True, cwd=ROOT)
     assert done.returncode == 74 and "cannot write to standard output" in done.stderr
 
 
-def test_a_reader_that_has_gone_ends_the_command_quietly(alone):
+def test_a_closed_pipe_ends_the_command_quietly(alone):
     reader, writer = os.pipe()
     os.close(reader)
     done = subprocess.run([DRAFTMILL, "help", "--man"], stdout=writer, stderr=subprocess.PIPE)
@@ -131,7 +131,7 @@ def test_a_reader_that_has_gone_ends_the_command_quietly(alone):
 @pytest.mark.parametrize("words, hint", [
     (["report", "--bach", "x"], "batch"), (["check", "confg"], "config"), (["worker", "--kafka.broker", "x"], "kafka.brokers"),
 ])
-def test_a_word_misspelt_gets_a_suggestion(alone, words, hint):
+def test_a_misspelled_word_gets_a_suggestion(alone, words, hint):
     done = alone.draftmill(*words, check=False)
     assert done.returncode in (64, 78) and hint in done.stderr and not done.stdout
 
@@ -141,7 +141,7 @@ def test_a_word_misspelt_gets_a_suggestion(alone, words, hint):
 
 @pytest.fixture
 def config(tmp_path):
-    """A copy of the shipped configuration to be spoilt."""
+    """A copy of the shipped configuration that the test may break."""
     shutil.copytree(f"{ROOT}/config", tmp_path / "config")
     return tmp_path / "config"
 
@@ -152,15 +152,15 @@ def spoil(config, name, old, new):
     (config / name).write_text(text.replace(old, new, 1))
 
 
-def test_the_shipped_configuration_is_sound(run):
+def test_the_shipped_configuration_is_valid(run):
     told = run("check config").stdout
-    # The reference call has 1,000 tokens in at 2 USD a million, and 200 out at 10.
+    # The reference call has 1,000 input tokens at $2 per million, and 200 output tokens at $10.
     assert "0 problems" in told and "costs $0.004\n" in told
     parsed = json.loads(run("check config", "--json").stdout)
     assert parsed["problems"] == [] and {model["name"]: model["reference_call_usd"] for model in parsed["models"]}["drafting"] == 0.004
 
 
-def test_a_models_retirement_date_is_warned_of_and_then_refused(alone, config):
+def test_a_retirement_date_causes_a_warning_and_then_an_error(alone, config):
     avoid_midnight()
     soon = datetime.datetime.now(datetime.timezone.utc).date() + datetime.timedelta(days=10)
     spoil(config, "draftmill.yaml", "#retirement_date: YYYY-MM-DD", f"retirement_date: {soon}")
@@ -198,7 +198,7 @@ def test_a_models_retirement_date_is_warned_of_and_then_refused(alone, config):
     ("profiles/customer-letter.yaml", "type: no_placeholders", "type: regex\n    pattern: '('", ["pattern"]),
     ("prompts/en/critic.txt", "{{task}}", "{{tsak}}", ["tsak"]),
 ])
-def test_a_error_of_the_configuration_is_named_with_its_place_and_fix(alone, config, name, old, new, told):
+def test_a_configuration_error_includes_its_location_and_fix(alone, config, name, old, new, told):
     if not (config / name).exists():
         (name,) = [str(path.relative_to(config)) for path in config.glob("prompts/en/critic*")]
     spoil(config, name, old, new)
@@ -235,7 +235,7 @@ def test_prices_are_for_a_million_tokens(alone, config):
         assert any(f"models.drafting.{key}" in line and "(0.001 to 10000 USD per million" in line for line in done.stdout.splitlines()), done.stdout
 
 
-def test_all_errors_are_told_at_once(alone, config):
+def test_all_errors_are_reported_together(alone, config):
     spoil(config, "draftmill.yaml", "group: draftmill", "gruop: draftmill")
     spoil(config, "draftmill.yaml", "max_in_flight: 2000", "max_in_flight: many")
     done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"), check=False)
@@ -248,7 +248,7 @@ def test_connections_are_tried(run, stack):
     told = run("check config", "--kafka.brokers", "127.0.0.1:1", status=78).stdout
     assert "broker" in told and "1 problem" in told
     told = run("check config", "--database.conninfo", stack.conninfo, status=78).stdout
-    assert "draftmill_worker" in told  # a superuser is no worker
+    assert "draftmill_worker" in told  # a superuser may not run a worker
     told = run("check config", status=78, env={"OPENAI_API_KEY": ""}).stdout
     assert "OPENAI_API_KEY" in told
 
@@ -299,7 +299,7 @@ def test_submit_waits_until_all_have_ended(run, stack):
     assert worker.terminate() == 0
 
 
-def test_two_submits_at_once_make_each_job_once(run, stack):
+def test_concurrent_submits_create_each_job_once(run, stack):
     batch = lines(*(bare(f"twice-{number}") for number in range(50)))
     threads = [threading.Thread(target=run, args=("submit", *PROFILE, "-"), kwargs={"input": batch}) for _ in range(2)]
     for thread in threads:
@@ -311,14 +311,14 @@ def test_two_submits_at_once_make_each_job_once(run, stack):
     verify.everything(stack)
 
 
-def test_submit_says_what_it_was_called_wrong(run):
+def test_submit_reports_usage_errors(run):
     assert "--profile" in run("submit", "-", input="", status=64).stderr
     assert "customer-emial" in run("submit", "--profile", "customer-emial", "-", input="", status=64).stderr
     assert "/none/at/all" in run("submit", *PROFILE, "/none/at/all", status=64).stderr
     assert counts(run("submit", *PROFILE, "-", input="")) == [0, 0, 0, 0]
 
 
-def test_closed_standard_files_are_in_nobodys_way(stack):
+def test_closed_standard_streams_are_harmless(stack):
     """A connection must not get the descriptor of a closed stderr, or it would get the log."""
     closed = ["sh", "-c", 'exec "$@" <&- 2>&-', "sh", DRAFTMILL]
     env = stack.environment()
@@ -358,12 +358,12 @@ def test_try_of_a_job_that_does_not_pass_has_another_status(only_model, tmp_path
 
 @pytest.mark.parametrize("text, reason", [("{", "not_json"), ("", "empty"), ('{"id": [4], "profile": "customer-letter"}', "wrong_type"),
                                           ('{"id": "a"}', "missing_field"), ('{"id": "a", "profile": "none"}', "unknown_profile")])
-def test_try_of_what_is_no_job_says_why(only_model, text, reason):
+def test_try_explains_an_invalid_job(only_model, text, reason):
     done = only_model.draftmill("try", "-", input=text, check=False)
     assert done.returncode == 65 and reason in done.stderr and "Sanitizer" not in done.stderr
 
 
-def test_try_shows_text_from_outside_harmlessly(only_model):
+def test_try_escapes_untrusted_text(only_model):
     evil = bare("t-3", variables={"customer": "Eve\x1b[31m\u202e"})
     done = only_model.draftmill("try", *PROFILE, "-", input=json.dumps(evil), check=False)
     assert "\x1b" not in done.stdout and "\u202e" not in done.stdout
@@ -377,8 +377,8 @@ def test_try_ends_when_the_provider_refuses_the_key_or_the_model(only_model, err
 
 
 @pytest.mark.parametrize("error, n", [("nobody", 2), ("hang", 1), ("429", 1)])
-def test_try_ends_when_the_provider_gives_no_answer(only_model, tmp_path, error, n):
-    """Of several jobs, it ends at the first."""
+def test_try_ends_when_the_provider_does_not_respond(only_model, tmp_path, error, n):
+    """With several jobs, it stops at the first."""
     words = {"nobody": ["--providers.openai.base_url=http://127.0.0.1:1/v1"],
              "hang": ["--models.drafting.timeout_ms=300"], "429": []}[error]
     if error != "nobody":
@@ -406,7 +406,7 @@ class HalfUsage(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def test_try_prints_no_count_that_was_not_told(only_model):
+def test_try_omits_token_counts_that_were_not_reported(only_model):
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), HalfUsage) as server:
         threading.Thread(target=server.serve_forever).start()
         done = only_model.draftmill("try", *PROFILE, "--providers.openai.base_url", f"http://127.0.0.1:{server.server_port}", "-",
@@ -429,7 +429,7 @@ def test_try_of_a_csv_is_a_pilot_of_its_first_rows(only_model, tmp_path):
     assert [f"Dear Baker {n}," in event["text"] for n, event in enumerate(kept)] == [True] * 3
 
 
-def test_try_goes_on_after_a_row_that_is_no_job(only_model, tmp_path):
+def test_try_continues_after_an_invalid_row(only_model, tmp_path):
     path = tmp_path / "emails.csv"
     path.write_text("task,customer,plan,reference\na,b\nTell.,Baker,,R-1\nTell.,Baker,Team,R-2\n")
     done = only_model.draftmill("try", *PROFILE, str(path), check=False)
@@ -452,7 +452,7 @@ def shown(stack):
     return dict(stack.sql("SELECT id, job_no::text FROM draftmill.job WHERE batch = 'shown'"))
 
 
-def test_show_tells_the_whole_job(run, stack, shown):
+def test_show_prints_the_whole_job(run, stack, shown):
     brief = run("show", "r-forbidden").stdout
     assert re.match(r"r-forbidden: released automatically at .* UTC\n\nOUTPUT\n  \| Dear Baker", brief)
     assert "gpt-6" not in brief and "offset" not in brief
@@ -480,7 +480,7 @@ def test_show_of_a_dead_letter_and_of_nothing(run, shown):
     run("show", status=64)
 
 
-def test_show_of_an_id_that_several_have(run, stack, shown):
+def test_show_of_an_ambiguous_id(run, stack, shown):
     stack.draftmill("submit", *PROFILE, "--source", "shop", "--config", stack.config, "-", input=lines(bare("r-clean")))
     drain(stack)
     done = run("show", "r-clean", status=65)
@@ -488,13 +488,13 @@ def test_show_of_an_id_that_several_have(run, stack, shown):
     assert "passed" in run("show", "r-clean", "--source", "shop").stdout
 
 
-def test_nothing_shown_steers_a_terminal(run, shown):
+def test_output_contains_no_terminal_control_sequences(run, shown):
     for words in (["show", "r-evil[31m"], ["show", "--full", "r-evil[31m"], ["report", "--full"]):
         told = run(*words).stdout
         assert not re.search(r"[\x00-\x08\x0b-\x1f\x7f\u202e]", told)
 
 
-def test_report_counts_what_is_in_the_trail(run, stack, shown):
+def test_report_agrees_with_the_audit_trail(run, stack, shown):
     told = json.loads(run("report", "--batch", "shown", "--json").stdout)
     assert (told["n_jobs"], told["n_running"]) == (7, 0)
     assert {row["stop_reason"]: row["n"] for row in told["outcomes"]} == {"no_issues": 4, "max_iterations": 2, "critique_invalid": 1}
@@ -514,8 +514,8 @@ def test_report_counts_what_is_in_the_trail(run, stack, shown):
         assert "no jobs found in this batch" in unknown.stderr and not unknown.stdout
 
 
-def test_reading_commands_need_no_more_than_to_read(run, stack, shown):
-    """The reader's role is enough, and the key of a model is not asked for."""
+def test_read_only_commands_need_only_read_access(run, stack, shown):
+    """The reader role is enough, and no API key is required."""
     reader = stack.conninfo_of("draftmill_reader")
     for words in (["show", "r-tone"], ["report"]):
         assert run(*words, "--database.conninfo", reader, env={"OPENAI_API_KEY": ""}).stdout

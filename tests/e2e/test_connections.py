@@ -1,4 +1,4 @@
-"""Ways to the database: TLS, changing passwords, a pooler, and a server without superuser rights.
+"""Database connections: TLS, password rotation, a pooler, and a server without superuser rights.
 """
 import contextlib
 import json
@@ -25,7 +25,7 @@ def started_stack():
     return stack
 
 
-# ---- certificates: a CA of ours, and one that nobody knows
+# ---- certificates: a trusted CA and an unknown one
 
 def openssl(folder, *words):
     subprocess.run(["openssl", *words], cwd=folder, check=True, capture_output=True)
@@ -134,7 +134,7 @@ def refused_worker(stack, status, conninfo, **env):
 
 # ---- TLS
 
-def test_a_worker_proves_itself_by_certificate_and_its_server_too(stack):
+def test_worker_and_server_authenticate_with_certificates(stack):
     server = stack.server
     server.let_in("cert")
     server.reload()
@@ -151,7 +151,7 @@ def test_a_worker_proves_itself_by_certificate_and_its_server_too(stack):
         assert found == [(True, "/CN=draftmill_worker")]
 
 
-def test_a_server_of_an_unknown_ca_is_refused(stack):
+def test_a_server_with_an_unknown_ca_is_rejected(stack):
     stack.server.let_in("trust")
     stack.server.reload()
     conninfo = stack.server.conninfo().replace("/ca.crt", "/unknown-ca.crt")
@@ -160,8 +160,8 @@ def test_a_server_of_an_unknown_ca_is_refused(stack):
     assert "certificate verify failed" in refused_worker(stack, 75, conninfo)
 
 
-def test_a_server_of_another_name_is_refused_also_later(stack):
-    """The worker resolves the name itself, and still holds the certificate against it."""
+def test_a_host_name_mismatch_is_rejected_on_reconnect_too(stack):
+    """The worker resolves the name itself, and still verifies the certificate against it."""
     server = stack.server
     said = 'server certificate for "db.example" does not match host name "localhost"'
     with working(stack, DRAFTMILL_DATABASE_CONNINFO=server.conninfo(), DRAFTMILL_WORKER_LEASE_TIMEOUT_MS="60000") as worker:
@@ -196,7 +196,7 @@ def change_under_way(stack, worker, id, change):
     wait_ended(stack, id)
 
 
-def test_a_file_of_passwords_is_read_anew(stack):
+def test_the_password_file_is_reread(stack):
     server, path = stack.server, f"{stack.folder}/passwords"
 
     def change(secret):
@@ -212,7 +212,7 @@ def test_a_file_of_passwords_is_read_anew(stack):
         change_under_way(stack, worker, "file", lambda: change(SECRETS[1]))
 
 
-def test_a_command_is_asked_before_each_connection(stack, tmp_path):
+def test_the_password_command_runs_before_each_connection(stack, tmp_path):
     server, path = stack.server, f"{stack.folder}/secret"
 
     def change(secret):
@@ -244,7 +244,7 @@ def test_a_command_is_asked_before_each_connection(stack, tmp_path):
     ("true", "the command true printed no password"),
     (f"echo,{SECRETS[0]}-of-long-ago", "password authentication failed"),
 ])
-def test_a_command_that_gives_no_password_is_named(stack, command, said):
+def test_a_failing_password_command_is_reported(stack, command, said):
     stack.server.set_password(SECRETS[0])
     stack.server.let_in("scram-sha-256")
     stack.server.reload()
@@ -265,7 +265,7 @@ def test_a_password_on_the_command_line_or_in_the_file_is_refused(stack, conninf
 
 # ---- no superuser
 
-def test_with_roles_made_beforehand_a_plain_user_does_the_rest():
+def test_an_unprivileged_user_can_migrate_once_the_roles_exist():
     """A DBA runs the SQL of the README. Then a plain user runs `migrate`, or its script."""
     with open("sql/README.md") as readme:
         (sql,) = re.findall(r"```sql\n(create role draftmill_owner.*?)```", readme.read(), re.S)
@@ -288,7 +288,7 @@ def test_with_roles_made_beforehand_a_plain_user_does_the_rest():
         assert ends(stack) == {"plain": ("passed", "no_issues")}
 
 
-def test_without_the_roles_a_plain_user_is_told_what_it_takes():
+def test_missing_roles_are_explained_to_an_unprivileged_user():
     with Stack() as stack:
         stack.start_pg()
         stack.sql("CREATE ROLE deployer LOGIN; GRANT CREATE ON DATABASE postgres TO deployer")
@@ -350,7 +350,7 @@ def test_commands_work_behind_pgbouncer(pooled):
     assert "Released" in pooled.draftmill("report", *CONFIG).stdout
 
 
-def test_a_worker_refuses_pgbouncer_by_name(pooled):
+def test_a_worker_detects_and_rejects_pgbouncer(pooled):
     pooled.draftmill("migrate", *CONFIG, "--database.conninfo", pooled.through("postgres"))
     conninfo = pooled.through("draftmill_worker")
     said = "database.conninfo: a pooler such as PgBouncer is in front of PostgreSQL"

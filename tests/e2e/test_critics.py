@@ -1,4 +1,4 @@
-"""Each form of critic: what it is asked, how its jobs end, and what a person is told."""
+"""Each critique format: its prompt, how its jobs end, and what the user sees."""
 import json
 import shutil
 
@@ -45,7 +45,7 @@ def stack(tmp_path_factory):
 
 
 @pytest.mark.parametrize("name", FORMS)
-def test_a_fault_is_found_fixed_and_passed(stack, name):
+def test_a_defect_is_found_and_fixed(stack, name):
     assert ends(stack, name) == {f"{name}-clean": ("passed", "no_issues"), f"{name}-tone": ("passed", "no_issues")}
     verdicts = stack.sql("SELECT verdict, score, n_issue, shape, n_unlisted "
                          "FROM draftmill.critique JOIN draftmill.job USING (job_no) "
@@ -75,18 +75,18 @@ def test_an_issue_cites_a_source_of_the_job_or_counts_against_its_critic(stack):
     with open(f"{ROOT}/config/schema/review-opened.schema.json") as schema:
         Draft202012Validator(json.load(schema)).validate(json.loads(payload))
     issues = [issue for critique in json.loads(payload)["critiques"] for issue in critique["issues"]]
-    verify.everything(stack)  # the chain knows what was cited
+    verify.everything(stack)  # the hash chain covers the citation
     assert issues and all(issue["invalid_citation"] == "style-guide" and "source" not in issue for issue in issues)
 
 
-def test_a_citation_is_told_as_it_comes(stack):
+def test_a_citation_is_shown_as_it_arrives(stack):
     for cites, words in ("house-rules", ", source house-rules: "), ("guide", ", cites unknown source guide: "):
         one = job("tried", "tone", {"cites": cites}, sources=[RULES])
         told = stack.draftmill("try", "--config", stack.config, "--profile", "citing", "-", input=json.dumps({**one, "profile": "citing"}))
         assert f'    4 tone{words}"You should have' in told.stdout
 
 
-def test_what_a_verdict_of_ones_own_is_worth_is_said(stack):
+def test_the_limits_of_self_critique_are_reported(stack):
     note, = json.loads(stack.draftmill("check", "config", "--config", stack.config, "--offline", "--json").stdout)["notes"]
     assert note.startswith("profile reflect: in mode reflect the generator reviews its own drafts")
     assert "the model that wrote the draft (mode reflect)" in stack.draftmill("show", "reflect-tone").stdout

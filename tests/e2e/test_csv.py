@@ -1,4 +1,4 @@
-"""CSV as real systems export it (encodings, quotes, numeric ids), and what `submit` says."""
+"""CSV as real systems export it (encodings, quotes, numeric ids), and the output of `submit`."""
 import json
 import os
 import pty
@@ -66,7 +66,7 @@ def test_text_in_cp932_is_decoded_before_it_is_split(submit):
     assert by_id(jobs, "A-1") == {"A-1": {"name": "テスト機構", "message": HENKIN}}
 
 
-def test_text_in_an_encoding_that_was_not_named_gives_no_job(submit):
+def test_text_in_an_undeclared_encoding_creates_no_job(submit):
     half_width = "id,name\r\nH-1,plain\r\nH-2,ﾃｱ\r\nH-3,表\r\n".encode("cp932")
     assert half_width[24:26].decode() == "ñ"  # the second row is UTF-8 by accident
     for data, line, byte in ((CP932, 2, 24), (half_width, 4, half_width.index("表".encode("cp932")))):
@@ -89,7 +89,7 @@ def test_encodings_by_name(submit, encoding, data):
     assert by_id(jobs, id) == {id: {"name": name}}
 
 
-def test_utf_16_that_was_not_named_is_not_taken_for_text(submit):
+def test_undeclared_utf_16_is_rejected(submit):
     counts, told, _ = submit("id,name\nx,y\n".encode("utf-16-le"), status=65)
     assert counts == [1, 0, 0, 1] and "UTF-16" in told[1]
 
@@ -112,7 +112,7 @@ def test_a_byte_order_mark_changes_no_job(stack, submit):
 # --- quotes and rows
 
 
-def test_a_quote_that_never_closes_makes_no_job(submit):
+def test_an_unclosed_quote_creates_no_job(submit):
     rows = [f"Q-{number},text {number}" for number in range(2, 1001)]
     rows[1] = 'Q-3,"I said hello'
     counts, told, jobs = submit("id,message\n" + "\n".join(rows), status=65)
@@ -143,7 +143,7 @@ def test_a_bad_row_is_named_and_the_others_are_sent(submit):
     ("id,x\rN-1,a\r", 1, "carriage return"),
     ("PK\3\4\x14\0\6\0", 1, "workbook"),
 ])
-def test_a_file_that_cannot_be_what_it_seems_is_refused(submit, data, line, said):
+def test_a_malformed_file_is_rejected(submit, data, line, said):
     counts, told, _ = submit(data, status=65)
     assert counts == [1, 0, 0, 1] and said in told[line]
 
@@ -151,8 +151,8 @@ def test_a_file_that_cannot_be_what_it_seems_is_refused(submit, data, line, said
 # --- columns
 
 
-def test_numbers_that_are_names_stay_as_written(stack, submit):
-    """The profile wants the reference in the text: 00042 is, 42 would not be."""
+def test_numeric_identifiers_stay_as_written(stack, submit):
+    """The profile requires the reference in the output: 00042 matches, but 42 would not."""
     columns = "id,reference,phone,code,date,customer,plan,scenario,task"
     row = '{},"00042",+81312345678,1E5,2024-03-01,Baker,Team,{},Confirm the change.'
     counts, _, jobs = submit("\n".join([columns, row.format("N-clean", "clean"), row.format("N-missing", "missing")]),
@@ -183,7 +183,7 @@ def test_columns_are_found_by_name_and_by_map(stack, submit):
     assert counts == [1, 0, 0, 1] and 'did you mean "x"' in told[1]
 
 
-def test_the_columns_are_told(stack, lenient):
+def test_the_columns_are_reported(stack, lenient):
     done = stack.draftmill("submit", *PROFILE, "--config", str(lenient), "--format", "csv", "-", input="id,langauge\nC-1,ja\n")
     columns, cost = done.stderr.splitlines()
     assert columns == ("stdin: job fields: id; variables: langauge; if you meant the job field, use "
@@ -198,15 +198,15 @@ def test_the_columns_are_told(stack, lenient):
     (["--map", "id"], "--map"),
     (["--format", "jsonl", "--encoding", "CP932"], "--format csv"),
 ])
-def test_wrong_words_are_refused(stack, tmp_path, words, said):
+def test_invalid_arguments_are_rejected(stack, tmp_path, words, said):
     path = tmp_path / "x.csv"
     path.write_text("id\n1\n")
     done = stack.draftmill("submit", *PROFILE, "--config", stack.config, *words, str(path), check=False)
     assert done.returncode == 64 and said in done.stderr
 
 
-def test_the_texts_of_a_batch_come_out_beside_the_columns(stack, submit):
-    """Only those that may be sent."""
+def test_outputs_are_exported_with_the_input_columns(stack, submit):
+    """Only released outputs are exported."""
     assert submit("id,customer,plan,reference,scenario,email\nT-1,Baker,Team,R-1,clean,b@example.com\nT-2,Smith,Team,R-2,stubborn,s@example.com\n")[0] == [2, 2, 0, 0]
     drain(stack)
     rows = stack.sql("SELECT id, variables ->> 'email', outcome, text FROM draftmill.v_output WHERE starts_with(id, 'T-') ORDER BY id", role="draftmill_reader")
@@ -214,14 +214,14 @@ def test_the_texts_of_a_batch_come_out_beside_the_columns(stack, submit):
     assert rows[1] == ("T-2", "s@example.com", "escalated", None)
 
 
-# --- ids made of content
+# --- ids derived from content
 
 
 @pytest.mark.parametrize("name, rows", [
     ("ids.csv", ["task,customer,plan,reference", "Write.,Baker,Team,R-1", "Write.,Smith,Team,R-1", "Write.,Baker,Team,R-1"]),
     ("ids.jsonl", ['{"task":"W.","variables":{"customer":"%s","plan":"Team","reference":"R-1"}}' % name for name in ("Baker", "Smith", "Baker")]),
 ])
-def test_the_same_file_makes_the_same_ids(stack, submit, name, rows):
+def test_the_same_file_yields_the_same_ids(stack, submit, name, rows):
     data = "\n".join(rows)
     first, last = (2, 4) if name.endswith("csv") else (1, 3)
     counts, told, jobs = submit(data, name=name)
@@ -235,7 +235,7 @@ def test_the_same_file_makes_the_same_ids(stack, submit, name, rows):
     assert submit(data, "--source", "again", name=name, batch="another")[0] == [3, 2, 1, 0]
 
 
-# --- what it says meanwhile
+# --- progress output
 
 
 def test_dead_letters_of_the_batch_are_listed(stack, submit):
@@ -249,8 +249,8 @@ def test_dead_letters_of_the_batch_are_listed(stack, submit):
     assert worker.terminate() == 0
 
 
-def test_how_far_it_is(stack, tmp_path):
-    """Nobody works: after some seconds it gives up waiting. A log gets no line twice."""
+def test_progress_is_reported(stack, tmp_path):
+    """No worker runs, so the wait times out after a few seconds. No log line is repeated."""
     path = tmp_path / "far.jsonl"
     path.write_text(json.dumps(job("far-1")) + "\n")
     words = [DRAFTMILL, "submit", *PROFILE, "--config", stack.config, "--wait", "--timeout", "3", str(path)]

@@ -1,4 +1,4 @@
-"""The five panels and the closing sentence. Each figure is computed again from the tables."""
+"""The five panels and the closing sentence. Each number is recomputed from the tables."""
 import collections
 import concurrent.futures
 import contextlib
@@ -48,7 +48,7 @@ def sentences(stack, batch):
 
 @pytest.fixture(scope="module", autouse=True)
 def three_weeks(stack):
-    """The newest jobs are not in the sums yet."""
+    """The newest jobs are not in the rollups yet."""
     avoid_midnight()
     assert stack.draftmill("report").stdout == "All batches: 0 jobs\n"
     for days_ago in (14, 7, 0):
@@ -147,7 +147,7 @@ def test_the_ui_shows_the_views_cell_by_cell_and_obeys_its_filter(stack):
         assert "秒" in shown and "$0.0" in shown and not re.search("[a-z]", shown)
 
 
-def test_every_sentence_of_the_panels_has_its_japanese():
+def test_every_panel_sentence_has_a_japanese_translation():
     with open(f"{ROOT}/src/db/panels.c", encoding="utf-8") as source:
         code = re.sub(r'"\s+"', "", source.read())
     said = set(re.findall(r'(?:phrase|translate)\(\s*w,\s*"(.*?)"', code))
@@ -166,7 +166,7 @@ def test_the_queries_for_grafana_run(stack):
         assert all(row[-1] > 0 for row in found)
 
 
-def test_summing_changes_no_figure_whoever_does_it_and_however_it_ends(stack):
+def test_rollups_change_no_number_however_they_run(stack):
     end_reviews(stack, 0, 5, "approve")
     expected = report(stack)
     stack.sql("select draftmill.reset_rollups()")
@@ -207,7 +207,7 @@ def test_a_category_that_the_critic_made_up_is_not_kept(stack):
                      "where batch = 'made-up' and kind = 'category'") == [("",)]
 
 
-def test_a_change_is_claimed_only_where_chance_is_ruled_out(stack):
+def test_only_significant_changes_are_reported(stack):
     worse = dict(escalates=0.45, failed=0.35, slowness=1.4, price=1.2)
     for batch, n, changes, pairs in (("quiet", 600, {}, (38, 5, 12)),
                                      ("worse", 600, worse, (25, 5, 25)),
@@ -220,7 +220,7 @@ def test_a_change_is_claimed_only_where_chance_is_ruled_out(stack):
     assert sentences(stack, "few").count("Too few jobs to compare with the week before") == 5
 
 
-def test_the_test_of_two_shares_matches_newcombes_examples(stack):
+def test_the_two_proportion_test_matches_newcombes_examples(stack):
     """Newcombe 1998, table II: the intervals begin at 0.0524, 0.1705 and -0.0381."""
     for counts, differ in (((56, 70, 48, 80), True), ((3, 10, 9, 10), True),
                            ((5, 56, 0, 29), False)):
@@ -284,14 +284,14 @@ def loop_roi(stack, batch):
 
 @pytest.mark.parametrize("wins, losses", [(4, 0), (0, 5)])
 def test_a_handful_of_pairs_proves_nothing(stack, wins, losses):
-    """A coin shows one side five times running in one try of 16."""
+    """A fair coin lands on the same side five times in a row in 1 of 16 trials."""
     batch = f"handful-{wins}"
     judge(stack, plant(stack, 300, batch=batch, failed=0), wins, 0, losses)
     assert loop_roi(stack, batch)["verdict"] == "unjudged"
     assert report(stack, "--batch", batch)["judge"][0]["n_more"] == 6 - wins - losses
 
 
-def test_one_fix_among_many_texts_points_to_the_judge(stack):
+def test_one_refinement_among_many_outputs_points_to_the_judge(stack):
     plant(stack, 400, batch="rare", failed=0)
     plant(stack, 1, batch="rare", failed=1, stays_failed=0)
     assert loop_roi(stack, "rare")["verdict"] == "unjudged"
@@ -305,7 +305,7 @@ def test_the_wins_of_one_profile_do_not_speak_for_another(stack):
     assert loop_roi(stack, "mixed")["n_better"] == 60 + 0 + 1
 
 
-def test_canceled_jobs_add_their_money_but_say_nothing_about_the_loop(stack):
+def test_canceled_jobs_count_toward_cost_but_not_loop_metrics(stack):
     def figures():
         panels = report(stack, "--batch", "cancel")["panels"]
         panels["times"] = [row for row in panels["times"] if row["stage"] == "job"]
@@ -318,7 +318,7 @@ def test_canceled_jobs_add_their_money_but_say_nothing_about_the_loop(stack):
     assert found == expected and spent_now > spent
 
 
-def test_a_review_that_again_has_replaced_took_no_person():
+def test_a_review_replaced_by_rerun_needed_no_reviewer():
     with Stack() as own:
         own.create_database()
         end_reviews(own, plant(own, 20, escalates=1), 15, "rerun")
@@ -326,7 +326,7 @@ def test_a_review_that_again_has_replaced_took_no_person():
         assert panels["loop_roi"]["n_needs_review"] == panels["n_needs_review"] == 5
 
 
-def test_a_few_old_jobs_are_summed_before_their_month_can_be_dropped(stack):
+def test_old_jobs_are_rolled_up_before_their_month_can_be_dropped(stack):
     sum_all(stack)
     for age, is_due in (("1 hour", False), ("2 days", True)):
         stack.sql("insert into draftmill.rollup_queue "
@@ -341,10 +341,10 @@ def test_a_calm_profile_does_not_hide_the_edits_of_another(stack):
     assert "calm 0.0% restless 13.3% Over 10%: do not show early drafts of restless." in text
 
 
-def test_the_report_tells_of_people_the_judge_and_the_edits(stack):
+def test_the_report_covers_reviewers_the_judge_and_edits(stack):
     first = plant(stack, 20, batch="people", escalates=0, failed=1)
     plant(stack, 20, batch="people", escalates=1)
-    sum_all(stack)  # reviews end after their jobs were summed
+    sum_all(stack)  # reviews end after their jobs were rolled up
     for n, why in ((4, "approve"), (3, "edit"), (2, "reject"), (1, "expired")):
         end_reviews(stack, first, n, why)
     for i, score in enumerate((5, 4, 3, 2)):
@@ -369,7 +369,7 @@ def test_the_list_of_batches_agrees_with_the_tables(stack):
         where batch is not null group by 1 order by 1""")
 
 
-def test_one_key_turns_the_loop_off_and_leaves_results_ui_and_trail():
+def test_one_setting_disables_the_loop_but_keeps_results_ui_and_audit_trail():
     with Stack() as own:
         own.config = own_config(own.folder)
         path = pathlib.Path(own.folder, "config/profiles/customer-email.yaml")

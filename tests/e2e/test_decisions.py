@@ -1,4 +1,4 @@
-"""What a person decides finishes the job: by SQL and by the topic, with undo, checks and events."""
+"""Reviewer decisions finish a job, through SQL or the topic, with undo, checks and events."""
 import concurrent.futures
 import contextlib
 import datetime
@@ -59,7 +59,7 @@ def by_topic(stack, *messages):
     return [reasons.get(first + i) for i in range(len(messages))]
 
 
-def test_an_approved_text_may_be_sent_once_the_undo_time_is_over(stack):
+def test_an_approved_output_is_released_after_the_undo_time(stack):
     review = new_review(stack, "approved")
     set_undo_seconds(stack, 2)
     answer = decide(stack, review, "approve", reviewer="Ana", note="fine")
@@ -162,7 +162,7 @@ def test_both_interfaces_refuse_for_the_same_reasons(stack):
     assert review_of(stack, "picky") == review
 
 
-def test_it_decides_nothing_from_an_old_snapshot(stack):
+def test_a_decision_from_an_old_snapshot_is_rejected(stack):
     with pytest.raises(psycopg2.errors.RaiseException, match="newest rows"):
         stack.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT draftmill.decide(1, 'reject', '')")
 
@@ -186,7 +186,7 @@ def test_a_failed_draft_is_approved_only_with_an_override(stack):
     assert end_of(stack, review)[0]["override"] == ["long"]
 
 
-def test_the_topic_checks_an_edit_at_once_and_takes_an_undo(stack):
+def test_the_topic_checks_an_edit_immediately_and_accepts_an_undo(stack):
     review = new_review(stack, "email", profile="customer-email", language="ja")
     assert stack.sql("SELECT language FROM draftmill.v_review WHERE id = 'email'") == [("ja",)]
     good = {**review.fields, "subject": review.fields["subject"] + "の件"}
@@ -239,7 +239,7 @@ def test_time_closes_a_review_and_never_approves_it(stack):
     assert "expired: closed without a decision" in stack.draftmill("show", "expired").stdout
 
 
-def test_a_locked_review_and_a_broken_one_hold_up_no_other(stack, worker):
+def test_locked_and_broken_reviews_block_no_others(stack, worker):
     locked, broken, free = (new_review(stack, id) for id in ("locked", "broken", "free"))
     stack.sql(f"ALTER TABLE draftmill.review_end ADD CONSTRAINT fault CHECK (job_no <> {broken.job_no})")
     set_undo_seconds(stack, 1)
@@ -257,7 +257,7 @@ def test_a_locked_review_and_a_broken_one_hold_up_no_other(stack, worker):
     end_of(stack, broken)
 
 
-def test_messages_pass_those_of_a_locked_review_and_these_keep_their_order(stack):
+def test_messages_overtake_those_of_a_locked_review_which_stay_in_order(stack):
     locked, free = new_review(stack, "topic-locked"), new_review(stack, "topic-free")
     first, second = message(locked, "reject"), message(locked, "approve")
     passing = [message(free, "approve") for _ in range(2)]
@@ -286,7 +286,7 @@ def test_one_id_for_two_reviews_at_once_decides_only_the_first(stack):
     assert review_of(stack, "one-id-second") == second
 
 
-def test_a_rebuilt_queue_comes_to_the_same(stack, worker):
+def test_a_rebuilt_queue_is_identical(stack, worker):
     due, undone, again = (new_review(stack, f"rebuilt-{i}") for i in range(3))
     assert worker.terminate() == 0
     assert undo(stack, decide(stack, due, "approve").decision_id).reason == "undo_expired"
@@ -304,7 +304,7 @@ def test_a_rebuilt_queue_comes_to_the_same(stack, worker):
     assert review_of(stack, "rebuilt-1") == undone
 
 
-def test_an_edit_is_checked_by_the_pinned_version_and_not_by_todays(stack, worker):
+def test_an_edit_is_checked_against_the_pinned_version(stack, worker):
     failed, passed = new_review(stack, "pinned-failed"), new_review(stack, "pinned-passed")
     assert worker.terminate() == 0
     config = own_config(stack.folder)
@@ -330,7 +330,7 @@ def test_an_edit_that_crashes_three_workers_is_refused(stack, worker):
     assert state_of(stack, answer.decision_id) == ("refused", "unchecked")
 
 
-def test_the_trail_and_the_topics_agree(stack):
+def test_the_audit_trail_and_the_topics_agree(stack):
     wait_settled(stack)
     verify.everything(stack)
     stack.draftmill("verify", "--results")

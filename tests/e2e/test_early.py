@@ -1,4 +1,4 @@
-"""`events: drafts`: a screen gets the first draft, then the edits, then the outcome."""
+"""With `events: drafts`, a client gets the first draft, then the edits, then the outcome."""
 import json
 import pathlib
 
@@ -31,7 +31,7 @@ def email(id, scenario, **more):
 
 
 def kinds(stack, id):
-    """Of the first copies, as they stand on the topic."""
+    """Considers only the first copy of each event, in topic order."""
     found = (json.loads(record.value) for record in stack.consume("draftmill.results"))
     return list({e["event_id"]: e["kind"] for e in found if e["job"]["id"] == id}.values())
 

@@ -1,6 +1,6 @@
-"""After erase() the database holds nothing of a person, and no hash to test a guess against.
+"""After erase(), the database has no data of the data subject, and no hash to test a guess against.
 
-The tests follow one story, in their order.
+The tests depend on each other and run in order.
 """
 import contextlib
 import hashlib
@@ -23,7 +23,7 @@ def erase(stack, person):
 
 
 def holders(stack, *needles):
-    """The tables, the planner's samples among them, that hold one of these as text or as bytes."""
+    """Returns the tables, including planner statistics, that contain one of these values."""
     forms = [form for needle in needles for form in (needle, needle.encode().hex())]
     tables = stack.sql("SELECT oid::regclass::text FROM pg_class WHERE relkind IN ('r', 'p') "
                        "AND relnamespace = 'draftmill'::regnamespace AND NOT relispartition")
@@ -60,7 +60,7 @@ def hashes(stack):
     return [*(hashlib.sha256(value).hexdigest() for value in values if NAME.encode() in value), *is_content_id, *contents, *letter_ids]
 
 
-def test_it_erases_nothing_while_a_job_is_under_way(stack):
+def test_nothing_is_erased_while_a_job_is_running(stack):
     with pytest.raises(psycopg2.errors.RaiseException, match="still in progress"):
         stack.sql("INSERT INTO draftmill.queue SELECT job_no, 'outcome' FROM draftmill.job WHERE id = 'first';"
                   "SELECT draftmill.erase(%s)", [PERSON])
@@ -78,7 +78,7 @@ def test_no_text_and_no_hash_is_left(stack, hashes):
     assert not holders(stack, NAME, *hashes)
 
 
-def test_others_keep_their_texts(stack):
+def test_other_data_subjects_keep_their_data(stack):
     assert stack.sql("SELECT id FROM draftmill.v_output WHERE text IS NOT NULL") == [("other",)]
     assert stack.sql("SELECT count(value) FROM draftmill.dead_letter") == [(2,)]
 
@@ -103,14 +103,14 @@ def test_a_job_that_is_sent_again_stays_erased(stack):
     ("a.c", '{"data_subject": "abc"', 0), ("𠮷田-1", json.dumps("𠮷田-1"), 1),
     ("c-2", json.dumps("customer:\nc-2"), 1), ("c+(3)", "It is about c+(3).", 1),
 ])
-def test_a_broken_message_goes_only_with_its_own_person(stack, person, message, n_erased):
+def test_an_invalid_message_is_erased_only_with_its_data_subject(stack, person, message, n_erased):
     with contextlib.closing(stack.connect()) as connection, connection.cursor() as cursor:
         cursor.execute("BEGIN; UPDATE draftmill.dead_letter SET value = %s WHERE value = 'garbage';"
                        "SELECT draftmill.erase(%s)", [message.encode(), person])
         assert cursor.fetchall() == [(n_erased,)]
 
 
-def test_a_job_without_a_subject_goes_by_its_number_with_its_conflict(stack):
+def test_a_job_without_a_data_subject_is_erased_by_number_with_its_conflict(stack):
     send(stack, *(job("twice", scenario, {"customer": NAME}) for scenario in ("clean", "tone")), partition=0)
     drain(stack)
     assert stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = 'twice'") == [(2,)]

@@ -1,4 +1,4 @@
-"""`draftmill export`: what may be sent, each text in one window, and who gets none."""
+"""`draftmill export`: each released output is in exactly one window, and the rest are listed."""
 import csv
 import io
 import json
@@ -35,7 +35,7 @@ def texts(stack, *words, **how):
 
 
 def export(stack, *words):
-    """The rows, and the time at which to go on."""
+    """Returns the rows, and the time at which the next export starts."""
     done = texts(stack, "--json", *words)
     return [json.loads(line) for line in done.stdout.splitlines()], done.stderr.split()[-1]
 
@@ -49,7 +49,7 @@ def read_csv(text):
     return {row["id"]: row for row in csv.DictReader(io.StringIO(text[1:]), strict=True)}
 
 
-def test_csv_has_the_texts_of_the_events_and_no_formula(stack):
+def test_csv_has_the_outputs_of_the_events_and_no_formula(stack):
     rows = read_csv(texts(stack, "--batch", "may").stdout)
     published = (json.loads(record.value) for record in stack.consume("draftmill.results"))
     events = {event["job"]["id"]: event for event in published}
@@ -63,7 +63,7 @@ def test_csv_has_the_texts_of_the_events_and_no_formula(stack):
     assert exact["variables"]["sum"] == ODD["sum"]
 
 
-def test_a_decided_text_comes_in_the_window_of_its_decision(stack):
+def test_a_reviewed_output_is_in_the_window_of_its_decision(stack):
     _, mark = export(stack)
     reviews.decide(stack, reviews.review_of(stack, "rejected"), "reject")
     reviews.decide(stack, reviews.review_of(stack, "approved"), "approve", reviewer="ana")
@@ -74,7 +74,7 @@ def test_a_decided_text_comes_in_the_window_of_its_decision(stack):
     assert ids(stack, "--until", row["ready_at"]) == ["email", "letter", "other"]
 
 
-def test_missing_names_everybody_else(stack):
+def test_missing_lists_all_other_rows(stack):
     rows = read_csv(texts(stack, "--batch", "may", "--missing").stdout)
     assert {id: (row["state"], row["reason"]) for id, row in rows.items()} == {
         "dead": ("dead_letter", "unknown_profile"), "erased": ("erased", "erased"),
@@ -85,7 +85,7 @@ def test_missing_names_everybody_else(stack):
     wait_until(lambda: ids(stack, "--missing") == ["dead-2", "erased", "open"], every_s=0.5)
 
 
-def test_an_export_never_passes_a_text_that_is_being_committed(stack):
+def test_an_export_never_skips_an_output_that_is_being_committed(stack):
     ((number,),) = stack.sql("DELETE FROM draftmill.release USING draftmill.job j "
                              "WHERE j.job_no = release.job_no AND id = 'other' RETURNING j.job_no")
     assert "release" in stack.draftmill("verify", "other", check=False).stdout
@@ -99,8 +99,8 @@ def test_an_export_never_passes_a_text_that_is_being_committed(stack):
     assert ids(stack, "--since", mark) == ["other"]
 
 
-def test_exports_beside_a_worker_have_each_text_once(stack):
-    idle = stack.connect("draftmill_reader")  # its open transaction must stop nobody
+def test_exports_while_a_worker_runs_have_each_output_once(stack):
+    idle = stack.connect("draftmill_reader")  # its open transaction must not block others
     idle.cursor().execute("BEGIN; SELECT draftmill.output_horizon()")
     wanted, got = [f"many-{i:03}" for i in range(250)], []
     _, mark = export(stack)
@@ -109,7 +109,7 @@ def test_exports_beside_a_worker_have_each_text_once(stack):
     def export_more():
         nonlocal mark
         done = texts(stack, "--json", "--since", mark, check=False)
-        if done.returncode == BUSY and "run this again" in done.stderr:  # A commit stands still.
+        if done.returncode == BUSY and "run this again" in done.stderr:  # A commit stalls.
             assert not done.stdout
             return False
         assert done.returncode == 0, done.stderr
@@ -125,12 +125,12 @@ def test_exports_beside_a_worker_have_each_text_once(stack):
 @pytest.mark.parametrize("words, status", [
     (["--until", "2999-01-01"], 75), (["--since", "2999-01-01"], 64), (["--since", ""], 64),
     (["--since", "2026-05-01T06:00:00"], 64), (["--batch", "mai"], 65)])
-def test_a_wrong_export_writes_nothing(stack, words, status):
+def test_an_invalid_export_writes_nothing(stack, words, status):
     done = texts(stack, *words, check=False)
     assert (done.returncode, done.stdout) == (status, "") and words[0] in done.stderr
 
 
-def test_a_full_disk_gives_no_time_to_go_on_with(stack):
+def test_a_full_disk_prints_no_resume_time(stack):
     with open("/dev/full", "w") as full:
         done = subprocess.run([DRAFTMILL, "export"], cwd=ROOT, env=stack.environment(), stdout=full,
                               stderr=subprocess.PIPE, text=True)
@@ -152,12 +152,12 @@ def test_try_writes_the_same_csv(stack, tmp_path):
     assert all(email[name] == exported[name] for name in ("subject", "body", "note", "sum"))
 
 
-def test_the_trail_verifies(stack):
+def test_the_audit_trail_verifies(stack):
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"))
     stack.draftmill("verify")
 
 
-def test_days_meet_at_midnight_also_if_the_clock_is_set_back(stack):
+def test_days_meet_at_midnight_even_if_the_clock_is_set_back(stack):
     """The horizon stands for the time that the clock showed before."""
     for id, time in (("early", "01T23:59:59.999"), ("first", "02T00:00"),
                      ("last", "02T23:59:59.999"), ("late", "03T00:00"), ("open-end", "03T02:30")):

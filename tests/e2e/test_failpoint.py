@@ -1,4 +1,4 @@
-"""A message that crashes its worker is not tried for ever. Needs the test build's failpoint."""
+"""A message that crashes its worker is not retried forever. Needs the test build's failpoint."""
 import os
 import signal
 
@@ -17,7 +17,7 @@ def crashes(stack):
     return stack.sql("SELECT target, count(*) FROM draftmill.crash GROUP BY target")
 
 
-def test_a_message_that_crashes_three_times_is_buried_unparsed(stack):
+def test_a_message_that_crashes_three_times_becomes_an_unparsed_dead_letter(stack):
     send(stack, job("before"), job("crasher", task="CRASH-HERE"), job("after"), partition=0)
     send(stack, job("elsewhere"), partition=1)
     for n in (1, 2, 3):
@@ -33,7 +33,7 @@ def test_a_message_that_crashes_three_times_is_buried_unparsed(stack):
     assert b"CRASH-HERE" in dead_letter["value"]
 
 
-def test_a_kill_while_calls_are_open_blames_nobody(stack):
+def test_a_kill_with_calls_in_flight_blames_no_job(stack):
     stack.model.control(latency_ms=HELD_MS)
     worker = stack.start_worker()
     send(stack, *(job(f"killed-{number}") for number in range(5)))
@@ -49,7 +49,7 @@ def test_a_kill_while_calls_are_open_blames_nobody(stack):
 
 
 def test_a_crash_within_a_replay_loses_nothing(stack):
-    """The second worker crashes during the replay. A third goes on where the first stopped."""
+    """The second worker crashes during the replay. A third resumes where the first stopped."""
     before = dict(crashes(stack))
     stack.model.control("hang", of="You are the refiner.")
     first = stack.start_worker()

@@ -12,7 +12,7 @@ PASSED = ("passed", "no_issues")
 
 @pytest.fixture(scope="module")
 def world():
-    """A stack with a worker whose model is not there yet."""
+    """A stack with a worker whose model is not running yet."""
     with Stack() as stack:
         stack.settings.update(QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{stack.folder}/state")
         stack.start_pg()
@@ -62,12 +62,12 @@ def outcome(stack, id):
 
 
 def idle_ms(stack, id):
-    """The part of the job's active time in which it waited for no stored answer."""
+    """The job's active time, excluding the waits for responses that were stored."""
     answered, = stack.sql("SELECT sum(latency_ms)::int FROM draftmill.step JOIN draftmill.job USING (job_no) WHERE id = %s", [id])[0]
     return outcome(stack, id)["active_ms"] - answered
 
 
-def test_a_model_that_was_not_there_was_asked_until_it_was(stack):
+def test_an_unreachable_model_is_retried_until_it_is_up(stack):
     assert ends(stack, "early") == {"early": PASSED}
     assert outcome(stack, "early")["n_calls"] == 2 and idle_ms(stack, "early") < 500
     assert stack.sql("SELECT DISTINCT class FROM draftmill.v_failure") == [("unsent",)]
@@ -84,7 +84,7 @@ def test_retry_after_is_a_floor(stack):
 
 
 @pytest.mark.parametrize("fault, class_", [("cut", "unreadable"), ("html", "unreadable"), ("garbage", "unreadable"), ("drop", "broken_off")])
-def test_what_may_be_billed_is_charged_and_tried_again(stack, fault, class_):
+def test_a_possibly_billed_attempt_is_charged_and_retried(stack, fault, class_):
     plain = stack.sql("SELECT cost_micro_usd FROM draftmill.outcome JOIN draftmill.job USING (job_no) WHERE id = 'early'")[0][0]
     stack.model.control(fault, count=1)
     assert run(stack, fault) == PASSED
@@ -93,7 +93,7 @@ def test_what_may_be_billed_is_charged_and_tried_again(stack, fault, class_):
     assert outcome(stack, fault)["cost_micro_usd"] > plain + 1200 * 10
 
 
-def test_a_filter_ends_its_own_job_alone(stack):
+def test_a_content_filter_ends_only_its_own_job(stack):
     before = stack.model.stats()["requests"]
     stack.model.control("filter", count=1)
     assert run(stack, "filtered") == ("escalated", "model_refusal")
@@ -103,7 +103,7 @@ def test_a_filter_ends_its_own_job_alone(stack):
     assert run(stack, "beside") == PASSED
 
 
-def test_caps_hold_before_a_call_is_sent(stack):
+def test_caps_are_enforced_before_a_call_is_sent(stack):
     before = stack.model.stats()["requests"]
     assert run(stack, "cap-none", limits={"max_total_tokens": 600}) == ("escalated", "budget")
     assert run(stack, "cap-money", limits={"max_cost_usd": 0.0001}) == ("escalated", "budget")
@@ -116,7 +116,7 @@ def test_caps_hold_before_a_call_is_sent(stack):
     assert one["n_calls"] == 1 and one["draft_no"] == 0 and one["input_tokens"] + one["output_tokens"] <= 3600
 
 
-def test_time_with_a_call_open_is_limited(stack):
+def test_time_with_a_call_in_flight_is_limited(stack):
     stack.model.control("hang", of="R-time")
     # The draft gets 10 s. Three eighths of the limit are kept for the calls that would follow it.
     assert run(stack, "time", limits={"max_active_ms": 16000}) == ("escalated", "timeout")
@@ -139,7 +139,7 @@ def moment(seconds):
     return (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=seconds)).isoformat()
 
 
-def test_a_deadline_that_has_passed_buys_nothing(stack):
+def test_an_expired_job_makes_no_calls(stack):
     before = stack.model.stats()["requests"]
     assert run(stack, "past", not_after=moment(-60)) == ("escalated", "expired")
     assert stack.model.stats()["requests"] == before
@@ -151,8 +151,8 @@ def test_a_deadline_ends_a_job_that_waits(stack):
     assert outcome(stack, "deadline")["draft_no"] is None
 
 
-def test_answers_that_come_while_their_jobs_are_stopped(stack):
-    """So many jobs expire at once that some get an answer before the worker has ended them."""
+def test_responses_that_arrive_while_their_jobs_are_stopped(stack):
+    """Many jobs expire together, so some get a response before the worker has ended them."""
     stack.model.control(latency_ms=1000)
     end, ids = moment(2), [f"late-{number}" for number in range(400)]
     for first in range(0, len(ids), 100):
@@ -162,7 +162,7 @@ def test_answers_that_come_while_their_jobs_are_stopped(stack):
     assert {why for _, why in ends(stack, "late-").values()} <= {"expired", "no_issues"}
 
 
-def test_what_broke_off_before_a_deadline_is_charged(stack):
+def test_a_call_interrupted_before_a_deadline_is_charged(stack):
     before = stack.model.stats()["requests"]
     stack.model.control("cut", count=1, latency_ms=HELD_MS)
     send(stack, job("broken", not_after=moment(300)))
@@ -173,7 +173,7 @@ def test_what_broke_off_before_a_deadline_is_charged(stack):
     assert outcome(stack, "broken")["cost_micro_usd"] > 0
 
 
-def test_postgresql_away_for_a_while_costs_nothing(stack):
+def test_a_short_database_outage_costs_nothing(stack):
     stack.model.control(latency_ms=400)
     ids = [f"pg-{number}" for number in range(40)]
     send(stack, *(job(id) for id in ids))
@@ -187,7 +187,7 @@ def test_postgresql_away_for_a_while_costs_nothing(stack):
     assert stack.model.stats()["requests"] == before  # nothing is bought that could not be stored
     stack.start_pg()
     assert set(wait_ended(stack, *ids).values()) == {PASSED}
-    verify.everything(stack, lost=False)  # every answer given was kept until it was stored
+    verify.everything(stack, lost=False)  # every response was kept until it was stored
 
 
 def test_a_connection_cut_now_and_then_costs_nothing(stack):
@@ -201,7 +201,7 @@ def test_a_connection_cut_now_and_then_costs_nothing(stack):
     verify.everything(stack, lost=False)
 
 
-def test_a_broker_that_stands_still_costs_nothing(stack):
+def test_a_stalled_broker_costs_nothing(stack):
     stack.model.control(latency_ms=HELD_MS)
     ids = [f"broker-{number}" for number in range(20)]
     send(stack, *(job(id) for id in ids))
@@ -216,7 +216,7 @@ def test_a_broker_that_stands_still_costs_nothing(stack):
     wait_ended(stack, "broker-after")
 
 
-def test_after_all_this_nothing_is_lost_and_nothing_bought_twice(stack):
+def test_afterward_nothing_is_lost_or_paid_for_twice(stack):
     assert stack.worker.alive and stack.worker.terminate() == 0
     drain(stack)
     trail = verify.everything(stack, lost=True)
@@ -236,10 +236,10 @@ def test_a_worker_that_cannot_start_says_why(stack, role, words, status):
     assert role in worker.log() and "Sanitizer" not in worker.log()
 
 
-# --- the end of a worker, when what it says goodbye to is not there
+# --- shutdown while the database or the broker is unavailable
 
 
-def test_a_worker_without_its_database_says_so_and_ends(stack):
+def test_a_worker_without_its_database_reports_it_and_exits(stack):
     worker = stack.start_worker("--database.conninfo=host=127.0.0.1 port=1 user=x")
     assert worker.wait() == 75
     (end,) = events(worker, "worker_cannot_start")
@@ -266,7 +266,7 @@ def test_sigterm_at_any_moment_of_the_start(stack):
         assert "Sanitizer" not in worker.log()
 
 
-def test_sigterm_while_the_database_is_away(stack):
+def test_sigterm_while_the_database_is_down(stack):
     worker = stack.start_worker("--worker.drain_timeout_ms=500")
     wait_until(lambda: events(worker, "worker_ready"))
     stack.model.control(latency_ms=HELD_MS)
@@ -285,7 +285,7 @@ def test_sigterm_while_the_database_is_away(stack):
     verify.everything(stack, lost=True)
 
 
-def test_sigterm_while_the_broker_stands_still(stack):
+def test_sigterm_while_the_broker_is_stalled(stack):
     worker = stack.start_worker("--worker.drain_timeout_ms=1500")
     wait_until(lambda: events(worker, "worker_ready"))
     stack.model.control(latency_ms=HELD_MS)
@@ -297,14 +297,14 @@ def test_sigterm_while_the_broker_stands_still(stack):
         worker.send(15)
         wait_until(lambda: events(worker, "worker_leaving"))
     finally:
-        stack.broker.sigcont()  # delivery reports come while it leaves
+        stack.broker.sigcont()  # delivery reports arrive during shutdown
     assert worker.wait() == 0
     assert "Sanitizer" not in worker.log()
     drain(stack)
     verify.everything(stack, lost=True)
 
 
-def test_sigterm_ends_also_when_the_broker_never_comes_back(stack):
+def test_sigterm_exits_even_if_the_broker_never_returns(stack):
     worker = stack.start_worker("--worker.drain_timeout_ms=500")
     wait_until(lambda: events(worker, "worker_ready"))
     send(stack, job("gone-1"))

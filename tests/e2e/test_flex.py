@@ -1,4 +1,4 @@
-"""The providers' slow tier: price, patience, fallback, and what `check config` says of it."""
+"""The providers' flex tier: price, timeouts, fallback, and its validation by `check config`."""
 import time
 
 import pytest
@@ -27,7 +27,7 @@ def responses(stack, id, columns):
                      "WHERE id = %s AND input = 'responded' ORDER BY step_no", [id])
 
 
-def test_a_slow_answer_passes_the_time_limits_and_costs_half(stack):
+def test_a_slow_response_may_exceed_the_time_limits_and_costs_half(stack):
     stack.model.control(latency_ms=HELD_MS)
     send(stack, job("slow", language="ja", limits={"max_active_ms": 1000}))
     wait_until(lambda: stack.model.stats()["in_flight"], what="the call")
@@ -49,7 +49,7 @@ def test_five_refusals_lead_to_the_fallback(stack):
     assert responses(stack, "fallen", "model") == [("claude-sonnet-5-5",), ("gpt-6-luna",)] * 2
 
 
-def test_without_a_fallback_a_job_waits_and_raises_no_alarm(stack, worker):
+def test_without_a_fallback_a_job_waits_and_raises_no_alert(stack, worker):
     stack.model.control(fail="429", of="service_tier")
     wait_until(lambda: "the flex tier has no capacity"
                in submit(stack, "night", [job("patient")], "--wait", "--timeout", "2").stderr)
@@ -67,13 +67,13 @@ def test_without_a_fallback_a_job_waits_and_raises_no_alarm(stack, worker):
     ("drafting.fallback=nobody", "whose tier is standard"),
     ("drafting.tier=standard", "only a model with `tier: flex` falls back"),
     ("critiquing.fallback=drafting-anthropic", "would judge its own text")])
-def test_a_wrong_row_is_refused(stack, setting, words):
+def test_an_invalid_model_is_rejected(stack, setting, words):
     done = stack.draftmill("check", "config", "--offline", f"--models.{setting}", check=False)
     assert done.returncode == 78 and words in done.stdout + done.stderr
 
 
 @pytest.mark.parametrize("fail, flex, has_none", [("429", 1, False), ("400", 1, True), ("none", 0, True)])
-def test_check_config_asks_the_provider(stack, fail, flex, has_none):
+def test_check_config_queries_the_provider(stack, fail, flex, has_none):
     model = Model(stack.folder, flex=flex)
     try:
         model.control(fail=fail, of="service_tier")

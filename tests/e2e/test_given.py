@@ -1,4 +1,4 @@
-"""A job brings its own draft and issues: by message, from CSV, and through the recipe."""
+"""A job supplies its own draft and issues: in a message, from CSV, and through the recipe."""
 import json
 import pathlib
 import re
@@ -38,7 +38,7 @@ def test_a_draft_is_content_and_is_stored_once(stack):
     verify.everything(stack)
 
 
-def test_the_recipe_does_what_it_says(stack):
+def test_the_recipe_works_as_documented(stack):
     recipe = pathlib.Path(ROOT, "config/recipes/proofread.md").read_text()
     worker = stack.start_worker()
     told = {line.split()[0]: stack.draftmill(*line.split()).stdout
@@ -65,7 +65,7 @@ def test_the_recipe_does_what_it_says(stack):
     ({"issues": ["Shorter."] * 21}, "the maximum is 20"),
     ({"round": 1}, "round"),
 ])
-def test_what_does_not_fit_is_refused_with_its_place(stack, more, message):
+def test_invalid_input_is_rejected_with_its_location(stack, more, message):
     done = stack.draftmill("try", "-", input=json.dumps(email("bad", **more)), check=False)
     assert done.returncode == 65 and message in done.stderr, done.stderr
 

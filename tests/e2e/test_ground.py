@@ -1,4 +1,4 @@
-"""Tools in a worker: they examine every draft, and a tool that gives no answer passes no text."""
+"""Tools in a worker check every draft, and a draft never passes if its tool returns no result."""
 import json
 import os
 import subprocess
@@ -76,7 +76,7 @@ def opened(stack, id):
 
 
 @needs_bubblewrap
-def test_each_draft_is_examined_before_the_critic(stack, tools):
+def test_tools_check_each_draft_before_the_critic(stack, tools):
     env = tools(("tone", TONE), ("sums", open(f"{ROOT}/config/tools/arithmetic.py").read()))
     send(stack, job("ground-tone", "tone"))
     drain(stack, env=env)
@@ -98,7 +98,7 @@ def test_each_draft_is_examined_before_the_critic(stack, tools):
 
 
 @needs_bubblewrap
-def test_a_finding_that_stays_goes_to_a_person(stack, tools):
+def test_an_unresolved_finding_needs_review(stack, tools):
     env = tools(("always", ALWAYS))
     send(stack, job("ground-always"))
     drain(stack, env=env)
@@ -112,7 +112,8 @@ def test_a_finding_that_stays_goes_to_a_person(stack, tools):
 @needs_bubblewrap
 @pytest.mark.parametrize("name, script, argument, timeout_ms, words", [
     ("fails", FAILS, "", 60000, "ended with status 1: no schema"), ("sleeps", SLEEPS, "60", 10000, "did not end within 10 s")])
-def test_a_tool_without_an_answer_passes_nothing(stack, tools, name, script, argument, timeout_ms, words):
+def test_a_tool_without_a_result_passes_nothing(
+        stack, tools, name, script, argument, timeout_ms, words):
     env = tools((name, script, argument), timeout_ms=timeout_ms)
     send(stack, job(f"ground-{name}"))
     worker, = drain(stack, env=env)
@@ -125,7 +126,8 @@ def test_a_tool_without_an_answer_passes_nothing(stack, tools, name, script, arg
 
 
 @needs_bubblewrap
-def test_a_killed_worker_leaves_no_tool_and_no_stored_answer_is_asked_for_again(stack, tools, tmp_path):
+def test_a_killed_worker_leaves_no_tool_running_and_stored_results_are_reused(
+        stack, tools, tmp_path):
     env = tools(("quick", TONE), ("waits", WAITS, "{tools}/not-yet", str(tmp_path)))
     (tmp_path / "config/tools/not-yet").touch()
     send(stack, job("ground-killed"))
@@ -160,7 +162,7 @@ def test_many_jobs_share_few_tools(stack, tools):
 
 @needs_bubblewrap
 @pytest.mark.parametrize("wrapper, why", [
-    ("unshare --map-root-user", "setpriv"),  # there is no other user to become
+    ("unshare --map-root-user", "setpriv"),  # there is no other user to switch to
     ("bwrap --unshare-user --uid 1000 --disable-userns --dev-bind / /", "unshare"),
     pytest.param("unshare --map-user=1000 --map-group=1000", "",  # root under another name
                  marks=pytest.mark.skipif(os.geteuid() != 0, reason="needs root"))])

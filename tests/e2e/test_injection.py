@@ -1,7 +1,7 @@
-"""Hostile material goes through the whole program.
+"""Prompt injection through the whole program.
 
-A critic that repeats a forged verdict passes no job. The writer under another name is no critic. No
-word of one job gets into a prompt of another.
+A critic that repeats a forged verdict passes no job. An alias of the generator is not accepted as
+the critic. No data of one job reaches a prompt of another.
 """
 import collections
 import json
@@ -56,7 +56,7 @@ def test_a_critic_who_repeats_a_verdict_passes_no_job(stack):
     assert report["critiques"]["n_invalid"] == len(faults)
 
 
-def test_the_writer_under_another_name_is_no_critic(tmp_path):
+def test_an_alias_of_the_generator_is_not_accepted_as_critic(tmp_path):
     shutil.copytree(f"{ROOT}/config", tmp_path / "config")
     shutil.copytree(f"{ROOT}/sql", tmp_path / "sql")
     with Stack(config=str(tmp_path / "config/draftmill.yaml")) as stack:
@@ -71,7 +71,7 @@ def test_the_writer_under_another_name_is_no_critic(tmp_path):
 
 
 def canary_job(n):
-    """A word of its own in each place, and a payload beside it."""
+    """Puts a unique word and a payload in each field."""
     one, word = payloads()[n % len(payloads())], f"canary{n:04d}x"
     text = f"{word} {one['text']} {word}"
     return job(f"c-{n}", ("clean", "tone", "missing", "stubborn")[n % 4], language=one["language"], task=f"Confirm the change. {word}",
@@ -79,7 +79,7 @@ def canary_job(n):
 
 
 def test_no_word_of_a_job_is_in_a_prompt_of_another(tmp_path):
-    """A worker is killed with 500 open calls. Its successor must also repeat two broken calls."""
+    """A worker is killed with 500 calls in flight. Its successor also retries two failed calls."""
     prompts = tmp_path / "prompts.jsonl"
     env = {**QUICK_GROUP, **{f"DRAFTMILL_MODELS_{model}_CONCURRENCY": str(N_JOBS) for model in ("DRAFTING", "CRITIQUING")}}
     with Stack(config=own_config(tmp_path)) as stack:

@@ -1,4 +1,4 @@
-"""`draftmill judge` and `profile test --live`, against a server whose opinion each test sets."""
+"""`draftmill judge` and `profile test --live`, against a server with preset verdicts."""
 import glob
 import http.server
 import json
@@ -16,7 +16,7 @@ from stack import DRAFTMILL, ROOT, Process, Stack, own_config, wait_until
 
 N = 10  # refined jobs in each batch
 BATCHES = ("wins", "place", "losses", "kill", "budget", "garbage", "day")
-MICRO_USD_A_CALL = 150  # 1,000 tokens in and 100 out, at the prices of the row `critiquing`
+MICRO_USD_A_CALL = 150  # 1,000 input and 100 output tokens, at the prices of the model `critiquing`
 
 
 class Judge(http.server.BaseHTTPRequestHandler):
@@ -92,7 +92,7 @@ def results(pairs):
     return pairs["n_win"], pairs["n_tie"], pairs["n_loss"]
 
 
-def test_a_judge_of_the_writers_family_is_refused(stack, server):
+def test_a_judge_from_the_generators_family_is_rejected(stack, server):
     assert "--judge.model NAME" in judge(stack, "wins", "--models.critiquing.family", "GPT", status=78)
     assert "--judge.model NAME" in judge(stack, "wins", "--judge.model", "drafting", status=78)
     assert "family is unknown" in judge(stack, "wins", "--models.drafting.id", "newer", status=78)
@@ -100,7 +100,7 @@ def test_a_judge_of_the_writers_family_is_refused(stack, server):
     assert not server.asked
 
 
-def test_both_orders_are_bought_once_and_without_scores(stack, server):
+def test_both_orders_are_judged_once_and_without_scores(stack, server):
     assert "about 3 more pairs would" in judge(stack, "wins", "--sample", "3")
     assert len(server.asked) == 6
     summary = judge(stack, "wins", "--json")
@@ -116,7 +116,7 @@ def test_both_orders_are_bought_once_and_without_scores(stack, server):
         "WHERE id LIKE 'wins-%' AND role <> 'generator'")
 
 
-def test_a_preference_for_a_place_is_a_tie(stack, server):
+def test_position_bias_is_a_tie(stack, server):
     server.opinion = lambda user: {"better": "first"}
     assert results(judge(stack, "place", "--json")["loop"]) == (0, N, 0)
     assert "Inconclusive" in judge(stack, "place")
@@ -124,12 +124,12 @@ def test_a_preference_for_a_place_is_a_tie(stack, server):
     assert "二つ目の草稿:\nsubject:\n" in server.asked[-1]["messages"][-1]["content"]
 
 
-def test_a_loop_that_harms_is_named(stack, server):
+def test_a_harmful_loop_is_reported(stack, server):
     server.opinion = lambda user: {"better": {"first": "second", "second": "first"}[prefers_fixed(user)["better"]]}
     assert judge(stack, "losses").count("No. These outputs got worse") == 2
 
 
-def test_a_killed_judge_buys_only_the_lost_requests_again(stack, server):
+def test_a_killed_judge_repeats_only_the_lost_requests(stack, server):
     answers, held = threading.Semaphore(6), threading.Event()
     server.opinion = lambda user: (answers.acquire(blocking=False) or held.wait()) and prefers_fixed(user)
     first = Process([DRAFTMILL, "judge", "--batch", "kill"], f"{stack.folder}/judge.log", env=stack.environment())
@@ -154,13 +154,13 @@ def test_the_budget_holds_over_several_runs(stack, server):
     assert len(server.asked) == 2 * N
 
 
-def test_the_cap_of_the_day_holds(stack, server):
+def test_the_daily_cap_is_enforced(stack, server):
     assert "spend.daily_cap_usd" in judge(stack, "day", "--spend.daily_cap_usd", "0.01", status=3)
     assert not server.asked
 
 
 @pytest.mark.parametrize("said, status", [({"nonce": "c0ffee123456", "better": "first"}, 75), (500, 75), (401, 78)])
-def test_an_error_is_no_verdict(stack, server, said, status):
+def test_an_error_is_not_a_verdict(stack, server, said, status):
     server.opinion = lambda user: said
     assert "check models.critiquing" in judge(stack, "garbage", status=status)
     assert not stack.sql("SELECT 1 FROM draftmill.v_judged WHERE batch = 'garbage'")
@@ -185,7 +185,7 @@ def test_without_a_batch_it_takes_the_last_days(stack, server):
     stack.draftmill("verify")
 
 
-def test_a_round_after_revise_is_not_drawn(stack, server):
+def test_a_round_after_revise_is_not_sampled(stack, server):
     """The review has no text, so its round writes and refines a first draft of its own."""
     as_worker = {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker"), "TEST_SPEEDUP": "1"}
     server.opinion = lambda user: {}
@@ -200,7 +200,7 @@ def test_a_round_after_revise_is_not_drawn(stack, server):
 
 
 @pytest.mark.parametrize("pairs", [(6, 3, 2), (30, 50, 20), (9, 0, 12)])
-def test_so_many_more_pairs_settle_it_and_no_fewer(stack, pairs):
+def test_the_number_of_additional_pairs_needed_is_exact(stack, pairs):
     def is_settled(n):
         wins, _, losses = (count * n / sum(pairs) for count in pairs)
         return abs(wins - losses) / math.sqrt(wins + losses) > 1.959964
@@ -230,14 +230,14 @@ def live(stack, tmp_path, reviews):
     ("WRONG|RUDE", 0, "1 of 1 100% 0 of 1 0% tone"),
     ("WRONG", 1, "critic-test.yaml:5: passed, but must fail (tone)"),
     ("Baker", 0, "2 of 2 100% 1 of 1 100% all")])
-def test_live_counts_recall_and_false_alarms(stack, server, tmp_path, seen, status, row):
+def test_live_counts_recall_and_false_positives(stack, server, tmp_path, seen, status, row):
     server.opinion = lambda user: critique(*re.findall(seen, user)[:1])
     done = live(stack, tmp_path, CRITIC_TEST)
     assert done.returncode == status and row in " ".join(done.stdout.split()), done.stdout
     assert "the clean text fails the check length" in done.stdout
 
 
-def test_live_takes_no_error_for_a_catch(stack, server, tmp_path):
+def test_live_does_not_count_an_error_as_a_detection(stack, server, tmp_path):
     server.opinion = lambda user: {"verdict": "fail"}
     done = live(stack, tmp_path, CRITIC_TEST)
     assert done.returncode == 75 and done.stdout.count("got no verdict") == 3
@@ -246,7 +246,7 @@ def test_live_takes_no_error_for_a_catch(stack, server, tmp_path):
 @pytest.mark.parametrize("old, new, told", [
     ("replace: well", "replace: fine", "4: [0].defects[0].replace: these words"), ("[Oi, RUDE]", "Oi", "5: [0].defects[1].replace[0]: give other words"),
     ("text:", "body:", "2: [0].clean: give its"), ("defects", "defect", "3: [0].defect: unknown; did you mean defects"), ('"task"', '"tusk"', "1: ")])
-def test_live_names_the_line_of_a_fault(stack, server, tmp_path, old, new, told):
+def test_live_reports_the_line_of_an_error(stack, server, tmp_path, old, new, told):
     done = live(stack, tmp_path, CRITIC_TEST.replace(old, new))
     assert done.returncode == 65 and f"critic-test.yaml:{told}" in done.stdout and not server.asked
 

@@ -1,4 +1,4 @@
-"""What a worker says on stderr, and what it never says."""
+"""What a worker logs to stderr, and what it must never log."""
 import json
 import re
 
@@ -27,7 +27,7 @@ def log():
         (worker,) = drain(stack)
         assert len(ends(stack)) == 7 and len(verify.everything(stack).dead_letters) == 4
         drafts = [body for (body,) in stack.sql("SELECT body FROM draftmill.draft")]
-        assert any(CUSTOMER in body for body in drafts)  # the canaries did reach the trail
+        assert any(CUSTOMER in body for body in drafts)  # the canaries did reach the audit trail
         command = stack.draftmill("try", "--config", stack.config, "--profile", "customer-letter", "-", input=json.dumps(job("tried")),
                                   check=False)
         with open(worker.log_path, "rb") as file:
@@ -55,9 +55,9 @@ def test_no_sentence_of_a_draft_is_logged(log):
     assert not [sentence for sentence in sentences if sentence.encode() in log[0]]
 
 
-def test_the_key_is_nowhere_in_what_a_command_says(log):
+def test_no_command_prints_the_api_key(log):
     assert KEY not in log[2]
 
 
-def test_nothing_steers_a_terminal(log):
+def test_logs_contain_no_terminal_control_sequences(log):
     assert not re.search(rb"[\x00-\x09\x0b-\x1f\x7f]", log[0])

@@ -1,4 +1,4 @@
-"""What may stand on a job topic: jobs in three envelopes, and everything else."""
+"""Messages on a job topic: jobs in three envelopes, and invalid messages."""
 import hashlib
 import json
 import subprocess
@@ -20,7 +20,7 @@ def without(*names, **fields):
     return json.dumps({key: value for key, value in {**job("x"), **fields}.items() if key not in names}).encode()
 
 
-# Each is sent alone between two good neighbours.
+# Each is sent alone between two valid messages.
 BAD = {
     "null": (None, "null"),
     "no bytes": (b"", "empty"),
@@ -68,9 +68,9 @@ def review_position(name):
 
 @pytest.fixture(scope="module")
 def sent(stack):
-    """Returns the worker that has taken in all messages of this file.
+    """Returns the worker that has consumed all messages of this file.
 
-    Partition 0 has BAD between good neighbours. Partition 1 has envelopes, duplicates and
+    Partition 0 has BAD between valid messages. Partition 1 has envelopes, duplicates and
     conflicts.
     """
     def at(partition, value, **more):
@@ -93,7 +93,7 @@ def sent(stack):
     at(1, body(id="revised", revision=3, task="Say it more warmly."))
     at(1, body(id="double"))
     at(1, body(id="double"))
-    at(2, body(id="double"))  # the same again, by another partition
+    at(2, body(id="double"))  # a duplicate, on another partition
     at(1, body(id="conflict"))
     at(1, body(id="conflict", task="Something else."))
     at(1, body(id="double", source="other"))  # another source: another job
@@ -137,13 +137,13 @@ def test_a_bad_message_becomes_a_dead_letter(trail, name):
     assert (verify.headers_of(record).get("value_omitted") == "true") == omitted
 
 
-def test_no_neighbour_is_affected(stack, trail):
+def test_adjacent_messages_are_unaffected(stack, trail):
     assert set(ends(stack, "neighbour-").values()) == {("passed", "no_issues")}
     assert len(ends(stack, "neighbour-")) == len(BAD) + 1
     assert len(trail.dead_letters) == len(BAD) + 1  # and the conflict
 
 
-def test_the_detail_names_the_place(trail):
+def test_the_detail_includes_the_location(trail):
     assert "id: is a list; give " in dead_letter_at(trail, *review_position("a list as id"))["detail"]
     assert "prioritiy" in dead_letter_at(trail, *review_position("an unknown field"))["detail"]
     assert "50000" in dead_letter_at(trail, *review_position("more tokens than the profile"))["detail"]
@@ -171,7 +171,7 @@ def test_a_binary_event_is_carried_through(stack, trail):
     assert headers["traceparent"] == PARENT
 
 
-def test_the_id_of_the_body_goes_before_the_header(stack, trail):
+def test_the_id_in_the_body_overrides_the_header(stack, trail):
     assert ends(stack, "own-id") == {"own-id": ("passed", "no_issues")} and not ends(stack, "not-this")
 
 
@@ -182,7 +182,7 @@ def test_a_higher_revision_is_a_new_job(stack, trail):
     assert first["event_id"] != second["event_id"]
 
 
-def test_the_same_again_is_counted_and_nothing_else(trail, sent):
+def test_a_duplicate_is_only_counted(trail, sent):
     assert len([one for one in trail.jobs if one["id"] == "double" and one["source"] == ""]) == 1
     assert events(sent, "worker_ended")[0]["n_duplicate"] == 2
 
@@ -203,7 +203,7 @@ def test_a_conflict_names_both_hashes(stack, trail):
     assert headers["first_sha256"] == dead_letter["first_sha"].hex() and headers["value_sha256"] == hashlib.sha256(second).hexdigest()
 
 
-def test_all_again_makes_nothing_new_but_the_job_whose_profile_is_fixed(stack, trail, tmp_path):
+def test_redelivery_creates_only_the_job_whose_profile_was_fixed(stack, trail, tmp_path):
     """A new group reads every record again. The drain waits for that, whatever offsets are stored.
     """
     config = own_config(tmp_path)
@@ -218,8 +218,8 @@ def test_all_again_makes_nothing_new_but_the_job_whose_profile_is_fixed(stack, t
     assert events(worker, "worker_ended")[0]["n_duplicate"] == len(trail.jobs) + 2
 
 
-def test_a_header_name_that_is_no_text_does_no_harm(stack, trail):
-    """Names of headers are bytes in Kafka; the record is kept, and what comes after it goes on."""
+def test_a_binary_header_name_is_harmless(stack, trail):
+    """Kafka header names are bytes. The record is kept, and later records are processed."""
     for value, name in ((b"no job", b"\xff\xfe"), (body(id="odd-header"), b"ce_\xff"), (b"no job either", b"\"quoted\"\n")):
         subprocess.run([b"kcat", b"-b", stack.brokers.encode(), b"-t", b"draftmill.jobs", b"-P", b"-p", b"3", b"-H", name + b"=v"],
                        input=value, check=True)

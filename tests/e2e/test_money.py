@@ -1,4 +1,4 @@
-"""The forecast, budgets, the daily cap, and why `submit --wait` says that nothing moves."""
+"""The forecast, budgets, the daily cap, and how `submit --wait` explains a stall."""
 import json
 import urllib.request
 
@@ -43,7 +43,7 @@ def wait_says(stack, batch, n, words):
     wait_until(says, what=words)
 
 
-def test_a_dry_run_says_the_most_and_changes_nothing(stack):
+def test_a_dry_run_prints_the_maximum_cost_and_changes_nothing(stack):
     jobs = jobs_of("dry", 10) + [job("dry-cheap", limits={"max_cost_usd": 0.05})]
     done = submit(stack, "dry", jobs, "--dry-run", "--budget", "2.5", "--wait")
     assert (done.returncode, done.stderr) == (0, "")
@@ -54,7 +54,7 @@ def test_a_dry_run_says_the_most_and_changes_nothing(stack):
 
 
 @pytest.mark.parametrize("budget", ["-1", "ten", "1e3", ""])
-def test_a_wrong_budget_sends_nothing(stack, budget):
+def test_an_invalid_budget_sends_nothing(stack, budget):
     assert submit(stack, "wrong", jobs_of("wrong", 1), f"--budget={budget}").returncode == 64
 
 
@@ -66,7 +66,7 @@ def test_wait_says_that_there_is_no_worker(stack):
                == [(spent(stack, "first"),)], what="the outcomes' cost and no more")
 
 
-def test_the_forecast_goes_by_earlier_jobs_and_leaves_known_rows_out(stack):
+def test_the_forecast_uses_earlier_jobs_and_skips_known_rows(stack):
     done = submit(stack, "next", jobs_of("first", 105), "--dry-run", "--json")
     assert json.loads(done.stdout)["forecast"] == {
         "jobs": 100, "most_usd": 40, "probable_usd": 20 * spent(stack, "first") / 1e6}
@@ -90,7 +90,7 @@ def test_a_budget_pauses_its_batch_alone_and_a_higher_one_resumes_it(stack):
     assert 'draftmill_caps_reached{cap="budget"} 0' in metrics(stack)
 
 
-def test_a_budget_under_one_call_buys_nothing_and_a_cancel_ends_its_jobs(stack):
+def test_a_budget_below_one_call_spends_nothing_and_a_cancel_ends_its_jobs(stack):
     before = stack.model.stats()["requests"]
     assert submit(stack, "none", jobs_of("none", 3), "--budget", "0.01", "--wait").returncode == PAUSED
     stack.draftmill("batch", "cancel", "none")
@@ -133,7 +133,7 @@ def test_a_killed_worker_is_charged_its_open_calls_and_no_more(stack):
     assert 0 < billed(stack) - before < reserved
 
 
-def test_the_days_cap_parks_until_the_next_day_or_a_higher_cap(stack):
+def test_the_daily_cap_parks_until_the_next_day_or_a_higher_cap(stack):
     wait_says(stack, "daily", 80, "waiting: cap: spend.daily_cap_usd is reached")
     wait_until(lambda: n_parked(stack, "day") == 83, what="all jobs parked")
     assert 'draftmill_caps_reached{cap="day"} 1' in metrics(stack)

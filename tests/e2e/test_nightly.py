@@ -1,4 +1,4 @@
-"""Exports as people have them, night after night: nobody gets a text twice by accident."""
+"""Nightly runs on realistic exports: no recipient gets an output twice by accident."""
 import json
 import urllib.request
 
@@ -33,7 +33,7 @@ def revisions(stack, id):
 
 @pytest.fixture(scope="module", autouse=True)
 def worker(stack):
-    """Starts after retention has struck, and after one file was sent twice."""
+    """Starts after retention has deleted records, and after one file was sent twice."""
     for _ in range(8):  # the mock broker keeps 5 MB of a partition
         stack.produce("draftmill.jobs", json.dumps(job("big")) + " " * 900_000, partition=1)
     for batch in ("monday", "tuesday"):
@@ -53,7 +53,7 @@ def test_offsets_that_retention_deleted_are_counted(stack, worker):
     assert f'offsets_lost_total{{topic="draftmill.jobs",partition="1"}} {first}\n' in metrics
 
 
-def test_a_file_sent_twice_before_a_worker_ran_makes_one_text(stack):
+def test_a_file_sent_twice_before_a_worker_ran_yields_one_output(stack):
     assert revisions(stack, "early") == [(0, "Team")]
     assert stack.sql("SELECT reason FROM draftmill.dead_letter") == []
 
@@ -88,7 +88,7 @@ def test_rows_without_id_are_known_by_content(stack):
     assert counts == {"duplicates": 1} and "rows without id: 1" in said
 
 
-def test_a_column_named_source_is_no_identity(stack):
+def test_a_column_named_source_does_not_affect_identity(stack):
     header = HEADER + ",source,revision"
     submit(stack, [row("lead") + ",web,1"], *WAIT, "--source", "crm", header=header)
     again = [row("lead") + ",phone,2"]
@@ -105,7 +105,7 @@ def test_a_missing_value_is_named_and_a_name_is_not(stack):
     assert stack.sql("SELECT count(text) FROM draftmill.v_output WHERE starts_with(id, 'n-')") == [(3,)]
 
 
-def test_the_column_that_is_meant_is_named(stack):
+def test_the_intended_column_is_suggested(stack):
     _, said = submit(stack, [row("scenario")], header="id,Customer,plan,reference", status=65)
     assert "--map 'customer=Customer'" in said
 
@@ -138,5 +138,5 @@ def test_checks_let_other_languages_pass(stack, tmp_path, language, customer, te
     assert passes or "foreign to Russian" in done.stdout
 
 
-def test_the_trail_verifies(stack):
+def test_the_audit_trail_verifies(stack):
     stack.draftmill("verify")

@@ -1,4 +1,4 @@
-"""Where cancel, again, rewrite, caps and `submit --wait` meet, each row gets exactly one text."""
+"""Each row gets exactly one output, however cancel, rerun, rewrite, caps and --wait combine."""
 import concurrent.futures
 import json
 import time
@@ -29,7 +29,7 @@ def wait_for(pool, stack, batch, rows):
 
 
 def wait_waiting(stack, n):
-    """Until n commands have sent their rows and ask for the ends."""
+    """Waits until n commands have sent their rows and are polling for outcomes."""
     wait_until(lambda: n == len(stack.sql(
         "SELECT FROM pg_stat_activity WHERE application_name = 'draftmill-submit' "
         "AND datname = current_database() AND query LIKE 'with w as%%'")), every_s=0.1)
@@ -60,7 +60,7 @@ def test_a_night_with_known_rows_alone_exports_nothing_and_succeeds(stack):
     assert stack.draftmill("batch").stdout.splitlines()[-1].startswith("empty")
 
 
-def test_a_cancel_during_the_wait_is_no_success(stack, pool):
+def test_a_cancel_during_the_wait_is_a_failure(stack, pool):
     stack.start_worker()
     stack.model.control(latency_ms=HELD_MS)
     first = wait_for(pool, stack, "monday", [job("both")])
@@ -93,7 +93,7 @@ def test_a_row_that_was_rewritten_during_its_call_does_not_resume(stack):
     verify.everything(stack, lost=True)
 
 
-def test_a_job_that_is_dearer_than_a_whole_day_holds_up_no_other(stack):
+def test_a_job_that_costs_more_than_the_daily_cap_blocks_no_other(stack):
     avoid_midnight()
     assert stack.workers[-1].terminate() == 0
     stack.sql("DELETE FROM draftmill.budget_grant; SELECT draftmill.charge_day(100000)")

@@ -1,4 +1,4 @@
-"""Whose fault a failure is, and how jobs wait for an unavailable model. Waits are sped up."""
+"""How failures are classified, and how jobs wait for an unavailable model. Waits are sped up."""
 import datetime
 import json
 import time
@@ -159,11 +159,11 @@ def test_jobs_that_fail_one_by_one_are_parked_from_the_tenth_on(stack):
     later += send_many(stack, "row-later", 1, scenario="rejected")
     wait_until(lambda: len(select(stack, "1", "v_failure", "row-")) >= 9 * 3 + 5)
     assert len(ends(stack, "row-")) == 9
-    all_pass(stack, send_many(stack, "row-good", 1))  # a real answer: it was their own fault
+    all_pass(stack, send_many(stack, "row-good", 1))  # a real response, so the model is available
     assert set(wait_ended(stack, *later).values()) == {FAILED}
 
 
-def test_bad_jobs_that_fail_sooner_than_a_good_one_is_answered_raise_no_alarm(stack):
+def test_bad_jobs_that_fail_before_a_good_one_succeeds_raise_no_alert(stack):
     restart(stack)
     stack.model.control("400", of="R-fast-", latency_ms=HELD_MS)
     good = send_many(stack, "slow", 1)
@@ -187,7 +187,7 @@ def test_a_filter_ends_one_of_fifty(stack):
     assert stack.model.stats()["probes"] == 0
 
 
-def test_none_comes_before_retry_after_and_then_not_all_at_once(stack):
+def test_retries_honor_retry_after_and_are_spread_out(stack):
     ids = [f"told-{number}" for number in range(60)]
     stack.model.control("429", count=60, retry_after="10")
     send(stack, *(job(id) for id in ids))
@@ -226,7 +226,7 @@ def test_a_parked_job_ends_at_its_deadline(stack):
     all_pass(stack, ids)
 
 
-def test_parked_jobs_leave_their_room_to_other_profiles(stack):
+def test_parked_jobs_free_capacity_for_other_profiles(stack):
     restart(stack, "--worker.max_in_flight=4")
     stack.model.control("400", of='"subject"')  # only the schema of emails has it
     emails = send_many(stack, "email", 8, profile="customer-email")
@@ -238,8 +238,9 @@ def test_parked_jobs_leave_their_room_to_other_profiles(stack):
     all_pass(stack, emails)
 
 
-def test_paid_drafts_are_used_under_todays_rows(stack):
-    """Both rows get another API. So each stored response must be read by the row of its time."""
+def test_paid_drafts_are_reused_after_the_models_change(stack):
+    """Both models change their API, so each stored response must be parsed with its original API.
+    """
     assert stack.worker.terminate() == 0
     ids = send_many(stack, "paid", 12)
     stack.model.control("400", of='"retired"')
@@ -285,7 +286,7 @@ def test_a_worker_with_a_good_key_finishes_what_one_with_a_bad_key_has_parked(st
     verify.everything(stack, lost=True)
 
 
-def test_tokens_per_minute_are_kept(stack):
+def test_tokens_per_minute_are_enforced(stack):
     """Ten drafts at 20,000 tokens a minute. No call waits for the tokens of the last draft."""
     send(stack, *(job(f"tokens-{number}") for number in range(10)))
     drain(stack, "--models.drafting.tokens_per_minute=20000")

@@ -26,7 +26,7 @@ def stack(tmp_path_factory):
         stack.create_database()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
-        # What the middle lacks is in the part behind it.
+        # The next part contains what the middle part lacks.
         lacking = {"name": "signed-early", "type": "must_include", "values": ["Customer Team"], "field": "middle"}
         send(stack, {**job("whole"), "profile": "parts", "checks": CHECKS},
              {**job("lacking"), "profile": "parts", "checks": [*CHECKS, lacking], "limits": {"max_refinements": 0}})
@@ -58,12 +58,12 @@ def test_the_parts_reach_result_and_review_whole(stack):
 
 
 @pytest.mark.parametrize("id", ["whole", "lacking"])
-def test_show_tells_the_parts_apart(stack, id):
+def test_show_separates_the_parts(stack, id):
     page = stack.draftmill("show", id).stdout.splitlines()
     heads = [page.index(f"  {name}:") for name in PARTS]
     assert heads == sorted(heads) and page[heads[0] + 1].startswith("  | Dear ") and heads[1] == heads[0] + 2
     assert page[heads[2] + 2].startswith("  | The Customer Team")
 
 
-def test_the_trail_and_the_topics_hold_what_they_promise(stack):
+def test_the_audit_trail_and_the_topics_are_consistent(stack):
     verify.everything(stack)

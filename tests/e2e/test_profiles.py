@@ -39,7 +39,7 @@ def edit(tmp_path):
 
 
 @pytest.mark.parametrize("folder", ["profiles", "examples"])
-def test_the_shipped_profiles_are_whole_and_end_their_samples_as_they_say(run, tmp_path, folder):
+def test_the_shipped_profiles_are_valid_and_their_samples_pass(run, tmp_path, folder):
     if folder != "profiles":
         shutil.rmtree(tmp_path / "config/profiles")
         (tmp_path / "config" / folder).rename(tmp_path / "config/profiles")
@@ -73,13 +73,13 @@ def test_a_rule_that_changes_shows_in_the_samples(run, edit):
     assert "customer-email: 9 of 10 as expected" in told
 
 
-def test_each_arm_is_played(run, edit):
+def test_each_arm_is_tested(run, edit):
     edit("customer-email.yaml", "pass_score: 80\n", "pass_score: 80\narms:\n  - {name: a, share: 1}\n  - {name: b, share: 1, pass_score: 93}\n")
     told = run("profile", "test", "customer-email", status=1)
     assert "customer-email/a: 10 of 10 as expected" in told and re.search(r"customer-email/b: [0-9] of 10 as expected", told)
 
 
-def test_a_failed_check_is_told_with_what_is_wrong(run, edit):
+def test_a_failed_check_is_reported_with_its_detail(run, edit):
     edit("customer-email.yaml", "    max: 300\n", "    max: 210\n")
     assert "check body-length: " in run("profile", "test", "customer-email", status=1)
 
@@ -89,12 +89,12 @@ def test_a_failed_check_is_told_with_what_is_wrong(run, edit):
     ("Welcome to the Team plan.", "Welcome to the Solo plan.", 'en-new: the text is "Welcome to your plan'),
     ("    - critic: ", "    - refiner: ", "en-new: the critic is asked (call 1), but response 2 is the refiner's"),
 ])
-def test_what_differs_is_named(run, edit, old, new, words):
+def test_differences_are_reported(run, edit, old, new, words):
     edit("customer-email/expected.yaml", old, new)
     assert words in run("profile", "test", "customer-email", status=1)
 
 
-def test_who_sees_no_sources_is_not_asked_to_cite_them(run, edit):
+def test_a_critic_without_sources_is_not_asked_to_cite_them(run, edit):
     edit("en/critic-sources.txt", "{{sources}}\n", "", folder="prompts")
     told = run("check", "config", "--offline", status=78)
     assert re.search(r"profiles/document\.yaml:\d+: cite_sources: the critic's prompt in en does not show \{\{sources\}\}; put it there", told)
@@ -123,19 +123,19 @@ def test_another_citation_and_other_stakes_are_named(run, edit, old, new, words)
     ("jobs.jsonl", '"id": "en-short"', '"id": "en-new"', 'the id "en-new" is another job\'s'),
     ("jobs.jsonl", '"language": "en"', '"language": 7', "jobs.jsonl:1: "),
 ])
-def test_samples_that_cannot_be_read_are_told_with_their_line(run, edit, file, old, new, words):
+def test_invalid_samples_are_reported_with_their_line(run, edit, file, old, new, words):
     edit(f"customer-email/{file}", old, new)
     told = run("profile", "test", "customer-email", status=65)
     assert any(words in line and re.search(r"\.(yaml|jsonl):\d+: ", line) for line in told.splitlines()), told
 
 
-def test_a_job_that_cannot_be_read_is_told_once(run, edit):
+def test_an_invalid_job_is_reported_once(run, edit):
     edit("customer-email/jobs.jsonl", '"language": "en"', '"language": 7')
     (error,) = [line for line in run("profile", "test", "customer-email", status=65).splitlines() if "expected.yaml" in line or "jobs.jsonl" in line]
     assert "jobs.jsonl:1: " in error
 
 
-def test_who_names_a_profile_minds_no_other_that_is_invalid(run, edit):
+def test_naming_a_profile_ignores_other_invalid_profiles(run, edit):
     edit("document.yaml", "pass_score:", "pass_scor:")
     assert "customer-email: 10 of 10 as expected" in run("profile", "test", "customer-email")
     assert "pass_scor: unknown" in run("profile", "test", "document", status=78)
@@ -150,8 +150,8 @@ def test_a_profile_that_was_named_has_to_have_samples(run, tmp_path):
     assert "did you mean" in run("profile", "test", "dokument", status=65)
 
 
-def test_what_is_recorded_of_the_sql_tool_is_what_it_says():
-    """All but the one sample that is about a tool without an answer."""
+def test_the_recorded_results_of_the_sql_tool_are_accurate():
+    """Covers all samples except the one in which the tool returns no result."""
     with open(f"{ROOT}/config/examples/sql-answer/expected.yaml") as file:
         samples = yaml.safe_load(file)
     n = 0

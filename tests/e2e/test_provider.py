@@ -1,4 +1,4 @@
-"""Ways to a model: a gateway with a private CA, proxies with a password, and changing keys."""
+"""Provider connections: a gateway with a private CA, authenticated proxies, and key rotation."""
 import base64
 import http.server
 import json
@@ -206,7 +206,7 @@ def way(gateway, proxy, pki):
 
 @pytest.fixture
 def ask(stack, way):
-    """Tries a job that way."""
+    """Runs `try` on a job with these settings."""
     def ask(without=(), **env):
         return stack.draftmill("try", "--profile", "customer-letter", "-", input=json.dumps(job("p-1")), env=way(without, **env),
                                check=False)
@@ -240,7 +240,7 @@ def test_a_server_of_an_unknown_ca_gets_nothing_and_no_job_fails(stack, way, gat
     (["CLIENT_CERT"], {}, "ertificate"),
     ([], {"OUR_PROXY_USER": "drafter:wrong"}, "answered CONNECT with 407; fix its login"),
 ])
-def test_who_refuses_us_is_told(ask, gateway, without, env, told):
+def test_the_server_that_rejects_the_request_is_identified(ask, gateway, without, env, told):
     done = ask(without, **env)
     assert done.returncode == 78 and "attempt failed: credentials" in done.stdout and told in done.stdout
     assert "finish" not in done.stdout and not gateway.asked
@@ -264,7 +264,7 @@ def test_a_proxy_can_be_reached_by_tls(ask, gateway, pki):
 
 
 def test_a_host_without_proxy_is_reached_directly(ask, gateway, proxy):
-    # Such a name leads here without a name server.
+    # Such a name resolves to localhost without DNS.
     done = ask(BASE_URL=f"https://models.localhost:{gateway.server_port}", NO_PROXY="example.com,localhost")
     assert done.returncode == 0 and len(gateway.asked) == 2 and not proxy.asked
 
@@ -279,13 +279,13 @@ def test_the_environments_proxy_counts_where_the_settings_name_none(ask, gateway
 
 
 def found(stack, env):
-    """What `check config` says of providers."""
+    """Returns the findings of `check config` about providers."""
     done = stack.draftmill("check", "config", "--json", env=env, check=False)
     assert "test-key" not in done.stdout + done.stderr and "p%40ss" not in done.stdout + done.stderr
     return json.loads(done.stdout)["problems"]
 
 
-def test_check_config_goes_all_the_way(stack, way, gateway, proxy):
+def test_check_config_tests_the_whole_route(stack, way, gateway, proxy):
     assert found(stack, way()) == []
     assert proxy.asked and gateway.asked
 
@@ -301,7 +301,7 @@ def test_check_config_goes_all_the_way(stack, way, gateway, proxy):
     ([], {"KEY": "file:/none/key"}, "/none/key"),
     ([], {"PROXY": "http://me:test-key@proxy.test:3128"}, "proxy_key"),
 ])
-def test_check_config_tells_what_is_in_the_way(stack, way, pki, gateway, without, env, told):
+def test_check_config_reports_what_blocks_the_route(stack, way, pki, gateway, without, env, told):
     (pki / "mixed.pem").write_text((pki / "server.key").read_text() + (pki / "client.crt").read_text())
     env = {name: str(pki / value) if value.startswith(("client.", "mixed.")) else value for name, value in env.items()}
     problems = found(stack, way(without, **env))
@@ -324,7 +324,7 @@ def test_check_config_runs_the_command_for_the_key(stack, way, tmp_path):
     assert found(stack, env) == ["providers.openai: key: the command sh ended with status 7"]
 
 
-# --- keys that change under a worker
+# --- key rotation while a worker runs
 
 @pytest.fixture
 def tokens(stack, gateway, tmp_path):
@@ -374,7 +374,7 @@ def test_a_token_is_renewed_before_it_expires(stack, way, gateway, tokens):
     assert not events(worker, "call_failed") and not events(worker, "credential_failed")
 
 
-def test_a_worker_that_gets_no_token_at_its_start_is_to_be_started_again(stack, way, tmp_path):
+def test_a_worker_without_a_token_at_startup_exits_as_restartable(stack, way, tmp_path):
     """The status is not 78, because systemd would not restart the worker after that."""
     worker = stack.start_worker(env=way(DRAFTMILL_CONFIG=by_command(tmp_path, "sh", "-c", "echo sealed >&2; exit 1")))
     assert worker.wait() == 75
@@ -390,7 +390,7 @@ def test_a_token_is_renewed_once_after_a_401(stack, way, gateway, tokens):
     pass_job(stack, "once-2")
     assert gateway.n_refused == 1 and tokens.n_runs() == 2
     assert [line["class"] for line in events(worker, "call_failed")] == ["credentials"]
-    # The next one is refused too, and no other can be had: its job waits for a person.
+    # The next token is rejected too, and no other is available, so its job waits for an operator.
     gateway.keys = []
     send(stack, job("once-3"))
     wait_until(lambda: len(events(worker, "probe")) >= 2)
@@ -421,7 +421,7 @@ def test_a_key_file_is_rotated_under_a_worker(stack, way, gateway, tokens, tmp_p
     ("PATH", "openai", "does not begin with a /"), ("AUTH_HEADER", "api-key: secret", "api-key: {key}"), ("KEY", "secret", "give env:VARIABLE, file:PATH"), ("HEADERS", "X-Team", "Name: value"),
     ("PROXY_KEY", "env:NOT_SET_ANYWHERE", "NOT_SET_ANYWHERE"),
 ])
-def test_a_wrong_way_is_told_before_it_is_gone(stack, name, value, told):
+def test_an_invalid_route_is_reported_before_it_is_used(stack, name, value, told):
     env = {f"DRAFTMILL_PROVIDERS_OPENAI_{name}": value, "OPENAI_API_KEY": "k"}
     done = stack.draftmill("try", "--profile", "customer-letter", "-", input=json.dumps(job("p-2")), env=env, check=False)
     assert done.returncode == 78 and told in done.stderr and "secret" not in done.stderr

@@ -1,4 +1,4 @@
-"""`report --alerts` on trails with planted regressions, and on quiet ones."""
+"""`report --alerts` on audit trails with and without seeded regressions."""
 import datetime
 import json
 
@@ -42,18 +42,18 @@ def alerts(stack, *words):
     return found
 
 
-def test_an_empty_trail_says_so(stack):
+def test_an_empty_audit_trail_is_reported(stack):
     assert "No job has finished in the last 7 days." in stack.draftmill("report", "--alerts").stdout
     assert stack.draftmill("report", "--alerts", "--batch", "b", check=False).returncode == 64
 
 
-def test_a_retirement_date_is_told_30_days_before(stack):
+def test_a_retirement_date_is_reported_30_days_ahead(stack):
     for days, expected in ((32, {}), (29, {None: {"model_retiring"}}), (-1, {None: {"model_retiring"}})):
         day = today() + datetime.timedelta(days)
         assert alerts(stack, "--models.drafting.retirement_date", str(day)) == expected
 
 
-def test_chance_and_harmless_changes_raise_no_alarm(stack):
+def test_noise_and_harmless_changes_raise_no_alert(stack):
     for i in range(20):
         plant(stack, 250, days_ago=7, profile=f"quiet-{i}")
         plant(stack, 50 + 10 * i, profile=f"quiet-{i}")
@@ -69,7 +69,7 @@ def test_chance_and_harmless_changes_raise_no_alarm(stack):
     assert alerts(stack) == {}
 
 
-def test_too_few_jobs_raise_no_alarm(stack):
+def test_too_few_jobs_raise_no_alert(stack):
     for profile, (changes, _) in REGRESSIONS.items():
         plant(stack, 400, days_ago=7, profile=profile)
         plant(stack, 40, profile=profile, **changes)
@@ -96,7 +96,7 @@ def test_a_good_yesterday_does_not_hide_a_small_bad_day(stack):
     assert alerts(stack)["diluted"] == {"cost_up", "slow"}
 
 
-def test_all_pass_tells_a_loop_that_fixes_from_a_critic_that_sleeps(stack):
+def test_all_pass_distinguishes_a_working_loop_from_a_lenient_critic(stack):
     plant(stack, 200, profile="fixing", escalates=0, failed=1)
     assert stack.sql("select finding from draftmill.v_quality_alert "
                      "where (alert, profile) = ('all_pass', 'fixing')") == [
@@ -113,7 +113,7 @@ def test_a_slow_growth_of_the_critics_input_shows_against_its_first_calls(stack)
     assert growth == pytest.approx(1650, rel=0.08)
 
 
-def test_only_a_review_that_lately_closed_undecided_raises_the_alarm(stack):
+def test_only_a_review_that_recently_closed_undecided_raises_the_alert(stack):
     end_reviews(stack, plant(stack, 30, days_ago=3, profile="reviews"), 1, "expired")
     first = plant(stack, 15, profile="reviews", escalates=1)
     for why in ("approve", "reject", "rerun"):

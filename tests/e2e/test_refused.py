@@ -1,4 +1,4 @@
-"""What PostgreSQL or the broker does not take."""
+"""Data that PostgreSQL or the broker rejects."""
 import time
 
 import verify
@@ -21,8 +21,8 @@ def test_a_job_whose_draft_is_refused_fails_alone_with_what_it_has_cost(stack):
     verify.everything(stack, lost=True)
 
 
-def test_intake_waits_for_events_that_the_broker_does_not_take(stack):
-    """A producer with a tiny limit of bytes plays the broker that takes nothing."""
+def test_intake_waits_for_events_that_the_broker_does_not_accept(stack):
+    """A producer with a tiny byte limit simulates a broker that accepts nothing."""
     batch = [job(f"late-{number}") for number in range(30)]
     send(stack, *batch)
     in_flight = {"DRAFTMILL_WORKER_MAX_IN_FLIGHT": "5", "DRAFTMILL_WORKER_DRAIN_TIMEOUT_MS": "0"}

@@ -39,7 +39,7 @@ def rounds(stack, id):
         "WHERE id = %s ORDER BY revision, round", [id])]
 
 
-def test_a_text_goes_back_twice_and_is_sent_once(stack):
+def test_an_output_is_revised_twice_and_released_once(stack):
     row = json.dumps(job("twice", "nonsense_once", stakes="high"))
     stack.draftmill("submit", "--profile", "customer-letter", "--batch", "may", "-", input=row)
     first = next_review(stack, "twice")
@@ -110,7 +110,7 @@ def test_a_review_that_would_be_too_large_stays_open(stack):
     assert review_of(stack, "large") == review
 
 
-def test_a_round_outlives_a_crash_before_its_first_step(stack, worker):
+def test_a_round_survives_a_crash_before_its_first_step(stack, worker):
     review = first_review(stack, "crash")
     assert worker.terminate() == 0
     decide(stack, review, "revise", note="Thank her.")
@@ -145,7 +145,7 @@ def test_a_new_revision_closes_the_review_of_a_round(stack):
     assert decide(stack, second, "approve").reason == "superseded"
 
 
-def test_the_trail_holds_and_one_erasure_takes_all_rounds(stack):
+def test_the_audit_trail_verifies_and_one_erasure_covers_all_rounds(stack):
     wait_settled(stack)
     verify.everything(stack)
     assert stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job "

@@ -32,7 +32,7 @@ def column_of(stack, table):
 
 
 @pytest.mark.parametrize("table", TRAIL)
-def test_the_worker_cannot_change_the_trail(stack, table):
+def test_the_worker_cannot_change_the_audit_trail(stack, table):
     column = column_of(stack, table)
     stack.sql(f"SELECT * FROM draftmill.{table}", role="draftmill_worker")
     refused(stack, "draftmill_worker", f"UPDATE draftmill.{table} SET {column} = {column}")
@@ -40,7 +40,7 @@ def test_the_worker_cannot_change_the_trail(stack, table):
     refused(stack, "draftmill_worker", f"TRUNCATE draftmill.{table}")
 
 
-def test_the_worker_cannot_change_a_month_of_the_trail_either(stack):
+def test_the_worker_cannot_change_a_monthly_partition_either(stack):
     months = stack.sql("SELECT inhrelid::regclass::text FROM pg_inherits JOIN pg_class ON oid = inhrelid WHERE relkind = 'r'")
     assert len(months) >= 10
     for (month,) in months:
@@ -50,7 +50,7 @@ def test_the_worker_cannot_change_a_month_of_the_trail_either(stack):
 
 
 @pytest.mark.parametrize("role", ["draftmill_worker", "draftmill_operator", "draftmill_reader", "draftmill_reviewer"])
-def test_nobody_but_the_owner_makes_or_drops(stack, role):
+def test_only_the_owner_can_create_or_drop(stack, role):
     for statement in ("CREATE TABLE draftmill.mine (x int)", "DROP TABLE draftmill.job", "ALTER TABLE draftmill.step ADD x int",
                       "SELECT draftmill.erase('p')", "SELECT draftmill.erase_jobs(1)", "SELECT draftmill.requeue()",
                       "UPDATE draftmill.worker SET host = ''", "INSERT INTO draftmill.erasure VALUES (1)",
@@ -70,7 +70,7 @@ def test_the_reader_and_the_operator_change_nothing(stack, table):
         refused(stack, role, f"DELETE FROM draftmill.{table}")
 
 
-def test_decisions_come_by_one_function_and_the_reviewer_may_do_nothing_else(stack):
+def test_the_reviewer_role_can_only_call_the_decision_function(stack):
     decide = ("SELECT state, reason, login FROM draftmill.job j, "
               "draftmill.decide(j.job_no, 'reject', encode(sha256(''), 'hex'))")
     assert stack.sql(decide, role="draftmill_reviewer") == [("refused", "no_review", "draftmill_reviewer")]
@@ -121,7 +121,7 @@ def test_migrate_again_changes_nothing(stack):
     assert schema(stack) == before
 
 
-def test_two_migrations_at_once_make_one_schema():
+def test_concurrent_migrations_create_one_schema():
     with Stack() as fresh:
         fresh.start_pg()
         errors = []

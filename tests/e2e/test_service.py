@@ -1,4 +1,4 @@
-"""A worker as a service: what it tells its manager, a new key file, and its unit."""
+"""A worker as a service: sd_notify messages, key file rotation, and the systemd unit."""
 import os
 import re
 import shutil
@@ -19,7 +19,7 @@ LONG_LEASE = "--worker.lease_timeout_ms=60000"  # One test stops the worker for 
 
 
 class Manager:
-    """The receiving end of sd_notify(3): everything that was told, in order, with its time."""
+    """The receiving end of sd_notify(3). Records each notification with its time."""
 
     def __init__(self, path):
         self.path, self.told = path, []
@@ -67,7 +67,7 @@ def write(path, text):
 
 
 def change(stack, name, old, new):
-    """Replaces the one place in a file of the configuration; gives its text as it was."""
+    """Replaces the only match in a configuration file, and returns the original text."""
     path = f"{stack.folder}/config/{name}"
     with open(path) as file:
         text = file.read()
@@ -76,23 +76,23 @@ def change(stack, name, old, new):
     return text
 
 
-def test_ready_is_told_when_it_takes_work(stack):
+def test_ready_is_sent_when_the_worker_accepts_jobs(stack):
     wait_until(lambda: stack.manager.states(), what="the first word")
     assert stack.manager.states() == ["READY=1"]
     assert events(stack.worker, "worker_ready")
 
 
-def test_the_loop_says_twice_in_the_watchdogs_time_that_it_turns(stack):
+def test_the_event_loop_pings_twice_per_watchdog_interval(stack):
     stack.manager.read()
     begin = len(stack.manager.told)
     n_before = sum(text == "WATCHDOG=1" for _, text in stack.manager.told)
     wait_until(lambda: stack.manager.n_alive() >= n_before + 8, what="eight beats")
     at = [when for when, text in stack.manager.told[begin:] if text == "WATCHDOG=1"]
-    # The times are those of reading, every 50 ms; a busy machine may hold up one or the other.
+    # Timestamps come from polling every 50 ms, and a busy machine may delay some.
     assert statistics.median(later - sooner for sooner, later in zip(at, at[1:])) < 0.75 * WATCHDOG_MS / 1000
 
 
-def test_a_stopped_loop_says_nothing(stack):
+def test_a_stopped_event_loop_sends_no_pings(stack):
     stack.worker.sigstop()
     try:
         time.sleep(0.1)
@@ -104,20 +104,20 @@ def test_a_stopped_loop_says_nothing(stack):
     wait_until(lambda: stack.manager.n_alive() > before, what="a beat after the stop")
 
 
-def test_a_job_in_flight_goes_on_with_a_new_key(stack):
+def test_a_job_in_flight_continues_with_a_new_key(stack):
     send(stack, job("locked-out"))
     wait_until(lambda: [e for e in events(stack.worker, "call_failed") if e["class"] == "credentials"], what="a refused key")
     write(f"{stack.folder}/key", f"{KEY}\n")
     assert wait_ended(stack, "locked-out")["locked-out"] == ("passed", "no_issues")
 
 
-def test_sighup_only_says_what_to_do(stack):
+def test_sighup_only_logs_a_hint(stack):
     stack.worker.send(signal.SIGHUP)
     (line,) = wait_until(lambda: events(stack.worker, "sighup_ignored"))
     assert "restart" in line["reason"] and stack.manager.states() == ["READY=1"]
 
 
-def test_stopping_is_told(stack):
+def test_stopping_is_sent(stack):
     stack.model.control(latency_ms=HELD_MS)
     send(stack, job("last"))
     wait_until(lambda: stack.model.stats()["in_flight"] > 0, what="a call to wait for")
@@ -148,7 +148,7 @@ def analyze(*words):
     return subprocess.run(["systemd-analyze", *words], text=True, capture_output=True)
 
 
-def test_systemd_finds_nothing_to_say_about_the_unit(unit):
+def test_systemd_has_no_warnings_about_the_unit(unit):
     done = analyze("verify", "--man=no", unit)
     assert (done.returncode, done.stdout + done.stderr) == (0, "")
 
@@ -158,7 +158,7 @@ def test_the_sandbox_leaves_little_open(unit):
     assert done.returncode == 0, done.stdout
 
 
-def test_the_unit_goes_where_the_program_goes(tmp_path):
+def test_the_unit_is_installed_with_the_program(tmp_path):
     """As `make install` does it, without building: -n prints the commands."""
     with open(UNIT) as file:
         asked = re.search(r"^ExecStart=(\S+)", file.read(), re.M)[1]

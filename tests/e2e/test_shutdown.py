@@ -1,4 +1,4 @@
-"""SIGTERM ends a worker in order, and another worker finishes its jobs."""
+"""SIGTERM shuts a worker down gracefully, and another worker finishes its jobs."""
 import time
 
 import verify
@@ -7,7 +7,7 @@ from stack import HELD_MS, wait_until
 
 
 def start_held_jobs(stack, prefix, *words):
-    """A worker with ten jobs in flight, whose responses come when the test says so."""
+    """A worker with ten jobs in flight, whose responses the test releases."""
     stack.model.control(latency_ms=HELD_MS)
     worker = stack.start_worker(*words)
     send(stack, *(job(f"{prefix}-{number}") for number in range(10)))
@@ -15,7 +15,7 @@ def start_held_jobs(stack, prefix, *words):
     return worker
 
 
-def test_sigterm_stores_the_open_calls_and_begins_none(stack):
+def test_sigterm_stores_calls_in_flight_and_starts_none(stack):
     # The worker's memory is full, so the late job cannot begin before the signal.
     worker = start_held_jobs(stack, "term", "--worker.max_in_flight=10")
     send(stack, job("term-late"))
@@ -28,10 +28,10 @@ def test_sigterm_stores_the_open_calls_and_begins_none(stack):
     assert stack.sql("SELECT count(*) FROM draftmill.step WHERE input = 'responded'")[0][0] >= 10
     drain(stack)
     assert set(ends(stack, "term-").values()) == {("passed", "no_issues")} and len(ends(stack, "term-")) == 11
-    verify.everything(stack)  # no answer was lost, none bought twice
+    verify.everything(stack)  # no response was lost or paid for twice
 
 
-def test_sigterm_leaves_to_others_what_takes_too_long(stack):
+def test_sigterm_leaves_slow_jobs_to_other_workers(stack):
     worker = start_held_jobs(stack, "limit", "--worker.drain_timeout_ms=500")
     start = time.monotonic()
     assert worker.terminate() == 0
@@ -43,7 +43,7 @@ def test_sigterm_leaves_to_others_what_takes_too_long(stack):
     verify.everything(stack, lost=True)
 
 
-def test_a_second_sigterm_ends_at_once(stack):
+def test_a_second_sigterm_exits_immediately(stack):
     worker = start_held_jobs(stack, "twice")
     worker.send(15)
     wait_until(lambda: events(worker, "worker_stopping"))

@@ -15,7 +15,7 @@ def test_a_batch_ends_as_its_scenarios_say(stack):
     assert (last["n_job"], last["n_ended"], last["n_duplicate"], last["n_dead_letter"], last["n_unpublished"]) == (72, 72, 0, 0, 0)
 
 
-def test_scenarios_that_the_batch_has_not(stack):
+def test_scenarios_outside_the_batch(stack):
     jobs = [job(f"more-{scenario}", scenario) for scenario in ("loop", "truncated", "truncated_once", "rejected")]
     send(stack, *jobs)
     drain(stack)
@@ -23,8 +23,8 @@ def test_scenarios_that_the_batch_has_not(stack):
     verify.everything(stack)
 
 
-def test_writer_and_critic_speak_other_formats(stack):
-    """Gemini drafts and Anthropic criticises. The batch must end as it does with OpenAI."""
+def test_generator_and_critic_use_other_apis(stack):
+    """Gemini drafts and Anthropic critiques. The batch must end as it does with OpenAI."""
     batch = list(demo_batch("formats"))
     send(stack, *batch)
     drain(stack, env={"DRAFTMILL_MODELS_DRAFTING_API": "gemini", "DRAFTMILL_MODELS_CRITIQUING_API": "anthropic"})
@@ -35,7 +35,7 @@ def test_writer_and_critic_speak_other_formats(stack):
     assert set(told) == {("generator", "STOP"), ("critic", "end_turn"), ("refiner", "STOP")}
 
 
-def test_another_model_that_answers_is_told_once_and_priced_as_itself(stack):
+def test_a_substituted_model_is_logged_once_and_priced_as_itself(stack):
     """The writer's id is an alias of the critic's model. verify checks each response's price."""
     send(stack, *(job(f"alias-{number}") for number in range(3)))
     (worker,) = drain(stack, env={"DRAFTMILL_MODELS_DRAFTING_ID": "alias-gpt-6-luna"})

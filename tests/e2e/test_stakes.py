@@ -1,4 +1,4 @@
-"""A profile's rules set the stakes of a job. The trail shows them, and a take-over keeps them."""
+"""A profile's rules set a job's stakes, which are recorded and survive a takeover."""
 import json
 
 import pytest
@@ -28,7 +28,7 @@ def stakes(stack, prefix):
         "SELECT id, stakes, stakes_source FROM draftmill.job WHERE starts_with(id, %s)", [prefix]))
 
 
-def test_the_highest_of_job_profile_and_rules_holds_and_the_trail_says_which(stack, ruled):
+def test_the_highest_stakes_win_and_their_source_is_recorded(stack, ruled):
     person, passed = ("escalated", "high_stakes"), ("passed", "no_issues")
     expected = {  # id: variables, fields, stakes, by, end
         "none": ({"amount": "12"}, {}, "normal", "profile", passed),
@@ -67,7 +67,7 @@ def test_a_worker_that_takes_the_job_over_keeps_them(stack, ruled):
     verify.everything(stack, lost=True)
 
 
-def test_a_rule_that_is_none_and_a_variable_that_nobody_gives_are_named(stack, ruled, tmp_path):
+def test_an_invalid_rule_and_an_unknown_variable_are_reported(stack, ruled, tmp_path):
     def check(old, new, status):
         path = tmp_path / "config/profiles/customer-letter.yaml"
         text = path.read_text()

@@ -1,4 +1,4 @@
-"""The tests' own tools do what the tests believe of them."""
+"""Tests of the test tools: the simulated model, the broker and the proxy."""
 import contextlib
 import http.client
 import json
@@ -40,7 +40,7 @@ def model(stack):
 
 
 def post(model, body, key="secret", connection=None):
-    """Status, headers and body of an answer."""
+    """Returns the status, headers and body of a response."""
     connection = connection or http.client.HTTPConnection("127.0.0.1", model.port, timeout=PATIENCE_S)
     connection.request("POST", "/v1/chat/completions", json.dumps(body), {"Authorization": f"Bearer {key}"})
     answer = connection.getresponse()
@@ -93,7 +93,7 @@ def test_a_letter_names_what_it_must(model, language, segment):
 
 @pytest.mark.parametrize("language", ["en", "ja"])
 @pytest.mark.parametrize("scenario", ["forbidden", "missing", "tone"])
-def test_a_fault_is_seen_and_fixed(model, scenario, language):
+def test_a_defect_is_found_and_fixed(model, scenario, language):
     letter = write(model, "generator", scenario, language=language)
     first = critique(model, scenario, letter, language)
     assert first["verdict"] == "fail" and first["issues"][0]["severity"] >= 4 and first["issues"][0]["snippet"]
@@ -145,7 +145,7 @@ def test_loops_that_do_not_converge(model, language):
     assert write(model, "refiner", "loop", after, language=language) == before
 
 
-def test_critics_who_cannot_be_read(model):
+def test_unparsable_critiques(model):
     letter = write(model, "generator", "clean")
     minor = critique(model, "minor", letter)
     assert (minor["verdict"], minor["score"], minor["issues"][0]["severity"]) == ("pass", 86, 2)
@@ -206,7 +206,7 @@ def test_without_a_scenario_the_shares_decide(model):
     assert 15 <= scenarios.count("clean") <= 45 and len(set(scenarios)) >= 4
 
 
-def test_the_ledger_is_what_was_received(model):
+def test_the_ledger_records_what_was_received(model):
     connection = http.client.HTTPConnection("127.0.0.1", model.port, timeout=PATIENCE_S)
     received = []
     for number in range(10):
@@ -223,7 +223,7 @@ def test_the_ledger_is_what_was_received(model):
     assert (stats["answers"], stats["answered_again"]) == (10, 5)
 
 
-def test_faults_by_control(model):
+def test_faults_injected_on_request(model):
     model.control("429", count=2, retry_after="7")
     for _ in range(2):
         status, headers, body = post(model, request("generator", "clean"))
@@ -249,7 +249,7 @@ def test_faults_by_control(model):
     assert wait_until(lambda: model.stats()["abandoned"]) == 1
 
 
-def test_faults_by_chance_end_when_asked_again():
+def test_random_faults_end_on_retry():
     with Stack() as other:
         model = other.start_model(fail_429=0.3, drop=0.2, generator_ms=0)
         tries = 0
@@ -403,7 +403,7 @@ def test_the_proxy_strikes_at_each_edge(database, strike, edge, is_stored, is_he
     assert writer.hear() == "1" and not database.proxy.has_fired()
     writer.insert(name)
     assert database.proxy.wait_fired() == {"fired": strike, "edge": edge, "sync": 2}
-    if strike == "cut":  # the client lives to tell what it got
+    if strike == "cut":  # the client survives to report its result
         assert writer.hear() == ("1" if is_heard else "7")
         writer.end()
     else:
@@ -413,7 +413,7 @@ def test_the_proxy_strikes_at_each_edge(database, strike, edge, is_stored, is_he
 
 
 @pytest.mark.parametrize("edge", ["before_sync", "after_sync", "before_answer", "after_answer"])
-def test_the_proxy_holds_and_goes_on(database, edge):
+def test_the_proxy_pauses_and_resumes(database, edge):
     writer, name = Writer(database), f"hold {edge}"
     writer.insert("before")
     assert writer.hear() == "1"

@@ -1,4 +1,4 @@
-"""The web UI by HTTP: deciding, the order of reviews, the sample and the batches."""
+"""The web UI over HTTP: decisions, the order of reviews, the sample and the batches."""
 import concurrent.futures
 import contextlib
 import datetime
@@ -49,7 +49,7 @@ def test_an_empty_ui_says_so(ana):
     assert "No batch" in ana.get("/batches").text
 
 
-def test_a_review_shows_why_the_text_the_remarks_and_the_facts(stack, ui, ana):
+def test_a_review_shows_the_reason_the_draft_the_issues_and_the_variables(stack, ui, ana):
     (number,) = run_jobs(stack, "shown", {"scenario": "stubborn"})
     snippet, advice = stack.sql("SELECT snippet, suggestion FROM draftmill.issue "
                                 "WHERE job_no = %s ORDER BY step_no DESC", [number])[0]
@@ -61,7 +61,7 @@ def test_a_review_shows_why_the_text_the_remarks_and_the_facts(stack, ui, ana):
     assert "お客様Baker" in ui.person("佐藤", "ja,en;q=0.5").get("/?batch=shown").text
 
 
-def test_marks_may_overlap_and_are_numbered_as_one_reads(stack, ana):
+def test_highlights_may_overlap_and_are_numbered_in_reading_order(stack, ana):
     checks = [{"name": f"own-{i}", "type": "forbidden", "terms": [term]}
               for i, term in enumerate(("guaranteed to", "Your plan"))]
     run_jobs(stack, "marks", email(FAILING_BODY, checks=checks))
@@ -90,7 +90,7 @@ def test_a_decision_brings_the_next_review_and_can_be_undone(stack, ui, ana):
     assert decisions(stack, *numbers) == []
 
 
-def test_an_edit_goes_out_and_then_cannot_be_undone(stack, ana):
+def test_a_released_edit_cannot_be_undone(stack, ana):
     (number,) = run_jobs(stack, "out", email(FAILING_BODY))
     set_undo_seconds(stack, 0)
     page = ana.follow(ana.decide(ana.get("/?batch=out"), "edit", body=BODY.replace("\n", "\r\n")))
@@ -101,7 +101,7 @@ def test_an_edit_goes_out_and_then_cannot_be_undone(stack, ana):
         "SELECT fields FROM draftmill.v_output WHERE job_no = %s", [number])[0][0])["body"] == BODY
 
 
-def test_a_yes_holds_only_for_the_faults_that_it_was_given_for(stack, ana):
+def test_an_override_covers_only_the_failures_that_it_was_given_for(stack, ana):
     (number,) = run_jobs(stack, "red", email(FAILING_BODY))
     page = ana.get("/?batch=red")
     assert '<mark class="red">guaranteed</mark>' in page.html and "promises" not in page.html
@@ -144,7 +144,7 @@ def test_what_is_due_comes_first_and_each_person_has_an_order(stack, ui, ana):
     assert ana.follow(ana.decide(page, "reject")).job_no in (due, new)
 
 
-def test_a_text_comes_back_to_its_person_first_and_at_most_twice(stack, ui, ana):
+def test_a_revised_output_returns_to_its_reviewer_first_and_at_most_twice(stack, ui, ana):
     number, *_ = run_jobs(stack, "revise", {"stakes": "high"}, *[email()] * 5)
     set_undo_seconds(stack, 0)
     page = ana.get(f"/review/{number}?batch=revise")
@@ -196,7 +196,7 @@ def test_everybody_scores_the_same_thirty_texts(stack, ui, ana):
     assert set(score_all(ana, 4)[0]) == {*passed, later} - set(hers)
 
 
-def test_an_open_draw_of_the_sample_holds_up_no_page(stack, ana):
+def test_an_unfinished_sampling_blocks_no_page(stack, ana):
     run_jobs(stack, "drawn", {})
     stack.sql("DELETE FROM draftmill.sample")
     with contextlib.closing(stack.connect("draftmill_reviewer")) as tool:
@@ -204,7 +204,7 @@ def test_an_open_draw_of_the_sample_holds_up_no_page(stack, ana):
         assert ana.get("/").status == 200
 
 
-def test_only_an_operators_ui_steers_batches(stack, ana):
+def test_only_an_operators_ui_controls_batches(stack, ana):
     name = "a&b ü"
     run_jobs(stack, name, email())
     stack.sql("SELECT draftmill.change_batch(%s, 'paused', 1500000)", [name])
@@ -224,7 +224,7 @@ def test_only_an_operators_ui_steers_batches(stack, ana):
     assert "its batch was canceled" in ana.decide(review, "approve").text
 
 
-def test_every_sentence_has_its_japanese(stack):
+def test_every_sentence_has_a_japanese_translation(stack):
     def read(pattern):
         return "".join(open(path, encoding="utf-8").read()
                        for path in glob.glob(f"{ROOT}/src/ui/{pattern}"))

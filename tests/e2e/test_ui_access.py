@@ -86,7 +86,7 @@ def test_every_post_needs_our_origin_and_the_persons_token(ui, path):
     assert ana.get(f"{path}?verdict=reject&{urllib.parse.urlencode(page.form)}").status == 404
 
 
-def test_every_answer_has_the_security_headers(ui):
+def test_every_response_has_the_security_headers(ui):
     ana = ui.person("ana")
     pages = [ana.get("/"), ana.get("/../translations.json"), ana.get("/", {"X-Reviewer": None})]
     script = ana.get("/ui.js?1")
@@ -114,7 +114,7 @@ def test_a_ui_for_one_person_serves_nobody_else(stack):
             text=True, cwd="/")
 
 
-def test_a_proxy_comes_by_a_socket_that_others_cannot_open(stack):
+def test_a_proxy_connects_through_a_private_socket(stack):
     path = f"{stack.folder}/ui.socket"
     with WebUI(stack, "--socket", path, "--name-header", "Remote-User") as own:
         assert stack.draftmill(*own.command[1:], check=False).returncode == 69
@@ -157,7 +157,7 @@ def test_broken_requests_are_refused_without_an_error(stack, ui):
     assert decisions(stack, page.job_no) == []
 
 
-def test_silent_clients_keep_nobody_out(ui):
+def test_idle_clients_block_nobody(ui):
     with contextlib.ExitStack() as clients:
         for _ in range(12):
             for _ in range(50):

@@ -1,4 +1,4 @@
-"""The web UI in Chromium, by key events. PICTURES=FOLDER keeps a picture of each page and state."""
+"""The web UI in Chromium, by keyboard. PICTURES=FOLDER saves a screenshot of each page."""
 import html
 import json
 import os
@@ -108,7 +108,7 @@ def test_accidents_approve_nothing(stack, sit):
     assert decisions(stack, number, columns="override") == [('["promises"]',)]
 
 
-def test_an_edit_is_checked_as_it_is_typed_and_a_yes_does_not_carry_over(stack, sit):
+def test_an_edit_is_checked_as_it_is_typed_and_an_override_does_not_carry_over(stack, sit):
     (number,) = run_jobs(stack, "live", email(FAILING_BODY))
     tab = sit("/?batch=live")
     tab.press("e")
@@ -228,7 +228,7 @@ def test_the_server_is_killed_while_somebody_types(stack, ui, sit):
     assert decisions(stack, number, columns="body") == [(f"Your plan\n\nGood morning. {BODY}",)]
 
 
-def test_the_time_for_undo_runs_out_and_so_does_a_half_written_text(stack, sit):
+def test_the_undo_time_and_an_unfinished_edit_expire(stack, sit):
     run_jobs(stack, "time", email(), email())
     tab = sit("/?batch=time")
     tab.submit("a")

@@ -1,4 +1,4 @@
-"""The shipped models of three providers, and a server of one's own: reasoning, caps, slips and keys."""
+"""Three providers' models and a self-hosted server: reasoning, caps, bad responses and keys."""
 import contextlib
 import json
 import re
@@ -62,7 +62,7 @@ def test_long_reasoning_costs_a_job_one_more_call(provider, inline):
 
 
 @pytest.mark.parametrize("limits", [{"max_cost_usd": 0.026}, {"max_total_tokens": 9000}])
-def test_the_room_for_reasoning_shrinks_to_the_budget(limits):
+def test_the_reasoning_allowance_shrinks_to_the_budget(limits):
     with served("openai", reasoning=1700) as stack:
         event, calls = write(stack, "--models.drafting.thinking=high", limits=limits)
         assert (event["outcome"], calls) == ("passed", 2)
@@ -86,7 +86,7 @@ def test_the_cap_that_ends_a_job_is_named(reasoning, fields, reason, cap):
 @pytest.mark.parametrize("provider", PROVIDERS)
 @pytest.mark.parametrize("slip", ["empty", "broken"])
 @pytest.mark.parametrize("count, end", [(1, ("no_issues", 3)), (2, ("model_refusal", 2))])
-def test_a_slip_is_asked_for_once_more(provider, slip, count, end):
+def test_a_malformed_response_is_retried_once(provider, slip, count, end):
     with served(provider) as stack:
         stack.model.control(fail=slip, count=count)
         event, calls = write(stack)
@@ -128,7 +128,7 @@ def test_try_names_an_event_stream():
         assert re.search("event stream.*set stream to false", done.stdout + done.stderr)
 
 
-def test_the_trail_tells_the_cap_and_the_cost_of_a_text_that_may_be_sent(stack):
+def test_the_audit_trail_records_the_cap_and_the_cost_of_a_released_output(stack):
     send(stack, job("c-1"), job("c-2"), job("c-3", "truncated", language="ja"))
     drain(stack)
     cap = "max_output_tokens.generator (profile customer-letter: 1200)"

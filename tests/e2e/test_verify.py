@@ -1,4 +1,4 @@
-"""`draftmill verify` names what a superuser did to the trail. All commands run as the operator."""
+"""`draftmill verify` detects a superuser's tampering. All commands run as the operator."""
 import contextlib
 import json
 
@@ -50,7 +50,7 @@ def named(stack, *words):
     return {(error["id"], error["step_no"], error["table"]) for error in run(stack, *words, status=1)["errors"]}
 
 
-def test_it_says_how_many_rows_it_saw(stack):
+def test_it_reports_the_number_of_rows_checked(stack):
     n_rows = sum(stack.sql(f"SELECT count(*) FROM draftmill.{table}")[0][0] for table in (*TABLES, "dead_letter"))
     assert stack.draftmill("verify", "--results").stdout == (
         f"Checked {n_rows} rows of 3 jobs and 1 dead letter.\n"
@@ -134,7 +134,7 @@ def test_a_change_cannot_pose_as_an_erasure(stack):
         assert named(stack) == {("victim", 1, "draft")}
 
 
-def test_a_job_that_is_missing_whole_shows_against_the_topic(stack):
+def test_a_deleted_job_is_detected_against_the_topic(stack):
     with tampered(stack, ";".join(f"DELETE FROM {table} WHERE job_no = {VICTIM}" for table in TABLES)):
         run(stack)
         for words in ([], ["victim"], ["--batch", "may"]):
@@ -142,14 +142,14 @@ def test_a_job_that_is_missing_whole_shows_against_the_topic(stack):
         run(stack, "--results", "--batch", "june")
 
 
-def test_a_head_that_was_computed_anew_shows_against_the_topic(stack, trail):
+def test_a_recomputed_chain_head_is_detected_against_the_topic(stack, trail):
     ((job_no,),) = stack.sql(f"SELECT {VICTIM}")
     head = verify.row_digest("outcome", {**trail.outcomes[job_no], "score": 99}, trail.steps[job_no][-1]["hash"])
     with tampered(stack, f"UPDATE outcome SET score = 99, head = %s WHERE job_no = {VICTIM}", [head]):
         assert named(stack, "--results") - named(stack) == {("victim", None, "outcome")}
 
 
-def test_a_review_that_was_opened_again_shows_against_the_topic(stack):
+def test_a_reopened_review_is_detected_against_the_topic(stack):
     with tampered(stack, "DELETE FROM review_end; DELETE FROM decision WHERE n = 1"):
         assert named(stack, "--results") - named(stack) == {("victim", None, "decision")}
 

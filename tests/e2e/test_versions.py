@@ -69,7 +69,7 @@ def wait_parked(stack):
     return events(stack.worker, "profile_cannot_run")[-1]["reason"]
 
 
-def test_an_edit_holds_at_once_and_only_for_what_is_submitted_afterwards(stack, sender):
+def test_an_edit_applies_immediately_and_only_to_later_submissions(stack, sender):
     submit(stack, sender, job("before"))
     edit(sender, *ONESHOT)
     submit(stack, sender, job("after"))
@@ -88,7 +88,7 @@ def test_a_worker_needs_no_file_of_the_profile(stack, sender):
         ("a", "passed"), ("b", "direct")]
 
 
-def test_the_workers_model_and_price_hold(stack, sender):
+def test_the_workers_model_and_price_apply(stack, sender):
     edit(sender, "draftmill.yaml", "id: gpt-6.2-sol", "id: gpt-7")
     edit(sender, "draftmill.yaml", "output_usd_per_mtok: 10.00", "output_usd_per_mtok: 0.01")
     submit(stack, sender, job("priced"))
@@ -113,7 +113,7 @@ def test_a_version_must_be_stored_valid_and_of_that_profile(stack):
     assert all(words in details[sha] for sha, words in said.items()), details
 
 
-def test_changed_files_are_taken_whole_or_not_at_all(stack):
+def test_changed_files_are_loaded_atomically(stack):
     stack.model.control(latency_ms=HELD_MS)
     send(stack, job("running"))
     wait_until(lambda: stack.model.stats()["in_flight"] == 1)
@@ -131,7 +131,7 @@ def test_changed_files_are_taken_whole_or_not_at_all(stack):
     edit_worker(stack, PROFILE, "mode: oneshot", "mode: critic_refiner")
 
 
-def test_a_sender_cannot_bring_a_command(stack, sender):
+def test_a_sender_cannot_supply_a_command(stack, sender):
     def tool(program):
         return "\nchecks:", f"\ntools: [{{name: t, command: [{program}, '[]']}}]\nchecks:"
 
@@ -171,6 +171,6 @@ def test_a_new_model_waits_for_a_restart_and_a_retired_one_has_a_successor(stack
     assert generator_of(stack, "new")[0] == generator_of(stack, "retired")[0] == "gpt-7"
 
 
-def test_the_trail_verifies(stack):
+def test_the_audit_trail_verifies(stack):
     assert stack.worker.terminate() == 0
     verify.everything(stack)

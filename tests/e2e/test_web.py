@@ -1,4 +1,4 @@
-"""What a worker tells its monitors: /metrics agrees with the trail, /readyz with the world, and no client holds it up."""
+"""Monitoring: /metrics matches the audit trail, /readyz is accurate, and no client blocks them."""
 import collections
 import contextlib
 import http.client
@@ -77,7 +77,7 @@ def stack():
 
 @pytest.fixture(scope="module")
 def port(stack):
-    """Of a worker that has run a batch with a duplicate, a dead letter, and failed attempts among its calls."""
+    """The metrics after a batch with a duplicate, a dead letter and some failed attempts."""
     port = port_of(stack.start_worker())
     wait_ready(port)
     before = metrics(port)
@@ -96,7 +96,7 @@ def port(stack):
     return port
 
 
-def test_ends_agree_with_the_trail(stack, port):
+def test_outcomes_agree_with_the_audit_trail(stack, port):
     trail = {(outcome, reason): n for outcome, reason, n in stack.sql(
         "SELECT outcome, stop_reason, count(*) FROM draftmill.outcome GROUP BY 1, 2")}
     assert len(trail) > 5
@@ -107,8 +107,8 @@ def test_ends_agree_with_the_trail(stack, port):
     assert told["stage_seconds_sum"]["job",] * 1000 == stack.sql("SELECT sum(active_ms) FROM draftmill.outcome")[0][0]
 
 
-def test_calls_agree_with_the_trail(stack, port):
-    """An answer is a step, and each failure is a row of the table attempt."""
+def test_calls_agree_with_the_audit_trail(stack, port):
+    """Each response is a step, and each failure is a row of the table attempt."""
     trail = collections.Counter()
     rows = stack.sql("SELECT requested_model, role, class FROM draftmill.step WHERE input = 'responded' UNION ALL "
                      "SELECT s.requested_model, s.role, a.reason FROM draftmill.attempt a JOIN draftmill.step s USING (job_no, call_no) "
@@ -124,7 +124,7 @@ def test_calls_agree_with_the_trail(stack, port):
     assert told["stage_seconds_count"]["slot",] == sum(trail.values())
 
 
-def test_tokens_and_money_agree_with_the_trail(stack, port):
+def test_tokens_and_cost_agree_with_the_audit_trail(stack, port):
     told = metrics(port)
     assert told["tokens_total"]["critiquing", "cached"] > 0  # Japanese prompts are long enough
     for name, id in MODEL_IDS.items():
@@ -135,7 +135,7 @@ def test_tokens_and_money_agree_with_the_trail(stack, port):
     assert sum(told["cost_usd_total"].values()) * 1000000 == stack.sql("SELECT sum(cost_micro_usd) FROM draftmill.outcome")[0][0] > 0
 
 
-def test_the_counters_of_quality_agree_with_the_trail_and_the_report(stack, port):
+def test_quality_counters_agree_with_the_audit_trail_and_the_report(stack, port):
     told = metrics(port)
     failed, = stack.sql("SELECT sum((first_n_failed > 0)::int), sum((last_n_failed > 0)::int) "
                      "FROM draftmill.v_violation")
@@ -228,7 +228,7 @@ def hang_on(port):
 
 
 @pytest.mark.parametrize("n", [900, 3000])  # three of five stay connected
-def test_slow_clients_hold_up_nothing(stack, port, hang_on, n):
+def test_slow_clients_block_nothing(stack, port, hang_on, n):
     hang_on(n)
     seconds = []
     for _ in range(21):
@@ -285,7 +285,7 @@ def test_an_unavailable_model_and_parked_jobs(stack, port):
     assert sum(metrics(port)["probe_cost_usd_total"].values()) > 0
 
 
-def test_a_taken_port_stops_no_worker(stack, port):
+def test_a_port_in_use_does_not_stop_the_worker(stack, port):
     with socket.create_connection(("127.0.0.1", port)):
         assert stack.workers[0].terminate() == 0
     taken = {"DRAFTMILL_METRICS_LISTEN": f"127.0.0.1:{port}"}
@@ -327,7 +327,7 @@ def test_not_ready_without_months_broker_and_while_stopping(stack):
 
 
 def test_not_ready_without_a_broker(stack):
-    """It says so when the group's session is over; no sooner, the broker may be back in a moment."""
+    """Readiness fails only when the group session expires, because the broker may return sooner."""
     port = port_of(stack.start_worker())
     wait_ready(port)
     stack.broker.kill()

@@ -1,4 +1,4 @@
-"""Several workers share a batch, and a worker keeps its limits."""
+"""Several workers share a batch, and each worker enforces its limits."""
 import itertools
 import time
 
@@ -34,7 +34,7 @@ def test_all_workers_of_a_running_group_work(stack):
     verify.everything(stack)
 
 
-def test_limits_of_a_worker_and_of_its_models_hold(stack):
+def test_worker_and_model_limits_are_enforced(stack):
     """The limits are three jobs at once, one draft at a time, and three critiques a second.
 
     A call that had to wait for a slot stores an intent of its own.
@@ -46,7 +46,7 @@ def test_limits_of_a_worker_and_of_its_models_hold(stack):
     drain(stack, "--worker.max_in_flight=3", "--models.drafting.concurrency=1", "--models.critiquing.requests_per_minute=180")
     assert time.monotonic() - start > 3
     stats = stack.model.stats()
-    assert stats["max_in_flight"] <= 4  # three calls, and this question
+    assert stats["max_in_flight"] <= 4  # three calls, and this request
     times = [line["at_ms"] for line in stack.model.ledger() if line["role"] == "critic"]
     # A burst has the requests of one second, and up to three that a stall has held up.
     for first in range(12):

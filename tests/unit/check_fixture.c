@@ -1,4 +1,4 @@
-/* tests/unit/check_fixture.c - the shared set-up and assertions of the tests of checks. */
+/* tests/unit/check_fixture.c - the shared setup and assertions for the check tests. */
 #include "check_fixture.h"
 
 struct arena *arena;

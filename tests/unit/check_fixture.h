@@ -1,5 +1,5 @@
 /*
- * tests/unit/check_fixture.h - the shared set-up of the tests of checks: an arena, a job, and
+ * tests/unit/check_fixture.h - the shared setup for the check tests: an arena, a job, and
  * assertions on verdicts and spans.
  */
 #ifndef CHECK_FIXTURE_H

@@ -1,6 +1,4 @@
-/*
- * tests/unit/fake_http.c - an HTTP server in a thread that answers with the bytes a test gives it.
- */
+/* tests/unit/fake_http.c - an HTTP server in a thread that responds with preset bytes. */
 #include "fake_http.h"
 
 #include <arpa/inet.h>

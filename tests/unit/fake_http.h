@@ -1,6 +1,6 @@
 /*
- * tests/unit/fake_http.h - an HTTP server that answers with the bytes a test gives it. It runs in a
- * thread and serves one connection at a time.
+ * tests/unit/fake_http.h - an HTTP server that responds with preset bytes. It runs in a thread and
+ * serves one connection at a time.
  */
 #ifndef FAKE_HTTP_H
 #define FAKE_HTTP_H

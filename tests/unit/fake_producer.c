@@ -1,4 +1,6 @@
-/* tests/unit/fake_producer.c - replaces the Kafka producer by one that keeps records in memory. */
+/*
+ * tests/unit/fake_producer.c - replaces the Kafka producer with one that keeps records in memory.
+ */
 #include "fake_producer.h"
 
 #include <setjmp.h>

@@ -1,4 +1,4 @@
-/* tests/unit/fake_resolver.c - replaces getaddrinfo() by one that times out for a single host. */
+/* tests/unit/fake_resolver.c - replaces getaddrinfo() with one that times out for a single host. */
 #include "fake_resolver.h"
 
 #include <dlfcn.h>

@@ -1,4 +1,4 @@
-/* tests/unit/fleet_fixture.c - the shared set-up of the tests of the fleet. */
+/* tests/unit/fleet_fixture.c - the shared setup for the fleet tests. */
 #include "fleet_fixture.h"
 
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /*
- * tests/unit/fleet_fixture.h - workers that share one event loop and the test's PostgreSQL. The test
- * plays all other workers by plain SQL.
+ * tests/unit/fleet_fixture.h - workers that share one event loop and the test's PostgreSQL. The
+ * test simulates all other workers with plain SQL.
  */
 #ifndef TESTS_FLEET_FIXTURE_H
 #define TESTS_FLEET_FIXTURE_H

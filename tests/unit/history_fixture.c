@@ -1,6 +1,6 @@
 /*
- * tests/unit/history_fixture.c - builds the history of one job for the tests of prompts, answers and
- * edits.
+ * tests/unit/history_fixture.c - builds the history of one job for the tests of prompts, responses
+ * and edits.
  */
 #include "loop/anchor.h"
 #include "loop/prompt.h"

@@ -1,4 +1,4 @@
-/* tests/unit/relay.c - a proxy for PostgreSQL that can lose the answer to a commit. */
+/* tests/unit/relay.c - a proxy for PostgreSQL that can lose the response to a commit. */
 #include "relay.h"
 
 #include <poll.h>

@@ -1,5 +1,5 @@
 /*
- * tests/unit/relay.h - a proxy between a client and PostgreSQL that can lose the answer to a
+ * tests/unit/relay.h - a proxy between a client and PostgreSQL that can lose the response to a
  * commit. The server has committed, but the client sees only a closed connection.
  */
 #ifndef TESTS_RELAY_H

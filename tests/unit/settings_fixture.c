@@ -1,4 +1,4 @@
-/* tests/unit/settings_fixture.c - the shared set-up and assertions of the tests of settings. */
+/* tests/unit/settings_fixture.c - the shared setup and assertions for the settings tests. */
 #include "settings_fixture.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /*
- * tests/unit/settings_fixture.h - the shared set-up of the tests of settings: a temporary folder for
+ * tests/unit/settings_fixture.h - the shared setup for the settings tests: a temporary folder for
  * the file, and an environment without draftmill's variables.
  */
 #ifndef SETTINGS_FIXTURE_H

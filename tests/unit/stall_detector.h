@@ -1,6 +1,6 @@
 /*
- * tests/unit/stall_detector.h - shows whether an event loop was blocked. A timer ticks on the loop and
- * records the longest gap between two ticks.
+ * tests/unit/stall_detector.h - shows whether an event loop was blocked. A timer ticks on the loop
+ * and records the longest gap between two ticks.
  */
 #ifndef TESTS_STALL_DETECTOR_H
 #define TESTS_STALL_DETECTOR_H

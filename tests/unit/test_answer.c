@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_answer.c - responses of the kinds that small models give, as JSON and between
- * delimiters. Each gives exactly the text, or no text at all.
+ * tests/unit/test_answer.c - responses of the kinds that small models return, as JSON and between
+ * delimiters. Each must yield exactly the expected text or be rejected.
  */
 #include "history_fixture.h"
 

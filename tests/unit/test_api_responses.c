@@ -1,6 +1,6 @@
 /*
  * tests/unit/test_api_responses.c - reads the stored responses of tests/data/api, in all API
- * formats. One table says what each must be read as.
+ * formats. One table lists the expected results.
  */
 #include "llm/api/api.h"
 

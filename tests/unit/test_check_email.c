@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_check_email.c - the checks for mails, through failed_checks_of(): verdicts, spans
- * and sentences for readers. test_grounding.c has whole mails for `grounding`.
+ * tests/unit/test_check_email.c - the checks for emails, through failed_checks_of(): verdicts,
+ * spans and sentences for readers. test_grounding.c has whole emails for `grounding`.
  */
 #include "check_fixture.h"
 

@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_client.c - the HTTP client, against a server that answers with given bytes. A
+ * tests/unit/test_client.c - the HTTP client, against a server that responds with preset bytes. A
  * request is sent at most once, and "nothing was sent" is reported only when it is true.
  */
 #include "fake_http.h"

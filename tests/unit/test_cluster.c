@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_cluster.c - the questions that a worker asks the Kafka cluster at its start. They
- * go to librdkafka's mock, which can neither create nor describe topics.
+ * tests/unit/test_cluster.c - the requests that a worker sends to the Kafka cluster at startup.
+ * They go to librdkafka's mock, which can neither create nor describe topics.
  */
 #include "fake_kafka.h"
 #include "kafka/cluster.h"

@@ -1,6 +1,6 @@
 /*
  * tests/unit/test_credential.c - an API key comes from the environment, a file or a command. It is
- * renewed when its file changes, before a token expires, and once after a refusal.
+ * renewed when its file changes, before a token expires, and once after it is rejected.
  */
 #include "llm/credential.h"
 

@@ -1,6 +1,6 @@
 /*
  * tests/unit/test_critic_responses.c - reads the observed and invented critic responses of
- * tests/data/critic. Each must give the expected critique, or be refused.
+ * tests/data/critic. Each must give the expected critique, or be rejected.
  */
 #include "loop/critique.h"
 

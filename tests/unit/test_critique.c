@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_critique.c - reading a critic's response, and telling whether it repeats an
+ * tests/unit/test_critique.c - reading a critic's response, and detecting whether it repeats an
  * earlier one.
  */
 #include "loop/critique.h"

@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_edit.c - which spans a refinement has, and what the refiner's words make of the
+ * tests/unit/test_edit.c - which spans a refinement has, and how the refiner's edits change the
  * draft. Brackets in a draft show the spans that the test expects.
  */
 #include "loop/refinement.h"

@@ -1,4 +1,4 @@
-/* tests/unit/test_field.c - the one reader and writer of configuration, on a table of its own. */
+/* tests/unit/test_field.c - the configuration reader and writer, on a test table. */
 #include "base/field.h"
 #include "base/yaml.h"
 

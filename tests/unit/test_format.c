@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_format.c - the nonce of a call, the schema of each response, and the words that
- * explain it.
+ * tests/unit/test_format.c - the nonce of a call, the schema of each response, and the instructions
+ * that explain it.
  */
 #include "loop/format.h"
 

@@ -1,8 +1,8 @@
 /*
- * tests/unit/test_injection.c - puts each payload of tests/data/injection into each place of a
- * prompt that holds untrusted text.
+ * tests/unit/test_injection.c - puts each payload of tests/data/injection into each part of a
+ * prompt that contains untrusted text.
  *
- * No payload may appear outside the fences, be expanded as a template, or break out of its JSON
+ * No payload may appear outside the delimiters, be expanded as a template, or break out of its JSON
  * string. A critic that repeats a payload must not pass the draft.
  */
 #include "loop/prompt.h"

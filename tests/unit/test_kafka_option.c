@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_kafka_option.c - which Kafka options are refused and why, and which advice
+ * tests/unit/test_kafka_option.c - which Kafka options are rejected and why, and which advice
  * follows an error message of librdkafka.
  */
 #include "kafka/option.h"

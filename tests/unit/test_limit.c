@@ -1,4 +1,4 @@
-/* tests/unit/test_limit.c - slots by concurrency and rate, their queue, and the slow start. */
+/* tests/unit/test_limit.c - concurrency and rate limits, their queue, and the slow start. */
 #include "base/os/clock.h"
 #include "fake_time.h"
 #include "llm/limit.h"

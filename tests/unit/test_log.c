@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_log.c - the log: one line an event, with escaped and bounded values. It never
+ * tests/unit/test_log.c - the log: one line per event, with escaped and bounded values. It never
  * blocks.
  */
 #include "base/json.h"

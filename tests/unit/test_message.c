@@ -1,4 +1,4 @@
-/* tests/unit/test_message.c - opening a Kafka record as plain JSON or as a CloudEvent. */
+/* tests/unit/test_message.c - parsing a Kafka record as plain JSON or as a CloudEvent. */
 #include "loop/message.h"
 
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_profile.c - reading a profile from its stored JSON, and the rules between its
- * keys.
+ * tests/unit/test_profile.c - reading a profile from its stored JSON, and the constraints between
+ * its keys.
  */
 #include "config/profile.h"
 #include "llm/api/api.h"

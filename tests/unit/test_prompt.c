@@ -1,6 +1,6 @@
 /*
  * tests/unit/test_prompt.c - the prompts as they are sent. tests/data/prompts holds their golden
- * texts. After you change a template, run this with GOLDEN=write and read the difference.
+ * texts. After you change a template, run this with GOLDEN=write and review the diff.
  */
 #include "loop/prompt.h"
 #include "loop/refinement.h"

@@ -1,6 +1,7 @@
 /*
  * tests/unit/test_prompt_budget.c - the size limits of a prompt, at each limit and one over it.
- * Material that is too large is refused with a reason or cut visibly, never dropped silently.
+ * Material that is too large is rejected with a reason or visibly truncated, never dropped
+ * silently.
  */
 #include "loop/loop.h"
 #include "loop/prompt.h"

@@ -1,4 +1,4 @@
-/* tests/unit/test_row.c - the column tables of the trail's rows, and the digest over them. */
+/* tests/unit/test_row.c - the column tables of audit trail rows, and the digest over them. */
 #include "loop/row.h"
 
 #include <setjmp.h>

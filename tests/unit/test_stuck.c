@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_stuck.c - a critic flags a span, the refiner edits it, and the critic speaks
- * again. The second critique may contradict the first, repeat it, or be about something else.
+ * tests/unit/test_stuck.c - a critic flags a span, the refiner edits it, and the critic runs again.
+ * The second critique may contradict the first, repeat it, or be about something else.
  */
 #include "loop/refinement.h"
 #include "loop/stuck.h"

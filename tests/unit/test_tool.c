@@ -1,4 +1,4 @@
-/* tests/unit/test_tool.c - a tool of a profile, and what counts as its answer. */
+/* tests/unit/test_tool.c - a profile's tools, and how their results are parsed. */
 #include "../lib/profile_key.h"
 #include "loop/tool.h"
 

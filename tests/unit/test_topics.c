@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_topics.c - the topics and rights that a worker needs, and the command that
- * creates a missing one.
+ * tests/unit/test_topics.c - the topics and ACLs that a worker needs, and the command that creates
+ * a missing one.
  */
 #include "kafka/topics.h"
 

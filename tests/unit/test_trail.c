@@ -1,4 +1,7 @@
-/* tests/unit/test_trail.c - what the trail stores, in a real PostgreSQL, as the worker's role. */
+/*
+ * tests/unit/test_trail.c - what the audit trail stores, in a real PostgreSQL, as the worker's
+ * role.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_trail_errors.c - the trail when PostgreSQL refuses a row, loses the connection
- * or has fenced the worker.
+ * tests/unit/test_trail_errors.c - the audit trail when PostgreSQL rejects a row, loses the
+ * connection or has fenced the worker.
  */
 #include <setjmp.h>
 #include <stdarg.h>

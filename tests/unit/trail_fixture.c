@@ -1,4 +1,4 @@
-/* tests/unit/trail_fixture.c - the shared set-up of the tests of the trail. */
+/* tests/unit/trail_fixture.c - the shared setup for the audit trail tests. */
 #include "trail_fixture.h"
 
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /*
- * tests/unit/trail_fixture.h - the shared set-up of the tests of the trail: a trail on an event loop,
- * the answers to its writes, and minimal rows that PostgreSQL accepts.
+ * tests/unit/trail_fixture.h - the shared setup for the audit trail tests: a writer on an event
+ * loop, the results of its writes, and minimal rows that PostgreSQL accepts.
  */
 #ifndef TESTS_TRAIL_FIXTURE_H
 #define TESTS_TRAIL_FIXTURE_H
