@@ -24,7 +24,7 @@ STATEMENT = re.compile(rf"(?<![A-Za-z\d_.,^)])({AMOUNT}(?:{OPERATOR}{AMOUNT}){{1
                        rf"\s*=\s*(-?{NUMBER})(?![.,]?\d)"
                        rf"(?!{UNIT}{OPERATOR}[\d(])({UNIT})")
 # The text before a match ends in an operator, so the match is only part of an expression.
-GOES_ON = re.compile(r"\S[ \t]*(?:[-+−*/^×·÷(]|\bx)[ \t]*$")
+ENDS_IN_OPERATOR = re.compile(r"\S[ \t]*(?:[-+−*/^×·÷(]|\bx)[ \t]*$")
 LINE = re.compile(rf"\s*([-*•・|]|[^:：|]+[:：]).*?(-?{NUMBER})({UNIT})"
                   r"(?:です|になります)?[.。]?\s*(?:\([^()]*\)\s*)?\|?\s*$")
 LINE_MAX, ITEMS_MAX = 500, 1000  # the rest of a line, and longer lists, are ignored
@@ -67,7 +67,7 @@ def compute(expression, result_unit):
     return sum(terms)
 
 
-def shown(number):
+def format_number(number):
     return f"{float(number):,.6f}".rstrip("0").rstrip(".")
 
 
@@ -78,15 +78,15 @@ def is_right(exact, stated):
 def statements(text, plain):
     for match in STATEMENT.finditer(plain):
         expression, stated, behind = match.groups()
-        if GOES_ON.search(plain[max(match.start() - 40, 0):match.start()]):
+        if ENDS_IN_OPERATOR.search(plain[max(match.start() - 40, 0):match.start()]):
             continue
         exact = compute(expression, unit(stated, behind))
         if exact is not None and not is_right(exact, stated):
-            yield finding(5, f"{expression} is {shown(exact)}, not {stated}",
+            yield finding(5, f"{expression} is {format_number(exact)}, not {stated}",
                           text[match.start():match.end(2)])
 
 
-def may_be(items):
+def valid_totals(items):
     """Returns the totals that would be right under these pairs of (amount, is_total).
 
     A total may add up all amounts, or those since the last total, with or without that total.
@@ -114,8 +114,8 @@ def totals(text, plain):
         mark, number, name = match[1], match[2], unit(match[2], match[3])
         is_checked = is_total and len(items) < ITEMS_MAX
         alike = [item[1:] for item in items if item[0] == name] if is_checked else []
-        if len(alike) > 1 and name != "%" and value(number) not in may_be(alike):
-            total = shown(may_be(alike)[0])
+        if len(alike) > 1 and name != "%" and value(number) not in valid_totals(alike):
+            total = format_number(valid_totals(alike)[0])
             yield finding(5, f"the amounts above add up to {total}, not {number}", raw)
         if name or len(mark) == 1:
             amount = -abs(value(number)) if LESS.search(line) else value(number)

@@ -39,8 +39,8 @@ def run_untrusted(*command):
     signal.alarm(0)
     if child.returncode == -signal.SIGKILL:
         return f"did not end within {SECONDS} s", ""
-    said = (start + end).decode("utf-8", "replace").replace("\0", "")
-    return child.returncode and f"ended with status {child.returncode}", said
+    output = (start + end).decode("utf-8", "replace").replace("\0", "")
+    return child.returncode and f"ended with status {child.returncode}", output
 
 
 def build_tests(tests):
@@ -52,31 +52,31 @@ def build_tests(tests):
                    input=HARNESS, text=True, check=True)
 
 
-def faults(code, tests):
+def findings_in(code, tests):
     if tests:
         build_tests(tests)
     with open(f"{SHARED}/draft.c", "w", encoding="utf-8") as file:
         file.write(code)
     runs = tests or re.search(r"\bmain\s*\(", code)
     more = ["tests.o"] if tests else [] if runs else ["-c"]
-    failed, said = run_untrusted(*GCC, "-o", "program", "draft.c", *more, "-lm")
+    failed, output = run_untrusted(*GCC, "-o", "program", "draft.c", *more, "-lm")
     lines = dict(enumerate(code.split("\n"), 1))
     found = [finding(5 if kind == "error" else 3, f"gcc: {kind}: {message}", lines.get(int(line)))
-             for line, kind, message in DIAGNOSTIC.findall(said)]
+             for line, kind, message in DIAGNOSTIC.findall(output)]
     if failed and not any(f["severity"] == 5 for f in found):
-        found.append(finding(5, f"gcc {failed}: {said.strip()}"))
+        found.append(finding(5, f"gcc {failed}: {output.strip()}"))
     if runs and not failed:
-        failed, said = run_untrusted("./program")
+        failed, output = run_untrusted("./program")
         if tests and not failed and not os.path.isdir(f"{SHARED}/{PASSED}"):
             failed = "ended before its tests passed"
         if failed:
-            found.append(finding(5, f"the program {failed}: {said.strip()[-500:]}"))
+            found.append(finding(5, f"the program {failed}: {output.strip()[-500:]}"))
     # The answer is cut, and many warnings must not push an error out of it.
     return sorted(found, key=lambda f: -f["severity"])
 
 
 text = draft()
 if blocks := fenced(text, "c"):
-    answer(faults("\n".join(blocks), sys.argv[1:]))
+    answer(findings_in("\n".join(blocks), sys.argv[1:]))
 else:
     answer([finding(5, "there is no block fenced as c")] if text.strip() else [])

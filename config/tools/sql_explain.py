@@ -27,7 +27,7 @@ def split(block):
         yield statement.strip()
 
 
-def fault(database, statement):
+def compile_error(database, statement):
     try:
         database.execute("EXPLAIN " + statement.rstrip(";"))
     except sqlite3.Error as error:
@@ -45,7 +45,7 @@ text = draft()
 statements = [s for block in fenced(text, "sql") or [text] for s in split(block)
               if COMMENT.sub("", s).strip("; \t\r\n")]
 found = [finding(5, f"the statement does not compile: {why}", s.rstrip(";"))
-         for s in statements if (why := fault(database, s))]
+         for s in statements if (why := compile_error(database, s))]
 if text.strip() and not statements:
     found = [finding(5, "there is no SQL statement")]
 answer(found)

@@ -97,7 +97,7 @@ struct check_type {
 	struct str (*wanted)(const void *args, int i);
 
 	/* What people read before the quoted spans; see check_sentence(). It may be NULL. */
-	const char *fault[N_LANGUAGES];
+	const char *failure_message[N_LANGUAGES];
 };
 
 /* ---- reading ---- */

@@ -118,12 +118,12 @@ struct str check_sentence(struct arena *a, const struct check_result *r,
 			  int n_span, bool japanese)
 {
 	struct buf out = BUF(CHECK_DETAIL_BYTES_MAX * CHECK_SPANS_MAX);
-	const char *fault = r->check->type->fault[japanese];
+	const char *message = r->check->type->failure_message[japanese];
 
 	if (r->for_reader[japanese].p)
 		return r->for_reader[japanese];
-	if (fault) {
-		buf_puts(&out, fault);
+	if (message) {
+		buf_puts(&out, message);
 		if (n_span > 0)
 			buf_puts(&out, ": ");
 		else

@@ -13,13 +13,13 @@
 #include "base/embed.h"
 #include "base/text.h"
 
-enum { MAIL_NAME_MAX = 64, LANGUAGES_MAX = 64, GRAM_MAX = 3 };
+enum { EMAIL_NAME_MAX = 64, LANGUAGES_MAX = 64, GRAM_MAX = 3 };
 
 enum {
 	STEPS = 64,	  /* a score that is so much higher means twice the odds */
 	CERTAIN = 1063,	  /* the lead in score that means odds of 100,000 to 1 */
 	DRAWS_MAX = 1000, /* in one trial */
-	DRAWS_A_LOOK = 5, /* a trial tests for certainty once in so many draws */
+	DRAWS_PER_TEST = 5, /* a trial tests for certainty once in so many draws */
 	VOTE_BITS = 16,
 	VOTE = 1 << VOTE_BITS, /* one vote, in fixed point */
 	LEAD = 8 * (VOTE - VOTE / 100),
@@ -128,14 +128,14 @@ static bool is_name(int32_t c)
 	return is_letter(c) || (c >= '0' && c <= '9') || c == '-' || c == '_';
 }
 
-static bool is_mail(int32_t c)
+static bool is_email(int32_t c)
 {
 	return is_name(c) || c == '.';
 }
 
 static bool is_url(int32_t c)
 {
-	return is_mail(c) || (c > 0 && c < 0x80 && strchr("?&~;+=/#", c));
+	return is_email(c) || (c > 0 && c < 0x80 && strchr("?&~;+=/#", c));
 }
 
 /* Counts the bytes from @at on that pass the test. */
@@ -160,17 +160,17 @@ static size_t url_bytes(struct str s)
 /* @s starts with an at sign. Returns the length of that and the host after it, or 0. */
 static size_t host_bytes(struct str s)
 {
-	size_t n = run(s, 1, is_mail);
+	size_t n = run(s, 1, is_email);
 
 	return n >= 2 && is_name(s.p[1]) ? n + 1 : 0;
 }
 
 /* Counts the characters at the end of @text that can be the local part of an email address. */
-static int mail_name(const int32_t *text, int n)
+static int email_name(const int32_t *text, int n)
 {
 	int name = 0;
 
-	while (name < n && name < MAIL_NAME_MAX && is_mail(text[n - 1 - name]))
+	while (name < n && name < EMAIL_NAME_MAX && is_email(text[n - 1 - name]))
 		name++;
 	return name;
 }
@@ -181,7 +181,7 @@ static int read_text(struct str s, int32_t *out)
 	int n = 0;
 
 	for (size_t at = 0; at < s.n && n < LANGUAGE_CHARACTERS_MAX;) {
-		int name = s.p[at] == '@' ? mail_name(out, n) : 0;
+		int name = s.p[at] == '@' ? email_name(out, n) : 0;
 		struct str rest = str_sub(s, at, s.n);
 		size_t address = name ? host_bytes(rest) : s.p[at] == 'h' ? url_bytes(rest) : 0;
 		if (address > 0) {
@@ -276,7 +276,7 @@ static int read_grams(const struct table *t, const int32_t *text, int n, int32_t
 
 /* ---- the guess ---- */
 
-struct urn {
+struct sampler {
 	struct table table;
 	const int32_t *node;
 	int n;
@@ -284,10 +284,10 @@ struct urn {
 };
 
 /* Draws an n-gram with the linear congruential generator of Knuth's MMIX. The seed is always 0. */
-static int32_t draw(struct urn *urn)
+static int32_t draw(struct sampler *sampler)
 {
-	urn->state = urn->state * 6364136223846793005u + 1442695040888963407u;
-	return urn->node[(urn->state >> 33) * (uint64_t)urn->n >> 31];
+	sampler->state = sampler->state * 6364136223846793005u + 1442695040888963407u;
+	return sampler->node[(sampler->state >> 33) * (uint64_t)sampler->n >> 31];
 }
 
 static int32_t highest(const int32_t *score)
@@ -314,7 +314,7 @@ static int64_t odds(int32_t less)
 }
 
 /* Runs one trial and adds its vote to @share. Returns the number of draws. */
-static int try_once(struct urn *urn, int32_t *share)
+static int try_once(struct sampler *sampler, int32_t *share)
 {
 	int32_t score[LANGUAGES_MAX] = {0}, high = 0;
 	int64_t sum = 0;
@@ -322,27 +322,27 @@ static int try_once(struct urn *urn, int32_t *share)
 	int n = 0;
 
 	while (!certain && n <= DRAWS_MAX) {
-		add_entries(&urn->table, draw(urn), score);
-		if (n++ % DRAWS_A_LOOK)
+		add_entries(&sampler->table, draw(sampler), score);
+		if (n++ % DRAWS_PER_TEST)
 			continue;
 		high = highest(score);
 		certain = n_over(score, high - CERTAIN) == 1;
 	}
-	for (int i = 0; i < urn->table.n_language; i++)
+	for (int i = 0; i < sampler->table.n_language; i++)
 		sum += odds(high - score[i]);
-	for (int i = 0; i < urn->table.n_language; i++)
+	for (int i = 0; i < sampler->table.n_language; i++)
 		share[i] += (int32_t)(VOTE * odds(high - score[i]) / sum);
 	return n;
 }
 
 /* Returns the index of the language with the most votes. */
-static size_t likeliest(struct urn *urn)
+static size_t likeliest(struct sampler *sampler)
 {
 	int32_t share[LANGUAGES_MAX] = {0}, high = 0;
 	size_t best = 0;
 
 	for (int n = 0; n < DRAWS_ALL_MAX && n_over(share, high - LEAD) != 1;) {
-		n += try_once(urn, share);
+		n += try_once(sampler, share);
 		high = highest(share);
 	}
 	while (share[best] < high)
@@ -371,8 +371,8 @@ const char *language_of(struct arena *scratch, struct str s)
 	int32_t *text = arena_array(scratch, int32_t, n_most);
 	int n = drop_latin(text, read_text(s, text));
 	int32_t *node = arena_array(scratch, int32_t, GRAM_MAX * n);
-	struct urn urn = {.table = table_open(), .node = node};
+	struct sampler sampler = {.table = table_open(), .node = node};
 
-	urn.n = read_grams(&urn.table, text, n, node);
-	return urn.n > 0 ? language_at(likeliest(&urn)) : NULL;
+	sampler.n = read_grams(&sampler.table, text, n, node);
+	return sampler.n > 0 ? language_at(likeliest(&sampler)) : NULL;
 }

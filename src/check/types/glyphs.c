@@ -211,7 +211,7 @@ static const struct field_row glyphs_rows[] = {
 const struct check_type check_glyphs_types[] = {
 	{"glyphs", 0, run_glyphs, phrase_glyphs, .arg = glyphs_rows,
 	 DEFAULTS(struct glyphs, .language = N_LANGUAGES),
-	 .fault = {"These characters are foreign to the language",
+	 .failure_message = {"These characters are foreign to the language",
 		   "この言語では使わない文字があります"},
 	 .about = "No character is foreign to the language. Latin letters, digits, punctuation, "
 		  "symbols, emoji and the characters of the job's variables are never foreign. "

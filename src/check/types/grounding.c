@@ -217,7 +217,7 @@ const struct check_type check_grounding_types[] = {
 	 ARGS({"allow", &as_text, "These terms need no fact.", TEXTS(struct grounding, allow),
 	       .max_items = ALLOW_MAX}),
 	 DEFAULTS(struct grounding, .allow = {0}),
-	 .fault = {"The facts do not say this", "依頼や資料にない内容です"},
+	 .failure_message = {"The facts do not say this", "依頼や資料にない内容です"},
 	 .about = "Each number, price, date, time, phone number, address and code has a fact."},
 	{.name = "dates",
 	 .byte_work = READ_WORK,

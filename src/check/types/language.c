@@ -56,13 +56,13 @@ static struct str prose_of(struct arena *a, const struct job_spec *spec, struct 
 	return (struct str){prose, text.n};
 }
 
-struct census {
+struct letter_counts {
 	int letters, kana, han, hangul;
 };
 
-static struct census census_of(struct str text)
+static struct letter_counts count_letters(struct str text)
 {
-	struct census n = {.letters = 0};
+	struct letter_counts n = {.letters = 0};
 	int32_t c;
 
 	for (size_t at = 0; (c = text_next(text, &at)) >= 0;) {
@@ -75,7 +75,7 @@ static struct census census_of(struct str text)
 }
 
 /* East Asian scripts show their language, even among many Latin names. Returns NULL for others. */
-static const char *language_by_script(struct census n)
+static const char *language_by_script(struct letter_counts n)
 {
 	enum { LETTERS_PER_CHARACTER = 4, HAN_PER_KANA = 10 };
 
@@ -105,15 +105,15 @@ static void run_language(struct arena *scratch, const void *args, const struct j
 {
 	const struct wanted language = wanted_by(spec);
 	const struct str wanted = language.code;
-	const int letters = census_of(checked->text).letters;
+	const int letters = count_letters(checked->text).letters;
 
 	if (letters < SOFT_LETTERS || !check_afford(checked, language_work(checked->text), out))
 		return;
 	const struct str prose = prose_of(scratch, spec, checked->text);
-	const struct census census = census_of(prose);
-	if (census.letters < SOFT_LETTERS / 2)
+	const struct letter_counts counts = count_letters(prose);
+	if (counts.letters < SOFT_LETTERS / 2)
 		return;
-	const char *guessed = language_by_script(census);
+	const char *guessed = language_by_script(counts);
 	if (!guessed)
 		guessed = language_of(scratch, prose);
 	if (!guessed || is_language(guessed, wanted))
@@ -122,7 +122,7 @@ static void run_language(struct arena *scratch, const void *args, const struct j
 	if (!can_guess(wanted) && strcmp(guessed, "en") != 0)
 		return;
 	/* Where the job names no language, its task may ask for any. */
-	out->unsure = letters < HARD_LETTERS || census.letters < SOFT_LETTERS ||
+	out->unsure = letters < HARD_LETTERS || counts.letters < SOFT_LETTERS ||
 		      !spec->language_code.p || !can_guess(wanted);
 
 	const struct str detail =

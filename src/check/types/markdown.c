@@ -26,8 +26,8 @@ struct document {
 	int n_line;
 	int level; /* of the last heading; 0 before the first */
 	struct check_result *out;
-	struct buf faults;
-	int n_fault;
+	struct buf detail;
+	int n_found;
 };
 
 static int64_t work_of(struct str s)
@@ -90,19 +90,19 @@ static struct str line_of(const struct document *d, int no)
 
 /* Reports a fault in line @no. Its span is the first @signs from byte @from of that line on, or
  * the whole line if @signs is empty. */
-static void fault(struct document *d, int no, size_t from, const char *signs, const char *why)
+static void report(struct document *d, int no, size_t from, const char *signs, const char *why)
 {
 	size_t begin = d->line[no], end = d->line[no + 1] - 1;
 
-	if (d->n_fault++ >= NAMED_MAX)
+	if (d->n_found++ >= NAMED_MAX)
 		return;
-	if (d->n_fault == 1) {
+	if (d->n_found == 1) {
 		int64_t at = str_find(str_sub(d->plain, 0, end), str_c(signs), begin + from);
 		d->out->at = at < 0 ? (int64_t)begin : at;
 		d->out->n = at < 0 ? (int64_t)(end - begin) : (int64_t)strlen(signs);
 	}
-	buf_puts(&d->faults, d->n_fault > 1 ? "; " : "");
-	buf_printf(&d->faults, *signs ? "line %d: \"%s\" %s" : "line %d: %s%s", no, signs, why);
+	buf_puts(&d->detail, d->n_found > 1 ? "; " : "");
+	buf_printf(&d->detail, *signs ? "line %d: \"%s\" %s" : "line %d: %s%s", no, signs, why);
 }
 
 static void read_heading(struct document *d, cmark_node *node)
@@ -110,7 +110,7 @@ static void read_heading(struct document *d, cmark_node *node)
 	int level = cmark_node_get_heading_level(node);
 
 	if (d->level > 0 && level > d->level + 1)
-		fault(d, cmark_node_get_start_line(node), 0, "",
+		report(d, cmark_node_get_start_line(node), 0, "",
 		      arena_printf(d->scratch, "a heading of level %d below one of level %d", level,
 				   d->level)
 			      .p);
@@ -132,7 +132,7 @@ static void read_code(struct document *d, cmark_node *node)
 	while (n < open.n && open.p[n] == sign[0])
 		n++;
 	if (fenced && (first == last || close.n < n || !str_only(close, sign)))
-		fault(d, first, column, sign, "opens code that never ends");
+		report(d, first, column, sign, "opens code that never ends");
 }
 
 static void read_target(struct document *d, cmark_node *node)
@@ -140,7 +140,7 @@ static void read_target(struct document *d, cmark_node *node)
 	const char *url = cmark_node_get_url(node);
 
 	if (!url || !*url)
-		fault(d, cmark_node_get_start_line(node), 0, "]()", "is a link to nowhere");
+		report(d, cmark_node_get_start_line(node), 0, "]()", "is a link to nowhere");
 }
 
 /* Whether the ']' at @at ends what was meant as the text of a link. Indexes such as a[1][2] and
@@ -179,15 +179,15 @@ static void read_words(struct document *d, cmark_node *node)
 		while (at + n < s.n && s.p[at + n] == s.p[at] && strchr("*_", s.p[at]))
 			n++;
 		if (s.p[at] == '*' && is_stray_emphasis(s, at, n))
-			fault(d, line, from, "**", "marks nothing");
+			report(d, line, from, "**", "marks nothing");
 		else if (s.p[at] == '_' && is_stray_emphasis(s, at, n))
-			fault(d, line, from, "__", "marks nothing");
+			report(d, line, from, "__", "marks nothing");
 		else if (s.p[at] == '`' && str_find(line_of(d, line), STR_OF("\\`"), 0) < 0)
-			fault(d, line, from, "`", "marks nothing");
+			report(d, line, from, "`", "marks nothing");
 		else if (s.p[at] == ']' && byte_at(s, at + 1) == '(' && ends_label(s, at))
-			fault(d, line, from, "](", "is a link that is broken");
+			report(d, line, from, "](", "is a link that is broken");
 		else if (s.p[at] == ']' && byte_at(s, at + 1) == '[' && ends_label(s, at))
-			fault(d, line, from, "][", "refers to nothing");
+			report(d, line, from, "][", "refers to nothing");
 	}
 }
 
@@ -220,17 +220,17 @@ static void read_paragraph(struct document *d, cmark_node *node)
 		if (is_rule && before > 0 && head == 0) {
 			head = before;
 			if (n_cell != head)
-				fault(d, no, 0, "",
+				report(d, no, 0, "",
 				      "the rule of a table with other cells than its head");
 		} else if (head > 0 && n_cell > head) {
-			fault(d, no, 0, "", "a row of a table with more cells than its head");
+			report(d, no, 0, "", "a row of a table with more cells than its head");
 		}
 		before = n_cell;
 		size_t n_hash = 0;
 		while (byte_at(line, n_hash) == '#')
 			n_hash++;
 		if (n_hash >= 2 && n_hash <= HEADING_LEVELS && byte_at(line, n_hash) != ' ')
-			fault(d, no, 0, "##", "is no heading without a blank behind it");
+			report(d, no, 0, "##", "is no heading without a blank behind it");
 	}
 }
 
@@ -279,16 +279,16 @@ static void run_markdown(struct arena *scratch, const void *args, const struct j
 	struct document d = {.scratch = scratch,
 			     .text = checked->text,
 			     .out = out,
-			     .faults = BUF(4 * CHECK_DETAIL_BYTES_MAX)};
+			     .detail = BUF(4 * CHECK_DETAIL_BYTES_MAX)};
 
 	if (!check_afford(checked, work_of(d.text), out))
 		return;
 	read_lines(&d);
 	hide_escapes(&d);
 	read_document(&d);
-	if (d.n_fault > NAMED_MAX)
-		buf_puts(&d.faults, "; and more");
-	result_take_detail(scratch, &d.faults, out);
+	if (d.n_found > NAMED_MAX)
+		buf_puts(&d.detail, "; and more");
+	result_take_detail(scratch, &d.detail, out);
 }
 
 const struct check_type check_markdown_types[] = {

@@ -157,7 +157,7 @@ enum word_kind {
 };
 
 #define NUMERAL "[〇一二三四五六七八九十百千]"
-#define DATE_GOES_ON "(?=[年月][〇○◯])"
+#define DATE_CONTINUES "(?=[年月][〇○◯])"
 #define ALONE(words) "(?<![\\w./@-])(?:" words ")(?!@|\\.\\w)"
 /* Prose has these words too, so they count only in a greeting. */
 #define PROSE_NULL ALONE("nan|None|NULL|null|undefined|N/A")
@@ -171,8 +171,8 @@ static const struct word {
 	{"TF", "(?:TB[DAC]|TO[D]O|FIX[M]E)\\b", WORD_PLACEHOLDER},
 	{"Ll", "(?i)lorem ipsum", WORD_PLACEHOLDER},
 	/* ○○ and ○月○日; not the zeros of 二〇〇〇 */
-	{"○◯△●", "(.)(?<!\\1\\1)(?:\\1++|" DATE_GOES_ON ")", WORD_PLACEHOLDER},
-	{"〇", "(?<!" NUMERAL ")〇(?:〇++(?!" NUMERAL ")|" DATE_GOES_ON ")", WORD_PLACEHOLDER},
+	{"○◯△●", "(.)(?<!\\1\\1)(?:\\1++|" DATE_CONTINUES ")", WORD_PLACEHOLDER},
+	{"〇", "(?<!" NUMERAL ")〇(?:〇++(?!" NUMERAL ")|" DATE_CONTINUES ")", WORD_PLACEHOLDER},
 	/* Three crosses or more, or two before a unit */
 	{"XＸ", "(?<![\\wＸ])(?:X{3,}+|Ｘ{3,}+)(?!\\w)", WORD_PLACEHOLDER},
 	{"XＸ", "(?<![\\wＸ])(?:XX|ＸＸ)(?=[円年月日時分様名人件個%％])", WORD_PLACEHOLDER},
@@ -239,7 +239,7 @@ static bool is_ascii_word(int32_t c)
 	return c > 0 && c < 0x80 && (isalnum(c) || c == '_');
 }
 
-static bool holds(const struct search *s, const struct regex *regex, struct str text, size_t at)
+static bool matches(const struct search *s, const struct regex *regex, struct str text, size_t at)
 {
 	return !regex || check_match(s->checked, regex, text, at, s->out) >= 0;
 }
@@ -260,10 +260,10 @@ static size_t pair_bytes(const struct search *s, const struct pair *pair, size_t
 		return 0;
 	for (int i = 0; i < N_RULES; i++) {
 		if ((rules[i].uses & pair->use) &&
-		    holds(s, s->placeholders->rule[i].before, text, at) &&
-		    holds(s, s->placeholders->rule[i].after, text, end) &&
+		    matches(s, s->placeholders->rule[i].before, text, at) &&
+		    matches(s, s->placeholders->rule[i].after, text, end) &&
 		    check_afford(s->checked, INSIDE_WORK * n, s->out) &&
-		    holds(s, s->placeholders->rule[i].inside, inside, 0))
+		    matches(s, s->placeholders->rule[i].inside, inside, 0))
 			return end - at;
 	}
 	return 0;
@@ -354,7 +354,7 @@ const struct check_type check_no_placeholders_types[] = {
 	 ARGS({"allow", &as_text, "These may stay. Give them as they stand in the text.",
 	       TEXTS(struct placeholders, allow)}),
 	 DEFAULTS(struct placeholders, .allow = {0}), .settle = settle_no_placeholders,
-	 .fault = {"A placeholder is not filled in", "未記入の箇所があります"},
+	 .failure_message = {"A placeholder is not filled in", "未記入の箇所があります"},
 	 .about = "No placeholder is left over, such as `{{name}}`, `[Your Name]`, "
 		  "`%NAME%`, `〇〇様`, `TBD` or the merge field of an email system."},
 	{0},

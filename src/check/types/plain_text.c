@@ -153,14 +153,14 @@ static bool is_hidden(struct str text, size_t at, size_t end, int32_t c)
 struct token {
 	size_t end;
 	int capitals, small, digits, dashes, wide_letters;
-	/* Its last unusual character of each kind, or 0. A twin is Greek or Cyrillic. */
-	int32_t hyphen, dash, wide, twin, styled;
+	/* Its last unusual character of each kind, or 0. A homoglyph is Greek or Cyrillic. */
+	int32_t hyphen, dash, wide, homoglyph, styled;
 	bool is_foreign; /* it has a Greek or Cyrillic letter that looks like no Latin one */
 };
 
 static struct token token_at(struct str text, size_t at)
 {
-	static const char twins[] = "АВЕКМНОРСТХУІЈЅаеорсухіјѕΑΒΕΖΗΙΚΜΝΟΡΤΥΧο";
+	static const char homoglyphs[] = "АВЕКМНОРСТХУІЈЅаеорсухіјѕΑΒΕΖΗΙΚΜΝΟΡΤΥΧο";
 	static const struct range wide[] = {{U'０', U'９'}, {U'Ａ', U'Ｚ'}, {U'ａ', U'ｚ'}};
 	static const struct range greek_or_cyrillic[] = {{0x370, 0x52F}};
 	static const struct range styled[] = {{0x1D400, 0x1D7FF}}; /* mathematical letters */
@@ -180,8 +180,8 @@ static struct token token_at(struct str text, size_t at)
 		} else if (IS_IN(c, styled)) {
 			t.styled = c;
 		} else if (IS_IN(c, greek_or_cyrillic)) {
-			t.twin = c;
-			t.is_foreign |= !text_is_among(c, twins);
+			t.homoglyph = c;
+			t.is_foreign |= !text_is_among(c, homoglyphs);
 		} else if (t.end == at || c == ' ' ||
 			   (!isalnum(byte_at(text, next)) && !IS_IN(text_at(text, next), wide))) {
 			return t;
@@ -210,9 +210,9 @@ static int32_t look_alike_in(const struct token *t, struct str word)
 
 	if (t->styled)
 		return t->styled;
-	if (t->twin && !t->is_foreign &&
+	if (t->homoglyph && !t->is_foreign &&
 	    (t->capitals + t->small > 0 || (t->digits > 1 && !begins_with_digit)))
-		return t->twin;
+		return t->homoglyph;
 	if (t->wide && is_code && !begins_with_digit) /* １００ＧＢ is no code */
 		return t->wide;
 	if (t->hyphen && (is_code || (is_phone && !t->wide)))

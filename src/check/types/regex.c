@@ -19,14 +19,14 @@ static void fail(struct arena *scratch, const struct wanted *wanted, const char 
 		 struct check_result *out)
 {
 	const struct str rule = wanted->describe;
-	const struct str fault = arena_printf(scratch, "the pattern /%.*s/ %s",
+	const struct str message = arena_printf(scratch, "the pattern /%.*s/ %s",
 					      STR_ARG(wanted->regex.pattern), what);
 
 	if (!rule.p) {
-		result_fail(out, fault.p);
+		result_fail(out, message.p);
 		return;
 	}
-	result_fail(out, arena_printf(scratch, "%.*s (%s)", STR_ARG(rule), fault.p).p);
+	result_fail(out, arena_printf(scratch, "%.*s (%s)", STR_ARG(rule), message.p).p);
 	result_for_reader(
 		out, arena_printf(scratch, "This rule is not met. %.*s", STR_ARG(rule)).p,
 		arena_printf(scratch, "次の条件を満たしていません。%.*s", STR_ARG(rule)).p);
@@ -84,7 +84,7 @@ static const struct field_row regex_rows[] = {
 const struct check_type check_regex_types[] = {
 	{"regex", 0, run_regex, phrase_regex, .arg = regex_rows,
 	 DEFAULTS(struct wanted, .match = true),
-	 .fault = {"The wording is not as required", "決められた書き方になっていません"},
+	 .failure_message = {"The wording is not as required", "決められた書き方になっていません"},
 	 .about = "The pattern is found. A pattern that takes too much work makes it fail."},
 	{0},
 };

@@ -446,7 +446,7 @@ const struct check_type check_terms_types[] = {
 		  "makes it fail."},
 	{"forbidden", 0, run_forbidden, phrase_forbidden, .arg = forbidden_rows,
 	 DEFAULTS(struct terms, .term = {0}), .settle = settle_forbidden,
-	 .fault = {"These words are not allowed", "使えない語句があります"},
+	 .failure_message = {"These words are not allowed", "使えない語句があります"},
 	 .about = "No term occurs, not even in another case or width, or with invisible "
 		  "characters inside. A Latin, Greek or Cyrillic term does not count inside a "
 		  "longer word."},

@@ -52,8 +52,8 @@ struct search {
 	struct checked *checked;
 	struct str text; /* folded */
 	struct check_result *out;
-	struct buf faults;
-	int n_fault;
+	struct buf detail;
+	int n_found;
 	size_t path_end;    /* the end of the last URL; a host name in its path is no link */
 	size_t no_user_end; /* up to here has_user() has found no '@' */
 };
@@ -75,9 +75,9 @@ static bool is_path_byte(int c)
 }
 
 /* Returns the first byte from @at on that @holds does not accept. */
-static size_t skip_while(struct str text, size_t at, bool (*holds)(int))
+static size_t skip_while(struct str text, size_t at, bool (*accepts)(int))
 {
-	while (at < text.n && holds((unsigned char)text.p[at]))
+	while (at < text.n && accepts((unsigned char)text.p[at]))
 		at++;
 	return at;
 }
@@ -148,12 +148,12 @@ static void report(struct search *s, size_t from, size_t to, const char *why)
 {
 	struct span span = span_between((int64_t)from, (int64_t)to);
 
-	if (s->n_fault < CHECK_SPANS_MAX && result_unfold(s->checked, &span))
+	if (s->n_found < CHECK_SPANS_MAX && result_unfold(s->checked, &span))
 		result_add_span(s->scratch, s->out, span);
-	if (s->n_fault++ >= NAMED_MAX)
+	if (s->n_found++ >= NAMED_MAX)
 		return;
-	quote_term(&s->faults, str_sub(s->text, from, to - from), s->n_fault == 1 ? "" : ", ");
-	buf_puts(&s->faults, why);
+	quote_term(&s->detail, str_sub(s->text, from, to - from), s->n_found == 1 ? "" : ", ");
+	buf_puts(&s->detail, why);
 }
 
 /* Whether a '@' comes before every program would end the authority. So a user name is found in
@@ -251,7 +251,7 @@ static void run_urls(struct arena *scratch, const void *args, const struct job_s
 		.checked = checked,
 		.text = text,
 		.out = out,
-		.faults = BUF(4 * CHECK_DETAIL_BYTES_MAX),
+		.detail = BUF(4 * CHECK_DETAIL_BYTES_MAX),
 	};
 
 	for (size_t at = 0; at < text.n && out->ok;) {
@@ -264,12 +264,12 @@ static void run_urls(struct arena *scratch, const void *args, const struct job_s
 		else
 			at++;
 	}
-	if (s.n_fault > 0 && out->ok) {
+	if (s.n_found > 0 && out->ok) {
 		out->ok = false;
-		out->detail = arena_printf(scratch, "not among the allowed hosts: %s%s", s.faults.p,
-					   s.n_fault > NAMED_MAX ? ", and more" : "");
+		out->detail = arena_printf(scratch, "not among the allowed hosts: %s%s", s.detail.p,
+					   s.n_found > NAMED_MAX ? ", and more" : "");
 	}
-	buf_release(&s.faults);
+	buf_release(&s.detail);
 }
 
 static void settle_urls(struct field_reader *r, const struct node *spec, void *args)
@@ -336,7 +336,7 @@ static const struct field_row urls_rows[] = {
 const struct check_type check_urls_types[] = {
 	{"urls", 0, run_urls, phrase_urls, .arg = urls_rows, .settle = settle_urls,
 	 DEFAULTS(struct urls, .email = false), .wanted = allowed_host,
-	 .fault = {"A link leads to a site that is not allowed",
+	 .failure_message = {"A link leads to a site that is not allowed",
 		   "許可されていないリンク先があります"},
 	 .about = "Every URL leads to an allowed host. A bare host with a common top-level "
 		  "domain counts as a URL. Links to javascript: or data:, and a user name "
