@@ -1,13 +1,13 @@
-"""arithmetic.py - recomputes a draft's equations, as "12 x 3 = 36", and the totals under its lists.
+"""arithmetic.py - verifies a draft's equations, such as "12 x 3 = 36", and the totals of its lists.
 
 An equation has two or more numbers with + - x * / between them, an equals sign and a result. Plus
-and minus need spaces around them. The result may be rounded or cut, as in 2/3 = 0.67. Numbers may
+and minus need spaces around them. The result may be rounded or truncated (2/3 = 0.67). Numbers may
 have units, as in "3 seats x 12 EUR = 36 EUR". An equation that converts units is skipped, such as
 "2 hours - 30 minutes = 90 minutes".
 
 A list has two or more lines that end in a number: bullets, table rows, or "label: amount" with a
-unit. Its total is the next line that calls itself so, also after an empty line. Only amounts in the
-total's unit count. All other text is ignored, because a false alarm would stop a good draft.
+unit. Its total is the next line labeled as one, even after a blank line. Only amounts in the
+total's unit count. All other text is ignored, because a false positive would block a good draft.
 """
 import re
 from fractions import Fraction
@@ -43,7 +43,7 @@ def unit(number, behind):
 
 
 def compute(expression, result_unit):
-    """Returns the value, or None if it is unclear. "+ 10 %" adds a tenth of all before it."""
+    """Returns the value, or None if it is ambiguous. "+ 10 %" adds 10% of the preceding terms."""
     parts = re.split(rf"({OPERATOR})", expression)
     amounts = [(value(number), unit(number, behind)) for number, behind in
                (re.fullmatch(rf"({NUMBER})({UNIT})", part).groups() for part in parts[::2])]
@@ -87,7 +87,7 @@ def statements(text, plain):
 
 
 def valid_totals(items):
-    """Returns the totals that would be right under these pairs of (amount, is_total).
+    """Returns the acceptable totals for a list of (amount, is_total) pairs.
 
     A total may add up all amounts, or those since the last total, with or without that total.
     """

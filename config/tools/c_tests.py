@@ -1,7 +1,7 @@
-"""c_tests.py [TESTS.c...] - compiles the blocks fenced as c with the tests, and runs the program.
+"""c_tests.py [TESTS.c...] - compiles a draft's C code blocks with the tests, and runs the program.
 
-The program must end with status 0 within 5 seconds. Tests bring the main function, and they must
-end the program themselves. Blocks without a main and without tests are only compiled.
+The program must exit with status 0 within 5 seconds. The tests provide main(), and the exit must
+come from the tests. Code with neither a main() nor tests is only compiled.
 A compiler error has severity 5, and a warning has severity 3.
 """
 import os
@@ -16,7 +16,7 @@ SECONDS, OUTPUT_BYTES = 5, 1 << 16
 SHARED = "/untrusted/tmp"  # the working directory of untrusted commands
 GCC = ["gcc", "-std=c11", "-Wall", "-Wextra", "-O1"]
 DIAGNOSTIC = re.compile(r"^draft\.c:(\d{1,9}):\d+: (?:fatal )?(error|warning): (.*)", re.M)
-# Any code can call exit(0). So the tests leave a directory with a random name when they pass.
+# The draft could call exit(0), so passing tests prove it by creating a randomly named directory.
 PASSED = "passed_" + os.urandom(16).hex()
 HARNESS = f"""
 #include <stdlib.h>
@@ -71,7 +71,7 @@ def findings_in(code, tests):
             failed = "ended before its tests passed"
         if failed:
             found.append(finding(5, f"the program {failed}: {output.strip()[-500:]}"))
-    # The answer is cut, and many warnings must not push an error out of it.
+    # The list is truncated, so put errors first to keep warnings from displacing them.
     return sorted(found, key=lambda f: -f["severity"])
 
 

@@ -1,4 +1,4 @@
-"""findings.py - reads the draft and prints the findings for the tools in this folder."""
+"""findings.py - shared helpers that read the draft and print a tool's findings."""
 import json
 import re
 import sys

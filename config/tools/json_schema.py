@@ -20,7 +20,7 @@ REFERENCES = ("$ref", "$dynamicRef", "$recursiveRef")
 
 
 def reject_remote_references(part, is_root=True):
-    """Raises ValueError at anything that would make the library look for another document."""
+    """Raises ValueError for anything that would make the library fetch another document."""
     if isinstance(part, list):
         for item in part:
             reject_remote_references(item, False)
@@ -53,7 +53,7 @@ def reject_constant(name):
 
 
 def unique_members(pairs):
-    """Readers disagree on which of two equal keys counts, so a valid draft has none."""
+    """Rejects duplicate keys, because JSON parsers disagree on which value wins."""
     members = {}
     for key, value in pairs:
         if key in members:
@@ -63,7 +63,7 @@ def unique_members(pairs):
 
 
 def describe(error):
-    """The library quotes the whole value, which can push the reason out of a finding."""
+    """Shortens the value that the library quotes, so that the reason survives truncation."""
     value = repr(error.instance)
     message = error.message
     if len(value) > QUOTE_CHARACTERS_MAX:

@@ -1,8 +1,8 @@
-"""sql_explain.py SCHEMA.sql - compiles each SQL statement of a draft, and runs none of them.
+"""sql_explain.py SCHEMA.sql - compiles each SQL statement in a draft without running it.
 
-It uses an empty SQLite database in memory with this schema, so the dialect is SQLite's. It takes
-the statements from the blocks fenced as sql, or from the whole text if there is no such block.
-They may have parameters (:name, ?). A statement that does more than read is a fault.
+The schema is loaded into an empty in-memory SQLite database, so the dialect is SQLite's. Statements
+come from the draft's sql code blocks, or from the whole draft if it has none. They may have
+parameters (:name, ?). A statement that is not read-only is reported as an error.
 """
 import re
 import sqlite3

@@ -1,7 +1,7 @@
 /*
- * check/job_spec.h - what a job tells the writer of its text. The checks hold the text against it.
+ * check/job_spec.h - a job's instructions and data, which drafts are written and checked against.
  *
- * A job spec owns no memory. Its strings and arrays belong to the job that it is a part of.
+ * A job spec owns no memory. Its strings and arrays belong to the enclosing job.
  */
 #ifndef CHECK_JOB_SPEC_H
 #define CHECK_JOB_SPEC_H
@@ -22,11 +22,11 @@ struct source {
 };
 
 struct job_spec {
-	struct str task; /* absent: the profile's prompt says it all */
+	struct str task; /* absent if the profile's prompt is sufficient */
 
-	/* The language of the prompts. It is LANG_EN unless the text is to be in Japanese. */
+	/* The language of the prompts: LANG_JA for Japanese output, otherwise LANG_EN. */
 	enum language language;
-	/* The language of the text (check/text/locale.h). Both are absent if the job names none. */
+	/* The output language (check/text/locale.h). Both are absent if the job specifies none. */
 	struct str language_code, language_name;
 
 	const struct variable *variable; /* only those that have a value */
@@ -34,18 +34,18 @@ struct job_spec {
 	const struct source *sources;
 	int n_source;
 
-	/* The job's own rules. They apply after those of its profile. */
+	/* Job-specific rules, applied after the profile's. */
 	const struct str *constraint;
 	int n_constraint;
 	const struct check *check;
 	int n_check;
 };
 
-/* Returns the value of a variable, or an absent string. A name in another case counts too, so that
- * a rule about "amount" cannot miss "Amount". */
+/* Returns the value of a variable, or an absent string. Falls back to a case-insensitive match, so
+ * that a rule about "amount" cannot miss "Amount". */
 struct str job_spec_variable(const struct job_spec *, struct str name);
 
-/* Whether the text is to be in a language other than English and Japanese. */
+/* Whether the output language is neither English nor Japanese. */
 bool job_spec_has_other_language(const struct job_spec *);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * check/check.c - runs a check on a text within the budget of work, and reports its result.
+ * check/check.c - runs a check within the work budget and reports its result.
  *
- * check_run() pays the type's price for each byte, gives it a scratch arena, and copies out what it
- * found. A type pays for any further work with check_afford(). When the budget is used up, the
+ * check_run() charges the type's per-byte cost, runs it with a scratch arena, and copies out the
+ * result. A type charges any additional work with check_afford(). When the budget is exhausted, the
  * check fails with the detail "could not be decided".
  */
 #include "check/check.h"
@@ -11,11 +11,11 @@
 
 #include "base/text.h"
 
-enum { FOLD_WORK = 24 };       /* for each byte */
-enum { SLOW_FOLD_WORK = 100 }; /* in addition, for each byte that text_fold_within() calls slow */
-enum { MATCH_WORK = 300 };     /* for each try of a built-in pattern */
+enum { FOLD_WORK = 24 };       /* per byte */
+enum { SLOW_FOLD_WORK = 100 }; /* extra, per byte on the slow path of text_fold_within() */
+enum { MATCH_WORK = 300 };     /* per attempt to match a built-in pattern */
 
-/* ---- the budget, and what the checks of a text share ---- */
+/* ---- work budget and shared state ---- */
 
 int64_t check_work_max(const struct checked *checked)
 {
@@ -51,7 +51,7 @@ bool check_fold(struct arena *a, struct checked *checked, struct str text, struc
 	*folded = text_fold_within(a, text, &slow_bytes_left);
 	if (check_afford(checked, SLOW_FOLD_WORK * (slow_bytes_max - slow_bytes_left), out))
 		return true;
-	checked->work = check_work_max(checked); /* so that no later check tries it again */
+	checked->work = check_work_max(checked); /* keep later checks from retrying */
 	return false;
 }
 
@@ -149,7 +149,7 @@ int check_spans(const struct check_result *failed, const struct job_spec *spec, 
 	if (failed->n_span > 0)
 		return n;
 
-	/* The type reports only the first span, so it runs again on the text behind that. */
+	/* The type reports only the first span, so rerun it on the text after each span. */
 	struct arena *scratch = arena_new();
 	text.n = (size_t)span_end(part);
 	for (size_t from = (size_t)part.at; n < CHECK_SPANS_MAX && from < text.n;) {

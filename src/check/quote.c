@@ -1,5 +1,5 @@
 /*
- * check/quote.c - quotes terms and spans of a text, in English and in Japanese punctuation.
+ * check/quote.c - quotes terms and spans, with English or Japanese punctuation.
  */
 #include "types.h"
 

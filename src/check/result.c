@@ -1,5 +1,5 @@
 /*
- * check/result.c - records what a check type has found: the detail, and the spans in the text.
+ * check/result.c - records the detail and the spans of a failed check.
  */
 #include "types.h"
 
@@ -7,7 +7,7 @@
 
 #include <sys/param.h>
 
-/* Mapping a span back walks the text from its start. This bounds all such walks in one text. */
+/* Mapping a span back scans the text from the start. This limits the total scanned per text. */
 enum { WALKED_BYTES_MAX = 64 << 10 };
 
 void result_fail(struct check_result *out, const char *detail)

@@ -1,5 +1,5 @@
 /*
- * check/types.c - lists the types of checks, and reads and writes a check by the rows of its type.
+ * check/types.c - the list of check types, and the parsing and serialization of checks.
  */
 #include "types.h"
 
@@ -72,16 +72,15 @@ static const struct field_type as_type = {"check type", FIELD_TEXT_KINDS, read_t
 					  .syntax = "see `draftmill help checks`"};
 
 const struct field_row check_rows[] = {
-	{"name", &as_name, "Events and reports call the check by this name.",
+	{"name", &as_name, "Identifies the check in events and reports.",
 	 MEMBER(struct check, name), .max = NAME_BYTES_MAX, .required = true},
-	{"type", &as_type, "What is checked. Each type has further keys.",
+	{"type", &as_type, "The check type. Each type has additional keys.",
 	 MEMBER(struct check, type), .required = true},
-	{"severity", &as_integer, "How bad it is when the check fails.",
-	 MEMBER(struct check, severity), RANGE(SEVERITY_MIN, SEVERITY_MAX), .fallback = "4"},
+	{"severity", &as_integer, "Severity of a failure.", MEMBER(struct check, severity),
+	 RANGE(SEVERITY_MIN, SEVERITY_MAX), .fallback = "4"},
 	{"hard", &as_bool, "A draft never passes while a hard check fails.",
 	 MEMBER(struct check, hard), .fallback = "true"},
-	{"field", &as_text,
-	 "The field of the draft to check. Without it, the whole draft is checked.",
+	{"field", &as_text, "The draft field to check. By default, the whole draft is checked.",
 	 MEMBER(struct check, field), CHARACTERS(NAME_BYTES_MAX)},
 	{0},
 };
@@ -141,12 +140,12 @@ enum status check_read_list(struct arena *a, const struct json *array, const str
 			return ST_INVALID;
 		}
 		if (str_row(check[*n].name, check, *n))
-			return err_set(err, ST_INVALID, "/%d/name: stands there twice", *n);
+			return err_set(err, ST_INVALID, "/%d/name: duplicate check name", *n);
 	}
 	return ST_OK;
 }
 
-/* ---- arguments that several types have ---- */
+/* ---- arguments shared by several types ---- */
 
 struct texts texts_fold(struct field_reader *r, const struct node *list, struct texts given)
 {

@@ -71,7 +71,7 @@ def test_a_profile_is_enough_and_a_job_gives_its_variables(check, tmp_path):
 
 
 @pytest.mark.parametrize("checks, said", [
-    ({}, "must be a JSON array of checks"), ([NO_COMMA, NO_COMMA], '/1/name: stands there twice'),
+    ({}, "must be a JSON array of checks"), ([NO_COMMA, NO_COMMA], '/1/name: duplicate check name'),
     ([{"name": "x", "type": "must_inclde", "values": ["a"]}], 'did you mean must_include'),
 ])
 def test_invalid_checks_are_rejected(check, checks, said):

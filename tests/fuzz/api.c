@@ -2,8 +2,8 @@
  * tests/fuzz/api.c - mutates the responses of providers, and writes requests for arbitrary
  * prompts.
  *
- * Every response must get a class and a usage that can be priced. Only a response that its format
- * calls complete gives a text. Every request must be JSON.
+ * Every response must be classified and have a usage that can be priced. Only a response that its
+ * API marks as complete yields text. Every request must be valid JSON.
  */
 #include "llm/api/api.h"
 #include "../lib/fuzz.h"
@@ -57,7 +57,7 @@ static const struct str headers[] = {
 };
 static const int64_t received_ms = INT64_C(1795996800000); /* 2026-11-30T00:00:00Z */
 
-/* ---- a text needs status 200, a whole body and the format's normal finish ---- */
+/* ---- text requires status 200, a complete body and a normal finish reason ---- */
 
 static const struct json *first(const struct json *array)
 {
@@ -175,7 +175,7 @@ static void a_request_is_json_whatever_the_prompt(struct fuzz *f)
 		buf_puts(&p.schema, "{}");
 		m.api->request(&m, &p, 4096, &body);
 		enum json_error fault = json_read(buf_view(&body), &doc, &err);
-		/* A real prompt never holds a NUL, and the JSON reader refuses one. */
+		/* A real prompt never contains a NUL, and the JSON parser rejects one. */
 		bool has_nul = memchr(p.system.p ? p.system.p : "", 0, p.system.n) ||
 			       memchr(p.user.p ? p.user.p : "", 0, p.user.n);
 		FUZZ_TRUE(f, fault == JSON_OK || has_nul);

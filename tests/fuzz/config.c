@@ -1,6 +1,6 @@
 /*
- * tests/fuzz/config.c - mutates YAML, settings files and profiles. Each input is refused with a
- * message, or its result keeps the rules.
+ * tests/fuzz/config.c - mutates YAML, settings files and profiles. Each input must either be
+ * rejected with a message or produce a valid result.
  */
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"

@@ -1,6 +1,6 @@
 /*
  * tests/fuzz/csv.c - writes random rows with and without quotes, and reads them back unchanged.
- * Arbitrary bytes must give rows or an error.
+ * Arbitrary bytes must produce rows or an error.
  */
 #include "../lib/fuzz.h"
 

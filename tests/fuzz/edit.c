@@ -1,6 +1,6 @@
 /*
- * tests/fuzz/edit.c - fixes any draft, for any quotes, with any edits. Only the spans may change,
- * see lib/edit_rules.h.
+ * tests/fuzz/edit.c - applies arbitrary edits to arbitrary drafts and quotes. Only the spans may
+ * change; see lib/edit_rules.h.
  */
 #include "../lib/edit_rules.h"
 
@@ -31,7 +31,7 @@ static const struct str snippets[] = {
 
 #define CORPUS(c) (c), (int)(sizeof(c) / sizeof(*(c)))
 
-/* UTF-8 without NUL, because the JSON reader lets no other text into a response. */
+/* UTF-8 without NUL, because the JSON parser rejects anything else in a response. */
 static struct str any_text(struct fuzz *f, const struct str *corpus, int n)
 {
 	return arena_str(f->a, text_to_utf8(f->a, str_c(fuzz_mutate(f, corpus, n).p)));

@@ -172,8 +172,8 @@ static bool second_reading(struct str text)
 /* ---- the tests ---- */
 
 /*
- * Both parsers must refuse the same texts. Only ours also refuses duplicate keys and numbers that
- * are too large.
+ * Both parsers must reject the same inputs, except that ours also rejects duplicate keys and
+ * numbers that are too large.
  */
 static void both_readings_agree(struct fuzz *f)
 {

@@ -1,6 +1,6 @@
 /*
- * tests/fuzz/loop.c - plays a job under several profiles, with arbitrary texts as responses. The
- * job must end within its number of calls, and its drafts and spans must be consistent.
+ * tests/fuzz/loop.c - runs a job under several profiles, with arbitrary model responses. The job
+ * must finish within its call limit, and its drafts and spans must be consistent.
  */
 #include "../lib/agreed.h"
 #include "../lib/fuzz.h"
@@ -107,7 +107,7 @@ static struct str any_edits(struct fuzz *f, const struct history *h, const struc
 	return agreed_edits(f->a, c, edit, h->refinement->n_span);
 }
 
-/* Mostly a part of the draft that is judged, so that the issue has a span. */
+/* Usually a substring of the draft being critiqued, so that the issue has a span. */
 static struct str any_quote(struct fuzz *f, const struct history *h, const struct call *c)
 {
 	enum { QUOTE_BYTES_MAX = 40 };
@@ -160,7 +160,7 @@ static struct str any_response(struct fuzz *f, const struct profile *p, const st
 			      arena_printf(f->a, "{\"better\":\"%s\"}", FUZZ_PICK(f, better).p));
 }
 
-/* ---- what must hold ---- */
+/* ---- invariants ---- */
 
 static void check_span(struct fuzz *f, struct str text, int64_t at, int64_t n)
 {

@@ -1,6 +1,6 @@
 /*
- * tests/fuzz/message.c - mutates Kafka records. Any bytes must give a dead-letter reason, or a job
- * that keeps the rules.
+ * tests/fuzz/message.c - mutates Kafka records. Any input must produce either a dead-letter reason
+ * or a valid job.
  */
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
@@ -66,7 +66,7 @@ static bool is_text(struct str s)
 	return !s.p || (text_is_utf8(s) && !memchr(s.p, 0, s.n));
 }
 
-/* The job must be storable in the database, and keep the limits of its schema. */
+/* The job must be storable in the database and stay within the limits of its schema. */
 static void check_job(struct fuzz *f, const struct job *job)
 {
 	const struct str text[] = {job->source,	      job->id,	       job->profile_name,

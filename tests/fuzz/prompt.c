@@ -53,7 +53,7 @@ struct world {
 	struct call call;
 	struct model model;
 	int n_issue;
-	bool has_span; /* the issues have spans, so the refiner gives edits */
+	bool has_span; /* the issues have spans, so the refiner returns edits */
 };
 
 static void phrase(const void *args, const struct job_spec *spec, bool japanese, struct buf *out)

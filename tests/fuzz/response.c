@@ -1,6 +1,6 @@
 /*
- * tests/fuzz/response.c - feeds damaged responses to the readers of critiques, comparisons, drafts
- * and edits. No verdict counts without the nonce, and no text holds the nonce.
+ * tests/fuzz/response.c - feeds corrupted responses to the parsers of critiques, comparisons,
+ * drafts and edits. A verdict requires the nonce, and extracted text never contains it.
  */
 #include "../lib/agreed.h"
 #include "../lib/fuzz.h"
@@ -174,7 +174,7 @@ static bool may_think(struct fuzz *f, struct str response)
 	return false;
 }
 
-/* Words around a sound object may call it an example, or take a pass back. */
+/* Text around a valid object may present it as an example, or retract a pass. */
 static bool may_disown(struct str response)
 {
 	return str_has(response, "xample") || str_has(response, "例") || str_has(response, "FAIL");

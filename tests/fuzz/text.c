@@ -1,6 +1,6 @@
 /*
- * tests/fuzz/text.c - runs checks, diffs and folding on random Unicode. Places must lie in range
- * and between characters, and no text may be lost.
+ * tests/fuzz/text.c - runs checks, diffs and folding on random Unicode. Spans must be in range and
+ * on character boundaries, and no text may be lost.
  */
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
@@ -14,7 +14,7 @@ static bool is_border(struct str s, int64_t at)
 	return at >= 0 && (size_t)at <= s.n && ((size_t)at == s.n || (s.p[at] & 0xC0) != 0x80);
 }
 
-/* Returns a variant of @text that shares much with it. */
+/* Returns a variant of @text that is mostly the same. */
 static struct str relative(struct fuzz *f, struct str text)
 {
 	struct str s = text;
@@ -119,7 +119,7 @@ static void a_check_says_where_in_whole_characters(struct fuzz *f)
 	buf_release(&phrase);
 }
 
-/* A forbidden term in the text must be found, and its place must hold it. */
+/* A forbidden term in the text must be found, and the reported span must contain it. */
 static void a_forbidden_term_is_found_in_its_place(struct fuzz *f)
 {
 	static const struct str terms[] = {STR("絶対"), STR("ﬁne"), STR("№ 5"), STR("İx"),

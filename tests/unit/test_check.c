@@ -127,9 +127,9 @@ static void large_numbers_are_grouped(void **state)
 
 static void length_needs_sensible_bounds(void **state)
 {
-	assert_refused("{\"name\": \"c\", \"type\": \"words\"}", "give min, max or both");
+	assert_refused("{\"name\": \"c\", \"type\": \"words\"}", "set min, max or both");
 	assert_refused("{\"name\": \"c\", \"type\": \"words\", \"min\": 3, \"max\": 2}",
-		       "min: it is over max; lower it");
+		       "min: must not be greater than max");
 	assert_refused("{\"name\": \"c\", \"type\": \"words\", \"max\": \"3\"}",
 		       "max: \"3\" is not valid; expected integer (0 to 1000000)");
 	assert_refused("{\"name\": \"c\", \"type\": \"words\", \"min\": -1}",
@@ -220,11 +220,11 @@ static void must_include_is_phrased_with_the_values(void **state)
 static void terms_are_lists_of_visible_strings(void **state)
 {
 	assert_refused("{\"name\": \"c\", \"type\": \"must_include\"}",
-		       "give values, variables or both");
+		       "set values, variables or both");
 	assert_refused("{\"name\": \"c\", \"type\": \"must_include\", \"values\": \"A\"}",
 		       "values: \"A\" is not valid; expected list of strings (not empty)");
 	assert_refused("{\"name\": \"c\", \"type\": \"forbidden\"}",
-		       "give terms, variables or both");
+		       "set terms, variables or both");
 	assert_refused("{\"name\": \"c\", \"type\": \"forbidden\", \"terms\": []}",
 		       "terms: an empty list is not valid; expected list of strings (not empty)");
 	assert_refused("{\"name\": \"c\", \"type\": \"forbidden\", \"terms\": [\"a\", 1]}",

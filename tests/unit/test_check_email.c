@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_check_email.c - the checks for emails, through failed_checks_of(): verdicts,
- * spans and sentences for readers. test_grounding.c has whole emails for `grounding`.
+ * tests/unit/test_check_email.c - the email checks, through failed_checks_of(): results, spans and
+ * messages for reviewers. test_grounding.c tests `grounding` on complete emails.
  */
 #include "check_fixture.h"
 

@@ -155,7 +155,7 @@ static void only_running_text_counts(void **state)
 	/* An unclosed quotation ends with its paragraph. An unclosed bracket ends with its line. */
 	assert_false(result_of(POLITE, "「それは\n改定です\n\n改定する。").ok);
 	assert_false(result_of(POLITE, "(注\n改定する。").ok);
-	/* A wrapped line is no sentence. */
+	/* A wrapped line is not a sentence. */
 	assert_check_passes(POLITE, "昨日ご連絡いただいた\n内容を確認しました。");
 }
 
@@ -241,7 +241,7 @@ static void foreign_characters_may_be_allowed(void **state)
 	assert_check_fails(JA, "𠮷田様",
 			   "foreign to Japanese: \"𠮷\" (U+20BB7) in line 1, character 1", "𠮷");
 	assert_check_passes(JA ", \"allow\": \"习𠮷\"", "习氏と𠮷田氏");
-	/* The shared job names no language, so it is English. */
+	/* The shared job specifies no language, so it defaults to English. */
 	assert_check_fails("\"type\": \"glyphs\"", "Dear 様",
 			   "foreign to English: \"様\" (U+69D8) in line 1, character 6", "様");
 }

@@ -75,7 +75,7 @@ static void names_are_met_as_people_write_them(void **state)
 	}
 }
 
-/* A value that stands in the profile must match literally. */
+/* A value listed in the profile must match literally. */
 static void literal_values_keep_their_honorific(void **state)
 {
 	assert_check_passes("\"type\": \"must_include\", \"values\": [\"お客 様\"]", "お客様へ");

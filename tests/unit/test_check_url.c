@@ -154,7 +154,7 @@ static void a_listed_host_must_be_a_host_name(void **state)
 					    "[\"%s\"]}",
 					    bad[i])
 				       .p,
-			       "hosts[0]: it is no host; give one as example.com");
+			       "hosts[0]: expected a host name such as example.com");
 	assert_refused("{\"name\": \"c\", \"type\": \"urls\", \"hosts\": [\"\"]}",
 		       "hosts[0]: an empty value is not valid; expected string");
 	assert_phrase("\"type\": \"urls\", \"hosts\": [\"A.example\", \"b.example\"]",

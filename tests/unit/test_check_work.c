@@ -26,7 +26,7 @@ static int free_arena(void **state)
 	return 0;
 }
 
-/* @arguments holds the members of a check, except its name. */
+/* @arguments contains the check's JSON members, except its name. */
 static struct check check_of(const char *arguments)
 {
 	struct json *spec;
@@ -133,7 +133,7 @@ static void a_span_far_away_is_the_whole_text(void **state)
 	assert_true(str_is(result.detail, "found: \"x\""));
 }
 
-/* The texts have no fault, but each makes a pattern start a match every few bytes. */
+/* The texts are valid, but each triggers a pattern match attempt every few bytes. */
 static void built_in_patterns_pay_for_their_tries(void **state)
 {
 	static const struct {

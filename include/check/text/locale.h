@@ -1,5 +1,5 @@
 /*
- * check/text/locale.h - reads the name of a language as people and their systems write it.
+ * check/text/locale.h - parses language names, codes and locale tags.
  */
 #ifndef CHECK_TEXT_LOCALE_H
 #define CHECK_TEXT_LOCALE_H
@@ -11,8 +11,8 @@ struct locale {
 	struct str name; /* for a prompt: "German", "Portuguese (pt-br)"; never free text */
 };
 
-/* Reads "ja", "jpn", "ja_JP.UTF-8", "Japanese", "Japanese (Japan)" or "日本語", in any case.
- * Returns false if @text names no language for sure. The strings are static or live in @a. */
+/* Parses "ja", "jpn", "ja_JP.UTF-8", "Japanese", "Japanese (Japan)" or "日本語", ignoring case.
+ * Returns false if @text is unknown or ambiguous. The strings are static or allocated in @a. */
 bool locale_read(struct arena *a, struct str text, struct locale *out);
 
 #endif

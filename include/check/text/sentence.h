@@ -1,5 +1,5 @@
 /*
- * check/text/sentence.h - where a sentence ends. Checks and edits share this one definition.
+ * check/text/sentence.h - sentence boundaries, as used by both checks and edits.
  *
  * A sentence ends
  *	- after a line break,
@@ -14,10 +14,10 @@
 
 #include "base/str.h"
 
-/* Whether the code point is a full stop, an exclamation mark or a question mark. */
+/* Whether the code point is a period, an exclamation mark or a question mark. */
 bool sentence_is_stop(int32_t c);
 
-/* Whether a sentence ends just before byte @at. It takes constant time. */
+/* Whether a sentence ends just before byte @at. Runs in constant time. */
 bool sentence_ends_at(struct str text, size_t at);
 
 #endif

@@ -1,13 +1,13 @@
 /*
- * check/text/similarity.h - measures how alike two texts are, and finds where they differ.
+ * check/text/similarity.h - text similarity and word-level diffs.
  */
 #ifndef CHECK_TEXT_SIMILARITY_H
 #define CHECK_TEXT_SIMILARITY_H
 
 #include "base/arena.h"
 
-/* Returns the cosine of the two texts' counts of 3-grams, in permille and rounded down. A 3-gram is
- * three code points in a row. If either text is shorter than that, it returns 0. */
+/* Returns the cosine similarity of the texts' 3-gram counts, in thousandths, rounded down. A 3-gram
+ * is three consecutive code points. Returns 0 if either text is shorter than that. */
 int64_t similarity_permille(struct str x, struct str y);
 
 enum diff_kind {
@@ -22,9 +22,9 @@ struct diff {
 };
 
 /*
- * Compares two texts word by word, to show the changes to a person. Returns *n runs in reading
- * order, in @a. The kept and cut runs make up @before; the kept and put runs make up @after.
- * Neighbours differ in kind. The work is bounded, so a very large change gives a coarser result.
+ * Computes a word-level diff for display. Returns *n runs in reading order, allocated in @a. The
+ * kept and cut runs make up @before; the kept and put runs make up @after. Adjacent runs differ in
+ * kind. The work is bounded, so a very large change produces a coarser diff.
  */
 const struct diff *diff_words(struct arena *a, struct str before, struct str after, int *n);
 

@@ -1,12 +1,12 @@
 /*
  * check/text/language.c - guesses the language of a text from its n-grams.
  *
- * 1. It cleans the text: addresses, digits and punctuation become blanks. If the text is mostly in
- *    another script, Latin letters go too.
- * 2. It looks up each n-gram, a string of 1 to 3 characters, in a trie of scores.
- * 3. A trial draws n-grams and adds up their scores until one language is certain. It then divides
- *    one vote among the languages by their odds.
- * 4. Trials go on until one language leads by about eight votes.
+ * 1. Clean the text: addresses, digits and punctuation become spaces. If the text is mostly in
+ *    another script, Latin letters are removed too.
+ * 2. Look up each n-gram (1 to 3 characters) in a trie of scores.
+ * 3. Run a trial: sample n-grams and sum their scores until one language is certain, then split
+ *    one vote among the languages in proportion to their odds.
+ * 4. Repeat until one language leads by about eight votes.
  */
 #include "language.h"
 
@@ -16,14 +16,14 @@
 enum { EMAIL_NAME_MAX = 64, LANGUAGES_MAX = 64, GRAM_MAX = 3 };
 
 enum {
-	STEPS = 64,	  /* a score that is so much higher means twice the odds */
-	CERTAIN = 1063,	  /* the lead in score that means odds of 100,000 to 1 */
-	DRAWS_MAX = 1000, /* in one trial */
-	DRAWS_PER_TEST = 5, /* a trial tests for certainty once in so many draws */
+	STEPS = 64,	    /* a score difference that doubles the odds */
+	CERTAIN = 1063,	    /* the lead in score that means odds of 100,000 to 1 */
+	DRAWS_MAX = 1000,   /* in one trial */
+	DRAWS_PER_TEST = 5, /* draws between two tests for certainty */
 	VOTE_BITS = 16,
 	VOTE = 1 << VOTE_BITS, /* one vote, in fixed point */
 	LEAD = 8 * (VOTE - VOTE / 100),
-	DRAWS_ALL_MAX = 12000, /* no trial begins after so many draws */
+	DRAWS_ALL_MAX = 12000, /* no new trial starts after this many draws */
 };
 
 enum { BYTE_WORK = 4, CHARACTER_WORK = 240, DRAW_WORK = 130 }; /* see check/check.h */
@@ -65,11 +65,11 @@ static struct table table_open(void)
 	return t;
 }
 
-/* Searches the records [from, to), which have @size bytes and are sorted by their first field, a
- * character. Returns the index of @c, or NOWHERE. */
+/* Binary search over the records [from, to), which are @size bytes each and sorted by their first
+ * field, a character. Returns the index of @c, or NOWHERE. */
 static int32_t find(const unsigned char *record, int size, int32_t from, int32_t to, int32_t c)
 {
-	if (to > from + c + 1) /* the characters differ, so @c cannot stand later */
+	if (to > from + c + 1) /* characters are unique, so @c cannot come later */
 		to = from + c + 1;
 	while (from < to) {
 		int32_t middle = (from + to) / 2, there = u16(record + middle * size);
@@ -138,7 +138,7 @@ static bool is_url(int32_t c)
 	return is_email(c) || (c > 0 && c < 0x80 && strchr("?&~;+=/#", c));
 }
 
-/* Counts the bytes from @at on that pass the test. */
+/* Returns the number of consecutive bytes, starting at @at, that satisfy @is. */
 static size_t run(struct str s, size_t at, bool (*is)(int32_t))
 {
 	size_t end = at;
@@ -148,7 +148,7 @@ static size_t run(struct str s, size_t at, bool (*is)(int32_t))
 	return end - at;
 }
 
-/* Returns the length of the web address at the start of @s, or 0. */
+/* Returns the length of the URL at the start of @s, or 0. */
 static size_t url_bytes(struct str s)
 {
 	size_t head = str_starts(s, "http://") ? 7 : str_starts(s, "https://") ? 8 : 0;
@@ -175,7 +175,7 @@ static int email_name(const int32_t *text, int n)
 	return name;
 }
 
-/* Decodes the start of @s, with a blank for each address. Returns the number of characters. */
+/* Decodes the start of @s, replacing each address with a space. Returns the character count. */
 static int read_text(struct str s, int32_t *out)
 {
 	int n = 0;
@@ -206,7 +206,7 @@ static bool is_foreign(int32_t c)
 	return c >= 0x300 && (c < 0x1E00 || c > 0x1EFF);
 }
 
-/* A text that is for the most part in another script loses its Latin letters. */
+/* Removes the Latin letters from a text that is mostly in another script. */
 static int drop_latin(int32_t *text, int n)
 {
 	int n_latin = 0, n_foreign = 0, kept = 0;
@@ -247,8 +247,8 @@ static int32_t representative(const struct table *t, int32_t c)
 	return alias == NOWHERE ? c : u16(t->alias + alias * ALIAS_BYTES + 2);
 }
 
-/* Finds the nodes of all known n-grams, and returns their number, at most GRAM_MAX * @n. In a word
- * of capitals it skips those that end at the second letter or a later one. */
+/* Finds the nodes of all known n-grams and returns their count, at most GRAM_MAX * @n. In an
+ * all-caps word, n-grams that end after the first letter are skipped. */
 static int read_grams(const struct table *t, const int32_t *text, int n, int32_t *out)
 {
 	const int32_t blank = child(t, ROOT, ' ');

@@ -1,5 +1,5 @@
 /*
- * check/text/language.h - tells the language of a text, as langdetect 1.0.9 does.
+ * check/text/language.h - detects the language of a text, like langdetect 1.0.9.
  *
  * The method is naive Bayes over strings of 1 to 3 characters (Nakatani Shuyo, "Language Detection
  * Library", 2010). NOTICE names the source of the frequencies in language.data.
@@ -22,7 +22,7 @@ const char *language_at(size_t i);
 /* Returns the code of the text's language, or NULL if it has no known letters. */
 const char *language_of(struct arena *scratch, struct str text);
 
-/* Returns the most that language_of() can cost, in the units of check/check.h. */
+/* Returns the worst-case cost of language_of(), in the work units of check/check.h. */
 int64_t language_work(struct str text);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * check/text/locale.c - finds the language that a code, a tag or a name means.
- * It keeps script and region, because a reader in Taiwan needs other letters than one in China.
+ * check/text/locale.c - resolves a language code, tag or name. Script and region are preserved,
+ * because Taiwan and mainland China, for example, use different characters.
  */
 #include "check/text/locale.h"
 
@@ -12,7 +12,7 @@ enum { REGION_LETTERS = 2, REGION_DIGITS = 3, NAME_BYTES_MAX = 256 };
 
 static const struct entry {
 	const char *code, *english;
-	const char *names; /* folded, each between two bars */
+	const char *names; /* folded, delimited by '|' */
 } entries[] = {
 #include "locale.data"
 };
@@ -32,7 +32,7 @@ static const struct variant {
 	{"es-419", "|latin american spanish|spanish (latin america)|"},
 };
 
-/* In an export "kr" is Korea far more often than Kanuri. Such languages need a longer name. */
+/* In customer data, "kr" usually means Korea, not Kanuri. Such ambiguous codes are rejected. */
 static const char *const countries[] = {"br", "ch", "kr", "na", "se", "sg", "tw", NULL};
 static const char *const scripts[] = {"arab", "cyrl", "deva", "guru", "hans",
 				      "hant", "jpan", "kore", "latn", NULL};
@@ -63,7 +63,7 @@ static bool is_script_or_region(struct str part)
 	       (part.n == REGION_DIGITS && str_only(part, "0123456789"));
 }
 
-/* Reads a tag of BCP 47, or a POSIX locale such as "de_de.utf-8@euro". */
+/* Parses a BCP 47 tag, or a POSIX locale such as "de_de.utf-8@euro". */
 static bool read_tag(struct arena *a, struct str text, struct locale *out)
 {
 	struct str rest = before(before(text, "."), "@"), part;

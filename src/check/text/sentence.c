@@ -1,12 +1,12 @@
 /*
- * check/text/sentence.c - tells where a sentence ends, in Western and in East Asian punctuation.
+ * check/text/sentence.c - finds sentence boundaries in Western and East Asian punctuation.
  */
 #include "check/text/sentence.h"
 
 #include "base/range.h"
 #include "base/text.h"
 
-/* From the CJK punctuation to the Han characters, and the forms in full and half width. */
+/* CJK punctuation through Han, and the full-width and half-width forms. */
 static const struct range east_asian[] = {{0x3000, 0x9FFF}, {0xFF00, 0xFFEF}};
 
 bool sentence_is_stop(int32_t c)

@@ -1,5 +1,5 @@
 /*
- * check/text/similarity.c - computes the cosine of two texts over their 3-grams.
+ * check/text/similarity.c - computes the cosine similarity of two texts over their 3-grams.
  *
  * It sorts the 3-grams of each text and merges the two lists. It uses only integers, so that every
  * machine gets the same result when it replays a job.
@@ -15,8 +15,8 @@ struct grams {
 	size_t n;
 };
 
-/* A radix sort, whose time does not depend on the values. @spare is as large as @x. It returns the
- * one of the two that holds the result. */
+/* Radix sort, so the running time does not depend on the values. @spare must be as large as @x.
+ * Returns whichever of the two contains the result. */
 static uint64_t *sort(uint64_t *x, uint64_t *spare, size_t n)
 {
 	for (int shift = 0; shift < GRAM * CODE_POINT_BITS; shift += DIGIT_BITS) {

@@ -1,8 +1,8 @@
 /*
  * check/text/similarity_diff.c - finds the changes between two texts, in bounded time.
  *
- * It skips the common head and tail, cuts the rest into tokens, and keeps a longest common
- * subsequence of those that are not blank. It tries three sizes of token:
+ * Skips the common prefix and suffix, tokenizes the rest, and keeps a longest common subsequence of
+ * the non-blank tokens. Three granularities are tried in turn:
  * 1. Words. Han, kana and punctuation are single graphemes.
  * 2. Lines, if there are too many words. Changed lines are then compared by words, while that
  *    budget lasts.
@@ -16,13 +16,13 @@
 
 enum {
 	TOKENS_MAX = 4000,	     /* of each text; the tables take about 3 * TOKENS_MAX^2 bits */
-	WORDS_BYTES_MAX = 128 << 10, /* a longer text is not cut into words */
+	WORDS_BYTES_MAX = 128 << 10, /* a longer text is not split into words */
 	RUNS_MAX =
 		8 * TOKENS_MAX + 4, /* for lines, the words between them, the head and the tail */
 	BLOCK_BITS = 64,
 };
 
-/* The part of a text between the common head and tail, cut into tokens without gaps. */
+/* The text between the common prefix and suffix, split into contiguous tokens. */
 struct tokens {
 	struct str text;
 	size_t *begin; /* token i is bytes [begin[i], begin[i + 1]) */
@@ -72,7 +72,7 @@ static size_t word_end(struct str s, size_t at)
 	return at;
 }
 
-/* Cuts @text into tokens. Fails if there are more than @max. */
+/* Splits @text into tokens. Fails if there are more than @max. */
 static bool cut(struct arena *scratch, struct str text, size_t (*token_end)(struct str, size_t),
 		size_t max, struct tokens *t)
 {
@@ -85,7 +85,7 @@ static bool cut(struct arena *scratch, struct str text, size_t (*token_end)(stru
 	return t->begin[t->n] == text.n;
 }
 
-/* ---- the common head and tail; both stop at the border of a token ---- */
+/* ---- common prefix and suffix; both end on a token boundary ---- */
 
 static bool token_ends(struct str s, size_t at)
 {
@@ -141,7 +141,7 @@ static bool is_blank(const struct tokens *t, size_t i)
 	return text_trim(token(t, i)).n == 0;
 }
 
-/* The tokens of a middle that are not blank. */
+/* The non-blank tokens of a struct middle. */
 struct words {
 	size_t *at; /* the index of each token */
 	size_t *id; /* see assign_ids() */
@@ -164,7 +164,7 @@ struct named {
 	size_t *id;
 };
 
-/* Equal words of the two texts get equal ids, from 0. Returns how many there are. */
+/* Numbers the words of both texts from 0, with equal ids for equal words. Returns the id count. */
 static size_t assign_ids(struct arena *scratch, const struct tokens *before,
 			 const struct tokens *after, struct words *x, struct words *y)
 {
@@ -246,7 +246,7 @@ static size_t n_blank(const struct middle *gap)
 	return n;
 }
 
-/* Moves *i on to the next blank token before @end. */
+/* Advances *i to the next blank token before @end. */
 static bool next_blank(const struct tokens *t, size_t *i, size_t end)
 {
 	while (*i < end && !is_blank(t, *i))
@@ -254,8 +254,8 @@ static bool next_blank(const struct tokens *t, size_t *i, size_t end)
 	return *i < end;
 }
 
-/* @x and @y are a gap between kept words. This keeps the white space at its ends. If both sides
- * have equally many blanks, it keeps those too, so that the change shows word for word. */
+/* @x and @y are a gap between kept words. Keeps the whitespace at both ends. If both sides have the
+ * same number of blanks, keeps those too, so that the change is shown word by word. */
 static void keep_blanks(struct middle x, struct middle y)
 {
 	if (x.from < x.to && y.from < y.to && is_blank(x.t, x.from) && is_blank(y.t, y.from))
@@ -289,7 +289,7 @@ static void keep_common(struct arena *scratch, const struct middle *x, const str
 
 /* ---- the runs ---- */
 
-/* Takes tokens from *i on, for as long as their flag equals @kept. */
+/* Consumes tokens starting at *i while their flag equals @kept. */
 static struct str take_run(const struct tokens *t, size_t *i, bool kept)
 {
 	size_t first = *i;
@@ -309,7 +309,7 @@ static void put_run(struct runs *r, enum diff_kind kind, struct str text)
 	if (text.n == 0)
 		return;
 	if (r->n > 0 && r->run[r->n - 1].kind == kind)
-		r->run[r->n - 1].text.n += text.n; /* they lie side by side */
+		r->run[r->n - 1].text.n += text.n; /* the two are adjacent */
 	else
 		r->run[r->n++] = (struct diff){kind, text};
 }
@@ -328,7 +328,7 @@ static size_t all_end(struct str s, size_t at)
 static bool diff_by(struct runs *r, struct str before, struct str after,
 		    size_t (*token_end)(struct str, size_t), size_t *n_left, size_t *left_between);
 
-/* With @left_between, it compares the text between kept tokens again by words. */
+/* If @left_between is set, the text between kept tokens is compared again by words. */
 static void put_middle(struct runs *r, const struct tokens *before, const struct tokens *after,
 		       size_t *left_between)
 {
@@ -347,8 +347,8 @@ static void put_middle(struct runs *r, const struct tokens *before, const struct
 	}
 }
 
-/* Compares two texts by one size of token, and subtracts the tokens from *n_left. If either text
- * has more than that, it adds no run and returns false. */
+/* Compares two texts at one granularity and subtracts the token count from *n_left. If either text
+ * has more tokens than that, adds no runs and returns false. */
 static bool diff_by(struct runs *r, struct str before, struct str after,
 		    size_t (*token_end)(struct str, size_t), size_t *n_left, size_t *left_between)
 {

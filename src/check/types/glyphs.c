@@ -1,10 +1,10 @@
 /*
- * check/types/glyphs.c - the check `glyphs`: a text has no character that is foreign to its
- * language, such as simplified Chinese in a Japanese mail.
+ * check/types/glyphs.c - the `glyphs` check: rejects characters that are foreign to the output
+ * language, such as Simplified Chinese in a Japanese email.
  *
- * The characters of `allow` and of the job's variables always pass, because a customer may be
- * named 𠮷田. For a language other than English and Japanese, the check finds only broken characters
- * and stray East Asian ones.
+ * Characters in `allow` or in the job's variables always pass, because a customer may be named 𠮷田.
+ * For languages other than English and Japanese, the check detects only corrupt characters and
+ * stray East Asian ones.
  */
 #include "check/types.h"
 
@@ -17,7 +17,7 @@
 
 enum { BYTE_WORK = 6, NAMED_MAX = 10, ALLOW_BYTES_MAX = 4096 };
 
-/* These are foreign to no language (Unicode 15, Blocks.txt). */
+/* Allowed in every language (Unicode 15, Blocks.txt). */
 static const struct range common[] = {
 	{'\t', '\n'},	    /* tab and line feed */
 	{'\r', '\r'},	    /* carriage return */
@@ -28,16 +28,16 @@ static const struct range common[] = {
 	{0x2000, 0x2BFF},   /* punctuation, symbols and arrows */
 	{0x2C60, 0x2C7F},   /* Latin extended C */
 	{0x2E00, 0x2E7F},   /* more punctuation */
-	{0xA720, 0xA7FF},   /* Latin extended D */
+	{0xA720, 0xA7FF},   /* Latin Extended-D */
 	{0xAB30, 0xAB6F},   /* Latin extended E */
 	{0xFB00, 0xFB06},   /* Latin ligatures */
 	{0xFE00, 0xFE0F},   /* variation selectors */
-	{0xFE20, 0xFE2F},   /* halves of accents */
+	{0xFE20, 0xFE2F},   /* combining half marks */
 	{0xFEFF, 0xFEFF},   /* byte order mark */
 	{0x1D400, 0x1D7FF}, /* mathematical letters */
 	{0x1F000, 0x1F1FF}, /* game pieces, enclosed letters, flags */
 	{0x1F300, 0x1FAFF}, /* emoji */
-	{0xE0020, 0xE007F}, /* the tags of flags */
+	{0xE0020, 0xE007F}, /* tag characters, used in flags */
 };
 
 /* Japanese also has these, and the Han of JIS X 0208, JIS X 0213 and CP932 (glyphs.data). */
@@ -58,7 +58,7 @@ static const struct range japanese[] = {
 	{0xE0100, 0xE01EF}, /* variation selectors of Han */
 };
 
-/* The main block of Han has a bit for each character. The others stand in a sorted list. */
+/* The main Han block is stored as a bitmap, and the remaining Han characters as a sorted list. */
 enum { HAN_FIRST = 0x4E00, HAN_LAST = 0x9FFF };
 enum { CODE_POINTS = 0x110000, WORD_BITS = 64 };
 
@@ -82,7 +82,7 @@ static bool is_japanese_han(int32_t c)
 		       sizeof(han_others[0]), by_number);
 }
 
-/* Control characters, private use, and the sign of a broken encoding. */
+/* Control characters, private use areas, and the replacement character. */
 static const struct range broken[] = {
 	{0, 0x1F}, {0x7F, 0x9F}, {0xE000, 0xF8FF}, {0xFFFD, 0xFFFF}, {0xF0000, 0x10FFFF}};
 /* Han, kana and Hangul: the letters that models mix into other languages. */
@@ -111,7 +111,7 @@ static bool is_foreign(int32_t c, int language, const struct job_spec *spec)
 }
 
 struct glyphs {
-	int language; /* an enum language, or N_LANGUAGES for that of the job */
+	int language; /* an enum language, or N_LANGUAGES to use the job's */
 	struct str allow;
 };
 
@@ -131,7 +131,7 @@ static void set_bits(uint64_t *bits, struct str characters)
 		bits[c / WORD_BITS] |= UINT64_C(1) << c % WORD_BITS;
 }
 
-/* Returns one bit for each code point. It is set if the character passes although it is foreign. */
+/* Returns a bitmap of the code points that are allowed even if they are foreign. */
 static const uint64_t *allowed_of(struct arena *scratch, const struct glyphs *glyphs,
 				  const struct job_spec *spec)
 {
@@ -152,7 +152,7 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct job
 	struct str text = checked->text;
 	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
 	struct position position = POSITION_START;
-	const uint64_t *allowed = NULL; /* it is large, and most texts do not need it */
+	const uint64_t *allowed = NULL; /* built on demand: it is large and rarely needed */
 	size_t n_bytes = glyphs->allow.n;
 	int32_t c;
 	int n = 0;
@@ -201,9 +201,9 @@ static void phrase_glyphs(const void *args, const struct job_spec *spec, bool ja
 static const char *const languages[] = {"en", "ja", NULL};
 
 static const struct field_row glyphs_rows[] = {
-	{"language", &as_choice, "The language. Without it, the job's language counts.",
+	{"language", &as_choice, "The expected language. Defaults to the job's language.",
 	 MEMBER(struct glyphs, language), .choices = languages},
-	{"allow", &as_text, "These characters are allowed too.", MEMBER(struct glyphs, allow),
+	{"allow", &as_text, "Additional characters to allow.", MEMBER(struct glyphs, allow),
 	 .max = ALLOW_BYTES_MAX},
 	{0},
 };
@@ -212,10 +212,10 @@ const struct check_type check_glyphs_types[] = {
 	{"glyphs", 0, run_glyphs, phrase_glyphs, .arg = glyphs_rows,
 	 DEFAULTS(struct glyphs, .language = N_LANGUAGES),
 	 .failure_message = {"These characters are foreign to the language",
-		   "この言語では使わない文字があります"},
-	 .about = "No character is foreign to the language. Latin letters, digits, punctuation, "
-		  "symbols, emoji and the characters of the job's variables are never foreign. "
-		  "In other languages than en and ja it finds only broken characters and stray "
-		  "East Asian ones."},
+			     "この言語では使わない文字があります"},
+	 .about = "Rejects characters that are foreign to the language. Latin letters, digits, "
+		  "punctuation, symbols, emoji and characters in the job's variables are always "
+		  "allowed. For languages other than en and ja, only corrupt characters and "
+		  "stray East Asian characters are detected."},
 	{0},
 };

@@ -214,15 +214,16 @@ const struct check_type check_grounding_types[] = {
 	 .says = {"Every number, price, date, time, duration, address and code must come from "
 		  "the information provided, even in a phrase like \"takes ten minutes\".",
 		  "数値、金額、日時、期間、連絡先、コードは、与えられたものだけを書くこと(「10分で完了」なども)。"},
-	 ARGS({"allow", &as_text, "These terms need no fact.", TEXTS(struct grounding, allow),
+	 ARGS({"allow", &as_text, "Terms that need no support.", TEXTS(struct grounding, allow),
 	       .max_items = ALLOW_MAX}),
 	 DEFAULTS(struct grounding, .allow = {0}),
 	 .failure_message = {"The facts do not say this", "依頼や資料にない内容です"},
-	 .about = "Each number, price, date, time, phone number, address and code has a fact."},
+	 .about = "Requires every number, price, date, time, phone number, address and code "
+		  "to be supported by the job's data."},
 	{.name = "dates",
 	 .byte_work = READ_WORK,
 	 .run = run_dates,
 	 .says = {"Every weekday must match its date.", "曜日は日付と一致させること。"},
-	 .about = "Each date exists, and the weekday beside it fits."},
+	 .about = "Requires every date to be valid and to match any weekday given with it."},
 	{0},
 };

@@ -1,5 +1,5 @@
 /*
- * check/types/json.c - the check `json`: the whole text is one JSON value.
+ * check/types/json.c - the `json` check: requires the whole text to be a single JSON value.
  *
  * To validate that value against a schema, use the tool config/tools/json_schema.py.
  */
@@ -23,6 +23,6 @@ const struct check_type check_json_types[] = {
 	 .says = {"The whole text must be one valid JSON value, with no code fence or other "
 		  "text around it.",
 		  "全文が一つの正しいJSON値であること(コードフェンスや前置きは不可)。"},
-	 .about = "The whole text is one JSON value."},
+	 .about = "Requires the whole text to be a single JSON value."},
 	{0},
 };

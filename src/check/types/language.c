@@ -1,8 +1,8 @@
 /*
- * check/types/language.c - the check `language`: the text is in the language that the job names.
+ * check/types/language.c - the `language` check: requires the text to be in the job's language.
  *
- * A guess from a few words is often wrong. So a very short text always passes, and a short one
- * gives only a soft finding.
+ * Language detection is unreliable on a few words, so a very short text always passes and a short
+ * one produces only a soft finding.
  */
 #include "check/text/language.h"
 #include "check/types.h"
@@ -10,10 +10,10 @@
 #include "base/text.h"
 
 enum { PROSE_WORK = 16 };
-enum { SOFT_LETTERS = 60, HARD_LETTERS = 120 }; /* the least for a soft and for a hard finding */
+enum { SOFT_LETTERS = 60, HARD_LETTERS = 120 };	     /* minimum for a soft and a hard finding */
 enum { VALUE_BYTES_MIN = 4, VALUE_BYTES_MAX = 200 }; /* of a value that may be a name or a title */
 
-/* Whether the guess can stand for the wanted language. It confuses close relatives. */
+/* Whether @guessed matches @wanted. Closely related languages match, as detection confuses them. */
 static bool is_language(const char *guessed, struct str wanted)
 {
 	static const char *const relatives[][5] = {{"no", "nb", "nn", "da"},
@@ -38,7 +38,7 @@ static bool can_guess(struct str wanted)
 	return false;
 }
 
-/* The start of the text without the values of variables: names and titles are in any language. */
+/* Returns the start of the text with variable values blanked, as names can be in any language. */
 static struct str prose_of(struct arena *a, const struct job_spec *spec, struct str text)
 {
 	text = str_cut(text, LANGUAGE_CHARACTERS_MAX);
@@ -74,7 +74,7 @@ static struct letter_counts count_letters(struct str text)
 	return n;
 }
 
-/* East Asian scripts show their language, even among many Latin names. Returns NULL for others. */
+/* East Asian scripts identify the language even among many Latin names. Otherwise returns NULL. */
 static const char *language_by_script(struct letter_counts n)
 {
 	enum { LETTERS_PER_CHARACTER = 4, HAN_PER_KANA = 10 };
@@ -118,10 +118,11 @@ static void run_language(struct arena *scratch, const void *args, const struct j
 		guessed = language_of(scratch, prose);
 	if (!guessed || is_language(guessed, wanted))
 		return;
-	/* Of a language that the guess does not know, only a lapse into English can be seen. */
+	/* For a language that the detector does not support, only a switch to English is
+	 * detectable. */
 	if (!can_guess(wanted) && strcmp(guessed, "en") != 0)
 		return;
-	/* Where the job names no language, its task may ask for any. */
+	/* If the job specifies no language, its task may still request any. */
 	out->unsure = letters < HARD_LETTERS || counts.letters < SOFT_LETTERS ||
 		      !spec->language_code.p || !can_guess(wanted);
 
@@ -145,6 +146,6 @@ const struct check_type check_language_types[] = {
 	 .run = run_language,
 	 .says = {"Write the entire text in the requested language.",
 		  "全文を指定の言語で書くこと。"},
-	 .about = "The text is in the job's language."},
+	 .about = "Requires the text to be in the job's language."},
 	{0},
 };

@@ -1,6 +1,5 @@
 /*
- * check/types/length.c - the checks `characters` and `words`: the length of a text lies within
- * bounds.
+ * check/types/length.c - the `characters` and `words` checks: minimum and maximum length.
  */
 #include "check/types.h"
 
@@ -18,7 +17,7 @@ static const struct unit words = {"word", "words", "語", text_words};
 
 struct length {
 	const struct unit *unit;
-	int64_t min, max; /* both are included; max is INT64_MAX if none is given */
+	int64_t min, max; /* inclusive; max is INT64_MAX if not set */
 };
 
 static void settle_length(struct field_reader *r, const struct node *spec, void *args)
@@ -26,9 +25,9 @@ static void settle_length(struct field_reader *r, const struct node *spec, void 
 	struct length *length = args;
 
 	if (length->min < 0 && length->max == INT64_MAX)
-		field_refuse(r, spec, NULL, "give min, max or both");
+		field_refuse(r, spec, NULL, "set min, max or both");
 	if (length->min > length->max)
-		field_refuse(r, spec, "min", "it is over max; lower it");
+		field_refuse(r, spec, "min", "must not be greater than max");
 	if (length->min < 0)
 		length->min = 0;
 }
@@ -96,8 +95,8 @@ static void phrase_length(const void *args, const struct job_spec *spec, bool ja
 }
 
 static const struct field_row length_rows[] = {
-	{"min", &as_integer, "The least length.", MEMBER(struct length, min), .max = COUNT_MAX},
-	{"max", &as_integer, "The greatest length.", MEMBER(struct length, max), .max = COUNT_MAX},
+	{"min", &as_integer, "Minimum length.", MEMBER(struct length, min), .max = COUNT_MAX},
+	{"max", &as_integer, "Maximum length.", MEMBER(struct length, max), .max = COUNT_MAX},
 	{0},
 };
 
@@ -105,10 +104,10 @@ const struct check_type check_length_types[] = {
 	{"characters", BYTE_WORK, run_length, phrase_length, .arg = length_rows,
 	 .settle = settle_length,
 	 DEFAULTS(struct length, .unit = &graphemes, .min = -1, .max = INT64_MAX),
-	 .about = "The length is within the bounds. It counts characters as people see them "
-		  "(UAX #29), without white space at the ends."},
+	 .about = "Limits the length in user-perceived characters (UAX #29), ignoring leading "
+		  "and trailing whitespace."},
 	{"words", BYTE_WORK, run_length, phrase_length, .arg = length_rows, .settle = settle_length,
 	 DEFAULTS(struct length, .unit = &words, .min = -1, .max = INT64_MAX),
-	 .about = "The number of words is within the bounds."},
+	 .about = "Limits the length in words."},
 	{0},
 };

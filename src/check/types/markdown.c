@@ -1,17 +1,16 @@
 /*
- * check/types/markdown.c - the check `markdown`: the text is CommonMark that no reader would see as
- * broken.
+ * check/types/markdown.c - the `markdown` check: rejects CommonMark that would render incorrectly.
  *
- * Any text is valid CommonMark, so the parser (cmark) reports no errors. The check walks its tree
- * and looks for the signs that were meant as markup but stayed text. It also finds code that never
- * ends, a link without a target, a skipped level of headings, and a table with uneven rows.
+ * Any text is valid CommonMark, so the parser (cmark) reports no errors. Instead, the check walks
+ * the tree looking for characters that were meant as markup but were parsed as text. It also
+ * detects unclosed code blocks, empty link targets, skipped heading levels and uneven table rows.
  */
 #include "check/types.h"
 
 #include <cmark.h>
 #include <ctype.h>
 
-/* cmark is slow on lines and on signs of markup, and its time is quadratic in the brackets. */
+/* cmark's cost depends on lines and markup characters, and is quadratic in the bracket count. */
 enum { BYTE_WORK = 40, LINE_WORK = 2000, SIGN_WORK = 3000, BRACKETS_WORK = 8 };
 enum { NAMED_MAX = 5, LABEL_BYTES_MAX = 200 };
 enum { HEADING_LEVELS = 6, EMPHASIS_SIGNS_MAX = 3 };
@@ -19,7 +18,7 @@ enum { HEADING_LEVELS = 6, EMPHASIS_SIGNS_MAX = 3 };
 struct document {
 	struct arena *scratch;
 	struct str text;
-	/* The text with ".." for each escaped sign. So a sign that is left was meant as markup. */
+	/* The text with each escape replaced by "..", so any remaining symbol is markup. */
 	struct str plain;
 	/* The offset of each line, from line[1] on. One more entry follows the last line. */
 	const size_t *line;
@@ -88,8 +87,8 @@ static struct str line_of(const struct document *d, int no)
 	return s;
 }
 
-/* Reports a fault in line @no. Its span is the first @signs from byte @from of that line on, or
- * the whole line if @signs is empty. */
+/* Reports a problem in line @no. The span is the first occurrence of @signs at or after byte @from
+ * of that line, or the whole line if @signs is empty. */
 static void report(struct document *d, int no, size_t from, const char *signs, const char *why)
 {
 	size_t begin = d->line[no], end = d->line[no + 1] - 1;
@@ -111,13 +110,13 @@ static void read_heading(struct document *d, cmark_node *node)
 
 	if (d->level > 0 && level > d->level + 1)
 		report(d, cmark_node_get_start_line(node), 0, "",
-		      arena_printf(d->scratch, "a heading of level %d below one of level %d", level,
-				   d->level)
-			      .p);
+		       arena_printf(d->scratch, "a heading of level %d below one of level %d",
+				    level, d->level)
+			       .p);
 	d->level = level;
 }
 
-/* cmark closes an open fence by itself, at the end of the text or of what it stands in. */
+/* cmark implicitly closes an open fence at the end of the text or of the enclosing block. */
 static void read_code(struct document *d, cmark_node *node)
 {
 	int first = cmark_node_get_start_line(node), last = cmark_node_get_end_line(node);
@@ -143,8 +142,8 @@ static void read_target(struct document *d, cmark_node *node)
 		report(d, cmark_node_get_start_line(node), 0, "]()", "is a link to nowhere");
 }
 
-/* Whether the ']' at @at ends what was meant as the text of a link. Indexes such as a[1][2] and
- * f[0](x) are no links, nor are citations such as [S1][S2]. */
+/* Whether the ']' at @at ends what was meant as link text. Subscripts such as a[1][2] and f[0](x)
+ * are not links, nor are citations such as [S1][S2]. */
 static bool ends_label(struct str s, size_t at)
 {
 	size_t least = at > LABEL_BYTES_MAX ? at - LABEL_BYTES_MAX : 0, i = at;
@@ -157,7 +156,7 @@ static bool ends_label(struct str s, size_t at)
 	return i == least || !isalnum(i > 1 ? byte_at(s, i - 2) : ' ');
 }
 
-/* Whether a run of @n signs was meant as emphasis. 2 ** 3, snake__case and ____ were not. */
+/* Whether a run of @n delimiters was meant as emphasis, unlike 2 ** 3, snake__case or ____. */
 static bool is_stray_emphasis(struct str s, size_t at, size_t n)
 {
 	int before = at > 0 ? byte_at(s, at - 1) : ' ', behind = byte_at(s, at + n);
@@ -167,7 +166,7 @@ static bool is_stray_emphasis(struct str s, size_t at, size_t n)
 	return s.p[at] == '*' || !isalnum(before) || !isalnum(behind);
 }
 
-/* A text node holds what the reader sees. Signs of markup in it have had no effect. */
+/* A text node is displayed literally, so any markup characters in it had no effect. */
 static void read_words(struct document *d, cmark_node *node)
 {
 	struct str s = str_c(cmark_node_get_literal(node));
@@ -191,8 +190,8 @@ static void read_words(struct document *d, cmark_node *node)
 	}
 }
 
-/* Returns the number of cells in a row of a table, or 0 if it is no row. A rule is the row of
- * dashes under the head. */
+/* Returns the number of cells in a table row, or 0 if the line is not a row. Sets *is_rule for the
+ * delimiter row, the dashes below the header. */
 static int cells_of(struct str row, bool *is_rule)
 {
 	int n = 1;
@@ -205,13 +204,13 @@ static int cells_of(struct str row, bool *is_rule)
 	return n;
 }
 
-/* CommonMark has no tables, but GitHub's dialect has. There a rule that differs from its head
- * breaks the table, and surplus cells are lost. */
+/* Tables are a GitHub extension to CommonMark. A delimiter row with a different cell count than the
+ * header breaks the table, and excess cells in other rows are dropped. */
 static void read_paragraph(struct document *d, cmark_node *node)
 {
 	int first = cmark_node_get_start_line(node), last = cmark_node_get_end_line(node);
-	int before = 0; /* cells of the line before */
-	int head = 0;	/* cells of the head of the table; 0 before a table */
+	int before = 0; /* cells in the previous line */
+	int head = 0;	/* cells in the header row; 0 until a table starts */
 
 	for (int no = first; no <= last && no <= d->n_line; no++) {
 		struct str line = line_of(d, no);
@@ -221,7 +220,7 @@ static void read_paragraph(struct document *d, cmark_node *node)
 			head = before;
 			if (n_cell != head)
 				report(d, no, 0, "",
-				      "the rule of a table with other cells than its head");
+				       "the rule of a table with other cells than its head");
 		} else if (head > 0 && n_cell > head) {
 			report(d, no, 0, "", "a row of a table with more cells than its head");
 		}
@@ -296,8 +295,8 @@ const struct check_type check_markdown_types[] = {
 	 .says = {"Must be valid Markdown: close all code and emphasis markers, write complete "
 		  "links, and do not skip heading levels.",
 		  "正しいMarkdownであること(閉じていないコードや強調、壊れたリンク、見出しの段飛ばしは不可)。"},
-	 .about = "The Markdown is not broken: code and emphasis are closed, links are whole, "
-		  "no level of headings is skipped, and the rows of a table fit its head."},
+	 .about = "Rejects broken Markdown: unclosed code or emphasis, incomplete links, "
+		  "skipped heading levels, and table rows that do not match the header."},
 	{0},
 };
 

@@ -1,12 +1,11 @@
 /*
- * check/types/no_placeholders.c - the check `no_placeholders`: finds placeholders that nobody
- * filled in.
+ * check/types/no_placeholders.c - the `no_placeholders` check: detects unfilled placeholders.
  *
- * There are two kinds. One stands between a pair of signs, as {{name}} and [Your Name] do. Prose
- * uses many of these signs too, so `rules` says when a pair holds a placeholder. The other kind is
- * a bare word, such as TBD, 〇〇 or the NaN of a broken export; see `words`.
+ * There are two kinds. Delimited placeholders look like {{name}} or [Your Name]. Many delimiters
+ * also occur in prose, so `rules` defines when a pair encloses a placeholder. Bare placeholders are
+ * words such as TBD, 〇〇 or the NaN of a broken export; see `words`.
  *
- * A new placeholder is one row in one of the three tables.
+ * To recognize a new placeholder, add a row to `pairs`, `rules` or `words`.
  */
 #include "check/types.h"
 
@@ -15,16 +14,16 @@
 #include <ctype.h>
 
 enum { INSIDE_BYTES_MAX = 80, NAMED_MAX = 5, FILTER_SIZE = 1024 };
-enum { BYTE_WORK = 4, PAIR_WORK = 300, INSIDE_WORK = 40 /* for each byte that a rule looks at */ };
-enum { ALLOW_WORK = 8 }; /* to compare a placeholder with one that is allowed */
+enum { BYTE_WORK = 4, PAIR_WORK = 300, INSIDE_WORK = 40 /* per byte that a rule examines */ };
+enum { ALLOW_WORK = 8 }; /* per comparison with an `allow` entry */
 
-/* ---- placeholders between signs ---- */
+/* ---- delimited placeholders ---- */
 
-/* What a pair of signs is used for. The rules name these uses. */
+/* Classes of delimiter pairs. Each rule applies to one or more classes. */
 enum {
-	TEMPLATE = 1 << 0, /* only templates have it */
+	TEMPLATE = 1 << 0, /* occurs only in templates */
 	DOUBLED = 1 << 1,
-	SYMBOLS = 1 << 2, /* prose and program code have it too */
+	SYMBOLS = 1 << 2, /* also occurs in prose and source code */
 	GUILLEMETS = 1 << 3,
 	BRACES = 1 << 4,
 	PERCENTS = 1 << 5,
@@ -33,7 +32,7 @@ enum {
 	JAPANESE = 1 << 8,
 };
 
-/* The first pair that holds a placeholder wins. */
+/* The first pair that encloses a placeholder wins. */
 static const struct pair {
 	const char *open, *close;
 	unsigned use;
@@ -74,10 +73,10 @@ static const struct pair {
 	/* clang-format on */
 };
 
-/* These signs also join words and draw lines. There they open no pair. */
+/* These characters also join words and draw lines, in which case they are not delimiters. */
 static const char joiners[] = "-~@_#";
 
-/* These patterns see only what stands between the signs, from its start. */
+/* These patterns match the text between the delimiters, anchored at its start. */
 #define NAME "[A-Za-z][\\w.-]+$"
 #define CAPITALS "[A-Z][A-Z\\d_.-]+$"
 #define CONSTANT "(?=.*_)" CAPITALS
@@ -93,7 +92,7 @@ static const char joiners[] = "-~@_#";
 	".*(?:名前|氏名|番号|住所|日付|日時|役職|連絡先"                          \
 	"|.[^\\d０-９一二三四五六七八九十百千数]名)\\d*$"
 
-/* What a form asks for: "Your Name", "COMPANY", "insert the new date". Not "see page 3". */
+/* Typical form fields: "Your Name", "COMPANY", "insert the new date". Not "see page 3". */
 #define ORDER "(?:your|insert|enter|fill|recipient's)"
 #define FILLER "(?:my|the|a|of|and|or|here|full|first|last|new)"
 #define ASKED                                                                                      \
@@ -110,15 +109,15 @@ static const char joiners[] = "-~@_#";
 #define NO_LINK "(?![(\\[:])"
 
 /*
- * A pair holds a placeholder if all patterns of one rule for its use match. `before` is tried at
- * the opening sign, and `after` behind the closing sign. A missing pattern always matches.
+ * A pair encloses a placeholder if all patterns of a rule for its class match. `before` is tried at
+ * the opening delimiter, and `after` just past the closing one. A NULL pattern always matches.
  */
 static const struct rule {
 	unsigned uses;
 	const char *before, *inside, *after;
 } rules[] = {
 	{.uses = TEMPLATE},
-	/* %%first name%%, ##氏名##; not a line of signs, and not a Markdown heading */
+	/* %%first name%%, ##氏名##; not a separator line, and not a Markdown heading */
 	{DOUBLED, .inside = "(?=[\\p{L}\\p{Nl}\\p{No}_=\\[]).*[^ ]$"},
 	/* $FIRST_NAME$, -firstName-, __NAME__ */
 	{SYMBOLS, "(?<![\\w/])", "(?=" NAME ")(?:" REQUEST "|" CONSTANT "|" ENDS_IN_NAME ")",
@@ -133,7 +132,7 @@ static const struct rule {
 	/* <CUSTOMER_ID>, <your name>; <b>, <BR> and <title> are tags */
 	{ANGLES, .inside = CONSTANT "|(?=.* |" CAPITALS ")" REQUEST},
 
-	/* [会社名], unless it is a label that begins a line and has its value behind a gap */
+	/* [会社名], unless it is a label at the start of a line, followed by its value */
 	{SQUARE, "(?<=[^\\n])", JAPANESE_FIELD, NO_LINK},
 	{SQUARE, NULL, JAPANESE_FIELD, NO_LINK "(?:(?![ 　:：][^\\n])|[\\h\\v]*+" HONORIFIC ")"},
 	/* 【会社名】の担当. Without a particle it is a label, as in 【お名前】のぞみ様. */
@@ -143,7 +142,7 @@ static const struct rule {
 	 NO_LINK},
 	/* [firstName] */
 	{SQUARE | JAPANESE, "(?<![\\w/])", "(?=" NAME ")" ENDS_IN_NAME, NO_LINK "(?!\\w)"},
-	/* The person who is greeted, in any language: [お客]様, "Hallo [Vorname]," */
+	/* The name in a greeting, in any language: [お客]様, "Hallo [Vorname]," */
 	{SQUARE | JAPANESE, APART, NULL, HONORIFIC},
 	{SQUARE | JAPANESE, APART, "\\p{Upper}", ",\\n"},
 };
@@ -153,17 +152,17 @@ static const struct rule {
 enum word_kind {
 	WORD_PLACEHOLDER,
 	WORD_NULL,	 /* what an export wrote for a missing value */
-	WORD_NULL_EN_JA, /* the same, but other languages have this word */
+	WORD_NULL_EN_JA, /* likewise, but a real word in other languages */
 };
 
 #define NUMERAL "[〇一二三四五六七八九十百千]"
 #define DATE_CONTINUES "(?=[年月][〇○◯])"
 #define ALONE(words) "(?<![\\w./@-])(?:" words ")(?!@|\\.\\w)"
-/* Prose has these words too, so they count only in a greeting. */
+/* These words also occur in prose, so they count only in a greeting. */
 #define PROSE_NULL ALONE("nan|None|NULL|null|undefined|N/A")
 
 static const struct word {
-	const char *first; /* the characters that it can begin with */
+	const char *first; /* possible first characters */
 	const char *pattern;
 	enum word_kind kind;
 } words[] = {
@@ -173,7 +172,7 @@ static const struct word {
 	/* ○○ and ○月○日; not the zeros of 二〇〇〇 */
 	{"○◯△●", "(.)(?<!\\1\\1)(?:\\1++|" DATE_CONTINUES ")", WORD_PLACEHOLDER},
 	{"〇", "(?<!" NUMERAL ")〇(?:〇++(?!" NUMERAL ")|" DATE_CONTINUES ")", WORD_PLACEHOLDER},
-	/* Three crosses or more, or two before a unit */
+	/* Three or more Xs, or two before a unit */
 	{"XＸ", "(?<![\\wＸ])(?:X{3,}+|Ｘ{3,}+)(?!\\w)", WORD_PLACEHOLDER},
 	{"XＸ", "(?<![\\wＸ])(?:XX|ＸＸ)(?=[円年月日時分様名人件個%％])", WORD_PLACEHOLDER},
 
@@ -193,12 +192,12 @@ enum {
 };
 
 struct placeholders {
-	struct texts allow; /* as they stand in the text */
+	struct texts allow; /* matched literally */
 	struct {
 		const struct regex *before, *inside, *after;
 	} rule[N_RULES];
 	const struct regex *word[N_WORDS];
-	/* By code point modulo its size. It spares most characters a look at the tables. */
+	/* Indexed by code point modulo FILTER_SIZE, so most characters skip the tables. */
 	bool may_begin[FILTER_SIZE];
 };
 
@@ -244,7 +243,7 @@ static bool matches(const struct search *s, const struct regex *regex, struct st
 	return !regex || check_match(s->checked, regex, text, at, s->out) >= 0;
 }
 
-/* Returns the bytes of the placeholder that @pair encloses at byte @at, or 0. */
+/* Returns the length of the placeholder that @pair encloses at byte @at, or 0. */
 static size_t pair_bytes(const struct search *s, const struct pair *pair, size_t at)
 {
 	const struct str text = s->checked->text, close = str_c(pair->close);
@@ -283,7 +282,7 @@ static bool is_null(const struct search *s, enum word_kind kind, size_t at, size
 	return kind != WORD_NULL_EN_JA || !job_spec_has_other_language(s->spec);
 }
 
-/* Returns the bytes of the placeholder at byte @at, or 0. @c stands there, after @before. */
+/* Returns the length of the placeholder at byte @at, or 0. @c is at @at, preceded by @before. */
 static size_t placeholder_bytes(const struct search *s, size_t at, int32_t c, int32_t before)
 {
 	const struct str text = s->checked->text, rest = str_sub(text, at, text.n);
@@ -351,11 +350,11 @@ const struct check_type check_no_placeholders_types[] = {
 	{"no_placeholders", BYTE_WORK, run_no_placeholders,
 	 .says = {"Do not leave placeholders such as {{name}}, [NAME] or TBD.",
 		  "{{name}}、[NAME]、〇〇様、TBDのような未記入の箇所を残さないこと。"},
-	 ARGS({"allow", &as_text, "These may stay. Give them as they stand in the text.",
+	 ARGS({"allow", &as_text, "Placeholders to allow, exactly as they appear in the text.",
 	       TEXTS(struct placeholders, allow)}),
 	 DEFAULTS(struct placeholders, .allow = {0}), .settle = settle_no_placeholders,
 	 .failure_message = {"A placeholder is not filled in", "未記入の箇所があります"},
-	 .about = "No placeholder is left over, such as `{{name}}`, `[Your Name]`, "
-		  "`%NAME%`, `〇〇様`, `TBD` or the merge field of an email system."},
+	 .about = "Rejects unfilled placeholders such as `{{name}}`, `[Your Name]`, `%NAME%`, "
+		  "`〇〇様`, `TBD` and the merge fields of email systems."},
 	{0},
 };

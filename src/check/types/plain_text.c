@@ -1,6 +1,6 @@
 /*
- * check/types/plain_text.c - the check `plain_text`: a mail program shows the text as it is meant,
- * and its codes can be pasted.
+ * check/types/plain_text.c - the `plain_text` check: ensures that an email client displays the text
+ * as intended, and that codes can be copied and pasted.
  *
  * It finds Markdown, HTML, line breaks in the subject, invisible characters and look-alikes.
  */
@@ -11,7 +11,7 @@
 
 #include <ctype.h>
 
-enum { BYTE_WORK = 24, MARKUP_WORK = 12 /* for each byte that a pattern may look at */ };
+enum { BYTE_WORK = 24, MARKUP_WORK = 12 /* per byte that a pattern may examine */ };
 enum { MARKUP_BYTES_MAX = 300 };
 enum { ZERO_WIDTH_SPACE = 0x200B, JOINER = 0x200D, RIGHT_TO_LEFT_MARK = 0x200F };
 
@@ -29,7 +29,7 @@ static const char *const flaw_names[N_FLAWS][N_LANGUAGES] = {
 
 /* ---- markup ---- */
 
-/* A run of exactly @n signs, some words, and the next such run. */
+/* A run of exactly @n delimiters, some text, and a matching closing run. */
 #define EMPHASIS(sign, n)                                                                          \
 	"(?<!" sign ")" sign "{" #n "}(?!" sign "|[ @.,)-]|$)"                                     \
 	"(?>.*?" sign "{" #n "})(?<! " sign "{" #n "})"
@@ -40,15 +40,15 @@ static const char *const flaw_names[N_FLAWS][N_LANGUAGES] = {
 static const struct markup {
 	enum flaw flaw;
 	enum { ANYWHERE, LINE_START } where;
-	const char *first; /* the signs that it can begin with */
+	const char *first; /* possible first characters */
 	const char *pattern;
 } markups[] = {
-	/* A heading, a code fence or quotation, the rule of a table. A list is plain text. */
+	/* Headings, code fences, block quotes and table rules. Lists count as plain text. */
 	{MARKDOWN, LINE_START, "#", "#{1,6}+(?= )|#{2,6}+(?=[^#\\d])"},
 	{MARKDOWN, LINE_START, "`>", "(?=```|> )[`>]+"},
 	{MARKDOWN, LINE_START, "|:-", "(?=[|: \\r-]++$)(?=.*\\|).*--.*"},
 
-	/* Not the star of a footnote, a masked card number, or snake_case. */
+	/* Not a footnote asterisk, a masked card number, or snake_case. */
 	{MARKDOWN, ANYWHERE, "*", WORD_START EMPHASIS("\\*", 1) WORD_END},
 	{MARKDOWN, ANYWHERE, "*", EMPHASIS("\\*", 2)},
 	{MARKDOWN, ANYWHERE, "*", WORD_START EMPHASIS("\\*", 3)},
@@ -66,7 +66,7 @@ static const struct markup {
 	/* A line break that was escaped twice */
 	{MARKDOWN, ANYWHERE, "\\", "\\\\n(?![a-z])"},
 
-	/* A comment or a tag. An address in angle brackets is none. */
+	/* A comment or a tag, but not an address in angle brackets. */
 	{HTML, ANYWHERE, "<", "<!--|<[/#!]?[A-Za-z][[:alnum:]]*+(?=[ />]|$)(?:[^>]*+>|(?=.*=))"},
 	/* A character reference */
 	{HTML, ANYWHERE, "&", "&(?!.[A-Z])[/#!]?[[:alnum:]]{2,};"},
@@ -75,7 +75,7 @@ enum { N_MARKUPS = sizeof(markups) / sizeof(*markups) };
 
 struct plain {
 	const struct regex *markup[N_MARKUPS];
-	bool may_begin[0x80]; /* by ASCII character; it spares the others a look at the table */
+	bool may_begin[0x80]; /* lets other ASCII characters skip the table */
 };
 
 static void settle_plain_text(struct field_reader *r, const struct node *spec, void *args)
@@ -119,7 +119,7 @@ static const struct markup *markup_at(const struct plain *plain, struct checked 
 
 /* ---- characters ---- */
 
-/* Whether the character at [at, end) cannot be seen and serves no script or emoji. */
+/* Whether the character at [at, end) is invisible and not needed by a script or an emoji. */
 static bool is_hidden(struct str text, size_t at, size_t end, int32_t c)
 {
 	/* Controls, line separators and Default_Ignorable_Code_Point (Unicode 15). */
@@ -149,13 +149,13 @@ static bool is_hidden(struct str text, size_t at, size_t end, int32_t c)
 	       !(IS_IN(before, joining) || IS_IN(next, joining));
 }
 
-/* What a run of letters, digits and hyphens is made of. */
+/* Character statistics for a run of letters, digits and hyphens. */
 struct token {
 	size_t end;
 	int capitals, small, digits, dashes, wide_letters;
-	/* Its last unusual character of each kind, or 0. A homoglyph is Greek or Cyrillic. */
+	/* The last unusual character of each kind, or 0. A homoglyph is Greek or Cyrillic. */
 	int32_t hyphen, dash, wide, homoglyph, styled;
-	bool is_foreign; /* it has a Greek or Cyrillic letter that looks like no Latin one */
+	bool is_foreign; /* has a Greek or Cyrillic letter with no Latin look-alike */
 };
 
 static struct token token_at(struct str text, size_t at)
@@ -198,7 +198,7 @@ static struct token token_at(struct str text, size_t at)
 	}
 }
 
-/* Returns the character that keeps a code or a phone number from being pasted, or 0. */
+/* Returns the character that would break a pasted code or phone number, or 0. */
 static int32_t look_alike_in(const struct token *t, struct str word)
 {
 	enum { CODE_SIGNS_MIN = 5, PHONE_DIGITS_MIN = 7, PHONE_DASHES_MAX = 3 };
@@ -213,11 +213,11 @@ static int32_t look_alike_in(const struct token *t, struct str word)
 	if (t->homoglyph && !t->is_foreign &&
 	    (t->capitals + t->small > 0 || (t->digits > 1 && !begins_with_digit)))
 		return t->homoglyph;
-	if (t->wide && is_code && !begins_with_digit) /* １００ＧＢ is no code */
+	if (t->wide && is_code && !begins_with_digit) /* １００ＧＢ is not a code */
 		return t->wide;
 	if (t->hyphen && (is_code || (is_phone && !t->wide)))
 		return t->hyphen;
-	/* A dash is right in a range: 9AM–5PM, A10–A12, 2026–2027. */
+	/* A dash is correct in a range: 9AM–5PM, A10–A12, 2026–2027. */
 	size_t prefix = 0;
 
 	while (isupper(byte_at(word, prefix)))
@@ -237,7 +237,7 @@ struct findings {
 	bool has[N_FLAWS];
 };
 
-/* @odd is the character at fault, or -1. */
+/* @odd is the offending character, or -1. */
 static void report(struct findings *f, enum flaw flaw, size_t from, size_t to, int32_t odd)
 {
 	const struct span span = span_between((int64_t)from, (int64_t)to);
@@ -275,7 +275,7 @@ static const char *sentences(struct findings *f, enum language language)
 	return arena_take(f->scratch, &out).p;
 }
 
-/* A code that a variable spells in this very way is right. */
+/* A code is accepted if a variable contains exactly the same spelling. */
 static bool is_given(const struct job_spec *spec, struct str word, struct checked *checked,
 		     struct check_result *out)
 {
@@ -313,7 +313,7 @@ static void run_plain_text(struct arena *scratch, const void *args, const struct
 			end = (size_t)span_end(subject);
 			report(&f, LINE_BREAK, (size_t)subject.at, end, -1);
 		} else if (is_hidden(text, at, end, c)) {
-			/* The span takes in the character before it, so that it can be seen. */
+			/* Include the preceding character so that the span is visible. */
 			size_t from = at;
 
 			if (!begins_line)
@@ -343,7 +343,7 @@ const struct check_type check_plain_text_types[] = {
 	 .says = {"Write plain text without Markdown or HTML. Keep any subject to one line. Copy "
 		  "codes exactly.",
 		  "MarkdownやHTMLを使わず、件名は一行にし、コードはそのまま写すこと。"},
-	 .about = "There is no Markdown, HTML, invisible character or look-alike in a code. The "
-		  "field `subject` has no line break."},
+	 .about = "Rejects Markdown, HTML, invisible characters, look-alike characters in "
+		  "codes, and line breaks in the `subject` field."},
 	{0},
 };

@@ -1,5 +1,5 @@
 /*
- * check/types/regex.c - the check `regex`: a pattern must be found in the text, or must not.
+ * check/types/regex.c - the `regex` check: requires or forbids a match of a pattern.
  *
  * Only a profile can have this check, because the work budget cannot bound the time that a hostile
  * pattern takes to compile and run. A search that exceeds the budget fails the check.
@@ -14,13 +14,13 @@ struct wanted {
 	struct str describe; /* the rule in words; may be absent */
 };
 
-/* @what completes "the pattern /x/ ...". People see only the description, never the pattern. */
+/* @what completes "the pattern /x/ ...". Reviewers see the description, never the pattern. */
 static void fail(struct arena *scratch, const struct wanted *wanted, const char *what,
 		 struct check_result *out)
 {
 	const struct str rule = wanted->describe;
 	const struct str message = arena_printf(scratch, "the pattern /%.*s/ %s",
-					      STR_ARG(wanted->regex.pattern), what);
+						STR_ARG(wanted->regex.pattern), what);
 
 	if (!rule.p) {
 		result_fail(out, message.p);
@@ -72,11 +72,12 @@ static void phrase_regex(const void *args, const struct job_spec *spec, bool jap
 }
 
 static const struct field_row regex_rows[] = {
-	{"pattern", &as_pattern, "The pattern, in the syntax of PCRE2.",
+	{"pattern", &as_pattern, "A regular expression in PCRE2 syntax.",
 	 MEMBER(struct wanted, regex), .max = REGEX_PATTERN_BYTES_MAX, .required = true},
-	{"match", &as_bool, "With false, the pattern must not be found.",
-	 MEMBER(struct wanted, match), .fallback = "true"},
-	{"describe", &as_text, "Models and people read this sentence instead of the pattern.",
+	{"match", &as_bool, "If false, the pattern must not match.", MEMBER(struct wanted, match),
+	 .fallback = "true"},
+	{"describe", &as_text,
+	 "A description shown to models and reviewers instead of the pattern.",
 	 MEMBER(struct wanted, describe), .max = DESCRIBE_BYTES_MAX},
 	{0},
 };
@@ -85,6 +86,7 @@ const struct check_type check_regex_types[] = {
 	{"regex", 0, run_regex, phrase_regex, .arg = regex_rows,
 	 DEFAULTS(struct wanted, .match = true),
 	 .failure_message = {"The wording is not as required", "決められた書き方になっていません"},
-	 .about = "The pattern is found. A pattern that takes too much work makes it fail."},
+	 .about = "Requires the pattern to match somewhere in the text. The check fails if "
+		  "matching exceeds the work budget."},
 	{0},
 };

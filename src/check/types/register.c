@@ -1,10 +1,10 @@
 /*
- * check/types/register.c - the check `register`: Japanese sentences end either politely (敬体) or
- * plainly (常体), and a text must not mix the two.
+ * check/types/register.c - the `register` check: Japanese sentences end in either polite (敬体) or
+ * plain (常体) style, and a text must not mix the two.
  *
- * Only running text counts. Headings, quoted lines, tables and code do not, nor what stands in
- * quotation marks or brackets. A line without a stop counts only if it ends politely and is no item
- * of a list: a plain one may be a heading, or may go on in the next line.
+ * Only running text is checked; headings, block quotes, tables, code, quotations and bracketed text
+ * are ignored. A line without final punctuation counts only if it ends in polite style and is not a
+ * list item, because a line in plain style may be a heading or may continue on the next line.
  */
 #include "check/types.h"
 
@@ -59,7 +59,7 @@ static const char *const particles[] = {
 	"けれども", "けれど", "から", "ので", "のに", "けど", "って", "よ", "ね", "か",
 	"な",	    "わ",     "ぞ",   "ぜ",   "の",   "さ",   "が",   "し", NULL};
 
-/* The bullet or the number of an item of a list. */
+/* The bullet or number of a list item. */
 static const char bullet[] = "[ \\t]*+(?:[・•◦■□◆◇●○▼▲※◎★☆→]|[-*+](?= )|\\d++[.)]|\\d*+[．）、])";
 
 /* Digits and Latin letters, also in full width; kana without the middle dot; kanji. */
@@ -139,7 +139,7 @@ static void end_sentence(struct reading *r, size_t end, bool has_stop)
 	r->letter_bytes = 0;
 }
 
-/* Reads the character @c, which has the bytes [at, end). */
+/* Processes the character @c at bytes [at, end). */
 static void read_character(struct reading *r, int32_t c, size_t at, size_t end)
 {
 	const struct str text = r->checked->text;
@@ -191,7 +191,7 @@ static void read_line(struct reading *r, struct str line)
 		end_sentence(r, line_end, false);
 }
 
-/* Whether the line is a heading, a quoted line, a row of a table, or code. */
+/* Whether the line is a heading, a block quote, a table row, or code. */
 static bool is_set_apart(struct str line, bool *in_code)
 {
 	line = text_trim(line);
@@ -218,7 +218,7 @@ static void read_text(struct reading *r)
 	}
 }
 
-/* Where either style will do, the rarer one is wrong. */
+/* If either style is allowed, the less frequent one is reported. */
 static enum ending wrong_ending(const struct reading *r)
 {
 	if (r->args->style != STYLE_EITHER)
@@ -281,11 +281,12 @@ static void phrase_register(const void *args, const struct job_spec *spec, bool 
 
 const struct check_type check_register_types[] = {
 	{"register", BYTE_WORK, run_register, phrase_register,
-	 ARGS({"style", &as_choice, "`either` allows both styles, but not in one text.",
+	 ARGS({"style", &as_choice,
+	       "The required style. `either` allows one or the other, but not a mix.",
 	       MEMBER(struct register_args, style), .choices = style_names, .fallback = "either"}),
 	 DEFAULTS(struct register_args, .style = STYLE_EITHER), .settle = settle_register,
-	 .about = "Japanese sentences end politely (敬体) or plainly (常体). Quotations, "
-		  "headings, tables, code and sentences that end in a noun do not "
-		  "count."},
+	 .about = "Requires Japanese sentences to be consistently polite (敬体) or plain (常体). "
+		  "Quotations, headings, tables, code and sentences that end in a noun are "
+		  "ignored."},
 	{0},
 };

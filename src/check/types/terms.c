@@ -1,24 +1,23 @@
 /*
- * check/types/terms.c - the checks `must_include` and `forbidden`: terms that a text must have, and
- * terms that it must not have.
+ * check/types/terms.c - the `must_include` and `forbidden` checks: required and banned terms.
  *
- * A term is given in the check, or it is the value of one of the job's variables. Terms and text
- * are compared after text_fold(), so case, width and invisible characters do not matter.
+ * A term is either listed in the check or is the value of a job variable. Terms and text are
+ * compared after text_fold(), so case, width and invisible characters are ignored.
  */
 #include "check/types.h"
 
 #include "base/range.h"
 #include "base/text.h"
 
-/* More than the largest job can name. check_run() keeps only the beginning. */
+/* Large enough for the terms of any job. check_run() truncates the detail. */
 enum { DETAIL_BYTES_MAX = 4 << 20 };
 enum { WALK_WORK = 7, CLOSE_WORK = 16 }; /* for each byte of the text */
 enum { HONORIFIC_LETTERS_MAX = 8 };
 
-/* What stands behind a name in Japanese. */
+/* Honorifics that follow a Japanese name. */
 static const char honorific[] = "様|さま|さん|ちゃん|くん|君|先生|御中|殿|氏";
 
-/* Honest mails use these words all the time. They give a value away only as a label. */
+/* These words are common in ordinary emails, so they reveal a value only when used as a label. */
 static const char everyday[] =
 	"(?:new|continuing|existing|returning|current|active|regular|loyal|standard|trial|free|paid"
 	"|business|other|high|medium|low|yes|no|true|false"
@@ -59,7 +58,7 @@ static void settle_terms(struct field_reader *r, const struct node *spec, struct
 			 const char *key)
 {
 	if (terms->term.n + terms->variable.n == 0)
-		field_refuse(r, spec, NULL, "give %s, variables or both", key);
+		field_refuse(r, spec, NULL, "set %s, variables or both", key);
 	terms->folded = texts_fold(r, node_get(spec, str_c(key)), terms->term);
 }
 
@@ -86,7 +85,7 @@ static void settle_forbidden(struct field_reader *r, const struct node *spec, vo
 	}
 }
 
-/* ---- where an occurrence counts ---- */
+/* ---- match conditions ---- */
 
 /* The letters and accents of Latin, Greek and Cyrillic, as they are after folding. */
 static bool is_letter(int32_t c)
@@ -107,7 +106,7 @@ static bool is_letter_or_digit(int32_t c)
 	return text_is_digit(c) || is_letter(c);
 }
 
-/* Whether bytes [at, end) are no part of a longer run of the characters that @joins accepts. */
+/* Whether bytes [at, end) are not part of a longer run of characters that @joins accepts. */
 static bool stands_alone(struct str text, size_t at, size_t end, bool (*joins)(int32_t))
 {
 	return !(joins(text_ending_at(text, at)) && joins(text_at(text, at))) &&
@@ -127,13 +126,13 @@ static bool is_whole_word(const struct search *s, size_t at, size_t end)
 	return stands_alone(s->text, at, end, is_letter_or_digit);
 }
 
-/* One more digit makes another number: 00042 does not hold 42, and 300 does not hold 30. */
+/* An adjacent digit changes the number: 42 does not match in 00042, nor 30 in 300. */
 static bool is_whole_number(const struct search *s, size_t at, size_t end)
 {
 	return stands_alone(s->text, at, end, text_is_digit);
 }
 
-/* "product" does not hold "Pro", but "10am" holds 10. */
+/* "Pro" does not match in "product", but 10 matches in "10am". */
 static bool is_whole_value(const struct search *s, size_t at, size_t end)
 {
 	return is_whole_number(s, at, end) && stands_alone(s->text, at, end, is_letter);
@@ -157,8 +156,8 @@ static bool is_label(const struct search *s, size_t at, size_t end)
 
 /* ---- the search ---- */
 
-/* Knuth, Morris and Pratt's table. Entry i is the length of the longest proper prefix of @term that
- * is also a suffix of its first i + 1 bytes. */
+/* The Knuth-Morris-Pratt failure table. Entry i is the length of the longest proper prefix of @term
+ * that is also a suffix of its first i + 1 bytes. */
 static const size_t *borders(struct arena *scratch, struct str term)
 {
 	size_t *border = arena_array(scratch, size_t, term.n);
@@ -172,9 +171,9 @@ static const size_t *borders(struct arena *scratch, struct str term)
 	return border;
 }
 
-enum { NOWHERE = -1, UNDECIDED = -2 /* the work is used up, and the check fails */ };
+enum { NOWHERE = -1, UNDECIDED = -2 /* the work budget is exhausted, so the check fails */ };
 
-/* Returns the byte of the first occurrence of @term that counts, or NOWHERE or UNDECIDED. */
+/* Returns the offset of the first occurrence of @term that counts, or NOWHERE or UNDECIDED. */
 static int64_t find(const struct search *s, struct str term, occurrence_test *counts)
 {
 	const struct str text = s->text;
@@ -188,7 +187,7 @@ static int64_t find(const struct search *s, struct str term, occurrence_test *co
 	if (counts(s, (size_t)first, (size_t)first + term.n))
 		return first;
 
-	/* Occurrences can overlap. Searching anew from each would take quadratic time. */
+	/* Occurrences can overlap, so restarting the search at each would take quadratic time. */
 	if (!check_afford(s->checked, WALK_WORK * (int64_t)text.n, s->out))
 		return UNDECIDED;
 	const size_t *border = borders(s->scratch, term);
@@ -211,7 +210,7 @@ static bool has_value(const struct job_spec *spec, struct str variable)
 	return str_trim(job_spec_variable(spec, variable)).n > 0;
 }
 
-/* Pays for looking up and trimming a variable, because a job can name a huge one many times. */
+/* Charges for looking up and trimming a variable, since a job can list a huge one many times. */
 static bool afford_variable(const struct search *s, const struct job_spec *spec, struct str name)
 {
 	const int64_t lookup = spec->n_variable * (int64_t)name.n;
@@ -223,7 +222,7 @@ static bool afford_variable(const struct search *s, const struct job_spec *spec,
 
 /* ---- must_include ---- */
 
-/* Makes checked->closed, in which 山田 太郎 is 山田太郎. False: the work is used up. */
+/* Builds checked->closed, where 山田 太郎 becomes 山田太郎. Returns false if over budget. */
 static bool close_text(struct checked *checked, struct check_result *out)
 {
 	if (checked->closed.p)
@@ -240,7 +239,7 @@ static bool lacks(const struct search *s, struct str folded, occurrence_test *co
 	return find(s, text_remove_cjk_spaces(s->scratch, folded), counts) == NOWHERE;
 }
 
-/* Returns what stands before a final honorific. It is empty if there is no honorific. */
+/* Returns @value without its trailing honorific, or an empty string if it has none. */
 static struct str before_honorific(const struct search *s, struct str value)
 {
 	size_t at = value.n;
@@ -316,7 +315,7 @@ static struct str with_joiner(struct arena *a, struct str term, char joiner)
 	return (struct str){spelling, term.n};
 }
 
-/* Returns the first span that gives the value of a variable away. Its n is 0 if there is none. */
+/* Returns the first span that reveals a variable's value, or an empty span. */
 static struct span find_secret(const struct search *s, struct str value)
 {
 	struct span first = {0, 0};
@@ -325,7 +324,7 @@ static struct span find_secret(const struct search *s, struct str value)
 	if (!check_fold(s->scratch, s->checked, text_trim(value), &term, s->out) || term.n == 0)
 		return first;
 	const bool is_everyday = check_match(s->checked, s->terms->everyday, term, 0, s->out) >= 0;
-	/* "churn risk" and "churn-risk" give "churn_risk" away too. */
+	/* "churn risk" and "churn-risk" also reveal "churn_risk". */
 	const struct str spellings[] = {term, with_joiner(s->scratch, term, ' '),
 					with_joiner(s->scratch, term, '-')};
 
@@ -347,7 +346,7 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 	const struct terms *terms = args;
 	const struct search s = {scratch, terms, checked, checked->folded, out};
 	struct buf found = BUF(DETAIL_BYTES_MAX);
-	/* The span must be the first in the text, because check_spans() searches on behind it. */
+	/* Report the earliest span, because check_spans() resumes the search after it. */
 	struct span first = {INT64_MAX, 0};
 
 	for (int i = 0; i < terms->term.n; i++) {
@@ -396,7 +395,7 @@ static void phrase_must_include(const void *args, const struct job_spec *spec, b
 	buf_puts(out, japanese ? "。" : ".");
 }
 
-/* It names the variables and not their values, so it is the same for every job. */
+/* Lists the variables' names rather than their values, so the phrase is the same for every job. */
 static void phrase_forbidden(const void *args, const struct job_spec *spec, bool japanese,
 			     struct buf *out)
 {
@@ -423,15 +422,15 @@ static struct str wanted_value(const void *args, int i)
 }
 
 static const struct field_row must_include_rows[] = {
-	{"values", &as_text, "Each of these must occur.", TEXTS(struct terms, term)},
-	{"variables", &as_text, "The value of each of these variables must occur.",
+	{"values", &as_text, "Strings that must all appear.", TEXTS(struct terms, term)},
+	{"variables", &as_text, "Variables whose values must all appear.",
 	 TEXTS(struct terms, variable)},
 	{0},
 };
 
 static const struct field_row forbidden_rows[] = {
-	{"terms", &as_text, "None of these may occur.", TEXTS(struct terms, term)},
-	{"variables", &as_text, "The value of none of these variables may occur.",
+	{"terms", &as_text, "Terms that must not appear.", TEXTS(struct terms, term)},
+	{"variables", &as_text, "Variables whose values must not appear.",
 	 TEXTS(struct terms, variable)},
 	{0},
 };
@@ -440,16 +439,16 @@ const struct check_type check_terms_types[] = {
 	{"must_include", 0, run_must_include, phrase_must_include, .arg = must_include_rows,
 	 DEFAULTS(struct terms, .term = {0}), .settle = settle_must_include, .quotes_job = true,
 	 .wanted = wanted_value,
-	 .about = "Each value occurs, in any case or width. A name also counts "
-		  "without inner blanks and with another honorific (山田 太郎様, 山田太郎さん), "
-		  "but not inside a word (Pro, product). A variable without a value "
-		  "makes it fail."},
+	 .about =
+		 "Requires every value to appear, ignoring case and character width. A "
+		 "Japanese name also matches without inner spaces or with a different "
+		 "honorific (山田 太郎様, 山田太郎さん). A variable's value does not match inside a word "
+		 "(Pro, product). The check fails if a variable has no value."},
 	{"forbidden", 0, run_forbidden, phrase_forbidden, .arg = forbidden_rows,
 	 DEFAULTS(struct terms, .term = {0}), .settle = settle_forbidden,
 	 .failure_message = {"These words are not allowed", "使えない語句があります"},
-	 .about = "No term occurs, not even in another case or width, or with invisible "
-		  "characters inside. A Latin, Greek or Cyrillic term does not count inside a "
-		  "longer word."},
+	 .about = "Rejects the listed terms, ignoring case, character width and invisible "
+		  "characters. Latin, Greek and Cyrillic terms match only as whole words."},
 	{0},
 };
 

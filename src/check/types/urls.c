@@ -1,13 +1,13 @@
 /*
- * check/types/urls.c - the check `urls`: each link in a text leads to an allowed host.
+ * check/types/urls.c - the `urls` check: requires every link to point to an allowed host.
  *
- * The text may come from an attacker, so the check finds all that a browser or an email program would
- * make a link of: a scheme with or without slashes, "www.", "//host" as the target of a link, and a
- * bare host under a common top-level domain. A script as a link's target always fails, and so is a
- * user name before a host.
+ * The text may come from an attacker, so the check detects anything that a browser or email client
+ * would turn into a link: a scheme with or without slashes, "www.", "//host" as a link target, and
+ * a bare host under a common top-level domain. A script as a link target always fails, as does a
+ * user name before the host.
  *
- * It searches the folded text, which has no capitals, no full-width letters and no invisible
- * characters. It does not decode Punycode.
+ * The search runs on the folded text, which has no uppercase, full-width or invisible characters.
+ * Punycode is not decoded.
  */
 #include "check/entity/facts.h"
 #include "check/types.h"
@@ -23,25 +23,25 @@ enum { AUTHORITY_BYTES_MAX = 1000 }; /* a host name has at most 253 */
 enum pattern { SCHEME, SCRIPT, TOP_LEVEL_DOMAIN, AUTHORITY, N_PATTERNS };
 
 static const char *const patterns[N_PATTERNS] = {
-	/* Any scheme with two slashes. Browsers need none after the schemes that they know. */
+	/* Any scheme with two slashes. Browsers do not require them after well-known schemes. */
 	[SCHEME] = "[a-z][\\w.%+~-]{0,19}:[/\\\\]{2,}|(?:https?|ftp|wss?):[/\\\\]?(?=[a-z\\d\\[])",
 	/* A link with one of these schemes runs or shows something without a host. */
 	[SCRIPT] = "(?<=[(<\"'=])(?:javascript|vbscript|data|file|blob):(?=[^\\0- ])",
-	/* Most domains end so, and neither file names nor abbreviations do. */
+	/* Common top-level domains that are unlikely to end a file name or an abbreviation. */
 	[TOP_LEVEL_DOMAIN] = "(?<=[^.]\\.)(?:com|net|org|info|biz|io|dev|app|jp|cn|ru|kr|uk|de|eu"
 			     "|xyz|shop|online|top|site|click|link)$",
-	/* RFC 3986, section 3.2, and what browsers accept besides. */
+	/* RFC 3986, section 3.2, plus what browsers also accept. */
 	[AUTHORITY] = "(?:\\[[[:xdigit:]:.]*+\\]?)?" /* IPv6 */
 		      "(?:[\\w.%+~:@&=$-]++"
 		      "|[^\\0-\\xA0。、「」『』【】〈〉《》〔〕・…“”‘’\u3000→]++"
-		      "|。(?=[a-z\\d]))*+", /* browsers take this stop for a dot */
+		      "|。(?=[a-z\\d]))*+", /* browsers treat this as a dot */
 };
 
 struct urls {
 	struct texts given_host;
-	struct texts host; /* allowed, folded, each with its sub-domains */
-	bool email;	   /* the hosts of email addresses count too */
-	bool from_job;	   /* the hosts that the variables name are allowed too */
+	struct texts host; /* allowed hosts, folded; subdomains are included */
+	bool email;	   /* also check the hosts of email addresses */
+	bool from_job;	   /* also allow hosts that appear in the variables */
 	const struct regex *pattern[N_PATTERNS];
 };
 
@@ -54,8 +54,8 @@ struct search {
 	struct check_result *out;
 	struct buf detail;
 	int n_found;
-	size_t path_end;    /* the end of the last URL; a host name in its path is no link */
-	size_t no_user_end; /* up to here has_user() has found no '@' */
+	size_t path_end;    /* end of the last URL; a host name in its path is not a link */
+	size_t no_user_end; /* has_user() has found no '@' before this offset */
 };
 
 static bool is_host_byte(int c)
@@ -63,7 +63,7 @@ static bool is_host_byte(int c)
 	return isalnum(c) || c == '.' || c == '-';
 }
 
-/* What schemes, hosts and the local parts of email addresses are made of. */
+/* Characters of schemes, hosts and the local parts of email addresses. */
 static bool is_name_byte(int c)
 {
 	return is_host_byte(c) || c == '_' || c == '%' || c == '+' || c == '~';
@@ -74,7 +74,7 @@ static bool is_path_byte(int c)
 	return c < 0x80 && isgraph(c) && !strchr("\"'<>()[]`", c);
 }
 
-/* Returns the first byte from @at on that @holds does not accept. */
+/* Returns the offset of the first byte at or after @at that @accepts rejects. */
 static size_t skip_while(struct str text, size_t at, bool (*accepts)(int))
 {
 	while (at < text.n && accepts((unsigned char)text.p[at]))
@@ -97,9 +97,9 @@ static size_t authority_bytes(const struct regex *authority, struct str text)
 }
 
 /*
- * Drops the port, a final dot, and Japanese text that follows without a space. No top-level domain
- * mixes ASCII with other letters, so example.comをご覧 is example.com. With an ideographic stop in
- * it the last label is unclear, and nothing is dropped.
+ * Strips the port, a trailing dot, and Japanese text that follows without a space. No top-level
+ * domain mixes ASCII with other letters, so example.comをご覧 is example.com. If there is an
+ * ideographic period, the last label is ambiguous and nothing is stripped.
  */
 static struct str host_of(struct str authority)
 {
@@ -156,8 +156,8 @@ static void report(struct search *s, size_t from, size_t to, const char *why)
 	buf_puts(&s->detail, why);
 }
 
-/* Whether a '@' comes before every program would end the authority. So a user name is found in
- * https://good.example;@evil.example too. */
+/* Whether an '@' appears before the point where every client would end the authority. This also
+ * detects the user name in https://good.example;@evil.example. */
 static bool has_user(struct search *s, size_t at)
 {
 	const struct str text = s->text;
@@ -174,7 +174,7 @@ static bool has_user(struct search *s, size_t at)
 	return false;
 }
 
-/* Each take_x() judges what begins at byte @at, and returns the byte where the search goes on. */
+/* Each take_x() checks the item at byte @at and returns the offset where the search resumes. */
 
 static size_t take_authority(struct search *s, size_t at)
 {
@@ -287,7 +287,7 @@ static void settle_urls(struct field_reader *r, const struct node *spec, void *a
 				   authority_bytes(urls->pattern[AUTHORITY], host) != host.n ||
 				   strpbrk(host.p, "@:%")))
 			field_refuse(r, node_item(list, i), NULL,
-				     "it is no host; give one as example.com");
+				     "expected a host name such as example.com");
 	}
 }
 
@@ -324,12 +324,12 @@ static struct str allowed_host(const void *args, int i)
 }
 
 static const struct field_row urls_rows[] = {
-	{"hosts", &as_text, "These hosts and their sub-domains are allowed.",
+	{"hosts", &as_text, "Allowed hosts, including their subdomains.",
 	 TEXTS(struct urls, given_host), .max_items = HOSTS_MAX},
-	{"from_job", &as_bool, "The hosts that the variables name are allowed too.",
+	{"from_job", &as_bool, "Also allow hosts that appear in the job's variables.",
 	 MEMBER(struct urls, from_job), .fallback = "false"},
-	{"email", &as_bool, "The hosts of email addresses are checked too.",
-	 MEMBER(struct urls, email), .fallback = "false"},
+	{"email", &as_bool, "Also check the hosts of email addresses.", MEMBER(struct urls, email),
+	 .fallback = "false"},
 	{0},
 };
 
@@ -337,9 +337,9 @@ const struct check_type check_urls_types[] = {
 	{"urls", 0, run_urls, phrase_urls, .arg = urls_rows, .settle = settle_urls,
 	 DEFAULTS(struct urls, .email = false), .wanted = allowed_host,
 	 .failure_message = {"A link leads to a site that is not allowed",
-		   "許可されていないリンク先があります"},
-	 .about = "Every URL leads to an allowed host. A bare host with a common top-level "
-		  "domain counts as a URL. Links to javascript: or data:, and a user name "
-		  "before a host, fail."},
+			     "許可されていないリンク先があります"},
+	 .about = "Requires every URL to point to an allowed host. A bare host with a common "
+		  "top-level domain counts as a URL. Links to javascript: or data:, and URLs "
+		  "with a user name before the host, always fail."},
 	{0},
 };
