@@ -1,7 +1,7 @@
 /*
- * config/critic_test.h - the texts of a critic test: clean ones, and copies with a seeded defect.
- * They lie in critic-test.yaml beside a profile's samples. `draftmill help critic-test` lists its
- * keys.
+ * config/critic_test.h - critic test cases: clean drafts, and copies with a seeded defect.
+ * They are defined in critic-test.yaml next to a profile's samples; see
+ * `draftmill help critic-test` for the keys.
  */
 #ifndef CONFIG_CRITIC_TEST_H
 #define CONFIG_CRITIC_TEST_H
@@ -15,14 +15,14 @@ struct critic_test_case {
 	const char *location; /* "FILE:LINE" */
 	const struct job *job;
 	struct draft draft;
-	struct str category; /* of its defect; absent: it is clean */
-	int clean;	     /* the index of its clean text, or its own */
+	struct str category; /* of the defect; absent for a clean draft */
+	int clean;	     /* index of the clean case, which may be this one */
 };
 
 extern const struct field_row critic_test_rows[];
 
-/* Reads all texts of a profile into @a. Seeded copies follow their clean text. False: it added
- * faults. */
+/* Reads a profile's test cases into @a. Each clean case is followed by its seeded copies.
+ * Returns false if errors were reported. */
 bool critic_test_read(struct arena *a, const struct profiles *, const struct profile *,
 		      const struct critic_test_case **out, int *n, struct diagnostics *) MUST_CHECK;
 

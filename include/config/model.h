@@ -1,5 +1,5 @@
 /*
- * config/model.h - the keys of a model. The settings, stored profiles and stored steps share them.
+ * config/model.h - model keys, shared by the settings, stored profiles and stored steps.
  */
 #ifndef CONFIG_MODEL_H
 #define CONFIG_MODEL_H
@@ -7,7 +7,7 @@
 #include "base/field.h"
 #include "loop/profile.h"
 
-/* For the ranges of rows. */
+/* Upper bounds for key ranges. */
 #define ONE_DAY_MS INT64_C(86400000)
 #define MODEL_TOKENS_MAX INT64_C(1000000000)
 
@@ -15,10 +15,10 @@ extern const struct field_row model_rows[];	 /* fill a struct model */
 extern const struct field_type as_model;	 /* reads them, and checks the order of prices */
 extern const struct field_row role_model_rows[]; /* fill N_ROLES models, in the stored form */
 
-/* Returns the models of all roles as canonical JSON, in @a. It leaves out a role without one. */
+/* Returns the models of all roles as canonical JSON, in @a. Unused roles are omitted. */
 struct str role_models_json(struct arena *a, const struct model model[N_ROLES]);
 
-/* Reads such a text into N_ROLES models in @a. NULL: the text is invalid. */
+/* Parses that JSON into N_ROLES models in @a. Returns NULL if it is invalid. */
 const struct model *role_models_read(struct arena *a, struct str json);
 
 #endif

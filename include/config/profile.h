@@ -1,8 +1,8 @@
 /*
- * config/profile.h - the keys of a profile, and the text that is stored for a profile version.
+ * config/profile.h - profile keys, and the stored form of a profile version.
  *
- * A file names its models and prompts. The stored text holds them in full, as canonical JSON, and
- * its SHA-256 names the version. So the `profile` table alone can run a job again.
+ * A profile file refers to models and prompts by name. The stored form is canonical JSON that
+ * embeds them, so the `profile` table is enough to rerun a job. Its SHA-256 identifies the version.
  */
 #ifndef CONFIG_PROFILE_H
 #define CONFIG_PROFILE_H
@@ -12,7 +12,7 @@
 
 extern const struct field_row profile_rows[];
 
-/* Reads a stored text into @a, and checks it as a file is checked. NULL: it has added errors. */
+/* Parses stored JSON into @a and validates it like a file. Returns NULL after reporting errors. */
 const struct profile *profile_read(struct arena *a, struct str canonical_json,
 				   struct diagnostics *) MUST_CHECK;
 

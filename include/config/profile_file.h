@@ -1,6 +1,6 @@
 /*
- * config/profile_file.h - makes profiles of one file in profiles/: the file's own, and one for each
- * of its arms. Each error names a file and a line.
+ * config/profile_file.h - loads one file in profiles/, producing the base profile and one profile
+ * per arm. Every error includes a file name and line number.
  */
 #ifndef CONFIG_PROFILE_FILE_H
 #define CONFIG_PROFILE_FILE_H
@@ -12,13 +12,13 @@
 struct prompt_texts {
 	struct str text[N_LANGUAGES][N_ROLES];
 	struct str rubric[N_LANGUAGES];
-	bool has_errors; /* an error was added, and no profile can be made */
+	bool has_errors; /* if true, no profile can be built */
 };
 
 void prompt_texts_read(struct arena *, const struct settings *, struct diagnostics *,
 		       struct prompt_texts *out);
 
-/* Reads and checks prompts/LANGUAGE/@name.txt into @a. Do not use it if an error was added. */
+/* Reads and validates prompts/LANGUAGE/@name.txt into @a. On error, the result is unusable. */
 struct str template_read(struct arena *a, const struct settings *, enum language, const char *name,
 			 struct diagnostics *);
 
@@ -29,9 +29,9 @@ struct profile_arm {
 };
 
 struct profile_file {
-	struct str name;	       /* without .yaml; it is the profile's name too */
+	struct str name;	       /* without .yaml; also the profile's name */
 	const struct profile *profile; /* without its arms; NULL: the file has errors */
-	const char *error;	       /* the first error, if nobody has been told of it */
+	const char *error;	       /* the first error, if not yet reported */
 	struct profile_arm *arm;       /* no two have the same name or hash */
 	int n_arm;		       /* 0, or 2..ARMS_MAX */
 };

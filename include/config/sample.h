@@ -1,8 +1,8 @@
 /*
- * config/sample.h - the sample jobs of a profile, and what must become of them.
+ * config/sample.h - the sample jobs of a profile, and their expected results.
  *
- * They lie beside the profile, in a folder of its name. jobs.jsonl has one job a line, as `submit`
- * takes it. expected.yaml has one item for each job, with the responses of models and tools.
+ * Samples are stored in profiles/NAME/. jobs.jsonl has one job per line, in the format of `submit`.
+ * expected.yaml has one item per job, including the simulated model and tool responses.
  * `draftmill help samples` lists its keys. A response is the JSON object of loop/format.h, whatever
  * the model's schema_mode is.
  */
@@ -22,7 +22,7 @@ struct sample_response {
 
 struct sample {
 	struct str id;
-	struct str job;	      /* its message */
+	struct str job;	      /* the job message */
 	const char *location; /* "FILE:LINE" of its item */
 	enum outcome outcome;
 	enum stop_reason why;
@@ -35,15 +35,15 @@ struct sample {
 
 extern const struct field_row sample_rows[];
 
-/* Returns the folder of a profile's samples, in @a. */
+/* Returns the directory of a profile's samples, in @a. */
 const char *sample_folder(struct arena *a, const struct settings *, struct str profile);
 
-/* Reads all samples of a profile into @a, in the order of expected.yaml. False: it added errors. */
+/* Reads all samples of a profile into @a, in the order of expected.yaml. Returns false on error. */
 bool samples_read(struct arena *a, const struct profiles *, const struct profile *,
 		  const struct sample **out, int *n, struct diagnostics *) MUST_CHECK;
 
-/* Plays a sample through the loop. Returns whether it ends as expected. If not, *difference tells a
- * person how it differs, and may quote drafts. */
+/* Runs a sample through the loop and returns whether the result is as expected. If not,
+ * *difference receives a readable explanation, which may quote drafts. */
 bool sample_play(const struct profiles *, const struct profile *, const struct sample *,
 		 struct buf *difference);
 

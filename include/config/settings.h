@@ -1,10 +1,10 @@
 /*
- * config/settings.h - the settings of a process. They are read once, at its start.
+ * config/settings.h - process settings, read once at startup.
  *
- * The table in settings.c gives each key its type, default and sentence. The sources are, from the
- * strongest: the flag --a.b, the variable DRAFTMILL_A_B, the file, the default. The file holds no
- * secret; it says where each one comes from. The folders profiles/, prompts/ and tools/ lie
- * beside it.
+ * The table in settings.c defines each key's type, default and description. The order of precedence
+ * is the flag --a.b, the environment variable DRAFTMILL_A_B, the file, and the default. The file
+ * contains references to secrets, never their values. Its directory also contains profiles/,
+ * prompts/ and tools/.
  */
 #ifndef CONFIG_SETTINGS_H
 #define CONFIG_SETTINGS_H
@@ -29,7 +29,7 @@ struct settings {
 	int n_kafka_option;
 
 	const char *database_conninfo;
-	const char *const *password_command; /* it ends with NULL; NULL: there is none */
+	const char *const *password_command; /* NULL-terminated; NULL if unset */
 	int n_password_command;
 
 	int64_t max_in_flight, lease_timeout_ms, drain_timeout_ms;
@@ -47,7 +47,7 @@ struct settings {
 
 extern const struct field_row settings_rows[];
 
-/* An option of the command line: --KEY=VALUE or --KEY VALUE. */
+/* A command-line option: --KEY=VALUE or --KEY VALUE. */
 struct flag {
 	const char *key, *value;
 };
@@ -55,19 +55,19 @@ struct flag {
 /*
  * Reads the file, the environment and the flags into @a. If @path is NULL, the file is
  * DRAFTMILL_CONFIG, config/draftmill.yaml, the one in /etc/draftmill, or the installed one.
- * A variable can set keys only of the providers and models that the file names.
- * Returns false if it has added errors. Then only `path` is valid in *out.
+ * Environment variables can only configure providers and models that the file defines.
+ * Returns false after reporting errors, in which case only `path` is valid in *out.
  */
 bool settings_read(struct arena *a, const char *path, const struct flag *flag, int n_flag,
 		   struct settings *out, struct diagnostics *) MUST_CHECK;
 
-/* Reads any YAML file of the configuration into @a. It borrows @path. NULL: it added an error. */
+/* Parses a YAML configuration file into @a, borrowing @path. Returns NULL on error. */
 struct node *settings_read_yaml(struct arena *a, const char *path, struct diagnostics *);
 
-/* Returns what kafka/topics.h needs of the settings. It lives in their arena. */
+/* Returns the configuration for kafka/topics.h, allocated in the settings' arena. */
 const struct topics *settings_topics(const struct settings *);
 
-/* Returns the topic's place among the job topics, from 0. An unknown one counts as the last. */
+/* Returns the topic's zero-based index among the job topics. An unknown topic ranks last. */
 int settings_topic_rank(const struct settings *, struct str topic);
 
 /* These three return NULL if there is none. @named is a model of a profile. */

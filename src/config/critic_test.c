@@ -1,6 +1,6 @@
 /*
- * config/critic_test.c - the table of critic-test.yaml. It makes each seeded defect from the clean
- * text by replacing some words, so that only the defect tells them apart.
+ * config/critic_test.c - reads critic-test.yaml. Each defect is seeded by replacing a few words of
+ * the clean draft, so the two drafts differ only in that defect.
  */
 #include "config/critic_test.h"
 
@@ -24,22 +24,25 @@ struct item {
 
 /* clang-format off */
 static const struct field_row defect_rows[] = {
-	{"category", &as_text, "The results are counted under this word.",
+	{"category", &as_text, "Category under which the result is reported.",
 	 MEMBER(struct seeded_defect, category), .required = true},
-	{"replace", &as_node, "Words of the clean text, or a list of such.",
+	{"replace", &as_node, "String, or list of strings, to replace in the clean draft.",
 	 MEMBER(struct seeded_defect, old), .required = true},
-	{"with", &as_node, "What replaces them, or a list of such.",
+	{"with", &as_node, "Replacement string, or list of strings.",
 	 MEMBER(struct seeded_defect, new), .required = true},
 	{0},
 };
 
 const struct field_row critic_test_rows[] = {
-	{"job", &as_text, "The job as JSON text. Write it after `job: >-`.",
+	{"job", &as_text, "Job as a JSON string. Use the block style `job: >-`.",
 	 MEMBER(struct item, job), .required = true},
-	{"clean", &as_node, "A text that must pass: a map with each field, or with `text`.",
+	{"clean", &as_node,
+	 "Draft that must pass, as a map of its fields or with the single key `text`.",
 	 MEMBER(struct item, clean), .required = true},
-	{"defects", &as_map, "Each is seeded into a copy of the text, which must fail.",
-	 LIST(struct item, defect, n_defect), .required = true, .min_items = 1, .rows = defect_rows},
+	{"defects", &as_map,
+	 "Defects to seed, each into a separate copy of the draft. Every copy must fail.",
+	 LIST(struct item, defect, n_defect), .required = true, .min_items = 1,
+	 .rows = defect_rows},
 	{0},
 };
 /* clang-format on */
@@ -66,7 +69,7 @@ static void add_text(struct critic_test *test, const struct node *node,
 	test->text[test->n_text++] = text;
 }
 
-/* Replaces the first place where the words stand. Returns false if it has added a fault. */
+/* Replaces the first occurrence of @old. Returns false after reporting an error. */
 static bool replace(struct field_reader *r, struct str *part, int n_part, const struct node *old,
 		    const struct node *new)
 {

@@ -1,6 +1,6 @@
 /*
- * config/job_line.c - makes a job message of one input line and the options of the command line.
- * It checks the message with the functions that the worker uses.
+ * config/job_line.c - builds a job message from an input line and the command-line options.
+ * The message is validated with the same functions that the worker uses.
  */
 #include "config/job_line.h"
 
@@ -33,7 +33,7 @@ static void put_default(struct json_out *o, const struct json *body, const char 
 		json_put_str(o, key, value);
 }
 
-/* --batch wins over the line's own, so that pausing the batch stops all that was sent with it. */
+/* --batch overrides the line's batch, so that pausing it stops every job submitted with it. */
 static struct str with_defaults(struct arena *a, const struct job_defaults *d,
 				const struct json *body, struct str made_id)
 {

@@ -1,8 +1,8 @@
 /*
- * config/model.c - the table of a model and of its prices.
+ * config/model.c - defines the keys of a model and its prices.
  *
- * A profile version stores the models that it was made with. It leaves out the rows of FIELD_GIVEN,
- * because an operator may change those without making a new version.
+ * A profile version stores the models that it was created with, except for FIELD_GIVEN keys,
+ * which an operator may change without creating a new version.
  */
 #include "config/model.h"
 
@@ -11,7 +11,7 @@
 #include "loop/cost.h"
 
 enum { MODELS_JSON_BYTES_MAX = 16 << 20 };
-/* The default price of a cache write is a quarter more than input, and it must fit its row too. */
+/* The default cache write price is 1.25 times the input price, and must also be in range. */
 enum { PRICE_USD_MAX = 10000, CACHE_WRITE_USD_MAX = PRICE_USD_MAX + PRICE_USD_MAX / 4 };
 
 static const struct field_type as_api, as_price;
@@ -22,83 +22,94 @@ static const struct field_type as_api, as_price;
 	RANGE(ONE_USD / 1000, (most) * ONE_USD), .unit = "USD per million tokens"
 
 static const struct field_row price_rows[] = {
-	{"valid_from", &as_date, "The first day of this price (UTC). Order the prices by it.",
+	{"valid_from", &as_date,
+	 "Date (UTC) on which this price takes effect. List prices in date order.",
 	 MEMBER(struct price, valid_from_ms), .required = true, .stored_key = "valid_from_ms"},
 	{"over_prompt_tokens", &as_integer,
-	 "This price holds for the whole call if its input is longer. Each day begins with 0.",
+	 "Input length above which this price applies to the whole call. The first price for each "
+	 "date must use 0.",
 	 MEMBER(struct price, over_prompt_tokens), .fallback = "0", RANGE(0, MODEL_TOKENS_MAX),
 	 .unit = "tokens"},
-	{"input_usd_per_mtok", &as_decimal, "The price of input.", USD(in, PRICE_USD_MAX),
+	{"input_usd_per_mtok", &as_decimal, "Price of input tokens.",
+	 USD(in, PRICE_USD_MAX),
 	 .required = true},
 	{"cached_usd_per_mtok", &as_decimal,
-	 "The price of input from the provider's cache. Without it, the price of input counts.",
+	 "Price of input tokens read from the provider's cache. Defaults to the input price.",
 	 USD(cached, PRICE_USD_MAX)},
 	{"cache_write_usd_per_mtok", &as_decimal,
-	 "The price of input that is written to the cache. Without it, a quarter more than input.",
+	 "Price of input tokens written to the cache. Defaults to 1.25 times the input price.",
 	 USD(cache_write, CACHE_WRITE_USD_MAX)},
-	{"output_usd_per_mtok", &as_decimal, "The price of output, reasoning included.",
+	{"output_usd_per_mtok", &as_decimal, "Price of output tokens, including reasoning tokens.",
 	 USD(out, PRICE_USD_MAX), .required = true},
 	{0},
 };
 
 const struct field_row model_rows[] = {
-	{"name", &as_line, "Its name in the settings.",
+	{"name", &as_line, "Name of the model in the settings.",
 	 MODEL(name), .required = true, .form = FIELD_STORED},
-	{"id", &as_line, "The model as its provider calls it.", MODEL(id), .required = true},
-	{"provider", &as_line, "One of `providers`.", MODEL(provider), .required = true},
-	{"api", &as_api, "The format of requests and responses.",
+	{"id", &as_line, "Model ID used by the provider.",
+	 MODEL(id), .required = true},
+	{"provider", &as_line, "Provider that serves the model. Must be defined in `providers`.",
+	 MODEL(provider), .required = true},
+	{"api", &as_api, "API format of requests and responses.",
 	 MODEL(api), .fallback = "openai"},
 	{"tokens_per_kb", &as_integer,
-	 "An upper estimate of the input tokens in 1,000 bytes. Caps are reserved by it.",
+	 "Upper estimate of input tokens per 1,000 bytes, used to reserve budget before a call.",
 	 MODEL(tokens_per_kb), .fallback = "600", RANGE(1, 100000), .unit = "tokens"},
 	{"max_output_tokens", &as_integer,
-	 "The most that the model can write in one response, reasoning included.",
-	 MODEL(max_output_tokens), .fallback = "16384", RANGE(1, MODEL_TOKENS_MAX), .unit = "tokens"},
-	{"timeout_ms", &as_integer, "The longest time of one call.",
+	 "Maximum number of tokens that the model can generate per response, including reasoning.",
+	 MODEL(max_output_tokens), .fallback = "16384", RANGE(1, MODEL_TOKENS_MAX),
+	 .unit = "tokens"},
+	{"timeout_ms", &as_integer, "Timeout for a single call.",
 	 MODEL(timeout_ms), .fallback = "300000", RANGE(1, ONE_DAY_MS), .unit = "ms"},
-	{"sampling", &as_choice, "Whether the temperature is sent. Many models take none.",
+	{"sampling", &as_choice,
+	 "Whether to send the temperature parameter. Many models do not accept it.",
 	 MODEL(sampling), .fallback = "omit", .choices = sampling_names},
-	{"temperature", &as_decimal, "It is sent with `sampling: send`.",
+	{"temperature", &as_decimal, "Sampling temperature. Requires `sampling: send`.",
 	 MODEL(temperature_milli), .fallback = "0.7", .scale = 1000, RANGE(0, 2000),
 	 .stored_key = "temperature_milli"},
-	{"schema_mode", &as_choice, "How JSON is asked for. Older Gemini models need `openapi`.",
+	{"schema_mode", &as_choice,
+	 "Method of requesting JSON output. Older Gemini models need `openapi`.",
 	 MODEL(schema_mode), .fallback = "json_schema", .choices = schema_mode_names},
 	{"max_tokens_field", &as_line,
-	 "What the openai API calls the cap of a response. Older models and other servers need "
-	 "`max_tokens`.",
+	 "Name of the output limit parameter in the openai API. Older models and compatible "
+	 "servers need `max_tokens`.",
 	 MODEL(max_tokens_field), .fallback = "max_completion_tokens", .choices = max_tokens_names},
 	{"thinking", &as_line,
-	 "A level of reasoning such as `low`, or a number of tokens, as the API format has it. "
-	 "Without it, the model decides.",
+	 "Reasoning effort, such as `low`, or a reasoning budget in tokens, depending on the API. "
+	 "If unset, the model's default applies.",
 	 MODEL(thinking)},
 	{"family", &as_line,
-	 "A word such as gpt, gemini or claude. The judge must be of another family than the "
-	 "writer.",
+	 "Model family, such as gpt, gemini or claude. The judge must belong to a different family "
+	 "than the model that wrote the output.",
 	 MODEL(family), .form = FIELD_GIVEN},
-	{"tier", &as_choice, "`flex` is the provider's slow and cheap tier.",
+	{"tier", &as_choice, "Service tier. `flex` is slower and cheaper.",
 	 MODEL(tier), .fallback = "standard", .choices = tier_names},
-	{"flex_price_percent", &as_integer, "The share of the price that a flex answer costs.",
+	{"flex_price_percent", &as_integer,
+	 "Price of a flex response as a percentage of the list price.",
 	 MODEL(flex_price_percent), .fallback = "50", RANGE(1, 100), .unit = "percent"},
 	{"fallback", &as_line,
-	 "A standard model that takes a job over when flex has refused its call five times.",
+	 "Standard-tier model that takes over a job after the flex tier rejects a call five times.",
 	 MODEL(fallback), .form = FIELD_GIVEN},
 	{"retirement_date", &as_date,
-	 "From this day on (UTC) the model is not served, and profiles may not use it. A warning "
-	 "comes 30 days before.",
+	 "Date (UTC) on which the provider retires the model. Profiles cannot use it from that "
+	 "date on. Warnings begin 30 days earlier.",
 	 MODEL(retirement_ms), .form = FIELD_GIVEN},
-	{"requests_per_minute", &as_integer, "The limit of all workers together. 0 is no limit.",
+	{"requests_per_minute", &as_integer,
+	 "Request rate limit shared by all workers. 0 disables the limit.",
 	 MODEL(requests_per_minute), .fallback = "0", RANGE(0, 1000000000), .unit = "requests",
 	 .form = FIELD_GIVEN},
 	{"tokens_per_minute", &as_integer,
-	 "The limit of all workers together, for input and output. A call reserves its worst case, "
-	 "and the response corrects that. 0 is no limit.",
+	 "Rate limit on input and output tokens, shared by all workers. Each call reserves its "
+	 "worst case, which is then corrected to the actual usage. 0 disables the limit.",
 	 MODEL(tokens_per_minute), .fallback = "0", RANGE(0, MODEL_TOKENS_MAX), .unit = "tokens",
 	 .form = FIELD_GIVEN},
-	{"concurrency", &as_integer, "Calls that one worker has open at once. 0 is no limit.",
+	{"concurrency", &as_integer,
+	 "Maximum number of calls in flight per worker. 0 disables the limit.",
 	 MODEL(concurrency), .fallback = "128", RANGE(0, 100000), .unit = "calls",
 	 .form = FIELD_GIVEN},
 	{"prices", &as_price,
-	 "The list prices: one for each day on which they change, and for each step by length.",
+	 "List prices, with one entry per effective date and input length tier.",
 	 LIST(struct model, price, n_price), .required = true, .min_items = 1, .rows = price_rows},
 	{0},
 };

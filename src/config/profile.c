@@ -1,8 +1,8 @@
 /*
- * config/profile.c - the table of a profile, with its tools, stakes rules and labels. It also
- * writes and reads the stored text that names a profile version.
+ * config/profile.c - defines the keys of a profile, including tools, stakes rules and labels, and
+ * writes and reads the stored JSON whose hash identifies a profile version.
  *
- * SQL reads these members of the stored text: name, mode, events, candidates, pass_score,
+ * SQL reads these members of the stored JSON: name, mode, events, candidates, pass_score,
  * severity_threshold, undo_seconds, categories, checks, fields, limits.max_refinements and models.
  */
 #include "config/profile.h"
@@ -31,30 +31,32 @@ static const struct field_type as_stakes_rule, as_tool, as_arm;
 #define PROFILE_LIST(member) LIST(struct profile_keys, profile.member, profile.n_##member)
 
 static const struct field_row model_name_rows[] = {
-	{"generator", &as_text, "It writes the draft.",
+	{"generator", &as_text, "Model that writes the first draft.",
 	 PROFILE(model[ROLE_GENERATOR].name), .required = true},
 	{"critic", &as_text,
-	 "It judges the draft. In mode critic_refiner it must be another model.",
+	 "Model that evaluates drafts. In critic_refiner mode, it must differ from the generator.",
 	 PROFILE(model[ROLE_CRITIC].name)},
-	{"refiner", &as_text, "It fixes the issues. Without it, the generator's model does.",
+	{"refiner", &as_text,
+	 "Model that fixes the issues found. Defaults to the generator's model.",
 	 PROFILE(model[ROLE_REFINER].name)},
 	{0},
 };
 
 static const struct field_row limits_rows[] = {
 	{"max_refinements", &as_integer,
-	 "The most times that a draft is refined. More than 2 seldom help.",
+	 "Maximum number of refinements per job. More than 2 rarely help.",
 	 PROFILE(limits.max_refinements), .fallback = "1", RANGE(0, REFINEMENTS_MAX)},
-	{"max_total_tokens", &as_integer, "Input and output of all calls together.",
+	{"max_total_tokens", &as_integer, "Maximum input and output tokens across all calls.",
 	 PROFILE(limits.max_total_tokens), .fallback = "50000", RANGE(1, MODEL_TOKENS_MAX),
 	 .unit = "tokens"},
-	{"max_cost_usd", &as_decimal, "The cost of all calls together.",
+	{"max_cost_usd", &as_decimal, "Maximum total cost of all calls.",
 	 PROFILE(limits.max_cost_micro_usd), .required = true, .scale = ONE_USD,
 	 RANGE(1, 1000000 * ONE_USD), .unit = "USD", .form = FIELD_GIVEN},
-	{"max_cost_micro_usd", &as_integer, "The same; the stored form has only integers.",
+	{"max_cost_micro_usd", &as_integer, "max_cost_usd as stored, in micro-USD.",
 	 PROFILE(limits.max_cost_micro_usd), .required = true, RANGE(1, 1000000 * ONE_USD),
 	 .form = FIELD_STORED},
-	{"max_active_ms", &as_integer, "The time with an open call. Waiting does not count.",
+	{"max_active_ms", &as_integer,
+	 "Maximum total time with a call in flight, excluding queue time.",
 	 PROFILE(limits.max_active_ms), .fallback = "240000", RANGE(1, ONE_DAY_MS), .unit = "ms"},
 	{0},
 };
@@ -62,24 +64,27 @@ static const struct field_row limits_rows[] = {
 #define OUTPUT(role) PROFILE(max_output_tokens[role]), RANGE(1, MODEL_TOKENS_MAX), .unit = "tokens"
 
 static const struct field_row output_rows[] = {
-	{"generator", &as_integer, "For a draft.", OUTPUT(ROLE_GENERATOR), .fallback = "2000"},
-	{"critic", &as_integer, "For a critique.", OUTPUT(ROLE_CRITIC), .fallback = "1000"},
-	{"refiner", &as_integer, "For a refinement.", OUTPUT(ROLE_REFINER), .fallback = "2000"},
+	{"generator", &as_integer, "Output limit for a draft.",
+	 OUTPUT(ROLE_GENERATOR), .fallback = "2000"},
+	{"critic", &as_integer, "Output limit for a critique.",
+	 OUTPUT(ROLE_CRITIC), .fallback = "1000"},
+	{"refiner", &as_integer, "Output limit for a refinement.",
+	 OUTPUT(ROLE_REFINER), .fallback = "2000"},
 	{0},
 };
 
 static const struct field_row prompt_file_rows[] = {
-	{"generator", &as_name, "The generator's template.",
+	{"generator", &as_name, "Prompt template for the generator.",
 	 KEYS(prompt_file[ROLE_GENERATOR]), .fallback = "generator"},
-	{"critic", &as_name, "The critic's template.",
+	{"critic", &as_name, "Prompt template for the critic.",
 	 KEYS(prompt_file[ROLE_CRITIC]), .fallback = "critic"},
-	{"refiner", &as_name, "The refiner's template.",
+	{"refiner", &as_name, "Prompt template for the refiner.",
 	 KEYS(prompt_file[ROLE_REFINER]), .fallback = "refiner"},
-	{"approach_1", &as_name, "How the first of two candidates is to be written.",
+	{"approach_1", &as_name, "Writing instructions for the first of two candidates.",
 	 KEYS(approach_file[0]), .fallback = "approach-1"},
-	{"approach_2", &as_name, "How the second is to be written.",
+	{"approach_2", &as_name, "Writing instructions for the second candidate.",
 	 KEYS(approach_file[1]), .fallback = "approach-2"},
-	{"compare", &as_name, "The template by which the critic compares them.",
+	{"compare", &as_name, "Prompt template for comparing the two candidates.",
 	 KEYS(compare_file), .fallback = "compare"},
 	{0},
 };
@@ -101,103 +106,116 @@ static const struct field_row prompt_text_rows[] = {
 };
 
 static const struct field_row stakes_rule_rows[] = {
-	{"variable", &as_text, "The variable of the job to look at.",
+	{"variable", &as_text, "Job variable to test.",
 	 MEMBER(struct stakes_rule, variable), .required = true, .max = RULE_BYTES_MAX},
-	{"one_of", &as_text, "The rule holds for these values, in any case or width.",
+	{"one_of", &as_text, "Values that match the rule, ignoring case and character width.",
 	 LIST(struct stakes_rule, given, n_value), .required = true, .max = RULE_BYTES_MAX,
 	 .min_items = 1, .max_items = 100},
-	{"stakes", &as_choice, "The stakes if it holds.",
+	{"stakes", &as_choice, "Stakes assigned when the rule matches.",
 	 MEMBER(struct stakes_rule, stakes), .required = true, .choices = stakes_names},
 	{0},
 };
 
 static const struct field_row tool_rows[] = {
-	{"name", &as_name, "Its findings have the category tool:NAME.",
+	{"name", &as_name, "Tool name. Its findings are reported in the category tool:NAME.",
 	 MEMBER(struct tool, name), .required = true, .max = NAME_BYTES_MAX},
 	{"command", &as_text,
-	 "The program and its arguments. No shell runs. {tools} is the folder beside the settings.",
+	 "Program and arguments, run without a shell. {tools} expands to the tools directory next "
+	 "to the settings file.",
 	 LIST(struct tool, command, n_command), .required = true, .may_be_empty = true,
 	 .min_items = 1, .max_items = 64},
-	{"timeout_ms", &as_integer, "The longest time of one run.",
+	{"timeout_ms", &as_integer, "Timeout for a single run.",
 	 MEMBER(struct tool, model.timeout_ms), .fallback = "10000", RANGE(1, 600000),
 	 .unit = "ms"},
 	{0},
 };
 
 static const struct field_row label_rows[] = {
-	{"name", &as_text, "A variable or a field.",
+	{"name", &as_text, "Name of a variable or field.",
 	 MEMBER(struct name_label, name), .required = true},
-	{"en", &as_text, "Its label in English.", MEMBER(struct name_label, text[LANG_EN])},
-	{"ja", &as_text, "Its label in Japanese.", MEMBER(struct name_label, text[LANG_JA])},
+	{"en", &as_text, "English label.",
+	 MEMBER(struct name_label, text[LANG_EN])},
+	{"ja", &as_text, "Japanese label.",
+	 MEMBER(struct name_label, text[LANG_JA])},
 	{0},
 };
 
 static const struct field_row arm_rows[] = {
-	{"name", &as_name, "Reports call the arm by this name.",
+	{"name", &as_name, "Name of the arm in reports.",
 	 MEMBER(struct profile_arm, name), .required = true, .max = NAME_BYTES_MAX},
-	{"share", &as_integer, "Its share of the jobs, relative to the other arms.",
+	{"share", &as_integer, "Share of jobs assigned to this arm, relative to the other arms.",
 	 MEMBER(struct profile_arm, share), .required = true, RANGE(1, ARM_SHARE_MAX)},
 	{0},
 };
 
 const struct field_row profile_rows[] = {
-	{"models", &as_map, "Which of the settings' `models` plays each role.",
+	{"models", &as_map,
+	 "Model for each role. Each must be defined under `models` in the settings.",
 	 .rows = model_name_rows, .required = true, .form = FIELD_GIVEN},
-	{"name", &as_name, "The file's name without .yaml. You can leave it out.",
+	{"name", &as_name, "Profile name. If set, it must match the file name without .yaml.",
 	 PROFILE(name), .max = PROFILE_NAME_BYTES_MAX, .form = FIELD_GIVEN},
-	{"mode", &as_choice, "`oneshot` asks no critic. With `reflect`, one model plays all roles.",
+	{"mode", &as_choice,
+	 "Loop mode. `oneshot` skips the critic, and `reflect` uses one model for all roles.",
 	 PROFILE(mode), .fallback = "critic_refiner", .choices = mode_names},
-	{"limits", &as_map, "The caps of one job. A job may ask for less, never for more.",
+	{"limits", &as_map, "Per-job limits. A job can lower them but cannot raise them.",
 	 .rows = limits_rows},
-	{"max_output_tokens", &as_map, "The cap of a response's text. Reasoning comes on top.",
+	{"max_output_tokens", &as_map,
+	 "Maximum response length for each role, excluding reasoning tokens.",
 	 .rows = output_rows},
-	{"constraints", &as_text, "Sentences that the generator and the critic both read.",
+	{"constraints", &as_text,
+	 "Requirements included in the prompts of both the generator and the critic.",
 	 PROFILE_LIST(constraint)},
-	{"fields", &as_name, "The named parts of a draft, such as subject and body.",
+	{"fields", &as_name, "Named parts of a draft, such as subject and body.",
 	 PROFILE_LIST(field), .max = NAME_BYTES_MAX, .min_items = 1, .max_items = FIELDS_MAX,
 	 .is_unique = true},
-	{"checks", &as_check, "What the program itself checks in every draft.",
+	{"checks", &as_check, "Deterministic checks run on every draft.",
 	 PROFILE_LIST(check), .rows = check_rows, .max_items = CHECKS_MAX, .is_unique = true},
-	{"tools", &as_tool, "Commands that examine every draft, in this order.",
+	{"tools", &as_tool, "External commands run on every draft, in the order listed.",
 	 PROFILE_LIST(tool), .rows = tool_rows, .max_items = TOOLS_MAX, .is_unique = true},
-	{"categories", &as_text, "The kinds of issues that the critic looks for.",
+	{"categories", &as_text, "Issue categories that the critic looks for.",
 	 PROFILE_LIST(category), .required = true, .min_items = 1, .is_unique = true},
-	{"critique", &as_choice, "With `plain_issues`, each issue is a text about the whole draft.",
+	{"critique", &as_choice,
+	 "Critique format. With `plain_issues`, each issue is a string about the whole draft.",
 	 PROFILE(critique), .fallback = "json", .choices = critique_names},
-	{"pass_score", &as_integer, "The lowest score that passes. It is always out of 100.",
+	{"pass_score", &as_integer, "Minimum passing score, always out of 100.",
 	 PROFILE(pass_score), .fallback = "80", RANGE(0, 100)},
-	{"score_max", &as_integer, "The end of the scale that the critic is given: 10 or 100.",
+	{"score_max", &as_integer, "Top of the scale that the critic scores on: 10 or 100.",
 	 PROFILE(score_max), .fallback = "100", RANGE(10, 100)},
-	{"severity_threshold", &as_integer, "An issue of this severity or more must be fixed.",
+	{"severity_threshold", &as_integer, "Minimum severity at which an issue must be fixed.",
 	 PROFILE(severity_threshold), .fallback = "3", RANGE(1, 5)},
-	{"cite_sources", &as_bool, "An issue names the source that shows the fault.",
+	{"cite_sources", &as_bool, "Whether each issue must cite the source that supports it.",
 	 PROFILE(cite_sources), .fallback = "false"},
-	{"candidates", &as_integer, "With 2 first drafts, the critic chooses the better one.",
+	{"candidates", &as_integer,
+	 "Number of first drafts. With 2, the critic chooses the better one.",
 	 PROFILE(candidates), .fallback = "1", RANGE(1, CANDIDATES_MAX)},
-	{"prompts", &as_map, "The files in prompts/en and prompts/ja, without .txt.",
+	{"prompts", &as_map, "Template files in prompts/en and prompts/ja, named without .txt.",
 	 .rows = prompt_file_rows, .form = FIELD_GIVEN},
-	{"stakes", &as_choice, "With `high`, a person decides even about a text that has passed.",
+	{"stakes", &as_choice,
+	 "Default stakes of a job. With `high`, even a draft that passes needs review.",
 	 PROFILE(stakes), .fallback = "normal", .choices = stakes_names},
-	{"stakes_rules", &as_stakes_rule, "They raise the stakes of a job by its variables.",
+	{"stakes_rules", &as_stakes_rule,
+	 "Rules that raise the stakes of a job based on its variables.",
 	 PROFILE_LIST(stakes_rule), .rows = stakes_rule_rows, .max_items = STAKES_RULES_MAX},
 	{"confidence_gate", &as_decimal,
-	 "With low stakes and passed checks, a generator that is so confident needs no critic. "
-	 "Without it, the critic is always asked.",
+	 "Minimum generator confidence at which a low-stakes draft that passes its checks skips "
+	 "the critic. If unset, the critic is never skipped.",
 	 PROFILE(gate_permille), .scale = 1000, RANGE(0, 1000), .form = FIELD_GIVEN},
-	{"gate_permille", &as_integer, "The same; the stored form has only integers.",
+	{"gate_permille", &as_integer, "confidence_gate as stored, in thousandths.",
 	 PROFILE(gate_permille), RANGE(0, 1000), .form = FIELD_STORED},
-	{"events", &as_choice, "With `drafts`, drafts are published before the outcome.",
+	{"events", &as_choice,
+	 "Events to publish. With `drafts`, drafts are published before the outcome.",
 	 PROFILE(events), .fallback = "outcome", .choices = events_names},
-	{"undo_seconds", &as_integer, "A reviewer can undo a decision for so long. Without it, 30.",
+	{"undo_seconds", &as_integer,
+	 "Time during which a reviewer can undo a decision. Defaults to 30.",
 	 PROFILE(undo_seconds), RANGE(0, ONE_DAY_MS / 1000), .unit = "seconds"},
-	{"labels", &as_map, "What the web UI calls variables and fields.",
+	{"labels", &as_map, "Display names of variables and fields in the web UI.",
 	 PROFILE_LIST(label), .rows = label_rows},
 	{"arms", &as_arm,
-	 "Versions for an A/B comparison. Each arm also has the keys in which it differs.",
+	 "Variants for an A/B test. Each arm also lists the profile keys that it overrides.",
 	 LIST(struct profile_keys, arm, n_arm), .rows = arm_rows, .min_items = 2,
 	 .max_items = ARMS_MAX, .is_unique = true, .form = FIELD_GIVEN},
 
-	/* The stored text has these in the place of the rows of FIELD_GIVEN. */
+	/* In the stored JSON, these replace the FIELD_GIVEN rows. */
 	{"version", &as_integer, KEYS(version), RANGE(VERSION, VERSION),
 	 .required = true, .form = FIELD_STORED},
 	{"name", &as_name, PROFILE(name), .max = PROFILE_NAME_BYTES_MAX,
@@ -209,7 +227,7 @@ const struct field_row profile_rows[] = {
 };
 /* clang-format on */
 
-/* ---- the items of lists ---- */
+/* ---- list items ---- */
 
 static bool read_stakes_rule(struct field_reader *r, const struct field_row *row,
 			     const struct node *node, void *member)
@@ -259,13 +277,13 @@ static const struct field_type as_stakes_rule = {"map", NODE_MAP, read_stakes_ru
 static const struct field_type as_tool = {"map", NODE_MAP, read_tool, field_write_map, NULL};
 static const struct field_type as_arm = {"map", NODE_MAP, read_arm, NULL, NULL};
 
-/* ---- the whole ---- */
+/* ---- the profile ---- */
 
 struct profile_keys *profile_read_keys(struct field_reader *r, const struct node *root)
 {
 	struct profile_keys *keys = arena_alloc(r->a, sizeof(*keys));
 
-	/* For these two, 0 is a value. */
+	/* -1 means unset, because 0 is valid for both. */
 	keys->profile.gate_permille = keys->profile.undo_seconds = -1;
 	keys->version = VERSION;
 	field_read(r, profile_rows, root, keys);
@@ -304,7 +322,7 @@ const struct profile *profile_read(struct arena *a, struct str canonical_json,
 		diagnostics_add(errors, NULL, "%s", err.text);
 		return NULL;
 	}
-	/* Another text of the same meaning would have another hash. */
+	/* Equivalent but non-canonical JSON would have a different hash. */
 	const bool is_canonical = json_canonical(doc, &canonical) == ST_OK &&
 				  str_eq(buf_view(&canonical), canonical_json);
 	buf_release(&canonical);

@@ -1,8 +1,8 @@
 /*
  * config/profile_file.c - turns a profile file into profile versions.
  *
- * It reads the keys, puts in the models and prompts that they name, checks the rules, and names the
- * version by its hash. Then it does the same for each arm, on a tree with the arm's keys merged in.
+ * Loading reads the keys, resolves the models and prompts that they name, validates the result and
+ * hashes it. The same steps are repeated for each arm, with the arm's keys merged in.
  * Any error leaves the file without a profile.
  */
 #include "config/profile_file.h"
@@ -75,7 +75,7 @@ void prompt_texts_read(struct arena *a, const struct settings *settings, struct 
 	out->has_errors = errors->n > n_before;
 }
 
-/* Reads the prompt that the profile names at prompts.@key. A missing file is an error of that key. */
+/* Reads the template named by prompts.@key. A missing file is reported at that key. */
 static struct str read_named_prompt(struct loader *l, const struct node *root, const char *key,
 				    enum language language, struct str name, enum prompt_kind kind)
 {
@@ -134,7 +134,7 @@ static void put_in_model(struct loader *l, const struct node *root, enum role ro
 	} else {
 		for (int i = 0; i < l->settings->n_model; i++)
 			suggest_offer(&meant, l->settings->model[i].name);
-		/* People write the provider's id of a model, but a profile names its row. */
+		/* A common mistake is to use the provider's model ID instead of the name. */
 		for (int i = 0; i < l->settings->n_model && !meant.best.p; i++)
 			if (str_eq(l->settings->model[i].id, model->name))
 				meant.best = l->settings->model[i].name;
@@ -144,7 +144,7 @@ static void put_in_model(struct loader *l, const struct node *root, enum role ro
 	}
 }
 
-/* A fallback must not make a writer its own critic. */
+/* Falling back must not make a model the critic of its own drafts. */
 static void check_fallbacks(struct loader *l, const struct node *root, const struct profile *p)
 {
 	const struct model *writer = &p->model[ROLE_GENERATOR], *critic = &p->model[ROLE_CRITIC];
@@ -190,7 +190,7 @@ static struct profile_keys *load(struct loader *l, const struct node *root)
 	return r->errors->n == n_before && profile_name_version(r, root, keys) ? keys : NULL;
 }
 
-/* Returns the tree of an arm's profile: the keys of the file, and over them those of the arm. */
+/* Returns the tree of an arm's profile: the file's keys, overridden by the arm's. */
 static const struct node *merge_arm(struct arena *a, const struct node *root,
 				    const struct node *arm)
 {
@@ -207,7 +207,7 @@ static const struct node *merge_arm(struct arena *a, const struct node *root,
 	return merged;
 }
 
-/* Returns false if it has added an error. */
+/* Returns false on error. */
 static bool load_arms(struct loader *file, const struct node *root, struct profile_keys *keys)
 {
 	struct arena *a = file->reader.a;

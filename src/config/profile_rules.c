@@ -1,6 +1,6 @@
 /*
- * config/profile_rules.c - checks what no single key of a profile can tell: that models, prompts,
- * fields and the critic's scale fit together. Files and stored versions meet the same rules.
+ * config/profile_rules.c - validates that a profile's models, prompts, fields and score scale are
+ * consistent with each other. The same rules apply to files and stored versions.
  */
 #include "config/profile_keys.h"
 
@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-enum { SHOWN_MAX = 3 }; /* the variables that one template must show */
+enum { SHOWN_MAX = 3 }; /* the variables that one template must use */
 
 static void check_models(struct field_reader *r, const struct node *root, const struct profile *p)
 {
@@ -39,7 +39,7 @@ static void check_models(struct field_reader *r, const struct node *root, const 
 			     "in mode reflect one model plays all roles; name the generator alone");
 }
 
-/* A field's name is a member of the generator's JSON response, beside `confidence`. */
+/* A field's name is a member of the generator's JSON response, alongside `confidence`. */
 static void check_fields(struct field_reader *r, const struct node *root, const struct profile *p)
 {
 	for (int i = 0; i < p->n_field; i++)
@@ -54,7 +54,7 @@ static void check_fields(struct field_reader *r, const struct node *root, const 
 				p->check[i].field.p);
 }
 
-/* Whether @text speaks of a scale that ends at @max, in one of the usual ways. */
+/* Whether @text mentions a scale that ends at @max, in any common phrasing. */
 static bool names_scale(struct str text, int max)
 {
 	static const char *const ways[] = {"0 to ",  "0-",   "0–",	"0〜", "0から", "0 から ",
@@ -72,7 +72,7 @@ static bool names_scale(struct str text, int max)
 	return false;
 }
 
-/* A template that does not show what is worked on would have a text judged or fixed unseen. */
+/* Without its required variables, a template would not show the model the text to work on. */
 static void check_template(struct field_reader *r, const struct node *root, const char *key,
 			   struct str text, const char *const *must_show)
 {

@@ -1,6 +1,6 @@
 /*
- * config/profiles.c - reads all profile files, reads them again when they change, and keeps each
- * version that it has met, so that running jobs keep theirs.
+ * config/profiles.c - loads all profile files and reloads them when they change. Every version
+ * stays in memory, because running jobs may be pinned to it.
  */
 #include "config/profiles.h"
 
@@ -18,7 +18,7 @@ enum { RETIREMENT_WARN_DAYS = 30 };
 struct version {
 	struct version *next;
 	const struct profile *profile;
-	bool is_of_file; /* otherwise only the database has had it */
+	bool is_from_file; /* false if only ever loaded from the database */
 };
 
 /* An arena that holds versions. */
@@ -33,7 +33,7 @@ struct profiles {
 	struct profile_file *file;
 	int n_file;
 	uint8_t read_sha[SHA_BYTES]; /* of all files when they were last read */
-	uint8_t seen_sha[SHA_BYTES]; /* of all files at the last look */
+	uint8_t seen_sha[SHA_BYTES]; /* of all files at the last poll */
 	struct version *versions;
 	struct kept_arena *arenas;
 };
@@ -49,7 +49,7 @@ static struct version *find_version(const struct profiles *p, const uint8_t sha[
 	return version;
 }
 
-/* Returns the version with this profile's hash. It adds the profile if there is none yet. */
+/* Returns the version with this profile's hash, adding it if necessary. */
 static struct version *keep_version(struct profiles *p, const struct profile *profile)
 {
 	struct version *version = find_version(p, profile->sha);
@@ -71,11 +71,11 @@ static void keep_arena(struct profiles *p, struct arena *arena)
 }
 
 /* Workers compare versions by their address, so a file points to the first copy of its version. */
-static const struct profile *keep_of_file(struct profiles *p, const struct profile *profile)
+static const struct profile *keep_from_file(struct profiles *p, const struct profile *profile)
 {
 	struct version *version = keep_version(p, profile);
 
-	version->is_of_file = true;
+	version->is_from_file = true;
 	return version->profile;
 }
 
@@ -83,9 +83,9 @@ static void keep_files(struct profiles *p)
 {
 	for (struct profile_file *f = p->file; f < p->file + p->n_file; f++) {
 		if (f->profile)
-			f->profile = keep_of_file(p, f->profile);
+			f->profile = keep_from_file(p, f->profile);
 		for (int i = 0; i < f->n_arm; i++)
-			f->arm[i].profile = keep_of_file(p, f->arm[i].profile);
+			f->arm[i].profile = keep_from_file(p, f->arm[i].profile);
 	}
 }
 
@@ -185,7 +185,7 @@ void profiles_annotate_error(const struct profiles *p, const struct model *model
 			      error.text, STR_ARG(user->name), STR_ARG(model->name));
 }
 
-/* Warns of models in use that will soon not be served. From that day, profiles are refused. */
+/* Warns about models in use that retire soon, after which their profiles are rejected. */
 static void warn_of_retirements(const struct profiles *p)
 {
 	const struct settings *settings = p->settings;
@@ -217,7 +217,7 @@ static void digest_folder(struct digest *d, struct arena *a, const char *folder,
 	}
 }
 
-/* Hashes the contents, because a deployment may keep a file's size and time. */
+/* Hashes the contents, because a deployment may preserve a file's size and mtime. */
 static void digest_files(const char *directory, uint8_t out[SHA_BYTES])
 {
 	struct digest *d = digest_begin("draftmill/files/1");
@@ -250,7 +250,7 @@ struct profiles *profiles_open(const struct settings *settings, const char *only
 	return p;
 }
 
-static bool files_stood_still(struct profiles *p)
+static bool files_are_stable(struct profiles *p)
 {
 	uint8_t before[SHA_BYTES];
 
@@ -263,17 +263,17 @@ bool profiles_refresh(struct profiles *p, struct diagnostics *errors)
 {
 	const int n_before = errors->n;
 
-	if (!files_stood_still(p) || memcmp(p->seen_sha, p->read_sha, SHA_BYTES) == 0)
+	if (!files_are_stable(p) || memcmp(p->seen_sha, p->read_sha, SHA_BYTES) == 0)
 		return false;
 	struct profiles fresh = {.a = arena_new(), .settings = p->settings};
 	read_profiles(&fresh, NULL, errors);
-	/* If a file has changed meanwhile, the next calls read all of them again. */
-	const bool is_whole = files_stood_still(p);
-	if (is_whole)
+	/* If a file changed while loading, a later call reloads all of them. */
+	const bool is_consistent = files_are_stable(p);
+	if (is_consistent)
 		memcpy(p->read_sha, p->seen_sha, SHA_BYTES);
-	if (!is_whole || errors->n > n_before) {
+	if (!is_consistent || errors->n > n_before) {
 		arena_free(fresh.a);
-		return is_whole;
+		return is_consistent;
 	}
 	keep_arena(p, fresh.a);
 	p->file = fresh.file;
@@ -391,7 +391,7 @@ static bool has_same_command(const struct tool *a, const struct tool *b)
 bool profiles_allow_tool(const struct profiles *p, const struct tool *tool)
 {
 	for (const struct version *version = p->versions; version; version = version->next)
-		for (int i = 0; version->is_of_file && i < version->profile->n_tool; i++)
+		for (int i = 0; version->is_from_file && i < version->profile->n_tool; i++)
 			if (has_same_command(&version->profile->tool[i], tool))
 				return true;
 	return false;

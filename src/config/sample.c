@@ -1,5 +1,5 @@
 /*
- * config/sample.c - the table of a sample, and the reading of expected.yaml and jobs.jsonl.
+ * config/sample.c - reads a profile's samples from expected.yaml and jobs.jsonl.
  * Each sample must have exactly one job, and each job one sample.
  */
 #include "config/sample.h"
@@ -16,24 +16,30 @@ static const struct field_type as_response;
 #define RESPONSE MEMBER(struct sample_response, text), .may_be_empty = true
 
 static const struct field_row response_rows[] = {
-	{"generator", &as_text, "A draft: its text, or the JSON object with its fields.", RESPONSE},
-	{"critic", &as_text, "A verdict as JSON. The player adds the nonce and ratings.", RESPONSE},
-	{"refiner", &as_text, "Edits as JSON, or a whole new text.", RESPONSE},
-	{"tool", &as_text, "The findings of a tool, as a JSON array.", RESPONSE},
+	{"generator", &as_text, "Draft, as plain text or as a JSON object of its fields.",
+	 RESPONSE},
+	{"critic", &as_text, "Critique as JSON. The nonce and ratings are added automatically.",
+	 RESPONSE},
+	{"refiner", &as_text, "Edits as JSON, or a complete new draft.",
+	 RESPONSE},
+	{"tool", &as_text, "Tool findings as a JSON array.",
+	 RESPONSE},
 	{0},
 };
 
 const struct field_row sample_rows[] = {
-	{"id", &as_text, "The id of a job in " SAMPLE_JOBS ".", SAMPLE(id), .required = true},
-	{"outcome", &as_choice, "How the job must end.",
+	{"id", &as_text, "ID of a job in " SAMPLE_JOBS ".", SAMPLE(id), .required = true},
+	{"outcome", &as_choice, "Expected outcome.",
 	 SAMPLE(outcome), .required = true, .choices = outcome_names},
-	{"stop_reason", &as_choice, "Why it must end.",
+	{"stop_reason", &as_choice, "Expected stop reason.",
 	 SAMPLE(why), .required = true, .choices = stop_reason_names},
-	{"text", &as_text, "The text that must be delivered.", SAMPLE(text), .may_be_empty = true},
-	{"score", &as_integer, "The score that this text must have.", SAMPLE(score), RANGE(0, 100)},
-	{"cites", &as_text, "The sources that the issues must name, in order: `S1, no source`.",
+	{"text", &as_text, "Expected output.",
+	 SAMPLE(text), .may_be_empty = true},
+	{"score", &as_integer, "Expected score of the output.",
+	 SAMPLE(score), RANGE(0, 100)},
+	{"cites", &as_text, "Sources that the issues must cite, in order, such as `S1, no source`.",
 	 SAMPLE(cites), .may_be_empty = true},
-	{"responses", &as_response, "What is answered, in the order of the calls. Each has one key.",
+	{"responses", &as_response, "Simulated responses in call order. Each has exactly one key.",
 	 LIST(struct sample, response, n_response), .required = true, .max_items = RESPONSES_MAX,
 	 .rows = response_rows},
 	{0},
@@ -138,7 +144,7 @@ bool samples_read(struct arena *a, const struct profiles *profiles, const struct
 			read_job(&r, profiles, profile, arena_printf(a, "%s:%d", jobs_path, line).p,
 				 str_trim(job), &samples);
 
-	/* After an error in a job, its sample would be reported as well. */
+	/* Skip this after an invalid job, whose sample would be reported as a second error. */
 	for (int i = 0; i < samples.n && errors->n == n_before; i++)
 		if (!samples.item[i].job.p)
 			diagnostics_add(errors, samples.item[i].location,

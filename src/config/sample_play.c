@@ -1,6 +1,6 @@
 /*
- * config/sample_play.c - plays a sample through the loop with its written responses, and says how
- * the end differs from what is expected. It asks no model, tool, broker or database.
+ * config/sample_play.c - runs a sample through the loop with its simulated responses and reports
+ * how the result differs from the expected one. No model, tool, broker or database is contacted.
  */
 #include "config/sample.h"
 
@@ -21,7 +21,7 @@ struct play {
 	struct buf *difference;
 };
 
-/* Returns the buffer for one more difference, or for what explains one. */
+/* Returns the buffer, ready for appending another difference or explanation. */
 static struct buf *add_difference(struct play *play)
 {
 	if (play->difference->n)
@@ -37,7 +37,7 @@ static void put_ratings(struct json_out *o, const struct profile *p)
 	json_close(o, '}');
 }
 
-/* Completes a sample's response to what the call asks for. A file cannot know the call's nonce. */
+/* Converts a sample response to the call's format, adding the nonce, which is random. */
 static struct str complete_response(const struct play *play, const struct call *c, struct str text)
 {
 	const struct profile *p = loop_history(play->loop)->profile;
@@ -61,7 +61,7 @@ static struct str complete_response(const struct play *play, const struct call *
 	return arena_take(play->a, &response);
 }
 
-/* Makes the input of a response from the sample's next text. */
+/* Builds a loop input from the sample's next response. */
 static void response_input(const struct play *play, const struct call *c, struct loop_input *out)
 {
 	const struct sample_response *r = &play->sample->response[play->n_used];
@@ -80,7 +80,7 @@ static void response_input(const struct play *play, const struct call *c, struct
 					out->at_ms, play->a, &out->response);
 }
 
-/* Returns false if the loop asks for another role than the sample has next. */
+/* Returns false if the loop calls a different role than the sample expects next. */
 static bool next_input(const struct play *play, struct loop_input *out)
 {
 	const struct call *open = loop_open(play->loop);
@@ -106,7 +106,7 @@ static bool play_through(struct play *play)
 
 	for (;;) {
 		if (loop_step(play->loop, &input, &play->out) != ST_OK)
-			BUG("the loop does not take an answer to its own call");
+			BUG("the loop rejected the response to its own call");
 		if (play->out.finished)
 			return true;
 		if (!next_input(play, &input))
@@ -115,7 +115,7 @@ static bool play_through(struct play *play)
 	}
 }
 
-static void tell_failed_checks(struct play *play, const struct draft *d)
+static void explain_failed_checks(struct play *play, const struct draft *d)
 {
 	for (int i = 0; i < d->n_result; i++)
 		if (!d->result[i].ok)
@@ -123,8 +123,8 @@ static void tell_failed_checks(struct play *play, const struct draft *d)
 				   STR_ARG(d->result[i].check->name), STR_ARG(d->result[i].detail));
 }
 
-/* Explains the end by the last draft, refinement and critique. */
-static void tell_reasons(struct play *play)
+/* Explains the outcome using the last draft, refinement and critique. */
+static void explain_outcome(struct play *play)
 {
 	const struct history *h = loop_history(play->loop);
 
@@ -132,7 +132,7 @@ static void tell_reasons(struct play *play)
 		buf_printf(add_difference(play), "the stakes are high by %.*s",
 			   STR_ARG(play->job->stakes_source));
 	if (h->n_draft)
-		tell_failed_checks(play, &h->draft[h->n_draft - 1]);
+		explain_failed_checks(play, &h->draft[h->n_draft - 1]);
 	if (h->n_rejected) {
 		buf_printf(add_difference(play), "refiner: %s",
 			   refinement_explain(h->rejected[h->n_rejected - 1]));
@@ -191,7 +191,7 @@ static void compare(struct play *play)
 		buf_printf(play->difference, "it ends %s %s, expected %s %s",
 			   outcome_names[stop_reason_outcome(why)], stop_reason_names[why],
 			   outcome_names[stop_reason_outcome(s->why)], stop_reason_names[s->why]);
-		tell_reasons(play);
+		explain_outcome(play);
 	}
 	if (play->n_used < s->n_response)
 		buf_printf(add_difference(play), "%d of %d responses are not asked for",
@@ -220,7 +220,7 @@ bool sample_play(const struct profiles *profiles, const struct profile *profile,
 		if (play_through(&play))
 			compare(&play);
 		else
-			tell_reasons(&play);
+			explain_outcome(&play);
 	}
 	arena_free(a);
 	return difference->n == 0;

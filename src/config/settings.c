@@ -1,9 +1,9 @@
 /*
- * config/settings.c - the table of settings, and how file, environment and flags fill it.
+ * config/settings.c - defines the settings and loads them from the file, environment and flags.
  *
- * The file becomes a tree. Variables and then flags replace nodes in it, and each node remembers
- * its source. base/field.h reads the tree once. At last the keys are checked against each other.
- * The rows of a model are in model.c, and the types of special values in settings_types.c.
+ * The file is parsed into a tree whose nodes record their source. Environment variables and then
+ * flags override nodes. base/field.h reads the result, and finally the keys are cross-checked.
+ * Model keys are defined in model.c, and special value types in settings_types.c.
  */
 #include "config/settings.h"
 
@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { NAMED_MAX = 200 }; /* providers, models, or options of Kafka */
+enum { NAMED_MAX = 200 }; /* providers, models, or Kafka options */
 
 static const char *const log_levels[] = {"debug", "info", "warn", "error", NULL};
 
@@ -26,18 +26,18 @@ static const char *const log_levels[] = {"debug", "info", "warn", "error", NULL}
 #define PROVIDER(member) MEMBER(struct provider, member)
 
 static const struct field_row kafka_rows[] = {
-	{"brokers", &as_string, "HOST:PORT of the first brokers to ask, separated by commas.",
+	{"brokers", &as_string, "Comma-separated list of bootstrap brokers, each as HOST:PORT.",
 	 SETTING(kafka_brokers), .fallback = "localhost:9092"},
-	{"group", &as_string, "The consumer group that the workers share.",
+	{"group", &as_string, "Consumer group shared by all workers.",
 	 SETTING(kafka_group), .fallback = "draftmill"},
-	{"topic_prefix", &as_string, "It stands before the name of every topic.",
+	{"topic_prefix", &as_string, "Prefix added to every topic name.",
 	 SETTING(kafka_topic_prefix), .fallback = "draftmill.", .may_be_empty = true},
 	{"job_topics", &as_string,
-	 "The topics with jobs, without the prefix. Earlier ones go first.",
+	 "Topics to consume jobs from, without the prefix, highest priority first.",
 	 LIST(struct settings, job_topic, n_job_topic), .fallback = "[jobs]", .min_items = 1,
 	 .has_commas = true},
 	{"options", &as_kafka_option,
-	 "Properties of librdkafka, as its manual names them. Passwords belong in the environment.",
+	 "Additional librdkafka configuration properties. Set passwords in the environment.",
 	 LIST(struct settings, kafka_option, n_kafka_option), .is_named = true,
 	 .max_items = NAMED_MAX},
 	{0},
@@ -45,102 +45,117 @@ static const struct field_row kafka_rows[] = {
 
 static const struct field_row database_rows[] = {
 	{"conninfo", &as_conninfo,
-	 "The connection string of PostgreSQL, without a password. What it leaves out comes from "
-	 "PGHOST, PGPASSFILE and so on.",
+	 "PostgreSQL connection string, without a password. Omitted parameters are taken from "
+	 "PGHOST, PGPASSFILE and the other libpq variables.",
 	 SETTING(database_conninfo), .fallback = "dbname=draftmill user=draftmill_worker",
 	 .may_be_empty = true},
 	{"password_command", &as_string,
-	 "A program and its arguments. It runs without a shell before each connection. Its first "
-	 "line of output is the password.",
+	 "Program and arguments to run, without a shell, before each connection. The first line of "
+	 "its output is used as the password.",
 	 LIST(struct settings, password_command, n_password_command), .min_items = 1,
 	 .has_commas = true},
 	{0},
 };
 
 static const struct field_row worker_rows[] = {
-	{"max_in_flight", &as_integer, "Jobs in memory at once. Small batches may add an eighth.",
+	{"max_in_flight", &as_integer,
+	 "Maximum number of jobs in memory. Small batches may exceed it by one eighth.",
 	 SETTING(max_in_flight), .fallback = "2000", RANGE(1, 8000), .unit = "jobs"},
-	{"lease_timeout_ms", &as_integer, "A worker that is silent for so long counts as dead.",
+	{"lease_timeout_ms", &as_integer,
+	 "A worker that misses its heartbeats for this long is considered dead.",
 	 SETTING(lease_timeout_ms), .fallback = "10000", RANGE(1000, 600000), .unit = "ms"},
-	{"drain_timeout_ms", &as_integer, "After SIGTERM, open calls have so long to end.",
+	{"drain_timeout_ms", &as_integer, "Maximum time to wait for calls in flight after SIGTERM.",
 	 SETTING(drain_timeout_ms), .fallback = "30000", RANGE(0, ONE_DAY_MS), .unit = "ms"},
-	{"state_dir", &as_path, "A private folder for crash notes.",
+	{"state_dir", &as_path, "Private directory for crash notes.",
 	 SETTING(state_dir), .fallback = "~/.local/state/draftmill"},
 	{0},
 };
 
 static const struct field_row spend_rows[] = {
 	{"daily_cap_usd", &as_decimal,
-	 "The most that all workers together may spend in a day (UTC). Without it there is no cap.",
-	 SETTING(daily_cap_micro_usd), .scale = ONE_USD, RANGE(1, 1000000000 * ONE_USD), .unit = "USD"},
+	 "Maximum total spending of all workers per UTC day. If unset, there is no cap.",
+	 SETTING(daily_cap_micro_usd), .scale = ONE_USD, RANGE(1, 1000000000 * ONE_USD),
+	 .unit = "USD"},
 	{0},
 };
 
 static const struct field_row metrics_rows[] = {
 	{"listen", &as_address,
-	 "Where a worker serves /metrics, /healthz and /readyz, to anyone. \"\" turns them off.",
+	 "Address on which a worker serves /metrics, /healthz and /readyz, without authentication. "
+	 "An empty string disables these endpoints.",
 	 SETTING(metrics_listen), .fallback = "127.0.0.1:9464", .may_be_empty = true},
 	{0},
 };
 
 static const struct field_row log_rows[] = {
-	{"level", &as_string, "The lowest level that is logged.",
+	{"level", &as_string, "Minimum severity of logged messages.",
 	 SETTING(log_level), .fallback = "info", .choices = log_levels},
 	{0},
 };
 
 static const struct field_row judge_rows[] = {
-	{"model", &as_line, "The one of `models` that `draftmill judge` asks.",
+	{"model", &as_line, "Model used by `draftmill judge`. Must be defined in `models`.",
 	 SETTING(judge_model), .fallback = "drafting-anthropic"},
 	{0},
 };
 
 static const struct field_row provider_rows[] = {
 	{"base_url", &as_url,
-	 "It must be https, or http to this machine. Without it, the API's own provider is "
-	 "asked. For the provider `openai`, OPENAI_BASE_URL is the default.",
+	 "Base URL of the API. Must use https, except on localhost. Defaults to the API's official "
+	 "endpoint or, for the provider `openai`, to OPENAI_BASE_URL if that is set.",
 	 PROVIDER(base_url)},
 	{"key", &as_key_source,
-	 "Where the API key comes from. A file is read again when it changes. A command runs again "
-	 "before its token expires.",
+	 "Source of the API key. A file is reread when it changes, and a command is rerun before "
+	 "its token expires.",
 	 PROVIDER(key)},
 	{"auth_header", &as_string,
-	 "The header that carries the key, as \"api-key: {key}\". The API format has a default.",
+	 "Header that carries the API key, such as \"api-key: {key}\". The default depends on the "
+	 "API.",
 	 PROVIDER(auth_header)},
 	{"path", &as_string,
-	 "It follows base_url, and may hold {model} and a query. The API format has a default.",
+	 "Request path appended to base_url. May contain {model} and a query string. The default "
+	 "depends on the API.",
 	 PROVIDER(path)},
-	{"headers", &as_string, "More headers, each as \"Name: value\". Put no secret here.",
+	{"headers", &as_string,
+	 "Additional request headers, each as \"Name: value\". Do not put secrets here.",
 	 LIST(struct provider, header, n_header), .min_items = 1, .has_commas = true},
-	{"ca_file", &as_path, "The certificates to trust instead of the system's.",
+	{"ca_file", &as_path, "File of CA certificates to trust instead of the system's.",
 	 PROVIDER(ca_file)},
-	{"client_cert", &as_path, "Your own certificate and its key, both in one PEM file.",
+	{"client_cert", &as_path,
+	 "PEM file containing the TLS client certificate and its private key.",
 	 PROVIDER(client_cert)},
 	{"proxy", &as_string,
-	 "A proxy, as http://HOST:PORT. Without it, https_proxy and no_proxy of the environment "
-	 "count. Requests to this machine never use a proxy.",
+	 "Proxy URL, as http://HOST:PORT. If unset, the environment variables https_proxy and "
+	 "no_proxy apply. Requests to localhost never use a proxy.",
 	 PROVIDER(proxy)},
 	{"proxy_key", &as_key_source,
-	 "Where USER:PASSWORD for the proxy comes from. It may not be a command.",
+	 "Source of the proxy credentials, as USER:PASSWORD. Commands are not supported.",
 	 PROVIDER(proxy_key)},
-	{"no_proxy", &as_string, "The hosts to reach without the proxy, separated by commas.",
+	{"no_proxy", &as_string, "Comma-separated list of hosts that bypass the proxy.",
 	 PROVIDER(no_proxy)},
 	{0},
 };
 
 const struct field_row settings_rows[] = {
-	{"kafka", &as_map, "The broker and the topics.", .rows = kafka_rows},
-	{"database", &as_map, "The database of the trail.", .rows = database_rows},
-	{"worker", &as_map, "One process of `draftmill worker`.", .rows = worker_rows},
-	{"spend", &as_map, "Money.", .rows = spend_rows},
-	{"metrics", &as_map, "Metrics and health.", .rows = metrics_rows},
-	{"log", &as_map, "The log on standard error.", .rows = log_rows},
-	{"judge", &as_map, "The second opinion.", .rows = judge_rows},
-	{"providers", &as_provider, "The servers of models, under names of your own.",
+	{"kafka", &as_map, "Kafka connection and topics.",
+	 .rows = kafka_rows},
+	{"database", &as_map, "PostgreSQL connection for the audit trail.",
+	 .rows = database_rows},
+	{"worker", &as_map, "Settings for each `draftmill worker` process.",
+	 .rows = worker_rows},
+	{"spend", &as_map, "Spending limits.",
+	 .rows = spend_rows},
+	{"metrics", &as_map, "Metrics and health endpoints.",
+	 .rows = metrics_rows},
+	{"log", &as_map, "Logging to standard error.",
+	 .rows = log_rows},
+	{"judge", &as_map, "Quality grading by an independent model.",
+	 .rows = judge_rows},
+	{"providers", &as_provider, "LLM API endpoints, keyed by a name that you choose.",
 	 LIST(struct settings, provider, n_provider), .is_named = true, .max_items = NAMED_MAX,
 	 .rows = provider_rows},
 	{"models", &as_named_model,
-	 "The models, under names of your own. Profiles use these names.",
+	 "Models, keyed by a name that you choose. Profiles refer to these names.",
 	 LIST(struct settings, model, n_model), .is_named = true, .max_items = NAMED_MAX,
 	 .rows = model_rows},
 	{0},
@@ -167,7 +182,7 @@ static const char *find_file(const char *path)
 	return path;
 }
 
-/* Returns the folder of the file. Without a file, it returns where profiles/ may be. */
+/* Returns the file's directory or, if there is no file, the default parent of profiles/. */
 static const char *folder_of(struct arena *a, const char *path)
 {
 	if (!path)
@@ -198,7 +213,7 @@ struct search {
 	struct arena *a;
 	const struct node *root;
 	struct suggest variable;
-	struct str key; /* absent: none was found */
+	struct str key; /* absent if no key matches */
 	const struct field_row *row;
 };
 
@@ -213,7 +228,7 @@ static void try_key(struct search *s, struct str key, const struct field_row *ro
 	}
 }
 
-/* A row below `providers` or `models` stands for one key of each name in the tree. */
+/* A row below `providers` or `models` expands to one key per name in the tree. */
 static void try_row(void *owner, const char *key, const struct field_row *row)
 {
 	struct search *s = owner;
@@ -271,7 +286,7 @@ static void set_key(struct field_reader *r, struct node *root, struct str key, c
 	struct node *map = root;
 	struct str section;
 
-	/* A variable that a script forgot to fill must not lift a cap of the file. */
+	/* An accidentally empty variable must not remove a cap set in the file. */
 	if (!*value && row && !row->fallback && !row->required)
 		return;
 	*source = from;
@@ -329,7 +344,7 @@ static void read_environment(struct field_reader *r, struct node *root)
 	}
 }
 
-/* ---- what keys must be together ---- */
+/* ---- cross-key validation ---- */
 
 static void check_model(struct field_reader *r, const struct settings *s, const struct model *model,
 			const struct node *node)
@@ -353,7 +368,7 @@ static void check_model(struct field_reader *r, const struct settings *s, const 
 		     STR_ARG(meant.best));
 }
 
-/* The default may lack its row, because only `draftmill judge` needs one. */
+/* The default model may be undefined, because only `draftmill judge` needs it. */
 static void check_judge(struct field_reader *r, const struct settings *s, const struct node *root)
 {
 	struct suggest meant = {.wanted = s->judge_model};
@@ -379,13 +394,13 @@ static void check_topic_name(struct field_reader *r, const struct node *root, co
 			     "Kafka refuses such a topic; use only a-z A-Z 0-9 . _ -");
 }
 
-/* A worker that read its own dead letters would answer each with another, without end. */
+/* A worker that consumed its own dead letters would dead-letter them again, forever. */
 static void check_topics(struct field_reader *r, const struct settings *s, const struct node *root)
 {
 	int n_topic;
 	const struct topic_need *topic = topics_needed(settings_topics(s), &n_topic);
 
-	/* The job topics come first, and the topic of decisions comes last. */
+	/* The job topics come first, and the decisions topic comes last. */
 	for (int i = 0; i < s->n_job_topic; i++) {
 		const char *why = "is written by the workers themselves; leave it out, and send "
 				  "what is to be read again to a topic of jobs";
@@ -443,7 +458,7 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 	return errors->n == n_before;
 }
 
-/* ---- questions to the settings ---- */
+/* ---- lookups ---- */
 
 const struct topics *settings_topics(const struct settings *s)
 {

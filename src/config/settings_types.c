@@ -1,6 +1,6 @@
 /*
- * config/settings_types.c - reads the special values of the settings: paths, addresses, the sources
- * of secrets, and named items. An error here never shows a value that may be a secret.
+ * config/settings_types.c - parses special setting types: paths, addresses, secret sources and
+ * named items. Error messages never include a value that may be a secret.
  */
 #include "config/settings_types.h"
 
@@ -28,7 +28,7 @@ struct str settings_variable(struct arena *a, struct str key)
 	return arena_printf(a, VARIABLE_PREFIX "%s", name);
 }
 
-/* The names of librdkafka have no underscore, so each one stands for a dot. */
+/* librdkafka property names contain no underscores, so each underscore maps to a dot. */
 struct str settings_option_key(struct arena *a, struct str variable)
 {
 	if (!str_starts(variable, settings_variable(a, STR_OF(OPTIONS)).p))
@@ -72,7 +72,7 @@ static bool read_path(struct field_reader *r, const struct field_row *row, const
 	return true;
 }
 
-/* A password in a URL would end up in logs and in lists of processes. */
+/* A password in a URL would end up in logs and in process listings. */
 static bool read_url(struct field_reader *r, const struct field_row *row, const struct node *node,
 		     void *member)
 {
@@ -112,7 +112,7 @@ const struct field_type as_url = {"URL", NODE_WORD, read_url, NULL, NULL};
 const struct field_type as_address = {"address", NODE_WORD, read_address, NULL,
 				      .syntax = "IP:PORT, such as 127.0.0.1:9464 or [::1]:9464"};
 
-/* ---- what may hold a secret ---- */
+/* ---- values that may contain secrets ---- */
 
 static bool read_conninfo(struct field_reader *r, const struct field_row *row,
 			  const struct node *node, void *member)
@@ -193,7 +193,7 @@ const struct field_type as_kafka_option = {"string", NODE_WORD, read_kafka_optio
 
 /* ---- providers and models ---- */
 
-/* A name has no dot and no underscore, so that flags and variables can spell it. */
+/* Dots and underscores are not allowed, because they are separators in flags and variables. */
 static bool read_name(struct field_reader *r, const struct node *node, struct str *name)
 {
 	*name = arena_str(r->a, node->key);
@@ -205,7 +205,7 @@ static bool read_name(struct field_reader *r, const struct node *node, struct st
 	return true;
 }
 
-/* @err is "KEY: why". The error gets the line of that key. */
+/* @err has the form "KEY: reason". Reports it at the line of that key. */
 static bool refuse_key(struct field_reader *r, const struct node *node, const struct err *err)
 {
 	struct str why = str_c(err->text), key;

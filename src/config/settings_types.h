@@ -1,5 +1,5 @@
 /*
- * config/settings_types.h - the types of the settings' rows that base/field.h does not have.
+ * config/settings_types.h - setting types in addition to those in base/field.h.
  */
 #ifndef CONFIG_SETTINGS_TYPES_H
 #define CONFIG_SETTINGS_TYPES_H
@@ -8,8 +8,8 @@
 
 #define VARIABLE_PREFIX "DRAFTMILL_"
 
-extern const struct field_type as_path;		/* const char *, joined to its source's folder */
-extern const struct field_type as_url;		/* const char *, without a final slash */
+extern const struct field_type as_path;		/* const char *, relative to its file */
+extern const struct field_type as_url;		/* const char *, without a trailing slash */
 extern const struct field_type as_address;	/* const char *; NULL for "" */
 extern const struct field_type as_conninfo;	/* const char * */
 extern const struct field_type as_key_source;	/* struct key_source */
@@ -23,7 +23,7 @@ struct str settings_variable(struct arena *, struct str key);
 /* Returns the key below kafka.options that @variable sets, or the absent string. */
 struct str settings_option_key(struct arena *, struct str variable);
 
-/* Returns where @key of @map was given, as "FILE:LINE", for an error that shows only later.
+/* Returns where @key of @map was given, as "FILE:LINE", for errors that are detected later.
  * NULL: the key is absent, or its source has no name. */
 const char *settings_location(struct arena *a, const struct node *map, const char *key);
 
