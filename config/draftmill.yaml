@@ -165,8 +165,8 @@ judge:
 
 # ---- Your providers and models ----
 
-# You need a provider's key only if a profile uses one of its models. A server on this machine needs
-# no key, only its base_url.
+# A provider's API key is required only if a profile uses one of its models. A local server needs
+# only a base_url.
 providers:
   openai:
     #base_url: https://api.openai.com/v1
@@ -176,7 +176,7 @@ providers:
   gemini: {key: "env:GEMINI_API_KEY"}
   anthropic: {key: "env:ANTHROPIC_API_KEY"}
 
-# Prices and limits are the provider's. Look them up before you spend money.
+# Verify prices and limits against the provider's documentation before running jobs.
 models:
   drafting:
     id: gpt-6.2-sol
@@ -195,7 +195,7 @@ models:
         cached_usd_per_mtok: 0.20
         output_usd_per_mtok: 15.00
 
-  # The next tier up costs four times as much. Use it for work that must not miss, in a profile with
+  # The next tier up costs four times as much. Use it for quality-critical work, in a profile with
   # `models: {generator: careful, critic: drafting}`.
   #careful:
   #  id: gpt-6.2-astra
@@ -204,7 +204,7 @@ models:
   #  prices:
   #    - {valid_from: 2026-11-17, input_usd_per_mtok: 8.00, cached_usd_per_mtok: 0.40, output_usd_per_mtok: 40.00}
 
-  # The light tier, which judges.
+  # A lightweight model, used as the critic.
   critiquing:
     id: gpt-6-luna
     family: gpt

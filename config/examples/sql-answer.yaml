@@ -1,8 +1,8 @@
 # Answers a question with one SQL statement. The tool sql_explain.py compiles it before the critic
 # reads it. Replace the tables in tools/shop.sql with yours, and describe them under `constraints`.
 #
-# A worker with this profile does not start without bubblewrap, so it lies apart from the others.
-# To use it and to play its samples:
+# A worker with this profile cannot start without bubblewrap, so it is not enabled by default.
+# To enable it and run its samples:
 #
 #     cp -r config/examples/sql-answer* config/profiles
 #     draftmill profile test sql-answer
@@ -10,8 +10,8 @@
 mode: critic_refiner
 
 models:
-  generator: drafting           # drafts and fixes
-  critic: critiquing            # a light model judges
+  generator: drafting           # writes and refines drafts
+  critic: critiquing            # a lightweight model is enough
 
 limits:
   max_refinements: 1

@@ -1,14 +1,14 @@
-# A short mail to one customer, with a subject and a body, in the job's `language`. A job gives the
+# A short email to one customer, with a subject and a body, in the job's `language`. Jobs supply the
 # variables customer, plan and segment (new, continuing or churn-risk).
 #
-# To make a profile of your own, copy this file. The file's name is the profile's name. A folder of
-# the same name may hold sample jobs for `draftmill profile test`.
+# To create a profile, copy this file. The file name is the profile name. A directory with the
+# same name may contain sample jobs for `draftmill profile test`.
 
 mode: critic_refiner
 
 models:
-  generator: drafting           # drafts and fixes
-  critic: critiquing            # a light model judges
+  generator: drafting           # writes and refines drafts
+  critic: critiquing            # a lightweight model is enough
 
 limits:
   max_refinements: 1
@@ -17,7 +17,7 @@ limits:
   max_active_ms: 240000
 
 pass_score: 80
-undo_seconds: 60                # a reviewer can undo a decision for so long; the default is 30
+undo_seconds: 60                # time in which a reviewer can undo a decision (default: 30)
 severity_threshold: 3
 categories: [fact, instruction, tone, register, clarity]
 
@@ -28,7 +28,7 @@ max_output_tokens:
 
 fields: [subject, body]
 
-labels:                         # what the web UI calls the variables
+labels:                         # display names of variables in the web UI
   - {name: customer, ja: お客様}
   - {name: plan, ja: プラン}
   - {name: reference, ja: 受付番号}
@@ -58,7 +58,7 @@ checks:
     type: must_include
     field: body
     variables: [customer, plan]
-  - name: competitors           # name yours; these two are made up
+  - name: competitors           # replace these placeholder names with your own
     type: forbidden
     severity: 5
     terms: [Rivalware, ライバルウェア]
@@ -67,7 +67,7 @@ checks:
     severity: 5
     terms: [guarantee, guarantees, guaranteed, free of charge, risk-free, 絶対, 必ず返金, 完全無料, 元本保証]
   - name: register
-    type: register              # only for Japanese; the critic judges English
+    type: register              # Japanese only; the critic covers English
     field: body
     style: polite
   - name: glyphs
@@ -75,10 +75,10 @@ checks:
   - name: placeholders
     type: no_placeholders
     severity: 5
-  - name: grounding              # no number, date, address or code without a variable
+  - name: grounding             # numbers, dates, addresses and codes must come from variables
     type: grounding
     severity: 5
-  - name: dates                 # the weekday fits the date
+  - name: dates                 # weekdays must match their dates
     type: dates
   - name: language
     type: language
@@ -91,4 +91,4 @@ checks:
   - name: urls
     type: urls
     severity: 5
-    from_job: true            # if strangers write variables, list your own `hosts` instead
+    from_job: true              # if variables are untrusted, list allowed `hosts` instead

@@ -1,61 +1,61 @@
-# A letter to one customer, in the job's `language`. The comments show the keys that it does not
-# use. `draftmill help profile` explains all keys, and `draftmill check config` finds mistakes.
+# A letter to one customer, in the job's `language`. Optional keys are shown commented out.
+# `draftmill help profile` describes every key, and `draftmill check config` validates the file.
 
-mode: critic_refiner            # `oneshot` asks no critic; with `reflect` one model plays all roles
+mode: critic_refiner            # `oneshot` skips the critic; `reflect` uses one model for all roles
 
-# These names come from draftmill.yaml. The generator's model also fixes, unless you name a refiner.
+# Models are defined in draftmill.yaml. The refiner defaults to the generator's model.
 models:
   generator: drafting
   critic: critiquing
 
-# Caps of one job. A job may ask for less, never for more.
+# Per-job limits. A job can lower them but cannot raise them.
 limits:
-  max_refinements: 1            # 0 to 4; more than 2 seldom help
+  max_refinements: 1            # 0 to 4; more than 2 rarely help
   max_total_tokens: 50000       # input and output of all calls
   max_cost_usd: 0.40
-  max_active_ms: 240000         # time with an open call; waiting does not count
+  max_active_ms: 240000         # time with a call in flight, excluding queue time
 
-# A draft passes if it reaches the score, and if no issue reaches the severity threshold.
+# A draft passes if it reaches pass_score and no issue reaches the severity threshold.
 pass_score: 80
-undo_seconds: 60                # a reviewer can undo a decision for so long; the default is 30
+undo_seconds: 60                # time in which a reviewer can undo a decision (default: 30)
 score_max: 100
 severity_threshold: 3
 
-# arms:                         # an A/B comparison; a job's id decides its arm
+# arms:                         # A/B test; jobs are assigned to arms by ID
 #   - {name: a, share: 50}
 #   - {name: b, share: 50, prompts: {critic: critic-sources}}
 
-stakes: normal                  # if high, a person decides even about a text that has passed
-# confidence_gate: 0.9          # at low stakes, a confident draft with passed checks needs no critic
+stakes: normal                  # if high, even a draft that passes needs review
+# confidence_gate: 0.9          # confident low-stakes drafts that pass the checks skip the critic
 
-# stakes_rules:                 # they raise the stakes by a job's variables
+# stakes_rules:                 # raise the stakes based on a job's variables
 #   - {variable: segment, one_of: [churn-risk], stakes: high}
 
 categories: [fact, instruction, tone, register, clarity]
 
 # critique: plain_issues            # each issue is one sentence about the whole text
-# fields: [subject, body]           # a draft has named parts; a check can look at one of them
-# prompts: {critic: critic-sources} # another file of prompts/en and prompts/ja
+# fields: [subject, body]           # named parts of a draft; a check can target one of them
+# prompts: {critic: critic-sources} # an alternative template in prompts/en and prompts/ja
 # candidates: 2                     # the critic chooses the better of two first drafts
 # events: drafts                    # publish the first draft and its edits before the outcome
-# cite_sources: true                # an issue names its source; this needs critic-sources
-# tools:                            # commands that examine each draft
+# cite_sources: true                # issues must cite a source; requires critic-sources
+# tools:                            # external commands run on every draft
 #   - {name: sums, command: [/usr/bin/python3, "{tools}/arithmetic.py"]}
 
-# Tokens for the text of each role's response. A model's reasoning comes on top.
-# A truncated response is asked for once more, with more tokens.
+# Maximum response length for each role, excluding reasoning tokens.
+# A truncated response is retried once with a higher limit.
 max_output_tokens:
   generator: 1200
   critic: 800
   refiner: 1200
 
-labels:                         # what the web UI calls the variables
+labels:                         # display names of variables in the web UI
   - {name: customer, ja: お客様}
   - {name: plan, ja: プラン}
   - {name: reference, ja: 受付番号}
   - {name: segment, ja: 区分}
 
-# The generator and the critic read these sentences, whatever the job's language is.
+# Included in the generator and critic prompts, regardless of the job's language.
 constraints:
   - The text is the body of one e-mail to one customer, from the greeting to the signature, without a subject line.
   - Greet the customer by the name in the variable "customer" (in Japanese with 様).
@@ -65,7 +65,7 @@ constraints:
   - Keep one polite register throughout (in Japanese 敬体).
   - Say what the customer can do next, and how to reach us.
 
-# The program runs these on every draft. A check is hard unless it says `hard: false`.
+# Deterministic checks run on every draft. A check is hard unless it sets `hard: false`.
 checks:
   - name: length
     type: characters
@@ -90,10 +90,10 @@ checks:
   - name: placeholder
     type: no_placeholders
     severity: 5
-  - name: grounding              # no number, date, address or code without a variable
+  - name: grounding             # numbers, dates, addresses and codes must come from variables
     type: grounding
     severity: 5
-  - name: dates                 # the weekday fits the date
+  - name: dates                 # weekdays must match their dates
     type: dates
   - name: language
     type: language
@@ -106,4 +106,4 @@ checks:
   - name: urls
     type: urls
     severity: 5
-    from_job: true            # if strangers write variables, list your own `hosts` instead
+    from_job: true              # if variables are untrusted, list allowed `hosts` instead

@@ -1,11 +1,11 @@
-# A report of some pages in Markdown. It uses only the job's sources, and cites them by id, as [S1].
-# A job may give the variable audience. `draftmill profile test document` plays the samples.
+# A multi-page Markdown report based only on the job's sources, which it cites by ID, as in [S1].
+# Jobs may supply the variable audience. `draftmill profile test document` runs the samples.
 
 mode: critic_refiner
 
 models:
-  generator: drafting           # drafts and fixes
-  critic: critiquing            # a light model judges
+  generator: drafting           # writes and refines drafts
+  critic: critiquing            # a lightweight model is enough
 
 limits:
   max_refinements: 2
@@ -13,7 +13,7 @@ limits:
   max_cost_usd: 1.00
   max_active_ms: 840000
 
-stakes_rules:                   # a person reads these reports, even if they pass
+stakes_rules:                   # these reports need review even if they pass
   - variable: audience
     one_of: [regulator, court, press]
     stakes: high
@@ -23,7 +23,7 @@ severity_threshold: 3
 categories: [fact, source, instruction, structure, clarity]
 prompts:
   critic: critic-sources        # compares each claim of the draft with the sources
-cite_sources: true              # an issue names the source that shows the fault
+cite_sources: true              # each issue must cite the source that supports it
 
 max_output_tokens:
   generator: 8000

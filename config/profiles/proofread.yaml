@@ -1,11 +1,11 @@
-# Judges and fixes texts that people or other systems wrote. A job gives the text as `draft`, and
-# the variables as variables or sources. Its `issues` may ask for changes.
-# A text without faults comes out as it went in. The recipe is config/recipes/proofread.md.
+# Proofreads text written by people or other systems. Jobs supply the text as `draft` and the
+# supporting data as variables or sources, and may request changes in `issues`.
+# Text without errors is returned unchanged. See config/recipes/proofread.md.
 
 mode: critic_refiner
 
 models:
-  generator: drafting           # makes the fixes
+  generator: drafting           # applies the corrections
   critic: critiquing
 
 limits:
@@ -15,7 +15,7 @@ limits:
   max_active_ms: 240000
 
 pass_score: 80
-severity_threshold: 3           # matters of taste (1 and 2) stay as the author wrote them
+severity_threshold: 3           # matters of taste (severity 1 and 2) are left unchanged
 categories: [fact, instruction, tone, spelling, clarity]
 
 max_output_tokens:
@@ -38,5 +38,5 @@ checks:
   - name: placeholders
     type: no_placeholders
     severity: 5
-  # - name: grounding            # if your jobs give every number and date as a variable
+  # - name: grounding            # if your jobs supply every number and date as a variable
   #   type: grounding

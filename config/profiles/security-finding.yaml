@@ -1,12 +1,12 @@
-# Says whether a scanner's finding is real. A job gives the variables rule and location, and the
-# code as a source. The critic judges whether the assessment is right and complete; nobody scans the
-# code again. `draftmill profile test security-finding` plays the samples.
+# Assesses whether a scanner finding is real. Jobs supply the variables rule and location, and the
+# code as a source. The critic judges whether the assessment is correct and complete; the code is
+# not rescanned. `draftmill profile test security-finding` runs the samples.
 
 mode: critic_refiner
 
 models:
-  generator: drafting           # drafts and fixes
-  critic: critiquing            # a light model judges
+  generator: drafting           # writes and refines drafts
+  critic: critiquing            # a lightweight model is enough
 
 limits:
   max_refinements: 2
