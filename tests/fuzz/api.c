@@ -174,11 +174,11 @@ static void a_request_is_json_whatever_the_prompt(struct fuzz *f)
 		buf_str(&p.user, fuzz_mutate(f, texts, 3));
 		buf_puts(&p.schema, "{}");
 		m.api->request(&m, &p, 4096, &body);
-		enum json_error fault = json_read(buf_view(&body), &doc, &err);
+		enum json_error error = json_read(buf_view(&body), &doc, &err);
 		/* A real prompt never contains a NUL, and the JSON parser rejects one. */
 		bool has_nul = memchr(p.system.p ? p.system.p : "", 0, p.system.n) ||
 			       memchr(p.user.p ? p.user.p : "", 0, p.user.n);
-		FUZZ_TRUE(f, fault == JSON_OK || has_nul);
+		FUZZ_TRUE(f, error == JSON_OK || has_nul);
 		json_free(doc);
 	} else {
 		FUZZ_TRUE(f, strstr(err.text, ": ") != NULL);

@@ -49,7 +49,7 @@ static struct check any_check(struct fuzz *f, struct str text)
 		"\"glyphs\",\"language\":\"ja\"",
 		"\"glyphs\"",
 		"\"markdown\"",
-		"\"urls\",\"mail\":true",
+		"\"urls\",\"email\":true",
 		"\"no_placeholders\"",
 	};
 	const char *spec = FUZZ_PICK(f, specs);
@@ -96,7 +96,7 @@ static struct str pieces(struct fuzz *f, int max)
 	return fuzz_text_of(f, &b);
 }
 
-static void a_check_says_where_in_whole_characters(struct fuzz *f)
+static void a_check_reports_spans_of_whole_characters(struct fuzz *f)
 {
 	struct str text = fuzz_chance(f, 50) ? fuzz_unicode(f, 60) : pieces(f, 60);
 	struct variable variable = {STR("v"), relative(f, text)};
@@ -120,7 +120,7 @@ static void a_check_says_where_in_whole_characters(struct fuzz *f)
 }
 
 /* A forbidden term in the text must be found, and the reported span must contain it. */
-static void a_forbidden_term_is_found_in_its_place(struct fuzz *f)
+static void a_forbidden_term_is_found_at_its_span(struct fuzz *f)
 {
 	static const struct str terms[] = {STR("絶対"), STR("ﬁne"), STR("№ 5"), STR("İx"),
 					   STR("ガス")};
@@ -244,9 +244,9 @@ static void likeness_has_bounds_and_no_order(struct fuzz *f)
 int main(int argc, char **argv)
 {
 	static const struct fuzz_test tests[] = {
-		{"a check says where in whole characters", a_check_says_where_in_whole_characters,
-		 24000},
-		{"a forbidden term is found in its place", a_forbidden_term_is_found_in_its_place,
+		{"a check reports spans of whole characters",
+		 a_check_reports_spans_of_whole_characters, 24000},
+		{"a forbidden term is found at its span", a_forbidden_term_is_found_at_its_span,
 		 6000},
 		{"a number is met where it stands alone", a_number_is_met_where_it_stands_alone,
 		 20000},

@@ -72,7 +72,7 @@ static void phrase_regex(const void *args, const struct job_spec *spec, bool jap
 }
 
 static const struct field_row regex_rows[] = {
-	{"pattern", &as_pattern, "A regular expression in PCRE2 syntax.",
+	{"pattern", &as_pattern, "The pattern to search for, in PCRE2 syntax.",
 	 MEMBER(struct wanted, regex), .max = REGEX_PATTERN_BYTES_MAX, .required = true},
 	{"match", &as_bool, "If false, the pattern must not match.", MEMBER(struct wanted, match),
 	 .fallback = "true"},
