@@ -1,8 +1,8 @@
 /*
  * base/buf.h - a byte buffer that grows up to a limit.
  *
- * A write that would pass the limit is dropped as a whole, and sets `full` until buf_clear(). So a
- * caller need not check each write. It checks once, at the end:
+ * A write that would exceed the limit is dropped entirely, and sets `full` until buf_clear(). The
+ * caller can therefore check once at the end instead of after each write:
  *
  *	struct buf b = BUF(1 << 20);
  *	buf_printf(&b, "%d", n);
@@ -18,7 +18,7 @@
 struct buf {
 	char *p;       /* NULL before the first write, then NUL-terminated */
 	size_t n, cap; /* bytes used, bytes allocated */
-	size_t max;    /* the limit of n; it must not be 0 */
+	size_t max;    /* upper limit for n; must not be 0 */
 	bool full;     /* a write was dropped */
 };
 
@@ -31,7 +31,7 @@ void buf_init(struct buf *, size_t max_bytes);
 void buf_release(struct buf *); /* frees the memory; the buffer stays usable, with its limit */
 void buf_clear(struct buf *);	/* empties the buffer, and keeps the memory */
 
-/* Makes space for @n more bytes and a NUL. If they would pass the limit, it sets `full` and
+/* Reserves space for @n more bytes and a NUL. If that would exceed the limit, sets `full` and
  * returns false. */
 bool buf_reserve(struct buf *, size_t n);
 
@@ -68,7 +68,7 @@ void buf_printf(struct buf *, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Writes @value / @scale as the shortest decimal: 1500 / 1000 is "1.5". @scale is a power of ten.
  * @value must not be negative. */
 void buf_decimal(struct buf *, int64_t value, int64_t scale);
-/* Writes @n with thousands separators: "1,234,567". It must not be negative. */
+/* Writes @n with thousands separators: "1,234,567". @n must not be negative. */
 void buf_number(struct buf *, int64_t n);
 /* Writes @n bytes as lower-case hexadecimal digits. */
 void buf_hex(struct buf *, const void *p, size_t n);

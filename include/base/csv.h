@@ -1,14 +1,14 @@
 /*
  * base/csv.h - reads CSV (RFC 4180) row by row, from a file in any encoding.
  *
- * We do not use libcsv: it cannot tell in which line an open quote began, cannot go on after a bad
- * row, and has no limit for the size of a row. Where the RFC is silent, these rules hold:
+ * We do not use libcsv, because it cannot report the line where an unclosed quote began, cannot
+ * continue after a bad row, and does not limit row size. These rules supplement the RFC:
  *
- * - A row ends with CRLF, with LF, or with the file. Empty lines are skipped.
- * - Fields are not trimmed. Inside quotes, CR, LF and the delimiter are text, and "" is one quote.
+ * - A row ends at CRLF, LF or the end of the file. Empty lines are skipped.
+ * - Fields are not trimmed. Inside quotes, CR, LF and the delimiter are data, and "" is one quote.
  * - A quote inside an unquoted field is kept, and sets has_stray_quote.
- * - Four errors end the reading, because the start of the next row is then unknown: an unclosed
- *   quote, text after a closing quote, a CR without LF outside quotes, and a NUL.
+ * - Four errors are fatal, because the start of the next row is then unknown: an unclosed quote,
+ *   text after a closing quote, a CR without LF outside quotes, and a NUL.
  */
 #ifndef BASE_CSV_H
 #define BASE_CSV_H
@@ -18,24 +18,24 @@
 
 struct csv;
 
-/* A row is valid until the next call of csv_next(). */
+/* A row is valid until the next call to csv_next(). */
 struct csv_row {
-	int64_t line_no;  /* the line of the row's start or of the error, counted from 1 */
+	int64_t line_no;  /* 1-based line of the row's start, or of the error */
 	struct str text;  /* the fields in order, each followed by a NUL */
 	int n_field;	  /* 0 at the end of the file */
-	bool is_too_long; /* the row passed the limit, and its text is cut */
+	bool is_too_long; /* the row exceeded the limit and was truncated */
 	bool has_stray_quote;
 };
 
 /* Borrows the file and @encoding, which decode_supports() must accept. */
 struct csv *csv_new(FILE *, const char *encoding, char delimiter, size_t row_bytes_max);
-void csv_free(struct csv *); /* NULL is fine */
+void csv_free(struct csv *); /* accepts NULL */
 
-/* Reads a row. ST_INVALID: the file is malformed. ST_DOWN: it cannot be read. Both are final;
- * @err gives the reason and row->line_no the location. */
+/* Reads a row. ST_INVALID: the file is malformed. ST_DOWN: it cannot be read. Both are fatal; @err
+ * has the reason and row->line_no the location. */
 enum status csv_next(struct csv *, struct csv_row *row, struct err *err) MUST_CHECK;
 
-/* Takes the first field off *rest, which starts as a row's text. */
+/* Removes and returns the first field of *rest. Initialize *rest to the row's text. */
 struct str csv_field(struct str *rest);
 
 /* Returns how many bytes of the file have been read. */

@@ -27,7 +27,7 @@ static inline bool decimal_is_integer(const struct decimal *d)
 /* Writes the normal form, which is the same for equal numbers: 1, 1.0 and 10e-1 become "1e0". */
 void decimal_put(const struct decimal *, struct buf *out);
 
-/* Reads a decimal and multiplies it by @scale, a power of ten. Fails if the text has a sign or an
+/* Parses a decimal and multiplies it by @scale, a power of ten. Fails if the text has a sign or an
  * exponent, or if the result is too large or not an integer. */
 bool str_to_scaled(struct str, int64_t scale, int64_t *out) MUST_CHECK;
 /* Multiplies @d by @scale, a power of ten, and rounds down. Fails if @d is negative, or if the
@@ -43,15 +43,15 @@ struct decimal_text decimal_format(int64_t value, int64_t scale);
 
 #define ONE_USD INT64_C(1000000) /* in micro-USD */
 
-/* Reads US dollars, such as "120" or "0.50", in the same way. */
+/* Parses an amount in US dollars, such as "120" or "0.50", with str_to_scaled(). */
 bool usd_read(struct str, int64_t *micro_usd) MUST_CHECK;
 
 struct usd_text {
 	char text[32];
 };
 
-/* Formats an amount for people, rounded to cents or to two significant digits, whichever is more
- * precise: "$1,200.00", "$0.21", "$0.0042". Programs get exact amounts from json_put_usd(). */
+/* Formats an amount for display, rounded to cents or to two significant digits, whichever is more
+ * precise: "$1,200.00", "$0.21", "$0.0042". For exact amounts, use json_put_usd(). */
 struct usd_text usd_format(int64_t micro_usd);
 
 #endif

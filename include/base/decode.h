@@ -1,8 +1,8 @@
 /*
  * base/decode.h - reads a file in any encoding as UTF-8, with iconv.
  *
- * The first byte that is invalid in the encoding ends the reading. A byte order mark at the start
- * of the file is skipped. Anywhere else, U+FEFF is text.
+ * Decoding stops at the first byte that is invalid in the encoding. A byte order mark at the start
+ * of the file is skipped; anywhere else, U+FEFF is an ordinary character.
  */
 #ifndef BASE_DECODE_H
 #define BASE_DECODE_H
@@ -16,11 +16,11 @@ struct decode;
 bool decode_supports(const char *encoding);
 /* decode_supports() must accept @encoding. Both arguments are borrowed until decode_free(). */
 struct decode *decode_new(FILE *, const char *encoding);
-void decode_free(struct decode *); /* NULL is fine */
+void decode_free(struct decode *); /* accepts NULL */
 
-/* Gives the next piece of text, which is valid until the next call. It holds whole characters, and
- * is empty at the end of the file. ST_INVALID: @err names the offset of an invalid byte; all text
- * before it has been given. ST_DOWN: the file cannot be read. */
+/* Sets *out to the next chunk of text, which is valid until the next call. A chunk never splits a
+ * character, and is empty at the end of the file. ST_INVALID: @err has the offset of an invalid
+ * byte; all text before it has been returned. ST_DOWN: the file cannot be read. */
 enum status decode_next(struct decode *, struct str *out, struct err *err) MUST_CHECK;
 
 /* Returns how many bytes of the file have been decoded. */

@@ -1,7 +1,7 @@
 /*
- * base/diagnostics.h - collects what is wrong with something that a person wrote.
+ * base/diagnostics.h - collects the errors found in user input, such as a configuration file.
  *
- * A reader reports all errors, not only the first. Each reads "location: what is wrong; the fix".
+ * Parsers report every error, not only the first, in the form "location: problem; fix".
  */
 #ifndef BASE_DIAGNOSTICS_H
 #define BASE_DIAGNOSTICS_H
@@ -9,13 +9,13 @@
 #include "base/err.h"
 
 struct diagnostics {
-	void (*report)(void *owner, const struct err *); /* gets each error; may be NULL */
+	void (*report)(void *owner, const struct err *); /* called for each error; may be NULL */
 	void *owner;
 	int n;
 	struct err first;
 };
 
-/* Counts an error and passes it on. @location is NULL if the text already names the location. */
+/* Counts and reports an error. @location is NULL if the message already includes it. */
 void diagnostics_add(struct diagnostics *, const char *location, const char *format, ...)
 	PRINTF_LIKE(3, 4);
 

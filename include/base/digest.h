@@ -2,8 +2,8 @@
  * base/digest.h - SHA-256 (FIPS 180-4) and version 5 UUIDs (RFC 9562), with OpenSSL.
  *
  * A digest hashes a list of fields. Each field is its length as a big-endian int32, followed by its
- * bytes. A null has length -1 and no bytes. An integer is a field of 8 big-endian bytes. So the
- * borders between fields are part of the hash.
+ * bytes. A null has length -1 and no bytes. An integer is a field of 8 big-endian bytes. This makes
+ * the field boundaries part of the hash.
  */
 #ifndef BASE_DIGEST_H
 #define BASE_DIGEST_H

@@ -1,6 +1,6 @@
 /*
- * base/embed.h - compiles a file of the source tree into the program. So the program needs no
- * data files when it runs, and cannot meet a file of another version.
+ * base/embed.h - compiles a file from the source tree into the executable, so that the program
+ * needs no data files at run time and cannot load one from another version.
  */
 #ifndef BASE_EMBED_H
 #define BASE_EMBED_H

@@ -1,5 +1,5 @@
 /*
- * base/http_status.h - the HTTP status codes that the program sends or tells apart (RFC 9110).
+ * base/http_status.h - the HTTP status codes that the program sends or recognizes (RFC 9110).
  */
 #ifndef BASE_HTTP_STATUS_H
 #define BASE_HTTP_STATUS_H

@@ -1,12 +1,12 @@
 /*
- * base/json.h - a strict reader and a writer for JSON (RFC 8259).
+ * base/json.h - a strict parser and a writer for JSON (RFC 8259).
  *
- * The values are json-c's, but the parser is ours. Even in its strict mode, json-c accepts
- * duplicate keys, NaN, single quotes, trailing bytes, NUL bytes and overlong UTF-8. We refuse all
- * of these, and also \u0000, lone surrogates and more than 64 levels of nesting. A byte order mark
- * at the start is skipped (RFC 8259, section 8.1).
+ * We use json-c for values, but not for parsing. Even in its strict mode, json-c accepts duplicate
+ * keys, NaN, single quotes, trailing bytes, NUL bytes and overlong UTF-8. We reject all of these,
+ * and also \u0000, lone surrogates and more than 64 levels of nesting. A byte order mark at the
+ * start is skipped (RFC 8259, section 8.1).
  *
- * The root owns all values and strings of a document. They live until json_free().
+ * The root owns all values and strings of a document, which remain valid until json_free().
  */
 #ifndef BASE_JSON_H
 #define BASE_JSON_H
@@ -19,7 +19,7 @@ struct json;
 
 enum json_error {
 	JSON_OK,
-	JSON_EMPTY, /* the text has only white space */
+	JSON_EMPTY, /* the input is empty or only whitespace */
 	JSON_NOT_UTF8,
 	JSON_NOT_JSON,
 	JSON_DUPLICATE_KEY
@@ -28,7 +28,7 @@ enum json_error {
 enum json_kind {
 	JSON_NULL,
 	JSON_BOOL,
-	JSON_INT, /* fits 64 bits, and is written without a point or an exponent */
+	JSON_INT, /* fits in 64 bits, and is written without a point or an exponent */
 	JSON_DOUBLE,
 	JSON_STRING,
 	JSON_ARRAY,
@@ -37,35 +37,35 @@ enum json_kind {
 
 /* ---- reading ---- */
 
-/* Reads exactly one value, with white space allowed around it. Integers must fit 64 bits, and other
- * numbers a double. On an error, @err names the byte. */
+/* Parses exactly one value, optionally surrounded by whitespace. Integers must fit in 64 bits, and
+ * other numbers in a double. On error, @err includes the byte offset. */
 enum json_error json_read(struct str text, struct json **out, struct err *err) MUST_CHECK;
 
-/* The next three readers are for untrusted text. They take at most so many values, arrays and
- * objects included. Without the limit, a megabyte of "{}," would hold up all other jobs. */
+/* The next three functions are for untrusted input, and limit the number of values, including
+ * arrays and objects. Without the limit, a megabyte of "{}," would stall all other jobs. */
 enum { JSON_VALUES_MAX = 10000 };
 
 /* Like json_read(), with the limit. */
 enum json_error json_read_untrusted(struct str text, struct json **out, struct err *err) MUST_CHECK;
-/* Reads the value at the start of @text. *n is its length, with the white space around it. */
+/* Reads the value at the start of @text. *n is its length, including surrounding whitespace. */
 enum json_error json_read_first(struct str text, struct json **out, size_t *n,
 				struct err *err) MUST_CHECK;
-/* Also accepts numbers that are too large, as JSON_DOUBLE. Get them with json_number() only. */
+/* Also accepts numbers that are too large, as JSON_DOUBLE. Read them with json_number() only. */
 enum json_error json_read_exact(struct str text, struct json **out, struct err *err) MUST_CHECK;
 
-void json_free(struct json *root); /* NULL is fine */
+void json_free(struct json *root); /* accepts NULL */
 
 /* ---- values ---- */
 
 /* A NULL pointer means "absent". A null in the text is a real value. Both are JSON_NULL. */
 enum json_kind json_kind(const struct json *);
-/* The names that JSON Schema gives the kinds. The array ends with NULL. */
+/* The JSON Schema type name of each kind, NULL-terminated. */
 extern const char *const json_kind_names[];
 
 /* The next five functions abort on a value of another kind. */
 bool json_bool(const struct json *);
 int64_t json_int(const struct json *);
-double json_double(const struct json *); /* also takes JSON_INT */
+double json_double(const struct json *); /* also accepts JSON_INT */
 struct str json_str(const struct json *);
 /* Returns the text of a number, for decimal_read(). A JSON_INT is written into @digits. */
 enum { JSON_INT_BYTES = 21 };
@@ -75,25 +75,25 @@ struct str json_number(const struct json *, char digits[static JSON_INT_BYTES]);
 size_t json_size(const struct json *);
 /* @i must be less than json_size(). */
 const struct json *json_item(const struct json *array, size_t i);
-/* Gives member @i, in the order of the text. Returns false past the end. */
+/* Gets member @i, in document order. Returns false if @i is past the end. */
 bool json_member(const struct json *object, size_t i, struct str *key, const struct json **value);
 /* Returns NULL if there is no such member, or if @object is not an object. */
 const struct json *json_get(const struct json *object, const char *key);
 
-/* These fail, and leave *out alone, if the member is absent, of another kind, or out of range. */
+/* These return false and leave *out unchanged if the member is absent, mistyped or out of range. */
 bool json_get_str(const struct json *object, const char *key, struct str *out);
 bool json_get_int(const struct json *object, const char *key, int64_t min, int64_t max,
 		  int64_t *out);
 bool json_get_bool(const struct json *object, const char *key, bool *out);
 
-/* ---- printing a value, without white space ---- */
+/* ---- printing a value, without whitespace ---- */
 
 /* Keeps the order of members, and prints doubles as they were written. */
 void json_print(const struct json *, struct buf *out);
-/* Prints the form that we hash: keys are sorted by bytes. ST_INVALID: the value holds a double. */
+/* Prints the form that we hash: keys are sorted by bytes. ST_INVALID: the value has a double. */
 enum status json_canonical(const struct json *, struct buf *out) MUST_CHECK;
-/* Prints a form for comparing: two values give the same bytes exactly if they are equal. Keys are
- * sorted, and numbers go through decimal_put(), so that 1 equals 1.0. */
+/* Prints a form for comparison: the output for two values is identical if and only if they are
+ * equal. Keys are sorted, and numbers go through decimal_put(), so that 1 equals 1.0. */
 void json_normal(const struct json *, struct buf *out);
 
 /* ---- writing ---- */
@@ -128,7 +128,7 @@ void json_put_int(struct json_out *, const char *key, int64_t);
 void json_put_usd(struct json_out *, const char *key, int64_t micro_usd);
 void json_put_bool(struct json_out *, const char *key, bool);
 void json_put_null(struct json_out *, const char *key);
-/* Writes the members of @object, except those named in @left_out, which ends with NULL. */
+/* Writes the members of @object, except those named in @left_out, a NULL-terminated list. */
 void json_put_members(struct json_out *, const struct json *object, const char *const *left_out);
 /* Copies @json, which must be one valid JSON value. */
 void json_put_raw(struct json_out *, const char *key, struct str json);

@@ -1,6 +1,6 @@
 /*
- * base/memory.h - helpers for malloc() that abort when memory runs out. That is safe, because a
- * restart goes on from the trail.
+ * base/memory.h - helpers for malloc() that abort when memory runs out. That is safe, because jobs
+ * resume from the audit trail after a restart.
  */
 #ifndef BASE_MEMORY_H
 #define BASE_MEMORY_H
@@ -19,7 +19,7 @@ static inline void *mem_must(void *memory)
 /* Allocates one zeroed @type. The caller frees it with free(). */
 #define mem_new(type) ((type *)mem_must(calloc(1, sizeof(type))))
 
-/* Makes sure that @array can take one more item. It holds @n items and has the capacity @cap. */
+/* Grows @array, which has @n items and capacity @cap, if it has no space for one more item. */
 #define mem_grow(array, n, cap)                                                                    \
 	do {                                                                                       \
 		if ((n) == (cap)) {                                                                \

@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 struct range {
-	int32_t first, last; /* both are included */
+	int32_t first, last; /* both are inclusive */
 };
 
 /* @range must be an array, not a pointer, and in ascending order. */

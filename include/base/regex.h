@@ -1,11 +1,11 @@
 /*
  * base/regex.h - regular expressions over untrusted text, with PCRE2.
  *
- * PCRE2's own limits do not bound the time of a search. Its match limit starts anew at each
- * position and does not count long runs, so /[^x]*+[xy]/ takes quadratic time. So we also count
- * work, in the units of check/check.h: 400 for a call, 64 for a step through the pattern, and 1 for
- * each byte that the search moves over. That does not bound the cost of a single step or of
- * compiling, so a pattern must come from a trusted source, never from a job.
+ * PCRE2's own limits do not bound the time of a search. Its match limit restarts at each position
+ * and does not count long runs, so /[^x]*+[xy]/ takes quadratic time. We therefore also count work,
+ * in the units of check/check.h: 400 for a call, 64 for a step through the pattern, and 1 for each
+ * byte that the search moves over. That does not bound the cost of a single step or of compiling,
+ * so a pattern must come from a trusted source, never from a job.
  */
 #ifndef BASE_REGEX_H
 #define BASE_REGEX_H
@@ -23,27 +23,27 @@ struct regex {
 
 enum regex_result { REGEX_NOT_FOUND, REGEX_FOUND, REGEX_UNDECIDED };
 
-/* Compiles a pattern in PCRE2's dialect, where \d, \w and \b know Unicode. All of the result lives
- * in @a. ST_INVALID: @err tells what is wrong with the pattern, and at which byte. */
+/* Compiles a pattern in PCRE2's dialect, where \d, \w and \b are Unicode-aware. The result is
+ * allocated in @a. ST_INVALID: @err describes the syntax error and its byte offset. */
 enum status regex_compile(struct arena *a, struct str pattern, struct regex *out,
 			  struct err *err) MUST_CHECK;
 
 /*
- * Finds the first match at or after byte @from of @text, which must be valid UTF-8. It adds its
- * cost to *work. REGEX_UNDECIDED: *work passed @work_max, or PCRE2 met a limit; see @why.
+ * Finds the first match at or after byte @from of @text, which must be valid UTF-8. Adds the cost
+ * to *work. REGEX_UNDECIDED: *work exceeded @work_max, or PCRE2 hit a limit; see @why.
  * REGEX_FOUND: *match is the span of the match.
  */
 enum regex_result regex_find(const struct regex *, struct str text, size_t from, int64_t *work,
 			     int64_t work_max, struct span *match, struct err *why) MUST_CHECK;
 
 /*
- * Compiles a pattern that is a constant of the program, so an error in it is a bug. It is anchored
- * at the byte where regex_match() tries it. Its \d, \w and \b know only ASCII. It counts no work,
- * which makes it faster; the caller must bound the text or pay for each try. It lives in @a.
+ * Compiles a hard-coded pattern into @a; a syntax error is a bug. The pattern is anchored at the
+ * offset passed to regex_match(), and \d, \w and \b match only ASCII. Work is not counted, which
+ * makes matching faster, so the caller must bound the text or account for each attempt.
  */
 const struct regex *regex_builtin(struct arena *a, const char *pattern);
-/* Tries a built-in pattern at byte @at of @text, which must be valid UTF-8. Returns the bytes that
- * it matches, which may be 0, or -1 if it does not match. A lookbehind sees the text before @at. */
+/* Tries a built-in pattern at byte @at of @text, which must be valid UTF-8. Returns the length of
+ * the match, which may be 0, or -1 if it does not match. A lookbehind sees the text before @at. */
 int64_t regex_match(const struct regex *, struct str text, size_t at);
 
 /* Writes PCRE2's name and version, for `draftmill --version`. */

@@ -1,21 +1,21 @@
 /*
  * base/status.h - the result of a function that can fail, and the way to report a bug.
  *
- * We keep three kinds of trouble apart:
- * - A bad critique or an HTTP 429 is a fact of the domain. It has its own type there.
- * - Bad input or a failing environment gives a status. The caller tries again or gives up.
- * - A bug aborts the process. That is safe, because a restart goes on from the trail.
+ * We distinguish three kinds of failure:
+ * - An invalid critique or an HTTP 429 is an expected outcome, with a type in its own module.
+ * - Bad input or a failing dependency is reported as a status. The caller retries or gives up.
+ * - A bug aborts the process. That is safe, because jobs resume from the audit trail.
  */
 #ifndef BASE_STATUS_H
 #define BASE_STATUS_H
 
 enum status {
 	ST_OK,
-	ST_AGAIN,    /* a buffer is full or a limit is reached; try again later */
-	ST_DOWN,     /* a dependency does not answer; reconnect, then try again */
+	ST_AGAIN,    /* a buffer is full or a limit is reached; retry later */
+	ST_DOWN,     /* a dependency is unavailable; reconnect, then retry */
 	ST_FENCED,   /* this worker has lost its lease; exit with EXIT_TEMPORARY */
-	ST_DIVERGED, /* a stored step is not what this program would decide */
-	ST_INVALID,  /* input or configuration is wrong; struct err says where and how to fix it */
+	ST_DIVERGED, /* replay disagrees with a stored step */
+	ST_INVALID,  /* invalid input or configuration; struct err has the details */
 };
 
 #define MUST_CHECK __attribute__((warn_unused_result))

@@ -1,7 +1,7 @@
 /*
  * base/str.h - a string as a pointer and a length, and a span of bytes within a string.
  *
- * A str never owns its bytes. It is not NUL-terminated unless the function that made it says so.
+ * A str never owns its bytes, and is not NUL-terminated unless a function documents that it is.
  * {NULL, 0} is the absent string. It differs from the empty string, whose pointer is not NULL.
  */
 #ifndef BASE_STR_H
@@ -22,7 +22,7 @@ struct span {
 	int64_t at, n;
 };
 
-/* Both make a str of a string literal. STR is an initializer, and STR_OF an expression. */
+/* Both build a str from a string literal. STR is an initializer, and STR_OF an expression. */
 #define STR(literal)                                                                               \
 	{                                                                                          \
 		(literal), sizeof(literal) - 1                                                     \
@@ -53,7 +53,7 @@ static inline bool str_starts(struct str s, const char *prefix)
 	return s.n >= n && memcmp(s.p, prefix, n) == 0;
 }
 
-/* Returns the index of the first @needle at or after @from, or -1. An empty needle gives -1. */
+/* Returns the index of the first @needle at or after @from, or -1. An empty needle yields -1. */
 int64_t str_find(struct str s, struct str needle, size_t from);
 
 static inline bool str_ends(struct str s, struct str end)
@@ -66,14 +66,14 @@ static inline bool str_has(struct str s, const char *part)
 	return str_find(s, str_c(part), 0) >= 0;
 }
 
-/* Takes the next part and its separator off *rest: "a,b" gives "a", then "b". The last part leaves
- * *rest absent, and the call after that returns false. */
+/* Splits the next part off *rest: "a,b" yields "a", then "b". After the last part, *rest is absent
+ * and the next call returns false. */
 bool str_part(struct str *rest, const char *separator, struct str *part);
 
 /* Removes spaces, \t, \r and \n from both ends. */
 struct str str_trim(struct str s);
 
-/* Returns the bytes [at, at + n), or as many of them as @s has. */
+/* Returns the bytes [at, at + n), clamped to the length of @s. */
 struct str str_sub(struct str s, size_t at, size_t n);
 
 static inline int64_t span_end(struct span s)
@@ -106,17 +106,17 @@ static inline struct span span_of(struct str text, struct str part)
 	return (struct span){part.p - text.p, (int64_t)part.n};
 }
 
-/* Cuts @s to at most @max bytes, but not inside a UTF-8 sequence. */
+/* Truncates @s to at most @max bytes without splitting a UTF-8 sequence. */
 struct str str_cut(struct str s, size_t max);
 
-/* These count the bytes of the common prefix and suffix, in whole UTF-8 characters. */
+/* These return the byte length of the common prefix or suffix, in whole UTF-8 characters. */
 size_t str_common_head(struct str a, struct str b);
 size_t str_common_tail(struct str a, struct str b);
 
-/* Tells whether all bytes of @s are in @set. That is true of the empty string. */
+/* Returns whether all bytes of @s are in @set. True for the empty string. */
 bool str_only(struct str s, const char *set);
 
-/* Returns the index of @s in @names, which ends with NULL, or -1. */
+/* Returns the index of @s in the NULL-terminated array @names, or -1. */
 int str_among(struct str s, const char *const *names);
 
 /* Returns the first of the @n rows of @array whose key is @s, or NULL. A row is a struct str, or a
@@ -127,10 +127,10 @@ void *str_row_of(struct str s, const void *array, size_t n, size_t row_bytes);
 
 /* Compares bytes, as strcmp() does. */
 int str_cmp(struct str a, struct str b);
-/* The same for qsort() and bsearch(), over rows as str_row() takes them. */
+/* The same for qsort() and bsearch(), on rows as defined for str_row(). */
 int str_order(const void *a, const void *b);
 
-/* Reads all of @s as a decimal integer in [min, max]. It refuses '+', spaces and leading zeros. */
+/* Parses all of @s as a decimal integer in [min, max]. Rejects '+', spaces and leading zeros. */
 bool str_to_int(struct str s, int64_t min, int64_t max, int64_t *out);
 
 /* Writes 2 * @n lower-case hexadecimal digits and a NUL. */

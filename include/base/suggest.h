@@ -1,5 +1,5 @@
 /*
- * base/suggest.h - finds the word that a person may have meant, for "did you mean ...?".
+ * base/suggest.h - finds the closest match for a misspelled word, for "did you mean ...?".
  *
  *	struct suggest s = {.wanted = STR_OF("brokrs")};
  *	suggest_offer(&s, STR_OF("brokers"));
@@ -13,12 +13,12 @@
 
 struct suggest {
 	struct str wanted;
-	struct str best; /* borrowed from an offer; absent if no word was near enough */
+	struct str best; /* borrowed from a candidate; absent if none was close enough */
 	size_t distance; /* the edit distance between wanted and best */
 };
 
-/* Keeps @word if it is the nearest so far, and near enough: one edit away, or at most one for every
- * three bytes of the wanted word. Words of over 100 bytes are ignored. */
+/* Keeps @word if it is the closest so far, and close enough: one edit away, or at most one for
+ * every three bytes of the wanted word. Words of over 100 bytes are ignored. */
 void suggest_offer(struct suggest *, struct str word);
 
 #endif

@@ -1,14 +1,14 @@
 /*
- * base/timestamp.h - converts between Unix milliseconds and the text of RFC 3339.
+ * base/timestamp.h - converts between Unix milliseconds and RFC 3339 timestamps.
  */
 #ifndef BASE_TIMESTAMP_H
 #define BASE_TIMESTAMP_H
 
 #include "base/buf.h"
 
-/* Reads an RFC 3339 time of the years 1970 to 9999. It drops digits beyond the millisecond. */
+/* Parses an RFC 3339 timestamp in the years 1970 to 9999, truncated to milliseconds. */
 bool timestamp_read(struct str, int64_t *unix_ms);
-/* Writes 24 characters, such as "2026-11-30T12:00:00.123Z". It aborts outside those years. */
+/* Writes 24 characters, such as "2026-11-30T12:00:00.123Z". Aborts outside those years. */
 void timestamp_write(struct buf *, int64_t unix_ms);
 
 #endif

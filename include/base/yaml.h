@@ -1,16 +1,16 @@
 /*
- * base/yaml.h - reads the part of YAML that configuration needs: maps, lists and scalars.
+ * base/yaml.h - parses the subset of YAML that configuration needs: maps, lists and scalars.
  *
- * It refuses anchors, aliases, tags, a second document, duplicate keys, keys that are not scalars,
- * and NUL characters. A scalar becomes a NODE_WORD, because the row that reads it gives the type.
- * `key:` and `key: null` become NODE_NULL.
+ * The parser rejects anchors, aliases, tags, a second document, duplicate keys, keys that are not
+ * scalars, and NUL characters. A scalar becomes a NODE_WORD, because the row that reads it
+ * determines its type. `key:` and `key: null` become NODE_NULL.
  */
 #ifndef BASE_YAML_H
 #define BASE_YAML_H
 
 #include "base/node.h"
 
-/* Reads @text into a tree in @a, whose nodes point to @source. An empty text is an empty map.
+/* Parses @text into a tree in @a, whose nodes point to @source. Empty input is an empty map.
  * ST_INVALID: *err is "NAME:LINE: what is wrong". */
 enum status yaml_read(struct arena *a, const struct node_source *source, struct str text,
 		      struct node **out, struct err *err) MUST_CHECK;

@@ -1,6 +1,6 @@
 /*
- * base/arena.c - hands out memory from a list of chunks. The chunks double in size up to a
- * limit, so that a small arena stays small.
+ * base/arena.c - allocates memory from a list of chunks. The chunks double in size up to a limit,
+ * so that a small arena stays small.
  */
 #include "base/arena.h"
 
@@ -20,9 +20,9 @@ struct chunk {
 };
 
 struct arena {
-	struct chunk *chunk; /* the one being filled, then all others */
+	struct chunk *chunk; /* the current chunk, followed by the others */
 	size_t next_bytes;   /* size of the next chunk, with its header */
-	size_t bytes;	     /* all that it has taken from malloc() */
+	size_t bytes;	     /* total obtained from malloc() */
 };
 
 struct arena *arena_new(void)
@@ -46,8 +46,8 @@ void arena_free(struct arena *a)
 	free(a);
 }
 
-/* A large block gets a chunk of its own. That goes second in the list, so that the free space of
- * the current chunk is not lost. */
+/* A large block gets a dedicated chunk, which is inserted second in the list so that the free space
+ * in the current chunk is not lost. */
 static struct chunk *add_chunk(struct arena *a, size_t size)
 {
 	bool is_large = size > a->next_bytes - sizeof(struct chunk);

@@ -57,8 +57,7 @@ void buf_printf(struct buf *b, const char *format, ...)
 	va_end(args);
 	if (n < 0)
 		BUG("buf_printf: bad format '%s'", format);
-	if (b->n + (size_t)n < b->cap &&
-	    b->n + (size_t)n <= b->max) { /* it fitted at the first try */
+	if (b->n + (size_t)n < b->cap && b->n + (size_t)n <= b->max) { /* it fit on the first try */
 		b->n += (size_t)n;
 		return;
 	}

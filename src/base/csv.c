@@ -1,15 +1,15 @@
 /*
- * base/csv.c - splits decoded text into rows and fields. After the first error the input looks
- * ended, so only csv_next() has to test for errors.
+ * base/csv.c - splits decoded text into rows and fields. After the first error, reads return END,
+ * so only csv_next() has to test for errors.
  */
 #include "base/csv.h"
 #include "base/memory.h"
 
-enum { END = -1 }; /* the file has ended, or there was an error */
+enum { END = -1 }; /* end of file, or an error */
 
 struct csv {
 	struct decode *decode;
-	struct str ahead; /* decoded, not looked at yet */
+	struct str ahead; /* decoded but not yet consumed */
 	char delimiter;
 	int64_t line_no;    /* of the next byte */
 	enum status status; /* once it is not ST_OK, nothing more is read */
@@ -104,7 +104,7 @@ static bool take_line_end(struct csv *c)
 
 /* ---- fields ---- */
 
-/* The opening quote has been taken. */
+/* The opening quote has been consumed. */
 static void read_quoted(struct csv *c)
 {
 	int64_t opened = c->line_no;

@@ -1,5 +1,5 @@
 /*
- * base/decode.c - feeds a file through iconv piece by piece, and finds the first invalid byte.
+ * base/decode.c - feeds a file through iconv in chunks, and finds the first invalid byte.
  */
 #include "base/decode.h"
 #include "base/memory.h"
@@ -14,15 +14,15 @@ struct decode {
 	FILE *f;
 	const char *encoding;
 	iconv_t iconv;
-	int64_t done_bytes; /* of the file, before those in `in` */
-	bool begun;	    /* the first character is past, so no byte order mark can follow */
+	int64_t done_bytes; /* bytes of the file that precede `in` */
+	bool begun;	    /* past the first character, so no byte order mark can follow */
 	size_t n_in;
 	char in[IN_BYTES]; /* read, not decoded yet */
 	char out[OUT_BYTES];
 };
 
 /* A suffix such as //IGNORE would let iconv drop characters. An empty name would mean the encoding
- * of the locale. We refuse both. */
+ * of the locale. We reject both. */
 static iconv_t open_strict(const char *encoding)
 {
 	if (!*encoding || strchr(encoding, '/'))
@@ -60,8 +60,8 @@ void decode_free(struct decode *d)
 	free(d);
 }
 
-/* Converts `in` to at most @n_free bytes of `out`, and returns their number. *from is where iconv
- * stopped in the input, and *result is what it returned. */
+/* Converts `in` to at most @n_free bytes of `out`, and returns the number written. *from is where
+ * iconv stopped in the input, and *result is its return value. */
 static size_t run_iconv(struct decode *d, size_t n_free, char **from, size_t *result)
 {
 	char *to = d->out;
@@ -69,13 +69,13 @@ static size_t run_iconv(struct decode *d, size_t n_free, char **from, size_t *re
 
 	*from = d->in;
 	*result = iconv(d->iconv, from, &n_left, &to, &n_free);
-	if (d->n_in == 0) /* at the end, flush what a stateful encoding still holds */
+	if (d->n_in == 0) /* at the end of the file, flush the state of a stateful encoding */
 		(void)iconv(d->iconv, NULL, NULL, &to, &n_free);
 	return (size_t)(to - d->out);
 }
 
-/* Converts what has been read, and returns the number of bytes in `out`. It sets *is_stuck at an
- * invalid byte. A character that is cut off is only invalid at the end of the file. */
+/* Converts what has been read, and returns the number of bytes in `out`. Sets *is_stuck at an
+ * invalid byte. An incomplete character is invalid only at the end of the file. */
 static size_t convert(struct decode *d, bool *is_stuck)
 {
 	char *from;
@@ -83,7 +83,7 @@ static size_t convert(struct decode *d, bool *is_stuck)
 	size_t n_fine = utf8_valid_prefix((struct str){d->out, n});
 
 	*is_stuck = result == (size_t)-1 && (errno == EILSEQ || (errno == EINVAL && feof(d->f)));
-	/* iconv lets code points over U+10FFFF pass. Run it again, up to the first of them. */
+	/* iconv accepts code points above U+10FFFF. Run it again, up to the first of them. */
 	if (n_fine < n) {
 		(void)run_iconv(d, n_fine, &from, &result);
 		*is_stuck = n_fine == 0;

@@ -1,5 +1,5 @@
 /*
- * base/diagnostics.c - counts errors, keeps the first, and passes each one on.
+ * base/diagnostics.c - counts errors, keeps the first, and reports each one.
  */
 #include "base/diagnostics.h"
 

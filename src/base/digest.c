@@ -1,5 +1,5 @@
 /*
- * base/digest.c - hashes bytes and lists of fields with OpenSSL, and makes UUIDs from names.
+ * base/digest.c - hashes bytes and lists of fields with OpenSSL, and derives name-based UUIDs.
  */
 #include "base/digest.h"
 #include "base/memory.h"
@@ -12,12 +12,12 @@ enum { SHA1_BYTES = 20, LENGTH_BYTES = 4, INT_BYTES = 8, PENDING_BYTES = 512 };
 
 struct digest {
 	EVP_MD_CTX *ctx;
-	/* Short fields gather here, because a call of OpenSSL costs more than hashing them. */
+	/* Short fields are buffered, because a call to OpenSSL costs more than hashing them. */
 	size_t n_pending;
 	uint8_t pending[PENDING_BYTES];
 };
 
-/* We look the algorithms up once, because that costs more than hashing a short text. */
+/* The algorithms are fetched only once, because a fetch costs more than hashing a short string. */
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 static EVP_MD *sha1_kind, *sha256_kind;
 

@@ -1,11 +1,11 @@
 /*
- * base/err.c - formats error messages, and cuts long ones between two characters.
+ * base/err.c - formats error messages, and truncates long ones at a character boundary.
  */
 #include "base/err.h"
 
 #include <stdio.h>
 
-/* It is one byte longer than a message, to show whether the cut would split a UTF-8 sequence. */
+/* One byte longer than a message, to detect whether truncation would split a UTF-8 sequence. */
 struct draft {
 	char text[sizeof(((struct err *)0)->text) + 1];
 };

@@ -1,9 +1,9 @@
 /*
- * base/field.c - reads a tree into a struct by a table of rows, writes it back, and describes rows.
+ * base/field.c - reads a tree into a struct using a table of rows, and writes it back.
  *
- * The reader refuses the keys that no row has. Then it takes row after row: it finds the key or the
- * default, checks the kind of the node, and lets the row's type store the value. It goes on after a
- * error, so that a person sees all errors at once. field_types.c has the types.
+ * The reader first rejects unknown keys. Then, for each row, it finds the value or the default,
+ * checks the node's kind, and calls the row's type to store the value. It continues after an error,
+ * so that the user sees all errors in one run. The types are in field_types.c.
  */
 #include "base/field.h"
 
@@ -13,7 +13,7 @@
 
 enum { SHOWN_BYTES_MAX = 60, KEY_BYTES_MAX = 200, PHRASE_BYTES_MAX = 4096 };
 
-/* Returns NULL if the form does not have the row. */
+/* Returns NULL if the row does not exist in this form. */
 static const char *key_of(const struct field_row *row, bool is_stored)
 {
 	if (row->form == (is_stored ? FIELD_GIVEN : FIELD_STORED))
@@ -147,7 +147,7 @@ bool field_refuse(struct field_reader *r, const struct node *node, const char *b
 	return false;
 }
 
-/* Returns the words by which an error refers to an invalid value. */
+/* Returns how an error message refers to an invalid value. */
 static struct str shown(struct arena *a, const struct field_row *row, const struct node *node)
 {
 	if (node->kind == NODE_MAP)
@@ -156,7 +156,7 @@ static struct str shown(struct arena *a, const struct field_row *row, const stru
 		return node->child ? STR_OF("this list") : STR_OF("an empty list");
 	if (node->text.n == 0)
 		return STR_OF("an empty value");
-	/* What stands in the place of a whole section, as in `database: URL`, may hold a secret. */
+	/* A scalar in place of a whole section, as in `database: URL`, may contain a secret. */
 	if (row->rows || row->is_named)
 		return STR_OF("a single value");
 	if (node->text.n > SHOWN_BYTES_MAX || strpbrk(node->text.p, "\r\n\033"))
@@ -164,7 +164,7 @@ static struct str shown(struct arena *a, const struct field_row *row, const stru
 	return node->kind == NODE_LITERAL ? node->text : arena_printf(a, "\"%s\"", node->text.p);
 }
 
-/* Says what is wrong with a value of a message, without quoting it. */
+/* Describes an invalid value in a message without quoting it. */
 static const char *problem_in_message(const struct field_reader *r, const struct field_row *row,
 				      const struct node *node)
 {
@@ -202,7 +202,7 @@ static bool refuse_invalid(struct field_reader *r, const struct field_row *row,
 	if (r->is_message)
 		return field_refuse(r, node, NULL, "%s; give %s", problem_in_message(r, row, node),
 				    arena_take(r->a, &wanted).p);
-	/* YAML takes the item `- Note: be brief` for a map. */
+	/* YAML parses the item `- Note: be brief` as a map. */
 	if (row->type->kinds & NODE_STRING && node->kind == NODE_MAP && node->n_child == 1 &&
 	    node->line && node->parent && node->parent->kind == NODE_LIST)
 		buf_puts(&wanted, "; put a string that contains \": \" in quotes");
@@ -210,7 +210,7 @@ static bool refuse_invalid(struct field_reader *r, const struct field_row *row,
 			    arena_take(r->a, &wanted).p);
 }
 
-/* Returns whether one of the @rows has the key that is wanted. It offers all others. */
+/* Returns whether one of the @rows has the wanted key. If not, offers their keys as suggestions. */
 static bool has_key(const struct field_row *rows, bool is_stored, struct suggest *meant)
 {
 	for (const struct field_row *row = rows; row && row->key; row++) {
@@ -225,7 +225,7 @@ static bool has_key(const struct field_row *rows, bool is_stored, struct suggest
 	return false;
 }
 
-/* Returns the only section among @rows that has @key, or NULL. A wrong indent moves a key out. */
+/* Returns the only section in @rows that has @key, or NULL. This detects misindented keys. */
 static const struct field_row *section_with(const struct field_row *rows, struct str key)
 {
 	const struct field_row *found = NULL;
@@ -286,7 +286,7 @@ void field_refuse_unknown(struct field_reader *r, const struct field_row *rows,
 			field_refuse(r, member, NULL, "unknown key; remove it");
 			continue;
 		}
-		/* A flag has no lines, and it spells the whole key. */
+		/* A flag has no line number, and spells out the full key path. */
 		struct buf section = BUF(PHRASE_BYTES_MAX);
 		if (member->source && !member->line)
 			node_put_path(map, &section);
@@ -319,7 +319,7 @@ static bool read_item(struct field_reader *r, const struct field_row *row, const
 	return fits || refuse_invalid(r, row, node, false);
 }
 
-/* Returns the list that "a, b" or "[a, b]" stands for. */
+/* Splits "a, b" or "[a, b]" into a list. */
 static const struct node *split_at_commas(struct arena *a, const struct node *word)
 {
 	struct node *list = node_new(a, NODE_LIST, str_c(NULL));
@@ -379,7 +379,7 @@ bool field_read_value(struct field_reader *r, const struct field_row *row, const
 	return read_item(r, row, node, (char *)base + row->offset);
 }
 
-/* Returns whether @node, which may be NULL, says the same as a key that is not there. */
+/* Returns whether @node, which may be NULL, is equivalent to an omitted key. */
 static bool is_left_out(const struct field_reader *r, const struct field_row *row,
 			const struct node *node)
 {

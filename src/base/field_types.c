@@ -1,6 +1,6 @@
 /*
- * base/field_types.c - the types of rows that every module may use: numbers, words, texts, maps.
- * Each has a function that reads a node into a member, and one that writes the member back.
+ * base/field_types.c - the built-in field types: numbers, choices, strings and maps. Each has a
+ * function that reads a node into a member, and one that writes the member back.
  */
 #include "base/decimal.h"
 #include "base/field.h"
@@ -46,7 +46,7 @@ static struct node *write_integer(struct arena *a, const struct field_row *row, 
 	return value >= row->min && value <= row->max ? integer_node(a, value) : NULL;
 }
 
-/* The least value guards people against a wrong unit. A stored value needs no such guard. */
+/* The minimum protects users from using the wrong unit, so it does not apply to stored values. */
 static bool read_decimal(struct field_reader *r, const struct field_row *row,
 			 const struct node *node, void *member)
 {
@@ -76,7 +76,7 @@ const struct field_type as_decimal = {"decimal", LITERAL_KINDS, read_decimal, wr
 const struct field_type as_date = {"date", LITERAL_KINDS, read_date, write_scaled,
 				   .syntax = "YYYY-MM-DD"};
 
-/* ---- one of few ---- */
+/* ---- booleans and choices ---- */
 
 static bool read_bool(struct field_reader *r, const struct field_row *row, const struct node *node,
 		      void *member)
@@ -108,7 +108,7 @@ static struct node *write_choice(struct arena *a, const struct field_row *row, c
 const struct field_type as_bool = {"boolean", LITERAL_KINDS, read_bool, write_bool, NULL};
 const struct field_type as_choice = {"string", FIELD_TEXT_KINDS, read_choice, write_choice, NULL};
 
-/* ---- texts ---- */
+/* ---- strings ---- */
 
 bool field_is_too_long(const struct field_row *row, const struct node *node)
 {

@@ -9,7 +9,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* Objects with more members than this get an index when they are walked. */
+/* Objects with more members than this are indexed on first iteration. */
 enum { MAX_WALK = 32 };
 
 const char *const json_kind_names[] = {"null",	 "boolean", "integer", "number",
@@ -152,7 +152,7 @@ static void free_index(struct json_object *unused, void *index)
 }
 
 /* json-c keeps members in a linked list, so a loop over a long object would take quadratic time.
- * Such an object gets an array of its members at the first call. */
+ * Such an object is given an index array on the first call. */
 static const struct lh_entry *member_at(struct json_object *o, size_t i)
 {
 	const struct lh_entry *entry = json_object_get_object(o)->head;

@@ -1,12 +1,12 @@
 /*
- * base/json_print.c - prints a parsed value as JSON text: as it was read, or in a form for hashing
- * or for comparing.
+ * base/json_print.c - prints a parsed value as JSON text: as it was read, or in a normal form for
+ * hashing or comparison.
  */
 #include "base/decimal.h"
 #include "base/json.h"
 #include "base/memory.h"
 
-/* The put functions return false if INTEGERS_ONLY meets a double. */
+/* The put functions return false for a double when the style is INTEGERS_ONLY. */
 struct style {
 	bool sort_keys;
 	enum { INTEGERS_ONLY, AS_READ, NORMAL } numbers;

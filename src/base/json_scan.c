@@ -1,9 +1,9 @@
 /*
  * base/json_scan.c - a recursive-descent parser for RFC 8259 that builds json-c's values.
  *
- * It checks the whole text for UTF-8 first. Then each scan_ function takes one piece of the
- * grammar. At an error it records the reason and returns false, and scan_value() frees what was
- * built. Duplicate keys are found by sorting the keys of an object when it closes.
+ * The whole input is validated as UTF-8 first. Each scan_ function then parses one production of
+ * the grammar. On error it records the reason and returns false, and scan_value() frees the partial
+ * result. Duplicate keys are detected by sorting an object's keys when it closes.
  */
 #include "json_scan.h"
 #include "base/decimal.h"
@@ -12,15 +12,15 @@
 
 #include <math.h>
 
-enum { MAX_NUMBER_BYTES = 255, ARRAY_ITEMS = 4 /* the first capacity of an array */ };
-/* UTF-16 writes a code point from U+10000 on as a high and a low surrogate, with 10 bits each. */
+enum { MAX_NUMBER_BYTES = 255, ARRAY_ITEMS = 4 /* initial capacity of an array */ };
+/* UTF-16 encodes code points from U+10000 up as a high and a low surrogate of 10 bits each. */
 enum { HIGH_FIRST = 0xD800, LOW_FIRST = 0xDC00, LOW_LAST = 0xDFFF, PAIR_FIRST = 0x10000 };
 
 static const uint64_t EACH_BYTE = 0x0101010101010101;
 
 struct key {
 	struct str name; /* unescaped */
-	size_t at;	 /* byte of its opening quote */
+	size_t at;	 /* offset of its opening quote */
 };
 
 _Static_assert(JSON_VALUES_MAX == 10000 && JSON_MAX_DEPTH == 64, "messages name these limits");
@@ -33,7 +33,7 @@ struct scan {
 	size_t n_key, cap_key;
 	int n_value, max_values;
 	bool any_number;       /* accept numbers that fit neither 64 bits nor a double */
-	struct arena *strings; /* keys, and what had to be unescaped */
+	struct arena *strings; /* keys and unescaped strings */
 	enum json_error error;
 	struct err *err;
 };
@@ -77,7 +77,7 @@ static bool fail(struct scan *s, const char *what)
 		       s->at < s->text.n ? what : "the text ends too soon");
 }
 
-/* Returns the next byte, or 0 at the end. The grammar accepts a NUL nowhere, so both fail alike. */
+/* Returns the next byte, or 0 at the end. NUL is never valid in JSON, so both cases fail. */
 static char peek(const struct scan *s)
 {
 	return s->at < s->text.n ? s->text.p[s->at] : '\0';
@@ -159,7 +159,7 @@ static bool scan_number(struct scan *s, struct json_object **out)
 	return true;
 }
 
-/* Takes the four digits after "\u". */
+/* Consumes the four digits after "\u". */
 static bool take_hex4(struct scan *s, uint32_t *unit)
 {
 	uint8_t byte[2];
@@ -182,7 +182,7 @@ static size_t encode_utf8(uint32_t c, char out[4])
 	return n;
 }
 
-/* Takes what follows "\u", and the second escape of a surrogate pair. Writes it as UTF-8. */
+/* Consumes what follows "\u", and the second escape of a surrogate pair. Writes it as UTF-8. */
 static bool take_unicode(struct scan *s, char out[4], size_t *n)
 {
 	size_t from = s->at - 2;
@@ -207,7 +207,7 @@ static bool take_unicode(struct scan *s, char out[4], size_t *n)
 	return true;
 }
 
-/* Takes what follows a backslash, and writes the *n bytes that it stands for. */
+/* Consumes what follows a backslash, and writes the *n bytes that it represents. */
 static bool take_escape(struct scan *s, char out[4], size_t *n)
 {
 	static const char byte_of[] = {
@@ -226,7 +226,7 @@ static bool take_escape(struct scan *s, char out[4], size_t *n)
 	return true;
 }
 
-/* Checks a string and moves past its closing quote. *escaped tells whether it has an escape. */
+/* Validates a string and moves past its closing quote. Sets *escaped if it has an escape. */
 static bool walk_string(struct scan *s, bool *escaped)
 {
 	char unused[4];
@@ -301,7 +301,7 @@ static int by_name(const void *a, const void *b)
 	return order ? order : (x->at > y->at) - (x->at < y->at);
 }
 
-/* Checks the keys from @first on, which are those of the closing object, and pops them. */
+/* Checks the keys of the closing object, which start at @first, for duplicates and pops them. */
 static bool keys_differ(struct scan *s, size_t first)
 {
 	size_t n = s->n_key - first;
@@ -376,7 +376,7 @@ static bool scan_nest(struct scan *s, char bracket, struct json_object *into)
 	return keys_differ(s, first_key);
 }
 
-/* The first byte tells the kind. The caller must free *out also after a failure. */
+/* The first byte determines the kind. The caller must free *out even after a failure. */
 static bool scan_kind(struct scan *s, struct json_object **out)
 {
 	const char c = peek(s);
@@ -407,7 +407,7 @@ static bool scan_kind(struct scan *s, struct json_object **out)
 	}
 }
 
-/* Takes a value and the white space around it. */
+/* Parses a value and the whitespace around it. */
 static bool scan_value(struct scan *s, struct json_object **out)
 {
 	*out = NULL;

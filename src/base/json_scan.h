@@ -14,11 +14,11 @@
 enum { JSON_MAX_DEPTH = 64 };
 
 /* Parses @text into *out, where NULL stands for null. With @n, more text may follow the value, and
- * *n gets the number of bytes taken. On an error, @err names the byte, counted from 0. */
+ * *n is set to the number of bytes consumed. On error, @err has the 0-based byte offset. */
 enum json_error json_scan(struct str text, int max_values, bool any_number,
 			  struct json_object **out, size_t *n, struct err *err) MUST_CHECK;
 
-/* Counts the bytes at the front of @s that stand for themselves in a JSON string: all but quotes,
+/* Counts the leading bytes of @s that need no escaping in a JSON string: everything except quotes,
  * backslashes and control characters. */
 size_t json_literal_bytes(struct str s);
 

@@ -41,7 +41,7 @@ static void put_quoted(struct buf *b, struct str s)
 		put_with_escapes(b, (struct str){s.p, n_valid});
 		if (n_valid == s.n)
 			break;
-		buf_puts(b, "\xEF\xBF\xBD"); /* U+FFFD stands for the ill-formed byte */
+		buf_puts(b, "\xEF\xBF\xBD"); /* U+FFFD replaces the ill-formed byte */
 		s = str_sub(s, n_valid + 1, s.n);
 	}
 	buf_putc(b, '"');

@@ -1,6 +1,6 @@
 /*
- * base/node.c - builds and merges trees of configuration, names locations in them, and converts
- * them from and to JSON.
+ * base/node.c - builds and merges configuration trees, formats locations in them, and converts them
+ * to and from JSON.
  */
 #include "base/node.h"
 
@@ -73,7 +73,7 @@ void node_put_path(const struct node *node, struct buf *out)
 		buf_printf(out, "[%d]", node->index);
 		return;
 	}
-	/* A job chooses its own keys. A long one would leave no space for what is wrong. */
+	/* Keys from a job can be any length; a long one would crowd out the error message. */
 	const struct str key = str_cut(node->key, SHOWN_KEY_BYTES_MAX);
 	buf_printf(out, "%s%.*s%s", node->parent->parent ? "." : "", STR_ARG(key),
 		   key.n < node->key.n ? "..." : "");
@@ -117,7 +117,7 @@ struct node *node_of_json(struct arena *a, const struct json *json)
 	}
 }
 
-/* Returns the member whose key follows that of @previous in byte order. NULL asks for the first. */
+/* Returns the member whose key follows that of @previous in byte order. NULL selects the first. */
 static const struct node *member_after(const struct node *map, const struct node *previous)
 {
 	const struct node *least = NULL;

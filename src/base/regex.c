@@ -17,7 +17,7 @@ static void *allocate(size_t size, void *arena)
 	return arena_alloc(arena, size);
 }
 
-/* It stands for free(). The arena frees all at once. */
+/* A no-op replacement for free(), because the arena owns the memory. */
 static void leave_to_arena(void *p, void *arena)
 {
 }

@@ -1,5 +1,5 @@
 /*
- * base/str.c - searches, cuts and compares strings, and reads integers and hexadecimal digits.
+ * base/str.c - searches, slices and compares strings, and parses integers and hexadecimal digits.
  */
 #include "base/str.h"
 
@@ -50,7 +50,7 @@ struct str str_sub(struct str s, size_t at, size_t n)
 	return (struct str){s.p + at, n};
 }
 
-/* Tells whether byte @at is a continuation byte of UTF-8. */
+/* Returns whether byte @at is a UTF-8 continuation byte. */
 static bool is_inside(struct str s, size_t at)
 {
 	return at < s.n && (s.p[at] & 0xC0) == 0x80;

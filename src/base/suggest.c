@@ -1,5 +1,5 @@
 /*
- * base/suggest.c - picks the nearest of the offered words by edit distance.
+ * base/suggest.c - picks the closest candidate word by edit distance.
  */
 #include "base/suggest.h"
 
@@ -12,8 +12,8 @@ static size_t min3(size_t a, size_t b, size_t c)
 	return least < c ? least : c;
 }
 
-/* Computes the optimal string alignment distance. It costs 1 to add, drop or change a byte, or to
- * swap two neighbours. A change of ASCII case is free. */
+/* Computes the optimal string alignment distance. It costs 1 to insert, delete or replace a byte,
+ * or to swap two adjacent bytes. A change of ASCII case is free. */
 static size_t distance(struct str a, struct str b)
 {
 	size_t rows[3][WORD_BYTES_MAX + 1]; /* row i of the matrix is rows[i % 3] */

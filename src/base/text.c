@@ -1,6 +1,6 @@
 /*
- * base/text.c - walks a text by code points, graphemes and words. Common characters take a short
- * path; utf8proc decides about the others.
+ * base/text.c - iterates over code points, graphemes and words. Common characters take a fast path;
+ * utf8proc handles the rest.
  */
 #include "base/text.h"
 
@@ -91,7 +91,7 @@ bool text_is_among(int32_t c, const char *set)
 
 	if (c < 0x80)
 		return c > 0 && strchr(set, c);
-	/* strstr() is right, because no UTF-8 sequence occurs inside another. */
+	/* strstr() is correct here, because no UTF-8 sequence occurs inside another. */
 	return utf8proc_encode_char(c, (utf8proc_uint8_t *)one) > 0 && strstr(set, one);
 }
 
@@ -128,10 +128,10 @@ int64_t text_graphemes(struct str s)
 	return n;
 }
 
-/* What a code point does in a word. */
+/* The role of a code point in a word. */
 enum part {
 	PART_OTHER, /* it separates words */
-	PART_RUN,   /* it forms a word with its neighbours */
+	PART_RUN,   /* it forms a word with its neighbors */
 	PART_ALONE, /* it is a word by itself */
 	PART_JOINER /* it can join two runs */
 };

@@ -1,5 +1,5 @@
 /*
- * base/text_class.c - tells the class of a code point, and changes the case of a text.
+ * base/text_class.c - classifies code points, and converts text to lowercase.
  */
 #include "base/range.h"
 #include "base/text.h"

@@ -1,9 +1,9 @@
 /*
- * base/text_fold.c - makes the normal forms in which texts are compared.
+ * base/text_fold.c - computes the normal forms in which texts are compared.
  *
- * utf8proc normalizes correctly, but slowly. So map() copies runs of plain characters itself. It
- * cuts the rest into small parts, gives each to utf8proc, and caches the result. A caller can limit
- * the bytes that reach utf8proc, so that a hostile text cannot hold up other jobs.
+ * utf8proc normalizes correctly but slowly, so map() copies runs of plain characters itself. It
+ * splits the rest into small parts, passes each to utf8proc, and caches the result. A caller can
+ * limit the bytes that reach utf8proc, so that malicious input cannot stall other jobs.
  */
 #include "base/text.h"
 
@@ -36,8 +36,8 @@ enum {
 enum { KNOWN = 1024, KNOWN_FROM_BYTES = 14, KNOWN_TO_BYTES = 40, KNOWN_TEXT_BYTES = 2000 };
 static const uint32_t FNV_PRIME = 16777619;
 
-/* Folds what NFKC leaves apart. Models like typographic apostrophes and hyphens, but people type
- * ASCII. The marks of interlinear annotation are invisible, though not Default_Ignorable. */
+/* Folds characters that NFKC keeps distinct. Models favor typographic apostrophes and hyphens, but
+ * people type ASCII. Interlinear annotation marks are invisible, though not Default_Ignorable. */
 static utf8proc_int32_t fold_custom(utf8proc_int32_t c, void *unused)
 {
 	if (c == TILDE_OPERATOR || c == WAVE_DASH || c == WAVY_DASH)
@@ -58,8 +58,8 @@ static bool is_mark(const utf8proc_property_t *p)
 	       (p->category >= UTF8PROC_CATEGORY_MN && p->category <= UTF8PROC_CATEGORY_ME);
 }
 
-/* Tells whether @c must be mapped together with what precedes it. That holds for combining marks,
- * for what folding drops, and for Hangul vowels and finals. A test checks this against utf8proc. */
+/* Returns whether @c must be mapped together with the preceding code point: combining marks,
+ * characters that folding drops, and Hangul vowels and finals. Tested against utf8proc. */
 static bool joins(int32_t c, const utf8proc_property_t *p)
 {
 	static const struct range range[] = {{0x1160, 0x11FF},
@@ -70,14 +70,14 @@ static bool joins(int32_t c, const utf8proc_property_t *p)
 	return is_mark(p) || p->ignorable || IS_IN(c, range);
 }
 
-/* Tells whether the mapping changes nothing but the case of ASCII. */
+/* Returns whether the mapping leaves @c unchanged, apart from ASCII case. */
 static bool stays(int32_t c, int options)
 {
 	return c < 0x80 || is_plain(c) || (c < FIRST_COMBINING && !(options & UTF8PROC_COMPAT));
 }
 
-/* Returns the end of the run that needs no mapping. The last code point before other text is left
- * out, because a combining mark may follow it. */
+/* Returns the end of the run that needs no mapping. The last code point before other text is
+ * excluded, because a combining mark may follow it. */
 static size_t plain_end(struct str s, size_t at, int options)
 {
 	const size_t n_ascii = utf8_ascii_prefix(str_sub(s, at, s.n));
@@ -93,8 +93,8 @@ static size_t plain_end(struct str s, size_t at, int options)
 	return c < 0 ? at : last;
 }
 
-/* A part is a code point and what joins it. utf8proc needs quadratic time to sort a run of marks,
- * so we cut a long run. Real text has at most 30 in a row (UAX #15, section 13). */
+/* A part is a code point and the code points that join it. utf8proc needs quadratic time to sort a
+ * run of marks, so we split a long run. Real text has at most 30 in a row (UAX #15, section 13). */
 static size_t part_end(struct str s, size_t at)
 {
 	size_t end = at;
@@ -114,7 +114,7 @@ static size_t part_end(struct str s, size_t at)
 	return end;
 }
 
-/* An entry in the cache of mapped parts. A text has few different ones. */
+/* An entry in the cache of mapped parts. Real text has few distinct parts. */
 struct known {
 	uint8_t n_from, n_to;
 	char from[KNOWN_FROM_BYTES], to[KNOWN_TO_BYTES];
@@ -175,7 +175,7 @@ static struct known *cache_slot(const struct mapping *m, struct str part)
 	return &m->known[(hash ^ hash >> 16) % KNOWN];
 }
 
-/* Returns false if the slow bytes have run out. */
+/* Returns false if the slow_bytes budget is exhausted. */
 static bool map_part(struct mapping *m, struct str part)
 {
 	struct known *k = cache_slot(m, part);
@@ -198,7 +198,7 @@ static bool map_part(struct mapping *m, struct str part)
 	return true;
 }
 
-/* Returns a copy that the caller may write to, or the absent string if @slow_bytes run out. */
+/* Returns a writable copy, or the absent string if @slow_bytes runs out. */
 static struct str map(struct arena *a, struct str s, int options, utf8proc_custom_func custom,
 		      int64_t *slow_bytes)
 {
@@ -229,8 +229,8 @@ static struct str map(struct arena *a, struct str s, int options, utf8proc_custo
 	return fine ? copy : str_c(NULL);
 }
 
-/* Trims @s and replaces each run of white space by @space, which has at most one byte. It works in
- * place, so @s must be our own copy. */
+/* Trims @s and replaces each run of whitespace with @space, which has at most one byte. It works in
+ * place, so @s must be a writable copy. */
 static struct str replace_space(struct str s, const char *space)
 {
 	char *const begin = (char *)(uintptr_t)s.p, *end = begin;
@@ -280,7 +280,7 @@ struct str text_fold_compact(struct arena *a, struct str s)
 	return replace_space(text_fold(a, s), "");
 }
 
-/* Tells whether @c is Han or kana. The excluded range holds the extensions of Myanmar. */
+/* Returns whether @c is Han or kana. The excluded range contains the Myanmar extensions. */
 static bool is_cjk(int32_t c)
 {
 	return c >= 0x2E80 && !(c >= 0xA9E0 && c <= 0xAA7F) && is_unspaced(c);

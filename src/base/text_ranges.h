@@ -1,5 +1,5 @@
 /*
- * base/text_ranges.h - the code points that both text.c and text_fold.c treat in a special way.
+ * base/text_ranges.h - the code points that both text.c and text_fold.c treat specially.
  */
 #ifndef BASE_TEXT_RANGES_H
 #define BASE_TEXT_RANGES_H
@@ -8,9 +8,9 @@
 
 enum { HYPHEN = 0x2010, NO_BREAK_HYPHEN = 0x2011, APOSTROPHE = 0x2019 };
 
-/* Tells whether @c is one of the common code points for which we can skip utf8proc. Folding changes
- * them only in the case of ASCII, they combine with nothing before them, and two of them never form
- * one grapheme. The list need not be complete. A test checks each entry against utf8proc. */
+/* Returns whether @c is one of the common code points for which we can skip utf8proc. Folding
+ * changes nothing but their ASCII case, they combine with nothing before them, and two of them
+ * never form one grapheme. The list need not be complete. A test verifies each entry. */
 static inline bool is_plain(int32_t c)
 {
 	static const struct range other[] = {
@@ -24,7 +24,7 @@ static inline bool is_plain(int32_t c)
 	return IS_IN(c, other);
 }
 
-/* Tells whether the script of @c has no spaces between words (Unicode 15, Blocks.txt). */
+/* Returns whether the script of @c has no spaces between words (Unicode 15, Blocks.txt). */
 static inline bool is_unspaced(int32_t c)
 {
 	static const struct range block[] = {

@@ -1,8 +1,8 @@
 /*
  * base/text_unfold.c - maps spans of a folded text back to the original text.
  *
- * Folding keeps no map of positions. So we fold the text again, piece by piece, and follow both
- * texts in step. Only a piece in which a span begins or ends is folded grapheme by grapheme.
+ * Folding does not record positions, so we fold the text again, piece by piece, and advance through
+ * both texts in lockstep. Only a piece in which a span begins or ends is folded per grapheme.
  */
 #include "base/text.h"
 
@@ -17,7 +17,7 @@ struct pass {
 	int64_t folded_at;
 };
 
-/* A piece holds the graphemes that begin within PIECE_BYTES from @at. */
+/* A piece contains the graphemes that begin within PIECE_BYTES of @at. */
 static size_t piece_end(struct str text, size_t at)
 {
 	size_t end = text_grapheme_end(text, at);
@@ -27,7 +27,7 @@ static size_t piece_end(struct str text, size_t at)
 	return end;
 }
 
-/* Folds the text up to @end and returns the size, or -1 if the folded text has something else. */
+/* Folds the text up to @end and returns the size, or -1 if it does not match the folded text. */
 static int64_t folded_size(const struct pass *p, size_t end)
 {
 	struct str piece = p->fold(p->scratch, str_sub(p->text, p->at, end - p->at));
@@ -36,7 +36,7 @@ static int64_t folded_size(const struct pass *p, size_t end)
 										: -1;
 }
 
-/* Tells whether a span begins or ends among the next @size folded bytes. */
+/* Returns whether a span begins or ends within the next @size folded bytes. */
 static bool has_edge(const struct pass *p, int64_t size, const struct span *span, int n)
 {
 	const int64_t from = p->folded_at, to = from + size;

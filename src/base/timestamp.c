@@ -1,5 +1,5 @@
 /*
- * base/timestamp.c - parses and formats the times of RFC 3339.
+ * base/timestamp.c - parses and formats RFC 3339 timestamps.
  */
 #include "base/timestamp.h"
 
@@ -7,7 +7,7 @@
 
 static const int64_t LAST_MS = 253402300799999; /* 9999-12-31T23:59:59.999Z */
 
-/* Takes @n digits from the front of @s. */
+/* Consumes @n digits from the front of @s. */
 static bool take_digits(struct str *s, size_t n, int *out)
 {
 	int value = 0;
@@ -32,7 +32,7 @@ static bool take_char(struct str *s, const char *one_of)
 	return true;
 }
 
-/* Takes an optional fraction of a second: ".5" is 500 ms. Digits after the third are dropped. */
+/* Consumes optional fractional seconds: ".5" is 500 ms. Digits after the third are dropped. */
 static bool take_fraction(struct str *s, int *ms)
 {
 	int digit, weight = 100;
@@ -79,8 +79,8 @@ bool timestamp_read(struct str s, int64_t *unix_ms)
 	t.tm_year = year - 1900;
 	t.tm_mon = month - 1;
 	struct tm said = t;
-	/* timegm() turns February 30 into a day of March. So a field that it changes was invalid.
-	 * This also refuses a leap second. */
+	/* timegm() normalizes February 30 to a day in March, so any field that it changes was
+	 * invalid. This also rejects leap seconds. */
 	int64_t at = ((int64_t)timegm(&t) - (int64_t)offset * 60) * 1000 + ms;
 	if (t.tm_mon != said.tm_mon || t.tm_mday != said.tm_mday || t.tm_hour != said.tm_hour ||
 	    t.tm_min != said.tm_min || t.tm_sec != said.tm_sec || at < 0 || at > LAST_MS)

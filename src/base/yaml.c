@@ -18,7 +18,7 @@ struct reader {
 	struct str text;
 	struct err *err;
 
-	/* What line_at() has found last. */
+	/* Cached position of line_at(). */
 	size_t line_no;
 	struct str line, after_line;
 };
@@ -33,7 +33,7 @@ static enum status fail_here(struct reader *r, const char *what)
 	return fail(r, r->event.start_mark.line + 1, what);
 }
 
-/* Returns the line of this @number, which counts from 1. It goes on from the last call. */
+/* Returns line @number, counted from 1. The search resumes where the previous call stopped. */
 static struct str line_at(struct reader *r, size_t number)
 {
 	if (r->line_no == 0 || number < r->line_no) {
@@ -56,11 +56,11 @@ static bool begins_with_tab(struct str line)
 	return i < line.n && line.p[i] == '\t';
 }
 
-/* libyaml says what it has expected. For the common slips, this says what to do. */
+/* libyaml only reports what it expected. For common mistakes, we add how to fix them. */
 static const struct {
-	const char *problem; /* a part of libyaml's words */
+	const char *problem; /* a substring of libyaml's message */
 	const char *fix;
-	bool has_start; /* the fix goes on with the line where the invalid construct starts */
+	bool has_start; /* append the line where the invalid construct starts */
 } fixes[] = {
 	{"UTF-8", "save the file as UTF-8", false},
 	{"escape character", "put a text with a \\ into single quotes", false},
@@ -81,7 +81,7 @@ static enum status refuse_syntax(struct reader *r)
 	const char *what = parser->problem ? parser->problem : "no YAML";
 	size_t line = parser->problem_mark.line + 1;
 
-	/* For bad UTF-8, libyaml gives an offset instead of a line. */
+	/* For bad UTF-8, libyaml reports an offset instead of a line. */
 	if (parser->error == YAML_READER_ERROR) {
 		line = 1;
 		for (size_t i = 0; i < parser->problem_offset && i < r->text.n; i++)
@@ -124,9 +124,9 @@ static enum status refuse_extras(struct reader *r, const void *anchor, const voi
 	return ST_OK;
 }
 
-/* Whether a comment cuts a plain scalar short, as in `Quote order #12` or `Use a ## heading`. A
- * comment that is meant as one has a blank after its #, or several blanks before it. After a single
- * word, only a number is suspect. */
+/* Whether a comment truncates a plain scalar, as in `Quote order #12` or `Use a ## heading`. An
+ * intentional comment has a space after its #, or several spaces before it. After a single word,
+ * only a number is suspicious. */
 static bool is_cut_by_comment(struct reader *r, struct str text)
 {
 	struct str rest = line_at(r, r->event.end_mark.line + 1), before;

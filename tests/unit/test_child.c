@@ -40,7 +40,7 @@ static void stop(void *owner)
 	reactor_stop(((struct fixture *)owner)->reactor);
 }
 
-/* Runs the command until it ends. */
+/* Runs the command to completion. */
 static struct fixture run_how(const struct child_options *how)
 {
 	struct fixture w = {.reactor = reactor_new()};
@@ -97,7 +97,7 @@ static void test_failures_are_named(void **state)
 
 static void test_input(void **state)
 {
-	static char draft[256 << 10]; /* four times what a pipe holds */
+	static char draft[256 << 10]; /* four times the capacity of a pipe */
 	struct child_options how = {.argv = (const char *const[]){"wc", "-c", NULL},
 				    .input = {draft, sizeof(draft)},
 				    .limit_ms = LIMIT_MS};

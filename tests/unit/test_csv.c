@@ -129,7 +129,7 @@ static void a_row_over_the_ceiling_is_marked_and_the_next_is_read(void **state)
 	assert_rows((struct form){"UTF-8", ',', 5}, "abc,d\nz", 7, "1|long|2|z|");
 }
 
-/* The file is decoded in chunks of 64 KiB. Their boundaries must not show. */
+/* The file is decoded in chunks of 64 KiB. Chunk boundaries must not affect the result. */
 static void long_files_read_as_short_ones(void **state)
 {
 	enum { N = 30000 };
@@ -173,7 +173,7 @@ static void text_is_decoded_before_it_is_split(void **state)
 		       "1|a|" KOU "|2|" HENKIN "|c|");
 	ASSERT_DECODED("CP932", "a\\b," KOU_CP932, "1|a\\b|" KOU "|");
 	ASSERT_DECODED("EUC-JP", HENKIN_EUC ",b", "1|" HENKIN "|b|");
-	/* U+2C22 holds the bytes of a quote and a comma. U+0A0D holds those of a line end. */
+	/* U+2C22 contains the bytes of a quote and a comma. U+0A0D contains those of a CRLF. */
 	ASSERT_DECODED("UTF-16LE", "a\0,\0\x22\x2C\x0D\x0A\n\0", "1|a|\xE2\xB0\xA2\xE0\xA8\x8D|");
 	ASSERT_DECODED("UTF-16",
 		       "\xFF\xFE"
@@ -197,7 +197,7 @@ static void the_first_byte_that_does_not_fit_is_named(void **state)
 	ASSERT_DECODED(
 		"UTF-16LE", "a\0\n\0b",
 		"1|a|!2: byte 4 of the file (0x62) is not UTF-16LE; name its own by --encoding, as CP932, windows-1252 or UTF-16");
-	/* An overlong form, a surrogate, and a code point over U+10FFFF. */
+	/* An overlong form, a surrogate, and a code point above U+10FFFF. */
 	ASSERT_ROWS(
 		"\xC0\xAF",
 		"!1: byte 0 of the file (0xc0) is not UTF-8; name its own by --encoding, as CP932, windows-1252 or UTF-16");

@@ -1,4 +1,4 @@
-/* tests/unit/test_decimal.c - exact decimal numbers: their canonical form, order and multiples. */
+/* tests/unit/test_decimal.c - parsing, normalizing and formatting exact decimal numbers. */
 #include "base/decimal.h"
 
 #include <setjmp.h>

@@ -15,7 +15,7 @@ static void check_sha(const uint8_t sha[SHA_BYTES], const char *want)
 	assert_string_equal(hex, want);
 }
 
-/* The examples that NIST gives for FIPS 180-4. */
+/* The NIST test vectors for FIPS 180-4. */
 static void sha256_gives_the_published_values(void **state)
 {
 	uint8_t sha[SHA_BYTES];
@@ -30,7 +30,7 @@ static void sha256_gives_the_published_values(void **state)
 	check_sha(sha, "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
 }
 
-/* Python's hashlib and struct computed the expected value. */
+/* The expected value was computed with Python's hashlib and struct. */
 static void fields_carry_their_length(void **state)
 {
 	uint8_t sha[SHA_BYTES];
@@ -72,7 +72,6 @@ static void absent_is_not_empty(void **state)
 	assert_memory_not_equal(one, two, SHA_BYTES);
 }
 
-/* Python's hashlib computed the expected value, over the bytes 0 to 15 and then the text. */
 /* RFC 9562, appendix A.4. */
 static void uuid5_gives_the_published_value(void **state)
 {

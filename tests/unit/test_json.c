@@ -31,7 +31,7 @@ static struct json *read_fine(const char *text)
 	return j;
 }
 
-/* Reads @text, and asserts that json_print() gives @want. */
+/* Reads @text, and asserts that json_print() writes @want. */
 static void check_printed(const char *text, const char *want)
 {
 	struct json *j = read_fine(text);
@@ -221,7 +221,7 @@ static void keys_are_compared_as_they_read(void **state)
 		"{\"a\":{\"a\":{\"a\":1}},\"A\":[{\"a\":1},{\"a\":2}],\"é\":1,\"e\xCC\x81\":2}");
 }
 
-/* Puts @inside into @n_level pairs of brackets. */
+/* Wraps @inside in @n_level pairs of brackets. */
 static struct str nested(struct arena *a, int n_level, const char *inside)
 {
 	struct str open, close;

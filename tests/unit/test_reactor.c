@@ -192,7 +192,7 @@ static void no_callback_follows_a_close(void **state)
 
 	w->watch = watch_new(w->reactor, w->pipe[0], close_in_callback, w);
 	watch_set(w->watch, WATCH_READ);
-	assert_int_equal(write(w->pipe[1], "x", 1), 1); /* never read: it would fire for ever */
+	assert_int_equal(write(w->pipe[1], "x", 1), 1); /* never read: it would fire forever */
 	w->timer = timer_new(w->reactor, stop_now, w);
 	timer_start(w->timer, 20, 0);
 	reactor_run(w->reactor);
@@ -213,7 +213,7 @@ static void an_error_shows_as_readable_and_writable(void **state)
 	struct fixture *w = *state;
 
 	/*
-	 * The pipe's reader is gone. The writing end gets EPOLLERR, although it only waits for
+	 * The pipe's reader is gone. The write end gets EPOLLERR, although it only waits for
 	 * reading.
 	 */
 	w->watch = watch_new(w->reactor, w->pipe[1], see_error, w);

@@ -28,7 +28,7 @@ static void check_str(struct str got, const char *want)
 		fail_msg("'%.*s' is not '%s'", STR_ARG(got), want);
 }
 
-/* The edges of table 3-7 of the Unicode standard. */
+/* The boundary cases of table 3-7 of the Unicode standard. */
 static void utf8_is_strict(void **state)
 {
 	static const char *const fine[] = {
@@ -134,7 +134,7 @@ static void graphemes_are_what_people_count(void **state)
 		{"\xE2\x9D\xA4\xEF\xB8\x8F", 1}, /* heart, variation selector */
 		{"a\xE2\x80\x8D"
 		 "b",
-		 2}, /* ZWJ belongs to what is before it */
+		 2}, /* ZWJ attaches to the preceding character */
 		{"\xCC\x81"
 		 "a",
 		 2}, /* a mark alone */
@@ -306,7 +306,7 @@ static void a_long_run_of_combining_marks_is_not_slow(void **state)
 
 /*
  * A slow sequence is charged once, however often it occurs. The text has three sequences of 3
- * bytes, a blank with 32 combining marks, and one more combining mark.
+ * bytes, a space with 32 combining marks, and one more combining mark.
  */
 static void a_repeated_slow_sequence_is_charged_once(void **state)
 {

@@ -2,9 +2,9 @@
  * base/os/child.h - runs a command without a shell and collects its output, such as a password or
  * the findings of a tool.
  *
- * The child inherits no open files. At the time limit, its whole process group is killed. The
- * output may be a secret, so it is wiped after the callback. If the command fails, the first line
- * of its standard error becomes part of the message.
+ * The child inherits no open files. On timeout, its whole process group is killed. The output may
+ * be a secret, so it is wiped after the callback. If the command fails, the first line of its
+ * standard error becomes part of the error message.
  */
 #ifndef BASE_OS_CHILD_H
 #define BASE_OS_CHILD_H
@@ -28,15 +28,15 @@ struct child_options {
 };
 
 /*
- * It is called once, never from within child_start(). The child is freed afterwards.
+ * Called exactly once, never from within child_start(). The child is freed afterward.
  * ST_OK: @output is the whole standard output, and is valid during the call.
  * ST_DOWN: the command could not be started; see @why.
- * ST_INVALID: it did not exit with 0, or it passed a limit; see @why.
+ * ST_INVALID: the command did not exit with status 0, or exceeded a limit; see @why.
  */
 typedef void child_fn(void *owner, enum status, struct str output, const struct err *why);
 
 struct child *child_start(struct reactor *, const struct child_options *, child_fn *, void *owner);
-/* Kills and frees the child. No callback follows. NULL is fine. */
+/* Kills and frees the child. No callback follows. Accepts NULL. */
 void child_cancel(struct child *);
 
 /* Runs the command, waits for it, and appends its output to @out. Any failure is ST_DOWN. */

@@ -1,16 +1,16 @@
 /*
- * base/os/failpoint.h - places where a test can crash the test build. Other builds have none.
+ * base/os/failpoint.h - crash points for fault injection. They exist only in the test build.
  *
  * With DRAFTMILL_FAILPOINT=NAME:TEXT in the environment, the process aborts at the point NAME if
  * the subject contains TEXT.
  *
- *	name    comes before                         subject
- *	parse   parsing a message                    the message
- *	start   the first step of a job              the job's id
- *	step    a later step                         the job's id
- *	response   reading a response                      the job's id
- *	replay  feeding in a stored step             the job's id
- *	edit    checking a text that a person wrote  the text
+ *	name      fires before                subject
+ *	parse     parsing a message           the message
+ *	start     the first step of a job     the job ID
+ *	step      a later step                the job ID
+ *	response  parsing a response          the job ID
+ *	replay    replaying a stored step     the job ID
+ *	edit      checking a reviewer's edit  the edited text
  */
 #ifndef BASE_OS_FAILPOINT_H
 #define BASE_OS_FAILPOINT_H

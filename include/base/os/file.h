@@ -1,5 +1,5 @@
 /*
- * base/os/file.h - reads and writes small files as a whole: settings, prompts, credentials.
+ * base/os/file.h - whole-file I/O for small files: settings, prompts, credentials.
  */
 #ifndef BASE_OS_FILE_H
 #define BASE_OS_FILE_H
@@ -9,27 +9,28 @@
 
 enum { FILE_BYTES_MAX = 1 << 20 };
 
-/* Reads at most FILE_BYTES_MAX into @a, and adds a NUL. It does not block on a pipe without a
- * writer, because a running worker reads files too. ST_INVALID: @err is "PATH: reason; fix". */
+/* Reads at most FILE_BYTES_MAX into @a, and adds a NUL. Does not block on a pipe without a writer,
+ * because a running worker reads files too. ST_INVALID: @err is "PATH: reason; fix". */
 enum status file_read(struct arena *a, const char *path, struct str *out,
 		      struct err *err) MUST_CHECK;
 
-/* @mode is that of fopen(). ST_DOWN: @err is "PATH: reason". */
+/* @mode is passed to fopen(). ST_DOWN: @err is "PATH: reason". */
 enum status file_write(const char *path, const char *mode, struct str text,
 		       struct err *err) MUST_CHECK;
 
-/* Lists the names in @folder that end in @suffix, sorted and without hidden ones. They live in @a.
+/* Lists the file names in @folder that end in @suffix, sorted, and skipping hidden files. The names
+ * are allocated in @a. ST_INVALID: the directory cannot be read.
  * ST_INVALID: the folder cannot be read. */
 enum status file_list(struct arena *a, const char *folder, const char *suffix,
 		      const char *const **name, int *n, struct err *err) MUST_CHECK;
 
-/* Returns the Unix time of the last change, or 0 if there is no such file. */
+/* Returns the modification time in Unix milliseconds, or 0 if there is no such file. */
 int64_t file_modified_ms(const char *path);
 
 /* Returns "folder/name", or @name itself if it is absolute. */
 const char *file_path(struct arena *a, const char *folder, const char *name);
 
-/* Returns $HOME, or else the home directory of our account. It is valid until the next call. */
+/* Returns $HOME, or else the current user's home directory. Valid until the next call. */
 const char *file_home(void);
 
 #endif

@@ -4,8 +4,8 @@
  *	log_info("worker_started", L_INT("worker_id", id));
  *	{"at":"2026-11-30T12:00:00.123Z","level":"info","event":"worker_started","worker_id":7}
  *
- * Each value is cut at 512 bytes. A line that cannot be written at once is dropped, so logging
- * never holds up the work. Any thread may log. Never log a prompt, a draft or a secret.
+ * Values are truncated to 512 bytes. A line that cannot be written immediately is dropped, so
+ * logging never blocks. Logging is thread-safe. Never log a prompt, a draft or a secret.
  */
 #ifndef BASE_OS_LOG_H
 #define BASE_OS_LOG_H
@@ -21,7 +21,7 @@ struct log_field {
 	int64_t number;
 };
 
-/* A field of a C string, of a struct str, and of an integer. */
+/* Build a field from a C string, a struct str, or an integer. */
 #define L_STR(k, c)                                                                                \
 	(struct log_field)                                                                         \
 	{                                                                                          \

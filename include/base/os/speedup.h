@@ -1,6 +1,6 @@
 /*
  * base/os/speedup.h - lets tests shorten long waits. In the test build, TEST_SPEEDUP=N in the
- * environment makes retry waits and probe pauses N times shorter. Other builds ignore it.
+ * environment makes retry backoff and probe intervals N times shorter. Other builds ignore it.
  */
 #ifndef BASE_OS_SPEEDUP_H
 #define BASE_OS_SPEEDUP_H
@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-/* It rounds up, so that no wait becomes zero. */
+/* Rounds up, so that no wait becomes zero. */
 static inline int64_t speedup_ms(int64_t ms)
 {
 #ifdef DRAFTMILL_FAILPOINTS

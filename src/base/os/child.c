@@ -1,10 +1,10 @@
 /*
  * base/os/child.c - spawns a command and watches it from the event loop.
  *
- * The child reads its input from a file in memory, and writes to two pipes. A pidfd tells when it
- * has exited. Three events can end a run: the exit, too much output, and the timer. Each leads to
- * finish(), which calls back once. A failure to start is reported through the timer, so that the
- * callback never comes from within child_start().
+ * The child reads its input from an in-memory file, and writes to two pipes. A pidfd signals when
+ * it has exited. Three events can end a run: the exit, too much output, and the timer. Each leads
+ * to finish(), which invokes the callback once. A failure to start is reported through the timer,
+ * so that the callback never runs from within child_start().
  */
 #include "base/os/child.h"
 
@@ -23,14 +23,14 @@
 
 enum { ERROR_MAX = 200 }; /* bytes of standard error that are kept */
 
-/* What the child writes to one descriptor. */
+/* The child's output on one descriptor. */
 struct stream {
 	struct child *child;
 	int fd; /* -1 if it is not open */
 	struct watch *watch;
 	char *bytes;
 	size_t n, max;
-	bool keeps_front; /* output beyond max is dropped, and is not a failure */
+	bool keeps_front; /* output beyond max is dropped instead of being an error */
 };
 
 struct child {
@@ -117,7 +117,7 @@ static bool stream_read(struct stream *s)
 			stream_close(s);
 			return true;
 		}
-		if (full) /* an endless writer must not keep the event loop here */
+		if (full) /* an endless writer must not stall the event loop */
 			return s->keeps_front;
 		s->n += (size_t)n;
 	}
@@ -133,8 +133,8 @@ static void on_readable(void *owner, int events)
 	finish(s->child);
 }
 
-/* We do not wait for the pipes to close, because a grandchild may hold them open for ever. All that
- * the child itself wrote is in them by now. */
+/* We do not wait for the pipes to close, because a grandchild may hold them open forever.
+ * Everything the child itself wrote is in them by now. */
 static void on_ended(void *owner, int events)
 {
 	struct child *c = owner;
@@ -157,7 +157,7 @@ static void on_ended(void *owner, int events)
 static void on_limit(void *owner)
 {
 	struct child *c = owner;
-	if (c->status == ST_OK) /* else it never ran */
+	if (c->status == ST_OK) /* otherwise it never started */
 		fail(c, "did not end within %" PRId64 " s", c->limit_ms / 1000);
 	finish(c);
 }
@@ -176,7 +176,7 @@ static int stream_open(struct stream *s, struct child *c, char *bytes, size_t ma
 	return end[1];
 }
 
-/* Puts the input into a file in memory. Unlike a pipe, that cannot block us if the child reads
+/* Writes the input to an in-memory file. Unlike a pipe, that cannot block us if the child reads
  * slowly. Returns the descriptor, or -1 with errno set. */
 static int input_open(struct str input)
 {

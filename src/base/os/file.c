@@ -1,5 +1,5 @@
 /*
- * base/os/file.c - reads, writes and lists small files, and words each failure for a person.
+ * base/os/file.c - reads, writes and lists small files, and reports failures as readable errors.
  */
 #include "base/os/file.h"
 
@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 /* Returns the number of bytes read, or -1 with errno set. @fd starts non-blocking, so that a pipe
- * without a writer reads as empty. EAGAIN shows that there is a writer, and then we wait for it. */
+ * without a writer reads as empty. EAGAIN means that there is a writer, so we wait for it. */
 static ssize_t read_up_to(int fd, char *to, size_t max)
 {
 	size_t n = 0;

@@ -12,7 +12,7 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
-/* One write of up to PIPE_BUF bytes is never mixed with another's. */
+/* A write of up to PIPE_BUF bytes is atomic, so lines never interleave. */
 enum { LINE_BYTES = 4096, VALUE_BYTES = 512 };
 
 static const char *const level_names[] = {"debug", "info", "warn", "error", NULL};
@@ -33,7 +33,7 @@ bool log_level_read(struct str name, enum log_level *out)
 	return level >= 0;
 }
 
-/* A field that does not fit into the line is left out as a whole. */
+/* A field that does not fit in the line is omitted entirely. */
 static bool put_field(struct json_out *o, const struct log_field *field)
 {
 	size_t before = o->buf->n;
@@ -51,7 +51,7 @@ static bool put_field(struct json_out *o, const struct log_field *field)
 	return false;
 }
 
-/* Asks poll() first, so that a full pipe cannot block us and a closed one raises no SIGPIPE. */
+/* Polls first, so that a full pipe cannot block us and a closed one raises no SIGPIPE. */
 static void write_now(struct str line)
 {
 	struct pollfd err = {.fd = STDERR_FILENO, .events = POLLOUT};

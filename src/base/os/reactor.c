@@ -1,9 +1,9 @@
 /*
  * base/os/reactor.c - wraps libuv's loop, with its watches, timers, name lookups and signals.
  *
- * libuv has no hook that runs first after a wake. So every callback asks the guard, and a flag
- * keeps that to once a wake. The turn functions run from a check handle, which libuv calls after
- * it has polled for input and output.
+ * libuv has no hook that runs first after a wakeup, so every callback invokes the guard, and a flag
+ * limits that to once per wakeup. The turn functions run from a check handle, which libuv calls
+ * after polling for I/O.
  */
 #include "base/os/reactor.h"
 
@@ -21,7 +21,7 @@ struct reactor {
 	uv_loop_t loop;
 	uv_prepare_t before_sleep;
 	uv_check_t after_wake;
-	uv_idle_t again; /* while it runs the loop does not sleep */
+	uv_idle_t again; /* while active, the loop does not sleep */
 	struct turn *turn;
 	int n_turn;
 	reactor_fn *guard;
@@ -55,7 +55,7 @@ struct signal_watch {
 struct resolving {
 	uv_work_t work;
 	struct reactor *reactor;
-	resolved_fn *fn; /* NULL once dropped; the lookup itself cannot be stopped */
+	resolved_fn *fn; /* NULL once canceled; the lookup itself cannot be stopped */
 	void *owner;
 	char address[NI_MAXHOST]; /* "" until known */
 	char host[];
@@ -176,7 +176,7 @@ static void on_poll(uv_poll_t *handle, int status, int uv_events)
 		     (uv_events & UV_WRITABLE ? WATCH_WRITE : 0);
 
 	ask_guard(w->reactor);
-	if (status < 0) { /* libuv stops a poll on error, but our watch must go on */
+	if (status < 0) { /* libuv stops a poll on error, but our watch must continue */
 		int wanted = w->events;
 		w->events = 0;
 		watch_set(w, wanted);
@@ -225,7 +225,7 @@ static void on_timer(uv_timer_t *handle)
 	struct timer *t = handle->data;
 
 	ask_guard(t->reactor);
-	/* libuv runs timers after the turn of their wake. So what this one queues needs another. */
+	/* Timers run after the turn functions, so work that this one queues needs another turn. */
 	reactor_wake(t->reactor);
 	t->fn(t->owner);
 }
@@ -244,7 +244,7 @@ struct timer *timer_new(struct reactor *r, reactor_fn *fn, void *owner)
 
 void timer_start(struct timer *t, int64_t delay_ms, int64_t repeat_ms)
 {
-	/* A timer that starts itself anew with no delay would never let the loop go on. */
+	/* A timer that restarts itself with no delay would starve the loop. */
 	if (delay_ms < 1)
 		delay_ms = 1;
 	uv_update_time(&t->reactor->loop);
@@ -289,8 +289,8 @@ static void on_resolved(uv_work_t *work, int status)
 	free(g);
 }
 
-/* We do not use uv_getaddrinfo(), because it refuses some malformed names at once. This way every
- * failure comes through the callback. */
+/* We do not use uv_getaddrinfo(), because it rejects some malformed names synchronously. This way
+ * every failure is reported through the callback. */
 struct resolving *reactor_resolve(struct reactor *r, const char *host, resolved_fn *fn, void *owner)
 {
 	size_t n = strlen(host) + 1;

@@ -1,6 +1,6 @@
 /*
- * base/server/listener.c - opens listening sockets that only this machine can reach.
- * It also asks the kernel which user has connected.
+ * base/server/listener.c - opens listening sockets that only this machine can reach. It also
+ * identifies the user at the other end of a connection.
  */
 #include "listener.h"
 
@@ -91,7 +91,7 @@ enum status listener_on_loopback(const char *text, int *fd, struct buf *url, str
 	return ST_OK;
 }
 
-/* A server that has ended leaves a socket file on which nobody listens. */
+/* A server that has exited leaves behind a socket file that nothing listens on. */
 static bool is_stale(const union address *address)
 {
 	struct stat file;

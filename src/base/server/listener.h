@@ -1,5 +1,5 @@
 /*
- * base/server/listener.h - listening sockets, and who is at the other end of their connections.
+ * base/server/listener.h - listening sockets, and identification of the peer's user.
  */
 #ifndef BASE_SERVER_LISTENER_H
 #define BASE_SERVER_LISTENER_H
@@ -9,10 +9,10 @@
 
 #include <netdb.h>
 
-/* Reads IP:PORT. The caller frees *out with freeaddrinfo(). ST_INVALID: it has another form. */
+/* Parses IP:PORT. The caller frees *out with freeaddrinfo(). ST_INVALID: @text is malformed. */
 enum status listener_parse(const char *text, struct addrinfo **out, struct err *err) MUST_CHECK;
 
-/* Both give a non-blocking socket, which the caller closes, and put its address into @url.
+/* Both open a non-blocking socket, which the caller closes, and write its address to @url.
  * ST_INVALID: the address is not allowed. ST_DOWN: it cannot be used now. */
 enum status listener_on_loopback(const char *text, int *fd, struct buf *url,
 				 struct err *err) MUST_CHECK;

@@ -1,6 +1,6 @@
 /*
- * base/server/site.c - turns HTTP requests into exchanges, with libmicrohttpd.
- * It bounds connections and memory, and lets only well-formed fields through.
+ * base/server/site.c - turns HTTP requests into exchanges, with libmicrohttpd. It bounds
+ * connections and memory, and rejects malformed fields.
  */
 #include "base/server/site.h"
 
@@ -17,7 +17,7 @@
 
 enum {
 	CLIENTS_MAX = 256,
-	CLIENTS_SPARE = 256, /* places for new clients while the oldest are being closed */
+	CLIENTS_SPARE = 256, /* slots for new clients while the oldest are being closed */
 	IDLE_S = 30,
 	ALL_FORMS_BYTES_MAX = 128 << 20,
 	URL_BYTES_MAX = 200,
@@ -34,14 +34,14 @@ struct site {
 	struct site_setup setup;
 	struct MHD_Daemon *daemon;
 	struct buf url;
-	atomic_size_t form_bytes; /* of all requests that are being read */
-	pthread_mutex_t lock;	  /* of the list */
+	atomic_size_t form_bytes; /* total of all requests being read */
+	pthread_mutex_t lock;	  /* protects the list */
 	TAILQ_HEAD(, client) waiting;
 	int n_waiting;
 };
 
 struct request {
-	struct exchange exchange; /* first, so that a callback's pointer leads here */
+	struct exchange exchange; /* first, so that an exchange can be cast to its request */
 	struct MHD_Connection *connection;
 	struct client *client;
 	struct buf form;
@@ -56,7 +56,7 @@ static void unlist(struct site *site, struct client *client)
 	site->n_waiting--;
 }
 
-/* Only a client that we wait for can be displaced. */
+/* Only a client whose request we are waiting for can be evicted. */
 static void set_waiting(struct site *site, struct client *client, bool is_waiting)
 {
 	pthread_mutex_lock(&site->lock);
@@ -165,7 +165,7 @@ static enum MHD_Result on_argument(void *exchange, enum MHD_ValueKind kind, cons
 	return MHD_YES;
 }
 
-/* Undoes the URL encoding. It also turns the CRLF that a browser sends into LF. */
+/* Decodes URL encoding, and converts the CRLF that browsers send to LF. */
 static struct str decode(struct arena *a, struct str encoded)
 {
 	char *text = arena_alloc(a, encoded.n + 1);
@@ -238,7 +238,7 @@ static struct request *begin_request(struct site *site, struct MHD_Connection *c
 	return request;
 }
 
-/* The library calls this after the headers, for each piece of the body, and at the end. */
+/* The library calls this after the headers, for each chunk of the body, and at the end. */
 static enum MHD_Result on_request(void *owner, struct MHD_Connection *c, const char *path,
 				  const char *method, const char *version, const char *upload,
 				  size_t *n_upload, void **state)

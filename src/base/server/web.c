@@ -1,6 +1,6 @@
 /*
- * base/server/web.c - serves the monitoring endpoints with libmicrohttpd on the event loop.
- * The oldest client leaves at its deadline or when a new one needs its place.
+ * base/server/web.c - serves the monitoring endpoints with libmicrohttpd on the event loop. The
+ * oldest client is disconnected at its deadline, or when a new client needs its slot.
  */
 #include "base/server/web.h"
 
@@ -18,7 +18,7 @@
 
 enum {
 	CLIENTS_MAX = 1024,
-	CLIENTS_SPARE = 32,   /* places for new clients while the oldest are being closed */
+	CLIENTS_SPARE = 32,   /* slots for new clients while the oldest are being closed */
 	FILES_PER_CLIENT = 4, /* clients get a quarter of the file descriptor limit */
 	LIFE_MS = 10000,
 	REQUEST_BYTES_MAX = 8 << 10,
@@ -34,7 +34,7 @@ struct client { /* a connection */
 struct web {
 	struct MHD_Daemon *daemon;
 	struct watch *watch;	      /* on the daemon's epoll descriptor */
-	struct timer *timer;	      /* of the oldest client's deadline */
+	struct timer *timer;	      /* fires at the oldest client's deadline */
 	TAILQ_HEAD(, client) clients; /* the oldest first */
 	unsigned int n_clients, max_clients;
 	web_fn *answer;
@@ -67,7 +67,7 @@ static void log_address(int fd)
 
 /* ---- requests ---- */
 
-/* Each answer closes its connection, so that no client can hold a place that others wait for. */
+/* The connection is closed after each response, so that no client can hold on to a slot. */
 static enum MHD_Result on_request(void *owner, struct MHD_Connection *c, const char *path,
 				  const char *method, const char *version, const char *upload,
 				  size_t *n_upload, void **state)
@@ -109,7 +109,7 @@ static void on_connection(void *owner, struct MHD_Connection *c, void **socket_c
 		client->until_mono_ms = clock_mono_ms() + LIFE_MS;
 		TAILQ_INSERT_TAIL(&w->clients, client, link);
 		w->n_clients++;
-		/* The kernel also drops an answer that the client does not read. */
+		/* The kernel also drops a response that the client does not read. */
 		setsockopt(client->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &(int){LIFE_MS}, sizeof(int));
 	} else {
 		TAILQ_REMOVE(&w->clients, client, link);
@@ -118,7 +118,7 @@ static void on_connection(void *owner, struct MHD_Connection *c, void **socket_c
 	}
 }
 
-/* Does one round of work, so that a flood of clients cannot keep the event loop from the jobs. */
+/* Does one round of work, so that a flood of clients cannot starve the jobs on the event loop. */
 static void serve(void *owner)
 {
 	struct web *w = owner;
@@ -136,9 +136,9 @@ static void serve(void *owner)
 		shutdown(client->fd, SHUT_RDWR); /* the next round closes it */
 		n--;
 	}
-	/* A daemon that was full listens again one round after a place came free. The daemon has no
-	 * time limits of its own, so it reports a timeout only when it has work left.
-	 * While it is full, no new client can wake it, so the timer does. */
+	/* A full daemon resumes listening one round after a slot is freed. It has no timeouts
+	 * configured, so it reports one only when it has work left. While it is full, new clients
+	 * cannot wake it, so the timer does. */
 	if (w->n_clients < n_before || w->n_clients > w->max_clients ||
 	    MHD_get_timeout(w->daemon, &ms) == MHD_YES)
 		timer_start(w->timer, 1, 0);
