@@ -76,7 +76,7 @@ static int take(struct csv *c)
 	c->line_no += byte == '\n';
 	if (byte == '\0') {
 		give_up(c, ST_INVALID, c->line_no,
-			"a NUL; a workbook has to be saved as CSV, UTF-16 named by --encoding");
+			"found a NUL byte; save a workbook as CSV, or set --encoding for UTF-16");
 		return END;
 	}
 	return byte;
@@ -97,8 +97,8 @@ static bool take_line_end(struct csv *c)
 		return false;
 	if (!take_if(c, '\n'))
 		give_up(c, ST_INVALID, line_no,
-			"a carriage return without line feed outside of quotes; "
-			"save the file with line feeds");
+			"unquoted carriage return without a line feed; "
+			"save the file with LF or CRLF line endings");
 	return true;
 }
 
@@ -129,8 +129,8 @@ static void read_field(struct csv *c)
 		read_quoted(c);
 		if (!is_field_end(c, peek(c)))
 			give_up(c, ST_INVALID, line_no,
-				"the quote that opens here is closed in line %lld before a "
-				"character that is no delimiter; --delimiter names another",
+				"the quote that opens here closes on line %lld, but no "
+				"delimiter follows; check the quotes, or set --delimiter",
 				(long long)c->line_no);
 	} else {
 		while (!is_field_end(c, peek(c))) {

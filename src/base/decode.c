@@ -48,7 +48,7 @@ struct decode *decode_new(FILE *f, const char *encoding)
 	d->encoding = encoding;
 	d->iconv = open_strict(encoding);
 	if (d->iconv == (iconv_t)-1)
-		BUG("encoding '%s'", encoding);
+		BUG("unsupported encoding '%s'", encoding);
 	return d;
 }
 
@@ -115,7 +115,7 @@ enum status decode_next(struct decode *d, struct str *out, struct err *err)
 		return ST_OK;
 	return err_set(err, ST_INVALID,
 		       "byte %lld of the file (0x%02x) is not %s; "
-		       "name its own by --encoding, as CP932, windows-1252 or UTF-16",
+		       "set --encoding, such as CP932, windows-1252 or UTF-16",
 		       (long long)d->done_bytes, (unsigned char)d->in[0], d->encoding);
 }
 

@@ -26,7 +26,7 @@ static void fetch_kinds(void)
 	sha1_kind = EVP_MD_fetch(NULL, "SHA1", NULL);
 	sha256_kind = EVP_MD_fetch(NULL, "SHA256", NULL);
 	if (!sha1_kind || !sha256_kind)
-		BUG("OpenSSL offers no SHA-1 or no SHA-256");
+		BUG("OpenSSL does not provide SHA-1 or SHA-256");
 }
 
 static EVP_MD_CTX *hash_begin(EVP_MD *const *kind)
@@ -34,20 +34,20 @@ static EVP_MD_CTX *hash_begin(EVP_MD *const *kind)
 	pthread_once(&once, fetch_kinds);
 	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
 	if (!ctx || !EVP_DigestInit_ex2(ctx, *kind, NULL))
-		BUG("OpenSSL cannot begin a hash");
+		BUG("EVP_DigestInit_ex2() failed");
 	return ctx;
 }
 
 static void hash_add(EVP_MD_CTX *ctx, const void *p, size_t n)
 {
 	if (!EVP_DigestUpdate(ctx, p, n))
-		BUG("OpenSSL cannot go on with a hash");
+		BUG("EVP_DigestUpdate() failed");
 }
 
 static void hash_end(EVP_MD_CTX *ctx, uint8_t *out)
 {
 	if (!EVP_DigestFinal_ex(ctx, out, NULL))
-		BUG("OpenSSL cannot end a hash");
+		BUG("EVP_DigestFinal_ex() failed");
 	EVP_MD_CTX_free(ctx);
 }
 

@@ -32,7 +32,7 @@ static struct json_object *theirs(const struct json *j)
 static struct json_object *theirs_of(const struct json *j, enum json_kind kind)
 {
 	if (json_kind(j) != kind)
-		BUG("JSON %s taken for %s", json_kind_names[json_kind(j)], json_kind_names[kind]);
+		BUG("JSON %s accessed as %s", json_kind_names[json_kind(j)], json_kind_names[kind]);
 	return theirs(j);
 }
 
@@ -92,7 +92,7 @@ enum json_kind json_kind(const struct json *j)
 	case json_type_object:
 		return JSON_OBJECT;
 	}
-	BUG("unknown type of json-c");
+	BUG("unknown json-c type");
 }
 
 bool json_bool(const struct json *j)
@@ -142,7 +142,7 @@ size_t json_size(const struct json *j)
 const struct json *json_item(const struct json *array, size_t i)
 {
 	if (i >= json_object_array_length(theirs_of(array, JSON_ARRAY)))
-		BUG("JSON array without an item %zu", i);
+		BUG("JSON array index %zu is out of range", i);
 	return ours(json_object_array_get_idx(theirs(array), i));
 }
 

@@ -259,7 +259,7 @@ static struct str unescape(struct scan *s, struct str inside)
 			memcpy(end, inside.p + in.at, n);
 			in.at += n;
 		} else if (!take_escape(&in, end, &n)) {
-			BUG("an escape was fine and now is not");
+			BUG("invalid escape in a validated string");
 		}
 		end += n;
 	}

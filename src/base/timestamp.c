@@ -95,7 +95,7 @@ void timestamp_write(struct buf *b, int64_t unix_ms)
 	struct tm t;
 
 	if (unix_ms < 0 || unix_ms > LAST_MS || !gmtime_r(&seconds, &t))
-		BUG("timestamp_write: %lld ms is no year from 1970 to 9999", (long long)unix_ms);
+		BUG("timestamp_write: %lld ms is outside 1970 to 9999", (long long)unix_ms);
 	buf_printf(b, "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", t.tm_year + 1900, t.tm_mon + 1,
 		   t.tm_mday, t.tm_hour, t.tm_min, t.tm_sec, (int)(unix_ms % 1000));
 }

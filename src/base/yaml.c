@@ -63,7 +63,7 @@ static const struct {
 	bool has_start; /* append the line where the invalid construct starts */
 } fixes[] = {
 	{"UTF-8", "save the file as UTF-8", false},
-	{"escape character", "put a text with a \\ into single quotes", false},
+	{"escape character", "put a string that contains \\ in single quotes", false},
 	{"',' or ']'", "close the [ that opens", true},
 	{"',' or '}'", "close the { that opens", true},
 	{"end of stream", "close the quote that opens", true},
@@ -72,13 +72,13 @@ static const struct {
 	{"expected key", "quote the whole value, or indent it like the keys that begin", true},
 	{"mapping values",
 	 "put a string that contains \": \" in quotes, or indent the key like the others", false},
-	{"cannot start any token", "quote a text that begins with this character", false},
+	{"cannot start any token", "quote a string that begins with this character", false},
 };
 
 static enum status refuse_syntax(struct reader *r)
 {
 	const yaml_parser_t *parser = &r->parser;
-	const char *what = parser->problem ? parser->problem : "no YAML";
+	const char *what = parser->problem ? parser->problem : "invalid YAML";
 	size_t line = parser->problem_mark.line + 1;
 
 	/* For bad UTF-8, libyaml reports an offset instead of a line. */
@@ -88,7 +88,7 @@ static enum status refuse_syntax(struct reader *r)
 			line += r->text.p[i] == '\n';
 	}
 	if (parser->error == YAML_SCANNER_ERROR && begins_with_tab(line_at(r, line)))
-		return fail(r, line, "a tab stands before the first word; indent by spaces");
+		return fail(r, line, "the line is indented with a tab; use spaces");
 
 	for (size_t i = 0; i < sizeof(fixes) / sizeof(*fixes); i++) {
 		if (!strstr(what, fixes[i].problem))
@@ -118,9 +118,9 @@ static enum status read_node(struct reader *r, int depth, struct node *node);
 static enum status refuse_extras(struct reader *r, const void *anchor, const void *tag)
 {
 	if (anchor)
-		return fail_here(r, "anchors (&name) are not supported; write the value again");
+		return fail_here(r, "anchors (&name) are not supported; repeat the value");
 	if (tag)
-		return fail_here(r, "tags (!name) are not supported; each key has its own type");
+		return fail_here(r, "tags (!name) are not supported; remove the tag");
 	return ST_OK;
 }
 
@@ -145,11 +145,11 @@ static enum status read_scalar(struct reader *r, struct node *node)
 	const bool is_plain = r->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
 
 	if (memchr(text.p, '\0', text.n))
-		return fail_here(r, "a NUL character (\\0) is not supported; leave it out");
+		return fail_here(r, "a NUL character (\\0) is not supported; remove it");
 	if (is_plain && is_cut_by_comment(r, text))
-		return fail_here(r,
-				 "a # begins a comment and cuts this text short; quote the text, "
-				 "or put a blank after the #");
+		return fail_here(
+			r, "a # begins a comment and truncates this string; quote the string, "
+			   "or put a space after the #");
 	node->kind = is_plain && (text.n == 0 || str_is(text, "null")) ? NODE_NULL : NODE_WORD;
 	node->text = arena_str(r->arena, text);
 	return refuse_extras(r, r->event.data.scalar.anchor, r->event.data.scalar.tag);
@@ -176,15 +176,16 @@ static enum status read_member(struct reader *r, int depth, struct node *map)
 	struct node key = {0};
 
 	if (r->event.type != YAML_SCALAR_EVENT && r->event.type != YAML_ALIAS_EVENT)
-		return fail_here(r, "a key must be a single word or text");
+		return fail_here(r, "a key must be a string");
 	if (read_node(r, 0, &key) != ST_OK)
 		return ST_INVALID;
 	const struct node *earlier = node_get(map, key.text);
 	if (earlier)
-		return fail_here(r, arena_printf(r->arena,
-						 "key '%s' is on line %d already; remove one",
-						 key.text.p, earlier->line)
-					    .p);
+		return fail_here(r,
+				 arena_printf(r->arena,
+					      "key '%s' is already defined on line %d; remove one",
+					      key.text.p, earlier->line)
+					 .p);
 
 	struct node *member =
 		node_append(map, key.text, node_new(r->arena, NODE_NULL, str_c(NULL)));
@@ -209,7 +210,8 @@ static enum status read_map(struct reader *r, int depth, struct node *map)
 static enum status read_node(struct reader *r, int depth, struct node *node)
 {
 	if (depth == DEPTH_MAX)
-		return fail_here(r, arena_printf(r->arena, "more than %d levels", DEPTH_MAX).p);
+		return fail_here(
+			r, arena_printf(r->arena, "more than %d levels of nesting", DEPTH_MAX).p);
 	node->source = r->source;
 	node->line = (int)r->event.start_mark.line + 1;
 	switch (r->event.type) {
@@ -220,7 +222,7 @@ static enum status read_node(struct reader *r, int depth, struct node *node)
 	case YAML_MAPPING_START_EVENT:
 		return read_map(r, depth + 1, node);
 	case YAML_ALIAS_EVENT:
-		return fail_here(r, "aliases (*name) are not supported; write the value again");
+		return fail_here(r, "aliases (*name) are not supported; repeat the value");
 	default:
 		BUG("libyaml: no node begins with event %d", (int)r->event.type);
 	}
@@ -251,7 +253,7 @@ static enum status read_document(struct reader *r, struct node *root)
 	if (root->kind == NODE_NULL)
 		*root = empty;
 	if (r->event.type != YAML_STREAM_END_EVENT)
-		return fail_here(r, "a second document begins; give each its own file");
+		return fail_here(r, "a second document begins here; use one file per document");
 	return ST_OK;
 }
 

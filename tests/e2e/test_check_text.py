@@ -127,4 +127,4 @@ def test_a_profile_with_fields_takes_them_as_json(check):
 def test_a_pipe_without_a_writer_is_not_waited_for(check, tmp_path):
     os.mkfifo(tmp_path / "job.json")
     done = check("--job", str(tmp_path / "job.json"), input="x", status=64)
-    assert done.stderr.endswith("job.json: is a pipe that nobody writes to; give a file\n")
+    assert done.stderr.endswith("job.json: is a pipe with no writer; use a regular file\n")

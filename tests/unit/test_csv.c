@@ -103,21 +103,23 @@ static void text_after_a_closing_quote_ends_the_reading(void **state)
 {
 	ASSERT_ROWS(
 		"1,\"a\nb\"c\n2,d\n",
-		"!1: the quote that opens here is closed in line 2 before a character that is no delimiter; --delimiter names another");
+		"!1: the quote that opens here closes on line 2, but no delimiter follows; check the quotes, or set --delimiter");
 }
 
 static void a_nul_or_a_cr_alone_ends_the_reading(void **state)
 {
-	ASSERT_ROWS("a\nb\0c\n",
-		    "1|a|!2: a NUL; a workbook has to be saved as CSV, UTF-16 named by --encoding");
-	ASSERT_ROWS("a\n\"b\0\"\n",
-		    "1|a|!2: a NUL; a workbook has to be saved as CSV, UTF-16 named by --encoding");
+	ASSERT_ROWS(
+		"a\nb\0c\n",
+		"1|a|!2: found a NUL byte; save a workbook as CSV, or set --encoding for UTF-16");
+	ASSERT_ROWS(
+		"a\n\"b\0\"\n",
+		"1|a|!2: found a NUL byte; save a workbook as CSV, or set --encoding for UTF-16");
 	ASSERT_ROWS(
 		"a\nb\rc\n",
-		"1|a|!2: a carriage return without line feed outside of quotes; save the file with line feeds");
+		"1|a|!2: unquoted carriage return without a line feed; save the file with LF or CRLF line endings");
 	ASSERT_ROWS(
 		"a\r",
-		"!1: a carriage return without line feed outside of quotes; save the file with line feeds");
+		"!1: unquoted carriage return without a line feed; save the file with LF or CRLF line endings");
 }
 
 static void a_row_over_the_ceiling_is_marked_and_the_next_is_read(void **state)
@@ -190,23 +192,23 @@ static void the_first_byte_that_does_not_fit_is_named(void **state)
 {
 	ASSERT_ROWS(
 		"id,name,message\r\n\"A-1\",\"\x83\x65\x83\x58",
-		"1|id|name|message|!2: byte 24 of the file (0x83) is not UTF-8; name its own by --encoding, as CP932, windows-1252 or UTF-16");
+		"1|id|name|message|!2: byte 24 of the file (0x83) is not UTF-8; set --encoding, such as CP932, windows-1252 or UTF-16");
 	ASSERT_DECODED(
 		"CP932", "a\nb\x81",
-		"1|a|!2: byte 3 of the file (0x81) is not CP932; name its own by --encoding, as CP932, windows-1252 or UTF-16");
+		"1|a|!2: byte 3 of the file (0x81) is not CP932; set --encoding, such as CP932, windows-1252 or UTF-16");
 	ASSERT_DECODED(
 		"UTF-16LE", "a\0\n\0b",
-		"1|a|!2: byte 4 of the file (0x62) is not UTF-16LE; name its own by --encoding, as CP932, windows-1252 or UTF-16");
+		"1|a|!2: byte 4 of the file (0x62) is not UTF-16LE; set --encoding, such as CP932, windows-1252 or UTF-16");
 	/* An overlong form, a surrogate, and a code point above U+10FFFF. */
 	ASSERT_ROWS(
 		"\xC0\xAF",
-		"!1: byte 0 of the file (0xc0) is not UTF-8; name its own by --encoding, as CP932, windows-1252 or UTF-16");
+		"!1: byte 0 of the file (0xc0) is not UTF-8; set --encoding, such as CP932, windows-1252 or UTF-16");
 	ASSERT_ROWS(
 		"\xED\xA0\x80",
-		"!1: byte 0 of the file (0xed) is not UTF-8; name its own by --encoding, as CP932, windows-1252 or UTF-16");
+		"!1: byte 0 of the file (0xed) is not UTF-8; set --encoding, such as CP932, windows-1252 or UTF-16");
 	ASSERT_ROWS(
 		"\xF4\x90\x80\x80",
-		"!1: byte 0 of the file (0xf4) is not UTF-8; name its own by --encoding, as CP932, windows-1252 or UTF-16");
+		"!1: byte 0 of the file (0xf4) is not UTF-8; set --encoding, such as CP932, windows-1252 or UTF-16");
 }
 
 static void lossy_encodings_are_refused(void **state)

@@ -185,12 +185,12 @@ static void a_malformed_file_yields_no_jobs(void **state)
 		   "3!refused: " NONE "the quote that opens here is never closed\n");
 	ASSERT_CSV("id,x\n1,a\n2,\x83\n",
 		   "3!refused: " NONE
-		   "byte 11 of the file (0x83) is not UTF-8; name its own by --encoding, as CP932, "
+		   "byte 11 of the file (0x83) is not UTF-8; set --encoding, such as CP932, "
 		   "windows-1252 or UTF-16\n");
 	ASSERT_CSV("id,x\n1,\"a\"b\n",
 		   "2!refused: " NONE
-		   "the quote that opens here is closed in line 2 before a character that is no "
-		   "delimiter; --delimiter names another\n");
+		   "the quote that opens here closes on line 2, but no delimiter follows; "
+		   "check the quotes, or set --delimiter\n");
 }
 
 static void an_invalid_header_is_rejected(void **state)

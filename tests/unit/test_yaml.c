@@ -112,8 +112,7 @@ static void text_is_utf8(void **state)
 	const struct node *root = read_fine(*state, "\xEF\xBB\xBF宛名: 様\n");
 
 	assert_string_equal(get(root, "宛名")->text.p, "様");
-	check_refused(*state, "# 日本\na:\n\tb: 1\n",
-		      "f.yaml:3: a tab stands before the first word");
+	check_refused(*state, "# 日本\na:\n\tb: 1\n", "f.yaml:3: the line is indented with a tab");
 	check_refused(*state, "a: 1\nb: \xFF\n", "f.yaml:2: ");
 	check_refused(*state, "a: 1\n\nb: \x01\n", "f.yaml:3: ");
 }
@@ -153,8 +152,8 @@ static void unsupported_yaml_is_refused_with_its_line(void **state)
 static void a_key_stands_once_in_a_map(void **state)
 {
 	check_refused(*state, "a:\n  b: 1\n  c: 2\n  b: 3\n",
-		      "f.yaml:4: key 'b' is on line 2 already");
-	check_refused(*state, "a: 1\n'a': 2\n", "f.yaml:2: key 'a' is on line 1 already");
+		      "f.yaml:4: key 'b' is already defined on line 2");
+	check_refused(*state, "a: 1\n'a': 2\n", "f.yaml:2: key 'a' is already defined on line 1");
 	read_fine(*state, "a: {b: 1}\nc: {b: 1}\n");
 }
 
@@ -172,11 +171,11 @@ static void a_slip_comes_with_its_fix(void **state)
 	check_refused(*state, "a: {x: 1\nc: 2\n", "close the { that opens on line 1");
 	check_refused(*state, "a: 1\nb: 'x\nc: 2\n", "close the quote that opens on line 2");
 	check_refused(*state, "a: 1\nb 2\nc: 3\n", "write KEY: VALUE on line 2");
-	check_refused(*state, "a: \"\\d+\"\n", "into single quotes");
+	check_refused(*state, "a: \"\\d+\"\n", "in single quotes");
 	check_refused(*state, "a:\n  - b: 1\n   - b: 2\n", "the list that begins on line 2");
 	check_refused(*state, "a: \"Dear\" comes first\n", "quote the whole value");
 	check_refused(*state, "a: Note: be brief\n", "put a string that contains \": \" in quotes");
-	check_refused(*state, "a: @home\n", "quote a text that begins with this character");
+	check_refused(*state, "a: @home\n", "quote a string that begins with this character");
 	check_refused(*state, "a: \xFF\n", "save the file as UTF-8");
 }
 
@@ -196,7 +195,7 @@ static void nesting_is_limited(void **state)
 
 	memset(text, '[', sizeof(text));
 	text[sizeof(text) - 1] = '\0';
-	check_refused(*state, text, "f.yaml:1: more than 32 levels");
+	check_refused(*state, text, "f.yaml:1: more than 32 levels of nesting");
 	memset(text + 31, ']', 31);
 	text[62] = '\0';
 	read_fine(*state, text);

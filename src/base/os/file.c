@@ -54,10 +54,11 @@ enum status file_read(struct arena *a, const char *path, struct str *out, struct
 		status = err_set(err, ST_INVALID, "%s: cannot be read (%s); fix its path", path,
 				 strerror(errno));
 	else if (n > FILE_BYTES_MAX)
-		status = err_set(err, ST_INVALID, "%s: over 1 MiB; it is the wrong file", path);
+		status = err_set(err, ST_INVALID,
+				 "%s: larger than the limit of 1 MiB; check the path", path);
 	else if (n == 0 && is_pipe(fd))
 		status = err_set(err, ST_INVALID,
-				 "%s: is a pipe that nobody writes to; give a file", path);
+				 "%s: is a pipe with no writer; use a regular file", path);
 	else
 		*out = arena_str(a, (struct str){text, (size_t)n});
 	(void)close(fd);

@@ -46,7 +46,8 @@ enum status listener_parse(const char *listen, struct addrinfo **out, struct err
 	if (read_address(str_c(listen), out))
 		return ST_OK;
 	return err_set(err, ST_INVALID,
-		       "\"%s\" is no address; give IP:PORT, as 127.0.0.1:9464 or [::1]:9464",
+		       "\"%s\" is not an address; expected IP:PORT, such as 127.0.0.1:9464 or "
+		       "[::1]:9464",
 		       listen);
 }
 
@@ -79,7 +80,8 @@ enum status listener_on_loopback(const char *text, int *fd, struct buf *url, str
 	if (is_v6 ? !IN6_IS_ADDR_LOOPBACK(&address.v6.sin6_addr)
 		  : ntohl(address.v4.sin_addr.s_addr) >> IN_CLASSA_NSHIFT != IN_LOOPBACKNET)
 		return err_set(err, ST_INVALID,
-			       "%s is no loopback address; use 127.0.0.1, and a proxy for others",
+			       "%s is not a loopback address; use 127.0.0.1, with a proxy for "
+			       "remote access",
 			       text);
 	if (open_socket(&address, n, text, fd, err) != ST_OK)
 		return ST_DOWN;
@@ -110,7 +112,7 @@ enum status listener_on_path(const char *path, int *fd, struct buf *url, struct 
 	union address address = {.local = {.sun_family = AF_UNIX}};
 
 	if (!*path || strlen(path) >= sizeof(address.local.sun_path))
-		return err_set(err, ST_INVALID, "the path of a socket must have 1 to %zu bytes",
+		return err_set(err, ST_INVALID, "a socket path must be 1 to %zu bytes long",
 			       sizeof(address.local.sun_path) - 1);
 	strcpy(address.local.sun_path, path);
 	if (is_stale(&address))
