@@ -80,18 +80,18 @@ static size_t convert(struct decode *d, bool *is_stuck)
 {
 	char *from;
 	size_t result, n = run_iconv(d, sizeof(d->out), &from, &result);
-	size_t n_fine = utf8_valid_prefix((struct str){d->out, n});
+	size_t n_valid = utf8_valid_prefix((struct str){d->out, n});
 
 	*is_stuck = result == (size_t)-1 && (errno == EILSEQ || (errno == EINVAL && feof(d->f)));
 	/* iconv accepts code points above U+10FFFF. Run it again, up to the first of them. */
-	if (n_fine < n) {
-		(void)run_iconv(d, n_fine, &from, &result);
-		*is_stuck = n_fine == 0;
+	if (n_valid < n) {
+		(void)run_iconv(d, n_valid, &from, &result);
+		*is_stuck = n_valid == 0;
 	}
 	d->n_in -= (size_t)(from - d->in);
 	d->done_bytes += from - d->in;
 	memmove(d->in, from, d->n_in);
-	return n_fine;
+	return n_valid;
 }
 
 enum status decode_next(struct decode *d, struct str *out, struct err *err)

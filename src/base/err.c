@@ -6,11 +6,11 @@
 #include <stdio.h>
 
 /* One byte longer than a message, to detect whether truncation would split a UTF-8 sequence. */
-struct draft {
+struct scratch {
 	char text[sizeof(((struct err *)0)->text) + 1];
 };
 
-static void set_cut(struct err *err, const struct draft *d)
+static void set_truncated(struct err *err, const struct scratch *d)
 {
 	struct str text = str_cut(str_c(d->text), sizeof(err->text) - 1);
 
@@ -20,12 +20,12 @@ static void set_cut(struct err *err, const struct draft *d)
 
 void err_setv(struct err *err, const char *format, va_list args)
 {
-	struct draft d;
+	struct scratch d;
 
 	if (!err)
 		return;
 	vsnprintf(d.text, sizeof(d.text), format, args);
-	set_cut(err, &d);
+	set_truncated(err, &d);
 }
 
 enum status err_set(struct err *err, enum status status, const char *format, ...)
@@ -40,7 +40,7 @@ enum status err_set(struct err *err, enum status status, const char *format, ...
 
 void err_at(struct err *err, const char *format, ...)
 {
-	struct draft d;
+	struct scratch d;
 	va_list args;
 
 	if (!err)
@@ -50,5 +50,5 @@ void err_at(struct err *err, const char *format, ...)
 	va_end(args);
 	size_t n = strlen(d.text);
 	snprintf(d.text + n, sizeof(d.text) - n, "%s", err->text);
-	set_cut(err, &d);
+	set_truncated(err, &d);
 }

@@ -148,7 +148,7 @@ bool field_refuse(struct field_reader *r, const struct node *node, const char *b
 }
 
 /* Returns how an error message refers to an invalid value. */
-static struct str shown(struct arena *a, const struct field_row *row, const struct node *node)
+static struct str value_label(struct arena *a, const struct field_row *row, const struct node *node)
 {
 	if (node->kind == NODE_MAP)
 		return STR_OF("this map");
@@ -193,7 +193,7 @@ static const char *problem_in_message(const struct field_reader *r, const struct
 	}
 }
 
-static bool refuse_invalid(struct field_reader *r, const struct field_row *row,
+static bool reject_invalid(struct field_reader *r, const struct field_row *row,
 			   const struct node *node, bool is_list)
 {
 	struct buf wanted = BUF(PHRASE_BYTES_MAX);
@@ -206,22 +206,22 @@ static bool refuse_invalid(struct field_reader *r, const struct field_row *row,
 	if (row->type->kinds & NODE_STRING && node->kind == NODE_MAP && node->n_child == 1 &&
 	    node->line && node->parent && node->parent->kind == NODE_LIST)
 		buf_puts(&wanted, "; put a string that contains \": \" in quotes");
-	return field_refuse(r, node, NULL, "%s is not valid; expected %s", shown(r->a, row, node).p,
-			    arena_take(r->a, &wanted).p);
+	return field_refuse(r, node, NULL, "%s is not valid; expected %s",
+			    value_label(r->a, row, node).p, arena_take(r->a, &wanted).p);
 }
 
 /* Returns whether one of the @rows has the wanted key. If not, offers their keys as suggestions. */
-static bool has_key(const struct field_row *rows, bool is_stored, struct suggest *meant)
+static bool has_key(const struct field_row *rows, bool is_stored, struct suggest *suggestion)
 {
 	for (const struct field_row *row = rows; row && row->key; row++) {
 		const char *key = key_of(row, is_stored);
 
-		if (key && str_is(meant->wanted, key))
+		if (key && str_is(suggestion->wanted, key))
 			return true;
 	}
 	for (const struct field_row *row = rows; row && row->key; row++)
 		if (key_of(row, is_stored))
-			suggest_offer(meant, str_c(key_of(row, is_stored)));
+			suggest_offer(suggestion, str_c(key_of(row, is_stored)));
 	return false;
 }
 
@@ -246,18 +246,18 @@ static void put_keys(const struct field_row *rows, struct buf *out)
 		buf_printf(out, "%s%s", out->n ? ", " : "", row->key);
 }
 
-/* @meant is the most similar key, or absent. */
-static void refuse_unknown_in_message(struct field_reader *r, const struct field_row *rows,
+/* @suggestion is the most similar key, or absent. */
+static void reject_unknown_in_message(struct field_reader *r, const struct field_row *rows,
 				      const struct field_row *more, const struct node *member,
-				      struct str meant)
+				      struct str suggestion)
 {
 	struct buf keys = BUF(PHRASE_BYTES_MAX);
 
 	put_keys(rows, &keys);
 	put_keys(more, &keys);
 	classify(r, FIELD_UNKNOWN_KEY);
-	if (meant.p)
-		field_refuse(r, member, NULL, "unknown; did you mean %s", meant.p);
+	if (suggestion.p)
+		field_refuse(r, member, NULL, "unknown; did you mean %s", suggestion.p);
 	else
 		field_refuse(r, member, NULL, "unknown; use only %s", keys.p);
 	buf_release(&keys);
@@ -267,12 +267,13 @@ void field_refuse_unknown(struct field_reader *r, const struct field_row *rows,
 			  const struct field_row *more, const struct node *map)
 {
 	for (const struct node *member = map->child; member; member = member->next) {
-		struct suggest meant = {.wanted = member->key};
+		struct suggest suggestion = {.wanted = member->key};
 
-		if (has_key(rows, r->is_stored, &meant) || has_key(more, r->is_stored, &meant))
+		if (has_key(rows, r->is_stored, &suggestion) ||
+		    has_key(more, r->is_stored, &suggestion))
 			continue;
 		if (r->is_message) {
-			refuse_unknown_in_message(r, rows, more, member, meant.best);
+			reject_unknown_in_message(r, rows, more, member, suggestion.best);
 			return;
 		}
 		const struct field_row *home =
@@ -282,7 +283,7 @@ void field_refuse_unknown(struct field_reader *r, const struct field_row *rows,
 				     home->key);
 			continue;
 		}
-		if (!meant.best.p) {
+		if (!suggestion.best.p) {
 			field_refuse(r, member, NULL, "unknown key; remove it");
 			continue;
 		}
@@ -291,7 +292,7 @@ void field_refuse_unknown(struct field_reader *r, const struct field_row *rows,
 		if (member->source && !member->line)
 			node_put_path(map, &section);
 		field_refuse(r, member, NULL, "unknown; did you mean %s%s%s", buf_view(&section).p,
-			     section.n ? "." : "", meant.best.p);
+			     section.n ? "." : "", suggestion.best.p);
 		buf_release(&section);
 	}
 }
@@ -316,7 +317,7 @@ static bool read_item(struct field_reader *r, const struct field_row *row, const
 			  row->type->read(r, row, node, member);
 	if (r->errors->n > n_before)
 		return false;
-	return fits || refuse_invalid(r, row, node, false);
+	return fits || reject_invalid(r, row, node, false);
 }
 
 /* Splits "a, b" or "[a, b]" into a list. */
@@ -352,7 +353,7 @@ static bool read_list(struct field_reader *r, const struct field_row *row, const
 		classify(r, FIELD_WRONG_TYPE);
 	if (!(list->kind & kinds) || list->n_child < row->min_items ||
 	    (row->max_items && list->n_child > row->max_items))
-		return refuse_invalid(r, row, list, true);
+		return reject_invalid(r, row, list, true);
 
 	char *items = arena_alloc(r->a, (size_t)(list->n_child + 1) * row->item_bytes);
 	memcpy(base + row->offset, &items, sizeof(items));
@@ -380,8 +381,8 @@ bool field_read_value(struct field_reader *r, const struct field_row *row, const
 }
 
 /* Returns whether @node, which may be NULL, is equivalent to an omitted key. */
-static bool is_left_out(const struct field_reader *r, const struct field_row *row,
-			const struct node *node)
+static bool is_omitted(const struct field_reader *r, const struct field_row *row,
+		       const struct node *node)
 {
 	if (!node || ((r->is_stored || row->may_be_null) && node->kind == NODE_NULL))
 		return true;
@@ -404,7 +405,7 @@ bool field_read_known(struct field_reader *r, const struct field_row *rows, cons
 			field_refuse(r, map, key,
 				     "a job cannot contain a regular expression; "
 				     "put this check into the profile");
-		} else if (!is_left_out(r, row, node)) {
+		} else if (!is_omitted(r, row, node)) {
 			field_read_value(r, row, node, base);
 		} else if (row->required) {
 			struct buf wanted = BUF(PHRASE_BYTES_MAX);

@@ -19,21 +19,21 @@ const char *const json_kind_names[] = {"null",	 "boolean", "integer", "number",
  * this object. Every other struct json is a struct json_object of json-c. */
 static const char null_value;
 
-static const struct json *ours(const struct json_object *o)
+static const struct json *wrap(const struct json_object *o)
 {
 	return o ? (const struct json *)o : (const struct json *)&null_value;
 }
 
-static struct json_object *theirs(const struct json *j)
+static struct json_object *unwrap(const struct json *j)
 {
 	return (const char *)j == &null_value ? NULL : (struct json_object *)(uintptr_t)j;
 }
 
-static struct json_object *theirs_of(const struct json *j, enum json_kind kind)
+static struct json_object *unwrap_as(const struct json *j, enum json_kind kind)
 {
 	if (json_kind(j) != kind)
 		BUG("JSON %s accessed as %s", json_kind_names[json_kind(j)], json_kind_names[kind]);
-	return theirs(j);
+	return unwrap(j);
 }
 
 static enum json_error read_upto(struct str text, int max_values, bool any_number,
@@ -45,7 +45,7 @@ static enum json_error read_upto(struct str text, int max_values, bool any_numbe
 		return ERR_SET(err, JSON_NOT_JSON, "longer than %d bytes", INT32_MAX);
 	enum json_error error = json_scan(text, max_values, any_number, &o, n, err);
 	if (error == JSON_OK)
-		*out = (struct json *)(uintptr_t)ours(o);
+		*out = (struct json *)(uintptr_t)wrap(o);
 	return error;
 }
 
@@ -71,12 +71,12 @@ enum json_error json_read_exact(struct str text, struct json **out, struct err *
 
 void json_free(struct json *root)
 {
-	json_object_put(theirs(root));
+	json_object_put(unwrap(root));
 }
 
 enum json_kind json_kind(const struct json *j)
 {
-	switch (json_object_get_type(theirs(j))) {
+	switch (json_object_get_type(unwrap(j))) {
 	case json_type_null:
 		return JSON_NULL;
 	case json_type_boolean:
@@ -97,32 +97,32 @@ enum json_kind json_kind(const struct json *j)
 
 bool json_bool(const struct json *j)
 {
-	return json_object_get_boolean(theirs_of(j, JSON_BOOL));
+	return json_object_get_boolean(unwrap_as(j, JSON_BOOL));
 }
 
 int64_t json_int(const struct json *j)
 {
-	return json_object_get_int64(theirs_of(j, JSON_INT));
+	return json_object_get_int64(unwrap_as(j, JSON_INT));
 }
 
 double json_double(const struct json *j)
 {
 	if (json_kind(j) == JSON_INT)
 		return (double)json_int(j);
-	return json_object_get_double(theirs_of(j, JSON_DOUBLE));
+	return json_object_get_double(unwrap_as(j, JSON_DOUBLE));
 }
 
 struct str json_number(const struct json *j, char digits[static JSON_INT_BYTES])
 {
 	if (json_kind(j) == JSON_DOUBLE)
-		return str_c(json_object_get_userdata(theirs(j)));
+		return str_c(json_object_get_userdata(unwrap(j)));
 	int n = snprintf(digits, JSON_INT_BYTES, "%" PRId64, json_int(j));
 	return (struct str){digits, (size_t)n};
 }
 
 struct str json_str(const struct json *j)
 {
-	struct json_object *o = theirs_of(j, JSON_STRING);
+	struct json_object *o = unwrap_as(j, JSON_STRING);
 
 	return (struct str){json_object_get_string(o), (size_t)json_object_get_string_len(o)};
 }
@@ -131,9 +131,9 @@ size_t json_size(const struct json *j)
 {
 	switch (json_kind(j)) {
 	case JSON_ARRAY:
-		return json_object_array_length(theirs(j));
+		return json_object_array_length(unwrap(j));
 	case JSON_OBJECT:
-		return (size_t)json_object_object_length(theirs(j));
+		return (size_t)json_object_object_length(unwrap(j));
 	default:
 		return 0;
 	}
@@ -141,9 +141,9 @@ size_t json_size(const struct json *j)
 
 const struct json *json_item(const struct json *array, size_t i)
 {
-	if (i >= json_object_array_length(theirs_of(array, JSON_ARRAY)))
+	if (i >= json_object_array_length(unwrap_as(array, JSON_ARRAY)))
 		BUG("JSON array index %zu is out of range", i);
-	return ours(json_object_array_get_idx(theirs(array), i));
+	return wrap(json_object_array_get_idx(unwrap(array), i));
 }
 
 static void free_index(struct json_object *unused, void *index)
@@ -175,13 +175,13 @@ static const struct lh_entry *member_at(struct json_object *o, size_t i)
 
 bool json_member(const struct json *object, size_t i, struct str *key, const struct json **value)
 {
-	struct json_object *o = theirs_of(object, JSON_OBJECT);
+	struct json_object *o = unwrap_as(object, JSON_OBJECT);
 
 	if (i >= (size_t)json_object_object_length(o))
 		return false;
 	const struct lh_entry *entry = member_at(o, i);
 	*key = str_c(lh_entry_k(entry));
-	*value = ours(lh_entry_v(entry));
+	*value = wrap(lh_entry_v(entry));
 	return true;
 }
 
@@ -190,9 +190,9 @@ const struct json *json_get(const struct json *object, const char *key)
 	struct json_object *value;
 
 	if (json_kind(object) != JSON_OBJECT ||
-	    !json_object_object_get_ex(theirs(object), key, &value))
+	    !json_object_object_get_ex(unwrap(object), key, &value))
 		return NULL;
-	return ours(value);
+	return wrap(value);
 }
 
 bool json_get_str(const struct json *object, const char *key, struct str *out)

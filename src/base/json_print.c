@@ -25,30 +25,30 @@ static bool put_object(struct json_out *o, const char *key, const struct json *j
 {
 	size_t n = json_size(j);
 	struct member *member = mem_must(calloc(n + 1, sizeof(*member)));
-	bool fine = true;
+	bool ok = true;
 
 	for (size_t i = 0; i < n; i++)
 		json_member(j, i, &member[i].key, &member[i].value);
 	if (style->sort_keys)
 		qsort(member, n, sizeof(*member), str_order);
 	json_open(o, key, '{');
-	for (size_t i = 0; i < n && fine; i++)
-		fine = put_value(o, member[i].key.p, member[i].value, style);
+	for (size_t i = 0; i < n && ok; i++)
+		ok = put_value(o, member[i].key.p, member[i].value, style);
 	json_close(o, '}');
 	free(member);
-	return fine;
+	return ok;
 }
 
 static bool put_array(struct json_out *o, const char *key, const struct json *j,
 		      const struct style *style)
 {
-	bool fine = true;
+	bool ok = true;
 
 	json_open(o, key, '[');
-	for (size_t i = 0; i < json_size(j) && fine; i++)
-		fine = put_value(o, NULL, json_item(j, i), style);
+	for (size_t i = 0; i < json_size(j) && ok; i++)
+		ok = put_value(o, NULL, json_item(j, i), style);
 	json_close(o, ']');
-	return fine;
+	return ok;
 }
 
 static bool put_number(struct json_out *o, const char *key, const struct json *j,

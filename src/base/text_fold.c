@@ -29,11 +29,16 @@ enum {
 	MARKS_MAX = 32,		 /* in one part */
 	PART_CODE_POINTS = 1000, /* spare capacity of the scratch space */
 	EXPANSION_MAX = 33, /* NFKC can make a text 11 times longer, and case folding 3 times */
-	SQUEEZE_SLOW_BYTES = 64 << 10,
+	NORMALIZE_SLOW_BYTES = 64 << 10,
 };
 
 /* The cache: its entries, their size, and the shortest text that gets a cache. */
-enum { KNOWN = 1024, KNOWN_FROM_BYTES = 14, KNOWN_TO_BYTES = 40, KNOWN_TEXT_BYTES = 2000 };
+enum {
+	CACHE_ENTRIES = 1024,
+	CACHE_FROM_BYTES = 14,
+	CACHE_TO_BYTES = 40,
+	CACHE_MIN_TEXT_BYTES = 2000
+};
 static const uint32_t FNV_PRIME = 16777619;
 
 /* Folds characters that NFKC keeps distinct. Models favor typographic apostrophes and hyphens, but
@@ -71,7 +76,7 @@ static bool joins(int32_t c, const utf8proc_property_t *p)
 }
 
 /* Returns whether the mapping leaves @c unchanged, apart from ASCII case. */
-static bool stays(int32_t c, int options)
+static bool is_unchanged(int32_t c, int options)
 {
 	return c < 0x80 || is_plain(c) || (c < FIRST_COMBINING && !(options & UTF8PROC_COMPAT));
 }
@@ -86,7 +91,7 @@ static size_t plain_end(struct str s, size_t at, int options)
 
 	at += n_ascii;
 	size_t end = at;
-	while ((c = text_next(s, &end)) >= 0 && stays(c, options)) {
+	while ((c = text_next(s, &end)) >= 0 && is_unchanged(c, options)) {
 		last = at;
 		at = end;
 	}
@@ -115,17 +120,17 @@ static size_t part_end(struct str s, size_t at)
 }
 
 /* An entry in the cache of mapped parts. Real text has few distinct parts. */
-struct known {
+struct cache_entry {
 	uint8_t n_from, n_to;
-	char from[KNOWN_FROM_BYTES], to[KNOWN_TO_BYTES];
+	char from[CACHE_FROM_BYTES], to[CACHE_TO_BYTES];
 };
 
 struct mapping {
 	int options; /* utf8proc's */
 	utf8proc_custom_func custom;
 	int64_t *slow_bytes; /* how many bytes may still go to utf8proc; NULL means any number */
-	struct known *known; /* the cache, indexed by hash; NULL for a short text */
-	int32_t *code_point; /* scratch space for one part */
+	struct cache_entry *cache; /* the cache, indexed by hash; NULL for a short text */
+	int32_t *code_point;	   /* scratch space for one part */
 	utf8proc_ssize_t cap;
 	struct buf out;
 };
@@ -164,21 +169,21 @@ static void map_slowly(struct mapping *m, struct str s)
 	buf_put(&m->out, m->code_point, (size_t)n);
 }
 
-static struct known *cache_slot(const struct mapping *m, struct str part)
+static struct cache_entry *cache_slot(const struct mapping *m, struct str part)
 {
 	uint32_t hash = 0;
 
-	if (!m->known || part.n > KNOWN_FROM_BYTES)
+	if (!m->cache || part.n > CACHE_FROM_BYTES)
 		return NULL;
 	for (size_t i = 0; i < part.n; i++)
 		hash = (hash ^ (unsigned char)part.p[i]) * FNV_PRIME;
-	return &m->known[(hash ^ hash >> 16) % KNOWN];
+	return &m->cache[(hash ^ hash >> 16) % CACHE_ENTRIES];
 }
 
 /* Returns false if the slow_bytes budget is exhausted. */
 static bool map_part(struct mapping *m, struct str part)
 {
-	struct known *k = cache_slot(m, part);
+	struct cache_entry *k = cache_slot(m, part);
 	const size_t before = m->out.n;
 
 	if (k && k->n_from == part.n && memcmp(k->from, part.p, part.n) == 0) {
@@ -189,7 +194,7 @@ static bool map_part(struct mapping *m, struct str part)
 		return false;
 	map_slowly(m, part);
 	const size_t n = m->out.n - before;
-	if (k && n <= KNOWN_TO_BYTES) {
+	if (k && n <= CACHE_TO_BYTES) {
 		k->n_from = (uint8_t)part.n;
 		k->n_to = (uint8_t)n;
 		memcpy(k->from, part.p, part.n);
@@ -206,27 +211,27 @@ static struct str map(struct arena *a, struct str s, int options, utf8proc_custo
 			    .custom = custom,
 			    .slow_bytes = slow_bytes,
 			    .out = BUF(EXPANSION_MAX * s.n + 1)};
-	bool fine = true;
+	bool ok = true;
 
 	if (!s.p)
 		return s;
-	if (s.n >= KNOWN_TEXT_BYTES)
-		m.known = mem_must(calloc(KNOWN, sizeof(*m.known)));
-	for (size_t at = 0, end; at < s.n && fine; at = end) {
+	if (s.n >= CACHE_MIN_TEXT_BYTES)
+		m.cache = mem_must(calloc(CACHE_ENTRIES, sizeof(*m.cache)));
+	for (size_t at = 0, end; at < s.n && ok; at = end) {
 		end = plain_end(s, at, options);
 		if (end > at) {
 			map_plain(&m, str_sub(s, at, end - at));
 		} else {
 			end = part_end(s, at);
-			fine = map_part(&m, str_sub(s, at, end - at));
+			ok = map_part(&m, str_sub(s, at, end - at));
 		}
 	}
 	if (m.out.full)
 		BUG("%zu bytes grew by more than %d times", s.n, EXPANSION_MAX);
 	struct str copy = arena_take(a, &m.out);
 	free(m.code_point);
-	free(m.known);
-	return fine ? copy : str_c(NULL);
+	free(m.cache);
+	return ok ? copy : str_c(NULL);
 }
 
 /* Trims @s and replaces each run of whitespace with @space, which has at most one byte. It works in
@@ -269,7 +274,7 @@ struct str text_fold(struct arena *a, struct str s)
 
 struct str text_normalize(struct arena *a, struct str s)
 {
-	int64_t slow_bytes = SQUEEZE_SLOW_BYTES;
+	int64_t slow_bytes = NORMALIZE_SLOW_BYTES;
 	struct str composed = map(a, s, UTF8PROC_STABLE | UTF8PROC_COMPOSE, NULL, &slow_bytes);
 
 	return replace_space(composed.p ? composed : arena_str(a, s), " ");

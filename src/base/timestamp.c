@@ -78,12 +78,13 @@ bool timestamp_read(struct str s, int64_t *unix_ms)
 		return false;
 	t.tm_year = year - 1900;
 	t.tm_mon = month - 1;
-	struct tm said = t;
+	struct tm parsed = t;
 	/* timegm() normalizes February 30 to a day in March, so any field that it changes was
 	 * invalid. This also rejects leap seconds. */
 	int64_t at = ((int64_t)timegm(&t) - (int64_t)offset * 60) * 1000 + ms;
-	if (t.tm_mon != said.tm_mon || t.tm_mday != said.tm_mday || t.tm_hour != said.tm_hour ||
-	    t.tm_min != said.tm_min || t.tm_sec != said.tm_sec || at < 0 || at > LAST_MS)
+	if (t.tm_mon != parsed.tm_mon || t.tm_mday != parsed.tm_mday ||
+	    t.tm_hour != parsed.tm_hour || t.tm_min != parsed.tm_min || t.tm_sec != parsed.tm_sec ||
+	    at < 0 || at > LAST_MS)
 		return false;
 	*unix_ms = at;
 	return true;

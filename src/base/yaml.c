@@ -75,7 +75,7 @@ static const struct {
 	{"cannot start any token", "quote a string that begins with this character", false},
 };
 
-static enum status refuse_syntax(struct reader *r)
+static enum status fail_syntax(struct reader *r)
 {
 	const yaml_parser_t *parser = &r->parser;
 	const char *what = parser->problem ? parser->problem : "invalid YAML";
@@ -110,12 +110,12 @@ static enum status next_event(struct reader *r)
 		return ST_OK;
 	if (r->parser.error == YAML_MEMORY_ERROR)
 		BUG("out of memory");
-	return refuse_syntax(r);
+	return fail_syntax(r);
 }
 
 static enum status read_node(struct reader *r, int depth, struct node *node);
 
-static enum status refuse_extras(struct reader *r, const void *anchor, const void *tag)
+static enum status reject_anchor_or_tag(struct reader *r, const void *anchor, const void *tag)
 {
 	if (anchor)
 		return fail_here(r, "anchors (&name) are not supported; repeat the value");
@@ -152,13 +152,13 @@ static enum status read_scalar(struct reader *r, struct node *node)
 			   "or put a space after the #");
 	node->kind = is_plain && (text.n == 0 || str_is(text, "null")) ? NODE_NULL : NODE_WORD;
 	node->text = arena_str(r->arena, text);
-	return refuse_extras(r, r->event.data.scalar.anchor, r->event.data.scalar.tag);
+	return reject_anchor_or_tag(r, r->event.data.scalar.anchor, r->event.data.scalar.tag);
 }
 
 static enum status read_list(struct reader *r, int depth, struct node *list)
 {
-	enum status status = refuse_extras(r, r->event.data.sequence_start.anchor,
-					   r->event.data.sequence_start.tag);
+	enum status status = reject_anchor_or_tag(r, r->event.data.sequence_start.anchor,
+						  r->event.data.sequence_start.tag);
 
 	list->kind = NODE_LIST;
 	while (status == ST_OK && (status = next_event(r)) == ST_OK &&
@@ -197,8 +197,8 @@ static enum status read_member(struct reader *r, int depth, struct node *map)
 
 static enum status read_map(struct reader *r, int depth, struct node *map)
 {
-	enum status status = refuse_extras(r, r->event.data.mapping_start.anchor,
-					   r->event.data.mapping_start.tag);
+	enum status status = reject_anchor_or_tag(r, r->event.data.mapping_start.anchor,
+						  r->event.data.mapping_start.tag);
 
 	map->kind = NODE_MAP;
 	while (status == ST_OK && (status = next_event(r)) == ST_OK &&

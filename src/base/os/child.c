@@ -30,7 +30,7 @@ struct stream {
 	struct watch *watch;
 	char *bytes;
 	size_t n, max;
-	bool keeps_front; /* output beyond max is dropped instead of being an error */
+	bool drops_excess; /* output beyond max is dropped instead of being an error */
 };
 
 struct child {
@@ -104,11 +104,11 @@ static void fail(struct child *c, const char *format, ...)
 /* Reads what is available. Returns false if the child has written too much. */
 static bool stream_read(struct stream *s)
 {
-	char beyond[16 << 10];
+	char excess[16 << 10];
 	while (s->fd >= 0) {
 		bool full = s->n == s->max;
-		ssize_t n = read(s->fd, full ? beyond : s->bytes + s->n,
-				 full ? sizeof beyond : s->max - s->n);
+		ssize_t n = read(s->fd, full ? excess : s->bytes + s->n,
+				 full ? sizeof excess : s->max - s->n);
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0 && errno == EAGAIN)
@@ -118,7 +118,7 @@ static bool stream_read(struct stream *s)
 			return true;
 		}
 		if (full) /* an endless writer must not stall the event loop */
-			return s->keeps_front;
+			return s->drops_excess;
 		s->n += (size_t)n;
 	}
 	return true;
@@ -135,26 +135,28 @@ static void on_readable(void *owner, int events)
 
 /* We do not wait for the pipes to close, because a grandchild may hold them open forever.
  * Everything the child itself wrote is in them by now. */
-static void on_ended(void *owner, int events)
+static void on_exited(void *owner, int events)
 {
 	struct child *c = owner;
 	int status = 0;
 	waitpid(c->pid, &status, 0);
 	c->pid = 0;
 	stream_read(&c->error);
-	struct str all = str_cut((struct str){c->error_bytes, c->error.n}, ERROR_MAX), said;
-	(void)str_part(&all, "\n", &said);
-	const char *colon = said.n ? ": " : "";
+	struct str all = str_cut((struct str){c->error_bytes, c->error.n}, ERROR_MAX), first_line;
+	(void)str_part(&all, "\n", &first_line);
+	const char *colon = first_line.n ? ": " : "";
 	if (WIFSIGNALED(status))
-		fail(c, "was ended by signal %d%s%.*s", WTERMSIG(status), colon, STR_ARG(said));
+		fail(c, "was ended by signal %d%s%.*s", WTERMSIG(status), colon,
+		     STR_ARG(first_line));
 	else if (WEXITSTATUS(status) != 0)
-		fail(c, "ended with status %d%s%.*s", WEXITSTATUS(status), colon, STR_ARG(said));
+		fail(c, "ended with status %d%s%.*s", WEXITSTATUS(status), colon,
+		     STR_ARG(first_line));
 	else if (!stream_read(&c->out))
 		fail(c, "printed more than %zu bytes; fix it", c->out.max);
 	finish(c);
 }
 
-static void on_limit(void *owner)
+static void on_timeout(void *owner)
 {
 	struct child *c = owner;
 	if (c->status == ST_OK) /* otherwise it never started */
@@ -198,10 +200,10 @@ static int input_open(struct str input)
 }
 
 /* Returns 0 or an errno value. The child does not inherit the signals that we ignore or block. */
-static int spawn(struct child *c, const struct child_options *how, int in, int out, int error)
+static int spawn(struct child *c, const struct child_options *options, int in, int out, int error)
 {
-	const int in_3 = how->input_3.p ? input_open(how->input_3) : -1;
-	if (how->input_3.p && in_3 < 0)
+	const int in_3 = options->input_3.p ? input_open(options->input_3) : -1;
+	if (options->input_3.p && in_3 < 0)
 		return errno;
 	posix_spawn_file_actions_t files;
 	posix_spawnattr_t attributes;
@@ -220,9 +222,9 @@ static int spawn(struct child *c, const struct child_options *how, int in, int o
 						      POSIX_SPAWN_SETSIGMASK);
 	posix_spawnattr_setsigdefault(&attributes, &all);
 	posix_spawnattr_setsigmask(&attributes, &none);
-	int error_no =
-		posix_spawnp(&c->pid, how->argv[0], &files, &attributes, (char *const *)how->argv,
-			     how->environment ? (char *const *)how->environment : environ);
+	int error_no = posix_spawnp(
+		&c->pid, options->argv[0], &files, &attributes, (char *const *)options->argv,
+		options->environment ? (char *const *)options->environment : environ);
 	if (in_3 >= 0)
 		close(in_3);
 	posix_spawn_file_actions_destroy(&files);
@@ -232,23 +234,23 @@ static int spawn(struct child *c, const struct child_options *how, int in, int o
 	return error_no;
 }
 
-struct child *child_start(struct reactor *reactor, const struct child_options *how, child_fn *fn,
-			  void *owner)
+struct child *child_start(struct reactor *reactor, const struct child_options *options,
+			  child_fn *fn, void *owner)
 {
 	struct child *c = mem_new(struct child);
-	c->name = how->name ? how->name : how->argv[0];
-	c->limit_ms = how->limit_ms;
+	c->name = options->name ? options->name : options->argv[0];
+	c->limit_ms = options->limit_ms;
 	c->fn = fn;
 	c->owner = owner;
 	c->pid_fd = -1;
-	c->limit = timer_new(reactor, on_limit, c);
+	c->limit = timer_new(reactor, on_timeout, c);
 	/* If our parent left SIGCHLD ignored, the kernel would discard the exit status. */
 	signal(SIGCHLD, SIG_DFL);
 	int out = stream_open(&c->out, c, c->out_bytes, sizeof c->out_bytes);
 	int error = stream_open(&c->error, c, c->error_bytes, sizeof c->error_bytes);
-	c->error.keeps_front = true;
-	int in = out < 0 || error < 0 ? -1 : input_open(how->input);
-	int error_no = in < 0 ? errno : spawn(c, how, in, out, error);
+	c->error.drops_excess = true;
+	int in = out < 0 || error < 0 ? -1 : input_open(options->input);
+	int error_no = in < 0 ? errno : spawn(c, options, in, out, error);
 	if (in >= 0)
 		close(in);
 	if (out >= 0)
@@ -262,13 +264,13 @@ struct child *child_start(struct reactor *reactor, const struct child_options *h
 		timer_start(c->limit, 0, 0);
 		return c;
 	}
-	c->pid_watch = watch_new(reactor, c->pid_fd, on_ended, c);
+	c->pid_watch = watch_new(reactor, c->pid_fd, on_exited, c);
 	c->out.watch = watch_new(reactor, c->out.fd, on_readable, &c->out);
 	c->error.watch = watch_new(reactor, c->error.fd, on_readable, &c->error);
 	watch_set(c->pid_watch, WATCH_READ);
 	watch_set(c->out.watch, WATCH_READ);
 	watch_set(c->error.watch, WATCH_READ);
-	timer_start(c->limit, how->limit_ms, 0);
+	timer_start(c->limit, options->limit_ms, 0);
 	return c;
 }
 
@@ -299,10 +301,10 @@ static void on_done(void *owner, enum status status, struct str output, const st
 	reactor_stop(w->reactor);
 }
 
-enum status child_run(const struct child_options *how, struct buf *out, struct err *err)
+enum status child_run(const struct child_options *options, struct buf *out, struct err *err)
 {
 	struct waiting w = {reactor_new(), out, err, ST_OK};
-	child_start(w.reactor, how, on_done, &w);
+	child_start(w.reactor, options, on_done, &w);
 	reactor_run(w.reactor);
 	reactor_free(w.reactor);
 	return w.status;

@@ -8,11 +8,11 @@
 
 void failpoint(const char *name, struct str subject)
 {
-	const char *wish = getenv("DRAFTMILL_FAILPOINT");
+	const char *spec = getenv("DRAFTMILL_FAILPOINT");
 	const size_t n = strlen(name);
 
-	if (wish && strncmp(wish, name, n) == 0 && wish[n] == ':' &&
-	    str_find(subject, str_c(wish + n + 1), 0) >= 0)
+	if (spec && strncmp(spec, name, n) == 0 && spec[n] == ':' &&
+	    str_find(subject, str_c(spec + n + 1), 0) >= 0)
 		abort();
 }
 #else

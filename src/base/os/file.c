@@ -35,9 +35,9 @@ static ssize_t read_up_to(int fd, char *to, size_t max)
 
 static bool is_pipe(int fd)
 {
-	struct stat seen;
+	struct stat info;
 
-	return fstat(fd, &seen) == 0 && S_ISFIFO(seen.st_mode);
+	return fstat(fd, &info) == 0 && S_ISFIFO(info.st_mode);
 }
 
 enum status file_read(struct arena *a, const char *path, struct str *out, struct err *err)
@@ -107,11 +107,11 @@ enum status file_list(struct arena *a, const char *folder, const char *suffix,
 
 int64_t file_modified_ms(const char *path)
 {
-	struct stat seen;
+	struct stat info;
 
-	if (stat(path, &seen) != 0)
+	if (stat(path, &info) != 0)
 		return 0;
-	return seen.st_mtim.tv_sec * INT64_C(1000) + seen.st_mtim.tv_nsec / 1000000;
+	return info.st_mtim.tv_sec * INT64_C(1000) + info.st_mtim.tv_nsec / 1000000;
 }
 
 const char *file_home(void)

@@ -26,7 +26,7 @@ struct reactor {
 	int n_turn;
 	reactor_fn *guard;
 	void *guard_owner;
-	bool guard_asked; /* since the last sleep */
+	bool guard_ran; /* since the last sleep */
 	bool ending;
 };
 
@@ -67,11 +67,11 @@ static void must(int rc, const char *what)
 		BUG("%s: %s", what, uv_strerror(rc));
 }
 
-static void ask_guard(struct reactor *r)
+static void run_guard(struct reactor *r)
 {
-	if (r->guard_asked)
+	if (r->guard_ran)
 		return;
-	r->guard_asked = true;
+	r->guard_ran = true;
 	if (r->guard)
 		r->guard(r->guard_owner);
 }
@@ -79,14 +79,14 @@ static void ask_guard(struct reactor *r)
 static void on_before_sleep(uv_prepare_t *handle)
 {
 	struct reactor *r = handle->data;
-	r->guard_asked = false;
+	r->guard_ran = false;
 }
 
 static void on_after_wake(uv_check_t *handle)
 {
 	struct reactor *r = handle->data;
 
-	ask_guard(r);
+	run_guard(r);
 	uv_idle_stop(&r->again);
 	for (int i = 0; i < r->n_turn; i++) {
 		if (r->turn[i].fn)
@@ -175,7 +175,7 @@ static void on_poll(uv_poll_t *handle, int status, int uv_events)
 	int events = (uv_events & UV_READABLE ? WATCH_READ : 0) |
 		     (uv_events & UV_WRITABLE ? WATCH_WRITE : 0);
 
-	ask_guard(w->reactor);
+	run_guard(w->reactor);
 	if (status < 0) { /* libuv stops a poll on error, but our watch must continue */
 		int wanted = w->events;
 		w->events = 0;
@@ -224,7 +224,7 @@ static void on_timer(uv_timer_t *handle)
 {
 	struct timer *t = handle->data;
 
-	ask_guard(t->reactor);
+	run_guard(t->reactor);
 	/* Timers run after the turn functions, so work that this one queues needs another turn. */
 	reactor_wake(t->reactor);
 	t->fn(t->owner);
@@ -283,7 +283,7 @@ static void on_resolved(uv_work_t *work, int status)
 	struct resolving *g = work->data;
 
 	if (g->fn && !g->reactor->ending) {
-		ask_guard(g->reactor);
+		run_guard(g->reactor);
 		g->fn(g->owner, str_c(g->address[0] ? g->address : NULL));
 	}
 	free(g);
@@ -317,7 +317,7 @@ static void on_signal(uv_signal_t *handle, int signal_no)
 {
 	struct signal_watch *s = handle->data;
 
-	ask_guard(s->reactor);
+	run_guard(s->reactor);
 	s->fn(s->owner, signal_no);
 }
 

@@ -197,7 +197,7 @@ static void read_form(struct exchange *x, struct str form)
 
 /* ---- requests ---- */
 
-static enum MHD_Result send_answer(const struct site *site, struct request *request)
+static enum MHD_Result send_response(const struct site *site, struct request *request)
 {
 	const struct exchange *x = &request->exchange;
 	struct MHD_Response *response = mem_must(MHD_create_response_from_buffer(
@@ -248,7 +248,7 @@ static enum MHD_Result on_request(void *owner, struct MHD_Connection *c, const c
 
 	if (!request) {
 		*state = request = begin_request(site, c, method, path);
-		return request->exchange.status ? send_answer(site, request) : MHD_YES;
+		return request->exchange.status ? send_response(site, request) : MHD_YES;
 	}
 	if (*n_upload) {
 		buf_put(&request->form, upload, *n_upload);
@@ -269,7 +269,7 @@ static enum MHD_Result on_request(void *owner, struct MHD_Connection *c, const c
 		site->setup.answer(site->setup.owner, x);
 		set_waiting(site, request->client, true);
 	}
-	return send_answer(site, request);
+	return send_response(site, request);
 }
 
 static void on_completed(void *owner, struct MHD_Connection *c, void **state,

@@ -22,7 +22,7 @@ enum {
 	FILES_PER_CLIENT = 4, /* clients get a quarter of the file descriptor limit */
 	LIFE_MS = 10000,
 	REQUEST_BYTES_MAX = 8 << 10,
-	ANSWER_BYTES_MAX = 4 << 20,
+	RESPONSE_BYTES_MAX = 4 << 20,
 };
 
 struct client { /* a connection */
@@ -73,7 +73,7 @@ static enum MHD_Result on_request(void *owner, struct MHD_Connection *c, const c
 				  size_t *n_upload, void **state)
 {
 	struct web *w = owner;
-	struct buf body = BUF(ANSWER_BYTES_MAX);
+	struct buf body = BUF(RESPONSE_BYTES_MAX);
 	unsigned int status = MHD_HTTP_METHOD_NOT_ALLOWED;
 	struct MHD_Response *r;
 	enum MHD_Result result;
