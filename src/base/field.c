@@ -200,8 +200,8 @@ static bool reject_invalid(struct field_reader *r, const struct field_row *row,
 
 	describe(row, is_list, &wanted);
 	if (r->is_message)
-		return field_refuse(r, node, NULL, "%s; give %s", problem_in_message(r, row, node),
-				    arena_take(r->a, &wanted).p);
+		return field_refuse(r, node, NULL, "%s; expected %s",
+				    problem_in_message(r, row, node), arena_take(r->a, &wanted).p);
 	/* YAML parses the item `- Note: be brief` as a map. */
 	if (row->type->kinds & NODE_STRING && node->kind == NODE_MAP && node->n_child == 1 &&
 	    node->line && node->parent && node->parent->kind == NODE_LIST)

@@ -201,7 +201,8 @@ static void each_fault_has_its_reason(void **state)
 		{JOB("\"revision\":1.5"), "wrong_type", "revision: "},
 		{JOB("\"revision\":\"1\""), "wrong_type", "revision: "},
 		{JOB("\"revision\":9007199254740992"), "out_of_range", "revision: "},
-		{JOB("\"tags\":[1,2,3,4,5,6,7,8,9]"), "out_of_range", "tags: has 9 items; give "},
+		{JOB("\"tags\":[1,2,3,4,5,6,7,8,9]"), "out_of_range",
+		 "tags: has 9 items; expected "},
 		{JOB("\"tags\":\"x\""), "wrong_type", "tags: "},
 		{JOB("\"tags\":[\"x\",2]"), "wrong_type", "tags[1]: "},
 		{JOB("\"not_after\":\"tomorrow\""), "out_of_range", "not_after: "},
@@ -259,7 +260,7 @@ static void an_id_has_512_bytes_at_most(void **state)
 	for (size_t i = 0; i < kana.n; i += 3)
 		memcpy((char *)(uintptr_t)kana.p + i, "あ", 3);
 	assert_string_equal(reason_of_id(f, kana), "out_of_range");
-	assert_true(str_starts(str_c(f->err.text), "id: is too long; give "));
+	assert_true(str_starts(str_c(f->err.text), "id: is too long; expected "));
 	assert_string_equal(reason_of_id(f, str_sub(kana, 0, 510)), "none");
 }
 
