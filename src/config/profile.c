@@ -257,7 +257,8 @@ static bool read_tool(struct field_reader *r, const struct field_row *row, const
 	if (!field_read(r, tool_rows, node, tool))
 		return false;
 	if (tool->command[0].n == 0)
-		return field_refuse(r, node, "command", "its first item is empty; give a program");
+		return field_refuse(r, node, "command",
+				    "the first item is empty; expected a program");
 	tool->location = settings_location(r->a, node, "command");
 	tool->model = tool_model(r->a, tool->name, tool->model.timeout_ms);
 	return true;
@@ -268,7 +269,7 @@ static bool read_arm(struct field_reader *r, const struct field_row *row, const 
 		     void *member)
 {
 	if (node_get(node, STR_OF("arms")))
-		return field_refuse(r, node, "arms", "an arm has no arms; leave it out");
+		return field_refuse(r, node, "arms", "arms cannot be nested; remove this key");
 	return field_read_known(r, arm_rows, node, member);
 }
 
@@ -304,7 +305,7 @@ bool profile_name_version(struct field_reader *r, const struct node *root,
 	arena_free(scratch);
 	if (!profile->json.p)
 		return field_refuse(r, root, NULL,
-				    "with its prompts it is over 4 MiB; shorten them");
+				    "the profile and its prompts exceed 4 MiB; shorten them");
 	sha256(profile->json, profile->sha);
 	return true;
 }

@@ -46,7 +46,7 @@ static struct str read_prompt(struct arena *a, const struct settings *settings,
 	if (file_read(a, path, &text, &err) != ST_OK)
 		diagnostics_add(errors, NULL, "%s", err.text);
 	else if (!text_is_utf8(text) || memchr(text.p, '\0', text.n))
-		diagnostics_add(errors, path, "it is not UTF-8; save it as such");
+		diagnostics_add(errors, path, "the file is not UTF-8; convert it to UTF-8");
 	else if (kind == TEMPLATE && prompt_check(text, &err) != ST_OK)
 		diagnostics_add(errors, path, "%s", err.text);
 	else if (kind == RUBRIC && prompt_check_rubric(text, language, &err) != ST_OK)
@@ -225,8 +225,8 @@ static bool load_arms(struct loader *file, const struct node *root, struct profi
 		for (int k = 0; k < i; k++)
 			if (str_eq(keys->arm[k].profile->json, arm->profile->json))
 				return field_refuse(&file->reader, node, NULL,
-						    "it says the same as arm \"%s\"; "
-						    "let it differ, or leave it out",
+						    "it is identical to arm \"%s\"; "
+						    "change it or remove it",
 						    keys->arm[k].name.p);
 	}
 	return true;

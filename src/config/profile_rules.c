@@ -20,13 +20,13 @@ static void check_models(struct field_reader *r, const struct node *root, const 
 
 		if (!model->id.p && role < profile_n_roles(p)) {
 			field_refuse(r, root, arena_printf(r->a, "models.%s", role_names[role]).p,
-				     "missing; give a model, or set mode: oneshot");
+				     "missing; set a model, or set mode: oneshot");
 			return;
 		}
 		if (model->id.p && p->max_output_tokens[role] > model->max_output_tokens)
 			field_refuse(r, root,
 				     arena_printf(r->a, "max_output_tokens.%s", role_names[role]).p,
-				     "it is over the model's max_output_tokens; give at most %lld",
+				     "exceeds the model's max_output_tokens; expected at most %lld",
 				     (long long)model->max_output_tokens);
 	}
 	if (p->mode == MODE_CRITIC_REFINER && model_same(critic, generator))
@@ -45,7 +45,7 @@ static void check_fields(struct field_reader *r, const struct node *root, const 
 	for (int i = 0; i < p->n_field; i++)
 		if (str_has(p->field[i], "-") || str_is(p->field[i], "confidence"))
 			field_refuse(r, node_item(node_get(root, STR_OF("fields")), i), NULL,
-				     "give a name without - that is not \"confidence\"");
+				     "a field name cannot contain - or be \"confidence\"");
 	for (int i = 0; i < p->n_check; i++)
 		if (p->check[i].field.p && !str_row(p->check[i].field, p->field, p->n_field))
 			field_refuse(
@@ -85,7 +85,7 @@ static void check_template(struct field_reader *r, const struct node *root, cons
 	for (; *must_show; must_show++)
 		if (!str_has(text, *must_show))
 			field_refuse(r, root, key,
-				     "%s is not shown; put it where the role shall read it",
+				     "%s is not shown to the model; add it to the template",
 				     *must_show);
 }
 
@@ -111,11 +111,10 @@ static void check_prompts(struct field_reader *r, const struct node *root, const
 		check_template(r, root, prompt_key(r, language, role_names[role]), prompt[role],
 			       shown[role]);
 	if (names_scale(prompt[ROLE_CRITIC], other_scale))
-		field_refuse(
-			r, root, prompt_key(r, language, "critic"),
-			"it tells of a scale that ends at %d, but score_max is %d; take that out, "
-			"because the program states the scale",
-			other_scale, (int)p->score_max);
+		field_refuse(r, root, prompt_key(r, language, "critic"),
+			     "it mentions a scale that ends at %d, but score_max is %d; remove it, "
+			     "because the program states the scale",
+			     other_scale, (int)p->score_max);
 	if (p->cite_sources && !str_has(prompt[ROLE_CRITIC], "{{sources}}"))
 		field_refuse(
 			r, root, "cite_sources",
@@ -134,12 +133,12 @@ static void check_prompts(struct field_reader *r, const struct node *root, const
 	check_template(r, root, prompt_key(r, language, "compare"), two->compare, compared);
 	if (str_eq(str_trim(two->approach[0]), str_trim(two->approach[1])))
 		field_refuse(r, root, prompt_key(r, language, "approach_2"),
-			     "the same as approach_1; let them differ, or the candidates will not");
+			     "the same as approach_1; the two approaches must differ");
 	if (!str_has(prompt[ROLE_GENERATOR], "{{approach}}"))
 		field_refuse(
 			r, root, prompt_key(r, language, "generator"),
-			"{{approach}} is not shown, by which the candidates differ; put it where "
-			"the text is asked for");
+			"{{approach}} is not shown, so the candidates would not differ; add it "
+			"to the template");
 }
 
 bool profile_check_rules(struct field_reader *r, const struct node *root, const struct profile *p)
@@ -156,10 +155,10 @@ bool profile_check_rules(struct field_reader *r, const struct node *root, const 
 			     (int)p->score_max);
 	if (p->score_max == 10 && p->pass_score > 0 && p->pass_score <= 10)
 		field_refuse(r, root, "pass_score",
-			     "it is of 100 whatever score_max is; 80 is 8 of 10");
+			     "it is out of 100 regardless of score_max; use 80 for 8 of 10");
 	if (p->cite_sources && p->critique != CRITIQUE_JSON)
 		field_refuse(r, root, "cite_sources",
-			     "only an issue of critique: json can name its source; take it out");
+			     "requires critique: json; remove one of the two keys");
 	if (p->candidates > 1 && p->gate)
 		field_refuse(
 			r, root, "candidates",

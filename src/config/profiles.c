@@ -110,8 +110,7 @@ enum status profiles_pinned(struct profiles *p, const uint8_t sha[SHA_BYTES], st
 	struct arena *a = arena_new();
 	const struct profile *profile = profile_read(a, json, &errors);
 	if (profile && memcmp(profile->sha, sha, SHA_BYTES) != 0)
-		diagnostics_add(&errors, NULL,
-				"the stored profile is not the one that its hash names");
+		diagnostics_add(&errors, NULL, "the stored profile does not match its hash");
 	if (errors.n > 0) {
 		arena_free(a);
 		return err_set(err, ST_INVALID, "%s", errors.first.text);

@@ -67,7 +67,7 @@ static bool read_sample(struct field_reader *r, const struct field_row *row,
 	if (!field_read(r, sample_rows, node, sample))
 		return false;
 	if (sample->outcome != stop_reason_outcome(sample->why))
-		return field_refuse(r, node, "outcome", "that of %s is %s",
+		return field_refuse(r, node, "outcome", "the outcome of %s is %s",
 				    stop_reason_names[sample->why],
 				    outcome_names[stop_reason_outcome(sample->why)]);
 	return true;
@@ -103,7 +103,7 @@ static void read_job(struct field_reader *r, const struct profiles *profiles,
 				STR_ARG(line.job.id));
 	else if (sample->job.p)
 		diagnostics_add(r->errors, location,
-				"the id \"%.*s\" is another job's; give it one of its own",
+				"the id \"%.*s\" is used by another job; choose a unique one",
 				STR_ARG(line.job.id));
 	else
 		sample->job = line.value;

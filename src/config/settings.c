@@ -356,7 +356,7 @@ static void check_model(struct field_reader *r, const struct settings *s, const 
 		field_refuse(r, node, "fallback",
 			     "only a model with `tier: flex` falls back; leave it out");
 	else if (model->fallback.p && (!fallback || fallback->tier != TIER_STANDARD))
-		field_refuse(r, node, "fallback", "name one of `models` whose tier is standard");
+		field_refuse(r, node, "fallback", "expected a model whose tier is standard");
 
 	if (!model->provider.n || settings_provider(s, model->provider))
 		return;
@@ -390,8 +390,7 @@ static void check_topic_name(struct field_reader *r, const struct node *root, co
 		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
 
 	if (name[strspn(name, legal)])
-		field_refuse(r, root, key,
-			     "Kafka refuses such a topic; use only a-z A-Z 0-9 . _ -");
+		field_refuse(r, root, key, "invalid topic name; use only a-z A-Z 0-9 . _ -");
 }
 
 /* A worker that consumed its own dead letters would dead-letter them again, forever. */

@@ -89,7 +89,7 @@ static bool read_url(struct field_reader *r, const struct field_row *row, const 
 	if (strpbrk(*url, "?#"))
 		return field_refuse(r, node, NULL,
 				    "the API's path follows this URL; "
-				    "leave out ? and #, or give them in `path`");
+				    "leave out ? and #, or put them in `path`");
 	while (str_ends(text, STR_OF("/")))
 		text.n--;
 	*url = arena_str(r->a, text).p;
@@ -238,7 +238,7 @@ static bool read_named_model(struct field_reader *r, const struct field_row *row
 	if (!str_is(model->max_tokens_field, "max_completion_tokens") &&
 	    strcmp(model->api->name, "openai") != 0)
 		return field_refuse(r, node, "max_tokens_field",
-				    "the %s API has only one name for it; leave it out",
+				    "the %s API has no alternative parameter name; remove this key",
 				    model->api->name);
 	if (node_get(node, STR_OF("temperature")) && !node_get(node, STR_OF("sampling")))
 		return field_refuse(r, node, "temperature",

@@ -113,14 +113,14 @@ def test_another_citation_and_other_stakes_are_named(run, edit, old, new, words)
 
 
 @pytest.mark.parametrize("file, old, new, words", [
-    ("expected.yaml", "outcome: passed", "outcome: direct", "outcome: that of no_issues is passed"),
+    ("expected.yaml", "outcome: passed", "outcome: direct", "outcome: the outcome of no_issues is passed"),
     ("expected.yaml", "stop_reason: no_issues", "stop_reason: fine", 'stop_reason: "fine" is not valid; expected '),
     ("expected.yaml", "  score: 92\n", "  points: 92\n", "points: unknown"),
     ("expected.yaml", "score: 92", "score: 920", 'score: "920" is not valid; expected integer (0 to 100)'),
     ("expected.yaml", "    - critic: ", "    - judge: ", "responses[1].judge: unknown"),
     ("expected.yaml", "- id: en-wrong-date", "- id: en-new", '"en-new" is listed twice'),
     ("expected.yaml", "- id: en-new", "- id: en-old", 'expects nothing of the job "en-new"'),
-    ("jobs.jsonl", '"id": "en-short"', '"id": "en-new"', 'the id "en-new" is another job\'s'),
+    ("jobs.jsonl", '"id": "en-short"', '"id": "en-new"', 'the id "en-new" is used by another job'),
     ("jobs.jsonl", '"language": "en"', '"language": 7', "jobs.jsonl:1: "),
 ])
 def test_invalid_samples_are_reported_with_their_line(run, edit, file, old, new, words):

@@ -197,8 +197,9 @@ static void a_bar_on_the_scale_of_ten_is_refused(void **state)
 
 	assert_non_null(profile_read(*state, ten, &errors));
 	assert_null(profile_read(*state, eight, &errors));
-	assert_string_equal(errors.first.text,
-			    "pass_score: it is of 100 whatever score_max is; 80 is 8 of 10");
+	assert_string_equal(
+		errors.first.text,
+		"pass_score: it is out of 100 regardless of score_max; use 80 for 8 of 10");
 }
 
 static void an_error_names_its_path_and_fix(void **state)
@@ -269,12 +270,12 @@ static void the_critics_settings_must_agree(void **state)
 		{"\"constraints\":[\"Be kind.\"]", "\"constraints\":[],\"critique\":\"yaml\"",
 		 "critique: "},
 		{"\"fact\",\"tone\"", "\"fact\",\"fact\"", "categories[1]: "},
-		{"C {{rubric}}", "0 to 10 {{rubric}}", "prompts.en.critic: it tells of a scale"},
-		{"C {{rubric}}", "0-10 {{rubric}}", "prompts.en.critic: it tells of a scale"},
-		{"C {{rubric}}", "0〜10 {{rubric}}", "prompts.en.critic: it tells of a scale"},
-		{"C {{rubric}}", "0 から 10 {{rubric}}", "prompts.en.critic: it tells of a scale"},
-		{"C {{rubric}}", "out of 10 {{rubric}}", "prompts.en.critic: it tells of a scale"},
-		{"C {{rubric}}", "8/10 {{rubric}}", "prompts.en.critic: it tells of a scale"},
+		{"C {{rubric}}", "0 to 10 {{rubric}}", "prompts.en.critic: it mentions a scale"},
+		{"C {{rubric}}", "0-10 {{rubric}}", "prompts.en.critic: it mentions a scale"},
+		{"C {{rubric}}", "0〜10 {{rubric}}", "prompts.en.critic: it mentions a scale"},
+		{"C {{rubric}}", "0 から 10 {{rubric}}", "prompts.en.critic: it mentions a scale"},
+		{"C {{rubric}}", "out of 10 {{rubric}}", "prompts.en.critic: it mentions a scale"},
+		{"C {{rubric}}", "8/10 {{rubric}}", "prompts.en.critic: it mentions a scale"},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)

@@ -550,10 +550,11 @@ static void errors_of_arms_have_line_and_fix(void **state)
 	assert_error("arms:\n  - {name: a, share: 1}\n  - {name: a, share: 1, pass_score: 1}\n", 10,
 		     "arms[1]: \"a\" is listed twice; remove one\n");
 	assert_error("arms:\n  - {name: a, share: 1}\n  - {name: b, share: 1}\n", 10,
-		     "arms[1]: it says the same as arm \"a\"; let it differ, or leave it out\n");
+		     "arms[1]: it is identical to arm \"a\"; change it or remove it\n");
 	assert_error(ARMS ", pass_scor: 3}\n", 10,
 		     "arm b: pass_scor: unknown; did you mean pass_score\n");
-	assert_error(ARMS ", arms: []}\n", 10, "arms[1].arms: an arm has no arms; leave it out\n");
+	assert_error(ARMS ", arms: []}\n", 10,
+		     "arms[1].arms: arms cannot be nested; remove this key\n");
 	assert_error(ARMS ", models: {generator: critiquing}}\n", 4,
 		     "arm b: models.critic.id: the generator's model may not judge its own drafts");
 	assert_error("stakes: hihg\n" ARMS "}\n", 8, "stakes: "); /* once, not for each arm */

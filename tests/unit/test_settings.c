@@ -221,9 +221,9 @@ static void a_topic_has_one_use(void **state)
 static void a_topic_has_a_name_that_kafka_takes(void **state)
 {
 	assert_error("kafka:\n  topic_prefix: mail/\n", 2,
-		     "kafka.topic_prefix: Kafka refuses such a topic; use only a-z A-Z 0-9 . _ -");
+		     "kafka.topic_prefix: invalid topic name; use only a-z A-Z 0-9 . _ -");
 	assert_error("kafka:\n  job_topics: [urgent jobs]\n", 2,
-		     "kafka.job_topics: Kafka refuses such a topic; use only a-z A-Z 0-9 . _ -");
+		     "kafka.job_topics: invalid topic name; use only a-z A-Z 0-9 . _ -");
 }
 
 /* "Leave it out" would lift the cap. */
