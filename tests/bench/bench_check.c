@@ -27,7 +27,7 @@ static const char *const checks[] = {
 	"\"type\":\"register\"",
 	"\"type\":\"glyphs\",\"language\":\"ja\"",
 	"\"type\":\"markdown\"",
-	"\"type\":\"urls\",\"hosts\":[\"a.com\"],\"mail\":true",
+	"\"type\":\"urls\",\"hosts\":[\"a.com\"],\"email\":true",
 	"\"type\":\"no_placeholders\"",
 	"\"type\":\"json\"",
 	"\"type\":\"language\"",
