@@ -122,7 +122,7 @@ def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_cha
     change(path, "{name: plain", "{name: was-plain")
     change(path, "name: strict", "name: plain")
     change(path, "name: was-plain", "name: strict")
-    change(f"{stack.folder}/config/prompts/en/critic.txt", "Judge the draft.", "Judge the draft with care.")
+    change(f"{stack.folder}/config/prompts/en/critic.txt", "Evaluate the draft.", "Evaluate the draft with care.")
     # The model refuses every request with the new prompt.
     stack.model.control(fail="filter", of="with care", latency_ms=-1)
     worker = stack.start_worker()

@@ -93,7 +93,7 @@ def test_an_export_never_skips_an_output_that_is_being_committed(stack):
     slow = stack.connect()
     slow.cursor().execute("BEGIN; SELECT draftmill.release_output(%s)", [number])
     done = texts(stack, "--since", mark, check=False)
-    assert (done.returncode, done.stdout) == (BUSY, "") and "run this again" in done.stderr
+    assert (done.returncode, done.stdout) == (BUSY, "") and "releases outputs; try again" in done.stderr
     slow.cursor().execute("COMMIT")
     slow.close()
     assert ids(stack, "--since", mark) == ["other"]
@@ -109,7 +109,7 @@ def test_exports_while_a_worker_runs_have_each_output_once(stack):
     def export_more():
         nonlocal mark
         done = texts(stack, "--json", "--since", mark, check=False)
-        if done.returncode == BUSY and "run this again" in done.stderr:  # A commit stalls.
+        if done.returncode == BUSY and "releases outputs; try again" in done.stderr:  # A commit stalls.
             assert not done.stdout
             return False
         assert done.returncode == 0, done.stderr

@@ -169,4 +169,4 @@ def test_the_unit_is_installed_with_the_program(tmp_path):
     os.makedirs(f"{tmp_path}/opt/d/lib/systemd/system")
     subprocess.run(["sh", "-c", line], cwd=ROOT, check=True)
     with open(f"{tmp_path}/opt/d/lib/systemd/system/draftmill.service") as file:
-        assert f"ExecStart={asked.replace('/usr/local', '/opt/d')} work\n" in file.read()
+        assert f"ExecStart={asked.replace('/usr/local', '/opt/d')} worker\n" in file.read()
