@@ -87,7 +87,7 @@ def test_fields_and_the_envelope_stay(stack):
 
 
 @pytest.mark.parametrize("script, limits, reason", [
-    ("echo", {}, "no_progress"), ("refused", {}, "model_refusal"), ("clean", {"tokens": 1}, "budget")])
+    ("echo", {}, "no_progress"), ("refused", {}, "model_refusal"), ("clean", {"max_total_tokens": 1}, "budget")])
 def test_a_round_that_fails_returns_what_it_got(stack, script, limits, reason):
     first = first_review(stack, reason, script, limits=limits)
     assert send_back(stack, reason, first, "Try again.").text == first.text
@@ -152,4 +152,4 @@ def test_the_audit_trail_verifies_and_one_erasure_covers_all_rounds(stack):
                      "WHERE id = 'twice' AND round = 1") == [(3,)]
     stack.draftmill("verify", "--results")
     stack.sql("DELETE FROM draftmill.job WHERE id = 'crash' AND round = 1")
-    assert "sent back, but 0 rounds follow" in stack.draftmill("verify", check=False).stdout
+    assert "changes were requested, but 0 rounds follow" in stack.draftmill("verify", check=False).stdout

@@ -103,7 +103,7 @@ def test_only_long_prompts_are_cached_and_cost_less(provider):
                    "constraints:\n", f"constraints:\n{rules}")
         long, _ = write(stack)
     assert long["usage"]["cached_tokens"] >= short["usage"]["cached_tokens"] + 2 * 1024
-    assert long["cost_micro_usd"] < short["cost_micro_usd"]
+    assert long["cost_usd"] < short["cost_usd"]
 
 
 def test_the_simulator_caches_from_1024_tokens_on():
