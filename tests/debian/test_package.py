@@ -18,7 +18,7 @@ cd /
 cat >/tmp/draftmill.deb
 apt-get -qq update
 apt-get -qq install --no-install-recommends /tmp/draftmill.deb >/dev/null
-zgrep -q texts /usr/share/man/man1/draftmill.1.gz
+zgrep -q export /usr/share/man/man1/draftmill.1.gz
 grep -qx 'ExecStart=/usr/bin/draftmill worker' /usr/lib/systemd/system/draftmill.service
 test "$(stat -c %a /etc/draftmill/environment)" = 600
 

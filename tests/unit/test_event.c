@@ -71,8 +71,8 @@ static struct str response_to(struct arena *a, const struct call *call, const ch
 }
 
 /*
- * Plays a job to its end, and answers its calls with @response in order. A job that still runs after
- * the last response is canceled.
+ * Plays a job to its end, and answers its calls with @response in order. A job that still runs
+ * after the last response is canceled.
  */
 static void play(struct fixture *f, const char *job_json, const char *const *response)
 {
