@@ -1,15 +1,15 @@
 /*
  * kafka/consumer.h - reads jobs and decisions from Kafka, as a member of a consumer group.
  *
- * The caller passes an offset to consumer_store() only after PostgreSQL has the records before it.
- * The consumer commits these offsets to the broker once a second.
+ * The caller passes an offset to consumer_store() only after PostgreSQL has stored all earlier
+ * records. The consumer commits these offsets to the broker once a second.
  *
- * A new partition starts at the lower of two offsets: the broker's committed offset and the
- * database's intake offset. If either is missing, it starts at its beginning. So a restored
- * database reads again what it has lost.
+ * A newly assigned partition starts at the lower of the broker's committed offset and the
+ * database's intake offset, or at the beginning if either is missing. So after a database restore,
+ * the lost records are read again.
  *
- * A rebalance does not stop intake. The old partitions are read until the broker has told the
- * committed offsets of the new ones. Records that were read meanwhile come once more.
+ * A rebalance does not stop intake. The old partitions are read until the broker returns the
+ * committed offsets of the new ones. Records read in the meantime are delivered again.
  *
  * No function here waits for a broker. Some wait briefly for librdkafka's main thread.
  */
@@ -26,7 +26,7 @@ struct consumer;
 
 struct consumer_config {
 	const char *brokers, *group;
-	const char *const *topic; /* earlier ones go first; all but the last are urgent */
+	const char *const *topic; /* in priority order; all but the last are urgent */
 	int n_topic;
 	const struct kafka_option *option;
 	int n_option;
@@ -39,21 +39,21 @@ struct consumer_events {
 	int64_t (*assigned)(void *owner, struct str topic, int32_t partition);
 	/* A partition is revoked. Store no offset for it until it is assigned again. */
 	void (*revoked)(void *owner, struct str topic, int32_t partition);
-	/* The consumer has reached the partition's end. Each offset below @next_offset was
-	 * delivered or has no record, as in a gap that compaction left. */
+	/* The consumer has reached the end of the partition. Every offset below @next_offset was
+	 * delivered or has no record, as in a gap left by compaction. */
 	void (*at_end)(void *owner, struct str topic, int32_t partition, int64_t next_offset);
-	/* The broker deleted @n offsets before anybody read them. The consumer has logged it. */
+	/* The broker deleted @n offsets before they were read. The consumer has logged the loss. */
 	void (*lost)(void *owner, struct str topic, int32_t partition, int64_t n);
 };
 
-/* The consumer joins its group with the first consumer_poll(). Returns ST_INVALID if an option is
- * wrong or a topic is named twice. */
+/* The consumer joins its group on the first consumer_poll(). Returns ST_INVALID if an option is
+ * invalid or a topic is listed twice. */
 enum status consumer_open(struct reactor *, const struct consumer_config *,
 			  const struct consumer_events *, void *owner, struct consumer **out,
 			  struct err *err) MUST_CHECK;
 
-/* Delivers at most @n_want records, one at a time, and returns their number. Call it in each turn.
- * The consumer stays in its group while no record is wanted. */
+/* Delivers up to @n_want records, one at a time, and returns the count. Call it on every event loop
+ * iteration. The consumer stays in its group even while @n_want is 0. */
 int consumer_poll(struct consumer *, int n_want);
 /* Delivers one record of an urgent topic. Returns false if there is none. */
 bool consumer_poll_urgent(struct consumer *);
@@ -64,16 +64,17 @@ bool consumer_ready(const struct consumer *);
  * partition that is not assigned. */
 void consumer_store(struct consumer *, struct str topic, int32_t partition, int64_t next_offset);
 
-/* Whether the member has its assignment. That is empty if there are too few partitions. */
+/* Whether the member has received its assignment, which is empty if there are too few
+ * partitions. */
 bool consumer_is_assigned(const struct consumer *);
-/* Returns how many partitions of the topic it reads. *n_behind gets the number of their records
- * that are not delivered yet, as of the last fetch. */
+/* Returns the number of assigned partitions of @topic. *n_behind is set to their total lag in
+ * records, as of the last fetch. */
 int consumer_lag(struct consumer *, const char *topic, int64_t *n_behind);
 
 /* Commits the stored offsets and leaves the group in the background. @done runs once. Call
- * consumer_free() afterwards. */
+ * consumer_free() afterward. */
 void consumer_close(struct consumer *, reactor_fn *done, void *owner);
-/* Frees it at once, also without consumer_close(). NULL is fine. */
+/* Frees the consumer immediately, with or without consumer_close(). NULL is allowed. */
 void consumer_free(struct consumer *);
 
 /* Writes librdkafka's name and version, for `draftmill --version`. */

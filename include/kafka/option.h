@@ -13,12 +13,12 @@ struct kafka_option {
 	const char *key, *value;
 };
 
-/* Returns ST_INVALID if draftmill sets the property itself, if librdkafka does not know the
- * property or the value, or if it meets a fatal bug of this librdkafka. */
+/* Returns ST_INVALID if draftmill reserves the property, if librdkafka rejects the property or its
+ * value, or if it triggers a fatal bug in the linked librdkafka. */
 enum status kafka_option_check(const struct kafka_option *, struct err *err) MUST_CHECK;
 
-/* Whether its value is a password or a key. Those must stay out of command lines and of files that
- * others can read. */
+/* Whether the property's value is a password or private key. These must be kept out of command
+ * lines and files that others can read. */
 bool kafka_option_is_secret(const char *key);
 
 /* Returns the names of all properties, in @a. */
@@ -26,7 +26,7 @@ const char *const *kafka_option_names(struct arena *a, int *n);
 
 /* A known bug of librdkafka that an option triggers. */
 struct kafka_bug {
-	const char *key, *part; /* the option, and a text that its value contains */
+	const char *key, *part; /* the option, and a substring of its value */
 	int fixed_in;		/* version, as 0xMMmmrrff */
 	bool is_fatal;		/* false: only some brokers trigger it */
 	const char *text, *fix;
@@ -37,8 +37,8 @@ const struct kafka_bug *kafka_bug_of(const struct kafka_option *, int version);
 /* Returns whether the option triggers a bug of the linked librdkafka, and describes it in @out. */
 bool kafka_option_bug(const struct kafka_option *, struct err *out);
 
-/* Returns the fix for an error message of librdkafka about login, TLS, address, rights or size.
- * Returns "" if it knows none. */
+/* Returns a hint for a librdkafka error message about authentication, TLS, addresses, ACLs or
+ * message size, or "" if there is none. */
 const char *kafka_error_hint(const char *text);
 
 #endif

@@ -2,7 +2,7 @@
  * kafka/producer.h - sends records to Kafka, idempotently and with acks=all.
  *
  * After a fatal error the producer replaces its client in the background. It reports the unsent
- * records as failed, and the caller sends them again. Consumers recognize copies by their event id.
+ * records as failed, and the caller resends them. Consumers detect duplicates by event id.
  */
 #ifndef KAFKA_PRODUCER_H
 #define KAFKA_PRODUCER_H
@@ -11,9 +11,9 @@
 
 struct producer;
 
-/* A delivery report. With ST_OK it tells where the record is. Otherwise @why has librdkafka's
- * message: ST_INVALID means that the record is too large or invalid, and ST_DOWN that it should be
- * sent again. */
+/* A delivery report. On ST_OK, @partition and @offset locate the record. Otherwise @why is
+ * librdkafka's message: ST_INVALID means that the record is too large or invalid, and ST_DOWN that
+ * it should be retried. */
 typedef void producer_done(void *owner, void *cookie, enum status, const char *why,
 			   int32_t partition, int64_t offset);
 
@@ -32,12 +32,12 @@ enum status producer_send(struct producer *, struct str topic, struct str key, s
 			  const struct header *header, int n_header, void *cookie,
 			  struct err *err) MUST_CHECK;
 
-int producer_queued(const struct producer *); /* counts the records without a report */
+int producer_queued(const struct producer *); /* records awaiting a delivery report */
 
-/* Blocks for at most @timeout_ms and delivers reports. Returns ST_DOWN if some are missing. */
+/* Delivers reports for up to @timeout_ms, blocking. Returns ST_DOWN if any are still pending. */
 enum status producer_flush(struct producer *, int timeout_ms) MUST_CHECK;
-/* Drops the queued records. It waits for librdkafka's threads, which may wait for a name server, so
- * call it only at the end. NULL is fine. */
+/* Drops the queued records. Waits for librdkafka's threads, which may be blocked on DNS, so call it
+ * only at shutdown. NULL is allowed. */
 void producer_free(struct producer *);
 
 #endif

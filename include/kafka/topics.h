@@ -1,13 +1,13 @@
 /*
- * kafka/topics.h - the topics that draftmill needs: their names, the rights on them, and the
- * recommended partitions and retention.
+ * kafka/topics.h - the topics that draftmill needs: their names, required ACLs, and recommended
+ * partition counts and retention.
  */
 #ifndef KAFKA_TOPICS_H
 #define KAFKA_TOPICS_H
 
 #include "kafka/cluster.h"
 
-/* What the settings say about topics. Everything is borrowed. */
+/* The topic-related settings. Everything is borrowed. */
 struct topics {
 	struct arena *arena; /* holds the results of the functions below */
 	const char *prefix;
@@ -22,7 +22,7 @@ struct topics {
 
 struct topic_need {
 	const char *name;	  /* with the prefix */
-	const char *operation;	  /* the right that a worker needs: "Read" or "Write" */
+	const char *operation;	  /* ACL operation that a worker needs: "Read" or "Write" */
 	struct topic recommended; /* partitions and retention */
 };
 
@@ -31,11 +31,11 @@ const struct topic_need *topics_needed(const struct topics *, int *n);
 /* Returns the topics that a worker reads: first the decisions, then the job topics. */
 const char *const *topics_read(const struct topics *, int *n);
 
-/* Returns false if the topic is there. Otherwise @out names the problem and the command that
+/* Returns false if the topic exists. Otherwise @out describes the problem and the command that
  * fixes it. */
 bool topics_error(const struct topics *, const struct topic_need *, enum topic_state,
 		  struct err *out);
-/* Writes such a message for a consumer group that the user may not join. */
+/* Like topics_error(), for a consumer group that the user is not authorized to join. */
 void topics_group_error(const struct topics *, struct err *out);
 
 #endif

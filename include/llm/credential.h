@@ -1,12 +1,12 @@
 /*
- * llm/credential.h - keeps a provider's secrets current: its API key and its proxy's login.
+ * llm/credential.h - loads and renews a provider's secrets: its API key and its proxy login.
  *
- * A key comes from an environment variable, a file or a command. A file is read again when it
- * changes. A command runs again after four fifths of its token's life. Both are also tried again
- * when the provider refuses the key. No message and no log line holds a secret.
+ * A key comes from an environment variable, a file or a command. A file is reread when it changes,
+ * and a command is rerun after four fifths of its token's lifetime. Both are also retried when the
+ * provider rejects the key. Secrets never appear in messages or logs.
  *
- * A command prints the token as one line, or as {"token": TEXT}. The object may give the token's
- * end as "expires_at" (RFC 3339, or Unix seconds) or as "expires_in" (seconds from now).
+ * A command prints the token as one line, or as {"token": TEXT}. The object may specify the expiry
+ * as "expires_at" (RFC 3339 or Unix seconds) or "expires_in" (seconds from now).
  */
 #ifndef LLM_CREDENTIAL_H
 #define LLM_CREDENTIAL_H
@@ -16,11 +16,11 @@
 struct credential; /* borrows its provider */
 
 /*
- * With @waits, a command runs now, for at most 30 seconds. Otherwise it runs on the event loop, and
- * credential_ready() is false until it has answered. Without a reactor @waits must be true, and
- * the command never runs again.
+ * If @waits is true, a command runs synchronously, for at most 30 seconds. Otherwise it runs on the
+ * event loop, and credential_ready() is false until it returns a token. Without a reactor, @waits
+ * must be true and the command is never rerun.
  *
- * ST_INVALID: a variable or file is missing or wrong. ST_DOWN: the command gave no token.
+ * ST_INVALID: a variable or file is missing or invalid. ST_DOWN: the command returned no token.
  * *err does not name the provider.
  */
 enum status credential_open(struct reactor *, const struct provider *, bool waits,
@@ -33,22 +33,22 @@ enum status credential_check(const struct provider *, struct err *err) MUST_CHEC
 struct credential *credential_ref(struct credential *);
 void credential_close(struct credential *);
 
-/* False while the command is fetching a key that calls must wait for. Ask again soon. */
+/* False while calls must wait for the command to fetch a key. The caller should poll. */
 bool credential_ready(const struct credential *);
 
-/* Lends the current secrets to @endpoint. Call it before each post, because a renewal overwrites
- * them. Returns the key's number, which rises with each new key. */
+/* Points @endpoint at the current secrets. Call it before each request, because a renewal
+ * overwrites them. Returns the key's number, which increases with each new key. */
 int credential_apply(struct credential *, struct endpoint *endpoint);
 
 /*
- * Reports that the provider refused the key with this number. True: a newer key exists or is on its
- * way, so send the call again. False: no newer key can be had. Refusals start the command at most
- * once a minute.
+ * Reports that the provider rejected key number @key_no. Returns true if a newer key is available
+ * or being fetched, so the call should be retried. Rejections rerun the command at most once a
+ * minute.
  */
 bool credential_refused(struct credential *, int key_no);
 
-/* Whether @text holds the current or the previous key. A provider may quote a key that it refuses.
- * Keys under 8 bytes do not count as secrets. */
+/* Whether @text contains the current or previous key; a provider may echo a key that it rejects.
+ * Keys shorter than 8 bytes are not treated as secrets. */
 bool credential_is_quoted(const struct credential *, struct str text);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * llm/limit.h - gives out slots for the calls of one model.
+ * llm/limit.h - the rate and concurrency limiter for one model. Each call needs a slot.
  *
- * It keeps the model's requests and tokens per minute, of which each of n live workers gets 1/n,
- * and this worker's concurrency. Calls of one requester are served in the order of their arrival.
+ * It enforces this worker's concurrency limit and its share (1/n with n live workers) of the
+ * model's requests and tokens per minute. Calls from the same requester are served in FIFO order.
  */
 #ifndef LLM_LIMIT_H
 #define LLM_LIMIT_H
@@ -10,10 +10,10 @@
 #include "base/os/reactor.h"
 #include "llm/api/api.h"
 
-struct limit;	   /* of one model, by its id and provider */
-struct limit_wait; /* a place in the queue */
+struct limit;	   /* one per model id and provider */
+struct limit_wait; /* an entry in the wait queue */
 
-/* Tells a waiting call that a slot has been taken for it. */
+/* Called when a slot has been acquired for a waiting call. */
 typedef void slot_fn(void *owner);
 
 struct rates { /* of one model; 0: no limit */
@@ -22,11 +22,11 @@ struct rates { /* of one model; 0: no limit */
 
 struct load { /* of a batch or a tenant; the caller keeps it up to date */
 	int n_calls;
-	int64_t served_no; /* higher: it got a slot more recently */
+	int64_t served_no; /* higher means served more recently */
 };
 
-/* Whom a call is for. The next slot goes to the lowest rank, then to the fewest calls of batch and
- * tenant together, then to whoever was served longest ago. */
+/* The owner of a call. The next slot goes to the lowest rank, then to the fewest calls (batch plus
+ * tenant), then to the least recently served. */
 struct requester {
 	int rank;
 	struct load *batch, *tenant;
@@ -36,23 +36,23 @@ struct limit *limit_new(struct reactor *, const struct rates *);
 void limit_free(struct limit *);
 void limit_set_fleet(struct limit *, int n_workers);
 
-/* Takes a slot if one is free and nobody waits. @tokens is the most that the call may use. */
+/* Acquires a slot if one is free and no call is waiting. @tokens is the call's maximum usage. */
 bool limit_try_acquire(struct limit *, int64_t tokens);
-/* Waits for a slot, and calls back once from the event loop. It borrows the requester. A NULL
- * requester goes before all others. */
+/* Queues for a slot and calls back once from the event loop. The requester is borrowed. A NULL
+ * requester has the highest priority. */
 struct limit_wait *limit_wait(struct limit *, const struct requester *, int64_t tokens, slot_fn *,
 			      void *owner);
 /* Leaves the queue. Call it only before the callback. NULL is allowed. */
 void limit_cancel(struct limit_wait *);
 
-/* Gives a used slot back, with those of its @tokens that the response has not spent. */
+/* Releases a used slot and refunds the part of @tokens that the response did not use. */
 void limit_release(struct limit *, int64_t tokens, const struct response *);
-/* Gives back a slot that was not used, or whose call was dropped. */
+/* Releases a slot that was not used, or whose call was canceled. */
 void limit_release_unused(struct limit *, int64_t unused_tokens);
 
-/* For a model that comes back: allows two calls at once, and one more with each answer. */
+/* For a model that has recovered: allows two concurrent calls, plus one for each success. */
 void limit_slow_start(struct limit *);
 
-int64_t limit_n_acquired(const struct limit *); /* slots that are taken */
+int64_t limit_n_acquired(const struct limit *); /* slots in use */
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * llm/provider.h - a provider is a server of models: its address, its key and the way to it.
- * The settings fill one for each `providers.NAME`.
+ * llm/provider.h - a provider is a server that hosts models: its URL, API key, TLS and proxy
+ * options. There is one for each `providers.NAME` in the settings.
  */
 #ifndef LLM_PROVIDER_H
 #define LLM_PROVIDER_H
@@ -9,7 +9,7 @@
 
 /* Where a secret comes from. llm/credential.h fetches it. */
 struct key_source {
-	const char *const *word; /* variable, path, or program and arguments; NULL at the end */
+	const char *const *word; /* variable, path, or program and arguments; NULL-terminated */
 	int n_word;
 	enum key_kind { KEY_NONE, KEY_ENV, KEY_FILE, KEY_COMMAND } kind;
 };
@@ -20,27 +20,27 @@ struct provider {
 
 	/* For each of these three, NULL means the default of the model's API format. */
 	const char *base_url;	 /* "https://api.openai.com/v1" */
-	const char *path;	 /* follows base_url; it may hold {model} and a query */
+	const char *path;	 /* appended to base_url; may contain {model} and a query */
 	const char *auth_header; /* "Authorization: Bearer {key}" */
 
-	const char *const *header; /* further headers, each "Name: value" */
+	const char *const *header; /* extra headers, each "Name: value" */
 	int n_header;
 	const char *ca_file;	     /* NULL: the system's certificates */
-	const char *client_cert;     /* a PEM file that holds the private key too; NULL: none */
-	const char *proxy;	     /* NULL: as https_proxy and no_proxy in the environment say */
+	const char *client_cert;     /* PEM file that includes the private key; NULL: none */
+	const char *proxy;	     /* NULL: use https_proxy and no_proxy from the environment */
 	struct key_source proxy_key; /* USER:PASSWORD for the proxy; never a command */
 	const char *no_proxy;	     /* hosts to reach directly, separated by commas; NULL: none */
 
-	/* Where the two files were named, as "FILE:LINE". Each is set if its file is. */
+	/* Where each file was configured, as "FILE:LINE". Set whenever the file is set. */
 	const char *ca_file_location, *client_cert_location;
 };
 
-/* Refuses the values that would otherwise fail late or silently. It opens no file.
- * ST_INVALID: *err is "KEY: what is wrong; the fix". */
+/* Rejects values that would otherwise fail late or silently. Does not open any files.
+ * On ST_INVALID, *err has the form "key: problem; hint". */
 enum status provider_check(const struct provider *, struct err *err) MUST_CHECK;
 
 /*
- * Makes the endpoint of a model at its provider, in @a. credential_apply() adds the secrets.
+ * Builds a model's endpoint at its provider, in @a. credential_apply() adds the secrets.
  * ST_INVALID: the provider is NULL, or one of its files cannot be read; *err names the setting.
  */
 enum status provider_endpoint(const struct provider *, struct arena *a, const struct model *,

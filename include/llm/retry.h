@@ -1,6 +1,6 @@
 /*
- * llm/retry.h - which failures may be caused by the request, and how long to wait after a failure.
- * All times are milliseconds.
+ * llm/retry.h - the retry policy: which failures the request may have caused, and backoff delays.
+ * All times are in milliseconds.
  */
 #ifndef LLM_RETRY_H
 #define LLM_RETRY_H
@@ -8,27 +8,27 @@
 #include "llm/api/api.h"
 
 enum {
-	ATTEMPTS_MAX = 3,	  /* failures of one call while the model answers its probes */
-	FLEX_REFUSALS_MAX = 5,	  /* of one call; then its model's fallback takes over */
+	ATTEMPTS_MAX = 3,	  /* failures per call while the model's probes succeed */
+	FLEX_REFUSALS_MAX = 5,	  /* per call; then the fallback model is used */
 	LONG_WAIT_MS = 60 * 1000, /* a job that must wait longer is parked */
 };
 
-/* Whether the content of a request can cause this failure. Only a probe can tell if it did. */
+/* Whether the request's content can cause this failure. Only a probe can confirm that it did. */
 bool retry_may_be_request_error(enum response_class);
 
 /* Whether to send a probe after this response, which is the call's @n_failed-th failure. */
 bool retry_wants_probe(const struct response *, int n_failed);
 
-/* The wait after a call's @n_failed-th failure. It doubles from half a second to a minute, stays
- * there for some minutes, and then doubles to an hour. Its upper half is jitter, taken from the 32
- * bits of @random. @retry_after_ms is the provider's floor, or -1. */
+/* Backoff after a call's @n_failed-th failure. It doubles from half a second to a minute, stays
+ * there for several minutes, and then doubles up to an hour. The upper half is jitter, derived from
+ * @random. @retry_after_ms is the provider's minimum delay, or -1. */
 int64_t retry_wait_ms(int n_failed, int64_t retry_after_ms, uint32_t random);
 
-/* The same after the flex tier's @n_refused-th refusal. It doubles from 30 s to 15 minutes. */
+/* Backoff after the flex tier's @n_refused-th rejection. It doubles from 30 s to 15 minutes. */
 int64_t retry_flex_wait_ms(int n_refused, int64_t retry_after_ms, uint32_t random);
 
-/* The pause after the @n_failed-th probe or trial in a row has failed. It doubles from a second to
- * @most_ms. Where failures may be billed, it grows fourfold and to four times as much. */
+/* The pause after @n_failed consecutive failed probes or trial calls. It doubles from one second to
+ * @most_ms. If failures may be billed, it quadruples instead, up to four times @most_ms. */
 int64_t retry_pause_ms(int n_failed, enum response_class, int64_t most_ms);
 
 #endif

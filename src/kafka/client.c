@@ -1,6 +1,6 @@
 /*
- * kafka/client.c - configures librdkafka's clients, passes their log lines on, and lets their
- * queues wake the event loop.
+ * kafka/client.c - configures librdkafka clients, forwards their log messages, and connects their
+ * queues to the event loop.
  */
 #include "client.h"
 
@@ -16,8 +16,8 @@ enum { SYSLOG_NOTICE = 5, SYSLOG_INFO = 6 };
 static bool is_noise(const char *facility)
 {
 	static const char *const noise[] = {
-		"CONFWARN", /* an option is for the other kind of client; the settings serve both */
-		"FAIL",	    /* the error callback reports it too */
+		"CONFWARN",    /* an option for the other client type; both get all options */
+		"FAIL",	       /* the error callback reports it too */
 		"SSLCERTVRFY", /* likewise */
 		"AUTOCREATE",  /* the mock, or a broker before 0.11; repeated at each refresh */
 	};
@@ -28,7 +28,7 @@ static bool is_noise(const char *facility)
 	return false;
 }
 
-/* librdkafka calls it on its own threads. */
+/* Runs on librdkafka's threads. */
 static void on_log(const rd_kafka_t *rk, int level, const char *facility, const char *text)
 {
 	enum log_level ours = level <= SYSLOG_NOTICE ? LOG_WARN : LOG_INFO;
@@ -128,7 +128,7 @@ void wakeup_open(struct wakeup *b, struct reactor *r, reactor_fn *fn, void *owne
 	b->watch = watch_new(r, b->fd, on_ring, b);
 	watch_set(b->watch, WATCH_READ);
 	b->timer = timer_new(r, on_time, b);
-	/* It rings at once, because elements from before wakeup_attach() send no signal. */
+	/* Fire immediately, because events queued before wakeup_attach() send no signal. */
 	timer_start(b->timer, 1, RING_MS);
 }
 

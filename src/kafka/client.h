@@ -1,6 +1,6 @@
 /*
- * kafka/client.h - what consumer, producer and cluster share: the configuration of a librdkafka
- * client, its log lines, and its wake-ups.
+ * kafka/client.h - code shared by the consumer, producer and cluster clients: librdkafka
+ * configuration, logging, and event loop wakeups.
  */
 #ifndef KAFKA_CLIENT_H
 #define KAFKA_CLIENT_H
@@ -12,21 +12,21 @@
 #include <librdkafka/rdkafka.h>
 
 enum { TOPIC_NAME_BYTES = 250 };  /* Kafka's limit is 249 */
-enum { KAFKA_ERROR_BYTES = 256 }; /* for a message of librdkafka */
+enum { KAFKA_ERROR_BYTES = 256 }; /* for a librdkafka error message */
 
-/* Returns the configuration of a client. The settings' @option override the client's @own, and
- * those override the common defaults. Returns NULL if an option is wrong; *err names it. */
+/* Builds a client configuration. The user's @option overrides the client's @own defaults, which
+ * override the common defaults. Returns NULL if an option is invalid; *err names it. */
 rd_kafka_conf_t *kafka_conf(const char *brokers, const struct kafka_option *own, int n_own,
 			    const struct kafka_option *option, int n_option, struct err *err);
 
-/* Copies @topic and ends it with a NUL. Returns false if it is too long for a topic name. */
+/* Copies @topic as a NUL-terminated string. Returns false if it is too long for a topic name. */
 bool kafka_topic(struct str topic, char text[TOPIC_NAME_BYTES]);
 
-/* Returns the partitions in a successful answer to ListConsumerGroupOffsets for one group. They
- * live as long as the answer. */
+/* Returns the partitions in a successful ListConsumerGroupOffsets result for one group. They are
+ * owned by @answer. */
 const rd_kafka_topic_partition_list_t *kafka_committed_offsets(rd_kafka_event_t *answer);
 
-/* Errors come in storms, so kafka_warn() logs each code only once in 10 seconds. */
+/* Errors come in bursts, so kafka_warn() logs each code at most once every 10 seconds. */
 enum { KAFKA_THROTTLED_CODES = 16 };
 struct kafka_log_throttle {
 	struct {
@@ -37,8 +37,8 @@ struct kafka_log_throttle {
 void kafka_warn(struct kafka_log_throttle *, const rd_kafka_t *, rd_kafka_resp_err_t,
 		const char *text);
 
-/* A wakeup wakes the event loop when an attached queue gets an element. librdkafka signals only the first
- * element, so the callback must poll until the queue is empty. The wakeup also fires twice a second,
+/* Wakes the event loop when an attached queue becomes nonempty. librdkafka signals only the first
+ * event, so the callback must poll until the queue is empty. The wakeup also fires twice a second,
  * because a group member must be polled even when its queue is empty. */
 struct wakeup {
 	int fd;

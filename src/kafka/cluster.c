@@ -1,5 +1,5 @@
 /*
- * kafka/cluster.c - makes blocking requests to a Kafka cluster, and explains why one got no answer.
+ * kafka/cluster.c - sends blocking requests to a Kafka cluster and diagnoses connection failures.
  */
 #include "kafka/cluster.h"
 
@@ -17,7 +17,7 @@ enum {
 	ENDS_BYTES_MAX = 64 << 20,
 	AGAIN_MS = 100,
 	GRACE_MS = 1000,	 /* after a request's timeout, for librdkafka to report it */
-	TROUBLE_BYTES_MAX = 300, /* of librdkafka's message, so that the fix still fits behind it */
+	TROUBLE_BYTES_MAX = 300, /* of librdkafka's message, to leave space for the hint */
 };
 /* These are values of OpenSSL's X509_V_ERR_*, which librdkafka passes on. */
 enum { CERT_EXPIRED = 10, CERT_OTHER_HOST = 62, CERT_OTHER_ADDRESS = 64 };
@@ -27,12 +27,12 @@ struct cluster {
 	rd_kafka_queue_t *answers;
 	int timeout_ms;
 	char *id;	 /* allocated by librdkafka */
-	atomic_int cert; /* why the certificate was refused; 0: it was not */
-	struct err why;	 /* the last error that has a fix, or else the last error */
+	atomic_int cert; /* why the certificate was rejected; 0 if it was not */
+	struct err why;	 /* the last error that has a hint, or else the last error */
 	bool has_fix;
 };
 
-/* ---- why there is no answer ---- */
+/* ---- connection errors ---- */
 
 static const char *fix_of(const struct cluster *c, const char *text)
 {
@@ -48,7 +48,7 @@ static const char *fix_of(const struct cluster *c, const char *text)
 	return kafka_error_hint(text);
 }
 
-/* It runs within rd_kafka_poll(). It cuts off librdkafka's "(after 3 ms in state ...)". */
+/* Runs inside rd_kafka_poll(). Strips librdkafka's "(after 3 ms in state ...)" suffix. */
 static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 {
 	struct cluster *c = owner;
@@ -61,7 +61,7 @@ static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 		      text, *fix ? "; " : "", fix);
 }
 
-/* librdkafka calls it on its own threads. */
+/* Runs on librdkafka's threads. */
 static int on_certificate(rd_kafka_t *rk, const char *broker, int32_t id, int *x509_error,
 			  int depth, const char *bytes, size_t n, char *text, size_t n_text,
 			  void *owner)
@@ -88,8 +88,8 @@ static bool is_denied(rd_kafka_resp_err_t code)
 	       code == RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED;
 }
 
-/* Pauses and returns true if the error will pass and time is left. Such errors come when a topic or
- * a group is new, or a broker has just started. */
+/* Sleeps briefly and returns true if the error is transient and the deadline has not passed. Such
+ * errors occur when a topic or group is new, or a broker has just started. */
 static bool should_retry(rd_kafka_resp_err_t code, int64_t until_mono_ms)
 {
 	switch (code) {
@@ -202,8 +202,7 @@ enum status cluster_topic(struct cluster *c, const char *name, struct topic *out
 	return ST_OK;
 }
 
-/* Waits for the answer to the last admin request. The caller destroys *answer, which may be
- * NULL. */
+/* Waits for the result of the last admin request. The caller destroys *answer (may be NULL). */
 static rd_kafka_resp_err_t await_code(struct cluster *c, rd_kafka_event_t **answer)
 {
 	*answer = rd_kafka_queue_poll(c->answers, c->timeout_ms + GRACE_MS);
@@ -234,7 +233,7 @@ static rd_kafka_AdminOptions_t *admin_options(struct cluster *c, rd_kafka_admin_
 	return options;
 }
 
-/* Asks for the group's offsets; NULL means all partitions. The caller destroys *answer. */
+/* Fetches the group's offsets for @partitions (NULL means all). The caller destroys *answer. */
 static enum status ask_group(struct cluster *c, const char *group,
 			     const rd_kafka_topic_partition_list_t *partitions,
 			     rd_kafka_event_t **answer, struct err *err)
@@ -278,8 +277,8 @@ static enum status create(struct cluster *c, rd_kafka_NewTopic_t *topic, struct 
 	return status;
 }
 
-/* It names a topic in the request. Without one, librdkafka would ask for all topics that it knows,
- * and would ask the broker to create them. */
+/* The request names a topic because otherwise librdkafka would request all topics that it knows
+ * about, and would ask the broker to create them. */
 static enum status count_replicas(struct cluster *c, const char *name, int *n, struct err *err)
 {
 	const struct rd_kafka_metadata *found;
@@ -325,7 +324,7 @@ enum status cluster_create(struct cluster *c, const char *name, struct topic *to
 	return status;
 }
 
-/* ---- ends ---- */
+/* ---- offsets ---- */
 
 static enum status topic_ends(struct cluster *c, const char *name, struct buf *ends,
 			      struct arena *a, struct err *err)
@@ -353,7 +352,7 @@ static enum status topic_ends(struct cluster *c, const char *name, struct buf *e
 	return ST_OK;
 }
 
-/* A partition whose committed offset is unknown counts as one that has none. */
+/* An unknown committed offset is treated as no committed offset. */
 static void set_committed(const rd_kafka_topic_partition_list_t *committed,
 			  struct partition_end *end, int n)
 {
@@ -418,7 +417,7 @@ enum status cluster_read(struct cluster *c, const struct partition_end *end, int
 		rd_kafka_message_t *m = rd_kafka_consumer_poll(c->rk, AGAIN_MS);
 		const rd_kafka_topic_partition_t *p = NULL;
 
-		/* A message without a topic is about the group, which a reader does not need. */
+		/* A message without a topic concerns the group, so the reader ignores it. */
 		if (m && m->rkt)
 			p = rd_kafka_topic_partition_list_find(unread, rd_kafka_topic_name(m->rkt),
 							       m->partition);

@@ -2,22 +2,22 @@
  * kafka/consumer.c - reads the topics through two librdkafka clients: a group member and a reader.
  *
  * A member must give up its partitions when a rebalance begins, and a rebalance waits until the
- * session of a killed member ends. So the member fetches nothing. It tells the reader what to read,
- * and the reader keeps its partitions until the next assignment is known. The reader belongs to no
- * group, so it needs no pause: when nobody polls it, its queue fills up and it stops fetching.
+ * session of a killed member expires. So the member fetches nothing and only passes its assignment
+ * to the reader, which keeps its partitions until the next assignment is known. The reader is in no
+ * group and is never paused: when it is not polled, its queue fills up and it stops fetching.
  *
  * The happy path:
  *
- *  1. on_rebalance() gets the member's partitions and asks for their committed offsets.
+ *  1. on_rebalance() receives the member's partitions and requests their committed offsets.
  *  2. start_reading() gives the partitions and their start offsets to the reader.
  *  3. consumer_poll() delivers the records, those of urgent topics first.
  *  4. commit() sends the offsets that the owner has stored.
  *
- * The ways to fail:
+ * Failure modes:
  *
- *  - Two workers read one record during a rebalance. PostgreSQL takes it once.
- *  - A commit fails. Records may come again, and they are duplicates.
- *  - The broker does not tell the committed offsets. The member asks again after a second.
+ *  - Two workers read one record during a rebalance. PostgreSQL deduplicates it.
+ *  - A commit fails. Records may be redelivered, and are skipped as duplicates.
+ *  - The broker does not return the committed offsets. The member retries after a second.
  *  - Retention has deleted unread records. notice_loss() logs how many.
  */
 #include "base/memory.h"
@@ -30,9 +30,9 @@ enum { RECHECK_MS = 1000, COMMIT_MS = 1000 };
 
 enum membership {
 	OUTSIDE,     /* before the first poll */
-	REBALANCING, /* waits for an assignment */
-	ASKING,	     /* has an assignment and waits for its committed offsets */
-	ASSIGNED,    /* the reader reads the assignment */
+	REBALANCING, /* waiting for an assignment */
+	ASKING,	     /* has an assignment; waiting for its committed offsets */
+	ASSIGNED,    /* the reader is consuming the assignment */
 };
 
 struct consumer {
@@ -40,13 +40,13 @@ struct consumer {
 	rd_kafka_queue_t *group_events, *records;
 	rd_kafka_queue_t **urgent; /* one per topic, so a backlog elsewhere does not block it */
 	int n_urgent;
-	rd_kafka_queue_t *answers; /* of committed offsets */
+	rd_kafka_queue_t *answers; /* results of committed-offset requests */
 	rd_kafka_queue_t *closing; /* replaces group_events while the member leaves, else NULL */
 	rd_kafka_topic_partition_list_t *topics;
-	rd_kafka_topic_partition_list_t *granted; /* by the group */
+	rd_kafka_topic_partition_list_t *granted; /* the group's assignment */
 	rd_kafka_topic_partition_list_t *reading; /* with their start offsets */
 	rd_kafka_topic_partition_list_t *stored;  /* offsets for the next commit */
-	rd_kafka_topic_partition_list_t *unread;  /* the first offsets that nobody has read */
+	rd_kafka_topic_partition_list_t *unread;  /* first unread offset of each partition */
 	struct timer *ask_again, *commit;
 	char *group;
 	enum membership membership;
@@ -57,7 +57,7 @@ struct consumer {
 	struct header *header; /* of the record that is being delivered */
 	size_t n_header_max;
 	struct kafka_log_throttle log_throttle;
-	reactor_fn *closed; /* NULL: it is not closing, or this was called */
+	reactor_fn *closed; /* NULL if not closing, or already called */
 	void *closed_owner;
 };
 
@@ -84,10 +84,10 @@ static void warn_code(struct consumer *c, rd_kafka_resp_err_t code)
 }
 
 /*
- * Without an intake offset the database knows nothing of the partition; perhaps it was restored
+ * Without an intake offset the database has no record of the partition; it may have been restored
  * from a backup. Without a committed offset the topic may have been recreated, and the intake
- * offset could lie past its end. Reading from the beginning is safe in both cases, because known
- * records are duplicates.
+ * offset could be past its end. Reading from the beginning is safe in both cases, because intake
+ * skips duplicates.
  */
 static int64_t start_offset(int64_t intake_offset, const rd_kafka_topic_partition_t *committed)
 {
@@ -151,7 +151,7 @@ static void start_reading(struct consumer *c, const rd_kafka_topic_partition_lis
 	c->membership = ASSIGNED;
 }
 
-/* rd_kafka_committed() would block the loop. */
+/* Uses the admin API, because rd_kafka_committed() would block the event loop. */
 static void ask_committed(void *owner)
 {
 	struct consumer *c = owner;
@@ -164,7 +164,7 @@ static void ask_committed(void *owner)
 	rd_kafka_ListConsumerGroupOffsets_destroy(of);
 }
 
-/* Returns the partitions of the answer, or NULL if it is an error. */
+/* Returns the partitions in @answer, or NULL if the request failed. */
 static const rd_kafka_topic_partition_list_t *committed_of(struct consumer *c,
 							   rd_kafka_event_t *answer)
 {
@@ -187,7 +187,7 @@ static bool has_same_partitions(const rd_kafka_topic_partition_list_t *a,
 	return a->cnt == b->cnt;
 }
 
-/* The answer may belong to an earlier assignment. */
+/* The result may be for an earlier assignment. */
 static void serve_answer(struct consumer *c, rd_kafka_event_t *answer)
 {
 	const rd_kafka_topic_partition_list_t *committed = committed_of(c, answer);
@@ -210,7 +210,7 @@ static void serve_answers(struct consumer *c)
 	}
 }
 
-/* A commit that fails costs only duplicates, and the next one makes up for it. */
+/* A failed commit causes only duplicates, and the next commit supersedes it. */
 static void commit(void *owner)
 {
 	struct consumer *c = owner;
@@ -221,7 +221,7 @@ static void commit(void *owner)
 	clear(c->stored);
 }
 
-/* librdkafka waits for one of these calls. They assign no partition to the member. */
+/* librdkafka requires one of these calls to finish a rebalance. The member gets no partitions. */
 static void confirm_rebalance(struct consumer *c, bool grants)
 {
 	rd_kafka_topic_partition_list_t *none = rd_kafka_topic_partition_list_new(0);
@@ -268,7 +268,7 @@ static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 	kafka_warn(&c->log_throttle, rk, (rd_kafka_resp_err_t)code, text);
 }
 
-/* Returns NULL if an option is wrong. */
+/* Returns NULL if an option is invalid. */
 static rd_kafka_t *open_client(struct consumer *c, const struct consumer_config *config,
 			       struct err *err)
 {
@@ -278,9 +278,9 @@ static rd_kafka_t *open_client(struct consumer *c, const struct consumer_config 
 		{"enable.auto.offset.store", "false"},
 		{"auto.offset.reset", "earliest"},
 		{"enable.partition.eof", "true"},
-		/* This equals the default lease, so a crashed worker's partitions and jobs are free
-		 * at about the same time. A thread of librdkafka sends the heartbeats, so a long
-		 * turn of the event loop does not end the session. */
+		/* Matches the default lease timeout, so a crashed worker's partitions and jobs are
+		 * released at about the same time. A librdkafka thread sends the heartbeats, so a
+		 * slow event loop does not expire the session. */
 		{"session.timeout.ms", "10000"},
 		{"partition.assignment.strategy", "range"},
 		{"queued.max.messages.kbytes", "16384"},
@@ -373,7 +373,7 @@ enum status consumer_open(struct reactor *r, const struct consumer_config *confi
 
 /* ---- records ---- */
 
-/* Points c->header at the message's headers, and returns their number. */
+/* Points c->header at the message's headers and returns their count. */
 static int borrow_headers(struct consumer *c, const rd_kafka_message_t *m)
 {
 	rd_kafka_headers_t *all;
@@ -395,8 +395,8 @@ static int borrow_headers(struct consumer *c, const rd_kafka_message_t *m)
 	return (int)n;
 }
 
-/* Reports offsets before @m, a record or a partition's end, that the broker deleted unread.
- * Transactions and compaction leave gaps too, but those lie above the start of the log. */
+/* Reports unread offsets before @m (a record or a partition EOF) that the broker has deleted.
+ * Transactions and compaction also leave gaps, but those are above the log start offset. */
 static void notice_loss(struct consumer *c, struct str topic, const rd_kafka_message_t *m)
 {
 	rd_kafka_topic_partition_t *unread =
@@ -541,7 +541,7 @@ int consumer_lag(struct consumer *c, const char *topic, int64_t *n_behind)
 
 /* ---- closing ---- */
 
-/* A consumer with a fatal error has left its group already. */
+/* A consumer with a fatal error has already left its group. */
 static bool is_closed(struct consumer *c)
 {
 	char why[KAFKA_ERROR_BYTES];
@@ -562,7 +562,7 @@ static void serve_close(struct consumer *c)
 	closed(c->closed_owner); /* it may free the consumer */
 }
 
-/* The poll runs on_rebalance() and keeps the member in its group. It returns only errors. */
+/* Polling runs on_rebalance() and keeps the member in its group. It returns only errors. */
 static void serve_group(struct consumer *c)
 {
 	rd_kafka_message_t *m;

@@ -1,6 +1,6 @@
 /*
- * kafka/option.c - three tables about librdkafka: the properties that draftmill sets itself, the
- * bugs of older versions, and the fixes for its error messages.
+ * kafka/option.c - three tables about librdkafka: the properties that draftmill reserves, known
+ * bugs in older versions, and hints for its error messages.
  */
 #include "kafka/option.h"
 
@@ -8,7 +8,7 @@
 
 #include <strings.h>
 
-/* The settings may not change these properties. */
+/* Properties that the user may not override. */
 static const struct {
 	const char *key, *why;
 } owned[] = {
@@ -95,7 +95,7 @@ enum status kafka_option_check(const struct kafka_option *option, struct err *er
 		       hint, rd_kafka_version_str());
 }
 
-/* librdkafka marks its secret properties, but has no function that tells them. */
+/* librdkafka flags its sensitive properties internally, but has no API to query the flag. */
 bool kafka_option_is_secret(const char *key)
 {
 	static const char *const secret[] = {
@@ -136,11 +136,11 @@ const char *const *kafka_option_names(struct arena *a, int *n)
 #define LOGIN "fix kafka.options.sasl.username or sasl.password"
 #define PROTOCOL "fix kafka.options.security.protocol, or the port in kafka.brokers"
 
-/* librdkafka has few error codes for these cases, but its versions share the texts. The first row
- * that matches wins. */
+/* librdkafka has few distinct error codes for these cases, but the messages are stable across
+ * versions. The first matching row wins. */
 static const struct {
 	const char *part;
-	int before; /* the row is only for older versions; 0: for all */
+	int before; /* applies only before this version; 0 for all versions */
 	const char *fix;
 } fixes[] = {
 	{"SASL mechanism SCRAM", SCRAM_FIXED,

@@ -12,7 +12,7 @@
 struct producer {
 	rd_kafka_conf_t *conf; /* each client gets a copy */
 	rd_kafka_t *rk;
-	rd_kafka_queue_t *queue; /* of the reports */
+	rd_kafka_queue_t *queue; /* delivery reports */
 	struct wakeup wakeup;
 	producer_done *done; /* NULL: reports are dropped */
 	void *owner;
@@ -82,8 +82,8 @@ static void join_destroyer(struct producer *p)
 	p->has_destroyer = false;
 }
 
-/* Another thread destroys the client, because that waits for librdkafka's threads, and those may
- * wait for a name server. */
+/* The client is destroyed on another thread, because rd_kafka_destroy() joins librdkafka's threads,
+ * which may be blocked on DNS. */
 static void close_client(struct producer *p)
 {
 	if (!p->rk)
@@ -96,8 +96,8 @@ static void close_client(struct producer *p)
 	p->has_destroyer = true;
 }
 
-/* After a fatal error librdkafka sends nothing more. The purge makes it report all queued and
- * unanswered records as failed. */
+/* After a fatal error librdkafka sends nothing more. Purging makes it report all queued and
+ * in-flight records as failed. */
 static void renew_if_fatal(struct producer *p)
 {
 	char why[KAFKA_ERROR_BYTES];
@@ -134,9 +134,9 @@ enum status producer_open(struct reactor *r, const char *brokers, const struct k
 		{"acks", "all"},
 		{"enable.idempotence", "true"},
 		{"linger.ms", "5"},
-		/* After this time an unknown topic counts as missing, not as new. */
+		/* After this long, an unknown topic is treated as missing rather than new. */
 		{"topic.metadata.propagation.max.ms", "10000"},
-		/* This is high, so that the broker's limit decides. */
+		/* Set high, so that the broker's limit applies. */
 		{"message.max.bytes", "10485760"},
 	};
 	rd_kafka_conf_t *conf =

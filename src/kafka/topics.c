@@ -1,6 +1,6 @@
 /*
- * kafka/topics.c - lists the topics that draftmill needs, and says how to fix one that is missing
- * or forbidden.
+ * kafka/topics.c - lists the topics that draftmill needs, and explains how to fix one that is
+ * missing or not authorized.
  */
 #include "kafka/topics.h"
 
@@ -12,14 +12,15 @@
 
 /*
  * A job topic can be shared by as many workers as it has partitions. Retention must outlast the
- * longest stop of the workers or of a consumer. For jobs it must also cover the age of a database
- * backup, because a restored database reads them again. People read the topics that keep 30 days.
+ * longest outage of the workers or of a consumer. For jobs it must also cover the age of a database
+ * backup, because they are read again after a restore. Topics that humans read are kept for 30
+ * days.
  */
 static const struct {
 	const char *suffix;
 	int n_partitions, days;
 } recommended[] = {
-	{ANY_JOB_TOPIC, 12, 14}, /* also for a suffix that has no row */
+	{ANY_JOB_TOPIC, 12, 14}, /* also the default for unlisted suffixes */
 	{"results", 6, 14},	    {"review", 3, 30},
 	{DEAD_LETTER_TOPIC, 1, 30}, {DECISIONS_TOPIC, 1, 30},
 };

@@ -1,12 +1,12 @@
 /*
- * llm/client.c - runs many HTTP requests at once with libcurl's multi interface.
+ * llm/client.c - runs concurrent HTTP requests with libcurl's multi interface.
  *
- * client_post() adds a transfer to a shard, which is one multi handle. libcurl's sockets lie in an
- * epoll set of our own, and the event loop watches only that set. on_events() lets libcurl read and
- * write. Once in each turn of the loop, on_turn() collects the finished transfers and calls back.
+ * client_post() adds a transfer to a shard, which is one multi handle. libcurl's sockets are in a
+ * private epoll set, and the event loop watches only that set. on_events() lets libcurl read and
+ * write. Once per loop iteration, on_turn() collects finished transfers and runs their callbacks.
  *
- * A transfer can fail before the request leaves, after that, or within the response. Only the last
- * two can be billed, so deliver() tells the caller which it was.
+ * A transfer can fail before the request is sent, after it is sent, or during the response. Only
+ * the last two can be billed, so deliver() reports which case occurred.
  */
 #include "base/memory.h"
 #include "base/os/clock.h"
@@ -23,14 +23,14 @@
 #include <unistd.h>
 
 enum {
-	/* libcurl's work for each transfer grows with the connections of its multi handle. */
+	/* libcurl's cost per transfer grows with the number of connections in the multi handle. */
 	SHARD_CONNECTIONS = 32,
-	IDLE_CONNECTIONS = 8, /* a shard may keep so many more */
+	IDLE_CONNECTIONS = 8, /* extra connections that a shard may cache */
 	SOCKS_MIN = 64,
 	EVENTS_PER_WAKE = 256,
 	KEPT_HEADER_BYTES = 2048,
 	KEY_HEADER_BYTES = 2 << 20,
-	/* Each transfer has its own two buffers in libcurl, so they are kept small. */
+	/* libcurl allocates both buffers for each transfer, so they are kept small. */
 	RECEIVE_BYTES = 4096,
 	UPLOAD_BYTES = 16384,
 };
@@ -40,13 +40,13 @@ struct shard {
 	CURLM *multi;
 	struct timer *timer;
 	int n_open;
-	bool is_due; /* libcurl's timer has run out; on_turn() tells it */
+	bool is_due; /* libcurl's timer has expired; handled in on_turn() */
 };
 
 /*
- * A descriptor of libcurl's. A connection stays in the epoll set between transfers, which saves two
- * system calls a request. The resolver closes its descriptors without notice, so they leave the set
- * as soon as libcurl loses interest in them.
+ * A libcurl file descriptor. A connection stays in the epoll set between transfers, which saves two
+ * system calls per request. The resolver closes its descriptors without notice, so they are removed
+ * as soon as libcurl stops polling them.
  */
 struct sock {
 	struct shard *shard;
@@ -61,11 +61,11 @@ struct transfer {
 	const struct endpoint *endpoint;
 	CURL *easy;
 	struct curl_slist *header;
-	/* Heads the list of headers. Its text is in `key`, so that we can wipe it. */
+	/* First node of the header list. Its text is stored in `key` so that we can wipe it. */
 	struct curl_slist key_header;
 	struct buf request, key, headers, body;
-	int n_sendings;	  /* how often libcurl was about to send the request */
-	bool has_headers; /* all headers of the final response have come */
+	int n_sendings;	  /* number of times libcurl was about to send the request */
+	bool has_headers; /* all headers of the final response have arrived */
 	int64_t begin_ms;
 	client_done *done;
 	void *owner;
@@ -74,7 +74,7 @@ struct transfer {
 
 struct client {
 	struct reactor *reactor;
-	int epoll_fd; /* holds all descriptors of libcurl */
+	int epoll_fd; /* contains all libcurl descriptors */
 	struct watch *watch;
 	struct shard *shard;
 	int n_shard;
@@ -84,10 +84,10 @@ struct client {
 	LIST_HEAD(, transfer) open;
 };
 
-/* --- what libcurl calls during a transfer --- */
+/* --- transfer callbacks --- */
 
-/* libcurl silently sends a request again if a reused connection dies before the response. That
- * could buy the answer twice, so the second sending is refused. */
+/* libcurl silently resends a request if a reused connection dies before the response arrives. The
+ * provider could bill both, so the second attempt is aborted. */
 static int on_send(void *owner, char *remote_ip, char *local_ip, int remote_port, int local_port)
 {
 	struct transfer *t = owner;
@@ -115,7 +115,7 @@ static size_t on_body(char *p, size_t size, size_t n, void *owner)
 	return t->body.full ? 0 : size * n;
 }
 
-/* --- descriptors and time --- */
+/* --- sockets and timers --- */
 
 static struct sock *sock_at(struct client *client, int fd)
 {
@@ -171,7 +171,7 @@ static curl_socket_t on_open(void *owner, curlsocktype purpose, struct curl_sock
 static int on_close(void *owner, curl_socket_t fd)
 {
 	*sock_at(owner, fd) = (struct sock){0};
-	return close(fd); /* this also takes it out of the epoll set */
+	return close(fd); /* also removes it from the epoll set */
 }
 
 static void on_events(void *owner, int watched)
@@ -191,7 +191,7 @@ static void on_events(void *owner, int watched)
 				sock_register(client, fd, 0);
 			continue;
 		}
-		if (e & (EPOLLERR | EPOLLHUP)) /* libcurl learns the error by reading */
+		if (e & (EPOLLERR | EPOLLHUP)) /* libcurl gets the error when it reads */
 			e |= EPOLLIN | EPOLLOUT;
 		curl_multi_socket_action(s->shard->multi, fd,
 					 (e & EPOLLIN ? CURL_CSELECT_IN : 0) |
@@ -221,7 +221,7 @@ static int on_timer_change(CURLM *multi, long timeout_ms, void *owner)
 	return 0;
 }
 
-/* --- a transfer's life --- */
+/* --- transfer lifecycle --- */
 
 static void add_header(struct transfer *t, const char *line)
 {
@@ -397,8 +397,7 @@ static void on_turn(void *owner)
 			struct transfer *t = NULL;
 			curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, (char **)&t);
 			deliver(t, msg->data.result);
-			reactor_wake(
-				client->reactor); /* the callback may have made work for others */
+			reactor_wake(client->reactor); /* the callback may have queued work */
 		}
 	}
 }
@@ -444,7 +443,8 @@ static void shard_open(struct client *client, struct shard *s)
 	curl_multi_setopt(s->multi, CURLMOPT_TIMERDATA, s);
 }
 
-/* Each call needs a connection, and the usual soft limit of 1,024 is below the jobs in flight. */
+/* Each call needs a connection, and more calls can be in flight than the usual soft limit of
+ * 1,024. */
 static void raise_descriptors(void)
 {
 	struct rlimit files;

@@ -2,8 +2,8 @@
  * llm/credential.c - reads a provider's secrets from a variable, a file or a command, and renews
  * them while the worker runs.
  *
- * A renewal that fails is logged and changes nothing: calls go on with the old key. A value is
- * wiped from memory when it is no longer needed.
+ * A failed renewal is logged, and calls continue with the old key. A value is wiped from memory
+ * when it is no longer needed.
  */
 #include "llm/credential.h"
 
@@ -22,19 +22,19 @@
 
 enum {
 	COMMAND_MS = 30000,
-	COMMAND_RETRY_MS = 10000, /* the wait after a command has failed */
-	REFUSED_MS = 60000,	  /* the least time between two runs that refusals cause */
-	FILE_CHECK_MS = 1000,	  /* the least time between two routine checks of a file */
+	COMMAND_RETRY_MS = 10000, /* delay before retrying a failed command */
+	REFUSED_MS = 60000,	  /* minimum interval between runs caused by a rejected key */
+	FILE_CHECK_MS = 1000,	  /* minimum interval between routine checks of a file */
 	VALUE_BYTES_MAX = 16 << 10,
 	SECRET_BYTES_MIN = 8,
 };
 
 struct secret {
 	struct key_source from;
-	bool is_login;	   /* it is USER:PASSWORD, and may hold blanks */
-	struct buf value;  /* empty: there is none */
+	bool is_login;	   /* USER:PASSWORD, which may contain spaces */
+	struct buf value;  /* empty if there is none */
 	struct buf before; /* the previous value */
-	int no;		   /* rises with each new value */
+	int no;		   /* incremented with each new value */
 	struct stat seen;  /* the file as it was when last read */
 	int64_t checked_mono_ms;
 	bool is_failure_logged;
@@ -47,7 +47,7 @@ struct credential {
 	struct secret key, proxy;
 	struct child *child; /* the command, while it runs */
 	struct timer *timer; /* starts its next run */
-	bool is_awaited; /* calls wait for the command: there is no key yet, or it was refused */
+	bool is_awaited;     /* calls wait for the command: no key yet, or it was rejected */
 	int64_t refused_mono_ms;
 };
 
@@ -68,7 +68,7 @@ static void forget(struct secret *s)
 	buf_release(&s->before);
 }
 
-/* Checks @text and makes it the secret's value. @from names its source for a message. */
+/* Validates @text and stores it as the secret's value. @from names the source in error messages. */
 static enum status set_value(struct secret *s, struct str text, const char *from, struct err *err)
 {
 	const char *colon = memchr(text.p, ':', text.n);
@@ -136,7 +136,7 @@ static enum status read_first(struct secret *s, struct err *err)
 		       "the environment variable %s is not set; put the credential there", name);
 }
 
-/* A file that cannot be read leaves the old value in place: it may be half written. */
+/* If the file cannot be read, the old value is kept, because the file may be half written. */
 static void reread_if_changed(struct credential *credential, struct secret *s)
 {
 	struct stat now;
@@ -161,7 +161,8 @@ static void reread_if_changed(struct credential *credential, struct secret *s)
 
 /* --- the command --- */
 
-/* Sets *expires_ms to Unix time, or to 0 if no expiry is given. False: the expiry is malformed. */
+/* Sets *expires_ms to Unix time, or to 0 if there is no expiry. Returns false if it is
+ * malformed. */
 static bool read_expiry(const struct json *doc, int64_t *expires_ms)
 {
 	struct str text;
@@ -207,7 +208,7 @@ static enum status read_token(struct credential *credential, struct str output, 
 	return status;
 }
 
-/* Renews a token after four fifths of its remaining life. */
+/* Schedules a renewal after four fifths of the token's remaining lifetime. */
 static void plan_renewal(struct credential *credential, int64_t expires_ms)
 {
 	if (expires_ms && credential->timer)
@@ -229,7 +230,7 @@ static void on_output(void *owner, enum status status, struct str output, const 
 	}
 	log_error("credential_failed", L_STRN("provider", credential->name),
 		  L_STR("reason", status == ST_OK ? err.text : why->text));
-	/* Calls go on with the old key, if there is one. */
+	/* Calls continue with the old key, if there is one. */
 	credential->is_awaited = !credential->key.value.n;
 	timer_start(credential->timer, COMMAND_RETRY_MS, 0);
 }

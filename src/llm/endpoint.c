@@ -1,6 +1,6 @@
 /*
- * llm/endpoint.c - checks an endpoint's URL, gives libcurl its TLS and proxy options, and tells
- * whether a failed request was refused on the way.
+ * llm/endpoint.c - validates an endpoint's URL, sets libcurl's TLS and proxy options, and
+ * determines how far a failed request got.
  */
 #include "endpoint.h"
 
@@ -12,8 +12,8 @@
 
 /*
  * Many servers close an idle connection after 5 seconds (llama.cpp, uvicorn, Node). A request that
- * crosses with that close is lost and may be billed, so we give the connection up earlier. libcurl
- * counts whole seconds: it drops a connection once it has been idle for 4.
+ * races with that close is lost and may be billed, so we drop the connection earlier. libcurl
+ * counts whole seconds, so this value drops a connection after 4 idle seconds.
  */
 enum { IDLE_MAX_S = 3 };
 
@@ -30,8 +30,8 @@ static bool is_loopback(const char *host)
 		ntohl(ip.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET);
 }
 
-/* Returns false unless the URL is http or https and has a host. ":///" is refused here, because
- * libcurl would read "http:///v1" as "http://v1". */
+/* Returns false unless the URL is http or https and has a host. ":///" is rejected here, because
+ * libcurl would parse "http:///v1" as "http://v1". */
 static bool url_read(const char *url, bool *https, bool *loopback)
 {
 	CURLU *parsed = curl_url();
@@ -75,7 +75,7 @@ void endpoint_must(CURLcode rc)
 		BUG("libcurl refuses an option: %s", curl_easy_strerror(rc));
 }
 
-/* Every libcurl URL-decodes CURLOPT_PROXYUSERPWD. CURLOPT_PROXYPASSWORD is not used, because
+/* All libcurl versions URL-decode CURLOPT_PROXYUSERPWD. CURLOPT_PROXYPASSWORD is not used, because
  * version 7.88 decodes it and 8.14 does not. */
 static void set_login(CURL *easy, const struct endpoint *endpoint)
 {
@@ -100,13 +100,13 @@ static void set_proxy(CURL *easy, const struct endpoint *endpoint, bool loopback
 	}
 	if (endpoint->proxy)
 		EASY_SET(easy, CURLOPT_PROXY, endpoint->proxy);
-	/* The exceptions in the environment do not apply to a proxy from the settings. */
+	/* The environment's no_proxy does not apply to a proxy from the settings. */
 	if (endpoint->no_proxy || endpoint->proxy)
 		EASY_SET(easy, CURLOPT_NOPROXY, endpoint->no_proxy ? endpoint->no_proxy : "");
 	set_login(easy, endpoint);
 }
 
-/* The options hold for the server, and for a proxy that is reached by TLS. */
+/* These options apply to both the server and an HTTPS proxy. */
 static void set_tls(CURL *easy, const struct endpoint *endpoint)
 {
 	EASY_SET(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
@@ -117,7 +117,7 @@ static void set_tls(CURL *easy, const struct endpoint *endpoint)
 	}
 	if (endpoint->client_cert) {
 		EASY_SET(easy, CURLOPT_SSLCERT, endpoint->client_cert);
-		EASY_SET(easy, CURLOPT_KEYPASSWD, ""); /* or OpenSSL may ask on the terminal */
+		EASY_SET(easy, CURLOPT_KEYPASSWD, ""); /* or OpenSSL may prompt on the terminal */
 	}
 }
 
@@ -140,16 +140,16 @@ void endpoint_apply(const struct endpoint *endpoint, CURL *easy)
 	EASY_SET(easy, CURLOPT_QUICK_EXIT, 1L); /* do not wait for a stuck getaddrinfo() */
 }
 
-/* --- refusals on the way --- */
+/* --- proxy and TLS rejections --- */
 
-/* Under TLS 1.3 the server refuses our certificate only after we have begun to send. It has not
+/* Under TLS 1.3 the server rejects our certificate only after we have started sending. It has not
  * read the request, so nothing is billed. */
 static bool is_certificate_refused(const char *why)
 {
 	return strstr(why, "alert") && (strstr(why, "certificate") || strstr(why, "unknown ca"));
 }
 
-/* An HTTP proxy refuses with a status, which goes into @why. For SOCKS, libcurl's message stays. */
+/* An HTTP proxy's error status is written to @why. For SOCKS, libcurl's message is kept. */
 static bool is_proxy_refused(CURL *easy, const struct endpoint *endpoint, char *why)
 {
 	long status = 0, error = CURLPX_OK;

@@ -1,5 +1,5 @@
 /*
- * llm/endpoint.h - what client.c needs of endpoint.c: an endpoint as options of libcurl.
+ * llm/endpoint.h - private interface for client.c: applies an endpoint to a libcurl handle.
  */
 #ifndef LLM_ENDPOINT_H
 #define LLM_ENDPOINT_H
@@ -8,16 +8,16 @@
 
 #include <curl/curl.h>
 
-/* Sets an option of libcurl. All values were checked before, so a refusal is a bug. */
+/* Sets a libcurl option. All values have been validated, so a failure is a bug. */
 #define EASY_SET(easy, option, value) endpoint_must(curl_easy_setopt(easy, option, value))
 void endpoint_must(CURLcode);
 
-/* Sets the URL, TLS, proxy and timeouts of a checked endpoint, but not its headers. */
+/* Sets the URL, TLS, proxy and timeout options of a validated endpoint, but not its headers. */
 void endpoint_apply(const struct endpoint *, CURL *easy);
 
 /*
- * Tells how far a request without a response got. @was_sent: libcurl began to send it. @why is
- * libcurl's message, in a buffer of CURL_ERROR_SIZE bytes. A proxy's answer replaces that message.
+ * Returns how far a request without a response got. @was_sent is true if libcurl started sending
+ * it. @why is libcurl's message (CURL_ERROR_SIZE bytes); a proxy's error status replaces it.
  */
 enum sent endpoint_sent(const struct endpoint *, CURL *easy, bool was_sent, char *why);
 

@@ -1,6 +1,6 @@
 /*
- * llm/limit.c - gives slots to the calls of one model.
- * Two token buckets keep its rates, and a counter keeps its concurrency.
+ * llm/limit.c - the rate and concurrency limiter for one model.
+ * Two token buckets enforce the rates, and a counter enforces concurrency.
  */
 #include "llm/limit.h"
 
@@ -10,7 +10,7 @@
 #include <sys/queue.h>
 
 enum {
-	RAMP_FIRST = 2,	  /* calls at once when a slow start begins */
+	RAMP_FIRST = 2,	  /* concurrent calls when a slow start begins */
 	RAMP_LAST = 1000, /* and when it ends */
 	MICRO = 1000000,
 	SECOND_MS = 1000,
@@ -30,21 +30,21 @@ struct limit_wait {
 /* A token bucket, for requests or for tokens. */
 struct bucket {
 	int64_t per_minute;  /* 0 = no limit */
-	int64_t level_micro; /* what may be spent now, in millionths; negative: a debt */
+	int64_t level_micro; /* available now, in millionths; negative means debt */
 	int64_t filled_mono_ms;
 };
 
 struct limit {
 	struct timer *timer;
 	struct bucket requests, tokens;
-	int64_t concurrency; /* 0 = none */
+	int64_t concurrency; /* 0 = no limit */
 	int n_workers;
 
-	int64_t n_out; /* slots taken */
+	int64_t n_out; /* slots in use */
 
 	TAILQ_HEAD(, limit_wait) waiting;
 
-	int64_t ramp; /* most calls at once in a slow start; 0: there is none */
+	int64_t ramp; /* concurrency limit during a slow start; otherwise 0 */
 };
 
 /* --- rates: a full bucket holds one second's worth, but at least 1 --- */
@@ -74,7 +74,7 @@ static void bucket_fill(struct bucket *bucket, int n_workers, int64_t now)
 	bucket->filled_mono_ms = now;
 }
 
-/* Milliseconds until @n may be spent. An amount that the bucket can never hold may be spent when
+/* Milliseconds until @n can be spent. An amount larger than the bucket's capacity can be spent when
  * the bucket is full, and leaves a debt. */
 static int64_t bucket_wait_ms(struct bucket *bucket, int64_t n, int n_workers, int64_t now)
 {
@@ -114,7 +114,7 @@ static int64_t most_out(const struct limit *limit)
 	return limit->ramp && limit->ramp < most ? limit->ramp : most;
 }
 
-/* Milliseconds until the rates allow a call; 0: now. -1: all slots are taken. */
+/* Milliseconds until the rate limits allow a call (0 means now), or -1 if all slots are in use. */
 static int64_t wait_ms(struct limit *limit, int64_t tokens)
 {
 	const int64_t now = clock_mono_ms();
@@ -150,7 +150,7 @@ static bool goes_before(const struct requester *a, const struct requester *b)
 	       b->batch->served_no + b->tenant->served_no;
 }
 
-/* NULL: nobody waits, or all slots are out. */
+/* Returns NULL if the queue is empty or all slots are in use. */
 static struct limit_wait *next_served(struct limit *limit)
 {
 	struct limit_wait *wait, *best = TAILQ_FIRST(&limit->waiting);
@@ -163,7 +163,7 @@ static struct limit_wait *next_served(struct limit *limit)
 	return best;
 }
 
-/* Gives the free slots to waiting calls. If the rates hold one back, it sets the timer. */
+/* Grants free slots to waiting calls. If a rate limit delays the next call, starts the timer. */
 static void serve(void *owner)
 {
 	struct limit *limit = owner;

@@ -1,6 +1,6 @@
 /*
- * llm/probe.c - writes and prices a probe, and names the setting that is to blame when one fails.
- * The module `work` decides when to send one.
+ * llm/probe.c - builds and prices a probe, and names the settings to check when one fails.
+ * The worker module decides when to send one.
  */
 #include "llm/probe.h"
 
@@ -9,7 +9,7 @@
 #include "loop/format.h"
 #include "loop/prompt.h"
 
-/* Some servers accept the mode json_object only if the prompt has the word JSON. */
+/* Some servers accept json_object mode only if the prompt contains the word JSON. */
 #define PROBE_SYSTEM "This is a connection test. Respond as briefly as possible."
 #define PROBE_USER "Respond with the shortest valid JSON object."
 

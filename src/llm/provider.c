@@ -1,6 +1,6 @@
 /*
- * llm/provider.c - checks a provider's settings, and joins them with a model's API format into
- * an endpoint.
+ * llm/provider.c - validates a provider's settings, and combines them with a model's API format
+ * into an endpoint.
  */
 #include "llm/provider.h"
 
@@ -10,7 +10,8 @@
 
 enum { CONNECT_TIMEOUT_MS = 10000, ESCAPED_ID_BYTES_MAX = 3 * 4096 };
 
-/* libcurl opens the file only for the first request, and would not name the setting. */
+/* libcurl would not open the file until the first request, and its error would not name the
+ * setting. */
 static enum status check_file(const struct provider *p, const char *key, const char *path,
 			      const char *location, struct err *err)
 {

@@ -1,5 +1,5 @@
 /*
- * llm/retry.c - sorts failures by whose fault they can be, and computes the waits after them.
+ * llm/retry.c - classifies failures by their possible cause and computes backoff delays.
  * It keeps no state.
  */
 #include "llm/retry.h"
@@ -9,13 +9,13 @@
 enum {
 	WAIT_FIRST_MS = 500,
 	WAIT_LAST_MS = 60 * 60 * 1000,
-	SHORT_WAITS = 15, /* so many waits of a call stay under LONG_WAIT_MS */
+	SHORT_WAITS = 15, /* number of retries whose delay stays under LONG_WAIT_MS */
 	RETRY_AFTER_MAX_MS = 24 * 60 * 60 * 1000,
 	FLEX_FIRST_MS = 30 * 1000,
 	FLEX_LAST_MS = 15 * 60 * 1000,
 	PAUSE_FIRST_MS = 1000,
 	BILLED_FACTOR = 4,
-	/* A busy provider causes some failures in normal work. They are not worth a probe. */
+	/* Some failures are normal with a busy provider and do not justify a probe. */
 	USUAL_FAILURES = 1,
 	USUAL_RATE_LIMITS = 5,
 };
@@ -47,7 +47,7 @@ static int64_t jittered_ms(int64_t ceiling_ms, int64_t retry_after_ms, uint32_t 
 	const int64_t half_ms = speedup_ms(ceiling_ms / 2);
 	int64_t floor_ms =
 		retry_after_ms < RETRY_AFTER_MAX_MS ? retry_after_ms : RETRY_AFTER_MAX_MS;
-	/* Many calls get the same Retry-After at once. They must not come back together. */
+	/* Many calls get the same Retry-After at the same time, so spread out their retries. */
 	int64_t spread_ms = (floor_ms < LONG_WAIT_MS ? floor_ms : LONG_WAIT_MS) / 2;
 
 	if (spread_ms < half_ms)

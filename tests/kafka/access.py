@@ -1,4 +1,4 @@
-"""access - logs in at the broker's TLS listener, and grants the rights that the README names."""
+"""access - logs in to the broker's TLS listener, and grants the ACLs listed in config/operations.md."""
 import json
 import re
 
@@ -9,7 +9,7 @@ SYSTEM, NEWER = f"{BUILD}/test/draftmill", f"{BUILD}/newer/draftmill"
 
 
 def shown(word):
-    """Of a test's parameters."""
+    """Returns the test id for a parameter."""
     return {SYSTEM: "system", NEWER: "newer"}.get(word, word)
 
 
@@ -22,7 +22,7 @@ def login(broker, brokers=None, **options):
 
 
 def rights():
-    """Yields the rows of the README's table of rights as (program, resources, operations)."""
+    """Yields the rows of the ACL table in config/operations.md as (program, resources, operations)."""
     with open(f"{ROOT}/config/operations.md") as file:
         table = re.search(r"<!-- acl: .*?-->\n(.*?)<!-- end -->", file.read(), re.S)[1]
     for line in table.splitlines()[2:]:
@@ -32,7 +32,7 @@ def rights():
 
 
 def grant(broker, *programs):
-    wanted = {}  # resources by operations: each call is a start of Java
+    wanted = {}  # resources grouped by operations, because each call starts a JVM
     for program, resources, operations in rights():
         if program in programs:
             wanted.setdefault(tuple(operations), []).extend(resources)
@@ -41,7 +41,7 @@ def grant(broker, *programs):
 
 
 def problems(stack, env):
-    """What `check config` finds."""
+    """Returns the problems that `check config` reports."""
     done = stack.draftmill("check", "config", "--json", "--config", stack.config, env={"OPENAI_API_KEY": "test-key", **env}, check=False)
     assert done.returncode in (0, 78), done.stderr
     found = json.loads(done.stdout)["problems"]

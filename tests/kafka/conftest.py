@@ -1,4 +1,4 @@
-"""One stack a module, with a real broker."""
+"""One stack per module, with a real broker."""
 import pytest
 from jobs import QUICK_GROUP, QUICK_MODEL
 from stack import KAFKA, Stack

@@ -1,4 +1,4 @@
-"""What `check config` and a worker say when the broker does not let them in."""
+"""What `check config` and a worker report when they cannot log in to the broker."""
 import confluent_kafka
 import pytest
 import stack as stacks
@@ -6,7 +6,7 @@ from access import NEWER, SYSTEM, login, problems, shown
 from jobs import events
 
 OLD_LIBRARY = "SCRAM to Kafka 4 with an old library"
-# What is wrong, and what is to be fixed.
+# Each misconfiguration, and the expected hint.
 ERRORS = {
     "a wrong password": ({"sasl_password": "wrong"}, "sasl.password"),
     "an unknown CA": ({"ssl_ca_location": None}, "ssl.ca.location"),
@@ -23,7 +23,7 @@ if confluent_kafka.libversion()[1] >= 0x02060100:  # 2.6.1 fixed it; Debian 13 h
     (program, error) for error in ERRORS for program in (SYSTEM, NEWER) if (program, error) != (NEWER, OLD_LIBRARY)
 ], ids=shown)
 def test_a_refusal_is_told_with_its_fix(stack, monkeypatch, program, error):
-    """By `check config`, and by the worker, which ends."""
+    """Both `check config` and the worker report it, and the worker exits."""
     monkeypatch.setattr(stacks, "DRAFTMILL", program)
     options, fix = ERRORS[error]
     if (program, error) == (NEWER, "no TLS"):

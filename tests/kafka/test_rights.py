@@ -1,4 +1,4 @@
-"""A right or a topic that is missing is named, with the command that fixes it."""
+"""A missing ACL or topic is reported with the command that fixes it."""
 import json
 
 import pytest
@@ -16,7 +16,7 @@ def env(stack):
 
 @pytest.fixture
 def without(stack):
-    """Takes rights away until the test is over."""
+    """Revokes ACLs for the duration of the test."""
     taken = []
 
     def take(operation, *resource):

@@ -1,4 +1,4 @@
-"""Topics on a real broker: made anew, grown, cut by retention, transactional, limited in size."""
+"""Topics on a real broker: recreated, expanded, truncated by retention, transactional, size-limited."""
 import json
 import subprocess
 import sys
@@ -14,7 +14,7 @@ PASSED = ("passed", "no_issues")
 
 
 def topic(stack, name, n_partitions=1):
-    """A job topic of the test's own; gives the words for a worker."""
+    """Creates a job topic for this test and provides the worker's settings for it."""
     stack.broker.make_topics({f"draftmill.{name}": n_partitions})
     return f"--kafka.job_topics={name}", f"--kafka.group={name}"
 
@@ -28,12 +28,12 @@ def names(prefix, n):
 
 
 def passed(stack, *ids):
-    """These have ended, and nothing else of their prefix."""
+    """Exactly these jobs, and no others with their prefix, have finished."""
     return ends(stack, ids[0].split("-")[0] + "-") == {id: PASSED for id in ids}
 
 
 def test_topics_are_there_when_their_making_is_told(stack):
-    """A broker says yes a moment before it knows of them itself."""
+    """A broker acknowledges new topics a moment before its metadata lists them."""
     for number in range(5):
         stack.draftmill("topics", "--config", stack.config, "--create", env={"DRAFTMILL_KAFKA_TOPIC_PREFIX": f"made-{number}."})
         known = stack.broker.admin.list_topics(timeout=PATIENCE_S).topics
@@ -48,9 +48,9 @@ def test_submit_to_a_topic_that_is_not_there_says_what_makes_it(stack):
     assert "stdin:1: not delivered: Broker: Unknown topic or partition; make the topic by `draftmill topics --create`" in done.stderr
 
 
-# --- made anew
+# --- recreated
 
-# A process of its own: librdkafka's close can wait for ever, a kill cannot.
+# Use a separate process, because librdkafka's close can hang and a process can be killed.
 IDLE = """
 import sys, time, confluent_kafka
 idle = confluent_kafka.Consumer({"bootstrap.servers": sys.argv[1], "group.id": sys.argv[2], "partition.assignment.strategy": "range",
@@ -119,7 +119,7 @@ def test_a_topic_made_anew_under_a_running_worker_is_read_from_its_beginning(sta
     verify.everything(stack)
 
 
-# --- grown
+# --- partitions added
 
 
 def test_a_partition_added_under_a_running_worker_is_read_from_its_beginning(stack):
@@ -134,11 +134,11 @@ def test_a_partition_added_under_a_running_worker_is_read_from_its_beginning(sta
     verify.everything(stack)
 
 
-# --- cut by retention
+# --- truncated by retention
 
 
 def test_what_retention_took_before_it_was_read_is_gone_and_told(stack):
-    """Of one partition a part is gone, of the other all; a drain does not wait for either."""
+    """One partition is partly deleted and the other entirely; a drain waits for neither."""
     words = topic(stack, "gap", 2)
     for partition in (0, 1):
         send_to(stack, "gap", f"seen-{partition}", partition=partition)
@@ -180,7 +180,7 @@ def test_what_was_aborted_is_not_read_and_a_marker_at_the_end_holds_up_nobody(st
     assert passed(stack, "kept-0", "kept-1") and not ends(stack, "dropped-")
     write(stack, transactional, "marked", "dropped-2")
     transactional.abort_transaction(PATIENCE_S)
-    drain(stack, *words)  # nothing but what was aborted
+    drain(stack, *words)  # only aborted records
     assert not ends(stack, "dropped-")
     verify.everything(stack)
 
@@ -197,12 +197,12 @@ def test_what_is_not_committed_yet_is_read_when_it_is(stack, transactional):
     verify.everything(stack)
 
 
-# --- with a limit of bytes
+# --- with a size limit
 
 
 @pytest.fixture
 def limit(stack):
-    """Sets a topic's largest record; all is as before after the test."""
+    """Sets a topic's maximum record size, and restores it after the test."""
     limited = set()
 
     def limit(name, n_bytes):

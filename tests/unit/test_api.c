@@ -1,5 +1,4 @@
-/* tests/unit/test_api.c - what all API formats share, and the requests and responses of
- * OpenAI's. */
+/* tests/unit/test_api.c - code shared by all API formats, and OpenAI requests and responses. */
 #include "llm/api/api.h"
 #include "loop/prompt.h"
 
@@ -35,7 +34,7 @@ static void assert_str(struct str got, const char *want)
 		fail_msg("'%.*s', not '%s'", STR_ARG(got), want);
 }
 
-/* --- the list, and what all formats share --- */
+/* --- format lookup and shared code --- */
 
 static void formats_and_classes_are_found_by_name(void **state)
 {
@@ -140,7 +139,7 @@ static void a_retry_after_that_says_nothing_is_absent(void **state)
 	assert_int_equal(http_retry_after_ms(STR_OF("date: x\n"), RECEIVED_MS), -1);
 }
 
-/* --- requests of openai --- */
+/* --- OpenAI requests --- */
 
 static void check_request(const struct model *model, enum want want, const char *expected)
 {
@@ -239,7 +238,7 @@ static void a_temperature_is_printed_exactly(void **state)
 	}
 }
 
-/* --- responses of openai --- */
+/* --- OpenAI responses --- */
 
 static struct response read_http(struct arena *a, int status, const char *headers, struct str body,
 				 bool whole)

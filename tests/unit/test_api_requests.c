@@ -21,7 +21,7 @@ static struct model row(const char *api)
 			      .schema_mode = SCHEMA_MODE_JSON_SCHEMA};
 }
 
-/* Any schema goes out as it is. */
+/* The schema is sent unchanged. */
 #define SCHEMA "{\"type\":\"object\"}"
 
 static void check_request(const struct model *model, enum want want, const char *expected)

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_api_responses.c - reads the stored responses of tests/data/api, in all API
- * formats. One table lists the expected results.
+ * tests/unit/test_api_responses.c - parses the sample responses in tests/data/api, in all API
+ * formats. One table lists the expected result for each.
  */
 #include "llm/api/api.h"
 
@@ -32,7 +32,7 @@ struct expected {
 	const char *text;				  /* NULL: there is none */
 	const char *finish, *model, *request_id, *detail; /* NULL: not compared */
 	struct usage usage;				  /* in, cached, out, cache_write */
-	int64_t wait_ms;				  /* 0: the response asks for none */
+	int64_t wait_ms;				  /* 0: no retry delay */
 };
 
 /* clang-format off */
@@ -205,8 +205,8 @@ static const struct expected table[] = {
 enum { N_TABLE = sizeof(table) / sizeof(table[0]) };
 
 /*
- * The file holds a status line, headers, an empty line and the body. A content-length larger than
- * the body simulates a response that broke off.
+ * The file contains a status line, headers, an empty line and the body. A content-length larger
+ * than the body simulates a truncated response.
  */
 static struct http_response read_fixture(struct arena *a, const char *file)
 {

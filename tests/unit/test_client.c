@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_client.c - the HTTP client, against a server that responds with preset bytes. A
+ * tests/unit/test_client.c - the HTTP client, against a server that sends canned responses. A
  * request is sent at most once, and "nothing was sent" is reported only when it is true.
  */
 #include "fake_http.h"
@@ -23,7 +23,7 @@ struct fixture {
 	char url[64];
 	/* What the last callback reported. */
 	int n_done;
-	int stop_at; /* the loop stops after so many callbacks */
+	int stop_at; /* the loop stops after this many callbacks */
 	enum sent sent;
 	int status;
 	bool whole;

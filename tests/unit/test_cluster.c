@@ -1,6 +1,6 @@
 /*
  * tests/unit/test_cluster.c - the requests that a worker sends to the Kafka cluster at startup.
- * They go to librdkafka's mock, which can neither create nor describe topics.
+ * They run against librdkafka's mock cluster, which can neither create nor describe topics.
  */
 #include "fake_kafka.h"
 #include "kafka/cluster.h"

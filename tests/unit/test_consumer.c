@@ -403,7 +403,7 @@ static void a_member_that_wants_nothing_follows_a_rebalance(void **state)
 	consumer_free(other->consumer);
 }
 
-/* Asked for the committed offsets, the broker is first silent, then not ready, and then answers. */
+/* The request for committed offsets first times out, then gets an error, and then succeeds. */
 static void a_silent_broker_at_a_rebalance_does_not_hold_up_the_loop(void **state)
 {
 	struct fixture *w = *state;
@@ -432,7 +432,7 @@ static void a_silent_broker_at_a_rebalance_does_not_hold_up_the_loop(void **stat
 
 	fake_kafka_fail(w->kafka, OFFSET_FETCH, 1, 0, 30000);
 	open_again(w, N_RECORDS + 1);
-	w->until_ms = clock_mono_ms() + 4000; /* by then it has joined and is asking */
+	w->until_ms = clock_mono_ms() + 4000; /* by then it has joined and requested offsets */
 	run_until(w, time_is_over);
 	assert_false(any_assigned(w));
 	close_it(w);

@@ -66,7 +66,7 @@ static void open_fine(void)
 		fail_msg("%s", err.text);
 }
 
-/* Opening must give @status and @why. The message must not contain "secret". */
+/* Opening must fail with @status and @why. The message must not contain "secret". */
 static void open_gives(enum status status, const char *why)
 {
 	assert_int_equal(credential_open(reactor, &provider, true, &c, &err), status);
@@ -186,7 +186,7 @@ static void a_file_that_changes_is_read_again(void **state)
 	int first = expect_key("k-1");
 	assert_false(credential_refused(c, first));
 	write_to(file, "k-2\n");
-	assert_true(credential_refused(c, first)); /* at once, not at the next poll */
+	assert_true(credential_refused(c, first)); /* immediately, not at the next poll */
 	int second = expect_key("k-2");
 	assert_int_not_equal(second, first);
 	assert_false(credential_refused(c, second));
@@ -277,7 +277,7 @@ static void a_refused_token_is_renewed_once(void **state)
 	assert_true(credential_refused(c, first)); /* a request that was already in flight */
 	int second = wait_key("k-2");
 	assert_true(credential_ready(c));
-	assert_true(credential_refused(c, first)); /* a late refusal of the old token */
+	assert_true(credential_refused(c, first)); /* a late rejection of the old token */
 	assert_true(credential_ready(c));
 	write_to(script, "echo k-3\n");
 	assert_false(credential_refused(c, second)); /* at most one renewal a minute */
@@ -329,7 +329,7 @@ static void calls_wait_for_a_command_that_runs_on_the_loop(void **state)
 	write_to(script, "exit 1\n");
 	assert_int_equal(credential_open(reactor, &provider, false, &c, &err), ST_OK);
 	let_pass(500);
-	assert_false(credential_ready(c)); /* nothing goes out without a key */
+	assert_false(credential_ready(c)); /* nothing is sent without a key */
 }
 
 static void a_credential_lives_while_it_is_held(void **state)

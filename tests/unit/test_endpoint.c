@@ -1,6 +1,5 @@
 /*
- * tests/unit/test_endpoint.c - which URLs may name a provider, and how a proxy's refusals are
- * classified.
+ * tests/unit/test_endpoint.c - which provider URLs are valid, and how proxy errors are classified.
  */
 #include "fake_http.h"
 #include "llm/client.h"
@@ -43,7 +42,7 @@ static void plain_http_is_for_loopback_only(void **state)
 	}
 }
 
-/* --- through a proxy that answers with given bytes --- */
+/* --- through a proxy with canned responses --- */
 
 static struct fake_http proxy;
 static char proxy_url[64];

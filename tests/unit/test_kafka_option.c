@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_kafka_option.c - which Kafka options are rejected and why, and which advice
- * follows an error message of librdkafka.
+ * tests/unit/test_kafka_option.c - which Kafka options are rejected and why, and the hints for
+ * librdkafka's error messages.
  */
 #include "kafka/option.h"
 

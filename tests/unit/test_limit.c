@@ -150,7 +150,7 @@ static void the_queue_comes_before_a_newcomer(void **state)
 	assert_string_equal(w->served, "a");
 }
 
-/* 1200 a minute are twenty a second: twenty at once, then one each 50 ms. */
+/* 1200 a minute is 20 a second: a burst of 20, then one every 50 ms. */
 static void the_rate_is_kept_after_one_seconds_worth(void **state)
 {
 	struct fixture *w = *state;
@@ -211,7 +211,7 @@ static void a_slow_start_grows_with_each_answer(void **state)
 	give(w, RESPONSE_rate_limited, 0);
 	take(w, 1);
 	assert_false(
-		limit_try_acquire(w->limit, 0)); /* a refused request does not raise the limit */
+		limit_try_acquire(w->limit, 0)); /* a rejected request does not raise the limit */
 	give_n(w, RESPONSE_complete, 2);
 	take(w, 4);
 	assert_false(limit_try_acquire(w->limit, 0));

@@ -238,7 +238,7 @@ static void after_a_fatal_error_all_is_reported_and_a_new_producer_goes_on(void 
 	assert_int_equal(w->status, ST_OK);
 }
 
-/* One thread of librdkafka waits for a name server, and one request never gets its answer. */
+/* One librdkafka thread is blocked on DNS, and one request never gets a response. */
 static void a_fatal_error_does_not_hold_up_the_loop(void **state)
 {
 	static const struct kafka_option option[] = {{"enable.sparse.connections", "false"},

@@ -107,7 +107,7 @@ static void a_wrong_entry_is_reported(void **state)
 	}
 }
 
-/* A command that asks no model needs neither file. */
+/* A command that calls no model needs neither file. */
 static void a_missing_file_is_reported_when_it_is_needed(void **state)
 {
 	static const char *const keys[] = {"ca_file", "client_cert"};

@@ -4,12 +4,13 @@
  */
 #include "parts.h"
 
-/* The first N_EFFORTS levels are efforts of adaptive thinking. The others are types of thinking. */
+/* The first N_EFFORTS entries are effort levels for adaptive thinking. The rest are thinking
+ * types. */
 static const char *const levels[] = {"low", "medium", "high",	       "xhigh",
 				     "max", "none",   "between_tools", NULL};
 enum { N_EFFORTS = 5 };
 
-/* A number is a budget of tokens, for the models that have no adaptive thinking. */
+/* A number is a token budget, for models without adaptive thinking. */
 static void put_thinking(struct json_out *o, const struct model *model, bool is_effort)
 {
 	int64_t tokens = model_thinking_tokens(model);
@@ -49,7 +50,7 @@ static void put_output_config(struct json_out *o, const struct model *model, boo
 	json_close(o, '}');
 }
 
-/* Jobs share the system message. This API caches only what is marked, and refuses a blank block. */
+/* Jobs share the system message. This API caches only marked blocks, and rejects blank ones. */
 static void put_system(struct json_out *o, struct str text)
 {
 	if (str_trim(text).n == 0)
@@ -86,8 +87,8 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	json_close(&o, '}');
 }
 
-/* The three counts of input add up, and the output includes the reasoning. We never ask for cache
- * entries of an hour and have no price for them, so a usage that has some counts as unknown. */
+/* The three input counts are disjoint, and the output count includes reasoning. We never request
+ * one-hour cache entries and have no price for them, so usage that includes any is unknown. */
 static struct usage usage_of(const struct json *root)
 {
 	const struct json *usage = json_get(root, "usage");

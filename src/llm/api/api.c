@@ -1,6 +1,5 @@
 /*
- * llm/api/api.c - lists the API formats, and checks that a model's settings ask only for what its
- * format can express.
+ * llm/api/api.c - lists the API formats and validates a model's settings against its format.
  */
 #include "parts.h"
 
@@ -27,7 +26,7 @@ const struct llm_api *llm_api_named(struct str name)
 	return NULL;
 }
 
-/* --- what a model's settings may say --- */
+/* --- validating a model's settings --- */
 
 static enum status check_thinking(const struct model *model, struct err *err)
 {
@@ -98,7 +97,7 @@ bool llm_api_flex_is_full(const struct model *model, enum response_class class)
 	       (class == RESPONSE_rate_limited || class == RESPONSE_overloaded);
 }
 
-/* Writes 700 as 0.7 without a double, whose rounding could change the digits. */
+/* Writes 700 as 0.7 without floating point, where rounding could change the digits. */
 void llm_api_put_temperature(struct json_out *o, const struct model *model)
 {
 	const int64_t milli = model->temperature_milli;

@@ -29,7 +29,7 @@ static void put_schema(struct json_out *o, enum schema_mode mode, struct str sch
 		json_put_raw(o, "responseSchema", schema);
 }
 
-/* The API takes a level or a budget, never both. */
+/* The API accepts a level or a budget, but not both. */
 static void put_thinking(struct json_out *o, const struct model *model)
 {
 	int64_t tokens = model_thinking_tokens(model);
@@ -71,8 +71,8 @@ static int64_t sum(int64_t a, int64_t b)
 	return a < 0 || b < 0 ? -1 : a + b;
 }
 
-/* The prompt's count includes the cached tokens. Reasoning is billed as output but counted apart.
- * The API leaves out a count of zero, so only the prompt's count is required. */
+/* The prompt count includes cached tokens. Reasoning is billed as output but counted separately.
+ * The API omits counts of zero, so only the prompt count is required. */
 static struct usage usage_of(const struct json *root)
 {
 	const struct json *usage = json_get(root, "usageMetadata");

@@ -1,5 +1,5 @@
 /*
- * llm/api/header.c - reads the headers of a response, and from them how long to wait for a retry.
+ * llm/api/header.c - parses response headers, including Retry-After.
  */
 #include "parts.h"
 
@@ -10,7 +10,7 @@
 
 enum { SECOND_MS = 1000 };
 
-/* A wait of more than a week is taken for nonsense. */
+/* A delay of more than a week is treated as invalid. */
 static const int64_t WAIT_MAX_MS = INT64_C(7) * 24 * 60 * 60 * SECOND_MS;
 
 struct str http_header(struct str headers, const char *name)
@@ -47,7 +47,7 @@ int64_t wait_read_ms(struct str s, int64_t unit_ms)
 	return ms > 0 && ms <= WAIT_MAX_MS ? ms : -1;
 }
 
-/* Reads the IMF-fixdate of RFC 9110, 5.6.7. The two obsolete forms of a date are not read. */
+/* Parses an IMF-fixdate (RFC 9110, 5.6.7). The two obsolete date formats are not supported. */
 static bool read_http_date(struct str s, int64_t *unix_ms)
 {
 	static const char months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
@@ -61,7 +61,7 @@ static bool read_http_date(struct str s, int64_t *unix_ms)
 	const char *time = year + strlen("1994 ");
 	const int64_t month_at = str_find(STR_OF(months), (struct str){month, 3}, 0);
 
-	/* Writing the fields out again checks all that stands between them. */
+	/* Formatting the fields again and comparing the result validates the separators. */
 	snprintf(expected, sizeof(expected), "%.3s, %.2s %.3s %.4s %.8s GMT", s.p, day, month, year,
 		 time);
 	if (!str_is(s, expected) || month_at < 0 || month_at % 3 != 0)

@@ -1,5 +1,5 @@
 /*
- * llm/api/openai.c - OpenAI's Chat Completions, not streamed, and the servers that imitate it.
+ * llm/api/openai.c - OpenAI's Chat Completions API and compatible servers, without streaming.
  * The format is described at https://platform.openai.com/docs/api-reference/chat.
  */
 #include "parts.h"
@@ -39,7 +39,7 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "model", model->id);
 	json_open(&o, "messages", '[');
-	put_message(&o, "system", &prompt->system); /* imitators do not know "developer" */
+	put_message(&o, "system", &prompt->system); /* not all servers support "developer" */
 	put_message(&o, "user", &prompt->user);
 	json_close(&o, ']');
 	json_put_int(&o, model->max_tokens_field.p, max_output_tokens);
@@ -79,7 +79,7 @@ static void answer_of(struct arena *a, const struct json *root, struct response 
 		{"eos", RESPONSE_complete}, /* Together */
 		{"length", RESPONSE_truncated},
 		{"content_filter", RESPONSE_blocked},
-		{"error", RESPONSE_broken_off}, /* OpenRouter: its provider failed amid the text */
+		{"error", RESPONSE_broken_off}, /* OpenRouter: upstream failed mid-response */
 		{"abort", RESPONSE_broken_off}, /* vLLM, SGLang */
 		{"insufficient_system_resource", RESPONSE_broken_off}, /* DeepSeek */
 		{0}};

@@ -1,9 +1,9 @@
 /*
- * llm/api/response.c - reads what the responses of all formats share: ids, waits and errors.
+ * llm/api/response.c - parses the parts common to all responses: ids, retry delays and errors.
  *
- * response_read() hands a good response to the format's own reader. Anything else gets a class
- * here: from a known code in the body if there is one, else from the HTTP status. Gateways mix the
- * error shapes of the formats, so one table holds the codes of all.
+ * response_read() passes a successful response to the format's parser. Anything else is classified
+ * here, by a known error code in the body or else by the HTTP status. Gateways mix the error shapes
+ * of different formats, so one table lists the codes of all of them.
  */
 #include "parts.h"
 
@@ -13,7 +13,7 @@ enum { WORD_BYTES_MAX = 200, DETAIL_BYTES_MAX = 300 };
 enum { HTTP_FIRST_ERROR = 400, HTTP_FIRST_SERVER_ERROR = 500, HTTP_LAST_ERROR = 599 };
 static const int64_t TOKENS_MAX = INT64_C(1) << 40;
 
-/* Makes a valid UTF-8 copy of at most @max bytes, cut between code points. */
+/* Returns a valid UTF-8 copy of at most @max bytes, truncated at a code point boundary. */
 static struct str keep(struct arena *a, struct str s, size_t max)
 {
 	return arena_str(a, str_cut(text_to_utf8(a, s), max));
@@ -91,7 +91,7 @@ void response_end(struct arena *a, const struct class_mapping *ending, struct st
 
 /* --- errors --- */
 
-/* Codes that say more than the status. They come from the three API references and gateways. */
+/* Codes that are more specific than the HTTP status, from the three APIs and from gateways. */
 static const struct class_mapping error_codes[] = {
 	{"rate_limit_exceeded", RESPONSE_rate_limited},
 	{"slow_down", RESPONSE_overloaded},
@@ -102,7 +102,7 @@ static const struct class_mapping error_codes[] = {
 	{"UNAVAILABLE", RESPONSE_overloaded},
 	{"DEADLINE_EXCEEDED", RESPONSE_broken_off},
 	{"timeout_error", RESPONSE_broken_off},
-	/* These come with 429, but mean an empty account. */
+	/* These come with 429, but mean that the account is out of credit. */
 	{"insufficient_quota", RESPONSE_credentials},
 	{"credit_balance_exhausted", RESPONSE_credentials},
 	{"billing_hard_limit_reached", RESPONSE_credentials},
@@ -113,7 +113,7 @@ static const struct class_mapping error_codes[] = {
 	{0},
 };
 
-/* Errors without a code, by the first words of their message or HTML title. */
+/* Errors without a code, matched by the start of their message or HTML title. */
 static const struct class_mapping error_messages[] = {
 	{"Content violates usage guidelines", RESPONSE_blocked}, /* xAI, with 403 */
 	{0},
@@ -136,7 +136,7 @@ static bool class_of_code(const struct json *object, const char *key, enum respo
 }
 
 /* Finds the object that describes the error. Some servers wrap it in an array, and some put its
- * members at the top. Returns NULL if the error is only a string. */
+ * members at the top level. Returns NULL if the error is only a string. */
 static const struct json *error_object(const struct json *root)
 {
 	if (json_kind(root) == JSON_ARRAY && json_size(root) > 0)
@@ -171,7 +171,7 @@ static bool is_daily_quota(const struct json *detail)
 	return false;
 }
 
-/* Sets *class and returns true if the body tells what kind of error this is. */
+/* Sets *class and returns true if the body identifies the kind of error. */
 static bool class_of_body(const struct json *error, struct str message, enum response_class *class)
 {
 	const struct json *detail;
@@ -207,10 +207,10 @@ static enum response_class class_of_status(int64_t status)
 	case 503: /* Service Unavailable */
 	case 529: /* Anthropic: overloaded */
 		return RESPONSE_overloaded;
-	/* Somebody on the way gave up. The model may have done the work all the same. */
+	/* The request timed out or was cut off, but the model may still have processed it. */
 	case 0:
 	case 408: /* Request Timeout */
-	case 499: /* nginx: the client has left */
+	case 499: /* nginx: Client Closed Request */
 	case 504: /* Gateway Timeout */
 	case 524: /* Cloudflare's 504 */
 		return RESPONSE_broken_off;
@@ -218,14 +218,14 @@ static enum response_class class_of_status(int64_t status)
 		return RESPONSE_server_error;
 	case HTTP_UNAUTHORIZED:
 	case HTTP_PAYMENT_REQUIRED:
-	case 405: /* Method Not Allowed: the address is wrong */
-	case 412: /* Fireworks: a fault of the account */
+	case 405: /* Method Not Allowed: wrong URL */
+	case 412: /* Fireworks: account problem */
 		return RESPONSE_credentials;
 	}
 	if (status >= HTTP_FIRST_SERVER_ERROR)
 		return RESPONSE_server_error;
 	if (status >= HTTP_FIRST_REDIRECT && status < HTTP_FIRST_ERROR)
-		return RESPONSE_credentials; /* the address is wrong, or leads to a login */
+		return RESPONSE_credentials; /* wrong URL, or a redirect to a login page */
 	return RESPONSE_rejected;
 }
 
@@ -238,14 +238,14 @@ static struct str error_text(struct arena *a, const struct json *root, const str
 		return message;
 	if (!json_get_str(error, "code", &code) && !json_get_str(error, "type", &code))
 		(void)json_get_str(error, "status", &code);
-	if (!json_get_str(error, "message", &message)) /* Mistral and FastAPI say "detail" */
+	if (!json_get_str(error, "message", &message)) /* Mistral and FastAPI use "detail" */
 		(void)json_get_str(error, "detail", &message);
 	if (!message.p || !code.p)
 		return message.p ? message : code;
 	return arena_printf(a, "%.*s: %.*s", STR_ARG(code), STR_ARG(message));
 }
 
-/* Gemini asks to wait in the body: a google.rpc.RetryInfo with "retryDelay":"34.07s". */
+/* Gemini puts the retry delay in the body: a google.rpc.RetryInfo with "retryDelay":"34.07s". */
 static int64_t retry_delay_ms(const struct json *error)
 {
 	const struct json *detail;
@@ -259,7 +259,7 @@ static int64_t retry_delay_ms(const struct json *error)
 	return -1;
 }
 
-/* Proxies answer with HTML, and its title is the best message there is. Absent: it has none. */
+/* Proxies respond with HTML, whose title is the best available message. Absent if there is none. */
 static struct str html_title(struct str html)
 {
 	const struct str opening = STR_OF("<title>");
@@ -271,8 +271,8 @@ static struct str html_title(struct str html)
 	return str_sub(html, (size_t)at + opening.n, (size_t)(end - at) - opening.n);
 }
 
-/* Some gateways send an error with status 200, and give the original status as its code.
- * @message is the HTML title, if the body is not JSON. */
+/* Some gateways send an error with status 200 and put the original status in its code. @message is
+ * the HTML title if the body is not JSON. */
 static void read_error(struct arena *a, const struct json *root, const struct http_response *http,
 		       struct str message, struct response *out)
 {
@@ -301,7 +301,7 @@ static const struct str EVENT_STREAM = STR(
 	"the response is an event stream, but none was asked for; set stream to false on the "
 	"server or gateway, or set the provider's base_url or path to one that does not stream");
 
-/* Knows server-sent events by their content type or their first line. A colon opens a comment. */
+/* Detects server-sent events by content type or first line. A leading colon starts a comment. */
 static bool is_event_stream(const struct http_response *http)
 {
 	const struct str body = str_trim(http->body);
@@ -319,7 +319,7 @@ void response_read(read_usage *usage, read_answer *answer, const struct http_res
 
 	if (!id.p)
 		id = http_header(http->headers, "request-id");
-	/* The exact reader accepts numbers of any size, such as Together's seed of 64 bits. */
+	/* json_read_exact() accepts numbers of any size, such as Together's 64-bit seed. */
 	bool is_json = json_read_exact(http->body, &root, &err) == JSON_OK;
 	const struct str title = is_json ? str_c(NULL) : html_title(http->body);
 	const bool is_gemini = json_get(root, "modelVersion");
@@ -344,7 +344,7 @@ void response_read(read_usage *usage, read_answer *answer, const struct http_res
 		read_error(a, root, http, title, out);
 	else
 		answer(a, root, out);
-	/* A prompt and a text always have tokens, so a count of 0 means "not reported". */
+	/* A prompt or a nonempty output always has tokens, so a count of 0 means "not reported". */
 	if (out->usage.in == 0)
 		out->usage.in = -1;
 	if (out->usage.out == 0 && out->text.n > 0)
