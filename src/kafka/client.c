@@ -10,7 +10,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-enum { WARN_AGAIN_MS = 10000, RING_MS = 500 };
+enum { WARN_INTERVAL_MS = 10000, WAKEUP_INTERVAL_MS = 500 };
 enum { SYSLOG_NOTICE = 5, SYSLOG_INFO = 6 };
 
 static bool is_noise(const char *facility)
@@ -94,7 +94,7 @@ void kafka_warn(struct kafka_log_throttle *t, const rd_kafka_t *rk, rd_kafka_res
 	int64_t now_ms = clock_mono_ms();
 	size_t i = (unsigned)code % KAFKA_THROTTLED_CODES;
 
-	if (t->last[i].code == code && now_ms - t->last[i].logged_ms < WARN_AGAIN_MS)
+	if (t->last[i].code == code && now_ms - t->last[i].logged_ms < WARN_INTERVAL_MS)
 		return;
 	t->last[i].code = code;
 	t->last[i].logged_ms = now_ms;
@@ -103,39 +103,39 @@ void kafka_warn(struct kafka_log_throttle *t, const rd_kafka_t *rk, rd_kafka_res
 		 L_STR("hint", kafka_error_hint(text)));
 }
 
-static void on_ring(void *owner, int events)
+static void on_signal(void *owner, int events)
 {
-	struct wakeup *b = owner;
+	struct wakeup *w = owner;
 	uint64_t n;
 
-	if (read(b->fd, &n, sizeof(n)) == sizeof(n))
-		b->fn(b->owner);
+	if (read(w->fd, &n, sizeof(n)) == sizeof(n))
+		w->fn(w->owner);
 }
 
-static void on_time(void *owner)
+static void on_timer(void *owner)
 {
-	struct wakeup *b = owner;
-	b->fn(b->owner);
+	struct wakeup *w = owner;
+	w->fn(w->owner);
 }
 
-void wakeup_open(struct wakeup *b, struct reactor *r, reactor_fn *fn, void *owner)
+void wakeup_open(struct wakeup *w, struct reactor *r, reactor_fn *fn, void *owner)
 {
-	b->fn = fn;
-	b->owner = owner;
-	b->fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-	if (b->fd < 0)
+	w->fn = fn;
+	w->owner = owner;
+	w->fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+	if (w->fd < 0)
 		BUG("eventfd: %m");
-	b->watch = watch_new(r, b->fd, on_ring, b);
-	watch_set(b->watch, WATCH_READ);
-	b->timer = timer_new(r, on_time, b);
+	w->watch = watch_new(r, w->fd, on_signal, w);
+	watch_set(w->watch, WATCH_READ);
+	w->timer = timer_new(r, on_timer, w);
 	/* Fire immediately, because events queued before wakeup_attach() send no signal. */
-	timer_start(b->timer, 1, RING_MS);
+	timer_start(w->timer, 1, WAKEUP_INTERVAL_MS);
 }
 
-void wakeup_attach(struct wakeup *b, rd_kafka_queue_t *queue)
+void wakeup_attach(struct wakeup *w, rd_kafka_queue_t *queue)
 {
 	static const uint64_t one = 1;
-	rd_kafka_queue_io_event_enable(queue, b->fd, &one, sizeof(one));
+	rd_kafka_queue_io_event_enable(queue, w->fd, &one, sizeof(one));
 }
 
 void wakeup_detach(rd_kafka_queue_t *queue)
@@ -143,11 +143,11 @@ void wakeup_detach(rd_kafka_queue_t *queue)
 	rd_kafka_queue_io_event_enable(queue, -1, NULL, 0);
 }
 
-void wakeup_close(struct wakeup *b)
+void wakeup_close(struct wakeup *w)
 {
-	watch_close(b->watch);
-	timer_close(b->timer);
-	close(b->fd);
+	watch_close(w->watch);
+	timer_close(w->timer);
+	close(w->fd);
 }
 
 void consumer_library(struct buf *out)

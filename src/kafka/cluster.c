@@ -15,9 +15,9 @@
 enum {
 	REPLICAS = 3,
 	ENDS_BYTES_MAX = 64 << 20,
-	AGAIN_MS = 100,
+	RETRY_MS = 100,
 	GRACE_MS = 1000,	 /* after a request's timeout, for librdkafka to report it */
-	TROUBLE_BYTES_MAX = 300, /* of librdkafka's message, to leave space for the hint */
+	DETAILS_BYTES_MAX = 300, /* of librdkafka's message, to leave space for the hint */
 };
 /* These are values of OpenSSL's X509_V_ERR_*, which librdkafka passes on. */
 enum { CERT_EXPIRED = 10, CERT_OTHER_HOST = 62, CERT_OTHER_ADDRESS = 64 };
@@ -57,7 +57,7 @@ static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 	if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || (c->has_fix && !*fix))
 		return;
 	c->has_fix = *fix;
-	(void)err_set(&c->why, ST_DOWN, "%.*s%s%s", (int)(after ? after - text : TROUBLE_BYTES_MAX),
+	(void)err_set(&c->why, ST_DOWN, "%.*s%s%s", (int)(after ? after - text : DETAILS_BYTES_MAX),
 		      text, *fix ? "; " : "", fix);
 }
 
@@ -73,7 +73,7 @@ static int on_certificate(rd_kafka_t *rk, const char *broker, int32_t id, int *x
 	return *x509_error == 0;
 }
 
-static enum status no_answer(struct cluster *c, rd_kafka_resp_err_t code, struct err *err)
+static enum status connection_error(struct cluster *c, rd_kafka_resp_err_t code, struct err *err)
 {
 	while (rd_kafka_poll(c->rk, 0) > 0)
 		;
@@ -100,7 +100,7 @@ static bool should_retry(rd_kafka_resp_err_t code, int64_t until_mono_ms)
 	case RD_KAFKA_RESP_ERR_COORDINATOR_NOT_AVAILABLE:
 	case RD_KAFKA_RESP_ERR_NOT_COORDINATOR:
 	case RD_KAFKA_RESP_ERR_OFFSET_NOT_AVAILABLE:
-		return clock_mono_ms() < until_mono_ms && poll(NULL, 0, AGAIN_MS) == 0;
+		return clock_mono_ms() < until_mono_ms && poll(NULL, 0, RETRY_MS) == 0;
 	default:
 		return false;
 	}
@@ -161,15 +161,15 @@ enum status cluster_id(struct cluster *c, const char **id, struct err *err)
 	if (!c->id)
 		c->id = rd_kafka_clusterid(c->rk, c->timeout_ms);
 	if (!c->id)
-		return no_answer(c, RD_KAFKA_RESP_ERR__TIMED_OUT, err);
+		return connection_error(c, RD_KAFKA_RESP_ERR__TIMED_OUT, err);
 	*id = c->id;
 	return ST_OK;
 }
 
 /* ---- topics ---- */
 
-static enum status ask_metadata(struct cluster *c, const char *name,
-				const struct rd_kafka_metadata **found, struct err *err)
+static enum status fetch_metadata(struct cluster *c, const char *name,
+				  const struct rd_kafka_metadata **found, struct err *err)
 {
 	rd_kafka_topic_t *topic = rd_kafka_topic_new(c->rk, name, NULL);
 	rd_kafka_resp_err_t code = topic ? rd_kafka_metadata(c->rk, 0, topic, found, c->timeout_ms)
@@ -177,14 +177,14 @@ static enum status ask_metadata(struct cluster *c, const char *name,
 
 	if (topic)
 		rd_kafka_topic_destroy(topic);
-	return code ? no_answer(c, code, err) : ST_OK;
+	return code ? connection_error(c, code, err) : ST_OK;
 }
 
 enum status cluster_topic(struct cluster *c, const char *name, struct topic *out, struct err *err)
 {
 	const struct rd_kafka_metadata *found;
 
-	if (ask_metadata(c, name, &found, err) != ST_OK)
+	if (fetch_metadata(c, name, &found, err) != ST_OK)
 		return ST_DOWN;
 	*out = (struct topic){.state = TOPIC_MISSING};
 	if (found->topic_cnt == 1) {
@@ -215,7 +215,7 @@ static enum status status_of(struct cluster *c, rd_kafka_resp_err_t code, struct
 		return ST_OK;
 	if (is_denied(code) || code == RD_KAFKA_RESP_ERR__UNSUPPORTED_FEATURE)
 		return err_set(err, ST_INVALID, "%s", rd_kafka_err2str(code));
-	return no_answer(c, code, err);
+	return connection_error(c, code, err);
 }
 
 static enum status await(struct cluster *c, rd_kafka_event_t **answer, struct err *err)
@@ -234,9 +234,9 @@ static rd_kafka_AdminOptions_t *admin_options(struct cluster *c, rd_kafka_admin_
 }
 
 /* Fetches the group's offsets for @partitions (NULL means all). The caller destroys *answer. */
-static enum status ask_group(struct cluster *c, const char *group,
-			     const rd_kafka_topic_partition_list_t *partitions,
-			     rd_kafka_event_t **answer, struct err *err)
+static enum status fetch_group_offsets(struct cluster *c, const char *group,
+				       const rd_kafka_topic_partition_list_t *partitions,
+				       rd_kafka_event_t **answer, struct err *err)
 {
 	const int64_t until_mono_ms = clock_mono_ms() + c->timeout_ms;
 	rd_kafka_ListConsumerGroupOffsets_t *of =
@@ -283,7 +283,7 @@ static enum status count_replicas(struct cluster *c, const char *name, int *n, s
 {
 	const struct rd_kafka_metadata *found;
 
-	if (ask_metadata(c, name, &found, err) != ST_OK)
+	if (fetch_metadata(c, name, &found, err) != ST_OK)
 		return ST_DOWN;
 	*n = MIN(found->broker_cnt, REPLICAS);
 	rd_kafka_metadata_destroy(found);
@@ -371,7 +371,7 @@ enum status cluster_committed(struct cluster *c, const char *group, struct parti
 
 	for (int i = 0; i < n; i++)
 		rd_kafka_topic_partition_list_add(list, end[i].topic.p, end[i].partition);
-	enum status status = ask_group(c, group, n ? list : NULL, &answer, err);
+	enum status status = fetch_group_offsets(c, group, n ? list : NULL, &answer, err);
 	if (status == ST_OK)
 		set_committed(kafka_committed_offsets(answer), end, n);
 	rd_kafka_event_destroy(answer);
@@ -402,7 +402,7 @@ enum status cluster_read(struct cluster *c, const struct partition_end *end, int
 			 struct err *err)
 {
 	rd_kafka_topic_partition_list_t *unread = rd_kafka_topic_partition_list_new(n);
-	int64_t heard_mono_ms = clock_mono_ms();
+	int64_t last_message_mono_ms = clock_mono_ms();
 
 	for (int i = 0; i < n; i++) {
 		if (end[i].low == end[i].end)
@@ -414,7 +414,7 @@ enum status cluster_read(struct cluster *c, const struct partition_end *end, int
 	}
 	rd_kafka_resp_err_t code = rd_kafka_assign(c->rk, unread);
 	while (!code && unread->cnt) {
-		rd_kafka_message_t *m = rd_kafka_consumer_poll(c->rk, AGAIN_MS);
+		rd_kafka_message_t *m = rd_kafka_consumer_poll(c->rk, RETRY_MS);
 		const rd_kafka_topic_partition_t *p = NULL;
 
 		/* A message without a topic concerns the group, so the reader ignores it. */
@@ -423,7 +423,7 @@ enum status cluster_read(struct cluster *c, const struct partition_end *end, int
 							       m->partition);
 		if (p) {
 			const struct partition_end *of = p->opaque;
-			heard_mono_ms = clock_mono_ms();
+			last_message_mono_ms = clock_mono_ms();
 			if (!m->err && m->offset < of->end)
 				take(owner, &(struct record){.topic = of->topic,
 							     .partition = m->partition,
@@ -435,7 +435,7 @@ enum status cluster_read(struct cluster *c, const struct partition_end *end, int
 								  of->partition);
 			else
 				code = m->err;
-		} else if (clock_mono_ms() - heard_mono_ms > c->timeout_ms) {
+		} else if (clock_mono_ms() - last_message_mono_ms > c->timeout_ms) {
 			code = RD_KAFKA_RESP_ERR__TIMED_OUT;
 		}
 		if (m)

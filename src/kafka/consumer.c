@@ -18,7 +18,7 @@
  *  - Two workers read one record during a rebalance. PostgreSQL deduplicates it.
  *  - A commit fails. Records may be redelivered, and are skipped as duplicates.
  *  - The broker does not return the committed offsets. The member retries after a second.
- *  - Retention has deleted unread records. notice_loss() logs how many.
+ *  - Retention has deleted unread records. report_loss() logs how many.
  */
 #include "base/memory.h"
 #include "base/os/log.h"
@@ -26,13 +26,13 @@
 
 #include <sys/param.h>
 
-enum { RECHECK_MS = 1000, COMMIT_MS = 1000 };
+enum { RETRY_MS = 1000, COMMIT_MS = 1000 };
 
 enum membership {
-	OUTSIDE,     /* before the first poll */
-	REBALANCING, /* waiting for an assignment */
-	ASKING,	     /* has an assignment; waiting for its committed offsets */
-	ASSIGNED,    /* the reader is consuming the assignment */
+	NOT_JOINED,	  /* before the first poll */
+	REBALANCING,	  /* waiting for an assignment */
+	FETCHING_OFFSETS, /* has an assignment; waiting for its committed offsets */
+	ASSIGNED,	  /* the reader is consuming the assignment */
 };
 
 struct consumer {
@@ -47,7 +47,7 @@ struct consumer {
 	rd_kafka_topic_partition_list_t *reading; /* with their start offsets */
 	rd_kafka_topic_partition_list_t *stored;  /* offsets for the next commit */
 	rd_kafka_topic_partition_list_t *unread;  /* first unread offset of each partition */
-	struct timer *ask_again, *commit;
+	struct timer *retry_timer, *commit;
 	char *group;
 	enum membership membership;
 	struct wakeup wakeup;
@@ -152,11 +152,11 @@ static void start_reading(struct consumer *c, const rd_kafka_topic_partition_lis
 }
 
 /* Uses the admin API, because rd_kafka_committed() would block the event loop. */
-static void ask_committed(void *owner)
+static void request_committed(void *owner)
 {
 	struct consumer *c = owner;
 
-	if (c->membership != ASKING)
+	if (c->membership != FETCHING_OFFSETS)
 		return;
 	rd_kafka_ListConsumerGroupOffsets_t *of =
 		rd_kafka_ListConsumerGroupOffsets_new(c->group, c->granted);
@@ -192,12 +192,12 @@ static void serve_answer(struct consumer *c, rd_kafka_event_t *answer)
 {
 	const rd_kafka_topic_partition_list_t *committed = committed_of(c, answer);
 
-	if (c->membership != ASKING)
+	if (c->membership != FETCHING_OFFSETS)
 		return;
 	if (committed && has_same_partitions(c->granted, committed))
 		start_reading(c, committed);
 	else
-		timer_start(c->ask_again, RECHECK_MS, 0);
+		timer_start(c->retry_timer, RETRY_MS, 0);
 }
 
 static void serve_answers(struct consumer *c)
@@ -253,11 +253,12 @@ static void on_rebalance(rd_kafka_t *rk, rd_kafka_resp_err_t code,
 			rd_kafka_topic_partition_list_add(c->granted, p->topic, p->partition);
 	}
 	confirm_rebalance(c, grants);
-	c->membership = grants && !c->closing ? ASKING : REBALANCING;
-	if (c->membership == ASKING && c->granted->cnt == 0) /* more members than partitions */
+	c->membership = grants && !c->closing ? FETCHING_OFFSETS : REBALANCING;
+	if (c->membership == FETCHING_OFFSETS &&
+	    c->granted->cnt == 0) /* more members than partitions */
 		start_reading(c, c->granted);
 	else
-		ask_committed(c);
+		request_committed(c);
 }
 
 /* ---- opening ---- */
@@ -359,7 +360,7 @@ enum status consumer_open(struct reactor *r, const struct consumer_config *confi
 		c->urgent[i] = rd_kafka_queue_new(c->reader);
 		wakeup_attach(&c->wakeup, c->urgent[i]);
 	}
-	c->ask_again = timer_new(r, ask_committed, c);
+	c->retry_timer = timer_new(r, request_committed, c);
 	c->commit = timer_new(r, commit, c);
 	timer_start(c->commit, COMMIT_MS, COMMIT_MS);
 	enum status status = set_topics(c, config, err);
@@ -397,7 +398,7 @@ static int borrow_headers(struct consumer *c, const rd_kafka_message_t *m)
 
 /* Reports unread offsets before @m (a record or a partition EOF) that the broker has deleted.
  * Transactions and compaction also leave gaps, but those are above the log start offset. */
-static void notice_loss(struct consumer *c, struct str topic, const rd_kafka_message_t *m)
+static void report_loss(struct consumer *c, struct str topic, const rd_kafka_message_t *m)
 {
 	rd_kafka_topic_partition_t *unread =
 		rd_kafka_topic_partition_list_find(c->unread, topic.p, m->partition);
@@ -426,7 +427,7 @@ static bool deliver(struct consumer *c, const rd_kafka_message_t *m)
 	struct str topic = str_c(m->rkt ? rd_kafka_topic_name(m->rkt) : "");
 
 	if (!m->err || m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF)
-		notice_loss(c, topic, m);
+		report_loss(c, topic, m);
 	if (m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
 		c->events.at_end(c->owner, topic, m->partition, m->offset);
 		return false;
@@ -468,7 +469,7 @@ int consumer_poll(struct consumer *c, int n_want)
 
 	if (c->closing)
 		return 0;
-	if (c->membership == OUTSIDE) {
+	if (c->membership == NOT_JOINED) {
 		c->membership = REBALANCING;
 		warn_code(c, rd_kafka_subscribe(c->member, c->topics));
 	}
@@ -617,7 +618,7 @@ void consumer_free(struct consumer *c)
 	free(c->urgent);
 	close_queue(c->answers);
 	close_queue(c->closing);
-	timer_close(c->ask_again);
+	timer_close(c->retry_timer);
 	timer_close(c->commit);
 	rd_kafka_topic_partition_list_destroy(c->topics);
 	rd_kafka_topic_partition_list_destroy(c->granted);

@@ -64,8 +64,8 @@ struct transfer {
 	/* First node of the header list. Its text is stored in `key` so that we can wipe it. */
 	struct curl_slist key_header;
 	struct buf request, key, headers, body;
-	int n_sendings;	  /* number of times libcurl was about to send the request */
-	bool has_headers; /* all headers of the final response have arrived */
+	int n_send_attempts; /* number of times libcurl was about to send the request */
+	bool has_headers;    /* all headers of the final response have arrived */
 	int64_t begin_ms;
 	client_done *done;
 	void *owner;
@@ -91,7 +91,7 @@ struct client {
 static int on_send(void *owner, char *remote_ip, char *local_ip, int remote_port, int local_port)
 {
 	struct transfer *t = owner;
-	return t->n_sendings++ ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+	return t->n_send_attempts++ ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
 }
 
 /* An empty line ends the headers. Those of an interim response (1xx) do not count. */
@@ -367,7 +367,7 @@ static void deliver(struct transfer *t, CURLcode rc)
 	long status = 0;
 
 	if (!t->has_headers)
-		sent = endpoint_sent(t->endpoint, t->easy, t->n_sendings > 0, t->why);
+		sent = endpoint_sent(t->endpoint, t->easy, t->n_send_attempts > 0, t->why);
 	if (!t->why[0] && rc != CURLE_OK)
 		why = curl_easy_strerror(rc);
 	if (sent == SENT_WHOLE) {
@@ -445,7 +445,7 @@ static void shard_open(struct client *client, struct shard *s)
 
 /* Each call needs a connection, and more calls can be in flight than the usual soft limit of
  * 1,024. */
-static void raise_descriptors(void)
+static void raise_file_limit(void)
 {
 	struct rlimit files;
 
@@ -461,7 +461,7 @@ struct client *client_open(struct reactor *r, int n_connections)
 
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
 		BUG("libcurl cannot start");
-	raise_descriptors();
+	raise_file_limit();
 	client->reactor = r;
 	client->sessions = mem_must(curl_share_init());
 	curl_share_setopt(client->sessions, CURLSHOPT_SHARE, CURL_LOCK_DATA_SSL_SESSION);

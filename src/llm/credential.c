@@ -22,9 +22,9 @@
 
 enum {
 	COMMAND_MS = 30000,
-	COMMAND_RETRY_MS = 10000, /* delay before retrying a failed command */
-	REFUSED_MS = 60000,	  /* minimum interval between runs caused by a rejected key */
-	FILE_CHECK_MS = 1000,	  /* minimum interval between routine checks of a file */
+	COMMAND_RETRY_MS = 10000,  /* delay before retrying a failed command */
+	RERUN_INTERVAL_MS = 60000, /* minimum interval between runs caused by a rejected key */
+	FILE_CHECK_MS = 1000,	   /* minimum interval between routine checks of a file */
 	VALUE_BYTES_MAX = 16 << 10,
 	SECRET_BYTES_MIN = 8,
 };
@@ -60,7 +60,7 @@ static void wipe(struct buf *b)
 	buf_clear(b);
 }
 
-static void forget(struct secret *s)
+static void secret_release(struct secret *s)
 {
 	wipe(&s->value);
 	wipe(&s->before);
@@ -209,7 +209,7 @@ static enum status read_token(struct credential *credential, struct str output, 
 }
 
 /* Schedules a renewal after four fifths of the token's remaining lifetime. */
-static void plan_renewal(struct credential *credential, int64_t expires_ms)
+static void schedule_renewal(struct credential *credential, int64_t expires_ms)
 {
 	if (expires_ms && credential->timer)
 		timer_start(credential->timer, (expires_ms - clock_unix_ms()) / 5 * 4, 0);
@@ -225,7 +225,7 @@ static void on_output(void *owner, enum status status, struct str output, const 
 	if (status == ST_OK && read_token(credential, output, &expires_ms, &err) == ST_OK) {
 		log_info("credential_renewed", L_STRN("provider", credential->name));
 		credential->is_awaited = false;
-		plan_renewal(credential, expires_ms);
+		schedule_renewal(credential, expires_ms);
 		return;
 	}
 	log_error("credential_failed", L_STRN("provider", credential->name),
@@ -264,7 +264,7 @@ static enum status run_first(struct credential *credential, struct err *err)
 		err_at(err, "key: ");
 		return ST_DOWN; /* not ST_INVALID: the next run may succeed */
 	}
-	plan_renewal(credential, expires_ms);
+	schedule_renewal(credential, expires_ms);
 	return ST_OK;
 }
 
@@ -296,8 +296,8 @@ enum status credential_check(const struct provider *p, struct err *err)
 	struct credential credential = {0};
 	enum status status = read_all(&credential, p, err);
 
-	forget(&credential.key);
-	forget(&credential.proxy);
+	secret_release(&credential.key);
+	secret_release(&credential.proxy);
 	return status;
 }
 
@@ -330,8 +330,8 @@ void credential_close(struct credential *credential)
 		return;
 	child_cancel(credential->child);
 	timer_close(credential->timer);
-	forget(&credential->key);
-	forget(&credential->proxy);
+	secret_release(&credential->key);
+	secret_release(&credential->proxy);
 	free(credential);
 }
 
@@ -363,7 +363,7 @@ bool credential_refused(struct credential *credential, int key_no)
 	if (credential->key.no != key_no || credential->is_awaited)
 		return true;
 	if (!credential->timer ||
-	    (credential->refused_mono_ms && now - credential->refused_mono_ms < REFUSED_MS))
+	    (credential->refused_mono_ms && now - credential->refused_mono_ms < RERUN_INTERVAL_MS))
 		return false;
 	credential->refused_mono_ms = now;
 	credential->is_awaited = true;

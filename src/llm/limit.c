@@ -40,7 +40,7 @@ struct limit {
 	int64_t concurrency; /* 0 = no limit */
 	int n_workers;
 
-	int64_t n_out; /* slots in use */
+	int64_t n_acquired; /* slots in use */
 
 	TAILQ_HEAD(, limit_wait) waiting;
 
@@ -54,7 +54,7 @@ static int64_t rate_micro_per_s(const struct bucket *bucket, int n_workers)
 	return bucket->per_minute * MICRO / MINUTE_S / n_workers;
 }
 
-static int64_t most_micro(const struct bucket *bucket, int n_workers)
+static int64_t capacity_micro(const struct bucket *bucket, int n_workers)
 {
 	const int64_t rate = rate_micro_per_s(bucket, n_workers);
 
@@ -63,12 +63,12 @@ static int64_t most_micro(const struct bucket *bucket, int n_workers)
 
 static void bucket_fill(struct bucket *bucket, int n_workers, int64_t now)
 {
-	const int64_t most = most_micro(bucket, n_workers);
-	int64_t passed_ms = now - bucket->filled_mono_ms;
+	const int64_t most = capacity_micro(bucket, n_workers);
+	int64_t elapsed_ms = now - bucket->filled_mono_ms;
 
-	if (passed_ms > MINUTE_MS)
-		passed_ms = MINUTE_MS;
-	bucket->level_micro += rate_micro_per_s(bucket, n_workers) * passed_ms / SECOND_MS;
+	if (elapsed_ms > MINUTE_MS)
+		elapsed_ms = MINUTE_MS;
+	bucket->level_micro += rate_micro_per_s(bucket, n_workers) * elapsed_ms / SECOND_MS;
 	if (bucket->level_micro > most)
 		bucket->level_micro = most;
 	bucket->filled_mono_ms = now;
@@ -78,7 +78,7 @@ static void bucket_fill(struct bucket *bucket, int n_workers, int64_t now)
  * the bucket is full, and leaves a debt. */
 static int64_t bucket_wait_ms(struct bucket *bucket, int64_t n, int n_workers, int64_t now)
 {
-	int64_t need = most_micro(bucket, n_workers);
+	int64_t need = capacity_micro(bucket, n_workers);
 
 	if (!bucket->per_minute)
 		return 0;
@@ -101,13 +101,13 @@ static struct bucket bucket_of(int64_t per_minute)
 {
 	struct bucket bucket = {.per_minute = per_minute, .filled_mono_ms = clock_mono_ms()};
 
-	bucket.level_micro = most_micro(&bucket, 1);
+	bucket.level_micro = capacity_micro(&bucket, 1);
 	return bucket;
 }
 
 /* --- slots --- */
 
-static int64_t most_out(const struct limit *limit)
+static int64_t max_acquired(const struct limit *limit)
 {
 	const int64_t most = limit->concurrency ? limit->concurrency : INT64_MAX;
 
@@ -120,7 +120,7 @@ static int64_t wait_ms(struct limit *limit, int64_t tokens)
 	const int64_t now = clock_mono_ms();
 	int64_t requests_ms, tokens_ms;
 
-	if (limit->n_out >= most_out(limit))
+	if (limit->n_acquired >= max_acquired(limit))
 		return -1;
 	requests_ms = bucket_wait_ms(&limit->requests, 1, limit->n_workers, now);
 	tokens_ms = bucket_wait_ms(&limit->tokens, tokens, limit->n_workers, now);
@@ -129,7 +129,7 @@ static int64_t wait_ms(struct limit *limit, int64_t tokens)
 
 static void take(struct limit *limit, int64_t tokens)
 {
-	limit->n_out++;
+	limit->n_acquired++;
 	bucket_spend(&limit->requests, 1);
 	bucket_spend(&limit->tokens, tokens);
 }
@@ -155,7 +155,7 @@ static struct limit_wait *next_served(struct limit *limit)
 {
 	struct limit_wait *wait, *best = TAILQ_FIRST(&limit->waiting);
 
-	if (limit->n_out >= most_out(limit))
+	if (limit->n_acquired >= max_acquired(limit))
 		return NULL;
 	TAILQ_FOREACH(wait, &limit->waiting, link)
 		if (goes_before(wait->requester, best->requester))
@@ -172,11 +172,11 @@ static void serve(void *owner)
 
 	while ((wait = next_served(limit)) && (ms = wait_ms(limit, wait->tokens)) == 0) {
 		slot_fn *slot = wait->slot;
-		void *whose = wait->owner;
+		void *slot_owner = wait->owner;
 
 		take(limit, wait->tokens);
 		limit_cancel(wait);
-		slot(whose);
+		slot(slot_owner);
 	}
 	if (wait && ms > 0)
 		timer_start(limit->timer, ms, 0);
@@ -221,7 +221,7 @@ void limit_cancel(struct limit_wait *wait)
 
 void limit_release_unused(struct limit *limit, int64_t unused_tokens)
 {
-	limit->n_out--;
+	limit->n_acquired--;
 	bucket_spend(&limit->tokens, -unused_tokens);
 	serve_soon(limit);
 }
@@ -244,7 +244,7 @@ void limit_slow_start(struct limit *limit)
 
 int64_t limit_n_acquired(const struct limit *limit)
 {
-	return limit->n_out;
+	return limit->n_acquired;
 }
 
 void limit_set_fleet(struct limit *limit, int n_workers)

@@ -35,7 +35,7 @@ bool retry_wants_probe(const struct response *response, int n_failed)
 	       (response->class == RESPONSE_rate_limited ? USUAL_RATE_LIMITS : USUAL_FAILURES);
 }
 
-static int64_t grown_ms(int64_t ms, int factor, int n_times, int64_t most_ms)
+static int64_t backoff_ms(int64_t ms, int factor, int n_times, int64_t most_ms)
 {
 	while (n_times-- > 0 && ms < most_ms)
 		ms *= factor;
@@ -59,22 +59,22 @@ static int64_t jittered_ms(int64_t ceiling_ms, int64_t retry_after_ms, uint32_t 
 
 int64_t retry_wait_ms(int n_failed, int64_t retry_after_ms, uint32_t random)
 {
-	const int64_t short_ms = grown_ms(WAIT_FIRST_MS, 2, n_failed - 1, LONG_WAIT_MS);
+	const int64_t short_ms = backoff_ms(WAIT_FIRST_MS, 2, n_failed - 1, LONG_WAIT_MS);
 
-	return jittered_ms(grown_ms(short_ms, 2, n_failed - SHORT_WAITS, WAIT_LAST_MS),
+	return jittered_ms(backoff_ms(short_ms, 2, n_failed - SHORT_WAITS, WAIT_LAST_MS),
 			   retry_after_ms, random);
 }
 
 int64_t retry_flex_wait_ms(int n_refused, int64_t retry_after_ms, uint32_t random)
 {
-	return jittered_ms(grown_ms(FLEX_FIRST_MS, 2, n_refused - 1, FLEX_LAST_MS), retry_after_ms,
-			   random);
+	return jittered_ms(backoff_ms(FLEX_FIRST_MS, 2, n_refused - 1, FLEX_LAST_MS),
+			   retry_after_ms, random);
 }
 
 int64_t retry_pause_ms(int n_failed, enum response_class class, int64_t most_ms)
 {
 	if (response_maybe_billed(class))
-		return speedup_ms(grown_ms(PAUSE_FIRST_MS, BILLED_FACTOR, n_failed - 1,
-					   BILLED_FACTOR * most_ms));
-	return speedup_ms(grown_ms(PAUSE_FIRST_MS, 2, n_failed - 1, most_ms));
+		return speedup_ms(backoff_ms(PAUSE_FIRST_MS, BILLED_FACTOR, n_failed - 1,
+					     BILLED_FACTOR * most_ms));
+	return speedup_ms(backoff_ms(PAUSE_FIRST_MS, 2, n_failed - 1, most_ms));
 }

@@ -22,7 +22,7 @@ if confluent_kafka.libversion()[1] >= 0x02060100:  # 2.6.1 fixed it; Debian 13 h
 @pytest.mark.parametrize("program, error", [
     (program, error) for error in ERRORS for program in (SYSTEM, NEWER) if (program, error) != (NEWER, OLD_LIBRARY)
 ], ids=shown)
-def test_a_refusal_is_told_with_its_fix(stack, monkeypatch, program, error):
+def test_a_failed_login_is_reported_with_a_hint(stack, monkeypatch, program, error):
     """Both `check config` and the worker report it, and the worker exits."""
     monkeypatch.setattr(stacks, "DRAFTMILL", program)
     options, fix = ERRORS[error]

@@ -44,7 +44,7 @@ def test_a_missing_topic_is_named_with_the_command(stack, env):
     assert "draftmill.nowhere" in problem and "draftmill topics --create" in problem
 
 
-def test_topics_are_made_with_the_right_to(stack, env):
+def test_creating_topics_requires_its_acl(stack, env):
     stack.broker.delete_topic("draftmill.jobs.dlq")
     done = stack.draftmill("topics", "--create", env=env, check=False)
     assert done.returncode != 0 and "draftmill.jobs.dlq cannot be created: " in done.stderr

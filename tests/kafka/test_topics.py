@@ -32,7 +32,7 @@ def passed(stack, *ids):
     return ends(stack, ids[0].split("-")[0] + "-") == {id: PASSED for id in ids}
 
 
-def test_topics_are_there_when_their_making_is_told(stack):
+def test_topics_exist_once_reported_as_created(stack):
     """A broker acknowledges new topics a moment before its metadata lists them."""
     for number in range(5):
         stack.draftmill("topics", "--config", stack.config, "--create", env={"DRAFTMILL_KAFKA_TOPIC_PREFIX": f"made-{number}."})
@@ -41,7 +41,7 @@ def test_topics_are_there_when_their_making_is_told(stack):
             f"made-{number}.{name}" for name in ("jobs", "results", "review", "jobs.dlq", "decisions")}
 
 
-def test_submit_to_a_topic_that_is_not_there_says_what_makes_it(stack):
+def test_submit_to_a_missing_topic_suggests_creating_it(stack):
     done = stack.draftmill("submit", "--config", stack.config, "--profile", "customer-letter", "--topic", "draftmill.nowhere", "-",
                            input=json.dumps(job("nowhere")), check=False)
     assert done.returncode == 75
@@ -63,7 +63,7 @@ time.sleep(600)
 """
 
 
-def test_a_topic_made_anew_is_read_from_its_beginning(stack):
+def test_a_recreated_topic_is_read_from_its_beginning(stack):
     """The stored offsets are those of the old topic, and lie beyond the end of the new one."""
     words = topic(stack, "anew")
     send_to(stack, "anew", *names("old", 5))
@@ -79,7 +79,7 @@ def test_a_topic_made_anew_is_read_from_its_beginning(stack):
 
 
 @pytest.mark.parametrize("n_new", [3, 5])
-def test_a_drain_of_a_topic_made_anew_waits_for_its_records(stack, n_new):
+def test_a_drain_of_a_recreated_topic_waits_for_its_records(stack, n_new):
     """The stored offsets lie at or beyond the end, and an idle member delays the join.
 
     The drain must not end before it has read the records.
@@ -104,7 +104,7 @@ def test_a_drain_of_a_topic_made_anew_waits_for_its_records(stack, n_new):
     verify.everything(stack)
 
 
-def test_a_topic_made_anew_under_a_running_worker_is_read_from_its_beginning(stack):
+def test_a_topic_recreated_under_a_running_worker_is_read_from_its_beginning(stack):
     words = topic(stack, "under")
     worker = stack.start_worker(*words)
     send_to(stack, "under", *names("before", 5))
@@ -137,7 +137,7 @@ def test_a_partition_added_under_a_running_worker_is_read_from_its_beginning(sta
 # --- truncated by retention
 
 
-def test_what_retention_took_before_it_was_read_is_gone_and_told(stack):
+def test_unread_records_deleted_by_retention_are_reported(stack):
     """One partition is partly deleted and the other entirely; a drain waits for neither."""
     words = topic(stack, "gap", 2)
     for partition in (0, 1):
@@ -170,7 +170,7 @@ def write(stack, producer, name, *ids):
     assert producer.flush(PATIENCE_S) == 0
 
 
-def test_what_was_aborted_is_not_read_and_a_marker_at_the_end_holds_up_nobody(stack, transactional):
+def test_aborted_records_are_skipped_and_a_final_marker_does_not_block(stack, transactional):
     words = topic(stack, "marked")
     write(stack, transactional, "marked", "kept-0", "kept-1")
     transactional.commit_transaction(PATIENCE_S)
@@ -185,7 +185,7 @@ def test_what_was_aborted_is_not_read_and_a_marker_at_the_end_holds_up_nobody(st
     verify.everything(stack)
 
 
-def test_what_is_not_committed_yet_is_read_when_it_is(stack, transactional):
+def test_uncommitted_records_are_read_after_the_commit(stack, transactional):
     words = topic(stack, "open")
     send_to(stack, "open", "first-0")
     write(stack, transactional, "open", "open-0")
@@ -227,7 +227,7 @@ def test_a_dead_letter_over_the_limit_is_sent_without_its_value(stack, limit):
     verify.everything(stack)
 
 
-def test_submit_says_of_a_record_over_the_limit_what_fixes_it(stack, limit):
+def test_submit_gives_a_hint_for_a_record_over_the_limit(stack, limit):
     topic(stack, "small")
     limit("draftmill.small", 5000)
     lines = "\n".join(json.dumps(job(f"small-{n}", task="Confirm. " * n)) for n in (1, 1000))

@@ -109,7 +109,7 @@ static void retry_after_is_read_as_seconds_or_date(void **state)
 	assert_int_equal(retry_after("Mon, 10 Sep 2001 01:46:40 GMT"), 86400000);
 }
 
-static void a_retry_after_that_says_nothing_is_absent(void **state)
+static void an_invalid_retry_after_is_ignored(void **state)
 {
 	static const char *const nothing[] = {
 		"0",
@@ -333,7 +333,7 @@ static void no_text_has_the_class_of_its_finish_reason(void **state)
 	assert_str(read_choice(*state, "{}", "\"length\"").text, "");
 }
 
-static void a_refusal_keeps_the_models_words(void **state)
+static void a_refusal_keeps_the_models_message(void **state)
 {
 	struct response r =
 		read_choice(*state, "{\"content\":null,\"refusal\":\"I cannot.\"}", "\"stop\"");
@@ -376,7 +376,7 @@ static void a_200_of_another_shape_is_unreadable(void **state)
 	assert_str(read_ok(*state, bodies[15]).detail, "overloaded");
 }
 
-static void a_body_that_broke_off_is_unreadable_even_if_it_parses(void **state)
+static void a_truncated_body_is_unreadable_even_if_it_parses(void **state)
 {
 	struct str body =
 		STR("{\"choices\":[{\"message\":{\"content\":\"a\"},\"finish_reason\":\"stop\"}]}");
@@ -385,7 +385,7 @@ static void a_body_that_broke_off_is_unreadable_even_if_it_parses(void **state)
 	assert_int_equal(read_http(*state, 200, "", body, false).class, RESPONSE_unreadable);
 }
 
-static void the_status_decides_whose_fault_it_is(void **state)
+static void the_status_determines_the_error_class(void **state)
 {
 	static const struct {
 		int status;
@@ -419,7 +419,7 @@ static struct str detail_of(struct arena *a, int status, const char *body)
 	return read_http(a, status, "", str_c(body), true).detail;
 }
 
-static void an_error_keeps_the_providers_words(void **state)
+static void an_error_keeps_the_providers_message(void **state)
 {
 	struct response r = read_http(
 		*state, 429, "",
@@ -458,7 +458,7 @@ static struct usage usage_of(struct arena *a, const char *usage)
 	return read_ok(a, arena_printf(a, "{\"usage\":%s}", usage).p).usage;
 }
 
-static void usage_that_is_nonsense_is_not_known(void **state)
+static void invalid_usage_is_unknown(void **state)
 {
 	static const char *const nonsense[] = {"-1",   "1.5",		"\"12a\"", "\"\"",
 					       "null", "1099511627777", "true"};
@@ -496,7 +496,7 @@ static void usage_that_is_nonsense_is_not_known(void **state)
 /*
  * The inputs are mutations of a good body, and random bytes. Each must get a class without a crash.
  */
-static void no_bytes_can_harm_the_reader(void **state)
+static void arbitrary_bytes_do_not_crash_the_parser(void **state)
 {
 	static const char good[] =
 		"{\"id\":\"i\",\"model\":\"m\",\"choices\":[{\"message\":{\"content\":\"\\u3042 \xE3\x81\x82\","
@@ -537,7 +537,7 @@ int main(void)
 		cmocka_unit_test(a_dated_id_is_the_same_model),
 		cmocka_unit_test(a_header_is_found_by_its_whole_name),
 		cmocka_unit_test(retry_after_is_read_as_seconds_or_date),
-		cmocka_unit_test(a_retry_after_that_says_nothing_is_absent),
+		cmocka_unit_test(an_invalid_retry_after_is_ignored),
 		cmocka_unit_test(the_smallest_request_has_no_sampling_and_no_format),
 		cmocka_unit_test(the_models_capabilities_decide_what_is_sent),
 		WITH_ARENA(a_schema_goes_out_strict_and_named),
@@ -546,14 +546,14 @@ int main(void)
 		WITH_ARENA(without_a_header_the_body_names_the_request),
 		WITH_ARENA(the_finish_reason_decides),
 		WITH_ARENA(no_text_has_the_class_of_its_finish_reason),
-		WITH_ARENA(a_refusal_keeps_the_models_words),
+		WITH_ARENA(a_refusal_keeps_the_models_message),
 		WITH_ARENA(a_200_of_another_shape_is_unreadable),
-		WITH_ARENA(a_body_that_broke_off_is_unreadable_even_if_it_parses),
-		WITH_ARENA(the_status_decides_whose_fault_it_is),
-		WITH_ARENA(an_error_keeps_the_providers_words),
+		WITH_ARENA(a_truncated_body_is_unreadable_even_if_it_parses),
+		WITH_ARENA(the_status_determines_the_error_class),
+		WITH_ARENA(an_error_keeps_the_providers_message),
 		WITH_ARENA(long_words_are_cut_between_characters),
-		WITH_ARENA(usage_that_is_nonsense_is_not_known),
-		cmocka_unit_test(no_bytes_can_harm_the_reader),
+		WITH_ARENA(invalid_usage_is_unknown),
+		cmocka_unit_test(arbitrary_bytes_do_not_crash_the_parser),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -59,7 +59,7 @@ static void check_plain_request(const struct model *model, const char *expected)
 	"{\"systemInstruction\":{\"parts\":[{\"text\":\"Judge.\"}]},"                              \
 	"\"contents\":[{\"role\":\"user\",\"parts\":[{\"text\":\"Say \\\"hi\\\"\"}]}],"
 
-static void gemini_names_no_model_and_sends_what_the_row_says(void **state)
+static void gemini_omits_the_model_id_and_sends_the_models_settings(void **state)
 {
 	struct model m = row("gemini");
 
@@ -208,7 +208,7 @@ static void an_unsupported_setting_is_refused_by_name(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gemini_names_no_model_and_sends_what_the_row_says),
+		cmocka_unit_test(gemini_omits_the_model_id_and_sends_the_models_settings),
 		cmocka_unit_test(gemini_takes_a_schema_in_two_dialects_or_none),
 		cmocka_unit_test(anthropic_has_system_text_at_the_top),
 		cmocka_unit_test(anthropic_thinks_by_effort_budget_or_not_at_all),

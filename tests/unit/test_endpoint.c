@@ -115,7 +115,7 @@ static void assert_end(const struct fake_act *act, enum sent sent, const char *t
 
 #define NO_BODY "Content-Length: 0\r\n\r\n"
 
-static void a_login_that_a_proxy_refuses_is_ours_to_fix(void **state)
+static void a_rejected_proxy_login_is_a_configuration_error(void **state)
 {
 	static const struct fake_act act[] = {
 		{SAY("HTTP/1.1 407 No\r\nProxy-Authenticate: Basic\r\n" NO_BODY), CLOSE}};
@@ -123,7 +123,7 @@ static void a_login_that_a_proxy_refuses_is_ours_to_fix(void **state)
 	assert_end(act, SENT_REFUSED, "the proxy %s answered CONNECT with 407; fix its login");
 }
 
-static void a_host_that_a_proxy_refuses_is_ours_to_fix(void **state)
+static void a_host_blocked_by_the_proxy_is_a_configuration_error(void **state)
 {
 	static const struct fake_act act[] = {{SAY("HTTP/1.1 403 No\r\n" NO_BODY), CLOSE}};
 
@@ -137,7 +137,7 @@ static void a_proxy_that_cannot_reach_the_host_sent_nothing(void **state)
 	assert_end(act, SENT_NOTHING, "the proxy %s answered CONNECT with 503");
 }
 
-static void this_machine_is_reached_without_a_proxy(void **state)
+static void loopback_bypasses_the_proxy(void **state)
 {
 	static const struct fake_act act[] = {{SAY("HTTP/1.1 200 OK\r\n" NO_BODY), CLOSE}};
 	char url[80];
@@ -155,10 +155,10 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(plain_http_is_for_loopback_only),
-		TEST(a_login_that_a_proxy_refuses_is_ours_to_fix),
-		TEST(a_host_that_a_proxy_refuses_is_ours_to_fix),
+		TEST(a_rejected_proxy_login_is_a_configuration_error),
+		TEST(a_host_blocked_by_the_proxy_is_a_configuration_error),
 		TEST(a_proxy_that_cannot_reach_the_host_sent_nothing),
-		TEST(this_machine_is_reached_without_a_proxy),
+		TEST(loopback_bypasses_the_proxy),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -80,7 +80,7 @@ static void without_a_limit_there_is_always_a_slot(void **state)
 	take(w, 1000);
 }
 
-static void concurrency_is_kept(void **state)
+static void concurrency_is_limited(void **state)
 {
 	struct fixture *w = *state;
 
@@ -114,7 +114,7 @@ static void the_least_served_requester_goes_first(void **state)
 	assert_string_equal(w->served, "edcba");
 }
 
-static void those_who_wait_are_served_in_their_order(void **state)
+static void waiters_are_served_in_fifo_order(void **state)
 {
 	struct fixture *w = *state;
 	struct waiter a = {w, 'a'}, b = {w, 'b'}, c = {w, 'c'};
@@ -244,8 +244,8 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
 		TEST(without_a_limit_there_is_always_a_slot),
-		TEST(concurrency_is_kept),
-		TEST(those_who_wait_are_served_in_their_order),
+		TEST(concurrency_is_limited),
+		TEST(waiters_are_served_in_fifo_order),
 		TEST(the_least_served_requester_goes_first),
 		TEST(the_queue_comes_before_a_newcomer),
 		TEST(the_rate_is_kept_after_one_seconds_worth),
