@@ -42,7 +42,7 @@ static const char *fix_of(const struct cluster *c, const char *text)
 			       "certificate does";
 		if (c->cert == CERT_EXPIRED)
 			return "its certificate has expired; the broker needs a new one";
-		return "no CA that is known here has signed its certificate; fix "
+		return "its certificate is not signed by a trusted CA; fix "
 		       "kafka.options.ssl.ca.location";
 	}
 	return kafka_error_hint(text);
@@ -137,7 +137,7 @@ enum status cluster_open(const char *brokers, const struct kafka_option *option,
 		free(c);
 		return err_set(err, ST_INVALID, "kafka.options: %s%s", why,
 			       strstr(why, "location failed")
-				       ? "; the file must be there and hold PEM"
+				       ? "; the file must exist and be in PEM format"
 				       : "");
 	}
 	c->answers = rd_kafka_queue_new(c->rk);
@@ -335,7 +335,8 @@ static enum status topic_ends(struct cluster *c, const char *name, struct buf *e
 	if (cluster_topic(c, name, &topic, err) != ST_OK)
 		return ST_DOWN;
 	if (topic.state != TOPIC_EXISTS)
-		return err_set(err, ST_DOWN, "kafka: topic %s is not there, or not for this user",
+		return err_set(err, ST_DOWN,
+			       "kafka: topic %s does not exist, or this user may not access it",
 			       name);
 	for (; end.partition < topic.n_partitions; end.partition++) {
 		const int64_t until_mono_ms = clock_mono_ms() + c->timeout_ms;

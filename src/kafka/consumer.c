@@ -318,7 +318,7 @@ static enum status set_topics(struct consumer *c, const struct consumer_config *
 	for (int i = 0; i < config->n_topic; i++) {
 		if (rd_kafka_topic_partition_list_find(c->topics, config->topic[i],
 						       RD_KAFKA_PARTITION_UA))
-			return err_set(err, ST_INVALID, "kafka: topic %s is named twice",
+			return err_set(err, ST_INVALID, "kafka: topic %s is listed twice",
 				       config->topic[i]);
 		rd_kafka_topic_partition_list_add(c->topics, config->topic[i],
 						  RD_KAFKA_PARTITION_UA);
@@ -417,7 +417,7 @@ static void report_loss(struct consumer *c, struct str topic, const rd_kafka_mes
 	log_error("offsets_lost", L_STRN("topic", topic), L_INT("partition", m->partition),
 		  L_INT("from", from), L_INT("count", n),
 		  L_STR("hint", "the broker deleted unread jobs; raise the topic's retention, and "
-				"send the same jobs again: known ones are skipped"));
+				"resubmit the jobs (duplicates are skipped)"));
 	c->events.lost(c->owner, topic, m->partition, n);
 }
 

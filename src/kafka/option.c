@@ -15,7 +15,7 @@ static const struct {
 	{"bootstrap.servers", "from kafka.brokers"},
 	{"metadata.broker.list", "from kafka.brokers"},
 	{"group.id", "from kafka.group"},
-	{"group.protocol", "partitions start where the trail says, in a classic group"},
+	{"group.protocol", "starting at the intake offset requires the classic protocol"},
 	{"enable.auto.commit", "offsets are committed once PostgreSQL has their records"},
 	{"enable.auto.offset.store", "offsets are committed once PostgreSQL has their records"},
 	{"auto.offset.reset",
@@ -25,20 +25,19 @@ static const struct {
 	{"request.required.acks", "an event counts as sent when all replicas have it"},
 	{"enable.idempotence", "events of a partition keep their order"},
 	{"transactional.id", "the transactions are PostgreSQL's, not Kafka's"},
-	{"delivery.report.only.error", "an event leaves the outbox only with its report"},
+	{"delivery.report.only.error", "an event leaves the outbox only after its delivery report"},
 	{"enabled_events", "it uses callbacks instead"},
 	{"allow.auto.create.topics",
-	 "a misspelt topic would be created; `draftmill topics --create` makes them"},
+	 "a misspelled topic would be created; use `draftmill topics --create`"},
 };
 
 enum { COOPERATIVE_FIXED = 0x020a0000, SCRAM_FIXED = 0x020601ff };
-#define SCRAM_TEXT "SCRAM cannot log in to Kafka 4, which says that the password is wrong"
-#define SCRAM_FIX "build a newer one by scripts/build-librdkafka, or use PLAIN over TLS"
+#define SCRAM_TEXT "SCRAM cannot log in to Kafka 4, which reports a wrong password"
+#define SCRAM_FIX "build a newer version with scripts/build-librdkafka, or use PLAIN over TLS"
 
 static const struct kafka_bug bugs[] = {
 	{"partition.assignment.strategy", "cooperative", COOPERATIVE_FIXED, true,
-	 "cooperative-sticky loses all partitions when a member joins",
-	 "write range or roundrobin"},
+	 "cooperative-sticky loses all partitions when a member joins", "use range or roundrobin"},
 	{"sasl.mechanisms", "SCRAM-", SCRAM_FIXED, false, SCRAM_TEXT, SCRAM_FIX},
 	{"sasl.mechanism", "SCRAM-", SCRAM_FIXED, false, SCRAM_TEXT, SCRAM_FIX},
 };
@@ -88,9 +87,10 @@ enum status kafka_option_check(const struct kafka_option *option, struct err *er
 	rd_kafka_conf_destroy(conf);
 	if (result == RD_KAFKA_CONF_OK)
 		return ST_OK;
-	const char *hint = strstr(why, "at build time")
-				   ? "scripts/build-librdkafka makes one that can; this is"
-				   : "see the manual of";
+	const char *hint =
+		strstr(why, "at build time")
+			? "scripts/build-librdkafka builds a version that supports it; this is"
+			: "see the documentation of";
 	return err_set(err, ST_INVALID, "kafka.options.%s: %s; %s librdkafka %s", option->key, why,
 		       hint, rd_kafka_version_str());
 }
@@ -147,8 +147,9 @@ static const struct {
 	 LOGIN "; if both are right, this librdkafka is too old for SCRAM to Kafka 4: " SCRAM_FIX},
 	{"SASL authentication error", 0, LOGIN},
 	{"mechanism handshake failed", 0,
-	 "the broker uses another login mechanism; fix kafka.options.sasl.mechanisms"},
-	{"require SASL", 0, "the broker wants a login; fix kafka.options.security.protocol"},
+	 "the broker uses a different SASL mechanism; fix kafka.options.sasl.mechanisms"},
+	{"require SASL", 0,
+	 "the broker requires authentication; fix kafka.options.security.protocol"},
 	{"certificate verify failed", 0,
 	 "fix kafka.options.ssl.ca.location, or name the host as its certificate does"},
 	{"SSL handshake failed", 0, "that port does not use TLS; " PROTOCOL},
@@ -157,8 +158,8 @@ static const struct {
 	{"Failed to resolve", 0,
 	 "fix the host in kafka.brokers, or the broker's advertised.listeners"},
 	{"Topic authorization failed", 0,
-	 "let this user read or write the topic by kafka-acls (see config/operations.md)"},
-	{"Unknown topic", 0, "make the topic by `draftmill topics --create`, or fix its name"},
+	 "grant this user access to the topic with kafka-acls (see config/operations.md)"},
+	{"Unknown topic", 0, "create the topic with `draftmill topics --create`, or fix its name"},
 	{"Message size too large", 0,
 	 "raise the topic's max.message.bytes; if the record is smaller, keep "
 	 "kafka.options.batch.size under it"},

@@ -92,7 +92,7 @@ static void close_client(struct producer *p)
 	rd_kafka_queue_destroy(p->queue);
 	join_destroyer(p);
 	if (pthread_create(&p->destroyer, NULL, destroy, p->rk))
-		BUG("no thread can be made: %m");
+		BUG("cannot create a thread: %m");
 	p->has_destroyer = true;
 }
 
@@ -113,7 +113,7 @@ static void renew_if_fatal(struct producer *p)
 		return;
 	close_client(p);
 	if (open_client(p, &err) != ST_OK)
-		BUG("a second producer cannot start: %s", err.text);
+		BUG("cannot restart the producer: %s", err.text);
 	p->failed = false;
 }
 
@@ -192,7 +192,7 @@ enum status producer_send(struct producer *p, struct str topic, struct str key, 
 	rd_kafka_headers_destroy(all);
 	if (code == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE)
 		return err_set(err, ST_INVALID,
-			       "kafka: a record of %zu bytes for %s is over message.max.bytes",
+			       "kafka: a record of %zu bytes for %s exceeds message.max.bytes",
 			       key.n + value.n, name);
 	return err_set(err, ST_AGAIN, "kafka: %s: %s", name, rd_kafka_err2str(code));
 }

@@ -83,7 +83,7 @@ static void explain_denial(const struct topics *topics, const char *resource, co
 			user = topics->option[i].value;
 	(void)err_set(
 		out, ST_INVALID,
-		"%s %s: this user has no right to it; run `kafka-acls --bootstrap-server %s --add "
+		"%s %s: this user is not authorized; run `kafka-acls --bootstrap-server %s --add "
 		"--allow-principal User:%s --operation %s --%s %s` as an administrator",
 		resource, name, topics->brokers, user, operation, resource, name);
 }
@@ -93,7 +93,8 @@ bool topics_error(const struct topics *topics, const struct topic_need *need,
 {
 	if (state == TOPIC_MISSING)
 		(void)err_set(out, ST_INVALID,
-			      "topic %s is not there; run `draftmill topics --create`", need->name);
+			      "topic %s does not exist; run `draftmill topics --create`",
+			      need->name);
 	else if (state == TOPIC_DENIED)
 		explain_denial(topics, "topic", need->name, need->operation, out);
 	return state != TOPIC_EXISTS;

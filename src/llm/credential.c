@@ -80,14 +80,14 @@ static enum status set_value(struct secret *s, struct str text, const char *from
 	for (size_t i = 0; i < text.n; i++) {
 		if (iscntrl((unsigned char)text.p[i]) || (text.p[i] == ' ' && !s->is_login))
 			return err_set(err, ST_INVALID,
-				       "the credential holds white space or a control character; "
-				       "fix %s",
+				       "the credential contains white space or a control "
+				       "character; fix %s",
 				       from);
 	}
 	if (text.n == 0)
 		return err_set(err, ST_INVALID, "%s is empty; put the credential there", from);
 	if (text.n > VALUE_BYTES_MAX)
-		return err_set(err, ST_INVALID, "%s holds more than %d bytes; fix it", from,
+		return err_set(err, ST_INVALID, "%s is longer than %d bytes; fix it", from,
 			       VALUE_BYTES_MAX);
 	if (s->is_login && (!colon || colon == text.p))
 		return err_set(err, ST_INVALID,
@@ -198,8 +198,8 @@ static enum status read_token(struct credential *credential, struct str output, 
 					 command);
 		else if (*expires_ms && *expires_ms <= clock_unix_ms())
 			status = err_set(err, ST_INVALID,
-					 "the command %s printed a token that has expired; fix it, "
-					 "or the clock",
+					 "the command %s printed a token that has expired; "
+					 "fix the command or the system clock",
 					 command);
 	}
 	if (status == ST_OK)

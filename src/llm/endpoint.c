@@ -72,7 +72,7 @@ enum status endpoint_check(const struct endpoint *endpoint, struct err *err)
 void endpoint_must(CURLcode rc)
 {
 	if (rc != CURLE_OK)
-		BUG("libcurl refuses an option: %s", curl_easy_strerror(rc));
+		BUG("libcurl rejected an option: %s", curl_easy_strerror(rc));
 }
 
 /* All libcurl versions URL-decode CURLOPT_PROXYUSERPWD. CURLOPT_PROXYPASSWORD is not used, because
@@ -126,7 +126,7 @@ void endpoint_apply(const struct endpoint *endpoint, CURL *easy)
 	bool https = false, loopback = false;
 
 	if (!url_read(endpoint->url, &https, &loopback) || !(https || loopback))
-		BUG("an endpoint that was not checked");
+		BUG("the endpoint was not validated");
 	EASY_SET(easy, CURLOPT_URL, endpoint->url);
 	EASY_SET(easy, CURLOPT_PROTOCOLS_STR, https ? "https" : "http");
 	EASY_SET(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);

@@ -42,7 +42,7 @@ enum status provider_check(const struct provider *p, struct err *err)
 		return err_set(err, ST_INVALID, "auth_header: write it as \"api-key: {key}\"");
 	if (p->path && (*p->path != '/' || strpbrk(p->path, "# ")))
 		return err_set(err, ST_INVALID,
-			       "path: \"%s\" does not begin with a /, or has a # or a blank in it",
+			       "path: \"%s\" does not begin with a /, or contains a # or a space",
 			       p->path);
 	for (int i = 0; i < p->n_header; i++) {
 		if (!is_header(p->header[i], ""))
@@ -53,11 +53,12 @@ enum status provider_check(const struct provider *p, struct err *err)
 	}
 	if (p->proxy && strchr(p->proxy, '@'))
 		return err_set(err, ST_INVALID,
-			       "proxy: a URL with a user in it is refused; let proxy_key say where "
-			       "USER:PASSWORD comes from");
+			       "proxy: the URL must not contain a user name; "
+			       "set proxy_key to the source of USER:PASSWORD");
 	if (p->proxy_key.kind == KEY_COMMAND)
-		return err_set(err, ST_INVALID,
-			       "proxy_key: it takes no command; write env:VARIABLE or file:PATH");
+		return err_set(
+			err, ST_INVALID,
+			"proxy_key: a command is not allowed here; use env:VARIABLE or file:PATH");
 	if (p->proxy && !is_proxy(str_c(p->proxy)))
 		return err_set(err, ST_INVALID,
 			       "proxy: write it as http://HOST:PORT, https://HOST:PORT or "

@@ -14,7 +14,7 @@ PASSED = ("passed", "no_issues")
 
 
 def topic(stack, name, n_partitions=1):
-    """Creates a job topic for this test and provides the worker's settings for it."""
+    """Creates a job topic for this test and returns the worker's arguments for it."""
     stack.broker.make_topics({f"draftmill.{name}": n_partitions})
     return f"--kafka.job_topics={name}", f"--kafka.group={name}"
 
@@ -45,7 +45,7 @@ def test_submit_to_a_missing_topic_suggests_creating_it(stack):
     done = stack.draftmill("submit", "--config", stack.config, "--profile", "customer-letter", "--topic", "draftmill.nowhere", "-",
                            input=json.dumps(job("nowhere")), check=False)
     assert done.returncode == 75
-    assert "stdin:1: not delivered: Broker: Unknown topic or partition; make the topic by `draftmill topics --create`" in done.stderr
+    assert "stdin:1: not delivered: Broker: Unknown topic or partition; create the topic with `draftmill topics --create`" in done.stderr
 
 
 # --- recreated

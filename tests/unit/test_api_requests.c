@@ -164,7 +164,7 @@ static void an_unsupported_setting_is_refused_by_name(void **state)
 		{"openai", "none", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, NULL},
 		{"openai", "max", SCHEMA_MODE_JSON_SCHEMA, SAMPLING_OMIT, 0, NULL},
 		{"openai", "2048", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0,
-		 "thinking: the openai API does not know \"2048\"; give one of none, minimal, low, medium, high, xhigh, max"},
+		 "thinking: the openai API does not know \"2048\"; expected one of none, minimal, low, medium, high, xhigh, max"},
 		{"openai", "lots", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, "thinking: "},
 		{"openai", NULL, SCHEMA_MODE_OPENAPI, SAMPLING_OMIT, 0,
 		 "schema_mode: the openai API "},
@@ -172,8 +172,8 @@ static void an_unsupported_setting_is_refused_by_name(void **state)
 		{"gemini", "0", SCHEMA_MODE_JSON_OBJECT, SAMPLING_OMIT, 0, NULL},
 		{"gemini", "3999", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, NULL},
 		{"gemini", "4000", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0,
-		 "thinking: the gemini API does not know \"4000\"; give one of minimal, low, medium, "
-		 "high, xhigh, or tokens from 0 to under max_output_tokens"},
+		 "thinking: the gemini API does not know \"4000\"; expected one of minimal, low, medium, "
+		 "high, xhigh, or a token budget of at least 0 and below max_output_tokens"},
 		{"gemini", "-1", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, "thinking: "},
 		{"gemini", "none", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, "thinking: "},
 		{"anthropic", "1024", SCHEMA_MODE_JSON_SCHEMA, SAMPLING_OMIT, 0, NULL},
@@ -184,9 +184,9 @@ static void an_unsupported_setting_is_refused_by_name(void **state)
 		{"anthropic", NULL, SCHEMA_MODE_NONE, SAMPLING_SEND, 1000, NULL},
 		{"anthropic", "none", SCHEMA_MODE_NONE, SAMPLING_SEND, 1000, NULL},
 		{"anthropic", NULL, SCHEMA_MODE_NONE, SAMPLING_SEND, 1001,
-		 "temperature: the anthropic API takes at most 1; "},
+		 "temperature: the anthropic API allows at most 1; "},
 		{"anthropic", "low", SCHEMA_MODE_NONE, SAMPLING_SEND, 1000,
-		 "sampling: the anthropic API takes no temperature from a model that thinks; "},
+		 "sampling: the anthropic API does not accept a temperature when thinking is enabled; "},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

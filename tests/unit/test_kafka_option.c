@@ -117,7 +117,7 @@ static void error_messages_lead_to_their_fix(void **state)
 		 "sasl.mechanisms"},
 		{"Disconnected: verify that security.protocol is correctly configured, broker might require SASL "
 		 "authentication",
-		 "wants a login"},
+		 "requires authentication"},
 		{"error:0A000086:SSL routines::certificate verify failed (after 27ms in state SSL_HANDSHAKE)",
 		 "ssl.ca.location"},
 		{"error:0A000126:SSL routines::unexpected eof while reading (after 2ms in state SSL_HANDSHAKE)",

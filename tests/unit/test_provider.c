@@ -82,16 +82,16 @@ static void a_wrong_entry_is_reported(void **state)
 	static const struct {
 		const char *key, *told;
 	} cases[] = {
-		{"proxy: http://me:secret@p:1", "proxy: a URL with a user in it is refused"},
+		{"proxy: http://me:secret@p:1", "proxy: the URL must not contain a user name"},
 		{"proxy: p:3128", "proxy: write it as http://HOST:PORT"},
 		{"proxy: ftp://p:3128", "proxy: write it as http://HOST:PORT"},
 		{"path: v1", "path: \"v1\" does not begin with a /"},
-		{"path: /v1?a=b c", "or has a # or a blank in it"},
+		{"path: /v1?a=b c", "or contains a # or a space"},
 		{"auth_header: api-key", "auth_header: write it as \"api-key: {key}\""},
 		{"auth_header: \"api-key: secret\"", "auth_header: write it as"},
 		{"auth_header: \"{key}: x\"", "auth_header: write it as"},
 		{"auth_header: \": {key}\"", "auth_header: write it as"},
-		{"proxy_key: [sh, -c, secret]", "proxy_key: it takes no command"},
+		{"proxy_key: [sh, -c, secret]", "proxy_key: a command is not allowed here"},
 		{"headers: [X-Team]", "headers: item 1 is not a header"},
 	};
 	char text[600];

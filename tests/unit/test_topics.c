@@ -60,7 +60,7 @@ static void a_missing_topic_or_right_comes_with_its_command(void **state)
 	assert_false(topics_error(&s, need, TOPIC_EXISTS, &err));
 	assert_true(topics_error(&s, need, TOPIC_MISSING, &err));
 	assert_string_equal(err.text,
-			    "topic t.urgent is not there; run `draftmill topics --create`");
+			    "topic t.urgent does not exist; run `draftmill topics --create`");
 	assert_true(topics_error(&s, &need[2], TOPIC_DENIED, &err));
 	assert_non_null(strstr(
 		err.text, "`kafka-acls --bootstrap-server b:1 --add --allow-principal User:NAME "

@@ -32,7 +32,7 @@ static enum status check_thinking(const struct model *model, struct err *err)
 {
 	const struct llm_api *api = model->api;
 	const int64_t tokens = model_thinking_tokens(model), least = api->budget_min_tokens;
-	char words[100] = "", number[80] = "";
+	char words[100] = "", number[100] = "";
 
 	if (!model->thinking.p || str_among(model->thinking, api->level) >= 0 ||
 	    (least >= 0 && tokens >= least && tokens < model->max_output_tokens))
@@ -42,10 +42,11 @@ static enum status check_thinking(const struct model *model, struct err *err)
 			 i ? ", " : "", api->level[i]);
 	if (least >= 0)
 		snprintf(number, sizeof(number),
-			 ", or tokens from %" PRId64 " to under max_output_tokens", least);
+			 ", or a token budget of at least %" PRId64 " and below max_output_tokens",
+			 least);
 	return err_set(err, ST_INVALID,
-		       "thinking: the %s API does not know \"%.*s\"; give one of %s%s", api->name,
-		       STR_ARG(str_cut(model->thinking, 60)), words, number);
+		       "thinking: the %s API does not know \"%.*s\"; expected one of %s%s",
+		       api->name, STR_ARG(str_cut(model->thinking, 60)), words, number);
 }
 
 /* OpenAI is retiring the tier: gpt-6.2 and later models have none (its flex guide, 2026-11). */
@@ -62,7 +63,7 @@ static enum status check_tier(const struct model *model, struct err *err)
 	if (model->tier != TIER_FLEX || (model->api->has_flex && !is_too_new_for_flex(model->id)))
 		return ST_OK;
 	return err_set(err, ST_INVALID,
-		       "tier: %.*s has no flex tier; give standard, or choose another model",
+		       "tier: %.*s has no flex tier; use standard, or choose another model",
 		       STR_ARG(model->id));
 }
 
@@ -75,18 +76,19 @@ enum status llm_api_check(const struct model *model, struct err *err)
 		return ST_INVALID;
 	if (!(api->schema_modes >> model->schema_mode & 1))
 		return err_set(err, ST_INVALID,
-			       "schema_mode: the %s API has no such mode; give json_schema or none",
+			       "schema_mode: the %s API does not support this mode; "
+			       "use json_schema or none",
 			       api->name);
 	if (model->sampling != SAMPLING_SEND)
 		return ST_OK;
 	if (model->temperature_milli > api->temperature_max_milli)
 		return err_set(err, ST_INVALID,
-			       "temperature: the %s API takes at most %" PRId64 "; lower it",
+			       "temperature: the %s API allows at most %" PRId64 "; lower it",
 			       api->name, api->temperature_max_milli / 1000);
 	if (thinks && api->thinking_excludes_temperature)
 		return err_set(err, ST_INVALID,
-			       "sampling: the %s API takes no temperature from a model that "
-			       "thinks; give omit",
+			       "sampling: the %s API does not accept a temperature "
+			       "when thinking is enabled; use omit",
 			       api->name);
 	return ST_OK;
 }

@@ -289,7 +289,7 @@ static void read_error(struct arena *a, const struct json *root, const struct ht
 	if (!class_of_body(error, message, &class))
 		class = has_error_status ? class_of_status(status) : RESPONSE_unreadable;
 	if (location.p)
-		message = arena_printf(a, "it leads to %.*s", STR_ARG(location));
+		message = arena_printf(a, "redirects to %.*s", STR_ARG(location));
 	else if (root)
 		message = error_text(a, root, error);
 	response_fail(a, class, message, out);
@@ -298,7 +298,7 @@ static void read_error(struct arena *a, const struct json *root, const struct ht
 }
 
 static const struct str EVENT_STREAM = STR(
-	"the response is an event stream, but none was asked for; set stream to false on the "
+	"the response is an event stream, but none was requested; set stream to false on the "
 	"server or gateway, or set the provider's base_url or path to one that does not stream");
 
 /* Detects server-sent events by content type or first line. A leading colon starts a comment. */
@@ -334,7 +334,7 @@ void response_read(read_usage *usage, read_answer *answer, const struct http_res
 	else if (!is_json && is_event_stream(http))
 		response_fail(a, RESPONSE_unreadable, EVENT_STREAM, out);
 	else if (!http->whole)
-		response_fail(a, RESPONSE_unreadable, STR_OF("the body broke off"), out);
+		response_fail(a, RESPONSE_unreadable, STR_OF("the body is truncated"), out);
 	else if (!is_json)
 		response_fail(a, RESPONSE_unreadable,
 			      arena_printf(a, "the body is not JSON: %.*s",
