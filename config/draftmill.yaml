@@ -2,166 +2,170 @@
 # (--kafka.brokers) override both. Relative paths are resolved from this file's directory, which
 # also contains profiles/, prompts/ and tools/. Do not put secrets here.
 
-# The broker and the topics.
+# Kafka connection and topics.
 kafka:
-  # HOST:PORT of the first brokers to ask, separated by commas. Default: `localhost:9092`.
+  # Comma-separated list of bootstrap brokers, each as HOST:PORT. Default: `localhost:9092`.
   brokers: localhost:9092
-  # The consumer group that the workers share. Default: `draftmill`.
+  # Consumer group shared by all workers. Default: `draftmill`.
   group: draftmill
-  # It stands before the name of every topic. Default: `draftmill.`.
+  # Prefix added to every topic name. Default: `draftmill.`.
   topic_prefix: draftmill.
-  # The topics with jobs, without the prefix. Earlier ones go first. Type: list of strings (not
-  # empty). Default: `[jobs]`.
+  # Topics to consume jobs from, without the prefix, highest priority first. Type: list of strings
+  # (not empty). Default: `[jobs]`.
   job_topics: [jobs]
-  # Properties of librdkafka, as its manual names them. Passwords belong in the environment. Type:
-  # map of strings (up to 200 items).
+  # Additional librdkafka configuration properties. Set passwords in the environment. Type: map of
+  # strings (up to 200 items).
   #options:
 
-# The database of the trail.
+# PostgreSQL connection for the audit trail.
 database:
-  # The connection string of PostgreSQL, without a password. What it leaves out comes from PGHOST,
-  # PGPASSFILE and so on. Default: `dbname=draftmill user=draftmill_worker`.
+  # PostgreSQL connection string, without a password. Omitted parameters are taken from PGHOST,
+  # PGPASSFILE and the other libpq variables. Default: `dbname=draftmill user=draftmill_worker`.
   conninfo: dbname=draftmill user=draftmill_worker
-  # A program and its arguments. It runs without a shell before each connection. Its first line of
-  # output is the password. Type: list of strings (not empty).
+  # Program and arguments to run, without a shell, before each connection. The first line of its
+  # output is used as the password. Type: list of strings (not empty).
   #password_command:
 
-# One process of `draftmill worker`.
+# Settings for each `draftmill worker` process.
 worker:
-  # Jobs in memory at once. Small batches may add an eighth. Type: integer (1 to 8000 jobs).
-  # Default: `2000`.
+  # Maximum number of jobs in memory. Small batches may exceed it by one eighth. Type: integer (1 to
+  # 8000 jobs). Default: `2000`.
   max_in_flight: 2000
-  # A worker that is silent for so long counts as dead. Type: integer (1000 to 600000 ms). Default:
-  # `10000`.
+  # A worker that misses its heartbeats for this long is considered dead. Type: integer (1000 to
+  # 600000 ms). Default: `10000`.
   lease_timeout_ms: 10000
-  # After SIGTERM, open calls have so long to end. Type: integer (0 to 86400000 ms). Default:
-  # `30000`.
+  # Maximum time to wait for calls in flight after SIGTERM. Type: integer (0 to 86400000 ms).
+  # Default: `30000`.
   drain_timeout_ms: 30000
-  # A private folder for crash notes. Type: path. Default: `~/.local/state/draftmill`.
+  # Private directory for crash notes. Type: path. Default: `~/.local/state/draftmill`.
   state_dir: ~/.local/state/draftmill
 
-# Money.
+# Spending limits.
 spend:
-  # The most that all workers together may spend in a day (UTC). Without it there is no cap. Type:
-  # decimal (0.000001 to 1000000000 USD).
+  # Maximum total spending of all workers per UTC day. If unset, there is no cap. Type: decimal
+  # (0.000001 to 1000000000 USD).
   #daily_cap_usd:
 
-# Metrics and health.
+# Metrics and health endpoints.
 metrics:
-  # Where a worker serves /metrics, /healthz and /readyz, to anyone. "" turns them off. Type:
-  # address (IP:PORT, such as 127.0.0.1:9464 or [::1]:9464). Default: `127.0.0.1:9464`.
+  # Address on which a worker serves /metrics, /healthz and /readyz, without authentication. An
+  # empty string disables these endpoints. Type: address (IP:PORT, such as 127.0.0.1:9464 or
+  # [::1]:9464). Default: `127.0.0.1:9464`.
   listen: 127.0.0.1:9464
 
-# The log on standard error.
+# Logging to standard error.
 log:
-  # The lowest level that is logged. Must be one of: debug, info, warn, error. Default: `info`.
+  # Minimum severity of logged messages. Must be one of: debug, info, warn, error. Default: `info`.
   level: info
 
-# The second opinion.
+# Quality grading by an independent model.
 judge:
-  # The one of `models` that `draftmill judge` asks. Default: `drafting-anthropic`.
+  # Model used by `draftmill judge`. Must be defined in `models`. Default: `drafting-anthropic`.
   model: drafting-anthropic
 
-# The servers of models, under names of your own.
+# LLM API endpoints, keyed by a name that you choose.
 # providers.NAME.base_url
-#     It must be https, or http to this machine. Without it, the API's own provider is asked. For
-#     the provider `openai`, OPENAI_BASE_URL is the default. Type: URL.
+#     Base URL of the API. Must use https, except on localhost. Defaults to the API's official
+#     endpoint or, for the provider `openai`, to OPENAI_BASE_URL if that is set. Type: URL.
 # providers.NAME.key
-#     Where the API key comes from. A file is read again when it changes. A command runs again
-#     before its token expires. Type: secret source (env:VARIABLE, file:PATH or [PROGRAM, ARGUMENT,
-#     ...]).
+#     Source of the API key. A file is reread when it changes, and a command is rerun before its
+#     token expires. Type: secret source (env:VARIABLE, file:PATH or [PROGRAM, ARGUMENT, ...]).
 # providers.NAME.auth_header
-#     The header that carries the key, as "api-key: {key}". The API format has a default.
+#     Header that carries the API key, such as "api-key: {key}". The default depends on the API.
 # providers.NAME.path
-#     It follows base_url, and may hold {model} and a query. The API format has a default.
+#     Request path appended to base_url. May contain {model} and a query string. The default depends
+#     on the API.
 # providers.NAME.headers
-#     More headers, each as "Name: value". Put no secret here. Type: list of strings (not empty).
+#     Additional request headers, each as "Name: value". Do not put secrets here. Type: list of
+#     strings (not empty).
 # providers.NAME.ca_file
-#     The certificates to trust instead of the system's. Type: path.
+#     File of CA certificates to trust instead of the system's. Type: path.
 # providers.NAME.client_cert
-#     Your own certificate and its key, both in one PEM file. Type: path.
+#     PEM file containing the TLS client certificate and its private key. Type: path.
 # providers.NAME.proxy
-#     A proxy, as http://HOST:PORT. Without it, https_proxy and no_proxy of the environment count.
-#     Requests to this machine never use a proxy.
+#     Proxy URL, as http://HOST:PORT. If unset, the environment variables https_proxy and no_proxy
+#     apply. Requests to localhost never use a proxy.
 # providers.NAME.proxy_key
-#     Where USER:PASSWORD for the proxy comes from. It may not be a command. Type: secret source
-#     (env:VARIABLE, file:PATH or [PROGRAM, ARGUMENT, ...]).
+#     Source of the proxy credentials, as USER:PASSWORD. Commands are not supported. Type: secret
+#     source (env:VARIABLE, file:PATH or [PROGRAM, ARGUMENT, ...]).
 # providers.NAME.no_proxy
-#     The hosts to reach without the proxy, separated by commas.
+#     Comma-separated list of hosts that bypass the proxy.
 
-# The models, under names of your own. Profiles use these names.
+# Models, keyed by a name that you choose. Profiles refer to these names.
 # models.NAME.id
-#     The model as its provider calls it. Required.
+#     Model ID used by the provider. Required.
 # models.NAME.provider
-#     One of `providers`. Required.
+#     Provider that serves the model. Must be defined in `providers`. Required.
 # models.NAME.api
-#     The format of requests and responses. Type: string (one of: openai, gemini, anthropic).
+#     API format of requests and responses. Type: string (one of: openai, gemini, anthropic).
 #     Default: `openai`.
 # models.NAME.tokens_per_kb
-#     An upper estimate of the input tokens in 1,000 bytes. Caps are reserved by it. Type: integer
-#     (1 to 100000 tokens). Default: `600`.
+#     Upper estimate of input tokens per 1,000 bytes, used to reserve budget before a call. Type:
+#     integer (1 to 100000 tokens). Default: `600`.
 # models.NAME.max_output_tokens
-#     The most that the model can write in one response, reasoning included. Type: integer (1 to
-#     1000000000 tokens). Default: `16384`.
+#     Maximum number of tokens that the model can generate per response, including reasoning. Type:
+#     integer (1 to 1000000000 tokens). Default: `16384`.
 # models.NAME.timeout_ms
-#     The longest time of one call. Type: integer (1 to 86400000 ms). Default: `300000`.
+#     Timeout for a single call. Type: integer (1 to 86400000 ms). Default: `300000`.
 # models.NAME.sampling
-#     Whether the temperature is sent. Many models take none. Must be one of: send, omit. Default:
-#     `omit`.
+#     Whether to send the temperature parameter. Many models do not accept it. Must be one of: send,
+#     omit. Default: `omit`.
 # models.NAME.temperature
-#     It is sent with `sampling: send`. Type: decimal (0 to 2). Default: `0.7`.
+#     Sampling temperature. Requires `sampling: send`. Type: decimal (0 to 2). Default: `0.7`.
 # models.NAME.schema_mode
-#     How JSON is asked for. Older Gemini models need `openapi`. Must be one of: json_schema,
-#     json_object, openapi, none. Default: `json_schema`.
+#     Method of requesting JSON output. Older Gemini models need `openapi`. Must be one of:
+#     json_schema, json_object, openapi, none. Default: `json_schema`.
 # models.NAME.max_tokens_field
-#     What the openai API calls the cap of a response. Older models and other servers need
+#     Name of the output limit parameter in the openai API. Older models and compatible servers need
 #     `max_tokens`. Must be one of: max_completion_tokens, max_tokens. Default:
 #     `max_completion_tokens`.
 # models.NAME.thinking
-#     A level of reasoning such as `low`, or a number of tokens, as the API format has it. Without
-#     it, the model decides.
+#     Reasoning effort, such as `low`, or a reasoning budget in tokens, depending on the API. If
+#     unset, the model's default applies.
 # models.NAME.family
-#     A word such as gpt, gemini or claude. The judge must be of another family than the writer.
+#     Model family, such as gpt, gemini or claude. The judge must belong to a different family than
+#     the model that wrote the output.
 # models.NAME.tier
-#     `flex` is the provider's slow and cheap tier. Must be one of: standard, flex. Default:
+#     Service tier. `flex` is slower and cheaper. Must be one of: standard, flex. Default:
 #     `standard`.
 # models.NAME.flex_price_percent
-#     The share of the price that a flex answer costs. Type: integer (1 to 100 percent). Default:
-#     `50`.
+#     Price of a flex response as a percentage of the list price. Type: integer (1 to 100 percent).
+#     Default: `50`.
 # models.NAME.fallback
-#     A standard model that takes a job over when flex has refused its call five times.
+#     Standard-tier model that takes over a job after the flex tier rejects a call five times.
 # models.NAME.retirement_date
-#     From this day on (UTC) the model is not served, and profiles may not use it. A warning comes
-#     30 days before. Type: date (YYYY-MM-DD).
+#     Date (UTC) on which the provider retires the model. Profiles cannot use it from that date on.
+#     Warnings begin 30 days earlier. Type: date (YYYY-MM-DD).
 # models.NAME.requests_per_minute
-#     The limit of all workers together. 0 is no limit. Type: integer (0 to 1000000000 requests).
-#     Default: `0`.
+#     Request rate limit shared by all workers. 0 disables the limit. Type: integer (0 to 1000000000
+#     requests). Default: `0`.
 # models.NAME.tokens_per_minute
-#     The limit of all workers together, for input and output. A call reserves its worst case, and
-#     the response corrects that. 0 is no limit. Type: integer (0 to 1000000000 tokens). Default:
-#     `0`.
+#     Rate limit on input and output tokens, shared by all workers. Each call reserves its worst
+#     case, which is then corrected to the actual usage. 0 disables the limit. Type: integer (0 to
+#     1000000000 tokens). Default: `0`.
 # models.NAME.concurrency
-#     Calls that one worker has open at once. 0 is no limit. Type: integer (0 to 100000 calls).
-#     Default: `128`.
+#     Maximum number of calls in flight per worker. 0 disables the limit. Type: integer (0 to 100000
+#     calls). Default: `128`.
 # models.NAME.prices
-#     The list prices: one for each day on which they change, and for each step by length. Type:
-#     list of maps (not empty). Required.
+#     List prices, with one entry per effective date and input length tier. Type: list of maps (not
+#     empty). Required.
 # models.NAME.prices[].valid_from
-#     The first day of this price (UTC). Order the prices by it. Type: date (YYYY-MM-DD). Required.
+#     Date (UTC) on which this price takes effect. List prices in date order. Type: date
+#     (YYYY-MM-DD). Required.
 # models.NAME.prices[].over_prompt_tokens
-#     This price holds for the whole call if its input is longer. Each day begins with 0. Type:
-#     integer (0 to 1000000000 tokens). Default: `0`.
+#     Input length above which this price applies to the whole call. The first price for each date
+#     must use 0. Type: integer (0 to 1000000000 tokens). Default: `0`.
 # models.NAME.prices[].input_usd_per_mtok
-#     The price of input. Type: decimal (0.001 to 10000 USD per million tokens). Required.
+#     Price of input tokens. Type: decimal (0.001 to 10000 USD per million tokens). Required.
 # models.NAME.prices[].cached_usd_per_mtok
-#     The price of input from the provider's cache. Without it, the price of input counts. Type:
+#     Price of input tokens read from the provider's cache. Defaults to the input price. Type:
 #     decimal (0.001 to 10000 USD per million tokens).
 # models.NAME.prices[].cache_write_usd_per_mtok
-#     The price of input that is written to the cache. Without it, a quarter more than input. Type:
+#     Price of input tokens written to the cache. Defaults to 1.25 times the input price. Type:
 #     decimal (0.001 to 12500 USD per million tokens).
 # models.NAME.prices[].output_usd_per_mtok
-#     The price of output, reasoning included. Type: decimal (0.001 to 10000 USD per million
-#     tokens). Required.
+#     Price of output tokens, including reasoning tokens. Type: decimal (0.001 to 10000 USD per
+#     million tokens). Required.
 
 # ---- Your providers and models ----
 

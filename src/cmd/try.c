@@ -425,7 +425,7 @@ static int try_jobs(struct tryout *tryout)
 	}
 	jobfile_close(jobs);
 
-	printf("\n%d tried: %d passed or direct, %d not; %d invalid\n", n_passed + n_not_passed,
+	printf("\n%d tried: %d passed, %d did not pass; %d invalid\n", n_passed + n_not_passed,
 	       n_passed, n_not_passed, n_invalid);
 	if (!tryout->out)
 		printf("Nothing was saved. Add --out FILE to save the outputs.\n");

@@ -423,7 +423,7 @@ def test_try_of_a_csv_is_a_pilot_of_its_first_rows(only_model, tmp_path):
     assert out.read_text().startswith("texts of before"), "a run without a text has taken those of before"
     done = only_model.draftmill("try", *PROFILE, "--first", "3", "--out", str(out), str(path))
     assert [f"Dear Baker {n}," in done.stdout for n in range(4)] == [True, True, True, False]
-    assert "3 tried: 3 passed or direct, 0 not; 0 invalid" in done.stdout
+    assert "3 tried: 3 passed, 0 did not pass; 0 invalid" in done.stdout
     assert done.stderr == f"{path}: job fields: task; variables: customer, plan, reference\n"
     kept = [json.loads(line) for line in out.read_text().splitlines()]
     assert [f"Dear Baker {n}," in event["text"] for n, event in enumerate(kept)] == [True] * 3
@@ -435,7 +435,7 @@ def test_try_continues_after_an_invalid_row(only_model, tmp_path):
     done = only_model.draftmill("try", *PROFILE, str(path), check=False)
     assert done.returncode == 65 and f"{path}:2: ragged" in done.stderr
     assert f"{path}:3: missing_field: variables.plan" in done.stderr
-    assert "1 tried: 1 passed or direct, 0 not; 2 invalid" in done.stdout
+    assert "1 tried: 1 passed, 0 did not pass; 2 invalid" in done.stdout
 
 
 # --- show and report
