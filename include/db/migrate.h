@@ -34,7 +34,7 @@ enum { MIGRATE_TIMEOUT_MS = 30000 };
  * in one transaction. If a lock is not available, it rolls back and retries for up to @timeout_ms.
  * @applied is set to the names of the files that were applied, one per line.
  *
- * ST_AGAIN: the time ran out, and @err names the blocking session. ST_DOWN: the connection is lost.
+ * ST_AGAIN: it timed out, and @err names the blocking session. ST_DOWN: the connection is lost.
  * ST_INVALID: a statement failed, a migration was modified after it ran, the user lacks privileges,
  * or a newer program has migrated the database.
  */

@@ -9,7 +9,7 @@
 #include "db/pg/pg.h"
 
 /* @sql must return one row of one column; NULL becomes JSON null. Times are in UTC. The caller
- * frees *out with json_free(). It blocks, and it fails as pg_query() does. */
+ * frees *out with json_free(). Blocks, and fails like pg_query(). */
 enum status query_json(struct pg *, const char *sql, const char *const *param, int n_param,
 		       struct json **out, struct err *err) MUST_CHECK;
 

@@ -20,8 +20,8 @@ struct trail;
 
 enum stored {
 	STORED,
-	STORED_DUPLICATE, /* the same job, or the same dead letter, is stored already */
-	STORED_CONFLICT,  /* a job with this identity and other content is stored */
+	STORED_DUPLICATE, /* the same job, or the same dead letter, is already stored */
+	STORED_CONFLICT,  /* a job with this identity but different content exists */
 	STORED_REFUSED,	  /* PostgreSQL rejected the data; nothing was stored */
 };
 
@@ -31,7 +31,7 @@ struct stored_detail {
 	uint8_t first_sha[SHA_BYTES]; /* CONFLICT: the hash of that job's content */
 	struct str canceled_in;	      /* the batch in which that job was canceled, or absent */
 	const char *sqlstate, *text;  /* REFUSED: the server's error */
-	struct str profile_json;      /* of trail_find_profile(); absent: there is none */
+	struct str profile_json;      /* from trail_find_profile(); absent if not found */
 	int64_t profile_stored_ms;    /* Unix time */
 };
 
@@ -41,7 +41,7 @@ typedef void stored_fn(void *owner, enum stored, const struct stored_detail *why
 struct trail_events {
 	/* The worker was declared dead. Nothing more will be stored. */
 	void (*fenced)(void *owner, const char *why);
-	/* An offset of trail_offset() is committed. */
+	/* An offset from trail_offset() was committed. */
 	void (*offset_stored)(void *owner, struct str topic, int32_t partition,
 			      int64_t next_offset);
 	/* A commit has succeeded, @ms after it was sent. May be NULL. */
@@ -64,12 +64,12 @@ void trail_free(struct trail *);
 struct intake {
 	const struct job_row *job;
 	uint8_t key[UUID_BYTES]; /* job_key() */
-	/* A job, or 0. If that job cannot be replaced, this one is STORED_DUPLICATE. */
+	/* Job to replace, or 0. If it cannot be replaced, we get STORED_DUPLICATE. */
 	int64_t replaces;
-	const struct step_rows *first; /* it may end the job at once */
-	const struct profile *profile; /* it is stored if the database lacks it */
+	const struct step_rows *first; /* may end the job immediately */
+	const struct profile *profile; /* stored if not yet in the database */
 };
-/* Stores the key, the job, its row in queue and its first step. The struct itself is copied. */
+/* Stores the key, the job, its queue row and its first step. The struct itself is copied. */
 void trail_intake(struct trail *, const struct intake *, stored_fn *, void *owner);
 
 /* Reads a profile version in the next commit. */
@@ -79,7 +79,7 @@ void trail_find_profile(struct trail *, const uint8_t sha[SHA_BYTES], stored_fn 
  * queued. */
 void trail_step(struct trail *, const struct step_rows *, stored_fn *, void *owner);
 
-/* Stores an intent that no step carries, or the end of an intent. */
+/* Stores an intent that is not part of a step, or any intent's end. */
 void trail_attempt(struct trail *, const struct attempt_row *, stored_fn *, void *owner);
 
 /* Why a job is parked. */
@@ -97,8 +97,8 @@ struct parking {
 	int64_t job_no, worker_id;
 	struct str reason;
 	struct str key;	      /* what it waits on, not empty; see fleet_events.blocked_keys */
-	int64_t until_ms;     /* Unix time; it resumes no sooner */
-	int64_t not_after_ms; /* Unix time; then it is taken over in any case. ROW_NULL: never */
+	int64_t until_ms;     /* earliest Unix time to resume */
+	int64_t not_after_ms; /* Unix time of a forced takeover; ROW_NULL: never */
 };
 /* Releases the job from this worker. Only its queue row changes, not the audit trail. */
 void trail_park(struct trail *, const struct parking *, stored_fn *, void *owner);
@@ -126,7 +126,7 @@ struct grant_row {
 	bool has_drawn;
 	struct draw draw;
 };
-/* @add runs before each commit is sent or sent again, and calls trail_grant(). @stored runs after
+/* @add runs before each commit is sent or retried, and calls trail_grant(). @stored runs after
  * the commit, before the callbacks of its writes. */
 void trail_carry_grants(struct trail *, reactor_fn *add, reactor_fn *stored, void *owner);
 void trail_grant(struct trail *, struct grant_row *); /* borrowed until either runs again */

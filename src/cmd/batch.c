@@ -118,7 +118,7 @@ static const char *read_change(const struct command *self, const struct command_
 	return *change->batch ? NULL : "the batch name is empty";
 }
 
-/* Several people may share one database login, so a change also records the account's name.
+/* Several people may share one database login, so a change also records the OS user name.
  * Returns NULL if there is none. */
 static const char *user_name(void)
 {

@@ -38,7 +38,7 @@ struct judge {
 	int64_t spent_micro_usd; /* on the sample; calls in flight count at worst case */
 };
 
-/* $1 is the sample. `wanted` has each verdict that it needs. */
+/* $1 is the sample. `wanted` lists the verdicts it needs. */
 #define WITH_SAMPLE                                                                                \
 	"with sample as (select * from unnest($1::draftmill.judge_sample[])),"                     \
 	" wanted (job_no, first_no, second_no) as ("                                               \
@@ -75,7 +75,7 @@ static const char outputs_sql[] =
 	" order by d.draft_no <> $2";
 enum { COLUMN_ID, COLUMN_PAYLOAD, COLUMN_SHA, COLUMN_PROFILE, COLUMN_TEXT, COLUMN_FIELDS };
 
-/* The loop's cost is that of all steps after the first draft, as in the panel of costs. The last
+/* The loop's cost is that of all steps after the first draft, as in the cost panel. The last
  * iteration's cost is that of all steps after the last critique of the earlier draft. */
 static const char summary_sql[] = WITH_SAMPLE
 	", judged as (select v.*, (select sum(cost_micro_usd) from draftmill.step s"
@@ -357,7 +357,7 @@ static enum status request_verdicts(struct judge *judge, struct json **summary, 
 
 /* ---- output ---- */
 
-/* Ties alone never settle a win rate. They do show that an iteration seldom helps. */
+/* Ties alone give no win rate, but they do show that an iteration rarely helps. */
 enum { SELDOM_PERMILLE = 100 };
 
 static void put_pairs(struct terminal *term, const struct json *pairs, const char *heading)

@@ -51,7 +51,7 @@ static const char *filled(struct arena *a, const struct json *object, const char
 	return arena_take(a, &term.text).p;
 }
 
-/* Prints @text from column @indent, which the cursor has reached, and wraps it at spaces. */
+/* Prints @text, wrapping at spaces. The cursor must already be at column @indent. */
 static void put_wrapped(struct terminal *term, int indent, const char *text)
 {
 	const size_t width = (size_t)(SCREEN_COLUMNS - indent);

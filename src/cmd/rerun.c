@@ -40,7 +40,7 @@ static const char find_sql[] =
 	" union select job_no from draftmill.queue where kind = 'run'"
 	" except select job_no from draftmill.replacement) order by job_no";
 
-/* $1 has job numbers. An erased job has no payload. */
+/* $1 lists job numbers. Erased jobs lack payloads. */
 static const char load_sql[] =
 	"select to_json(j.job_no::text), revision + 1, to_json(id), to_json(source), payload,"
 	" profile_sha, attributes, traceparent, topic, t.job_no is null, t.worker_id is not null,"
@@ -72,9 +72,9 @@ struct rerun {
 	struct cluster *cluster;
 	struct producer *producer;
 	const struct profile *stored; /* the version that was stored last */
-	struct buf sent;	      /* the old jobs' numbers, with commas between them */
+	struct buf sent;	      /* the old job numbers, comma-separated */
 	int64_t n_sent;
-	struct err undelivered; /* empty: all was delivered so far */
+	struct err undelivered; /* empty: no delivery has failed */
 
 	int64_t n_reviews, n_waiting; /* successfully replaced */
 	int64_t n_overtaken;	      /* a reviewer or a worker got there first */
@@ -156,7 +156,7 @@ static void on_delivery(void *owner, void *cookie, enum status status, const cha
 		(void)err_set(&rerun->undelivered, status, "%s", why);
 }
 
-/* The old record may have had its trace and its CloudEvents attributes in headers. */
+/* The old record's headers may have carried trace and CloudEvents attributes. */
 static struct header *headers_of(struct arena *a, const struct pg_rows *rows, int row, int *n)
 {
 	struct json *attributes;

@@ -33,7 +33,7 @@ static void put_bar(int percent)
 	fprintf(stderr, "] %3d%%  ", percent);
 }
 
-/* A log gets a line for every tenth of the work, and otherwise one per minute. */
+/* When not on a terminal, log a line for each 10% of the work, or each minute. */
 static int progress_interval_ms(const struct submit *s, int64_t part, int64_t whole)
 {
 	if (s->is_terminal)

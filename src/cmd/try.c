@@ -28,7 +28,7 @@ struct tryout {
 	const char *file_name;
 	struct jobfile_options input;
 	int64_t n_jobs_max;
-	FILE *out;	       /* the file of --out, or NULL */
+	FILE *out;	       /* the --out file, or NULL */
 	struct export *export; /* its rows if it is CSV; otherwise NULL */
 	struct terminal term;
 	int64_t last_job_no;
@@ -275,7 +275,7 @@ static void parked(void *owner, const struct parking *parking)
 	reactor_stop(tryout->reactor);
 }
 
-/* The other hooks serve a broker and a database, so they have little or nothing to do here. */
+/* The other hooks exist for Kafka and the database, so they do little or nothing here. */
 
 static int64_t number(void *owner)
 {
@@ -330,7 +330,7 @@ static const struct trail_events trail_events = {.fenced = fenced, .offset_store
 
 /* ---- the jobs ---- */
 
-/* Runs one job to its end, and returns an exit status. */
+/* Runs a job to completion and returns an exit status. */
 static int try_job(struct tryout *tryout, const struct job_line *job)
 {
 	tryout->reactor = reactor_new();
@@ -482,7 +482,7 @@ static enum status choose_profile(struct tryout *tryout, const char *arm, struct
 	return ST_OK;
 }
 
-/* Opens the file of --out, but does not empty it yet. On failure, errno says why. */
+/* Opens the --out file without truncating it yet. Sets errno on failure. */
 static bool open_out(struct tryout *tryout, const char *path)
 {
 	const char *suffix = strrchr(path, '.');

@@ -1,7 +1,7 @@
 /*
  * db/migrate.c - plans the steps that update the schema, and runs or prints them.
  *
- * The plan does not depend on the database, because each step asks in SQL whether it is needed.
+ * The plan does not depend on the database, because each step tests in SQL whether it is needed.
  * `migrate` and the script from `migrate --print` therefore do the same thing.
  *
  * Replacing a view or a trigger needs a lock that conflicts with the workers' commits, and commits

@@ -1,7 +1,7 @@
 /*
  * db/rollups.h - maintains the daily rollups that keep reports fast.
  *
- * It has a connection of its own, opened when it is first needed, so it never delays a heartbeat
+ * It uses a separate connection, opened on first use, so it never delays a heartbeat
  * or a commit. A failure is logged and loses nothing: the jobs stay queued.
  */
 #ifndef DB_ROLLUPS_H

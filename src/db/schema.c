@@ -1,5 +1,5 @@
 /*
- * db/schema.c - embeds the migrations and routine files of sql/, in the order of their use.
+ * db/schema.c - embeds the migrations and routine files of sql/, in the order applied.
  */
 #include "db/migrate.h"
 

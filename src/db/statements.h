@@ -17,7 +17,7 @@ enum statement {
 
 	REPLACE,       /* revision_row */
 	KEY_REPLACING, /* key_row; it is stored only if REPLACE has ended the older job */
-	KEY,	       /* key_row; a known key is skipped */
+	KEY,	       /* key_row; duplicates are skipped */
 	PROFILE,
 	PROFILE_FOUND, /* profile_row; it returns the hash, body and time of those that exist */
 	DEAD_LETTER,
@@ -45,7 +45,7 @@ enum statement {
 	ISSUE,
 	OUTCOME,
 	OUTBOX,
-	RUN_GONE, /* outcome_row; it deletes the job's row `run` from queue */
+	RUN_GONE, /* outcome_row; it deletes the job's `run` queue row */
 	PARK,	  /* parking */
 	EVENT_QUEUE,
 	STEP_DIFFERS, /* step_row; on a retry it returns those stored with another hash */
@@ -83,13 +83,13 @@ struct statements;
 struct statements *statements_new(void);
 void statements_free(struct statements *);
 
-/* Forgets the collected rows. */
+/* Clears the collected rows. */
 void statements_clear(struct statements *);
 /* @row is borrowed until it is sent. */
 void statements_add(struct statements *, enum statement, const void *row);
 
-/* Sends one transaction: the fence and all statements that have rows. If it @is_retry, it may have
- * been committed already, so the inserts skip the rows that exist. */
+/* Sends one transaction: the fence and all statements that have rows. With @is_retry, it may have
+ * committed already, so the inserts skip the rows that exist. */
 void statements_send(struct statements *, struct pg *, int64_t worker_id, bool is_retry);
 
 /* Returns the statement that the next result belongs to. */

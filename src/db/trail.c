@@ -27,7 +27,7 @@
 #include "statements.h"
 
 enum { COMMIT_WRITES = 1024, COMMIT_BYTES = 16 << 20 };
-enum { GATHER_WRITES = 256, GATHER_MS_MAX = 15 }; /* gathering ends at either */
+enum { GATHER_WRITES = 256, GATHER_MS_MAX = 15 }; /* wait until either limit */
 enum { RETRY_MIN_MS = 50, RETRY_MAX_MS = 2000, FLUSH_MS = 100 };
 enum { WRITE_BYTES = 1000 }; /* approximate size of a write without its strings */
 
@@ -94,7 +94,7 @@ struct trail {
 	reactor_fn *add_grants, *grants_stored; /* may be NULL */
 	void *grants_owner;
 
-	/* The versions that the database has. The last n_new_profile come with this commit. */
+	/* Profile versions already stored. The last n_new_profile are in this commit. */
 	uint8_t (*profile)[SHA_BYTES];
 	int n_profile, n_new_profile, cap_profile;
 
@@ -103,7 +103,7 @@ struct trail {
 	int n_write;
 	bool is_unanswered, is_retry, step_differs;
 	int64_t sent_mono_ms;
-	struct arena *arena; /* of the rows that this file makes */
+	struct arena *arena; /* for rows built in this file */
 	/* Results refer to a row by its position in one of these lists. */
 	struct write *intake[COMMIT_WRITES], *dead_letter[COMMIT_WRITES];
 	struct grant_row **grant;
@@ -481,7 +481,7 @@ static void send_commit(struct trail *t)
 	statements_send(t->sql, t->pg, t->worker_id, t->is_retry);
 }
 
-/* ---- the answer to a commit ---- */
+/* ---- commit results ---- */
 
 static void end_write(struct trail *t, struct write *w)
 {
@@ -566,7 +566,7 @@ static void on_pause_over(void *owner)
 	t->paused = false;
 }
 
-/* The classes are data exception (22), broken constraint (23) and limit exceeded (54). The trail
+/* The classes are data exception (22), constraint violation (23) and limit exceeded (54). The trail
  * has no check constraints, so 23514 means that a month's partition is missing. */
 static bool is_data_error(const char *sqlstate)
 {

@@ -2,7 +2,7 @@
  * db/fleet/fleet.h - coordination between workers: leases, job numbers, takeover of jobs, intake
  * offsets, crash counts and batch states.
  *
- * It has a connection of its own, so a heartbeat never waits for a commit of the trail.
+ * It uses a separate connection, so a heartbeat never waits for an audit trail commit.
  *
  * Each worker process registers and gets a lease, timed by the database's clock. When a lease
  * expires, the other workers declare its owner dead, and its jobs and events become orphans. A
@@ -40,7 +40,7 @@ struct crash {
 /* A job that this worker has taken over, with all that is needed to resume it. */
 struct orphan_job {
 	struct fleet *fleet;
-	struct arena *arena; /* holds all of this */
+	struct arena *arena; /* owns these fields */
 	const struct job_row *job;
 	struct str profile_json;
 	int64_t profile_stored_ms;   /* Unix time */
@@ -50,7 +50,7 @@ struct orphan_job {
 	int n_attempt;
 	const struct draft_row *draft; /* by number */
 	int n_draft;
-	int n_crash; /* how often a worker crashed while it processed this job */
+	int n_crash; /* number of worker crashes while processing this job */
 	bool was_parked;
 	bool was_in_lane; /* it was parked for its turn or for a pause */
 	bool is_replaced; /* by a newer revision; it must end without an output */
@@ -73,10 +73,10 @@ struct fleet_events {
 	void (*event)(void *owner, const struct orphan_event *);
 	/* Called before each load; true defers it until the next fleet_adopt(). May be NULL. */
 	bool (*is_full)(void *owner);
-	/* Writes the keys whose parked jobs this worker skips, one a line. Any other parked job
-	 * counts as an orphan once its time has come. May be NULL. */
+	/* Writes the keys whose parked jobs this worker skips, one per line. Any other parked job
+	 * counts as an orphan once it is due. May be NULL. */
 	void (*blocked_keys)(void *owner, struct buf *keys);
-	/* Writes what is wrong with models, one a line, for `submit --wait`. May be NULL. */
+	/* Lists the unavailable models, one per line, for `submit --wait`. May be NULL. */
 	void (*unavailable_models)(void *owner, struct buf *lines);
 };
 
@@ -90,21 +90,21 @@ struct fleet *fleet_open(struct reactor *, const struct fleet_config *, const st
 int64_t fleet_worker_id(const struct fleet *); /* 0: not registered yet */
 int fleet_n_alive(const struct fleet *);       /* workers with a lease, this one included */
 int64_t fleet_n_ended(const struct fleet *);   /* dead workers whose jobs this one has freed */
-/* Whether this worker knows that the month after that of @unix_ms has its partitions. */
+/* Whether partitions are known to exist for the month following @unix_ms. */
 bool fleet_has_next_month(const struct fleet *, int64_t unix_ms);
 
 /* Whether the lease is certainly valid, counting from when the last acknowledged heartbeat was
  * sent. If false, send no calls or events, because another worker may own the jobs. */
 bool fleet_may_act(const struct fleet *);
-/* The end of that lease by clock_mono_ms(). 0: no heartbeat was answered yet. */
+/* The end of that lease by clock_mono_ms(). 0 until a heartbeat succeeds. */
 int64_t fleet_lease_until_mono_ms(const struct fleet *);
 
-/* The next number for a job or a dead letter. 0: none is left until the database answers. */
+/* The next number for a job or a dead letter. 0 if none is left until the next refill. */
 int64_t fleet_number(struct fleet *);
 int64_t fleet_n_numbers(const struct fleet *); /* how many are left */
 
 /* Takes over up to @n_jobs jobs and 256 events, if the last heartbeat saw any orphans. They arrive
- * by the callbacks `job` and `event`. While they load, another call takes no more. */
+ * via the `job` and `event` callbacks. Calls made while they load adopt nothing. */
 void fleet_adopt(struct fleet *, int n_jobs);
 /*
  * Sets the callback that reports whether a queue row is in memory. It is called for each of this
@@ -113,10 +113,10 @@ void fleet_adopt(struct fleet *, int n_jobs);
  */
 typedef bool fleet_known_fn(void *owner, int64_t job_no, struct str what);
 void fleet_set_known_fn(struct fleet *, fleet_known_fn *, void *owner);
-/* Roughly the jobs that wait to be taken over or are loading. Intake leaves memory for them. */
+/* Approximate number of jobs awaiting takeover or loading. Intake leaves memory for them. */
 int64_t fleet_n_orphans(const struct fleet *);
 
-/* This worker has parked a job that is due at once. */
+/* Notes that a job we parked is due immediately. */
 void fleet_add_orphan(struct fleet *);
 
 struct stopped_batch {
@@ -126,13 +126,13 @@ struct stopped_batch {
 /* Receives all paused and canceled batches (borrowed) whenever any batch has changed. */
 typedef void batches_fn(void *owner, const struct stopped_batch *, int n);
 void fleet_watch_batches(struct fleet *, batches_fn *);
-/* False: the known states are older than BATCHES_KNOWN_MS, so send no call. */
+/* If false, the cached states are older than BATCHES_KNOWN_MS; start no calls. */
 enum { BATCHES_KNOWN_MS = 2000 };
 bool fleet_knows_batches(const struct fleet *);
 /* Reports that a job's outcome is stored, which may pause its batch automatically. */
 void fleet_note_end(struct fleet *, int64_t job_no);
 
-/* The parked jobs of the whole fleet, as counted within the last seconds. */
+/* The number of parked jobs in the fleet; may be a few seconds stale. */
 int64_t fleet_n_parked(const struct fleet *);
 
 /* The intake offset of a partition, as of the last heartbeat. -1: it has none. */

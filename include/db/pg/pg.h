@@ -48,7 +48,7 @@ bool pg_bool(const struct pg_rows *, int row, int column);	 /* false: also NULL 
 struct str pg_bytes(const struct pg_rows *, struct arena *, int row, int column);
 void pg_rows_free(struct pg_rows *); /* NULL is fine; pg_n(NULL) is 0 */
 
-/* ---- for both ways ---- */
+/* ---- both modes ---- */
 
 /* ST_INVALID: libpq cannot parse @conninfo, or it contains a password that is not allowed. */
 enum status pg_conninfo_check(const char *conninfo, bool may_hold_secret,
@@ -62,14 +62,14 @@ void pg_library(struct buf *out);
 
 /* ---- blocking ---- */
 
-/* ST_INVALID: @conninfo cannot be read. ST_DOWN: there is no connection, or no password. */
+/* ST_INVALID: @conninfo is malformed. ST_DOWN: could not connect or get the password. */
 enum status pg_connect(const char *conninfo, const char *application_name, struct pg **out,
 		       struct err *err) MUST_CHECK;
 /* The parameters are text, and NULL is SQL's NULL. The caller frees *out; @out may be NULL.
  * ST_INVALID: the server reported an error. ST_DOWN: the connection is gone. */
 enum status pg_query(struct pg *, const char *sql, const char *const *param, int n_param,
 		     struct pg_rows **out, struct err *err) MUST_CHECK;
-/* Runs several statements and drops their results. It fails as pg_query() does. */
+/* Runs several statements and discards their results. Fails like pg_query(). */
 enum status pg_script(struct pg *, const char *sql, struct err *err) MUST_CHECK;
 /* Whether the last pg_query() or pg_script() failed with this SQLSTATE. */
 bool pg_failed_with(const struct pg *, const char *sqlstate);
@@ -80,10 +80,10 @@ enum status pg_refuse_pooler(struct pg *, struct err *err) MUST_CHECK;
 
 struct pg_events {
 	void (*up)(void *owner);
-	/* The connection is lost, or an attempt failed. The next attempt follows within 1 s. A
-	 * transaction that was not answered may or may not be committed. */
+	/* The connection is lost, or an attempt failed. The next attempt follows within 1 s. An
+	 * unacknowledged transaction may or may not have committed. */
 	void (*down)(void *owner, const char *why);
-	/* The result of one statement, in the order of sending. It is not committed yet. The owner
+	/* The result of one statement, in the order sent. It is not committed yet. The owner
 	 * frees @rows. They are NULL if this statement or an earlier one failed. */
 	void (*answer)(void *owner, struct pg_rows *rows);
 	/* The transaction has ended. @first_error is NULL if it is committed. */
@@ -95,7 +95,7 @@ struct pg_events {
 struct pg *pg_open(struct reactor *, const char *conninfo, const char *application_name,
 		   const struct pg_events *, void *owner);
 bool pg_is_up(const struct pg *);
-/* The longest time from the end of an outage to the first attempt to connect that can succeed. */
+/* The maximum delay between the end of an outage and a connection attempt that can succeed. */
 int64_t pg_reconnect_ms(void);
 /* pg_send() adds a statement to a transaction, and pg_sync() sends and commits it. With a @name the
  * statement is prepared once for each connection; the name must live as long as the connection.

@@ -22,10 +22,10 @@ void row_array(struct buf *out, const struct column *, const void *const *row, i
  * rows as `t`. */
 void row_insert(struct buf *sql, const struct table *);
 
-/* Writes the select list whose result row_read() can read. */
+/* Writes the select list that row_read() expects. */
 void row_columns(struct buf *out, const struct table *);
 
-/* Fills the table's struct *out from the first columns of row @i, and copies its texts into @a.
+/* Fills the table's struct *out from the first columns of row @i, and copies strings into @a.
  * A hash, salt or UUID that is NULL or has the wrong length becomes zeros. */
 void row_read(const struct table *, const struct pg_rows *, int i, struct arena *a, void *out);
 

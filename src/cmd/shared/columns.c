@@ -13,7 +13,7 @@
 static const char *const members[] = {"id",    "source",   "revision",	   "profile",
 				      "task",  "language", "stakes",	   "not_after",
 				      "batch", "tenant",   "data_subject", NULL};
-/* These members are lists or objects, so a column of such a name is a mistake. */
+/* These members are lists or objects, so a column with such a name is an error. */
 static const char *const structured_members[] = {"variables", "constraints", "checks", "sources",
 						 "limits",    "tags",	     NULL};
 

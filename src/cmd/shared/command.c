@@ -149,7 +149,7 @@ static void print_error(void *owner, const struct err *err)
 	fprintf(stderr, "%s\n", err->text);
 }
 
-/* Returns false after it has printed the errors. */
+/* On failure, prints errors and returns false. */
 static bool read_settings(struct command_line *line)
 {
 	struct diagnostics errors = {.report = print_error};

@@ -10,7 +10,7 @@
 #include "db/pg/pg.h"
 #include "terminal.h"
 
-/* The exit statuses, for the code and the man page. Those from 64 on follow <sysexits.h>. */
+/* The exit statuses, for the code and the man page. 64 and above follow <sysexits.h>. */
 /* clang-format off */
 #define EXIT_STATUSES(X) \
 	X(DONE, 0, "Success.") \
@@ -46,7 +46,7 @@ struct command_line {
 	struct arena *a; /* lives until the command returns */
 	struct settings settings;
 	const char *config;  /* the value of --config, or NULL */
-	struct flag *option; /* the command's own options, in the order of the line */
+	struct flag *option; /* the command's own options, in the order given */
 	int n_option;
 	struct flag *flag; /* the flags that override settings */
 	int n_flag;
@@ -71,7 +71,7 @@ struct command {
 const struct command *command_at(int i);
 extern const struct option command_common_options[];
 
-/* Reads the line and the settings, and runs the command or prints its help. Options and operands
+/* Parses arguments and settings, and runs the command or prints its help. Options and operands
  * may come in any order, and "--" ends the options. @argv holds the words after the command's name,
  * and ends with NULL. Returns the exit status. */
 int command_run(const struct command *, int argc, char **argv);
@@ -79,8 +79,8 @@ int command_run(const struct command *, int argc, char **argv);
 /* Returns the last value of an option, "" if the option takes none, or NULL if it is not given. */
 const char *command_value(const struct command_line *, const char *option);
 
-/* Reads the profiles, or prints their errors and returns NULL. If @only names a profile, the errors
- * of the others do not count. The caller frees the result with profiles_free(). */
+/* Reads the profiles, or prints their errors and returns NULL. If @only names a profile, errors in
+ * the others are ignored. The caller frees the result with profiles_free(). */
 struct profiles *command_profiles(const struct command_line *, const char *only);
 
 /* Connects to the database, or prints the error and returns NULL. The caller calls pg_free(). */

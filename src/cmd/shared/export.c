@@ -27,7 +27,7 @@ struct export
 {
 	struct arena *a;
 	enum export_format format;
-	FILE *spool; /* one row a line */
+	FILE *spool; /* one row per line */
 	int64_t n_rows;
 	struct columns columns[N_GROUPS];
 	int n_columns;

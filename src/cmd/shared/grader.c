@@ -25,7 +25,7 @@ enum {
 struct slot {
 	struct session *session;
 	struct timer *timer;
-	struct question question; /* no arena: the slot is idle */
+	struct question question; /* idle if it has no arena */
 	struct call call;
 	int n_failed, n_unreadable;
 };

@@ -17,7 +17,7 @@ struct question {
 	enum { QUESTION_FAILED, QUESTION_UNREADABLE, QUESTION_ANSWERED } state;
 	struct critique critique; /* the answer is one of these two */
 	struct comparison comparison;
-	int64_t worst_micro_usd, cost_micro_usd; /* of the request, before and after it */
+	int64_t worst_micro_usd, cost_micro_usd; /* the request's bound and actual cost */
 };
 
 /* A hook that fails sets *err, and no further requests are started. */
@@ -26,7 +26,7 @@ struct grader_hooks {
 	enum status (*prepare)(void *owner, struct question *, struct err *err);
 	/* Runs before each request, and clears *fits if it would exceed the budget. May be NULL. */
 	enum status (*begin)(void *owner, struct question *, bool *fits, struct err *err);
-	/* Runs after each request. A question is asked again if it was not answered. */
+	/* Runs after each request. An unanswered question is retried. */
 	enum status (*end)(void *owner, const struct question *, struct err *err);
 };
 
@@ -42,7 +42,7 @@ struct grader {
  * unanswered. ST_INVALID: bad model settings or API key. ST_DOWN: the model keeps failing. */
 enum status grader_run(struct grader *, int n, struct err *err) MUST_CHECK;
 
-/* The number of issues at or over the profile's severity threshold. */
+/* The number of issues at or above the profile's severity threshold. */
 int grader_serious_issues(const struct question *);
 
 #endif

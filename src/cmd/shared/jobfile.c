@@ -15,7 +15,7 @@ enum { COPY_BYTES = 64 << 10 };
 
 struct jobfile {
 	FILE *file;
-	struct buf text; /* the line, or the job that a row has become */
+	struct buf text; /* the line, or the job built from a CSV row */
 
 	/* JSON lines */
 	int64_t line_no;
@@ -29,7 +29,7 @@ struct jobfile {
 	struct arena *arena;
 	struct columns columns;
 	struct buf columns_text;
-	enum status status;	   /* any other than ST_OK ends the file */
+	enum status status;	   /* anything but ST_OK stops reading */
 	struct jobfile_line error; /* location and reason of that status */
 	bool is_finished;	   /* jobfile_next() has reported that error */
 };

@@ -37,7 +37,7 @@
 struct jobfile_options {
 	const char *format;	/* "csv" or "jsonl"; by default csv for .csv and .tsv */
 	const char *delimiter;	/* one ASCII character or "tab"; by default a tab only for .tsv */
-	const char *encoding;	/* a name that iconv knows; by default UTF-8 */
+	const char *encoding;	/* an iconv encoding name; by default UTF-8 */
 	const char *columns;	/* "A,B": the columns to read; by default all */
 	const char *const *map; /* each is "NAME=COLUMN"; a column may get several names */
 	int n_map;
@@ -46,10 +46,10 @@ struct jobfile_options {
 	bool is_one_job; /* the whole file is one job, which may span many lines */
 };
 
-/* Reads JOBFILE_OPTIONS. The result borrows from the line. */
+/* Reads JOBFILE_OPTIONS. The result borrows its strings. */
 struct jobfile_options jobfile_options_of(const struct command_line *);
 
-/* Whether --format or the file's name says that it is CSV or JSON lines. */
+/* Whether --format or the file name identifies it as CSV or JSON lines. */
 bool jobfile_has_format(const struct jobfile_options *, const char *name);
 
 /* ST_INVALID: an option is wrong, or it is for CSV and none of the files is CSV. */
@@ -59,7 +59,7 @@ enum status jobfile_check(const struct jobfile_options *, const char *const *nam
 enum jobfile_result {
 	JOBFILE_JOB,
 	JOBFILE_INVALID,  /* a line, a row or the whole file is rejected */
-	JOBFILE_IO_ERROR, /* an I/O error has stopped the reading */
+	JOBFILE_IO_ERROR, /* an I/O error stopped reading */
 	JOBFILE_END
 };
 

@@ -61,11 +61,11 @@ void terminal_text_end(struct terminal *);
 /*
  * Writes @template, and fills its slots with members of @object:
  *
- *	{key}       an integer, or a text as terminal_line() writes it; "-" if it is null or absent
+ *	{key}       an integer, or a string as in terminal_line(); "-" if it is null or absent
  *	{}          @object itself
  *	{key|none}  "none" instead of "-"
  *	{key:12}    right-aligned in 12 columns; {key:-12} is left-aligned
- *	{key.12}    the first 12 bytes of a text
+ *	{key.12}    a string's first 12 bytes
  *	{key,}      an integer with thousands separators
  *	{key/2}     an integer in hundredths, written with 2 decimals
  *	{key$}      a number of dollars, as usd_format() writes it

@@ -87,8 +87,8 @@ static void put_context(struct terminal *term, struct str text, bool follows_edi
 }
 
 /*
- * Prints the change that starts at @run as one deletion and one insertion. Changes that only spaces
- * separate are joined, because a rewritten sentence is unreadable word by word. Returns how many
+ * Prints the change that starts at @run as one deletion and one insertion. Changes separated only
+ * by spaces are merged, because a rewritten sentence is unreadable word by word. Returns how many
  * of the @n runs were printed.
  */
 static int put_change(struct terminal *term, const struct diff *run, int n)
@@ -113,7 +113,7 @@ static int put_change(struct terminal *term, const struct diff *run, int n)
 	return i;
 }
 
-/* Prints @after with its differences from @before, or as it is if @before is absent. */
+/* Prints @after with its differences from @before, or as is if @before is absent. */
 static void put_diff(const struct page *p, struct str before, struct str after)
 {
 	if (!before.p) {

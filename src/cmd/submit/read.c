@@ -39,7 +39,7 @@ struct reader {
 	struct item **end;     /* of the list of items */
 	void *by_key;	       /* the items as a tree; see tsearch(3) */
 	struct str last_batch; /* items share one copy of the name */
-	int64_t done_bytes;    /* of the files that are read */
+	int64_t done_bytes;    /* of the files read so far */
 	int64_t all_bytes;     /* of all files; 0: unknown */
 	int64_t n_with_null, n_without_id;
 	int64_t ending_waited_ms;
@@ -48,7 +48,7 @@ struct reader {
 
 /* ---- comparing a chunk with the database ---- */
 
-/* $1 has the keys of revision 0. The result has all revisions of each key, the newest first.
+/* $1 lists the revision 0 keys. Returns all revisions of each key, newest first.
  * Arrays are compared with `any`, so that PostgreSQL uses an index under all planner settings. */
 /* clang-format off */
 static const char known_sql[] =
@@ -105,7 +105,7 @@ static bool has_ending(const struct pg_rows *rows, int from, int to)
 	return false;
 }
 
-/* Decides on item @i, whose known revisions are the rows [@from, @to). */
+/* Classifies item @i, whose known revisions are the rows [@from, @to). */
 static void decide(struct reader *r, int i, const struct pg_rows *rows, int from, int to)
 {
 	struct item *item = r->chunk.item[i];
@@ -128,7 +128,7 @@ static void decide(struct reader *r, int i, const struct pg_rows *rows, int from
 
 		if (current < 0 && !is_replaceable(&line->job, rows, row))
 			current = row;
-		/* A line that names an older revision and equals it is a duplicate of that one. */
+		/* A line that specifies an older revision and matches it is a duplicate. */
 		if (current >= 0 && is_named && matches(item, rows, row) &&
 		    !matches(item, rows, current))
 			current = row;
@@ -186,14 +186,14 @@ static enum status query_known(struct reader *r, const char *keys, struct pg_row
 	return status;
 }
 
-/* Counts the duplicates and the changed rows of the chunk. A job that is to be sent stays
- * ITEM_READ, perhaps with a new revision. After a database error the chunk is as it was. */
+/* Counts the duplicates and the changed rows of the chunk. A job to be sent stays
+ * ITEM_READ, perhaps with a new revision. After a database error the chunk is unchanged. */
 static enum status find_known(struct reader *r, struct err *err)
 {
 	struct buf keys = BUF(2 * CHUNK_JOBS * UUID_TEXT);
 	struct pg_rows *rows = NULL, *canceled = NULL;
 
-	/* The query needs the keys of revision 0. The items hold them only for this moment. */
+	/* The query needs the keys of revision 0. Set them in the items temporarily. */
 	for (int i = 0; i < r->chunk.n; i++)
 		set_key(r->chunk.item[i], &r->chunk.line[i].job, 0);
 	submit_put_keys(&keys, r->chunk.item, r->chunk.n);
@@ -390,7 +390,7 @@ static void read_file(struct reader *r, int file_no, FILE *file)
 	jobfile_close(jobs);
 }
 
-/* Returns 0 if a size is unknown, as that of a pipe. */
+/* Returns 0 if any size is unknown, as for a pipe. */
 static int64_t size_of_all(const struct submit_config *config)
 {
 	int64_t all_bytes = 0;
@@ -443,7 +443,7 @@ void submit_read(struct submit *s)
 		const char *name = s->config->file[i];
 		FILE *file = strcmp(name, "-") == 0 ? stdin : fopen(name, "re");
 
-		if (!file) { /* it has vanished since submit_check() */
+		if (!file) { /* removed since submit_check() */
 			s->counts->n_unread++;
 			submit_log(s, NULL, name, strerror(errno));
 			continue;

@@ -1,6 +1,6 @@
 /*
  * cmd/submit/send.c - sends the planned jobs to Kafka, and waits for the delivery reports.
- * If the broker stays silent for too long, all remaining jobs count as not delivered.
+ * If the broker stops responding, all remaining jobs count as not delivered.
  */
 #include "submit.h"
 
@@ -37,7 +37,7 @@ static void on_delivery(void *owner, void *cookie, enum status status, const cha
 	sender->submit->counts->n_sent++;
 }
 
-/* Lets the producer work for one tick, and gives up if the broker has been silent for too long. */
+/* Runs the producer for one tick, and gives up if the broker has not responded for too long. */
 static void wait_for_broker(struct sender *sender)
 {
 	const struct submit_counts *counts = sender->submit->counts;

@@ -1,12 +1,12 @@
 /*
  * cmd/submit/submit.h - the state of one run of `draftmill submit`, and its steps.
  *
- *	read.c   reads and checks each job, and drops those that the database knows
+ *	read.c   reads and checks each job, and drops those already in the database
  *	plan.c   keeps the new jobs in a temporary file, forecasts their cost, and sets the budget
  *	send.c   sends them to Kafka
  *	wait.c   with --wait, polls the database until they have ended
  *
- * Nothing is sent before all input is read. config/batches.md says what becomes of known rows.
+ * Nothing is sent before all input is read. config/batches.md covers resubmitted rows.
  */
 #ifndef CMD_SUBMIT_SUBMIT_H
 #define CMD_SUBMIT_SUBMIT_H
@@ -27,7 +27,7 @@ struct submit_config {
 	bool rewrites; /* a changed row becomes the next revision; otherwise it is skipped */
 	bool wait;
 	int64_t timeout_ms; /* of the wait; 0: none */
-	bool is_dry_run;    /* only the forecast is made; nothing is stored or sent */
+	bool is_dry_run;    /* forecast only; nothing is stored or sent */
 	bool has_budget;
 	int64_t budget_micro_usd; /* of defaults.batch */
 };
@@ -45,13 +45,13 @@ struct forecast {
 /* n_read = n_sent + n_duplicate + n_changed + n_invalid + n_undelivered */
 struct submit_counts {
 	int64_t n_read;	     /* lines and rows; a rejected CSV file counts as one */
-	int64_t n_sent;	     /* delivered; --wait subtracts those that a worker knew already */
+	int64_t n_sent;	     /* delivered; --wait subtracts those that were duplicates */
 	int64_t n_duplicate; /* the same id and content as in the input or in the database */
 	int64_t n_changed;   /* submitted before with different content; skipped */
 	int64_t n_invalid;
 	int64_t n_undelivered;
 	int64_t n_revised; /* rows that got the next revision */
-	int64_t n_unread;  /* files that could not be read to their end */
+	int64_t n_unread;  /* files that could not be read completely */
 	struct forecast forecast;
 
 	/* Only --wait fills these. */
@@ -63,8 +63,8 @@ struct submit_counts {
 };
 
 enum item_state {
-	ITEM_READ,  /* it is to be sent */
-	ITEM_KNOWN, /* the database has it already */
+	ITEM_READ,  /* to be sent */
+	ITEM_KNOWN, /* already in the database */
 	ITEM_SENT,  /* the delivery report is pending */
 	ITEM_DELIVERED,
 	ITEM_DONE /* it was skipped, was not delivered, or has ended */
@@ -81,9 +81,9 @@ struct item {
 	int64_t line_no;
 	enum item_state state;
 	bool is_escalated;
-	bool has_made_job;	   /* the job came from the record that this run has sent */
+	bool has_made_job;	   /* the job came from the record that this run sent */
 	int64_t partition, offset; /* in Kafka, once it is delivered; otherwise -1 */
-	struct item *next;	   /* in the order of the input */
+	struct item *next;	   /* in input order */
 };
 
 enum { PROGRESS_BYTES_MAX = 80 };
@@ -97,12 +97,12 @@ struct submit {
 	struct item *first;
 
 	FILE *spool;	      /* the messages that will be sent */
-	struct share *shares; /* their number for each profile version */
+	struct share *shares; /* message counts by profile version */
 
 	bool is_terminal; /* stderr is a terminal, so progress is redrawn in place */
 	bool has_progress_line;
 	int64_t progress_mono_ms, last_part;
-	char last_progress[PROGRESS_BYTES_MAX]; /* a log does not get the same line twice */
+	char last_progress[PROGRESS_BYTES_MAX]; /* avoids logging the same line twice */
 };
 
 /* ---- cmd/submit.c ---- */
@@ -143,7 +143,7 @@ void plan_print_forecast(const struct forecast *, FILE *);
 typedef void plan_message_fn(void *owner, struct item *, struct str id, struct str value);
 void plan_each(struct submit *, plan_message_fn *fn, void *owner);
 
-/* Returns when each planned item is delivered or given up. ST_INVALID: a Kafka option is wrong. */
+/* Waits for each planned item to be delivered or fail. ST_INVALID: a Kafka option is wrong. */
 enum status submit_send(struct submit *, struct err *) MUST_CHECK;
 
 /* Returns when all jobs have finished, all open ones are paused, or the timeout expires. */

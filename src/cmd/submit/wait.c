@@ -71,11 +71,11 @@ static const char ended_sql[] =
 enum {
 	POSITION, /* in the arrays, from 1 */
 	OUTCOME,  /* the outcome, or `dead` */
-	IS_OWN,	  /* the job came from the record that this run has sent */
+	IS_OWN,	  /* the job came from the record that this run sent */
 	DEAD_REASON,
 	CANCELED_IN,   /* the name of the batch */
-	SUCCESSOR_KEY, /* the heir of a later revision with the same content */
-	IS_UNREAD,     /* canceled, but this run's record may succeed it */
+	SUCCESSOR_KEY, /* the key of a later revision with the same content */
+	IS_UNREAD,     /* canceled, but this run's record may replace it */
 };
 
 static enum status query_ended(struct submit *s, struct item *const *item, int n,
@@ -111,7 +111,7 @@ static enum status query_ended(struct submit *s, struct item *const *item, int n
 	return status;
 }
 
-/* The row's id was still on the topic, with other content, when submit looked it up. */
+/* At lookup time, a job with this id but different content was still on the topic. */
 static void count_late_change(struct submit *s, const struct item *item)
 {
 	s->counts->n_sent--;
@@ -166,7 +166,7 @@ static void count_end(struct submit *s, struct item *item, const struct pg_rows 
 	for (int i = 0; i < N_OUTCOMES; i++)
 		s->counts->n_outcome[i] += str_is(outcome, outcome_names[i]);
 	item->is_escalated = str_is(outcome, outcome_names[OUTCOME_escalated]);
-	if (item->state == ITEM_DELIVERED && !item->has_made_job) { /* a worker knew it before */
+	if (item->state == ITEM_DELIVERED && !item->has_made_job) { /* already submitted */
 		s->counts->n_sent--;
 		s->counts->n_duplicate++;
 	}
@@ -196,7 +196,7 @@ static enum status count_ends(struct submit *s, struct item **from)
 	return ST_OK;
 }
 
-/* $1 has keys. It counts the jobs whose text was released in any round. */
+/* Counts the jobs with keys in $1 that released an output in any round. */
 static const char approved_sql[] =
 	"with recursive rounds (numbers) as ("
 	"  select array(select job_no from draftmill.job_key where key = any($1::uuid[]))"
@@ -237,9 +237,8 @@ static void count_approved(struct submit *s)
 
 /* ---- why jobs are waiting ---- */
 
-/* $1 maps keys to batches, because the database knows no batch for a job that is still on the
- * topic. The result has one row for each reason: a word, and for a paused batch its name and a
- * detail. */
+/* $1 maps keys to batches, because a job that is still on the topic has no batch in the database.
+ * The result has one row for each reason: a word, and for a paused batch its name and a detail. */
 /* clang-format off */
 static const char jobs_sql[] =
 	"with w as (select key::uuid, value as batch from json_each_text($1::json)), "

@@ -20,7 +20,7 @@ struct verify {
 	struct arena *arena;
 	struct pg *pg;
 	const struct verify_scope *scope;
-	int64_t low, high;    /* the job numbers in the scope lie between these, inclusive */
+	int64_t low, high;    /* inclusive range of the job numbers in scope */
 	const char *numbers;  /* a bigint[] of them; NULL: all numbers in that range */
 	int64_t oldest_month; /* the first job number of the oldest partition */
 	struct results results;
@@ -39,7 +39,7 @@ enum status results_begin(struct verify *, struct err *) MUST_CHECK;
 enum status results_read(struct verify *, struct err *) MUST_CHECK;
 /* Sets *job_no to the job of the next event to compare. Returns false if none is left. */
 bool results_next_job(const struct results *, int64_t *job_no);
-/* Compares the rows with the job's events. Jobs come in the order of their numbers. */
+/* Compares the rows with the job's events. Call it in job number order. */
 void results_compare(struct verify *, const struct audit_rows *);
 
 #endif

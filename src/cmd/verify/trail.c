@@ -37,7 +37,7 @@ void verify_error(void *owner, int64_t step_no, const char *table, const char *w
 /* ---- the scope ---- */
 
 /* clang-format off */
-/* With row_security off, a row that is hidden from us is an error. */
+/* With row_security off, hidden rows cause an error. */
 static const char begin_sql[] =
 	"begin isolation level repeatable read, read only;"
 	"set local search_path = draftmill; set local timezone = 'UTC'; set local jit = off;"
@@ -112,7 +112,7 @@ static enum status find_scope(struct verify *v, struct err *err)
 struct cursor {
 	const char *fetch;    /* the statement */
 	struct pg_rows *rows; /* of the last fetch */
-	int next;	      /* in these; past their end, the cursor is exhausted */
+	int next;	      /* index into rows; past the end means exhausted */
 };
 
 static bool has_row(const struct cursor *c)
@@ -140,7 +140,7 @@ static enum status open_cursor(struct verify *v, struct cursor *c, const char *n
 	struct buf sql = BUF(SQL_BYTES_MAX);
 
 	buf_printf(&sql, "declare of_%s no scroll cursor for %s", name, select);
-	/* A single job gets `=`, because the planner carries only that into joins. */
+	/* A single job gets `=`, because only that propagates through joins. */
 	if (v->numbers || v->scope->month)
 		buf_printf(&sql, " where %s %s %lld and %s <= %lld", number,
 			   v->low == v->high ? "=" : ">=", (long long)v->low, number,
@@ -186,7 +186,7 @@ static int64_t number_at(const struct audited *t, const struct cursor *c)
 	return pg_int(c->rows, c->next, t->table->n_column);
 }
 
-/* Sets v->job_no to the lowest number that a table or the topic has left. Returns false if
+/* Sets v->job_no to the lowest number left in any table or on the topic. Returns false if
  * there is none. */
 static bool find_next_job(struct verify *v, const struct cursor cursor[N_TABLES])
 {

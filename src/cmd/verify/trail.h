@@ -17,7 +17,7 @@ struct verify_scope {
 	const char *job;    /* the number or id of a job or a dead letter */
 	const char *source; /* of that id; NULL: any */
 	const char *batch;
-	const char *month;	 /* YYYY-MM in UTC, as the trail is partitioned */
+	const char *month;	 /* YYYY-MM in UTC, like the table partitions */
 	struct cluster *cluster; /* NULL: the topic is not read */
 	const char *results_topic;
 };

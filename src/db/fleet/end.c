@@ -63,7 +63,7 @@ static void declare_finish(struct fleet *f, struct op *op)
 }
 
 /*
- * $1: this worker; $2: the limit; $3: the time by which a lease has expired.
+ * $1: this worker; $2: the limit; $3: the lease expiration cutoff.
  * It skips locked rows, so our own heartbeat never waits. A heartbeat locks the lease while it
  * extends it, and the fence locks the worker's row during a commit.
  */

@@ -36,7 +36,7 @@ static const struct op_kind draw = {
 	.finish = draw_finish,
 };
 
-/* One block in use, one ahead. */
+/* One block in use, one spare. */
 static void allocate_ahead(struct fleet *f)
 {
 	int n = f->n_allocating;
@@ -188,7 +188,7 @@ static void create_partitions(struct fleet *f)
 	fleet_queue(f, op_new(&months));
 }
 
-/* ---- beginning and end ---- */
+/* ---- start and stop ---- */
 
 static void on_tick(void *owner)
 {
@@ -228,7 +228,7 @@ static void register_finish(struct fleet *f, struct op *op)
 }
 
 /* $1: pid; $2: the lease in ms; $3: the daily cap; $4: host; $5: version; $6: topics.
- * Workers take over each other's jobs, so all that live must have the same topics. */
+ * Workers take over each other's jobs, so all live ones must use the same topics. */
 static const char register_sql[] =
 	"with other as ("
 	"    select host, topics"

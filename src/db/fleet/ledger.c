@@ -45,7 +45,7 @@ static void ledger_finish(struct fleet *f, struct op *op)
 static const char offsets_sql[] =
 	"select cluster, topic, partition, next_offset from draftmill.intake_offset";
 
-/* These are the messages. The crash count of a job is read when the job is taken over. */
+/* Messages only. A job's crash count is read when the job is taken over. */
 static const char crashes_sql[] =
 	"select target, count(*) from draftmill.crash where target like '%/%' group by target";
 
@@ -105,7 +105,7 @@ int fleet_n_crashes(const struct fleet *f, struct str topic, int32_t partition, 
 	return (int)n;
 }
 
-/* Reads the counts again, so that fleet_n_crashes() knows the crash before @done runs. */
+/* Rereads the counts, so that fleet_n_crashes() includes the crash before @done runs. */
 static void crash_finish(struct fleet *f, struct op *op)
 {
 	struct op *read = op_new(&read_all);
@@ -134,7 +134,7 @@ void fleet_add_crash(struct fleet *f, const struct crash *s, const char *inciden
 	fleet_queue(f, op);
 }
 
-/* ---- is all done? ---- */
+/* ---- drain check ---- */
 
 static void drained_finish(struct fleet *f, struct op *op)
 {
@@ -144,8 +144,8 @@ static void drained_finish(struct fleet *f, struct op *op)
 	op->drained(op->owner, n_behind == 0 && n_left == 0, n_left);
 }
 
-/* $1: the cluster; $2 to $5: the ends. The rows of queue are looked up by `= any`. The session
- * allows no nested loop, and a hash join would read the whole trail. */
+/* $1: the cluster; $2 to $5: end offsets. Queue rows are looked up with `= any`, because nested
+ * loops are disabled and a hash join would scan the audit trail. */
 static const char drained_sql[] =
 	"with ends as ("
 	"    select $1 as cluster, e.*"

@@ -123,7 +123,7 @@ static void on_down(void *owner, const char *why)
 	f->last_heartbeat_mono_ms = 0;
 	struct op *op;
 	STAILQ_FOREACH(op, &f->queue, link)
-		op->sent_mono_ms = 0; /* Send it again, although it may be committed. */
+		op->sent_mono_ms = 0; /* Resend, although it may have committed. */
 }
 
 static void on_answer(void *owner, struct pg_rows *rows)

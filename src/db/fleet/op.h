@@ -28,7 +28,7 @@ struct op_kind {
 	const char *name; /* for the log */
 	struct op_statement statement[OP_STATEMENTS_MAX + 1];
 	void (*finish)(struct fleet *, struct op *); /* runs after the commit; may be NULL */
-	/* If the server refuses it, it is not sent again, and `finish` runs without rows. */
+	/* If the server rejects it, it is not retried, and `finish` runs without rows. */
 	bool once;
 };
 
@@ -38,9 +38,9 @@ struct op {
 	struct arena *arena; /* holds the operation and its parameters */
 	struct pg_param param[OP_PARAMS_MAX];
 	int n_param;
-	struct pg_rows *rows[OP_STATEMENTS_MAX]; /* the answers, by statement */
+	struct pg_rows *rows[OP_STATEMENTS_MAX]; /* the results, by statement */
 	int n_answer;
-	int64_t sent_mono_ms; /* 0: it waits to be sent */
+	int64_t sent_mono_ms; /* 0: not sent yet */
 
 	/* For the operations that a caller waits for. */
 	reactor_fn *done;
@@ -48,7 +48,7 @@ struct op {
 	void *owner;
 };
 
-/* Makes an operation. The further arguments are its first parameters, as bigint. */
+/* Creates an operation. The extra arguments are its leading bigint parameters. */
 #define op_new(kind, ...)                                                                          \
 	op_of((kind), sizeof((int64_t[]){__VA_ARGS__}) / sizeof(int64_t), (int64_t[]){__VA_ARGS__})
 struct op *op_of(const struct op_kind *, size_t n, const int64_t *param);
@@ -56,11 +56,11 @@ struct op *op_of(const struct op_kind *, size_t n, const int64_t *param);
 void op_text(struct op *, struct str);
 void op_array(struct op *, const struct column *, const void *const *row, int n);
 
-STAILQ_HEAD(op_queue, op); /* in the order of sending */
+STAILQ_HEAD(op_queue, op); /* in the order sent */
 
-/* ---- the state of a fleet, by the file that keeps it ---- */
+/* ---- fleet state, grouped by the file that owns it ---- */
 
-enum { NUMBER_BLOCK = 4096 }; /* what allocate_job_numbers() gives */
+enum { NUMBER_BLOCK = 4096 }; /* per allocate_job_numbers() call */
 
 struct queue_ref { /* a queue row's key */
 	int64_t job_no;
@@ -88,11 +88,11 @@ struct take {
 	fleet_known_fn *knows;
 	void *knows_owner;
 	struct queue_list suspect; /* owned but not in memory at the last scan */
-	int64_t last_scan_mono_ms; /* the last look */
-	int64_t next_scan_mono_ms; /* the next look */
+	int64_t last_scan_mono_ms; /* the last scan */
+	int64_t next_scan_mono_ms; /* the next scan */
 
 	int64_t n_parked;
-	int64_t count_mono_ms; /* when they are counted next */
+	int64_t count_mono_ms; /* when to recount n_parked */
 };
 
 struct intake_offset {
@@ -118,9 +118,9 @@ struct ledger {
 struct batch_watch {
 	batches_fn *changed;
 	struct timer *timer;
-	int64_t n_changes; /* rows of batch_change at the last reading */
+	int64_t n_changes; /* batch_change row count at the last poll */
 	int64_t known_until_mono_ms;
-	struct buf ended; /* job numbers, each followed by a blank */
+	struct buf ended; /* job numbers, each followed by a space */
 	bool is_reading, is_updating, has_canceled;
 };
 
@@ -141,10 +141,10 @@ struct fleet {
 	int64_t worker_id; /* 0: not registered */
 	char timeline[16]; /* the server's, at the registration */
 	bool ready, fenced, leaving;
-	bool is_heartbeat_pending, reaping, reading_ledger; /* that operation is under way */
+	bool is_heartbeat_pending, reaping, reading_ledger; /* that operation is in flight */
 
 	int64_t lease_timeout_ms;
-	int64_t lease_until_mono_ms; /* 0: no heartbeat was answered yet */
+	int64_t lease_until_mono_ms; /* 0 until a heartbeat succeeds */
 	/* The first and last of a run of uninterrupted heartbeats. Last is 0 after an outage. */
 	int64_t first_heartbeat_mono_ms, last_heartbeat_mono_ms;
 	int64_t n_alive, n_orphans, n_ended;
@@ -153,7 +153,7 @@ struct fleet {
 	int64_t months_mono_ms; /* when to create future partitions next */
 	int64_t last_month_ms;	/* start of the latest partition, Unix time; or 0 */
 
-	struct number_block block[2]; /* one in use, one ahead */
+	struct number_block block[2]; /* one in use, one spare */
 	int n_allocating;
 
 	struct take take;
@@ -168,8 +168,8 @@ struct fleet {
 
 /* ---- op.c ---- */
 extern const struct pg_events fleet_connection;
-void fleet_queue(struct fleet *, struct op *); /* takes the operation, and sends it if it can */
-void fleet_send(struct fleet *);	       /* sends what waits, if the connection is up */
+void fleet_queue(struct fleet *, struct op *); /* takes ownership; sends it if connected */
+void fleet_send(struct fleet *);	       /* sends pending operations if connected */
 void op_queue_release(struct op_queue *);
 
 /* ---- fleet.c ---- */
@@ -181,11 +181,11 @@ void fleet_fence(struct fleet *, const char *why);
 void fleet_reap(struct fleet *, struct str expired_by);
 
 /* ---- take.c ---- */
-void fleet_find_lost_rows(struct fleet *); /* looks for lost rows, if it is time */
+void fleet_find_lost_rows(struct fleet *); /* scans for lost rows when due */
 void fleet_find_lost_rows_soon(
-	struct fleet *);		 /* makes it time soon, because answers may be lost */
-void fleet_count_parked(struct fleet *); /* if it is time */
-/* Adds the keys that the worker holds as the next parameter, and returns the operation. */
+	struct fleet *);		 /* scans early, because results may have been lost */
+void fleet_count_parked(struct fleet *); /* only when due */
+/* Adds the worker's blocked keys as the next parameter, and returns the operation. */
 struct op *op_with_blocked_keys(struct fleet *, struct op *);
 void take_release(struct take *);
 

@@ -124,8 +124,8 @@ void orphan_free(struct orphan_job *o)
 	end_load(f);
 }
 
-/* The job's early events that are not sent yet, whichever worker has them. This worker sends them
- * too, before anything later. So the first copies are in order on the topic. */
+/* The job's unsent early events, whichever worker owns them. This worker also sends them before any
+ * later event, so the first copies reach the topic in order. */
 static const char early_sql[] =
 	"select @ from draftmill.outbox"
 	" where job_no = $2 and kind < $3"
@@ -151,7 +151,7 @@ static void job_finish(struct fleet *f, struct op *op)
 		end_load(f);
 }
 
-/* Both loads take $1: this worker; $2: the job; $3: `kind` of its row in queue. If that row is no
+/* Both loads take $1: this worker; $2: the job; $3: `kind` of its queue row. If that row is no
  * longer ours, the first statement returns nothing. */
 #define IS_OURS                                                                                    \
 	"exists (select from draftmill.queue t"                                                    \
@@ -284,7 +284,7 @@ void fleet_count_parked(struct fleet *f)
 {
 	if (clock_mono_ms() < f->take.count_mono_ms)
 		return;
-	f->take.count_mono_ms = INT64_MAX; /* until it is answered */
+	f->take.count_mono_ms = INT64_MAX; /* until it completes */
 	fleet_queue(f, op_new(&count_parked));
 }
 
@@ -297,7 +297,7 @@ int64_t fleet_n_parked(const struct fleet *f)
 
 static void adopt_finish(struct fleet *f, struct op *op)
 {
-	const struct pg_rows *rows = op->rows[1]; /* The first answer is the fence's. */
+	const struct pg_rows *rows = op->rows[1]; /* Result 0 is from the fence. */
 	struct queue_list *l = &f->take.list;
 	list_init(l, pg_n(rows));
 	for (int i = 0; i < pg_n(rows); i++)
@@ -309,7 +309,7 @@ static void adopt_finish(struct fleet *f, struct op *op)
 		if (!l->row[i].is_in_lane)
 			n_orphans++;
 	}
-	if (l->n == 0) { /* the next heartbeat says when there are more */
+	if (l->n == 0) { /* a later heartbeat will report any new ones */
 		f->orphan_events = false;
 		if (f->take.wants_jobs)
 			f->n_orphans = 0;
@@ -320,7 +320,7 @@ static void adopt_finish(struct fleet *f, struct op *op)
 }
 
 /*
- * $1: this worker; $2: the limit of jobs; $3: the limit of events; $4: held keys.
+ * $1: this worker; $2: the job limit; $3: the event limit; $4: blocked keys.
  * The selected rows are locked, so their ctids are stable until the update. Parked jobs load in
  * random order, because the first may be used to test a model and bad jobs tend to be adjacent.
  */

@@ -24,7 +24,7 @@
 static const char session_settings[] =
 	"-c statement_timeout=30s -c lock_timeout=5s -c idle_in_transaction_session_timeout=30s"
 	" -c synchronous_commit=on -c search_path=draftmill -c timezone=UTC"
-	/* The server ends a session that we gave up in a network outage, and so frees its locks. */
+	/* Have the server close a session we abandoned in a network outage, freeing its locks. */
 	" -c tcp_keepalives_idle=10 -c tcp_keepalives_interval=5 -c tcp_keepalives_count=4"
 	" -c plan_cache_mode=force_generic_plan -c jit=off"
 	" -c enable_seqscan=off -c enable_nestloop=off -c enable_mergejoin=off";
@@ -35,7 +35,7 @@ enum { CONNECT_MS = 5000, DELAY_MIN_MS = 100, DELAY_MAX_MS = 1000 };
 static void start(struct pg *pg);
 static void on_watch(void *owner, int events);
 
-/* ---- going down ---- */
+/* ---- disconnect ---- */
 
 static void disconnect(struct pg *pg)
 {
@@ -87,7 +87,7 @@ static void on_timer(void *owner)
 		lose(pg, PQerrorMessage(pg->conn));
 }
 
-/* ---- coming up ---- */
+/* ---- connect ---- */
 
 /* If a synchronous standby does not answer, an operator can let a commit succeed without it. The
  * server then only warns. Such a commit is not durable, so any warning counts as an error. */
@@ -219,7 +219,7 @@ static const char *given(const PQconninfoOption *o, const char *key, const char 
 	return o->val ? o->val : getenv(variable);
 }
 
-/* Whether libpq would block on a name server for this host. A list of hosts is left to libpq. */
+/* Whether libpq would block on a DNS lookup for this host. A list of hosts is left to libpq. */
 static bool is_to_resolve(const char *host)
 {
 	uint8_t address[16];
@@ -317,7 +317,7 @@ static void on_prepared(struct pg *pg, const char *name, bool fine)
 }
 
 /* Whether the statement can run by @name. It cannot while an earlier transaction that prepares it
- * is unanswered, because that one may fail before it gets so far. */
+ * is in flight, because that one may fail before the prepare. */
 static bool can_name(const struct pg *pg, const char *name)
 {
 	const struct prepared *p = name ? prepared_as(pg, name) : NULL;
@@ -385,7 +385,7 @@ void pg_sync(struct pg *pg)
 		lose_later(pg);
 }
 
-/* ---- the pipeline: answers ---- */
+/* ---- the pipeline: results ---- */
 
 static void note_error(struct pg *pg, const PGresult *r)
 {
@@ -405,7 +405,7 @@ static bool take_result(struct pg *pg, PGresult *r)
 	ExecStatusType status = PQresultStatus(r);
 	bool fine = status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK;
 	if (e.what == EXPECT_SYNC && status != PGRES_PIPELINE_SYNC) {
-		note_error(pg, r); /* the commit itself failed; the sync's own answer follows */
+		note_error(pg, r); /* the commit itself failed; the sync result follows */
 		return false;
 	}
 	if (e.what != EXPECT_SYNC && status == PGRES_PIPELINE_SYNC)

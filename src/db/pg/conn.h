@@ -52,8 +52,8 @@ struct pg {
 	size_t first, end, cap;
 	struct prepared *prepared;
 	size_t n_prepared, cap_prepared;
-	int64_t transaction_no; /* of the one that is being sent */
-	struct pg_error error;	/* the first of the one that is being answered; text "": none */
+	int64_t transaction_no; /* of the transaction being sent */
+	struct pg_error error;	/* first error of the transaction being read; text "": none */
 };
 
 /* Options for libpq. If a key is repeated, the later value wins. The strings are borrowed. */
@@ -69,13 +69,13 @@ void conn_options_init(struct conn_options *, const char *conninfo, const char *
 void conn_options_put(struct conn_options *, const char *key, const char *value);
 
 enum { PASSWORD_MS = 10000, PASSWORD_MAX = 16 << 10 };
-/* What pg_password_command() has set, or NULL. */
+/* The argv of pg_password_command(), or NULL. */
 const char *const *conn_password_command(void);
 /* Copies the password from that command's output. The caller wipes it after use. */
 enum status conn_read_password(struct str output, char password[PASSWORD_MAX],
 			       struct err *err) MUST_CHECK;
 
-/* Copies a message of libpq as one line, cut to @max bytes with its NUL. */
+/* Copies a libpq message as one line of at most @max bytes with the NUL. */
 void conn_copy_line(char *out, size_t max, const char *message);
 
 #endif

@@ -24,7 +24,7 @@ void conn_options_init(struct conn_options *p, const char *conninfo, const char 
 	*p = (struct conn_options){.n = 0};
 	conn_options_put(p, "client_encoding", "UTF8");
 	conn_options_put(p, "connect_timeout", "10");
-	/* A silent network is noticed after about 30 s, not after hours. */
+	/* Detect a dead connection in about 30 s rather than hours. */
 	conn_options_put(p, "keepalives_idle", "10");
 	conn_options_put(p, "keepalives_interval", "5");
 	conn_options_put(p, "keepalives_count", "4");
@@ -62,7 +62,7 @@ enum status pg_conninfo_check(const char *conninfo, bool may_hold_secret, struct
 			"invalid libpq connection string; expected `host=.. dbname=.. user=..` "
 			"or postgresql://..");
 	for (const PQconninfoOption *o = option; o->keyword && !may_hold_secret; o++) {
-		if (o->val && *o->dispchar == '*') /* libpq's mark for a secret */
+		if (o->val && *o->dispchar == '*') /* libpq's secret flag */
 			secret = o->keyword;
 	}
 	enum status status =
@@ -225,7 +225,7 @@ enum status pg_connect(const char *conninfo, const char *application_name, struc
 	return ST_OK;
 }
 
-/* Hands @r over in *rows, or frees it and reports its error. */
+/* Returns @r in *rows, or frees it and reports its error. */
 static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, struct err *err)
 {
 	ExecStatusType status = PQresultStatus(r);

@@ -42,7 +42,7 @@ static void put_value(struct buf *out, const void *p, size_t n)
 	buf_put(out, p, n);
 }
 
-/* A value that does not fit into @n_bytes keeps all 8, so that the server refuses it. */
+/* A value that does not fit in @n_bytes is sent as 8 bytes, so the server rejects it. */
 static void put_integer(struct buf *out, int64_t value, size_t n_bytes)
 {
 	const uint64_t big_endian = htobe64((uint64_t)value);

@@ -122,8 +122,7 @@ static void draw_bars(const struct chart *c)
 
 /* ---- line chart: one point per week ---- */
 
-/* Returns the top of the y axis: a round value that no line exceeds, and whose half is round
- * too. */
+/* Returns the top of the y axis: a round value that no line exceeds, with a round midpoint. */
 static double top_of(const struct panel *p, enum panel_kind kind)
 {
 	static const double least[] = {[PANEL_PERCENT] = 2, [PANEL_MS] = 20, [PANEL_USD] = 0.00002};
