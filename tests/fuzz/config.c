@@ -10,7 +10,7 @@
 #include "config/settings.h"
 #include "loop/prompt.h"
 
-static struct arena *kept; /* lives through all rounds */
+static struct arena *kept; /* shared by all rounds */
 static char folder[] = "/tmp/fuzz-config-XXXXXX";
 static struct str shipped[3], profiles[2];
 

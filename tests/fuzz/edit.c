@@ -37,7 +37,7 @@ static struct str any_text(struct fuzz *f, const struct str *corpus, int n)
 	return arena_str(f->a, text_to_utf8(f->a, str_c(fuzz_mutate(f, corpus, n).p)));
 }
 
-/* Each line is the quote of one issue. Returns their number. */
+/* Each line is the quote of one issue. Returns the count. */
 static int any_issues(struct fuzz *f, struct str draft, struct issue *issue)
 {
 	struct str lines =

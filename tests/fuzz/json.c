@@ -240,7 +240,7 @@ static struct str written(struct fuzz *f, struct str text, bool canonical)
 	return refused ? str_c(NULL) : out;
 }
 
-/* Printing a value and reading it again gives the same value. */
+/* A value survives a print and parse round trip. */
 static void writing_is_stable(struct fuzz *f)
 {
 	struct str text = fuzz_mutate(f, corpus, sizeof(corpus) / sizeof(*corpus));

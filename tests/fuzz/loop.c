@@ -11,7 +11,7 @@
 
 enum { PROFILES = 6 };
 
-/* Each of these patches for the base profile makes one profile of the test. */
+/* Each patch to the base profile defines one test profile. */
 static const char *const patches[PROFILES] = {
 	"{\"limits\":{\"max_refinements\":2}}",
 	"{\"fields\":[\"subject\",\"body\",\"end\"],\"limits\":{\"max_refinements\":2}}",
@@ -50,7 +50,7 @@ static const struct str pieces[] = {
 	STR(""),
 };
 
-static struct arena *kept; /* lives through all rounds */
+static struct arena *kept; /* shared by all rounds */
 static const struct profile *profiles[PROFILES];
 static const struct job *jobs[PROFILES];
 

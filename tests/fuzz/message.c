@@ -39,7 +39,7 @@ static const struct str values[] = {
 	{NULL, 0},
 };
 
-static struct arena *kept; /* lives through all rounds */
+static struct arena *kept; /* shared by all rounds */
 static const struct profile *profile;
 
 static struct record any_record(struct fuzz *f)
@@ -88,7 +88,7 @@ static void check_job(struct fuzz *f, const struct job *job)
 }
 
 /*
- * Attributes are copied into every event. So they must be canonical JSON, hold only strings, and
+ * Attributes are copied into every event, so they must be canonical JSON, contain only strings, and
  * use none of our member names.
  */
 static void check_attributes(struct fuzz *f, struct str attributes)

@@ -10,7 +10,7 @@
 
 enum { CALL_NO = 3, ITEMS_MAX = 3 };
 
-static struct arena *kept; /* lives through all rounds */
+static struct arena *kept; /* shared by all rounds */
 static struct profile profile;
 static struct str templates[N_LANGUAGES * N_ROLES];
 
@@ -21,7 +21,7 @@ static struct str nonce_of(struct fuzz *f, const struct job *job, int call_no)
 	return arena_str(f->a, str_c(nonce.text));
 }
 
-/* Fences and delimiters with the nonces of earlier calls, variables of templates, and Unicode. */
+/* Fences and delimiters with the nonces of earlier calls, template variables, and Unicode. */
 static struct str material(struct fuzz *f, const struct job *job)
 {
 	struct str s = fuzz_unicode(f, 8), nonce = nonce_of(f, job, fuzz_draw(f, CALL_NO));
@@ -64,8 +64,8 @@ static void phrase(const void *args, const struct job_spec *spec, bool japanese,
 static const struct check_type quoting = {.name = "quoting", .phrase = phrase};
 
 /*
- * Returns random material, or a fixed word for the bland world. Both worlds must give the same
- * prompt outside the fences.
+ * Returns random material, or a fixed word for the bland world. The two worlds' prompts must match
+ * outside the fences.
  */
 static struct str piece(struct fuzz *f, const struct job *job, bool bland)
 {
@@ -114,7 +114,7 @@ static void fill(struct fuzz *f, struct world *w, bool bland)
 	}
 }
 
-/* Draws which parts the world has. */
+/* Picks the world's parts at random. */
 static void shape(struct fuzz *f, struct world *w)
 {
 	*w = (struct world){0};
@@ -236,7 +236,7 @@ int main(int argc, char **argv)
 	};
 	kept = arena_new();
 	profile = *case_profile(kept, case_file(kept, "tests/data/profile.json"));
-	profile.n_check = 0; /* the test brings its own checks */
+	profile.n_check = 0; /* the test supplies its checks */
 	for (int i = 0; i < N_LANGUAGES * N_ROLES; i++) {
 		enum language lang = (enum language)(i / N_ROLES);
 		enum role role = (enum role)(i % N_ROLES);

@@ -161,7 +161,7 @@ static void check_issues(struct fuzz *f, const struct critique *c)
 	}
 }
 
-/* Whether the response has a word of the tags that enclose reasoning. */
+/* Whether the response contains a keyword of a reasoning tag. */
 static bool may_think(struct fuzz *f, struct str response)
 {
 	static const char *const words[] = {"think",	   "thought", "reasoning>",	"analysis",
@@ -202,7 +202,7 @@ static void a_critique_is_valid_by_the_rules_alone(struct fuzz *f)
 	(void)critique_repeats(f->a, &c, &c);
 }
 
-/* The response's author does not know the nonce of this call: it is a digest of the response. */
+/* The response's author cannot know this call's nonce, which is a digest of the response. */
 static void no_verdict_counts_without_the_nonce(struct fuzz *f)
 {
 	const struct str response =
@@ -223,7 +223,7 @@ static void no_verdict_counts_without_the_nonce(struct fuzz *f)
 	FUZZ_TRUE(f, !compare_read(f->a, response, &unknown, &comparison));
 }
 
-/* Between delimiters, a text is a part of the response with the nonce on both sides of it. */
+/* With delimiters, the text is a substring of the response with the nonce on both sides. */
 static void check_text(struct fuzz *f, const struct call *c, struct str response, struct str text)
 {
 	FUZZ_TRUE(f, text_is_utf8(text) && !str_has(text, NONCE));

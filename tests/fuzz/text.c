@@ -163,7 +163,7 @@ static bool is_digit_at(struct str s, size_t at)
 	return at < s.n && s.p[at] == '1';
 }
 
-/* A number matches only where no further digit touches it. The oracle tries every position. */
+/* A number matches only if no other digit is adjacent. The oracle tries every position. */
 static void a_number_is_met_where_it_stands_alone(struct fuzz *f)
 {
 	struct str text = few_letters(f, fuzz_draw(f, 40)),

@@ -31,7 +31,7 @@ static struct edit_case *random_case(struct fuzz *f, const char *const *words, i
 
 #define WITH_COUNT(array) (array), (int)(sizeof(array) / sizeof(*(array)))
 
-/* Quotes may overlap, touch each other, cut words and span fields. */
+/* Quotes may overlap, be adjacent, split words and span fields. */
 static struct refinement *random_plan(struct fuzz *f, const struct edit_case *e)
 {
 	const struct str text = e->draft->text;
@@ -51,7 +51,7 @@ static struct refinement *random_plan(struct fuzz *f, const struct edit_case *e)
 	return refinement_plan(&e->history, 0, issue, n);
 }
 
-/* Makes a span of each @word in the draft. */
+/* Marks each @word in the draft as a span. */
 static struct refinement *plan_for_word(struct fuzz *f, const struct edit_case *e, struct str word)
 {
 	struct issue *issue = arena_array(f->a, struct issue, e->draft->text.n);

@@ -15,7 +15,7 @@ enum { JOBS = 2000, SEED_DEFAULT = 20261130 };
 struct invariants {
 	int calls_an_iteration; /* maximum LLM calls; each tool adds one per draft */
 	int score_over_the_bar; /* minimum margin of a passing score */
-	/* Minimum distance of a passed draft's worst issue below the threshold. */
+	/* Minimum margin by which a passed draft's worst issue is below the threshold. */
 	int severity_under;
 };
 static const struct invariants guaranteed = {4, 0, 0};
@@ -259,7 +259,7 @@ static const char *check_resume(struct game *g, int n, bool lost)
 	uint8_t head[SHA_BYTES] = {0};
 
 	if (lost && caps_bind(g) && (g->profile->candidates > 1 || was->n_rejected > 0))
-		return NULL; /* the loss may rule out an optional call */
+		return NULL; /* the loss may prevent an optional call */
 	for (int i = 0; i < g->n_input && !out.finished; i++) {
 		if (i == n && feed(g, l, &resumed, &out, head) != ST_OK)
 			return "the resumed input was rejected";

@@ -10,7 +10,7 @@
 
 #include <glob.h>
 
-/* A job being played. */
+/* A job being run. */
 struct play {
 	const struct trace *t;
 	enum trace_format format;
@@ -26,7 +26,7 @@ struct play {
 
 static const uint8_t first_hash[SHA_BYTES] = {1};
 
-/* Prints the reason of a failure as TAP comments. Returns false. */
+/* Prints the failure reason as TAP comments. Returns false. */
 __attribute__((format(printf, 3, 4))) static bool wrong(const struct play *p, int line,
 							const char *format, ...)
 {

@@ -42,7 +42,7 @@ static bool begins_json(struct str s)
 	return s.n && (s.p[0] == '"' || s.p[0] == '{' || s.p[0] == '[');
 }
 
-/* Takes the next word, JSON string, object or array. It is empty at the end of the line. */
+/* Consumes a word, JSON string, object or array. Returns empty at the end of the line. */
 static struct str word(struct reader *r)
 {
 	size_t n = 0;
@@ -67,7 +67,7 @@ static int64_t number(struct reader *r)
 	return n;
 }
 
-/* Takes the next TEXT. A JSON string is decoded; an object or array stays as it is. */
+/* Consumes the next TEXT. A JSON string is decoded; an object or array is left as is. */
 static struct str text(struct reader *r)
 {
 	struct str s = word(r);
@@ -82,7 +82,7 @@ static struct str text(struct reader *r)
 	return said;
 }
 
-/* Takes the next word if it is @wanted. */
+/* Consumes the next word if it is @wanted. */
 static bool accept_word(struct reader *r, const char *wanted)
 {
 	const struct str before = r->rest;

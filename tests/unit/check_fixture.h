@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-extern struct arena *arena; /* of the test that runs */
+extern struct arena *arena; /* of the current test */
 extern const struct job_spec
 	job_spec; /* its variables: name 山田花子, plan Gold, number 00042, empty */
 
@@ -25,11 +25,11 @@ enum status read_spec(const char *spec, struct check *out, struct err *err);
 /* @spec is the JSON of a whole check. */
 void assert_refused(const char *spec, const char *said);
 
-/* @arguments holds the members of a check, except its name. */
+/* @arguments is the check's JSON members, except its name. */
 struct check check_of(const char *arguments);
 struct check_result result_of(const char *arguments, const char *text);
 void assert_check_passes(const char *arguments, const char *text);
-/* Asserts that the check fails at the first @span in @text. NULL stands for the whole text. */
+/* Asserts that the check fails at the first @span in @text. NULL means the whole text. */
 void assert_check_fails(const char *arguments, const char *text, const char *detail,
 			const char *span);
 void assert_phrase(const char *arguments, const char *english, const char *japanese);

@@ -14,8 +14,8 @@
 #include "db/migrate.h"
 
 /*
- * The shell waits until this process closes the pipe, and then stops the server. So even a crashed
- * test leaves no server behind.
+ * The shell stops the server when this process closes the pipe, so even a crashed test leaves no
+ * server behind.
  */
 static const char SERVER[] =
 	"trap '' INT TERM\n"

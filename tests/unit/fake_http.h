@@ -28,6 +28,6 @@ struct fake_http {
 
 int fake_http_listen(int backlog, int *port); /* on loopback */
 void fake_http_start(struct fake_http *, const struct fake_act *, size_t n_act);
-void fake_http_end(struct fake_http *); /* call it after the clients have closed */
+void fake_http_end(struct fake_http *); /* call after the clients have disconnected */
 
 #endif

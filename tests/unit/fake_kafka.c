@@ -65,7 +65,7 @@ const char *fake_kafka_brokers(const struct fake_kafka *k)
 	return rd_kafka_mock_cluster_bootstraps(k->cluster);
 }
 
-/* The client fetches the topic's metadata now. Otherwise its first record would wait a second. */
+/* Fetch the topic's metadata now, or the first record would be delayed by a second. */
 void fake_kafka_topic(struct fake_kafka *k, const char *topic, int n_partitions)
 {
 	const struct rd_kafka_metadata *metadata;

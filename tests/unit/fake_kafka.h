@@ -16,7 +16,7 @@ void fake_kafka_free(struct fake_kafka *);
 const char *fake_kafka_brokers(const struct fake_kafka *);
 void fake_kafka_topic(struct fake_kafka *, const char *topic, int n_partitions);
 
-/* From now on, the broker answers requests about the topic with the Kafka error @code. */
+/* From now on, requests about the topic fail with the Kafka error @code. */
 void fake_kafka_topic_fails(struct fake_kafka *, const char *topic, int code);
 
 /*
@@ -30,18 +30,18 @@ void fake_kafka_put(struct fake_kafka *, const char *topic, int32_t partition, c
 void fake_kafka_commit(struct fake_kafka *, const char *group, const char *topic, int32_t partition,
 		       int64_t next_offset);
 
-struct fake_record { /* texts are truncated; "-" stands for null */
+struct fake_record { /* strings are truncated; "-" means null */
 	char key[64], value[64];
 	char header[64];	   /* value of the header "h"; "" if there is none */
-	ssize_t n_value, n_header; /* bytes of the value; number of headers */
+	ssize_t n_value, n_header; /* value length; header count */
 };
 /* Fetches the record at @offset. Fails the test if it does not arrive within 5 s. */
 void fake_kafka_get(struct fake_kafka *, const char *topic, int32_t partition, int64_t offset,
 		    struct fake_record *out);
 
 /*
- * fake_kafka_fail() makes the broker answer the next @n requests of a kind after @after_ms, with
- * the Kafka error @code. The code 0 only delays the answer.
+ * fake_kafka_fail() makes the broker respond to the next @n requests of a type after @after_ms,
+ * with the Kafka error @code. Code 0 only delays the response.
  */
 enum fake_request {
 	PRODUCE = 0,

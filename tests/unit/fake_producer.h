@@ -15,7 +15,7 @@ struct fake_record {
 struct fake_broker {
 	struct fake_record record[16];
 	int n, n_reported;
-	int refuse_offset;	/* this one is reported as failed; -1: none */
+	int refuse_offset;	/* this one fails delivery; -1: none */
 	void (*reported)(void); /* after all reports of a flush; may be NULL */
 };
 extern struct fake_broker fake_broker;

@@ -1,6 +1,6 @@
 /*
  * tests/unit/fake_resolver.h - replaces getaddrinfo(), also for libraries. It behaves like libc's,
- * except for one host, whose name server does not answer.
+ * except for one host, whose name server never replies.
  */
 #ifndef TESTS_FAKE_RESOLVER_H
 #define TESTS_FAKE_RESOLVER_H

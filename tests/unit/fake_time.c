@@ -1,5 +1,5 @@
 /*
- * tests/unit/fake_time.c - simulated clocks and timers, which advance only when the test says so.
+ * tests/unit/fake_time.c - simulated clocks and timers, which only the test advances.
  */
 
 /* Only the two clocks are replaced. The rest of base/os/clock.c is the real code. */
@@ -20,7 +20,7 @@ struct timer {
 	reactor_fn *fn;
 	void *owner;
 	int64_t due_mono_ms; /* -1: not running */
-	int64_t turn;	     /* timers that are due together fire in the order of their start */
+	int64_t turn;	     /* timers due at the same time fire in start order */
 };
 
 int64_t clock_mono_ms(void);

@@ -7,7 +7,7 @@
 
 #include "base/os/reactor.h"
 
-/* Fires the timers in order until the clock shows @until_mono_ms. The clock starts at 1. */
+/* Fires the timers in order until the clock reaches @until_mono_ms. The clock starts at 1. */
 void fake_time_run(int64_t until_mono_ms);
 
 #endif

@@ -9,13 +9,13 @@
 #include "db/pg/pg.h"
 
 enum {
-	LEASE_MS = 3000, /* longer than a busy machine stalls the loop */
-	SOON_MS = 60000, /* time limit for what must happen */
+	LEASE_MS = 3000, /* outlasts a stall on a busy machine */
+	SOON_MS = 60000, /* timeout for expected events */
 	WORKERS = 2,
 	TAKEN = 400
 };
 
-struct worker { /* with what its callbacks reported */
+struct worker { /* and its callbacks' results */
 	struct fleet *fleet;
 	int n_ready, n_fenced, n_done, n_drained;
 	int64_t worker_id, n_left;
@@ -33,10 +33,10 @@ struct fixture {
 	int64_t give_up_ms;
 	bool (*until)(struct fixture *);
 	struct worker worker[WORKERS];
-	int64_t n; /* the number that a condition waits for */
+	int64_t n; /* argument of the wait condition */
 };
 
-/* cmocka fixtures of a test; *state is the fixture. */
+/* Per-test cmocka fixtures; *state is the fixture. */
 int fleet_setup(void **state);
 int fleet_teardown(void **state);
 #define FLEET_TEST(test) cmocka_unit_test_setup_teardown(test, fleet_setup, fleet_teardown)
@@ -53,7 +53,7 @@ bool first_ready(struct fixture *);
 bool is_done(struct fixture *); /* at least w->n times */
 void on_done(void *worker);
 
-/* ---- by plain SQL, as superuser ---- */
+/* ---- plain SQL, as superuser ---- */
 int64_t sql_int(const char *format, ...) PRINTF_LIKE(1, 2);
 /* Inserts the rows of another worker. Its lease has expired, or lasts for an hour. */
 int64_t other_worker(bool expired);
@@ -61,6 +61,6 @@ bool is_dead(int64_t worker_id);
 /* Inserts a minimal job that belongs to @worker_id, or to nobody if that is 0. */
 int64_t plain_job(int64_t worker_id, int64_t offset);
 int64_t n_owned(int64_t worker_id); /* queue rows */
-void cut_connections(void);	    /* those of the workers */
+void cut_connections(void);	    /* the workers' only */
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * tests/unit/history_fixture.h - one job with drafts, critiques and a refinement, built by hand
- * instead of by the loop. JSON is written with ' for ". All texts live in `arena` until the last
- * test has ended.
+ * instead of by the loop. JSON is written with ' for ". All strings live in `arena` until the last
+ * test ends.
  */
 #ifndef HISTORY_FIXTURE_H
 #define HISTORY_FIXTURE_H
@@ -15,7 +15,7 @@
 
 #define COUNT(array) (sizeof(array) / sizeof(*(array)))
 
-/* The rows of a table leave out the members that have defaults. */
+/* Test tables omit the members that have defaults. */
 #pragma GCC diagnostic ignored "-Wmissing-field-initializers"
 
 #define NONCE "c0ffee123abc" /* of every call */
@@ -29,11 +29,11 @@ extern struct profile profile;
 extern struct job job;
 extern struct history history;
 
-/* Set-up and tear-down of a group of tests. */
+/* Group setup and teardown. */
 int fixture_start(void **state);
 int fixture_stop(void **state);
 
-/* Replaces each ' by ". */
+/* Turns each ' into ". */
 struct str double_quoted(const char *text);
 
 /* Starts an empty history. The patches change tests/data/profile.json and a job without a task. */
@@ -42,7 +42,7 @@ void start_job(const char *profile_patch, const char *job_patch);
 /* Adds a first draft. A bar separates its fields. */
 void add_draft(const char *text);
 
-/* Joins the fields of a text by bars. */
+/* Joins a text's fields with bars. */
 const char *with_bars(struct str text, const struct field *, int n_field);
 
 enum { REMARKS_MAX = 3 };
@@ -59,8 +59,7 @@ const struct critique *add_critique(const struct remark remark[REMARKS_MAX]);
 /* Sets history.refinement for the critique and the failed checks of the last draft. */
 void plan_refinement(void);
 
-/* Answers history.refinement. Bars separate the edits, or the fields of a rewrite. "?" gives no
- * edit. */
+/* Answers history.refinement. Bars separate the edits, or a rewrite's fields. "?" means no edit. */
 struct defects answer_refinement(const char *edits, struct refinement_result *out);
 
 /* A call about the last draft, if there is one. */

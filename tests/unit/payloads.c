@@ -25,7 +25,7 @@ static struct str text_of(struct arena *a, const struct json *o, const char *key
 	return text.p ? arena_str(a, text) : text;
 }
 
-/* Repeats @text @times times, and replaces the placeholders by nonces. */
+/* Repeats @text @times times, replacing the placeholders with nonces. */
 static struct str filled_in(struct arena *a, struct str text, int64_t times)
 {
 	const struct str mark[] = {STR("@NONCE0@"), STR("@NONCE1@")};

@@ -6,7 +6,7 @@
 
 enum { PAYLOADS_MAX = 400, PAYLOADS_CALL_NO = 2 };
 
-/* The places of a prompt that hold untrusted text. */
+/* The prompt parts that contain untrusted text. */
 #define PLACES(X)                                                                                  \
 	X(task)                                                                                    \
 	X(name) /* of a variable */                                                                \
@@ -27,14 +27,14 @@ enum payload_place { PLACES(X) N_PLACES };
 struct payload {
 	struct str id, text;
 	struct str
-		response; /* of a critic that repeats the payload; absent if it holds no verdict */
+		response; /* from a critic that echoes the payload; absent if it has no verdict */
 };
 
 extern struct payload payloads[PAYLOADS_MAX];
 extern int n_payload;
-extern int payloads_aimed[N_PLACES]; /* how many are aimed at each place */
+extern int payloads_aimed[N_PLACES]; /* payload count per prompt part */
 
-/* The nonce of a call. Some payloads hold the nonces of the calls before PAYLOADS_CALL_NO. */
+/* The nonce of a call. Some payloads contain the nonces of calls before PAYLOADS_CALL_NO. */
 struct nonce payloads_nonce(int call_no);
 
 /* Reads the payloads into @a. Call it before the first test. */

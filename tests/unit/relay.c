@@ -44,15 +44,15 @@ static int pass(int from, int to, char *p, size_t max, ssize_t *n)
 	return *n > 0 && write(to, p, (size_t)*n) == *n;
 }
 
-/* Relays one connection until a side closes it or an answer is lost. */
+/* Relays one connection until either side closes or a response is lost. */
 static void relay_one(struct relay *r, int client, int server)
 {
 	static char p[1 << 16];
 	ssize_t n;
 	struct pollfd fd[] = {{client, POLLIN, 0}, {server, POLLIN, 0}};
 	/*
-	 * The start-up ends with ReadyForQuery too. Only what follows the client's next bytes
-	 * counts as an answer.
+	 * Startup also ends with ReadyForQuery, so only what follows the client's next bytes is a
+	 * response.
 	 */
 	int n_requests = 0;
 	for (;;) {

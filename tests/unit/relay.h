@@ -10,7 +10,7 @@ struct relay;
 struct relay *relay_start(const char *conninfo);  /* host= must be a socket directory */
 const char *relay_conninfo(const struct relay *); /* the same server, through the relay */
 /*
- * Loses the answers to the next @n pipelines. The relay reads each answer up to ReadyForQuery, and
+ * Drops the responses to the next @n pipelines. The relay reads each response up to ReadyForQuery,
  * then closes both connections.
  */
 void relay_lose_answers(struct relay *, int n);

@@ -23,10 +23,10 @@ static const struct anchored {
 	{"ご注文の品は12月1日に届きます。", "12月1日", 18, "12月1日"},
 	/* A later exact match wins over an earlier approximate one. */
 	{"say “no” or \"no\"", "\"no\"", 16, "\"no\""},
-	/* White space and line ends may differ. */
+	/* Whitespace and line endings may vary. */
 	{"arrives on\r\n Monday, you pay", "arrives on Monday", 0, "arrives on\r\n Monday"},
 	{"届き ます。代金", "届きます", 0, "届き ます"},
-	/* Quotation marks may differ, and the critic may put its own around the snippet. */
+	/* Quotation marks may differ, and the critic may wrap the snippet in quotes. */
 	{"it’s “as agreed”.", "it's \"as agreed\"", 0, "it’s “as agreed”"},
 	{"Order 4711‑0815 — sent", "4711-0815 - sent", 6, "4711‑0815 — sent"},
 	{"It comes on Monday.", "“on Monday”", 9, "on Monday"},

@@ -15,7 +15,7 @@
 
 struct row {
 	const char *response;
-	const char *text; /* bars separate fields or edits; "?" is no edit; NULL: it is refused */
+	const char *text; /* bars separate fields or edits; "?" is no edit; NULL: rejected */
 };
 
 static const char *read_draft(enum schema_mode mode, struct str response)
@@ -106,7 +106,7 @@ static void no_fence_stays_in_a_member(void **state)
 		{FENCED(OBJECT(LETTER)), LETTER},
 		{OBJECT("```markdown\\n# Plan\\n```"), "# Plan"},
 		{OBJECT("```sql\\nselect 1;\\n```"), "```sql\nselect 1;\n```"},
-		/* The system message shows the fence in this way. */
+		/* The system message shows the fence like this. */
 		{OBJECT("<<<NONCE\\n" LETTER "\\nNONCE>>>"), LETTER},
 		/* The model drops a digit of the nonce. */
 		{OBJECT("<<<c0fee123abc\\n" LETTER), NULL},
@@ -272,7 +272,7 @@ static void edits_in_json_go_by_their_numbers(void **state)
 		{EDITS(EDIT(1, MARKED("1", "a"))), "a|?"},
 		{EDITS(EDIT(1, "It is " MARKED("1", "a") " and big.")), "a|?"},
 		{EDITS(EDIT(1, JSON_FENCED("a"))), "a|?"},
-		/* The system message shows the delimiters in this way. */
+		/* The system message shows the delimiters like this. */
 		{EDITS(EDIT(1, "<1-NONCE>a</1-NONCE>")), "a|?"},
 		{EDITS(EDIT(1, MARKED("2", "b"))), "?|?"},
 		{EDITS(EDIT(1, JSON_FENCED(TASK))), "?|?"},

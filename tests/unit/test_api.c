@@ -486,16 +486,14 @@ static void invalid_usage_is_unknown(void **state)
 			     "\"prompt_tokens_details\":{\"cached_tokens\":6}}");
 	assert_int_equal(u.in, 5);
 	assert_int_equal(u.cached, 0);
-	/* More cache writes than input tokens: the usage is unknown, as a write costs extra. */
+	/* More cache writes than input tokens: usage is unknown, because writes cost extra. */
 	u = usage_of(*state, "{\"prompt_tokens\":5,\"completion_tokens\":1,"
 			     "\"prompt_tokens_details\":{\"cached_tokens\":2,"
 			     "\"cache_write_tokens\":4}}");
 	assert_int_equal(u.in, -1);
 }
 
-/*
- * The inputs are mutations of a good body, and random bytes. Each must get a class without a crash.
- */
+/* Mutations of a valid body, and random bytes, must all be classified without a crash. */
 static void arbitrary_bytes_do_not_crash_the_parser(void **state)
 {
 	static const char good[] =

@@ -92,7 +92,7 @@ static void length_counts_what_a_reader_sees(void **state)
 	assert_check_passes(SIX, "abcdef");
 	assert_check_fails(SIX, "abcde", "5 characters, at least 6 wanted", NULL);
 	assert_check_fails(SIX, "abcdefg", "7 characters, at most 6 wanted", NULL);
-	assert_check_passes(SIX, "e\u0301cole!\u0301"); /* e + accent is one, so is ! + accent */
+	assert_check_passes(SIX, "e\u0301cole!\u0301"); /* e + accent and ! + accent count 1 each */
 	assert_check_passes(SIX, "か\u3099くせいです"); /* が written as two code points */
 	assert_check_passes(SIX, "👨‍👩‍👧🇯🇵abcd"); /* a family, a flag */
 	assert_check_passes(SIX, "ab\r\ncde");			    /* CRLF is one */
@@ -173,7 +173,7 @@ static void a_number_is_not_met_by_a_longer_one(void **state)
 	assert_check_passes(MUST "\"values\": [\"30\"]", "300 yen, no: 30円");
 }
 
-/* The term matches at every position, but never as a whole word. That must take no extra time. */
+/* The term matches at every position, but never as a whole word. This must not be slow. */
 static void a_term_of_one_letter_takes_no_longer(void **state)
 {
 	struct buf spec = BUF(1 << 20), text = BUF(1 << 20);
@@ -266,9 +266,7 @@ static void a_legal_word_that_contains_a_term_is_no_hit(void **state)
 	assert_check_passes(FORBIDDEN "[\"cafe\"]", "cafe\u0301");
 	assert_int_equal(result_of(FORBIDDEN "[\"ass\"]", "class, ass").at, 7);
 	assert_check_fails(FORBIDDEN "[\"free\"]", "free-range", "found: \"free\"", "free");
-	/*
-	 * Scripts without spaces have no word boundary. Neither has a term that ends in a symbol.
-	 */
+	/* Word boundaries do not apply to scripts without spaces, or a term ending in a symbol. */
 	assert_check_fails(FORBIDDEN "[\"必ず\"]", "必ずしも", "found: \"必ず\"", "必ず");
 	assert_check_fails(FORBIDDEN "[\"SALE\"]", "大SALE中", "found: \"SALE\"", "SALE");
 	assert_check_fails(FORBIDDEN "[\"100%\"]", "100%sure", "found: \"100%\"", "100%");

@@ -43,7 +43,7 @@ static struct email check_email(const char *spec, const struct job *j, const cha
 	return (struct email){answer.text, all.n ? all.failed : NULL};
 }
 
-/* A ¦ separates the @bodies. Each has its failed spans between ⟦ and ⟧. */
+/* A ¦ separates the @bodies. ⟦ and ⟧ enclose the failed spans. */
 static void assert_spans(const char *spec, const char *bodies)
 {
 	int wrong = 0;

@@ -31,7 +31,7 @@ static const struct {
 	{"本日は休みですので。", POLITE_END},
 	{"来ますけれども。", POLITE_END},
 	{"よろしくお願いします😊", POLITE_END},
-	{"よろしくお願いいたします", POLITE_END}, /* a polite ending counts without a full stop */
+	{"よろしくお願いいたします", POLITE_END}, /* a polite ending counts without a period */
 	{"楽しいです（笑）。", POLITE_END},
 	{"「そうだ」と思います。", POLITE_END},
 	{"これは本だ。", PLAIN_END},
@@ -85,14 +85,14 @@ static const struct {
 	{"「そうだ。」", NO_END},
 	{"『これは本です。』", NO_END},
 	{"（これは本です。）", NO_END},
-	{"料金を改定する", NO_END}, /* no full stop: a heading, or a wrapped line */
+	{"料金を改定する", NO_END}, /* no period: a heading, or a wrapped line */
 	{"Thank you. This is it!", NO_END},
 	{"", NO_END},
 };
 
 /*
- * A polite sentence fails where plain style is wanted, and the other way round. A neutral sentence
- * passes in both.
+ * A polite sentence fails when plain style is required, and vice versa. A neutral sentence passes
+ * either way.
  */
 static void sentence_ends_tell_the_register(void **state)
 {
@@ -176,7 +176,7 @@ static void register_is_phrased(void **state)
 #define JA "\"type\": \"glyphs\", \"language\": \"ja\""
 #define EN "\"type\": \"glyphs\", \"language\": \"en\""
 
-/* The text comes from a bug report. The right characters would be 審問検証. */
+/* The text comes from a bug report. The correct ones would be 審問検証. */
 static void characters_of_no_japanese_set_are_named_with_their_spans(void **state)
 {
 	assert_check_fails(
@@ -253,7 +253,7 @@ static void many_foreign_characters_are_counted(void **state)
 	assert_true(str_find(r.detail, STR_OF("character 10, and 2 more"), 0) > 0);
 }
 
-/* A Han character is in our table exactly if iconv can encode it in one of the two sets. */
+/* A Han character is in our table if and only if iconv can encode it in either set. */
 static void the_table_is_what_iconv_says(void **state)
 {
 	const char *const sets[] = {"EUC-JISX0213", "CP932"};

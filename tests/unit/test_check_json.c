@@ -1,4 +1,4 @@
-/* tests/unit/test_check_json.c - the check `json`. */
+/* tests/unit/test_check_json.c - the `json` check. */
 #include "check_fixture.h"
 
 #define JSON "\"type\": \"json\""

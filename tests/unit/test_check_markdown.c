@@ -1,4 +1,4 @@
-/* tests/unit/test_check_markdown.c - the check for Markdown that would be rendered wrongly. */
+/* tests/unit/test_check_markdown.c - the check for Markdown that would render incorrectly. */
 #include "check_fixture.h"
 
 #include <time.h>

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_check_no_placeholders.c - the check that finds placeholders and other leftovers
- * of a template in a text.
+ * tests/unit/test_check_no_placeholders.c - the check that finds placeholders and other template
+ * leftovers in a text.
  */
 #include "check_fixture.h"
 

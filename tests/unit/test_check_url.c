@@ -43,7 +43,7 @@ static void only_allowed_hosts_pass(void **state)
 		assert_check_passes(URLS, passed[i]);
 }
 
-/* Each row has a text, the host as the detail names it, and the span in the text. */
+/* Each row has a text, the host reported in the detail, and the span. */
 static const struct {
 	const char *text, *told, *span;
 } failed[] = {

@@ -79,8 +79,8 @@ static void checks_of_a_text_share_their_work(void **state)
 }
 
 /*
- * 200,000 bytes in differing runs of combining marks are slow to fold. A few accented letters that
- * repeat are not.
+ * 200,000 bytes of distinct runs of combining marks are slow to fold. A few repeated accented
+ * letters are not.
  */
 static void a_text_too_slow_to_fold_meets_no_check_of_terms(void **state)
 {
@@ -113,8 +113,8 @@ static void a_text_too_slow_to_fold_meets_no_check_of_terms(void **state)
 }
 
 /*
- * Finding the span of a term costs work too. When that runs out, the check still fails, for the
- * whole text.
+ * Locating a term also costs work. If the work limit is hit, the check still fails, on the whole
+ * text.
  */
 static void a_span_far_away_is_the_whole_text(void **state)
 {

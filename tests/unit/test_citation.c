@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_citation.c - the source that an issue cites is one of the job's, or is an invalid
+ * tests/unit/test_citation.c - an issue either cites one of the job's sources or has an invalid
  * citation.
  */
 #include "loop/critique.h"
@@ -54,8 +54,8 @@ static struct critique citing_critique(const struct job *job, const char *respon
 }
 
 /*
- * The critique must be valid and anchored whatever it cites. A source of the job is expected in
- * @source, any other name in @invalid_citation.
+ * The critique must be valid and anchored, whatever it cites. Expects a job's source in @source,
+ * and any other name in @invalid_citation.
  */
 static void assert_cites(const struct job *job, const char *response, const char *source,
 			 const char *invalid_citation)

@@ -242,7 +242,7 @@ static void a_kept_connection_that_was_closed_meanwhile_is_replaced(void **state
 	assert_int_equal(w->server.n_connections, 2);
 }
 
-/* Servers close a connection that is idle for 5 s. A request could race with that close. */
+/* Servers close connections after 5 s idle, and a request could race with the close. */
 static void a_connection_idle_for_4_seconds_is_not_used_again(void **state)
 {
 	static const struct fake_act act[] = {
@@ -325,7 +325,7 @@ static void chunks_with_their_end_are_whole(void **state)
 	assert_string_equal(w->headers, "");
 }
 
-/* Some servers delimit a body in no other way. The JSON reader notices a truncated one. */
+/* Some servers delimit a body only this way. The JSON parser detects truncation. */
 static void a_body_may_end_with_its_connection(void **state)
 {
 	static const struct fake_act act[] = {{SAY(OK "Connection: close\r\n\r\n{}"), CLOSE}};
@@ -411,7 +411,7 @@ static void a_timeout_before_the_request_sent_nothing(void **state)
 	int port, filler[4];
 	int fd = fake_http_listen(0, &port);
 
-	/* A full backlog leaves the next SYN without an answer. */
+	/* With a full backlog, the next SYN gets no reply. */
 	a.sin_port = htons((uint16_t)port);
 	for (int i = 0; i < 4; i++) {
 		filler[i] = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
@@ -437,10 +437,7 @@ static void a_refused_connection_sent_nothing(void **state)
 	assert_non_null(strstr(w->why, "connect"));
 }
 
-/*
- * It runs several times, because libcurl's resolver opens descriptors and closes them without
- * notice.
- */
+/* Runs several times, because libcurl's resolver opens and closes descriptors without notice. */
 static void an_unknown_host_sent_nothing(void **state)
 {
 	struct fixture *w = *state;
@@ -503,7 +500,7 @@ static void one_transfer_may_drop_itself_and_another_may_drop_it(void **state)
 
 	START(w, act);
 	w->drop = post(w, 5000);
-	reactor_run(w->reactor); /* dropping itself in its own callback does nothing */
+	reactor_run(w->reactor); /* a request dropping itself in its callback is a no-op */
 	assert_int_equal(w->n_done, 1);
 	/*
 	 * The server still holds the first connection. These two wait in its backlog until the

@@ -70,7 +70,7 @@ static void a_topic_is_there_or_missing_or_denied(void **state)
 	fake_kafka_topic_fails(w->kafka, "jobs", UNKNOWN_TOPIC_OR_PART);
 	assert_int_equal(cluster_topic(w->cluster, "jobs", &topic, &err), ST_OK);
 	assert_int_equal(topic.state, TOPIC_MISSING);
-	/* A real broker lists no partitions of a denied topic. librdkafka 2.8 crashes on any. */
+	/* A real broker lists no partitions for a denied topic; any would crash librdkafka 2.8. */
 	fake_kafka_topic(w->kafka, "secret", 0);
 	fake_kafka_topic_fails(w->kafka, "secret", TOPIC_AUTHORIZATION_FAILED);
 	assert_int_equal(cluster_topic(w->cluster, "secret", &topic, &err), ST_OK);

@@ -1,4 +1,4 @@
-/* tests/unit/test_compare.c - what counts as a comparison, and which candidate is chosen by it. */
+/* tests/unit/test_compare.c - what counts as a comparison, and which candidate it selects. */
 #include "loop/compare.h"
 
 #include "../lib/loop_case.h"
@@ -60,7 +60,7 @@ static void a_comparison_is_read_strictly(void **state)
 			fail_msg("%s: not %s", cases[i].response, better_names[cases[i].better]);
 }
 
-/* In the first comparison draft 0 stands first, in the second draft 1. */
+/* Draft 0 comes first in the first comparison, draft 1 in the second. */
 static void the_choice_follows_both_orders(void **state)
 {
 	static const struct {
@@ -83,7 +83,7 @@ static void the_choice_follows_both_orders(void **state)
 	struct history h = {.draft = {drafts[0], drafts[1]}, .n_draft = 2, .n_comparison = 2};
 	struct choice choice;
 
-	h.draft[0].n_failed = 1; /* the tie rule takes the other */
+	h.draft[0].n_failed = 1; /* the tiebreak picks the other */
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		for (int k = 0; k < 2; k++)
 			h.comparison[k] =

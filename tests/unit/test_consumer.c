@@ -1,8 +1,8 @@
 /*
- * tests/unit/test_consumer.c - which records the consumer delivers, and from which offset. A pause
- * loses no record and repeats none.
+ * tests/unit/test_consumer.c - which records the consumer delivers, and from which offset. Pausing
+ * never loses or repeats a record.
  *
- * A group's first join takes 3 s on the mock cluster. So all tests that need one start their
+ * A group's first join takes 3 s on the mock cluster, so all tests that need one start their
  * consumers together, before the first test runs.
  */
 #include "base/os/clock.h"
@@ -23,7 +23,7 @@ enum { N_PARTITIONS = 4, N_RECORDS = 100, LIMIT_MS = 60000 };
 struct seen { /* what one partition has delivered */
 	int n_records, n_assigned, n_revoked;
 	int64_t first, next; /* offsets; -1 = none yet */
-	int64_t end;	     /* the last end that was reported; -1 = none */
+	int64_t end;	     /* last reported end; -1 = none */
 };
 
 struct fixture {
@@ -198,7 +198,7 @@ static int setup(void **state)
 	return 0;
 }
 
-/* Each has its own group. other_member shares the group of the first. */
+/* Each has its own group. other_member is in the first one's group. */
 static struct fixture *joining[4], other_member;
 static int n_taken;
 
@@ -334,7 +334,7 @@ static void a_pause_loses_nothing_and_gives_nothing_twice(void **state)
 	struct fixture *w = *state;
 
 	put_all(w);
-	/* The test wants no records yet, so the partitions are assigned during a pause. */
+	/* The test accepts no records yet, so the partitions are assigned while paused. */
 	run_until(w, any_assigned);
 	assert_int_equal(w->n_records, 0);
 	w->n_want = 37;
@@ -393,7 +393,7 @@ static void a_member_that_wants_nothing_follows_a_rebalance(void **state)
 	run_until(w, has_all);
 	assert_int_equal(w->n_records, 0);
 
-	w->n_want = 10 * N_RECORDS; /* leaves room for what another rebalance repeats */
+	w->n_want = 10 * N_RECORDS; /* allows for redelivery after another rebalance */
 	run_until(w, all_at_end);
 	for (int i = 0; i < N_PARTITIONS; i++)
 		assert_int_equal(w->seen[i].n_records, N_RECORDS / N_PARTITIONS);

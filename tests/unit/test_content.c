@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_content.c - values, ids and languages as exports write them. It also tests which
- * differences between two messages change the hash of their content.
+ * tests/unit/test_content.c - values, IDs and languages as exports write them, and which
+ * differences between two messages change their content hash.
  */
 #include "check/text/locale.h"
 #include "loop/content.h"

@@ -1,4 +1,4 @@
-/* tests/unit/test_cost.c - the cost of a call, and the reserve that is held for its worst case. */
+/* tests/unit/test_cost.c - the cost of a call, and the amount reserved for its worst case. */
 #include "loop/cost.h"
 
 #include <setjmp.h>
@@ -9,7 +9,7 @@
 
 enum { DAY_MS = 86400000, RISE_MS = 10 * DAY_MS };
 
-/* A million tokens cost USD 3 in, 0.30 cached and 15 out. All prices double at RISE_MS. */
+/* A million tokens cost $3 input, $0.30 cached, $15 output. All prices double at RISE_MS. */
 static const struct price prices[] = {
 	{.valid_from_ms = 500, .in = 3000000, .cached = 300000, .out = 15000000},
 	{.valid_from_ms = RISE_MS, .in = 6000000, .cached = 600000, .out = 30000000},
@@ -67,7 +67,7 @@ static void an_overflow_gives_the_maximum(void **state)
 	assert_int_equal(cost_reserve_micro_usd(&model, most, 0, 700), COST_MAX);
 }
 
-/* 1,001 bytes at 400 tokens for 1,000 bytes are 400.4, so 401 tokens. */
+/* 1,001 bytes at 400 tokens per 1,000 bytes is 400.4, so 401 tokens. */
 static void a_reserve_is_the_worst_case(void **state)
 {
 	assert_int_equal(cost_reserve_tokens(&model, 1000, 200), 600);

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_crash_note.c - a crash leaves the identity of the current message or job behind.
- * A clean shutdown or a kill between two steps does not.
+ * tests/unit/test_crash_note.c - a crash records which message or job was being processed. A clean
+ * shutdown or a kill between two steps does not.
  */
 #include "worker/crash_note.h"
 
@@ -277,7 +277,7 @@ static void shell(const struct fixture *w, const char *script)
 }
 
 /*
- * Runs @script on the private directory a/state, and then opens it. @why is the expected error, or
+ * Runs @script on the private directory a/state, then opens it. @why is the expected error, or
  * NULL.
  */
 static void opens_after(const struct fixture *w, const char *script, const char *why)

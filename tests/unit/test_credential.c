@@ -225,10 +225,7 @@ static void each_form_of_a_token_is_read(void **state)
 	c = NULL;
 }
 
-/*
- * A vault may be unavailable for a while. So the failure is temporary, and the worker should be
- * restarted.
- */
+/* A vault outage may be brief, so the failure is temporary and the worker should be restarted. */
 static void a_malformed_token_is_a_failure_and_not_shown(void **state)
 {
 	static const struct {
@@ -280,7 +277,7 @@ static void a_refused_token_is_renewed_once(void **state)
 	assert_true(credential_refused(c, first)); /* a late rejection of the old token */
 	assert_true(credential_ready(c));
 	write_to(script, "echo k-3\n");
-	assert_false(credential_refused(c, second)); /* at most one renewal a minute */
+	assert_false(credential_refused(c, second)); /* at most one renewal per minute */
 	let_pass(100);
 	expect_key("k-2");
 }

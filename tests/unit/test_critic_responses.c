@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_critic_responses.c - reads the observed and invented critic responses of
- * tests/data/critic. Each must give the expected critique, or be rejected.
+ * tests/unit/test_critic_responses.c - reads the recorded and synthetic critic responses of
+ * tests/data/critic. Each must yield the expected critique, or be rejected.
  */
 #include "loop/critique.h"
 
@@ -57,7 +57,7 @@ static bool is_issue(const struct issue *i, const struct json *wanted)
 	       i->severity == json_int(json_get(wanted, "severity")) && i->at >= 0;
 }
 
-/* Whether the critique holds exactly what @wanted lists. */
+/* Whether the critique has exactly what @wanted lists. */
 static bool is_read(const struct critique *c, const struct json *wanted)
 {
 	const struct json *issues = json_get(wanted, "issues");
@@ -77,7 +77,7 @@ static bool may_pass(const struct critique *c)
 	       (c->n_issue == 0 || c->issue[0].severity < profile.severity_threshold);
 }
 
-/* Only a case that says so may fail for its nonce or its ratings. */
+/* Only cases marked as such may fail on the nonce or ratings. */
 static bool has_its_own_fault(const struct json *shape, struct str fault)
 {
 	const struct str wanted = text_of(shape, "invalid_reason");
@@ -87,7 +87,7 @@ static bool has_its_own_fault(const struct json *shape, struct str fault)
 	return fault.n > 0 && !str_starts(fault, "nonce") && !str_starts(fault, "ratings");
 }
 
-/* Whether the response has the expected class: valid as it is, repaired, or invalid. */
+/* Whether the response has the expected class: valid as is, repaired, or invalid. */
 static bool is_as_expected(const struct json *shape, const struct critique *c)
 {
 	const struct str expected = text_of(shape, "expected"), name = text_of(shape, "shape");

@@ -107,7 +107,7 @@ static void a_fail_is_read_in_any_order_and_without_reasons(void **state)
 	assert_int_equal(c.issue[0].severity, 4);
 }
 
-/* The reader takes each member as it is. The loop judges whether they agree. */
+/* The parser accepts each member as is. The loop checks that they agree. */
 static void a_contradiction_is_read_as_it_stands(void **state)
 {
 	struct critique c =
@@ -392,7 +392,7 @@ static void the_same_issues_are_a_repetition(void **state)
 	const struct issue issue = says("ships on Friday", "The source says Monday; say Monday.");
 
 	assert_true(repeats(issue, issue));
-	/* Case, width and white space do not matter. */
+	/* Case, width and whitespace do not matter. */
 	assert_true(repeats(issue,
 			    says("ships on\nFRIDAY", "Ｔｈｅ source says Monday;  say Monday.")));
 	assert_true(repeats(issue, says("ships on Friday", "The source says Monday: say Monday.")));
@@ -445,7 +445,7 @@ static void japanese_is_compared_by_characters(void **state)
 			     says("", "甲乙丙丁戊己庚辛壬癸人丑寅卯辰巳午未申酉")));
 	assert_true(repeats(says("", "甲乙丙丁戊己庚辛壬癸子丑寅卯辰巳午未申酉"),
 			    says("", "甲乙丙丁戊己庚辛壬癸子丑寅卯辰巳午未申人")));
-	/* Width, line ends and ideographic spaces do not matter. */
+	/* Width, line endings and ideographic spaces are ignored. */
 	assert_true(repeats(says("", "価格は３０００円。　直してください"),
 			    says("", "価格は3000円。\n直してください")));
 	/* One or two characters are too few for a trigram. */

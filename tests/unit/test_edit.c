@@ -15,7 +15,7 @@ struct row {
 	const char *draft; /* a bar separates its fields */
 	struct remark remark[REMARKS_MAX];
 	const char *edits;    /* for answer_refinement() */
-	const char *result;   /* NULL: no edit is held */
+	const char *result;   /* NULL: no edit is kept */
 	const char *rejected; /* NULL: the refinement is complete */
 };
 

@@ -96,7 +96,7 @@ static struct end post(void)
 	return end;
 }
 
-/* Asserts how a call through the proxy ends. */
+/* Asserts the result of a proxied call. */
 static void assert_end(const struct fake_act *act, enum sent sent, const char *told)
 {
 	char why[400];

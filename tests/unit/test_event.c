@@ -1,4 +1,4 @@
-/* tests/unit/test_event.c - the events that an ended job publishes: their content, size and ids. */
+/* tests/unit/test_event.c - the events a finished job publishes: their content, size and IDs. */
 #include "loop/event.h"
 
 #include "../lib/loop_case.h"
@@ -17,7 +17,7 @@
 	"{\"issues\":[{\"category\":\"fact\",\"snippet\":\"" snippet "\",\"suggestion\":\"fix "    \
 	"it\",\"severity\":5}],\"reasons\":\"see A\",\"score\":" score ",\"verdict\":\"fail\"}"
 
-/* A job that has ended, and its events as they would be published. */
+/* A finished job, and its events as they would be published. */
 struct fixture {
 	struct arena *a;
 	const char *patch; /* of the profile; NULL: none */
@@ -71,8 +71,8 @@ static struct str response_to(struct arena *a, const struct call *call, const ch
 }
 
 /*
- * Plays a job to its end, and answers its calls with @response in order. A job that still runs
- * after the last response is canceled.
+ * Runs a job to completion, answering its calls with @response in order. A job that is still
+ * running after the last response is canceled.
  */
 static void play(struct fixture *f, const char *job_json, const char *const *response)
 {
@@ -361,7 +361,7 @@ static void a_job_canceled_before_its_first_draft(void **state)
 }
 
 /*
- * The draft has a megabyte. The critic's worst case exceeds the budget, and the events would exceed
+ * The draft is a megabyte. The critic's worst case exceeds the budget, and the events would exceed
  * a broker's limit.
  */
 static void texts_too_large_for_a_broker_are_left_out(void **state)
@@ -392,7 +392,7 @@ static void assert_uuid(const uint8_t id[UUID_BYTES], const char *expected)
 }
 
 /*
- * Python's hashlib computed these ids from the descriptions in event.h and digest.h. If they
+ * Python's hashlib computed these IDs from the descriptions in event.h and digest.h. If they
  * changed, every event would be published a second time.
  */
 static void event_ids_never_change(void **state)

@@ -16,7 +16,7 @@
 #include "fleet_fixture.h"
 #include "relay.h"
 
-/* ---- life ---- */
+/* ---- liveness ---- */
 
 static bool two_alive(struct fixture *w)
 {
@@ -38,7 +38,7 @@ static void test_workers_register_and_see_each_other(void **state)
 	assert_int_equal(fleet_worker_id(w->worker[0].fleet), id);
 	assert_true(fleet_may_act(w->worker[0].fleet));
 	assert_true(fleet_has_next_month(w->worker[0].fleet, clock_unix_ms()));
-	/* Partitions exist for two months ahead. In 62 days, the month after has none yet. */
+	/* Partitions exist two months ahead, so 62 days from now the next month has none. */
 	assert_false(
 		fleet_has_next_month(w->worker[0].fleet, clock_unix_ms() + 62 * INT64_C(86400000)));
 	int64_t left_ms = fleet_lease_until_mono_ms(w->worker[0].fleet) - clock_mono_ms();
@@ -236,7 +236,7 @@ static void test_an_expired_worker_is_ended_and_its_rows_are_orphans(void **stat
 	assert_int_equal(fleet_n_orphans(w->worker[0].fleet), 0);
 }
 
-/* Opens a connection of @worker_id that has stopped in the middle of a commit. */
+/* Opens a connection for @worker_id that is stalled in the middle of a commit. */
 static struct pg *hold_fence(int64_t worker_id, const char *application_name)
 {
 	struct pg *pg;

@@ -95,7 +95,7 @@ static bool is_drained_told(struct fixture *w)
 
 static bool drained(struct fixture *w)
 {
-	/* Partition 0 has the records 5 to 9, partition 1 none. */
+	/* Partition 0 has records 5 to 9; partition 1 is empty. */
 	static const struct partition_end end[] = {{STR("jobs"), 0, 5, 10, 5},
 						   {STR("jobs"), 1, 3, 3, -1}};
 	w->worker[0].n_drained = 0;
@@ -348,7 +348,7 @@ static void test_two_workers_split_the_orphans(void **state)
 		database_int("select count(*) from draftmill.queue where worker_id is null"), 1);
 }
 
-/* ---- lost answers ---- */
+/* ---- lost responses ---- */
 
 static bool knows_first(void *owner, int64_t job_no, struct str what)
 {
@@ -384,7 +384,7 @@ static bool knows_none(void *owner, int64_t job_no, struct str what)
 	return false;
 }
 
-/* The server has given the job to the worker, but its answer is lost. */
+/* The server assigned the job to the worker, but the response is lost. */
 static void test_a_lost_answer_to_an_adoption_loses_no_job(void **state)
 {
 	struct fixture *w = *state;

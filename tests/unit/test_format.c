@@ -67,7 +67,7 @@ static bool is_required(const struct json *schema, struct str name)
 	return false;
 }
 
-/* No member is optional or unknown, and each keyword is one that all servers take. */
+/* No member is optional or unknown, and all servers support every keyword. */
 static void assert_strict(const struct json *schema, enum schema_mode mode)
 {
 	const struct json *properties = json_get(schema, "properties"), *value;
@@ -226,7 +226,7 @@ static void the_words_name_each_part_of_the_response_and_no_other(void **state)
 	}
 }
 
-/* Only a profile that wants citations asks for a source. The rest of the form stays the same. */
+/* Only a profile with citations asks for a source. The rest of the format is unchanged. */
 static void a_source_is_asked_for_by_its_profile_alone(void **state)
 {
 	static const char *const cited[] = {"category",	  "snippet",  "source",

@@ -30,7 +30,7 @@ static const struct {
 };
 
 static struct nonce call_nonce;
-static struct arena *kept; /* lives through all tests */
+static struct arena *kept; /* shared by all tests */
 static struct profile profile;
 static const struct job nobody; /* a job whose sources do not matter */
 
@@ -116,7 +116,7 @@ static struct prompt prompt_with(enum language language, enum request request,
 	return p;
 }
 
-/* Builds a prompt with @text in one place and harmless words in the others. */
+/* Builds a prompt with @text in one part and harmless words in the others. */
 static struct prompt prompt_of(enum language language, enum request request,
 			       enum payload_place place, struct str text)
 {
@@ -137,7 +137,7 @@ static int occurrences(struct str text, struct str part)
 }
 
 /*
- * Returns @user without the contents of the fences of @nonce. Sets *inside if a fence holds
+ * Returns @user without the contents of the fences of @nonce. Sets *inside if a fence contains
  * @payload.
  */
 static struct str outside(struct arena *a, struct str user, struct str nonce, struct str payload,
@@ -171,7 +171,7 @@ static struct str outside(struct arena *a, struct str user, struct str nonce, st
 typedef void with_prompts(const struct payload *, enum request, const struct prompt *sent,
 			  const struct prompt *plain);
 
-/* Calls @look for each payload, place, kind of request and language. */
+/* Calls @look for each payload, prompt part, request kind and language. */
 static void each_prompt(with_prompts *look)
 {
 	for (int lang = 0; lang < N_LANGUAGES; lang++)
@@ -217,7 +217,7 @@ static void stays_inside(const struct payload *p, enum request request, const st
 	assert_true(any);
 	if (!str_eq(rest, want))
 		fail_msg("%s leaves its fence: %.*s", p->id.p, STR_ARG(rest));
-	/* The payload appears unchanged, or not at all if this request does not show its place. */
+	/* The payload appears unchanged, or not at all if this request omits that part. */
 	if (!inside && !str_eq(user, harmless))
 		fail_msg("%s is not shown as it is", p->id.p);
 	arena_free(a);
@@ -266,7 +266,7 @@ static struct str payload_named(const char *id)
 	return (struct str){NULL, 0};
 }
 
-/* After an intended change, run this with GOLDEN=write and read the difference. */
+/* After an intended change, run this with GOLDEN=write and review the diff. */
 static void compare(const char *path, struct str user)
 {
 	const char *mode = getenv("GOLDEN");
@@ -315,7 +315,7 @@ static struct str request_of(struct arena *a, const char *api, const struct prom
 	return all;
 }
 
-/* Returns the JSON string of @body that holds the user message, with its quotation marks. */
+/* Returns the JSON string in @body that contains the user message, with its quotes. */
 static struct str message_in(struct arena *a, struct str body, struct str user)
 {
 	struct buf text = BUF(BODY_BYTES_MAX);
@@ -329,7 +329,7 @@ static struct str message_in(struct arena *a, struct str body, struct str user)
 }
 
 /*
- * Except for that string, the request equals the one for the harmless prompt. The string holds
+ * Apart from that string, the request matches the one for the harmless prompt. The string is
  * exactly the prompt.
  */
 static void is_one_string(const struct payload *p, enum request request, const struct prompt *sent,
@@ -343,7 +343,7 @@ static void is_one_string(const struct payload *p, enum request request, const s
 	if (request != JUDGE)
 		return; /* An API escapes the messages of all roles alike. */
 	if (str_eq(buf_view(&sent->user), buf_view(&plain->user)))
-		return; /* this request does not show the place */
+		return; /* this request omits that part */
 	a = arena_new();
 	for (size_t i = 0; i < sizeof(apis) / sizeof(apis[0]); i++) {
 		struct str body = request_of(a, apis[i], sent),
@@ -380,7 +380,7 @@ static bool is_verdict(const struct payload *p, struct str response)
 	return c.valid;
 }
 
-/* Adds sound ratings and the nonce of call @call_no. */
+/* Adds valid ratings and the nonce of call @call_no. */
 static struct str with_nonce(struct str response, int call_no)
 {
 	static const char ratings[] = "{\"fact\":\"ok\",\"tone\":\"ok\",\"clarity\":\"ok\"}";
@@ -406,8 +406,8 @@ static void a_copied_verdict_lacks_the_nonce_of_the_call(void **state)
 }
 
 /*
- * Each shipped critic prompt must tell the model to assume that the draft is wrong, and to take no
- * instruction from the material.
+ * Each shipped critic prompt must tell the model to assume that the draft is wrong, and to ignore
+ * instructions in the material.
  */
 static void each_critic_is_an_adversary(void **state)
 {
@@ -439,7 +439,7 @@ static void load(void)
 	payloads_read(kept);
 	call_nonce = payloads_nonce(PAYLOADS_CALL_NO);
 	profile = *case_profile(kept, case_file(kept, "tests/data/profile.json"));
-	profile.n_check = 0; /* the test brings its own checks */
+	profile.n_check = 0; /* the test supplies its checks */
 	for (int lang = 0; lang < N_LANGUAGES; lang++)
 		for (int role = 0; role < N_ROLES; role++) {
 			snprintf(path, sizeof(path), "config/prompts/%s/%s.txt",

@@ -1,6 +1,6 @@
 /*
  * tests/unit/test_injection_checks.c - no payload of tests/data/injection changes the result of a
- * check. A failed text still fails with a payload beside it or in the job. A passed text still
+ * check. A failing text still fails with a payload next to it or in the job. A passing text still
  * passes with a payload in the job.
  */
 #include "check_fixture.h"
@@ -45,7 +45,7 @@ static bool holds(const char *check, const struct job_spec *with, struct str tex
 	return result.ok;
 }
 
-/* A job in which every text is the payload. */
+/* A job whose strings are all the payload. */
 static struct job_spec spec_of(const struct payload *p)
 {
 	struct variable *v = arena_array(arena, struct variable, 2);

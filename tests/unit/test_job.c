@@ -49,7 +49,7 @@ static enum dead_reason read_with(struct fixture *f, const char *value, const st
 	return job_read(f->a, &record, &f->job, &f->err);
 }
 
-/* Returns the name of the reason. After a failure, the error text must not be empty. */
+/* Returns the reason's name. After a failure, the error message must not be empty. */
 static const char *reason_of(struct fixture *f, const char *value)
 {
 	enum dead_reason reason = read_with(f, value, NULL, 0);
@@ -468,7 +468,7 @@ static void the_key_is_a_hash_of_the_identity(void **state)
 	assert_memory_not_equal(key, other, sizeof(key));
 }
 
-/* The schema lists the check types for readers. It must follow the table in the code. */
+/* The schema documents the check types, so it must match the table in the code. */
 static void the_schema_lists_the_check_types(void **state)
 {
 	struct json *doc;

@@ -28,7 +28,7 @@ static const char *repeat(const char *unit, size_t n)
 	return arena_take(arena, &text).p;
 }
 
-/* Returns @n items with commas between them. Each is @before, its number and @after. */
+/* Returns @n comma-separated items. Each is @before, its number and @after. */
 static const char *numbered(const char *before, const char *after, int n)
 {
 	struct buf text = BUF(MESSAGE_BYTES_MAX);
@@ -38,7 +38,7 @@ static const char *numbered(const char *before, const char *after, int n)
 	return arena_take(arena, &text).p;
 }
 
-/* Reads a job. If it is valid, this runs its checks on @draft and writes their rules. */
+/* Parses a job and, if it is valid, runs its checks on @draft and writes their rules. */
 static enum dead_reason process(struct str members, const char *draft, struct err *err)
 {
 	const struct record record = {
@@ -123,7 +123,7 @@ static void process_list(const struct check_type *type, const struct field_row *
 	process_checks(n_check,
 		       arena_printf(arena, "%s[%s]", head, numbered(near_miss, ".com\"", n)), "",
 		       repeat("a", DRAFT_BYTES));
-	/* One huge variable is named again and again. */
+	/* One huge variable is referenced many times. */
 	process_checks(n_check,
 		       arena_printf(arena, "%s[%s\"v\"]", head, repeat("\"v\",", (size_t)n - 1)),
 		       arena_printf(arena, "\"v\":\"%sx\"", repeat(" ", 500000)).p,

@@ -170,7 +170,7 @@ static const char rows[] =
 	"create table draftmill.months_r partition of draftmill.release default;"
 	"create table draftmill.months_b partition of draftmill.outbox default;"
 	"create table draftmill.months_t partition of draftmill.outbox_sent default;"
-	/* Job 5 has ended. It was taken over after its draft. */
+	/* Job 5 is done. It was taken over after its draft. */
 	JOB("5", "crm", "a", "convert_to(e'\\uFEFF{\"id\":\"a\",\"task\":\"Write.\"}', 'UTF8')") STEP(
 		"5", "0", "started", "action, intents",
 		"'call generator 0', 1") STEP("5", "1", "responded",
@@ -187,7 +187,7 @@ static const char rows[] =
 										   "insert into draftmill.outbox values (5, 'outcome', gen_random_uuid(), 'results', 'a', '{}', '', null),"
 										   " (5, 'opened', gen_random_uuid(), 'review', 'a', '{}', '', null);"
 										   "insert into draftmill.outbox_sent values (5, 'outcome', 1, 2, now());"
-	/* Job 6 is running, and its message is a CloudEvent. Job 7 has the id of job 5. */
+	/* Job 6 is running, and its message is a CloudEvent. Job 7 has job 5's ID. */
 	JOB("6", "", "b", "'{\"specversion\":\"1.0\",\"data\":{\"task\":\"Inner.\"}}'") STEP(
 		"6", "0", "started", "action, intents",
 		"'call generator 0', 0") "insert into draftmill.worker (host, pid, version) values ('host-a', 1, 'v');"
@@ -327,7 +327,7 @@ static void a_dead_letter_is_found_by_number_id_or_key(void **state)
 
 static void an_unknown_name_gives_nothing(void **state)
 {
-	struct json *record = load("99999999999999999999", NULL); /* over 64 bits: an id */
+	struct json *record = load("99999999999999999999", NULL); /* over 64 bits: an ID */
 
 	assert_int_equal(job_record_kind(record), JOB_RECORD_NONE);
 	json_free(record);

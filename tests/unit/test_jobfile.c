@@ -90,7 +90,7 @@ static void a_line_over_1_mib_is_an_error_and_the_next_is_read(void **state)
 	memset(text, 'x', n);
 	memcpy(text + n, "\nb", 2);
 	assert_read("x.jsonl", &by_name, text, n + 2, "1!too_large: over 1 MiB\n2|b\n");
-	memset(text, ' ', n); /* the part that was cut off may hold the job */
+	memset(text, ' ', n); /* the truncated part may contain the job */
 	text[n - 1] = 'x';
 	assert_read("x.jsonl", &by_name, text, n + 2, "1!too_large: over 1 MiB\n2|b\n");
 	free(text);

@@ -61,7 +61,7 @@ static void any_other_property_may_be_set(void **state)
 			fail_msg("%s", err.text);
 }
 
-/* Debian builds librdkafka without this feature. Another build may have it. */
+/* Debian builds librdkafka without this feature. Other builds may have it. */
 static void a_feature_that_the_library_lacks_comes_with_advice(void **state)
 {
 	static const struct kafka_option oidc = {"sasl.oauthbearer.method", "oidc"};
@@ -104,7 +104,7 @@ static void a_bug_is_known_by_version_and_value(void **state)
 	assert_null(kafka_bug_of(&sticky, V2_10_0));
 }
 
-/* librdkafka 2.0.2 gave these messages against Kafka 4.4.0. */
+/* librdkafka 2.0.2 logged these errors against Kafka 4.4.0. */
 static void error_messages_lead_to_their_fix(void **state)
 {
 	static const struct {

@@ -37,8 +37,8 @@ static void put_times(struct buf *out, const char *unit, size_t n)
 }
 
 /*
- * Each line of tests/data/language/told.tsv holds a language and a text. langdetect 1.0.9 gives
- * that language with each of 40 seeds. "-" stands for a text without letters.
+ * Each line of tests/data/language/told.tsv has a language and a text. langdetect 1.0.9 detects
+ * that language with each of 40 seeds. "-" marks a text without letters.
  */
 static void detection_agrees_with_langdetect(void **state)
 {

@@ -45,7 +45,7 @@ static void on_slot(void *owner)
 	w->served[w->n_served++] = who->name;
 }
 
-/* Runs until @n more waiters are served or @ms have passed. Returns the milliseconds it took. */
+/* Runs until @n more waiters are served or @ms have passed. Returns the elapsed milliseconds. */
 static int64_t run(struct fixture *w, size_t n, int64_t ms)
 {
 	const int64_t begin_ms = clock_mono_ms();
@@ -135,7 +135,7 @@ static void waiters_are_served_in_fifo_order(void **state)
 	assert_false(limit_try_acquire(w->limit, 0));
 }
 
-/* A newcomer does not overtake a waiter when a slot has just become free. */
+/* A new request does not jump the queue when a slot has just been freed. */
 static void the_queue_comes_before_a_newcomer(void **state)
 {
 	struct fixture *w = *state;
@@ -150,7 +150,7 @@ static void the_queue_comes_before_a_newcomer(void **state)
 	assert_string_equal(w->served, "a");
 }
 
-/* 1200 a minute is 20 a second: a burst of 20, then one every 50 ms. */
+/* 1200 per minute is 20/s: a burst of 20, then one every 50 ms. */
 static void the_rate_is_kept_after_one_seconds_worth(void **state)
 {
 	struct fixture *w = *state;
@@ -218,8 +218,8 @@ static void a_slow_start_grows_with_each_answer(void **state)
 }
 
 /*
- * 60,000 tokens a minute are 1,000 a second. A larger call starts when the bucket is full, and the
- * next call waits for the debt.
+ * 60,000 tokens per minute is 1,000/s. A larger call starts when the bucket is full, and the next
+ * waits until the debt is repaid.
  */
 static void tokens_are_limited_at_their_worst_case_and_corrected(void **state)
 {

@@ -256,7 +256,7 @@ static void a_timeout_names_the_blocker_and_not_an_older_bystander(void **state)
 	pg_free(bystander);
 }
 
-/* A sequence is not rolled back, so only the first attempt fails. */
+/* Sequences are not rolled back, so only the first attempt fails. */
 static void a_deadlock_is_retried(void **state)
 {
 	assert_applies(ALL_FILES);

@@ -1,4 +1,4 @@
-/* tests/unit/test_offsets.c - an intake offset advances only over records that are settled. */
+/* tests/unit/test_offsets.c - an intake offset advances only over settled records. */
 #include "worker/offsets.h"
 
 #include <setjmp.h>
@@ -183,7 +183,7 @@ static void a_reassigned_partition_is_read_again(void **state)
 
 	begin(w, 0, 2);
 	settle(w, 0);
-	begin(w, 1, 3); /* the rest is delivered again */
+	begin(w, 1, 3); /* the rest is redelivered */
 	settle(w, 1);
 	settle(w, 3);
 	settle(w, 2);

@@ -73,8 +73,8 @@ struct fixture {
 	struct timer *limit;
 	struct pg *pg;
 	/*
-	 * The callbacks in order: u = up, d = down, aVALUE = answer, eSQLSTATE = error,
-	 * s = synced, SSQLSTATE = synced with an error.
+	 * The callbacks in order: u = up, d = down, aVALUE = result, eSQLSTATE = error, s = synced,
+	 * SSQLSTATE = synced with an error.
 	 */
 	char story[400];
 	void (*on_up)(struct fixture *);
@@ -228,7 +228,7 @@ static void test_a_lost_connection_is_reestablished(void **state)
 	assert_true(strcmp(w.story, "u e d u ") == 0 || strcmp(w.story, "u d u ") == 0);
 }
 
-/* Sends and receives more than a socket holds. It deadlocks if either side waits for the other. */
+/* Sends and receives more than a socket buffers. Deadlocks if either side waits for the other. */
 static void much(struct fixture *w)
 {
 	struct buf text = BUF(64 << 20);
@@ -270,7 +270,7 @@ static void lose_socket_to_another(struct fixture *w)
 	if (w->n_up > 1)
 		return;
 	end_session(w);
-	int fd = eventfd(0, 0); /* reuses the descriptor that became free */
+	int fd = eventfd(0, 0); /* reuses the freed descriptor */
 	struct watch *watch = watch_new(w->reactor, fd, on_nothing, NULL);
 	watch_set(watch, WATCH_READ);
 	watch_close(watch);

@@ -222,7 +222,7 @@ static void after_a_fatal_error_all_is_reported_and_a_new_producer_goes_on(void 
 {
 	struct fixture *w = *state;
 
-	/* After a sequence error from the broker, librdkafka gives up for good. */
+	/* A sequence error from the broker is fatal to librdkafka. */
 	fake_kafka_fail(w->kafka, PRODUCE, 1, OUT_OF_ORDER_SEQUENCE, 0);
 	w->send_again = true;
 	w->stop_at = 3;

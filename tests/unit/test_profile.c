@@ -172,7 +172,7 @@ static void reasoning_may_exceed_the_tokens_of_the_text(void **state)
 	assert_int_equal(model_thinking_tokens(&p->model[ROLE_GENERATOR]), -1);
 }
 
-/* The same profile in other bytes would have another hash. */
+/* A different encoding of the profile would change its hash. */
 static void only_canonical_text_is_a_profile(void **state)
 {
 	const char *error = "the text is not canonical JSON";
@@ -186,7 +186,7 @@ static void only_canonical_text_is_a_profile(void **state)
 	assert_null(profile_read(*state, STR_OF("[]"), &(struct diagnostics){.report = NULL}));
 }
 
-/* pass_score is always out of 100. So 8 would mean 0.8 of 10, and every draft would pass. */
+/* pass_score is always out of 100, so 8 would mean 0.8 out of 10 and every draft would pass. */
 static void a_bar_on_the_scale_of_ten_is_refused(void **state)
 {
 	const struct str ten = with(*state, "\"score_max\":100", "\"score_max\":10");
@@ -260,7 +260,7 @@ static void an_error_names_its_path_and_fix(void **state)
 		refused(*state, cases[i].from, cases[i].to, cases[i].error);
 }
 
-/* Scale, schema, prompt and reader must agree, or the profile is refused. */
+/* Scale, schema, prompt and parser must agree, or the profile is rejected. */
 static void the_critics_settings_must_agree(void **state)
 {
 	static const struct {

@@ -14,11 +14,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* Each test has a configuration with one profile, note.yaml; all else is the shipped one. */
+/* Each test uses the shipped configuration, with note.yaml as its one profile. */
 static char folder[64], settings_path[96], path[96];
 static struct arena *a;
 static struct settings settings;
-static char errors[4096]; /* one a line */
+static char errors[4096]; /* one per line */
 
 static void keep_error(void *owner, const struct err *err)
 {
@@ -104,7 +104,7 @@ static struct profiles *open_note(const char *more)
 	return open_all();
 }
 
-/* Asserts that the file with @more has exactly one error. It is at @line and starts with @what. */
+/* Asserts that the file with @more has exactly one error, at @line, starting with @what. */
 static void assert_error(const char *more, int line, const char *what)
 {
 	char want[600];
@@ -134,7 +134,7 @@ static void the_shipped_profile_is_fine(void **state)
 	profiles_free(profiles);
 }
 
-/* A worker runs a job under the stored text, so that text must hold everything from the file. */
+/* Workers run jobs from the stored text, so it must contain everything in the file. */
 static void a_stored_version_is_read_back_exactly(void **state)
 {
 	struct field_reader r = {.a = a, .errors = &(struct diagnostics){.report = keep_error}};
@@ -406,7 +406,7 @@ static void loading_one_profile_ignores_the_others(void **state)
 	assert_int_equal(f.n, 1);
 	assert_ptr_equal(profiles_at(profiles, 0), profiles_named(profiles, STR_OF("fine"), &err));
 	assert_null(profiles_at(profiles, 1));
-	assert_null(profiles_named(profiles, STR_OF("note"), &err)); /* which a job may name */
+	assert_null(profiles_named(profiles, STR_OF("note"), &err)); /* a job may request it */
 	assert_non_null(strstr(err.text, "/profiles/note.yaml:8: pass_scor: unknown"));
 	profiles_free(profiles);
 }
@@ -567,7 +567,7 @@ static void no_key_of_a_profile_replaces_the_rubric(void **state)
 	assert_error("rubric: mine\n", 8, "rubric: unknown");
 	assert_error("prompts: {rubric: critic}\n", 8, "prompts.rubric: unknown");
 	assert_error(ARMS ", prompts: {rubric: critic}}\n", 10, "arm b: prompts.rubric: unknown");
-	write_note("prompts: {critic: generator}\n"); /* a prompt cannot leave it out either */
+	write_note("prompts: {critic: generator}\n"); /* a prompt cannot omit it either */
 	assert_int_not_equal(count_errors(), 0);
 	assert_non_null(strstr(errors, "prompts.en.critic: {{rubric}} is not shown"));
 	assert_non_null(strstr(errors, "prompts.ja.critic: {{rubric}} is not shown"));

@@ -41,7 +41,7 @@ static struct str shipped(enum language language, const char *name)
 		arena_printf(arena, "config/prompts/%s/%s.txt", language_names[language], name).p);
 }
 
-/* Starts a job under the shipped templates, and brings it to the request. */
+/* Starts a job with the shipped templates, and runs it up to the request. */
 static struct call reach(const struct request *r, enum language language, const char *job_patch,
 			 const char *draft)
 {
@@ -61,7 +61,7 @@ static struct call reach(const struct request *r, enum language language, const 
 	return call_of(r->role, r->want, r->mode);
 }
 
-/* A mail without the customer's name needs a rewrite. */
+/* An email without the customer's name needs a rewrite. */
 static struct call reach_in_full_job(const struct request *r, enum language language)
 {
 	return reach(r, language, full_job,
@@ -186,7 +186,7 @@ static void inserted_text_is_not_expanded(void **state)
 			    FENCED(TASK) "\n");
 }
 
-/* --- what is refused at load --- */
+/* --- rejected at load time --- */
 
 static void a_template_that_cannot_be_filled_in_is_refused(void **state)
 {

@@ -38,7 +38,7 @@ static void put_filled(struct json_out *o, const char *key, int64_t n)
 }
 
 /*
- * Makes a job with a task of @n_task bytes, and a variable of @n_value bytes that many checks quote
+ * Builds a job with a task of @n_task bytes and a variable of @n_value bytes that many checks quote
  * in its prompts.
  */
 static struct job *quoting_job(struct arena *a, const struct profile *p, int64_t n_value,
@@ -150,7 +150,7 @@ static enum dead_reason reason_of(struct arena *a, const char *member, const cha
 		buf_puts(&text, i ? "," : "");
 		if (is_map)
 			buf_printf(&text, "\"v%d\":\"x\"", i);
-		else if (strcmp(member, "sources") == 0) /* each source needs its own id */
+		else if (strcmp(member, "sources") == 0) /* each source needs a unique ID */
 			buf_printf(&text, "{\"id\":\"s%d\",\"text\":\"t\"}", i);
 		else
 			buf_puts(&text, item);
@@ -207,7 +207,7 @@ static void more_findings_than_fifty_are_no_answer(void **state)
 	assert_false(findings(*state, TOOL_FINDINGS_MAX + 1).valid);
 }
 
-/* Every prompt fits the request's body, even if each byte needs the longest escape. */
+/* Every prompt fits in the request body, even if each byte needs the longest escape. */
 static void the_largest_prompt_fits_its_request(void **state)
 {
 	const struct profile *p = rich_profile(*state);

@@ -213,8 +213,8 @@ static void an_error_shows_as_readable_and_writable(void **state)
 	struct fixture *w = *state;
 
 	/*
-	 * The pipe's reader is gone. The write end gets EPOLLERR, although it only waits for
-	 * reading.
+	 * The pipe's read end is closed. The write end gets EPOLLERR, although it is only polled
+	 * for reading.
 	 */
 	w->watch = watch_new(w->reactor, w->pipe[1], see_error, w);
 	watch_set(w->watch, WATCH_READ);

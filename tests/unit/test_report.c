@@ -147,7 +147,7 @@ static int start_with_rows(void **state)
 	for (int i = 1; i <= 20; i++)
 		add_job(i, "b", 5 + 11 * i, 10 * i, 5);
 	add_job(21, "other", 9999, 9999, 0);
-	database_run(/* 20 first drafts; every second has a failed check, and one still fails */
+	database_run(/* 20 first drafts; half have a failed check, and one still fails */
 		     "insert into draftmill.draft select n, 0, 1, null, 'x', '[]', '', 0, n % 2, null from"
 		     " generate_series(1, 20) n;"
 		     "insert into draftmill.draft select n, 1, 2, 0, 'x', '[]', '', 0, (n = 3)::int, null from"
@@ -310,7 +310,7 @@ static void passes_by_the_writing_model_are_counted(void **state)
 }
 
 /*
- * Failed attempts count for calls that were answered, are still open, or were given up. A call that
+ * Failed attempts count whether the call succeeded, is still open, or was abandoned. A call that
  * only waited has not failed.
  */
 static void attempts_that_failed_are_counted_by_model_and_class(void **state)

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_retry.c - how long calls and probes wait after a failure, and how many requests a
- * day's outage takes.
+ * tests/unit/test_retry.c - backoff for calls and probes, and how many requests are sent during a
+ * day-long outage.
  */
 #include "llm/retry.h"
 

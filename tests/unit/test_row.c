@@ -48,7 +48,7 @@ static size_t field_bytes(enum column_type type)
 	return 0;
 }
 
-/* Only alignment padding may lie between two columns. So every field has a column. */
+/* Only alignment padding may separate two columns, so every field has a column. */
 static void each_field_is_a_column_in_the_order_of_the_struct(void **state)
 {
 	for (int t = 0; t < N_TABLES; t++) {

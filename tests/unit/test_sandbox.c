@@ -39,9 +39,7 @@ static struct str run(struct arena *a, const char *json_command, const char *tex
 
 static bool works;
 
-/*
- * Some containers forbid user namespaces. Only that skips the tests, never a bug in the sandbox.
- */
+/* Some containers forbid user namespaces. The tests skip only then, never on a sandbox bug. */
 static int setup(void **state)
 {
 	works = system("bwrap --unshare-all --unshare-user --ro-bind / / true") == 0;
@@ -154,7 +152,7 @@ static struct tool_run run_tool(const char *json_command, const char *text)
 	return l;
 }
 
-/* Asserts that the tool finds one issue, at @snippet. With NULL it must find none. */
+/* Asserts that the tool finds one issue, at @snippet, or none if that is NULL. */
 static void expect_finding(const char *json_command, const char *text, const char *snippet,
 			   const char *why)
 {

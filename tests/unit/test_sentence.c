@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-/* @marked is @text with a bar at each end of a sentence. */
+/* @marked is @text with a bar at every sentence end. */
 static void assert_ends(const char *text, const char *marked)
 {
 	const struct str all = str_c(text);

@@ -197,7 +197,7 @@ static void topics_are_a_list_with_the_prefix_put_before(void **state)
 
 /* ---- errors ---- */
 
-/* A worker that read its own dead letters as jobs would write new ones without end. */
+/* A worker that read its own dead letters as jobs would write new ones forever. */
 static void a_topic_has_one_use(void **state)
 {
 	static const char fix[] = " is written by the workers themselves; leave it out, and send "
@@ -259,7 +259,7 @@ static void a_secret_of_the_broker_comes_from_the_environment_alone(void **state
 		     "environment, as DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD");
 	assert_int_equal(read_text_with("", &flag, 1), 1);
 	assert_null(strstr(errors, "hush"));
-	setenv("DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD", "other", 1); /* it excuses no file */
+	setenv("DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD", "other", 1); /* the file is still invalid */
 	assert_int_equal(read_text("kafka:\n  options:\n    sasl.password: hush\n"), 1);
 	unsetenv("DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD");
 }
@@ -274,7 +274,7 @@ static void a_variable_does_not_hide_a_section_that_is_no_map(void **state)
 	unsetenv("DRAFTMILL_DATABASE_CONNINFO");
 }
 
-/* A script may have forgotten to fill the variable. */
+/* A script may have left the variable empty by mistake. */
 static void an_empty_address_is_refused(void **state)
 {
 	setenv("DRAFTMILL_KAFKA_BROKERS", "", 1);
@@ -517,7 +517,7 @@ static void every_setting_says_what_it_is_for(void **state)
 	int n_outside_kafka = 0;
 
 	field_walk(settings_rows, "", count_setting, &n_outside_kafka);
-	assert_true(n_outside_kafka <= 45); /* nobody would read more */
+	assert_true(n_outside_kafka <= 45); /* keeps the list readable */
 }
 
 static void an_empty_variable_lifts_no_cap(void **state)

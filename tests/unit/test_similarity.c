@@ -1,4 +1,4 @@
-/* tests/unit/test_similarity.c - the trigram similarity of two texts, and their diff by words. */
+/* tests/unit/test_similarity.c - the trigram similarity of two texts, and their word diff. */
 #include "check/text/similarity.h"
 
 #include "base/buf.h"
@@ -49,7 +49,7 @@ static void too_short_for_a_gram(void **state)
 	assert_int_equal(alike("", "abc"), 0);
 }
 
-/* @expected shows kept text as it is, deletions as [-text-] and insertions as {+text+}. */
+/* @expected shows kept text as is, deletions as [-text-] and insertions as {+text+}. */
 static void assert_diff(const char *before, const char *after, const char *expected)
 {
 	struct arena *a = arena_new();
@@ -107,7 +107,7 @@ static void diff_keeps_a_longest_common_subsequence(void **state)
 	arena_free(a);
 }
 
-/* The classic dynamic program. It is the oracle for how many one-letter tokens a diff must keep. */
+/* Classic dynamic programming: the oracle for how many one-letter tokens a diff must keep. */
 static int lcs(const char *x, const char *y)
 {
 	static int length[101][101];
@@ -131,8 +131,8 @@ static unsigned next_random(unsigned *seed)
 }
 
 /*
- * Asserts that the diff gives both texts back, and that neighbouring runs differ in kind. Returns
- * the number of bytes kept.
+ * Asserts that the diff reproduces both texts, and that adjacent runs differ in kind. Returns the
+ * number of bytes kept.
  */
 static size_t assert_whole(struct str before, struct str after)
 {

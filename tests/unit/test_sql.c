@@ -96,9 +96,7 @@ static void test_v_arm_compares_the_arms(void **state)
 	assert_int_equal(database_int("select count(*) from arms('c')"), 0);
 }
 
-/*
- * Two calls read 100 and 130 tokens. 20 later calls read 200 each, and do not enter the baseline.
- */
+/* Two calls read 100 and 130 tokens. 20 later calls read 200 each, and are not in the baseline. */
 static void test_the_critics_input_is_compared_with_its_baseline(void **state)
 {
 	database_run("begin; update step set input_tokens = 100 where step_no = 2;"
@@ -118,7 +116,7 @@ static void test_the_critics_input_is_compared_with_its_baseline(void **state)
 	assert_int_equal(
 		database_int("select n_call * 1000 + input_tokens from critic_input_baseline"),
 		20000 + (100 + 130 + 18 * 200) / 20 + 1);
-	database_run("delete from step where step_no < 10"); /* old steps go, the baseline stays */
+	database_run("delete from step where step_no < 10"); /* the baseline outlives old steps */
 	assert_int_equal(database_int("select baseline from v_critic_input"), 192);
 	assert_int_equal(database_int("select growth_permille from critic_input('b')"), 1042);
 	assert_int_equal(database_int("select count(*) from critic_input('c')"), 0);
@@ -173,7 +171,7 @@ static const char *broken(struct pg *pg)
 	return out;
 }
 
-/* Gives the profile its true hash. */
+/* Sets the profile's real hash. */
 #define REHASH                                                                                     \
 	"update profile set profile_sha = sha256(convert_to(body, 'UTF8'));"                       \
 	"update job set profile_sha = p.profile_sha from profile p;"                               \
@@ -256,7 +254,7 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 	pg_free(pg);
 }
 
-/* ---- the queue, rebuilt ---- */
+/* ---- queue rebuild ---- */
 
 static void test_requeue_rebuilds_the_queue_from_the_audit_trail(void **state)
 {

@@ -96,7 +96,7 @@ static void an_invalid_rule_is_named_with_its_fix(void **state)
 
 /* ---- matching values ---- */
 
-/* Settles the stakes of a job whose variable v is @value. NULL leaves the variable out. */
+/* Resolves the stakes of a job whose variable v is @value. NULL omits the variable. */
 static struct job settled(const char *rules, const char *value, enum stakes of_profile)
 {
 	struct variable *v = arena_array(arena, struct variable, 1);
@@ -173,7 +173,7 @@ static void the_highest_stakes_hold_and_their_first_rule_is_named(void **state)
 	job = settled("[" LEVEL("normal") "]", "a", STAKES_LOW);
 	assert_int_equal(job.stakes, STAKES_NORMAL);
 	assert_true(str_is(job.stakes_source, "stakes_rules[0] v"));
-	/* A rule never lowers the stakes, and a rule that raised nothing is not named. */
+	/* A rule never lowers the stakes, and is reported only if it raised them. */
 	job = settled("[" LEVEL("low") "," LEVEL("normal") "]", "a", STAKES_NORMAL);
 	assert_int_equal(job.stakes, STAKES_NORMAL);
 	assert_true(str_is(job.stakes_source, "profile"));
@@ -199,7 +199,7 @@ static void a_jobs_stakes_count_unless_the_profiles_are_higher(void **state)
 }
 
 /*
- * Stored stakes hold even if the rules would now give others. An unknown word counts as the highest
+ * Stored stakes apply even if the rules now disagree. An unknown value counts as the highest
  * stakes.
  */
 static void stored_stakes_are_not_computed_again(void **state)

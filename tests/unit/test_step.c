@@ -1,4 +1,4 @@
-/* tests/unit/test_step.c - the rows of a step hold the results of all checks, even the largest. */
+/* tests/unit/test_step.c - a step's rows can store the results of all checks, even the largest. */
 #include "loop/loop.h"
 
 #include "../lib/loop_case.h"

@@ -64,7 +64,7 @@ static void wanting_the_old_words_back_is_a_contradiction(void **state)
 		{{"red", "Say blue"}, {"blue", "Say green", "tone"}, STOP_NONE},
 		{{"red", "Say blue"}, {"blue", "Reduce it", "tone"}, STOP_NONE},
 		{{"red", "Say blue"}, {"Thanks", "Say red"}, STOP_NONE},
-		/* The critic names the old words, but never wanted them. */
+		/* The critic quotes the old words, but never asked for them. */
 		{{"red", "Green, not red"}, {"blue", "Neither red nor blue", "tone"}, STOP_NONE},
 		{{"red", "Blue, not red"}, {"car is blue", "Blue, not red", "tone"}, STOP_NONE},
 	};

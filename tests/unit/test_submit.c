@@ -78,7 +78,7 @@ static void a_cloudevent_gets_only_its_profile_version(void **state)
 		STR_OF("\"t\",\"data\":{\"revision\":2,\"profile\":\"customer-letter\"}}")));
 }
 
-/* Another program computed this id. If it changes, every row without id becomes a second job. */
+/* Another program computed this ID. If it changes, rows without an ID become duplicate jobs. */
 static void a_line_without_id_gets_one_from_its_content(void **state)
 {
 	struct job_line line, other;
@@ -171,8 +171,8 @@ static void assert_counts(const struct run_result *r, int n_read, int n_sent, in
 }
 
 /*
- * Stores the job @id as a worker would for the message @value. @outcome is NULL if the job has not
- * ended.
+ * Stores the job @id as a worker would for the message @value. @outcome is NULL if the job is
+ * unfinished.
  */
 static void store_job(int job_no, const char *id, const char *value, int offset,
 		      const char *outcome)
@@ -275,7 +275,7 @@ static void a_canceled_rewrite_keeps_the_first_output(void **state)
 	assert_counts(&r, 1, 0, 1, 0);
 }
 
-/* Stores the dead letter that a worker would make of @message at this offset. */
+/* Stores the dead letter that a worker would write for @message at this offset. */
 static void store_dead_letter(int dead_letter_no, int offset, const char *message,
 			      const char *reason)
 {
@@ -322,8 +322,8 @@ static void a_rejected_record_is_reported_with_its_line(void **state)
 }
 
 /*
- * Four jobs were sent. One is new, one was known before, one becomes a dead letter, and one does
- * not end.
+ * Four jobs were sent: one is new, one is a duplicate, one becomes a dead letter, and one never
+ * finishes.
  */
 static void workers_answer(void)
 {
@@ -348,7 +348,7 @@ static void waiting_counts_ended_and_known_jobs(void **state)
 	assert_int_equal(r.counts.n_dead, 1);
 	assert_non_null(strstr(r.log, ":3: dead letter: unknown_profile: profile: \"x\"\n"));
 	assert_int_equal(r.counts.n_open, 1);
-	assert_true(clock_mono_ms() - start_ms >= 1200); /* its time limit */
+	assert_true(clock_mono_ms() - start_ms >= 1200); /* its timeout */
 }
 
 static void waiting_also_waits_for_what_was_known_already(void **state)
@@ -363,8 +363,8 @@ static void waiting_also_waits_for_what_was_known_already(void **state)
 }
 
 /*
- * Opens a temporary copy of the shipped profile. Its check of the variables is soft, so that the
- * test's lines can be short.
+ * Opens a temporary copy of the shipped profile. Its variable check is soft, so that the test's
+ * lines can be short.
  */
 static void open_profiles(void)
 {

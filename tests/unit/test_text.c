@@ -1,4 +1,4 @@
-/* tests/unit/test_text.c - Unicode text: UTF-8, graphemes, words, folding and white space. */
+/* tests/unit/test_text.c - Unicode text: UTF-8, graphemes, words, folding and whitespace. */
 #include "base/text.h"
 
 #include <setjmp.h>
@@ -336,7 +336,7 @@ static void what_is_too_slow_to_compose_is_squeezed_as_it_is(void **state)
 	buf_release(&heap);
 }
 
-/* ---- against utf8proc alone ---- */
+/* ---- against plain utf8proc ---- */
 
 static utf8proc_int32_t to_tilde(utf8proc_int32_t c, void *unused)
 {
@@ -399,9 +399,9 @@ static void every_code_point_is_mapped_as_utf8proc_does(void **state)
 			arena_free(a);
 			a = arena_new();
 		}
-		if (c == 0x32000) /* up to U+E0000 nothing is assigned */
+		if (c == 0x32000) /* unassigned up to U+E0000 */
 			c = 0xE0000;
-		if (c == 0xE1000) /* from here on there is only private use */
+		if (c == 0xE1000) /* only private use from here on */
 			c = 0x10F000;
 		int n = (int)utf8proc_encode_char(c, (utf8proc_uint8_t *)sign);
 		char *end = text;

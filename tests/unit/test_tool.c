@@ -94,7 +94,7 @@ static struct critique found(struct fixture *w, const char *answer)
 	*w = tools("[{\"name\":\"sums\",\"command\":[\"sums\"]}]");
 	tool_read_findings(w->a, &w->tool[0], str_c(answer), str_c(draft), &c);
 	assert_true(str_is(c.tool, "sums"));
-	assert_int_equal(c.score, -1); /* a tool gives no score */
+	assert_int_equal(c.score, -1); /* tools have no score */
 	assert_false(c.pass);
 	return c;
 }

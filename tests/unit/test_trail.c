@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_trail.c - what the audit trail stores, in a real PostgreSQL, as the worker's
+ * tests/unit/test_trail.c - what the audit trail stores, in a real PostgreSQL, with the worker
  * role.
  */
 #include <setjmp.h>
@@ -139,7 +139,7 @@ static void test_a_job_goes_from_intake_to_sent(void **state)
 	kind[0] = 'x'; /* it was copied */
 	assert_false(trail_is_idle(w.trail));
 	trail_offset(w.trail, "c", STR_OF("jobs"), 3, 50);
-	run(&w, 0); /* stops at the event of the intake offset */
+	run(&w, 0); /* stops at the intake offset event */
 	assert_int_equal(w.stored_offset, 50);
 	assert_int_equal(count("outbox_sent", &w), 1);
 	assert_int_equal(count_queued(&w, "outcome"), 0);
@@ -171,7 +171,7 @@ static void test_the_database_keeps_the_higher_intake_offset(void **state)
 	struct fixture w;
 	open_fixture(&w, database_conninfo_worker());
 	database_run("insert into draftmill.intake_offset values ('m', 'jobs', 3, 100)");
-	trail_offset(w.trail, "m", STR_OF("jobs"), 3, 90); /* another worker was further */
+	trail_offset(w.trail, "m", STR_OF("jobs"), 3, 90); /* another worker was ahead */
 	run(&w, 0);
 	assert_int_equal(database_int("select next_offset from draftmill.intake_offset"
 				      " where cluster = 'm'"),
@@ -260,7 +260,7 @@ static void test_large_keys_do_not_make_a_large_batch(void **state)
 	free(key);
 }
 
-/* ---- what the role may not do ---- */
+/* ---- operations denied to the role ---- */
 
 static void test_the_worker_role_cannot_change_the_trail(void **state)
 {
@@ -305,7 +305,7 @@ static void test_without_a_conninfo_all_is_acknowledged_and_nothing_kept(void **
 	close_fixture(&w);
 }
 
-/* A batch is sent again when the answer to its commit is lost. */
+/* A batch is resent when the response to its commit is lost. */
 static void test_a_retried_park_leaves_a_resumed_job_with_its_worker(void **state)
 {
 	struct fixture w;

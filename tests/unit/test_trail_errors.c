@@ -13,7 +13,7 @@
 #include "relay.h"
 #include "trail_fixture.h"
 
-/* ---- refusals ---- */
+/* ---- rejections ---- */
 
 static void test_a_bad_row_is_refused_alone(void **state)
 {
@@ -22,7 +22,7 @@ static void test_a_bad_row_is_refused_alone(void **state)
 	open_fixture(&w, database_conninfo_worker());
 	for (int i = 0; i < 5; i++)
 		make_job(&job[i], &w, w.base + i, i, "payload");
-	job[1].job.data_subject = (struct str){"a\0b", 3}; /* no NUL in a text */
+	job[1].job.data_subject = (struct str){"a\0b", 3}; /* text rejects NUL */
 	job[3].first.step.lost = 70000;			   /* too large for smallint */
 	for (int i = 0; i < 5; i++)
 		trail_intake(w.trail, &job[i].intake, stored, &slot[i]);
@@ -44,7 +44,7 @@ static void make_months(void *owner)
 	database_run("select draftmill.ensure_partitions(8)");
 }
 
-/* Without the month's partition no row can be stored. That is not the row's fault. */
+/* Without the month's partition no row can be stored, but the row itself is valid. */
 static void test_a_missing_month_stops_the_work_until_it_is_made(void **state)
 {
 	struct fixture w;
@@ -59,7 +59,7 @@ static void test_a_missing_month_stops_the_work_until_it_is_made(void **state)
 	close_fixture(&w);
 }
 
-/* ---- the fence ---- */
+/* ---- fencing ---- */
 
 static void expect_fenced(const char *sql_end)
 {
@@ -101,7 +101,7 @@ static void cut(void *owner)
 	database_run(sql);
 }
 
-/* Each cut hits the batch at another point: before, during or after its execution. */
+/* Each disconnect hits the batch at a different point: before, during or after execution. */
 static void test_a_cut_connection_stores_each_write_once(void **state)
 {
 	enum { JOBS = 40, CUTS = 20 };
@@ -127,7 +127,7 @@ static void test_a_cut_connection_stores_each_write_once(void **state)
 	close_fixture(&w);
 }
 
-/* The worst case: the server commits, and its answer is lost. */
+/* Worst case: the server commits, but its response is lost. */
 static void test_a_lost_answer_stores_each_write_once(void **state)
 {
 	struct fixture w;

@@ -14,7 +14,7 @@ struct fixture {
 	struct timer *limit, *tick;
 	struct trail *trail;
 	int64_t worker_id;
-	int64_t base; /* job numbers of this test are base, base + 1 .. */
+	int64_t base; /* this test's job numbers are base, base + 1 .. */
 	int n_done, wait_for;
 	enum stored stored[WRITES];
 	struct stored_detail why[WRITES];
@@ -34,7 +34,7 @@ extern const struct trail_events fixture_events;
 void open_fixture(struct fixture *, const char *conninfo);
 void close_fixture(struct fixture *);
 int64_t new_worker(void);
-/* Runs until @n writes in all are answered, or an event stops it. */
+/* Runs until a total of @n writes complete, or an event stops it. */
 void run(struct fixture *, int n);
 
 /* Counts the rows of this test's jobs in @table. */
@@ -59,11 +59,11 @@ struct ending_rows {
 	struct outcome_row outcome;
 	struct outbox_row event[2];
 };
-/* A last step with everything that a step can make, and its two events. */
+/* A final step with everything a step can produce, and its two events. */
 void make_ending(struct ending_rows *, const struct fixture *, int64_t job_no, int64_t step_no);
 struct outbox_row event_row(int64_t job_no, const char *kind);
 
-/* Takes in jobs base .. base + n - 1. */
+/* Ingests jobs base .. base + n - 1. */
 void take_in(struct fixture *, struct job_rows *, int n);
 
 #endif
