@@ -318,7 +318,7 @@ static void a_rejected_record_is_reported_with_its_line(void **state)
 	assert_counts(&r, 2, 1, 0, 0);
 	assert_int_equal(r.counts.n_undelivered, 1);
 	assert_non_null(
-		strstr(r.log, ":2: not delivered: Broker: Topic authorization failed; let "));
+		strstr(r.log, ":2: not delivered: Broker: Topic authorization failed; grant "));
 }
 
 /*
