@@ -125,7 +125,7 @@ groups:
 
       - alert: DraftmillChecksStillFailing
         expr: >-
-          (sum(increase(draftmill_final_texts_failed_checks_total[6h])) >= 10)
+          (sum(increase(draftmill_final_drafts_failed_checks_total[6h])) >= 10)
             >= sum(increase(draftmill_first_drafts_failed_checks_total[6h]))
           and draftmill:jobs:recent
         for: 30m

@@ -19,7 +19,7 @@ tests:
         values: 0+0x29 0+2x8
       - series: 'draftmill_first_drafts_failed_checks_total'
         values: 0+20x29 600+20x8
-      - series: 'draftmill_final_texts_failed_checks_total'
+      - series: 'draftmill_final_drafts_failed_checks_total'
         values: 0+3x29 90+18x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="1"}'
         values: 0+0x29 0+0x8
@@ -61,7 +61,7 @@ tests:
         values: 0+0x29 0+10x8
       - series: 'draftmill_first_drafts_failed_checks_total'
         values: 0+20x29 600+20x8
-      - series: 'draftmill_final_texts_failed_checks_total'
+      - series: 'draftmill_final_drafts_failed_checks_total'
         values: 0+3x29 90+20x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="1"}'
         values: 0+0x29 0+0x8
@@ -109,7 +109,7 @@ tests:
         values: 0+0x29 0+2x8
       - series: 'draftmill_first_drafts_failed_checks_total'
         values: 0+20x29 600+4x8
-      - series: 'draftmill_final_texts_failed_checks_total'
+      - series: 'draftmill_final_drafts_failed_checks_total'
         values: 0+3x29 90+4x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="1"}'
         values: 0+0x29 0+0x8

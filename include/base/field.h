@@ -116,7 +116,7 @@ bool field_read(struct field_reader *, const struct field_row *rows, const struc
 /* The two halves of field_read(), for a map whose keys are in two tables. @more may be NULL. */
 bool field_read_known(struct field_reader *, const struct field_row *rows, const struct node *map,
 		      void *base);
-void field_refuse_unknown(struct field_reader *, const struct field_row *rows,
+void field_reject_unknown(struct field_reader *, const struct field_row *rows,
 			  const struct field_row *more, const struct node *map);
 
 /* Reads the value of one row into the struct at @base. Returns false if it has added an error. */
@@ -125,7 +125,7 @@ bool field_read_value(struct field_reader *, const struct field_row *, const str
 
 /* Adds an error at @node, or at the key path @below it, such as "models.critic". The error has the
  * line number of the deepest of these keys that exists. Always returns false, for use in read(). */
-bool field_refuse(struct field_reader *, const struct node *, const char *below, const char *format,
+bool field_reject(struct field_reader *, const struct node *, const char *below, const char *format,
 		  ...) PRINTF_LIKE(4, 5);
 
 /* For a type's read(): marks a node as having the wrong type, when `kinds` cannot detect that, as

@@ -22,7 +22,7 @@ enum stored {
 	STORED,
 	STORED_DUPLICATE, /* the same job, or the same dead letter, is already stored */
 	STORED_CONFLICT,  /* a job with this identity but different content exists */
-	STORED_REFUSED,	  /* PostgreSQL rejected the data; nothing was stored */
+	STORED_REJECTED,  /* PostgreSQL rejected the data; nothing was stored */
 };
 
 /* Details of a write's result, valid only during the callback. */

@@ -38,7 +38,7 @@ struct endpoint {
 enum sent {
 	SENT_WHOLE,   /* a response arrived, with at least its complete headers */
 	SENT_NOTHING, /* nothing was sent: DNS, connect or TLS failed */
-	SENT_REFUSED, /* the proxy rejected our login or the host, or the server our certificate */
+	SENT_DENIED,  /* the proxy rejected our login or the host, or the server our certificate */
 	SENT_MAYBE,   /* disconnected or timed out before the response headers; may be billed */
 };
 

@@ -45,7 +45,7 @@ int credential_apply(struct credential *, struct endpoint *endpoint);
  * or being fetched, so the call should be retried. Rejections rerun the command at most once a
  * minute.
  */
-bool credential_refused(struct credential *, int key_no);
+bool credential_rejected(struct credential *, int key_no);
 
 /* Whether @text contains the current or previous key; a provider may echo a key that it rejects.
  * Keys shorter than 8 bytes are not treated as secrets. */

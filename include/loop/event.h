@@ -47,7 +47,7 @@ struct event_kind {
 const struct event_kind *event_kind_at(int i); /* NULL past the end */
 
 /* Shared member writers. An absent string is omitted, and times are RFC 3339 in UTC. */
-void event_put_some(struct json_out *, const char *key, struct str);
+void event_put_optional(struct json_out *, const char *key, struct str);
 void event_put_time(struct json_out *, const char *key, int64_t unix_ms);
 /* Writes the member `job`: its identity and its labels. */
 void event_put_job(struct json_out *, const struct job_row *);

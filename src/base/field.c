@@ -119,7 +119,7 @@ bool field_wrong_type(struct field_reader *r)
 	return false;
 }
 
-bool field_refuse(struct field_reader *r, const struct node *node, const char *below,
+bool field_reject(struct field_reader *r, const struct node *node, const char *below,
 		  const char *format, ...)
 {
 	struct buf location = BUF(PHRASE_BYTES_MAX), path = BUF(PHRASE_BYTES_MAX);
@@ -200,13 +200,13 @@ static bool reject_invalid(struct field_reader *r, const struct field_row *row,
 
 	describe(row, is_list, &wanted);
 	if (r->is_message)
-		return field_refuse(r, node, NULL, "%s; expected %s",
+		return field_reject(r, node, NULL, "%s; expected %s",
 				    problem_in_message(r, row, node), arena_take(r->a, &wanted).p);
 	/* YAML parses the item `- Note: be brief` as a map. */
 	if (row->type->kinds & NODE_STRING && node->kind == NODE_MAP && node->n_child == 1 &&
 	    node->line && node->parent && node->parent->kind == NODE_LIST)
 		buf_puts(&wanted, "; put a string that contains \": \" in quotes");
-	return field_refuse(r, node, NULL, "%s is not valid; expected %s",
+	return field_reject(r, node, NULL, "%s is not valid; expected %s",
 			    value_label(r->a, row, node).p, arena_take(r->a, &wanted).p);
 }
 
@@ -257,13 +257,13 @@ static void reject_unknown_in_message(struct field_reader *r, const struct field
 	put_keys(more, &keys);
 	classify(r, FIELD_UNKNOWN_KEY);
 	if (suggestion.p)
-		field_refuse(r, member, NULL, "unknown; did you mean %s", suggestion.p);
+		field_reject(r, member, NULL, "unknown; did you mean %s", suggestion.p);
 	else
-		field_refuse(r, member, NULL, "unknown; use only %s", keys.p);
+		field_reject(r, member, NULL, "unknown; use only %s", keys.p);
 	buf_release(&keys);
 }
 
-void field_refuse_unknown(struct field_reader *r, const struct field_row *rows,
+void field_reject_unknown(struct field_reader *r, const struct field_row *rows,
 			  const struct field_row *more, const struct node *map)
 {
 	for (const struct node *member = map->child; member; member = member->next) {
@@ -279,19 +279,19 @@ void field_refuse_unknown(struct field_reader *r, const struct field_row *rows,
 		const struct field_row *home =
 			member->line ? section_with(rows, member->key) : NULL;
 		if (home) {
-			field_refuse(r, member, NULL, "unknown key here; indent it under `%s:`",
+			field_reject(r, member, NULL, "unknown key here; indent it under `%s:`",
 				     home->key);
 			continue;
 		}
 		if (!suggestion.best.p) {
-			field_refuse(r, member, NULL, "unknown key; remove it");
+			field_reject(r, member, NULL, "unknown key; remove it");
 			continue;
 		}
 		/* A flag has no line number, and spells out the full key path. */
 		struct buf section = BUF(PHRASE_BYTES_MAX);
 		if (member->source && !member->line)
 			node_put_path(map, &section);
-		field_refuse(r, member, NULL, "unknown; did you mean %s%s%s", buf_view(&section).p,
+		field_reject(r, member, NULL, "unknown; did you mean %s%s%s", buf_view(&section).p,
 			     section.n ? "." : "", suggestion.best.p);
 		buf_release(&section);
 	}
@@ -364,7 +364,7 @@ static bool read_list(struct field_reader *r, const struct field_row *row, const
 
 		if (read_item(r, row, node, item) && row->is_unique &&
 		    str_row_of(*name, items, (size_t)node->index, row->item_bytes))
-			field_refuse(r, node, NULL, "\"%.*s\" is listed twice; remove one",
+			field_reject(r, node, NULL, "\"%.*s\" is listed twice; remove one",
 				     STR_ARG(*name));
 		if (r->is_message && r->errors->n > n_before)
 			break;
@@ -402,7 +402,7 @@ bool field_read_known(struct field_reader *r, const struct field_row *rows, cons
 			continue;
 		const struct node *node = node_get(map, str_c(key));
 		if (r->is_message && row->type == &as_pattern && (node || row->required)) {
-			field_refuse(r, map, key,
+			field_reject(r, map, key,
 				     "a job cannot contain a regular expression; "
 				     "put this check into the profile");
 		} else if (!is_omitted(r, row, node)) {
@@ -412,7 +412,7 @@ bool field_read_known(struct field_reader *r, const struct field_row *rows, cons
 
 			field_describe(row, &wanted);
 			classify(r, FIELD_MISSING_KEY);
-			field_refuse(r, map, key, "missing; expected %s",
+			field_reject(r, map, key, "missing; expected %s",
 				     arena_take(r->a, &wanted).p);
 		} else if (row->fallback || (row->type == &as_map && !row->item_bytes)) {
 			const struct node fallback = {.kind = row->fallback ? NODE_WORD : NODE_MAP,
@@ -434,9 +434,9 @@ bool field_read(struct field_reader *r, const struct field_row *rows, const stru
 	const int n_before = r->errors->n;
 
 	if (map->kind != NODE_MAP)
-		return field_refuse(r, map, NULL, "expected a map with keys such as `%s:`",
+		return field_reject(r, map, NULL, "expected a map with keys such as `%s:`",
 				    rows->key);
-	field_refuse_unknown(r, rows, NULL, map);
+	field_reject_unknown(r, rows, NULL, map);
 	field_read_known(r, rows, map, base);
 	return r->errors->n == n_before;
 }

@@ -135,7 +135,7 @@ static bool read_line(struct field_reader *r, const struct field_row *row, const
 {
 	for (size_t i = 0; i < node->text.n; i++)
 		if (iscntrl((unsigned char)node->text.p[i]))
-			return field_refuse(
+			return field_reject(
 				r, node, NULL,
 				"contains a line break or another control character; remove it");
 	return read_text(r, row, node, member);
@@ -175,7 +175,7 @@ static bool read_pattern(struct field_reader *r, const struct field_row *row,
 	if (node->text.n == 0 || node->text.n > (size_t)row->max)
 		return false;
 	if (regex_compile(r->a, arena_str(r->a, node->text), member, &err) != ST_OK)
-		return field_refuse(r, node, NULL, "%s", err.text);
+		return field_reject(r, node, NULL, "%s", err.text);
 	return true;
 }
 

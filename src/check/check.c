@@ -2,7 +2,7 @@
  * check/check.c - runs a check within the work budget and reports its result.
  *
  * check_run() charges the type's per-byte cost, runs it with a scratch arena, and copies out the
- * result. A type charges any additional work with check_afford(). When the budget is exhausted, the
+ * result. A type charges any additional work with check_charge(). When the budget is exhausted, the
  * check fails with the detail "could not be decided".
  */
 #include "check/check.h"
@@ -27,7 +27,7 @@ static int64_t work_left(const struct checked *checked)
 	return check_work_max(checked) - checked->work;
 }
 
-bool check_afford(struct checked *checked, int64_t work, struct check_result *out)
+bool check_charge(struct checked *checked, int64_t work, struct check_result *out)
 {
 	if (work <= work_left(checked)) {
 		checked->work += work;
@@ -42,14 +42,14 @@ bool check_afford(struct checked *checked, int64_t work, struct check_result *ou
 bool check_fold(struct arena *a, struct checked *checked, struct str text, struct str *folded,
 		struct check_result *out)
 {
-	if (!check_afford(checked, FOLD_WORK * (int64_t)text.n, out))
+	if (!check_charge(checked, FOLD_WORK * (int64_t)text.n, out))
 		return false;
 
 	const int64_t slow_bytes_max = work_left(checked) / SLOW_FOLD_WORK;
 	int64_t slow_bytes_left = slow_bytes_max;
 
 	*folded = text_fold_within(a, text, &slow_bytes_left);
-	if (check_afford(checked, SLOW_FOLD_WORK * (slow_bytes_max - slow_bytes_left), out))
+	if (check_charge(checked, SLOW_FOLD_WORK * (slow_bytes_max - slow_bytes_left), out))
 		return true;
 	checked->work = check_work_max(checked); /* keep later checks from retrying */
 	return false;
@@ -64,7 +64,7 @@ bool check_folded(struct checked *checked, struct check_result *out)
 int64_t check_match(struct checked *checked, const struct regex *builtin, struct str text,
 		    size_t at, struct check_result *out)
 {
-	return check_afford(checked, MATCH_WORK, out) ? regex_match(builtin, text, at) : -1;
+	return check_charge(checked, MATCH_WORK, out) ? regex_match(builtin, text, at) : -1;
 }
 
 struct facts *check_facts(struct checked *checked, const struct job_spec *spec)
@@ -82,7 +82,7 @@ void check_run(struct arena *a, const struct check *check, const struct job_spec
 	struct arena *scratch = arena_new();
 
 	*out = (struct check_result){.check = check, .ok = true, .at = -1};
-	if (check_afford(checked, check->type->byte_work * (int64_t)checked->text.n, out))
+	if (check_charge(checked, check->type->byte_work * (int64_t)checked->text.n, out))
 		check->type->run(scratch, check->args, spec, checked, out);
 	if (out->detail.n > CHECK_DETAIL_BYTES_MAX)
 		out->detail = arena_printf(
@@ -157,7 +157,7 @@ int check_spans(const struct check_result *failed, const struct job_spec *spec, 
 			.scratch = scratch, .text = str_sub(text, from, text.n), .work = *work};
 		struct check_result r;
 
-		if (!check_afford(&rest, FOLD_WORK * (int64_t)rest.text.n, &r))
+		if (!check_charge(&rest, FOLD_WORK * (int64_t)rest.text.n, &r))
 			break;
 		check_run(scratch, failed->check, spec, &rest, &r);
 		*work = rest.work;

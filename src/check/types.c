@@ -58,7 +58,7 @@ static bool read_type(struct field_reader *r, const struct field_row *row, const
 	for (size_t i = 0; (type = check_type_at(i)); i++)
 		suggest_offer(&meant, str_c(type->name));
 	if (meant.best.p)
-		field_refuse(r, node, NULL, "\"%s\" is unknown; did you mean %s", node->text.p,
+		field_reject(r, node, NULL, "\"%s\" is unknown; did you mean %s", node->text.p,
 			     meant.best.p);
 	return false;
 }
@@ -100,7 +100,7 @@ static bool read_check(struct field_reader *r, const struct field_row *row, cons
 	check->args = args;
 	if (type->defaults)
 		memcpy(args, type->defaults, type->args_bytes);
-	field_refuse_unknown(r, check_rows, type->arg, spec);
+	field_reject_unknown(r, check_rows, type->arg, spec);
 	if (field_read_known(r, type->arg, spec, args) && type->settle)
 		type->settle(r, spec, args);
 	return true;
@@ -154,7 +154,7 @@ struct texts texts_fold(struct field_reader *r, const struct node *list, struct 
 	for (const struct node *item = list ? list->child : NULL; item; item = item->next) {
 		folded[item->index] = text_fold(r->a, given.text[item->index]);
 		if (folded[item->index].n == 0)
-			field_refuse(r, item, NULL, "it has no visible character; leave it out");
+			field_reject(r, item, NULL, "it has no visible character; leave it out");
 	}
 	return (struct texts){folded, given.n};
 }

@@ -39,7 +39,7 @@ struct texts texts_fold(struct field_reader *, const struct node *list, struct t
 /* The functions that take @out charge their work to the budget. If too little is left, they mark
  * *out as failed and return false or -1. The caller should then stop, and must leave it failed. */
 
-bool check_afford(struct checked *, int64_t work, struct check_result *out) MUST_CHECK;
+bool check_charge(struct checked *, int64_t work, struct check_result *out) MUST_CHECK;
 
 /* The limit for checked->work, for code that does its own accounting. */
 int64_t check_work_max(const struct checked *);

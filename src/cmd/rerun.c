@@ -62,8 +62,8 @@ static const char replaced_sql[] = "select count(*), count(e.job_no) from draftm
 
 struct rerun {
 	const char *batch;
-	const char *reason;  /* only reviews with this stop reason; NULL: all */
-	bool includes_begun; /* also parked jobs that have a response */
+	const char *reason;    /* only reviews with this stop reason; NULL: all */
+	bool includes_started; /* also parked jobs that have a response */
 
 	const struct settings *settings;
 	struct profiles *profiles;
@@ -79,7 +79,7 @@ struct rerun {
 	int64_t n_reviews, n_waiting; /* successfully replaced */
 	int64_t n_overtaken;	      /* a reviewer or a worker got there first */
 	int64_t n_invalid;	      /* rejected by the current profile */
-	int64_t n_begun;	      /* keep their older profile version */
+	int64_t n_started;	      /* keep their older profile version */
 	bool is_paused;
 };
 
@@ -226,8 +226,8 @@ static enum status replace(struct rerun *rerun, struct arena *a, const struct pg
 	if (memcmp(pg_bytes(rows, a, row, PROFILE_SHA).p, line.profile->sha, SHA_BYTES) == 0)
 		return ST_OK; /* already on the current version */
 	if (is_true(rows, row, IS_AT_WORKER) ||
-	    (is_true(rows, row, HAS_RESPONSE) && !rerun->includes_begun)) {
-		rerun->n_begun++;
+	    (is_true(rows, row, HAS_RESPONSE) && !rerun->includes_started)) {
+		rerun->n_started++;
 		return ST_OK;
 	}
 	return send_line(rerun, a, &line, rows, row, err);
@@ -339,8 +339,8 @@ static void put_text(const struct json *counts, struct terminal *term)
 		"Requeued with the current profile: {reviews#open review}, {waiting#waiting job}.\n"
 		"[Skipped because a reviewer or a worker got there first: {overtaken}.\n]"
 		"[Skipped because the current profile rejects them: {invalid}.\n]"
-		"[Already started with an older profile: {begun}. To restart them too, pause the "
-		"batch and add --begun.\n]");
+		"[Already started with an older profile: {started}. To restart them too, pause the "
+		"batch and add --started.\n]");
 	if (member_bool(counts, "paused"))
 		terminal_fill(term, counts,
 			      "The batch is still paused. To continue: draftmill batch resume "
@@ -359,7 +359,7 @@ static struct str counts_json(const struct rerun *rerun)
 	json_put_int(&o, "waiting", rerun->n_waiting);
 	json_put_int(&o, "overtaken", rerun->n_overtaken);
 	json_put_int(&o, "invalid", rerun->n_invalid);
-	json_put_int(&o, "begun", rerun->n_begun);
+	json_put_int(&o, "started", rerun->n_started);
 	json_close(&o, '}');
 	return arena_take(rerun->arena, &text);
 }
@@ -375,7 +375,7 @@ static int run(const struct command *self, const struct command_line *line)
 {
 	struct rerun rerun = {.batch = command_value(line, "batch"),
 			      .reason = command_value(line, "reason"),
-			      .includes_begun = command_value(line, "begun") != NULL,
+			      .includes_started = command_value(line, "started") != NULL,
 			      .settings = &line->settings,
 			      .arena = line->a,
 			      .sent = BUF(LIST_BYTES_MAX)};
@@ -413,14 +413,14 @@ static int run(const struct command *self, const struct command_line *line)
 static const struct option options[] = {
 	{"batch", "BATCH", "the batch to rerun"},
 	{"reason", "REASON", "rerun only the open reviews with this stop reason"},
-	{"begun", NULL, "also restart parked jobs that already have a draft"},
+	{"started", NULL, "also restart parked jobs that already have a draft"},
 	{"json", NULL, "print the counts as JSON"},
 	{.name = NULL},
 };
 
 const struct command rerun_command = {
 	.name = "rerun",
-	.usage = "--batch BATCH [--reason REASON] [--begun] [--json]",
+	.usage = "--batch BATCH [--reason REASON] [--started] [--json]",
 	.summary = "Rerun a batch's unfinished jobs with the current profile",
 	.option = options,
 	.run = run,

@@ -190,9 +190,9 @@ static void put_forecast(struct json_out *o, const struct forecast *forecast)
 {
 	json_open(o, "forecast", '{');
 	json_put_int(o, "jobs", forecast->n_jobs);
-	json_put_usd(o, "most_usd", forecast->most_micro_usd);
+	json_put_usd(o, "max_usd", forecast->most_micro_usd);
 	if (forecast->n_seen)
-		json_put_usd(o, "probable_usd", forecast->probable_micro_usd);
+		json_put_usd(o, "expected_usd", forecast->probable_micro_usd);
 	if (forecast->budget_micro_usd != ROW_NULL)
 		json_put_usd(o, "budget_usd", forecast->budget_micro_usd);
 	json_close(o, '}');

@@ -74,7 +74,7 @@ static bool replace(struct field_reader *r, struct str *part, int n_part, const 
 		    const struct node *new)
 {
 	if (!new || !new->text.p || str_eq(old->text, new->text))
-		return field_refuse(r, old, NULL, "give other words for it in `with`");
+		return field_reject(r, old, NULL, "give other words for it in `with`");
 	for (int i = 0; i < n_part; i++) {
 		const int64_t at = str_find(part[i], old->text, 0);
 
@@ -85,7 +85,7 @@ static bool replace(struct field_reader *r, struct str *part, int n_part, const 
 				       STR_ARG(rest));
 		return true;
 	}
-	return field_refuse(r, old, NULL,
+	return field_reject(r, old, NULL,
 			    "these words are not in the clean text; quote it exactly");
 }
 
@@ -117,7 +117,7 @@ static void add_item(struct critic_test *test, const struct item *item)
 
 	if (job_line_read(test->reader.a, test->profiles, &defaults, item->job, line, &err) !=
 	    DEAD_NONE) {
-		field_refuse(&test->reader, item->clean->parent, "job", "%s", err.text);
+		field_reject(&test->reader, item->clean->parent, "job", "%s", err.text);
 		return;
 	}
 	const struct str *name = format_parts(test->profile, &n_part);
@@ -125,7 +125,7 @@ static void add_item(struct critic_test *test, const struct item *item)
 		const struct node *given = node_get(item->clean, name[i]);
 
 		if (!given || !given->text.n) {
-			field_refuse(&test->reader, item->clean, NULL, "give its `%s`", name[i].p);
+			field_reject(&test->reader, item->clean, NULL, "give its `%s`", name[i].p);
 			return;
 		}
 		part[i] = given->text;

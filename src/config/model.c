@@ -164,7 +164,7 @@ static bool read_model(struct field_reader *r, const struct field_row *row, cons
 		return false;
 	for (int i = 0; i < model->n_price; i++)
 		if (!price_follows(i > 0 ? &model->price[i - 1] : NULL, &model->price[i]))
-			return field_refuse(
+			return field_reject(
 				r, node_item(node_get(node, STR_OF("prices")), i), NULL,
 				"it is out of order; order the prices by day, and those of "
 				"a day by over_prompt_tokens, from 0");

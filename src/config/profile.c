@@ -240,7 +240,7 @@ static bool read_stakes_rule(struct field_reader *r, const struct field_row *row
 	for (int i = 0; i < rule->n_value; i++) {
 		folded[i] = text_fold(r->a, text_trim(rule->given[i]));
 		if (folded[i].n == 0)
-			return field_refuse(r, node_item(node_get(node, STR_OF("one_of")), i), NULL,
+			return field_reject(r, node_item(node_get(node, STR_OF("one_of")), i), NULL,
 					    "it has no visible character; leave it out");
 	}
 	rule->value = folded;
@@ -257,7 +257,7 @@ static bool read_tool(struct field_reader *r, const struct field_row *row, const
 	if (!field_read(r, tool_rows, node, tool))
 		return false;
 	if (tool->command[0].n == 0)
-		return field_refuse(r, node, "command",
+		return field_reject(r, node, "command",
 				    "the first item is empty; expected a program");
 	tool->location = settings_location(r->a, node, "command");
 	tool->model = tool_model(r->a, tool->name, tool->model.timeout_ms);
@@ -269,7 +269,7 @@ static bool read_arm(struct field_reader *r, const struct field_row *row, const 
 		     void *member)
 {
 	if (node_get(node, STR_OF("arms")))
-		return field_refuse(r, node, "arms", "arms cannot be nested; remove this key");
+		return field_reject(r, node, "arms", "arms cannot be nested; remove this key");
 	return field_read_known(r, arm_rows, node, member);
 }
 
@@ -304,7 +304,7 @@ bool profile_name_version(struct field_reader *r, const struct node *root,
 	profile->json = node_to_json(r->a, stored, JSON_BYTES_MAX);
 	arena_free(scratch);
 	if (!profile->json.p)
-		return field_refuse(r, root, NULL,
+		return field_reject(r, root, NULL,
 				    "the profile and its prompts exceed 4 MiB; shorten them");
 	sha256(profile->json, profile->sha);
 	return true;

@@ -84,7 +84,7 @@ static struct str read_named_prompt(struct loader *l, const struct node *root, c
 
 	if (access(path, F_OK) == 0)
 		return read_prompt(a, l->settings, language, name.p, kind, l->reader.errors);
-	field_refuse(&l->reader, root, arena_printf(a, "prompts.%s", key).p,
+	field_reject(&l->reader, root, arena_printf(a, "prompts.%s", key).p,
 		     "there is no file %s; write it, or name another prompt", path);
 	return STR_OF("");
 }
@@ -126,7 +126,7 @@ static void put_in_model(struct loader *l, const struct node *root, enum role ro
 	struct suggest meant = {.wanted = model->name};
 
 	if (known && known->retirement_ms && known->retirement_ms <= clock_unix_ms()) {
-		field_refuse(&l->reader, root, key,
+		field_reject(&l->reader, root, key,
 			     "\"%s\" is past its retirement date; name its successor",
 			     model->name.p);
 	} else if (known) {
@@ -138,7 +138,7 @@ static void put_in_model(struct loader *l, const struct node *root, enum role ro
 		for (int i = 0; i < l->settings->n_model && !meant.best.p; i++)
 			if (str_eq(l->settings->model[i].id, model->name))
 				meant.best = l->settings->model[i].name;
-		field_refuse(&l->reader, root, key, "the settings have no model \"%s\"; %s%.*s",
+		field_reject(&l->reader, root, key, "the settings have no model \"%s\"; %s%.*s",
 			     model->name.p, meant.best.p ? "did you mean " : "add it to `models`",
 			     STR_ARG(meant.best));
 	}
@@ -154,7 +154,7 @@ static void check_fallbacks(struct loader *l, const struct node *root, const str
 	for (int i = 0; writers[i]; i++)
 		for (int k = 0; critics[k]; k++)
 			if (model_same(writers[i], critics[k]))
-				field_refuse(&l->reader, root, "models",
+				field_reject(&l->reader, root, "models",
 					     "after a fallback %.*s would judge its own text; "
 					     "name another fallback",
 					     STR_ARG(critics[k]->id));
@@ -224,7 +224,7 @@ static bool load_arms(struct loader *file, const struct node *root, struct profi
 		arm->profile = &own->profile;
 		for (int k = 0; k < i; k++)
 			if (str_eq(keys->arm[k].profile->json, arm->profile->json))
-				return field_refuse(&file->reader, node, NULL,
+				return field_reject(&file->reader, node, NULL,
 						    "it is identical to arm \"%s\"; "
 						    "change it or remove it",
 						    keys->arm[k].name.p);
@@ -247,7 +247,7 @@ void profile_file_read(struct arena *a, const struct settings *settings,
 		return;
 	const struct node *given = node_get(root, STR_OF("name"));
 	if (given && !str_eq(given->text, stem))
-		field_refuse(&l.reader, given, NULL, "the file is named %s; leave this key out",
+		field_reject(&l.reader, given, NULL, "the file is named %s; leave this key out",
 			     stem.p);
 	if (root->kind == NODE_MAP)
 		node_merge(a, root, STR_OF("name"),

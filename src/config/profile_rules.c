@@ -19,23 +19,23 @@ static void check_models(struct field_reader *r, const struct node *root, const 
 		const struct model *model = &p->model[role];
 
 		if (!model->id.p && role < profile_n_roles(p)) {
-			field_refuse(r, root, arena_printf(r->a, "models.%s", role_names[role]).p,
+			field_reject(r, root, arena_printf(r->a, "models.%s", role_names[role]).p,
 				     "missing; set a model, or set mode: oneshot");
 			return;
 		}
 		if (model->id.p && p->max_output_tokens[role] > model->max_output_tokens)
-			field_refuse(r, root,
+			field_reject(r, root,
 				     arena_printf(r->a, "max_output_tokens.%s", role_names[role]).p,
 				     "exceeds the model's max_output_tokens; expected at most %lld",
 				     (long long)model->max_output_tokens);
 	}
 	if (p->mode == MODE_CRITIC_REFINER && model_same(critic, generator))
-		field_refuse(r, root, "models.critic.id",
+		field_reject(r, root, "models.critic.id",
 			     "the generator's model may not judge its own drafts; give the critic "
 			     "another one, or set mode: reflect");
 	if (p->mode == MODE_REFLECT && (!str_eq(critic->id, generator->id) ||
 					!str_eq(p->model[ROLE_REFINER].id, generator->id)))
-		field_refuse(r, root, "models",
+		field_reject(r, root, "models",
 			     "in mode reflect one model plays all roles; name the generator alone");
 }
 
@@ -44,11 +44,11 @@ static void check_fields(struct field_reader *r, const struct node *root, const 
 {
 	for (int i = 0; i < p->n_field; i++)
 		if (str_has(p->field[i], "-") || str_is(p->field[i], "confidence"))
-			field_refuse(r, node_item(node_get(root, STR_OF("fields")), i), NULL,
+			field_reject(r, node_item(node_get(root, STR_OF("fields")), i), NULL,
 				     "a field name cannot contain - or be \"confidence\"");
 	for (int i = 0; i < p->n_check; i++)
 		if (p->check[i].field.p && !str_row(p->check[i].field, p->field, p->n_field))
-			field_refuse(
+			field_reject(
 				r, node_item(node_get(root, STR_OF("checks")), i), "field",
 				"there is no field \"%s\"; name one of `fields`, or add it there",
 				p->check[i].field.p);
@@ -79,12 +79,12 @@ static void check_template(struct field_reader *r, const struct node *root, cons
 	struct err err;
 
 	if (prompt_check(text, &err) != ST_OK) {
-		field_refuse(r, root, key, "%s", err.text);
+		field_reject(r, root, key, "%s", err.text);
 		return;
 	}
 	for (; *must_show; must_show++)
 		if (!str_has(text, *must_show))
-			field_refuse(r, root, key,
+			field_reject(r, root, key,
 				     "%s is not shown to the model; add it to the template",
 				     *must_show);
 }
@@ -111,12 +111,12 @@ static void check_prompts(struct field_reader *r, const struct node *root, const
 		check_template(r, root, prompt_key(r, language, role_names[role]), prompt[role],
 			       shown[role]);
 	if (names_scale(prompt[ROLE_CRITIC], other_scale))
-		field_refuse(r, root, prompt_key(r, language, "critic"),
+		field_reject(r, root, prompt_key(r, language, "critic"),
 			     "it mentions a scale that ends at %d, but score_max is %d; remove it, "
 			     "because the program states the scale",
 			     other_scale, (int)p->score_max);
 	if (p->cite_sources && !str_has(prompt[ROLE_CRITIC], "{{sources}}"))
-		field_refuse(
+		field_reject(
 			r, root, "cite_sources",
 			"the critic's prompt in %s does not show {{sources}}; put it there, or "
 			"name one that does, as prompts: {critic: critic-sources}",
@@ -125,17 +125,17 @@ static void check_prompts(struct field_reader *r, const struct node *root, const
 		return;
 
 	if (!two->approach[0].n || !two->approach[1].n || !two->compare.n) {
-		field_refuse(r, root, "candidates",
+		field_reject(r, root, "candidates",
 			     "an approach or the comparison in %s is empty; write it",
 			     language_names[language]);
 		return;
 	}
 	check_template(r, root, prompt_key(r, language, "compare"), two->compare, compared);
 	if (str_eq(str_trim(two->approach[0]), str_trim(two->approach[1])))
-		field_refuse(r, root, prompt_key(r, language, "approach_2"),
+		field_reject(r, root, prompt_key(r, language, "approach_2"),
 			     "the same as approach_1; the two approaches must differ");
 	if (!str_has(prompt[ROLE_GENERATOR], "{{approach}}"))
-		field_refuse(
+		field_reject(
 			r, root, prompt_key(r, language, "generator"),
 			"{{approach}} is not shown, so the candidates would not differ; add it "
 			"to the template");
@@ -151,20 +151,20 @@ bool profile_check_rules(struct field_reader *r, const struct node *root, const 
 		check_prompts(r, root, p, language);
 
 	if (p->score_max != 10 && p->score_max != 100)
-		field_refuse(r, root, "score_max", "%d is not valid; expected one of: 10, 100",
+		field_reject(r, root, "score_max", "%d is not valid; expected one of: 10, 100",
 			     (int)p->score_max);
 	if (p->score_max == 10 && p->pass_score > 0 && p->pass_score <= 10)
-		field_refuse(r, root, "pass_score",
+		field_reject(r, root, "pass_score",
 			     "it is out of 100 regardless of score_max; use 80 for 8 of 10");
 	if (p->cite_sources && p->critique != CRITIQUE_JSON)
-		field_refuse(r, root, "cite_sources",
+		field_reject(r, root, "cite_sources",
 			     "requires critique: json; remove one of the two keys");
 	if (p->candidates > 1 && p->gate)
-		field_refuse(
+		field_reject(
 			r, root, "candidates",
 			"a gate passes a draft that no critic has seen; leave one of them out");
 	else if (p->candidates > 1 && p->mode == MODE_ONESHOT)
-		field_refuse(r, root, "candidates",
+		field_reject(r, root, "candidates",
 			     "in mode oneshot there is no critic to compare them; leave it out");
 	return r->errors->n == n_before;
 }

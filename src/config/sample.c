@@ -67,7 +67,7 @@ static bool read_sample(struct field_reader *r, const struct field_row *row,
 	if (!field_read(r, sample_rows, node, sample))
 		return false;
 	if (sample->outcome != stop_reason_outcome(sample->why))
-		return field_refuse(r, node, "outcome", "the outcome of %s is %s",
+		return field_reject(r, node, "outcome", "the outcome of %s is %s",
 				    stop_reason_names[sample->why],
 				    outcome_names[stop_reason_outcome(sample->why)]);
 	return true;

@@ -295,7 +295,7 @@ static void set_key(struct field_reader *r, struct node *root, struct str key, c
 		const struct node *given = node_get(map, section);
 
 		if (given && given->kind != NODE_MAP && given->kind != NODE_NULL)
-			field_refuse(r, given, NULL,
+			field_reject(r, given, NULL,
 				     "it is not a map, so %s cannot set a key in it; "
 				     "change one of them",
 				     source->name);
@@ -353,16 +353,16 @@ static void check_model(struct field_reader *r, const struct settings *s, const 
 	struct suggest meant = {.wanted = model->provider};
 
 	if (model->fallback.p && model->tier != TIER_FLEX)
-		field_refuse(r, node, "fallback",
+		field_reject(r, node, "fallback",
 			     "only a model with `tier: flex` falls back; leave it out");
 	else if (model->fallback.p && (!fallback || fallback->tier != TIER_STANDARD))
-		field_refuse(r, node, "fallback", "expected a model whose tier is standard");
+		field_reject(r, node, "fallback", "expected a model whose tier is standard");
 
 	if (!model->provider.n || settings_provider(s, model->provider))
 		return;
 	for (int i = 0; i < s->n_provider; i++)
 		suggest_offer(&meant, s->provider[i].name);
-	field_refuse(r, node, "provider", "there is no provider \"%.*s\"; %s%.*s",
+	field_reject(r, node, "provider", "there is no provider \"%.*s\"; %s%.*s",
 		     STR_ARG(model->provider),
 		     meant.best.p ? "did you mean " : "name one of `providers`",
 		     STR_ARG(meant.best));
@@ -378,7 +378,7 @@ static void check_judge(struct field_reader *r, const struct settings *s, const 
 		return;
 	for (int i = 0; i < s->n_model; i++)
 		suggest_offer(&meant, s->model[i].name);
-	field_refuse(r, root, "judge.model", "there is no model \"%.*s\"; %s%.*s",
+	field_reject(r, root, "judge.model", "there is no model \"%.*s\"; %s%.*s",
 		     STR_ARG(s->judge_model),
 		     meant.best.p ? "did you mean " : "name one of `models`", STR_ARG(meant.best));
 }
@@ -390,7 +390,7 @@ static void check_topic_name(struct field_reader *r, const struct node *root, co
 		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
 
 	if (name[strspn(name, legal)])
-		field_refuse(r, root, key, "invalid topic name; use only a-z A-Z 0-9 . _ -");
+		field_reject(r, root, key, "invalid topic name; use only a-z A-Z 0-9 . _ -");
 }
 
 /* A worker that consumed its own dead letters would dead-letter them again, forever. */
@@ -412,7 +412,7 @@ static void check_topics(struct field_reader *r, const struct settings *s, const
 		else if (same == n_topic - 1)
 			why = "is the topic of decisions; leave it out";
 		if (same < n_topic)
-			field_refuse(r, root, "kafka.job_topics", "%s %s", topic[i].name, why);
+			field_reject(r, root, "kafka.job_topics", "%s %s", topic[i].name, why);
 	}
 }
 
@@ -432,7 +432,7 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 	if (!root)
 		return false;
 	if (root->kind != NODE_MAP)
-		return field_refuse(&r, root, NULL, "expected a map with keys such as `kafka:`");
+		return field_reject(&r, root, NULL, "expected a map with keys such as `kafka:`");
 	read_environment(&r, root);
 	for (int i = 0; i < n_flag; i++)
 		set_key(&r, root, str_c(flag[i].key), flag[i].value,

@@ -83,18 +83,18 @@ static bool read_url(struct field_reader *r, const struct field_row *row, const 
 	if (!as_string.read(r, row, node, url))
 		return false;
 	if (strchr(*url, '@'))
-		return field_refuse(r, node, NULL,
+		return field_reject(r, node, NULL,
 				    "a URL with a user in it is refused; "
 				    "let `key` say where the credential comes from");
 	if (strpbrk(*url, "?#"))
-		return field_refuse(r, node, NULL,
+		return field_reject(r, node, NULL,
 				    "the API's path follows this URL; "
 				    "leave out ? and #, or put them in `path`");
 	while (str_ends(text, STR_OF("/")))
 		text.n--;
 	*url = arena_str(r->a, text).p;
 	if (endpoint_check(&(struct endpoint){.url = *url}, &err) != ST_OK)
-		return field_refuse(r, node, NULL, "%s", err.text);
+		return field_reject(r, node, NULL, "%s", err.text);
 	return true;
 }
 
@@ -121,7 +121,7 @@ static bool read_conninfo(struct field_reader *r, const struct field_row *row,
 	struct err err;
 
 	if (pg_conninfo_check(node->text.p, may_hold_secret, &err) != ST_OK)
-		return field_refuse(r, node, NULL, "%s", err.text);
+		return field_reject(r, node, NULL, "%s", err.text);
 	return as_string.read(r, row, node, member);
 }
 
@@ -148,7 +148,7 @@ static bool read_key_source(struct field_reader *r, const struct field_row *row,
 		source->kind = KEY_FILE;
 		word[0] = path_from(r->a, node->source, rest.p);
 	} else {
-		return field_refuse(r, node, NULL,
+		return field_reject(r, node, NULL,
 				    "say where the credential comes from, not what it is; use %s",
 				    as_key_source.syntax);
 	}
@@ -167,22 +167,22 @@ static bool read_kafka_option(struct field_reader *r, const struct field_row *ro
 	*option =
 		(struct kafka_option){arena_str(r->a, node->key).p, arena_str(r->a, node->text).p};
 	if (kafka_option_is_secret(option->key) && !node->source->is_private)
-		return field_refuse(
+		return field_reject(
 			r, node, NULL,
 			"a secret does not belong here; put it into the environment, as %s",
 			settings_variable(r->a, key).p);
 	if (kafka_option_check(option, &err) == ST_OK)
 		return true;
 
-	/* The error begins with the key, which field_refuse() names as well. */
+	/* The error begins with the key, which field_reject() names as well. */
 	const char *why =
 		str_starts(str_c(err.text), key.p) ? err.text + key.n + strlen(": ") : err.text;
 	const char *const *name = kafka_option_names(r->a, &n_name);
 	for (int i = 0; i < n_name; i++)
 		suggest_offer(&meant, str_c(name[i]));
 	if (meant.best.p && !str_eq(meant.best, meant.wanted))
-		return field_refuse(r, node, NULL, "%s; did you mean %s", why, meant.best.p);
-	return field_refuse(r, node, NULL, "%s", why);
+		return field_reject(r, node, NULL, "%s; did you mean %s", why, meant.best.p);
+	return field_reject(r, node, NULL, "%s", why);
 }
 
 const struct field_type as_conninfo = {"string", NODE_WORD, read_conninfo, NULL, NULL};
@@ -198,7 +198,7 @@ static bool read_name(struct field_reader *r, const struct node *node, struct st
 {
 	*name = arena_str(r->a, node->key);
 	if (name->n == 0 || name->n > NAME_BYTES_MAX || !str_only(*name, LOWER_CASE_AND_DIGITS "-"))
-		return field_refuse(
+		return field_reject(
 			r, node, NULL,
 			"this name is not valid; expected 1 to %d characters of a-z 0-9 -",
 			NAME_BYTES_MAX);
@@ -211,7 +211,7 @@ static bool refuse_key(struct field_reader *r, const struct node *node, const st
 	struct str why = str_c(err->text), key;
 
 	(void)str_part(&why, ": ", &key);
-	return field_refuse(r, node, arena_str(r->a, key).p, "%.*s", STR_ARG(why));
+	return field_reject(r, node, arena_str(r->a, key).p, "%.*s", STR_ARG(why));
 }
 
 static bool read_provider(struct field_reader *r, const struct field_row *row,
@@ -237,11 +237,11 @@ static bool read_named_model(struct field_reader *r, const struct field_row *row
 		return false;
 	if (!str_is(model->max_tokens_field, "max_completion_tokens") &&
 	    strcmp(model->api->name, "openai") != 0)
-		return field_refuse(r, node, "max_tokens_field",
+		return field_reject(r, node, "max_tokens_field",
 				    "the %s API has no alternative parameter name; remove this key",
 				    model->api->name);
 	if (node_get(node, STR_OF("temperature")) && !node_get(node, STR_OF("sampling")))
-		return field_refuse(r, node, "temperature",
+		return field_reject(r, node, "temperature",
 				    "it would not be sent; add `sampling: send`, or leave it out");
 	return llm_api_check(model, &err) == ST_OK || refuse_key(r, node, &err);
 }

@@ -487,7 +487,7 @@ static void end_write(struct trail *t, struct write *w)
 {
 	if (w->fn)
 		w->fn(w->owner, w->stored, &w->why);
-	else if (w->stored == STORED_REFUSED)
+	else if (w->stored == STORED_REJECTED)
 		log_error("trail_deferred_write_dropped",
 			  L_INT("job_no", w->kind == WRITE_SENT ? w->job_no : 0));
 	else if (w->kind == WRITE_OFFSET)
@@ -539,7 +539,7 @@ static void on_data_error(struct trail *t, const struct pg_error *error)
 	log_warn("trail_data_error", L_STR("sqlstate", error->sqlstate),
 		 L_STR("message", error->text), L_INT("n_writes", t->n_write));
 	if (t->n_write == 1) {
-		t->write[0]->stored = STORED_REFUSED;
+		t->write[0]->stored = STORED_REJECTED;
 		t->write[0]->why.sqlstate = error->sqlstate;
 		t->write[0]->why.text = error->text;
 		end_commit(t);

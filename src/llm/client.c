@@ -409,7 +409,7 @@ struct response client_read_response(struct arena *a, const struct model *model,
 {
 	static const enum response_class class_of[] = {
 		[SENT_NOTHING] = RESPONSE_unsent,
-		[SENT_REFUSED] = RESPONSE_credentials,
+		[SENT_DENIED] = RESPONSE_credentials,
 		[SENT_MAYBE] = RESPONSE_broken_off,
 	};
 	struct response response = {.usage = {.in = -1, .out = -1}, .retry_after_ms = -1};

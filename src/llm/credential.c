@@ -354,7 +354,7 @@ int credential_apply(struct credential *credential, struct endpoint *e)
 	return credential->key.no;
 }
 
-bool credential_refused(struct credential *credential, int key_no)
+bool credential_rejected(struct credential *credential, int key_no)
 {
 	const int64_t now = clock_mono_ms();
 

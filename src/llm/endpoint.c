@@ -168,6 +168,6 @@ static bool is_proxy_refused(CURL *easy, const struct endpoint *endpoint, char *
 enum sent endpoint_sent(const struct endpoint *endpoint, CURL *easy, bool was_sent, char *why)
 {
 	if (is_certificate_refused(why) || (!was_sent && is_proxy_refused(easy, endpoint, why)))
-		return SENT_REFUSED;
+		return SENT_DENIED;
 	return was_sent ? SENT_MAYBE : SENT_NOTHING;
 }

@@ -44,7 +44,7 @@ static void admit(void *owner, struct exchange *x)
 	const char *denial = access_denial(&ui->setup, x);
 
 	if (denial)
-		site_refuse(x, HTTP_FORBIDDEN, denial);
+		site_reject(x, HTTP_FORBIDDEN, denial);
 }
 
 static void not_found(struct ui_request *req)

@@ -146,7 +146,7 @@ static bool may_call(void *owner)
 {
 	const struct worker *w = owner;
 
-	return may_act(owner) && fleet_knows_batches(w->fleet) &&
+	return may_act(owner) && fleet_batches_are_fresh(w->fleet) &&
 	       publisher_bytes(w->publisher) < BYTES_IN_MEMORY;
 }
 
@@ -506,7 +506,7 @@ static void on_drained(void *owner, bool drained, int64_t n_left)
 
 static bool may_accept_jobs(const struct worker *w)
 {
-	return w->state == WORKING && !w->n_uncounted && fleet_knows_batches(w->fleet) &&
+	return w->state == WORKING && !w->n_uncounted && fleet_batches_are_fresh(w->fleet) &&
 	       capacity_allows_intake(&w->memory_users);
 }
 

@@ -234,9 +234,9 @@ def test_rerun_replaces_only_undecided_and_unstarted_jobs(stack):
 
     edit_profile(stack)
     only = ("--reason", "repeated_critique")
-    assert again(stack, "fix", *only) == {"reviews": 1, "waiting": 31, "begun": 1}
-    assert again(stack, "fix", *only) == {"begun": 1}
-    assert again(stack, "fix", "--begun") == {"reviews": 1, "waiting": 1}
+    assert again(stack, "fix", *only) == {"reviews": 1, "waiting": 31, "started": 1}
+    assert again(stack, "fix", *only) == {"started": 1}
+    assert again(stack, "fix", "--started") == {"reviews": 1, "waiting": 1}
     assert reviews.decide(stack, stale, "approve").state == "refused"
     assert reviews.state_of(stack, pending.decision_id) == ("pending", None)
 

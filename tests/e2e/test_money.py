@@ -69,7 +69,7 @@ def test_wait_says_that_there_is_no_worker(stack):
 def test_the_forecast_uses_earlier_jobs_and_skips_known_rows(stack):
     done = submit(stack, "next", jobs_of("first", 105), "--dry-run", "--json")
     assert json.loads(done.stdout)["forecast"] == {
-        "jobs": 100, "most_usd": 40, "probable_usd": 20 * spent(stack, "first") / 1e6}
+        "jobs": 100, "max_usd": 40, "expected_usd": 20 * spent(stack, "first") / 1e6}
 
 
 def test_a_budget_pauses_its_batch_alone_and_a_higher_one_resumes_it(stack):

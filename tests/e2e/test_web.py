@@ -139,7 +139,7 @@ def test_quality_counters_agree_with_the_audit_trail_and_the_report(stack, port)
     told = metrics(port)
     failed, = stack.sql("SELECT sum((first_n_failed > 0)::int), sum((last_n_failed > 0)::int) "
                      "FROM draftmill.v_violation")
-    assert (told["first_drafts_failed_checks_total"][()], told["final_texts_failed_checks_total"][()]) == failed != (0, 0)
+    assert (told["first_drafts_failed_checks_total"][()], told["final_drafts_failed_checks_total"][()]) == failed != (0, 0)
     assert stack.sql("SELECT sum(n_before), sum(n_after) FROM draftmill.v_panel_checks") == [failed]
     assert [(told["critiques_total"][()], told["critic_tokens_total"][()])] == stack.sql(
         "SELECT count(input_tokens), sum(input_tokens) FROM draftmill.step "

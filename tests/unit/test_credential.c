@@ -131,7 +131,7 @@ static void a_provider_may_need_no_key(void **state)
 	assert_null(e.key.p);
 	assert_null(e.proxy_login.p);
 	assert_true(credential_ready(c));
-	assert_false(credential_refused(c, 0));
+	assert_false(credential_rejected(c, 0));
 }
 
 static void a_key_comes_from_the_environment_a_file_or_a_command(void **state)
@@ -140,7 +140,7 @@ static void a_key_comes_from_the_environment_a_file_or_a_command(void **state)
 	open_fails("the environment variable TEST_KEY is not set; put the credential there");
 	setenv("TEST_KEY", "k-env", 1);
 	open_fine();
-	assert_false(credential_refused(c, expect_key("k-env")));
+	assert_false(credential_rejected(c, expect_key("k-env")));
 	credential_close(c);
 	write_to(file, "k-file\r\n");
 	provider.key = by_file;
@@ -184,12 +184,12 @@ static void a_file_that_changes_is_read_again(void **state)
 	write_to(file, "k-1\n");
 	open_fine();
 	int first = expect_key("k-1");
-	assert_false(credential_refused(c, first));
+	assert_false(credential_rejected(c, first));
 	write_to(file, "k-2\n");
-	assert_true(credential_refused(c, first)); /* immediately, not at the next poll */
+	assert_true(credential_rejected(c, first)); /* immediately, not at the next poll */
 	int second = expect_key("k-2");
 	assert_int_not_equal(second, first);
-	assert_false(credential_refused(c, second));
+	assert_false(credential_rejected(c, second));
 	write_to(file, "k-3\n");
 	wait_key("k-3");
 	write_to(file, "");
@@ -269,15 +269,15 @@ static void a_refused_token_is_renewed_once(void **state)
 	open_fine();
 	int first = expect_key("k-1");
 	write_to(script, "sleep 0.1; echo k-2\n");
-	assert_true(credential_refused(c, first));
+	assert_true(credential_rejected(c, first));
 	assert_false(credential_ready(c));
-	assert_true(credential_refused(c, first)); /* a request that was already in flight */
+	assert_true(credential_rejected(c, first)); /* a request that was already in flight */
 	int second = wait_key("k-2");
 	assert_true(credential_ready(c));
-	assert_true(credential_refused(c, first)); /* a late rejection of the old token */
+	assert_true(credential_rejected(c, first)); /* a late rejection of the old token */
 	assert_true(credential_ready(c));
 	write_to(script, "echo k-3\n");
-	assert_false(credential_refused(c, second)); /* at most one renewal per minute */
+	assert_false(credential_rejected(c, second)); /* at most one renewal per minute */
 	let_pass(100);
 	expect_key("k-2");
 }
@@ -288,11 +288,11 @@ static void the_old_token_stays_when_none_is_printed(void **state)
 	open_fine();
 	int first = expect_key("k-1");
 	write_to(script, "echo secret; exit 1\n");
-	assert_true(credential_refused(c, first));
+	assert_true(credential_rejected(c, first));
 	while (!credential_ready(c))
 		let_pass(10);
 	assert_int_equal(expect_key("k-1"), first);
-	assert_false(credential_refused(c, first));
+	assert_false(credential_rejected(c, first));
 }
 
 static void a_quoted_key_is_recognized(void **state)
@@ -303,7 +303,7 @@ static void a_quoted_key_is_recognized(void **state)
 	assert_false(credential_is_quoted(c, STR_OF("Incorrect key: key-one")));
 	assert_true(credential_is_quoted(c, STR_OF("Incorrect key: key-one-.")));
 	write_to(file, "key-two-");
-	assert_true(credential_refused(c, expect_key("key-one-")));
+	assert_true(credential_rejected(c, expect_key("key-one-")));
 	assert_true(
 		/* A late response may quote the old key. */
 		credential_is_quoted(c, STR_OF("Incorrect key: key-one-.")));
@@ -342,14 +342,14 @@ static void a_credential_can_be_closed_while_its_command_runs(void **state)
 	command("echo k-1\n");
 	open_fine();
 	write_to(script, "sleep 60\n");
-	assert_true(credential_refused(c, expect_key("k-1")));
+	assert_true(credential_rejected(c, expect_key("k-1")));
 }
 
 static void without_an_event_loop_nothing_is_renewed(void **state)
 {
 	command("echo '{\"token\": \"k-1\", \"expires_in\": 1}'\n");
 	assert_int_equal(credential_open(NULL, &provider, true, &c, &err), ST_OK);
-	assert_false(credential_refused(c, expect_key("k-1")));
+	assert_false(credential_rejected(c, expect_key("k-1")));
 }
 
 int main(void)

@@ -120,14 +120,14 @@ static void a_rejected_proxy_login_is_a_configuration_error(void **state)
 	static const struct fake_act act[] = {
 		{SAY("HTTP/1.1 407 No\r\nProxy-Authenticate: Basic\r\n" NO_BODY), CLOSE}};
 
-	assert_end(act, SENT_REFUSED, "the proxy %s answered CONNECT with 407; fix its login");
+	assert_end(act, SENT_DENIED, "the proxy %s answered CONNECT with 407; fix its login");
 }
 
 static void a_host_blocked_by_the_proxy_is_a_configuration_error(void **state)
 {
 	static const struct fake_act act[] = {{SAY("HTTP/1.1 403 No\r\n" NO_BODY), CLOSE}};
 
-	assert_end(act, SENT_REFUSED, "the proxy %s answered CONNECT with 403");
+	assert_end(act, SENT_DENIED, "the proxy %s answered CONNECT with 403");
 }
 
 static void a_proxy_that_cannot_reach_the_host_sent_nothing(void **state)

@@ -29,7 +29,7 @@ static void test_a_bad_row_is_refused_alone(void **state)
 	trail_offset(w.trail, "c", STR_OF("jobs"), 3, 900);
 	run(&w, 5);
 	for (int i = 0; i < 5; i++)
-		assert_int_equal(w.stored[i], i % 2 ? STORED_REFUSED : STORED);
+		assert_int_equal(w.stored[i], i % 2 ? STORED_REJECTED : STORED);
 	assert_string_equal(w.sqlstate[1], "22021");
 	assert_string_equal(w.sqlstate[3], "22P03");
 	assert_int_equal(count("job", &w), 3);

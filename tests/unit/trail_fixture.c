@@ -17,7 +17,7 @@ void stored(void *owner, enum stored how, const struct stored_detail *why)
 	struct slot *s = owner;
 	s->w->stored[s->i] = how;
 	s->w->why[s->i] = *why;
-	if (how == STORED_REFUSED)
+	if (how == STORED_REJECTED)
 		snprintf(s->w->sqlstate[s->i], 6, "%s", why->sqlstate);
 	if (++s->w->n_done == s->w->wait_for)
 		reactor_stop(s->w->reactor);

@@ -56,6 +56,6 @@ const char *site_field(const struct exchange *, const char *name);
 /* Returns the user ID of the local peer, or -1 if the kernel does not report it. */
 int64_t site_peer_user(struct exchange *);
 /* Sets a plain-text response. */
-void site_refuse(struct exchange *, int status, const char *text);
+void site_reject(struct exchange *, int status, const char *text);
 
 #endif

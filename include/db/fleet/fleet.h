@@ -128,7 +128,7 @@ typedef void batches_fn(void *owner, const struct stopped_batch *, int n);
 void fleet_watch_batches(struct fleet *, batches_fn *);
 /* If false, the cached states are older than BATCHES_KNOWN_MS; start no calls. */
 enum { BATCHES_KNOWN_MS = 2000 };
-bool fleet_knows_batches(const struct fleet *);
+bool fleet_batches_are_fresh(const struct fleet *);
 /* Reports that a job's outcome is stored, which may pause its batch automatically. */
 void fleet_note_end(struct fleet *, int64_t job_no);
 

@@ -45,7 +45,7 @@
 	  "jobs whose outcome this worker has committed") \
 	X(first_drafts_failed_checks_total, counter, 1, (NONE), \
 	  "finished jobs whose first draft failed a check, excluding one-shot jobs") \
-	X(final_texts_failed_checks_total, counter, 1, (NONE), \
+	X(final_drafts_failed_checks_total, counter, 1, (NONE), \
 	  "finished jobs whose final draft fails a check, excluding one-shot jobs") \
 	X(critiques_total, counter, 1, (NONE), \
 	  "critiques with a known input token count") \

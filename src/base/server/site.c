@@ -135,7 +135,7 @@ const char *site_field(const struct exchange *x, const char *name)
 	return NULL;
 }
 
-void site_refuse(struct exchange *x, int status, const char *text)
+void site_reject(struct exchange *x, int status, const char *text)
 {
 	x->status = status;
 	x->type = NULL;
@@ -150,9 +150,9 @@ static bool is_text(struct str s)
 static void add_field(struct exchange *x, struct str name, struct str value)
 {
 	if (!is_text(name) || !is_text(value))
-		site_refuse(x, MHD_HTTP_BAD_REQUEST, "A field is not UTF-8 text.");
+		site_reject(x, MHD_HTTP_BAD_REQUEST, "A field is not UTF-8 text.");
 	else if (x->n_field == SITE_FIELDS_MAX || site_field(x, name.p))
-		site_refuse(x, MHD_HTTP_BAD_REQUEST, "A field is repeated, or there are too many.");
+		site_reject(x, MHD_HTTP_BAD_REQUEST, "A field is repeated, or there are too many.");
 	else
 		x->field[x->n_field++] = (struct site_pair){.name = name.p, .value = value.p};
 }
@@ -233,7 +233,7 @@ static struct request *begin_request(struct site *site, struct MHD_Connection *c
 
 	const struct str length = site_header(x, "Content-Length");
 	if (!x->status && length.p && !str_to_int(length, 0, SITE_FORM_BYTES_MAX, &n))
-		site_refuse(x, HTTP_CONTENT_TOO_LARGE,
+		site_reject(x, HTTP_CONTENT_TOO_LARGE,
 			    "The form is too large. Go back and shorten the text.");
 	return request;
 }

@@ -159,7 +159,7 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct job
 
 	for (int i = 0; i < spec->n_variable; i++)
 		n_bytes += spec->variable[i].value.n;
-	if (!check_afford(checked, BYTE_WORK * (int64_t)(text.n + n_bytes), out))
+	if (!check_charge(checked, BYTE_WORK * (int64_t)(text.n + n_bytes), out))
 		return;
 	for (size_t at = 0, from = 0; (c = text_next(text, &at)) >= 0; from = at) {
 		if (!is_foreign(c, language, spec))

@@ -67,7 +67,7 @@ static struct str without_hyphens(struct arena *a, struct str code)
 /* Notes each span of @term as quoted. @text and @offset come from without_spaces(). */
 static void note_term(struct search *s, struct str text, const uint32_t *offset, struct str term)
 {
-	if (!check_afford(s->checked, (int64_t)text.n, s->out))
+	if (!check_charge(s->checked, (int64_t)text.n, s->out))
 		return;
 	term = without_spaces(s->scratch, term, NULL);
 	for (int64_t at = 0; (at = str_find(text, term, (size_t)at)) >= 0; at += (int64_t)term.n)
@@ -123,7 +123,7 @@ static void ground_claim(void *search, const struct claim *c)
 	if (c->use == USE_weekday && (s->weekdays & (unsigned)e->value))
 		return;
 	if (!facts_state(facts, c) && !is_quoted(s, e->place) &&
-	    check_afford(s->checked, DERIVE_WORK, s->out) && !operands_give(s->operands, c)) {
+	    check_charge(s->checked, DERIVE_WORK, s->out) && !operands_give(s->operands, c)) {
 		result_add_span(s->scratch, s->out, e->place);
 		return;
 	}

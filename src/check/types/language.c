@@ -107,7 +107,7 @@ static void run_language(struct arena *scratch, const void *args, const struct j
 	const struct str wanted = language.code;
 	const int letters = count_letters(checked->text).letters;
 
-	if (letters < SOFT_LETTERS || !check_afford(checked, language_work(checked->text), out))
+	if (letters < SOFT_LETTERS || !check_charge(checked, language_work(checked->text), out))
 		return;
 	const struct str prose = prose_of(scratch, spec, checked->text);
 	const struct letter_counts counts = count_letters(prose);

@@ -280,7 +280,7 @@ static void run_markdown(struct arena *scratch, const void *args, const struct j
 			     .out = out,
 			     .detail = BUF(4 * CHECK_DETAIL_BYTES_MAX)};
 
-	if (!check_afford(checked, work_of(d.text), out))
+	if (!check_charge(checked, work_of(d.text), out))
 		return;
 	read_lines(&d);
 	hide_escapes(&d);

@@ -261,7 +261,7 @@ static size_t pair_bytes(const struct search *s, const struct pair *pair, size_t
 		if ((rules[i].uses & pair->use) &&
 		    matches(s, s->placeholders->rule[i].before, text, at) &&
 		    matches(s, s->placeholders->rule[i].after, text, end) &&
-		    check_afford(s->checked, INSIDE_WORK * n, s->out) &&
+		    check_charge(s->checked, INSIDE_WORK * n, s->out) &&
 		    matches(s, s->placeholders->rule[i].inside, inside, 0))
 			return end - at;
 	}
@@ -290,7 +290,7 @@ static size_t placeholder_bytes(const struct search *s, size_t at, int32_t c, in
 
 	for (int i = 0; i < N_PAIRS && !joins; i++) {
 		if (*rest.p != *pairs[i].open || !str_starts(rest, pairs[i].open) ||
-		    !check_afford(s->checked, PAIR_WORK, s->out))
+		    !check_charge(s->checked, PAIR_WORK, s->out))
 			continue;
 		const size_t n = pair_bytes(s, &pairs[i], at);
 
@@ -332,7 +332,7 @@ static void run_no_placeholders(struct arena *scratch, const void *args,
 		if (found.n == 0)
 			continue;
 		end = at + found.n;
-		if (!check_afford(checked, ALLOW_WORK * (int64_t)placeholders->allow.n, out))
+		if (!check_charge(checked, ALLOW_WORK * (int64_t)placeholders->allow.n, out))
 			break;
 		if (str_row(found, placeholders->allow.text, placeholders->allow.n) ||
 		    n_found++ >= NAMED_MAX)

@@ -103,7 +103,7 @@ static const struct markup *markup_at(const struct plain *plain, struct checked 
 			continue;
 		rest = str_cut(str_sub(text, at, text.n), MARKUP_BYTES_MAX);
 		str_part(&rest, "\n", &line);
-		if (!check_afford(checked, MARKUP_WORK * (int64_t)line.n, out))
+		if (!check_charge(checked, MARKUP_WORK * (int64_t)line.n, out))
 			return NULL;
 
 		const int64_t n = check_match(checked, plain->markup[i],
@@ -280,7 +280,7 @@ static bool is_given(const struct job_spec *spec, struct str word, struct checke
 		     struct check_result *out)
 {
 	for (int i = 0; i < spec->n_variable; i++)
-		if (check_afford(checked, (int64_t)spec->variable[i].value.n, out) &&
+		if (check_charge(checked, (int64_t)spec->variable[i].value.n, out) &&
 		    str_find(spec->variable[i].value, word, 0) >= 0)
 			return true;
 	return false;

@@ -58,7 +58,7 @@ static void settle_terms(struct field_reader *r, const struct node *spec, struct
 			 const char *key)
 {
 	if (terms->term.n + terms->variable.n == 0)
-		field_refuse(r, spec, NULL, "set %s, variables or both", key);
+		field_reject(r, spec, NULL, "set %s, variables or both", key);
 	terms->folded = texts_fold(r, node_get(spec, str_c(key)), terms->term);
 }
 
@@ -178,7 +178,7 @@ static int64_t find(const struct search *s, struct str term, occurrence_test *co
 {
 	const struct str text = s->text;
 
-	if (!check_afford(s->checked, (int64_t)text.n, s->out))
+	if (!check_charge(s->checked, (int64_t)text.n, s->out))
 		return UNDECIDED;
 	const int64_t first = str_find(text, term, 0);
 
@@ -188,7 +188,7 @@ static int64_t find(const struct search *s, struct str term, occurrence_test *co
 		return first;
 
 	/* Occurrences can overlap, so restarting the search at each would take quadratic time. */
-	if (!check_afford(s->checked, WALK_WORK * (int64_t)text.n, s->out))
+	if (!check_charge(s->checked, WALK_WORK * (int64_t)text.n, s->out))
 		return UNDECIDED;
 	const size_t *border = borders(s->scratch, term);
 
@@ -215,8 +215,8 @@ static bool afford_variable(const struct search *s, const struct job_spec *spec,
 {
 	const int64_t lookup = spec->n_variable * (int64_t)name.n;
 
-	return check_afford(s->checked, lookup, s->out) &&
-	       check_afford(s->checked, WALK_WORK * (int64_t)job_spec_variable(spec, name).n,
+	return check_charge(s->checked, lookup, s->out) &&
+	       check_charge(s->checked, WALK_WORK * (int64_t)job_spec_variable(spec, name).n,
 			    s->out);
 }
 
@@ -228,7 +228,7 @@ static bool close_text(struct checked *checked, struct check_result *out)
 	if (checked->closed.p)
 		return true;
 	if (!check_folded(checked, out) ||
-	    !check_afford(checked, CLOSE_WORK * (int64_t)checked->folded.n, out))
+	    !check_charge(checked, CLOSE_WORK * (int64_t)checked->folded.n, out))
 		return false;
 	checked->closed = text_remove_cjk_spaces(checked->scratch, checked->folded);
 	return true;

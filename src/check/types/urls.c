@@ -135,7 +135,7 @@ static bool is_within(struct str host, struct str domain)
 
 static bool is_allowed(struct search *s, struct str host)
 {
-	if (!check_afford(s->checked, URL_WORK + HOST_WORK * (int64_t)s->urls->host.n, s->out))
+	if (!check_charge(s->checked, URL_WORK + HOST_WORK * (int64_t)s->urls->host.n, s->out))
 		return true; /* the check has failed already */
 	for (int i = 0; i < s->urls->host.n; i++) {
 		if (is_within(host, s->urls->host.text[i]))
@@ -240,7 +240,7 @@ static void run_urls(struct arena *scratch, const void *args, const struct job_s
 		     struct checked *checked, struct check_result *out)
 {
 	if (!check_folded(checked, out) ||
-	    !check_afford(checked, BYTE_WORK * (int64_t)checked->folded.n, out))
+	    !check_charge(checked, BYTE_WORK * (int64_t)checked->folded.n, out))
 		return;
 
 	const struct str text = checked->folded;
@@ -286,7 +286,7 @@ static void settle_urls(struct field_reader *r, const struct node *spec, void *a
 		if (host.n > 0 && (host.p[0] == '.' || !str_eq(host_of(host), host) ||
 				   authority_bytes(urls->pattern[AUTHORITY], host) != host.n ||
 				   strpbrk(host.p, "@:%")))
-			field_refuse(r, node_item(list, i), NULL,
+			field_reject(r, node_item(list, i), NULL,
 				     "expected a host name such as example.com");
 	}
 }

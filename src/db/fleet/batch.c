@@ -101,7 +101,7 @@ void fleet_watch_batches(struct fleet *f, batches_fn *changed)
 	poll_batches(f);
 }
 
-bool fleet_knows_batches(const struct fleet *f)
+bool fleet_batches_are_fresh(const struct fleet *f)
 {
 	return clock_mono_ms() < f->batches.known_until_mono_ms;
 }

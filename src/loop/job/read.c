@@ -47,7 +47,7 @@ static bool read_id(struct field_reader *r, const struct field_row *row, const s
 		    void *member)
 {
 	if (field_is_json_integer(node) && strpbrk(node->text.p, ".eE"))
-		return field_refuse(
+		return field_reject(
 			r, node, NULL,
 			"has a decimal point or an exponent; use an integer or a string");
 	return read_label(r, row, node, member);
@@ -84,7 +84,7 @@ static bool read_draft(struct field_reader *r, const struct field_row *row, cons
 		if (part->kind == NODE_STRING)
 			continue;
 		field_wrong_type(r);
-		return field_refuse(r, part, NULL, "must be a string");
+		return field_reject(r, part, NULL, "must be a string");
 	}
 	return as_node.read(r, row, node, member);
 }

@@ -23,7 +23,7 @@ static const struct draft *best_of(const struct ending *ending)
 	return no == ROW_NULL ? NULL : &ending->history->draft[no];
 }
 
-void event_put_some(struct json_out *o, const char *key, struct str s)
+void event_put_optional(struct json_out *o, const char *key, struct str s)
 {
 	if (s.p)
 		json_put_str(o, key, s);
@@ -62,13 +62,13 @@ void event_put_job(struct json_out *o, const struct job_row *job)
 {
 	json_open(o, "job", '{');
 	json_put_str(o, "source", job->source);
-	event_put_some(o, "id", job->id);
+	event_put_optional(o, "id", job->id);
 	json_put_int(o, "revision", job->revision);
 	if (job->round)
 		json_put_int(o, "round", job->round);
-	event_put_some(o, "batch", job->batch);
-	event_put_some(o, "tenant", job->tenant);
-	event_put_some(o, "data_subject", job->data_subject);
+	event_put_optional(o, "batch", job->batch);
+	event_put_optional(o, "tenant", job->tenant);
+	event_put_optional(o, "data_subject", job->data_subject);
 	if (job->tags.p)
 		json_put_raw(o, "tags", job->tags);
 	if (job->attributes.p)
@@ -112,7 +112,7 @@ static void put_head(struct json_out *o, const struct ending *ending, const char
 	}
 	json_open(o, "profile", '{');
 	json_put_str(o, "name", profile->name);
-	event_put_some(o, "arm", ending->arm);
+	event_put_optional(o, "arm", ending->arm);
 	json_put_str(o, "sha256", arena_hex(a, profile->sha, SHA_BYTES));
 	json_close(o, '}');
 	json_put_str(o, "outcome", end->outcome);
@@ -209,8 +209,8 @@ static void put_issue(struct json_out *o, const struct issue *issue)
 	json_put_int(o, "severity", issue->severity);
 	json_put_str(o, "snippet", issue->snippet);
 	json_put_str(o, "suggestion", issue->suggestion);
-	event_put_some(o, "source", issue->source);
-	event_put_some(o, "invalid_citation", issue->invalid_citation);
+	event_put_optional(o, "source", issue->source);
+	event_put_optional(o, "invalid_citation", issue->invalid_citation);
 	json_put_bool(o, "anchored", issue->at >= 0);
 	json_close(o, '}');
 }
@@ -218,16 +218,16 @@ static void put_issue(struct json_out *o, const struct issue *issue)
 static void put_critique(struct json_out *o, const struct critique *c, bool with_content)
 {
 	json_open(o, NULL, '{');
-	event_put_some(o, "tool", c->tool);
+	event_put_optional(o, "tool", c->tool);
 	json_put_int(o, "draft_no", c->draft_no);
 	json_put_bool(o, "valid", c->valid);
-	event_put_some(o, "invalid_reason", c->invalid_reason);
+	event_put_optional(o, "invalid_reason", c->invalid_reason);
 	if (c->valid && !c->tool.p) {
 		json_put_str(o, "verdict", str_c(c->pass ? "pass" : "fail"));
 		put_optional_int(o, "score", c->score);
 	}
 	if (with_content)
-		event_put_some(o, "reasons", c->reasons);
+		event_put_optional(o, "reasons", c->reasons);
 	json_open(o, "issues", '[');
 	for (int i = 0; with_content && i < c->n_issue; i++)
 		put_issue(o, &c->issue[i]);
@@ -254,9 +254,9 @@ static void put_comparisons(struct json_out *o, const struct history *history, b
 		json_open(o, NULL, '{');
 		json_put_int(o, "first_draft_no", c->first_no);
 		json_put_str(o, "better", str_c(better_names[c->better]));
-		event_put_some(o, "invalid_reason", c->invalid_reason);
+		event_put_optional(o, "invalid_reason", c->invalid_reason);
 		if (with_content)
-			event_put_some(o, "reasons", c->reasons);
+			event_put_optional(o, "reasons", c->reasons);
 		json_close(o, '}');
 	}
 	json_close(o, ']');
@@ -307,7 +307,7 @@ static void put_request(struct json_out *o, const struct ending *ending)
 {
 	const struct job *job = ending->history->job;
 
-	event_put_some(o, "task", job->spec.task);
+	event_put_optional(o, "task", job->spec.task);
 	json_open(o, "variables", '{');
 	for (int i = 0; i < job->spec.n_variable; i++)
 		json_put_pair(o, job->spec.variable[i].name, job->spec.variable[i].value);
@@ -342,7 +342,7 @@ static void write_opened(const struct ending *ending, const uint8_t event_id[UUI
 	json_open(&o, NULL, '{');
 	put_head(&o, ending, "opened", event_id);
 	json_put_str(&o, "stakes", str_c(stakes_names[ending->history->job->stakes]));
-	event_put_some(&o, "stakes_source", ending->history->job->stakes_source);
+	event_put_optional(&o, "stakes_source", ending->history->job->stakes_source);
 	if (with_content)
 		put_request(&o, ending);
 	put_drafts(&o, history, with_content);

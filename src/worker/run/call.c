@@ -159,7 +159,7 @@ static void attempt_stored(void *owner, enum stored how, const struct stored_det
 	struct run *r = c->run;
 
 	r->storing = false;
-	if (how == STORED_REFUSED) {
+	if (how == STORED_REJECTED) {
 		log_error("attempt_rejected", L_INT("job_no", r->job_no),
 			  L_STR("sqlstate", why->sqlstate), L_STR("message", why->text));
 		r->stop = STOP_poison;
@@ -450,7 +450,7 @@ static void failed(struct run_call *c)
 	struct attempt_row failure = attempt_of(response_class_names[response->class]);
 
 	c->has_new_key = status == HTTP_UNAUTHORIZED &&
-			 credential_refused(c->service->credential, c->key_no);
+			 credential_rejected(c->service->credential, c->key_no);
 	report_failure(c, response, status);
 	r->attempt_stats.n_failed++;
 	if (is_suspect && !r->attempt_stats.suspect_since_ms)

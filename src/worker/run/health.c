@@ -330,7 +330,7 @@ static void probe_ended(void *owner, enum sent sent, const struct http_response 
 	if (response_is_answer(response.class) || has_no_capacity)
 		probe_answered(route);
 	else if (http_status == HTTP_UNAUTHORIZED &&
-		 credential_refused(service->credential, route->key_no))
+		 credential_rejected(service->credential, route->key_no))
 		schedule_probe(route, 0); /* with the new key */
 	else
 		probe_failed(route, &response, http_status);
@@ -372,7 +372,7 @@ static void reserve_probe(void *owner)
 	route->wait = NULL;
 	route->has_slot = true;
 	if (service_open(route->runs, route->service, &err) != ST_OK) {
-		probe_ended(route, SENT_REFUSED, NULL, 0, err.text);
+		probe_ended(route, SENT_DENIED, NULL, 0, err.text);
 	} else if (!call_may_send(route->runs, route->service) ||
 		   !spend_fits(spend, bill_of(route))) {
 		postpone_probe(route);

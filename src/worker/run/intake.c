@@ -38,12 +38,12 @@ static void dead_letter_stored(void *owner, enum stored how, const struct stored
 	struct run *r = owner;
 	const struct runs_config *c = &r->runs->config;
 
-	if (how == STORED_REFUSED)
+	if (how == STORED_REJECTED)
 		log_error("dead_letter_rejected", L_STR("sqlstate", why->sqlstate),
 			  L_STR("message", why->text));
 	if (how == STORED)
 		c->hooks->dead(c->owner, &r->dead_letter_event, &r->dead_letter);
-	if (how != STORED_REFUSED)
+	if (how != STORED_REJECTED)
 		settled(r, SETTLED_DEAD);
 	run_free(r);
 }
@@ -186,7 +186,7 @@ void run_intake_stored(void *owner, enum stored how, const struct stored_detail 
 	}
 	run_return_slot(r); /* its call will not be made */
 	r->loop = NULL;
-	if (how != STORED_REFUSED && follows_canceled(r, why)) {
+	if (how != STORED_REJECTED && follows_canceled(r, why)) {
 		run_next_turn(r, accept_next_revision);
 	} else if (how == STORED_DUPLICATE) {
 		settled(r, SETTLED_DUPLICATE);

@@ -440,7 +440,7 @@ static void count_quality(const struct run *r)
 
 	if (h->profile->mode != MODE_ONESHOT && h->job->round == 0) {
 		metrics_add(m, first_drafts_failed_checks_total, first->n_failed > 0, 0);
-		metrics_add(m, final_texts_failed_checks_total, final->n_failed > 0, 0);
+		metrics_add(m, final_drafts_failed_checks_total, final->n_failed > 0, 0);
 	}
 }
 
@@ -470,7 +470,7 @@ void run_stored(void *owner, enum stored how, const struct stored_detail *why)
 	const struct run_hooks *hooks = r->runs->config.hooks;
 
 	r->storing = false;
-	if (how == STORED_REFUSED) {
+	if (how == STORED_REJECTED) {
 		step_rejected(r, why);
 		return;
 	}
