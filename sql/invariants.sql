@@ -147,7 +147,7 @@ where o.outcome = 'passed' and (c.valid and c.verdict = 'pass'
 	and not exists (select from issue i where i.job_no = c.job_no and i.step_no = c.step_no
 		and i.severity >= p.severity_threshold)) is not true
 union all
-select 'I8', job_no, step_no, 'outcome', 'the output was released although a tool found a fault'
+select 'I8', job_no, step_no, 'outcome', 'the output was released although a tool raised an issue'
 from outcome join critique using (job_no, draft_no) join issue using (job_no, step_no)
 join step using (job_no, step_no) join version p using (profile_sha)
 where outcome in ('passed', 'direct') and role = 'tool'

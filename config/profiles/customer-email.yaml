@@ -35,7 +35,7 @@ labels:                         # display names of variables in the web UI
   - {name: segment, ja: 区分}
 
 constraints:
-  - The subject says in a few words what the mail is about. The body is all from the greeting to the signature.
+  - The subject summarizes the email in a few words. The body runs from the greeting to the signature.
   - Greet the customer by the name in the variable "customer" (in Japanese with 様), and name the plan exactly as the variables give it.
   - Suit the customer's segment; welcome a new one, thank a continuing one, invite back one at risk of leaving (churn-risk). Never reproach.
   - Announce no discount, refund, date or condition that neither the task nor a source states.

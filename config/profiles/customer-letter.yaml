@@ -57,7 +57,7 @@ labels:                         # display names of variables in the web UI
 
 # Included in the generator and critic prompts, regardless of the job's language.
 constraints:
-  - The text is the body of one e-mail to one customer, from the greeting to the signature, without a subject line.
+  - The text is the body of one email to one customer, from the greeting to the signature, without a subject line.
   - Greet the customer by the name in the variable "customer" (in Japanese with 様).
   - Name the plan and the reference exactly as the variables give them.
   - Suit the customer's segment where it is given; welcome a new one, thank a continuing one, invite back one at risk of leaving. Never reproach.

@@ -24,7 +24,7 @@ max_output_tokens:
   refiner: 2000
 
 constraints:
-  - The author's wording and style stay. Only real faults count.
+  - Keep the author's wording and style. Flag only real errors.
   - The author knows more than the variables say. A statement is wrong only if it contradicts the task,
     a variable, a source or the text itself.
   - Spelling and grammar are correct.

@@ -174,8 +174,8 @@ groups:
           summary: "the cost per job is up more than 20% from last week"
           runbook: >-
             Jobs have become more expensive. Run `draftmill report --full --batch NAME`. Compare
-            CALLS with an older batch. Revert the prompt or model change for the role whose cost
-            rose.
+            "Model calls" with an older batch. Revert the prompt or model change for the role whose
+            cost rose.
 
       - alert: DraftmillCriticInputIncreased
         expr: >-

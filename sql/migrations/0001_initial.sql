@@ -695,7 +695,7 @@ insert into quality_alert_rule values
 	'If the outputs are good, raise this threshold.'),
 ('all_pass', 0.95, 'Almost every draft passes the critic.',
 	'draftmill profile test PROFILE --live',
-	'If it misses faults, use a critic from another family. If not, raise this threshold.'),
+	'If it misses defects, use a critic from another family. If not, raise this threshold.'),
 ('failed_checks_stay', 1, 'Refinement is not fixing failed checks.', 'draftmill report',
 	'Look for checks that contradict each other or the task, or use a stronger generator.'),
 ('cap_reached', 1.5, 'More jobs are reaching a limit.', 'draftmill report',

@@ -119,14 +119,14 @@ static void check_prompts(struct field_reader *r, const struct node *root, const
 		field_reject(
 			r, root, "cite_sources",
 			"the critic's prompt in %s does not show {{sources}}; put it there, or "
-			"name one that does, as prompts: {critic: critic-sources}",
+			"use a prompt that does, such as prompts: {critic: critic-sources}",
 			language_names[language]);
 	if (p->candidates == 1)
 		return;
 
 	if (!two->approach[0].n || !two->approach[1].n || !two->compare.n) {
 		field_reject(r, root, "candidates",
-			     "an approach or the comparison in %s is empty; write it",
+			     "an approach or the comparison in %s is empty; add its text",
 			     language_names[language]);
 		return;
 	}
@@ -155,14 +155,13 @@ bool profile_check_rules(struct field_reader *r, const struct node *root, const 
 			     (int)p->score_max);
 	if (p->score_max == 10 && p->pass_score > 0 && p->pass_score <= 10)
 		field_reject(r, root, "pass_score",
-			     "it is out of 100 regardless of score_max; use 80 for 8 of 10");
+			     "the scale is 100 regardless of score_max; use 80 for 8 of 10");
 	if (p->cite_sources && p->critique != CRITIQUE_JSON)
 		field_reject(r, root, "cite_sources",
 			     "requires critique: json; remove one of the two keys");
 	if (p->candidates > 1 && p->gate)
-		field_reject(
-			r, root, "candidates",
-			"a gate passes a draft that no critic has seen; leave one of them out");
+		field_reject(r, root, "candidates",
+			     "cannot be used with confidence_gate; remove one of the two keys");
 	else if (p->candidates > 1 && p->mode == MODE_ONESHOT)
 		field_reject(r, root, "candidates",
 			     "in mode oneshot there is no critic to compare them; leave it out");

@@ -199,7 +199,7 @@ static void a_bar_on_the_scale_of_ten_is_refused(void **state)
 	assert_null(profile_read(*state, eight, &errors));
 	assert_string_equal(
 		errors.first.text,
-		"pass_score: it is out of 100 regardless of score_max; use 80 for 8 of 10");
+		"pass_score: the scale is 100 regardless of score_max; use 80 for 8 of 10");
 }
 
 static void an_error_names_its_path_and_fix(void **state)
