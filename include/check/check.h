@@ -15,6 +15,7 @@
 #define CHECK_CHECK_H
 
 #include "base/field.h"
+#include "check/figure.h"
 #include "check/job_spec.h"
 
 struct facts;
@@ -49,6 +50,8 @@ struct check_result {
 	struct span *span;
 	int n_span;
 
+	struct figures figures; /* set by `grounding`, whether it passes or not */
+
 	struct str for_reader[N_LANGUAGES]; /* may be absent; see check_sentence() */
 };
 
@@ -59,6 +62,7 @@ struct checked {
 	struct span subject; /* the `subject` field, if it is part of `text` */
 	struct facts *facts; /* see check/entity/facts.h; if NULL, built from the job spec */
 	int64_t extra_work;  /* added to CHECK_WORK_MAX when no other job is waiting */
+	enum derived_policy derived;
 
 	/* Computed on demand: the text after text_fold(), then text_remove_cjk_spaces(). */
 	struct str folded, closed;

@@ -13,8 +13,36 @@ struct check;
 /* The languages in which prompts and messages exist. */
 enum language { LANG_EN, LANG_JA, N_LANGUAGES };
 
+enum variable_type {
+	VARIABLE_STRING, /* also every variable of a profile that declares none */
+	VARIABLE_NAME,
+	VARIABLE_NUMBER,
+	VARIABLE_PERCENT,
+	VARIABLE_MONEY,
+	VARIABLE_DATE,
+	VARIABLE_DATETIME,
+	VARIABLE_EMAIL,
+	VARIABLE_URL,
+	N_VARIABLE_TYPES
+};
+
+/* One value of a job. A list or an object has one variable for each leaf. */
 struct variable {
-	struct str name, value;
+	struct str name;  /* "amount", or the path of a leaf: "items[1].price" */
+	struct str value; /* formatted for the job's locale, as models and readers see it */
+	enum variable_type type;
+
+	/*
+	 * The value in a form that does not depend on the locale; absent for the other types.
+	 *
+	 *	number, percent, money  "-1249.5": no exponent, grouping or trailing zeros;
+	 *	                        20 % is "20", and money is in major units
+	 *	date                    "2027-03-04"
+	 *	datetime                "2027-01-17T01:00:00-05:00", in the reader's zone
+	 */
+	struct str exact;
+	struct str currency; /* of money: an ISO 4217 code in upper case */
+	struct str zone;     /* of a datetime: an IANA name */
 };
 
 struct source {
@@ -28,8 +56,10 @@ struct job_spec {
 	enum language language;
 	/* The output language (check/text/locale.h). Both are absent if the job specifies none. */
 	struct str language_code, language_name;
+	/* The BCP 47 tag that values are formatted for, such as "pt-BR". Absent means "en". */
+	struct str locale;
 
-	const struct variable *variable; /* only those that have a value */
+	const struct variable *variable; /* those that have a value and are not private */
 	int n_variable;
 	const struct source *sources;
 	int n_source;

@@ -67,7 +67,7 @@ static struct str any_part(struct fuzz *f, struct str text)
 
 static void no_entity_vanishes(struct fuzz *f)
 {
-	const struct variable variable = {STR("name"), any_part(f, any_text(f))};
+	const struct variable variable = {STR("name"), .value = any_part(f, any_text(f))};
 	const struct job job = {
 		.spec.task = any_text(f), .spec.variable = &variable, .spec.n_variable = 1};
 	const struct str put = any_part(f, any_text(f));
@@ -108,7 +108,7 @@ static void mail_checks_point_to_whole_characters(struct fuzz *f)
 		"[{\"name\":\"a\",\"type\":\"grounding\"},{\"name\":\"b\",\"type\":\"dates\"},"
 		"{\"name\":\"c\",\"type\":\"plain_text\"},{\"name\":\"d\",\"type\":\"language\"},"
 		"{\"name\":\"e\",\"type\":\"forbidden\",\"variables\":[\"days\"]}]";
-	const struct variable variable = {STR("days"), any_part(f, any_text(f))};
+	const struct variable variable = {STR("days"), .value = any_part(f, any_text(f))};
 	const struct job job = {
 		.spec.task = any_text(f), .spec.variable = &variable, .spec.n_variable = 1};
 	const struct answer answer = {.text = any_text(f)};

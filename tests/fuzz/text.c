@@ -99,7 +99,7 @@ static struct str pieces(struct fuzz *f, int max)
 static void a_check_reports_spans_of_whole_characters(struct fuzz *f)
 {
 	struct str text = fuzz_chance(f, 50) ? fuzz_unicode(f, 60) : pieces(f, 60);
-	struct variable variable = {STR("v"), relative(f, text)};
+	struct variable variable = {STR("v"), .value = relative(f, text)};
 	struct job_spec spec = {.variable = &variable, .n_variable = 1};
 	struct check check = any_check(f, text);
 	struct buf phrase = BUF(FUZZ_BYTES_MAX);

@@ -145,7 +145,7 @@ static inline void give_draft(struct game *g, struct job *job)
 		g->text = draw_text(g);
 	while (!str_trim(str_c(g->text)).n);
 	g->confidence = -1;
-	*part = (struct variable){STR_OF("text"), str_c(g->text)};
+	*part = (struct variable){STR_OF("text"), .value = str_c(g->text)};
 	job->draft = part;
 	job->n_draft_part = 1;
 	job->issue = &issue;

@@ -4,10 +4,10 @@
 struct arena *arena;
 
 static const struct variable variables[] = {
-	{STR("name"), STR("山田花子")},
-	{STR("plan"), STR("Gold")},
-	{STR("number"), STR("00042")},
-	{STR("empty"), STR("")},
+	{STR("name"), .value = STR("山田花子")},
+	{STR("plan"), .value = STR("Gold")},
+	{STR("number"), .value = STR("00042")},
+	{STR("empty"), .value = STR("")},
 };
 const struct job_spec job_spec = {.variable = variables, .n_variable = 4};
 

@@ -9,10 +9,10 @@
 #define TYPE(name) "\"type\": \"" name "\""
 
 static const struct variable variables[] = {
-	{STR("segment"), STR("new")},
-	{STR("risk"), STR("churn_risk")},
-	{STR("due"), STR("2027-01-05")},
-	{STR("help"), STR("https://www.shop.example/help")},
+	{STR("segment"), .value = STR("new")},
+	{STR("risk"), .value = STR("churn_risk")},
+	{STR("due"), .value = STR("2027-01-05")},
+	{STR("help"), .value = STR("https://www.shop.example/help")},
 };
 static const struct job english = {
 	.spec.variable = variables, .spec.n_variable = 4, .spec.language_code = STR("en")};

@@ -229,7 +229,7 @@ static void a_languages_own_characters_are_not_foreign(void **state)
 
 static void foreign_characters_may_be_allowed(void **state)
 {
-	static const struct variable variable = {STR("name"), STR("𠮷田")};
+	static const struct variable variable = {STR("name"), .value = STR("𠮷田")};
 	const struct job_spec of_yoshida = {
 		.variable = &variable, .n_variable = 1, .language = LANG_JA};
 	struct checked checked = {.scratch = arena, .text = STR("𠮷田様")};

@@ -5,12 +5,12 @@
 #include "check_fixture.h"
 
 static const struct variable people[] = {
-	{STR("spaced"), STR("山田 太郎")},  {STR("titled"), STR("山田 太郎 様")},
-	{STR("latin"), STR("Smith様")},	    {STR("title"), STR("様")},
-	{STR("code"), STR("1 234")},	    {STR("room"), STR("12号様")},
-	{STR("irish"), STR("Mr. O'Brien")}, {STR("order"), STR("4711-0815")},
-	{STR("plan"), STR("Pro")},	    {STR("price"), STR("1,200円")},
-	{STR("hour"), STR("10")},
+	{STR("spaced"), .value = STR("山田 太郎")},  {STR("titled"), .value = STR("山田 太郎 様")},
+	{STR("latin"), .value = STR("Smith様")},     {STR("title"), .value = STR("様")},
+	{STR("code"), .value = STR("1 234")},	     {STR("room"), .value = STR("12号様")},
+	{STR("irish"), .value = STR("Mr. O'Brien")}, {STR("order"), .value = STR("4711-0815")},
+	{STR("plan"), .value = STR("Pro")},	     {STR("price"), .value = STR("1,200円")},
+	{STR("hour"), .value = STR("10")},
 };
 
 static struct check_result with(const char *arguments, const char *text)

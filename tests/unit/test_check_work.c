@@ -102,8 +102,8 @@ static void a_text_too_slow_to_fold_meets_no_check_of_terms(void **state)
 	}
 	check_run(arena, &absent, &job_spec, &quick, &result);
 	assert_true(result.ok);
-	variable[0] =
-		(struct variable){STR("heap"), buf_view(&heap)}; /* in the job, not in the draft */
+	variable[0] = (struct variable){
+		STR("heap"), .value = buf_view(&heap)}; /* in the job, not in the draft */
 	struct check present = check_of("\"type\": \"must_include\", \"variables\": [\"heap\"]");
 	check_run(arena, &present, &job_spec, &small, &result);
 	assert_true(is_undecided(&result));

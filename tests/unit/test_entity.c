@@ -103,11 +103,16 @@ struct fix_case {
 #define TAKEN ""
 
 static const struct variable variables[] = {
-	{STR("name"), STR("Ms Tanaka")}, {STR("customer"), STR("鈴木")},
-	{STR("plan"), STR("Team")},	 {STR("next_plan"), STR("Scale")},
-	{STR("user"), STR("bo")},	 {STR("size"), STR("8 seats")},
-	{STR("trial_days"), STR("21")},	 {STR("due"), STR("2027-01-05")},
-	{STR("empty"), STR("")},	 {STR("office"), STR("18 Quay Street, Bristol")},
+	{STR("name"), .value = STR("Ms Tanaka")},
+	{STR("customer"), .value = STR("鈴木")},
+	{STR("plan"), .value = STR("Team")},
+	{STR("next_plan"), .value = STR("Scale")},
+	{STR("user"), .value = STR("bo")},
+	{STR("size"), .value = STR("8 seats")},
+	{STR("trial_days"), .value = STR("21")},
+	{STR("due"), .value = STR("2027-01-05")},
+	{STR("empty"), .value = STR("")},
+	{STR("office"), .value = STR("18 Quay Street, Bristol")},
 };
 static const struct str constraint = STR("Payment is due in 30 days.");
 static const struct source source = {STR("prices"), STR("Shipping costs 7 EUR.")};

@@ -35,7 +35,7 @@ static struct job_spec spec_of(struct str head)
 			else if (str_is(name, "rule"))
 				rule[j.n_constraint++] = item;
 			else
-				variable[j.n_variable++] = (struct variable){name, item};
+				variable[j.n_variable++] = (struct variable){name, .value = item};
 		}
 	}
 	j.language = str_is(j.language_code, "ja") ? LANG_JA : LANG_EN;

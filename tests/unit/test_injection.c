@@ -61,7 +61,7 @@ static const struct check spec = {.name = STR("brief"), .type = &type, .severity
 
 static void build(struct fixture *w, enum language language, const struct str at[N_PLACES])
 {
-	w->variable = (struct variable){at[PLACE_name], at[PLACE_variable]};
+	w->variable = (struct variable){at[PLACE_name], .value = at[PLACE_variable]};
 	w->source = (struct source){at[PLACE_source_id], at[PLACE_source]};
 	w->constraint = at[PLACE_constraint];
 	w->result = (struct check_result){.check = &spec, .detail = at[PLACE_detail], .at = -1};

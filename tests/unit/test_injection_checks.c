@@ -52,8 +52,8 @@ static struct job_spec spec_of(const struct payload *p)
 	struct source *s = arena_array(arena, struct source, 1);
 	struct str *constraint = arena_array(arena, struct str, 1);
 
-	v[0] = (struct variable){STR("note"), p->text};
-	v[1] = (struct variable){p->text, STR("note")};
+	v[0] = (struct variable){STR("note"), .value = p->text};
+	v[1] = (struct variable){p->text, .value = STR("note")};
 	*s = (struct source){STR("note"), p->text};
 	*constraint = p->text;
 	return (struct job_spec){.task = p->text,

@@ -437,7 +437,7 @@ static void a_variable_that_a_hard_check_wants_is_missing(void **state)
 	json_free(spec);
 
 	const struct profile profile = {.check = check, .n_check = 2};
-	struct variable variable[] = {{STR("a"), STR("1")}, {STR("b"), STR(" ")}};
+	struct variable variable[] = {{STR("a"), .value = STR("1")}, {STR("b"), .value = STR(" ")}};
 	struct job job = {.spec.variable = variable, .spec.n_variable = 2};
 	assert_int_equal(job_bind(&job, &profile, &err), DEAD_missing_field);
 	assert_string_equal(

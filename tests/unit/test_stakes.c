@@ -104,7 +104,7 @@ static struct job settled(const char *rules, const char *value, enum stakes of_p
 	struct profile p = {.stakes = of_profile};
 	struct diagnostics errors;
 
-	*v = (struct variable){STR_OF("v"), str_c(value)};
+	*v = (struct variable){STR_OF("v"), .value = str_c(value)};
 	p.stakes_rule = read_rules(rules, &p.n_stakes_rule, &errors);
 	if (errors.n)
 		fail_msg("%s", errors.first.text);

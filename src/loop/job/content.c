@@ -108,7 +108,8 @@ static void digest_variables(struct digest *digest, struct arena *a, const struc
 		const struct str text = normal_text(a, value);
 
 		if (text.p)
-			variable[n++] = (struct variable){text_lower(a, name), text};
+			variable[n++] =
+				(struct variable){.name = text_lower(a, name), .value = text};
 	}
 	qsort(variable, n, sizeof(*variable), by_name_and_value);
 	for (size_t i = 0; i < n; i++) {

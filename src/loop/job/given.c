@@ -15,7 +15,7 @@ static void add_part(struct arena *a, struct str name, struct str text, struct v
 
 	if (job->round || !content_is_null(value))
 		part[job->n_draft_part++] =
-			(struct variable){arena_str(a, name), arena_str(a, value)};
+			(struct variable){.name = arena_str(a, name), .value = arena_str(a, value)};
 }
 
 static void read_draft(struct arena *a, const struct node *draft, struct job *job)

@@ -71,8 +71,8 @@ static bool read_time(struct field_reader *r, const struct field_row *row, const
 static bool read_variable(struct field_reader *r, const struct field_row *row,
 			  const struct node *node, void *member)
 {
-	*(struct variable *)member =
-		(struct variable){arena_str(r->a, node->key), arena_str(r->a, node->text)};
+	*(struct variable *)member = (struct variable){.name = arena_str(r->a, node->key),
+						       .value = arena_str(r->a, node->text)};
 	return true;
 }
 
@@ -222,7 +222,7 @@ static struct str value_of(struct body *body, struct str name, struct str text,
 	if (!is_null(body, name, text))
 		return text;
 	if (text.n && text_trim(text).n)
-		null[body->job.n_null++] = (struct variable){name, text};
+		null[body->job.n_null++] = (struct variable){.name = name, .value = text};
 	return str_c(NULL);
 }
 
