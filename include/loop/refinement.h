@@ -6,8 +6,8 @@
  * are the affected fields. Bytes outside the spans never change, except that deleting a span also
  * removes its list bullet and the whitespace on one side.
  *
- * A span stays open if its edit is missing, changes nothing, or loses an entity (loop/protected.h).
- * The other edits are accepted, unless together they fail a hard check that the draft passed.
+ * A span stays open if its edit is missing or changes nothing. The other edits are accepted, unless
+ * together they fail a hard check that the draft passed.
  */
 #ifndef LOOP_REFINEMENT_H
 #define LOOP_REFINEMENT_H

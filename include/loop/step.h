@@ -12,7 +12,6 @@
 #include "loop/critique.h"
 #include "loop/job.h"
 #include "loop/llm_api.h"
-#include "loop/protected.h"
 #include "loop/row.h"
 #include "loop/stop_reason.h"
 
@@ -53,6 +52,11 @@ struct loop_input {
 	struct str models_json;
 };
 
+/* Bytes of a draft, and the bytes that replace them in the next draft. */
+struct change {
+	struct span before, after;
+};
+
 struct draft {
 	int no;
 	int from; /* the draft that it refines; -1 for a first draft */
@@ -80,7 +84,7 @@ struct span draft_part(const struct draft *, int i);
 struct refinement_result {
 	int n_spans; /* requested; 0 for a rewrite */
 	int n_edits; /* accepted */
-	/* Why an edit was rejected: "format", "unchanged", "entity" or "check:NAME"; or absent. */
+	/* Why an edit was rejected: "format", "unchanged" or "check:NAME"; or absent. */
 	struct str rejected;
 };
 
@@ -90,7 +94,6 @@ enum defect {
 	DEFECT_FORMAT,
 	DEFECT_UNACTIONABLE,
 	DEFECT_UNCHANGED,
-	DEFECT_ENTITY,
 	DEFECT_CHECK,
 	N_DEFECTS
 };

@@ -166,39 +166,6 @@ static void excess_spans_wait_for_the_next_iteration(struct fuzz *f)
 			     FLAGS_MAX * strlen("new "));
 }
 
-/* The issue is about the tone of the whole text. A rewrite is accepted if it keeps every entity. */
-static void a_rewrite_keeps_every_entity(struct fuzz *f)
-{
-	static const char *const entities[] = {"417 EUR",	"14 days", "2026-12-01",
-					       "5.25%",		"五千円",  "https://a.example/x",
-					       "help@a.example"};
-	const struct issue issue = issue_at((struct span){-1, 0});
-	struct str old = STR("Note this:"), new = STR("is all.");
-	struct refinement_result made;
-	bool loses = false;
-
-	for (size_t i = 0; i < sizeof(entities) / sizeof(*entities); i++) {
-		if (fuzz_chance(f, 50))
-			continue;
-		old = arena_printf(f->a, "%s we say %s here.", old.p, entities[i]);
-		if (fuzz_chance(f, 20))
-			loses = true;
-		else
-			new = arena_printf(f->a, "Gladly %s then, %s", entities[i], new.p);
-	}
-	struct edit_case *e;
-	do
-		e = edit_case_new(f, (struct str[]){old, old, old});
-	while (e->profile.n_field > 0);
-	e->call.want = WANT_DRAFT;
-	struct refinement *refinement = refinement_plan(&e->history, 0, &issue, 1);
-	const struct defects defects = refinement_apply(&e->history, refinement, &e->call,
-							agreed_text(f->a, &e->call, new), &made);
-
-	FUZZ_TRUE(f, defects.kinds == (loses ? 1u << DEFECT_ENTITY : 0));
-	FUZZ_TRUE(f, loses ? !refinement->result : str_eq(refinement->result->text, new));
-}
-
 int main(int argc, char **argv)
 {
 	static const struct fuzz_test tests[] = {
@@ -206,7 +173,6 @@ int main(int argc, char **argv)
 		{"deletions leave a tidy text", deletions_leave_a_tidy_text, 1000},
 		{"excess spans wait for the next iteration",
 		 excess_spans_wait_for_the_next_iteration, 10},
-		{"a rewrite keeps every entity", a_rewrite_keeps_every_entity, 300},
 	};
 
 	return FUZZ_MAIN(tests);

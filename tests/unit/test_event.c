@@ -296,7 +296,7 @@ static void an_event_says_why_refinements_were_rejected(void **state)
 {
 	static const char *const responses[] = {
 		DRAFT("It costs 5 USD, as we said."), FAIL("40", ""),
-		DRAFT("It costs 6 USD, as we said."), "Thanks.", NULL};
+		DRAFT("It costs 5 USD, as we said."), "Thanks.", NULL};
 	struct fixture *f = *state;
 
 	play(f, JOB "}", responses);
@@ -304,7 +304,7 @@ static void an_event_says_why_refinements_were_rejected(void **state)
 	assert_member(f->event[1], "stop_reason", "model_refusal");
 	const struct json *why = json_get(f->event[1], "rejected_refinements");
 	assert_int_equal(json_size(why), 2);
-	assert_true(str_is(json_str(json_item(why, 0)), "entity"));
+	assert_true(str_is(json_str(json_item(why, 0)), "unchanged"));
 	assert_true(str_is(json_str(json_item(why, 1)), "format"));
 }
 

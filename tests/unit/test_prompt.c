@@ -169,12 +169,12 @@ static void a_second_request_names_each_defect(void **state)
 {
 	struct defects defects = DEFECT(DEFECT_UNCHANGED);
 
-	defects.kinds |= DEFECT(DEFECT_ENTITY).kinds;
-	defects.detail[DEFECT_ENTITY] = STR_OF("49 EUR");
+	defects.kinds |= DEFECT(DEFECT_CHECK).kinds;
+	defects.detail[DEFECT_CHECK] = STR_OF("49 EUR");
 	start_job("{}", "{}");
 	const struct str user = filled_in("s\n--- user ---\nx", defects).user;
 	assert_true(str_has(user, "unchanged"));
-	assert_true(str_has(user, "Keep it:\n" FENCED("49 EUR")));
+	assert_true(str_has(user, "constraint:\n" FENCED("49 EUR")));
 }
 
 static void inserted_text_is_not_expanded(void **state)

@@ -77,7 +77,6 @@ static void say_nonce(enum language language, struct buf *out)
 	    "- nonce: 依頼の最終行にある nonce の値。\n");
 }
 
-/* The rule of loop/protected.h depends on the second sentence. */
 static void say_suggestion(enum language language, struct buf *out)
 {
 	SAY("say what to write instead, clearly enough that another writer can apply it without "

@@ -405,9 +405,6 @@ static void put_defects(struct rendering *r)
 		[DEFECT_UNCHANGED] =
 			{"Your last response left flagged text unchanged. Use different wording.",
 			 "前回の返答では、誤りのある語句が変わっていません。別の語句にしてください。"},
-		[DEFECT_ENTITY] =
-			{"Your last response removed or changed the following. Keep it:",
-			 "前回の返答では、次の内容が失われたか変わりました。残してください。"},
 		[DEFECT_CHECK] = {"Your last response violated this constraint:",
 				  "前回の返答は、次の条件に違反しました。"},
 	};

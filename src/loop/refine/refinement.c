@@ -5,9 +5,9 @@
  * refinement_apply() reads one edit for each span, splices the edits into the draft, and checks the
  * result.
  *
- * An edit is rejected if it changes nothing or loses an entity. All edits in a response are
- * rejected if they leave a field blank or break a hard check. Spans without an accepted edit stay
- * open for the repeated call.
+ * An edit is rejected if it changes nothing. All edits in a response are rejected if they leave a
+ * field blank or break a hard check. Spans without an accepted edit stay open for the repeated
+ * call.
  */
 #include "loop/refinement.h"
 
@@ -385,33 +385,6 @@ static bool changes_nothing(struct arena *a, struct str old, struct str edit)
 	       str_eq(text_normalize(a, old), text_normalize(a, edit));
 }
 
-static struct str lost_entity(const struct history *history, const struct refinement *refinement,
-			      const struct draft *next)
-{
-	const bool is_given = history_has_given_issues(history, refinement->draft->no);
-	struct complaint complaint[FLAGS_MAX];
-	int n = 0;
-
-	/* A reviewer may ask to drop any fact, and reads the result before it is released. */
-	if (is_given && history->job->round)
-		return str_c(NULL);
-	for (const struct edit_span *p = refinement->span;
-	     p < refinement->span + refinement->n_span; p++) {
-		for (const struct flagged *f = p->flag; f < p->flag + p->n_flag; f++) {
-			/* A plain-string issue is treated as quoting the whole span. */
-			const bool plain =
-				(is_given || history->profile->critique == CRITIQUE_PLAIN_ISSUES) &&
-				!f->issue->failed;
-
-			complaint[n++] = (struct complaint){plain ? f->span : f->quote,
-							    f->issue->suggestion};
-		}
-	}
-	return protected_lost(history->job,
-			      &(struct fixed_text){refinement->draft->text, next->text,
-						   next->change, next->n_change, complaint, n});
-}
-
 static int count_new(const struct refinement *refinement, const struct str *edit)
 {
 	int n = 0;
@@ -419,36 +392,6 @@ static int count_new(const struct refinement *refinement, const struct str *edit
 	for (int i = 0; i < refinement->n_span; i++)
 		n += edit[i].p && !refinement->span[i].edit.p;
 	return n;
-}
-
-static void add_defect(struct defects *defects, enum defect kind, struct str detail)
-{
-	defects->kinds |= 1u << kind;
-	defects->detail[kind] = detail;
-}
-
-/* Splices the edits into *next, dropping those that lose an entity. Returns false if no new edit
- * remains. A rewrite is all or nothing. */
-static bool splice_valid_edits(const struct history *history, const struct refinement *refinement,
-			       struct str *edit, struct draft *next, struct defects *defects)
-{
-	enum { SPLICES_MAX = 4 }; /* bounds the work if many edits are bad */
-
-	for (int n_tried = 0; n_tried < SPLICES_MAX && count_new(refinement, edit) > 0; n_tried++) {
-		*next = splice(history, refinement, edit);
-		const struct str lost = lost_entity(history, refinement, next);
-		if (!lost.p)
-			return true;
-		add_defect(defects, DEFECT_ENTITY, lost);
-		if (refinement->whole)
-			return false;
-		for (int i = 0; i < refinement->n_span; i++)
-			if (span_overlap(refinement->span[i].range,
-					 span_of(refinement->draft->text, lost))
-				    .n > 0)
-				edit[i] = refinement->span[i].edit;
-	}
-	return false;
 }
 
 static bool has_blank_part(const struct draft *draft)
@@ -500,11 +443,9 @@ struct defects refinement_apply(const struct history *history, struct refinement
 		defects = DEFECT(DEFECT_UNCHANGED);
 	}
 
-	const bool has_new = splice_valid_edits(history, refinement, edit, next, &defects);
-	if (defects.detail[DEFECT_ENTITY].p)
-		out->rejected = STR_OF("entity");
-	if (!has_new)
+	if (count_new(refinement, edit) == 0)
 		return defects;
+	*next = splice(history, refinement, edit);
 	if (has_blank_part(next)) {
 		out->rejected = STR_OF("format");
 		return DEFECT(DEFECT_FORMAT);
@@ -515,9 +456,10 @@ struct defects refinement_apply(const struct history *history, struct refinement
 	if (broken) {
 		out->rejected =
 			arena_printf(history->arena, "check:%.*s", STR_ARG(broken->check->name));
-		add_defect(&defects, DEFECT_CHECK,
-			   arena_printf(history->arena, "%.*s: %.*s", STR_ARG(broken->check->name),
-					STR_ARG(broken->detail)));
+		defects.kinds |= DEFECT(DEFECT_CHECK).kinds;
+		defects.detail[DEFECT_CHECK] =
+			arena_printf(history->arena, "%.*s: %.*s", STR_ARG(broken->check->name),
+				     STR_ARG(broken->detail));
 		return defects;
 	}
 
@@ -534,7 +476,5 @@ const char *refinement_explain(struct str rejected)
 		return "the response has no text in the required format";
 	if (str_is(rejected, "unchanged"))
 		return "the refinement is missing or changes nothing";
-	if (str_is(rejected, "entity"))
-		return "the refinement loses a number, an address or the value of a variable";
 	return str_starts(rejected, "check:") ? "the refinement breaks a hard check" : NULL;
 }
