@@ -15,10 +15,10 @@
 #define CHECK_CHECK_H
 
 #include "base/field.h"
+#include "check/evidence.h"
 #include "check/figure.h"
 #include "check/job_spec.h"
 
-struct facts;
 struct check_type;
 
 enum {
@@ -59,9 +59,9 @@ struct check_result {
 struct checked {
 	struct arena *scratch; /* the caller frees it after the last check */
 	struct str text;
-	struct span subject; /* the `subject` field, if it is part of `text` */
-	struct facts *facts; /* see check/entity/facts.h; if NULL, built from the job spec */
-	int64_t extra_work;  /* added to CHECK_WORK_MAX when no other job is waiting */
+	struct span subject;	   /* the `subject` field, if it is part of `text` */
+	struct evidence *evidence; /* if NULL, built from the job spec */
+	int64_t extra_work;	   /* added to CHECK_WORK_MAX when no other job is waiting */
 	enum derived_policy derived;
 
 	/* Computed on demand: the text after text_fold(), then text_remove_cjk_spaces(). */

@@ -22,7 +22,7 @@ struct history {
 	struct arena *arena;
 	const struct job *job;
 	const struct profile *profile;
-	struct facts *facts; /* cached job_facts(); if NULL, recomputed for each draft */
+	struct evidence *evidence; /* cached job_evidence(); if NULL, recomputed for each draft */
 
 	struct draft draft[LOOP_DRAFTS];
 	int n_draft;

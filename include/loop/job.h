@@ -77,8 +77,8 @@ enum dead_reason job_read_stored(struct arena *a, const struct job_row *, struct
  */
 enum dead_reason job_bind(struct job *, const struct profile *, struct err *err) MUST_CHECK;
 
-/* Collects the job's and profile's data for the checks (check/entity/facts.h), in @a. */
-struct facts *job_facts(struct arena *a, const struct job *, const struct profile *);
+/* Collects the job's and profile's data for the checks (check/evidence.h), in @a. */
+struct evidence *job_evidence(struct arena *a, const struct job *, const struct profile *);
 
 /* Returns the tags as a JSON array in @a, or the absent string if there are none. */
 struct str job_tags_json(struct arena *a, const struct job *);

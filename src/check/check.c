@@ -67,11 +67,25 @@ int64_t check_match(struct checked *checked, const struct regex *builtin, struct
 	return check_charge(checked, MATCH_WORK, out) ? regex_match(builtin, text, at) : -1;
 }
 
+struct link_finder check_link_finder(struct arena *a, const struct checked *checked)
+{
+	return (struct link_finder){a, checked->text, .work_max = work_left(checked) + 1};
+}
+
+struct evidence *check_evidence(struct checked *checked, const struct job_spec *spec)
+{
+	if (!checked->evidence)
+		checked->evidence = evidence_new(checked->scratch, spec);
+	return checked->evidence;
+}
+
 struct facts *check_facts(struct checked *checked, const struct job_spec *spec)
 {
-	if (!checked->facts)
-		checked->facts = facts_new(checked->scratch, spec, NULL);
-	return checked->facts;
+	struct evidence *e = check_evidence(checked, spec);
+
+	if (!e->facts)
+		e->facts = facts_new(e->arena, spec, NULL);
+	return e->facts;
 }
 
 /* ---- running ---- */

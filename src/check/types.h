@@ -55,6 +55,10 @@ bool check_folded(struct checked *, struct check_result *out) MUST_CHECK;
 int64_t check_match(struct checked *, const struct regex *builtin, struct str text, size_t at,
 		    struct check_result *out);
 
+/* Returns a finder for the text that stops at the end of the budget. Charge its work afterward. */
+struct link_finder check_link_finder(struct arena *, const struct checked *);
+
+struct evidence *check_evidence(struct checked *, const struct job_spec *);
 struct facts *check_facts(struct checked *, const struct job_spec *);
 
 /* ---- result.c: failures and their spans ---- */

@@ -7,7 +7,6 @@
 #include "base/decode.h"
 #include "base/os/file.h"
 #include "base/text.h"
-#include "check/entity/facts.h"
 #include "config/job_line.h"
 #include "loop/answer.h"
 
@@ -269,7 +268,7 @@ static bool run_checks(struct arena *a, const struct checklist *list, const stru
 	struct checked whole = {.scratch = a, .text = answer->text}, part[FIELDS_MAX];
 	bool passed = true;
 
-	whole.facts = job_facts(a, &list->job, list->profile ? list->profile : &no_profile);
+	whole.evidence = job_evidence(a, &list->job, list->profile ? list->profile : &no_profile);
 	whole.extra_work = (int64_t)(answer->text.n / WORK_BYTES) * CHECK_WORK_MAX;
 	for (int i = 0; i < answer->n_field; i++) {
 		part[i] = whole;

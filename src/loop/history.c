@@ -5,7 +5,6 @@
 #include "loop/history.h"
 
 #include "base/text.h"
-#include "check/entity/facts.h"
 #include "loop/anchor.h"
 #include "loop/job/given.h"
 
@@ -71,12 +70,12 @@ void history_check_draft(const struct history *history, struct draft *draft)
 	struct checked whole = {.scratch = arena_new(), .text = draft->text};
 	struct checked fields[FIELDS_MAX];
 
-	whole.facts =
-		history->facts ? history->facts : job_facts(whole.scratch, history->job, profile);
+	whole.evidence = history->evidence ? history->evidence
+					   : job_evidence(whole.scratch, history->job, profile);
 	whole.subject = subject_of(draft->field, draft->n_field);
 	for (int i = 0; i < draft->n_field; i++)
 		fields[i] = (struct checked){.scratch = whole.scratch,
-					     .facts = whole.facts,
+					     .evidence = whole.evidence,
 					     .text = field_text(&draft->field[i], draft->text)};
 	draft->result = result;
 	draft->n_result = n_check;

@@ -30,7 +30,6 @@
 #include "loop/loop.h"
 
 #include "charge.h"
-#include "check/entity/facts.h"
 #include "loop/anchor.h"
 #include "loop/cap.h"
 #include "loop/compare.h"
@@ -577,7 +576,7 @@ struct loop *loop_new(struct arena *arena, const struct job *job, const struct p
 		.arena = arena,
 		.job = job,
 		.profile = profile,
-		.facts = job_facts(arena, job, profile),
+		.evidence = job_evidence(arena, job, profile),
 	};
 	return loop;
 }

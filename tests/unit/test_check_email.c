@@ -12,7 +12,7 @@ static const struct variable variables[] = {
 	{STR("segment"), .value = STR("new")},
 	{STR("risk"), .value = STR("churn_risk")},
 	{STR("due"), .value = STR("2027-01-05")},
-	{STR("help"), .value = STR("https://www.shop.example/help")},
+	{STR("help"), .value = STR("https://www.shop.example/help"), .type = VARIABLE_URL},
 };
 static const struct job english = {
 	.spec.variable = variables, .spec.n_variable = 4, .spec.language_code = STR("en")};

@@ -142,7 +142,7 @@ static void built_in_patterns_pay_for_their_tries(void **state)
 		{"\"type\": \"no_placeholders\"", "[a] "},
 		{"\"type\": \"plain_text\"", "a["},
 		{"\"type\": \"register\"", "か\n"},
-		{"\"type\": \"urls\"", "a:"},
+		{"\"type\": \"urls\"", "a.b "},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

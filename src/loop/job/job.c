@@ -94,8 +94,9 @@ enum dead_reason job_bind(struct job *job, const struct profile *profile, struct
 	return reason == DEAD_NONE ? given_bind(job, profile, err) : reason;
 }
 
-struct facts *job_facts(struct arena *a, const struct job *job, const struct profile *profile)
+struct evidence *job_evidence(struct arena *a, const struct job *job, const struct profile *profile)
 {
+	struct evidence *e = evidence_new(a, &job->spec);
 	const int n_note = job->round > 0 ? job->n_issue : 0;
 	struct str *note = arena_array(a, struct str, n_note);
 	const struct more_facts more = {
@@ -107,9 +108,15 @@ struct facts *job_facts(struct arena *a, const struct job *job, const struct pro
 		.n_check = profile->n_check,
 	};
 
-	for (int i = 0; i < n_note; i++)
+	for (int i = 0; i < n_note; i++) {
 		note[i] = job->issue[i].suggestion;
-	return facts_new(a, &job->spec, &more);
+		evidence_add(e, note[i], STR_OF("issues"), UNTRUSTED);
+	}
+	for (int i = 0; i < profile->n_constraint; i++)
+		evidence_add(e, profile->constraint[i], STR_OF("profile"), TRUSTED);
+	evidence_add_checks(e, profile->check, profile->n_check, STR_OF("profile"), TRUSTED);
+	e->facts = facts_new(a, &job->spec, &more);
+	return e;
 }
 
 struct str job_tags_json(struct arena *a, const struct job *job)

@@ -1,0 +1,55 @@
+/*
+ * check/evidence.h - the texts of a job and its profile that a draft may copy from.
+ *
+ * There is one such object for each job, which all of its drafts and checks share. Its indexes are
+ * built at the first lookup, in time linear in the size of the texts, so it is not thread-safe. It
+ * is allocated in an arena, and the job spec and the texts must outlive it.
+ */
+#ifndef CHECK_EVIDENCE_H
+#define CHECK_EVIDENCE_H
+
+#include "check/job_spec.h"
+#include "check/link.h"
+
+/* Whether a text can vouch for a link. One that a customer may have written cannot. */
+enum trust { UNTRUSTED, TRUSTED };
+
+struct evidence_text {
+	struct str text;
+	struct str source; /* as in struct figure */
+	enum trust trust;
+	const struct variable *variable; /* NULL unless the text is a variable's value */
+	struct evidence_text *next;
+};
+
+struct evidence {
+	struct arena *arena;
+	const struct job_spec *spec;
+	struct evidence_text *first, *last; /* if several have a value, the first is its source */
+
+	const struct known_link *link; /* sorted by key; NULL until the first lookup */
+	size_t n_link;
+	struct facts *facts; /* see check/entity/facts.h; if NULL, built from the job spec */
+};
+
+/* Collects the job's variables, task, sources, constraints and the values of its checks. Of these,
+ * `url` variables, the task and the sources are trusted. job_evidence() adds the profile. */
+struct evidence *evidence_new(struct arena *, const struct job_spec *);
+
+/* These add more texts, which is only allowed before the first lookup. */
+void evidence_add(struct evidence *, struct str text, struct str source, enum trust);
+/* Adds the values and hosts that the checks require or allow. */
+void evidence_add_checks(struct evidence *, const struct check *, int n, struct str source,
+			 enum trust);
+
+/* Returns the source of a link, or an absent string if the job does not vouch for it. A URL must be
+ * in a trusted text, or be the bare host of a link there. An email address may be in any text. */
+struct str evidence_link_source(struct evidence *, const struct link *);
+
+/* Whether a link in a trusted text has exactly this folded host, apart from "www.". */
+bool evidence_has_host(struct evidence *, struct str host);
+
+/* Returns the name of an untrusted variable that has a link to @host, or an absent string. */
+struct str evidence_untrusted_variable(struct evidence *, struct str host);
+
+#endif

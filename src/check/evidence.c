@@ -1,0 +1,145 @@
+/*
+ * check/evidence.c - collects the texts that a draft may copy from, and indexes their links.
+ */
+#include "check/evidence.h"
+#include "check/check.h"
+
+#include <stdlib.h>
+
+struct known_link {
+	struct str key; /* of a link, or of its bare host */
+	const struct evidence_text *text;
+	bool vouched;
+	size_t order;
+};
+
+void evidence_add(struct evidence *e, struct str text, struct str source, enum trust trust)
+{
+	struct evidence_text *added = arena_array(e->arena, struct evidence_text, 1);
+
+	*added = (struct evidence_text){.text = text, .source = source, .trust = trust};
+	*(e->last ? &e->last->next : &e->first) = added;
+	e->last = added;
+}
+
+void evidence_add_checks(struct evidence *e, const struct check *check, int n, struct str source,
+			 enum trust trust)
+{
+	for (const struct check *c = check; n-- > 0; c++) {
+		struct str value;
+
+		for (int i = 0; c->type->wanted && (value = c->type->wanted(c->args, i)).p; i++)
+			evidence_add(e, value, source, trust);
+	}
+}
+
+struct evidence *evidence_new(struct arena *a, const struct job_spec *spec)
+{
+	struct evidence *e = arena_array(a, struct evidence, 1);
+
+	*e = (struct evidence){.arena = a, .spec = spec};
+	for (int i = 0; i < spec->n_variable; i++) {
+		const struct variable *v = &spec->variable[i];
+
+		evidence_add(e, v->value, arena_printf(a, "variables.%.*s", STR_ARG(v->name)),
+			     v->type == VARIABLE_URL ? TRUSTED : UNTRUSTED);
+		e->last->variable = v;
+	}
+	if (spec->task.p)
+		evidence_add(e, spec->task, STR_OF("task"), TRUSTED);
+	for (int i = 0; i < spec->n_source; i++)
+		evidence_add(e, spec->sources[i].text,
+			     arena_printf(a, "sources.%.*s", STR_ARG(spec->sources[i].id)),
+			     TRUSTED);
+	for (int i = 0; i < spec->n_constraint; i++)
+		evidence_add(e, spec->constraint[i], STR_OF("constraints"), UNTRUSTED);
+	evidence_add_checks(e, spec->check, spec->n_check, STR_OF("constraints"), UNTRUSTED);
+	return e;
+}
+
+/* ---- links ---- */
+
+static void put_link(struct buf *all, struct str key, const struct evidence_text *text,
+		     bool vouched)
+{
+	const struct known_link known = {key, text, vouched, .order = all->n};
+
+	buf_put(all, &known, sizeof(known));
+}
+
+static void put_links(struct arena *a, struct buf *all, const struct evidence_text *text)
+{
+	struct link_finder finder = {.arena = a, .text = text->text};
+	const bool trusted = text->trust == TRUSTED;
+
+	for (struct link link; link_next(&finder, &link);) {
+		if (link.kind == LINK_SCRIPT)
+			continue;
+		put_link(all, link.key, text, trusted || link.kind == LINK_EMAIL);
+		if (link.kind == LINK_URL || (link.kind == LINK_EMAIL && trusted))
+			put_link(all, link_site(link.host), text, trusted);
+	}
+}
+
+/* Among equal keys, the first that is vouched for comes first. */
+static int link_order(const void *a, const void *b)
+{
+	const struct known_link *x = a, *y = b;
+
+	if (!str_eq(x->key, y->key))
+		return str_cmp(x->key, y->key);
+	if (x->vouched != y->vouched)
+		return x->vouched ? -1 : 1;
+	return (x->order > y->order) - (x->order < y->order);
+}
+
+static void index_links(struct evidence *e)
+{
+	struct buf all = BUF(INT32_MAX); /* the size of a job is the real limit */
+
+	for (const struct evidence_text *text = e->first; text; text = text->next)
+		put_links(e->arena, &all, text);
+
+	const struct known_link *sorted = (const void *)all.p;
+	const size_t n = all.n / sizeof(*sorted);
+	struct known_link *distinct = arena_array(e->arena, struct known_link, n + 1);
+
+	if (n > 0)
+		qsort(all.p, n, sizeof(*sorted), link_order);
+	for (size_t i = 0; i < n; i++) {
+		if (i == 0 || !str_eq(sorted[i].key, sorted[i - 1].key))
+			distinct[e->n_link++] = sorted[i];
+	}
+	e->link = distinct;
+	buf_release(&all);
+}
+
+static const struct known_link *find_link(struct evidence *e, struct str key)
+{
+	if (!e->link)
+		index_links(e);
+	return bsearch(&key, e->link, e->n_link, sizeof(*e->link), str_order);
+}
+
+struct str evidence_link_source(struct evidence *e, const struct link *link)
+{
+	const struct known_link *known = find_link(e, link->key);
+
+	return known && known->vouched ? known->text->source : str_c(NULL);
+}
+
+bool evidence_has_host(struct evidence *e, struct str host)
+{
+	const struct known_link *known = find_link(e, link_site(host));
+
+	return known && known->vouched;
+}
+
+struct str evidence_untrusted_variable(struct evidence *e, struct str host)
+{
+	const struct known_link *known = find_link(e, link_site(host));
+
+	if (!known || known->vouched || !known->text->variable)
+		return str_c(NULL);
+	return known->text->variable->name;
+}
