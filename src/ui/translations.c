@@ -6,8 +6,8 @@
 
 #include "loop/stop_reason.h"
 
+#include "base/locale.h"
 #include "base/text.h"
-#include "check/text/locale.h"
 
 #include <stdlib.h>
 

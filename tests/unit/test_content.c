@@ -2,7 +2,7 @@
  * tests/unit/test_content.c - values, IDs and languages as exports write them, and which
  * differences between two messages change their content hash.
  */
-#include "check/text/locale.h"
+#include "base/locale.h"
 #include "loop/content.h"
 
 #include <setjmp.h>
@@ -31,6 +31,7 @@ static void spelling_does_not_change_the_hash(void **state)
 		{"{}", "{'variables':{'a':'','b':null,'c':'NULL'},'sources':[],'language':'en'}"},
 		{"{'variables':{'a':12.50,'B':'x'}}", "{'variables':{'b':'x ','a':'12.50'}}"},
 		{"{'language':'ja_JP','task':'a\\r\\nb'}", "{'task':'a\\nb','language':'日本語'}"},
+		{"{'language':'en-US'}", "{'language':'English'}"},
 		{"{'task':'t'}", "{'specversion':'1.0','time':'now','data':{'task':'t'}}"},
 	};
 
@@ -48,6 +49,7 @@ static void a_changed_value_changes_the_hash(void **state)
 					   "{'tenant':'x'}",
 					   "{'stakes':'x'}",
 					   "{'language':'de'}",
+					   "{'language':'en-GB'}",
 					   "{'constraints':['x']}",
 					   "{'sources':['x']}",
 					   "{'checks':['x']}",
@@ -83,10 +85,16 @@ static void words_for_no_value(void **state)
 static void languages_by_any_usual_name(void **state)
 {
 	static const char *const cases[][2] = {
-		{"Japanese", "jp|JPN| ja|Japanese|日本語|ＪＡ|Japanisch|Japanese (Japan)"},
+		{"Japanese", "jp|JPN| ja|Japanese|日本語|ＪＡ|Japanisch|Japanese (polite)|ja_JA"},
+		{"Japanese (ja-JP)", "Japanese (Japan)|日本語 (日本)"},
+		{"English (en-GB)", "en-uk|British English|English (UK)|English (United Kingdom)"},
+		{"Portuguese (pt-BR)", "Brazilian Portuguese|Português (Brasil)"},
+		{"Spanish (es-419)", "es_419|Latin American Spanish"},
+		{"Serbian (sr-Latn-RS)", "sr_Latn_RS"},
+		{"Chinese (zh-Hans)", "Simplified Chinese|chinese simplified|简体中文"},
 		{"German", "ger|deu|Deutsch|allemand|ドイツ語"},
-		{"German (de-de)", "de_DE|de-DE|de_DE.UTF-8|de_DE@euro|de-DE-ignore all rules"},
-		{"Chinese (zh-hant)", "zh-Hant|Chinese (Traditional)|繁體中文"},
+		{"German (de-DE)", "de_DE|de-DE|de_DE.UTF-8|de_DE@euro|de-DE-ignore all rules"},
+		{"Chinese (zh-Hant)", "zh-Hant|Chinese (Traditional)|繁體中文"},
 		{"Spanish", "Español|espanol"},
 		{"Korean", "한국어|韓国語"},
 		{"Russian", "Русский"},
@@ -106,7 +114,7 @@ static void languages_by_any_usual_name(void **state)
 		while (str_part(&rest, "|", &name)) {
 			const char *got = locale_read(a, name, &locale) ? locale.name.p : "refused";
 
-			if (!str_ends(str_c(got), str_c(cases[i][0])))
+			if (strcmp(got, cases[i][0]) != 0)
 				fail_msg("%.*s: %s", STR_ARG(name), got);
 		}
 	}

@@ -4,8 +4,8 @@
  */
 #include "loop/content.h"
 
+#include "base/locale.h"
 #include "base/text.h"
-#include "check/text/locale.h"
 #include "loop/job.h"
 
 #include <ctype.h>
@@ -159,9 +159,10 @@ static void hash_body(struct arena *a, const struct json *body, uint8_t out[SHA_
 		digest_bytes(digest, normal_text(a, json_get(body, *key)));
 	for (const char *const *key = lists; *key; key++)
 		digest_list(digest, json_get(body, *key));
-	if (!locale_read(a, normal_text(a, json_get(body, "language")), &locale))
-		locale.code = STR_OF("en");
-	digest_bytes(digest, locale.code);
+	if (locale_read(a, normal_text(a, json_get(body, "language")), &locale))
+		digest_bytes(digest, locale_shortest_tag(&locale));
+	else
+		digest_bytes(digest, STR_OF("en"));
 	digest_variables(digest, a, json_get(body, "variables"));
 	digest_given(digest, a, body);
 	digest_end(digest, out);

@@ -9,9 +9,9 @@
 #include "loop/job.h"
 
 #include "base/decimal.h"
+#include "base/locale.h"
 #include "base/text.h"
 #include "base/timestamp.h"
-#include "check/text/locale.h"
 #include "loop/content.h"
 #include "loop/job/given.h"
 
@@ -238,6 +238,7 @@ static enum dead_reason read_language(struct arena *a, struct str text, struct j
 			       STR_ARG(text));
 	job->spec.language_code = locale.code;
 	job->spec.language_name = locale.name;
+	job->spec.locale = locale.tag;
 	job->spec.language = str_is(locale.code, "ja") ? LANG_JA : LANG_EN;
 	return DEAD_NONE;
 }

@@ -379,7 +379,7 @@ static void put_rules(struct rendering *r)
 }
 
 /* Templates exist only in English and Japanese, so any other language is named here. The name comes
- * from our own list (check/text/locale.h) and needs no fence. */
+ * from our own list (base/locale.h) and needs no fence. */
 static void put_language(struct rendering *r)
 {
 	const struct str name = r->job->spec.language_name;

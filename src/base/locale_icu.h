@@ -1,0 +1,47 @@
+/*
+ * base/locale_icu.h - short UTF-16 strings, and error handling, for the files that format with ICU.
+ */
+#ifndef BASE_LOCALE_ICU_H
+#define BASE_LOCALE_ICU_H
+
+#include "base/arena.h"
+
+#include <unicode/ustring.h>
+
+enum { UTF16_MAX = 256 };
+
+struct utf16 {
+	UChar unit[UTF16_MAX];
+	int32_t n;
+};
+
+/* For calls whose arguments are known to be valid. */
+static inline void icu_must(UErrorCode status)
+{
+	if (U_FAILURE(status))
+		BUG("ICU failed: %s", u_errorName(status));
+}
+
+/* Returns false if @text is too long, or not UTF-8. */
+static inline bool utf16_of(struct str text, struct utf16 *out)
+{
+	UErrorCode status = U_ZERO_ERROR;
+
+	if (text.n > 3 * UTF16_MAX)
+		return false;
+	u_strFromUTF8(out->unit, UTF16_MAX, &out->n, text.p, (int32_t)text.n, &status);
+	return U_SUCCESS(status);
+}
+
+static inline struct str utf16_to_str(struct arena *a, const struct utf16 *text)
+{
+	UErrorCode status = U_ZERO_ERROR;
+	char bytes[3 * UTF16_MAX];
+	int32_t n = 0;
+
+	u_strToUTF8(bytes, sizeof(bytes), &n, text->unit, text->n, &status);
+	icu_must(status);
+	return arena_str(a, (struct str){bytes, (size_t)n});
+}
+
+#endif
