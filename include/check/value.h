@@ -1,0 +1,50 @@
+/*
+ * check/value.h - parses one value of a typed variable, and formats it for the reader.
+ *
+ * Nothing ambiguous is guessed. Errors say what is wrong and how to fix it, but name neither the
+ * variable nor its value, because they reach dead letters and logs. They read as the continuation
+ * of "NAME: ", such as "is not a number; ...".
+ */
+#ifndef CHECK_VALUE_H
+#define CHECK_VALUE_H
+
+#include "base/arena.h"
+#include "base/err.h"
+#include "check/job_spec.h"
+
+/* Indexed by enum variable_type, and terminated by NULL. */
+extern const char *const variable_type_names[];
+
+/* What a profile declares about one value. A string is absent if its key is not set. */
+struct value_spec {
+	enum variable_type type;
+	bool is_optional, is_private;
+	bool is_minor_units;		    /* money: 4900 is 49.00 */
+	struct str currency, currency_from; /* money: an ISO 4217 code, or the variable with one */
+	struct str zone, zone_from; /* date, datetime: an IANA name, or the variable with one */
+	/* date, datetime: the zone of values without an offset; "local" is the reader's zone */
+	struct str input_zone;
+	/* number, money, percent: the separators, such as "1.234,56"; percent: also "fraction" or
+	 * "percent"; date, datetime: an ICU pattern */
+	struct str format;
+};
+
+/* Validates a declaration when its profile is loaded: each key must suit the type and have a valid
+ * value, money needs a currency, and a datetime needs a zone. On failure, *key is the offending key
+ * ("type" if another key is missing), and @err continues "KEY: ". */
+bool value_spec_validate(const struct value_spec *, const char **key, struct err *err) MUST_CHECK;
+
+/* The parts of a job that a value depends on. */
+struct value_context {
+	struct str locale; /* job_spec.locale */
+	/* The raw values of the variables that currency_from and zone_from name; absent if they
+	 * have none. They are ignored if the declaration has a fixed currency or zone. */
+	struct str currency, zone;
+};
+
+/* Parses @raw, which is valid UTF-8, for a valid declaration. Sets every member of @out except its
+ * name. The strings are allocated in @a, or point into @raw or the declaration. */
+bool value_read(struct arena *a, const struct value_spec *, struct str raw,
+		const struct value_context *, struct variable *out, struct err *err) MUST_CHECK;
+
+#endif

@@ -1,0 +1,357 @@
+/*
+ * check/value/number.c - parses the types number, percent and money.
+ *
+ * A cell is split into its sign, its unit and its digits, such as "-", "$" and "1,249.50". The
+ * digits stay decimal digits throughout, so no value ever passes through a double.
+ */
+#include "check/value/parsers.h"
+
+#include "base/locale.h"
+#include "base/text.h"
+
+#include <ctype.h>
+
+enum { CELL_BYTES_MAX = 100, WHOLE_DIGITS_MAX = 24, DECIMALS_MAX = 15, MONEY_DECIMALS_MAX = 6 };
+enum { GROUP_DIGITS = 3, EXPONENT_DIGITS_MAX = 3 };
+/* A double has 15 reliable digits. Digits up to the fourth decimal are never taken for noise. */
+enum { DOUBLE_DIGITS = 15, KEPT_DECIMALS = 4 };
+
+/* These separate groups of digits under every format. */
+#define GROUP_SPACES " \u00A0\u202F\u2009'’"
+
+static const struct separators {
+	struct str format;
+	char point, group;
+} formats[] = {
+	{STR("1,234.56"), '.', ','}, {STR("1.234,56"), ',', '.'}, {STR("1234.56"), '.', 0},
+	{STR("1234,56"), ',', 0},    {STR("1 234,56"), ',', 0},	  {STR("1'234.56"), '.', 0},
+};
+
+struct cell {
+	bool is_negative;
+	struct str unit;     /* "$", "EUR" or "%"; may be empty */
+	struct str mantissa; /* digits and separators */
+	int exponent;
+};
+
+/* The value is 0.DIGITS * 10^point. There are no leading or trailing zeros. */
+struct number {
+	bool is_negative;
+	char digit[CELL_BYTES_MAX + 1];
+	int n, point;
+};
+
+static const struct separators *separators_named(struct str format)
+{
+	return str_row(format, formats, sizeof(formats) / sizeof(*formats));
+}
+
+bool validate_number_format(const struct value_spec *spec, struct err *err)
+{
+	const bool is_percent = spec->type == VARIABLE_PERCENT;
+
+	if (separators_named(spec->format) ||
+	    (is_percent && (str_is(spec->format, "fraction") || str_is(spec->format, "percent"))))
+		return true;
+	return ERR_SET(err, false,
+		       "expected %s\"1,234.56\", \"1.234,56\", \"1234.56\", \"1234,56\", "
+		       "\"1 234,56\" or \"1'234.56\"",
+		       is_percent ? "fraction (0.2 is 20%), percent (0.2 is 0.2%), " : "");
+}
+
+/* ---- sign, unit and exponent ---- */
+
+static bool is_digit_at(struct str s, size_t at)
+{
+	return at < s.n && isdigit((unsigned char)s.p[at]);
+}
+
+/* Removes @affix from either end of *s. */
+static bool strip(struct str *s, const char *affix)
+{
+	const size_t n = strlen(affix);
+	const bool is_prefix = str_starts(*s, affix);
+
+	if (!is_prefix && !str_ends(*s, str_c(affix)))
+		return false;
+	*s = text_trim(str_sub(*s, is_prefix ? n : 0, s->n - n));
+	return true;
+}
+
+static bool strip_minus(struct str *s)
+{
+	return strip(s, "-") || strip(s, "−");
+}
+
+/* Splits "1.2345E+3" into its mantissa and exponent. */
+static bool split_exponent(struct str text, struct cell *cell)
+{
+	const char *e = memchr(text.p, 'e', text.n);
+
+	e = e ? e : memchr(text.p, 'E', text.n);
+	cell->mantissa = e ? (struct str){text.p, (size_t)(e - text.p)} : text;
+	if (!e)
+		return true;
+	const size_t n_sign = e[1] == '-' || e[1] == '+';
+	const struct str digits = str_sub(text, cell->mantissa.n + 1 + n_sign, text.n);
+
+	if (digits.n > EXPONENT_DIGITS_MAX || !str_only(digits, "0123456789"))
+		return false;
+	for (size_t i = 0; i < digits.n; i++)
+		cell->exponent = cell->exponent * 10 + (e[1] == '-' ? -1 : 1) * (digits.p[i] - '0');
+	return true;
+}
+
+/* A negative number may be written -5, $-5, -$5, 5- or (5). */
+static bool split_cell(struct str text, struct cell *out)
+{
+	size_t from = 0, to = text.n;
+
+	while (from < to && !is_digit_at(text, from))
+		from++;
+	while (from < to && !is_digit_at(text, to - 1))
+		to--;
+	if (from == to || text.n > CELL_BYTES_MAX)
+		return false;
+	/* The point in ".5" belongs to the number, and the one in "Rs.5" does not. */
+	if (from && text.p[from - 1] == '.' && !text_is_word(text_ending_at(text, from - 1)))
+		from--;
+	struct str head = text_trim(str_sub(text, 0, from));
+	struct str tail = text_trim(str_sub(text, to, text.n));
+
+	*out = (struct cell){0};
+	if (str_has(head, "(") && str_has(tail, ")"))
+		out->is_negative = strip(&head, "(") && strip(&tail, ")");
+	else if (!strip(&head, "+"))
+		out->is_negative = strip_minus(&head) || strip_minus(&tail);
+	out->unit = head.n ? head : tail;
+	return !(head.n && tail.n) && split_exponent(str_sub(text, from, to - from), out);
+}
+
+/* ---- digits ---- */
+
+/* Whether the only separator is @mark, in a position where it could also group thousands. */
+static bool may_group(const struct cell *cell, char mark)
+{
+	const struct str s = cell->mantissa;
+	const size_t at = s.n - GROUP_DIGITS - 1;
+
+	return s.n > GROUP_DIGITS + 1 && at <= GROUP_DIGITS && s.p[at] == mark && s.p[0] != '0' &&
+	       !cell->exponent && str_only(str_sub(s, 0, at), "0123456789") &&
+	       str_only(str_sub(s, at + 1, s.n), "0123456789");
+}
+
+/* Without a format, the last point or comma is the decimal separator, unless it is repeated. */
+static struct separators infer_separators(struct str s)
+{
+	const char *point = memrchr(s.p, '.', s.n), *comma = memrchr(s.p, ',', s.n);
+	const char *last = !point || (comma && comma > point) ? comma : point;
+	const bool is_repeated = last && memchr(s.p, *last, s.n) != last;
+
+	return formats[last && (*last == ',') != is_repeated];
+}
+
+/* Copies the digits. Groups have three digits, or two before the last, as in "1,18,500". */
+static bool read_digits(struct str s, struct separators separators, struct number *out)
+{
+	int n_group = 0, run = 0;
+	int32_t c;
+	size_t at = 0;
+
+	while ((c = text_next(s, &at)) >= 0 && c != separators.point) {
+		if (c >= '0' && c <= '9') {
+			out->digit[out->n++] = (char)c;
+			run++;
+			continue;
+		}
+		if (!c || (c != separators.group && !text_is_among(c, GROUP_SPACES)) ||
+		    run < (n_group ? 2 : 1) || run > GROUP_DIGITS || out->digit[0] == '0')
+			return false;
+		n_group++;
+		run = 0;
+	}
+	const struct str decimals = str_sub(s, at, s.n);
+
+	out->point = out->n;
+	for (size_t i = 0; i < decimals.n; i++)
+		out->digit[out->n++] = decimals.p[i];
+	return (!n_group || run == GROUP_DIGITS) && str_only(decimals, "0123456789");
+}
+
+static void trim_zeros(struct number *number)
+{
+	int n_leading = 0;
+
+	while (number->n && number->digit[number->n - 1] == '0')
+		number->n--;
+	while (n_leading < number->n && number->digit[n_leading] == '0')
+		n_leading++;
+	number->n -= n_leading;
+	number->point -= n_leading;
+	memmove(number->digit, number->digit + n_leading, (size_t)number->n);
+}
+
+/* Rounds 59.970000000000006 to 59.97. */
+static void round_float_noise(struct number *number)
+{
+	const int certain = number->point + KEPT_DECIMALS;
+	const int n_kept = certain > DOUBLE_DIGITS ? certain : DOUBLE_DIGITS;
+
+	if (number->n <= n_kept)
+		return;
+	const bool rounds_up = number->digit[n_kept] >= '5';
+
+	number->n = n_kept;
+	while (number->n && number->digit[number->n - 1] == (rounds_up ? '9' : '0'))
+		number->n--;
+	if (number->n == 0) { /* all nines */
+		number->digit[number->n++] = '1';
+		number->point++;
+	} else if (rounds_up) {
+		number->digit[number->n - 1]++;
+	}
+}
+
+static int decimals_of(const struct number *number)
+{
+	return number->n && number->n > number->point ? number->n - number->point : 0;
+}
+
+static bool reject_syntax(const struct parse *p)
+{
+	if (separators_named(p->spec->format))
+		return REJECT(p, "is not a number in the format \"%.*s\"",
+			      STR_ARG(p->spec->format));
+	return REJECT(p, "is not a number; expected digits, such as 1234.56");
+}
+
+/* A lone comma before three digits is ambiguous. A lone point is ambiguous only if the caller says
+ * so, because that is how every program writes decimals. */
+static bool read_number(const struct parse *p, const struct cell *cell, bool is_point_ambiguous,
+			struct number *out)
+{
+	const struct separators *stated = separators_named(p->spec->format);
+
+	*out = (struct number){.is_negative = cell->is_negative};
+	if (!stated && (may_group(cell, ',') || (is_point_ambiguous && may_group(cell, '.'))))
+		return REJECT(p, "is ambiguous, because its separator may mark either thousands or "
+				 "decimals; set the variable's format to \"1,234.56\" or "
+				 "\"1.234,56\"");
+	if (!read_digits(cell->mantissa, stated ? *stated : infer_separators(cell->mantissa), out))
+		return reject_syntax(p);
+	out->point += cell->exponent;
+	trim_zeros(out);
+	round_float_noise(out);
+	return true;
+}
+
+/* Sets out->exact. */
+static bool write_exact(const struct parse *p, const struct number *number, int decimals_max)
+{
+	const int point = number->n ? number->point : 0;
+	char text[WHOLE_DIGITS_MAX + DECIMALS_MAX + sizeof("-0.")];
+	size_t n = 0;
+
+	if (point > WHOLE_DIGITS_MAX)
+		return REJECT(p, "is too large; the maximum is %d digits", WHOLE_DIGITS_MAX);
+	if (decimals_of(number) > decimals_max)
+		return REJECT(p, "has more than %d decimals; round it in the export", decimals_max);
+	if (number->is_negative && number->n)
+		text[n++] = '-';
+	for (int i = point > 0 ? 0 : point - 1; i < point || i < number->n; i++) {
+		if (i == point)
+			text[n++] = '.';
+		text[n++] = i >= 0 && i < number->n ? number->digit[i] : '0';
+	}
+	p->out->exact = arena_str(p->a, (struct str){text, n});
+	return true;
+}
+
+/* ---- the types ---- */
+
+bool parse_number(const struct parse *p)
+{
+	struct number number;
+	struct cell cell;
+
+	if (!split_cell(p->text, &cell) || cell.unit.n)
+		return reject_syntax(p);
+	if (!read_number(p, &cell, false, &number) || !write_exact(p, &number, DECIMALS_MAX))
+		return false;
+	p->out->value = locale_number(p->a, p->context->locale, p->out->exact);
+	return true;
+}
+
+bool parse_percent(const struct parse *p)
+{
+	struct number number;
+	struct cell cell;
+
+	if (!split_cell(p->text, &cell) || (cell.unit.n && !str_is(cell.unit, "%")))
+		return reject_syntax(p);
+	if (!read_number(p, &cell, false, &number))
+		return false;
+	if (!cell.unit.n && str_is(p->spec->format, "fraction"))
+		number.point += 2;
+	else if (!cell.unit.n && !str_is(p->spec->format, "percent") && number.n &&
+		 number.point <= 0)
+		return REJECT(p, "is ambiguous, because it is below 1 and has no percent sign; set "
+				 "the variable's format to fraction (0.2 is 20%%) or percent (0.2 "
+				 "is 0.2%%)");
+	if (!write_exact(p, &number, DECIMALS_MAX))
+		return false;
+	p->out->value = locale_percent(p->a, p->context->locale, p->out->exact);
+	return true;
+}
+
+static bool find_currency(const struct parse *p, struct currency *out)
+{
+	const struct value_spec *spec = p->spec;
+	const struct str code = spec->currency.p ? spec->currency : p->context->currency;
+
+	if (!code.n)
+		return REJECT(p, "has no currency, because %.*s has no value",
+			      STR_ARG(spec->currency_from));
+	if (!currency_find(text_trim(code), out))
+		return REJECT(p,
+			      "has an unknown currency; %.*s must be an ISO 4217 code, such as EUR",
+			      STR_ARG(spec->currency_from));
+	return true;
+}
+
+static bool is_unit_of(const struct parse *p, struct str unit, struct str currency)
+{
+	struct currency named;
+
+	if (currency_find(unit, &named))
+		return str_eq(named.code, currency);
+	return locale_is_currency_sign(p->a, p->context->locale, currency, unit);
+}
+
+bool parse_money(const struct parse *p)
+{
+	struct currency currency;
+	struct number number;
+	struct cell cell;
+
+	if (!find_currency(p, &currency))
+		return false;
+	if (!split_cell(p->text, &cell))
+		return reject_syntax(p);
+	if (cell.unit.n && !is_unit_of(p, cell.unit, currency.code))
+		return REJECT(p, "has a sign or a word that is not its currency; correct the "
+				 "currency, or export only the number");
+	if (!read_number(p, &cell, currency.exponent < GROUP_DIGITS, &number))
+		return false;
+	if (p->spec->is_minor_units && (cell.unit.n || decimals_of(&number)))
+		return REJECT(p, "is not a plain integer, as minor_units requires; export 4900 for "
+				 "49.00, or remove minor_units");
+	if (p->spec->is_minor_units)
+		number.point -= currency.exponent;
+	if (!write_exact(p, &number, MONEY_DECIMALS_MAX))
+		return false;
+	p->out->currency = arena_str(p->a, currency.code);
+	p->out->value = locale_money(p->a, p->context->locale, p->out->exact, currency.code,
+				     currency.exponent);
+	return true;
+}

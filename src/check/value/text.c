@@ -1,0 +1,160 @@
+/*
+ * check/value/text.c - validates the types name, email and url.
+ *
+ * Customers type these values themselves, and they are copied into the output. A name must
+ * therefore be unable to carry a link or markup past the checks.
+ */
+#include "check/value/parsers.h"
+
+#include "base/range.h"
+#include "base/text.h"
+#include "check/link.h"
+
+#include <ctype.h>
+#include <strings.h>
+
+enum { NAME_CHARACTERS_MAX = 200, EMAIL_BYTES_MAX = 254, URL_BYTES_MAX = 4096, PORT_MAX = 65535 };
+
+/* Control characters, line separators, direction controls and other invisible characters. The
+ * joiners and variation selectors are missing, because Persian and Japanese names need them. */
+static const struct range hidden[] = {
+	{0, 0x1F},	    {0x7F, 0x9F},	{0xAD, 0xAD},	    {0x34F, 0x34F},
+	{0x61C, 0x61C},	    {0x115F, 0x1160},	{0x17B4, 0x17B5},   {0x200B, 0x200B},
+	{0x200E, 0x200F},   {0x2028, 0x202E},	{0x2060, 0x206F},   {0x2800, 0x2800},
+	{0x3164, 0x3164},   {0xFEFF, 0xFEFF},	{0xFFA0, 0xFFA0},   {0xFFF0, 0xFFFC},
+	{0x1BCA0, 0x1BCA3}, {0x1D173, 0x1D17A}, {0xE0000, 0xE00FF},
+};
+
+/* Whether @text has "&amp;" or "&#39;". "AT&T;" is not a character reference. */
+static bool has_entity(struct str text)
+{
+	struct str part;
+
+	str_part(&text, "&", &part);
+	while (str_part(&text, "&", &part)) {
+		size_t n = str_starts(part, "#");
+
+		while (n < part.n && isalnum((unsigned char)part.p[n]))
+			n++;
+		if (n > 1 && n < part.n && part.p[n] == ';')
+			return true;
+	}
+	return false;
+}
+
+/* Whether @sign stands at the start of a word and again later, as in *bold* but not in E*TRADE. */
+static bool has_emphasis(struct str text, char sign)
+{
+	for (size_t i = 0; i < text.n; i++)
+		if (text.p[i] == sign && !text_is_word(text_ending_at(text, i)))
+			return memchr(text.p + i + 1, sign, text.n - i - 1);
+	return false;
+}
+
+static bool has_markup(struct str text)
+{
+	static const char *const signs[] = {"<",  ">",	"{",  "}",   "](",
+					    "**", "__", "~~", "\\n", NULL};
+
+	for (const char *const *sign = signs; *sign; sign++)
+		if (str_has(text, *sign))
+			return true;
+	return str_starts(text, "# ") || has_entity(text) || has_emphasis(text, '*') ||
+	       has_emphasis(text, '_') || has_emphasis(text, '`');
+}
+
+bool parse_name(const struct parse *p)
+{
+	int32_t c;
+
+	if (text_code_points(p->text) > NAME_CHARACTERS_MAX)
+		return REJECT(p, "is too long for a name; the maximum is %d characters",
+			      NAME_CHARACTERS_MAX);
+	for (size_t at = 0; (c = text_next(p->text, &at)) >= 0;)
+		if (IS_IN(c, hidden))
+			return REJECT(p,
+				      "has a control or invisible character (U+%04X), which a "
+				      "name must not have; remove it",
+				      (unsigned)c);
+	if (has_markup(p->text))
+		return REJECT(p,
+			      "has markup, such as an HTML tag, a character reference or Markdown; "
+			      "export the name as plain text");
+	if (link_occurs_in(p->text))
+		return REJECT(
+			p, "has a link or an email address, which a name must not have; remove it");
+	return true;
+}
+
+/* Whether @text has no whitespace, no invisible character, and none of @forbidden. */
+static bool is_one_word(struct str text, const char *forbidden)
+{
+	int32_t c;
+
+	for (size_t at = 0; (c = text_next(text, &at)) >= 0;)
+		if (IS_IN(c, hidden) || text_is_space(c) || text_is_among(c, forbidden))
+			return false;
+	return true;
+}
+
+/* Two or more labels of letters, digits, hyphens and underscores, in any script. */
+static bool is_host(struct str host)
+{
+	struct str label;
+	int n = 0;
+
+	for (; str_part(&host, ".", &label); n++) {
+		for (size_t i = 0; i < label.n; i++)
+			if (ispunct((unsigned char)label.p[i]) && !strchr("-_", label.p[i]))
+				return false;
+		if (!label.n)
+			return false;
+	}
+	return n > 1;
+}
+
+bool parse_email(const struct parse *p)
+{
+	struct str host = p->text, user;
+
+	if (p->text.n <= EMAIL_BYTES_MAX && is_one_word(p->text, "\"(),:;<>[\\]") &&
+	    str_part(&host, "@", &user) && user.n && is_host(host))
+		return true;
+	return REJECT(p, "is not an email address; expected a single address without a display "
+			 "name, such as name@example.com");
+}
+
+/* Returns what stands between "http://" or "https://" and the path, or the absent string. */
+static struct str authority_of(struct str url)
+{
+	struct str scheme;
+	size_t n = 0;
+
+	if (!str_part(&url, "://", &scheme) || scheme.n < strlen("http") ||
+	    scheme.n > strlen("https") || strncasecmp(scheme.p, "https", scheme.n) != 0)
+		return str_c(NULL);
+	while (n < url.n && !memchr("/?#", url.p[n], 3))
+		n++;
+	return (struct str){url.p, n};
+}
+
+bool parse_url(const struct parse *p)
+{
+	struct str port = authority_of(p->text), host;
+	int64_t number;
+
+	if (p->text.n > URL_BYTES_MAX)
+		return REJECT(p, "is too long for a URL; the maximum is %d bytes", URL_BYTES_MAX);
+	if (!port.p)
+		return REJECT(p, "is not a URL; it must begin with https:// or http://");
+	if (!is_one_word(p->text, "\"<>\\`{}"))
+		return REJECT(p, "has a space or another character that a URL must not have; "
+				 "percent-encode it");
+	if (str_has(port, "@"))
+		return REJECT(p, "has a user name, which can disguise the host; remove it");
+	str_part(&port, ":", &host);
+	if (!is_host(host) || (port.p && !str_to_int(port, 1, PORT_MAX, &number)))
+		return REJECT(p,
+			      "has no valid host; expected a URL such as https://example.com/pay");
+	return true;
+}

@@ -1,0 +1,305 @@
+/*
+ * check/value/time.c - parses the types date and datetime.
+ *
+ * A cell is first read as it is written, into a struct moment. If the moment identifies an instant,
+ * either by its own offset or through `input_zone`, it is then converted to the reader's zone.
+ */
+#include "check/value/parsers.h"
+
+#include "base/locale.h"
+#include "base/text.h"
+#include "base/zone.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+/* The range excludes 0001-01-01 and 9999-12-31, which databases use for "no date". */
+enum { YEAR_MIN = 1800, YEAR_MAX = 2999, OFFSET_HOURS_MAX = 15, PATTERN_BYTES_MAX = 100 };
+
+struct moment {
+	int64_t wall_s;
+	bool has_time, has_offset;
+	int offset_s;
+};
+
+/* ---- ISO 8601 and Unix time ---- */
+
+static bool take(struct str *s, const char *prefix)
+{
+	if (!str_starts(*s, prefix))
+		return false;
+	*s = str_sub(*s, strlen(prefix), s->n);
+	return true;
+}
+
+static size_t count_digits(struct str s)
+{
+	size_t n = 0;
+
+	while (n < s.n && isdigit((unsigned char)s.p[n]))
+		n++;
+	return n;
+}
+
+/* Consumes @min to @max digits. */
+static bool take_number(struct str *s, size_t min, size_t max, int *out)
+{
+	const size_t n = count_digits(str_sub(*s, 0, max));
+
+	*out = 0;
+	for (size_t i = 0; i < n; i++)
+		*out = *out * 10 + (s->p[i] - '0');
+	*s = str_sub(*s, n, s->n);
+	return n >= min;
+}
+
+/* Consumes optional fractional seconds, which no reader is shown. */
+static void skip_fraction(struct str *s)
+{
+	if (count_digits(str_sub(*s, 1, s->n)) && (take(s, ".") || take(s, ",")))
+		*s = str_sub(*s, count_digits(*s), s->n);
+}
+
+/* 2027-03-04, 2027/3/4, 2027.03.04 or 20270304. No country writes the year and then the day. */
+static bool take_date(struct str *s, struct civil_time *t)
+{
+	if (!take_number(s, 4, 4, &t->year))
+		return false;
+	const char *separator = take(s, "-") ? "-" : take(s, "/") ? "/" : take(s, ".") ? "." : "";
+	const size_t min = *separator ? 1 : 2;
+
+	return take_number(s, min, 2, &t->month) && take(s, separator) &&
+	       take_number(s, min, 2, &t->day);
+}
+
+/* 7:30, 07:30:00.123 or 073000 */
+static bool take_time(struct str *s, struct civil_time *t)
+{
+	if (!take_number(s, 1, 2, &t->hour))
+		return false;
+	const char *separator = take(s, ":") ? ":" : "";
+
+	if (!take_number(s, 2, 2, &t->minute))
+		return false;
+	if (*separator ? !take(s, separator) : !count_digits(*s))
+		return true;
+	if (!take_number(s, 2, 2, &t->second))
+		return false;
+	skip_fraction(s);
+	return true;
+}
+
+/* All of @s is Z, UTC, GMT, +05, +0530 or +05:30. Go adds the name of the zone after a space, and
+ * Java adds it in brackets. */
+static bool read_offset(struct str s, int *offset_s)
+{
+	int hour, minute = 0;
+
+	take(&s, " ");
+	if (str_is(s, "Z") || str_is(s, "z") || str_is(s, "UTC") || str_is(s, "GMT"))
+		return true;
+	const bool is_west = take(&s, "-");
+
+	if ((!is_west && !take(&s, "+")) || !take_number(&s, 2, 2, &hour))
+		return false;
+	if ((take(&s, ":") || count_digits(s)) && !take_number(&s, 2, 2, &minute))
+		return false;
+	*offset_s = (is_west ? -1 : 1) * (hour * HOUR_S + minute * MINUTE_S);
+	if (hour > OFFSET_HOURS_MAX || minute >= 60)
+		return false;
+	if (take(&s, "["))
+		return str_ends(s, STR_OF("]")) && zone_find(str_sub(s, 0, s.n - 1));
+	return !s.n || (take(&s, " ") && s.n >= 3 && str_only(s, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"));
+}
+
+static bool read_iso(struct str s, struct moment *out)
+{
+	struct civil_time t = {0};
+
+	if (!take_date(&s, &t))
+		return false;
+	out->has_time = take(&s, "T") || take(&s, "t") || take(&s, " ");
+	if (out->has_time ? !take_time(&s, &t) : s.n > 0)
+		return false;
+	out->has_offset = s.n > 0;
+	return (!out->has_offset || read_offset(s, &out->offset_s)) &&
+	       civil_to_wall(t, &out->wall_s);
+}
+
+/* Seconds have 9 or 10 digits (from 1973 on), and milliseconds 13 (from 2001 on). The other lengths
+ * could as well be something else, such as 202703041230. */
+static bool read_unix(struct str s, struct moment *out)
+{
+	enum { SECONDS_DIGITS = 10, MILLISECONDS_DIGITS = 13 };
+	const size_t n = count_digits(s);
+	struct str rest = str_sub(s, n, s.n);
+
+	skip_fraction(&rest);
+	if (rest.n || (n != SECONDS_DIGITS - 1 && n != SECONDS_DIGITS && n != MILLISECONDS_DIGITS))
+		return false;
+	*out = (struct moment){.has_time = true, .has_offset = true};
+	return str_to_int(str_sub(s, 0, n < SECONDS_DIGITS ? n : SECONDS_DIGITS), 0, INT64_MAX,
+			  &out->wall_s);
+}
+
+/* ---- ICU patterns ---- */
+
+/* Whether @pattern has one of @letters outside quotes. */
+static bool has_field(struct str pattern, const char *letters)
+{
+	bool is_quoted = false;
+
+	for (size_t i = 0; i < pattern.n; i++) {
+		is_quoted ^= pattern.p[i] == '\'';
+		if (!is_quoted && pattern.p[i] && strchr(letters, pattern.p[i]))
+			return true;
+	}
+	return false;
+}
+
+/* ICU accepts many patterns that silently give a wrong date: Y is the year of the week, D the day
+ * of the year, and m the minute. Names of zones (z) are ambiguous. */
+bool validate_time_format(const struct value_spec *spec, struct err *err)
+{
+	const struct str pattern = spec->format;
+	const bool has_hour = has_field(pattern, "Hh");
+
+	if (pattern.n > PATTERN_BYTES_MAX ||
+	    has_field(pattern, "%ABCDFGIJKLNOPQRTUVWYbcefgijklnopqrtuvwz"))
+		return ERR_SET(
+			err, false,
+			"expected an ICU pattern, such as \"dd/MM/yyyy HH:mm\", with y (year), "
+			"M (month), d (day), E (weekday), H or h (hour), a (AM or PM), m "
+			"(minute), s (second), S (fraction) and X (offset); put other "
+			"letters in single quotes");
+	if (!has_field(pattern, "y") || !has_field(pattern, "M") || !has_field(pattern, "d"))
+		return ERR_SET(err, false,
+			       "needs a year (y), a month (M) and a day (d), as in dd/MM/yyyy");
+	if (has_field(pattern, "h") != has_field(pattern, "a"))
+		return ERR_SET(err, false,
+			       "needs h and a together (h:mm a), or the 24-hour clock (HH:mm)");
+	if (!has_hour && (spec->type == VARIABLE_DATETIME || has_field(pattern, "msSXxZ")))
+		return ERR_SET(err, false, "needs an hour, as in \"dd/MM/yyyy HH:mm\"");
+	return true;
+}
+
+static bool read_moment(const struct parse *p, struct moment *out)
+{
+	const struct str pattern = p->spec->format;
+
+	*out = (struct moment){.has_time = has_field(pattern, "Hh"),
+			       .has_offset = has_field(pattern, "XxZ")};
+	if (pattern.p && !locale_parse_time(p->a, pattern, p->text, &out->wall_s, &out->offset_s))
+		return REJECT(p, "is not a valid %s in the format \"%.*s\"",
+			      variable_type_names[p->spec->type], STR_ARG(pattern));
+	if (!pattern.p && !read_unix(p->text, out) && !read_iso(p->text, out))
+		return REJECT(p,
+			      "is not a valid %s in ISO 8601 or Unix time; export it as %s, or set "
+			      "the variable's format, such as %s",
+			      variable_type_names[p->spec->type],
+			      p->spec->type == VARIABLE_DATE ? "yyyy-MM-dd"
+							     : "yyyy-MM-ddTHH:mm:ssZ",
+			      p->spec->type == VARIABLE_DATE ? "dd/MM/yyyy or MM/dd/yyyy"
+							     : "\"dd/MM/yyyy HH:mm\"");
+	const int year = civil_of_wall(out->wall_s).year;
+
+	if (year < YEAR_MIN || year > YEAR_MAX)
+		return REJECT(p, "is outside the years %d to %d; leave a missing date empty",
+			      YEAR_MIN, YEAR_MAX);
+	return true;
+}
+
+/* ---- zones ---- */
+
+/* Sets *unix_s to the instant of a moment that has a time. */
+static bool find_instant(const struct parse *p, const struct moment *moment,
+			 const struct zone *readers, int64_t *unix_s)
+{
+	const struct str input_zone = p->spec->input_zone;
+
+	*unix_s = moment->wall_s - moment->offset_s;
+	if (moment->has_offset)
+		return true;
+	if (!input_zone.p)
+		return REJECT(p, "has no UTC offset; set the variable's input_zone to the zone of "
+				 "the export, such as UTC, or to local if it is the reader's time");
+	const int n = zone_resolve(str_is(input_zone, "local") ? readers : zone_find(input_zone),
+				   moment->wall_s, unix_s);
+
+	return n == 1 || REJECT(p,
+				"%s in its input_zone, because the clocks change then; export it "
+				"with a UTC offset",
+				n ? "occurs twice" : "does not exist");
+}
+
+/* Converts a moment that has a time to the reader's zone, and sets *name to that zone. */
+static bool convert(const struct parse *p, struct moment *moment, struct str *name)
+{
+	const struct value_spec *spec = p->spec;
+	int64_t unix_s;
+
+	*name = spec->zone.p ? spec->zone : p->context->zone;
+	if (!name->n)
+		return REJECT(p, "has no time zone, because %.*s has no value",
+			      STR_ARG(spec->zone_from));
+	*name = text_trim(*name);
+	const struct zone *zone = zone_find(*name);
+
+	if (!zone)
+		return REJECT(p,
+			      "has an unknown time zone; %.*s must be an IANA name, such as "
+			      "America/New_York",
+			      STR_ARG(spec->zone_from));
+	if (!find_instant(p, moment, zone, &unix_s))
+		return false;
+	moment->offset_s = zone_offset(zone, unix_s);
+	moment->wall_s = unix_s + moment->offset_s;
+	return true;
+}
+
+/* ---- the types ---- */
+
+bool parse_date(const struct parse *p)
+{
+	const bool has_zone = p->spec->zone.p || p->spec->zone_from.p;
+	struct moment moment;
+	struct str zone;
+
+	if (!read_moment(p, &moment))
+		return false;
+	if (has_zone && moment.has_time && !convert(p, &moment, &zone))
+		return false;
+	/* Midnight is how systems without a date type write a date. */
+	if (!has_zone && moment.has_offset && moment.wall_s % DAY_S != 0)
+		return REJECT(p, "is an instant, whose date depends on the time zone; set the "
+				 "variable's zone or zone_from");
+	const struct civil_time t = civil_of_wall(moment.wall_s);
+
+	p->out->exact = arena_printf(p->a, "%04d-%02d-%02d", t.year, t.month, t.day);
+	p->out->value = locale_date(p->a, p->context->locale, moment.wall_s);
+	return true;
+}
+
+bool parse_datetime(const struct parse *p)
+{
+	struct moment moment;
+	struct str zone;
+
+	if (!read_moment(p, &moment))
+		return false;
+	if (!moment.has_time)
+		return REJECT(p,
+			      "has no time of day; add one, or change the variable's type to date");
+	if (!convert(p, &moment, &zone))
+		return false;
+	const struct civil_time t = civil_of_wall(moment.wall_s);
+	const int minutes = abs(moment.offset_s) / MINUTE_S;
+
+	p->out->zone = arena_str(p->a, zone);
+	p->out->exact = arena_printf(p->a, "%04d-%02d-%02dT%02d:%02d:%02d%c%02d:%02d", t.year,
+				     t.month, t.day, t.hour, t.minute, t.second,
+				     moment.offset_s < 0 ? '-' : '+', minutes / 60, minutes % 60);
+	p->out->value =
+		locale_datetime(p->a, p->context->locale, moment.wall_s, moment.offset_s, zone);
+	return true;
+}

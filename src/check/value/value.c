@@ -1,0 +1,108 @@
+/*
+ * check/value/value.c - the table of variable types, and the validation of a declaration.
+ */
+#include "check/value.h"
+
+#include "base/text.h"
+#include "base/zone.h"
+#include "check/value/parsers.h"
+
+const char *const variable_type_names[] = {
+	[VARIABLE_STRING] = "string",	  [VARIABLE_NAME] = "name",   [VARIABLE_NUMBER] = "number",
+	[VARIABLE_PERCENT] = "percent",	  [VARIABLE_MONEY] = "money", [VARIABLE_DATE] = "date",
+	[VARIABLE_DATETIME] = "datetime", [VARIABLE_EMAIL] = "email", [VARIABLE_URL] = "url",
+	[N_VARIABLE_TYPES] = NULL,
+};
+
+static const struct type {
+	bool (*parse)(const struct parse *); /* NULL if every text is valid */
+	bool (*validate_format)(const struct value_spec *, struct err *); /* NULL if it has none */
+} types[N_VARIABLE_TYPES] = {
+	[VARIABLE_NAME] = {parse_name, NULL},
+	[VARIABLE_NUMBER] = {parse_number, validate_number_format},
+	[VARIABLE_PERCENT] = {parse_percent, validate_number_format},
+	[VARIABLE_MONEY] = {parse_money, validate_number_format},
+	[VARIABLE_DATE] = {parse_date, validate_time_format},
+	[VARIABLE_DATETIME] = {parse_datetime, validate_time_format},
+	[VARIABLE_EMAIL] = {parse_email, NULL},
+	[VARIABLE_URL] = {parse_url, NULL},
+};
+
+/* Returns the first key that is set although the type has no use for it, or NULL. */
+static const char *unsuitable_key(const struct value_spec *spec)
+{
+	const bool is_money = spec->type == VARIABLE_MONEY;
+	const bool is_time = spec->type == VARIABLE_DATE || spec->type == VARIABLE_DATETIME;
+	const struct {
+		const char *name;
+		bool is_set, is_suitable;
+	} keys[] = {
+		{"currency", spec->currency.p, is_money},
+		{"currency_from", spec->currency_from.p, is_money},
+		{"minor_units", spec->is_minor_units, is_money},
+		{"zone", spec->zone.p, is_time},
+		{"zone_from", spec->zone_from.p, is_time},
+		{"input_zone", spec->input_zone.p, is_time},
+		{"format", spec->format.p, types[spec->type].validate_format},
+	};
+
+	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
+		if (keys[i].is_set && !keys[i].is_suitable)
+			return keys[i].name;
+	return NULL;
+}
+
+/* Returns the key of the first error in the declaration's currency and zones, or NULL. */
+static const char *invalid_key(const struct value_spec *spec, struct err *err)
+{
+	const bool has_zone = spec->zone.p || spec->zone_from.p;
+	struct currency currency;
+
+	if (spec->currency.p && spec->currency_from.p)
+		return ERR_SET(err, "currency_from", "conflicts with currency; remove one of them");
+	if (spec->type == VARIABLE_MONEY && !spec->currency.p && !spec->currency_from.p)
+		return ERR_SET(
+			err, "type",
+			"money needs a currency; add a code (currency: EUR), or the variable "
+			"that has one (currency_from: NAME)");
+	if (spec->currency.p && !currency_find(spec->currency, &currency))
+		return ERR_SET(err, "currency",
+			       "is not a known currency; use an ISO 4217 code, such as EUR");
+	if (spec->zone.p && spec->zone_from.p)
+		return ERR_SET(err, "zone_from", "conflicts with zone; remove one of them");
+	if ((spec->type == VARIABLE_DATETIME || spec->input_zone.p) && !has_zone)
+		return ERR_SET(err, spec->input_zone.p ? "input_zone" : "type",
+			       "needs the reader's time zone; add a name (zone: Europe/Berlin), or "
+			       "the variable that has one (zone_from: NAME)");
+	if (spec->zone.p && !zone_find(spec->zone))
+		return ERR_SET(err, "zone",
+			       "is not a known time zone; use an IANA name, such as Europe/Berlin "
+			       "or UTC");
+	if (spec->input_zone.p && !str_is(spec->input_zone, "local") &&
+	    !zone_find(spec->input_zone))
+		return ERR_SET(err, "input_zone",
+			       "is not a known time zone; use an IANA name, such as Europe/Berlin "
+			       "or UTC, or local for the reader's zone");
+	return NULL;
+}
+
+bool value_spec_validate(const struct value_spec *spec, const char **key, struct err *err)
+{
+	if ((*key = unsuitable_key(spec)))
+		return ERR_SET(err, false, "does not apply to the type %s; remove it",
+			       variable_type_names[spec->type]);
+	if ((*key = invalid_key(spec, err)))
+		return false;
+	*key = "format";
+	return !spec->format.p || types[spec->type].validate_format(spec, err);
+}
+
+bool value_read(struct arena *a, const struct value_spec *spec, struct str raw,
+		const struct value_context *context, struct variable *out, struct err *err)
+{
+	*out = (struct variable){.name = out->name, .value = raw, .type = spec->type};
+	if (!types[spec->type].parse)
+		return true;
+	out->value = text_trim(raw);
+	return types[spec->type].parse(&(struct parse){a, spec, context, out->value, out, err});
+}
