@@ -17,7 +17,7 @@ endif
 # `once` defers a command until its first use, because install-packages may have to run first.
 once = $(eval $(1) := $$(shell $(2)))$($(1))
 PACKAGES = libuv rdkafka libcurl libmicrohttpd json-c libpq libpcre2-8 \
-	libutf8proc icu-uc icu-i18n libpsl libcmark yaml-0.1 libcrypto libseccomp
+	icu-uc icu-i18n libpsl libcmark yaml-0.1 libcrypto libseccomp
 PKG_CFLAGS = $(call once,PKG_CFLAGS,pkg-config --cflags $(PACKAGES))
 PKG_LIBS   = $(call once,PKG_LIBS,pkg-config --libs $(PACKAGES))
 DESCRIBE   = $(call once,DESCRIBE,git describe --always --dirty --exclude '*' 2>/dev/null)
@@ -172,13 +172,12 @@ $(BUILD)/draftmill: $(OBJECTS)
 	$(call say,LD)
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(ALLOCATOR) $(LIBS)
 
-# utf8proc's soname differs between Debian 12 and 13. Linking it statically suits both.
+# The packaged program looks for its data under /usr.
 $(BUILD)/package/draftmill: private PREFIX := /usr
 $(BUILD)/package/draftmill: $(filter src/%,$(BUILD_INFO_C)) \
 		$(filter-out $(call objects,$(BUILD),$(BUILD_INFO_C)),$(OBJECTS))
 	$(call say,LD)
-	$(Q)$(COMPILE) $(BUILD_INFO) $(LDFLAGS) -o $@ $^ $(ALLOCATOR) \
-		$(subst -lutf8proc,-l:libutf8proc.a,$(LIBS))
+	$(Q)$(COMPILE) $(BUILD_INFO) $(LDFLAGS) -o $@ $^ $(ALLOCATOR) $(LIBS)
 
 $(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o $(BUILD)/modules.a
 	$(call say,LD)

@@ -1,5 +1,5 @@
 /*
- * base/decode.h - reads a file in any encoding as UTF-8, with iconv.
+ * base/decode.h - reads a file in any encoding as UTF-8, with ICU.
  *
  * Decoding stops at the first byte that is invalid in the encoding. A byte order mark at the start
  * of the file is skipped; anywhere else, U+FEFF is an ordinary character.

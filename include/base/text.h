@@ -1,7 +1,8 @@
 /*
- * base/text.h - Unicode text: code points, graphemes, words and normal forms, with utf8proc.
+ * base/text.h - Unicode text: character properties, boundaries and normal forms, with ICU.
  *
  * Input must be valid UTF-8 unless a function documents otherwise. Positions are byte offsets.
+ * All functions are thread-safe, and take linear time on any input.
  */
 #ifndef BASE_TEXT_H
 #define BASE_TEXT_H
@@ -31,27 +32,69 @@ int64_t text_code_points(struct str);
 /* Returns whether @c occurs in the UTF-8 string @set. */
 bool text_is_among(int32_t c, const char *set);
 
-/* These four return false for -1. */
+/* Writes @c as UTF-8. */
+void text_put(struct buf *out, int32_t c);
+
+/* ---- character properties; each test is false for -1 ---- */
+
 bool text_is_space(int32_t); /* the Unicode property White_Space */
 bool text_is_word(int32_t);  /* a letter, any kind of number, or '_'; not a combining mark */
 bool text_is_digit(int32_t); /* a decimal digit of any script */
 bool text_is_upper(int32_t); /* the Unicode property Uppercase */
+bool text_is_mark(int32_t);  /* a combining mark */
+/* A letter, digit or combining mark, except for the letters of scripts that put no spaces between
+ * words (Han, kana, Thai and others). */
+bool text_is_spaced(int32_t);
+bool text_is_stop(int32_t);	     /* a period, exclamation or question mark of any script */
+bool text_is_emoji(int32_t);	     /* Extended_Pictographic; includes future emoji */
+bool text_is_wide(int32_t);	     /* two columns wide, such as Han, emoji and Ａ */
+bool text_is_styled(int32_t);	     /* a font variant of another character, such as 𝐛 */
+bool text_is_right_to_left(int32_t); /* a letter of Arabic, Hebrew or a similar script */
+bool text_is_control(int32_t);	     /* C0 or C1, which includes tabs and line breaks */
+bool text_is_private_use(int32_t);   /* also a noncharacter, such as U+FFFF */
+bool text_is_selector(int32_t);	     /* a variation selector */
+/* Default_Ignorable_Code_Point, or an interlinear annotation mark (U+FFF9 to U+FFFB). */
+bool text_is_invisible(int32_t);
 
-/* ---- graphemes and words ---- */
+/* The values are bits, so that one test covers several scripts. */
+enum script {
+	SCRIPT_COMMON = 1 << 0, /* digits, punctuation, symbols, emoji and accents; also -1 */
+	SCRIPT_LATIN = 1 << 1,
+	SCRIPT_GREEK = 1 << 2,
+	SCRIPT_CYRILLIC = 1 << 3,
+	SCRIPT_HAN = 1 << 4,
+	SCRIPT_KANA = 1 << 5,
+	SCRIPT_HANGUL = 1 << 6,
+	SCRIPT_CJK_COMMON = 1 << 7, /* shared by East Asian scripts only: 。 ー １ ㎡ */
+	SCRIPT_OTHER = 1 << 8,	    /* also unassigned and private use */
+};
+enum script text_script(int32_t);
 
-/* Counts extended grapheme clusters (UAX #29). CRLF is one. */
+/* What a character looks like, according to Unicode's confusables (UTS #39): each member is a code
+ * point that stands for all characters of that shape. Cyrillic т has the capital shape T. */
+struct appearance {
+	int32_t own, capital;
+};
+struct appearance text_appearance(int32_t c);
+
+/* ---- boundaries (UAX #29) ---- */
+
+/* Counts extended grapheme clusters. CRLF is one. */
 int64_t text_graphemes(struct str);
 /* Returns the end of the grapheme that begins at @at, which must be less than s.n. */
 size_t text_grapheme_end(struct str s, size_t at);
 /* A fast check: true if a grapheme boundary is certain between the two, false if unknown. */
 bool text_is_sure_break(int32_t before, int32_t c);
 
-/* Counts runs of letters, combining marks and digits. An apostrophe or hyphen joins two runs. In
- * scripts without spaces (Han, kana, Thai, Lao, Khmer, Myanmar) each grapheme counts as a word,
- * because real words would need a dictionary. */
+/* Counts words and numbers; "e-mail" is one word. Japanese, Chinese, Thai and other scripts without
+ * spaces are split with a dictionary, which takes about 100 ns per byte. */
 int64_t text_words(struct str);
-/* Returns whether the characters on both sides of @at belong to one word. */
+/* Returns whether text_is_spaced() holds for the characters on both sides of @at. */
 bool text_in_word(struct str, size_t at);
+
+/* Returns the end of the sentence that begins at @at, which must be less than s.n. It includes
+ * trailing whitespace. A line break ends a sentence, but "Dr." or the "?" in a URL does not. */
+size_t text_sentence_end(struct str s, size_t at);
 
 /* ---- normal forms for comparison ---- */
 
@@ -59,25 +102,20 @@ bool text_in_word(struct str, size_t at);
 struct str text_trim(struct str);
 /* Removes whitespace inside the text next to Han or kana: "5 月" becomes "5月". */
 struct str text_remove_cjk_spaces(struct arena *, struct str);
-/* Lowercases each letter independently, ignoring the final sigma rule. Only U+0130 expands to two
- * code points. */
+/* Lowercases each letter independently, ignoring the final sigma rule. */
 struct str text_lower(struct arena *, struct str);
 
 /*
  * Returns the form used to search for terms: NFKC with full case folding. In addition it
- * - drops invisible characters (Default_Ignorable_Code_Point and U+FFF9 to U+FFFB),
+ * - drops the characters that text_is_invisible() accepts,
  * - turns typographic apostrophes and hyphens, and wave dashes, into ASCII ' - and ~,
  * - turns tabs and ASCII line breaks into spaces.
  */
 struct str text_fold(struct arena *, struct str);
-/* Like text_fold(), in bounded time. Common and repeated characters cost a few ns per byte; others
- * cost 50 to 120 ns. Their bytes are subtracted from the budget *slow_bytes, and the absent string
- * is returned if it runs out. */
-struct str text_fold_within(struct arena *, struct str, int64_t *slow_bytes);
 /* Folds the text and removes all whitespace. */
 struct str text_fold_compact(struct arena *, struct str);
 /* Returns the form used to detect changes: NFC, trimmed, and with each run of whitespace collapsed
- * to one space. NFC is skipped if the text has over 64 KiB of slow characters. */
+ * to one space. */
 struct str text_normalize(struct arena *, struct str);
 
 /*
@@ -88,7 +126,13 @@ struct str text_normalize(struct arena *, struct str);
 bool text_unfold(struct str text, struct str folded, struct str (*fold)(struct arena *, struct str),
 		 size_t max, struct span *span, int n);
 
-/* Writes utf8proc's name and version, for `draftmill --version`. */
+/* ---- email headers ---- */
+
+/* Returns the first RFC 2047 encoded word, or an empty span. An email client decodes one in a
+ * subject, where =?utf-8?q?=0A?= is a line break. Its beginning, up to the "q?", is enough. */
+struct span text_encoded_word(struct str);
+
+/* Writes ICU's name and version, for `draftmill --version`. */
 void text_library(struct buf *out);
 
 #endif

@@ -1,43 +1,67 @@
 /*
- * base/decode.c - feeds a file through iconv in chunks, and finds the first invalid byte.
+ * base/decode.c - feeds a file through an ICU converter in chunks, and finds the first invalid byte.
  */
 #include "base/decode.h"
 #include "base/memory.h"
 #include "utf8.h"
 
 #include <errno.h>
-#include <iconv.h>
+#include <strings.h>
+#include <unicode/ucnv.h>
+#include <unicode/ustring.h>
 
-enum { IN_BYTES = 1 << 16, OUT_BYTES = 1 << 17 };
+enum { IN_BYTES = 1 << 14, UNITS_MAX = 4 * IN_BYTES, OUT_BYTES = 3 * UNITS_MAX };
+enum { NAME_BYTES_MAX = 64 };
 
 struct decode {
 	FILE *f;
 	const char *encoding;
-	iconv_t iconv;
-	int64_t done_bytes; /* bytes of the file that precede `in` */
-	bool begun;	    /* past the first character, so no byte order mark can follow */
-	size_t n_in;
-	char in[IN_BYTES]; /* read, not decoded yet */
+	UConverter *converter; /* opened when the first bytes are known */
+	int64_t done_bytes;    /* bytes of the file that the converter has accepted */
+	int invalid_byte;      /* the byte after them, once it has been rejected; otherwise -1 */
+	bool begun;	       /* past the first character, so no byte order mark can follow */
+	char in[IN_BYTES];
+	UChar units[UNITS_MAX];
 	char out[OUT_BYTES];
 };
 
-/* A suffix such as //IGNORE would let iconv drop characters. An empty name would mean the encoding
- * of the locale. We reject both. */
-static iconv_t open_strict(const char *encoding)
+/* Returns a converter that stops at an invalid byte, or NULL if ICU does not know @name. */
+static UConverter *open_strict(const char *name)
 {
-	if (!*encoding || strchr(encoding, '/'))
-		return (iconv_t)-1;
-	return iconv_open("UTF-8", encoding);
+	UErrorCode error = U_ZERO_ERROR;
+
+	/* ICU would take these for the encoding of the locale, a file name, or options. */
+	if (!*name || strpbrk(name, "/,"))
+		return NULL;
+	UConverter *converter = ucnv_open(name, &error);
+
+	ucnv_setToUCallBack(converter, UCNV_TO_U_CALLBACK_STOP, NULL, NULL, NULL, &error);
+	return converter;
+}
+
+/* Where ICU and Windows disagree about a name, files come from Windows: CP949 is Microsoft's code
+ * page rather than IBM's, and UTF-16 is little-endian unless @head, the start of the file, says no. */
+static UConverter *open_converter(const char *encoding, struct str head)
+{
+	char name[NAME_BYTES_MAX];
+	UConverter *converter = NULL;
+
+	if (ucnv_compareNames(encoding, "UTF-16") == 0 && !str_starts(head, "\xFE\xFF"))
+		return open_strict("UTF-16LE");
+	if (strncasecmp(encoding, "cp", strlen("cp")) == 0) {
+		(void)snprintf(name, sizeof(name), "windows-%s", encoding + strlen("cp"));
+		converter = open_strict(name);
+	}
+	return converter ? converter : open_strict(encoding);
 }
 
 bool decode_supports(const char *encoding)
 {
-	iconv_t probe = open_strict(encoding);
+	UConverter *probe = open_converter(encoding, STR_OF(""));
+	const bool is_known = probe;
 
-	if (probe == (iconv_t)-1)
-		return false;
-	(void)iconv_close(probe);
-	return true;
+	ucnv_close(probe);
+	return is_known;
 }
 
 struct decode *decode_new(FILE *f, const char *encoding)
@@ -46,9 +70,7 @@ struct decode *decode_new(FILE *f, const char *encoding)
 
 	d->f = f;
 	d->encoding = encoding;
-	d->iconv = open_strict(encoding);
-	if (d->iconv == (iconv_t)-1)
-		BUG("unsupported encoding '%s'", encoding);
+	d->invalid_byte = -1;
 	return d;
 }
 
@@ -56,67 +78,65 @@ void decode_free(struct decode *d)
 {
 	if (!d)
 		return;
-	(void)iconv_close(d->iconv);
+	ucnv_close(d->converter);
 	free(d);
 }
 
-/* Converts `in` to at most @n_free bytes of `out`, and returns the number written. *from is where
- * iconv stopped in the input, and *result is its return value. */
-static size_t run_iconv(struct decode *d, size_t n_free, char **from, size_t *result)
+static void record_invalid_byte(struct decode *d)
 {
-	char *to = d->out;
-	size_t n_left = d->n_in;
+	UErrorCode error = U_ZERO_ERROR;
+	char bytes[INT8_MAX] = "";
+	int8_t n = sizeof(bytes);
 
-	*from = d->in;
-	*result = iconv(d->iconv, from, &n_left, &to, &n_free);
-	if (d->n_in == 0) /* at the end of the file, flush the state of a stateful encoding */
-		(void)iconv(d->iconv, NULL, NULL, &to, &n_free);
-	return (size_t)(to - d->out);
+	ucnv_getInvalidChars(d->converter, bytes, &n, &error);
+	d->done_bytes -= n;
+	d->invalid_byte = (unsigned char)bytes[0];
 }
 
-/* Converts what has been read, and returns the number of bytes in `out`. Sets *is_stuck at an
- * invalid byte. An incomplete character is invalid only at the end of the file. */
-static size_t convert(struct decode *d, bool *is_stuck)
+/* Converts @in up to its first invalid byte. The converter keeps an incomplete character for the
+ * next call; an empty @in is the end of the file, where such a character is invalid. */
+static struct str convert(struct decode *d, struct str in)
 {
-	char *from;
-	size_t result, n = run_iconv(d, sizeof(d->out), &from, &result);
-	size_t n_valid = utf8_valid_prefix((struct str){d->out, n});
+	UErrorCode error = U_ZERO_ERROR;
+	const char *from = in.p;
+	UChar *to = d->units;
+	int32_t n;
 
-	*is_stuck = result == (size_t)-1 && (errno == EILSEQ || (errno == EINVAL && feof(d->f)));
-	/* iconv accepts code points above U+10FFFF. Run it again, up to the first of them. */
-	if (n_valid < n) {
-		(void)run_iconv(d, n_valid, &from, &result);
-		*is_stuck = n_valid == 0;
-	}
-	d->n_in -= (size_t)(from - d->in);
-	d->done_bytes += from - d->in;
-	memmove(d->in, from, d->n_in);
-	return n_valid;
+	if (!d->converter && !(d->converter = open_converter(d->encoding, in)))
+		BUG("unsupported encoding '%s'", d->encoding);
+	ucnv_toUnicode(d->converter, &to, d->units + UNITS_MAX, &from, in.p + in.n, NULL, in.n == 0,
+		       &error);
+	d->done_bytes += from - in.p;
+	if (U_FAILURE(error))
+		record_invalid_byte(d);
+	error = U_ZERO_ERROR;
+	u_strToUTF8WithSub(d->out, OUT_BYTES, &n, d->units, (int32_t)(to - d->units), U'\uFFFD',
+			   NULL, &error);
+	return (struct str){d->out, (size_t)n};
 }
 
 enum status decode_next(struct decode *d, struct str *out, struct err *err)
 {
-	bool is_stuck = false, is_end;
-
 	*out = STR_OF("");
-	do {
-		d->n_in += fread(d->in + d->n_in, 1, sizeof(d->in) - d->n_in, d->f);
+	for (bool is_end = false; out->n == 0 && !is_end && d->invalid_byte < 0;) {
+		const struct str in = {d->in, fread(d->in, 1, sizeof(d->in), d->f)};
+
 		if (ferror(d->f))
 			return err_set(err, ST_DOWN, "%s", strerror(errno));
-		is_end = d->n_in == 0;
-		*out = (struct str){d->out, convert(d, &is_stuck)};
+		is_end = in.n == 0;
+		*out = convert(d, in);
 		if (out->n && !d->begun) {
 			d->begun = true;
 			if (str_starts(*out, UTF8_BOM))
 				*out = str_sub(*out, strlen(UTF8_BOM), out->n);
 		}
-	} while (out->n == 0 && !is_end && !is_stuck);
-	if (out->n || !is_stuck)
+	}
+	if (out->n || d->invalid_byte < 0)
 		return ST_OK;
 	return err_set(err, ST_INVALID,
 		       "byte %lld of the file (0x%02x) is not %s; "
 		       "set --encoding, such as CP932, windows-1252 or UTF-16",
-		       (long long)d->done_bytes, (unsigned char)d->in[0], d->encoding);
+		       (long long)d->done_bytes, (unsigned)d->invalid_byte, d->encoding);
 }
 
 int64_t decode_bytes(const struct decode *d)

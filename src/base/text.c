@@ -1,16 +1,19 @@
 /*
- * base/text.c - iterates over code points, graphemes and words. Common characters take a fast path;
- * utf8proc handles the rest.
+ * base/text.c - iterates over code points, and looks up their properties in ICU.
  */
 #include "base/text.h"
 
-#include "text_ranges.h"
 #include "utf8.h"
 
 #include <ctype.h>
-#include <utf8proc.h>
+#include <stdatomic.h>
+#include <unicode/uchar.h>
+#include <unicode/uscript.h>
+#include <unicode/uspoof.h>
 
-enum { REPLACEMENT = 0xFFFD };
+enum { REPLACEMENT = 0xFFFD, ANNOTATION_FIRST = 0xFFF9, ANNOTATION_LAST = 0xFFFB };
+
+/* ---- code points ---- */
 
 bool text_is_utf8(struct str s)
 {
@@ -87,96 +90,23 @@ int64_t text_code_points(struct str s)
 
 bool text_is_among(int32_t c, const char *set)
 {
-	char one[5] = "";
+	char one[U8_MAX_LENGTH + 1] = "";
+	int n = 0;
 
 	if (c < 0x80)
 		return c > 0 && strchr(set, c);
+	U8_APPEND_UNSAFE(one, n, c);
 	/* strstr() is correct here, because no UTF-8 sequence occurs inside another. */
-	return utf8proc_encode_char(c, (utf8proc_uint8_t *)one) > 0 && strstr(set, one);
+	return strstr(set, one);
 }
 
-bool text_is_sure_break(int32_t before, int32_t c)
+void text_put(struct buf *out, int32_t c)
 {
-	if ((before | c) < 0x80)
-		return before != '\r';
-	return is_plain(before) && is_plain(c);
-}
+	char one[U8_MAX_LENGTH];
+	size_t n = 0;
 
-size_t text_grapheme_end(struct str s, size_t at)
-{
-	int32_t before, c, state = 0; /* utf8proc keeps its context in state */
-
-	before = text_next(s, &at);
-	for (size_t end = at; (c = text_next(s, &end)) >= 0; at = end, before = c) {
-		if (text_is_sure_break(before, c) ||
-		    utf8proc_grapheme_break_stateful(before, c, &state))
-			break;
-	}
-	return at;
-}
-
-int64_t text_graphemes(struct str s)
-{
-	int64_t n = 0;
-
-	for (size_t at = 0; at < s.n; n++) {
-		const bool is_ascii_pair =
-			at + 1 < s.n && (unsigned char)(s.p[at] | s.p[at + 1]) < 0x80;
-
-		at = is_ascii_pair && s.p[at] != '\r' ? at + 1 : text_grapheme_end(s, at);
-	}
-	return n;
-}
-
-/* The role of a code point in a word. */
-enum part {
-	PART_OTHER, /* it separates words */
-	PART_RUN,   /* it forms a word with its neighbors */
-	PART_ALONE, /* it is a word by itself */
-	PART_JOINER /* it can join two runs */
-};
-
-static enum part part_of(int32_t c)
-{
-	if (c == '\'' || c == '-' || c == APOSTROPHE || c == HYPHEN || c == NO_BREAK_HYPHEN)
-		return PART_JOINER;
-	if (c < 0x80)
-		return isalnum(c) ? PART_RUN : PART_OTHER;
-	utf8proc_category_t category = utf8proc_category(c);
-	if (category == UTF8PROC_CATEGORY_ND)
-		return PART_RUN;
-	bool word = (category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_ME) ||
-		    category == UTF8PROC_CATEGORY_NL;
-	if (!word)
-		return PART_OTHER;
-	return is_unspaced(c) ? PART_ALONE : PART_RUN;
-}
-
-int64_t text_words(struct str s)
-{
-	enum part before = PART_OTHER; /* it is PART_JOINER only right after a run */
-	int64_t n = 0;
-
-	for (size_t at = 0; at < s.n; at = text_grapheme_end(s, at)) {
-		enum part part = part_of(text_at(s, at));
-		if (part == PART_ALONE ||
-		    (part == PART_RUN && before != PART_RUN && before != PART_JOINER))
-			n++;
-		if (part == PART_JOINER && before != PART_RUN)
-			part = PART_OTHER;
-		before = part;
-	}
-	return n;
-}
-
-bool text_in_word(struct str s, size_t at)
-{
-	size_t from = at, to = at;
-
-	if (text_before(s, &from) < 0 || text_next(s, &to) < 0)
-		return false;
-	return text_words(str_sub(s, from, to - from)) <
-	       text_words(str_sub(s, from, at - from)) + text_words(str_sub(s, at, to - at));
+	U8_APPEND_UNSAFE(one, n, c);
+	buf_put(out, one, n);
 }
 
 struct str text_trim(struct str s)
@@ -190,7 +120,197 @@ struct str text_trim(struct str s)
 	return str_sub(s, from, to - from);
 }
 
+/* ---- properties ---- */
+
+bool text_is_space(int32_t c)
+{
+	return c < 0x80 ? c == ' ' || (c >= '\t' && c <= '\r') : u_isUWhiteSpace(c);
+}
+
+bool text_is_word(int32_t c)
+{
+	if (c < 0x80)
+		return c >= 0 && (isalnum(c) || c == '_');
+	return U_GET_GC_MASK(c) & (U_GC_L_MASK | U_GC_N_MASK);
+}
+
+bool text_is_digit(int32_t c)
+{
+	return c < 0x80 ? isdigit(c) : u_isdigit(c);
+}
+
+bool text_is_upper(int32_t c)
+{
+	return c < 0x80 ? c >= 'A' && c <= 'Z' : u_isUUppercase(c);
+}
+
+bool text_is_mark(int32_t c)
+{
+	return U_GET_GC_MASK(c) & U_GC_M_MASK;
+}
+
+bool text_is_spaced(int32_t c)
+{
+	if (c < 0x80)
+		return isalnum(c);
+	const int kind = u_getIntPropertyValue(c, UCHAR_WORD_BREAK);
+
+	return kind == U_WB_ALETTER || kind == U_WB_HEBREW_LETTER || kind == U_WB_NUMERIC ||
+	       (kind == U_WB_EXTEND && text_is_mark(c));
+}
+
+bool text_is_stop(int32_t c)
+{
+	return u_hasBinaryProperty(c, UCHAR_S_TERM);
+}
+
+bool text_is_emoji(int32_t c)
+{
+	return u_hasBinaryProperty(c, UCHAR_EXTENDED_PICTOGRAPHIC);
+}
+
+bool text_is_wide(int32_t c)
+{
+	const int width = u_getIntPropertyValue(c, UCHAR_EAST_ASIAN_WIDTH);
+
+	return width == U_EA_WIDE || width == U_EA_FULLWIDTH;
+}
+
+bool text_is_styled(int32_t c)
+{
+	return u_getIntPropertyValue(c, UCHAR_DECOMPOSITION_TYPE) == U_DT_FONT;
+}
+
+bool text_is_right_to_left(int32_t c)
+{
+	const UCharDirection direction = u_charDirection(c);
+
+	return (direction == U_RIGHT_TO_LEFT || direction == U_RIGHT_TO_LEFT_ARABIC) &&
+	       u_isalpha(c);
+}
+
+bool text_is_control(int32_t c)
+{
+	return u_charType(c) == U_CONTROL_CHAR;
+}
+
+bool text_is_private_use(int32_t c)
+{
+	return u_charType(c) == U_PRIVATE_USE_CHAR || U_IS_UNICODE_NONCHAR(c);
+}
+
+bool text_is_selector(int32_t c)
+{
+	return u_hasBinaryProperty(c, UCHAR_VARIATION_SELECTOR);
+}
+
+bool text_is_invisible(int32_t c)
+{
+	return u_hasBinaryProperty(c, UCHAR_DEFAULT_IGNORABLE_CODE_POINT) ||
+	       (c >= ANNOTATION_FIRST && c <= ANNOTATION_LAST);
+}
+
+/* Unicode assigns a character to no script if several use it, and lists those separately. */
+static enum script shared_script(int32_t c, UScriptCode shared)
+{
+	if (text_is_emoji(c) || u_hasBinaryProperty(c, UCHAR_EMOJI_MODIFIER) ||
+	    uscript_hasScript(c, USCRIPT_LATIN))
+		return SCRIPT_COMMON;
+	if (text_is_wide(c) || uscript_hasScript(c, USCRIPT_KATAKANA))
+		return SCRIPT_CJK_COMMON;
+	return uscript_hasScript(c, shared) ? SCRIPT_COMMON : SCRIPT_OTHER;
+}
+
+enum script text_script(int32_t c)
+{
+	UErrorCode error = U_ZERO_ERROR;
+
+	if (c < 0x80)
+		return isalpha(c) ? SCRIPT_LATIN : SCRIPT_COMMON;
+	const UScriptCode script = uscript_getScript(c, &error);
+
+	switch (script) {
+	case USCRIPT_LATIN:
+		return SCRIPT_LATIN;
+	case USCRIPT_GREEK:
+		return SCRIPT_GREEK;
+	case USCRIPT_CYRILLIC:
+		return SCRIPT_CYRILLIC;
+	case USCRIPT_HAN:
+		return SCRIPT_HAN;
+	case USCRIPT_HIRAGANA:
+	case USCRIPT_KATAKANA:
+		return SCRIPT_KANA;
+	case USCRIPT_HANGUL:
+		return SCRIPT_HANGUL;
+	case USCRIPT_COMMON:
+	case USCRIPT_INHERITED:
+	case USCRIPT_BRAILLE:
+		return shared_script(c, script);
+	default:
+		return text_is_emoji(c) ? SCRIPT_COMMON : SCRIPT_OTHER;
+	}
+}
+
+/* Returns the confusable skeleton of @c if that is one code point, and otherwise @c. */
+static int32_t find_skeleton(int32_t c)
+{
+	enum { SKELETON_BYTES_MAX = 64 };
+	UErrorCode error = U_ZERO_ERROR;
+	USpoofChecker *checker = uspoof_open(&error);
+	char from[U8_MAX_LENGTH], to[SKELETON_BYTES_MAX];
+	int32_t n = 0;
+
+	U8_APPEND_UNSAFE(from, n, c);
+	n = uspoof_getSkeletonUTF8(checker, 0, from, n, to, sizeof(to), &error);
+	uspoof_close(checker);
+	const struct str skeleton = {to, U_SUCCESS(error) ? (size_t)n : 0};
+
+	return text_code_points(skeleton) == 1 ? text_at(skeleton, 0) : c;
+}
+
+/* find_skeleton() takes a microsecond, so its results are kept. No alphabet lies beyond them. */
+static int32_t skeleton_of(int32_t c)
+{
+	enum { CACHED = 0x20000 };
+	static _Atomic int32_t cache[CACHED];
+
+	if (c <= 0 || c >= CACHED)
+		return c;
+	if (!cache[c])
+		cache[c] = find_skeleton(c);
+	return cache[c];
+}
+
+struct appearance text_appearance(int32_t c)
+{
+	return (struct appearance){skeleton_of(c), skeleton_of(u_toupper(c))};
+}
+
+/* ---- email headers ---- */
+
+struct span text_encoded_word(struct str s)
+{
+	for (int64_t at = -1; (at = str_find(s, STR_OF("=?"), (size_t)(at + 1))) >= 0;) {
+		const int64_t charset_end = str_find(s, STR_OF("?"), (size_t)at + strlen("=?"));
+		const int64_t text = charset_end + (int64_t)strlen("?q?");
+
+		if (charset_end < 0 || text > (int64_t)s.n)
+			break;
+		if (!text_is_among(s.p[charset_end + 1], "BbQq") || s.p[text - 1] != '?')
+			continue;
+		const int64_t close = str_find(s, STR_OF("?="), (size_t)text);
+
+		return span_between(at, close < 0 ? text : close + (int64_t)strlen("?="));
+	}
+	return (struct span){0, 0};
+}
+
 void text_library(struct buf *out)
 {
-	buf_printf(out, "utf8proc %s, Unicode %s", utf8proc_version(), utf8proc_unicode_version());
+	UVersionInfo icu, unicode;
+
+	u_getVersion(icu);
+	u_getUnicodeVersion(unicode);
+	buf_printf(out, "ICU %d.%d, Unicode %d.%d", icu[0], icu[1], unicode[0], unicode[1]);
 }

@@ -11,9 +11,9 @@
 
 #include "base/text.h"
 
-enum { FOLD_WORK = 24 };       /* per byte */
-enum { SLOW_FOLD_WORK = 100 }; /* extra, per byte on the slow path of text_fold_within() */
-enum { MATCH_WORK = 300 };     /* per attempt to match a built-in pattern */
+enum { FOLD_WORK = 24 };	 /* per byte */
+enum { UNICODE_FOLD_WORK = 40 }; /* extra, per continuation byte */
+enum { MATCH_WORK = 300 };	 /* per attempt to match a built-in pattern */
 
 /* ---- work budget and shared state ---- */
 
@@ -39,20 +39,19 @@ bool check_charge(struct checked *checked, int64_t work, struct check_result *ou
 	return false;
 }
 
+int64_t continuation_bytes(struct str text)
+{
+	return (int64_t)text.n - text_code_points(text);
+}
+
 bool check_fold(struct arena *a, struct checked *checked, struct str text, struct str *folded,
 		struct check_result *out)
 {
-	if (!check_charge(checked, FOLD_WORK * (int64_t)text.n, out))
+	if (!check_charge(checked, FOLD_WORK * (int64_t)text.n, out) ||
+	    !check_charge(checked, UNICODE_FOLD_WORK * continuation_bytes(text), out))
 		return false;
-
-	const int64_t slow_bytes_max = work_left(checked) / SLOW_FOLD_WORK;
-	int64_t slow_bytes_left = slow_bytes_max;
-
-	*folded = text_fold_within(a, text, &slow_bytes_left);
-	if (check_charge(checked, SLOW_FOLD_WORK * (slow_bytes_max - slow_bytes_left), out))
-		return true;
-	checked->work = check_work_max(checked); /* keep later checks from retrying */
-	return false;
+	*folded = text_fold(a, text);
+	return true;
 }
 
 bool check_folded(struct checked *checked, struct check_result *out)

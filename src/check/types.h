@@ -41,6 +41,9 @@ struct texts texts_fold(struct field_reader *, const struct node *list, struct t
 
 bool check_charge(struct checked *, int64_t work, struct check_result *out) MUST_CHECK;
 
+/* Counts the bytes that continue a character. Work that ASCII text skips is charged for these. */
+int64_t continuation_bytes(struct str text);
+
 /* The limit for checked->work, for code that does its own accounting. */
 int64_t check_work_max(const struct checked *);
 

@@ -112,7 +112,7 @@ static void words_are_counted_in_both_languages(void **state)
 	assert_check_passes("\"type\": \"words\", \"max\": 3", "It's well-known, 2024.");
 	assert_check_fails("\"type\": \"words\", \"max\": 3", "one two three four",
 			   "4 words, at most 3 wanted", NULL);
-	assert_check_passes("\"type\": \"words\", \"min\": 4, \"max\": 4", "東京です。");
+	assert_check_passes("\"type\": \"words\", \"min\": 4, \"max\": 4", "東京の天気です。");
 }
 
 static void large_numbers_are_grouped(void **state)

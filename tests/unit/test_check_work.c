@@ -57,7 +57,7 @@ static void checks_of_a_text_share_their_work(void **state)
 		const char *arguments;
 		int n_met;
 	} cases[] = {
-		{"\"type\": \"words\", \"max\": 1", 3}, /* 24 * 200,000 = 4.8 million each */
+		{"\"type\": \"words\", \"max\": 1", 2}, /* 32 * 200,000 = 6.4 million each */
 		/* 4.8 million to fold it, then 0.2 million each */
 		{"\"type\": \"forbidden\", \"terms\": [\"x\"]", 56},
 		/* 3.2 million more to remove the spaces between Japanese characters */
@@ -78,10 +78,7 @@ static void checks_of_a_text_share_their_work(void **state)
 	}
 }
 
-/*
- * 200,000 bytes of distinct runs of combining marks are slow to fold. A few repeated accented
- * letters are not.
- */
+/* Combining marks are slow to fold, so 400,000 bytes of them exceed the budget. */
 static void a_text_too_slow_to_fold_meets_no_check_of_terms(void **state)
 {
 	static const char *const mark[] = {"\u0301", "\u0323", "\u0308", "\u0331", "\u0302"};
@@ -89,7 +86,7 @@ static void a_text_too_slow_to_fold_meets_no_check_of_terms(void **state)
 	struct buf heap = BUF(1 << 20), letters = BUF(1 << 20);
 	struct check_result result;
 
-	for (unsigned i = 0, random = 1; i < 100000; i++, random = random * 69069 + 1)
+	for (unsigned i = 0, random = 1; i < 200000; i++, random = random * 69069 + 1)
 		buf_puts(&heap, mark[(random >> 16) % 5]);
 	for (int i = 0; i < 66000; i++)
 		buf_printf(&letters, "%c%s", 'a' + i % 20, mark[i % 5]);

@@ -1,39 +1,52 @@
 /* tests/unit/test_sentence.c - where a sentence ends. */
 #include "base/buf.h"
 #include "base/text.h"
-#include "check/text/sentence.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 
 #include <cmocka.h>
 
-/* @marked is @text with a bar at every sentence end. */
-static void assert_ends(const char *text, const char *marked)
+/* @marked is a text with a bar after every sentence. */
+static void assert_ends(const char *marked)
 {
-	const struct str all = str_c(text);
-	struct buf out = BUF(1000);
+	struct buf text = BUF(1000), out = BUF(1000);
 
-	for (size_t from = 0, at = 0; text_next(all, &at) >= 0; from = at) {
-		buf_str(&out, str_sub(all, from, at - from));
-		buf_puts(&out, sentence_ends_at(all, at) ? "|" : "");
+	for (const char *p = marked; *p; p++)
+		buf_put(&text, p, *p != '|');
+	for (size_t at = 0, end; at < text.n; at = end) {
+		end = text_sentence_end(buf_view(&text), at);
+		buf_printf(&out, "%.*s|", (int)(end - at), text.p + at);
 	}
 	assert_string_equal(out.p, marked);
-	assert_false(sentence_ends_at(all, 0));
+	buf_release(&text);
 	buf_release(&out);
 }
 
 static void western_stops_need_a_space(void **state)
 {
-	assert_ends("Yes. No!? Why?\r\nSo.", "Yes.| No!?| Why?|\r\n|So.|");
-	assert_ends("3.5 at a.com/?b!c", "3.5 at a.com/?b!c");
+	assert_ends("Yes. |No!? |Why?\r\n|Say \"no.\" |So.|");
+	assert_ends("3.5 at a.com/?b!c|");
 }
 
 static void east_asian_stops_need_none(void **state)
 {
-	assert_ends("はい。え？お！あ｡う．次", "はい。|え？|お！|あ｡|う．|次");
-	assert_ends("はい!OK?次", "はい!|OK?|次");
-	assert_ends("３．５です", "３．５です");
+	assert_ends("はい。|え？|お！|あ｡|う．|次|");
+	assert_ends("はい!|OK?|次|");
+	assert_ends("３．５です。|「はい。」|次|");
+}
+
+static void other_scripts_have_their_own_stops(void **state)
+{
+	assert_ends("हमें खेद है। |धन्यवाद।|");
+	assert_ends("كيف حالك؟ |شكرا|");
+}
+
+static void an_abbreviation_ends_no_sentence(void **state)
+{
+	assert_ends("Ask Dr. Miller or Mr. Lee. |They know.|");
+	assert_ends("Es gilt z. B. Montag im Januar. |Danke.|");
+	assert_ends("It ran out. |Ask the Dr.\n|Thanks|");
 }
 
 int main(void)
@@ -41,6 +54,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(western_stops_need_a_space),
 		cmocka_unit_test(east_asian_stops_need_none),
+		cmocka_unit_test(other_scripts_have_their_own_stops),
+		cmocka_unit_test(an_abbreviation_ends_no_sentence),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

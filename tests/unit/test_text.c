@@ -1,6 +1,7 @@
 /* tests/unit/test_text.c - Unicode text: UTF-8, graphemes, words, folding and whitespace. */
 #include "base/text.h"
 
+#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -8,7 +9,9 @@
 #include <time.h>
 
 #include <cmocka.h>
-#include <utf8proc.h>
+#include <unicode/ubrk.h>
+#include <unicode/unorm2.h>
+#include <unicode/ustring.h>
 
 static int new_arena(void **state)
 {
@@ -146,7 +149,7 @@ static void graphemes_are_what_people_count(void **state)
 	}
 }
 
-static void words_are_runs_or_single_characters(void **state)
+static void words_are_counted_in_every_script(void **state)
 {
 	static const struct {
 		const char *text;
@@ -162,19 +165,18 @@ static void words_are_runs_or_single_characters(void **state)
 		{"well--known", 2},
 		{"a-'b", 2},
 		{"3 items in 2026", 4},
-		{"1,000", 2},
+		{"1,000", 1},
 		{"na\xC3\xAFve nai\xCC\x88ve", 2},
 		{"Привет, мир", 2},
 		{"\xED\x95\x9C\xEA\xB5\xAD \xEC\x96\xB4", 2}, /* Korean has spaces */
-		{"敬具", 2},
-		{"お世話になっております。", 11},
-		{"\xE3\x81\x8B\xE3\x82\x99", 1}, /* ka, combining voiced mark */
-		{"\xE3\x82\xB5\xE3\x83\xBC\xE3\x83\x93\xE3\x82\xB9",
-		 4}, /* with a long-vowel mark */
-		{"ABC株式会社の3名", 1 + 4 + 1 + 1 + 1},
-		{"東京-大阪", 4},
-		{"AI-東京", 3},
-		{"\xE0\xB8\x81\xE0\xB8\xB3\xE0\xB8\x81", 2}, /* Thai */
+		{"敬具", 1},
+		{"東京の天気です。", 4},
+		{"サービス", 1},
+		{"ABC株式会社の3名", 5},
+		{"東京-大阪", 2},
+		{"AI-東京", 2},
+		{"我们很抱歉", 3},
+		{"สวัสดีครับลูกค้า", 3},
 		{"\xF0\x9F\x98\x80 hi", 1},
 	};
 
@@ -304,83 +306,110 @@ static void a_long_run_of_combining_marks_is_not_slow(void **state)
 	}
 }
 
-/*
- * A slow sequence is charged once, however often it occurs. The text has three sequences of 3
- * bytes, a space with 32 combining marks, and one more combining mark.
- */
-static void a_repeated_slow_sequence_is_charged_once(void **state)
+static void invisible_characters_do_not_keep_a_mark_from_its_letter(void **state)
 {
-	struct buf text = BUF(1 << 20);
-	int64_t slow_bytes = 9 + 65 + 2, too_few = slow_bytes - 1;
+	struct buf text = BUF(1000);
 
-	for (int i = 0; i < 1000; i++)
-		buf_puts(&text, "a\xCC\x81 e\xCC\x81 o\xCC\x81 ");
-	for (int i = 0; i < 33; i++)
-		buf_puts(&text, "\xCC\x81");
-	assert_non_null(text_fold_within(*state, buf_view(&text), &slow_bytes).p);
-	assert_int_equal(slow_bytes, 0);
-	assert_null(text_fold_within(*state, buf_view(&text), &too_few).p);
+	buf_putc(&text, 'E');
+	for (int i = 0; i < 100; i++)
+		buf_puts(&text, "\u200B\uFFF9");
+	buf_puts(&text, "\u0301");
+	check_str(text_fold(*state, buf_view(&text)), "é");
 	buf_release(&text);
 }
 
-static void what_is_too_slow_to_compose_is_squeezed_as_it_is(void **state)
+static void *count_words(void *n)
 {
-	struct buf heap = BUF(1 << 20);
-
-	buf_puts(&heap, " e\xCC\x81 ");
-	while (heap.n < 70000)
-		buf_puts(&heap, "\xCC\xA3\xCC\x81");
-	struct str s = text_normalize(*state, buf_view(&heap));
-	assert_int_equal(s.n, heap.n - 1);
-	assert_true(str_starts(s, "e\xCC\x81 "));
-	buf_release(&heap);
+	for (int i = 0; i < 1000; i++)
+		*(int64_t *)n += text_words(STR_OF("東京の天気 is fine"));
+	return NULL;
 }
 
-/* ---- against plain utf8proc ---- */
-
-static utf8proc_int32_t to_tilde(utf8proc_int32_t c, void *unused)
+/* LeakSanitizer also sees whether a thread that ends frees its iterators. */
+static void threads_do_not_share_an_iterator(void **state)
 {
-	static const int32_t wave[] = {0x223C, 0x301C, 0x3030}, hidden[] = {0xFFF9, 0xFFFA, 0xFFFB};
+	pthread_t thread[4];
+	int64_t n[4] = {0};
 
-	for (int i = 0; i < 3; i++) {
-		if (c == wave[i] || c == hidden[i])
-			return c == wave[i] ? '~' : 0x200B;
+	for (int i = 0; i < 4; i++)
+		assert_int_equal(pthread_create(&thread[i], NULL, count_words, &n[i]), 0);
+	for (int i = 0; i < 4; i++) {
+		assert_int_equal(pthread_join(thread[i], NULL), 0);
+		assert_int_equal(n[i], 5000);
 	}
+}
+
+static void encoded_words_are_found(void **state)
+{
+	static const char *const cases[][2] = {
+		{"Hi =?utf-8?q?=0D=0ABcc:_x?= there", "=?utf-8?q?=0D=0ABcc:_x?="},
+		{"a=?=?ISO-2022-JP*ja?B?GyRC?=", "=?ISO-2022-JP*ja?B?GyRC?="},
+		{"=?utf-8?Q?=0A", "=?utf-8?Q?"},
+		{"2+2=? Really? Yes?=", ""},
+		{"=?a?q", ""},
+		{"", ""},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const struct str text = str_c(cases[i][0]);
+
+		check_str(span_text(text, text_encoded_word(text)), cases[i][1]);
+	}
+}
+
+/* ---- against ICU on the whole text, without pieces and fast paths ---- */
+
+enum { UNITS_MAX = 400 };
+
+static UChar fold_unit(UChar c)
+{
+	if (c == 0x223C || c == 0x301C || c == 0x3030)
+		return '~';
 	if (c == 0x2018 || c == 0x2019 || c == 0x2BC)
 		return '\'';
-	if (c == 0x2010 || c == 0x2011)
+	if (c == 0x2010)
 		return '-';
 	return c >= 9 && c <= 13 ? ' ' : c;
 }
 
-static void assert_mapped(struct str s, struct str got, int options, utf8proc_custom_func custom)
+static void assert_mapped(struct str s, struct str got, bool folds)
 {
-	utf8proc_uint8_t *want;
-	utf8proc_ssize_t n =
-		utf8proc_map_custom((const utf8proc_uint8_t *)s.p, (utf8proc_ssize_t)s.n, &want,
-				    (utf8proc_option_t)options, custom, NULL);
+	UErrorCode error = U_ZERO_ERROR;
+	UChar given[UNITS_MAX], normal[UNITS_MAX];
+	char want[3 * UNITS_MAX];
+	int32_t n;
 
-	assert_true(n >= 0);
-	if (got.n != (size_t)n || memcmp(got.p, want, got.n) != 0)
-		fail_msg("'%.*s' becomes '%.*s', not '%s'", STR_ARG(s), STR_ARG(got), (char *)want);
-	free(want);
+	u_strFromUTF8(given, UNITS_MAX, &n, s.p, (int32_t)s.n, &error);
+	for (int i = 0; folds && i < n; i++)
+		given[i] = given[i] >= 0xFFF9 && given[i] <= 0xFFFB ? 0x200B : given[i];
+	n = unorm2_normalize(folds ? unorm2_getNFKCCasefoldInstance(&error)
+				   : unorm2_getNFCInstance(&error),
+			     given, n, normal, UNITS_MAX, &error);
+	for (int i = 0; folds && i < n; i++)
+		normal[i] = fold_unit(normal[i]);
+	u_strToUTF8(want, sizeof(want), NULL, normal, n, &error);
+	assert_true(U_SUCCESS(error));
+	check_str(got, want);
 }
 
-static int64_t slow_graphemes(struct str s)
+static void assert_graphemes(UBreakIterator *graphemes, struct str s)
 {
-	utf8proc_int32_t before = -1, c, state = 0;
+	UErrorCode error = U_ZERO_ERROR;
+	UText *text = utext_openUTF8(NULL, s.p, (int64_t)s.n, &error);
 	int64_t n = 0;
 
-	for (size_t at = 0; (c = text_next(s, &at)) >= 0; before = c)
-		n += before < 0 || utf8proc_grapheme_break_stateful(before, c, &state);
-	return n;
+	ubrk_setUText(graphemes, text, &error);
+	for (int32_t at = 0, end; (end = ubrk_next(graphemes)) != UBRK_DONE; at = end, n++)
+		assert_int_equal(text_grapheme_end(s, (size_t)at), end);
+	assert_int_equal(text_graphemes(s), n);
+	utext_close(text);
 }
 
 /*
  * Each code point is tested alone, doubled, before and after joining characters, and between
- * letters. The fast path may skip only what utf8proc leaves unchanged.
+ * letters. The fast path may skip only what ICU leaves unchanged.
  */
-static void every_code_point_is_mapped_as_utf8proc_does(void **state)
+static void every_code_point_is_mapped_as_icu_does(void **state)
 {
 	static const char *const beside[] = {
 		"\xE3\x81\x8B",		    /* ka */
@@ -390,6 +419,8 @@ static void every_code_point_is_mapped_as_utf8proc_does(void **state)
 		"\xE1\x85\xA1\xE1\x86\xA8", /* Hangul vowel and final */
 	};
 	struct arena *a = NULL;
+	UErrorCode error = U_ZERO_ERROR;
+	UBreakIterator *graphemes = ubrk_open(UBRK_CHARACTER, "", NULL, 0, &error);
 
 	for (int32_t c = 1; c < 0x110000; c++) {
 		char sign[4], text[100];
@@ -403,23 +434,19 @@ static void every_code_point_is_mapped_as_utf8proc_does(void **state)
 			c = 0xE0000;
 		if (c == 0xE1000) /* only private use from here on */
 			c = 0x10F000;
-		int n = (int)utf8proc_encode_char(c, (utf8proc_uint8_t *)sign);
+		int n = 0;
+		U8_APPEND_UNSAFE(sign, n, c);
 		char *end = text;
 		for (size_t i = 0; i < sizeof(beside) / sizeof(beside[0]); i++)
 			end += sprintf(end, "%.*s%s", n, sign, beside[i]);
 		end += sprintf(end, "%.*s%.*s", n, sign, n, sign);
 		struct str s = {text, (size_t)(end - text)};
-		assert_mapped(s, text_fold(a, s),
-			      UTF8PROC_STABLE | UTF8PROC_COMPAT | UTF8PROC_COMPOSE |
-				      UTF8PROC_CASEFOLD | UTF8PROC_IGNORE,
-			      to_tilde);
-		struct str squeezed = text_normalize(a, s);
-		if (!(c >= 9 && c <= 13) && c != ' ' && c != 0x85 && c != 0xA0 && c != 0x1680 &&
-		    !(c >= 0x2000 && c <= 0x200A) && c != 0x2028 && c != 0x2029 && c != 0x202F &&
-		    c != 0x205F && c != 0x3000)
-			assert_mapped(s, squeezed, UTF8PROC_STABLE | UTF8PROC_COMPOSE, NULL);
-		assert_int_equal(text_graphemes(s), slow_graphemes(s));
+		assert_mapped(s, text_fold(a, s), true);
+		if (!text_is_space(c))
+			assert_mapped(s, text_normalize(a, s), false);
+		assert_graphemes(graphemes, s);
 	}
+	ubrk_close(graphemes);
 	arena_free(a);
 }
 
@@ -450,7 +477,7 @@ static void a_code_point_has_a_class(void **state)
 static void case_is_forgotten_code_point_by_code_point(void **state)
 {
 	check_str(text_lower(*state, STR_OF("AbÜ\u0130\u0131\u212AΣ日\u2C62")),
-		  "abüi\u0307\u0131kσ日\u026B");
+		  "abüi\u0131kσ日\u026B");
 	check_str(text_lower(*state, STR_OF("")), "");
 }
 
@@ -463,7 +490,7 @@ int main(void)
 		ARENA_TEST(ill_formed_bytes_are_replaced_one_by_one),
 		cmocka_unit_test(code_points_come_one_after_another),
 		cmocka_unit_test(graphemes_are_what_people_count),
-		cmocka_unit_test(words_are_runs_or_single_characters),
+		cmocka_unit_test(words_are_counted_in_every_script),
 		ARENA_TEST(folding_makes_spellings_of_a_term_equal),
 		ARENA_TEST(squeezing_forgets_only_white_space_and_composition),
 		ARENA_TEST(bare_text_has_no_white_space),
@@ -471,9 +498,10 @@ int main(void)
 						free_arena),
 		cmocka_unit_test(trimming_knows_all_white_space),
 		cmocka_unit_test(a_text_is_walked_backwards_too),
-		ARENA_TEST(a_repeated_slow_sequence_is_charged_once),
-		ARENA_TEST(what_is_too_slow_to_compose_is_squeezed_as_it_is),
-		cmocka_unit_test(every_code_point_is_mapped_as_utf8proc_does),
+		ARENA_TEST(invisible_characters_do_not_keep_a_mark_from_its_letter),
+		cmocka_unit_test(threads_do_not_share_an_iterator),
+		cmocka_unit_test(encoded_words_are_found),
+		cmocka_unit_test(every_code_point_is_mapped_as_icu_does),
 		cmocka_unit_test(a_code_point_has_a_class),
 		ARENA_TEST(case_is_forgotten_code_point_by_code_point),
 		ARENA_TEST(a_long_run_of_combining_marks_is_not_slow),

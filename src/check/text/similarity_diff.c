@@ -11,7 +11,6 @@
 #include "base/text.h"
 #include "check/text/similarity.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 
 enum {
@@ -43,20 +42,12 @@ static struct str token(const struct tokens *t, size_t i)
 
 enum kind { KIND_ALONE, KIND_SPACE, KIND_WORD };
 
-/* Classifies a grapheme by its first code point. A script that is missing here only gets smaller
- * tokens. */
+/* Classifies a grapheme by its first code point. */
 static enum kind kind_of(int32_t c)
 {
-	if (c == ' ' || (c >= '\t' && c <= '\r') || c == 0xA0 || c == 0x3000)
-		return KIND_SPACE;
-	if (c < 0x80)
-		return isalnum(c) ? KIND_WORD : KIND_ALONE;
-	if ((c >= 0xC0 && c < 0xE00 && c != 0xD7 && c != 0xF7) || /* Latin to the Indic scripts */
-	    (c >= 0x10A0 && c < 0x1680) || /* Georgian, Hangul jamo, Ethiopic and others */
-	    (c >= 0x1E00 && c < 0x2000) || /* more Latin, Greek */
-	    (c >= 0xAC00 && c < 0xD7B0))   /* Hangul */
+	if (text_is_spaced(c))
 		return KIND_WORD;
-	return KIND_ALONE;
+	return text_is_space(c) ? KIND_SPACE : KIND_ALONE;
 }
 
 /* Returns the end of the token that begins at byte @at. */

@@ -5,15 +5,16 @@
 
 #include "base/text.h"
 
-enum { BYTE_WORK = 24, DETAIL_BYTES_MAX = 100 };
+enum { BYTE_WORK = 32, DICTIONARY_WORK = 150, DETAIL_BYTES_MAX = 100 };
 
 struct unit {
 	const char *one, *many, *japanese;
 	int64_t (*count)(struct str);
+	int64_t continuation_work; /* see continuation_bytes() */
 };
 
-static const struct unit graphemes = {"character", "characters", "文字", text_graphemes};
-static const struct unit words = {"word", "words", "語", text_words};
+static const struct unit graphemes = {"character", "characters", "文字", text_graphemes, 0};
+static const struct unit words = {"word", "words", "語", text_words, DICTIONARY_WORK};
 
 struct length {
 	const struct unit *unit;
@@ -38,6 +39,10 @@ static void run_length(struct arena *a, const void *args, const struct job_spec 
 	const struct length *length = args;
 	const struct unit *unit = length->unit;
 	struct buf detail = BUF(DETAIL_BYTES_MAX);
+
+	if (!check_charge(checked, unit->continuation_work * continuation_bytes(checked->text),
+			  out))
+		return;
 	const int64_t n = unit->count(text_trim(checked->text));
 	const bool is_short = n < length->min;
 	const long long limit = is_short ? length->min : length->max;
@@ -108,6 +113,7 @@ const struct check_type check_length_types[] = {
 		  "and trailing whitespace."},
 	{"words", BYTE_WORK, run_length, phrase_length, .arg = length_rows, .settle = settle_length,
 	 DEFAULTS(struct length, .unit = &words, .min = -1, .max = INT64_MAX),
-	 .about = "Limits the length in words."},
+	 .about = "Limits the length in words. Japanese, Chinese and Thai are split into words "
+		  "with a dictionary."},
 	{0},
 };

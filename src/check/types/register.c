@@ -8,11 +8,9 @@
  */
 #include "check/types.h"
 
-#include "base/range.h"
 #include "base/text.h"
-#include "check/text/sentence.h"
 
-enum { BYTE_WORK = 12, PARTICLES_MAX = 4 };
+enum { BYTE_WORK = 40, SENTENCE_WORK = 400, PARTICLES_MAX = 4 };
 enum { NAMED_MAX = 5, SHOWN_BYTES_MAX = 60 }; /* sentences in the detail, and the bytes of each */
 
 enum style { STYLE_EITHER, STYLE_POLITE, STYLE_PLAIN };
@@ -62,12 +60,6 @@ static const char *const particles[] = {
 /* The bullet or number of a list item. */
 static const char bullet[] = "[ \\t]*+(?:[・•◦■□◆◇●○▼▲※◎★☆→]|[-*+](?= )|\\d++[.)]|\\d*+[．）、])";
 
-/* Digits and Latin letters, also in full width; kana without the middle dot; kanji. */
-static const struct range letters[] = {
-	{'0', '9'},	  {'A', 'Z'},	    {'a', 'z'},	      {0x3005, 0x3005}, {0x3041, 0x30FA},
-	{0x30FC, 0x30FF}, {0x3400, 0x9FFF}, {0xFF10, 0xFF19}, {0xFF21, 0xFF3A}, {0xFF41, 0xFF5A},
-};
-
 struct register_args {
 	int style; /* of enum style */
 	const struct regex *ending[N_ROWS], *bullet;
@@ -82,6 +74,7 @@ struct reading {
 	int64_t begin; /* its first byte; -1 before its first letter */
 	char *letters; /* those outside of quotations and brackets */
 	size_t letter_bytes;
+	size_t stop_end; /* the end of a period or the like after its last letter, or 0 */
 	int open_quotes, open_brackets;
 	bool is_item;
 
@@ -137,6 +130,7 @@ static void end_sentence(struct reading *r, size_t end, bool has_stop)
 	}
 	r->begin = -1;
 	r->letter_bytes = 0;
+	r->stop_end = 0;
 }
 
 /* Processes the character @c at bytes [at, end). */
@@ -145,12 +139,13 @@ static void read_character(struct reading *r, int32_t c, size_t at, size_t end)
 	const struct str text = r->checked->text;
 	const bool is_running_text = r->open_quotes == 0 && r->open_brackets == 0;
 
-	if (IS_IN(c, letters)) {
+	if (text_is_word(c) && c != '_') {
 		if (r->begin < 0)
 			r->begin = (int64_t)at;
 		if (is_running_text) {
 			memcpy(r->letters + r->letter_bytes, text.p + at, end - at);
 			r->letter_bytes += end - at;
+			r->stop_end = 0;
 		}
 	} else if (text_is_among(c, "「『“")) {
 		if (r->begin < 0)
@@ -162,9 +157,25 @@ static void read_character(struct reading *r, int32_t c, size_t at, size_t end)
 		r->open_brackets++;
 	} else if (text_is_among(c, "）)】")) {
 		r->open_brackets -= r->open_brackets > 0;
-	} else if (is_running_text && sentence_ends_at(text, end)) {
-		end_sentence(r, end, true);
+	} else if (is_running_text && text_is_stop(c)) {
+		r->stop_end = end;
 	}
+}
+
+/* Reads from @at to the next sentence boundary in @text, and returns that boundary. It is ignored
+ * if it lies inside a quotation. */
+static size_t read_sentence(struct reading *r, struct str text, size_t at)
+{
+	const size_t boundary = text_sentence_end(text, at);
+
+	for (size_t end = at; at < boundary; at = end) {
+		const int32_t c = text_next(text, &end);
+
+		read_character(r, c, at, end);
+	}
+	if (r->stop_end)
+		end_sentence(r, r->stop_end, true);
+	return boundary;
 }
 
 static void read_line(struct reading *r, struct str line)
@@ -180,13 +191,8 @@ static void read_line(struct reading *r, struct str line)
 		r->open_quotes = 0;
 		end += (size_t)bullet_bytes;
 	}
-	while (end < line_end) {
-		const size_t at = end;
-		const int32_t c = text_next(text, &end);
-
-		if (c > ' ')
-			read_character(r, c, at, end);
-	}
+	while (end < line_end && check_charge(r->checked, SENTENCE_WORK, r->out))
+		end = read_sentence(r, str_sub(text, 0, line_end), end);
 	if (r->open_quotes == 0)
 		end_sentence(r, line_end, false);
 }

@@ -37,7 +37,7 @@
 struct jobfile_options {
 	const char *format;	/* "csv" or "jsonl"; by default csv for .csv and .tsv */
 	const char *delimiter;	/* one ASCII character or "tab"; by default a tab only for .tsv */
-	const char *encoding;	/* an iconv encoding name; by default UTF-8 */
+	const char *encoding;	/* see base/decode.h; by default UTF-8 */
 	const char *columns;	/* "A,B": the columns to read; by default all */
 	const char *const *map; /* each is "NAME=COLUMN"; a column may get several names */
 	int n_map;

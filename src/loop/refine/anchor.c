@@ -5,7 +5,6 @@
 #include "loop/anchor.h"
 
 #include "base/text.h"
-#include "check/text/sentence.h"
 
 enum { SENTENCE_BYTES_MAX = 500, LOOSE_BYTES_MAX = 4000 };
 
@@ -96,12 +95,15 @@ static void anchor_loosely(struct str draft, struct issue *issue, int n)
 struct span anchor_sentence(struct str text, struct span span)
 {
 	const size_t at = (size_t)span.at, end = at + (size_t)span.n;
-	size_t from = at, to = end;
+	const struct str near = str_cut(text, end + SENTENCE_BYTES_MAX);
+	size_t from = at > SENTENCE_BYTES_MAX ? str_cut(text, at - SENTENCE_BYTES_MAX).n : 0;
+	size_t to = from;
 
-	while (from > 0 && at - from < SENTENCE_BYTES_MAX && !sentence_ends_at(text, from))
-		text_before(text, &from);
-	while (to < text.n && to - end < SENTENCE_BYTES_MAX && !sentence_ends_at(text, to))
-		text_next(text, &to);
+	while (to < near.n && (to <= at || to < end)) {
+		if (to <= at)
+			from = to;
+		to = text_sentence_end(near, to);
+	}
 	const struct str sentence = text_trim(str_sub(text, from, to - from));
 	return (struct span){sentence.p - text.p, (int64_t)sentence.n};
 }

@@ -12,7 +12,6 @@
 #include "loop/refinement.h"
 
 #include "base/text.h"
-#include "check/text/sentence.h"
 #include "loop/anchor.h"
 
 #include <stdlib.h>
@@ -305,8 +304,7 @@ static struct str without_repeat(struct str text, struct span context, struct sp
 		edit = str_trim(str_sub(edit, before.n, edit.n));
 	if (str_ends(edit, after) && !str_ends(old, after) &&
 	    !text_in_word(edit, edit.n - after.n) &&
-	    (text_words(after) > 0 || str_starts(after, ",") ||
-	     sentence_is_stop(text_at(after, 0))))
+	    (text_words(after) > 0 || str_starts(after, ",") || text_is_stop(text_at(after, 0))))
 		edit = str_trim(str_sub(edit, 0, edit.n - after.n));
 	return edit;
 }
