@@ -99,6 +99,15 @@ struct check_type {
 	 * past the end. Grounding treats these values as supported. */
 	struct str (*wanted)(const void *args, int i);
 
+	/* Optional. Returns the name of the @i-th variable that the check refers to, or an absent
+	 * string past the end. */
+	struct str (*variable)(const void *args, int i);
+	bool requires_variables; /* a text must contain their values to pass */
+
+	/* Set if the check fails on the presence of something, whatever else the text says. It
+	 * names that thing for error messages, such as "a forbidden term". */
+	const char *prohibits;
+
 	/* Optional. Shown to reviewers before the quoted spans; see check_sentence(). */
 	const char *failure_message[N_LANGUAGES];
 };
@@ -120,8 +129,8 @@ enum status check_read(struct arena *a, const struct json *spec, struct check *o
 enum status check_read_list(struct arena *a, const struct json *array, const struct check **out,
 			    int *n, struct err *err) MUST_CHECK;
 
-/* Returns the first variable that a must_include check needs but the job lacks, or else absent. */
-struct str check_lacks(const struct check *, const struct job_spec *);
+/* Returns the name of the @i-th variable that the check refers to, or absent past the end. */
+struct str check_variable(const struct check *, int i);
 
 /* Writes the check's rule as a sentence for a prompt. */
 void check_phrase(const struct check *, const struct job_spec *, bool japanese, struct buf *out);

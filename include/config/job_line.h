@@ -17,7 +17,7 @@ struct job_defaults {
 
 /* A validated line, allocated in the arena. */
 struct job_line {
-	struct str value; /* the message as it is sent */
+	struct str value; /* the message as it is sent, without undeclared variables */
 	struct job job;
 	const struct profile *profile;
 	struct str arm;		 /* absent if the profile has no arms */

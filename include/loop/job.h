@@ -2,7 +2,8 @@
  * loop/job.h - a job: a request to generate one output.
  *
  * config/schema/job.schema.json describes its JSON. Source, id and revision together identify it.
- * job_read() parses a Kafka record into a job, and job_bind() binds the job to its profile.
+ * job_read() parses a Kafka record into a job, and job_bind() binds the job to its profile. Once
+ * the job is stored, job_load() replaces both.
  */
 #ifndef LOOP_JOB_H
 #define LOOP_JOB_H
@@ -12,7 +13,10 @@
 #include "loop/row.h"
 
 enum { JOB_TAGS_MAX = 8, JOB_ID_BYTES_MAX = 512, JOB_SALT_BYTES = SALT_BYTES };
-enum { JOB_VARIABLES_MAX = 200 }; /* counting only those that have a value */
+enum { JOB_VARIABLES_MAX = 200 };	 /* values, including each one in a list */
+enum { JOB_LABEL_CHARACTERS_MAX = 256 }; /* of a batch, tenant or data subject */
+
+struct job_variable; /* loop/variables.h */
 
 struct given_issue {
 	struct str snippet, suggestion; /* an empty snippet means the whole draft */
@@ -28,7 +32,20 @@ struct job {
 	const uint8_t *profile_version; /* SHA_BYTES, or NULL if unspecified */
 	struct str profile_arm;		/* the arm of that version; absent: none */
 
-	struct job_spec spec; /* task, language, variables, constraints, sources and checks */
+	/* What models and checks may see. It has no variables until the job is bound. */
+	struct job_spec spec;
+
+	/* Binding removes the undeclared variables from these two. */
+	struct str payload;   /* the message; borrowed from the record unless it is rewritten */
+	struct str originals; /* its member `variables`, a JSON object; absent if it has none */
+	bool is_payload_rewritten;
+	const struct str *ignored; /* the names of the variables that were removed */
+	int n_ignored;
+
+	struct job_variable *variable; /* all values of a bound job, including private ones */
+	int n_variable;
+	const struct str *literal; /* NAME=VALUE: null markers that are real values */
+	int n_literal;
 	/* Variables, task or language that were null markers such as NULL; for error messages. */
 	const struct variable *null;
 	int n_null;
@@ -57,25 +74,33 @@ struct job {
  * Parses a record into a job allocated in @a. The salt is left zero.
  *
  * Returns DEAD_NONE, or a dead letter reason with the details in *err. Even on failure, *out has
- * the source, id and data_subject if they could be parsed.
+ * the members that could be parsed.
  */
 enum dead_reason job_read(struct arena *a, const struct record *, struct job *out,
 			  struct err *err) MUST_CHECK;
 
-/* Rebuilds a job from its stored row, including the salt and the values from Kafka headers. */
-enum dead_reason job_read_stored(struct arena *a, const struct job_row *, struct job *out,
-				 struct err *err) MUST_CHECK;
-
 /*
- * Binds the job to its profile, and sets its limits and stakes. Errors are as for job_read():
+ * Binds a new job to its profile: applies the profile's defaults, parses and formats the variables
+ * into @a, masks private values, and sets the limits and stakes. Errors are as for job_read():
  *
- *	DEAD_limits_loosened  a limit of the job exceeds the profile's
- *	DEAD_out_of_range     a check of the job has a duplicate name or an unknown field;
- *	                      or an issue quotes words that are not in the job's draft
- *	DEAD_missing_field    a hard check needs a variable, or the job's draft lacks a field
+ *	DEAD_missing_field    a required variable has no value, there is neither task nor draft, or
+ *	                      the job's draft lacks a field
+ *	DEAD_wrong_type       a variable is a list instead of a single value, or the reverse
+ *	DEAD_out_of_range     a value does not fit its type or fails a hard check; a check or an issue
+ *	                      of the job refers to something that does not exist; or a private value
+ *	                      is repeated where it cannot be masked
  *	DEAD_unknown_field    the job's draft has a field that the profile lacks
+ *	DEAD_limits_loosened  a limit of the job exceeds the profile's
+ *	DEAD_too_large        the job is too large to be stored, or to be searched for private values
  */
-enum dead_reason job_bind(struct job *, const struct profile *, struct err *err) MUST_CHECK;
+enum dead_reason job_bind(struct arena *a, struct job *, const struct profile *,
+			  struct err *err) MUST_CHECK;
+
+/* Rebuilds a bound job in @a from its row and its profile version. Values are not formatted again,
+ * so the job looks as it did at intake. Its payload is absent. Returns false if the row cannot be
+ * read. */
+bool job_load(struct arena *a, const struct job_row *, const struct profile *, struct job *out,
+	      struct err *err) MUST_CHECK;
 
 /* Collects the job's and profile's data for the checks (check/evidence.h), in @a. */
 struct evidence *job_evidence(struct arena *a, const struct job *, const struct profile *);

@@ -10,6 +10,7 @@
 
 #include "base/diagnostics.h"
 #include "base/digest.h"
+#include "base/locale.h"
 #include "check/check.h"
 #include "loop/model.h"
 
@@ -38,6 +39,7 @@ enum events { EVENTS_OUTCOME, EVENTS_DRAFTS };
 extern const char *const role_names[], *const stakes_names[], *const want_names[];
 extern const char *const language_names[];
 
+struct declaration; /* loop/variables.h */
 struct tool;	    /* loop/tool.h */
 struct stakes_rule; /* loop/stakes.h */
 
@@ -80,6 +82,14 @@ struct profile {
 	struct limits limits;
 	enum events events;
 	int64_t undo_seconds; /* not used in C: decide() in SQL reads it from the JSON */
+
+	/* The data of a job. */
+	struct str task;	 /* for jobs that have none; may be absent */
+	struct str language;	 /* for jobs that have none, as written; may be absent */
+	struct locale locale;	 /* of that language */
+	struct str data_subject; /* the name of a variable; may be absent */
+	const struct declaration *variable;
+	int n_variable; /* 0: every variable of a job is a public string */
 
 	/* Generation. */
 	struct model model[N_ROLES];

@@ -79,7 +79,8 @@ struct table {
 	U(SALT, salt)       /* erased together with the personal columns */ \
 	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, partition) H(BIGINT, offset) \
 	H(BIGINT, worker_id) T(at) \
-	P(BYTES, payload)   /* the record's value as received */ \
+	P(BYTES, payload)   /* the record's value, without undeclared variables */ \
+	P(TEXT, formatted_values) /* see variables_formatted_json() */ \
 	H(SHA, seal) \
 	H(SMALLINT, round) H(BIGINT, parent_no) H(BOOLEAN, has_initial_draft) H(TEXT, language) \
 	U(SHA, hash)        /* the start of the chain */

@@ -6,7 +6,8 @@
  *
  * A rule is {variable, one_of, stakes}. It matches if the variable's value equals one of the
  * strings after trimming and text_fold(). A value that is too long to compare also matches, because
- * an unnecessary review costs less than a missed one.
+ * an unnecessary review costs less than a missed one. Rules see the original values, including
+ * private ones, and a rule about "items.kind" matches if any item does.
  *
  * The stakes are determined when the job arrives, and stored with it. job.stakes_source is "job",
  * "profile", or the first rule that set them, as "stakes_rules[0] audience". For a value that is

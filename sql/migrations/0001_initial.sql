@@ -229,8 +229,11 @@ create table job (
 	"offset"          bigint not null,
 	worker_id         bigint not null,
 	at                timestamptz(3) not null,
-	-- The value of the Kafka record. Intake may have raised the revision in it.
+	-- The value of the Kafka record, without the variables that the profile does not declare.
+	-- Intake may have raised the revision in it.
 	payload           personal_bytea compression lz4,
+	-- The variables that intake formatted, as JSON: {"NAME": [text, exact, currency or zone]}.
+	formatted_values  personal_text compression lz4,
 	seal              bytea not null,
 	-- job, profile, or a rule: stakes_rules[0] VARIABLE
 	stakes_source     text,
@@ -745,7 +748,7 @@ grant usage on sequence job_no_block to draftmill_worker;
 -- The reviewer reads reviews, and writes only through functions such as decide().
 grant select (job_no, source, id, revision, batch, tenant, data_subject, tags, attributes, profile,
 	profile_sha, arm, stakes, stakes_source, not_after, at, payload, round, parent_no,
-	has_initial_draft, language) on job to draftmill_reviewer;
+	has_initial_draft, language, formatted_values) on job to draftmill_reviewer;
 grant select on profile, step, draft, critique, issue, outcome, outbox, stop_reason
 	to draftmill_reviewer;
 

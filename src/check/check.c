@@ -121,6 +121,11 @@ void check_phrase(const struct check *check, const struct job_spec *spec, bool j
 		buf_puts(out, check->type->says[japanese]);
 }
 
+struct str check_variable(const struct check *check, int i)
+{
+	return check->type->variable ? check->type->variable(check->args, i) : str_c(NULL);
+}
+
 bool check_is_hard(const struct check_result *r)
 {
 	return r->check->hard && !r->unsure;

@@ -72,8 +72,10 @@ static const struct field_type as_type = {"check type", FIELD_TEXT_KINDS, read_t
 					  .syntax = "see `draftmill help checks`"};
 
 const struct field_row check_rows[] = {
-	{"name", &as_name, "Identifies the check in events and reports.",
-	 MEMBER(struct check, name), .max = NAME_BYTES_MAX, .required = true},
+	{"name", &as_name,
+	 "Identifies the check in events and reports. Defaults to its type, followed by its field "
+	 "or a number if several checks have that type.",
+	 MEMBER(struct check, name), .max = NAME_BYTES_MAX},
 	{"type", &as_type, "The check type. Each type has additional keys.",
 	 MEMBER(struct check, type), .required = true},
 	{"severity", &as_integer, "Severity of a failure.", MEMBER(struct check, severity),
@@ -85,6 +87,40 @@ const struct field_row check_rows[] = {
 	{0},
 };
 
+static struct str text_of(const struct node *spec, const char *key)
+{
+	const struct node *member = node_get(spec, str_c(key));
+
+	return member ? member->text : str_c(NULL);
+}
+
+/* Returns a name such as "words", "words-subject" or "words-2" that no other check of the list has.
+ * Those of a job begin with "job-", so that they differ from the profile's. */
+static struct str default_name(struct field_reader *r, const struct node *spec,
+			       const struct check *check)
+{
+	const struct node *first = spec->parent ? spec->parent->child : spec;
+	const char *stem =
+		arena_printf(r->a, "%s%s", r->is_message ? "job-" : "", check->type->name).p;
+	int n_of_type = 0, n_of_field = 0, position = 0;
+
+	for (const struct node *other = first; other; other = other->next) {
+		if (text_of(other, "name").n || !str_is(text_of(other, "type"), check->type->name))
+			continue;
+		n_of_type++;
+		n_of_field += str_eq(text_of(other, "field"), check->field);
+		position += other->index <= spec->index;
+	}
+	struct str name = n_of_type > 1 && check->field.p
+				  ? arena_printf(r->a, "%s-%s", stem, check->field.p)
+				  : str_c(stem);
+	bool is_usable = n_of_field == 1 && name.n <= NAME_BYTES_MAX;
+
+	for (const struct node *other = first; other; other = other->next)
+		is_usable = is_usable && !str_eq(text_of(other, "name"), name);
+	return is_usable ? name : arena_printf(r->a, "%s-%d", stem, position);
+}
+
 static bool read_check(struct field_reader *r, const struct field_row *row, const struct node *spec,
 		       void *member)
 {
@@ -95,6 +131,8 @@ static bool read_check(struct field_reader *r, const struct field_row *row, cons
 	const struct check_type *type = check->type;
 	if (!type)
 		return false;
+	if (!check->name.p)
+		check->name = default_name(r, spec, check);
 
 	void *args = arena_alloc(r->a, type->args_bytes);
 	check->args = args;

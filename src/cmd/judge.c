@@ -68,12 +68,20 @@ static const char generators_sql[] =
 		    " where job_no in (select job_no from missing) and requested_model is not null";
 
 static const char outputs_sql[] =
-	"select j.id, j.payload, j.profile_sha, p.body, d.body, d.fields"
+	"select j.id, j.payload, j.profile_sha, p.body, d.body, d.fields, j.formatted_values"
 	" from draftmill.job j join draftmill.profile p using (profile_sha)"
 	" join draftmill.draft d using (job_no)"
 	" where job_no = $1 and d.draft_no in ($2, $3) and j.salt is not null"
 	" order by d.draft_no <> $2";
-enum { COLUMN_ID, COLUMN_PAYLOAD, COLUMN_SHA, COLUMN_PROFILE, COLUMN_TEXT, COLUMN_FIELDS };
+enum {
+	COLUMN_ID,
+	COLUMN_PAYLOAD,
+	COLUMN_SHA,
+	COLUMN_PROFILE,
+	COLUMN_TEXT,
+	COLUMN_FIELDS,
+	COLUMN_VALUES
+};
 
 /* The loop's cost is that of all steps after the first draft, as in the cost panel. The last
  * iteration's cost is that of all steps after the last critique of the earlier draft. */
@@ -205,7 +213,8 @@ static enum status read_drafts(const struct judge *judge, const struct pg_rows *
 {
 	struct profiles *profiles = judge->profiles;
 	const struct job_row row = {.id = pg_text(rows, 0, COLUMN_ID),
-				    .payload = pg_bytes(rows, h->arena, 0, COLUMN_PAYLOAD)};
+				    .payload = pg_bytes(rows, h->arena, 0, COLUMN_PAYLOAD),
+				    .formatted_values = pg_text(rows, 0, COLUMN_VALUES)};
 	const uint8_t *sha = (const uint8_t *)pg_bytes(rows, h->arena, 0, COLUMN_SHA).p;
 	struct profile *profile = arena_alloc(h->arena, sizeof(*profile));
 	struct job *job = arena_alloc(h->arena, sizeof(*job));
@@ -213,8 +222,7 @@ static enum status read_drafts(const struct judge *judge, const struct pg_rows *
 
 	if (profiles_pinned(profiles, sha, pg_text(rows, 0, COLUMN_PROFILE), &pinned, err) !=
 		    ST_OK ||
-	    job_read_stored(h->arena, &row, job, err) != DEAD_NONE ||
-	    job_bind(job, pinned, err) != DEAD_NONE)
+	    !job_load(h->arena, &row, pinned, job, err))
 		return ST_INVALID;
 	*profile = *pinned;
 	profile->critique = CRITIQUE_JSON; /* each issue must quote the draft */

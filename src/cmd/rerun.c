@@ -18,6 +18,7 @@
 #include "kafka/cluster.h"
 #include "kafka/producer.h"
 #include "loop/stop_reason.h"
+#include "loop/variables.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -45,14 +46,16 @@ static const char load_sql[] =
 	"select to_json(j.job_no::text), revision + 1, to_json(id), to_json(source), payload,"
 	" profile_sha, attributes, traceparent, topic, t.job_no is null, t.worker_id is not null,"
 	" (select count(*) > 0 from draftmill.step s"
-	"  where s.job_no = j.job_no and input = 'responded'), j.job_no, id"
+	"  where s.job_no = j.job_no and input = 'responded'), j.job_no, id, formatted_values,"
+	" (select body from draftmill.profile p where p.profile_sha = j.profile_sha)"
 	" from draftmill.job j left join draftmill.queue t on t.job_no = j.job_no and kind = 'run'"
 	" where j.job_no = any(string_to_array($1, ',')::bigint[]) and payload is not null"
 	" order by j.job_no";
 /* clang-format off */
 enum {
 	REPLACES_JSON, REVISION_JSON, ID_JSON, SOURCE_JSON, PAYLOAD, PROFILE_SHA, ATTRIBUTES,
-	TRACEPARENT, TOPIC, HAS_ENDED, IS_AT_WORKER, HAS_RESPONSE, JOB_NO, ID
+	TRACEPARENT, TOPIC, HAS_ENDED, IS_AT_WORKER, HAS_RESPONSE, JOB_NO, ID, FORMATTED_VALUES,
+	PROFILE_JSON
 };
 /* clang-format on */
 
@@ -203,6 +206,30 @@ static enum status send_line(struct rerun *rerun, struct arena *a, const struct 
 	return status;
 }
 
+/* Data that was submitted as private stays private, whatever the profile says now. */
+static bool keeps_privacy(struct rerun *rerun, struct arena *a, const struct pg_rows *rows, int row,
+			  const struct job *next, struct err *err)
+{
+	const uint8_t *sha = (const uint8_t *)pg_bytes(rows, a, row, PROFILE_SHA).p;
+	const struct job_row stored = {.id = pg_text(rows, row, ID),
+				       .payload = pg_bytes(rows, a, row, PAYLOAD),
+				       .formatted_values = pg_text(rows, row, FORMATTED_VALUES)};
+	const struct profile *profile;
+	struct job job;
+
+	if (profiles_pinned(rerun->profiles, sha, pg_text(rows, row, PROFILE_JSON), &profile,
+			    err) != ST_OK ||
+	    !job_load(a, &stored, profile, &job, err))
+		return false;
+	const struct str name = variables_exposed(&job, next);
+
+	return !name.p ||
+	       ERR_SET(err, false,
+		       "variables.%s: was submitted as private, but models would now see "
+		       "it; declare it as private again, or submit the job anew",
+		       name.p);
+}
+
 static enum status replace(struct rerun *rerun, struct arena *a, const struct pg_rows *rows,
 			   int row, struct err *err)
 {
@@ -216,7 +243,8 @@ static enum status replace(struct rerun *rerun, struct arena *a, const struct pg
 	struct job_line line;
 	struct err why;
 
-	if (job_line_read(a, rerun->profiles, &none, message, &line, &why) != DEAD_NONE) {
+	if (job_line_read(a, rerun->profiles, &none, message, &line, &why) != DEAD_NONE ||
+	    !keeps_privacy(rerun, a, rows, row, &line.job, &why)) {
 		terminal_error(NULL, 0, pg_text(rows, row, ID).p, why.text);
 		rerun->n_invalid++;
 		return ST_OK;

@@ -5,6 +5,7 @@
 #include "config/job_line.h"
 
 #include "loop/content.h"
+#include "loop/variables.h"
 
 static struct str content_id(struct arena *a, struct str line)
 {
@@ -51,6 +52,20 @@ static struct str with_defaults(struct arena *a, const struct job_defaults *d,
 	return arena_take(a, &text);
 }
 
+/* Derives the id again without the undeclared variables, so that another column in the export does
+ * not make every row a new job. All arms declare the same variables. */
+static void derive_id_from_declared(struct arena *a, const struct profile *profile, struct str line,
+				    struct job *job)
+{
+	variables_select(a, job, profile);
+	if (!job->is_payload_rewritten)
+		return;
+	job->id = content_id(a, message_with_members(a, line, KEYS("variables"), &job->originals));
+	const struct str quoted = arena_printf(a, "\"%s\"", job->id.p);
+
+	job->payload = message_with_members(a, job->payload, KEYS("id"), &quoted);
+}
+
 enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 			       const struct job_defaults *d, struct str line, struct job_line *out,
 			       struct err *err)
@@ -76,12 +91,16 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 			       "source: is \"%.*s\", but --source says \"%.*s\"; send the lines "
 			       "that name a source apart, without the option",
 			       STR_ARG(job->source), STR_ARG(d->source));
-	out->profile = profiles_of_job(profiles, job->profile_name, job->id, &out->arm, err);
+	out->profile = profiles_named(profiles, job->profile_name, err);
 	if (!out->profile) {
 		err_at(err, "profile: ");
 		return DEAD_unknown_profile;
 	}
-	reason = job_bind(job, out->profile, err);
+	if (out->is_id_made)
+		derive_id_from_declared(a, out->profile, line, job);
+	out->profile = profiles_of_job(profiles, job->profile_name, job->id, &out->arm, err);
+	reason = job_bind(a, job, out->profile, err);
+	out->value = job->payload;
 	job_key(job, out->key);
 	content_sha(out->value, out->sha);
 	out->value = with_version(a, out);

@@ -23,7 +23,7 @@ static const char *const mode_names[] = {"oneshot", "critic_refiner", "reflect",
 static const char *const critique_names[] = {"json", "plain_issues", NULL};
 static const char *const events_names[] = {"outcome", "drafts", NULL};
 
-static const struct field_type as_stakes_rule, as_tool, as_arm;
+static const struct field_type as_stakes_rule, as_tool, as_arm, as_language;
 
 /* clang-format off */
 #define KEYS(member) MEMBER(struct profile_keys, member)
@@ -162,6 +162,17 @@ const struct field_row profile_rows[] = {
 	{"max_output_tokens", &as_map,
 	 "Maximum response length for each role, excluding reasoning tokens.",
 	 .rows = output_rows},
+	{"task", &as_text, "What to write, for jobs that have no task of their own.",
+	 PROFILE(task)},
+	{"language", &as_language, "Language and region of the output, for jobs that have none.",
+	 PROFILE(language)},
+	{"variables", &as_declaration,
+	 "Variables of a job, by name. Any others are ignored and not stored. If none are "
+	 "declared, all variables are strings.",
+	 PROFILE_LIST(variable), .rows = declaration_rows, .is_named = true, .form = FIELD_GIVEN},
+	{"data_subject", &as_text,
+	 "Variable that identifies the person whom a job is about, for erasure.",
+	 PROFILE(data_subject)},
 	{"constraints", &as_text,
 	 "Requirements included in the prompts of both the generator and the critic.",
 	 PROFILE_LIST(constraint)},
@@ -173,7 +184,8 @@ const struct field_row profile_rows[] = {
 	{"tools", &as_tool, "External commands run on every draft, in the order listed.",
 	 PROFILE_LIST(tool), .rows = tool_rows, .max_items = TOOLS_MAX, .is_unique = true},
 	{"categories", &as_text, "Issue categories that the critic looks for.",
-	 PROFILE_LIST(category), .required = true, .min_items = 1, .is_unique = true},
+	 PROFILE_LIST(category), .fallback = "[fact, instruction, grammar, spelling, tone, clarity]",
+	 .has_commas = true, .min_items = 1, .is_unique = true},
 	{"critique", &as_choice,
 	 "Critique format. With `plain_issues`, each issue is a string about the whole draft.",
 	 PROFILE(critique), .fallback = "json", .choices = critique_names},
@@ -222,12 +234,22 @@ const struct field_row profile_rows[] = {
 	 .required = true, .form = FIELD_STORED},
 	{"models", &as_map, PROFILE(model), .rows = role_model_rows,
 	 .required = true, .form = FIELD_STORED},
+	{"variables", &as_declaration, PROFILE_LIST(variable), .max_items = DECLARATIONS_MAX,
+	 .form = FIELD_STORED},
 	{"prompts", &as_map, .rows = prompt_text_rows, .required = true, .form = FIELD_STORED},
 	{0},
 };
 /* clang-format on */
 
-/* ---- list items ---- */
+/* ---- the types of the keys ---- */
+
+static bool read_language(struct field_reader *r, const struct field_row *row,
+			  const struct node *node, void *member)
+{
+	struct locale unused;
+
+	return as_text.read(r, row, node, member) && locale_read(r->a, node->text, &unused);
+}
 
 static bool read_stakes_rule(struct field_reader *r, const struct field_row *row,
 			     const struct node *node, void *member)
@@ -268,13 +290,23 @@ static bool read_tool(struct field_reader *r, const struct field_row *row, const
 static bool read_arm(struct field_reader *r, const struct field_row *row, const struct node *node,
 		     void *member)
 {
+	/* A job's id, which selects its arm, may be the hash of its declared variables. */
+	static const char *const shared[] = {"variables", "data_subject", NULL};
+
 	if (node_get(node, STR_OF("arms")))
 		return field_reject(r, node, "arms", "arms cannot be nested; remove this key");
+	for (const char *const *key = shared; *key; key++)
+		if (node_get(node, str_c(*key)))
+			return field_reject(
+				r, node, *key,
+				"must be the same in all arms; move it to the top level");
 	return field_read_known(r, arm_rows, node, member);
 }
 
 static const struct field_type as_stakes_rule = {"map", NODE_MAP, read_stakes_rule, field_write_map,
 						 NULL};
+static const struct field_type as_language = {"language", FIELD_TEXT_KINDS, read_language,
+					      field_write_text, "such as de, pt-BR or Korean"};
 static const struct field_type as_tool = {"map", NODE_MAP, read_tool, field_write_map, NULL};
 static const struct field_type as_arm = {"map", NODE_MAP, read_arm, NULL, NULL};
 
@@ -287,7 +319,10 @@ struct profile_keys *profile_read_keys(struct field_reader *r, const struct node
 	/* -1 means unset, because 0 is valid for both. */
 	keys->profile.gate_permille = keys->profile.undo_seconds = -1;
 	keys->version = VERSION;
-	field_read(r, profile_rows, root, keys);
+	if (field_read(r, profile_rows, root, keys) && !r->is_stored)
+		profile_complete_variables(r->a, &keys->profile);
+	if (keys->profile.language.p)
+		locale_read(r->a, keys->profile.language, &keys->profile.locale);
 	keys->profile.gate = keys->profile.gate_permille >= 0;
 	return keys;
 }

@@ -6,6 +6,7 @@
 
 #include "config/profile.h"
 #include "config/profile_file.h"
+#include "loop/variables.h"
 
 /* A profile, and the keys that matter only while it is read. */
 struct profile_keys {
@@ -26,5 +27,18 @@ bool profile_check_rules(struct field_reader *, const struct node *root, const s
 
 /* Writes the stored JSON and its hash into the profile. Returns false on error. */
 bool profile_name_version(struct field_reader *, const struct node *root, struct profile_keys *);
+
+/* ---- profile_variables.c ---- */
+
+extern const struct field_type as_declaration; /* struct declaration */
+extern const struct field_row declaration_rows[];
+
+/* Adds the columns that currency_from and zone_from imply, and makes the members of a private list
+ * private. The stored form already has both. */
+void profile_complete_variables(struct arena *a, struct profile *);
+
+/* Validates the names of the variables, and every key that refers to one. */
+void profile_check_variables(struct field_reader *, const struct node *root,
+			     const struct profile *);
 
 #endif

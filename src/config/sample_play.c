@@ -212,7 +212,7 @@ bool sample_play(const struct profiles *profiles, const struct profile *profile,
 	for (int i = 0; i < N_ROLES; i++)
 		with_schema.model[i].schema_mode = SCHEMA_MODE_JSON_SCHEMA;
 	if (job_read(a, &(struct record){.value = s->job}, &job, &err) != DEAD_NONE ||
-	    job_bind(&job, profile, &err) != DEAD_NONE) {
+	    job_bind(a, &job, profile, &err) != DEAD_NONE) {
 		buf_puts(difference, err.text);
 	} else {
 		play.job = &job;

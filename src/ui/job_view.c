@@ -5,6 +5,7 @@
 
 #include "base/os/log.h"
 #include "config/profile.h"
+#include "loop/variables.h"
 
 /* Job $1, the draft that its outcome refers to, and its pending or final decision. */
 #define TEXT_SQL                                                                                   \
@@ -15,7 +16,7 @@
 
 static const char load_sql[] =
 	"select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.profile,"
-	" convert_from(j.payload, 'UTF8') as payload,"
+	" convert_from(j.payload, 'UTF8') as payload, j.formatted_values,"
 	" (select body from profile where profile_sha = j.profile_sha) as version,"
 	" o.outcome = 'escalated' as is_review, o.stop_reason, o.draft_no::text,"
 	" coalesce(p.body, d.body) as body, coalesce(p.fields, d.fields)::json as spans,"
@@ -57,16 +58,16 @@ bool job_view_load(struct ui_request *req, const char *job_no, struct job_view *
 		.revision = member_int(row, "revision"),
 		.round = member_int(row, "round"),
 		.payload = member_str(row, "payload"),
+		.formatted_values = member_str(row, "formatted_values"),
 	};
 	struct err err;
 
 	*out = (struct job_view){.job_no = job_no, .row = row};
 	if (!stored.payload.p)
 		return false;
-	if (job_read_stored(req->a, &stored, &out->job, &err) == DEAD_NONE)
-		out->profile = profile_read(req->a, member_str(row, "version"),
-					    &(struct diagnostics){.n = 0});
-	if (!out->profile) {
+	out->profile =
+		profile_read(req->a, member_str(row, "version"), &(struct diagnostics){.n = 0});
+	if (!out->profile || !job_load(req->a, &stored, out->profile, &out->job, &err)) {
 		log_error("ui_job_unreadable", L_STR("job_no", job_no),
 			  L_STR("hint", "run the same version of draftmill as the workers"));
 		return false;
@@ -126,6 +127,21 @@ const char *job_view_caption(struct ui_request *req, const char *job_no)
 	return caption && json_str(caption).n ? json_str(caption).p : job_no;
 }
 
+/* An implied currency or zone is left out, because the formatted values show it. */
+static void put_variable(struct ui_request *req, const struct job_view *view,
+			 const struct job_variable *variable)
+{
+	const char *label = profile_label(req, view, variable->typed.name);
+
+	if (variable_is_implied(variable))
+		return;
+	json_open(&req->data, NULL, '{');
+	json_put_str(&req->data, "variable", label ? str_c(label) : variable->typed.name);
+	json_put_str(&req->data, "is", variable->typed.value);
+	json_put_bool(&req->data, "is_private", variable_is_private(variable));
+	json_close(&req->data, '}');
+}
+
 void job_view_put_request(struct ui_request *req, const struct job_view *view)
 {
 	const struct job *job = &view->job;
@@ -136,16 +152,9 @@ void job_view_put_request(struct ui_request *req, const struct job_view *view)
 	json_put_str(&req->data, "task", job->spec.task);
 	json_put_str(&req->data, "text_lang",
 		     job->spec.language_code.p ? job->spec.language_code : str_c("en"));
-	json_put_bool(&req->data, "has_variables", job->spec.n_variable > 0);
+	json_put_bool(&req->data, "has_variables", job->n_variable > 0);
 	json_open(&req->data, "variables", '[');
-	for (int i = 0; i < job->spec.n_variable; i++) {
-		const char *label = profile_label(req, view, job->spec.variable[i].name);
-
-		json_open(&req->data, NULL, '{');
-		json_put_str(&req->data, "variable",
-			     label ? str_c(label) : job->spec.variable[i].name);
-		json_put_str(&req->data, "is", job->spec.variable[i].value);
-		json_close(&req->data, '}');
-	}
+	for (int i = 0; i < job->n_variable; i++)
+		put_variable(req, view, &job->variable[i]);
 	json_close(&req->data, ']');
 }

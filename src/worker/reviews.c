@@ -228,7 +228,7 @@ static struct str check_edit(struct reviews *reviews, const struct claimed *t, s
 	failpoint("edit", t->decision.body);
 	if (profiles_pinned(profiles, t->job.profile_sha, t->profile_json, &profile, err) !=
 		    ST_OK ||
-	    job_read_stored(reviews->arena, &t->job, &job, err) != DEAD_NONE)
+	    !job_load(reviews->arena, &t->job, profile, &job, err))
 		return str_c(NULL);
 	return decision_failed_checks(reviews->arena, profile, &job, &t->decision);
 }

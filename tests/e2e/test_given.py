@@ -58,7 +58,7 @@ def test_the_recipe_works_as_documented(stack):
     ({"draft": {"subject": "a", "body": "b", "footer": "c"}}, "draft.footer: the profile has no"),
     ({"draft": {"subject": 1}}, "draft.subject"),
     ({"profile": "proofread"}, "draft must be a single string"),
-    ({"draft": " ", "task": None}, "set either a draft or a task"),
+    ({"draft": " ", "task": None}, "set a task in the job or in its profile, or supply a draft"),
     ({"draft": None, "issues": ["Shorter."]}, "the text that the issues refer to"),
     ({"issues": [{"snippet": "Monday", "suggestion": "Tuesday"}]}, "issues[0].snippet: is not in"),
     ({"issues": [{"snippet": "Team"}]}, "suggestion"),

@@ -112,18 +112,19 @@ static void check_attributes(struct fuzz *f, struct str attributes)
 }
 
 /* A job that is stored and read back must be the same. */
-static void check_stored(struct fuzz *f, const struct record *record, const struct job *job)
+static void check_stored(struct fuzz *f, const struct job *job)
 {
 	struct job again;
 	struct err err;
 
-	const struct job_row row = {.payload = record->value,
+	const struct job_row row = {.payload = job->payload,
+				    .stakes = str_c(stakes_names[job->stakes]),
 				    .source = job->source,
 				    .id = job->id,
 				    .revision = job->revision,
 				    .attributes = job->attributes,
 				    .traceparent = job->traceparent};
-	FUZZ_TRUE(f, job_read_stored(f->a, &row, &again, &err) == DEAD_NONE);
+	FUZZ_TRUE(f, job_load(f->a, &row, profile, &again, &err));
 	uint8_t key[UUID_BYTES], key_again[UUID_BYTES];
 	job_key(job, key);
 	job_key(&again, key_again);
@@ -150,12 +151,13 @@ static void a_record_is_a_job_or_has_a_reason(struct fuzz *f)
 	check_job(f, &job);
 	if (job.attributes.p)
 		check_attributes(f, job.attributes);
-	check_stored(f, &record, &job);
-	reason = job_bind(&job, profile, &err);
+	reason = job_bind(f->a, &job, profile, &err);
 	FUZZ_TRUE(f, reason == DEAD_NONE || reason == DEAD_limits_loosened ||
-			     reason == DEAD_out_of_range);
+			     reason == DEAD_out_of_range || reason == DEAD_missing_field);
 	if (reason != DEAD_NONE)
 		return;
+	check_job(f, &job);
+	check_stored(f, &job);
 	const struct limits *own = &job.limits, *most = &profile->limits;
 	FUZZ_TRUE(f, own->max_refinements >= 0 && own->max_refinements <= most->max_refinements);
 	FUZZ_TRUE(f, own->max_total_tokens >= 1 && own->max_total_tokens <= most->max_total_tokens);

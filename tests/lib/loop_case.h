@@ -124,7 +124,7 @@ static inline struct job *case_job(struct arena *a, const struct profile *profil
 	struct err err = {""};
 
 	if (job_read(a, &record, job, &err) != DEAD_NONE ||
-	    job_bind(job, profile, &err) != DEAD_NONE)
+	    job_bind(a, job, profile, &err) != DEAD_NONE)
 		case_die("the job: %s", err.text);
 	memset(job->salt, 7, sizeof(job->salt));
 	return job;

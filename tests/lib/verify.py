@@ -53,7 +53,7 @@ PLAIN = {
                "active_ms worker_id at cap",
 }
 PERSONAL = {
-    "job": "data_subject tags attributes payload",
+    "job": "data_subject tags attributes payload formatted_values",
     "step": "request_id finish_reason headers better_reasons response",
     "attempt": "detail",
     "draft": "body checks",

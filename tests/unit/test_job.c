@@ -60,6 +60,13 @@ static const char *reason_of(struct fixture *f, const char *value)
 	return dead_names[reason];
 }
 
+static void bind_to_plain_profile(struct fixture *f)
+{
+	const struct profile profile = {.task = STR("t"), .limits = {REFINEMENTS_MAX, 99, 99, 99}};
+
+	assert_int_equal(job_bind(f->a, &f->job, &profile, &f->err), DEAD_NONE);
+}
+
 #define assert_str(s, c)                                                                           \
 	do {                                                                                       \
 		assert_non_null((s).p);                                                            \
@@ -109,6 +116,8 @@ static void a_job_with_everything(void **state)
 	assert_int_equal(job->revision, 2);
 	assert_str(job->spec.task, "t");
 	assert_int_equal(job->spec.language, LANG_JA);
+	assert_int_equal(job->spec.n_variable, 0); /* until the profile says which are public */
+	bind_to_plain_profile(f);
 	assert_int_equal(job->spec.n_variable, 2);
 	assert_str(job_spec_variable(&job->spec, STR_OF("k")), "v");
 	assert_str(job_spec_variable(&job->spec, STR_OF("NAME")), "12.50");
@@ -143,6 +152,7 @@ static void values_are_text_or_absent(void **state)
 				 "\"variables\":{\"sim\":89490200001234567890,\"vip\":true,"
 				 "\"country\":\"NA\",\"fax\":\"NA\",\"note\":null}")),
 		"none");
+	bind_to_plain_profile(f);
 	assert_int_equal(f->job.spec.n_variable, 3);
 	assert_str(job_spec_variable(&f->job.spec, STR_OF("sim")), "89490200001234567890");
 	assert_str(job_spec_variable(&f->job.spec, STR_OF("vip")), "true");
@@ -207,7 +217,7 @@ static void each_fault_has_its_reason(void **state)
 		{JOB("\"tags\":[\"x\",2]"), "wrong_type", "tags[1]: "},
 		{JOB("\"not_after\":\"tomorrow\""), "out_of_range", "not_after: "},
 		{JOB("\"not_after\":\"2026-11-30T12:00:00\""), "out_of_range", "not_after: "},
-		{JOB("\"variables\":{\"n\":[]}"), "wrong_type", "variables.n: "},
+		{JOB("\"variables\":[]"), "wrong_type", "variables: "},
 		{JOB("\"variables\":{\"n\":1e-99999}"), "not_json", "number out of range"},
 		{JOB("\"language\":\"Python\""), "out_of_range", "language: "},
 		{"{\"id\":\"nan\"" PROFILE "}", "missing_field", "id: "},
@@ -217,7 +227,7 @@ static void each_fault_has_its_reason(void **state)
 		{JOB("\"limits\":{\"max_refinements\":5}"), "out_of_range",
 		 "limits.max_refinements: "},
 		{JOB("\"stakes\":\"medium\""), "out_of_range", "stakes: "},
-		{JOB("\"checks\":[{\"type\":\"words\"}]"), "missing_field", "checks[0].name: "},
+		{JOB("\"checks\":[{\"name\":\"a\"}]"), "missing_field", "checks[0].type: "},
 		{JOB("\"checks\":[{\"name\":\"a\",\"type\":\"sonnet\"}]"), "out_of_range",
 		 "checks[0].type: "},
 		{JOB("\"checks\":[{\"name\":\"a\",\"type\":\"regex\",\"pattern\":\"(\"}]"),
@@ -344,7 +354,7 @@ static void a_stored_job_reads_as_it_was(void **state)
 			      .traceparent = STR_OF("trace"),
 			      .salt = {7, 8}};
 
-	assert_int_equal(job_read_stored(f->a, &row, job, &f->err), DEAD_NONE);
+	assert_true(job_load(f->a, &row, &(struct profile){0}, job, &f->err));
 	assert_str(job->source, "/s");
 	assert_str(job->id, "e");
 	assert_str(job->spec.task, "t");
@@ -352,7 +362,7 @@ static void a_stored_job_reads_as_it_was(void **state)
 	assert_str(job->traceparent, "trace");
 	assert_memory_equal(job->salt, row.salt, SALT_BYTES);
 	row.payload = STR_OF("{");
-	assert_int_equal(job_read_stored(f->a, &row, job, &f->err), DEAD_not_json);
+	assert_false(job_load(f->a, &row, &(struct profile){0}, job, &f->err));
 }
 
 static void a_cost_limit_is_read_exactly_and_rounded_down(void **state)
@@ -378,7 +388,9 @@ static void a_cost_limit_is_read_exactly_and_rounded_down(void **state)
 
 static void a_job_may_tighten_its_profile_never_loosen_it(void **state)
 {
+	struct fixture *f = *state;
 	const struct profile profile = {
+		.task = STR("t"),
 		.limits = {.max_refinements = 1,
 			   .max_total_tokens = 100,
 			   .max_cost_micro_usd = 100,
@@ -392,30 +404,32 @@ static void a_job_may_tighten_its_profile_never_loosen_it(void **state)
 	struct job high = {.stakes = STAKES_HIGH, .has_stakes = true};
 	struct err err;
 
-	assert_int_equal(job_bind(&same, &profile, &err), DEAD_NONE);
+	assert_int_equal(job_bind(f->a, &same, &profile, &err), DEAD_NONE);
 	assert_int_equal(same.limits.max_refinements, 0);
 	assert_int_equal(same.limits.max_total_tokens, 100);
 	assert_int_equal(same.limits.max_cost_micro_usd, 100);
 	assert_int_equal(same.stakes, STAKES_NORMAL);
-	assert_int_equal(job_bind(&high, &profile, &err), DEAD_NONE);
+	assert_int_equal(job_bind(f->a, &high, &profile, &err), DEAD_NONE);
 	assert_int_equal(high.stakes, STAKES_HIGH);
-	assert_int_equal(job_bind(&more, &profile, &err), DEAD_limits_loosened);
+	assert_int_equal(job_bind(f->a, &more, &profile, &err), DEAD_limits_loosened);
 	assert_string_equal(err.text,
 			    "limits.max_active_ms: is 101, the profile allows at most 100");
 }
 
 static void a_check_may_not_take_the_name_of_its_profiles(void **state)
 {
-	const struct check check = {.name = STR("len")}, other = {.name = STR("length")};
-	const struct profile profile = {.check = &check, .n_check = 1};
+	const struct check check = {.name = STR("len"), .type = check_type_at(0)},
+			   other = {.name = STR("length"), .type = check_type_at(0)};
+	const struct profile profile = {.task = STR("t"), .check = &check, .n_check = 1};
+	struct fixture *f = *state;
 	struct job same = {.spec.check = &check, .spec.n_check = 1},
 		   own = {.spec.check = &other, .spec.n_check = 1};
 	struct err err;
 
-	assert_int_equal(job_bind(&same, &profile, &err), DEAD_out_of_range);
+	assert_int_equal(job_bind(f->a, &same, &profile, &err), DEAD_out_of_range);
 	assert_string_equal(
 		err.text, "checks[0].name: the profile has a check with this name; choose another");
-	assert_int_equal(job_bind(&own, &profile, &err), DEAD_NONE);
+	assert_int_equal(job_bind(f->a, &own, &profile, &err), DEAD_NONE);
 }
 
 static void a_variable_that_a_hard_check_wants_is_missing(void **state)
@@ -436,17 +450,15 @@ static void a_variable_that_a_hard_check_wants_is_missing(void **state)
 		assert_int_equal(check_read(a, json_item(spec, i), &check[i], &err), ST_OK);
 	json_free(spec);
 
-	const struct profile profile = {.check = check, .n_check = 2};
-	struct variable variable[] = {{STR("a"), .value = STR("1")}, {STR("b"), .value = STR(" ")}};
-	struct job job = {.spec.variable = variable, .spec.n_variable = 2};
-	assert_int_equal(job_bind(&job, &profile, &err), DEAD_missing_field);
-	assert_string_equal(
-		err.text,
-		"variables.b: has no value, but the profile's check \"must\" requires it");
-	variable[1].value = STR_OF("2");
-	assert_int_equal(job_bind(&job, &profile, &err), DEAD_NONE);
-	job.spec.n_variable = 0;
-	assert_int_equal(job_bind(&job, &profile, &err), DEAD_missing_field);
+	const struct profile profile = {.task = STR("t"), .check = check, .n_check = 2};
+	struct job job = {.originals = STR("{\"a\":1,\"b\":\" \"}")};
+	assert_int_equal(job_bind(a, &job, &profile, &err), DEAD_missing_field);
+	assert_string_equal(err.text,
+			    "variables.b: has no value, but the check \"must\" requires it");
+	job = (struct job){.originals = STR("{\"a\":1,\"b\":2}")};
+	assert_int_equal(job_bind(a, &job, &profile, &err), DEAD_NONE);
+	job = (struct job){0};
+	assert_int_equal(job_bind(a, &job, &profile, &err), DEAD_missing_field);
 	arena_free(a);
 }
 

@@ -340,6 +340,7 @@ const struct check_type check_plain_text_types[] = {
 	 .run = run_plain_text,
 	 DEFAULTS(struct plain, .markup = {NULL}),
 	 .settle = settle_plain_text,
+	 .prohibits = "markup, an HTML entity or a hidden character",
 	 .says = {"Write plain text without Markdown or HTML. Keep any subject to one line. Copy "
 		  "codes exactly.",
 		  "MarkdownやHTMLを使わず、件名は一行にし、コードはそのまま写すこと。"},

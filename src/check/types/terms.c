@@ -421,6 +421,13 @@ static struct str wanted_value(const void *args, int i)
 	return i < terms->term.n ? terms->term.text[i] : str_c(NULL);
 }
 
+static struct str variable_name(const void *args, int i)
+{
+	const struct terms *terms = args;
+
+	return i < terms->variable.n ? terms->variable.text[i] : str_c(NULL);
+}
+
 static const struct field_row must_include_rows[] = {
 	{"values", &as_text, "Strings that must all appear.", TEXTS(struct terms, term)},
 	{"variables", &as_text, "Variables whose values must all appear.",
@@ -438,29 +445,17 @@ static const struct field_row forbidden_rows[] = {
 const struct check_type check_terms_types[] = {
 	{"must_include", 0, run_must_include, phrase_must_include, .arg = must_include_rows,
 	 DEFAULTS(struct terms, .term = {0}), .settle = settle_must_include, .quotes_job = true,
-	 .wanted = wanted_value,
+	 .wanted = wanted_value, .variable = variable_name, .requires_variables = true,
 	 .about =
 		 "Requires every value to appear, ignoring case and character width. A "
 		 "Japanese name also matches without inner spaces or with a different "
 		 "honorific (山田 太郎様, 山田太郎さん). A variable's value does not match inside a word "
 		 "(Pro, product). The check fails if a variable has no value."},
 	{"forbidden", 0, run_forbidden, phrase_forbidden, .arg = forbidden_rows,
-	 DEFAULTS(struct terms, .term = {0}), .settle = settle_forbidden,
+	 DEFAULTS(struct terms, .term = {0}), .settle = settle_forbidden, .variable = variable_name,
+	 .prohibits = "a forbidden term",
 	 .failure_message = {"These words are not allowed", "使えない語句があります"},
 	 .about = "Rejects the listed terms, ignoring case, character width and invisible "
 		  "characters. Latin, Greek and Cyrillic terms match only as whole words."},
 	{0},
 };
-
-struct str check_lacks(const struct check *c, const struct job_spec *spec)
-{
-	const struct terms *terms = c->args;
-	const bool wants = c->type->run == run_must_include;
-
-	/* The name must be exact: the profile's constraints and tools use it too. */
-	for (int i = 0; wants && i < terms->variable.n; i++)
-		if (!str_row(terms->variable.text[i], spec->variable, spec->n_variable) ||
-		    !has_value(spec, terms->variable.text[i]))
-			return terms->variable.text[i];
-	return (struct str){0};
-}

@@ -6,28 +6,32 @@
 #include "base/os/file.h"
 #include "base/suggest.h"
 #include "config/sample.h"
-#include "loop/job.h"
 #include "loop/stakes.h"
+#include "loop/variables.h"
 
 /* Whether any sample job has the wanted variable. @near collects the most similar name. */
-static bool samples_have_variable(struct arena *a, const struct profiles *profiles,
+static bool samples_have_variable(struct arena *a, const struct profile *profile,
 				  const struct sample *sample, int n, struct suggest *near)
 {
 	struct job job;
 	struct err err;
 
 	for (int i = 0; i < n; i++) {
-		if (job_read(a, &(struct record){.value = sample[i].job}, &job, &err) != DEAD_NONE)
+		if (job_read(a, &(struct record){.value = sample[i].job}, &job, &err) !=
+			    DEAD_NONE ||
+		    job_bind(a, &job, profile, &err) != DEAD_NONE)
 			continue;
-		if (job_spec_variable(&job.spec, near->wanted).p)
-			return true;
-		for (int k = 0; k < job.spec.n_variable; k++)
-			suggest_offer(near, job.spec.variable[k].name);
+		for (int k = 0; k < job.n_variable; k++) {
+			if (variable_is_named(job.variable[k].typed.name, near->wanted))
+				return true;
+			suggest_offer(near, job.variable[k].typed.name);
+		}
 	}
 	return false;
 }
 
-/* Warns about stakes rules whose variable is in no sample job. Requires valid samples. */
+/* Warns about stakes rules whose variable is in no sample job. Requires valid samples. If the
+ * profile declares its variables, a misspelled name is already an error. */
 static void note_variables(const struct profiles *profiles, const struct profile *profile,
 			   struct diagnostics *notes)
 {
@@ -36,10 +40,11 @@ static void note_variables(const struct profiles *profiles, const struct profile
 	const struct sample *sample;
 	int n;
 
-	if (profile->n_stakes_rule && samples_read(a, profiles, profile, &sample, &n, &unread)) {
+	if (profile->n_stakes_rule && !profile->n_variable &&
+	    samples_read(a, profiles, profile, &sample, &n, &unread)) {
 		for (int i = 0; i < profile->n_stakes_rule; i++) {
 			struct suggest near = {.wanted = profile->stakes_rule[i].variable};
-			if (!samples_have_variable(a, profiles, sample, n, &near))
+			if (!samples_have_variable(a, profile, sample, n, &near))
 				diagnostics_add(
 					notes, NULL,
 					"profile %.*s: stakes_rules[%d].variable: no sample job "

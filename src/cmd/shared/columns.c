@@ -7,7 +7,6 @@
 #include "base/suggest.h"
 #include "base/text.h"
 #include "loop/content.h"
-#include "loop/job.h"
 
 /* A cell can fill these members of a job. */
 static const char *const members[] = {"id",    "source",   "revision",	   "profile",
@@ -231,8 +230,6 @@ static bool is_key(struct str value)
 
 enum status columns_check(const struct columns *c, const struct csv_row *row, struct err *err)
 {
-	int n_filled = 0;
-
 	/* A broken row is reported later, when the rows become jobs. */
 	if (row->is_too_long || row->has_stray_quote || !split_if_valid(c, row))
 		return ST_OK;
@@ -241,7 +238,6 @@ enum status columns_check(const struct columns *c, const struct csv_row *row, st
 
 		if (content_is_null(value))
 			continue;
-		n_filled += !t->is_member;
 		if (str_is(t->name, "draft") && !t->is_mapped && is_key(value))
 			return err_set(
 				err, ST_INVALID,
@@ -249,10 +245,6 @@ enum status columns_check(const struct columns *c, const struct csv_row *row, st
 				"one word; use --map state=COLUMN if this column is a variable, or "
 				"--map draft=COLUMN if it is the text");
 	}
-	if (n_filled > JOB_VARIABLES_MAX)
-		return err_set(err, ST_INVALID,
-			       "%d columns have a value; select at most %d with --columns A,B,C",
-			       n_filled, JOB_VARIABLES_MAX);
 	return ST_OK;
 }
 

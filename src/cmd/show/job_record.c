@@ -3,10 +3,14 @@
  */
 #include "job_record.h"
 
+#include "config/profile.h"
+#include "db/pg/row.h"
 #include "db/query.h"
 #include "loop/stop_reason.h"
+#include "loop/variables.h"
 
-enum { NUMBER_BYTES_MAX = 64, SENTENCES_BYTES_MAX = 16 << 10 };
+enum { NUMBER_BYTES_MAX = 64, SENTENCES_BYTES_MAX = 16 << 10, SQL_BYTES_MAX = 4096 };
+enum { INPUT_BYTES_MAX = 8 * MESSAGE_BYTES_MAX };
 
 /* clang-format off */
 /* $1 is the name if it is a number, $2 is the name, and $3 is the source or null. */
@@ -34,8 +38,9 @@ static const char candidates_sql[] =
 	"    and ($3::text is null or source = $3) "
 	"  order by dead_letter_no limit 100) x))";
 
-/* $1 is the job's number, and $2 maps stop reasons to their sentences. A call has no row
- * until it ends, so calls are taken from the actions of the steps, such as "call critic 1". */
+/* $1 is the job's number, $2 maps stop reasons to their sentences, and $3 is the member `input`.
+ * A call has no row until it ends, so calls are taken from the actions of the steps, such as
+ * "call critic 1". */
 static const char record_sql[] =
 	"select json_build_object( "
 	"'status', (select row_to_json(x) from ( "
@@ -81,6 +86,7 @@ static const char record_sql[] =
 	"  from ( "
 	"  select ltrim(convert_from(payload, 'UTF8'), chr(65279))::json as p "
 	"  from draftmill.job where job_no = $1::bigint) x), "
+	"'input', $3::json, "
 	"'drafts', (select coalesce(json_agg(x order by draft_no), '[]') from ( "
 	"  select draft_no, step_no, from_draft_no, body as text, confidence_permille, "
 	"    n_failed, n_hard_failed, checks::json, fields::json "
@@ -157,14 +163,72 @@ static void put_sentences(struct buf *out)
 	json_close(&o, '}');
 }
 
+/* Implied currencies and zones are left out, because the formatted values show them. */
+static void put_input(const struct job *job, struct buf *out)
+{
+	struct json_out o = {.buf = out};
+
+	json_open(&o, NULL, '{');
+	json_put_str(&o, "task", job->spec.task);
+	json_open(&o, "variables", '[');
+	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable;
+	     v++) {
+		if (variable_is_implied(v))
+			continue;
+		json_open(&o, NULL, '{');
+		json_put_str(&o, "name", v->typed.name);
+		json_put_str(&o, "value", v->typed.value);
+		json_put_bool(&o, "private", variable_is_private(v));
+		json_close(&o, '}');
+	}
+	json_close(&o, ']');
+	json_close(&o, '}');
+}
+
+/* Writes the task and the formatted variables. Writes nothing if the job is erased or damaged. */
+static enum status load_input(struct pg *pg, const char *job_no, struct buf *out, struct err *err)
+{
+	struct buf sql = BUF(SQL_BYTES_MAX);
+	struct arena *a = arena_new();
+	struct pg_rows *rows = NULL;
+	struct job_row row;
+	struct job job;
+	struct err unused;
+
+	buf_puts(&sql, "select ");
+	row_columns(&sql, &job_table);
+	buf_puts(&sql,
+		 ", (select body from draftmill.profile p where p.profile_sha = j.profile_sha)"
+		 " from draftmill.job j where job_no = $1::bigint and payload is not null");
+	const enum status status = pg_query(pg, sql.p, &job_no, 1, &rows, err);
+
+	if (status == ST_OK && pg_n(rows)) {
+		const struct profile *profile = profile_read(
+			a, pg_text(rows, 0, job_table.n_column), &(struct diagnostics){.n = 0});
+
+		row_read(&job_table, rows, 0, a, &row);
+		if (profile && job_load(a, &row, profile, &job, &unused))
+			put_input(&job, out);
+	}
+	pg_rows_free(rows);
+	arena_free(a);
+	buf_release(&sql);
+	return status;
+}
+
 static enum status load_job(struct pg *pg, struct str job_no, struct json **out, struct err *err)
 {
 	struct buf number = BUF(NUMBER_BYTES_MAX), sentences = BUF(SENTENCES_BYTES_MAX);
+	struct buf input = BUF(INPUT_BYTES_MAX);
 
 	buf_str(&number, job_no);
 	put_sentences(&sentences);
-	const char *param[] = {number.p, sentences.p};
-	enum status status = query_json(pg, record_sql, param, 2, out, err);
+	enum status status = load_input(pg, number.p, &input, err);
+	const char *param[] = {number.p, sentences.p, input.p};
+
+	if (status == ST_OK)
+		status = query_json(pg, record_sql, param, 3, out, err);
+	buf_release(&input);
 	buf_release(&number);
 	buf_release(&sentences);
 	return status;

@@ -1,9 +1,10 @@
 /*
  * cmd/show/job_record.h - everything that the audit trail holds about one job.
  *
- * A job record is one JSON object, read by a single query so that it is consistent. Its members are
- * status, job, request, drafts, critiques, comparisons, calls, takeovers, outcome, decisions,
- * waits, events and conflicts. `outcome` is null while the job runs, and `waits` is null afterward.
+ * A job record is one JSON object, read from one snapshot so that it is consistent. Its members are
+ * status, job, request, input, drafts, critiques, comparisons, calls, takeovers, outcome,
+ * decisions, waits, events and conflicts. `request` is the message, and `input` has the effective
+ * task and the formatted variables. `outcome` is null while the job runs, and `waits` afterward.
  * Money is in dollars, and durations are in milliseconds.
  *
  * If a name does not match exactly one job, the object lists the matches: {"jobs", "dead_letters"}.

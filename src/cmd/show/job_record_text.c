@@ -523,20 +523,22 @@ static void put_job(const struct page *p)
 			   "  Conflict      dead letter {dead_letter_no} has the same id\n");
 }
 
-static void put_request(struct terminal *term, const struct json *request)
+static void put_request(struct terminal *term, const struct json *record)
 {
-	const struct json *variables = json_get(request, "variables"), *value;
+	const struct json *request = json_get(record, "request"),
+			  *input = json_get(record, "input");
 	const struct json *sources = json_get(request, "sources");
-	struct str name;
 
 	if (json_kind(request) != JSON_OBJECT)
 		return;
 	terminal_fill(term, NULL, "\n*TASK*\n");
-	put_text(term, member_str(request, "task"));
-	for (size_t i = 0; i < json_size(variables) && json_member(variables, i, &name, &value);
-	     i++) {
-		terminal_say(term, "  {}", name);
-		terminal_fill(term, value, ": {}\n");
+	put_text(term, member_str(input, "task"));
+	for (size_t i = 0; i < json_size(json_get(input, "variables")); i++) {
+		const struct json *variable = json_item(json_get(input, "variables"), i);
+
+		terminal_fill(term, variable,
+			      member_bool(variable, "private") ? "  {name} (private): {value}\n"
+							       : "  {name}: {value}\n");
 	}
 	terminal_fill_each(term, json_get(request, "constraints"), "  Constraint: {}\n");
 	for (size_t i = 0; i < json_size(sources); i++) {
@@ -635,7 +637,7 @@ static void put_record(const struct page *p)
 		put_history(p);
 		put_job(p);
 		if (p->is_full) {
-			put_request(p->term, json_get(p->record, "request"));
+			put_request(p->term, p->record);
 			put_calls(p->term, p->record);
 			put_events(p->term, json_get(p->record, "events"));
 		}

@@ -22,7 +22,7 @@
 #include <unistd.h>
 
 enum { CHUNK_JOBS = 500, CHUNK_BYTES = 8 << 20 }; /* either limit ends a chunk */
-enum { NULL_ROWS_NAMED_MAX = 10 };
+enum { NULL_ROWS_NAMED_MAX = 10, IGNORED_NAMED_MAX = 50 };
 /* Total time that a run waits for the jobs of a just-canceled batch to end. */
 enum { ENDING_WAIT_MS = 5000, ENDING_POLL_MS = 250 };
 
@@ -42,6 +42,9 @@ struct reader {
 	int64_t done_bytes;    /* of the files read so far */
 	int64_t all_bytes;     /* of all files; 0: unknown */
 	int64_t n_with_null, n_without_id;
+	struct str ignored[IGNORED_NAMED_MAX]; /* undeclared variables */
+	int n_ignored;
+	bool has_more_ignored;
 	int64_t ending_waited_ms;
 	bool has_logged_canceled;
 };
@@ -317,16 +320,29 @@ static void log_nulls(struct reader *r, const struct item *item, const struct jo
 	submit_log(r->submit, item, "no value", why.text);
 }
 
+static void note_ignored(struct reader *r, const struct job *job)
+{
+	for (int i = 0; i < job->n_ignored; i++) {
+		if (str_row(job->ignored[i], r->ignored, r->n_ignored))
+			continue;
+		if (r->n_ignored == IGNORED_NAMED_MAX)
+			r->has_more_ignored = true;
+		else
+			r->ignored[r->n_ignored++] = arena_str(r->submit->arena, job->ignored[i]);
+	}
+}
+
 /* @item has the line's location. It is copied if the job enters the chunk. */
 static void process_line(struct reader *r, struct item *item, struct str text)
 {
 	struct submit *s = r->submit;
 	const struct submit_config *config = s->config;
-	struct job_line line;
+	struct job_line line = {0};
 	struct err err = {""};
 	const enum dead_reason reason = job_line_read(r->chunk.arena, config->profiles,
 						      &config->defaults, text, &line, &err);
 
+	note_ignored(r, &line.job);
 	if (reason != DEAD_NONE) {
 		reject(s, item, dead_names[reason], err.text);
 		return;
@@ -406,10 +422,24 @@ static int64_t size_of_all(const struct submit_config *config)
 	return all_bytes;
 }
 
+static void log_ignored(struct reader *r)
+{
+	struct buf names = BUF(MESSAGE_BYTES_MAX);
+
+	for (int i = 0; i < r->n_ignored; i++)
+		buf_printf(&names, "%s%.*s", i ? ", " : "", STR_ARG(r->ignored[i]));
+	buf_printf(&names, "%s (not declared in the profile, so neither sent nor stored)",
+		   r->has_more_ignored ? " and others" : "");
+	submit_log(r->submit, NULL, "ignored columns", names.p);
+	buf_release(&names);
+}
+
 static void log_totals(struct reader *r)
 {
 	struct submit *s = r->submit;
 
+	if (r->n_ignored)
+		log_ignored(r);
 	if (r->n_with_null)
 		submit_log(s, NULL, "rows with null markers",
 			   arena_printf(s->arena,

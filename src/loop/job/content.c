@@ -46,6 +46,46 @@ struct str content_text(struct arena *a, const struct json *value)
 	}
 }
 
+struct str content_path(struct arena *a, struct str path, struct str key)
+{
+	return path.n ? arena_printf(a, "%.*s.%.*s", STR_ARG(path), STR_ARG(key))
+		      : arena_str(a, key);
+}
+
+struct walk {
+	struct arena *a;
+	content_visit *visit;
+	void *owner;
+};
+
+static bool walk(const struct walk *w, struct str path, const struct json *value, int depth)
+{
+	const enum json_kind kind = json_kind(value);
+	const struct json *member;
+	struct str key;
+
+	if (kind != JSON_ARRAY && kind != JSON_OBJECT) {
+		w->visit(w->owner, path, content_text(w->a, value));
+		return true;
+	}
+	if (depth > CONTENT_DEPTH_MAX || path.n > CONTENT_PATH_BYTES_MAX)
+		return false;
+	for (size_t i = 0; kind == JSON_ARRAY && i < json_size(value); i++)
+		if (!walk(w, arena_printf(w->a, "%.*s[%zu]", STR_ARG(path), i), json_item(value, i),
+			  depth + 1))
+			return false;
+	for (size_t i = 0; kind == JSON_OBJECT && json_member(value, i, &key, &member); i++)
+		if (!walk(w, content_path(w->a, path, key), member, depth + 1))
+			return false;
+	return true;
+}
+
+bool content_leaves(struct arena *a, const struct json *object, content_visit *visit, void *owner)
+{
+	return json_kind(object) != JSON_OBJECT ||
+	       walk(&(struct walk){a, visit, owner}, STR_OF(""), object, 0);
+}
+
 bool content_is_null(struct str text)
 {
 	enum { JOINED_BYTES_MAX = 64 };
@@ -95,27 +135,38 @@ static int by_name_and_value(const void *x, const void *y)
 	return order ? order : str_cmp(a->value, b->value);
 }
 
+struct leaves {
+	struct arena *a;
+	struct buf array; /* of struct variable */
+};
+
+static void add_leaf(void *owner, struct str name, struct str text)
+{
+	struct leaves *leaves = owner;
+
+	if (!content_is_null(text))
+		buf_put(&leaves->array,
+			&(struct variable){.name = text_lower(leaves->a, name),
+					   .value = text_normalize(leaves->a, text)},
+			sizeof(struct variable));
+}
+
+/* A job with leaves beyond the limits is rejected, so its hash does not matter. */
 static void digest_variables(struct digest *digest, struct arena *a, const struct json *object)
 {
-	struct variable *variable = arena_array(a, struct variable, json_size(object));
-	const struct json *value;
-	struct str name;
-	size_t n = 0;
+	struct leaves leaves = {a, BUF(JSON_VALUES_MAX * sizeof(struct variable))};
 
-	if (json_kind(object) != JSON_OBJECT)
-		return;
-	for (size_t i = 0; json_member(object, i, &name, &value); i++) {
-		const struct str text = normal_text(a, value);
+	content_leaves(a, object, add_leaf, &leaves);
+	struct variable *variable = (void *)leaves.array.p;
+	const size_t n = leaves.array.n / sizeof(*variable);
 
-		if (text.p)
-			variable[n++] =
-				(struct variable){.name = text_lower(a, name), .value = text};
-	}
-	qsort(variable, n, sizeof(*variable), by_name_and_value);
+	if (n)
+		qsort(variable, n, sizeof(*variable), by_name_and_value);
 	for (size_t i = 0; i < n; i++) {
 		digest_bytes(digest, variable[i].name);
 		digest_bytes(digest, variable[i].value);
 	}
+	buf_release(&leaves.array);
 }
 
 static void digest_list(struct digest *digest, const struct json *array)

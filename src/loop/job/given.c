@@ -42,9 +42,6 @@ enum dead_reason given_read(struct arena *a, const struct node *draft, struct jo
 	if (!job->n_draft_part && job->n_issue)
 		return ERR_SET(err, DEAD_missing_field,
 			       "draft: has no value; set it to the text that the issues refer to");
-	if (!job->n_draft_part && draft && !job->spec.task.p)
-		return ERR_SET(err, DEAD_missing_field,
-			       "draft: has no value; set either a draft or a task");
 	return DEAD_NONE;
 }
 

@@ -15,7 +15,7 @@
 enum { GIVEN_ISSUES_MAX = 20 }; /* from the sender; each later round adds one */
 
 /* Parses the member `draft` (may be NULL) into @a, and checks that the job's issues have a draft to
- * refer to. Parse the task and issues first. Errors are as for job_read(). */
+ * refer to. Parse the issues first. Errors are as for job_read(). */
 enum dead_reason given_read(struct arena *a, const struct node *draft, struct job *,
 			    struct err *err) MUST_CHECK;
 

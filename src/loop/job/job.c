@@ -2,10 +2,10 @@
  * loop/job/job.c - binds a job to its profile, and derives its key, its tags and the data that its
  * checks rely on.
  */
-#include "loop/job.h"
+#include "bind.h"
 
 #include "base/decimal.h"
-#include "base/suggest.h"
+#include "base/text.h"
 #include "check/entity/facts.h"
 #include "loop/job/given.h"
 #include "loop/stakes.h"
@@ -28,70 +28,117 @@ static bool bind_limit(const char *name, int64_t *own, int64_t allowed, int64_t 
 	return true;
 }
 
-/* Reports that the variable @name has no value, with a hint about the likely cause. */
-static enum dead_reason explain_missing(const struct job *job, const struct check *check,
-					struct str name, struct err *err)
+static bool bind_limits(struct limits *own, const struct limits *allowed, struct err *err)
 {
-	const struct variable *null = str_row(name, job->null, job->n_null);
-	struct suggest near = {.wanted = name};
-	struct err hint = {""};
-
-	for (int i = 0; i < job->spec.n_variable; i++)
-		suggest_offer(&near, job->spec.variable[i].name);
-	if (null)
-		(void)err_set(&hint, ST_INVALID, "; \"%.*s\" is treated as a missing value",
-			      STR_ARG(null->value));
-	else if (near.best.p && near.distance < name.n && !str_eq(near.best, name))
-		(void)err_set(&hint, ST_INVALID,
-			      "; if you meant \"%.*s\", rename it (CSV: --map '%.*s=%.*s')",
-			      STR_ARG(near.best), STR_ARG(name), STR_ARG(near.best));
-	return ERR_SET(err, DEAD_missing_field,
-		       "variables.%.*s: has no value, but the profile's check \"%.*s\" "
-		       "requires it%s",
-		       STR_ARG(name), STR_ARG(check->name), hint.text);
+	return bind_limit("max_refinements", &own->max_refinements, allowed->max_refinements,
+			  REFINEMENTS_UNSET, 1, err) &&
+	       bind_limit("max_total_tokens", &own->max_total_tokens, allowed->max_total_tokens, 0,
+			  1, err) &&
+	       bind_limit("max_cost_usd", &own->max_cost_micro_usd, allowed->max_cost_micro_usd, 0,
+			  ONE_USD, err) &&
+	       bind_limit("max_active_ms", &own->max_active_ms, allowed->max_active_ms, 0, 1, err);
 }
 
-/* A hard check whose variable is missing can never pass, so reject the job before paying for
- * calls. */
-static enum dead_reason check_variables(const struct job *job, const struct profile *profile,
-					struct err *err)
+static bool is_own_check_valid(const struct check *check, const struct profile *profile,
+			       struct err *err)
 {
-	for (int i = 0; i < profile->n_check; i++) {
-		const struct check *check = &profile->check[i];
-		const struct str name = check->hard ? check_lacks(check, &job->spec) : str_c(NULL);
-		if (name.p)
-			return explain_missing(job, check, name, err);
-	}
-	return DEAD_NONE;
+	struct str name;
+
+	if (str_row(check->name, profile->check, profile->n_check))
+		return ERR_SET(err, false,
+			       "name: the profile has a check with this name; choose another");
+	if (check->field.p && !str_row(check->field, profile->field, profile->n_field))
+		return ERR_SET(err, false, "field: the profile has no such field");
+	for (int i = 0; (name = check_variable(check, i)).p; i++)
+		if (!declarations_allow(profile, name, USE_IN_CHECK, err)) {
+			err_at(err, "variables: ");
+			return false;
+		}
+	return true;
 }
 
-enum dead_reason job_bind(struct job *job, const struct profile *profile, struct err *err)
+/* Unpacking a list from its JSON text can take a message beyond the limits of job_load(). */
+static enum dead_reason validate_payload(const struct job *job, struct err *err)
 {
-	struct limits *own = &job->limits;
-	const struct limits *allowed = &profile->limits;
+	struct arena *scratch = arena_new();
+	struct message message;
+	const enum dead_reason reason =
+		message_read(scratch, &(struct record){.value = job->payload}, &message, err);
 
+	if (reason != DEAD_NONE)
+		err_at(err, "variables: with its lists unpacked, the job is not valid: ");
+	json_free(message.doc);
+	arena_free(scratch);
+	return reason;
+}
+
+static enum dead_reason validate_members(const struct job *job, const struct profile *profile,
+					 struct err *err)
+{
 	for (int i = 0; i < job->spec.n_check; i++)
-		if (str_row(job->spec.check[i].name, profile->check, profile->n_check))
-			return ERR_SET(err, DEAD_out_of_range,
-				       "checks[%d].name: the profile has a check with this name; "
-				       "choose another",
-				       i);
-	for (int i = 0; i < job->spec.n_check; i++)
-		if (job->spec.check[i].field.p &&
-		    !str_row(job->spec.check[i].field, profile->field, profile->n_field))
-			return ERR_SET(err, DEAD_out_of_range,
-				       "checks[%d].field: the profile has no such field", i);
-	if (!bind_limit("max_refinements", &own->max_refinements, allowed->max_refinements,
-			REFINEMENTS_UNSET, 1, err) ||
-	    !bind_limit("max_total_tokens", &own->max_total_tokens, allowed->max_total_tokens, 0, 1,
-			err) ||
-	    !bind_limit("max_cost_usd", &own->max_cost_micro_usd, allowed->max_cost_micro_usd, 0,
-			ONE_USD, err) ||
-	    !bind_limit("max_active_ms", &own->max_active_ms, allowed->max_active_ms, 0, 1, err))
+		if (!is_own_check_valid(&job->spec.check[i], profile, err)) {
+			err_at(err, "checks[%d].", i);
+			return DEAD_out_of_range;
+		}
+	if (text_code_points(job->data_subject) > JOB_LABEL_CHARACTERS_MAX)
+		return ERR_SET(err, DEAD_out_of_range,
+			       "variables.%.*s: is too long for a data subject; the maximum is %d "
+			       "characters",
+			       STR_ARG(profile->data_subject), JOB_LABEL_CHARACTERS_MAX);
+	if (!job->spec.task.p && !profile->task.p && !job->n_draft_part)
+		return ERR_SET(err, DEAD_missing_field,
+			       "task: has no value; set a task in the job or in its profile, or "
+			       "supply a draft");
+	return job->is_payload_rewritten ? validate_payload(job, err) : DEAD_NONE;
+}
+
+/* The steps before the variables are read, which new and stored jobs share. */
+static bool begin_binding(struct arena *a, struct job *job, const struct profile *profile,
+			  struct err *err)
+{
+	variables_select(a, job, profile);
+	if (!job->spec.language_code.p)
+		job_set_locale(job, &profile->locale);
+	return bind_limits(&job->limits, &profile->limits, err);
+}
+
+/* The profile's task is the same for all jobs, so nothing in it is masked. */
+static void end_binding(struct arena *a, struct job *job, const struct profile *profile)
+{
+	privacy_apply(a, job);
+	if (!job->spec.task.p)
+		job->spec.task = profile->task;
+}
+
+enum dead_reason job_bind(struct arena *a, struct job *job, const struct profile *profile,
+			  struct err *err)
+{
+	if (!begin_binding(a, job, profile, err))
 		return DEAD_limits_loosened;
+	enum dead_reason reason = validate_members(job, profile, err);
+
+	if (reason == DEAD_NONE)
+		reason = variables_parse(a, job, profile, err);
+	if (reason == DEAD_NONE)
+		reason = privacy_validate(job, err);
+	if (reason != DEAD_NONE)
+		return reason;
+	end_binding(a, job, profile);
 	stakes_settle(job, profile);
-	const enum dead_reason reason = check_variables(job, profile, err);
+	reason = feasible_validate(job, profile, err);
 	return reason == DEAD_NONE ? given_bind(job, profile, err) : reason;
+}
+
+bool job_load(struct arena *a, const struct job_row *row, const struct profile *profile,
+	      struct job *out, struct err *err)
+{
+	if (job_read_row(a, row, out, err) != DEAD_NONE || !begin_binding(a, out, profile, err) ||
+	    variables_restore(a, out, profile, row->formatted_values, err) != DEAD_NONE)
+		return false;
+	end_binding(a, out, profile);
+	stakes_stored(a, out, row);
+	out->payload = str_c(NULL); /* the job may outlive the row */
+	return true;
 }
 
 struct evidence *job_evidence(struct arena *a, const struct job *job, const struct profile *profile)

@@ -6,7 +6,7 @@
  * several members. config/schema/job.schema.json documents the members for senders, and
  * tests/e2e/test_schemas.py tests that it agrees with the table.
  */
-#include "loop/job.h"
+#include "bind.h"
 
 #include "base/decimal.h"
 #include "base/locale.h"
@@ -17,7 +17,7 @@
 
 #define EXACT_INTEGER_MAX ((INT64_C(1) << 53) - 1) /* exact in every JSON parser */
 
-enum { NAME_CHARACTERS_MAX = 100, LABEL_CHARACTERS_MAX = 256, ARM_BYTES_MAX = 40 };
+enum { NAME_CHARACTERS_MAX = 100, ARM_BYTES_MAX = 40 };
 enum { LANGUAGE_NAME_MAX = 64, TIME_BYTES_MAX = 64, SOURCES_MAX = 100 };
 enum { LITERALS_MAX = 20, LITERAL_CHARACTERS_MAX = 200 };
 enum { CONSTRAINTS_MAX = 100, CONSTRAINT_CHARACTERS_MAX = 2000 };
@@ -26,9 +26,6 @@ enum { CONSTRAINTS_MAX = 100, CONSTRAINT_CHARACTERS_MAX = 2000 };
 struct body {
 	struct job job;
 	struct str id, source, replaces, task, language;
-	struct variable *variable;
-	struct str *literal;
-	int n_variable, n_literal;
 	const struct node *draft;
 };
 
@@ -68,11 +65,10 @@ static bool read_time(struct field_reader *r, const struct field_row *row, const
 	return node->text.n <= TIME_BYTES_MAX && timestamp_read(node->text, member);
 }
 
-static bool read_variable(struct field_reader *r, const struct field_row *row,
-			  const struct node *node, void *member)
+/* Only the profile knows what the variables mean, so they are kept as JSON until binding. */
+static bool read_variables(struct field_reader *r, const struct field_row *row,
+			   const struct node *node, void *member)
 {
-	*(struct variable *)member = (struct variable){.name = arena_str(r->a, node->key),
-						       .value = arena_str(r->a, node->text)};
 	return true;
 }
 
@@ -109,9 +105,7 @@ static const struct field_type as_version = {"string", NODE_STRING, .read = read
 					     .syntax = "64 hexadecimal digits"};
 static const struct field_type as_time = {"timestamp", NODE_STRING, .read = read_time,
 					  .syntax = "RFC 3339, such as 2026-11-30T12:00:00Z"};
-static const struct field_type as_variable = {"scalar", NODE_STRING | NODE_LITERAL | NODE_NULL,
-					      .read = read_variable,
-					      .syntax = "string, number, boolean or null"};
+static const struct field_type as_variables = {"map", NODE_MAP, .read = read_variables};
 static const struct field_type as_draft = {
 	"draft", NODE_STRING | NODE_MAP | NODE_NULL, .read = read_draft,
 	.syntax = "a string, or a map with a string for each field"};
@@ -174,9 +168,9 @@ static const struct field_row job_rows[] = {
 	{"task", &as_text, BODY(task), .may_be_empty = true, .may_be_null = true},
 	{"language", &as_text, BODY(language), CHARACTERS(LANGUAGE_NAME_MAX), .may_be_empty = true,
 	 .may_be_null = true},
-	{"variables", &as_variable, LIST(struct body, variable, n_variable), .is_named = true},
-	{"literal", &as_text, LIST(struct body, literal, n_literal), .max_items = LITERALS_MAX,
-	 CHARACTERS(LITERAL_CHARACTERS_MAX), .may_be_empty = true},
+	{"variables", &as_variables, BODY(job.originals)}, /* set by read_record() */
+	{"literal", &as_text, LIST(struct body, job.literal, job.n_literal),
+	 .max_items = LITERALS_MAX, CHARACTERS(LITERAL_CHARACTERS_MAX), .may_be_empty = true},
 	{"constraints", &as_text, LIST(struct body, job.spec.constraint, job.spec.n_constraint),
 	 .max_items = CONSTRAINTS_MAX, CHARACTERS(CONSTRAINT_CHARACTERS_MAX)},
 	{"checks", &as_check, LIST(struct body, job.spec.check, job.spec.n_check),
@@ -189,10 +183,11 @@ static const struct field_row job_rows[] = {
 	{"limits", &as_map, BODY(job.limits), .rows = limit_rows},
 	{"stakes", &as_choice, BODY(job.stakes), .choices = stakes_names, .may_be_null = true},
 	{"not_after", &as_time, BODY(job.not_after_ms), .may_be_null = true},
-	{"batch", &as_text, BODY(job.batch), CHARACTERS(LABEL_CHARACTERS_MAX), .may_be_null = true},
-	{"tenant", &as_label, BODY(job.tenant), CHARACTERS(LABEL_CHARACTERS_MAX),
+	{"batch", &as_text, BODY(job.batch), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
 	 .may_be_null = true},
-	{"data_subject", &as_label, BODY(job.data_subject), CHARACTERS(LABEL_CHARACTERS_MAX),
+	{"tenant", &as_label, BODY(job.tenant), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
+	 .may_be_null = true},
+	{"data_subject", &as_label, BODY(job.data_subject), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
 	 .may_be_null = true},
 	{"tags", &as_text, LIST(struct body, job.tag, job.n_tag), .max_items = JOB_TAGS_MAX,
 	 CHARACTERS(NAME_CHARACTERS_MAX)},
@@ -201,69 +196,65 @@ static const struct field_row job_rows[] = {
 
 /* ---- the rules that the table cannot express ---- */
 
-/* Whether @value means "no value". The member "literal" lists exceptions as NAME=VALUE. */
-static bool is_null(const struct body *body, struct str name, struct str value)
+bool job_is_null(const struct job *job, struct str name, struct str text)
 {
-	if (!content_is_null(value))
+	if (!content_is_null(text))
 		return false;
-	for (int i = 0; value.n && i < body->n_literal; i++) {
-		struct str rest = body->literal[i], left;
+	for (int i = 0; text.n && i < job->n_literal; i++) {
+		struct str rest = job->literal[i], left;
 
-		if (str_part(&rest, "=", &left) && str_eq(left, name) && str_eq(rest, value))
+		if (str_part(&rest, "=", &left) && str_eq(rest, text) &&
+		    variable_is_named(name, left))
 			return false;
 	}
 	return true;
 }
 
 /* Returns @text, or absent if it means "no value". Records null markers such as NULL in @null. */
-static struct str value_of(struct body *body, struct str name, struct str text,
-			   struct variable *null)
+static struct str value_of(struct job *job, struct str name, struct str text, struct variable *null)
 {
-	if (!is_null(body, name, text))
+	if (!job_is_null(job, name, text))
 		return text;
 	if (text.n && text_trim(text).n)
-		null[body->job.n_null++] = (struct variable){.name = name, .value = text};
+		null[job->n_null++] = (struct variable){.name = name, .value = text};
 	return str_c(NULL);
 }
 
-static enum dead_reason read_language(struct arena *a, struct str text, struct job *job,
-				      struct err *err)
+void job_set_locale(struct job *job, const struct locale *locale)
 {
+	job->spec.language_code = locale->code;
+	job->spec.language_name = locale->name;
+	job->spec.locale = locale->tag;
+	job->spec.language = str_is(locale->code, "ja") ? LANG_JA : LANG_EN;
+}
+
+static enum dead_reason read_task_and_language(struct arena *a, struct body *body, struct err *err)
+{
+	struct job *job = &body->job;
+	struct variable *null = arena_array(a, struct variable, 2);
 	struct locale locale = {0};
 
-	if (text.p && !locale_read(a, text, &locale))
+	job->null = null;
+	job->spec.task = value_of(job, STR_OF("task"), body->task, null);
+	const struct str language = value_of(job, STR_OF("language"), body->language, null);
+
+	if (language.p && !locale_read(a, language, &locale))
 		return ERR_SET(err, DEAD_out_of_range,
 			       "language: \"%.*s\" is not a known language; use a value like de, "
 			       "pt-BR or Korean. If this column is a variable, rename it",
-			       STR_ARG(text));
-	job->spec.language_code = locale.code;
-	job->spec.language_name = locale.name;
-	job->spec.locale = locale.tag;
-	job->spec.language = str_is(locale.code, "ja") ? LANG_JA : LANG_EN;
+			       STR_ARG(language));
+	job_set_locale(job, &locale);
 	return DEAD_NONE;
 }
 
-/* Keeps the variables, the task and the language that have a value. */
-static enum dead_reason read_values(struct arena *a, struct body *body, struct err *err)
+static struct str object_text(struct arena *a, const struct json *value)
 {
-	struct job *job = &body->job;
-	/* The task and the language can be null too. */
-	struct variable *null = arena_array(a, struct variable, body->n_variable + 2);
+	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
 
-	job->spec.variable = body->variable;
-	job->null = null;
-	for (int i = 0; i < body->n_variable; i++) {
-		const struct variable variable = body->variable[i];
-
-		if (value_of(body, variable.name, variable.value, null).p)
-			body->variable[job->spec.n_variable++] = variable;
-	}
-	if (job->spec.n_variable > JOB_VARIABLES_MAX)
-		return ERR_SET(err, DEAD_out_of_range,
-			       "variables: %d have a value; the maximum is %d",
-			       job->spec.n_variable, JOB_VARIABLES_MAX);
-	job->spec.task = value_of(body, STR_OF("task"), body->task, null);
-	return read_language(a, value_of(body, STR_OF("language"), body->language, null), job, err);
+	if (json_kind(value) != JSON_OBJECT)
+		return str_c(NULL);
+	json_print(value, &text);
+	return arena_take(a, &text);
 }
 
 /* A critic cites a source by its id, so the ids must differ in more than whitespace. */
@@ -309,7 +300,7 @@ static enum dead_reason finish_job(struct arena *a, const struct message *messag
 {
 	struct job *job = &body->job;
 
-	if (is_null(body, STR_OF("id"), job->id))
+	if (job_is_null(job, STR_OF("id"), job->id))
 		return ERR_SET(err, DEAD_missing_field,
 			       "id: \"%.*s\" means no value; set a real id", STR_ARG(job->id));
 	if (body->replaces.p && !str_to_int(body->replaces, 1, INT64_MAX, &job->replaces))
@@ -321,7 +312,7 @@ static enum dead_reason finish_job(struct arena *a, const struct message *messag
 	job->attributes = arena_str(a, message->attributes);
 	job->traceparent = arena_str(a, message->traceparent);
 
-	enum dead_reason reason = read_values(a, body, err);
+	enum dead_reason reason = read_task_and_language(a, body, err);
 	if (reason == DEAD_NONE)
 		reason = check_source_ids(job->spec.sources, job->spec.n_source, err);
 	return reason == DEAD_NONE ? given_read(a, body->draft, job, err) : reason;
@@ -332,6 +323,7 @@ static enum dead_reason read_record(struct arena *a, const struct record *record
 				    const struct job_row *row, struct job *out, struct err *err)
 {
 	struct body body = {.job.round = row ? (int)row->round : 0,
+			    .job.payload = record->value,
 			    .job.limits.max_refinements = REFINEMENTS_UNSET};
 	struct message message;
 	enum dead_reason reason = message_read(a, record, &message, err);
@@ -344,6 +336,7 @@ static enum dead_reason read_record(struct arena *a, const struct record *record
 		message.attributes = row->attributes;
 		message.traceparent = row->traceparent;
 	}
+	body.job.originals = object_text(a, json_get(message.body, "variables"));
 	struct arena *scratch = arena_new();
 	reason = message_read_members(a, job_rows, node_of_json(scratch, message.body), &body, err);
 	if (reason == DEAD_NONE)
@@ -364,8 +357,8 @@ enum dead_reason job_read(struct arena *a, const struct record *record, struct j
 	return read_record(a, record, NULL, out, err);
 }
 
-enum dead_reason job_read_stored(struct arena *a, const struct job_row *row, struct job *out,
-				 struct err *err)
+enum dead_reason job_read_row(struct arena *a, const struct job_row *row, struct job *out,
+			      struct err *err)
 {
 	const struct record record = {.value = row->payload};
 	enum dead_reason reason = read_record(a, &record, row, out, err);

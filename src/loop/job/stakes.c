@@ -4,6 +4,7 @@
 #include "loop/stakes.h"
 
 #include "base/text.h"
+#include "loop/variables.h"
 
 static void raise_to(struct job *job, enum stakes stakes, struct str by)
 {
@@ -13,17 +14,26 @@ static void raise_to(struct job *job, enum stakes stakes, struct str by)
 	job->stakes_source = by;
 }
 
-static void apply(struct arena *scratch, const struct stakes_rule *rule, struct job *job)
+static void match(struct arena *scratch, const struct stakes_rule *rule, struct str original,
+		  struct job *job)
 {
-	/* A word such as "NA" counts as a missing value, but a rule may list it. */
-	const struct variable *null = str_row(rule->variable, job->null, job->n_null);
-	const struct str value =
-		text_trim(null ? null->value : job_spec_variable(&job->spec, rule->variable));
+	const struct str value = text_trim(original);
 
 	if (value.n > STAKES_VALUE_BYTES_MAX)
 		raise_to(job, rule->stakes, rule->by_doubt);
 	else if (value.n && str_row(text_fold(scratch, value), rule->value, rule->n_value))
 		raise_to(job, rule->stakes, rule->by);
+}
+
+static void apply(struct arena *scratch, const struct stakes_rule *rule, struct job *job)
+{
+	for (int i = 0; i < job->n_variable; i++)
+		if (variable_is_named(job->variable[i].typed.name, rule->variable))
+			match(scratch, rule, job->variable[i].original, job);
+	/* A word such as "NA" counts as a missing value, but a rule may list it. */
+	for (int i = 0; i < job->n_null; i++)
+		if (variable_is_named(job->null[i].name, rule->variable))
+			match(scratch, rule, job->null[i].value, job);
 }
 
 void stakes_settle(struct job *job, const struct profile *profile)

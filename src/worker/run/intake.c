@@ -19,7 +19,7 @@
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
 #include "base/text.h"
-#include "loop/message.h"
+#include "loop/variables.h"
 
 #include <stdlib.h>
 
@@ -90,7 +90,7 @@ static void store_dead_letter(struct run *r, struct str reason, struct str detai
 					.detail =
 						arena_str(r->arena, text_to_utf8(r->arena, detail)),
 					.key = m->key,
-					.value = m->value,
+					.value = r->job ? r->job->payload : m->value,
 					.headers = headers_json(r->arena, m),
 					.source = r->job ? r->job->source : str_c(NULL),
 					.id = r->job ? r->job->id : str_c(NULL),
@@ -119,6 +119,22 @@ static void store_dead_letter(struct run *r, struct str reason, struct str detai
 	log_warn("dead_letter", L_STRN("reason", row->reason), L_STRN("topic", row->topic),
 		 L_INT("partition", row->partition), L_INT("offset", row->offset));
 	trail_dead_letter(c->trail, row, &r->dead_letter_event, dead_letter_stored, r);
+}
+
+/* A message that was rejected before binding may still name a profile. If so, its dead letter loses
+ * the undeclared variables and gets its data subject, as a job would. */
+static void select_variables(struct run *r)
+{
+	const struct profiles *profiles = r->runs->config.profiles;
+	const struct job *job = r->job;
+	const struct profile *profile =
+		job->profile_version ? profiles_version(profiles, job->profile_version) : NULL;
+	struct err unused;
+
+	if (!profile && job->profile_name.p)
+		profile = profiles_named(profiles, job->profile_name, &unused);
+	if (profile)
+		variables_select(r->arena, r->job, profile);
 }
 
 static void dead(struct run *r, enum dead_reason reason, struct str detail,
@@ -231,7 +247,8 @@ static void fill_job_row(struct run *r)
 				  .offset = m->offset,
 				  .worker_id = trail_worker_id(c->trail),
 				  .at_ms = r->input.at_ms,
-				  .payload = m->value};
+				  .payload = job->payload,
+				  .formatted_values = variables_formatted_json(r->arena, job)};
 	memcpy(r->row.profile_sha, r->profile->sha, SHA_BYTES);
 	memcpy(r->row.salt, job->salt, SALT_BYTES);
 	row_seal(&job_table, &r->row, job->salt, r->row.seal);
@@ -263,7 +280,7 @@ static enum dead_reason bind_profile(struct run *r, const struct stored_detail *
 			       STR_ARG(r->profile->name));
 	}
 	r->arm = arena_str(r->arena, arm);
-	return job_bind(r->job, r->profile, err);
+	return job_bind(r->arena, r->job, r->profile, err);
 }
 
 void run_set_started(struct run *r, const struct profile_binding *binding)
@@ -308,6 +325,8 @@ static void start(struct run *r, const struct stored_detail *stored)
 	const enum dead_reason reason = bind_profile(r, stored, &err);
 	if (reason == DEAD_NONE)
 		accept_job(r, run_binding(r, stored->profile_stored_ms));
+	else if (reason == DEAD_unknown_profile)
+		select_variables(r);
 	run_end_processing(r);
 	if (reason != DEAD_NONE)
 		dead(r, reason, str_c(err.text), NULL);
@@ -336,6 +355,8 @@ static void read_message(struct run *r)
 	r->job = arena_alloc(r->arena, sizeof(*r->job));
 	failpoint("parse", r->message->value);
 	reason = job_read(r->arena, r->message, r->job, &err);
+	if (reason != DEAD_NONE)
+		select_variables(r);
 	run_end_processing(r);
 
 	const uint8_t *version = r->job->profile_version;

@@ -144,10 +144,8 @@ static enum status read_job(struct run *r, const struct orphan_job *o, struct er
 	if (profiles_pinned(profiles, model->profile_sha, o->profile_json, &profile, err) != ST_OK)
 		return ST_DIVERGED;
 	r->profile = profile;
-	if (job_read_stored(r->arena, model, job, err) != DEAD_NONE ||
-	    job_bind(job, profile, err) != DEAD_NONE)
+	if (!job_load(r->arena, model, profile, job, err))
 		return ST_DIVERGED;
-	stakes_stored(r->arena, job, model);
 	r->job = job;
 	return ST_OK;
 }

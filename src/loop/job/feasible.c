@@ -1,0 +1,111 @@
+/*
+ * loop/job/feasible.c - rejects a job whose own values keep every draft from passing.
+ *
+ * If a hard check requires a variable, the variable needs a value, and no other hard check may
+ * prohibit that value. Without this test, such a job would be paid for and then escalated.
+ */
+#include "bind.h"
+
+/* The word on each side keeps "1. FC Köln" from looking like the start of a list. */
+#define BEFORE_VALUE "x "
+#define AFTER_VALUE " x"
+
+struct screening {
+	struct arena *scratch;
+	const struct job *job;
+	const struct profile *profile;
+	struct evidence *evidence;
+	int64_t work; /* all values share the budget of one draft */
+	struct err *err;
+};
+
+/* Iterates over the checks of the profile, then those of the job. Returns NULL past the end. */
+static const struct check *check_at(const struct screening *s, int i)
+{
+	const int own = i - s->profile->n_check;
+
+	if (own < 0)
+		return &s->profile->check[i];
+	return own < s->job->spec.n_check ? &s->job->spec.check[own] : NULL;
+}
+
+/* An absent @field means anywhere in the draft, so a check of one field can be avoided. */
+static bool prohibits_in(const struct screening *s, const struct check *check, struct str field)
+{
+	return check->hard && check->type->prohibits &&
+	       (!check->field.p || str_eq(check->field, field) || s->profile->n_field == 1);
+}
+
+/* Returns false if a hard check prohibits the value in @field. The error does not quote the value,
+ * and so omits the check's detail. Values of the other types are written by this program. */
+static bool is_allowed(struct screening *s, const struct variable *variable, struct str field)
+{
+	const struct check *check;
+
+	if (variable->type != VARIABLE_STRING && variable->type != VARIABLE_NAME)
+		return true;
+	struct checked checked = {
+		.scratch = s->scratch,
+		.text = arena_printf(s->scratch, BEFORE_VALUE "%.*s" AFTER_VALUE,
+				     STR_ARG(variable->value)),
+		.evidence = s->evidence,
+		.work = s->work,
+	};
+
+	for (int i = 0; (check = check_at(s, i)); i++) {
+		struct check_result result;
+
+		if (!prohibits_in(s, check, field))
+			continue;
+		check_run(s->scratch, check, &s->job->spec, &checked, &result);
+		/* A check that ran out of budget has no span, and has not found anything. */
+		if (!result.ok && result.at >= 0 && check_is_hard(&result))
+			return ERR_SET(s->err, false,
+				       "variables.%.*s: contains %s, which fails the check \"%s\"; "
+				       "correct the value, because the output must include it",
+				       STR_ARG(variable->name), check->type->prohibits,
+				       check->name.p);
+	}
+	s->work = checked.work;
+	return true;
+}
+
+static enum dead_reason validate_required(struct screening *s, const struct check *check,
+					  struct str name)
+{
+	const struct job *job = s->job;
+	/* The name must be exact, because the profile's constraints use it too. */
+	const struct job_variable *variable = str_row(name, job->variable, job->n_variable);
+
+	if (!variable)
+		return variables_missing(
+			job, name, arena_printf(s->scratch, "the check \"%s\"", check->name.p).p,
+			s->err);
+	if (variable->declaration &&
+	    !str_eq(variable->typed.value, job_spec_variable(&job->spec, name)))
+		return ERR_SET(s->err, DEAD_out_of_range,
+			       "variables.%s: contains a private value, but the check \"%s\" "
+			       "requires it in the draft; remove the private value from it",
+			       name.p, check->name.p);
+	return is_allowed(s, &variable->typed, check->field) ? DEAD_NONE : DEAD_out_of_range;
+}
+
+enum dead_reason feasible_validate(const struct job *job, const struct profile *profile,
+				   struct err *err)
+{
+	struct screening s = {arena_new(), job, profile, .err = err};
+	enum dead_reason reason = DEAD_NONE;
+
+	s.evidence = job_evidence(s.scratch, job, profile);
+	for (int i = 0; reason == DEAD_NONE && i < profile->n_check; i++) {
+		const struct check *check = &profile->check[i];
+		struct str name;
+
+		if (!check->hard || !check->type->requires_variables)
+			continue;
+		for (int k = 0; reason == DEAD_NONE && (name = check_variable(check, k)).p; k++)
+			reason = validate_required(&s, check, name);
+	}
+	arena_free(s.scratch);
+	return reason;
+}
