@@ -55,6 +55,8 @@ bool text_is_private_use(int32_t);   /* also a noncharacter, such as U+FFFF */
 bool text_is_selector(int32_t);	     /* a variation selector */
 /* Default_Ignorable_Code_Point, or an interlinear annotation mark (U+FFF9 to U+FFFB). */
 bool text_is_invisible(int32_t);
+/* An invisible or control character, a line separator, or a placeholder that shows nothing. */
+bool text_is_unprintable(int32_t);
 
 /* The values are bits, so that one test covers several scripts. */
 enum script {

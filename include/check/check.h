@@ -66,7 +66,8 @@ struct checked {
 
 	/* Computed on demand: the text after text_fold(), then text_remove_cjk_spaces(). */
 	struct str folded, closed;
-	int64_t work;	  /* spent so far */
+	const struct look_alikes *look_alikes; /* an index of `folded`, also computed on demand */
+	int64_t work;			       /* spent so far */
 	int64_t n_walked; /* bytes scanned to map spans from `folded` back to `text` */
 };
 

@@ -210,6 +210,14 @@ bool text_is_invisible(int32_t c)
 	       (c >= ANNOTATION_FIRST && c <= ANNOTATION_LAST);
 }
 
+bool text_is_unprintable(int32_t c)
+{
+	if (c < 0x80)
+		return iscntrl(c);
+	return text_is_control(c) || text_is_invisible(c) ||
+	       text_is_among(c, "\u2028\u2029\u2800\uFFFC");
+}
+
 /* Unicode assigns a character to no script if several use it, and lists those separately. */
 static enum script shared_script(int32_t c, UScriptCode shared)
 {

@@ -13,6 +13,7 @@
 
 enum { FOLD_WORK = 24 };	 /* per byte */
 enum { UNICODE_FOLD_WORK = 40 }; /* extra, per continuation byte */
+enum { GROWTH_WORK = 10 };	 /* extra, per byte that folding adds */
 enum { MATCH_WORK = 300 };	 /* per attempt to match a built-in pattern */
 
 /* ---- work budget and shared state ---- */
@@ -50,7 +51,14 @@ bool check_fold(struct arena *a, struct checked *checked, struct str text, struc
 	if (!check_charge(checked, FOLD_WORK * (int64_t)text.n, out) ||
 	    !check_charge(checked, UNICODE_FOLD_WORK * continuation_bytes(text), out))
 		return false;
-	*folded = text_fold(a, text);
+	const struct str result = text_fold(a, text);
+
+	if (result.n > text.n &&
+	    !check_charge(checked, GROWTH_WORK * (int64_t)(result.n - text.n), out)) {
+		checked->work = check_work_max(checked); /* keep later checks from retrying */
+		return false;
+	}
+	*folded = result;
 	return true;
 }
 

@@ -29,6 +29,7 @@ static const char *const checks[] = {
 	"\"type\":\"markdown\"",
 	"\"type\":\"urls\",\"hosts\":[\"a.com\"],\"email\":true",
 	"\"type\":\"no_placeholders\"",
+	"\"type\":\"plain_text\"",
 	"\"type\":\"json\"",
 	"\"type\":\"language\"",
 };
@@ -63,6 +64,10 @@ static const struct kind more[] = {
 	{"full-width", "ＡＢ１２"},
 	{"nested", "["},
 	{"a list", "[1,\"a\"],"},
+	{"Cyrillic", "Нам жаль, что заказ опоздал. "},
+	{"look-alikes", "n\u043Ewher "},
+	{"flags", "🇯"},
+	{"abbreviations", "Dr. "},
 	{"titles", "<<a>>"},
 };
 

@@ -126,6 +126,45 @@ static void plain_finds_markup_and_odd_characters(void **state)
 			.failed);
 }
 
+static void a_subject_has_no_encoded_word(void **state)
+{
+	const char *word = "=?utf-8?q?=0D=0ABcc:_x?=";
+	const struct email email = check_email(TYPE("plain_text"), &english,
+					       arena_printf(arena, "Hi %s", word).p, "Hi");
+
+	assert_non_null(email.failed);
+	assert_true(str_is(span_text(email.text, email.failed->span[0]), word));
+	assert_non_null(
+		check_email(TYPE("plain_text") ", \"field\": \"subject\"", &english, word, "Hi")
+			.failed);
+	assert_null(check_email(TYPE("plain_text"), &english, "Is 2+2=? Yes", word).failed);
+}
+
+/* The values are written as ICU formats them. */
+static void formatted_values_hide_nothing(void **state)
+{
+	static const char *const cases[][2] = {
+		{"ar",
+		 "المبلغ \u200F\u200E-1,234.50\u00A0US$ في 5\u200F/1\u200F/2027 و20\u200E%\u200E"},
+		{"ar", "المبلغ \u061C-١٢٫٥٠\u00A0د.إ.\u200F أو ٢٠٪\u061C"},
+		{"he", "הסכום \u200F1,234.50\u00A0\u200F₪ או \u200F\u200E-5\u00A0\u200F€"},
+		{"fa", "مبلغ \u200E€۱٬۲۳۴٫۵۰ و \u200E\u2212\u200E$۵ و \u200Eریال\u00A0۱۲"},
+		{"fr", "Payez 1\u202F234,50\u00A0€, soit 20\u202F%."},
+		{"en", "See you at 9:30\u202FAM."},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const struct job job = {.spec.language_code = str_c(cases[i][0])};
+
+		if (check_email(TYPE("plain_text"), &job, "Hi", cases[i][1]).failed ||
+		    check_email(TYPE("glyphs"), &job, "Hi", cases[i][1]).failed)
+			fail_msg("%s", cases[i][1]);
+	}
+	assert_spans(TYPE("plain_text"),
+		     "Pay⟦ \u200F⟧5¦שלום 1⟦2\u200F⟧34¦שלום f⟦r\u200E⟧ee¦שלום⟦ \u202E⟧abc¦"
+		     "שלום ⟦\u200F\u200E⟧\u200F 5¦שלום⟦ \u2067⟧5¦TNFα 5 ℓ");
+}
+
 static void the_language_is_judged_by_the_length(void **state)
 {
 	const char *german =
@@ -204,6 +243,8 @@ int main(void)
 		T(only_a_reviewers_note_is_a_fact),
 		T(a_weekday_fits_its_date),
 		T(plain_finds_markup_and_odd_characters),
+		T(a_subject_has_no_encoded_word),
+		T(formatted_values_hide_nothing),
 		T(the_language_is_judged_by_the_length),
 		T(internal_facts_and_strange_links_stay_inside),
 		T(merge_fields_are_left_over),

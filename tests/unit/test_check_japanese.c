@@ -263,9 +263,11 @@ static void the_table_is_what_iconv_says(void **state)
 
 	for (int i = 0; i < 2; i++)
 		to[i] = iconv_open(sets[i], "UCS-4LE");
-	for (uint32_t c = 0x3400; c < 0x2A6E0; c += c == 0x9FFF	  ? 0x5901
-						    : c == 0xFAFF ? 0x10501
-								  : 1) {
+	/* The steps skip what lies between the Han blocks. */
+	for (uint32_t c = 0x3400; c < 0x2A6E0; c = c == 0x4DBF	 ? 0x4E00
+						   : c == 0x9FFF ? 0xF900
+						   : c == 0xFAFF ? 0x20000
+								 : c + 1) {
 		bool is_held = false;
 		char sign[5] = {0};
 		for (int i = 0; i < 2; i++) {

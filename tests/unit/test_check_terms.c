@@ -109,6 +109,46 @@ static void disguises_are_folded(void **state)
 	assert_check_fails(FORBIDDEN "[\"1~2日\"]", "約1〰2日", "found: \"1~2日\"", "1〰2日");
 }
 
+static void look_alike_letters_do_not_hide_a_term(void **state)
+{
+	static const char *const cases[][3] = {
+		{"guarantee", "Zoë, we \u0261uarantee it.", "\u0261uarantee"},
+		{"guarantee", "We gu\u0430r\u03B1ntee it, we guarantee it.", "gu\u0430r\u03B1ntee"},
+		{"guarantee", "WE GUARA\u039D\u0422EE IT", "GUARA\u039D\u0422EE"},
+		{"vip", "A \u03BDip offer", "\u03BDip"},
+		{"risk-free", "It is r\u0131sk\u2011fr\u200B\u0435e.",
+		 "r\u0131sk\u2011fr\u200B\u0435e"},
+		{"space", "More \u0455\u0440\u0430\u0441\u0435 for you",
+		 "\u0455\u0440\u0430\u0441\u0435"},
+		{"free", "fr\u0435edom is fr\u0435\u0435", "fr\u0435\u0435"},
+		{"free", "今ならfr\u0435eです", "fr\u0435e"},
+		{"гарантия", "Это гapантия.", "гapантия"}, /* with Latin a and p */
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+		assert_check_fails(arena_printf(arena, FORBIDDEN "[\"%s\"]", cases[i][0]).p,
+				   cases[i][1], arena_printf(arena, "found: \"%s\"", cases[i][0]).p,
+				   cases[i][2]);
+}
+
+static void ordinary_words_are_no_disguise(void **state)
+{
+	assert_check_passes(FORBIDDEN "[\"modem\", \"111\", \"all\"]", "Zoë: a modern Ill AII a11");
+	assert_check_passes(FORBIDDEN "[\"cop\", \"top\", \"het\", \"360\"]",
+			    "НЕТ, это сор. Фильм «Тор» в Microsoft ТОР и Збо");
+	assert_check_passes(FORBIDDEN "[\"kai\", \"to\", \"οκ\"]", "ΚΑΙ ΤΟ σπίτι και το σκ");
+	assert_check_passes(FORBIDDEN "[\"口コミ\", \"一\"]", "Zoë様、ロコミとコーヒー");
+	assert_check_passes(FORBIDDEN "[\"resume\"]", "Your résumé");
+
+	const struct job_spec turkish = {.language_code = STR("tr")};
+	const struct check check = check_of(FORBIDDEN "[\"kir\"]");
+	struct checked checked = {.scratch = arena, .text = STR("Bir kır evi")};
+	struct check_result result;
+
+	check_run(arena, &check, &turkish, &checked, &result);
+	assert_true(result.ok);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -116,6 +156,8 @@ int main(void)
 		T(literal_values_keep_their_honorific),
 		T(kana_are_told_apart),
 		T(disguises_are_folded),
+		T(look_alike_letters_do_not_hide_a_term),
+		T(ordinary_words_are_no_disguise),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -160,12 +160,46 @@ static void built_in_patterns_pay_for_their_tries(void **state)
 	}
 }
 
+/* These are the checks of the `document` profile that read the whole text, and two more. */
+static void a_document_of_4000_words_fits_the_budget(void **state)
+{
+	static const char *const checks[] = {
+		"\"type\": \"words\", \"min\": 4000",
+		"\"type\": \"markdown\"",
+		"\"type\": \"no_placeholders\"",
+		"\"type\": \"grounding\"",
+		"\"type\": \"language\"",
+		"\"type\": \"forbidden\", \"terms\": [\"guarantee\"]",
+	};
+	static const char *const sentences[] = {
+		"The committee reviewed the café’s quarterly results and recommended several changes. ",
+		"委員会は四半期の業績を確認し、改善を提案した。",
+	};
+
+	for (size_t i = 0; i < sizeof(sentences) / sizeof(sentences[0]); i++) {
+		struct buf text = BUF(1 << 20);
+
+		for (int n = 1; n <= 400; n++)
+			buf_printf(&text, "%s%s", sentences[i], n % 5 ? "" : "\n\n");
+		struct checked checked = {.scratch = arena, .text = arena_take(arena, &text)};
+
+		for (size_t k = 0; k < sizeof(checks) / sizeof(checks[0]); k++) {
+			const struct check check = check_of(checks[k]);
+			struct check_result result;
+
+			check_run(arena, &check, &(struct job_spec){0}, &checked, &result);
+			assert_true(k == 0 ? result.ok : !is_undecided(&result));
+		}
+	}
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, new_arena, free_arena)
 	const struct CMUnitTest tests[] = {
 		T(checks_of_a_text_share_their_work),
 		T(a_text_too_slow_to_fold_meets_no_check_of_terms),
+		T(a_document_of_4000_words_fits_the_budget),
 		T(a_span_far_away_is_the_whole_text),
 		T(built_in_patterns_pay_for_their_tries),
 	};

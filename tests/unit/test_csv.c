@@ -186,6 +186,10 @@ static void text_is_decoded_before_it_is_split(void **state)
 		       "\0a\0,\0b\0\n",
 		       "1|a|b|");
 	ASSERT_DECODED("UTF-16BE", "\xFE\xFF\0a", "1|a|");
+	/* These names mean what they mean on Windows. IBM's CP949 lacks this syllable. */
+	ASSERT_DECODED("UTF-16", "a\0,\0b\0", "1|a|b|");
+	ASSERT_DECODED("cp949", "\x8C\x63", "1|똠|");
+	ASSERT_DECODED("cp932", "\x87\x40\xFB\xFC\x81\x60~", "1|①髙～~|");
 }
 
 static void the_first_byte_that_does_not_fit_is_named(void **state)

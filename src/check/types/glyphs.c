@@ -8,57 +8,16 @@
  */
 #include "check/types.h"
 
-#include "base/range.h"
 #include "base/text.h"
 
 #include "glyphs.data"
 
 #include <stdlib.h>
 
-enum { BYTE_WORK = 6, NAMED_MAX = 10, ALLOW_BYTES_MAX = 4096 };
+enum { BYTE_WORK = 24, NAMED_MAX = 10, ALLOW_BYTES_MAX = 4096 };
 
-/* Allowed in every language (Unicode 15, Blocks.txt). */
-static const struct range common[] = {
-	{'\t', '\n'},	    /* tab and line feed */
-	{'\r', '\r'},	    /* carriage return */
-	{' ', '~'},	    /* ASCII */
-	{0xA0, 0x36F},	    /* Latin, with its accents */
-	{0x1AB0, 0x1AFF},   /* more accents */
-	{0x1D00, 0x1EFF},   /* phonetic letters, Latin additional */
-	{0x2000, 0x2BFF},   /* punctuation, symbols and arrows */
-	{0x2C60, 0x2C7F},   /* Latin extended C */
-	{0x2E00, 0x2E7F},   /* more punctuation */
-	{0xA720, 0xA7FF},   /* Latin Extended-D */
-	{0xAB30, 0xAB6F},   /* Latin extended E */
-	{0xFB00, 0xFB06},   /* Latin ligatures */
-	{0xFE00, 0xFE0F},   /* variation selectors */
-	{0xFE20, 0xFE2F},   /* combining half marks */
-	{0xFEFF, 0xFEFF},   /* byte order mark */
-	{0x1D400, 0x1D7FF}, /* mathematical letters */
-	{0x1F000, 0x1F1FF}, /* game pieces, enclosed letters, flags */
-	{0x1F300, 0x1FAFF}, /* emoji */
-	{0xE0020, 0xE007F}, /* tag characters, used in flags */
-};
-
-/* Japanese also has these, and the Han of JIS X 0208, JIS X 0213 and CP932 (glyphs.data). */
-static const struct range japanese[] = {
-	{0x391, 0x3C9},	    /* Greek */
-	{0x401, 0x451},	    /* Cyrillic */
-	{0x3000, 0x303F},   /* punctuation */
-	{0x3041, 0x30FF},   /* kana */
-	{0x3190, 0x319F},   /* kanbun */
-	{0x31F0, 0x31FF},   /* small katakana */
-	{0x3220, 0x325F},   /* enclosed Han and numbers */
-	{0x3280, 0x33FF},   /* enclosed and squared words */
-	{0xFE30, 0xFE4F},   /* vertical forms */
-	{0xFF01, 0xFF9F},   /* full and half width */
-	{0xFFE0, 0xFFE6},   /* currency signs in full width */
-	{0x1B000, 0x1B16F}, /* historic kana */
-	{0x1F200, 0x1F2FF}, /* squared Han and kana */
-	{0xE0100, 0xE01EF}, /* variation selectors of Han */
-};
-
-/* The main Han block is stored as a bitmap, and the remaining Han characters as a sorted list. */
+/* glyphs.data has the kanji of JIS X 0208, JIS X 0213 and CP932; ICU has no converter for the second.
+ * The main Han block is stored as a bitmap, and the remaining Han characters as a sorted list. */
 enum { HAN_FIRST = 0x4E00, HAN_LAST = 0x9FFF };
 enum { CODE_POINTS = 0x110000, WORD_BITS = 64 };
 
@@ -78,36 +37,36 @@ static bool is_japanese_han(int32_t c)
 {
 	if (c >= HAN_FIRST && c <= HAN_LAST)
 		return has_bit(han_block, c - HAN_FIRST);
-	return bsearch(&c, han_others, sizeof(han_others) / sizeof(han_others[0]),
+	return text_is_among(c, "々〇〻") ||
+	       bsearch(&c, han_others, sizeof(han_others) / sizeof(han_others[0]),
 		       sizeof(han_others[0]), by_number);
 }
 
-/* Control characters, private use areas, and the replacement character. */
-static const struct range broken[] = {
-	{0, 0x1F}, {0x7F, 0x9F}, {0xE000, 0xF8FF}, {0xFFFD, 0xFFFF}, {0xF0000, 0x10FFFF}};
-/* Han, kana and Hangul: the letters that models mix into other languages. */
-static const struct range east_asian[] = {{0x3000, 0x9FFF}, {0xAC00, 0xD7AF}, {0x20000, 0x323AF}};
+static bool is_corrupt(int32_t c)
+{
+	return text_is_control(c) || text_is_private_use(c) || c == U'\uFFFD';
+}
 
 enum { OTHER_LANGUAGE = N_LANGUAGES };
 
-static bool is_foreign_to_other(int32_t c, struct str code)
+static bool is_foreign(int32_t c, int language, const struct job_spec *spec)
 {
 	static const char *const of_east_asia[] = {"ko", "yue", "zh", NULL};
 
-	if (IS_IN(c, east_asian))
-		return str_among(code, of_east_asia) < 0;
-	return IS_IN(c, broken) && !IS_IN(c, common);
-}
+	if ((c >= ' ' && c <= '~') || c == '\t' || c == '\n' || c == '\r')
+		return false;
+	const enum script script = text_script(c);
 
-static bool is_foreign(int32_t c, int language, const struct job_spec *spec)
-{
-	if (c >= ' ' && c <= '~')
-		return false;
+	if (script & (SCRIPT_COMMON | SCRIPT_OTHER) && is_corrupt(c))
+		return true;
+	/* These are the characters that models mix into other languages. */
 	if (language == OTHER_LANGUAGE)
-		return is_foreign_to_other(c, spec->language_code);
-	if (language == LANG_JA && (IS_IN(c, japanese) || is_japanese_han(c)))
-		return false;
-	return !IS_IN(c, common);
+		return script & (SCRIPT_HAN | SCRIPT_KANA | SCRIPT_HANGUL | SCRIPT_CJK_COMMON) &&
+		       str_among(spec->language_code, of_east_asia) < 0;
+	if (language == LANG_JA)
+		return script == SCRIPT_HAN ? !is_japanese_han(c)
+					    : script & (SCRIPT_HANGUL | SCRIPT_OTHER);
+	return script == SCRIPT_LATIN ? text_is_wide(c) : script != SCRIPT_COMMON;
 }
 
 struct glyphs {

@@ -5,16 +5,15 @@
 
 #include "base/text.h"
 
-enum { BYTE_WORK = 32, DICTIONARY_WORK = 150, DETAIL_BYTES_MAX = 100 };
+enum { BYTE_WORK = 32, DICTIONARY_WORK = 350 /* per letter */, DETAIL_BYTES_MAX = 100 };
 
 struct unit {
 	const char *one, *many, *japanese;
 	int64_t (*count)(struct str);
-	int64_t continuation_work; /* see continuation_bytes() */
 };
 
-static const struct unit graphemes = {"character", "characters", "文字", text_graphemes, 0};
-static const struct unit words = {"word", "words", "語", text_words, DICTIONARY_WORK};
+static const struct unit graphemes = {"character", "characters", "文字", text_graphemes};
+static const struct unit words = {"word", "words", "語", text_words};
 
 struct length {
 	const struct unit *unit;
@@ -33,6 +32,17 @@ static void settle_length(struct field_reader *r, const struct node *spec, void 
 		length->min = 0;
 }
 
+/* The extra work for scripts that put no spaces between words. */
+static int64_t dictionary_work(struct str text)
+{
+	int64_t n = 0;
+	int32_t c;
+
+	for (size_t at = 0; (c = text_next(text, &at)) >= 0;)
+		n += c >= 0x80 && text_is_word(c) && !text_is_spaced(c);
+	return DICTIONARY_WORK * n;
+}
+
 static void run_length(struct arena *a, const void *args, const struct job_spec *spec,
 		       struct checked *checked, struct check_result *out)
 {
@@ -40,8 +50,7 @@ static void run_length(struct arena *a, const void *args, const struct job_spec 
 	const struct unit *unit = length->unit;
 	struct buf detail = BUF(DETAIL_BYTES_MAX);
 
-	if (!check_charge(checked, unit->continuation_work * continuation_bytes(checked->text),
-			  out))
+	if (unit == &words && !check_charge(checked, dictionary_work(checked->text), out))
 		return;
 	const int64_t n = unit->count(text_trim(checked->text));
 	const bool is_short = n < length->min;

@@ -2,26 +2,26 @@
  * check/types/plain_text.c - the `plain_text` check: ensures that an email client displays the text
  * as intended, and that codes can be copied and pasted.
  *
- * It finds Markdown, HTML, line breaks in the subject, invisible characters and look-alikes.
+ * It finds Markdown, HTML, line breaks and encoded words in the subject, invisible characters and
+ * look-alikes.
  */
 #include "check/types.h"
 
-#include "base/range.h"
 #include "base/text.h"
 
 #include <ctype.h>
 
-enum { BYTE_WORK = 24, MARKUP_WORK = 12 /* per byte that a pattern may examine */ };
+enum { BYTE_WORK = 48, MARKUP_WORK = 12 /* per byte that a pattern may examine */ };
 enum { MARKUP_BYTES_MAX = 300 };
-enum { ZERO_WIDTH_SPACE = 0x200B, JOINER = 0x200D, RIGHT_TO_LEFT_MARK = 0x200F };
 
-enum flaw { MARKDOWN, HTML, LINE_BREAK, HIDDEN, LOOK_ALIKE, N_FLAWS };
+enum flaw { MARKDOWN, HTML, LINE_BREAK, ENCODED_WORD, HIDDEN, LOOK_ALIKE, N_FLAWS };
 
 static const char *const flaw_names[N_FLAWS][N_LANGUAGES] = {
-	[MARKDOWN] = {"Formatting signs would show in the mail",
-		      "書式の記号がそのまま表示されます"},
-	[HTML] = {"HTML would show in the mail", "HTMLがそのまま表示されます"},
+	[MARKDOWN] = {"Markdown would be visible in the email", "書式の記号がそのまま表示されます"},
+	[HTML] = {"HTML would be visible in the email", "HTMLがそのまま表示されます"},
 	[LINE_BREAK] = {"The subject has a line break", "件名に改行があります"},
+	[ENCODED_WORD] = {"The subject has encoded text that an email client would decode",
+			  "件名にエンコードされた文字列があります"},
 	[HIDDEN] = {"There is an invisible character", "見えない文字があります"},
 	[LOOK_ALIKE] = {"A character only looks like the usual one",
 			"見た目が似た別の文字があります"},
@@ -119,34 +119,65 @@ static const struct markup *markup_at(const struct plain *plain, struct checked 
 
 /* ---- characters ---- */
 
-/* Whether the character at [at, end) is invisible and not needed by a script or an emoji. */
-static bool is_hidden(struct str text, size_t at, size_t end, int32_t c)
+static bool is_blank(int32_t c)
 {
-	/* Controls, line separators and Default_Ignorable_Code_Point (Unicode 15). */
-	static const struct range hidden[] = {
-		{0, 0x8},	   {0xB, 0x1F},	     {0x7F, 0x9F},	 {0xAD, 0xAD},
-		{0x34F, 0x34F},	   {0x61C, 0x61C},   {0x115F, 0x1160},	 {0x17B4, 0x17B5},
-		{0x180E, 0x180E},  {0x200B, 0x200F}, {0x2028, 0x202E},	 {0x2060, 0x206F},
-		{0x2800, 0x2800},  {0x3164, 0x3164}, {0xFE00, 0xFE0F},	 {0xFEFF, 0xFEFF},
-		{0xFFA0, 0xFFA0},  {0xFFF0, 0xFFFC}, {0x1BCA0, 0x1BCA3}, {0x1D173, 0x1D17A},
-		{0xE0000, 0xE0FFF}};
-	static const struct range selectors[] = {{0xFE00, 0xFE0F}, {0xE0100, 0xE01EF}};
-	/* Hebrew to Myanmar, and Khmer: these are written with joiners and direction marks. */
-	static const struct range joining[] = {{0x590, 0x109F}, {0x1780, 0x17FF}};
-	static const struct range emoji[] = {{0x2190, 0x2BFF}, {0x1F000, 0x1FAFF}};
-	enum { KEYCAP = 0x20E3 };
+	return c != '\t' && c != '\n' && text_is_unprintable(c);
+}
 
-	if (!IS_IN(c, hidden))
+static bool is_direction_mark(int32_t c)
+{
+	return text_is_among(c, "\u200E\u200F\u061C");
+}
+
+/* Whether direction marks occur, and right-to-left letters justify them. */
+static bool needs_direction_marks(struct str text)
+{
+	if (str_find(text, STR_OF("\u200E"), 0) < 0 && str_find(text, STR_OF("\u200F"), 0) < 0 &&
+	    str_find(text, STR_OF("\u061C"), 0) < 0)
 		return false;
+	for (size_t at = 0; at < text.n;)
+		if (text_is_right_to_left(text_next(text, &at)))
+			return true;
+	return false;
+}
+
+/* Whether the blank character @c at [at, end) is needed by a script, an emoji or a line break. */
+static bool is_needed(struct str text, size_t at, size_t end, int32_t c, bool allows_marks)
+{
 	const int32_t before = text_ending_at(text, at), next = text_at(text, end);
+
 	if (c == '\r')
-		return next != '\n';
-	if (IS_IN(c, selectors))
-		return (before < 0x80 && next != KEYCAP) || IS_IN(before, selectors);
-	if (c == JOINER && before >= 0x80 && IS_IN(next, emoji))
-		return false;
-	return c < ZERO_WIDTH_SPACE || c > RIGHT_TO_LEFT_MARK ||
-	       !(IS_IN(before, joining) || IS_IN(next, joining));
+		return next == '\n';
+	if (text_is_selector(c))
+		return (before >= 0x80 || next == U'\u20E3' /* keycap */) &&
+		       !text_is_selector(before);
+	/* ICU writes up to two in a row into numbers and dates, but none inside a word or number. */
+	if (is_direction_mark(c))
+		return allows_marks && !(is_blank(before) && is_blank(next)) &&
+		       !(text_is_word(before) && text_is_word(next) &&
+			 text_is_digit(before) == text_is_digit(next) &&
+			 text_is_right_to_left(before) == text_is_right_to_left(next));
+	if (c == U'\u200D' && before >= 0x80 && text_is_emoji(next))
+		return true;
+	/* Persian, Thai and the Indic scripts are written with zero-width spaces and joiners. */
+	return text_is_among(c, "\u200B\u200C\u200D") &&
+	       (text_script(before) | text_script(next)) & SCRIPT_OTHER;
+}
+
+/* A full-width letter or digit. */
+static bool is_full_width(int32_t c)
+{
+	return c >= 0x80 && text_is_wide(c) && (text_is_digit(c) || text_script(c) == SCRIPT_LATIN);
+}
+
+/* Whether a Greek or Cyrillic letter looks Latin. Small Greek letters are at home next to Latin
+ * ones (TNFα, 5σ), and only omicron is indistinguishable. */
+static bool looks_latin(int32_t c)
+{
+	const int32_t shape = text_appearance(c).own;
+
+	return shape < 0x80 && isalpha(shape) &&
+	       (text_script(c) == SCRIPT_CYRILLIC || text_is_upper(c) || c == U'ο');
 }
 
 /* Character statistics for a run of letters, digits and hyphens. */
@@ -160,10 +191,6 @@ struct token {
 
 static struct token token_at(struct str text, size_t at)
 {
-	static const char homoglyphs[] = "АВЕКМНОРСТХУІЈЅаеорсухіјѕΑΒΕΖΗΙΚΜΝΟΡΤΥΧο";
-	static const struct range wide[] = {{U'０', U'９'}, {U'Ａ', U'Ｚ'}, {U'ａ', U'ｚ'}};
-	static const struct range greek_or_cyrillic[] = {{0x370, 0x52F}};
-	static const struct range styled[] = {{0x1D400, 0x1D7FF}}; /* mathematical letters */
 	struct token t = {.end = at};
 
 	for (size_t next = at;; t.end = next) {
@@ -173,17 +200,17 @@ static struct token token_at(struct str text, size_t at)
 			t.capitals += isupper(c) != 0;
 			t.small += islower(c) != 0;
 			t.digits += isdigit(c) != 0;
-		} else if (IS_IN(c, wide)) {
+		} else if (is_full_width(c)) {
 			t.wide = c;
-			t.digits += c <= (int32_t)U'９';
-			t.wide_letters += c > (int32_t)U'９';
-		} else if (IS_IN(c, styled)) {
+			t.digits += text_is_digit(c);
+			t.wide_letters += !text_is_digit(c);
+		} else if (c > 0xFFFF && text_is_styled(c)) { /* 𝐛, but not a symbol such as ℓ */
 			t.styled = c;
-		} else if (IS_IN(c, greek_or_cyrillic)) {
+		} else if (text_script(c) & (SCRIPT_GREEK | SCRIPT_CYRILLIC)) {
 			t.homoglyph = c;
-			t.is_foreign |= !text_is_among(c, homoglyphs);
+			t.is_foreign = t.is_foreign || !looks_latin(c);
 		} else if (t.end == at || c == ' ' ||
-			   (!isalnum(byte_at(text, next)) && !IS_IN(text_at(text, next), wide))) {
+			   (!isalnum(byte_at(text, next)) && !is_full_width(text_at(text, next)))) {
 			return t;
 		} else if (text_is_among(c, "-‐‑‒−－ーｰ﹣")) {
 			t.dashes++;
@@ -294,11 +321,21 @@ static void run_plain_text(struct arena *scratch, const void *args, const struct
 	const struct span subject =
 		str_is(out->check->field, "subject") ? span_of(text, text) : checked->subject;
 	struct findings f = {.scratch = scratch, .text = text, .out = out};
+	const struct span encoded = text_encoded_word(span_text(text, subject));
+	const bool allows_marks = needs_direction_marks(text);
 	bool begins_line = true;
 
+	if (encoded.n > 0)
+		report(&f, ENCODED_WORD, (size_t)(subject.at + encoded.at),
+		       (size_t)(subject.at + span_end(encoded)), -1);
 	for (size_t at = 0, end = 0; at < text.n && out->ok && out->n_span < CHECK_SPANS_MAX;
 	     at = end) {
 		const int32_t c = text_next(text, &end);
+
+		if (c >= 0x80 && text_script(c) & (SCRIPT_HAN | SCRIPT_KANA)) { /* a shortcut */
+			begins_line = false;
+			continue;
+		}
 		const struct token token = token_at(text, at);
 
 		if (token.end > at) {
@@ -312,7 +349,7 @@ static void run_plain_text(struct arena *scratch, const void *args, const struct
 			   (int64_t)at < span_end(subject)) {
 			end = (size_t)span_end(subject);
 			report(&f, LINE_BREAK, (size_t)subject.at, end, -1);
-		} else if (is_hidden(text, at, end, c)) {
+		} else if (is_blank(c) && !is_needed(text, at, end, c, allows_marks)) {
 			/* Include the preceding character so that the span is visible. */
 			size_t from = at;
 
@@ -345,6 +382,6 @@ const struct check_type check_plain_text_types[] = {
 		  "codes exactly.",
 		  "MarkdownやHTMLを使わず、件名は一行にし、コードはそのまま写すこと。"},
 	 .about = "Rejects Markdown, HTML, invisible characters, look-alike characters in "
-		  "codes, and line breaks in the `subject` field."},
+		  "codes, and line breaks or encoded words (RFC 2047) in the `subject` field."},
 	{0},
 };

@@ -232,6 +232,14 @@ static enum ending wrong_ending(const struct reading *r)
 	return r->n_found[ENDING_PLAIN] <= r->n_found[ENDING_POLITE] ? ENDING_PLAIN : ENDING_POLITE;
 }
 
+static bool has_kana(struct str text)
+{
+	for (size_t at = 0; at < text.n;)
+		if (text_script(text_next(text, &at)) == SCRIPT_KANA)
+			return true;
+	return false;
+}
+
 static void run_register(struct arena *scratch, const void *args, const struct job_spec *spec,
 			 struct checked *checked, struct check_result *out)
 {
@@ -246,7 +254,8 @@ static void run_register(struct arena *scratch, const void *args, const struct j
 	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
 	struct position position = POSITION_START;
 
-	read_text(&r);
+	if (has_kana(checked->text)) /* every ending has some */
+		read_text(&r);
 
 	const enum ending wrong = wrong_ending(&r);
 	const enum ending right = wrong == ENDING_PLAIN ? ENDING_POLITE : ENDING_PLAIN;

@@ -6,8 +6,8 @@
  */
 #include "check/types.h"
 
-#include "base/range.h"
 #include "base/text.h"
+#include "check/text/look_alike.h"
 
 /* Large enough for the terms of any job. check_run() truncates the detail. */
 enum { DETAIL_BYTES_MAX = 4 << 20 };
@@ -90,15 +90,8 @@ static void settle_forbidden(struct field_reader *r, const struct node *spec, vo
 /* The letters and accents of Latin, Greek and Cyrillic, as they are after folding. */
 static bool is_letter(int32_t c)
 {
-	static const struct range block[] = {
-		{'a', 'z'},	  {0xDF, 0xF6},	    {0xF8, 0x24F},    {0x250, 0x2AF},
-		{0x300, 0x373},	  {0x376, 0x37D},   {0x37F, 0x383},   {0x386, 0x386},
-		{0x388, 0x481},	  {0x483, 0x52F},   {0x1AB0, 0x1AFF}, {0x1C80, 0x1C8F},
-		{0x1D00, 0x1FFF}, {0x2C60, 0x2C7F}, {0x2DE0, 0x2DFF}, {0xA640, 0xA69F},
-		{0xA720, 0xA7FF}, {0xAB30, 0xAB6F},
-	};
-
-	return IS_IN(c, block);
+	return text_is_spaced(c) && !text_is_digit(c) &&
+	       text_script(c) & (SCRIPT_LATIN | SCRIPT_GREEK | SCRIPT_CYRILLIC | SCRIPT_COMMON);
 }
 
 static bool is_letter_or_digit(int32_t c)
@@ -305,6 +298,25 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 
 /* ---- forbidden ---- */
 
+/* Returns the span that begins first. An empty span stands for none. */
+static struct span earlier(struct span x, struct span y)
+{
+	return x.n == 0 || (y.n > 0 && y.at < x.at) ? y : x;
+}
+
+/* Returns the first occurrence of @term that counts, plain or disguised, or an empty span. */
+static struct span find_forbidden(const struct search *s, struct str term, occurrence_test *counts)
+{
+	const int64_t at = find(s, term, counts);
+	struct span disguised;
+	int64_t cursor = 0;
+
+	do
+		disguised = look_alikes_next(s->checked, term, &cursor, s->out);
+	while (disguised.n > 0 && !counts(s, (size_t)disguised.at, (size_t)span_end(disguised)));
+	return earlier((struct span){at, at < 0 ? 0 : (int64_t)term.n}, disguised);
+}
+
 static struct str with_joiner(struct arena *a, struct str term, char joiner)
 {
 	char *spelling = memcpy(arena_alloc(a, term.n), term.p, term.n);
@@ -328,35 +340,30 @@ static struct span find_secret(const struct search *s, struct str value)
 	const struct str spellings[] = {term, with_joiner(s->scratch, term, ' '),
 					with_joiner(s->scratch, term, '-')};
 
-	for (size_t i = 0; i < sizeof(spellings) / sizeof(*spellings); i++) {
-		const int64_t at = find(s, spellings[i], is_everyday ? is_label : is_whole_word);
-
-		if (at >= 0 && (first.n == 0 || at < first.at))
-			first = (struct span){at, (int64_t)term.n};
-	}
+	for (size_t i = 0; i < sizeof(spellings) / sizeof(*spellings); i++)
+		first = earlier(first, find_forbidden(s, spellings[i],
+						      is_everyday ? is_label : is_whole_word));
 	return first;
 }
 
 static void run_forbidden(struct arena *scratch, const void *args, const struct job_spec *spec,
 			  struct checked *checked, struct check_result *out)
 {
-	if (!check_folded(checked, out))
+	if (!check_folded(checked, out) || !look_alikes_index(checked, spec, out))
 		return;
 
 	const struct terms *terms = args;
 	const struct search s = {scratch, terms, checked, checked->folded, out};
 	struct buf found = BUF(DETAIL_BYTES_MAX);
 	/* Report the earliest span, because check_spans() resumes the search after it. */
-	struct span first = {INT64_MAX, 0};
+	struct span first = {0, 0};
 
 	for (int i = 0; i < terms->term.n; i++) {
-		const struct str term = terms->folded.text[i];
-		const int64_t at = find(&s, term, is_whole_word);
+		const struct span span = find_forbidden(&s, terms->folded.text[i], is_whole_word);
 
-		if (at < 0)
+		if (span.n == 0)
 			continue;
-		if (at < first.at)
-			first = (struct span){at, (int64_t)term.n};
+		first = earlier(first, span);
 		quote_term(&found, terms->term.text[i], found.n ? ", " : "found: ");
 	}
 	for (int i = 0; i < terms->variable.n; i++) {
@@ -369,8 +376,7 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 
 		if (span.n == 0)
 			continue;
-		if (span.at < first.at)
-			first = span;
+		first = earlier(first, span);
 		quote_term(&found, value, found.n ? ", " : "found: ");
 	}
 	if (first.n > 0 && result_unfold(checked, &first))
@@ -455,7 +461,8 @@ const struct check_type check_terms_types[] = {
 	 DEFAULTS(struct terms, .term = {0}), .settle = settle_forbidden, .variable = variable_name,
 	 .prohibits = "a forbidden term",
 	 .failure_message = {"These words are not allowed", "使えない語句があります"},
-	 .about = "Rejects the listed terms, ignoring case, character width and invisible "
-		  "characters. Latin, Greek and Cyrillic terms match only as whole words."},
+	 .about = "Rejects the listed terms, ignoring case, character width, invisible "
+		  "characters and look-alike letters. Latin, Greek and Cyrillic terms match "
+		  "only as whole words."},
 	{0},
 };

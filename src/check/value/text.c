@@ -6,7 +6,6 @@
  */
 #include "check/value/parsers.h"
 
-#include "base/range.h"
 #include "base/text.h"
 #include "check/link.h"
 
@@ -15,15 +14,11 @@
 
 enum { NAME_CHARACTERS_MAX = 200, EMAIL_BYTES_MAX = 254, URL_BYTES_MAX = 4096, PORT_MAX = 65535 };
 
-/* Control characters, line separators, direction controls and other invisible characters. The
- * joiners and variation selectors are missing, because Persian and Japanese names need them. */
-static const struct range hidden[] = {
-	{0, 0x1F},	    {0x7F, 0x9F},	{0xAD, 0xAD},	    {0x34F, 0x34F},
-	{0x61C, 0x61C},	    {0x115F, 0x1160},	{0x17B4, 0x17B5},   {0x200B, 0x200B},
-	{0x200E, 0x200F},   {0x2028, 0x202E},	{0x2060, 0x206F},   {0x2800, 0x2800},
-	{0x3164, 0x3164},   {0xFEFF, 0xFEFF},	{0xFFA0, 0xFFA0},   {0xFFF0, 0xFFFC},
-	{0x1BCA0, 0x1BCA3}, {0x1D173, 0x1D17A}, {0xE0000, 0xE00FF},
-};
+/* Joiners and variation selectors are allowed, because Persian and Japanese names need them. */
+static bool is_hidden(int32_t c)
+{
+	return text_is_unprintable(c) && !text_is_among(c, "\u200C\u200D") && !text_is_selector(c);
+}
 
 /* Whether @text has "&amp;" or "&#39;". "AT&T;" is not a character reference. */
 static bool has_entity(struct str text)
@@ -71,7 +66,7 @@ bool parse_name(const struct parse *p)
 		return REJECT(p, "is too long for a name; the maximum is %d characters",
 			      NAME_CHARACTERS_MAX);
 	for (size_t at = 0; (c = text_next(p->text, &at)) >= 0;)
-		if (IS_IN(c, hidden))
+		if (is_hidden(c))
 			return REJECT(p,
 				      "has a control or invisible character (U+%04X), which a "
 				      "name must not have; remove it",
@@ -92,7 +87,7 @@ static bool is_one_word(struct str text, const char *forbidden)
 	int32_t c;
 
 	for (size_t at = 0; (c = text_next(text, &at)) >= 0;)
-		if (IS_IN(c, hidden) || text_is_space(c) || text_is_among(c, forbidden))
+		if (is_hidden(c) || text_is_space(c) || text_is_among(c, forbidden))
 			return false;
 	return true;
 }
