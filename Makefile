@@ -88,11 +88,11 @@ test-kafka: ## run the tests that need a real Apache Kafka broker
 	scripts/install-packages --kafka
 	+KAFKA=4.4.0 tests/run kafka
 
-test-package: deb ## install and try the package on fresh Debian 12 and 13 systems
-	scripts/install-packages --all
+test-package: deb ## install and try the package on a fresh system of this Debian release
+	$(if $(DISPOSABLE_SYSTEM),,scripts/install-packages --all)
 	+tests/run debian
 
-test-debian: ## run make demo and make test on the other Debian release (12 or 13)
+test-debian: ## run make demo, test and test-package on the other Debian release (12 or 13)
 	scripts/install-packages --all
 	timeout --foreground 25m scripts/support/try-other-debian
 
@@ -131,7 +131,7 @@ install: all ## install into PREFIX (/usr/local), under DESTDIR if set
 	sed 's,/usr/local,$(PREFIX),' config/systemd/draftmill.service \
 		>$(DESTDIR)$(PREFIX)/lib/systemd/system/draftmill.service
 
-deb: ## build the Debian package in build/deb
+deb: ## build the package for this Debian release in build/deb
 	scripts/install-packages --deb
 	rm -rf $(BUILD)/deb $(BUILD)/package
 	+$(MAKE) $(BUILD)/package/draftmill

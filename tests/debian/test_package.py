@@ -1,18 +1,21 @@
 """The package from `make deb` installs on a fresh Debian system and generates an email there.
 
 The database, broker and model run on the host, so the fresh system gets only what the package
-depends on. A package that was built on Debian 12 is tested on both releases.
+depends on. `make test-debian` already runs in a temporary system, and sets DISPOSABLE_SYSTEM to
+have the package installed right there.
 """
 import glob
 import json
+import os
 import platform
 import subprocess
 
-import pytest
 from jobs import QUICK_GROUP, QUICK_MODEL, job
 from stack import BUILD, ROOT, Stack
 
-IS_DEBIAN_12 = platform.freedesktop_os_release()["VERSION_ID"] == "12"
+RELEASE = platform.freedesktop_os_release()
+ENTER = ([] if os.environ.get("DISPOSABLE_SYSTEM") else
+         [f"{ROOT}/scripts/support/try-other-debian", "--release", RELEASE["VERSION_CODENAME"]])
 SCRIPT = """
 cd /
 cat >/tmp/draftmill.deb
@@ -20,6 +23,7 @@ apt-get -qq update
 apt-get -qq install --no-install-recommends /tmp/draftmill.deb >/dev/null
 zgrep -q export /usr/share/man/man1/draftmill.1.gz
 grep -qx 'ExecStart=/usr/bin/draftmill worker' /usr/lib/systemd/system/draftmill.service
+test -e /usr/share/zoneinfo/Europe/Berlin
 test "$(stat -c %a /etc/draftmill/environment)" = 600
 
 useradd --create-home mailer
@@ -39,9 +43,8 @@ test ! -e /etc/draftmill
 """
 
 
-@pytest.mark.parametrize("release", ["bookworm", "trixie"] if IS_DEBIAN_12 else ["trixie"])
-def test_the_package_installs_and_runs(release):
-    (path,) = glob.glob(f"{BUILD}/deb/*.deb")
+def test_the_package_installs_and_runs():
+    (path,) = glob.glob(f"{BUILD}/deb/draftmill_*+deb{RELEASE['VERSION_ID']}_*.deb")
     with Stack() as stack, open(path, "rb") as package:
         stack.start_pg()
         stack.start_broker()
@@ -50,6 +53,6 @@ def test_the_package_installs_and_runs(release):
         stack.settings["DRAFTMILL_DATABASE_CONNINFO"] += " host=127.0.0.1"
         env = {**stack.settings, **QUICK_GROUP, "DEBIAN_FRONTEND": "noninteractive",
                "SUPERUSER": f"{stack.conninfo} host=127.0.0.1", "JOB": json.dumps(job("packaged"))}
-        subprocess.run([f"{ROOT}/scripts/support/try-other-debian", "--release", release, "env",
-                        *(f"{name}={value}" for name, value in env.items()), "bash", "-exc", SCRIPT],
+        assignments = [f"{name}={value}" for name, value in env.items()]
+        subprocess.run([*ENTER, "env", *assignments, "bash", "-exc", SCRIPT],
                        stdin=package, check=True)
