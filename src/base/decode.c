@@ -1,5 +1,5 @@
 /*
- * base/decode.c - feeds a file through an ICU converter in chunks, and finds the first invalid byte.
+ * base/decode.c - converts a file with ICU in chunks, and finds the first invalid byte.
  */
 #include "base/decode.h"
 #include "base/memory.h"
@@ -39,8 +39,8 @@ static UConverter *open_strict(const char *name)
 	return converter;
 }
 
-/* Where ICU and Windows disagree about a name, files come from Windows: CP949 is Microsoft's code
- * page rather than IBM's, and UTF-16 is little-endian unless @head, the start of the file, says no. */
+/* Where ICU and Windows disagree about a name, Windows wins: CP949 is Microsoft's code page rather
+ * than IBM's, and UTF-16 is little-endian unless @head, the start of the file, says otherwise. */
 static UConverter *open_converter(const char *encoding, struct str head)
 {
 	char name[NAME_BYTES_MAX];

@@ -13,8 +13,8 @@
 #include <unicode/unorm2.h>
 
 enum {
-	/* Sorting a run of combining marks takes quadratic time, so a longer run is split. Real text
-	 * has at most 30 in a row (UAX #15, section 13). */
+	/* Sorting a run of combining marks takes quadratic time, so a longer run is split. Real
+	 * text has at most 30 in a row (UAX #15, section 13). */
 	MARKS_MAX = 32,
 	PIECE_UNITS = 128, /* a piece ends at the first boundary after so many UTF-16 units */
 	PIECE_UNITS_MAX = PIECE_UNITS + U16_MAX_LENGTH * (MARKS_MAX + 1),

@@ -1,8 +1,8 @@
 /*
  * check/text/look_alike.c - compares a term with a text by the shapes of their characters.
  *
- * A letter can have two shapes (Greek ν looks like v, and its capital like N), so there is no single
- * skeleton to search. Instead, we list where each word begins and compare from there.
+ * A letter can have two shapes (Greek ν looks like v, and its capital like N), so there is no
+ * single skeleton to search. Instead, we list where each word begins and compare from there.
  */
 #include "look_alike.h"
 
@@ -77,7 +77,7 @@ static bool share_a_shape(struct appearance x, struct appearance y)
 	return x.own == y.own || x.capital == y.capital;
 }
 
-/* Within one alphabet, readers tell letters apart (Greek σ and ο), unless one stands in for ASCII. */
+/* Readers tell the letters of one alphabet apart (σ and ο), unless one stands in for ASCII. */
 static bool are_alike(const struct look_alikes *all, int32_t x, int32_t y)
 {
 	if (x == y)

@@ -13,13 +13,13 @@
 
 #include "check/types.h"
 
-/* Sets checked->look_alikes from checked->folded, unless an earlier check has done so. Returns false
- * and fails @out if the budget is exhausted. */
+/* Sets checked->look_alikes from checked->folded, unless an earlier check has done so. Returns
+ * false and fails @out if the budget is exhausted. */
 bool look_alikes_index(struct checked *, const struct job_spec *,
 		       struct check_result *out) MUST_CHECK;
 
-/* Returns the next disguise of @term that begins a word of checked->folded, or an empty span. *cursor
- * is 0 for the first call. Fails @out if the budget is exhausted. */
+/* Returns the next disguise of @term that begins a word of checked->folded, or an empty span.
+ * *cursor is 0 for the first call. Fails @out if the budget is exhausted. */
 struct span look_alikes_next(struct checked *, struct str term, int64_t *cursor,
 			     struct check_result *out);
 

@@ -16,8 +16,8 @@
 
 enum { BYTE_WORK = 24, NAMED_MAX = 10, ALLOW_BYTES_MAX = 4096 };
 
-/* glyphs.data has the kanji of JIS X 0208, JIS X 0213 and CP932; ICU has no converter for the second.
- * The main Han block is stored as a bitmap, and the remaining Han characters as a sorted list. */
+/* glyphs.data has the kanji of JIS X 0208, JIS X 0213 and CP932, because ICU has no converter for
+ * JIS X 0213. The main Han block is stored as a bitmap, and the rest as a sorted list. */
 enum { HAN_FIRST = 0x4E00, HAN_LAST = 0x9FFF };
 enum { CODE_POINTS = 0x110000, WORD_BITS = 64 };
 

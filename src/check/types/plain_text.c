@@ -151,7 +151,7 @@ static bool is_needed(struct str text, size_t at, size_t end, int32_t c, bool al
 	if (text_is_selector(c))
 		return (before >= 0x80 || next == U'\u20E3' /* keycap */) &&
 		       !text_is_selector(before);
-	/* ICU writes up to two in a row into numbers and dates, but none inside a word or number. */
+	/* ICU writes up to two in a row into amounts and dates, but none between two digits. */
 	if (is_direction_mark(c))
 		return allows_marks && !(is_blank(before) && is_blank(next)) &&
 		       !(text_is_word(before) && text_is_word(next) &&

@@ -99,7 +99,7 @@ static const char *option_error(const struct jobfile_options *options)
 	if (options->delimiter && !is_delimiter(options->delimiter))
 		return "--delimiter: expected one ASCII character other than a quote, or \"tab\"";
 	if (options->encoding && !decode_supports(options->encoding))
-		return "--encoding: unknown encoding; use a name such as windows-1252, CP932 or UTF-16";
+		return "--encoding: unknown encoding; use a name such as windows-1252 or CP932";
 	for (int i = 0; i < options->n_map; i++) {
 		const char *equals = strchr(options->map[i], '=');
 		if (!equals || equals == options->map[i] || !equals[1])
