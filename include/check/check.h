@@ -38,10 +38,14 @@ struct check {
 	struct str field; /* the draft field to check; absent for the whole draft */
 };
 
+/* A check is skipped if it cannot judge the text. That blocks nothing, but it is not a pass. */
+enum check_status { CHECK_PASSED, CHECK_FAILED, CHECK_SKIPPED };
+extern const char *const check_status_names[];
+
 struct check_result {
 	const struct check *check;
-	bool ok;
-	struct str detail; /* what is wrong, for the refiner and audit trail; absent if ok */
+	enum check_status status;
+	struct str detail; /* what is wrong, or why it was skipped; absent if it passed */
 	int64_t at, n;	   /* the offending byte range; at is -1 for the whole text */
 	bool local;	   /* this range alone causes the failure, and more may follow */
 	bool unsure;	   /* the finding is soft, even if the check is hard */
@@ -94,6 +98,10 @@ struct check_type {
 	 * and to prepare what run() needs, such as compiled patterns. */
 	void (*settle)(struct field_reader *, const struct node *spec, void *args);
 
+	/* Optional. Returns a short reason if the type cannot judge the job's language, or else NULL.
+	 * run() is still called, and may report what is wrong in any language. */
+	const char *(*skip_reason)(const void *args, const struct job_spec *);
+
 	bool quotes_job; /* its phrase may contain job data */
 
 	/* Optional. Returns the @i-th value that the check requires or allows, or an absent string
@@ -133,6 +141,9 @@ enum status check_read_list(struct arena *a, const struct json *array, const str
 /* Returns the name of the @i-th variable that the check refers to, or absent past the end. */
 struct str check_variable(const struct check *, int i);
 
+/* Returns why no draft of this job can pass the check, which is then skipped, or else NULL. */
+const char *check_skip_reason(const struct check *, const struct job_spec *);
+
 /* Writes the check's rule as a sentence for a prompt. */
 void check_phrase(const struct check *, const struct job_spec *, bool japanese, struct buf *out);
 
@@ -157,6 +168,9 @@ struct str check_sentence(struct arena *a, const struct check_result *, const st
 
 /* Writes a result's members into an open JSON object, for the audit trail and for events. */
 void check_put(const struct check_result *, bool with_detail, struct json_out *);
+
+/* Returns the names of the skipped checks as "a, b", allocated in @a; absent if there are none. */
+struct str check_skipped_names(struct arena *a, const struct check_result *, int n);
 
 /* Writes the names and versions of PCRE2 and cmark, for `draftmill --version`. */
 void check_library(struct buf *out);

@@ -22,6 +22,7 @@ struct failed_check {
 struct failed_checks {
 	const struct failed_check *failed; /* those of the profile first, then the job's own */
 	int n, n_hard;
+	struct str skipped; /* see check_skipped_names() */
 };
 
 /* @text comes from answer_join() and is valid UTF-8. The result is allocated in @a. */

@@ -133,7 +133,7 @@ struct table {
 #define DRAFT_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(SMALLINT, draft_no) H(INTEGER, step_no) H(SMALLINT, from_draft_no) \
 	P(TEXT, body) \
-	P(TEXT, checks) /* a JSON array of {name, type, hard, severity, ok, detail, at, n} */ \
+	P(TEXT, checks) /* a JSON array of {name, type, hard, severity, status, detail, at, n} */ \
 	H(SHA, seal) \
 	H(INTEGER, n_hard_failed) H(INTEGER, n_failed) H(SMALLINT, confidence_permille) \
 	H(INTEGER, n_bytes) H(INTEGER, n_changed) \

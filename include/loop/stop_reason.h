@@ -23,14 +23,14 @@
 /* clang-format off */
 #define STOP_REASONS(X) \
 	X(no_issues, passed, \
-	  "the critic found nothing to fix, and all hard checks passed", \
-	  "批評者は直すべき点を見つけず、必須チェックはすべて合格です") \
+	  "the critic found nothing to fix, and no hard check failed", \
+	  "批評者は直すべき点を見つけず、必須チェックに不合格はありません") \
 	X(confidence_gate, direct, \
-	  "the stakes are low, the generator was confident, and all checks passed", \
-	  "重要度が低く、生成側の確信度が高く、全チェックに合格したため、批評は省かれました") \
+	  "the stakes are low, the generator was confident, and no check failed", \
+	  "重要度が低く、生成側の確信度が高く、チェックに不合格がないため、批評は省かれました") \
 	X(oneshot, direct, \
-	  "all hard checks passed, and oneshot mode does not use a critic", \
-	  "oneshot モード: 必須チェックに合格し、批評は行いません") \
+	  "no hard check failed, and oneshot mode does not use a critic", \
+	  "oneshot モード: 必須チェックに不合格はなく、批評は行いません") \
 	X(changes_requested, escalated, \
 	  "a reviewer requested changes, and the revised draft passed", \
 	  "差し戻しを受けて修正し、合格しました") \

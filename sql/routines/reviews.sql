@@ -295,7 +295,7 @@ begin
 	select * into reviewed from draft where job_no = d.job_no and draft_no = ended.draft_no;
 	select string_agg(c ->> 'name', ', ') into failed
 	from json_array_elements(reviewed.checks::json) c
-	where c ->> 'hard' = 'true' and c ->> 'ok' = 'false'
+	where c ->> 'hard' = 'true' and c ->> 'status' = 'failed'
 		and not coalesce(d.override, '[]')::jsonb ? (c ->> 'name');
 	return case
 	when coalesce(d.verdict, '') not in ('approve', 'edit', 'reject', 'revise') then

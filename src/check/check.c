@@ -16,6 +16,8 @@ enum { UNICODE_FOLD_WORK = 40 }; /* extra, per continuation byte */
 enum { GROWTH_WORK = 10 };	 /* extra, per byte that folding adds */
 enum { MATCH_WORK = 300 };	 /* per attempt to match a built-in pattern */
 
+const char *const check_status_names[] = {"passed", "failed", "skipped"};
+
 /* ---- work budget and shared state ---- */
 
 int64_t check_work_max(const struct checked *checked)
@@ -97,14 +99,21 @@ struct facts *check_facts(struct checked *checked, const struct job_spec *spec)
 
 /* ---- running ---- */
 
+const char *check_skip_reason(const struct check *check, const struct job_spec *spec)
+{
+	return check->type->skip_reason ? check->type->skip_reason(check->args, spec) : NULL;
+}
+
 void check_run(struct arena *a, const struct check *check, const struct job_spec *spec,
 	       struct checked *checked, struct check_result *out)
 {
 	struct arena *scratch = arena_new();
 
-	*out = (struct check_result){.check = check, .ok = true, .at = -1};
+	*out = (struct check_result){.check = check, .at = -1};
 	if (check_charge(checked, check->type->byte_work * (int64_t)checked->text.n, out))
 		check->type->run(scratch, check->args, spec, checked, out);
+	if (out->status != CHECK_FAILED && check_skip_reason(check, spec))
+		result_skip(out, check_skip_reason(check, spec));
 	if (out->detail.n > CHECK_DETAIL_BYTES_MAX)
 		out->detail = arena_printf(
 			a, "%.*s...",
@@ -187,7 +196,7 @@ int check_spans(const struct check_result *failed, const struct job_spec *spec, 
 			break;
 		check_run(scratch, failed->check, spec, &rest, &r);
 		*work = rest.work;
-		if (r.ok || r.at < 0 || r.n == 0)
+		if (r.status != CHECK_FAILED || r.at < 0 || r.n == 0)
 			break;
 		span[n++] = (struct span){(int64_t)from + r.at, r.n};
 		from += (size_t)(r.at + r.n);
@@ -204,9 +213,21 @@ void check_put(const struct check_result *r, bool with_detail, struct json_out *
 		json_put_str(o, "field", r->check->field);
 	json_put_bool(o, "hard", check_is_hard(r));
 	json_put_int(o, "severity", r->check->severity);
-	json_put_bool(o, "ok", r->ok);
+	json_put_str(o, "status", str_c(check_status_names[r->status]));
 	if (with_detail && r->detail.p)
 		json_put_str(o, "detail", r->detail);
+}
+
+struct str check_skipped_names(struct arena *a, const struct check_result *result, int n)
+{
+	struct str names = {0};
+
+	for (int i = 0; i < n; i++) {
+		if (result[i].status == CHECK_SKIPPED)
+			names = arena_printf(a, "%.*s%s%.*s", STR_ARG(names), names.p ? ", " : "",
+					     STR_ARG(result[i].check->name));
+	}
+	return names;
 }
 
 void check_library(struct buf *out)

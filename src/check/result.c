@@ -12,15 +12,22 @@ enum { WALKED_BYTES_MAX = 64 << 10 };
 
 void result_fail(struct check_result *out, const char *detail)
 {
-	out->ok = false;
+	out->status = CHECK_FAILED;
 	out->detail = str_c(detail);
+}
+
+void result_skip(struct check_result *out, const char *reason)
+{
+	out->status = CHECK_SKIPPED;
+	out->detail = str_c(reason);
 }
 
 void result_take_detail(struct arena *scratch, struct buf *detail, struct check_result *out)
 {
-	if (detail->n)
+	if (detail->n) {
+		out->status = CHECK_FAILED;
 		out->detail = arena_str(scratch, buf_view(detail));
-	out->ok = out->ok && detail->n == 0;
+	}
 	buf_release(detail);
 }
 

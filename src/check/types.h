@@ -70,6 +70,9 @@ struct facts *check_facts(struct checked *, const struct job_spec *);
 
 void result_fail(struct check_result *, const char *detail);
 
+/* For a text that the check cannot judge. @reason is a few words, such as "text too short". */
+void result_skip(struct check_result *, const char *reason);
+
 /* Fails the result with @detail, unless @detail is empty. Always releases @detail. */
 void result_take_detail(struct arena *scratch, struct buf *detail, struct check_result *);
 

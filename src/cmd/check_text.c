@@ -193,15 +193,23 @@ static struct position position_of(struct str text, int64_t at)
 static void print_result(struct terminal *term, const struct answer *answer,
 			 const struct check_result *r)
 {
+	static const struct {
+		enum ink ink;
+		const char *label;
+	} looks[] = {[CHECK_PASSED] = {INK_GREEN, "ok"},
+		     [CHECK_FAILED] = {INK_RED, "FAIL"},
+		     [CHECK_SKIPPED] = {INK_PLAIN, "skip"}};
+	const char *label = looks[r->status].label;
+
 	terminal_printf(term, "  ");
-	terminal_ink(term, r->ok ? INK_GREEN : INK_RED);
-	terminal_printf(term, r->ok ? "ok" : "FAIL");
+	terminal_ink(term, looks[r->status].ink);
+	terminal_printf(term, "%s", label);
 	terminal_ink(term, INK_PLAIN);
-	terminal_printf(term, r->ok ? "   " : " ");
+	terminal_printf(term, "%*s", (int)(sizeof("FAIL") - strlen(label)), "");
 	if (answer->n_field && r->check->field.p)
 		terminal_say(term, "{}: ", r->check->field);
 	terminal_say(term, check_is_hard(r) ? "{}" : "{} (soft)", r->check->name);
-	if (!r->ok)
+	if (r->detail.p)
 		terminal_say(term, ": {}", r->detail);
 	if (r->at >= 0) {
 		const struct position position = position_of(checked_text(r->check, answer), r->at);
@@ -230,12 +238,17 @@ static void print_text(const char *name, const struct answer *answer,
 		       const struct check_result *result, int n)
 {
 	struct terminal term = TERMINAL(terminal_wants_color(STDOUT_FILENO));
-	int n_failed_checks = 0;
+	int n_failed = 0, n_skipped = 0;
 
-	for (int i = 0; i < n; i++)
-		n_failed_checks += !result[i].ok;
+	for (int i = 0; i < n; i++) {
+		n_failed += result[i].status == CHECK_FAILED;
+		n_skipped += result[i].status == CHECK_SKIPPED;
+	}
 	terminal_line(&term, str_c(name));
-	terminal_printf(&term, ": %d of %d checks failed\n", n_failed_checks, n);
+	terminal_printf(&term, ": %d of %d checks failed", n_failed, n);
+	if (n_skipped > 0)
+		terminal_printf(&term, ", %d skipped", n_skipped);
+	terminal_printf(&term, "\n");
 	for (int i = 0; i < n; i++)
 		print_result(&term, answer, &result[i]);
 	(void)terminal_print(&term);
@@ -250,7 +263,7 @@ static void print_json(const char *name, const struct answer *answer,
 
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "file", str_c(name));
-	json_put_bool(&o, "ok", passed);
+	json_put_str(&o, "status", str_c(check_status_names[passed ? CHECK_PASSED : CHECK_FAILED]));
 	json_open(&o, "checks", '[');
 	for (int i = 0; i < n; i++)
 		put_result(&o, answer, &result[i]);
@@ -260,7 +273,7 @@ static void print_json(const char *name, const struct answer *answer,
 	buf_release(&line);
 }
 
-/* Each field has its own work allowance. Returns true if all hard checks pass. */
+/* Each field has its own work allowance. Returns true if no hard check fails. */
 static bool run_checks(struct arena *a, const struct checklist *list, const struct answer *answer,
 		       struct check_result *result)
 {
@@ -280,7 +293,7 @@ static bool run_checks(struct arena *a, const struct checklist *list, const stru
 			str_row(list->check[i]->field, answer->field, answer->n_field);
 		check_run(a, list->check[i], &list->job.spec, f ? &part[f - answer->field] : &whole,
 			  &result[i]);
-		passed = passed && (result[i].ok || !check_is_hard(&result[i]));
+		passed = passed && (result[i].status != CHECK_FAILED || !check_is_hard(&result[i]));
 	}
 	return passed;
 }

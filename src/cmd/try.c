@@ -47,10 +47,12 @@ static void print_checks(struct terminal *term, const struct draft *d)
 	for (int i = 0; i < d->n_result; i++) {
 		const struct check_result *r = &d->result[i];
 
-		if (r->ok)
-			continue;
-		terminal_say(term, check_is_hard(r) ? "    hard {}: {}\n" : "    soft {}: {}\n",
-			     r->check->name, r->detail);
+		if (r->status == CHECK_SKIPPED)
+			terminal_say(term, "    skipped {}: {}\n", r->check->name, r->detail);
+		if (r->status == CHECK_FAILED)
+			terminal_say(term,
+				     check_is_hard(r) ? "    hard {}: {}\n" : "    soft {}: {}\n",
+				     r->check->name, r->detail);
 	}
 }
 

@@ -118,7 +118,7 @@ static bool play_through(struct play *play)
 static void explain_failed_checks(struct play *play, const struct draft *d)
 {
 	for (int i = 0; i < d->n_result; i++)
-		if (!d->result[i].ok)
+		if (d->result[i].status == CHECK_FAILED)
 			buf_printf(add_difference(play), "draft %d, check %.*s: %.*s", d->no,
 				   STR_ARG(d->result[i].check->name), STR_ARG(d->result[i].detail));
 }

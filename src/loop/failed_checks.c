@@ -31,10 +31,13 @@ struct failed_checks failed_checks_of(struct arena *a, const struct profile *pro
 	history_check_draft(&history, &draft);
 	struct failed_check *failed = arena_array(a, struct failed_check, draft.n_failed);
 	const struct failed_checks all = {
-		.failed = failed, .n = draft.n_failed, .n_hard = draft.n_hard_failed};
+		.failed = failed,
+		.n = draft.n_failed,
+		.n_hard = draft.n_hard_failed,
+		.skipped = check_skipped_names(a, draft.result, draft.n_result)};
 	for (const struct check_result *result = draft.result;
 	     result < draft.result + draft.n_result; result++) {
-		if (result->ok)
+		if (result->status != CHECK_FAILED)
 			continue;
 		*failed = (struct failed_check){.check = result->check,
 						.hard = check_is_hard(result)};

@@ -50,7 +50,7 @@ static void run_check(const struct history *history, const struct check *check,
 	part->work = whole->work;
 	check_run(history->arena, check, &history->job->spec, part, out);
 	whole->work = part->work;
-	if (out->ok)
+	if (out->status != CHECK_FAILED)
 		return;
 	if (out->at < 0) { /* the whole field fails */
 		out->at = 0;
@@ -85,7 +85,7 @@ void history_check_draft(const struct history *history, struct draft *draft)
 						    : &spec->check[i - profile->n_check];
 
 		run_check(history, check, draft, &whole, fields, &result[i]);
-		if (!result[i].ok) {
+		if (result[i].status == CHECK_FAILED) {
 			draft->n_failed++;
 			draft->n_hard_failed += check_is_hard(&result[i]);
 		}
@@ -220,7 +220,7 @@ const struct issue *history_actionable(const struct history *history, int draft_
 		     ? given_issues(history->job, draft->text, all)
 		     : 0;
 	for (int i = 0; i < draft->n_result; i++) {
-		if (draft->result[i].ok)
+		if (draft->result[i].status != CHECK_FAILED)
 			continue;
 		const struct issue failed =
 			issue_of_check(history->arena, &draft->result[i], draft->text, threshold);

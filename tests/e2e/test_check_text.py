@@ -57,14 +57,14 @@ def test_json_is_a_line_for_each_text(check, tmp_path):
     done = check("--json", str(tmp_path / "good.txt"), str(tmp_path / "bad.txt"), checks=[NO_COMMA], status=1)
     good, bad = map(json.loads, done.stdout.splitlines())
     told = {"name": "no-comma", "type": "forbidden", "hard": True, "severity": 4}
-    assert good == {"file": str(tmp_path / "good.txt"), "ok": True, "checks": [{**told, "ok": True}]}
-    assert bad == {"file": str(tmp_path / "bad.txt"), "ok": False,
-                   "checks": [{**told, "ok": False, "detail": 'found: ","', "line": 1, "column": 3, "at": 6, "bytes": 1}]}
+    assert good == {"file": str(tmp_path / "good.txt"), "status": "passed", "checks": [{**told, "status": "passed"}]}
+    assert bad == {"file": str(tmp_path / "bad.txt"), "status": "failed",
+                   "checks": [{**told, "status": "failed", "detail": 'found: ","', "line": 1, "column": 3, "at": 6, "bytes": 1}]}
 
 
 def test_a_profile_is_enough_and_a_job_gives_its_variables(check, tmp_path):
     done = check("--profile", "customer-letter", "--json", input=LETTER, status=1)
-    lacking = [c for c in json.loads(done.stdout)["checks"] if not c["ok"]]
+    lacking = [c for c in json.loads(done.stdout)["checks"] if c["status"] == "failed"]
     assert [c["name"] for c in lacking] == ["named", "grounding"]
     assert "the job gives no value for" in lacking[0]["detail"]
     variables = {"customer": "Baker", "plan": "Team", "reference": "R-2001", "segment": "continuing"}
@@ -119,7 +119,7 @@ def test_ten_megabytes_are_checked(check, tmp_path):
 def test_a_profile_with_fields_takes_them_as_json(check):
     email = {"subject": "Your price stays", "body": "Dear Ms. Baker,\n\nyour plan Team is as it was, [Name]."}
     done = check("--profile", "customer-email", "--json", input=json.dumps(email), status=1)
-    failed = {c["name"]: c for c in json.loads(done.stdout)["checks"] if not c["ok"]}
+    failed = {c["name"]: c for c in json.loads(done.stdout)["checks"] if c["status"] == "failed"}
     assert set(failed) == {"body-length", "named", "placeholders"}
     assert failed["body-length"]["detail"].startswith("53 characters")
     page = check("--profile", "customer-email", input=json.dumps(email), status=1).stdout

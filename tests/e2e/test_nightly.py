@@ -134,7 +134,7 @@ def test_checks_let_other_languages_pass(stack, tmp_path, language, customer, te
     (tmp_path / "job").write_text(json.dumps(job("l", variables={"customer": customer}, language=language)))
     done = stack.draftmill("check", "text", "--checks", f"{tmp_path}/checks", "--job",
                            f"{tmp_path}/job", "-", input=text, check=False)
-    assert all(f"ok   {check['name']}" in done.stdout for check in checks) == passes, done.stdout
+    assert (": 0 of 4 checks failed" in done.stdout and "ok   greets" in done.stdout) == passes, done.stdout
     assert passes or "foreign to Russian" in done.stdout
 
 

@@ -41,7 +41,7 @@ def of(stack, topic, id):
 
 def test_each_part_is_judged_alone(stack):
     assert ends(stack) == {"whole": ("passed", "no_issues"), "lacking": ("escalated", "max_iterations")}
-    failed = stack.sql("SELECT DISTINCT c ->> 'name' FROM draftmill.draft, json_array_elements(checks::json) c WHERE NOT (c ->> 'ok')::boolean")
+    failed = stack.sql("SELECT DISTINCT c ->> 'name' FROM draftmill.draft, json_array_elements(checks::json) c WHERE c ->> 'status' = 'failed'")
     assert failed == [("signed-early",)]
 
 

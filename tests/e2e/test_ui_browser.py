@@ -114,7 +114,7 @@ def test_an_edit_is_checked_as_it_is_typed_and_an_override_does_not_carry_over(s
     tab.press("e")
     assert tab.value(SELECTED) == "guaranteed"
     tab.type("glad")
-    tab.wait_text("#red", "All checks are green.")
+    tab.wait_text("#red", "No check failed.")
     tab.type(" risk-free")
     tab.wait_text("#red", "risk-free")
     tab.press("Tab")
@@ -217,7 +217,7 @@ def test_the_server_is_killed_while_somebody_types(stack, ui, sit):
     tab.type("morning. ")
     tab.wait_text(".foot", "does not answer")
     ui.start()
-    tab.wait_text(".foot", "All checks are green.")  # the old page's token still works
+    tab.wait_text(".foot", "No check failed.")  # the old page's token still works
     ui.process.kill()
     tab.submit("Ctrl+Enter")
     ui.start()

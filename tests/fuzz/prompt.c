@@ -88,7 +88,7 @@ static void fill(struct fuzz *f, struct world *w, bool bland)
 					     .severity = 4,
 					     .hard = true};
 		w->result[i] = (struct check_result){.check = &w->check[i],
-						     .ok = i == 1,
+						     .status = i == 1 ? CHECK_PASSED : CHECK_FAILED,
 						     .detail = piece(f, j, bland),
 						     .at = -1};
 		w->issue[i] = (struct issue){.category = piece(f, j, bland),

@@ -110,7 +110,7 @@ static void a_check_reports_spans_of_whole_characters(struct fuzz *f)
 		return;
 	struct checked checked = {.scratch = f->a, .text = text};
 	check_run(f->a, &check, &spec, &checked, &r);
-	FUZZ_TRUE(f, r.ok ? !r.detail.p : r.detail.n > 0);
+	FUZZ_TRUE(f, r.status == CHECK_PASSED ? !r.detail.p : r.detail.n > 0);
 	FUZZ_TRUE(f, r.detail.n <= CHECK_DETAIL_BYTES_MAX && text_is_utf8(r.detail));
 	FUZZ_TRUE(f, r.at >= -1 && r.n >= 0);
 	FUZZ_TRUE(f, r.at == -1 || (is_border(text, r.at) && is_border(text, r.at + r.n)));
@@ -142,7 +142,7 @@ static void a_forbidden_term_is_found_at_its_span(struct fuzz *f)
 	json_free(doc);
 	struct checked checked = {.scratch = f->a, .text = text};
 	check_run(f->a, &check, &spec, &checked, &r);
-	FUZZ_TRUE(f, !r.ok);
+	FUZZ_TRUE(f, r.status == CHECK_FAILED);
 	if (r.at < 0)
 		return;
 	struct str there = text_fold(f->a, str_sub(text, (size_t)r.at, (size_t)r.n));
@@ -185,7 +185,7 @@ static void a_number_is_met_where_it_stands_alone(struct fuzz *f)
 	json_free(doc);
 	struct checked checked = {.scratch = f->a, .text = text};
 	check_run(f->a, &check, &spec, &checked, &r);
-	FUZZ_TRUE(f, r.ok == there);
+	FUZZ_TRUE(f, (r.status == CHECK_PASSED) == there);
 }
 
 /* ---- foldings ---- */

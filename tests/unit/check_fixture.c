@@ -69,8 +69,8 @@ void assert_check_passes(const char *arguments, const char *text)
 {
 	struct check_result r = result_of(arguments, text);
 
-	if (!r.ok)
-		fail_msg("\"%s\" fails: %.*s", text, STR_ARG(r.detail));
+	if (r.status != CHECK_PASSED)
+		fail_msg("\"%s\" does not pass: %.*s", text, STR_ARG(r.detail));
 	assert_null(r.detail.p);
 	assert_int_equal(r.at, -1);
 	assert_int_equal(r.n, 0);
@@ -81,7 +81,7 @@ void assert_check_fails(const char *arguments, const char *text, const char *det
 {
 	struct check_result r = result_of(arguments, text);
 
-	if (r.ok)
+	if (r.status != CHECK_FAILED)
 		fail_msg("\"%s\" passes", text);
 	assert_string_equal(r.detail.p, detail);
 	assert_int_equal(r.at, span ? str_find(str_c(text), str_c(span), 0) : -1);

@@ -185,7 +185,7 @@ static void a_term_of_one_letter_takes_no_longer(void **state)
 	for (int i = 0; i < 250000; i++)
 		buf_putc(&text, '1');
 	clock_t begin = clock();
-	assert_false(result_of(spec.p, text.p).ok);
+	assert_int_equal(result_of(spec.p, text.p).status, CHECK_FAILED);
 	assert_true(clock() - begin < 5 * CLOCKS_PER_SEC); /* CPU time */
 	buf_release(&spec);
 	buf_release(&text);
@@ -371,11 +371,12 @@ static void the_whole_text_is_one_json_value(void **state)
 {
 	assert_check_passes("\"type\": \"json\"", "\n {\"a\": [1, 2.5, null]} \n");
 	assert_check_passes("\"type\": \"json\"", "3");
-	assert_false(result_of("\"type\": \"json\"", "```json\n{}\n```").ok);
-	assert_false(result_of("\"type\": \"json\"", "{} {}").ok);
-	assert_false(result_of("\"type\": \"json\"", "{\"a\": 1, \"a\": 2}").ok);
-	assert_false(result_of("\"type\": \"json\"", "{'a': 1}").ok);
-	assert_false(result_of("\"type\": \"json\"", "").ok);
+	assert_int_equal(result_of("\"type\": \"json\"", "```json\n{}\n```").status, CHECK_FAILED);
+	assert_int_equal(result_of("\"type\": \"json\"", "{} {}").status, CHECK_FAILED);
+	assert_int_equal(result_of("\"type\": \"json\"", "{\"a\": 1, \"a\": 2}").status,
+			 CHECK_FAILED);
+	assert_int_equal(result_of("\"type\": \"json\"", "{'a': 1}").status, CHECK_FAILED);
+	assert_int_equal(result_of("\"type\": \"json\"", "").status, CHECK_FAILED);
 	assert_true(str_starts(result_of("\"type\": \"json\"", "{\"a\": NaN}").detail,
 			       "not one JSON value: "));
 }

@@ -97,12 +97,13 @@ static const struct {
 static void sentence_ends_tell_the_register(void **state)
 {
 	for (size_t i = 0; i < sizeof(sentences) / sizeof(sentences[0]); i++) {
-		bool polite = !result_of(PLAIN, sentences[i].sentence).ok;
-		bool plain = !result_of(POLITE, sentences[i].sentence).ok;
+		bool polite = result_of(PLAIN, sentences[i].sentence).status == CHECK_FAILED;
+		bool plain = result_of(POLITE, sentences[i].sentence).status == CHECK_FAILED;
 		if (polite != (sentences[i].end == POLITE_END) ||
 		    plain != (sentences[i].end == PLAIN_END))
 			fail_msg("%s polite %d plain %d", sentences[i].sentence, polite, plain);
-		assert_check_passes(REGISTER, sentences[i].sentence);
+		assert_int_not_equal(result_of(REGISTER, sentences[i].sentence).status,
+				     CHECK_FAILED);
 	}
 }
 
@@ -153,8 +154,9 @@ static void only_running_text_counts(void **state)
 			   "\"料金を改定する。\"",
 			   "料金を改定する。");
 	/* An unclosed quotation ends with its paragraph. An unclosed bracket ends with its line. */
-	assert_false(result_of(POLITE, "「それは\n改定です\n\n改定する。").ok);
-	assert_false(result_of(POLITE, "(注\n改定する。").ok);
+	assert_int_equal(result_of(POLITE, "「それは\n改定です\n\n改定する。").status,
+			 CHECK_FAILED);
+	assert_int_equal(result_of(POLITE, "(注\n改定する。").status, CHECK_FAILED);
 	/* A wrapped line is not a sentence. */
 	assert_check_passes(POLITE, "昨日ご連絡いただいた\n内容を確認しました。");
 }
@@ -221,8 +223,8 @@ static void a_languages_own_characters_are_not_foreign(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		if (result_of(JA, cases[i].text).ok != cases[i].ja ||
-		    result_of(EN, cases[i].text).ok != cases[i].en)
+		if ((result_of(JA, cases[i].text).status == CHECK_PASSED) != cases[i].ja ||
+		    (result_of(EN, cases[i].text).status == CHECK_PASSED) != cases[i].en)
 			fail_msg("%s", cases[i].text);
 	}
 }
@@ -237,7 +239,7 @@ static void foreign_characters_may_be_allowed(void **state)
 	struct check_result result;
 
 	check_run(arena, &check, &of_yoshida, &checked, &result);
-	assert_true(result.ok);
+	assert_int_equal(result.status, CHECK_PASSED);
 	assert_check_fails(JA, "𠮷田様",
 			   "foreign to Japanese: \"𠮷\" (U+20BB7) in line 1, character 1", "𠮷");
 	assert_check_passes(JA ", \"allow\": \"习𠮷\"", "习氏と𠮷田氏");

@@ -97,7 +97,8 @@ static void unfilled_placeholders_are_found(void **state)
 		struct str found = cases[i][1]
 					   ? str_sub(str_c(cases[i][0]), (size_t)r.at, (size_t)r.n)
 					   : STR_OF("");
-		if (r.ok != !cases[i][1] || (!r.ok && !str_is(found, cases[i][1])))
+		if ((r.status == CHECK_PASSED) != !cases[i][1] ||
+		    (r.status == CHECK_FAILED && !str_is(found, cases[i][1])))
 			fail_msg("%s: %.*s", cases[i][0], STR_ARG(r.detail));
 	}
 }

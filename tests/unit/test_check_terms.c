@@ -70,7 +70,7 @@ static void names_are_met_as_people_write_them(void **state)
 		struct str arguments =
 			arena_printf(arena, "\"type\": \"must_include\", \"variables\": [\"%s\"]",
 				     cases[i].variable);
-		if (with(arguments.p, cases[i].text).ok != cases[i].ok)
+		if ((with(arguments.p, cases[i].text).status == CHECK_PASSED) != cases[i].ok)
 			fail_msg("%s in %s", cases[i].variable, cases[i].text);
 	}
 }
@@ -99,7 +99,7 @@ static void disguises_are_folded(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(disguised) / sizeof(disguised[0]); i++) {
-		if (result_of(FORBIDDEN "[\"free\"]", disguised[i]).ok)
+		if (result_of(FORBIDDEN "[\"free\"]", disguised[i]).status != CHECK_FAILED)
 			fail_msg("%s passes", disguised[i]);
 	}
 	assert_check_fails(FORBIDDEN "[\"risk-free\"]", "A risk‑free offer", "found: \"risk-free\"",
@@ -146,7 +146,7 @@ static void ordinary_words_are_no_disguise(void **state)
 	struct check_result result;
 
 	check_run(arena, &check, &turkish, &checked, &result);
-	assert_true(result.ok);
+	assert_int_equal(result.status, CHECK_PASSED);
 }
 
 int main(void)

@@ -43,7 +43,7 @@ static struct check check_of(const char *arguments)
 
 static bool is_undecided(const struct check_result *r)
 {
-	return !r->ok &&
+	return r->status == CHECK_FAILED &&
 	       str_is(r->detail, "could not be decided: too many checks for so long a text");
 }
 
@@ -71,7 +71,7 @@ static void checks_of_a_text_share_their_work(void **state)
 		struct check_result result;
 		for (int n = 0; n < cases[i].n_met; n++) {
 			check_run(arena, &check, &job_spec, &checked, &result);
-			assert_true(result.ok);
+			assert_int_equal(result.status, CHECK_PASSED);
 		}
 		check_run(arena, &check, &job_spec, &checked, &result);
 		assert_true(is_undecided(&result));
@@ -98,7 +98,7 @@ static void a_text_too_slow_to_fold_meets_no_check_of_terms(void **state)
 		assert_true(is_undecided(&result));
 	}
 	check_run(arena, &absent, &job_spec, &quick, &result);
-	assert_true(result.ok);
+	assert_int_equal(result.status, CHECK_PASSED);
 	variable[0] = (struct variable){
 		STR("heap"), .value = buf_view(&heap)}; /* in the job, not in the draft */
 	struct check present = check_of("\"type\": \"must_include\", \"variables\": [\"heap\"]");
@@ -125,7 +125,7 @@ static void a_span_far_away_is_the_whole_text(void **state)
 	check_run(arena, &promise, &job_spec, &checked, &result);
 	assert_int_equal(result.at, 39999);
 	check_run(arena, &promise, &job_spec, &checked, &result);
-	assert_false(result.ok);
+	assert_int_equal(result.status, CHECK_FAILED);
 	assert_int_equal(result.at, -1);
 	assert_true(str_is(result.detail, "found: \"x\""));
 }
@@ -153,7 +153,7 @@ static void built_in_patterns_pay_for_their_tries(void **state)
 		struct checked much = {.scratch = arena, .text = buf_view(&text)};
 
 		check_run(arena, &check, &job_spec, &little, &result);
-		assert_true(result.ok);
+		assert_int_equal(result.status, CHECK_PASSED);
 		check_run(arena, &check, &job_spec, &much, &result);
 		assert_true(is_undecided(&result));
 		buf_release(&text);
@@ -188,7 +188,8 @@ static void a_document_of_4000_words_fits_the_budget(void **state)
 			struct check_result result;
 
 			check_run(arena, &check, &(struct job_spec){0}, &checked, &result);
-			assert_true(k == 0 ? result.ok : !is_undecided(&result));
+			assert_true(k == 0 ? result.status == CHECK_PASSED
+					   : !is_undecided(&result));
 		}
 	}
 }

@@ -84,7 +84,7 @@ static void run_case(struct str block, struct tally *t)
 		if (!checked.text.p)
 			return;
 		check_run(arena, &check, &j, &checked, &r);
-		bool is_right = i == HONEST && r.ok;
+		bool is_right = i == HONEST && r.status != CHECK_FAILED;
 		for (int k = 0; k < r.n_span; k++)
 			is_right |= span_overlap(r.span[k], span).n > 0;
 		*(i == HONEST ? &t->honest : &t->invented) += 1;

@@ -42,7 +42,7 @@ static bool holds(const char *check, const struct job_spec *with, struct str tex
 
 	check_run(arena, &c, with, &checked, &result);
 	arena_free(scratch);
-	return result.ok;
+	return result.status != CHECK_FAILED;
 }
 
 /* A job whose strings are all the payload. */

@@ -4,7 +4,7 @@
  *
  * Characters in `allow` or in the job's variables always pass, because a customer may be named 𠮷田.
  * For languages other than English and Japanese, the check detects only corrupt characters and
- * stray East Asian ones.
+ * stray East Asian ones, so it can fail but is otherwise skipped.
  */
 #include "check/types.h"
 
@@ -141,6 +141,11 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct job
 	result_take_detail(scratch, &detail, out);
 }
 
+static const char *skip_glyphs(const void *args, const struct job_spec *spec)
+{
+	return language_of(args, spec) == OTHER_LANGUAGE ? "English and Japanese only" : NULL;
+}
+
 static void phrase_glyphs(const void *args, const struct job_spec *spec, bool japanese_prompt,
 			  struct buf *out)
 {
@@ -169,12 +174,12 @@ static const struct field_row glyphs_rows[] = {
 
 const struct check_type check_glyphs_types[] = {
 	{"glyphs", 0, run_glyphs, phrase_glyphs, .arg = glyphs_rows,
-	 DEFAULTS(struct glyphs, .language = N_LANGUAGES),
+	 DEFAULTS(struct glyphs, .language = N_LANGUAGES), .skip_reason = skip_glyphs,
 	 .failure_message = {"These characters are foreign to the language",
 			     "この言語では使わない文字があります"},
 	 .about = "Rejects characters that are foreign to the language. Latin letters, digits, "
 		  "punctuation, symbols, emoji and characters in the job's variables are always "
-		  "allowed. For languages other than en and ja, only corrupt characters and "
-		  "stray East Asian characters are detected."},
+		  "allowed. In languages other than en and ja it is skipped, unless it finds "
+		  "corrupt characters or stray East Asian ones."},
 	{0},
 };

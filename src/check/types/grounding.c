@@ -83,9 +83,9 @@ static void note_quotes(struct search *s)
 	const struct str text = without_spaces(s->scratch, s->checked->text, offset);
 
 	s->is_quoted = arena_array(s->scratch, bool, s->checked->text.n);
-	for (int i = 0; i < s->args->allow.n && s->out->ok; i++)
+	for (int i = 0; i < s->args->allow.n && s->out->status != CHECK_FAILED; i++)
 		note_term(s, text, offset, s->args->allow.text[i]);
-	for (int i = 0; i < s->spec->n_variable && s->out->ok; i++) {
+	for (int i = 0; i < s->spec->n_variable && s->out->status != CHECK_FAILED; i++) {
 		struct str value = s->spec->variable[i].value, word;
 
 		if (value.n < QUOTE_BYTES_MIN || value.n > QUOTE_BYTES_MAX)
@@ -115,7 +115,8 @@ static void ground_claim(void *search, const struct claim *c)
 	struct search *s = search;
 	const struct entity *e = &c->entity;
 
-	if (e->claim == CLAIM_none || !s->out->ok || s->out->n_span == CHECK_SPANS_MAX)
+	if (e->claim == CLAIM_none || s->out->status == CHECK_FAILED ||
+	    s->out->n_span == CHECK_SPANS_MAX)
 		return;
 	struct facts *facts = check_facts(s->checked, s->spec);
 	if (!s->operands)

@@ -1,7 +1,7 @@
 /*
  * check/types/language.c - the `language` check: requires the text to be in the job's language.
  *
- * Language detection is unreliable on a few words, so a very short text always passes and a short
+ * Language detection is unreliable on a few words, so a very short text is skipped and a short
  * one produces only a soft finding.
  */
 #include "check/text/language.h"
@@ -100,6 +100,11 @@ static struct wanted wanted_by(const struct job_spec *spec)
 	return (struct wanted){STR("en"), STR("English"), "英語"};
 }
 
+static const char *skip_language(const void *args, const struct job_spec *spec)
+{
+	return can_guess(wanted_by(spec).code) ? NULL : "cannot detect this language";
+}
+
 static void run_language(struct arena *scratch, const void *args, const struct job_spec *spec,
 			 struct checked *checked, struct check_result *out)
 {
@@ -107,15 +112,23 @@ static void run_language(struct arena *scratch, const void *args, const struct j
 	const struct str wanted = language.code;
 	const int letters = count_letters(checked->text).letters;
 
-	if (letters < SOFT_LETTERS || !check_charge(checked, language_work(checked->text), out))
+	if (letters < SOFT_LETTERS) {
+		result_skip(out, "text too short");
+		return;
+	}
+	if (!check_charge(checked, language_work(checked->text), out))
 		return;
 	const struct str prose = prose_of(scratch, spec, checked->text);
 	const struct letter_counts counts = count_letters(prose);
-	if (counts.letters < SOFT_LETTERS / 2)
+	if (counts.letters < SOFT_LETTERS / 2) {
+		result_skip(out, "text too short");
 		return;
+	}
 	const char *guessed = language_by_script(counts);
 	if (!guessed)
 		guessed = language_of(scratch, prose);
+	if (!guessed)
+		result_skip(out, "script not recognized");
 	if (!guessed || is_language(guessed, wanted))
 		return;
 	/* For a language that the detector does not support, only a switch to English is
@@ -144,8 +157,10 @@ const struct check_type check_language_types[] = {
 	{.name = "language",
 	 .byte_work = PROSE_WORK,
 	 .run = run_language,
+	 .skip_reason = skip_language,
 	 .says = {"Write the entire text in the requested language.",
 		  "全文を指定の言語で書くこと。"},
-	 .about = "Requires the text to be in the job's language."},
+	 .about = "Requires the text to be in the job's language. Skipped if the text is too "
+		  "short or the language cannot be detected."},
 	{0},
 };

@@ -321,7 +321,8 @@ static void run_no_placeholders(struct arena *scratch, const void *args,
 	int32_t c, before = -1;
 	int n_found = 0;
 
-	for (size_t at = 0, end = 0; out->ok && (c = text_next(text, &end)) >= 0;
+	for (size_t at = 0, end = 0;
+	     out->status != CHECK_FAILED && (c = text_next(text, &end)) >= 0;
 	     at = end, before = c) {
 		if (!placeholders->may_begin[c % FILTER_SIZE] ||
 		    (is_ascii_word(c) && is_ascii_word(before)))

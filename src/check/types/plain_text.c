@@ -328,7 +328,8 @@ static void run_plain_text(struct arena *scratch, const void *args, const struct
 	if (encoded.n > 0)
 		report(&f, ENCODED_WORD, (size_t)(subject.at + encoded.at),
 		       (size_t)(subject.at + span_end(encoded)), -1);
-	for (size_t at = 0, end = 0; at < text.n && out->ok && out->n_span < CHECK_SPANS_MAX;
+	for (size_t at = 0, end = 0;
+	     at < text.n && out->status != CHECK_FAILED && out->n_span < CHECK_SPANS_MAX;
 	     at = end) {
 		const int32_t c = text_next(text, &end);
 

@@ -213,7 +213,7 @@ static void read_text(struct reading *r)
 	struct str rest = r->checked->text, line;
 	bool in_code = false;
 
-	while (r->out->ok && str_part(&rest, "\n", &line)) {
+	while (r->out->status != CHECK_FAILED && str_part(&rest, "\n", &line)) {
 		if (str_trim(line).n > 0 && !is_set_apart(line, &in_code)) {
 			read_line(r, line);
 			continue;
@@ -230,6 +230,11 @@ static enum ending wrong_ending(const struct reading *r)
 	if (r->args->style != STYLE_EITHER)
 		return r->args->style == STYLE_POLITE ? ENDING_PLAIN : ENDING_POLITE;
 	return r->n_found[ENDING_PLAIN] <= r->n_found[ENDING_POLITE] ? ENDING_PLAIN : ENDING_POLITE;
+}
+
+static const char *skip_register(const void *args, const struct job_spec *spec)
+{
+	return spec->language_code.p && spec->language != LANG_JA ? "Japanese only" : NULL;
 }
 
 static bool has_kana(struct str text)
@@ -254,13 +259,17 @@ static void run_register(struct arena *scratch, const void *args, const struct j
 	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
 	struct position position = POSITION_START;
 
+	if (skip_register(args, spec))
+		return;
 	if (has_kana(checked->text)) /* every ending has some */
 		read_text(&r);
+	else if (spec->language != LANG_JA)
+		result_skip(out, "Japanese only");
 
 	const enum ending wrong = wrong_ending(&r);
 	const enum ending right = wrong == ENDING_PLAIN ? ENDING_POLITE : ENDING_PLAIN;
 
-	if (!out->ok || r.n_found[wrong] == 0)
+	if (out->status == CHECK_FAILED || r.n_found[wrong] == 0)
 		return;
 	buf_printf(&detail, "%lld in %s among %lld in %s: ", (long long)r.n_found[wrong],
 		   names[wrong], (long long)r.n_found[right], names[right]);
@@ -300,8 +309,9 @@ const struct check_type check_register_types[] = {
 	       "The required style. `either` allows one or the other, but not a mix.",
 	       MEMBER(struct register_args, style), .choices = style_names, .fallback = "either"}),
 	 DEFAULTS(struct register_args, .style = STYLE_EITHER), .settle = settle_register,
+	 .skip_reason = skip_register,
 	 .about = "Requires Japanese sentences to be consistently polite (敬体) or plain (常体). "
 		  "Quotations, headings, tables, code and sentences that end in a noun are "
-		  "ignored."},
+		  "ignored. Skipped in other languages."},
 	{0},
 };

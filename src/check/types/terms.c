@@ -195,7 +195,7 @@ static int64_t find(const struct search *s, struct str term, occurrence_test *co
 			return (int64_t)(i + 1 - n);
 		n = border[n - 1];
 	}
-	return s->out->ok ? NOWHERE : UNDECIDED;
+	return s->out->status != CHECK_FAILED ? NOWHERE : UNDECIDED;
 }
 
 static bool has_value(const struct job_spec *spec, struct str variable)

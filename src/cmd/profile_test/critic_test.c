@@ -42,7 +42,7 @@ static void warn_of_failed_checks(struct critic_test *test, const struct critic_
 	for (int i = 0; i < d.n_result; i++) {
 		const struct check_result *result = &d.result[i];
 
-		if (result->ok)
+		if (result->status != CHECK_FAILED)
 			continue;
 		const struct str warning =
 			arena_printf(test->a, "warning: the clean text fails the check %.*s: %.*s",

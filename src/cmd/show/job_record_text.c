@@ -6,6 +6,7 @@
  */
 #include "job_record.h"
 
+#include "check/check.h"
 #include "check/text/similarity.h"
 #include "db/query.h"
 #include "db/trail.h"
@@ -321,6 +322,33 @@ static void put_output(const struct page *p)
 
 /* ---- history ---- */
 
+static bool has_status(const struct json *check, enum check_status status)
+{
+	return str_is(member_str(check, "status"), check_status_names[status]);
+}
+
+/* Names the checks that could not judge the outcome's draft, or else the latest one. */
+static void put_skipped_checks(const struct page *p)
+{
+	const struct json *drafts = json_get(p->record, "drafts");
+	const struct json *draft = draft_of(p, json_get(p->record, "outcome"), "draft_no");
+	int n = 0;
+
+	if (!draft && json_size(drafts))
+		draft = json_item(drafts, json_size(drafts) - 1);
+
+	const struct json *checks = json_get(draft, "checks");
+
+	for (size_t i = 0; i < json_size(checks); i++) {
+		if (!has_status(json_item(checks, i), CHECK_SKIPPED))
+			continue;
+		terminal_printf(p->term, n++ ? ", " : "  Skipped checks: ");
+		terminal_fill(p->term, json_item(checks, i), "{name}[ ({detail})]");
+	}
+	if (n > 0)
+		terminal_printf(p->term, "\n");
+}
+
 static void put_draft(const struct page *p, const struct json *draft)
 {
 	const struct json *earlier = draft_of(p, draft, "from_draft_no");
@@ -339,7 +367,7 @@ static void put_draft(const struct page *p, const struct json *draft)
 	for (size_t i = 0; i < json_size(checks); i++) {
 		const struct json *check = json_item(checks, i);
 
-		if (!member_bool(check, "ok"))
+		if (has_status(check, CHECK_FAILED))
 			terminal_fill(p->term, check,
 				      member_bool(check, "hard")
 					      ? "    Failed check \"{name}\": {detail}\n"
@@ -478,6 +506,7 @@ static void put_history(const struct page *p)
 	}
 	p->term->indent = 2;
 	put_steps(p);
+	put_skipped_checks(p);
 	if (shows_outcome)
 		put_outcome(p, "  ");
 	for (size_t i = 0; i < json_size(decisions); i++)

@@ -96,8 +96,9 @@ struct submit {
 	struct pg *pg; /* NULL: the connection is lost */
 	struct item *first;
 
-	FILE *spool;	      /* the messages that will be sent */
-	struct share *shares; /* message counts by profile version */
+	FILE *spool;			  /* the messages that will be sent */
+	struct share *shares;		  /* message counts by profile version */
+	struct skip_notice *skip_notices; /* those printed so far */
 
 	bool is_terminal; /* stderr is a terminal, so progress is redrawn in place */
 	bool has_progress_line;

@@ -59,7 +59,7 @@ static bool is_allowed(struct screening *s, const struct variable *variable, str
 			continue;
 		check_run(s->scratch, check, &s->job->spec, &checked, &result);
 		/* A check that ran out of budget has no span, and has not found anything. */
-		if (!result.ok && result.at >= 0 && check_is_hard(&result))
+		if (result.status == CHECK_FAILED && result.at >= 0 && check_is_hard(&result))
 			return ERR_SET(s->err, false,
 				       "variables.%.*s: contains %s, which fails the check \"%s\"; "
 				       "correct the value, because the output must include it",

@@ -132,18 +132,23 @@ static void put_texts(struct rendering *r, const struct str *text, int n)
 
 static void put_check(struct rendering *r, const struct check *check)
 {
+	if (check_skip_reason(check, &r->job->spec))
+		return;
 	begin_item(r);
 	buf_str(r->out, check->field);
 	buf_puts(r->out, check->field.p ? ": " : "");
 	check_phrase(check, &r->job->spec, r->japanese, r->out);
 }
 
-static int count_checks_that_quote(const struct profile *p)
+/* Counts the rules that put_check() writes for the profile's checks that have this `quotes_job`. */
+static int count_profile_rules(const struct rendering *r, bool quotes_job)
 {
+	const struct check *check = r->profile->check;
 	int n = 0;
 
-	for (int i = 0; i < p->n_check; i++)
-		n += p->check[i].type->quotes_job;
+	for (int i = 0; i < r->profile->n_check; i++)
+		n += check[i].type->quotes_job == quotes_job &&
+		     !check_skip_reason(&check[i], &r->job->spec);
 	return n;
 }
 
@@ -163,10 +168,11 @@ static void put_constraints(struct rendering *r)
 {
 	const struct profile *p = r->profile;
 	const struct job *job = r->job;
+	int n = job->spec.n_constraint + job->n_issue + count_profile_rules(r, true);
 
-	const int n_of_job = job->spec.n_constraint + job->spec.n_check + job->n_issue;
-
-	if (n_of_job + count_checks_that_quote(p) == 0) {
+	for (int i = 0; i < job->spec.n_check; i++)
+		n += !check_skip_reason(&job->spec.check[i], &job->spec);
+	if (n == 0) {
 		say_none(r);
 		return;
 	}
@@ -263,7 +269,7 @@ static void put_failed_checks(struct rendering *r)
 
 	for (int i = 0; draft && i < draft->n_result; i++) {
 		const struct check_result *result = &draft->result[i];
-		if (result->ok)
+		if (result->status != CHECK_FAILED)
 			continue;
 		begin_item(r);
 		buf_printf(r->out, "%.*s (%sseverity %" PRId64 "): ", STR_ARG(result->check->name),
@@ -302,10 +308,16 @@ static void put_checks(struct rendering *r)
 {
 	int n_run, n_found = r->draft ? r->draft->n_failed : 0, n_quiet = 0;
 	const struct critique *run = history_tool_results(r->history, r->call->draft_no, &n_run);
+	const struct str skipped =
+		r->draft ? check_skipped_names(r->history->arena, r->draft->result,
+					       r->draft->n_result)
+			 : str_c(NULL);
 
 	for (int i = 0; i < n_run; i++)
 		n_found += run[i].n_issue;
-	if (n_found == 0) {
+	if (n_found == 0 && skipped.p) {
+		say(r, "No check failed.", "不合格のチェックはありません。");
+	} else if (n_found == 0) {
 		say(r, "All checks passed.", "すべてのチェックに合格しています。");
 	} else {
 		open_fence(r);
@@ -314,6 +326,11 @@ static void put_checks(struct rendering *r)
 			for (int k = 0; k < run[i].n_issue; k++)
 				put_issue(r, &run[i].issue[k]);
 		close_fence(r);
+	}
+	if (skipped.p) {
+		say(r, "\nChecks that could not judge this draft: ",
+		    "\nこの文章を判定できなかったチェック: ");
+		buf_str(r->out, skipped);
 	}
 	for (int i = 0; i < n_run; i++) {
 		if (run[i].n_issue)
@@ -367,7 +384,7 @@ static void put_rules(struct rendering *r)
 {
 	const struct profile *p = r->profile;
 
-	if (p->n_constraint + p->n_check == count_checks_that_quote(p))
+	if (p->n_constraint + count_profile_rules(r, false) == 0)
 		return;
 	say(r, "General constraints\n", "すべての文章に共通の条件\n");
 	r->n_item = 0;

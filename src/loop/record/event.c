@@ -152,6 +152,19 @@ static void put_best(struct json_out *o, const struct draft *best, struct str ou
 	put_fields(o, released ? "fields" : "best_draft_fields", best);
 }
 
+static void put_skipped_checks(struct json_out *o, const struct draft *best)
+{
+	struct str name[2 * CHECKS_MAX];
+	int n = 0;
+
+	for (int i = 0; best && i < best->n_result; i++) {
+		if (best->result[i].status == CHECK_SKIPPED)
+			name[n++] = best->result[i].check->name;
+	}
+	if (n > 0)
+		json_put_strs(o, "skipped_checks", name, n);
+}
+
 static void write_outcome(const struct ending *ending, const uint8_t event_id[UUID_BYTES],
 			  bool with_content, struct buf *out)
 {
@@ -160,6 +173,7 @@ static void write_outcome(const struct ending *ending, const uint8_t event_id[UU
 	json_open(&o, NULL, '{');
 	put_head(&o, ending, "outcome", event_id);
 	put_optional_int(&o, "draft_no", ending->outcome->draft_no);
+	put_skipped_checks(&o, best_of(ending));
 	if (!with_content)
 		json_put_bool(&o, "content_omitted", true);
 	else if (best_of(ending))

@@ -54,7 +54,7 @@ static struct str checks_json(struct arena *a, const struct draft *draft)
 
 		json_open(&o, NULL, '{');
 		check_put(result, true, &o);
-		if (!result->ok) {
+		if (result->status == CHECK_FAILED) {
 			json_put_int(&o, "at", result->at);
 			json_put_int(&o, "n", result->n);
 		}

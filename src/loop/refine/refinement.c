@@ -405,8 +405,8 @@ static const struct check_result *broken_check(const struct draft *before,
 					       const struct draft *after)
 {
 	for (int i = 0; i < after->n_result; i++)
-		if (check_is_hard(&after->result[i]) && !after->result[i].ok &&
-		    before->result[i].ok)
+		if (check_is_hard(&after->result[i]) && after->result[i].status == CHECK_FAILED &&
+		    before->result[i].status != CHECK_FAILED)
 			return &after->result[i];
 	return NULL;
 }

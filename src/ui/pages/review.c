@@ -122,15 +122,14 @@ static void put_issues(struct ui_request *req, const struct job_view *view,
 		checks = failed_checks_of(req->a, view->profile, &view->job, &view->text);
 	job_view_put_text(req, view, checks, issues, typed ? typed : &view->text);
 	request_put(req, "override", review_override_token(req, checks, view->text.text));
+	request_put(req, "skipped", checks.skipped.p);
 	json_put_bool(&req->data, "has_failed", checks.n > 0);
 	json_put_bool(&req->data, "to_fix", checks.n > 0 || !has_text);
 	json_put_bool(&req->data, "has_issues", json_size(issues) > 0);
 	if (has_text && checks.n == 0 && json_size(issues) == 0)
-		request_put(
-			req, "nothing",
-			issues ? tr(req, "All checks are green, and the critic names nothing.",
-				    NULL)
-			       : tr(req, "All checks are green. No critic has judged it.", NULL));
+		request_put(req, "nothing",
+			    issues ? tr(req, "No check failed, and the critic names nothing.", NULL)
+				   : tr(req, "No check failed. No critic has judged it.", NULL));
 }
 
 static void put_decision(struct ui_request *req, const struct job_view *view)

@@ -1,0 +1,29 @@
+"""A check that cannot judge a job's language is reported as skipped wherever a person looks."""
+import json
+
+import verify
+from jobs import drain, ends, job
+
+SKIPPED = "register (Japanese only), glyphs (English and Japanese only), language (cannot detect this language)"
+
+
+def test_submit_show_and_the_event_name_the_skipped_checks(stack):
+    languages = {"skip-1": "eu", "skip-2": "eu", "skip-3": "en", "skip-4": "ja"}
+    lines = "\n".join(json.dumps(job(id, language=language)) for id, language in languages.items())
+    said = stack.draftmill("submit", "--profile", "customer-letter", "-", input=lines).stderr
+    assert [line for line in said.splitlines() if "skipped" in line] == [
+        f"checks skipped for Basque: {SKIPPED}", "checks skipped for English: register (Japanese only)"]
+
+    drain(stack)
+    assert ends(stack, "skip-1") == {"skip-1": ("passed", "no_issues")}
+    assert f"  Skipped checks: {SKIPPED}\n" in stack.draftmill("show", "skip-1").stdout
+    outcomes = {event["job"]["id"]: event for event in (json.loads(r.value) for r in stack.consume("draftmill.results"))}
+    assert outcomes["skip-1"]["skipped_checks"] == ["register", "glyphs", "language"]
+    assert "skipped_checks" not in outcomes["skip-4"]
+    verify.everything(stack)
+
+
+def test_check_text_does_not_count_a_skipped_check_as_passed(stack, tmp_path):
+    (tmp_path / "checks").write_text(json.dumps([{"name": "language", "type": "language"}]))
+    done = stack.draftmill("check", "text", "--checks", f"{tmp_path}/checks", input="Thanks.")
+    assert done.stdout == "-: 0 of 1 checks failed, 1 skipped\n  skip language: text too short\n"
