@@ -311,7 +311,7 @@ int main(int argc, char **argv)
 				case_profile(kept, case_patch(kept, base, patch_of(profiles[i])));
 		jobs[i] = case_job(
 			kept, profiles[i],
-			STR_OF("{\"id\":\"a\",\"profile\":\"letter\",\"variables\":{\"customer\":\"田中\"},"
+			STR_OF("{\"id\":\"a\",\"profile\":\"letter\",\"task\":\"Write.\",\"variables\":{\"customer\":\"田中\"},"
 			       "\"sources\":[{\"id\":\"s1\",\"text\":\"R-2614 costs 5 USD.\"}]}"));
 	}
 	int status = FUZZ_MAIN(tests);

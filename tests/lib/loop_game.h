@@ -167,6 +167,7 @@ static inline void begin(struct game *g, uint64_t seed, int job_no)
 		case_job(g->a, g->profile,
 			 arena_printf(g->a,
 				      "{\"id\":\"%d\",\"profile\":\"letter\",\"stakes\":\"%s\","
+				      "\"task\":\"Write.\","
 				      "\"limits\":{\"max_refinements\":%d}}",
 				      job_no, stakes, max_refinements));
 	if (chance(g, 25))

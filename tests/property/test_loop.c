@@ -362,7 +362,8 @@ static void oversized_prompt_is_not_sent(void **state)
 	const struct profile *profile =
 		case_profile(a, case_patch(a, case_file(a, "tests/data/profile.json"), patch));
 
-	buf_puts(&job, "{\"id\":\"a\",\"profile\":\"letter\",\"variables\":{\"v\":\"");
+	buf_puts(&job,
+		 "{\"id\":\"a\",\"profile\":\"letter\",\"task\":\"t\",\"variables\":{\"v\":\"");
 	for (int i = 0; i < 100000; i++)
 		buf_putc(&job, 'v');
 	buf_puts(&job, "\"},\"checks\":[");

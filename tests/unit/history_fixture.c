@@ -38,7 +38,8 @@ struct str double_quoted(const char *text)
 void start_job(const char *profile_patch, const char *job_patch)
 {
 	const struct str base = case_file(arena, "tests/data/profile.json");
-	const struct str least = double_quoted("{'id': 'j', 'profile': 'letter'}");
+	const struct str least =
+		double_quoted("{'id': 'j', 'profile': 'letter', 'task': 'Write.'}");
 
 	profile = *case_profile(arena, case_patch(arena, base, double_quoted(profile_patch)));
 	job = *case_job(arena, &profile, case_patch(arena, least, double_quoted(job_patch)));

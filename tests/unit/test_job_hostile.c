@@ -48,8 +48,10 @@ static enum dead_reason process(struct str members, const char *draft, struct er
 	struct check_result result;
 	struct job job;
 	const int64_t start = cpu_ms();
-	const enum dead_reason reason = job_read(arena, &record, &job, err);
+	enum dead_reason reason = job_read(arena, &record, &job, err);
 
+	if (reason == DEAD_NONE)
+		reason = job_bind(arena, &job, &(struct profile){.task = STR("t")}, err);
 	for (int i = 0; reason == DEAD_NONE && i < job.spec.n_check; i++) {
 		check_run(arena, &job.spec.check[i], &job.spec, &checked, &result);
 		check_phrase(&job.spec.check[i], &job.spec, false, &rules);

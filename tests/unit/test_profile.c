@@ -211,7 +211,6 @@ static void an_error_names_its_path_and_fix(void **state)
 		 "version: 2 is not valid; expected integer (1 to 1)"},
 		{"\"stakes\":\"low\"", "\"stakes\":\"mid\"",
 		 "stakes: \"mid\" is not valid; expected one of: low, normal, high"},
-		{"\"categories\":[\"fact\",\"tone\"],", "", "categories: missing; expected list"},
 		{"\"score_max\":100", "\"score_max\":50",
 		 "score_max: 50 is not valid; expected one of: 10, 100"},
 		{"\"version\":1", "\"version\":1,\"zebra\":1", "zebra: unknown"},

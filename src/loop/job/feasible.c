@@ -10,6 +10,8 @@
 #define BEFORE_VALUE "x "
 #define AFTER_VALUE " x"
 
+enum { RUN_WORK = 1000 }; /* charged for starting a check, which may be all that it does */
+
 struct screening {
 	struct arena *scratch;
 	const struct job *job;
@@ -42,7 +44,9 @@ static bool is_allowed(struct screening *s, const struct variable *variable, str
 {
 	const struct check *check;
 
-	if (variable->type != VARIABLE_STRING && variable->type != VARIABLE_NAME)
+	s->work += (int64_t)variable->value.n;
+	if (s->work > CHECK_WORK_MAX ||
+	    (variable->type != VARIABLE_STRING && variable->type != VARIABLE_NAME))
 		return true;
 	struct checked checked = {
 		.scratch = s->scratch,
@@ -57,6 +61,7 @@ static bool is_allowed(struct screening *s, const struct variable *variable, str
 
 		if (!prohibits_in(s, check, field))
 			continue;
+		checked.work += RUN_WORK;
 		check_run(s->scratch, check, &s->job->spec, &checked, &result);
 		/* A check that ran out of budget has no span, and has not found anything. */
 		if (result.status == CHECK_FAILED && result.at >= 0 && check_is_hard(&result))
@@ -81,8 +86,7 @@ static enum dead_reason validate_required(struct screening *s, const struct chec
 		return variables_missing(
 			job, name, arena_printf(s->scratch, "the check \"%s\"", check->name.p).p,
 			s->err);
-	if (variable->declaration &&
-	    !str_eq(variable->typed.value, job_spec_variable(&job->spec, name)))
+	if (variable->typed.value.p != job_spec_variable(&job->spec, name).p) /* masked */
 		return ERR_SET(s->err, DEAD_out_of_range,
 			       "variables.%s: contains a private value, but the check \"%s\" "
 			       "requires it in the draft; remove the private value from it",
@@ -95,10 +99,10 @@ enum dead_reason feasible_validate(const struct job *job, const struct profile *
 {
 	struct screening s = {arena_new(), job, profile, .err = err};
 	enum dead_reason reason = DEAD_NONE;
+	const struct check *check;
 
 	s.evidence = job_evidence(s.scratch, job, profile);
-	for (int i = 0; reason == DEAD_NONE && i < profile->n_check; i++) {
-		const struct check *check = &profile->check[i];
+	for (int i = 0; reason == DEAD_NONE && (check = check_at(&s, i)); i++) {
 		struct str name;
 
 		if (!check->hard || !check->type->requires_variables)
