@@ -30,7 +30,8 @@ STRICTER_FOR_JOBS = {
     "issues need a draft": r"draft: has no value",
 }
 # Messages for those of the rules that no generated message breaks.
-MORE_JOBS = [{"issues": ["x"] * 21}, {"variables": {f"v{i}": "x" for i in range(201)}}, {"id": "NULL"},
+MORE_JOBS = [{"issues": ["x"] * 21}, {"id": "NULL"},
+             {"profile": "customer-letter", "variables": {f"v{i}": "x" for i in range(201)}},
              {"issues": ["x"], "draft": None}]
 
 

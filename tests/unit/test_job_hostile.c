@@ -52,6 +52,8 @@ static enum dead_reason process(struct str members, const char *draft, struct er
 
 	if (reason == DEAD_NONE)
 		reason = job_bind(arena, &job, &(struct profile){.task = STR("t")}, err);
+	if (reason == DEAD_missing_field) /* with `hard: false`, such a check would still run */
+		reason = DEAD_NONE;
 	for (int i = 0; reason == DEAD_NONE && i < job.spec.n_check; i++) {
 		check_run(arena, &job.spec.check[i], &job.spec, &checked, &result);
 		check_phrase(&job.spec.check[i], &job.spec, false, &rules);

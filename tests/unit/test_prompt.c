@@ -159,6 +159,7 @@ static void missing_material_is_named(void **state)
 				   "{{sources}}|{{draft}}|{{issues}}\n{{approach}}\nend\n";
 
 	start_job("{}", "{}");
+	job.spec.task = str_c(NULL); /* as in a job that supplies its draft */
 	assert_string_equal(filled_in(text, no_defects).user.p,
 			    "(none)|(none)|(none)|(none)|(none)|(none)\nend\n");
 	job.spec.language = LANG_JA;

@@ -158,7 +158,10 @@ static enum dead_reason reason_of(struct arena *a, const char *member, const cha
 	buf_printf(&text, "%c}", is_map ? '}' : ']');
 	const struct record record = {.value = arena_str(a, buf_view(&text))};
 	buf_release(&text);
-	return job_read(a, &record, &job, &err);
+	const enum dead_reason reason = job_read(a, &record, &job, &err);
+
+	return reason == DEAD_NONE ? job_bind(a, &job, &(struct profile){.task = STR("t")}, &err)
+				   : reason;
 }
 
 static void more_material_than_a_job_may_have_is_refused(void **state)

@@ -37,7 +37,8 @@ static struct job *job_with_all_checks(struct arena *a, const struct profile *pr
 {
 	struct buf text = BUF(CASE_BYTES_MAX);
 
-	buf_puts(&text, "{\"id\":\"a\",\"profile\":\"letter\",\"variables\":{\"v\":\"x");
+	buf_puts(&text,
+		 "{\"id\":\"a\",\"profile\":\"letter\",\"task\":\"t\",\"variables\":{\"v\":\"x");
 	for (int i = 0; i < VALUE_BYTES; i++)
 		buf_puts(&text, "\\u0001");
 	buf_puts(&text, "\"},\"checks\":[");

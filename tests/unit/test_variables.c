@@ -1,0 +1,457 @@
+/*
+ * tests/unit/test_variables.c - declaring variables in a profile, and binding a job to them.
+ */
+#include "../lib/loop_case.h"
+#include "base/yaml.h"
+#include "config/profile_keys.h"
+#include "loop/content.h"
+
+#include <setjmp.h>
+
+#include <cmocka.h>
+
+#define EMAIL "email: {type: email, private: true}"
+#define MONEY "amount: {type: money, minor_units: true, currency_from: currency}"
+#define ITEMS                                                                                      \
+	"items: {type: list, items: {name: {type: string}, "                                       \
+	"price: {type: money, currency_from: currency}}}"
+
+static struct arena *a;
+static const struct profile *profile;
+static struct job job;
+static struct err err;
+
+static struct str double_quoted(const char *text)
+{
+	char *copy = memcpy(arena_alloc(a, strlen(text) + 1), text, strlen(text));
+
+	for (char *quote = copy; (quote = strchr(quote, '\''));)
+		*quote = '"';
+	return str_c(copy);
+}
+
+/* Reads the keys of a profile file, and then the stored form that they produce, as a worker would.
+ * Returns the first error, or "". */
+static const char *declare(const char *yaml)
+{
+	static const struct node_source source = {.name = "p.yaml"};
+	const struct profile *base = case_profile(a, case_file(a, "tests/data/profile.json"));
+	const struct str text =
+		arena_printf(a, "{models: {generator: g}, limits: {max_cost_usd: 1}, %s}", yaml);
+	struct diagnostics errors = {0};
+	struct field_reader r = {.a = a, .errors = &errors};
+	struct node *root;
+
+	assert_int_equal(yaml_read(a, &source, text, &root, &err), ST_OK);
+	struct profile_keys *keys = profile_read_keys(&r, root);
+
+	keys->profile.name = base->name;
+	keys->profile.max_output_tokens[ROLE_CRITIC] = base->max_output_tokens[ROLE_CRITIC];
+	memcpy(keys->profile.model, base->model, sizeof(base->model));
+	memcpy(keys->profile.prompt, base->prompt, sizeof(base->prompt));
+	memcpy(keys->profile.rubric, base->rubric, sizeof(base->rubric));
+	if (!errors.n && profile_check_rules(&r, root, &keys->profile) &&
+	    profile_name_version(&r, root, keys))
+		profile = profile_read(a, keys->profile.json, &errors);
+	return errors.n ? arena_str(a, str_c(errors.first.text)).p : "";
+}
+
+static void use(const char *yaml)
+{
+	assert_string_equal(declare(arena_printf(a, "task: Write., %s", yaml).p), "");
+}
+
+static enum dead_reason bind_message(struct str message)
+{
+	assert_int_equal(job_read(a, &(struct record){.value = message}, &job, &err), DEAD_NONE);
+	return job_bind(a, &job, profile, &err);
+}
+
+/* @members are JSON with ' for ". */
+static enum dead_reason bind_members(const char *members)
+{
+	return bind_message(
+		double_quoted(arena_printf(a, "{'id':'1','profile':'p',%s}", members).p));
+}
+
+/* Returns what the models see, as "name=value|name=value". */
+static const char *public_values(const struct job *of)
+{
+	struct buf text = BUF(CASE_BYTES_MAX);
+
+	for (int i = 0; i < of->spec.n_variable; i++)
+		buf_printf(&text, "%s%s=%.*s", i ? "|" : "", of->spec.variable[i].name.p,
+			   STR_ARG(of->spec.variable[i].value));
+	return arena_take(a, &text).p;
+}
+
+static void assert_bound(const char *members, const char *values)
+{
+	if (bind_members(members) != DEAD_NONE)
+		fail_msg("%s: %s", members, err.text);
+	assert_string_equal(public_values(&job), values);
+}
+
+static void assert_rejected(const char *members, enum dead_reason reason, const char *error)
+{
+	const enum dead_reason got = bind_members(members);
+
+	if (got != reason || !strstr(err.text, error))
+		fail_msg("%s: %s: %s", members, got == DEAD_NONE ? "accepted" : dead_names[got],
+			 err.text);
+}
+
+/* ---- profiles ---- */
+
+static void an_invalid_declaration_names_its_key(void **state)
+{
+	static const char *const cases[][2] = {
+		{"variables: {a: money}", "variables.a: expected a map, such as {type: money}"},
+		{"variables: {a: {type: cash}}", "variables.a.type: \"cash\" is not valid"},
+		{"variables: {a: {type: money}}", "variables.a.type: money needs a currency"},
+		{"variables: {a: {type: datetime}}",
+		 "variables.a.type: needs the reader's time zone"},
+		{"variables: {a: {type: name, currency: EUR}}",
+		 "variables.a.currency: does not apply"},
+		{"variables: {a: {type: name, privat: true}}", "did you mean private"},
+		{"variables: {a: {type: list}}", "variables.a.items: missing"},
+		{"variables: {a: {type: url, items: {type: url}}}", "applies only to a list"},
+		{"variables: {a: {type: list, format: x, items: {type: url}}}",
+		 "move it into `items`"},
+		{"variables: {a: {type: list, items: {type: list, items: {type: url}}}}",
+		 "lists cannot be nested"},
+		{"variables: {\"a[0]\": {type: url}}", "no brackets or braces"},
+		{"variables: {a: {type: url}, A: {type: url}}",
+		 "variables.A: conflicts with \"a\""},
+		{"variables: {a: {type: url}, a.b: {type: url}}", "conflicts with \"a\""},
+		{"variables: {task: {type: string}}", "\"task\" is the name of a job member"},
+		{"fields: [body], variables: {body: {type: string}}", "a field of the draft"},
+		{"variables: {currency: {type: date}, " MONEY "}", "which is not a string"},
+		{"variables: {" EMAIL "}, checks: [{type: must_include, variables: [email]}]",
+		 "checks[0].variables: \"email\" is private"},
+		{"variables: {" MONEY "}, checks: [{type: forbidden, variables: [amont]}]",
+		 "\"amont\" is not declared; did you mean amount"},
+		{"variables: {" MONEY "}, checks: [{type: forbidden, variables: [currency]}]",
+		 "\"currency\" is not declared"},
+		{"variables: {" ITEMS "}, checks: [{type: must_include, variables: [items.name]}]",
+		 "\"items\" is a list"},
+		{"variables: {" EMAIL "}, stakes_rules: [{variable: x, one_of: [y], stakes: high}]",
+		 "stakes_rules[0].variable: \"x\" is not declared"},
+		{"data_subject: email", "data_subject: \"email\" is not declared"},
+		{"language: Klingonese", "language: \"Klingonese\" is not valid"},
+		{"arms: [{name: a, share: 1}, {name: b, share: 1, variables: {" EMAIL "}}]",
+		 "arms[1].variables: must be the same in all arms"},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
+		if (!strstr(declare(cases[i][0]), cases[i][1]))
+			fail_msg("%s: '%s'", cases[i][0], declare(cases[i][0]));
+}
+
+static void categories_and_check_names_have_defaults(void **state)
+{
+	static const char *const names[] = {"grounding",   "words-subject", "words-body", "words",
+					    "forbidden-1", "forbidden-2",   "json-1",	  "json"};
+
+	use("fields: [subject, body], checks: [{type: grounding, field: body},"
+	    "{type: words, field: subject, max: 9}, {type: words, field: body, max: 9},"
+	    "{type: words, max: 9}, {type: forbidden, terms: [a]}, {type: forbidden, terms: [b]},"
+	    "{type: json}, {name: json, type: markdown}]");
+	for (int i = 0; i < profile->n_check; i++)
+		assert_string_equal(profile->check[i].name.p, names[i]);
+	assert_non_null(str_row(STR_OF("spelling"), profile->category, profile->n_category));
+	assert_bound("'checks':[{'type':'words','max':5}]", "");
+	assert_string_equal(job.spec.check[0].name.p, "job-words");
+}
+
+/* ---- binding ---- */
+
+static void the_task_and_the_language_have_defaults(void **state)
+{
+	use("language: de-CH");
+	assert_bound("'task':'NULL'", "");
+	assert_string_equal(job.spec.task.p, "Write.");
+	assert_true(str_is(job.spec.locale, "de-CH"));
+	assert_bound("'task':'Own.','language':'ja'", "");
+	assert_string_equal(job.spec.task.p, "Own.");
+	assert_int_equal(job.spec.language, LANG_JA);
+
+	assert_string_equal(declare("mode: critic_refiner"), "");
+	assert_rejected("'task':' '", DEAD_missing_field, "task: has no value");
+	assert_bound("'draft':'Hello.'", "");
+}
+
+static void without_declarations_every_leaf_is_a_string(void **state)
+{
+	use("mode: critic_refiner");
+	assert_bound("'variables':{'a':1.50,'b':{'c':[true,null,{'d':'x'}]},'e':'[1]','f':[]}",
+		     "a=1.50|b.c[0]=true|b.c[2].d=x|e=[1]");
+	assert_false(job.is_payload_rewritten);
+	assert_rejected("'variables':{'a':[[[[[[[[[1]]]]]]]]]}", DEAD_out_of_range, "flatten it");
+	assert_rejected(arena_printf(a, "'variables':{'%0300d':[1]}", 0).p, DEAD_out_of_range,
+			"flatten it");
+}
+
+static void declared_values_are_formatted_in_the_declared_order(void **state)
+{
+	use("variables: {" MONEY ", " EMAIL ", address.city: {type: string},"
+	    "note: {type: string, optional: true}}");
+	assert_bound("'variables':{'address':{'city':'Ulm'},'email':'a@b.com','currency':'USD',"
+		     "'Amount':4900,'note':'NULL'}",
+		     "amount=$49.00|address.city=Ulm");
+	assert_string_equal(job.variable[0].original.p, "4900");
+	assert_true(variable_is_private(&job.variable[1]));
+	assert_bound("'literal':['note=NA'],'variables':{'address.city':'Ulm','email':'a@b.com',"
+		     "'currency':'USD','AMOUNT':1,'amount':2,'note':'NA'}",
+		     "amount=$0.02|address.city=Ulm|note=NA");
+	assert_string_equal(job.ignored[0].p, "AMOUNT");
+}
+
+static void a_list_is_an_array_or_json_text(void **state)
+{
+	static const char values[] = "items[0].name=Desk|items[0].price=$249.00|items[1].name=Lamp|"
+				     "items[1].price=€9.50|sizes[0]=20%";
+	uint8_t from_array[SHA_BYTES], from_text[SHA_BYTES];
+
+	use("variables: {" ITEMS ", sizes: {type: list, optional: true, items: {type: percent}}}");
+	assert_bound(
+		"'variables':{'currency':'USD','sizes':[20],'items':[{'name':'Desk','price':249},"
+		"{'name':'Lamp','price':9.50,'currency':'EUR'}]}",
+		values);
+	assert_false(job.is_payload_rewritten);
+	content_sha(job.payload, from_array);
+	assert_bound(
+		"'variables':{'currency':'USD','sizes':'[20]','items':'[{\\'name\\':\\'Desk\\',"
+		"\\'price\\':249,\\'cost\\':3},{\\'name\\':\\'Lamp\\',\\'price\\':9.50,"
+		"\\'currency\\':\\'EUR\\',\\'cost\\':4}]'}",
+		values);
+	assert_int_equal(job.n_ignored, 1);
+	assert_string_equal(job.ignored[0].p, "items.cost");
+	content_sha(job.payload, from_text);
+	assert_memory_equal(from_array, from_text, SHA_BYTES);
+	assert_bound(
+		"'variables':{'currency':'USD','sizes':'NULL','items':[{'name':'a','price':1}]}",
+		"items[0].name=a|items[0].price=$1.00");
+	content_sha(job.payload, from_text);
+	assert_memory_not_equal(from_array, from_text, SHA_BYTES);
+}
+
+static void an_invalid_value_is_rejected_with_its_name(void **state)
+{
+	use("variables: {" MONEY "}");
+	assert_rejected("'variables':{'amuont':1}", DEAD_missing_field,
+			"variables.amount: has no value, but the profile requires it; if you meant "
+			"\"amuont\", rename it (CSV: --map 'amount=amuont')");
+	assert_rejected("'variables':{'amount':'#N/A'}", DEAD_missing_field, "\"#N/A\" is treated");
+	assert_rejected("'variables':{'amount':1}", DEAD_missing_field,
+			"variables.currency: has no value, but amount requires it");
+	assert_rejected("'variables':{'amount':'lots','currency':'EUR'}", DEAD_out_of_range,
+			"variables.amount: ");
+	assert_rejected("'variables':{'amount':[1]}", DEAD_wrong_type, "amount: is a list");
+
+	use("variables: {" ITEMS "}");
+	assert_rejected("'variables':{'items':[]}", DEAD_missing_field, "items: has no value");
+	assert_rejected("'variables':{'items':'a, b'}", DEAD_wrong_type, "items: is not a list");
+	assert_rejected("'variables':{'items':[1]}", DEAD_wrong_type, "items[0]: is not a map");
+	assert_rejected("'variables':{'items':[{'name':'a','prise':1}]}", DEAD_missing_field,
+			"items[0].price: has no value");
+	/* Stored as an array, this number would make the payload unreadable. */
+	assert_rejected("'variables':{'items':'[{\\'name\\':1e999}]'}", DEAD_not_json,
+			"with its lists unpacked");
+}
+
+static void undeclared_variables_leave_the_payload(void **state)
+{
+	use("data_subject: email, variables: {" EMAIL ", n: {type: string}}");
+	assert_int_equal(bind_message(double_quoted(
+				 "{'specversion':'1.0','id':'1','data':{'profile':'p','variables':"
+				 "{'n':12345678901234567890.50,'ssn':'078','email':' a@b.com'}}}")),
+			 DEAD_NONE);
+	assert_string_equal(job.payload.p,
+			    double_quoted("{'specversion':'1.0','id':'1','data':{'variables':"
+					  "{'email':' a@b.com','n':12345678901234567890.50},"
+					  "'profile':'p'}}")
+				    .p);
+	assert_string_equal(job.data_subject.p, "a@b.com");
+	assert_bound("'data_subject':7,'variables':{'n':1,'email':'a@b.com'}", "n=1");
+	assert_string_equal(job.data_subject.p, "7");
+}
+
+static void stakes_rules_match_original_and_private_values(void **state)
+{
+	use("variables: {rate: {type: percent}, items: {type: list, private: true, "
+	    "items: {kind: {type: string}}}}, stakes_rules: [{variable: rate, one_of: [50], "
+	    "stakes: high}, {variable: items.kind, one_of: [court], stakes: high}]");
+	assert_bound("'variables':{'rate':5,'items':[{'kind':'a'}]}", "rate=5%");
+	assert_int_equal(job.stakes, STAKES_NORMAL);
+	assert_bound("'variables':{'rate':50,'items':[{'kind':'a'}]}", "rate=50%");
+	assert_int_equal(job.stakes, STAKES_HIGH);
+	assert_bound("'variables':{'rate':5,'items':[{'kind':'a'},{'kind':'Court'}]}", "rate=5%");
+	assert_string_equal(job.stakes_source.p, "stakes_rules[1] items.kind");
+}
+
+static void a_required_value_must_pass_the_hard_checks(void **state)
+{
+	use("fields: [subject, body], checks: [{type: must_include, field: body, variables: [who]},"
+	    "{type: plain_text}, {type: no_placeholders}, {type: words, max: 1},"
+	    "{type: forbidden, field: subject, terms: [bank]},"
+	    "{type: forbidden, terms: [trust], hard: false}, {type: forbidden, terms: [free]}]");
+	assert_int_equal(bind_message(STR_OF("{\"id\":1,\"profile\":\"p\",\"variables\":"
+					     "{\"who\":\"O&#39;Brien\"}}")),
+			 DEAD_out_of_range);
+	assert_string_equal(err.text,
+			    "variables.who: contains markup, an HTML entity or a hidden character, "
+			    "which fails the check \"plain_text\"; correct the value, because the "
+			    "output must include it");
+	assert_rejected("'variables':{'who':'{{name}}'}", DEAD_out_of_range, "a placeholder");
+	assert_rejected("'variables':{'who':'Al Free'}", DEAD_out_of_range, "a forbidden term");
+	assert_bound("'variables':{'who':'# 1 Trust Bank','other':'<b>'}",
+		     "who=# 1 Trust Bank|other=<b>");
+}
+
+/* ---- privacy ---- */
+
+#define PRIVATE_PROFILE                                                                            \
+	"variables: {" EMAIL ", tier: {type: string, private: true}, note: {type: string, "        \
+	"optional: true}, link: {type: url, optional: true}}"
+#define PRIVATE_VALUES "'email':'a@b.co','tier':'gold'"
+
+static void a_repeated_private_value_is_masked(void **state)
+{
+	use(PRIVATE_PROFILE);
+	assert_bound("'task':'Write to A@B.co, a gold member.','constraints':['Not a@b.co.'],"
+		     "'sources':[{'id':'s','text':'a@b.coa@b.co!'}],'draft':'Hi.',"
+		     "'issues':['Say a@b.co'],'variables':{" PRIVATE_VALUES ",'note':'cc a@b.co'}",
+		     "note=cc [redacted]");
+	assert_string_equal(job.spec.task.p, "Write to [redacted], a gold member.");
+	assert_string_equal(job.spec.constraint[0].p, "Not [redacted].");
+	assert_string_equal(job.spec.sources[0].text.p, "[redacted]!");
+	assert_string_equal(job.issue[0].suggestion.p, "Say [redacted]");
+	assert_string_equal(job.variable[2].typed.value.p, "cc a@b.co"); /* for templates */
+}
+
+static void a_private_value_that_cannot_be_masked_is_rejected(void **state)
+{
+	static const char *const cases[][2] = {
+		{"},'draft':'Write to a@b.co'", "draft: contains the value of the private"},
+		{",'link':'https://x.com/?to=a@b.co'}", "variables.link: contains the value"},
+		{"},'sources':[{'id':'a@b.co','text':''}]", "sources[0].id: contains the value"},
+		{"},'checks':[{'type':'forbidden','terms':['a@b.co']}]", "checks[0]: contains"},
+		{"},'checks':[{'type':'must_include','variables':['email']}]",
+		 "\"email\" is private"},
+		{"},'checks':[{'type':'must_include','variables':['EMAIL']}]", "is not declared"},
+		{",'note':'cc a@b.co'},'checks':[{'type':'must_include','variables':['note']}]",
+		 "variables.note: contains a private value"},
+	};
+
+	use(PRIVATE_PROFILE);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		assert_rejected(arena_printf(a, "'variables':{" PRIVATE_VALUES "%s", cases[i][0]).p,
+				DEAD_out_of_range, cases[i][1]);
+		assert_null(strstr(err.text, "a@b.co"));
+	}
+}
+
+static void the_search_for_private_values_is_bounded(void **state)
+{
+	struct buf codes = BUF(CASE_BYTES_MAX);
+
+	use("variables: {codes: {type: list, private: true, items: {type: string}}}");
+	for (int i = 0; i < JOB_VARIABLES_MAX; i++)
+		buf_printf(&codes, "%s'%010d'", i ? "," : "", i);
+	assert_rejected(
+		arena_printf(a, "'task':'%0500000d','variables':{'codes':[%s]}", 0, codes.p).p,
+		DEAD_too_large, "too many private values");
+	buf_release(&codes);
+}
+
+static void another_profile_may_expose_a_private_value(void **state)
+{
+	static const char members[] = "'task':'Write to a@b.co','variables':{" PRIVATE_VALUES "}";
+	static const char *const cases[][2] = {
+		{"variables: {" EMAIL "}", ""},
+		{"variables: {" EMAIL ", Tier: {type: string}}", "tier"},
+		{"variables: {tier: {type: string, private: true}}",
+		 "email"}, /* through the task */
+		{"mode: critic_refiner", "email"},
+	};
+
+	use(PRIVATE_PROFILE);
+	assert_bound(members, "");
+	const struct job before = job;
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		use(cases[i][0]);
+		assert_int_equal(bind_members(members), DEAD_NONE);
+		assert_true(str_is(variables_exposed(&before, &job), cases[i][1]));
+	}
+}
+
+/* ---- stored jobs ---- */
+
+static void a_stored_job_keeps_its_formatting(void **state)
+{
+	struct job loaded;
+
+	use("variables: {" MONEY ", " EMAIL ", at: {type: datetime, zone: Asia/Tokyo}}");
+	assert_int_equal(bind_members("'task':'Tell a@b.co','variables':{'amount':4900,"
+				      "'currency':'usd','email':'a@b.co','at':1800000000}"),
+			 DEAD_NONE);
+	struct job_row row = {.id = job.id,
+			      .payload = job.payload,
+			      .formatted_values = variables_formatted_json(a, &job)};
+
+	assert_true(
+		str_starts(row.formatted_values, "{\"amount\":[\"$49.00\",\"49\",\"USD\"],\"at\""));
+	assert_true(job_load(a, &row, profile, &loaded, &err));
+	assert_string_equal(public_values(&loaded), public_values(&job));
+	assert_string_equal(loaded.spec.task.p, "Tell [redacted]");
+	assert_int_equal(loaded.spec.variable[0].type, VARIABLE_MONEY);
+	assert_string_equal(loaded.spec.variable[0].currency.p, "USD");
+	assert_string_equal(loaded.spec.variable[1].exact.p, "2027-01-15T17:00:00+09:00");
+	assert_string_equal(loaded.spec.variable[1].zone.p, "Asia/Tokyo");
+
+	/* As if another release of ICU had formatted them. */
+	row.formatted_values =
+		double_quoted("{'amount':['US$ 49','49','USD'],'at':['then','x','y']}");
+	assert_true(job_load(a, &row, profile, &loaded, &err));
+	assert_string_equal(public_values(&loaded), "amount=US$ 49|at=then");
+	row.formatted_values = str_c(NULL);
+	assert_false(job_load(a, &row, profile, &loaded, &err));
+}
+
+static int set_up(void **state)
+{
+	a = arena_new();
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	arena_free(a);
+	return 0;
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+	const struct CMUnitTest tests[] = {
+		TEST(an_invalid_declaration_names_its_key),
+		TEST(categories_and_check_names_have_defaults),
+		TEST(the_task_and_the_language_have_defaults),
+		TEST(without_declarations_every_leaf_is_a_string),
+		TEST(declared_values_are_formatted_in_the_declared_order),
+		TEST(a_list_is_an_array_or_json_text),
+		TEST(an_invalid_value_is_rejected_with_its_name),
+		TEST(undeclared_variables_leave_the_payload),
+		TEST(stakes_rules_match_original_and_private_values),
+		TEST(a_required_value_must_pass_the_hard_checks),
+		TEST(a_repeated_private_value_is_masked),
+		TEST(a_private_value_that_cannot_be_masked_is_rejected),
+		TEST(the_search_for_private_values_is_bounded),
+		TEST(another_profile_may_expose_a_private_value),
+		TEST(a_stored_job_keeps_its_formatting),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
