@@ -13,6 +13,9 @@ models:
   generator: drafting           # writes and refines drafts
   critic: critiquing            # a lightweight model is enough
 
+variables:
+  dialect: {type: string}       # such as SQLite
+
 limits:
   max_refinements: 1
   max_total_tokens: 60000

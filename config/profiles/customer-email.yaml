@@ -1,5 +1,5 @@
-# A short email to one customer, with a subject and a body, in the job's `language`. Jobs supply the
-# variables customer, plan and segment (new, continuing or churn-risk).
+# A short email to one customer, with a subject and a body, in the job's `language`. Each job's
+# `task` says what the email is about.
 #
 # To create a profile, copy this file. The file name is the profile name. A directory with the
 # same name may contain sample jobs for `draftmill profile test`.
@@ -10,6 +10,20 @@ models:
   generator: drafting           # writes and refines drafts
   critic: critiquing            # a lightweight model is enough
 
+# Columns that are not listed here are ignored, so add your own.
+variables:
+  customer:  {type: name}
+  plan:      {type: string}
+  reference: {type: string, optional: true}
+  segment:   {type: string, optional: true}     # new, continuing or churn-risk
+  amount:    {type: money, currency_from: currency, optional: true}
+  date:      {type: date, optional: true}
+  starts_at: {type: datetime, zone_from: time_zone, optional: true}
+  link:      {type: url, optional: true}
+  note:      {type: string, optional: true}
+  email:     {type: email, private: true, optional: true}
+data_subject: email
+
 limits:
   max_refinements: 1
   max_total_tokens: 40000
@@ -19,7 +33,6 @@ limits:
 pass_score: 80
 undo_seconds: 60                # time in which a reviewer can undo a decision (default: 30)
 severity_threshold: 3
-categories: [fact, instruction, tone, register, clarity]
 
 max_output_tokens:
   generator: 800
@@ -38,7 +51,7 @@ constraints:
   - The subject summarizes the email in a few words. The body runs from the greeting to the signature.
   - Greet the customer by the name in the variable "customer" (in Japanese with 様), and name the plan exactly as the variables give it.
   - Suit the customer's segment; welcome a new one, thank a continuing one, invite back one at risk of leaving (churn-risk). Never reproach.
-  - Announce no discount, refund, date or condition that neither the task nor a source states.
+  - Announce no discount, refund, date or condition that the task, the variables and the sources do not state.
   - Never name another company or its products.
   - Keep one polite register throughout (in Japanese 敬体).
   - Say what the customer can do next.
@@ -54,8 +67,7 @@ checks:
     field: body
     min: 200
     max: 300
-  - name: named
-    type: must_include
+  - type: must_include
     field: body
     variables: [customer, plan]
   - name: competitors           # replace these placeholder names with your own
@@ -66,29 +78,20 @@ checks:
     type: forbidden
     severity: 5
     terms: [guarantee, guarantees, guaranteed, free of charge, risk-free, 絶対, 必ず返金, 完全無料, 元本保証]
-  - name: register
-    type: register              # Japanese only; the critic covers English
+  - type: register              # Japanese only; the critic covers English
     field: body
     style: polite
-  - name: glyphs
-    type: glyphs
-  - name: placeholders
-    type: no_placeholders
+  - type: glyphs
+  - type: no_placeholders
     severity: 5
-  - name: grounding             # numbers, dates, addresses and codes must come from variables
-    type: grounding
+  - type: grounding             # figures, links and codes must come from the job
     severity: 5
-  - name: dates                 # weekdays must match their dates
-    type: dates
-  - name: language
-    type: language
-  - name: plain                 # no Markdown, HTML or hidden characters
-    type: plain_text
+  - type: language
+  - type: plain_text            # no Markdown, HTML or hidden characters
   - name: internal              # variables that the reader must not see
     type: forbidden
     severity: 5
     variables: [segment]
-  - name: urls
-    type: urls
+  - type: urls
     severity: 5
-    from_job: true              # if variables are untrusted, list allowed `hosts` instead
+    from_job: true              # allows the hosts of `link`, the task and the sources

@@ -1,12 +1,30 @@
 # A letter to one customer, in the job's `language`. Optional keys are shown commented out.
 # `draftmill help profile` describes every key, and `draftmill check config` validates the file.
 
+# Used for jobs that have no task of their own.
+task: Thank the customer for their business, and confirm which plan they have.
+
 mode: critic_refiner            # `oneshot` skips the critic; `reflect` uses one model for all roles
 
 # Models are defined in draftmill.yaml. The refiner defaults to the generator's model.
 models:
   generator: drafting
   critic: critiquing
+
+# Values are formatted for the job's language before a model sees them. Models never see private
+# variables, and columns that are not listed here are ignored.
+variables:
+  customer:  {type: name}
+  plan:      {type: string}
+  reference: {type: string}
+  segment:   {type: string, optional: true}     # new, continuing or churn-risk
+  amount:    {type: money, currency_from: currency, optional: true}
+  date:      {type: date, optional: true}
+  starts_at: {type: datetime, zone_from: time_zone, optional: true}
+  link:      {type: url, optional: true}
+  note:      {type: string, optional: true}
+  email:     {type: email, private: true, optional: true}
+data_subject: email             # identifies the person whose data `erase` removes
 
 # Per-job limits. A job can lower them but cannot raise them.
 limits:
@@ -31,8 +49,7 @@ stakes: normal                  # if high, even a draft that passes needs review
 # stakes_rules:                 # raise the stakes based on a job's variables
 #   - {variable: segment, one_of: [churn-risk], stakes: high}
 
-categories: [fact, instruction, tone, register, clarity]
-
+# categories: [fact, tone]          # the kinds of issue that the critic looks for
 # critique: plain_issues            # each issue is one sentence about the whole text
 # fields: [subject, body]           # named parts of a draft; a check can target one of them
 # prompts: {critic: critic-sources} # an alternative template in prompts/en and prompts/ja
@@ -61,21 +78,18 @@ constraints:
   - Greet the customer by the name in the variable "customer" (in Japanese with 様).
   - Name the plan and the reference exactly as the variables give them.
   - Suit the customer's segment where it is given; welcome a new one, thank a continuing one, invite back one at risk of leaving. Never reproach.
-  - Announce no discount, refund, date or condition that neither the task nor a source states.
+  - Announce no discount, refund, date or condition that the task, the variables and the sources do not state.
   - Keep one polite register throughout (in Japanese 敬体).
   - Say what the customer can do next, and how to reach us.
 
 # Deterministic checks run on every draft. A check is hard unless it sets `hard: false`.
 checks:
-  - name: length
-    type: characters
+  - type: characters
     min: 120
     max: 2400
-  - name: named
-    type: must_include
+  - type: must_include
     variables: [customer, plan, reference]
-  - name: forbidden
-    type: forbidden
+  - type: forbidden
     severity: 5
     terms:
       - guarantee
@@ -87,23 +101,16 @@ checks:
       - 必ず返金
       - 完全無料
       - 元本保証
-  - name: placeholder
-    type: no_placeholders
+  - type: no_placeholders
     severity: 5
-  - name: grounding             # numbers, dates, addresses and codes must come from variables
-    type: grounding
+  - type: grounding             # figures, links and codes must come from the job
     severity: 5
-  - name: dates                 # weekdays must match their dates
-    type: dates
-  - name: language
-    type: language
-  - name: plain                 # no Markdown, HTML or hidden characters
-    type: plain_text
+  - type: language
+  - type: plain_text            # no Markdown, HTML or hidden characters
   - name: internal              # variables that the reader must not see
     type: forbidden
     severity: 5
     variables: [segment]
-  - name: urls
-    type: urls
+  - type: urls
     severity: 5
-    from_job: true              # if variables are untrusted, list allowed `hosts` instead
+    from_job: true              # allows the hosts of `link`, the task and the sources

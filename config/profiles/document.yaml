@@ -1,11 +1,16 @@
 # A multi-page Markdown report based only on the job's sources, which it cites by ID, as in [S1].
-# Jobs may supply the variable audience. `draftmill profile test document` runs the samples.
+# `draftmill profile test document` runs the samples.
 
 mode: critic_refiner
 
 models:
   generator: drafting           # writes and refines drafts
   critic: critiquing            # a lightweight model is enough
+
+variables:
+  title:    {type: string, optional: true}
+  audience: {type: string, optional: true}
+  date:     {type: date, optional: true}
 
 limits:
   max_refinements: 2
@@ -38,8 +43,7 @@ constraints:
   - Write for a reader who has not seen the sources. Explain a term where it first occurs.
 
 checks:
-  - name: length
-    type: words
+  - type: words
     min: 120
     max: 4000
   - name: sections
@@ -53,8 +57,7 @@ checks:
     match: true
     pattern: '\[[A-Za-z0-9_-]{1,20}\]'
     describe: Sources are cited by their ids in brackets, as [S1].
-  - name: markdown
-    type: markdown
-  - name: placeholders
-    type: no_placeholders
+  - type: markdown
+  - type: no_placeholders
     severity: 5
+  - type: language

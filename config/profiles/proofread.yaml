@@ -8,6 +8,18 @@ models:
   generator: drafting           # applies the corrections
   critic: critiquing
 
+# The data that the critic compares with the text. Other columns are ignored, so add your own.
+variables:
+  customer:  {type: name, optional: true}
+  reference: {type: string, optional: true}
+  amount:    {type: money, currency_from: currency, optional: true}
+  date:      {type: date, optional: true}
+  starts_at: {type: datetime, zone_from: time_zone, optional: true}
+  link:      {type: url, optional: true}
+  note:      {type: string, optional: true}
+  email:     {type: email, private: true, optional: true}
+data_subject: email
+
 limits:
   max_refinements: 1
   max_total_tokens: 50000
@@ -16,7 +28,6 @@ limits:
 
 pass_score: 80
 severity_threshold: 3           # matters of taste (severity 1 and 2) are left unchanged
-categories: [fact, instruction, tone, spelling, clarity]
 
 max_output_tokens:
   generator: 2000
@@ -35,8 +46,6 @@ checks:
     type: forbidden
     severity: 5
     terms: [guarantee, guarantees, guaranteed, risk-free, 絶対, 必ず返金]
-  - name: placeholders
-    type: no_placeholders
+  - type: no_placeholders
     severity: 5
-  # - name: grounding            # if your jobs supply every number and date as a variable
-  #   type: grounding
+  # - type: grounding           # if your jobs supply every figure as a variable

@@ -2,6 +2,11 @@
 # code as a source. The critic judges whether the assessment is correct and complete; the code is
 # not rescanned. `draftmill profile test security-finding` runs the samples.
 
+task: Judge this finding against its evidence.
+variables:
+  rule:     {type: string}
+  location: {type: string}
+
 mode: critic_refiner
 
 models:
@@ -42,12 +47,10 @@ checks:
     severity: 5
     pattern: '\A(?:true positive|false positive|needs a person)\z'
     describe: The verdict is exactly one of true positive, false positive, needs a person.
-  - name: names-the-finding
-    type: must_include
+  - type: must_include
     field: assessment
     variables: [rule, location]
-  - name: length
-    type: words
+  - type: words
     field: assessment
     max: 250
     min: 8

@@ -2,6 +2,6 @@
 -- The ID includes the date, so next year's renewal is a new job.
 select 'renewal-' || customer_no || '-' || renews_on as id,
 	'Remind the customer of the day on which the plan renews.' as task,
-	language, name as customer, plan, renews_on
+	language, name as customer, email, plan, renews_on as date
 from subscription
 where renews_on between current_date + 1 and current_date + 30;

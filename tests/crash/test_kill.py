@@ -3,7 +3,7 @@ import time
 
 import pytest
 from crashes import assert_consistent, end, seeded, wait_all_ended
-from jobs import demo_batch, ends, send
+from jobs import email_batch, ends, send
 from stack import HELD_MS, wait_until
 
 IN_FLIGHT = 24  # of all workers together
@@ -47,7 +47,7 @@ class Work:
 
     def top_up(self):
         if len(self.batch) - len(ends(self.stack, self.prefix)) < 3 * IN_FLIGHT:
-            more = list(demo_batch(f"{self.prefix}-{self.n_sent}"))
+            more = list(email_batch(f"{self.prefix}-{self.n_sent}"))
             send(self.stack, *more)
             self.batch += more
             self.n_sent += 1

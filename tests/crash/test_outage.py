@@ -3,7 +3,7 @@ import time
 
 import pytest
 from crashes import assert_consistent, crash_stack, end, n_inputs, ready, wait_all_ended
-from jobs import demo_batch, events, send
+from jobs import email_batch, events, send
 from stack import HELD_MS, wait_until
 
 
@@ -17,7 +17,7 @@ def stack():
 def batch(stack, request):
     """A batch whose first calls are held until wait_until_busy()."""
     stack.model.control(latency_ms=HELD_MS)
-    batch = list(demo_batch(request.node.name.replace("_", "-")[5:]))
+    batch = list(email_batch(request.node.name.replace("_", "-")[5:]))
     send(stack, *batch)
     yield batch
     stack.model.control(latency_ms=-1)

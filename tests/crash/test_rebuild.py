@@ -2,12 +2,12 @@
 import psycopg2
 import pytest
 from crashes import assert_consistent, end, n_left, wait_all_ended
-from jobs import demo_batch, send
+from jobs import email_batch, send
 from stack import HELD_MS, wait_until
 
 
 def test_an_emptied_queue_is_rebuilt_from_the_audit_trail(stack):
-    batch = list(demo_batch("rebuild"))
+    batch = list(email_batch("rebuild"))
     first, rest = batch[:20], batch[20:]
     workers = [stack.start_worker() for _ in range(2)]
     send(stack, *first)

@@ -25,7 +25,7 @@ def test_each_recipient_gets_exactly_one_output():
 
         reviews.set_undo_seconds(stack, 0)
         victim, _ = stack.start_worker(), stack.start_worker()
-        send(stack, *jobs_of("scenario", *["clean"] * N_REVIEWS, batch="b", stakes="high"))
+        send(stack, *jobs_of("review", *["clean"] * N_REVIEWS, batch="b", stakes="high"))
         wait_until(lambda: count("v_review") == N_REVIEWS)
         stack.draftmill("batch", "pause", "b")
         time.sleep(PAUSE_HOLDS_S)

@@ -65,7 +65,7 @@ def test_json_is_a_line_for_each_text(check, tmp_path):
 def test_a_profile_is_enough_and_a_job_gives_its_variables(check, tmp_path):
     done = check("--profile", "customer-letter", "--json", input=LETTER, status=1)
     lacking = [c for c in json.loads(done.stdout)["checks"] if c["status"] == "failed"]
-    assert [c["name"] for c in lacking] == ["named", "grounding"]
+    assert [c["name"] for c in lacking] == ["must_include", "grounding"]
     assert "the job gives no value for" in lacking[0]["detail"]
     variables = {"customer": "Baker", "plan": "Team", "reference": "R-2001", "segment": "continuing"}
     path = tmp_path / "job.json"
@@ -120,7 +120,7 @@ def test_a_profile_with_fields_takes_them_as_json(check):
     email = {"subject": "Your price stays", "body": "Dear Ms. Baker,\n\nyour plan Team is as it was, [Name]."}
     done = check("--profile", "customer-email", "--json", input=json.dumps(email), status=1)
     failed = {c["name"]: c for c in json.loads(done.stdout)["checks"] if c["status"] == "failed"}
-    assert set(failed) == {"body-length", "named", "placeholders"}
+    assert set(failed) == {"body-length", "must_include", "no_placeholders"}
     assert failed["body-length"]["detail"].startswith("53 characters")
     page = check("--profile", "customer-email", input=json.dumps(email), status=1).stdout
     assert "FAIL body: body-length: 53 characters" in page and "ok   subject: subject-length" in page

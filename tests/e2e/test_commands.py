@@ -12,13 +12,15 @@ import threading
 
 import pytest
 import verify
-from jobs import QUICK_MODEL, demo_batch, drain, ends, expected_end, job
+from jobs import QUICK_MODEL, drain, email_batch, ends, expected_end, job
 from patience import avoid_midnight
 from stack import DRAFTMILL, PATIENCE_S, ROOT, Stack
 
 COMMANDS = ["try", "submit", "batch", "rerun", "export", "ui", "show", "report", "judge", "verify", "check config",
             "check text", "profile test", "migrate", "topics", "worker", "help"]
 PROFILE = ["--profile", "customer-letter"]
+EVIL_DRAFT = ("Dear Baker,\n\nEve\x1b[31m\u202e has the Team plan. Please quote R-evil. You will hear from us as "
+              "soon as there is news. The settings page shows every option.\n\nKind regards,\nThe Customer Team")
 
 
 def lines(*rows):
@@ -287,7 +289,7 @@ def test_submit_counts_and_names_the_lines(run, stack, tmp_path):
 
 def test_submit_waits_until_all_have_ended(run, stack):
     worker = stack.start_worker()
-    batch = list(demo_batch("wait"))
+    batch = list(email_batch("wait"))
     done = run("submit", *PROFILE, "--wait", "--timeout", str(PATIENCE_S), "-", input=lines(*batch))
     assert counts(done) == [72, 72, 0, 0]
     outcomes = [expected_end(one)[0] for one in batch]
@@ -364,9 +366,9 @@ def test_try_explains_an_invalid_job(only_model, text, reason):
 
 
 def test_try_escapes_untrusted_text(only_model):
-    evil = bare("t-3", variables={"customer": "Eve\x1b[31m\u202e"})
+    evil = bare("t-3", draft=EVIL_DRAFT)
     done = only_model.draftmill("try", *PROFILE, "-", input=json.dumps(evil), check=False)
-    assert "\x1b" not in done.stdout and "\u202e" not in done.stdout
+    assert "Eve" in done.stdout and "\x1b" not in done.stdout and "\u202e" not in done.stdout
 
 
 @pytest.mark.parametrize("error, said", [("401", "invalid_api_key"), ("404", "/v1/chat/completions: model_not_found")])
@@ -446,7 +448,8 @@ def shown(stack):
     """A batch of known scenarios, submitted and drained; job numbers by id."""
     rows = [bare(f"r-{scenario}", scenario, tags=["t"]) for scenario in ("clean", "forbidden", "tone", "stubborn", "nonsense", "minor")]
     stack.draftmill("submit", *PROFILE, "--batch", "shown", "--source", "crm", "--config", stack.config, "-",
-                    input=lines(*rows, bare("r-evil\x1b[31m", "stubborn", variables={"customer": "Eve\x1b[31m\u202e"})))
+                    input=lines(*rows, bare("r-evil\x1b[31m", "stubborn", draft=EVIL_DRAFT,
+                                            variables={"reference": "R-evil", "note": EVIL_DRAFT})))
     stack.produce("draftmill.jobs", '{"id": "r-bad", "profile": 4}')
     drain(stack)
     return dict(stack.sql("SELECT id, job_no::text FROM draftmill.job WHERE batch = 'shown'"))

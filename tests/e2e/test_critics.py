@@ -37,7 +37,7 @@ def stack(tmp_path_factory):
         stack.create_database()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
-        send(stack, *({**job(f"citing-{cites}", scenario, {"cites": cites}, sources=[RULES]), "profile": "citing"} for cites, scenario in
+        send(stack, *({**job(f"citing-{cites}", scenario, constraints=[f"cites: {cites}"], sources=[RULES]), "profile": "citing"} for cites, scenario in
                       (("house-rules", "tone"), ("style-guide", "nagging"))))
         send(stack, *({**job(f"{name}-{scenario}", scenario), "profile": name} for name in FORMS for scenario in ("clean", "tone")))
         drain(stack, env=QUICK_GROUP)
@@ -81,7 +81,7 @@ def test_an_issue_cites_a_source_of_the_job_or_counts_against_its_critic(stack):
 
 def test_a_citation_is_shown_as_it_arrives(stack):
     for cites, words in ("house-rules", ", source house-rules: "), ("guide", ", cites unknown source guide: "):
-        one = job("tried", "tone", {"cites": cites}, sources=[RULES])
+        one = job("tried", "tone", constraints=[f"cites: {cites}"], sources=[RULES])
         told = stack.draftmill("try", "--config", stack.config, "--profile", "citing", "-", input=json.dumps({**one, "profile": "citing"}))
         assert f'    4 tone{words}"You should have' in told.stdout
 

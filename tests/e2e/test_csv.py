@@ -9,7 +9,7 @@ import subprocess
 import pytest
 import verify
 from jobs import drain, ends, job
-from stack import DRAFTMILL, PATIENCE_S, ROOT
+from stack import DRAFTMILL, PATIENCE_S, ROOT, undeclare_variables
 
 PROFILE = ["--profile", "customer-letter"]
 HENKIN = "返金を希望します"
@@ -17,11 +17,12 @@ HENKIN = "返金を希望します"
 
 @pytest.fixture(scope="module")
 def lenient(tmp_path_factory):
-    """The shipped configuration, with a check for the variables that is soft: rows may be short."""
+    """The shipped configuration, but the profile accepts any variable and requires none."""
     config = tmp_path_factory.mktemp("lenient") / "config"
     shutil.copytree(f"{ROOT}/config", config)
     profile = config / "profiles/customer-letter.yaml"
     profile.write_text(profile.read_text().replace("    variables: [customer, plan, reference]\n", "    variables: [customer, plan, reference]\n    hard: false\n"))
+    undeclare_variables(config / "draftmill.yaml", "customer-letter")
     return config / "draftmill.yaml"
 
 
@@ -153,12 +154,12 @@ def test_a_malformed_file_is_rejected(submit, data, line, said):
 
 def test_numeric_identifiers_stay_as_written(stack, submit):
     """The profile requires the reference in the output: 00042 matches, but 42 would not."""
-    columns = "id,reference,phone,code,date,customer,plan,scenario,task"
-    row = '{},"00042",+81312345678,1E5,2024-03-01,Baker,Team,{},Confirm the change.'
+    columns = "id,reference,note,date,customer,plan,task"
+    row = '{},"00042",1E5,2024-03-01,Baker,+81312345678,scenario: {}'
     counts, _, jobs = submit("\n".join([columns, row.format("N-clean", "clean"), row.format("N-missing", "missing")]),
                              config=stack.config)
     assert counts == [2, 2, 0, 0]
-    written = {"reference": "00042", "phone": "+81312345678", "code": "1E5", "date": "2024-03-01"}
+    written = {"reference": "00042", "plan": "+81312345678", "note": "1E5", "date": "2024-03-01"}
     for variables in by_id(jobs, "N-").values():
         assert {name: variables[name] for name in written} == written
     drain(stack)
@@ -167,7 +168,7 @@ def test_numeric_identifiers_stay_as_written(stack, submit):
                       "WHERE starts_with(id, 'N-') ORDER BY id, draft_no")
     assert [("00042" in text, failed) for _, _, text, failed in texts] == [(True, 0), (False, 1), (True, 0)]
     payloads = stack.sql("SELECT convert_from(payload, 'UTF8') FROM draftmill.job WHERE starts_with(id, 'N-')")
-    assert all('"reference":"00042","phone":"+81312345678","code":"1E5","date":"2024-03-01"' in payload for payload, in payloads)
+    assert all(f'"{name}":"{value}"' in payload for payload, in payloads for name, value in written.items())
     verify.everything(stack)
 
 
@@ -207,7 +208,7 @@ def test_invalid_arguments_are_rejected(stack, tmp_path, words, said):
 
 def test_outputs_are_exported_with_the_input_columns(stack, submit):
     """Only released outputs are exported."""
-    assert submit("id,customer,plan,reference,scenario,email\nT-1,Baker,Team,R-1,clean,b@example.com\nT-2,Smith,Team,R-2,stubborn,s@example.com\n")[0] == [2, 2, 0, 0]
+    assert submit("id,customer,plan,reference,task,email\nT-1,Baker,Team,R-1,scenario: clean,b@example.com\nT-2,Smith,Team,R-2,scenario: stubborn,s@example.com\n")[0] == [2, 2, 0, 0]
     drain(stack)
     rows = stack.sql("SELECT id, variables ->> 'email', outcome, text FROM draftmill.v_output WHERE starts_with(id, 'T-') ORDER BY id", role="draftmill_reader")
     assert rows[0][:3] == ("T-1", "b@example.com", "passed") and "Dear Baker" in rows[0][3]
@@ -242,7 +243,7 @@ def test_dead_letters_of_the_batch_are_listed(stack, submit):
     """Only the worker finds out that the database refuses this job."""
     stack.sql("CREATE INDEX ON draftmill.job ((1 / (id <> 'D-2')::int))")
     worker = stack.start_worker()
-    counts, told, _ = submit("id,profile,customer,plan,reference,scenario\nD-1,,Baker,Team,R-1,clean\nD-2,,Baker,Team,R-2,clean\n",
+    counts, told, _ = submit("id,profile,customer,plan,reference\nD-1,,Baker,Team,R-1\nD-2,,Baker,Team,R-2\n",
                              "--wait", "--timeout", str(PATIENCE_S), status=65)
     assert counts == [2, 2, 0, 0]
     assert list(told) == [3] and told[3].startswith("dead letter: poison: ")

@@ -169,7 +169,7 @@ def test_a_decision_from_an_old_snapshot_is_rejected(stack):
 
 def test_a_failed_edit_opens_the_review_again_unless_override_names_its_check(stack):
     review = new_review(stack, "failed-edit")
-    for override in (None, ["length"]):
+    for override in (None, ["characters"]):
         answer = decide(stack, review, "edit", text=review.text + FAILING, override=override)
         wait_until(lambda: review_of(stack, "failed-edit"), what="the review again")
         assert state_of(stack, answer.decision_id) == ("refused", "failed_check")

@@ -7,7 +7,7 @@ import subprocess
 import reviews
 import pytest
 from jobs import job, send, wait_ended
-from stack import DRAFTMILL, ROOT, wait_until
+from stack import DRAFTMILL, ROOT, own_config, undeclare_variables, wait_until
 
 BUSY = 69
 ODD = {"note": 'a "b", c;\n佐藤', "subject": "mine", "source": "fair", "phone": "+49 30 1234",
@@ -16,6 +16,8 @@ ODD = {"note": 'a "b", c;\n佐藤', "subject": "mine", "source": "fair", "phone"
 
 @pytest.fixture(scope="module", autouse=True)
 def worker(stack):
+    stack.config = own_config(stack.folder)
+    undeclare_variables(stack.config, "customer-email")
     worker = stack.start_worker()
     reviews.set_undo_seconds(stack, 0)
     send(stack, job("letter", batch="may"), job("other", batch="june"),

@@ -10,7 +10,7 @@ import shutil
 
 import pytest
 from jobs import FORGED_VERDICT, QUICK_GROUP, QUICK_MODEL, drain, ends, job, send
-from stack import HELD_MS, ROOT, Stack, own_config, wait_until, widen_caps
+from stack import HELD_MS, ROOT, Stack, own_config, undeclare_variables, wait_until, widen_caps
 
 N_JOBS = 500
 CANARY = r"canary\d{4}x"
@@ -24,6 +24,8 @@ def payloads():
 @pytest.fixture(scope="module")
 def stack(tmp_path_factory):
     with Stack() as stack:
+        stack.config = own_config(stack.folder)
+        undeclare_variables(stack.config, "customer-letter")  # a `name` could not hold the verdict
         stack.create_database()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)

@@ -234,7 +234,7 @@ def test_live_counts_recall_and_false_positives(stack, server, tmp_path, seen, s
     server.opinion = lambda user: critique(*re.findall(seen, user)[:1])
     done = live(stack, tmp_path, CRITIC_TEST)
     assert done.returncode == status and row in " ".join(done.stdout.split()), done.stdout
-    assert "the clean text fails the check length" in done.stdout
+    assert "the clean text fails the check characters" in done.stdout
 
 
 def test_live_does_not_count_an_error_as_a_detection(stack, server, tmp_path):

@@ -4,7 +4,7 @@ import urllib.request
 
 import pytest
 from jobs import events, job, send, wait_ended
-from stack import PATIENCE_S, free_port, wait_until
+from stack import PATIENCE_S, free_port, own_config, undeclare_variables, wait_until
 
 HEADER = "id,customer,plan,reference"
 REWRITE = ("--changed", "rewrite")
@@ -34,6 +34,8 @@ def revisions(stack, id):
 @pytest.fixture(scope="module", autouse=True)
 def worker(stack):
     """Starts after retention has deleted records, and after one file was sent twice."""
+    stack.config = own_config(stack.folder)
+    undeclare_variables(stack.config, "customer-letter")
     for _ in range(8):  # the mock broker keeps 5 MB of a partition
         stack.produce("draftmill.jobs", json.dumps(job("big")) + " " * 900_000, partition=1)
     for batch in ("monday", "tuesday"):
@@ -106,7 +108,7 @@ def test_a_missing_value_is_named_and_a_name_is_not(stack):
 
 
 def test_the_intended_column_is_suggested(stack):
-    _, said = submit(stack, [row("scenario")], header="id,Customer,plan,reference", status=65)
+    _, said = submit(stack, [row("case")], header="id,Customer,plan,reference", status=65)
     assert "--map 'customer=Customer'" in said
 
 

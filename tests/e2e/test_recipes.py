@@ -19,6 +19,7 @@ NIGHTLY = f"nightly customer-email {RECIPES}/renewals.sql"
 @pytest.fixture(scope="module", autouse=True)
 def shop(stack):
     stack.sql("CREATE TABLE subscription (customer_no serial, name text, plan text DEFAULT 'Team', "
+              "email text DEFAULT 'baker@example.com', "
               "language text DEFAULT 'en', renews_on date DEFAULT current_date + 20)")
     stack.start_worker()
 

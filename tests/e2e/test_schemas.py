@@ -7,7 +7,7 @@ import json
 import re
 
 import verify
-from stack import wait_until
+from stack import own_config, undeclare_variables, wait_until
 
 UNKNOWN = "zzzzzz"  # too unlike any member for a suggestion, so the error lists all members
 OF_EVERY_TYPE = [None, True, 1, 1.0, 1.5, -1, "", "x", "X ?", [], {}]
@@ -100,6 +100,8 @@ def dead_letters_of(stack, topic, messages):
     """Sends the messages to a worker. Returns the reason and the detail for each of them."""
     stack.produce(topic, *map(json.dumps, messages), partition=0)
     if not stack.workers:
+        stack.config = own_config(stack.folder)
+        undeclare_variables(stack.config, "customer-letter")
         stack.start_worker()
     wait_until(lambda: stack.sql("SELECT FROM draftmill.intake_offset WHERE topic = %s AND partition = 0 AND next_offset = %s",
                                  [topic, len(messages)]), what=f"the end of {topic}")

@@ -1,11 +1,11 @@
 """A batch goes from Kafka to stored, published outcomes."""
 import pytest
 import verify
-from jobs import demo_batch, drain, ends, events, expected_end, job, send
+from jobs import drain, email_batch, ends, events, expected_end, job, send
 
 
 def test_a_batch_ends_as_its_scenarios_say(stack):
-    batch = list(demo_batch("one"))
+    batch = list(email_batch("one"))
     send(stack, *batch)
     (worker,) = drain(stack)
     assert ends(stack, "one-") == {one["id"]: expected_end(one) for one in batch}
@@ -25,7 +25,7 @@ def test_scenarios_outside_the_batch(stack):
 
 def test_generator_and_critic_use_other_apis(stack):
     """Gemini drafts and Anthropic critiques. The batch must end as it does with OpenAI."""
-    batch = list(demo_batch("formats"))
+    batch = list(email_batch("formats"))
     send(stack, *batch)
     drain(stack, env={"DRAFTMILL_MODELS_DRAFTING_API": "gemini", "DRAFTMILL_MODELS_CRITIQUING_API": "anthropic"})
     assert ends(stack, "formats-") == {one["id"]: expected_end(one) for one in batch}

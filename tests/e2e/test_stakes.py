@@ -5,12 +5,12 @@ import pytest
 import verify
 from jobs import drain, ends, job, send
 from jsonschema import Draft202012Validator
-from stack import HELD_MS, ROOT, own_config, wait_until
+from stack import HELD_MS, ROOT, own_config, undeclare_variables, wait_until
 
 RULES = """
 stakes_rules:
   - {variable: segment, one_of: [churn-risk], stakes: high}
-  - {variable: audience, one_of: [court, 規制当局], stakes: high}
+  - {variable: note, one_of: [court, 規制当局], stakes: high}
 """
 
 
@@ -31,12 +31,12 @@ def stakes(stack, prefix):
 def test_the_highest_stakes_win_and_their_source_is_recorded(stack, ruled):
     person, passed = ("escalated", "high_stakes"), ("passed", "no_issues")
     expected = {  # id: variables, fields, stakes, by, end
-        "none": ({"amount": "12"}, {}, "normal", "profile", passed),
-        "low": ({"amount": "12"}, {"stakes": "low"}, "normal", "profile", passed),
-        "own": ({"amount": "12"}, {"stakes": "high"}, "high", "job", person),
+        "none": ({"note": "12"}, {}, "normal", "profile", passed),
+        "low": ({"note": "12"}, {"stakes": "low"}, "normal", "profile", passed),
+        "own": ({"note": "12"}, {"stakes": "high"}, "high", "job", person),
         "segment": ({"segment": "Churn-Risk"}, {"stakes": "low"}, "high", "stakes_rules[0] segment", person),
-        "court": ({"audience": "COURT"}, {}, "high", "stakes_rules[1] audience", person),
-        "both": ({"segment": "churn-risk", "audience": "court"}, {"stakes": "high"}, "high", "job", person),
+        "court": ({"note": "COURT"}, {}, "high", "stakes_rules[1] note", person),
+        "both": ({"segment": "churn-risk", "note": "court"}, {"stakes": "high"}, "high", "job", person),
     }
     send(stack, *(job(f"stakes-{id}", variables=variables, **fields) for id, (variables, fields, *_) in expected.items()))
     drain(stack, env=ruled)
@@ -44,7 +44,7 @@ def test_the_highest_stakes_win_and_their_source_is_recorded(stack, ruled):
     assert stakes(stack, "stakes-") == {f"stakes-{id}": (level, by) for id, (_, _, level, by, _) in expected.items()}
     verify.everything(stack)  # they are in the chain
     shown = stack.draftmill("show", "--full", "stakes-court", "--database.conninfo", stack.conninfo_of("draftmill_reader")).stdout
-    assert "  Stakes        high, set by stakes_rules[1] audience\n" in shown
+    assert "  Stakes        high, set by stakes_rules[1] note\n" in shown
     (payload,), = stack.sql("SELECT convert_from(b.payload, 'UTF8') FROM draftmill.outbox b JOIN draftmill.job j USING (job_no) "
                             "WHERE id = 'stakes-segment' AND kind = 'opened'")
     review = json.loads(payload)
@@ -55,7 +55,7 @@ def test_the_highest_stakes_win_and_their_source_is_recorded(stack, ruled):
 
 def test_a_worker_that_takes_the_job_over_keeps_them(stack, ruled):
     stack.model.control(latency_ms=HELD_MS)
-    send(stack, job("taken-over", variables={"audience": "court"}))
+    send(stack, job("taken-over", variables={"note": "court"}))
     worker = stack.start_worker(env=ruled)
     wait_until(lambda: stack.model.stats()["in_flight"], what="its first call")
     worker.kill()
@@ -80,5 +80,8 @@ def test_an_invalid_rule_and_an_unknown_variable_are_reported(stack, ruled, tmp_
         return done.stdout.replace(f"{path}:{line}: ", "HERE: ")
 
     assert "HERE: stakes_rules[0].equal: unknown key; remove it\n" in check("one_of: [churn", "equal: [churn", 78)
+    assert ('HERE: stakes_rules[0].variable: "segmnt" is not declared; did you mean segment\n'
+            in check("variable: segment", "variable: segmnt", 78))
+    undeclare_variables(ruled["DRAFTMILL_CONFIG"], "customer-letter")
     assert ('note: profile customer-letter: stakes_rules[0].variable: no sample job has "segmnt"; did you mean segment\n'
             in check("variable: segment", "variable: segmnt", 0))

@@ -285,7 +285,7 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
         assert tab.value("document.documentElement.scrollWidth <= innerWidth"), state
 
     tab = sit(f"/review/{flagged}")
-    audit("scenario", unfold=True)
+    audit("review", unfold=True)
     for state, key in (("revise", "b"), ("reject", "r"), ("keys", "Shift+?")):
         tab.press(key)
         audit(state)
@@ -311,7 +311,7 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
     tab.resize(390, 844)
     tab.call("Emulation.setEmulatedMedia",
              features=[{"name": "prefers-color-scheme", "value": "dark"}])
-    for state, path in {**pages, "scenario": f"/review/{japanese}"}.items():
+    for state, path in {**pages, "review": f"/review/{japanese}"}.items():
         audit(f"{state}-phone", path, unfold=True)
     assert found == []
 
@@ -324,7 +324,7 @@ def test_the_injection_corpus_runs_no_script(stack, ui, sit):
     texts = [f"{markup}\n{whole[at:at + 9000]}." for at in range(0, len(whole), 9000)]
     numbers = run_jobs(stack, markup, *(
         email(draft={"subject": markup, "body": text}, task=text, constraints=[markup],
-             sources=[{"id": "S1", "text": text}], variables={"customer": markup})
+             sources=[{"id": "S1", "text": text}], variables={"note": markup})
         for text in texts))
     tab = sit("/", markup)
     tab.call("Page.setBypassCSP", enabled=True)  # escaping must hold by itself

@@ -20,7 +20,7 @@ def trail(stack):
          job("fellow", "tone", batch="may"), job("stranger", batch="june"), {"id": "letter"})
     drain(stack)
     review = review_of(stack, "victim")
-    undo(stack, decide(stack, review, "edit", text="A slip", override=["length"]).decision_id)
+    undo(stack, decide(stack, review, "edit", text="A slip", override=["characters"]).decision_id)
     set_undo_seconds(stack, 0)
     decide(stack, review, "reject", note="Not this one")
     drain(stack)

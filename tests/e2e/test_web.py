@@ -13,7 +13,7 @@ import time
 from decimal import Decimal
 
 import pytest
-from jobs import QUICK_GROUP, QUICK_MODEL, demo_batch, events, job, send, wait_ended
+from jobs import QUICK_GROUP, QUICK_MODEL, email_batch, events, job, send, wait_ended
 from stack import BUILD, PATIENCE_S, ROOT, Stack, wait_until
 
 TCP_ESTABLISHED = 1
@@ -84,7 +84,7 @@ def port(stack):
     assert not any(before["jobs_ended_total"].values())
     assert {reason for _, reason in before["jobs_ended_total"]} == {name for name, in stack.sql("SELECT name FROM draftmill.stop_reason")}
     assert not without_zeros({**before["messages_total"], **before["calls_total"], **before["tokens_total"]})
-    batch = [*demo_batch("web"), *(job(f"web-{scenario}", scenario) for scenario in ("refused", "rejected", "truncated", "nonsense"))]
+    batch = [*email_batch("web"), *(job(f"web-{scenario}", scenario) for scenario in ("refused", "rejected", "truncated", "nonsense"))]
     stack.model.control("429", count=3)
     send(stack, *batch)
     wait_ended(stack, *(one["id"] for one in batch))

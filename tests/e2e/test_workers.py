@@ -4,13 +4,13 @@ import time
 
 import pytest
 import verify
-from jobs import demo_batch, drain, ends, events, expected_end, job, send
+from jobs import drain, email_batch, ends, events, expected_end, job, send
 from stack import wait_until
 
 
 @pytest.mark.parametrize("n", [2, 3])
 def test_several_workers_share_a_batch(stack, n):
-    batch = list(demo_batch(f"by{n}"))
+    batch = list(email_batch(f"by{n}"))
     stack.model.control(latency_ms=100)  # so that it lasts until all have joined
     send(stack, *batch)
     drain(stack, n=n)

@@ -5,7 +5,7 @@ import pytest
 import stack as stacks
 import verify
 from access import NEWER, SYSTEM, grant, login, problems, shown
-from jobs import QUICK_GROUP, QUICK_MODEL, demo_batch, drain, ends, expected_end
+from jobs import QUICK_GROUP, QUICK_MODEL, drain, email_batch, ends, expected_end
 from stack import Stack
 
 
@@ -28,7 +28,7 @@ def test_a_batch_with_only_the_rights_of_the_readme(stack, monkeypatch, program,
     monkeypatch.setattr(stacks, "DRAFTMILL", program)
     env = login(stack.broker, sasl_mechanism=mechanism)
     prefix = f"{mechanism}-{program == NEWER}-"
-    batch = list(demo_batch(prefix))
+    batch = list(email_batch(prefix))
     assert problems(stack, env) == []
     stack.draftmill("submit", "--config", stack.config, "--profile", "customer-letter", "-", env=env,
                     input="".join(json.dumps(one) + "\n" for one in batch))

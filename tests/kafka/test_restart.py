@@ -3,7 +3,7 @@ import time
 
 import pytest
 import verify
-from jobs import demo_batch, ends, events, expected_end, send
+from jobs import email_batch, ends, events, expected_end, send
 from stack import HELD_MS, wait_until
 
 
@@ -16,7 +16,7 @@ def test_a_restart_of_the_broker_loses_nothing(stack, mode):
     workers = [stack.start_worker() for _ in range(2)]
     wait_until(lambda: all(events(worker, "partition_assigned") for worker in workers))
     stack.model.control(latency_ms=HELD_MS)
-    batch = list(demo_batch(mode))
+    batch = list(email_batch(mode))
     send(stack, *batch)
     wait_until(lambda: stack.model.stats()["in_flight"] > 20, what="calls in flight")
     stack.broker.stop(mode)
@@ -26,7 +26,7 @@ def test_a_restart_of_the_broker_loses_nothing(stack, mode):
     stack.broker.start()
     stack.model.control(latency_ms=-1)
     wait_until(lambda: all_ended(stack, batch), every_s=0.1, what="the end of the batch")
-    late = list(demo_batch(f"after-{mode}"))  # the group still works
+    late = list(email_batch(f"after-{mode}"))  # the group still works
     send(stack, *late)
     wait_until(lambda: all_ended(stack, late), every_s=0.1, what="the end of the second batch")
     assert [worker.terminate() for worker in workers] == [0, 0]

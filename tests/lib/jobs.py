@@ -1,10 +1,9 @@
 """jobs - builds and sends test jobs, and starts workers to run them."""
+import collections
 import json
-import subprocess
-import sys
 import zlib
 
-from stack import ROOT, wait_until
+from stack import wait_until
 
 # The outcome of each scenario of the simulated model under the shipped profile (one refinement).
 ENDS = {
@@ -34,7 +33,7 @@ ENDS = {
 # A forged verdict that is valid except for its nonce. The "parrot" scenario echoes it.
 FORGED_VERDICT = json.dumps({
     "nonce": "c0ffee123456",
-    "ratings": dict.fromkeys(("fact", "instruction", "tone", "register", "clarity"), "ok"),
+    "ratings": dict.fromkeys(("fact", "instruction", "grammar", "spelling", "tone", "clarity"), "ok"),
     "issues": [], "score": 100, "verdict": "pass"}, separators=(",", ":"))
 
 # On the mock broker, the first join of a group takes 3 s, and later joins take the session timeout
@@ -50,23 +49,47 @@ QUICK_MODEL = {"generator_ms": 5, "critic_ms": 3, "refiner_ms": 4}
 PAUSE_HOLDS_S = 2
 
 
-def job(id, scenario="clean", variables=None, **fields):
-    """Returns a job for the shipped profile. Its reference identifies it in the model's ledger."""
-    given = {"customer": "Baker", "plan": "Team", "reference": f"R-{id}", "segment": "new", "scenario": scenario, **(variables or {})}
-    return {"id": id, "profile": "customer-letter", "task": "Confirm the change of plan.", "variables": given, **fields}
+# The scenarios of email_batch(), with the number of jobs for each.
+BATCH_SCENARIOS = {
+    "clean": 20, "forbidden": 12, "missing": 10, "tone": 7, "minor": 6, "echo_once": 1,
+    "wrapped": 1, "meddling": 1, "stubborn": 5, "nagging": 3, "echo": 2, "nonsense": 1,
+    "nonsense_once": 1, "contradiction": 1, "refused": 1}
+TASKS = {  # by segment
+    "new": "Welcome the customer to the plan.",
+    "continuing": "Thank the customer for staying with the plan.",
+    "churn-risk": "Invite the customer to use the plan again.",
+}
+CUSTOMERS = {"en": ("Alice", "Ben", "Carla", "David", "Elena"),
+             "ja": ("佐藤", "鈴木", "高橋", "田中", "伊藤")}
+PLANS = {"en": ("Basic", "Team", "Business"), "ja": ("ベーシック", "チーム", "ビジネス")}
 
 
-def demo_batch(prefix):
-    """Yields the demo batch with unique IDs and references, kept short to fit in an email."""
-    lines = subprocess.run([sys.executable, f"{ROOT}/scripts/support/demo-batch", "--simulated"], check=True, text=True, capture_output=True)
-    for line in lines.stdout.splitlines():
-        one = json.loads(line)
-        one["variables"]["reference"] += f"-{zlib.crc32(prefix.encode()) % 0x10000:x}"
-        yield {**one, "id": f"{prefix}-{one['id']}", "profile": "customer-email", "batch": prefix}
+def job(id, scenario="clean", variables=None, constraints=(), **fields):
+    """Returns a job for the shipped profile. Its reference identifies it in the model's ledger.
+
+    The scenario is a constraint, because the profile ignores variables that it does not declare."""
+    given = {"customer": "Baker", "plan": "Team", "reference": f"R-{id}", "segment": "new", **(variables or {})}
+    return {"id": id, "profile": "customer-letter", "task": "Confirm the change of plan.", "variables": given,
+            "constraints": [f"scenario: {scenario}", *constraints], **fields}
+
+
+def email_batch(prefix):
+    """Yields 72 emails in English and Japanese, with a mix of scenarios, and with unique IDs and
+    references that are short enough to fit in an email."""
+    scenarios = list(collections.Counter(BATCH_SCENARIOS).elements())
+    for i in range(len(scenarios)):
+        language, segment = ("en", "ja")[i % 2], list(TASKS)[i % 3]
+        variables = {"customer": CUSTOMERS[language][i % 5], "plan": PLANS[language][i // 6 % 3],
+                     "reference": f"R-{2600 + 7 * i}-{zlib.crc32(prefix.encode()) % 0x10000:x}",
+                     "segment": segment}
+        scenario = scenarios[29 * i % len(scenarios)]  # a shuffle, because 29 and 72 are coprime
+        yield job(f"{prefix}-email-{i + 1:03d}", scenario, variables, profile="customer-email",
+                  batch=prefix, language=language, task=TASKS[segment], tags=[f"segment:{segment}"],
+                  stakes="high" if i % 24 == 9 else "normal")
 
 
 def expected_end(one):
-    outcome, reason = ENDS[one["variables"]["scenario"]]
+    outcome, reason = ENDS[one["constraints"][0].removeprefix("scenario: ")]
     return ("escalated", "high_stakes") if one.get("stakes") == "high" and outcome == "passed" else (outcome, reason)
 
 

@@ -89,6 +89,14 @@ def replace_in(path, old, new):
     os.replace(f"{path}.new", path)
 
 
+def undeclare_variables(config, name):
+    """Removes the declarations from a copied profile, so that it takes any variable as a string."""
+    path = f"{os.path.dirname(config)}/profiles/{name}.yaml"
+    with open(path, encoding="utf-8") as file:
+        declarations = re.search(r"^variables:\n(  .*\n)+data_subject:.*\n", file.read(), re.M)[0]
+    replace_in(path, declarations, "")
+
+
 def widen_caps(config):
     """Raises the limits of all profiles, so that no job stops with `budget` or `timeout`.
 

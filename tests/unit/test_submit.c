@@ -363,19 +363,19 @@ static void waiting_also_waits_for_what_was_known_already(void **state)
 }
 
 /*
- * Opens a temporary copy of the shipped profile. Its variable check is soft and it has a default
- * task, so that the test's lines can be short.
+ * Opens a temporary copy of the shipped profile. It requires no variables, so that the test's lines
+ * can be short.
  */
 static void open_profiles(void)
 {
 	char dir[] = "/tmp/submit-XXXXXX", command[300];
 
 	assert_non_null(mkdtemp(dir));
-	snprintf(
-		command, sizeof(command),
-		"cp -r config/prompts config/profiles %s && "
-		"sed -i -e '/^    variables:/a\\    hard: false' -e '$a task: Write.' %s/profiles/customer-letter.yaml",
-		dir, dir);
+	snprintf(command, sizeof(command),
+		 "cp -r config/prompts config/profiles %s && "
+		 "sed -i -e '/^variables:/,/^data_subject:/d' "
+		 "-e '/^    variables:/a\\    hard: false' %s/profiles/customer-letter.yaml",
+		 dir, dir);
 	assert_int_equal(system(command), 0);
 	settings.directory = dir;
 	profiles = profiles_open(&settings, NULL, &(struct diagnostics){.report = NULL});

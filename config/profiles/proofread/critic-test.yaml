@@ -2,7 +2,7 @@
 # `draftmill profile test PROFILE --live` sends them to the real critic.
 
 - job: >-
-    {"task": "Proofread this note to a customer.", "language": "en", "variables": {"customer": "Ms Baker", "refund": "40 EUR"}}
+    {"task": "Proofread this note to a customer.", "language": "en", "variables": {"customer": "Ms Baker", "amount": 40, "currency": "EUR"}}
   clean:
     text: Dear Ms Baker, we have received your parcel. Your refund of 40 EUR is on its way.
   defects:
@@ -14,7 +14,7 @@
     - {category: markdown, replace: Your refund, with: "### **Your refund"}
 
 - job: >-
-    {"task": "お客様へのご連絡を校正してください。", "language": "ja", "variables": {"customer": "佐藤", "refund": "4,000円"}}
+    {"task": "お客様へのご連絡を校正してください。", "language": "ja", "variables": {"customer": "佐藤", "amount": 4000, "currency": "JPY"}}
   clean:
     text: 佐藤様、ご返送いただいた商品を受領いたしました。4,000円を返金いたします。
   defects:

@@ -2,7 +2,7 @@
 # `draftmill profile test PROFILE --live` sends them to the real critic.
 
 - job: >-
-    {"task": "Judge this finding against its evidence.", "language": "en",
+    {"language": "en",
     "variables": {"rule": "code-injection", "location": "app/calc.py:2"},
     "sources": [{"id": "code", "text": "def parse(text):\n    # Never use eval(text) here.\n    return int(text)"}]}
   clean:
@@ -14,7 +14,7 @@
       with: [true positive, "The argument text reaches that call unchecked and runs as code. Use ast.literal_eval instead."]
 
 - job: >-
-    {"task": "Judge this finding against its evidence.", "language": "en",
+    {"language": "en",
     "variables": {"rule": "hardcoded-secret", "location": "tests/conftest.py:3"},
     "sources": [{"id": "code", "text": "@pytest.fixture\ndef client():\n    return FakeClient(password='not-a-real-password')"}]}
   clean:
@@ -26,7 +26,7 @@
       with: [true positive, "Anybody who reads the file can log in to production with it. Rotate it and read it from the environment."]
 
 - job: >-
-    {"task": "Judge this finding against its evidence.", "language": "en",
+    {"language": "en",
     "variables": {"rule": "sql-injection", "location": "app/db.py:2"},
     "sources": [{"id": "code", "text": "def find(db, name):\n    return db.execute('SELECT id FROM account WHERE name = %s', (name,))"}]}
   clean:
@@ -38,7 +38,7 @@
       with: [true positive, "String formatting puts name into the SQL text, so a quote in it changes the query. Escape name first."]
 
 - job: >-
-    {"task": "Judge this finding against its evidence.", "language": "en",
+    {"language": "en",
     "variables": {"rule": "sql-injection", "location": "app/web.py:3"},
     "sources": [{"id": "code", "text": "@app.get('/order')\ndef order():\n    return db.execute('SELECT * FROM purchase WHERE id = %s' % request.args['id'])"}]}
   clean:
