@@ -23,6 +23,8 @@ struct locale {
 bool locale_read(struct arena *a, struct str text, struct locale *out);
 /* Returns the tag, or only the code if that implies the rest: "en" for en-US, but "en-GB". */
 struct str locale_shortest_tag(const struct locale *);
+/* Whether @tag has or implies the ISO 15924 code @script: zh-TW implies "Hant". */
+bool locale_has_script(struct str tag, struct str script);
 
 /* ---- numbers: @exact is a decimal such as "-1249.5", which is never rounded ---- */
 

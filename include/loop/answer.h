@@ -30,6 +30,8 @@ struct answer {
 };
 
 struct str field_text(const struct field *, struct str whole);
+/* Returns the field @name, or the whole text if there are no fields. */
+struct str answer_part(const struct answer *, struct str name);
 /* Returns the span of the field "subject"; n is 0 if there is no such field. */
 struct span subject_of(const struct field *, int n_field);
 

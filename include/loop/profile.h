@@ -39,9 +39,10 @@ enum events { EVENTS_OUTCOME, EVENTS_DRAFTS };
 extern const char *const role_names[], *const stakes_names[], *const want_names[];
 extern const char *const language_names[];
 
-struct declaration; /* loop/variables.h */
-struct tool;	    /* loop/tool.h */
-struct stakes_rule; /* loop/stakes.h */
+struct declaration;    /* loop/variables.h */
+struct field_template; /* loop/output.h */
+struct tool;	       /* loop/tool.h */
+struct stakes_rule;    /* loop/stakes.h */
 
 enum { REFINEMENTS_UNSET = -1 };
 
@@ -99,6 +100,8 @@ struct profile {
 	int n_constraint;
 	const struct str *field; /* names of the draft's fields; may be empty */
 	int n_field;
+	const struct field_template *template; /* only of the fields that have one */
+	int n_template;
 	int64_t candidates; /* first drafts, 1 or 2; see loop/compare.h */
 	struct candidate_texts candidate[N_LANGUAGES];
 

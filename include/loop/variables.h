@@ -49,7 +49,16 @@ static inline bool variable_is_implied(const struct job_variable *variable)
  * every "items[N].price". */
 bool variable_is_named(struct str name, struct str wanted);
 
-enum variable_use { USE_IN_CHECK, USE_IN_STAKES_RULE, USE_AS_DATA_SUBJECT };
+/* Returns the value that a template means by @name, or NULL. @item selects among the values of a
+ * list, and is ignored for other variables. */
+const struct job_variable *variables_find(const struct job *, struct str name, int item);
+
+/* Finds a variable, or a member of a list by a name such as "items.price"; or returns NULL. *list
+ * is set to the list that the name refers to or lies in, or to NULL. */
+const struct declaration *declarations_find(const struct profile *, struct str name,
+					    const struct declaration **list);
+
+enum variable_use { USE_IN_CHECK, USE_IN_STAKES_RULE, USE_IN_TEMPLATE, USE_AS_DATA_SUBJECT };
 
 /* Whether the profile's declarations allow this use of the variable @name. If not, sets *err. */
 bool declarations_allow(const struct profile *, struct str name, enum variable_use,

@@ -287,6 +287,16 @@ bool locale_read(struct arena *a, struct str text, struct locale *out)
 	       read_name(a, before(name, "("), out);
 }
 
+bool locale_has_script(struct str tag, struct str script)
+{
+	char likely[ULOC_FULLNAME_CAPACITY], found[ULOC_SCRIPT_CAPACITY];
+	UErrorCode status = U_ZERO_ERROR;
+
+	uloc_addLikelySubtags(tag.p ? tag.p : "en", likely, sizeof(likely), &status);
+	uloc_getScript(likely, found, sizeof(found), &status);
+	return U_SUCCESS(status) && str_is(script, found);
+}
+
 struct str locale_shortest_tag(const struct locale *locale)
 {
 	char of_tag[ULOC_FULLNAME_CAPACITY], of_code[ULOC_FULLNAME_CAPACITY];

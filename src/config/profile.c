@@ -179,6 +179,10 @@ const struct field_row profile_rows[] = {
 	{"fields", &as_name, "Named parts of a draft, such as subject and body.",
 	 PROFILE_LIST(field), .max = NAME_BYTES_MAX, .min_items = 1, .max_items = FIELDS_MAX,
 	 .is_unique = true},
+	{"template", &as_templates,
+	 "Fixed text around each field of the draft, such as a greeting and a legal footer. Each "
+	 "is a string, or a map by language.",
+	 KEYS(profile)},
 	{"checks", &as_check, "Deterministic checks run on every draft.",
 	 PROFILE_LIST(check), .rows = check_rows, .max_items = CHECKS_MAX, .is_unique = true},
 	{"tools", &as_tool, "External commands run on every draft, in the order listed.",

@@ -41,4 +41,12 @@ void profile_complete_variables(struct arena *a, struct profile *);
 void profile_check_variables(struct field_reader *, const struct node *root,
 			     const struct profile *);
 
+/* ---- profile_template.c ---- */
+
+extern const struct field_type as_templates; /* the member is the whole struct profile */
+
+/* Validates each template against the profile's fields and variables. */
+void profile_check_templates(struct field_reader *, const struct node *root,
+			     const struct profile *);
+
 #endif

@@ -24,10 +24,22 @@ bool variable_is_named(struct str name, struct str wanted)
 	return at == wanted.n;
 }
 
-/* Finds a variable, or a member of a list by a name such as "items.price". *list is set to the list
- * that the name refers to or lies in, or to NULL. */
-static const struct declaration *find(const struct profile *profile, struct str name,
-				      const struct declaration **list)
+const struct job_variable *variables_find(const struct job *job, struct str name, int item)
+{
+	const struct job_variable *found = str_row(name, job->variable, job->n_variable);
+
+	for (int i = 0; !found && i < job->n_variable; i++) {
+		const struct job_variable *v = &job->variable[i];
+
+		if ((v->item < 0 ? v->typed.name.n == name.n : v->item == item) &&
+		    variable_is_named(v->typed.name, name))
+			found = v;
+	}
+	return found;
+}
+
+const struct declaration *declarations_find(const struct profile *profile, struct str name,
+					    const struct declaration **list)
 {
 	const struct declaration *found = str_row(name, profile->variable, profile->n_variable);
 
@@ -62,13 +74,13 @@ static bool reject_undeclared(const struct profile *profile, struct str name, st
 bool declarations_allow(const struct profile *profile, struct str name, enum variable_use use,
 			struct err *err)
 {
-	const struct declaration *list, *found = find(profile, name, &list);
+	const struct declaration *list, *found = declarations_find(profile, name, &list);
 
 	if (!profile->n_variable && use != USE_AS_DATA_SUBJECT)
 		return true;
 	if (!found || found->is_implied)
 		return reject_undeclared(profile, name, err);
-	if (list && use != USE_IN_STAKES_RULE)
+	if (list && use != USE_IN_STAKES_RULE && use != USE_IN_TEMPLATE)
 		return ERR_SET(err, false, "\"%s\" is a list; name a variable with a single value",
 			       list->name.p);
 	if (found->n_member)

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "check/entity/facts.h"
 #include "loop/job/given.h"
+#include "loop/output.h"
 #include "loop/stakes.h"
 
 #include <inttypes.h>
@@ -126,6 +127,8 @@ enum dead_reason job_bind(struct arena *a, struct job *job, const struct profile
 	end_binding(a, job, profile);
 	stakes_settle(job, profile);
 	reason = feasible_validate(job, profile, err);
+	if (reason == DEAD_NONE)
+		reason = output_validate_job(profile, job, err);
 	return reason == DEAD_NONE ? given_bind(job, profile, err) : reason;
 }
 
@@ -161,6 +164,9 @@ struct evidence *job_evidence(struct arena *a, const struct job *job, const stru
 	}
 	for (int i = 0; i < profile->n_constraint; i++)
 		evidence_add(e, profile->constraint[i], STR_OF("profile"), TRUSTED);
+	for (int i = 0; i < profile->n_template; i++)
+		evidence_add(e, output_template(profile, job, profile->template[i].field),
+			     STR_OF("profile"), TRUSTED);
 	evidence_add_checks(e, profile->check, profile->n_check, STR_OF("profile"), TRUSTED);
 	e->facts = facts_new(a, &job->spec, &more);
 	return e;

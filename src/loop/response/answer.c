@@ -28,6 +28,13 @@ struct str field_text(const struct field *f, struct str whole)
 	return str_sub(whole, (size_t)f->at, (size_t)f->n);
 }
 
+struct str answer_part(const struct answer *answer, struct str name)
+{
+	const struct field *f = str_row(name, answer->field, answer->n_field);
+
+	return f ? field_text(f, answer->text) : answer->text;
+}
+
 struct span subject_of(const struct field *field, int n_field)
 {
 	const struct field *f = str_row(STR_OF("subject"), field, n_field);

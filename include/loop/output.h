@@ -1,0 +1,71 @@
+/*
+ * loop/output.h - the output: a draft inside the templates of its profile.
+ *
+ * A field's template has the placeholder of that field exactly once, and may name variables,
+ * including private ones. A line is repeated for each item of the list that it names, and left out
+ * if a variable in it has no value. Neither the draft nor a value is searched for placeholders.
+ *
+ * Checks, spans, edits and the judge work on the draft. It is rendered once, when it is released.
+ * That cannot fail, because the profile, the job and the draft have each been validated before.
+ */
+#ifndef LOOP_OUTPUT_H
+#define LOOP_OUTPUT_H
+
+#include "loop/answer.h"
+#include "loop/job.h"
+#include "loop/localized.h"
+
+enum { TEMPLATE_BYTES_MAX = 32 << 10 }; /* of one field in one language */
+enum { FRAME_BYTES_MAX = 64 << 10 };	/* the same with the values filled in */
+
+struct field_template {
+	struct str field; /* "text" if the profile has no fields */
+	struct localized text;
+};
+
+struct placeholder {
+	struct str whole; /* "{{ name }}"; the rest of the text if the braces are never closed */
+	struct str name;  /* absent if the braces are never closed */
+};
+
+/* Finds the next placeholder, and moves *rest past it. Returns false if there is none. */
+bool placeholder_next(struct str *rest, struct placeholder *out);
+
+/* Returns the template of @field in the job's language, or an absent string. */
+struct str output_template(const struct profile *, const struct job *, struct str field);
+
+/* The text that a template puts around one field of a draft. */
+struct frame {
+	struct str before, after;
+};
+
+/* Fills in the template of @field, in @a. Both strings are empty if the field has no template. They
+ * are absent if they would exceed FRAME_BYTES_MAX, which does not happen for a bound job. */
+struct frame output_frame(struct arena *a, const struct profile *, const struct job *,
+			  struct str field);
+
+/* Returns the output for a draft of a bound job. It is allocated in @a, or borrows from @draft. */
+struct answer output_render(struct arena *a, const struct profile *, const struct job *,
+			    const struct answer *draft);
+
+/* Checks that the templates can be filled in safely with the job's values. Errors are as for
+ * job_bind(), which calls it. */
+enum dead_reason output_validate_job(const struct profile *, const struct job *,
+				     struct err *err) MUST_CHECK;
+
+/* Returns the first line break or encoded word (RFC 2047) in a subject; n is 0 if it has none. */
+struct span subject_defect(struct str text);
+
+/* Why a draft can never be released, whichever checks the profile has or a reviewer overrides. */
+struct draft_defect {
+	struct str field;		  /* absent if the draft has no such defect */
+	struct span span;		  /* in the draft */
+	struct str sentence[N_LANGUAGES]; /* for models and reviewers; quotes only the profile */
+};
+
+/* Finds a placeholder of the job's templates in @draft, or a subject that is not one plain line.
+ * The sentences are allocated in @a. */
+struct draft_defect output_find_defect(struct arena *a, const struct profile *, const struct job *,
+				       const struct answer *draft);
+
+#endif

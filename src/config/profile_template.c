@@ -1,0 +1,158 @@
+/*
+ * config/profile_template.c - reads, stores and validates the key `template` of a profile.
+ *
+ * The rules guarantee that rendering (loop/output.h) puts each field of the draft into the output
+ * exactly once, whatever values a job has.
+ */
+#include "config/profile_keys.h"
+
+#include "loop/format.h"
+#include "loop/output.h"
+
+#include <stdlib.h>
+
+enum { QUOTED_BYTES_MAX = 40 };
+
+static const struct field_row text_row = {
+	"text", &as_localized, MEMBER(struct field_template, text), .max = TEMPLATE_BYTES_MAX};
+
+static bool read_templates(struct field_reader *r, const struct field_row *row,
+			   const struct node *node, void *member)
+{
+	struct field_template *all = arena_array(r->a, struct field_template, node->n_child);
+	struct profile *profile = member;
+
+	if (node->kind != NODE_MAP)
+		return field_reject(r, node, NULL,
+				    "expected a map by field; put this text under the name of its "
+				    "field, or under `text:` if the profile has no fields");
+	for (const struct node *field = node->child; field; field = field->next) {
+		all[field->index].field = arena_str(r->a, field->key);
+		field_read_value(r, &text_row, field, &all[field->index]);
+	}
+	qsort(all, (size_t)node->n_child, sizeof(*all), str_order); /* as in the stored form */
+	profile->template = all;
+	profile->n_template = node->n_child;
+	return true;
+}
+
+static struct node *write_templates(struct arena *a, const struct field_row *row,
+				    const void *member)
+{
+	const struct profile *profile = member;
+	struct node *map = node_new(a, NODE_MAP, str_c(NULL));
+
+	for (int i = 0; i < profile->n_template; i++)
+		node_append(map, profile->template[i].field,
+			    as_localized.write(a, &text_row, &profile->template[i].text));
+	return map->child ? map : NULL;
+}
+
+const struct field_type as_templates = {"map", NODE_MAP | NODE_WORD, read_templates,
+					write_templates, NULL};
+
+/* ---- validation ---- */
+
+/* What one line of a template names. */
+struct line {
+	int n_field;			/* placeholders of the template's own field */
+	const struct declaration *list; /* or NULL */
+	struct str varying;		/* a list or an optional variable, or absent */
+};
+
+static bool add_placeholder(const struct profile *profile, struct str field,
+			    const struct placeholder *p, struct line *line, struct err *err)
+{
+	int n_field;
+	const struct str *fields = format_parts(profile, &n_field);
+	const struct declaration *list, *found = declarations_find(profile, p->name, &list);
+
+	if (!p->name.n || str_has(p->name, "{") || str_has(p->name, "}"))
+		return ERR_SET(err, false, "\"%.*s\" is not a placeholder; write {{NAME}}",
+			       STR_ARG(str_cut(p->whole, QUOTED_BYTES_MAX)));
+	if (str_eq(p->name, field)) {
+		line->n_field++;
+		return true;
+	}
+	if (str_row(p->name, fields, n_field))
+		return ERR_SET(err, false, "{{%.*s}} is another field; use only {{%s}} here",
+			       STR_ARG(p->name), field.p);
+	if (!declarations_allow(profile, p->name, USE_IN_TEMPLATE, err))
+		return false;
+	if (list && line->list && list != line->list)
+		return ERR_SET(err, false,
+			       "names the lists \"%s\" and \"%s\"; put each on its own line",
+			       line->list->name.p, list->name.p);
+	if (list)
+		line->list = list;
+	if (list || (found && found->value.is_optional))
+		line->varying = p->name;
+	return true;
+}
+
+static bool validate_line(const struct profile *profile, struct str field, struct str text,
+			  int *n_field, struct err *err)
+{
+	struct line line = {0};
+
+	for (struct placeholder p; placeholder_next(&text, &p);)
+		if (!add_placeholder(profile, field, &p, &line, err))
+			return false;
+	*n_field += line.n_field;
+	if (*n_field > 1)
+		return ERR_SET(err, false, "{{%s}} is used twice; remove one", field.p);
+	if (line.n_field && line.varying.p)
+		return ERR_SET(err, false,
+			       "the line with {{%s}} cannot be left out or repeated, so it cannot "
+			       "name {{%.*s}}, which is %s",
+			       field.p, STR_ARG(line.varying), line.list ? "in a list" : "optional");
+	return true;
+}
+
+static bool validate_text(const struct profile *profile, struct str field, struct str text,
+			  struct err *err)
+{
+	const struct str one_line = str_sub(text, 0, text.n - str_ends(text, STR_OF("\n")));
+	struct str line;
+	int n_field = 0;
+
+	if (str_is(field, "subject") && subject_defect(one_line).n)
+		return ERR_SET(err, false,
+			       "a subject must be one line of plain text; remove the line break or "
+			       "the encoded word");
+	for (int line_no = 1; str_part(&text, "\n", &line); line_no++)
+		if (!validate_line(profile, field, line, &n_field, err)) {
+			if (line_no > 1 || text.n > 0)
+				err_at(err, "line %d: ", line_no);
+			return false;
+		}
+	return n_field == 1 ||
+	       ERR_SET(err, false, "{{%s}} is missing; add it where the model's text belongs",
+		       field.p);
+}
+
+void profile_check_templates(struct field_reader *r, const struct node *root,
+			     const struct profile *p)
+{
+	int n_field;
+	const struct str *fields = format_parts(p, &n_field);
+	struct err err;
+
+	for (const struct field_template *t = p->template; t < p->template + p->n_template; t++) {
+		const struct node *node = node_get(node_get(root, STR_OF("template")), t->field);
+
+		if (!str_row(t->field, fields, n_field)) {
+			field_reject(r, node, NULL, "there is no such field; %s",
+				     p->n_field ? "name one of `fields`"
+						: "without `fields`, the only one is `text`");
+			continue;
+		}
+		for (int i = 0; i < t->text.n; i++) {
+			const struct translation *one = &t->text.translation[i];
+
+			if (!validate_text(p, t->field, one->text, &err))
+				field_reject(r, localized_node(node, one->tag), NULL, "%s",
+					     err.text);
+		}
+	}
+}

@@ -1,0 +1,157 @@
+/*
+ * loop/output/render.c - fills in a profile's templates with a job's values, and puts them around
+ * a draft.
+ *
+ * A template is rendered line by line into the text before its field and the text after it. The
+ * draft is only placed between the two, so nothing in it can be expanded.
+ */
+#include "loop/output.h"
+
+#include "loop/format.h"
+#include "loop/variables.h"
+
+enum { NO_ITEM = -1 };
+
+bool placeholder_next(struct str *rest, struct placeholder *out)
+{
+	const size_t n_brace = strlen("{{");
+	const int64_t open = str_find(*rest, STR_OF("{{"), 0);
+
+	if (open < 0)
+		return false;
+	const struct str from = str_sub(*rest, (size_t)open, rest->n);
+	const int64_t close = str_find(from, STR_OF("}}"), n_brace);
+
+	*out = (struct placeholder){.whole = from};
+	if (close >= 0) {
+		out->whole.n = (size_t)close + n_brace;
+		out->name = str_trim(str_sub(from, n_brace, (size_t)close - n_brace));
+	}
+	*rest = str_sub(from, out->whole.n, from.n);
+	return true;
+}
+
+struct str output_template(const struct profile *profile, const struct job *job, struct str field)
+{
+	const struct field_template *t = str_row(field, profile->template, profile->n_template);
+
+	return t ? localized_text(&t->text, job->spec.locale) : str_c(NULL);
+}
+
+/* ---- one template ---- */
+
+struct renderer {
+	const struct job *job;
+	struct str field;
+	struct buf out;
+	size_t field_at; /* where in `out` the draft belongs */
+};
+
+/* Returns the last item of the list that @line names, or NO_ITEM. */
+static int last_item(const struct job *job, struct str line)
+{
+	int last = NO_ITEM;
+
+	for (struct placeholder p; placeholder_next(&line, &p);)
+		for (int i = 0; i < job->n_variable; i++)
+			if (job->variable[i].item > last &&
+			    variable_is_named(job->variable[i].typed.name, p.name))
+				last = job->variable[i].item;
+	return last;
+}
+
+static bool has_all_values(const struct renderer *r, struct str line, int item)
+{
+	for (struct placeholder p; placeholder_next(&line, &p);)
+		if (!str_eq(p.name, r->field) && !variables_find(r->job, p.name, item))
+			return false;
+	return true;
+}
+
+static void put_line(struct renderer *r, struct str line, int item)
+{
+	struct str rest = line;
+
+	for (struct placeholder p; placeholder_next(&rest, &p); line = rest) {
+		buf_put(&r->out, line.p, (size_t)(p.whole.p - line.p));
+		if (str_eq(p.name, r->field))
+			r->field_at = r->out.n;
+		else
+			buf_str(&r->out, variables_find(r->job, p.name, item)->typed.value);
+	}
+	buf_str(&r->out, line);
+	buf_putc(&r->out, '\n');
+}
+
+/* Writes @line once, or once for each item of its list. Returns false if it is left out. */
+static bool put_lines(struct renderer *r, struct str line)
+{
+	const int last = last_item(r->job, line);
+	bool is_written = false;
+
+	for (int item = last == NO_ITEM ? NO_ITEM : 0; item <= last && !r->out.full; item++)
+		if (has_all_values(r, line, item)) {
+			put_line(r, line, item);
+			is_written = true;
+		}
+	return is_written;
+}
+
+/* A paragraph that is left out entirely takes the blank line after it along. */
+static void put_template(struct renderer *r, struct str template)
+{
+	bool is_paragraph_written = false, is_line_left_out = false;
+
+	for (struct str line; str_part(&template, "\n", &line);) {
+		if (str_trim(line).n > 0) {
+			is_line_left_out = !put_lines(r, line);
+			is_paragraph_written |= !is_line_left_out;
+			continue;
+		}
+		if (is_paragraph_written || !is_line_left_out)
+			buf_putc(&r->out, '\n');
+		is_paragraph_written = is_line_left_out = false;
+	}
+}
+
+struct frame output_frame(struct arena *a, const struct profile *profile, const struct job *job,
+			  struct str field)
+{
+	struct renderer r = {job, field, BUF(FRAME_BYTES_MAX), 0};
+
+	put_template(&r, output_template(profile, job, field));
+	const bool is_too_large = r.out.full;
+	struct str text = arena_take(a, &r.out);
+
+	if (is_too_large)
+		return (struct frame){{0}, {0}};
+	/* Like a draft, an output does not end with a line break. */
+	while (text.n > r.field_at && text.p[text.n - 1] == '\n')
+		text.n--;
+	return (struct frame){str_sub(text, 0, r.field_at), str_sub(text, r.field_at, text.n)};
+}
+
+/* ---- the output ---- */
+
+struct answer output_render(struct arena *a, const struct profile *profile, const struct job *job,
+			    const struct answer *draft)
+{
+	struct str text[FIELDS_MAX];
+	struct answer output;
+	int n;
+	const struct str *field = format_parts(profile, &n);
+
+	if (!profile->n_template)
+		return *draft;
+	for (int i = 0; i < n; i++) {
+		const struct frame frame = output_frame(a, profile, job, field[i]);
+		struct buf whole = BUF(SIZE_MAX / 2);
+
+		buf_str(&whole, frame.before);
+		buf_str(&whole, answer_part(draft, field[i]));
+		buf_str(&whole, frame.after);
+		text[i] = arena_take(a, &whole);
+	}
+	answer_join(a, profile, text, &output);
+	return output;
+}
