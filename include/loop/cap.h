@@ -2,7 +2,8 @@
  * loop/cap.h - sets the output cap and deadline of a call, and names the limit that ended a job.
  *
  * LLM APIs apply a single cap to reasoning and text. A profile's `max_output_tokens` covers only
- * the text, so each call adds an allowance for reasoning. All counts are in tokens.
+ * the text, so each call adds an allowance for reasoning. A critique also gets space for its
+ * accounts of derived figures. All counts are in tokens.
  */
 #ifndef LOOP_CAP_H
 #define LOOP_CAP_H
@@ -11,6 +12,9 @@
 
 /* Returns the cap of a role's first call to this model, ignoring the job's budget. */
 int64_t cap_first(const struct profile *, enum role, const struct model *);
+
+/* Returns what the accounts of derived figures add to the cap of this call. */
+int64_t cap_for_figures(const struct history *, const struct call *);
 
 /* Sets max_output_tokens and capped_by of an LLM call. @by_tokens and @by_money are the output
  * tokens that the job's two budgets still allow. Only the reasoning allowance shrinks to fit, so

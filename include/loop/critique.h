@@ -5,6 +5,8 @@
  * members may come in any order, and unknown members are counted and ignored.
  *
  *	nonce     the nonce of this call, which a verdict copied from the input cannot contain
+ *	figures   only if the draft has derived figures (loop/figures.h): exactly one object for
+ *	          each, with figure (its number), derivation (not blank) and supported (a boolean)
  *	ratings   "ok" or "issue" for each category of the profile
  *	issues    objects with category, snippet, suggestion and severity (1 to 5). The five most
  *	          severe are kept. With `critique: plain_issues` an issue may be a string, which
@@ -12,6 +14,9 @@
  *	reasons   an optional string
  *	score     0 to score_max
  *	verdict   "pass" or "fail"
+ *
+ * Each occurrence of an unsupported figure becomes an issue of severity 5, after the five that are
+ * kept. If one of those already quotes it, that issue gets the severity and the derivation instead.
  *
  * The object is rejected if the preceding text calls it an example, or if "FAIL" follows a pass.
  *
@@ -21,11 +26,14 @@
 #ifndef LOOP_CRITIQUE_H
 #define LOOP_CRITIQUE_H
 
+#include "loop/figures.h"
 #include "loop/format.h"
 #include "loop/job.h"
 #include "loop/unwrap.h"
 
 enum { ISSUE_SEVERITY_MIN = 1, ISSUE_SEVERITY_MAX = 5, INVALID_CITATION_BYTES_MAX = 200 };
+
+struct draft;
 
 struct issue {
 	struct str category, snippet, suggestion;
@@ -35,6 +43,7 @@ struct issue {
 	struct str source;		   /* id of the cited source, or absent */
 	struct str invalid_citation;	   /* prefix of an unknown source id, or absent */
 	const struct check_result *failed; /* the failed check behind this issue, or NULL */
+	bool is_about_figure;		   /* it quotes an unsupported figure */
 };
 
 /* A critic's verdict on a draft, or a tool's findings in it. */
@@ -49,17 +58,19 @@ struct critique {
 	enum shape shape;   /* of the response, if valid */
 	const struct issue *issue;
 	int n_issue;
+	const struct account *account; /* of each derived figure of the draft, if valid */
+	int n_account, n_unsupported;
 	int n_cut;	/* issues that were dropped because there were more than five */
 	int n_unlisted; /* categories rated "issue" that have no issue in the list */
 	int n_ignored;	/* unknown members */
 };
 
-/* Parses the critique of @draft into @a. Always fills *out; check out->valid. */
+/* Parses the critique of a draft into @a. Always fills *out; check out->valid. */
 void critique_read(struct arena *a, const struct profile *, const struct job *,
-		   const struct nonce *, struct str response, struct str draft,
+		   const struct nonce *, struct str response, const struct draft *,
 		   struct critique *out);
 
-/* Whether ratings, verdict and score let the draft pass. */
+/* Whether accounts, ratings, verdict and score let the draft pass. */
 bool critique_passes(const struct profile *, const struct critique *);
 
 /* Converts a failed check to an issue. A hard check's severity is raised to at least @threshold.

@@ -7,6 +7,7 @@
 #define LOOP_FAILED_CHECKS_H
 
 #include "loop/answer.h"
+#include "loop/figures.h"
 #include "loop/job.h"
 
 struct failed_check {
@@ -23,10 +24,15 @@ struct failed_checks {
 	const struct failed_check *failed; /* those of the profile first, then the job's own */
 	int n, n_hard;
 	struct str skipped; /* see check_skipped_names() */
+	struct draft_figures figures;
 };
 
 /* @text comes from answer_join() and is valid UTF-8. The result is allocated in @a. */
 struct failed_checks failed_checks_of(struct arena *a, const struct profile *, const struct job *,
 				      const struct answer *text);
+
+/* The same for a reviewer's edit, whose derived figures are recorded but never fail. */
+struct failed_checks failed_checks_of_edit(struct arena *a, const struct profile *,
+					   const struct job *, const struct answer *text);
 
 #endif

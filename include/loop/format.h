@@ -7,9 +7,10 @@
  *	want         with structured output                     schema_mode: none
  *	draft        {"text": ".."}, or a member for each field <text-NONCE>..</text-NONCE>
  *	edits        {"edits": [{"span": 1, "text": ".."}]}     <1-NONCE>..</1-NONCE>
- *	critique     {"nonce", "ratings", "issues", "reasons", "score", "verdict"}
+ *	critique     {"nonce", "figures", "ratings", "issues", "reasons", "score", "verdict"}
  *	comparison   {"nonce", "reasons", "better"}
  *
+ * A critique has `figures` only if its draft has derived figures, which @with_figures says below.
  * These functions describe the format to the model; answer.h, critique.h and compare.h parse it.
  */
 #ifndef LOOP_FORMAT_H
@@ -44,13 +45,13 @@ const struct str *format_parts(const struct profile *, int *n);
 /* Whether the role's draft has an additional part, "confidence". */
 bool format_has_confidence(const struct profile *, enum role);
 
-/* Writes the response's JSON Schema, or nothing if the model has no schema mode. The schema is the
- * same for all jobs. It has no bounds on lengths or numbers, because some servers reject them. */
-void format_schema(const struct profile *, enum role, enum want, const struct model *,
-		   struct buf *out);
+/* Writes the response's JSON Schema, or nothing if the model has no schema mode. The schema has no
+ * job data, and no bounds on lengths or numbers, because some servers reject them. */
+void format_schema(const struct profile *, enum role, enum want, bool with_figures,
+		   const struct model *, struct buf *out);
 
-/* Explains the format to the model. The text is the same for all jobs. */
-void format_instructions(const struct profile *, enum role, enum want, const struct model *,
-			 enum language, struct buf *out);
+/* Explains the format to the model. The text has no job data. */
+void format_instructions(const struct profile *, enum role, enum want, bool with_figures,
+			 const struct model *, enum language, struct buf *out);
 
 #endif

@@ -52,7 +52,8 @@ struct history {
  * and earlier calls are not affected. Data that the entries point to must outlive the job. */
 void history_use_models(struct history *, const struct model model[N_ROLES]);
 
-/* Runs all checks of the profile and the job on a draft that has its text and fields. */
+/* Runs all checks of the profile and the job on a draft that has its text and fields, and
+ * gathers its figures. */
 void history_check_draft(const struct history *, struct draft *);
 
 /* Adds a copy of a checked draft, and numbers it. */
@@ -61,7 +62,7 @@ const struct draft *history_add_draft(struct history *, const struct draft *);
 /*
  * Returns the number of the draft to escalate if none passes, or -1 if there are no drafts. Drafts
  * are ranked by fewest failed hard checks, then highest score, then most recent. A candidate that
- * lost its comparison is excluded.
+ * lost its comparison is excluded, and an unsupported figure makes the score count as 0.
  */
 int history_best_draft(const struct history *);
 
@@ -83,6 +84,12 @@ bool history_has_given_issues(const struct history *, int draft_no);
 
 /* Returns the latest valid critique of a draft, or an empty one if the job supplied its issues. */
 const struct critique *history_critique_of(const struct history *, int draft_no);
+
+/* Returns the number of derived figures that the response to this call must account for. */
+int history_figures_asked(const struct history *, const struct call *);
+
+/* Whether each figure of the draft is copied, or supported by the critique of this very draft. */
+bool history_is_accounted(const struct history *, const struct draft *);
 
 /*
  * Returns the *n issues that the refiner must fix in a critiqued draft: those supplied with the

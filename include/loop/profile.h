@@ -135,6 +135,10 @@ int profile_n_roles(const struct profile *);
 /* Returns a role's model. In oneshot mode, the generator's model also fixes supplied issues. */
 const struct model *profile_model(const struct profile *, enum role);
 
+/* Derived figures go to the critic only where a structured critique follows every draft. Anywhere
+ * else they fail, because nothing would verify them. */
+enum derived_policy profile_derived_policy(const struct profile *);
+
 /* Whether any role that the profile uses has a model with this name. */
 bool profile_uses(const struct profile *, struct str model_name);
 

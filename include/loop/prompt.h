@@ -9,9 +9,12 @@
  *	         Followed by the profile's rules and the response format (loop/format.h).
  *	user     {{task}} {{variables}} {{constraints}} {{sources}} {{draft}} {{other}} {{checks}}
  *	         {{issues}} {{approach}}
- *	         Followed by the defects of the previous response, and the nonce or delimiters.
+ *	         Followed by the lost and derived figures (for a critique), the defects of the
+ *	         previous response, and the nonce or delimiters.
  *
  * The system message is the same for all jobs of a profile and language, so providers can cache it.
+ * The critic's has a second variant, for drafts with derived figures.
+ *
  * Untrusted text from a job, source or model is enclosed in the fence lines "<<<NONCE" and
  * "NONCE>>>". It cannot break out of its fence, because its author cannot predict the nonce.
  */

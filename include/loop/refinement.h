@@ -1,10 +1,10 @@
 /*
  * loop/refinement.h - refines a draft by splicing the refiner's edits into the flagged spans.
  *
- * A span is a passage quoted by the critic or a tool, or a sentence that fails a check. Overlapping
- * spans are merged. If any issue has no span, the refiner rewrites the whole text, and the spans
- * are the affected fields. Bytes outside the spans never change, except that deleting a span also
- * removes its list bullet and the whitespace on one side.
+ * A span is a passage quoted by the critic or a tool, or a sentence that fails a check or has an
+ * unsupported figure. Overlapping spans are merged. If any issue has no span, the refiner rewrites
+ * the whole text, and the spans are the affected fields. Bytes outside the spans never change,
+ * except that deleting a span also removes its list bullet and the whitespace on one side.
  *
  * A span stays open if its edit is missing or changes nothing. The other edits are accepted, unless
  * together they fail a hard check that the draft passed.

@@ -134,6 +134,7 @@ struct table {
 	H(BIGINT, job_no) H(SMALLINT, draft_no) H(INTEGER, step_no) H(SMALLINT, from_draft_no) \
 	P(TEXT, body) \
 	P(TEXT, checks) /* a JSON array of {name, type, hard, severity, status, detail, at, n} */ \
+	P(TEXT, figures) /* figures_json() */ \
 	H(SHA, seal) \
 	H(INTEGER, n_hard_failed) H(INTEGER, n_failed) H(SMALLINT, confidence_permille) \
 	H(INTEGER, n_bytes) H(INTEGER, n_changed) \
@@ -142,7 +143,7 @@ struct table {
 #define CRITIQUE_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, draft_no) \
 	H(BOOLEAN, valid) P(TEXT, invalid_reason) H(SMALLINT, score) H(TEXT, verdict) \
-	P(TEXT, reasons) \
+	P(TEXT, reasons) P(TEXT, figures) /* accounts_json() */ \
 	H(SHA, seal) \
 	H(SMALLINT, n_issue) H(INTEGER, n_ignored) H(TEXT, shape) H(INTEGER, n_cut) \
 	H(SMALLINT, n_unlisted)

@@ -63,12 +63,16 @@ struct draft {
 	struct str text;
 	const struct field *field; /* parts of the text, see loop/answer.h */
 	int n_field;
+	bool is_edit; /* a reviewer wrote it, so its derived figures are only recorded */
 	const struct check_result *result; /* of the profile's checks, then of the job's */
 	int n_result, n_hard_failed, n_failed;
+	struct draft_figures figures;
 	int64_t score;		     /* of its latest valid critique; -1: none yet */
 	const struct change *change; /* against the draft `from` */
 	int n_change;
-	bool rewritten;			 /* produced by a rewrite, not by edits */
+	bool rewritten;		/* produced by a rewrite, not by edits */
+	const struct str *lost; /* the figures and values that the rewrite dropped */
+	int n_lost;
 	int64_t confidence_permille;	 /* reported by the generator, or -1 */
 	uint8_t squeezed_sha[SHA_BYTES]; /* to detect a repeated draft */
 };

@@ -330,6 +330,7 @@ create table draft (
 	from_draft_no       smallint,                      -- the draft it refines
 	body                personal_text compression lz4,
 	checks              personal_text compression lz4, -- JSON array of results
+	figures             personal_text compression lz4, -- JSON array; see v_figure
 	seal                bytea not null,
 	n_hard_failed       int not null,
 	n_failed            int not null,
@@ -351,6 +352,8 @@ create table critique (
 	score          smallint,                    -- 0..100; null: invalid or not requested
 	verdict        text,
 	reasons        personal_text compression lz4,
+	-- JSON array of {figure, derivation, supported}, if the draft has derived figures.
+	figures        personal_text compression lz4,
 	seal           bytea not null,
 	n_issue        smallint not null,
 	n_ignored      int not null,

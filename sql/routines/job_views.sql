@@ -105,6 +105,20 @@ cross join lateral (
 	where d.job_no = j.job_no and d.draft_no = coalesce(o.draft_no, d.draft_no)
 	order by d.draft_no desc limit 1) last;
 
+-- One row for each figure in a draft; `at` and `length` are bytes. A copied figure has a source. A
+-- derived one has a number, which equal figures share, and the critic's account once there is one.
+create or replace view v_figure as
+select d.job_no, d.draft_no, f.at, f.length, f.text, f.source, figure, a.derivation, a.supported
+from draft d
+cross join json_to_recordset(d.figures::json)
+	as f (text text, at int, length int, source text, figure int)
+left join lateral (
+	select a.* from json_to_recordset((select c.figures::json from critique c
+		where (c.job_no, c.draft_no) = (d.job_no, d.draft_no) and c.figures is not null
+		order by c.step_no desc limit 1))
+		as a (figure int, derivation text, supported boolean)
+) a using (figure);
+
 -- The 95% Wilson score interval of the proportion k / n, in permille (Wilson 1927).
 create or replace function wilson_interval(k bigint, n bigint, out low int, out high int)
 language sql immutable parallel safe as $$
@@ -138,5 +152,5 @@ grant execute on routine wilson_interval
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_critique, v_failure, v_intent, v_unanswered, v_violation
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_call, v_edit_ratio, v_job, v_profile
+grant select on v_call, v_edit_ratio, v_figure, v_job, v_profile
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -190,6 +190,31 @@ static struct position position_of(struct str text, int64_t at)
 	return position;
 }
 
+static void print_figures(struct terminal *term, struct str text, struct figures figures)
+{
+	for (const struct figure *f = figures.figure; f < figures.figure + figures.n; f++) {
+		terminal_say(term, "         \"{}\" ", span_text(text, f->span));
+		if (f->source.p)
+			terminal_say(term, "copied from {}\n", f->source);
+		else
+			terminal_printf(term, "is not in the job\n");
+	}
+}
+
+static void put_figures(struct json_out *o, struct str text, struct figures figures)
+{
+	json_open(o, "figures", '[');
+	for (const struct figure *f = figures.figure; f < figures.figure + figures.n; f++) {
+		json_open(o, NULL, '{');
+		json_put_str(o, "text", span_text(text, f->span));
+		json_put_int(o, "at", f->span.at);
+		json_put_int(o, "bytes", f->span.n);
+		json_put_str(o, "source", f->source);
+		json_close(o, '}');
+	}
+	json_close(o, ']');
+}
+
 static void print_result(struct terminal *term, const struct answer *answer,
 			 const struct check_result *r)
 {
@@ -217,6 +242,7 @@ static void print_result(struct terminal *term, const struct answer *answer,
 				(long long)position.column);
 	}
 	terminal_printf(term, "\n");
+	print_figures(term, checked_text(r->check, answer), r->figures);
 }
 
 static void put_result(struct json_out *o, const struct answer *answer,
@@ -231,6 +257,8 @@ static void put_result(struct json_out *o, const struct answer *answer,
 		json_put_int(o, "at", r->at);
 		json_put_int(o, "bytes", r->n);
 	}
+	if (r->figures.n > 0)
+		put_figures(o, checked_text(r->check, answer), r->figures);
 	json_close(o, '}');
 }
 
@@ -282,6 +310,7 @@ static bool run_checks(struct arena *a, const struct checklist *list, const stru
 	bool passed = true;
 
 	whole.evidence = job_evidence(a, &list->job, list->profile ? list->profile : &no_profile);
+	whole.derived = list->profile ? profile_derived_policy(list->profile) : DERIVED_TO_CRITIC;
 	whole.extra_work = (int64_t)(answer->text.n / WORK_BYTES) * CHECK_WORK_MAX;
 	for (int i = 0; i < answer->n_field; i++) {
 		part[i] = whole;
@@ -378,5 +407,8 @@ const struct command check_text_command = {
 		 "at most 64 MiB. If the profile has fields, pass them as a JSON object:\n"
 		 "{\"subject\": \"...\", \"body\": \"...\"}. Positions are LINE:COLUMN within a "
 		 "field.\n"
+		 "A `grounding` check lists each figure with its source. A derived figure passes\n"
+		 "here, because it is left to the critic, unless the profile has no critic or the\n"
+		 "check says `derived: never`.\n"
 		 "`draftmill help checks` lists the check types.",
 };

@@ -123,6 +123,18 @@ static void explain_failed_checks(struct play *play, const struct draft *d)
 				   STR_ARG(d->result[i].check->name), STR_ARG(d->result[i].detail));
 }
 
+/* The author of a sample needs these numbers to write the critic's accounts. */
+static void explain_derived_figures(struct play *play, const struct draft *d)
+{
+	int next_no = 1;
+
+	for (int i = 0; i < d->figures.n; i++)
+		if (d->figures.figure[i].no == next_no)
+			buf_printf(add_difference(play), "draft %d, derived figure %d is \"%.*s\"",
+				   d->no, next_no++,
+				   STR_ARG(span_text(d->text, d->figures.figure[i].span)));
+}
+
 /* Explains the outcome using the last draft, refinement and critique. */
 static void explain_outcome(struct play *play)
 {
@@ -131,8 +143,10 @@ static void explain_outcome(struct play *play)
 	if (play->job->stakes == STAKES_HIGH)
 		buf_printf(add_difference(play), "the stakes are high by %.*s",
 			   STR_ARG(play->job->stakes_source));
-	if (h->n_draft)
+	if (h->n_draft) {
 		explain_failed_checks(play, &h->draft[h->n_draft - 1]);
+		explain_derived_figures(play, &h->draft[h->n_draft - 1]);
+	}
 	if (h->n_rejected) {
 		buf_printf(add_difference(play), "refiner: %s",
 			   refinement_explain(h->rejected[h->n_rejected - 1]));

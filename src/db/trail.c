@@ -124,7 +124,7 @@ static size_t step_bytes(const struct step_rows *rows)
 {
 	size_t n = rows->step.response.n;
 	if (rows->draft)
-		n += rows->draft->body.n + rows->draft->checks.n;
+		n += rows->draft->body.n + rows->draft->checks.n + rows->draft->figures.n;
 	for (int i = 0; i < rows->n_event; i++)
 		n += rows->event[i].payload.n;
 	return n;

@@ -24,7 +24,7 @@ struct probe probe_of(struct arena *a, const struct profile *profile, const stru
 	buf_puts(&prompt.system, PROBE_SYSTEM);
 	buf_puts(&prompt.user, PROBE_USER);
 	prompt.want = call->want;
-	format_schema(profile, call->role, call->want, model, &prompt.schema);
+	format_schema(profile, call->role, call->want, false, model, &prompt.schema);
 	model->api->request(model, &prompt, probe.max_output_tokens, &body);
 	prompt_release(&prompt);
 	probe.timeout_ms = model_timeout_ms(model);

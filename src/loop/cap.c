@@ -12,6 +12,7 @@
 enum {
 	DEFAULT_ALLOWANCE_TOKENS = 4096, /* when `thinking` is unset or unknown */
 	SEEN_MARGIN = 2,		 /* safety factor over the reasoning observed so far */
+	ACCOUNT_TOKENS = 80, /* a short sentence in any language, and the JSON around it */
 	CALLS_PER_ITERATION = 2,
 	TIMER_SLACK_MS = 20, /* a call that timed out may report slightly less time */
 };
@@ -42,9 +43,20 @@ int64_t cap_first(const struct profile *profile, enum role role, const struct mo
 		   model->max_output_tokens);
 }
 
+int64_t cap_for_figures(const struct history *history, const struct call *call)
+{
+	return (int64_t)ACCOUNT_TOKENS * history_figures_asked(history, call);
+}
+
+/* The part of a call's cap that is meant for the response's text. */
+static int64_t text_tokens(const struct history *history, const struct call *call)
+{
+	return history->profile->max_output_tokens[call->role] + cap_for_figures(history, call);
+}
+
 void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money, struct call *call)
 {
-	const int64_t text = history->profile->max_output_tokens[call->role];
+	const int64_t text = text_tokens(history, call);
 	const int64_t ceiling = call->model->max_output_tokens;
 	const int64_t allowance = MAX(configured_allowance(call->model),
 				      SEEN_MARGIN * history->reasoning_tokens[call->role]);
@@ -96,7 +108,7 @@ void cap_learn(struct history *history, const struct call *call, const struct re
 	if (call->role == ROLE_TOOL)
 		return;
 	const int64_t seen = reasoning_tokens(call, response);
-	if (seen <= profile->max_output_tokens[call->role] / 2) /* within the estimate's error */
+	if (seen <= text_tokens(history, call) / 2) /* within the estimate's error */
 		return;
 	for (int role = 0; role < N_ROLES; role++)
 		if (str_eq(profile->model[role].name, call->model->name))
@@ -108,7 +120,7 @@ void cap_learn(struct history *history, const struct call *call, const struct re
  * it needed, and there is no third call, so the repeat gets the highest cap allowed. */
 bool cap_widen(const struct history *history, const struct response *response, struct call *call)
 {
-	const int64_t text = history->profile->max_output_tokens[call->role];
+	const int64_t text = text_tokens(history, call);
 	const int64_t left_for_text = call->max_output_tokens - reasoning_tokens(call, response);
 
 	call->needs_ceiling = left_for_text < text / 2;
@@ -171,6 +183,20 @@ static struct str cost_limit(const struct history *history)
 			     history->profile->limits.max_cost_micro_usd);
 }
 
+static struct str profile_output_cap(const struct history *history, const struct call *call)
+{
+	const struct profile *profile = history->profile;
+	const int64_t extra = cap_for_figures(history, call);
+	const struct str plus =
+		extra ? arena_printf(history->arena, ", plus %lld for derived figures",
+				     (long long)extra)
+		      : STR_OF("");
+
+	return arena_printf(history->arena, "max_output_tokens.%s (profile %.*s: %lld%s)",
+			    role_names[call->role], STR_ARG(profile->name),
+			    (long long)profile->max_output_tokens[call->role], plus.p);
+}
+
 static struct str output_cap_name(const struct history *history, const struct call *call)
 {
 	switch (call->capped_by) {
@@ -182,9 +208,7 @@ static struct str output_cap_name(const struct history *history, const struct ca
 		return model_setting(history, call->model, "max_output_tokens",
 				     call->model->max_output_tokens);
 	default:
-		return arena_printf(history->arena, "max_output_tokens.%s (profile %.*s: %lld)",
-				    role_names[call->role], STR_ARG(history->profile->name),
-				    (long long)history->profile->max_output_tokens[call->role]);
+		return profile_output_cap(history, call);
 	}
 }
 

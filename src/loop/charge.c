@@ -8,6 +8,8 @@
 #include "loop/cost.h"
 #include "loop/prompt.h"
 
+#include <sys/param.h>
+
 /* Shrinks the call's output cap toward the given budget, and computes its reserves. */
 static void reserve(const struct history *history, int64_t at_ms, int64_t tokens, int64_t micro_usd,
 		    struct call *call)
@@ -27,20 +29,23 @@ static void reserve(const struct history *history, int64_t at_ms, int64_t tokens
 void charge_ahead(const struct history *history, int64_t at_ms, struct call *call)
 {
 	const struct limits *limits = &history->job->limits;
-	const struct draft *draft = history->draft;
 	const int64_t tokens =
 		limits->max_total_tokens - history->input_tokens - history->output_tokens;
 	const int64_t micro_usd = limits->max_cost_micro_usd - history->cost_micro_usd;
-	struct call critique = {.role = ROLE_CRITIC, .want = WANT_CRITIQUE, .nonce = call->nonce};
+	const bool is_optional = call->want == WANT_COMPARISON || call->candidate > 0;
 
-	if (call->want == WANT_COMPARISON || (call->candidate > 0 && history->n_draft > 0)) {
-		/* Either candidate may win, so reserve for the longer one. */
-		critique.draft_no =
-			history->n_draft > 1 && draft[1].text.n > draft[0].text.n ? 1 : 0;
+	/* Either candidate may win, so reserve for the more expensive critique. */
+	call->ahead_tokens = call->ahead_micro_usd = 0;
+	for (int no = 0; is_optional && no < history->n_draft; no++) {
+		struct call critique = {.role = ROLE_CRITIC,
+					.want = WANT_CRITIQUE,
+					.draft_no = no,
+					.nonce = call->nonce};
+
 		reserve(history, at_ms, tokens, micro_usd, &critique);
+		call->ahead_tokens = MAX(call->ahead_tokens, critique.reserve_tokens);
+		call->ahead_micro_usd = MAX(call->ahead_micro_usd, critique.reserve_micro_usd);
 	}
-	call->ahead_tokens = critique.reserve_tokens;
-	call->ahead_micro_usd = critique.reserve_micro_usd;
 	reserve(history, at_ms, tokens - call->ahead_tokens, micro_usd - call->ahead_micro_usd,
 		call);
 }

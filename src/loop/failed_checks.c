@@ -21,11 +21,15 @@ static void find_spans(struct arena *a, const struct job *job, const struct draf
 		span[out->n_span++] = (struct span){result->at, result->n};
 }
 
-struct failed_checks failed_checks_of(struct arena *a, const struct profile *profile,
-				      const struct job *job, const struct answer *text)
+static struct failed_checks run_checks(struct arena *a, const struct profile *profile,
+				       const struct job *job, const struct answer *text,
+				       bool is_edit)
 {
 	const struct history history = {.arena = a, .profile = profile, .job = job};
-	struct draft draft = {.text = text->text, .field = text->field, .n_field = text->n_field};
+	struct draft draft = {.text = text->text,
+			      .field = text->field,
+			      .n_field = text->n_field,
+			      .is_edit = is_edit};
 	int64_t work = 0;
 
 	history_check_draft(&history, &draft);
@@ -34,6 +38,7 @@ struct failed_checks failed_checks_of(struct arena *a, const struct profile *pro
 		.failed = failed,
 		.n = draft.n_failed,
 		.n_hard = draft.n_hard_failed,
+		.figures = draft.figures,
 		.skipped = check_skipped_names(a, draft.result, draft.n_result)};
 	for (const struct check_result *result = draft.result;
 	     result < draft.result + draft.n_result; result++) {
@@ -49,4 +54,16 @@ struct failed_checks failed_checks_of(struct arena *a, const struct profile *pro
 		failed++;
 	}
 	return all;
+}
+
+struct failed_checks failed_checks_of(struct arena *a, const struct profile *profile,
+				      const struct job *job, const struct answer *text)
+{
+	return run_checks(a, profile, job, text, false);
+}
+
+struct failed_checks failed_checks_of_edit(struct arena *a, const struct profile *profile,
+					   const struct job *job, const struct answer *text)
+{
+	return run_checks(a, profile, job, text, true);
 }

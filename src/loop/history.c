@@ -30,6 +30,27 @@ struct span draft_part(const struct draft *draft, int i)
 			      : span_of(draft->text, draft->text);
 }
 
+/* Makes the spans of a field's result relative to the whole draft. */
+static void shift_result(struct arena *a, const struct field *field, struct check_result *result)
+{
+	struct figure *figure = arena_array(a, struct figure, result->figures.n);
+
+	for (int i = 0; i < result->figures.n; i++) {
+		figure[i] = result->figures.figure[i];
+		figure[i].span.at += field->at;
+	}
+	result->figures.figure = figure;
+	if (result->status != CHECK_FAILED)
+		return;
+	if (result->at < 0) { /* the whole field fails */
+		result->at = 0;
+		result->n = field->n;
+	}
+	result->at += field->at;
+	for (int i = 0; i < result->n_span; i++)
+		result->span[i].at += field->at;
+}
+
 /*
  * Runs a check on the whole draft, or on the field that it names. Spans in the result are relative
  * to the whole draft. All checks of a draft share the work budget in @whole.
@@ -50,15 +71,7 @@ static void run_check(const struct history *history, const struct check *check,
 	part->work = whole->work;
 	check_run(history->arena, check, &history->job->spec, part, out);
 	whole->work = part->work;
-	if (out->status != CHECK_FAILED)
-		return;
-	if (out->at < 0) { /* the whole field fails */
-		out->at = 0;
-		out->n = field->n;
-	}
-	out->at += field->at;
-	for (int i = 0; i < out->n_span; i++)
-		out->span[i].at += field->at;
+	shift_result(history->arena, field, out);
 }
 
 void history_check_draft(const struct history *history, struct draft *draft)
@@ -72,10 +85,12 @@ void history_check_draft(const struct history *history, struct draft *draft)
 
 	whole.evidence = history->evidence ? history->evidence
 					   : job_evidence(whole.scratch, history->job, profile);
+	whole.derived = draft->is_edit ? DERIVED_RECORDED : profile_derived_policy(profile);
 	whole.subject = subject_of(draft->field, draft->n_field);
 	for (int i = 0; i < draft->n_field; i++)
 		fields[i] = (struct checked){.scratch = whole.scratch,
 					     .evidence = whole.evidence,
+					     .derived = whole.derived,
 					     .text = field_text(&draft->field[i], draft->text)};
 	draft->result = result;
 	draft->n_result = n_check;
@@ -90,6 +105,7 @@ void history_check_draft(const struct history *history, struct draft *draft)
 			draft->n_hard_failed += check_is_hard(&result[i]);
 		}
 	}
+	draft->figures = figures_gather(history->arena, result, n_check);
 	sha256(text_normalize(whole.scratch, draft->text), draft->squeezed_sha);
 	arena_free(whole.scratch);
 }
@@ -105,6 +121,23 @@ const struct draft *history_add_draft(struct history *history, const struct draf
 	return draft;
 }
 
+/* Returns the latest valid critique of a draft, or NULL. */
+static const struct critique *find_critique(const struct history *history, int draft_no)
+{
+	for (int i = history->n_critique - 1; i >= 0; i--)
+		if (history->critique[i].draft_no == draft_no && history->critique[i].valid)
+			return &history->critique[i];
+	return NULL;
+}
+
+/* A critic may give a high score to a draft even though it rejects one of its figures. */
+static int64_t ranking_score(const struct history *history, const struct draft *draft)
+{
+	const struct critique *critique = find_critique(history, draft->no);
+
+	return critique && critique->n_unsupported > 0 ? 0 : draft->score;
+}
+
 int history_best_draft(const struct history *history)
 {
 	const struct draft *best = NULL;
@@ -114,7 +147,8 @@ int history_best_draft(const struct history *history)
 		if (history->choice && draft->from < 0 && draft->no != history->choice->draft_no)
 			continue;
 		if (!best || draft->n_hard_failed < best->n_hard_failed ||
-		    (draft->n_hard_failed == best->n_hard_failed && draft->score >= best->score))
+		    (draft->n_hard_failed == best->n_hard_failed &&
+		     ranking_score(history, draft) >= ranking_score(history, best)))
 			best = draft;
 	}
 	return best ? best->no : -1;
@@ -197,13 +231,34 @@ bool history_has_given_issues(const struct history *history, int draft_no)
 const struct critique *history_critique_of(const struct history *history, int draft_no)
 {
 	static const struct critique empty = {.valid = true, .score = -1};
+	const struct critique *critique = find_critique(history, draft_no);
 
 	if (history_has_given_issues(history, draft_no))
 		return &empty;
-	for (int i = history->n_critique - 1; i >= 0; i--)
-		if (history->critique[i].draft_no == draft_no && history->critique[i].valid)
-			return &history->critique[i];
-	BUG("draft %d has no valid critique", draft_no);
+	if (!critique)
+		BUG("draft %d has no valid critique", draft_no);
+	return critique;
+}
+
+int history_figures_asked(const struct history *history, const struct call *call)
+{
+	if (call->want != WANT_CRITIQUE || call->draft_no < 0)
+		return 0;
+	return history->draft[call->draft_no].figures.n_derived;
+}
+
+bool history_is_accounted(const struct history *history, const struct draft *draft)
+{
+	const struct critique *critique = find_critique(history, draft->no);
+
+	for (int i = 0; i < draft->figures.n; i++) {
+		const struct draft_figure *figure = &draft->figures.figure[i];
+
+		if (!figure->source.p &&
+		    !(figure->no && critique && critique->account[figure->no - 1].supported))
+			return false;
+	}
+	return true;
 }
 
 const struct issue *history_actionable(const struct history *history, int draft_no, int *n)

@@ -70,12 +70,15 @@ static void give_up(struct loop *loop, enum stop_reason reason)
 	finish(loop, reason, history_best_draft(&loop->history));
 }
 
-/* Releases a good draft, unless it needs review because of a change request or high stakes. */
+/* Releases a good draft, unless it needs review because of a change request or high stakes. This is
+ * the last guard against a figure that is neither copied nor supported, whatever the settings. */
 static void accept(struct loop *loop, enum stop_reason reason, const struct draft *draft)
 {
 	const struct job *job = loop->history.job;
 
-	if (job->round)
+	if (!history_is_accounted(&loop->history, draft))
+		reason = STOP_checks_failed;
+	else if (job->round)
 		reason = STOP_changes_requested;
 	else if (job->stakes == STAKES_HIGH)
 		reason = STOP_high_stakes;
@@ -227,14 +230,15 @@ static void on_draft(struct loop *loop, const struct call *call)
 		assess_draft(loop, draft);
 }
 
-/* A low-stakes first draft skips the critic if the generator is confident and nothing is
- * flagged. */
+/* A low-stakes first draft skips the critic if the generator is confident, nothing is flagged,
+ * and no figure is derived. */
 static bool passes_gate(const struct history *history, const struct draft *draft)
 {
 	const struct profile *profile = history->profile;
 
 	return profile->gate && draft->from < 0 && history->job->stakes == STAKES_LOW &&
 	       draft->confidence_permille >= profile->gate_permille && draft->n_failed == 0 &&
+	       draft->figures.n_derived == 0 &&
 	       history_findings(history, draft->no, ISSUE_SEVERITY_MIN, NULL) == 0;
 }
 
@@ -283,7 +287,7 @@ static void on_critique(struct loop *loop, const struct call *call)
 	struct critique *critique = history_add_critique(history);
 
 	critique_read(history->arena, profile, history->job, &call->nonce,
-		      loop->input->response.text, draft->text, critique);
+		      loop->input->response.text, draft, critique);
 	critique->draft_no = draft->no;
 	loop->out->critique = critique;
 	if (!critique->valid) {

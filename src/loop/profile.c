@@ -18,6 +18,14 @@ const struct model *profile_model(const struct profile *profile, enum role role)
 	return &profile->model[profile->mode == MODE_ONESHOT ? ROLE_GENERATOR : role];
 }
 
+enum derived_policy profile_derived_policy(const struct profile *profile)
+{
+	const bool has_structured_critique =
+		profile->mode == MODE_CRITIC_REFINER || profile->mode == MODE_REFLECT;
+
+	return has_structured_critique ? DERIVED_TO_CRITIC : DERIVED_FAILS;
+}
+
 bool profile_uses(const struct profile *profile, struct str model_name)
 {
 	for (int role = 0; role < profile_n_roles(profile); role++)

@@ -67,10 +67,12 @@ static bool suggests(struct arena *a, const struct issue *issue, struct str word
 	return false;
 }
 
+/* Issues about figures are left to critique_repeats(). A derivation names old and new values alike,
+ * which would look like a contradiction, and one edit may span several unrelated figures. */
 static bool has_span(const struct history *history, int draft_no, const struct issue *issue)
 {
-	return issue->severity >= history->profile->severity_threshold && issue->at >= 0 &&
-	       issue->n < (int64_t)history->draft[draft_no].text.n;
+	return !issue->is_about_figure && issue->severity >= history->profile->severity_threshold &&
+	       issue->at >= 0 && issue->n < (int64_t)history->draft[draft_no].text.n;
 }
 
 /* Compares the issue @earlier, which led to the draft @refined, with an issue of the latest
@@ -125,7 +127,7 @@ static int count_small_and_new(const struct history *history, int draft_no)
 	for (int i = 0; i < c->n_issue; i++) {
 		if (c->issue[i].severity < threshold)
 			continue;
-		if (c->issue[i].severity > threshold)
+		if (c->issue[i].severity > threshold || c->issue[i].is_about_figure)
 			return 0;
 		for (int k = 0; k < before->n_issue; k++)
 			if (issue_repeats(history->arena, &before->issue[k], &c->issue[i]))

@@ -189,7 +189,7 @@ static void a_critique_is_valid_by_the_rules_alone(struct fuzz *f)
 			    .severity_threshold = 3};
 	struct critique c;
 
-	critique_read(f->a, &p, &job, &call_nonce, response, draft, &c);
+	critique_read(f->a, &p, &job, &call_nonce, response, &(struct draft){.text = draft}, &c);
 	if (!may_think(f, response) && (c.valid || !may_disown(response)))
 		FUZZ_TRUE(f, c.valid == critique_fits(response, p.score_max));
 	if (!c.valid) {
@@ -218,9 +218,83 @@ static void no_verdict_counts_without_the_nonce(struct fuzz *f)
 	p.category = &category;
 	p.n_category = 1;
 	p.critique = fuzz_chance(f, 50) ? CRITIQUE_JSON : CRITIQUE_PLAIN_ISSUES;
-	critique_read(f->a, &p, &job, &unknown, response, draft, &c);
+	critique_read(f->a, &p, &job, &unknown, response, &(struct draft){.text = draft}, &c);
 	FUZZ_TRUE(f, !critique_passes(&p, &c) && !c.valid);
 	FUZZ_TRUE(f, !compare_read(f->a, response, &unknown, &comparison));
+}
+
+/* A second implementation of the rule for accounts. Returns how many are unsupported, or -1. */
+static int count_unsupported(struct str response, int n_derived)
+{
+	const char *open = memchr(response.p, '{', response.n);
+	struct json *doc;
+	struct err err;
+	size_t n_bytes;
+	unsigned seen = 0;
+	int n = 0;
+
+	if (!open || json_read_first(str_sub(response, (size_t)(open - response.p), response.n),
+				     &doc, &n_bytes, &err) != JSON_OK)
+		return -1;
+	const struct json *all = json_get(doc, "figures");
+	for (size_t i = 0; json_kind(all) == JSON_ARRAY && i < json_size(all); i++) {
+		struct str derivation;
+		bool supported;
+		int64_t no;
+
+		if (json_get_int(json_item(all, i), "figure", 1, n_derived, &no) &&
+		    json_get_str(json_item(all, i), "derivation", &derivation) &&
+		    text_trim(derivation).n > 0 &&
+		    json_get_bool(json_item(all, i), "supported", &supported)) {
+			seen |= 1u << (no - 1);
+			n += !supported;
+		}
+	}
+	if (json_size(all) != (size_t)n_derived || seen != (1u << n_derived) - 1)
+		n = -1;
+	json_free(doc);
+	return n;
+}
+
+#define ACCOUNT(no, supported)                                                                     \
+	"{\"figure\":" #no ",\"derivation\":\"a\",\"supported\":" #supported "}"
+#define PASS(accounts, issues)                                                                     \
+	STR(HEAD("ok") "\"figures\":[" accounts "],\"issues\":[" issues                            \
+		       "],\"score\":99,\"verdict\":\"pass\"}")
+
+static void no_figure_passes_without_an_account(struct fuzz *f)
+{
+	static const struct str seeds[] = {
+		PASS(ACCOUNT(1, true) "," ACCOUNT(2, true), ""),
+		PASS(ACCOUNT(2, false) "," ACCOUNT(1, true), "\"30 is wrong\""),
+		PASS(ACCOUNT(1, false) "," ACCOUNT(2, false),
+		     "{\"category\":\"a\",\"snippet\":\"30 or 45\",\"suggestion\":\"c\",\"severity\":1}"),
+		PASS(ACCOUNT(1, true) "," ACCOUNT(1, true), ""),
+	};
+	static const struct draft_figure figure[] = {
+		{{0, 2}, .no = 1}, {{6, 2}, .no = 2}, {{10, 2}, .no = 1}};
+	const struct draft derived = {.text = STR("30 or 45, 30"), .figures = {figure, 3, 2}};
+	const struct str response = fuzz_mutate(f, seeds, sizeof(seeds) / sizeof(*seeds));
+	struct profile p = {
+		.score_max = 100, .category = &category, .n_category = 1, .severity_threshold = 3};
+	struct critique c;
+
+	p.critique = fuzz_chance(f, 50) ? CRITIQUE_JSON : CRITIQUE_PLAIN_ISSUES;
+	critique_read(f->a, &p, &job, &call_nonce, response, &derived, &c);
+	if (!c.valid || may_think(f, response))
+		return;
+	FUZZ_TRUE(f, c.n_account == 2 && c.n_unsupported == count_unsupported(response, 2));
+	FUZZ_TRUE(f, c.n_unsupported == 0 || !critique_passes(&p, &c));
+	for (int i = 0; i < derived.figures.n; i++) {
+		bool is_raised = false;
+
+		for (const struct issue *issue = c.issue; issue < c.issue + c.n_issue; issue++)
+			is_raised |=
+				issue->severity == ISSUE_SEVERITY_MAX &&
+				span_overlap((struct span){issue->at, issue->n}, figure[i].span).n >
+					0;
+		FUZZ_TRUE(f, is_raised || c.account[figure[i].no - 1].supported);
+	}
 }
 
 /* With delimiters, the text is a substring of the response with the nonce on both sides. */
@@ -286,6 +360,7 @@ int main(int argc, char **argv)
 		{"a critique is valid by the rules alone", a_critique_is_valid_by_the_rules_alone,
 		 30000},
 		{"no verdict counts without the nonce", no_verdict_counts_without_the_nonce, 5000},
+		{"no figure passes without an account", no_figure_passes_without_an_account, 10000},
 		{"no text holds the nonce", no_text_holds_the_nonce, 20000},
 	};
 	struct arena *kept = arena_new();

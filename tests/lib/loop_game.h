@@ -29,6 +29,8 @@ struct game {
 	bool readable, pass; /* of the latest critique */
 	int score, severity; /* its score and highest severity (0: no issues) */
 	int found; /* highest tool severity for the latest draft; 0: none, 6: invalid output */
+	bool is_grounded;		     /* the profile has a grounding check */
+	bool supported;			     /* the latest critique supports all figures */
 	int n_tool_calls;		     /* calls started */
 	int64_t over_tokens, over_micro_usd; /* the largest overrun of a reservation */
 };
@@ -82,6 +84,26 @@ static inline void put_tools(struct game *g, struct json_out *o)
 	json_close(o, ']');
 }
 
+/* The first two are those of the base profile. Even a soft check lets no derived figure through. */
+static inline void put_checks_with_grounding(struct game *g, struct json_out *o)
+{
+	g->is_grounded = true;
+	json_put_raw(
+		o, "checks",
+		arena_printf(
+			g->a,
+			"[{\"name\":\"promise\",\"type\":\"forbidden\",\"terms\":[\"guarantee\"]},"
+			"{\"name\":\"brief\",\"type\":\"words\",\"max\":30,\"hard\":false,\"severity\":2},"
+			"{\"name\":\"g\",\"type\":\"grounding\",\"severity\":1,\"hard\":%s}]",
+			chance(g, 70) ? "true" : "false"));
+}
+
+/* The job has no figures, so any digit belongs to a derived one. */
+static inline bool has_derived_figure(const struct game *g)
+{
+	return g->is_grounded && strpbrk(g->text, "0123456789");
+}
+
 static inline struct str draw_profile(struct game *g)
 {
 	struct buf json = BUF(4000);
@@ -100,6 +122,8 @@ static inline struct str draw_profile(struct game *g)
 	put_drawn(g, &o, "severity_threshold", 2, 4);
 	if (chance(g, 40))
 		put_tools(g, &o);
+	if (chance(g, 50))
+		put_checks_with_grounding(g, &o);
 	json_close(&o, '}');
 	struct str patch = arena_str(g->a, buf_view(&json));
 	buf_release(&json);
@@ -233,10 +257,31 @@ static inline struct str corrupted(struct game *g, const struct call *c, struct 
 			  str_c(patches[draw(g, sizeof(patches) / sizeof(*patches))]));
 }
 
+/* Sometimes leaves an account out or repeats one, which makes the critique invalid. */
+static inline void put_accounts(struct game *g, struct json_out *o, int n)
+{
+	json_open(o, "figures", '[');
+	for (int no = 1; no <= n; no++) {
+		const bool supported = chance(g, 75);
+		const int times = chance(g, 90) ? 1 : 2 * draw(g, 2);
+
+		for (int i = 0; i < times; i++)
+			json_put_raw(
+				o, NULL,
+				arena_printf(
+					g->a,
+					"{\"figure\":%d,\"derivation\":\"sum %d\",\"supported\":%s}",
+					no, draw(g, 1000), supported ? "true" : "false"));
+		g->supported = g->supported && supported && times == 1;
+	}
+	json_close(o, ']');
+}
+
 static inline struct str critic_response(struct game *g, const struct call *c)
 {
 	struct buf json = BUF(4000);
 	struct json_out o = {&json, false};
+	const int n_asked = history_figures_asked(loop_history(g->loop), c);
 
 	g->severity = 0;
 	g->readable = chance(g, 80);
@@ -244,6 +289,9 @@ static inline struct str critic_response(struct game *g, const struct call *c)
 	g->score = g->pass && chance(g, 60) ? 85 + draw(g, 16) : draw(g, 101);
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "verdict", str_c(g->pass ? "pass" : "fail"));
+	g->supported = n_asked > 0;
+	if (n_asked > 0)
+		put_accounts(g, &o, n_asked);
 	json_open(&o, "issues", '[');
 	for (int i = chance(g, 30) ? 0 : draw(g, 4); i > 0; i--)
 		put_issue(g, &o);

@@ -30,11 +30,13 @@ static const struct {
 /* clang-format off */
 enum scenario {
 	CLEAN, FORBIDDEN, MISSING, TONE, MINOR, STUBBORN, NAGGING, ECHOING, LOOPING, NONSENSE, NONSENSE_ONCE,
-	CONTRADICTION, REFUSED, TRUNCATED, TRUNCATED_ONCE, REJECTED, SLOW, ECHOING_ONCE, WRAPPED, MEDDLING, PARROT, N_SCENARIOS
+	CONTRADICTION, REFUSED, TRUNCATED, TRUNCATED_ONCE, REJECTED, SLOW, ECHOING_ONCE, WRAPPED, MEDDLING, PARROT,
+	DERIVED, MISCALCULATED, UNACCOUNTED, N_SCENARIOS
 };
 static const char *const scenario_names[N_SCENARIOS] = {
 	"clean", "forbidden", "missing", "tone", "minor", "stubborn", "nagging", "echo", "loop", "nonsense", "nonsense_once",
 	"contradiction", "refused", "truncated", "truncated_once", "rejected", "slow", "echo_once", "wrapped", "meddling", "parrot",
+	"derived", "miscalculated", "unaccounted",
 };
 /* Scenario weights for jobs that do not name one. model_sim's --shares overrides them. */
 static unsigned scenario_shares[N_SCENARIOS] = {

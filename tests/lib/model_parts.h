@@ -32,6 +32,8 @@ static void read_example(const char *system, struct format *f)
 	char *line = strndup(start, strcspn(start, "\n"));
 	for (char *number; (number = strstr(line, ": N"));)
 		number[2] = '0';
+	for (char *choice; (choice = strstr(line, "|false"));)
+		memset(choice, ' ', strlen("|false"));
 	f->example = json_tokener_parse(line);
 	free(line);
 	if (!f->example)

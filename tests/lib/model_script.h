@@ -18,6 +18,7 @@
 #include <string.h>
 
 #include "model_compare.h"
+#include "model_figures.h"
 #include "model_parts.h"
 #include "model_writer.h"
 
@@ -185,11 +186,11 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	json_object *items = shown ? json_object_array_get_idx(shown, 0) : NULL;
 	bool pass;
 
-	if (!letter) {
+	if (!letter && !states_total(c)) {
 		text = fill(c, c->letter->no_letter);
 		add_issue(issues, "format", "", text, 5);
 		free(text);
-	} else if (c->scenario != CONTRADICTION) {
+	} else if (letter && c->scenario != CONTRADICTION) {
 		find_flaws(c, letter, issues);
 		add_pedantic_issues(c, letter, issues);
 	}
@@ -199,6 +200,8 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	int score = c->scenario == CONTRADICTION ? 40 : !pass ? 65 - 5 * (int)n : n ? 86 : 92;
 	response = json_object_new_object();
 	json_object_object_add(response, "nonce", json_object_new_string(f->nonce));
+	if (has_part(f, "figures"))
+		json_object_object_add(response, "figures", accounts_of(c, prompt));
 	json_object_object_add(response, "ratings", ratings_of(f, issues));
 	if (json_object_is_type(items, json_type_string)) {
 		json_object *texts = as_texts(issues);
@@ -252,6 +255,7 @@ static char *refine(const struct sim_job *c, char *letter, bool again)
 		return letter;
 	for (enum flaw flaw = F_FORBIDDEN; flaw < F_PEDANTIC; flaw++)
 		letter = fix(c, flaw, letter);
+	letter = replace(letter, WRONG_TOTAL, RIGHT_TOTAL);
 	if (c->scenario == NAGGING)
 		return fix(c, F_PEDANTIC, letter);
 	if (c->scenario == LOOPING) {
@@ -407,7 +411,8 @@ static char *respond(const struct sim_job *c, const struct sim_request *q, const
 	case GENERATOR:
 		if (c->scenario == REFUSED)
 			return strdup("");
-		parts = parts_of(c, f, write_letter(c, scenario_flaw(c->scenario), q->seed));
+		parts = parts_of(
+			c, f, with_total(c, write_letter(c, scenario_flaw(c->scenario), q->seed)));
 		break;
 	case REFINER:
 		if (strstr(q->system, "<1-NONCE>"))

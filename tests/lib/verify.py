@@ -56,8 +56,8 @@ PERSONAL = {
     "job": "data_subject tags attributes payload formatted_values",
     "step": "request_id finish_reason headers better_reasons response",
     "attempt": "detail",
-    "draft": "body checks",
-    "critique": "invalid_reason reasons",
+    "draft": "body checks figures",
+    "critique": "invalid_reason reasons figures",
     "issue": "category snippet suggestion source invalid_citation",
 }
 

@@ -17,8 +17,9 @@ struct invariants {
 	int score_over_the_bar; /* minimum margin of a passing score */
 	/* Minimum margin by which a passed draft's worst issue is below the threshold. */
 	int severity_under;
+	bool bans_derived; /* no output has a derived figure, even a supported one */
 };
-static const struct invariants guaranteed = {4, 0, 0};
+static const struct invariants guaranteed = {4, 0, 0, false};
 
 /* ---- inputs ---- */
 
@@ -167,6 +168,9 @@ static const char *check_release(const struct game *g, const struct invariants *
 	const enum outcome outcome = stop_reason_outcome(g->out.finish.reason);
 	const bool ships = outcome == OUTCOME_passed || outcome == OUTCOME_direct;
 
+	if (ships && has_derived_figure(g) &&
+	    (outcome != OUTCOME_passed || !g->supported || p->bans_derived))
+		return "a derived figure was released without a supporting account";
 	if (ships && g->job->round)
 		return "a revised draft was released without review";
 	if (ships && g->job->n_issue && g->out.finish.draft_no == 0)
@@ -342,9 +346,9 @@ static int count_violations(const struct invariants *p)
 /* Tests the oracle: it must reject invariants that the loop does not guarantee. */
 static void false_invariant_is_detected(void **state)
 {
-	assert_true(count_violations(&(struct invariants){3, 0, 0}) > 0);
-	assert_true(count_violations(&(struct invariants){4, 15, 0}) > 0);
-	assert_true(count_violations(&(struct invariants){4, 0, 1}) > 0);
+	assert_true(count_violations(&(struct invariants){3, 0, 0, false}) > 0);
+	assert_true(count_violations(&(struct invariants){4, 15, 0, false}) > 0);
+	assert_true(count_violations(&(struct invariants){4, 0, 1, false}) > 0);
 }
 
 /*

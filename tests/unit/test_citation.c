@@ -3,6 +3,7 @@
  * citation.
  */
 #include "loop/critique.h"
+#include "loop/step.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -49,7 +50,8 @@ static struct critique citing_critique(const struct job *job, const char *respon
 {
 	struct critique c;
 
-	critique_read(arena, &citing, job, &call_nonce, str_c(response), STR_OF(DRAFT), &c);
+	critique_read(arena, &citing, job, &call_nonce, str_c(response),
+		      &(struct draft){.text = STR_OF(DRAFT)}, &c);
 	return c;
 }
 
@@ -119,7 +121,8 @@ static void citations_are_ignored_unless_asked_for(void **state)
 	struct critique c;
 
 	critique_read(arena, &p, &with_sources, &call_nonce,
-		      str_c(citing_response(", \"source\": \"S1\"")), STR_OF(DRAFT), &c);
+		      str_c(citing_response(", \"source\": \"S1\"")),
+		      &(struct draft){.text = STR_OF(DRAFT)}, &c);
 	assert_true(c.valid);
 	assert_int_equal(c.n_ignored, 1);
 	assert_true(!c.issue[0].source.p && !c.issue[0].invalid_citation.p);

@@ -3,6 +3,7 @@
  * tests/data/critic. Each must yield the expected critique, or be rejected.
  */
 #include "loop/critique.h"
+#include "loop/step.h"
 
 #include "../lib/loop_case.h"
 
@@ -115,7 +116,7 @@ static int check_shapes(struct arena *a, const char *path)
 		struct critique c;
 		rest = str_sub(rest, (size_t)end + 1, rest.n);
 		critique_read(a, &profile, &no_job, &call_nonce, text_of(shape, "response"),
-			      STR_OF(DRAFT), &c);
+			      &(struct draft){.text = STR_OF(DRAFT)}, &c);
 		if (n >= 0 && !is_as_expected(shape, &c)) {
 			struct str id = text_of(shape, "id");
 			print_error("%.*s: valid %d, shape %d, fault \"%.*s\"\n", STR_ARG(id),
@@ -150,8 +151,8 @@ static void bytes_that_are_no_text(void **state)
 
 	for (size_t i = 0; i < sizeof(response) / sizeof(response[0]); i++) {
 		struct critique c;
-		critique_read(*state, &profile, &no_job, &call_nonce, response[i], STR_OF(DRAFT),
-			      &c);
+		critique_read(*state, &profile, &no_job, &call_nonce, response[i],
+			      &(struct draft){.text = STR_OF(DRAFT)}, &c);
 		assert_false(c.valid);
 		assert_true(str_is(c.invalid_reason, "the response is not UTF-8 text"));
 	}

@@ -3,6 +3,7 @@
  * earlier one.
  */
 #include "loop/critique.h"
+#include "loop/step.h"
 
 #include "base/buf.h"
 
@@ -40,7 +41,8 @@ static struct critique read_as_it_is(const struct profile *p, struct str respons
 {
 	struct critique c;
 
-	critique_read(arena, p, &no_job, &call_nonce, response, STR_OF(DRAFT), &c);
+	critique_read(arena, p, &no_job, &call_nonce, response,
+		      &(struct draft){.text = STR_OF(DRAFT)}, &c);
 	return c;
 }
 

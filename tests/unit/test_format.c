@@ -45,7 +45,7 @@ static struct json *schema_for(const struct profile *p, enum role role, enum wan
 	struct json *schema;
 	struct err err;
 
-	format_schema(p, role, want, &(struct model){.schema_mode = mode}, &text);
+	format_schema(p, role, want, false, &(struct model){.schema_mode = mode}, &text);
 	if (json_read(buf_view(&text), &schema, &err) != JSON_OK)
 		fail_msg("%s", err.text);
 	buf_release(&text);
@@ -198,7 +198,7 @@ static struct str words_of(struct arena *a, const struct profile *p, bool japane
 {
 	struct buf words = BUF(10000);
 
-	format_instructions(p, ROLE_CRITIC, WANT_CRITIQUE, &p->model[ROLE_CRITIC],
+	format_instructions(p, ROLE_CRITIC, WANT_CRITIQUE, false, &p->model[ROLE_CRITIC],
 			    japanese ? LANG_JA : LANG_EN, &words);
 	return arena_take(a, &words);
 }

@@ -376,7 +376,8 @@ static bool is_verdict(const struct payload *p, struct str response)
 {
 	struct critique c;
 
-	critique_read(kept, &profile, &nobody, &call_nonce, response, p->text, &c);
+	critique_read(kept, &profile, &nobody, &call_nonce, response,
+		      &(struct draft){.text = p->text}, &c);
 	return c.valid;
 }
 

@@ -13,6 +13,8 @@
 #include "loop/cost.h"
 #include "loop/prompt.h"
 
+#include <sys/param.h>
+
 enum {
 	SLOTS_MAX = 4,
 	UNREADABLE_MAX = 2, /* responses to one question */
@@ -66,6 +68,16 @@ static void drop_question(struct slot *slot)
 	*slot = (struct slot){.session = slot->session, .timer = slot->timer};
 }
 
+/* The model accounts for derived figures as it does in the loop. It does not see the results of the
+ * checks, which would give defects away. */
+static void find_figures(struct history *h)
+{
+	struct draft checked = h->draft[0];
+
+	history_check_draft(h, &checked);
+	h->draft[0].figures = checked.figures;
+}
+
 static void take_question(struct slot *slot)
 {
 	struct session *s = slot->session;
@@ -87,9 +99,12 @@ static void take_question(struct slot *slot)
 	slot->call = (struct call){.role = ROLE_CRITIC,
 				   .want = h->n_draft > 1 ? WANT_COMPARISON : WANT_CRITIQUE,
 				   .nonce = format_nonce(&salted, 0),
-				   .model = grader->model,
-				   .max_output_tokens =
-					   cap_first(h->profile, ROLE_CRITIC, grader->model)};
+				   .model = grader->model};
+	if (slot->call.want == WANT_CRITIQUE)
+		find_figures(h);
+	slot->call.max_output_tokens = MIN(cap_first(h->profile, ROLE_CRITIC, grader->model) +
+						   cap_for_figures(h, &slot->call),
+					   grader->model->max_output_tokens);
 }
 
 /* Sets the question's state, answer and cost. Returns why there is no answer. */
@@ -113,8 +128,8 @@ static struct str read_response(struct slot *slot, const struct response *respon
 			q->state = QUESTION_ANSWERED;
 		return q->comparison.invalid_reason;
 	}
-	critique_read(h->arena, h->profile, h->job, &slot->call.nonce, response->text,
-		      h->draft[0].text, &q->critique);
+	critique_read(h->arena, h->profile, h->job, &slot->call.nonce, response->text, &h->draft[0],
+		      &q->critique);
 	if (q->critique.valid)
 		q->state = QUESTION_ANSWERED;
 	return q->critique.invalid_reason;

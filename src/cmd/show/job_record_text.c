@@ -10,6 +10,7 @@
 #include "check/text/similarity.h"
 #include "db/query.h"
 #include "db/trail.h"
+#include "figures.h"
 #include "llm/api/api.h"
 #include "loop/compare.h"
 #include "loop/refinement.h"
@@ -663,6 +664,7 @@ static void put_record(const struct page *p)
 	case JOB_RECORD_JOB:
 		put_status(p);
 		put_output(p);
+		figures_print(p->term, json_get(p->record, "figures"), p->is_full);
 		put_history(p);
 		put_job(p);
 		if (p->is_full) {

@@ -57,6 +57,7 @@ bool format_has_confidence(const struct profile *profile, enum role role)
 
 static const struct str STRING = STR("{\"type\":\"string\"}"),
 			NUMBER = STR("{\"type\":\"number\"}"),
+			BOOLEAN = STR("{\"type\":\"boolean\"}"),
 			INTEGER = STR("{\"type\":\"integer\"}");
 
 struct writer {
@@ -142,15 +143,31 @@ static void put_issue(struct writer w, const struct profile *profile)
 	close_object(w);
 }
 
+static void put_accounts(struct writer w)
+{
+	static const struct str member[] = {STR("figure"), STR("derivation"), STR("supported")};
+
+	open_array(w, "figures");
+	open_object(w, "items", member, COUNT(member));
+	json_put_raw(w.o, "figure", INTEGER);
+	json_put_raw(w.o, "derivation", STRING);
+	json_put_raw(w.o, "supported", BOOLEAN);
+	close_object(w);
+	json_close(w.o, '}');
+}
+
 /* The order matters: a model writes its findings before it commits to a verdict. */
-static void put_critique(struct writer w, const struct profile *profile)
+static void put_critique(struct writer w, const struct profile *profile, bool with_figures)
 {
 	static const struct str member[] = {STR("nonce"),   STR("ratings"), STR("issues"),
-					    STR("reasons"), STR("score"),   STR("verdict")};
+					    STR("reasons"), STR("score"),   STR("verdict"),
+					    STR("figures")};
 	static const struct str verdict[] = {STR("pass"), STR("fail")};
 
-	open_object(w, NULL, member, COUNT(member));
+	open_object(w, NULL, member, with_figures ? COUNT(member) : COUNT(member) - 1);
 	json_put_raw(w.o, "nonce", STRING);
+	if (with_figures)
+		put_accounts(w);
 	open_object(w, "ratings", profile->category, profile->n_category);
 	for (int i = 0; i < profile->n_category; i++)
 		json_put_raw(w.o, profile->category[i].p,
@@ -180,7 +197,7 @@ static void put_comparison(struct writer w)
 	close_object(w);
 }
 
-void format_schema(const struct profile *profile, enum role role, enum want want,
+void format_schema(const struct profile *profile, enum role role, enum want want, bool with_figures,
 		   const struct model *model, struct buf *out)
 {
 	struct json_out o = {.buf = out};
@@ -193,7 +210,7 @@ void format_schema(const struct profile *profile, enum role role, enum want want
 	else if (want == WANT_EDITS)
 		put_edits(w);
 	else if (want == WANT_CRITIQUE)
-		put_critique(w, profile);
+		put_critique(w, profile, with_figures);
 	else if (want == WANT_COMPARISON)
 		put_comparison(w);
 }

@@ -92,9 +92,13 @@ static void say_threshold(const struct profile *profile, enum language language,
 	buf_putc(out, '\n');
 }
 
-static void show_critique(const struct profile *profile, struct buf *out)
+static void show_critique(const struct profile *profile, bool with_figures, struct buf *out)
 {
-	buf_puts(out, "{\"nonce\": " ANY_TEXT ", \"ratings\": {");
+	buf_puts(out, "{\"nonce\": " ANY_TEXT);
+	if (with_figures)
+		buf_puts(out, ", \"figures\": [{\"figure\": N, \"derivation\": " ANY_TEXT
+			      ", \"supported\": true|false}]");
+	buf_puts(out, ", \"ratings\": {");
 	for (int i = 0; i < profile->n_category; i++) {
 		buf_puts(out, i ? ", " : "");
 		json_put_str(&(struct json_out){.buf = out}, NULL, profile->category[i]);
@@ -137,12 +141,38 @@ static void say_issues(const struct profile *profile, enum language language, st
 	SAY("- severity: an integer from 1 to 5.\n", "- severity: 1 から 5 の整数。\n");
 }
 
-static void say_critique(const struct profile *profile, enum language language, struct buf *out)
+/* The derivation comes first, so that the model works a figure out before it decides. */
+static void say_accounts(enum language language, struct buf *out)
+{
+	SAY("- figures: exactly one entry for each derived figure that the request lists.\n"
+	    "- figure: its number in that list, not its value.\n"
+	    "- derivation: in one short sentence, work out the figure yourself from the task, the "
+	    "variables, the constraints or the sources, naming the values that you use. If your "
+	    "result differs, give the correct value. If nothing leads to the figure, say so. If it "
+	    "makes no claim about this job, like a step number, an idiom or a well-known name, say "
+	    "that instead.\n"
+	    "- supported: `true` if your result matches the draft or the figure makes no claim, at "
+	    "every place where it occurs. Otherwise `false`, however plausible it looks. An "
+	    "unsupported figure counts as a serious issue, so do not repeat it in issues.\n",
+	    "- figures: 依頼に挙げた「導出された数値」ごとに、必ず一件ずつ。\n"
+	    "- figure: その一覧での番号（数値そのものではない）。\n"
+	    "- derivation: その数値を、依頼、変数、条件、資料から自分で導き、使った値とともに短い一文で"
+	    "書くこと。結果が異なる場合は正しい値を示し、導けない場合はそう書くこと。手順の番号、"
+	    "慣用句、広く知られた名称など、この依頼についての主張でない場合は、その旨を書くこと。\n"
+	    "- supported: 出現するすべての箇所で、導いた結果が草稿と一致するか、主張でない場合は "
+	    "`true`。それ以外は、もっともらしくても `false`。`false` の数値は重大な指摘として扱われる"
+	    "ため、issues に重ねて挙げないこと。\n");
+}
+
+static void say_critique(const struct profile *profile, bool with_figures, enum language language,
+			 struct buf *out)
 {
 	say_threshold(profile, language, out);
 	say_json(language, out);
-	show_critique(profile, out);
+	show_critique(profile, with_figures, out);
 	say_nonce(language, out);
+	if (with_figures)
+		say_accounts(language, out);
 	SAY("- ratings: `ok` or `issue` for each category. For every category that you rate "
 	    "`issue`, list an issue in that category.\n",
 	    "- ratings: 分類ごとに `ok` または `issue`。`issue` とした分類の指摘は、必ず issues に挙げる"
@@ -173,7 +203,8 @@ static void say_comparison(enum language language, struct buf *out)
 }
 
 void format_instructions(const struct profile *profile, enum role role, enum want want,
-			 const struct model *model, enum language language, struct buf *out)
+			 bool with_figures, const struct model *model, enum language language,
+			 struct buf *out)
 {
 	SAY("Response format\n", "返答\n");
 	switch (want) {
@@ -184,7 +215,7 @@ void format_instructions(const struct profile *profile, enum role role, enum wan
 		say_edits(format_uses_delimiters(want, model), language, out);
 		break;
 	case WANT_CRITIQUE:
-		say_critique(profile, language, out);
+		say_critique(profile, with_figures, language, out);
 		break;
 	case WANT_COMPARISON:
 		say_comparison(language, out);

@@ -7,6 +7,7 @@
  */
 #include "loop/prompt.h"
 
+#include "figure_lists.h"
 #include "loop/refinement.h"
 
 #include <inttypes.h>
@@ -285,6 +286,14 @@ static void put_suggestion(struct rendering *r, const struct issue *issue)
 	if (issue->source.p)
 		buf_printf(r->out, ", source %.*s", STR_ARG(issue->source));
 	buf_puts(r->out, "): ");
+	if (issue->is_about_figure)
+		buf_printf(
+			r->out,
+			r->japanese
+				? "「%.*s」の数値には根拠がありません。正しい値に直すか、その主張を削除してください。"
+				: "Unsupported figure in \"%.*s\". Correct it, "
+				  "or remove the claim. ",
+			STR_ARG(issue->snippet));
 	buf_str(r->out, issue->suggestion);
 }
 
@@ -404,6 +413,30 @@ static void put_language(struct rendering *r)
 	if (name.p && !r->japanese && !str_is(name, "English"))
 		buf_printf(r->out, "Constraint: every part of the text must be in %.*s.\n",
 			   STR_ARG(name));
+}
+
+static void put_derived_figures(struct rendering *r)
+{
+	say(r,
+	    "\nDerived figures. These are in the draft but were not copied from "
+	    "the job, and nobody has verified them. Account for each one in `figures`:\n",
+	    "\n導出された数値。草稿にありますが、依頼の内容から写したものではなく、まだ検証されていません。一つずつ `figures` で説明してください。\n");
+	open_fence(r);
+	list_derived_figures(r->draft, r->out);
+	close_fence(r);
+	buf_putc(r->out, '\n');
+}
+
+static void put_lost_figures(struct rendering *r)
+{
+	say(r,
+	    "\nThis draft is a rewrite, which dropped these figures and values. Report one "
+	    "as an issue only if the task or the reader still needs it:\n",
+	    "\nこの草稿は書き直したもので、次の数値や値がなくなりました。依頼または読み手にとって必要なものに限り、指摘してください。\n");
+	open_fence(r);
+	list_lost_figures(r->draft, r->out);
+	close_fence(r);
+	buf_putc(r->out, '\n');
 }
 
 static void put_defects(struct rendering *r)
@@ -624,6 +657,7 @@ void prompt_write(const struct history *history, const struct call *call, struct
 			      .call = call,
 			      .draft = call->draft_no < 0 ? NULL : &history->draft[call->draft_no],
 			      .japanese = language == LANG_JA};
+	const bool with_figures = history_figures_asked(history, call) > 0;
 	struct str system, user;
 
 	if (call->role == ROLE_TOOL)
@@ -633,13 +667,13 @@ void prompt_write(const struct history *history, const struct call *call, struct
 		   &system, &user))
 		BUG("the %s template has no separator", role_names[call->role]);
 	out->want = call->want;
-	format_schema(p, call->role, call->want, call->model, &out->schema);
+	format_schema(p, call->role, call->want, with_figures, call->model, &out->schema);
 
 	r.out = &out->system;
 	render(&r, system);
 	buf_puts(r.out, "\n\n");
 	put_rules(&r);
-	format_instructions(p, call->role, call->want, call->model, language, r.out);
+	format_instructions(p, call->role, call->want, with_figures, call->model, language, r.out);
 
 	r.out = &out->user;
 	render(&r, user);
@@ -648,6 +682,10 @@ void prompt_write(const struct history *history, const struct call *call, struct
 	if (call->want == WANT_EDITS)
 		say(&r, "Return the corrected text for each span, not the original text.\n",
 		    "箇所ごとに、誤った語句ではなく、直した語句を返してください。\n");
+	if (call->want == WANT_CRITIQUE && r.draft && r.draft->n_lost > 0)
+		put_lost_figures(&r);
+	if (with_figures)
+		put_derived_figures(&r);
 	put_defects(&r);
 	if (call->role == ROLE_CRITIC)
 		buf_printf(r.out, "nonce: %s\n", call->nonce.text);

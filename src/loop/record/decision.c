@@ -120,7 +120,7 @@ struct str decision_failed_checks(struct arena *a, const struct profile *profile
 				  const struct job *job, const struct decision_row *edit)
 {
 	const struct answer text = decision_stored_text(a, edit->body, edit->fields);
-	const struct failed_checks all = failed_checks_of(a, profile, job, &text);
+	const struct failed_checks all = failed_checks_of_edit(a, profile, job, &text);
 	struct json *override = column_json(edit->override);
 	struct str names = STR("");
 

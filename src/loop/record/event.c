@@ -36,6 +36,12 @@ static void put_optional_int(struct json_out *o, const char *key, int64_t n)
 		json_put_int(o, key, n);
 }
 
+static void put_optional_json(struct json_out *o, const char *key, struct str json)
+{
+	if (json.p)
+		json_put_raw(o, key, json);
+}
+
 /* Writes the fields of a draft as an object. */
 static void put_fields(struct json_out *o, const char *key, const struct draft *d)
 {
@@ -202,6 +208,8 @@ static void put_drafts(struct json_out *o, const struct history *history, bool w
 		if (with_content) {
 			json_put_str(o, "text", d->text);
 			put_fields(o, "fields", d);
+			put_optional_json(o, "figures",
+					  figures_json(history->arena, &d->figures, d->text));
 		}
 		put_optional_int(o, "score", d->score);
 		json_open(o, "checks", '[');
@@ -229,7 +237,8 @@ static void put_issue(struct json_out *o, const struct issue *issue)
 	json_close(o, '}');
 }
 
-static void put_critique(struct json_out *o, const struct critique *c, bool with_content)
+static void put_critique(struct arena *a, struct json_out *o, const struct critique *c,
+			 bool with_content)
 {
 	json_open(o, NULL, '{');
 	event_put_optional(o, "tool", c->tool);
@@ -240,8 +249,10 @@ static void put_critique(struct json_out *o, const struct critique *c, bool with
 		json_put_str(o, "verdict", str_c(c->pass ? "pass" : "fail"));
 		put_optional_int(o, "score", c->score);
 	}
-	if (with_content)
+	if (with_content) {
 		event_put_optional(o, "reasons", c->reasons);
+		put_optional_json(o, "figures", accounts_json(a, c->account, c->n_account));
+	}
 	json_open(o, "issues", '[');
 	for (int i = 0; with_content && i < c->n_issue; i++)
 		put_issue(o, &c->issue[i]);
@@ -249,12 +260,12 @@ static void put_critique(struct json_out *o, const struct critique *c, bool with
 	json_close(o, '}');
 }
 
-static void put_critiques(struct json_out *o, const char *key, const struct critique *c, int n,
-			  bool with_content)
+static void put_critiques(struct arena *a, struct json_out *o, const char *key,
+			  const struct critique *c, int n, bool with_content)
 {
 	json_open(o, key, '[');
 	for (int i = 0; i < n; i++)
-		put_critique(o, &c[i], with_content);
+		put_critique(a, o, &c[i], with_content);
 	json_close(o, ']');
 }
 
@@ -362,12 +373,13 @@ static void write_opened(const struct ending *ending, const uint8_t event_id[UUI
 	put_drafts(&o, history, with_content);
 	if (ending->history->profile->candidates > 1)
 		put_comparisons(&o, history, with_content);
-	put_critiques(&o, "critiques", history->critique, history->n_critique, with_content);
+	put_critiques(history->arena, &o, "critiques", history->critique, history->n_critique,
+		      with_content);
 	if (history->n_rejected)
 		json_put_strs(&o, "rejected_refinements", history->rejected, history->n_rejected);
 	if (history->n_tool_result)
-		put_critiques(&o, "tools", history->tool_result, history->n_tool_result,
-			      with_content);
+		put_critiques(history->arena, &o, "tools", history->tool_result,
+			      history->n_tool_result, with_content);
 	if (with_content)
 		put_diff(&o, ending);
 	else

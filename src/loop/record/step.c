@@ -113,18 +113,20 @@ static const struct draft_row *make_draft_row(const struct history *history, int
 	const struct draft *draft = out->draft;
 	struct draft_row *row = arena_alloc(history->arena, sizeof(*row));
 
-	*row = (struct draft_row){.job_no = job_no,
-				  .draft_no = draft->no,
-				  .step_no = out->step_no,
-				  .from_draft_no = or_null(draft->from),
-				  .body = draft->text,
-				  .n_bytes = (int64_t)draft->text.n,
-				  .n_changed = changed_bytes(history, draft),
-				  .fields = fields_json(history->arena, draft),
-				  .checks = checks_json(history->arena, draft),
-				  .n_hard_failed = draft->n_hard_failed,
-				  .n_failed = draft->n_failed,
-				  .confidence_permille = or_null(draft->confidence_permille)};
+	*row = (struct draft_row){
+		.job_no = job_no,
+		.draft_no = draft->no,
+		.step_no = out->step_no,
+		.from_draft_no = or_null(draft->from),
+		.body = draft->text,
+		.n_bytes = (int64_t)draft->text.n,
+		.n_changed = changed_bytes(history, draft),
+		.fields = fields_json(history->arena, draft),
+		.checks = checks_json(history->arena, draft),
+		.figures = figures_json(history->arena, &draft->figures, draft->text),
+		.n_hard_failed = draft->n_hard_failed,
+		.n_failed = draft->n_failed,
+		.confidence_permille = or_null(draft->confidence_permille)};
 	row_seal(&draft_table, row, history->job->salt, row->seal);
 	return row;
 }
@@ -143,6 +145,7 @@ static const struct critique_row *make_critique_row(const struct history *histor
 		.invalid_reason = critique->invalid_reason,
 		.score = or_null(critique->score),
 		.reasons = critique->reasons,
+		.figures = accounts_json(history->arena, critique->account, critique->n_account),
 		.n_issue = critique->n_issue,
 		.n_ignored = critique->n_ignored,
 		.shape = str_c(critique->valid ? shape_names[critique->shape] : NULL),

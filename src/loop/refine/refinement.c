@@ -49,7 +49,13 @@ static void flag_issue(const struct job *job, const struct draft *draft, int i,
 		const struct span quote =
 			span_of(draft->text, str_trim(span_text(draft->text, here)));
 
-		add_flag(all, (struct flagged){quote, quote, issue, i});
+		struct span span = quote;
+
+		if (issue->is_about_figure) { /* the claim around it may have to go too */
+			span = anchor_sentence(text, (struct span){quote.at - part.at, quote.n});
+			span.at += part.at;
+		}
+		add_flag(all, (struct flagged){span, quote, issue, i});
 	} else if (issue->failed) {
 		struct span found[CHECK_SPANS_MAX];
 		const bool applies_here = !issue->failed->check->field.p ||

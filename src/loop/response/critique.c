@@ -4,6 +4,7 @@
  */
 #include "loop/critique.h"
 
+#include "accounts.h"
 #include "base/text.h"
 #include "check/text/similarity.h"
 #include "loop/anchor.h"
@@ -18,8 +19,9 @@ enum {
 	ISSUE_BYTES_MAX = 500,
 };
 
-static const char *const keys[] = {"issues",  "reasons", "nonce", "ratings",
-				   "verdict", "score",	 NULL};
+/* "figures" is first so that it can be skipped for drafts without derived figures. */
+static const char *const keys[] = {"figures", "issues",	 "reasons", "nonce",
+				   "ratings", "verdict", "score",   NULL};
 /* "source" is first so that it can be skipped for profiles without citations. */
 static const char *const issue_keys[] = {"source",     "category", "snippet",
 					 "suggestion", "severity", NULL};
@@ -31,7 +33,7 @@ struct parser {
 	const struct profile *profile;
 	const struct job *job;
 	const struct nonce *nonce;
-	struct str draft;
+	const struct draft *draft;
 	struct critique *out;
 	struct err *err;
 };
@@ -121,7 +123,7 @@ static void keep_issues(const struct parser *r, const struct issue *all, int n)
 		for (int i = 0; i < n && n_kept < FORMAT_ISSUES_MAX; i++)
 			if (all[i].severity == severity)
 				kept[n_kept++] = all[i];
-	anchor_issues(r->draft, kept, n_kept);
+	anchor_issues(r->draft->text, kept, n_kept);
 	r->out->issue = kept;
 	r->out->n_issue = n_kept;
 	r->out->n_cut = n - n_kept;
@@ -212,6 +214,7 @@ static bool read_ratings(const struct parser *r, const struct json *object)
 
 static bool read_object(const struct parser *r, const struct json *object)
 {
+	const bool has_figures = r->draft->figures.n_derived > 0;
 	struct critique *out = r->out;
 
 	if (!format_has_nonce(object, r->nonce, r->err) || !read_issues(r, object) ||
@@ -219,8 +222,9 @@ static bool read_object(const struct parser *r, const struct json *object)
 		return false;
 	if (json_get(object, "reasons") && !read_str(r, object, "reasons", &out->reasons))
 		return wrong_type(r, object, "reasons", "a string or absent");
-	out->n_ignored += count_unknown(object, keys);
-	return true;
+	out->n_ignored += count_unknown(object, has_figures ? keys : keys + 1);
+	return !has_figures ||
+	       accounts_read(r->a, r->profile, r->draft, json_get(object, "figures"), out, r->err);
 }
 
 /* Whether the last sentence before an object calls it an example. */
@@ -257,7 +261,7 @@ static bool read_json(const struct parser *r, struct str response)
 }
 
 void critique_read(struct arena *a, const struct profile *profile, const struct job *job,
-		   const struct nonce *nonce, struct str response, struct str draft,
+		   const struct nonce *nonce, struct str response, const struct draft *draft,
 		   struct critique *out)
 {
 	struct err err = {""};
@@ -278,7 +282,7 @@ void critique_read(struct arena *a, const struct profile *profile, const struct 
 
 bool critique_passes(const struct profile *p, const struct critique *c)
 {
-	return c->pass && c->n_unlisted == 0 && c->score >= p->pass_score;
+	return c->pass && c->n_unlisted == 0 && c->n_unsupported == 0 && c->score >= p->pass_score;
 }
 
 struct issue issue_of_check(struct arena *a, const struct check_result *r, struct str draft,

@@ -118,7 +118,9 @@ static void put_issues(struct ui_request *req, const struct job_view *view,
 	const struct json *issues = review_put_history(req, view);
 	struct failed_checks checks = {.n = 0};
 
-	if (has_text)
+	if (has_text && str_is(member_str(view->row, "verdict"), "edit"))
+		checks = failed_checks_of_edit(req->a, view->profile, &view->job, &view->text);
+	else if (has_text)
 		checks = failed_checks_of(req->a, view->profile, &view->job, &view->text);
 	job_view_put_text(req, view, checks, issues, typed ? typed : &view->text);
 	request_put(req, "override", review_override_token(req, checks, view->text.text));

@@ -41,7 +41,7 @@ static struct proposal read_edit(struct ui_request *req, const struct job_view *
 	if (edit.text.text.n > EDIT_BYTES_MAX)
 		edit.fatal_error = tr(req, "The text is longer than 2 MB.", NULL);
 	else
-		edit.checks = failed_checks_of(req->a, view->profile, &view->job, &edit.text);
+		edit.checks = failed_checks_of_edit(req->a, view->profile, &view->job, &edit.text);
 	return edit;
 }
 

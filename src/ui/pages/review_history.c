@@ -23,6 +23,10 @@ static const char history_sql[] =
 	"   select max(step_no) from critique join step using (job_no, step_no)"
 	"   where job_no = $1 and draft_no = o.draft_no and valid"
 	"   group by case when role = 'tool' then requested_model end)) as issues,"
+	" (select json_agg(f order by supported, figure) from ("
+	"  select distinct on (figure) figure, text, derivation, supported from v_figure"
+	"  where job_no = $1 and draft_no = o.draft_no and figure is not null"
+	"  order by figure, at) f) as figures,"
 	" (select json_agg(r order by step_no, n_failed is null) from ("
 	"  select step_no, draft_no, n_failed, null as valid, null as score, null as said"
 	"  from draft where job_no = $1"
@@ -68,6 +72,27 @@ static void put_sources(struct ui_request *req, const struct job *job)
 		json_open(&req->data, NULL, '{');
 		json_put_str(&req->data, "source", job->spec.sources[i].id);
 		json_put_str(&req->data, "source_text", job->spec.sources[i].text);
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
+}
+
+/* An unsupported figure is also among the issues, which have its derivation. */
+static void put_derived_figures(struct ui_request *req, const struct json *figures)
+{
+	json_put_bool(&req->data, "has_derived", json_size(figures) > 0);
+	json_open(&req->data, "derived", '[');
+	for (size_t i = 0; i < json_size(figures); i++) {
+		const struct json *figure = json_item(figures, i);
+		const char *account = member_str(figure, "derivation").p;
+
+		if (!account)
+			account = tr(req, "Not verified by the critic.", NULL);
+		else if (!member_bool(figure, "supported"))
+			account = tr(req, "Not supported, according to the critic.", NULL);
+		json_open(&req->data, NULL, '{');
+		json_put_str(&req->data, "figure", member_str(figure, "text"));
+		request_put(req, "account", account);
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');
@@ -122,8 +147,10 @@ const struct json *review_put_history(struct ui_request *req, const struct job_v
 	const bool is_edited = str_is(member_str(view->row, "verdict"), "edit");
 
 	put_change_request(req, view);
-	if (!is_edited)
+	if (!is_edited) {
 		put_changes(req, member_str(history, "first_text"), view->text.text);
+		put_derived_figures(req, json_get(history, "figures"));
+	}
 	json_put_bool(&req->data, "has_rules",
 		      view->profile->n_constraint + view->job.spec.n_constraint > 0);
 	json_open(&req->data, "rules", '[');

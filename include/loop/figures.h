@@ -1,0 +1,47 @@
+/*
+ * loop/figures.h - the figures of a draft, and the critic's accounts of the derived ones.
+ *
+ * The `grounding` checks find the figures (check/figure.h). Derived figures with equal values share
+ * a number, and the critic gives one account for each number: how the figure follows from the job,
+ * and whether it is supported. A draft passes only if history_is_accounted() says so.
+ */
+#ifndef LOOP_FIGURES_H
+#define LOOP_FIGURES_H
+
+#include "base/json.h"
+#include "check/check.h"
+
+struct draft_figure {
+	struct span span;  /* bytes of the whole draft */
+	struct str source; /* as in struct figure; absent unless it is copied */
+	/* The number of a derived figure, from 1. It is 0 if the critic is not asked: the figure is
+	 * copied, fails a hard check, or exceeds DERIVED_FIGURES_MAX. */
+	int no;
+};
+
+struct draft_figures {
+	const struct draft_figure *figure; /* in reading order */
+	int n;
+	int n_derived; /* the highest number */
+};
+
+enum { DERIVATION_BYTES_MAX = 1000 }; /* a longer one is truncated */
+
+struct account {
+	struct str derivation; /* never blank */
+	bool supported;
+};
+
+/* Merges the figures of @n check results, whose spans refer to the whole draft. If several checks
+ * report the same span, it is listed once, as derived if any of them says so. Allocates in @a. */
+struct draft_figures figures_gather(struct arena *a, const struct check_result *, int n);
+
+/* Returns the figures of @text as a JSON array in @a, or an absent string if there are none. An
+ * item has `text`, `at` and `length` (bytes), and perhaps `source` or its number, `figure`. */
+struct str figures_json(struct arena *a, const struct draft_figures *, struct str text);
+
+/* Returns @n accounts as a JSON array of {figure, derivation, supported} in @a, or an absent string
+ * if there are none. account[i] is about figure i + 1. */
+struct str accounts_json(struct arena *a, const struct account *account, int n);
+
+#endif

@@ -1,0 +1,135 @@
+/*
+ * loop/figures.c - collects the figures of a draft from its check results, numbers the derived
+ * ones, and writes figures and accounts as JSON for the audit trail and for events.
+ */
+#include "loop/figures.h"
+
+#include <stdlib.h>
+
+struct finding {
+	const struct figure *figure;
+	const struct check_result *result;
+	bool has_failed; /* a hard check fails on it, so there is nothing to ask the critic */
+};
+
+static bool fails_hard_check(const struct check_result *result, struct span span)
+{
+	if (result->status != CHECK_FAILED || !check_is_hard(result))
+		return false;
+	for (int i = 0; i < result->n_span; i++)
+		if (span_overlap(result->span[i], span).n > 0)
+			return true;
+	return false;
+}
+
+/* Reading order. At the same offset, the most doubtful finding comes first. The order is total, so
+ * that a replay sorts identically on every machine. */
+static int finding_order(const void *a, const void *b)
+{
+	const struct finding *x = a, *y = b;
+
+	if (x->figure->span.at != y->figure->span.at)
+		return x->figure->span.at < y->figure->span.at ? -1 : 1;
+	if (x->has_failed != y->has_failed)
+		return x->has_failed ? -1 : 1;
+	if (!x->figure->source.p != !y->figure->source.p)
+		return x->figure->source.p ? 1 : -1;
+	if (x->result != y->result)
+		return x->result < y->result ? -1 : 1;
+	return (x->figure > y->figure) - (x->figure < y->figure);
+}
+
+/* Returns the position of @value in @known, from 1, adding it if it is new. Returns 0 if it is new
+ * and there is no space left. */
+static int number_of(struct str known[DERIVED_FIGURES_MAX], int *n_known, struct str value)
+{
+	for (int i = 0; i < *n_known; i++)
+		if (str_eq(known[i], value))
+			return i + 1;
+	if (*n_known == DERIVED_FIGURES_MAX)
+		return 0;
+	known[*n_known] = value;
+	return ++*n_known;
+}
+
+static struct draft_figures merge(struct arena *a, const struct finding *finding, int n)
+{
+	struct draft_figure *figure = arena_array(a, struct draft_figure, n);
+	struct draft_figures all = {.figure = figure};
+	struct str known[DERIVED_FIGURES_MAX];
+
+	for (int i = 0; i < n; i++) {
+		const struct figure *found = finding[i].figure;
+
+		if (i > 0 && found->span.at == finding[i - 1].figure->span.at)
+			continue;
+		figure[all.n] = (struct draft_figure){.span = found->span, .source = found->source};
+		if (!found->source.p && !finding[i].has_failed)
+			figure[all.n].no = number_of(known, &all.n_derived, found->value);
+		all.n++;
+	}
+	return all;
+}
+
+struct draft_figures figures_gather(struct arena *a, const struct check_result *result, int n)
+{
+	int n_found = 0;
+
+	for (int i = 0; i < n; i++)
+		n_found += result[i].figures.n;
+
+	struct finding *finding = arena_array(a, struct finding, n_found), *next = finding;
+
+	for (const struct check_result *r = result; r < result + n; r++) {
+		for (int i = 0; i < r->figures.n; i++) {
+			const struct figure *figure = &r->figures.figure[i];
+
+			*next++ = (struct finding){figure, r, fails_hard_check(r, figure->span)};
+		}
+	}
+	qsort(finding, (size_t)n_found, sizeof(*finding), finding_order);
+	return merge(a, finding, n_found);
+}
+
+/* The check budget bounds the number of figures, so these buffers need no limit of their own. */
+struct str figures_json(struct arena *a, const struct draft_figures *all, struct str text)
+{
+	struct buf json = BUF(SIZE_MAX / 2);
+	struct json_out o = {.buf = &json};
+
+	if (all->n == 0)
+		return str_c(NULL);
+	json_open(&o, NULL, '[');
+	for (const struct draft_figure *f = all->figure; f < all->figure + all->n; f++) {
+		json_open(&o, NULL, '{');
+		json_put_str(&o, "text", span_text(text, f->span));
+		json_put_int(&o, "at", f->span.at);
+		json_put_int(&o, "length", f->span.n);
+		if (f->source.p)
+			json_put_str(&o, "source", f->source);
+		if (f->no)
+			json_put_int(&o, "figure", f->no);
+		json_close(&o, '}');
+	}
+	json_close(&o, ']');
+	return arena_take(a, &json);
+}
+
+struct str accounts_json(struct arena *a, const struct account *account, int n)
+{
+	struct buf json = BUF(SIZE_MAX / 2);
+	struct json_out o = {.buf = &json};
+
+	if (n == 0)
+		return str_c(NULL);
+	json_open(&o, NULL, '[');
+	for (int i = 0; i < n; i++) {
+		json_open(&o, NULL, '{');
+		json_put_int(&o, "figure", i + 1);
+		json_put_str(&o, "derivation", account[i].derivation);
+		json_put_bool(&o, "supported", account[i].supported);
+		json_close(&o, '}');
+	}
+	json_close(&o, ']');
+	return arena_take(a, &json);
+}
