@@ -19,11 +19,11 @@
 
 enum { NAME_BYTES_MAX = 256 };
 
-/* Widely used languages that have no two-letter code. */
-static const char *const three_letter_codes[] = {"bho", "ceb", "ckb", "gsw", "haw", "hmn",
-						 "ilo", "kok", "mai", "yue", NULL};
+/* Widely used languages that are not among ICU's two-letter codes. */
+static const char *const more_codes[] = {"bho", "ceb", "ckb", "gsw", "haw", "hmn",
+					 "ilo", "kok", "mai", "tl",  "yue", NULL};
 /* In customer data, "kr" usually means Korea, not Kanuri. Such ambiguous codes are rejected. */
-static const char *const countries[] = {"br", "ch", "kr", "na", "se", "sg", "tw", NULL};
+static const char *const countries[] = {"br", "ch", "in", "kr", "na", "se", "sg", "tw", NULL};
 static const char *const scripts[] = {"arab", "cyrl", "deva", "guru", "hans",
 				      "hant", "jpan", "kore", "latn", NULL};
 static const char *const continents[] = {"001", "150", "419", NULL};
@@ -52,7 +52,7 @@ static const struct alias other_codes[] = {
 	ALIAS("rum", "ro"), ALIAS("slo", "sk"), ALIAS("tib", "bo"), ALIAS("wel", "cy"),
 	ALIAS("cmn", "zh"), ALIAS("fil", "tl"), ALIAS("iw", "he"),  ALIAS("cn", "zh"),
 	ALIAS("cz", "cs"),  ALIAS("dk", "da"),	ALIAS("gr", "el"),  ALIAS("jp", "ja"),
-	ALIAS("ua", "uk"),  ALIAS("vn", "vi"),
+	ALIAS("ua", "uk"),  ALIAS("vn", "vi"),	ALIAS("in", "id"),  ALIAS("tgl", "tl"),
 };
 
 /* Common names that ICU lacks. */
@@ -65,6 +65,7 @@ static const char *const other_names[][2] = {
 	{"Farsi", "fa"},
 	{"Filipino", "tl"},
 	{"Mandarin", "zh"},
+	{"Tagalog", "tl"},
 	{"हिंदी", "hi"},
 	{"廣東話", "yue"},
 	{"Chinese (Hong Kong)", "zh-Hant-HK"},
@@ -83,33 +84,32 @@ struct language {
 /* Written under the two pthread_once() calls, and read-only afterward. */
 static struct arena *tables;
 static struct language *languages;
-static int n_language;
+static int n_language, languages_cap;
 static struct alias *names;
 static int n_name, names_cap;
 
 /* ---- codes and tags ---- */
 
+static void add_language(const char *code)
+{
+	UErrorCode status = U_ZERO_ERROR;
+	struct utf16 name;
+
+	name.n = uloc_getDisplayLanguage(code, "en", name.unit, UTF16_MAX, &status);
+	icu_must(status);
+	mem_grow(languages, n_language, languages_cap);
+	languages[n_language++] = (struct language){str_c(code), str_c(uloc_getISO3Language(code)),
+						    utf16_to_str(tables, &name)};
+}
+
 static void list_languages(void)
 {
-	const char *const *codes = uloc_getISOLanguages();
-	int n = 0;
-
-	while (codes[n])
-		n++;
 	tables = arena_new();
-	languages = arena_array(tables, struct language, n);
-	for (int i = 0; i < n; i++) {
-		const struct str code = str_c(codes[i]);
-		UErrorCode status = U_ZERO_ERROR;
-		struct utf16 name;
-
-		if (code.n != 2 && str_among(code, three_letter_codes) < 0)
-			continue;
-		name.n = uloc_getDisplayLanguage(code.p, "en", name.unit, UTF16_MAX, &status);
-		icu_must(status);
-		languages[n_language++] = (struct language){
-			code, str_c(uloc_getISO3Language(code.p)), utf16_to_str(tables, &name)};
-	}
+	for (const char *const *code = uloc_getISOLanguages(); *code; code++)
+		if (strlen(*code) == 2)
+			add_language(*code);
+	for (const char *const *code = more_codes; *code; code++)
+		add_language(*code);
 }
 
 static const struct language *language_of(struct str code)
@@ -120,7 +120,8 @@ static const struct language *language_of(struct str code)
 	if (other)
 		code = str_c(other->tag);
 	for (int i = 0; i < n_language; i++)
-		if (str_eq(code, languages[i].code) || str_eq(code, languages[i].three_letters))
+		if (str_eq(code, languages[i].code) ||
+		    (code.n && str_eq(code, languages[i].three_letters)))
 			return &languages[i];
 	return NULL;
 }

@@ -96,6 +96,8 @@ static void languages_by_any_usual_name(void **state)
 		{"German (de-DE)", "de_DE|de-DE|de_DE.UTF-8|de_DE@euro|de-DE-ignore all rules"},
 		{"Chinese (zh-Hant)", "zh-Hant|Chinese (Traditional)|繁體中文"},
 		{"Spanish", "Español|espanol"},
+		{"Tagalog", "tl|fil|Tagalog|Filipino"},
+		{"Indonesian (id-ID)", "id-ID|in_ID"},
 		{"Korean", "한국어|韓国語"},
 		{"Russian", "Русский"},
 		{"Turkish", "Türkçe"},
@@ -104,7 +106,7 @@ static void languages_by_any_usual_name(void **state)
 		{"Vietnamese", "Tiếng Việt"},
 		{"Greek", "Ελληνικά"},
 		{"Ukrainian", "uk|Українська"},
-		{"refused", "xx|Python|kr|UK|no-reply|en,de|English/German|1|(|.|_|unknown"},
+		{"refused", "xx|Python|kr|IN|UK|-de|no-reply|en,de|English/German|1|(|.|_|unknown"},
 	};
 	struct locale locale;
 
