@@ -1,14 +1,16 @@
 /*
  * config/profiles.h - the profile versions loaded by a process.
  *
- * Versions come from profiles/ and prompts/ next to the settings file, or from the database when a
- * job is pinned to one. Versions are immutable. Everything returned by these functions is valid
- * until profiles_free().
+ * Versions come from profiles/ and prompts/ next to the settings file, from the user's own profiles
+ * (config/settings.h), or from the database when a job is pinned to one. Versions are immutable.
+ * Everything returned by these functions is valid until profiles_free().
  */
 #ifndef CONFIG_PROFILES_H
 #define CONFIG_PROFILES_H
 
 #include "config/settings.h"
+
+enum { PROFILE_NAME_BYTES_MAX = 64 };
 
 struct profiles;
 

@@ -35,9 +35,6 @@ struct sample {
 
 extern const struct field_row sample_rows[];
 
-/* Returns the directory of a profile's samples, in @a. */
-const char *sample_folder(struct arena *a, const struct settings *, struct str profile);
-
 /* Reads all samples of a profile into @a, in the order of expected.yaml. Returns false on error. */
 bool samples_read(struct arena *a, const struct profiles *, const struct profile *,
 		  const struct sample **out, int *n, struct diagnostics *) MUST_CHECK;

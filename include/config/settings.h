@@ -19,7 +19,9 @@ struct settings {
 	struct arena *arena;
 	const char *path;      /* of the file; NULL: there is none */
 	const char *directory; /* of the file */
-	int64_t modified_ms;   /* when the file was last changed, in Unix time */
+	/* A second directory of profiles, in ~/.config, if profiles/ is read-only; otherwise NULL. */
+	const char *user_profiles;
+	int64_t modified_ms; /* when the file was last changed, in Unix time */
 
 	/* The rows of settings.c describe the other members. */
 	const char *kafka_brokers, *kafka_group, *kafka_topic_prefix;
@@ -54,12 +56,17 @@ struct flag {
 
 /*
  * Reads the file, the environment and the flags into @a. If @path is NULL, the file is
- * DRAFTMILL_CONFIG, config/draftmill.yaml, the one in /etc/draftmill, or the installed one.
+ * DRAFTMILL_CONFIG, config/draftmill.yaml in the working directory or the program's source tree,
+ * the one in /etc/draftmill, or the installed one.
  * Environment variables can only configure providers and models that the file defines.
  * Returns false after reporting errors, in which case only `path` is valid in *out.
  */
 bool settings_read(struct arena *a, const char *path, const struct flag *flag, int n_flag,
 		   struct settings *out, struct diagnostics *) MUST_CHECK;
+
+/* Returns the path of a profile without ".yaml", which is also the directory of its samples. A
+ * profile in user_profiles hides one of the same name in profiles/. */
+const char *settings_profile_path(struct arena *a, const struct settings *, struct str name);
 
 /* Parses a YAML configuration file into @a, borrowing @path. Returns NULL on error. */
 struct node *settings_read_yaml(struct arena *a, const char *path, struct diagnostics *);

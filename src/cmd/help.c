@@ -237,6 +237,9 @@ static void put_man(struct arena *a)
 	fputs("The settings file. If it is missing, the one in /etc/draftmill is used, "
 	      "and then the installed sample.\n",
 	      stdout);
+	put_term("~/.config/draftmill/profiles", NULL);
+	fputs("Your own profiles, if the directory next to the settings file is read-only.\n",
+	      stdout);
 	put_term(DRAFTMILL_DATADIR "/config/README.md", NULL);
 	fputs("The index of the manuals. Messages refer to its directory as config/.\n", stdout);
 }

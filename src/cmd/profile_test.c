@@ -48,7 +48,7 @@ static int play_samples(struct arena *a, const struct profiles *profiles,
 static int test_profile(const struct command_line *line, const struct profiles *profiles,
 			const struct profile *profile, struct str name)
 {
-	const char *folder = sample_folder(line->a, &line->settings, profile->name);
+	const char *folder = settings_profile_path(line->a, &line->settings, profile->name);
 	struct terminal term = TERMINAL(false);
 	int exit_status;
 

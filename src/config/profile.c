@@ -11,12 +11,13 @@
 #include "base/text.h"
 #include "config/model.h"
 #include "config/profile_keys.h"
+#include "config/profiles.h"
 #include "config/settings_types.h"
 #include "loop/stakes.h"
 #include "loop/tool.h"
 
 enum { VERSION = 1, JSON_BYTES_MAX = 4 << 20 };
-enum { PROFILE_NAME_BYTES_MAX = 64, NAME_BYTES_MAX = 40, RULE_BYTES_MAX = 200 };
+enum { NAME_BYTES_MAX = 40, RULE_BYTES_MAX = 200 };
 
 /* In the order of their enums. */
 static const char *const mode_names[] = {"oneshot", "critic_refiner", "reflect", NULL};

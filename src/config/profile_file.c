@@ -237,7 +237,7 @@ void profile_file_read(struct arena *a, const struct settings *settings,
 		       struct profile_file *out, struct diagnostics *errors)
 {
 	const struct str stem = arena_str(a, (struct str){name, strlen(name) - strlen(".yaml")});
-	const char *path = arena_printf(a, "%s/profiles/%s", settings->directory, name).p;
+	const char *path = arena_printf(a, "%s.yaml", settings_profile_path(a, settings, stem)).p;
 	struct loader l = {{.a = a, .errors = errors}, settings, shared};
 	struct node *root = settings_read_yaml(a, path, errors);
 	const int n_before = errors->n;

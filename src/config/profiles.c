@@ -122,6 +122,23 @@ enum status profiles_pinned(struct profiles *p, const uint8_t sha[SHA_BYTES], st
 
 /* ---- reading the files ---- */
 
+/* Adds the user's own profiles to the *n file names in *name. */
+static void add_user_profiles(struct profiles *p, const char *const **name, int *n)
+{
+	const char *folder = p->settings->user_profiles, *const * own;
+	int n_own;
+
+	if (!folder || file_list(p->a, folder, ".yaml", &own, &n_own, NULL) != ST_OK)
+		return;
+	const char **all = arena_array(p->a, const char *, *n + n_own + 1);
+
+	memcpy(all, *name, (size_t)*n * sizeof(*all));
+	for (int i = 0; i < n_own; i++)
+		if (str_among(str_c(own[i]), all) < 0)
+			all[(*n)++] = own[i];
+	*name = all;
+}
+
 /* If @only is NULL, the errors of all profiles are added. */
 static void read_profiles(struct profiles *p, const char *only, struct diagnostics *errors)
 {
@@ -136,6 +153,7 @@ static void read_profiles(struct profiles *p, const char *only, struct diagnosti
 		diagnostics_add(errors, NULL, "%s", err.text);
 		return;
 	}
+	add_user_profiles(p, &name, &p->n_file);
 	if (p->n_file == 0)
 		diagnostics_add(errors, folder, "there is no profile here; add one, NAME.yaml");
 	p->file = arena_array(p->a, struct profile_file, p->n_file);
@@ -217,13 +235,15 @@ static void digest_folder(struct digest *d, struct arena *a, const char *folder,
 }
 
 /* Hashes the contents, because a deployment may preserve a file's size and mtime. */
-static void digest_files(const char *directory, uint8_t out[SHA_BYTES])
+static void digest_files(const struct settings *settings, uint8_t out[SHA_BYTES])
 {
 	struct digest *d = digest_begin("draftmill/files/1");
 	struct arena *a = arena_new();
-	const char *prompts = file_path(a, directory, "prompts");
+	const char *prompts = file_path(a, settings->directory, "prompts");
 
-	digest_folder(d, a, file_path(a, directory, "profiles"), ".yaml");
+	digest_folder(d, a, file_path(a, settings->directory, "profiles"), ".yaml");
+	if (settings->user_profiles)
+		digest_folder(d, a, settings->user_profiles, ".yaml");
 	for (int i = 0; i < N_LANGUAGES; i++)
 		digest_folder(d, a, file_path(a, prompts, language_names[i]), ".txt");
 	digest_end(d, out);
@@ -238,7 +258,7 @@ struct profiles *profiles_open(const struct settings *settings, const char *only
 	const int n_before = errors->n;
 
 	*p = (struct profiles){.a = a, .settings = settings};
-	digest_files(settings->directory, p->read_sha);
+	digest_files(settings, p->read_sha);
 	read_profiles(p, only, errors);
 	if (errors->n > n_before) {
 		profiles_free(p);
@@ -254,7 +274,7 @@ static bool files_are_stable(struct profiles *p)
 	uint8_t before[SHA_BYTES];
 
 	memcpy(before, p->seen_sha, SHA_BYTES);
-	digest_files(p->settings->directory, p->seen_sha);
+	digest_files(p->settings, p->seen_sha);
 	return memcmp(before, p->seen_sha, SHA_BYTES) == 0;
 }
 

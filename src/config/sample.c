@@ -109,11 +109,6 @@ static void read_job(struct field_reader *r, const struct profiles *profiles,
 		sample->job = line.value;
 }
 
-const char *sample_folder(struct arena *a, const struct settings *s, struct str profile)
-{
-	return arena_printf(a, "%s/profiles/%.*s", s->directory, STR_ARG(profile)).p;
-}
-
 bool samples_read(struct arena *a, const struct profiles *profiles, const struct profile *profile,
 		  const struct sample **out, int *n, struct diagnostics *errors)
 {
@@ -123,7 +118,7 @@ bool samples_read(struct arena *a, const struct profiles *profiles, const struct
 					      .min_items = 1,
 					      .max_items = SAMPLES_MAX,
 					      .is_unique = true};
-	const char *folder = sample_folder(a, profiles_settings(profiles), profile->name);
+	const char *folder = settings_profile_path(a, profiles_settings(profiles), profile->name);
 	const char *jobs_path = file_path(a, folder, SAMPLE_JOBS);
 	const struct node *root =
 		settings_read_yaml(a, file_path(a, folder, SAMPLE_EXPECTED), errors);

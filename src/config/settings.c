@@ -14,6 +14,9 @@
 #include "config/model.h"
 #include "config/settings_types.h"
 
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -168,18 +171,48 @@ static const char local_path[] = "config/draftmill.yaml";
 static const char system_path[] = "/etc/draftmill/draftmill.yaml";
 static const char installed_path[] = DRAFTMILL_DATADIR "/config/draftmill.yaml";
 
-/* Returns NULL if there is no file. */
-static const char *find_file(const char *path)
+/* Returns the settings file of the source tree, for a program that runs from its build/. */
+static const char *source_tree_path(struct arena *a)
 {
+	char program[PATH_MAX];
+
+	if (!realpath("/proc/self/exe", program))
+		return local_path;
+	return file_path(a, dirname(dirname(program)), local_path);
+}
+
+/* Returns NULL if there is no file. */
+static const char *find_file(struct arena *a, const char *path)
+{
+	const char *const defaults[] = {local_path, source_tree_path(a), system_path,
+					installed_path};
+
 	if (!path)
 		path = getenv("DRAFTMILL_CONFIG");
-	if (!path && access(local_path, F_OK) == 0)
-		path = local_path;
-	if (!path && access(system_path, F_OK) == 0)
-		path = system_path;
-	if (!path && access(installed_path, F_OK) == 0)
-		path = installed_path;
+	for (size_t i = 0; !path && i < sizeof(defaults) / sizeof(*defaults); i++)
+		if (access(defaults[i], F_OK) == 0)
+			path = defaults[i];
 	return path;
+}
+
+/* Returns NULL if the user can add profiles to the settings' own directory. */
+static const char *user_profiles_of(struct arena *a, const char *directory)
+{
+	const char *config_home = getenv("XDG_CONFIG_HOME");
+
+	if (access(file_path(a, directory, "profiles"), W_OK) == 0 || errno == ENOENT)
+		return NULL;
+	if (!config_home || config_home[0] != '/')
+		config_home = file_path(a, file_home(), ".config");
+	return file_path(a, config_home, "draftmill/profiles");
+}
+
+const char *settings_profile_path(struct arena *a, const struct settings *s, struct str name)
+{
+	if (s->user_profiles &&
+	    access(arena_printf(a, "%s/%.*s.yaml", s->user_profiles, STR_ARG(name)).p, F_OK) == 0)
+		return arena_printf(a, "%s/%.*s", s->user_profiles, STR_ARG(name)).p;
+	return arena_printf(a, "%s/profiles/%.*s", s->directory, STR_ARG(name)).p;
 }
 
 /* Returns the file's directory or, if there is no file, the default parent of profiles/. */
@@ -422,11 +455,12 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 	struct field_reader r = {.a = a, .errors = errors};
 	const int n_before = errors->n;
 
-	path = find_file(path);
+	path = find_file(a, path);
 	*out = (struct settings){.arena = a,
 				 .path = path,
 				 .directory = folder_of(a, path),
 				 .modified_ms = path ? file_modified_ms(path) : 0};
+	out->user_profiles = user_profiles_of(a, out->directory);
 	struct node *root =
 		path ? settings_read_yaml(a, path, errors) : node_new(a, NODE_MAP, str_c(NULL));
 	if (!root)
