@@ -21,6 +21,7 @@
 
 /* X(name) stands for name_command, which cmd/NAME.c defines. The help keeps this order. */
 #define COMMANDS(X)                                                                                \
+	X(init)                                                                                    \
 	X(try)                                                                                     \
 	X(submit)                                                                                  \
 	X(batch)                                                                                   \

@@ -7,6 +7,7 @@ have the package installed right there.
 import glob
 import json
 import os
+import pathlib
 import platform
 import subprocess
 
@@ -31,6 +32,10 @@ draftmill() { runuser -u mailer -- draftmill "$@"; }
 draftmill migrate --database.conninfo "$SUPERUSER"
 draftmill check config --offline | grep '^/etc/draftmill/draftmill.yaml: 0 problems'
 draftmill profile test customer-email
+echo "$CSV" >/tmp/invoices.csv
+draftmill init reminders --from /tmp/invoices.csv
+test -f /home/mailer/.config/draftmill/profiles/reminders.yaml
+draftmill try --profile reminders --first 5 /tmp/invoices.csv | grep '^3 tried: .* 0 invalid'
 echo "$JOB" | draftmill submit --profile customer-letter -
 draftmill worker --drain
 draftmill export | grep '^packaged,.*Baker'
@@ -52,7 +57,8 @@ def test_the_package_installs_and_runs():
         del stack.settings["DRAFTMILL_WORKER_STATE_DIR"]
         stack.settings["DRAFTMILL_DATABASE_CONNINFO"] += " host=127.0.0.1"
         env = {**stack.settings, **QUICK_GROUP, "DEBIAN_FRONTEND": "noninteractive",
-               "SUPERUSER": f"{stack.conninfo} host=127.0.0.1", "JOB": json.dumps(job("packaged"))}
+               "SUPERUSER": f"{stack.conninfo} host=127.0.0.1", "JOB": json.dumps(job("packaged")),
+               "CSV": pathlib.Path(ROOT, "tests/data/exports/psql.csv").read_text()}
         assignments = [f"{name}={value}" for name, value in env.items()]
         subprocess.run([*ENTER, "env", *assignments, "bash", "-exc", SCRIPT],
                        stdin=package, check=True)

@@ -18,9 +18,11 @@ enum status file_read(struct arena *a, const char *path, struct str *out,
 enum status file_write(const char *path, const char *mode, struct str text,
 		       struct err *err) MUST_CHECK;
 
+/* Creates a directory and its missing parents. ST_DOWN: @err is "PATH: reason". */
+enum status file_make_folder(const char *path, struct err *err) MUST_CHECK;
+
 /* Lists the file names in @folder that end in @suffix, sorted, and skipping hidden files. The names
- * are allocated in @a. ST_INVALID: the directory cannot be read.
- * ST_INVALID: the folder cannot be read. */
+ * are allocated in @a. ST_INVALID: the directory cannot be read. */
 enum status file_list(struct arena *a, const char *folder, const char *suffix,
 		      const char *const **name, int *n, struct err *err) MUST_CHECK;
 

@@ -77,6 +77,22 @@ enum status file_write(const char *path, const char *mode, struct str text, stru
 		     : err_set(err, ST_DOWN, "%s: cannot be written (%s)", path, strerror(errno));
 }
 
+enum status file_make_folder(const char *path, struct err *err)
+{
+	for (size_t n = 1; n <= strlen(path); n++) {
+		if (path[n] && path[n] != '/')
+			continue;
+		char *part = mem_must(strndup(path, n));
+		const int error = access(part, F_OK) == 0 || mkdir(part, 0777) == 0 ? 0 : errno;
+
+		free(part);
+		if (error)
+			return err_set(err, ST_DOWN, "%.*s: cannot be created (%s)", (int)n, path,
+				       strerror(error));
+	}
+	return ST_OK;
+}
+
 static bool is_wanted(const char *name, const char *suffix)
 {
 	size_t n = strlen(name), n_suffix = strlen(suffix);

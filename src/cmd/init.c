@@ -1,0 +1,283 @@
+/*
+ * cmd/init.c - `draftmill init` writes a starter profile for the columns of a file.
+ */
+#include "cmd/shared/command.h"
+
+#include "base/memory.h"
+#include "base/os/file.h"
+#include "base/text.h"
+#include "cmd/init/init.h"
+#include "cmd/shared/jobfile.h"
+#include "llm/credential.h"
+#include "loop/content.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+enum { ROWS_MAX = 2000, SAMPLE_BYTES_MAX = 16 << 20, COLUMNS_MAX = 200 };
+
+/* ---- the sample ---- */
+
+static void add_cell(struct table *table, struct str name, const struct json *value,
+		     int64_t line_no)
+{
+	struct column *column = str_row(name, table->column, table->n_column);
+
+	if (!column && table->n_column == COLUMNS_MAX)
+		return;
+	if (!column) {
+		mem_grow(table->column, table->n_column, table->columns_cap);
+		column = &table->column[table->n_column++];
+		*column = (struct column){.name = arena_str(table->a, name)};
+	}
+	if (json_kind(value) == JSON_ARRAY || json_kind(value) == JSON_OBJECT) {
+		column->is_nested = true;
+		return;
+	}
+	const struct str text = content_text(table->a, value);
+
+	if (content_is_null(text))
+		return;
+	mem_grow(column->cell, column->n_cell, column->cells_cap);
+	column->cell[column->n_cell++] =
+		(struct cell){arena_str(table->a, text_trim(text)), line_no};
+}
+
+static void add_row(struct table *table, const struct jobfile_line *line)
+{
+	const struct json *value;
+	struct json *job;
+	struct str name;
+	struct err err;
+
+	if (json_read(line->text, &job, &err) != JSON_OK)
+		return;
+	const struct json *variables = json_get(job, "variables");
+
+	if (json_kind(variables) == JSON_OBJECT) {
+		for (size_t i = 0; json_member(variables, i, &name, &value); i++)
+			add_cell(table, name, value, line->line_no);
+		table->has_language |= json_get(job, "language") != NULL;
+		table->n_row++;
+	}
+	json_free(job);
+}
+
+/* Skips invalid rows, which `try` and `submit` report. Prints an error if nothing is left. */
+static bool read_sample(const char *path, const struct jobfile_options *options,
+			struct table *table)
+{
+	FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+	struct jobfile_line line, invalid = {0};
+	enum jobfile_result result;
+
+	if (!file) {
+		terminal_error(NULL, 0, path, strerror(errno));
+		return false;
+	}
+	struct jobfile *jobs = jobfile_open(file, path, options);
+
+	while (table->n_row < ROWS_MAX && arena_bytes(table->a) < SAMPLE_BYTES_MAX &&
+	       (result = jobfile_next(jobs, &line)) != JOBFILE_END) {
+		if (result == JOBFILE_JOB)
+			add_row(table, &line);
+		else
+			invalid = line;
+		if (result == JOBFILE_IO_ERROR)
+			break;
+	}
+	jobfile_close(jobs);
+	(void)fclose(file);
+	if (table->n_column)
+		return true;
+	if (invalid.why.text[0])
+		terminal_error(path, invalid.line_no, invalid.error ? invalid.error : "unread",
+			       invalid.why.text);
+	else
+		terminal_error(NULL, 0, path,
+			       "no row has a variable; expected a header and some rows");
+	return false;
+}
+
+/* ---- the models ---- */
+
+/* The shipped settings have a drafting and a critiquing model for each provider. Returns the first
+ * model with @prefix whose API key is set, or else the first with @prefix, or else the first. */
+static struct str choose_model(const struct settings *settings, const char *prefix)
+{
+	const struct model *first = NULL;
+	struct err err;
+
+	for (const struct model *m = settings->model; m < settings->model + settings->n_model;
+	     m++) {
+		const struct provider *provider = settings_provider(settings, m->provider);
+
+		if (!str_starts(m->name, prefix))
+			continue;
+		if (provider && credential_check(provider, &err) == ST_OK)
+			return m->name;
+		first = first ? first : m;
+	}
+	return first ? first->name : settings->n_model ? settings->model[0].name : str_c(prefix);
+}
+
+/* ---- the result ---- */
+
+static void put_shell_word(struct terminal *term, const char *word)
+{
+	static const char safe[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+=,./:@";
+	struct str rest = str_c(word), part;
+	const char *quote = rest.n && str_only(rest, safe) ? "" : "'";
+
+	terminal_printf(term, " %s", quote);
+	while (str_part(&rest, "'", &part)) {
+		terminal_line(term, part);
+		terminal_printf(term, "%s", rest.p ? "'\\''" : quote);
+	}
+}
+
+/* The next command repeats the options that the file needs. */
+static void put_next_command(struct terminal *term, const struct command_line *line)
+{
+	terminal_printf(term, "   ");
+	put_shell_word(term, program_invocation_name);
+	terminal_printf(term, " try --profile %s --first 5", line->operand[0]);
+	if (line->config) {
+		terminal_printf(term, " --config");
+		put_shell_word(term, line->config);
+	}
+	for (const struct flag *o = line->option; o < line->option + line->n_option; o++) {
+		if (strcmp(o->key, "from") == 0)
+			continue;
+		terminal_printf(term, " --%s", o->key);
+		put_shell_word(term, o->value);
+	}
+	put_shell_word(term, command_value(line, "from"));
+	terminal_printf(term, "\n");
+}
+
+static void print_result(const struct command_line *line, const struct table *table,
+			 const char *path)
+{
+	const struct column *const end = table->column + table->n_column;
+	struct terminal term = TERMINAL(false);
+	int n_private = 0, n_todo = 0;
+
+	terminal_say(&term, "Wrote {}, based on ", str_c(path));
+	terminal_count(&term, table->n_row, "row");
+	terminal_printf(&term, ".\n");
+	for (const struct column *c = table->column; c < end; c++)
+		if (c->spec.is_private)
+			terminal_say(&term,
+				     n_private++ ? ", {}" : "Private, so never sent to a model: {}",
+				     c->name);
+	terminal_printf(&term, "%s\n", n_private ? "\n" : "");
+	for (const struct column *c = table->column; c < end; c++)
+		if (c->todo)
+			terminal_say(&term, n_todo++ ? "  {}: {}\n" : "To do:\n  {}: {}\n", c->name,
+				     str_c(c->todo));
+	terminal_printf(&term, "%sEdit the task, review the variables, and then run:\n\n",
+			n_todo ? "\n" : "");
+	put_next_command(&term, line);
+	terminal_print(&term);
+	buf_release(&term.text);
+}
+
+static int write_profile(const struct command *self, const struct command_line *line,
+			 const struct table *table)
+{
+	const struct settings *settings = &line->settings;
+	const char *name = line->operand[0];
+	const char *folder = settings->user_profiles
+				     ? settings->user_profiles
+				     : file_path(line->a, settings->directory, "profiles");
+	const char *path = arena_printf(line->a, "%s/%s.yaml", folder, name).p;
+	const struct str text = starter_profile(table, choose_model(settings, "drafting"),
+						choose_model(settings, "critiquing"));
+	struct err err;
+
+	if (file_make_folder(folder, &err) != ST_OK || file_write(path, "wxe", text, &err) != ST_OK)
+		return command_fail(self, EXIT_IO, err.text);
+	struct profiles *profiles = command_profiles(line, name);
+
+	if (!profiles)
+		return command_fail(
+			self, EXIT_CONFIG,
+			arena_printf(line->a, "wrote %s; fix the errors above", path).p);
+	profiles_free(profiles);
+	print_result(line, table, path);
+	return EXIT_DONE;
+}
+
+/* ---- the command ---- */
+
+static enum status check_arguments(const struct command_line *line,
+				   const struct jobfile_options *options, struct err *err)
+{
+	const char *from = command_value(line, "from");
+	const struct str name = str_c(line->operand[0]);
+
+	if (!from)
+		return err_set(err, ST_INVALID, "--from: missing; name a CSV file with a few rows");
+	if (!name.n || name.n > PROFILE_NAME_BYTES_MAX || name.p[0] == '-' ||
+	    !str_only(name, "abcdefghijklmnopqrstuvwxyz0123456789_-"))
+		return err_set(err, ST_INVALID,
+			       "NAME: expected at most %d lowercase letters, digits, hyphens and "
+			       "underscores, such as payment-reminder",
+			       PROFILE_NAME_BYTES_MAX);
+	const char *taken = arena_printf(line->a, "%s.yaml",
+					 settings_profile_path(line->a, &line->settings, name))
+				    .p;
+
+	if (access(taken, F_OK) == 0)
+		return err_set(err, ST_INVALID,
+			       "%s exists; choose another name, or remove the file", taken);
+	if (!jobfile_has_format(options, from))
+		return err_set(err, ST_INVALID,
+			       "--from: cannot tell the file's format; add --format csv");
+	return jobfile_check(options, &from, 1, err);
+}
+
+static int run(const struct command *self, const struct command_line *line)
+{
+	const struct jobfile_options options = jobfile_options_of(line);
+	struct table table = {.a = line->a};
+	int exit_status = EXIT_DATA;
+	struct err err;
+
+	if (check_arguments(line, &options, &err) != ST_OK)
+		return command_fail(self, EXIT_USAGE, err.text);
+	if (read_sample(command_value(line, "from"), &options, &table)) {
+		propose_variables(&table);
+		exit_status = write_profile(self, line, &table);
+	}
+	for (int i = 0; i < table.n_column; i++)
+		free(table.column[i].cell);
+	free(table.column);
+	return exit_status;
+}
+
+static const struct option options[] = {
+	{"from", "FILE", "a CSV file like those that you will submit"},
+	JOBFILE_OPTIONS,
+	{.name = NULL},
+};
+
+const struct command init_command = {
+	.name = "init",
+	.usage = "NAME --from FILE [OPTION...]",
+	.summary = "Write a starter profile for the columns of a CSV file",
+	.option = options,
+	.operands_min = 1,
+	.operands_max = 1,
+	.operands = "expected one name for the new profile, as in: init reminders --from FILE.csv",
+	.run = run,
+	.notes = "A type is proposed for each column, from its name and the first 2,000 rows.\n"
+		 "Email addresses, links, phone numbers and postal addresses are marked private.\n"
+		 "If the values can be read in two ways, the column stays a string, with a TODO.\n"
+		 "\n"
+		 "The profile is written to profiles/NAME.yaml next to the settings file or, if\n"
+		 "that directory is read-only, to ~/.config/draftmill/profiles. An existing\n"
+		 "profile is never overwritten.",
+};

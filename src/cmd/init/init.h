@@ -1,0 +1,60 @@
+/*
+ * cmd/init/init.h - the steps of `draftmill init`: sample a file, propose types, write a profile.
+ */
+#ifndef CMD_INIT_INIT_H
+#define CMD_INIT_INIT_H
+
+#include "check/value.h"
+
+struct cell {
+	struct str text;
+	int64_t line_no;
+};
+
+/* A variable of the sampled jobs. */
+struct column {
+	struct str name;
+	struct cell *cell; /* those that have a value; from malloc() */
+	int n_cell, cells_cap;
+	bool is_nested; /* JSON lines: it has a list or an object */
+
+	/* The rest is set by propose_variables(). */
+	const char *words; /* of the name, in lower case: " due date " for "dueDate" */
+	enum { DECLARED, IMPLIED /* by currency_from or zone_from */, OMITTED } use;
+	struct value_spec spec;
+	const char *todo; /* what the user must decide, or NULL; never quotes a cell */
+	bool must_include;
+};
+
+struct table {
+	struct arena *a;
+	struct column *column; /* from malloc() */
+	int n_column, columns_cap, n_row;
+	bool has_language;
+};
+
+void propose_variables(struct table *);
+
+/* Whether the column's name has one of @words, which are separated by spaces. A word that ends in
+ * '*' also matches as part of a longer word. */
+bool column_is_called(const struct column *, const char *words);
+
+/* Sets the declaration if the column has a number, percentage or amount, or a date or datetime. */
+bool propose_numeric(struct table *, struct column *);
+bool propose_time(struct table *, struct column *);
+
+/* Returns how many cells are valid for @spec, or 0 if over a tenth are not. The columns that
+ * currency_from and zone_from name are taken to be valid. */
+int column_count_valid(const struct column *, struct value_spec spec);
+
+/* Returns the other column in which nearly all cells satisfy @is_valid, or NULL. Of several, it
+ * returns the nearest. */
+struct column *table_find(struct table *, const struct column *near, bool (*is_valid)(struct str));
+
+/* Returns @text as a YAML scalar, quoted if necessary. */
+const char *yaml_scalar(struct arena *, struct str text);
+
+/* Returns the text of the starter profile. */
+struct str starter_profile(const struct table *, struct str generator, struct str critic);
+
+#endif

@@ -1,0 +1,243 @@
+/*
+ * cmd/init/propose.c - proposes a declaration for each column, from its name and its cells.
+ *
+ * A type is tested with the parser that jobs will go through. It may reject a tenth of the cells,
+ * so that one malformed address does not turn a private column into a public string. If the cells
+ * allow two readings, the column stays a string, and a note asks the user to choose.
+ */
+#include "cmd/init/init.h"
+
+#include "base/text.h"
+#include "check/link.h"
+
+#include <ctype.h>
+
+enum { TOLERANCE = 10, NAME_BYTES_MAX = 100, PHONE_DIGITS_MIN = 9, PHONE_DIGITS_MAX = 15 };
+
+static const char private_words[] =
+	"email* mail phone* tel mobile cell fax address* addr street* city zip zipcode postcode "
+	"postal* iban ssn password token secret dob birthdate birth ip url link telefon* adress* "
+	"strasse* plz anschrift dirección* teléfono* téléphone* 住所* 電話* 郵便番号* メール*";
+static const char person_words[] =
+	"name customer client recipient contact company member patient guest employee first last "
+	"full given family firstname lastname fullname surname";
+
+/* ---- names ---- */
+
+static const char *words_of(struct arena *a, struct str name)
+{
+	struct buf words = BUF(2 * name.n + 2);
+	int32_t c, before = ' ';
+
+	for (size_t at = 0, from = 0; (c = text_next(name, &at)) >= 0; from = at, before = c) {
+		const bool is_separator = c < 0x80 && !isalpha(c);
+
+		if (is_separator || (text_is_upper(c) && !text_is_upper(before)))
+			buf_putc(&words, ' ');
+		if (!is_separator)
+			buf_str(&words, str_sub(name, from, at - from));
+	}
+	const struct str folded = text_fold(a, arena_take(a, &words));
+
+	return arena_printf(a, " %.*s ", STR_ARG(text_normalize(a, folded))).p;
+}
+
+static bool has_word(const char *words, struct str word)
+{
+	const bool is_part = str_ends(word, STR_OF("*"));
+	const struct str text = str_c(words);
+
+	word.n -= is_part;
+	for (int64_t at = 0; (at = str_find(text, word, (size_t)at + 1)) > 0;)
+		if (is_part || (words[at - 1] == ' ' && words[(size_t)at + word.n] == ' '))
+			return true;
+	return false;
+}
+
+bool column_is_called(const struct column *column, const char *words)
+{
+	for (struct str rest = str_c(words), word; str_part(&rest, " ", &word);)
+		if (has_word(column->words, word))
+			return true;
+	return false;
+}
+
+/* True for "customer" and "first_name", but not for "product_name" or "customer_id". */
+static bool names_a_person(struct arena *a, const struct column *column)
+{
+	const char *known = arena_printf(a, " %s ", person_words).p;
+
+	for (struct str rest = str_trim(str_c(column->words)), word; str_part(&rest, " ", &word);)
+		if (!has_word(known, word))
+			return false;
+	return true;
+}
+
+/* Whether a profile can declare the name as it is. The starter's fields are subject and body. */
+static bool is_usable_name(const struct table *table, const struct column *column)
+{
+	const struct str name = column->name, lower = text_lower(table->a, name);
+
+	for (const struct column *other = table->column; other < column; other++)
+		if (str_eq(text_lower(table->a, other->name), lower))
+			return false;
+	return name.n <= NAME_BYTES_MAX && !strpbrk(yaml_scalar(table->a, name), "[]{}\\") &&
+	       !str_is(name, "subject") && !str_is(name, "body");
+}
+
+/* ---- cells ---- */
+
+static bool is_nearly_all(const struct column *column, int n)
+{
+	return n > 0 && n >= column->n_cell - column->n_cell / TOLERANCE;
+}
+
+static bool is_valid(const struct value_spec *spec, struct str text, struct err *err)
+{
+	const struct value_context context = {.currency = STR("USD"), .zone = STR("UTC")};
+	struct arena *scratch = arena_new();
+	const bool result = value_read(scratch, spec, text, &context, &(struct variable){0}, err);
+
+	arena_free(scratch);
+	return result;
+}
+
+int column_count_valid(const struct column *column, struct value_spec spec)
+{
+	int n = column->n_cell;
+
+	for (int i = 0; i < column->n_cell && is_nearly_all(column, n); i++)
+		n -= !is_valid(&spec, column->cell[i].text, NULL);
+	return is_nearly_all(column, n) ? n : 0;
+}
+
+static int count(const struct column *column, bool (*is_match)(struct str))
+{
+	int n = 0;
+
+	for (int i = 0; i < column->n_cell; i++)
+		n += is_match(column->cell[i].text);
+	return n;
+}
+
+struct column *table_find(struct table *table, const struct column *near,
+			  bool (*is_match)(struct str))
+{
+	const int at = (int)(near - table->column);
+
+	for (int distance = 1; distance < table->n_column; distance++) {
+		for (int i = at + distance; i >= at - distance; i -= 2 * distance) {
+			if (i < 0 || i >= table->n_column || table->column[i].use == OMITTED)
+				continue;
+			struct column *other = &table->column[i];
+
+			if (is_nearly_all(other, count(other, is_match)))
+				return other;
+		}
+	}
+	return NULL;
+}
+
+/* "+14155550100", "030 1234567" or "(415) 555-0100" */
+static bool is_phone_number(struct str text)
+{
+	int n = 0;
+
+	for (size_t i = 0; i < text.n; i++)
+		n += isdigit((unsigned char)text.p[i]) != 0;
+	return n >= PHONE_DIGITS_MIN && n <= PHONE_DIGITS_MAX &&
+	       str_only(text, "0123456789+-/() ") &&
+	       (text.p[0] == '+' || (strchr("0(", text.p[0]) && (size_t)n < text.n));
+}
+
+static bool is_contact(struct str text)
+{
+	return is_phone_number(text) || link_occurs_in(text);
+}
+
+static bool has_digit(struct str text)
+{
+	return strpbrk(text.p, "0123456789");
+}
+
+/* ---- the proposal ---- */
+
+static bool propose_as(struct column *column, enum variable_type type)
+{
+	if (!column_count_valid(column, (struct value_spec){.type = type}))
+		return false;
+	column->spec.type = type;
+	return true;
+}
+
+static void propose_type(struct table *table, struct column *column)
+{
+	if (propose_as(column, VARIABLE_EMAIL) || propose_as(column, VARIABLE_URL)) {
+		column->spec.is_private = true;
+		return;
+	}
+	const bool is_time = propose_time(table, column);
+
+	column->spec.is_private = column_is_called(column, private_words) ||
+				  (!is_time && count(column, is_contact) * 2 >= column->n_cell);
+	if (is_time || column->spec.is_private || propose_numeric(table, column))
+		return;
+	if (names_a_person(table->a, column) && count(column, has_digit) < column->n_cell)
+		column->spec.type = VARIABLE_NAME;
+}
+
+/* Tells the user now about rows that `submit` would reject. */
+static void note_invalid_cells(struct arena *a, struct column *column)
+{
+	struct err err;
+
+	for (int i = 0; i < column->n_cell && !column->todo; i++)
+		if (!is_valid(&column->spec, column->cell[i].text, &err))
+			column->todo = arena_printf(a, "The value in line %lld %s.",
+						    (long long)column->cell[i].line_no, err.text)
+					       .p;
+}
+
+/* Requires the first column of one kind that has one of @preferred in its name, or else the first
+ * of that kind. Requiring every amount and date would force bookkeeping into the email. */
+static void require_one(struct table *table, enum variable_type type, enum variable_type or_type,
+			const char *preferred)
+{
+	struct column *best = NULL;
+
+	for (struct column *c = table->column; c < table->column + table->n_column; c++) {
+		if ((c->spec.type != type && c->spec.type != or_type) || c->spec.is_private ||
+		    c->spec.is_optional || column_is_called(c, "created updated modified last"))
+			continue;
+		if (!best || (column_is_called(c, preferred) && !column_is_called(best, preferred)))
+			best = c;
+	}
+	if (best)
+		best->must_include = true;
+}
+
+void propose_variables(struct table *table)
+{
+	struct column *const end = table->column + table->n_column;
+
+	for (struct column *c = table->column; c < end; c++) {
+		c->words = words_of(table->a, c->name);
+		if (c->is_nested)
+			c->todo = "Left out, because it is a list or an object. See type: list.";
+		else if (!c->n_cell)
+			c->todo = "Left out, because no row has a value.";
+		else if (!is_usable_name(table, c))
+			c->todo = "Left out, because it cannot have this name. Rename it with "
+				  "--map NAME=COLUMN.";
+		c->use = c->todo ? OMITTED : DECLARED;
+	}
+	for (struct column *c = table->column; c < end; c++) {
+		if (c->use != DECLARED)
+			continue;
+		propose_type(table, c);
+		c->spec.is_optional = c->n_cell < table->n_row;
+		note_invalid_cells(table->a, c);
+	}
+	require_one(table, VARIABLE_MONEY, VARIABLE_MONEY, "due total balance");
+	require_one(table, VARIABLE_DATE, VARIABLE_DATETIME, "due deadline start* expir* renew*");
+}

@@ -1,0 +1,169 @@
+"""`draftmill init` writes a starter profile for a real export, and `try` then runs it unchanged."""
+import datetime
+import json
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import subprocess
+import tempfile
+import zoneinfo
+
+import pytest
+from jobs import QUICK_MODEL
+from stack import DRAFTMILL, PATIENCE_S, ROOT, Stack
+
+EXPORTS = pathlib.Path(ROOT, "tests/data/exports")
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with Stack() as stack:
+        shutil.copytree(f"{ROOT}/config", f"{stack.folder}/config")
+        stack.config = f"{stack.folder}/config/draftmill.yaml"
+        stack.start_model(prompts=f"{stack.folder}/prompts.jsonl", **QUICK_MODEL)
+        yield stack
+
+
+def profile_text(stack, name):
+    return pathlib.Path(stack.folder, "config/profiles", f"{name}.yaml").read_text()
+
+
+def declarations(stack, name):
+    return dict(re.findall(r'^  "?([^#"\n]+?)"?: +\{type: (.*)\}$', profile_text(stack, name), re.M))
+
+
+def run_next_command(stack, init, n_rows):
+    """Runs the command that init printed, and returns what the models were sent."""
+    log = pathlib.Path(stack.folder, "prompts.jsonl")
+    n_before = len(log.read_text().splitlines())
+    done = stack.draftmill(*shlex.split(init.stdout.splitlines()[-1])[1:], check=False)
+    assert re.search(rf"^{n_rows} tried: .* 0 invalid$", done.stdout, re.M), done.stdout + done.stderr
+    prompts = [json.loads(line) for line in log.read_text().splitlines()[n_before:]]
+    return "\n".join(prompt["system"] + prompt["user"] for prompt in prompts).replace("\u00a0", " ")
+
+
+def test_an_export_from_psql(stack):
+    init = stack.draftmill("init", "reminders", "--from", f"{EXPORTS}/psql.csv")
+    assert f"Wrote {stack.folder}/config/profiles/reminders.yaml" in init.stdout
+    assert declarations(stack, "reminders") == {
+        "customer": "name",
+        "email": "email, private: true",
+        "invoice_no": "string",
+        "amount_cents": "money, minor_units: true, currency_from: currency",
+        "due_date": "date",
+        "created_at": "datetime, zone: UTC",
+        "pay_url": "url, private: true",
+        "note": "string, optional: true"}
+    for line in ("Pay: {{pay_url}}", "variables: [amount_cents, due_date]", "{type: grounding}"):
+        assert line in profile_text(stack, "reminders")
+
+    sent = run_next_command(stack, init, 3)
+    for value in ("$1,249.00", "March 4, 2027", "118.500,50 €", "11. März 2027", "2027年3月18日"):
+        assert value in sent
+    assert "example.com" not in sent and "124900" not in sent
+
+
+def test_an_export_from_german_excel(stack):
+    init = stack.draftmill("init", "mahnung", "--from", f"{EXPORTS}/excel-de.csv",
+                           "--delimiter", ";", "--encoding", "CP1252")
+    assert declarations(stack, "mahnung") == {
+        "Kundennummer": "string",
+        "Name": "name",
+        "Straße": "string, private: true",
+        "PLZ": "string, private: true",
+        "Telefon": "string, private: true",
+        "Betrag": 'money, currency_from: Währung, format: "1.234,56"',
+        "Fällig am": 'date, format: "d.M.yyyy"',
+        "Rabatt": "percent, optional: true"}
+    sent = run_next_command(stack, init, 3)
+    assert "€12,000.00" in sent and "April 1, 2027" in sent and "Lindenallee" not in sent
+
+
+def test_times_are_shown_in_each_readers_zone(stack):
+    init = stack.draftmill("init", "bookings", "--from", f"{EXPORTS}/bookings.csv")
+    assert declarations(stack, "bookings") == {
+        "bookingRef": "string",
+        "guestName": "name",
+        "contact": "string, private: true",
+        "startsAt": "datetime, zone_from: timeZone",
+        "durationMinutes": "number",
+        "deposit": "money, currency: EUR",
+        "periodEnd": "datetime, zone_from: timeZone",
+        "Manage Link": "url, private: true, optional: true"}
+    sent = run_next_command(stack, init, 4)
+    assert "€59.97" in sent and "€1,234.50" in sent and "555" not in sent
+    for row in (EXPORTS / "bookings.csv").read_text().splitlines()[1:]:
+        instant, zone = row.split(",")[3:5]
+        local = datetime.datetime.fromisoformat(instant).astimezone(zoneinfo.ZoneInfo(zone))
+        assert f"{local:%A, %B %-d, %Y at %-I:%M %p}" in sent
+
+
+def test_nothing_ambiguous_is_guessed(stack):
+    init = stack.draftmill("init", "crm", "--from", f"{EXPORTS}/crm.csv")
+    undecided = {"Renewal": "day or the month first", "Last Call": "input_zone",
+                 "Price": "Which currency", "Weight": "point or a comma", "Discount %": "fraction"}
+    assert declarations(stack, "crm") == {
+        "First Name": "name", "Product Name": "string", "Signed": "date, format: M/d/yyyy",
+        "Seats": "number", **dict.fromkeys(undecided, "string")}
+    for column, question in {**undecided, "subject": "--map"}.items():
+        assert re.search(rf"^  {column}: .*{question}", init.stdout, re.M)
+        assert question in profile_text(stack, "crm")
+    assert "04/03/2027" in run_next_command(stack, init, 2)
+
+
+def test_a_few_bad_cells_are_named_and_do_not_change_the_type(stack):
+    rows = "".join(f"a{i}@example.com,2027-03-04\n" for i in range(20))
+    init = stack.draftmill("init", "dirty", "--from", "-", "--format", "csv",
+                           input=f"to,due\n{rows}nobody-at-all,2027-02-30\n")
+    assert declarations(stack, "dirty") == {"to": "email, private: true", "due": "date"}
+    assert "to: The value in line 22 is not an email address" in init.stdout
+    assert "nobody-at-all" not in profile_text(stack, "dirty")
+
+
+def test_the_models_are_those_with_an_api_key(stack):
+    stack.draftmill("init", "claude", "--from", f"{EXPORTS}/psql.csv",
+                    env={"OPENAI_API_KEY": "", "ANTHROPIC_API_KEY": "test-key"})
+    assert "{generator: drafting-anthropic, critic: critiquing-anthropic}" in profile_text(stack, "claude")
+
+
+@pytest.mark.parametrize("words, status, error", [
+    (["customer-email", "--from", f"{EXPORTS}/psql.csv"], 64, "customer-email.yaml exists"),
+    (["../up", "--from", f"{EXPORTS}/psql.csv"], 64, "lowercase letters"),
+    (["new"], 64, "--from: missing"),
+    (["new", "--from", "none.csv"], 65, "none.csv: No such file"),
+    (["new", "--from", f"{EXPORTS}/excel-de.csv"], 65, "--encoding"),
+])
+def test_an_error_writes_nothing(stack, words, status, error):
+    folder = pathlib.Path(stack.folder, "config")
+    before = {path: path.read_bytes() for path in folder.rglob("*.yaml")}
+    done = stack.draftmill("init", *words, check=False)
+    assert done.returncode == status and error in done.stderr
+    assert {path: path.read_bytes() for path in folder.rglob("*.yaml")} == before
+
+
+def test_the_first_batch_needs_no_root_and_no_writable_configuration(stack):
+    """The program finds the settings of its source tree, from any directory."""
+    with tempfile.TemporaryDirectory() as folder:
+        top = pathlib.Path(folder)
+        shutil.copytree(f"{ROOT}/config", top / "tree/config")
+        for name, mode in ((".", 0o755), ("tree/build", 0o755), ("home", 0o777),
+                           ("tree/config/profiles", 0o555)):
+            (top / name).mkdir(exist_ok=True)
+            (top / name).chmod(mode)
+        program = shutil.copy(DRAFTMILL, top / "tree/build/draftmill")
+        shutil.copy(EXPORTS / "psql.csv", top / "invoices.csv")
+        env = stack.environment(HOME=f"{top}/home", XDG_CONFIG_HOME="")
+        del env["DRAFTMILL_CONFIG"]
+
+        def run(command, cwd):
+            return subprocess.run([program, *command.split()], cwd=cwd, env=env, text=True,
+                                  user=None if os.geteuid() else "nobody",
+                                  capture_output=True, timeout=PATIENCE_S)
+
+        done = run("init reminders --from invoices.csv", top)
+        assert f"Wrote {top}/home/.config/draftmill/profiles/reminders.yaml" in done.stdout, done.stderr
+        assert "exists" in run("init reminders --from invoices.csv", top).stderr
+        done = run("try --profile reminders --first 5 ../invoices.csv", top / "home")
+        assert re.search("^3 tried: .* 0 invalid$", done.stdout, re.M), done.stderr
