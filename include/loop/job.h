@@ -86,12 +86,12 @@ enum dead_reason job_read(struct arena *a, const struct record *, struct job *ou
  *	DEAD_missing_field    a required variable has no value, there is neither task nor draft, or
  *	                      the job's draft lacks a field
  *	DEAD_wrong_type       a variable is a list instead of a single value, or the reverse
- *	DEAD_out_of_range     a value does not fit its type or fails a hard check; a check or an issue
- *	                      of the job refers to something that does not exist; or a private value
- *	                      is repeated where it cannot be masked
+ *	DEAD_out_of_range     a value does not fit its type or fails a hard check; a check or issue
+ *	                      of the job refers to something that does not exist; or a private
+ *	                      value is repeated where it cannot be masked
  *	DEAD_unknown_field    the job's draft has a field that the profile lacks
  *	DEAD_limits_loosened  a limit of the job exceeds the profile's
- *	DEAD_too_large        the job is too large to be stored, or to be searched for private values
+ *	DEAD_too_large        the job is too large to store, or to search for private values
  */
 enum dead_reason job_bind(struct arena *a, struct job *, const struct profile *,
 			  struct err *err) MUST_CHECK;

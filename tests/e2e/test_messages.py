@@ -41,7 +41,7 @@ BAD = {
     "a list": (b"[1]", "wrong_type"),
     "a number": (b"42", "wrong_type"),
     "a list as id": (body(id=[42]), "wrong_type"),
-    "a list as variable": (body(id="bad-var", variables={"n": [1]}), "wrong_type"),
+    "a list as variable": (body(id="bad-var", variables={"customer": ["Baker"]}), "wrong_type"),
     "no id": (without("id"), "missing_field"),
     "no profile": (without("profile"), "missing_field"),
     "no variable that a hard check wants": (body(id="bad-none", variables={"customer": "Baker", "plan": "Team"}), "missing_field"),

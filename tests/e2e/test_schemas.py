@@ -72,7 +72,7 @@ def variants(root, schema, base=None):
         item = example(root, schema["items"])
         yield [item, item]
         for n in (schema["maxItems"], schema["maxItems"] + 1) if "maxItems" in schema else ():
-            key = "name" if "name" in item else "id"
+            key = "name" if "type" in item else "id"
             yield [{**item, key: f"n{i}"} if isinstance(item, dict) else item for i in range(n)]
     if isinstance(schema.get("additionalProperties"), dict):
         yield from ({"a": value} for value in variants(root, schema["additionalProperties"]))
