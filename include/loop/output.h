@@ -34,6 +34,9 @@ bool placeholder_next(struct str *rest, struct placeholder *out);
 /* Returns the template of @field in the job's language, or an absent string. */
 struct str output_template(const struct profile *, const struct job *, struct str field);
 
+/* Whether @template has a placeholder for this value of the job. */
+bool template_prints(struct str template, const struct job *, const struct job_variable *);
+
 /* The text that a template puts around one field of a draft. */
 struct frame {
 	struct str before, after;

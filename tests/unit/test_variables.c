@@ -309,6 +309,16 @@ static void a_required_value_must_pass_the_hard_checks(void **state)
 		     "who=# 1 Trust Bank|other=<b>");
 }
 
+static void a_value_in_a_template_must_pass_the_hard_checks(void **state)
+{
+	use("variables: {who: {type: string, private: true}, other: {type: string}},"
+	    "template: {text: \"Dear {{who}}, {{text}}\"}, checks: [{type: plain_text}]");
+	assert_rejected("'variables':{'who':'R&amp;D','other':'x'}", DEAD_out_of_range,
+			"variables.who: contains markup");
+	assert_null(strstr(err.text, "amp"));
+	assert_bound("'variables':{'who':'R&D','other':'R&amp;D'}", "other=R&amp;D");
+}
+
 /* ---- privacy ---- */
 
 #define PRIVATE_PROFILE                                                                            \
@@ -446,6 +456,7 @@ int main(void)
 		TEST(undeclared_variables_leave_the_payload),
 		TEST(stakes_rules_match_original_and_private_values),
 		TEST(a_required_value_must_pass_the_hard_checks),
+		TEST(a_value_in_a_template_must_pass_the_hard_checks),
 		TEST(a_repeated_private_value_is_masked),
 		TEST(a_private_value_that_cannot_be_masked_is_rejected),
 		TEST(the_search_for_private_values_is_bounded),

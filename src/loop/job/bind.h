@@ -42,7 +42,7 @@ void privacy_apply(struct arena *a, struct job *);
 
 /* ---- feasible.c ---- */
 
-/* Rejects a job for which no draft could pass the hard checks, because of one of its values. */
+/* Rejects a job if a value that its output must include is missing, or fails a hard check. */
 enum dead_reason feasible_validate(const struct job *, const struct profile *,
 				   struct err *err) MUST_CHECK;
 

@@ -3,8 +3,11 @@
  *
  * If a hard check requires a variable, the variable needs a value, and no other hard check may
  * prohibit that value. Without this test, such a job would be paid for and then escalated.
+ * The values that a template prints get the same test, because no check reads them later.
  */
 #include "bind.h"
+
+#include "loop/output.h"
 
 /* The word on each side keeps "1. FC Köln" from looking like the start of a list. */
 #define BEFORE_VALUE "x "
@@ -94,6 +97,18 @@ static enum dead_reason validate_required(struct screening *s, const struct chec
 	return is_allowed(s, &variable->typed, check->field) ? DEAD_NONE : DEAD_out_of_range;
 }
 
+static enum dead_reason validate_printed(struct screening *s, struct str field)
+{
+	const struct job *job = s->job;
+	const struct str template = output_template(s->profile, job, field);
+
+	for (int i = 0; i < job->n_variable; i++)
+		if (template_prints(template, job, &job->variable[i]) &&
+		    !is_allowed(s, &job->variable[i].typed, field))
+			return DEAD_out_of_range;
+	return DEAD_NONE;
+}
+
 enum dead_reason feasible_validate(const struct job *job, const struct profile *profile,
 				   struct err *err)
 {
@@ -110,6 +125,8 @@ enum dead_reason feasible_validate(const struct job *job, const struct profile *
 		for (int k = 0; reason == DEAD_NONE && (name = check_variable(check, k)).p; k++)
 			reason = validate_required(&s, check, name);
 	}
+	for (int i = 0; reason == DEAD_NONE && i < profile->n_template; i++)
+		reason = validate_printed(&s, profile->template[i].field);
 	arena_free(s.scratch);
 	return reason;
 }

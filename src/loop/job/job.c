@@ -126,9 +126,9 @@ enum dead_reason job_bind(struct arena *a, struct job *job, const struct profile
 		return reason;
 	end_binding(a, job, profile);
 	stakes_settle(job, profile);
-	reason = feasible_validate(job, profile, err);
+	reason = output_validate_job(profile, job, err);
 	if (reason == DEAD_NONE)
-		reason = output_validate_job(profile, job, err);
+		reason = feasible_validate(job, profile, err);
 	return reason == DEAD_NONE ? given_bind(job, profile, err) : reason;
 }
 

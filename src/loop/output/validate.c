@@ -41,7 +41,7 @@ static enum dead_reason validate_value(const struct variable *v, struct str fiel
 	return DEAD_NONE;
 }
 
-static bool is_printed(const struct job *job, const struct job_variable *v, struct str template)
+bool template_prints(struct str template, const struct job *job, const struct job_variable *v)
 {
 	for (struct placeholder p; placeholder_next(&template, &p);)
 		if (variable_is_named(v->typed.name, p.name) &&
@@ -61,7 +61,7 @@ static enum dead_reason validate_values(const struct profile *profile, const str
 		if (!str_eq(p.name, field) && !variables_find(job, p.name, -1))
 			return variables_missing(job, p.name, "the profile's template", err);
 	for (int i = 0; i < job->n_variable && reason == DEAD_NONE; i++)
-		if (is_printed(job, &job->variable[i], template))
+		if (template_prints(template, job, &job->variable[i]))
 			reason = validate_value(&job->variable[i].typed, field, err);
 	return reason;
 }
@@ -131,10 +131,11 @@ static struct draft_defect find_placeholders(struct arena *a, struct str templat
 			return (struct draft_defect){
 				field,
 				span_of(draft->text, found),
-				{arena_printf(a,
-					      "The text must not contain {{%.*s}}. Placeholders are "
-					      "filled in only in the template.",
-					      STR_ARG(p.name)),
+				{arena_printf(
+					 a,
+					 "The text must not contain {{%.*s}}. Placeholders are "
+					 "filled in only in the template.",
+					 STR_ARG(p.name)),
 				 arena_printf(a,
 					      "文章に {{%.*s}} を含めないでください。"
 					      "値が入るのは定型文の中だけです。",
