@@ -98,7 +98,7 @@ struct check_type {
 	 * and to prepare what run() needs, such as compiled patterns. */
 	void (*settle)(struct field_reader *, const struct node *spec, void *args);
 
-	/* Optional. Returns a short reason if the type cannot judge the job's language, or else NULL.
+	/* Optional. Returns a short reason if the type cannot judge the job's language, or NULL.
 	 * run() is still called, and may report what is wrong in any language. */
 	const char *(*skip_reason)(const void *args, const struct job_spec *);
 

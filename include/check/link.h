@@ -46,7 +46,7 @@ struct link_finder {
 
 	int64_t work; /* spent so far, in the units of CHECK_WORK_MAX */
 	size_t at;
-	size_t no_email_end, no_host_end, no_user_end; /* failed searches, which are not repeated */
+	size_t prose_end, no_email_end, no_host_end, no_user_end; /* of searches not to repeat */
 };
 
 /* Finds the next link, or returns false. Links never overlap: a URL in the query of another ends

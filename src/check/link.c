@@ -13,8 +13,9 @@
 #include <libpsl.h>
 #include <stdio.h>
 
-enum { BYTE_WORK = 12, WORD_WORK = 150, LOOKUP_WORK = 400, LINK_WORK = 400 };
+enum { PROSE_WORK = 3, BYTE_WORK = 20, WORD_WORK = 150, LOOKUP_WORK = 400, LINK_WORK = 400 };
 enum { LABEL_BYTES_MAX = 63, SHORT_WORD_MAX = 3 };
+enum { BRACKET_DEPTH_MAX = 2 }; /* limits how often text after an unclosed bracket is read */
 
 /* Browsers need no slashes after these schemes. */
 static const char *const web_schemes[] = {"http", "https", "ftp", "ws", "wss", NULL};
@@ -23,8 +24,9 @@ static const char *const script_schemes[] = {"javascript", "vbscript", "data",
 
 /* RFC 2606. The public suffix list omits them. */
 static const char *const reserved_domains[] = {"example", "test", "invalid", "localhost", NULL};
-/* Top-level domains that usually end a file name, and hosts that usually are words. */
-static const char *const file_types[] = {"java", "md", "mov", "py", "sh", "so", "zip", NULL};
+/* Top-level domains that usually end a file name or "reg.nr", and hosts that usually are words. */
+static const char *const word_endings[] = {"java", "md", "mov", "nr", "py",
+					   "sh",   "so", "zip", NULL};
 static const char *const words[] = {"asp.net", "vb.net", "dr.med", "gent.ma", "gent.mo", NULL};
 
 /* ---- characters and labels ---- */
@@ -178,7 +180,7 @@ static void extend_host(struct link_finder *f, struct host *host)
 
 		if (!is_dot && ch.class == CHAR_BREAK && !is_among(ch, "-_%+~&=$"))
 			return;
-		if (skip(f, ch.end, "www.") > ch.end)
+		if (ch.class != CHAR_ALPHABET && skip(f, ch.end, "www.") > ch.end)
 			return; /* a link of its own */
 		next = peek(f, ch.end);
 		in_sentence = in_sentence || ch.class == CHAR_SCRIPT;
@@ -198,7 +200,8 @@ static struct host read_url_host(struct link_finder *f, size_t at)
 {
 	struct link_char ch = peek(f, at);
 
-	if (ch.c == '[') { /* IPv6 */
+	/* An IPv6 address */
+	if (ch.c == '[') {
 		do
 			ch = peek(f, ch.end);
 		while (is_among(ch, "0123456789abcdefABCDEF:."));
@@ -221,7 +224,7 @@ static bool is_prose(struct link_finder *f, struct host host)
 	int longest = 0, letters = 0;
 	bool is_lowercase = true;
 
-	if (str_among(domain, file_types) >= 0 || str_among(name, words) >= 0)
+	if (str_among(domain, word_endings) >= 0 || str_among(name, words) >= 0)
 		return true;
 	if (skip(f, host.last_label, "com") == host.end)
 		return false;
@@ -260,20 +263,20 @@ static size_t scheme_end(struct link_finder *f, size_t at)
 	return has_host && str_among(folded(f, at, colon), web_schemes) >= 0 ? end : at;
 }
 
-/* Whether an '@' comes before the point where every client would end the host. This also detects
- * the user name in https://good.example;@evil.example. */
-static bool has_user(struct link_finder *f, size_t at)
+/* If an '@' comes before the point where every client would end the host, returns the offset after
+ * it. This also detects the user name in https://good.example;@evil.example. */
+static size_t user_end(struct link_finder *f, size_t at)
 {
 	if (at < f->no_user_end)
-		return false;
-	for (struct link_char ch; (ch = peek(f, at)).c != '@'; at = ch.end) {
+		return at;
+	for (struct link_char ch = peek(f, at);; ch = peek(f, ch.end)) {
+		if (ch.c == '@')
+			return ch.end;
 		if (ch.c <= ' ' || is_among(ch, "/?#\"<>`)") || ch.class == CHAR_SCRIPT ||
-		    (ch.c >= 0x80 && ch.class == CHAR_BREAK)) {
-			f->no_user_end = at;
-			return false;
-		}
+		    (ch.c >= 0x80 && ch.class == CHAR_BREAK))
+			return at;
+		f->no_user_end = ch.end;
 	}
-	return true;
 }
 
 /* Returns the end of the path at @at, without trailing punctuation. Full-width characters belong to
@@ -294,7 +297,7 @@ static size_t path_end(struct link_finder *f, size_t at)
 		    (!in_word && is_letter(ch) && scheme_end(f, at) > at))
 			return end;
 		depth += is_among(ch, "([{") - is_among(ch, ")]}");
-		if (depth < 0)
+		if (depth < 0 || depth > BRACKET_DEPTH_MAX)
 			return end;
 		if (depth == 0 && !is_among(ch, ".,;:!?*_~-"))
 			end = ch.end;
@@ -362,11 +365,12 @@ static bool found(struct link_finder *f, enum link_kind kind, struct host host, 
 /* Takes a URL whose host begins at @at. */
 static bool take_url(struct link_finder *f, size_t at, struct link *out)
 {
-	if (has_user(f, at)) {
-		const size_t end = path_end(f, at);
+	const size_t after_user = user_end(f, at);
 
-		if (end > at)
-			return found(f, LINK_WITH_USER, (struct host){at, end, at}, end, out);
+	if (after_user > at) {
+		const size_t end = path_end(f, after_user);
+
+		return found(f, LINK_WITH_USER, (struct host){at, end, at}, end, out);
 	}
 
 	const struct host host = read_url_host(f, at);
@@ -449,11 +453,46 @@ static bool take_word(struct link_finder *f, size_t end, bool is_target, struct 
 	return take_bare_host(f, out);
 }
 
+/* Whether the bytes at @at may be a dot, colon, slash or at sign inside a word. */
+static bool may_join(struct str text, size_t at)
+{
+	switch ((unsigned char)text.p[at]) {
+	case '.':
+	case ':':
+	case '/':
+	case '@':
+		return at + 1 < text.n && (unsigned char)text.p[at + 1] > ' ';
+	case 0xE2: /* their variants have three bytes, and begin with these */
+	case 0xEF:
+		return is_among(link_char_at(str_sub(text, at, 3), 0), ".:/@");
+	default:
+		return false;
+	}
+}
+
+/* Every link has such a character, so this quickly moves to the space before the next one. */
+static void skip_prose(struct link_finder *f)
+{
+	const struct str text = f->text;
+	size_t at = f->at;
+
+	while (at < text.n && !may_join(text, at))
+		at++;
+	f->prose_end = at + 1;
+	while (at < text.n && at > f->at && (unsigned char)text.p[at - 1] > ' ')
+		at--;
+	f->work += PROSE_WORK * (int64_t)(at - f->at);
+	f->at = at;
+}
+
 bool link_next(struct link_finder *f, struct link *out)
 {
 	bool is_target = false;
 
 	while (f->at < f->text.n && (f->work_max == 0 || f->work <= f->work_max)) {
+		if (f->at >= f->prose_end && !is_target)
+			skip_prose(f);
+
 		const struct link_char ch = peek(f, f->at);
 		const size_t end = is_letter(ch) ? word_end(f, f->at, "") : ch.end;
 

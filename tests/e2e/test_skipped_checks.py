@@ -4,21 +4,25 @@ import json
 import verify
 from jobs import drain, ends, job
 
-SKIPPED = "register (Japanese only), glyphs (English and Japanese only), language (cannot detect this language)"
+CHECKS = [{"name": "letters", "type": "glyphs"}, {"name": "polite", "type": "register"}]
+SKIPPED = "letters (English and Japanese only), polite (Japanese only)"
 
 
 def test_submit_show_and_the_event_name_the_skipped_checks(stack):
     languages = {"skip-1": "eu", "skip-2": "eu", "skip-3": "en", "skip-4": "ja"}
-    lines = "\n".join(json.dumps(job(id, language=language)) for id, language in languages.items())
+    lines = "\n".join(json.dumps(job(id, language=language, checks=CHECKS)) for id, language in languages.items())
     said = stack.draftmill("submit", "--profile", "customer-letter", "-", input=lines).stderr
     assert [line for line in said.splitlines() if "skipped" in line] == [
-        f"checks skipped for Basque: {SKIPPED}", "checks skipped for English: register (Japanese only)"]
+        f"checks skipped for Basque: language (cannot detect this language), {SKIPPED}",
+        "checks skipped for English: polite (Japanese only)"]
 
     drain(stack)
     assert ends(stack, "skip-1") == {"skip-1": ("passed", "no_issues")}
-    assert f"  Skipped checks: {SKIPPED}\n" in stack.draftmill("show", "skip-1").stdout
+    shown = stack.draftmill("show", "skip-1").stdout
+    assert 'Failed soft check "language"' in shown  # the simulated model writes English
+    assert f"  Skipped checks: {SKIPPED}\n" in shown
     outcomes = {event["job"]["id"]: event for event in (json.loads(r.value) for r in stack.consume("draftmill.results"))}
-    assert outcomes["skip-1"]["skipped_checks"] == ["register", "glyphs", "language"]
+    assert outcomes["skip-1"]["skipped_checks"] == ["letters", "polite"]
     assert "skipped_checks" not in outcomes["skip-4"]
     verify.everything(stack)
 
