@@ -29,7 +29,8 @@ struct evidence {
 
 	const struct known_link *link; /* sorted by key; NULL until the first lookup */
 	size_t n_link;
-	struct facts *facts; /* see check/entity/facts.h; if NULL, built from the job spec */
+	const struct vocabulary *vocabulary; /* these two belong to figure/known.c */
+	struct known_figures *figures;
 };
 
 /* Collects the job's variables, task, sources, constraints and the values of its checks. Of these,

@@ -6,7 +6,6 @@
  * check fails with the detail "could not be decided".
  */
 #include "check/check.h"
-#include "check/entity/facts.h"
 #include "types.h"
 
 #include "base/text.h"
@@ -88,20 +87,23 @@ struct evidence *check_evidence(struct checked *checked, const struct job_spec *
 	return checked->evidence;
 }
 
-struct facts *check_facts(struct checked *checked, const struct job_spec *spec)
-{
-	struct evidence *e = check_evidence(checked, spec);
-
-	if (!e->facts)
-		e->facts = facts_new(e->arena, spec, NULL);
-	return e->facts;
-}
-
 /* ---- running ---- */
 
 const char *check_skip_reason(const struct check *check, const struct job_spec *spec)
 {
 	return check->type->skip_reason ? check->type->skip_reason(check->args, spec) : NULL;
+}
+
+static struct figures copy_figures(struct arena *a, struct figures figures)
+{
+	struct figure *copy = figures.n ? arena_array(a, struct figure, figures.n) : NULL;
+
+	for (int i = 0; i < figures.n; i++) {
+		const struct figure *f = &figures.figure[i];
+
+		copy[i] = (struct figure){f->span, arena_str(a, f->value), arena_str(a, f->source)};
+	}
+	return (struct figures){copy, figures.n};
 }
 
 void check_run(struct arena *a, const struct check *check, const struct job_spec *spec,
@@ -126,6 +128,7 @@ void check_run(struct arena *a, const struct check *check, const struct job_spec
 		const size_t bytes = (size_t)out->n_span * sizeof(*out->span);
 		out->span = memcpy(arena_alloc(a, bytes), out->span, bytes);
 	}
+	out->figures = copy_figures(a, out->figures);
 	arena_free(scratch);
 }
 

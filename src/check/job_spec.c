@@ -3,6 +3,7 @@
  */
 #include "check/job_spec.h"
 
+#include <ctype.h>
 #include <strings.h>
 
 struct str job_spec_variable(const struct job_spec *spec, struct str name)
@@ -16,6 +17,30 @@ struct str job_spec_variable(const struct job_spec *spec, struct str name)
 			v = &spec->variable[i];
 	}
 	return v ? v->value : (struct str){0};
+}
+
+bool variable_is_under(struct str name, struct str wanted)
+{
+	size_t i = 0;
+
+	for (size_t at = 0; at < wanted.n; at++, i++) {
+		if (i < name.n && name.p[i] == '[' && wanted.p[at] != '[')
+			while (i < name.n && name.p[i++] != ']')
+				continue;
+		if (i == name.n ||
+		    tolower((unsigned char)name.p[i]) != tolower((unsigned char)wanted.p[at]))
+			return false;
+	}
+	return i == name.n || name.p[i] == '[' || name.p[i] == '.';
+}
+
+const struct variable *job_spec_next_leaf(const struct job_spec *spec, struct str wanted,
+					  const struct variable *previous)
+{
+	for (int i = previous ? (int)(previous - spec->variable) + 1 : 0; i < spec->n_variable; i++)
+		if (variable_is_under(spec->variable[i].name, wanted))
+			return &spec->variable[i];
+	return NULL;
 }
 
 bool job_spec_has_other_language(const struct job_spec *spec)

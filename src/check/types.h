@@ -62,7 +62,6 @@ int64_t check_match(struct checked *, const struct regex *builtin, struct str te
 struct link_finder check_link_finder(struct arena *, const struct checked *);
 
 struct evidence *check_evidence(struct checked *, const struct job_spec *);
-struct facts *check_facts(struct checked *, const struct job_spec *);
 
 /* ---- result.c: failures and their spans ---- */
 

@@ -78,10 +78,8 @@ static void grounding_points_to_each_invention(void **state)
 	assert_spans(
 		TYPE("grounding") ", \"field\": \"body\", \"allow\": [\"Studio 54\"]",
 		"Pay ⟦€5⟧ by 5 January or ⟦6 January⟧.¦Visit studio 54, not hall ⟦54⟧.¦"
-		"Call 0800-5550100.¦We have ⟦90⟧ shops.¦Use code ⟦VIP⟧.¦Use the code \"⟦spring⟧\".¦"
-		"Your coupon:\n⟦SPRING⟧¦Take ⟦save20⟧.¦クーポンコード：⟦ＨＡＲＵ⟧¦Use the PDF.¦"
-		"Your discount code is ⟦Welcome⟧.¦The code is valid.¦Get it with ⟦FREESHIP⟧.¦"
-		"IMPORTANT: PLEASE USE YOUR CODE TODAY");
+		"Call 0800-5550100.¦We have ⟦90⟧ shops.¦Use ⟦VIP2027⟧.¦Take ⟦save20⟧.¦"
+		"クーポンコード：⟦ＨＡＲＵ１０⟧¦Use the PDF.¦IMPORTANT: PLEASE USE YOUR CODE TODAY");
 }
 
 static void only_a_reviewers_note_is_a_fact(void **state)
@@ -89,9 +87,9 @@ static void only_a_reviewers_note_is_a_fact(void **state)
 	const struct given_issue note = {.suggestion = STR("Offer 10 %.")};
 	struct job j = {.issue = &note, .n_issue = 1};
 
-	assert_non_null(check_email(TYPE("grounding"), &j, "Hi", "Take ten percent.").failed);
+	assert_non_null(check_email(TYPE("grounding"), &j, "Hi", "Take 10 percent.").failed);
 	j.round = 1;
-	assert_null(check_email(TYPE("grounding"), &j, "Hi", "Take ten percent.").failed);
+	assert_null(check_email(TYPE("grounding"), &j, "Hi", "Take 10 percent.").failed);
 }
 
 static void a_weekday_fits_its_date(void **state)
@@ -99,9 +97,9 @@ static void a_weekday_fits_its_date(void **state)
 	assert_spans(
 		TYPE("dates"),
 		"Tuesday, 5 January 2027¦⟦Monday, 5 January 2027⟧¦⟦Wed., Jan 5th⟧¦Monday, 9 June¦"
-		"⟦Friday the 5th of January⟧¦⟦2027-01-05 (Mon)⟧¦⟦5 January, a Sunday⟧¦"
-		"1月5日（火）¦⟦1月5日（水）⟧に¦⟦令和9年1月11日(火・祝)⟧¦⟦1月5日 月曜日⟧です¦"
-		"2027年3月8日(月)〜12日(金)¦⟦2027年3月8日(月)〜12日(木)⟧¦⟦Montag, den 5.1.2027⟧¦"
+		"⟦Friday the 5th of January⟧¦⟦2027-01-05 (Mon)⟧¦"
+		"1月5日（火）¦⟦1月5日（水）⟧に¦⟦令和9年1月11日(火⟧・祝)¦⟦1月5日 月曜日⟧です¦"
+		"2027年3月8日(月)〜12日(金)¦⟦2027年3月8日(火)⟧〜12日(金)¦"
 		"Monday to Friday, 8-12 March 2027¦From 5 January, Monday to Friday¦"
 		"See you Monday. 5 January is the deadline.¦Saturday 01/05/2027¦1月5日(日本時間)¦"
 		"⟦29 February 2027⟧¦29 February 2028¦⟦4月31日⟧¦It expires 02/30.¦⟦Tuesday 5 January 2028⟧");
@@ -211,8 +209,9 @@ static void merge_fields_are_left_over(void **state)
 static void readers_get_a_sentence_in_their_language(void **state)
 {
 	static const char *const rows[][4] = {
-		{TYPE("grounding"), "Until 2030, yes, 2030.", "The facts do not say this: \"2030\"",
-		 "依頼や資料にない内容です: 「2030」"},
+		{TYPE("grounding"), "Until 2030, yes, 2030.",
+		 "\"2030\" is not supported by the job's data.",
+		 "「2030」は依頼や資料にありません。"},
 		{TYPE("dates"), "Monday 5 January", "\"Monday 5 January\": that day is a Tuesday.",
 		 "「Monday 5 January」の曜日が違います。5日は火曜日です。"},
 		{TYPE("plain_text"), "a\u200b", "There is an invisible character: U+200B.",

@@ -1,230 +1,400 @@
 /*
- * check/types/grounding.c - the checks that compare a text with its job and with the calendar.
+ * check/types/grounding.c - the checks that compare a text's figures with its job and the calendar.
  *
- * `grounding` finds the claims that no fact supports. A claim passes if the facts state it, if it
- * stands within a quoted value of the job, or if it can be calculated from values that are known.
- * `dates` finds a day that does not exist, and a weekday that does not fit its date.
- *
- * check/entity reads the claims and the facts.
+ * `grounding` fails a figure only when that is certain: a link, code or phone number that the job
+ * lacks, a day that does not exist, or the wrong weekday. It calls a figure copied only when that
+ * is certain too. Every other figure is derived. `dates` is the part that needs only the calendar.
  */
-#include "check/entity/facts.h"
+#include "check/figure/known.h"
 #include "check/types.h"
 
-#include "base/text.h"
+#include <stdlib.h>
 
-#include <ctype.h>
+enum { READ_WORK = 30 /* a byte */, FIGURE_WORK = 2500, ZONE_WORK = 10000 };
+enum { ALLOW_MAX = 200, COPY_BYTES_MIN = 3, COPY_BYTES_MAX = 500, SEARCHED_BYTES_PER_WORK = 4 };
+enum { ABBREVIATION_BYTES_MAX = 3 };
+enum { MESSAGE_BYTES_MAX = 4 * CHECK_DETAIL_BYTES_MAX * CHECK_SPANS_MAX };
 
-enum { READ_WORK = 60 /* a byte */, DERIVE_WORK = 20000 /* a claim */ };
-enum { DAY_SECONDS = 24 * 60 * 60 };
-enum { ALLOW_MAX = 200, QUOTE_BYTES_MIN = 4, QUOTE_BYTES_MAX = 200, LONG_CODE_BYTES = 12 };
+enum derived_rule { RULE_CRITIC, RULE_NEVER };
+static const char *const derived_rules[] = {"critic", "never", NULL};
 
 struct grounding {
 	struct texts allow;
+	enum derived_rule derived;
+};
+
+/* The text of a variable's value or of an allowed term covers some bytes of the plain text. */
+struct copy {
+	size_t end;
+	struct str source;
 };
 
 struct search {
 	struct arena *scratch;
 	const struct grounding *args;
-	const struct job_spec *spec;
 	struct checked *checked;
+	struct evidence *evidence;
 	struct check_result *out;
-	struct operands *operands; /* made at the first claim */
-	bool *is_quoted;	   /* for each byte; made at the first claim without a fact */
-	unsigned weekdays;	   /* that the text has given with a date */
-	struct buf says[N_LANGUAGES];
+	struct scanner scanner;
+	const struct copy **copy; /* for each byte of the plain text; made on demand */
+
+	struct buf figures; /* struct figure */
+	struct span unsupported[CHECK_SPANS_MAX];
+	int n_unsupported;
+	struct buf said[N_LANGUAGES]; /* about the calendar */
+	struct str untrusted;	      /* a string variable that has an unsupported link */
 };
 
-/* ---- grounding ---- */
-
-/* Copies @text without spaces and with ASCII in lower case. Unless @offset is NULL, it gets the
- * offset in @text of each byte of the copy. */
-static struct str without_spaces(struct arena *a, struct str text, uint32_t *offset)
+static struct search search_of(struct arena *scratch, const void *args, const struct job_spec *spec,
+			       struct checked *checked, struct check_result *out)
 {
-	char *copy = arena_alloc(a, text.n);
-	size_t n = 0;
+	struct evidence *evidence = check_evidence(checked, spec);
 
-	for (size_t i = 0; i < text.n; i++) {
-		const char c = text.p[i];
-
-		if (c == ' ' || c == '\n')
-			continue;
-		if (offset)
-			offset[n] = (uint32_t)i;
-		copy[n++] = (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-	}
-	return (struct str){copy, n};
+	return (struct search){scratch,
+			       args,
+			       checked,
+			       evidence,
+			       out,
+			       scanner_of(scratch, known_vocabulary(evidence), checked->text),
+			       .figures = BUF(INT32_MAX), /* the work budget is the real limit */
+			       .said = {BUF(MESSAGE_BYTES_MAX), BUF(MESSAGE_BYTES_MAX)}};
 }
 
-static struct str without_hyphens(struct arena *a, struct str code)
+/* Returns false at the end of the text or of the budget. */
+static bool next_figure(struct search *s, struct scanned *f)
 {
-	struct buf out = BUF(QUOTE_BYTES_MAX + 1);
-
-	for (struct str part; str_part(&code, "-", &part);)
-		buf_str(&out, part);
-	return arena_take(a, &out);
+	return s->out->status != CHECK_FAILED && scan_next(&s->scanner, f) &&
+	       check_charge(s->checked, FIGURE_WORK + (f->reading[0].zone.n ? ZONE_WORK : 0),
+			    s->out);
 }
 
-/* Notes each span of @term as quoted. @text and @offset come from without_spaces(). */
-static void note_term(struct search *s, struct str text, const uint32_t *offset, struct str term)
+/* ---- the calendar ---- */
+
+/* Reports a date that does not exist or has the wrong weekday, and returns whether it did. */
+static bool reject_date(struct search *s, const struct scanned *f)
 {
-	if (!check_charge(s->checked, (int64_t)text.n, s->out))
-		return;
-	term = without_spaces(s->scratch, term, NULL);
-	for (int64_t at = 0; (at = str_find(text, term, (size_t)at)) >= 0; at += (int64_t)term.n)
-		memset(s->is_quoted + offset[at], true,
-		       offset[(size_t)at + term.n - 1] + 1 - offset[at]);
-}
-
-/* A text may quote an allowed term, the value of a variable, or a long code within such a value.
- * It may group them differently, as writers do with an IBAN. */
-static void note_quotes(struct search *s)
-{
-	uint32_t *offset = arena_array(s->scratch, uint32_t, s->checked->text.n);
-	const struct str text = without_spaces(s->scratch, s->checked->text, offset);
-
-	s->is_quoted = arena_array(s->scratch, bool, s->checked->text.n);
-	for (int i = 0; i < s->args->allow.n && s->out->status != CHECK_FAILED; i++)
-		note_term(s, text, offset, s->args->allow.text[i]);
-	for (int i = 0; i < s->spec->n_variable && s->out->status != CHECK_FAILED; i++) {
-		struct str value = s->spec->variable[i].value, word;
-
-		if (value.n < QUOTE_BYTES_MIN || value.n > QUOTE_BYTES_MAX)
-			continue;
-		note_term(s, text, offset, value);
-		if (isupper(byte_at(value, 1)) && str_has(value, "-"))
-			note_term(s, text, offset, without_hyphens(s->scratch, value));
-		while (str_part(&value, " ", &word)) {
-			if (word.n < LONG_CODE_BYTES || !isdigit(byte_at(word, word.n - 2)))
-				continue;
-			if (ispunct(byte_at(word, word.n - 1)))
-				word.n--;
-			note_term(s, text, offset, word);
-		}
-	}
-}
-
-static bool is_quoted(struct search *s, struct span span)
-{
-	if (!s->is_quoted)
-		note_quotes(s);
-	return !memchr(s->is_quoted + span.at, false, (size_t)span.n);
-}
-
-static void ground_claim(void *search, const struct claim *c)
-{
-	struct search *s = search;
-	const struct entity *e = &c->entity;
-
-	if (e->claim == CLAIM_none || s->out->status == CHECK_FAILED ||
-	    s->out->n_span == CHECK_SPANS_MAX)
-		return;
-	struct facts *facts = check_facts(s->checked, s->spec);
-	if (!s->operands)
-		s->operands = facts_operands(s->scratch, facts);
-	if (c->use == USE_weekday && (s->weekdays & (unsigned)e->value))
-		return;
-	if (!facts_state(facts, c) && !is_quoted(s, e->place) &&
-	    check_charge(s->checked, DERIVE_WORK, s->out) && !operands_give(s->operands, c)) {
-		result_add_span(s->scratch, s->out, e->place);
-		return;
-	}
-	/* "The day before" lets the text name that day. */
-	if (e->claim == CLAIM_firm || (e->kind == ENTITY_duration && e->value == DAY_SECONDS))
-		operands_add(s->operands, c);
-	if (e->kind != ENTITY_date || !c->weekdays)
-		return;
-	s->weekdays |= c->weekdays;
-	if (!(c->weekdays & facts_weekdays_of(facts, e)))
-		result_add_span(s->scratch, s->out, c->with_weekday);
-}
-
-static void run_grounding(struct arena *scratch, const void *args, const struct job_spec *spec,
-			  struct checked *checked, struct check_result *out)
-{
-	struct search s = {
-		.scratch = scratch, .args = args, .spec = spec, .checked = checked, .out = out};
-	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
-
-	claim_read(scratch, checked->text, ground_claim, &s);
-	if (out->n_span > 0) {
-		buf_puts(&detail, "no fact says ");
-		quote_spans(&detail, checked->text, out->span, out->n_span, false);
-	}
-	result_take_detail(scratch, &detail, out);
-}
-
-/* ---- dates ---- */
-
-static void check_date(void *search, const struct claim *c)
-{
-	static const char *const names[WEEK_DAYS][N_LANGUAGES] = {
+	static const char *const names[][N_LANGUAGES] = {
 		{"Monday", "月"}, {"Tuesday", "火"},  {"Wednesday", "水"}, {"Thursday", "木"},
 		{"Friday", "金"}, {"Saturday", "土"}, {"Sunday", "日"}};
-	struct search *s = search;
-	const struct entity *e = &c->entity;
-	const int day_of_month = e->kind == ENTITY_date ? (int)e->value % ENTITY_MONTH : 0;
+	const struct reading *r = &f->reading[0];
 
-	if (!day_of_month || s->out->n_span == CHECK_SPANS_MAX)
-		return;
-	const unsigned possible = facts_weekdays_of(check_facts(s->checked, s->spec), e);
-	if (possible & (c->weekdays ? c->weekdays : ANY_WEEKDAY))
-		return;
-	if (!c->weekdays && !e->year && str_has(e->written, "/")) /* a card expires 02/30 */
-		return;
-	result_add_span(s->scratch, s->out, c->with_weekday);
+	if (r->kind != READING_DATE || !r->date.day || !(f->is_certain || f->weekday_is_certain))
+		return false;
 
-	const struct str written = span_text(s->checked->text, c->with_weekday);
-	struct buf *english = &s->says[LANG_EN], *japanese = &s->says[LANG_JA];
+	const int possible = known_weekdays(s->evidence, r->date);
+
+	if (possible & (f->weekday_is_certain ? f->weekdays : ANY_WEEKDAY))
+		return false;
+	if (s->out->n_span == CHECK_SPANS_MAX)
+		return true;
+
+	const struct str written = span_text(s->checked->text, f->with_weekday);
+	struct buf *english = &s->said[LANG_EN], *japanese = &s->said[LANG_JA];
+
+	result_add_span(s->scratch, s->out, f->with_weekday);
 	quote_term(english, written, english->n ? " " : "");
 	quote_item(japanese, written, true, true);
-	if (!possible) {
+	if (possible) {
+		const int day = __builtin_ctz((unsigned)possible);
+
+		buf_printf(english, ": that day is a %s.", names[day][LANG_EN]);
+		buf_printf(japanese, "の曜日が違います。%d日は%s曜日です。", r->date.day,
+			   names[day][LANG_JA]);
+	} else {
 		buf_puts(english, ": there is no such day.");
 		buf_puts(japanese, "は存在しない日付です。");
-		return;
 	}
-	int day = 0;
-	while (!(possible >> day & 1))
-		day++;
-	buf_printf(english, ": %s is a %s.", e->begins_range ? "the first day" : "that day",
-		   names[day][LANG_EN]);
-	buf_printf(japanese, "の曜日が違います。%d日は%s曜日です。", day_of_month,
-		   names[day][LANG_JA]);
+	return true;
+}
+
+/* Fails the result with what has been said, unless the budget ran out first. */
+static void report(struct search *s, const char *const hint[N_LANGUAGES])
+{
+	const struct str english = arena_take(s->scratch, &s->said[LANG_EN]),
+			 japanese = arena_take(s->scratch, &s->said[LANG_JA]);
+
+	if (s->out->status == CHECK_FAILED || english.n == 0)
+		return;
+	result_fail(s->out, english.p);
+	result_for_reader(s->out, arena_printf(s->scratch, "%s%s", english.p, hint[LANG_EN]).p,
+			  arena_printf(s->scratch, "%s%s", japanese.p, hint[LANG_JA]).p);
 }
 
 static void run_dates(struct arena *scratch, const void *args, const struct job_spec *spec,
 		      struct checked *checked, struct check_result *out)
 {
-	enum { BYTES_MAX = CHECK_SPANS_MAX * QUOTE_BYTES_MAX };
-	struct search s = {.scratch = scratch,
-			   .spec = spec,
-			   .checked = checked,
-			   .out = out,
-			   .says = {BUF(BYTES_MAX), BUF(BYTES_MAX)}};
+	struct search s = search_of(scratch, args, spec, checked, out);
 
-	claim_read(scratch, checked->text, check_date, &s);
-	if (out->n_span == 0)
+	for (struct scanned f; next_figure(&s, &f);)
+		reject_date(&s, &f);
+	report(&s, (const char *const[]){"", ""});
+}
+
+/* ---- verbatim copies ---- */
+
+static void mark_copies(struct search *s, struct str value, struct str source)
+{
+	const struct str text = s->scanner.plain;
+
+	if (value.n < COPY_BYTES_MIN || value.n > COPY_BYTES_MAX ||
+	    s->out->status == CHECK_FAILED ||
+	    !check_charge(s->checked, READ_WORK * (int64_t)value.n, s->out))
 		return;
-	result_take_detail(scratch, &s.says[LANG_EN], out);
-	result_for_reader(out, out->detail.p, arena_take(scratch, &s.says[LANG_JA]).p);
+	value = locale_plain(s->scratch, value, NULL);
+	if (strpbrk(value.p, "0123456789") == NULL ||
+	    !check_charge(s->checked, (int64_t)text.n / SEARCHED_BYTES_PER_WORK, s->out))
+		return;
+	for (int64_t at = 0; (at = str_find(text, value, (size_t)at)) >= 0 &&
+			     check_charge(s->checked, READ_WORK + (int64_t)value.n, s->out);) {
+		struct copy *copy = arena_array(s->scratch, struct copy, 1);
+
+		*copy = (struct copy){(size_t)at + value.n, source};
+		for (; (size_t)at < copy->end; at++)
+			if (!s->copy[at] || s->copy[at]->end < copy->end)
+				s->copy[at] = copy;
+	}
+}
+
+/* Returns the source of a figure that lies within a variable's value or an allowed term. A number
+ * is left out, because the scanner reads those in every locale and knows more about them. */
+static struct str copy_source(struct search *s, const struct scanned *f)
+{
+	if (!s->copy) {
+		s->copy = arena_array(s->scratch, const struct copy *, s->scanner.plain.n);
+		for (const struct evidence_text *t = s->evidence->first; t; t = t->next)
+			if (t->variable)
+				mark_copies(s, t->text, t->source);
+		for (int i = 0; i < s->args->allow.n; i++)
+			mark_copies(s, s->args->allow.text[i], STR_OF("profile"));
+	}
+	const struct copy *copy = s->copy[f->at];
+
+	return copy && copy->end >= f->end ? copy->source : str_c(NULL);
+}
+
+/* ---- grounding ---- */
+
+static void reject(struct search *s, struct span span)
+{
+	if (s->n_unsupported < CHECK_SPANS_MAX)
+		s->unsupported[s->n_unsupported++] = span;
+	result_add_span(s->scratch, s->out, span);
+}
+
+static void record(struct search *s, struct span span, struct str value, struct str source)
+{
+	const struct figure figure = {span, value, source};
+	const enum derived_policy policy = s->checked->derived;
+
+	buf_put(&s->figures, &figure, sizeof(figure));
+	if (!source.p && (policy == DERIVED_FAILS ||
+			  (policy == DERIVED_TO_CRITIC && s->args->derived == RULE_NEVER)))
+		reject(s, span);
+}
+
+static struct str link_source(struct search *s, const struct link *link)
+{
+	const struct str written = span_text(s->checked->text, link->span);
+
+	if (str_row(written, s->args->allow.text, s->args->allow.n))
+		return STR_OF("profile");
+	return evidence_link_source(s->evidence, link);
+}
+
+/* "reg.nr" and "ASP.NET" look like hosts, but are more often abbreviations. */
+static bool may_be_abbreviation(const struct link *link)
+{
+	const int64_t dot = str_find(link->host, STR_OF("."), 0);
+
+	return link->kind == LINK_URL && link->span.n == link->host_span.n &&
+	       dot <= ABBREVIATION_BYTES_MAX &&
+	       str_find(link->host, STR_OF("."), (size_t)dot + 1) < 0;
+}
+
+/* Also hides the links from the scanner. */
+static void ground_links(struct search *s)
+{
+	struct link_finder finder = check_link_finder(s->scratch, s->checked);
+
+	for (struct link link; link_next(&finder, &link);) {
+		const struct str source = link_source(s, &link);
+
+		finder.work += FIGURE_WORK;
+		scanner_hide(&s->scanner, link.span);
+		if (source.p || may_be_abbreviation(&link)) {
+			record(s, link.span, link.key, source);
+			continue;
+		}
+		reject(s, link.span);
+		if (!s->untrusted.p && link.kind == LINK_URL)
+			s->untrusted = evidence_untrusted_variable(s->evidence, link.host);
+	}
+	if (!check_charge(s->checked, finder.work, s->out))
+		s->checked->work = check_work_max(s->checked);
+}
+
+/* Whether the figure is certainly a code or phone number, and certainly not in the job. */
+static bool is_invented(struct search *s, const struct scanned *f)
+{
+	const struct reading *r = &f->reading[0];
+	int64_t work = 0;
+
+	if (r->kind < READING_CODE ||
+	    !(f->is_certain || (r->kind == READING_CODE && known_has_series(s->evidence, r))))
+		return false;
+	return !known_resembles(s->evidence, r, &work) & check_charge(s->checked, work, s->out);
+}
+
+static void ground_figure(struct search *s, const struct scanned *f)
+{
+	struct str source = known_source(s->scratch, s->evidence, f);
+	const bool is_dated = f->weekdays && f->reading[0].kind == READING_DATE;
+
+	if (reject_date(s, f))
+		return;
+	if (!source.p && !is_dated)
+		source = copy_source(s, f);
+	if (!source.p && is_invented(s, f)) {
+		reject(s, f->span);
+		return;
+	}
+
+	struct str value = scanned_value(&s->scanner, f);
+
+	/* The critic must see a weekday that the calendar does not confirm. */
+	if (source.p || !is_dated ||
+	    (f->reading[0].date.year && f->weekdays & day_weekday(f->reading[0].date)))
+		record(s, f->span, value, source);
+	else
+		record(s, f->with_weekday,
+		       arena_printf(s->scratch, "%s/%d", value.p,
+				    __builtin_ctz((unsigned)f->weekdays) + 1),
+		       source);
+}
+
+static int figure_order(const void *a, const void *b)
+{
+	const struct figure *x = a, *y = b;
+
+	return (x->span.at > y->span.at) - (x->span.at < y->span.at);
+}
+
+static int count_derived(struct arena *a, struct figures figures)
+{
+	struct str *value = arena_array(a, struct str, figures.n);
+	int n = 0, n_distinct = 0;
+
+	for (int i = 0; i < figures.n; i++)
+		if (!figures.figure[i].source.p)
+			value[n++] = figures.figure[i].value;
+	qsort(value, (size_t)n, sizeof(*value), str_order);
+	for (int i = 0; i < n; i++)
+		n_distinct += i == 0 || !str_eq(value[i], value[i - 1]);
+	return n_distinct;
+}
+
+static void say_unsupported(struct search *s)
+{
+	struct buf *english = &s->said[LANG_EN], *japanese = &s->said[LANG_JA];
+	const struct str text = s->checked->text, first = span_text(text, s->unsupported[0]);
+	bool is_one = true;
+
+	for (int i = 1; i < s->n_unsupported; i++)
+		is_one &= str_eq(span_text(text, s->unsupported[i]), first);
+	buf_puts(english, english->n ? " " : "");
+	quote_spans(english, text, s->unsupported, s->n_unsupported, false);
+	buf_printf(english, " %s not supported by the job's data.", is_one ? "is" : "are");
+	quote_spans(japanese, text, s->unsupported, s->n_unsupported, true);
+	buf_puts(japanese, "は依頼や資料にありません。");
+}
+
+static void say_too_many(struct search *s, int n_derived)
+{
+	buf_printf(&s->said[LANG_EN],
+		   "%d figures are not in the job's data, and at most %d can be verified. Leave "
+		   "out those that the task does not need.",
+		   n_derived, DERIVED_FIGURES_MAX);
+	buf_printf(&s->said[LANG_JA],
+		   "依頼や資料にない数値が%d件あります。確認できるのは%d件までです。", n_derived,
+		   DERIVED_FIGURES_MAX);
+}
+
+static void run_grounding(struct arena *scratch, const void *args, const struct job_spec *spec,
+			  struct checked *checked, struct check_result *out)
+{
+	struct search s = search_of(scratch, args, spec, checked, out);
+	const char *hint[N_LANGUAGES] = {"", ""};
+
+	ground_links(&s);
+	for (struct scanned f; next_figure(&s, &f);)
+		ground_figure(&s, &f);
+
+	const size_t n = s.figures.n / sizeof(struct figure);
+	struct figure *figure = (void *)arena_take(scratch, &s.figures).p;
+
+	qsort(figure, n, sizeof(*figure), figure_order);
+	out->figures = (struct figures){figure, (int)n};
+
+	const int n_derived = count_derived(scratch, out->figures);
+
+	if (s.n_unsupported > 0)
+		say_unsupported(&s);
+	if (out->n_span == 0 && n_derived > DERIVED_FIGURES_MAX &&
+	    checked->derived != DERIVED_RECORDED)
+		say_too_many(&s, n_derived);
+	if (s.untrusted.p) {
+		hint[LANG_EN] = arena_printf(scratch,
+					     " To allow the link in the variable \"%.*s\", declare "
+					     "it with `type: url`.",
+					     STR_ARG(s.untrusted))
+					.p;
+		hint[LANG_JA] =
+			arena_printf(
+				scratch,
+				"変数「%.*s」のリンクを使うには、`type: url` と宣言してください。",
+				STR_ARG(s.untrusted))
+				.p;
+	}
+	report(&s, hint);
+}
+
+static void phrase_grounding(const void *args, const struct job_spec *spec, bool japanese,
+			     struct buf *out)
+{
+	static const char *const rules[][N_LANGUAGES] = {
+		[RULE_CRITIC] = {"Copy links, addresses, codes and phone numbers exactly. Every "
+				 "number, amount, date and time must come from the information "
+				 "provided, or be calculated from it.",
+				 "リンク、連絡先、コードは正確に写すこと。数値、金額、日時は、"
+				 "与えられたものか、そこから計算できるものだけを書くこと。"},
+		[RULE_NEVER] = {
+			"Every link, address, code, phone number, number, amount, date and "
+			"time must be copied from the information provided. Do not "
+			"calculate new ones.",
+			"リンク、連絡先、コード、数値、金額、日時は、与えられたものだけを写すこと。"
+			"計算して新しい値を書かないこと。"}};
+	const struct grounding *grounding = args;
+
+	buf_puts(out, rules[grounding->derived][japanese]);
 }
 
 const struct check_type check_grounding_types[] = {
-	{.name = "grounding",
-	 .byte_work = READ_WORK,
-	 .run = run_grounding,
-	 .says = {"Every number, price, date, time, duration, address and code must come from "
-		  "the information provided, even in a phrase like \"takes ten minutes\".",
-		  "数値、金額、日時、期間、連絡先、コードは、与えられたものだけを書くこと(「10分で完了」なども)。"},
-	 ARGS({"allow", &as_text, "Terms that need no support.", TEXTS(struct grounding, allow),
-	       .max_items = ALLOW_MAX}),
-	 DEFAULTS(struct grounding, .allow = {0}),
-	 .failure_message = {"The facts do not say this", "依頼や資料にない内容です"},
-	 .about = "Requires every number, price, date, time, phone number, address and code "
-		  "to be supported by the job's data."},
+	{"grounding", READ_WORK, run_grounding, phrase_grounding,
+	 ARGS({"derived", &as_choice,
+	       "What happens to a number, date or time that is not in the job: the critic must "
+	       "account for it, or it fails the check.",
+	       MEMBER(struct grounding, derived), .choices = derived_rules, .fallback = "critic"},
+	      {"allow", &as_text, "Terms whose figures need no support.",
+	       TEXTS(struct grounding, allow), .max_items = ALLOW_MAX}),
+	 DEFAULTS(struct grounding, .derived = RULE_CRITIC),
+	 .about = "Requires every link, email address, code and phone number to be in the job, and "
+		  "every date to exist and to match its weekday. A number, amount, date or time "
+		  "must be copied from the job's data, or be derived from it."},
 	{.name = "dates",
 	 .byte_work = READ_WORK,
 	 .run = run_dates,
 	 .says = {"Every weekday must match its date.", "曜日は日付と一致させること。"},
-	 .about = "Requires every date to be valid and to match any weekday given with it."},
+	 .about = "Requires every date to exist and to match any weekday given with it. "
+		  "`grounding` includes this check."},
 	{0},
 };

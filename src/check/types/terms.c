@@ -2,20 +2,19 @@
  * check/types/terms.c - the `must_include` and `forbidden` checks: required and banned terms.
  *
  * A term is either listed in the check or is the value of a job variable. Terms and text are
- * compared after text_fold(), so case, width and invisible characters are ignored.
+ * compared after text_fold(), so case, width and invisible characters are ignored. A required
+ * variable may also be written in another way; see figure/mention.h.
  */
 #include "check/types.h"
 
 #include "base/text.h"
+#include "check/figure/known.h"
+#include "check/figure/mention.h"
 #include "check/text/look_alike.h"
 
 /* Large enough for the terms of any job. check_run() truncates the detail. */
 enum { DETAIL_BYTES_MAX = 4 << 20 };
 enum { WALK_WORK = 7, CLOSE_WORK = 16 }; /* for each byte of the text */
-enum { HONORIFIC_LETTERS_MAX = 8 };
-
-/* Honorifics that follow a Japanese name. */
-static const char honorific[] = "様|さま|さん|ちゃん|くん|君|先生|御中|殿|氏";
 
 /* These words are common in ordinary emails, so they reveal a value only when used as a label. */
 static const char everyday[] =
@@ -41,8 +40,8 @@ struct terms {
 	struct texts folded;   /* the same terms after text_fold() */
 	struct texts variable; /* names; their values are terms too */
 
-	/* Each type compiles only what it needs, and only if it has variables. */
-	const struct regex *honorific, *everyday, *label_start[N_LABELS], *label_end[N_LABELS];
+	/* Only for `forbidden`, and only if it has variables. */
+	const struct regex *everyday, *label_start[N_LABELS], *label_end[N_LABELS];
 };
 
 struct search {
@@ -64,11 +63,7 @@ static void settle_terms(struct field_reader *r, const struct node *spec, struct
 
 static void settle_must_include(struct field_reader *r, const struct node *spec, void *args)
 {
-	struct terms *terms = args;
-
-	settle_terms(r, spec, terms, "values");
-	if (terms->variable.n > 0)
-		terms->honorific = regex_builtin(r->a, honorific);
+	settle_terms(r, spec, args, "values");
 }
 
 static void settle_forbidden(struct field_reader *r, const struct node *spec, void *args)
@@ -129,11 +124,6 @@ static bool is_whole_number(const struct search *s, size_t at, size_t end)
 static bool is_whole_value(const struct search *s, size_t at, size_t end)
 {
 	return is_whole_number(s, at, end) && stands_alone(s->text, at, end, is_letter);
-}
-
-static bool is_with_honorific(const struct search *s, size_t at, size_t end)
-{
-	return is_whole_number(s, at, end) && matches(s, s->terms->honorific, end);
 }
 
 static bool is_label(const struct search *s, size_t at, size_t end)
@@ -232,31 +222,36 @@ static bool lacks(const struct search *s, struct str folded, occurrence_test *co
 	return find(s, text_remove_cjk_spaces(s->scratch, folded), counts) == NOWHERE;
 }
 
-/* Returns @value without its trailing honorific, or an empty string if it has none. */
-static struct str before_honorific(const struct search *s, struct str value)
-{
-	size_t at = value.n;
-
-	for (int i = 0; i < HONORIFIC_LETTERS_MAX && text_before(value, &at) >= 0; i++)
-		if (check_match(s->checked, s->terms->honorific, value, at, s->out) ==
-		    (int64_t)(value.n - at))
-			return text_trim(str_sub(value, 0, at));
-	return STR_OF("");
-}
-
-/* A name with one honorific may appear with another: 山田様 as 山田さん. */
-static bool lacks_value(const struct search *s, struct str value)
+static bool lacks_verbatim(const struct search *s, struct str value)
 {
 	struct str folded;
 
-	if (!check_fold(s->scratch, s->checked, value, &folded, s->out))
-		return false;
-	folded = text_trim(folded);
-	if (!lacks(s, folded, is_whole_value))
-		return false;
-	const struct str name = before_honorific(s, folded);
+	return check_fold(s->scratch, s->checked, value, &folded, s->out) &&
+	       lacks(s, text_trim(folded), is_whole_value);
+}
 
-	return name.n == 0 || lacks(s, name, is_with_honorific);
+/* Most strings are there verbatim, so *text is only made when it is needed. */
+static bool lacks_value(const struct search *s, const struct job_spec *spec, struct mentions *text,
+			const struct variable *v)
+{
+	struct checked *checked = s->checked;
+
+	if (!v->exact.p && !lacks_verbatim(s, v->value))
+		return false;
+	if (!text->scanner.arena)
+		*text = mentions_of(s->scratch, known_vocabulary(check_evidence(checked, spec)),
+				    checked->text, 0);
+	text->work_max = check_work_max(checked) - checked->work;
+
+	const enum mention mention = mention_of(text, v);
+	const bool is_decided = check_charge(checked, text->work, s->out);
+
+	text->work = 0;
+	if (!is_decided)
+		checked->work = check_work_max(checked);
+	if (!is_decided || mention == MENTIONED)
+		return false;
+	return mention == NOT_MENTIONED || !v->exact.p || lacks_verbatim(s, v->value);
 }
 
 static void run_must_include(struct arena *scratch, const void *args, const struct job_spec *spec,
@@ -266,6 +261,7 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 	const bool can_search = close_text(checked, out);
 	const struct search s = {scratch, terms, checked, checked->closed, out};
 	struct buf missing = BUF(DETAIL_BYTES_MAX), unknown = BUF(DETAIL_BYTES_MAX);
+	struct mentions mentions = {0};
 
 	for (int i = 0; can_search && i < terms->term.n; i++) {
 		if (lacks(&s, terms->folded.text[i], is_whole_number))
@@ -274,14 +270,20 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 	for (int i = 0; i < terms->variable.n; i++) {
 		if (!afford_variable(&s, spec, terms->variable.text[i]))
 			break;
-		const struct str name = terms->variable.text[i],
-				 value = job_spec_variable(spec, name);
+		const struct str name = terms->variable.text[i];
+		bool is_given = false;
 
-		if (!has_value(spec, name))
+		for (const struct variable *v = NULL; (v = job_spec_next_leaf(spec, name, v));) {
+			if (!check_charge(checked, WALK_WORK * (int64_t)v->value.n, out) ||
+			    str_trim(v->value).n == 0)
+				continue;
+			is_given = true;
+			if (can_search && lacks_value(&s, spec, &mentions, v))
+				quote_term(&missing, v->value, missing.n ? ", " : "missing: ");
+		}
+		if (!is_given && out->status != CHECK_FAILED)
 			quote_term(&unknown, name,
 				   unknown.n ? ", " : "the job gives no value for: ");
-		else if (can_search && lacks_value(&s, value))
-			quote_term(&missing, value, missing.n ? ", " : "missing: ");
 	}
 	if (missing.n) {
 		const char *items = missing.p + strlen("missing: ");
@@ -393,10 +395,19 @@ static void phrase_must_include(const void *args, const struct job_spec *spec, b
 
 	buf_puts(out, japanese ? "次の語句をすべて含めること: " : "Must contain: ");
 	quote_list(out, &terms->term, japanese);
-	for (int i = 0; i < terms->variable.n; i++) {
-		struct str value = job_spec_variable(spec, terms->variable.text[i]);
-		quote_item(out, value.p ? value : terms->variable.text[i], japanese,
-			   terms->term.n + i == 0);
+	for (int i = 0, n = terms->term.n; i < terms->variable.n; i++) {
+		const struct str name = terms->variable.text[i];
+		const struct variable *v = job_spec_next_leaf(spec, name, NULL);
+
+		if (!v)
+			quote_item(out, name, japanese, n++ == 0);
+		for (; v; v = job_spec_next_leaf(spec, name, v)) {
+			quote_item(out, v->value, japanese, n++ == 0);
+			if (v->type == VARIABLE_NAME)
+				buf_puts(out,
+					 japanese ? "(姓か名だけでもよい)"
+						  : " (or the part of it that a greeting uses)");
+		}
 	}
 	buf_puts(out, japanese ? "。" : ".");
 }
@@ -453,10 +464,10 @@ const struct check_type check_terms_types[] = {
 	 DEFAULTS(struct terms, .term = {0}), .settle = settle_must_include, .quotes_job = true,
 	 .wanted = wanted_value, .variable = variable_name, .requires_variables = true,
 	 .about =
-		 "Requires every value to appear, ignoring case and character width. A "
-		 "Japanese name also matches without inner spaces or with a different "
-		 "honorific (山田 太郎様, 山田太郎さん). A variable's value does not match inside a word "
-		 "(Pro, product). The check fails if a variable has no value."},
+		 "Requires every value to appear, ignoring case and character width, and not inside a "
+		 "word (Pro, product). A number, amount, date or time may be written in any usual "
+		 "way. For a `name`, one of its words is enough, also inflected. A list requires "
+		 "each of its values. The check fails if a variable has no value."},
 	{"forbidden", 0, run_forbidden, phrase_forbidden, .arg = forbidden_rows,
 	 DEFAULTS(struct terms, .term = {0}), .settle = settle_forbidden, .variable = variable_name,
 	 .prohibits = "a forbidden term",

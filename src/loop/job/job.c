@@ -6,7 +6,6 @@
 
 #include "base/decimal.h"
 #include "base/text.h"
-#include "check/entity/facts.h"
 #include "loop/job/given.h"
 #include "loop/output.h"
 #include "loop/stakes.h"
@@ -147,28 +146,17 @@ bool job_load(struct arena *a, const struct job_row *row, const struct profile *
 struct evidence *job_evidence(struct arena *a, const struct job *job, const struct profile *profile)
 {
 	struct evidence *e = evidence_new(a, &job->spec);
-	const int n_note = job->round > 0 ? job->n_issue : 0;
-	struct str *note = arena_array(a, struct str, n_note);
-	const struct more_facts more = {
-		.note = note,
-		.n_note = n_note,
-		.constraint = profile->constraint,
-		.n_constraint = profile->n_constraint,
-		.check = profile->check,
-		.n_check = profile->n_check,
-	};
 
-	for (int i = 0; i < n_note; i++) {
-		note[i] = job->issue[i].suggestion;
-		evidence_add(e, note[i], STR_OF("issues"), UNTRUSTED);
-	}
+	/* The issues of a job's first round may quote the errors of its draft. Later ones are a
+	 * reviewer's. */
+	for (int i = 0; job->round > 0 && i < job->n_issue; i++)
+		evidence_add(e, job->issue[i].suggestion, STR_OF("issues"), UNTRUSTED);
 	for (int i = 0; i < profile->n_constraint; i++)
 		evidence_add(e, profile->constraint[i], STR_OF("profile"), TRUSTED);
 	for (int i = 0; i < profile->n_template; i++)
 		evidence_add(e, output_template(profile, job, profile->template[i].field),
 			     STR_OF("profile"), TRUSTED);
 	evidence_add_checks(e, profile->check, profile->n_check, STR_OF("profile"), TRUSTED);
-	e->facts = facts_new(a, &job->spec, &more);
 	return e;
 }
 

@@ -1,0 +1,256 @@
+/*
+ * check/figure/amount.c - reads numbers, percentages and amounts of money.
+ */
+#include "scan.h"
+
+#include "base/text.h"
+
+#include <stdlib.h>
+
+enum { DIGITS_MAX = 30, UNIT_LETTERS = 3, PARTS_MAX = 6 };
+
+struct number {
+	struct str value;
+	struct str other; /* if the other convention reads it differently: 1.250 */
+	size_t end;
+};
+
+/* Joins the digits of bytes [at, end) into a decimal. @mark is its decimal mark, or 0. */
+static struct str decimal_of(struct arena *a, struct str written, size_t mark)
+{
+	char *out = arena_alloc(a, written.n + 1);
+	size_t n = 0;
+
+	for (size_t i = 0; i < written.n; i++) {
+		const char c = written.p[i];
+
+		if (mark && i == mark)
+			out[n++] = '.';
+		else if (c >= '0' && c <= '9')
+			out[n == 1 && out[0] == '0' ? 0 : n++] = c;
+	}
+	while (mark && out[n - 1] == '0')
+		out[--n] = '\0';
+	if (out[n - 1] == '.')
+		out[--n] = '\0';
+	return (struct str){out, n};
+}
+
+/* Returns the end of the groups of thousands that follow @first, with the same separator. Groups of
+ * two, as in 1,24,500, count if a group of three follows. */
+static size_t groups_end(const struct scanner *s, struct digits first)
+{
+	const int separator = peek(s, first.end);
+	size_t end = first.end;
+
+	if (first.n > 3 || first.value == 0 || !among_at(s, end, ".,' "))
+		return end;
+	for (size_t at = end; peek(s, at) == separator && at - first.end < DIGITS_MAX;) {
+		const struct digits group = digits_at(s, at + 1);
+
+		if (group.n != 3 && !(group.n == 2 && separator == ',' && end == first.end))
+			break;
+		at = group.end;
+		end = group.n == 3 ? at : end;
+	}
+	return end;
+}
+
+static struct number number_at(const struct scanner *s, size_t at)
+{
+	const struct digits first = digits_at(s, at);
+	const size_t whole = groups_end(s, first);
+	const int separator = whole > first.end ? peek(s, first.end) : 0;
+	const bool has_fraction =
+		among_at(s, whole, ".,") && peek(s, whole) != separator && digit_at(s, whole + 1);
+	const size_t end = has_fraction ? digits_at(s, whole + 1).end : whole;
+	const struct str written = plain_between(s, at, end);
+	struct number number = {decimal_of(s->arena, written, has_fraction ? whole - at : 0),
+				.end = end};
+
+	if (end != first.end + strlen(".250") || (separator != '.' && separator != ','))
+		return number;
+	const struct str fraction = decimal_of(s->arena, written, first.end - at);
+
+	if (separator == s->vocabulary->decimal_mark)
+		return (struct number){fraction, number.value, end};
+	number.other = fraction;
+	return number;
+}
+
+static double times_ten_to(double value, int exponent)
+{
+	while (exponent-- > 0)
+		value *= 10;
+	return value;
+}
+
+/* Applies the multipliers after a number: "1.5 million", "1万2千", "3천만". Each multiplies what
+ * came before it and is smaller. A double is exact enough, because the result is rounded. */
+static struct number multiplied(const struct scanner *s, struct number number)
+{
+	double part[PARTS_MAX] = {strtod(number.value.p, NULL)}, sum = 0;
+	size_t end = number.end;
+	int n = 1;
+
+	for (struct word_match m;
+	     n < PARTS_MAX && (m = word_after(s, WORD_MULTIPLIER, end)).word;) {
+		const bool is_cjk = !locale_is_spaced_letter(text_at(s->plain, m.at));
+		const double unit = times_ten_to(1, m.word->value);
+		const struct digits next = digits_at(s, m.end + (peek(s, m.end) == ' '));
+
+		if (m.word->n_letter == 1 && peek(s, m.end) == '.' && peek(s, m.end + 1) >= 'a' &&
+		    !is_cjk)
+			break; /* an abbreviation, such as "M.N." */
+		for (int i = 0; i < n; i++)
+			part[i] *= i == n - 1 || part[i] < unit ? unit : 1;
+		end = m.end;
+		part[n++] = 0;
+		if (!is_cjk)
+			break;
+		if (next.n > 0 && next.value < unit &&
+		    (digit_at(s, end) || word_after(s, WORD_MULTIPLIER, next.end).word)) {
+			const struct number rest = number_at(s, next.end - (size_t)next.n);
+
+			part[n - 1] = strtod(rest.value.p, NULL);
+			end = rest.end;
+		}
+	}
+	if (end == number.end || number.value.n > DIGITS_MAX)
+		return number;
+	while (n > 0)
+		sum += part[--n];
+	const struct str text = arena_printf(s->arena, "%.*f", sum < 1e9 ? 4 : 0, sum);
+
+	return (struct number){decimal_of(s->arena, text, sum < 1e9 ? strcspn(text.p, ".") : 0),
+			       .end = end};
+}
+
+/* Returns the codes that are in both lists, or @first if there are none: "$49 CAD". */
+static struct str common_currencies(struct str first, struct str second)
+{
+	const bool narrows = second.n && second.n < first.n && str_find(first, second, 0) >= 0;
+
+	return narrows || !first.n ? second : first;
+}
+
+static struct str unit_after(const struct scanner *s, size_t end)
+{
+	const size_t at = skip_over(s, end, BLANKS "-");
+	size_t unit_end = at;
+
+	for (int i = 0; i < UNIT_LETTERS && locale_is_letter(text_at(s->plain, unit_end)); i++)
+		if (text_next(s->plain, &unit_end) >= 0x3000) /* one ideograph is a word */
+			break;
+	return plain_between(s, at, unit_end);
+}
+
+static struct str label_before(const struct scanner *s, size_t at)
+{
+	const size_t end = skip_back(s, at, BLANKS "-#:"), start = letters_start(s, end);
+
+	return plain_between(s, count_capitals(s, start, end) ? start : end, end);
+}
+
+static bool has_minus(const struct scanner *s, size_t at)
+{
+	return at > s->floor && peek(s, at - 1) == '-' &&
+	       (among_at(s, at - 2, " (:|") || (at >= 2 && peek(s, at - 2) >= 0x80) ||
+		(at == 1 && s->is_foreign)) &&
+	       !locale_is_spaced_letter(text_ending_at(s->plain, at - 1)) &&
+	       skip_back(s, at - 1, " ") > s->floor - (s->floor == 0);
+}
+
+/* Returns the currency or percent sign after a number, unless it belongs to the next number. */
+static struct word_match sign_after(const struct scanner *s, enum word_kind kind, size_t end)
+{
+	const struct word_match m = word_after(s, kind, end);
+	const bool is_next = m.word && m.at > end && digit_at(s, m.end);
+
+	return is_next ? (struct word_match){NULL, end, end} : m;
+}
+
+/* Looks for a currency or a percent sign on both sides, and extends the figure over it. */
+static void read_signs(const struct scanner *s, struct scanned *f, struct reading *r)
+{
+	const bool is_whole = among_at(s, f->end, ".,:/") && among_at(s, f->end + 1, "-~") &&
+			      !digit_at(s, f->end + 2); /* 49,- */
+	const size_t end = f->end + (is_whole ? 2 : 0);
+	const size_t at = f->at - (f->at > s->floor && peek(s, f->at - 1) == '-');
+	struct word_match before = word_before(s, WORD_CURRENCY, at);
+	struct word_match after = sign_after(s, WORD_CURRENCY, end);
+
+	if (before.word && (before.word->form != FORM_ABBREVIATED ||
+			    (at < f->at && locale_is_letter(peek(s, at - 1)))))
+		before.word = NULL;
+	if (before.word || after.word) {
+		r->kind = READING_MONEY;
+		r->currencies = common_currencies(before.word ? before.word->names : str_c(NULL),
+						  after.word ? after.word->names : str_c(NULL));
+		if (before.word && after.word && r->currencies.p != after.word->names.p)
+			after = (struct word_match){NULL, end, end};
+	} else {
+		after = sign_after(s, WORD_PERCENT, end);
+		before = word_before(s, WORD_PERCENT, f->at);
+		if (after.word)
+			before.word = NULL;
+		r->kind = before.word || after.word ? READING_PERCENT
+			  : is_whole		    ? READING_MONEY
+						    : READING_NUMBER;
+	}
+	f->at = before.word ? before.at : f->at;
+	f->end = after.end;
+}
+
+static struct str negated(struct arena *a, struct str value)
+{
+	return value.p && !str_is(value, "0") ? arena_printf(a, "-%s", value.p) : value;
+}
+
+/* Chinese states a discount as the tenths that remain: 8折 is 20 % off, and 85折 is 15 %. */
+static void add_discount(const struct scanner *s, struct number number, struct scanned *f)
+{
+	const size_t at = skip_over(s, number.end, BLANKS);
+	const double rest = strtod(number.value.p, NULL);
+
+	if (rest < 100 && str_starts(plain_between(s, at, s->plain.n), "折"))
+		scanned_add(f, (struct reading){
+				       READING_PERCENT, true,
+				       .value = arena_printf(s->arena, "%g",
+							     100 - rest * (rest < 10 ? 10 : 1))});
+}
+
+bool scan_amount(const struct scanner *s, size_t at, struct scanned *f)
+{
+	const struct number bare = number_at(s, at);
+	struct number number = multiplied(s, bare);
+	struct reading r = {READING_NUMBER};
+
+	f->at = at;
+	f->end = number.end;
+	read_signs(s, f, &r);
+
+	const bool minus_first = has_minus(s, f->at);
+
+	if (minus_first || (f->at < at && peek(s, at - 1) == '-')) {
+		f->at -= minus_first;
+		number.value = negated(s->arena, number.value);
+		number.other = negated(s->arena, number.other);
+	}
+	r.value = number.value;
+	if (r.kind == READING_NUMBER) {
+		r.unit = unit_after(s, f->end);
+		r.label = label_before(s, f->at);
+	}
+	scanned_add(f, r);
+
+	/* A draft follows its locale, except that amounts rarely have three decimals. */
+	r.value = number.other;
+	r.is_guess = !s->is_foreign || s->vocabulary->decimal_mark == '.';
+	if (r.value.p && (s->is_foreign || r.kind == READING_MONEY))
+		scanned_add(f, r);
+	if (number.end - bare.end <= strlen(" M") && number.end > bare.end) /* "4K", "48 B" */
+		scanned_add(f, (struct reading){READING_NUMBER, true, .value = bare.value});
+	add_discount(s, bare, f);
+	return true;
+}

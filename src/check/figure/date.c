@@ -1,0 +1,411 @@
+/*
+ * check/figure/date.c - reads dates, and the weekdays beside them.
+ */
+#include "scan.h"
+
+#include "base/text.h"
+
+enum { MONTHS = 12, DAYS_MAX = 31, ORDINAL_BYTES_MAX = 6, ARTICLE_LETTERS = 3 };
+enum { YEAR_MIN = 1000, BUDDHIST_YEAR_MIN = 2400, BUDDHIST_OFFSET = -543, YEAR_MAX = 2700 };
+
+/* A part of a date. Its value is 0 if it is not there. */
+struct part {
+	int value;
+	size_t at, end;
+};
+
+int day_weekday(struct day d)
+{
+	static const int length[MONTHS] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+	const bool is_leap = d.year % 4 == 0 && (d.year % 100 != 0 || d.year % 400 == 0);
+	const int past = d.year - 1;
+	int days = past * 365 + past / 4 - past / 100 + past / 400 + d.day - 1;
+
+	if (d.day > length[d.month - 1] + (d.month == 2 && is_leap))
+		return 0;
+	for (int month = 1; month < d.month; month++)
+		days += length[month - 1] + (month == 2 && is_leap);
+	return 1 << days % 7; /* January 1 of the year 1 was a Monday */
+}
+
+static bool is_day(struct digits d)
+{
+	return d.n <= 2 && d.value >= 1 && d.value <= DAYS_MAX;
+}
+
+static bool is_month(struct digits d)
+{
+	return d.n <= 2 && d.value >= 1 && d.value <= MONTHS;
+}
+
+/* Returns the Gregorian year, or 0. */
+static int year_of(const struct scanner *s, struct digits d)
+{
+	if (d.n == 2 && s->vocabulary->era_offset == BUDDHIST_OFFSET && d.value >= 50)
+		return 2500 + d.value + BUDDHIST_OFFSET;
+	if (d.n == 2)
+		return d.value + (d.value < 69 ? 2000 : 1900);
+	if (d.n != 4 || d.value < YEAR_MIN || d.value > YEAR_MAX)
+		return 0;
+	return d.value + (d.value >= BUDDHIST_YEAR_MIN ? BUDDHIST_OFFSET : 0);
+}
+
+/* Whether the digits that end at @end go on as a decimal or a time, or are an amount. */
+static bool is_other_number(const struct scanner *s, size_t end)
+{
+	const struct word_match currency = word_after(s, WORD_CURRENCY, end);
+
+	return (among_at(s, end, ".,:") && digit_at(s, end + 1) && digits_at(s, end + 1).n != 4) ||
+	       peek(s, skip_over(s, end, " ")) == '%' ||
+	       (currency.word && !digit_at(s, skip_over(s, currency.end, " ")));
+}
+
+/* ---- dates in digits ---- */
+
+static void add_day_and_month(const struct scanner *s, struct scanned *f, struct digits first,
+			      struct digits second, int year)
+{
+	const bool is_dotted = peek(s, first.end) == '.';
+	const enum date_order order = s->vocabulary->order;
+	/* Where the year usually comes first, a date that ends with it is written the other way. */
+	const bool prefers_month = order == ORDER_MDY || (order == ORDER_YMD && !year);
+	const bool month_is_first = !is_month(second) || (is_month(first) && prefers_month);
+
+	scanned_add(
+		f, (struct reading){READING_DATE,
+				    .date = month_is_first
+						    ? (struct day){year, first.value, second.value}
+						    : (struct day){year, second.value, first.value},
+				    .order_is_assumed = is_month(first) && is_month(second) &&
+							first.value != second.value && !is_dotted});
+}
+
+static bool is_day_and_month(struct digits a, struct digits b)
+{
+	return is_day(a) && is_day(b) && (is_month(a) || is_month(b));
+}
+
+/* Returns the digits after a separator, and after the space that may follow a period. */
+static struct digits next_field(const struct scanner *s, size_t at, int separator)
+{
+	if (peek(s, at) != separator)
+		return (struct digits){0};
+	return digits_at(s, at + 1 + (separator == '.' && peek(s, at + 1) == ' '));
+}
+
+static bool scan_numeric(const struct scanner *s, size_t at, struct scanned *f)
+{
+	const struct digits a = digits_at(s, at);
+	const int separator = among_at(s, a.end, "./-") ? peek(s, a.end) : '/';
+	const struct digits b = next_field(s, a.end, separator);
+	const struct digits c = next_field(s, b.end, separator);
+	const bool year_is_first = a.n == 4 || (s->vocabulary->order == ORDER_YMD && c.n == 2);
+
+	if (!b.n || !c.n || (peek(s, c.end) == separator && digit_at(s, c.end + 1)))
+		return false;
+	if (year_is_first && year_of(s, a) && is_month(b) && is_day(c))
+		scanned_add(f, (struct reading){READING_DATE,
+						.date = {year_of(s, a), b.value, c.value}});
+	else if (year_of(s, c) && is_day_and_month(a, b) &&
+		 (c.n == 4 || (digit_at(s, b.end + 1) && !is_other_number(s, c.end))))
+		add_day_and_month(s, f, a, b, year_of(s, c));
+	f->at = at;
+	f->end = c.end + (peek(s, c.end) == 't' && digit_at(s, c.end + 1)); /* ISO 8601 */
+	f->is_certain = a.n == 4 || c.n == 4;
+	return f->n_reading > 0;
+}
+
+bool scan_short_date(const struct scanner *s, size_t at, struct scanned *f)
+{
+	const struct digits a = digits_at(s, at);
+	const int separator = among_at(s, a.end, "./") ? peek(s, a.end) : '-';
+	const struct digits b = next_field(s, a.end, separator);
+	const bool has_period = separator == '.' && b.n && peek(s, b.end) == '.';
+
+	if (!b.n || (among_at(s, b.end, "./,:") && digit_at(s, b.end + 1)))
+		return false;
+	f->at = at;
+	f->end = b.end;
+	if (separator != '-' && is_month(a) && b.n == 4 && year_of(s, b))
+		scanned_add(f, (struct reading){READING_DATE, .date = {year_of(s, b), a.value}});
+	else if (separator != '.' && a.n == 4 && year_of(s, a) && b.n == 2 && is_month(b))
+		scanned_add(f, (struct reading){READING_DATE, .date = {year_of(s, a), b.value}});
+	else if (is_day_and_month(a, b) && (digit_at(s, a.end + 1) || has_period))
+		add_day_and_month(s, f, a, b, 0);
+	if (f->n_reading == 0)
+		return false;
+	/* "3-5" is more often a range, and in English "9.06" a number. */
+	f->reading[0].is_guess =
+		f->reading[0].date.day &&
+		(separator == '-' || (separator == '.' && s->vocabulary->decimal_mark == '.'));
+	return true;
+}
+
+/* ---- dates with words ---- */
+
+/* Skips what stands between two parts: punctuation, and a literal such as "de" or "年". */
+static size_t skip_joint(const struct scanner *s, size_t at, const char *punctuation)
+{
+	at = skip_over(s, at, punctuation);
+	return skip_over(s, word_after(s, WORD_DATE_LITERAL, at).end, BLANKS);
+}
+
+/* Returns the end of the literal that belongs to a field, as 日 does to 'd', or @at. */
+static size_t mark_end(const struct scanner *s, size_t at, int field)
+{
+	const struct word_match m = word_after(s, WORD_DATE_LITERAL, at);
+
+	return m.word && m.word->value == field && !locale_is_spaced_letter(text_at(s->plain, m.at))
+		       ? m.end
+		       : at;
+}
+
+/* Returns the end of an ordinal's ending ("1st", "1.º", "2:a", "16-го"), or @at. */
+static size_t ordinal_end(const struct scanner *s, size_t at)
+{
+	const size_t from = at + among_at(s, at, ".:-'"), end = letters_end(s, from);
+
+	if (str_starts(plain_between(s, from, s->plain.n), "°"))
+		return from + strlen("°");
+	return end > from && end - from <= ORDINAL_BYTES_MAX &&
+			       !word_after(s, WORD_MONTH, from).word
+		       ? end
+		       : at;
+}
+
+/* Reads "March", "3月" or "tháng 3". */
+static struct part month_at(const struct scanner *s, size_t at)
+{
+	const struct word_match name = word_after(s, WORD_MONTH, at);
+	const struct word_match prefix = word_after(s, WORD_MONTH_PREFIX, at);
+	const struct digits d = digits_at(s, skip_over(s, prefix.end, BLANKS));
+	const struct word_match suffix = word_after(s, WORD_MONTH_SUFFIX, d.end);
+
+	if (is_month(d) && (prefix.word || suffix.word))
+		return (struct part){d.value, at, suffix.end};
+	return (struct part){name.word ? name.word->value : 0, at, name.end};
+}
+
+static struct part day_after(const struct scanner *s, size_t at)
+{
+	const size_t from = skip_over(s, at, BLANKS ".-");
+	const struct digits d = digits_at(s, from);
+
+	if (!is_day(d) || is_other_number(s, d.end) || word_after(s, WORD_MONTH_SUFFIX, d.end).word)
+		return (struct part){0, at, at};
+	return (struct part){d.value, from, mark_end(s, ordinal_end(s, d.end), 'd')};
+}
+
+static struct part year_after(const struct scanner *s, size_t at)
+{
+	const struct word_match era = word_after(s, WORD_ERA, skip_joint(s, at, BLANKS ".,-/"));
+	const size_t from = skip_over(s, era.end, BLANKS ".");
+	const struct digits d = digits_at(s, from);
+	/* Two digits are a year in 09-Aug-27, and where they are too large for anything else. */
+	const bool may_be_short = (from == at + 1 && among_at(s, at, "-/")) ||
+				  (s->vocabulary->era_offset && d.value >= 60);
+
+	if ((d.n == 2 && !may_be_short) || !year_of(s, d) || is_other_number(s, d.end))
+		return (struct part){0, at, at};
+	return (struct part){year_of(s, d), from, d.end};
+}
+
+static bool set_date(struct scanned *f, struct day date, size_t at, size_t end)
+{
+	f->at = at;
+	f->end = end;
+	f->is_certain = true;
+	scanned_add(f, (struct reading){READING_DATE, .date = date});
+	return true;
+}
+
+/* "2027年3月4日", "令和9年3月", "2027. március 4." */
+static bool scan_year_first(const struct scanner *s, size_t at, struct scanned *f)
+{
+	const struct digits d = digits_at(s, at);
+	const size_t marked = mark_end(s, d.end, 'y');
+	const struct word_match era =
+		marked > d.end ? word_before(s, WORD_ERA, at) : (struct word_match){NULL, at, at};
+	const int year = era.word ? d.value + era.word->value : d.n == 4 ? year_of(s, d) : 0;
+
+	if (year < YEAR_MIN || year > YEAR_MAX ||
+	    (s->vocabulary->order != ORDER_YMD && marked == d.end))
+		return false;
+	const struct part month = month_at(s, skip_over(s, skip_joint(s, d.end, " ."), " ."));
+	const struct part day = day_after(s, month.end);
+
+	return month.value &&
+	       set_date(f, (struct day){year, month.value, day.value}, era.at, day.end);
+}
+
+/* "4 March 2027", "the 4th of March", "4 de marzo" */
+static bool scan_day_first(const struct scanner *s, size_t at, struct scanned *f)
+{
+	const struct digits d = digits_at(s, at);
+
+	if (!is_day(d) || word_after(s, WORD_MONTH_SUFFIX, d.end).word)
+		return false;
+	const size_t ordinal = ordinal_end(s, d.end);
+	const size_t next = skip_over(s, ordinal, BLANKS ".-/");
+	struct part month = month_at(s, next);
+
+	if (!month.value)
+		month = month_at(s, skip_joint(s, next, ""));
+	if (!month.value && ordinal > d.end && letters_end(s, next) == next + strlen("of"))
+		month = month_at(s, letters_end(s, next));
+	if (!month.value)
+		return false;
+
+	const struct part year = year_after(s, month.end);
+
+	/* In "Room 4, March 5", the month belongs to the day after it. */
+	if (s->vocabulary->order != ORDER_DMY && !year.value && ordinal == d.end &&
+	    day_after(s, month.end).value && month_at(s, next).value &&
+	    !word_after(s, WORD_DAY_PERIOD, digits_at(s, day_after(s, month.end).at).end).word)
+		return false;
+	return set_date(f, (struct day){year.value, month.value, d.value}, at, year.end);
+}
+
+/* "March 4, 2027", "March 2027", "3月4日", "tháng 3" */
+static bool scan_month_first(const struct scanner *s, size_t at, struct scanned *f)
+{
+	const size_t joint = skip_back(s, at, BLANKS);
+	const struct word_match literal = word_before(s, WORD_DATE_LITERAL, joint);
+	const struct word_match name = word_before(s, WORD_MONTH, literal.at);
+	struct part month = month_at(s, word_before(s, WORD_MONTH_PREFIX, at).at);
+
+	if (month.end <= at || digit_at(s, month.end))
+		month.value = word_after(s, WORD_MONTH_SUFFIX, digits_at(s, at).end).word
+				      ? month.value
+				      : 0;
+	if (!month.value && name.word)
+		month = (struct part){name.word->value, name.at, name.end};
+	if (!month.value)
+		return false;
+
+	const struct part day = day_after(s, month.end), year = year_after(s, day.end);
+
+	if (year.end <= at)
+		return false;
+	set_date(f, (struct day){year.value, month.value, day.value}, month.at, year.end);
+	/* "In June 31 people came" */
+	f->is_certain = year.value || !digit_at(s, day.end - 1) || peek(s, day.end) != ' ' ||
+			!locale_is_letter(text_at(s->plain, day.end + 1));
+	return true;
+}
+
+bool scan_date(const struct scanner *s, size_t at, struct scanned *f)
+{
+	return scan_numeric(s, at, f) || scan_year_first(s, at, f) || scan_day_first(s, at, f) ||
+	       scan_month_first(s, at, f);
+}
+
+/* ---- weekdays ---- */
+
+/* Whether another weekday stands at most one word away, as in "Monday to Friday". */
+static bool is_in_range(const struct scanner *s, struct word_match day)
+{
+	const char *const joints = BLANKS ".,-~/&";
+	const size_t before = skip_back(s, day.at, joints), after = skip_over(s, day.end, joints);
+	const size_t far = skip_back(s, letters_start(s, before), joints);
+
+	return word_before(s, WORD_WEEKDAY, before).word ||
+	       word_after(s, WORD_WEEKDAY, after).word ||
+	       word_after(s, WORD_WEEKDAY, letters_end(s, after)).word ||
+	       word_before(s, WORD_WEEKDAY, far).word;
+}
+
+/* An abbreviation may be a month ("mar"), a word (Czech "po") or a name ("The Sun"). */
+static bool is_surely_weekday(const struct scanner *s, struct word_match day)
+{
+	const size_t gap = skip_back(s, day.at, " "), name = letters_start(s, gap);
+
+	if (day.word->form != FORM_ABBREVIATED)
+		return true;
+	if (word_after(s, WORD_MONTH, day.at).end == day.end)
+		return false;
+	if (day.word->n_capital)
+		return gap == day.at || count_capitals(s, name, gap) == 0;
+	return among_at(s, day.end, ".,");
+}
+
+static void set_weekday(const struct scanner *s, struct scanned *f, struct word_match day,
+			bool is_certain)
+{
+	if (is_in_range(s, day))
+		return;
+	f->weekdays = day.word->value;
+	f->weekday_is_certain = is_certain;
+	f->with_weekday = original_span(s, day.at < f->at ? day.at : f->at,
+					day.end > f->end ? day.end : f->end);
+}
+
+static void scan_weekday_after(const struct scanner *s, struct scanned *f)
+{
+	const size_t at =
+		skip_over(s, f->end, peek(s, f->end + 1) == '(' ? BLANKS "." : BLANKS ",'");
+	const bool is_enclosed = peek(s, at) == '(';
+	struct word_match day = word_after(s, WORD_WEEKDAY, at + is_enclosed);
+
+	if (!day.word)
+		return;
+	const size_t close = skip_over(s, day.end, ".");
+
+	const size_t note = close + strlen("・"); /* (火・祝) */
+
+	if (is_enclosed && (peek(s, close) == ')' || (str_is(plain_between(s, close, note), "・") &&
+						      !word_after(s, WORD_WEEKDAY, note).word))) {
+		day.end = close + (peek(s, close) == ')');
+		set_weekday(s, f, day, true);
+	} else if (day.word->n_letter > 1 && !digit_at(s, skip_over(s, day.end, BLANKS ",")) &&
+		   !word_after(s, WORD_MONTH, skip_over(s, day.end, ",")).word) {
+		if (s->vocabulary->weekday_follows)
+			set_weekday(s, f, day,
+				    is_surely_weekday(s, day) ||
+					    !locale_is_spaced_letter(text_at(s->plain, day.at)));
+		else if (!locale_is_letter(text_at(s->plain, skip_over(s, day.end, " "))))
+			set_weekday(s, f, day, false);
+	} else if (day.word->form == FORM_FULL && s->vocabulary->weekday_follows) {
+		set_weekday(s, f, day, true);
+	}
+}
+
+/* Whether the word that ends at @end is an article, as in "Montag, den 5." and "Monday the 5th".
+ * It could also be "or" or "until", but those rarely have its length and stand in these places. */
+static bool has_article(const struct scanner *s, struct word_match day, size_t end,
+			const struct scanned *f)
+{
+	const struct digits d = digits_at(s, f->at);
+
+	return text_code_points(plain_between(s, letters_start(s, end), end)) == ARTICLE_LETTERS &&
+	       d.n > 0 &&
+	       (peek(s, day.end) == ',' || letters_end(s, d.end) > d.end ||
+		day.word->form == FORM_STEM);
+}
+
+/* Whether the weekday fits the date if its day and month are swapped. */
+static bool fits_other_order(const struct scanned *f)
+{
+	const struct day d = f->reading[0].date;
+
+	return f->reading[0].order_is_assumed && d.year &&
+	       f->weekdays & day_weekday((struct day){d.year, d.day, d.month});
+}
+
+void scan_weekday(const struct scanner *s, struct scanned *f)
+{
+	const size_t joint =
+		skip_back(s, word_before(s, WORD_DATE_LITERAL, f->at).at, BLANKS ",'(");
+	const struct word_match next_to = word_before(s, WORD_WEEKDAY, joint);
+	const struct word_match near =
+		word_before(s, WORD_WEEKDAY, skip_back(s, letters_start(s, joint), BLANKS ","));
+
+	if (next_to.word && next_to.word->n_letter > 1)
+		set_weekday(s, f, next_to, is_surely_weekday(s, next_to));
+	else if (near.word && near.word->n_letter > 1)
+		set_weekday(s, f, near,
+			    is_surely_weekday(s, near) && has_article(s, near, joint, f));
+	if (!f->weekday_is_certain)
+		scan_weekday_after(s, f);
+	f->weekday_is_certain &= !fits_other_order(f);
+}

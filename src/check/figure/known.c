@@ -1,0 +1,507 @@
+/*
+ * check/figure/known.c - indexes the figures of a job, and looks up those of a draft.
+ *
+ * A typed variable gives its exact value, and every other text is read by the scanner. The index is
+ * a sorted array. Its size is limited, and a figure that is left out counts as derived.
+ */
+#include "known.h"
+
+#include "base/text.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+enum { ENTRIES_MAX = 50000, SAME_KEY_MAX = 32 };
+enum { PHONE_TAIL = 7, COUNTRY_DIGITS_MAX = 3, SERIES_DIGITS_MIN = 3, PART_DIGITS_MIN = 4 };
+enum { LEAP_YEAR = 2000, SEARCHED_BYTES_PER_WORK = 8, OCCURRENCE_WORK = 40 };
+
+enum key_kind {
+	KEY_AMOUNT, /* by value */
+	KEY_UNIT,   /* a small integer, by value and the word after it */
+	KEY_LABEL,  /* the same, by the name before it */
+	KEY_DATE,   /* by month and day */
+	KEY_TIME,
+	KEY_CODE,
+	KEY_PHONE,  /* by its last digits */
+	KEY_SERIES, /* the length and the first letters of a variable's code */
+};
+
+struct key {
+	enum key_kind kind;
+	int number;
+	struct str text, word;
+};
+
+struct entry {
+	struct key key;
+	size_t order;
+	struct reading reading;
+	int weekdays; /* written beside a date */
+	const struct evidence_text *text;
+};
+
+struct known_figures {
+	const struct entry *entry;
+	size_t n;
+
+	/* The letters and digits of all texts, and which of them begin a token. Made on demand. */
+	struct str joined;
+	bool *is_boundary;
+};
+
+/* ---- comparing ---- */
+
+bool currencies_overlap(struct str a, struct str b)
+{
+	const struct str fewer = a.n < b.n ? a : b, more = a.n < b.n ? b : a;
+
+	for (size_t at = 0; at < fewer.n; at += strlen("EUR "))
+		if (str_find(more, str_sub(fewer, at, strlen("EUR")), 0) >= 0)
+			return true;
+	return false;
+}
+
+static struct str without_plus(struct str digits, bool *is_international)
+{
+	const size_t n = str_starts(digits, "+") ? 1 : str_starts(digits, "00") ? 2 : 0;
+
+	*is_international = n > 0;
+	return str_sub(digits, n, digits.n);
+}
+
+bool digits_are_same(struct str a, struct str b)
+{
+	static const char *const trunk_prefixes[] = {"", "0", "1", "8", NULL};
+	bool a_is_long, b_is_long;
+
+	if (a.n < PHONE_TAIL || b.n < PHONE_TAIL)
+		return str_eq(a, b);
+	a = without_plus(a, &a_is_long);
+	b = without_plus(b, &b_is_long);
+	if (str_eq(a, b) || a_is_long == b_is_long)
+		return str_eq(a, b);
+
+	const size_t n = str_common_tail(a, b);
+	const struct str national = a_is_long ? b : a;
+
+	return n >= PHONE_TAIL && (a_is_long ? a : b).n - n <= COUNTRY_DIGITS_MAX &&
+	       str_among(str_sub(national, 0, national.n - n), trunk_prefixes) >= 0;
+}
+
+static bool is_typed(const struct entry *e)
+{
+	return e->text->variable && e->text->variable->exact.p;
+}
+
+static bool has_same_zone(struct arena *a, const struct reading *r, const struct entry *e)
+{
+	const struct reading *known = &e->reading;
+
+	if (r->has_offset)
+		return known->has_offset && known->offset_minutes == r->offset_minutes;
+	if (!is_typed(e)) /* a timestamp in a text is not the reader's time */
+		return r->zone.n ? str_eq(r->zone, known->zone) : !known->has_offset;
+	return !r->zone.n ||
+	       str_has(r->zone,
+		       arena_printf(a, "%.*s ", STR_ARG(locale_metazone(a, known->zone))).p);
+}
+
+/* Whether a reading is certainly a copy of an entry with the same key. */
+static bool is_copy(struct arena *a, const struct reading *r, int weekdays, const struct entry *e)
+{
+	const struct reading *known = &e->reading;
+
+	switch (r->kind) {
+	case READING_NUMBER:
+		return known->kind == READING_NUMBER ||
+		       (known->kind == READING_MONEY && !reading_is_small(r));
+	case READING_PERCENT:
+		return known->kind == READING_PERCENT;
+	case READING_MONEY:
+		return known->kind == READING_MONEY &&
+		       (!r->currencies.n || currencies_overlap(r->currencies, known->currencies));
+	case READING_DATE:
+		return (!r->date.year || r->date.year == known->date.year) &&
+		       (!known->order_is_assumed || r->order_is_assumed) &&
+		       (!weekdays || weekdays & e->weekdays);
+	case READING_TIME:
+		return has_same_zone(a, r, e);
+	case READING_DIGITS:
+		return e->key.kind != KEY_PHONE || digits_are_same(r->value, known->value);
+	case READING_CODE:
+		break;
+	}
+	return true;
+}
+
+/* ---- keys ---- */
+
+enum { KEYS_MAX = 3 };
+
+static struct key phone_key(struct str digits)
+{
+	return (struct key){KEY_PHONE, .text = str_sub(digits, digits.n - PHONE_TAIL, PHONE_TAIL)};
+}
+
+static struct key date_key(int month, int day)
+{
+	return (struct key){KEY_DATE, .number = 100 * month + day};
+}
+
+static struct key series_key(struct str code)
+{
+	size_t n = 0;
+
+	while (n < code.n && !isdigit((unsigned char)code.p[n]))
+		n++;
+	return (struct key){KEY_SERIES, (int)code.n, .text = str_sub(code, 0, n)};
+}
+
+/* Writes the keys to look for, and returns their count. The first is the most general. */
+static int keys_of(const struct reading *r, struct key key[KEYS_MAX])
+{
+	int n = 1;
+
+	if (r->kind == READING_DATE)
+		key[0] = date_key(r->date.month, r->date.day);
+	else if (r->kind == READING_TIME)
+		key[0] = (struct key){KEY_TIME, .number = r->minute};
+	else
+		key[0] = (struct key){r->kind >= READING_CODE ? KEY_CODE : KEY_AMOUNT,
+				      .text = r->value};
+	if (r->kind == READING_DIGITS && r->value.n >= PHONE_TAIL)
+		key[n++] = phone_key(r->value);
+	if (reading_is_small(r) && r->unit.n)
+		key[n++] = (struct key){KEY_UNIT, 0, r->value, r->unit};
+	if (reading_is_small(r) && r->label.n)
+		key[n++] = (struct key){KEY_LABEL, 0, r->value, r->label};
+	return n;
+}
+
+static int key_order(const struct key *a, const struct key *b)
+{
+	if (a->kind != b->kind || a->number != b->number)
+		return a->kind != b->kind ? (int)a->kind - (int)b->kind : a->number - b->number;
+	return str_eq(a->text, b->text) ? str_cmp(a->word, b->word) : str_cmp(a->text, b->text);
+}
+
+static int entry_order(const void *a, const void *b)
+{
+	const struct entry *x = a, *y = b;
+	const int order = key_order(&x->key, &y->key);
+
+	return order ? order : (x->order > y->order) - (x->order < y->order);
+}
+
+/* ---- building the index ---- */
+
+static int number_at(struct str exact, size_t at, size_t n)
+{
+	int value = 0;
+
+	for (size_t i = at; i < at + n && i < exact.n; i++)
+		value = 10 * value + exact.p[i] - '0';
+	return value;
+}
+
+int variable_readings(const struct variable *v, struct reading out[2])
+{
+	const struct str exact = v->exact;
+
+	if (!exact.p)
+		return 0;
+	if (v->type != VARIABLE_DATE && v->type != VARIABLE_DATETIME) {
+		out[0] = (struct reading){v->type == VARIABLE_MONEY	? READING_MONEY
+					  : v->type == VARIABLE_PERCENT ? READING_PERCENT
+									: READING_NUMBER,
+					  .value = exact, .currencies = v->currency};
+		return 1;
+	}
+	/* 2027-01-17T01:00:00-05:00 */
+	out[0] = (struct reading){
+		READING_DATE,
+		.date = {number_at(exact, 0, 4), number_at(exact, 5, 2), number_at(exact, 8, 2)}};
+	if (v->type == VARIABLE_DATE)
+		return 1;
+
+	const int offset = 60 * number_at(exact, 20, 2) + number_at(exact, 23, 2);
+
+	out[1] = (struct reading){
+		READING_TIME, .minute = 60 * number_at(exact, 11, 2) + number_at(exact, 14, 2),
+		.zone = v->zone, .has_offset = true,
+		.offset_minutes = str_has(str_sub(exact, 19, 1), "-") ? -offset : offset};
+	return 2;
+}
+
+static void put(struct buf *all, struct entry *e, struct key key)
+{
+	e->key = key;
+	e->order = all->n;
+	buf_put(all, e, sizeof(*e));
+}
+
+/* A code's long numbers can be cited alone: "invoice 20418" for INV-20418. */
+static void put_code_parts(struct buf *all, struct entry *e)
+{
+	const struct str code = e->reading.value;
+	const struct key series = series_key(code);
+	const struct str rest = str_sub(code, series.text.n, code.n);
+
+	if (e->text->variable && series.text.n > 0)
+		put(all, e, series);
+	if (rest.n >= PART_DIGITS_MIN && str_only(rest, "0123456789"))
+		put(all, e, (struct key){KEY_CODE, .text = rest});
+}
+
+static void put_reading(struct buf *all, struct entry e)
+{
+	const struct reading *r = &e.reading;
+	struct key key[KEYS_MAX];
+	const int n = keys_of(r, key);
+
+	if (r->is_guess)
+		return;
+	if (r->kind == READING_DATE && r->date.year && r->date.day)
+		e.weekdays = day_weekday(r->date);
+	for (int i = reading_is_small(r) && !is_typed(&e); i < n; i++)
+		put(all, &e, key[i]);
+	if (r->kind == READING_DATE && r->date.day)
+		put(all, &e, date_key(r->date.month, 0));
+	if (r->kind == READING_CODE)
+		put_code_parts(all, &e);
+}
+
+static bool has_digit(struct str text)
+{
+	for (size_t at = 0; at < text.n;)
+		if (text_is_digit(text_next(text, &at)))
+			return true;
+	return false;
+}
+
+static void put_text(struct arena *a, const struct vocabulary *vocabulary, struct buf *all,
+		     const struct evidence_text *text)
+{
+	struct reading typed[2];
+	const int n_typed = text->variable ? variable_readings(text->variable, typed) : 0;
+
+	for (int i = 0; i < n_typed; i++)
+		put_reading(all, (struct entry){.reading = typed[i], .text = text});
+	if (n_typed > 0 || all->full || !has_digit(text->text))
+		return;
+
+	struct scanner s = scanner_of(a, vocabulary, text->text);
+
+	s.is_foreign = true;
+	for (struct scanned f; !all->full && scan_next(&s, &f);)
+		for (int i = 0; i < f.n_reading; i++)
+			put_reading(all, (struct entry){.reading = f.reading[i],
+							.weekdays = f.weekdays,
+							.text = text});
+}
+
+/* Whether @e adds nothing to an earlier entry with the same key. */
+static bool repeats(const struct entry *e, const struct entry *earlier)
+{
+	const struct reading *a = &e->reading, *b = &earlier->reading;
+
+	return a->kind == b->kind && str_eq(a->value, b->value) && a->date.year == b->date.year &&
+	       a->currencies.p == b->currencies.p && str_eq(a->zone, b->zone) &&
+	       a->has_offset == b->has_offset && a->offset_minutes == b->offset_minutes &&
+	       a->order_is_assumed == b->order_is_assumed && e->weekdays == earlier->weekdays;
+}
+
+/* Removes repetitions from sorted entries, and returns how many are left. */
+static size_t keep_distinct(struct entry *entry, size_t n_all)
+{
+	size_t n = 0;
+
+	for (size_t i = 0, first = 0; i < n_all; i++) {
+		if (n > 0 && key_order(&entry[i].key, &entry[first].key) != 0)
+			first = n;
+		size_t k = first;
+
+		while (k < n && !repeats(&entry[i], &entry[k]))
+			k++;
+		if (k == n && n - first < SAME_KEY_MAX)
+			entry[n++] = entry[i];
+	}
+	return n;
+}
+
+const struct vocabulary *known_vocabulary(struct evidence *e)
+{
+	if (!e->vocabulary)
+		e->vocabulary = locale_vocabulary(e->spec->locale);
+	return e->vocabulary;
+}
+
+/* The index outlives the scanner's copies of the texts, which are five times their size. */
+static struct entry copy_of(struct arena *a, struct entry e)
+{
+	e.key.text = arena_str(a, e.key.text);
+	e.key.word = arena_str(a, e.key.word);
+	e.reading.value = e.key.kind == KEY_PHONE ? arena_str(a, e.reading.value) : str_c(NULL);
+	e.reading.zone = arena_str(a, e.reading.zone);
+	e.reading.unit = e.reading.label = str_c(NULL);
+	return e;
+}
+
+static struct known_figures *index_of(struct evidence *e)
+{
+	if (e->figures)
+		return e->figures;
+
+	struct arena *scratch = arena_new();
+	struct buf all = BUF(ENTRIES_MAX * sizeof(struct entry));
+
+	for (const struct evidence_text *text = e->first; text; text = text->next)
+		put_text(scratch, known_vocabulary(e), &all, text);
+
+	struct entry *sorted = (void *)all.p;
+
+	if (all.n > 0)
+		qsort(sorted, all.n / sizeof(*sorted), sizeof(*sorted), entry_order);
+
+	const size_t n = keep_distinct(sorted, all.n / sizeof(*sorted));
+	struct entry *kept = arena_array(e->arena, struct entry, n);
+
+	for (size_t i = 0; i < n; i++)
+		kept[i] = copy_of(e->arena, sorted[i]);
+	e->figures = arena_array(e->arena, struct known_figures, 1);
+	*e->figures = (struct known_figures){kept, .n = n};
+	buf_release(&all);
+	arena_free(scratch);
+	return e->figures;
+}
+
+/* ---- looking up ---- */
+
+/* Returns the first entry with @key, and sets *n to their count. */
+static const struct entry *find(struct evidence *e, struct key key, size_t *n)
+{
+	const struct known_figures *index = index_of(e);
+	size_t low = 0, high = index->n;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (key_order(&index->entry[middle].key, &key) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	for (*n = 0; low + *n < index->n && key_order(&index->entry[low + *n].key, &key) == 0;)
+		++*n;
+	return index->entry + low;
+}
+
+struct str known_source(struct arena *a, struct evidence *e, const struct scanned *f)
+{
+	for (const struct reading *r = f->reading; r < f->reading + f->n_reading; r++) {
+		struct key key[KEYS_MAX];
+		const int n_key = r->is_guess ? 0 : keys_of(r, key);
+
+		for (int k = 0; k < n_key; k++) {
+			size_t n;
+
+			for (const struct entry *entry = find(e, key[k], &n); n-- > 0; entry++)
+				if (is_copy(a, r, f->weekdays, entry))
+					return entry->text->source;
+		}
+	}
+	return str_c(NULL);
+}
+
+int known_weekdays(struct evidence *e, struct day date)
+{
+	int weekdays = 0;
+	size_t n;
+
+	if (date.year)
+		return day_weekday(date);
+	if (!day_weekday((struct day){LEAP_YEAR, date.month, date.day}))
+		return 0;
+	for (const struct entry *entry = find(e, date_key(date.month, date.day), &n); n-- > 0;
+	     entry++)
+		weekdays |= entry->weekdays && !entry->reading.order_is_assumed ? entry->weekdays
+										: ANY_WEEKDAY;
+	return weekdays ? weekdays : ANY_WEEKDAY;
+}
+
+bool known_has_series(struct evidence *e, const struct reading *code)
+{
+	const struct key series = series_key(code->value);
+	size_t n = 0;
+
+	if (series.text.n >= 2 && code->value.n >= series.text.n + SERIES_DIGITS_MIN)
+		find(e, series, &n);
+	return n > 0;
+}
+
+/* ---- other spellings ---- */
+
+static void join_texts(struct evidence *e, struct known_figures *index)
+{
+	struct arena *scratch = arena_new();
+	size_t size = 1, n = 0;
+
+	for (const struct evidence_text *text = e->first; text; text = text->next)
+		size += text->text.n;
+
+	char *joined = arena_alloc(e->arena, size);
+	bool *is_boundary = arena_array(e->arena, bool, size);
+
+	is_boundary[0] = true;
+	for (const struct evidence_text *text = e->first; text; text = text->next) {
+		const struct str plain = locale_plain(scratch, text->text, NULL);
+
+		for (size_t i = 0; i < plain.n; i++) {
+			if (isalnum((unsigned char)plain.p[i]))
+				joined[n++] = plain.p[i];
+			else
+				is_boundary[n] = true;
+		}
+		is_boundary[n] = true;
+	}
+	index->joined = (struct str){joined, n};
+	index->is_boundary = is_boundary;
+	arena_free(scratch);
+}
+
+static bool has_tokens(struct evidence *e, struct str value, bool are_whole, int64_t *work)
+{
+	struct known_figures *index = index_of(e);
+	char wanted[64];
+	struct str needle = {wanted, 0};
+
+	if (!index->joined.p)
+		join_texts(e, index);
+	for (size_t i = 0; i < value.n && needle.n < sizeof(wanted); i++)
+		if (isalnum((unsigned char)value.p[i]))
+			wanted[needle.n++] = value.p[i];
+	*work += (int64_t)index->joined.n / SEARCHED_BYTES_PER_WORK;
+	for (int64_t at = 0; (at = str_find(index->joined, needle, (size_t)at)) >= 0; at++) {
+		*work += OCCURRENCE_WORK;
+		if (!are_whole ||
+		    (index->is_boundary[at] && index->is_boundary[(size_t)at + needle.n]))
+			return true;
+	}
+	return false;
+}
+
+bool known_resembles(struct evidence *e, const struct reading *r, int64_t *work)
+{
+	if (r->kind == READING_CODE)
+		return has_tokens(e, r->value, true, work);
+
+	/* The row may have run on into the next number, and may have another prefix. */
+	for (struct str row = r->value; row.n > PHONE_TAIL; row.n--) {
+		size_t n;
+
+		find(e, phone_key(row), &n);
+		if (n > 0)
+			return true;
+	}
+	return has_tokens(e, phone_key(r->value).text, false, work);
+}

@@ -1,0 +1,37 @@
+/*
+ * check/figure/mention.h - whether a text states a variable's value, in any usual way.
+ *
+ * This is the opposite question to that of grounding, and doubt goes the other way: a figure counts
+ * if one of its readings is the value.
+ */
+#ifndef CHECK_FIGURE_MENTION_H
+#define CHECK_FIGURE_MENTION_H
+
+#include "check/job_spec.h"
+#include "scan.h"
+
+/* A text, which is scanned when a value is first looked for. */
+struct mentions {
+	struct scanner scanner;
+	const struct reading *reading;
+	size_t n_reading;
+
+	int64_t work,
+		work_max; /* in the units of CHECK_WORK_MAX; beyond the limit, nothing is found */
+};
+
+struct mentions mentions_of(struct arena *, const struct vocabulary *, struct str text,
+			    int64_t work_max);
+
+enum mention {
+	MENTIONED,
+	NOT_MENTIONED,
+	ONLY_VERBATIM, /* no other way to write the value was found, so search for it as it is */
+};
+
+enum mention mention_of(struct mentions *, const struct variable *);
+
+/* Whether one of the words of a person's name is in the text, in any grammatical case. */
+bool name_is_mentioned(const struct scanner *, struct str name, int64_t *work);
+
+#endif

@@ -1,0 +1,301 @@
+/*
+ * check/figure/scan.c - walks through a text, and chooses among the ways to read each figure.
+ */
+#include "scan.h"
+
+#include "base/text.h"
+
+enum { RANGE_WORD_BYTES_MAX = 6, MARKER_DIGITS_MAX = 3, ROW_DIGITS_MIN = 4 };
+
+struct scanner scanner_of(struct arena *a, const struct vocabulary *vocabulary, struct str text)
+{
+	struct scanner s = {.arena = a, .vocabulary = vocabulary, .text = text};
+
+	s.plain = locale_plain(a, text, &s.origin);
+	return s;
+}
+
+void scanner_hide(struct scanner *s, struct span span)
+{
+	char *plain = (char *)s->plain.p; /* the scanner's own copy */
+	size_t low = 0, high = s->plain.n;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (s->origin[middle] < span.at)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	for (; low < s->plain.n && s->origin[low] < span_end(span); low++)
+		plain[low] = '@';
+}
+
+void scanned_add(struct scanned *f, struct reading r)
+{
+	if (f->n_reading < READINGS_MAX)
+		f->reading[f->n_reading++] = r;
+}
+
+bool reading_is_small(const struct reading *r)
+{
+	return r->kind == READING_NUMBER && r->value.n <= 2 + (size_t)str_starts(r->value, "-");
+}
+
+struct str scanned_value(const struct scanner *s, const struct scanned *f)
+{
+	struct arena *a = s->arena;
+	const struct vocabulary *v = s->vocabulary;
+	const struct reading *r = &f->reading[0];
+	const struct day d = r->date;
+
+	switch (r->kind) {
+	case READING_NUMBER:
+		if (!reading_is_small(r) || !r->unit.n)
+			break;
+		return arena_printf(a, "%.*s %.*s", STR_ARG(r->value), STR_ARG(r->unit));
+	case READING_PERCENT:
+		return arena_printf(a, "%.*s%%", STR_ARG(r->value));
+	case READING_MONEY:
+		return arena_printf(a, "%.*s %.3s", STR_ARG(r->value),
+				    !r->currencies.n || str_has(r->currencies, v->currency)
+					    ? v->currency
+					    : r->currencies.p);
+	case READING_DATE:
+		return arena_printf(a, "%04d-%02d-%02d", d.year, d.month, d.day);
+	case READING_TIME:
+		if (r->has_offset)
+			return arena_printf(a, "%02d:%02d %+d", r->minute / 60, r->minute % 60,
+					    r->offset_minutes);
+		return str_trim(arena_printf(a, "%02d:%02d %.*s", r->minute / 60, r->minute % 60,
+					     STR_ARG(r->zone)));
+	case READING_CODE:
+	case READING_DIGITS:
+		break;
+	}
+	return arena_str(a, r->value);
+}
+
+/* ---- digits that are not figures ---- */
+
+/* Returns the end of the number of a list item or a heading ("2.", "2)", "## 2.1"), or @at. */
+static size_t item_number_end(const struct scanner *s, size_t at)
+{
+	const size_t start = skip_back(s, skip_back(s, at, " *>("), "# ");
+	struct digits d = digits_at(s, at);
+
+	if (start > 0 && peek(s, start - 1) != '\n')
+		return at;
+	const bool is_heading = peek(s, start) == '#' && peek(s, at - 1) != '#';
+
+	while (is_heading && d.n <= 2 && peek(s, d.end) == '.' && digit_at(s, d.end + 1))
+		d = digits_at(s, d.end + 1);
+	const bool is_closed = among_at(s, d.end, ".)") && among_at(s, d.end + 1, BLANKS);
+	const bool is_section = is_heading && d.end > at + 2 && peek(s, d.end) == ' ' &&
+				count_capitals(s, d.end + 1, d.end + 2);
+
+	return d.n <= 2 && (is_closed || is_section) ? d.end : at;
+}
+
+/* Returns the end of a citation ("[12]", "[S1, S2]", "[^3]"), or @at. */
+static size_t citation_end(const struct scanner *s, size_t at)
+{
+	size_t end = at;
+
+	if (peek(s, at - 1) != '[' && !(peek(s, at - 2) == '[' && peek(s, at - 1) >= '^'))
+		return at;
+	for (int i = 0; i < READINGS_MAX; i++) {
+		const struct digits d = digits_at(s, end);
+
+		if (d.n == 0 || d.n > MARKER_DIGITS_MAX)
+			break;
+		if (peek(s, d.end) == ']')
+			return d.end;
+		end = skip_over(s, d.end, ",;-~ ");
+		end += letters_end(s, end) == end + 1;
+	}
+	return at;
+}
+
+/* ---- one figure ---- */
+
+/* Adds the readings of @other. Those that cover only a part of the figure are guesses. */
+static void add_readings(struct scanned *f, const struct scanned *other, bool are_guesses)
+{
+	for (int i = 0; i < other->n_reading; i++) {
+		struct reading r = other->reading[i];
+
+		r.is_guess |= are_guesses;
+		scanned_add(f, r);
+	}
+}
+
+/* Chooses between an amount, a time and a short date, which can all be written as "9.06". */
+static void read_short(const struct scanner *s, size_t at, struct scanned *f)
+{
+	struct scanned time = {0}, date = {0};
+	const struct scanned amount = *f;
+	const bool is_bare = amount.reading[0].kind == READING_NUMBER;
+	const bool is_time = scan_time(s, at, &time) && (is_bare || time.is_certain);
+	const bool is_date = is_bare && scan_short_date(s, at, &date);
+
+	if (is_time && time.is_certain) {
+		*f = time;
+		if (time.reading[0].minute % 60 == 0 && time.end > amount.end && is_bare)
+			add_readings(f, &amount, peek(s, amount.end) == ':');
+		return;
+	}
+	if (is_date && !date.reading[0].is_guess && date.end > amount.end) {
+		*f = date; /* "24/7" is one figure, whatever it means */
+		scanned_add(f,
+			    (struct reading){READING_CODE, .value = plain_between(s, at, f->end)});
+		add_readings(f, &amount, true);
+		return;
+	}
+	add_readings(f, &time, !is_time);
+	add_readings(f, &date, false);
+}
+
+static void read_figure(const struct scanner *s, size_t at, struct scanned *f)
+{
+	struct scanned token = {0};
+
+	*f = (struct scanned){0};
+	scan_amount(s, at, f);
+	read_short(s, at, f);
+
+	const bool is_bare = f->reading[0].kind == READING_NUMBER;
+	const bool is_token = scan_code(s, at, &token) || scan_digits(s, at, &token);
+	const struct digits d = digits_at(s, at);
+
+	/* "EUR49", "9h30" and "1 250 000" are not tokens, because they have a better reading. */
+	if (is_token &&
+	    (token.at < f->at || token.end > f->end || (is_bare && peek(s, at) == '0')) &&
+	    (is_bare ||
+	     (token.reading[0].kind == READING_CODE ? token.at < f->at || token.is_certain
+						    : token.is_certain))) {
+		add_readings(&token, f, true);
+		*f = token;
+	} else if (is_token && is_bare) {
+		add_readings(f, &token, false);
+	} else if (is_bare && d.n >= ROW_DIGITS_MIN && d.end == f->end) {
+		scanned_add(f,
+			    (struct reading){READING_DIGITS, .value = plain_between(s, at, d.end)});
+	}
+}
+
+/* Whether a date is only a part of a code, as in INV-2027-03-04. */
+static bool is_inside_code(const struct scanner *s, size_t at, const struct scanned *date)
+{
+	struct scanned code = {0};
+
+	return date->at == at && scan_code(s, at, &code) && code.at < at && code.end >= date->end &&
+	       count_capitals(s, code.at, at) > 1;
+}
+
+/* A weekday beside "24.09" shows that it is a date. */
+static void read_weekday(const struct scanner *s, struct scanned *f)
+{
+	for (struct reading *r = f->reading; r < f->reading + f->n_reading; r++) {
+		const struct reading date = *r;
+
+		if (date.kind != READING_DATE || !date.date.day || date.is_guess)
+			continue;
+		scan_weekday(s, f);
+		if (f->weekdays) {
+			*r = f->reading[0];
+			f->reading[0] = date;
+		}
+		return;
+	}
+}
+
+static bool find_figure(struct scanner *s, struct scanned *f)
+{
+	for (size_t at = s->at; at < s->plain.n; at++) {
+		if (!digit_at(s, at))
+			continue;
+		*f = (struct scanned){0};
+		if (!scan_date(s, at, f) || is_inside_code(s, at, f)) {
+			const size_t item = item_number_end(s, at), citation = citation_end(s, at);
+
+			if (item > at || citation > at) {
+				at = s->floor = item > at ? item : citation;
+				continue;
+			}
+			read_figure(s, at, f);
+		}
+		f->span = f->with_weekday = original_span(s, f->at, f->end);
+		read_weekday(s, f);
+		s->at = s->floor = f->end;
+		return true;
+	}
+	s->at = s->plain.n;
+	return false;
+}
+
+/* ---- ranges ---- */
+
+/* Whether only a dash or one short word stands between two figures: "10-13", "dal 10 al 13". */
+static bool is_range(const struct scanner *s, const struct scanned *from, const struct scanned *to)
+{
+	const size_t at = skip_over(s, from->end, BLANKS "."), end = letters_end(s, at);
+
+	if (among_at(s, at, "-~"))
+		return skip_over(s, at + 1, BLANKS) >= to->at;
+	return end > at && end - at <= RANGE_WORD_BYTES_MAX &&
+	       skip_over(s, end, BLANKS "'") == to->at;
+}
+
+/* Gives one end of a range what only the other states: a unit, a month or a day period. */
+static void complete(struct scanned *f, const struct scanned *other)
+{
+	const struct reading own = f->reading[0];
+	struct reading r = other->reading[0];
+	int64_t small;
+
+	if (r.kind == READING_TIME && other->is_certain) {
+		for (int i = 0; i < f->n_reading; i++) {
+			struct reading *time = &f->reading[i];
+			const bool is_nearer =
+				(r.minute - time->minute + 24 * 60) % (24 * 60) < 12 * 60;
+
+			if (time->kind == READING_TIME && is_nearer == (f->at < other->at))
+				time->is_guess = false;
+		}
+	}
+	if (own.kind != READING_NUMBER)
+		return;
+	if (r.kind <= READING_MONEY && (r.kind != READING_NUMBER || f->at < other->at)) {
+		r.value = own.value;
+	} else if (!str_to_int(own.value, 0, 31, &small)) {
+		return;
+	} else if (r.kind == READING_DATE && r.date.day && small > 0) {
+		r.date.day = (int)small;
+	} else if (r.kind == READING_TIME && small <= 24 && f->at < other->at) {
+		const int later = (int)(small + 12) * 60;
+
+		r.minute = later < r.minute ? later : (int)small * 60;
+	} else {
+		return;
+	}
+	scanned_add(f, r);
+}
+
+bool scan_next(struct scanner *s, struct scanned *out)
+{
+	if (s->has_ahead)
+		*out = s->ahead;
+	else if (!find_figure(s, out))
+		return false;
+	s->has_ahead = find_figure(s, &s->ahead);
+	if (s->has_ahead && is_range(s, out, &s->ahead)) {
+		complete(out, &s->ahead);
+		complete(&s->ahead, out);
+		/* In "Friday, March 1-3", the weekday may belong to either day. */
+		out->weekday_is_certain &= out->with_weekday.at < out->span.at;
+		s->ahead.weekday_is_certain &= out->reading[0].kind == READING_DATE;
+	}
+	return true;
+}

@@ -1,0 +1,164 @@
+/*
+ * check/figure/scan.h - finds the figures of a text, and reads their values.
+ *
+ * The scanner stops at each digit and looks at the words around it, which it knows from the
+ * locale's vocabulary. It does not know the job, so it reports every way to read a figure: in
+ * German, "9.06" is a number, a time and a date.
+ */
+#ifndef CHECK_FIGURE_SCAN_H
+#define CHECK_FIGURE_SCAN_H
+
+#include "base/locale_words.h"
+
+enum reading_kind {
+	READING_NUMBER,
+	READING_PERCENT,
+	READING_MONEY,
+	READING_DATE,
+	READING_TIME,
+	READING_CODE,	/* any token with digits that is none of the others */
+	READING_DIGITS, /* a long row of digits, such as a phone or account number */
+};
+
+struct day {
+	int year, month, day; /* each is 0 if it is not given */
+};
+
+struct reading {
+	enum reading_kind kind;
+	bool is_guess; /* possible, but too uncertain to call the figure copied */
+
+	/* Of the first three kinds, a decimal as in struct variable. Of the last two, the token in
+	 * lower case and without spaces and hyphens; it keeps a leading '+'. */
+	struct str value;
+	struct str currencies;	/* as in struct word */
+	struct str unit, label; /* the start of the word after a number, and the name before it */
+
+	struct day date;
+	bool order_is_assumed; /* day and month could be swapped, as in 3/4/2027 */
+
+	int minute;	 /* of the day */
+	struct str zone; /* metazones as in struct word, or the text of an unknown zone */
+	bool has_offset; /* the zone is UTC, or an offset from it */
+	int offset_minutes;
+};
+
+enum { READINGS_MAX = 6 };
+
+struct scanned {
+	struct span span;		      /* in the original text */
+	size_t at, end;			      /* in the plain text */
+	struct reading reading[READINGS_MAX]; /* the most likely comes first */
+	int n_reading;
+
+	/* It is certainly what its first reading says, so it can fail by itself: a code, a phone
+	 * number, or a date (which may not exist). */
+	bool is_certain;
+	int weekdays;		 /* written beside a date, as in struct word; or 0 */
+	bool weekday_is_certain; /* it is not another word, and belongs to this date */
+	struct span with_weekday;
+};
+
+struct scanner {
+	struct arena *arena;
+	const struct vocabulary *vocabulary;
+	struct str text, plain;
+	uint32_t *origin; /* see locale_plain() */
+	bool is_foreign;  /* the text may be in English, whatever the locale */
+
+	size_t at;	      /* where the search continues */
+	size_t floor;	      /* the end of the previous figure */
+	struct scanned ahead; /* the next figure, which may share a unit or month with this one */
+	bool has_ahead;
+};
+
+/* ---- scan.c ---- */
+
+/* Strings of the readings are allocated in @a. */
+struct scanner scanner_of(struct arena *a, const struct vocabulary *, struct str text);
+
+/* Keeps the scanner from reading a span of the original text, such as a link. */
+void scanner_hide(struct scanner *, struct span);
+
+/* Finds the next figure, or returns false. Each takes constant time, besides skipping text. */
+bool scan_next(struct scanner *, struct scanned *out);
+
+/* Whether a reading is an integer under 100, which could match another by chance. */
+bool reading_is_small(const struct reading *);
+
+/* Returns the normal form of a figure's first reading, as in struct figure. */
+struct str scanned_value(const struct scanner *, const struct scanned *);
+
+/* Adds a reading to a figure, unless it has READINGS_MAX. */
+void scanned_add(struct scanned *, struct reading);
+
+/* ---- amount.c, date.c, time.c, code.c ---- */
+
+/* Each reads a figure whose first digit is at @at, and returns false if there is none. They set
+ * f->at and f->end, and add readings. */
+bool scan_amount(const struct scanner *, size_t at, struct scanned *f);
+bool scan_date(const struct scanner *, size_t at, struct scanned *f);
+bool scan_time(const struct scanner *, size_t at, struct scanned *f);
+bool scan_code(const struct scanner *, size_t at, struct scanned *f);
+bool scan_digits(const struct scanner *, size_t at, struct scanned *f);
+
+/* Reads a date that is only a day and a month in digits, which could also be something else. */
+bool scan_short_date(const struct scanner *, size_t at, struct scanned *f);
+
+/* Looks for a weekday beside a date. */
+void scan_weekday(const struct scanner *, struct scanned *date);
+
+/* Returns the bit of the date's weekday, or 0 if there is no such day. It must have a year. */
+int day_weekday(struct day);
+
+/* Returns the minute of the day for a time on a 12-hour clock in a day period. */
+int time_in_period(int minute, int hours);
+
+/* Returns the ASCII digits and letters of plain text, and its other letters and slashes. */
+struct str code_compact(struct arena *, struct str plain);
+
+/* ---- words.c: positions are in the plain text ---- */
+
+/* Returns the byte at @at, or 0 outside the text, including at (size_t)-1. */
+static inline int peek(const struct scanner *s, size_t at)
+{
+	return at < s->plain.n ? (unsigned char)s->plain.p[at] : 0;
+}
+
+static inline bool digit_at(const struct scanner *s, size_t at)
+{
+	return peek(s, at) >= '0' && peek(s, at) <= '9';
+}
+
+static inline bool among_at(const struct scanner *s, size_t at, const char *bytes)
+{
+	return peek(s, at) && strchr(bytes, peek(s, at));
+}
+
+struct digits {
+	int n, value; /* the value is that of the first nine */
+	size_t end;
+};
+
+struct digits digits_at(const struct scanner *, size_t at);
+
+/* These skip a few of @bytes. Going back, they stop at s->floor. */
+size_t skip_over(const struct scanner *, size_t at, const char *bytes);
+size_t skip_back(const struct scanner *, size_t at, const char *bytes);
+#define BLANKS " *" /* Markdown's emphasis may come between a number and its unit */
+
+/* These return the end or the start of a run of letters in a script with spaces, within reason. */
+size_t letters_end(const struct scanner *, size_t at);
+size_t letters_start(const struct scanner *, size_t end);
+
+bool is_inside_word(const struct scanner *, size_t at);
+int count_capitals(const struct scanner *, size_t at, size_t end);
+struct str plain_between(const struct scanner *, size_t at, size_t end);
+struct span original_span(const struct scanner *, size_t at, size_t end);
+
+/* These find the longest whole word that begins at @at, or that ends at @end. Blanks between the
+ * position and the word are skipped. */
+struct word_match word_after(const struct scanner *, enum word_kind, size_t at);
+struct word_match word_before(const struct scanner *, enum word_kind, size_t end);
+
+#endif
