@@ -19,7 +19,7 @@ struct settings {
 	struct arena *arena;
 	const char *path;      /* of the file; NULL: there is none */
 	const char *directory; /* of the file */
-	/* A second directory of profiles, in ~/.config, if profiles/ is read-only; otherwise NULL. */
+	/* The user's own profiles in ~/.config, if profiles/ is read-only; otherwise NULL. */
 	const char *user_profiles;
 	int64_t modified_ms; /* when the file was last changed, in Unix time */
 

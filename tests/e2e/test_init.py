@@ -109,7 +109,7 @@ def test_nothing_ambiguous_is_guessed(stack):
         "Seats": "number", **dict.fromkeys(undecided, "string")}
     for column, question in {**undecided, "subject": "--map"}.items():
         assert re.search(rf"^  {column}: .*{question}", init.stdout, re.M)
-        assert question in profile_text(stack, "crm")
+        assert question in profile_text(stack, "crm").replace("\n  #", "")
     assert "04/03/2027" in run_next_command(stack, init, 2)
 
 

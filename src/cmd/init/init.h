@@ -54,6 +54,10 @@ struct column *table_find(struct table *, const struct column *near, bool (*is_v
 /* Returns @text as a YAML scalar, quoted if necessary. */
 const char *yaml_scalar(struct arena *, struct str text);
 
+/* Returns a note that asks @question, and suggests @spec with the key that is @missing. */
+const char *todo_with(struct arena *, const char *question, const struct value_spec *spec,
+		      const char *missing);
+
 /* Returns the text of the starter profile. */
 struct str starter_profile(const struct table *, struct str generator, struct str critic);
 

@@ -57,12 +57,8 @@ static bool propose_separators(struct arena *a, struct column *column, struct va
 	const int n_comma = column_count_valid(column, comma);
 
 	if (n_point == n_comma && n_point > n_plain)
-		column->todo =
-			arena_printf(a,
-				     "Is the decimal separator a point or a comma? Set type: %s "
-				     "with format: \"1,234.56\" or \"1.234,56\".",
-				     variable_type_names[spec.type])
-				.p;
+		column->todo = todo_with(a, "Is the decimal separator a point or a comma?", &spec,
+					 "format: \"1,234.56\" or \"1.234,56\"");
 	else if (n_comma > n_point && n_comma >= n_plain)
 		column->spec = comma;
 	else if (n_point > n_plain)
@@ -115,12 +111,10 @@ static bool propose_money(struct table *table, struct column *column)
 	if (!propose_separators(table->a, column, spec))
 		return false;
 	if (!spec.currency.p && !currency) {
+		spec.format = column->spec.format;
 		column->spec = (struct value_spec){.type = VARIABLE_STRING};
-		column->todo = spec.is_minor_units
-				       ? "Which currency? Set type: money, minor_units: true "
-					 "and, for example, currency: USD."
-				       : "Which currency? Set type: money and, for "
-					 "example, currency: USD.";
+		column->todo = todo_with(table->a, "Which currency?", &spec,
+					 "a code, such as currency: USD");
 	} else if (is_integer && !spec.is_minor_units) {
 		column->todo =
 			"No amount has decimals. If 4900 means 49.00, add minor_units: true.";
@@ -130,7 +124,7 @@ static bool propose_money(struct table *table, struct column *column)
 	return true;
 }
 
-static bool propose_percent(struct column *column)
+static bool propose_percent(struct arena *a, struct column *column)
 {
 	const struct value_spec plain = {.type = VARIABLE_PERCENT};
 	const struct value_spec stated = {.type = VARIABLE_PERCENT, .format = STR("percent")};
@@ -142,9 +136,8 @@ static bool propose_percent(struct column *column)
 	if (column_count_valid(column, plain) == n_valid)
 		column->spec = plain;
 	else
-		column->todo =
-			"Does 0.2 mean 20% or 0.2%? Set type: percent with format: fraction or "
-			"percent.";
+		column->todo = todo_with(a, "Does 0.2 mean 20% or 0.2%?", &plain,
+					 "format: fraction or percent");
 	return true;
 }
 
@@ -152,7 +145,7 @@ bool propose_numeric(struct table *table, struct column *column)
 {
 	if (column_is_called(column, id_words) || has_leading_zero(column))
 		return false;
-	if (propose_percent(column) || propose_money(table, column))
+	if (propose_percent(table->a, column) || propose_money(table, column))
 		return true;
 	/* Long integers are usually identifiers, which must not get thousands separators. */
 	if (all_cells(column, "0123456789 ", SIZE_MAX) &&

@@ -94,15 +94,8 @@ static void propose_datetime(struct table *table, struct column *column, struct 
 		spec.input_zone = STR_OF("local");
 	if (!column_count_valid(column, spec)) {
 		column->todo =
-			arena_printf(
-				table->a,
-				"Are these times in UTC or in the reader's zone? Set type: datetime, "
-				"%s%s%s%s and input_zone: UTC or local.",
-				format.p ? "format: " : "",
-				format.p ? arena_printf(table->a, "\"%s\", ", format.p).p : "",
-				zone ? "zone_from: " : "zone: ",
-				zone ? yaml_scalar(table->a, zone->name) : "AREA/CITY")
-				.p;
+			todo_with(table->a, "Are these times in UTC or in the reader's zone?",
+				  &spec, "input_zone: UTC or local");
 		return;
 	}
 	column->spec = spec;
@@ -124,11 +117,10 @@ bool propose_time(struct table *table, struct column *column)
 	if (!count_times(column, format) && !find_pattern(table->a, column, &format, &rival))
 		return false;
 	if (rival.p)
-		column->todo = arena_printf(table->a,
-					    "Is the day or the month first? Set type: date with "
-					    "format: \"%s\" or \"%s\".",
-					    format.p, rival.p)
-				       .p;
+		column->todo = todo_with(
+			table->a, "Is the day or the month first?",
+			&(struct value_spec){.type = VARIABLE_DATE},
+			arena_printf(table->a, "format: \"%s\" or \"%s\"", format.p, rival.p).p);
 	else if (has_clock(column, format))
 		propose_datetime(table, column, format);
 	else

@@ -61,6 +61,29 @@ static void put_key(struct arena *a, struct buf *out, const char *key, struct st
 		buf_printf(out, ", %s: %s", key, yaml_scalar(a, value));
 }
 
+static const char *declaration_of(struct arena *a, const struct value_spec *spec)
+{
+	struct buf out = BUF(FILE_BYTES_MAX);
+
+	buf_printf(&out, "{type: %s%s", variable_type_names[spec->type],
+		   spec->is_minor_units ? ", minor_units: true" : "");
+	put_key(a, &out, "currency", spec->currency);
+	put_key(a, &out, "currency_from", spec->currency_from);
+	put_key(a, &out, "zone", spec->zone);
+	put_key(a, &out, "zone_from", spec->zone_from);
+	put_key(a, &out, "input_zone", spec->input_zone);
+	put_key(a, &out, "format", spec->format);
+	buf_printf(&out, "%s%s}", spec->is_private ? ", private: true" : "",
+		   spec->is_optional ? ", optional: true" : "");
+	return arena_take(a, &out).p;
+}
+
+const char *todo_with(struct arena *a, const char *question, const struct value_spec *spec,
+		      const char *missing)
+{
+	return arena_printf(a, "%s Use %s with %s.", question, declaration_of(a, spec), missing).p;
+}
+
 static int width_of(const char *name)
 {
 	return (int)text_code_points(str_c(name));
@@ -68,7 +91,6 @@ static int width_of(const char *name)
 
 static void put_variable(struct arena *a, struct buf *out, const struct column *column, int width)
 {
-	const struct value_spec *spec = &column->spec;
 	const char *name = yaml_scalar(a, column->name);
 	const int padding = width - width_of(name);
 
@@ -78,17 +100,8 @@ static void put_variable(struct arena *a, struct buf *out, const struct column *
 		return;
 	if (column->todo)
 		put_comment(out, arena_printf(a, "TODO: %s", column->todo));
-	buf_printf(out, "  %s:%*s {type: %s%s", name, padding > 0 ? padding : 0, "",
-		   variable_type_names[spec->type],
-		   spec->is_minor_units ? ", minor_units: true" : "");
-	put_key(a, out, "currency", spec->currency);
-	put_key(a, out, "currency_from", spec->currency_from);
-	put_key(a, out, "zone", spec->zone);
-	put_key(a, out, "zone_from", spec->zone_from);
-	put_key(a, out, "input_zone", spec->input_zone);
-	put_key(a, out, "format", spec->format);
-	buf_printf(out, "%s%s}\n", spec->is_private ? ", private: true" : "",
-		   spec->is_optional ? ", optional: true" : "");
+	buf_printf(out, "  %s:%*s %s\n", name, padding > 0 ? padding : 0, "",
+		   declaration_of(a, &column->spec));
 }
 
 static void put_variables(struct buf *out, const struct table *table)
@@ -125,7 +138,7 @@ static void put_links(struct buf *out, const struct table *table)
 		if (c->spec.type != VARIABLE_URL)
 			continue;
 		if (str_ends(label, STR_OF(" url")) || str_ends(label, STR_OF(" link")))
-			label = str_trim(str_sub(label, 0, label.n - strlen(" url")));
+			label.n = (size_t)((const char *)memrchr(label.p, ' ', label.n) - label.p);
 		if (!label.n || str_is(label, "url"))
 			label = STR_OF("link");
 		buf_printf(out, "%s    %c%.*s: {{%.*s}}\n", separator,
