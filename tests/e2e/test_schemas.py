@@ -32,6 +32,7 @@ STRICTER_FOR_JOBS = {
 # Messages for those of the rules that no generated message breaks.
 MORE_JOBS = [{"issues": ["x"] * 21}, {"id": "NULL"},
              {"profile": "customer-letter", "variables": {f"v{i}": "x" for i in range(201)}},
+             {"checks": [{"name": "length", "type": "json"}] * 2},
              {"issues": ["x"], "draft": None}]
 
 
