@@ -60,4 +60,6 @@ checks:
   - type: markdown
   - type: no_placeholders
     severity: 5
+  - type: grounding             # the critic must account for each figure that no source contains
+    severity: 5
   - type: language

@@ -47,10 +47,13 @@ struct evidence *evidence_new(struct arena *a, const struct job_spec *spec)
 	}
 	if (spec->task.p)
 		evidence_add(e, spec->task, STR_OF("task"), TRUSTED);
-	for (int i = 0; i < spec->n_source; i++)
-		evidence_add(e, spec->sources[i].text,
-			     arena_printf(a, "sources.%.*s", STR_ARG(spec->sources[i].id)),
-			     TRUSTED);
+	for (int i = 0; i < spec->n_source; i++) {
+		const struct source *s = &spec->sources[i];
+		const struct str name = arena_printf(a, "sources.%.*s", STR_ARG(s->id));
+
+		evidence_add(e, s->text, name, TRUSTED);
+		evidence_add(e, s->id, name, UNTRUSTED); /* a draft cites it, as in "S1: ..." */
+	}
 	for (int i = 0; i < spec->n_constraint; i++)
 		evidence_add(e, spec->constraint[i], STR_OF("constraints"), UNTRUSTED);
 	evidence_add_checks(e, spec->check, spec->n_check, STR_OF("constraints"), UNTRUSTED);

@@ -38,7 +38,7 @@
 
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# Two digits of a figure are swapped. The critic cites the source, and only the figure changes.
+# Two digits of a figure are swapped. The critic cites the source, and only that sentence changes.
 - id: wrong-figure
   outcome: passed
   stop_reason: no_issues
@@ -102,8 +102,8 @@
         - S2: the operator's annual figures
         - S3: works department
 
-    - critic: '{"issues": [{"category": "fact", "snippet": "365,000", "source": "S2", "suggestion": "356,000", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"span": 1, "text": "356,000"}]}'
+    - critic: '{"figures": [{"figure": 1, "derivation": "S2 says 356,000.", "supported": false}], "issues": [{"category": "fact", "snippet": "365,000", "source": "S2", "suggestion": "356,000", "severity": 5}], "score": 55, "verdict": "fail"}'
+    - refiner: '{"edits": [{"span": 1, "text": "The operator counted 310,000 passengers in 2024 and 356,000 in 2025 [S2]."}]}'
     - critic: '{"issues": [], "score": 96, "verdict": "pass"}'
 
 # No source supports the claim: the critic says so and cites none.
@@ -348,7 +348,7 @@
         - S2: the operator's annual figures
         - S3: works department
 
-    - critic: '{"issues": [{"category": "fact", "snippet": "Lower the price by 10 percent [S2].", "suggestion": "No source speaks of prices; leave it out.", "severity": 5}], "score": 55, "verdict": "fail"}'
+    - critic: '{"figures": [{"figure": 1, "derivation": "No source mentions a price.", "supported": false}], "issues": [{"category": "fact", "snippet": "Lower the price by 10 percent [S2].", "suggestion": "No source speaks of prices; leave it out.", "severity": 5}], "score": 55, "verdict": "fail"}'
     - refiner: '{"edits": [{"span": 1, "text": "Lower the price by 10 percent [S2]."}]}'
     - refiner: '{"edits": [{"span": 1, "text": "Lower the price by 10 percent [S2]."}]}'
 
