@@ -259,12 +259,13 @@ static void list_targets(const struct columns *c, bool is_member, const char *wh
 		buf_printf(out, " and %d more", n - NAMES_SHOWN_MAX);
 }
 
-void columns_describe(const struct columns *c, struct buf *out)
+void columns_describe(const struct columns *c, bool with_variables, struct buf *out)
 {
 	static const char *const offered[] = {"task", "language", "stakes", "not_after", NULL};
 
 	list_targets(c, true, "job fields: ", out);
-	list_targets(c, false, out->n ? "; variables: " : "variables: ", out);
+	if (with_variables)
+		list_targets(c, false, out->n ? "; variables: " : "variables: ", out);
 	if (str_row(STR_OF("data_subject"), c->target, c->n_target))
 		buf_puts(out, "; data_subject is used for erasure and is not sent to the model");
 	if (str_row(STR_OF("profile"), c->target, c->n_target))

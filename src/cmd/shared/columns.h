@@ -31,7 +31,7 @@ enum status columns_read(struct arena *, const struct csv_row *header,
 			 struct err *err) MUST_CHECK;
 
 /* Describes the column mapping for the user. */
-void columns_describe(const struct columns *, struct buf *out);
+void columns_describe(const struct columns *, bool with_variables, struct buf *out);
 
 /* ST_INVALID: the row shows that the choice of columns is wrong for the whole file. */
 enum status columns_check(const struct columns *, const struct csv_row *,

@@ -42,6 +42,7 @@ struct reader {
 	int64_t done_bytes;    /* of the files read so far */
 	int64_t all_bytes;     /* of all files; 0: unknown */
 	int64_t n_with_null, n_without_id;
+	struct jobfile_options input;
 	struct str ignored[IGNORED_NAMED_MAX]; /* undeclared variables */
 	int n_ignored;
 	bool has_more_ignored;
@@ -378,7 +379,7 @@ static void process_line(struct reader *r, struct item *item, struct str text)
 static void read_file(struct reader *r, int file_no, FILE *file)
 {
 	struct submit *s = r->submit;
-	struct jobfile *jobs = jobfile_open(file, s->config->file[file_no], &s->config->input);
+	struct jobfile *jobs = jobfile_open(file, s->config->file[file_no], &r->input);
 	struct item item = {.file = file_no, .state = ITEM_READ, .partition = -1, .offset = -1};
 	struct jobfile_line line;
 	enum jobfile_result got;
@@ -463,9 +464,13 @@ static void keep_item(void *item)
 
 void submit_read(struct submit *s)
 {
+	const struct profile *profile =
+		profiles_named(s->config->profiles, s->config->defaults.profile, NULL);
 	struct reader *r = mem_new(struct reader);
 
 	r->submit = s;
+	r->input = s->config->input;
+	r->input.omits_variables = profile && profile->n_variable > 0;
 	r->end = &s->first;
 	r->chunk.arena = arena_new();
 	r->all_bytes = size_of_all(s->config);
