@@ -117,7 +117,7 @@ def test_a_wide_export(stack):
     assert submit(stack, [row("thin") + ",x" * 30 + ",NULL" * 270], header=header)[0] == {"sent": 1}
     full = [row(id) + ",x" * 300 for id in ("early", "wide")]
     _, said = submit(stack, full, header=header, status=65)
-    assert len(said.splitlines()) == 1 and "--columns" in said
+    assert said.count("the maximum is 200, so declare the ones that you need") == 2
     counts, _ = submit(stack, full, *WAIT, "--columns", "customer,plan,reference", header=header)
     assert counts == {"sent": 1, "duplicates": 1}
 
@@ -136,7 +136,8 @@ def test_checks_let_other_languages_pass(stack, tmp_path, language, customer, te
     (tmp_path / "job").write_text(json.dumps(job("l", variables={"customer": customer}, language=language)))
     done = stack.draftmill("check", "text", "--checks", f"{tmp_path}/checks", "--job",
                            f"{tmp_path}/job", "-", input=text, check=False)
-    assert (": 0 of 4 checks failed" in done.stdout and "ok   greets" in done.stdout) == passes, done.stdout
+    failed = [check["name"] for check in checks if f"FAIL {check['name']}" in done.stdout]
+    assert failed == ([] if passes else ["glyphs"]) and "ok   greets" in done.stdout, done.stdout
     assert passes or "foreign to Russian" in done.stdout
 
 
