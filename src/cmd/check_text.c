@@ -197,7 +197,7 @@ static void print_figures(struct terminal *term, struct str text, struct figures
 		if (f->source.p)
 			terminal_say(term, "copied from {}\n", f->source);
 		else
-			terminal_printf(term, "is not in the job\n");
+			terminal_printf(term, "derived\n");
 	}
 }
 

@@ -191,6 +191,7 @@ static void prompts_note(const struct sim_request *q, const struct sim_response 
 	add_text(line, "role", role_names[a->role]);
 	add_text(line, "system", q->system);
 	add_text(line, "user", q->user);
+	add_int(line, "max_tokens", q->max_tokens);
 	fprintf(prompts, "%s\n", json_text(line));
 	fflush(prompts);
 	json_object_put(line);

@@ -349,6 +349,7 @@ static void false_invariant_is_detected(void **state)
 	assert_true(count_violations(&(struct invariants){3, 0, 0, false}) > 0);
 	assert_true(count_violations(&(struct invariants){4, 15, 0, false}) > 0);
 	assert_true(count_violations(&(struct invariants){4, 0, 1, false}) > 0);
+	assert_true(count_violations(&(struct invariants){4, 0, 0, true}) > 0);
 }
 
 /*

@@ -120,6 +120,27 @@ static void schemas_are_strict_and_put_evidence_first(void **state)
 	}
 }
 
+static void a_figure_is_derived_before_it_is_judged(void **state)
+{
+	const struct profile p = profile_of(*state, CRITIQUE_PLAIN_ISSUES);
+
+	for (int d = 0; d < N_MODES_WITH_SCHEMA; d++) {
+		struct buf text = BUF(10000);
+		struct json *schema;
+		struct err err;
+
+		format_schema(&p, ROLE_CRITIC, WANT_CRITIQUE, true,
+			      &(struct model){.schema_mode = modes[d]}, &text);
+		assert_int_equal(json_read(arena_take(*state, &text), &schema, &err), JSON_OK);
+		assert_strict(schema, modes[d]);
+		assert_order(schema, (const char *const[]){"nonce", "figures", "ratings", "issues",
+							   "reasons", "score", "verdict", NULL});
+		assert_order(json_get(json_get(json_get(schema, "properties"), "figures"), "items"),
+			     (const char *const[]){"figure", "derivation", "supported", NULL});
+		json_free(schema);
+	}
+}
+
 static const struct json *under(const struct json *schema, const char *name)
 {
 	return json_get(json_get(schema, "properties"), name);
@@ -257,6 +278,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		T(schemas_are_strict_and_put_evidence_first),
 		T(a_rating_is_required_for_each_category),
+		T(a_figure_is_derived_before_it_is_judged),
 		T(no_schema_has_bounds),
 		T(a_draft_has_a_member_for_each_field),
 		T(the_nonce_depends_on_salt_and_call),

@@ -98,6 +98,30 @@ static void each_shipped_prompt_is_sent_as_its_golden_text(void **state)
 	}
 }
 
+static void the_critic_is_told_of_derived_and_lost_figures(void **state)
+{
+	static const struct str lost[] = {STR("A-77"), STR("14 days")};
+
+	for (enum language lang = 0; lang < N_LANGUAGES; lang++) {
+		start_job(
+			"{'checks': [{'name': 'grounding', 'type': 'grounding'}]}",
+			"{'task': 'Remind the customer.', 'variables': {'amount': '120 EUR', 'paid': '80 EUR'}}");
+		job.spec.language = lang;
+		profile.prompt[lang][ROLE_CRITIC] = shipped(lang, "critic");
+		profile.rubric[lang] = shipped(lang, "rubric");
+		add_draft(
+			"Thank you for your payment of 80 EUR, which reached us this morning. You still owe 40 EUR, "
+			"and we would be grateful if you could transfer the amount within 10 days.\nBalance: 40 EUR");
+		history.draft[0].lost = lost;
+		history.draft[0].n_lost = COUNT(lost);
+		check_golden(
+			arena_printf(arena, "tests/data/prompts/%s-critic-figures.txt",
+				     language_names[lang])
+				.p,
+			messages_of(call_of(ROLE_CRITIC, WANT_CRITIQUE, SCHEMA_MODE_JSON_SCHEMA)));
+	}
+}
+
 static void each_role_is_told_the_language(void **state)
 {
 	for (const struct request *r = requests; r < requests + COUNT(requests); r++) {
@@ -254,6 +278,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_shipped_prompt_is_sent_as_its_golden_text),
+		cmocka_unit_test(the_critic_is_told_of_derived_and_lost_figures),
 		cmocka_unit_test(each_role_is_told_the_language),
 		cmocka_unit_test(system_message_and_schema_are_the_same_for_all_jobs),
 		cmocka_unit_test(system_variables_come_from_the_profile),

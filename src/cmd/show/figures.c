@@ -32,7 +32,7 @@ static size_t put_copied(struct terminal *term, const struct json *figures, size
 static const char *template_of(const struct json *figure)
 {
 	if (!member_str(figure, "derivation").p)
-		return "  \"{text}\" is not in the job, and no critic has verified it\n";
+		return "  \"{text}\" derived, not verified by a critic\n";
 	return member_bool(figure, "supported") ? "  \"{text}\" derived: {derivation}\n"
 						: "  \"{text}\" *unsupported*: {derivation}\n";
 }

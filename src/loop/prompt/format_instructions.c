@@ -151,17 +151,18 @@ static void say_accounts(enum language language, struct buf *out)
 	    "result differs, give the correct value. If nothing leads to the figure, say so. If it "
 	    "makes no claim about this job, like a step number, an idiom or a well-known name, say "
 	    "that instead.\n"
-	    "- supported: `true` if your result matches the draft or the figure makes no claim, at "
-	    "every place where it occurs. Otherwise `false`, however plausible it looks. An "
-	    "unsupported figure counts as a serious issue, so do not repeat it in issues.\n",
+	    "- supported: `true` if, at every place where the figure occurs, it matches your "
+	    "result or makes no claim. A correct conversion or an evident rounding matches. "
+	    "Otherwise `false`, however plausible it looks. An unsupported figure counts as a "
+	    "serious issue, so do not repeat it in issues.\n",
 	    "- figures: 依頼に挙げた「導出された数値」ごとに、必ず一件ずつ。\n"
 	    "- figure: その一覧での番号（数値そのものではない）。\n"
 	    "- derivation: その数値を、依頼、変数、条件、資料から自分で導き、使った値とともに短い一文で"
 	    "書くこと。結果が異なる場合は正しい値を示し、導けない場合はそう書くこと。手順の番号、"
 	    "慣用句、広く知られた名称など、この依頼についての主張でない場合は、その旨を書くこと。\n"
 	    "- supported: 出現するすべての箇所で、導いた結果が草稿と一致するか、主張でない場合は "
-	    "`true`。それ以外は、もっともらしくても `false`。`false` の数値は重大な指摘として扱われる"
-	    "ため、issues に重ねて挙げないこと。\n");
+	    "`true`。正しい換算や、概数とわかる丸めは一致とみなす。それ以外は、もっともらしくても "
+	    "`false`。`false` の数値は重大な指摘として扱われるため、issues に重ねて挙げないこと。\n");
 }
 
 static void say_critique(const struct profile *profile, bool with_figures, enum language language,

@@ -418,9 +418,10 @@ static void put_language(struct rendering *r)
 static void put_derived_figures(struct rendering *r)
 {
 	say(r,
-	    "\nDerived figures. These are in the draft but were not copied from "
-	    "the job, and nobody has verified them. Account for each one in `figures`:\n",
-	    "\n導出された数値。草稿にありますが、依頼の内容から写したものではなく、まだ検証されていません。一つずつ `figures` で説明してください。\n");
+	    "\nDerived figures. The automated checks could not match these to the job's data, so "
+	    "only you can verify them. Account for each one in `figures`:\n",
+	    "\n導出された数値。自動チェックでは依頼の内容と照合できなかったため、あなたの検証が必要です。"
+	    "一つずつ `figures` で説明してください。\n");
 	open_fence(r);
 	list_derived_figures(r->draft, r->out);
 	close_fence(r);

@@ -467,6 +467,9 @@ struct defects refinement_apply(const struct history *history, struct refinement
 		return defects;
 	}
 
+	if (refinement->whole && history->profile->mode != MODE_ONESHOT)
+		next->lost = figures_lost(history->arena, &history->job->spec,
+					  refinement->draft->text, next->text, &next->n_lost);
 	out->n_edits = refinement->whole ? 0 : count_new(refinement, edit);
 	for (int i = 0; i < refinement->n_span; i++)
 		refinement->span[i].edit = edit[i];

@@ -1,0 +1,152 @@
+"""Derived figures: what the critic is asked, how jobs end, and what users and reviewers see."""
+import json
+import re
+
+import pytest
+import reviews
+from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, job, send
+from jsonschema import Draft202012Validator
+from stack import ROOT, Stack, own_config, wait_until
+from ui import WebUI
+
+CRITIC_TOKENS, ACCOUNT_TOKENS = 500, 80
+PROFILE = f"""
+models: {{generator: drafting, critic: critiquing}}
+limits: {{max_cost_usd: 1.00, max_total_tokens: 200000}}
+max_output_tokens: {{critic: {CRITIC_TOKENS}}}
+checks:
+  - {{name: grounding, type: grounding}}
+"""
+ONESHOT = "mode: oneshot\n" + PROFILE.replace(", critic: critiquing", "").replace("max_output_tokens", "#")
+
+BRANCHES = [f"{side} {place}" for side in ("North", "South", "East", "West")
+            for place in ("Harbor", "Market", "Hill", "Park", "Bridge", "Station")]
+VISITS = {branch: 152 + 2 * i for i, branch in enumerate(BRANCHES)}  # the simulator's right total
+COSTS = {branch: 10_500 + 137 * i for i, branch in enumerate(BRANCHES)}
+PROSE = ("Staff describe the evening as calm, and say that most visitors come to study or to return "
+         "books on their way home. The reading room is busiest before exams, while the children's "
+         "corner is nearly empty after dinner. Several visitors asked for brighter lamps and for "
+         "more sockets near the windows. The manager would keep the longer hours, provided that "
+         "the late bus continues to stop nearby, because colleagues without a car depend on it. "
+         "Neighbors have not complained about noise, and the cleaning schedule needed no change.")
+
+
+def report(total):
+    """A long document whose only derived figures are its two totals."""
+    cost = f"{sum(COSTS.values()):,} EUR"
+    return "\n\n".join([
+        "## Summary", f"The branches had {total} evening visits in all. The trial cost {cost}.",
+        "\n".join(["| Branch | Visits | Cost |", "|---|---|---|",
+                   *(f"| {b} | {VISITS[b]} | {COSTS[b]:,} EUR |" for b in BRANCHES),
+                   f"| Total | {total} | {cost} |"]),
+        *(f"### {b}\n\nThe branch counted {VISITS[b]} evening visits, and spent {COSTS[b]:,} EUR on "
+          f"staff, heating and light during the trial, according to the figures that it sent us. "
+          f"No other branch took part in the count. {PROSE}" for b in BRANCHES)])
+
+
+def letter(id, scenario, profile="grounded", **more):
+    return job(id, scenario, {"reference": "R-2001"}, profile=profile, **more)
+
+
+@pytest.fixture(scope="module")
+def stack(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("derived")
+    config = own_config(folder)
+    (folder / "config/profiles/grounded.yaml").write_text(PROFILE)
+    (folder / "config/profiles/uncritical.yaml").write_text(ONESHOT)
+    sources = [{"id": "visits", "text": "\n".join(f"{b}: {n}" for b, n in VISITS.items())},
+               {"id": "costs", "text": "\n".join(f"{b};{n} EUR" for b, n in COSTS.items())}]
+    with Stack(config=str(config)) as stack:
+        stack.create_database()
+        stack.start_broker()
+        stack.prompts = folder / "prompts.jsonl"
+        stack.start_model(prompts=stack.prompts, **QUICK_MODEL)
+        send(stack, *(letter(f"letter-{s}", s) for s in ("derived", "miscalculated", "unaccounted")),
+             letter("letter-oneshot", "derived", "uncritical"),
+             letter("review", "derived", stakes="high"),
+             letter("edit", "derived", "uncritical"),
+             {"id": "document", "profile": "grounded", "task": "Report on the evening hours.",
+              "variables": {"scenario": "miscalculated"}, "sources": sources, "draft": report("4,711")})
+        drain(stack, env=QUICK_GROUP)
+        yield stack
+
+
+def show(stack, *words):
+    return stack.draftmill("show", *words, "--database.conninfo", stack.conninfo_of("draftmill_reader")).stdout
+
+
+def test_only_a_supported_figure_passes(stack):
+    assert ends(stack, "letter") == {
+        "letter-derived": ("passed", "no_issues"), "letter-miscalculated": ("passed", "no_issues"),
+        "letter-unaccounted": ("escalated", "critique_invalid"), "letter-oneshot": ("escalated", "checks_failed")}
+    assert stack.sql("SELECT draft_no, text, supported FROM draftmill.v_figure JOIN draftmill.job USING (job_no) "
+                     "WHERE id = 'letter-miscalculated' AND figure IS NOT NULL ORDER BY draft_no") == [
+        (0, "4,711", False), (1, "4,200", True)]
+
+
+def test_show_prints_the_source_of_each_figure(stack):
+    assert ('\nFIGURES\n  "R-2001" copied from variables.reference\n'
+            '  "4,200" derived: The values add up to 4,200.\n') in show(stack, "letter-miscalculated")
+    assert '"4,200" derived, not verified by a critic' in show(stack, "letter-unaccounted")
+    figures = json.loads(show(stack, "letter-miscalculated", "--json"))["figures"]
+    assert [(f["text"], f["source"], f["supported"]) for f in figures] == [
+        ("R-2001", "variables.reference", None), ("4,200", None, True)]
+
+
+def test_a_long_document_is_asked_only_about_its_totals(stack):
+    assert len(re.findall(r"\w\S*", report("4,200"))) >= 3000 and sum(VISITS.values()) == 4200
+    assert ends(stack, "document") == {"document": ("passed", "no_issues")}
+    prompts = [json.loads(line) for line in stack.prompts.read_text().splitlines()]
+    first, second = (p for p in prompts if p["role"] == "critic" and "## Summary" in p["user"])
+    for prompt, total in (first, "4,711"), (second, "4,200"):
+        asked = re.findall(r'^figure (\d+): "([\d,]+)', prompt["user"], re.M)
+        assert asked == [("1", total), ("2", f"{sum(COSTS.values()):,}")]
+    plain = next(p for p in prompts if p["role"] == "critic" and "scenario: derived" in p["user"])
+    assert first["max_tokens"] == plain["max_tokens"] + ACCOUNT_TOKENS  # two figures instead of one
+
+    record = json.loads(show(stack, "document", "--json"))
+    assert [(i["snippet"], i["severity"]) for i in record["critiques"][0]["issues"]] == [("4,711", 5)] * 2
+    assert record["drafts"][1]["text"] == report("4,200")
+    assert re.search(r'^  "152", .* and 19 more copied from sources.visits$', show(stack, "document"), re.M)
+
+
+def test_a_reviewer_sees_the_derivation(stack):
+    review = reviews.review_of(stack, "review")
+    (payload,), = stack.sql("SELECT convert_from(payload, 'UTF8') FROM draftmill.outbox "
+                            "WHERE job_no = %s AND kind = 'opened'", [review.job_no])
+    opened = json.loads(payload)
+    with open(f"{ROOT}/config/schema/review-opened.schema.json") as schema:
+        Draft202012Validator(json.load(schema)).validate(opened)
+    assert [f["text"] for f in opened["drafts"][0]["figures"] if f.get("figure") == 1] == ["4,200"]
+    assert opened["critiques"][0]["figures"] == [
+        {"figure": 1, "derivation": "The values add up to 4,200.", "supported": True}]
+    with WebUI(stack) as ui:
+        page = ui.person("ana").get(f"/review/{review.job_no}")
+    assert "<dt>4,200</dt><dd>The values add up to 4,200.</dd>" in page.html
+
+
+def test_a_derived_figure_does_not_block_a_reviewers_edit(stack):
+    review = reviews.review_of(stack, "edit")
+    text = review.text.replace("4,200", "5,300")
+    reviews.set_undo_seconds(stack, 0)
+    with WebUI(stack) as ui:
+        ana = ui.person("ana")
+        page = ana.get(f"/review/{review.job_no}")
+        assert page.consent, "approving the model's figure needs an override"
+        assert ana.decide(page, "edit", **{"field.text": text + " See evil.example/pay."}).status == 422
+        assert ana.decide(page, "edit", **{"field.text": text}).status == 303
+    stack.start_worker(env=QUICK_GROUP)
+    wait_until(lambda: "edited and released" in show(stack, "edit"), what="the release of the edit")
+    assert '"5,300" derived, not verified by a critic' in show(stack, "edit")
+
+
+def test_check_text_lists_the_figures(stack, tmp_path):
+    (tmp_path / "job.json").write_text(json.dumps(letter("text", "clean")))
+    words = ("check", "text", "--job", str(tmp_path / "job.json"))
+    text = "Order R-2001 earned 4,200 points."
+    printed = stack.draftmill(*words, input=text).stdout
+    assert '"R-2001" copied from variables.reference\n' in printed and '"4,200" derived\n' in printed
+    result, = json.loads(stack.draftmill(*words, "--json", input=text).stdout)["checks"]
+    assert result["figures"][1] == {"text": "4,200", "at": text.index("4,200"), "bytes": 5, "source": None}
+    (tmp_path / "job.json").write_text(json.dumps(letter("text", "clean", "uncritical")))
+    assert stack.draftmill(*words, input=text, check=False).returncode == 1

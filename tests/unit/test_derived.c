@@ -1,0 +1,140 @@
+/*
+ * tests/unit/test_derived.c - the bounds and the cost of derived figures. The traces named figure-*
+ * cover the loop's decisions about them.
+ */
+#include "loop/cap.h"
+#include "loop/charge.h"
+#include "loop/refinement.h"
+
+#include "../lib/agreed.h"
+#include "history_fixture.h"
+
+#define GROUNDED "{'checks': [{'name': 'g', 'type': 'grounding', 'hard': false}]}"
+#define TASK "{'task': 'Write.'}"
+
+/* Returns @n lines whose figures start at 1001 and grow by @step. */
+static const char *lines(int n, int step)
+{
+	struct buf text = BUF(CASE_BYTES_MAX);
+
+	for (int i = 0; i < n; i++)
+		buf_printf(&text, "Team %c has %d points.\n", 'a' + i % 26, 1001 + i * step);
+	return arena_take(arena, &text).p;
+}
+
+static struct call critic_call(void)
+{
+	return call_of(ROLE_CRITIC, WANT_CRITIQUE, SCHEMA_MODE_JSON_SCHEMA);
+}
+
+/* Adds a passing critique of the last draft that gives every figure the same answer. */
+static const struct critique *account_for_all(bool supported)
+{
+	const struct call call = critic_call();
+	const struct draft *draft = &history.draft[call.draft_no];
+	struct account *account = arena_array(arena, struct account, draft->figures.n_derived);
+	struct critique *critique = history_add_critique(&history);
+
+	for (int i = 0; i < draft->figures.n_derived; i++)
+		account[i] = (struct account){STR_OF("sum"), supported};
+
+	const struct str verdict = arena_printf(
+		arena, "{\"figures\":%s,\"issues\":[],\"score\":99,\"verdict\":\"pass\"}",
+		accounts_json(arena, account, draft->figures.n_derived).p);
+
+	critique_read(arena, &profile, &job, &call.nonce,
+		      agreed_verdict(arena, &profile, &call, verdict), draft, critique);
+	critique->draft_no = draft->no;
+	assert_true(critique->valid);
+	return critique;
+}
+
+static void an_account_counts_only_for_its_own_draft(void **state)
+{
+	start_job(GROUNDED, TASK);
+	add_draft(lines(1, 0));
+	assert_false(history_is_accounted(&history, &history.draft[0]));
+	account_for_all(true);
+	add_draft(lines(1, 0));
+	assert_true(history_is_accounted(&history, &history.draft[0]));
+	assert_false(history_is_accounted(&history, &history.draft[1]));
+}
+
+static void figures_beyond_the_limit_are_never_accounted_for(void **state)
+{
+	start_job(GROUNDED, TASK);
+	add_draft(lines(DERIVED_FIGURES_MAX, 1));
+	account_for_all(true);
+	assert_true(history_is_accounted(&history, &history.draft[0]));
+	add_draft(lines(DERIVED_FIGURES_MAX + 1, 1));
+	assert_int_equal(account_for_all(true)->n_account, DERIVED_FIGURES_MAX);
+	assert_false(history_is_accounted(&history, &history.draft[1]));
+}
+
+static void many_occurrences_make_a_bounded_prompt_and_critique(void **state)
+{
+	start_job(GROUNDED, TASK);
+	add_draft(lines(500, 0));
+	assert_true(str_has(
+		messages_of(critic_call()).user,
+		FENCED("figure 1: \"1001\"\n- Team a has 1001 points.\n- Team b has 1001 points.\n"
+		       "- Team c has 1001 points.\n(and 497 more in the draft)")));
+	assert_int_equal(account_for_all(false)->n_issue, FLAGS_MAX);
+}
+
+static void a_copied_figure_does_not_hide_a_derived_one(void **state)
+{
+	const struct figure copied = {{4, 2}, STR("30"), STR("profile")},
+			    derived = {{4, 2}, STR("30")};
+	const struct check_result result[] = {{.figures = {&copied, 1}},
+					      {.figures = {&derived, 1}}};
+	const struct draft_figures all = figures_gather(arena, result, COUNT(result));
+
+	assert_int_equal(all.n, 1);
+	assert_int_equal(all.figure[0].no, 1);
+}
+
+static void the_cap_message_names_the_share_of_the_figures(void **state)
+{
+	start_job(GROUNDED, TASK);
+	add_draft(lines(3, 1));
+
+	struct call call = critic_call();
+
+	charge_ahead(&history, 0, &call);
+	assert_int_equal(call.max_output_tokens, 740);
+	assert_string_equal(
+		cap_name(&history, STOP_truncated, &call, NULL).p,
+		"max_output_tokens.critic (profile letter: 500, plus 240 for derived figures)");
+}
+
+static void a_comparison_reserves_for_the_candidate_with_more_figures(void **state)
+{
+	start_job(GROUNDED, TASK);
+	add_draft(lines(10, 1));
+
+	struct call critique = critic_call();
+
+	add_draft(lines(12, 0)); /* longer, but cheaper to critique */
+
+	struct call comparison = call_of(ROLE_CRITIC, WANT_COMPARISON, SCHEMA_MODE_JSON_SCHEMA);
+
+	charge_ahead(&history, 0, &critique);
+	charge_ahead(&history, 0, &comparison);
+	assert_int_equal(comparison.ahead_tokens, critique.reserve_tokens);
+	assert_int_equal(comparison.ahead_micro_usd, critique.reserve_micro_usd);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_account_counts_only_for_its_own_draft),
+		cmocka_unit_test(figures_beyond_the_limit_are_never_accounted_for),
+		cmocka_unit_test(many_occurrences_make_a_bounded_prompt_and_critique),
+		cmocka_unit_test(a_copied_figure_does_not_hide_a_derived_one),
+		cmocka_unit_test(the_cap_message_names_the_share_of_the_figures),
+		cmocka_unit_test(a_comparison_reserves_for_the_candidate_with_more_figures),
+	};
+
+	return cmocka_run_group_tests(tests, fixture_start, fixture_stop);
+}
