@@ -21,6 +21,8 @@ struct locale {
 /* Parses "ja", "jpn", "ja_JP.UTF-8", "Japanese", "Japanese (Japan)" or "日本語", ignoring case.
  * Returns false if @text is unknown or ambiguous. The strings are static or allocated in @a. */
 bool locale_read(struct arena *a, struct str text, struct locale *out);
+/* Whether ICU has formats and calendar names for @tag, which must be NUL-terminated. */
+bool locale_has_data(struct str tag);
 /* Returns the tag, or only the code if that implies the rest: "en" for en-US, but "en-GB". */
 struct str locale_shortest_tag(const struct locale *);
 /* Whether @tag has or implies the ISO 15924 code @script: zh-TW implies "Hant". */

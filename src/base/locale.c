@@ -16,6 +16,7 @@
 #include <unicode/uldnames.h>
 #include <unicode/uloc.h>
 #include <unicode/unorm2.h>
+#include <unicode/ures.h>
 
 enum { NAME_BYTES_MAX = 256 };
 
@@ -296,6 +297,15 @@ bool locale_has_script(struct str tag, struct str script)
 	uloc_addLikelySubtags(tag.p ? tag.p : "en", likely, sizeof(likely), &status);
 	uloc_getScript(likely, found, sizeof(found), &status);
 	return U_SUCCESS(status) && str_is(script, found);
+}
+
+bool locale_has_data(struct str tag)
+{
+	UErrorCode status = U_ZERO_ERROR;
+	UResourceBundle *bundle = ures_open(NULL, tag.p ? tag.p : "en", &status);
+
+	ures_close(bundle);
+	return U_SUCCESS(status) && status != U_USING_DEFAULT_WARNING;
 }
 
 struct str locale_shortest_tag(const struct locale *locale)

@@ -17,7 +17,6 @@
 #include <unicode/udat.h>
 #include <unicode/udatpg.h>
 #include <unicode/unumberformatter.h>
-#include <unicode/ures.h>
 
 enum { CACHE_SETS = 64, CACHE_WAYS = 4, KEY_BYTES_MAX = 3 * UTF16_MAX + 32, MS_PER_S = 1000 };
 enum { NO_BREAK_SPACE = 0xA0 };
@@ -42,10 +41,8 @@ static struct formatter cache[CACHE_SETS][CACHE_WAYS];
 static const char *locale_id(struct arena *a, struct str tag)
 {
 	const char *id = tag.n ? arena_str(a, tag).p : "en";
-	UErrorCode status = U_ZERO_ERROR;
 
-	ures_close(ures_open(NULL, id, &status));
-	return U_FAILURE(status) || status == U_USING_DEFAULT_WARNING ? "en" : id;
+	return locale_has_data(str_c(id)) ? id : "en";
 }
 
 static void close_formatter(struct formatter *f)

@@ -8,6 +8,8 @@
 #include "check/figure/known.h"
 #include "check/types.h"
 
+#include "base/locale.h"
+
 #include <stdlib.h>
 
 enum { READ_WORK = 30 /* a byte */, FIGURE_WORK = 2500, ZONE_WORK = 10000 };
@@ -378,6 +380,11 @@ static void phrase_grounding(const void *args, const struct job_spec *spec, bool
 	buf_puts(out, rules[grounding->derived][japanese]);
 }
 
+static const char *skip_dates(const void *args, const struct job_spec *spec)
+{
+	return locale_has_data(spec->language_code) ? NULL : "no calendar data for this language";
+}
+
 const struct check_type check_grounding_types[] = {
 	{"grounding", READ_WORK, run_grounding, phrase_grounding,
 	 ARGS({"derived", &as_choice,
@@ -391,6 +398,7 @@ const struct check_type check_grounding_types[] = {
 		  "every date to exist and to match its weekday. A number, amount, date or time "
 		  "must be copied from the job's data, or be derived from it."},
 	{.name = "dates",
+	 .skip_reason = skip_dates,
 	 .byte_work = READ_WORK,
 	 .run = run_dates,
 	 .says = {"Every weekday must match its date.", "曜日は日付と一致させること。"},
