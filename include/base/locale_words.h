@@ -50,6 +50,7 @@ enum date_order { ORDER_DMY, ORDER_MDY, ORDER_YMD };
 
 struct vocabulary {
 	enum date_order order;
+	bool day_is_first;    /* in a date without a year, such as 4/3 */
 	char decimal_mark;    /* '.' or ',' */
 	char currency[4];     /* of the locale's region, or of the language's most likely one */
 	bool inflects;	      /* nouns have grammatical cases */

@@ -33,7 +33,7 @@ struct figures {
 	int n;
 };
 
-/* Returns the figures and variable values that @before has and @after lacks, each once and as
+/* Returns up to 100 figures and variable values that @before has and @after lacks, each once and as
  * @before writes it. The *n strings are allocated in @a or point into @before. */
 const struct str *figures_lost(struct arena *a, const struct job_spec *, struct str before,
 			       struct str after, int *n);

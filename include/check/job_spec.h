@@ -75,8 +75,8 @@ struct job_spec {
  * that a rule about "amount" cannot miss "Amount". */
 struct str job_spec_variable(const struct job_spec *, struct str name);
 
-/* Whether @wanted names the variable, or a list or object that has it, ignoring case. Indexes may be
- * left out: "items" and "items.price" both cover "items[1].price". */
+/* Whether @wanted names the variable, or a list or object that has it, ignoring case. Indexes may
+ * be left out: "items" and "items.price" both cover "items[1].price". */
 bool variable_is_under(struct str name, struct str wanted);
 
 /* Returns the next variable after @previous that is under @wanted, or NULL. Start with NULL. */

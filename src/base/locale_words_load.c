@@ -58,6 +58,8 @@ static void add(struct loader *l, enum word_kind kind, struct str spelling, stru
 		return;
 	if (n_letter > STEM_LETTERS_MIN)
 		text_before(spelling, &spelling.n);
+	if (n_letter > 2 * STEM_LETTERS_MIN && kind != WORD_WEEKDAY) /* prosentti, prosentin */
+		text_before(spelling, &spelling.n);
 	word.form = FORM_STEM;
 	vocabulary_add(l->arena, l->vocabulary, kind, spelling, word);
 }
@@ -218,9 +220,15 @@ static bool precedes(const char *fields, const char *first, const char *second)
 
 static void add_patterns(struct loader *l)
 {
-	enum { NUMERIC, FULL };
-	static const UChar *const skeletons[] = {
-		[NUMERIC] = u"yMd", [FULL] = u"yMMMMEEEEd", u"yMMMM", u"H", u"Hm", u"Bh", u"Hmsz"};
+	enum { NUMERIC, SHORT, FULL };
+	static const UChar *const skeletons[] = {[NUMERIC] = u"yMd",
+						 [SHORT] = u"Md",
+						 [FULL] = u"yMMMMEEEEd",
+						 u"yMMMM",
+						 u"H",
+						 u"Hm",
+						 u"Bh",
+						 u"Hmsz"};
 	UDateTimePatternGenerator *g = udatpg_open(l->id, IGNORE_ERROR);
 	struct vocabulary *v = l->vocabulary;
 
@@ -233,6 +241,8 @@ static void add_patterns(struct loader *l)
 			v->order = precedes(fields, "d", "M")	? ORDER_DMY
 				   : precedes(fields, "y", "M") ? ORDER_YMD
 								: ORDER_MDY;
+		if (i == SHORT)
+			v->day_is_first = precedes(fields, "d", "M");
 		if (i == FULL)
 			v->weekday_follows = precedes(fields, "d", "Ec");
 	}
@@ -357,7 +367,7 @@ static void add_zone_cities(struct loader *l)
 /* ---- numbers ---- */
 
 /* Adds the words around numbers that are formatted with @skeleton, in each plural form. A
- * multiplier's value is what the digits lack of 10 to the power of @exponent. */
+ * multiplier's value is the number of digits that it replaces. */
 static void add_affixes(struct loader *l, enum word_kind kind, const char *skeleton,
 			enum word_form form, int exponent_max)
 {
@@ -574,10 +584,21 @@ static void load_words(struct loader *l)
 /* The English vocabulary is consulted for every locale, so it also has what all of them share. */
 static void load_shared_words(struct loader *l)
 {
-	/* Symbols that are in wide use, but not in CLDR. */
-	add(l, WORD_MULTIPLIER, STR_OF("k"), (struct word){.value = 3});
-	add(l, WORD_HOUR, STR_OF("点"), (struct word){0});
-	add(l, WORD_HOUR, STR_OF("點"), (struct word){0});
+	/* Spellings in wide use that some or all releases of ICU lack. */
+	static const struct {
+		const char *spelling;
+		enum word_kind kind;
+		int value;
+	} missing[] = {
+		{"k", WORD_MULTIPLIER, 3},	{"lakh", WORD_MULTIPLIER, 5},
+		{"crore", WORD_MULTIPLIER, 7},	{"点", WORD_HOUR, 0},
+		{"點", WORD_HOUR, 0},		{"号", WORD_DATE_LITERAL, 'd'},
+		{"號", WORD_DATE_LITERAL, 'd'}, {"अक्टूबर", WORD_MONTH, 10},
+	};
+
+	for (size_t i = 0; i < COUNT(missing); i++)
+		add(l, missing[i].kind, str_c(missing[i].spelling),
+		    (struct word){.value = missing[i].value});
 	add_zone_cities(l);
 	l->id = "en_GB"; /* "Sept", "per cent", "US$", "CET" */
 	load_words(l);

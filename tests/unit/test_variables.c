@@ -133,8 +133,7 @@ static void an_invalid_declaration_names_its_key(void **state)
 		 "\"amont\" is not declared; did you mean amount"},
 		{"variables: {" MONEY "}, checks: [{type: forbidden, variables: [currency]}]",
 		 "\"currency\" is not declared"},
-		{"variables: {" ITEMS "}, checks: [{type: must_include, variables: [items.name]}]",
-		 "\"items\" is a list"},
+		{"variables: {" ITEMS "}, data_subject: items.name", "\"items\" is a list"},
 		{"variables: {" EMAIL "}, stakes_rules: [{variable: x, one_of: [y], stakes: high}]",
 		 "stakes_rules[0].variable: \"x\" is not declared"},
 		{"data_subject: email", "data_subject: \"email\" is not declared"},
@@ -307,6 +306,12 @@ static void a_required_value_must_pass_the_hard_checks(void **state)
 	assert_rejected("'variables':{'who':'Al Free'}", DEAD_out_of_range, "a forbidden term");
 	assert_bound("'variables':{'who':'# 1 Trust Bank','other':'<b>'}",
 		     "who=# 1 Trust Bank|other=<b>");
+
+	use("variables: {items: {type: list, items: {name: {type: string}}}}, "
+	    "checks: [{type: must_include, variables: [items]}, {type: plain_text}]");
+	assert_int_equal(bind_members("'variables':{'items':[{'name':'Tea'}]}"), DEAD_NONE);
+	assert_rejected("'variables':{'items':[{'name':'Tea'},{'name':'a<br>b'}]}",
+			DEAD_out_of_range, "items[1].name: contains markup");
 }
 
 static void a_value_in_a_template_must_pass_the_hard_checks(void **state)

@@ -15,7 +15,7 @@ struct number {
 	size_t end;
 };
 
-/* Joins the digits of bytes [at, end) into a decimal. @mark is its decimal mark, or 0. */
+/* Joins the digits of @written into a decimal. @mark is the offset of its decimal mark, or 0. */
 static struct str decimal_of(struct arena *a, struct str written, size_t mark)
 {
 	char *out = arena_alloc(a, written.n + 1);
@@ -152,13 +152,26 @@ static struct str label_before(const struct scanner *s, size_t at)
 	return plain_between(s, count_capitals(s, start, end) ? start : end, end);
 }
 
+/* A hyphen is not a sign in a word, in a range, or at the start of a line, where it is a bullet. */
 static bool has_minus(const struct scanner *s, size_t at)
 {
-	return at > s->floor && peek(s, at - 1) == '-' &&
-	       (among_at(s, at - 2, " (:|") || (at >= 2 && peek(s, at - 2) >= 0x80) ||
-		(at == 1 && s->is_foreign)) &&
-	       !locale_is_spaced_letter(text_ending_at(s->plain, at - 1)) &&
-	       skip_back(s, at - 1, " ") > s->floor - (s->floor == 0);
+	if (at <= s->floor || peek(s, at - 1) != '-')
+		return false;
+	if (at == 1)
+		return s->is_foreign; /* a variable's value */
+
+	const int32_t before = text_ending_at(s->plain, at - 1);
+	const bool follows_figure = s->floor > 0 && skip_back(s, at - 1, " ") == s->floor;
+
+	return !follows_figure && (text_is_among(before, " (:|") ||
+				   (before >= 0x80 && !locale_is_spaced_letter(before)));
+}
+
+/* One letter stands only for the locale's own currency: in Russia, "р." is not Belarusian. */
+static bool is_foreign_letter(const struct scanner *s, struct word_match m)
+{
+	return m.word && m.word->n_letter == 1 && letters_end(s, m.at) == m.end &&
+	       !str_has(m.word->names, s->vocabulary->currency);
 }
 
 /* Returns the currency or percent sign after a number, unless it belongs to the next number. */
@@ -180,7 +193,9 @@ static void read_signs(const struct scanner *s, struct scanned *f, struct readin
 	struct word_match before = word_before(s, WORD_CURRENCY, at);
 	struct word_match after = sign_after(s, WORD_CURRENCY, end);
 
-	if (before.word && (before.word->form != FORM_ABBREVIATED ||
+	if (is_foreign_letter(s, after))
+		after = (struct word_match){NULL, end, end};
+	if (before.word && (before.word->form != FORM_ABBREVIATED || is_foreign_letter(s, before) ||
 			    (at < f->at && locale_is_letter(peek(s, at - 1)))))
 		before.word = NULL;
 	if (before.word || after.word) {

@@ -6,6 +6,7 @@
 #include "base/text.h"
 
 enum { MONTHS = 12, DAYS_MAX = 31, ORDINAL_BYTES_MAX = 6, ARTICLE_LETTERS = 3 };
+enum { FIRST_UNCASED = 0x590 }; /* Hebrew; the alphabets before it have capitals */
 enum { YEAR_MIN = 1000, BUDDHIST_YEAR_MIN = 2400, BUDDHIST_OFFSET = -543, YEAR_MAX = 2700 };
 
 /* A part of a date. Its value is 0 if it is not there. */
@@ -68,7 +69,7 @@ static void add_day_and_month(const struct scanner *s, struct scanned *f, struct
 	const bool is_dotted = peek(s, first.end) == '.';
 	const enum date_order order = s->vocabulary->order;
 	/* Where the year usually comes first, a date that ends with it is written the other way. */
-	const bool prefers_month = order == ORDER_MDY || (order == ORDER_YMD && !year);
+	const bool prefers_month = order == ORDER_MDY || (!s->vocabulary->day_is_first && !year);
 	const bool month_is_first = !is_month(second) || (is_month(first) && prefers_month);
 
 	scanned_add(
@@ -137,7 +138,8 @@ bool scan_short_date(const struct scanner *s, size_t at, struct scanned *f)
 	/* "3-5" is more often a range, and in English "9.06" a number. */
 	f->reading[0].is_guess =
 		f->reading[0].date.day &&
-		(separator == '-' || (separator == '.' && s->vocabulary->decimal_mark == '.'));
+		(separator == '-' || (separator == '.' && s->vocabulary->decimal_mark == '.' &&
+				      !(has_period && s->vocabulary->order == ORDER_YMD)));
 	return true;
 }
 
@@ -238,6 +240,14 @@ static bool scan_year_first(const struct scanner *s, size_t at, struct scanned *
 	       set_date(f, (struct day){year, month.value, day.value}, era.at, day.end);
 }
 
+/* Whether a word of two letters may join a day to its month: "4th of March", "4 من مارس". In cased
+ * scripts it needs an ordinal, because "4 in March" is not a date. */
+static bool is_preposition(const struct scanner *s, size_t at, bool follows_ordinal)
+{
+	return text_code_points(plain_between(s, at, letters_end(s, at))) == 2 &&
+	       (follows_ordinal || text_at(s->plain, at) >= FIRST_UNCASED);
+}
+
 /* "4 March 2027", "the 4th of March", "4 de marzo" */
 static bool scan_day_first(const struct scanner *s, size_t at, struct scanned *f)
 {
@@ -251,7 +261,7 @@ static bool scan_day_first(const struct scanner *s, size_t at, struct scanned *f
 
 	if (!month.value)
 		month = month_at(s, skip_joint(s, next, ""));
-	if (!month.value && ordinal > d.end && letters_end(s, next) == next + strlen("of"))
+	if (!month.value && is_preposition(s, next, ordinal > d.end))
 		month = month_at(s, letters_end(s, next));
 	if (!month.value)
 		return false;
@@ -332,7 +342,11 @@ static bool is_surely_weekday(const struct scanner *s, struct word_match day)
 static void set_weekday(const struct scanner *s, struct scanned *f, struct word_match day,
 			bool is_certain)
 {
-	if (is_in_range(s, day))
+	struct scanner outside = *s; /* the 日 that ends a date is not Sunday */
+
+	if (day.at >= f->end)
+		outside.floor = f->end;
+	if (is_in_range(&outside, day))
 		return;
 	f->weekdays = day.word->value;
 	f->weekday_is_certain = is_certain;
@@ -349,6 +363,7 @@ static void scan_weekday_after(const struct scanner *s, struct scanned *f)
 
 	if (!day.word)
 		return;
+	const bool is_unspaced = !locale_is_spaced_letter(text_at(s->plain, day.at));
 	const size_t close = skip_over(s, day.end, ".");
 
 	const size_t note = close + strlen("・"); /* (火・祝) */
@@ -357,16 +372,10 @@ static void scan_weekday_after(const struct scanner *s, struct scanned *f)
 						      !word_after(s, WORD_WEEKDAY, note).word))) {
 		day.end = close + (peek(s, close) == ')');
 		set_weekday(s, f, day, true);
-	} else if (day.word->n_letter > 1 && !digit_at(s, skip_over(s, day.end, BLANKS ",")) &&
-		   !word_after(s, WORD_MONTH, skip_over(s, day.end, ",")).word) {
-		if (s->vocabulary->weekday_follows)
-			set_weekday(s, f, day,
-				    is_surely_weekday(s, day) ||
-					    !locale_is_spaced_letter(text_at(s->plain, day.at)));
-		else if (!locale_is_letter(text_at(s->plain, skip_over(s, day.end, " "))))
-			set_weekday(s, f, day, false);
-	} else if (day.word->form == FORM_FULL && s->vocabulary->weekday_follows) {
-		set_weekday(s, f, day, true);
+	} else if (day.word->n_letter > 1 && (s->vocabulary->weekday_follows || is_unspaced)) {
+		set_weekday(s, f, day, is_unspaced || is_surely_weekday(s, day));
+	} else if (day.word->n_letter > 1 && among_at(s, day.end, ".)\n")) {
+		set_weekday(s, f, day, false); /* otherwise it begins the next phrase */
 	}
 }
 

@@ -157,8 +157,7 @@ static void mark_copies(struct search *s, struct str value, struct str source)
 	}
 }
 
-/* Returns the source of a figure that lies within a variable's value or an allowed term. A number
- * is left out, because the scanner reads those in every locale and knows more about them. */
+/* Returns the source of a figure that lies within a variable's value or an allowed term. */
 static struct str copy_source(struct search *s, const struct scanned *f)
 {
 	if (!s->copy) {

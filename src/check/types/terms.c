@@ -188,19 +188,18 @@ static int64_t find(const struct search *s, struct str term, occurrence_test *co
 	return s->out->status != CHECK_FAILED ? NOWHERE : UNDECIDED;
 }
 
-static bool has_value(const struct job_spec *spec, struct str variable)
+/* Returns the next value under @name that is not blank, or NULL at the end of them or of the
+ * budget. Each is charged for, since a job can list a huge variable many times. */
+static const struct variable *next_value(const struct search *s, const struct job_spec *spec,
+					 struct str name, const struct variable *v)
 {
-	return str_trim(job_spec_variable(spec, variable)).n > 0;
-}
-
-/* Charges for looking up and trimming a variable, since a job can list a huge one many times. */
-static bool afford_variable(const struct search *s, const struct job_spec *spec, struct str name)
-{
-	const int64_t lookup = spec->n_variable * (int64_t)name.n;
-
-	return check_charge(s->checked, lookup, s->out) &&
-	       check_charge(s->checked, WALK_WORK * (int64_t)job_spec_variable(spec, name).n,
-			    s->out);
+	if (!v && !check_charge(s->checked, spec->n_variable * (int64_t)name.n, s->out))
+		return NULL;
+	while ((v = job_spec_next_leaf(spec, name, v)) &&
+	       check_charge(s->checked, WALK_WORK * (int64_t)v->value.n, s->out))
+		if (str_trim(v->value).n > 0)
+			return v;
+	return NULL;
 }
 
 /* ---- must_include ---- */
@@ -268,15 +267,10 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 			quote_term(&missing, terms->term.text[i], missing.n ? ", " : "missing: ");
 	}
 	for (int i = 0; i < terms->variable.n; i++) {
-		if (!afford_variable(&s, spec, terms->variable.text[i]))
-			break;
 		const struct str name = terms->variable.text[i];
 		bool is_given = false;
 
-		for (const struct variable *v = NULL; (v = job_spec_next_leaf(spec, name, v));) {
-			if (!check_charge(checked, WALK_WORK * (int64_t)v->value.n, out) ||
-			    str_trim(v->value).n == 0)
-				continue;
+		for (const struct variable *v = NULL; (v = next_value(&s, spec, name, v));) {
 			is_given = true;
 			if (can_search && lacks_value(&s, spec, &mentions, v))
 				quote_term(&missing, v->value, missing.n ? ", " : "missing: ");
@@ -369,17 +363,15 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 		quote_term(&found, terms->term.text[i], found.n ? ", " : "found: ");
 	}
 	for (int i = 0; i < terms->variable.n; i++) {
-		if (!afford_variable(&s, spec, terms->variable.text[i]))
-			break;
-		if (!has_value(spec, terms->variable.text[i]))
-			continue;
-		const struct str value = job_spec_variable(spec, terms->variable.text[i]);
-		const struct span span = find_secret(&s, value);
+		const struct str name = terms->variable.text[i];
 
-		if (span.n == 0)
-			continue;
-		first = earlier(first, span);
-		quote_term(&found, value, found.n ? ", " : "found: ");
+		for (const struct variable *v = NULL; (v = next_value(&s, spec, name, v));) {
+			const struct span span = find_secret(&s, v->value);
+
+			first = earlier(first, span);
+			if (span.n > 0)
+				quote_term(&found, v->value, found.n ? ", " : "found: ");
+		}
 	}
 	if (first.n > 0 && result_unfold(checked, &first))
 		result_set_span(out, first);
@@ -463,11 +455,11 @@ const struct check_type check_terms_types[] = {
 	{"must_include", 0, run_must_include, phrase_must_include, .arg = must_include_rows,
 	 DEFAULTS(struct terms, .term = {0}), .settle = settle_must_include, .quotes_job = true,
 	 .wanted = wanted_value, .variable = variable_name, .requires_variables = true,
-	 .about =
-		 "Requires every value to appear, ignoring case and character width, and not inside a "
-		 "word (Pro, product). A number, amount, date or time may be written in any usual "
-		 "way. For a `name`, one of its words is enough, also inflected. A list requires "
-		 "each of its values. The check fails if a variable has no value."},
+	 .about = "Requires every value to appear, ignoring case and character width, and "
+		  "not inside a word (Pro, product). A number, amount, date or time may be "
+		  "written in any usual way. For a `name`, one of its words is enough, also "
+		  "inflected. A list requires each of its values. The check fails if a "
+		  "variable has no value."},
 	{"forbidden", 0, run_forbidden, phrase_forbidden, .arg = forbidden_rows,
 	 DEFAULTS(struct terms, .term = {0}), .settle = settle_forbidden, .variable = variable_name,
 	 .prohibits = "a forbidden term",

@@ -78,23 +78,40 @@ static bool is_allowed(struct screening *s, const struct variable *variable, str
 	return true;
 }
 
+static bool can_be_included(struct screening *s, const struct check *check,
+			    const struct variable *variable)
+{
+	if (variable->value.p != job_spec_variable(&s->job->spec, variable->name).p) /* masked */
+		return ERR_SET(s->err, false,
+			       "variables.%.*s: contains a private value, but the check \"%s\" "
+			       "requires it in the draft; remove the private value from it",
+			       STR_ARG(variable->name), check->name.p);
+	return is_allowed(s, variable, check->field);
+}
+
 static enum dead_reason validate_required(struct screening *s, const struct check *check,
 					  struct str name)
 {
 	const struct job *job = s->job;
-	/* The name must be exact, because the profile's constraints use it too. */
-	const struct job_variable *variable = str_row(name, job->variable, job->n_variable);
+	/* The case must be exact, because the profile's constraints use the name too. */
+	const struct str root = str_sub(name, 0, strcspn(name.p, ".["));
+	bool is_given = false;
 
-	if (!variable)
-		return variables_missing(
-			job, name, arena_printf(s->scratch, "the check \"%s\"", check->name.p).p,
-			s->err);
-	if (variable->typed.value.p != job_spec_variable(&job->spec, name).p) /* masked */
-		return ERR_SET(s->err, DEAD_out_of_range,
-			       "variables.%s: contains a private value, but the check \"%s\" "
-			       "requires it in the draft; remove the private value from it",
-			       name.p, check->name.p);
-	return is_allowed(s, &variable->typed, check->field) ? DEAD_NONE : DEAD_out_of_range;
+	for (int i = 0; i < job->n_variable; i++) {
+		const struct variable *leaf = &job->variable[i].typed;
+
+		if (variable_is_private(&job->variable[i]) ||
+		    !variable_is_under(leaf->name, name) ||
+		    !str_eq(str_sub(leaf->name, 0, root.n), root))
+			continue;
+		if (!can_be_included(s, check, leaf))
+			return DEAD_out_of_range;
+		is_given = true;
+	}
+	if (is_given)
+		return DEAD_NONE;
+	return variables_missing(
+		job, name, arena_printf(s->scratch, "the check \"%s\"", check->name.p).p, s->err);
 }
 
 static enum dead_reason validate_printed(struct screening *s, struct str field)
