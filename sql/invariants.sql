@@ -160,6 +160,9 @@ union all
 select 'I8', job_no, null, 'release', 'the output was released but is not ready'
 from release x
 where not exists (select from v_job_status r where r.job_no = x.job_no and state = 'ready')
+union all
+select 'I8', job_no, null, 'output', 'the output was released but is not stored'
+from release x where not exists (select from output t where t.job_no = x.job_no)
 
 -- I9: an error never counts as a pass. The exception is a failed candidate or comparison.
 union all

@@ -17,9 +17,7 @@ while True:
         raise KafkaException(record.error())
     review = json.loads(record.value())
     if review["kind"] == "opened" and "content_omitted" not in review:
-        drafts = {draft["draft_no"]: draft["text"] for draft in review["drafts"]}
-        best_draft = drafts.get(review.get("best_draft_no"))
-        print(review["job"]["id"], review["reason"], best_draft, sep="\n")
+        print(review["job"]["id"], review["reason"], review.get("preview"), sep="\n")
         verdict, _, note = input("approve, reject or revise, then a note: ").partition(" ")
         decision = {"decision_id": str(uuid.uuid4()), "job_no": review["job_no"], "note": note,
                     "draft_sha256": review["draft_sha256"], "reviewer": name, "verdict": verdict}

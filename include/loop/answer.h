@@ -39,6 +39,13 @@ struct span subject_of(const struct field *, int n_field);
 void answer_join(struct arena *a, const struct profile *, const struct str *text,
 		 struct answer *out);
 
+/* Returns the column `fields` of a draft or an output, in @a; absent if there are no fields. */
+struct str answer_spans_json(struct arena *a, const struct field *, int n_field);
+
+/* Writes the text as the member @text_key and, if it has fields, these as @fields_key. */
+void answer_put(struct json_out *, const char *text_key, const char *fields_key,
+		const struct answer *);
+
 /* Parses a draft into the history's arena. Returns false if a part is missing, blank or
  * ambiguous. */
 bool answer_read(const struct history *, const struct call *, struct str response,

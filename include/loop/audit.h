@@ -1,9 +1,11 @@
 /*
  * loop/audit.h - verifies the stored rows of one job against their hashes (loop/row.h).
  *
- *	job -> step 0 -> step 1 -> ... -> outcome -> events        dead letter -> event
- *	                   ^                 +-> decision 0 -> revocation 0 -> ... -> review_end
- *	                   attempts, draft, critique, issues
+ *	job -> step 0 -> step 1 -> ... -> [output] -> outcome -> events     dead letter -> event
+ *	                   ^                            +-> decision 0 -> revocation 0 -> ...
+ *	                   attempts, draft, critique, issues              ... -> review_end, [output]
+ *
+ * The output precedes the outcome if the job passed. Otherwise it follows the final decision.
  *
  * The hashes are not keyed, so anyone with write access to the tables can compute a new chain. That
  * can only be detected by comparing with a chain head kept outside the database.
@@ -23,6 +25,7 @@
 	X(critique, "job_no", "step_no")                                                           \
 	X(issue, "job_no", "step_no, n")                                                           \
 	X(outcome, "job_no", "job_no")                                                             \
+	X(output, "job_no", "job_no")                                                              \
 	X(decision, "job_no", "n")                                                                 \
 	X(revocation, "job_no", "n")                                                               \
 	X(review_end, "job_no", "job_no")                                                          \

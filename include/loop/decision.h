@@ -8,7 +8,7 @@
 #define LOOP_DECISION_H
 
 #include "loop/answer.h"
-#include "loop/job.h"
+#include "loop/output.h"
 
 #define DECISIONS_TOPIC "decisions" /* after the topic prefix */
 #define REVIEWED_KIND "reviewed"
@@ -17,6 +17,9 @@
 /* The values of review_end.reason; NULL at the end. */
 enum { N_REVIEW_ENDS = 9 };
 extern const char *const review_end_names[N_REVIEW_ENDS + 1];
+
+/* Whether this verdict, or reason for the end of a review, is `approve` or `edit`. */
+bool verdict_has_output(struct str verdict);
 
 /* Parses a record from the decisions topic, and sets *json to the decision as a JSON object in @a
  * and *job_no to its member "job_no". Errors are as for job_read(). */
@@ -27,11 +30,6 @@ enum dead_reason decision_read(struct arena *a, const struct record *, struct st
  * @a. */
 struct answer decision_stored_text(struct arena *a, struct str body, struct str fields);
 
-/* Returns a comma-separated list, in @a, of the hard checks that an edit fails and does not
- * override. If the list is empty, the edit can be released. */
-struct str decision_failed_checks(struct arena *a, const struct profile *, const struct job *,
-				  const struct decision_row *edit);
-
 /* How a review ends. Everything is borrowed. */
 struct review_ending {
 	const struct job_row *job;
@@ -39,9 +37,21 @@ struct review_ending {
 	struct str closed_reason; /* if the review ends undecided; otherwise absent */
 	/* With @closed_reason: the decision that was pending then, or NULL. */
 	const struct decision_row *decision;
-	struct answer text; /* the edit, or else the draft that was shown */
-	int64_t at_ms;	    /* Unix time */
+	struct answer text;	     /* the edit, or else the draft that was shown */
+	const struct output *output; /* NULL unless an approval or an edit takes effect */
+	int64_t at_ms;		     /* Unix time */
 };
+
+/* The arguments of refuse_decision() in SQL. */
+struct decision_refusal {
+	struct str reason, detail;
+};
+
+/* Renders the output of an approval or an edit in @a. Returns NULL and sets *refusal if an edit has
+ * a defect (loop/output.h), or fails a hard check that it does not override. */
+const struct output *decision_output(struct arena *a, const struct profile *, const struct job *,
+				     const struct review_ending *,
+				     struct decision_refusal *refusal);
 
 enum { REVIEW_EVENTS_MAX = 2 };
 

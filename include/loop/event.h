@@ -33,7 +33,8 @@ bool event_is_early(struct str kind);
 struct ending {
 	const struct history *history;
 	const struct outcome_row *outcome;
-	struct str arm; /* of the profile; absent: it has none */
+	struct str arm;		     /* of the profile; absent: it has none */
+	const struct output *output; /* NULL unless the job passed */
 };
 
 struct event_kind {
@@ -49,6 +50,8 @@ const struct event_kind *event_kind_at(int i); /* NULL past the end */
 /* Shared member writers. An absent string is omitted, and times are RFC 3339 in UTC. */
 void event_put_optional(struct json_out *, const char *key, struct str);
 void event_put_time(struct json_out *, const char *key, int64_t unix_ms);
+/* Writes the member `variables` from job.originals. */
+void event_put_variables(struct json_out *, struct str originals);
 /* Writes the member `job`: its identity and its labels. */
 void event_put_job(struct json_out *, const struct job_row *);
 

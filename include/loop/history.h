@@ -52,6 +52,9 @@ struct history {
  * and earlier calls are not affected. Data that the entries point to must outlive the job. */
 void history_use_models(struct history *, const struct model model[N_ROLES]);
 
+/* Returns the defects that keep a model's text from becoming a draft; see output_find_defect(). */
+struct defects history_find_defects(const struct history *, const struct answer *);
+
 /* Runs all checks of the profile and the job on a draft that has its text and fields, and
  * gathers its figures. */
 void history_check_draft(const struct history *, struct draft *);

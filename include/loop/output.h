@@ -37,6 +37,10 @@ struct str output_template(const struct profile *, const struct job *, struct st
 /* Whether @template has a placeholder for this value of the job. */
 bool template_prints(struct str template, const struct job *, const struct job_variable *);
 
+/* For a system message: writes the job's templates with their placeholders unfilled, and what they
+ * mean for @role. Writes nothing if the profile has none. */
+void output_explain(const struct profile *, const struct job *, enum role, struct buf *out);
+
 /* The text that a template puts around one field of a draft. */
 struct frame {
 	struct str before, after;
@@ -51,18 +55,34 @@ struct frame output_frame(struct arena *a, const struct profile *, const struct 
 struct answer output_render(struct arena *a, const struct profile *, const struct job *,
 			    const struct answer *draft);
 
+/* An output as it is stored and published. */
+struct output {
+	struct answer text;
+	struct output_row row;
+};
+
+struct output_source {
+	int64_t job_no;
+	struct answer draft;	 /* that passed or was approved, or a reviewer's edit */
+	struct str figures;	 /* the column of that name; absent unless it is an edit */
+	const uint8_t *previous; /* the hash that the row follows */
+};
+
+/* Renders and seals an output in @a. It may borrow the strings of the source. */
+const struct output *output_new(struct arena *a, const struct profile *, const struct job *,
+				const struct output_source *);
+
 /* Checks that the templates can be filled in safely with the job's values. Errors are as for
  * job_bind(), which calls it. */
 enum dead_reason output_validate_job(const struct profile *, const struct job *,
 				     struct err *err) MUST_CHECK;
 
-/* Returns the first line break or encoded word (RFC 2047) in a subject; n is 0 if it has none. */
-struct span subject_defect(struct str text);
+/* Whether @text has a line break of any kind, or an encoded word (RFC 2047). */
+bool is_bad_subject(struct str text);
 
 /* Why a draft can never be released, whichever checks the profile has or a reviewer overrides. */
 struct draft_defect {
 	struct str field;		  /* absent if the draft has no such defect */
-	struct span span;		  /* in the draft */
 	struct str sentence[N_LANGUAGES]; /* for models and reviewers; quotes only the profile */
 };
 

@@ -6,7 +6,8 @@
  * ---". Substituted values are never expanded again.
  *
  *	system   {{rubric}} {{categories}} {{pass_score}} {{score_max}} {{severity_threshold}}
- *	         Followed by the profile's rules and the response format (loop/format.h).
+ *	         Followed by the profile's rules, its output templates (loop/output.h), and the
+ *	         response format (loop/format.h).
  *	user     {{task}} {{variables}} {{constraints}} {{sources}} {{draft}} {{other}} {{checks}}
  *	         {{issues}} {{approach}}
  *	         Followed by the lost and derived figures (for a critique), the defects of the

@@ -159,8 +159,14 @@ struct table {
 	H(SMALLINT, draft_no) H(SMALLINT, score) H(SMALLINT, n_iterations) H(SMALLINT, n_calls) \
 	H(BIGINT, input_tokens) H(BIGINT, cached_tokens) H(BIGINT, output_tokens) \
 	H(BIGINT, cost_micro_usd) H(BIGINT, active_ms) H(BIGINT, worker_id) T(at) \
-	U(SHA, head) /* follows the hash of the last step */ \
+	U(SHA, head) /* follows the hash of the output if the job passed, else of the last step */ \
 	H(TEXT, cap) /* the setting that ended the job, see loop/cap.h */
+
+/* The text for the recipient. Its hash follows that of the last step, or of the final decision. */
+#define OUTPUT_ROW(H, P, I, U, T) \
+	H(BIGINT, job_no) P(TEXT, body) H(TEXT, fields) /* as in a draft */ \
+	P(TEXT, figures) /* of a reviewer's edit, as in a draft */ \
+	H(SHA, seal) U(SHA, hash)
 
 /* An event. Its hash is chained to the outcome's head or the dead letter's hash. Early events are
  * not chained. */
@@ -223,6 +229,7 @@ struct draft_row ROW(DRAFT_ROW);
 struct critique_row ROW(CRITIQUE_ROW);
 struct issue_row ROW(ISSUE_ROW);
 struct outcome_row ROW(OUTCOME_ROW);
+struct output_row ROW(OUTPUT_ROW);
 struct outbox_row ROW(OUTBOX_ROW);
 struct sent_row ROW(SENT_ROW);
 struct dead_letter_row ROW(DEAD_LETTER_ROW);
@@ -234,8 +241,8 @@ struct erasure_row ROW(ERASURE_ROW);
 /* clang-format on */
 
 extern const struct table job_table, key_table, step_table, attempt_table, draft_table,
-	critique_table, issue_table, outcome_table, outbox_table, sent_table, dead_letter_table,
-	decision_table, revocation_table, review_end_table, erasure_table;
+	critique_table, issue_table, outcome_table, output_table, outbox_table, sent_table,
+	dead_letter_table, decision_table, revocation_table, review_end_table, erasure_table;
 
 /* Builds a job's row in the job_key table. @key is its job_key(). The result borrows from @job. */
 struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTES]);

@@ -12,6 +12,7 @@
 #include "loop/critique.h"
 #include "loop/job.h"
 #include "loop/llm_api.h"
+#include "loop/output.h"
 #include "loop/row.h"
 #include "loop/stop_reason.h"
 
@@ -79,6 +80,8 @@ struct draft {
 
 /* A first draft, not checked yet. It borrows from the answer. */
 struct draft draft_of_answer(const struct answer *);
+/* The reverse. It borrows from the draft. */
+struct answer answer_of_draft(const struct draft *);
 
 /* The parts of a draft are its fields. A draft without fields is one part. */
 int draft_parts(const struct draft *);
@@ -186,6 +189,7 @@ struct step_rows {
 	const struct critique_row *critique;
 	const struct issue_row *issue;
 	int n_issue;
+	const struct output *output; /* if the job passed */
 	const struct outcome_row *outcome;
 	const struct outbox_row *event; /* loop/event.h builds them */
 	int n_event;
@@ -204,7 +208,7 @@ struct chain {
 struct chain chain_from(const uint8_t hash[SHA_BYTES]);
 
 /* Fills *rows from input and output, in the history's arena. The rows are sealed and continue the
- * chain. A finish also produces the outcome. If @intent is set, out->call may be sent once the step
+ * chain. A finish also produces the outcome, and a pass the output. If @intent is set, out->call may be sent once the step
  * is stored. */
 void step_rows(const struct history *, const struct loop_input *, const struct loop_output *,
 	       int64_t job_no, int64_t worker_id, bool intent, const struct chain *,

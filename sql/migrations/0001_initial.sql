@@ -400,6 +400,17 @@ create table outcome (
 	cap            text            -- the setting to raise, if a cap ended the job
 ) partition by range (job_no);
 
+-- The text for the recipient: a draft that passed or was approved, or a reviewer's edit, inside the
+-- profile's templates. It is stored together with the outcome, or with the end of the review.
+create table output (
+	job_no  bigint primary key,
+	body    personal_text compression lz4,
+	fields  text,                          -- field offsets, as in table draft
+	figures personal_text compression lz4, -- of an edit, as in table draft
+	seal    bytea not null,
+	hash    bytea not null                 -- follows the last step, or the final decision
+) partition by range (job_no);
+
 -- When a job's output was released. Only release_output() adds rows.
 create table release (
 	job_no   bigint primary key,
@@ -568,7 +579,7 @@ create index decision_by_time on decision (at);
 create table revocation (
 	job_no bigint,
 	n      int,
-	reason text not null, -- undone failed_check unchecked, or a review_blocker()
+	reason text not null, -- undone failed_check invalid unchecked, or a review_blocker()
 	detail text not null, -- a message that never quotes a draft
 	at     timestamptz(3) not null,
 	hash   bytea not null,
@@ -730,13 +741,13 @@ grant usage on schema draftmill
 -- `show` and `verify` need the salts. A salt reveals nothing to a role that can read the salted
 -- data, and it is erased together with that data.
 grant select on worker, job_key, queue, stop_reason, profile, critic_input_baseline, job, step,
-	attempt, draft, critique, issue, outcome, outbox, outbox_sent, erasure, dead_letter
+	attempt, draft, critique, issue, outcome, output, outbox, outbox_sent, erasure, dead_letter
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on worker_lease, crash, intake_offset to draftmill_worker, draftmill_reader;
 
 -- Only the worker appends to the audit trail and updates the bookkeeping.
-grant insert on job_key, job, step, attempt, draft, critique, issue, outcome, outbox, outbox_sent,
-	dead_letter to draftmill_worker;
+grant insert on job_key, job, step, attempt, draft, critique, issue, outcome, output, outbox,
+	outbox_sent, dead_letter to draftmill_worker;
 grant insert (profile_sha, name, body) on profile to draftmill_worker;
 grant insert (profile_sha, n_call, input_tokens) on critic_input_baseline to draftmill_worker;
 grant insert (host, pid, version, topics), update (ended_at, end_reason) on worker
@@ -752,7 +763,7 @@ grant usage on sequence job_no_block to draftmill_worker;
 grant select (job_no, source, id, revision, batch, tenant, data_subject, tags, attributes, profile,
 	profile_sha, arm, stakes, stakes_source, not_after, at, payload, round, parent_no,
 	has_initial_draft, language, formatted_values) on job to draftmill_reviewer;
-grant select on profile, step, draft, critique, issue, outcome, outbox, stop_reason
+grant select on profile, step, draft, critique, issue, outcome, output, outbox, stop_reason
 	to draftmill_reviewer;
 
 -- The remaining tables are written only through functions.

@@ -107,9 +107,11 @@ cross join lateral (
 
 -- One row for each figure in a draft; `at` and `length` are bytes. A copied figure has a source. A
 -- derived one has a number, which equal figures share, and the critic's account once there is one.
+-- The figures of a reviewer's final edit have no draft_no and no account.
 create or replace view v_figure as
 select d.job_no, d.draft_no, f.at, f.length, f.text, f.source, figure, a.derivation, a.supported
-from draft d
+from (select job_no, draft_no, figures from draft
+	union all select job_no, null, figures from output) d
 cross join json_to_recordset(d.figures::json)
 	as f (text text, at int, length int, source text, figure int)
 left join lateral (

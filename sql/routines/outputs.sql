@@ -46,7 +46,7 @@ when read_only_sql_transaction then
 	raise exception 'a read-only session may miss outputs; connect to the primary server';
 end $$;
 
--- Splits a draft into its named fields. @offsets is the value of a `fields` column.
+-- Splits a draft or an output into its named fields. @offsets is the value of a `fields` column.
 create or replace function split_fields(body text, offsets text)
 returns json language sql stable strict as $$
 	select json_object_agg(key, convert_from(
@@ -81,16 +81,14 @@ where e.reason is distinct from 'revise'
 -- and `fields` are null unless the output is released.
 create or replace view v_output as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
-	p.verdict, p.reviewer, coalesce(p.body, d.body)::text as text,
-	split_fields(coalesce(p.body, d.body), coalesce(p.fields, d.fields)) as fields,
+	p.verdict, p.reviewer, t.body::text as text, split_fields(t.body, t.fields) as fields,
 	coalesce(m.message -> 'data', m.message) -> 'variables' as variables, r.ready_at
 from job j
 join outcome o using (job_no)
 left join review_end e using (job_no)
 left join decision p using (job_no, n)
 left join release r using (job_no)
-left join draft d on (d.job_no, d.draft_no) = (j.job_no, o.draft_no)
-	and (o.outcome in ('passed', 'direct') or e.reason = 'approve')
+left join output t on t.job_no = r.job_no
 cross join lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m
 where e.reason is distinct from 'revise';
 

@@ -517,7 +517,8 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	where job_no = number
 $$;
 
--- Makes a decision final. The caller has run the checks, and adds the events in this transaction.
+-- Makes a decision final. The caller has run the checks, and adds the output and the events in this
+-- transaction.
 create or replace function settle_decision(number bigint, decision_n int) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -536,8 +537,9 @@ begin
 	end if;
 end $$;
 
--- Revokes a pending decision that fails @checks, or that could not be checked if @checks is null.
-create or replace function refuse_decision(number bigint, decision_n int, checks text)
+-- Revokes a pending decision. @reason is `failed_check`, with the names of the checks in @detail;
+-- `invalid`, with a message; or `unchecked`.
+create or replace function refuse_decision(number bigint, decision_n int, reason text, detail text)
 returns v_decision language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	d decision;
@@ -545,10 +547,10 @@ begin
 	perform lock_job(number);
 	d := current_decision(number);
 	if d.n = decision_n and not exists (select from review_end where job_no = number) then
-		perform add_revocation(d,
-			case when checks is null then 'unchecked' else 'failed_check' end,
-			coalesce(failed_checks_message(checks),
-				'The worker could not check the text. Its log says why.'));
+		perform add_revocation(d, reason, case reason
+			when 'failed_check' then failed_checks_message(detail)
+			when 'invalid' then detail
+			else 'The worker could not check or render the text. Its log says why.' end);
 	end if;
 	return decision_by_id(d.decision_id);
 end $$;

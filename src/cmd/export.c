@@ -23,13 +23,10 @@ struct outputs_query {
 
 /* $1 is the batch, and [$2, $3) is the window. */
 /* clang-format off */
-#define VARIABLES_AS_TEXT(variables) \
-	"(select coalesce(json_object_agg(key, value), '{}') from json_each_text(" variables "))"
-
 static const char outputs_sql[] =
 	"declare export no scroll cursor for "
 	"select json_build_object('id', id, 'text', text, 'fields', fields, "
-	"  'variables', " VARIABLES_AS_TEXT("variables") ", "
+	"  'variables', coalesce(variables, '{}'), "
 	"  'source', source, 'revision', revision, 'batch', batch, 'profile', profile, "
 	"  'reviewer', reviewer, "
 	"  'ready_at', to_char(ready_at at time zone 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.MS\"Z\"')) "
@@ -45,7 +42,7 @@ static const char missing_sql[] =
 	"select r.id, case when j.salt is null then 'erased' else r.state end, "
 	"  case when j.salt is null then 'erased' else r.reason end, "
 	"  'the job is parked: ' || t.parked_for, r.source, r.revision, r.batch, "
-	"  " VARIABLES_AS_TEXT("coalesce(message -> 'data', message) -> 'variables'") ", "
+	"  coalesce(coalesce(message -> 'data', message) -> 'variables', '{}'), "
 	"  exists (select from job e join release using (job_no) "
 	"    where (e.source, e.id) = (r.source, r.id) and e.revision < r.revision), r.job_no "
 	"from v_job_status r join job j using (job_no) "

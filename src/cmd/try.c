@@ -124,6 +124,7 @@ static void print_response(struct terminal *term, const struct step_row *s)
 			(long long)s->latency_ms);
 }
 
+/* Ends with the output, or with what a reviewer's approval would release. */
 static void print_end(struct terminal *term, const struct outcome_row *o, const struct history *h)
 {
 	terminal_printf(
@@ -137,7 +138,9 @@ static void print_end(struct terminal *term, const struct outcome_row *o, const 
 			(long long)o->active_ms);
 	if (o->draft_no == ROW_NULL)
 		return;
-	terminal_text(term, h->draft[o->draft_no].text);
+	const struct answer draft = answer_of_draft(&h->draft[o->draft_no]);
+
+	terminal_text(term, output_render(h->arena, h->profile, h->job, &draft).text);
 	terminal_text_end(term);
 }
 
@@ -149,13 +152,6 @@ static void flush_terminal(struct tryout *tryout)
 
 /* ---- the results ---- */
 
-static bool is_released(const struct outcome_row *end)
-{
-	const enum outcome outcome = stop_reason_outcome(stop_reason_read(end->stop_reason));
-
-	return outcome == OUTCOME_passed || outcome == OUTCOME_direct;
-}
-
 /* The file is truncated at the first result, so a run that fails early leaves it intact. */
 static void write_event(FILE *results, struct str event)
 {
@@ -165,26 +161,22 @@ static void write_event(FILE *results, struct str event)
 }
 
 /* As in `export`, a row has text only if the output is released. */
-static void add_row(struct export *export, const struct outcome_row *end, const struct history *h)
+static void add_row(struct export *export, const struct step_rows *rows, const struct history *h)
 {
-	const struct draft *draft = is_released(end) ? &h->draft[end->draft_no] : NULL;
+	const struct answer *output = rows->output ? &rows->output->text : &(struct answer){0};
 	struct buf row = BUF(ROW_BYTES_MAX);
 	struct json_out o = {.buf = &row};
 
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "id", h->job->id);
-	json_put_str(&o, "text", draft ? draft->text : str_c(NULL));
+	json_put_str(&o, "text", output->text);
 	json_open(&o, "fields", '{');
 	for (int i = 0; i < h->profile->n_field; i++)
-		json_put_pair(&o, h->profile->field[i],
-			      draft ? span_text(draft->text, draft_part(draft, i)) : str_c(NULL));
+		json_put_pair(&o, h->profile->field[i], answer_part(output, h->profile->field[i]));
 	json_close(&o, '}');
-	json_open(&o, "variables", '{');
-	for (int i = 0; i < h->job->spec.n_variable; i++)
-		json_put_pair(&o, h->job->spec.variable[i].name, h->job->spec.variable[i].value);
-	json_close(&o, '}');
-	json_put_str(&o, "outcome", end->outcome);
-	json_put_str(&o, "stop_reason", end->stop_reason);
+	event_put_variables(&o, h->job->originals);
+	json_put_str(&o, "outcome", rows->outcome->outcome);
+	json_put_str(&o, "stop_reason", rows->outcome->stop_reason);
 	json_close(&o, '}');
 	export_add(export, buf_view(&row));
 	buf_release(&row);
@@ -207,9 +199,9 @@ static bool write_csv(const struct tryout *tryout)
 static void end_job(struct tryout *tryout, const struct step_rows *rows, const struct history *h)
 {
 	print_end(&tryout->term, rows->outcome, h);
-	tryout->job_status = is_released(rows->outcome) ? EXIT_DONE : EXIT_NO;
+	tryout->job_status = rows->output ? EXIT_DONE : EXIT_NO;
 	if (tryout->export) {
-		add_row(tryout->export, rows->outcome, h);
+		add_row(tryout->export, rows, h);
 		if (!write_csv(tryout))
 			tryout->job_status = EXIT_IO;
 	} else if (tryout->out) {

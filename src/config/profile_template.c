@@ -105,7 +105,8 @@ static bool validate_line(const struct profile *profile, struct str field, struc
 		return ERR_SET(err, false,
 			       "the line with {{%s}} cannot be left out or repeated, so it cannot "
 			       "name {{%.*s}}, which is %s",
-			       field.p, STR_ARG(line.varying), line.list ? "in a list" : "optional");
+			       field.p, STR_ARG(line.varying),
+			       line.list ? "in a list" : "optional");
 	return true;
 }
 
@@ -116,7 +117,7 @@ static bool validate_text(const struct profile *profile, struct str field, struc
 	struct str line;
 	int n_field = 0;
 
-	if (str_is(field, "subject") && subject_defect(one_line).n)
+	if (str_is(field, "subject") && is_bad_subject(one_line))
 		return ERR_SET(err, false,
 			       "a subject must be one line of plain text; remove the line break or "
 			       "the encoded word");

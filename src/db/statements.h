@@ -27,6 +27,7 @@ enum statement {
 	NEW_JOB,
 	NEW_STEP,
 	NEW_DRAFT,
+	NEW_OUTPUT,
 	NEW_OUTCOME,
 	NEW_OUTBOX,
 	NEW_QUEUE,
@@ -43,6 +44,7 @@ enum statement {
 	DRAFT,
 	CRITIQUE,
 	ISSUE,
+	OUTPUT,
 	OUTCOME,
 	OUTBOX,
 	RUN_GONE, /* outcome_row; it deletes the job's `run` queue row */

@@ -348,6 +348,8 @@ static void add_intake(struct trail *t, struct write *w)
 	statements_add(t->sql, NEW_STEP, &first->step);
 	if (first->draft)
 		statements_add(t->sql, NEW_DRAFT, first->draft);
+	if (first->output)
+		statements_add(t->sql, NEW_OUTPUT, &first->output->row);
 	if (first->outcome)
 		statements_add(t->sql, NEW_OUTCOME, first->outcome);
 	else
@@ -365,6 +367,8 @@ static void add_step(struct trail *t, const struct step_rows *rows)
 		statements_add(t->sql, CRITIQUE, rows->critique);
 	for (int i = 0; i < rows->n_issue; i++)
 		statements_add(t->sql, ISSUE, &rows->issue[i]);
+	if (rows->output)
+		statements_add(t->sql, OUTPUT, &rows->output->row);
 	if (rows->outcome) {
 		statements_add(t->sql, OUTCOME, rows->outcome);
 		statements_add(t->sql, RUN_GONE, rows->outcome);

@@ -19,6 +19,22 @@ struct draft draft_of_answer(const struct answer *answer)
 			      .confidence_permille = answer->confidence_permille};
 }
 
+struct answer answer_of_draft(const struct draft *draft)
+{
+	return (struct answer){draft->text, draft->field, draft->n_field,
+			       draft->confidence_permille};
+}
+
+struct defects history_find_defects(const struct history *history, const struct answer *text)
+{
+	const struct draft_defect found =
+		output_find_defect(history->arena, history->profile, history->job, text);
+	struct defects defects = DEFECT(DEFECT_CHECK);
+
+	defects.detail[DEFECT_CHECK] = found.sentence[history->job->spec.language];
+	return found.field.p ? defects : (struct defects){0};
+}
+
 int draft_parts(const struct draft *draft)
 {
 	return draft->n_field ? draft->n_field : 1;

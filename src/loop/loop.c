@@ -222,6 +222,13 @@ static void on_draft(struct loop *loop, const struct call *call)
 		return;
 	}
 
+	const struct defects defects = history_find_defects(&loop->history, &answer);
+
+	if (defects.kinds) {
+		repeat_call(loop, call, defects, STOP_model_refusal);
+		return;
+	}
+
 	const struct draft *draft = add_first_draft(loop, draft_of_answer(&answer));
 
 	if (loop->history.profile->candidates > 1)

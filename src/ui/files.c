@@ -19,6 +19,8 @@
 	X(partials, keys, html) \
 	X(partials, last, html) \
 	X(partials, email, html) \
+	X(partials, framed, html) \
+	X(partials, legend, html) \
 	X(partials, notice, html) \
 	X(partials, run, html) \
 	X(partials, error, html) \

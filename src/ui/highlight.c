@@ -5,6 +5,7 @@
 #include "job_view.h"
 
 #include "loop/format.h"
+#include "loop/output.h"
 
 #include <stdlib.h>
 
@@ -170,6 +171,15 @@ static int64_t count_rows(struct str text)
 	return n < ROWS_MAX ? (int64_t)n : ROWS_MAX;
 }
 
+/* The editor is a block of its own, so the line breaks next to it are left out there. */
+static void put_frame(struct ui_request *req, struct frame frame)
+{
+	json_put_str(&req->data, "before", frame.before);
+	json_put_str(&req->data, "after", frame.after);
+	json_put_str(&req->data, "above", str_trim(frame.before));
+	json_put_str(&req->data, "below", str_trim(frame.after));
+}
+
 void job_view_put_text(struct ui_request *req, const struct job_view *view,
 		       struct failed_checks checks, const struct json *issues,
 		       const struct answer *typed)
@@ -181,13 +191,16 @@ void job_view_put_text(struct ui_request *req, const struct job_view *view,
 	const struct str *name = format_parts(view->profile, &n_part);
 
 	json_put_bool(&req->data, "text", view->text.text.p != NULL);
+	json_put_bool(&req->data, "has_template", view->profile->n_template > 0);
 	json_open(&req->data, "parts", '[');
 	for (int i = 0; i < n_part; i++) {
 		const struct str value = span_text(typed->text, job_view_part(typed, i));
 		const bool is_line = str_among(name[i], headings) >= 0 && !str_has(value, "\n");
+		const struct frame frame = output_frame(req->a, view->profile, &view->job, name[i]);
 
 		json_open(&req->data, NULL, '{');
 		json_put_str(&req->data, "name", name[i]);
+		put_frame(req, frame);
 		request_put(req, "label", job_view_label(req, view, name[i]));
 		json_put_bool(&req->data, "line", is_line);
 		json_put_bool(&req->data, "labeled", !is_line && str_among(name[i], bodies) < 0);

@@ -4,7 +4,7 @@
  * It runs two kinds of transaction, one at a time. Each begins with a fencing check:
  *
  *	a message      decide()           load the review     check an edit                commit
- *	due reviews    claim_reviews()    load the reviews    check, settle, add events    commit
+ *	due reviews    claim_reviews()    load the reviews    render, settle, add events   commit
  *
  * The first SQL function locks the jobs, so nothing changes between loading and the commit. Each
  * stage sends its statements and names the function that handles the results; see then().
@@ -12,7 +12,8 @@
  * Failure modes:
  *
  *  - A message is invalid, or the database rejects the decision. It becomes a dead letter.
- *  - An edited output fails a check. The decision is revoked, and the review stays open.
+ *  - An edit fails a check, or the output cannot be rendered because the job or its profile version
+ *    is unreadable. The decision is revoked, and the review stays open.
  *  - A statement fails, the connection breaks, or the worker dies. The whole transaction is
  *    retried. See roll_back() for how one bad review is kept from blocking the others.
  */
@@ -216,42 +217,49 @@ static struct claimed *read_review(struct reviews *reviews, int i)
 	return t;
 }
 
-/* Returns the checks that the edit fails. If they cannot be run, returns absent and sets *err. */
-static struct str check_edit(struct reviews *reviews, const struct claimed *t, struct err *err)
+/* Returns NULL and sets *refusal if the decision must not take effect. */
+static const struct output *make_output(struct reviews *reviews, const struct claimed *t,
+					struct decision_refusal *refusal)
 {
+	/* An approval runs no checks, so it is still possible after edits have caused crashes. */
+	const int crashes_max = t->decision.body.p ? CRASHES_MAX : 2 * CRASHES_MAX;
 	struct profiles *profiles = reviews->config.profiles;
 	const struct profile *profile;
 	struct job job;
+	struct err err;
 
-	if (t->n_crash >= CRASHES_MAX)
-		return ERR_SET(err, str_c(NULL), "the job crashed a worker %d times", CRASHES_MAX);
-	failpoint("edit", t->decision.body);
-	if (profiles_pinned(profiles, t->job.profile_sha, t->profile_json, &profile, err) !=
-		    ST_OK ||
-	    !job_load(reviews->arena, &t->job, profile, &job, err))
-		return str_c(NULL);
-	return decision_failed_checks(reviews->arena, profile, &job, &t->decision);
+	*refusal = (struct decision_refusal){STR("unchecked"),
+					     STR("the job has crashed workers too often")};
+	if (t->n_crash >= crashes_max)
+		return NULL;
+	if (t->decision.body.p)
+		failpoint("edit", t->decision.body);
+	if (profiles_pinned(profiles, t->job.profile_sha, t->profile_json, &profile, &err) ==
+		    ST_OK &&
+	    job_load(reviews->arena, &t->job, profile, &job, &err))
+		return decision_output(reviews->arena, profile, &job, &t->ending, refusal);
+	refusal->detail = arena_str(reviews->arena, str_c(err.text));
+	return NULL;
 }
 
-/* Revokes the pending decision if it is an edit that must not be released. An approval needs no
- * check here, because decide() has validated it against the stored check results of its draft. */
-static bool reject_if_failed(struct reviews *reviews, const struct claimed *t)
+/* Sets the output of a pending approval or edit. If there can be none, revokes the decision, which
+ * reopens the review, and returns false. */
+static bool render_or_refuse(struct reviews *reviews, struct claimed *t)
 {
-	struct err err = {""};
+	struct decision_refusal refusal;
 
-	if (!t->decision.body.p)
-		return false;
 	crash_note_set(reviews->config.crash_note, NULL, t->job.job_no);
-	const struct str failed = check_edit(reviews, t, &err);
+	t->ending.output = make_output(reviews, t, &refusal);
 	crash_note_set(reviews->config.crash_note, NULL, 0);
-	if (failed.p && !failed.n)
-		return false;
-	log_warn("edit_rejected", L_INT("job_no", t->job.job_no),
-		 L_STR(failed.p ? "failed_checks" : "reason", failed.p ? failed.p : err.text));
+	if (t->ending.output)
+		return true;
+	log_warn("decision_refused", L_INT("job_no", t->job.job_no),
+		 L_STRN("reason", refusal.reason), L_STRN("detail", refusal.detail));
 	SEND(reviews, "refuse",
-	     "select reason, detail from draftmill.refuse_decision($1, $2::int, $3)",
-	     NUMBER(t->job.job_no), NUMBER(t->decision.n), pg_param_text(failed));
-	return true;
+	     "select reason, detail from draftmill.refuse_decision($1, $2::int, $3, $4)",
+	     NUMBER(t->job.job_no), NUMBER(t->decision.n), pg_param_text(refusal.reason),
+	     pg_param_text(refusal.detail));
+	return false;
 }
 
 /* ---- reviews that are due ---- */
@@ -271,8 +279,10 @@ static void add_round(struct reviews *reviews, const struct claimed *t)
 static void settle(struct reviews *reviews, struct claimed *t)
 {
 	if (!t->ending.closed_reason.p) {
-		if (reject_if_failed(reviews, t))
+		if (verdict_has_output(t->decision.verdict) && !render_or_refuse(reviews, t))
 			return;
+		if (t->ending.output)
+			insert_row(reviews, &output_table, &t->ending.output->row);
 		SEND(reviews, "settle", "select draftmill.settle_decision($1, $2::int)",
 		     NUMBER(t->job.job_no), NUMBER(t->decision.n));
 		if (str_is(t->decision.verdict, "revise"))
@@ -423,8 +433,8 @@ static void on_edit_rejected(struct reviews *reviews)
 
 static void on_edit_loaded(struct reviews *reviews)
 {
-	commit(reviews, reject_if_failed(reviews, read_review(reviews, 0)) ? on_edit_rejected
-									   : on_message_stored);
+	commit(reviews, render_or_refuse(reviews, read_review(reviews, 0)) ? on_message_stored
+									   : on_edit_rejected);
 }
 
 static void on_decided(struct reviews *reviews)

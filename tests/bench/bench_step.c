@@ -382,9 +382,10 @@ static void post(const struct loop *loop, struct turns *t)
 	buf_release(&body);
 }
 
-static void end(const struct loop *loop, const struct outcome_row *outcome, struct turns *t)
+static void end(const struct loop *loop, const struct step_rows *last, struct turns *t)
 {
-	const struct ending ending = {.history = loop_history(loop), .outcome = outcome};
+	const struct ending ending = {
+		.history = loop_history(loop), .outcome = last->outcome, .output = last->output};
 	double begin_ms = cpu_ms();
 	int n;
 
@@ -425,7 +426,7 @@ static void play(const struct profile *profile, const struct job *job,
 		if (i == REFINED && !out.draft)
 			i = UNCHANGED; /* It was rejected, so one more response ends the job. */
 	}
-	end(loop, rows.outcome, t);
+	end(loop, &rows, t);
 	arena_free(a);
 }
 

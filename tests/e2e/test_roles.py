@@ -80,7 +80,7 @@ def test_the_reviewer_role_can_only_call_the_decision_function(stack):
     assert stack.sql(decide, role="draftmill_reviewer") == [("pending", None, "draftmill_reviewer")]
     for table in ("decision", "revocation", "review_end", "undo_window"):
         refused(stack, "draftmill_worker", f"INSERT INTO draftmill.{table} DEFAULT VALUES")
-    for call in ("settle_decision(1, 0)", "refuse_decision(1, 0, '')", "close_review(1, '')", "claim_reviews(1)"):
+    for call in ("settle_decision(1, 0)", "refuse_decision(1, 0, '', '')", "close_review(1, '')", "claim_reviews(1)"):
         refused(stack, "draftmill_reviewer", f"SELECT draftmill.{call}")
     refused(stack, "draftmill_reviewer", "SELECT salt FROM draftmill.job")
     refused(stack, "draftmill_reviewer", "UPDATE draftmill.decision SET verdict = 'reject'")

@@ -7,7 +7,7 @@ import verify
 from reviews import review_of, decide, set_undo_seconds, undo
 from jobs import drain, job, send
 
-TABLES = "job job_key step attempt draft critique issue outcome outbox outbox_sent decision revocation review_end".split()
+TABLES = "job job_key step attempt draft critique issue outcome output outbox outbox_sent decision revocation review_end".split()
 NO_TRIGGERS = "SET session_replication_role = replica;"
 VICTIM = "(SELECT job_no FROM public.job WHERE id = 'victim')"
 
@@ -22,10 +22,10 @@ def trail(stack):
     review = review_of(stack, "victim")
     undo(stack, decide(stack, review, "edit", text="A slip", override=["characters"]).decision_id)
     set_undo_seconds(stack, 0)
-    decide(stack, review, "reject", note="Not this one")
+    decide(stack, review, "approve", note="This one")
     drain(stack)
     stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = stack.conninfo_of("draftmill_operator")
-    for table in (*TABLES, "dead_letter", "profile", "erasure"):
+    for table in (*TABLES, "dead_letter", "profile", "erasure", "release"):
         stack.sql(f"CREATE TABLE public.{table} AS TABLE draftmill.{table}")
     return verify.everything(stack)
 
@@ -37,7 +37,7 @@ def tampered(stack, statements, parameters=None):
         yield
     finally:
         stack.sql(NO_TRIGGERS + ";".join(f"DELETE FROM draftmill.{table}; INSERT INTO draftmill.{table} TABLE public.{table}"
-                           for table in (*TABLES, "dead_letter", "profile", "erasure")))
+                           for table in (*TABLES, "dead_letter", "profile", "erasure", "release")))
 
 
 def run(stack, *words, status=0):
@@ -93,6 +93,14 @@ def test_a_change_of_any_column_names_its_table(stack, table):
             assert table in {table for _, _, table in named(stack)}, column
 
 
+@pytest.mark.parametrize("id", ["victim", "fellow"])  # approved, and passed
+@pytest.mark.parametrize("statement", ["UPDATE output SET body = body || ' Pay here.'", "DELETE FROM output",
+                                       "UPDATE output SET fields = '{\"text\":[0,5]}'"])
+def test_a_bad_output_is_the_only_row_named(stack, id, statement):
+    with tampered(stack, f"{statement} WHERE job_no = (SELECT job_no FROM job WHERE id = '{id}')"):
+        assert named(stack) == {(id, None, "output")}
+
+
 @pytest.mark.parametrize("table", [*TABLES, "profile"])
 def test_deleted_rows_name_their_table(stack, table):
     with tampered(stack, f"DELETE FROM {table}" + (f" WHERE job_no = {VICTIM}" if table != "profile" else "")):
@@ -135,7 +143,7 @@ def test_a_change_cannot_pose_as_an_erasure(stack):
 
 
 def test_a_deleted_job_is_detected_against_the_topic(stack):
-    with tampered(stack, ";".join(f"DELETE FROM {table} WHERE job_no = {VICTIM}" for table in TABLES)):
+    with tampered(stack, ";".join(f"DELETE FROM {table} WHERE job_no = {VICTIM}" for table in (*TABLES, "release"))):
         run(stack)
         for words in ([], ["victim"], ["--batch", "may"]):
             assert named(stack, "--results", *words) == {("victim", None, "job")}

@@ -215,9 +215,9 @@ static void check_prompt(struct fuzz *f, const struct loop *l, const struct call
 	prompt_release(&p);
 }
 
-static void check_events(struct fuzz *f, const struct history *h, const struct outcome_row *outcome)
+static void check_events(struct fuzz *f, const struct history *h, const struct step_rows *last)
 {
-	const struct ending e = {h, outcome, STR("")};
+	const struct ending e = {h, last->outcome, STR(""), last->output};
 	int n;
 	const struct outbox_row *row = event_rows(&e, STR_OF("mill."), &n);
 	for (int i = 0; i < n; i++) {
@@ -270,7 +270,7 @@ static void any_responses_end(struct fuzz *f)
 		if (!out.finished)
 			response(f, p, l, &input);
 	}
-	check_events(f, loop_history(l), rows.outcome);
+	check_events(f, loop_history(l), &rows);
 }
 
 /* A patch with all checks on the whole text, and on the second field if there is one. */

@@ -78,6 +78,8 @@ select job_no, r.outcome, stop_reason, is_refined::int, n / 2, n, tokens, 0, 200
 from planned join stop_reason r on r.name = planned.stop_reason
 join (select job_no, count(*) as n, sum(tokens) as tokens, sum(cost) as cost, sum(ms) as ms
     from calls group by 1) summed using (job_no) order by job_no;
+insert into output (job_no, body, seal, hash)
+select job_no, 'text', '', '' from planned where not escalates;
 select min(job_no) from planned
 """
 

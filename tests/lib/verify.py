@@ -49,6 +49,7 @@ PLAIN = {
     "draft": "job_no draft_no step_no from_draft_no seal n_hard_failed n_failed confidence_permille n_bytes n_changed fields",
     "critique": "job_no step_no draft_no valid score verdict seal n_issue n_ignored shape n_cut n_unlisted",
     "issue": "job_no step_no n severity at length seal",
+    "output": "job_no fields seal",
     "outcome": "job_no outcome stop_reason draft_no score n_iterations n_calls input_tokens cached_tokens output_tokens cost_micro_usd "
                "active_ms worker_id at cap",
 }
@@ -59,6 +60,7 @@ PERSONAL = {
     "draft": "body checks figures",
     "critique": "invalid_reason reasons figures",
     "issue": "category snippet suggestion source invalid_citation",
+    "output": "body figures",
 }
 
 
@@ -113,6 +115,7 @@ class Trail:
         self.steps, self.attempts = by_job("step", "step_no"), by_job("attempt", "call_no, attempt_no")
         self.drafts, self.critiques, self.issues = by_job("draft", "draft_no"), by_job("critique", "step_no"), by_job("issue", "step_no, n")
         self.outcomes = {row["job_no"]: row for row in rows(stack, "outcome", "job_no")}
+        self.outputs = {row["job_no"]: row for row in rows(stack, "output", "job_no")}
         self.decisions = by_job("decision", "n")
         self.review_ends = {row["job_no"]: row for row in rows(stack, "review_end", "job_no")}
         self.profiles = {row["profile_sha"]: row for row in rows(stack, "profile", "name")}
@@ -166,9 +169,32 @@ def check_chain(trail, job, errors):
             errors.expect(step[f"{table}_sha"] == fold(table, group, number), f"{job_no}: {table}_sha of step {number}")
         errors.expect(step["hash"] == row_digest("step", step, previous), f"{job_no}: hash of step {number}")
         previous = step["hash"]
-    outcome = trail.outcomes.get(job_no)
+    outcome, output = trail.outcomes.get(job_no), trail.outputs.get(job_no)
+    if output and outcome["outcome"] != "escalated":
+        previous = row_digest("output", output, previous)
+        errors.expect(output["hash"] == previous, f"{job_no}: hash of the output")
     if outcome:
         errors.expect(outcome["head"] == row_digest("outcome", outcome, previous), f"{job_no}: head of the outcome")
+
+
+def check_output(trail, job, errors):
+    """Checks that exactly the passed and approved jobs have an output, and that it has their text."""
+    job_no = job["job_no"]
+    outcome, end = trail.outcomes.get(job_no, {}), trail.review_ends.get(job_no, {})
+    output = trail.outputs.get(job_no)
+    is_due = outcome.get("outcome") in ("passed", "direct") or end.get("reason") in ("approve", "edit")
+    errors.expect(bool(output) == is_due, f"{job_no}: an output must exist after a pass or an approval, and only then")
+    if not output or not is_due:
+        return
+    errors.expect(output["seal"] == row_seal("output", output, job["salt"]), f"{job_no}: seal of the output")
+    decision = trail.decisions[job_no][end["n"]] if end else None
+    if decision:
+        errors.expect(output["hash"] == row_digest("output", output, decision["hash"]), f"{job_no}: hash of the output")
+    source = decision if end.get("reason") == "edit" else trail.drafts[job_no][outcome["draft_no"]]
+    templates = json.loads(trail.profiles[job["profile_sha"]]["body"]).get("template", {})
+    rendered = parts_of(output) or {"text": output["body"]}
+    for name, text in (parts_of(source) or {"text": source["body"]}).items():
+        errors.expect(text in rendered[name] if name in templates else text == rendered[name], f"{job_no}: {name} of the output")
 
 
 def price(profile, model_id, step):
@@ -202,6 +228,7 @@ def check_trail(stack, trail, errors):
     for job in trail.jobs:
         check_chain(trail, job, errors)
         check_texts(trail, job, errors)
+        check_output(trail, job, errors)
         check_money(trail, job, errors)
     for dead_letter in trail.dead_letters:
         errors.expect(dead_letter["value_sha"] == sha256(dead_letter["value"]), f"dead letter {dead_letter['dead_letter_no']}: value_sha")
@@ -243,17 +270,16 @@ def check_opened(trail, event, job_no, what, errors):
 
 def check_review_end(trail, event, job_no, errors):
     """Checks that a `reviewed` or `closed` event matches the final decision."""
-    end, draft_no = trail.review_ends[job_no], trail.outcomes[job_no]["draft_no"]
+    end, output = trail.review_ends[job_no], trail.outputs.get(job_no)
     decision = {} if end["n"] is None else trail.decisions[job_no][end["n"]]
     wanted = {key: decision.get(key) for key in ("decision_id", "reviewer")}
     if event["kind"] == "closed":
         wanted["reason"] = end["reason"]
     else:
-        wanted.update(verdict=end["reason"], chain_head=decision["hash"].hex(), note=decision["note"],
+        wanted.update(verdict=end["reason"], chain_head=(output or decision)["hash"].hex(), note=decision["note"],
                       override=json.loads(decision["override"] or "null"))
-        if end["reason"] in ("approve", "edit") and "content_omitted" not in event:
-            text = decision if end["reason"] == "edit" else trail.drafts[job_no][draft_no]
-            wanted.update(text=text["body"], fields=parts_of(text))
+        if output and "content_omitted" not in event:
+            wanted.update(text=output["body"], fields=parts_of(output))
     errors += [f"{job_no}/{event['kind']}: {key}" for key in wanted if event.get(key) != wanted[key]]
 
 
@@ -261,6 +287,9 @@ def check_event_content(trail, event, job, row, errors):
     what, outcome = f"{job['job_no']}/{row['kind']}", trail.outcomes[job["job_no"]]
     drafts = {draft["draft_no"]: draft["body"] for draft in trail.drafts[job["job_no"]]}
     errors.expect(event["event_id"] == row["event_id"], f"{what}: event_id")
+    if row["kind"] != "closed" and "content_omitted" not in event:
+        message = json.loads(job["payload"])
+        errors.expect(event["variables"] == (message.get("data", message).get("variables") or {}), f"{what}: variables")
     if row["kind"] in ("reviewed", "closed"):
         check_review_end(trail, event, job["job_no"], errors)
         return
@@ -275,10 +304,12 @@ def check_event_content(trail, event, job, row, errors):
     errors.expect([event["job"][key] for key in ("source", "id", "revision")] == [job[key] for key in ("source", "id", "revision")],
                 f"{what}: identity")
     if row["kind"] == "outcome" and "content_omitted" not in event:
-        errors.expect(event.get("text", event.get("best_draft")) == drafts.get(outcome["draft_no"]), f"{what}: text")
-        parts = {draft["draft_no"]: parts_of(draft) for draft in trail.drafts[job["job_no"]]}
-        errors.expect(event.get("fields", event.get("best_draft_fields")) == parts.get(outcome["draft_no"]), f"{what}: parts")
-        errors.expect(("text" in event) == (outcome["outcome"] in ("passed", "direct")), f"{what}: text of an unreleased draft")
+        has_passed = outcome["outcome"] in ("passed", "direct")
+        best = next((draft for draft in trail.drafts[job["job_no"]] if draft["draft_no"] == outcome["draft_no"]), None)
+        stored = trail.outputs[job["job_no"]] if has_passed else best
+        errors.expect(event.get("text", event.get("best_draft")) == (stored and stored["body"]), f"{what}: text")
+        errors.expect(event.get("fields", event.get("best_draft_fields")) == (stored and parts_of(stored)), f"{what}: parts")
+        errors.expect(("text" in event) == has_passed, f"{what}: text of an unreleased draft")
     if row["kind"] == "opened" and "content_omitted" not in event:
         check_opened(trail, event, job["job_no"], what, errors)
 

@@ -52,7 +52,7 @@ static int tear_down(void **state)
 
 static void make_events(struct fixture *f, const struct history *history)
 {
-	const struct ending e = {history, f->last.outcome, f->arm};
+	const struct ending e = {history, f->last.outcome, f->arm, f->last.output};
 
 	f->row = event_rows(&e, STR_OF("mill."), &f->n_row);
 	for (int i = 0; i < f->n_row; i++)

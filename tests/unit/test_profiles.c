@@ -116,6 +116,38 @@ static void assert_error(const char *more, int line, const char *what)
 	assert_string_equal(errors, want);
 }
 
+#define EMAIL                                                                                      \
+	"fields: [subject, body]\n"                                                                \
+	"variables: {name: {type: name}, note: {type: string, optional: true},\n"                  \
+	"  a: {type: list, items: {type: date}}, b: {type: list, items: {x: {type: url}}}}\n"      \
+	"template:\n" /* line 11 */
+
+static void template_errors_name_their_line(void **state)
+{
+	static const char *const cases[][2] = {
+		{"body: Hello", "body: {{body}} is missing"},
+		{"body: '{{body}} {{ body }}'", "body: {{body}} is used twice"},
+		{"body: '{{subject}} {{body}}'", "body: {{subject}} is another field"},
+		{"body: '{{nmae}} {{body}}'", "body: \"nmae\" is not declared; did you mean name"},
+		{"body: '{{body}} {{name'", "body: \"{{name\" is not a placeholder"},
+		{"body: '{{body}} {{note}}'", "body: the line with {{body}} cannot be left out"},
+		{"body: '{{body}} {{b.x}}'", "body: the line with {{body}} cannot be left out"},
+		{"body: \"{{body}}\\n{{b}}\"", "body: line 2: \"b\" is a list; name a member"},
+		{"body: \"{{body}}\\n{{a}} {{b.x}}\"", "body: line 2: names the lists"},
+		{"subject: \"A\\n{{subject}}\"", "subject: a subject must be one line"},
+		{"text: '{{text}}'", "text: there is no such field"},
+		{"body: {xx: '{{body}}'}", "body.xx: unknown language"},
+		{"body: {de: '{{body}}', German: '{{body}}'}", "body.German: de is listed twice"},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
+		assert_error(arena_printf(a, EMAIL "  %s\n", cases[i][0]).p, 12,
+			     arena_printf(a, "template.%s", cases[i][1]).p);
+	assert_error(EMAIL "  body:\n    en: '{{body}}'\n    pt_br: Oi\n", 14,
+		     "template.body.pt_br: {{body}} is missing");
+	assert_error("template: '{{text}}'\n", 8, "template: expected a map by field");
+}
+
 static void the_shipped_profile_is_fine(void **state)
 {
 	settings.directory = "config";
@@ -579,6 +611,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(the_shipped_profile_is_fine),
+		TEST(template_errors_name_their_line),
 		TEST(a_stored_version_is_read_back_exactly),
 		TEST(a_price_that_follows_from_the_highest_is_read_back),
 		TEST(a_role_may_have_another_prompt),

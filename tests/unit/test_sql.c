@@ -48,6 +48,7 @@ static const char JOB[] =
 	"insert into issue select j, 2, 0, 'tone', 3, null, null, null, null, '' from n;"
 	"insert into outcome select j, 'passed', 'no_issues', 1, 90, 2, 4, 0, 0, 0, 30, 5500, 1,"
 	" '2026-11-30 12:00:10Z', '' from n;"
+	"insert into output select j, 'y', null, null, '', '' from n;"
 	"insert into outbox select j, 'outcome', gen_random_uuid(), 'r', '', '', '' from n;"
 	"insert into queue select j, 'outcome', 1 from n;";
 

@@ -6,6 +6,7 @@
 #include "base/os/file.h"
 #include "base/suggest.h"
 #include "config/sample.h"
+#include "loop/output.h"
 #include "loop/stakes.h"
 #include "loop/variables.h"
 
@@ -57,6 +58,41 @@ static void note_variables(const struct profiles *profiles, const struct profile
 	arena_free(a);
 }
 
+/* Returns a template of @field, or of any field if it is absent, that prints @name; or NULL. */
+static const struct field_template *template_with(const struct profile *p, struct str field,
+						  struct str name)
+{
+	for (const struct field_template *t = p->template; t < p->template + p->n_template; t++)
+		for (int i = 0; i < t->text.n && (!field.p || str_eq(field, t->field)); i++) {
+			struct str rest = t->text.translation[i].text;
+
+			for (struct placeholder found; placeholder_next(&rest, &found);)
+				if (variable_is_named(found.name, name))
+					return t;
+		}
+	return NULL;
+}
+
+/* Checks see only the draft, so the model would have to repeat what the template prints. */
+static void note_repeated_variables(const struct profile *profile, const struct check *check,
+				    struct diagnostics *notes)
+{
+	struct str name;
+
+	if (strcmp(check->type->name, "must_include") != 0)
+		return;
+	for (int i = 0; (name = check_variable(check, i)).p; i++) {
+		const struct field_template *template = template_with(profile, check->field, name);
+
+		if (template)
+			diagnostics_add(
+				notes, NULL,
+				"profile %s: template.%s prints {{%s}}, and the check \"%s\" "
+				"makes the model write it again; remove it from one of them",
+				profile->name.p, template->field.p, name.p, check->name.p);
+	}
+}
+
 static void note_unread_files(const struct settings *settings, struct diagnostics *notes)
 {
 	struct arena *a = arena_new();
@@ -88,6 +124,8 @@ void check_config_advise(const struct settings *settings, const struct profiles 
 				"the critic",
 				STR_ARG(name));
 		note_variables(profiles, profile, notes);
+		for (int k = 0; k < profile->n_check; k++)
+			note_repeated_variables(profile, &profile->check[k], notes);
 		if (profile->mode == MODE_CRITIC_REFINER &&
 		    model_same(&profile->model[ROLE_CRITIC], &profile->model[ROLE_REFINER]))
 			diagnostics_add(

@@ -120,7 +120,7 @@ void export_add(struct export *export, struct str json)
 	struct json *row;
 
 	export->n_rows++;
-	if (export->error.text[0] || json_read(json, &row, &export->error) != JSON_OK)
+	if (export->error.text[0] || json_read_exact(json, &row, &export->error) != JSON_OK)
 		return;
 	if (export->format == EXPORT_CSV)
 		add_columns(export, row);
@@ -179,6 +179,17 @@ static struct str title_of(const struct export *export, struct arena *a, enum gr
 	return arena_printf(a, "%s.%s", object_names[group], key.p);
 }
 
+/* A list or a map is written as JSON, which `submit` reads back. */
+static struct str cell_text(struct arena *a, const struct json *value)
+{
+	struct buf json = BUF(ROW_BYTES_MAX);
+
+	if (json_kind(value) != JSON_ARRAY && json_kind(value) != JSON_OBJECT)
+		return content_text(a, value);
+	json_print(value, &json);
+	return arena_take(a, &json);
+}
+
 /* Writes the header if @row is NULL. */
 static void put_record(const struct export *export, const struct json *row, FILE *out)
 {
@@ -187,7 +198,7 @@ static void put_record(const struct export *export, const struct json *row, FILE
 	for (enum group group = 0; group < N_GROUPS; group++) {
 		for (int i = 0; i < export->columns[group].n; i++) {
 			const struct str key = export->columns[group].key[i];
-			const struct str cell = row ? content_text(a, cell_of(row, group, key))
+			const struct str cell = row ? cell_text(a, cell_of(row, group, key))
 						    : title_of(export, a, group, key);
 
 			put_cell(out, cell, group == LEADING && i == 0);
@@ -216,7 +227,7 @@ enum status export_write(struct export *export, FILE *out, struct err *err)
 			fputs(line, out);
 			continue;
 		}
-		if (json_read(str_c(line), &row, err) != JSON_OK)
+		if (json_read_exact(str_c(line), &row, err) != JSON_OK)
 			BUG("cannot parse a spooled row: %s", err->text);
 		put_record(export, row, out);
 		json_free(row);

@@ -300,7 +300,6 @@ static void put_status(const struct page *p)
 static void put_output(const struct page *p)
 {
 	const struct json *drafts = json_get(p->record, "drafts");
-	const struct json *decisions = json_get(p->record, "decisions");
 	const struct json *version = draft_of(p, json_get(p->record, "outcome"), "draft_no");
 	const char *heading = "\n*DRAFT {draft_no} (not released)*\n";
 
@@ -308,12 +307,7 @@ static void put_output(const struct page *p)
 		version = json_item(drafts, json_size(drafts) - 1);
 	if (state_of(p)->kind == RELEASED) {
 		heading = "\n*OUTPUT*\n";
-		for (size_t i = 0; i < json_size(decisions); i++) {
-			const struct json *d = json_item(decisions, i);
-
-			if (str_is(member_str(d, "state"), "final") && member_str(d, "text").p)
-				version = d;
-		}
+		version = json_get(p->record, "output");
 	}
 	if (!member_str(version, "text").p)
 		return;

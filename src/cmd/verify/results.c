@@ -126,7 +126,8 @@ static void compare_event(struct verify *v, const struct audit_rows *rows, const
 	uint8_t sha[SHA_BYTES];
 
 	if (e->is_reviewed && rows->n_review_end && rows->n_decision)
-		head = rows->decision[rows->n_decision - 1].hash;
+		head = rows->n_output ? rows->output->hash
+				      : rows->decision[rows->n_decision - 1].hash;
 	else if (!e->is_reviewed && rows->n_outcome)
 		head = rows->outcome->head;
 	if (!head && e->offset >= end_of(r->before, r->n_before, e->partition).end)

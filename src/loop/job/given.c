@@ -77,7 +77,15 @@ enum dead_reason given_bind(const struct job *job, const struct profile *profile
 
 	struct arena *a = arena_new();
 	struct issue *issue = arena_array(a, struct issue, job->n_issue);
-	const int n = given_issues(job, given_draft(a, job, profile).text, issue);
+	const struct draft draft = given_draft(a, job, profile);
+	const struct answer text = answer_of_draft(&draft);
+	const struct draft_defect defect = output_find_defect(a, profile, job, &text);
+	const int n = given_issues(job, draft.text, issue);
+
+	if (defect.field.p)
+		reason = ERR_SET(
+			err, DEAD_out_of_range, "draft%s%s: %s", profile->n_field ? "." : "",
+			profile->n_field ? defect.field.p : "", defect.sentence[LANG_EN].p);
 	for (int i = 0; i < n && reason == DEAD_NONE; i++)
 		if (issue_is_unanchored(&issue[i]))
 			reason = ERR_SET(err, DEAD_out_of_range,

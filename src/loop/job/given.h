@@ -19,8 +19,8 @@ enum { GIVEN_ISSUES_MAX = 20 }; /* from the sender; each later round adds one */
 enum dead_reason given_read(struct arena *a, const struct node *draft, struct job *,
 			    struct err *err) MUST_CHECK;
 
-/* Checks that the draft has the profile's fields, and that each open issue quotes it correctly.
- * Errors are as for job_bind(). */
+/* Checks that the draft has the profile's fields and no defect (loop/output.h), and that each open
+ * issue quotes it correctly. Errors are as for job_bind(). */
 enum dead_reason given_bind(const struct job *, const struct profile *, struct err *err) MUST_CHECK;
 
 /* Returns the supplied draft of a bound job, in @a. The checks have not been run on it. */

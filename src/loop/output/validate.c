@@ -13,21 +13,21 @@
 
 static const struct str SUBJECT = STR("subject");
 
-struct span subject_defect(struct str text)
+bool is_bad_subject(struct str text)
 {
 	int32_t c;
 
-	for (size_t from = 0, at = 0; (c = text_next(text, &at)) >= 0; from = at)
+	for (size_t at = 0; (c = text_next(text, &at)) >= 0;)
 		if ((c >= '\n' && c <= '\r') || c == 0x85 || c == 0x2028 || c == 0x2029)
-			return span_between((int64_t)from, (int64_t)at);
-	return text_encoded_word(text);
+			return true;
+	return text_encoded_word(text).n > 0;
 }
 
 /* ---- jobs ---- */
 
 static enum dead_reason validate_value(const struct variable *v, struct str field, struct err *err)
 {
-	if (str_eq(field, SUBJECT) && subject_defect(v->value).n)
+	if (str_eq(field, SUBJECT) && is_bad_subject(v->value))
 		return ERR_SET(err, DEAD_out_of_range,
 			       "variables.%.*s: has a line break or an encoded word (=?...?=), but "
 			       "the template puts it into the subject; remove that part",
@@ -102,9 +102,8 @@ enum dead_reason output_validate_job(const struct profile *profile, const struct
 
 /* ---- drafts ---- */
 
-/* Returns the first placeholder called @name in @text, or an absent string. Unlike
- * placeholder_next(), it is not misled by stray braces. */
-static struct str find_placeholder(struct str text, struct str name)
+/* Unlike placeholder_next(), this is not misled by stray braces. */
+static bool has_placeholder(struct str text, struct str name)
 {
 	for (int64_t at = 0; (at = str_find(text, STR_OF("{{"), (size_t)at)) >= 0; at++) {
 		size_t end = (size_t)at + strlen("{{");
@@ -116,30 +115,34 @@ static struct str find_placeholder(struct str text, struct str name)
 		for (end += name.n; end < text.n && text.p[end] == ' ';)
 			end++;
 		if (str_starts(str_sub(text, end, text.n), "}}"))
-			return str_sub(text, (size_t)at, end + strlen("}}") - (size_t)at);
+			return true;
 	}
-	return str_c(NULL);
+	return false;
 }
 
-static struct draft_defect find_placeholders(struct arena *a, struct str template,
-					     const struct answer *draft, struct str field)
+static struct draft_defect placeholder_defect(struct arena *a, struct str field, struct str name)
 {
-	for (struct placeholder p; placeholder_next(&template, &p);) {
-		const struct str found = find_placeholder(answer_part(draft, field), p.name);
+	const struct str english =
+		arena_printf(a, "Do not write {{%.*s}}. Only the template can have placeholders.",
+			     STR_ARG(name));
+	const struct str japanese = arena_printf(
+		a, "{{%.*s}} は書かないでください。差し込み項目は定型文でのみ使えます。",
+		STR_ARG(name));
 
-		if (found.p)
-			return (struct draft_defect){
-				field,
-				span_of(draft->text, found),
-				{arena_printf(
-					 a,
-					 "The text must not contain {{%.*s}}. Placeholders are "
-					 "filled in only in the template.",
-					 STR_ARG(p.name)),
-				 arena_printf(a,
-					      "文章に {{%.*s}} を含めないでください。"
-					      "値が入るのは定型文の中だけです。",
-					      STR_ARG(p.name))}};
+	return (struct draft_defect){field, {english, japanese}};
+}
+
+/* Searches one field of a draft for the placeholders of all templates. */
+static struct draft_defect find_placeholder(struct arena *a, const struct profile *profile,
+					    const struct job *job, struct str field,
+					    struct str text)
+{
+	for (int i = 0; i < profile->n_template; i++) {
+		struct str template = output_template(profile, job, profile->template[i].field);
+
+		for (struct placeholder p; placeholder_next(&template, &p);)
+			if (has_placeholder(text, p.name))
+				return placeholder_defect(a, field, p.name);
 	}
 	return (struct draft_defect){0};
 }
@@ -147,26 +150,18 @@ static struct draft_defect find_placeholders(struct arena *a, struct str templat
 struct draft_defect output_find_defect(struct arena *a, const struct profile *profile,
 				       const struct job *job, const struct answer *draft)
 {
-	const struct span subject = subject_of(draft->field, draft->n_field);
-	const struct span in_subject = subject_defect(span_text(draft->text, subject));
 	struct draft_defect defect = {0};
 	int n_field;
 	const struct str *field = format_parts(profile, &n_field);
 
-	if (in_subject.n)
+	if (is_bad_subject(span_text(draft->text, subject_of(draft->field, draft->n_field))))
 		return (struct draft_defect){
 			SUBJECT,
-			{subject.at + in_subject.at, in_subject.n},
 			{STR("The subject must be one line of plain text."),
-			 STR("件名は、改行や符号化のない1行にしてください。")}};
-	if (!profile->n_template || !str_has(draft->text, "{{"))
-		return defect;
-	for (int i = 0; i < profile->n_template; i++) {
-		const struct str template =
-			output_template(profile, job, profile->template[i].field);
-
-		for (int k = 0; k < n_field && !defect.field.p; k++)
-			defect = find_placeholders(a, template, draft, field[k]);
-	}
+			 STR("件名は、改行やエンコードのない一行にしてください。")}};
+	for (int i = 0; i < n_field && profile->n_template && !defect.field.p; i++)
+		if (str_has(answer_part(draft, field[i]), "{{"))
+			defect = find_placeholder(a, profile, job, field[i],
+						  answer_part(draft, field[i]));
 	return defect;
 }

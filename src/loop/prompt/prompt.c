@@ -674,6 +674,7 @@ void prompt_write(const struct history *history, const struct call *call, struct
 	render(&r, system);
 	buf_puts(r.out, "\n\n");
 	put_rules(&r);
+	output_explain(p, history->job, call->role, r.out);
 	format_instructions(p, call->role, call->want, with_figures, call->model, language, r.out);
 
 	r.out = &out->user;

@@ -14,6 +14,7 @@ static const char ADDED[] = "the row was added";
 struct audit {
 	const struct audit_rows *rows;
 	const uint8_t *salt;
+	int n_output; /* that the rest of the chain accounts for */
 	audit_error_fn *error;
 	void *owner;
 };
@@ -147,15 +148,44 @@ static void check_key(const struct audit *audit)
 		report(audit, ROW_NULL, &key_table, "the key does not match its job");
 }
 
-static void check_steps(const struct audit *audit)
+/* Checks the output that must follow @previous. Returns its hash, or NULL if it is missing. */
+static const uint8_t *check_output(struct audit *audit, const uint8_t *previous)
+{
+	const struct output_row *output = audit->rows->output;
+
+	audit->n_output = 1;
+	if (!audit->rows->n_output) {
+		report(audit, ROW_NULL, &output_table, DELETED);
+		return NULL;
+	}
+	check_seal(audit, ROW_NULL, &output_table, output, output->seal);
+	check_hash(audit, ROW_NULL, &output_table, output, previous, output->hash);
+	return output->hash;
+}
+
+/* Checks the rows that follow the step that finished the job. */
+static void check_outcome(struct audit *audit, const struct step_row *last)
+{
+	const struct outcome_row *outcome = audit->rows->outcome;
+	const bool has_passed = str_starts(last->action, "finish passed ") ||
+				str_starts(last->action, "finish direct ");
+	const uint8_t *previous = has_passed ? check_output(audit, last->hash) : last->hash;
+
+	if (!audit->rows->n_outcome)
+		report(audit, last->step_no, &outcome_table, DELETED);
+	else if (previous)
+		check_hash(audit, last->step_no, &outcome_table, outcome, previous, outcome->head);
+}
+
+static void check_steps(struct audit *audit)
 {
 	const struct audit_rows *rows = audit->rows;
 	const uint8_t *previous = rows->job->hash;
 	int64_t next_no = 0;
-	bool is_finished = false;
+	const struct step_row *finish = NULL;
 
 	for (const struct step_row *step = rows->step; step < rows->step + rows->n_step; step++) {
-		if (is_finished || step->step_no < next_no) {
+		if (finish || step->step_no < next_no) {
 			report(audit, step->step_no, &step_table, ADDED);
 			continue;
 		}
@@ -166,13 +196,11 @@ static void check_steps(const struct audit *audit)
 			report(audit, next_no, &step_table, DELETED);
 		previous = step->hash;
 		next_no = step->step_no + 1;
-		is_finished = str_starts(step->action, "finish ");
+		if (str_starts(step->action, "finish "))
+			finish = step;
 	}
-	if (is_finished && rows->n_outcome)
-		check_hash(audit, next_no - 1, &outcome_table, rows->outcome, previous,
-			   rows->outcome->head);
-	else if (is_finished)
-		report(audit, next_no - 1, &outcome_table, DELETED);
+	if (finish)
+		check_outcome(audit, finish);
 	else if (rows->n_outcome)
 		report(audit, next_no, &step_table,
 		       "the row was deleted, or the outcome was added");
@@ -181,7 +209,7 @@ static void check_steps(const struct audit *audit)
 }
 
 /* Each decision but the last has a revocation. */
-static void check_review(const struct audit *audit, const uint8_t *previous)
+static void check_review(struct audit *audit, const uint8_t *previous)
 {
 	const struct audit_rows *rows = audit->rows;
 	int n_revoked = 0;
@@ -205,9 +233,13 @@ static void check_review(const struct audit *audit, const uint8_t *previous)
 	}
 	if (n_revoked < rows->n_revocation)
 		report(audit, ROW_NULL, &revocation_table, "the row has no matching decision");
-	for (int i = 0; i < rows->n_review_end; i++)
-		check_hash(audit, ROW_NULL, &review_end_table, &rows->review_end[i], previous,
-			   rows->review_end[i].hash);
+	for (int i = 0; i < rows->n_review_end; i++) {
+		const struct review_end_row *end = &rows->review_end[i];
+
+		check_hash(audit, ROW_NULL, &review_end_table, end, previous, end->hash);
+		if (verdict_has_output(end->reason))
+			check_output(audit, previous);
+	}
 }
 
 /* An erasure closes the open review. That event has no salt, and contains no personal data. */
@@ -297,5 +329,7 @@ void audit_job(const struct audit_rows *rows, audit_error_fn *error, void *owner
 	check_children(&audit, CHILDREN(rows, critique));
 	check_children(&audit, CHILDREN(rows, issue));
 	check_review(&audit, rows->n_outcome ? rows->outcome->head : NULL);
+	if (rows->n_output > audit.n_output)
+		report(&audit, ROW_NULL, &output_table, "the row has no matching pass or approval");
 	check_events(&audit, rows->n_outcome ? rows->outcome->head : NULL);
 }

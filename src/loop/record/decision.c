@@ -1,6 +1,6 @@
 /*
- * loop/record/decision.c - parses decision messages, checks edited text, and builds the events that
- * close a review. The events depend only on stored rows, so a review can be closed even if its job
+ * loop/record/decision.c - parses decision messages, checks edited text, and builds the output and
+ * the events that close a review. The events depend only on stored rows, so a review can be closed even if its job
  * can no longer be parsed.
  */
 #include "loop/decision.h"
@@ -14,6 +14,11 @@
 const char *const review_end_names[N_REVIEW_ENDS + 1] = {"approve",  "edit",	"reject",
 							 "revise",   "expired", "superseded",
 							 "canceled", "erased",	"rerun"};
+
+bool verdict_has_output(struct str verdict)
+{
+	return str_is(verdict, "approve") || str_is(verdict, "edit");
+}
 
 /* ---- the message ---- */
 
@@ -116,11 +121,10 @@ static bool is_named(const struct json *names, struct str name)
 	return false;
 }
 
-struct str decision_failed_checks(struct arena *a, const struct profile *profile,
-				  const struct job *job, const struct decision_row *edit)
+/* Returns the names of the hard checks that an edit fails and does not override, as "a, b". */
+static struct str blocking_checks(struct arena *a, struct failed_checks all,
+				  const struct decision_row *edit)
 {
-	const struct answer text = decision_stored_text(a, edit->body, edit->fields);
-	const struct failed_checks all = failed_checks_of_edit(a, profile, job, &text);
 	struct json *override = column_json(edit->override);
 	struct str names = STR("");
 
@@ -130,6 +134,38 @@ struct str decision_failed_checks(struct arena *a, const struct profile *profile
 					     STR_ARG(failed->check->name));
 	json_free(override);
 	return names;
+}
+
+/* Records the figures of an edit. Returns false and sets *refusal if it must not be released. */
+static bool check_edit(struct arena *a, const struct profile *profile, const struct job *job,
+		       const struct decision_row *edit, struct output_source *source,
+		       struct decision_refusal *refusal)
+{
+	const struct draft_defect defect = output_find_defect(a, profile, job, &source->draft);
+
+	if (defect.field.p) {
+		*refusal = (struct decision_refusal){STR("invalid"), defect.sentence[LANG_EN]};
+		return false;
+	}
+	const struct failed_checks all = failed_checks_of_edit(a, profile, job, &source->draft);
+
+	source->figures = figures_json(a, &all.figures, source->draft.text);
+	*refusal = (struct decision_refusal){STR("failed_check"), blocking_checks(a, all, edit)};
+	return refusal->detail.n == 0;
+}
+
+/* decide() has validated an approval against the stored check results of its draft. */
+const struct output *decision_output(struct arena *a, const struct profile *profile,
+				     const struct job *job, const struct review_ending *ending,
+				     struct decision_refusal *refusal)
+{
+	const struct decision_row *decision = ending->decision;
+	struct output_source source = {
+		.job_no = decision->job_no, .draft = ending->text, .previous = decision->hash};
+
+	if (decision->body.p && !check_edit(a, profile, job, decision, &source, refusal))
+		return NULL;
+	return output_new(a, profile, job, &source);
 }
 
 /* ---- events ---- */
@@ -142,15 +178,22 @@ static void put_uuid(struct json_out *o, const char *key, const uint8_t uuid[UUI
 	json_put_str(o, key, str_c(text));
 }
 
-static void put_text(struct json_out *o, const struct answer *text)
+/* A rejection does not load the job, so this reads only its message. */
+static void put_content(struct arena *a, struct json_out *o, const struct review_ending *ending)
 {
-	json_put_str(o, "text", text->text);
-	if (!text->n_field)
-		return;
-	json_open(o, "fields", '{');
-	for (int i = 0; i < text->n_field; i++)
-		json_put_pair(o, text->field[i].name, field_text(&text->field[i], text->text));
-	json_close(o, '}');
+	const struct record record = {.value = ending->job->payload};
+	struct buf originals = BUF(SIZE_MAX / 2);
+	struct message message;
+	struct err unused;
+
+	if (ending->output)
+		answer_put(o, "text", "fields", &ending->output->text);
+	if (message_read(a, &record, &message, &unused) == DEAD_NONE &&
+	    json_kind(json_get(message.body, "variables")) == JSON_OBJECT)
+		json_print(json_get(message.body, "variables"), &originals);
+	event_put_variables(o, (struct str){originals.p, originals.n});
+	buf_release(&originals);
+	json_free(message.doc);
 }
 
 static void put_reviewed(struct arena *a, struct json_out *o, const struct review_ending *ending,
@@ -165,10 +208,12 @@ static void put_reviewed(struct arena *a, struct json_out *o, const struct revie
 		json_put_raw(o, "override", decision->override);
 	if (!with_content)
 		json_put_bool(o, "content_omitted", true);
-	else if (str_is(decision->verdict, "approve") || str_is(decision->verdict, "edit"))
-		put_text(o, &ending->text);
+	else
+		put_content(a, o, ending);
 	event_put_time(o, "decided_at", decision->at_ms);
-	json_put_str(o, "chain_head", arena_hex(a, decision->hash, SHA_BYTES));
+	json_put_str(o, "chain_head",
+		     arena_hex(a, ending->output ? ending->output->row.hash : decision->hash,
+			       SHA_BYTES));
 }
 
 /* Returns absent if the payload is too large. */

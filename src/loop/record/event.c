@@ -8,6 +8,7 @@
 
 #include "base/timestamp.h"
 #include "check/text/similarity.h"
+#include "loop/variables.h"
 
 enum { TIME_BYTES_MAX = 64 };
 
@@ -42,15 +43,17 @@ static void put_optional_json(struct json_out *o, const char *key, struct str js
 		json_put_raw(o, key, json);
 }
 
-/* Writes the fields of a draft as an object. */
-static void put_fields(struct json_out *o, const char *key, const struct draft *d)
+static void put_draft(struct json_out *o, const char *text_key, const char *fields_key,
+		      const struct draft *draft)
 {
-	if (!d->n_field)
-		return;
-	json_open(o, key, '{');
-	for (int i = 0; i < d->n_field; i++)
-		json_put_str(o, d->field[i].name.p, field_text(&d->field[i], d->text));
-	json_close(o, '}');
+	const struct answer text = answer_of_draft(draft);
+
+	answer_put(o, text_key, fields_key, &text);
+}
+
+void event_put_variables(struct json_out *o, struct str originals)
+{
+	json_put_raw(o, "variables", originals.p ? originals : STR_OF("{}"));
 }
 
 void event_put_time(struct json_out *o, const char *key, int64_t unix_ms)
@@ -149,13 +152,13 @@ static void put_tail(struct json_out *o, const struct ending *ending)
 /* ---- outcome ---- */
 
 /* An unreleased draft uses a different member name, so that no consumer sends it by mistake. */
-static void put_best(struct json_out *o, const struct draft *best, struct str outcome)
+static void put_content(struct json_out *o, const struct ending *ending)
 {
-	const bool released = str_is(outcome, outcome_names[OUTCOME_passed]) ||
-			      str_is(outcome, outcome_names[OUTCOME_direct]);
-
-	json_put_str(o, released ? "text" : "best_draft", best->text);
-	put_fields(o, released ? "fields" : "best_draft_fields", best);
+	if (ending->output)
+		answer_put(o, "text", "fields", &ending->output->text);
+	else if (best_of(ending))
+		put_draft(o, "best_draft", "best_draft_fields", best_of(ending));
+	event_put_variables(o, ending->history->job->originals);
 }
 
 static void put_skipped_checks(struct json_out *o, const struct draft *best)
@@ -182,8 +185,8 @@ static void write_outcome(const struct ending *ending, const uint8_t event_id[UU
 	put_skipped_checks(&o, best_of(ending));
 	if (!with_content)
 		json_put_bool(&o, "content_omitted", true);
-	else if (best_of(ending))
-		put_best(&o, best_of(ending), ending->outcome->outcome);
+	else
+		put_content(&o, ending);
 	put_tail(&o, ending);
 	json_close(&o, '}');
 }
@@ -206,8 +209,7 @@ static void put_drafts(struct json_out *o, const struct history *history, bool w
 		if (d->from >= 0)
 			json_put_int(o, "from", d->from);
 		if (with_content) {
-			json_put_str(o, "text", d->text);
-			put_fields(o, "fields", d);
+			put_draft(o, "text", "fields", d);
 			put_optional_json(o, "figures",
 					  figures_json(history->arena, &d->figures, d->text));
 		}
@@ -333,9 +335,11 @@ static void put_request(struct json_out *o, const struct ending *ending)
 	const struct job *job = ending->history->job;
 
 	event_put_optional(o, "task", job->spec.task);
-	json_open(o, "variables", '{');
-	for (int i = 0; i < job->spec.n_variable; i++)
-		json_put_pair(o, job->spec.variable[i].name, job->spec.variable[i].value);
+	event_put_variables(o, job->originals);
+	json_open(o, "formatted_variables", '{');
+	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable; v++)
+		if (!variable_is_implied(v))
+			json_put_pair(o, v->typed.name, v->typed.value);
 	json_close(o, '}');
 	json_open(o, "constraints", '[');
 	for (int i = 0; i < ending->history->profile->n_constraint; i++)
@@ -355,6 +359,16 @@ static void put_request(struct json_out *o, const struct ending *ending)
 		json_close(o, '}');
 	}
 	json_close(o, ']');
+}
+
+/* The output that an approval would release. */
+static void put_preview(struct json_out *o, const struct history *history, const struct draft *best)
+{
+	const struct answer draft = answer_of_draft(best);
+	const struct answer preview =
+		output_render(history->arena, history->profile, history->job, &draft);
+
+	answer_put(o, "preview", "preview_fields", &preview);
 }
 
 static void write_opened(const struct ending *ending, const uint8_t event_id[UUID_BYTES],
@@ -384,6 +398,8 @@ static void write_opened(const struct ending *ending, const uint8_t event_id[UUI
 		put_diff(&o, ending);
 	else
 		json_put_bool(&o, "content_omitted", true);
+	if (with_content && best_of(ending))
+		put_preview(&o, history, best_of(ending));
 	put_optional_int(&o, "best_draft_no", ending->outcome->draft_no);
 	sha256(best_of(ending) ? best_of(ending)->text : STR_OF(""), shown);
 	json_put_str(&o, "draft_sha256", arena_hex(history->arena, shown, SHA_BYTES));
@@ -527,8 +543,7 @@ static void write_early(const struct history *history, const struct draft *d,
 	if (!with_content) {
 		json_put_bool(&o, "content_omitted", true);
 	} else if (d->from < 0) {
-		json_put_str(&o, "draft", d->text);
-		put_fields(&o, "draft_fields", d);
+		put_draft(&o, "draft", "draft_fields", d);
 	} else {
 		put_edits(&o, &history->draft[d->from], d);
 	}

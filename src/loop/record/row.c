@@ -51,6 +51,10 @@ const struct table issue_table = TABLE("issue", ISSUE_ROW(H, P, I, U, T));
 const struct table outcome_table = TABLE("outcome", OUTCOME_ROW(H, P, I, U, T));
 #undef ROW
 
+#define ROW struct output_row
+const struct table output_table = TABLE("output", OUTPUT_ROW(H, P, I, U, T));
+#undef ROW
+
 #define ROW struct outbox_row
 const struct table outbox_table = TABLE("outbox", OUTBOX_ROW(H, P, I, U, T));
 #undef ROW

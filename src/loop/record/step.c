@@ -38,7 +38,6 @@ enum {
 	RESULT_FRAME_BYTES = 300, /* a check's result without its detail */
 	RESULT_BYTES_MAX = ESCAPE_BYTES * CHECK_DETAIL_BYTES_MAX + RESULT_FRAME_BYTES,
 	CHECKS_JSON_BYTES_MAX = 4 << 20,
-	FIELD_JSON_BYTES_MAX = 100,
 };
 _Static_assert(2 * CHECKS_MAX * RESULT_BYTES_MAX < CHECKS_JSON_BYTES_MAX,
 	       "the checks of a profile and of a job must fit");
@@ -63,24 +62,6 @@ static struct str checks_json(struct arena *a, const struct draft *draft)
 	json_close(&o, ']');
 	if (text.full)
 		BUG("%d check results over %d bytes", draft->n_result, CHECKS_JSON_BYTES_MAX);
-	return arena_take(a, &text);
-}
-
-static struct str fields_json(struct arena *a, const struct draft *draft)
-{
-	struct buf text = BUF(FIELDS_MAX * FIELD_JSON_BYTES_MAX);
-	struct json_out o = {.buf = &text};
-
-	if (!draft->n_field)
-		return (struct str){NULL, 0};
-	json_open(&o, NULL, '{');
-	for (int i = 0; i < draft->n_field; i++) {
-		json_open(&o, draft->field[i].name.p, '[');
-		json_put_int(&o, NULL, draft->field[i].at);
-		json_put_int(&o, NULL, draft->field[i].n);
-		json_close(&o, ']');
-	}
-	json_close(&o, '}');
 	return arena_take(a, &text);
 }
 
@@ -121,7 +102,7 @@ static const struct draft_row *make_draft_row(const struct history *history, int
 		.body = draft->text,
 		.n_bytes = (int64_t)draft->text.n,
 		.n_changed = changed_bytes(history, draft),
-		.fields = fields_json(history->arena, draft),
+		.fields = answer_spans_json(history->arena, draft->field, draft->n_field),
 		.checks = checks_json(history->arena, draft),
 		.figures = figures_json(history->arena, &draft->figures, draft->text),
 		.n_hard_failed = draft->n_hard_failed,
@@ -261,11 +242,28 @@ static void fill_response(const struct loop_input *input, const struct loop_outp
 	row->chosen_by = out->choice ? out->choice->reason : str_c(NULL);
 }
 
+/* Returns NULL unless the job ends with a draft that needs no review. */
+static const struct output *make_output(const struct history *history, const struct finish *finish,
+					const struct step_row *last)
+{
+	const enum outcome outcome = stop_reason_outcome(finish->reason);
+
+	if (outcome != OUTCOME_passed && outcome != OUTCOME_direct)
+		return NULL;
+	const struct output_source source = {
+		.job_no = last->job_no,
+		.draft = answer_of_draft(&history->draft[finish->draft_no]),
+		.previous = last->hash};
+
+	return output_new(history->arena, history->profile, history->job, &source);
+}
+
 static const struct outcome_row *make_outcome_row(const struct history *history,
 						  const struct loop_output *out,
-						  const struct step_row *last)
+						  const struct step_rows *rows)
 {
 	struct outcome_row *row = arena_alloc(history->arena, sizeof(*row));
+	const struct step_row *last = &rows->step;
 	const int no = out->finish.draft_no;
 
 	*row = (struct outcome_row){
@@ -285,7 +283,8 @@ static const struct outcome_row *make_outcome_row(const struct history *history,
 		.active_ms = history->active_ms,
 		.worker_id = last->worker_id,
 		.at_ms = last->at_ms};
-	row_digest(&outcome_table, row, last->hash, row->head);
+	row_digest(&outcome_table, row, rows->output ? rows->output->row.hash : last->hash,
+		   row->head);
 	return row;
 }
 
@@ -319,8 +318,10 @@ void step_rows(const struct history *history, const struct loop_input *input,
 	row->attempt_sha = arena_str(history->arena, fold_view(&chain->attempts));
 	row_seal(&step_table, row, history->job->salt, row->seal);
 	row_digest(&step_table, row, chain->hash, row->hash);
-	if (out->finished)
-		rows->outcome = make_outcome_row(history, out, row);
+	if (!out->finished)
+		return;
+	rows->output = make_output(history, &out->finish, row);
+	rows->outcome = make_outcome_row(history, out, rows);
 }
 
 /* ---- replay ---- */

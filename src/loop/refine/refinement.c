@@ -450,9 +450,13 @@ struct defects refinement_apply(const struct history *history, struct refinement
 	if (count_new(refinement, edit) == 0)
 		return defects;
 	*next = splice(history, refinement, edit);
-	if (has_blank_part(next)) {
+	const struct answer spliced = answer_of_draft(next);
+	const struct defects unusable = has_blank_part(next)
+						? DEFECT(DEFECT_FORMAT)
+						: history_find_defects(history, &spliced);
+	if (unusable.kinds) {
 		out->rejected = STR_OF("format");
-		return DEFECT(DEFECT_FORMAT);
+		return unusable;
 	}
 
 	history_check_draft(history, next);

@@ -58,6 +58,38 @@ void answer_join(struct arena *a, const struct profile *profile, const struct st
 	*out = (struct answer){arena_take(a, &all), field, profile->n_field, -1};
 }
 
+struct str answer_spans_json(struct arena *a, const struct field *field, int n_field)
+{
+	enum { FIELD_JSON_BYTES_MAX = 100 };
+	struct buf text = BUF(FIELDS_MAX * FIELD_JSON_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+
+	if (!n_field)
+		return NO_TEXT;
+	json_open(&o, NULL, '{');
+	for (int i = 0; i < n_field; i++) {
+		json_open(&o, field[i].name.p, '[');
+		json_put_int(&o, NULL, field[i].at);
+		json_put_int(&o, NULL, field[i].n);
+		json_close(&o, ']');
+	}
+	json_close(&o, '}');
+	return arena_take(a, &text);
+}
+
+void answer_put(struct json_out *o, const char *text_key, const char *fields_key,
+		const struct answer *answer)
+{
+	json_put_str(o, text_key, answer->text);
+	if (!answer->n_field)
+		return;
+	json_open(o, fields_key, '{');
+	for (int i = 0; i < answer->n_field; i++)
+		json_put_pair(o, answer->field[i].name,
+			      field_text(&answer->field[i], answer->text));
+	json_close(o, '}');
+}
+
 /* ---- delimiters and fences ---- */
 
 /* Removes @open from the start and @close from the end, repeatedly. */

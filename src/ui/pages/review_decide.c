@@ -9,10 +9,11 @@
 
 #include "base/text.h"
 #include "loop/format.h"
+#include "loop/output.h"
 #include "ui/pages.h"
 #include "ui/queue.h"
 
-/* The output that a decision would release, and its failed checks. */
+/* The draft that a decision would release, and its failed checks. */
 struct proposal {
 	struct answer text;
 	struct failed_checks checks;
@@ -38,10 +39,16 @@ static struct proposal read_edit(struct ui_request *req, const struct job_view *
 					      job_view_label(req, view, name[i]), NULL);
 	}
 	answer_join(req->a, view->profile, value, &edit.text);
-	if (edit.text.text.n > EDIT_BYTES_MAX)
+	if (edit.text.text.n > EDIT_BYTES_MAX) {
 		edit.fatal_error = tr(req, "The text is longer than 2 MB.", NULL);
-	else
-		edit.checks = failed_checks_of_edit(req->a, view->profile, &view->job, &edit.text);
+		return edit;
+	}
+	const struct draft_defect defect =
+		output_find_defect(req->a, view->profile, &view->job, &edit.text);
+
+	if (!edit.fatal_error)
+		edit.fatal_error = defect.sentence[req->language].p;
+	edit.checks = failed_checks_of_edit(req->a, view->profile, &view->job, &edit.text);
 	return edit;
 }
 

@@ -173,8 +173,10 @@ static bool try_acquire_slot(struct run *r)
 
 static void make_events(struct run *r)
 {
-	const struct ending ending = {
-		.history = r->history, .outcome = r->rows.outcome, .arm = r->arm};
+	const struct ending ending = {.history = r->history,
+				      .outcome = r->rows.outcome,
+				      .arm = r->arm,
+				      .output = r->rows.output};
 
 	r->rows.event = event_rows(&ending, str_c(r->runs->config.settings->kafka_topic_prefix),
 				   &r->rows.n_event);
