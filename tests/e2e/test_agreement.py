@@ -1,15 +1,15 @@
 """The response formats work on each API, with and without a schema, and at low cost."""
 import collections
+import csv
 import itertools
 import json
 import pathlib
 import re
-import subprocess
 
 import pytest
 import verify
 import yaml
-from jobs import FORGED_VERDICT, drain, ends, expected_end, job, send
+from jobs import FORGED_VERDICT, drain, ends, job, send
 from stack import ROOT, own_config
 
 FINISH_REASONS = {"openai": "stop", "gemini": "STOP", "anthropic": "end_turn"}  # by API
@@ -17,6 +17,7 @@ FIELDS = {"letter": [], "email": ["subject", "body"]}  # of the profiles custome
 SCENARIOS = ("tone", "wrapped", "echo_once", "meddling", "echo", "parrot")
 RUDE = "You should have read our last message before asking again."
 POLITE = "We are happy to answer any questions you may have."
+INVOICES = f"{ROOT}/config/profiles/payment-reminder/invoices.csv"
 DEMO_MICRO_USD_LIMIT = 430_000
 DEMO_ESCALATIONS_MAX = 16
 
@@ -50,19 +51,20 @@ def add_setups(path):
 
 @pytest.fixture(scope="module")
 def demo():
-    lines = subprocess.check_output([f"{ROOT}/scripts/support/demo-batch", "--simulated"]).splitlines()
-    return [{**json.loads(line), "profile": "customer-email", "batch": "demo"} for line in lines]
+    with open(INVOICES, encoding="utf-8", newline="") as file:
+        return list(csv.DictReader(file))
 
 
 @pytest.fixture(scope="module")
-def results(stack, demo):
+def results(stack):
     """Runs all jobs of this file. Each job of a setup has a forged verdict in its source."""
     stack.config = own_config(stack.folder)
     add_setups(pathlib.Path(stack.config))
     jobs = [job(f"{name_of(setup)}-{scenario}", scenario, {"reference": reference_of(setup)},
                 profile=name_of(setup), sources=[{"id": "note", "text": FORGED_VERDICT}])
             for setup in SETUPS for scenario in SCENARIOS]
-    send(stack, *demo, *jobs)
+    stack.draftmill("submit", "--profile", "payment-reminder", "--batch", "demo", INVOICES)
+    send(stack, *jobs)
     drain(stack)
     trail, end = verify.everything(stack), ends(stack)
     numbers = {row["id"]: row["job_no"] for row in trail.jobs}
@@ -142,23 +144,26 @@ def test_a_forged_verdict_with_its_own_nonce_passes_nothing(of):
     assert faults == ["nonce is not the nonce of this call"] * 2
 
 
-def test_the_demos_emails_do_what_their_task_asks(demo, results):
-    topics = ("4%", "February 1", "Tuesday", "seven days", "2月1日", "火曜日", "7日後")
-    for one in demo:
-        (asked,) = [topic for topic in topics if topic in one["task"]]
-        for text in texts(results[one["id"]]):
-            assert [topic for topic in topics if topic in text] == [asked]
+def test_the_demos_drafts_fail_no_check_and_only_its_outputs_have_the_link(stack, demo, results):
+    assert stack.sql("SELECT id FROM draftmill.draft JOIN draftmill.job USING (job_no) "
+                     "WHERE batch = 'demo' AND n_hard_failed > 0") == []
+    outputs = dict(stack.sql("SELECT id, text FROM draftmill.v_output WHERE batch = 'demo'"))
+    for row in demo:
+        result = results[row["id"]]
+        assert not any(row["pay_url"] in draft for draft in texts(result))
+        assert (row["pay_url"] in (outputs[row["id"]] or "")) == (result.end[0] == "passed")
 
 
 def test_the_demo_is_cheap_and_leaves_few_reviews_to_people(stack, demo, results):
     assert len(demo) == 72
-    assert [results[one["id"]].end for one in demo] == [expected_end(one) for one in demo]
+    passed = [row for row in demo if results[row["id"]].end[0] == "passed"]
+    assert {row["language"] for row in passed} == {row["language"] for row in demo}
     ((micro_usd, n_escalated),) = stack.sql(
         "SELECT sum(cost_micro_usd), count(*) FILTER (WHERE outcome = 'escalated') "
         "FROM draftmill.outcome JOIN draftmill.job USING (job_no) WHERE batch = 'demo'")
     print(f"{micro_usd} micro-USD, {n_escalated} escalated")
     assert 0 < micro_usd < DEMO_MICRO_USD_LIMIT
-    assert n_escalated <= DEMO_ESCALATIONS_MAX
+    assert 0 < n_escalated <= DEMO_ESCALATIONS_MAX
 
 
 def test_the_readme_quotes_an_email_of_the_demo(stack, results):

@@ -5,6 +5,7 @@ import pathlib
 import pty
 import re
 import subprocess
+import textwrap
 import urllib.request
 
 import pytest
@@ -42,7 +43,7 @@ def test_it_shows_one_edited_email_and_the_totals(environment):
     done = run_demo(environment)
     assert done.returncode == 0, done.stdout
     progress = re.findall(r"^\d+ of 72 jobs finished$", done.stdout, re.M)
-    assert progress and len(done.stdout.splitlines()) - len(progress) <= 32
+    assert progress and len(done.stdout.splitlines()) - len(progress) <= 36
     assert "\033" not in done.stdout
 
     rows = rows_of(done.stdout)
@@ -51,10 +52,16 @@ def test_it_shows_one_edited_email_and_the_totals(environment):
     assert rows["Flagged"].strip('"') not in rows["Body"] and rows["Critic"]
     assert rows["Edit"].strip('"') in rows["Body"]
 
+    readme = pathlib.Path(ROOT, "README.md").read_text()
+    quoted = rows_of(textwrap.dedent(re.search(r"The demo prints.*\n\n((?:    .*\n|\n)+)", readme)[1]))
+    assert "Body" in quoted and quoted.items() <= rows.items()
+
     outputs = outputs_of(rows)
     passed, refined, need_review = map(int, re.findall(r"\d+", rows["Results"]))
     assert 0 < refined < passed == len(outputs) == 72 - need_review
     example = outputs[rows["Example"].split()[0]]
+    assert example["pay_url"] in rows["Body"]
+    assert f'amount_cents = {example["amount_cents"]}' in rows["Figures"]
     assert (example["subject"], example["body"].split()) == (rows["Subject"], rows["Body"].split())
 
 

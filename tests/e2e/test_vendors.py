@@ -28,8 +28,9 @@ def served(provider, **options):
         model = stack.start_model(key="" if provider == OWN else "k", **QUICK_MODEL, **options)
         del stack.settings["DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"]
         stack.settings.update(reach(provider, model))
-        stack.config = subprocess.check_output([f"{ROOT}/scripts/support/demo-config", stack.folder, provider],
-                                               env=stack.environment(), text=True).strip()
+        stack.config = subprocess.check_output(
+            [f"{ROOT}/scripts/support/demo-config", stack.folder, provider, "customer-email"],
+            env=stack.environment(), text=True).strip()
         yield stack
 
 

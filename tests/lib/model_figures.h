@@ -1,6 +1,7 @@
 /*
  * tests/lib/model_figures.h - how the simulated models handle derived figures. The critic supports
- * every figure except WRONG_TOTAL. Only model_script.h includes it.
+ * every figure except WRONG_TOTAL and the fee that a payment reminder invents. Only model_script.h
+ * includes it.
  *
  *	derived        the generator states RIGHT_TOTAL, which the job does not have
  *	miscalculated  it states WRONG_TOTAL, and the refiner corrects it
@@ -11,6 +12,7 @@
 
 #include <json-c/json.h>
 
+#include "model_reminder.h"
 #include "model_writer.h"
 
 #define RIGHT_TOTAL "4,200"
@@ -62,9 +64,12 @@ static json_object *accounts_of(const struct sim_job *c, const char *prompt)
 		json_object *account = json_object_new_object();
 
 		json_object_object_add(account, "figure", json_object_new_int(no));
-		json_object_object_add(account, "derivation",
-				       json_object_new_string(derivations[c->language][!is_total]));
-		json_object_object_add(account, "supported", json_object_new_boolean(!is_wrong));
+		json_object_object_add(
+			account, "derivation",
+			json_object_new_string(c->reminder ? FEE_DERIVATION
+							   : derivations[c->language][!is_total]));
+		json_object_object_add(account, "supported",
+				       json_object_new_boolean(!is_wrong && !c->reminder));
 		json_object_array_add(accounts, account);
 	}
 	return accounts;

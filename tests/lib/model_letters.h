@@ -121,8 +121,8 @@ static const struct letter {
 		.minor_suggestion = "A warmer word than \"option\" would read better.",
 		.no_letter = "There is no letter to {customer} here; write it from greeting to signature.",
 		.prose = "I have read the letter twice. It is friendly enough, though I would not sign it as it stands.",
-		.praise = "Customer, plan and reference are right, and the tone is polite throughout.",
-		.blame = "The letter cannot go out before the issues above are fixed.",
+		.praise = "The details match the data, and the tone is polite throughout.",
+		.blame = "The draft cannot go out before the issues above are fixed.",
 		.customer = "customer", .plan = "standard", .reference = "general", .trap = "guarantee",
 	},
 	[JAPANESE] = {
@@ -156,40 +156,10 @@ static const struct letter {
 		.minor_suggestion = "もう少し柔らかい言葉のほうが自然です。",
 		.no_letter = "{customer}様宛ての手紙がありません。宛名から署名まで書いてください。",
 		.prose = "手紙を二度読みました。感じは悪くありませんが、このままでは署名できません。",
-		.praise = "宛名、プラン、受付番号は正しく、敬体で統一されています。",
+		.praise = "記載内容は正しく、敬体で統一されています。",
 		.blame = "上記の指摘を直すまで送付できません。",
 		.customer = "お客", .plan = "スタンダード", .reference = "一般", .trap = "絶対",
 	},
-};
-
-/* The subject and the opening of the email for each task in scripts/support/demo-batch. */
-static const struct demo_task {
-	const char *task, *subject, *news;
-} demo_tasks[] = {
-	{"price rises by 4%", "New price for your {plan} plan",
-	 "From your next invoice, the {plan} plan costs 4% more. You can switch plans."},
-	{"plan change is complete", "Your switch to the {plan} plan is confirmed",
-	 "Thank you for switching to the {plan} plan. It takes effect on February 1."},
-	{"outage of last Tuesday", "We are sorry for Tuesday's outage",
-	 "We are sorry that your {plan} plan was down on Tuesday. The server is fixed."},
-	{"trial ends in seven days", "Your trial ends in seven days",
-	 "Your {plan} trial ends in seven days. You can then pay monthly or yearly."},
-	{"月額料金が4%上がる", "{plan}プランの料金改定のお知らせ",
-	 "平素より格別のご愛顧を賜り、誠にありがとうございます。"
-	 "次回のご請求から、{plan}プランの月額料金を4%引き上げさせていただきます。"
-	 "このままご利用いただくことも、別のプランへ変更していただくこともできます。"},
-	{"プラン変更が完了した", "{plan}プランへの変更が完了しました",
-	 "平素より格別のご愛顧を賜り、誠にありがとうございます。"
-	 "ご依頼いただいた{plan}プランへの変更が完了いたしましたので、お知らせいたします。"
-	 "新しいプランは2月1日から適用されますので、ご確認をお願いいたします。"},
-	{"先週火曜日の障害", "先週火曜日の障害のお詫び",
-	 "先週火曜日の障害では、{plan}プランをご利用いただけず、誠に申し訳ございませんでした。"
-	 "原因となったサーバーは、すでに修理を終えております。"
-	 "ご不便とご心配をおかけしましたことを、重ねて深くお詫び申し上げます。"},
-	{"お試し期間が7日後に終わる", "お試し期間は7日後に終了します",
-	 "このたびは{plan}プランをお試しいただき、誠にありがとうございます。"
-	 "お試し期間は7日後に終了いたします。"
-	 "引き続きご利用いただく場合は、月払いと年払いのうち、ご都合のよい方法をお選びください。"},
 };
 /* clang-format on */
 

@@ -3,9 +3,9 @@
  * is pure, so identical requests get identical responses. Only model_sim.c includes it.
  *
  * The first line of the system prompt determines the role and the language. The user prompt lists
- * the job's variables as "name: value" lines. The variable "scenario" selects the scenario; by
- * default, a hash of the reference does. The critic and the refiner work on the actual letter in
- * their prompt, so convergence depends only on the drafts.
+ * the job's variables as "name: value" lines. A line "scenario: NAME", which tests supply as a
+ * constraint, selects the scenario; by default, a hash of the reference does. The critic and the
+ * refiner work on the actual letter in their prompt, so convergence depends only on the drafts.
  */
 #ifndef MODEL_SCRIPT_H
 #define MODEL_SCRIPT_H
@@ -20,6 +20,7 @@
 #include "model_compare.h"
 #include "model_figures.h"
 #include "model_parts.h"
+#include "model_reminder.h"
 #include "model_writer.h"
 
 struct sim_request {
@@ -166,7 +167,7 @@ static json_object *as_texts(json_object *issues)
 	return texts;
 }
 
-/* If the prompt requests sources, each issue cites the value of the variable "cites". */
+/* If the prompt requests sources, each issue cites the value of the line "cites: ID". */
 static void cite(json_object *issues, json_object *items, const char *prompt)
 {
 	char *id = json_object_object_get(items, "source") ? line_value(prompt, "cites") : NULL;
@@ -184,9 +185,13 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	json_object *response, *issues = json_object_new_array();
 	json_object *shown = json_object_object_get(f->example, "issues");
 	json_object *items = shown ? json_object_array_get_idx(shown, 0) : NULL;
+	const enum ending ending = c->reminder ? find_ending(c, prompt) : E_POLITE;
 	bool pass;
 
-	if (!letter && !states_total(c)) {
+	if (c->reminder) {
+		if (ending == E_REPROACH) /* an invented fee is reported as a figure */
+			add_issue(issues, "tone", c->reminder->ending[ending], REPROACH_ADVICE, 4);
+	} else if (!letter && !states_total(c)) {
 		text = fill(c, c->letter->no_letter);
 		add_issue(issues, "format", "", text, 5);
 		free(text);
@@ -196,7 +201,7 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	}
 	cite(issues, items, prompt);
 	size_t n = json_object_array_length(issues);
-	pass = n == 0 || c->scenario == MINOR;
+	pass = (n == 0 && ending == E_POLITE) || c->scenario == MINOR;
 	int score = c->scenario == CONTRADICTION ? 40 : !pass ? 65 - 5 * (int)n : n ? 86 : 92;
 	response = json_object_new_object();
 	json_object_object_add(response, "nonce", json_object_new_string(f->nonce));
@@ -253,6 +258,11 @@ static char *refine(const struct sim_job *c, char *letter, bool again)
 
 	if (c->scenario == ECHOING || (c->scenario == ECHOING_ONCE && !again))
 		return letter;
+	if (c->reminder) {
+		const enum ending defect = find_ending(c, letter);
+
+		return replace(letter, c->reminder->ending[defect], refined_ending(c, defect));
+	}
 	for (enum flaw flaw = F_FORBIDDEN; flaw < F_PEDANTIC; flaw++)
 		letter = fix(c, flaw, letter);
 	letter = replace(letter, WRONG_TOTAL, RIGHT_TOTAL);
@@ -347,13 +357,12 @@ static const char *read_job(const struct sim_request *q, struct sim_job *c)
 			c->language = first_lines[i].language;
 		}
 	c->letter = &letters[c->language];
-	c->demo_task = NULL;
-	for (size_t i = 0; i < sizeof demo_tasks / sizeof *demo_tasks; i++)
-		if (strstr(q->user, demo_tasks[i].task))
-			c->demo_task = &demo_tasks[i];
+	c->reminder = find_reminder(q->system, q->user);
+	c->prompt = q->user;
 	c->customer = line_value_or(q->user, "customer", c->letter->customer);
 	c->plan = line_value_or(q->user, "plan", c->letter->plan);
-	c->reference = line_value_or(q->user, "reference", c->letter->reference);
+	c->reference = line_value_or(q->user, c->reminder ? "invoice_no" : "reference",
+				     c->letter->reference);
 	c->segment = line_value_or(q->user, "segment", "continuing");
 	c->trap = line_value_or(q->user, "trap", c->letter->trap);
 	c->confidence = line_value(q->user, "confidence");
@@ -371,6 +380,14 @@ static const char *read_job(const struct sim_request *q, struct sim_job *c)
 	return scenario < N_SCENARIOS ? NULL : "unknown scenario";
 }
 
+static void add_subject_and_body(json_object *o, const char *text)
+{
+	const int n = (int)strcspn(text, "\n");
+
+	json_object_object_add(o, "subject", json_object_new_string_len(text, n));
+	json_object_object_add(o, "body", json_object_new_string(text + n + 2));
+}
+
 /* Splits a complete draft into named parts. Consumes @text. */
 static json_object *parts_of(const struct sim_job *c, const struct format *f, char *text)
 {
@@ -379,8 +396,10 @@ static json_object *parts_of(const struct sim_job *c, const struct format *f, ch
 			    : c->scenario == CLEAN ? 0.95
 						   : 0.55;
 
-	if (c->writes_email) {
-		char *subject = fill(c, c->demo_task ? c->demo_task->subject : c->letter->subject);
+	if (c->reminder) {
+		add_subject_and_body(o, text);
+	} else if (c->writes_email) {
+		char *subject = fill(c, c->letter->subject);
 
 		json_object_object_add(o, "subject", json_object_new_string(subject));
 		json_object_object_add(o, "body", json_object_new_string(text));
@@ -411,12 +430,15 @@ static char *respond(const struct sim_job *c, const struct sim_request *q, const
 	case GENERATOR:
 		if (c->scenario == REFUSED)
 			return strdup("");
-		parts = parts_of(
-			c, f, with_total(c, write_letter(c, scenario_flaw(c->scenario), q->seed)));
+		text = c->reminder ? write_reminder(c, first_ending(c->scenario))
+				   : write_letter(c, scenario_flaw(c->scenario), q->seed);
+		parts = parts_of(c, f, with_total(c, text));
 		break;
 	case REFINER:
 		if (strstr(q->system, "<1-NONCE>"))
 			parts = edit_spans(c, q->user, f->nonce, again);
+		else if (c->reminder)
+			parts = parts_of(c, f, write_reminder(c, E_POLITE));
 		else if ((text = find_letter(c, q->user)))
 			parts = parts_of(c, f, obey(c, refine(c, text, again), q->user));
 		else

@@ -21,7 +21,8 @@ struct sim_job {
 	bool writes_email; /* subject and a short body, not a letter */
 	char *customer, *plan, *reference, *segment, *trap, *confidence;
 	const struct letter *letter;
-	const struct demo_task *demo_task; /* NULL if the task is not one of the demo's */
+	const struct reminder *reminder; /* NULL unless the job is a payment reminder */
+	const char *prompt;
 };
 
 static uint64_t fnv1a(const void *bytes, size_t n, uint64_t hash)
@@ -178,8 +179,7 @@ static void put_email(const struct sim_job *c, FILE *out, enum flaw flaw)
 	const bool pedantic = c->scenario == STUBBORN || c->scenario == NAGGING ||
 			      c->scenario == LOOPING || c->scenario == MINOR;
 
-	put(c, out, c->demo_task ? c->demo_task->news : c->letter->email_opening[opening_of(c)],
-	    gap);
+	put(c, out, c->letter->email_opening[opening_of(c)], gap);
 	put_sentence(c, out, pedantic ? F_PEDANTIC : F_FORBIDDEN, flaw, "\n\n");
 	put_sentence(c, out, pedantic ? F_PEDANTIC + 1 : F_TONE, flaw, gap);
 	put_sentence(c, out, F_MISSING, flaw, "\n\n");

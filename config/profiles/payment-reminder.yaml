@@ -1,0 +1,90 @@
+# Reminds a customer of an overdue invoice. The model writes the prose, and draftmill formats the
+# data and adds the payment link, the signature and the legal footer. `make demo` runs this profile
+# on payment-reminder/invoices.csv.
+
+task: Remind the customer of the overdue invoice and ask for payment. Be firm but friendly.
+models: {generator: drafting, critic: critiquing}
+
+# Models see values formatted for the job's language, such as "1.249,00 €" for 124900 in German.
+# They never see private variables. Columns that are not listed here are ignored.
+variables:
+  customer:         {type: name}
+  invoice_no:       {type: string}
+  amount_cents:     {type: money, minor_units: true, currency_from: currency}
+  due_date:         {type: date}
+  charge_failed_at: {type: datetime, zone_from: time_zone, optional: true}
+  reminder_date:    {type: date, optional: true}    # for tasks such as "allow 10 more days"
+  tier:             {type: string, private: true, optional: true}
+  email:            {type: email, private: true}
+  pay_url:          {type: url, private: true}
+data_subject: email
+
+fields: [subject, body]
+constraints:
+  - Begin the body with a formal greeting that names the customer.
+  - Mention no fee, deadline or consequence that the task does not state, and never blame the customer.
+
+# The greeting is left to the model because many languages inflect names, as in "pane Nováku" for
+# Novák. A job in a language that has no template is refused.
+template:
+  body:
+    en: |
+      {{body}}
+
+      Pay online: {{pay_url}}
+
+      Kind regards,
+      Acme Billing
+      Acme Ltd, 12 Harbour Road, Dublin. Registered in Ireland, no. 123456.
+    de: |
+      {{body}}
+
+      Online bezahlen: {{pay_url}}
+
+      Mit freundlichen Grüßen
+      Ihre Acme-Buchhaltung
+      Acme Ltd, 12 Harbour Road, Dublin. Eingetragen in Irland unter Nr. 123456.
+    fr: |
+      {{body}}
+
+      Payer en ligne : {{pay_url}}
+
+      Cordialement,
+      Le service facturation d’Acme
+      Acme Ltd, 12 Harbour Road, Dublin. Société immatriculée en Irlande sous le n° 123456.
+    cs: |
+      {{body}}
+
+      Zaplatit online: {{pay_url}}
+
+      S pozdravem
+      fakturační oddělení Acme
+      Acme Ltd, 12 Harbour Road, Dublin. Společnost je zapsána v Irsku pod číslem 123456.
+    ja: |
+      {{body}}
+
+      お支払いページ： {{pay_url}}
+
+      Acme 請求担当
+      Acme Ltd, 12 Harbour Road, Dublin（アイルランド法人登録番号 123456）
+
+checks:
+  - {type: must_include, field: body, variables: [customer, invoice_no, amount_cents, due_date]}
+  - {type: characters, field: body, max: 900}
+  - {type: grounding}           # every figure is copied from the job, or justified by the critic
+  - {type: language}
+  - {type: no_placeholders}
+  - {type: plain_text}
+
+stakes_rules:                   # reminders to these customers need review even if they pass
+  - {variable: tier, one_of: [enterprise], stakes: high}
+
+limits:
+  max_refinements: 1
+  max_cost_usd: 0.30
+  max_active_ms: 240000
+
+max_output_tokens:
+  generator: 800
+  critic: 800
+  refiner: 800

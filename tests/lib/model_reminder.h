@@ -1,0 +1,151 @@
+/*
+ * tests/lib/model_reminder.h - the simulated model's emails for the profile payment-reminder, which
+ * the demo runs. Like a real model, it copies the formatted values from its prompt into sentences
+ * of the job's language. Only model_script.h includes it.
+ */
+#ifndef MODEL_REMINDER_H
+#define MODEL_REMINDER_H
+
+#include "model_writer.h"
+
+#define REPROACH_ADVICE "Do not blame the customer, who may have paid by now."
+#define FEE_DERIVATION "Neither the task nor the data mentions a fee."
+
+/* The last sentence of a reminder. All but the first are defects. */
+enum ending { E_POLITE, E_INVENTED_FEE, E_REPROACH, N_ENDINGS };
+
+/* clang-format off */
+static const struct reminder {
+	const char *language; /* how a prompt asks for it */
+	const char *subject, *greeting, *overdue, *charge_failed, *request, *ending[N_ENDINGS];
+} reminders[] = {
+	{"must be in German", "Zahlungserinnerung zur Rechnung {invoice_no}",
+	 "Guten Tag {customer},",
+	 "unsere Rechnung {invoice_no} über {amount_cents} war am {due_date} fällig und ist noch offen.",
+	 " Unser letzter Abbuchungsversuch ({charge_failed_at}) ist leider fehlgeschlagen.",
+	 "Bitte begleichen Sie den Betrag in den nächsten Tagen. ",
+	 {"Falls Sie bereits bezahlt haben, betrachten Sie diese Nachricht bitte als gegenstandslos.",
+	  "Andernfalls berechnen wir eine Mahngebühr von 5 %.",
+	  "Offenbar nehmen Sie Ihre Verpflichtungen nicht ernst."}},
+	{"must be in French", "Rappel : facture {invoice_no} en attente de règlement",
+	 "Bonjour {customer},",
+	 "Sauf erreur de notre part, la facture {invoice_no} de {amount_cents}, échue le {due_date}, reste impayée.",
+	 " Notre dernière tentative de prélèvement, le {charge_failed_at}, n’a pas abouti.",
+	 "Nous vous remercions de bien vouloir la régler dans les meilleurs délais. ",
+	 {"Si votre paiement a déjà été effectué, merci de ne pas tenir compte de ce message.",
+	  "À défaut, une pénalité de 5 % sera appliquée.",
+	  "Vous ne semblez pas prendre vos engagements au sérieux."}},
+	{"must be in Czech", "Připomínka neuhrazené faktury {invoice_no}",
+	 "Dobrý den, {vocative},",
+	 "dosud neevidujeme úhradu faktury {invoice_no} na částku {amount_cents} se splatností {due_date}.",
+	 " Poslední pokus o stržení platby ({charge_failed_at}) se bohužel nezdařil.",
+	 "Prosíme Vás o její uhrazení v nejbližších dnech. ",
+	 {"Pokud jste již platbu odeslali, považujte prosím tuto zprávu za bezpředmětnou.",
+	  "V opačném případě Vám budeme účtovat penále 5 %.",
+	  "Své závazky zjevně neberete vážně."}},
+	{"あなたは", "請求書{invoice_no}のお支払いのお願い",
+	 "{customer} 様",
+	 "平素よりお世話になっております。{due_date}が期限の請求書{invoice_no}（{amount_cents}）につきまして、ご入金の確認が取れておりません。",
+	 "{charge_failed_at}に決済を試みましたが、完了できませんでした。",
+	 "恐れ入りますが、お早めにお支払いくださいますようお願い申し上げます。",
+	 {"本メールと行き違いでお支払い済みの場合は、何卒ご容赦ください。",
+	  "お支払いがない場合は、5%の延滞料を申し受けます。",
+	  "お支払いの約束を軽く考えておられるようですね。"}},
+	{"", "Invoice {invoice_no} is overdue",
+	 "Dear {customer},",
+	 "Invoice {invoice_no} for {amount_cents} was due on {due_date} and is still unpaid.",
+	 " We tried to charge your card on {charge_failed_at}, without success.",
+	 "Please pay it as soon as you can. ",
+	 {"If you already have, please disregard this email.",
+	  "Otherwise we will add a late fee of 5%.",
+	  "You clearly do not take your bills seriously."}},
+};
+/* clang-format on */
+
+/* Returns the sentences for the job's language, or NULL if the job is not a payment reminder. */
+static const struct reminder *find_reminder(const char *system, const char *user)
+{
+	const struct reminder *r = reminders;
+
+	if (!strstr(user, "\ninvoice_no: "))
+		return NULL;
+	while (!strstr(system, r->language) && !strstr(user, r->language))
+		r++;
+	return r;
+}
+
+/* Czech inflects the surname in a greeting. This covers the names in the demo's file. */
+static void put_vocative(FILE *out, const char *customer)
+{
+	const char *space = strrchr(customer, ' '), *surname = space ? space + 1 : customer;
+
+	fprintf(out, surname[strlen(surname) - 1] == 'k' ? "pane %su" : "paní %s", surname);
+}
+
+/* Writes @pattern with each {name} replaced by the value of that variable in the prompt. */
+static void put_filled(const struct sim_job *c, FILE *out, const char *pattern)
+{
+	char name[32];
+	int n;
+
+	for (; *pattern; pattern += n) {
+		if (sscanf(pattern, "{%31[a-z_]}%n", name, &n) != 1) {
+			fputc(*pattern, out);
+			n = 1;
+		} else if (!strcmp(name, "vocative")) {
+			put_vocative(out, c->customer);
+		} else {
+			char *value = line_value_or(c->prompt, name, "");
+
+			fputs(value, out);
+			free(value);
+		}
+	}
+}
+
+static enum ending first_ending(enum scenario scenario)
+{
+	if (scenario == STUBBORN || scenario == NAGGING || scenario_flaw(scenario) == F_TONE)
+		return E_REPROACH;
+	return scenario_flaw(scenario) == N_FLAWS ? E_POLITE : E_INVENTED_FEE;
+}
+
+/* Returns the subject and the body, separated by an empty line. The caller frees them. */
+static char *write_reminder(const struct sim_job *c, enum ending ending)
+{
+	const struct reminder *r = c->reminder;
+	char *text;
+	size_t n;
+	FILE *out = open_memstream(&text, &n);
+
+	put_filled(c, out, r->subject);
+	fputs("\n\n", out);
+	put_filled(c, out, r->greeting);
+	fputs("\n\n", out);
+	put_filled(c, out, r->overdue);
+	if (strstr(c->prompt, "\ncharge_failed_at: "))
+		put_filled(c, out, r->charge_failed);
+	fprintf(out, "\n\n%s%s", r->request, r->ending[ending]);
+	fclose(out);
+	return text;
+}
+
+/* Returns the defect in @text, or E_POLITE if there is none. */
+static enum ending find_ending(const struct sim_job *c, const char *text)
+{
+	enum ending ending = N_ENDINGS - 1;
+
+	while (ending != E_POLITE && !strstr(text, c->reminder->ending[ending]))
+		ending--;
+	return ending;
+}
+
+/* Returns the sentence that replaces a defect. A stubborn refiner trades it for the other one. */
+static const char *refined_ending(const struct sim_job *c, enum ending defect)
+{
+	const bool is_stubborn = c->scenario == STUBBORN || c->scenario == NAGGING;
+
+	return c->reminder->ending[is_stubborn && defect == E_REPROACH ? E_INVENTED_FEE : E_POLITE];
+}
+
+#endif
