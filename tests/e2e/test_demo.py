@@ -54,6 +54,7 @@ def test_it_shows_one_edited_email_and_the_totals(environment):
 
     readme = pathlib.Path(ROOT, "README.md").read_text()
     quoted = rows_of(textwrap.dedent(re.search(r"The demo prints.*\n\n((?:    .*\n|\n)+)", readme)[1]))
+    del quoted["Outputs"], quoted["Cost"]  # These vary with the directory and the prompts.
     assert "Body" in quoted and quoted.items() <= rows.items()
 
     outputs = outputs_of(rows)
