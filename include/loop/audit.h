@@ -1,9 +1,9 @@
 /*
  * loop/audit.h - verifies the stored rows of one job against their hashes (loop/row.h).
  *
- *	job -> step 0 -> step 1 -> ... -> [output] -> outcome -> events     dead letter -> event
- *	                   ^                            +-> decision 0 -> revocation 0 -> ...
- *	                   attempts, draft, critique, issues              ... -> review_end, [output]
+ *	job -> step 0 -> ... -> [output] -> outcome -> events        dead letter -> event
+ *	         ^                            +-> decision 0 -> revocation 0 -> ... -> review_end
+ *	         attempts, draft, critique, issues                                 +-> [output]
  *
  * The output precedes the outcome if the job passed. Otherwise it follows the final decision.
  *

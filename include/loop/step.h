@@ -208,8 +208,8 @@ struct chain {
 struct chain chain_from(const uint8_t hash[SHA_BYTES]);
 
 /* Fills *rows from input and output, in the history's arena. The rows are sealed and continue the
- * chain. A finish also produces the outcome, and a pass the output. If @intent is set, out->call may be sent once the step
- * is stored. */
+ * chain. A finish also produces the outcome, and a pass the output. If @intent is set, out->call
+ * may be sent once the step is stored. */
 void step_rows(const struct history *, const struct loop_input *, const struct loop_output *,
 	       int64_t job_no, int64_t worker_id, bool intent, const struct chain *,
 	       struct step_rows *rows);

@@ -550,7 +550,8 @@ begin
 		perform add_revocation(d, reason, case reason
 			when 'failed_check' then failed_checks_message(detail)
 			when 'invalid' then detail
-			else 'The worker could not check or render the text. Its log says why.' end);
+			else 'The worker could not check or render the text. Its log says why.'
+			end);
 	end if;
 	return decision_by_id(d.decision_id);
 end $$;

@@ -111,8 +111,10 @@ struct str localized_text(const struct localized *text, struct str locale)
 	struct str best = {0};
 	int best_rank = 0;
 
+	if (!locale.p)
+		locale = STR_OF("en");
 	for (int i = 0; i < text->n; i++) {
-		const int rank = rank_of(text->translation[i].tag, locale.p ? locale : STR_OF("en"));
+		const int rank = rank_of(text->translation[i].tag, locale);
 
 		if (rank > best_rank) {
 			best = text->translation[i].text;

@@ -72,7 +72,7 @@ def test_it_erases_nothing_from_an_old_snapshot(stack):
 
 
 def test_no_text_and_no_hash_is_left(stack, hashes):
-    assert holders(stack, NAME) == set("job step attempt draft critique issue outbox decision dead_letter".split())
+    assert holders(stack, NAME) == set("job step attempt draft critique issue output outbox decision dead_letter".split())
     assert holders(stack, *hashes) == {"job", "job_key", "outbox", "dead_letter"}
     assert [erase(stack, "nobody"), erase(stack, ""), erase(stack, PERSON), erase(stack, PERSON)] == [0, 0, 9, 0]
     assert not holders(stack, NAME, *hashes)

@@ -5,7 +5,7 @@ import psycopg2
 import pytest
 from stack import Stack
 
-TRAIL = "job_key profile critic_input_baseline job step attempt draft critique issue outcome outbox outbox_sent decision revocation review_end refusal erasure dead_letter".split()
+TRAIL = "job_key profile critic_input_baseline job step attempt draft critique issue outcome output outbox outbox_sent decision revocation review_end refusal erasure dead_letter".split()
 BOOKKEEPING = "worker worker_lease queue crash open_review undo_window intake_offset".split()
 
 
@@ -16,7 +16,7 @@ def stack():
         started.start_pg()
         started.migrate()
         started.sql("INSERT INTO draftmill.job SELECT draftmill.allocate_job_numbers(), '', 'j', 0, NULL, NULL, NULL, NULL, NULL, NULL, 'p', '', "
-                    "NULL, 'normal', NULL, 'salt', '', '', 0, 0, 1, now(), '{}', ''")
+                    "NULL, 'normal', NULL, 'salt', '', '', 0, 0, 1, now(), '{}', NULL, ''")
         yield started
 
 

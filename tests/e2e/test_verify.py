@@ -115,8 +115,8 @@ def test_deleted_rows_name_their_table(stack, table):
     ("UPDATE job SET batch = 'june' WHERE true", None, "job"),
     ("DELETE FROM attempt WHERE attempt_no = 1", 1, "attempt"),
     ("DELETE FROM issue WHERE step_no = 4", 4, "issue"),
-    ("INSERT INTO draft SELECT job_no, 7, 2, NULL, body, checks, seal, 0, 0 FROM draft WHERE draft_no = 0", 2, "draft"),
-    ("INSERT INTO draft SELECT job_no, 7, 9, NULL, body, checks, seal, 0, 0 FROM draft WHERE draft_no = 0", 9, "draft"),
+    ("INSERT INTO draft SELECT job_no, 7, 2, NULL, body, checks, figures, seal, 0, 0 FROM draft WHERE draft_no = 0", 2, "draft"),
+    ("INSERT INTO draft SELECT job_no, 7, 9, NULL, body, checks, figures, seal, 0, 0 FROM draft WHERE draft_no = 0", 9, "draft"),
 ])
 def test_only_the_bad_row_is_named(stack, statement, step_no, table):
     with tampered(stack, f"{statement} AND job_no = {VICTIM}"):

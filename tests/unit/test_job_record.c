@@ -180,8 +180,8 @@ static const char rows[] =
 		     "257, 9, 'call critic 1, refiner 2', 2")
 			STEP("5", "3", "responded", "call_no, role, class, action",
 			     "1, 'critic', 'complete', 'finish escalated budget'") "insert into draftmill.attempt values (5, 1, 1, 1, now(), 'intent', null, null, null);"
-										   "insert into draftmill.draft values (5, 0, 1, null, 'Text', '[{\"name\":\"length\",\"status\":\"passed\"}]', '', 0, 0, 0, null);"
-										   "insert into draftmill.critique values (5, 3, 0, true, null, 70, 'fail', null, '', 1, 0);"
+										   "insert into draftmill.draft values (5, 0, 1, null, 'Text', '[{\"name\":\"length\",\"status\":\"passed\"}]', null, '', 0, 0, 0, null);"
+										   "insert into draftmill.critique values (5, 3, 0, true, null, 70, 'fail', null, null, '', 1, 0);"
 										   "insert into draftmill.issue values (5, 3, 0, 'tone', 2, 0, 4, 'Text', 'Better', '');"
 										   "insert into draftmill.outcome values (5, 'escalated', 'budget', 0, 70, 1, 3, 1, 2, 3, 16, 5, 1, now(), '\\xabcd');"
 										   "insert into draftmill.outbox values (5, 'outcome', gen_random_uuid(), 'results', 'a', '{}', '', null),"

@@ -148,14 +148,14 @@ static int start_with_rows(void **state)
 		add_job(i, "b", 5 + 11 * i, 10 * i, 5);
 	add_job(21, "other", 9999, 9999, 0);
 	database_run(/* 20 first drafts; half have a failed check, and one still fails */
-		     "insert into draftmill.draft select n, 0, 1, null, 'x', '[]', '', 0, n % 2, null from"
+		     "insert into draftmill.draft select n, 0, 1, null, 'x', '[]', null, '', 0, n % 2, null from"
 		     " generate_series(1, 20) n;"
-		     "insert into draftmill.draft select n, 1, 2, 0, 'x', '[]', '', 0, (n = 3)::int, null from"
+		     "insert into draftmill.draft select n, 1, 2, 0, 'x', '[]', null, '', 0, (n = 3)::int, null from"
 		     " generate_series(1, 20) n;"
 		     /* Scores 90 and 61. The text "95" is no score, so its critique is invalid. */
-		     "insert into draftmill.critique values (1, 2, 0, true, null, 90, 'pass', null, '', 0, 0, 'whole', 0, 3),"
-		     " (2, 2, 0, true, null, 61, 'fail', null, '', 0, 0, 'fence', 2, 0), (3, 2, 0, false, 'score', null, null, null, '', 0, 0, null, 0, 0),"
-		     " (4, 2, 0, true, null, null, 'pass', null, '', 0, 0, 'thinking', 0, 1);"
+		     "insert into draftmill.critique values (1, 2, 0, true, null, 90, 'pass', null, null, '', 0, 0, 'whole', 0, 3),"
+		     " (2, 2, 0, true, null, 61, 'fail', null, null, '', 0, 0, 'fence', 2, 0), (3, 2, 0, false, 'score', null, null, null, null, '', 0, 0, null, 0, 0),"
+		     " (4, 2, 0, true, null, null, 'pass', null, null, '', 0, 0, 'thinking', 0, 1);"
 		     "insert into draftmill.profile values ('', 'p', '{\"mode\":\"reflect\"}');"
 		     "insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, partition,"
 		     " \"offset\", worker_id, at, seal) values (22, '', 'open', 0, 'b', 'p', '', 'normal', 'c', 't', 0, 22, 1, now(), '');"
@@ -245,7 +245,7 @@ static void the_profiles_of_a_batch_are_reported_separately(void **state)
 		"insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, partition,"
 		" \"offset\", worker_id, at, seal) select n, '', 'k' || n, 0, 'arms', 'q', %s, 'normal', 'c', 't', 0, n, 1,"
 		" '2026-11-30 12:00:00Z', '' from generate_series(%d, %d) n;"
-		"insert into draftmill.draft select n, 0, 1, null, 'x', '[]', '', 0, 1, null from generate_series(%d, %d) n;"
+		"insert into draftmill.draft select n, 0, 1, null, 'x', '[]', null, '', 0, 1, null from generate_series(%d, %d) n;"
 		"insert into draftmill.outcome select n, 'passed', 'no_issues', 0, 90, 1, 2, 100, 40, 20, 30, 5, 1,"
 		" timestamptz '2026-11-30 12:00:00Z' + n * interval '1 ms', '' from generate_series(%d, %d) n";
 	char sql[3000];

@@ -41,10 +41,10 @@ static const char JOB[] =
 	"insert into attempt select j, 2, 1, 1, '2026-11-30 12:00:05Z', 'intent' from n;"
 	"insert into attempt select j, 2, 2, 1, '2026-11-30 12:00:05.5Z', 'server_error', 503, 500 from n;"
 	"insert into attempt select j, 2, 3, 1, '2026-11-30 12:00:05.6Z', 'intent' from n;"
-	"insert into draft select j, 0, 1, null, 'x', '[]', '', 1, 2 from n;"
-	"insert into draft select j, 1, 3, 0, 'y', '[]', '', 0, 1 from n;"
-	"insert into critique select j, 2, 0, true, null, 60, 'fail', null, '', 1, 0 from n;"
-	"insert into critique select j, 4, 1, true, null, 90, 'pass', null, '', 0, 0 from n;"
+	"insert into draft select j, 0, 1, null, 'x', '[]', null, '', 1, 2 from n;"
+	"insert into draft select j, 1, 3, 0, 'y', '[]', null, '', 0, 1 from n;"
+	"insert into critique select j, 2, 0, true, null, 60, 'fail', null, null, '', 1, 0 from n;"
+	"insert into critique select j, 4, 1, true, null, 90, 'pass', null, null, '', 0, 0 from n;"
 	"insert into issue select j, 2, 0, 'tone', 3, null, null, null, null, '' from n;"
 	"insert into outcome select j, 'passed', 'no_issues', 1, 90, 2, 4, 0, 0, 0, 30, 5500, 1,"
 	" '2026-11-30 12:00:10Z', '' from n;"
@@ -261,7 +261,7 @@ static void test_requeue_rebuilds_the_queue_from_the_audit_trail(void **state)
 {
 	database_run(
 		"begin; insert into job select j + 1, '', 'b', 0, null, null, null, null, null, null, 'p', '\\x01',"
-		" null, 'low', null, '\\x00', 'c', 't', 0, 1, 1, now(), '', '' from n;"
+		" null, 'low', null, '\\x00', 'c', 't', 0, 1, 1, now(), '', null, '' from n;"
 		"insert into outbox select j, 'sent', gen_random_uuid(), 'r', '', '', '' from n;"
 		"insert into outbox_sent select j, 'sent', 0, 0, now() from n;"
 		"create temp table before as select job_no, kind from queue"

@@ -1,7 +1,7 @@
 /*
  * loop/record/decision.c - parses decision messages, checks edited text, and builds the output and
- * the events that close a review. The events depend only on stored rows, so a review can be closed even if its job
- * can no longer be parsed.
+ * the events that close a review. Apart from the output, the events depend only on stored rows, so
+ * a review can be rejected or closed even if its job can no longer be loaded.
  */
 #include "loop/decision.h"
 
