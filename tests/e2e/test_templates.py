@@ -153,7 +153,7 @@ def test_an_edit_changes_only_the_draft(stack):
     assert decide(stack, review, "edit", fields=fields).reason is None
     assert_released(stack, "edited", "reviewed", rendered("edited", fields))
     [(figure,)] = stack.sql("SELECT text FROM draftmill.v_figure WHERE job_no = %s AND draft_no IS NULL", [review.job_no])
-    assert "1,298.00" in figure and f'"{figure}" is not in the job' in stack.draftmill("show", "edited").stdout
+    assert "1,298.00" in figure and f'"{figure}" derived, not verified' in stack.draftmill("show", "edited").stdout
 
 
 def test_a_rejection_has_variables_but_no_output(stack):
