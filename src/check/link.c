@@ -24,9 +24,7 @@ static const char *const script_schemes[] = {"javascript", "vbscript", "data",
 
 /* RFC 2606. The public suffix list omits them. */
 static const char *const reserved_domains[] = {"example", "test", "invalid", "localhost", NULL};
-/* Top-level domains that usually end a file name or "reg.nr", and hosts that usually are words. */
-static const char *const word_endings[] = {"java", "md", "mov", "nr", "py",
-					   "sh",   "so", "zip", NULL};
+/* Hosts that are nearly always words. */
 static const char *const words[] = {"asp.net", "vb.net", "dr.med", "gent.ma", "gent.mo", NULL};
 
 /* ---- characters and labels ---- */
@@ -216,15 +214,14 @@ static struct host read_url_host(struct link_finder *f, size_t at)
 	return host;
 }
 
-/* Whether a bare host without a path is more likely a file name or an abbreviation. */
+/* Whether a bare host without a path is more likely an abbreviation. */
 static bool is_prose(struct link_finder *f, struct host host)
 {
 	const struct str name = folded(f, host.at, host.end);
-	const struct str domain = folded(f, host.last_label, host.end);
 	int longest = 0, letters = 0;
 	bool is_lowercase = true;
 
-	if (str_among(domain, word_endings) >= 0 || str_among(name, words) >= 0)
+	if (str_among(name, words) >= 0)
 		return true;
 	if (skip(f, host.last_label, "com") == host.end)
 		return false;

@@ -33,7 +33,7 @@ static void only_allowed_hosts_pass(void **state)
 		"https://good.example/?q=a@b.example",
 		"email to someone@evil.com or mailto:someone@evil.com",
 		"JavaScript: the good parts, data: three",
-		"file report.pdf, node.js, README.md, v1.2.3, 10.5, U.S., a.k.a.",
+		"file report.pdf, node.js, v1.2.3, 10.5, U.S., a.k.a.",
 		"http:// is a scheme",
 		"rate 1:2, at 10:30, note:this",
 		"tel:+81-3-0000-0000",

@@ -207,14 +207,13 @@ static struct str link_source(struct search *s, const struct link *link)
 	return evidence_link_source(s->evidence, link);
 }
 
-/* "reg.nr" and "ASP.NET" look like hosts, but are more often abbreviations. */
+/* Two short words such as "reg.nr" look like a host, but are more often an abbreviation. */
 static bool may_be_abbreviation(const struct link *link)
 {
 	const int64_t dot = str_find(link->host, STR_OF("."), 0);
 
 	return link->kind == LINK_URL && link->span.n == link->host_span.n &&
-	       dot <= ABBREVIATION_BYTES_MAX &&
-	       str_find(link->host, STR_OF("."), (size_t)dot + 1) < 0;
+	       dot <= ABBREVIATION_BYTES_MAX && link->host.n == (size_t)dot + strlen(".nr");
 }
 
 /* Also hides the links from the scanner. */
