@@ -241,11 +241,12 @@ static enum status check_arguments(const struct command_line *line,
 
 static int run(const struct command *self, const struct command_line *line)
 {
-	const struct jobfile_options options = jobfile_options_of(line);
+	struct jobfile_options options = jobfile_options_of(line);
 	struct table table = {.a = line->a};
 	int exit_status = EXIT_DATA;
 	struct err err;
 
+	options.has_declarations = true;
 	if (check_arguments(line, &options, &err) != ST_OK)
 		return command_fail(self, EXIT_USAGE, err.text);
 	if (read_sample(command_value(line, "from"), &options, &table)) {

@@ -32,6 +32,7 @@ struct tryout {
 	struct export *export; /* its rows if it is CSV; otherwise NULL */
 	struct terminal term;
 	int64_t last_job_no;
+	bool has_named_ignored;
 
 	/* These belong to the job that is running. */
 	struct reactor *reactor;
@@ -359,17 +360,31 @@ static int try_job(struct tryout *tryout, const struct job_line *job)
 	return tryout->job_status;
 }
 
+static void name_ignored(struct tryout *tryout, const struct job *job)
+{
+	struct buf names = BUF(MESSAGE_BYTES_MAX);
+
+	for (int i = 0; i < job->n_ignored; i++)
+		buf_printf(&names, "%s%.*s", i ? ", " : "", STR_ARG(job->ignored[i]));
+	buf_puts(&names, " (not declared in the profile)");
+	terminal_error(NULL, 0, "ignored columns", names.p);
+	buf_release(&names);
+	tryout->has_named_ignored = true;
+}
+
 /* Adds a missing profile or id as `submit` would, and runs the job. Returns an exit status. */
 static int try_line(struct tryout *tryout, const struct jobfile_line *from)
 {
 	const struct job_defaults defaults = {.profile = tryout->profile_name};
 	struct arena *a = arena_new();
-	struct job_line line;
+	struct job_line line = {0};
 	struct err err;
 	int exit_status = EXIT_DATA;
 	enum dead_reason why =
 		job_line_read(a, tryout->profiles, &defaults, from->text, &line, &err);
 
+	if (line.job.n_ignored && !tryout->has_named_ignored)
+		name_ignored(tryout, &line.job);
 	if (why != DEAD_NONE) {
 		terminal_error(tryout->file_name, from->line_no, dead_names[why], err.text);
 	} else {
@@ -464,10 +479,15 @@ static enum status read_options(const struct command_line *line, struct tryout *
 
 static enum status choose_profile(struct tryout *tryout, const char *arm, struct err *err)
 {
-	if (tryout->profile_name.p &&
-	    !profiles_named(tryout->profiles, tryout->profile_name, err)) {
-		err_at(err, "--profile: ");
-		return ST_INVALID;
+	if (tryout->profile_name.p) {
+		const struct profile *profile =
+			profiles_named(tryout->profiles, tryout->profile_name, err);
+
+		if (!profile) {
+			err_at(err, "--profile: ");
+			return ST_INVALID;
+		}
+		tryout->input.has_declarations = profile->n_variable > 0;
 	}
 	if (arm && profiles_select_arm(tryout->profiles, str_c(arm), err) != ST_OK) {
 		err_at(err, "--arm: ");

@@ -14,10 +14,9 @@
 enum { NAME_BYTES_MAX = 100, FORMAT_BYTES_MAX = 100 };
 
 /* A CSV column with one of these names cannot become a variable. */
-static const char *const job_members[] = {
-	"id",	  "profile", "task",	     "language", "stakes",    "not_after",
-	"batch",  "tenant",  "data_subject", "draft",	 "variables", "constraints",
-	"checks", "sources", "limits",	     "tags",	 NULL};
+static const char *const job_members[] = {"id",		  "profile",   "task",	"language",
+					  "stakes",	  "not_after", "batch", "tenant",
+					  "data_subject", "draft",     NULL};
 
 /* The variable types in the order of their enum, and then the list. */
 enum { TYPE_LIST = N_VARIABLE_TYPES };

@@ -121,7 +121,7 @@ def test_only_declared_columns_make_a_row_new(stack):
 
     assert sent() == 1
     wait_until(lambda: ends(stack, "content-"), what="the row without an id")
-    assert sent(ssn=f"{UNDECLARED}-3", exported_at="today") == 0
+    assert sent(ssn=f"{UNDECLARED}-3", exported_at="today", tags="vip") == 0
     assert sent(email=f"other@{PRIVATE}.com") == 1
 
 

@@ -12,7 +12,8 @@
 static const char *const members[] = {"id",    "source",   "revision",	   "profile",
 				      "task",  "language", "stakes",	   "not_after",
 				      "batch", "tenant",   "data_subject", NULL};
-/* These members are lists or objects, so a column with such a name is an error. */
+/* These members are lists or objects, so a column with such a name is an error, unless the profile
+ * declares its variables. Then it is a column like any other. */
 static const char *const structured_members[] = {"variables", "constraints", "checks", "sources",
 						 "limits",    "tags",	     NULL};
 
@@ -68,7 +69,7 @@ static enum status add_target(struct columns *c, int field, struct str name, boo
 				err, ST_INVALID,
 				"expected either a draft column or one draft.FIELD column per "
 				"field, but not both; rename one with --map");
-	if (str_among(name, structured_members) >= 0)
+	if (str_among(name, structured_members) >= 0 && !c->options->has_declarations)
 		return err_set(err, ST_INVALID,
 			       "a column cannot hold a job's %.*s; "
 			       "rename it with --map, or send JSON lines",

@@ -223,7 +223,7 @@ static enum status check_file(struct jobfile *jobs, const struct jobfile_options
 			status = columns_check(&jobs->columns, &row, &jobs->error.why);
 	}
 	if (status == ST_OK)
-		columns_describe(&jobs->columns, !options->omits_variables, &jobs->columns_text);
+		columns_describe(&jobs->columns, !options->has_declarations, &jobs->columns_text);
 	jobs->error.line_no = row.line_no;
 	if (status == ST_INVALID)
 		err_at(&jobs->error.why, "the whole file is rejected: ");

@@ -43,8 +43,8 @@ struct jobfile_options {
 	int n_map;
 	const struct str *literal; /* each is "NAME=VALUE", for the job's member "literal" */
 	int n_literal;
-	bool is_one_job;      /* the whole file is one job, which may span many lines */
-	bool omits_variables; /* from jobfile_columns(), because the profile selects them */
+	bool is_one_job;       /* the whole file is one job, which may span many lines */
+	bool has_declarations; /* the profile selects the variables, and ignores other columns */
 };
 
 /* Reads JOBFILE_OPTIONS. The result borrows its strings. */

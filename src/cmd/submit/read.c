@@ -470,7 +470,7 @@ void submit_read(struct submit *s)
 
 	r->submit = s;
 	r->input = s->config->input;
-	r->input.omits_variables = profile && profile->n_variable > 0;
+	r->input.has_declarations = profile && profile->n_variable > 0;
 	r->end = &s->first;
 	r->chunk.arena = arena_new();
 	r->all_bytes = size_of_all(s->config);
