@@ -220,6 +220,7 @@ static void must_include_compares_by_value(void **state)
 		{"en", "number 3; percent 20", "three at 20 per cent¦!3 for 20 days¦!20% of 3.5"},
 		{"en", "datetime/UTC 2027-03-04T15:00:00Z",
 		 "March 4 at 3¦Thursday, 3-4 pm¦!March 4¦!March 5 at 3 pm"},
+		{"ko", "money/KRW 125000000; date 2027-09-17", "1억 2,500만 원, 27년 9월 17일"},
 		{"en", "name Dana Miller", "Dear Ms Miller¦Hi Dana¦!Ms Mills¦!Daniel¦!a miller"},
 		{"nl", "name J. van der Meulen", "heer Van der Meulen¦!J. van der Molen"},
 		{"cs", "name Anna Novák", "pane Nováku¦Anno¦!pane Novotný"},
@@ -240,6 +241,31 @@ static void must_include_compares_by_value(void **state)
 				 0)
 				     .status == CHECK_FAILED) != str_starts(text, "!"))
 				fail_msg("%s: %.*s", row->data, STR_ARG(text));
+	}
+}
+
+static void a_value_in_an_unknown_form_is_left_to_the_critic(void **state)
+{
+	static const struct row rows[] = {
+		{"fr", "money/EUR 29.90", "29€90¦!39€90¦!29,90 $"},
+		{"en-GB", "money/GBP 0.75", "75p¦!57p"},
+		{"pl", "percent 15", "15 proc.¦!16 proc."},
+		{"pl", "date 2027-11-18", "18 XI¦w połowie listopada 2027¦!18 maja 2027¦!19 XI"},
+		{"it", "datetime/UTC 2027-10-14T18:30:00Z", "14 ottobre, dalle 18,30¦!14 ottobre"},
+	};
+	const char *const check = "\"type\": \"must_include\", \"variables\": [\"v\"]";
+
+	for (const struct row *row = rows; row < rows + COUNT(rows); row++) {
+		const struct job_spec spec = spec_of(row->locale, row->data);
+
+		for (struct str rest = str_c(row->texts), text; str_part(&rest, "¦", &text);) {
+			const struct check_result alone = run(check, &spec, text, DERIVED_FAILS);
+
+			if (alone.status != CHECK_FAILED || alone.unsure ||
+			    run(check, &spec, text, DERIVED_TO_CRITIC).unsure ==
+				    str_starts(text, "!"))
+				fail_msg("%s: %.*s", row->data, STR_ARG(text));
+		}
 	}
 }
 
@@ -352,6 +378,7 @@ int main(void)
 		T(times_are_the_readers),
 		T(only_certain_codes_fail),
 		T(must_include_compares_by_value),
+		T(a_value_in_an_unknown_form_is_left_to_the_critic),
 		T(what_icu_formats_is_copied),
 		T(a_result_has_sources_and_explains_itself),
 		T(dates_skips_a_language_without_data),

@@ -23,6 +23,7 @@ struct job_of_email {
 
 struct tally {
 	int correct, correct_failed, derived_in_correct;
+	int known_failures; /* correct emails that begin with `?` */
 	int wrong, wrong_failed, wrong_derived;
 	int unexpected; /* misses without a `?`, and the opposite */
 };
@@ -105,12 +106,13 @@ static void run_version(const struct job_of_email *job, struct version v, bool i
 {
 	const struct check_result grounding = run(job, "\"type\": \"grounding\"", v.text);
 	const struct check_result required = run_must_include(job, v.text);
-	bool has_failed = required.status == CHECK_FAILED, is_miss;
+	bool has_failed = required.status == CHECK_FAILED && !required.unsure, is_miss;
 
 	if (is_correct) {
 		is_miss = has_failed || grounding.status == CHECK_FAILED;
 		t->correct++;
 		t->correct_failed += is_miss;
+		t->known_failures += v.is_known_miss;
 		t->derived_in_correct += derived_in(&grounding, span_of(v.text, v.text),
 						    getenv("SHOW_DERIVED") ? v.text : str_c(NULL));
 	} else {
@@ -285,7 +287,7 @@ static void typed_emails_meet_the_targets(void **state)
 	for (struct str line; str_part(&rest, "\n", &line);)
 		run_typed(line, &t);
 	print_rates(path, &t);
-	assert_true(100 * t.correct_failed < t.correct);
+	assert_int_equal(t.correct_failed, t.known_failures);
 	assert_true(100 * (t.wrong_failed + t.wrong_derived) >= 97 * t.wrong);
 	assert_true(t.derived_in_correct < 2 * t.correct);
 }

@@ -108,10 +108,11 @@ static struct number multiplied(const struct scanner *s, struct number number)
 		part[n++] = 0;
 		if (!is_cjk)
 			break;
-		if (next.n > 0 && next.value < unit &&
-		    (digit_at(s, end) || word_after(s, WORD_MULTIPLIER, next.end).word)) {
-			const struct number rest = number_at(s, next.end - (size_t)next.n);
+		if (next.n == 0 || next.value >= unit)
+			continue;
+		const struct number rest = number_at(s, next.end - (size_t)next.n);
 
+		if (digit_at(s, end) || word_after(s, WORD_MULTIPLIER, rest.end).word) {
 			part[n - 1] = strtod(rest.value.p, NULL);
 			end = rest.end;
 		}
@@ -222,19 +223,6 @@ static struct str negated(struct arena *a, struct str value)
 	return value.p && !str_is(value, "0") ? arena_printf(a, "-%s", value.p) : value;
 }
 
-/* Chinese states a discount as the tenths that remain: 8折 is 20 % off, and 85折 is 15 %. */
-static void add_discount(const struct scanner *s, struct number number, struct scanned *f)
-{
-	const size_t at = skip_over(s, number.end, BLANKS);
-	const double rest = strtod(number.value.p, NULL);
-
-	if (rest < 100 && str_starts(plain_between(s, at, s->plain.n), "折"))
-		scanned_add(f, (struct reading){
-				       READING_PERCENT, true,
-				       .value = arena_printf(s->arena, "%g",
-							     100 - rest * (rest < 10 ? 10 : 1))});
-}
-
 bool scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 {
 	const struct number bare = number_at(s, at);
@@ -266,6 +254,5 @@ bool scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 		scanned_add(f, r);
 	if (number.end - bare.end <= strlen(" M") && number.end > bare.end) /* "4K", "48 B" */
 		scanned_add(f, (struct reading){READING_NUMBER, true, .value = bare.value});
-	add_discount(s, bare, f);
 	return true;
 }

@@ -228,7 +228,9 @@ static bool scan_year_first(const struct scanner *s, size_t at, struct scanned *
 	const size_t marked = mark_end(s, d.end, 'y');
 	const struct word_match era =
 		marked > d.end ? word_before(s, WORD_ERA, at) : (struct word_match){NULL, at, at};
-	const int year = era.word ? d.value + era.word->value : d.n == 4 ? year_of(s, d) : 0;
+	const int year = era.word		      ? d.value + era.word->value
+			 : d.n == 4 || marked > d.end ? year_of(s, d)
+						      : 0;
 
 	if (year < YEAR_MIN || year > YEAR_MAX ||
 	    (s->vocabulary->order != ORDER_YMD && marked == d.end))

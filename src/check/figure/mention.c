@@ -148,6 +148,58 @@ static bool has_typed(struct mentions *m, const struct variable *v)
 						 : has_value(m, &wanted[0]);
 }
 
+/* Whether a number without a unit has @whole before its decimal mark. */
+static bool has_whole_part(struct mentions *m, struct str whole)
+{
+	for (size_t i = 0; afford(m, READING_WORK) && i < m->n_reading; i++) {
+		struct str rest = magnitude(m->reading[i].value), own;
+
+		if (m->reading[i].kind == READING_NUMBER && str_part(&rest, ".", &own) &&
+		    str_eq(own, whole))
+			return true;
+	}
+	return false;
+}
+
+static bool has_bare_integer(struct mentions *m, int n)
+{
+	return has_whole_part(m, arena_printf(m->scanner.arena, "%d", n));
+}
+
+/* People write values in more ways than ICU knows: "29€90", "15 proc.", "18 XI", "18,30". What
+ * remains readable is the main number of the value, or the month of a date. */
+static bool has_trace(struct mentions *m, const struct reading *r)
+{
+	struct str fraction = magnitude(r->value), whole = {0};
+	struct reading month = *r;
+
+	if (has_value(m, r))
+		return true;
+	if (r->kind == READING_TIME)
+		return has_bare_integer(m, r->minute / 60) ||
+		       has_bare_integer(m, r->minute / 60 % 12);
+	if (r->kind == READING_DATE) {
+		month.date.day = 0;
+		for (size_t i = 0; afford(m, READING_WORK) && i < m->n_reading; i++)
+			if (!m->reading[i].date.day && may_be(&m->reading[i], &month))
+				return true;
+		return has_bare_integer(m, r->date.day);
+	}
+	str_part(&fraction, ".", &whole);
+	struct reading rounded = *r;
+
+	rounded.value = whole;
+	return has_figure(m, &rounded) || has_whole_part(m, str_is(whole, "0") ? fraction : whole);
+}
+
+static bool has_traces(struct mentions *m, const struct variable *v)
+{
+	struct reading wanted[2];
+	const int n = variable_readings(v, wanted);
+
+	return has_trace(m, &wanted[0]) && (n == 1 || has_trace(m, &wanted[1]));
+}
+
 /* A string that is nothing but a figure, such as "1249.00" or "2026-12-09", has that value. */
 static bool has_string(struct mentions *m, struct str value)
 {
@@ -184,7 +236,9 @@ enum mention mention_of(struct mentions *m, const struct variable *v)
 	const bool is_readable = has_typed(&own, v);
 
 	m->work += own.work;
-	return is_readable ? NOT_MENTIONED : ONLY_VERBATIM;
+	if (!is_readable)
+		return ONLY_VERBATIM;
+	return has_traces(m, v) ? PERHAPS_MENTIONED : NOT_MENTIONED;
 }
 
 /* ---- figures_lost() ---- */

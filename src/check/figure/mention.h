@@ -26,6 +26,7 @@ struct mentions mentions_of(struct arena *, const struct vocabulary *, struct st
 enum mention {
 	MENTIONED,
 	NOT_MENTIONED,
+	PERHAPS_MENTIONED, /* its digits are there, in a form that the scanner cannot read */
 	ONLY_VERBATIM, /* no other way to write the value was found, so search for it as it is */
 };
 

@@ -230,13 +230,13 @@ static bool lacks_verbatim(const struct search *s, struct str value)
 }
 
 /* Most strings are there verbatim, so *text is only made when it is needed. */
-static bool lacks_value(const struct search *s, const struct job_spec *spec, struct mentions *text,
-			const struct variable *v)
+static enum mention find_value(const struct search *s, const struct job_spec *spec,
+			       struct mentions *text, const struct variable *v)
 {
 	struct checked *checked = s->checked;
 
 	if (!v->exact.p && !lacks_verbatim(s, v->value))
-		return false;
+		return MENTIONED;
 	if (!text->scanner.arena)
 		*text = mentions_of(s->scratch, known_vocabulary(check_evidence(checked, spec)),
 				    checked->text, 0);
@@ -246,11 +246,13 @@ static bool lacks_value(const struct search *s, const struct job_spec *spec, str
 	const bool is_decided = check_charge(checked, text->work, s->out);
 
 	text->work = 0;
-	if (!is_decided)
+	if (!is_decided) {
 		checked->work = check_work_max(checked);
-	if (!is_decided || mention == MENTIONED)
-		return false;
-	return mention == NOT_MENTIONED || !v->exact.p || lacks_verbatim(s, v->value);
+		return MENTIONED; /* the check has failed already */
+	}
+	if (mention != ONLY_VERBATIM)
+		return mention;
+	return !v->exact.p || lacks_verbatim(s, v->value) ? NOT_MENTIONED : MENTIONED;
 }
 
 static void run_must_include(struct arena *scratch, const void *args, const struct job_spec *spec,
@@ -261,30 +263,48 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 	const struct search s = {scratch, terms, checked, checked->closed, out};
 	struct buf missing = BUF(DETAIL_BYTES_MAX), unknown = BUF(DETAIL_BYTES_MAX);
 	struct mentions mentions = {0};
+	bool is_certain = false;
 
 	for (int i = 0; can_search && i < terms->term.n; i++) {
-		if (lacks(&s, terms->folded.text[i], is_whole_number))
-			quote_term(&missing, terms->term.text[i], missing.n ? ", " : "missing: ");
+		if (!lacks(&s, terms->folded.text[i], is_whole_number))
+			continue;
+		is_certain = true;
+		quote_term(&missing, terms->term.text[i], missing.n ? ", " : "missing: ");
 	}
 	for (int i = 0; i < terms->variable.n; i++) {
 		const struct str name = terms->variable.text[i];
 		bool is_given = false;
 
 		for (const struct variable *v = NULL; (v = next_value(&s, spec, name, v));) {
+			const enum mention found =
+				can_search ? find_value(&s, spec, &mentions, v) : MENTIONED;
+
 			is_given = true;
-			if (can_search && lacks_value(&s, spec, &mentions, v))
+			is_certain |= found == NOT_MENTIONED;
+			if (found != MENTIONED)
 				quote_term(&missing, v->value, missing.n ? ", " : "missing: ");
 		}
 		if (!is_given && out->status != CHECK_FAILED)
 			quote_term(&unknown, name,
 				   unknown.n ? ", " : "the job gives no value for: ");
 	}
+	/* A doubt is left to the critic or the reviewer, if there is one. */
+	out->unsure = missing.n && !is_certain && !unknown.n && out->status != CHECK_FAILED &&
+		      checked->derived != DERIVED_FAILS;
 	if (missing.n) {
 		const char *items = missing.p + strlen("missing: ");
 
-		result_for_reader(out, arena_printf(scratch, "Missing: %s", items).p,
-				  arena_printf(scratch, "必要な語句がありません: %s", items).p);
+		result_for_reader(out,
+				  arena_printf(scratch, "%s: %s",
+					       out->unsure ? "Possibly missing" : "Missing", items)
+					  .p,
+				  arena_printf(scratch, "必要な語句が%s: %s",
+					       out->unsure ? "ない可能性があります" : "ありません",
+					       items)
+					  .p);
 	}
+	if (out->unsure)
+		buf_puts(&missing, ", unless the draft writes it in another way");
 	if (missing.n && unknown.n)
 		buf_puts(&missing, "; ");
 	buf_str(&missing, buf_view(&unknown));
