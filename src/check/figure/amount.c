@@ -252,6 +252,14 @@ bool scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 	r.is_guess = !s->is_foreign || s->vocabulary->decimal_mark == '.';
 	if (r.value.p && (s->is_foreign || r.kind == READING_MONEY))
 		scanned_add(f, r);
+	/* An ordinary space may also separate two numbers, as in "Team 360 490 kr". */
+	const size_t first_end = digits_at(s, at).end;
+
+	if (peek(s, first_end) == ' ' && bare.end > first_end) {
+		r.value = number_at(s, first_end + 1).value;
+		r.is_guess = true;
+		scanned_add(f, r);
+	}
 	if (number.end - bare.end <= strlen(" M") && number.end > bare.end) /* "4K", "48 B" */
 		scanned_add(f, (struct reading){READING_NUMBER, true, .value = bare.value});
 	return true;

@@ -135,6 +135,9 @@ bool scan_time(const struct scanner *s, size_t at, struct scanned *f)
 
 	if (!period.word)
 		period = word_before(s, WORD_DAY_PERIOD, at);
+	/* "AM" follows a time. Before a number it is another word, as in German "am 12.05." */
+	if (period.at < at && period.end - period.at <= strlen("am"))
+		period.word = NULL;
 	if ((!c.has_minutes && !c.has_unit && !period.word) || c.minute > DAY ||
 	    (among_at(s, c.end, ".,") && digit_at(s, c.end + 1) && !c.is_marked))
 		return false;
@@ -152,7 +155,11 @@ bool scan_time(const struct scanner *s, size_t at, struct scanned *f)
 		(c.has_minutes ? s->is_foreign && s->vocabulary->decimal_mark == '.' && !c.has_unit
 			       : hour.value <= 12);
 	scanned_add(f, r);
-	if (!period.word && hour.value >= 1 && hour.value < 12 && peek(s, at) != '0') {
+
+	const bool is_in_period = period.word && period.word->value & 1 << r.minute / HOUR;
+
+	if (!is_in_period && r.minute < HALF_DAY && hour.value >= 1 && hour.value < 12 &&
+	    peek(s, at) != '0') {
 		r.minute += HALF_DAY;
 		r.is_guess = true;
 		scanned_add(f, r);
