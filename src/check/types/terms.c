@@ -419,6 +419,8 @@ static void phrase_must_include(const void *args, const struct job_spec *spec, b
 				buf_puts(out,
 					 japanese ? "(姓か名だけでもよい)"
 						  : " (or the part of it that a greeting uses)");
+			else if (v->type == VARIABLE_DATE || v->type == VARIABLE_DATETIME)
+				buf_puts(out, japanese ? "(表記は自由)" : " (in any natural form)");
 		}
 	}
 	buf_puts(out, japanese ? "。" : ".");

@@ -153,8 +153,8 @@ static void say_accounts(enum language language, struct buf *out)
 	    "that instead.\n"
 	    "- supported: `true` if, at every place where the figure occurs, it matches your "
 	    "result or makes no claim. A correct conversion or an evident rounding matches. "
-	    "Otherwise `false`, however plausible it looks. An unsupported figure counts as a "
-	    "serious issue, so do not repeat it in issues.\n",
+	    "Otherwise `false`, however plausible it looks. An unsupported figure is a "
+	    "serious issue.\n",
 	    "- figures: 依頼に挙げた「導出された数値」ごとに、必ず一件ずつ。\n"
 	    "- figure: その一覧での番号（数値そのものではない）。\n"
 	    "- derivation: その数値を、依頼、変数、条件、資料から自分で導き、使った値とともに短い一文で"
@@ -162,7 +162,7 @@ static void say_accounts(enum language language, struct buf *out)
 	    "慣用句、広く知られた名称など、この依頼についての主張でない場合は、その旨を書くこと。\n"
 	    "- supported: 出現するすべての箇所で、導いた結果が草稿と一致するか、主張でない場合は "
 	    "`true`。正しい換算や、概数とわかる丸めは一致とみなす。それ以外は、もっともらしくても "
-	    "`false`。`false` の数値は重大な指摘として扱われるため、issues に重ねて挙げないこと。\n");
+	    "`false`。`false` の数値は重大な問題です。\n");
 }
 
 static void say_critique(const struct profile *profile, bool with_figures, enum language language,

@@ -290,9 +290,9 @@ static void put_suggestion(struct rendering *r, const struct issue *issue)
 		buf_printf(
 			r->out,
 			r->japanese
-				? "「%.*s」の数値には根拠がありません。正しい値に直すか、その主張を削除してください。"
+				? "「%.*s」の数値には根拠がありません。正しい値に直し、正しい値がなければ主張を削除してください。"
 				: "Unsupported figure in \"%.*s\". Correct it, "
-				  "or remove the claim. ",
+				  "or remove the claim if no value is right. ",
 			STR_ARG(issue->snippet));
 	buf_str(r->out, issue->suggestion);
 }
