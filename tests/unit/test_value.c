@@ -155,7 +155,8 @@ static void minor_units_follow_iso_4217(void **state)
 	assert_exact(MONEY("RSD", .is_minor_units = true), "4900", "49");
 	assert_exact(MONEY("IQD", .is_minor_units = true), "4900", "4.9");
 	assert_exact(MONEY("USD", .is_minor_units = true), "-5", "-0.05");
-	assert_rejected(MONEY("USD", .is_minor_units = true), "49.5|$49", "minor_units");
+	assert_rejected(MONEY("USD", .is_minor_units = true), "49.5|$49|49.00|49,00",
+			"minor_units");
 }
 
 static void numbers_are_formatted_for_the_locale(void **state)

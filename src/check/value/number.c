@@ -328,6 +328,13 @@ static bool is_unit_of(const struct parse *p, struct str unit, struct str curren
 	return locale_is_currency_sign(p->a, p->context->locale, currency, unit);
 }
 
+/* "4900.0" is an integer that went through a float, but "49.00" is written like a price. */
+static bool is_plain_integer(const struct cell *cell, const struct number *number)
+{
+	return !cell->unit.n && !decimals_of(number) && !str_ends(cell->mantissa, STR_OF(".00")) &&
+	       !str_ends(cell->mantissa, STR_OF(",00"));
+}
+
 bool parse_money(const struct parse *p)
 {
 	struct currency currency;
@@ -343,7 +350,7 @@ bool parse_money(const struct parse *p)
 				 "currency, or export only the number");
 	if (!read_number(p, &cell, currency.exponent < GROUP_DIGITS, &number))
 		return false;
-	if (p->spec->is_minor_units && (cell.unit.n || decimals_of(&number)))
+	if (p->spec->is_minor_units && !is_plain_integer(&cell, &number))
 		return REJECT(p, "is not a plain integer, as minor_units requires; export 4900 for "
 				 "49.00, or remove minor_units");
 	if (p->spec->is_minor_units)
