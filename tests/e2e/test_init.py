@@ -93,7 +93,8 @@ def test_times_are_shown_in_each_readers_zone(stack):
         "periodEnd": "datetime, zone_from: timeZone",
         "Manage Link": "url, private: true, optional: true"}
     sent = run_next_command(stack, init, 4)
-    assert "€59.97" in sent and "€1,234.50" in sent and "555" not in sent
+    assert "€59.97" in sent and "€1,234.50" in sent
+    assert "555" not in re.sub(r"\b[0-9a-f]{12}\b", "NONCE", sent)
     for row in (EXPORTS / "bookings.csv").read_text().splitlines()[1:]:
         instant, zone = row.split(",")[3:5]
         local = datetime.datetime.fromisoformat(instant).astimezone(zoneinfo.ZoneInfo(zone))
@@ -111,6 +112,13 @@ def test_nothing_ambiguous_is_guessed(stack):
         assert re.search(rf"^  {column}: .*{question}", init.stdout, re.M)
         assert question in profile_text(stack, "crm").replace("\n  #", "")
     assert "04/03/2027" in run_next_command(stack, init, 2)
+
+
+def test_card_numbers_are_private(stack):
+    stack.draftmill("init", "cards", "--from", "-", "--format", "csv",
+                    input="card,parcel_no\n4111 1111 1111 1111,4111111111111112\n"
+                          "378282246310005,378282246310006\n")
+    assert declarations(stack, "cards") == {"card": "string, private: true", "parcel_no": "string"}
 
 
 def test_a_few_bad_cells_are_named_and_do_not_change_the_type(stack):

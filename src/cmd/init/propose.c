@@ -13,6 +13,7 @@
 #include <ctype.h>
 
 enum { TOLERANCE = 10, NAME_BYTES_MAX = 100, PHONE_DIGITS_MIN = 9, PHONE_DIGITS_MAX = 15 };
+enum { CARD_DIGITS_MIN = 14, CARD_DIGITS_MAX = 19 };
 
 static const char private_words[] =
 	"email* mail phone* tel mobile cell fax address* addr street* city zip zipcode postcode "
@@ -150,9 +151,22 @@ static bool is_phone_number(struct str text)
 	       (text.p[0] == '+' || (strchr("0(", text.p[0]) && (size_t)n < text.n));
 }
 
-static bool is_contact(struct str text)
+/* A payment card number ends with a Luhn check digit. */
+static bool is_card_number(struct str text)
 {
-	return is_phone_number(text) || link_occurs_in(text);
+	static const int doubled[] = {0, 2, 4, 6, 8, 1, 3, 5, 7, 9};
+	int n = 0, sum = 0;
+
+	for (size_t i = text.n; i-- > 0;)
+		if (isdigit((unsigned char)text.p[i]))
+			sum += n++ % 2 ? doubled[text.p[i] - '0'] : text.p[i] - '0';
+	return n >= CARD_DIGITS_MIN && n <= CARD_DIGITS_MAX && sum % 10 == 0 &&
+	       str_only(text, "0123456789 -");
+}
+
+static bool is_sensitive(struct str text)
+{
+	return is_phone_number(text) || is_card_number(text) || link_occurs_in(text);
 }
 
 static bool has_digit(struct str text)
@@ -179,7 +193,7 @@ static void propose_type(struct table *table, struct column *column)
 	const bool is_time = propose_time(table, column);
 
 	column->spec.is_private = column_is_called(column, private_words) ||
-				  (!is_time && count(column, is_contact) * 2 >= column->n_cell);
+				  (!is_time && count(column, is_sensitive) * 2 >= column->n_cell);
 	if (is_time || column->spec.is_private || propose_numeric(table, column))
 		return;
 	if (names_a_person(table->a, column) && count(column, has_digit) < column->n_cell)
