@@ -44,6 +44,7 @@ struct job {
 
 	struct job_variable *variable; /* all values of a bound job, including private ones */
 	int n_variable;
+	bool is_masked;		   /* the models see a mask where the job repeats a private value */
 	const struct str *literal; /* NAME=VALUE: null markers that are real values */
 	int n_literal;
 	/* Variables, task or language that were null markers such as NULL; for error messages. */

@@ -86,8 +86,8 @@ struct draft_defect {
 	struct str sentence[N_LANGUAGES]; /* for models and reviewers; quotes only the profile */
 };
 
-/* Finds a placeholder of the job's templates in @draft, or a subject that is not one plain line.
- * The sentences are allocated in @a. */
+/* Finds a placeholder of the job's templates in @draft, the mask of a private value, or a subject
+ * that is not one plain line. The sentences are allocated in @a. */
 struct draft_defect output_find_defect(struct arena *a, const struct profile *, const struct job *,
 				       const struct answer *draft);
 

@@ -5,6 +5,7 @@
 #include "base/yaml.h"
 #include "config/profile_keys.h"
 #include "loop/content.h"
+#include "loop/output.h"
 
 #include <setjmp.h>
 
@@ -345,11 +346,41 @@ static void a_repeated_private_value_is_masked(void **state)
 	assert_string_equal(job.variable[2].typed.value.p, "cc a@b.co"); /* for templates */
 }
 
+static void a_private_link_is_masked_in_other_spellings(void **state)
+{
+	use("variables: {pay: {type: url, private: true}, note: {type: string}}");
+	assert_bound("'variables':{'pay':'https://x.com/i/7/','note':'at x.com/i/7, on x.com'}",
+		     "note=at [redacted], on x.com");
+	assert_bound("'variables':{'pay':'https://x.com/7','note':'?to=https%3A%2F%2Fx.com%2F7'}",
+		     "note=?to=[redacted]");
+	assert_bound("'variables':{'pay':'https://x.com/','note':'help@x.com'}", "note=help@x.com");
+}
+
+static bool has_defect(struct str text)
+{
+	struct answer draft;
+
+	answer_join(a, profile, &text, &draft);
+	return output_find_defect(a, profile, &job, &draft).field.p;
+}
+
+static void a_draft_must_not_copy_the_mask(void **state)
+{
+	use(PRIVATE_PROFILE);
+	assert_bound("'variables':{" PRIVATE_VALUES ",'note':'cc a@b.co'}", "note=cc [redacted]");
+	assert_true(has_defect(STR_OF("We wrote to [redacted].")));
+	assert_false(has_defect(STR_OF("We wrote to you.")));
+	/* Here it is the job's own word. */
+	assert_bound("'variables':{" PRIVATE_VALUES ",'note':'[redacted]'}", "note=[redacted]");
+	assert_false(has_defect(STR_OF("The report says [redacted].")));
+}
+
 static void a_private_value_that_cannot_be_masked_is_rejected(void **state)
 {
 	static const char *const cases[][2] = {
 		{"},'draft':'Write to a@b.co'", "draft: contains the value of the private"},
 		{",'link':'https://x.com/?to=a@b.co'}", "variables.link: contains the value"},
+		{",'link':'https://x.com/?to=a%40b.co'}", "variables.link: contains the value"},
 		{"},'sources':[{'id':'a@b.co','text':''}]", "sources[0].id: contains the value"},
 		{"},'checks':[{'type':'forbidden','terms':['a@b.co']}]", "checks[0]: contains"},
 		{"},'checks':[{'type':'must_include','variables':['email']}]",
@@ -463,6 +494,8 @@ int main(void)
 		TEST(a_required_value_must_pass_the_hard_checks),
 		TEST(a_value_in_a_template_must_pass_the_hard_checks),
 		TEST(a_repeated_private_value_is_masked),
+		TEST(a_private_link_is_masked_in_other_spellings),
+		TEST(a_draft_must_not_copy_the_mask),
 		TEST(a_private_value_that_cannot_be_masked_is_rejected),
 		TEST(the_search_for_private_values_is_bounded),
 		TEST(another_profile_may_expose_a_private_value),

@@ -5,8 +5,9 @@
  * note may repeat a value. There it is masked. Where masking would damage the output, as in a
  * supplied draft or a link, the job is rejected instead.
  *
- * A value is recognized in its original and its formatted spelling, ignoring ASCII case. Short
- * values such as "gold" or "42" occur in ordinary text by chance, so they are not searched for.
+ * A value is recognized in its original and its formatted spelling, ignoring ASCII case. An
+ * address is also recognized percent-encoded, and a link without its scheme. Short values such as
+ * "gold" or "42" occur in ordinary text by chance, so they are not searched for.
  */
 #include "bind.h"
 
@@ -14,9 +15,7 @@
 
 #include <ctype.h>
 
-#define MASK "[redacted]"
-
-enum { SECRET_BYTES_MIN = 8, TEXT_BYTES_MAX = 4 * MESSAGE_BYTES_MAX };
+enum { SPELLINGS_MAX = 4, SECRET_BYTES_MIN = 8, TEXT_BYTES_MAX = 4 * MESSAGE_BYTES_MAX };
 enum { SEARCH_BYTES_MAX = 16 << 20 }; /* the number of secrets times the size of the message */
 
 /* The spellings to search for. Free `scratch` afterward. */
@@ -26,6 +25,7 @@ struct secrets {
 		struct str lower, variable;
 	} * secret;
 	int n;
+	bool is_found; /* masked() has replaced one */
 };
 
 static struct str ascii_lower(struct arena *a, struct str text)
@@ -52,12 +52,37 @@ static void add_secret(struct secrets *s, const struct variable *variable, struc
 		s->secret[s->n++] = (struct secret){lower, variable->name};
 }
 
+/* The spelling in a query string, such as that of an unsubscribe link. */
+static struct str percent_encoded(struct arena *a, struct str text)
+{
+	struct buf out = BUF(3 * text.n);
+
+	for (size_t i = 0; i < text.n; i++) {
+		const unsigned char c = (unsigned char)text.p[i];
+
+		if (isalnum(c) || strchr("-._~", c))
+			buf_putc(&out, (char)c);
+		else
+			buf_printf(&out, "%%%02X", c);
+	}
+	return arena_take(a, &out);
+}
+
+/* A URL without a path is left whole, because its host also occurs in public addresses. */
+static struct str without_scheme(struct str url)
+{
+	struct str rest = str_sub(url, (size_t)str_find(url, STR_OF("//"), 0) + 2, url.n);
+
+	rest.n -= str_ends(rest, STR_OF("/"));
+	return str_has(rest, "/") || str_has(rest, "?") ? rest : url;
+}
+
 /* A currency or zone that is only implied is no secret: the formatted values show it. */
 static struct secrets secrets_of(const struct job *job)
 {
 	struct secrets s = {.scratch = arena_new()};
 
-	s.secret = arena_array(s.scratch, struct secret, 2 * job->n_variable);
+	s.secret = arena_array(s.scratch, struct secret, SPELLINGS_MAX * job->n_variable);
 	for (int i = 0; i < job->n_variable; i++) {
 		const struct job_variable *v = &job->variable[i];
 
@@ -65,6 +90,10 @@ static struct secrets secrets_of(const struct job *job)
 			continue;
 		add_secret(&s, &v->typed, text_trim(v->original));
 		add_secret(&s, &v->typed, text_trim(v->typed.value));
+		if (is_address(&v->typed))
+			add_secret(&s, &v->typed, percent_encoded(s.scratch, v->typed.value));
+		if (v->typed.type == VARIABLE_URL)
+			add_secret(&s, &v->typed, without_scheme(v->typed.value));
 	}
 	return s;
 }
@@ -83,7 +112,7 @@ static struct str find_secret(const struct secrets *s, struct str text)
 /* ---- masking ---- */
 
 /* All secrets are found before any is replaced, because one may contain or overlap another. */
-static struct str masked(struct arena *a, const struct secrets *s, struct str text)
+static struct str masked(struct arena *a, struct secrets *s, struct str text)
 {
 	const struct str lower = ascii_lower(s->scratch, text);
 	bool *is_secret = NULL;
@@ -100,6 +129,7 @@ static struct str masked(struct arena *a, const struct secrets *s, struct str te
 	}
 	if (!is_secret)
 		return text;
+	s->is_found = true;
 
 	struct buf out = BUF(TEXT_BYTES_MAX);
 
@@ -107,11 +137,11 @@ static struct str masked(struct arena *a, const struct secrets *s, struct str te
 		if (!is_secret[i])
 			buf_putc(&out, text.p[i]);
 		else if (i == 0 || !is_secret[i - 1])
-			buf_puts(&out, MASK);
+			buf_puts(&out, PRIVACY_MASK);
 	return arena_take(a, &out);
 }
 
-static void mask_instructions(struct arena *a, const struct secrets *s, struct job *job)
+static void mask_instructions(struct arena *a, struct secrets *s, struct job *job)
 {
 	struct job_spec *spec = &job->spec;
 	struct str *constraint = arena_array(a, struct str, spec->n_constraint);
@@ -134,7 +164,7 @@ static void mask_instructions(struct arena *a, const struct secrets *s, struct j
 
 void privacy_apply(struct arena *a, struct job *job)
 {
-	const struct secrets s = secrets_of(job);
+	struct secrets s = secrets_of(job);
 	struct variable *public = arena_array(a, struct variable, job->n_variable);
 	int n = 0;
 
@@ -150,6 +180,7 @@ void privacy_apply(struct arena *a, struct job *job)
 	job->spec.n_variable = n;
 	if (s.n)
 		mask_instructions(a, &s, job);
+	job->is_masked = s.is_found;
 	arena_free(s.scratch);
 }
 

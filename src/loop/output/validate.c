@@ -102,6 +102,11 @@ enum dead_reason output_validate_job(const struct profile *profile, const struct
 
 /* ---- drafts ---- */
 
+static const struct str mask_english =
+	STR("Do not write " PRIVACY_MASK ". It stands for a private value, so leave it out.");
+static const struct str mask_japanese =
+	STR(PRIVACY_MASK " は書かないでください。非公開の値を表すため、省いてください。");
+
 /* Unlike placeholder_next(), this is not misled by stray braces. */
 static bool has_placeholder(struct str text, struct str name)
 {
@@ -159,6 +164,9 @@ struct draft_defect output_find_defect(struct arena *a, const struct profile *pr
 			SUBJECT,
 			{STR("The subject must be one line of plain text."),
 			 STR("件名は、改行やエンコードのない一行にしてください。")}};
+	for (int i = 0; i < n_field && job->is_masked; i++)
+		if (str_has(answer_part(draft, field[i]), PRIVACY_MASK))
+			return (struct draft_defect){field[i], {mask_english, mask_japanese}};
 	for (int i = 0; i < n_field && profile->n_template && !defect.field.p; i++)
 		if (str_has(answer_part(draft, field[i]), "{{"))
 			defect = find_placeholder(a, profile, job, field[i],
