@@ -139,12 +139,23 @@ static void amounts_are_copied_by_value(void **state)
 		{"ja", "money/JPY 12000; number 5", "1万2千円¦１２，０００円¦«5万»¦5個"},
 		{"en", "number 5; percent 20", "«5 million»¦20 percent¦«20» days¦«10»–20%"},
 		{"fr", "string 14", "«14» mois"},
+		{"en", "number 5", "## «9.99 EUR» a month¦## «2.1» "},
 		{"en", "task Room 4. It takes 3-5 days.", "Room 4¦«4» days¦3 to 5 days¦«5» weeks"},
 		{"en", "date 2027-03-04",
 		 "«4» seats since «2027»¦1. Go [S1]\n2) See [12]\n## 2.1 Plan"},
 	};
 
 	assert_grounds(rows, COUNT(rows));
+}
+
+static void a_huge_number_after_a_multiplier_is_a_figure_of_its_own(void **state)
+{
+	const struct job_spec spec = spec_of("ja", "number 5");
+	const struct check_result r =
+		run(GROUNDING, &spec, arena_printf(arena, "1兆1%0400d", 0), DERIVED_TO_CRITIC);
+
+	assert_int_equal(r.figures.n, 2);
+	assert_string_equal(r.figures.figure[0].value.p, "1000000000000");
 }
 
 static void dates_are_whole_figures(void **state)
@@ -378,6 +389,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		T(amounts_are_copied_by_value),
+		T(a_huge_number_after_a_multiplier_is_a_figure_of_its_own),
 		T(dates_are_whole_figures),
 		T(times_are_the_readers),
 		T(only_certain_codes_fail),

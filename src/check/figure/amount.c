@@ -108,7 +108,7 @@ static struct number multiplied(const struct scanner *s, struct number number)
 		part[n++] = 0;
 		if (!is_cjk)
 			break;
-		if (next.n == 0 || next.value >= unit)
+		if (next.n == 0 || next.n > DIGITS_MAX || next.value >= unit)
 			continue;
 		const struct number rest = number_at(s, next.end - (size_t)next.n);
 

@@ -13,7 +13,8 @@ enum {
 	WORDS_MAX = 8,
 	PARTICLE_LETTERS_MAX = 3,
 	ENDING_LETTERS_MAX = 5,
-	SEARCH_WORK = 20 /* a byte */
+	REST_BYTES_MAX = 12, /* the three letters that an ending can replace */
+	SEARCH_WORK = 20     /* a byte */
 };
 
 static int letters_in(struct str word)
@@ -56,6 +57,8 @@ static bool is_inflected(struct str name, struct str word)
 
 static bool is_form_of(const struct scanner *s, struct str name, struct str word)
 {
+	if (name.n > word.n + REST_BYTES_MAX) /* so that a huge name costs no more */
+		return false;
 	if (s->vocabulary->inflects)
 		return str_eq(name, word) || is_inflected(name, word);
 	/* "Annas", and the one-letter prepositions of scripts that are written from the right */
@@ -78,7 +81,7 @@ static bool has_spaced_word(const struct scanner *s, struct str name, bool is_ca
 		}
 		if (is_form_of(s, name, plain_between(s, at, end)) &&
 		    (!is_capitalized || count_capitals(s, at, at + 1)) &&
-		    !(may_be_particle && peek(s, end) == ' ' && end + 1 < s->plain.n &&
+		    !(may_be_particle && peek(s, end) == ' ' &&
 		      count_capitals(s, end + 1, end + 2)))
 			return true;
 	}

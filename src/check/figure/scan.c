@@ -79,6 +79,14 @@ struct str scanned_value(const struct scanner *s, const struct scanned *f)
 
 /* ---- digits that are not figures ---- */
 
+/* Whether a title follows the number that ends at @end: "2.1 Plan", but not "9.99 EUR". */
+static bool has_title(const struct scanner *s, size_t end)
+{
+	return peek(s, end) == ' ' && count_capitals(s, end + 1, end + 2) &&
+	       !word_after(s, WORD_CURRENCY, end).word && !word_after(s, WORD_PERCENT, end).word &&
+	       !word_after(s, WORD_MULTIPLIER, end).word;
+}
+
 /* Returns the end of the number of a list item or a heading ("2.", "2)", "## 2.1"), or @at. */
 static size_t item_number_end(const struct scanner *s, size_t at)
 {
@@ -92,8 +100,7 @@ static size_t item_number_end(const struct scanner *s, size_t at)
 	while (is_heading && d.n <= 2 && peek(s, d.end) == '.' && digit_at(s, d.end + 1))
 		d = digits_at(s, d.end + 1);
 	const bool is_closed = among_at(s, d.end, ".)") && among_at(s, d.end + 1, BLANKS);
-	const bool is_section = is_heading && d.end > at + 2 && peek(s, d.end) == ' ' &&
-				count_capitals(s, d.end + 1, d.end + 2);
+	const bool is_section = is_heading && d.end > at + 2 && has_title(s, d.end);
 
 	return d.n <= 2 && (is_closed || is_section) ? d.end : at;
 }

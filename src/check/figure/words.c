@@ -56,7 +56,7 @@ int count_capitals(const struct scanner *s, size_t at, size_t end)
 {
 	int n = 0;
 
-	for (; at < end; text_next(s->plain, &at))
+	for (; at < end && at < s->plain.n; text_next(s->plain, &at))
 		n += text_is_upper(text_at(s->text, s->origin[at]));
 	return n;
 }
