@@ -20,6 +20,9 @@ struct civil_time {
 bool civil_to_wall(struct civil_time, int64_t *wall_s);
 struct civil_time civil_of_wall(int64_t wall_s);
 
+/* Returns the weekday of a day that is counted from 1970-01-01. Monday is 0. */
+int civil_weekday(int64_t day);
+
 struct zone;
 
 /* Returns the zone with an IANA name, such as "Europe/Berlin" or "UTC", or NULL. Abbreviations such

@@ -33,15 +33,22 @@ static inline bool utf16_of(struct str text, struct utf16 *out)
 	return U_SUCCESS(status);
 }
 
-static inline struct str utf16_to_str(struct arena *a, const struct utf16 *text)
+/* Returns "" if @text is NULL, or if its length @n is that of a result that did not fit. */
+static inline struct str uchars_to_str(struct arena *a, const UChar *text, int32_t n)
 {
 	UErrorCode status = U_ZERO_ERROR;
 	char bytes[3 * UTF16_MAX];
-	int32_t n = 0;
+	int32_t n_byte = 0;
 
-	u_strToUTF8(bytes, sizeof(bytes), &n, text->unit, text->n, &status);
+	if (text && n > 0 && n <= UTF16_MAX)
+		u_strToUTF8(bytes, sizeof(bytes), &n_byte, text, n, &status);
 	icu_must(status);
-	return arena_str(a, (struct str){bytes, (size_t)n});
+	return arena_str(a, (struct str){bytes, (size_t)n_byte});
+}
+
+static inline struct str utf16_to_str(struct arena *a, const struct utf16 *text)
+{
+	return uchars_to_str(a, text->unit, text->n);
 }
 
 #endif

@@ -5,6 +5,7 @@
  * a locale lacks only means fewer words, so errors are not reported.
  */
 #include "locale_words_load.h"
+#include "locale_icu.h"
 
 #include "base/text.h"
 
@@ -15,9 +16,8 @@
 #include <unicode/udatpg.h>
 #include <unicode/unumberformatter.h>
 #include <unicode/ures.h>
-#include <unicode/ustring.h>
 
-enum { TEXT_MAX = 128, CURRENCIES_MAX = 400, STEM_LETTERS_MIN = 4, NUMERAL_MAX = 20 };
+enum { CURRENCIES_MAX = 400, STEM_LETTERS_MIN = 4, NUMERAL_MAX = 20 };
 enum { SAMPLE_YEAR = 2020, HOUR_MS = 60 * 60 * 1000 };
 #define SAMPLE_MS 1593561600000.0 /* midnight on July 1 of that year */
 #define COUNT(array) (sizeof(array) / sizeof(*(array)))
@@ -27,25 +27,13 @@ struct loader {
 	struct arena *arena, *scratch;
 	struct vocabulary *vocabulary;
 	const char *id;
-	UChar text[TEXT_MAX]; /* the latest result from ICU */
+	UChar text[UTF16_MAX]; /* the latest result from ICU */
 };
-
-static struct str utf8(struct arena *a, const UChar *text, int32_t n)
-{
-	int32_t bytes = 0;
-
-	if (!text || n <= 0 || n >= TEXT_MAX)
-		return STR_OF("");
-	char *out = arena_alloc(a, 3 * (size_t)n + 1);
-
-	u_strToUTF8(out, 3 * n + 1, &bytes, text, n, IGNORE_ERROR);
-	return (struct str){out, (size_t)bytes};
-}
 
 /* Converts what ICU has written to l->text. @n is the length that it returned. */
 static struct str result(struct loader *l, int32_t n)
 {
-	return utf8(l->scratch, l->text, n);
+	return uchars_to_str(l->scratch, l->text, n);
 }
 
 static void add(struct loader *l, enum word_kind kind, struct str spelling, struct word word)
@@ -105,7 +93,7 @@ static UDateFormat *open_dates(struct loader *l, const char *id, const char *cal
 static struct str format_date(struct loader *l, UDateFormat *f, const UChar *pattern, UDate when)
 {
 	udat_applyPattern(f, false, pattern, -1);
-	return result(l, udat_format(f, when, l->text, TEXT_MAX, NULL, IGNORE_ERROR));
+	return result(l, udat_format(f, when, l->text, UTF16_MAX, NULL, IGNORE_ERROR));
 }
 
 static void add_months(struct loader *l, const UDateFormat *f)
@@ -120,7 +108,7 @@ static void add_months(struct loader *l, const UDateFormat *f)
 						  .value = i + 1};
 			struct str before, after;
 
-			if (!split(result(l, udat_getSymbols(f, types[t], i, l->text, TEXT_MAX,
+			if (!split(result(l, udat_getSymbols(f, types[t], i, l->text, UTF16_MAX,
 							     IGNORE_ERROR)),
 				   &before, &after)) {
 				add(l, WORD_MONTH, before, word);
@@ -158,7 +146,7 @@ static void add_weekdays(struct loader *l, const UDateFormat *f)
 	for (size_t t = 0; t < COUNT(types); t++) {
 		for (int day = UCAL_SUNDAY; day <= UCAL_SATURDAY; day++) {
 			struct str name = result(l, udat_getSymbols(f, types[t], day, l->text,
-								    TEXT_MAX, IGNORE_ERROR));
+								    UTF16_MAX, IGNORE_ERROR));
 			const struct word word = {t < 2 ? FORM_FULL : FORM_ABBREVIATED,
 						  .value = 1 << (day - UCAL_MONDAY + 7) % 7};
 
@@ -234,7 +222,7 @@ static void add_patterns(struct loader *l)
 
 	for (size_t i = 0; g && i < COUNT(skeletons); i++) {
 		const char *fields = add_literals(
-			l, result(l, udatpg_getBestPattern(g, skeletons[i], -1, l->text, TEXT_MAX,
+			l, result(l, udatpg_getBestPattern(g, skeletons[i], -1, l->text, UTF16_MAX,
 							   IGNORE_ERROR)));
 
 		if (i == NUMERIC)
@@ -279,7 +267,7 @@ static void add_calendar(struct loader *l)
 
 	if (!f)
 		return;
-	add_literals(l, result(l, udat_toPattern(f, false, l->text, TEXT_MAX, IGNORE_ERROR)));
+	add_literals(l, result(l, udat_toPattern(f, false, l->text, UTF16_MAX, IGNORE_ERROR)));
 	add_months(l, f);
 	add_weekdays(l, f);
 	add_day_periods(l, f);
@@ -290,21 +278,21 @@ static void add_calendar(struct loader *l)
 
 struct str locale_metazone(struct arena *a, struct str zone)
 {
-	UChar id[TEXT_MAX] = {0}, canonical[TEXT_MAX];
+	UChar id[UTF16_MAX] = {0}, canonical[UTF16_MAX];
 	int32_t n = 0;
 
-	u_strFromUTF8(id, TEXT_MAX - 1, NULL, zone.p, (int32_t)zone.n, IGNORE_ERROR);
-	n = ucal_getCanonicalTimeZoneID(id, -1, canonical, TEXT_MAX, NULL, IGNORE_ERROR);
-	for (int i = 0; i < n && i < TEXT_MAX; i++)
+	u_strFromUTF8(id, UTF16_MAX - 1, NULL, zone.p, (int32_t)zone.n, IGNORE_ERROR);
+	n = ucal_getCanonicalTimeZoneID(id, -1, canonical, UTF16_MAX, NULL, IGNORE_ERROR);
+	for (int i = 0; i < n && i < UTF16_MAX; i++)
 		canonical[i] = canonical[i] == '/' ? ':' : canonical[i];
 
 	UResourceBundle *periods =
 		descend(ures_openDirect(NULL, "metaZones", IGNORE_ERROR),
-			arena_printf(a, "metazoneInfo/%s", utf8(a, canonical, n).p), a);
+			arena_printf(a, "metazoneInfo/%s", uchars_to_str(a, canonical, n).p), a);
 	UResourceBundle *latest =
 		ures_getByIndex(periods, ures_getSize(periods) - 1, NULL, IGNORE_ERROR);
 	const UChar *name = ures_getStringByIndex(latest, 0, &n, IGNORE_ERROR);
-	const struct str metazone = name ? utf8(a, name, n) : zone;
+	const struct str metazone = name ? uchars_to_str(a, name, n) : zone;
 
 	ures_close(latest);
 	ures_close(periods);
@@ -329,7 +317,7 @@ static void add_zone(struct loader *l, UResourceBundle *entry)
 			*colon = '/';
 		if (!metazone.p)
 			metazone = locale_metazone(l->scratch, zone);
-		add(l, WORD_ZONE, utf8(l->scratch, name, n),
+		add(l, WORD_ZONE, uchars_to_str(l->scratch, name, n),
 		    (struct word){key[0] == 's' ? FORM_ABBREVIATED : FORM_FULL, .names = metazone});
 	}
 }
@@ -384,7 +372,8 @@ static void add_affixes(struct loader *l, enum word_kind kind, const char *skele
 			struct str before, after;
 
 			unumf_formatInt(f, counts[i] * scale, number, IGNORE_ERROR);
-			const int n = unumf_resultToString(number, l->text, TEXT_MAX, IGNORE_ERROR);
+			const int n =
+				unumf_resultToString(number, l->text, UTF16_MAX, IGNORE_ERROR);
 
 			for (int shown = split(result(l, n), &before, &after); shown >= 10;
 			     shown /= 10)
@@ -399,13 +388,13 @@ static void add_affixes(struct loader *l, enum word_kind kind, const char *skele
 
 static struct str spell(struct loader *l, const UNumberFormat *f, int number)
 {
-	return result(l, unum_format(f, number, l->text, TEXT_MAX, NULL, IGNORE_ERROR));
+	return result(l, unum_format(f, number, l->text, UTF16_MAX, NULL, IGNORE_ERROR));
 }
 
 static void add_numerals(struct loader *l)
 {
 	UNumberFormat *f = unum_open(UNUM_SPELLOUT, NULL, 0, l->id, NULL, IGNORE_ERROR);
-	UChar rule_sets[32 * TEXT_MAX] = {0}, *rest;
+	UChar rule_sets[16 * UTF16_MAX] = {0}, *rest;
 
 	if (!f)
 		return;
@@ -452,7 +441,7 @@ static struct str currency_name(struct loader *l, const char *code, const char *
 	const UChar *name = ucurr_getPluralName(u_uastrcpy(iso, code), id, &(UBool){0}, plural, &n,
 						IGNORE_ERROR);
 
-	return utf8(l->scratch, name, n);
+	return uchars_to_str(l->scratch, name, n);
 }
 
 static struct str currency_symbol(struct loader *l, const char *code, UCurrNameStyle style)
@@ -462,7 +451,7 @@ static struct str currency_symbol(struct loader *l, const char *code, UCurrNameS
 	const UChar *name =
 		ucurr_getName(u_uastrcpy(iso, code), l->id, style, &(UBool){0}, &n, IGNORE_ERROR);
 
-	return utf8(l->scratch, name, n);
+	return uchars_to_str(l->scratch, name, n);
 }
 
 /* Returns the first or the last word of a name. */
@@ -562,10 +551,10 @@ static void load_conventions(struct loader *l)
 	char likely[ULOC_FULLNAME_CAPACITY] = "";
 
 	v->inflects = cases != NULL;
-	unum_getSymbol(f, UNUM_DECIMAL_SEPARATOR_SYMBOL, l->text, TEXT_MAX, IGNORE_ERROR);
+	unum_getSymbol(f, UNUM_DECIMAL_SEPARATOR_SYMBOL, l->text, UTF16_MAX, IGNORE_ERROR);
 	v->decimal_mark = l->text[0] == ',' ? ',' : '.';
 	uloc_addLikelySubtags(l->id, likely, sizeof(likely) - 1, IGNORE_ERROR);
-	if (ucurr_forLocale(likely, l->text, TEXT_MAX, IGNORE_ERROR) == sizeof(v->currency) - 1)
+	if (ucurr_forLocale(likely, l->text, UTF16_MAX, IGNORE_ERROR) == sizeof(v->currency) - 1)
 		u_austrcpy(v->currency, l->text);
 	unum_close(f);
 	ures_close(cases);
@@ -584,7 +573,8 @@ static void load_words(struct loader *l)
 /* The English vocabulary is consulted for every locale, so it also has what all of them share. */
 static void load_shared_words(struct loader *l)
 {
-	/* Spellings in wide use that some or all releases of ICU lack. */
+	/* ICU lacks these, and without them a figure is misread rather than just derived: "5 lakh"
+	 * as 5, "3点半" as 3:00, and "4号（周四）" without its weekday. */
 	static const struct {
 		const char *spelling;
 		enum word_kind kind;
@@ -593,7 +583,7 @@ static void load_shared_words(struct loader *l)
 		{"k", WORD_MULTIPLIER, 3},	{"lakh", WORD_MULTIPLIER, 5},
 		{"crore", WORD_MULTIPLIER, 7},	{"点", WORD_HOUR, 0},
 		{"點", WORD_HOUR, 0},		{"号", WORD_DATE_LITERAL, 'd'},
-		{"號", WORD_DATE_LITERAL, 'd'}, {"अक्टूबर", WORD_MONTH, 10},
+		{"號", WORD_DATE_LITERAL, 'd'},
 	};
 
 	for (size_t i = 0; i < COUNT(missing); i++)

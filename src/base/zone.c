@@ -18,7 +18,7 @@
 
 enum { NAME_BYTES_MAX = 64, FILE_BYTES_MAX = 16384 };
 enum { HEADER_BYTES = 44, COUNTS_AT = 20, TIME_BYTES = 8, TYPE_BYTES = 6 };
-enum { WEEK_DAYS = 7, THURSDAY = 4 /* the weekday of 1970-01-01 */ };
+enum { WEEK_DAYS = 7, THURSDAY = 3 /* the weekday of 1970-01-01 */ };
 
 /* A yearly change of the clocks, such as "M3.5.0/2": the last Sunday in March at 2:00. */
 struct change {
@@ -68,6 +68,11 @@ bool civil_to_wall(struct civil_time given, int64_t *wall_s)
 	const struct civil_time normal = civil_of_wall(*wall_s);
 
 	return memcmp(&normal, &given, sizeof(given)) == 0;
+}
+
+int civil_weekday(int64_t day)
+{
+	return (int)((day % WEEK_DAYS + WEEK_DAYS + THURSDAY) % WEEK_DAYS);
 }
 
 /* ---- the POSIX TZ string, such as "CET-1CEST,M3.5.0,M10.5.0/3" ---- */
@@ -141,8 +146,8 @@ static int64_t change_in(const struct change *change, int year)
 	const int64_t first = wall_of((struct civil_time){year, change->month, .day = 1}) / DAY_S;
 	const int64_t next =
 		wall_of((struct civil_time){year, change->month + 1, .day = 1}) / DAY_S;
-	const int64_t wait =
-		((change->weekday - THURSDAY - first) % WEEK_DAYS + WEEK_DAYS) % WEEK_DAYS;
+	/* POSIX counts weekdays from Sunday. */
+	const int wait = (change->weekday - 1 - civil_weekday(first) + WEEK_DAYS) % WEEK_DAYS;
 	const int64_t day = first + wait + (change->week - 1) * WEEK_DAYS;
 
 	return (day < next ? day : day - WEEK_DAYS) * DAY_S + change->time_s;

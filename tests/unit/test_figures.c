@@ -176,7 +176,7 @@ static void dates_are_whole_figures(void **state)
 		{"tr", "date 2027-03-04", "4 Mart Perşembe¦⟦4 Mart Salı⟧"},
 		{"vi", "date 2027-03-04", "ngày 4 tháng 3 năm 2027¦«4 tháng 4»"},
 		{"th", "date 2027-03-04", "4 มีนาคม พ.ศ. 2570¦«4 มี.ค. 2569»"},
-		{"hi", "date 2027-10-04", "४ अक्टूबर 2027¦4 अक्तूबर"},
+		{"hi", "date 2027-10-04", "४ अक्तूबर 2027¦4 अक्तूबर"},
 		{"ja", "date 2027-03-04", "令和9年3月4日（木）¦⟦3月4日(金)⟧¦3月4日 金額"},
 		{"ko", "date 2027-03-04", "2027년 3월 4일 목요일¦⟦3월 4일(월)⟧¦⟦3월 4일 금요일⟧"},
 		{"zh", "date 2027-03-04", "3月4号（周四）¦⟦3月4日星期五⟧"},
@@ -207,7 +207,7 @@ static void only_certain_codes_fail(void **state)
 {
 	static const struct row rows[] = {
 		{"nl", "string BK-77310",
-		 "GEEN code¦bk 77310¦BK77310¦⟦BK-77130⟧¦⟦SAVE20⟧¦⟦FX7Q29⟧"},
+		 "GEEN code¦bk «77310»¦BK77310¦⟦BK-77130⟧¦⟦SAVE20⟧¦⟦FX7Q29⟧"},
 		{"fr", "task Hi",
 		 "votre code est PERSONNEL¦«PHP8»¦«2»FA¦«COVID-19»¦«ISO-27001»¦«EUR49»"},
 		{"de", "task IBAN DE89370400440532013000",

@@ -26,8 +26,10 @@ static struct str decimal_of(struct arena *a, struct str written, size_t mark)
 
 		if (mark && i == mark)
 			out[n++] = '.';
+		else if (c >= '0' && c <= '9' && n == 1 && out[0] == '0')
+			out[0] = c; /* replaces a leading zero */
 		else if (c >= '0' && c <= '9')
-			out[n == 1 && out[0] == '0' ? 0 : n++] = c;
+			out[n++] = c;
 	}
 	while (mark && out[n - 1] == '0')
 		out[--n] = '\0';
@@ -47,8 +49,9 @@ static size_t groups_end(const struct scanner *s, struct digits first)
 		return end;
 	for (size_t at = end; peek(s, at) == separator && at - first.end < DIGITS_MAX;) {
 		const struct digits group = digits_at(s, at + 1);
+		const bool is_leading_pair = group.n == 2 && separator == ',' && end == first.end;
 
-		if (group.n != 3 && !(group.n == 2 && separator == ',' && end == first.end))
+		if (group.n != 3 && !is_leading_pair)
 			break;
 		at = group.end;
 		end = group.n == 3 ? at : end;
@@ -67,8 +70,10 @@ static struct number number_at(const struct scanner *s, size_t at)
 	const struct str written = plain_between(s, at, end);
 	struct number number = {decimal_of(s->arena, written, has_fraction ? whole - at : 0),
 				.end = end};
+	const bool is_ambiguous =
+		end == first.end + strlen(".250") && (separator == '.' || separator == ',');
 
-	if (end != first.end + strlen(".250") || (separator != '.' && separator != ','))
+	if (!is_ambiguous)
 		return number;
 	const struct str fraction = decimal_of(s->arena, written, first.end - at);
 
@@ -98,10 +103,11 @@ static struct number multiplied(const struct scanner *s, struct number number)
 		const bool is_cjk = !locale_is_spaced_letter(text_at(s->plain, m.at));
 		const double unit = times_ten_to(1, m.word->value);
 		const struct digits next = digits_at(s, m.end + (peek(s, m.end) == ' '));
+		const bool is_initial = !is_cjk && m.word->n_letter == 1 && peek(s, m.end) == '.' &&
+					peek(s, m.end + 1) >= 'a'; /* the M of "M.N." */
 
-		if (m.word->n_letter == 1 && peek(s, m.end) == '.' && peek(s, m.end + 1) >= 'a' &&
-		    !is_cjk)
-			break; /* an abbreviation, such as "M.N." */
+		if (is_initial)
+			break;
 		for (int i = 0; i < n; i++)
 			part[i] *= i == n - 1 || part[i] < unit ? unit : 1;
 		end = m.end;
@@ -127,12 +133,10 @@ static struct number multiplied(const struct scanner *s, struct number number)
 			       .end = end};
 }
 
-/* Returns the codes that are in both lists, or @first if there are none: "$49 CAD". */
-static struct str common_currencies(struct str first, struct str second)
+/* Whether the second list of currencies is a part of the first, as in "$49 CAD". */
+static bool narrows(struct str first, struct str second)
 {
-	const bool narrows = second.n && second.n < first.n && str_find(first, second, 0) >= 0;
-
-	return narrows || !first.n ? second : first;
+	return str_find(first, second, 0) >= 0;
 }
 
 static struct str unit_after(const struct scanner *s, size_t end)
@@ -184,37 +188,47 @@ static struct word_match sign_after(const struct scanner *s, enum word_kind kind
 	return is_next ? (struct word_match){NULL, end, end} : m;
 }
 
+/* Only a symbol or a code stands before its number. A minus sign may come between a symbol and the
+ * number, but "ALL-5" is not an amount. */
+static struct word_match currency_before(const struct scanner *s, size_t at)
+{
+	const bool has_hyphen = at > s->floor && peek(s, at - 1) == '-';
+	const struct word_match m = word_before(s, WORD_CURRENCY, at - has_hyphen);
+
+	if (!m.word || m.word->form != FORM_ABBREVIATED || is_foreign_letter(s, m) ||
+	    (has_hyphen && locale_is_letter(peek(s, at - 2))))
+		return (struct word_match){NULL, at, at};
+	return m;
+}
+
 /* Looks for a currency or a percent sign on both sides, and extends the figure over it. */
 static void read_signs(const struct scanner *s, struct scanned *f, struct reading *r)
 {
-	const bool is_whole = among_at(s, f->end, ".,:/") && among_at(s, f->end + 1, "-~") &&
-			      !digit_at(s, f->end + 2); /* 49,- */
-	const size_t end = f->end + (is_whole ? 2 : 0);
-	const size_t at = f->at - (f->at > s->floor && peek(s, f->at - 1) == '-');
-	struct word_match before = word_before(s, WORD_CURRENCY, at);
+	const bool has_dash_for_cents = among_at(s, f->end, ".,:/") &&
+					among_at(s, f->end + 1, "-~") &&
+					!digit_at(s, f->end + 2); /* 49,- */
+	const size_t end = f->end + (has_dash_for_cents ? strlen(",-") : 0);
+	const struct word_match none = {NULL, end, end};
+	struct word_match before = currency_before(s, f->at);
 	struct word_match after = sign_after(s, WORD_CURRENCY, end);
 
 	if (is_foreign_letter(s, after))
-		after = (struct word_match){NULL, end, end};
-	if (before.word && (before.word->form != FORM_ABBREVIATED || is_foreign_letter(s, before) ||
-			    (at < f->at && locale_is_letter(peek(s, at - 1)))))
-		before.word = NULL;
+		after = none;
+	if (before.word && after.word && !narrows(before.word->names, after.word->names))
+		after = none;
 	if (before.word || after.word) {
 		r->kind = READING_MONEY;
-		r->currencies = common_currencies(before.word ? before.word->names : str_c(NULL),
-						  after.word ? after.word->names : str_c(NULL));
-		if (before.word && after.word && r->currencies.p != after.word->names.p)
-			after = (struct word_match){NULL, end, end};
+		r->currencies = (after.word ? after.word : before.word)->names;
 	} else {
 		after = sign_after(s, WORD_PERCENT, end);
-		before = word_before(s, WORD_PERCENT, f->at);
-		if (after.word)
-			before.word = NULL;
-		r->kind = before.word || after.word ? READING_PERCENT
-			  : is_whole		    ? READING_MONEY
-						    : READING_NUMBER;
+		if (!after.word)
+			before = word_before(s, WORD_PERCENT, f->at);
+		if (before.word || after.word)
+			r->kind = READING_PERCENT;
+		else if (has_dash_for_cents)
+			r->kind = READING_MONEY;
 	}
-	f->at = before.word ? before.at : f->at;
+	f->at = before.at;
 	f->end = after.end;
 }
 
@@ -260,7 +274,8 @@ bool scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 		r.is_guess = true;
 		scanned_add(f, r);
 	}
-	if (number.end - bare.end <= strlen(" M") && number.end > bare.end) /* "4K", "48 B" */
+	/* One letter may not be a multiplier at all: "4K", "48 B". */
+	if (number.end > bare.end && number.end - bare.end <= strlen(" M"))
 		scanned_add(f, (struct reading){READING_NUMBER, true, .value = bare.value});
 	return true;
 }

@@ -11,7 +11,7 @@
 enum { TOKEN_BYTES_MAX = 128, IBAN_GROUP = 4 };
 enum { ROW_DIGITS_MIN = 7, PHONE_DIGITS_MIN = 9, PHONE_DIGITS_MAX = 15, GROUPS_MAX = 12 };
 
-struct str code_compact(struct arena *a, struct str plain)
+static struct str code_compact(struct arena *a, struct str plain)
 {
 	char *out = arena_alloc(a, plain.n + 1);
 	size_t n = 0;
@@ -166,9 +166,11 @@ bool scan_digits(const struct scanner *s, size_t digit, struct scanned *f)
 		last = d;
 	}
 	const bool has_zero = peek(s, digit) == '0' && first.n > 1;
+	const bool is_too_short = n_digit < ROW_DIGITS_MIN && !(has_zero && first.n > 2);
+	const bool mixes_separators = n_period > 0 && n_period < n_group - 1 && !has_plus;
+	const bool is_decimal = n_period == 1 && !has_zero;
 
-	if ((n_digit < ROW_DIGITS_MIN && !(has_zero && first.n > 2)) ||
-	    (n_period > 0 && n_period < n_group - 1 && !has_plus) || (n_period == 1 && !has_zero) ||
+	if (is_too_short || mixes_separators || is_decimal ||
 	    (n_group == 2 && !has_zero && is_range(s, first, last)))
 		return false;
 

@@ -4,6 +4,7 @@
 #include "scan.h"
 
 #include "base/text.h"
+#include "base/zone.h"
 
 enum { MONTHS = 12, DAYS_MAX = 31, ORDINAL_BYTES_MAX = 6, ARTICLE_LETTERS = 3 };
 enum { FIRST_UNCASED = 0x590 }; /* Hebrew; the alphabets before it have capitals */
@@ -17,16 +18,11 @@ struct part {
 
 int day_weekday(struct day d)
 {
-	static const int length[MONTHS] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-	const bool is_leap = d.year % 4 == 0 && (d.year % 100 != 0 || d.year % 400 == 0);
-	const int past = d.year - 1;
-	int days = past * 365 + past / 4 - past / 100 + past / 400 + d.day - 1;
+	int64_t wall_s;
 
-	if (d.day > length[d.month - 1] + (d.month == 2 && is_leap))
+	if (!civil_to_wall((struct civil_time){d.year, d.month, .day = d.day}, &wall_s))
 		return 0;
-	for (int month = 1; month < d.month; month++)
-		days += length[month - 1] + (month == 2 && is_leap);
-	return 1 << days % 7; /* January 1 of the year 1 was a Monday */
+	return 1 << civil_weekday(wall_s / DAY_S);
 }
 
 static bool is_day(struct digits d)
@@ -250,6 +246,14 @@ static bool is_preposition(const struct scanner *s, size_t at, bool follows_ordi
 	       (follows_ordinal || text_at(s->plain, at) >= FIRST_UNCASED);
 }
 
+/* Whether a day follows the month, as in "Room 4 March 5", unlike the hour in "4 March 5 pm". */
+static bool has_own_day(const struct scanner *s, struct part month)
+{
+	const struct part day = day_after(s, month.end);
+
+	return day.value && !word_after(s, WORD_DAY_PERIOD, digits_at(s, day.at).end).word;
+}
+
 /* "4 March 2027", "the 4th of March", "4 de marzo" */
 static bool scan_day_first(const struct scanner *s, size_t at, struct scanned *f)
 {
@@ -269,11 +273,9 @@ static bool scan_day_first(const struct scanner *s, size_t at, struct scanned *f
 		return false;
 
 	const struct part year = year_after(s, month.end);
+	const bool is_bare = !year.value && ordinal == d.end && month_at(s, next).value;
 
-	/* In "Room 4, March 5", the month belongs to the day after it. */
-	if (s->vocabulary->order != ORDER_DMY && !year.value && ordinal == d.end &&
-	    day_after(s, month.end).value && month_at(s, next).value &&
-	    !word_after(s, WORD_DAY_PERIOD, digits_at(s, day_after(s, month.end).at).end).word)
+	if (s->vocabulary->order != ORDER_DMY && is_bare && has_own_day(s, month))
 		return false;
 	return set_date(f, (struct day){year.value, month.value, d.value}, at, year.end);
 }
@@ -367,12 +369,12 @@ static void scan_weekday_after(const struct scanner *s, struct scanned *f)
 		return;
 	const bool is_unspaced = !locale_is_spaced_letter(text_at(s->plain, day.at));
 	const size_t close = skip_over(s, day.end, ".");
+	const size_t note = close + strlen("・");
+	const bool has_note = str_is(plain_between(s, close, note), "・") &&
+			      !word_after(s, WORD_WEEKDAY, note).word; /* (火・祝) */
 
-	const size_t note = close + strlen("・"); /* (火・祝) */
-
-	if (is_enclosed && (peek(s, close) == ')' || (str_is(plain_between(s, close, note), "・") &&
-						      !word_after(s, WORD_WEEKDAY, note).word))) {
-		day.end = close + (peek(s, close) == ')');
+	if (is_enclosed && (peek(s, close) == ')' || has_note)) {
+		day.end = close + !has_note;
 		set_weekday(s, f, day, true);
 	} else if (day.word->n_letter > 1 && (s->vocabulary->weekday_follows || is_unspaced)) {
 		set_weekday(s, f, day, is_unspaced || is_surely_weekday(s, day));

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 
 enum { ENTRIES_MAX = 50000, SAME_KEY_MAX = 32 };
-enum { PHONE_TAIL = 7, COUNTRY_DIGITS_MAX = 3, SERIES_DIGITS_MIN = 3, PART_DIGITS_MIN = 4 };
+enum { PHONE_TAIL = 7, COUNTRY_DIGITS_MAX = 3, SERIES_DIGITS_MIN = 3 };
 enum { LEAP_YEAR = 2000, SEARCHED_BYTES_PER_WORK = 8, OCCURRENCE_WORK = 40 };
 
 enum key_kind {
@@ -240,19 +240,6 @@ static void put(struct buf *all, struct entry *e, struct key key)
 	buf_put(all, e, sizeof(*e));
 }
 
-/* A code's long numbers can be cited alone: "invoice 20418" for INV-20418. */
-static void put_code_parts(struct buf *all, struct entry *e)
-{
-	const struct str code = e->reading.value;
-	const struct key series = series_key(code);
-	const struct str rest = str_sub(code, series.text.n, code.n);
-
-	if (e->text->variable && series.text.n > 0)
-		put(all, e, series);
-	if (rest.n >= PART_DIGITS_MIN && str_only(rest, "0123456789"))
-		put(all, e, (struct key){KEY_CODE, .text = rest});
-}
-
 static void put_reading(struct buf *all, struct entry e)
 {
 	const struct reading *r = &e.reading;
@@ -263,24 +250,15 @@ static void put_reading(struct buf *all, struct entry e)
 		return;
 	if (r->kind == READING_DATE && r->date.year && r->date.day)
 		e.weekdays = day_weekday(r->date);
-	for (int i = reading_is_small(r) && !is_typed(&e); i < n; i++)
+	/* A small integer in a text counts only with its word, so it does not get the first key. */
+	const bool needs_word = reading_is_small(r) && !is_typed(&e);
+
+	for (int i = needs_word ? 1 : 0; i < n; i++)
 		put(all, &e, key[i]);
 	if (r->kind == READING_DATE && r->date.day)
 		put(all, &e, date_key(r->date.month, 0));
-	if (r->kind == READING_CODE)
-		put_code_parts(all, &e);
-}
-
-/* A year can be cited alone: "in spring 2026" for a source that says "June 2026". */
-static void put_year(struct arena *a, struct buf *all, const struct reading *r,
-		     const struct evidence_text *text)
-{
-	if (r->kind != READING_DATE || !r->date.year || r->is_guess)
-		return;
-
-	const struct reading year = {READING_NUMBER, .value = arena_printf(a, "%d", r->date.year)};
-
-	put_reading(all, (struct entry){.reading = year, .text = text});
+	if (r->kind == READING_CODE && e.text->variable)
+		put(all, &e, series_key(r->value));
 }
 
 static bool has_digit(struct str text)
@@ -306,12 +284,10 @@ static void put_text(struct arena *a, const struct vocabulary *vocabulary, struc
 
 	s.is_foreign = true;
 	for (struct scanned f; !all->full && scan_next(&s, &f);)
-		for (int i = 0; i < f.n_reading; i++) {
+		for (int i = 0; i < f.n_reading; i++)
 			put_reading(all, (struct entry){.reading = f.reading[i],
 							.weekdays = f.weekdays,
 							.text = text});
-			put_year(a, all, &f.reading[i], text);
-		}
 }
 
 /* Whether @e adds nothing to an earlier entry with the same key. */

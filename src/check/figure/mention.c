@@ -9,14 +9,14 @@
 
 #include <stdlib.h>
 
-enum { BYTE_WORK = 30, FIGURE_WORK = 2500, READING_WORK = 10, WORD_SEARCH_WORK = 40 /* a byte */ };
+enum { READING_WORK = 10, WORD_SEARCH_WORK = 40 /* a byte */ };
 enum { VALUE_BYTES_MAX = 200, NOON = 12 * 60, LAST_MINUTE = 24 * 60 - 1 };
 
 struct mentions mentions_of(struct arena *a, const struct vocabulary *vocabulary, struct str text,
 			    int64_t work_max)
 {
 	return (struct mentions){scanner_of(a, vocabulary, text),
-				 .work = BYTE_WORK * (int64_t)text.n, .work_max = work_max};
+				 .work = SCAN_BYTE_WORK * (int64_t)text.n, .work_max = work_max};
 }
 
 static bool afford(struct mentions *m, int64_t work)
@@ -203,7 +203,8 @@ static bool has_traces(struct mentions *m, const struct variable *v)
 /* A string that is nothing but a figure, such as "1249.00" or "2026-12-09", has that value. */
 static bool has_string(struct mentions *m, struct str value)
 {
-	if (value.n > VALUE_BYTES_MAX || !afford(m, FIGURE_WORK + BYTE_WORK * (int64_t)value.n))
+	if (value.n > VALUE_BYTES_MAX ||
+	    !afford(m, FIGURE_WORK + SCAN_BYTE_WORK * (int64_t)value.n))
 		return false;
 
 	struct scanner s = scanner_of(m->scanner.arena, m->scanner.vocabulary, text_trim(value));
@@ -263,7 +264,7 @@ static struct str find_verbatim(struct mentions *m, struct str value)
 {
 	const struct scanner *s = &m->scanner;
 
-	if (!afford(m, (int64_t)s->plain.n + BYTE_WORK * (int64_t)value.n))
+	if (!afford(m, (int64_t)s->plain.n + SCAN_BYTE_WORK * (int64_t)value.n))
 		return str_c(NULL);
 	value = locale_plain(s->arena, value, NULL);
 	for (int64_t at = 0; (at = str_find(s->plain, value, (size_t)at)) >= 0;

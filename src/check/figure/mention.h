@@ -16,8 +16,8 @@ struct mentions {
 	const struct reading *reading;
 	size_t n_reading;
 
-	int64_t work,
-		work_max; /* in the units of CHECK_WORK_MAX; beyond the limit, nothing is found */
+	/* In the units of CHECK_WORK_MAX. Beyond the limit, nothing is found. */
+	int64_t work, work_max;
 };
 
 struct mentions mentions_of(struct arena *, const struct vocabulary *, struct str text,

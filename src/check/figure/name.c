@@ -59,14 +59,18 @@ static bool is_form_of(const struct scanner *s, struct str name, struct str word
 {
 	if (name.n > word.n + REST_BYTES_MAX) /* so that a huge name costs no more */
 		return false;
+	if (str_eq(name, word))
+		return true;
 	if (s->vocabulary->inflects)
-		return str_eq(name, word) || is_inflected(name, word);
-	/* "Annas", and the one-letter prepositions of scripts that are written from the right */
-	return str_eq(name, word) ||
-	       (word.n == name.n + 1 && str_common_head(name, word) == name.n &&
-		word.p[name.n] == 's') ||
-	       (text_at(word, 0) >= 0x590 && text_at(word, 0) < 0x700 && word.n == name.n + 2 &&
-		str_ends(word, name));
+		return is_inflected(name, word);
+
+	size_t second = 0;
+
+	/* Scripts that are written from the right join a preposition of one letter to the name. */
+	if (text_is_right_to_left(text_next(word, &second)))
+		return str_eq(str_sub(word, second, word.n), name);
+	return str_ends(word, STR_OF("s")) &&
+	       str_eq(str_sub(word, 0, word.n - 1), name); /* "Annas" */
 }
 
 /* A short first word may be a particle, so "Van Houten" is not "Van Dyke". */
@@ -90,27 +94,18 @@ static bool has_spaced_word(const struct scanner *s, struct str name, bool is_ca
 
 static bool is_hangul(int32_t c)
 {
-	return c >= 0xAC00 && c <= 0xD7A3;
+	return text_script(c) == SCRIPT_HANGUL;
 }
 
-static bool is_han(int32_t c)
-{
-	return c >= 0x3400 && c <= 0x9FFF;
-}
-
-/* A surname of one character is also the start of other names. In Korean, a space follows it. In
- * Japanese, which has kana, no more than one ideograph does, such as 様. */
+/* A surname of one character is also the start of other names. It does not count before @second,
+ * which follows it in the name, or inside a run of Hangul, which has spaces between words. */
 static bool has_short_surname(const struct scanner *s, struct str surname, int32_t second)
 {
-	const bool has_kana = str_has(s->plain, "の") || str_has(s->plain, "す");
-
 	for (int64_t at = 0; (at = str_find(s->plain, surname, (size_t)at)) >= 0; at++) {
-		size_t end = (size_t)at + surname.n;
-		const int32_t next = text_next(s->plain, &end);
+		const int32_t next = text_at(s->plain, (size_t)at + surname.n);
 
 		if (next != second && !is_hangul(next) &&
-		    !is_hangul(text_ending_at(s->plain, (size_t)at)) &&
-		    !(has_kana && is_han(next) && is_han(text_at(s->plain, end))))
+		    !is_hangul(text_ending_at(s->plain, (size_t)at)))
 			return true;
 	}
 	return false;
@@ -122,6 +117,7 @@ static bool has_unspaced_word(const struct scanner *s, struct str name, bool is_
 {
 	size_t first = 0, tail = name.n;
 	const int32_t c = text_next(name, &first);
+	const bool is_han = text_script(c) == SCRIPT_HAN;
 	size_t second = first;
 	const int32_t next = text_next(name, &second);
 
@@ -129,12 +125,12 @@ static bool has_unspaced_word(const struct scanner *s, struct str name, bool is_
 		return has_short_surname(s, name, -1);
 	if (str_find(s->plain, name, 0) >= 0)
 		return true;
-	if (!is_whole_name || !(is_han(c) || is_hangul(c)))
+	if (!is_whole_name || !(is_han || is_hangul(c)))
 		return false;
 	text_before(name, &tail);
 	text_before(name, &tail);
 	return str_find(s->plain, str_sub(name, tail, name.n), 0) >= 0 ||
-	       (is_han(c) && str_find(s->plain, str_sub(name, 0, second), 0) >= 0) ||
+	       (is_han && str_find(s->plain, str_sub(name, 0, second), 0) >= 0) ||
 	       (letters_in(name) <= 3 && has_short_surname(s, str_sub(name, 0, first), next));
 }
 
@@ -169,15 +165,16 @@ bool name_is_mentioned(const struct scanner *s, struct str value, int64_t *work)
 		const size_t at = (size_t)words[i].at;
 		const bool is_capitalized = count_capitals(&name, at, at + 1) > 0;
 		const bool is_short = letters_in(word) <= PARTICLE_LETTERS_MAX && i < n - 1;
+		const bool is_particle = is_capitalized != has_capitals || (is_short && i > 0);
+		const bool is_initial_or_title =
+			letters_in(word) == 1 || (i < n - 1 && peek(&name, at + word.n) == '.');
 
 		*work += SEARCH_WORK * (int64_t)(s->plain.n + value.n);
 		if (!locale_is_spaced_letter(text_at(word, 0))) {
 			/* One character after the surname is more likely a title, such as 様. */
 			if ((i == 0 || letters_in(word) > 1) && has_unspaced_word(s, word, n == 1))
 				return true;
-		} else if (letters_in(word) > 1 && is_capitalized == has_capitals &&
-			   !(is_short && i > 0) &&
-			   !(i < n - 1 && peek(&name, at + word.n) == '.') &&
+		} else if (!is_initial_or_title && !is_particle &&
 			   has_spaced_word(s, word, is_capitalized, is_short)) {
 			return true;
 		}

@@ -5,7 +5,8 @@
 
 #include "base/text.h"
 
-enum { RANGE_WORD_BYTES_MAX = 6, MARKER_DIGITS_MAX = 3, ROW_DIGITS_MIN = 4 };
+enum { RANGE_WORD_BYTES_MAX = 6, CITATION_DIGITS_MAX = 3, CITATIONS_MAX = 6 };
+enum { LONG_INTEGER_DIGITS = 4 };
 
 struct scanner scanner_of(struct arena *a, const struct vocabulary *vocabulary, struct str text)
 {
@@ -108,19 +109,20 @@ static size_t item_number_end(const struct scanner *s, size_t at)
 /* Returns the end of a citation ("[12]", "[S1, S2]", "[^3]"), or @at. */
 static size_t citation_end(const struct scanner *s, size_t at)
 {
+	const bool has_prefix = peek(s, at - 1) == '^' || locale_is_letter(peek(s, at - 1));
 	size_t end = at;
 
-	if (peek(s, at - 1) != '[' && !(peek(s, at - 2) == '[' && peek(s, at - 1) >= '^'))
+	if (peek(s, at - 1 - has_prefix) != '[')
 		return at;
-	for (int i = 0; i < READINGS_MAX; i++) {
+	for (int i = 0; i < CITATIONS_MAX; i++) {
 		const struct digits d = digits_at(s, end);
 
-		if (d.n == 0 || d.n > MARKER_DIGITS_MAX)
+		if (d.n == 0 || d.n > CITATION_DIGITS_MAX)
 			break;
 		if (peek(s, d.end) == ']')
 			return d.end;
 		end = skip_over(s, d.end, ",;-~ ");
-		end += letters_end(s, end) == end + 1;
+		end += letters_end(s, end) == end + 1; /* the S of S2 */
 	}
 	return at;
 }
@@ -149,6 +151,7 @@ static void read_short(const struct scanner *s, size_t at, struct scanned *f)
 
 	if (is_time && time.is_certain) {
 		*f = time;
+		/* A full hour such as "12 h" may also be the number. */
 		if (time.reading[0].minute % 60 == 0 && time.end > amount.end && is_bare)
 			add_readings(f, &amount, peek(s, amount.end) == ':');
 		return;
@@ -164,6 +167,21 @@ static void read_short(const struct scanner *s, size_t at, struct scanned *f)
 	add_readings(f, &date, false);
 }
 
+/* Whether a code or a row of digits is more likely than the amount or time @f. It is not in
+ * "EUR49", "9h30" and "1 250 000". */
+static bool prefers_token(const struct scanner *s, size_t at, const struct scanned *token,
+			  const struct scanned *f)
+{
+	const bool starts_earlier = token->at < f->at;
+	const bool covers_more = starts_earlier || token->end > f->end;
+
+	if (f->reading[0].kind == READING_NUMBER)
+		return covers_more || peek(s, at) == '0';
+	if (token->reading[0].kind == READING_CODE && starts_earlier)
+		return true;
+	return covers_more && token->is_certain;
+}
+
 static void read_figure(const struct scanner *s, size_t at, struct scanned *f)
 {
 	struct scanned token = {0};
@@ -176,17 +194,12 @@ static void read_figure(const struct scanner *s, size_t at, struct scanned *f)
 	const bool is_token = scan_code(s, at, &token) || scan_digits(s, at, &token);
 	const struct digits d = digits_at(s, at);
 
-	/* "EUR49", "9h30" and "1 250 000" are not tokens, because they have a better reading. */
-	if (is_token &&
-	    (token.at < f->at || token.end > f->end || (is_bare && peek(s, at) == '0')) &&
-	    (is_bare ||
-	     (token.reading[0].kind == READING_CODE ? token.at < f->at || token.is_certain
-						    : token.is_certain))) {
+	if (is_token && prefers_token(s, at, &token, f)) {
 		add_readings(&token, f, true);
 		*f = token;
 	} else if (is_token && is_bare) {
 		add_readings(f, &token, false);
-	} else if (is_bare && d.n >= ROW_DIGITS_MIN && d.end == f->end) {
+	} else if (is_bare && d.n >= LONG_INTEGER_DIGITS && d.end == f->end) {
 		scanned_add(f,
 			    (struct reading){READING_DIGITS, .value = plain_between(s, at, d.end)});
 	}
@@ -259,29 +272,21 @@ static bool is_range(const struct scanner *s, const struct scanned *from, const 
 static void complete(struct scanned *f, const struct scanned *other)
 {
 	const struct reading own = f->reading[0];
+	const bool is_start = f->at < other->at;
 	struct reading r = other->reading[0];
 	int64_t small;
 
-	if (r.kind == READING_TIME && other->is_certain) {
-		for (int i = 0; i < f->n_reading; i++) {
-			struct reading *time = &f->reading[i];
-			const bool is_nearer =
-				(r.minute - time->minute + 24 * 60) % (24 * 60) < 12 * 60;
-
-			if (time->kind == READING_TIME && is_nearer == (f->at < other->at))
-				time->is_guess = false;
-		}
-	}
 	if (own.kind != READING_NUMBER)
 		return;
-	if (r.kind <= READING_MONEY && (r.kind != READING_NUMBER || f->at < other->at)) {
+	if (r.kind == READING_MONEY || r.kind == READING_PERCENT ||
+	    (r.kind == READING_NUMBER && is_start)) {
 		r.value = own.value;
 	} else if (!str_to_int(own.value, 0, 31, &small)) {
 		return;
 	} else if (r.kind == READING_DATE && r.date.day && small > 0) {
 		r.date.day = (int)small;
-	} else if (r.kind == READING_TIME && small <= 24 && f->at < other->at) {
-		const int later = (int)(small + 12) * 60;
+	} else if (r.kind == READING_TIME && small <= 24 && is_start) {
+		const int later = (int)(small + 12) * 60; /* "3-4 pm", unlike "11-1 pm" */
 
 		r.minute = later < r.minute ? later : (int)small * 60;
 	} else {

@@ -45,6 +45,9 @@ struct reading {
 
 enum { READINGS_MAX = 6 };
 
+/* The cost of scanning a byte and a figure, in the units of CHECK_WORK_MAX. */
+enum { SCAN_BYTE_WORK = 30, FIGURE_WORK = 2500 };
+
 struct scanned {
 	struct span span;		      /* in the original text */
 	size_t at, end;			      /* in the plain text */
@@ -110,12 +113,6 @@ void scan_weekday(const struct scanner *, struct scanned *date);
 
 /* Returns the bit of the date's weekday, or 0 if there is no such day. It must have a year. */
 int day_weekday(struct day);
-
-/* Returns the minute of the day for a time on a 12-hour clock in a day period. */
-int time_in_period(int minute, int hours);
-
-/* Returns the ASCII digits and letters of plain text, and its other letters and slashes. */
-struct str code_compact(struct arena *, struct str plain);
 
 /* ---- words.c: positions are in the plain text ---- */
 

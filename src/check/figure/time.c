@@ -16,7 +16,8 @@ struct clock {
 	bool has_unit;	/* "h" or "hours" follows, so it may also be a duration */
 };
 
-int time_in_period(int minute, int hours)
+/* Returns the minute of the day for a time on a 12-hour clock. @hours is a day period's value. */
+static int time_in_period(int minute, int hours)
 {
 	const int morning = minute % HALF_DAY, hour = morning / HOUR;
 

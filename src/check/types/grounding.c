@@ -12,9 +12,8 @@
 
 #include <stdlib.h>
 
-enum { READ_WORK = 30 /* a byte */, FIGURE_WORK = 2500, ZONE_WORK = 10000 };
+enum { ZONE_WORK = 10000, ABBREVIATION_BYTES_MAX = 3 };
 enum { ALLOW_MAX = 200, COPY_BYTES_MIN = 3, COPY_BYTES_MAX = 500, SEARCHED_BYTES_PER_WORK = 4 };
-enum { ABBREVIATION_BYTES_MAX = 3 };
 enum { MESSAGE_BYTES_MAX = 4 * CHECK_DETAIL_BYTES_MAX * CHECK_SPANS_MAX };
 
 enum derived_rule { RULE_CRITIC, RULE_NEVER };
@@ -145,14 +144,14 @@ static void mark_copies(struct search *s, struct str value, struct str source)
 
 	if (value.n < COPY_BYTES_MIN || value.n > COPY_BYTES_MAX ||
 	    s->out->status == CHECK_FAILED ||
-	    !check_charge(s->checked, READ_WORK * (int64_t)value.n, s->out))
+	    !check_charge(s->checked, SCAN_BYTE_WORK * (int64_t)value.n, s->out))
 		return;
 	value = locale_plain(s->scratch, value, NULL);
 	if (strpbrk(value.p, "0123456789") == NULL ||
 	    !check_charge(s->checked, (int64_t)text.n / SEARCHED_BYTES_PER_WORK, s->out))
 		return;
 	for (int64_t at = 0; (at = str_find(text, value, (size_t)at)) >= 0 &&
-			     check_charge(s->checked, READ_WORK + (int64_t)value.n, s->out);) {
+			     check_charge(s->checked, SCAN_BYTE_WORK + (int64_t)value.n, s->out);) {
 		struct copy *copy = arena_array(s->scratch, struct copy, 1);
 
 		*copy = (struct copy){(size_t)at + value.n, source};
@@ -247,7 +246,10 @@ static bool is_invented(struct search *s, const struct scanned *f)
 	if (r->kind < READING_CODE ||
 	    !(f->is_certain || (r->kind == READING_CODE && known_has_series(s->evidence, r))))
 		return false;
-	return !known_resembles(s->evidence, r, &work) & check_charge(s->checked, work, s->out);
+
+	const bool is_known = known_resembles(s->evidence, r, &work);
+
+	return check_charge(s->checked, work, s->out) && !is_known;
 }
 
 static void ground_figure(struct search *s, const struct scanned *f)
@@ -389,7 +391,7 @@ static const char *skip_dates(const void *args, const struct job_spec *spec)
 }
 
 const struct check_type check_grounding_types[] = {
-	{"grounding", READ_WORK, run_grounding, phrase_grounding,
+	{"grounding", SCAN_BYTE_WORK, run_grounding, phrase_grounding,
 	 ARGS({"derived", &as_choice,
 	       "What happens to a number, date or time that is not in the job: the critic must "
 	       "account for it, or it fails the check.",
@@ -402,7 +404,7 @@ const struct check_type check_grounding_types[] = {
 		  "must be copied from the job's data, or be derived from it."},
 	{.name = "dates",
 	 .skip_reason = skip_dates,
-	 .byte_work = READ_WORK,
+	 .byte_work = SCAN_BYTE_WORK,
 	 .run = run_dates,
 	 .says = {"Every weekday must match its date.", "曜日は日付と一致させること。"},
 	 .about = "Requires every date to exist and to match any weekday given with it. "
