@@ -36,9 +36,9 @@ max_output_tokens:
   refiner: 8000
 
 constraints:
-  - The text is Markdown with the sections Summary, Findings, Recommendations and Sources, in this order, each under a heading of the second level (##). Findings may have headings of the third level.
+  - The text is Markdown with the sections Summary, Findings, Recommendations and Sources, in this order, each under a heading of the second level (##) in the language of the text. Findings may have headings of the third level.
   - Each statement of fact is followed by the id of the source that makes it, in brackets, as [S1]. Sources lists the ids that are cited, and no others.
-  - State nothing that no source states. Where sources disagree, say so and cite both.
+  - State only what the sources state, or what can be calculated from them. Where sources disagree, say so and cite both.
   - Recommendations follow from the findings, and say so where they go beyond them.
   - Write for a reader who has not seen the sources. Explain a term where it first occurs.
 
@@ -49,9 +49,8 @@ checks:
   - name: sections
     type: regex
     match: true
-    pattern: '(?sm)\A## Summary$.+^## Findings$.+^## Recommendations$.+^## Sources$'
-    describe: 'The sections Summary, Findings, Recommendations and Sources stand in this order,
-      each under its ## heading; the text begins with the first.'
+    pattern: '(?s)\A## (?:.+?\n## ){3}'
+    describe: The text begins with a heading of the second level (##), and has four of them.
   - name: cites
     type: regex
     match: true
