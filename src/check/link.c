@@ -403,6 +403,17 @@ static bool take_email(struct link_finder *f, struct link *out)
 	       found(f, LINK_EMAIL, host, host.end, out);
 }
 
+static bool is_ipv4(struct str host)
+{
+	int64_t byte;
+	int n = 0;
+
+	for (struct str label; str_part(&host, ".", &label); n++)
+		if (!str_to_int(label, 0, UINT8_MAX, &byte))
+			return false;
+	return n == 4;
+}
+
 static bool take_bare_host(struct link_finder *f, struct link *out)
 {
 	if (f->at < f->no_host_end)
@@ -411,6 +422,8 @@ static bool take_bare_host(struct link_finder *f, struct link *out)
 	const struct host host = read_host(f, f->at, false);
 
 	f->no_host_end = host.end;
+	if (has_path(f, host.end) && is_ipv4(str_sub(f->text, host.at, host.end - host.at)))
+		return found(f, LINK_URL, host, url_end(f, host.end), out);
 	return host.last_label > host.at && is_top_level_domain(f, host.last_label, host.end) &&
 	       (has_path(f, host.end) || !is_prose(f, host)) &&
 	       found(f, LINK_URL, host, url_end(f, host.end), out);

@@ -42,7 +42,7 @@ static void every_top_level_domain_is_known(void **state)
 		     "⟦example.com.evil.co⟧", "⟦BIT.LY⟧", "⟦X.com⟧.", "⟦evil.co.za⟧", "⟦evil.ck⟧",
 		     "⟦пример.рф⟧", "⟦evil.xn--p1ai⟧", "⟦evil.中国⟧", "⟦shop.example⟧",
 		     "⟦shop.test⟧", "⟦evil.photography⟧", "⟦evil.zip⟧", "⟦163.com⟧",
-		     "⟦支付.com/pay⟧", "⟦www.evil.unlisted⟧");
+		     "⟦支付.com/pay⟧", "⟦www.evil.unlisted⟧", "⟦192.0.2.4/pay⟧");
 }
 
 static void abbreviations_numbers_and_files_are_not_links(void **state)

@@ -107,6 +107,7 @@ static void unsafe_values_are_rejected(void **state)
 		{"'name': '=?utf-8?q?=0A?='",
 		 "variables.name: has a line break or an encoded word"},
 		{"'name': 'A', 'note': 'pay at bit.ly/x'", "variables.note: has a link"},
+		{"'name': 'A', 'note': 'a\\u202Eb'", "variables.note: has a control character"},
 		{"'name': 'A', 'items': [{'what': 'a'}, {'what': 'evil.com'}]",
 		 "variables.items[1].what: has a link"},
 	};

@@ -25,12 +25,29 @@ bool is_bad_subject(struct str text)
 
 /* ---- jobs ---- */
 
+/* Includes the characters that override the direction of the text after them. */
+static bool has_control(struct str text)
+{
+	int32_t c;
+
+	for (size_t at = 0; (c = text_next(text, &at)) >= 0;)
+		if ((c < ' ' && !text_is_space(c)) || (c >= 0x7F && c < 0xA0) ||
+		    (c >= 0x202A && c <= 0x202E) || (c >= 0x2066 && c <= 0x2069))
+			return true;
+	return false;
+}
+
 static enum dead_reason validate_value(const struct variable *v, struct str field, struct err *err)
 {
 	if (str_eq(field, SUBJECT) && is_bad_subject(v->value))
 		return ERR_SET(err, DEAD_out_of_range,
 			       "variables.%.*s: has a line break or an encoded word (=?...?=), but "
 			       "the template puts it into the subject; remove that part",
+			       STR_ARG(v->name));
+	if (has_control(v->value))
+		return ERR_SET(err, DEAD_out_of_range,
+			       "variables.%.*s: has a control character, which the template would "
+			       "print unchecked; remove it",
 			       STR_ARG(v->name));
 	if (v->type == VARIABLE_STRING && link_occurs_in(v->value))
 		return ERR_SET(err, DEAD_out_of_range,
