@@ -68,7 +68,7 @@ static void open_formatter(struct formatter *f, enum kind kind, const char *id, 
 		icu_must(status);
 		return;
 	}
-	/* Before release 76, ICU gives Saudi Arabia the Hijri calendar, which businesses do not use. */
+	/* Before release 76, ICU gives Saudi Arabia the Hijri calendar, unlike its businesses. */
 	if (str_is(str_c(id), "ar-SA"))
 		id = "ar-SA-u-ca-gregory";
 	if (kind == DATE_SKELETON) {

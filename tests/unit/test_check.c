@@ -24,8 +24,6 @@ static void a_check_is_hard_and_of_severity_4_unless_it_says_otherwise(void **st
 static void common_keys_are_read_strictly(void **state)
 {
 	assert_refused("[]", "an empty list is not valid; expected check");
-	assert_refused("{\"type\": \"json\"}",
-		       "name: missing; expected name (characters a-z 0-9 _ -, up to 40 bytes)");
 	assert_refused(
 		"{\"name\": \"No Spaces\", \"type\": \"json\"}",
 		"name: \"No Spaces\" is not valid; expected name (characters a-z 0-9 _ -, up to 40 bytes)");

@@ -450,10 +450,10 @@ static void japanese_is_compared_by_characters(void **state)
 	/* Width, line endings and ideographic spaces are ignored. */
 	assert_true(repeats(says("", "価格は３０００円。　直してください"),
 			    says("", "価格は3000円。\n直してください")));
-	/* One or two characters are too few for a trigram. */
+	/* A single word is too little to compare. */
 	assert_false(repeats(says("", "否"), says("", "否")));
 	assert_false(repeats(says("", "不可"), says("", "不可")));
-	assert_true(repeats(says("", "不合格"), says("", "不合格")));
+	assert_true(repeats(says("", "敬語が不自然"), says("", "敬語が不自然")));
 }
 
 static void one_issue_is_compared_with_one(void **state)

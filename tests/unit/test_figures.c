@@ -330,15 +330,6 @@ static void a_result_has_sources_and_explains_itself(void **state)
 	assert_true(str_has(r.for_reader[LANG_EN], "\"v[1]\", declare it with `type: url`"));
 }
 
-static void dates_skips_a_language_without_data(void **state)
-{
-	struct job_spec spec = {.language_code = STR("qaa"), .locale = STR("qaa")};
-
-	assert_int_equal(run("\"type\": \"dates\"", &spec, STR_OF("4 x"), 0).status, CHECK_SKIPPED);
-	spec.language_code = spec.locale = STR_OF("fr");
-	assert_int_equal(run("\"type\": \"dates\"", &spec, STR_OF("4 x"), 0).status, CHECK_PASSED);
-}
-
 static struct str table(int n_row)
 {
 	struct buf out = BUF(TEXT_BYTES_MAX);
@@ -397,7 +388,6 @@ int main(void)
 		T(a_value_in_an_unknown_form_is_left_to_the_critic),
 		T(what_icu_formats_is_copied),
 		T(a_result_has_sources_and_explains_itself),
-		T(dates_skips_a_language_without_data),
 		T(a_long_document_fits_the_budget),
 		T(a_rewrite_loses_figures_and_values),
 	};

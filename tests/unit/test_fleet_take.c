@@ -159,7 +159,7 @@ static const char WHOLE_JOB[] =
 	"insert into draftmill.job values (%1$lld, 'crm', 'メール-1', 3, 'b', null, 'taro', '[\"t\"]',"
 	" null, '00-1', 'mail', " SHA("11") ", 'b', 'low', '2026-12-01 00:00:00.25+00',"
 	" decode(repeat('22', 16), 'hex'), 'c', 'jobs', 4, 5000000000, 9,"
-	" '2026-11-30 12:00:00.123+00', '\\x7b00ff7d', " SHA("33") ");"
+	" '2026-11-30 12:00:00.123+00', '\\x7b00ff7d', null, " SHA("33") ");"
 	"insert into draftmill.step (job_no, step_no, input, call_no, worker_id, at, active_ms,"
 	" n_maybe_billed, intents, role, http_status, whole, input_tokens, response, seal, action,"
 	" draft_sha, hash, profile_sha) values"

@@ -64,7 +64,8 @@ static void build(struct fixture *w, enum language language, const struct str at
 	w->variable = (struct variable){at[PLACE_name], .value = at[PLACE_variable]};
 	w->source = (struct source){at[PLACE_source_id], at[PLACE_source]};
 	w->constraint = at[PLACE_constraint];
-	w->result = (struct check_result){.check = &spec, .detail = at[PLACE_detail], .at = -1};
+	w->result = (struct check_result){
+		.check = &spec, .status = CHECK_FAILED, .detail = at[PLACE_detail], .at = -1};
 	w->found = (struct issue){.category = STR_OF("lint"),
 				  .suggestion = at[PLACE_finding],
 				  .severity = 3,

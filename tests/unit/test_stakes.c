@@ -4,6 +4,7 @@
  */
 #include "../lib/profile_key.h"
 #include "loop/stakes.h"
+#include "loop/variables.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -99,12 +100,12 @@ static void an_invalid_rule_is_named_with_its_fix(void **state)
 /* Resolves the stakes of a job whose variable v is @value. NULL omits the variable. */
 static struct job settled(const char *rules, const char *value, enum stakes of_profile)
 {
-	struct variable *v = arena_array(arena, struct variable, 1);
-	struct job job = {.spec.variable = v, .spec.n_variable = value != NULL};
+	struct job_variable *v = arena_array(arena, struct job_variable, 1);
+	struct job job = {.variable = v, .n_variable = value != NULL};
 	struct profile p = {.stakes = of_profile};
 	struct diagnostics errors;
 
-	*v = (struct variable){STR_OF("v"), .value = str_c(value)};
+	*v = (struct job_variable){.typed.name = STR_OF("v"), .original = str_c(value)};
 	p.stakes_rule = read_rules(rules, &p.n_stakes_rule, &errors);
 	if (errors.n)
 		fail_msg("%s", errors.first.text);

@@ -129,11 +129,6 @@ static void run_dates(struct arena *scratch, const void *args, const struct job_
 	for (struct scanned f; next_figure(&s, &f);)
 		reject_date(&s, &f);
 	report(&s, (const char *const[]){"", ""});
-
-	const bool reads_only_english = !s.scanner.vocabulary->english;
-
-	if (out->status == CHECK_PASSED && reads_only_english && job_spec_has_other_language(spec))
-		result_skip(out, "the months and weekdays of the job's language are not known");
 }
 
 /* ---- verbatim copies ---- */
