@@ -65,7 +65,7 @@ def test_json_is_a_line_for_each_text(check, tmp_path):
 def test_a_profile_is_enough_and_a_job_gives_its_variables(check, tmp_path):
     done = check("--profile", "customer-letter", "--json", input=LETTER, status=1)
     lacking = [c for c in json.loads(done.stdout)["checks"] if c["status"] == "failed"]
-    assert [c["name"] for c in lacking] == ["must_include", "grounding"]
+    assert [c["name"] for c in lacking] == ["must_include"]
     assert "the job gives no value for" in lacking[0]["detail"]
     variables = {"customer": "Baker", "plan": "Team", "reference": "R-2001", "segment": "continuing"}
     path = tmp_path / "job.json"

@@ -21,7 +21,7 @@ def log():
         stack.model.control("401", count=1)
         canaries = {"customer": CUSTOMER}
         send(stack, *(job(f"canary-{scenario}", scenario, canaries, task=TASK) for scenario in ("clean", "forbidden", "nonsense", "rejected", "refused")))
-        send(stack, job(ID, variables=canaries), job("x" * 500))
+        send(stack, job(ID, variables={**canaries, "reference": "R-1"}), job("x" * 500))
         stack.produce("draftmill.jobs", f'{{"id": {CUSTOMER}', json.dumps({"id": "a", "profile": TASK, CUSTOMER: TASK}),
                       json.dumps({"id": "b", "profile": TASK}), json.dumps({"id": TASK, "profile": [CUSTOMER]}))
         (worker,) = drain(stack)
