@@ -20,8 +20,8 @@ static const char *const introduction[N_LANGUAGES] = {
 /* Each sentence is split where the placeholders of the fields are listed. */
 static const char *const for_writer[N_LANGUAGES][2] = {
 	{"Write only the text that replaces ",
-	 ". Do not repeat a greeting, link, signature or anything else that is already in the template. "
-	 "Never write a placeholder."},
+	 ". Do not repeat a greeting, link, signature or anything else that is already in the "
+	 "template. Never write a placeholder."},
 	{"書くのは、", " に入る文章だけです。宛名、リンク、署名など、定型文にすでにある内容は"
 		       "重ねて書かないでください。差し込み項目も書かないでください。"},
 };
@@ -29,7 +29,8 @@ static const char *const for_writer[N_LANGUAGES][2] = {
 static const char *const for_critic[N_LANGUAGES][2] = {
 	{"A draft is only the text that replaces ",
 	 ". Judge only the draft, as it will read inside the template. Do not ask for anything "
-	 "that the template adds. Repeating something that is already in the template is a defect."},
+	 "that the template adds. Repeating something that is already in the template is a "
+	 "defect."},
 	{"草稿は、", " に入る文章だけです。定型文に入れた形を想定して、草稿だけを評価してください。"
 		     "定型文が補う内容を草稿に求めないでください。宛名、挨拶、リンク、結び、署名が"
 		     "定型文と重複していれば、それは誤りです。"},
