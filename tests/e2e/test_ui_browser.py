@@ -168,7 +168,7 @@ def test_every_action_works_without_script(stack, ui, sit):
         tab.type("Hello. ")
         if verdict == "edit":
             use("[value=check]")
-            assert "green" in tab.text("#red") and "Hello." in tab.value(TYPED)
+            assert "No check failed" in tab.text("#red") and "Hello." in tab.value(TYPED)
         use(f"[value={verdict}]")
     assert decisions(stack, *numbers) == [("approve",), ("reject",), ("revise",), ("edit",)]
     use("[href='/sample']")

@@ -287,7 +287,8 @@ def check_event_content(trail, event, job, row, errors):
     what, outcome = f"{job['job_no']}/{row['kind']}", trail.outcomes[job["job_no"]]
     drafts = {draft["draft_no"]: draft["body"] for draft in trail.drafts[job["job_no"]]}
     errors.expect(event["event_id"] == row["event_id"], f"{what}: event_id")
-    if row["kind"] != "closed" and "content_omitted" not in event:
+    was_read = outcome["stop_reason"] not in ("poison", "diverged") or event.get("variables")
+    if row["kind"] != "closed" and "content_omitted" not in event and was_read:
         message = json.loads(job["payload"])
         errors.expect(event["variables"] == (message.get("data", message).get("variables") or {}), f"{what}: variables")
     if row["kind"] in ("reviewed", "closed"):
