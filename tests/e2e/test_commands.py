@@ -426,7 +426,7 @@ def test_try_of_a_csv_is_a_pilot_of_its_first_rows(only_model, tmp_path):
     done = only_model.draftmill("try", *PROFILE, "--first", "3", "--out", str(out), str(path))
     assert [f"Dear Baker {n}," in done.stdout for n in range(4)] == [True, True, True, False]
     assert "3 tried: 3 passed, 0 did not pass; 0 invalid" in done.stdout
-    assert done.stderr == f"{path}: job fields: task; variables: customer, plan, reference\n"
+    assert done.stderr == f"{path}: job fields: task\n"
     kept = [json.loads(line) for line in out.read_text().splitlines()]
     assert [f"Dear Baker {n}," in event["text"] for n, event in enumerate(kept)] == [True] * 3
 

@@ -25,7 +25,7 @@ struct edit_case {
 /* Picks a random number of fields and a random format. No @part may be blank. */
 static inline struct edit_case *edit_case_new(struct fuzz *f, const struct str part[EDIT_FIELDS])
 {
-	static const struct str names[EDIT_FIELDS] = {STR("subject"), STR("body"), STR("end")};
+	static const struct str names[EDIT_FIELDS] = {STR("start"), STR("body"), STR("end")};
 	struct edit_case *e = arena_alloc(f->a, sizeof(*e));
 	struct answer answer;
 
