@@ -3,9 +3,9 @@
  * binds must load again unchanged, without undeclared variables, and with no private value in
  * reach of a model.
  */
+#include "loop/variables.h"
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
-#include "loop/variables.h"
 
 static const struct str corpus[] = {
 	STR("{\"note\":\"cc a@b.com\",\"email\":\"a@b.com\",\"ssn\":1,\"address\":{\"city\":\"Ulm\"}}"),
@@ -63,7 +63,8 @@ static void a_bound_job_is_stable_and_private(struct fuzz *f)
 	}
 	FUZZ_TRUE(f, job.data_subject.n > 0);
 	for (int i = 0; i < job.spec.n_variable; i++)
-		FUZZ_TRUE(f, str_find(job.spec.variable[i].value, job.variable[0].typed.value, 0) < 0);
+		FUZZ_TRUE(f,
+			  str_find(job.spec.variable[i].value, job.variable[0].typed.value, 0) < 0);
 	check_loaded(f, &job);
 }
 

@@ -241,7 +241,7 @@ bool scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 {
 	const struct number bare = number_at(s, at);
 	struct number number = multiplied(s, bare);
-	struct reading r = {READING_NUMBER};
+	struct reading r = {.kind = READING_NUMBER};
 
 	f->at = at;
 	f->end = number.end;

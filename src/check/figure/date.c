@@ -124,9 +124,9 @@ bool scan_short_date(const struct scanner *s, size_t at, struct scanned *f)
 	f->at = at;
 	f->end = b.end;
 	if (separator != '-' && is_month(a) && b.n == 4 && year_of(s, b))
-		scanned_add(f, (struct reading){READING_DATE, .date = {year_of(s, b), a.value}});
+		scanned_add(f, (struct reading){READING_DATE, .date = {year_of(s, b), a.value, 0}});
 	else if (separator != '.' && a.n == 4 && year_of(s, a) && b.n == 2 && is_month(b))
-		scanned_add(f, (struct reading){READING_DATE, .date = {year_of(s, a), b.value}});
+		scanned_add(f, (struct reading){READING_DATE, .date = {year_of(s, a), b.value, 0}});
 	else if (is_day_and_month(a, b) && (digit_at(s, a.end + 1) || has_period))
 		add_day_and_month(s, f, a, b, 0);
 	if (f->n_reading == 0)
