@@ -75,9 +75,9 @@ def test_invalid_input_is_rejected_with_its_location(stack, more, message):
     ("issues,Head,Text", f'Thank her.,Your plan,"{BODY}"',
      "--map draft.subject=Head --map draft.body=Text", 0, "call refiner 0"),
     ("draft.subject,draft.body,issues", ",NULL,", "", 0, "call generator 0"),
-    ("issues", "3", "", 0, "reference, issues"),
+    ("issues", "3", "", 0, "ignored columns: issues"),
     ("Draft", "false", "", 65, "--map state=COLUMN"),
-    ("draft,issues", "false,3", "--map state=draft", 0, "reference, state, issues"),
+    ("draft,issues", "false,3", "--map state=draft", 0, "ignored columns: state, issues"),
     ("draft,draft.body", "a b,c d", "", 65, "not both"),
 ], ids=["fields", "mapped", "empty", "a count", "a flag", "a flag mapped", "both"])
 def test_columns(stack, tmp_path, header, row, options, status, message):
