@@ -261,6 +261,18 @@ static void put_reading(struct buf *all, struct entry e)
 		put(all, &e, series_key(r->value));
 }
 
+/* A year can be cited alone: "in spring 2026" for a source that says "June 2026". */
+static void put_year(struct arena *a, struct buf *all, const struct reading *r,
+		     const struct evidence_text *text)
+{
+	if (r->kind != READING_DATE || !r->date.year || r->is_guess)
+		return;
+
+	const struct reading year = {READING_NUMBER, .value = arena_printf(a, "%d", r->date.year)};
+
+	put_reading(all, (struct entry){.reading = year, .text = text});
+}
+
 static bool has_digit(struct str text)
 {
 	for (size_t at = 0; at < text.n;)
@@ -284,10 +296,12 @@ static void put_text(struct arena *a, const struct vocabulary *vocabulary, struc
 
 	s.is_foreign = true;
 	for (struct scanned f; !all->full && scan_next(&s, &f);)
-		for (int i = 0; i < f.n_reading; i++)
+		for (int i = 0; i < f.n_reading; i++) {
 			put_reading(all, (struct entry){.reading = f.reading[i],
 							.weekdays = f.weekdays,
 							.text = text});
+			put_year(a, all, &f.reading[i], text);
+		}
 }
 
 /* Whether @e adds nothing to an earlier entry with the same key. */
