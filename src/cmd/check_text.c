@@ -192,7 +192,7 @@ static struct position position_of(struct str text, int64_t at)
 
 static void print_figures(struct terminal *term, struct str text, struct figures figures)
 {
-	for (const struct figure *f = figures.figure; f < figures.figure + figures.n; f++) {
+	for (const struct figure *f = figures.figure; f && f < figures.figure + figures.n; f++) {
 		terminal_say(term, "         \"{}\" ", span_text(text, f->span));
 		if (f->source.p)
 			terminal_say(term, "copied from {}\n", f->source);
@@ -204,7 +204,7 @@ static void print_figures(struct terminal *term, struct str text, struct figures
 static void put_figures(struct json_out *o, struct str text, struct figures figures)
 {
 	json_open(o, "figures", '[');
-	for (const struct figure *f = figures.figure; f < figures.figure + figures.n; f++) {
+	for (const struct figure *f = figures.figure; f && f < figures.figure + figures.n; f++) {
 		json_open(o, NULL, '{');
 		json_put_str(o, "text", span_text(text, f->span));
 		json_put_int(o, "at", f->span.at);

@@ -139,7 +139,8 @@ void profile_check_templates(struct field_reader *r, const struct node *root,
 	const struct str *fields = format_parts(p, &n_field);
 	struct err err;
 
-	for (const struct field_template *t = p->template; t < p->template + p->n_template; t++) {
+	for (const struct field_template *t = p->template; t && t < p->template + p->n_template;
+	     t++) {
 		const struct node *node = node_get(node_get(root, STR_OF("template")), t->field);
 
 		if (!str_row(t->field, fields, n_field)) {

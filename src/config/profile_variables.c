@@ -254,7 +254,7 @@ static bool names_overlap(struct str a, struct str b)
 static void check_level(struct field_reader *r, const struct node *root, const struct profile *p,
 			const char *path, const struct declaration *level, int n)
 {
-	for (const struct declaration *d = level; d < level + n; d++) {
+	for (const struct declaration *d = level; d && d < level + n; d++) {
 		const char *key = d->name.n ? key_of(r, path, d->name) : path;
 		const struct str reference = reference_of(d);
 		const struct declaration *source = str_row(reference, level, n);
@@ -284,7 +284,7 @@ static void check_reserved_names(struct field_reader *r, const struct node *root
 	int n_part;
 	const struct str *part = format_parts(p, &n_part);
 
-	for (const struct declaration *d = p->variable; d < p->variable + p->n_variable; d++) {
+	for (const struct declaration *d = p->variable; d && d < p->variable + p->n_variable; d++) {
 		const bool is_member = str_among(d->name, job_members) >= 0;
 
 		if (is_member || str_row(d->name, part, n_part))

@@ -63,7 +63,8 @@ static struct node *write_localized(struct arena *a, const struct field_row *row
 	const struct localized *text = member;
 	struct node *map = node_new(a, NODE_MAP, str_c(NULL));
 
-	for (const struct translation *t = text->translation; t < text->translation + text->n; t++)
+	for (const struct translation *t = text->translation; t && t < text->translation + text->n;
+	     t++)
 		node_append(map, t->tag, node_new(a, NODE_STRING, t->text));
 	return text->n ? map : NULL;
 }

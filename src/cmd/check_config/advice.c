@@ -62,7 +62,8 @@ static void note_variables(const struct profiles *profiles, const struct profile
 static const struct field_template *template_with(const struct profile *p, struct str field,
 						  struct str name)
 {
-	for (const struct field_template *t = p->template; t < p->template + p->n_template; t++)
+	for (const struct field_template *t = p->template; t && t < p->template + p->n_template;
+	     t++)
 		for (int i = 0; i < t->text.n && (!field.p || str_eq(field, t->field)); i++) {
 			struct str rest = t->text.translation[i].text;
 

@@ -337,7 +337,8 @@ static void put_request(struct json_out *o, const struct ending *ending)
 	event_put_optional(o, "task", job->spec.task);
 	event_put_variables(o, job->originals);
 	json_open(o, "formatted_variables", '{');
-	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable; v++)
+	for (const struct job_variable *v = job->variable; v && v < job->variable + job->n_variable;
+	     v++)
 		if (!variable_is_implied(v))
 			json_put_pair(o, v->typed.name, v->typed.value);
 	json_close(o, '}');
