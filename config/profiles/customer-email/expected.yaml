@@ -19,7 +19,7 @@
     - generator: '{"subject": "Welcome to your plan", "body": "Dear Ms. Baker,\n\nWelcome to the Team plan. Your workspace is open now, and the first steps are explained there. Reply to this mail whenever something is unclear; a person reads every answer.\n\nKind regards,\nYour support team"}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# No fact says June. Check and critic both find it, and only that sentence is fixed.
+# Nothing in the job says June. The critic finds it, and only that sentence is fixed.
 - id: en-wrong-date
   outcome: passed
   stop_reason: no_issues

@@ -27,7 +27,7 @@
         Your support team
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# No fact says June. Check and critic both find it, and only that sentence is fixed.
+# Nothing in the job says June. The critic finds it, and only that sentence is fixed.
 - id: en-wrong-date
   outcome: passed
   stop_reason: no_issues
