@@ -107,6 +107,9 @@ judge:
 #     integer (1 to 1000000000 tokens). Default: `16384`.
 # models.NAME.timeout_ms
 #     Timeout for a single call. Type: integer (1 to 86400000 ms). Default: `300000`.
+# models.NAME.stream
+#     Whether to read responses as server-sent events, so that a proxy does not close a long call as
+#     idle. Type: boolean. Default: `false`.
 # models.NAME.sampling
 #     Whether to send the temperature parameter. Many models do not accept it. Must be one of: send,
 #     omit. Default: `omit`.

@@ -32,6 +32,7 @@ struct endpoint {
 	struct str proxy_login;	   /* USER:PASSWORD, not escaped; absent: none. Never log it */
 	const char *no_proxy;	   /* NULL: from the environment, unless `proxy` is set */
 	int64_t connect_timeout_ms;
+	const struct llm_api *stream_api; /* folds a streamed response; NULL: no streaming */
 };
 
 /* How far a request got. */

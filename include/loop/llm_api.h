@@ -3,7 +3,7 @@
  * one LLM API.
  *
  * The loop uses only response(), to parse stored bytes during replay. The adapters are in
- * src/llm/api. Both functions are pure.
+ * src/llm/api. Their functions do no I/O.
  */
 #ifndef LOOP_LLM_API_H
 #define LOOP_LLM_API_H
@@ -18,6 +18,10 @@ struct prompt {
 	enum want want;
 	struct buf schema; /* the JSON Schema of the response; empty if none is sent */
 };
+
+struct json;
+struct json_out;
+struct stream; /* llm/api/stream.h */
 
 struct llm_api {
 	const char *name;
@@ -45,6 +49,18 @@ struct llm_api {
 	 * @received_ms is Unix time, and is needed for a date in Retry-After. */
 	void (*response)(const struct http_response *, int64_t received_ms, struct arena *,
 			 struct response *out);
+
+	/* For a model with `stream: true`. */
+	struct {
+		const char *method, *stream_method; /* the second replaces the first in the path */
+		const char *query;		    /* added to the path; all three may be NULL */
+		const char *normal_finish;	    /* the finish reason of a complete response */
+		const char *last_event; /* the data or "type" of the final event; NULL: none */
+		/* Collects what response() needs from one event. */
+		void (*fold)(struct stream *, const struct json *event);
+		/* Writes what was collected as the body of a response without streaming. */
+		void (*write)(struct stream *, struct str finish_reason, struct json_out *);
+	} stream;
 };
 
 #endif

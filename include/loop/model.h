@@ -51,6 +51,7 @@ struct model {
 	int64_t flex_price_percent; /* of `price`, for a response from the flex tier */
 
 	/* The rest is not stored in a profile's version. 0 or absent means none. */
+	bool stream;	       /* responses are requested as server-sent events */
 	struct str family;     /* models of one family do not judge each other */
 	struct str fallback;   /* the name of a model of the standard tier */
 	int64_t retirement_ms; /* Unix time at which the provider retires the model */

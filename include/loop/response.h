@@ -3,7 +3,7 @@
  *
  * An API adapter (loop/llm_api.h) parses a struct http_response into a struct response, which is
  * all that the loop looks at. The audit trail stores the raw bytes, so a replay can parse them
- * again.
+ * again. A streamed response is stored as the body that llm/api/stream.h folds it into.
  */
 #ifndef LOOP_RESPONSE_H
 #define LOOP_RESPONSE_H

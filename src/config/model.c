@@ -62,6 +62,10 @@ const struct field_row model_rows[] = {
 	 .unit = "tokens"},
 	{"timeout_ms", &as_integer, "Timeout for a single call.",
 	 MODEL(timeout_ms), .fallback = "300000", RANGE(1, ONE_DAY_MS), .unit = "ms"},
+	{"stream", &as_bool,
+	 "Whether to read responses as server-sent events, so that a proxy does not close a long "
+	 "call as idle.",
+	 MODEL(stream), .fallback = "false", .form = FIELD_GIVEN},
 	{"sampling", &as_choice,
 	 "Whether to send the temperature parameter. Many models do not accept it.",
 	 MODEL(sampling), .fallback = "omit", .choices = sampling_names},

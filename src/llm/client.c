@@ -12,6 +12,7 @@
 #include "base/os/clock.h"
 #include "base/text.h"
 #include "endpoint.h"
+#include "llm/api/stream.h"
 #include "llm/credential.h"
 
 #include <curl/curl.h>
@@ -64,8 +65,9 @@ struct transfer {
 	/* First node of the header list. Its text is stored in `key` so that we can wipe it. */
 	struct curl_slist key_header;
 	struct buf request, key, headers, body;
-	int n_send_attempts; /* number of times libcurl was about to send the request */
-	bool has_headers;    /* all headers of the final response have arrived */
+	struct stream *stream; /* takes the place of `body` if the endpoint streams */
+	int n_send_attempts;   /* number of times libcurl was about to send the request */
+	bool has_headers;      /* all headers of the final response have arrived */
 	int64_t begin_ms;
 	client_done *done;
 	void *owner;
@@ -111,6 +113,8 @@ static size_t on_body(char *p, size_t size, size_t n, void *owner)
 {
 	struct transfer *t = owner;
 
+	if (t->stream)
+		return stream_read(t->stream, (struct str){p, size * n}) ? size * n : 0;
 	buf_put(&t->body, p, size * n);
 	return t->body.full ? 0 : size * n;
 }
@@ -257,6 +261,8 @@ static struct transfer *transfer_new(struct client *client, const struct endpoin
 	buf_init(&t->key, KEY_HEADER_BYTES);
 	buf_init(&t->headers, KEPT_HEADER_BYTES);
 	buf_init(&t->body, RESPONSE_BYTES_MAX);
+	if (e->stream_api)
+		t->stream = stream_new(e->stream_api, RESPONSE_BYTES_MAX);
 	endpoint_apply(e, t->easy);
 	set_headers(t, e);
 	EASY_SET(t->easy, CURLOPT_PRIVATE, t);
@@ -335,6 +341,7 @@ static void transfer_free(struct transfer *t)
 	buf_release(&t->key);
 	buf_release(&t->headers);
 	buf_release(&t->body);
+	stream_free(t->stream);
 	free(t);
 }
 
@@ -377,6 +384,8 @@ static void deliver(struct transfer *t, CURLcode rc)
 		response.headers = buf_view(&t->headers);
 		response.body = buf_view(&t->body);
 		response.whole = rc == CURLE_OK;
+		if (t->stream)
+			stream_end(t->stream, &response);
 	}
 	detach(t);
 	t->done(t->owner, sent, &response, clock_mono_ms() - t->begin_ms, why);

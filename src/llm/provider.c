@@ -66,13 +66,30 @@ enum status provider_check(const struct provider *p, struct err *err)
 	return ST_OK;
 }
 
+/* Gemini streams from another path. A provider's own path is changed too, as Vertex AI needs. */
+static const char *path_of(struct arena *a, const struct provider *provider,
+			   const struct model *model)
+{
+	const struct llm_api *api = model->api;
+	const char *path = provider->path ? provider->path : api->path;
+	const char *at =
+		model->stream && api->stream.method ? strstr(path, api->stream.method) : NULL;
+
+	if (!at)
+		return path;
+	return arena_printf(a, "%.*s%s%s%c%s", (int)(at - path), path, api->stream.stream_method,
+			    at + strlen(api->stream.method), strchr(path, '?') ? '&' : '?',
+			    api->stream.query)
+		.p;
+}
+
 /* Joins base URL and path. The model's id is escaped as one path segment (RFC 3986, 3.3). */
 static const char *url_of(struct arena *a, const struct provider *provider,
 			  const struct model *model)
 {
 	static const char slot[] = "{model}";
 	const char *base = provider->base_url ? provider->base_url : model->api->base_url;
-	const char *path = provider->path ? provider->path : model->api->path;
+	const char *path = path_of(a, provider, model);
 	const char *at = strstr(path, slot);
 	struct buf id = BUF(ESCAPED_ID_BYTES_MAX);
 
@@ -110,6 +127,7 @@ enum status provider_endpoint(const struct provider *provider, struct arena *a,
 		header[n_header++] = provider->header[i];
 	*out = (struct endpoint){
 		.url = url_of(a, provider, model),
+		.stream_api = model->stream ? model->api : NULL,
 		.header = header,
 		.key_header =
 			provider->auth_header ? provider->auth_header : model->api->auth_header,

@@ -126,7 +126,7 @@ def test_try_names_an_event_stream():
         done = stack.draftmill("try", "--profile", "customer-email", "-", check=False,
                                input=json.dumps(job("m", profile="customer-email")),
                                env={"TEST_SPEEDUP": "100"})
-        assert re.search("event stream.*set stream to false", done.stdout + done.stderr)
+        assert re.search("event stream.*set `stream: true`", done.stdout + done.stderr)
 
 
 def test_the_audit_trail_records_the_cap_and_the_cost_of_a_released_output(stack):

@@ -8,6 +8,7 @@
 #include "llm/api/api.h"
 #include "../lib/fuzz.h"
 
+#include "llm/api/stream.h"
 #include "loop/cost.h"
 
 static const struct str openai[] = {
@@ -148,6 +149,54 @@ static void retry_after_is_a_sane_wait_or_none(struct fuzz *f)
 					 0);
 }
 
+/* ---- streams ---- */
+
+static const struct str streams[] = {
+	STR(": wait\n\ndata: {\"model\":\"m-1\",\"choices\":[{\"delta\":{\"content\":\"Dear あ\"}}]}\n\n"
+	    "data: {\"choices\":[{\"delta\":{\"refusal\":null},\"finish_reason\":\"stop\"}]}\n\n"
+	    "data: {\"choices\":[],\"usage\":{\"prompt_tokens\":9,\"completion_tokens\":2}}\n\ndata: [DONE]\n\n"),
+	STR("data: {\"candidates\":[{\"content\":{\"parts\":[{\"text\":\"Hm\",\"thought\":true},{\"text\":\"Dear\"}]},\r\n"
+	    "data: \"finishReason\":\"STOP\"}],\"usageMetadata\":{\"promptTokenCount\":9}}\r\n\r\n"),
+	STR("event: message_start\ndata: {\"message\":{\"id\":\"1\",\"usage\":{\"input_tokens\":9}}}\n\n"
+	    "data: {\"delta\":{\"text\":\"Dear\"}}\n\ndata: {\"delta\":{\"stop_reason\":\"end_turn\"},"
+	    "\"usage\":{\"output_tokens\":2}}\n\ndata: {\"type\":\"message_stop\"}\n\n"),
+	STR("event: error\ndata: {\"error\":{\"type\":\"overloaded_error\"}}\n\n{\"error\":{\"code\":503}}"),
+};
+
+/* Folds @bytes, which arrive @step bytes at a time. */
+static struct http_response fold(struct fuzz *f, const struct llm_api *api, struct str bytes,
+				 size_t step, size_t max_bytes, bool whole)
+{
+	struct http_response http = {.status = 200, .whole = whole};
+	struct stream *s = stream_new(api, max_bytes);
+
+	for (size_t at = 0; at < bytes.n; at += step)
+		(void)stream_read(s, str_sub(bytes, at, step));
+	stream_end(s, &http);
+	http.body = arena_str(f->a, http.body);
+	stream_free(s);
+	return http;
+}
+
+static void a_stream_folds_alike_however_it_is_split(struct fuzz *f)
+{
+	const char *name = FUZZ_PICK(f, formats).api;
+	const struct llm_api *api = llm_api_named(str_c(name));
+	const struct str bytes = fuzz_mutate(f, CORPUS(streams));
+	const size_t max_bytes = fuzz_chance(f, 20) ? 128 : 4096;
+	const bool whole = !fuzz_chance(f, 10);
+	const struct http_response once = fold(f, api, bytes, bytes.n, max_bytes, whole);
+	const struct http_response split =
+		fold(f, api, bytes, 1 + (size_t)fuzz_draw(f, 9), max_bytes, whole);
+	struct response r;
+
+	FUZZ_TRUE(f, str_eq(once.body, split.body) && once.whole == split.whole);
+	FUZZ_TRUE(f, once.body.n <= max_bytes);
+	api->response(&once, received_ms, f->a, &r);
+	FUZZ_TRUE(f, r.class != RESPONSE_complete || (whole && may_be_complete(name, &once)));
+	price(f, r.usage);
+}
+
 /* ---- requests ---- */
 
 static void a_request_is_json_whatever_the_prompt(struct fuzz *f)
@@ -159,6 +208,7 @@ static void a_request_is_json_whatever_the_prompt(struct fuzz *f)
 	struct model m = {.id = STR("m-1"),
 			  .api = llm_api_named(str_c(FUZZ_PICK(f, formats).api)),
 			  .max_output_tokens = 4096,
+			  .stream = fuzz_chance(f, 50),
 			  .max_tokens_field = STR("max_tokens"),
 			  .thinking = FUZZ_PICK(f, thoughts),
 			  .sampling = fuzz_chance(f, 50) ? SAMPLING_SEND : SAMPLING_OMIT,
@@ -194,6 +244,8 @@ int main(int argc, char **argv)
 	static const struct fuzz_test tests[] = {
 		{"a response has a class whatever it is", a_response_has_a_class_whatever_it_is,
 		 60000},
+		{"a stream folds alike however it is split",
+		 a_stream_folds_alike_however_it_is_split, 20000},
 		{"retry-after is a sane wait or none", retry_after_is_a_sane_wait_or_none, 40000},
 		{"a request is JSON whatever the prompt", a_request_is_json_whatever_the_prompt,
 		 20000},

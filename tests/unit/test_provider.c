@@ -51,6 +51,21 @@ static void an_api_has_its_own_address_and_headers(void **state)
 	assert_null(e.header[0]);
 }
 
+static void gemini_streams_from_another_path(void **state)
+{
+	struct endpoint e;
+	struct err err;
+
+	assert_int_equal(
+		endpoint(
+			"providers:\n  p: {base_url: 'https://g', path: '/{model}:generateContent?v=1'}\n"
+			"models:\n  m: {id: m, provider: p, api: gemini, stream: true, prices: [{valid_from: "
+			"2026-01-01, input_usd_per_mtok: 1, output_usd_per_mtok: 1}]}\n",
+			&e, &err),
+		ST_OK);
+	assert_string_equal(e.url, "https://g/m:streamGenerateContent?v=1&alt=sse");
+}
+
 static void a_gateways_header_takes_the_place_of_the_apis(void **state)
 {
 	char text[600];
@@ -146,6 +161,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(an_endpoint_has_url_and_header),
 		TEST(an_api_has_its_own_address_and_headers),
+		TEST(gemini_streams_from_another_path),
 		TEST(a_gateways_header_takes_the_place_of_the_apis),
 		TEST(a_path_may_have_a_query),
 		TEST(a_wrong_entry_is_reported),

@@ -1,5 +1,5 @@
 /*
- * llm/api/anthropic.c - Anthropic's Messages API, without streaming.
+ * llm/api/anthropic.c - Anthropic's Messages API.
  * The format is described at https://docs.anthropic.com/en/api/messages.
  */
 #include "parts.h"
@@ -84,6 +84,8 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	llm_api_put_temperature(&o, model);
 	put_thinking(&o, model, is_effort);
 	put_output_config(&o, model, is_effort, buf_view(&prompt->schema));
+	if (model->stream)
+		json_put_bool(&o, "stream", true);
 	json_close(&o, '}');
 }
 
@@ -132,6 +134,48 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 	response_read(usage_of, answer_of, http, received_ms, a, out);
 }
 
+/* --- streaming --- */
+
+static const char *const root_keys[] = {"id", "model", "stop_details", NULL};
+static const char *const input_keys[] = {"input_tokens", "cache_read_input_tokens",
+					 "cache_creation_input_tokens", "cache_creation", NULL};
+static const char *const output_keys[] = {"output_tokens", NULL};
+
+/* message_start has a `message` with the input counts. message_delta has the stop reason and a
+ * `usage` with the final output count, which may restate the input counts. */
+static void fold_event(struct stream *s, const struct json *event)
+{
+	const struct json *message = json_get(event, "message"), *delta = json_get(event, "delta");
+
+	stream_keep(s, message, root_keys);
+	stream_keep(s, delta, root_keys);
+	stream_keep(s, json_get(message, "usage"), input_keys);
+	stream_keep(s, json_get(event, "usage"), input_keys);
+	stream_keep(s, json_get(event, "usage"), output_keys);
+	if (response_part_is_text(json_get(event, "content_block")))
+		stream_append(s, STREAM_ANSWER, json_get(event, "content_block"), "text");
+	stream_append(s, STREAM_ANSWER, delta, "text"); /* only a text_delta has this member */
+	stream_finish(s, delta, "stop_reason");
+}
+
+static void write_folded(struct stream *s, struct str finish_reason, struct json_out *o)
+{
+	json_open(o, NULL, '{');
+	stream_put_kept(s, o, root_keys);
+	json_open(o, "content", '[');
+	json_open(o, NULL, '{');
+	json_put_str(o, "type", STR_OF("text"));
+	json_put_str(o, "text", stream_text(s, STREAM_ANSWER));
+	json_close(o, '}');
+	json_close(o, ']');
+	json_put_str(o, "stop_reason", finish_reason);
+	json_open(o, "usage", '{');
+	stream_put_kept(s, o, input_keys);
+	stream_put_kept(s, o, output_keys);
+	json_close(o, '}');
+	json_close(o, '}');
+}
+
 const struct llm_api llm_api_anthropic = {
 	.name = "anthropic",
 	.base_url = "https://api.anthropic.com/v1",
@@ -145,4 +189,8 @@ const struct llm_api llm_api_anthropic = {
 	.thinking_excludes_temperature = true,
 	.request = write_request,
 	.response = read_response,
+	.stream = {.normal_finish = "end_turn",
+		   .last_event = "message_stop",
+		   .fold = fold_event,
+		   .write = write_folded},
 };

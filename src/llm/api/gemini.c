@@ -4,15 +4,14 @@
  */
 #include "parts.h"
 
-static void put_content(struct json_out *o, const char *key, const char *role,
-			const struct buf *text)
+static void put_content(struct json_out *o, const char *key, const char *role, struct str text)
 {
 	json_open(o, key, '{');
 	if (role)
 		json_put_str(o, "role", str_c(role));
 	json_open(o, "parts", '[');
 	json_open(o, NULL, '{');
-	json_put_str(o, "text", buf_view(text));
+	json_put_str(o, "text", text);
 	json_close(o, '}');
 	json_close(o, ']');
 	json_close(o, '}');
@@ -50,9 +49,9 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	struct json_out o = {.buf = body};
 
 	json_open(&o, NULL, '{');
-	put_content(&o, "systemInstruction", NULL, &prompt->system);
+	put_content(&o, "systemInstruction", NULL, buf_view(&prompt->system));
 	json_open(&o, "contents", '[');
-	put_content(&o, NULL, "user", &prompt->user);
+	put_content(&o, NULL, "user", buf_view(&prompt->user));
 	json_close(&o, ']');
 	if (model->tier == TIER_FLEX)
 		json_put_str(&o, "serviceTier", STR_OF("flex"));
@@ -126,18 +125,18 @@ static void read_candidate(struct arena *a, const struct json *candidate, struct
 
 static void answer_of(struct arena *a, const struct json *root, struct response *out)
 {
-	const struct json *candidates = json_get(root, "candidates");
+	const struct json *candidate = response_first(json_get(root, "candidates"));
 	struct str why = response_word(a, json_get(root, "promptFeedback"), "blockReason");
 	const struct json *usage = json_get(root, "usageMetadata");
 
 	out->is_flex =
 		str_is(response_word(a, usage, "serviceTier"), "flex") ||
 		str_is(response_word(a, usage, "trafficType"), "ON_DEMAND_FLEX"); /* Vertex */
-	if (json_kind(candidates) == JSON_ARRAY && json_size(candidates) > 0)
-		read_candidate(a, json_item(candidates, 0), out);
-	else if (why.p)
+	if (why.n > 0)
 		response_fail(a, RESPONSE_blocked,
 			      arena_printf(a, "the prompt was blocked: %.*s", STR_ARG(why)), out);
+	else if (candidate)
+		read_candidate(a, candidate, out);
 	else
 		response_fail(a, RESPONSE_unreadable, STR_OF("no candidates"), out);
 }
@@ -146,6 +145,35 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 			  struct response *out)
 {
 	response_read(usage_of, answer_of, http, received_ms, a, out);
+}
+
+/* --- streaming --- */
+
+static const char *const root_keys[] = {"responseId", "modelVersion", "usageMetadata",
+					"promptFeedback", NULL};
+
+/* Each event is a response with the next part of the text, and the usage so far. */
+static void fold_event(struct stream *s, const struct json *event)
+{
+	const struct json *candidate = response_first(json_get(event, "candidates"));
+
+	stream_keep(s, event, root_keys);
+	stream_append_parts(s, json_get(json_get(candidate, "content"), "parts"), is_text);
+	stream_finish(s, candidate, "finishReason");
+	stream_finish(s, json_get(event, "promptFeedback"), "blockReason");
+}
+
+static void write_folded(struct stream *s, struct str finish_reason, struct json_out *o)
+{
+	json_open(o, NULL, '{');
+	stream_put_kept(s, o, root_keys);
+	json_open(o, "candidates", '[');
+	json_open(o, NULL, '{');
+	put_content(o, "content", NULL, stream_text(s, STREAM_ANSWER));
+	json_put_str(o, "finishReason", finish_reason);
+	json_close(o, '}');
+	json_close(o, ']');
+	json_close(o, '}');
 }
 
 static const char *const levels[] = {"minimal", "low", "medium", "high", "xhigh", NULL};
@@ -163,4 +191,10 @@ const struct llm_api llm_api_gemini = {
 	.has_flex = true,
 	.request = write_request,
 	.response = read_response,
+	.stream = {.method = ":generateContent",
+		   .stream_method = ":streamGenerateContent",
+		   .query = "alt=sse",
+		   .normal_finish = "STOP",
+		   .fold = fold_event,
+		   .write = write_folded},
 };

@@ -1,5 +1,5 @@
 /*
- * llm/api/openai.c - OpenAI's Chat Completions API and compatible servers, without streaming.
+ * llm/api/openai.c - OpenAI's Chat Completions API and compatible servers.
  * The format is described at https://platform.openai.com/docs/api-reference/chat.
  */
 #include "parts.h"
@@ -49,6 +49,10 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	if (model->tier == TIER_FLEX)
 		json_put_str(&o, "service_tier", STR_OF("flex"));
 	put_response_format(&o, model->schema_mode, prompt);
+	if (model->stream) {
+		json_put_bool(&o, "stream", true);
+		json_put_raw(&o, "stream_options", STR_OF("{\"include_usage\":true}"));
+	}
 	json_close(&o, '}');
 }
 
@@ -83,11 +87,9 @@ static void answer_of(struct arena *a, const struct json *root, struct response 
 		{"abort", RESPONSE_broken_off}, /* vLLM, SGLang */
 		{"insufficient_system_resource", RESPONSE_broken_off}, /* DeepSeek */
 		{0}};
-	const struct json *choices = json_get(root, "choices"), *choice = NULL;
+	const struct json *choice = response_first(json_get(root, "choices"));
 	struct str content = {NULL, 0}, refusal = {NULL, 0};
 
-	if (json_kind(choices) == JSON_ARRAY && json_size(choices) > 0)
-		choice = json_item(choices, 0);
 	const struct json *message = json_get(choice, "message");
 	const struct json *parts = json_get(message, "content");
 	out->is_flex = str_is(response_word(a, root, "service_tier"), "flex");
@@ -113,6 +115,39 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 	response_read(usage_of, answer_of, http, received_ms, a, out);
 }
 
+/* --- streaming --- */
+
+static const char *const root_keys[] = {"id", "model", "service_tier", "usage", NULL};
+
+/* The usage arrives in a last chunk without choices. */
+static void fold_event(struct stream *s, const struct json *chunk)
+{
+	const struct json *choice = response_first(json_get(chunk, "choices"));
+	const struct json *delta = json_get(choice, "delta");
+
+	stream_keep(s, chunk, root_keys);
+	stream_append(s, STREAM_ANSWER, delta, "content");
+	stream_append_parts(s, json_get(delta, "content"), response_part_is_text);
+	stream_append(s, STREAM_REFUSAL, delta, "refusal");
+	stream_finish(s, choice, "finish_reason");
+}
+
+static void write_folded(struct stream *s, struct str finish_reason, struct json_out *o)
+{
+	json_open(o, NULL, '{');
+	stream_put_kept(s, o, root_keys);
+	json_open(o, "choices", '[');
+	json_open(o, NULL, '{');
+	json_open(o, "message", '{');
+	json_put_str(o, "content", stream_text(s, STREAM_ANSWER));
+	json_put_str(o, "refusal", stream_text(s, STREAM_REFUSAL));
+	json_close(o, '}');
+	json_put_str(o, "finish_reason", finish_reason);
+	json_close(o, '}');
+	json_close(o, ']');
+	json_close(o, '}');
+}
+
 static const char *const levels[] = {"none", "minimal", "low", "medium",
 				     "high", "xhigh",	"max", NULL};
 
@@ -129,4 +164,8 @@ const struct llm_api llm_api_openai = {
 	.has_flex = true,
 	.request = write_request,
 	.response = read_response,
+	.stream = {.normal_finish = "stop",
+		   .last_event = "[DONE]",
+		   .fold = fold_event,
+		   .write = write_folded},
 };

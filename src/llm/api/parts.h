@@ -37,7 +37,7 @@ void response_fail(struct arena *, enum response_class, struct str detail, struc
 struct str response_word(struct arena *, const struct json *object, const char *key);
 
 /* Reads a token count, which some gateways send as a string. Returns @absent if the member is
- * missing, and -1 if it is invalid. */
+ * missing or null, and -1 if it is invalid. */
 int64_t response_count(const struct json *object, const char *key, int64_t absent);
 
 /* Some servers count reasoning only in the total. This adds the excess of @total to the output. */
@@ -49,6 +49,28 @@ struct str response_join(struct arena *, const struct json *parts,
 
 /* Whether a part's "type" is "text". Other parts contain reasoning. */
 bool response_part_is_text(const struct json *part);
+
+/* The first item of a list; NULL if it is empty or not a list. */
+const struct json *response_first(const struct json *list);
+
+/* --- for api.stream.fold() and api.stream.write() --- */
+
+enum stream_text { STREAM_ANSWER, STREAM_REFUSAL, N_STREAM_TEXTS };
+
+/* Appends a string member, if there is one, to one of the stream's texts. */
+void stream_append(struct stream *, enum stream_text, const struct json *object, const char *key);
+/* Like response_join(), but appends to the answer. */
+void stream_append_parts(struct stream *, const struct json *parts,
+			 bool (*is_text)(const struct json *part));
+struct str stream_text(const struct stream *, enum stream_text);
+
+/* Takes a string member, if there is one, as the finish reason. */
+void stream_finish(struct stream *, const struct json *object, const char *key);
+
+/* Keeps the latest value, other than null or "", of each of these members, and writes those that
+ * were kept. @keys is static and NULL-terminated. */
+void stream_keep(struct stream *, const struct json *object, const char *const *keys);
+void stream_put_kept(struct stream *, struct json_out *, const char *const *keys);
 
 /* Parses a duration such as "34" or "34.07" into milliseconds, using up to three decimal places.
  * Returns -1 if it is absent, malformed, 0, or longer than a week. */

@@ -32,7 +32,7 @@ int64_t response_count(const struct json *object, const char *key, int64_t absen
 	struct str digits = {NULL, 0};
 	int64_t n = -1;
 
-	if (!json_get(object, key))
+	if (json_kind(json_get(object, key)) == JSON_NULL)
 		return absent;
 	if (json_get_str(object, key, &digits))
 		(void)str_to_int(digits, 0, TOKENS_MAX, &n);
@@ -45,6 +45,11 @@ void response_count_rest(struct usage *u, int64_t total)
 {
 	if (u->in >= 0 && u->out >= 0 && total - u->in > u->out)
 		u->out = total - u->in;
+}
+
+const struct json *response_first(const struct json *list)
+{
+	return json_kind(list) == JSON_ARRAY && json_size(list) > 0 ? json_item(list, 0) : NULL;
 }
 
 bool response_part_is_text(const struct json *part)
@@ -102,6 +107,7 @@ static const struct class_mapping error_codes[] = {
 	{"UNAVAILABLE", RESPONSE_overloaded},
 	{"DEADLINE_EXCEEDED", RESPONSE_broken_off},
 	{"timeout_error", RESPONSE_broken_off},
+	{"stream_interrupted", RESPONSE_broken_off}, /* from stream.c */
 	/* These come with 429, but mean that the account is out of credit. */
 	{"insufficient_quota", RESPONSE_credentials},
 	{"credit_balance_exhausted", RESPONSE_credentials},
@@ -139,8 +145,8 @@ static bool class_of_code(const struct json *object, const char *key, enum respo
  * members at the top level. Returns NULL if the error is only a string. */
 static const struct json *error_object(const struct json *root)
 {
-	if (json_kind(root) == JSON_ARRAY && json_size(root) > 0)
-		root = json_item(root, 0);
+	if (response_first(root))
+		root = response_first(root);
 	const struct json *error = json_get(root, "error");
 	if (json_kind(error) == JSON_STRING)
 		return NULL;
@@ -292,14 +298,17 @@ static void read_error(struct arena *a, const struct json *root, const struct ht
 		message = arena_printf(a, "redirects to %.*s", STR_ARG(location));
 	else if (root)
 		message = error_text(a, root, error);
+	/* An error that interrupts a stream comes after tokens that may be billed. */
+	if (http->status == HTTP_OK && !http->whole && !response_maybe_billed(class))
+		class = RESPONSE_broken_off;
 	response_fail(a, class, message, out);
 	if (out->retry_after_ms < 0)
 		out->retry_after_ms = retry_delay_ms(error);
 }
 
-static const struct str EVENT_STREAM = STR(
-	"the response is an event stream, but none was requested; set stream to false on the "
-	"server or gateway, or set the provider's base_url or path to one that does not stream");
+static const struct str EVENT_STREAM =
+	STR("the response is an event stream, but none was requested; set `stream: true` on the "
+	    "model");
 
 /* Detects server-sent events by content type or first line. A leading colon starts a comment. */
 static bool is_event_stream(const struct http_response *http)
@@ -329,7 +338,7 @@ void response_read(read_usage *usage, read_answer *answer, const struct http_res
 		.request_id = id.p ? keep(a, id, WORD_BYTES_MAX)
 				   : response_word(a, root, is_gemini ? "responseId" : "id"),
 		.retry_after_ms = http_retry_after_ms(http->headers, received_ms)};
-	if (http->status != HTTP_OK)
+	if (http->status != HTTP_OK || json_kind(json_get(root, "error")) != JSON_NULL)
 		read_error(a, root, http, title, out);
 	else if (!is_json && is_event_stream(http))
 		response_fail(a, RESPONSE_unreadable, EVENT_STREAM, out);
@@ -340,8 +349,6 @@ void response_read(read_usage *usage, read_answer *answer, const struct http_res
 			      arena_printf(a, "the body is not JSON: %.*s",
 					   STR_ARG(title.p ? title : str_c(err.text))),
 			      out);
-	else if (json_kind(json_get(root, "error")) != JSON_NULL)
-		read_error(a, root, http, title, out);
 	else
 		answer(a, root, out);
 	/* A prompt or a nonempty output always has tokens, so a count of 0 means "not reported". */

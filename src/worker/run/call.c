@@ -83,11 +83,13 @@ static void set_in_flight(struct run *r, bool is_in_flight)
 static void post(struct run_call *c, int64_t timeout_ms)
 {
 	struct run *r = c->run;
+	struct model model = *c->call.model;
 	struct prompt p = PROMPT;
 	struct buf body = BUF(REQUEST_BYTES_MAX);
 
+	model.stream = c->service->model->stream; /* a profile's version does not store it */
 	loop_prompt(r->loop, &c->call, &p);
-	c->call.model->api->request(c->call.model, &p, c->call.max_output_tokens, &body);
+	model.api->request(&model, &p, c->call.max_output_tokens, &body);
 	prompt_release(&p);
 	c->key_no = credential_apply(c->service->credential, &c->service->endpoint);
 	c->transfer = client_post(r->runs->config.client, &c->service->endpoint, &body, timeout_ms,

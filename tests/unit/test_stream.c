@@ -1,0 +1,162 @@
+/*
+ * tests/unit/test_stream.c - server-sent events of each API yield the same response as a plain
+ * body, and a stream that is cut or fails never yields text.
+ */
+#include "llm/api/stream.h"
+
+#include "llm/api/api.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+enum { MAX_BYTES = 1000 };
+static struct arena *a;
+
+/* Reads @text byte by byte, with ' standing for ". */
+static struct response fold(const char *api_name, int status, struct str text, bool whole)
+{
+	const struct llm_api *api = llm_api_named(str_c(api_name));
+	struct http_response http = {.status = status, .whole = whole};
+	struct stream *s = stream_new(api, MAX_BYTES);
+	struct response r;
+
+	for (size_t i = 0; i < text.n; i++)
+		http.whole &=
+			stream_read(s, text.p[i] == '\'' ? STR_OF("\"") : str_sub(text, i, 1));
+	stream_end(s, &http);
+	api->response(&http, 0, a, &r);
+	stream_free(s);
+	return r;
+}
+
+/* clang-format off */
+#define DATA(json) "data: " json "\n\n"
+#define DELTA(delta, finish) DATA("{'choices':[{'delta':{" delta "},'finish_reason':" finish "}],'usage':null}")
+#define DEAR DELTA("'content':'Dear '", "null")
+#define STOP DELTA("", "'stop'")
+#define DONE DATA("[DONE]")
+#define PARTS(parts, rest) "data: {'candidates':[{'content':{'parts':[" parts "]}" rest "\r\n\r\n"
+#define EVENT(type, rest) "event: " type "\n" DATA("{'type':'" type "'" rest "}")
+#define START EVENT("message_start", ",'message':{'id':'r-1','model':'m-1','content':[],'stop_reason':null," \
+	"'usage':{'input_tokens':36,'cache_read_input_tokens':64,'output_tokens':1}}")
+#define OVERLOADED EVENT("error", ",'error':{'type':'overloaded_error','message':'Overloaded'}")
+
+static const struct { const char *api, *events; } complete[] = {
+	{"openai", ": PROCESSING\n\ndata:\n\n" DATA("{'id':'r-1','model':'m-1','choices':[]}")
+	 DELTA("'content':null,'reasoning_content':'Hm.'", "null") DEAR
+	 DELTA("'content':[{'type':'thinking','text':'Hm.'},{'type':'text','text':'佐藤'}]", "null") STOP
+	 "id: 7\rdata:{'model':'','choices':[],\rdata: 'usage':{'prompt_tokens':100,'completion_tokens':40,"
+	 "'prompt_tokens_details':{'cached_tokens':64}}}\r\r" DONE},
+	{"gemini", PARTS("{'text':'Hm.','thought':true},{'text':'Dear '}", "}],'usageMetadata':{'promptTokenCount':100}}")
+	 PARTS("{'text':'佐藤'}", ",'finishReason':'STOP'}],'modelVersion':'m-1','responseId':'r-1','usageMetadata':"
+	       "{'promptTokenCount':100,'cachedContentTokenCount':64,'candidatesTokenCount':30,'thoughtsTokenCount':10}}")},
+	{"anthropic", START EVENT("ping", "")
+	 EVENT("content_block_delta", ",'delta':{'type':'thinking_delta','thinking':'Hm.'}")
+	 EVENT("content_block_start", ",'content_block':{'type':'text','text':'Dear '}")
+	 EVENT("content_block_delta", ",'delta':{'type':'text_delta','text':'佐藤'}")
+	 EVENT("message_delta", ",'delta':{'stop_reason':'end_turn'},'usage':{'input_tokens':null,'output_tokens':40}")
+	 EVENT("message_stop", "")},
+};
+
+static const struct { const char *api; int status; const char *events; enum response_class class; const char *detail; } endings[] = {
+	{"openai", 200, DEAR DELTA("", "'length'") STOP DONE, RESPONSE_truncated, ""},
+	{"openai", 200, DEAR STOP DELTA("", "'content_filter'") DONE, RESPONSE_blocked, "content_filter"},
+	{"openai", 200, DELTA("'refusal':'No'", "null") DELTA("'refusal':', sorry'", "'stop'") DONE, RESPONSE_refused, "No, sorry"},
+	{"openai", 200, DEAR DONE, RESPONSE_broken_off, "ended before"},
+	{"openai", 200, DEAR STOP DATA("{'error':{'code':502,'message':'Lost'}}") DONE, RESPONSE_broken_off, "Lost"},
+	{"openai", 200, DEAR DATA("{'error':{'code':'content_filter'}}"), RESPONSE_blocked, "content_filter"},
+	{"openai", 200, DEAR "event: error\n" DATA("gone") STOP DONE, RESPONSE_broken_off, "error event"},
+	{"openai", 200, DEAR DATA("{'choices':") STOP DONE, RESPONSE_unreadable, "not a JSON object"},
+	{"openai", 200, "{'choices':[{'message':{'content':'x'},\n'finish_reason':'stop'}]}", RESPONSE_complete, ""},
+	{"openai", 429, "{'error':{'code':'insufficient_quota'}}", RESPONSE_credentials, "insufficient_quota"},
+	{"openai", 524, "<html>\n<title>Timeout</title>", RESPONSE_broken_off, "Timeout"},
+	{"openai", 401, "", RESPONSE_credentials, ""},
+	{"gemini", 200, DATA("{'promptFeedback':{'blockReason':'OTHER'}}"), RESPONSE_blocked, "prompt was blocked: OTHER"},
+	{"gemini", 200, PARTS("", ",'finishReason':'STOP'}]}") PARTS("{'text':'De'}", "}]}"), RESPONSE_broken_off, "ended before"},
+	{"gemini", 200, PARTS("{'text':'De'}", ",'finishReason':'STOP'}]}") "{\n'error':{'code':500,'message':'Lost'}}", RESPONSE_broken_off, "Lost"},
+	{"anthropic", 200, START EVENT("message_delta", ",'delta':{'stop_reason':'refusal','stop_details':{'explanation':'No.'}}")
+	 EVENT("message_stop", ""), RESPONSE_refused, "No."},
+	{"anthropic", 200, OVERLOADED, RESPONSE_overloaded, "Overloaded"},
+	{"anthropic", 200, START OVERLOADED, RESPONSE_broken_off, "Overloaded"}, /* may be billed */
+};
+/* clang-format on */
+
+static void events_yield_the_text_usage_and_ids(void **state)
+{
+	for (size_t i = 0; i < sizeof(complete) / sizeof(*complete); i++) {
+		const struct response r =
+			fold(complete[i].api, 200, str_c(complete[i].events), true);
+		const struct usage usage = {.in = 100, .cached = 64, .out = 40};
+
+		assert_int_equal(r.class, RESPONSE_complete);
+		assert_string_equal(r.text.p, "Dear 佐藤");
+		assert_string_equal(r.model.p, "m-1");
+		assert_string_equal(r.request_id.p, "r-1");
+		assert_memory_equal(&r.usage, &usage, sizeof(usage));
+	}
+}
+
+static void a_stream_that_is_cut_anywhere_is_no_answer(void **state)
+{
+	for (size_t i = 0; i < sizeof(complete) / sizeof(*complete); i++) {
+		const struct str all = str_trim(str_c(complete[i].events));
+
+		for (size_t n = 0; n < 2 * all.n; n++) {
+			const enum response_class class =
+				fold(complete[i].api, 200, str_sub(all, 0, n / 2), n % 2).class;
+
+			if (response_is_answer(class) || !response_maybe_billed(class))
+				fail_msg("%s, %zu bytes: %s", complete[i].api, n / 2,
+					 response_class_names[class]);
+		}
+	}
+}
+
+static void each_ending_has_its_class(void **state)
+{
+	for (size_t i = 0; i < sizeof(endings) / sizeof(*endings); i++) {
+		const struct response r =
+			fold(endings[i].api, endings[i].status, str_c(endings[i].events), true);
+
+		if (r.class != endings[i].class ||
+		    (*endings[i].detail && !str_has(r.detail, endings[i].detail)))
+			fail_msg("case %zu: %s, %.*s", i, response_class_names[r.class],
+				 STR_ARG(r.detail));
+	}
+}
+
+static struct response fold_repeated(const char *event, int n)
+{
+	struct buf events = BUF(1 << 20);
+
+	while (n-- > 0)
+		buf_puts(&events, event);
+	buf_puts(&events, STOP DONE);
+	return fold("openai", 200, arena_take(a, &events), true);
+}
+
+static void the_limit_applies_to_the_text_and_not_to_the_stream(void **state)
+{
+	assert_int_equal(fold_repeated(DEAR, 100).text.n, 500);
+	assert_int_equal(fold_repeated(": wait\n\n", MAX_BYTES).class, RESPONSE_complete);
+	assert_true(str_has(fold_repeated(DEAR, MAX_BYTES).detail, "too long"));
+	assert_true(str_has(fold_repeated("x", MAX_BYTES).detail, "too long"));
+	assert_true(str_has(fold_repeated("data: x\n", MAX_BYTES).detail, "too long"));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(events_yield_the_text_usage_and_ids),
+		cmocka_unit_test(a_stream_that_is_cut_anywhere_is_no_answer),
+		cmocka_unit_test(each_ending_has_its_class),
+		cmocka_unit_test(the_limit_applies_to_the_text_and_not_to_the_stream),
+	};
+
+	a = arena_new();
+	const int n_failed = cmocka_run_group_tests(tests, NULL, NULL);
+	arena_free(a);
+	return n_failed;
+}
