@@ -323,13 +323,17 @@ static void start(struct run *r, const struct stored_detail *stored)
 
 	run_begin_processing(r);
 	const enum dead_reason reason = bind_profile(r, stored, &err);
-	if (reason == DEAD_NONE)
-		accept_job(r, run_binding(r, stored->profile_stored_ms));
-	else if (reason == DEAD_unknown_profile)
+	if (reason == DEAD_unknown_profile)
 		select_variables(r);
 	run_end_processing(r);
-	if (reason != DEAD_NONE)
+	if (reason != DEAD_NONE) {
 		dead(r, reason, str_c(err.text), NULL);
+		return;
+	}
+	run_load_locale(r);
+	run_begin_processing(r);
+	accept_job(r, run_binding(r, stored->profile_stored_ms));
+	run_end_processing(r);
 }
 
 static void looked_up(void *owner, enum stored how, const struct stored_detail *stored)

@@ -209,6 +209,10 @@ void run_next_turn(struct run *, run_fn *);
 /* Put these around code that a bad message or job could crash. See worker/crash_note.h. */
 void run_begin_processing(const struct run *);
 void run_end_processing(const struct run *);
+/* Loads the data of the job's locale, which takes as long as dozens of steps. Call it before the
+ * first step and outside of processing. Otherwise each new worker would spend that time on the same
+ * job, and a few quick restarts would make that job poison. */
+void run_load_locale(const struct run *);
 /* Feeds r->input to the loop and fills r->out and r->rows. Call run_begin_processing() first. */
 void run_step(struct run *);
 /* Stores the computed step. After the commit, run_stored() acts on it. */

@@ -269,6 +269,8 @@ static void replay_turn(struct run *r)
 		status = replay_step(r, &o->step[p->n_fed++], &err);
 	}
 	run_end_processing(r);
+	if (status == ST_OK && !p->n_fed)
+		run_load_locale(r);
 	if (status == ST_OK && p->n_fed < o->n_step) {
 		run_next_turn(r, replay_turn);
 		return;

@@ -27,6 +27,7 @@
  */
 #include "private.h"
 
+#include "base/locale_words.h"
 #include "base/memory.h"
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
@@ -206,6 +207,11 @@ void run_begin_processing(const struct run *r)
 void run_end_processing(const struct run *r)
 {
 	r->runs->config.hooks->processing(r->runs->config.owner, NULL, 0);
+}
+
+void run_load_locale(const struct run *r)
+{
+	(void)locale_vocabulary(r->job->spec.locale);
 }
 
 static void store(struct run *r)
