@@ -164,7 +164,7 @@ def test_a_host_name_mismatch_is_rejected_on_reconnect_too(stack):
     """The worker resolves the name itself, and still verifies the certificate against it."""
     server = stack.server
     said = 'server certificate for "db.example" does not match host name "localhost"'
-    with working(stack, DRAFTMILL_DATABASE_CONNINFO=server.conninfo(), DRAFTMILL_WORKER_LEASE_TIMEOUT_MS="60000") as worker:
+    with working(stack, DRAFTMILL_DATABASE_CONNINFO=server.conninfo()) as worker:
         server.show("elsewhere")
         server.reload()
         server.end_sessions()
@@ -227,7 +227,7 @@ def test_the_password_command_runs_before_each_connection(stack, tmp_path):
     settings = tmp_path / "draftmill.yaml"
     settings.write_text(f'database:\n  password_command: [sh, -c, "cat {path}"]\nproviders:\n  openai:\n    key: env:OPENAI_API_KEY\n')
     stack.draftmill("report", "--config", str(settings), env={"DRAFTMILL_DATABASE_CONNINFO": server.conninfo()})
-    with working(stack, **environment, DRAFTMILL_WORKER_LEASE_TIMEOUT_MS="60000") as worker:
+    with working(stack, **environment) as worker:
         change_under_way(stack, worker, "command", lambda: change(SECRETS[1]))
         os.rename(path, path + ".away")
         server.end_sessions()

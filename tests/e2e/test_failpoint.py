@@ -23,6 +23,7 @@ def test_a_message_that_crashes_three_times_becomes_an_unparsed_dead_letter(stac
     for n in (1, 2, 3):
         worker = stack.start_worker(env=CRASH)
         assert worker.wait() == -signal.SIGABRT
+        stack.bury(worker)
         assert crashes(stack) == ([("draftmill.jobs/0/1", n - 1)] if n > 1 else [])
     drain(stack, env=CRASH)
     assert crashes(stack) == [("draftmill.jobs/0/1", 3)]

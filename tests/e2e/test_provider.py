@@ -346,6 +346,7 @@ def tokens(stack, gateway, tmp_path):
     yield tokens
     for worker in stack.workers:
         worker.kill()
+    stack.bury(*stack.workers)
     kept = "".join(worker.log() for worker in stack.workers) + str(stack.sql("SELECT a::text FROM draftmill.attempt a"))
     for secret in (*tokens.seen, "p%40ss"):
         assert secret not in kept

@@ -15,7 +15,6 @@ from stack import BUILD, HELD_MS, ROOT, Stack, wait_until, widen_caps
 UNIT = f"{ROOT}/config/systemd/draftmill.service"
 WATCHDOG_MS = 2000
 KEY = "sim-key"
-LONG_LEASE = "--worker.lease_timeout_ms=60000"  # One test stops the worker for six seconds.
 
 
 class Manager:
@@ -56,7 +55,7 @@ def stack():
         change(stack, "draftmill.yaml", " key: env:OPENAI_API_KEY", f" key: file:{stack.folder}/key")
         write(f"{stack.folder}/key", "an-old-key\n")
         stack.manager = Manager(f"{stack.folder}/notify")
-        stack.worker = stack.start_worker(LONG_LEASE, env={"NOTIFY_SOCKET": stack.manager.path, "WATCHDOG_USEC": str(WATCHDOG_MS * 1000)})
+        stack.worker = stack.start_worker(env={"NOTIFY_SOCKET": stack.manager.path, "WATCHDOG_USEC": str(WATCHDOG_MS * 1000)})
         yield stack
         stack.manager.socket.close()
 

@@ -49,6 +49,7 @@ SHARED_SERVER = os.environ.get("TEST_CONNINFO")  # tests/run starts it
 # Partition counts. Joining a group on the mock takes 3 s, regardless of the count.
 TOPICS = {"draftmill.jobs": 8, "draftmill.results": 4, "draftmill.review": 4, "draftmill.jobs.dlq": 2, "draftmill.urgent": 1,
           "draftmill.decisions": 2}
+LEASE_MS = 60000  # A worker exits if it stalls for longer than its lease. See Stack.bury().
 HELD_MS = 10 * 60 * 1000  # see Model.control()
 RECORD_BYTES_MAX = 20 << 20  # of a real broker's topics; the mock has no limit
 
@@ -111,13 +112,17 @@ def widen_caps(config):
 
 
 class Process:
-    """A child process with a log file. It is killed when this program exits."""
+    """A child process with a log file. It is killed when this program exits.
+
+    It has its own session, because Linux may divide CPU time among sessions first (autogroups).
+    Otherwise the processes of all tests together would get as much as one PostgreSQL backend."""
 
     def __init__(self, command, log_path, env=None, cwd=ROOT, stdin=None, stdout=None):
         self.log_path = log_path
         with open(log_path, "ab") as log:
             self.child = subprocess.Popen(command, env=env, cwd=cwd, stdin=stdin or subprocess.DEVNULL, stdout=stdout or log,
-                                          stderr=log, preexec_fn=lambda: _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL))
+                                          stderr=log, start_new_session=True,
+                                          preexec_fn=lambda: _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL))
         self.pid = self.child.pid
 
     @property
@@ -149,10 +154,14 @@ class Process:
         return self.wait(timeout_s)
 
     def wait(self, timeout_s=PATIENCE_S):
+        """Returns the exit status. Prints the log of a process that failed, for pytest's report."""
         try:
-            return self.child.wait(timeout_s)
+            status = self.child.wait(timeout_s)
         except subprocess.TimeoutExpired:
             raise AssertionError(f"process {self.pid} did not exit in {timeout_s} s:\n{self.log()[-3000:]}") from None
+        if status not in (0, -signal.SIGKILL):
+            print(f"process {self.pid} exited with status {status}:\n{self.log()[-3000:]}")
+        return status
 
     def end(self):
         """Kills the process, even if it is stopped, and closes its pipes."""
@@ -260,7 +269,10 @@ class Stack:
     def __enter__(self):
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, error, *_):
+        for worker in self.workers:
+            if error and not worker.alive:
+                worker.wait()  # prints why
         for process in reversed(self._processes):
             process.end()
         if os.path.isdir(f"{self.folder}/pg"):
@@ -415,7 +427,8 @@ class Stack:
         """Starts `draftmill worker` with extra arguments. It logs to the stack's directory."""
         command = [DRAFTMILL, "worker", *words]
         log_path = f"{self.folder}/worker-{len(self.workers)}.log"
-        worker = self._own(Process(command, log_path, env=self.environment(**(env or {}))))
+        env = {"DRAFTMILL_WORKER_LEASE_TIMEOUT_MS": str(LEASE_MS), **self.environment(**(env or {}))}
+        worker = self._own(Process(command, log_path, env=env))
         self.workers.append(worker)
         return worker
 
