@@ -66,9 +66,9 @@ FAKES    := $(call objects,$T,$(FAKE_C))
 included  = $(shell sed -n 's/^\#include "\([a-z_]*\)\.h".*/\1/p' $(1))
 fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(call included,$(1))))
 
-.PHONY: all test test-all test-slow test-kafka test-model test-debian check bench demo format \
-	install deb test-package clean help lint tools unit trace property corpus smoke fuzz \
-	guided e2e crash kafka debian FORCE
+.PHONY: all test test-all test-slow test-kafka test-model test-debian check bench bench-quality \
+	demo format install deb test-package clean help lint tools unit trace property corpus \
+	smoke fuzz guided e2e crash kafka debian FORCE
 .DELETE_ON_ERROR:
 
 all: $(BUILD)/draftmill ## build the program, build/draftmill
@@ -96,8 +96,8 @@ test-debian: ## run make demo, test and test-package on the other Debian release
 	scripts/install-packages --all
 	timeout --foreground 25m scripts/support/try-other-debian
 
-test-model: ## run 24 jobs on a small real model, with and without the loop
-	scripts/install-packages
+test-model: ## test the calls to a real llama.cpp server, with a tiny model
+	scripts/install-packages --test
 	+$(MAKE) all tools
 	BUILD=$(BUILD) timeout --foreground -k 60 20m tests/model/run
 
@@ -110,6 +110,12 @@ bench: ## compare CPU time and throughput with the last results; RECORD=1 saves 
 	scripts/install-packages --test
 	+$(MAKE) all tools $(BUILD)/bench/bench_step $(BUILD)/bench/bench_check
 	BUILD=$(BUILD) tests/bench/run $(if $(RECORD),--record)
+
+bench-quality: ## compare the loop with resampling on a real model; JOBS=n, RECORD=1
+	scripts/install-packages --test
+	+$(MAKE) all
+	BUILD=$(BUILD) MODEL='$(MODEL)' tests/bench/quality $(if $(JOBS),--jobs $(JOBS)) \
+		$(if $(RECORD),--record)
 
 demo: ## run a batch of emails end to end; scripts/demo lists the options
 	@scripts/install-packages --demo
