@@ -32,6 +32,11 @@ max_output_tokens:
 
 fields: [verdict, assessment]
 
+stakes_rules:                   # any other verdict, such as "needs a person", is escalated
+  - field: verdict
+    none_of: [true positive, false positive]
+    stakes: high
+
 constraints:
   - The verdict is "true positive", "false positive" or "needs a person". It is "needs a person" where the evidence does not suffice.
   - Judge this one finding against the code in the sources. Do not look for other faults, and do not scan the code again.

@@ -160,7 +160,8 @@ struct table {
 	H(BIGINT, input_tokens) H(BIGINT, cached_tokens) H(BIGINT, output_tokens) \
 	H(BIGINT, cost_micro_usd) H(BIGINT, active_ms) H(BIGINT, worker_id) T(at) \
 	U(SHA, head) /* follows the hash of the output if the job passed, else of the last step */ \
-	H(TEXT, cap) /* the setting that ended the job, see loop/cap.h */
+	H(TEXT, cap) /* the setting that ended the job, see loop/cap.h */ \
+	H(TEXT, stakes_rule) /* the rule by which a field of the draft escalated the job */
 
 /* The text for the recipient. Its hash follows that of the last step, or of the final decision. */
 #define OUTPUT_ROW(H, P, I, U, T) \

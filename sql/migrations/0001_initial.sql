@@ -397,7 +397,8 @@ create table outcome (
 	worker_id      bigint not null,
 	at             timestamptz(3) not null,
 	head           bytea not null, -- the chain's end
-	cap            text            -- the setting to raise, if a cap ended the job
+	cap            text,           -- the setting to raise, if a cap ended the job
+	stakes_rule    text            -- stakes_rules[0] FIELD, if that field escalated the job
 ) partition by range (job_no);
 
 -- The text for the recipient: a draft that passed or was approved, or a reviewer's edit, inside the

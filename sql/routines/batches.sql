@@ -104,8 +104,9 @@ begin
 end $$;
 
 -- Adds finished jobs to their batches' samples. When a sample fills up and over 30% of it needs
--- review, the batch is paused. Returns the paused batches. The lock timeout is short because
--- heartbeats queue behind this function.
+-- review, the batch is paused. Returns the paused batches. Jobs that a field of their draft
+-- escalated are not sampled. The lock timeout is short because heartbeats queue behind this
+-- function.
 create or replace function sample_batches(ended bigint[])
 returns table (name text, percent int, reason text)
 language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = 200 as $$
@@ -123,7 +124,7 @@ begin
 			where batch = name and profile_sha = version and cardinality(jobs) = size);
 		insert into batch_sample values (name, version, '{}') on conflict do nothing;
 		update batch_sample set jobs = array(select job_no from outcome
-				where job_no = any(jobs || sample)
+				where job_no = any(jobs || sample) and stakes_rule is null
 					and stop_reason
 						not in ('canceled', 'superseded', 'expired')
 				order by at, job_no limit size)

@@ -73,8 +73,9 @@ where i.n_intent > coalesce(r.n_response, 0);
 create or replace view v_job as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.tenant, j.data_subject, j.profile,
 	j.profile_sha,
-	j.arm, j.stakes, j.stakes_source, j.at as received_at, o.at as ended_at, o.outcome,
-		o.stop_reason,
+	j.arm, case when o.stakes_rule is null then j.stakes else 'high' end as stakes,
+	coalesce(o.stakes_rule, j.stakes_source) as stakes_source,
+	j.at as received_at, o.at as ended_at, o.outcome, o.stop_reason,
 	o.draft_no, o.score, o.n_iterations, o.n_calls, o.input_tokens, o.cached_tokens,
 		o.output_tokens,
 	trim_scale(o.cost_micro_usd / 1e6) as cost_usd, o.active_ms, c.model_ms, e.elapsed_ms,

@@ -107,10 +107,16 @@ static const struct field_row prompt_text_rows[] = {
 };
 
 static const struct field_row stakes_rule_rows[] = {
-	{"variable", &as_text, "Job variable to test.",
-	 MEMBER(struct stakes_rule, variable), .required = true, .max = RULE_BYTES_MAX},
+	{"variable", &as_text, "Job variable to test. A rule has either this key or `field`.",
+	 MEMBER(struct stakes_rule, variable), .max = RULE_BYTES_MAX},
+	{"field", &as_text, "Draft field to test.",
+	 MEMBER(struct stakes_rule, field), .max = RULE_BYTES_MAX},
 	{"one_of", &as_text, "Values that match the rule, ignoring case and character width.",
-	 LIST(struct stakes_rule, given, n_value), .required = true, .max = RULE_BYTES_MAX,
+	 LIST(struct stakes_rule, one_of, n_one_of), .max = RULE_BYTES_MAX,
+	 .min_items = 1, .max_items = 100},
+	{"none_of", &as_text,
+	 "Instead of `one_of`: the only values that do not match. A missing value matches.",
+	 LIST(struct stakes_rule, none_of, n_none_of), .max = RULE_BYTES_MAX,
 	 .min_items = 1, .max_items = 100},
 	{"stakes", &as_choice, "Stakes assigned when the rule matches.",
 	 MEMBER(struct stakes_rule, stakes), .required = true, .choices = stakes_names},
@@ -211,7 +217,7 @@ const struct field_row profile_rows[] = {
 	 "Default stakes of a job. With `high`, even a draft that passes needs review.",
 	 PROFILE(stakes), .fallback = "normal", .choices = stakes_names},
 	{"stakes_rules", &as_stakes_rule,
-	 "Rules that raise the stakes of a job based on its variables.",
+	 "Rules that raise the stakes of a job based on its variables or its draft's fields.",
 	 PROFILE_LIST(stakes_rule), .rows = stakes_rule_rows, .max_items = STAKES_RULES_MAX},
 	{"confidence_gate", &as_decimal,
 	 "Minimum generator confidence at which a low-stakes draft that passes its checks skips "
@@ -263,15 +269,25 @@ static bool read_stakes_rule(struct field_reader *r, const struct field_row *row
 
 	if (!field_read(r, stakes_rule_rows, node, rule))
 		return false;
+	if (!rule->variable.p == !rule->field.p)
+		return field_reject(r, node, NULL, "a rule needs either `variable` or `field`");
+	if (!rule->n_one_of == !rule->n_none_of)
+		return field_reject(r, node, NULL, "a rule needs either `one_of` or `none_of`");
+
+	const struct node *list = node_get(node, str_c(rule->n_one_of ? "one_of" : "none_of"));
+	const struct str *given = rule->n_one_of ? rule->one_of : rule->none_of;
+
+	rule->n_value = rule->n_one_of + rule->n_none_of;
 	struct str *folded = arena_array(r->a, struct str, rule->n_value);
 	for (int i = 0; i < rule->n_value; i++) {
-		folded[i] = text_fold(r->a, text_trim(rule->given[i]));
+		folded[i] = text_fold(r->a, text_trim(given[i]));
 		if (folded[i].n == 0)
-			return field_reject(r, node_item(node_get(node, STR_OF("one_of")), i), NULL,
+			return field_reject(r, node_item(list, i), NULL,
 					    "it has no visible character; leave it out");
 	}
 	rule->value = folded;
-	rule->by = arena_printf(r->a, "stakes_rules[%d] %s", node->index, rule->variable.p);
+	rule->by = arena_printf(r->a, "stakes_rules[%d] %s", node->index,
+				rule->field.p ? rule->field.p : rule->variable.p);
 	rule->by_doubt = arena_printf(r->a, "%s, not judged", rule->by.p);
 	return true;
 }

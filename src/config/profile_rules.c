@@ -6,6 +6,7 @@
 
 #include "loop/model.h"
 #include "loop/prompt.h"
+#include "loop/stakes.h"
 
 #include <stdio.h>
 
@@ -39,6 +40,16 @@ static void check_models(struct field_reader *r, const struct node *root, const 
 			     "in mode reflect one model plays all roles; name the generator alone");
 }
 
+/* @field is what item @i of the profile's @list refers to, and may be absent. */
+static void check_field_exists(struct field_reader *r, const struct node *root,
+			       const struct profile *p, const char *list, int i, struct str field)
+{
+	if (field.p && !str_row(field, p->field, p->n_field))
+		field_reject(r, node_item(node_get(root, str_c(list)), i), "field",
+			     "there is no field \"%s\"; name one of `fields`, or add it there",
+			     field.p);
+}
+
 /* A field's name is a member of the generator's JSON response, alongside `confidence`. */
 static void check_fields(struct field_reader *r, const struct node *root, const struct profile *p)
 {
@@ -47,11 +58,9 @@ static void check_fields(struct field_reader *r, const struct node *root, const 
 			field_reject(r, node_item(node_get(root, STR_OF("fields")), i), NULL,
 				     "a field name cannot contain - or be \"confidence\"");
 	for (int i = 0; i < p->n_check; i++)
-		if (p->check[i].field.p && !str_row(p->check[i].field, p->field, p->n_field))
-			field_reject(
-				r, node_item(node_get(root, STR_OF("checks")), i), "field",
-				"there is no field \"%s\"; name one of `fields`, or add it there",
-				p->check[i].field.p);
+		check_field_exists(r, root, p, "checks", i, p->check[i].field);
+	for (int i = 0; i < p->n_stakes_rule; i++)
+		check_field_exists(r, root, p, "stakes_rules", i, p->stakes_rule[i].field);
 }
 
 /* Whether @text mentions a scale that ends at @max, in any common phrasing. */

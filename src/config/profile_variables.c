@@ -308,7 +308,8 @@ static void check_references(struct field_reader *r, const struct node *root,
 				field_reject(r, node_item(node_get(root, STR_OF("checks")), i),
 					     "variables", "%s", err.text);
 	for (int i = 0; i < p->n_stakes_rule; i++)
-		if (!declarations_allow(p, p->stakes_rule[i].variable, USE_IN_STAKES_RULE, &err))
+		if (p->stakes_rule[i].variable.p &&
+		    !declarations_allow(p, p->stakes_rule[i].variable, USE_IN_STAKES_RULE, &err))
 			field_reject(r, node_item(node_get(root, STR_OF("stakes_rules")), i),
 				     "variable", "%s", err.text);
 	if (p->data_subject.p && !declarations_allow(p, p->data_subject, USE_AS_DATA_SUBJECT, &err))

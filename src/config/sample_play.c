@@ -7,6 +7,7 @@
 #include "base/os/clock.h"
 #include "loop/loop.h"
 #include "loop/refinement.h"
+#include "loop/stakes.h"
 
 enum { PLAYED_IN_TOKENS = 1000, PLAYED_OUT_TOKENS = 200 };
 enum { TEXT_BYTES_MAX = 16 << 20 };
@@ -144,6 +145,12 @@ static void explain_outcome(struct play *play)
 		buf_printf(add_difference(play), "the stakes are high by %.*s",
 			   STR_ARG(play->job->stakes_source));
 	if (h->n_draft) {
+		const struct answer last = answer_of_draft(&h->draft[h->n_draft - 1]);
+		const struct stakes_rule *rule = stakes_raised_by(h->job, h->profile, &last);
+
+		if (rule)
+			buf_printf(add_difference(play), "the stakes are %s by %s",
+				   stakes_names[rule->stakes], rule->by.p);
 		explain_failed_checks(play, &h->draft[h->n_draft - 1]);
 		explain_derived_figures(play, &h->draft[h->n_draft - 1]);
 	}

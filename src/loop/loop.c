@@ -35,6 +35,7 @@
 #include "loop/compare.h"
 #include "loop/job/given.h"
 #include "loop/refinement.h"
+#include "loop/stakes.h"
 #include "stuck.h"
 
 #include <sys/param.h>
@@ -70,6 +71,13 @@ static void give_up(struct loop *loop, enum stop_reason reason)
 	finish(loop, reason, history_best_draft(&loop->history));
 }
 
+static enum stakes stakes_of(const struct history *history, const struct draft *draft)
+{
+	const struct answer answer = answer_of_draft(draft);
+
+	return stakes_of_draft(history->job, history->profile, &answer);
+}
+
 /* Releases a good draft, unless it needs review because of a change request or high stakes. This is
  * the last guard against a figure that is neither copied nor supported, whatever the settings. */
 static void accept(struct loop *loop, enum stop_reason reason, const struct draft *draft)
@@ -80,7 +88,7 @@ static void accept(struct loop *loop, enum stop_reason reason, const struct draf
 		reason = STOP_checks_failed;
 	else if (job->round)
 		reason = STOP_changes_requested;
-	else if (job->stakes == STAKES_HIGH)
+	else if (stakes_of(&loop->history, draft) == STAKES_HIGH)
 		reason = STOP_high_stakes;
 	finish(loop, reason, draft->no);
 }
@@ -243,7 +251,7 @@ static bool passes_gate(const struct history *history, const struct draft *draft
 {
 	const struct profile *profile = history->profile;
 
-	return profile->gate && draft->from < 0 && history->job->stakes == STAKES_LOW &&
+	return profile->gate && draft->from < 0 && stakes_of(history, draft) == STAKES_LOW &&
 	       draft->confidence_permille >= profile->gate_permille && draft->n_failed == 0 &&
 	       draft->figures.n_derived == 0 &&
 	       history_findings(history, draft->no, ISSUE_SEVERITY_MIN, NULL) == 0;

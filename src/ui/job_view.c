@@ -19,6 +19,7 @@ static const char load_sql[] =
 	" convert_from(j.payload, 'UTF8') as payload, j.formatted_values,"
 	" (select body from profile where profile_sha = j.profile_sha) as version,"
 	" o.outcome = 'escalated' as is_review, o.stop_reason, o.draft_no::text,"
+	" split_part(o.stakes_rule, ' ', 2) as stakes_field,"
 	" coalesce(p.body, d.body) as body, coalesce(p.fields, d.fields)::json as spans,"
 	" encode(sha256(convert_to(coalesce(d.body::text, ''), 'UTF8')), 'hex') as draft_sha256,"
 	" p.reviewer, p.verdict, p.note, p.due_at < now() as is_final,"

@@ -3,14 +3,25 @@ import json
 
 import pytest
 import verify
-from jobs import drain, ends, job, send
+from jobs import drain, ends, events, job, send
 from jsonschema import Draft202012Validator
 from stack import HELD_MS, ROOT, own_config, undeclare_variables, wait_until
+from ui import WebUI
 
 RULES = """
 stakes_rules:
   - {variable: segment, one_of: [churn-risk], stakes: high}
   - {variable: note, one_of: [court, 規制当局], stakes: high}
+"""
+
+TRIAGE = """
+mode: oneshot
+task: Triage the finding.
+models: {generator: drafting}
+limits: {max_cost_usd: 0.30}
+fields: [verdict]
+checks: [{type: words, max: 3}]
+stakes_rules: [{field: verdict, none_of: [real, harmless], stakes: high}]
 """
 
 
@@ -20,6 +31,7 @@ def ruled(stack, tmp_path):
     config = own_config(tmp_path)
     path = tmp_path / "config/profiles/customer-letter.yaml"
     path.write_text(path.read_text() + RULES)
+    (path.parent / "triage.yaml").write_text(TRIAGE)
     return {"DRAFTMILL_CONFIG": config}
 
 
@@ -51,6 +63,36 @@ def test_the_highest_stakes_win_and_their_source_is_recorded(stack, ruled):
     with open(f"{ROOT}/config/schema/review-opened.schema.json") as schema:
         Draft202012Validator(json.load(schema)).validate(review)
     assert (review["stakes"], review["stakes_source"]) == ("high", "stakes_rules[0] segment")
+
+
+def triage(id, verdict, **fields):
+    return {"id": id, "profile": "triage", "draft": {"verdict": verdict}, **fields}
+
+
+def test_a_field_escalates_its_job_and_is_named_as_the_cause(stack, ruled):
+    send(stack, triage("field-real", "Real"), triage("field-open", "needs a person"))
+    drain(stack, env=ruled)
+    assert ends(stack, "field-") == {"field-real": ("direct", "oneshot"), "field-open": ("escalated", "high_stakes")}
+    verify.everything(stack)
+    shown = stack.draftmill("show", "field-open", "--database.conninfo", stack.conninfo_of("draftmill_reader")).stdout
+    assert "The draft raised the stakes, by stakes_rules[0] verdict.\n" in shown
+    (number, *in_view, payload), = stack.sql(
+        "SELECT job_no, stakes, stakes_source, convert_from(b.payload, 'UTF8') FROM draftmill.outbox b "
+        "JOIN draftmill.v_job USING (job_no) WHERE id = 'field-open' AND kind = 'opened'")
+    review = json.loads(payload)
+    assert in_view == [review["stakes"], review["stakes_source"]] == ["high", "stakes_rules[0] verdict"]
+    with WebUI(stack) as ui:
+        assert "the value of “verdict” requires a review" in ui.person("ana").get(f"/review/{number}").text
+
+
+def test_escalations_by_a_field_do_not_count_when_a_batch_pauses_itself(stack, ruled):
+    worker = stack.start_worker(env=ruled)
+    for name, verdict, n in (("open", "needs a person", 200), ("real", "real", 138), ("long", "far too many words", 62)):
+        send(stack, *(triage(f"pause-{name}-{i}", verdict, batch="triage") for i in range(n)))
+        wait_until(lambda: len(ends(stack, f"pause-{name}")) == n, every_s=0.2)
+    (event,) = wait_until(lambda: events(worker, "batch_auto_paused"))
+    assert (event["percent_needs_review"], event["top_stop_reason"]) == (31, "checks_failed")
+    assert worker.terminate() == 0
 
 
 def test_a_worker_that_takes_the_job_over_keeps_them(stack, ruled):

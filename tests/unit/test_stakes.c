@@ -68,7 +68,13 @@ static void an_invalid_rule_is_named_with_its_fix(void **state)
 		 "stakes_rules[1]: a single value is not valid; expected map"},
 		{"[" RULE("\"equal\":\"a\"") "]", "stakes_rules[0].equal: unknown key; remove it"},
 		{"[{\"variable\":\"v\",\"stakes\":\"high\"}]",
-		 "stakes_rules[0].one_of: missing; expected list"},
+		 "stakes_rules[0]: a rule needs either `one_of` or `none_of`"},
+		{"[" RULE("\"one_of\":[\"a\"],\"none_of\":[\"b\"]") "]",
+		 "stakes_rules[0]: a rule needs either `one_of` or `none_of`"},
+		{"[" RULE("\"field\":\"f\",\"one_of\":[\"a\"]") "]",
+		 "stakes_rules[0]: a rule needs either `variable` or `field`"},
+		{"[" RULE("\"none_of\":[\" \"]") "]",
+		 "stakes_rules[0].none_of[0]: it has no visible character"},
 		{"[{\"variable\":\"\",\"stakes\":\"high\",\"one_of\":[\"a\"]}]",
 		 "stakes_rules[0].variable: an empty value is not valid; expected string"},
 		{"[{\"variable\":\"v\",\"one_of\":[\"a\"]}]",
@@ -162,6 +168,37 @@ static void no_rule_holds_for_an_absent_variable(void **state)
 		assert_by("[" RULE("\"one_of\":[\"a\"]") "]", nothing[i], HOLDS_NOT);
 }
 
+static void none_of_matches_every_other_value_and_a_missing_one(void **state)
+{
+	static const char rules[] = "[" RULE("\"none_of\":[\"retail\"]") "]";
+
+	assert_by(rules, " Retail", HOLDS_NOT);
+	assert_by(rules, "court", HOLDS);
+	assert_by(rules, "", HOLDS);
+	assert_by(rules, NULL, HOLDS);
+}
+
+static void a_field_raises_the_stakes_of_its_draft(void **state)
+{
+	static const char rules[] =
+		"[{\"field\":\"f\",\"none_of\":[\"yes\"],\"stakes\":\"normal\"},"
+		"{\"field\":\"f\",\"one_of\":[\"ask\"],\"stakes\":\"high\"}]";
+	const struct field field = {.name = STR("f"), .n = 3};
+	struct answer draft = {STR("YES"), &field, .n_field = 1};
+	struct job job = settled(rules, NULL, STAKES_LOW);
+	struct diagnostics errors;
+	struct profile p = {0};
+
+	p.stakes_rule = read_rules(rules, &p.n_stakes_rule, &errors);
+	assert_int_equal(stakes_of_draft(&job, &p, &draft), STAKES_LOW);
+	draft.text = STR_OF("yep");
+	assert_int_equal(stakes_of_draft(&job, &p, &draft), STAKES_NORMAL);
+	draft.text = STR_OF("ask");
+	assert_string_equal(stakes_raised_by(&job, &p, &draft)->by.p, "stakes_rules[1] f");
+	job.stakes = STAKES_HIGH;
+	assert_null(stakes_raised_by(&job, &p, &draft));
+}
+
 /* ---- combining stakes ---- */
 
 static void the_highest_stakes_hold_and_their_first_rule_is_named(void **state)
@@ -226,6 +263,8 @@ int main(void)
 		T(texts_are_compared_as_people_read_them),
 		T(a_long_value_is_not_judged),
 		T(no_rule_holds_for_an_absent_variable),
+		T(none_of_matches_every_other_value_and_a_missing_one),
+		T(a_field_raises_the_stakes_of_its_draft),
 		T(the_highest_stakes_hold_and_their_first_rule_is_named),
 		T(a_jobs_stakes_count_unless_the_profiles_are_higher),
 		T(stored_stakes_are_not_computed_again),

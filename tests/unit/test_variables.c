@@ -137,6 +137,8 @@ static void an_invalid_declaration_names_its_key(void **state)
 		{"variables: {" ITEMS "}, data_subject: items.name", "\"items\" is a list"},
 		{"variables: {" EMAIL "}, stakes_rules: [{variable: x, one_of: [y], stakes: high}]",
 		 "stakes_rules[0].variable: \"x\" is not declared"},
+		{"stakes_rules: [{field: x, one_of: [y], stakes: high}]",
+		 "stakes_rules[0].field: there is no field \"x\""},
 		{"data_subject: email", "data_subject: \"email\" is not declared"},
 		{"language: Klingonese", "language: \"Klingonese\" is not valid"},
 		{"arms: [{name: a, share: 1}, {name: b, share: 1, variables: {" EMAIL "}}]",

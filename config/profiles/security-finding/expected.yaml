@@ -47,10 +47,10 @@
     - refiner: '{"verdict": "true positive", "assessment": "sql-injection at app/db.py:30 is real. The query is made by joining name into its text, and nothing in the evidence bounds that value, so a quote in it ends the literal. Hand the value over as a parameter of execute instead."}'
     - critic: '{"issues": [], "score": 8.0, "verdict": "pass"}'
 
-# The assessment says so if the evidence does not suffice.
+# The assessment says so if the evidence does not suffice, and its verdict escalates the job.
 - id: not-decidable
-  outcome: passed
-  stop_reason: no_issues
+  outcome: escalated
+  stop_reason: high_stakes
   responses:
     - generator: '{"verdict": "needs a person", "assessment": "cross-site-scripting at app/view.py:7 cannot be decided from the evidence. Whether the name is escaped depends on settings.ESCAPE, whose value is not shown. Show where it is set, then judge again."}'
     - critic: '{"issues": [], "score": 8.8, "verdict": "pass"}'

@@ -45,7 +45,7 @@ static void note_variables(const struct profiles *profiles, const struct profile
 	    samples_read(a, profiles, profile, &sample, &n, &unread)) {
 		for (int i = 0; i < profile->n_stakes_rule; i++) {
 			struct suggest near = {.wanted = profile->stakes_rule[i].variable};
-			if (!samples_have_variable(a, profile, sample, n, &near))
+			if (near.wanted.p && !samples_have_variable(a, profile, sample, n, &near))
 				diagnostics_add(
 					notes, NULL,
 					"profile %.*s: stakes_rules[%d].variable: no sample job "

@@ -138,7 +138,7 @@ static const char record_sql[] =
 	"  from draftmill.step where job_no = $1::bigint and input = 'resumed') x), "
 	"'outcome', (select row_to_json(x) from ( "
 	"  select outcome, stop_reason, concat($2::json ->> stop_reason, "
-	"    '" STOP_ADVICE "' || cap) as reason, "
+	"    '" STOP_ADVICE "' || cap) as reason, stakes_rule, "
 	"    draft_no, score, n_iterations, n_calls, input_tokens, "
 	"    cached_tokens, output_tokens, trim_scale(cost_micro_usd / 1e6) as cost_usd, "
 	"    active_ms, at, encode(head, 'hex') as chain_head "

@@ -261,7 +261,8 @@ static void put_outcome(const struct page *p, const char *prefix)
 {
 	terminal_printf(p->term, "%s", prefix);
 	terminal_fill(p->term, json_get(p->record, "outcome"),
-		      "Outcome: {outcome} ({stop_reason})[, because {reason}]\n");
+		      "Outcome: {outcome} ({stop_reason})[, because {reason}]\n"
+		      "[The draft raised the stakes, by {stakes_rule}.\n]");
 }
 
 static const struct state *state_of(const struct page *p)

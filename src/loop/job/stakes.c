@@ -1,5 +1,5 @@
 /*
- * loop/job/stakes.c - determines a job's stakes from the job, its profile and the stakes rules.
+ * loop/job/stakes.c - determines the stakes of a job and of its drafts.
  */
 #include "loop/stakes.h"
 
@@ -14,26 +14,45 @@ static void raise_to(struct job *job, enum stakes stakes, struct str by)
 	job->stakes_source = by;
 }
 
-static void match(struct arena *scratch, const struct stakes_rule *rule, struct str original,
-		  struct job *job)
+static bool is_too_long(struct str value)
 {
-	const struct str value = text_trim(original);
+	return text_trim(value).n > STAKES_VALUE_BYTES_MAX;
+}
 
-	if (value.n > STAKES_VALUE_BYTES_MAX)
-		raise_to(job, rule->stakes, rule->by_doubt);
-	else if (value.n && str_row(text_fold(scratch, value), rule->value, rule->n_value))
-		raise_to(job, rule->stakes, rule->by);
+static bool matches(struct arena *scratch, const struct stakes_rule *rule, struct str value)
+{
+	if (is_too_long(value))
+		return true;
+
+	const bool is_listed =
+		str_row(text_fold(scratch, text_trim(value)), rule->value, rule->n_value);
+
+	return rule->n_none_of ? !is_listed : is_listed;
+}
+
+/* Applies the rule to one variable. Returns false if the rule is about another. */
+static bool apply_to(struct arena *scratch, const struct stakes_rule *rule, struct str name,
+		     struct str value, struct job *job)
+{
+	if (!variable_is_named(name, rule->variable))
+		return false;
+	if (matches(scratch, rule, value))
+		raise_to(job, rule->stakes, is_too_long(value) ? rule->by_doubt : rule->by);
+	return true;
 }
 
 static void apply(struct arena *scratch, const struct stakes_rule *rule, struct job *job)
 {
+	bool is_present = false;
+
 	for (int i = 0; i < job->n_variable; i++)
-		if (variable_is_named(job->variable[i].typed.name, rule->variable))
-			match(scratch, rule, job->variable[i].original, job);
+		is_present |= apply_to(scratch, rule, job->variable[i].typed.name,
+				       job->variable[i].original, job);
 	/* A word such as "NA" counts as a missing value, but a rule may list it. */
 	for (int i = 0; i < job->n_null; i++)
-		if (variable_is_named(job->null[i].name, rule->variable))
-			match(scratch, rule, job->null[i].value, job);
+		is_present |= apply_to(scratch, rule, job->null[i].name, job->null[i].value, job);
+	if (!is_present && rule->n_none_of)
+		raise_to(job, rule->stakes, rule->by);
 }
 
 void stakes_settle(struct job *job, const struct profile *profile)
@@ -45,7 +64,8 @@ void stakes_settle(struct job *job, const struct profile *profile)
 	if (!by_job)
 		job->stakes = profile->stakes;
 	for (int i = 0; i < profile->n_stakes_rule; i++)
-		apply(scratch, &profile->stakes_rule[i], job);
+		if (profile->stakes_rule[i].variable.p)
+			apply(scratch, &profile->stakes_rule[i], job);
 	arena_free(scratch);
 }
 
@@ -55,4 +75,33 @@ void stakes_stored(struct arena *a, struct job *job, const struct job_row *row)
 
 	job->stakes = stakes < 0 ? STAKES_HIGH : (enum stakes)stakes;
 	job->stakes_source = arena_str(a, row->stakes_source);
+}
+
+const struct stakes_rule *stakes_raised_by(const struct job *job, const struct profile *profile,
+					   const struct answer *draft)
+{
+	struct arena *scratch = arena_new();
+	const struct stakes_rule *highest = NULL;
+
+	for (int i = 0; i < profile->n_stakes_rule; i++) {
+		const struct stakes_rule *rule = &profile->stakes_rule[i];
+
+		if (!rule->field.p || rule->stakes <= (highest ? highest->stakes : job->stakes))
+			continue;
+
+		const struct field *field = str_row(rule->field, draft->field, draft->n_field);
+
+		if (!field || matches(scratch, rule, field_text(field, draft->text)))
+			highest = rule;
+	}
+	arena_free(scratch);
+	return highest;
+}
+
+enum stakes stakes_of_draft(const struct job *job, const struct profile *profile,
+			    const struct answer *draft)
+{
+	const struct stakes_rule *rule = stakes_raised_by(job, profile, draft);
+
+	return rule ? rule->stakes : job->stakes;
 }

@@ -376,13 +376,15 @@ static void write_opened(const struct ending *ending, const uint8_t event_id[UUI
 			 bool with_content, struct buf *out)
 {
 	const struct history *history = ending->history;
+	const struct str rule = ending->outcome->stakes_rule;
 	struct json_out o = {.buf = out};
 	uint8_t shown[SHA_BYTES];
 
 	json_open(&o, NULL, '{');
 	put_head(&o, ending, "opened", event_id);
-	json_put_str(&o, "stakes", str_c(stakes_names[ending->history->job->stakes]));
-	event_put_optional(&o, "stakes_source", ending->history->job->stakes_source);
+	json_put_str(&o, "stakes",
+		     str_c(stakes_names[rule.p ? STAKES_HIGH : history->job->stakes]));
+	event_put_optional(&o, "stakes_source", rule.p ? rule : history->job->stakes_source);
 	if (with_content)
 		put_request(&o, ending);
 	put_drafts(&o, history, with_content);

@@ -8,6 +8,7 @@
 
 #include "base/json.h"
 #include "loop/loop.h"
+#include "loop/stakes.h"
 
 #define X(name) #name,
 static const char *const input_names[] = {INPUTS(X) NULL};
@@ -258,6 +259,18 @@ static const struct output *make_output(const struct history *history, const str
 	return output_new(history->arena, history->profile, history->job, &source);
 }
 
+/* Names the rule by which a field of the draft escalated the job, if one did. */
+static struct str escalating_rule(const struct history *history, const struct finish *finish)
+{
+	if (finish->reason != STOP_high_stakes)
+		return str_c(NULL);
+
+	const struct answer draft = answer_of_draft(&history->draft[finish->draft_no]);
+	const struct stakes_rule *rule = stakes_raised_by(history->job, history->profile, &draft);
+
+	return rule ? rule->by : str_c(NULL);
+}
+
 static const struct outcome_row *make_outcome_row(const struct history *history,
 						  const struct loop_output *out,
 						  const struct step_rows *rows)
@@ -271,6 +284,7 @@ static const struct outcome_row *make_outcome_row(const struct history *history,
 		.outcome = str_c(outcome_names[stop_reason_outcome(out->finish.reason)]),
 		.stop_reason = str_c(stop_reason_names[out->finish.reason]),
 		.cap = out->finish.cap,
+		.stakes_rule = escalating_rule(history, &out->finish),
 		.draft_no = or_null(no),
 		.score = no >= 0 && no < history->n_draft ? or_null(history->draft[no].score)
 							  : ROW_NULL,

@@ -142,6 +142,16 @@ static void put_decision(struct ui_request *req, const struct job_view *view)
 			    translate_name(req, "afterwards", member_str(view->row, "verdict").p));
 }
 
+static const char *escalation_text(struct ui_request *req, const struct job_view *view)
+{
+	const char *field = member_str(view->row, "stakes_field").p;
+
+	if (!field)
+		return translate_stop_reason(req, member_str(view->row, "stop_reason"));
+	return tr(req, "It passed, but the value of “{field}” requires a review.", "field", field,
+		  NULL);
+}
+
 void review_show(struct ui_request *req, int status, const struct job_view *view,
 		 const struct answer *typed, const char *notice)
 {
@@ -170,9 +180,7 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 
 	put_frame(req, notice);
 	request_put(req, "position", position);
-	request_put(req, "reason",
-		    status_text ? status_text
-				: translate_stop_reason(req, member_str(view->row, "stop_reason")));
+	request_put(req, "reason", status_text ? status_text : escalation_text(req, view));
 	request_put(req, "here", queue_link_to(req, view->job_no));
 	request_put(req, "since", now);
 	json_put_str(&req->data, "draft_no", member_str(view->row, "draft_no"));
