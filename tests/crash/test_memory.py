@@ -78,34 +78,48 @@ def test_jobs_of_a_megabyte(monkeypatch):
 
 
 class VerboseModel(http.server.BaseHTTPRequestHandler):
-    """Returns 245 KB drafts regardless of the token cap, and 429 to every critic call."""
+    """Returns 245 KB drafts regardless of the token cap, and does not respond to the critic."""
     MESSAGE = {"content": json.dumps({"text": "Welcome. " * 27000})}
     DRAFT = json.dumps({"choices": [{"finish_reason": "stop", "message": MESSAGE}],
                         "usage": {"prompt_tokens": 100, "completion_tokens": 100}}).encode()
 
     def do_POST(self):
         has_draft = len(self.rfile.read(int(self.headers["Content-Length"]))) > len(self.DRAFT) / 2
-        self.send_response_only(429 if has_draft else 200)
-        self.send_header("Retry-After", "600")
+        if has_draft:
+            self.rfile.read()  # until the worker closes the connection
+            return
+        self.send_response_only(200)
         self.end_headers()
-        self.wfile.write(b"{}" if has_draft else self.DRAFT)
+        self.wfile.write(self.DRAFT)
+
+
+# Without checks, each draft goes to the critic, and costs little CPU time.
+UNCHECKED = """
+models: {generator: drafting, critic: critiquing}
+limits: {max_total_tokens: 5000000, max_cost_usd: 40, max_active_ms: 3600000}
+"""
 
 
 def test_long_responses_cannot_exhaust_memory():
-    with crash_stack() as stack, http.server.HTTPServer(("127.0.0.1", 0), VerboseModel) as server:
-        def n_drafts():
-            return stack.sql("SELECT count(*) FROM draftmill.draft")[0][0]
+    """Jobs wait in memory for the critic's only slot, so the worker must stop requesting drafts."""
+    with crash_stack() as stack, http.server.ThreadingHTTPServer(("127.0.0.1", 0), VerboseModel) as server:
+        def count(table):
+            assert worker.alive
+            return stack.sql(f"SELECT count(*) FROM draftmill.{table}")[0][0]
 
+        with open(f"{stack.folder}/config/profiles/unchecked.yaml", "w") as file:
+            file.write(UNCHECKED)
         server.socket.listen(512)
-        send(stack, *(job(f"small-{number}") for number in range(2000)))
-        worker = stack.start_worker(f"--providers.openai.base_url=http://127.0.0.1:{server.server_port}")
-        wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.job") == [(2000,)])
+        send(stack, *(job(f"small-{number}", profile="unchecked") for number in range(2000)))
+        worker = stack.start_worker(f"--providers.openai.base_url=http://127.0.0.1:{server.server_port}",
+                                    "--models.critiquing.concurrency=1", f"--models.critiquing.timeout_ms={HELD_MS}",
+                                    f"--models.drafting.timeout_ms={HELD_MS}")
+        wait_until(lambda: count("job") == 2000, every_s=0.5, what="all jobs read")
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        wait_until(lambda: n_drafts() > 400, every_s=0.5)
-        settled(n_drafts)
-        # A job that is parked after its 429 frees its memory, and another one may get a draft.
-        ((n_in_memory,),) = stack.sql("SELECT count(*) FROM draftmill.draft JOIN draftmill.queue USING (job_no)"
-                                      " WHERE worker_id IS NOT NULL")
-        assert n_in_memory < 1900 and peak_bytes(worker) < 768 * MIB
-        print(f"{n_drafts()} drafts, peak {peak_bytes(worker) // MIB} MiB")
+        for n in range(100, 500, 100):
+            wait_until(lambda: count("draft") > n, every_s=0.5, what=f"{n} drafts")
+        n_drafts = settled(lambda: count("draft"))
+        print(f"{n_drafts} drafts, peak {peak_bytes(worker) // MIB} MiB")
+        assert count("queue WHERE worker_id IS NOT NULL") == 2000
+        assert n_drafts < 1900 and peak_bytes(worker) < 768 * MIB
         server.shutdown()
