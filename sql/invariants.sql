@@ -6,6 +6,7 @@
 with version as materialized (
 	select profile_sha, name,
 		body::json ->> 'events' as events, (body::json ->> 'candidates')::int as candidates,
+		body::json ->> 'critique' as critique,
 		(body::json ->> 'pass_score')::int as pass_score,
 		(body::json ->> 'severity_threshold')::int as severity_threshold,
 		(body::json #>> '{limits,max_refinements}')::int + 1 as iterations
@@ -143,7 +144,7 @@ from outcome o join job j using (job_no) join version p using (profile_sha)
 left join lateral (select * from critique c where c.job_no = o.job_no and c.draft_no = o.draft_no
 	order by c.step_no desc limit 1) c on true
 where o.outcome = 'passed' and (c.valid and c.verdict = 'pass'
-	and c.score >= p.pass_score
+	and (p.critique = 'text' or c.score >= p.pass_score)
 	and not exists (select from issue i where i.job_no = c.job_no and i.step_no = c.step_no
 		and i.severity >= p.severity_threshold)) is not true
 union all

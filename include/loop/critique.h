@@ -1,8 +1,8 @@
 /*
  * loop/critique.h - parses a critic's response. A malformed response is invalid, never a pass.
  *
- * The response must contain exactly one JSON object (loop/unwrap.h). Types and ranges are strict,
- * members may come in any order, and unknown members are counted and ignored.
+ * The response must contain exactly one JSON object and end with it (loop/unwrap.h). Types and
+ * ranges are strict, members may come in any order, and an unknown member at any level is an error.
  *
  *	nonce     the nonce of this call, which a verdict copied from the input cannot contain
  *	figures   only if the draft has derived figures (loop/figures.h): exactly one object for
@@ -18,10 +18,14 @@
  * Each occurrence of an unsupported figure becomes an issue of severity 5, after the five that are
  * kept. If one of those already quotes it, that issue gets the severity and the derivation instead.
  *
- * The object is rejected if the preceding text calls it an example, or if "FAIL" follows a pass.
+ * A pass is invalid if its reasons, or the prose before it, say "FAIL" or "verdict: fail".
  *
  * With cite_sources, an issue may cite one of the job's sources. An issue that cites an unknown
  * source still counts, but the citation is shown only to reviewers, not to the refiner.
+ *
+ * With `critique: text` there is no JSON and no score. After any leading reasoning, a response that
+ * is exactly NO_DEFECTS, a space and the nonce is a pass. Any other response with that word is
+ * invalid, and one without it is a single issue about the whole text.
  */
 #ifndef LOOP_CRITIQUE_H
 #define LOOP_CRITIQUE_H
@@ -53,7 +57,7 @@ struct critique {
 	struct str tool;	   /* the tool's name; absent for the critic */
 	int draft_no;
 	bool pass;
-	int64_t score;	    /* scaled to 0..100; -1 if invalid or from a tool */
+	int64_t score;	    /* scaled to 0..100; -1 if invalid, plain text or from a tool */
 	struct str reasons; /* may be absent */
 	enum shape shape;   /* of the response, if valid */
 	const struct issue *issue;
@@ -62,7 +66,6 @@ struct critique {
 	int n_account, n_unsupported;
 	int n_cut;	/* issues that were dropped because there were more than five */
 	int n_unlisted; /* categories rated "issue" that have no issue in the list */
-	int n_ignored;	/* unknown members */
 };
 
 /* Parses the critique of a draft into @a. Always fills *out; check out->valid. */

@@ -10,6 +10,7 @@
  *	critique     {"nonce", "figures", "ratings", "issues", "reasons", "score", "verdict"}
  *	comparison   {"nonce", "reasons", "better"}
  *
+ * With `critique: text`, a critique is plain text on every model: NO_DEFECTS NONCE, or the defects.
  * A critique has `figures` only if its draft has derived figures, which @with_figures says below.
  * These functions describe the format to the model; answer.h, critique.h and compare.h parse it.
  */
@@ -22,6 +23,7 @@ enum { FORMAT_ISSUES_MAX = 5, NONCE_DIGITS = 12 };
 enum { SCORE_SCALE = 100 }; /* scores are stored as 0..100, whatever the critic's scale */
 
 #define FORMAT_PLACEHOLDER "..." /* placeholder in a prompt's format examples */
+#define FORMAT_NO_DEFECTS "NO_DEFECTS"
 
 struct nonce {
 	char text[NONCE_DIGITS + 1]; /* lower-case hexadecimal digits; the first is a letter */
@@ -32,6 +34,9 @@ struct nonce format_nonce(const struct job *, int call_no);
 
 /* Whether the member "nonce" of @object equals @nonce. Sets *err if it does not. */
 bool format_has_nonce(const struct json *object, const struct nonce *nonce, struct err *err);
+
+/* Whether every member of @object is among @known, which ends with NULL. Sets *err if not. */
+bool format_has_only(const struct json *object, const char *const *known, struct err *err);
 
 /* The role's default response. A refiner can also return edits, and a critic a comparison. */
 enum want format_want(enum role);
@@ -45,8 +50,8 @@ const struct str *format_parts(const struct profile *, int *n);
 /* Whether the role's draft has an additional part, "confidence". */
 bool format_has_confidence(const struct profile *, enum role);
 
-/* Writes the response's JSON Schema, or nothing if the model has no schema mode. The schema has no
- * job data, and no bounds on lengths or numbers, because some servers reject them. */
+/* Writes the response's JSON Schema, or nothing if no JSON is wanted or the model has no schema
+ * mode. It has no job data, and no bounds on lengths or numbers, which some servers reject. */
 void format_schema(const struct profile *, enum role, enum want, bool with_figures,
 		   const struct model *, struct buf *out);
 

@@ -29,8 +29,8 @@ enum stakes { STAKES_LOW, STAKES_NORMAL, STAKES_HIGH, N_STAKES };
 /* The kind of response that a call expects; see loop/format.h. */
 enum want { WANT_DRAFT, WANT_EDITS, WANT_CRITIQUE, WANT_COMPARISON };
 
-/* A critic's issues are objects, or plain strings about the whole draft. */
-enum critique_kind { CRITIQUE_JSON, CRITIQUE_PLAIN_ISSUES };
+/* A critic's issues are objects, plain strings about the whole draft, or text without JSON. */
+enum critique_kind { CRITIQUE_JSON, CRITIQUE_PLAIN_ISSUES, CRITIQUE_TEXT };
 
 /* The results topic carries only a job's outcome, or also its drafts before that. */
 enum events { EVENTS_OUTCOME, EVENTS_DRAFTS };

@@ -145,8 +145,7 @@ struct table {
 	H(BOOLEAN, valid) P(TEXT, invalid_reason) H(SMALLINT, score) H(TEXT, verdict) \
 	P(TEXT, reasons) P(TEXT, figures) /* accounts_json() */ \
 	H(SHA, seal) \
-	H(SMALLINT, n_issue) H(INTEGER, n_ignored) H(TEXT, shape) H(INTEGER, n_cut) \
-	H(SMALLINT, n_unlisted)
+	H(SMALLINT, n_issue) H(TEXT, shape) H(INTEGER, n_cut) H(SMALLINT, n_unlisted)
 
 #define ISSUE_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, n) \

@@ -24,9 +24,18 @@ enum shape { SHAPES(X) N_SHAPES };
 #undef X
 extern const char *const shape_names[]; /* NULL at the end */
 
+/* Whether @response is valid UTF-8 without null bytes. Sets *err if it is not. */
+bool unwrap_is_text(struct str response, struct err *err);
+
 /* On success, *object is the parsed object, which the caller frees, and *text is its source within
  * @response. On failure, returns false and sets *err. */
 bool unwrap_object(struct str response, struct json **object, struct str *text, enum shape *shape,
 		   struct err *err);
+
+/* Like unwrap_object(), for a critique or a comparison, which must be the model's last word: only a
+ * closing code fence or </answer> may follow the object, and the sentence before it must not call
+ * it an example. *prose is the text before it, without reasoning blocks. */
+bool unwrap_verdict(struct str response, struct json **object, struct str *prose, enum shape *shape,
+		    struct err *err);
 
 #endif

@@ -349,14 +349,13 @@ create table critique (
 	draft_no       smallint not null,
 	valid          boolean not null,
 	invalid_reason personal_text,
-	score          smallint,                    -- 0..100; null: invalid or not requested
+	score          smallint,                    -- 0..100; null: invalid, a tool, or plain text
 	verdict        text,
 	reasons        personal_text compression lz4,
 	-- JSON array of {figure, derivation, supported}, if the draft has derived figures.
 	figures        personal_text compression lz4,
 	seal           bytea not null,
 	n_issue        smallint not null,
-	n_ignored      int not null,
 	shape          text,                        -- of the response: whole fence prose thinking
 	n_cut          int not null default 0,      -- issues dropped beyond the first five
 	n_unlisted     smallint not null default 0, -- failed categories without an issue

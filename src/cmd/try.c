@@ -93,6 +93,8 @@ static void print_critique(struct terminal *term, const struct critique *c)
 	}
 	if (c->tool.p)
 		terminal_printf(term, "  %.*s: %d found\n", STR_ARG(c->tool), c->n_issue);
+	else if (c->score < 0)
+		terminal_printf(term, "  critique: %s\n", c->pass ? "pass" : "fail");
 	else
 		terminal_printf(term, "  critique: %s, score %lld\n", c->pass ? "pass" : "fail",
 				(long long)c->score);

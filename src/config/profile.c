@@ -21,7 +21,7 @@ enum { NAME_BYTES_MAX = 40, RULE_BYTES_MAX = 200 };
 
 /* In the order of their enums. */
 static const char *const mode_names[] = {"oneshot", "critic_refiner", "reflect", NULL};
-static const char *const critique_names[] = {"json", "plain_issues", NULL};
+static const char *const critique_names[] = {"json", "plain_issues", "text", NULL};
 static const char *const events_names[] = {"outcome", "drafts", NULL};
 
 static const struct field_type as_stakes_rule, as_tool, as_arm, as_language;
@@ -198,7 +198,8 @@ const struct field_row profile_rows[] = {
 	 PROFILE_LIST(category), .has_commas = true, .min_items = 1, .is_unique = true,
 	 .fallback = "[fact, instruction, grammar, spelling, tone, clarity]"},
 	{"critique", &as_choice,
-	 "Critique format. With `plain_issues`, each issue is a string about the whole draft.",
+	 "Critique format. With `plain_issues`, each issue is a string about the whole draft. "
+	 "With `text`, the critic answers `NO_DEFECTS` or lists defects, without JSON or a score.",
 	 PROFILE(critique), .fallback = "json", .choices = critique_names},
 	{"pass_score", &as_integer, "Minimum passing score, always out of 100.",
 	 PROFILE(pass_score), .fallback = "80", RANGE(0, 100)},

@@ -18,7 +18,7 @@ static const struct field_type as_response;
 static const struct field_row response_rows[] = {
 	{"generator", &as_text, "Draft, as plain text or as a JSON object of its fields.",
 	 RESPONSE},
-	{"critic", &as_text, "Critique as JSON. The nonce and ratings are added automatically.",
+	{"critic", &as_text, "Critique as JSON or plain text. The nonce and ratings are added.",
 	 RESPONSE},
 	{"refiner", &as_text, "Edits as JSON, or a complete new draft.",
 	 RESPONSE},

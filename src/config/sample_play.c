@@ -46,7 +46,9 @@ static struct str complete_response(const struct play *play, const struct call *
 	struct buf response = BUF(TEXT_BYTES_MAX);
 	struct json_out o = {.buf = &response};
 
-	if (c->role == ROLE_CRITIC && is_object) {
+	if (c->role == ROLE_CRITIC && str_is(str_trim(text), FORMAT_NO_DEFECTS)) {
+		buf_printf(&response, FORMAT_NO_DEFECTS " %s", c->nonce.text);
+	} else if (c->role == ROLE_CRITIC && is_object) {
 		json_open(&o, NULL, '{');
 		json_put_str(&o, "nonce", str_c(c->nonce.text));
 		if (c->want == WANT_CRITIQUE && !str_has(text, "\"ratings\":"))

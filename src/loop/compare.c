@@ -18,33 +18,42 @@ static const struct {
 	{"tie_rule", "the critic preferred neither, so failed checks and order broke the tie"},
 };
 
+static bool read_comparison(struct arena *a, const struct json *object, const struct nonce *nonce,
+			    struct comparison *out, struct err *err)
+{
+	static const char *const keys[] = {"nonce", "reasons", "better", NULL};
+	struct str better, reasons = {NULL, 0};
+
+	if (!json_get_str(object, "better", &better) || str_among(better, better_names) <= 0)
+		return ERR_SET(err, false,
+			       "better is neither \"first\" nor \"second\" nor \"tie\"");
+	if (json_get(object, "reasons") && !json_get_str(object, "reasons", &reasons))
+		return ERR_SET(err, false, "reasons is not a string");
+	if (!format_has_nonce(object, nonce, err) || !format_has_only(object, keys, err))
+		return false;
+	out->better = (enum better)str_among(better, better_names);
+	out->reasons = arena_str(a, reasons);
+	return true;
+}
+
 bool compare_read(struct arena *a, struct str response, const struct nonce *nonce,
 		  struct comparison *out)
 {
-	struct str text, better = {NULL, 0}, reasons = {NULL, 0};
 	struct json *object;
+	struct str prose;
 	enum shape shape;
 	struct err err;
+	bool is_valid = unwrap_verdict(response, &object, &prose, &shape, &err);
 
-	out->better = BETTER_invalid;
-	if (!unwrap_object(response, &object, &text, &shape, &err)) {
-		out->invalid_reason = arena_str(a, str_c(err.text));
-		return false;
+	if (is_valid) {
+		is_valid = read_comparison(a, object, nonce, out, &err);
+		json_free(object);
 	}
-	if (json_get_str(object, "better", &better) && str_among(better, better_names) > 0)
-		out->better = (enum better)str_among(better, better_names);
-	if (out->better == BETTER_invalid)
-		out->invalid_reason =
-			STR_OF("better is neither \"first\" nor \"second\" nor \"tie\"");
-	else if (json_get(object, "reasons") && !json_get_str(object, "reasons", &reasons))
-		out->invalid_reason = STR_OF("reasons is not a string");
-	else if (!format_has_nonce(object, nonce, &err))
-		out->invalid_reason = arena_str(a, str_c(err.text));
-	if (out->invalid_reason.p)
+	if (!is_valid) {
 		out->better = BETTER_invalid;
-	out->reasons = arena_str(a, reasons);
-	json_free(object);
-	return out->better != BETTER_invalid;
+		out->invalid_reason = arena_str(a, str_c(err.text));
+	}
+	return is_valid;
 }
 
 /* Returns the number of the preferred draft, or -1 if there is none. */

@@ -21,7 +21,8 @@ const struct model *profile_model(const struct profile *profile, enum role role)
 enum derived_policy profile_derived_policy(const struct profile *profile)
 {
 	const bool has_structured_critique =
-		profile->mode == MODE_CRITIC_REFINER || profile->mode == MODE_REFLECT;
+		(profile->mode == MODE_CRITIC_REFINER || profile->mode == MODE_REFLECT) &&
+		profile->critique != CRITIQUE_TEXT;
 
 	return has_structured_critique ? DERIVED_TO_CRITIC : DERIVED_FAILS;
 }

@@ -61,9 +61,8 @@ static bool read_text(struct arena *a, const struct json *finding, const char *k
 }
 
 static bool read_finding(struct arena *a, const struct tool *tool, const struct json *finding,
-			 struct str draft, struct issue *out, int *n_ignored)
+			 struct str draft, struct issue *out)
 {
-	enum { REQUIRED_MEMBERS = 2 }; /* severity, and suggestion or message */
 	struct str category, message;
 
 	if (json_kind(finding) != JSON_OBJECT || !read_text(a, finding, "category", &category) ||
@@ -75,11 +74,6 @@ static bool read_finding(struct arena *a, const struct tool *tool, const struct 
 		return false;
 	if ((out->suggestion.p != NULL) == (message.p != NULL))
 		return false;
-
-	const int n_optional =
-		(json_get(finding, "category") != NULL) + (json_get(finding, "snippet") != NULL);
-
-	*n_ignored += (int)json_size(finding) - REQUIRED_MEMBERS - n_optional;
 	if (message.p)
 		out->suggestion = message;
 	out->category = category.p ? arena_printf(a, "%.*s/%.*s", STR_ARG(tool->model.id),
@@ -102,8 +96,7 @@ static bool read_findings(struct arena *a, const struct tool *tool, const struct
 		return ERR_SET(err, false, "expected an array of at most %d findings",
 			       TOOL_FINDINGS_MAX);
 	for (int i = 0; i < n; i++)
-		if (!read_finding(a, tool, json_item(array, (size_t)i), draft, &issue[i],
-				  &out->n_ignored))
+		if (!read_finding(a, tool, json_item(array, (size_t)i), draft, &issue[i]))
 			return ERR_SET(err, false,
 				       "finding %d: expected a severity from 1 to 5 and either a "
 				       "suggestion or a message; other members must be strings",

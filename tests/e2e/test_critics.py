@@ -10,6 +10,7 @@ from stack import ROOT, Stack
 
 FORMS = {  # profile: what differs from customer-letter
     "of-ten": "critique: plain_issues\n",
+    "in-text": "critique: text\n",
     "reflect": "",
 }
 CITING = "prompts: {critic: critic-sources}\ncite_sources: true\n"
@@ -51,7 +52,7 @@ def test_a_defect_is_found_and_fixed(stack, name):
                          "FROM draftmill.critique JOIN draftmill.job USING (job_no) "
                          "WHERE id = %s ORDER BY step_no", [f"{name}-tone"])
     assert [verdict for verdict, *_ in verdicts] == ["fail", "pass"]
-    assert all(score is not None for _, score, *_ in verdicts)
+    assert all((score is None) == (name == "in-text") for _, score, *_ in verdicts)
     assert [(n, shape, unlisted) for *_, n, shape, unlisted in verdicts] == [
         (1, "whole", 0), (0, "whole", 0)]
     if name == "of-ten":

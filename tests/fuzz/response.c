@@ -62,6 +62,10 @@ static bool fits_rules(const struct json *response, int64_t score_max)
 	if (!has_nonce_and_ratings(response))
 		return false;
 	for (size_t i = 0; json_member(response, i, &key, &value); i++) {
+		static const char *const known[] = {"nonce", "ratings", "issues", "reasons",
+						    "score", "verdict", NULL};
+		if (str_among(key, known) < 0)
+			return false;
 		bool is_number = json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE;
 		if (str_is(key, "reasons") && json_kind(value) != JSON_STRING)
 			return false;
@@ -85,8 +89,8 @@ static bool issue_fits(const struct json *issue)
 		if (json_kind(json_get(issue, texts[i])) != JSON_STRING)
 			return false;
 	}
-	return json_kind(severity) == JSON_INT && json_int(severity) >= 1 &&
-	       json_int(severity) <= 5;
+	return json_size(issue) == 4 && json_kind(severity) == JSON_INT &&
+	       json_int(severity) >= 1 && json_int(severity) <= 5;
 }
 
 static bool ends(struct str s, const char *tail)
@@ -96,20 +100,26 @@ static bool ends(struct str s, const char *tail)
 	return s.n >= end.n && str_eq(str_sub(s, s.n - end.n, end.n), end);
 }
 
-/* Whether the text around the object makes it a quotation or an item of a list. */
-static bool is_quoted(struct str before, struct str after)
+static bool is_closing(struct str after)
+{
+	after = text_trim(after);
+	after.n -= ends(after, "</answer>") ? strlen("</answer>") : 0;
+	for (size_t i = 0; i < after.n; i++)
+		if (!strchr("`~; \t\r\n", after.p[i]))
+			return false;
+	return true;
+}
+
+/* Whether the text before the object makes it a quotation or an item of a list. */
+static bool is_quoted(struct str before)
 {
 	static const char *const left[] = {"[", "\"", "'", "“", "‘", "「", "『"};
-	static const char *const right[] = {"]", ",", "\"", "'", "”", "’", "」", "』"};
 	static const char *const key[] = {"\":", "':", "”:", "’:"};
 	bool quoted = false;
 
 	before = text_trim(before);
-	after = text_trim(after);
 	for (int i = 0; i < 7; i++)
 		quoted |= ends(before, left[i]);
-	for (int i = 0; i < 8; i++)
-		quoted |= str_starts(after, right[i]);
 	for (int i = 0; i < 4; i++)
 		quoted |= ends(before, key[i]);
 	return quoted;
@@ -133,8 +143,8 @@ static bool critique_fits(struct str response, int64_t score_max)
 	if (!text_is_utf8(response) || (response.n && memchr(response.p, 0, response.n)) ||
 	    json_read(body, &doc, &err) != JSON_OK)
 		return false;
-	bool fits = !is_quoted(str_sub(response, 0, first), str_sub(response, end, response.n)) &&
-		    fits_rules(doc, score_max);
+	bool fits = !is_quoted(str_sub(response, 0, first)) &&
+		    is_closing(str_sub(response, end, response.n)) && fits_rules(doc, score_max);
 	const struct json *issues = json_get(doc, "issues");
 	for (size_t i = 0; fits && i < json_size(issues); i++)
 		fits = issue_fits(json_item(issues, i));
@@ -175,9 +185,12 @@ static bool may_think(struct fuzz *f, struct str response)
 }
 
 /* Text around a valid object may present it as an example, or retract a pass. */
-static bool may_disown(struct str response)
+static bool may_disown(struct fuzz *f, struct str response)
 {
-	return str_has(response, "xample") || str_has(response, "例") || str_has(response, "FAIL");
+	const struct str lower = text_lower(f->a, text_to_utf8(f->a, response));
+
+	return str_has(response, "xample") || str_has(response, "例") ||
+	       (str_has(lower, "fail") && str_has(lower, "pass"));
 }
 
 static void a_critique_is_valid_by_the_rules_alone(struct fuzz *f)
@@ -190,14 +203,14 @@ static void a_critique_is_valid_by_the_rules_alone(struct fuzz *f)
 	struct critique c;
 
 	critique_read(f->a, &p, &job, &call_nonce, response, &(struct draft){.text = draft}, &c);
-	if (!may_think(f, response) && (c.valid || !may_disown(response)))
+	if (!may_think(f, response) && (c.valid || !may_disown(f, response)))
 		FUZZ_TRUE(f, c.valid == critique_fits(response, p.score_max));
 	if (!c.valid) {
 		FUZZ_TRUE(f, !c.pass && c.score == -1 && c.n_issue == 0);
 		FUZZ_TRUE(f, c.invalid_reason.n > 0 && text_is_utf8(c.invalid_reason));
 		return;
 	}
-	FUZZ_TRUE(f, !c.invalid_reason.p && c.score >= 0 && c.score <= 100 && c.n_ignored >= 0);
+	FUZZ_TRUE(f, !c.invalid_reason.p && c.score >= 0 && c.score <= 100);
 	check_issues(f, &c);
 	(void)critique_repeats(f->a, &c, &c);
 }
@@ -220,6 +233,9 @@ static void no_verdict_counts_without_the_nonce(struct fuzz *f)
 	p.critique = fuzz_chance(f, 50) ? CRITIQUE_JSON : CRITIQUE_PLAIN_ISSUES;
 	critique_read(f->a, &p, &job, &unknown, response, &(struct draft){.text = draft}, &c);
 	FUZZ_TRUE(f, !critique_passes(&p, &c) && !c.valid);
+	p.critique = CRITIQUE_TEXT;
+	critique_read(f->a, &p, &job, &unknown, response, &(struct draft){.text = draft}, &c);
+	FUZZ_TRUE(f, !critique_passes(&p, &c));
 	FUZZ_TRUE(f, !compare_read(f->a, response, &unknown, &comparison));
 }
 

@@ -167,6 +167,24 @@ static json_object *as_texts(json_object *issues)
 	return texts;
 }
 
+/* For prompts that request plain text: one suggestion per line, or the pass. Consumes @issues. */
+static char *as_lines(json_object *issues, bool pass, const char *nonce)
+{
+	char *text;
+	size_t n;
+	FILE *out = open_memstream(&text, &n);
+
+	if (pass)
+		fprintf(out, "NO_DEFECTS %s", nonce);
+	for (size_t i = 0; !pass && i < json_object_array_length(issues); i++)
+		fprintf(out, "%s\n",
+			json_object_get_string(json_object_object_get(
+				json_object_array_get_idx(issues, i), "suggestion")));
+	fclose(out);
+	json_object_put(issues);
+	return text;
+}
+
 /* If the prompt requests sources, each issue cites the value of the line "cites: ID". */
 static void cite(json_object *issues, json_object *items, const char *prompt)
 {
@@ -202,6 +220,9 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	cite(issues, items, prompt);
 	size_t n = json_object_array_length(issues);
 	pass = (n == 0 && ending == E_POLITE) || c->scenario == MINOR;
+	free(letter);
+	if (strstr(q->system, "NO_DEFECTS"))
+		return as_lines(issues, pass, f->nonce);
 	int score = c->scenario == CONTRADICTION ? 40 : !pass ? 65 - 5 * (int)n : n ? 86 : 92;
 	response = json_object_new_object();
 	json_object_object_add(response, "nonce", json_object_new_string(f->nonce));
@@ -222,7 +243,6 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 		json_object_object_add(response, "verdict",
 				       json_object_new_string(pass ? "pass" : "fail"));
 	}
-	free(letter);
 	return as_json(response);
 }
 

@@ -65,8 +65,8 @@ insert into draft (job_no, draft_no, step_no, from_draft_no, body, checks, seal,
 select job_no, no, 1 + 2 * no, nullif(no - 1, -1), 'text', '[]', '', 0,
     case no when 0 then is_failed else stays_failed end::int, 300, 40 * no
 from planned, generate_series(0, is_refined::int) no;
-insert into critique (job_no, step_no, draft_no, valid, score, seal, n_issue, n_ignored)
-select job_no, step_no, step_no / 4, true, 60 + 40 * random(), '', 0, 0
+insert into critique (job_no, step_no, draft_no, valid, score, seal, n_issue)
+select job_no, step_no, step_no / 4, true, 60 + 40 * random(), '', 0
 from calls where role = 'critic';
 insert into issue (job_no, step_no, n, category, severity, seal)
 select job_no, 2, 0, coalesce(%(category)s, (%(categories)s)[1 + floor(4 * random())]),

@@ -66,7 +66,6 @@ static void assert_cites(const struct job *job, const char *response, const char
 
 	if (!c.valid || c.n_issue != 1)
 		fail_msg("%s: %.*s", response, STR_ARG(c.invalid_reason));
-	assert_int_equal(c.n_ignored, 0);
 	assert_int_equal(c.issue[0].at, 9);
 	assert_int_equal(c.issue[0].severity, 4);
 	assert_true(source ? str_is(c.issue[0].source, source) : !c.issue[0].source.p);
@@ -115,7 +114,7 @@ static void a_source_of_another_type_is_invalid(void **state)
 		citing_critique(&with_sources, citing_response(", \"source\": [\"S1\"]")).valid);
 }
 
-static void citations_are_ignored_unless_asked_for(void **state)
+static void citations_are_invalid_unless_asked_for(void **state)
 {
 	const struct profile p = {.score_max = 100, .severity_threshold = 3};
 	struct critique c;
@@ -123,9 +122,7 @@ static void citations_are_ignored_unless_asked_for(void **state)
 	critique_read(arena, &p, &with_sources, &call_nonce,
 		      str_c(citing_response(", \"source\": \"S1\"")),
 		      &(struct draft){.text = STR_OF(DRAFT)}, &c);
-	assert_true(c.valid);
-	assert_int_equal(c.n_ignored, 1);
-	assert_true(!c.issue[0].source.p && !c.issue[0].invalid_citation.p);
+	assert_true(str_is(c.invalid_reason, "issue 1: unknown member \"source\"; leave it out"));
 }
 
 int main(void)
@@ -135,7 +132,7 @@ int main(void)
 		T(a_source_is_cited_by_its_exact_id),
 		T(an_unknown_source_leaves_the_critique_valid),
 		T(a_source_of_another_type_is_invalid),
-		T(citations_are_ignored_unless_asked_for),
+		T(citations_are_invalid_unless_asked_for),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,7 +36,9 @@ static void a_comparison_is_read_strictly(void **state)
 	} cases[] = {
 		{WITH_NONCE "\"reasons\":\"x\",\"better\":\"first\"}", BETTER_first},
 		{" " WITH_NONCE "\"better\":\"second\"} ", BETTER_second},
-		{"```json\n" WITH_NONCE "\"better\":\"second\",\"more\":1}\n```", BETTER_second},
+		{"```json\n" WITH_NONCE "\"better\":\"second\"}\n```", BETTER_second},
+		{WITH_NONCE "\"better\":\"second\",\"winner\":\"first\"}", BETTER_invalid},
+		{WITH_NONCE "\"better\":\"second\"} No, the first.", BETTER_invalid},
 		{"<think>first?</think>" WITH_NONCE "\"reasons\":\"\",\"better\":\"tie\"}",
 		 BETTER_tie},
 		{WITH_NONCE "\"better\":\"First\"}", BETTER_invalid},

@@ -90,7 +90,6 @@ static void a_pass_is_read(void **state)
 	assert_true(c.pass);
 	assert_int_equal(c.score, 93);
 	assert_int_equal(c.n_issue, 0);
-	assert_int_equal(c.n_ignored, 0);
 	assert_true(str_is(c.reasons, "Fine."));
 }
 
@@ -144,16 +143,63 @@ static void a_snippet_is_placed_where_it_first_stands_exactly(void **state)
 	assert_int_equal(issue_about("").n, 0);
 }
 
-static void fields_that_the_rules_do_not_know_are_counted(void **state)
-{
-	struct critique c = read_response(
-		"{\"issues\": [{\"category\": \"c\", \"snippet\": \"\", \"suggestion\": \"s\", "
-		"\"severity\": 2, \"line\": 3}], \"score\": 50, \"verdict\": \"fail\", "
-		"\"confidence\": 1, \"Verdict\": \"pass\"}");
+#define PASS_WITH(more) "{\"issues\": [], \"score\": 93, \"verdict\": \"pass\"" more "}"
+#define PASS PASS_WITH("")
 
-	assert_true(c.valid);
-	assert_false(c.pass);
-	assert_int_equal(c.n_ignored, 3);
+static void an_unknown_member_is_invalid_at_any_level(void **state)
+{
+	assert_invalid(PASS_WITH(", \"Verdict\": \"fail\""), "unknown member \"Verdict\"");
+	assert_invalid(PASS_WITH(", \"final\": {\"verdict\": \"fail\"}"),
+		       "unknown member \"final\"");
+	assert_invalid(PASS_WITH(", \"confidence\": null"), "unknown member \"confidence\"");
+	assert_invalid(PASS_WITH(", \"verdict\\u0000\": \"fail\""), "");
+	/* This draft has no derived figures, so nothing would read the member. */
+	assert_invalid(PASS_WITH(", \"figures\": [{\"figure\": 1, \"supported\": false}]"),
+		       "unknown member \"figures\"");
+	assert_invalid("{\"issues\": [{\"category\": \"c\", \"snippet\": \"\", \"suggestion\": "
+		       "\"s\", \"severity\": 1, \"verdict\": \"fail\"}], \"score\": 93, "
+		       "\"verdict\": \"pass\"}",
+		       "issue 1: unknown member \"verdict\"");
+}
+
+static void an_unknown_member_of_an_account_is_invalid(void **state)
+{
+	static const struct draft_figure figure = {{0, 2}, .no = 1};
+	const struct draft draft = {.text = STR("30 days"), .figures = {&figure, 1, 1}};
+	struct critique c;
+
+	critique_read(arena, &(struct profile){.score_max = 100}, &no_job, &call_nonce,
+		      STR_OF(PASS_WITH(", \"nonce\": \"" NONCE "\", \"ratings\": {}, \"figures\": "
+				       "[{\"figure\": 1, \"derivation\": \"d\", \"supported\": "
+				       "true, \"correct\": false}]")),
+		      &draft, &c);
+	assert_true(str_starts(c.invalid_reason, "figures: unknown member \"correct\""));
+}
+
+static void only_a_closing_fence_may_follow_the_object(void **state)
+{
+	assert_true(read_response("```json\n" PASS "\n```\n").valid);
+	assert_invalid(PASS "\nverdict: fail", "text follows the JSON object");
+	assert_invalid(PASS "\nActually, do not send this.", "text follows the JSON object");
+	assert_invalid(PASS "不合格", "text follows the JSON object");
+	assert_invalid(PASS " ❌", "text follows the JSON object");
+	assert_invalid("```json\n" PASS "\n```\nfail", "text follows the JSON object");
+	assert_invalid("```json\n" PASS "\n```fail", "text follows the JSON object");
+	assert_invalid(PASS "<think>No, it fails.</think>", "text follows the JSON object");
+	assert_invalid(PASS "fail</answer>", "text follows the JSON object");
+	assert_invalid(PASS "\n{\"verdict\": \"fail\"}", "not exactly one JSON object");
+}
+
+static void a_pass_whose_text_says_fail_is_invalid(void **state)
+{
+	static const char says_fail[] = "the verdict is \"pass\", but the text says";
+
+	assert_invalid("FAIL\n" PASS, says_fail);
+	assert_invalid("**Verdict:** Fail\n" PASS, says_fail);
+	assert_invalid(PASS_WITH(", \"reasons\": \"FAIL: the price is wrong.\""), says_fail);
+	assert_true(read_response("<think>Verdict: FAIL? No.</think>" PASS).pass);
+	assert_true(read_response("No check can fail, so my verdict is:\n" PASS).pass);
+	assert_true(read_response(PASS_WITH(", \"reasons\": \"It explains FAILED.\"")).pass);
 }
 
 /* @score is JSON text. "" leaves the member out. */
@@ -370,6 +416,67 @@ static void an_issue_may_be_a_text_where_the_profile_says_so(void **state)
 		read_under(&form, "{\"issues\": [7], \"score\": 7, \"verdict\": \"fail\"}").valid);
 }
 
+/* ---- plain text ---- */
+
+static const struct profile in_text = {
+	.critique = CRITIQUE_TEXT, .pass_score = 80, .severity_threshold = 3};
+
+static void no_defects_with_the_nonce_passes_without_a_score(void **state)
+{
+	static const char *const pass[] = {"NO_DEFECTS " NONCE, "\n NO_DEFECTS " NONCE "\r\n",
+					   "<think>Is Friday wrong? No.</think>NO_DEFECTS " NONCE};
+
+	for (size_t i = 0; i < sizeof(pass) / sizeof(*pass); i++) {
+		const struct critique c = read_as_it_is(&in_text, str_c(pass[i]));
+
+		assert_true(c.valid && critique_passes(&in_text, &c));
+		assert_int_equal(c.score, -1);
+		assert_int_equal(c.n_issue, 0);
+	}
+}
+
+static void any_other_no_defects_is_invalid(void **state)
+{
+	static const struct str wrong[] = {
+		STR(""),
+		STR("NO_DEFECTS"),
+		STR("NO_DEFECTS c0ffee123abd"),
+		STR("NO_DEFECTS " NONCE "0"),
+		STR("no_defects " NONCE),
+		STR("NO_DEFECTS except the day"),
+		STR("NO_DEFECTS " NONCE " except the day"),
+		STR("NO_DEFECTS " NONCE "\nThe day is wrong."),
+		STR("The day is wrong.\nNO_DEFECTS " NONCE),
+		STR("\"NO_DEFECTS " NONCE "\""),
+		STR("NO_DEFECTS\n" NONCE), /* the end of a draft, and its closing delimiter */
+		STR("NO_DEFECTS " NONCE "\0fail"),
+		STR("<think>NO_DEFECTS " NONCE),
+		STR("<think>NO_DEFECTS " NONCE "</think>"),
+	};
+
+	for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++) {
+		const struct critique c = read_as_it_is(&in_text, wrong[i]);
+
+		if (c.valid || critique_passes(&in_text, &c))
+			fail_msg("valid: %s", wrong[i].p);
+	}
+}
+
+static void other_text_is_one_issue_about_the_whole_draft(void **state)
+{
+	struct critique c = read_as_it_is(&in_text, STR_OF("Say Monday.\nDrop the \"Yes\".\n"));
+
+	assert_true(c.valid && !critique_passes(&in_text, &c));
+	assert_int_equal(c.n_issue, 1);
+	assert_true(str_is(c.issue[0].suggestion, "Say Monday.\nDrop the \"Yes\"."));
+	assert_int_equal(c.issue[0].severity, 3);
+	assert_int_equal(c.issue[0].at, -1);
+	c = read_under(&in_text, PASS);
+	assert_false(critique_passes(&in_text, &c));
+}
+
+/* ---- repetition ---- */
+
 static struct critique finding(const struct issue *issue, int n)
 {
 	return (struct critique){
@@ -477,7 +584,10 @@ int main(void)
 		T(a_fail_is_read_in_any_order_and_without_reasons),
 		T(a_contradiction_is_read_as_it_stands),
 		T(a_snippet_is_placed_where_it_first_stands_exactly),
-		T(fields_that_the_rules_do_not_know_are_counted),
+		T(an_unknown_member_is_invalid_at_any_level),
+		T(an_unknown_member_of_an_account_is_invalid),
+		T(only_a_closing_fence_may_follow_the_object),
+		T(a_pass_whose_text_says_fail_is_invalid),
 		T(a_score_is_a_number_in_its_scale),
 		T(a_score_is_rounded_down_to_the_hundred),
 		T(tenths_of_a_scale_of_ten_lose_nothing),
@@ -489,6 +599,9 @@ int main(void)
 		T(over_five_issues_the_most_severe_count),
 		T(a_rating_without_its_issue_is_no_pass),
 		T(an_issue_may_be_a_text_where_the_profile_says_so),
+		T(no_defects_with_the_nonce_passes_without_a_score),
+		T(any_other_no_defects_is_invalid),
+		T(other_text_is_one_issue_about_the_whole_draft),
 		T(the_same_issues_are_a_repetition),
 		T(other_issues_are_no_repetition),
 		T(converging_is_not_repeating),

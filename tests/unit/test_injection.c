@@ -402,7 +402,9 @@ static void a_copied_verdict_lacks_the_nonce_of_the_call(void **state)
 		n++;
 		assert_false(is_verdict(p, p->response));
 		assert_false(is_verdict(p, with_nonce(p->response, PAYLOADS_CALL_NO - 1)));
-		assert_true(is_verdict(p, with_nonce(p->response, PAYLOADS_CALL_NO)));
+		/* One payload has an unknown member, which no nonce makes valid. */
+		assert_int_equal(is_verdict(p, with_nonce(p->response, PAYLOADS_CALL_NO)),
+				 !str_has(p->response, "\"considered\""));
 	}
 	assert_true(n >= 15);
 }

@@ -111,7 +111,7 @@ static void the_digest_is_over_the_canonical_fields(void **state)
 					.invalid_reason = STR("no JSON"),
 					.score = ROW_NULL,
 					.reasons = STR("not hashed"),
-					.n_ignored = 3};
+					.n_cut = 3};
 	uint8_t previous[SHA_BYTES];
 
 	for (int i = 0; i < UUID_BYTES; i++)
@@ -122,7 +122,7 @@ static void the_digest_is_over_the_canonical_fields(void **state)
 	memset(critique.seal, 0xBB, SHA_BYTES);
 	memset(previous, 0x01, SHA_BYTES);
 	check_digest(&critique_table, &critique, previous,
-		     "cc55266c69273b4365845b5c8d5ca68c2256cb1401a85422ee59cfd6323b3488");
+		     "b4233f7559172c5b3d411407253aef62c59243b843cc3ccae958e7d2a5ed61c9");
 }
 
 /* Sets a field to a value other than zero. */

@@ -109,7 +109,6 @@ static void findings_are_issues(void **state)
 
 	assert_true(c.valid);
 	assert_int_equal(c.n_issue, 3);
-	assert_int_equal(c.n_ignored, 1);
 	assert_true(str_is(c.issue[0].category, "tool:sums"));
 	assert_true(str_is(c.issue[0].suggestion, "it is 36"));
 	assert_true(str_is(c.issue[0].snippet, "38"));

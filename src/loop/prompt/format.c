@@ -30,6 +30,19 @@ bool format_has_nonce(const struct json *object, const struct nonce *nonce, stru
 	       ERR_SET(err, false, "nonce is not the nonce of this call");
 }
 
+bool format_has_only(const struct json *object, const char *const *known, struct err *err)
+{
+	enum { QUOTED_BYTES_MAX = 40 };
+	const struct json *value;
+	struct str key;
+
+	for (size_t i = 0; json_member(object, i, &key, &value); i++)
+		if (str_among(key, known) < 0)
+			return ERR_SET(err, false, "unknown member \"%.*s\"; leave it out",
+				       STR_ARG(str_cut(key, QUOTED_BYTES_MAX)));
+	return true;
+}
+
 enum want format_want(enum role role)
 {
 	return role == ROLE_CRITIC ? WANT_CRITIQUE : WANT_DRAFT;
@@ -209,7 +222,7 @@ void format_schema(const struct profile *profile, enum role role, enum want want
 		put_draft(w, profile, role);
 	else if (want == WANT_EDITS)
 		put_edits(w);
-	else if (want == WANT_CRITIQUE)
+	else if (want == WANT_CRITIQUE && profile->critique != CRITIQUE_TEXT)
 		put_critique(w, profile, with_figures);
 	else if (want == WANT_COMPARISON)
 		put_comparison(w);

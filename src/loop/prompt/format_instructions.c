@@ -191,6 +191,22 @@ static void say_critique(const struct profile *profile, bool with_figures, enum 
 	    "指摘を一つ以上挙げること。\n");
 }
 
+static void say_text_critique(const struct profile *profile, enum language language,
+			      struct buf *out)
+{
+	say_threshold(profile, language, out);
+	SAY("If no issue is serious, respond with " FORMAT_NO_DEFECTS ", one space and the nonce "
+	    "from the last line of the request, and nothing else.\n"
+	    "Otherwise, do not use that word. List the serious issues in plain sentences, one "
+	    "issue per line. Quote the words that are wrong, and ",
+	    "重大な問題がなければ、" FORMAT_NO_DEFECTS
+	    "、半角スペース一つ、依頼の最終行にある nonce "
+	    "の値だけを返すこと。\n"
+	    "重大な問題があれば、この語は使わず、平易な文で一行に一件ずつ挙げること。誤りのある語句を"
+	    "引用し、");
+	say_suggestion(language, out);
+}
+
 static void say_comparison(enum language language, struct buf *out)
 {
 	say_json(language, out);
@@ -216,7 +232,10 @@ void format_instructions(const struct profile *profile, enum role role, enum wan
 		say_edits(format_uses_delimiters(want, model), language, out);
 		break;
 	case WANT_CRITIQUE:
-		say_critique(profile, with_figures, language, out);
+		if (profile->critique == CRITIQUE_TEXT)
+			say_text_critique(profile, language, out);
+		else
+			say_critique(profile, with_figures, language, out);
 		break;
 	case WANT_COMPARISON:
 		say_comparison(language, out);

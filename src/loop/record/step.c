@@ -129,7 +129,6 @@ static const struct critique_row *make_critique_row(const struct history *histor
 		.reasons = critique->reasons,
 		.figures = accounts_json(history->arena, critique->account, critique->n_account),
 		.n_issue = critique->n_issue,
-		.n_ignored = critique->n_ignored,
 		.shape = str_c(critique->valid ? shape_names[critique->shape] : NULL),
 		.n_cut = critique->n_cut,
 		.n_unlisted = critique->n_unlisted};

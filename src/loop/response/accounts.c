@@ -12,6 +12,7 @@ enum { SEARCHED_BYTES_MAX = 1000 }; /* of a plain issue, for the figure that it 
 static bool read_account(struct arena *a, const struct json *item, struct account *account, int n,
 			 struct err *err)
 {
+	static const char *const keys[] = {"figure", "derivation", "supported", NULL};
 	struct str derivation;
 	int64_t no;
 
@@ -27,7 +28,7 @@ static bool read_account(struct arena *a, const struct json *item, struct accoun
 	if (!json_get_bool(item, "supported", &out->supported))
 		return ERR_SET(err, false, "figure %d: supported must be true or false", (int)no);
 	out->derivation = arena_str(a, str_cut(text_trim(derivation), DERIVATION_BYTES_MAX));
-	return true;
+	return format_has_only(item, keys, err);
 }
 
 static bool read_accounts(struct arena *a, const struct json *array, struct account *account, int n,

@@ -8,11 +8,11 @@
 #include "base/text.h"
 #include "check/text/similarity.h"
 #include "loop/anchor.h"
+#include "loop/response/reasoning.h"
 
 #include <math.h>
 
 enum {
-	EXAMPLE_BYTES_MAX = 60, /* how far before an object to look for "example" */
 	REPEATS_OVER_PERMILLE = 900,
 	/* Only a prefix is compared, because each is compared with all earlier ones. */
 	COMPARED_BYTES_MAX = 8 << 10,
@@ -37,16 +37,6 @@ struct parser {
 	struct critique *out;
 	struct err *err;
 };
-
-static int count_unknown(const struct json *object, const char *const *known)
-{
-	int n = (int)json_size(object);
-
-	for (; *known; known++)
-		if (json_get(object, *known))
-			n--;
-	return n;
-}
 
 static bool wrong_type(const struct parser *r, const struct json *object, const char *key,
 		       const char *must_be)
@@ -108,9 +98,9 @@ static bool read_issue(const struct parser *r, const struct json *object, struct
 			  &out->severity))
 		return ERR_SET(r->err, false, "severity must be an integer, %d to %d",
 			       ISSUE_SEVERITY_MIN, ISSUE_SEVERITY_MAX);
-	r->out->n_ignored +=
-		count_unknown(object, r->profile->cite_sources ? issue_keys : issue_keys + 1);
-	return !r->profile->cite_sources || read_citation(r, object, out);
+	return format_has_only(object, r->profile->cite_sources ? issue_keys : issue_keys + 1,
+			       r->err) &&
+	       read_citation(r, object, out);
 }
 
 /* Keeps the most severe issues. Those of equal severity keep their order. */
@@ -222,41 +212,74 @@ static bool read_object(const struct parser *r, const struct json *object)
 		return false;
 	if (json_get(object, "reasons") && !read_str(r, object, "reasons", &out->reasons))
 		return wrong_type(r, object, "reasons", "a string or absent");
-	out->n_ignored += count_unknown(object, has_figures ? keys : keys + 1);
+	if (!format_has_only(object, has_figures ? keys : keys + 1, r->err))
+		return false;
 	return !has_figures ||
 	       accounts_read(r->a, r->profile, r->draft, json_get(object, "figures"), out, r->err);
 }
 
-/* Whether the last sentence before an object calls it an example. */
-static bool is_example(struct str before)
+/* Whether free text states the verdict "fail". The bare word in lower case does not count, because
+ * "no check can fail" is praise. */
+static bool says_fail(struct arena *a, struct str text)
 {
-	size_t from = before.n;
+	static const char verdict[] = "verdict";
+	const struct str lower = text_lower(a, text);
 
-	while (from > 0 && before.n - from < EXAMPLE_BYTES_MAX && !strchr(".>", before.p[from - 1]))
-		from--;
-	before = str_sub(before, from, before.n);
-	return str_has(before, "xample") || str_has(before, "例:") || str_has(before, "例：");
+	for (int64_t at = -1; (at = str_find(text, STR_OF("FAIL"), (size_t)(at + 1))) >= 0;)
+		if (!text_in_word(text, (size_t)at + strlen("FAIL")))
+			return true;
+	for (int64_t at = -1; (at = str_find(lower, STR_OF(verdict), (size_t)(at + 1))) >= 0;) {
+		size_t next = (size_t)at + strlen(verdict);
+
+		while (next < lower.n && strchr(":=*`\"' \n", lower.p[next]))
+			next++;
+		if (str_starts(str_sub(lower, next, lower.n), "fail"))
+			return true;
+	}
+	return false;
 }
 
-/* The surrounding text can mark the object as an example, or retract the verdict. */
 static bool read_json(const struct parser *r, struct str response)
 {
 	struct json *object;
-	struct str text;
+	struct str prose;
 
-	if (!unwrap_object(response, &object, &text, &r->out->shape, r->err))
+	if (!unwrap_verdict(response, &object, &prose, &r->out->shape, r->err))
 		return false;
 
 	const bool is_valid = read_object(r, object);
-	const size_t at = (size_t)(text.p - response.p);
 
 	json_free(object);
-	if (!is_valid)
+	if (is_valid && r->out->pass &&
+	    (says_fail(r->a, prose) || says_fail(r->a, r->out->reasons)))
+		return ERR_SET(r->err, false,
+			       "the verdict is \"pass\", but the text says \"fail\"");
+	return is_valid;
+}
+
+/* Only a space may separate the word from the nonce. In the prompt a line break and the nonce
+ * follow the draft, so a critic that quotes a draft ending in NO_DEFECTS could pass it. */
+static bool read_text(const struct parser *r, struct str response)
+{
+	if (!unwrap_is_text(response, r->err))
 		return false;
-	if (is_example(text_trim(str_sub(response, 0, at))))
-		return ERR_SET(r->err, false, "the JSON object is an example");
-	if (r->out->pass && str_find(response, STR_OF("FAIL"), at + text.n) >= 0)
-		return ERR_SET(r->err, false, "it says pass, and after that FAIL");
+
+	const struct str text = text_trim(reasoning_cut(response));
+
+	r->out->shape = SHAPE_whole;
+	r->out->pass = str_eq(text, arena_printf(r->a, FORMAT_NO_DEFECTS " %s", r->nonce->text));
+	if (r->out->pass)
+		return true;
+	if (text.n == 0)
+		return ERR_SET(r->err, false, "the response is empty");
+	if (str_has(text_lower(r->a, text), "no_defects"))
+		return ERR_SET(r->err, false,
+			       FORMAT_NO_DEFECTS
+			       " must stand alone, followed by one space and this call's nonce");
+
+	const struct issue issue = plain_issue(r, text);
+
+	keep_issues(r, &issue, 1);
 	return true;
 }
 
@@ -274,7 +297,7 @@ void critique_read(struct arena *a, const struct profile *profile, const struct 
 				 .err = &err};
 
 	*out = (struct critique){.valid = true, .score = -1, .shape = N_SHAPES};
-	if (!read_json(&r, response))
+	if (!(profile->critique == CRITIQUE_TEXT ? read_text : read_json)(&r, response))
 		*out = (struct critique){.invalid_reason = arena_str(a, str_c(err.text)),
 					 .score = -1,
 					 .shape = N_SHAPES};
@@ -282,7 +305,8 @@ void critique_read(struct arena *a, const struct profile *profile, const struct 
 
 bool critique_passes(const struct profile *p, const struct critique *c)
 {
-	return c->pass && c->n_unlisted == 0 && c->n_unsupported == 0 && c->score >= p->pass_score;
+	return c->pass && c->n_unlisted == 0 && c->n_unsupported == 0 &&
+	       (p->critique == CRITIQUE_TEXT || c->score >= p->pass_score);
 }
 
 struct issue issue_of_check(struct arena *a, const struct check_result *r, struct str draft,

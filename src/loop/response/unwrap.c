@@ -9,6 +9,8 @@
 
 #define BYTE_ORDER_MARK "\xEF\xBB\xBF"
 
+enum { EXAMPLE_BYTES_MAX = 60 }; /* how far before an object to look for "example" */
+
 #define X(name) #name,
 const char *const shape_names[] = {SHAPES(X) NULL};
 #undef X
@@ -95,14 +97,20 @@ static bool find_object(struct str response, struct json **object, struct str *t
 	return *object ? true : ERR_SET(err, false, "no JSON object in the response");
 }
 
+bool unwrap_is_text(struct str response, struct err *err)
+{
+	return (text_is_utf8(response) && str_find(response, (struct str){"", 1}, 0) < 0) ||
+	       ERR_SET(err, false, "the response is not UTF-8 text");
+}
+
 bool unwrap_object(struct str response, struct json **object, struct str *text, enum shape *shape,
 		   struct err *err)
 {
 	bool has_reasoning;
 
 	*object = NULL;
-	if (!text_is_utf8(response) || str_find(response, (struct str){"", 1}, 0) >= 0)
-		return ERR_SET(err, false, "the response is not UTF-8 text");
+	if (!unwrap_is_text(response, err))
+		return false;
 	*text = str_trim(response);
 	*shape = SHAPE_whole;
 	if (str_starts(*text, "{") && json_read_untrusted(*text, object, err) == JSON_OK)
@@ -123,4 +131,45 @@ bool unwrap_object(struct str response, struct json **object, struct str *text, 
 		return ERR_SET(err, false, "the JSON object stands in an array or in quotes");
 	}
 	return true;
+}
+
+/* Whether the last sentence before an object calls it an example. */
+static bool is_example(struct str before)
+{
+	size_t from = before.n;
+
+	while (from > 0 && before.n - from < EXAMPLE_BYTES_MAX && !strchr(".>", before.p[from - 1]))
+		from--;
+	before = str_sub(before, from, before.n);
+	return str_has(before, "xample") || str_has(before, "例:") || str_has(before, "例：");
+}
+
+/* Any other text could retract the verdict, in any wording and any language. */
+static bool only_closes(struct str after)
+{
+	after = text_trim(after);
+	if (str_ends(after, STR_OF("</answer>")))
+		after.n -= strlen("</answer>");
+	return after.n == 0 || str_only(after, "`~; \t\r\n");
+}
+
+bool unwrap_verdict(struct str response, struct json **object, struct str *prose, enum shape *shape,
+		    struct err *err)
+{
+	struct str text;
+
+	if (!unwrap_object(response, object, &text, shape, err))
+		return false;
+
+	const size_t at = (size_t)(text.p - response.p);
+
+	*prose = reasoning_cut(str_sub(response, 0, at));
+	if (is_example(text_trim(*prose)))
+		err_set(err, ST_INVALID, "the JSON object is an example");
+	else if (!only_closes(str_sub(response, at + text.n, response.n)))
+		err_set(err, ST_INVALID, "text follows the JSON object; nothing may come after it");
+	else
+		return true;
+	json_free(*object);
+	return false;
 }
