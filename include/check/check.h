@@ -45,10 +45,11 @@ extern const char *const check_status_names[];
 struct check_result {
 	const struct check *check;
 	enum check_status status;
-	struct str detail; /* what is wrong, or why it was skipped; absent if it passed */
-	int64_t at, n;	   /* the offending byte range; at is -1 for the whole text */
-	bool local;	   /* this range alone causes the failure, and more may follow */
-	bool unsure;	   /* the finding is soft, even if the check is hard */
+	struct str detail;    /* what is wrong, or why it was skipped; absent if it passed */
+	int64_t at, n;	      /* the offending byte range; at is -1 for the whole text */
+	bool local;	      /* this range alone causes the failure, and more may follow */
+	bool unsure;	      /* the finding is soft, even if the check is hard */
+	int64_t cut_permille; /* how much of a text that is too long has to go; else 0 */
 
 	/* All spans in order, if the type finds them in a single run. See check_spans(). */
 	struct span *span;

@@ -44,6 +44,11 @@ struct issue {
 	int64_t severity;
 	/* The snippet's bytes in the draft (loop/anchor.h). `at` is -1 if it has no span there. */
 	int64_t at, n;
+	/* A snippet that occurs more than once has no span. Its matches are listed instead, in
+	 * reading order; none are if there are more than ANCHOR_MATCHES_MAX. */
+	bool is_ambiguous;
+	const struct span *match;
+	int n_match;
 	struct str source;		   /* id of the cited source, or absent */
 	struct str invalid_citation;	   /* prefix of an unknown source id, or absent */
 	const struct check_result *failed; /* the failed check behind this issue, or NULL */

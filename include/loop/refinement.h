@@ -6,8 +6,16 @@
  * the whole text, and the spans are the affected fields. Bytes outside the spans never change,
  * except that deleting a span also removes its list bullet and the whitespace on one side.
  *
- * A span stays open if its edit is missing or changes nothing. The other edits are accepted, unless
- * together they fail a hard check that the draft passed.
+ * Each match of an ambiguous snippet (loop/anchor.h) is an optional span, shared by all issues with
+ * that snippet. The refiner edits those that the issues mean, and must edit at least one.
+ *
+ * A span stays open if its edit is missing or changes nothing, unless it is optional and another
+ * match was edited. The other edits are accepted, unless together they fail a hard check that the
+ * draft passed.
+ *
+ * A rewrite that drops most of a document is rejected. Only a model can tell whether an issue asks
+ * for that, so the repeated call tells the refiner to return the whole text, or else to confirm
+ * with ANSWER_SHORTENED that it was asked to shorten it.
  */
 #ifndef LOOP_REFINEMENT_H
 #define LOOP_REFINEMENT_H
@@ -18,17 +26,18 @@ enum { FLAGS_MAX = 128 }; /* per refinement; the rest waits for the next iterati
 
 /* Links an issue to a range within one field. An issue may have several flags. */
 struct flagged {
-	struct span span;  /* what may change */
-	struct span quote; /* the offending words; n is 0 for a whole-text issue */
-	const struct issue *issue;
-	int part; /* the index for draft_part() */
+	struct span span;	   /* what may change */
+	struct span quote;	   /* the offending words; n is 0 for a whole-text issue */
+	const struct issue *issue; /* of those that share an ambiguous snippet, the first */
+	int part;		   /* the index for draft_part() */
 };
 
 struct edit_span {
 	struct span range;
 	const struct flagged *flag;
 	int n_flag;
-	struct str edit; /* absent: the span is open; empty: it is deleted */
+	struct str edit; /* absent: the span is unchanged; empty: it is deleted */
+	bool is_open;	 /* the next call asks for its edit */
 };
 
 /* One refinement of one draft. It lives in the history's arena. */
@@ -46,10 +55,23 @@ struct refinement {
 struct refinement *refinement_plan(const struct history *, int draft_no, const struct issue *issue,
 				   int n);
 
+/* Whether both issues have the same ambiguous snippet, and so the same optional spans. */
+bool refinement_shares_spans(const struct issue *, const struct issue *);
+
 /* Applies the acceptable edits in the refiner's response, and summarizes the result in *out.
  * Returns the defects that left spans open; `kinds` is 0 if the refinement is complete. */
 struct defects refinement_apply(const struct history *, struct refinement *, const struct call *,
 				struct str response, struct refinement_result *out);
+
+/*
+ * Whether the rewrite @after has less than half of the words that it should keep. Those are the
+ * words of @before, less what its failed length checks ask to cut. Always false if fewer than 100
+ * words should be kept, because a short text may halve by rewording alone. @before must be checked.
+ */
+bool refinement_drops_most(const struct draft *before, const struct draft *after);
+
+/* Whether any issue is in someone's own words, so that it could be a request to shorten. */
+bool refinement_has_request(const struct refinement *);
 
 /* Returns a description of refinement_result.rejected for users, or NULL if it is unknown. */
 const char *refinement_explain(struct str rejected);

@@ -151,7 +151,8 @@ struct table {
 	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, n) \
 	P(TEXT, category) H(SMALLINT, severity) \
 	H(INTEGER, at) H(INTEGER, length) /* bytes of the draft; NULL: it has no span there */ \
-	P(TEXT, snippet) P(TEXT, suggestion) H(SHA, seal) P(TEXT, source) P(TEXT, invalid_citation)
+	P(TEXT, snippet) P(TEXT, suggestion) H(SHA, seal) P(TEXT, source) \
+	P(TEXT, invalid_citation) H(BOOLEAN, is_ambiguous)
 
 #define OUTCOME_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, outcome) H(TEXT, stop_reason) \

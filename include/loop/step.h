@@ -91,7 +91,7 @@ struct span draft_part(const struct draft *, int i);
 struct refinement_result {
 	int n_spans; /* requested; 0 for a rewrite */
 	int n_edits; /* accepted */
-	/* Why an edit was rejected: "format", "unchanged" or "check:NAME"; or absent. */
+	/* Why it was rejected: "format", "unchanged", "shortened" or "check:NAME"; or absent. */
 	struct str rejected;
 };
 
@@ -102,6 +102,7 @@ enum defect {
 	DEFECT_UNACTIONABLE,
 	DEFECT_UNCHANGED,
 	DEFECT_CHECK,
+	DEFECT_SHORTENED,
 	N_DEFECTS
 };
 

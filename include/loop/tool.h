@@ -10,7 +10,7 @@
  *	snippet                optional: the text, copied exactly from the draft
  *	category               optional
  *
- * A finding whose snippet is not in the draft applies to the whole text. Other members are counted
+ * An unanchored finding (loop/anchor.h) applies to the whole text. Other members are counted
  * and ignored.
  *
  * The loop treats a run as a call to a free model with the role `tool`, so it is stored and

@@ -281,7 +281,7 @@ create table step (
 	latency_ms      bigint,
 	n_spans         int,                            -- sent to the refiner; 0: the whole draft
 	n_edits         int,                            -- applied from the refiner's response
-	-- Why edits were rejected: format, unchanged or check:NAME.
+	-- Why edits were rejected: format, unchanged, shortened or check:NAME.
 	rejected        text,
 	response        personal_bytea compression lz4, -- the body as received
 	seal            bytea not null,
@@ -376,6 +376,7 @@ create table issue (
 	seal             bytea not null,
 	source           personal_text, -- the id of the source that the critic cites
 	invalid_citation personal_text, -- a cited id that no source of the job has
+	is_ambiguous     boolean not null default false, -- the snippet occurs more than once
 	primary key (job_no, step_no, n)
 ) partition by range (job_no);
 

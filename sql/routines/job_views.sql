@@ -50,7 +50,7 @@ from attempt a where a.reason = 'intent';
 create or replace view v_critique as
 select c.job_no, j.batch, j.profile, c.step_no, c.draft_no, s.model, c.verdict, c.score, c.n_issue,
 	(select count(*)::int from issue i where i.job_no = c.job_no and i.step_no = c.step_no
-		and i.at is null and i.snippet ~ '\S') as n_unanchored,
+		and i.at is null and not i.is_ambiguous and i.snippet ~ '\S') as n_unanchored,
 	(select count(i.invalid_citation)::int from issue i
 		where i.job_no = c.job_no and i.step_no = c.step_no) as n_invalid_citations
 from critique c join job j using (job_no) join step s using (job_no, step_no)

@@ -81,7 +81,7 @@ begin
 	issue_rows as (select i.* from runs, lateral (
 		select job_no, step_no, severity, category,
 			invalid_citation is not null as has_invalid_citation,
-			at is null and snippet ~ '\S' as is_unanchored
+			at is null and not is_ambiguous and snippet ~ '\S' as is_unanchored
 		from issue where job_no between low and high offset 0) i offset 0),
 
 	-- These join the rows to jobs. Only those that the requested measure needs are evaluated.

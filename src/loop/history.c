@@ -21,8 +21,10 @@ struct draft draft_of_answer(const struct answer *answer)
 
 struct answer answer_of_draft(const struct draft *draft)
 {
-	return (struct answer){draft->text, draft->field, draft->n_field,
-			       draft->confidence_permille};
+	return (struct answer){.text = draft->text,
+			       .field = draft->field,
+			       .n_field = draft->n_field,
+			       .confidence_permille = draft->confidence_permille};
 }
 
 struct defects history_find_defects(const struct history *history, const struct answer *text)
@@ -288,7 +290,7 @@ const struct issue *history_actionable(const struct history *history, int draft_
 			    history->job->n_issue + draft->n_result + n_found + critique->n_issue);
 
 	*n = history_has_given_issues(history, draft_no)
-		     ? given_issues(history->job, draft->text, all)
+		     ? given_issues(history->arena, history->job, draft->text, all)
 		     : 0;
 	for (int i = 0; i < draft->n_result; i++) {
 		if (draft->result[i].status != CHECK_FAILED)

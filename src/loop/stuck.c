@@ -5,6 +5,7 @@
 #include "stuck.h"
 
 #include "base/text.h"
+#include "loop/anchor.h"
 
 enum {
 	SUGGESTION_BYTES_MAX = 1 << 10, /* longer ones are not searched */
@@ -147,6 +148,18 @@ static bool is_not_converging(const struct history *history, int draft_no)
 	return n_before > 0 && n_now >= n_before;
 }
 
+/* Whether @now quotes an ambiguous snippet of @before again, but it occurs less often. The critic's
+ * words may be the same, yet they are about the places that the refiner has not edited. */
+static bool has_fewer_matches(const struct critique *before, const struct critique *now)
+{
+	for (const struct issue *a = before->issue; a < before->issue + before->n_issue; a++)
+		for (const struct issue *b = now->issue; b < now->issue + now->n_issue; b++)
+			if (b->n_match < a->n_match && !issue_is_unanchored(b) &&
+			    str_find(b->snippet, a->snippet, 0) >= 0)
+				return true;
+	return false;
+}
+
 /* Returns the reason that comes first in STOP_REASONS. STOP_NONE sorts last. */
 static enum stop_reason higher_priority(enum stop_reason a, enum stop_reason b)
 {
@@ -161,7 +174,8 @@ enum stop_reason stuck_critique(const struct history *history, const struct crit
 	     draft = &history->draft[draft->from]) {
 		const struct critique *before = history_critique_of(history, draft->from);
 
-		if (critique_repeats(history->arena, before, now))
+		if (critique_repeats(history->arena, before, now) &&
+		    !has_fewer_matches(before, now))
 			reason = higher_priority(reason, draft->no == now->draft_no
 								 ? STOP_repeated_critique
 								 : STOP_oscillation);

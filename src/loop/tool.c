@@ -4,6 +4,7 @@
  */
 #include "loop/tool.h"
 
+#include "loop/anchor.h"
 #include "loop/llm_api.h"
 
 /* ---- a run as a call ---- */
@@ -61,7 +62,7 @@ static bool read_text(struct arena *a, const struct json *finding, const char *k
 }
 
 static bool read_finding(struct arena *a, const struct tool *tool, const struct json *finding,
-			 struct str draft, struct issue *out)
+			 struct issue *out)
 {
 	struct str category, message;
 
@@ -79,10 +80,6 @@ static bool read_finding(struct arena *a, const struct tool *tool, const struct 
 	out->category = category.p ? arena_printf(a, "%.*s/%.*s", STR_ARG(tool->model.id),
 						  STR_ARG(category))
 				   : tool->model.id;
-	out->at = out->snippet.p ? str_find(draft, out->snippet, 0) : -1;
-	out->n = out->at < 0 ? 0 : (int64_t)out->snippet.n;
-	if (out->at < 0) /* applies to the whole text */
-		out->snippet = STR_OF("");
 	return true;
 }
 
@@ -96,11 +93,15 @@ static bool read_findings(struct arena *a, const struct tool *tool, const struct
 		return ERR_SET(err, false, "expected an array of at most %d findings",
 			       TOOL_FINDINGS_MAX);
 	for (int i = 0; i < n; i++)
-		if (!read_finding(a, tool, json_item(array, (size_t)i), draft, &issue[i]))
+		if (!read_finding(a, tool, json_item(array, (size_t)i), &issue[i]))
 			return ERR_SET(err, false,
 				       "finding %d: expected a severity from 1 to 5 and either a "
 				       "suggestion or a message; other members must be strings",
 				       i + 1);
+	anchor_issues(a, draft, issue, n);
+	for (int i = 0; i < n; i++)
+		if (issue[i].at < 0 && !issue[i].is_ambiguous) /* applies to the whole text */
+			issue[i].snippet = STR_OF("");
 	out->issue = issue;
 	out->n_issue = n;
 	return true;

@@ -15,8 +15,9 @@ enum { ROW_BYTES = 70, ROWS_MIN = 3, ROWS_MAX = 60 };
 struct remark {
 	const char *sentence;
 	bool is_failed;
-	int no;		/* 0 if it applies to the whole draft */
-	bool is_linked; /* its number has already been rendered */
+	const char *ambiguous; /* its snippet, if that occurs more than once; else NULL */
+	int no;		       /* 0 if it has no span */
+	bool is_linked;	       /* its number has already been rendered */
 };
 
 struct highlight {
@@ -77,7 +78,9 @@ static struct highlights find_highlights(struct ui_request *req, const struct jo
 	for (size_t i = 0; i < json_size(issues); i++) {
 		const struct json *issue = json_item(issues, i);
 
-		all.remark[all.n_remark++].sentence = member_str(issue, "advice").p;
+		all.remark[all.n_remark++] =
+			(struct remark){.sentence = member_str(issue, "advice").p,
+					.ambiguous = member_str(issue, "ambiguous").p};
 		add_highlight(&all, view,
 			      (struct span){member_int(issue, "at"), member_int(issue, "length")});
 	}
@@ -154,6 +157,7 @@ static void put_remarks(struct ui_request *req, const struct highlights *all, co
 			json_open(&req->data, NULL, '{');
 			json_put_int(&req->data, "no", no);
 			request_put(req, "remark", r->sentence);
+			request_put(req, "ambiguous", r->ambiguous);
 			json_close(&req->data, '}');
 		}
 	}

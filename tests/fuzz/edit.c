@@ -53,7 +53,7 @@ static int any_issues(struct fuzz *f, struct str draft, struct issue *issue)
 				       .severity = 1 + fuzz_draw(f, 5)};
 		lines = str_sub(lines, (size_t)end + 1, SIZE_MAX);
 	}
-	anchor_issues(draft, issue, n);
+	anchor_issues(f->a, draft, issue, n);
 	return n;
 }
 
@@ -63,7 +63,7 @@ static void check_anchor(struct fuzz *f, struct str draft, const struct issue *i
 
 	FUZZ_TRUE(f, issue->at >= -1);
 	if (issue->at < 0) {
-		FUZZ_TRUE(f, text_trim(issue->snippet).n == 0 ||
+		FUZZ_TRUE(f, text_trim(issue->snippet).n == 0 || issue->is_ambiguous ||
 				     str_find(draft, issue->snippet, 0) < 0);
 		return;
 	}
@@ -85,7 +85,7 @@ static void only_spans_change(struct fuzz *f)
 	const int n = any_issues(f, e->draft->text, issue);
 	for (int i = 0; i < n; i++) {
 		check_anchor(f, e->draft->text, &issue[i]);
-		if (issue[i].at >= 0)
+		if (issue[i].at >= 0 || (issue[i].n_match > 0 && n_placed == 0))
 			issue[n_placed++] = issue[i];
 	}
 	if (n_placed == 0)

@@ -161,7 +161,7 @@ static void check_issues(struct fuzz *f, const struct critique *c)
 		FUZZ_TRUE(f, issue->at >= -1);
 		FUZZ_TRUE(f, issue->at < 0 ? issue->n == 0
 					   : issue->n > 0 && (int64_t)there.n == issue->n);
-		FUZZ_TRUE(f, text_trim(issue->snippet).n == 0 ||
+		FUZZ_TRUE(f, text_trim(issue->snippet).n == 0 || issue->is_ambiguous ||
 				     str_find(draft, issue->snippet, 0) < 0 ||
 				     str_eq(there, issue->snippet));
 		FUZZ_TRUE(f, !issue->source.p || (str_is(issue->source, "terms") &&

@@ -58,9 +58,13 @@ static inline void edit_check_spans(struct fuzz *f, const struct refinement *ref
 
 	for (const struct issue *issue = refinement->issue;
 	     issue < refinement->issue + refinement->n_issue; issue++) {
-		for (int part = 0; part < draft_parts(d) && n_quote < FLAGS_MAX; part++) {
-			const struct span in_part = span_overlap((struct span){issue->at, issue->n},
-								 draft_part(d, part));
+		const struct span only = {issue->at, issue->n};
+		const struct span *match = issue->n_match ? issue->match : &only;
+		const int n = (issue->n_match ? issue->n_match : 1) * draft_parts(d);
+
+		for (int i = 0; i < n && n_quote < FLAGS_MAX; i++) {
+			const struct span in_part = span_overlap(match[i / draft_parts(d)],
+								 draft_part(d, i % draft_parts(d)));
 			const struct span quote =
 				span_of(d->text, str_trim(span_text(d->text, in_part)));
 

@@ -48,7 +48,7 @@ PLAIN = {
     "attempt": "job_no call_no attempt_no worker_id at reason http_status latency_ms step_no seal",
     "draft": "job_no draft_no step_no from_draft_no seal n_hard_failed n_failed confidence_permille n_bytes n_changed fields",
     "critique": "job_no step_no draft_no valid score verdict seal n_issue shape n_cut n_unlisted",
-    "issue": "job_no step_no n severity at length seal",
+    "issue": "job_no step_no n severity at length seal is_ambiguous",
     "output": "job_no fields seal",
     "outcome": "job_no outcome stop_reason draft_no score n_iterations n_calls input_tokens cached_tokens output_tokens cost_micro_usd "
                "active_ms worker_id at cap stakes_rule",

@@ -88,7 +88,7 @@ const struct critique *add_critique(const struct remark remark[REMARKS_MAX])
 			.suggestion = str_c(r->suggestion ? r->suggestion : "Fix it."),
 			.category = str_c(r->category ? r->category : "fact"),
 			.severity = r->severity ? r->severity : profile.severity_threshold + 1};
-	anchor_issues(last->text, issue, n);
+	anchor_issues(arena, last->text, issue, n);
 	*c = (struct critique){.valid = true, .issue = issue, .n_issue = n, .draft_no = last->no};
 	assert_int_equal(anchor_missing(c, 1), 0);
 	return c;

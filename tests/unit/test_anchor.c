@@ -12,14 +12,15 @@
 
 #include <cmocka.h>
 
+static struct arena *arena;
+
 static const struct anchored {
 	const char *draft, *snippet;
 	int64_t at; /* -1: not found, or about the whole text */
 	const char *there;
 } found[] = {
-	/* The first exact match counts. */
 	{"It comes on Monday.", "on Monday", 9, "on Monday"},
-	{"one two one", "one", 0, "one"},
+	{"15 EUR or 5 EUR", "5 EUR", 10, "5 EUR"},
 	{"ご注文の品は12月1日に届きます。", "12月1日", 18, "12月1日"},
 	/* A later exact match wins over an earlier approximate one. */
 	{"say “no” or \"no\"", "\"no\"", 16, "\"no\""},
@@ -34,8 +35,6 @@ static const struct anchored {
 	/* Either side may be decomposed. The span ends after the whole character. */
 	{"a cafe\xCC\x81 at noon", "café", 2, "cafe\xCC\x81"},
 	{"a café at noon", "cafe\xCC\x81 at", 2, "café at"},
-	/* Of two approximate matches, the first counts. */
-	{"a  b, a\nb", "a b", 0, "a  b"},
 };
 
 static void a_snippet_is_found_as_it_is_or_nearly(void **state)
@@ -43,13 +42,63 @@ static void a_snippet_is_found_as_it_is_or_nearly(void **state)
 	for (size_t i = 0; i < sizeof(found) / sizeof(*found); i++) {
 		const struct anchored *t = &found[i];
 		struct issue issue = {.snippet = str_c(t->snippet)};
-		anchor_issues(str_c(t->draft), &issue, 1);
+		anchor_issues(arena, str_c(t->draft), &issue, 1);
 		if (issue.at != t->at ||
 		    !str_is(str_sub(str_c(t->draft), (size_t)issue.at, (size_t)issue.n), t->there))
 			fail_msg("\"%s\" in \"%s\": at %lld, %lld bytes", t->snippet, t->draft,
 				 (long long)issue.at, (long long)issue.n);
 		assert_false(issue_is_unanchored(&issue));
 	}
+}
+
+static void a_snippet_that_occurs_twice_has_no_span(void **state)
+{
+	static const struct {
+		const char *draft, *snippet;
+		struct span match[2];
+	} twice[] = {
+		{"one two one, none", "one", {{0, 3}, {8, 3}}},
+		{"15 EUR, 25 EUR", "5 EUR", {{1, 5}, {9, 5}}},
+		{"no no no", "no no", {{0, 5}, {3, 5}}},
+		{"a  b, a\nb", "a b", {{0, 4}, {6, 3}}},
+	};
+
+	for (size_t i = 0; i < sizeof(twice) / sizeof(*twice); i++) {
+		struct issue issue[] = {{.snippet = str_c(twice[i].snippet)},
+					{.snippet = str_c(twice[i].snippet)}};
+
+		anchor_issues(arena, str_c(twice[i].draft), issue, 2);
+		assert_true(issue[1].is_ambiguous && !issue_is_unanchored(&issue[1]));
+		assert_int_equal(issue[1].at, -1);
+		assert_int_equal(issue[1].n_match, 2);
+		assert_memory_equal(issue[1].match, twice[i].match, sizeof(twice[i].match));
+	}
+}
+
+static struct issue anchored_in_copies(const char *first, const char *words, int n,
+				       const char *snippet)
+{
+	struct issue issue = {.snippet = str_c(snippet)};
+	struct str draft = str_c(first);
+
+	while (n-- > 0)
+		draft = arena_printf(arena, "%s %s", draft.p, words);
+	anchor_issues(arena, arena_printf(arena, "%s %s", draft.p, first), &issue, 1);
+	return issue;
+}
+
+static void a_snippet_that_occurs_too_often_is_unanchored(void **state)
+{
+	const struct issue too_many[] = {
+		anchored_in_copies("", "n/a", ANCHOR_MATCHES_MAX + 1, "n/a"),
+		anchored_in_copies("", "n/a", ANCHOR_MATCHES_MAX + 1, "n / a"),
+		anchored_in_copies("5", "15", 1000, "5"), /* the second "5" is never reached */
+	};
+
+	assert_int_equal(anchored_in_copies("", "n/a", ANCHOR_MATCHES_MAX, "n/a").n_match,
+			 ANCHOR_MATCHES_MAX);
+	for (size_t i = 0; i < sizeof(too_many) / sizeof(*too_many); i++)
+		assert_true(too_many[i].is_ambiguous && issue_is_unanchored(&too_many[i]));
 }
 
 static void a_snippet_that_is_not_found_is_unanchored(void **state)
@@ -64,7 +113,7 @@ static void a_snippet_that_is_not_found_is_unanchored(void **state)
 
 	for (size_t i = 0; i < sizeof(nowhere) / sizeof(*nowhere); i++) {
 		struct issue issue = {.snippet = str_c(nowhere[i][1])};
-		anchor_issues(str_c(nowhere[i][0]), &issue, 1);
+		anchor_issues(arena, str_c(nowhere[i][0]), &issue, 1);
 		assert_int_equal(issue.at, -1);
 		assert_true(issue_is_unanchored(&issue));
 	}
@@ -76,7 +125,7 @@ static void an_empty_snippet_is_about_the_whole(void **state)
 
 	for (size_t i = 0; i < sizeof(empty) / sizeof(*empty); i++) {
 		struct issue issue = {.snippet = str_c(empty[i])};
-		anchor_issues(STR_OF("any"), &issue, 1);
+		anchor_issues(arena, STR_OF("any"), &issue, 1);
 		assert_int_equal(issue.at, -1);
 		assert_false(issue_is_unanchored(&issue));
 	}
@@ -89,7 +138,7 @@ static void unanchored_ones_are_counted_by_their_severity(void **state)
 				{.snippet = STR("any"), .severity = 5}};
 	struct critique critique = {.valid = true, .issue = issue, .n_issue = 3};
 
-	anchor_issues(STR_OF("any"), issue, 3);
+	anchor_issues(arena, STR_OF("any"), issue, 3);
 	assert_int_equal(anchor_missing(&critique, 3), 1);
 	assert_int_equal(anchor_missing(&critique, 2), 2);
 }
@@ -110,11 +159,17 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_snippet_is_found_as_it_is_or_nearly),
+		cmocka_unit_test(a_snippet_that_occurs_twice_has_no_span),
+		cmocka_unit_test(a_snippet_that_occurs_too_often_is_unanchored),
 		cmocka_unit_test(a_snippet_that_is_not_found_is_unanchored),
 		cmocka_unit_test(an_empty_snippet_is_about_the_whole),
 		cmocka_unit_test(unanchored_ones_are_counted_by_their_severity),
 		cmocka_unit_test(the_fix_of_a_word_is_about_its_sentence),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	arena = arena_new();
+	const int n_failed = cmocka_run_group_tests(tests, NULL, NULL);
+
+	arena_free(arena);
+	return n_failed;
 }

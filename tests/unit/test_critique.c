@@ -133,10 +133,11 @@ static struct issue issue_about(const char *snippet)
 	return c.issue[0];
 }
 
-static void a_snippet_is_placed_where_it_first_stands_exactly(void **state)
+static void a_snippet_is_placed_only_if_it_occurs_once(void **state)
 {
-	assert_int_equal(issue_about("on Friday").at, 9);
-	assert_int_equal(issue_about("on Friday").n, 9);
+	assert_int_equal(issue_about("on Friday").at, -1);
+	assert_int_equal(issue_about("on Friday").n_match, 2);
+	assert_int_equal(issue_about("It").at, 0);
 	assert_int_equal(issue_about("on friday").at, -1);
 	assert_int_equal(issue_about("on friday").n, 0);
 	assert_int_equal(issue_about("").at, -1);
@@ -583,7 +584,7 @@ int main(void)
 		T(a_pass_is_read),
 		T(a_fail_is_read_in_any_order_and_without_reasons),
 		T(a_contradiction_is_read_as_it_stands),
-		T(a_snippet_is_placed_where_it_first_stands_exactly),
+		T(a_snippet_is_placed_only_if_it_occurs_once),
 		T(an_unknown_member_is_invalid_at_any_level),
 		T(an_unknown_member_of_an_account_is_invalid),
 		T(only_a_closing_fence_may_follow_the_object),

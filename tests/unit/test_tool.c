@@ -112,8 +112,9 @@ static void findings_are_issues(void **state)
 	assert_true(str_is(c.issue[0].category, "tool:sums"));
 	assert_true(str_is(c.issue[0].suggestion, "it is 36"));
 	assert_true(str_is(c.issue[0].snippet, "38"));
-	assert_int_equal(c.issue[0].at, 9); /* the first of two */
-	assert_int_equal(c.issue[0].n, 2);
+	assert_int_equal(c.issue[0].at, -1);
+	assert_int_equal(c.issue[0].n_match, 2);
+	assert_int_equal(c.issue[0].match[0].at, 9);
 	assert_true(str_is(c.issue[1].category, "tool:sums/style"));
 	assert_int_equal(c.issue[1].at, -1);
 	assert_int_equal(c.issue[2].at, -1); /* not in the draft, so about the whole text */

@@ -58,6 +58,8 @@ static void run_length(struct arena *a, const void *args, const struct job_spec 
 
 	if (!is_short && n <= length->max)
 		return;
+	if (!is_short)
+		out->cut_permille = 1000 - 1000 * length->max / n;
 	buf_number(&detail, n);
 	buf_printf(&detail, " %s, %s ", n == 1 ? unit->one : unit->many,
 		   is_short ? "at least" : "at most");

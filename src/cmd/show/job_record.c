@@ -107,7 +107,7 @@ static const char record_sql[] =
 	"      and s.step_no = c.step_no and role = 'tool') as tool, "
 	"    (select coalesce(json_agg(i order by n), '[]') from ( "
 	"      select n, category, severity, at, length, snippet, suggestion, source, "
-	"        invalid_citation "
+	"        invalid_citation, is_ambiguous "
 	"      from draftmill.issue where job_no = c.job_no and step_no = c.step_no) i) as issues "
 	"  from draftmill.critique c where job_no = $1::bigint) x), "
 	"'comparisons', (select coalesce(json_agg(x order by step_no), '[]') from ( "

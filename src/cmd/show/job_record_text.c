@@ -376,9 +376,12 @@ static void put_issue(struct terminal *term, const struct json *issue)
 	terminal_fill(term, issue,
 		      "    Issue: [{category}, ]severity {severity}[, source {source}]"
 		      "[, cites unknown source {invalid_citation}]\n");
-	terminal_fill(term, issue,
-		      member_int(issue, "at") >= 0 ? "[      \"{snippet}\"\n]"
-						   : "[      \"{snippet}\" (not in the draft)\n]");
+	if (member_bool(issue, "is_ambiguous"))
+		terminal_fill(term, issue, "[      \"{snippet}\" (occurs more than once)\n]");
+	else if (member_int(issue, "at") < 0)
+		terminal_fill(term, issue, "[      \"{snippet}\" (not in the draft)\n]");
+	else
+		terminal_fill(term, issue, "[      \"{snippet}\"\n]");
 	terminal_fill(term, issue, "[      -> {suggestion}\n]");
 }
 

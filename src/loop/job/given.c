@@ -80,7 +80,7 @@ enum dead_reason given_bind(const struct job *job, const struct profile *profile
 	const struct draft draft = given_draft(a, job, profile);
 	const struct answer text = answer_of_draft(&draft);
 	const struct draft_defect defect = output_find_defect(a, profile, job, &text);
-	const int n = given_issues(job, draft.text, issue);
+	const int n = given_issues(a, job, draft.text, issue);
 
 	if (defect.field.p)
 		reason = ERR_SET(
@@ -89,9 +89,10 @@ enum dead_reason given_bind(const struct job *job, const struct profile *profile
 	for (int i = 0; i < n && reason == DEAD_NONE; i++)
 		if (issue_is_unanchored(&issue[i]))
 			reason = ERR_SET(err, DEAD_out_of_range,
-					 "issues[%d].snippet: is not in the draft; quote the "
-					 "draft exactly, or omit the snippet",
-					 i);
+					 "issues[%d].snippet: %s, or omit the snippet", i,
+					 issue[i].is_ambiguous
+						 ? "occurs too often in the draft; quote more words"
+						 : "is not in the draft; quote the draft exactly");
 	arena_free(a);
 	return reason;
 }
@@ -112,7 +113,7 @@ struct draft given_draft(struct arena *a, const struct job *job, const struct pr
 	return draft_of_answer(&joined);
 }
 
-int given_issues(const struct job *job, struct str draft, struct issue *out)
+int given_issues(struct arena *a, const struct job *job, struct str draft, struct issue *out)
 {
 	int n = 0;
 
@@ -122,6 +123,6 @@ int given_issues(const struct job *job, struct str draft, struct issue *out)
 						  .snippet = job->issue[i].snippet,
 						  .suggestion = job->issue[i].suggestion,
 						  .severity = ISSUE_SEVERITY_MAX};
-	anchor_issues(draft, out, n);
+	anchor_issues(a, draft, out, n);
 	return n;
 }

@@ -27,7 +27,7 @@ enum dead_reason given_bind(const struct job *, const struct profile *, struct e
 struct draft given_draft(struct arena *a, const struct job *, const struct profile *);
 
 /* Writes the open issues with their spans in @draft to @out, and returns their number. @out must
- * have space for all of the job's issues. They borrow from the job. */
-int given_issues(const struct job *, struct str draft, struct issue *out);
+ * have space for all of the job's issues. They borrow from the job and from @a. */
+int given_issues(struct arena *a, const struct job *, struct str draft, struct issue *out);
 
 #endif

@@ -50,12 +50,12 @@ static void say_draft(const struct profile *profile, enum role role, bool delimi
 static void say_edits(bool delimiters, enum language language, struct buf *out)
 {
 	SAY("In the draft, span 1 is enclosed in <1-NONCE> and </1-NONCE>, and so on. Return one "
-	    "edit per span, containing only the replacement text for that span. The surrounding "
+	    "edit per wrong span, containing only the replacement text for it. The surrounding "
 	    "text is kept, so do not repeat it. The resulting sentence must read naturally. An "
 	    "empty edit deletes the span.\n",
-	    "草稿では、箇所 1 を <1-NONCE> と </1-NONCE> で囲んであります（2 以降も同様）。箇所ごとに、"
-	    "その箇所だけの新しい語句を一つ返すこと。前後の語句は残るので繰り返さず、文が自然につながる"
-	    "ようにすること。空にするとその箇所は削除されます。\n");
+	    "草稿では、箇所 1 を <1-NONCE> と </1-NONCE> で囲んであります（2 以降も同様）。誤りのある"
+	    "箇所ごとに、その箇所だけの新しい語句を一つ返すこと。前後の語句は残るので繰り返さず、"
+	    "文が自然につながるようにすること。空にするとその箇所は削除されます。\n");
 	SAY("Examples\n"
 	    "- \"on Monday\", issue \"The source says Tuesday.\": the edit is \"on Tuesday\".\n"
 	    "- \"Be on time for once.\", issue \"Rude.\": the edit is \"Please be on time.\"\n"
@@ -126,11 +126,15 @@ static void say_issues(const struct profile *profile, enum language language, st
 		return;
 	}
 	SAY("- snippet: the words that are wrong, copied exactly from the draft. Only these "
-	    "words can be changed. Quote a passage whenever possible; if something is missing, "
-	    "quote the sentence where it belongs. Leave it empty only if the whole text must be "
-	    "rewritten.\n",
+	    "words can be changed. If they also occur where they are right, quote enough of the "
+	    "sentence or table row to be unique. If the same error stands in several places, "
+	    "report it once, with only the words that they share. Quote a passage whenever "
+	    "possible; if something is missing, quote the sentence where it belongs. Leave it "
+	    "empty only if the whole text must be rewritten.\n",
 	    "- snippet: 誤りのある語句を、草稿から一字も変えずに写したもの。修正できるのはこの語句だけ"
-	    "です。該当箇所があれば必ず引用し、欠落の場合は、加えるべき位置の文を引用すること。全文の"
+	    "です。同じ語句が正しく使われた箇所もある場合は、一か所に定まるよう文や表の行を長めに引用する"
+	    "こと。同じ誤りが複数の箇所にある場合は、共通する語句だけを引用して一件にまとめること。"
+	    "該当箇所があれば必ず引用し、欠落の場合は、加えるべき位置の文を引用すること。全文の"
 	    "書き直しが必要な場合に限り、空にすること。\n");
 	if (profile->cite_sources)
 		SAY("- source: the id of the source that proves the error, without brackets. "

@@ -8,6 +8,7 @@
 #include "loop/prompt.h"
 
 #include "figure_lists.h"
+#include "loop/anchor.h"
 #include "loop/refinement.h"
 
 #include <inttypes.h>
@@ -231,10 +232,11 @@ static void put_parts(struct rendering *r, const struct draft *draft,
 			if (span->flag->part != part)
 				continue;
 			buf_str(r->out, span_text(draft->text, span_between(done, span->range.at)));
-			if (span->edit.p)
-				buf_str(r->out, span->edit);
-			else
+			if (span->is_open)
 				put_span(r, i, span_text(draft->text, span->range));
+			else
+				buf_str(r->out, span->edit.p ? span->edit
+							     : span_text(draft->text, span->range));
 			done = span_end(span->range);
 		}
 		buf_str(r->out, span_text(draft->text, span_between(done, span_end(all))));
@@ -352,6 +354,58 @@ static void put_checks(struct rendering *r)
 	}
 }
 
+/* Lists span @i with its issues, unless it is only a match of ambiguous snippets. */
+static void put_wrong_span(struct rendering *r, const struct refinement *refinement, int i)
+{
+	const struct edit_span *span = &refinement->span[i];
+	const struct str text = refinement->draft->text;
+	const struct issue *last = NULL;
+
+	for (const struct flagged *flag = span->flag; flag < span->flag + span->n_flag; flag++) {
+		if (flag->issue == last || flag->issue->n_match > 0)
+			continue;
+		if (!last)
+			buf_printf(r->out, "%sspan %d is wrong: \"%.*s\"", r->n_item++ ? "\n" : "",
+				   i + 1, STR_ARG(span_text(text, span->range)));
+		last = flag->issue;
+		begin_item(r);
+		put_suggestion(r, flag->issue);
+		/* Without this hint the model drops the other words of the span. */
+		if (flag->span.n < span->range.n)
+			buf_printf(r->out, "\n  applies only to: %.*s",
+				   STR_ARG(span_text(text, flag->span)));
+	}
+}
+
+/* Lists the open spans that match the ambiguous snippet of @issue, and then its issues. */
+static void put_optional_spans(struct rendering *r, const struct refinement *refinement,
+			       const struct issue *issue)
+{
+	const struct str text = refinement->draft->text;
+	int n = 0;
+
+	for (int i = 0; i < refinement->n_span; i++) {
+		const struct edit_span *span = &refinement->span[i];
+		int k = 0;
+
+		while (k < span->n_flag && span->flag[k].issue != issue)
+			k++;
+		if (!span->is_open || k == span->n_flag)
+			continue;
+		if (n++ == 0)
+			buf_printf(r->out, "%s\"%.*s\" is wrong in one or more of these spans:",
+				   r->n_item++ ? "\n" : "", STR_ARG(issue->snippet));
+		buf_printf(r->out, "\n  span %d, in: %.*s", i + 1,
+			   STR_ARG(span_text(text, anchor_context(text, span->range))));
+	}
+	for (int i = 0; n > 0 && i < refinement->n_issue; i++) {
+		if (refinement_shares_spans(issue, &refinement->issue[i])) {
+			begin_item(r);
+			put_suggestion(r, &refinement->issue[i]);
+		}
+	}
+}
+
 /* For a rewrite, all issues. For edits, each open span with its issues. */
 static void put_issues(struct rendering *r)
 {
@@ -362,26 +416,14 @@ static void put_issues(struct rendering *r)
 		return;
 	}
 	open_fence(r);
-	for (int i = 0; refinement->whole && i < refinement->n_issue; i++)
-		put_issue(r, &refinement->issue[i]);
-	for (int i = 0; !refinement->whole && i < refinement->n_span; i++) {
-		const struct edit_span *span = &refinement->span[i];
-
-		if (span->edit.p)
-			continue;
-		buf_printf(r->out, "%sspan %d is wrong: \"%.*s\"", r->n_item++ ? "\n" : "", i + 1,
-			   STR_ARG(span_text(refinement->draft->text, span->range)));
-		for (int k = 0; k < span->n_flag; k++) {
-			if (k > 0 && span->flag[k].issue == span->flag[k - 1].issue)
-				continue;
-			begin_item(r);
-			put_suggestion(r, span->flag[k].issue);
-			/* Without this hint the model drops the other words of the span. */
-			if (span->flag[k].span.n < span->range.n)
-				buf_printf(r->out, "\n  applies only to: %.*s",
-					   STR_ARG(span_text(refinement->draft->text,
-							     span->flag[k].span)));
-		}
+	for (int i = 0; !refinement->whole && i < refinement->n_span; i++)
+		if (refinement->span[i].is_open)
+			put_wrong_span(r, refinement, i);
+	for (int i = 0; i < refinement->n_issue; i++) {
+		if (refinement->whole)
+			put_issue(r, &refinement->issue[i]);
+		else if (refinement->issue[i].n_match > 0)
+			put_optional_spans(r, refinement, &refinement->issue[i]);
 	}
 	close_fence(r);
 }
@@ -440,6 +482,24 @@ static void put_lost_figures(struct rendering *r)
 	buf_putc(r->out, '\n');
 }
 
+static void put_optional_rule(struct rendering *r)
+{
+	const struct refinement *refinement = r->history->refinement;
+	bool has_optional = false;
+
+	for (int i = 0; i < refinement->n_span; i++)
+		for (int k = 0; refinement->span[i].is_open && k < refinement->span[i].n_flag; k++)
+			has_optional =
+				has_optional || refinement->span[i].flag[k].issue->n_match > 0;
+	if (has_optional)
+		say(r,
+		    "Where the same words are in several spans, edit every span that has the "
+		    "error which the issues describe. The others are correct: leave them out of "
+		    "your response.\n",
+		    "同じ語句が複数の箇所にある場合は、指摘された誤りのある箇所をすべて直してください。"
+		    "それ以外の箇所は正しいので、返答に含めないでください。\n");
+}
+
 static void put_defects(struct rendering *r)
 {
 	static const char *const sentence[N_DEFECTS][N_LANGUAGES] = {
@@ -449,15 +509,20 @@ static void put_defects(struct rendering *r)
 				   "前回の返答は、空であったか、指定の形式に合いませんでした。"},
 		[DEFECT_UNACTIONABLE] =
 			{"Your last response did not pass the draft, but listed no serious issue "
-			 "with an exact quote from the draft. Ratings, issues and verdict must "
-			 "agree.",
-			 "前回の返答は合格ではないのに、草稿を正確に引用した重大な指摘がありません"
+			 "with an exact quote that occurs once in the draft. Ratings, issues and "
+			 "verdict must agree.",
+			 "前回の返答は合格ではないのに、草稿の一か所を正確に引用した重大な指摘がありません"
 			 "でした。ratings、指摘、判定を一致させてください。"},
 		[DEFECT_UNCHANGED] =
 			{"Your last response left flagged text unchanged. Use different wording.",
 			 "前回の返答では、誤りのある語句が変わっていません。別の語句にしてください。"},
 		[DEFECT_CHECK] = {"Your last response violated this constraint:",
 				  "前回の返答は、次の条件に違反しました。"},
+		[DEFECT_SHORTENED] =
+			{"Your last response dropped most of the draft. Return the complete text, "
+			 "including everything that no issue is about.",
+			 "前回の返答では、草稿の大半が失われていました。指摘に関わらない部分も含めて、全文を"
+			 "返してください。"},
 	};
 	const struct defects *defects = &r->call->defects;
 
@@ -469,6 +534,15 @@ static void put_defects(struct rendering *r)
 			put_fenced(r, defects->detail[kind]);
 			buf_putc(r->out, '\n');
 		}
+	}
+	if (defects->kinds & DEFECT(DEFECT_SHORTENED).kinds &&
+	    refinement_has_request(r->history->refinement)) {
+		say(r,
+		    "There is one exception. If an issue explicitly asks you to cut that much, "
+		    "return the short text again, with this as its first line: ",
+		    "例外として、指摘がそれほどの短縮を明確に求めている場合に限り、短い文章をもう一度返し、"
+		    "その一行目に次のとおり書いてください: ");
+		buf_printf(r->out, ANSWER_SHORTENED "%s\n", r->call->nonce.text);
 	}
 }
 
@@ -482,7 +556,7 @@ static void put_delimiters(struct rendering *r)
 	say(r, "Respond in this format:\n", "次の形で返答してください。\n");
 	if (r->call->want == WANT_EDITS) {
 		for (int i = 0; i < refinement->n_span; i++) {
-			if (refinement->span[i].edit.p)
+			if (!refinement->span[i].is_open)
 				continue;
 			put_span(r, i, STR_OF(FORMAT_PLACEHOLDER));
 			buf_putc(r->out, '\n');
@@ -682,8 +756,10 @@ void prompt_write(const struct history *history, const struct call *call, struct
 	buf_puts(r.out, str_ends(buf_view(r.out), STR_OF("\n")) ? "" : "\n");
 	put_language(&r);
 	if (call->want == WANT_EDITS)
-		say(&r, "Return the corrected text for each span, not the original text.\n",
-		    "箇所ごとに、誤った語句ではなく、直した語句を返してください。\n");
+		say(&r, "Return the corrected text for each wrong span, not the original text.\n",
+		    "誤りのある箇所ごとに、誤った語句ではなく、直した語句を返してください。\n");
+	if (call->want == WANT_EDITS)
+		put_optional_rule(&r);
 	if (call->want == WANT_CRITIQUE && r.draft && r.draft->n_lost > 0)
 		put_lost_figures(&r);
 	if (with_figures)

@@ -235,7 +235,7 @@ static void put_issue(struct json_out *o, const struct issue *issue)
 	json_put_str(o, "suggestion", issue->suggestion);
 	event_put_optional(o, "source", issue->source);
 	event_put_optional(o, "invalid_citation", issue->invalid_citation);
-	json_put_bool(o, "anchored", issue->at >= 0);
+	json_put_bool(o, "anchored", issue->at >= 0 || issue->is_ambiguous);
 	json_close(o, '}');
 }
 

@@ -157,7 +157,8 @@ static const struct issue_row *make_issue_rows(const struct history *history, in
 					    .snippet = issue->snippet,
 					    .suggestion = issue->suggestion,
 					    .source = issue->source,
-					    .invalid_citation = issue->invalid_citation};
+					    .invalid_citation = issue->invalid_citation,
+					    .is_ambiguous = issue->is_ambiguous};
 		row_seal(&issue_table, &row[n], history->job->salt, row[n].seal);
 	}
 	return row;

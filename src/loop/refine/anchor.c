@@ -6,7 +6,12 @@
 
 #include "base/text.h"
 
-enum { SENTENCE_BYTES_MAX = 500, LOOSE_BYTES_MAX = 4000 };
+enum {
+	SENTENCE_BYTES_MAX = 500,
+	LINE_BYTES_MAX = 400,
+	LOOSE_BYTES_MAX = 4000,
+	SEARCHED_MAX = 4 * ANCHOR_MATCHES_MAX, /* matches of a snippet, including those in words */
+};
 
 /* Folding replaces each of these quotation marks and dashes with QUOTE. */
 static const char QUOTE = '\'';
@@ -43,53 +48,103 @@ static struct str fold(struct arena *a, struct str text)
 	return (struct str){out, n};
 }
 
-/* Both strings are folded. If the snippet matches only without its outer quotes, strips them. */
-static int64_t find_loosely(struct str draft, struct str *snippet)
+/* Finds up to SEARCHED_MAX matches, which may overlap, and returns their number. */
+static int find_all(struct str text, struct str snippet, struct span *match)
 {
-	int64_t at = str_find(draft, *snippet, 0);
+	int n = 0;
 
-	if (at >= 0 || snippet->n < strlen("'x'") || snippet->p[0] != QUOTE ||
-	    snippet->p[snippet->n - 1] != QUOTE)
-		return at;
-	*snippet = str_sub(*snippet, 1, snippet->n - 2);
-	return str_find(draft, *snippet, 0);
+	for (int64_t at = -1;
+	     n < SEARCHED_MAX && (at = str_find(text, snippet, (size_t)(at + 1))) >= 0;)
+		match[n++] = (struct span){at, (int64_t)snippet.n};
+	return n;
+}
+
+/* A search that was cut short is not narrowed to whole words, because more of them may follow. */
+static int find_exactly(struct str draft, struct str snippet, struct span *match)
+{
+	const int n = find_all(draft, snippet, match);
+	int n_words = 0;
+
+	for (int i = 0; n < SEARCHED_MAX && i < n; i++)
+		if (!text_in_word(draft, (size_t)match[i].at) &&
+		    !text_in_word(draft, (size_t)span_end(match[i])))
+			match[n_words++] = match[i];
+	return n_words ? n_words : n;
+}
+
+/* Both strings are folded. The snippet may match only without its outer quotes. */
+static int find_loosely(struct str draft, struct str snippet, struct span *match)
+{
+	const int n = find_all(draft, snippet, match);
+
+	if (n > 0 || snippet.n < strlen("'x'") || snippet.p[0] != QUOTE ||
+	    snippet.p[snippet.n - 1] != QUOTE)
+		return n;
+	return find_all(draft, str_sub(snippet, 1, snippet.n - 2), match);
+}
+
+static void set_matches(struct arena *a, struct issue *issue, const struct span *match, int n)
+{
+	issue->at = n == 1 ? match->at : -1;
+	issue->n = n == 1 ? match->n : 0;
+	issue->is_ambiguous = n > 1;
+	issue->n_match = n > 1 && n <= ANCHOR_MATCHES_MAX ? n : 0;
+	issue->match = NULL;
+	if (issue->n_match)
+		issue->match =
+			memcpy(arena_array(a, struct span, n), match, (size_t)n * sizeof(*match));
 }
 
 bool issue_is_unanchored(const struct issue *issue)
 {
-	return issue->at < 0 && text_trim(issue->snippet).n > 0;
+	return issue->at < 0 && issue->n_match == 0 && text_trim(issue->snippet).n > 0;
 }
 
 static bool wants_loose_search(const struct issue *issue)
 {
-	return issue->snippet.n <= LOOSE_BYTES_MAX && issue_is_unanchored(issue);
+	return issue->snippet.n <= LOOSE_BYTES_MAX && !issue->is_ambiguous &&
+	       issue_is_unanchored(issue);
 }
 
-static void anchor_loosely(struct str draft, struct issue *issue, int n)
+/* The matches of all issues are mapped back in one pass over the draft. */
+static void anchor_loosely(struct arena *a, struct str draft, struct issue *issue, int n)
 {
 	struct arena *scratch = arena_new();
-	struct span *span = arena_array(scratch, struct span, n);
-	struct issue **found = arena_array(scratch, struct issue *, n);
+	struct span *match = arena_array(scratch, struct span, n * SEARCHED_MAX);
+	int *n_match = arena_array(scratch, int, n), n_all = 0;
 	const struct str folded = fold(scratch, draft);
-	int n_found = 0;
 
 	for (int i = 0; i < n; i++) {
 		if (!wants_loose_search(&issue[i]))
 			continue;
-		struct str snippet = fold(scratch, issue[i].snippet);
-		const int64_t at = find_loosely(folded, &snippet);
-		if (at < 0)
-			continue;
-		span[n_found] = (struct span){at, (int64_t)snippet.n};
-		found[n_found++] = &issue[i];
+		const int n_found =
+			find_loosely(folded, fold(scratch, issue[i].snippet), &match[n_all]);
+
+		issue[i].is_ambiguous = n_found > ANCHOR_MATCHES_MAX;
+		n_match[i] = issue[i].is_ambiguous ? 0 : n_found;
+		n_all += n_match[i];
 	}
-	if (text_unfold(draft, folded, fold, SIZE_MAX, span, n_found)) {
-		for (int i = 0; i < n_found; i++) {
-			found[i]->at = span[i].at;
-			found[i]->n = span[i].n;
-		}
-	}
+	if (text_unfold(draft, folded, fold, SIZE_MAX, match, n_all))
+		for (int i = 0; i < n; match += n_match[i++])
+			if (n_match[i] > 0)
+				set_matches(a, &issue[i], match, n_match[i]);
 	arena_free(scratch);
+}
+
+void anchor_issues(struct arena *a, struct str draft, struct issue *issue, int n)
+{
+	bool loosely = false;
+
+	for (int i = 0; i < n; i++) {
+		struct span match[SEARCHED_MAX];
+		const bool blank = text_trim(issue[i].snippet).n == 0;
+
+		set_matches(a, &issue[i], match,
+			    blank ? 0 : find_exactly(draft, issue[i].snippet, match));
+		loosely = loosely || wants_loose_search(&issue[i]);
+	}
+	if (loosely)
+		anchor_loosely(a, draft, issue, n);
 }
 
 struct span anchor_sentence(struct str text, struct span span)
@@ -108,6 +163,19 @@ struct span anchor_sentence(struct str text, struct span span)
 	return (struct span){sentence.p - text.p, (int64_t)sentence.n};
 }
 
+struct span anchor_context(struct str text, struct span span)
+{
+	int64_t from = span.at, to = span_end(span);
+
+	while (from > 0 && text.p[from - 1] != '\n' && to - from <= LINE_BYTES_MAX)
+		from--;
+	while (to < (int64_t)text.n && text.p[to] != '\n' && to - from <= LINE_BYTES_MAX)
+		to++;
+	if (to - from > LINE_BYTES_MAX)
+		return anchor_sentence(text, span);
+	return span_of(text, str_trim(span_text(text, span_between(from, to))));
+}
+
 int anchor_missing(const struct critique *c, int64_t severity)
 {
 	int n = 0;
@@ -115,34 +183,4 @@ int anchor_missing(const struct critique *c, int64_t severity)
 	for (int i = 0; i < c->n_issue; i++)
 		n += c->issue[i].severity >= severity && issue_is_unanchored(&c->issue[i]);
 	return n;
-}
-
-/* Prefers whole words, so "5 EUR" matches the end of "15 EUR" only as a last resort. */
-static int64_t find_exactly(struct str draft, struct str snippet)
-{
-	enum { TRIES_MAX = 32 };
-	const int64_t first = str_find(draft, snippet, 0);
-	int64_t at = first;
-
-	for (int i = 0; at >= 0 && i < TRIES_MAX; i++) {
-		if (!text_in_word(draft, (size_t)at) &&
-		    !text_in_word(draft, (size_t)at + snippet.n))
-			return at;
-		at = str_find(draft, snippet, (size_t)at + snippet.n);
-	}
-	return first;
-}
-
-void anchor_issues(struct str draft, struct issue *issue, int n)
-{
-	bool loosely = false;
-
-	for (int i = 0; i < n; i++) {
-		const bool blank = text_trim(issue[i].snippet).n == 0;
-		issue[i].at = blank ? -1 : find_exactly(draft, issue[i].snippet);
-		issue[i].n = issue[i].at < 0 ? 0 : (int64_t)issue[i].snippet.n;
-		loosely = loosely || wants_loose_search(&issue[i]);
-	}
-	if (loosely)
-		anchor_loosely(draft, issue, n);
 }

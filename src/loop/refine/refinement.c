@@ -6,8 +6,8 @@
  * result.
  *
  * An edit is rejected if it changes nothing. All edits in a response are rejected if they leave a
- * field blank or break a hard check. Spans without an accepted edit stay open for the repeated
- * call.
+ * field blank, drop most of a document or break a hard check. Spans that still need an edit stay
+ * open for the repeated call.
  */
 #include "loop/refinement.h"
 
@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-enum { SPANS_WORK_MAX = CHECK_WORK_MAX / 4, REPEATED_WORDS_MAX = 4 };
+enum { SPANS_WORK_MAX = CHECK_WORK_MAX / 4, REPEATED_WORDS_MAX = 4, DOCUMENT_WORDS_MIN = 100 };
 
 /* ---- the spans ---- */
 
@@ -33,6 +33,47 @@ static void add_flag(struct flags *all, struct flagged flag)
 		all->flag[all->n++] = flag;
 }
 
+/* Flags the words of @quoted that are in part @i of the draft. */
+static void flag_quote(const struct draft *draft, int i, const struct issue *issue,
+		       struct span quoted, struct flags *all)
+{
+	const struct span part = draft_part(draft, i);
+	const struct span here = span_overlap(quoted, part);
+
+	if (here.n == 0)
+		return;
+	const struct span quote = span_of(draft->text, str_trim(span_text(draft->text, here)));
+	struct span span = quote;
+
+	if (issue->is_about_figure) { /* the claim around it may have to go too */
+		span = anchor_sentence(span_text(draft->text, part),
+				       (struct span){quote.at - part.at, quote.n});
+		span.at += part.at;
+	}
+	add_flag(all, (struct flagged){span, quote, issue, i});
+}
+
+bool refinement_shares_spans(const struct issue *a, const struct issue *b)
+{
+	return a->n_match > 0 && b->n_match > 0 && str_eq(a->snippet, b->snippet);
+}
+
+/* Flags all matches of issue[@no] or none, because the one that it means could be left out. */
+static void flag_matches(const struct draft *draft, const struct issue *issue, int no,
+			 struct flags *all)
+{
+	const int n_before = all->n;
+
+	for (int i = 0; i < no; i++)
+		if (refinement_shares_spans(&issue[i], &issue[no]))
+			return;
+	for (int i = 0; i < issue[no].n_match; i++)
+		for (int part = 0; part < draft_parts(draft); part++)
+			flag_quote(draft, part, &issue[no], issue[no].match[i], all);
+	if (all->n == FLAGS_MAX && n_before > 0)
+		all->n = n_before;
+}
+
 /* Flags the text that @issue refers to in part @i of the draft. */
 static void flag_issue(const struct job *job, const struct draft *draft, int i,
 		       const struct issue *issue, struct flags *all)
@@ -45,18 +86,9 @@ static void flag_issue(const struct job *job, const struct draft *draft, int i,
 
 	if (about.at < 0 || (issue->failed && !issue->failed->local && here.n == part.n)) {
 		add_flag(all, (struct flagged){part, {0, 0}, issue, i});
-	} else if (here.n > 0 && !issue->failed) {
-		const struct span quote =
-			span_of(draft->text, str_trim(span_text(draft->text, here)));
-
-		struct span span = quote;
-
-		if (issue->is_about_figure) { /* the claim around it may have to go too */
-			span = anchor_sentence(text, (struct span){quote.at - part.at, quote.n});
-			span.at += part.at;
-		}
-		add_flag(all, (struct flagged){span, quote, issue, i});
-	} else if (issue->failed) {
+	} else if (!issue->failed) {
+		flag_quote(draft, i, issue, about, all);
+	} else {
 		struct span found[CHECK_SPANS_MAX];
 		const bool applies_here = !issue->failed->check->field.p ||
 					  str_eq(issue->failed->check->field, draft->field[i].name);
@@ -100,6 +132,10 @@ struct refinement *refinement_plan(const struct history *history, int draft_no,
 	for (int i = 0; i < n; i++) {
 		const int n_before = all.n;
 
+		if (issue[i].n_match > 0) {
+			flag_matches(draft, issue, i, &all);
+			continue;
+		}
 		for (int part = 0; part < draft_parts(draft); part++)
 			flag_issue(history->job, draft, part, &issue[i], &all);
 		/* A check can fail on whitespace alone; in that case flag the whole text. */
@@ -126,7 +162,8 @@ struct refinement *refinement_plan(const struct history *history, int draft_no,
 
 		if (!last || span.at >= span_end(last->range)) {
 			last = &refinement->span[refinement->n_span++];
-			*last = (struct edit_span){.range = span, .flag = &flag[i]};
+			*last = (struct edit_span){
+				.range = span, .flag = &flag[i], .is_open = true};
 		} else if (span_end(span) > span_end(last->range)) {
 			last->range.n = span_end(span) - last->range.at;
 		}
@@ -304,6 +341,10 @@ static struct str without_repeat(struct str text, struct span context, struct sp
 	const struct str after =
 		str_trim(span_text(text, span_between(span_end(span), span_end(context))));
 
+	/* A whole table row may have only a "|" on one side. */
+	if (str_starts(before, "|") && edit.n >= before.n + after.n &&
+	    str_common_head(edit, before) == before.n && str_ends(edit, after))
+		return str_trim(str_sub(edit, before.n, edit.n - before.n - after.n));
 	if (str_common_head(edit, before) == before.n && str_common_head(old, before) < before.n &&
 	    text_words(before) > 0 && !text_in_word(edit, before.n) &&
 	    !text_is_among(text_at(edit, before.n), "'’-"))
@@ -344,15 +385,15 @@ static struct str with_leading_space(struct arena *a, struct str old, struct str
 	return edit;
 }
 
-/* Reads one edit for each span. */
+/* Reads one edit for each span. A rewrite is also stored in *whole. */
 static bool read_edits(const struct history *history, const struct refinement *refinement,
-		       const struct call *call, struct str response, struct str *edit)
+		       const struct call *call, struct str response, struct str *edit,
+		       struct answer *whole)
 {
 	const struct draft *draft = refinement->draft;
-	struct answer whole;
 
 	if (refinement->whole
-		    ? !answer_read(history, call, response, &whole)
+		    ? !answer_read(history, call, response, whole)
 		    : !answer_read_edits(history, call, response, edit, refinement->n_span))
 		return false;
 	for (int i = 0; i < refinement->n_span; i++) {
@@ -360,13 +401,15 @@ static bool read_edits(const struct history *history, const struct refinement *r
 		const int part = refinement->span[i].flag->part;
 
 		if (refinement->whole) {
-			edit[i] = draft->n_field ? field_text(&whole.field[part], whole.text)
-						 : whole.text;
+			edit[i] = draft->n_field ? field_text(&whole->field[part], whole->text)
+						 : whole->text;
 		} else if (edit[i].n > 0) {
 			const struct span sentence = anchor_sentence(draft->text, span);
 
 			edit[i] =
 				without_repeat(draft->text, draft_part(draft, part), span, edit[i]);
+			edit[i] = without_repeat(draft->text, anchor_context(draft->text, span),
+						 span, edit[i]);
 			edit[i] = without_repeat(draft->text, sentence, span, edit[i]);
 			/* Only a longer edit can contain a copy: "sign in" + "in May" is fine. */
 			const int64_t more =
@@ -398,6 +441,30 @@ static int count_new(const struct refinement *refinement, const struct str *edit
 	return n;
 }
 
+static bool has_edit_for(const struct refinement *refinement, const struct str *edit,
+			 const struct issue *issue)
+{
+	for (int i = 0; i < refinement->n_span; i++)
+		for (int k = 0; edit[i].p && k < refinement->span[i].n_flag; k++)
+			if (refinement->span[i].flag[k].issue == issue)
+				return true;
+	return false;
+}
+
+/* Whether span @i still needs an edit. A rewrite is complete if it changes any part. */
+static bool stays_open(const struct refinement *refinement, const struct str *edit, int i)
+{
+	const struct edit_span *span = &refinement->span[i];
+
+	if (refinement->whole)
+		return count_new(refinement, edit) == 0;
+	for (int k = 0; !edit[i].p && k < span->n_flag; k++)
+		if (span->flag[k].issue->n_match == 0 ||
+		    !has_edit_for(refinement, edit, span->flag[k].issue))
+			return true;
+	return false;
+}
+
 static bool has_blank_part(const struct draft *draft)
 {
 	for (int i = 0; i < draft_parts(draft); i++)
@@ -417,6 +484,36 @@ static const struct check_result *broken_check(const struct draft *before,
 	return NULL;
 }
 
+/* The largest share of part @i that a failed length check asks to cut. */
+static int64_t cut_permille(const struct draft *draft, int i)
+{
+	int64_t cut = 0;
+
+	for (const struct check_result *r = draft->result; r < draft->result + draft->n_result; r++)
+		if (r->at < 0 ||
+		    span_overlap((struct span){r->at, r->n}, draft_part(draft, i)).n > 0)
+			cut = MAX(cut, r->cut_permille);
+	return cut;
+}
+
+bool refinement_drops_most(const struct draft *before, const struct draft *after)
+{
+	int64_t to_keep = 0;
+
+	for (int i = 0; i < draft_parts(before); i++)
+		to_keep += text_words(span_text(before->text, draft_part(before, i))) *
+			   (1000 - cut_permille(before, i)) / 1000;
+	return to_keep >= DOCUMENT_WORDS_MIN && 2 * text_words(after->text) < to_keep;
+}
+
+bool refinement_has_request(const struct refinement *refinement)
+{
+	for (int i = 0; i < refinement->n_issue; i++)
+		if (!refinement->issue[i].failed && !refinement->issue[i].is_about_figure)
+			return true;
+	return false;
+}
+
 struct defects refinement_apply(const struct history *history, struct refinement *refinement,
 				const struct call *call, struct str response,
 				struct refinement_result *out)
@@ -424,12 +521,13 @@ struct defects refinement_apply(const struct history *history, struct refinement
 	struct draft *next = arena_alloc(history->arena, sizeof(*next));
 	struct defects defects = {0};
 	struct str edit[FLAGS_MAX];
+	struct answer whole = {0};
 	int n_open = 0;
 
 	for (int i = 0; i < refinement->n_span; i++)
-		n_open += !refinement->span[i].edit.p;
+		n_open += refinement->span[i].is_open;
 	*out = (struct refinement_result){.n_spans = refinement->whole ? 0 : n_open};
-	if (!read_edits(history, refinement, call, response, edit)) {
+	if (!read_edits(history, refinement, call, response, edit, &whole)) {
 		out->rejected = STR_OF("format");
 		return DEFECT(DEFECT_FORMAT);
 	}
@@ -437,14 +535,16 @@ struct defects refinement_apply(const struct history *history, struct refinement
 	for (int i = 0; i < refinement->n_span; i++) {
 		const struct edit_span *p = &refinement->span[i];
 
-		if (p->edit.p || !edit[i].p ||
+		if (!p->is_open || !edit[i].p ||
 		    changes_nothing(history->arena, span_text(refinement->draft->text, p->range),
 				    edit[i]))
 			edit[i] = p->edit;
 	}
-	if (count_new(refinement, edit) < (refinement->whole ? 1 : n_open)) {
-		out->rejected = STR_OF("unchanged");
-		defects = DEFECT(DEFECT_UNCHANGED);
+	for (int i = 0; i < refinement->n_span && !defects.kinds; i++) {
+		if (stays_open(refinement, edit, i)) {
+			out->rejected = STR_OF("unchanged");
+			defects = DEFECT(DEFECT_UNCHANGED);
+		}
 	}
 
 	if (count_new(refinement, edit) == 0)
@@ -457,6 +557,13 @@ struct defects refinement_apply(const struct history *history, struct refinement
 	if (unusable.kinds) {
 		out->rejected = STR_OF("format");
 		return unusable;
+	}
+
+	const bool is_requested = whole.is_shortened && refinement_has_request(refinement);
+
+	if (refinement->whole && !is_requested && refinement_drops_most(refinement->draft, next)) {
+		out->rejected = STR_OF("shortened");
+		return DEFECT(DEFECT_SHORTENED);
 	}
 
 	history_check_draft(history, next);
@@ -476,6 +583,8 @@ struct defects refinement_apply(const struct history *history, struct refinement
 					  refinement->draft->text, next->text, &next->n_lost);
 	out->n_edits = refinement->whole ? 0 : count_new(refinement, edit);
 	for (int i = 0; i < refinement->n_span; i++)
+		refinement->span[i].is_open = stays_open(refinement, edit, i);
+	for (int i = 0; i < refinement->n_span; i++)
 		refinement->span[i].edit = edit[i];
 	refinement->result = next;
 	return defects;
@@ -487,5 +596,7 @@ const char *refinement_explain(struct str rejected)
 		return "the response has no text in the required format";
 	if (str_is(rejected, "unchanged"))
 		return "the refinement is missing or changes nothing";
+	if (str_is(rejected, "shortened"))
+		return "the rewrite drops most of the text";
 	return str_starts(rejected, "check:") ? "the refinement breaks a hard check" : NULL;
 }

@@ -55,7 +55,10 @@ void answer_join(struct arena *a, const struct profile *profile, const struct st
 		field[i] = (struct field){profile->field[i], (int64_t)all.n, (int64_t)text[i].n};
 		buf_str(&all, text[i]);
 	}
-	*out = (struct answer){arena_take(a, &all), field, profile->n_field, -1};
+	*out = (struct answer){.text = arena_take(a, &all),
+			       .field = field,
+			       .n_field = profile->n_field,
+			       .confidence_permille = -1};
 }
 
 struct str answer_spans_json(struct arena *a, const struct field *field, int n_field)
@@ -258,7 +261,8 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 	struct parser r = {
 		.history = history, .call = call, .a = history->arena, .nonce = call->nonce.text};
 	struct str text[FIELDS_MAX] = {{NULL, 0}}, rest = body;
-	bool is_whole = true;
+	const struct str shortened = arena_printf(r.a, ANSWER_SHORTENED "%s", r.nonce);
+	bool is_whole = true, is_shortened = false;
 	int n;
 	const struct str *part = format_parts(history->profile, &n);
 
@@ -270,14 +274,20 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 			(void)json_get_str(object, part[i].p, &text[i]);
 		if (uses_delimiters && !text[i].p)
 			text[i] = take_fenced(&r, &rest);
+		if (str_starts(str_trim(text[i]), shortened.p)) {
+			text[i] = str_trim(str_sub(str_trim(text[i]), shortened.n, text[i].n));
+			is_shortened = true;
+		}
 		text[i] = clean_text(&r, text[i]);
 		is_whole = is_whole && text_trim(text[i]).n > 0;
 	}
 	/* With more fences than parts, the response is ambiguous. */
 	if (rest.p != body.p && take_fenced(&r, &rest).p)
 		is_whole = false;
-	if (is_whole)
+	if (is_whole) {
 		answer_join(history->arena, history->profile, text, out);
+		out->is_shortened = is_shortened;
+	}
 	if (is_whole && format_has_confidence(history->profile, call->role))
 		out->confidence_permille = uses_delimiters
 						   ? delimited_confidence(r, body)

@@ -113,7 +113,7 @@ static void keep_issues(const struct parser *r, const struct issue *all, int n)
 		for (int i = 0; i < n && n_kept < FORMAT_ISSUES_MAX; i++)
 			if (all[i].severity == severity)
 				kept[n_kept++] = all[i];
-	anchor_issues(r->draft->text, kept, n_kept);
+	anchor_issues(r->a, r->draft->text, kept, n_kept);
 	r->out->issue = kept;
 	r->out->n_issue = n_kept;
 	r->out->n_cut = n - n_kept;

@@ -18,6 +18,7 @@ static const char history_sql[] =
 	"   and (role = 'critic' or n_issue > 0)) as is_judged,"
 	/* The last critique of the displayed draft, and each tool's findings. */
 	" (select coalesce(json_agg(json_build_object('at', i.at, 'length', length,"
+	"   'ambiguous', case when is_ambiguous then snippet end,"
 	"   'advice', suggestion) order by severity desc, step_no, n), '[]')"
 	"  from issue i where job_no = $1 and step_no in ("
 	"   select max(step_no) from critique join step using (job_no, step_no)"
