@@ -9,7 +9,9 @@ with version as materialized (
 		body::json ->> 'critique' as critique,
 		(body::json ->> 'pass_score')::int as pass_score,
 		(body::json ->> 'severity_threshold')::int as severity_threshold,
-		(body::json #>> '{limits,max_refinements}')::int + 1 as iterations
+		(body::json #>> '{limits,max_refinements}')::int + 1 as iterations,
+		body::json ->> 'mode' as mode,
+		(body::json #>> '{limits,max_repairs}')::int as repairs
 	from profile where profile_sha = sha256(convert_to(body, 'UTF8'))),
 
 -- The decisions that are pending or final.
@@ -83,6 +85,16 @@ select 'I4', job_no, null, 'critique', 'the job had more iterations than its pro
 from critique c join job j using (job_no) join version p using (profile_sha)
 where c.valid group by job_no, p.iterations
 having count(distinct c.draft_no) > p.iterations
+union all
+select 'I4', job_no, null, 'draft', 'the job had more repairs than its profile allows'
+from draft join job using (job_no) join version p using (profile_sha)
+where origin in ('repaired', 'regenerated') group by job_no, p.repairs
+having count(*) > p.repairs
+union all
+select 'I4', job_no, c.step_no, 'critique', 'a draft was critiqued although a hard check failed'
+from critique c join draft d using (job_no, draft_no)
+join job using (job_no) join version p using (profile_sha)
+where n_hard_failed > 0 and mode <> 'oneshot'
 
 -- I5: another worker adds a step only by taking the job over or ending it.
 union all

@@ -25,7 +25,6 @@ variables:
 data_subject: email
 
 limits:
-  max_refinements: 1
   max_total_tokens: 40000
   max_cost_usd: 0.30
   max_active_ms: 240000

@@ -4,7 +4,7 @@
 # Used for jobs that have no task of their own.
 task: Thank the customer for their business, and confirm which plan they have.
 
-mode: critic_refiner            # `oneshot` skips the critic; `reflect` uses one model for all roles
+mode: critic_refiner            # `repair` has no critic; `reflect` uses one model for all roles
 
 # Models are defined in draftmill.yaml. The refiner defaults to the generator's model.
 models:
@@ -28,7 +28,8 @@ data_subject: email             # identifies the person whose data `erase` remov
 
 # Per-job limits. A job can lower them but cannot raise them.
 limits:
-  max_refinements: 1            # 0 to 4; more than 2 rarely help
+  max_repairs: 2                # 0 to 4; for failed hard checks, before the critic
+  max_refinements: 2            # 0 to 4; more than 2 rarely help
   max_total_tokens: 50000       # input and output of all calls
   max_cost_usd: 0.40
   max_active_ms: 240000         # time with a call in flight, excluding queue time

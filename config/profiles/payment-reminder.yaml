@@ -80,7 +80,6 @@ stakes_rules:                   # reminders to these customers need review even 
   - {variable: tier, one_of: [enterprise], stakes: high}
 
 limits:
-  max_refinements: 1
   max_cost_usd: 0.30
   max_active_ms: 240000
 

@@ -58,6 +58,11 @@ struct check_result {
 	struct figures figures; /* set by `grounding`, whether it passes or not */
 
 	struct str for_reader[N_LANGUAGES]; /* may be absent; see check_sentence() */
+
+	/* For the model that repairs a failed draft. */
+	struct str instruction; /* what to do, in the language of the job's prompts */
+	bool needs_data;	/* the repair adds content, so it needs the job's sources */
+	int64_t distance;	/* 0 unless the type measures it; see check_distance() */
 };
 
 /* A text and the state its checks share. The caller sets the first group and zeroes the second. */
@@ -118,6 +123,11 @@ struct check_type {
 	 * names that thing for error messages, such as "a forbidden term". */
 	const char *prohibits;
 
+	/* Follows the detail in the instruction of a failed result, unless run() sets one. If this
+	 * is NULL, the rule's phrase is used. */
+	const char *remedy[N_LANGUAGES];
+	bool needs_data; /* the default for its results */
+
 	/* Optional. Shown to reviewers before the quoted spans; see check_sentence(). */
 	const char *failure_message[N_LANGUAGES];
 };
@@ -161,6 +171,12 @@ bool check_is_hard(const struct check_result *);
  * their count. This may rerun the check, which adds to *work and stops at CHECK_WORK_MAX. */
 int check_spans(const struct check_result *, const struct job_spec *, struct str text,
 		struct span part, int64_t *work, struct span span[CHECK_SPANS_MAX]);
+
+/* Estimates how many characters of @part must change for a failed check to pass; at least 1. A
+ * failure of the text as a whole, such as the wrong language, outweighs any number of spans. The
+ * arguments are those of check_spans(). */
+int64_t check_distance(const struct check_result *, const struct job_spec *, struct str text,
+		       struct span part, int64_t *work);
 
 /* Returns a message for reviewers, allocated in @a: the result's `for_reader` if set, else the
  * type's `failure_message` followed by the quoted spans, else the rule that was violated. */

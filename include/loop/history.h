@@ -12,7 +12,7 @@
 
 /* Upper bounds for one job. */
 enum {
-	LOOP_DRAFTS = CANDIDATES_MAX + REFINEMENTS_MAX,
+	LOOP_DRAFTS = CANDIDATES_MAX + REPAIRS_MAX + REFINEMENTS_MAX,
 	LOOP_CRITIQUES = 2 * ITERATIONS_MAX, /* each call may be repeated once */
 	LOOP_TOOL_RESULTS = TOOLS_MAX * LOOP_DRAFTS,
 	LOOP_COMPARISONS = 2, /* one in each order */
@@ -34,12 +34,13 @@ struct history {
 	struct comparison comparison[LOOP_COMPARISONS];
 	int n_comparison;
 	const struct choice *choice;   /* between two candidates; NULL: none was made */
-	struct refinement *refinement; /* the latest refinement (loop/refinement.h), or NULL */
-	struct str rejected[LOOP_CRITIQUES]; /* each refinement.rejected so far */
+	struct refinement *refinement; /* the latest repair or refinement, or NULL */
+	struct str rejected[LOOP_CRITIQUES + REPAIRS_MAX]; /* each refinement.rejected so far */
 	int n_rejected;
 
-	int n_iterations; /* critiques that counted: valid, and final for their draft */
-	int n_calls;	  /* including repeats */
+	int n_repairs, n_refinements; /* begun, and counted toward their limits */
+	int n_iterations;	      /* critiques that counted: valid, and final for their draft */
+	int n_calls;		      /* including repeats */
 	/* Billed usage. A failed attempt that may have been billed adds its whole reserve to
 	 * input_tokens. */
 	int64_t input_tokens, cached_tokens, output_tokens;
@@ -64,8 +65,9 @@ const struct draft *history_add_draft(struct history *, const struct draft *);
 
 /*
  * Returns the number of the draft to escalate if none passes, or -1 if there are no drafts. Drafts
- * are ranked by fewest failed hard checks, then highest score, then most recent. A candidate that
- * lost its comparison is excluded, and an unsupported figure makes the score count as 0.
+ * that pass their hard checks come first, then the highest score, then the most recent, which among
+ * repairs is the closest to passing. A candidate that lost its comparison is excluded, and an
+ * unsupported figure makes the score count as 0.
  */
 int history_best_draft(const struct history *);
 
@@ -85,7 +87,7 @@ struct critique *history_add_critique(struct history *);
 /* Whether the job supplied this draft together with issues, in which case it has no critique. */
 bool history_has_given_issues(const struct history *, int draft_no);
 
-/* Returns the latest valid critique of a draft, or an empty one if the job supplied its issues. */
+/* Returns the latest valid critique of a draft, or an empty one if it has none. */
 const struct critique *history_critique_of(const struct history *, int draft_no);
 
 /* Returns the number of derived figures that the response to this call must account for. */
@@ -95,7 +97,7 @@ int history_figures_asked(const struct history *, const struct call *);
 bool history_is_accounted(const struct history *, const struct draft *);
 
 /*
- * Returns the *n issues that the refiner must fix in a critiqued draft: those supplied with the
+ * Returns the *n issues that the refiner must fix in a draft: those supplied with the
  * job, then the failed checks, tool findings and critic's issues at or above the threshold. Any of
  * them keeps the draft from passing. So do unanchored issues (loop/anchor.h), which are not
  * included.

@@ -16,6 +16,7 @@
 
 enum mode {
 	MODE_ONESHOT, /* a draft and its checks, but no critic */
+	MODE_REPAIR,  /* the same, with repairs while a hard check fails */
 	MODE_CRITIC_REFINER,
 	MODE_REFLECT, /* the generator's model is critic and refiner too */
 	N_MODES
@@ -44,11 +45,12 @@ struct field_template; /* loop/output.h */
 struct tool;	       /* loop/tool.h */
 struct stakes_rule;    /* loop/stakes.h */
 
-enum { REFINEMENTS_UNSET = -1 };
+enum { COUNT_UNSET = -1 };
 
-/* The limits of one job. Until job_bind(), an omitted one is 0 or REFINEMENTS_UNSET. */
+/* The limits of one job. Until job_bind(), an omitted one is 0 or COUNT_UNSET. */
 struct limits {
-	int64_t max_refinements;  /* 0 to REFINEMENTS_MAX; each is followed by a critique */
+	int64_t max_repairs;	  /* 0 to REPAIRS_MAX; for failed hard checks */
+	int64_t max_refinements;  /* 0 to REFINEMENTS_MAX; requested by the critic or a tool */
 	int64_t max_total_tokens; /* input and output of all calls */
 	int64_t max_cost_micro_usd;
 	int64_t max_active_ms;
@@ -60,7 +62,7 @@ static inline int64_t limits_max_iterations(const struct limits *limits)
 	return limits->max_refinements + 1;
 }
 
-enum { REFINEMENTS_MAX = 4, ITERATIONS_MAX = REFINEMENTS_MAX + 1 };
+enum { REPAIRS_MAX = 4, REFINEMENTS_MAX = 4, ITERATIONS_MAX = REFINEMENTS_MAX + 1 };
 enum { FIELDS_MAX = 8, CANDIDATES_MAX = 2 };
 
 /* The prompts for two candidates, in one language. */
@@ -96,7 +98,8 @@ struct profile {
 	struct model model[N_ROLES];
 	int64_t max_output_tokens[N_ROLES];	 /* for the text of a response, see loop/cap.h */
 	struct str prompt[N_LANGUAGES][N_ROLES]; /* templates, see loop/prompt.h */
-	const struct str *constraint;		 /* sentences that generator and critic both see */
+	struct str repair_prompt[N_LANGUAGES];
+	const struct str *constraint; /* sentences that generator and critic both see */
 	int n_constraint;
 	const struct str *field; /* names of the draft's fields; may be empty */
 	int n_field;
@@ -129,8 +132,8 @@ struct profile {
 	int n_label;
 };
 
-/* Returns the number of roles that the profile uses, starting with ROLE_GENERATOR. */
-int profile_n_roles(const struct profile *);
+/* Whether the profile's mode calls the model of this role. */
+bool profile_has_role(const struct profile *, enum role);
 
 /* Returns a role's model. In oneshot mode, the generator's model also fixes supplied issues. */
 const struct model *profile_model(const struct profile *, enum role);

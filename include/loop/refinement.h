@@ -11,7 +11,7 @@
  *
  * A span stays open if its edit is missing or changes nothing, unless it is optional and another
  * match was edited. The other edits are accepted, unless together they fail a hard check that the
- * draft passed.
+ * draft passed and no repair is to follow.
  *
  * A rewrite that drops most of a document is rejected. Only a model can tell whether an issue asks
  * for that, so the repeated call tells the refiner to return the whole text, or else to confirm
@@ -43,6 +43,9 @@ struct edit_span {
 /* One refinement of one draft. It lives in the history's arena. */
 struct refinement {
 	const struct draft *draft;
+	enum origin origin;    /* of the result; a repair uses this struct too (loop/repair.h) */
+	bool is_retry;	       /* a repair of the same draft was discarded */
+	bool may_break_checks; /* accept edits even if they fail a hard check that passed before */
 	const struct issue *issue;
 	int n_issue;
 	bool whole;		/* the refiner returns the whole text, not edits */

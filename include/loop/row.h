@@ -132,6 +132,7 @@ struct table {
 
 #define DRAFT_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(SMALLINT, draft_no) H(INTEGER, step_no) H(SMALLINT, from_draft_no) \
+	H(TEXT, origin) \
 	P(TEXT, body) \
 	P(TEXT, checks) /* a JSON array of {name, type, hard, severity, status, detail, at, n} */ \
 	P(TEXT, figures) /* figures_json() */ \

@@ -58,9 +58,20 @@ struct change {
 	struct span before, after;
 };
 
+/* How a draft came about. The last three are made from an earlier draft, or replace it. */
+enum origin {
+	ORIGIN_generated,
+	ORIGIN_supplied,    /* with the job */
+	ORIGIN_repaired,    /* for failed hard checks */
+	ORIGIN_regenerated, /* a fresh draft, because a repair did not help */
+	ORIGIN_refined,	    /* for issues of the critic, a tool or a person */
+};
+extern const char *const origin_names[]; /* NULL at the end */
+
 struct draft {
 	int no;
-	int from; /* the draft that it refines; -1 for a first draft */
+	enum origin origin;
+	int from; /* the draft before it; -1 for a first draft */
 	struct str text;
 	const struct field *field; /* parts of the text, see loop/answer.h */
 	int n_field;
@@ -91,7 +102,8 @@ struct span draft_part(const struct draft *, int i);
 struct refinement_result {
 	int n_spans; /* requested; 0 for a rewrite */
 	int n_edits; /* accepted */
-	/* Why it was rejected: "format", "unchanged", "shortened" or "check:NAME"; or absent. */
+	/* Why it was rejected: "format", "unchanged", "shortened", "no_closer" or "check:NAME"; or
+	 * absent. */
 	struct str rejected;
 };
 
@@ -103,6 +115,7 @@ enum defect {
 	DEFECT_UNCHANGED,
 	DEFECT_CHECK,
 	DEFECT_SHORTENED,
+	DEFECT_NO_CLOSER,
 	N_DEFECTS
 };
 
@@ -138,8 +151,9 @@ struct call {
 	enum role role;
 	enum want want;
 	const struct model *model; /* for a tool, see tool_model() */
-	int draft_no;  /* the draft under review, or -1; in a comparison, the first shown */
-	int candidate; /* which first draft the generator writes, 0 or 1 */
+	int draft_no;	/* the draft under review, or -1; in a comparison, the first shown */
+	int candidate;	/* which first draft the generator writes, 0 or 1 */
+	bool is_repair; /* it counts toward max_repairs; the generator's is a fresh draft */
 	struct nonce nonce;
 	struct defects defects; /* of the last response; `kinds` is 0 unless the call is a repeat */
 

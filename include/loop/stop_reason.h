@@ -31,6 +31,9 @@
 	X(oneshot, direct, \
 	  "no hard check failed, and oneshot mode does not use a critic", \
 	  "oneshot モード: 必須チェックに不合格はなく、批評は行いません") \
+	X(checks_passed, direct, \
+	  "no hard check failed after any repairs, and repair mode does not use a critic", \
+	  "repair モード: 必要な修復の後、必須チェックに不合格はなく、批評は行いません") \
 	X(changes_requested, escalated, \
 	  "a reviewer requested changes, and the revised draft passed", \
 	  "差し戻しを受けて修正し、合格しました") \
@@ -38,8 +41,8 @@
 	  "the draft passed, but high-stakes jobs always need review", \
 	  "合格しましたが、重要度が高いため人の確認が必要です") \
 	X(checks_failed, escalated, \
-	  "a hard check or a tool flagged the draft, and oneshot mode does not refine", \
-	  "oneshot モード: 必須チェックに不合格か、ツールが問題を見つけました") \
+	  "a hard check fails and no repairs are left, or a tool flagged a oneshot draft", \
+	  "必須チェックに不合格のまま修復回数が尽きたか、oneshot の草稿にツールが問題を見つけました") \
 	X(critique_invalid, escalated, \
 	  "the critic returned an invalid response twice", \
 	  "批評者の返答を二度続けて読み取れませんでした") \

@@ -327,7 +327,9 @@ create table draft (
 	job_no              bigint,
 	draft_no            smallint,
 	step_no             int not null,
-	from_draft_no       smallint,                      -- the draft it refines
+	from_draft_no       smallint,                      -- the draft before it
+	-- generated, supplied, repaired, regenerated (instead of a second repair) or refined
+	origin              text not null,
 	body                personal_text compression lz4,
 	checks              personal_text compression lz4, -- JSON array of results
 	figures             personal_text compression lz4, -- JSON array; see v_figure

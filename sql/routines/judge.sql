@@ -19,7 +19,7 @@ returns setof judge_sample language sql security definer set search_path = draft
 				when 'passed' then o.outcome = 'passed'
 				when 'last_round' then o.n_iterations >= r.allowed
 					or o.stop_reason = 'max_iterations'
-				else o.n_iterations > 0 end
+				else true end
 		order by md5(job_no::text)),
 	drawn as (
 		select job_no, of_kind,
@@ -28,11 +28,13 @@ returns setof judge_sample language sql security definer set search_path = draft
 				when 'loop' then d.first_no
 				else s.draft_no end
 		from shuffled s cross join lateral (
-			select min(from_draft_no) as first_no, max(from_draft_no) as before_last_no,
+			select min(from_draft_no) as first_no,
+				max(from_draft_no) filter (where origin = 'refined')
+					as before_last_no,
 				max(draft_no) as last_no
 			from draft where job_no = s.job_no) d
 		where case of_kind when 'loop' then s.draft_no <> d.first_no
-			when 'last_round' then d.first_no is not null else true end
+			when 'last_round' then d.before_last_no is not null else true end
 		order by md5(job_no::text) limit max_rows),
 	kept as (insert into judge_sample select * from drawn on conflict do nothing)
 	select * from drawn

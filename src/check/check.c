@@ -15,6 +15,8 @@ enum { UNICODE_FOLD_WORK = 40 }; /* extra, per continuation byte */
 enum { GROWTH_WORK = 10 };	 /* extra, per byte that folding adds */
 enum { MATCH_WORK = 300 };	 /* per attempt to match a built-in pattern */
 
+enum { WHOLE_TEXT_DISTANCE = 10000 };
+
 const char *const check_status_names[] = {"passed", "failed", "skipped"};
 
 /* ---- work budget and shared state ---- */
@@ -106,12 +108,28 @@ static struct figures copy_figures(struct arena *a, struct figures figures)
 	return (struct figures){copy, figures.n};
 }
 
+static struct str default_instruction(struct arena *a, const struct check_result *failed,
+				      const struct job_spec *spec)
+{
+	const char *remedy = failed->check->type->remedy[spec->language];
+	struct buf out = BUF(2 * CHECK_DETAIL_BYTES_MAX);
+
+	if (failed->check->field.p && !failed->local)
+		buf_printf(&out, "%s: ", failed->check->field.p);
+	if (remedy)
+		buf_printf(&out, "%s (%.*s)", remedy, STR_ARG(failed->detail));
+	else
+		check_phrase(failed->check, spec, spec->language == LANG_JA, &out);
+	return arena_take(a, &out);
+}
+
 void check_run(struct arena *a, const struct check *check, const struct job_spec *spec,
 	       struct checked *checked, struct check_result *out)
 {
 	struct arena *scratch = arena_new();
 
-	*out = (struct check_result){.check = check, .at = -1};
+	*out = (struct check_result){
+		.check = check, .at = -1, .needs_data = check->type->needs_data};
 	if (check_charge(checked, check->type->byte_work * (int64_t)checked->text.n, out))
 		check->type->run(scratch, check->args, spec, checked, out);
 	if (out->status != CHECK_FAILED && check_skip_reason(check, spec))
@@ -122,6 +140,9 @@ void check_run(struct arena *a, const struct check *check, const struct job_spec
 			STR_ARG(str_cut(out->detail, CHECK_DETAIL_BYTES_MAX - strlen("..."))));
 	else
 		out->detail = arena_str(a, out->detail);
+	if (out->status == CHECK_FAILED && !out->instruction.p)
+		out->instruction = default_instruction(scratch, out, spec);
+	out->instruction = arena_str(a, out->instruction);
 	result_for_reader(out, arena_str(a, out->for_reader[LANG_EN]).p,
 			  arena_str(a, out->for_reader[LANG_JA]).p);
 	if (out->n_span > 0) {
@@ -206,6 +227,21 @@ int check_spans(const struct check_result *failed, const struct job_spec *spec, 
 	}
 	arena_free(scratch);
 	return n;
+}
+
+int64_t check_distance(const struct check_result *failed, const struct job_spec *spec,
+		       struct str text, struct span part, int64_t *work)
+{
+	struct span span[CHECK_SPANS_MAX];
+
+	if (failed->distance > 0)
+		return failed->distance;
+	if (!failed->local)
+		return WHOLE_TEXT_DISTANCE;
+
+	const int n_span = check_spans(failed, spec, text, part, work, span);
+
+	return WORD_CHARACTERS * (n_span > 0 ? n_span : 1);
 }
 
 void check_put(const struct check_result *r, bool with_detail, struct json_out *o)

@@ -37,6 +37,13 @@ void result_for_reader(struct check_result *out, const char *english, const char
 	out->for_reader[LANG_JA] = str_c(japanese);
 }
 
+void result_instruct(struct arena *scratch, struct check_result *out, const struct job_spec *spec,
+		     const char *english, const char *japanese, const char *subject)
+{
+	out->instruction =
+		arena_printf(scratch, spec->language == LANG_JA ? japanese : english, subject);
+}
+
 void result_set_span(struct check_result *out, struct span span)
 {
 	out->at = span.at;

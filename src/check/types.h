@@ -78,6 +78,12 @@ void result_take_detail(struct arena *scratch, struct buf *detail, struct check_
 /* Sets the message that reviewers see instead of the detail. */
 void result_for_reader(struct check_result *, const char *english, const char *japanese);
 
+/* Sets the instruction for the repair from one of two formats, each with one %s for @subject. */
+void result_instruct(struct arena *scratch, struct check_result *, const struct job_spec *,
+		     const char *english, const char *japanese, const char *subject);
+
+enum { WORD_CHARACTERS = 6 }; /* the distance of one word, with its space */
+
 /* Sets the first span that makes the result fail. check_spans() finds the others. */
 void result_set_span(struct check_result *, struct span);
 

@@ -43,8 +43,8 @@ struct tryout {
 
 static void print_checks(struct terminal *term, const struct draft *d)
 {
-	terminal_printf(term, "  draft %d: %d of %d checks failed\n", d->no, d->n_failed,
-			d->n_result);
+	terminal_printf(term, "  draft %d, %s: %d of %d checks failed\n", d->no,
+			origin_names[d->origin], d->n_failed, d->n_result);
 	for (int i = 0; i < d->n_result; i++) {
 		const struct check_result *r = &d->result[i];
 
@@ -60,14 +60,10 @@ static void print_checks(struct terminal *term, const struct draft *d)
 static void print_refinement(struct terminal *term, const struct refinement_result *r)
 {
 	if (r->n_spans)
-		terminal_printf(term, "  refinement: %d of %d spans edited", r->n_edits,
-				r->n_spans);
-	else
-		terminal_printf(term, "  refinement: full rewrite");
+		terminal_printf(term, "  %d of %d spans edited\n", r->n_edits, r->n_spans);
 	if (r->rejected.p)
-		terminal_printf(term, "; rejected (%.*s): %s", STR_ARG(r->rejected),
+		terminal_printf(term, "  rejected (%.*s): %s\n", STR_ARG(r->rejected),
 				refinement_explain(r->rejected));
-	terminal_printf(term, "\n");
 }
 
 static void print_issue(struct terminal *term, const struct issue *i)

@@ -20,7 +20,7 @@ enum { VERSION = 1, JSON_BYTES_MAX = 4 << 20 };
 enum { NAME_BYTES_MAX = 40, RULE_BYTES_MAX = 200 };
 
 /* In the order of their enums. */
-static const char *const mode_names[] = {"oneshot", "critic_refiner", "reflect", NULL};
+static const char *const mode_names[] = {"oneshot", "repair", "critic_refiner", "reflect", NULL};
 static const char *const critique_names[] = {"json", "plain_issues", "text", NULL};
 static const char *const events_names[] = {"outcome", "drafts", NULL};
 
@@ -38,15 +38,20 @@ static const struct field_row model_name_rows[] = {
 	 "Model that evaluates drafts. In critic_refiner mode, it must differ from the generator.",
 	 PROFILE(model[ROLE_CRITIC].name)},
 	{"refiner", &as_text,
-	 "Model that fixes the issues found. Defaults to the generator's model.",
+	 "Model that repairs and refines drafts. Defaults to the generator's model.",
 	 PROFILE(model[ROLE_REFINER].name)},
 	{0},
 };
 
 static const struct field_row limits_rows[] = {
+	{"max_repairs", &as_integer,
+	 "Maximum number of repairs per job. A draft that fails a hard check is repaired before "
+	 "the critic sees it.",
+	 PROFILE(limits.max_repairs), .fallback = "2", RANGE(0, REPAIRS_MAX)},
 	{"max_refinements", &as_integer,
-	 "Maximum number of refinements per job. More than 2 rarely help.",
-	 PROFILE(limits.max_refinements), .fallback = "1", RANGE(0, REFINEMENTS_MAX)},
+	 "Maximum number of refinements that the critic or a tool may request per job. More than 2 "
+	 "rarely help.",
+	 PROFILE(limits.max_refinements), .fallback = "2", RANGE(0, REFINEMENTS_MAX)},
 	{"max_total_tokens", &as_integer, "Maximum input and output tokens across all calls.",
 	 PROFILE(limits.max_total_tokens), .fallback = "50000", RANGE(1, MODEL_TOKENS_MAX),
 	 .unit = "tokens"},
@@ -69,7 +74,7 @@ static const struct field_row output_rows[] = {
 	 OUTPUT(ROLE_GENERATOR), .fallback = "2000"},
 	{"critic", &as_integer, "Output limit for a critique.",
 	 OUTPUT(ROLE_CRITIC), .fallback = "1000"},
-	{"refiner", &as_integer, "Output limit for a refinement.",
+	{"refiner", &as_integer, "Output limit for a repair or a refinement.",
 	 OUTPUT(ROLE_REFINER), .fallback = "2000"},
 	{0},
 };
@@ -81,6 +86,8 @@ static const struct field_row prompt_file_rows[] = {
 	 KEYS(prompt_file[ROLE_CRITIC]), .fallback = "critic"},
 	{"refiner", &as_name, "Prompt template for the refiner.",
 	 KEYS(prompt_file[ROLE_REFINER]), .fallback = "refiner"},
+	{"repair", &as_name, "Prompt template for repairing a draft that fails a hard check.",
+	 KEYS(repair_file), .fallback = "repair"},
 	{"approach_1", &as_name, "Writing instructions for the first of two candidates.",
 	 KEYS(approach_file[0]), .fallback = "approach-1"},
 	{"approach_2", &as_name, "Writing instructions for the second candidate.",
@@ -94,6 +101,7 @@ static const struct field_row prompt_file_rows[] = {
 	{"generator", &as_text, PROFILE(prompt[lang][ROLE_GENERATOR]), .required = true}, \
 	{"critic", &as_text, PROFILE(prompt[lang][ROLE_CRITIC]), .required = true}, \
 	{"refiner", &as_text, PROFILE(prompt[lang][ROLE_REFINER]), .required = true}, \
+	{"repair", &as_text, PROFILE(repair_prompt[lang]), .required = true}, \
 	{"rubric", &as_text, PROFILE(rubric[lang]), .required = true}, \
 	{"approach_1", &as_text, PROFILE(candidate[lang].approach[0])}, \
 	{"approach_2", &as_text, PROFILE(candidate[lang].approach[1])}, \
@@ -162,7 +170,8 @@ const struct field_row profile_rows[] = {
 	{"name", &as_name, "Profile name. If set, it must match the file name without .yaml.",
 	 PROFILE(name), .max = PROFILE_NAME_BYTES_MAX, .form = FIELD_GIVEN},
 	{"mode", &as_choice,
-	 "Loop mode. `oneshot` skips the critic, and `reflect` uses one model for all roles.",
+	 "Loop mode. `oneshot` only checks the first draft, `repair` also repairs it but uses no "
+	 "critic, and `reflect` uses one model for all roles.",
 	 PROFILE(mode), .fallback = "critic_refiner", .choices = mode_names},
 	{"limits", &as_map, "Per-job limits. A job can lower them but cannot raise them.",
 	 .rows = limits_rows},

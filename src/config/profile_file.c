@@ -106,6 +106,8 @@ static void put_in_prompts(struct loader *l, const struct node *root, struct pro
 				: read_named_prompt(l, root, role_names[role], language, file,
 						    TEMPLATE);
 	}
+	profile->repair_prompt[language] =
+		read_named_prompt(l, root, "repair", language, keys->repair_file, TEMPLATE);
 	if (profile->candidates == 1)
 		return;
 	for (int i = 0; i < CANDIDATES_MAX; i++)

@@ -14,7 +14,7 @@ struct profile_keys {
 	int64_t version; /* of the stored form */
 
 	/* Set only from a file. A file also sets only the `name` of each model in `profile`. */
-	struct str prompt_file[N_ROLES], approach_file[CANDIDATES_MAX], compare_file;
+	struct str prompt_file[N_ROLES], repair_file, approach_file[CANDIDATES_MAX], compare_file;
 	struct profile_arm *arm;
 	int n_arm;
 };

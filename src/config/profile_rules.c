@@ -19,9 +19,9 @@ static void check_models(struct field_reader *r, const struct node *root, const 
 	for (int role = 0; role < N_ROLES; role++) {
 		const struct model *model = &p->model[role];
 
-		if (!model->id.p && role < profile_n_roles(p)) {
+		if (!model->id.p && profile_has_role(p, role)) {
 			field_reject(r, root, arena_printf(r->a, "models.%s", role_names[role]).p,
-				     "missing; set a model, or set mode: oneshot");
+				     "missing; set a model, or set mode: repair");
 			return;
 		}
 		if (model->id.p && p->max_output_tokens[role] > model->max_output_tokens)
@@ -119,6 +119,8 @@ static void check_prompts(struct field_reader *r, const struct node *root, const
 	for (int role = 0; role < N_ROLES; role++)
 		check_template(r, root, prompt_key(r, language, role_names[role]), prompt[role],
 			       shown[role]);
+	check_template(r, root, prompt_key(r, language, "repair"), p->repair_prompt[language],
+		       shown[ROLE_REFINER]);
 	if (names_scale(prompt[ROLE_CRITIC], other_scale))
 		field_reject(r, root, prompt_key(r, language, "critic"),
 			     "it mentions a scale that ends at %d, but score_max is %d; remove it, "
@@ -173,8 +175,8 @@ bool profile_check_rules(struct field_reader *r, const struct node *root, const 
 	if (p->candidates > 1 && p->gate)
 		field_reject(r, root, "candidates",
 			     "cannot be used with confidence_gate; remove one of the two keys");
-	else if (p->candidates > 1 && p->mode == MODE_ONESHOT)
+	else if (p->candidates > 1 && !profile_has_role(p, ROLE_CRITIC))
 		field_reject(r, root, "candidates",
-			     "in mode oneshot there is no critic to compare them; leave it out");
+			     "this mode has no critic to compare them; leave it out");
 	return r->errors->n == n_before;
 }

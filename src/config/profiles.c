@@ -181,8 +181,9 @@ static const struct profile *first_user(const struct profiles *p, const struct m
 	const struct profile *profile;
 
 	for (int i = 0; (profile = profiles_at(p, i)); i++)
-		for (int role = 0; role < profile_n_roles(profile); role++)
-			if (settings_may_call(p->settings, &profile->model[role], model))
+		for (int role = 0; role < N_ROLES; role++)
+			if (profile_has_role(profile, role) &&
+			    settings_may_call(p->settings, &profile->model[role], model))
 				return profile;
 	return NULL;
 }

@@ -147,7 +147,7 @@ int64_t cap_end_ms(const struct history *history, const struct call *call)
 	const int64_t share_ms =
 		limits->max_active_ms / (CALLS_PER_ITERATION * limits_max_iterations(limits));
 
-	if (history->profile->mode == MODE_ONESHOT)
+	if (!profile_has_role(history->profile, ROLE_CRITIC))
 		return limits->max_active_ms;
 	return limits->max_active_ms - calls_after(limits, call) * (share_ms / 2);
 }
@@ -234,6 +234,10 @@ struct str cap_name(const struct history *history, enum stop_reason reason, cons
 		return LIMIT(history, max_active_ms);
 	if (reason == STOP_max_iterations && history->job->limits.max_refinements < REFINEMENTS_MAX)
 		return LIMIT(history, max_refinements);
+	if (reason == STOP_checks_failed && history->profile->mode != MODE_ONESHOT &&
+	    history->n_repairs == history->job->limits.max_repairs &&
+	    history->n_repairs < REPAIRS_MAX)
+		return LIMIT(history, max_repairs);
 	if (reason == STOP_request_failed && timed_out(last, input))
 		return model_setting(history, last->model, "timeout_ms",
 				     model_timeout_ms(last->model));

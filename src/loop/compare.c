@@ -4,6 +4,7 @@
  */
 #include "loop/compare.h"
 
+#include "loop/repair.h"
 #include "loop/unwrap.h"
 
 /* The values of choice.reason. */
@@ -12,7 +13,7 @@ static const struct {
 } choices[] = {
 	{"only_candidate", "no other candidate was generated"},
 	{"equal", "both candidates are identical"},
-	{"checks", "the other candidate fails a hard check"},
+	{"checks", "the other candidate is no closer to passing its hard checks"},
 	{"both_orders", "the critic preferred it in both orders"},
 	{"one_order", "the critic preferred it in one order, and the other was a tie"},
 	{"tie_rule", "the critic preferred neither, so failed checks and order broke the tie"},
@@ -66,8 +67,6 @@ static int preferred(const struct comparison *comparison)
 
 static int with_fewer_failed_checks(const struct draft *draft)
 {
-	if (draft[0].n_hard_failed != draft[1].n_hard_failed)
-		return draft[1].n_hard_failed < draft[0].n_hard_failed ? 1 : 0;
 	return draft[1].n_failed < draft[0].n_failed ? 1 : 0;
 }
 
@@ -97,8 +96,10 @@ bool compare_choose(const struct history *history, bool may_compare, struct choi
 		*out = (struct choice){0, STR("only_candidate")};
 	else if (memcmp(draft[0].squeezed_sha, draft[1].squeezed_sha, SHA_BYTES) == 0)
 		*out = (struct choice){0, STR("equal")};
-	else if ((draft[0].n_hard_failed > 0) != (draft[1].n_hard_failed > 0))
-		*out = (struct choice){with_fewer_failed_checks(draft), STR("checks")};
+	else if (draft[0].n_hard_failed > 0 || draft[1].n_hard_failed > 0)
+		*out = (struct choice){repair_distance(history, &draft[1]) <
+					       repair_distance(history, &draft[0]),
+				       STR("checks")};
 	else if (may_compare && n < LOOP_COMPARISONS &&
 		 (n == 0 || history->comparison[n - 1].better != BETTER_invalid))
 		return false;

@@ -164,8 +164,11 @@ int history_best_draft(const struct history *history)
 		const struct draft *draft = &history->draft[i];
 		if (history->choice && draft->from < 0 && draft->no != history->choice->draft_no)
 			continue;
-		if (!best || draft->n_hard_failed < best->n_hard_failed ||
-		    (draft->n_hard_failed == best->n_hard_failed &&
+		const bool fails = draft->n_hard_failed > 0,
+			   best_fails = best && best->n_hard_failed > 0;
+
+		if (!best || fails < best_fails ||
+		    (fails == best_fails &&
 		     ranking_score(history, draft) >= ranking_score(history, best)))
 			best = draft;
 	}
@@ -251,11 +254,7 @@ const struct critique *history_critique_of(const struct history *history, int dr
 	static const struct critique empty = {.valid = true, .score = -1};
 	const struct critique *critique = find_critique(history, draft_no);
 
-	if (history_has_given_issues(history, draft_no))
-		return &empty;
-	if (!critique)
-		BUG("draft %d has no valid critique", draft_no);
-	return critique;
+	return critique ? critique : &empty;
 }
 
 int history_figures_asked(const struct history *history, const struct call *call)

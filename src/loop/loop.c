@@ -6,6 +6,8 @@
  *
  *	on_started()   calls the generator for a draft.
  *	on_draft()     runs the checks on the draft, and then starts the first tool, if any.
+ *	               While a hard check fails, it calls the refiner for a repair instead.
+ *	on_repair()    keeps the repair if it is closer to passing, and continues in the same way.
  *	on_findings()  starts the next tool. After the last one, it calls the critic.
  *	on_critique()  accepts a draft that passes. Otherwise it calls the refiner with the issues.
  *	on_refinement()
@@ -13,7 +15,7 @@
  *
  * There are three variations. A job that supplies a draft skips the generator. A profile may
  * request two candidates for the first draft, which the critic compares. The critic is skipped in
- * oneshot mode and for drafts that pass the confidence gate.
+ * oneshot and repair mode, and for drafts that pass the confidence gate.
  *
  * What can go wrong:
  *
@@ -21,7 +23,7 @@
  *   - A response has a defect, such as the wrong format. repeat_call() tries once more, and
  *     explains the defect in the prompt.
  *   - The repeat fails too. skip_or_give_up() continues only if the call was optional.
- *   - Refinement makes no progress (stuck.c), or max_refinements is reached.
+ *   - Refinement makes no progress (stuck.c), or max_repairs or max_refinements is reached.
  *   - The worker dies. Another replays the stored steps, and on_resumed() resends the open call.
  *
  * A job that cannot continue ends in give_up(), which escalates its best draft for review. Only
@@ -34,7 +36,7 @@
 #include "loop/cap.h"
 #include "loop/compare.h"
 #include "loop/job/given.h"
-#include "loop/refinement.h"
+#include "loop/repair.h"
 #include "loop/stakes.h"
 #include "stuck.h"
 
@@ -194,7 +196,9 @@ static const struct draft *add_first_draft(struct loop *loop, struct draft draft
 }
 
 static void assess_draft(struct loop *loop, const struct draft *draft);
-static void refine(struct loop *loop, const struct draft *draft, const struct issue *issue, int n);
+static void refine(struct loop *loop, const struct draft *draft);
+static void refine_if_allowed(struct loop *loop, const struct draft *draft);
+static void add_refined_draft(struct loop *loop);
 static void next_candidate(struct loop *loop, const struct call *call, enum stop_reason reason);
 
 static void on_started(struct loop *loop)
@@ -211,14 +215,10 @@ static void on_started(struct loop *loop)
 	const struct draft *draft =
 		add_first_draft(loop, given_draft(history->arena, history->job, history->profile));
 
-	if (history_has_given_issues(history, draft->no)) {
-		int n_issue;
-		const struct issue *issue = history_actionable(history, draft->no, &n_issue);
-
-		refine(loop, draft, issue, n_issue);
-	} else {
+	if (history_has_given_issues(history, draft->no))
+		refine(loop, draft);
+	else
 		assess_draft(loop, draft);
-	}
 }
 
 static void on_draft(struct loop *loop, const struct call *call)
@@ -245,6 +245,40 @@ static void on_draft(struct loop *loop, const struct call *call)
 		assess_draft(loop, draft);
 }
 
+static bool may_repair(const struct history *history)
+{
+	return history->profile->mode != MODE_ONESHOT &&
+	       history->n_repairs < history->job->limits.max_repairs;
+}
+
+/* Each repair that is kept is closer to passing, so @draft is the closest one. */
+static void repair(struct loop *loop, const struct draft *draft)
+{
+	struct history *history = &loop->history;
+
+	if (!may_repair(history)) {
+		finish(loop, STOP_checks_failed, draft->no);
+		return;
+	}
+	history->n_repairs++;
+	history->refinement = repair_plan(history, draft);
+	call_or_give_up(loop, repair_call(history->refinement));
+}
+
+static void on_repair(struct loop *loop, const struct call *call)
+{
+	struct history *history = &loop->history;
+	struct refinement_result *result = arena_alloc(history->arena, sizeof(*result));
+
+	loop->out->refinement = result;
+	if (repair_apply(history, history->refinement, call, loop->input->response.text, result)) {
+		add_refined_draft(loop);
+		return;
+	}
+	history->rejected[history->n_rejected++] = result->rejected;
+	repair(loop, history->refinement->draft);
+}
+
 /* A low-stakes first draft skips the critic if the generator is confident, nothing is flagged,
  * and no figure is derived. */
 static bool passes_gate(const struct history *history, const struct draft *draft)
@@ -257,7 +291,7 @@ static bool passes_gate(const struct history *history, const struct draft *draft
 	       history_findings(history, draft->no, ISSUE_SEVERITY_MIN, NULL) == 0;
 }
 
-/* Runs the next tool on the draft. After the last tool, calls the critic if one is required. */
+/* Takes the draft to its next stage: repairs, then each tool, then the critic if there is one. */
 static void assess_draft(struct loop *loop, const struct draft *draft)
 {
 	const struct history *history = &loop->history;
@@ -265,16 +299,26 @@ static void assess_draft(struct loop *loop, const struct draft *draft)
 	int n_done;
 
 	history_tool_results(history, draft->no, &n_done);
-	if (n_done < profile->n_tool) {
+
+	const bool has_findings =
+		history_findings(history, draft->no, profile->severity_threshold, NULL) > 0;
+
+	if (draft->n_hard_failed > 0 && profile->mode != MODE_ONESHOT) {
+		repair(loop, draft);
+	} else if (n_done < profile->n_tool) {
 		call_or_give_up(loop, (struct call){.role = ROLE_TOOL,
 						    .model = &profile->tool[n_done].model,
 						    .draft_no = draft->no});
 	} else if (profile->mode == MODE_ONESHOT) {
-		if (draft->n_hard_failed > 0 ||
-		    history_findings(history, draft->no, profile->severity_threshold, NULL) > 0)
+		if (draft->n_hard_failed > 0 || has_findings)
 			give_up(loop, STOP_checks_failed);
 		else
 			accept(loop, STOP_oneshot, draft);
+	} else if (profile->mode == MODE_REPAIR) {
+		if (has_findings)
+			refine_if_allowed(loop, draft);
+		else
+			accept(loop, STOP_checks_passed, draft);
 	} else if (passes_gate(history, draft)) {
 		accept(loop, STOP_confidence_gate, draft);
 	} else {
@@ -311,9 +355,11 @@ static void on_critique(struct loop *loop, const struct call *call)
 	}
 	draft->score = critique->score;
 
-	/* These issues include the failed checks and the tools' findings. */
+	/* These issues include the failed soft checks and the tools' findings. */
 	int n_issue;
-	const struct issue *issue = history_actionable(history, draft->no, &n_issue);
+
+	history_actionable(history, draft->no, &n_issue);
+
 	const bool passes = n_issue == 0 && critique_passes(profile, critique) &&
 			    anchor_missing(critique, profile->severity_threshold) == 0;
 
@@ -334,14 +380,25 @@ static void on_critique(struct loop *loop, const struct call *call)
 
 	if (stuck != STOP_NONE)
 		give_up(loop, stuck);
-	else if (history->n_iterations >= limits_max_iterations(&history->job->limits))
-		give_up(loop, STOP_max_iterations);
 	else
-		refine(loop, draft, issue, n_issue);
+		refine_if_allowed(loop, draft);
 }
 
-static void refine(struct loop *loop, const struct draft *draft, const struct issue *issue, int n)
+/* For the issues of the critic or a tool. Those that come with the job are not counted. */
+static void refine_if_allowed(struct loop *loop, const struct draft *draft)
 {
+	if (loop->history.n_refinements == loop->history.job->limits.max_refinements) {
+		give_up(loop, STOP_max_iterations);
+		return;
+	}
+	loop->history.n_refinements++;
+	refine(loop, draft);
+}
+
+static void refine(struct loop *loop, const struct draft *draft)
+{
+	int n;
+	const struct issue *issue = history_actionable(&loop->history, draft->no, &n);
 	struct refinement *refinement = refinement_plan(&loop->history, draft->no, issue, n);
 
 	loop->history.refinement = refinement;
@@ -377,6 +434,9 @@ static void on_refinement(struct loop *loop, const struct call *call)
 		return;
 	}
 	history->rejected[history->n_rejected++] = refinement->rejected;
+	/* The refiner first gets a chance to keep the checks within the flagged spans. If its
+	 * second response breaks one too, a repair can still save the edits. */
+	history->refinement->may_break_checks = may_repair(history);
 	repeat_call(loop, call, defects, is_only_format ? STOP_model_refusal : STOP_no_progress);
 }
 
@@ -448,7 +508,8 @@ static void skip_or_give_up(struct loop *loop, const struct call *call, enum sto
 	if (call->want == WANT_COMPARISON) {
 		history->comparison[history->n_comparison++].first_no = call->draft_no;
 		choose_candidate(loop);
-	} else if (call->role == ROLE_GENERATOR && history->profile->candidates > 1) {
+	} else if (call->role == ROLE_GENERATOR && !call->is_repair &&
+		   history->profile->candidates > 1) {
 		next_candidate(loop, call, reason);
 	} else if (call->role == ROLE_REFINER && history->refinement->result) {
 		add_refined_draft(loop); /* some edits were accepted */
@@ -530,6 +591,8 @@ static void on_call_ended(struct loop *loop)
 		on_truncated(loop, &call);
 	else if (input->response.class != RESPONSE_complete)
 		skip_or_give_up(loop, &call, STOP_model_refusal);
+	else if (call.is_repair)
+		on_repair(loop, &call);
 	else if (call.role == ROLE_GENERATOR)
 		on_draft(loop, &call);
 	else if (call.role == ROLE_TOOL)

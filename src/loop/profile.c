@@ -8,14 +8,16 @@ const char *const stakes_names[] = {"low", "normal", "high", NULL};
 const char *const language_names[] = {"en", "ja", NULL};
 const char *const want_names[] = {"draft", "edits", "critique", "comparison", NULL};
 
-int profile_n_roles(const struct profile *profile)
+bool profile_has_role(const struct profile *profile, enum role role)
 {
-	return profile->mode == MODE_ONESHOT ? 1 : N_ROLES;
+	if (profile->mode == MODE_ONESHOT)
+		return role == ROLE_GENERATOR;
+	return profile->mode != MODE_REPAIR || role != ROLE_CRITIC;
 }
 
 const struct model *profile_model(const struct profile *profile, enum role role)
 {
-	return &profile->model[profile->mode == MODE_ONESHOT ? ROLE_GENERATOR : role];
+	return &profile->model[profile_has_role(profile, role) ? role : ROLE_GENERATOR];
 }
 
 enum derived_policy profile_derived_policy(const struct profile *profile)
@@ -29,8 +31,9 @@ enum derived_policy profile_derived_policy(const struct profile *profile)
 
 bool profile_uses(const struct profile *profile, struct str model_name)
 {
-	for (int role = 0; role < profile_n_roles(profile); role++)
-		if (str_eq(profile->model[role].name, model_name))
+	for (int role = 0; role < N_ROLES; role++)
+		if (profile_has_role(profile, role) &&
+		    str_eq(profile->model[role].name, model_name))
 			return true;
 	return false;
 }

@@ -121,7 +121,7 @@ static int count_small_and_new(const struct history *history, int draft_no)
 	const int from = history->draft[draft_no].from;
 	int n_blocking, n = 0;
 
-	if (from < 0)
+	if (history->draft[draft_no].origin != ORIGIN_refined)
 		return 0;
 	const struct critique *before = history_critique_of(history, from);
 	const struct critique *c = history_critique_of(history, draft_no);
@@ -168,7 +168,7 @@ static enum stop_reason higher_priority(enum stop_reason a, enum stop_reason b)
 
 enum stop_reason stuck_critique(const struct history *history, const struct critique *now)
 {
-	enum stop_reason reason = STOP_NONE;
+	enum stop_reason reason = STOP_NONE, repeat = STOP_repeated_critique;
 
 	for (const struct draft *draft = &history->draft[now->draft_no]; draft->from >= 0;
 	     draft = &history->draft[draft->from]) {
@@ -176,9 +176,9 @@ enum stop_reason stuck_critique(const struct history *history, const struct crit
 
 		if (critique_repeats(history->arena, before, now) &&
 		    !has_fewer_matches(before, now))
-			reason = higher_priority(reason, draft->no == now->draft_no
-								 ? STOP_repeated_critique
-								 : STOP_oscillation);
+			reason = higher_priority(reason, repeat);
+		if (draft->origin == ORIGIN_refined)
+			repeat = STOP_oscillation; /* for critiques before the previous one */
 		for (int i = 0; i < before->n_issue; i++)
 			for (int k = 0; k < now->n_issue; k++)
 				reason = higher_priority(reason, compare_at_span(history, draft,

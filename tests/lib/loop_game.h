@@ -59,6 +59,7 @@ static inline void put_drawn(struct game *g, struct json_out *o, const char *key
 static inline void put_limits(struct game *g, struct json_out *o)
 {
 	json_open(o, "limits", '{');
+	put_drawn(g, o, "max_repairs", 0, REPAIRS_MAX + 1);
 	put_drawn(g, o, "max_refinements", 0, REFINEMENTS_MAX + 1);
 	if (chance(g, 25))
 		put_drawn(g, o, "max_total_tokens", 2000, 15000);
@@ -115,6 +116,8 @@ static inline struct str draw_profile(struct game *g)
 		json_put_int(&o, "candidates", 2);
 	else if (chance(g, 10))
 		json_put_str(&o, "mode", STR_OF("oneshot"));
+	else if (chance(g, 10))
+		json_put_str(&o, "mode", STR_OF("repair"));
 	else if (chance(g, 30))
 		json_put_int(&o, "gate_permille", 800);
 	json_put_str(&o, "stakes", str_c(stakes_names[draw(g, N_STAKES)]));

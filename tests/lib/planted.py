@@ -60,9 +60,10 @@ insert into step (job_no, step_no, input, profile_sha, call_no, worker_id, at, a
     input_tokens, output_tokens, cost_micro_usd, latency_ms, seal, action, hash)
 select job_no, step_no, 'responded', sha, step_no - 1, 1, at, 0, role, tokens, 200, cost, ms, '',
     'wait', '' from calls;
-insert into draft (job_no, draft_no, step_no, from_draft_no, body, checks, seal, n_hard_failed,
+insert into draft (job_no, draft_no, step_no, from_draft_no, origin, body, checks, seal, n_hard_failed,
     n_failed, n_bytes, n_changed)
-select job_no, no, 1 + 2 * no, nullif(no - 1, -1), 'text', '[]', '', 0,
+select job_no, no, 1 + 2 * no, nullif(no - 1, -1),
+    case no when 0 then 'generated' else 'refined' end, 'text', '[]', '', 0,
     case no when 0 then is_failed else stays_failed end::int, 300, 40 * no
 from planned, generate_series(0, is_refined::int) no;
 insert into critique (job_no, step_no, draft_no, valid, score, seal, n_issue)

@@ -125,7 +125,7 @@ static const char *step(struct game *g)
 	if (feed(g, g->loop, f, &g->out, g->head) != ST_OK)
 		return "a valid input was rejected";
 	g->n_input++;
-	if (g->out.draft && c.role == ROLE_REFINER) { /* test_edit.c checks this text */
+	if (g->out.draft && g->out.draft->from >= 0) { /* test_edit.c checks this text */
 		g->text = g->out.draft->text.p;
 		g->found = 0;
 	}
@@ -137,6 +137,11 @@ static const char *step(struct game *g)
 		record_charge(g, &c, f, h->input_tokens + h->output_tokens - tokens,
 			      h->cost_micro_usd - micro_usd);
 	g->n_tool_calls += g->out.call && g->out.call->no != c.no && g->out.call->role == ROLE_TOOL;
+	if (g->out.call && g->out.call->want == WANT_CRITIQUE && has_promise(g->text))
+		return "the critic got a draft that fails a hard check";
+	if (g->out.call && g->out.call->role == ROLE_GENERATOR &&
+	    (h->n_critique > 0 || g->job->n_draft_part > 0))
+		return "a draft that had to be kept was replaced";
 	if (regexec(&grammar, g->out.action.p, 0, NULL, 0) != 0)
 		return "the action is not in the grammar";
 	if (!g->out.finished && !loop_open(g->loop))
@@ -164,7 +169,7 @@ static bool outcome_has_expected_text(const struct game *g)
 
 static const char *check_release(const struct game *g, const struct invariants *p)
 {
-	const bool oneshot = g->profile->mode == MODE_ONESHOT;
+	const bool oneshot = !profile_has_role(g->profile, ROLE_CRITIC);
 	const enum outcome outcome = stop_reason_outcome(g->out.finish.reason);
 	const bool ships = outcome == OUTCOME_passed || outcome == OUTCOME_direct;
 
@@ -191,6 +196,7 @@ static const char *check_release(const struct game *g, const struct invariants *
 			return "high_stakes without a pass";
 		return g->job->stakes != STAKES_HIGH ? "high_stakes without high stakes" : NULL;
 	case STOP_oneshot:
+	case STOP_checks_passed:
 		return !oneshot || has_promise(g->text) || !outcome_has_expected_text(g) ||
 				       g->found >= g->profile->severity_threshold
 			       ? "oneshot without passed checks"
@@ -211,13 +217,16 @@ static const char *check_caps(const struct game *g, const struct invariants *p)
 	const struct history *h = loop_history(g->loop);
 	const struct limits *max = &g->job->limits;
 
-	const int besides = g->profile->candidates > 1 ? 6 : 0; /* a draft and two comparisons */
+	/* Each of these may be repeated: a second draft and two comparisons, and the repairs. */
+	const int besides = 2 * ((g->profile->candidates > 1 ? 3 : 0) + h->n_repairs);
 
 	if (h->n_calls - g->n_tool_calls >
 	    p->calls_an_iteration * limits_max_iterations(max) + besides)
 		return "more than 4N LLM calls";
 	if (g->n_tool_calls > g->profile->n_tool * h->n_draft)
 		return "a tool ran twice on one draft";
+	if (h->n_repairs > max->max_repairs)
+		return "more repairs than allowed";
 	if (h->n_iterations > limits_max_iterations(max))
 		return "more iterations than allowed";
 	if (h->input_tokens + h->output_tokens > max->max_total_tokens + g->over_tokens)
@@ -331,25 +340,23 @@ static void random_jobs_satisfy_all_invariants(void **state)
 	assert_true(n[STOP_no_issues] > JOBS / 100); /* otherwise the test covers too little */
 }
 
-/* Counts how many of the first jobs violate @p. */
-static int count_violations(const struct invariants *p)
+static bool is_violated(const struct invariants *p)
 {
-	int n = 0;
+	enum stop_reason reason;
 
-	for (int i = 0; i < JOBS / 10; i++) {
-		enum stop_reason reason;
-		n += play(test_seed(), i, p, &reason) != NULL;
-	}
-	return n;
+	for (int i = 0; i < JOBS; i++)
+		if (play(test_seed(), i, p, &reason))
+			return true;
+	return false;
 }
 
 /* Tests the oracle: it must reject invariants that the loop does not guarantee. */
 static void false_invariant_is_detected(void **state)
 {
-	assert_true(count_violations(&(struct invariants){3, 0, 0, false}) > 0);
-	assert_true(count_violations(&(struct invariants){4, 15, 0, false}) > 0);
-	assert_true(count_violations(&(struct invariants){4, 0, 1, false}) > 0);
-	assert_true(count_violations(&(struct invariants){4, 0, 0, true}) > 0);
+	assert_true(is_violated(&(struct invariants){3, 0, 0, false}));
+	assert_true(is_violated(&(struct invariants){4, 15, 0, false}));
+	assert_true(is_violated(&(struct invariants){4, 0, 1, false}));
+	assert_true(is_violated(&(struct invariants){4, 0, 0, true}));
 }
 
 /*

@@ -89,7 +89,7 @@ static void the_smallest_job(void **state)
 	assert_int_equal(job->spec.n_variable + job->spec.n_constraint + job->spec.n_check +
 				 job->spec.n_source + job->n_tag,
 			 0);
-	assert_int_equal(job->limits.max_refinements, REFINEMENTS_UNSET);
+	assert_int_equal(job->limits.max_refinements, COUNT_UNSET);
 	assert_false(job->has_stakes);
 	assert_null(job->spec.task.p);
 	assert_null(job->batch.p);

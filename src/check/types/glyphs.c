@@ -175,6 +175,7 @@ static const struct field_row glyphs_rows[] = {
 const struct check_type check_glyphs_types[] = {
 	{"glyphs", 0, run_glyphs, phrase_glyphs, .arg = glyphs_rows,
 	 DEFAULTS(struct glyphs, .language = N_LANGUAGES), .skip_reason = skip_glyphs,
+	 .remedy = {"Replace the foreign characters.", "使えない文字を置き換えてください。"},
 	 .failure_message = {"These characters are foreign to the language",
 			     "この言語では使わない文字があります"},
 	 .about = "Rejects characters that are foreign to the language. Latin letters, digits, "

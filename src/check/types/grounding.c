@@ -393,7 +393,9 @@ const struct check_type check_grounding_types[] = {
 	       MEMBER(struct grounding, derived), .choices = derived_rules, .fallback = "critic"},
 	      {"allow", &as_text, "Terms whose figures need no support.",
 	       TEXTS(struct grounding, allow), .max_items = ALLOW_MAX}),
-	 DEFAULTS(struct grounding, .derived = RULE_CRITIC),
+	 DEFAULTS(struct grounding, .derived = RULE_CRITIC), .needs_data = true,
+	 .remedy = {"Use the value that is provided, or else remove the claim.",
+		    "与えられた値に直し、値がなければその記述を削除してください。"},
 	 .about = "Requires every link, email address, code and phone number to be in the job, and "
 		  "every date to exist and to match its weekday. A number, amount, date or time "
 		  "must be copied from the job's data, or be derived from it."},
@@ -401,6 +403,8 @@ const struct check_type check_grounding_types[] = {
 	 .skip_reason = skip_dates,
 	 .byte_work = SCAN_BYTE_WORK,
 	 .run = run_dates,
+	 .needs_data = true,
+	 .remedy = {"Correct the date or the weekday.", "日付または曜日を直してください。"},
 	 .says = {"Every weekday must match its date.", "曜日は日付と一致させること。"},
 	 .about = "Requires every date to exist and to match any weekday given with it. "
 		  "`grounding` includes this check."},

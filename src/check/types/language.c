@@ -151,6 +151,8 @@ static void run_language(struct arena *scratch, const void *args, const struct j
 
 	result_fail(out, detail.p);
 	result_for_reader(out, english.p, japanese.p);
+	result_instruct(scratch, out, spec, "Translate the text into %s.", "%sに翻訳してください。",
+			spec->language == LANG_JA ? language.japanese_name : language.name.p);
 }
 
 const struct check_type check_language_types[] = {

@@ -5,6 +5,8 @@
 
 #include "base/text.h"
 
+#include <sys/param.h>
+
 enum { BYTE_WORK = 32, DICTIONARY_WORK = 350 /* per letter */, DETAIL_BYTES_MAX = 100 };
 
 struct unit {
@@ -43,6 +45,42 @@ static int64_t dictionary_work(struct str text)
 	return DICTIONARY_WORK * n;
 }
 
+/* A length inside the range, far enough from the violated limit to allow for a model's miscount. */
+static int64_t target_length(const struct length *length, bool is_short)
+{
+	const int64_t half_range = (length->max - length->min) / 2;
+
+	return is_short ? length->min + MIN(half_range, length->min / 4)
+			: length->max - MIN(half_range, length->max / 8);
+}
+
+/* Models cannot count characters, so the target is given in words wherever spaces separate them. */
+static void instruct(struct arena *a, const struct length *length, const struct job_spec *spec,
+		     struct str text, int64_t n, struct check_result *out)
+{
+	const bool is_short = n < length->min;
+	const struct str field = out->check->field;
+	const struct unit *unit = length->unit;
+	int64_t target = target_length(length, is_short);
+
+	out->needs_data = is_short;
+	out->distance = (is_short ? length->min - n : n - length->max) *
+			(unit == &words ? WORD_CHARACTERS : 1);
+	if (unit == &graphemes && dictionary_work(text) == 0 && text_words(text) > 1) {
+		target = MAX(target * text_words(text) / n, 1);
+		unit = &words;
+	}
+	if (spec->language == LANG_JA)
+		out->instruction = arena_printf(a, "%sを%lld%s程度に%sください。",
+						field.p ? field.p : "文章", (long long)target,
+						unit->japanese, is_short ? "増やして" : "縮めて");
+	else
+		out->instruction =
+			arena_printf(a, "%s the %s to about %lld %s.",
+				     is_short ? "Lengthen" : "Shorten", field.p ? field.p : "text",
+				     (long long)target, target == 1 ? unit->one : unit->many);
+}
+
 static void run_length(struct arena *a, const void *args, const struct job_spec *spec,
 		       struct checked *checked, struct check_result *out)
 {
@@ -73,6 +111,7 @@ static void run_length(struct arena *a, const void *args, const struct job_spec 
 		arena_printf(a, "%lld%sあります。%lld%s%sにしてください。", (long long)n,
 			     unit->japanese, limit, unit->japanese, is_short ? "以上" : "以下");
 	result_for_reader(out, english.p, japanese.p);
+	instruct(a, length, spec, text_trim(checked->text), n, out);
 }
 
 static void phrase_length(const void *args, const struct job_spec *spec, bool japanese,

@@ -295,6 +295,7 @@ const struct check_type check_markdown_types[] = {
 	 .says = {"Must be valid Markdown: close all code and emphasis markers, write complete "
 		  "links, and do not skip heading levels.",
 		  "正しいMarkdownであること(閉じていないコードや強調、壊れたリンク、見出しの段飛ばしは不可)。"},
+	 .remedy = {"Correct the Markdown.", "Markdownの誤りを直してください。"},
 	 .about = "Rejects broken Markdown: unclosed code or emphasis, incomplete links, "
 		  "skipped heading levels, and table rows that do not match the header."},
 	{0},

@@ -344,6 +344,11 @@ static void run_no_placeholders(struct arena *scratch, const void *args,
 	}
 	if (n_found > NAMED_MAX)
 		buf_puts(&detail, ", and more");
+	if (n_found > 0)
+		result_instruct(scratch, out, spec,
+				"Delete %s, or write the real value if it is provided.",
+				"%s を削除するか、与えられた実際の値に置き換えてください。",
+				detail.p + strlen("left over: "));
 	result_take_detail(scratch, &detail, out);
 }
 

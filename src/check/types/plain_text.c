@@ -378,6 +378,7 @@ const struct check_type check_plain_text_types[] = {
 	 .run = run_plain_text,
 	 DEFAULTS(struct plain, .markup = {NULL}),
 	 .settle = settle_plain_text,
+	 .remedy = {"Rewrite this as plain text.", "装飾や特殊な文字のない文章に直してください。"},
 	 .prohibits = "markup, an HTML entity or a hidden character",
 	 .says = {"Write plain text without Markdown or HTML. Keep any subject to one line. Copy "
 		  "codes exactly.",

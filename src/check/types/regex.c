@@ -84,7 +84,7 @@ static const struct field_row regex_rows[] = {
 
 const struct check_type check_regex_types[] = {
 	{"regex", 0, run_regex, phrase_regex, .arg = regex_rows,
-	 DEFAULTS(struct wanted, .match = true),
+	 DEFAULTS(struct wanted, .match = true), .needs_data = true,
 	 .failure_message = {"The wording is not as required", "決められた書き方になっていません"},
 	 .about = "Requires the pattern to match somewhere in the text. The check fails if "
 		  "matching exceeds the work budget."},

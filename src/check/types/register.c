@@ -310,6 +310,8 @@ const struct check_type check_register_types[] = {
 	       MEMBER(struct register_args, style), .choices = style_names, .fallback = "either"}),
 	 DEFAULTS(struct register_args, .style = STYLE_EITHER), .settle = settle_register,
 	 .skip_reason = skip_register,
+	 .remedy = {"Use one register throughout.",
+		    "次の文の文体を、指定の文体にそろえてください。"},
 	 .about = "Requires Japanese sentences to be consistently polite (敬体) or plain (常体). "
 		  "Quotations, headings, tables, code and sentences that end in a noun are "
 		  "ignored. Skipped in other languages."},

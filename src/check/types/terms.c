@@ -269,6 +269,7 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 		if (!lacks(&s, terms->folded.text[i], is_whole_number))
 			continue;
 		is_certain = true;
+		out->distance += WORD_CHARACTERS;
 		quote_term(&missing, terms->term.text[i], missing.n ? ", " : "missing: ");
 	}
 	for (int i = 0; i < terms->variable.n; i++) {
@@ -281,8 +282,10 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 
 			is_given = true;
 			is_certain |= found == NOT_MENTIONED;
-			if (found != MENTIONED)
-				quote_term(&missing, v->value, missing.n ? ", " : "missing: ");
+			if (found == MENTIONED)
+				continue;
+			out->distance += WORD_CHARACTERS;
+			quote_term(&missing, v->value, missing.n ? ", " : "missing: ");
 		}
 		if (!is_given && out->status != CHECK_FAILED)
 			quote_term(&unknown, name,
@@ -293,7 +296,13 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 		      checked->derived != DERIVED_FAILS;
 	if (missing.n) {
 		const char *items = missing.p + strlen("missing: ");
+		const char *field = out->check->field.p;
 
+		out->instruction = spec->language == LANG_JA
+					   ? arena_printf(scratch, "%sに %s を入れてください。",
+							  field ? field : "文章", items)
+					   : arena_printf(scratch, "Mention %s in the %s.", items,
+							  field ? field : "text");
 		result_for_reader(out,
 				  arena_printf(scratch, "%s: %s",
 					       out->unsure ? "Possibly missing" : "Missing", items)
@@ -395,6 +404,9 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 	}
 	if (first.n > 0 && result_unfold(checked, &first))
 		result_set_span(out, first);
+	if (found.n)
+		result_instruct(scratch, out, spec, "Reword without %s.",
+				"%s を使わずに言い換えてください。", found.p + strlen("found: "));
 	result_take_detail(scratch, &found, out);
 }
 

@@ -180,7 +180,7 @@ static const struct field_row urls_rows[] = {
 const struct check_type check_urls_types[] = {
 	{"urls", 0, run_urls, phrase_urls, .arg = urls_rows, .settle = settle_urls,
 	 .prohibits = "a link that is not allowed", DEFAULTS(struct urls, .email = false),
-	 .wanted = allowed_host,
+	 .wanted = allowed_host, .remedy = {"Remove the link.", "リンクを削除してください。"},
 	 .failure_message = {"A link leads to a site that is not allowed",
 			     "許可されていないリンク先があります"},
 	 .about = "Requires every URL to point to an allowed host. A bare host under any "

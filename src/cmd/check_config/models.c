@@ -115,8 +115,9 @@ static void probe_model(struct prober *prober, const struct profiles *profiles,
 	prober->n_sent = 0;
 	prober->has_failed = false;
 	for (int i = 0; (profile = profiles_at(profiles, i)); i++)
-		for (int role = 0; role < profile_n_roles(profile); role++)
-			if (settings_may_call(prober->settings, &profile->model[role], model)) {
+		for (int role = 0; role < N_ROLES; role++)
+			if (profile_has_role(profile, role) &&
+			    settings_may_call(prober->settings, &profile->model[role], model)) {
 				probe_role(prober, profile, (enum role)role, &standard);
 				last_profile = profile;
 				last_call = first_call(profile, (enum role)role, model);

@@ -174,7 +174,7 @@ static int run_critic(struct critic_test *test)
 int critic_test_run(const struct profiles *profiles, const struct profile *profile,
 		    struct terminal *term)
 {
-	if (profile->mode == MODE_ONESHOT) {
+	if (!profile_has_role(profile, ROLE_CRITIC)) {
 		terminal_printf(term, "  This profile has no critic to test.\n");
 		return EXIT_DONE;
 	}

@@ -88,7 +88,8 @@ static const char record_sql[] =
 	"  from draftmill.job where job_no = $1::bigint) x), "
 	"'input', $3::json, "
 	"'drafts', (select coalesce(json_agg(x order by draft_no), '[]') from ( "
-	"  select draft_no, step_no, from_draft_no, body as text, confidence_permille, "
+	"  select draft_no, step_no, from_draft_no, origin, body as text, "
+	"    confidence_permille, "
 	"    n_failed, n_hard_failed, checks::json, fields::json "
 	"  from draftmill.draft where job_no = $1::bigint) x), "
 	/* The distinct figures of the final edit, else of the outcome's draft or the latest one. */

@@ -350,13 +350,8 @@ static void put_draft(const struct page *p, const struct json *draft)
 	const struct json *earlier = draft_of(p, draft, "from_draft_no");
 	const struct json *checks = json_get(draft, "checks");
 
-	terminal_fill(p->term, draft, "  *Draft {draft_no}*");
-	if (earlier)
-		terminal_fill(p->term, draft, ", refined from draft {from_draft_no}");
-	else
-		terminal_printf(p->term, member_int(draft, "step_no") == 0
-						 ? ", supplied with the job"
-						 : ", generated");
+	terminal_fill(p->term, draft,
+		      "  *Draft {draft_no}*, {origin}[ from draft {from_draft_no}]");
 	terminal_fill(p->term, draft, "[, confidence {confidence_permille%}]\n");
 	if (earlier || p->is_full)
 		put_version(p, earlier, draft);

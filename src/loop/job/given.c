@@ -110,7 +110,11 @@ struct draft given_draft(struct arena *a, const struct job *job, const struct pr
 		text[i] = part->value;
 	}
 	answer_join(a, profile, text, &joined);
-	return draft_of_answer(&joined);
+
+	struct draft draft = draft_of_answer(&joined);
+
+	draft.origin = ORIGIN_supplied;
+	return draft;
 }
 
 int given_issues(struct arena *a, const struct job *job, struct str draft, struct issue *out)

@@ -30,8 +30,10 @@ static bool bind_limit(const char *name, int64_t *own, int64_t allowed, int64_t 
 
 static bool bind_limits(struct limits *own, const struct limits *allowed, struct err *err)
 {
-	return bind_limit("max_refinements", &own->max_refinements, allowed->max_refinements,
-			  REFINEMENTS_UNSET, 1, err) &&
+	return bind_limit("max_repairs", &own->max_repairs, allowed->max_repairs, COUNT_UNSET, 1,
+			  err) &&
+	       bind_limit("max_refinements", &own->max_refinements, allowed->max_refinements,
+			  COUNT_UNSET, 1, err) &&
 	       bind_limit("max_total_tokens", &own->max_total_tokens, allowed->max_total_tokens, 0,
 			  1, err) &&
 	       bind_limit("max_cost_usd", &own->max_cost_micro_usd, allowed->max_cost_micro_usd, 0,

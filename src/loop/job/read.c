@@ -143,6 +143,7 @@ static bool read_usd(struct field_reader *r, const struct field_row *row, const 
 static const struct field_type as_usd = {"number", NODE_LITERAL, .read = read_usd};
 
 static const struct field_row limit_rows[] = {
+	{"max_repairs", &as_integer, MEMBER(struct limits, max_repairs), RANGE(0, REPAIRS_MAX)},
 	{"max_refinements", &as_integer, MEMBER(struct limits, max_refinements),
 	 RANGE(0, REFINEMENTS_MAX)},
 	{"max_total_tokens", &as_integer, MEMBER(struct limits, max_total_tokens),
@@ -322,9 +323,10 @@ static enum dead_reason finish_job(struct arena *a, const struct message *messag
 static enum dead_reason read_record(struct arena *a, const struct record *record,
 				    const struct job_row *row, struct job *out, struct err *err)
 {
-	struct body body = {.job.round = row ? (int)row->round : 0,
-			    .job.payload = record->value,
-			    .job.limits.max_refinements = REFINEMENTS_UNSET};
+	struct body body = {
+		.job.round = row ? (int)row->round : 0,
+		.job.payload = record->value,
+		.job.limits = {.max_repairs = COUNT_UNSET, .max_refinements = COUNT_UNSET}};
 	struct message message;
 	enum dead_reason reason = message_read(a, record, &message, err);
 

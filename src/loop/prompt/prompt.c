@@ -9,7 +9,7 @@
 
 #include "figure_lists.h"
 #include "loop/anchor.h"
-#include "loop/refinement.h"
+#include "loop/repair.h"
 
 #include <inttypes.h>
 
@@ -23,7 +23,8 @@ struct rendering {
 	const struct call *call;
 	const struct draft *draft; /* the call's draft, or NULL */
 	bool japanese;
-	int n_item; /* of the list that is being written */
+	bool is_brief; /* a repair that adds no content needs neither sources nor general rules */
+	int n_item;    /* of the list that is being written */
 	struct buf *out;
 };
 
@@ -192,6 +193,8 @@ static void put_constraints(struct rendering *r)
 
 static void put_sources(struct rendering *r)
 {
+	if (r->is_brief)
+		return;
 	if (r->job->spec.n_source == 0)
 		say_none(r);
 	for (int i = 0; i < r->job->spec.n_source; i++) {
@@ -283,6 +286,10 @@ static void put_failed_checks(struct rendering *r)
 
 static void put_suggestion(struct rendering *r, const struct issue *issue)
 {
+	if (r->call->is_repair) { /* every failed check must be fixed, whatever its severity */
+		buf_str(r->out, issue->suggestion);
+		return;
+	}
 	buf_str(r->out, issue->category);
 	buf_printf(r->out, " (severity %" PRId64, issue->severity);
 	if (issue->source.p)
@@ -301,16 +308,9 @@ static void put_suggestion(struct rendering *r, const struct issue *issue)
 
 static void put_issue(struct rendering *r, const struct issue *issue)
 {
-	const struct field *field = issue->failed ? str_row(issue->failed->check->field,
-							    r->history->refinement->draft->field,
-							    r->history->refinement->draft->n_field)
-						  : NULL;
-
 	begin_item(r);
 	put_suggestion(r, issue);
-	if (field && field->n == issue->failed->n)
-		buf_printf(r->out, "\n  part: %s", field->name.p);
-	else if (issue->snippet.n)
+	if (issue->snippet.n && (!issue->failed || issue->failed->local))
 		buf_printf(r->out, "\n  snippet: %.*s", STR_ARG(issue->snippet));
 }
 
@@ -516,8 +516,12 @@ static void put_defects(struct rendering *r)
 		[DEFECT_UNCHANGED] =
 			{"Your last response left flagged text unchanged. Use different wording.",
 			 "前回の返答では、誤りのある語句が変わっていません。別の語句にしてください。"},
-		[DEFECT_CHECK] = {"Your last response violated this constraint:",
-				  "前回の返答は、次の条件に違反しました。"},
+		[DEFECT_CHECK] =
+			{"Your last response broke a rule. This time, follow this too:",
+			 "前回の返答は条件に違反しました。今回は次の指示にも従ってください。"},
+		[DEFECT_NO_CLOSER] =
+			{"Your last response did not fix this. Make a larger change.",
+			 "前回の返答では直りませんでした。より大きく変更してください。"},
 		[DEFECT_SHORTENED] =
 			{"Your last response dropped most of the draft. Return the complete text, "
 			 "including everything that no issue is about.",
@@ -722,6 +726,16 @@ void prompt_release(struct prompt *prompt)
 	buf_release(&prompt->schema);
 }
 
+static struct str template_of(const struct profile *p, const struct call *call,
+			      enum language language)
+{
+	if (call->want == WANT_COMPARISON)
+		return p->candidate[language].compare;
+	if (call->is_repair && call->role == ROLE_REFINER)
+		return p->repair_prompt[language];
+	return p->prompt[language][call->role];
+}
+
 void prompt_write(const struct history *history, const struct call *call, struct prompt *out)
 {
 	const struct profile *p = history->profile;
@@ -731,15 +745,15 @@ void prompt_write(const struct history *history, const struct call *call, struct
 			      .job = history->job,
 			      .call = call,
 			      .draft = call->draft_no < 0 ? NULL : &history->draft[call->draft_no],
-			      .japanese = language == LANG_JA};
+			      .japanese = language == LANG_JA,
+			      .is_brief = call->is_repair && call->role == ROLE_REFINER &&
+					  !repair_needs_data(history->refinement)};
 	const bool with_figures = history_figures_asked(history, call) > 0;
 	struct str system, user;
 
 	if (call->role == ROLE_TOOL)
 		return;
-	if (!split(call->want == WANT_COMPARISON ? p->candidate[language].compare
-						 : p->prompt[language][call->role],
-		   &system, &user))
+	if (!split(template_of(p, call, language), &system, &user))
 		BUG("the %s template has no separator", role_names[call->role]);
 	out->want = call->want;
 	format_schema(p, call->role, call->want, with_figures, call->model, &out->schema);
@@ -747,7 +761,8 @@ void prompt_write(const struct history *history, const struct call *call, struct
 	r.out = &out->system;
 	render(&r, system);
 	buf_puts(r.out, "\n\n");
-	put_rules(&r);
+	if (!r.is_brief)
+		put_rules(&r);
 	output_explain(p, history->job, call->role, r.out);
 	format_instructions(p, call->role, call->want, with_figures, call->model, language, r.out);
 

@@ -206,6 +206,7 @@ static void put_drafts(struct json_out *o, const struct history *history, bool w
 
 		json_open(o, NULL, '{');
 		json_put_int(o, "draft_no", d->no);
+		json_put_str(o, "origin", str_c(origin_names[d->origin]));
 		if (d->from >= 0)
 			json_put_int(o, "from", d->from);
 		if (with_content) {
@@ -496,9 +497,9 @@ const struct outbox_row *event_rows(const struct ending *ending, struct str topi
 
 /* ---- early events ---- */
 
-const char *const early_kinds[] = {"draft",   "edits.1", "edits.2", "edits.3",
-				   "edits.4", "edits.5", NULL};
-_Static_assert(LOOP_DRAFTS == 6, "one early kind for each draft");
+const char *const early_kinds[] = {"draft",   "edits.1", "edits.2", "edits.3", "edits.4", "edits.5",
+				   "edits.6", "edits.7", "edits.8", "edits.9", NULL};
+_Static_assert(LOOP_DRAFTS == 10, "one early kind for each draft");
 
 bool event_is_early(struct str kind)
 {
@@ -561,7 +562,10 @@ static const struct draft *early_draft(const struct history *history, const stru
 		return NULL;
 	if (out->choice)
 		return &history->draft[out->choice->draft_no];
-	return out->role == ROLE_GENERATOR && history->profile->candidates > 1 ? NULL : out->draft;
+	if (out->draft && out->draft->origin == ORIGIN_generated &&
+	    history->profile->candidates > 1)
+		return NULL;
+	return out->draft;
 }
 
 void event_add_early(const struct history *history, const struct loop_output *out,

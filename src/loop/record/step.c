@@ -23,6 +23,9 @@ enum input_type input_read(struct str name)
 
 const char *const better_names[] = {"invalid", "first", "second", "tie", NULL};
 
+const char *const origin_names[] = {"generated",   "supplied", "repaired",
+				    "regenerated", "refined",  NULL};
+
 struct str step_action(struct arena *a, const struct loop_output *out)
 {
 	if (out->call)
@@ -100,6 +103,7 @@ static const struct draft_row *make_draft_row(const struct history *history, int
 		.draft_no = draft->no,
 		.step_no = out->step_no,
 		.from_draft_no = or_null(draft->from),
+		.origin = str_c(origin_names[draft->origin]),
 		.body = draft->text,
 		.n_bytes = (int64_t)draft->text.n,
 		.n_changed = changed_bytes(history, draft),

@@ -150,6 +150,7 @@ struct refinement *refinement_plan(const struct history *history, int draft_no,
 
 	*refinement =
 		(struct refinement){.draft = draft,
+				    .origin = ORIGIN_refined,
 				    .issue = issue,
 				    .n_issue = n,
 				    .span = arena_array(history->arena, struct edit_span, all.n)};
@@ -317,7 +318,8 @@ static struct draft splice(const struct history *history, const struct refinemen
 		field[i].n += growth[i];
 		shift += growth[i];
 	}
-	return (struct draft){.from = draft->no,
+	return (struct draft){.origin = refinement->origin,
+			      .from = draft->no,
 			      .text = arena_take(history->arena, &text),
 			      .field = field,
 			      .n_field = draft->n_field,
@@ -560,25 +562,24 @@ struct defects refinement_apply(const struct history *history, struct refinement
 	}
 
 	const bool is_requested = whole.is_shortened && refinement_has_request(refinement);
+	const bool is_rewrite = refinement->whole && refinement->origin != ORIGIN_regenerated;
 
-	if (refinement->whole && !is_requested && refinement_drops_most(refinement->draft, next)) {
+	if (is_rewrite && !is_requested && refinement_drops_most(refinement->draft, next)) {
 		out->rejected = STR_OF("shortened");
 		return DEFECT(DEFECT_SHORTENED);
 	}
 
 	history_check_draft(history, next);
 	const struct check_result *broken = broken_check(refinement->draft, next);
-	if (broken) {
+	if (broken && !refinement->may_break_checks) {
 		out->rejected =
 			arena_printf(history->arena, "check:%.*s", STR_ARG(broken->check->name));
 		defects.kinds |= DEFECT(DEFECT_CHECK).kinds;
-		defects.detail[DEFECT_CHECK] =
-			arena_printf(history->arena, "%.*s: %.*s", STR_ARG(broken->check->name),
-				     STR_ARG(broken->detail));
+		defects.detail[DEFECT_CHECK] = broken->instruction;
 		return defects;
 	}
 
-	if (refinement->whole && history->profile->mode != MODE_ONESHOT)
+	if (is_rewrite && profile_has_role(history->profile, ROLE_CRITIC))
 		next->lost = figures_lost(history->arena, &history->job->spec,
 					  refinement->draft->text, next->text, &next->n_lost);
 	out->n_edits = refinement->whole ? 0 : count_new(refinement, edit);
@@ -595,8 +596,10 @@ const char *refinement_explain(struct str rejected)
 	if (str_is(rejected, "format"))
 		return "the response has no text in the required format";
 	if (str_is(rejected, "unchanged"))
-		return "the refinement is missing or changes nothing";
+		return "the edit is missing or changes nothing";
 	if (str_is(rejected, "shortened"))
 		return "the rewrite drops most of the text";
-	return str_starts(rejected, "check:") ? "the refinement breaks a hard check" : NULL;
+	if (str_is(rejected, "no_closer"))
+		return "the result is no closer to passing its checks";
+	return str_starts(rejected, "check:") ? "the edit breaks a hard check" : NULL;
 }

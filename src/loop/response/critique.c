@@ -315,7 +315,7 @@ struct issue issue_of_check(struct arena *a, const struct check_result *r, struc
 	const struct check *c = r->check;
 	const bool raised = check_is_hard(r) && c->severity < threshold;
 	struct issue issue = {.category = arena_printf(a, "check:%.*s", STR_ARG(c->name)),
-			      .suggestion = r->detail,
+			      .suggestion = r->instruction,
 			      .severity = raised ? threshold : c->severity,
 			      .at = -1,
 			      .failed = r};

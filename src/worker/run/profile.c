@@ -21,7 +21,9 @@ static enum status find_models(const struct runs *runs, struct profile_binding *
 	const bool may_be_behind =
 		binding->is_pinned && runs->config.settings->modified_ms < binding->stored_ms;
 
-	for (int role = 0; role < profile_n_roles(profile); role++) {
+	for (int role = 0; role < N_ROLES; role++) {
+		if (!profile_has_role(profile, role))
+			continue;
 		const struct model *named = &profile->model[role];
 		const struct model *own =
 			may_be_behind ? settings_model(runs->config.settings, named->name)

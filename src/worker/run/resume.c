@@ -79,9 +79,11 @@ static void history_of_rows(const struct orphan_job *o, struct history *h)
 	}
 	for (; h->n_draft < o->n_draft && h->n_draft < LOOP_DRAFTS; h->n_draft++) {
 		const struct draft_row *d = &o->draft[h->n_draft];
+		const int origin = str_among(d->origin, origin_names);
 
 		h->draft[h->n_draft] = (struct draft){
 			.no = h->n_draft,
+			.origin = origin < 0 ? ORIGIN_generated : (enum origin)origin,
 			.from = d->from_draft_no == ROW_NULL ? -1 : (int)d->from_draft_no,
 			.text = arena_str(h->arena, d->body),
 			.score = -1};

@@ -125,7 +125,8 @@ void run_update_bytes(struct run *r)
 		const int64_t *cap = r->profile->max_output_tokens;
 		const int64_t tokens = r->profile->candidates * cap[ROLE_GENERATOR] +
 				       limits_max_iterations(&r->job->limits) *
-					       (cap[ROLE_CRITIC] + cap[ROLE_REFINER]);
+					       (cap[ROLE_CRITIC] + cap[ROLE_REFINER]) +
+				       r->job->limits.max_repairs * cap[ROLE_REFINER];
 		const size_t expected = (size_t)tokens * KEPT_BYTES_PER_TOKEN;
 		bytes = MAX(bytes, expected);
 	}

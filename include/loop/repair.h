@@ -1,0 +1,31 @@
+/*
+ * loop/repair.h - repairs a draft that fails a hard check, before a tool or the critic sees it.
+ *
+ * A repair is a refinement (loop/refinement.h) whose issues are the failed hard checks. It has its
+ * own short prompt, and its result is kept only if it is closer to passing. After a discarded
+ * repair, the next one is a fresh draft, as long as nothing in the draft has to be preserved.
+ */
+#ifndef LOOP_REPAIR_H
+#define LOOP_REPAIR_H
+
+#include "loop/refinement.h"
+
+/* Estimates how many characters must change before all hard checks pass; 0 if they do. */
+int64_t repair_distance(const struct history *, const struct draft *);
+
+/* Plans the next repair of a draft that fails a hard check, in the history's arena. Its origin is
+ * ORIGIN_regenerated if the generator is to write a fresh draft. */
+struct refinement *repair_plan(const struct history *, const struct draft *);
+
+/* Returns the call that carries out the plan, without its number, nonce and limits. */
+struct call repair_call(const struct refinement *);
+
+/* Whether the plan, which must not be a fresh draft, adds content and so needs the sources. */
+bool repair_needs_data(const struct refinement *);
+
+/* Applies the response to the plan, and summarizes it in *out. Returns the repaired draft, or NULL
+ * if the repair is discarded, in which case out->rejected says why. */
+const struct draft *repair_apply(const struct history *, struct refinement *, const struct call *,
+				 struct str response, struct refinement_result *out);
+
+#endif

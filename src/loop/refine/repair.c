@@ -1,0 +1,92 @@
+/*
+ * loop/refine/repair.c - plans the repair of failed hard checks, and decides whether to keep it.
+ */
+#include "loop/repair.h"
+
+static bool fails_hard(const struct check_result *result)
+{
+	return result->status == CHECK_FAILED && check_is_hard(result);
+}
+
+int64_t repair_distance(const struct history *history, const struct draft *draft)
+{
+	int64_t distance = 0, work = 0;
+
+	for (const struct check_result *r = draft->result; r < draft->result + draft->n_result;
+	     r++) {
+		const struct field *field = str_row(r->check->field, draft->field, draft->n_field);
+		const struct span part = field ? (struct span){field->at, field->n}
+					       : span_of(draft->text, draft->text);
+
+		if (fails_hard(r))
+			distance +=
+				check_distance(r, &history->job->spec, draft->text, part, &work);
+	}
+	return distance;
+}
+
+/* A fresh draft would lose whatever a person supplied, or the critic or a tool has accepted. */
+static bool may_start_over(const struct history *history)
+{
+	return history->n_critique == 0 && history->n_tool_result == 0 &&
+	       history->job->n_draft_part == 0 && history->job->round == 0;
+}
+
+struct refinement *repair_plan(const struct history *history, const struct draft *draft)
+{
+	const bool was_discarded = history->refinement && history->refinement->draft == draft;
+	const bool is_fresh = was_discarded && may_start_over(history);
+	struct issue *issue = arena_array(history->arena, struct issue, draft->n_hard_failed);
+	int n = 0;
+
+	if (is_fresh)
+		issue[n++] = (struct issue){.at = -1}; /* flags every field */
+	for (int i = 0; !is_fresh && i < draft->n_result; i++)
+		if (fails_hard(&draft->result[i]))
+			issue[n++] = issue_of_check(history->arena, &draft->result[i], draft->text,
+						    history->profile->severity_threshold);
+
+	struct refinement *repair = refinement_plan(history, draft->no, issue, n);
+
+	repair->origin = is_fresh ? ORIGIN_regenerated : ORIGIN_repaired;
+	repair->is_retry = was_discarded;
+	repair->may_break_checks = true;
+	return repair;
+}
+
+struct call repair_call(const struct refinement *repair)
+{
+	if (repair->origin == ORIGIN_regenerated)
+		return (struct call){.role = ROLE_GENERATOR, .draft_no = -1, .is_repair = true};
+	return (struct call){.role = ROLE_REFINER,
+			     .want = repair->whole ? WANT_DRAFT : WANT_EDITS,
+			     .draft_no = repair->draft->no,
+			     .is_repair = true,
+			     .defects = repair->is_retry ? DEFECT(DEFECT_NO_CLOSER)
+							 : (struct defects){0}};
+}
+
+bool repair_needs_data(const struct refinement *repair)
+{
+	for (int i = 0; i < repair->n_issue; i++)
+		if (repair->issue[i].failed->needs_data)
+			return true;
+	return false;
+}
+
+const struct draft *repair_apply(const struct history *history, struct refinement *repair,
+				 const struct call *call, struct str response,
+				 struct refinement_result *out)
+{
+	/* Spans that stay open need no repeated call, because the checks find them again. */
+	(void)refinement_apply(history, repair, call, response, out);
+	if (!repair->result)
+		return NULL;
+	if (repair_distance(history, repair->result) < repair_distance(history, repair->draft)) {
+		out->rejected = str_c(NULL);
+		return repair->result;
+	}
+	out->rejected = STR_OF("no_closer");
+	out->n_edits = 0;
+	return NULL;
+}
