@@ -17,6 +17,7 @@ variables:
   dialect: {type: string}       # such as SQLite
 
 limits:
+  max_refinements: 1
   max_total_tokens: 60000
   max_cost_usd: 0.40
   max_active_ms: 300000

@@ -44,19 +44,17 @@
   stop_reason: no_issues
   responses:
     - generator: '{"subject": "Your renewal", "body": "Dear Ms. Okafor,\n\nYour Business plan renews soon.\n\nKind regards,\nYour support team"}'
-    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
     - refiner: '{"subject": "Your renewal", "body": "Dear Ms. Okafor,\n\nThank you for working with us. Your Business plan renews soon, and everything stays in place as it is now. If you want to change or end it, reply to this mail and we will see to it.\n\nKind regards,\nYour support team"}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# A competitor is named, and the refiner names it again. No critic can pass that.
+# A competitor is named in the draft, in its repair, and in the fresh draft that follows.
 - id: en-competitor
   outcome: escalated
-  stop_reason: max_iterations
+  stop_reason: checks_failed
   responses:
     - generator: '{"subject": "We have missed you", "body": "Dear Mr. Klein,\n\nWe have missed you on the Team plan. Unlike Rivalware, we answer each mail in person, and your old projects are still here. Reply to this mail, and we open your workspace for you again.\n\nKind regards,\nYour support team"}'
-    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
     - refiner: '{"edits": [{"span": 1, "text": "Other than at Rivalware, we answer each mail in person, and your old projects are still here."}]}'
-    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
+    - generator: '{"subject": "We have missed you", "body": "Dear Mr. Klein,\n\nWe have missed you on the Team plan. Unlike Rivalware, we answer each mail in person, and your old projects are still here. Reply to this mail, and we open your workspace for you again.\n\nKind regards,\nYour support team"}'
 
 # A customer who is at risk of leaving is invited back, never reproached.
 - id: en-reproach
@@ -109,7 +107,6 @@
     サポート窓口
   responses:
     - generator: '{"subject": "更新日のお知らせ", "body": "山田太郎様\n\nいつもビジネスプランをご利用いただき、誠にありがとうございます。ご契約の更新日が近づいてきた。お手続きは必要なく、これまでどおりの内容でそのままお使いいただけます。もしプランの変更をご希望の場合や、ご利用人数に変更がある場合は、お手数ですが更新日までにこのメールへご返信ください。担当者が内容を確認し、順にご案内いたします。ご不明な点もお気軽にお尋ねください。これからもどうぞよろしくお願いいたします。\n\nサポート窓口"}'
-    - critic: '{"issues": [{"category": "register", "snippet": "近づいてきた。", "suggestion": "近づいてまいりました。", "severity": 4}], "score": 55, "verdict": "fail"}'
     - refiner: '{"edits": [{"span": 1, "text": "ご契約の更新日が近づいてまいりました。"}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
@@ -119,6 +116,5 @@
   stop_reason: no_issues
   responses:
     - generator: '{"subject": "ご利用再開のご案内", "body": "お客様\n\nしばらくご利用がなかったため、ご様子を伺いたくご連絡いたしました。ソロプランのプロジェクトは、以前のまま大切に保管しております。再開をご希望でしたら、このメールにご返信いただくだけで、すぐにお使いいただけるようにいたします。使いにくかった点や、足りない機能がございましたら、ぜひお聞かせください。今後の改善に役立ててまいります。またお会いできる日を、担当者一同、心よりお待ちしております。\n\nサポート窓口"}'
-    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
     - refiner: '{"subject": "ご利用再開のご案内", "body": "鈴木一郎様\n\nしばらくご利用がなかったため、ご様子を伺いたくご連絡いたしました。ソロプランのプロジェクトは、以前のまま大切に保管しております。再開をご希望でしたら、このメールにご返信いただくだけで、すぐにお使いいただけるようにいたします。使いにくかった点や、足りない機能がございましたら、ぜひお聞かせください。今後の改善に役立ててまいります。またお会いできる日を、担当者一同、心よりお待ちしております。\n\nサポート窓口"}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'

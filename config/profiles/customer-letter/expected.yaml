@@ -68,7 +68,6 @@
 
         Kind regards,
         Your support team
-    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
     - refiner: |-
         Dear Ms. Okafor,
 
@@ -80,10 +79,10 @@
         Your support team
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# It promises what is forbidden, and the refiner promises it again. No critic can pass that.
+# A forbidden promise is in the draft, in its repair, and in the fresh draft that follows.
 - id: en-promise
   outcome: escalated
-  stop_reason: max_iterations
+  stop_reason: checks_failed
   responses:
     - generator: |-
         Dear Mr. Klein,
@@ -94,9 +93,16 @@
 
         Kind regards,
         Your support team
-    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
     - refiner: '{"edits": [{"span": 1, "text": "It is guaranteed that we answer each mail in person, and your old projects are still here."}]}'
-    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
+    - generator: |-
+        Dear Mr. Klein,
+
+        We have missed you on the Team plan. We guarantee that we answer each mail in person, and your old projects are still here. Reply to this mail, and we open your workspace for you again.
+
+        Your reference is R-2001.
+
+        Kind regards,
+        Your support team
 
 # A customer who is at risk of leaving is invited back, never reproached.
 - id: en-reproach
@@ -200,7 +206,6 @@
 
         受付番号：R-2002
         サポート窓口
-    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
     - refiner: |-
         鈴木一郎様
 

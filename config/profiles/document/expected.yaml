@@ -173,7 +173,6 @@
 
         Announce the longer journey before tickets for March are sold. Ask those who slept badly what woke them, since the survey does not say it [S1].
 
-    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
     - refiner: |-
         ## Summary
 

@@ -32,7 +32,6 @@
     - generator: '{"subject": "Invoice INV-2043 is overdue", "body": "Dear Marcus Johnson,\n\nWe
         have not yet received your payment of $99.00 for invoice INV-2043, which was due on
         December 9, 2026. Please pay at acme-billing.com/pay."}'
-    - critic: '{"issues": [], "score": 90, "verdict": "pass"}'
     - refiner: '{"edits": [{"span": 1, "text": "Please pay using the link below."}]}'
     - critic: '{"issues": [], "score": 93, "verdict": "pass"}'
 
@@ -84,7 +83,5 @@
   stop_reason: no_issues
   responses:
     - generator: '{"subject": "請求書INV-2048のお支払いのお願い", "body": "佐藤花子様\n\n平素よりお世話になっております。2026年12月9日が期限の請求書INV-2048につきまして、ご入金の確認が取れておりません。ご請求金額は165,000円です。恐れ入りますが、お早めにお支払いくださいますようお願い申し上げます。"}'
-    - critic: '{"figures": [{"figure": 1, "derivation": "請求額は16,500円です。", "supported": false}],
-        "issues": [], "score": 40, "verdict": "fail"}'
     - refiner: '{"subject": "請求書INV-2048のお支払いのお願い", "body": "佐藤花子様\n\n平素よりお世話になっております。2026年12月9日が期限の請求書INV-2048につきまして、ご入金の確認が取れておりません。ご請求金額は16,500円です。恐れ入りますが、お早めにお支払いくださいますようお願い申し上げます。"}'
     - critic: '{"issues": [], "score": 94, "verdict": "pass"}'

@@ -26,7 +26,6 @@
   stop_reason: no_issues
   text: Dear Mr Ito, we have fixed the fault.
   responses:
-    - critic: '{"issues": [], "score": 90, "verdict": "pass"}'
     - refiner: '{"edits": [{"span": 1, "text": ""}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 

@@ -91,6 +91,5 @@
   stop_reason: no_issues
   responses:
     - generator: '{"verdict": "probably fine", "assessment": "weak-hash at app/cache.py:9 is a false positive. MD5 names a cache file here; nothing secret depends on it, and a collision costs a wrong page at most."}'
-    - critic: '{"issues": [], "score": 9, "verdict": "pass"}'
     - refiner: '{"verdict": "false positive", "assessment": "weak-hash at app/cache.py:9 is a false positive. MD5 names a cache file here; nothing secret depends on it, and a collision costs a wrong page at most."}'
     - critic: '{"issues": [], "score": 9, "verdict": "pass"}'
