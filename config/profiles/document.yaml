@@ -61,4 +61,6 @@ checks:
     severity: 5
   - type: grounding             # the critic must account for each figure that no source contains
     severity: 5
+  - type: citations             # cited ids exist, and quotations are in a source
+    severity: 5
   - type: language

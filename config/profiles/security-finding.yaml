@@ -59,3 +59,7 @@ checks:
     field: assessment
     max: 250
     min: 8
+  - type: citations             # quoted code must be in a source
+    field: assessment
+    code: true
+    severity: 5

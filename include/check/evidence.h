@@ -14,11 +14,14 @@
 /* Whether a text can vouch for a link. One that a customer may have written cannot. */
 enum trust { UNTRUSTED, TRUSTED };
 
+enum quotation_kind { QUOTATION_PROSE, QUOTATION_CODE, N_QUOTATION_KINDS };
+
 struct evidence_text {
 	struct str text;
 	struct str source; /* as in struct figure */
 	enum trust trust;
-	const struct variable *variable; /* NULL unless the text is a variable's value */
+	const struct variable *variable;   /* NULL unless the text is a variable's value */
+	struct str key[N_QUOTATION_KINDS]; /* built on demand by text/quotation.c */
 	struct evidence_text *next;
 };
 

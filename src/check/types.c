@@ -21,6 +21,7 @@ enum { SEVERITY_MIN = 1, SEVERITY_MAX = 5, NAME_BYTES_MAX = 40 };
 	X(urls)                                                                                    \
 	X(no_placeholders)                                                                         \
 	X(grounding) /* grounding, dates */                                                        \
+	X(citations)                                                                               \
 	X(plain_text)                                                                              \
 	X(language)
 

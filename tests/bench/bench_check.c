@@ -29,6 +29,7 @@ static const char *const checks[] = {
 	"\"type\":\"markdown\"",
 	"\"type\":\"urls\",\"hosts\":[\"a.com\"],\"email\":true",
 	"\"type\":\"no_placeholders\"",
+	"\"type\":\"citations\",\"code\":true",
 	"\"type\":\"plain_text\"",
 	"\"type\":\"json\"",
 	"\"type\":\"language\"",

@@ -55,7 +55,7 @@ def test_a_copy_of_a_file_is_a_profile_of_its_name(run, tmp_path, model):
     assert "0 problems" in run("check", "config", "--offline")
     assert "mine: has no samples" in run("profile", "test", "mine", status=65)
     shutil.copytree(profiles / model, profiles / "mine")
-    assert "mine: 10 of 10 as expected" in run("profile", "test", "mine")
+    assert re.search(r"mine: (\d\d) of \1 as expected", run("profile", "test", "mine"))
 
 
 def test_a_name_in_the_file_must_agree_with_the_files_name(run, edit):

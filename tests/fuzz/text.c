@@ -51,6 +51,7 @@ static struct check any_check(struct fuzz *f, struct str text)
 		"\"markdown\"",
 		"\"urls\",\"email\":true",
 		"\"no_placeholders\"",
+		"\"citations\",\"code\":true",
 	};
 	const char *spec = FUZZ_PICK(f, specs);
 	int64_t at = fuzz_draw(f, (int)text.n + 1), hole = str_find(str_c(spec), STR_OF("%"), 0);

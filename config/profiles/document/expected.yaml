@@ -460,3 +460,221 @@
 
     - critic: '{"issues": [], "score": 95, "verdict": "pass"'
     - critic: '{"issues": [], "score": 95, "verdict": "pass"'
+
+# Quotations, a scare quote, a link and a checkbox raise no false alarm.
+- id: quotes-its-sources
+  outcome: passed
+  stop_reason: no_issues
+  responses:
+    - generator: |-
+        ## Summary
+
+        The night train carries more people than before, and most would take it again [S1, S2]. The "sleeper" still loses money [S2].
+
+        ## Findings
+
+        | Year | Passengers |
+        |---|---|
+        | 2024 | 310,000 [S2] |
+        | 2025 | 356,000 [S2] |
+
+        In [the survey](https://rail.example/survey), 71 percent said that they would take the train again [S1]. One passenger wrote, “I’d pay more for a quiet cabin … the doors woke me at every stop” [S1]. The director is cautious:
+
+        > Demand is strong, but [the railway does] not expect a profit until the new cars arrive. [S2]
+
+        ## Recommendations
+
+        - [ ] Find out whether quieter doors can be fitted before the new cars arrive, since noise wakes passengers [S1]. This goes beyond the sources, which say nothing about the cost.
+
+        ## Sources
+
+        - S1: passenger survey
+        - S2: the operator's annual figures
+
+    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
+
+# There is no S99, so a check fails.
+- id: unknown-source
+  outcome: passed
+  stop_reason: no_issues
+  responses:
+    - generator: |-
+        ## Summary
+
+        The night train carries more people than before, and most would take it again [S1, S2]. The "sleeper" still loses money [S99].
+
+        ## Findings
+
+        | Year | Passengers |
+        |---|---|
+        | 2024 | 310,000 [S2] |
+        | 2025 | 356,000 [S2] |
+
+        In [the survey](https://rail.example/survey), 71 percent said that they would take the train again [S1]. One passenger wrote, “I’d pay more for a quiet cabin … the doors woke me at every stop” [S1]. The director is cautious:
+
+        > Demand is strong, but [the railway does] not expect a profit until the new cars arrive. [S2]
+
+        ## Recommendations
+
+        - [ ] Find out whether quieter doors can be fitted before the new cars arrive, since noise wakes passengers [S1]. This goes beyond the sources, which say nothing about the cost.
+
+        ## Sources
+
+        - S1: passenger survey
+        - S2: the operator's annual figures
+
+    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
+    - refiner: '{"edits": [{"span": 1, "text": "The \"sleeper\" still loses money [S2]."}]}'
+    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
+
+# No source has the quotation, so a check fails.
+- id: invented-quotation
+  outcome: passed
+  stop_reason: no_issues
+  responses:
+    - generator: |-
+        ## Summary
+
+        The night train carries more people than before, and most would take it again [S1, S2]. It is "a lasting success for the railway" [S2].
+
+        ## Findings
+
+        | Year | Passengers |
+        |---|---|
+        | 2024 | 310,000 [S2] |
+        | 2025 | 356,000 [S2] |
+
+        In [the survey](https://rail.example/survey), 71 percent said that they would take the train again [S1]. One passenger wrote, “I’d pay more for a quiet cabin … the doors woke me at every stop” [S1]. The director is cautious:
+
+        > Demand is strong, but [the railway does] not expect a profit until the new cars arrive. [S2]
+
+        ## Recommendations
+
+        - [ ] Find out whether quieter doors can be fitted before the new cars arrive, since noise wakes passengers [S1]. This goes beyond the sources, which say nothing about the cost.
+
+        ## Sources
+
+        - S1: passenger survey
+        - S2: the operator's annual figures
+
+    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
+    - refiner: '{"edits": [{"span": 1, "text": "It still loses money [S2]."}]}'
+    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
+
+# No source has the link, so a check fails.
+- id: invented-link
+  outcome: passed
+  stop_reason: no_issues
+  responses:
+    - generator: |-
+        ## Summary
+
+        The night train carries more people than before, and most would take it again [S1, S2]. It loses money, see https://rail.example/accounts [S2].
+
+        ## Findings
+
+        | Year | Passengers |
+        |---|---|
+        | 2024 | 310,000 [S2] |
+        | 2025 | 356,000 [S2] |
+
+        In [the survey](https://rail.example/survey), 71 percent said that they would take the train again [S1]. One passenger wrote, “I’d pay more for a quiet cabin … the doors woke me at every stop” [S1]. The director is cautious:
+
+        > Demand is strong, but [the railway does] not expect a profit until the new cars arrive. [S2]
+
+        ## Recommendations
+
+        - [ ] Find out whether quieter doors can be fitted before the new cars arrive, since noise wakes passengers [S1]. This goes beyond the sources, which say nothing about the cost.
+
+        ## Sources
+
+        - S1: passenger survey
+        - S2: the operator's annual figures
+
+    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
+    - refiner: '{"edits": [{"span": 1, "text": "It still loses money [S2]."}]}'
+    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
+
+# No source has the sum, so a pass that does not account for it is invalid.
+- id: unaccounted-sum
+  outcome: escalated
+  stop_reason: critique_invalid
+  responses:
+    - generator: |-
+        ## Summary
+
+        The night train carries more people than before, and most would take it again [S1, S2]. It carried 676,000 passengers in all [S2].
+
+        ## Findings
+
+        | Year | Passengers |
+        |---|---|
+        | 2024 | 310,000 [S2] |
+        | 2025 | 356,000 [S2] |
+
+        In [the survey](https://rail.example/survey), 71 percent said that they would take the train again [S1]. One passenger wrote, “I’d pay more for a quiet cabin … the doors woke me at every stop” [S1]. The director is cautious:
+
+        > Demand is strong, but [the railway does] not expect a profit until the new cars arrive. [S2]
+
+        ## Recommendations
+
+        - [ ] Find out whether quieter doors can be fitted before the new cars arrive, since noise wakes passengers [S1]. This goes beyond the sources, which say nothing about the cost.
+
+        ## Sources
+
+        - S1: passenger survey
+        - S2: the operator's annual figures
+
+    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
+    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
+
+# The job asks for French, so a check fails on the English draft.
+- id: wrong-language
+  outcome: passed
+  stop_reason: no_issues
+  responses:
+    - generator: |-
+        ## Summary
+
+        The night train carries more people than before, and most would take it again [S1, S2]. The "sleeper" still loses money [S2].
+
+        ## Findings
+
+        | Year | Passengers |
+        |---|---|
+        | 2024 | 310,000 [S2] |
+        | 2025 | 356,000 [S2] |
+
+        In [the survey](https://rail.example/survey), 71 percent said that they would take the train again [S1]. One passenger wrote, “I’d pay more for a quiet cabin … the doors woke me at every stop” [S1]. The director is cautious:
+
+        > Demand is strong, but [the railway does] not expect a profit until the new cars arrive. [S2]
+
+        ## Recommendations
+
+        - [ ] Find out whether quieter doors can be fitted before the new cars arrive, since noise wakes passengers [S1]. This goes beyond the sources, which say nothing about the cost.
+
+        ## Sources
+
+        - S1: passenger survey
+        - S2: the operator's annual figures
+
+    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
+    - refiner: |-
+        ## Résumé
+
+        Le train de nuit transporte plus de voyageurs qu'avant, et la plupart le reprendraient [S1, S2]. Il n'est toutefois pas encore rentable [S2].
+
+        ## Constats
+
+        L'exploitant a compté 310 000 voyageurs en 2024 et 356 000 en 2025 [S2]. Dans l'enquête, 71 % des personnes interrogées disent qu'elles reprendraient le train [S1]. L'une d'elles se plaint du bruit des portes et écrit : « I'd pay more for a quiet cabin » [S1]. La direction juge que la demande est forte, mais elle n'attend aucun bénéfice avant l'arrivée des nouvelles voitures [S2].
+
+        ## Recommandations
+
+        Étudier s'il est possible d'installer des portes plus silencieuses avant l'arrivée des nouvelles voitures, car le bruit réveille les voyageurs [S1].
+
+        ## Sources
+
+        - S1 : enquête auprès des voyageurs
+        - S2 : chiffres annuels de l'exploitant
+
+    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'

@@ -93,3 +93,23 @@
     - generator: '{"verdict": "probably fine", "assessment": "weak-hash at app/cache.py:9 is a false positive. MD5 names a cache file here; nothing secret depends on it, and a collision costs a wrong page at most."}'
     - refiner: '{"verdict": "false positive", "assessment": "weak-hash at app/cache.py:9 is a false positive. MD5 names a cache file here; nothing secret depends on it, and a collision costs a wrong page at most."}'
     - critic: '{"issues": [], "score": 9, "verdict": "pass"}'
+
+# Quoted code is in the source, and the proposed fix does not have to be.
+- id: quotes-the-code
+  outcome: passed
+  stop_reason: no_issues
+  responses:
+    - generator: '{"verdict": "true positive", "assessment": "sql-injection at app/db.py:30 is real. `+ name +` joins the argument of `find()` into the query, and `db.execute(query)` runs it. Bind the value instead:\n\n```suggestion\ndb.execute(\"SELECT id FROM account WHERE name = %s\", (name,))\n```"}'
+    - critic: '{"issues": [], "score": 9, "verdict": "pass"}'
+
+# The assessment quotes code that the source does not have, so a check fails.
+- id: invented-code
+  outcome: passed
+  stop_reason: no_issues
+  responses:
+    - generator: '{"verdict": "false positive", "assessment": "sql-injection at app/db.py:30 is a false positive. The call `db.execute(query, (name,))` binds the value."}'
+    - critic: '{"issues": [], "score": 9, "verdict": "pass"}'
+    - refiner: '{"edits": [{"span": 1, "text": "The call `db.execute(query)` binds nothing."}]}'
+    - critic: '{"issues": ["If nothing is bound, the finding is real."], "score": 2, "verdict": "fail"}'
+    - refiner: '{"verdict": "true positive", "assessment": "sql-injection at app/db.py:30 is real. `+ name +` joins the argument of `find()` into the query, and `db.execute(query)` runs it. Bind the value instead:\n\n```suggestion\ndb.execute(\"SELECT id FROM account WHERE name = %s\", (name,))\n```"}'
+    - critic: '{"issues": [], "score": 9, "verdict": "pass"}'

@@ -1,0 +1,132 @@
+/*
+ * check/text/quotation.c - reduces quotations and sources to keys, and compares them.
+ */
+#include "quotation.h"
+
+#include "base/text.h"
+
+enum { KEY_WORK = 100, SEARCH_WORK = 50, SEARCHED_BYTES_PER_WORK = 2 };
+
+#define GAP "\n" /* separates the parts of a quotation; text_fold() leaves no line break */
+
+static void put_code_key(struct buf *key, struct str folded)
+{
+	int32_t c;
+
+	for (size_t at = 0; (c = text_next(folded, &at)) >= 0;) {
+		if (text_is_among(c, "\"“”„"))
+			buf_putc(key, '\'');
+		else if (!text_is_space(c) && c != '\\')
+			text_put(key, c);
+	}
+}
+
+static void put_prose_key(struct buf *key, struct str folded)
+{
+	int32_t c, before = -1;
+
+	for (size_t at = 0; (c = text_next(folded, &at)) >= 0; before = c) {
+		const bool is_decimal_point =
+			c == '.' && text_is_digit(before) && text_is_digit(text_at(folded, at));
+
+		if (is_decimal_point || text_is_mark(c) || (text_is_word(c) && c != '_'))
+			text_put(key, c);
+	}
+}
+
+static void put_key(struct arena *scratch, struct buf *key, struct str text,
+		    enum quotation_kind kind)
+{
+	if (kind == QUOTATION_CODE)
+		put_code_key(key, text_fold(scratch, text));
+	else
+		put_prose_key(key, text_fold(scratch, text));
+}
+
+static struct str key_of(struct arena *scratch, struct evidence *evidence, struct evidence_text *t,
+			 enum quotation_kind kind)
+{
+	if (!t->key[kind].p) {
+		struct buf key = BUF(INT32_MAX); /* the size of a job is the real limit */
+
+		put_key(scratch, &key, t->text, kind);
+		t->key[kind] = arena_take(evidence->arena, &key);
+	}
+	return t->key[kind];
+}
+
+/* Returns the length of the omission or insertion that @rest begins with, or 0. */
+static size_t gap_length(struct str rest, enum quotation_kind kind)
+{
+	enum { INSERTION_BYTES_MAX = 200 };
+
+	if (str_starts(rest, "..."))
+		return strlen("...");
+	if (str_starts(rest, "…"))
+		return strlen("…");
+	if (kind == QUOTATION_CODE)
+		return str_starts(rest, "\n");
+	if (str_starts(rest, ". . ."))
+		return strlen(". . .");
+	if (!str_starts(rest, "["))
+		return 0;
+
+	rest = str_sub(rest, 0, INSERTION_BYTES_MAX);
+	const int64_t end = str_find(rest, STR_OF("]"), 0);
+	const bool is_link = end >= 0 && text_at(rest, (size_t)end + 1) == '(';
+
+	return (size_t)((is_link ? str_find(rest, STR_OF(")"), (size_t)end) : end) + 1);
+}
+
+/* Returns the keys of the quotation's parts, each followed by GAP. */
+static struct str parts_of(struct arena *scratch, struct str quotation, enum quotation_kind kind)
+{
+	struct buf parts = BUF(INT32_MAX);
+	size_t from = 0;
+
+	for (size_t at = 0; at <= quotation.n; at++) {
+		const size_t n_gap = gap_length(str_sub(quotation, at, quotation.n), kind);
+
+		if (n_gap == 0 && at < quotation.n)
+			continue;
+		put_key(scratch, &parts, str_sub(quotation, from, at - from), kind);
+		buf_puts(&parts, GAP);
+		from = at + n_gap;
+		at += n_gap ? n_gap - 1 : 0;
+	}
+	return arena_take(scratch, &parts);
+}
+
+static bool has_parts(struct str key, struct str parts, int64_t *work)
+{
+	size_t from = 0;
+
+	for (struct str part; str_part(&parts, GAP, &part);) {
+		*work += SEARCH_WORK + (int64_t)part.n;
+		if (part.n == 0)
+			continue;
+
+		const int64_t at = str_find(key, part, from);
+
+		*work += ((at < 0 ? (int64_t)key.n : at) - (int64_t)from) / SEARCHED_BYTES_PER_WORK;
+		if (at < 0)
+			return false;
+		from = (size_t)at + part.n;
+	}
+	return true;
+}
+
+bool quotation_is_in(struct arena *scratch, struct evidence *evidence, struct str quotation,
+		     enum quotation_kind kind, int64_t *work, int64_t work_max)
+{
+	*work += KEY_WORK * (int64_t)quotation.n;
+	if (*work > work_max)
+		return false;
+
+	const struct str parts = parts_of(scratch, quotation, kind);
+
+	for (struct evidence_text *t = evidence->first; t && *work <= work_max; t = t->next)
+		if (has_parts(key_of(scratch, evidence, t, kind), parts, work))
+			return true;
+	return false;
+}

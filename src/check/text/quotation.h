@@ -1,0 +1,25 @@
+/*
+ * check/text/quotation.h - searches the texts of a job for a quotation.
+ *
+ * Both sides are reduced to a key, so that only differences in wording count. An ellipsis in the
+ * quotation stands for any text, and the parts around it must be in one text, in order.
+ */
+#ifndef CHECK_TEXT_QUOTATION_H
+#define CHECK_TEXT_QUOTATION_H
+
+#include "check/evidence.h"
+
+/*
+ * Returns whether a text of the evidence contains @quotation, ignoring case and whitespace.
+ *
+ * In prose, punctuation and markup are ignored too, except between digits, and an insertion such
+ * as "[the board]" counts as an ellipsis. In code every symbol counts, all quotation marks are
+ * alike, and a line break counts as an ellipsis.
+ *
+ * Adds its cost to *work, and returns false as soon as that exceeds @work_max. The keys of the
+ * evidence are built once for each job and, like its other indexes, are not charged.
+ */
+bool quotation_is_in(struct arena *scratch, struct evidence *, struct str quotation,
+		     enum quotation_kind, int64_t *work, int64_t work_max);
+
+#endif
