@@ -46,14 +46,15 @@ labels:                         # display names of variables in the web UI
   - {name: reference, ja: 受付番号}
   - {name: segment, ja: 区分}
 
+# Each constraint is a string, or a map by language. Do not repeat what a check says: its rule is
+# added to the prompt.
 constraints:
-  - The subject summarizes the email in a few words. The body runs from the greeting to the signature.
-  - Greet the customer by the name in the variable "customer" (in Japanese with 様), and name the plan exactly as the variables give it.
-  - Suit the customer's segment; welcome a new one, thank a continuing one, invite back one at risk of leaving (churn-risk). Never reproach.
-  - Announce no discount, refund, date or condition that the task, the variables and the sources do not state.
-  - Never name another company or its products.
-  - Keep one polite register throughout (in Japanese 敬体).
-  - Say what the customer can do next.
+  - default: The body of the email has a greeting, the message, what the customer can do next, and the signature of Customer Support.
+    ja: メールの本文は、宛名（様）、用件、お客様が次にできること、カスタマーサポートの署名の順に書くこと。
+  - default: Suit the tone to the segment, if given (new, continuing or at risk of leaving).
+    ja: segment があれば、それに合った調子にすること（新規、継続、解約のおそれ）。
+  - default: Be polite, never blame the customer, and name no competitor.
+    ja: お客様を責めず、競合他社の名前を出さないこと。
 
 checks:
   - name: subject-length
@@ -77,7 +78,8 @@ checks:
     type: forbidden
     severity: 5
     terms: [guarantee, guarantees, guaranteed, free of charge, risk-free, 絶対, 必ず返金, 完全無料, 元本保証]
-  - type: register              # Japanese only; the critic covers English
+  - type: register
+    languages: [ja]             # in other languages, the critic judges the register
     field: body
     style: polite
   - type: glyphs

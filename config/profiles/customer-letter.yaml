@@ -73,15 +73,15 @@ labels:                         # display names of variables in the web UI
   - {name: reference, ja: 受付番号}
   - {name: segment, ja: 区分}
 
-# Included in the generator and critic prompts, regardless of the job's language.
+# Included in the prompts of all roles. Each constraint is a string, or a map by language. Do not
+# repeat what a check says: its rule is added to the prompt.
 constraints:
-  - The text is the body of one email to one customer, from the greeting to the signature, without a subject line.
-  - Greet the customer by the name in the variable "customer" (in Japanese with 様).
-  - Name the plan and the reference exactly as the variables give them.
-  - Suit the customer's segment where it is given; welcome a new one, thank a continuing one, invite back one at risk of leaving. Never reproach.
-  - Announce no discount, refund, date or condition that the task, the variables and the sources do not state.
-  - Keep one polite register throughout (in Japanese 敬体).
-  - Say what the customer can do next, and how to reach us.
+  - default: The letter has no subject line. It has a greeting, the message, what the customer can do next, and the signature of Customer Support.
+    ja: 手紙には件名を付けず、宛名（様）、用件、お客様が次にできること、カスタマーサポートの署名の順に書くこと。
+  - default: Suit the tone to the segment, if given (new, continuing or at risk of leaving).
+    ja: segment があれば、それに合った調子にすること（新規、継続、解約のおそれ）。
+  - default: Be polite, and never blame the customer.
+    ja: 敬体で書き、お客様を責めないこと。
 
 # Deterministic checks run on every draft. A check is hard unless it sets `hard: false`.
 checks:

@@ -36,9 +36,7 @@ max_output_tokens:
   refiner: 8000
 
 constraints:
-  - The text is Markdown with the sections Summary, Findings, Recommendations and Sources, in this order, each under a heading of the second level (##) in the language of the text. Findings may have headings of the third level.
-  - Each statement of fact is followed by the id of the source that makes it, in brackets, as [S1]. Sources lists the ids that are cited, and no others.
-  - State only what the sources state, or what can be calculated from them. Where sources disagree, say so and cite both.
+  - Where sources disagree, say so and cite both.
   - Recommendations follow from the findings, and say so where they go beyond them.
   - Write for a reader who has not seen the sources. Explain a term where it first occurs.
 
@@ -50,12 +48,14 @@ checks:
     type: regex
     match: true
     pattern: '(?s)\A## (?:.+?\n## ){3}'
-    describe: The text begins with a heading of the second level (##), and has four of them.
+    describe: Begin with the section Summary, followed by Findings, Recommendations and Sources. Each
+      has a second-level heading (##) in the language of the text.
   - name: cites
     type: regex
     match: true
     pattern: '\[[A-Za-z0-9_-]{1,20}\]'
-    describe: Sources are cited by their ids in brackets, as [S1].
+    describe: Follow each statement of fact with the id of its source in brackets, as in [S1]. The
+      last section lists exactly the ids that are cited.
   - type: markdown
   - type: no_placeholders
     severity: 5

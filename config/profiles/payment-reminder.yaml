@@ -21,8 +21,10 @@ data_subject: email
 
 fields: [subject, body]
 constraints:
-  - Begin the body with a formal greeting that names the customer.
-  - Mention no fee, deadline or consequence that the task does not state, and never blame the customer.
+  - default: Begin the body with a formal greeting.
+    ja: 本文は宛名（様）で始め、敬体で書くこと。
+  - default: Mention no fee, deadline or consequence that the task does not state, and never blame the customer.
+    ja: 依頼にない手数料、期限、措置には触れず、お客様を責めないこと。
 
 # The greeting is left to the model because many languages inflect names, as in "pane Nováku" for
 # Novák. A job in a language that has no template is refused.

@@ -33,12 +33,12 @@ max_output_tokens:
   critic: 800
   refiner: 2000
 
+prompts:
+  critic: critic-proofread      # does not demand support for every statement
+
 constraints:
-  - Keep the author's wording and style. Flag only real errors.
-  - The author knows more than the variables say. A statement is wrong only if it contradicts the task,
-    a variable, a source or the text itself.
-  - Spelling and grammar are correct.
-  - The text is polite and never blames the reader.
+  - default: The text never blames the reader.
+    ja: 読み手を責めないこと。
 
 checks:
   - name: promises

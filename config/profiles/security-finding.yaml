@@ -38,11 +38,9 @@ stakes_rules:                   # any other verdict, such as "needs a person", i
     stakes: high
 
 constraints:
-  - The verdict is "true positive", "false positive" or "needs a person". It is "needs a person" where the evidence does not suffice.
-  - Judge this one finding against the code in the sources. Do not look for other faults, and do not scan the code again.
-  - The assessment names the rule and the location, says which words of the code decide, how data gets there or why it cannot, and the fix where one is needed.
-  - A query whose values are bound as parameters, a match inside a comment, and a made-up value in a test fixture are false positives. Say by which code it is seen.
-  - Claim nothing about code that the sources do not show.
+  - Judge only this finding, and claim nothing about code that the sources do not show. If they do not suffice, the finding needs a person.
+  - The assessment says which words of the code decide, how data gets there or why it cannot, and the fix if one is needed.
+  - A query whose values are bound as parameters, a match inside a comment, and a made-up value in a test fixture are false positives.
 
 checks:
   - name: verdict
@@ -51,7 +49,7 @@ checks:
     match: true
     severity: 5
     pattern: '\A(?:true positive|false positive|needs a person)\z'
-    describe: The verdict is exactly one of true positive, false positive, needs a person.
+    describe: Exactly "true positive", "false positive" or "needs a person", never translated.
   - type: must_include
     field: assessment
     variables: [rule, location]

@@ -30,6 +30,7 @@ struct buf {
 void buf_init(struct buf *, size_t max_bytes);
 void buf_release(struct buf *); /* frees the memory; the buffer stays usable, with its limit */
 void buf_clear(struct buf *);	/* empties the buffer, and keeps the memory */
+void buf_truncate(struct buf *, size_t n); /* keeps at most the first @n bytes */
 
 /* Reserves space for @n more bytes and a NUL. If that would exceed the limit, sets `full` and
  * returns false. */

@@ -36,6 +36,10 @@ struct check {
 	int64_t severity; /* 1 to 5 */
 	bool hard;	  /* a draft never passes while a hard check fails */
 	struct str field; /* the draft field to check; absent for the whole draft */
+
+	/* BCP 47 tags, see check_applies(). At most one of the two lists is set. */
+	const struct str *language, *except_language;
+	int n_language, n_except_language;
 };
 
 /* A check is skipped if it cannot judge the text. That blocks nothing, but it is not a pass. */
@@ -81,6 +85,13 @@ struct checked {
 	int64_t n_walked; /* bytes scanned to map spans from `folded` back to `text` */
 };
 
+/* The prompt that a check's rule is written for. */
+struct rule_context {
+	const struct job_spec *spec; /* the prompt is in spec->language */
+	enum derived_policy derived;
+	bool for_critic; /* who needs only the rules that explain why a draft is as it is */
+};
+
 struct check_type {
 	const char *name;
 	int64_t byte_work; /* charged per byte of the text before run() is called */
@@ -90,10 +101,12 @@ struct check_type {
 	void (*run)(struct arena *scratch, const void *args, const struct job_spec *,
 		    struct checked *, struct check_result *out);
 
-	/* Writes the rule as a sentence for a prompt, without a trailing newline. A type whose
+	/* Writes the rule as a sentence, without a trailing newline. A type whose
 	 * sentence is constant leaves this NULL and sets `says`. */
 	void (*phrase)(const void *args, const struct job_spec *, bool japanese, struct buf *out);
 	const char *says[N_LANGUAGES];
+	/* Optional. Writes what a prompt says instead of that sentence, which may be nothing. */
+	void (*rule)(const void *args, const struct rule_context *, struct buf *out);
 
 	const char *about;	     /* help text: when the check passes */
 	const struct field_row *arg; /* its arguments, or NULL if it has none */
@@ -152,11 +165,18 @@ enum status check_read_list(struct arena *a, const struct json *array, const str
 /* Returns the name of the @i-th variable that the check refers to, or absent past the end. */
 struct str check_variable(const struct check *, int i);
 
+/* Whether the check is meant for the job's language. If not, callers neither run nor report it. */
+bool check_applies(const struct check *, const struct job_spec *);
+
 /* Returns why no draft of this job can pass the check, which is then skipped, or else NULL. */
 const char *check_skip_reason(const struct check *, const struct job_spec *);
 
-/* Writes the check's rule as a sentence for a prompt. */
+/* Writes the check's rule as a sentence. */
 void check_phrase(const struct check *, const struct job_spec *, bool japanese, struct buf *out);
+
+/* Writes what a prompt says about the check. That is nothing if the check cannot judge the job's
+ * language, or if the model has no use for the rule. */
+void check_rule(const struct check *, const struct rule_context *, struct buf *out);
 
 /* ---- running ---- */
 

@@ -20,7 +20,7 @@ struct localized {
 	int n;
 };
 
-/* The field type of a struct localized. The row's `max` limits each text. It is stored as a map. */
+/* The field type of a struct localized. The row's `max` limits each text. */
 extern const struct field_type as_localized;
 
 /* Returns the text for job_spec.locale: for its region, its script, its language or the default, in

@@ -12,6 +12,7 @@
 #include "base/digest.h"
 #include "base/locale.h"
 #include "check/check.h"
+#include "loop/localized.h"
 #include "loop/model.h"
 
 enum mode {
@@ -99,7 +100,7 @@ struct profile {
 	int64_t max_output_tokens[N_ROLES];	 /* for the text of a response, see loop/cap.h */
 	struct str prompt[N_LANGUAGES][N_ROLES]; /* templates, see loop/prompt.h */
 	struct str repair_prompt[N_LANGUAGES];
-	const struct str *constraint; /* sentences that generator and critic both see */
+	const struct localized *constraint; /* sentences that every role sees */
 	int n_constraint;
 	const struct str *field; /* names of the draft's fields; may be empty */
 	int n_field;

@@ -3,15 +3,15 @@
  * replay reproduces them byte for byte.
  *
  * A template (config/prompts/LANGUAGE/ROLE.txt) has two parts, separated by the line "--- user
- * ---". Substituted values are never expanded again.
+ * ---". Substituted values are never expanded again. A section whose variable is empty is omitted.
  *
  *	system   {{rubric}} {{categories}} {{pass_score}} {{score_max}} {{severity_threshold}}
  *	         Followed by the profile's rules, its output templates (loop/output.h), and the
  *	         response format (loop/format.h).
  *	user     {{task}} {{variables}} {{constraints}} {{sources}} {{draft}} {{other}} {{checks}}
  *	         {{issues}} {{approach}}
- *	         Followed by the lost and derived figures (for a critique), the defects of the
- *	         previous response, and the nonce or delimiters.
+ *	         Followed by the language, the lost and derived figures (for a critique), the
+ *	         defects of the previous response, and the nonce or delimiters.
  *
  * The system message is the same for all jobs of a profile and language, so providers can cache it.
  * The critic's has a second variant, for drafts with derived figures.

@@ -20,6 +20,14 @@ void buf_release(struct buf *b)
 	buf_init(b, b->max);
 }
 
+void buf_truncate(struct buf *b, size_t n)
+{
+	if (n >= b->n)
+		return;
+	b->n = n;
+	b->p[n] = '\0';
+}
+
 void buf_clear(struct buf *b)
 {
 	b->n = 0;

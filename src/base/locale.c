@@ -299,6 +299,27 @@ bool locale_has_script(struct str tag, struct str script)
 	return U_SUCCESS(status) && str_is(script, found);
 }
 
+int locale_match(struct str range, struct str tag)
+{
+	enum { LANGUAGE = 1, PLUS_SCRIPT = 1, PLUS_REGION = 2, SCRIPT_LETTERS = 4 };
+	struct str rest = tag.p ? tag : STR_OF("en"), language, region = {0}, subtag;
+	int rank = LANGUAGE;
+
+	if (!str_part(&rest, "-", &language) || !str_part(&range, "-", &subtag) ||
+	    !str_eq(subtag, language))
+		return 0;
+	while (str_part(&rest, "-", &subtag))
+		region = subtag;
+	while (str_part(&range, "-", &subtag)) {
+		const bool is_script = subtag.n == SCRIPT_LETTERS;
+
+		if (is_script ? !locale_has_script(tag, subtag) : !str_eq(subtag, region))
+			return 0;
+		rank += is_script ? PLUS_SCRIPT : PLUS_REGION;
+	}
+	return rank;
+}
+
 bool locale_has_data(struct str tag)
 {
 	UErrorCode status = U_ZERO_ERROR;

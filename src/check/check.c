@@ -8,6 +8,7 @@
 #include "check/check.h"
 #include "types.h"
 
+#include "base/locale.h"
 #include "base/text.h"
 
 enum { FOLD_WORK = 24 };	 /* per byte */
@@ -91,6 +92,21 @@ struct evidence *check_evidence(struct checked *checked, const struct job_spec *
 
 /* ---- running ---- */
 
+static bool covers(const struct str *range, int n, struct str tag)
+{
+	for (int i = 0; i < n; i++)
+		if (locale_match(range[i], tag) > 0)
+			return true;
+	return false;
+}
+
+bool check_applies(const struct check *check, const struct job_spec *spec)
+{
+	if (check->n_language > 0)
+		return covers(check->language, check->n_language, spec->locale);
+	return !covers(check->except_language, check->n_except_language, spec->locale);
+}
+
 const char *check_skip_reason(const struct check *check, const struct job_spec *spec)
 {
 	return check->type->skip_reason ? check->type->skip_reason(check->args, spec) : NULL;
@@ -160,6 +176,21 @@ void check_phrase(const struct check *check, const struct job_spec *spec, bool j
 		check->type->phrase(check->args, spec, japanese, out);
 	else
 		buf_puts(out, check->type->says[japanese]);
+}
+
+void check_rule(const struct check *check, const struct rule_context *context, struct buf *out)
+{
+	const struct check_type *type = check->type;
+	const struct job_spec *spec = context->spec;
+	/* Without the rule, a critic would take the values that it names for inventions. */
+	const bool names_values = type->wanted && type->wanted(check->args, 0).p;
+
+	if (!check_applies(check, spec) || check_skip_reason(check, spec))
+		return;
+	if (type->rule)
+		type->rule(check->args, context, out);
+	else if (!context->for_critic || names_values)
+		check_phrase(check, spec, spec->language == LANG_JA, out);
 }
 
 struct str check_variable(const struct check *check, int i)

@@ -3,6 +3,7 @@
  */
 #include "types.h"
 
+#include "base/locale.h"
 #include "base/suggest.h"
 #include "base/text.h"
 
@@ -72,6 +73,21 @@ static struct node *write_type(struct arena *a, const struct field_row *row, con
 static const struct field_type as_type = {"check type", FIELD_TEXT_KINDS, read_type, write_type,
 					  .syntax = "see `draftmill help checks`"};
 
+static bool read_language(struct field_reader *r, const struct field_row *row,
+			  const struct node *node, void *member)
+{
+	/* A stored version must not depend on the languages that ICU knows today. */
+	struct locale locale = {.tag = arena_str(r->a, node->text)};
+
+	if (!r->is_stored && !locale_read(r->a, node->text, &locale))
+		return false;
+	*(struct str *)member = locale.tag;
+	return true;
+}
+
+static const struct field_type as_language = {"language", FIELD_TEXT_KINDS, read_language,
+					      field_write_text, "such as de or pt-BR"};
+
 const struct field_row check_rows[] = {
 	{"name", &as_name,
 	 "Identifies the check in events and reports. Defaults to its type, followed by its field "
@@ -85,6 +101,10 @@ const struct field_row check_rows[] = {
 	 MEMBER(struct check, hard), .fallback = "true"},
 	{"field", &as_text, "The draft field to check. By default, the whole draft is checked.",
 	 MEMBER(struct check, field), CHARACTERS(NAME_BYTES_MAX)},
+	{"languages", &as_language, "Applies the check only to jobs in these languages.",
+	 LIST(struct check, language, n_language), .min_items = 1},
+	{"except_languages", &as_language, "Applies the check only to jobs in other languages.",
+	 LIST(struct check, except_language, n_except_language), .min_items = 1},
 	{0},
 };
 
@@ -132,6 +152,8 @@ static bool read_check(struct field_reader *r, const struct field_row *row, cons
 	const struct check_type *type = check->type;
 	if (!type)
 		return false;
+	if (check->n_language > 0 && check->n_except_language > 0)
+		field_reject(r, spec, "except_languages", "set this key or languages, not both");
 	if (!check->name.p)
 		check->name = default_name(r, spec, check);
 

@@ -34,7 +34,8 @@ struct checklist {
 static void add_checks(struct checklist *list, const struct check *check, int n)
 {
 	for (int i = 0; i < n; i++)
-		list->check[list->n_check++] = &check[i];
+		if (check_applies(&check[i], &list->job.spec))
+			list->check[list->n_check++] = &check[i];
 }
 
 static enum status read_list(struct arena *a, const char *path, const struct check **out, int *n,

@@ -189,8 +189,9 @@ const struct field_row profile_rows[] = {
 	{"data_subject", &as_text,
 	 "Variable that identifies the person whom a job is about, for erasure.",
 	 PROFILE(data_subject)},
-	{"constraints", &as_text,
-	 "Requirements included in the prompts of both the generator and the critic.",
+	{"constraints", &as_localized,
+	 "Requirements included in the prompts of all roles. Each is a string, or a map by "
+	 "language.",
 	 PROFILE_LIST(constraint)},
 	{"fields", &as_name, "Named parts of a draft, such as subject and body.",
 	 PROFILE_LIST(field), .max = NAME_BYTES_MAX, .min_items = 1, .max_items = FIELDS_MAX,

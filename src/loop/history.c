@@ -111,19 +111,24 @@ void history_check_draft(const struct history *history, struct draft *draft)
 					     .derived = whole.derived,
 					     .text = field_text(&draft->field[i], draft->text)};
 	draft->result = result;
-	draft->n_result = n_check;
+	draft->n_result = 0;
 	for (int i = 0; i < n_check; i++) {
 		const struct check *check = i < profile->n_check
 						    ? &profile->check[i]
 						    : &spec->check[i - profile->n_check];
 
-		run_check(history, check, draft, &whole, fields, &result[i]);
-		if (result[i].status == CHECK_FAILED) {
+		if (!check_applies(check, spec))
+			continue;
+
+		struct check_result *out = &result[draft->n_result++];
+
+		run_check(history, check, draft, &whole, fields, out);
+		if (out->status == CHECK_FAILED) {
 			draft->n_failed++;
-			draft->n_hard_failed += check_is_hard(&result[i]);
+			draft->n_hard_failed += check_is_hard(out);
 		}
 	}
-	draft->figures = figures_gather(history->arena, result, n_check);
+	draft->figures = figures_gather(history->arena, result, draft->n_result);
 	sha256(text_normalize(whole.scratch, draft->text), draft->squeezed_sha);
 	arena_free(whole.scratch);
 }

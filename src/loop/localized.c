@@ -7,8 +7,6 @@
 
 #include <stdlib.h>
 
-enum { SCRIPT_LETTERS = 4 };
-
 /* Returns the tag that the key of a map stands for, or an absent string. */
 static struct str tag_of(struct arena *a, struct str key)
 {
@@ -61,6 +59,10 @@ static struct node *write_localized(struct arena *a, const struct field_row *row
 				    const void *member)
 {
 	const struct localized *text = member;
+
+	if (text->n == 1 && str_is(text->translation->tag, LOCALIZED_DEFAULT))
+		return node_new(a, NODE_STRING, text->translation->text);
+
 	struct node *map = node_new(a, NODE_MAP, str_c(NULL));
 
 	for (const struct translation *t = text->translation; t && t < text->translation + text->n;
@@ -83,41 +85,16 @@ const struct node *localized_node(const struct node *node, struct str tag)
 	return entry ? entry : node;
 }
 
-/* Returns how specifically @tag covers @locale, or 0 if it does not. */
-static int rank_of(struct str tag, struct str locale)
-{
-	enum { DEFAULT = 1, LANGUAGE = 2, PLUS_SCRIPT = 1, PLUS_REGION = 2 };
-	struct str rest = locale, language, region = {0}, subtag;
-	int rank = LANGUAGE;
-
-	if (str_is(tag, LOCALIZED_DEFAULT))
-		return DEFAULT;
-	if (!str_part(&rest, "-", &language) || !str_part(&tag, "-", &subtag) ||
-	    !str_eq(subtag, language))
-		return 0;
-	while (str_part(&rest, "-", &subtag))
-		region = subtag;
-	while (str_part(&tag, "-", &subtag)) {
-		const bool is_script = subtag.n == SCRIPT_LETTERS;
-
-		if (is_script ? !locale_has_script(locale, subtag) : !str_eq(subtag, region))
-			return 0;
-		rank += is_script ? PLUS_SCRIPT : PLUS_REGION;
-	}
-	return rank;
-}
-
 struct str localized_text(const struct localized *text, struct str locale)
 {
 	struct str best = {0};
 	int best_rank = 0;
 
-	if (!locale.p)
-		locale = STR_OF("en");
 	for (int i = 0; i < text->n; i++) {
-		const int rank = rank_of(text->translation[i].tag, locale);
+		const struct str tag = text->translation[i].tag;
+		const int rank = locale_match(tag, locale);
 
-		if (rank > best_rank) {
+		if (rank > best_rank || (!best.p && str_is(tag, LOCALIZED_DEFAULT))) {
 			best = text->translation[i].text;
 			best_rank = rank;
 		}

@@ -27,7 +27,9 @@ static struct email check_email(const char *spec, const struct job *j, const cha
 				const char *body)
 {
 	static const struct str fields[] = {STR("subject"), STR("body")};
-	static const struct str rule = STR("Name our line 0800 555 0100. Stay under 90 words.");
+	static const struct translation text = {
+		STR(LOCALIZED_DEFAULT), STR("Name our line 0800 555 0100. Stay under 90 words.")};
+	static const struct localized rule = {&text, 1};
 	const struct check check = check_of(spec);
 	const struct profile profile = {.check = &check,
 					.n_check = 1,

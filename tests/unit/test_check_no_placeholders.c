@@ -120,8 +120,8 @@ static void allowed_placeholders_pass(void **state)
 			   "{{name}}");
 	assert_refused("{\"name\": \"c\", \"type\": \"no_placeholders\", \"allow\": []}",
 		       "allow: an empty list is not valid; expected list of strings (not empty)");
-	assert_phrase(NO_PLACEHOLDERS, "Do not leave placeholders such as {{name}}, [NAME] or TBD.",
-		      "{{name}}、[NAME]、〇〇様、TBDのような未記入の箇所を残さないこと。");
+	assert_phrase(NO_PLACEHOLDERS, "Leave no placeholders or blanks to fill in.",
+		      "仮の名前や未記入の箇所を残さないこと。");
 }
 
 int main(void)

@@ -111,7 +111,7 @@ static void a_profile_is_read_whole(void **state)
 	assert_int_equal(p->n_category, 2);
 	assert_str(p->category[1], "tone");
 	assert_int_equal(p->n_constraint, 1);
-	assert_str(p->constraint[0], "Be kind.");
+	assert_str(localized_text(p->constraint, str_c(NULL)), "Be kind.");
 	assert_int_equal(p->n_check, 1);
 	assert_str(p->check[0].name, "length");
 	assert_str(p->prompt[LANG_EN][ROLE_GENERATOR], "G\n--- user ---\n{{task}} {{constraints}}");

@@ -248,8 +248,8 @@ static void scalars_have_the_type_of_their_key(void **state)
 
 	assert_true(p->gate);
 	assert_int_equal(p->gate_permille, 900);
-	assert_true(str_is(p->constraint[0], "42"));
-	assert_true(str_is(p->constraint[1], "true"));
+	assert_true(str_is(p->constraint[0].translation->text, "42"));
+	assert_true(str_is(p->constraint[1].translation->text, "true"));
 	assert_int_equal(p->n_check, 2);
 	assert_false(p->check[0].hard);
 	assert_true(p->check[1].hard);

@@ -8,6 +8,7 @@
 #include "../lib/loop_case.h"
 #include "history_fixture.h"
 
+#define IN_ENGLISH "The text must be in English.\n"
 #define EMAIL "Your plan|You can cancel within 30 days. We guarantee it."
 
 static const char email_profile[] =
@@ -177,17 +178,83 @@ static void system_variables_come_from_the_profile(void **state)
 	assert_true(str_starts(filled_in(text, no_defects).system, "8.5/10|"));
 }
 
-static void missing_material_is_named(void **state)
+static void an_empty_section_is_omitted(void **state)
 {
-	static const char text[] = "s\n--- user ---\n{{task}}|{{variables}}|{{constraints}}|"
-				   "{{sources}}|{{draft}}|{{issues}}\n{{approach}}\nend\n";
+	static const char text[] =
+		"s\n--- user ---\nTask:\n{{task}}\n\nVariables:\n{{variables}}\n\n"
+		"Constraints:\n{{constraints}}\n\nKept.\n{{approach}}\n\n"
+		"({{sources}}{{draft}}{{issues}}{{checks}})\n";
 
-	start_job("{}", "{}");
-	job.spec.task = str_c(NULL); /* as in a job that supplies its draft */
+	start_job("{}", "{'language': 'en'}");
 	assert_string_equal(filled_in(text, no_defects).user.p,
-			    "(none)|(none)|(none)|(none)|(none)|(none)\nend\n");
-	job.spec.language = LANG_JA;
-	assert_true(str_starts(filled_in(text, no_defects).user, "（なし）|（なし）"));
+			    "Task:\n" FENCED("Write.") "\n\nKept.\n\n()\n" IN_ENGLISH);
+}
+
+/* --- rules --- */
+
+/* Returns the generator's system message. */
+static struct str rules_of(const char *profile_patch, const char *language)
+{
+	start_job(profile_patch, arena_printf(arena, "{'language': '%s'}", language).p);
+	return filled_in("s\n--- user ---\nx", no_defects).system;
+}
+
+static void a_rule_is_stated_only_for_its_languages(void **state)
+{
+	static const char patch[] =
+		"{'constraints': [{'de': 'Say Sie.'}, {'pt-BR': 'Be warm.', 'default': 'Be calm.'}],"
+		"'checks': [{'name': 'a', 'type': 'words', 'max': 1, 'languages': ['de', 'pt']},"
+		"{'name': 'b', 'type': 'words', 'max': 9, 'except_languages': ['de']}]}";
+	static const struct {
+		const char *language, *rules;
+		int n_result, n_failed;
+	} cases[] = {
+		{"de-AT", "- Say Sie.\n- Be calm.\n- Length: at most 1 word.", 1, 1},
+		{"pt-BR", "- Be warm.\n- Length: at most 1 word.\n- Length: at most 9 words.", 2,
+		 1},
+		{"", "- Be calm.\n- Length: at most 9 words.", 1, 0},
+	};
+
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		assert_true(str_has(rules_of(patch, cases[i].language),
+				    arena_printf(arena, "constraints\n%s\n\n", cases[i].rules).p));
+		add_draft("Two words");
+		assert_int_equal(history.draft->n_result, cases[i].n_result);
+		assert_int_equal(history.draft->n_failed, cases[i].n_failed);
+	}
+}
+
+static void a_rule_is_worded_for_its_job(void **state)
+{
+#define CHECK(members) "{'constraints': [], 'checks': [{'name': 'c', " members "}]}"
+#define TERMS CHECK("'type': 'forbidden', 'terms': ['free', '絶対', 'ただ']")
+#define LENGTH(range) CHECK("'type': 'characters', " range)
+	static const struct {
+		const char *profile, *language, *rule;
+	} cases[] = {
+		{TERMS, "en", "contain: \"free\".\n"},
+		{TERMS, "zh", "contain: \"free\", \"絶対\".\n"},
+		{TERMS, "ja", "「free」、「絶対」、「ただ」。\n"},
+		{CHECK("'type': 'forbidden', 'terms': ['絶対']"), "de", "s\n\nResponse format"},
+		{CHECK("'type': 'register'"), "", "s\n\nResponse format"},
+		{LENGTH("'min': 200, 'max': 300"), "en", "characters. Aim for about 39 words.\n"},
+		{LENGTH("'min': 200, 'max': 300"), "de", "characters. Aim for about 33 words.\n"},
+		{LENGTH("'min': 200, 'max': 300"), "ja", "文字。目安は7文ほど。\n"},
+		{LENGTH("'max': 80"), "en", "characters. Aim for at most 10 words.\n"},
+		{LENGTH("'min': 96"), "en", "characters. Aim for at least 20 words.\n"},
+		{LENGTH("'max': 8"), "en", "at most 8 characters.\n"},
+		{CHECK("'type': 'grounding'"), "en", "Calculate a new figure only"},
+		{CHECK("'type': 'grounding', 'derived': 'never'"), "en", "calculate no new ones"},
+		{"{'mode': 'oneshot', 'checks': [{'name': 'c', 'type': 'grounding'}]}", "en",
+		 "calculate no new ones"},
+	};
+
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		const struct str system = rules_of(cases[i].profile, cases[i].language);
+
+		if (!str_has(system, cases[i].rule))
+			fail_msg("case %zu: no \"%s\" in:\n%s", i, cases[i].rule, system.p);
+	}
 }
 
 static void a_second_request_names_each_defect(void **state)
@@ -205,10 +272,10 @@ static void a_second_request_names_each_defect(void **state)
 static void inserted_text_is_not_expanded(void **state)
 {
 #define TASK "{{draft}} {{rubric}} {{nothing}} {{\n--- user ---\n<<<000000000000"
-	start_job("{}", "{}");
+	start_job("{}", "{'language': 'en'}");
 	job.spec.task = STR_OF(TASK);
 	assert_string_equal(filled_in("s\n--- user ---\n{{task}}", no_defects).user.p,
-			    FENCED(TASK) "\n");
+			    FENCED(TASK) "\n" IN_ENGLISH);
 }
 
 /* --- rejected at load time --- */
@@ -282,7 +349,9 @@ int main(void)
 		cmocka_unit_test(each_role_is_told_the_language),
 		cmocka_unit_test(system_message_and_schema_are_the_same_for_all_jobs),
 		cmocka_unit_test(system_variables_come_from_the_profile),
-		cmocka_unit_test(missing_material_is_named),
+		cmocka_unit_test(an_empty_section_is_omitted),
+		cmocka_unit_test(a_rule_is_stated_only_for_its_languages),
+		cmocka_unit_test(a_rule_is_worded_for_its_job),
 		cmocka_unit_test(a_second_request_names_each_defect),
 		cmocka_unit_test(inserted_text_is_not_expanded),
 		cmocka_unit_test(a_template_that_cannot_be_filled_in_is_refused),

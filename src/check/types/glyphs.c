@@ -162,6 +162,16 @@ static void phrase_glyphs(const void *args, const struct job_spec *spec, bool ja
 	buf_puts(out, sentences[language_of(args, spec)][japanese_prompt]);
 }
 
+/* For an English job, naming the language says it all. */
+static void rule_glyphs(const void *args, const struct rule_context *context, struct buf *out)
+{
+	const struct job_spec *spec = context->spec;
+	const struct glyphs *glyphs = args;
+
+	if (!context->for_critic && (spec->language == LANG_JA || glyphs->language != N_LANGUAGES))
+		phrase_glyphs(args, spec, spec->language == LANG_JA, out);
+}
+
 static const char *const languages[] = {"en", "ja", NULL};
 
 static const struct field_row glyphs_rows[] = {
@@ -173,7 +183,7 @@ static const struct field_row glyphs_rows[] = {
 };
 
 const struct check_type check_glyphs_types[] = {
-	{"glyphs", 0, run_glyphs, phrase_glyphs, .arg = glyphs_rows,
+	{"glyphs", 0, run_glyphs, phrase_glyphs, .rule = rule_glyphs, .arg = glyphs_rows,
 	 DEFAULTS(struct glyphs, .language = N_LANGUAGES), .skip_reason = skip_glyphs,
 	 .remedy = {"Replace the foreign characters.", "使えない文字を置き換えてください。"},
 	 .failure_message = {"These characters are foreign to the language",

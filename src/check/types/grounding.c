@@ -360,24 +360,33 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 	report(&s, hint);
 }
 
+static const char *const sentences[][N_LANGUAGES] = {
+	[RULE_CRITIC] =
+		{"Copy numbers, dates and codes from the data. Calculate a new figure only "
+		 "if the task needs it.",
+		 "数値、日時、コードは与えられたものを写すこと。依頼に必要な値は、計算して求めてよい。"},
+	[RULE_NEVER] = {
+		"Copy numbers, dates and codes from the data, and calculate no new ones.",
+		"数値、日時、コードは与えられたものを写し、計算して新しい値を書かないこと。"}};
+
 static void phrase_grounding(const void *args, const struct job_spec *spec, bool japanese,
 			     struct buf *out)
 {
-	static const char *const rules[][N_LANGUAGES] = {
-		[RULE_CRITIC] = {"Copy links, addresses, codes and phone numbers exactly. Every "
-				 "number, amount, date and time must come from the information "
-				 "provided, or be calculated from it.",
-				 "リンク、連絡先、コードは正確に写すこと。数値、金額、日時は、"
-				 "与えられたものか、そこから計算できるものだけを書くこと。"},
-		[RULE_NEVER] = {
-			"Every link, address, code, phone number, number, amount, date and "
-			"time must be copied from the information provided. Do not "
-			"calculate new ones.",
-			"リンク、連絡先、コード、数値、金額、日時は、与えられたものだけを写すこと。"
-			"計算して新しい値を書かないこと。"}};
 	const struct grounding *grounding = args;
 
-	buf_puts(out, rules[grounding->derived][japanese]);
+	buf_puts(out, sentences[grounding->derived][japanese]);
+}
+
+/* A writer is allowed to calculate only if a critic will account for the result. */
+static void rule_grounding(const void *args, const struct rule_context *context, struct buf *out)
+{
+	const struct grounding *grounding = args;
+	const bool may_derive =
+		grounding->derived == RULE_CRITIC && context->derived != DERIVED_FAILS;
+
+	if (!context->for_critic)
+		buf_puts(out,
+			 sentences[may_derive ? RULE_CRITIC : RULE_NEVER][context->spec->language]);
 }
 
 static const char *skip_dates(const void *args, const struct job_spec *spec)
@@ -386,7 +395,7 @@ static const char *skip_dates(const void *args, const struct job_spec *spec)
 }
 
 const struct check_type check_grounding_types[] = {
-	{"grounding", SCAN_BYTE_WORK, run_grounding, phrase_grounding,
+	{"grounding", SCAN_BYTE_WORK, run_grounding, phrase_grounding, .rule = rule_grounding,
 	 ARGS({"derived", &as_choice,
 	       "What happens to a number, date or time that is not in the job: the critic must "
 	       "account for it, or it fails the check.",

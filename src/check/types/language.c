@@ -155,11 +155,17 @@ static void run_language(struct arena *scratch, const void *args, const struct j
 			spec->language == LANG_JA ? language.japanese_name : language.name.p);
 }
 
+/* Every prompt names the language, with or without this check. */
+static void rule_language(const void *args, const struct rule_context *context, struct buf *out)
+{
+}
+
 const struct check_type check_language_types[] = {
 	{.name = "language",
 	 .byte_work = PROSE_WORK,
 	 .run = run_language,
 	 .skip_reason = skip_language,
+	 .rule = rule_language,
 	 .says = {"Write the entire text in the requested language.",
 		  "全文を指定の言語で書くこと。"},
 	 .about = "Requires the text to be in the job's language. Skipped if the text is too "

@@ -3,6 +3,7 @@
  */
 #include "check/types.h"
 
+#include "base/locale.h"
 #include "base/text.h"
 
 #include <sys/param.h>
@@ -149,6 +150,53 @@ static void phrase_length(const void *args, const struct job_spec *spec, bool ja
 		buf_printf(out, " %s.", last == 1 ? length->unit->one : length->unit->many);
 }
 
+/* Models cannot count characters, so this adds a measure that they can count: sentences in Japanese
+ * and Chinese, and otherwise words. It aims low, because they tend to write too much. */
+static void put_estimate(const struct length *length, const struct job_spec *spec, struct buf *out)
+{
+	enum { PER_ENGLISH_WORD = 6, PER_WORD = 7, PER_KOREAN_WORD = 4, PER_SENTENCE = 35 };
+	const bool japanese = spec->language == LANG_JA;
+	const bool in_sentences = japanese || locale_match(STR_OF("zh"), spec->locale) > 0;
+	const bool has_max = length->max < INT64_MAX, is_narrow = length->max <= 2 * length->min;
+	int64_t each = job_spec_has_other_language(spec) ? PER_WORD : PER_ENGLISH_WORD;
+	int64_t aim = length->min + length->min / 4;
+	const char *before = "at least ", *after = "以上";
+
+	if (in_sentences)
+		each = PER_SENTENCE;
+	else if (locale_match(STR_OF("ko"), spec->locale) > 0)
+		each = PER_KOREAN_WORD;
+	if (is_narrow) {
+		aim = length->min + (length->max - length->min) / 3;
+		before = "about ";
+		after = "ほど";
+	} else if (has_max) {
+		aim = length->max - length->max / 4;
+		before = "at most ";
+		after = "以内";
+	}
+
+	const int64_t n = (aim + each / 2) / each;
+
+	if (n < 2)
+		return;
+	if (japanese)
+		buf_printf(out, "目安は%lld文%s。", (long long)n, after);
+	else
+		buf_printf(out, " Aim for %s%lld %s.", before, (long long)n,
+			   in_sentences ? "sentences" : "words");
+}
+
+/* A critic that did not know the limit would ask for more than fits. */
+static void rule_length(const void *args, const struct rule_context *context, struct buf *out)
+{
+	const struct length *length = args;
+
+	phrase_length(args, context->spec, context->spec->language == LANG_JA, out);
+	if (length->unit == &graphemes && !context->for_critic)
+		put_estimate(length, context->spec, out);
+}
+
 static const struct field_row length_rows[] = {
 	{"min", &as_integer, "Minimum length.", MEMBER(struct length, min), .max = COUNT_MAX},
 	{"max", &as_integer, "Maximum length.", MEMBER(struct length, max), .max = COUNT_MAX},
@@ -156,12 +204,13 @@ static const struct field_row length_rows[] = {
 };
 
 const struct check_type check_length_types[] = {
-	{"characters", BYTE_WORK, run_length, phrase_length, .arg = length_rows,
-	 .settle = settle_length,
+	{"characters", BYTE_WORK, run_length, phrase_length, .rule = rule_length,
+	 .arg = length_rows, .settle = settle_length,
 	 DEFAULTS(struct length, .unit = &graphemes, .min = -1, .max = INT64_MAX),
 	 .about = "Limits the length in user-perceived characters (UAX #29), ignoring leading "
 		  "and trailing whitespace."},
-	{"words", BYTE_WORK, run_length, phrase_length, .arg = length_rows, .settle = settle_length,
+	{"words", BYTE_WORK, run_length, phrase_length, .rule = rule_length, .arg = length_rows,
+	 .settle = settle_length,
 	 DEFAULTS(struct length, .unit = &words, .min = -1, .max = INT64_MAX),
 	 .about = "Limits the length in words. Japanese, Chinese and Thai are split into words "
 		  "with a dictionary."},

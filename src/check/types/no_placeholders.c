@@ -354,8 +354,8 @@ static void run_no_placeholders(struct arena *scratch, const void *args,
 
 const struct check_type check_no_placeholders_types[] = {
 	{"no_placeholders", BYTE_WORK, run_no_placeholders, .prohibits = "a placeholder",
-	 .says = {"Do not leave placeholders such as {{name}}, [NAME] or TBD.",
-		  "{{name}}、[NAME]、〇〇様、TBDのような未記入の箇所を残さないこと。"},
+	 .says = {"Leave no placeholders or blanks to fill in.",
+		  "仮の名前や未記入の箇所を残さないこと。"},
 	 ARGS({"allow", &as_text, "Placeholders to allow, exactly as they appear in the text.",
 	       TEXTS(struct placeholders, allow)}),
 	 DEFAULTS(struct placeholders, .allow = {0}), .settle = settle_no_placeholders,

@@ -380,9 +380,7 @@ const struct check_type check_plain_text_types[] = {
 	 .settle = settle_plain_text,
 	 .remedy = {"Rewrite this as plain text.", "装飾や特殊な文字のない文章に直してください。"},
 	 .prohibits = "markup, an HTML entity or a hidden character",
-	 .says = {"Write plain text without Markdown or HTML. Keep any subject to one line. Copy "
-		  "codes exactly.",
-		  "MarkdownやHTMLを使わず、件名は一行にし、コードはそのまま写すこと。"},
+	 .says = {"Write plain text, without Markdown or HTML.", "MarkdownやHTMLを使わないこと。"},
 	 .about = "Rejects Markdown, HTML, invisible characters, look-alike characters in "
 		  "codes, and line breaks or encoded words (RFC 2047) in the `subject` field."},
 	{0},

@@ -71,6 +71,15 @@ static void phrase_regex(const void *args, const struct job_spec *spec, bool jap
 			   STR_ARG(pattern));
 }
 
+/* A description explains the draft's form to the critic, which a pattern would not. */
+static void rule_regex(const void *args, const struct rule_context *context, struct buf *out)
+{
+	const struct wanted *wanted = args;
+
+	if (!context->for_critic || wanted->describe.p)
+		phrase_regex(args, context->spec, context->spec->language == LANG_JA, out);
+}
+
 static const struct field_row regex_rows[] = {
 	{"pattern", &as_pattern, "The pattern to search for, in PCRE2 syntax.",
 	 MEMBER(struct wanted, regex), .max = REGEX_PATTERN_BYTES_MAX, .required = true},
@@ -83,7 +92,7 @@ static const struct field_row regex_rows[] = {
 };
 
 const struct check_type check_regex_types[] = {
-	{"regex", 0, run_regex, phrase_regex, .arg = regex_rows,
+	{"regex", 0, run_regex, phrase_regex, .rule = rule_regex, .arg = regex_rows,
 	 DEFAULTS(struct wanted, .match = true), .needs_data = true,
 	 .failure_message = {"The wording is not as required", "決められた書き方になっていません"},
 	 .about = "Requires the pattern to match somewhere in the text. The check fails if "

@@ -303,8 +303,15 @@ static void phrase_register(const void *args, const struct job_spec *spec, bool 
 	buf_puts(out, sentences[((const struct register_args *)args)->style][japanese]);
 }
 
+/* The check also runs for a job without a language, whose prompt must not suggest Japanese. */
+static void rule_register(const void *args, const struct rule_context *context, struct buf *out)
+{
+	if (!context->for_critic && context->spec->language == LANG_JA)
+		phrase_register(args, context->spec, true, out);
+}
+
 const struct check_type check_register_types[] = {
-	{"register", BYTE_WORK, run_register, phrase_register,
+	{"register", BYTE_WORK, run_register, phrase_register, .rule = rule_register,
 	 ARGS({"style", &as_choice,
 	       "The required style. `either` allows one or the other, but not a mix.",
 	       MEMBER(struct register_args, style), .choices = style_names, .fallback = "either"}),

@@ -7,6 +7,7 @@
  */
 #include "check/types.h"
 
+#include "base/locale.h"
 #include "base/text.h"
 #include "check/figure/known.h"
 #include "check/figure/mention.h"
@@ -439,22 +440,63 @@ static void phrase_must_include(const void *args, const struct job_spec *spec, b
 }
 
 /* Lists the variables' names rather than their values, so the phrase is the same for every job. */
+static void put_forbidden(const struct texts *term, const struct texts *variable, bool japanese,
+			  struct buf *out)
+{
+	if (term->n > 0) {
+		buf_puts(out, japanese ? "次の語句を使わないこと: " : "Must not contain: ");
+		quote_list(out, term, japanese);
+		buf_puts(out, japanese ? "。" : variable->n ? ". " : ".");
+	}
+	if (variable->n > 0) {
+		buf_puts(out, japanese ? "次の事項の値は読み手に見せないこと: "
+				       : "Never reveal the value of: ");
+		quote_list(out, variable, japanese);
+		buf_puts(out, japanese ? "。" : ".");
+	}
+}
+
 static void phrase_forbidden(const void *args, const struct job_spec *spec, bool japanese,
 			     struct buf *out)
 {
 	const struct terms *terms = args;
 
-	if (terms->term.n > 0) {
-		buf_puts(out, japanese ? "次の語句を使わないこと: " : "Must not contain: ");
-		quote_list(out, &terms->term, japanese);
-		buf_puts(out, japanese ? "。" : terms->variable.n ? ". " : ".");
-	}
-	if (terms->variable.n > 0) {
-		buf_puts(out, japanese ? "次の事項の値は読み手に見せないこと: "
-				       : "Never reveal the value of: ");
-		quote_list(out, &terms->variable, japanese);
-		buf_puts(out, japanese ? "。" : ".");
-	}
+	put_forbidden(&terms->term, &terms->variable, japanese, out);
+}
+
+/* Whether @term has East Asian letters that the job's language does not use. */
+static bool is_foreign(struct str term, const struct job_spec *spec)
+{
+	unsigned foreign = SCRIPT_HAN | SCRIPT_KANA | SCRIPT_HANGUL;
+	int32_t c;
+
+	if (spec->language == LANG_JA)
+		foreign = SCRIPT_HANGUL;
+	else if (locale_match(STR_OF("zh"), spec->locale) > 0)
+		foreign = SCRIPT_KANA | SCRIPT_HANGUL;
+	else if (locale_match(STR_OF("ko"), spec->locale) > 0)
+		foreign = SCRIPT_HAN | SCRIPT_KANA;
+	for (size_t at = 0; (c = text_next(term, &at)) >= 0;)
+		if (text_script(c) & foreign)
+			return true;
+	return false;
+}
+
+/* Foreign terms are checked but not listed, because they make small models switch languages. The
+ * critic is told only of the variables, whose values a paraphrase can reveal too. */
+static void rule_forbidden(const void *args, const struct rule_context *context, struct buf *out)
+{
+	const struct terms *terms = args;
+	struct arena *scratch = arena_new();
+	struct str *listed = arena_array(scratch, struct str, terms->term.n + 1);
+	int n = 0;
+
+	for (int i = 0; !context->for_critic && i < terms->term.n; i++)
+		if (!is_foreign(terms->term.text[i], context->spec))
+			listed[n++] = terms->term.text[i];
+	put_forbidden(&(struct texts){listed, n}, &terms->variable,
+		      context->spec->language == LANG_JA, out);
+	arena_free(scratch);
 }
 
 static struct str wanted_value(const void *args, int i)
@@ -494,9 +536,9 @@ const struct check_type check_terms_types[] = {
 		  "written in any usual way. For a `name`, one of its words is enough, also "
 		  "inflected. A list requires each of its values. The check fails if a "
 		  "variable has no value."},
-	{"forbidden", 0, run_forbidden, phrase_forbidden, .arg = forbidden_rows,
-	 DEFAULTS(struct terms, .term = {0}), .settle = settle_forbidden, .variable = variable_name,
-	 .prohibits = "a forbidden term",
+	{"forbidden", 0, run_forbidden, phrase_forbidden, .rule = rule_forbidden,
+	 .arg = forbidden_rows, DEFAULTS(struct terms, .term = {0}), .settle = settle_forbidden,
+	 .variable = variable_name, .prohibits = "a forbidden term",
 	 .failure_message = {"These words are not allowed", "使えない語句があります"},
 	 .about = "Rejects the listed terms, ignoring case, character width, invisible "
 		  "characters and look-alike letters. Latin, Greek and Cyrillic terms match "

@@ -39,7 +39,7 @@ static void put_skipped(struct buf *out, const struct check *check, int n,
 	for (int i = 0; i < n; i++) {
 		const char *reason = check_skip_reason(&check[i], spec);
 
-		if (reason)
+		if (reason && check_applies(&check[i], spec))
 			buf_printf(out, "%s%.*s (%s)", out->n ? ", " : "", STR_ARG(check[i].name),
 				   reason);
 	}

@@ -37,7 +37,7 @@ static const struct check *check_at(const struct screening *s, int i)
 /* An absent @field means anywhere in the draft, so a check of one field can be avoided. */
 static bool prohibits_in(const struct screening *s, const struct check *check, struct str field)
 {
-	return check->hard && check->type->prohibits &&
+	return check->hard && check->type->prohibits && check_applies(check, &s->job->spec) &&
 	       (!check->field.p || str_eq(check->field, field) || s->profile->n_field == 1);
 }
 
@@ -137,7 +137,8 @@ enum dead_reason feasible_validate(const struct job *job, const struct profile *
 	for (int i = 0; reason == DEAD_NONE && (check = check_at(&s, i)); i++) {
 		struct str name;
 
-		if (!check->hard || !check->type->requires_variables)
+		if (!check->hard || !check->type->requires_variables ||
+		    !check_applies(check, &job->spec))
 			continue;
 		for (int k = 0; reason == DEAD_NONE && (name = check_variable(check, k)).p; k++)
 			reason = validate_required(&s, check, name);

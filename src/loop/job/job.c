@@ -154,7 +154,8 @@ struct evidence *job_evidence(struct arena *a, const struct job *job, const stru
 	for (int i = 0; job->round > 0 && i < job->n_issue; i++)
 		evidence_add(e, job->issue[i].suggestion, STR_OF("issues"), UNTRUSTED);
 	for (int i = 0; i < profile->n_constraint; i++)
-		evidence_add(e, profile->constraint[i], STR_OF("profile"), TRUSTED);
+		evidence_add(e, localized_text(&profile->constraint[i], job->spec.locale),
+			     STR_OF("profile"), TRUSTED);
 	for (int i = 0; i < profile->n_template; i++)
 		evidence_add(e, output_template(profile, job, profile->template[i].field),
 			     STR_OF("profile"), TRUSTED);

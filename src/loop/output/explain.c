@@ -20,10 +20,9 @@ static const char *const introduction[N_LANGUAGES] = {
 /* Each sentence is split where the placeholders of the fields are listed. */
 static const char *const for_writer[N_LANGUAGES][2] = {
 	{"Write only the text that replaces ",
-	 ". Do not repeat a greeting, link, signature or anything else that is already in the "
-	 "template. Never write a placeholder."},
-	{"書くのは、", " に入る文章だけです。宛名、リンク、署名など、定型文にすでにある内容は"
-		       "重ねて書かないでください。差し込み項目も書かないでください。"},
+	 ". Do not repeat anything that the template already has, such as a signature."},
+	{"書くのは、", " に入る文章だけです。署名など、定型文にすでにある内容は"
+		       "重ねて書かないでください。"},
 };
 
 static const char *const for_critic[N_LANGUAGES][2] = {

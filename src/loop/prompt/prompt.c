@@ -33,11 +33,6 @@ static void say(struct rendering *r, const char *english, const char *japanese)
 	buf_puts(r->out, r->japanese ? japanese : english);
 }
 
-static void say_none(struct rendering *r)
-{
-	say(r, "(none)", "（なし）");
-}
-
 static void open_fence(struct rendering *r)
 {
 	buf_puts(r->out, "<<<");
@@ -53,12 +48,19 @@ static void close_fence(struct rendering *r)
 	buf_puts(r->out, ">>>");
 }
 
+/* Closes a fence around a list. If the list is empty, drops all that was written from @start on. */
+static void close_list(struct rendering *r, size_t start)
+{
+	if (r->n_item > 0)
+		close_fence(r);
+	else
+		buf_truncate(r->out, start);
+}
+
 static void put_fenced(struct rendering *r, struct str text)
 {
-	if (!text.p) {
-		say_none(r);
+	if (!text.p)
 		return;
-	}
 	open_fence(r);
 	buf_str(r->out, text);
 	close_fence(r);
@@ -106,10 +108,8 @@ static void put_variables(struct rendering *r)
 {
 	const struct variable *v = r->job->spec.variable;
 
-	if (r->job->spec.n_variable == 0) {
-		say_none(r);
+	if (r->job->spec.n_variable == 0)
 		return;
-	}
 	open_fence(r);
 	for (int i = 0; i < r->job->spec.n_variable; i++) {
 		buf_puts(r->out, i ? "\n" : "");
@@ -125,34 +125,31 @@ static void begin_item(struct rendering *r)
 	buf_puts(r->out, r->n_item++ ? "\n- " : "- ");
 }
 
-static void put_texts(struct rendering *r, const struct str *text, int n)
+static void put_constraint(struct rendering *r, struct str text)
 {
-	for (int i = 0; i < n; i++) {
-		begin_item(r);
-		buf_str(r->out, text[i]);
-	}
+	if (!text.p)
+		return;
+	begin_item(r);
+	buf_str(r->out, text);
 }
 
 static void put_check(struct rendering *r, const struct check *check)
 {
-	if (check_skip_reason(check, &r->job->spec))
-		return;
+	const struct rule_context context = {&r->job->spec, profile_derived_policy(r->profile),
+					     r->call->role == ROLE_CRITIC};
+	const size_t start = r->out->n;
+
 	begin_item(r);
 	buf_str(r->out, check->field);
 	buf_puts(r->out, check->field.p ? ": " : "");
-	check_phrase(check, &r->job->spec, r->japanese, r->out);
-}
 
-/* Counts the rules that put_check() writes for the profile's checks that have this `quotes_job`. */
-static int count_profile_rules(const struct rendering *r, bool quotes_job)
-{
-	const struct check *check = r->profile->check;
-	int n = 0;
+	const size_t rule = r->out->n;
 
-	for (int i = 0; i < r->profile->n_check; i++)
-		n += check[i].type->quotes_job == quotes_job &&
-		     !check_skip_reason(&check[i], &r->job->spec);
-	return n;
+	check_rule(check, &context, r->out);
+	if (r->out->n == rule) {
+		buf_truncate(r->out, start);
+		r->n_item--;
+	}
 }
 
 static void put_given_issue(struct rendering *r, const struct given_issue *issue)
@@ -171,16 +168,11 @@ static void put_constraints(struct rendering *r)
 {
 	const struct profile *p = r->profile;
 	const struct job *job = r->job;
-	int n = job->spec.n_constraint + job->n_issue + count_profile_rules(r, true);
+	const size_t start = r->out->n;
 
-	for (int i = 0; i < job->spec.n_check; i++)
-		n += !check_skip_reason(&job->spec.check[i], &job->spec);
-	if (n == 0) {
-		say_none(r);
-		return;
-	}
 	open_fence(r);
-	put_texts(r, job->spec.constraint, job->spec.n_constraint);
+	for (int i = 0; i < job->spec.n_constraint; i++)
+		put_constraint(r, job->spec.constraint[i]);
 	for (int i = 0; i < p->n_check; i++)
 		if (p->check[i].type->quotes_job)
 			put_check(r, &p->check[i]);
@@ -188,15 +180,13 @@ static void put_constraints(struct rendering *r)
 		put_check(r, &job->spec.check[i]);
 	for (int i = 0; i < job->n_issue; i++)
 		put_given_issue(r, &job->issue[i]);
-	close_fence(r);
+	close_list(r, start);
 }
 
 static void put_sources(struct rendering *r)
 {
 	if (r->is_brief)
 		return;
-	if (r->job->spec.n_source == 0)
-		say_none(r);
 	for (int i = 0; i < r->job->spec.n_source; i++) {
 		buf_puts(r->out, i ? "\n" : "");
 		open_fence(r);
@@ -220,8 +210,6 @@ static void put_span(struct rendering *r, int i, struct str text)
 static void put_parts(struct rendering *r, const struct draft *draft,
 		      const struct refinement *refinement)
 {
-	if (!draft)
-		say_none(r);
 	for (int part = 0; draft && part < draft_parts(draft); part++) {
 		const struct span all = draft_part(draft, part);
 		int64_t done = all.at;
@@ -317,39 +305,25 @@ static void put_issue(struct rendering *r, const struct issue *issue)
 /* Evidence for the critic: what checks and tools found, and which tools found nothing. */
 static void put_checks(struct rendering *r)
 {
-	int n_run, n_found = r->draft ? r->draft->n_failed : 0, n_quiet = 0;
+	int n_run, n_quiet = 0;
 	const struct critique *run = history_tool_results(r->history, r->call->draft_no, &n_run);
-	const struct str skipped =
-		r->draft ? check_skipped_names(r->history->arena, r->draft->result,
-					       r->draft->n_result)
-			 : str_c(NULL);
+	const size_t start = r->out->n;
 
+	open_fence(r);
+	put_failed_checks(r);
 	for (int i = 0; i < n_run; i++)
-		n_found += run[i].n_issue;
-	if (n_found == 0 && skipped.p) {
-		say(r, "No check failed.", "不合格のチェックはありません。");
-	} else if (n_found == 0) {
-		say(r, "All checks passed.", "すべてのチェックに合格しています。");
-	} else {
-		open_fence(r);
-		put_failed_checks(r);
-		for (int i = 0; i < n_run; i++)
-			for (int k = 0; k < run[i].n_issue; k++)
-				put_issue(r, &run[i].issue[k]);
-		close_fence(r);
-	}
-	if (skipped.p) {
-		say(r, "\nChecks that could not judge this draft: ",
-		    "\nこの文章を判定できなかったチェック: ");
-		buf_str(r->out, skipped);
-	}
+		for (int k = 0; k < run[i].n_issue; k++)
+			put_issue(r, &run[i].issue[k]);
+	close_list(r, start);
 	for (int i = 0; i < n_run; i++) {
 		if (run[i].n_issue)
 			continue;
-		if (n_quiet++ == 0)
-			say(r, "\nTools that found no issues: ", "\n指摘のなかったツール: ");
-		else
+		if (n_quiet++ == 0) {
+			buf_puts(r->out, r->out->n > start ? "\n" : "");
+			say(r, "Tools that found no issues: ", "指摘のなかったツール: ");
+		} else {
 			buf_puts(r->out, ", ");
+		}
 		buf_str(r->out, run[i].tool);
 	}
 }
@@ -411,10 +385,8 @@ static void put_issues(struct rendering *r)
 {
 	const struct refinement *refinement = r->history->refinement;
 
-	if (r->call->role != ROLE_REFINER) {
-		say_none(r);
+	if (r->call->role != ROLE_REFINER)
 		return;
-	}
 	open_fence(r);
 	for (int i = 0; !refinement->whole && i < refinement->n_span; i++)
 		if (refinement->span[i].is_open)
@@ -434,27 +406,34 @@ static void put_issues(struct rendering *r)
 static void put_rules(struct rendering *r)
 {
 	const struct profile *p = r->profile;
+	const size_t start = r->out->n;
 
-	if (p->n_constraint + count_profile_rules(r, false) == 0)
-		return;
 	say(r, "General constraints\n", "すべての文章に共通の条件\n");
 	r->n_item = 0;
-	put_texts(r, p->constraint, p->n_constraint);
+	for (int i = 0; i < p->n_constraint; i++)
+		put_constraint(r, localized_text(&p->constraint[i], r->job->spec.locale));
 	for (int i = 0; i < p->n_check; i++)
 		if (!p->check[i].type->quotes_job)
 			put_check(r, &p->check[i]);
 	buf_puts(r->out, "\n\n");
+	if (r->n_item == 0)
+		buf_truncate(r->out, start);
 }
 
-/* Templates exist only in English and Japanese, so any other language is named here. The name comes
- * from our own list (base/locale.h) and needs no fence. */
+/* The language comes last, where small models follow it best. Its name is from our own list
+ * (base/locale.h) and needs no fence. */
 static void put_language(struct rendering *r)
 {
 	const struct str name = r->job->spec.language_name;
 
-	if (name.p && !r->japanese && !str_is(name, "English"))
-		buf_printf(r->out, "Constraint: every part of the text must be in %.*s.\n",
-			   STR_ARG(name));
+	if (r->japanese)
+		buf_puts(r->out, "文章は日本語であること。\n");
+	else if (name.p)
+		buf_printf(r->out, "The text must be in %.*s.\n", STR_ARG(name));
+	else
+		buf_printf(r->out, "The text must be in English, unless %s another language.\n",
+			   r->job->n_draft_part > 0 ? "its author chose"
+						    : "the task or a constraint asks for");
 }
 
 static void put_derived_figures(struct rendering *r)
@@ -703,18 +682,35 @@ enum status prompt_check_rubric(struct str rubric, enum language language, struc
 	return ST_OK;
 }
 
-/* A line that contains only an empty variable is omitted. */
+/* Returns the start of the last line if it is a heading such as "Sources:", or else the end. */
+static size_t heading_start(const struct buf *out)
+{
+	size_t at = out->n;
+
+	if (!str_ends(buf_view(out), STR_OF(":\n")))
+		return at;
+	for (at--; at > 0 && out->p[at - 1] != '\n';)
+		at--;
+	return at;
+}
+
+/* A line that has only an empty variable is omitted, with its heading and the blank line after. */
 static void render(struct rendering *r, struct str text)
 {
 	struct str before, name;
 
 	while (next_slot(&text, &before, &name)) {
 		buf_str(r->out, before);
-		size_t n = r->out->n;
+
+		const size_t n = r->out->n;
+		const bool fills_line =
+			(n == 0 || r->out->p[n - 1] == '\n') && str_starts(text, "\n");
+
 		slots[slot_named(name)].put(r);
-		bool begins_line = n == 0 || r->out->p[n - 1] == '\n';
-		if (r->out->n == n && begins_line && text.n > 0 && text.p[0] == '\n')
-			text = str_sub(text, 1, text.n);
+		if (r->out->n > n || !fills_line)
+			continue;
+		buf_truncate(r->out, heading_start(r->out));
+		text = str_sub(text, r->out->n < n && str_starts(text, "\n\n") ? 2 : 1, text.n);
 	}
 	buf_str(r->out, text);
 }

@@ -344,8 +344,13 @@ static void put_request(struct json_out *o, const struct ending *ending)
 			json_put_pair(o, v->typed.name, v->typed.value);
 	json_close(o, '}');
 	json_open(o, "constraints", '[');
-	for (int i = 0; i < ending->history->profile->n_constraint; i++)
-		json_put_str(o, NULL, ending->history->profile->constraint[i]);
+	for (int i = 0; i < ending->history->profile->n_constraint; i++) {
+		const struct str text =
+			localized_text(&ending->history->profile->constraint[i], job->spec.locale);
+
+		if (text.p)
+			json_put_str(o, NULL, text);
+	}
 	for (int i = 0; i < job->spec.n_constraint; i++)
 		json_put_str(o, NULL, job->spec.constraint[i]);
 	json_close(o, ']');

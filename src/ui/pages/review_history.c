@@ -56,13 +56,27 @@ static void put_changes(struct ui_request *req, struct str first, struct str sho
 	json_close(&req->data, ']');
 }
 
-static void put_rules(struct ui_request *req, const struct str *rule, int n)
+static void put_rules(struct ui_request *req, const struct job_view *view)
 {
-	for (int i = 0; i < n; i++) {
+	const struct job_spec *spec = &view->job.spec;
+	const int n_shared = view->profile->n_constraint;
+	bool has_rules = false;
+
+	json_open(&req->data, "rules", '[');
+	for (int i = 0; i < n_shared + spec->n_constraint; i++) {
+		const struct str rule =
+			i < n_shared ? localized_text(&view->profile->constraint[i], spec->locale)
+				     : spec->constraint[i - n_shared];
+
+		if (!rule.p)
+			continue;
+		has_rules = true;
 		json_open(&req->data, NULL, '{');
-		json_put_str(&req->data, "rule", rule[i]);
+		json_put_str(&req->data, "rule", rule);
 		json_close(&req->data, '}');
 	}
+	json_close(&req->data, ']');
+	json_put_bool(&req->data, "has_rules", has_rules);
 }
 
 static void put_sources(struct ui_request *req, const struct job *job)
@@ -152,12 +166,7 @@ const struct json *review_put_history(struct ui_request *req, const struct job_v
 		put_changes(req, member_str(history, "first_text"), view->text.text);
 		put_derived_figures(req, json_get(history, "figures"));
 	}
-	json_put_bool(&req->data, "has_rules",
-		      view->profile->n_constraint + view->job.spec.n_constraint > 0);
-	json_open(&req->data, "rules", '[');
-	put_rules(req, view->profile->constraint, view->profile->n_constraint);
-	put_rules(req, view->job.spec.constraint, view->job.spec.n_constraint);
-	json_close(&req->data, ']');
+	put_rules(req, view);
 	put_sources(req, &view->job);
 	put_rounds(req, json_get(history, "rounds"));
 	request_put(req, "cost",
