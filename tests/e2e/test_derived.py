@@ -54,6 +54,7 @@ def stack(tmp_path_factory):
     config = own_config(folder)
     (folder / "config/profiles/grounded.yaml").write_text(PROFILE)
     (folder / "config/profiles/uncritical.yaml").write_text(ONESHOT)
+    (folder / "config/profiles/in-text.yaml").write_text(PROFILE + "critique: text\n")
     sources = [{"id": "visits", "text": "\n".join(f"{b}: {n}" for b, n in VISITS.items())},
                {"id": "costs", "text": "\n".join(f"{b};{n} EUR" for b, n in COSTS.items())}]
     with Stack(config=str(config)) as stack:
@@ -148,5 +149,6 @@ def test_check_text_lists_the_figures(stack, tmp_path):
     assert '"R-2001" copied from variables.reference\n' in printed and '"4,200" derived\n' in printed
     result, = json.loads(stack.draftmill(*words, "--json", input=text).stdout)["checks"]
     assert result["figures"][1] == {"text": "4,200", "at": text.index("4,200"), "bytes": 5, "source": None}
-    (tmp_path / "job.json").write_text(json.dumps(letter("text", "clean", "uncritical")))
-    assert stack.draftmill(*words, input=text, check=False).returncode == 1
+    for no_accounts in "uncritical", "in-text":
+        (tmp_path / "job.json").write_text(json.dumps(letter("text", "clean", no_accounts)))
+        assert stack.draftmill(*words, input=text, check=False).returncode == 1
