@@ -137,6 +137,7 @@ static void other_uses_of_quotation_marks_pass(void **state)
 		{"A 15\" screen and a 17\" one, the '90s and the riders' wish: it's theirs.", ""},
 		{"An \"unclosed mark in one\n\nparagraph does not reach\" the next.", ""},
 		{"[Map](https://a.example \"Map of the line\") <img alt=\"Map of the line\">", ""},
+		{"Run:\n\n    grep \"no such words\" log\n\n\"All is well\"", "All is well"},
 		{"Run `grep \"no such words\" log` if x > 3 or more.", ""},
 		{0},
 	};

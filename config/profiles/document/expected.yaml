@@ -523,7 +523,6 @@
         - S1: passenger survey
         - S2: the operator's annual figures
 
-    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
     - refiner: '{"edits": [{"span": 1, "text": "The \"sleeper\" still loses money [S2]."}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
@@ -557,7 +556,6 @@
         - S1: passenger survey
         - S2: the operator's annual figures
 
-    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
     - refiner: '{"edits": [{"span": 1, "text": "It still loses money [S2]."}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
@@ -591,7 +589,6 @@
         - S1: passenger survey
         - S2: the operator's annual figures
 
-    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
     - refiner: '{"edits": [{"span": 1, "text": "It still loses money [S2]."}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
@@ -658,7 +655,6 @@
         - S1: passenger survey
         - S2: the operator's annual figures
 
-    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
     - refiner: |-
         ## Résumé
 

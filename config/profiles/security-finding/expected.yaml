@@ -108,7 +108,6 @@
   stop_reason: no_issues
   responses:
     - generator: '{"verdict": "false positive", "assessment": "sql-injection at app/db.py:30 is a false positive. The call `db.execute(query, (name,))` binds the value."}'
-    - critic: '{"issues": [], "score": 9, "verdict": "pass"}'
     - refiner: '{"edits": [{"span": 1, "text": "The call `db.execute(query)` binds nothing."}]}'
     - critic: '{"issues": ["If nothing is bound, the finding is real."], "score": 2, "verdict": "fail"}'
     - refiner: '{"verdict": "true positive", "assessment": "sql-injection at app/db.py:30 is real. `+ name +` joins the argument of `find()` into the query, and `db.execute(query)` runs it. Bind the value instead:\n\n```suggestion\ndb.execute(\"SELECT id FROM account WHERE name = %s\", (name,))\n```"}'

@@ -349,6 +349,15 @@ static size_t read_code(struct search *s, size_t at)
 	return to + fence.n;
 }
 
+/* Whether a paragraph that is indented like code, and is not part of a list, begins at @at. */
+static bool is_indented_code(const struct search *s, size_t at)
+{
+	const struct str rest = between(s, at, s->text.n);
+
+	return str_starts(rest, "\n\n    ") &&
+	       !text_is_among(text_at(rest, strlen("\n\n    ")), "-*>`123456789");
+}
+
 /* ---- the check ---- */
 
 static void read_text(struct search *s)
@@ -364,6 +373,8 @@ static void read_text(struct search *s)
 			next = read_bracket(s, at, next, c == '[' ? STR_OF("]") : STR_OF("］"));
 		else if (c == U'【')
 			next = read_bracket(s, at, next, STR_OF("】"));
+		else if (c == '\n' && is_indented_code(s, at))
+			next = paragraph_end(s, next);
 		else if (c == '>' && at_line_start)
 			read_block_quote(s, next);
 		else if (closers_of(c))
