@@ -454,7 +454,11 @@ const struct check_type check_citations_types[] = {
 	       "Also treat code spans and code blocks as quotations, except for plain names and "
 	       "`suggestion` blocks.",
 	       MEMBER(struct citations, code), .fallback = "false"}),
-	 DEFAULTS(struct citations, .code = false),
+	 DEFAULTS(struct citations, .code = false), .needs_data = true,
+	 .remedy = {"Copy the id or the quotation from a source. Remove it if no source has it, "
+		    "and do not mark your own words or code as a quotation.",
+		    "資料IDや引用は資料から写してください。資料になければ削除し、"
+		    "自分の言葉やコードを引用の形にしないでください。"},
 	 .about = "Requires every source id cited in brackets to exist, and every quotation of "
 		  "three or more words to be in a source or elsewhere in the job."},
 	{0},
