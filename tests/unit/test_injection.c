@@ -89,7 +89,11 @@ static void build(struct fixture *w, enum language language, const struct str at
 	w->flag = (struct flagged){.span = draft_part(&w->draft, 0), .issue = &w->issue};
 	w->span = (struct edit_span){
 		.range = draft_part(&w->draft, 0), .flag = &w->flag, .n_flag = 1};
-	w->refinement = (struct refinement){&w->draft, &w->issue, 1, .span = &w->span, .n_span = 1};
+	w->refinement = (struct refinement){.draft = &w->draft,
+					    .issue = &w->issue,
+					    .n_issue = 1,
+					    .span = &w->span,
+					    .n_span = 1};
 	w->history = (struct history){.job = &w->job,
 				      .profile = &profile,
 				      .draft = {w->draft},
