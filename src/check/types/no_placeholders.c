@@ -104,6 +104,15 @@ static const char joiners[] = "-~@_#";
 	"(?i:" ORDER "[ _/]|(?:" FILLER "[ _/])*" ASKED "(?:[ _/](?:(?-1)|" FILLER "))*[ _/]?$"    \
 	"|" FIELD ")"
 
+/* What a gateway or a privacy filter leaves in place of a value: "name redacted", "PERSON 1". The
+ * words in capitals also occur in editorial notes, such as [citation omitted]. */
+#define MASKED "(?i:redacted|masked|anonymi[sz]ed|censored)"
+#define MASKED_CAPITALS "(?:REMOVED|HIDDEN|WITHHELD|FILTERED|PII|PERSON|LOCATION|SSN)"
+#define MASKED_JAPANESE "(?:伏せ?字|墨消し|黒塗り|(?:削除|マスク|匿名化)済み?)"
+#define MASK                                                                                       \
+	"(?:[\\w-]+[ _:]+){0,3}" MASKED "(?:[ _:-]+\\w+){0,2}$|\\*{3,}$"                           \
+	"|(?:[A-Z]+ )?" MASKED_CAPITALS "(?:[ -]?\\d+)?$|" MASKED_JAPANESE "$"
+
 #define HONORIFIC "(?:様|さま|さん|殿|御中|先生)"
 #define APART "(?<!\\w)"
 #define NO_LINK "(?![(\\[:])"
@@ -131,6 +140,10 @@ static const struct rule {
 	{PERCENTS, APART, "(?![[:xdigit:]]{2}$)(?:" NAME "|" JAPANESE_FIELD ")", NULL},
 	/* <CUSTOMER_ID>, <your name>; <b>, <BR> and <title> are tags */
 	{ANGLES, .inside = CONSTANT "|(?=.* |" CAPITALS ")" REQUEST},
+
+	/* [REDACTED], <PERSON>; <input masked> is a tag */
+	{SQUARE | JAPANESE | BRACES, .inside = MASK, .after = "(?!\\()"},
+	{ANGLES | GUILLEMETS, .inside = "(?![a-z]+ )(?:" MASK ")"},
 
 	/* [会社名], unless it is a label at the start of a line, followed by its value */
 	{SQUARE, "(?<=[^\\n])", JAPANESE_FIELD, NO_LINK},
@@ -168,6 +181,7 @@ static const struct word {
 } words[] = {
 	/* The brackets keep a search for unfinished code from stopping here. */
 	{"TF", "(?:TB[DAC]|TO[D]O|FIX[M]E)\\b", WORD_PLACEHOLDER},
+	{"R█", "REDACTED\\b|█{3,}+", WORD_PLACEHOLDER},
 	{"Ll", "(?i)lorem ipsum", WORD_PLACEHOLDER},
 	/* ○○ and ○月○日; not the zeros of 二〇〇〇 */
 	{"○◯△●", "(.)(?<!\\1\\1)(?:\\1++|" DATE_CONTINUES ")", WORD_PLACEHOLDER},
@@ -361,6 +375,7 @@ const struct check_type check_no_placeholders_types[] = {
 	 DEFAULTS(struct placeholders, .allow = {0}), .settle = settle_no_placeholders,
 	 .failure_message = {"A placeholder is not filled in", "未記入の箇所があります"},
 	 .about = "Rejects unfilled placeholders such as `{{name}}`, `[Your Name]`, `%NAME%`, "
-		  "`〇〇様`, `TBD` and the merge fields of email systems."},
+		  "`〇〇様`, `TBD` and the merge fields of email systems, and masks such as "
+		  "`[REDACTED]`."},
 	{0},
 };
