@@ -4,10 +4,15 @@
  * If a hard check requires a variable, the variable needs a value, and no other hard check may
  * prohibit that value. Without this test, such a job would be paid for and then escalated.
  * The values that a template prints get the same test, because no check reads them later.
+ * Likewise, the job's limits must leave room for its sources in each of its prompts.
  */
 #include "bind.h"
 
+#include "base/decimal.h"
+#include "loop/cost.h"
 #include "loop/output.h"
+
+#include <sys/param.h>
 
 /* The word on each side keeps "1. FC Köln" from looking like the start of a list. */
 #define BEFORE_VALUE "x "
@@ -126,6 +131,72 @@ static enum dead_reason validate_printed(struct screening *s, struct str field)
 	return DEAD_NONE;
 }
 
+/* ---- sources ---- */
+
+enum {
+	USUAL_BYTES_PER_TOKEN = 4,
+	SOURCE_PER_OUTPUT = 4, /* a response is taken to be this much shorter than the sources */
+	CALLS_MAX = 4,
+};
+
+/* Lists the calls that take a job through one refinement, if it may have one. */
+static int planned_calls(const struct job *job, const struct profile *profile,
+			 enum role role[CALLS_MAX])
+{
+	const bool has_critic = profile_n_roles(profile) > 1;
+	int n = 0;
+
+	if (job->n_draft_part == 0)
+		role[n++] = ROLE_GENERATOR;
+	if (has_critic && job->n_issue == 0)
+		role[n++] = ROLE_CRITIC;
+	if (has_critic && (job->n_issue > 0 || job->limits.max_refinements > 0)) {
+		role[n++] = ROLE_REFINER;
+		role[n++] = ROLE_CRITIC;
+	}
+	return n;
+}
+
+/* Counts as the loop does: each call must fit with its reserve, after the usual usage of the calls
+ * before it. The date is unknown here, so the lower of the first and the last price applies. */
+static enum dead_reason validate_sources(const struct job *job, const struct profile *profile,
+					 struct err *err)
+{
+	enum role role[CALLS_MAX];
+	const int n_calls = planned_calls(job, profile, role);
+	int64_t bytes = 0, tokens = 0, micro_usd = 0, peak_tokens = 0, peak_micro_usd = 0;
+
+	for (int i = 0; i < job->spec.n_source; i++)
+		bytes += (int64_t)job->spec.sources[i].text.n;
+	for (int i = 0; bytes > 0 && profile->model->n_price > 0 && i < n_calls; i++) {
+		const struct model *model = profile_model(profile, role[i]);
+		const int64_t in =
+			MIN(bytes / USUAL_BYTES_PER_TOKEN, cost_estimate_tokens(model, bytes));
+		const int64_t out =
+			MIN(in / SOURCE_PER_OUTPUT, profile->max_output_tokens[role[i]]);
+		const struct usage usual = {.in = in, .out = out};
+		const int64_t reserve = MIN(cost_reserve_micro_usd(model, bytes, out, 0),
+					    cost_reserve_micro_usd(model, bytes, out, INT64_MAX));
+
+		peak_tokens = MAX(peak_tokens, tokens + cost_reserve_tokens(model, bytes, out));
+		peak_micro_usd = MAX(peak_micro_usd, micro_usd + reserve);
+		tokens += in + out;
+		micro_usd += MIN(cost_micro_usd(model, usual, 0),
+				 cost_micro_usd(model, usual, INT64_MAX));
+	}
+	const bool is_tokens = peak_tokens > job->limits.max_total_tokens;
+
+	if (!is_tokens && peak_micro_usd <= job->limits.max_cost_micro_usd)
+		return DEAD_NONE;
+	return ERR_SET(err, DEAD_out_of_range,
+		       "sources: %lld bytes in each of %d prompts do not fit the job's limits; "
+		       "shorten them, or raise limits.%s above %s",
+		       (long long)bytes, n_calls, is_tokens ? "max_total_tokens" : "max_cost_usd",
+		       (is_tokens ? decimal_format(peak_tokens, 1)
+				  : decimal_format(peak_micro_usd, ONE_USD))
+			       .text);
+}
+
 enum dead_reason feasible_validate(const struct job *job, const struct profile *profile,
 				   struct err *err)
 {
@@ -146,5 +217,6 @@ enum dead_reason feasible_validate(const struct job *job, const struct profile *
 	for (int i = 0; reason == DEAD_NONE && i < profile->n_template; i++)
 		reason = validate_printed(&s, profile->template[i].field);
 	arena_free(s.scratch);
-	return reason;
+	/* A later round has the sources of a job that was accepted. */
+	return reason == DEAD_NONE && !job->round ? validate_sources(job, profile, err) : reason;
 }
