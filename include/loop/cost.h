@@ -21,7 +21,8 @@ bool price_follows(const struct price *before, const struct price *row);
 int64_t cost_micro_usd(const struct model *, struct usage, int64_t at_ms);
 
 /* Prices a response from @requested at the tier that served it. If another of the profile's models
- * served it, that model's prices apply. The profile may be NULL. Returns -1 if usage is unknown. */
+ * served it, that model's prices apply, and for an unknown model the highest of them. The profile
+ * may be NULL. Returns -1 if usage is unknown. */
 int64_t cost_response_micro_usd(const struct profile *, const struct model *requested,
 				const struct response *, int64_t at_ms);
 

@@ -18,6 +18,12 @@ enum {
 	LOOP_COMPARISONS = 2, /* one in each order */
 };
 
+/* A model that has written or refined a draft of the job. */
+struct writer {
+	struct str id;
+	const struct writer *next;
+};
+
 struct history {
 	struct arena *arena;
 	const struct job *job;
@@ -47,11 +53,17 @@ struct history {
 	int64_t cost_micro_usd;
 	int64_t active_ms;
 	int64_t reasoning_tokens[N_ROLES]; /* maximum observed for each role's model */
+
+	const struct writer *writers;
+	bool is_self_critiqued; /* one of them has also answered as the critic */
 };
 
 /* Switches to these models; an entry without a name leaves its role unchanged. The profile's hash
  * and earlier calls are not affected. Data that the entries point to must outlive the job. */
 void history_use_models(struct history *, const struct model model[N_ROLES]);
+
+/* Notes which model answered a call, which behind a gateway need not be the requested one. */
+void history_note_model(struct history *, const struct call *, const struct response *);
 
 /* Returns the defects that keep a model's text from becoming a draft; see output_find_defect(). */
 struct defects history_find_defects(const struct history *, const struct answer *);

@@ -41,6 +41,10 @@ void prompt_write(const struct history *, const struct call *, struct prompt *ou
 /* Returns the size of both messages and the schema, or INT64_MAX if any of them is too large. */
 int64_t prompt_bytes(const struct history *, const struct call *);
 
+/* Whether the server counted too few input tokens to have read the whole prompt, whatever its
+ * tokenizer. Needs call->prompt_bytes, and the history as it was when the call was sent. */
+bool prompt_was_truncated(const struct history *, const struct call *, const struct response *);
+
 /* Whether @fenced, including its fence lines, appears in the user message outside the draft. */
 bool prompt_has_input(const struct history *, const struct call *, struct str fenced);
 

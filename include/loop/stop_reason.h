@@ -77,8 +77,8 @@
 	  "the job reached its time limit, or had too little time left for the remaining calls", \
 	  "ジョブの稼働時間の上限に達したか、一回の呼び出しが長く、続きの時間が残りません") \
 	X(truncated, escalated, \
-	  "the response was truncated at its output token limit", \
-	  "返答が長さの上限で途切れ、これ以上長くできません") \
+	  "the response was truncated at its output token limit, or the server cut the prompt", \
+	  "返答が長さの上限で途切れたか、サーバーがプロンプトを切り詰めました") \
 	X(model_refusal, escalated, \
 	  "the model refused, a content filter intervened, or two responses had no usable text", \
 	  "プロバイダーが本文を拒否または遮断したか、本文がありませんでした") \
@@ -123,5 +123,8 @@ bool stop_reason_is_external(enum stop_reason);
 /* Returns the description, followed by a hint to raise @cap if present. Allocated in the arena. */
 struct str stop_reason_explain(struct arena *, enum stop_reason, struct str cap, bool japanese);
 #define STOP_ADVICE "; raise " /* separates the English description from the limit */
+
+/* What commands say about the critic of an outcome that is `self_critiqued`. */
+#define SELF_CRITIQUED "the model that wrote the draft judged itself, so a pass is weak evidence"
 
 #endif

@@ -400,7 +400,8 @@ create table outcome (
 	at             timestamptz(3) not null,
 	head           bytea not null, -- the chain's end
 	cap            text,           -- the setting to raise, if a cap ended the job
-	stakes_rule    text            -- stakes_rules[0] FIELD, if that field escalated the job
+	stakes_rule    text,           -- stakes_rules[0] FIELD, if that field escalated the job
+	self_critiqued boolean not null default false -- a model that wrote also answered as critic
 ) partition by range (job_no);
 
 -- The text for the recipient: a draft that passed or was approved, or a reviewer's edit, inside the

@@ -129,6 +129,8 @@ static void print_end(struct terminal *term, const struct outcome_row *o, const 
 	terminal_printf(
 		term, "\n%.*s: %.*s (%s)\n", STR_ARG(o->outcome), STR_ARG(o->stop_reason),
 		stop_reason_explain(h->arena, stop_reason_read(o->stop_reason), o->cap, false).p);
+	if (o->self_critiqued)
+		terminal_printf(term, "Note: " SELF_CRITIQUED "\n");
 	terminal_count(term, o->n_calls, "call");
 	terminal_printf(term, ", ");
 	terminal_count(term, o->input_tokens, "token");

@@ -6,6 +6,7 @@
 
 #include "base/decimal.h"
 #include "loop/cost.h"
+#include "loop/prompt.h"
 
 #include <sys/param.h>
 
@@ -228,6 +229,12 @@ struct str cap_name(const struct history *history, enum stop_reason reason, cons
 		return tokens > history->job->limits.max_total_tokens
 			       ? LIMIT(history, max_total_tokens)
 			       : cost_limit(history);
+	if (reason == STOP_truncated && prompt_was_truncated(history, last, &input->response))
+		return arena_printf(history->arena,
+				    "the context window of the server of models.%.*s (it read only "
+				    "%lld tokens of a prompt of %lld bytes)",
+				    STR_ARG(last->model->name), (long long)input->response.usage.in,
+				    (long long)last->prompt_bytes);
 	if (reason == STOP_truncated)
 		return output_cap_name(history, last);
 	if (reason == STOP_timeout)

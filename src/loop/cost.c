@@ -94,17 +94,31 @@ int64_t cost_micro_usd(const struct model *model, struct usage usage, int64_t at
 	return saturate(divide_up(add(add(in, cached), out), TOKENS_PER_PRICE));
 }
 
+/* The price of a model that the profile does not have is unknown, so the highest one applies. */
+static int64_t standard_micro_usd(const struct profile *profile, const struct model *requested,
+				  const struct response *response, int64_t at_ms)
+{
+	int64_t highest = cost_micro_usd(requested, response->usage, at_ms);
+
+	if (!profile || response->model.n == 0 || model_is(requested, response->model))
+		return highest;
+	for (int role = 0; role < N_ROLES; role++) {
+		const struct model *model = profile_model(profile, (enum role)role);
+		const int64_t cost = cost_micro_usd(model, response->usage, at_ms);
+
+		if (model_is(model, response->model))
+			return cost;
+		highest = MAX(highest, cost);
+	}
+	return highest;
+}
+
 int64_t cost_response_micro_usd(const struct profile *profile, const struct model *requested,
 				const struct response *response, int64_t at_ms)
 {
-	const struct model *answered = requested;
-
 	if (response->usage.in < 0 || response->usage.out < 0)
 		return -1;
-	for (int i = 0; profile && i < N_ROLES && !model_is(answered, response->model); i++)
-		if (model_is(&profile->model[i], response->model))
-			answered = &profile->model[i];
-	const int64_t standard = cost_micro_usd(answered, response->usage, at_ms);
+	const int64_t standard = standard_micro_usd(profile, requested, response, at_ms);
 	if (requested->tier != TIER_FLEX || !response->is_flex)
 		return standard;
 	return divide_up(standard * requested->flex_price_percent, PERCENT);

@@ -27,6 +27,25 @@ struct answer answer_of_draft(const struct draft *draft)
 			       .confidence_permille = draft->confidence_permille};
 }
 
+void history_note_model(struct history *history, const struct call *call,
+			const struct response *response)
+{
+	const struct model answered = {.id = response->model.n ? response->model : call->model->id};
+
+	if (call->role == ROLE_TOOL || response->class != RESPONSE_complete)
+		return;
+	if (call->role != ROLE_CRITIC) {
+		struct writer *writer = arena_alloc(history->arena, sizeof(*writer));
+
+		*writer = (struct writer){answered.id, history->writers};
+		history->writers = writer;
+		return;
+	}
+	for (const struct writer *writer = history->writers; writer; writer = writer->next)
+		history->is_self_critiqued |=
+			model_same(&answered, &(struct model){.id = writer->id});
+}
+
 struct defects history_find_defects(const struct history *history, const struct answer *text)
 {
 	const struct draft_defect found =

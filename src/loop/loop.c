@@ -36,6 +36,7 @@
 #include "loop/cap.h"
 #include "loop/compare.h"
 #include "loop/job/given.h"
+#include "loop/prompt.h"
 #include "loop/repair.h"
 #include "loop/stakes.h"
 #include "stuck.h"
@@ -586,8 +587,11 @@ static void on_call_ended(struct loop *loop)
 	}
 	charge_response(&loop->history, input, &call);
 	cap_learn(&loop->history, &call, &input->response);
+	history_note_model(&loop->history, &call, &input->response);
 
-	if (input->response.class == RESPONSE_truncated)
+	if (prompt_was_truncated(&loop->history, &call, &input->response))
+		skip_or_give_up(loop, &call, STOP_truncated);
+	else if (input->response.class == RESPONSE_truncated)
 		on_truncated(loop, &call);
 	else if (input->response.class != RESPONSE_complete)
 		skip_or_give_up(loop, &call, STOP_model_refusal);

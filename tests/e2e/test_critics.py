@@ -90,8 +90,8 @@ def test_a_citation_is_shown_as_it_arrives(stack):
 def test_the_limits_of_self_critique_are_reported(stack):
     note, = json.loads(stack.draftmill("check", "config", "--config", stack.config, "--offline", "--json").stdout)["notes"]
     assert note.startswith("profile reflect: in mode reflect the generator reviews its own drafts")
-    assert "the model that wrote the draft (mode reflect)" in stack.draftmill("show", "reflect-tone").stdout
-    assert "mode reflect" not in stack.draftmill("show", "of-ten-tone").stdout
+    assert "the model that wrote the draft judged itself" in stack.draftmill("show", "reflect-tone").stdout
+    assert "judged itself" not in stack.draftmill("show", "of-ten-tone").stdout
     report = stack.draftmill("report").stdout
     line, = [line for line in report.splitlines() if "mode reflect" in line]
     assert line.endswith("(2 by self-review, mode reflect)")

@@ -1,11 +1,17 @@
 """Calls through a gateway that times out, streams, cuts prompts or substitutes models."""
+import bisect
 import contextlib
+import json
 
+import jsonschema
 import pytest
 import verify
 from gateway import Gateway
 from jobs import drain, ends, job, send
+from stack import ROOT
 from test_vendors import PROVIDERS, reach, served, write
+
+CRITIC = "gpt-6-luna"
 
 
 @contextlib.contextmanager
@@ -47,3 +53,88 @@ def test_streamed_responses_are_stored_and_replayed(stack):
         drain(stack, *streaming("openai"), env={"DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{gateway.url}/v1"})
     assert ends(stack, "streamed-") == {"streamed-1": ("passed", "no_issues")}
     verify.everything(stack)
+
+
+def source(kilobytes):
+    return [{"id": "S1", "text": "The night train ran on time in the north. " * (kilobytes * 1000 // 42)}]
+
+
+def run(stack, rewrite, one):
+    """Runs a job behind a gateway, and returns its event and what `show` prints."""
+    with Gateway(stack.model.url, rewrite=rewrite) as gateway:
+        send(stack, one)
+        drain(stack, env={"DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{gateway.url}/v1"})
+    verify.check_trail(stack, verify.Trail(stack), errors := verify.Errors())
+    assert not errors
+    events = [json.loads(record.value) for record in stack.consume("draftmill.results")]
+    (event,) = [event for event in events if event["job"]["id"] == one["id"]]
+    validate("outcome", event)
+    return event, stack.draftmill("show", one["id"]).stdout
+
+
+def validate(schema, event):
+    with open(f"{ROOT}/config/schema/{schema}.schema.json", encoding="utf-8") as file:
+        jsonschema.validate(event, json.load(file))
+
+
+def test_a_model_that_answers_for_the_critic_and_the_writer_is_reported(stack):
+    event, shown = run(stack, lambda request, response: None, job("independent"))
+    assert "self_critiqued" not in event and "itself" not in shown
+    event, shown = run(stack, lambda request, response: response.update(model="gpt-6.2-sol"), job("fallback"))
+    assert (event["outcome"], event["self_critiqued"]) == ("passed", True)
+    assert "the model that wrote the draft judged itself" in shown
+
+
+def test_an_unknown_model_is_charged_the_profiles_highest_price(stack):
+    def substitute(request, response):
+        if request["model"] == CRITIC:
+            response.update(model="mystery-1", usage={"prompt_tokens": 1000, "completion_tokens": 100})
+
+    event, _ = run(stack, substitute, job("unknown"))
+    assert "self_critiqued" not in event
+    assert stack.sql("SELECT cost_micro_usd FROM draftmill.step WHERE model = 'mystery-1'") == [(1000 * 2 + 100 * 10,)]
+
+
+def test_a_null_in_the_usage_is_absent(stack):
+    usage = {"prompt_tokens": 1000, "completion_tokens": 100, "total_tokens": None,
+             "prompt_tokens_details": {"cached_tokens": 900, "cache_write_tokens": None}}
+    run(stack, lambda request, response: response.update(usage=usage), job("nulls"))
+    assert stack.sql("SELECT cost_micro_usd FROM draftmill.step JOIN draftmill.job USING (job_no) "
+                     "WHERE id = 'nulls' AND role = 'generator'") == [(1290,)]
+
+
+@pytest.mark.parametrize("model, name, n_calls", [("gpt-6.2-sol", "drafting", 1), (CRITIC, "critiquing", 2)])
+def test_a_prompt_that_the_server_cut_yields_no_draft_and_no_verdict(stack, model, name, n_calls):
+    def cut(request, response):
+        if request["model"] == model:
+            response["usage"] = {"prompt_tokens": 2050, "completion_tokens": 100}
+
+    event, shown = run(stack, cut, job(f"cut-{name}", sources=source(20)))
+    assert (event["outcome"], event["stop_reason"], event["n_calls"]) == ("escalated", "truncated", n_calls)
+    assert "score" not in event and ("best_draft" in event) == (n_calls == 2)
+    advice = f"raise the context window of the server of models.{name} (it read only 2050 tokens"
+    assert advice in event["reason"] and advice in shown
+
+
+@pytest.mark.parametrize("kilobytes, limits, named", [
+    (140, {}, "limits.max_total_tokens"), (100, {"max_cost_usd": 0.2}, "limits.max_cost_usd"),
+    (120, {}, None), (140, {"max_refinements": 0}, None)])
+def test_sources_that_cannot_fit_the_limits_are_refused_at_submit(stack, kilobytes, limits, named):
+    one = {"id": f"large-{kilobytes}-{len(limits)}", "task": "Report.", "sources": source(kilobytes), "limits": limits}
+    done = stack.draftmill("submit", "--profile", "document", "--batch", "large", "--dry-run", "-",
+                           input=json.dumps(one), check=False)
+    assert done.returncode == (65 if named else 0), done.stderr
+    assert not named or "sources: " in done.stderr and named in done.stderr
+
+
+def test_a_job_with_the_longest_sources_that_are_accepted_gets_its_refinement(stack):
+    def of_size(kilobytes):
+        return job("longest", "tone", sources=source(kilobytes))
+
+    def is_refused(kilobytes):
+        return stack.draftmill("submit", "--batch", "longest", "--dry-run", "-",
+                               input=json.dumps(of_size(kilobytes)), check=False).returncode != 0
+
+    longest = bisect.bisect(range(64), False, key=is_refused) - 1
+    event, _ = run(stack, lambda request, response: None, of_size(longest))
+    assert longest > 20 and (event["outcome"], event["n_calls"]) == ("passed", 4)

@@ -51,7 +51,7 @@ PLAIN = {
     "issue": "job_no step_no n severity at length seal is_ambiguous",
     "output": "job_no fields seal",
     "outcome": "job_no outcome stop_reason draft_no score n_iterations n_calls input_tokens cached_tokens output_tokens cost_micro_usd "
-               "active_ms worker_id at cap stakes_rule",
+               "active_ms worker_id at cap stakes_rule self_critiqued",
 }
 PERSONAL = {
     "job": "data_subject tags attributes payload formatted_values",
@@ -219,6 +219,8 @@ def check_money(trail, job, errors):
             profile["models"] = json.loads(step["models"])
         if step["input"] == "responded" and step["input_tokens"] is not None and not step["n_maybe_billed"]:
             cost = price(profile, step["model"], step)
+            if cost is None and step["model"]:
+                cost = max(price(profile, model["id"], step) for model in profile["models"].values())
             errors.expect(cost == step["cost_micro_usd"], f"{job_no}: step {step['step_no']} costs {cost}, not {step['cost_micro_usd']}")
 
 

@@ -481,11 +481,11 @@ static void invalid_usage_is_unknown(void **state)
 	assert_int_equal(u.out, 3);
 	assert_int_equal(usage_of(*state, "[]").in, -1);
 	assert_int_equal(read_ok(*state, "{}").usage.in, -1);
-	/* More cached tokens than input tokens: all count at the full price. */
+	/* More cached tokens than input tokens: the input count does not include them. */
 	u = usage_of(*state, "{\"prompt_tokens\":5,\"completion_tokens\":1,"
 			     "\"prompt_tokens_details\":{\"cached_tokens\":6}}");
-	assert_int_equal(u.in, 5);
-	assert_int_equal(u.cached, 0);
+	assert_int_equal(u.in, 11);
+	assert_int_equal(u.cached, 6);
 	/* More cache writes than input tokens: usage is unknown, because writes cost extra. */
 	u = usage_of(*state, "{\"prompt_tokens\":5,\"completion_tokens\":1,"
 			     "\"prompt_tokens_details\":{\"cached_tokens\":2,"

@@ -105,6 +105,7 @@ static void take_question(struct slot *slot)
 	slot->call.max_output_tokens = MIN(cap_first(h->profile, ROLE_CRITIC, grader->model) +
 						   cap_for_figures(h, &slot->call),
 					   grader->model->max_output_tokens);
+	slot->call.prompt_bytes = prompt_bytes(h, &slot->call);
 }
 
 /* Sets the question's state, answer and cost. Returns why there is no answer. */
@@ -123,6 +124,8 @@ static struct str read_response(struct slot *slot, const struct response *respon
 	if (response->class != RESPONSE_complete)
 		return arena_printf(h->arena, "%s%s%.*s", response_class_names[response->class],
 				    response->detail.n ? ": " : "", STR_ARG(response->detail));
+	if (prompt_was_truncated(h, &slot->call, response))
+		return STR_OF("the server cut the prompt; raise its context window");
 	if (slot->call.want == WANT_COMPARISON) {
 		if (compare_read(h->arena, response->text, &slot->call.nonce, &q->comparison))
 			q->state = QUESTION_ANSWERED;

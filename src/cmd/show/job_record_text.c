@@ -521,9 +521,8 @@ static void put_job(const struct page *p)
 		      "[  Revision      {revision}\n]"
 		      "[  Round         {round}, after changes were requested on job {parent_no}\n]"
 		      "  Profile       {profile}[, arm {arm}]\n");
-	if (str_is(member_str(job, "mode"), "reflect"))
-		terminal_printf(p->term, "  Critic        the model that wrote the draft "
-					 "(mode reflect), so a pass is weak evidence\n");
+	if (json_get(outcome, "self_critiqued") && json_bool(json_get(outcome, "self_critiqued")))
+		terminal_printf(p->term, "  Critic        " SELF_CRITIQUED "\n");
 	terminal_fill(p->term, outcome, "[  Cost          {cost_usd$}\n]");
 	if (!p->is_full)
 		return;

@@ -67,6 +67,8 @@ static struct usage usage_of(const struct json *root)
 	int64_t cached = response_count(details, "cached_tokens", 0);
 	int64_t written = response_count(details, "cache_write_tokens", 0);
 
+	if (u.in >= 0 && cached > u.in) /* some gateways leave them out of prompt_tokens */
+		u.in += cached;
 	if (cached > 0 && cached <= u.in)
 		u.cached = cached;
 	if (written < 0 || written > u.in - u.cached) /* the input cannot be priced */

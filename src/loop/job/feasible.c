@@ -139,11 +139,11 @@ enum {
 	CALLS_MAX = 4,
 };
 
-/* Lists the calls that take a job through one refinement, if it may have one. */
+/* Lists the calls that take a job through one refinement, or one repair if it has no critic. */
 static int planned_calls(const struct job *job, const struct profile *profile,
 			 enum role role[CALLS_MAX])
 {
-	const bool has_critic = profile_n_roles(profile) > 1;
+	const bool has_critic = profile_has_role(profile, ROLE_CRITIC);
 	int n = 0;
 
 	if (job->n_draft_part == 0)
@@ -153,6 +153,8 @@ static int planned_calls(const struct job *job, const struct profile *profile,
 	if (has_critic && (job->n_issue > 0 || job->limits.max_refinements > 0)) {
 		role[n++] = ROLE_REFINER;
 		role[n++] = ROLE_CRITIC;
+	} else if (profile->mode == MODE_REPAIR && job->limits.max_repairs > 0) {
+		role[n++] = ROLE_REFINER;
 	}
 	return n;
 }

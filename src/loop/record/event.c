@@ -136,6 +136,8 @@ static void put_tail(struct json_out *o, const struct ending *ending)
 	const struct outcome_row *end = ending->outcome;
 
 	put_optional_int(o, "score", end->score);
+	if (end->self_critiqued)
+		json_put_bool(o, "self_critiqued", true);
 	json_put_int(o, "n_iterations", end->n_iterations);
 	json_put_int(o, "n_calls", end->n_calls);
 	json_open(o, "usage", '{');

@@ -289,6 +289,7 @@ static const struct outcome_row *make_outcome_row(const struct history *history,
 		.stop_reason = str_c(stop_reason_names[out->finish.reason]),
 		.cap = out->finish.cap,
 		.stakes_rule = escalating_rule(history, &out->finish),
+		.self_critiqued = history->is_self_critiqued,
 		.draft_no = or_null(no),
 		.score = no >= 0 && no < history->n_draft ? or_null(history->draft[no].score)
 							  : ROW_NULL,
