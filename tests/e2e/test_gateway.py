@@ -132,8 +132,8 @@ def test_a_job_with_the_longest_sources_that_are_accepted_gets_its_refinement(st
         return job("longest", "tone", sources=source(kilobytes))
 
     def is_refused(kilobytes):
-        return stack.draftmill("submit", "--batch", "longest", "--dry-run", "-",
-                               input=json.dumps(of_size(kilobytes)), check=False).returncode != 0
+        return stack.draftmill("submit", "--profile", "customer-letter", "--batch", "longest", "--dry-run", "-",
+                               input=json.dumps(of_size(kilobytes)), check=False).returncode == 65
 
     longest = bisect.bisect(range(64), False, key=is_refused) - 1
     event, _ = run(stack, lambda request, response: None, of_size(longest))

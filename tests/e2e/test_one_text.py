@@ -98,7 +98,7 @@ def test_a_job_that_costs_more_than_the_daily_cap_blocks_no_other(stack):
     assert stack.workers[-1].terminate() == 0
     stack.sql("DELETE FROM draftmill.budget_grant; SELECT draftmill.charge_day(100000)")
     stack.start_worker("--spend.daily_cap_usd", "0.1", "--worker.max_in_flight", "2")
-    submit(stack, "dear", [job("dear", sources=[{"id": "a", "text": "word " * 10000}], limits={"max_refinements": 0})])
+    submit(stack, "dear", [job("dear", sources=[{"id": "a", "text": "word " * 9000}], limits={"max_refinements": 0})])
     wait_until(lambda: n_parked(stack, "day") == 1)
     submit(stack, "cheap", [job(f"cheap-{number}") for number in range(8)])
     wait_until(lambda: n_parked(stack, "day") == 9)

@@ -135,7 +135,10 @@ static enum dead_reason validate_printed(struct screening *s, struct str field)
 
 enum {
 	USUAL_BYTES_PER_TOKEN = 4,
-	SOURCE_PER_OUTPUT = 4, /* a response is taken to be this much shorter than the sources */
+	/* The rest of a prompt, and its response, are each taken to be at most a quarter of the
+	 * sources, so that short sources are never blamed for low limits. */
+	QUARTER = 4,
+	REST_OF_PROMPT_BYTES = 8000,
 	CALLS_MAX = 4,
 };
 
@@ -166,16 +169,17 @@ static enum dead_reason validate_sources(const struct job *job, const struct pro
 {
 	enum role role[CALLS_MAX];
 	const int n_calls = planned_calls(job, profile, role);
-	int64_t bytes = 0, tokens = 0, micro_usd = 0, peak_tokens = 0, peak_micro_usd = 0;
+	int64_t source_bytes = 0, tokens = 0, micro_usd = 0, peak_tokens = 0, peak_micro_usd = 0;
 
 	for (int i = 0; i < job->spec.n_source; i++)
-		bytes += (int64_t)job->spec.sources[i].text.n;
+		source_bytes += (int64_t)job->spec.sources[i].text.n;
+	const int64_t bytes = source_bytes + MIN(source_bytes / QUARTER, REST_OF_PROMPT_BYTES);
+
 	for (int i = 0; bytes > 0 && profile->model->n_price > 0 && i < n_calls; i++) {
 		const struct model *model = profile_model(profile, role[i]);
 		const int64_t in =
 			MIN(bytes / USUAL_BYTES_PER_TOKEN, cost_estimate_tokens(model, bytes));
-		const int64_t out =
-			MIN(in / SOURCE_PER_OUTPUT, profile->max_output_tokens[role[i]]);
+		const int64_t out = MIN(in / QUARTER, profile->max_output_tokens[role[i]]);
 		const struct usage usual = {.in = in, .out = out};
 		const int64_t reserve = MIN(cost_reserve_micro_usd(model, bytes, out, 0),
 					    cost_reserve_micro_usd(model, bytes, out, INT64_MAX));
@@ -193,7 +197,8 @@ static enum dead_reason validate_sources(const struct job *job, const struct pro
 	return ERR_SET(err, DEAD_out_of_range,
 		       "sources: %lld bytes in each of %d prompts do not fit the job's limits; "
 		       "shorten them, or raise limits.%s above %s",
-		       (long long)bytes, n_calls, is_tokens ? "max_total_tokens" : "max_cost_usd",
+		       (long long)source_bytes, n_calls,
+		       is_tokens ? "max_total_tokens" : "max_cost_usd",
 		       (is_tokens ? decimal_format(peak_tokens, 1)
 				  : decimal_format(peak_micro_usd, ONE_USD))
 			       .text);
