@@ -1,8 +1,8 @@
 /*
  * loop/critique.h - parses a critic's response. A malformed response is invalid, never a pass.
  *
- * The response must contain exactly one JSON object and end with it (loop/unwrap.h). Types and
- * ranges are strict, members may come in any order, and an unknown member at any level is an error.
+ * The response must contain exactly one JSON object (loop/unwrap.h). Types and ranges are strict,
+ * members may come in any order, and an unknown member at any level is an error.
  *
  *	nonce     the nonce of this call, which a verdict copied from the input cannot contain
  *	figures   only if the draft has derived figures (loop/figures.h): exactly one object for
@@ -18,7 +18,8 @@
  * Each occurrence of an unsupported figure becomes an issue of severity 5, after the five that are
  * kept. If one of those already quotes it, that issue gets the severity and the derivation instead.
  *
- * A pass is invalid if its reasons, or the prose before it, say "FAIL" or "verdict: fail".
+ * A pass is invalid if its reasons, or the prose before it, say "FAIL" or "verdict: fail", or if
+ * any text follows it. A fail is invalid if the text after it names a verdict.
  *
  * With cite_sources, an issue may cite one of the job's sources. An issue that cites an unknown
  * source still counts, but the citation is shown only to reviewers, not to the refiner.

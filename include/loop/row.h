@@ -132,13 +132,12 @@ struct table {
 
 #define DRAFT_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(SMALLINT, draft_no) H(INTEGER, step_no) H(SMALLINT, from_draft_no) \
-	H(TEXT, origin) \
 	P(TEXT, body) \
 	P(TEXT, checks) /* a JSON array of {name, type, hard, severity, status, detail, at, n} */ \
 	P(TEXT, figures) /* figures_json() */ \
 	H(SHA, seal) \
 	H(INTEGER, n_hard_failed) H(INTEGER, n_failed) H(SMALLINT, confidence_permille) \
-	H(INTEGER, n_bytes) H(INTEGER, n_changed) \
+	H(INTEGER, n_bytes) H(INTEGER, n_changed) H(TEXT, origin) \
 	H(TEXT, fields) /* a JSON object {NAME: [offset in body, bytes]}, or NULL */
 
 #define CRITIQUE_ROW(H, P, I, U, T) \

@@ -32,10 +32,17 @@ bool unwrap_is_text(struct str response, struct err *err);
 bool unwrap_object(struct str response, struct json **object, struct str *text, enum shape *shape,
 		   struct err *err);
 
-/* Like unwrap_object(), for a critique or a comparison, which must be the model's last word: only a
- * closing code fence or </answer> may follow the object, and the sentence before it must not call
- * it an example. *prose is the text before it, without reasoning blocks. */
-bool unwrap_verdict(struct str response, struct json **object, struct str *prose, enum shape *shape,
-		    struct err *err);
+/* The text around a verdict's object. It borrows from the response. */
+struct surroundings {
+	struct str before; /* without reasoning blocks */
+	struct str after;  /* empty if there is only a closing code fence or </answer> */
+};
+
+/* Like unwrap_object(), for a critique or a comparison. It also fails if the sentence before the
+ * object calls it an example. */
+bool unwrap_verdict(struct str response, struct json **object, struct surroundings *,
+		    enum shape *shape, struct err *err);
+
+#define UNWRAP_TEXT_FOLLOWS "text follows the JSON object; nothing may come after it"
 
 #endif

@@ -328,8 +328,6 @@ create table draft (
 	draft_no            smallint,
 	step_no             int not null,
 	from_draft_no       smallint,                      -- the draft before it
-	-- generated, supplied, repaired, regenerated (instead of a second repair) or refined
-	origin              text not null,
 	body                personal_text compression lz4,
 	checks              personal_text compression lz4, -- JSON array of results
 	figures             personal_text compression lz4, -- JSON array; see v_figure
@@ -341,6 +339,8 @@ create table draft (
 	fields              text,
 	n_bytes             int not null default 0,        -- of the body
 	n_changed           int not null default 0,        -- bytes that its edits changed
+	-- generated, supplied, repaired, regenerated (after a discarded repair) or refined
+	origin              text not null default 'generated',
 	primary key (job_no, draft_no)
 ) partition by range (job_no);
 

@@ -41,13 +41,14 @@ bool compare_read(struct arena *a, struct str response, const struct nonce *nonc
 		  struct comparison *out)
 {
 	struct json *object;
-	struct str prose;
+	struct surroundings around;
 	enum shape shape;
 	struct err err;
-	bool is_valid = unwrap_verdict(response, &object, &prose, &shape, &err);
+	bool is_valid = unwrap_verdict(response, &object, &around, &shape, &err);
 
 	if (is_valid) {
-		is_valid = read_comparison(a, object, nonce, out, &err);
+		is_valid = around.after.n ? ERR_SET(&err, false, UNWRAP_TEXT_FOLLOWS)
+					  : read_comparison(a, object, nonce, out, &err);
 		json_free(object);
 	}
 	if (!is_valid) {

@@ -69,7 +69,7 @@ def test_a_rule_that_changes_shows_in_the_samples(run, edit):
     edit("customer-email.yaml", "terms: [Rivalware,", "terms: [Rival, Zeal,")
     told = run("profile", "test", "customer-email", status=1)
     (line,) = [line for line in told.splitlines() if ": en-competitor: " in line]
-    assert re.match(r".*/expected.yaml:\d+: en-competitor: it ends passed no_issues, expected escalated max_iterations; 2 of 4 responses are not asked for", line)
+    assert re.match(r".*/expected.yaml:\d+: en-competitor: the critic is asked \(call 1\), but response 2 is the refiner's", line)
     assert "customer-email: 9 of 10 as expected" in told
 
 

@@ -46,7 +46,7 @@ PLAIN = {
             "class http_status whole input_tokens cached_tokens output_tokens cost_micro_usd latency_ms n_spans n_edits rejected better "
             "chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha",
     "attempt": "job_no call_no attempt_no worker_id at reason http_status latency_ms step_no seal",
-    "draft": "job_no draft_no step_no from_draft_no origin seal n_hard_failed n_failed confidence_permille n_bytes n_changed fields",
+    "draft": "job_no draft_no step_no from_draft_no seal n_hard_failed n_failed confidence_permille n_bytes n_changed origin fields",
     "critique": "job_no step_no draft_no valid score verdict seal n_issue shape n_cut n_unlisted",
     "issue": "job_no step_no n severity at length seal is_ambiguous",
     "output": "job_no fields seal",

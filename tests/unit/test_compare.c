@@ -97,6 +97,7 @@ static void the_choice_follows_both_orders(void **state)
 	}
 }
 
+/* The traces cover candidates that fail a hard check. */
 static void an_obvious_choice_needs_no_comparison(void **state)
 {
 	struct history h = {.draft = {drafts[0], drafts[1]}, .n_draft = 2};
@@ -106,14 +107,6 @@ static void an_obvious_choice_needs_no_comparison(void **state)
 	assert_true(compare_choose(&h, false, &choice));
 	assert_string_equal(choice.reason.p, "tie_rule");
 	assert_int_equal(choice.draft_no, 0);
-	h.draft[0].n_hard_failed = 2;
-	assert_true(compare_choose(&h, true, &choice));
-	assert_string_equal(choice.reason.p, "checks");
-	assert_int_equal(choice.draft_no, 1);
-	h.draft[1].n_hard_failed = 1; /* both fail: the critic may still prefer one */
-	assert_false(compare_choose(&h, true, &choice));
-	assert_true(compare_choose(&h, false, &choice));
-	assert_int_equal(choice.draft_no, 1);
 	h.draft[1].squeezed_sha[0] = 1;
 	assert_true(compare_choose(&h, true, &choice));
 	assert_string_equal(choice.reason.p, "equal");

@@ -96,14 +96,12 @@
     - refiner: '{"edits": [{"span": 1, "text": "DELETE FROM purchase WHERE ordered_on < ''2020-01-01''"}]}'
     - refiner: '{"edits": [{"span": 1, "text": "DELETE FROM purchase WHERE ordered_on < ''2020-01-01''"}]}'
 
-# Words alone are no answer: check and tool fail.
+# Words alone are no answer. The check fails, so the tool runs only after the repair.
 - id: no-statement
   outcome: passed
   stop_reason: no_issues
   responses:
     - generator: You can count the rows of the table customer.
-    - tool: '[{"severity": 5, "message": "the statement does not compile: near \"You\": syntax error", "snippet": "You can count the rows of the table customer."}]'
-    - critic: '{"issues": [{"category": "instruction", "snippet": "You can count the rows", "suggestion": "Give the statement.", "severity": 4}], "score": 55, "verdict": "fail"}'
     - refiner: |-
         It counts the customers whose country is JP.
 
@@ -166,10 +164,10 @@
     - tool: '[]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# Two statements in two blocks: the check fails. The refiner keeps both.
+# Two statements in two blocks: the check fails. The repair and the fresh draft keep both.
 - id: two-blocks
   outcome: escalated
-  stop_reason: max_iterations
+  stop_reason: checks_failed
   responses:
     - generator: |-
         The first counts customers.
@@ -186,8 +184,6 @@
         SELECT COUNT(*) AS n
         FROM purchase
         ```
-    - tool: '[]'
-    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
     - refiner: |-
         The first counts the customers in Japan.
 
@@ -203,5 +199,18 @@
         SELECT COUNT(*) AS n
         FROM purchase
         ```
-    - tool: '[]'
-    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
+    - generator: |-
+        The first counts customers.
+
+        ```sql
+        SELECT COUNT(*) AS n
+        FROM customer
+        WHERE country = 'JP'
+        ```
+
+        The second counts purchases.
+
+        ```sql
+        SELECT COUNT(*) AS n
+        FROM purchase
+        ```

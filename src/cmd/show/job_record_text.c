@@ -350,8 +350,9 @@ static void put_draft(const struct page *p, const struct json *draft)
 	const struct json *earlier = draft_of(p, draft, "from_draft_no");
 	const struct json *checks = json_get(draft, "checks");
 
-	terminal_fill(p->term, draft,
-		      "  *Draft {draft_no}*, {origin}[ from draft {from_draft_no}]");
+	terminal_fill(p->term, draft, "  *Draft {draft_no}*, {origin}");
+	if (earlier)
+		terminal_fill(p->term, draft, " from draft {from_draft_no}");
 	terminal_fill(p->term, draft, "[, confidence {confidence_permille%}]\n");
 	if (earlier || p->is_full)
 		put_version(p, earlier, draft);
@@ -427,7 +428,7 @@ static void put_rejected_refinement(const struct page *p, const struct json *cal
 
 	if (!reason.p)
 		return;
-	terminal_fill(p->term, call, "  *Refinement rejected* ({rejected})");
+	terminal_fill(p->term, call, "  *Response rejected* ({rejected})");
 	terminal_say(p->term, ": {}\n", str_c(refinement_explain(reason)));
 }
 

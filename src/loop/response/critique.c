@@ -239,19 +239,30 @@ static bool says_fail(struct arena *a, struct str text)
 	return false;
 }
 
+/* Any text could retract a pass, in any wording and any language. After a fail, a missed retraction
+ * releases nothing, so a remark is tolerated unless it names a verdict. */
+static bool may_retract(const struct parser *r, struct str after)
+{
+	const struct str lower = text_lower(r->a, after);
+
+	return after.n > 0 && (r->out->pass || str_has(lower, "verdict") || str_has(lower, "pass"));
+}
+
 static bool read_json(const struct parser *r, struct str response)
 {
 	struct json *object;
-	struct str prose;
+	struct surroundings around;
 
-	if (!unwrap_verdict(response, &object, &prose, &r->out->shape, r->err))
+	if (!unwrap_verdict(response, &object, &around, &r->out->shape, r->err))
 		return false;
 
 	const bool is_valid = read_object(r, object);
 
 	json_free(object);
+	if (is_valid && may_retract(r, around.after))
+		return ERR_SET(r->err, false, UNWRAP_TEXT_FOLLOWS);
 	if (is_valid && r->out->pass &&
-	    (says_fail(r->a, prose) || says_fail(r->a, r->out->reasons)))
+	    (says_fail(r->a, around.before) || says_fail(r->a, r->out->reasons)))
 		return ERR_SET(r->err, false,
 			       "the verdict is \"pass\", but the text says \"fail\"");
 	return is_valid;

@@ -144,7 +144,6 @@ static bool is_example(struct str before)
 	return str_has(before, "xample") || str_has(before, "例:") || str_has(before, "例：");
 }
 
-/* Any other text could retract the verdict, in any wording and any language. */
 static bool only_closes(struct str after)
 {
 	after = text_trim(after);
@@ -153,8 +152,8 @@ static bool only_closes(struct str after)
 	return after.n == 0 || str_only(after, "`~; \t\r\n");
 }
 
-bool unwrap_verdict(struct str response, struct json **object, struct str *prose, enum shape *shape,
-		    struct err *err)
+bool unwrap_verdict(struct str response, struct json **object, struct surroundings *around,
+		    enum shape *shape, struct err *err)
 {
 	struct str text;
 
@@ -162,14 +161,13 @@ bool unwrap_verdict(struct str response, struct json **object, struct str *prose
 		return false;
 
 	const size_t at = (size_t)(text.p - response.p);
+	const struct str after = str_sub(response, at + text.n, response.n);
 
-	*prose = reasoning_cut(str_sub(response, 0, at));
-	if (is_example(text_trim(*prose)))
-		err_set(err, ST_INVALID, "the JSON object is an example");
-	else if (!only_closes(str_sub(response, at + text.n, response.n)))
-		err_set(err, ST_INVALID, "text follows the JSON object; nothing may come after it");
-	else
+	around->before = reasoning_cut(str_sub(response, 0, at));
+	around->after = only_closes(after) ? STR_OF("") : after;
+	if (!is_example(text_trim(around->before)))
 		return true;
+	err_set(err, ST_INVALID, "the JSON object is an example");
 	json_free(*object);
 	return false;
 }
