@@ -97,6 +97,7 @@ class VerboseModel(http.server.BaseHTTPRequestHandler):
 UNCHECKED = """
 models: {generator: drafting, critic: critiquing}
 limits: {max_total_tokens: 5000000, max_cost_usd: 40, max_active_ms: 3600000}
+max_output_tokens: {generator: 1200, critic: 800, refiner: 1200}
 """
 
 
@@ -120,6 +121,6 @@ def test_long_responses_cannot_exhaust_memory():
             wait_until(lambda: count("draft") > n, every_s=0.5, what=f"{n} drafts")
         n_drafts = settled(lambda: count("draft"))
         print(f"{n_drafts} drafts, peak {peak_bytes(worker) // MIB} MiB")
-        assert count("queue WHERE worker_id IS NOT NULL") == 2000
-        assert n_drafts < 1900 and peak_bytes(worker) < 768 * MIB
+        n_in_memory = count("draft JOIN draftmill.queue USING (job_no) WHERE worker_id IS NOT NULL")
+        assert 400 < n_in_memory < 1500 and peak_bytes(worker) < 768 * MIB
         server.shutdown()
