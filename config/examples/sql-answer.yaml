@@ -36,7 +36,7 @@ tools:
     command: [/usr/bin/python3, "{tools}/sql_explain.py", "{tools}/shop.sql"]
 
 constraints:
-  - The answer is one sentence that says what the statement gives, and then one statement in a block fenced as sql. It only reads.
+  - The sentence says what the statement gives, and the statement only reads.
   - 'The tables: customer(id, name, country: two letters, joined_on: date), purchase(id, customer_id, ordered_on: date, total_cents).'
   - The dialect is the variable "dialect". Money is in cents; the sentence says so where it matters.
   - The statement answers the task's question and nothing more.

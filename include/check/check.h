@@ -90,6 +90,7 @@ struct rule_context {
 	const struct job_spec *spec; /* the prompt is in spec->language */
 	enum derived_policy derived;
 	bool for_critic; /* who needs only the rules that explain why a draft is as it is */
+	bool for_repair; /* whose instructions set their own targets */
 };
 
 struct check_type {

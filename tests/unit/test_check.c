@@ -27,6 +27,12 @@ static void common_keys_are_read_strictly(void **state)
 	assert_refused(
 		"{\"name\": \"No Spaces\", \"type\": \"json\"}",
 		"name: \"No Spaces\" is not valid; expected name (characters a-z 0-9 _ -, up to 40 bytes)");
+	assert_refused(
+		"{\"type\": \"json\", \"languages\": [\"xx\"]}",
+		"languages[0]: \"xx\" is not valid; expected language (such as de or pt-BR)");
+	assert_refused(
+		"{\"type\": \"json\", \"languages\": [\"de\"], \"except_languages\": [\"ja\"]}",
+		"except_languages: set this key or languages, not both");
 	assert_refused("{\"name\": \"c\"}",
 		       "type: missing; expected check type (see `draftmill help checks`)");
 	assert_refused("{\"name\": \"c\", \"type\": \"json\", \"severity\": 6}",

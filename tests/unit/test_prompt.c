@@ -243,6 +243,7 @@ static void a_rule_is_worded_for_its_job(void **state)
 		{LENGTH("'max': 80"), "en", "characters. Aim for at most 10 words.\n"},
 		{LENGTH("'min': 96"), "en", "characters. Aim for at least 20 words.\n"},
 		{LENGTH("'max': 8"), "en", "at most 8 characters.\n"},
+		{LENGTH("'min': 120, 'max': 2400"), "en", "2,400 characters.\n"},
 		{CHECK("'type': 'grounding'"), "en", "Calculate a new figure only"},
 		{CHECK("'type': 'grounding', 'derived': 'never'"), "en", "calculate no new ones"},
 		{"{'mode': 'oneshot', 'checks': [{'name': 'c', 'type': 'grounding'}]}", "en",
@@ -266,7 +267,7 @@ static void a_second_request_names_each_defect(void **state)
 	start_job("{}", "{}");
 	const struct str user = filled_in("s\n--- user ---\nx", defects).user;
 	assert_true(str_has(user, "unchanged"));
-	assert_true(str_has(user, "constraint:\n" FENCED("49 EUR")));
+	assert_true(str_has(user, "this too:\n" FENCED("49 EUR")));
 }
 
 static void inserted_text_is_not_expanded(void **state)

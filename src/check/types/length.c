@@ -155,6 +155,7 @@ static void phrase_length(const void *args, const struct job_spec *spec, bool ja
 static void put_estimate(const struct length *length, const struct job_spec *spec, struct buf *out)
 {
 	enum { PER_ENGLISH_WORD = 6, PER_WORD = 7, PER_KOREAN_WORD = 4, PER_SENTENCE = 35 };
+	enum { GENEROUS_CHARACTERS = 1000 }; /* naming so high a limit would invite padding */
 	const bool japanese = spec->language == LANG_JA;
 	const bool in_sentences = japanese || locale_match(STR_OF("zh"), spec->locale) > 0;
 	const bool has_max = length->max < INT64_MAX, is_narrow = length->max <= 2 * length->min;
@@ -178,7 +179,7 @@ static void put_estimate(const struct length *length, const struct job_spec *spe
 
 	const int64_t n = (aim + each / 2) / each;
 
-	if (n < 2)
+	if (n < 2 || (has_max && !is_narrow && length->max > GENEROUS_CHARACTERS))
 		return;
 	if (japanese)
 		buf_printf(out, "目安は%lld文%s。", (long long)n, after);
@@ -193,7 +194,7 @@ static void rule_length(const void *args, const struct rule_context *context, st
 	const struct length *length = args;
 
 	phrase_length(args, context->spec, context->spec->language == LANG_JA, out);
-	if (length->unit == &graphemes && !context->for_critic)
+	if (length->unit == &graphemes && !context->for_critic && !context->for_repair)
 		put_estimate(length, context->spec, out);
 }
 

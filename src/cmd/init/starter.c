@@ -180,6 +180,8 @@ struct str starter_profile(const struct table *table, struct str generator, stru
 	put_variables(&out, table);
 	buf_printf(&out,
 		   "\nfields: [subject, body]\n"
+		   "constraints:\n"
+		   "  - Do not sign the email.  # put your signature into the template\n"
 		   "# Fixed text around the model's draft, such as links, a signature and a legal "
 		   "footer.\n%s"
 		   "template:\n"

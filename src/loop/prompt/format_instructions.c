@@ -38,9 +38,7 @@ static void say_draft(const struct profile *profile, enum role role, bool delimi
 			buf_printf(out, "%s\"%s\": " ANY_TEXT, i ? ", " : "{", part[i].p);
 		buf_puts(out, confidence ? ", \"confidence\": N}\n" : "}\n");
 	}
-	SAY("The reader receives your text exactly as written, so do not add comments or "
-	    "reasoning.\n",
-	    "書いた内容はそのまま読み手に届きます。説明や考えた過程を加えないこと。\n");
+	SAY("Do not add comments or reasoning.\n", "説明や考えた過程を加えないこと。\n");
 	if (confidence)
 		SAY("confidence: how confident you are, from 0 to 1, that the text follows every "
 		    "rule.\n",
