@@ -18,7 +18,7 @@ INVALID = {*REASONS.values(), "out_of_range"}
 STRICTER_FOR_JOBS = {
     "id and source are limited in bytes, not characters": r"(id|source): is too long",
     "an integer id is written without a decimal point": r"id: has a decimal point",
-    "the language must exist": r"language: .* is not a known language",
+    "the language must exist": r"language: .* is not a known language|checks\[0\]\.(except_)?languages\[0\]: is not valid",
     "the deadline must be a valid time": r"not_after: is (not valid|empty)",
     "the names of checks are unique": r"checks\[1\]: \"length\" ",
     "a check has the arguments of its type": rf"checks\[0\](: set |\.{UNKNOWN}: unknown)",
