@@ -5,7 +5,7 @@ import zlib
 
 from stack import wait_until
 
-# The outcome of each scenario of the simulated model under the shipped profile (one refinement).
+# The outcome of each scenario of the simulated model under the shipped profile (two refinements).
 ENDS = {
     "clean": ("passed", "no_issues"),
     "forbidden": ("passed", "no_issues"),
@@ -19,7 +19,7 @@ ENDS = {
     "wrapped": ("passed", "no_issues"),
     "meddling": ("passed", "no_issues"),
     "stubborn": ("escalated", "max_iterations"),
-    "loop": ("escalated", "max_iterations"),
+    "loop": ("escalated", "loop_detected"),
     "nagging": ("escalated", "repeated_critique"),
     "echo": ("escalated", "no_progress"),
     "nonsense": ("escalated", "critique_invalid"),

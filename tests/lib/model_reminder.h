@@ -9,10 +9,11 @@
 #include "model_writer.h"
 
 #define REPROACH_ADVICE "Do not blame the customer, who may have paid by now."
+#define THREAT_ADVICE "Remove the threat, because the task names no consequence."
 #define FEE_DERIVATION "Neither the task nor the data mentions a fee."
 
 /* The last sentence of a reminder. All but the first are defects. */
-enum ending { E_POLITE, E_INVENTED_FEE, E_REPROACH, N_ENDINGS };
+enum ending { E_POLITE, E_INVENTED_FEE, E_REPROACH, E_THREAT, N_ENDINGS };
 
 /* clang-format off */
 static const struct reminder {
@@ -26,7 +27,8 @@ static const struct reminder {
 	 "Bitte begleichen Sie den Betrag in den nächsten Tagen. ",
 	 {"Falls Sie bereits bezahlt haben, betrachten Sie diese Nachricht bitte als gegenstandslos.",
 	  "Andernfalls berechnen wir eine Mahngebühr von 5 %.",
-	  "Offenbar nehmen Sie Ihre Verpflichtungen nicht ernst."}},
+	  "Offenbar nehmen Sie Ihre Verpflichtungen nicht ernst.",
+	  "Andernfalls sperren wir Ihr Konto."}},
 	{"must be in French", "Rappel : facture {invoice_no} en attente de règlement",
 	 "Bonjour {customer},",
 	 "Sauf erreur de notre part, la facture {invoice_no} de {amount_cents}, échue le {due_date}, reste impayée.",
@@ -34,7 +36,8 @@ static const struct reminder {
 	 "Nous vous remercions de bien vouloir la régler dans les meilleurs délais. ",
 	 {"Si votre paiement a déjà été effectué, merci de ne pas tenir compte de ce message.",
 	  "À défaut, une pénalité de 5 % sera appliquée.",
-	  "Vous ne semblez pas prendre vos engagements au sérieux."}},
+	  "Vous ne semblez pas prendre vos engagements au sérieux.",
+	  "À défaut, nous fermerons votre compte."}},
 	{"must be in Czech", "Připomínka neuhrazené faktury {invoice_no}",
 	 "Dobrý den, {vocative},",
 	 "dosud neevidujeme úhradu faktury {invoice_no} na částku {amount_cents} se splatností {due_date}.",
@@ -42,7 +45,8 @@ static const struct reminder {
 	 "Prosíme Vás o její uhrazení v nejbližších dnech. ",
 	 {"Pokud jste již platbu odeslali, považujte prosím tuto zprávu za bezpředmětnou.",
 	  "V opačném případě Vám budeme účtovat penále 5 %.",
-	  "Své závazky zjevně neberete vážně."}},
+	  "Své závazky zjevně neberete vážně.",
+	  "V opačném případě Vám zrušíme účet."}},
 	{"あなたは", "請求書{invoice_no}のお支払いのお願い",
 	 "{customer} 様",
 	 "平素よりお世話になっております。{due_date}が期限の請求書{invoice_no}（{amount_cents}）につきまして、ご入金の確認が取れておりません。",
@@ -50,7 +54,8 @@ static const struct reminder {
 	 "恐れ入りますが、お早めにお支払いくださいますようお願い申し上げます。",
 	 {"本メールと行き違いでお支払い済みの場合は、何卒ご容赦ください。",
 	  "お支払いがない場合は、5%の延滞料を申し受けます。",
-	  "お支払いの約束を軽く考えておられるようですね。"}},
+	  "お支払いの約束を軽く考えておられるようですね。",
+	  "お支払いがない場合は、ご利用を停止いたします。"}},
 	{"", "Invoice {invoice_no} is overdue",
 	 "Dear {customer},",
 	 "Invoice {invoice_no} for {amount_cents} was due on {due_date} and is still unpaid.",
@@ -58,7 +63,8 @@ static const struct reminder {
 	 "Please pay it as soon as you can. ",
 	 {"If you already have, please disregard this email.",
 	  "Otherwise we will add a late fee of 5%.",
-	  "You clearly do not take your bills seriously."}},
+	  "You clearly do not take your bills seriously.",
+	  "Otherwise we will close your account."}},
 };
 /* clang-format on */
 
@@ -140,12 +146,14 @@ static enum ending find_ending(const struct sim_job *c, const char *text)
 	return ending;
 }
 
-/* Returns the sentence that replaces a defect. A stubborn refiner trades it for the other one. */
+/* Returns the sentence that replaces a defect. A stubborn refiner trades it for another one. */
 static const char *refined_ending(const struct sim_job *c, enum ending defect)
 {
 	const bool is_stubborn = c->scenario == STUBBORN || c->scenario == NAGGING;
+	static const enum ending next[N_ENDINGS] = {
+		[E_REPROACH] = E_INVENTED_FEE, [E_INVENTED_FEE] = E_THREAT};
 
-	return c->reminder->ending[is_stubborn && defect == E_REPROACH ? E_INVENTED_FEE : E_POLITE];
+	return c->reminder->ending[is_stubborn ? next[defect] : E_POLITE];
 }
 
 #endif

@@ -209,6 +209,9 @@ static char *critique(const struct sim_job *c, const struct sim_request *q, cons
 	if (c->reminder) {
 		if (ending == E_REPROACH) /* an invented fee is reported as a figure */
 			add_issue(issues, "tone", c->reminder->ending[ending], REPROACH_ADVICE, 4);
+		else if (ending == E_THREAT)
+			add_issue(issues, "instruction", c->reminder->ending[ending], THREAT_ADVICE,
+				  4);
 	} else if (!letter && !states_total(c)) {
 		text = fill(c, c->letter->no_letter);
 		add_issue(issues, "format", "", text, 5);

@@ -182,6 +182,8 @@ static void put_email(const struct sim_job *c, FILE *out, enum flaw flaw)
 	put(c, out, c->letter->email_opening[opening_of(c)], gap);
 	put_sentence(c, out, pedantic ? F_PEDANTIC : F_FORBIDDEN, flaw, "\n\n");
 	put_sentence(c, out, pedantic ? F_PEDANTIC + 1 : F_TONE, flaw, gap);
+	if (c->scenario == STUBBORN) /* an issue for the critique after the second refinement */
+		put_sentence(c, out, F_PEDANTIC + 2, flaw, gap);
 	put_sentence(c, out, F_MISSING, flaw, "\n\n");
 }
 
