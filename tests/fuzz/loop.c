@@ -7,9 +7,9 @@
 
 #include "loop/event.h"
 #include "loop/loop.h"
-#include "loop/refinement.h"
+#include "loop/repair.h"
 
-enum { PROFILES = 6 };
+enum { PROFILES = 6, SOFT_PROFILE = 2 };
 
 /* Each patch to the base profile defines one test profile. */
 static const char *const patches[PROFILES] = {
@@ -20,7 +20,7 @@ static const char *const patches[PROFILES] = {
 	"{\"candidates\":2,\"limits\":{\"max_refinements\":2}}",
 	AGREED_DELIMITERS,
 };
-/* %s becomes nothing, or the member that names a field. */
+/* %s becomes the members that name a field and make the check soft, if any. */
 static const char *const checks[] = {
 	"{\"name\":\"named\",\"type\":\"must_include\",\"variables\":[\"customer\"]%s}",
 	"{\"name\":\"words\",\"type\":\"words\",\"min\":1,\"max\":20%s}",
@@ -196,6 +196,12 @@ static void check_step(struct fuzz *f, const struct profile *p, const struct loo
 			check_span(f, out->draft->text, out->draft->result[i].at,
 				   out->draft->result[i].n);
 	}
+	if (out->draft &&
+	    (out->draft->origin == ORIGIN_repaired || out->draft->origin == ORIGIN_regenerated))
+		FUZZ_TRUE(f, repair_distance(h, out->draft) <
+				     repair_distance(h, &h->draft[out->draft->from]));
+	if (out->call && out->call->role == ROLE_CRITIC)
+		FUZZ_TRUE(f, h->draft[out->call->draft_no].n_hard_failed == 0);
 	if (out->critique)
 		for (int i = 0; i < out->critique->n_issue; i++)
 			check_span(f, h->draft[out->critique->draft_no].text,
@@ -249,7 +255,7 @@ static void response(struct fuzz *f, const struct profile *p, const struct loop 
  * Each model call may be repeated once. A second candidate and two comparisons are three more
  * calls.
  */
-enum { CALLS_MAX = 4 * ITERATIONS_MAX + 6 + LOOP_TOOL_RESULTS };
+enum { CALLS_MAX = 4 * ITERATIONS_MAX + 2 * REPAIRS_MAX + 6 + LOOP_TOOL_RESULTS };
 
 static void any_responses_end(struct fuzz *f)
 {
@@ -274,15 +280,17 @@ static void any_responses_end(struct fuzz *f)
 }
 
 /* A patch with all checks on the whole text, and on the second field if there is one. */
-static struct str patch_of(const struct profile *bare)
+static struct str patch_of(const struct profile *bare, bool is_hard)
 {
 	struct buf b = BUF(CASE_BYTES_MAX);
 	const int n = (int)(sizeof(checks) / sizeof(*checks));
 
 	buf_puts(&b, "{\"checks\":[");
 	for (int i = 0; i < (bare->n_field ? 2 * n : n); i++) {
-		const char *part = i < n ? "" : ",\"field\":\"body\"";
-		const struct str check = arena_printf(kept, checks[i % n], part);
+		const struct str more =
+			arena_printf(kept, "%s%s", i < n ? "" : ",\"field\":\"body\"",
+				     is_hard ? "" : ",\"hard\":false");
+		const struct str check = arena_printf(kept, checks[i % n], more.p);
 		const int64_t name = str_find(check, STR_OF("\",\"type"), 0);
 
 		buf_printf(&b, "%s%.*s%d%s", i ? "," : "", (int)name, check.p, i, check.p + name);
@@ -304,11 +312,12 @@ int main(int argc, char **argv)
 		const struct str base = case_patch(kept, case_file(kept, "tests/data/profile.json"),
 						   str_c(patches[i]));
 		profiles[i] = case_profile(kept, base);
-		/* With all checks, nearly every refinement is a rewrite. The other profiles get
-		 * edits. */
+		/* With all checks, nearly every repair or refinement is a rewrite, and few drafts
+		 * reach the critic unless the checks are soft. The other profiles get edits. */
 		if (i % 2 == 0)
-			profiles[i] =
-				case_profile(kept, case_patch(kept, base, patch_of(profiles[i])));
+			profiles[i] = case_profile(
+				kept,
+				case_patch(kept, base, patch_of(profiles[i], i != SOFT_PROFILE)));
 		jobs[i] = case_job(
 			kept, profiles[i],
 			STR_OF("{\"id\":\"a\",\"profile\":\"letter\",\"task\":\"Write.\",\"variables\":{\"customer\":\"田中\"},"

@@ -6,13 +6,14 @@
 #include "../lib/loop_case.h"
 
 #include "loop/prompt.h"
-#include "loop/refinement.h"
+#include "loop/repair.h"
 
 enum { CALL_NO = 3, ITEMS_MAX = 3 };
+enum { N_TEMPLATES = N_LANGUAGES * (N_ROLES + 1) }; /* one for each role, and one for repairs */
 
 static struct arena *kept; /* shared by all rounds */
 static struct profile profile;
-static struct str templates[N_LANGUAGES * N_ROLES];
+static struct str templates[N_TEMPLATES];
 
 static struct str nonce_of(struct fuzz *f, const struct job *job, int call_no)
 {
@@ -48,16 +49,19 @@ struct world {
 	struct check check[ITEMS_MAX];
 	struct check_result result[ITEMS_MAX];
 	struct issue issue[ITEMS_MAX];
+	struct span span; /* of the failed checks */
 	struct job job;
 	struct draft draft;
 	struct call call;
 	struct model model;
 	int n_issue;
-	bool has_span; /* the issues have spans, so the refiner returns edits */
+	bool needs_data; /* of the failed checks */
+	bool has_span;	 /* the issues have spans, so the refiner returns edits */
 };
 
 static void phrase(const void *args, const struct job_spec *spec, bool japanese, struct buf *out)
 {
+	buf_puts(out, "Say "); /* an empty rule would be omitted, and its fence too */
 	buf_str(out, *(const struct str *)args);
 }
 
@@ -90,7 +94,9 @@ static void fill(struct fuzz *f, struct world *w, bool bland)
 		w->result[i] = (struct check_result){.check = &w->check[i],
 						     .status = i == 1 ? CHECK_PASSED : CHECK_FAILED,
 						     .detail = piece(f, j, bland),
+						     .needs_data = w->needs_data,
 						     .at = -1};
+		w->result[i].instruction = piece(f, j, bland);
 		w->issue[i] = (struct issue){.category = piece(f, j, bland),
 					     .snippet = piece(f, j, bland),
 					     .suggestion = piece(f, j, bland),
@@ -108,7 +114,13 @@ static void fill(struct fuzz *f, struct world *w, bool bland)
 	if (j->spec.task.p)
 		j->spec.task = piece(f, j, bland);
 	w->draft.text = arena_printf(f->a, "x%s", arena_str(f->a, piece(f, j, bland)).p);
+	w->span = span_of(w->draft.text, w->draft.text);
 	for (int i = 0; w->has_span && i < ITEMS_MAX; i++) {
+		w->result[i].at = 0;
+		w->result[i].n = w->span.n;
+		w->result[i].local = true;
+		w->result[i].span = &w->span;
+		w->result[i].n_span = 1;
 		w->issue[i].at = 0;
 		w->issue[i].n = (int64_t)w->draft.text.n;
 	}
@@ -135,6 +147,12 @@ static void shape(struct fuzz *f, struct world *w)
 	w->call.defects.kinds = (unsigned)fuzz_draw(f, 1 << N_DEFECTS);
 	if (fuzz_chance(f, 80))
 		w->job.spec.task = STR_OF("");
+	if (w->call.role != ROLE_REFINER) /* only a rewrite can be too short */
+		w->call.defects.kinds &= ~DEFECT(DEFECT_SHORTENED).kinds;
+	w->draft.n_hard_failed = w->draft.n_failed;
+	w->call.is_repair =
+		w->call.role == ROLE_REFINER && w->draft.n_failed > 0 && fuzz_chance(f, 50);
+	w->needs_data = fuzz_chance(f, 50);
 }
 
 static int64_t end_of(struct str text, struct str mark, size_t from)
@@ -173,8 +191,11 @@ static struct prompt render(struct fuzz *f, const struct profile *with, const st
 	c.model = &w->model;
 	c.want = c.role == ROLE_REFINER && w->has_span ? WANT_EDITS : format_want(c.role);
 	c.draft_no = c.role == ROLE_GENERATOR ? -1 : history_add_draft(&h, &w->draft)->no;
-	if (c.role == ROLE_REFINER)
+	if (c.is_repair)
+		h.refinement = repair_plan(&h, &h.draft[c.draft_no]);
+	else if (c.role == ROLE_REFINER)
 		h.refinement = refinement_plan(&h, c.draft_no, w->issue, w->n_issue);
+	FUZZ_TRUE(f, !h.refinement || h.refinement->whole == (c.want == WANT_DRAFT));
 	prompt_write(&h, &c, &p);
 	FUZZ_TRUE(f, !p.system.full && !p.user.full);
 	FUZZ_TRUE(f, text_is_utf8(buf_view(&p.system)) && text_is_utf8(buf_view(&p.user)));
@@ -212,7 +233,7 @@ static void material_stays_inside_its_fences(struct fuzz *f)
 
 static void a_template_is_fit_or_refused(struct fuzz *f)
 {
-	struct str text = text_to_utf8(f->a, fuzz_mutate(f, templates, N_LANGUAGES * N_ROLES));
+	struct str text = text_to_utf8(f->a, fuzz_mutate(f, templates, N_TEMPLATES));
 	struct profile of_text = profile;
 	struct world w;
 	struct err err = {""};
@@ -224,8 +245,16 @@ static void a_template_is_fit_or_refused(struct fuzz *f)
 	shape(f, &w);
 	fill(f, &w, false);
 	of_text.prompt[w.job.spec.language][w.call.role] = text;
+	of_text.repair_prompt[w.job.spec.language] = text;
 	struct prompt p = render(f, &of_text, &w);
 	prompt_release(&p);
+}
+
+static struct str shipped(enum language language, const char *name)
+{
+	return case_file(
+		kept,
+		arena_printf(kept, "config/prompts/%s/%s.txt", language_names[language], name).p);
 }
 
 int main(int argc, char **argv)
@@ -237,13 +266,11 @@ int main(int argc, char **argv)
 	kept = arena_new();
 	profile = *case_profile(kept, case_file(kept, "tests/data/profile.json"));
 	profile.n_check = 0; /* the test supplies its checks */
-	for (int i = 0; i < N_LANGUAGES * N_ROLES; i++) {
-		enum language lang = (enum language)(i / N_ROLES);
-		enum role role = (enum role)(i % N_ROLES);
-		templates[i] = case_file(kept, arena_printf(kept, "config/prompts/%s/%s.txt",
-							    language_names[lang], role_names[role])
-						       .p);
-		profile.prompt[lang][role] = templates[i];
+	for (int lang = 0, n = 0; lang < N_LANGUAGES; lang++) {
+		for (int role = 0; role < N_ROLES; role++)
+			templates[n++] = profile.prompt[lang][role] =
+				shipped(lang, role_names[role]);
+		templates[n++] = profile.repair_prompt[lang] = shipped(lang, "repair");
 	}
 	int status = FUZZ_MAIN(tests);
 	arena_free(kept);
