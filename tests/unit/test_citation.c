@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #define NONCE "c0ffee123abc"
-#define DRAFT "It ships on Friday. Yes, on Friday."
+#define DRAFT "It ships on Friday."
 
 static struct arena *arena;
 static const struct job no_job;

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #define FIRST_TEXT "We guarantee that it comes on Monday."
+#define REPAIRED_TEXT "It comes on Monday."
 #define SECOND_TEXT "Thank you. It comes on Tuesday."
 #define DRAFT(text) "{\"text\":\"" text "\"}"
 #define EDIT(text) "{\"edits\":[{\"span\":1,\"text\":\"" text "\"}]}"
@@ -91,10 +92,11 @@ static void play(struct fixture *f, const char *job_json, const char *const *res
 		step_rows(loop_history(loop), &input, &out, 4711, 1, 0, &chain, &f->last);
 		chain = chain_from(f->last.step.hash);
 		input.type = *response ? INPUT_responded : INPUT_stopped;
-		input.call_no = *response ? out.call->no : -1;
+		input.call_no = -1;
 		input.stop = STOP_canceled;
 		if (!*response || out.finished)
 			continue;
+		input.call_no = out.call->no;
 		const struct str text = response_to(f->a, out.call, *response++);
 		input.http = case_completion(f->a,
 					     &(struct completion){.text = text,
@@ -255,9 +257,9 @@ static struct str diff_text(struct fixture *f, const struct json *event, const c
 
 static void an_escalated_job_opens_a_complete_review(void **state)
 {
-	static const char *const responses[] = {DRAFT(FIRST_TEXT),    "nonsense",
-						FAIL("40", "Monday"), EDIT(SECOND_TEXT),
-						FAIL("60", ""),	      NULL};
+	static const char *const responses[] = {
+		DRAFT(FIRST_TEXT), EDIT(REPAIRED_TEXT), "nonsense", FAIL("40", REPAIRED_TEXT),
+		EDIT(SECOND_TEXT), FAIL("60", ""),	NULL};
 	struct fixture *f = *state;
 
 	play(f,
@@ -274,9 +276,12 @@ static void an_escalated_job_opens_a_complete_review(void **state)
 	const struct json *e = f->event[1], *draft = json_get(e, "drafts"),
 			  *critique = json_get(e, "critiques");
 	assert_member(e, "task", "Thank her.");
-	assert_int_equal(number(e, "best_draft_no"), 1);
-	assert_int_equal(json_size(draft), 2);
+	assert_int_equal(number(e, "best_draft_no"), 2);
+	assert_int_equal(json_size(draft), 3);
 	assert_member(json_item(draft, 0), "text", FIRST_TEXT);
+	assert_member(json_item(draft, 0), "origin", "generated");
+	assert_member(json_item(draft, 1), "origin", "repaired");
+	assert_member(json_item(draft, 2), "origin", "refined");
 	assert_int_equal(number(json_item(draft, 1), "from"), 0);
 	assert_null(json_get(json_item(draft, 0), "from"));
 	const struct json *promise = json_item(json_get(json_item(draft, 0), "checks"), 0);

@@ -17,16 +17,19 @@
 
 enum { BODY_BYTES_MAX = 64 << 20 };
 
-enum request { GENERATE, JUDGE, REWRITE, EDIT, N_REQUESTS };
+enum request { GENERATE, JUDGE, REWRITE, EDIT, REPAIR_REWRITE, REPAIR_EDIT, N_REQUESTS };
 static const struct {
 	const char *name;
 	enum role role;
 	enum want want;
+	bool is_repair;
 } requests[N_REQUESTS] = {
-	{"generator", ROLE_GENERATOR, WANT_DRAFT},
-	{"critic", ROLE_CRITIC, WANT_CRITIQUE},
-	{"refiner", ROLE_REFINER, WANT_DRAFT},
-	{"edits", ROLE_REFINER, WANT_EDITS},
+	{"generator", ROLE_GENERATOR, WANT_DRAFT, false},
+	{"critic", ROLE_CRITIC, WANT_CRITIQUE, false},
+	{"refiner", ROLE_REFINER, WANT_DRAFT, false},
+	{"edits", ROLE_REFINER, WANT_EDITS, false},
+	{"repair", ROLE_REFINER, WANT_DRAFT, true},
+	{"repair-edits", ROLE_REFINER, WANT_EDITS, true},
 };
 
 static struct nonce call_nonce;
@@ -110,9 +113,15 @@ static struct prompt prompt_with(enum language language, enum request request,
 	struct fixture w;
 
 	build(&w, language, at);
-	w.refinement.whole = request == REWRITE;
+	w.refinement.whole = request == REWRITE || request == REPAIR_REWRITE;
+	if (requests[request].is_repair) {
+		/* The suggestion is the check's instruction, which quotes the draft or the job. */
+		w.issue.failed = &w.result;
+		w.result.local = w.result.needs_data = true; /* shows the snippet and the sources */
+	}
 	struct call call = {.role = requests[request].role,
 			    .want = requests[request].want,
+			    .is_repair = requests[request].is_repair,
 			    .nonce = call_nonce,
 			    .model = &profile.model[requests[request].role],
 			    .defects = DEFECT(DEFECT_FORMAT)};
@@ -286,6 +295,7 @@ static void compare(const char *path, struct str user)
 		fail_msg("%s is not what is sent:\n%.*s", path, STR_ARG(user));
 }
 
+/* A repair has the layout of the refiner's prompts, so it needs no golden text of its own. */
 static void payloads_are_sent_as_the_golden_texts_show(void **state)
 {
 	struct str at[N_PLACES];
@@ -294,7 +304,7 @@ static void payloads_are_sent_as_the_golden_texts_show(void **state)
 	for (int lang = 0; lang < N_LANGUAGES; lang++) {
 		for (int i = 0; i < N_PLACES; i++)
 			at[i] = payload_named(golden[lang][i]);
-		for (int request = 0; request < N_REQUESTS; request++) {
+		for (int request = 0; request <= EDIT; request++) {
 			struct prompt p =
 				prompt_with((enum language)lang, (enum request)request, at);
 			snprintf(path, sizeof(path), "tests/data/prompts/injected-%s-%s.txt",
@@ -449,12 +459,15 @@ static void load(void)
 	call_nonce = payloads_nonce(PAYLOADS_CALL_NO);
 	profile = *case_profile(kept, case_file(kept, "tests/data/profile.json"));
 	profile.n_check = 0; /* the test supplies its checks */
-	for (int lang = 0; lang < N_LANGUAGES; lang++)
+	for (int lang = 0; lang < N_LANGUAGES; lang++) {
+		snprintf(path, sizeof(path), "config/prompts/%s/repair.txt", language_names[lang]);
+		profile.repair_prompt[lang] = case_file(kept, path);
 		for (int role = 0; role < N_ROLES; role++) {
 			snprintf(path, sizeof(path), "config/prompts/%s/%s.txt",
 				 language_names[lang], role_names[role]);
 			profile.prompt[lang][role] = case_file(kept, path);
 		}
+	}
 }
 
 int main(void)

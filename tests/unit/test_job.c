@@ -62,7 +62,8 @@ static const char *reason_of(struct fixture *f, const char *value)
 
 static void bind_to_plain_profile(struct fixture *f)
 {
-	const struct profile profile = {.task = STR("t"), .limits = {REFINEMENTS_MAX, 99, 99, 99}};
+	const struct profile profile = {.task = STR("t"),
+					.limits = {REPAIRS_MAX, REFINEMENTS_MAX, 99, 99, 99}};
 
 	assert_int_equal(job_bind(f->a, &f->job, &profile, &f->err), DEAD_NONE);
 }
@@ -89,6 +90,7 @@ static void the_smallest_job(void **state)
 	assert_int_equal(job->spec.n_variable + job->spec.n_constraint + job->spec.n_check +
 				 job->spec.n_source + job->n_tag,
 			 0);
+	assert_int_equal(job->limits.max_repairs, COUNT_UNSET);
 	assert_int_equal(job->limits.max_refinements, COUNT_UNSET);
 	assert_false(job->has_stakes);
 	assert_null(job->spec.task.p);
@@ -108,7 +110,8 @@ static void a_job_with_everything(void **state)
 			    "\"variables\":{\"k\":\"v\",\"name\":12.50},\"constraints\":[\"c1\",\"c2\"],"
 			    "\"checks\":[{\"name\":\"len\",\"type\":\"words\",\"max\":9}],"
 			    "\"sources\":[{\"id\":\"d\",\"text\":\"e\"}],"
-			    "\"limits\":{\"max_refinements\":0,\"max_total_tokens\":2,\"max_cost_usd\":0.000003,\"max_active_ms\":4},"
+			    "\"limits\":{\"max_repairs\":1,\"max_refinements\":0,"
+			    "\"max_total_tokens\":2,\"max_cost_usd\":0.000003,\"max_active_ms\":4},"
 			    "\"stakes\":\"high\",\"not_after\":\"1970-01-01T09:00:01+09:00\","
 			    "\"batch\":\"b\",\"tenant\":\"o\",\"data_subject\":\"u\",\"tags\":[\"x\",\"y\"]")),
 		"none");
@@ -129,6 +132,7 @@ static void a_job_with_everything(void **state)
 	assert_int_equal(job->spec.n_source, 1);
 	assert_str(job->spec.sources[0].id, "d");
 	assert_str(job->spec.sources[0].text, "e");
+	assert_int_equal(job->limits.max_repairs, 1);
 	assert_int_equal(job->limits.max_refinements, 0);
 	assert_int_equal(job->limits.max_total_tokens, 2);
 	assert_int_equal(job->limits.max_cost_micro_usd, 3);
@@ -226,6 +230,8 @@ static void each_fault_has_its_reason(void **state)
 		 "limits.max_total_tokens: "},
 		{JOB("\"limits\":{\"max_refinements\":5}"), "out_of_range",
 		 "limits.max_refinements: "},
+		{JOB("\"limits\":{\"max_repairs\":5}"), "out_of_range", "limits.max_repairs: "},
+		{JOB("\"limits\":{\"max_repairs\":-1}"), "out_of_range", "limits.max_repairs: "},
 		{JOB("\"stakes\":\"medium\""), "out_of_range", "stakes: "},
 		{JOB("\"checks\":[{\"name\":\"a\"}]"), "missing_field", "checks[0].type: "},
 		{JOB("\"checks\":[{\"name\":\"a\",\"type\":\"sonnet\"}]"), "out_of_range",
@@ -416,6 +422,26 @@ static void a_job_may_tighten_its_profile_never_loosen_it(void **state)
 			    "limits.max_active_ms: is 101, the profile allows at most 100");
 }
 
+/* For a count, 0 is a limit of its own and does not mean "omitted". */
+static void a_job_may_lower_max_repairs_to_zero(void **state)
+{
+	static const struct {
+		int64_t requested, bound;
+	} cases[] = {{COUNT_UNSET, 2}, {0, 0}, {2, 2}};
+	struct fixture *f = *state;
+	const struct profile profile = {.task = STR("t"), .limits.max_repairs = 2};
+	struct job more = {.limits.max_repairs = 3};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		struct job job = {.limits.max_repairs = cases[i].requested};
+
+		assert_int_equal(job_bind(f->a, &job, &profile, &f->err), DEAD_NONE);
+		assert_int_equal(job.limits.max_repairs, cases[i].bound);
+	}
+	assert_int_equal(job_bind(f->a, &more, &profile, &f->err), DEAD_limits_loosened);
+	assert_string_equal(f->err.text, "limits.max_repairs: is 3, the profile allows at most 2");
+}
+
 static void a_check_may_not_take_the_name_of_its_profiles(void **state)
 {
 	const struct check check = {.name = STR("len"), .type = check_type_at(0)},
@@ -522,6 +548,7 @@ int main(void)
 		TEST(a_stored_job_reads_as_it_was),
 		TEST(a_cost_limit_is_read_exactly_and_rounded_down),
 		TEST(a_job_may_tighten_its_profile_never_loosen_it),
+		TEST(a_job_may_lower_max_repairs_to_zero),
 		TEST(a_check_may_not_take_the_name_of_its_profiles),
 		TEST(a_variable_that_a_hard_check_wants_is_missing),
 		TEST(the_key_is_a_hash_of_the_identity),

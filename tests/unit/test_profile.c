@@ -21,12 +21,13 @@
 #define PROMPTS(rubric)                                                                            \
 	"{\"critic\":\"C {{rubric}}\\n--- user ---\\n{{constraints}} {{draft}}\","                 \
 	"\"generator\":\"G\\n--- user ---\\n{{task}} {{constraints}}\","                           \
-	"\"refiner\":\"R\\n--- user ---\\n{{draft}} {{issues}}\",\"rubric\":\"" rubric "\"}"
+	"\"refiner\":\"R\\n--- user ---\\n{{draft}} {{issues}}\","                                 \
+	"\"repair\":\"F\\n--- user ---\\n{{issues}} {{draft}}\",\"rubric\":\"" rubric "\"}"
 
 static const char whole[] =
 	"{\"categories\":[\"fact\",\"tone\"],\"checks\":[{\"max\":9,\"min\":1,\"name\":\"length\",\"type\":\"words\"}],"
 	"\"constraints\":[\"Be kind.\"],\"gate_permille\":900,"
-	"\"limits\":{\"max_active_ms\":30000,\"max_cost_micro_usd\":200000,\"max_refinements\":1,\"max_total_tokens\":50000},"
+	"\"limits\":{\"max_active_ms\":30000,\"max_cost_micro_usd\":200000,\"max_refinements\":1,\"max_repairs\":3,\"max_total_tokens\":50000},"
 	"\"max_output_tokens\":{\"critic\":800,\"generator\":1200,\"refiner\":1300},"
 	"\"mode\":\"critic_refiner\",\"models\":{\"critic\":" MODEL("c-1", "cheap") ",\"generator\":" MODEL(
 		"g-1",
@@ -95,6 +96,7 @@ static void a_profile_is_read_whole(void **state)
 	assert_str(p->name, "customer-email");
 	assert_str(p->json, whole);
 	assert_int_equal(p->mode, MODE_CRITIC_REFINER);
+	assert_int_equal(p->limits.max_repairs, 3);
 	assert_int_equal(p->limits.max_refinements, 1);
 	assert_int_equal(p->limits.max_total_tokens, 50000);
 	assert_int_equal(p->limits.max_cost_micro_usd, 200000);
@@ -115,6 +117,7 @@ static void a_profile_is_read_whole(void **state)
 	assert_int_equal(p->n_check, 1);
 	assert_str(p->check[0].name, "length");
 	assert_str(p->prompt[LANG_EN][ROLE_GENERATOR], "G\n--- user ---\n{{task}} {{constraints}}");
+	assert_str(p->repair_prompt[LANG_JA], "F\n--- user ---\n{{issues}} {{draft}}");
 	assert_str(p->rubric[LANG_JA], "5: 誤り");
 	assert_str(critic->name, "cheap");
 	assert_str(critic->id, "c-1");
@@ -220,6 +223,8 @@ static void an_error_names_its_path_and_fix(void **state)
 		{",\"version\":1", "", "version: missing"},
 		{"\"max_refinements\":1", "\"max_refinements\":5",
 		 "limits.max_refinements: 5 is not valid; expected integer (0 to 4)"},
+		{"\"max_repairs\":3", "\"max_repairs\":5",
+		 "limits.max_repairs: 5 is not valid; expected integer (0 to 4)"},
 		{"\"max_total_tokens\":50000", "\"max_total_tokens\":0",
 		 "limits.max_total_tokens: "},
 		{"\"max_cost_micro_usd\":200000", "\"max_cost_micro_usd\":null",
@@ -252,6 +257,7 @@ static void an_error_names_its_path_and_fix(void **state)
 		{"{{rubric}}", "", "prompts.en.critic: {{rubric}} is not shown"},
 		{"{{draft}} {{issues}}", "{{draft}}",
 		 "prompts.en.refiner: {{issues}} is not shown"},
+		{"{{issues}} {{draft}}", "{{draft}}", "prompts.en.repair: {{issues}} is not shown"},
 		{"\"rubric\":\"5: 誤り\"", "\"rubric\":\"\"", "prompts.ja.rubric: "},
 	};
 

@@ -224,7 +224,8 @@ static void what_is_left_out_has_its_default(void **state)
 	const struct profile *p = profiles_named(profiles, STR_OF("note"), NULL);
 
 	assert_int_equal(p->mode, MODE_CRITIC_REFINER);
-	assert_int_equal(p->limits.max_refinements, 1);
+	assert_int_equal(p->limits.max_repairs, 2);
+	assert_int_equal(p->limits.max_refinements, 2);
 	assert_int_equal(p->limits.max_total_tokens, 50000);
 	assert_int_equal(p->limits.max_cost_micro_usd, 100000);
 	assert_int_equal(p->limits.max_active_ms, 240000);

@@ -3,7 +3,7 @@
  * texts. After you change a template, run this with GOLDEN=write and review the diff.
  */
 #include "loop/prompt.h"
-#include "loop/refinement.h"
+#include "loop/repair.h"
 
 #include "../lib/loop_case.h"
 #include "history_fixture.h"
@@ -149,6 +149,50 @@ static void system_message_and_schema_are_the_same_for_all_jobs(void **state)
 			assert_string_equal(one.system.p, other.system.p);
 			assert_true(str_eq(one.schema, other.schema));
 			assert_string_not_equal(one.user.p, other.user.p);
+		}
+	}
+}
+
+/* A brief prompt has neither sources nor general constraints. */
+static void a_repair_is_brief_unless_it_adds_content(void **state)
+{
+	static const char job_patch[] =
+		"{'variables': {'customer': 'Bo'}, 'sources': [{'id': 's', 'text': 'within 14 days'}],"
+		"'checks': [{'name': 'long', 'type': 'words', 'field': 'body', 'min': 3}]}";
+	static const struct {
+		const char *draft;
+		bool adds_content;
+	} cases[] = {
+		{"Bo|We guarantee it.", false},
+		{"Hi|You can cancel.", false}, /* the instruction has the missing name */
+		{"Bo|Cancel.", true},
+		{"Bo|We guarantee.", true}, /* one of the two failed checks is enough */
+	};
+
+	for (enum language lang = 0; lang < N_LANGUAGES; lang++) {
+		for (size_t i = 0; i < COUNT(cases); i++) {
+			start_job(email_profile, job_patch);
+			job.spec.language = lang;
+			profile.repair_prompt[lang] = shipped(lang, "repair");
+			add_draft(cases[i].draft);
+			history.refinement = repair_plan(&history, history.draft);
+
+			struct call call = repair_call(history.refinement);
+
+			call.nonce = (struct nonce){NONCE};
+			call.model = &profile.model[call.role];
+
+			const struct messages sent = messages_of(call);
+
+			assert_int_equal(str_has(sent.user, "within 14 days"),
+					 cases[i].adds_content);
+			assert_int_equal(str_has(sent.system, "One short letter."),
+					 cases[i].adds_content);
+			assert_int_equal(history.refinement->n_issue, history.draft->n_hard_failed);
+			for (int k = 0; k < history.refinement->n_issue; k++)
+				assert_true(str_has(
+					sent.user,
+					history.refinement->issue[k].failed->instruction.p));
 		}
 	}
 }
@@ -349,6 +393,7 @@ int main(void)
 		cmocka_unit_test(the_critic_is_told_of_derived_and_lost_figures),
 		cmocka_unit_test(each_role_is_told_the_language),
 		cmocka_unit_test(system_message_and_schema_are_the_same_for_all_jobs),
+		cmocka_unit_test(a_repair_is_brief_unless_it_adds_content),
 		cmocka_unit_test(system_variables_come_from_the_profile),
 		cmocka_unit_test(an_empty_section_is_omitted),
 		cmocka_unit_test(a_rule_is_stated_only_for_its_languages),

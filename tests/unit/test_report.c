@@ -153,9 +153,9 @@ static int start_with_rows(void **state)
 		     "insert into draftmill.draft select n, 1, 2, 0, 'x', '[]', null, '', 0, (n = 3)::int, null from"
 		     " generate_series(1, 20) n;"
 		     /* Scores 90 and 61. The text "95" is no score, so its critique is invalid. */
-		     "insert into draftmill.critique values (1, 2, 0, true, null, 90, 'pass', null, null, '', 0, 0, 'whole', 0, 3),"
-		     " (2, 2, 0, true, null, 61, 'fail', null, null, '', 0, 0, 'fence', 2, 0), (3, 2, 0, false, 'score', null, null, null, null, '', 0, 0, null, 0, 0),"
-		     " (4, 2, 0, true, null, null, 'pass', null, null, '', 0, 0, 'thinking', 0, 1);"
+		     "insert into draftmill.critique values (1, 2, 0, true, null, 90, 'pass', null, null, '', 0, 'whole', 0, 3),"
+		     " (2, 2, 0, true, null, 61, 'fail', null, null, '', 0, 'fence', 2, 0), (3, 2, 0, false, 'score', null, null, null, null, '', 0, null, 0, 0),"
+		     " (4, 2, 0, true, null, null, 'pass', null, null, '', 0, 'thinking', 0, 1);"
 		     "insert into draftmill.profile values ('', 'p', '{\"mode\":\"reflect\"}');"
 		     "insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, partition,"
 		     " \"offset\", worker_id, at, seal) values (22, '', 'open', 0, 'b', 'p', '', 'normal', 'c', 't', 0, 22, 1, now(), '');"

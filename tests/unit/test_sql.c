@@ -21,8 +21,8 @@ static const char JOB[] =
 	"set search_path = draftmill;"
 	"insert into worker (host, pid, version) values ('h', 1, 'v');"
 	"insert into stop_reason values ('no_issues', 'passed', 0) on conflict do nothing;"
-	"insert into profile values ('\\x01', 'p', '{\"limits\":{\"max_refinements\":1},\"pass_score\":80,"
-	"\"severity_threshold\":3}');"
+	"insert into profile values ('\\x01', 'p', '{\"mode\":\"critic_refiner\","
+	"\"limits\":{\"max_repairs\":0,\"max_refinements\":1},\"pass_score\":80,\"severity_threshold\":3}');"
 	"create table n as select job_no_at(now()) as j;"
 	"insert into job_key select gen_random_uuid(), '\\x02', j from n;"
 	"insert into job (job_no, source, id, revision, batch, profile, profile_sha, arm, stakes, salt, cluster,"
@@ -41,7 +41,7 @@ static const char JOB[] =
 	"insert into attempt select j, 2, 1, 1, '2026-11-30 12:00:05Z', 'intent' from n;"
 	"insert into attempt select j, 2, 2, 1, '2026-11-30 12:00:05.5Z', 'server_error', 503, 500 from n;"
 	"insert into attempt select j, 2, 3, 1, '2026-11-30 12:00:05.6Z', 'intent' from n;"
-	"insert into draft select j, 0, 1, null, 'x', '[]', null, '', 1, 2 from n;"
+	"insert into draft select j, 0, 1, null, 'x', '[]', null, '', 0, 2 from n;"
 	"insert into draft select j, 1, 3, 0, 'y', '[]', null, '', 0, 1 from n;"
 	"insert into critique select j, 2, 0, true, null, 60, 'fail', null, null, '', 1, 0 from n;"
 	"insert into critique select j, 4, 1, true, null, 90, 'pass', null, null, '', 0, 0 from n;"
@@ -77,8 +77,10 @@ static void test_the_views_count_what_was_written(void **state)
 	assert_int_equal(database_int("select n_unanswered from v_unanswered"), 1);
 	assert_int_equal(
 		database_int("select first_n_failed * 10 + last_n_failed from v_violation"), 21);
-	assert_int_equal(database_int("select first_n_hard_failed from v_violation"), 1);
 	assert_int_equal(database_int("select last_draft_no from v_violation"), 1);
+	database_run("begin; update draft set n_hard_failed = 1 where draft_no = 0");
+	assert_int_equal(database_int("select first_n_hard_failed from v_violation"), 1);
+	database_run("rollback");
 }
 
 static void test_v_arm_compares_the_arms(void **state)
@@ -204,6 +206,17 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 		{"update draftmill.job set payload = '{}'; update draftmill.issue set source = 'S1'",
 		 "I4 "},
 		{"update draftmill.profile set body = replace(body, ':1}', ':0}');" REHASH, "I4 "},
+		{"update draft set origin = 'refined' where draft_no = 1", ""},
+		{"update draft set origin = 'repaired' where draft_no = 1", "I4 "},
+		{"update draft set origin = 'regenerated' where draft_no = 1", "I4 "},
+		{"update draft set origin = 'repaired' where draft_no = 1;"
+		 "update profile set body = replace(body, ':0,', ':1,');" REHASH,
+		 ""},
+		{"update draft set n_hard_failed = 1 where draft_no = 0", "I4 "},
+		/* In oneshot mode, tools also run on a draft that fails a hard check. */
+		{"update draft set n_hard_failed = 1 where draft_no = 0;"
+		 "update profile set body = replace(body, 'critic_refiner', 'oneshot');" REHASH,
+		 ""},
 		{"update profile set body = 'no JSON'", "I3 "},
 		{"update draftmill.step set worker_id = 2 where step_no = 3", "I5 "},
 		{"update draftmill.step set cost_micro_usd = 11 where step_no = 1", "I6 "},
@@ -211,7 +224,7 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 		{"insert into draftmill.outbox_sent select j, 'outcome', 0, 0, now() from draftmill.n",
 		 "I7 "},
 		{"delete from draftmill.queue; delete from draftmill.outbox", "I7 "},
-		{"update draftmill.draft set n_hard_failed = 1 where draft_no = 1", "I8 "},
+		{"update draftmill.draft set n_hard_failed = 1 where draft_no = 1", "I4 I8 "},
 		{"update draftmill.job set stakes = 'high'", "I8 "},
 		{"update draftmill.critique set score = 79 where step_no = 4", "I8 "},
 		{"update draftmill.critique set verdict = 'fail' where step_no = 4", "I8 "},

@@ -50,6 +50,7 @@ static const char *declare(const char *yaml)
 	keys->profile.max_output_tokens[ROLE_CRITIC] = base->max_output_tokens[ROLE_CRITIC];
 	memcpy(keys->profile.model, base->model, sizeof(base->model));
 	memcpy(keys->profile.prompt, base->prompt, sizeof(base->prompt));
+	memcpy(keys->profile.repair_prompt, base->repair_prompt, sizeof(base->repair_prompt));
 	memcpy(keys->profile.rubric, base->rubric, sizeof(base->rubric));
 	if (!errors.n && profile_check_rules(&r, root, &keys->profile) &&
 	    profile_name_version(&r, root, keys))
