@@ -44,7 +44,8 @@ static bool read_localized(struct field_reader *r, const struct field_row *row,
 
 		if (!tag.p)
 			field_reject(r, entry, NULL,
-				     "unknown language; use a tag such as de or pt-BR, or default");
+				     "unknown language; use a tag such as de or pt-BR, or default, "
+				     "or put a string that contains \": \" in quotes");
 		else if (str_row(tag, all, entry->index))
 			field_reject(r, entry, NULL, "%.*s is listed twice; remove one",
 				     STR_ARG(tag));
