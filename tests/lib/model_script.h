@@ -28,6 +28,7 @@ struct sim_request {
 	uint64_t seed;
 	long max_tokens;     /* 0 = no limit */
 	json_object *schema; /* the requested response schema, or NULL */
+	bool echoes;	     /* use the scenario "echo" instead of the job's */
 };
 
 struct sim_response {
@@ -369,7 +370,7 @@ static enum scenario scenario_by_share(const char *key, uint64_t seed)
 /* Reads the role, language and variables. Returns an error message, or NULL. */
 static const char *read_job(const struct sim_request *q, struct sim_job *c)
 {
-	char *name = line_value(q->user, "scenario");
+	char *name = q->echoes ? strdup("echo") : line_value(q->user, "scenario");
 	int scenario = 0;
 
 	c->role = OTHER;

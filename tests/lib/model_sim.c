@@ -63,6 +63,7 @@ enum fault {
 	STREAM,
 	HTML,
 	GARBAGE,
+	ECHO_FAULT,
 	N_FAULTS
 };
 
@@ -92,6 +93,7 @@ static const struct {
 	[STREAM] = {.name = "stream"},
 	[HTML] = {.name = "html"},
 	[GARBAGE] = {.name = "garbage"},
+	[ECHO_FAULT] = {.name = "echo"}, /* responds as in that scenario, whatever the job's */
 };
 /* clang-format on */
 
@@ -425,6 +427,8 @@ static void complete(struct client *c, const char *path, const char *body)
 	stats.n_requests++;
 	if (!authorized(c) || !read_request(c, root, &q))
 		goto out;
+	fault = choose_fault(request, body);
+	q.echoes = fault == ECHO_FAULT;
 	if (is_probe(&q))
 		a = (struct sim_response){
 			.role = OTHER, .text = strdup("{}"), .finish_reason = "length"};
@@ -435,7 +439,6 @@ static void complete(struct client *c, const char *path, const char *body)
 	stats.by_role[a.role]++;
 	if (!is_probe(&q))
 		prompts_note(&q, &a);
-	fault = choose_fault(request, body);
 	stats.by_fault[fault]++;
 	c->delivery = faults[fault].delivery;
 	if (a.text && (fault == EMPTY || fault == BROKEN))
