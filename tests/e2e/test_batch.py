@@ -92,7 +92,7 @@ def change(stack, verb, batch):
 
 def edit_profile(stack):
     path = pathlib.Path(stack.config).parent / "profiles/customer-letter.yaml"
-    replace_in(path, "how to reach us.", "how to reach us. Be kind.")
+    replace_in(path, "never blame the customer.", "never blame the customer. Be kind.")
 
 
 @contextlib.contextmanager

@@ -91,7 +91,7 @@ def test_a_kill_between_two_comparisons_repeats_no_completed_call(stack):
 
 
 @pytest.mark.parametrize("more, told", [
-    ("mode: oneshot\n", "candidates: in mode oneshot there is no critic"),
+    ("mode: oneshot\n", "candidates: this mode has no critic"),
     ("confidence_gate: 0.9\n", "candidates: cannot be used with confidence_gate"),
     ("prompts: {approach_1: approach-2}\n", "approach_2: the same as approach_1"),
     ("prompts: {generator: critic}\n", "{{approach}} is not shown"),

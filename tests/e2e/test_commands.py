@@ -192,11 +192,11 @@ def test_a_retirement_date_causes_a_warning_and_then_an_error(alone, config):
     ("profiles/customer-letter.yaml", "critic: critiquing", "critic: drafting", ["customer-letter.yaml", "critic"]),
     ("profiles/customer-letter.yaml", "critic: critiquing", "critic: critiqing", ["critiqing", "critiquing"]),
     ("profiles/customer-letter.yaml", "critic: critiquing", "critic: gpt-6-luna", ["gpt-6-luna", "did you mean critiquing"]),
-    ("profiles/customer-email.yaml", "- Say what", "- Note: say what", ["constraints[6]", "in quotes"]),
+    ("profiles/customer-email.yaml", "constraints:\n", "constraints:\n  - Be brief.\n  - Note: be kind.\n", ["constraints[1]", "in quotes"]),
     ("profiles/customer-email.yaml", "field: body", "field: bdy", ["bdy", "name one of `fields`"]),
     ("profiles/customer-letter.yaml", "pass_score: 80", "pass_socre: 80", ["pass_socre", "pass_score"]),
     ("profiles/customer-letter.yaml", "type: characters", "type: charakters", ["charakters", "characters"]),
-    ("profiles/customer-letter.yaml", "max_refinements: 1", "max_refinements: 9", ["max_refinements"]),
+    ("profiles/customer-letter.yaml", "max_refinements: 2", "max_refinements: 9", ["max_refinements"]),
     ("profiles/customer-letter.yaml", "type: no_placeholders", "type: regex\n    pattern: '('", ["pattern"]),
     ("prompts/en/critic.txt", "{{task}}", "{{tsak}}", ["tsak"]),
 ])
@@ -346,7 +346,7 @@ def only_model():
 def test_try_prints_the_trace(only_model):
     done = only_model.draftmill("try", *PROFILE, "-", input=json.dumps(bare("t-1", "forbidden")))
     steps = re.findall(r"^=> (.*)$", done.stdout, re.M)
-    assert steps == ["call generator 0", "call critic 1", "call refiner 2", "call critic 3", "finish passed no_issues"]
+    assert steps == ["call generator 0", "call refiner 1", "call critic 2", "finish passed no_issues"]
     assert "forbidden" in done.stdout and "Dear Baker" in done.stdout
 
 
@@ -466,7 +466,7 @@ def test_show_prints_the_whole_job(run, stack, shown):
     assert run("show", "--full", shown["r-forbidden"]).stdout == told
     file = json.loads(run("show", "--json", "r-stubborn").stdout)
     assert (file["outcome"]["outcome"], file["outcome"]["stop_reason"]) == ("escalated", "max_iterations")
-    assert len(file["drafts"]) == 2 and len(file["critiques"]) == 2 and len(file["calls"]) == 4
+    assert len(file["drafts"]) == 3 and len(file["critiques"]) == 3 and len(file["calls"]) == 6
     assert file["outcome"]["chain_head"] and all(call["cost_usd"] > 0 and call["latency_ms"] >= 0 for call in file["calls"])
     assert "max_iterations" in run("show", "r-stubborn").stdout
 
@@ -500,8 +500,9 @@ def test_output_contains_no_terminal_control_sequences(run, shown):
 def test_report_agrees_with_the_audit_trail(run, stack, shown):
     told = json.loads(run("report", "--batch", "shown", "--json").stdout)
     assert (told["n_jobs"], told["n_running"]) == (7, 0)
-    assert {row["stop_reason"]: row["n"] for row in told["outcomes"]} == {"no_issues": 4, "max_iterations": 2, "critique_invalid": 1}
-    assert told["violations"] == {"n_jobs": 7, "n_refined": 4, "n_before": 2, "n_after": 1}
+    assert {row["stop_reason"]: row["n"] for row in told["outcomes"]} == {
+        "no_issues": 4, "max_iterations": 1, "checks_failed": 1, "critique_invalid": 1}
+    assert told["violations"] == {"n_jobs": 7, "n_refined": 3, "n_before": 2, "n_after": 1}
     assert stack.sql("SELECT left(id, 6) FROM draftmill.v_violation JOIN draftmill.job USING (job_no, batch) "
                      "WHERE batch = 'shown' AND last_n_failed > 0") == [("r-evil",)]
     cost, tokens = stack.sql("SELECT sum(cost_micro_usd)::int, sum(input_tokens)::int FROM draftmill.outcome JOIN draftmill.job USING (job_no) "

@@ -54,7 +54,7 @@ def test_a_crash_within_a_replay_loses_nothing(stack):
     before = dict(crashes(stack))
     stack.model.control("hang", of="You are the refiner.")
     first = stack.start_worker()
-    send(stack, job("halfway", "missing"))
+    send(stack, job("halfway", "tone"))
     wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.step JOIN draftmill.job USING (job_no) WHERE id = 'halfway'") == [(3,)])
     first.kill()
     stack.bury(first)

@@ -45,7 +45,7 @@ def test_the_recipe_works_as_documented(stack):
             for line in re.findall(r"^    draftmill (.*)", recipe, re.M)}
     assert worker.terminate() == 0
     assert "3 passed" in told["try"]
-    assert "Draft 0, supplied with the job" in told["show"] and "[-You should" in told["show"]
+    assert "Draft 0, supplied\n" in told["show"] and "[-You should" in told["show"]
     assert "Your case is R-18. We are happy" in told["export"] and "Thank you." in told["export"]
     assert [roles(stack, f"reply-{n}") for n in (1, 2, 3)] == [
         ["critic"], ["critic", "refiner", "critic"], ["refiner", "critic"]]

@@ -12,7 +12,7 @@ import pytest
 from reviews import review_of, decide, set_undo_seconds
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
 from patience import avoid_midnight
-from stack import DRAFTMILL, ROOT, Process, Stack, own_config, wait_until
+from stack import DRAFTMILL, ROOT, Process, Stack, own_config, replace_in, wait_until
 
 N = 10  # refined jobs in each batch
 BATCHES = ("wins", "place", "losses", "kill", "budget", "garbage", "day")
@@ -47,13 +47,15 @@ class Judge(http.server.BaseHTTPRequestHandler):
 def stack():
     avoid_midnight()
     with Stack() as stack:
+        stack.config = own_config(stack.folder)  # in which the first refinement is the last round
+        replace_in(f"{stack.folder}/config/profiles/customer-letter.yaml", "max_refinements: 2", "max_refinements: 1")
         stack.settings.update(QUICK_GROUP)
         stack.create_database()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
-        send(stack, *(job(f"{batch}-{i}", "forbidden", batch=batch) for batch in BATCHES for i in range(N)),
+        send(stack, *(job(f"{batch}-{i}", "tone", batch=batch) for batch in BATCHES for i in range(N)),
              job("unrefined", batch="wins"),
-             job("email", "forbidden", batch="email", profile="customer-email", language="ja"))
+             job("email", "tone", batch="email", profile="customer-email", language="ja"))
         drain(stack)
         yield stack
 
@@ -73,7 +75,7 @@ def server(stack):
 
 
 def prefers_fixed(user):
-    return {"better": "first" if "guarantee" in user.split("Second draft:")[-1] else "second"}
+    return {"better": "first" if "You should have read" in user.split("Second draft:")[-1] else "second"}
 
 
 def critique(snippet=None):
@@ -189,7 +191,7 @@ def test_a_round_after_revise_is_not_sampled(stack, server):
     """The review has no text, so its round writes and refines a first draft of its own."""
     as_worker = {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker"), "TEST_SPEEDUP": "1"}
     server.opinion = lambda user: {}
-    send(stack, job("textless", "forbidden", batch="revise"))
+    send(stack, job("textless", "tone", batch="revise"))
     drain(stack, env=as_worker)
     set_undo_seconds(stack, 0)
     decide(stack, review_of(stack, "textless"), "revise", note="Try again.")

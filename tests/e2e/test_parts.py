@@ -29,7 +29,7 @@ def stack(tmp_path_factory):
         # The next part contains what the middle part lacks.
         lacking = {"name": "signed-early", "type": "must_include", "values": ["Customer Team"], "field": "middle"}
         send(stack, {**job("whole"), "profile": "parts", "checks": CHECKS},
-             {**job("lacking"), "profile": "parts", "checks": [*CHECKS, lacking], "limits": {"max_refinements": 0}})
+             {**job("lacking"), "profile": "parts", "checks": [*CHECKS, lacking], "limits": {"max_repairs": 0}})
         drain(stack, env=QUICK_GROUP)
         yield stack
 
@@ -40,7 +40,7 @@ def of(stack, topic, id):
 
 
 def test_each_part_is_judged_alone(stack):
-    assert ends(stack) == {"whole": ("passed", "no_issues"), "lacking": ("escalated", "max_iterations")}
+    assert ends(stack) == {"whole": ("passed", "no_issues"), "lacking": ("escalated", "checks_failed")}
     failed = stack.sql("SELECT DISTINCT c ->> 'name' FROM draftmill.draft, json_array_elements(checks::json) c WHERE c ->> 'status' = 'failed'")
     assert failed == [("signed-early",)]
 

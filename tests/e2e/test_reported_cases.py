@@ -14,7 +14,7 @@ from stack import Stack, own_config
 PROFILE = """
 task: Write to the customer.
 models: {generator: drafting, critic: critiquing}
-limits: {max_refinements: 0, max_cost_usd: 0.30}
+limits: {max_repairs: 0, max_refinements: 0, max_cost_usd: 0.30}
 variables:
   starts_at:        {type: datetime, zone_from: time_zone, optional: true}
   letter_date:      {type: date, optional: true}
@@ -148,6 +148,8 @@ def try_draft(stack, draft, job):
     job = {**job, "draft": draft, "constraints": ["scenario: derived"]}
     done = stack.draftmill("try", "-", input=json.dumps(job), check=False)
     assert done.returncode in (0, 1), done.stderr
+    if "finish escalated checks_failed" in done.stdout:  # the critic is not called
+        return False, []
     request = json.loads(stack.prompts.read_bytes().split(b"\n")[-2])
     assert request["role"] == "critic" and draft in request["user"]
     return done.returncode == 0, re.findall(r'^figure \d+: "(.*)"$', request["user"], re.M)

@@ -51,14 +51,14 @@ def write(stack, *flags, scenario="clean", **fields):
 @pytest.mark.parametrize("provider", [*PROVIDERS, OWN])
 def test_a_reasoning_model_writes_the_shipped_profile_without_a_wasted_call(provider):
     with served(provider, reasoning=1700) as stack:
-        event, calls = write(stack, scenario="forbidden")
+        event, calls = write(stack, scenario="tone")
         assert (event["outcome"], calls) == ("passed", 4)
 
 
 @pytest.mark.parametrize("provider, inline", [("gemini", 0), (OWN, 1)])
 def test_long_reasoning_costs_a_job_one_more_call(provider, inline):
     with served(provider, reasoning=7000, inline=inline) as stack:
-        event, calls = write(stack, scenario="forbidden")
+        event, calls = write(stack, scenario="tone")
         assert (event["outcome"], calls) == ("passed", 5)
 
 
@@ -76,7 +76,7 @@ def test_the_reasoning_allowance_shrinks_to_the_budget(limits):
     (20000, {"limits": {"max_total_tokens": 12000}}, "truncated", "limits.max_total_tokens (job: 12000)"),
     (20000, {"limits": {"max_cost_usd": 0.04}}, "budget", "limits.max_cost_usd (job: 0.04)"),
     (0, {"limits": {"max_total_tokens": 900}}, "budget", "limits.max_total_tokens (job: 900)"),
-    (0, {"scenario": "stubborn"}, "max_iterations", "limits.max_refinements (profile customer-email: 1)"),
+    (0, {"scenario": "stubborn"}, "max_iterations", "limits.max_refinements (profile customer-email: 2)"),
 ])
 def test_the_cap_that_ends_a_job_is_named(reasoning, fields, reason, cap):
     with served("openai", reasoning=reasoning) as stack:
