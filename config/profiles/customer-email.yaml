@@ -54,7 +54,7 @@ constraints:
   - default: Suit the tone to the segment, if given (new, continuing or at risk of leaving).
     ja: segment があれば、それに合った調子にすること（新規、継続、解約のおそれ）。
   - default: Be polite, never blame the customer, and name no competitor.
-    ja: お客様を責めず、競合他社の名前を出さないこと。
+    ja: 丁寧に書き、お客様を責めず、競合他社の名前を出さないこと。
 
 checks:
   - name: subject-length
@@ -77,7 +77,12 @@ checks:
   - name: promises
     type: forbidden
     severity: 5
-    terms: [guarantee, guarantees, guaranteed, free of charge, risk-free, 絶対, 必ず返金, 完全無料, 元本保証]
+    terms: [guarantee, guarantees, guaranteed, free of charge, risk-free]
+  - name: promises-ja
+    type: forbidden
+    severity: 5
+    languages: [ja]
+    terms: [絶対, 必ず返金, 完全無料, 元本保証]
   - type: register
     languages: [ja]             # in other languages, the critic judges the register
     field: body

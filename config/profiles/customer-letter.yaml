@@ -92,16 +92,12 @@ checks:
     variables: [customer, plan, reference]
   - type: forbidden
     severity: 5
-    terms:
-      - guarantee
-      - guarantees
-      - guaranteed
-      - free of charge
-      - risk-free
-      - 絶対
-      - 必ず返金
-      - 完全無料
-      - 元本保証
+    terms: [guarantee, guarantees, guaranteed, free of charge, risk-free]
+  - name: forbidden-ja
+    type: forbidden
+    severity: 5
+    languages: [ja]
+    terms: [絶対, 必ず返金, 完全無料, 元本保証]
   - type: no_placeholders
     severity: 5
   - type: grounding             # figures, links and codes must come from the job

@@ -36,9 +36,12 @@ max_output_tokens:
   refiner: 8000
 
 constraints:
-  - Where sources disagree, say so and cite both.
-  - Recommendations follow from the findings, and say so where they go beyond them.
-  - Write for a reader who has not seen the sources. Explain a term where it first occurs.
+  - default: Where sources disagree, say so and cite both.
+    ja: 資料が食い違う場合は、その旨を述べて両方を引用すること。
+  - default: Recommendations follow from the findings, and say so where they go beyond them.
+    ja: 提言は調査結果から導き、その範囲を超える場合は明記すること。
+  - default: Write for a reader who has not seen the sources.
+    ja: 資料を読んでいない読み手に向けて書くこと。
 
 checks:
   - type: words

@@ -38,9 +38,12 @@ stakes_rules:                   # any other verdict, such as "needs a person", i
     stakes: high
 
 constraints:
-  - Judge only this finding, and claim nothing about code that the sources do not show. If they do not suffice, the finding needs a person.
-  - The assessment says which words of the code decide, how data gets there or why it cannot, and the fix if one is needed.
-  - A query whose values are bound as parameters, a match inside a comment, and a made-up value in a test fixture are false positives.
+  - default: Judge only this finding, and claim nothing about code that the sources do not show. If they do not suffice, the finding needs a person.
+    ja: この検出結果だけを判定し、資料にないコードについては何も主張しないこと。資料が足りなければ、人の判断が必要とすること。
+  - default: The assessment says which words of the code decide, how data gets there or why it cannot, and the fix if one is needed.
+    ja: assessment には、決め手となるコードの箇所、データがそこに届く経路または届かない理由、必要なら修正方法を書くこと。
+  - default: A query whose values are bound as parameters, a match inside a comment, and a made-up value in a test fixture are false positives.
+    ja: 値をパラメーターとして渡すクエリ、コメント内の一致、テスト用の架空の値は誤検知とすること。
 
 checks:
   - name: verdict

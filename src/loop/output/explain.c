@@ -54,11 +54,12 @@ void output_explain(const struct profile *profile, const struct job *job, enum r
 				   STR_ARG(str_trim(template)));
 	}
 	buf_puts(out, sentence[0]);
-	for (int i = 0; i < n; i++)
-		buf_printf(out, "%s{{%s}}",
-			   i == 0		 ? ""
-			   : language == LANG_JA ? " と "
-						 : " and ",
-			   field[i].p);
+	for (int i = 0, n_listed = 0; i < n; i++) {
+		if (!output_template(profile, job, field[i]).p)
+			continue;
+		if (n_listed++ > 0)
+			buf_puts(out, language == LANG_JA ? " と " : " and ");
+		buf_printf(out, "{{%s}}", field[i].p);
+	}
 	buf_printf(out, "%s\n\n", sentence[1]);
 }

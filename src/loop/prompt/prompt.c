@@ -340,14 +340,19 @@ static void put_wrong_span(struct rendering *r, const struct refinement *refinem
 		if (flag->issue == last || flag->issue->n_match > 0)
 			continue;
 		if (!last)
-			buf_printf(r->out, "%sspan %d is wrong: \"%.*s\"", r->n_item++ ? "\n" : "",
-				   i + 1, STR_ARG(span_text(text, span->range)));
+			buf_printf(r->out,
+				   r->japanese ? "%s箇所 %d が誤り:「%.*s」"
+					       : "%sspan %d is wrong: \"%.*s\"",
+				   r->n_item++ ? "\n" : "", i + 1,
+				   STR_ARG(span_text(text, span->range)));
 		last = flag->issue;
 		begin_item(r);
 		put_suggestion(r, flag->issue);
 		/* Without this hint the model drops the other words of the span. */
 		if (flag->span.n < span->range.n)
-			buf_printf(r->out, "\n  applies only to: %.*s",
+			buf_printf(r->out,
+				   r->japanese ? "\n  対象の語句: %.*s"
+					       : "\n  applies only to: %.*s",
 				   STR_ARG(span_text(text, flag->span)));
 	}
 }
@@ -368,10 +373,13 @@ static void put_optional_spans(struct rendering *r, const struct refinement *ref
 		if (!span->is_open || k == span->n_flag)
 			continue;
 		if (n++ == 0)
-			buf_printf(r->out, "%s\"%.*s\" is wrong in one or more of these spans:",
+			buf_printf(r->out,
+				   r->japanese
+					   ? "%s「%.*s」は次の箇所のうち一つ以上で誤り:"
+					   : "%s\"%.*s\" is wrong in one or more of these spans:",
 				   r->n_item++ ? "\n" : "", STR_ARG(issue->snippet));
-		buf_printf(r->out, "\n  span %d, in: %.*s", i + 1,
-			   STR_ARG(span_text(text, anchor_context(text, span->range))));
+		buf_printf(r->out, r->japanese ? "\n  箇所 %d: %.*s" : "\n  span %d, in: %.*s",
+			   i + 1, STR_ARG(span_text(text, anchor_context(text, span->range))));
 	}
 	for (int i = 0; n > 0 && i < refinement->n_issue; i++) {
 		if (refinement_shares_spans(issue, &refinement->issue[i])) {
