@@ -6,6 +6,7 @@
 #include "base/locale.h"
 #include "base/text.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
 enum { BYTE_WORK = 32, DICTIONARY_WORK = 350 /* per letter */, DETAIL_BYTES_MAX = 100 };
@@ -55,31 +56,54 @@ static int64_t target_length(const struct length *length, bool is_short)
 			: length->max - MIN(half_range, length->max / 8);
 }
 
-/* Models cannot count characters, so the target is given in words wherever spaces separate them. */
+static void put_change(struct buf *out, bool is_short, long long n, const struct unit *unit,
+		       bool japanese)
+{
+	enum { SENTENCE_WORDS_MIN = 4, SENTENCE_WORDS_MAX = 25 };
+
+	if (japanese)
+		buf_printf(out, "%lld%sほど%s、ほかは残してください。", n, unit->japanese,
+			   is_short ? "書き足し" : "削り");
+	else if (is_short && unit == &words && n >= SENTENCE_WORDS_MIN && n <= SENTENCE_WORDS_MAX)
+		buf_printf(out, " Write one more sentence of about %lld words.", n);
+	else
+		buf_printf(out, " %s about %lld %s, and keep the rest.",
+			   is_short ? "Add" : "Remove", n, n == 1 ? unit->one : unit->many);
+}
+
+/* Models cannot count characters, so the target is given in words wherever spaces separate them.
+ * Unless most of the text has to go, the difference is given too, because otherwise weak models
+ * change too much and strong ones too little. */
 static void instruct(struct arena *a, const struct length *length, const struct job_spec *spec,
 		     struct str text, int64_t n, struct check_result *out)
 {
-	const bool is_short = n < length->min;
-	const struct str field = out->check->field;
+	enum { INSTRUCTION_BYTES_MAX = 300 };
+	const bool is_short = n < length->min, japanese = spec->language == LANG_JA;
+	const char *field = out->check->field.p;
 	const struct unit *unit = length->unit;
-	int64_t target = target_length(length, is_short);
+	long long target = target_length(length, is_short);
+	struct buf said = BUF(INSTRUCTION_BYTES_MAX);
 
 	out->needs_data = is_short;
 	out->distance = (is_short ? length->min - n : n - length->max) *
 			(unit == &words ? WORD_CHARACTERS : 1);
 	if (unit == &graphemes && dictionary_work(text) == 0 && text_words(text) > 1) {
 		target = MAX(target * text_words(text) / n, 1);
+		n = text_words(text);
 		unit = &words;
 	}
-	if (spec->language == LANG_JA)
-		out->instruction = arena_printf(a, "%sを%lld%s程度に%sください。",
-						field.p ? field.p : "文章", (long long)target,
-						unit->japanese, is_short ? "増やして" : "縮めて");
+
+	const long long change = MAX(llabs(target - n), 1);
+
+	if (japanese)
+		buf_printf(&said, "%sを%lld%s程度に%sください。", field ? field : "文章", target,
+			   unit->japanese, is_short ? "増やして" : "縮めて");
 	else
-		out->instruction =
-			arena_printf(a, "%s the %s to about %lld %s.",
-				     is_short ? "Lengthen" : "Shorten", field.p ? field.p : "text",
-				     (long long)target, target == 1 ? unit->one : unit->many);
+		buf_printf(&said, "%s the %s to about %lld %s.", is_short ? "Lengthen" : "Shorten",
+			   field ? field : "text", target, target == 1 ? unit->one : unit->many);
+	if (is_short || change < target / 2)
+		put_change(&said, is_short, change, unit, japanese);
+	out->instruction = arena_take(a, &said);
 }
 
 static void run_length(struct arena *a, const void *args, const struct job_spec *spec,
