@@ -281,7 +281,7 @@ create table step (
 	latency_ms      bigint,
 	n_spans         int,                            -- sent to the refiner; 0: the whole draft
 	n_edits         int,                            -- applied from the refiner's response
-	-- Why edits were rejected: format, unchanged, shortened or check:NAME.
+	-- Why edits were rejected: format, unchanged, shortened, no_closer or check:NAME.
 	rejected        text,
 	response        personal_bytea compression lz4, -- the body as received
 	seal            bytea not null,

@@ -19,9 +19,9 @@ static const char *const introduction[N_LANGUAGES] = {
 
 /* Each sentence is split where the placeholders of the fields are listed. */
 static const char *const for_writer[N_LANGUAGES][2] = {
-	{"Write only the text that replaces ",
+	{"What you write replaces ",
 	 ". Do not repeat anything that the template already has, such as a signature."},
-	{"書くのは、", " に入る文章だけです。署名など、定型文にすでにある内容は"
+	{"書いた文章は、", " に入ります。署名など、定型文にすでにある内容は"
 		       "重ねて書かないでください。"},
 };
 
