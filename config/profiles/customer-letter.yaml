@@ -47,7 +47,7 @@ severity_threshold: 3
 stakes: normal                  # if high, even a draft that passes needs review
 # confidence_gate: 0.9          # confident low-stakes drafts that pass the checks skip the critic
 
-# stakes_rules:                 # raise the stakes based on a job's variables
+# stakes_rules:                 # raise the stakes based on a variable or a draft's field
 #   - {variable: segment, one_of: [churn-risk], stakes: high}
 
 # categories: [fact, tone]          # the kinds of issue that the critic looks for
@@ -57,7 +57,7 @@ stakes: normal                  # if high, even a draft that passes needs review
 # candidates: 2                     # the critic chooses the better of two first drafts
 # events: drafts                    # publish the first draft and its edits before the outcome
 # cite_sources: true                # issues must cite a source; requires critic-sources
-# tools:                            # external commands run on every draft
+# tools:                            # external commands, run once the hard checks pass
 #   - {name: sums, command: [/usr/bin/python3, "{tools}/arithmetic.py"]}
 
 # Maximum response length for each role, excluding reasoning tokens.
