@@ -65,7 +65,7 @@ struct check_result {
 
 	/* For the model that repairs a failed draft. */
 	struct str instruction; /* what to do, in the language of the job's prompts */
-	bool needs_data;	/* the repair adds content, so it needs the job's sources */
+	bool needs_data;	/* the repair adds content, so it needs the rules and sources */
 	int64_t distance;	/* 0 unless the type measures it; see check_distance() */
 };
 

@@ -27,7 +27,7 @@ struct answer {
 	const struct field *field; /* the profile's fields; it may have none */
 	int n_field;
 	int64_t confidence_permille; /* -1: the response has no number from 0 to 1 */
-	bool is_shortened;	     /* it began with ANSWER_SHORTENED and the nonce */
+	bool is_shortened;	     /* the response has ANSWER_SHORTENED and the nonce */
 };
 
 /* How a refiner confirms that it dropped most of the text on request; see loop/refinement.h. */

@@ -43,9 +43,9 @@ struct edit_span {
 /* One refinement of one draft. It lives in the history's arena. */
 struct refinement {
 	const struct draft *draft;
-	enum origin origin;    /* of the result; a repair uses this struct too (loop/repair.h) */
-	bool is_retry;	       /* a repair of the same draft was discarded */
-	bool may_break_checks; /* accept edits even if they fail a hard check that passed before */
+	enum origin origin;	/* of the result; a repair uses this struct too (loop/repair.h) */
+	struct defects defects; /* of the latest discarded repair of the draft */
+	bool may_break_checks;	/* accept edits even if they fail a hard check that passed before */
 	const struct issue *issue;
 	int n_issue;
 	bool whole;		/* the refiner returns the whole text, not edits */
@@ -72,6 +72,10 @@ struct defects refinement_apply(const struct history *, struct refinement *, con
  * words should be kept, because a short text may halve by rewording alone. @before must be checked.
  */
 bool refinement_drops_most(const struct draft *before, const struct draft *after);
+
+/* Returns the result of a hard check that @before passes and @after fails, or NULL. */
+const struct check_result *refinement_broken_check(const struct draft *before,
+						   const struct draft *after);
 
 /* Whether any issue is in someone's own words, so that it could be a request to shorten. */
 bool refinement_has_request(const struct refinement *);

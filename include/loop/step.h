@@ -155,7 +155,8 @@ struct call {
 	int candidate;	/* which first draft the generator writes, 0 or 1 */
 	bool is_repair; /* it counts toward max_repairs; the generator's is a fresh draft */
 	struct nonce nonce;
-	struct defects defects; /* of the last response; `kinds` is 0 unless the call is a repeat */
+	bool is_repeat;
+	struct defects defects; /* of the response that is repeated, or of a discarded repair */
 
 	/* Output cap; see loop/cap.h. */
 	int64_t max_output_tokens;

@@ -62,8 +62,8 @@
 	  "each issue was fixed, but the critic kept finding just as many new minor ones", \
 	  "指摘はすべて修正されましたが、批評者が小さな新しい指摘を減らすことなく出し続けています") \
 	X(no_progress, escalated, \
-	  "the refiner twice changed nothing or broke a hard check", \
-	  "推敲者の修正が二度とも、無変更または必須チェック違反でした") \
+	  "the refiner twice changed nothing, broke a hard check or dropped most of the text", \
+	  "推敲者の修正が二度とも、無変更、必須チェック違反、または本文の大半の欠落でした") \
 	X(loop_detected, escalated, \
 	  "the refinement reproduced an earlier draft", \
 	  "修正後の草稿が以前の草稿と同一です") \

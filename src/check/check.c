@@ -272,7 +272,7 @@ int64_t check_distance(const struct check_result *failed, const struct job_spec 
 
 	const int n_span = check_spans(failed, spec, text, part, work, span);
 
-	return WORD_CHARACTERS * (n_span > 0 ? n_span : 1);
+	return PASSAGE_CHARACTERS * (n_span > 0 ? n_span : 1);
 }
 
 void check_put(const struct check_result *r, bool with_detail, struct json_out *o)

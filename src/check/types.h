@@ -82,7 +82,8 @@ void result_for_reader(struct check_result *, const char *english, const char *j
 void result_instruct(struct arena *scratch, struct check_result *, const struct job_spec *,
 		     const char *english, const char *japanese, const char *subject);
 
-enum { WORD_CHARACTERS = 6 }; /* the distance of one word, with its space */
+/* Distances. A wrong or missing passage outweighs the few characters that fixing it may add. */
+enum { WORD_CHARACTERS = 6, PASSAGE_CHARACTERS = 40 };
 
 /* Sets the first span that makes the result fail. check_spans() finds the others. */
 void result_set_span(struct check_result *, struct span);

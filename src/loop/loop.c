@@ -166,11 +166,10 @@ static void skip_or_give_up(struct loop *loop, const struct call *call, enum sto
 static void repeat_call(struct loop *loop, const struct call *call, struct defects defects,
 			enum stop_reason reason)
 {
-	const bool was_repeat = call->defects.kinds != 0;
-
-	if (!was_repeat) {
+	if (!call->is_repeat) {
 		struct call again = *call;
 
+		again.is_repeat = true;
 		again.defects = defects;
 		reason = try_call(loop, again);
 	}
@@ -252,7 +251,8 @@ static bool may_repair(const struct history *history)
 	       history->n_repairs < history->job->limits.max_repairs;
 }
 
-/* Each repair that is kept is closer to passing, so @draft is the closest one. */
+/* Each repair that is kept is closer to passing, so @draft is the closest one. It is escalated even
+ * if an earlier draft passed its checks, because only @draft has the critic's issues fixed. */
 static void repair(struct loop *loop, const struct draft *draft)
 {
 	struct history *history = &loop->history;
@@ -366,7 +366,7 @@ static void on_critique(struct loop *loop, const struct call *call)
 
 	if (!passes && n_issue == 0) {
 		/* A rejection with nothing to fix. Only the repeat counts as an iteration. */
-		if (call->defects.kinds)
+		if (call->is_repeat)
 			history->n_iterations++;
 		repeat_call(loop, call, DEFECT(DEFECT_UNACTIONABLE), STOP_unactionable);
 		return;

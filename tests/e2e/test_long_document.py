@@ -128,6 +128,15 @@ def test_a_request_to_shorten_is_followed(run):
                draft=DOCUMENT, issues=["Cut this to one sentence."]) == ("passed no_issues", short)
 
 
+def test_a_check_that_fails_in_more_places_than_it_reports_is_repaired(run):
+    def reword(prompt):
+        return {"edits": [{"span": int(n), "text": "It is good."} for n in re.findall(r"span (\d+) is wrong", prompt)]}
+
+    checks = [{"name": "praise", "type": "forbidden", "terms": ["great"]}]
+    assert run(reword, reword, critic(), draft=" ".join(["It is great."] * 64), checks=checks) == (
+        "passed no_issues", " ".join(["It is good."] * 64))
+
+
 def test_a_failed_length_check_asks_to_shorten(run):
     short = "\n\n".join(PARAGRAPH.format(n=n) for n in range(4))
     checks = [{"name": "brief", "type": "words", "max": 300, "hard": False, "severity": 4}]

@@ -198,7 +198,7 @@ static void check_step(struct fuzz *f, const struct profile *p, const struct loo
 	}
 	if (out->draft &&
 	    (out->draft->origin == ORIGIN_repaired || out->draft->origin == ORIGIN_regenerated))
-		FUZZ_TRUE(f, repair_distance(h, out->draft) <
+		FUZZ_TRUE(f, repair_distance(h, out->draft) <=
 				     repair_distance(h, &h->draft[out->draft->from]));
 	if (out->call && out->call->role == ROLE_CRITIC)
 		FUZZ_TRUE(f, h->draft[out->call->draft_no].n_hard_failed == 0);

@@ -20,7 +20,7 @@
 	"Vielen Dank für Ihre Nachricht. Wir haben die Rechnung noch einmal geprüft und schicken " \
 	"Ihnen in den nächsten Tagen eine neue, auf der auch die richtige Anschrift steht."
 
-enum { WORD = 6, WHOLE_TEXT = 10000 }; /* distances */
+enum { WORD = 6, PASSAGE = 40, WHOLE_TEXT = 10000 }; /* distances */
 
 static struct job_spec spec_in(enum language language)
 {
@@ -90,22 +90,23 @@ static void a_failure_has_an_instruction_and_a_distance(void **state)
 		 10, true},
 
 		{TYPE("must_include", VALUES), "green", LANG_EN,
-		 "Mention \"red\", \"blue\" in the text.", 2 * WORD, false},
+		 "Mention \"red\", \"blue\" in the text.", 2 * PASSAGE, true},
 		{TYPE("must_include", VALUES IN_BODY), "red", LANG_EN,
-		 "Mention \"blue\" in the body.", WORD, false},
+		 "Mention \"blue\" in the body.", PASSAGE, true},
 		{TYPE("must_include", ", \"variables\": [\"name\"]"), "お客様", LANG_JA,
-		 "文章に \"山田花子\" を入れてください。", WORD, false},
+		 "文章に \"山田花子\" を入れてください。", PASSAGE, true},
 
 		/* Each occurrence counts. */
 		{TYPE("forbidden", TERMS), "red, blue, red", LANG_EN,
-		 "Reword without \"red\", \"blue\".", 3 * WORD, false},
+		 "Reword without \"red\", \"blue\".", 3 * PASSAGE, false},
 		{TYPE("forbidden", TERMS), "red", LANG_JA, "\"red\" を使わずに言い換えてください。",
-		 WORD, false},
+		 PASSAGE, false},
 		{TYPE("no_placeholders", ""), "{{a}} and {{b}}", LANG_EN,
 		 "Delete \"{{a}}\", \"{{b}}\", or write the real value if it is provided.",
-		 2 * WORD, false},
+		 2 * PASSAGE, false},
 		{TYPE("no_placeholders", ""), "{{a}}", LANG_JA,
-		 "\"{{a}}\" を削除するか、与えられた実際の値に置き換えてください。", WORD, false},
+		 "\"{{a}}\" を削除するか、与えられた実際の値に置き換えてください。", PASSAGE,
+		 false},
 
 		{TYPE("language", ""), GERMAN, LANG_EN, "Translate the text into English.",
 		 WHOLE_TEXT, false},

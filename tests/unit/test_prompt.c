@@ -164,7 +164,7 @@ static void a_repair_is_brief_unless_it_adds_content(void **state)
 		bool adds_content;
 	} cases[] = {
 		{"Bo|We guarantee it.", false},
-		{"Hi|You can cancel.", false}, /* the instruction has the missing name */
+		{"Hi|You can cancel.", true}, /* the missing name must fit the other rules */
 		{"Bo|Cancel.", true},
 		{"Bo|We guarantee.", true}, /* one of the two failed checks is enough */
 	};

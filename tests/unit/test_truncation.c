@@ -39,15 +39,13 @@ static void the_most_efficient_count_is_no_alarm(void **state)
 	static const struct {
 		const char *unit;
 		int n_tokens;
-	} cases
-		[] =
-			{
-				{" internationalization", 1},
-				{" a b c d", 2}, /* by a gateway that divides the length by four */
-				{"ありがとうございました。", 3},
-				{" सरकार", 1},
-				{" информация", 1},
-			};
+	} cases[] = {
+		{" internationalization", 1},
+		{" a b c d", 2}, /* by a gateway that divides the length by four */
+		{"昨年はご利用ありがとうございました。", 6},
+		{" सरकार", 1},
+		{" информация", 1},
+	};
 
 	for (size_t i = 0; i < COUNT(cases); i++)
 		if (is_truncated(cases[i].unit, cases[i].n_tokens * N_REPEATS))

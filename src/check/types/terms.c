@@ -270,7 +270,7 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 		if (!lacks(&s, terms->folded.text[i], is_whole_number))
 			continue;
 		is_certain = true;
-		out->distance += WORD_CHARACTERS;
+		out->distance += PASSAGE_CHARACTERS;
 		quote_term(&missing, terms->term.text[i], missing.n ? ", " : "missing: ");
 	}
 	for (int i = 0; i < terms->variable.n; i++) {
@@ -285,7 +285,7 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 			is_certain |= found == NOT_MENTIONED;
 			if (found == MENTIONED)
 				continue;
-			out->distance += WORD_CHARACTERS;
+			out->distance += PASSAGE_CHARACTERS;
 			quote_term(&missing, v->value, missing.n ? ", " : "missing: ");
 		}
 		if (!is_given && out->status != CHECK_FAILED)
@@ -531,6 +531,7 @@ const struct check_type check_terms_types[] = {
 	{"must_include", 0, run_must_include, phrase_must_include, .arg = must_include_rows,
 	 DEFAULTS(struct terms, .term = {0}), .settle = settle_must_include, .quotes_job = true,
 	 .wanted = wanted_value, .variable = variable_name, .requires_variables = true,
+	 .needs_data = true,
 	 .about = "Requires every value to appear, ignoring case and character width, and "
 		  "not inside a word (Pro, product). A number, amount, date or time may be "
 		  "written in any usual way. For a `name`, one of its words is enough, also "

@@ -22,7 +22,7 @@ static const char *const for_writer[N_LANGUAGES][2] = {
 	{"What you write replaces ",
 	 ". Do not repeat anything that the template already has, such as a signature."},
 	{"書いた文章は、", " に入ります。署名など、定型文にすでにある内容は"
-		       "重ねて書かないでください。"},
+			   "重ねて書かないでください。"},
 };
 
 static const char *const for_critic[N_LANGUAGES][2] = {

@@ -15,7 +15,7 @@ enum {
 	/* A lower count is no context window, but a placeholder or only the uncached tokens. */
 	CONTEXT_TOKENS_MIN = 256,
 	BYTES_PER_TOKEN = 5,	/* some gateways do not count, but divide the length by four */
-	UNSPACED_PER_TOKEN = 4, /* characters; tokenizers average one to three */
+	UNSPACED_PER_TOKEN = 3, /* characters; tokenizers average one to about three */
 	MARGIN_PERCENT = 10,
 };
 

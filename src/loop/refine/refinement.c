@@ -475,9 +475,8 @@ static bool has_blank_part(const struct draft *draft)
 	return false;
 }
 
-/* Returns the result of a hard check that @before passes and @after fails, or NULL. */
-static const struct check_result *broken_check(const struct draft *before,
-					       const struct draft *after)
+const struct check_result *refinement_broken_check(const struct draft *before,
+						   const struct draft *after)
 {
 	for (int i = 0; i < after->n_result; i++)
 		if (check_is_hard(&after->result[i]) && after->result[i].status == CHECK_FAILED &&
@@ -570,7 +569,7 @@ struct defects refinement_apply(const struct history *history, struct refinement
 	}
 
 	history_check_draft(history, next);
-	const struct check_result *broken = broken_check(refinement->draft, next);
+	const struct check_result *broken = refinement_broken_check(refinement->draft, next);
 	if (broken && !refinement->may_break_checks) {
 		out->rejected =
 			arena_printf(history->arena, "check:%.*s", STR_ARG(broken->check->name));

@@ -49,7 +49,8 @@ struct refinement *repair_plan(const struct history *history, const struct draft
 	struct refinement *repair = refinement_plan(history, draft->no, issue, n);
 
 	repair->origin = is_fresh ? ORIGIN_regenerated : ORIGIN_repaired;
-	repair->is_retry = was_discarded;
+	if (was_discarded)
+		repair->defects = history->refinement->defects;
 	repair->may_break_checks = true;
 	return repair;
 }
@@ -62,8 +63,7 @@ struct call repair_call(const struct refinement *repair)
 			     .want = repair->whole ? WANT_DRAFT : WANT_EDITS,
 			     .draft_no = repair->draft->no,
 			     .is_repair = true,
-			     .defects = repair->is_retry ? DEFECT(DEFECT_NO_CLOSER)
-							 : (struct defects){0}};
+			     .defects = repair->defects};
 }
 
 bool repair_needs_data(const struct refinement *repair)
@@ -74,18 +74,33 @@ bool repair_needs_data(const struct refinement *repair)
 	return false;
 }
 
+/* A check reports only so many spans, so the distance does not show that a full set was fixed. */
+static bool is_closer(const struct history *history, const struct refinement *repair, int n_edits)
+{
+	const int64_t gain =
+		repair_distance(history, repair->draft) - repair_distance(history, repair->result);
+
+	return gain > 0 || (gain == 0 && n_edits >= CHECK_SPANS_MAX);
+}
+
 const struct draft *repair_apply(const struct history *history, struct refinement *repair,
 				 const struct call *call, struct str response,
 				 struct refinement_result *out)
 {
 	/* Spans that stay open need no repeated call, because the checks find them again. */
-	(void)refinement_apply(history, repair, call, response, out);
+	repair->defects = refinement_apply(history, repair, call, response, out);
 	if (!repair->result)
 		return NULL;
-	if (repair_distance(history, repair->result) < repair_distance(history, repair->draft)) {
+	if (is_closer(history, repair, out->n_edits)) {
 		out->rejected = str_c(NULL);
 		return repair->result;
 	}
+
+	const struct check_result *broken = refinement_broken_check(repair->draft, repair->result);
+
+	repair->defects = DEFECT(broken ? DEFECT_CHECK : DEFECT_NO_CLOSER);
+	if (broken)
+		repair->defects.detail[DEFECT_CHECK] = broken->instruction;
 	out->rejected = STR_OF("no_closer");
 	out->n_edits = 0;
 	return NULL;

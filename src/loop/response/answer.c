@@ -262,7 +262,7 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 		.history = history, .call = call, .a = history->arena, .nonce = call->nonce.text};
 	struct str text[FIELDS_MAX] = {{NULL, 0}}, rest = body;
 	const struct str shortened = arena_printf(r.a, ANSWER_SHORTENED "%s", r.nonce);
-	bool is_whole = true, is_shortened = false;
+	bool is_whole = true;
 	int n;
 	const struct str *part = format_parts(history->profile, &n);
 
@@ -274,10 +274,8 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 			(void)json_get_str(object, part[i].p, &text[i]);
 		if (uses_delimiters && !text[i].p)
 			text[i] = take_fenced(&r, &rest);
-		if (str_starts(str_trim(text[i]), shortened.p)) {
+		if (str_starts(str_trim(text[i]), shortened.p))
 			text[i] = str_trim(str_sub(str_trim(text[i]), shortened.n, text[i].n));
-			is_shortened = true;
-		}
 		text[i] = clean_text(&r, text[i]);
 		is_whole = is_whole && text_trim(text[i]).n > 0;
 	}
@@ -286,7 +284,7 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 		is_whole = false;
 	if (is_whole) {
 		answer_join(history->arena, history->profile, text, out);
-		out->is_shortened = is_shortened;
+		out->is_shortened = str_has(reasoning_cut(response), shortened.p);
 	}
 	if (is_whole && format_has_confidence(history->profile, call->role))
 		out->confidence_permille = uses_delimiters
