@@ -14,7 +14,7 @@
 
 #include <poll.h>
 
-enum { POLL_MS = 500, STALL_MS = 10000 };
+enum { POLL_MS = 500, STALL_MS = 10000, LONG_STALL_MS = 60000 };
 enum { QUERY_ITEMS = 2000, PARAM_BYTES_MAX = 8 << 20 }; /* items and bytes of one parameter */
 
 static bool is_awaited(const struct item *item)
@@ -392,7 +392,7 @@ void submit_wait(struct submit *s)
 	const int64_t timeout_ms = s->config->timeout_ms;
 	const int64_t until_mono_ms = timeout_ms ? clock_mono_ms() + timeout_ms : INT64_MAX;
 	struct submit_counts *counts = s->counts;
-	int64_t quiet_since_mono_ms = clock_mono_ms(), n_awaited = 0;
+	int64_t quiet_since_mono_ms = clock_mono_ms(), stall_ms = STALL_MS, n_awaited = 0;
 	struct err err;
 
 	for (const struct item *item = s->first; item; item = item->next)
@@ -402,7 +402,7 @@ void submit_wait(struct submit *s)
 	for (;;) {
 		const int64_t n_open_before = counts->n_open;
 		const bool is_stalled =
-			clock_mono_ms() - quiet_since_mono_ms >= speedup_ms(STALL_MS);
+			clock_mono_ms() - quiet_since_mono_ms >= speedup_ms(stall_ms);
 		enum status status = submit_connect(s, &err) ? ST_OK : ST_DOWN;
 
 		if (status != ST_OK && is_stalled)
@@ -417,6 +417,10 @@ void submit_wait(struct submit *s)
 			counts->is_paused = is_all_paused(s, is_stalled);
 		if (has_moved || is_stalled)
 			quiet_since_mono_ms = clock_mono_ms();
+		if (has_moved)
+			stall_ms = STALL_MS;
+		else if (is_stalled && stall_ms < LONG_STALL_MS)
+			stall_ms *= 2; /* so that a long wait does not flood the log */
 		if (counts->n_open == 0 && s->last_progress[0])
 			s->progress_mono_ms = INT32_MIN; /* always show the final count */
 		submit_progress(s, n_ended, n_awaited, "%lld of %lld jobs finished",
