@@ -43,7 +43,8 @@ struct edit_span {
 /* One refinement of one draft. It lives in the history's arena. */
 struct refinement {
 	const struct draft *draft;
-	enum origin origin;	/* of the result; a repair uses this struct too (loop/repair.h) */
+	enum origin
+		origin; /* of the result; a repair uses this struct too (loop/refine/repair.h) */
 	struct defects defects; /* of the latest discarded repair of the draft */
 	bool may_break_checks;	/* accept edits even if they fail a hard check that passed before */
 	const struct issue *issue;

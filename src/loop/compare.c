@@ -4,7 +4,7 @@
  */
 #include "loop/compare.h"
 
-#include "loop/repair.h"
+#include "loop/refine/repair.h"
 #include "loop/unwrap.h"
 
 /* The values of choice.reason. */

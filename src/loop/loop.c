@@ -37,7 +37,7 @@
 #include "loop/compare.h"
 #include "loop/job/given.h"
 #include "loop/prompt.h"
-#include "loop/repair.h"
+#include "loop/refine/repair.h"
 #include "loop/stakes.h"
 #include "stuck.h"
 

@@ -7,7 +7,7 @@
 
 #include "loop/event.h"
 #include "loop/loop.h"
-#include "loop/repair.h"
+#include "loop/refine/repair.h"
 
 enum { PROFILES = 6, SOFT_PROFILE = 2 };
 

@@ -6,7 +6,7 @@
 #include "../lib/loop_case.h"
 
 #include "loop/prompt.h"
-#include "loop/repair.h"
+#include "loop/refine/repair.h"
 
 enum { CALL_NO = 3, ITEMS_MAX = 3 };
 enum { N_TEMPLATES = N_LANGUAGES * (N_ROLES + 1) }; /* one for each role, and one for repairs */

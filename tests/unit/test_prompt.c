@@ -3,7 +3,7 @@
  * texts. After you change a template, run this with GOLDEN=write and review the diff.
  */
 #include "loop/prompt.h"
-#include "loop/repair.h"
+#include "loop/refine/repair.h"
 
 #include "../lib/loop_case.h"
 #include "history_fixture.h"

@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "config/profiles.h"
 #include "loop/prompt.h"
-#include "loop/repair.h"
+#include "loop/refine/repair.h"
 
 #include "../lib/loop_case.h"
 #include "history_fixture.h"

@@ -9,7 +9,7 @@
 
 #include "figure_lists.h"
 #include "loop/anchor.h"
-#include "loop/repair.h"
+#include "loop/refine/repair.h"
 
 #include <inttypes.h>
 

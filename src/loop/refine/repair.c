@@ -1,7 +1,7 @@
 /*
  * loop/refine/repair.c - plans the repair of failed hard checks, and decides whether to keep it.
  */
-#include "loop/repair.h"
+#include "loop/refine/repair.h"
 
 static bool fails_hard(const struct check_result *result)
 {

@@ -1,12 +1,12 @@
 /*
- * loop/repair.h - repairs a draft that fails a hard check, before a tool or the critic sees it.
+ * loop/refine/repair.h - repairs a draft that fails a hard check, before anything else reads it.
  *
  * A repair is a refinement (loop/refinement.h) whose issues are the failed hard checks. It has its
  * own short prompt, and its result is kept only if it is closer to passing. After a discarded
  * repair, the next one is a fresh draft, as long as nothing in the draft has to be preserved.
  */
-#ifndef LOOP_REPAIR_H
-#define LOOP_REPAIR_H
+#ifndef LOOP_REFINE_REPAIR_H
+#define LOOP_REFINE_REPAIR_H
 
 #include "loop/refinement.h"
 
