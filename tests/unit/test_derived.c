@@ -104,7 +104,7 @@ static void the_cap_message_names_the_share_of_the_figures(void **state)
 	charge_ahead(&history, 0, &call);
 	assert_int_equal(call.max_output_tokens, 740);
 	assert_string_equal(
-		cap_name(&history, STOP_truncated, &call, NULL).p,
+		cap_name(&history, STOP_truncated, &call, &(struct loop_input){0}).p,
 		"max_output_tokens.critic (profile letter: 500, plus 240 for derived figures)");
 }
 

@@ -162,8 +162,8 @@ static void every_role_sees_the_unfilled_template(void **state)
 		enum want want;
 		const char *sentence[N_LANGUAGES];
 	} calls[] = {
-		{ROLE_GENERATOR, WANT_DRAFT, {"Write only the text", "書くのは"}},
-		{ROLE_REFINER, WANT_EDITS, {"Write only the text", "書くのは"}},
+		{ROLE_GENERATOR, WANT_DRAFT, {"What you write", "書いた文章は"}},
+		{ROLE_REFINER, WANT_EDITS, {"What you write", "書いた文章は"}},
 		{ROLE_CRITIC, WANT_CRITIQUE, {"Judge only the draft", "草稿だけを評価"}},
 	};
 
