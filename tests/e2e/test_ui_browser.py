@@ -324,7 +324,8 @@ def test_the_injection_corpus_runs_no_script(stack, ui, sit):
     texts = [f"{markup}\n{whole[at:at + 9000]}." for at in range(0, len(whole), 9000)]
     numbers = run_jobs(stack, markup, *(
         email(draft={"subject": markup, "body": text}, task=text, constraints=[markup],
-             sources=[{"id": "S1", "text": text}], variables={"note": markup})
+             sources=[{"id": "S1", "text": text}], variables={"note": markup},
+             limits={"max_repairs": 0})
         for text in texts))
     tab = sit("/", markup)
     tab.call("Page.setBypassCSP", enabled=True)  # escaping must hold by itself

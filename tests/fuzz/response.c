@@ -110,16 +110,32 @@ static bool is_closing(struct str after)
 	return true;
 }
 
-/* Whether the text before the object makes it a quotation or an item of a list. */
-static bool is_quoted(struct str before)
+/* Only a failing verdict may be followed by text, which must not name another one. */
+static bool is_harmless_remark(const struct json *critique, struct str after)
+{
+	struct arena *a = arena_new();
+	const struct str lower = text_lower(a, after);
+	const bool is_harmless = str_is(json_str(json_get(critique, "verdict")), "fail") &&
+				 !str_has(lower, "verdict") && !str_has(lower, "pass");
+
+	arena_free(a);
+	return is_harmless;
+}
+
+/* Whether the text around the object makes it a quotation or an item of a list. */
+static bool is_quoted(struct str before, struct str after)
 {
 	static const char *const left[] = {"[", "\"", "'", "“", "‘", "「", "『"};
+	static const char *const right[] = {"]", ",", "\"", "'", "”", "’", "」", "』"};
 	static const char *const key[] = {"\":", "':", "”:", "’:"};
 	bool quoted = false;
 
 	before = text_trim(before);
+	after = text_trim(after);
 	for (int i = 0; i < 7; i++)
 		quoted |= ends(before, left[i]);
+	for (int i = 0; i < 8; i++)
+		quoted |= str_starts(after, right[i]);
 	for (int i = 0; i < 4; i++)
 		quoted |= ends(before, key[i]);
 	return quoted;
@@ -143,8 +159,9 @@ static bool critique_fits(struct str response, int64_t score_max)
 	if (!text_is_utf8(response) || (response.n && memchr(response.p, 0, response.n)) ||
 	    json_read(body, &doc, &err) != JSON_OK)
 		return false;
-	bool fits = !is_quoted(str_sub(response, 0, first)) &&
-		    is_closing(str_sub(response, end, response.n)) && fits_rules(doc, score_max);
+	const struct str after = str_sub(response, end, response.n);
+	bool fits = !is_quoted(str_sub(response, 0, first), after) && fits_rules(doc, score_max) &&
+		    (is_closing(after) || is_harmless_remark(doc, after));
 	const struct json *issues = json_get(doc, "issues");
 	for (size_t i = 0; fits && i < json_size(issues); i++)
 		fits = issue_fits(json_item(issues, i));
