@@ -67,13 +67,6 @@ bool refinement_shares_spans(const struct issue *, const struct issue *);
 struct defects refinement_apply(const struct history *, struct refinement *, const struct call *,
 				struct str response, struct refinement_result *out);
 
-/*
- * Whether the rewrite @after has less than half of the words that it should keep. Those are the
- * words of @before, less what its failed length checks ask to cut. Always false if fewer than 100
- * words should be kept, because a short text may halve by rewording alone. @before must be checked.
- */
-bool refinement_drops_most(const struct draft *before, const struct draft *after);
-
 /* Returns the result of a hard check that @before passes and @after fails, or NULL. */
 const struct check_result *refinement_broken_check(const struct draft *before,
 						   const struct draft *after);

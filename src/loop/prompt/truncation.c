@@ -19,12 +19,6 @@ enum {
 	MARGIN_PERCENT = 10,
 };
 
-/* Thai, Lao, and the scripts from the CJK blocks on, which have no spaces between words. */
-static bool is_unspaced(int32_t c)
-{
-	return (c >= 0x0E00 && c < 0x0F00) || c >= 0x2E80;
-}
-
 /* Tokenizers split at spaces and ASCII punctuation before they merge, so a word is at least one
  * token, however often it recurs. Runs of symbols or of one character can be almost free. */
 static int64_t tokens_at_least(struct str text)
@@ -37,7 +31,7 @@ static int64_t tokens_at_least(struct str text)
 		c = text_next(text, &at);
 		if (c >= 0x80 || c == '\'' || (c >= 0 && isalnum(c))) {
 			is_word = true;
-			n_unspaced += is_unspaced(c) && c != before;
+			n_unspaced += text_is_word(c) && !text_is_spaced(c) && c != before;
 		} else if (is_word) {
 			n_tokens += MAX(1, n_unspaced / UNSPACED_PER_TOKEN);
 			n_unspaced = 0;

@@ -497,7 +497,12 @@ static int64_t cut_permille(const struct draft *draft, int i)
 	return cut;
 }
 
-bool refinement_drops_most(const struct draft *before, const struct draft *after)
+/*
+ * Whether the rewrite @after has less than half of the words that it should keep. Those are the
+ * words of @before, less what its failed length checks ask to cut. Always false if fewer than 100
+ * words should be kept, because a short text may halve by rewording alone. @before must be checked.
+ */
+static bool drops_most(const struct draft *before, const struct draft *after)
 {
 	int64_t to_keep = 0;
 
@@ -563,7 +568,7 @@ struct defects refinement_apply(const struct history *history, struct refinement
 	const bool is_requested = whole.is_shortened && refinement_has_request(refinement);
 	const bool is_rewrite = refinement->whole && refinement->origin != ORIGIN_regenerated;
 
-	if (is_rewrite && !is_requested && refinement_drops_most(refinement->draft, next)) {
+	if (is_rewrite && !is_requested && drops_most(refinement->draft, next)) {
 		out->rejected = STR_OF("shortened");
 		return DEFECT(DEFECT_SHORTENED);
 	}
