@@ -6,55 +6,14 @@
 
 #include "base/os/log.h"
 #include "db/migrate.h"
+#include "db/startup.h"
 #include "kafka/producer.h"
 #include "kafka/topics.h"
-#include "loop/row.h"
 #include "worker/sandbox/sandbox.h"
 
-enum { BROKER_TIMEOUT_MS = 5000, TABLE_NAMES_BYTES_MAX = 1000 };
+enum { BROKER_TIMEOUT_MS = 5000 };
 
 /* ---- the database ---- */
-
-/* $1 lists the audit trail's tables. Returns the user, the tables on which the user lacks a
- * privilege, and those on which the user has too many. */
-static const char privileges_sql[] =
-	"select current_user,"
-	" string_agg(t, ', ') filter (where not (has_table_privilege(q, 'SELECT')"
-	"  and has_table_privilege(q, 'INSERT'))),"
-	" string_agg(t, ', ') filter (where has_table_privilege(q, 'UPDATE, DELETE, TRUNCATE'))"
-	" from unnest(string_to_array($1, ' ')) t, lateral (values ('draftmill.' || t)) v (q)";
-
-static enum status check_privileges(struct pg *pg, struct err *err)
-{
-	static const struct table *const trail[] = {
-		&job_table,   &step_table,    &attempt_table, &draft_table, &critique_table,
-		&issue_table, &outcome_table, &outbox_table,  &sent_table,  &dead_letter_table,
-	};
-	struct buf names = BUF(TABLE_NAMES_BYTES_MAX);
-	struct pg_rows *rows;
-
-	for (size_t i = 0; i < sizeof(trail) / sizeof(*trail); i++)
-		buf_printf(&names, "%s%s", i ? " " : "", trail[i]->name);
-	enum status status = pg_query(pg, privileges_sql, (const char *const[]){buf_view(&names).p},
-				      1, &rows, err);
-	buf_release(&names);
-	if (status != ST_OK)
-		return status;
-	struct str user = pg_text(rows, 0, 0), missing = pg_text(rows, 0, 1),
-		   excess = pg_text(rows, 0, 2);
-	if (missing.p)
-		status = err_set(
-			err, ST_INVALID,
-			"user %.*s lacks SELECT or INSERT on %.*s; connect as draftmill_worker",
-			STR_ARG(user), STR_ARG(missing));
-	else if (excess.p)
-		status = err_set(err, ST_INVALID,
-				 "user %.*s can modify the audit trail (%.*s); "
-				 "connect as draftmill_worker",
-				 STR_ARG(user), STR_ARG(excess));
-	pg_rows_free(rows);
-	return status;
-}
 
 void preflight_database(const struct settings *settings, struct diagnostics *errors)
 {
@@ -66,7 +25,7 @@ void preflight_database(const struct settings *settings, struct diagnostics *err
 	else if (pg_refuse_pooler(pg, &err) != ST_OK)
 		diagnostics_add(errors, "database.conninfo", "%s", err.text);
 	else if (migrate_check(pg, &program_schema, &err) != ST_OK ||
-		 check_privileges(pg, &err) != ST_OK)
+		 startup_check_privileges(pg, &err) != ST_OK)
 		diagnostics_add(errors, "database", "%s", err.text);
 	pg_free(pg);
 }

@@ -2,9 +2,6 @@
  * worker/reviews.h - the worker's part in a review. It stores the decisions from the decisions
  * topic, settles them when their undo window has passed, and creates the events of each finished
  * review.
- *
- * It has its own database connection, so a reviewer's open transaction delays no job and no
- * heartbeat.
  */
 #ifndef WORKER_REVIEWS_H
 #define WORKER_REVIEWS_H
@@ -17,7 +14,6 @@ struct reviews;
 
 /* The struct is copied. What it points to must outlive the reviews. */
 struct reviews_config {
-	struct reactor *reactor;
 	const struct settings *settings;
 	struct profiles *profiles;
 	struct fleet *fleet;

@@ -700,8 +700,7 @@ static enum status open_all(struct worker *w, struct err *err)
 	if (s != ST_OK)
 		return s;
 	open_fleet(w);
-	w->reviews = reviews_new(&(struct reviews_config){.reactor = w->reactor,
-							  .settings = w->settings,
+	w->reviews = reviews_new(&(struct reviews_config){.settings = w->settings,
 							  .profiles = w->profiles,
 							  .fleet = w->fleet,
 							  .runs = w->runs,

@@ -19,6 +19,11 @@
 enum { BEAT_MS_MAX = 1000, DAY_MS = 24 * 3600 * 1000, ORPHANS_MAX = 10000 };
 enum { UNAVAILABLE_MODELS_BYTES_MAX = 1 << 20 };
 
+void fleet_queue(struct fleet *f, struct op *op)
+{
+	runner_add(&f->control, op);
+}
+
 /* ---- numbers ---- */
 
 static void draw_finish(struct fleet *f, struct op *op)
@@ -202,7 +207,7 @@ static void on_tick(void *owner)
 		fleet_find_lost_rows(f);
 		fleet_count_parked(f);
 	}
-	fleet_send(f);
+	runner_send(&f->control);
 }
 
 static void register_finish(struct fleet *f, struct op *op)
@@ -274,20 +279,25 @@ void fleet_fence(struct fleet *f, const char *why)
 	f->events.fenced(f->owner, why);
 }
 
+static void on_control_lost(struct fleet *f)
+{
+	f->last_heartbeat_mono_ms = 0;
+	fleet_find_lost_rows_soon(f);
+}
+
 struct fleet *fleet_open(struct reactor *reactor, const struct fleet_config *config,
 			 const struct fleet_events *events, void *owner)
 {
 	struct fleet *f = mem_new(struct fleet);
-	char name[64];
 	f->reactor = reactor;
 	f->events = *events;
 	f->owner = owner;
 	f->lease_timeout_ms = config->lease_timeout_ms;
 	f->n_alive = 1;
-	STAILQ_INIT(&f->queue);
-	snprintf(name, sizeof name, "draftmill-control/%.32s:%d", config->host, (int)getpid());
-	f->rollups = rollups_new(reactor, config->conninfo);
-	f->pg = pg_open(reactor, config->conninfo, name, &fleet_connection, f);
+	f->conninfo = mem_must(strdup(config->conninfo));
+	runner_init(&f->control, f, "control", on_control_lost);
+	runner_init(&f->reviews, f, "reviews", NULL);
+	runner_init(&f->rollups, f, "rollups", NULL);
 	int64_t beat_ms =
 		f->lease_timeout_ms / 3 < BEAT_MS_MAX ? f->lease_timeout_ms / 3 : BEAT_MS_MAX;
 	f->tick = timer_new(reactor, on_tick, f);
@@ -306,11 +316,12 @@ void fleet_free(struct fleet *f)
 {
 	if (!f)
 		return;
-	pg_free(f->pg);
-	rollups_free(f->rollups);
+	runner_release(&f->control);
+	runner_release(&f->reviews);
+	runner_release(&f->rollups);
+	free(f->conninfo);
 	timer_close(f->tick);
 	timer_close(f->leave_limit);
-	op_queue_release(&f->queue);
 	timer_close(f->batches.timer);
 	buf_release(&f->batches.ended);
 	take_release(&f->take);

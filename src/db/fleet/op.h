@@ -1,62 +1,12 @@
 /*
- * db/fleet/op.h - operations on the fleet's connection, and what the fleet's files share.
- *
- * An operation is one transaction. Every statement receives all of its parameters, and the results
- * are kept until the commit. An operation is retried if the connection breaks or the server reports
- * an error, so it must be idempotent.
+ * db/fleet/op.h - the state and the functions that the fleet's operations share.
  */
 #ifndef DB_FLEET_OP_H
 #define DB_FLEET_OP_H
 
-#include "db/fleet/fleet.h"
-#include "db/pg/row.h"
-#include "db/rollups.h"
-
-#include <sys/queue.h>
-
-enum { OP_STATEMENTS_MAX = 6, OP_PARAMS_MAX = 6 };
-
-struct op;
-
-struct op_statement {
-	const char *name; /* it is prepared under this name; NULL ends a list */
-	const char *sql;
-	const struct table *table; /* its columns replace the '@' in @sql; may be NULL */
-};
-
-struct op_kind {
-	const char *name; /* for the log */
-	struct op_statement statement[OP_STATEMENTS_MAX + 1];
-	void (*finish)(struct fleet *, struct op *); /* runs after the commit; may be NULL */
-	/* If the server rejects it, it is not retried, and `finish` runs without rows. */
-	bool once;
-};
-
-struct op {
-	STAILQ_ENTRY(op) link;
-	const struct op_kind *kind;
-	struct arena *arena; /* holds the operation and its parameters */
-	struct pg_param param[OP_PARAMS_MAX];
-	int n_param;
-	struct pg_rows *rows[OP_STATEMENTS_MAX]; /* the results, by statement */
-	int n_answer;
-	int64_t sent_mono_ms; /* 0: not sent yet */
-
-	/* For the operations that a caller waits for. */
-	reactor_fn *done;
-	drained_fn *drained;
-	void *owner;
-};
-
-/* Creates an operation. The extra arguments are its leading bigint parameters. */
-#define op_new(kind, ...)                                                                          \
-	op_of((kind), sizeof((int64_t[]){__VA_ARGS__}) / sizeof(int64_t), (int64_t[]){__VA_ARGS__})
-struct op *op_of(const struct op_kind *, size_t n, const int64_t *param);
-/* These two add the next parameter, and copy it. */
-void op_text(struct op *, struct str);
-void op_array(struct op *, const struct column *, const void *const *row, int n);
-
-STAILQ_HEAD(op_queue, op); /* in the order sent */
+#include "db/fleet/reviews.h"
+#include "db/startup.h"
+#include "runner.h"
 
 /* ---- fleet state, grouped by the file that owns it ---- */
 
@@ -95,11 +45,6 @@ struct take {
 	int64_t count_mono_ms; /* when to recount n_parked */
 };
 
-struct intake_offset {
-	struct str cluster, topic;
-	int64_t partition, next_offset;
-};
-
 struct crash_count {
 	struct str target;
 	int64_t n;
@@ -124,6 +69,16 @@ struct batch_watch {
 	bool is_reading, is_updating, has_canceled;
 };
 
+/* reviews.c */
+struct review_work {
+	const struct review_events *events;
+	void *owner;
+	struct review *locked; /* by the open transaction; in its arena */
+	int n_locked, n_due;
+	struct decision_result result;
+	int n_single_claims; /* after a failure, this many transactions claim one review each */
+};
+
 struct number_block {
 	int64_t next, end;
 };
@@ -133,9 +88,8 @@ struct fleet {
 	struct reactor *reactor;
 	struct fleet_events events;
 	void *owner;
-	struct pg *pg;
-	struct op_queue queue;
-	struct rollups *rollups;
+	char *conninfo;
+	struct runner control, reviews, rollups;
 	struct timer *tick;
 
 	int64_t worker_id; /* 0: not registered */
@@ -159,6 +113,8 @@ struct fleet {
 	struct take take;
 	struct ledger ledger;
 	struct batch_watch batches;
+	struct review_work review_work;
+	int64_t rollups_mono_ms; /* rollups.c: do not update them before this time */
 
 	/* end.c */
 	struct timer *leave_limit;
@@ -166,14 +122,9 @@ struct fleet {
 	void *left_owner;
 };
 
-/* ---- op.c ---- */
-extern const struct pg_events fleet_connection;
-void fleet_queue(struct fleet *, struct op *); /* takes ownership; sends it if connected */
-void fleet_send(struct fleet *);	       /* sends pending operations if connected */
-void op_queue_release(struct op_queue *);
-
 /* ---- fleet.c ---- */
-void fleet_get_ready(struct fleet *); /* calls `ready` once startup is complete */
+void fleet_queue(struct fleet *, struct op *); /* adds it to the control runner */
+void fleet_get_ready(struct fleet *);	       /* calls `ready` once startup is complete */
 void fleet_fence(struct fleet *, const char *why);
 
 /* ---- end.c ---- */
@@ -192,6 +143,10 @@ void take_release(struct take *);
 /* ---- batch.c ---- */
 /* Reports the ended jobs and wakes those of canceled batches, if there are any. */
 void fleet_update_batches(struct fleet *);
+
+/* ---- rollups.c ---- */
+/* Adds queued jobs to the rollups until few are left. Does nothing if it is already running. */
+void fleet_update_rollups(struct fleet *);
 
 /* ---- ledger.c ---- */
 void fleet_read_ledger(struct fleet *);

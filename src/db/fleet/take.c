@@ -267,7 +267,7 @@ static void count_finish(struct fleet *f, struct op *op)
 	f->take.n_parked = pg_int(op->rows[0], 0, 0);
 	f->take.count_mono_ms = clock_mono_ms() + COUNT_PARKED_MS;
 	if (pg_bool(op->rows[0], 0, 1))
-		rollups_catch_up(f->rollups);
+		fleet_update_rollups(f);
 }
 
 /* rollup_is_due() is included because it is needed at the same interval. */

@@ -1,0 +1,58 @@
+/*
+ * db/fleet/reviews.h - the two transactions that store a decision and settle due reviews.
+ *
+ * They use a separate connection, so a reviewer's open transaction delays no job and no heartbeat.
+ * Only one may run at a time. It starts over if the connection breaks, and it ends with `stored`,
+ * `settled` or `failed`. Callbacks borrow their arguments.
+ */
+#ifndef DB_FLEET_REVIEWS_H
+#define DB_FLEET_REVIEWS_H
+
+#include "db/fleet/fleet.h"
+#include "loop/decision.h"
+
+/* A review that the transaction has locked. */
+struct review {
+	struct job_row job;
+	struct decision_row decision;
+	struct review_ending ending;
+	struct str profile_json;
+	int64_t n_crash;
+	int64_t round_no; /* the next round's job number; ROW_NULL unless `revise` */
+
+	/* The owner sets the rest, and ending.output. */
+	struct decision_refusal refusal; /* with a reason, it revokes the decision */
+	const struct job_row *round_job; /* NULL: no round follows */
+	const struct key_row *round_key;
+	struct outbox_row event[REVIEW_EVENTS_MAX];
+	int n_event;
+};
+
+struct decision_result {
+	struct str reason, detail; /* why the decision was rejected; absent if it was not */
+	struct str redacted_value; /* replaces the message's value if its job is erased */
+};
+
+struct review_events {
+	/* These two run inside the transaction, and allocate in @a. The first may refuse an edit
+	 * that was just stored. The second fills in how a due review ends. */
+	void (*check_edit)(void *owner, struct arena *a, struct review *);
+	void (*settle)(void *owner, struct arena *a, struct review *);
+
+	void (*stored)(void *owner, const struct decision_result *);
+	void (*settled)(void *owner, const struct review *, int n, bool may_be_more);
+	void (*failed)(void *owner); /* it was rolled back, and may succeed later */
+};
+
+/* Call it once, before the functions below. @events must outlive the fleet. */
+void fleet_watch_reviews(struct fleet *, const struct review_events *events, void *owner);
+/* Stores a message of the decisions topic. @json is copied. */
+void fleet_store_decision(struct fleet *, struct str json);
+/* Settles some of the reviews that are due, and queues their events for this worker. */
+void fleet_settle_reviews(struct fleet *);
+/* Rolls back the transaction, if there is one. No callback follows. */
+void fleet_abandon_reviews(struct fleet *);
+/* If false, a transaction waits for the connection, and nothing is locked. */
+bool fleet_reviews_are_connected(const struct fleet *);
+
+#endif

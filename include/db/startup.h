@@ -1,0 +1,27 @@
+/*
+ * db/startup.h - what a worker asks the database before its event loop starts. The functions block,
+ * and fail like pg_query().
+ */
+#ifndef DB_STARTUP_H
+#define DB_STARTUP_H
+
+#include "db/pg/pg.h"
+
+/* ST_INVALID: the user cannot read and append to the audit trail, or can modify it. */
+enum status startup_check_privileges(struct pg *, struct err *err) MUST_CHECK;
+
+/* All records of the partition below @next_offset are settled. */
+struct intake_offset {
+	struct str cluster, topic;
+	int64_t partition, next_offset;
+};
+
+/* Lists the intake offsets of a Kafka cluster, allocated in @a. */
+enum status startup_read_offsets(struct pg *, const char *cluster, struct arena *a,
+				 struct intake_offset **out, int *n, struct err *err) MUST_CHECK;
+/* Sets one of those offsets to @to. If it has changed since it was read, it is kept, because
+ * another worker is reading the partition. */
+enum status startup_lower_offset(struct pg *, const struct intake_offset *, int64_t to,
+				 struct err *err) MUST_CHECK;
+
+#endif

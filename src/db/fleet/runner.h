@@ -1,0 +1,102 @@
+/*
+ * db/fleet/runner.h - runs transactions on the event loop. Apart from the audit trail's group
+ * commit, everything that a running worker asks of PostgreSQL is an operation on a runner.
+ *
+ * A runner is one connection and a queue of operations, which it pipelines in order. An operation
+ * is one transaction. It is sent again if the connection breaks or the server reports an error, so
+ * it must be idempotent. Once the worker is fenced, nothing is sent and no callback runs.
+ *
+ * Most operations take one round trip: the statements of their kind, and the commit. An interactive
+ * one stays open after those statements, and later operations wait for it. Its `finish` reads the
+ * results, adds statements with op_send(), and ends with op_then() or op_commit().
+ */
+#ifndef DB_FLEET_RUNNER_H
+#define DB_FLEET_RUNNER_H
+
+#include "db/fleet/fleet.h"
+#include "db/pg/row.h"
+
+#include <sys/queue.h>
+
+enum { OP_STATEMENTS_MAX = 6, OP_PARAMS_MAX = 6 };
+
+struct op;
+typedef void op_fn(struct fleet *, struct op *);
+
+struct op_statement {
+	const char *name; /* it is prepared under this name; NULL ends a list */
+	const char *sql;
+	const struct table *table; /* its columns replace the '@' in @sql; may be NULL */
+};
+
+struct op_kind {
+	const char *name; /* for the log */
+	/* Each of them receives all of the operation's parameters. */
+	struct op_statement statement[OP_STATEMENTS_MAX + 1];
+	op_fn *finish; /* receives their results; may be NULL */
+	/* If the server rejects it, it is not retried, and `finish` runs with NULL results. */
+	bool once;
+	/* Makes it interactive. If the server rejects it, it is not retried, and this runs. */
+	op_fn *rolled_back;
+};
+
+struct op {
+	STAILQ_ENTRY(op) link;
+	const struct op_kind *kind;
+	struct runner *runner;
+	struct arena *arena; /* holds the operation and its parameters */
+	struct pg_param param[OP_PARAMS_MAX];
+	int n_param;
+
+	int64_t sent_mono_ms;  /* 0: not sent yet */
+	op_fn *next;	       /* receives the results of the round trip in flight */
+	struct pg_rows **rows; /* those results, by statement */
+	int n_answer, cap_answer;
+	const struct pg_error *error; /* why it was rolled back, or NULL */
+
+	/* For the operations that a caller waits for. */
+	reactor_fn *done;
+	drained_fn *drained;
+	void *owner;
+};
+
+struct runner {
+	struct fleet *fleet;
+	const char *name;	      /* the session is named draftmill-NAME/WORKER_ID */
+	void (*lost)(struct fleet *); /* the connection broke; may be NULL */
+	struct pg *pg;		      /* NULL before the first operation */
+	STAILQ_HEAD(, op) queue;      /* in the order sent */
+};
+
+/* ---- building an operation ---- */
+
+/* Creates an operation. The extra arguments are its leading bigint parameters. */
+#define op_new(kind, ...)                                                                          \
+	op_of((kind), sizeof((int64_t[]){__VA_ARGS__}) / sizeof(int64_t), (int64_t[]){__VA_ARGS__})
+struct op *op_of(const struct op_kind *, size_t n, const int64_t *param);
+/* These two add the next parameter, and copy it. */
+void op_text(struct op *, struct str);
+void op_array(struct op *, const struct column *, const void *const *row, int n);
+
+/* ---- continuing an interactive operation, from one of its callbacks ---- */
+
+/* Adds a statement. The extra arguments are its parameters, which are copied. */
+#define op_send(op, statement, ...)                                                                \
+	op_send_with((op), (statement), (struct pg_param[]){__VA_ARGS__},                          \
+		     sizeof((struct pg_param[]){__VA_ARGS__}) / sizeof(struct pg_param))
+#define OP_INT(value) pg_param_int8((uint8_t[8]){0}, value)
+void op_send_with(struct op *, const struct op_statement *, const struct pg_param *, int n);
+void op_insert(struct op *, const struct table *, const void *row);
+/* Both free the last results and send what was added. @next receives the new results. */
+void op_then(struct op *, op_fn *next);
+void op_commit(struct op *, op_fn *next);
+
+/* ---- the runner ---- */
+
+void runner_init(struct runner *, struct fleet *, const char *name, void (*lost)(struct fleet *));
+void runner_release(struct runner *);	       /* disconnects, and drops the operations */
+void runner_add(struct runner *, struct op *); /* takes ownership; sends it if connected */
+/* Sends the operations that the server has rejected, and any others that wait. */
+void runner_send(struct runner *);
+
+#endif

@@ -1,0 +1,84 @@
+/*
+ * db/startup.c - checks a worker's privileges, and reads and lowers intake offsets.
+ */
+#include "db/startup.h"
+
+#include "loop/row.h"
+
+#include <stdio.h>
+
+enum { TABLE_NAMES_BYTES_MAX = 1000 };
+
+/* $1 lists the audit trail's tables. Returns the user, the tables on which the user lacks a
+ * privilege, and those on which the user has too many. */
+static const char privileges_sql[] =
+	"select current_user,"
+	" string_agg(t, ', ') filter (where not (has_table_privilege(q, 'SELECT')"
+	"  and has_table_privilege(q, 'INSERT'))),"
+	" string_agg(t, ', ') filter (where has_table_privilege(q, 'UPDATE, DELETE, TRUNCATE'))"
+	" from unnest(string_to_array($1, ' ')) t, lateral (values ('draftmill.' || t)) v (q)";
+
+enum status startup_check_privileges(struct pg *pg, struct err *err)
+{
+	static const struct table *const trail[] = {
+		&job_table,   &step_table,    &attempt_table, &draft_table, &critique_table,
+		&issue_table, &outcome_table, &outbox_table,  &sent_table,  &dead_letter_table,
+	};
+	struct buf names = BUF(TABLE_NAMES_BYTES_MAX);
+	struct pg_rows *rows;
+
+	for (size_t i = 0; i < sizeof(trail) / sizeof(*trail); i++)
+		buf_printf(&names, "%s%s", i ? " " : "", trail[i]->name);
+	enum status status = pg_query(pg, privileges_sql, (const char *const[]){buf_view(&names).p},
+				      1, &rows, err);
+	buf_release(&names);
+	if (status != ST_OK)
+		return status;
+	struct str user = pg_text(rows, 0, 0), missing = pg_text(rows, 0, 1),
+		   excess = pg_text(rows, 0, 2);
+	if (missing.p)
+		status = err_set(
+			err, ST_INVALID,
+			"user %.*s lacks SELECT or INSERT on %.*s; connect as draftmill_worker",
+			STR_ARG(user), STR_ARG(missing));
+	else if (excess.p)
+		status = err_set(err, ST_INVALID,
+				 "user %.*s can modify the audit trail (%.*s); "
+				 "connect as draftmill_worker",
+				 STR_ARG(user), STR_ARG(excess));
+	pg_rows_free(rows);
+	return status;
+}
+
+enum status startup_read_offsets(struct pg *pg, const char *cluster, struct arena *a,
+				 struct intake_offset **out, int *n, struct err *err)
+{
+	static const char sql[] = "select topic, partition, next_offset"
+				  " from draftmill.intake_offset where cluster = $1";
+	struct pg_rows *rows;
+	const enum status status = pg_query(pg, sql, &cluster, 1, &rows, err);
+
+	*n = pg_n(rows);
+	*out = arena_array(a, struct intake_offset, *n);
+	for (int i = 0; i < *n; i++)
+		(*out)[i] = (struct intake_offset){arena_str(a, str_c(cluster)),
+						   arena_str(a, pg_text(rows, i, 0)),
+						   pg_int(rows, i, 1), pg_int(rows, i, 2)};
+	pg_rows_free(rows);
+	return status;
+}
+
+enum status startup_lower_offset(struct pg *pg, const struct intake_offset *offset, int64_t to,
+				 struct err *err)
+{
+	static const char sql[] =
+		"update draftmill.intake_offset set next_offset = $5"
+		" where cluster = $1 and topic = $2 and partition = $3 and next_offset = $4";
+	char partition[24], old[24], new[24];
+	const char *const param[] = {offset->cluster.p, offset->topic.p, partition, old, new};
+
+	snprintf(partition, sizeof(partition), "%lld", (long long)offset->partition);
+	snprintf(old, sizeof(old), "%lld", (long long)offset->next_offset);
+	snprintf(new, sizeof(new), "%lld", (long long)to);
+	return pg_query(pg, sql, param, sizeof(param) / sizeof(*param), NULL, err);
+}
