@@ -45,7 +45,7 @@ ALLOCATOR    = -ljemalloc
 
 # Sources, objects and programs.
 MAIN_C := src/cmd/main.c
-MODULE_C := $(filter-out $(MAIN_C),$(wildcard src/*/*.c src/*/*/*.c))
+MODULE_C := $(filter-out $(MAIN_C),$(wildcard src/*/*.c src/*/*/*.c)) $(BUILD)/queries.c
 TEST_C := $(wildcard tests/unit/*.c tests/trace/*.c tests/property/*.c tests/fuzz/*.c)
 TOOL_C := $(wildcard tests/lib/*.c)
 
@@ -222,14 +222,17 @@ $T/obj/%.o: %.c $T/flags
 	$(call say,CC)
 	$(Q)$(COMPILE_TEST) $(if $(filter $<,$(BUILD_INFO_C)),$(BUILD_INFO)) -MMD -MP -c -o $@ $<
 
+$(BUILD)/queries.c: scripts/support/embed-queries $(wildcard sql/queries/*.sql)
+	$(call say,SQL)
+	$(Q)awk -f $^ >$@
+
 # Files that base/embed.h embeds into an object.
 embedder = $(call objects,$(BUILD),src/$(1)) $(call objects,$T,src/$(1))
 $(call embedder,check/text/language.c): src/check/text/language.data
-$(call embedder,db/schema.c): $(wildcard sql/*.sql sql/*/*.sql)
+$(call embedder,db/schema.c): sql/after_routines.sql $(wildcard sql/migrations/* sql/routines/*)
 $(call embedder,worker/sandbox/sandbox.c): src/worker/sandbox/sandbox.sh
-$(call embedder,cmd/report.c): sql/report.sql
 $(call embedder,ui/files.c): $(filter-out %.c %.h,$(wildcard src/ui/*/*))
-$(call embedder,cmd/verify/trail.c): sql/invariants.sql
+$(call embedder,db/snapshot.c): sql/invariants.sql
 
 # These files record the command lines, so that a change of flags rebuilds the objects.
 remember = @mkdir -p $(@D); echo '$(1)' | cmp -s - $@ || echo '$(1)' >$@

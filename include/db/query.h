@@ -1,6 +1,6 @@
 /*
- * db/query.h - runs a query that returns a single JSON value. Commands that read the audit trail
- * print that value or format it as text.
+ * db/query.h - the queries of the commands and the web UI. Many return a single JSON value, which
+ * the caller prints or formats as text.
  */
 #ifndef DB_QUERY_H
 #define DB_QUERY_H
@@ -8,10 +8,25 @@
 #include "base/json.h"
 #include "db/pg/pg.h"
 
+struct job_row;
+
+/* The text of the query that has this name in sql/queries/. An unknown name fails to link. */
+#define SQL(name)                                                                                  \
+	({                                                                                         \
+		extern const char query_sql_##name[];                                              \
+		query_sql_##name;                                                                  \
+	})
+extern const char *const all_queries[]; /* ends with NULL */
+
 /* @sql must return one row of one column; NULL becomes JSON null. Times are in UTC. The caller
  * frees *out with json_free(). Blocks, and fails like pg_query(). */
 enum status query_json(struct pg *, const char *sql, const char *const *param, int n_param,
 		       struct json **out, struct err *err) MUST_CHECK;
+
+/* Reads a job and the JSON of its profile version into @a. *profile_json is absent if either is
+ * missing, or if the job is erased. Blocks, and fails like pg_query(). */
+enum status query_job(struct pg *, const char *job_no, struct arena *a, struct job_row *out,
+		      struct str *profile_json, struct err *err) MUST_CHECK;
 
 /* Read a member of the result. A missing or mistyped one yields absent, ROW_NULL or false. */
 struct str member_str(const struct json *object, const char *key);

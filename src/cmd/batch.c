@@ -13,24 +13,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* $1 is a batch, or null for all. The newest batch is listed last, next to the prompt. `actor` and
- * `since` describe the last state change, which excludes budget changes. */
-static const char list_sql[] =
-	"select coalesce(json_agg(b order by started_at, batch), '[]') from ("
-	" select batch, state, reason, detail as commonest_reason, n_jobs, n_done, n_needs_review,"
-	"  spent_usd, budget_usd,"
-	"  started_at, c.actor, c.since"
-	" from draftmill.v_batch left join ("
-	"  select distinct on (batch) batch, actor, at::timestamptz(0) as since from ("
-	"   select *, lag(state || coalesce(reason, '')) over (partition by batch order by "
-	"change_no)"
-	"    as before from draftmill.batch_change) l"
-	"  where before is distinct from state || coalesce(reason, '')"
-	"  order by batch, change_no desc) c using (batch)"
-	" where $1::text is null or batch = $1) b";
-
-static const char change_sql[] = "select draftmill.change_batch($1, $2, $3, $4)";
-
 /* The name comes last, because it may have any width. */
 static void put_row(struct terminal *term, const struct json *batch)
 {
@@ -137,7 +119,7 @@ static int apply_change(const struct command *self, struct pg *pg, const struct 
 	struct pg_rows *rows;
 	struct err err;
 
-	if (pg_query(pg, change_sql, param, 4, &rows, &err) != ST_OK)
+	if (pg_query(pg, SQL(batch_change), param, 4, &rows, &err) != ST_OK)
 		return command_fail(self, EXIT_UNAVAILABLE, err.text);
 	const bool is_canceled = str_is(pg_text(rows, 0, 0), "canceled");
 	pg_rows_free(rows);
@@ -155,7 +137,7 @@ static int list(const struct command *self, const struct command_line *line, str
 	struct json *batches;
 	struct err err;
 
-	if (query_json(pg, list_sql, &batch, 1, &batches, &err) != ST_OK)
+	if (query_json(pg, SQL(batch_list), &batch, 1, &batches, &err) != ST_OK)
 		return command_fail(self, EXIT_UNAVAILABLE, err.text);
 	const int exit_status = command_print(self, line, batches, put_text);
 	if (batch && member_int(json_item(batches, 0), "n_jobs") == 0)

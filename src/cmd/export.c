@@ -9,6 +9,8 @@
 
 #include "base/timestamp.h"
 #include "cmd/shared/export.h"
+#include "db/query.h"
+#include "db/snapshot.h"
 #include "loop/stop_reason.h"
 
 enum { DAY_MS = 24 * 3600 * 1000, TIME_BYTES_MAX = 32, ROW_BYTES_MAX = 16 << 20 };
@@ -21,49 +23,7 @@ struct outputs_query {
 
 /* ---- the database ---- */
 
-/* $1 is the batch, and [$2, $3) is the window. */
-/* clang-format off */
-static const char outputs_sql[] =
-	"declare export no scroll cursor for "
-	"select json_build_object('id', id, 'text', text, 'fields', fields, "
-	"  'variables', coalesce(variables, '{}'), "
-	"  'source', source, 'revision', revision, 'batch', batch, 'profile', profile, "
-	"  'reviewer', reviewer, "
-	"  'ready_at', to_char(ready_at at time zone 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.MS\"Z\"')) "
-	"from v_output "
-	"where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3 "
-	"  and text is not null "
-	"order by ready_at, job_no";
-
-/* A job is omitted if a later revision has an output or is listed instead. A dead letter may not be
- * valid JSON, so its batch is found by searching its bytes. */
-static const char missing_sql[] =
-	"declare export no scroll cursor for "
-	"select r.id, case when j.salt is null then 'erased' else r.state end, "
-	"  case when j.salt is null then 'erased' else r.reason end, "
-	"  'the job is parked: ' || t.parked_for, r.source, r.revision, r.batch, "
-	"  coalesce(coalesce(message -> 'data', message) -> 'variables', '{}'), "
-	"  exists (select from job e join release using (job_no) "
-	"    where (e.source, e.id) = (r.source, r.id) and e.revision < r.revision), r.job_no "
-	"from v_job_status r join job j using (job_no) "
-	"  left join queue t on t.job_no = r.job_no and t.kind = 'run', "
-	"  lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m "
-	"where ($1::text is null or r.batch = $1) and j.at >= $2 and j.at < $3 "
-	"  and (r.state <> 'ready' or j.salt is null) "
-	"  and not exists (select from job n left join release using (job_no) "
-	"    where (n.source, n.id) = (r.source, r.id) and n.revision > r.revision "
-	"      and (ready_at is not null or (($1 is null or n.batch = $1) and n.at < $3))) "
-	"union all ("
-	"  select distinct on (source, id) id, 'dead_letter', reason, detail, source, "
-	"    coalesce(revision, 0), $1, '{}'::json, false, dead_letter_no "
-	"  from dead_letter d where id is not null and at >= $2 and at < $3 "
-	"    and not exists (select from job j where (j.source, j.id) = (d.source, d.id)) "
-	"    and ($1 is null or strpos(regexp_replace(encode(value, 'escape'), "
-	"        '\"batch\"\\s*:\\s*', '\"batch\":', 'g'), "
-	"      encode(convert_to('\"batch\":' || to_json($1), 'UTF8'), 'escape')) > 0) "
-	"  order by source, id, dead_letter_no desc) "
-	"order by job_no";
-/* clang-format on */
+/* The columns of export_missing. */
 enum { ID, STATE, REASON, DETAIL, SOURCE, REVISION, BATCH, VARIABLES, HAS_EARLIER_TEXT };
 
 static struct str missing_reason(struct arena *a, const struct pg_rows *rows, int i)
@@ -111,10 +71,8 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 /* Reads the export horizon: no more outputs can appear in a window that ends at that time. */
 static enum status read_horizon(struct pg *pg, int64_t *horizon_ms, struct err *err)
 {
-	static const char sql[] =
-		"select (extract(epoch from draftmill.output_horizon()) * 1000)::bigint";
 	struct pg_rows *rows;
-	const enum status status = pg_query(pg, sql, NULL, 0, &rows, err);
+	const enum status status = pg_query(pg, SQL(export_horizon), NULL, 0, &rows, err);
 
 	if (status == ST_OK)
 		*horizon_ms = pg_int(rows, 0, 0);
@@ -122,56 +80,41 @@ static enum status read_horizon(struct pg *pg, int64_t *horizon_ms, struct err *
 	return status;
 }
 
-static enum status open_cursor(struct pg *pg, const struct outputs_query *query, struct err *err)
-{
-	static const char begin[] = "begin read only; set local search_path = draftmill; "
-				    "set local cursor_tuple_fraction = 1; set local jit = off";
-	struct buf since = BUF(TIME_BYTES_MAX), until = BUF(TIME_BYTES_MAX);
-	enum status status = pg_script(pg, begin, err);
-
-	timestamp_write(&since, query->since_ms);
-	timestamp_write(&until, query->until_ms);
-	if (status == ST_OK)
-		status = pg_query(pg, query->wants_missing ? missing_sql : outputs_sql,
-				  (const char *const[]){query->batch, since.p, until.p}, 3, NULL,
-				  err);
-	buf_release(&since);
-	buf_release(&until);
-	return status;
-}
-
-/* Adds the rows of one snapshot, oldest first, fetching them in chunks through a cursor. */
+/* Adds the rows of one snapshot, oldest first. */
 static enum status read_rows(struct pg *pg, const struct outputs_query *query,
 			     struct export *export, struct err *err)
 {
-	enum status status = open_cursor(pg, query, err);
-	bool has_more = true;
+	const char *sql = query->wants_missing ? SQL(export_missing) : SQL(export_outputs);
+	struct buf since = BUF(TIME_BYTES_MAX), until = BUF(TIME_BYTES_MAX);
+	struct cursor c = {0};
+	enum status status = snapshot_begin(pg, err);
 
-	while (status == ST_OK && has_more) {
-		struct pg_rows *rows;
+	timestamp_write(&since, query->since_ms);
+	timestamp_write(&until, query->until_ms);
+	const char *param[] = {query->batch, since.p, until.p};
 
-		status = pg_query(pg, "fetch 200 from export", NULL, 0, &rows, err);
-		for (int i = 0; i < pg_n(rows); i++) {
-			if (query->wants_missing)
-				add_missing(export, rows, i);
-			else
-				export_add(export, pg_text(rows, i, 0));
-		}
-		has_more = pg_n(rows) > 0;
-		pg_rows_free(rows);
+	if (status == ST_OK)
+		status = cursor_open(&c, pg, "export", sql, param, 3, err);
+	for (; status == ST_OK && cursor_has_row(&c); status = cursor_next(&c, err)) {
+		if (query->wants_missing)
+			add_missing(export, c.rows, c.at);
+		else
+			export_add(export, pg_text(c.rows, c.at, 0));
 	}
-	return status == ST_OK ? pg_script(pg, "commit", err) : status;
+	cursor_release(&c);
+	buf_release(&since);
+	buf_release(&until);
+	return status == ST_OK ? snapshot_end(pg, err) : status;
 }
 
 /* Returns false if the query fails. */
 static bool is_unknown_batch(struct pg *pg, const char *batch)
 {
-	static const char sql[] = "select from draftmill.batch where batch = $1 union all "
-				  "select from draftmill.job where batch = $1 limit 1";
 	struct pg_rows *rows;
 	struct err unused;
 	const bool is_unknown =
-		pg_query(pg, sql, &batch, 1, &rows, &unused) == ST_OK && !pg_n(rows);
+		pg_query(pg, SQL(export_find_batch), &batch, 1, &rows, &unused) == ST_OK &&
+		!pg_n(rows);
 
 	pg_rows_free(rows);
 	return is_unknown;

@@ -34,45 +34,14 @@ struct judge {
 	struct arena *arena;
 	struct str compare[N_LANGUAGES], strict[N_LANGUAGES]; /* templates */
 	const char *sample;	 /* judge_sample rows, as an array literal */
-	struct pg_rows *missing; /* the result of missing_sql */
+	struct pg_rows *missing; /* the result of judge_missing */
 	int64_t spent_micro_usd; /* on the sample; calls in flight count at worst case */
 };
 
-/* $1 is the sample. `wanted` lists the verdicts it needs. */
-#define WITH_SAMPLE                                                                                \
-	"with sample as (select * from unnest($1::draftmill.judge_sample[])),"                     \
-	" wanted (job_no, first_no, second_no) as ("                                               \
-	"  select job_no, later_no, earlier_no from sample"                                        \
-	"  union select job_no, earlier_no, later_no from sample),"                                \
-	" asked as (select * from draftmill.judgment"                                              \
-	"  join wanted using (job_no, first_no, second_no)),"                                      \
-	" missing as (table wanted"                                                                \
-	"  except select job_no, first_no, second_no from asked where counts) "
-
-static const char draw_sql[] =
-	"select array(select draftmill.draw_judge_sample(kind, $1, n) from (values"
-	"  ('loop', $2::int), ('last_round', $2::int), ('passed', $3::int)) as q (kind, n))"
-	" where pg_try_advisory_lock('draftmill.judgment'::regclass::oid::bigint)";
-
-/* Rows are in sampling order, so that a sample cut short by the budget is still random. Jobs with
- * failed requests come last, so that they cannot block every run. */
-static const char missing_sql[] =
-	WITH_SAMPLE "select *, (select coalesce(sum(cost_micro_usd), 0) from asked) from missing"
-		    " order by job_no in (select job_no from asked where not counts),"
-		    "  md5(job_no::text), first_no + second_no, first_no";
+/* The columns of judge_missing. */
 enum { MISSING_JOB_NO, MISSING_FIRST_NO, MISSING_SECOND_NO, MISSING_SPENT };
 
-static const char generators_sql[] =
-	WITH_SAMPLE "select distinct requested_model from draftmill.step"
-		    " join draftmill.draft using (job_no, step_no)"
-		    " where job_no in (select job_no from missing) and requested_model is not null";
-
-static const char outputs_sql[] =
-	"select j.id, j.payload, j.profile_sha, p.body, d.body, d.fields, j.formatted_values"
-	" from draftmill.job j join draftmill.profile p using (profile_sha)"
-	" join draftmill.draft d using (job_no)"
-	" where job_no = $1 and d.draft_no in ($2, $3) and j.salt is not null"
-	" order by d.draft_no <> $2";
+/* The columns of judge_drafts. */
 enum {
 	COLUMN_ID,
 	COLUMN_PAYLOAD,
@@ -82,41 +51,6 @@ enum {
 	COLUMN_FIELDS,
 	COLUMN_VALUES
 };
-
-/* The loop's cost is that of all steps after the first draft, as in the cost panel. The last
- * iteration's cost is that of all steps after the last critique of the earlier draft. */
-static const char summary_sql[] = WITH_SAMPLE
-	", judged as (select v.*, (select sum(cost_micro_usd) from draftmill.step s"
-	"   where s.job_no = v.job_no and s.step_no > case v.kind when 'loop'"
-	"    then (select min(step_no) from draftmill.draft d where d.job_no = v.job_no)"
-	"    else (select max(step_no) from draftmill.critique c"
-	"     where c.job_no = v.job_no and c.draft_no = v.earlier_no) end) as cost"
-	"  from draftmill.v_judged v join sample using (job_no, kind)),"
-	" counted as (select kind, count(*) as n, sum(cost) as cost_micro_usd,"
-	"  count(*) filter (where result = 'win') as n_win,"
-	"  count(*) filter (where result = 'tie') as n_tie,"
-	"  count(*) filter (where result = 'loss') as n_loss,"
-	"  count(*) filter (where result = 'flawed') as n_flawed,"
-	"  json_agg(id order by id) filter (where result = 'flawed') as flawed"
-	"  from judged group by kind),"
-	" pairs as (select kind, n, n_win, n_tie, n_loss, w.*,"
-	"  trim_scale(cost_micro_usd / 1e6) as cost_usd,"
-	"  case when n_win > n_loss then round(cost_micro_usd / 1e6 / (n_win - n_loss), 6) end"
-	"   as cost_usd_per_gain,"
-	"  (draftmill.wilson_interval(n_win, n)).high as wins_at_most"
-	"  from counted, draftmill.win_rate(n_win, n_tie, n_loss) w),"
-	" passed as (select n, n_flawed, flawed, round(1000.0 * n_flawed / n) as rate, i.*,"
-	"  10 * n_flawed >= n as warns"
-	"  from counted, draftmill.wilson_interval(n_flawed, n) i where kind = 'passed')"
-	" select json_build_object('is_out_of_money', $2::boolean,"
-	"  'is_batch_known', $3::text is null"
-	"   or exists (select from draftmill.job where batch = $3),"
-	"  'model', (select string_agg(distinct model, ', ') from asked where counts),"
-	"  'loop', (select to_json(pairs) from pairs where kind = 'loop'),"
-	"  'last_round', (select to_json(pairs) from pairs where kind = 'last_round'),"
-	"  'passed', (select to_json(passed) from passed),"
-	"  'n_wanted', (select count(*) from wanted), 'n_missing', (select count(*) from missing),"
-	"  'cost_usd', (select trim_scale(coalesce(sum(cost_micro_usd), 0) / 1e6) from asked))";
 
 static const char *digits(struct arena *a, int64_t n)
 {
@@ -175,7 +109,8 @@ static enum status check_generator(const struct judge *judge, struct str id, str
 static enum status check_generators(const struct judge *judge, struct err *err)
 {
 	struct pg_rows *rows = NULL;
-	enum status status = pg_query(judge->pg, generators_sql, &judge->sample, 1, &rows, err);
+	enum status status =
+		pg_query(judge->pg, SQL(judge_generators), &judge->sample, 1, &rows, err);
 
 	for (int i = 0; status == ST_OK && i < pg_n(rows); i++)
 		status = check_generator(judge, pg_text(rows, i, 0), err);
@@ -242,7 +177,7 @@ static enum status prepare(void *owner, struct question *q, struct err *err)
 			       pg_text(judge->missing, q->no, MISSING_FIRST_NO).p,
 			       pg_text(judge->missing, q->no, MISSING_SECOND_NO).p};
 	struct pg_rows *rows = NULL;
-	enum status status = pg_query(judge->pg, outputs_sql, param, 3, &rows, err);
+	enum status status = pg_query(judge->pg, SQL(judge_drafts), param, 3, &rows, err);
 
 	if (status == ST_OK && pg_n(rows) > 0) /* otherwise it was just erased */
 		status = read_drafts(judge, rows, &q->history, err);
@@ -267,9 +202,7 @@ static enum status begin(void *owner, struct question *q, bool *fits, struct err
 			       arena_str(a, judge->model->id).p,
 			       digits(a, q->worst_micro_usd),
 			       digits(a, judge->settings->daily_cap_micro_usd)};
-	enum status status =
-		pg_query(judge->pg, "select draftmill.begin_judgment($1, $2, $3, $4, $5, $6)",
-			 param, 6, &rows, err);
+	enum status status = pg_query(judge->pg, SQL(judge_begin), param, 6, &rows, err);
 	if (status != ST_OK)
 		return status;
 	q->ticket = pg_int(rows, 0, 0);
@@ -297,8 +230,7 @@ static enum status end(void *owner, const struct question *q, struct err *err)
 	struct arena *a = q->history.arena;
 	const char *param[] = {digits(a, q->ticket), verdict_of(q), digits(a, q->cost_micro_usd)};
 	struct pg_rows *rows = NULL;
-	enum status status = pg_query(judge->pg, "select draftmill.end_judgment($1, $2, $3)", param,
-				      3, &rows, err);
+	enum status status = pg_query(judge->pg, SQL(judge_end), param, 3, &rows, err);
 
 	pg_rows_free(rows);
 	judge->spent_micro_usd += q->cost_micro_usd - q->worst_micro_usd;
@@ -331,7 +263,7 @@ static enum status draw(struct judge *judge, struct err *err)
 	const char *param[] = {judge->batch, digits(judge->arena, judge->n_pairs),
 			       digits(judge->arena, judge->n_passed)};
 	struct pg_rows *rows;
-	enum status status = pg_query(judge->pg, draw_sql, param, 3, &rows, err);
+	enum status status = pg_query(judge->pg, SQL(judge_draw), param, 3, &rows, err);
 
 	if (status != ST_OK)
 		return status;
@@ -339,7 +271,7 @@ static enum status draw(struct judge *judge, struct err *err)
 	pg_rows_free(rows);
 	if (!judge->sample)
 		return err_set(err, ST_DOWN, "another judge is running; wait for it to finish");
-	return pg_query(judge->pg, missing_sql, &judge->sample, 1, &judge->missing, err);
+	return pg_query(judge->pg, SQL(judge_missing), &judge->sample, 1, &judge->missing, err);
 }
 
 static enum status request_verdicts(struct judge *judge, struct json **summary, struct err *err)
@@ -358,7 +290,7 @@ static enum status request_verdicts(struct judge *judge, struct json **summary, 
 	}
 	const char *param[] = {judge->sample, grader.is_out_of_money ? "true" : "false",
 			       judge->batch};
-	const enum status summed = query_json(judge->pg, summary_sql, param, 3, summary,
+	const enum status summed = query_json(judge->pg, SQL(judge_summary), param, 3, summary,
 					      status == ST_OK ? err : &later);
 	return status == ST_OK ? summed : status;
 }

@@ -1,12 +1,11 @@
 /*
  * cmd/report.c - `draftmill report` shows outcomes, cost and quality metrics, or the drift alerts.
  *
- * One query, sql/report.sql, returns all metrics as JSON from a single snapshot, and sql/README.md
+ * One query, report_metrics, returns all metrics as JSON from a single snapshot, and sql/README.md
  * defines them. This file only formats them. The summary fits in 24 lines of 80 columns.
  */
 #include "report.h"
 
-#include "base/embed.h"
 #include "db/panels.h"
 #include "db/query.h"
 
@@ -17,17 +16,12 @@ enum { TABLE_COLUMNS = 1 + PANEL_COLUMNS };
 enum { EDITS_PERMILLE_MAX = 100 }; /* above this, early drafts mislead their readers */
 enum { RETIREMENTS_BYTES_MAX = 1 << 20 };
 
-EMBED(report_sql, "sql/report.sql");
-
-/* Whether so many jobs are missing from the daily rollups that the query will be slow. */
 static bool will_be_slow(struct pg *pg)
 {
 	struct json *answer;
 	struct err err;
 
-	if (query_json(pg,
-		       "select to_json(count(*) > 20000) from draftmill.rollup_queue, unnest(jobs)",
-		       NULL, 0, &answer, &err) != ST_OK)
+	if (query_json(pg, SQL(report_is_slow), NULL, 0, &answer, &err) != ST_OK)
 		return false; /* the main query will report the error */
 
 	const bool is_behind = json_bool(answer);
@@ -38,7 +32,7 @@ static bool will_be_slow(struct pg *pg)
 
 enum status report_load(struct pg *pg, const char *batch, struct json **out, struct err *err)
 {
-	return query_json(pg, report_sql, &batch, 1, out, err);
+	return query_json(pg, SQL(report_metrics), &batch, 1, out, err);
 }
 
 /* ---- layout ---- */
@@ -353,23 +347,6 @@ void report_full_text(const struct json *report, struct terminal *term)
 
 /* ---- alerts ---- */
 
-/* $1 maps model names to their retirement dates, in Unix milliseconds. */
-static const char alerts_sql[] =
-	"select json_build_object("
-	" 'profiles', array(select to_json(p) from draftmill.v_quality_alert_period p "
-	"   order by profile),"
-	" 'alerts', array(select to_json(x) from ("
-	"  select alert, profile, finding, meaning, fix,"
-	"   replace(command, 'PROFILE', coalesce(profile, '')) as command"
-	"  from (select * from draftmill.v_quality_alert"
-	"   union all"
-	"   select alert, null, format('model %s retires on %s', key, retirement::date)"
-	"   from json_each_text($1), to_timestamp(value::bigint / 1000) as retirement,"
-	"    draftmill.quality_alert_rule"
-	"   where alert = 'model_retiring' "
-	"     and retirement < now() + threshold * interval '1 day') found"
-	"  join draftmill.quality_alert_rule using (alert) order by profile, alert, finding) x))";
-
 static enum status load_alerts(struct pg *pg, const struct settings *settings, struct json **out,
 			       struct err *err)
 {
@@ -384,7 +361,7 @@ static enum status load_alerts(struct pg *pg, const struct settings *settings, s
 	json_close(&o, '}');
 
 	const enum status status =
-		query_json(pg, alerts_sql, (const char *[]){retirements.p}, 1, out, err);
+		query_json(pg, SQL(report_alerts), (const char *[]){retirements.p}, 1, out, err);
 
 	buf_release(&retirements);
 	return status;

@@ -26,31 +26,7 @@
 enum { POLL_MS = 250, BROKER_MS = 30000, STALL_MS = 30000, LIST_BYTES_MAX = 512 << 20 };
 enum { JOBS_AT_ONCE = 500, COUNTS_BYTES_MAX = 4096 };
 
-/* Workers need up to 2 seconds to park the jobs of a batch that was paused. */
-static const char state_sql[] = "select state, pg_sleep_until(changed_at + '2 seconds')"
-				" from draftmill.batch where batch = $1";
-static const char has_jobs_sql[] = "select from draftmill.job where batch = $1 limit 1";
-static const char offsets_sql[] =
-	"select topic, partition, next_offset from draftmill.intake_offset where cluster = $1";
-
-/* $1 is the batch, $2 a stop reason or null. Rounds requested by a reviewer are skipped. */
-static const char find_sql[] =
-	"select job_no from draftmill.job where batch = $1 and round = 0 and job_no in ("
-	" select job_no from draftmill.v_review"
-	"  where batch = $1 and ($2::text is null or stop_reason = $2)"
-	" union select job_no from draftmill.queue where kind = 'run'"
-	" except select job_no from draftmill.replacement) order by job_no";
-
-/* $1 lists job numbers. Erased jobs lack payloads. */
-static const char load_sql[] =
-	"select to_json(j.job_no::text), revision + 1, to_json(id), to_json(source), payload,"
-	" profile_sha, attributes, traceparent, topic, t.job_no is null, t.worker_id is not null,"
-	" (select count(*) > 0 from draftmill.step s"
-	"  where s.job_no = j.job_no and input = 'responded'), j.job_no, id, formatted_values,"
-	" (select body from draftmill.profile p where p.profile_sha = j.profile_sha)"
-	" from draftmill.job j left join draftmill.queue t on t.job_no = j.job_no and kind = 'run'"
-	" where j.job_no = any(string_to_array($1, ',')::bigint[]) and payload is not null"
-	" order by j.job_no";
+/* The columns of rerun_load. */
 /* clang-format off */
 enum {
 	REPLACES_JSON, REVISION_JSON, ID_JSON, SOURCE_JSON, PAYLOAD, PROFILE_SHA, ATTRIBUTES,
@@ -58,10 +34,6 @@ enum {
 	PROFILE_JSON
 };
 /* clang-format on */
-
-static const char replaced_sql[] = "select count(*), count(e.job_no) from draftmill.replacement"
-				   " left join draftmill.review_end e using (job_no)"
-				   " where job_no in (select string_to_table($1, ',')::bigint)";
 
 struct rerun {
 	const char *batch;
@@ -126,7 +98,8 @@ static enum status await_intake(struct rerun *rerun, struct err *err)
 	for (bool has_logged = false;; has_logged = true) {
 		int64_t n = 0;
 
-		if (pg_query(rerun->pg, offsets_sql, &cluster, 1, &offsets, err) != ST_OK)
+		if (pg_query(rerun->pg, SQL(rerun_intake_offsets), &cluster, 1, &offsets, err) !=
+		    ST_OK)
 			return ST_DOWN;
 		for (int i = 0; i < n_end; i++)
 			n += n_unread(&end[i], offsets);
@@ -270,8 +243,8 @@ static enum status replace_some(struct rerun *rerun, const struct pg_rows *found
 
 	for (int i = from; i < pg_n(found) && i < from + JOBS_AT_ONCE; i++)
 		put_number(&numbers, pg_text(found, i, 0));
-	enum status status =
-		pg_query(rerun->pg, load_sql, (const char *const[]){numbers.p}, 1, &rows, err);
+	enum status status = pg_query(rerun->pg, SQL(rerun_load), (const char *const[]){numbers.p},
+				      1, &rows, err);
 	buf_release(&numbers);
 	for (int i = 0; i < pg_n(rows) && status == ST_OK; i++) {
 		struct arena *a = arena_new();
@@ -292,12 +265,13 @@ static enum status replace_some(struct rerun *rerun, const struct pg_rows *found
 static enum status check_batch(struct rerun *rerun, struct err *err)
 {
 	struct pg_rows *state = NULL, *jobs = NULL;
-	enum status status = pg_query(rerun->pg, state_sql, &rerun->batch, 1, &state, err);
+	enum status status =
+		pg_query(rerun->pg, SQL(rerun_batch_state), &rerun->batch, 1, &state, err);
 	const struct str name = pg_n(state) ? pg_text(state, 0, 0) : STR_OF("running");
 
 	rerun->is_paused = str_is(name, "paused");
 	if (status == ST_OK)
-		status = pg_query(rerun->pg, has_jobs_sql, &rerun->batch, 1, &jobs, err);
+		status = pg_query(rerun->pg, SQL(rerun_has_jobs), &rerun->batch, 1, &jobs, err);
 	if (status == ST_OK && pg_n(jobs) == 0)
 		status = err_set(err, ST_INVALID, "--batch: no jobs found in this batch");
 	if (str_is(name, "canceled"))
@@ -313,7 +287,7 @@ static enum status replace_all(struct rerun *rerun, struct err *err)
 {
 	const char *const param[] = {rerun->batch, rerun->reason};
 	struct pg_rows *rows = NULL;
-	enum status status = pg_query(rerun->pg, find_sql, param, 2, &rows, err);
+	enum status status = pg_query(rerun->pg, SQL(rerun_find), param, 2, &rows, err);
 
 	for (int from = 0; from < pg_n(rows) && status == ST_OK; from += JOBS_AT_ONCE)
 		status = replace_some(rerun, rows, from, err);
@@ -321,8 +295,8 @@ static enum status replace_all(struct rerun *rerun, struct err *err)
 	if (status != ST_OK || rerun->n_sent == 0)
 		return status;
 	if (await_intake(rerun, err) != ST_OK ||
-	    pg_query(rerun->pg, replaced_sql, (const char *const[]){rerun->sent.p}, 1, &rows,
-		     err) != ST_OK)
+	    pg_query(rerun->pg, SQL(rerun_count_replaced), (const char *const[]){rerun->sent.p}, 1,
+		     &rows, err) != ST_OK)
 		return ST_DOWN;
 	rerun->n_reviews = pg_int(rows, 0, 1);
 	rerun->n_waiting = pg_int(rows, 0, 0) - rerun->n_reviews;

@@ -1,9 +1,11 @@
 /*
- * db/query.c - runs a query that returns one JSON value, and reads members of that value.
+ * db/query.c - reads a job or a JSON value from the database, and the members of that value.
  */
 #include "db/query.h"
 
-#include "loop/row.h"
+#include "db/pg/row.h"
+
+enum { SQL_BYTES_MAX = 4096 };
 
 enum status query_json(struct pg *pg, const char *sql, const char *const *param, int n_param,
 		       struct json **out, struct err *err)
@@ -20,6 +22,30 @@ enum status query_json(struct pg *pg, const char *sql, const char *const *param,
 	if (json_read(text.p ? text : STR_OF("null"), out, err) != JSON_OK)
 		status = ST_INVALID;
 	pg_rows_free(rows);
+	return status;
+}
+
+enum status query_job(struct pg *pg, const char *job_no, struct arena *a, struct job_row *out,
+		      struct str *profile_json, struct err *err)
+{
+	struct buf sql = BUF(SQL_BYTES_MAX);
+	struct pg_rows *rows;
+
+	buf_puts(&sql, "select ");
+	row_columns(&sql, &job_table);
+	buf_puts(&sql,
+		 ", body from draftmill.job"
+		 " join (select profile_sha, body from draftmill.profile) p using (profile_sha)"
+		 " where job_no = $1::bigint and payload is not null");
+	const enum status status = pg_query(pg, sql.p, &job_no, 1, &rows, err);
+
+	*profile_json = str_c(NULL);
+	if (pg_n(rows)) {
+		row_read(&job_table, rows, 0, a, out);
+		*profile_json = arena_str(a, pg_text(rows, 0, job_table.n_column));
+	}
+	pg_rows_free(rows);
+	buf_release(&sql);
 	return status;
 }
 

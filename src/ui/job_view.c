@@ -7,30 +7,6 @@
 #include "config/profile.h"
 #include "loop/variables.h"
 
-/* Job $1, the draft that its outcome refers to, and its pending or final decision. */
-#define TEXT_SQL                                                                                   \
-	" from job j join outcome o using (job_no) left join draft d using (job_no, draft_no)"     \
-	" left join decision p on p.job_no = $1"                                                   \
-	"  and p.n > (select coalesce(max(n), -1) from revocation where job_no = $1)"              \
-	" where j.job_no = $1"
-
-static const char load_sql[] =
-	"select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.profile,"
-	" convert_from(j.payload, 'UTF8') as payload, j.formatted_values,"
-	" (select body from profile where profile_sha = j.profile_sha) as version,"
-	" o.outcome = 'escalated' as is_review, o.stop_reason, o.draft_no::text,"
-	" split_part(o.stakes_rule, ' ', 2) as stakes_field,"
-	" coalesce(p.body, d.body) as body, coalesce(p.fields, d.fields)::json as spans,"
-	" encode(sha256(convert_to(coalesce(d.body::text, ''), 'UTF8')), 'hex') as draft_sha256,"
-	" p.reviewer, p.verdict, p.note, p.due_at < now() as is_final,"
-	" exists (select from v_review where job_no = $1) as is_open,"
-	" coalesce((select reason from review_end where job_no = $1), case"
-	"  when j.payload is null then 'erased' when j.not_after <= now() then 'expired'"
-	"  when (select state from batch where batch = j.batch) = 'canceled' then 'canceled'"
-	"  else 'superseded' end) as closed_message,"
-	" to_char(j.not_after, 'YYYY-MM-DD HH24:MI \"UTC\"') as not_after,"
-	" floor(extract(epoch from now()) * 1000)::text as now" TEXT_SQL ") t";
-
 static void read_text(struct ui_request *req, struct job_view *view)
 {
 	struct field *field = arena_array(req->a, struct field, view->profile->n_field);
@@ -52,7 +28,7 @@ static void read_text(struct ui_request *req, struct job_view *view)
 
 bool job_view_load(struct ui_request *req, const char *job_no, struct job_view *out)
 {
-	const struct json *row = request_query(req, load_sql, job_no);
+	const struct json *row = request_query(req, SQL(ui_job), job_no);
 	const struct job_row stored = {
 		.source = member_str(row, "source"),
 		.id = member_str(row, "id"),
@@ -114,16 +90,7 @@ const char *job_view_check_message(struct ui_request *req, const struct job_view
 
 const char *job_view_caption(struct ui_request *req, const char *job_no)
 {
-	static const char sql[] =
-		"select to_json(concat_ws(' · ', left(coalesce(variables ->> 'customer',"
-		"  variables ->> 'name', data_subject, id), 60), nullif(regexp_replace("
-		"  split_part(left(body, 61), E'\\n', 1), '(.{59})..', '\\1…'), '')))"
-		" from (select j.id, j.data_subject, coalesce(p.body, d.body) as body,"
-		"  ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message" TEXT_SQL
-		") t,"
-		" json_extract_path(coalesce(message -> 'data', message), 'variables')"
-		" as variables";
-	const struct json *caption = request_query(req, sql, job_no);
+	const struct json *caption = request_query(req, SQL(ui_job_caption), job_no);
 
 	return caption && json_str(caption).n ? json_str(caption).p : job_no;
 }

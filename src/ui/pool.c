@@ -4,16 +4,13 @@
 #include "pool.h"
 
 #include "base/memory.h"
+#include "db/query.h"
 
 #include <pthread.h>
 #include <semaphore.h>
 #include <time.h>
 
 enum { CONNECTIONS = 8, WAIT_S = 20 };
-
-static const char session_sql[] = "set search_path = draftmill, pg_temp; set timezone = 'UTC';"
-				  "set default_transaction_isolation = 'read committed';"
-				  "set statement_timeout = '20s'; set jit = off";
 
 struct pool {
 	const char *conninfo;
@@ -52,7 +49,7 @@ struct pg *pool_acquire(struct pool *pool, struct err *err)
 		return pg;
 	pg_free(pg);
 	if (pg_connect(pool->conninfo, "draftmill-ui", &pg, err) == ST_OK &&
-	    pg_script(pg, session_sql, err) == ST_OK)
+	    pg_script(pg, SQL(ui_session), err) == ST_OK)
 		return pg;
 	pool_release(pool, pg, true);
 	return NULL;

@@ -67,15 +67,6 @@ static struct queue_size sum_counts(const struct json *rows, const char *reads, 
 
 static const struct json *load_counts(struct ui_request *req)
 {
-	static const char sql[] =
-		"select coalesce(json_agg(t), '[]') from ("
-		" select batch, language, count(*) as n_open, 0 as n_decided"
-		" from v_review group by 1, 2"
-		" union all select batch, coalesce(language, 'en'), 0, count(*)"
-		" from job where job_no = any(array("
-		"  select job_no from decision d where at >= current_date and not exists ("
-		"   select from revocation r where (r.job_no, r.n) = (d.job_no, d.n))))"
-		" group by 1, 2) t";
 	struct count_cache *shared = req->ui->count_cache;
 
 	if (req->counts)
@@ -89,7 +80,7 @@ static const struct json *load_counts(struct ui_request *req)
 	if (req->counts)
 		return req->counts;
 
-	req->counts = request_query_params(req, sql, NULL, 0);
+	req->counts = request_query_params(req, SQL(review_counts), NULL, 0);
 	const struct queue_size all = sum_counts(req->counts, NULL, NULL);
 	pthread_mutex_lock(&shared->lock);
 	buf_clear(&shared->json);
@@ -111,10 +102,7 @@ int64_t queue_waiting(struct ui_request *req)
 
 const char *queue_next(struct ui_request *req, const char *after)
 {
-	static const char sql[] =
-		"select to_json(job_no::text) from reviews_between($1, $2, $3,"
-		" coalesce(job_position($1, $4), -1), 1::bigint << 62, 1) as job_no";
-	const struct json *next = request_query(req, sql, req->reviewer, req->reads,
+	const struct json *next = request_query(req, SQL(review_next), req->reviewer, req->reads,
 						request_field(req, "batch"), after);
 
 	if (next)
@@ -124,23 +112,18 @@ const char *queue_next(struct ui_request *req, const char *after)
 
 const char *queue_resume(struct ui_request *req, const char *job_no)
 {
-	static const char sql[] = "select 1 where has_higher_priority_review($1, $2, $3, $4,"
-				  " to_timestamp($5 / 1000.0))";
 	const char *since = request_number(req, "since", TIME_MS_MAX);
 
-	if (since && request_query(req, sql, req->reviewer, req->reads, request_field(req, "batch"),
-				   job_no, since))
+	if (since && request_query(req, SQL(review_has_higher_priority), req->reviewer, req->reads,
+				   request_field(req, "batch"), job_no, since))
 		return NULL;
 	return job_no;
 }
 
 const char *queue_position(struct ui_request *req, const char *job_no)
 {
-	/* Count at most 200 skipped reviews, because a direct link can skip very many. */
-	static const char sql[] =
-		"select count(*) from reviews_between($1, $2, $3, -1, job_position($1, $4), 200)";
-	const struct json *skipped = request_query(req, sql, req->reviewer, req->reads,
-						   request_field(req, "batch"), job_no);
+	const struct json *skipped = request_query(req, SQL(review_count_skipped), req->reviewer,
+						   req->reads, request_field(req, "batch"), job_no);
 	const struct queue_size size = queue_size(req);
 	const int64_t n = size.n_decided_today + (skipped ? json_int(skipped) : 0) + 1;
 	const int64_t total = size.n_decided_today + size.n_open;

@@ -103,15 +103,11 @@ static void read_files(struct ui *ui)
 /* A server that is exposed to users must not have a login that can write the audit trail. */
 static enum status read_login(struct ui *ui, struct pg *pg, struct err *err)
 {
-	static const char rights_sql[] = "select json_build_object('login', session_user,"
-					 " 'too_strong', has_table_privilege('step', 'insert'),"
-					 " 'reviewer', pg_has_role('draftmill_reviewer', 'usage'),"
-					 " 'operator', pg_has_role('draftmill_operator', 'usage'))";
 	struct json *rights = NULL, *key = NULL;
 	enum status status = migrate_check(pg, &program_schema, err);
 
 	if (status == ST_OK)
-		status = query_json(pg, rights_sql, NULL, 0, &rights, err);
+		status = query_json(pg, SQL(ui_privileges), NULL, 0, &rights, err);
 	ui->may_change_batches = member_bool(rights, "operator");
 	const bool may_decide = ui->may_change_batches || member_bool(rights, "reviewer");
 	if (status == ST_OK && (!may_decide || member_bool(rights, "too_strong")))
@@ -121,7 +117,7 @@ static enum status read_login(struct ui *ui, struct pg *pg, struct err *err)
 			"user=draftmill_reviewer, or user=draftmill_operator to manage batches",
 			member_str(rights, "login").p);
 	if (status == ST_OK)
-		status = query_json(pg, "select to_json(ui_key())", NULL, 0, &key, err);
+		status = query_json(pg, SQL(ui_csrf_key), NULL, 0, &key, err);
 	if (status == ST_OK)
 		ui->key = arena_str(ui->a, json_str(key));
 	json_free(rights);

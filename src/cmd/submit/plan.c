@@ -6,6 +6,7 @@
 
 #include "base/decimal.h"
 #include "base/memory.h"
+#include "db/query.h"
 #include "loop/cost.h"
 
 #include <errno.h>
@@ -128,21 +129,6 @@ void plan_each(struct submit *s, plan_message_fn *fn, void *owner)
 
 /* ---- the forecast ---- */
 
-/* $1 is the profile, $2 its version in hex, $3 the number of jobs. The mean is that of the
- * profile's last 1,000 finished jobs. If 20 or more of them have this version, only those count. */
-static const char probable_sql[] =
-	"with recent as (select o.cost_micro_usd, j.profile_sha = decode($2, 'hex') as is_same"
-	" from draftmill.job j join draftmill.outcome o using (job_no)"
-	" where j.profile = $1 and j.round = 0 and o.outcome <> 'failed'"
-	" and o.stop_reason <> 'expired' and o.cost_micro_usd > 0 order by job_no desc limit 1000)"
-	" select count(*), ceil(avg(cost_micro_usd) * $3::bigint) from recent"
-	" where is_same or (select count(*) from recent where is_same) < 20";
-
-static const char budget_sql[] =
-	"select (select budget from draftmill.batch where batch = $1),"
-	" coalesce((select (spent_usd * 1e6)::bigint from draftmill.v_spend"
-	" where batch = $1), 0)";
-
 static enum status find_probable(struct submit *s, struct forecast *forecast, struct err *err)
 {
 	for (const struct share *share = s->shares; share; share = share->next) {
@@ -151,7 +137,7 @@ static enum status find_probable(struct submit *s, struct forecast *forecast, st
 				       arena_printf(s->arena, "%lld", (long long)share->n_jobs).p};
 		struct pg_rows *rows;
 
-		if (pg_query(s->pg, probable_sql, param, 3, &rows, err) != ST_OK)
+		if (pg_query(s->pg, SQL(submit_probable_cost), param, 3, &rows, err) != ST_OK)
 			return ST_DOWN;
 		const int64_t n_seen = pg_int(rows, 0, 0), micro_usd = pg_int(rows, 0, 1);
 		pg_rows_free(rows);
@@ -171,7 +157,8 @@ static enum status find_budget(struct submit *s, struct forecast *forecast, stru
 {
 	struct pg_rows *rows;
 
-	if (pg_query(s->pg, budget_sql, &s->config->defaults.batch.p, 1, &rows, err) != ST_OK)
+	if (pg_query(s->pg, SQL(submit_budget), &s->config->defaults.batch.p, 1, &rows, err) !=
+	    ST_OK)
 		return ST_DOWN;
 	forecast->budget_micro_usd =
 		s->config->has_budget ? s->config->budget_micro_usd : pg_int(rows, 0, 0);
@@ -193,8 +180,7 @@ static enum status store_batch(struct submit *s, struct err *err)
 	if (config->is_dry_run || !config->defaults.batch.n ||
 	    !(config->has_budget || has_nothing_new))
 		return ST_OK;
-	if (pg_query(s->pg, "select draftmill.change_batch($1, null, $2)", param, 2, &rows, err) !=
-	    ST_OK)
+	if (pg_query(s->pg, SQL(submit_store_batch), param, 2, &rows, err) != ST_OK)
 		return ST_DOWN;
 	pg_rows_free(rows);
 	return ST_OK;

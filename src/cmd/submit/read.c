@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "base/os/clock.h"
 #include "db/profile_store.h"
+#include "db/query.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -52,23 +53,8 @@ struct reader {
 
 /* ---- comparing a chunk with the database ---- */
 
-/* $1 lists the revision 0 keys. Returns all revisions of each key, newest first.
- * Arrays are compared with `any`, so that PostgreSQL uses an index under all planner settings. */
-/* clang-format off */
-static const char known_sql[] =
-	"with k as materialized (select * from draftmill.job_key "
-	"    where key = any($1::uuid[]) "
-	"      or ((revision > 0 or round > 0) and first_key = any($1))), "
-	"  r as (select *, first_value(job_no) over "
-	"    (partition by first_key, revision order by round desc) as last_round_no from k) "
-	"select w.n - 1, revision, encode(sha, 'hex'), job_no, "
-	"  draftmill.missing_output_reason(last_round_no) "
-	"from unnest($1) with ordinality w(key, n) join r on r.first_key = w.key and round = 0 "
-	"order by w.n, revision desc";
-/* clang-format on */
+/* The columns of submit_known. */
 enum { POSITION, REVISION, SHA, JOB_NO, MISSING_OUTPUT_REASON };
-
-static const char canceled_sql[] = "select batch from draftmill.batch where state = 'canceled'";
 
 static void set_key(struct item *item, const struct job *job, int64_t revision)
 {
@@ -180,7 +166,8 @@ static enum status query_known(struct reader *r, const char *keys, struct pg_row
 {
 	enum status status;
 
-	while ((status = pg_query(r->submit->pg, known_sql, &keys, 1, rows, err)) == ST_OK &&
+	while ((status = pg_query(r->submit->pg, SQL(submit_known), &keys, 1, rows, err)) ==
+		       ST_OK &&
 	       has_ending(*rows, 0, pg_n(*rows)) && r->ending_waited_ms < ENDING_WAIT_MS) {
 		pg_rows_free(*rows);
 		*rows = NULL;
@@ -203,7 +190,8 @@ static enum status find_known(struct reader *r, struct err *err)
 	submit_put_keys(&keys, r->chunk.item, r->chunk.n);
 	for (int i = 0; i < r->chunk.n; i++)
 		memcpy(r->chunk.item[i]->key, r->chunk.line[i].key, UUID_BYTES);
-	enum status status = pg_query(r->submit->pg, canceled_sql, NULL, 0, &canceled, err);
+	enum status status =
+		pg_query(r->submit->pg, SQL(submit_canceled_batches), NULL, 0, &canceled, err);
 	if (status == ST_OK)
 		status = query_known(r, keys.p, &rows, err);
 	buf_release(&keys);

@@ -10,6 +10,7 @@
 
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
+#include "db/query.h"
 #include "db/trail.h"
 
 #include <poll.h>
@@ -35,39 +36,10 @@ static int next_awaited(struct item **from, struct item *out[QUERY_ITEMS])
 
 /* ---- which jobs have ended ---- */
 
-/* The parameters of ended_sql, from $1 on. All but the topic are arrays, one entry per item. */
+/* The parameters of submit_ended, from $1 on. All but the topic are arrays, one entry per item. */
 enum { KEYS, VALUE_SHAS, PARTITIONS, OFFSETS, TOPIC, CONTENT_SHAS, N_PARAMS };
 
-/* The result has a row for each job that has ended and for each dead letter. Arrays are compared
- * with `any`, so that PostgreSQL uses an index under all planner settings. */
-/* clang-format off */
-static const char ended_sql[] =
-	"with w as (select * "
-	"    from unnest($1::uuid[], $2::text[], $3::int[], $4::bigint[], $6::text[]) "
-	"    with ordinality w(key, sha, partition, \"offset\", content, n)), "
-	"  k as materialized (select key, encode(sha, 'hex') as sha, job_no, first_key, revision "
-	"    from draftmill.job_key where key = any($1::uuid[])), "
-	"  o as materialized (select job_no, outcome, stop_reason from draftmill.outcome "
-	"    where job_no = any(array(select job_no from k))), "
-	"  j as materialized (select job_no, batch, cluster, topic, partition, \"offset\" "
-	"    from draftmill.job where job_no = any(array(select job_no from k))) "
-	"select w.n, o.outcome, (j.topic, j.partition, j.\"offset\") = ($5, w.partition, "
-	"w.\"offset\"), "
-	"  null, case when stop_reason = 'canceled' and k.sha is not null then j.batch end, "
-	"  case when stop_reason in ('canceled', 'superseded') then ("
-	"    select replace(h.key::text, '-', '') from draftmill.job_key h "
-	"    where h.first_key = k.first_key and h.revision > 0 and h.revision > k.revision "
-	"      and round = 0 and encode(h.sha, 'hex') = content order by h.revision limit 1) end, "
-	"  stop_reason = 'canceled' and w.\"offset\" >= coalesce((select next_offset "
-	"    from draftmill.intake_offset m "
-	"    where (m.cluster, m.topic, m.partition) = (j.cluster, $5, w.partition)), 0) "
-	"from w join k using (key) join o using (job_no) join j using (job_no) "
-	"where k.sha = w.content or stop_reason = 'canceled' or k.sha is null " /* erased */
-	"union all "
-	"select w.n, 'dead', true, concat_ws(': ', l.reason, l.detail), null, null, false "
-	"from w join draftmill.dead_letter l on encode(l.value_sha, 'hex') = w.sha "
-	"  and (l.topic, l.partition, l.\"offset\") = ($5, w.partition, w.\"offset\")";
-/* clang-format on */
+/* Its columns. */
 enum {
 	POSITION, /* in the arrays, from 1 */
 	OUTCOME,  /* the outcome, or `dead` */
@@ -104,7 +76,7 @@ static enum status query_ended(struct submit *s, struct item *const *item, int n
 	for (int k = 0; k < N_PARAMS; k++)
 		param[k] = text[k].p;
 
-	const enum status status = pg_query(s->pg, ended_sql, param, N_PARAMS, rows, err);
+	const enum status status = pg_query(s->pg, SQL(submit_ended), param, N_PARAMS, rows, err);
 
 	for (int k = 0; k < N_PARAMS; k++)
 		buf_release(&text[k]);
@@ -196,15 +168,6 @@ static enum status count_ends(struct submit *s, struct item **from)
 	return ST_OK;
 }
 
-/* Counts the jobs with keys in $1 that released an output in any round. */
-static const char approved_sql[] =
-	"with recursive rounds (numbers) as ("
-	"  select array(select job_no from draftmill.job_key where key = any($1::uuid[]))"
-	"  union all select array(select job_no from draftmill.job where parent_no = any(numbers))"
-	"  from rounds where numbers <> '{}') "
-	"select count(*) from draftmill.release"
-	"  where job_no = any(array(select unnest(numbers) from rounds))";
-
 /* Reviews continue during the wait, so approvals are counted at its end. */
 static void count_approved(struct submit *s)
 {
@@ -223,8 +186,8 @@ static void count_approved(struct submit *s)
 		submit_put_keys(&keys, chunk, n);
 		const char *param = keys.p;
 		const bool is_answered =
-			submit_connect(s, &err) &&
-			pg_query(s->pg, approved_sql, &param, 1, &rows, &err) == ST_OK;
+			submit_connect(s, &err) && pg_query(s->pg, SQL(submit_count_approved),
+							    &param, 1, &rows, &err) == ST_OK;
 		buf_release(&keys);
 		if (!is_answered) {
 			submit_log(s, NULL, "cannot count approved outputs", err.text);
@@ -237,32 +200,8 @@ static void count_approved(struct submit *s)
 
 /* ---- why jobs are waiting ---- */
 
-/* $1 maps keys to batches, because a job that is still on the topic has no batch in the database.
- * The result has one row for each reason: a word, and for a paused batch its name and a detail. */
+/* The words that submit_wait_reasons returns. */
 /* clang-format off */
-static const char jobs_sql[] =
-	"with w as (select key::uuid, value as batch from json_each_text($1::json)), "
-	"  k as materialized (select key, job_no from draftmill.job_key "
-	"    where key = any(array(select key from w))), "
-	"  j as materialized (select job_no, batch from draftmill.job "
-	"    where job_no = any(array(select job_no from k))), "
-	"  t as materialized (select job_no, parked_for from draftmill.queue "
-	"    where job_no = any(array(select job_no from k)) and kind = 'run') "
-	"select distinct case when k.job_no is not null and t.job_no is null then 'running' "
-	"    when b.batch is not null then 'paused ' || b.reason when k.job_no is null then "
-	"'unread' "
-	"    else coalesce(t.parked_for, 'running') end, b.batch, b.detail "
-	"from w left join k using (key) left join j using (job_no) left join t using (job_no) "
-	"left join draftmill.batch b on b.state = 'paused' "
-	"  and b.batch = case when k.job_no is null then w.batch else j.batch end "
-	"order by 1, 2";
-
-/* No rows: no worker is running. A worker whose models are all available yields a null. */
-static const char unavailable_models_sql[] =
-	"select distinct line from draftmill.v_worker "
-	"left join string_to_table(rtrim(unavailable_models, E'\\n'), E'\\n"
-	"') as line on true order by 1";
-
 static const struct reason {
 	const char *word, *what, *why;
 } reasons[] = {
@@ -301,7 +240,7 @@ static enum status query_jobs(struct submit *s, struct item *const *item, int n,
 	}
 	json_close(&o, '}');
 	const enum status status =
-		pg_query(s->pg, jobs_sql, (const char *[]){text.p}, 1, rows, err);
+		pg_query(s->pg, SQL(submit_wait_reasons), (const char *[]){text.p}, 1, rows, err);
 	buf_release(&text);
 	return status;
 }
@@ -339,7 +278,8 @@ static void log_reasons(struct submit *s, const struct pg_rows *jobs)
 	struct pg_rows *unavailable_models;
 	struct err err;
 
-	if (pg_query(s->pg, unavailable_models_sql, NULL, 0, &unavailable_models, &err) != ST_OK) {
+	if (pg_query(s->pg, SQL(submit_unavailable_models), NULL, 0, &unavailable_models, &err) !=
+	    ST_OK) {
 		submit_log(s, NULL, "waiting", err.text);
 		return;
 	}

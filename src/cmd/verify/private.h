@@ -4,6 +4,7 @@
 #ifndef CMD_VERIFY_PRIVATE_H
 #define CMD_VERIFY_PRIVATE_H
 
+#include "db/snapshot.h"
 #include "loop/audit.h"
 #include "trail.h"
 
@@ -20,9 +21,8 @@ struct verify {
 	struct arena *arena;
 	struct pg *pg;
 	const struct verify_scope *scope;
-	int64_t low, high;    /* inclusive range of the job numbers in scope */
-	const char *numbers;  /* a bigint[] of them; NULL: all numbers in that range */
-	int64_t oldest_month; /* the first job number of the oldest partition */
+	struct job_range range; /* the job numbers in scope */
+	int64_t oldest_month;	/* the first job number of the oldest partition */
 	struct results results;
 
 	int64_t job_no; /* the job being checked; ROW_NULL: none */

@@ -38,7 +38,7 @@ static bool is_in_scope(const struct verify *v, const struct json *event, int64_
 	if (s->batch)
 		return member_str(job, "batch").p && str_is(member_str(job, "batch"), s->batch);
 	if (!s->job)
-		return job_no >= v->low && job_no <= v->high;
+		return job_no >= v->range.low && job_no <= v->range.high;
 	return str_is(member_str(event, "job_no"), s->job) ||
 	       (str_is(member_str(job, "id"), s->job) &&
 		(!s->source || str_is(member_str(job, "source"), s->source)));
@@ -68,7 +68,7 @@ static void take_record(void *owner, const struct record *m)
 			&err, ST_INVALID,
 			"the record in partition %d at offset %lld of %.*s is not a job event",
 			(int)m->partition, (long long)m->offset, STR_ARG(m->topic));
-		if (!v->numbers)
+		if (!v->range.numbers)
 			verify_error(v, ROW_NULL, outbox_table.name, err.text);
 	} else if (is_in_scope(v, event, e.job_no)) {
 		e.id = arena_str(v->arena, member_str(json_get(event, "job"), "id"));

@@ -4,15 +4,11 @@
  */
 #include "private.h"
 
-#include "base/embed.h"
 #include "base/memory.h"
 #include "db/pg/row.h"
 #include "db/query.h"
 
-EMBED(invariants_sql, "sql/invariants.sql");
-
-enum { SQL_BYTES_MAX = 64 << 10, TEXT_BYTES_MAX = 1024 };
-enum { FETCH_ROWS = 100 }; /* a row can be a megabyte */
+enum { TEXT_BYTES_MAX = 1024 };
 
 void verify_error(void *owner, int64_t step_no, const char *table, const char *what)
 {
@@ -36,52 +32,12 @@ void verify_error(void *owner, int64_t step_no, const char *table, const char *w
 
 /* ---- the scope ---- */
 
-/* clang-format off */
-/* With row_security off, hidden rows cause an error. */
-static const char begin_sql[] =
-	"begin isolation level repeatable read, read only;"
-	"set local search_path = draftmill; set local timezone = 'UTC'; set local jit = off;"
-	"set local row_security = off; set local bytea_output = hex; "
-	"  set local cursor_tuple_fraction = 1";
-
-static const char oldest_month_sql[] =
-	"select job_no_at(to_timestamp(min(right(inhrelid::regclass::text, 7)), 'YYYY_MM')) "
-	"from pg_inherits where inhparent = 'draftmill.job'::regclass";
-
-/* The next three queries return low, high and numbers of struct verify. */
-#define NUMBERS(query) \
-	"select coalesce(min(n), 0), coalesce(max(n), 0), coalesce(array_agg(n), '{}') " \
-	"from (" query ") as found (n) where n is not null"
-
-/* $1 is the id, $2 the source or null, and $3 the id if it is a number. */
-static const char job_sql[] = NUMBERS(
-	"select job_no from job where id = $1 and ($2::text is null or source = $2) "
-	"union select dead_letter_no from dead_letter "
-	"  where (id = $1 or key = convert_to($1, 'UTF8')) and ($2::text is null or source = $2) "
-	"union select $3::bigint");
-
-/* A job's event also names its batch, so the job is found even if its row was changed or
- * deleted. */
-static const char batch_sql[] = NUMBERS(
-	"select job_no from job where batch = $1 "
-	"union select job_no from outbox, convert_to('\"batch\":' || to_json($1::text), "
-	"  'UTF8') as member "
-	"  where kind = 'outcome' and position(member in payload) > 0 "
-	"  and position('\"attributes\":' in payload) not between 1 "
-	"    and position(member in payload) "
-	"  and position('\"job_no\":' in payload) > position(member in payload)");
-
-static const char month_sql[] =
-	"select job_no_at(first), job_no_at(first + interval '1 month') - 1, null "
-	"from to_timestamp($1, 'YYYY-MM') as first";
-/* clang-format on */
-
 static enum status find_scope(struct verify *v, struct err *err)
 {
 	const struct verify_scope *s = v->scope;
 	struct pg_rows *rows;
 	int64_t number;
-	enum status status = pg_query(v->pg, oldest_month_sql, NULL, 0, &rows, err);
+	enum status status = pg_query(v->pg, SQL(verify_oldest_month), NULL, 0, &rows, err);
 
 	if (status != ST_OK)
 		return status;
@@ -90,68 +46,22 @@ static enum status find_scope(struct verify *v, struct err *err)
 	if (s->job) {
 		const bool is_number = str_to_int(str_c(s->job), 0, INT64_MAX, &number);
 		const char *param[] = {s->job, s->source, is_number ? s->job : NULL};
-		status = pg_query(v->pg, job_sql, param, 3, &rows, err);
+		status = pg_query(v->pg, SQL(verify_job), param, 3, &rows, err);
 	} else if (s->batch) {
-		status = pg_query(v->pg, batch_sql, &s->batch, 1, &rows, err);
+		status = pg_query(v->pg, SQL(verify_batch), &s->batch, 1, &rows, err);
 	} else if (s->month) {
-		status = pg_query(v->pg, month_sql, &s->month, 1, &rows, err);
+		status = pg_query(v->pg, SQL(verify_month), &s->month, 1, &rows, err);
 	} else {
 		return ST_OK;
 	}
 	if (status != ST_OK)
 		return status;
-	v->low = pg_int(rows, 0, 0);
-	v->high = pg_int(rows, 0, 1);
-	v->numbers = arena_str(v->arena, pg_text(rows, 0, 2)).p;
+	v->range.is_limited = true;
+	v->range.low = pg_int(rows, 0, 0);
+	v->range.high = pg_int(rows, 0, 1);
+	v->range.numbers = arena_str(v->arena, pg_text(rows, 0, 2)).p;
 	pg_rows_free(rows);
 	return ST_OK;
-}
-
-/* ---- cursors ---- */
-
-struct cursor {
-	const char *fetch;    /* the statement */
-	struct pg_rows *rows; /* of the last fetch */
-	int next;	      /* index into rows; past the end means exhausted */
-};
-
-static bool has_row(const struct cursor *c)
-{
-	return c->next < pg_n(c->rows);
-}
-
-static enum status fetch(struct verify *v, struct cursor *c, struct err *err)
-{
-	pg_rows_free(c->rows);
-	c->next = 0;
-	return pg_query(v->pg, c->fetch, NULL, 0, &c->rows, err);
-}
-
-static enum status advance(struct verify *v, struct cursor *c, struct err *err)
-{
-	return ++c->next == FETCH_ROWS ? fetch(v, c, err) : ST_OK;
-}
-
-/* Opens @select for the rows whose column @number is in the scope, in the order of that column. */
-static enum status open_cursor(struct verify *v, struct cursor *c, const char *name,
-			       const char *select, const char *number, const char *order,
-			       struct err *err)
-{
-	struct buf sql = BUF(SQL_BYTES_MAX);
-
-	buf_printf(&sql, "declare of_%s no scroll cursor for %s", name, select);
-	/* A single job gets `=`, because only that propagates through joins. */
-	if (v->numbers || v->scope->month)
-		buf_printf(&sql, " where %s %s %lld and %s <= %lld", number,
-			   v->low == v->high ? "=" : ">=", (long long)v->low, number,
-			   (long long)v->high);
-	if (v->numbers)
-		buf_printf(&sql, " and %s in (select unnest($1::bigint[]))", number);
-	buf_printf(&sql, " order by %s, %s", number, order);
-	enum status status = pg_query(v->pg, sql.p, &v->numbers, v->numbers ? 1 : 0, NULL, err);
-	buf_release(&sql);
-	c->fetch = arena_printf(v->arena, "fetch %d of_%s", FETCH_ROWS, name).p;
-	return status == ST_OK ? fetch(v, c, err) : status;
 }
 
 /* ---- the chains ---- */
@@ -168,22 +78,9 @@ static const struct audited {
 } audited[N_TABLES] = {AUDITED_TABLES(X)};
 #undef X
 
-/* The query repeats the job's number as its last column, for number_at(). */
-static enum status open_table(struct verify *v, const struct audited *t, struct cursor *c,
-			      struct err *err)
-{
-	struct buf select = BUF(SQL_BYTES_MAX);
-
-	buf_puts(&select, "select ");
-	row_columns(&select, t->table);
-	buf_printf(&select, ", %s from draftmill.%s", t->number, t->table->name);
-	return open_cursor(v, c, t->table->name, arena_take(v->arena, &select).p, t->number,
-			   t->order, err);
-}
-
 static int64_t number_at(const struct audited *t, const struct cursor *c)
 {
-	return pg_int(c->rows, c->next, t->table->n_column);
+	return pg_int(c->rows, c->at, t->table->n_column);
 }
 
 /* Sets v->job_no to the lowest number left in any table or on the topic. Returns false if
@@ -193,7 +90,7 @@ static bool find_next_job(struct verify *v, const struct cursor cursor[N_TABLES]
 	bool found = results_next_job(&v->results, &v->job_no);
 
 	for (int i = 0; i < N_TABLES; i++) {
-		if (has_row(&cursor[i]) &&
+		if (cursor_has_row(&cursor[i]) &&
 		    (!found || number_at(&audited[i], &cursor[i]) < v->job_no)) {
 			v->job_no = number_at(&audited[i], &cursor[i]);
 			found = true;
@@ -214,11 +111,11 @@ static enum status check_job(struct verify *v, struct cursor cursor[N_TABLES], s
 		struct buf array = BUF(PTRDIFF_MAX);
 		void *row = arena_alloc(a, t->row_bytes);
 
-		while (status == ST_OK && has_row(c) && number_at(t, c) == v->job_no) {
-			row_read(t->table, c->rows, c->next, a, row);
+		while (status == ST_OK && cursor_has_row(c) && number_at(t, c) == v->job_no) {
+			row_read(t->table, c->rows, c->at, a, row);
 			buf_put(&array, row, t->row_bytes);
 			v->n_rows++;
-			status = advance(v, c, err);
+			status = cursor_next(c, err);
 		}
 		read[i] = arena_take(a, &array);
 	}
@@ -248,14 +145,15 @@ static enum status check_chains(struct verify *v, struct err *err)
 	enum status status = ST_OK;
 
 	for (int i = 0; i < N_TABLES && status == ST_OK; i++)
-		status = open_table(v, &audited[i], &cursor[i], err);
+		status = cursor_open_table(&cursor[i], v->pg, audited[i].table, audited[i].number,
+					   audited[i].order, &v->range, err);
 	while (status == ST_OK && find_next_job(v, cursor)) {
 		struct arena *a = arena_new();
 		status = check_job(v, cursor, a, err);
 		arena_free(a);
 	}
 	for (int i = 0; i < N_TABLES; i++)
-		pg_rows_free(cursor[i].rows);
+		cursor_release(&cursor[i]);
 	return status;
 }
 
@@ -263,23 +161,19 @@ static enum status check_chains(struct verify *v, struct err *err)
 
 static enum status check_invariants(struct verify *v, struct err *err)
 {
-	const struct str select = arena_printf(
-		v->arena,
-		"select job_no, (select min(id) from job j where j.job_no = b.job_no), step_no,"
-		" \"table\", concat(breach, ' (', invariant, ')') from (%s) b",
-		invariants_sql);
 	struct cursor c = {0};
-	enum status status = pg_script(v->pg, "savepoint invariants", err);
+	enum status status = snapshot_save(v->pg, err);
 
 	if (status == ST_OK)
-		status = open_cursor(v, &c, "invariants", select.p, "job_no", "step_no", err);
-	for (; status == ST_OK && has_row(&c); status = advance(v, &c, err)) {
-		v->job_no = pg_int(c.rows, c.next, 0);
-		v->id = pg_text(c.rows, c.next, 1);
-		verify_error(v, pg_int(c.rows, c.next, 2), pg_text(c.rows, c.next, 3).p,
-			     pg_text(c.rows, c.next, 4).p);
+		status = cursor_open_violations(&c, v->pg, &v->range, err);
+	for (; status == ST_OK && cursor_has_row(&c); status = cursor_next(&c, err)) {
+		v->job_no = pg_int(c.rows, c.at, VIOLATION_JOB_NO);
+		v->id = pg_text(c.rows, c.at, VIOLATION_ID);
+		verify_error(v, pg_int(c.rows, c.at, VIOLATION_STEP_NO),
+			     pg_text(c.rows, c.at, VIOLATION_TABLE).p,
+			     pg_text(c.rows, c.at, VIOLATION_TEXT).p);
 	}
-	pg_rows_free(c.rows);
+	cursor_release(&c);
 	if (status != ST_INVALID || !v->n_errors)
 		return status;
 	/* A tampered row can make the query fail. Still report the errors found so far. */
@@ -287,7 +181,7 @@ static enum status check_invariants(struct verify *v, struct err *err)
 	v->id = str_c(NULL);
 	err_at(err, "the invariants could not be checked: ");
 	verify_error(v, ROW_NULL, NULL, err->text);
-	return pg_script(v->pg, "rollback to invariants", err);
+	return snapshot_restore(v->pg, err);
 }
 
 /* ---- the result ---- */
@@ -315,7 +209,7 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 	struct verify v = {.arena = arena_new(),
 			   .pg = pg,
 			   .scope = scope,
-			   .high = INT64_MAX,
+			   .range.high = INT64_MAX,
 			   .job_no = ROW_NULL,
 			   .out = {.buf = &text}};
 
@@ -323,7 +217,9 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 	json_open(&v.out, "errors", '[');
 	enum status status = scope->cluster ? results_begin(&v, err) : ST_OK;
 	if (status == ST_OK)
-		status = pg_script(pg, begin_sql, err);
+		status = snapshot_begin(pg, err);
+	if (status == ST_OK)
+		status = pg_script(pg, SQL(verify_see_all_rows), err);
 	if (status == ST_OK)
 		status = find_scope(&v, err);
 	if (status == ST_OK && scope->cluster)

@@ -57,15 +57,7 @@ static void put_batch(struct ui_request *req, const struct json *row)
 
 static void show(struct ui_request *req, int status, const char *notice)
 {
-	static const char sql[] =
-		"select json_agg(t) from (select *, count(*) over () as n_batches,"
-		" (spent_usd * 1e6)::bigint as spent, (budget_usd * 1e6)::bigint as budget,"
-		" round(100.0 * n_needs_review / greatest(n_done, 1)) as percent"
-		" from v_batch, lateral (select case when state = 'running' and n_jobs > 0"
-		"  and n_done >= n_jobs then 'done' else state end as shown_state) s"
-		" order by shown_state in ('done', 'canceled'), started_at desc, batch"
-		" limit 200) t";
-	const struct json *rows = request_query_params(req, sql, NULL, 0);
+	const struct json *rows = request_query_params(req, SQL(ui_batches), NULL, 0);
 	const size_t n = json_size(rows);
 
 	request_put(req, "notice", notice);
@@ -89,9 +81,6 @@ static void batch_post(struct ui_request *req)
 {
 	static const char *const actions[] = {"pause", "resume", "cancel", NULL};
 	static const char *const states[] = {"paused", "running", "canceled"};
-	static const char sql[] = "select to_json(change_batch($1, $2, null, $3))"
-				  " where exists (select from batch where batch = $1)"
-				  "  or exists (select from job where batch = $1)";
 	const int action = str_among(str_c(request_field(req, "do")), actions);
 	const struct json *state = NULL;
 
@@ -101,8 +90,8 @@ static void batch_post(struct ui_request *req)
 		return;
 	}
 	if (action >= 0)
-		state = request_query(req, sql, request_field(req, "batch"), states[action],
-				      req->reviewer);
+		state = request_query(req, SQL(ui_change_batch), request_field(req, "batch"),
+				      states[action], req->reviewer);
 	if (!state)
 		request_bad_form(req);
 	else if (!str_is(json_str(state), states[action]))

@@ -24,18 +24,6 @@ static const int n_lines[N_PANELS] = {
 	[PANEL_CHECKS] = 2, [PANEL_WINS] = 1, [PANEL_TIMES] = 4, [PANEL_COST] = 2};
 enum { WINS_LOW = 1, WINS_HIGH = 2 }; /* columns */
 
-/* $1 is the batch and $2 the profile. The filter offers the 200 newest batches. */
-static const char dashboard_sql[] =
-	"with known as (select batch, profile, max(day) as day"
-	" from draftmill.batch_rollups('end') group by 1, 2)"
-	"select json_build_object('dashboard', draftmill.dashboard($1, $2),"
-	" 'profiles', array(select profile from draftmill.rollups('end', null, null)"
-	"  union select $2 where $2 is not null order by 1),"
-	" 'batches', array(select batch from (select batch, day from known"
-	"   where $2 is null or profile = $2"
-	"   union all select $1, 'infinity' where $1 is not null) offered"
-	"  group by 1 order by max(day) desc, 1 limit 200))";
-
 struct chart {
 	struct ui_request *req;
 	const struct wording *wording;
@@ -351,7 +339,7 @@ static void dashboard_get(struct ui_request *req)
 					.translate = translate,
 					.owner = req,
 					.gap = translate(req, NO_BREAK_SPACE)};
-	const struct json *answer = request_query(req, dashboard_sql, batch, profile);
+	const struct json *answer = request_query(req, SQL(ui_dashboard), batch, profile);
 	const struct json *dashboard = json_get(answer, "dashboard");
 
 	put_choices(req, answer, "profiles", profile);

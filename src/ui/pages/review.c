@@ -66,15 +66,7 @@ const char *review_override_token(struct ui_request *req, struct failed_checks c
 /* Adds the reviewer's last decision of today, and whether it can still be undone. */
 static void put_last(struct ui_request *req)
 {
-	static const char sql[] =
-		"select to_json(t) from (select job_no::text, verdict,"
-		" login = session_user as is_ours,"
-		" (select reason from revocation r where (r.job_no, r.n) = (d.job_no, d.n)),"
-		" floor(extract(epoch from due_at - now()))::bigint as seconds"
-		" from decision d where reviewer = $1 and at > now() - interval '24 hours'"
-		"  and due_at >= current_date order by at desc) t"
-		" where reason is distinct from 'undone' limit 1";
-	const struct json *last = request_query(req, sql, req->reviewer);
+	const struct json *last = request_query(req, SQL(review_last_decision), req->reviewer);
 
 	if (!last)
 		return;
@@ -197,9 +189,6 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 
 void review_show_next(struct ui_request *req, int status, const char *after, const char *notice)
 {
-	static const char decided_sql[] =
-		"select count(*) from v_decision"
-		" where reviewer = $1 and at >= current_date and state in ('pending', 'final')";
 	struct job_view view;
 
 	/* Another reviewer may decide the review between the two queries. */
@@ -213,7 +202,7 @@ void review_show_next(struct ui_request *req, int status, const char *after, con
 			return;
 		}
 	}
-	const struct json *n = request_query(req, decided_sql, req->reviewer);
+	const struct json *n = request_query(req, SQL(review_count_decided), req->reviewer);
 
 	put_frame(req, notice);
 	request_put_typed(req);

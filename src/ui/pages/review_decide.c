@@ -132,13 +132,9 @@ static const char *fields_json(struct ui_request *req, const struct answer *text
 static const struct json *store(struct ui_request *req, const struct job_view *view,
 				const struct proposal *p, bool is_edit)
 {
-	static const char sql[] =
-		"select to_json(decide($1, $2, $3, reviewer => $4, note => $5, text => $6,"
-		" fields => $7, override => string_to_array($8, ','), decision_id => $9))"
-		" where not is_double_submit($4, $9)";
 	const bool has_fields = p->text.n_field > 0;
 
-	return request_query(req, sql, view->job_no, request_field(req, "verdict"),
+	return request_query(req, SQL(review_decide), view->job_no, request_field(req, "verdict"),
 			     member_str(view->row, "draft_sha256").p, req->reviewer,
 			     request_field(req, "note"),
 			     is_edit && !has_fields ? p->text.text.p : NULL,
@@ -220,11 +216,8 @@ void review_decide_post(struct ui_request *req)
 
 void review_undo_post(struct ui_request *req)
 {
-	static const char sql[] =
-		"select to_json(undo(decision_id, reviewer)) from (select decision_id, reviewer"
-		" from decision where job_no = $1 and reviewer = $2 order by n desc limit 1) last";
 	const char *job_no = request_number(req, "undo", INT64_MAX);
-	const struct json *undone = request_query(req, sql, job_no, req->reviewer);
+	const struct json *undone = request_query(req, SQL(review_undo), job_no, req->reviewer);
 	struct job_view view;
 
 	if (str_is(member_str(undone, "state"), "undone")) {

@@ -7,36 +7,6 @@
 #include "base/decimal.h"
 #include "check/text/similarity.h"
 
-static const char history_sql[] =
-	"select to_json(t) from (select n_calls, input_tokens + output_tokens as tokens,"
-	" cost_micro_usd,"
-	" to_char(at, 'YYYY-MM-DD HH24:MI \"UTC\"') as ended,"
-	" (select body from draft where job_no = $1 and draft_no < o.draft_no and draft_no ="
-	"  (select coalesce(max(chosen_draft_no), 0) from step where job_no = $1)) as first_text,"
-	" exists (select from critique join step using (job_no, step_no)"
-	"  where job_no = $1 and draft_no = o.draft_no and valid"
-	"   and (role = 'critic' or n_issue > 0)) as is_judged,"
-	/* The last critique of the displayed draft, and each tool's findings. */
-	" (select coalesce(json_agg(json_build_object('at', i.at, 'length', length,"
-	"   'ambiguous', case when is_ambiguous then snippet end,"
-	"   'advice', suggestion) order by severity desc, step_no, n), '[]')"
-	"  from issue i where job_no = $1 and step_no in ("
-	"   select max(step_no) from critique join step using (job_no, step_no)"
-	"   where job_no = $1 and draft_no = o.draft_no and valid"
-	"   group by case when role = 'tool' then requested_model end)) as issues,"
-	" (select json_agg(f order by supported, figure) from ("
-	"  select distinct on (figure) figure, text, derivation, supported from v_figure"
-	"  where job_no = $1 and draft_no = o.draft_no and figure is not null"
-	"  order by figure, at) f) as figures,"
-	" (select json_agg(r order by step_no, n_failed is null) from ("
-	"  select step_no, draft_no, n_failed, null as valid, null as score, null as said"
-	"  from draft where job_no = $1"
-	"  union all select step_no, draft_no, null, valid, score, coalesce("
-	"   (select string_agg(suggestion, ' ' order by n) from issue"
-	"    where job_no = $1 and step_no = c.step_no), reasons)"
-	"  from critique c where job_no = $1) r) as rounds"
-	" from outcome o where job_no = $1) t";
-
 static void put_changes(struct ui_request *req, struct str first, struct str shown)
 {
 	static const char *const kind[] = {
@@ -144,12 +114,9 @@ static void put_rounds(struct ui_request *req, const struct json *rounds)
 /* The reviewer of a revised draft needs to see which changes were requested. */
 static void put_change_request(struct ui_request *req, const struct job_view *view)
 {
-	static const char sql[] =
-		"select to_json(t) from (select reviewer, note"
-		" from decision join review_end using (job_no, n)"
-		" where job_no = (select parent_no from job where job_no = $1)) t";
 	const struct json *decision =
-		view->job.round > 0 ? request_query(req, sql, view->job_no) : NULL;
+		view->job.round > 0 ? request_query(req, SQL(review_change_request), view->job_no)
+				    : NULL;
 
 	request_put(req, "requested_by",
 		    tr(req, "Sent back by {who}", "who", member_str(decision, "reviewer").p, NULL));
@@ -158,7 +125,7 @@ static void put_change_request(struct ui_request *req, const struct job_view *vi
 
 const struct json *review_put_history(struct ui_request *req, const struct job_view *view)
 {
-	const struct json *history = request_query(req, history_sql, view->job_no);
+	const struct json *history = request_query(req, SQL(review_history), view->job_no);
 	const bool is_edited = str_is(member_str(view->row, "verdict"), "edit");
 
 	put_change_request(req, view);

@@ -22,8 +22,7 @@ static const char *const keys[] = {
 
 static int64_t sample_waiting(struct ui_request *req)
 {
-	const struct json *n = request_query(
-		req, "select count(*) from sample_of($1) where score is null", req->reviewer);
+	const struct json *n = request_query(req, SQL(sample_count_waiting), req->reviewer);
 
 	return n ? json_int(n) : 0;
 }
@@ -41,14 +40,7 @@ static void put_last(struct ui_request *req, const char *job_no)
 
 static void sample_get(struct ui_request *req)
 {
-	static const char sql[] =
-		"select to_json(t) from (select count(*) as n, count(score) as n_scored,"
-		" round(avg(score), 1)::text as mean,"
-		" array_agg(job_no::text order by job_no = $3 desc, language = any($2) desc,"
-		"  hashint8(job_no)) filter (where score is null) as waiting,"
-		" (array_agg(job_no::text order by at desc) filter (where score > 0))[1] as last"
-		" from sample_of($1)) t";
-	const struct json *today = request_query(req, sql, req->reviewer, req->reads,
+	const struct json *today = request_query(req, SQL(sample_today), req->reviewer, req->reads,
 						 request_number(req, "job_no", INT64_MAX));
 	const struct json *waiting = json_get(today, "waiting");
 	const int64_t n_scored = member_int(today, "n_scored");
@@ -91,8 +83,7 @@ static void score_post(struct ui_request *req)
 	if (!job_no || !id || !score || strcmp(score, "0") == 0 ||
 	    text_code_points(str_c(note)) > NOTE_CHARACTERS_MAX)
 		request_bad_form(req);
-	else if (request_query(req, "select 1 where add_score($1, $2, $3, $4, $5)", job_no, id,
-			       req->reviewer, score, note))
+	else if (request_query(req, SQL(sample_score), job_no, id, req->reviewer, score, note))
 		request_redirect(req, "/sample");
 	else
 		request_error_page(req, HTTP_CONFLICT,
@@ -101,8 +92,7 @@ static void score_post(struct ui_request *req)
 
 bool sample_undo(struct ui_request *req, const char *job_no)
 {
-	return request_query(req, "select 1 where add_score($1, gen_random_uuid(), $2, null, null)",
-			     job_no, req->reviewer);
+	return request_query(req, SQL(sample_undo), job_no, req->reviewer);
 }
 
 const struct page sample_page = {

@@ -1,5 +1,8 @@
--- The metrics of `draftmill report`, as one JSON object from one snapshot. $1 is a batch, or null
--- for all jobs. Money is in dollars. This file is embedded in the program at build time.
+-- The queries of `draftmill report`. "The five panels" in sql/README.md defines the metrics.
+
+-- name: report_metrics
+-- All metrics, as one JSON object from one snapshot. $1 is a batch, or null for all jobs. Money is
+-- in dollars.
 with by_version as materialized (
 	select measure, kind, item, profile_sha, bin, sum(n) as n, sum(total) as total,
 		max(largest) as largest
@@ -146,4 +149,26 @@ select json_build_object(
 'own', (select json_build_object('n', n_ended, 'p50_ms', max(p50_ms), 'p95_ms', max(p95_ms))
 	from s where (measure, kind) = ('wall_time', 'own')),
 'panels', draftmill.dashboard($1, null))
-from jobs
+from jobs;
+
+-- name: report_is_slow
+-- Whether so many jobs are missing from the daily rollups that the report will be slow.
+select to_json(count(*) > 20000) from draftmill.rollup_queue, unnest(jobs);
+
+-- name: report_alerts
+-- $1 maps model names to their retirement dates, in Unix milliseconds.
+select json_build_object(
+	'profiles', array(select to_json(p) from draftmill.v_quality_alert_period p
+		order by profile),
+	'alerts', array(select to_json(x) from (
+		select alert, profile, finding, meaning, fix,
+			replace(command, 'PROFILE', coalesce(profile, '')) as command
+		from (select * from draftmill.v_quality_alert
+			union all
+			select alert, null, format('model %s retires on %s', key, retirement::date)
+			from json_each_text($1), to_timestamp(value::bigint / 1000) as retirement,
+				draftmill.quality_alert_rule
+			where alert = 'model_retiring'
+				and retirement < now() + threshold * interval '1 day') found
+		join draftmill.quality_alert_rule using (alert)
+		order by profile, alert, finding) x));

@@ -1,0 +1,83 @@
+-- The queries of `draftmill judge`. The formulas are in sql/routines/judge.sql.
+
+-- fragment: with_sample
+-- $1 is the sample. `wanted` lists the verdicts that it needs.
+with sample as (select * from unnest($1::draftmill.judge_sample[])),
+wanted (job_no, first_no, second_no) as (
+	select job_no, later_no, earlier_no from sample
+	union select job_no, earlier_no, later_no from sample),
+asked as (select * from draftmill.judgment join wanted using (job_no, first_no, second_no)),
+missing as (table wanted except select job_no, first_no, second_no from asked where counts)
+
+-- name: judge_draw
+-- Draws $2 pairs of each kind and $3 passed outputs from batch $1. Returns no row if another judge
+-- holds the lock.
+select array(select draftmill.draw_judge_sample(kind, $1, n) from (values
+	('loop', $2::int), ('last_round', $2::int), ('passed', $3::int)) as q (kind, n))
+where pg_try_advisory_lock('draftmill.judgment'::regclass::oid::bigint);
+
+-- name: judge_missing
+-- Rows are in sampling order, so that a sample cut short by the budget is still random. Jobs with
+-- failed requests come last, so that they cannot block every run.
+:with_sample
+select *, (select coalesce(sum(cost_micro_usd), 0) from asked) from missing
+order by job_no in (select job_no from asked where not counts),
+	md5(job_no::text), first_no + second_no, first_no;
+
+-- name: judge_generators
+-- The models that wrote the drafts that are still to be judged.
+:with_sample
+select distinct requested_model from draftmill.step
+join draftmill.draft using (job_no, step_no)
+where job_no in (select job_no from missing) and requested_model is not null;
+
+-- name: judge_drafts
+-- Job $1 with its drafts $2 and $3, in that order. Returns no rows if the job is erased.
+select j.id, j.payload, j.profile_sha, p.body, d.body, d.fields, j.formatted_values
+from draftmill.job j join draftmill.profile p using (profile_sha)
+join draftmill.draft d using (job_no)
+where job_no = $1 and d.draft_no in ($2, $3) and j.salt is not null
+order by d.draft_no <> $2;
+
+-- name: judge_begin
+select draftmill.begin_judgment($1, $2, $3, $4, $5, $6);
+
+-- name: judge_end
+select draftmill.end_judgment($1, $2, $3);
+
+-- name: judge_summary
+-- The loop's cost is that of all steps after the first draft, as in the cost panel. The last
+-- iteration's cost is that of all steps after the last critique of the earlier draft.
+:with_sample
+, judged as (select v.*, (select sum(cost_micro_usd) from draftmill.step s
+		where s.job_no = v.job_no and s.step_no > case v.kind when 'loop'
+			then (select min(step_no) from draftmill.draft d where d.job_no = v.job_no)
+			else (select max(step_no) from draftmill.critique c
+				where c.job_no = v.job_no and c.draft_no = v.earlier_no)
+			end) as cost
+	from draftmill.v_judged v join sample using (job_no, kind)),
+counted as (select kind, count(*) as n, sum(cost) as cost_micro_usd,
+	count(*) filter (where result = 'win') as n_win,
+	count(*) filter (where result = 'tie') as n_tie,
+	count(*) filter (where result = 'loss') as n_loss,
+	count(*) filter (where result = 'flawed') as n_flawed,
+	json_agg(id order by id) filter (where result = 'flawed') as flawed
+	from judged group by kind),
+pairs as (select kind, n, n_win, n_tie, n_loss, w.*,
+	trim_scale(cost_micro_usd / 1e6) as cost_usd,
+	case when n_win > n_loss then round(cost_micro_usd / 1e6 / (n_win - n_loss), 6) end
+		as cost_usd_per_gain,
+	(draftmill.wilson_interval(n_win, n)).high as wins_at_most
+	from counted, draftmill.win_rate(n_win, n_tie, n_loss) w),
+passed as (select n, n_flawed, flawed, round(1000.0 * n_flawed / n) as rate, i.*,
+	10 * n_flawed >= n as warns
+	from counted, draftmill.wilson_interval(n_flawed, n) i where kind = 'passed')
+select json_build_object('is_out_of_money', $2::boolean,
+	'is_batch_known', $3::text is null
+		or exists (select from draftmill.job where batch = $3),
+	'model', (select string_agg(distinct model, ', ') from asked where counts),
+	'loop', (select to_json(pairs) from pairs where kind = 'loop'),
+	'last_round', (select to_json(pairs) from pairs where kind = 'last_round'),
+	'passed', (select to_json(passed) from passed),
+	'n_wanted', (select count(*) from wanted), 'n_missing', (select count(*) from missing),
+	'cost_usd', (select trim_scale(coalesce(sum(cost_micro_usd), 0) / 1e6) from asked));

@@ -1,0 +1,146 @@
+-- The queries of `draftmill show`. cmd/show/job_record.h describes the results.
+
+-- name: show_candidates
+-- $1 is the name if it is a number, $2 is the name, and $3 is the source or null.
+select json_build_object(
+'jobs', (select coalesce(json_agg(x), '[]') from (
+	select j.job_no::text, source, id, revision, j.at, batch, outcome
+	from draftmill.job j left join draftmill.outcome o on o.job_no = j.job_no
+	where (j.job_no = $1::bigint or id = $2) and ($3::text is null or source = $3)
+		and (j.job_no = $1::bigint -- an id refers to the latest round
+			or not exists (select from draftmill.job n where n.parent_no = j.job_no))
+	order by j.job_no limit 100) x),
+'dead_letters', (select coalesce(json_agg(x), '[]') from (
+	select dead_letter_no::text, source, id, revision, l.at, reason, detail, l.topic,
+		l.partition, l."offset",
+		octet_length(value) as n_bytes, encode(value_sha, 'hex') as value_sha,
+		first_job_no::text, encode(first_sha, 'hex') as first_sha, event_id,
+		s.at as sent_at, z.at as erased_at, z.login as erased_by
+	from draftmill.dead_letter l
+		left join draftmill.erasure z on z.job_no = dead_letter_no
+		left join draftmill.outbox b on b.job_no = dead_letter_no
+		left join draftmill.outbox_sent s on s.job_no = dead_letter_no
+	where (dead_letter_no = $1::bigint or id = $2 or l.key = convert_to($2, 'UTF8'))
+		and ($3::text is null or source = $3)
+	order by dead_letter_no limit 100) x));
+
+-- name: show_record
+-- $1 is the job's number, $2 maps stop reasons to their sentences, $3 is the member `input`, and $4
+-- precedes the name of a limit. A call has no row until it ends, so calls are taken from the
+-- actions of the steps, such as "call critic 1".
+select json_build_object(
+'status', (select row_to_json(x) from (
+	select case
+			when r.job_no is not null then case d.verdict
+				when 'approve' then 'approved' when 'edit' then 'edited'
+				else 'released' end
+			when p.job_no is not null then 'replaced'
+			when o.job_no is null then
+				case when t.parked_for is null then 'running' else 'parked' end
+			when draftmill.is_canceled_or_superseded(stop_reason) then 'withdrawn'
+			when outcome = 'failed' then 'failed'
+			when d.state = 'pending' then 'pending'
+			when e.job_no is null then 'needs_review'
+			when e.n is null then 'closed'
+			when d.verdict = 'reject' then 'rejected' else 'revised' end as state,
+		coalesce(r.ready_at, p.at, e.at, d.due_at, o.at) as at, d.reviewer, d.verdict,
+		case when e.reason is not null and e.n is null
+			then draftmill.closed_message(e.reason) end as detail,
+		coalesce(p.by_job_no, (select min(job_no) from draftmill.job
+			where id = j.id and parent_no = j.job_no))::text as next_job_no,
+		z.at as erased_at, z.login as erased_by
+	from draftmill.job j left join draftmill.outcome o using (job_no)
+		left join draftmill.release r using (job_no)
+		left join draftmill.replacement p using (job_no)
+		left join draftmill.review_end e using (job_no)
+		left join draftmill.erasure z using (job_no)
+		left join draftmill.queue t on t.job_no = j.job_no and t.kind = 'run'
+		left join draftmill.v_decision d on d.job_no = j.job_no
+			and d.state in ('pending', 'final')
+	where j.job_no = $1::bigint) x),
+'job', (select row_to_json(x) from (
+	select job_no::text, source, id, revision, batch, tenant, data_subject, tags::json, profile,
+		nullif(round, 0) as round, parent_no::text,
+		encode(profile_sha, 'hex') as profile_sha, arm, stakes, stakes_source,
+		not_after, topic, partition, "offset", at
+	from draftmill.job where job_no = $1::bigint) x),
+'request', (select case when p -> 'specversion' is null then p else p -> 'data' end
+	from (select ltrim(convert_from(payload, 'UTF8'), chr(65279))::json as p
+		from draftmill.job where job_no = $1::bigint) x),
+'input', $3::json,
+'drafts', (select coalesce(json_agg(x order by draft_no), '[]') from (
+	select draft_no, step_no, from_draft_no, origin, body as text, confidence_permille,
+		n_failed, n_hard_failed, checks::json, fields::json
+	from draftmill.draft where job_no = $1::bigint) x),
+-- The distinct figures of the final edit, else of the outcome's draft or the latest one.
+'figures', (select coalesce(json_agg(x order by source, at), '[]') from (
+	select text, min(at) as at, source, derivation, supported from draftmill.v_figure
+	where job_no = $1::bigint and case when exists (select from draftmill.review_end
+			where job_no = $1::bigint and reason = 'edit') then draft_no is null
+		else draft_no = coalesce(
+			(select draft_no from draftmill.outcome where job_no = $1::bigint),
+			(select max(draft_no) from draftmill.draft where job_no = $1::bigint)) end
+	group by text, source, derivation, supported) x),
+'critiques', (select coalesce(json_agg(x order by step_no), '[]') from (
+	select step_no, draft_no, valid, invalid_reason, verdict, score, reasons,
+		n_issue, shape, n_cut, n_unlisted,
+		(select requested_model from draftmill.step s where s.job_no = c.job_no
+			and s.step_no = c.step_no and role = 'tool') as tool,
+		(select coalesce(json_agg(i order by n), '[]') from (
+			select n, category, severity, at, length, snippet, suggestion, source,
+				invalid_citation, is_ambiguous
+			from draftmill.issue
+			where job_no = c.job_no and step_no = c.step_no) i) as issues
+	from draftmill.critique c where job_no = $1::bigint) x),
+'comparisons', (select coalesce(json_agg(x order by step_no), '[]') from (
+	select step_no, better, better_reasons, chosen_draft_no, chosen_by
+	from draftmill.step where job_no = $1::bigint and (better is not null
+		or chosen_by is not null)) x),
+'calls', (select coalesce(json_agg(x order by call_no), '[]') from (
+	select o.call_no, s.step_no, o.role, o.at as opened_at, requested_model, model, class,
+		http_status, finish_reason, request_id,
+		input_tokens, cached_tokens, output_tokens,
+		trim_scale(cost_micro_usd / 1e6) as cost_usd,
+		latency_ms, n_spans, n_edits, rejected,
+		(select count(*) from draftmill.v_intent i where i.job_no = $1::bigint
+			and i.call_no = o.call_no) as n_attempts,
+		(select coalesce(json_agg(a order by attempt_no), '[]') from (
+			select attempt_no, at, reason, http_status, latency_ms, detail
+			from draftmill.attempt where job_no = $1::bigint
+				and call_no = o.call_no) a) as attempts
+	from (select split_part(words, ' ', 2)::int as call_no,
+				min(split_part(words, ' ', 1)) as role, min(at) as at
+			from draftmill.step, string_to_table(substr(action, 6), ', ') words
+			where job_no = $1::bigint and action like 'call %' group by 1) o
+		left join draftmill.step s on s.job_no = $1::bigint and s.call_no = o.call_no) x),
+'takeovers', (select coalesce(json_agg(x order by step_no), '[]') from (
+	select step_no, at, worker_id, (lost & 255) + (lost >> 8) as n_lost,
+		trim_scale(cost_micro_usd / 1e6) as cost_usd, requested_model, models::json
+	from draftmill.step where job_no = $1::bigint and input = 'resumed') x),
+'outcome', (select row_to_json(x) from (
+	select outcome, stop_reason,
+		concat($2::json ->> stop_reason, $4::text || cap) as reason, stakes_rule,
+		self_critiqued, draft_no, score, n_iterations, n_calls, input_tokens,
+		cached_tokens, output_tokens, trim_scale(cost_micro_usd / 1e6) as cost_usd,
+		active_ms, at, encode(head, 'hex') as chain_head
+	from draftmill.outcome where job_no = $1::bigint) x),
+'output', (select row_to_json(x) from (
+	select body as text, fields::json
+	from draftmill.output where job_no = $1::bigint) x),
+'decisions', (select coalesce(json_agg(x order by n), '[]') from (
+	select n, v.decision_id, v.verdict, v.reviewer, v.login, v.at, v.due_at, state, reason,
+		detail, note, override::json, body as text, fields::json
+	from draftmill.v_decision v join draftmill.decision using (job_no, n)
+	where job_no = $1::bigint) x),
+'waits', (select row_to_json(x) from (
+	select t.worker_id, host, w.worker_id is not null and ended_at is null as alive,
+		parked_for, parked_on, parked_until
+	from draftmill.queue t left join draftmill.worker w using (worker_id)
+	where job_no = $1::bigint and kind = 'run') x),
+'events', (select coalesce(json_agg(x order by kind = 'closed', kind), '[]') from (
+	select kind, event_id, topic, partition, "offset", at
+	from draftmill.outbox left join draftmill.outbox_sent using (job_no, kind)
+	where job_no = $1::bigint) x),
+'conflicts', (select coalesce(json_agg(x order by dead_letter_no), '[]') from (
+	select dead_letter_no::text, topic, partition, "offset", at
+	from draftmill.dead_letter where first_job_no = $1::bigint) x));

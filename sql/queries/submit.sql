@@ -1,0 +1,101 @@
+-- The queries of `draftmill submit`. Arrays are compared with `any`, so that PostgreSQL uses an
+-- index under all planner settings.
+
+-- name: submit_known
+-- $1 lists the revision 0 keys. Returns all revisions of each key, newest first.
+with k as materialized (select * from draftmill.job_key
+		where key = any($1::uuid[])
+			or ((revision > 0 or round > 0) and first_key = any($1))),
+	r as (select *, first_value(job_no) over
+		(partition by first_key, revision order by round desc) as last_round_no from k)
+select w.n - 1, revision, encode(sha, 'hex'), job_no,
+	draftmill.missing_output_reason(last_round_no)
+from unnest($1) with ordinality w(key, n) join r on r.first_key = w.key and round = 0
+order by w.n, revision desc;
+
+-- name: submit_canceled_batches
+select batch from draftmill.batch where state = 'canceled';
+
+-- name: submit_probable_cost
+-- $1 is the profile, $2 its version in hex, $3 the number of jobs. The mean is that of the
+-- profile's last 1,000 finished jobs. If 20 or more of them have this version, only those count.
+with recent as (
+	select o.cost_micro_usd, j.profile_sha = decode($2, 'hex') as is_same
+	from draftmill.job j join draftmill.outcome o using (job_no)
+	where j.profile = $1 and j.round = 0 and o.outcome <> 'failed'
+		and o.stop_reason <> 'expired' and o.cost_micro_usd > 0
+	order by job_no desc limit 1000)
+select count(*), ceil(avg(cost_micro_usd) * $3::bigint) from recent
+where is_same or (select count(*) from recent where is_same) < 20;
+
+-- name: submit_budget
+-- The budget of batch $1 and what it has spent, in micro-USD.
+select (select budget from draftmill.batch where batch = $1),
+	coalesce((select (spent_usd * 1e6)::bigint from draftmill.v_spend where batch = $1), 0);
+
+-- name: submit_store_batch
+-- Registers batch $1, and sets its budget unless $2 is null.
+select draftmill.change_batch($1, null, $2);
+
+-- name: submit_ended
+-- Returns a row for each job that has ended and for each dead letter. $5 is the topic. The others
+-- are arrays of keys, message hashes, partitions, offsets and content hashes.
+with w as (select *
+		from unnest($1::uuid[], $2::text[], $3::int[], $4::bigint[], $6::text[])
+		with ordinality w(key, sha, partition, "offset", content, n)),
+	k as materialized (select key, encode(sha, 'hex') as sha, job_no, first_key, revision
+		from draftmill.job_key where key = any($1::uuid[])),
+	o as materialized (select job_no, outcome, stop_reason from draftmill.outcome
+		where job_no = any(array(select job_no from k))),
+	j as materialized (select job_no, batch, cluster, topic, partition, "offset"
+		from draftmill.job where job_no = any(array(select job_no from k)))
+select w.n, o.outcome, (j.topic, j.partition, j."offset") = ($5, w.partition, w."offset"),
+	null, case when stop_reason = 'canceled' and k.sha is not null then j.batch end,
+	case when stop_reason in ('canceled', 'superseded') then (
+		select replace(h.key::text, '-', '') from draftmill.job_key h
+		where h.first_key = k.first_key and h.revision > 0 and h.revision > k.revision
+			and round = 0 and encode(h.sha, 'hex') = content
+		order by h.revision limit 1) end,
+	stop_reason = 'canceled' and w."offset" >= coalesce((select next_offset
+		from draftmill.intake_offset m
+		where (m.cluster, m.topic, m.partition) = (j.cluster, $5, w.partition)), 0)
+from w join k using (key) join o using (job_no) join j using (job_no)
+where k.sha = w.content or stop_reason = 'canceled' or k.sha is null -- erased
+union all
+select w.n, 'dead', true, concat_ws(': ', l.reason, l.detail), null, null, false
+from w join draftmill.dead_letter l on encode(l.value_sha, 'hex') = w.sha
+	and (l.topic, l.partition, l."offset") = ($5, w.partition, w."offset");
+
+-- name: submit_count_approved
+-- Counts the jobs with keys in $1 that released an output in any round.
+with recursive rounds (numbers) as (
+	select array(select job_no from draftmill.job_key where key = any($1::uuid[]))
+	union all select array(select job_no from draftmill.job where parent_no = any(numbers))
+	from rounds where numbers <> '{}')
+select count(*) from draftmill.release
+	where job_no = any(array(select unnest(numbers) from rounds));
+
+-- name: submit_wait_reasons
+-- $1 maps keys to batches, because a job that is still on the topic has no batch in the database.
+-- The result has one row for each reason: a word, and for a paused batch its name and a detail.
+with w as (select key::uuid, value as batch from json_each_text($1::json)),
+	k as materialized (select key, job_no from draftmill.job_key
+		where key = any(array(select key from w))),
+	j as materialized (select job_no, batch from draftmill.job
+		where job_no = any(array(select job_no from k))),
+	t as materialized (select job_no, parked_for from draftmill.queue
+		where job_no = any(array(select job_no from k)) and kind = 'run')
+select distinct case when k.job_no is not null and t.job_no is null then 'running'
+		when b.batch is not null then 'paused ' || b.reason
+		when k.job_no is null then 'unread'
+		else coalesce(t.parked_for, 'running') end, b.batch, b.detail
+from w left join k using (key) left join j using (job_no) left join t using (job_no)
+left join draftmill.batch b on b.state = 'paused'
+	and b.batch = case when k.job_no is null then w.batch else j.batch end
+order by 1, 2;
+
+-- name: submit_unavailable_models
+-- No rows: no worker is running. A worker whose models are all available yields a null.
+select distinct line from draftmill.v_worker
+left join string_to_table(rtrim(unavailable_models, E'\n'), E'\n') as line on true
+order by 1;

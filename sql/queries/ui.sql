@@ -1,0 +1,80 @@
+-- The general queries of the web UI. Each of its queries returns at most one JSON value.
+
+-- name: ui_session
+-- Runs once on each new connection.
+set search_path = draftmill, pg_temp; set timezone = 'UTC';
+set default_transaction_isolation = 'read committed';
+set statement_timeout = '20s'; set jit = off;
+
+-- name: ui_privileges
+select json_build_object('login', session_user,
+	'too_strong', has_table_privilege('step', 'insert'),
+	'reviewer', pg_has_role('draftmill_reviewer', 'usage'),
+	'operator', pg_has_role('draftmill_operator', 'usage'));
+
+-- name: ui_csrf_key
+select to_json(ui_key());
+
+-- fragment: from_finished_job
+-- Job $1, the draft that its outcome refers to, and its pending or final decision.
+from job j join outcome o using (job_no) left join draft d using (job_no, draft_no)
+left join decision p on p.job_no = $1
+	and p.n > (select coalesce(max(n), -1) from revocation where job_no = $1)
+where j.job_no = $1
+
+-- name: ui_job
+select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.profile,
+	convert_from(j.payload, 'UTF8') as payload, j.formatted_values,
+	(select body from profile where profile_sha = j.profile_sha) as version,
+	o.outcome = 'escalated' as is_review, o.stop_reason, o.draft_no::text,
+	split_part(o.stakes_rule, ' ', 2) as stakes_field,
+	coalesce(p.body, d.body) as body, coalesce(p.fields, d.fields)::json as spans,
+	encode(sha256(convert_to(coalesce(d.body::text, ''), 'UTF8')), 'hex') as draft_sha256,
+	p.reviewer, p.verdict, p.note, p.due_at < now() as is_final,
+	exists (select from v_review where job_no = $1) as is_open,
+	coalesce((select reason from review_end where job_no = $1), case
+		when j.payload is null then 'erased' when j.not_after <= now() then 'expired'
+		when (select state from batch where batch = j.batch) = 'canceled' then 'canceled'
+		else 'superseded' end) as closed_message,
+	to_char(j.not_after, 'YYYY-MM-DD HH24:MI "UTC"') as not_after,
+	floor(extract(epoch from now()) * 1000)::text as now
+:from_finished_job
+) t;
+
+-- name: ui_job_caption
+-- Identifies job $1 to a reviewer, by its recipient and the start of its draft.
+select to_json(concat_ws(' · ', left(coalesce(variables ->> 'customer',
+	variables ->> 'name', data_subject, id), 60), nullif(regexp_replace(
+	split_part(left(body, 61), E'\n', 1), '(.{59})..', '\1…'), '')))
+from (select j.id, j.data_subject, coalesce(p.body, d.body) as body,
+	ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message
+	:from_finished_job
+	) t, json_extract_path(coalesce(message -> 'data', message), 'variables') as variables;
+
+-- name: ui_batches
+-- At most 200 batches, unfinished ones first.
+select json_agg(t) from (select *, count(*) over () as n_batches,
+	(spent_usd * 1e6)::bigint as spent, (budget_usd * 1e6)::bigint as budget,
+	round(100.0 * n_needs_review / greatest(n_done, 1)) as percent
+from v_batch, lateral (select case when state = 'running' and n_jobs > 0
+	and n_done >= n_jobs then 'done' else state end as shown_state) s
+order by shown_state in ('done', 'canceled'), started_at desc, batch
+limit 200) t;
+
+-- name: ui_change_batch
+-- Gives batch $1 the state $2 on behalf of $3. Returns no row if the batch is unknown.
+select to_json(change_batch($1, $2, null, $3))
+where exists (select from batch where batch = $1)
+	or exists (select from job where batch = $1);
+
+-- name: ui_dashboard
+-- $1 is the batch and $2 the profile. The filter offers the 200 newest batches.
+with known as (
+	select batch, profile, max(day) as day from draftmill.batch_rollups('end') group by 1, 2)
+select json_build_object('dashboard', draftmill.dashboard($1, $2),
+	'profiles', array(select profile from draftmill.rollups('end', null, null)
+		union select $2 where $2 is not null order by 1),
+	'batches', array(select batch from (
+			select batch, day from known where $2 is null or profile = $2
+			union all select $1, 'infinity' where $1 is not null) offered
+		group by 1 order by max(day) desc, 1 limit 200));

@@ -1,0 +1,49 @@
+/*
+ * tests/unit/test_queries.c - every query in sql/queries/ is valid for the current schema.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "database.h"
+#include "db/query.h"
+
+static void every_query_can_be_prepared(void **state)
+{
+	struct arena *a = arena_new();
+	struct pg *pg;
+	struct err err;
+
+	assert_int_equal(pg_connect(database_conninfo(), "test", &pg, &err), ST_OK);
+	assert_int_equal(pg_script(pg, "begin; set search_path = draftmill", &err), ST_OK);
+	for (int i = 0; all_queries[i]; i++) {
+		const char *sql = all_queries[i], *after_name = strstr(sql, "*/");
+		/* SET cannot be prepared, so it is run. */
+		const char *script = str_starts(str_c(after_name), "*/ set ")
+					     ? sql
+					     : arena_printf(a, "prepare q%d as %s", i, sql).p;
+
+		if (pg_script(pg, script, &err) != ST_OK)
+			fail_msg("%.*s*/ %s", (int)(after_name - sql), sql, err.text);
+	}
+	pg_free(pg);
+	arena_free(a);
+}
+
+static void a_query_keeps_its_quotes_and_backslashes(void **state)
+{
+	assert_non_null(strstr(SQL(export_missing), "'\"batch\"\\s*:\\s*'"));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(every_query_can_be_prepared),
+		cmocka_unit_test(a_query_keeps_its_quotes_and_backslashes),
+	};
+
+	return cmocka_run_group_tests(tests, database_start, database_stop);
+}
