@@ -33,7 +33,7 @@ from queue join outcome using (job_no) where kind = 'run'
 union all
 select 'I2', job_no, null, 'queue', 'a parked job must have a key, a time and no worker'
 from queue where parked_for is not null and (kind <> 'run' or worker_id is not null
-	or coalesce(parked_on, '') = '' or parked_until is null)
+	or num_nulls(parked_batch, parked_name, parked_variant, parked_rank, parked_until) > 0)
 
 -- I3: no response is stored twice, and all steps ran under the job's stored profile.
 union all

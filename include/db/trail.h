@@ -14,6 +14,7 @@
 
 #include "base/err.h"
 #include "base/os/reactor.h"
+#include "db/parking.h"
 #include "loop/step.h"
 
 struct trail;
@@ -82,24 +83,6 @@ void trail_step(struct trail *, const struct step_rows *, stored_fn *, void *own
 /* Stores an intent that is not part of a step, or any intent's end. */
 void trail_attempt(struct trail *, const struct attempt_row *, stored_fn *, void *owner);
 
-/* Why a job is parked. */
-#define PARKED_FOR_MODEL "model" /* its model is unavailable, or has to answer a probe first */
-#define PARKED_FOR_RETRY "retry" /* its next attempt is more than a minute away */
-#define PARKED_FOR_SETTINGS "settings" /* the worker lacks one of its models or tools */
-#define PARKED_FOR_BUDGET "budget"     /* its call would exceed the batch's budget */
-#define PARKED_FOR_DAY "day"	       /* its call would exceed spend.daily_cap_usd */
-#define PARKED_FOR_FLEX "flex"	       /* the flex tier has no capacity */
-#define PARKED_FOR_PAUSE "pause"       /* its batch is paused */
-#define PARKED_FOR_TURN "turn"	       /* memory was full, and its batch had its share */
-#define LANE_KEY "lane/"	       /* key prefix of the last two */
-
-struct parking {
-	int64_t job_no, worker_id;
-	struct str reason;
-	struct str key;	      /* what it waits on, not empty; see fleet_events.blocked_keys */
-	int64_t until_ms;     /* earliest Unix time to resume */
-	int64_t not_after_ms; /* Unix time of a forced takeover; ROW_NULL: never */
-};
 /* Releases the job from this worker. Only its queue row changes, not the audit trail. */
 void trail_park(struct trail *, const struct parking *, stored_fn *, void *owner);
 

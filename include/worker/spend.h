@@ -69,14 +69,10 @@ void spend_drop(struct reservation *);
 void spend_wait(struct spend *, struct bill, bool goes_first, struct reservation *empty,
 		reactor_fn *, void *owner);
 
-struct refusal {
-	const char *reason; /* for run_park(); NULL: it is not refused */
-	struct str key;	    /* borrowed until the next turn */
-};
 /* Refuses a bill that would not fit even if all open requests cost nothing. The cap then counts as
- * reached, and the key is blocked until the bill fits. */
-struct refusal spend_refuses(struct spend *, struct bill);
-/* Writes the blocked keys, one per line. */
-void spend_blocked_keys(const struct spend *, struct buf *keys);
+ * reached, and *key is blocked until the bill fits. The key is borrowed until the next turn. */
+bool spend_refuses(struct spend *, struct bill, struct park_key *key);
+/* Adds the keys that are blocked. */
+void spend_blocked_keys(const struct spend *, struct park_keys *);
 
 #endif

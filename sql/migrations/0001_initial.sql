@@ -124,19 +124,25 @@ create index job_key_job_no on job_key (job_no);
 create index job_key_first_key on job_key (first_key) where revision > 0 or round > 0;
 
 -- The work queue. `kind` is 'run' for an unfinished job, or else the kind of an unpublished event.
--- requeue() can rebuild this table from the audit trail.
+-- requeue() can rebuild this table from the audit trail. The five columns from parked_for on are
+-- the key that a parked job waits on; see include/db/parking.h. Resuming clears only the first.
 create table queue (
-	job_no       bigint,
-	kind         text,
-	worker_id    bigint,         -- null: orphaned or parked
-	parked_for   text,           -- the reason; null: not parked
-	parked_on    text,           -- the key that it waits on; kept after resuming
-	parked_until timestamptz(3), -- earliest time to resume; kept after resuming
-	not_after    timestamptz(3), -- when a parked job is loaded in order to end it
+	job_no         bigint,
+	kind           text,
+	worker_id      bigint,         -- null: orphaned or parked
+	parked_for     text,           -- the reason; null: not parked
+	parked_batch   text,           -- empty: the wait does not belong to a batch
+	parked_name    text,           -- a model or a profile version, or empty
+	parked_variant bigint,         -- separates the queues under one name
+	parked_rank    int,            -- of a lane's topic; -1: the key is not a lane
+	parked_until   timestamptz(3), -- earliest time to resume; kept after resuming
+	not_after      timestamptz(3), -- when a parked job is loaded in order to end it
 	primary key (job_no, kind)
 ) with (fillfactor = 80);
 create index queue_orphan on queue (job_no) where worker_id is null and parked_for is null;
-create index queue_parked on queue (parked_on, parked_until) where parked_for is not null;
+create index queue_parked
+	on queue (parked_rank, parked_batch, parked_for, parked_name, parked_variant, parked_until)
+	where parked_for is not null;
 create index queue_deadline on queue (not_after) where not_after is not null;
 
 -- What a worker was processing when it crashed: a message as topic/partition/offset, or a job's
@@ -757,8 +763,8 @@ grant insert (profile_sha, n_call, input_tokens) on critic_input_baseline to dra
 grant insert (host, pid, version, topics), update (ended_at, end_reason) on worker
 	to draftmill_worker;
 grant insert, update (lease_until, unavailable_models), delete on worker_lease to draftmill_worker;
-grant insert, update (worker_id, parked_for, parked_on, parked_until, not_after), delete on queue
-	to draftmill_worker;
+grant insert, update (worker_id, parked_for, parked_batch, parked_name, parked_variant, parked_rank,
+	parked_until, not_after), delete on queue to draftmill_worker;
 grant insert (incident, target) on crash to draftmill_worker;
 grant insert, update (next_offset) on intake_offset to draftmill_worker;
 grant usage on sequence job_no_block to draftmill_worker;

@@ -134,7 +134,7 @@ select json_build_object(
 	where job_no = $1::bigint) x),
 'waits', (select row_to_json(x) from (
 	select t.worker_id, host, w.worker_id is not null and ended_at is null as alive,
-		parked_for, parked_on, parked_until
+		parked_for, nullif(parked_name, '') as parked_name, parked_until
 	from draftmill.queue t left join draftmill.worker w using (worker_id)
 	where job_no = $1::bigint and kind = 'run') x),
 'events', (select coalesce(json_agg(x order by kind = 'closed', kind), '[]') from (

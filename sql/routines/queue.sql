@@ -4,50 +4,81 @@
 create or replace function timeline() returns text language sql volatile as
 $$ select substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) $$;
 
--- Returns up to 1,000 keys whose parked jobs may resume, skipping those in @blocked (one per line).
--- A lane's key is lane/RANK/BATCH/TENANT, and a line with just BATCH blocks all lanes of the batch.
--- This is a loose index scan, so its cost does not depend on the number of parked jobs.
-create or replace function due_keys(blocked text) returns text[] language plpgsql stable as $$
+-- Returns the first row of up to 1,000 keys whose parked jobs may resume. It skips the keys of
+-- paused batches, and the blocked keys, which are passed as one array for each column. This is a
+-- loose index scan, so its cost does not depend on the number of parked jobs.
+create or replace function due_keys(reasons text[], batches text[], names text[], variants bigint[])
+returns setof queue language plpgsql stable as $$
 declare
-	skipped constant text[] := string_to_array(blocked, E'\n');
-	due text[] := '{}';
-	key text := '';
-	soonest timestamptz;
+	k draftmill.queue;
+	n_due int := 0;
 begin
-	while cardinality(due) < 1000 loop
-		select parked_on, parked_until into key, soonest from draftmill.queue
-			where parked_for is not null and parked_on > key
-			order by parked_on, parked_until limit 1;
-		exit when not found;
-		continue when soonest > now() or key = any(skipped)
-			or (key like 'lane/%' and split_part(key, '/', 3) = any(skipped));
-		due := due || key;
+	select * into k from draftmill.queue where parked_for is not null
+		order by parked_rank, parked_batch, parked_for, parked_name, parked_variant,
+			parked_until limit 1;
+	while found and n_due < 1000 loop
+		if k.parked_until <= now()
+			and not exists (select from draftmill.batch
+				where batch = k.parked_batch and state = 'paused')
+			and (k.parked_for, k.parked_batch, k.parked_name, k.parked_variant)
+				not in (select * from unnest(reasons, batches, names, variants))
+		then
+			return next k;
+			n_due := n_due + 1;
+		end if;
+		select * into k from draftmill.queue where parked_for is not null
+			and (parked_rank, parked_batch, parked_for, parked_name, parked_variant)
+				> (k.parked_rank, k.parked_batch, k.parked_for, k.parked_name,
+					k.parked_variant)
+			order by parked_rank, parked_batch, parked_for, parked_name, parked_variant,
+				parked_until limit 1;
 	end loop;
-	return due;
+end $$;
+
+-- Counts the parked jobs that may resume, up to @max_rows.
+create or replace function count_due_jobs(reasons text[], batches text[], names text[],
+	variants bigint[], max_rows bigint) returns bigint language plpgsql stable as $$
+declare
+	k draftmill.queue;
+	n_due bigint := 0;
+begin
+	for k in select * from draftmill.due_keys(reasons, batches, names, variants) loop
+		exit when n_due >= max_rows;
+		n_due := n_due + (select count(*) from (select from draftmill.queue
+			where (parked_rank, parked_batch, parked_for, parked_name, parked_variant)
+				= (k.parked_rank, k.parked_batch, k.parked_for, k.parked_name,
+					k.parked_variant) and parked_until <= now()
+			order by parked_until limit max_rows - n_due) due);
+	end loop;
+	return n_due;
 end $$;
 
 -- Locks up to @max_rows parked jobs that may resume. Lanes with a lower rank come first, keys of
--- the same rank get equal shares, and keys other than lanes share the last rank. A few jobs past
+-- the same rank get equal shares, and keys other than lanes share the last rank. A lane that has
+-- jobs under both `pause` and `turn` gets one share, which goes to the older ones. A few jobs past
 -- their deadline are added even if blocked. They end immediately, so they need no worker capacity.
-create or replace function lock_due_jobs(blocked text, max_rows bigint)
-returns bigint[] language plpgsql as $$
+create or replace function lock_due_jobs(reasons text[], batches text[], names text[],
+	variants bigint[], max_rows bigint) returns bigint[] language plpgsql as $$
 declare
 	due bigint[] := '{}';
-	key text;
-	n_keys_left bigint;
+	k record;
 begin
-	for key, n_keys_left in
-		select k, row_number() over (partition by rank order by random()) as pos
-		from (select k, coalesce(own_rank, max(own_rank) over ()) as rank
-			from (select k, substring(k, '^lane/(\d+)/') as own_rank
-				from unnest(draftmill.due_keys(blocked)) k) keys) ranked
-		order by rank, pos desc
+	for k in
+		select *, row_number() over (partition by rank order by random()) as n_keys_left
+		from (select *, coalesce(nullif(parked_rank, -1), max(parked_rank) over ()) as rank,
+				row_number() over (partition by parked_rank, parked_batch,
+					parked_variant order by parked_until) as no_in_lane
+			from draftmill.due_keys(reasons, batches, names, variants)) keys
+		where parked_rank = -1 or no_in_lane = 1
+		order by rank, n_keys_left desc
 	loop
 		exit when cardinality(due) >= max_rows;
 		due := due || array(select job_no from draftmill.queue
-			where parked_for is not null and parked_on = key and parked_until <= now()
+			where (parked_rank, parked_batch, parked_for, parked_name, parked_variant)
+				= (k.parked_rank, k.parked_batch, k.parked_for, k.parked_name,
+					k.parked_variant) and parked_until <= now()
 			order by parked_until
-			limit ceil((max_rows - cardinality(due))::numeric / n_keys_left)
+			limit ceil((max_rows - cardinality(due))::numeric / k.n_keys_left)
 			for update skip locked);
 	end loop;
 	return due || array(select job_no from draftmill.queue where not_after <= now()
@@ -107,5 +138,6 @@ from worker join worker_lease using (worker_id) where lease_until >= clock_times
 
 -- ---- privileges ----
 
-grant execute on routine due_keys, lock_due_jobs, timeline, fence to draftmill_worker;
+grant execute on routine due_keys, count_due_jobs, lock_due_jobs, timeline, fence
+	to draftmill_worker;
 grant select on v_worker to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -19,9 +19,11 @@ static const struct table queue_table = TABLE("queue",
 	COLUMN(BIGINT, struct queue_row, job_no), COLUMN(TEXT, struct queue_row, kind),
 	COLUMN(BIGINT, struct queue_row, worker_id));
 static const struct table park_table = TABLE("queue",
-	COLUMN(BIGINT, struct parking, job_no), COLUMN(BIGINT, struct parking, worker_id),
-	COLUMN(TEXT, struct parking, reason), COLUMN(TEXT, struct parking, key),
-	COLUMN(TIME, struct parking, until_ms), COLUMN(TIME, struct parking, not_after_ms));
+	COLUMN(BIGINT, struct park_row, job_no), COLUMN(BIGINT, struct park_row, worker_id),
+	COLUMN(TEXT, struct park_row, reason), COLUMN(TEXT, struct park_row, batch),
+	COLUMN(TEXT, struct park_row, name), COLUMN(BIGINT, struct park_row, variant),
+	COLUMN(INTEGER, struct park_row, rank), COLUMN(TIME, struct park_row, until_ms),
+	COLUMN(TIME, struct park_row, not_after_ms));
 static const struct table revision_table = TABLE("replacement",
 	COLUMN(BIGINT, struct revision_row, job_no), COLUMN(UUID, struct revision_row, first_key),
 	COLUMN(BIGINT, struct revision_row, revision),
@@ -87,11 +89,12 @@ static const char run_gone_sql[] =
  * worker; then the row still has the same time. */
 static const char park_sql[] =
 	"update draftmill.queue d"
-	" set worker_id = null, parked_for = t.reason, parked_on = t.key,"
+	" set worker_id = null, parked_for = t.reason, parked_batch = t.batch,"
+	"     parked_name = t.name, parked_variant = t.variant, parked_rank = t.rank,"
 	"     parked_until = t.until, not_after = t.not_after"
-	" from unnest($1::bigint[], $2::bigint[], $3::text[], $4::text[],"
-	"             $5::timestamptz[], $6::timestamptz[])"
-	"      as t (job_no, worker_id, reason, key, until, not_after)"
+	" from unnest($1::bigint[], $2::bigint[], $3::text[], $4::text[], $5::text[], $6::bigint[],"
+	"             $7::integer[], $8::timestamptz[], $9::timestamptz[])"
+	"      as t (job_no, worker_id, reason, batch, name, variant, rank, until, not_after)"
 	" where d.job_no = any($1) and d.job_no = t.job_no and d.kind = 'run'"
 	"   and d.worker_id = t.worker_id and d.parked_until is distinct from t.until";
 
@@ -173,7 +176,7 @@ static const struct spec specs[N_STATEMENTS] = {
 	[OUTBOX] = {.name = "outbox", .table = &outbox_table},
 	[RUN_GONE] = {.name = "run_gone", .table = &outcome_table,
 		.sql = run_gone_sql, .n_param = 1},
-	[PARK] = {.name = "park", .table = &park_table, .sql = park_sql, .n_param = 6},
+	[PARK] = {.name = "park", .table = &park_table, .sql = park_sql, .n_param = 9},
 	[EVENT_QUEUE] = {.name = "queue", .table = &queue_table},
 	[STEP_DIFFERS] = {.name = "step_differs", .table = &step_hash_table,
 		.sql = step_differs_sql, .n_param = 3, .is_only_for_retry = true},

@@ -48,7 +48,7 @@ enum statement {
 	OUTCOME,
 	OUTBOX,
 	RUN_GONE, /* outcome_row; it deletes the job's `run` queue row */
-	PARK,	  /* parking */
+	PARK,	  /* park_row */
 	EVENT_QUEUE,
 	STEP_DIFFERS, /* step_row; on a retry it returns those stored with another hash */
 	SENT,

@@ -54,7 +54,7 @@ struct write {
 		};
 		const struct step_rows *step;
 		const struct attempt_row *attempt;
-		const struct parking *parking;
+		struct park_row parking;
 		struct {
 			const struct dead_letter_row *dead_letter;
 			const struct outbox_row *event;
@@ -179,7 +179,8 @@ void trail_attempt(struct trail *t, const struct attempt_row *row, stored_fn *fn
 
 void trail_park(struct trail *t, const struct parking *parking, stored_fn *fn, void *owner)
 {
-	const struct write w = {.kind = WRITE_PARK, .job_no = parking->job_no, .parking = parking};
+	const struct write w = {
+		.kind = WRITE_PARK, .job_no = parking->job_no, .parking = park_row_of(parking)};
 	queue_write(t, &w, fn, owner);
 }
 
@@ -400,7 +401,7 @@ static void add_write(struct trail *t, struct write *w)
 		statements_add(t->sql, ATTEMPT, w->attempt);
 		break;
 	case WRITE_PARK:
-		statements_add(t->sql, PARK, w->parking);
+		statements_add(t->sql, PARK, &w->parking);
 		break;
 	case WRITE_DEAD_LETTER:
 		add_dead_letter(t, w);

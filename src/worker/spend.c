@@ -17,19 +17,17 @@ enum {
 	TICK_MS = 200,
 	REDRAW_MS = 1000, /* so that cap changes apply soon and unused budget is returned */
 	IDLE_MS = 30000,  /* an unused grant is freed after this time */
-	KEY_SHA_BYTES = 16,
 };
 
 /* The parking key of jobs whose call costs more than the whole daily cap. They are refused again
  * every day, and must not keep other jobs parked. */
-#define OVER_DAILY_CAP_KEY PARKED_FOR_DAY ":over"
+static const struct park_key over_daily_cap = {.reason = PARK_day, .variant = 1};
 
 struct budget_grant {
 	LIST_ENTRY(budget_grant) link;
 	struct arena *arena;
 	int64_t no;
 	struct str batch; /* absent for the daily cap */
-	struct str key;	  /* the parking key of the jobs it refused */
 
 	int64_t spent, reserved;
 	int64_t sent;	 /* the part of `reserved` that is in flight */
@@ -71,20 +69,14 @@ static struct budget_grant *grant_new(struct spend *spend, struct str batch)
 {
 	struct arena *a = arena_new();
 	struct budget_grant *grant = arena_alloc(a, sizeof(*grant));
-	uint8_t sha[SHA_BYTES];
 
 	*grant = (struct budget_grant){.arena = a,
 				       .no = ++spend->n_created,
 				       .batch = arena_str(a, batch),
-				       .key = STR_OF(PARKED_FOR_DAY),
 				       .draw = {.cap = ROW_NULL}};
 	LIST_INSERT_HEAD(&spend->grants, grant, link);
-	if (batch.p) {
-		sha256(batch, sha);
-		grant->key = arena_printf(a, PARKED_FOR_BUDGET ":%s",
-					  arena_hex(a, sha, KEY_SHA_BYTES).p);
+	if (batch.p)
 		mem_must(tsearch(grant, &spend->by_batch, by_batch));
-	}
 	return grant;
 }
 
@@ -292,7 +284,14 @@ static void wake_waiting(struct spend *spend)
 	}
 }
 
-struct refusal spend_refuses(struct spend *spend, struct bill bill)
+/* The key of the jobs that the grant has refused. */
+static struct park_key key_of(const struct budget_grant *grant)
+{
+	return (struct park_key){.reason = grant->batch.p ? PARK_budget : PARK_day,
+				 .batch = grant->batch};
+}
+
+bool spend_refuses(struct spend *spend, struct bill bill, struct park_key *key)
 {
 	const struct reservation res = reservation_of(spend, bill);
 
@@ -303,27 +302,23 @@ struct refusal spend_refuses(struct spend *spend, struct bill bill)
 			continue;
 		grant->refused =
 			grant->refused ? MIN(grant->refused, res.micro_usd) : res.micro_usd;
-		if (exceeds_daily_cap(grant, res.micro_usd))
-			return (struct refusal){.reason = PARKED_FOR_DAY,
-						.key = STR_OF(OVER_DAILY_CAP_KEY)};
-		return (struct refusal){.reason =
-						grant->batch.p ? PARKED_FOR_BUDGET : PARKED_FOR_DAY,
-					.key = grant->key};
+		*key = exceeds_daily_cap(grant, res.micro_usd) ? over_daily_cap : key_of(grant);
+		return true;
 	}
-	return (struct refusal){.reason = NULL};
+	return false;
 }
 
-void spend_blocked_keys(const struct spend *spend, struct buf *keys)
+void spend_blocked_keys(const struct spend *spend, struct park_keys *keys)
 {
 	const struct budget_grant *grant;
 
 	if (!spend)
 		return;
 	if (spend->day->refused)
-		buf_puts(keys, OVER_DAILY_CAP_KEY "\n");
+		park_keys_add(keys, over_daily_cap);
 	LIST_FOREACH(grant, &spend->grants, link)
 		if (grant->refused && !exceeds_daily_cap(grant, grant->refused))
-			buf_printf(keys, "%s\n", grant->key.p);
+			park_keys_add(keys, key_of(grant));
 }
 
 /* ---- commits ---- */

@@ -203,7 +203,7 @@ static void dead(void *owner, const struct outbox_row *event,
 
 static void parked(void *owner, const struct parking *parking)
 {
-	if (str_is(parking->reason, PARKED_FOR_TURN))
+	if (parking->key.reason == PARK_turn)
 		fleet_add_orphan(((struct worker *)owner)->fleet);
 }
 
@@ -349,7 +349,7 @@ static bool is_full(void *owner)
 	return w->state == LEAVING || capacity_lacks_bytes(&w->memory_users);
 }
 
-static void blocked_keys(void *owner, struct buf *keys)
+static void blocked_keys(void *owner, struct park_keys *keys)
 {
 	const struct worker *w = owner;
 

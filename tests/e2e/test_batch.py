@@ -154,7 +154,8 @@ def test_canceled_rows_are_written_as_the_next_revision(stack):
         submit(stack, "wrong", rows)
         wait_calls(stack, IN_FLIGHT)
         wait_parked(stack, "wrong", 40 - IN_FLIGHT)
-        stack.sql("UPDATE draftmill.queue SET parked_on = 'retry', parked_until = now() + '1 day' "
+        stack.sql("UPDATE draftmill.queue SET parked_for = 'retry', parked_batch = '', parked_rank = -1, "
+                  "parked_until = now() + '1 day' "
                   "WHERE parked_for IS NOT NULL AND job_no % 2 = 0")
         operator(stack, "batch", "cancel", "wrong")
         counts = submit(stack, "right", rows)  # Its jobs fill the worker's memory at once.

@@ -122,7 +122,7 @@ def test_jobs_whose_budgets_give_them_different_caps_share_probes(stack):
     stack.model.control("400")
     send(stack, *(job(f"caps-{n}", limits={"max_cost_usd": (28000 + 50 * n) / 1e6}) for n in range(30)))
     wait_parked(stack, 30)
-    assert len(select(stack, "DISTINCT parked_on", "queue", "caps")) <= 4
+    assert len(select(stack, "DISTINCT parked_variant", "queue", "caps")) <= 4
     stack.model.control("none")
     all_pass(stack, [f"caps-{n}" for n in range(30)])
 

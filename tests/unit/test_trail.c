@@ -314,13 +314,14 @@ static void test_a_retried_park_leaves_a_resumed_job_with_its_worker(void **stat
 
 	open_fixture(&w, database_conninfo_worker());
 	take_in(&w, job, 1);
-	struct parking parking = {w.base, w.worker_id, STR("model"), STR("k"), 1000, ROW_NULL};
+	struct parking parking = {
+		w.base, w.worker_id, {PARK_model, .name = STR("k")}, 1000, ROW_NULL};
 	trail_park(w.trail, &parking, stored, &slot[1]);
 	run(&w, 2);
 	assert_int_equal(count_queued(&w, "run"), 0);
 	snprintf(resume, sizeof resume,
 		 "update draftmill.queue set worker_id = %lld, parked_for = null"
-		 " where parked_on = 'k'",
+		 " where parked_name = 'k'",
 		 (long long)w.worker_id);
 	database_run(resume);
 	trail_park(w.trail, &parking, stored, &slot[2]);

@@ -17,6 +17,7 @@
 #include "base/arena.h"
 #include "base/err.h"
 #include "base/os/reactor.h"
+#include "db/parking.h"
 #include "kafka/cluster.h"
 #include "loop/row.h"
 
@@ -73,9 +74,9 @@ struct fleet_events {
 	void (*event)(void *owner, const struct orphan_event *);
 	/* Called before each load; true defers it until the next fleet_adopt(). May be NULL. */
 	bool (*is_full)(void *owner);
-	/* Writes the keys whose parked jobs this worker skips, one per line. Any other parked job
-	 * counts as an orphan once it is due. May be NULL. */
-	void (*blocked_keys)(void *owner, struct buf *keys);
+	/* Lists the keys whose parked jobs this worker skips. Those of paused batches are always
+	 * skipped. Any other parked job counts as an orphan once it is due. May be NULL. */
+	void (*blocked_keys)(void *owner, struct park_keys *);
 	/* Lists the unavailable models, one per line, for `submit --wait`. May be NULL. */
 	void (*unavailable_models)(void *owner, struct buf *lines);
 };

@@ -17,6 +17,8 @@
  * the server rejects it (22P03), like any other bad data.
  */
 void row_array(struct buf *out, const struct column *, const void *const *row, int n);
+/* The type of that array. A statement that does not use a parameter cannot infer its type. */
+uint32_t row_array_oid(const struct column *);
 
 /* Writes an insert that takes one such array for each column. A `where` may follow; it sees the
  * rows as `t`. */

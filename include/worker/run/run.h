@@ -122,8 +122,8 @@ void runs_reload_profiles(struct runs *);
 /* Whether a message is waiting for its profile version. If so, do not pass in another message,
  * which could overtake it. */
 bool runs_wait_for_profile(const struct runs *);
-/* Writes the keys of the parked jobs that this worker cannot resume, one per line. */
-void runs_blocked_keys(const struct runs *, struct buf *keys);
+/* Adds the keys of the parked jobs that this worker cannot resume. */
+void runs_blocked_keys(const struct runs *, struct park_keys *);
 /* Writes one line for each unavailable model: what is wrong, and which setting to check. */
 void runs_alerts(const struct runs *, struct buf *lines);
 

@@ -8,8 +8,8 @@
 
 #include "check/check.h"
 #include "check/text/similarity.h"
+#include "db/parking.h"
 #include "db/query.h"
-#include "db/trail.h"
 #include "figures.h"
 #include "llm/api/api.h"
 #include "loop/compare.h"
@@ -213,15 +213,15 @@ static const struct state {
 	{"failed", STOPPED, "*failed at {at@}*\n"},
 };
 
-static const char *const parking_reasons[][2] = {
-	{PARKED_FOR_MODEL, "It resumes when its model is available again.\n"},
-	{PARKED_FOR_RETRY, "A call failed, and will be retried after {parked_until@}.\n"},
-	{PARKED_FOR_SETTINGS, "It resumes when a worker has the models and tools that it needs.\n"},
-	{PARKED_FOR_BUDGET, "It resumes when the budget of its batch is raised.\n"},
-	{PARKED_FOR_DAY, "It resumes at 00:00 UTC, or when the daily spending cap is raised.\n"},
-	{PARKED_FOR_FLEX, "The flex tier is full. It will try again after {parked_until@}.\n"},
-	{PARKED_FOR_PAUSE, "Its batch is paused. `draftmill batch` shows why.\n"},
-	{PARKED_FOR_TURN, "It resumes when a worker has capacity for its batch.\n"},
+static const char *const parking_reasons[N_PARK_REASONS] = {
+	[PARK_model] = "It resumes when its model is available again.\n",
+	[PARK_retry] = "A call failed, and will be retried after {parked_until@}.\n",
+	[PARK_settings] = "It resumes when a worker has the models and tools that it needs.\n",
+	[PARK_budget] = "It resumes when the budget of its batch is raised.\n",
+	[PARK_day] = "It resumes at 00:00 UTC, or when the daily spending cap is raised.\n",
+	[PARK_flex] = "The flex tier is full. It will try again after {parked_until@}.\n",
+	[PARK_pause] = "Its batch is paused. `draftmill batch` shows why.\n",
+	[PARK_turn] = "It resumes when a worker has capacity for its batch.\n",
 };
 
 /* Explains what an unfinished job is waiting for. */
@@ -235,9 +235,9 @@ static void put_progress(const struct page *p)
 					 "draftmill.requeue() as draftmill_owner.\n");
 		return;
 	}
-	for (size_t i = 0; i < sizeof(parking_reasons) / sizeof(*parking_reasons); i++) {
-		if (str_is(member_str(waits, "parked_for"), parking_reasons[i][0])) {
-			terminal_fill(p->term, waits, parking_reasons[i][1]);
+	for (int i = 0; i < N_PARK_REASONS; i++) {
+		if (str_is(member_str(waits, "parked_for"), park_reason_names[i])) {
+			terminal_fill(p->term, waits, parking_reasons[i]);
 			return;
 		}
 	}
@@ -533,7 +533,8 @@ static void put_job(const struct page *p)
 		      "[  Chain head    {chain_head}\n]");
 	terminal_fill(p->term, json_get(p->record, "waits"),
 		      "[  Worker        {worker_id} on {host}\n]"
-		      "[  Parked for    {parked_for} ({parked_on})\n]");
+		      "[  Parked for    {parked_for}\n]"
+		      "[  Waiting on    {parked_name}\n]");
 	terminal_fill(p->term, job,
 		      "  Version       {profile_sha.12}\n"
 		      "[  Source        {source}\n]"

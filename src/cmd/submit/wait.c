@@ -10,8 +10,8 @@
 
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
+#include "db/parking.h"
 #include "db/query.h"
-#include "db/trail.h"
 
 #include <poll.h>
 
@@ -210,14 +210,14 @@ static const struct reason {
 	 "it has reached its budget; to raise it: draftmill batch budget"},
 	{"paused escalations", "paused",
 	 "too many jobs need review; fix the profile, then: draftmill rerun --batch"},
-	{PARKED_FOR_BUDGET, "waiting", "cap: the batch has reached its budget"},
-	{PARKED_FOR_DAY, "waiting",
+	{"budget", "waiting", "cap: the batch has reached its budget"},
+	{"day", "waiting",
 	 "cap: spend.daily_cap_usd is reached; jobs resume at 00:00 UTC, or when it is raised on "
 	 "all workers"},
-	{PARKED_FOR_FLEX, "waiting", "the flex tier has no capacity; jobs will retry later"},
-	{PARKED_FOR_MODEL, "waiting", "jobs are parked until their model answers a probe"},
-	{PARKED_FOR_RETRY, "waiting", "calls have failed; jobs will retry later"},
-	{PARKED_FOR_SETTINGS, "waiting",
+	{"flex", "waiting", "the flex tier has no capacity; jobs will retry later"},
+	{"model", "waiting", "jobs are parked until their model answers a probe"},
+	{"retry", "waiting", "calls have failed; jobs will retry later"},
+	{"settings", "waiting",
 	 "the workers lack a model or a tool; see profile_cannot_run in their log"},
 	{"unread", "waiting",
 	 "jobs are still on the topic; the workers are busy or consume another topic"},
@@ -287,7 +287,7 @@ static void log_reasons(struct submit *s, const struct pg_rows *jobs)
 		submit_log(s, NULL, "waiting",
 			   "no worker is running; start one with `draftmill worker`");
 	for (int i = 0; pg_n(unavailable_models) && i < pg_n(jobs); i++) {
-		if (!str_is(pg_text(jobs, i, 0), PARKED_FOR_MODEL) ||
+		if (!str_is(pg_text(jobs, i, 0), park_reason_names[PARK_model]) ||
 		    !pg_text(unavailable_models, 0, 0).p) {
 			log_reason(s, jobs, i);
 			continue;

@@ -116,14 +116,14 @@ static void beat_finish(struct fleet *f, struct op *op)
 }
 
 /*
- * $1: this worker; $2: lease in ms; $3: count limit; $4: blocked keys; $5: unavailable models.
+ * $1: this worker; $2: lease in ms; $3: count limit; $4-$7: blocked keys; $8: unavailable models.
  * Declaring a worker dead sets its lease to -infinity. So a heartbeat that waited for that commit
  * finds nothing to extend. It also names the session, which was opened without the worker's id.
  */
 static const char beat_sql[] =
 	"update draftmill.worker_lease"
 	" set lease_until = clock_timestamp() + $2 * interval '1 millisecond',"
-	"     unavailable_models = $5"
+	"     unavailable_models = $8"
 	" where worker_id = $1 and lease_until > '-infinity'"
 	"   and (select w.ended_at from draftmill.worker w where w.worker_id = $1) is null"
 	" returning"
@@ -134,11 +134,7 @@ static const char beat_sql[] =
 	"    (select count(*) from ("
 	"         select from draftmill.queue"
 	"         where worker_id is null and parked_for is null and kind = 'run' limit $3) o)"
-	"    + (select count(*) from ("
-	"         select from draftmill.queue"
-	"         where parked_for is not null and parked_until <= now()"
-	"           and parked_on = any((select draftmill.due_keys($4))::text[])"
-	"         limit $3) p) as n_orphans,"
+	"    + draftmill.count_due_jobs($4, $5, $6, $7, $3) as n_orphans,"
 	"    exists (select from draftmill.queue where not_after <= now())"
 	"    or exists (select from draftmill.queue"
 	"               where worker_id is null and parked_for is null and kind <> 'run'),"

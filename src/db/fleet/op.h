@@ -136,7 +136,7 @@ void fleet_find_lost_rows(struct fleet *); /* scans for lost rows when due */
 void fleet_find_lost_rows_soon(
 	struct fleet *);		 /* scans early, because results may have been lost */
 void fleet_count_parked(struct fleet *); /* only when due */
-/* Adds the worker's blocked keys as the next parameter, and returns the operation. */
+/* Adds the worker's blocked keys as the next four parameters, and returns the operation. */
 struct op *op_with_blocked_keys(struct fleet *, struct op *);
 void take_release(struct take *);
 

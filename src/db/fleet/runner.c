@@ -41,7 +41,7 @@ static struct pg_param array_param(struct op *op, const struct column *column,
 {
 	struct buf array = BUF(SIZE_MAX / 2);
 	row_array(&array, column, row, n);
-	return (struct pg_param){0, arena_take(op->arena, &array)};
+	return (struct pg_param){row_array_oid(column), arena_take(op->arena, &array)};
 }
 
 void op_array(struct op *op, const struct column *column, const void *const *row, int n)

@@ -9,14 +9,14 @@
  */
 #include "op.h"
 
+#include "base/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
-#include "db/trail.h"
 
 /* The acknowledgment of a row's commit may still be in flight, so a row counts as lost only when
  * two scans, LOOK_AGAIN_MS apart, do not find it in memory. */
 enum { LOOK_AGAIN_MS = 5000, LOOK_MS = 30000 };
-enum { EVENTS_MAX = 256, COUNT_PARKED_MS = 5000, HELD_BYTES_MAX = 1 << 20 };
+enum { EVENTS_MAX = 256, COUNT_PARKED_MS = 5000 };
 /* A whole backlog may come back from its lanes, and such jobs have short trails. Large jobs still
  * load one at a time, because the heartbeat waits behind them on this connection. */
 enum { LANE_LOADS_MAX = 32, SMALL_JOB_BYTES = 32 << 10 };
@@ -41,10 +41,9 @@ static void list_init(struct queue_list *l, int n_max)
 
 static void list_add(struct queue_list *l, const struct pg_rows *rows, int i)
 {
-	l->row[l->n++] =
-		(struct queue_ref){.job_no = pg_int(rows, i, 0),
-				   .kind = arena_str(l->arena, pg_text(rows, i, 1)),
-				   .is_in_lane = str_starts(pg_text(rows, i, 2), LANE_KEY)};
+	l->row[l->n++] = (struct queue_ref){.job_no = pg_int(rows, i, 0),
+					    .kind = arena_str(l->arena, pg_text(rows, i, 1)),
+					    .is_in_lane = pg_bool(rows, i, 2)};
 }
 
 static bool list_has(const struct queue_list *l, int64_t job_no, struct str kind)
@@ -72,7 +71,7 @@ void take_release(struct take *t)
 
 /* The statements of load_job, and the columns of its JOB_STATE. */
 enum { JOB, JOB_STEPS, JOB_ATTEMPTS, JOB_DRAFTS, JOB_STATE, JOB_EARLY_EVENTS };
-enum { N_CRASHES, PARKED_ON, N_REPLACEMENTS };
+enum { N_CRASHES, PARKED_RANK, N_REPLACEMENTS };
 /* The statements of load_event. */
 enum { EVENT, EVENT_DEAD_LETTER, EVENT_EARLY_EVENTS };
 
@@ -92,7 +91,7 @@ static struct orphan_job *read_job(struct fleet *f, const struct op *op)
 	struct arena *a = arena_new();
 	struct orphan_job *o = arena_alloc(a, sizeof(*o));
 
-	const struct str parked_on = pg_text(op->rows[JOB_STATE], 0, PARKED_ON);
+	const int64_t parked_rank = pg_int(op->rows[JOB_STATE], 0, PARKED_RANK);
 
 	*o = (struct orphan_job){
 		.fleet = f,
@@ -108,8 +107,8 @@ static struct orphan_job *read_job(struct fleet *f, const struct op *op)
 		.draft = read_rows(a, op, JOB_DRAFTS, &draft_table, sizeof(struct draft_row)),
 		.n_draft = pg_n(op->rows[JOB_DRAFTS]),
 		.n_crash = (int)pg_int(op->rows[JOB_STATE], 0, N_CRASHES),
-		.was_parked = parked_on.p != NULL,
-		.was_in_lane = str_starts(parked_on, LANE_KEY),
+		.was_parked = parked_rank != ROW_NULL,
+		.was_in_lane = parked_rank >= 0,
 		.is_replaced = pg_int(op->rows[JOB_STATE], 0, N_REPLACEMENTS) > 0,
 	};
 	f->take.last_was_small = o->job->payload.n <= SMALL_JOB_BYTES;
@@ -170,7 +169,7 @@ static const char drafts_sql[] =
 	"select @ from draftmill.draft where job_no = $2 order by draft_no";
 static const char state_sql[] =
 	"select (select count(*) from draftmill.crash where target = $2::text),"
-	"       (select max(parked_on) from draftmill.queue where job_no = $2),"
+	"       (select max(parked_rank) from draftmill.queue where job_no = $2),"
 	"       (select count(*) from draftmill.replacement where job_no = $2)"
 	"       + num_nonnulls(draftmill.next_revision($2))";
 
@@ -251,14 +250,21 @@ static void load_next(struct fleet *f)
 
 /* ---- parked jobs ---- */
 
+/* clang-format off */
+static const struct table blocked_table = TABLE("blocked",
+	COLUMN(TEXT, struct park_row, reason), COLUMN(TEXT, struct park_row, batch),
+	COLUMN(TEXT, struct park_row, name), COLUMN(BIGINT, struct park_row, variant));
+/* clang-format on */
+
 struct op *op_with_blocked_keys(struct fleet *f, struct op *op)
 {
-	struct buf keys = BUF(HELD_BYTES_MAX);
+	struct park_keys keys = {.arena = op->arena};
 
 	if (f->events.blocked_keys)
 		f->events.blocked_keys(f->owner, &keys);
-	op_text(op, buf_view(&keys));
-	buf_release(&keys);
+	for (int i = 0; i < blocked_table.n_column; i++)
+		op_array(op, &blocked_table.column[i], keys.row, keys.n);
+	free(keys.row);
 	return op;
 }
 
@@ -272,7 +278,7 @@ static void count_finish(struct fleet *f, struct op *op)
 
 /* rollup_is_due() is included because it is needed at the same interval. */
 static const char count_sql[] = "select count(*), draftmill.rollup_is_due()"
-				" from draftmill.queue where parked_for <> '" PARKED_FOR_TURN "'";
+				" from draftmill.queue where parked_for <> 'turn'";
 
 static const struct op_kind count_parked = {
 	.name = "count_parked",
@@ -320,7 +326,7 @@ static void adopt_finish(struct fleet *f, struct op *op)
 }
 
 /*
- * $1: this worker; $2: the job limit; $3: the event limit; $4: blocked keys.
+ * $1: this worker; $2: the job limit; $3: the event limit; $4 to $7: blocked keys.
  * The selected rows are locked, so their ctids are stable until the update. Parked jobs load in
  * random order, because the first may be used to test a model and bad jobs tend to be adjacent.
  */
@@ -332,7 +338,7 @@ static const char adopt_sql[] =
 	" parked as ("
 	"    select ctid from draftmill.queue"
 	"    where job_no = any(array(select unnest("
-	"              draftmill.lock_due_jobs($4, $2 - (select count(*) from job)))))"
+	"              draftmill.lock_due_jobs($4, $5, $6, $7, $2 - (select count(*) from job)))))"
 	"      and kind = 'run' and worker_id is null"
 	"    for update skip locked),"
 	" event as ("
@@ -342,8 +348,8 @@ static const char adopt_sql[] =
 	" mine as ("
 	"    update draftmill.queue set worker_id = $1, parked_for = null, not_after = null"
 	"    where ctid = any(array(table job) || array(table parked) || array(table event))"
-	"    returning job_no, kind, parked_on, parked_until)"
-	" select job_no, kind, parked_on from mine"
+	"    returning job_no, kind, parked_rank, parked_until)"
+	" select job_no, kind, parked_rank >= 0 from mine"
 	" order by case when parked_until is null then 0 else random() end, job_no, kind";
 
 static const struct op_kind adopt = {
@@ -396,8 +402,8 @@ static void look_finish(struct fleet *f, struct op *op)
 	load_next(f);
 }
 
-static const char mine_sql[] =
-	"select job_no, kind, parked_on from draftmill.queue where worker_id = $1 order by 1, 2";
+static const char mine_sql[] = "select job_no, kind, parked_rank >= 0 from draftmill.queue"
+			       " where worker_id = $1 order by 1, 2";
 
 static const struct op_kind look = {
 	.name = "look",

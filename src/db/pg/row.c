@@ -13,19 +13,19 @@ enum { NULL_LENGTH = -1 }; /* the length word of a NULL in an array */
 
 static const struct sql_type {
 	const char *name;
-	uint32_t oid;	/* as in PostgreSQL's pg_type.dat */
-	size_t n_bytes; /* of a value; 0: it varies */
+	uint32_t oid, array_oid; /* as in PostgreSQL's pg_type.dat */
+	size_t n_bytes;		 /* of a value; 0: it varies */
 } types[] = {
-	[COL_BIGINT] = {.name = "bigint", .oid = 20, .n_bytes = 8},
-	[COL_INTEGER] = {.name = "integer", .oid = 23, .n_bytes = 4},
-	[COL_SMALLINT] = {.name = "smallint", .oid = 21, .n_bytes = 2},
-	[COL_TIME] = {.name = "timestamptz", .oid = 1184, .n_bytes = 8},
-	[COL_BOOLEAN] = {.name = "boolean", .oid = 16, .n_bytes = 1},
-	[COL_TEXT] = {.name = "text", .oid = 25},
-	[COL_BYTES] = {.name = "bytea", .oid = 17},
-	[COL_SHA] = {.name = "bytea", .oid = 17, .n_bytes = SHA_BYTES},
-	[COL_SALT] = {.name = "bytea", .oid = 17, .n_bytes = SALT_BYTES},
-	[COL_UUID] = {.name = "uuid", .oid = 2950, .n_bytes = UUID_BYTES},
+	[COL_BIGINT] = {.name = "bigint", .oid = 20, .array_oid = 1016, .n_bytes = 8},
+	[COL_INTEGER] = {.name = "integer", .oid = 23, .array_oid = 1007, .n_bytes = 4},
+	[COL_SMALLINT] = {.name = "smallint", .oid = 21, .array_oid = 1005, .n_bytes = 2},
+	[COL_TIME] = {.name = "timestamptz", .oid = 1184, .array_oid = 1185, .n_bytes = 8},
+	[COL_BOOLEAN] = {.name = "boolean", .oid = 16, .array_oid = 1000, .n_bytes = 1},
+	[COL_TEXT] = {.name = "text", .oid = 25, .array_oid = 1009},
+	[COL_BYTES] = {.name = "bytea", .oid = 17, .array_oid = 1001},
+	[COL_SHA] = {.name = "bytea", .oid = 17, .array_oid = 1001, .n_bytes = SHA_BYTES},
+	[COL_SALT] = {.name = "bytea", .oid = 17, .array_oid = 1001, .n_bytes = SALT_BYTES},
+	[COL_UUID] = {.name = "uuid", .oid = 2950, .array_oid = 2951, .n_bytes = UUID_BYTES},
 };
 
 /* ---- writing ---- */
@@ -124,6 +124,11 @@ void row_array(struct buf *out, const struct column *column, const void *const *
 	put_int32(out, 1); /* lower bound */
 	for (int i = 0; i < n; i++)
 		put_field(out, column, row[i]);
+}
+
+uint32_t row_array_oid(const struct column *column)
+{
+	return types[column->type].array_oid;
 }
 
 /* In the select list, the arrays are unnested in lockstep. In the from list, PostgreSQL would first

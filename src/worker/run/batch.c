@@ -14,11 +14,8 @@
 #include "base/memory.h"
 
 #include <search.h>
-#include <stdio.h>
 
 enum {
-	BATCH_HASH_BYTES = 8,
-	LANE_KEY_BYTES = 48,
 	FEW_TO_PARK = 8, /* jobs that intake may always park between two sweeps */
 	FAST_ENDS = 200, /* at this many jobs ended per sweep, intake advances anyway */
 	SLOW_SWEEPS = 4, /* after this many slower sweeps, parking is unlimited */
@@ -29,7 +26,6 @@ struct batch {
 	struct str name;
 	LIST_ENTRY(batch) link;
 	struct arena *arena;
-	struct str hash; /* replaces the name in parking keys */
 	enum { BATCH_RUNNING, BATCH_PAUSED, BATCH_CANCELED } state;
 	struct load load;
 	LIST_HEAD(, lane) lanes;
@@ -41,7 +37,7 @@ struct lane {
 	struct requester requester;
 	int n_jobs; /* in memory */
 	int n_admitted;
-	char key[LANE_KEY_BYTES];
+	unsigned group; /* of its tenants */
 };
 
 /* ---- batches ---- */
@@ -56,16 +52,12 @@ static int by_name(const void *a, const void *b)
 static struct batch *batch_named(struct lanes *all, struct str name)
 {
 	struct batch *const *found = tfind(&(struct batch){.name = name}, &all->by_name, by_name);
-	uint8_t sha[SHA_BYTES];
 
 	if (found)
 		return *found;
 	struct arena *a = arena_new();
 	struct batch *batch = arena_alloc(a, sizeof(*batch));
-	sha256(name, sha);
-	*batch = (struct batch){.name = arena_str(a, name),
-				.arena = a,
-				.hash = arena_hex(a, sha, BATCH_HASH_BYTES)};
+	*batch = (struct batch){.name = arena_str(a, name), .arena = a};
 	LIST_INSERT_HEAD(&all->batches, batch, link);
 	mem_must(tsearch(batch, &all->by_name, by_name));
 	return batch;
@@ -95,15 +87,6 @@ void runs_set_batches(struct runs *runs, const struct stopped_batch *stopped, in
 	runs_handle_stops(runs);
 }
 
-void batches_blocked_keys(const struct runs *runs, struct buf *keys)
-{
-	const struct batch *batch;
-
-	LIST_FOREACH(batch, &runs->lanes.batches, link)
-		if (batch->state == BATCH_PAUSED)
-			buf_printf(keys, "%s\n", batch->hash.p);
-}
-
 /* ---- which jobs may call ---- */
 
 bool run_is_canceled(const struct run *r)
@@ -124,8 +107,13 @@ bool run_park_or_end(struct run *r)
 		run_handle_stop(r);
 	else
 		run_park(r,
-			 r->lane->batch->state == BATCH_PAUSED ? PARKED_FOR_PAUSE : PARKED_FOR_TURN,
-			 str_c(r->lane->key), call_pause_ms(r->call));
+			 (struct park_key){.reason = r->lane->batch->state == BATCH_PAUSED
+							     ? PARK_pause
+							     : PARK_turn,
+					   .batch = r->lane->batch->name,
+					   .variant = r->lane->group,
+					   .rank = r->lane->requester.rank},
+			 call_pause_ms(r->call));
 	return true;
 }
 
@@ -157,9 +145,7 @@ static struct lane *lane_of(struct runs *runs, const struct job *job, struct str
 		    lane->requester.tenant == requester.tenant)
 			return lane;
 	lane = mem_new(struct lane);
-	*lane = (struct lane){.batch = batch, .requester = requester};
-	snprintf(lane->key, sizeof(lane->key), LANE_KEY "%02d/%s/%u", requester.rank, batch->hash.p,
-		 group);
+	*lane = (struct lane){.batch = batch, .requester = requester, .group = group};
 	LIST_INSERT_HEAD(&batch->lanes, lane, link);
 	return lane;
 }

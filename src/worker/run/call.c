@@ -47,11 +47,12 @@ struct bill run_bill(const struct run *r, const struct call *call)
 
 bool run_park_at_cap(struct run *r, const struct call *call)
 {
-	const struct refusal refusal = spend_refuses(r->runs->config.spend, run_bill(r, call));
+	struct park_key key;
 
-	if (refusal.reason)
-		run_park(r, refusal.reason, refusal.key, call_pause_ms(r->call));
-	return refusal.reason != NULL;
+	if (!spend_refuses(r->runs->config.spend, run_bill(r, call), &key))
+		return false;
+	run_park(r, key, call_pause_ms(r->call));
+	return true;
 }
 
 /* Records the cost of the attempt. An unknown cost is charged at its upper bound. */
@@ -265,10 +266,10 @@ static bool park_if_blocked(struct run_call *c)
 		return true;
 	if (health_is_ok(r, c->service, &c->call))
 		return false;
-	const struct str key = health_admit(r, &c->call);
-	if (key.p)
-		run_park(r, PARKED_FOR_MODEL, key, call_pause_ms(c));
-	return key.p != NULL;
+	const struct park_key *key = health_admit(r, &c->call);
+	if (key)
+		run_park(r, *key, call_pause_ms(c));
+	return key != NULL;
 }
 
 static void on_slot(void *owner)
@@ -363,7 +364,7 @@ static void retry(struct run_call *c)
 	if (loop_may_retry(r->loop, c->n_maybe_billed, r->active_ms) != STOP_NONE)
 		feed(c);
 	else if (call_pause_ms(c) > LONG_WAIT_MS)
-		run_park(r, PARKED_FOR_RETRY, STR_OF(PARKED_FOR_RETRY), call_pause_ms(c));
+		run_park(r, (struct park_key){.reason = PARK_retry}, call_pause_ms(c));
 	else
 		call_later(c, acquire_slot, call_pause_ms(c));
 }
@@ -411,7 +412,7 @@ static void failure_stored(void *owner)
 	if (is_tool && response->class != RESPONSE_unsent) {
 		feed(c);
 	} else if (llm_api_flex_is_full(c->call.model, response->class)) {
-		run_park(r, PARKED_FOR_FLEX, STR_OF(PARKED_FOR_FLEX),
+		run_park(r, (struct park_key){.reason = PARK_flex},
 			 retry_flex_wait_ms(++r->attempt_stats.n_overloads,
 					    response->retry_after_ms, arc4random()));
 	} else if (is_tool || c->has_new_key ||

@@ -30,7 +30,6 @@ enum {
 	REPEAT_PAUSE_MAX_MS = 15 * 60 * 1000, /* between trials of jobs that have failed before */
 	RETRY_AFTER_MAX_MS = 60 * 60 * 1000,
 	IDLE_MS = 60 * 1000, /* a healthy route is freed after this idle time */
-	KEY_SHA_BYTES = 4,
 	BATCH_BYTES_MAX = 4096,
 	/* Consecutive probe failures that mark a route as down. See n_probes_until_down(). */
 	BILLED_PROBES = 2,
@@ -47,7 +46,7 @@ struct route {
 	enum want want;
 	int64_t cap_class;
 	struct probe probe;
-	struct str key[N_TRIAL_KINDS]; /* the parking keys of its jobs */
+	struct park_key key[N_TRIAL_KINDS]; /* the parking keys of its jobs */
 
 	/* Probes are numbered from 1. A failure is diagnosed by a probe that was sent after it. */
 	int64_t sent_no, wanted_no, answered_no, failed_no;
@@ -125,11 +124,18 @@ static struct route *route_of(const struct run *r, struct service *service, cons
 				.timer = timer_new(runs->config.reactor, queue_probe, route)};
 	write_probe(route, r, call);
 	memcpy(route->profile_sha, r->profile->sha, SHA_BYTES);
-	route->key[TRIAL_UNTRIED] = arena_printf(
-		a, "%.*s/%s/%s/%lld/%s", STR_ARG(call->model->name), role_names[call->role],
-		want_names[call->want], (long long)route->cap_class,
-		arena_hex(a, route->profile_sha, KEY_SHA_BYTES).p);
-	route->key[TRIAL_REPEAT] = arena_printf(a, "%s/failed", route->key[TRIAL_UNTRIED].p);
+	for (int kind = 0; kind < N_TRIAL_KINDS; kind++) {
+		struct park_key *key = &route->key[kind];
+		uint8_t sha[SHA_BYTES];
+
+		sha256(arena_printf(a, "%d/%d/%lld/%d/%s", call->role, call->want,
+				    (long long)route->cap_class, kind,
+				    arena_hex(a, route->profile_sha, SHA_BYTES).p),
+		       sha);
+		*key = (struct park_key){.reason = PARK_model,
+					 .name = arena_str(a, call->model->name)};
+		memcpy(&key->variant, sha, sizeof(key->variant));
+	}
 	LIST_INSERT_HEAD(&runs->routes, route, link);
 	return route;
 }
@@ -386,11 +392,12 @@ static void queue_probe(void *owner)
 {
 	struct route *route = owner;
 	struct spend *spend = route->runs->config.spend;
-	const char *refused_for = spend_refuses(spend, bill_of(route)).reason;
+	struct park_key key;
+	const bool is_refused = spend_refuses(spend, bill_of(route), &key);
 
-	if (str_is(str_c(refused_for), PARKED_FOR_BUDGET))
+	if (is_refused && key.reason == PARK_budget)
 		route->lacks_payer = true;
-	else if (refused_for)
+	else if (is_refused)
 		timer_start(route->timer, RECHECK_MS, 0);
 	else if (!spend_fits(spend, bill_of(route)))
 		spend_wait(spend, bill_of(route), true, &route->reservation, queue_probe, route);
@@ -511,7 +518,7 @@ bool health_is_ok(const struct run *r, const struct service *service, const stru
 	       (r->is_trial || !is_long(&service->streak[call->role]));
 }
 
-struct str health_admit(struct run *r, const struct call *call)
+const struct park_key *health_admit(struct run *r, const struct call *call)
 {
 	struct route *route = route_of(r, service_of(r->runs, call->model), call);
 	const enum trial_kind kind = trial_kind_of(r);
@@ -520,23 +527,22 @@ struct str health_admit(struct run *r, const struct call *call)
 	if (!route->wanted_no)
 		request_probe(route, 0);
 	if (blocks(route, kind))
-		return route->key[kind];
+		return &route->key[kind];
 	r->is_trial = is_long(streak_of(route));
 	if (r->is_trial)
 		schedule_trial(streak_of(route), kind);
-	return str_c(NULL);
+	return NULL;
 }
 
-void runs_blocked_keys(const struct runs *runs, struct buf *keys)
+void runs_blocked_keys(const struct runs *runs, struct park_keys *keys)
 {
 	const struct route *route;
 
-	batches_blocked_keys(runs, keys);
 	spend_blocked_keys(runs->config.spend, keys);
 	LIST_FOREACH(route, &runs->routes, link)
 		for (int kind = 0; kind < N_TRIAL_KINDS; kind++)
 			if (!route->lacks_payer && blocks(route, (enum trial_kind)kind))
-				buf_printf(keys, "%s\n", route->key[kind].p);
+				park_keys_add(keys, route->key[kind]);
 	bindings_blocked_keys(runs, keys);
 }
 

@@ -236,7 +236,7 @@ void run_end_outside(struct run *, const struct loop_output *end, const struct h
 
 /* Evicts the job from memory. It resumes after @wait_ms, on a worker that does not block @key; see
  * runs_blocked_keys(). The job must have no write in flight and no open intent. */
-void run_park(struct run *, const char *reason, struct str key, int64_t wait_ms);
+void run_park(struct run *, struct park_key key, int64_t wait_ms);
 /* Computes the `resumed` step and stores it. If the model cannot be called, the job is parked
  * instead, and nothing is added to its audit trail. */
 void run_resume(struct run *, const struct loop_input *resumed, bool was_parked);
@@ -248,8 +248,6 @@ void lane_leave(struct run *);
 const struct requester *lane_requester(const struct run *);
 void lane_count_slot(struct run *, bool has_slot); /* idempotent */
 void lanes_sweep(struct runs *);
-void batches_blocked_keys(const struct runs *,
-			  struct buf *keys); /* a part of runs_blocked_keys() */
 bool run_is_canceled(const struct run *);
 /* Whether the job's batch is running, and the job is admitted and not stopped. */
 bool run_may_call(const struct run *);
@@ -261,7 +259,7 @@ bool run_park_or_end(struct run *);
 bool health_is_ok(const struct run *, const struct service *, const struct call *);
 /* Admission control for a call whose model may be unavailable. Returns the borrowed key to park the
  * job under, or an absent string if the call may be sent, possibly as a trial. */
-struct str health_admit(struct run *, const struct call *);
+const struct park_key *health_admit(struct run *, const struct call *);
 void health_answered(const struct run_call *);
 /* Counts a failure that may be caused by the request. */
 void health_failed(struct run_call *, const struct response *, int http_status);
@@ -279,7 +277,8 @@ const struct profile_binding *run_binding(const struct run *, int64_t stored_ms)
 /* Sets the models of all roles in the input, which borrows them. */
 void run_set_models(struct run *, struct loop_input *, const struct model *models);
 bool run_has_binding(const struct run *, const struct profile *);
-void bindings_blocked_keys(const struct runs *, struct buf *keys); /* part of runs_blocked_keys() */
+void bindings_blocked_keys(const struct runs *,
+			   struct park_keys *); /* part of runs_blocked_keys() */
 
 /* ---- intake.c ---- */
 /* Sets the input of the first step, with this worker's models. */

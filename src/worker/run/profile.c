@@ -111,12 +111,11 @@ const struct profile_binding *run_binding(const struct run *r, int64_t stored_ms
 		const struct str hex = arena_hex(r->arena, r->profile->sha, SHA_BYTES);
 
 		binding = arena_alloc(runs->arena, sizeof(*binding));
-		*binding = (struct profile_binding){
-			.next = runs->bindings,
-			.profile = r->profile,
-			.is_pinned = r->job->profile_version != NULL,
-			.stored_ms = stored_ms,
-			.key = arena_printf(runs->arena, "profile:%s", hex.p)};
+		*binding = (struct profile_binding){.next = runs->bindings,
+						    .profile = r->profile,
+						    .is_pinned = r->job->profile_version != NULL,
+						    .stored_ms = stored_ms,
+						    .key = arena_str(runs->arena, hex)};
 		runs->bindings = binding;
 	}
 	if (!binding->is_current)
@@ -124,12 +123,13 @@ const struct profile_binding *run_binding(const struct run *r, int64_t stored_ms
 	return binding;
 }
 
-void bindings_blocked_keys(const struct runs *runs, struct buf *keys)
+void bindings_blocked_keys(const struct runs *runs, struct park_keys *keys)
 {
 	for (const struct profile_binding *binding = runs->bindings; binding;
 	     binding = binding->next)
 		if (binding->is_current && binding->status == ST_AGAIN)
-			buf_printf(keys, "%s\n", binding->key.p);
+			park_keys_add(keys, (struct park_key){.reason = PARK_settings,
+							      .name = binding->key});
 }
 
 static void log_profile_error(void *owner, const struct err *err)

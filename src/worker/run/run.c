@@ -294,18 +294,20 @@ static void parked(void *owner, enum stored how, const struct stored_detail *why
 	run_free(r);
 }
 
-void run_park(struct run *r, const char *reason, struct str key, int64_t wait_ms)
+void run_park(struct run *r, struct park_key key, int64_t wait_ms)
 {
 	if (r->storing)
 		BUG("job %lld is parked while a write is in flight", (long long)r->job_no);
+	key.batch = arena_str(r->arena, key.batch);
+	key.name = arena_str(r->arena, key.name);
 	r->parking = (struct parking){.job_no = r->job_no,
 				      .worker_id = trail_worker_id(r->runs->config.trail),
-				      .reason = str_c(reason),
-				      .key = arena_str(r->arena, key),
+				      .key = key,
 				      .until_ms = clock_unix_ms() + wait_ms,
 				      .not_after_ms = r->job->not_after_ms ? r->job->not_after_ms
 									   : ROW_NULL};
-	log_debug("job_parked", L_INT("job_no", r->job_no), L_STR("reason", reason));
+	log_debug("job_parked", L_INT("job_no", r->job_no),
+		  L_STR("reason", park_reason_names[key.reason]));
 	call_drop(r);
 	r->storing = true;
 	trail_park(r->runs->config.trail, &r->parking, parked, r);
@@ -337,15 +339,15 @@ void run_resume(struct run *r, const struct loop_input *resumed, bool was_parked
 	if (call && call->no != open_no)
 		r->attempt_stats = (struct attempt_stats){0};
 	if (call && r->blocked_key.p && !run_is_stopped(r)) {
-		run_park(r, PARKED_FOR_SETTINGS, r->blocked_key, 0);
+		run_park(r, (struct park_key){.reason = PARK_settings, .name = r->blocked_key}, 0);
 		return;
 	}
 	if (call && !run_is_stopped(r) && run_park_at_cap(r, call))
 		return;
 	if (was_parked && call && wants_probe_first(r, call) && !run_is_stopped(r)) {
-		const struct str key = health_admit(r, call);
-		if (key.p) {
-			run_park(r, PARKED_FOR_MODEL, key, 0);
+		const struct park_key *key = health_admit(r, call);
+		if (key) {
+			run_park(r, *key, 0);
 			return;
 		}
 	}
@@ -402,7 +404,7 @@ static void act(struct run *r)
 		run_return_slot(r);
 		run_handle_stop(r);
 	} else if (r->blocked_key.p) {
-		run_park(r, PARKED_FOR_SETTINGS, r->blocked_key, 0);
+		run_park(r, (struct park_key){.reason = PARK_settings, .name = r->blocked_key}, 0);
 	} else {
 		call_begin(r, r->out.call, r->rows.step.intents);
 	}

@@ -1,0 +1,71 @@
+/*
+ * db/parking.h - what a parked job waits for.
+ *
+ * A job that faces a long wait leaves the worker's memory and waits in the table `queue`. Jobs that
+ * wait for the same thing share a key. A worker resumes a job once its time has come, unless the
+ * worker lists the key as blocked or the key's batch is paused.
+ */
+#ifndef DB_PARKING_H
+#define DB_PARKING_H
+
+#include "base/arena.h"
+
+#define PARK_REASONS(X)                                                                            \
+	X(model)    /* its model is unavailable, or has to answer a probe first */                 \
+	X(retry)    /* its next attempt is more than a minute away */                              \
+	X(settings) /* the worker lacks one of its models or tools */                              \
+	X(budget)   /* its call would exceed the batch's budget */                                 \
+	X(day)	    /* its call would exceed spend.daily_cap_usd */                                \
+	X(flex)	    /* the flex tier has no capacity */                                            \
+	X(pause)    /* its batch is paused; the key is a lane */                                   \
+	X(turn)	    /* memory was full, and its batch had its share; the key is a lane */
+
+enum park_reason {
+#define X(name) PARK_##name,
+	PARK_REASONS(X)
+#undef X
+		N_PARK_REASONS
+};
+extern const char *const park_reason_names[]; /* the values of queue.parked_for */
+
+/* Each member is a column of `queue`. */
+struct park_key {
+	enum park_reason reason;
+	struct str batch; /* absent unless the wait belongs to a batch */
+	struct str name;  /* the model's name, or the profile version in hex; may be absent */
+	/* Separates the queues under one name: a lane's tenant group, a hash of a route's
+	 * parameters, or 1 for calls that cost more than the whole daily cap. */
+	int64_t variant;
+	int rank; /* of a lane's topic; ignored for other keys */
+};
+
+struct parking {
+	int64_t job_no, worker_id;
+	struct park_key key;
+	int64_t until_ms;     /* earliest Unix time to resume */
+	int64_t not_after_ms; /* Unix time of a forced takeover; ROW_NULL: never */
+};
+
+/* A list of blocked keys. Each blocks the keys with the same reason, batch, name and variant. */
+struct park_keys;
+void park_keys_add(struct park_keys *, struct park_key); /* copies the strings */
+
+/* ---- for the db module: the form in which both are sent to PostgreSQL ---- */
+
+/* No column of a key is null, because the scan of keys compares them as a row. */
+struct park_row {
+	int64_t job_no, worker_id;
+	struct str reason, batch, name;
+	int64_t variant;
+	int64_t rank; /* -1: the key is not a lane */
+	int64_t until_ms, not_after_ms;
+};
+struct park_row park_row_of(const struct parking *); /* borrows the strings */
+
+struct park_keys {
+	struct arena *arena; /* holds the rows */
+	const void **row;    /* each is a struct park_row; free() the array */
+	int n, cap;
+};
+
+#endif

@@ -1,0 +1,36 @@
+/*
+ * db/parking.c - converts the keys of parked jobs to columns.
+ */
+#include "db/parking.h"
+
+#include "base/memory.h"
+
+#define NAME(name) #name,
+const char *const park_reason_names[] = {PARK_REASONS(NAME) NULL};
+
+struct park_row park_row_of(const struct parking *parking)
+{
+	const struct park_key *key = &parking->key;
+	const bool is_lane = key->reason == PARK_pause || key->reason == PARK_turn;
+
+	return (struct park_row){.job_no = parking->job_no,
+				 .worker_id = parking->worker_id,
+				 .reason = str_c(park_reason_names[key->reason]),
+				 .batch = key->batch.p ? key->batch : STR_OF(""),
+				 .name = key->name.p ? key->name : STR_OF(""),
+				 .variant = key->variant,
+				 .rank = is_lane ? key->rank : -1,
+				 .until_ms = parking->until_ms,
+				 .not_after_ms = parking->not_after_ms};
+}
+
+void park_keys_add(struct park_keys *keys, struct park_key key)
+{
+	struct park_row *row = arena_alloc(keys->arena, sizeof(*row));
+
+	key.batch = arena_str(keys->arena, key.batch);
+	key.name = arena_str(keys->arena, key.name);
+	*row = park_row_of(&(struct parking){.key = key});
+	mem_grow(keys->row, keys->n, keys->cap);
+	keys->row[keys->n++] = row;
+}
