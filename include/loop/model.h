@@ -72,6 +72,9 @@ int64_t model_thinking_tokens(const struct model *);
  */
 bool model_is(const struct model *, struct str id);
 
+/* Whether two entries have exactly the same provider and id, and so share a rate limit. */
+bool model_has_same_id(const struct model *, const struct model *);
+
 /* Whether two entries name the same model, whatever their names, providers and letter case. */
 bool model_same(const struct model *, const struct model *);
 

@@ -295,9 +295,9 @@ static void ended(void *owner, const struct step_rows *last)
 	reactor_stop(((struct tryout *)owner)->reactor);
 }
 
-static void dead(void *owner, const struct outbox_row *event, const struct dead_letter_row *l)
+static void bad_message(void *owner, const struct bad_message *bad)
 {
-	BUG("%.*s: job_line_read() has accepted this job", STR_ARG(l->reason));
+	BUG("%.*s: job_line_read() has accepted this job", STR_ARG(bad->reason));
 }
 
 static void fenced(void *owner, const char *why)
@@ -315,7 +315,7 @@ static const struct run_hooks hooks = {
 	.processing = processing,
 	.settled = settled,
 	.ended = ended,
-	.dead = dead,
+	.bad_message = bad_message,
 	.stepped = stepped,
 	.attempt_failed = attempt_failed,
 	.model_unavailable = model_unavailable,
@@ -343,7 +343,6 @@ static int try_job(struct tryout *tryout, const struct job_line *job)
 
 	config.trail = trail_open(tryout->reactor, NULL, &trail_events, tryout);
 	trail_start(config.trail, 1);
-	config.client = client_open(tryout->reactor, 1);
 	struct runs *runs;
 	enum status status = runs_new(&config, &runs, &err);
 	if (status == ST_OK) {
@@ -355,7 +354,6 @@ static int try_job(struct tryout *tryout, const struct job_line *job)
 	}
 	trail_free(config.trail);
 	runs_free(runs);
-	client_free(config.client);
 	reactor_free(tryout->reactor);
 	return tryout->job_status;
 }

@@ -57,6 +57,11 @@ bool model_is(const struct model *model, struct str answered)
 	       str_only(version, DIGITS "-");
 }
 
+bool model_has_same_id(const struct model *a, const struct model *b)
+{
+	return str_eq(a->id, b->id) && str_eq(a->provider, b->provider);
+}
+
 bool model_same(const struct model *a, const struct model *b)
 {
 	struct arena *scratch = arena_new();

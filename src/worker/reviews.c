@@ -187,9 +187,11 @@ static void on_message_stored(void *owner, const struct decision_result *result)
 				    .partition = m.partition,
 				    .offset = m.offset,
 				    .value = result->redacted_value};
-	metrics_add(reviews->config.metrics, messages_total, !result->reason.p, SETTLED_DECISION);
 	if (result->reason.p)
-		runs_dead_letter(reviews->config.runs, &m, result->reason, result->detail);
+		dead_letters_add(reviews->config.dead_letters,
+				 &(struct bad_message){.message = &m,
+						       .reason = result->reason,
+						       .detail = result->detail});
 	else
 		reviews->config.settled(reviews->config.owner, &m, SETTLED_DECISION);
 	drop_message(reviews);
@@ -207,8 +209,10 @@ void reviews_message(struct reviews *reviews, const struct record *m)
 	const enum dead_reason reason = decision_read(a, m, &w->json, &w->job_no, &err);
 	crash_note_set(reviews->config.crash_note, NULL, 0);
 	if (reason != DEAD_NONE) {
-		runs_dead_letter(reviews->config.runs, m, str_c(dead_names[reason]),
-				 str_c(err.text));
+		dead_letters_add(reviews->config.dead_letters,
+				 &(struct bad_message){.message = m,
+						       .reason = str_c(dead_names[reason]),
+						       .detail = str_c(err.text)});
 		arena_free(a);
 		return;
 	}

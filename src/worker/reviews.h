@@ -7,8 +7,8 @@
 #define WORKER_REVIEWS_H
 
 #include "crash_note.h"
+#include "dead_letter.h"
 #include "publish.h"
-#include "worker/run/run.h"
 
 struct reviews;
 
@@ -17,7 +17,7 @@ struct reviews_config {
 	const struct settings *settings;
 	struct profiles *profiles;
 	struct fleet *fleet;
-	struct runs *runs; /* stores the dead letters */
+	struct dead_letters *dead_letters;
 	struct publisher *publisher;
 	struct crash_note *crash_note;
 	struct metrics *metrics;

@@ -68,9 +68,9 @@ struct worker {
 	struct reactor *reactor;
 	struct fleet *fleet;
 	struct trail *trail;
-	struct client *client;
 	struct runs *runs;
 	struct reviews *reviews;
+	struct dead_letters *dead_letters;
 	struct spend *spend;
 	struct consumer *consumer;
 	struct publisher *publisher;
@@ -169,6 +169,7 @@ static void settled(void *owner, const struct record *m, enum settled how)
 {
 	struct worker *w = owner;
 
+	metrics_add(w->metrics, messages_total, 1, (int)how);
 	w->n_settled[how]++;
 	w->n_unsettled--;
 	offsets_settle(w->offsets, m->topic, m->partition, m->offset);
@@ -195,8 +196,13 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 		publisher_add(w->publisher, &rows->event[i], NULL);
 }
 
-static void dead(void *owner, const struct outbox_row *event,
-		 const struct dead_letter_row *dead_letter)
+static void bad_message(void *owner, const struct bad_message *bad)
+{
+	dead_letters_add(((struct worker *)owner)->dead_letters, bad);
+}
+
+static void dead_letter_stored(void *owner, const struct outbox_row *event,
+			       const struct dead_letter_row *dead_letter)
 {
 	publisher_add(((struct worker *)owner)->publisher, event, dead_letter);
 }
@@ -221,7 +227,7 @@ static const struct run_hooks hooks = {
 	.settled = settled,
 	.stepped = stepped,
 	.ended = ended,
-	.dead = dead,
+	.bad_message = bad_message,
 };
 
 /* ---- consumer ---- */
@@ -428,6 +434,7 @@ static void close_work(struct worker *w)
 	reviews_free(w->reviews);
 	publisher_free(w->publisher);
 	trail_free(w->trail);
+	dead_letters_free(w->dead_letters);
 	runs_free(w->runs);
 	spend_free(w->spend);
 	w->spend = NULL;
@@ -435,6 +442,7 @@ static void close_work(struct worker *w)
 	w->reviews = NULL;
 	w->publisher = NULL;
 	w->trail = NULL;
+	w->dead_letters = NULL;
 	w->runs = NULL;
 }
 
@@ -682,8 +690,6 @@ static enum status open_all(struct worker *w, struct err *err)
 	w->trail = c.trail =
 		trail_open(w->reactor, w->settings->database_conninfo, &trail_events, w);
 	w->spend = c.spend = spend_new(w->reactor, w->trail, w->metrics);
-	w->client = c.client = client_open(
-		w->reactor, (int)(w->settings->max_in_flight + runs_spare_capacity(w->settings)));
 	w->offsets = offsets_new(on_offset_advanced, w);
 	w->tick = timer_new(w->reactor, tick, w);
 	w->deadline = timer_new(w->reactor, on_deadline, w);
@@ -700,10 +706,18 @@ static enum status open_all(struct worker *w, struct err *err)
 	if (s != ST_OK)
 		return s;
 	open_fleet(w);
+	w->dead_letters =
+		dead_letters_new(&(struct dead_letters_config){.settings = w->settings,
+							       .trail = w->trail,
+							       .cluster = w->cluster,
+							       .number = new_number,
+							       .stored = dead_letter_stored,
+							       .settled = settled,
+							       .owner = w});
 	w->reviews = reviews_new(&(struct reviews_config){.settings = w->settings,
 							  .profiles = w->profiles,
 							  .fleet = w->fleet,
-							  .runs = w->runs,
+							  .dead_letters = w->dead_letters,
 							  .publisher = w->publisher,
 							  .crash_note = w->crash_note,
 							  .metrics = w->metrics,
@@ -722,7 +736,6 @@ static void close_all(struct worker *w)
 	close_work(w);
 	consumer_free(w->consumer);
 	fleet_free(w->fleet);
-	client_free(w->client);
 	offsets_free(w->offsets);
 	timer_close(w->tick);
 	timer_close(w->deadline);

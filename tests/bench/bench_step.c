@@ -9,7 +9,7 @@
  *    build/bench/bench_step        all cases
  *    build/bench/bench_step diff   only the cases whose name contains "diff"
  *
- * A response takes up to three iterations (worker/run/run.c). The first parses it, the second runs
+ * A response takes up to three iterations (run/state.c). The first parses it, the second runs
  * the loop step, and the third writes the events if the job has finished.
  */
 #include "../lib/agreed.h"

@@ -2,7 +2,7 @@
  * tests/unit/test_intake.c - a message from the consumer becomes a job or a dead letter. The test
  * needs no broker, database or model.
  */
-#include "worker/run/run.h"
+#include "worker/dead_letter.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,7 +18,7 @@ struct fixture {
 	struct reactor *reactor;
 	struct profiles *profiles;
 	struct trail *trail;
-	struct client *client;
+	struct dead_letters *dead_letters;
 	struct runs *runs;
 	int64_t n_number;
 	int n_settled[3];
@@ -64,6 +64,11 @@ static void dead(void *owner, const struct outbox_row *event, const struct dead_
 	w->same_value = l->value.p && memcmp(l->value.p, w->value, l->value.n) == 0;
 }
 
+static void bad_message(void *owner, const struct bad_message *bad)
+{
+	dead_letters_add(((struct fixture *)owner)->dead_letters, bad);
+}
+
 static void fenced(void *owner, const char *why)
 {
 	fail();
@@ -79,7 +84,7 @@ static const struct run_hooks hooks = {
 	.processing = processing,
 	.settled = settled,
 	.ended = ended,
-	.dead = dead,
+	.bad_message = bad_message,
 };
 static const struct trail_events trail_events = {.fenced = fenced, .offset_stored = offset_stored};
 
@@ -99,12 +104,17 @@ static int setup(void **state)
 	w->reactor = reactor_new();
 	w->trail = trail_open(w->reactor, NULL, &trail_events, w);
 	trail_start(w->trail, 1);
-	w->client = client_open(w->reactor, 1);
+	w->dead_letters = dead_letters_new(&(struct dead_letters_config){.settings = s,
+									 .trail = w->trail,
+									 .cluster = "c",
+									 .number = number,
+									 .stored = dead,
+									 .settled = settled,
+									 .owner = w});
 	const struct runs_config c = {.reactor = w->reactor,
 				      .settings = s,
 				      .profiles = w->profiles,
 				      .trail = w->trail,
-				      .client = w->client,
 				      .cluster = "c",
 				      .hooks = &hooks,
 				      .owner = w};
@@ -119,7 +129,7 @@ static int teardown(void **state)
 
 	trail_free(w->trail);
 	runs_free(w->runs);
-	client_free(w->client);
+	dead_letters_free(w->dead_letters);
 	profiles_free(w->profiles);
 	reactor_free(w->reactor);
 	arena_free(w->arena);

@@ -5,6 +5,8 @@
  *
  *	message --> step --> store --> wait for a slot --> call --> step --> store --> ... --> end
  *
+ * src/worker/run/state.c has the states.
+ *
  * A job that faces a long wait is parked: it leaves memory and is later resumed like an orphan.
  *
  * The owner is the worker or `draftmill try`. It passes messages and orphans in, and is notified of
@@ -17,10 +19,9 @@
 #include "config/settings.h"
 #include "db/fleet/fleet.h"
 #include "db/trail.h"
-#include "llm/client.h"
-#include "llm/limit.h"
 #include "loop/event.h"
-#include "worker/spend.h"
+#include "worker/admit/admit.h"
+#include "worker/admit/lane.h"
 #include "worker/watch/metrics.h"
 
 struct runs; /* all jobs of the process */
@@ -31,24 +32,19 @@ enum { CRASHES_MAX = 3 };
 /* What a message has become when its row is committed. */
 enum settled { SETTLED_JOB, SETTLED_DUPLICATE, SETTLED_DEAD, SETTLED_DECISION, N_SETTLED };
 
-/* How many more jobs may be admitted, that is, may stay in memory and make calls. Either number may
- * be negative. */
-struct capacity {
-	int64_t n_free;	 /* of worker.max_in_flight, minus the waiting orphans */
-	int64_t n_spare; /* what is left of runs_spare_capacity() */
+/* A message that cannot be used. Everything is borrowed. */
+struct bad_message {
+	const struct record *message;
+	struct str reason, detail;
+	const struct job
+		*job; /* as far as it was read; its payload replaces the value. May be NULL */
+	const struct stored_detail *first; /* the job that it conflicts with, or NULL */
 };
-
-/* Returns how many jobs may be admitted beyond worker.max_in_flight, so that a small batch need not
- * wait for the jobs of a large one to finish. */
-static inline int64_t runs_spare_capacity(const struct settings *s)
-{
-	return 8 + s->max_in_flight / 8;
-}
 
 struct run_hooks {
 	/* May be NULL; then every job is admitted. */
 	struct capacity (*capacity)(void *owner);
-	/* Returns a positive number for a new job or dead letter. */
+	/* Returns a positive number for a new job. */
 	int64_t (*number)(void *owner);
 	/* Returns false if no request may be sent now. The job checks again twice a second. */
 	bool (*may_act)(void *owner);
@@ -59,8 +55,8 @@ struct run_hooks {
 	void (*settled)(void *owner, const struct record *, enum settled);
 	/* The job has ended, and its last rows are committed. They are borrowed. */
 	void (*ended)(void *owner, const struct step_rows *last);
-	/* A dead letter is committed, and the owner must publish it. The rows are borrowed. */
-	void (*dead)(void *owner, const struct outbox_row *, const struct dead_letter_row *);
+	/* The message is no job, and the owner must store it as a dead letter. */
+	void (*bad_message)(void *owner, const struct bad_message *);
 	/* A step is committed, and the owner must publish its events. Borrowed. May be NULL. */
 	void (*stepped)(void *owner, const struct step_rows *, const struct loop_output *,
 			const struct history *);
@@ -82,7 +78,6 @@ struct runs_config {
 	const struct profile *only; /* if set, only its models need API keys */
 	struct trail *trail;
 	struct spend *spend; /* NULL: nothing is capped */
-	struct client *client;
 	const char *cluster;
 	const struct run_hooks *hooks;
 	void *owner;
@@ -102,9 +97,6 @@ int runs_admitted(const struct runs *);
 bool runs_may_keep_reading(const struct runs *);
 /* Sets the paused and canceled batches; all others are running. Copies the list. */
 void runs_set_batches(struct runs *, const struct stopped_batch *, int n);
-/* A worker admits no more jobs above this many bytes. If long responses double that amount, only a
- * few jobs keep making calls. Keep MemoryMax in config/systemd/draftmill.service in sync. */
-enum { BYTES_IN_MEMORY = 384 << 20 };
 /* An estimate of the memory that the jobs use or will soon use, in bytes. */
 size_t runs_bytes(const struct runs *);
 /* Stops starting calls. Calls in flight finish and are stored; other workers do the rest. */
@@ -127,11 +119,9 @@ void runs_blocked_keys(const struct runs *, struct park_keys *);
 /* Writes one line for each unavailable model: what is wrong, and which setting to check. */
 void runs_alerts(const struct runs *, struct buf *lines);
 
-/* Turns a record into a job or a dead letter, and copies what it keeps. @n_crash is the record's
+/* Turns a record into a job or a bad message, and copies what it keeps. @n_crash is the record's
  * crash count. */
 void runs_message(struct runs *, const struct record *, int n_crash);
-/* Stores a record as a dead letter. Copies what it keeps. */
-void runs_dead_letter(struct runs *, const struct record *, struct str reason, struct str detail);
 
 /* Takes over a job that was parked, abandoned by another worker, or dropped by this one. Takes
  * ownership of the orphan. */

@@ -7,6 +7,8 @@
 #include "base/memory.h"
 #include "llm/probe.h"
 #include "loop/cap.h"
+#include "loop/prompt.h"
+#include "worker/admit/admit.h"
 
 enum { FLEX_PROBE_MS = 10000 }; /* a model without the tier fails immediately */
 
@@ -15,31 +17,29 @@ struct prober {
 	struct diagnostics *errors;
 	struct arena *arena;
 	struct reactor *reactor;
-	struct client *models;
+	struct gates gates;
+	struct request request;
+	struct permit permit;
 	struct probe_bill bill;
 
-	struct credential *credential; /* of the current provider */
-	struct endpoint endpoint;      /* of the current model */
-	struct probe *sent;	       /* to that model; the last may be in flight */
+	struct probe *sent; /* to the current model; the last may be in flight */
 	int n_sent, cap_sent;
 	bool has_failed; /* no more probes are sent to this model */
 };
 
-static void probe_ended(void *owner, enum sent sent, const struct http_response *http,
-			int64_t latency_ms, const char *why)
+static void probe_ended(void *owner, const struct reply *reply)
 {
 	struct prober *prober = owner;
 	const struct probe *probe = &prober->sent[prober->n_sent - 1];
-	const int http_status = sent == SENT_WHOLE ? http->status : 0;
-	const struct response response =
-		client_read_response(prober->arena, probe->model, prober->credential,
-				     &prober->endpoint, sent, http, why);
+	const struct model *model = probe->call.model;
+	const int http_status = reply->http.status;
+	const struct response response = permit_read(&prober->permit, prober->arena, reply);
 
 	reactor_stop(prober->reactor);
 	prober->bill.n_probes++;
-	prober->bill.micro_usd += probe_cost_micro_usd(probe, &response);
-	const bool is_flex = probe->model->tier == TIER_FLEX;
-	if (llm_api_flex_is_full(probe->model, response.class) ||
+	prober->bill.micro_usd += permit_close(&prober->permit, &response);
+	const bool is_flex = model->tier == TIER_FLEX;
+	if (llm_api_flex_is_full(model, response.class) ||
 	    (is_flex && response.class == RESPONSE_broken_off))
 		return;
 	if (is_flex && (response.class == RESPONSE_rejected ||
@@ -47,7 +47,7 @@ static void probe_ended(void *owner, enum sent sent, const struct http_response 
 		diagnostics_add(
 			prober->errors, NULL,
 			"models.%.*s.tier: %.*s has no flex tier (%.*s); set it to standard",
-			STR_ARG(probe->model->name), STR_ARG(probe->model->id),
+			STR_ARG(model->name), STR_ARG(model->id),
 			STR_ARG(response.detail.p ? response.detail
 						  : STR_OF("another tier answered")));
 		return;
@@ -56,12 +56,27 @@ static void probe_ended(void *owner, enum sent sent, const struct http_response 
 	if (!prober->has_failed)
 		return;
 	const struct str how = http_status ? arena_printf(prober->arena, "HTTP %d", http_status)
-					   : str_c(prober->endpoint.url);
+					   : str_c(prober->permit.service->endpoint.url);
 	diagnostics_add(prober->errors, NULL,
 			"models.%.*s: a probe as %s failed (%s, %s): %.*s; check %s",
-			STR_ARG(probe->model->name), role_names[probe->role],
+			STR_ARG(model->name), role_names[probe->call.role],
 			response_class_names[response.class], how.p, STR_ARG(response.detail),
 			probe_setting(prober->arena, probe, response.class, http_status).p);
+}
+
+static void send_probe(void *owner)
+{
+	struct prober *prober = owner;
+	const struct probe *probe = &prober->sent[prober->n_sent - 1];
+	struct buf body = BUF(REQUEST_BYTES_MAX);
+
+	prober->request.call = &probe->call;
+	if (admit(&prober->permit).kind != VERDICT_GO)
+		return; /* it runs again when the rate limit allows it */
+	if (!permit_confirm(&prober->permit))
+		BUG("a gate has closed, although nothing ran in between");
+	buf_str(&body, probe->body);
+	permit_send(&prober->permit, &body, probe->call.timeout_ms);
 }
 
 /* Sends the call's probe and waits for it, unless an identical one was already sent. */
@@ -71,14 +86,13 @@ static void probe_call(struct prober *prober, const struct profile *profile,
 	struct probe probe = probe_of(prober->arena, profile, call);
 
 	if (call->model->tier == TIER_FLEX)
-		probe.timeout_ms = FLEX_PROBE_MS;
+		probe.call.timeout_ms = FLEX_PROBE_MS;
 	for (int i = 0; i < prober->n_sent; i++)
 		if (prober->has_failed || str_eq(prober->sent[i].body, probe.body))
 			return;
 	mem_grow(prober->sent, prober->n_sent, prober->cap_sent);
 	prober->sent[prober->n_sent++] = probe;
-	credential_apply(prober->credential, &prober->endpoint);
-	probe_post(&probe, prober->models, &prober->endpoint, probe_ended, prober);
+	send_probe(prober);
 	reactor_run(prober->reactor);
 }
 
@@ -130,24 +144,22 @@ static enum status check_provider(struct prober *prober, const struct profiles *
 				  const struct provider *provider, bool offline, struct err *err)
 {
 	for (int i = 0; i < prober->settings->n_model; i++) {
-		const struct model *model = &prober->settings->model[i];
-		enum status status = ST_OK;
+		struct service *service = &prober->gates.services->model[i];
+		const struct model *model = service->model;
+		struct endpoint endpoint;
 
 		if (!str_eq(model->provider, provider->name) || !profiles_use(profiles, model))
 			continue;
-		if (provider_endpoint(provider, prober->arena, model, &prober->endpoint, err) !=
-		    ST_OK)
+		if (provider_endpoint(provider, prober->arena, model, &endpoint, err) != ST_OK)
 			return ST_INVALID;
-		if (offline)
-			status = credential_check(provider, err);
-		else if (!prober->credential)
-			status = credential_open(NULL, provider, true, &prober->credential, err);
+		const enum status status = offline ? credential_check(provider, err)
+						   : service_connect(service, true, err);
+		if (status != ST_OK && offline)
+			err_at(err, "providers.%.*s: ", STR_ARG(provider->name));
 		if (status == ST_INVALID)
 			profiles_annotate_error(profiles, model, err);
-		if (status != ST_OK) {
-			err_at(err, "providers.%.*s: ", STR_ARG(provider->name));
+		if (status != ST_OK)
 			return status;
-		}
 		if (!offline)
 			probe_model(prober, profiles, model);
 	}
@@ -158,22 +170,21 @@ struct probe_bill check_config_models(const struct settings *settings,
 				      const struct profiles *profiles, bool offline,
 				      struct diagnostics *errors)
 {
+	static const struct permit_events events = {.wake = send_probe, .replied = probe_ended};
 	struct prober prober = {.settings = settings,
 				.errors = errors,
 				.arena = arena_new(),
 				.reactor = reactor_new()};
 	struct err err;
 
-	prober.models = client_open(prober.reactor, 1);
-	for (int i = 0; i < settings->n_provider; i++) {
+	prober.gates.services = services_new(prober.reactor, settings, 1);
+	permit_init(&prober.permit, &prober.gates, &prober.request, &events, &prober);
+	for (int i = 0; i < settings->n_provider; i++)
 		if (check_provider(&prober, profiles, &settings->provider[i], offline, &err) !=
 		    ST_OK)
 			diagnostics_add(errors, NULL, "%s", err.text);
-		credential_close(prober.credential);
-		prober.credential = NULL;
-	}
 	free(prober.sent);
-	client_free(prober.models);
+	services_free(prober.gates.services);
 	reactor_free(prober.reactor);
 	arena_free(prober.arena);
 	return prober.bill;

@@ -4,19 +4,18 @@
  */
 #include "grader.h"
 
-#include "base/os/clock.h"
 #include "base/os/speedup.h"
-#include "llm/probe.h"
 #include "llm/retry.h"
 #include "loop/cap.h"
 #include "loop/compare.h"
 #include "loop/cost.h"
 #include "loop/prompt.h"
+#include "worker/admit/admit.h"
 
 #include <sys/param.h>
 
 enum {
-	SLOTS_MAX = 4,
+	N_SLOTS = 4,
 	UNREADABLE_MAX = 2, /* responses to one question */
 	FAILURES_MAX = 6,   /* per question; the backoff adds up to about 15 s */
 	GIVEN_UP_MAX = 8,   /* questions in a row; then the model is unavailable */
@@ -29,15 +28,15 @@ struct slot {
 	struct timer *timer;
 	struct question question; /* idle if it has no arena */
 	struct call call;
+	struct request request;
+	struct permit permit;
 	int n_failed, n_unreadable;
 };
 
 struct session {
 	struct grader *grader;
 	struct reactor *reactor;
-	struct client *models;
-	struct credential *credential;
-	struct endpoint endpoint;
+	struct gates gates;
 	int n_questions, n_taken, n_slots_open, n_in_flight, n_given_up;
 	enum status status; /* of the first error */
 	struct err *err;
@@ -65,7 +64,9 @@ static bool record_status(struct session *s, enum status status, const struct er
 static void drop_question(struct slot *slot)
 {
 	arena_free(slot->question.history.arena);
-	*slot = (struct slot){.session = slot->session, .timer = slot->timer};
+	permit_close(&slot->permit, NULL);
+	slot->question = (struct question){0};
+	slot->n_failed = slot->n_unreadable = 0;
 }
 
 /* The model accounts for derived figures as it does in the loop. It does not see the results of the
@@ -105,21 +106,14 @@ static void take_question(struct slot *slot)
 	slot->call.max_output_tokens = MIN(cap_first(h->profile, ROLE_CRITIC, grader->model) +
 						   cap_for_figures(h, &slot->call),
 					   grader->model->max_output_tokens);
-	slot->call.prompt_bytes = prompt_bytes(h, &slot->call);
 }
 
-/* Sets the question's state, answer and cost. Returns why there is no answer. */
+/* Sets the question's state and answer. Returns why there is no answer. */
 static struct str read_response(struct slot *slot, const struct response *response)
 {
 	struct question *q = &slot->question;
 	const struct history *h = &q->history;
-	const int64_t billed =
-		cost_response_micro_usd(NULL, slot->call.model, response, clock_unix_ms());
 
-	if (!response_maybe_billed(response->class))
-		q->cost_micro_usd = 0;
-	else
-		q->cost_micro_usd = billed >= 0 ? billed : q->worst_micro_usd;
 	q->state = response_is_answer(response->class) ? QUESTION_UNREADABLE : QUESTION_FAILED;
 	if (response->class != RESPONSE_complete)
 		return arena_printf(h->arena, "%s%s%.*s", response_class_names[response->class],
@@ -177,20 +171,19 @@ static void give_up(struct slot *slot, enum response_class class, struct str why
 	drop_question(slot);
 }
 
-static void request_ended(void *owner, enum sent sent, const struct http_response *http,
-			  int64_t latency_ms, const char *why)
+static void request_ended(void *owner, const struct reply *reply)
 {
 	struct slot *slot = owner;
 	struct session *s = slot->session;
 	const struct grader *grader = s->grader;
 	const struct response response =
-		client_read_response(slot->question.history.arena, grader->model, s->credential,
-				     &s->endpoint, sent, http, why);
+		permit_read(&slot->permit, slot->question.history.arena, reply);
 	const struct str error = read_response(slot, &response);
 	int64_t wait_ms = 0;
 	struct err err;
 
 	s->n_in_flight--;
+	slot->question.cost_micro_usd = permit_close(&slot->permit, &response);
 	record_status(s, grader->hooks->end(grader->owner, &slot->question, &err), &err);
 	if (slot->question.state == QUESTION_ANSWERED) {
 		s->n_given_up = 0;
@@ -201,23 +194,18 @@ static void request_ended(void *owner, enum sent sent, const struct http_respons
 	timer_start(slot->timer, wait_ms > 0 ? wait_ms : 0, 0);
 }
 
-/* Returns false if nothing was sent. */
+/* Has the owner reserve the money first. Returns false if nothing was sent. */
 static bool send_request(struct slot *slot)
 {
 	struct session *s = slot->session;
 	struct grader *grader = s->grader;
 	struct question *q = &slot->question;
-	const struct call *call = &slot->call;
-	const int64_t n_bytes = prompt_bytes(&q->history, call);
 	bool fits = true;
 	struct err err;
 
-	if (n_bytes == INT64_MAX) {
-		give_up(slot, RESPONSE_unsent, STR_OF("the prompt is too large"));
+	q->worst_micro_usd = slot->permit.bill.micro_usd;
+	if (!permit_confirm(&slot->permit))
 		return false;
-	}
-	q->worst_micro_usd = cost_bound_micro_usd(grader->model, n_bytes, call->max_output_tokens,
-						  clock_unix_ms());
 	if (grader->hooks->begin &&
 	    !record_status(s, grader->hooks->begin(grader->owner, q, &fits, &err), &err))
 		return false;
@@ -229,13 +217,31 @@ static bool send_request(struct slot *slot)
 	struct prompt prompt = PROMPT;
 	struct buf body = BUF(REQUEST_BYTES_MAX);
 
-	prompt_write(&q->history, call, &prompt);
-	grader->model->api->request(grader->model, &prompt, call->max_output_tokens, &body);
+	prompt_write(&q->history, &slot->call, &prompt);
+	grader->model->api->request(grader->model, &prompt, slot->call.max_output_tokens, &body);
 	prompt_release(&prompt);
-	credential_apply(s->credential, &s->endpoint);
 	s->n_in_flight++;
-	client_post(s->models, &s->endpoint, &body, grader->model->timeout_ms, request_ended, slot);
+	permit_send(&slot->permit, &body, grader->model->timeout_ms);
 	return true;
+}
+
+/* No gate parks or stops a request that belongs to no job and has no cap. */
+static void ask(struct slot *slot)
+{
+	struct call *call = &slot->call;
+
+	call->prompt_bytes = prompt_bytes(&slot->question.history, call);
+	if (call->prompt_bytes == INT64_MAX) {
+		give_up(slot, RESPONSE_unsent, STR_OF("the prompt is too large"));
+		timer_start(slot->timer, 0, 0);
+		return;
+	}
+	call->reserve_tokens =
+		cost_reserve_tokens(call->model, call->prompt_bytes, call->max_output_tokens);
+	if (admit(&slot->permit).kind == VERDICT_GO && !send_request(slot)) {
+		permit_close(&slot->permit, NULL);
+		timer_start(slot->timer, BUDGET_WAIT_MS, 0);
+	}
 }
 
 static void advance(void *owner)
@@ -250,44 +256,33 @@ static void advance(void *owner)
 		timer_close(slot->timer);
 		if (--s->n_slots_open == 0)
 			reactor_stop(s->reactor);
-	} else if (!send_request(slot)) {
-		timer_start(slot->timer, BUDGET_WAIT_MS, 0);
+	} else {
+		ask(slot);
 	}
 }
 
 enum status grader_run(struct grader *grader, int n, struct err *err)
 {
-	const int64_t allowed = grader->model->concurrency;
-	const int n_slots = allowed > 0 && allowed < SLOTS_MAX ? (int)allowed : SLOTS_MAX;
+	static const struct permit_events events = {.wake = advance, .replied = request_ended};
 	struct session s = {.grader = grader,
 			    .reactor = reactor_new(),
 			    .n_questions = n,
-			    .n_slots_open = n_slots,
+			    .n_slots_open = N_SLOTS,
 			    .err = err};
-	struct arena *a = arena_new();
-	struct slot *slot = arena_array(a, struct slot, n_slots);
+	struct slot slot[N_SLOTS];
 
-	s.status = provider_endpoint(settings_provider(grader->settings, grader->model->provider),
-				     a, grader->model, &s.endpoint, err);
-	if (s.status == ST_OK) {
-		s.status = credential_open(
-			s.reactor, settings_provider(grader->settings, grader->model->provider),
-			true, &s.credential, err);
-		if (s.status != ST_OK)
-			err_at(err, "providers.%.*s: ", STR_ARG(grader->model->provider));
+	s.gates.services = services_new(s.reactor, grader->settings, N_SLOTS);
+	s.status = service_connect(service_of(s.gates.services, grader->model), true, err);
+	for (int i = 0; s.status == ST_OK && i < N_SLOTS; i++) {
+		slot[i] = (struct slot){.session = &s,
+					.timer = timer_new(s.reactor, advance, &slot[i]),
+					.request = {.call = &slot[i].call}};
+		permit_init(&slot[i].permit, &s.gates, &slot[i].request, &events, &slot[i]);
+		timer_start(slot[i].timer, 0, 0);
 	}
-	if (s.status == ST_OK) {
-		s.models = client_open(s.reactor, n_slots);
-		for (int i = 0; i < n_slots; i++) {
-			slot[i].session = &s;
-			slot[i].timer = timer_new(s.reactor, advance, &slot[i]);
-			timer_start(slot[i].timer, 0, 0);
-		}
+	if (s.status == ST_OK)
 		reactor_run(s.reactor);
-	}
-	client_free(s.models);
-	credential_close(s.credential);
+	services_free(s.gates.services);
 	reactor_free(s.reactor);
-	arena_free(a);
 	return s.status;
 }

@@ -6,9 +6,21 @@
  */
 #include "private.h"
 
+#include "base/os/clock.h"
 #include "base/os/log.h"
 #include "config/model.h"
 #include "loop/tool.h"
+
+/* Returns this worker's model with the model's name, or else with its id and provider, or NULL. */
+static const struct model *current_model(const struct settings *s, const struct model *m)
+{
+	const struct model *current = settings_model(s, m->name);
+
+	for (int i = 0; !current && i < s->n_model; i++)
+		if (model_has_same_id(&s->model[i], m))
+			current = &s->model[i];
+	return current;
+}
 
 /* Looks up the worker's models by name. If one was retired, uses all models of the current
  * profile. */
@@ -27,7 +39,7 @@ static enum status find_models(const struct runs *runs, struct profile_binding *
 		const struct model *named = &profile->model[role];
 		const struct model *own =
 			may_be_behind ? settings_model(runs->config.settings, named->name)
-				      : runs_current_model(runs, named);
+				      : current_model(runs->config.settings, named);
 		if (own) {
 			models[role] = *own;
 			continue;
@@ -78,7 +90,7 @@ static void assess(struct runs *runs, struct profile_binding *binding)
 	binding->is_current = true;
 	if (binding->status == ST_AGAIN)
 		log_error("profile_cannot_run", L_STRN("profile", profile->name),
-			  L_STRN("key", binding->key), L_STR("reason", binding->why.text));
+			  L_STRN("version", binding->version), L_STR("reason", binding->why.text));
 	if (binding->has_other_models)
 		log_warn("profile_models_differ", L_STRN("profile", profile->name),
 			 L_STR("reason",
@@ -108,14 +120,13 @@ const struct profile_binding *run_binding(const struct run *r, int64_t stored_ms
 	struct profile_binding *binding = find_binding(r, r->profile);
 
 	if (!binding) {
-		const struct str hex = arena_hex(r->arena, r->profile->sha, SHA_BYTES);
-
 		binding = arena_alloc(runs->arena, sizeof(*binding));
-		*binding = (struct profile_binding){.next = runs->bindings,
-						    .profile = r->profile,
-						    .is_pinned = r->job->profile_version != NULL,
-						    .stored_ms = stored_ms,
-						    .key = arena_str(runs->arena, hex)};
+		*binding = (struct profile_binding){
+			.next = runs->bindings,
+			.profile = r->profile,
+			.is_pinned = r->job->profile_version != NULL,
+			.stored_ms = stored_ms,
+			.version = arena_hex(runs->arena, r->profile->sha, SHA_BYTES)};
 		runs->bindings = binding;
 	}
 	if (!binding->is_current)
@@ -129,7 +140,7 @@ void bindings_blocked_keys(const struct runs *runs, struct park_keys *keys)
 	     binding = binding->next)
 		if (binding->is_current && binding->status == ST_AGAIN)
 			park_keys_add(keys, (struct park_key){.reason = PARK_settings,
-							      .name = binding->key});
+							      .name = binding->version});
 }
 
 static void log_profile_error(void *owner, const struct err *err)
@@ -155,4 +166,13 @@ void run_set_models(struct run *r, struct loop_input *input, const struct model 
 {
 	input->models = models;
 	input->models_json = role_models_json(r->arena, models);
+}
+
+void run_set_started(struct run *r, const struct profile_binding *binding)
+{
+	r->input =
+		(struct loop_input){.type = INPUT_started, .at_ms = clock_unix_ms(), .call_no = -1};
+	r->request.blocked_version = binding->status == ST_OK ? str_c(NULL) : binding->version;
+	if (binding->status == ST_OK && binding->has_other_models)
+		run_set_models(r, &r->input, binding->models);
 }

@@ -1,8 +1,8 @@
 /*
  * worker/run/resume.c - resumes an orphaned or parked job from its stored steps.
  *
- * The happy path: replay_turn() parses the job again and feeds the stored steps to a new loop, one
- * per turn. Each step must reproduce what was stored. A `resumed` step then switches to this
+ * The happy path: resume_replay() parses the job again and feeds the stored steps to a new loop,
+ * one per turn. Each step must reproduce what was stored. A `resumed` step then switches to this
  * worker's models and reopens the pending call.
  *
  * Failure modes:
@@ -18,18 +18,8 @@
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
 #include "config/model.h"
+#include "llm/retry.h"
 #include "loop/stakes.h"
-
-struct replay {
-	struct orphan_job *orphan; /* owned */
-	int n_fed;		   /* of its steps */
-};
-
-void replay_free(struct replay *p)
-{
-	if (p)
-		orphan_free(p->orphan);
-}
 
 /* ---- without the loop ---- */
 
@@ -92,25 +82,25 @@ static void history_of_rows(const struct orphan_job *o, struct history *h)
 
 static void leave_replay(struct run *r)
 {
-	replay_free(r->replay);
-	r->replay = NULL;
-	r->storing = false;
+	orphan_free(r->orphan);
+	r->orphan = NULL;
 }
 
-static void end_outside(struct run *r, enum stop_reason why)
+static enum run_state end_outside(struct run *r, enum stop_reason why)
 {
-	const int n_step = r->replay->orphan->n_step;
+	const int n_step = r->orphan->n_step;
 	struct history *h = arena_alloc(r->arena, sizeof(*h));
 
 	*h = (struct history){.arena = r->arena, .job = r->job, .profile = r->profile};
-	history_of_rows(r->replay->orphan, h);
+	history_of_rows(r->orphan, h);
 	leave_replay(r);
-	run_end_outside(r,
-			&(struct loop_output){
-				.step_no = n_step,
-				.finish = {.reason = why,
-					   .draft_no = why == STOP_poison ? -1 : h->n_draft - 1}},
-			h);
+	return step_end_outside(
+		r,
+		&(struct loop_output){
+			.step_no = n_step,
+			.finish = {.reason = why,
+				   .draft_no = why == STOP_poison ? -1 : h->n_draft - 1}},
+		h);
 }
 
 /* ---- with the loop ---- */
@@ -125,8 +115,8 @@ static const struct model *with_fallbacks(struct run *r, const struct model conf
 
 	for (int role = 0; role < N_ROLES; role++) {
 		const struct model *model = &configured[role];
-		const bool is_overloaded = str_eq(model->name, requested) &&
-					   r->attempt_stats.n_overloads >= FLEX_REFUSALS_MAX;
+		const bool is_overloaded =
+			str_eq(model->name, requested) && r->call.n_overloads >= FLEX_REFUSALS_MAX;
 
 		if (model->fallback.n &&
 		    (is_overloaded || str_eq(before[role].name, model->fallback)))
@@ -149,6 +139,7 @@ static enum status read_job(struct run *r, const struct orphan_job *o, struct er
 	if (!job_load(r->arena, model, profile, job, err))
 		return ST_DIVERGED;
 	r->job = job;
+	r->request.not_after_ms = job->not_after_ms;
 	return ST_OK;
 }
 
@@ -175,9 +166,9 @@ static enum status replay_step(struct run *r, const struct step_row *s, struct e
 	return ST_OK;
 }
 
-static struct attempt_stats attempt_stats_of(const struct orphan_job *o, int call_no)
+static void count_attempts(struct run *r, int call_no)
 {
-	struct attempt_stats attempt_stats = {0};
+	const struct orphan_job *o = r->orphan;
 
 	for (int i = 0; i < o->n_attempt; i++) {
 		const struct attempt_row *t = &o->attempt[i];
@@ -185,14 +176,13 @@ static struct attempt_stats attempt_stats_of(const struct orphan_job *o, int cal
 
 		if (t->call_no != call_no)
 			continue;
-		attempt_stats.attempt_no = (int)t->attempt_no;
-		attempt_stats.n_failed += class < N_RESPONSE_CLASSES;
-		attempt_stats.n_overloads +=
+		r->call.attempt_no = (int)t->attempt_no;
+		r->call.n_failed += class < N_RESPONSE_CLASSES;
+		r->call.n_overloads +=
 			class == RESPONSE_rate_limited || class == RESPONSE_overloaded;
-		if (!attempt_stats.suspect_since_ms && retry_may_be_request_error(class))
-			attempt_stats.suspect_since_ms = t->at_ms;
+		if (!r->request.health.suspect_since_ms && retry_may_be_request_error(class))
+			r->request.health.suspect_since_ms = t->at_ms;
 	}
-	return attempt_stats;
 }
 
 /* Counts the attempts since the last step that may have been billed: interrupted ones, and an
@@ -216,48 +206,77 @@ static int lost_attempts(const struct orphan_job *o)
 
 /* ---- turn by turn ---- */
 
-static enum status resume(struct run *r, struct loop_input *resumed, struct err *err)
+static enum run_state diverged(struct run *r, const struct err *err)
 {
-	const struct orphan_job *o = r->replay->orphan;
+	const enum stop_reason stop = admit_stop_reason(&r->request);
+
+	log_error("job_diverged", L_INT("job_no", r->job_no), L_STR("reason", err->text));
+	r->loop = NULL;
+	return end_outside(r, stop == STOP_NONE ? STOP_diverged : stop);
+}
+
+/* Sets the input of the `resumed` step. */
+static enum status set_resumed(struct run *r, struct err *err)
+{
+	const struct orphan_job *o = r->orphan;
 	const struct call *open = loop_open(r->loop);
 
 	if (!open)
 		return err_set(err, ST_DIVERGED, "no call is open after %d steps", o->n_step);
 	r->active_ms = o->step[o->n_step - 1].active_ms;
-	*resumed = (struct loop_input){.type = INPUT_resumed,
+	r->input = (struct loop_input){.type = INPUT_resumed,
 				       .at_ms = clock_unix_ms(),
+				       .active_ms = r->active_ms,
 				       .call_no = -1,
 				       .n_lost = lost_attempts(o)};
-	resumed->active_ms = r->active_ms;
-	r->attempt_stats = attempt_stats_of(o, open->no);
+	count_attempts(r, open->no);
 	const struct profile_binding *binding = run_binding(r, o->profile_stored_ms);
 	if (binding->status == ST_DIVERGED)
 		return err_set(err, ST_DIVERGED, "%s", binding->why.text);
 	if (binding->status == ST_OK)
-		run_set_models(r, resumed, with_fallbacks(r, binding->models));
+		run_set_models(r, &r->input, with_fallbacks(r, binding->models));
 	else
-		r->blocked_key = binding->key;
+		r->request.blocked_version = binding->version;
 	return ST_OK;
 }
 
-/* A round has no step when it is adopted (worker/round.h). */
-static void start_round(struct run *r)
+/* If a gate would park the job again, nothing is added to its audit trail. A job that must stop
+ * stores the step first, because the step charges the attempts that were lost. */
+static enum run_state resume(struct run *r)
 {
-	run_set_started(r, run_binding(r, r->replay->orphan->profile_stored_ms));
+	const bool was_parked = r->orphan->was_parked && !r->orphan->was_in_lane;
+	const int open_no = loop_open(r->loop)->no;
+
 	leave_replay(r);
-	run_begin_processing(r);
-	failpoint("start", r->job->id);
-	run_step(r);
-	run_end_processing(r);
-	run_store(r);
+	step_run_loop(r, "step");
+	const struct call *call = r->out.call;
+	if (!call)
+		return step_make_rows(r);
+	if (call->no != open_no) {
+		r->call = (struct run_call){0};
+		r->request.health = (struct call_health){0};
+	}
+	/* This worker may not have seen the outage yet, so it sends a probe before it risks a
+	 * parked job's budget. On the flex tier, parking is normal and a probe may take minutes. */
+	r->request.health.needs_probe = was_parked && call->model->tier != TIER_FLEX;
+
+	const struct verdict verdict = admit_screen(&r->permit);
+	return verdict.kind == VERDICT_PARK ? run_park(r, verdict.key, 0) : step_make_rows(r);
+}
+
+/* A round has no step when it is adopted (worker/round.h). */
+static enum run_state start_round(struct run *r)
+{
+	run_set_started(r, run_binding(r, r->orphan->profile_stored_ms));
+	leave_replay(r);
+	step_run_loop(r, "start");
+	return step_make_rows(r);
 }
 
 /* Each turn does one thing: it reads the job or replays one step. The last turn also resumes. */
-static void replay_turn(struct run *r)
+enum run_state resume_replay(struct run *r, const struct run_event *event)
 {
-	struct replay *p = r->replay;
-	const struct orphan_job *o = p->orphan;
-	struct loop_input resumed;
+	const struct orphan_job *o = r->orphan;
 	struct err err = {""};
 	enum status status = ST_OK;
 
@@ -266,54 +285,32 @@ static void replay_turn(struct run *r)
 		status = read_job(r, o, &err);
 		if (status == ST_OK)
 			r->loop = loop_new(r->arena, r->job, r->profile);
-	} else if (p->n_fed < o->n_step) {
+	} else if (r->n_replayed < o->n_step) {
 		failpoint("replay", o->job->id);
-		status = replay_step(r, &o->step[p->n_fed++], &err);
+		status = replay_step(r, &o->step[r->n_replayed++], &err);
 	}
 	run_end_processing(r);
-	if (status == ST_OK && !p->n_fed)
+	if (status != ST_OK)
+		return diverged(r, &err);
+	if (!r->n_replayed)
 		run_load_locale(r);
-	if (status == ST_OK && p->n_fed < o->n_step) {
-		run_next_turn(r, replay_turn);
-		return;
-	}
-	if (status == ST_OK && o->job->round && !o->n_step) {
-		start_round(r);
-		return;
-	}
-	if (status == ST_OK)
-		status = resume(r, &resumed, &err);
-	if (status != ST_OK) {
-		log_error("job_diverged", L_INT("job_no", r->job_no), L_STR("reason", err.text));
-		r->loop = NULL;
-		end_outside(r, run_is_stopped(r) ? r->stop : STOP_diverged);
-		return;
-	}
-	const bool was_parked = o->was_parked && !o->was_in_lane;
-	leave_replay(r);
-	run_resume(r, &resumed, was_parked);
+	if (r->n_replayed < o->n_step)
+		return RUN_REPLAYING;
+	if (o->job->round && !o->n_step)
+		return start_round(r);
+	return set_resumed(r, &err) == ST_OK ? resume(r) : diverged(r, &err);
 }
 
-void runs_orphan(struct runs *runs, struct orphan_job *o)
+enum run_state resume_begin(struct run *r, struct orphan_job *o)
 {
-	struct run *r = run_new(runs);
-
-	metrics_add(runs->config.metrics, jobs_taken_over_total, !o->was_in_lane, 0);
+	r->orphan = o;
 	run_set_number(r, o->job->job_no);
-	r->replay = arena_alloc(r->arena, sizeof(*r->replay));
-	r->replay->orphan = o;
 	job_of_row(r, o->job);
-	lane_join(r, o->job->topic);
-	if (o->is_replaced)
-		r->stop = STOP_superseded;
+	run_join_lane(r, o->job->topic, NULL);
+	r->request.is_replaced = o->is_replaced;
 	r->chain = chain_from(o->n_step ? o->step[o->n_step - 1].hash : o->job->hash);
 	for (int i = 0; i < o->n_attempt; i++)
 		if (o->attempt[i].step_no == o->n_step)
 			fold_add(&r->chain.attempts, &attempt_table, &o->attempt[i]);
-	if (o->n_crash >= CRASHES_MAX) {
-		end_outside(r, STOP_poison);
-		return;
-	}
-	r->storing = true; /* blocks other inputs during the replay */
-	run_next_turn(r, replay_turn);
+	return o->n_crash < CRASHES_MAX ? RUN_REPLAYING : end_outside(r, STOP_poison);
 }

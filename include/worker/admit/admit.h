@@ -1,0 +1,110 @@
+/*
+ * worker/admit/admit.h - decides whether a request may be sent now. Jobs, probes, the judge and the
+ * critic test all ask here. admit.c has the gates, in their order.
+ *
+ *	admit() --> commit the intent --> permit_confirm() --> permit_send() --> permit_close()
+ *
+ * A permit holds the three things that a request uses up: a slot in the model's rate limit, the
+ * money for its worst case, and memory for its response. permit_close() is the only way to return
+ * them, and it works in every state.
+ */
+#ifndef WORKER_ADMIT_ADMIT_H
+#define WORKER_ADMIT_ADMIT_H
+
+#include "db/parking.h"
+#include "worker/admit/request.h"
+#include "worker/admit/service.h"
+#include "worker/spend.h"
+
+/* A worker takes no more jobs above this many bytes. If long responses double that amount, the
+ * memory gate parks jobs. Keep MemoryMax in config/systemd/draftmill.service in sync. */
+enum { BYTES_IN_MEMORY = 384 << 20 };
+
+/* What the gates consult. A command that runs no jobs sets only the first member. */
+struct gates {
+	struct services *services;
+	struct health *health;
+	struct spend *spend;	 /* NULL: nothing is capped */
+	struct metrics *metrics; /* NULL: nothing is counted */
+	/* Whether the process may send requests and can store their responses. NULL: always. */
+	bool (*may_send)(void *owner);
+	void *owner;
+	size_t bytes; /* held by the open permits, plus whatever the owner adds */
+};
+
+struct verdict {
+	enum {
+		VERDICT_GO,   /* the permit is open */
+		VERDICT_WAIT, /* the permit's `wake` follows */
+		VERDICT_PARK, /* the wait is long, so leave memory until `key` is not blocked */
+		VERDICT_STOP, /* never; `stop` says why */
+	} kind;
+	struct park_key key; /* its strings are borrowed until the next turn */
+	enum stop_reason stop;
+};
+
+struct permit_events {
+	/* A wait is over. Call admit() again, or permit_close(). */
+	reactor_fn *wake;
+	/* The request has ended. Call permit_read(), and then permit_close(). */
+	reply_fn *replied;
+};
+
+/* One permit serves one request at a time, and can be used again after it is closed. It must not
+ * move. Only admit.c writes its members. */
+struct permit {
+	enum { PERMIT_CLOSED, PERMIT_WAITING, PERMIT_OPEN, PERMIT_SENT } state;
+	struct gates *gates;
+	struct request *request;
+	const struct permit_events *events;
+	void *owner;
+
+	struct service *service; /* of the request's model; still valid after closing */
+	struct bill bill;
+	struct timer *timer;	      /* while it waits for the process */
+	struct limit_wait *slot_wait; /* while it waits for a slot */
+	int64_t slot_wait_ms;	      /* when that wait began, and then how long it took */
+
+	bool has_slot;
+	int64_t tokens; /* taken from the rate limit, with the slot */
+	struct reservation money;
+	size_t bytes;
+	struct exchange exchange;
+};
+
+/* Makes a closed permit, which borrows all the arguments. */
+void permit_init(struct permit *, struct gates *, struct request *, const struct permit_events *,
+		 void *owner);
+
+/* Takes the permit's request through the gates. Unless the verdict is to go or to wait, the permit
+ * is closed. */
+struct verdict admit(struct permit *) MUST_CHECK;
+/* Opens the permit if every gate is open now. Otherwise it has no effect at all, so it suits a call
+ * that may never be made. */
+bool admit_if_free(struct permit *);
+/* Asks only the gates that refuse a request for long, and leaves the permit as it is. VERDICT_GO
+ * means that none of them did. */
+struct verdict admit_screen(struct permit *) MUST_CHECK;
+/* Asks only the first gate. Returns why the request must never be sent, or STOP_NONE. */
+enum stop_reason admit_stop_reason(const struct request *);
+
+/* Calls back once the open permit's money is committed, unless the permit is closed first. This is
+ * for requests that store no intent. */
+void permit_commit(struct permit *, reactor_fn *committed);
+/* Call this from the callback of the commit. If it returns true, send immediately. Otherwise the
+ * batch was stopped, or the lease, the API key or the budget ran out, so close the permit. */
+bool permit_confirm(struct permit *) MUST_CHECK;
+/* Takes the contents of @body. See `struct transport`. */
+void permit_send(struct permit *, struct buf *body, int64_t timeout_ms);
+
+/* Parses the reply into @a. The permit may be closed, if its request could not be sent. */
+struct response permit_read(const struct permit *, struct arena *a, const struct reply *);
+/* Whether the reply rejects an API key that is being replaced, so that a retry may succeed. */
+bool permit_renew_key(const struct permit *, const struct reply *);
+
+/* Leaves any queue, cancels a request in flight, and returns the slot, the money and the memory.
+ * @response is NULL if none came. Returns the micro-USD charged, which is the whole bill if a
+ * request may have been billed and its usage is unknown. */
+int64_t permit_close(struct permit *, const struct response *response);
+
+#endif

@@ -1,0 +1,35 @@
+/*
+ * worker/admit/request.h - everything that the gates know about a call that wants to be sent.
+ */
+#ifndef WORKER_ADMIT_REQUEST_H
+#define WORKER_ADMIT_REQUEST_H
+
+#include "loop/step.h"
+
+struct lane; /* lane.h */
+
+/* What the circuit breaker knows about one call, through all its attempts. */
+struct call_health {
+	/* The Unix time of the first failure that the request may have caused, or 0. */
+	int64_t suspect_since_ms;
+	bool needs_probe; /* do not send it until this worker has seen the model answer a probe */
+	bool is_in_streak;
+	bool is_trial; /* its next attempt may go to a model that keeps failing */
+};
+
+/* It borrows everything that it points to. */
+struct request {
+	const struct call *call;
+	struct str batch; /* whose budget pays; absent: only the daily cap applies */
+
+	/* The rest is zero for a probe, the judge and the critic test. */
+	struct lane *lane;
+	bool is_admitted; /* its lane had memory for it */
+	const struct profile *profile;
+	struct str blocked_version; /* that profile's, if this worker cannot run it */
+	int64_t not_after_ms;	    /* Unix time; 0: no deadline */
+	bool is_replaced;	    /* by a newer revision */
+	struct call_health health;
+};
+
+#endif

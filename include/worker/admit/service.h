@@ -1,0 +1,52 @@
+/*
+ * worker/admit/service.h - the configured models, ready to be called. Each has a transport, an
+ * endpoint, its provider's API key and a rate limit.
+ */
+#ifndef WORKER_ADMIT_SERVICE_H
+#define WORKER_ADMIT_SERVICE_H
+
+#include "config/settings.h"
+#include "llm/credential.h"
+#include "llm/limit.h"
+#include "worker/admit/transport.h"
+
+struct service {
+	struct services *all;
+	const struct model *model; /* in the settings; NULL for the tools */
+	const struct transport *transport;
+	struct endpoint endpoint;
+	struct credential *credential; /* its provider's; NULL until service_connect() */
+	struct limit *limit;	       /* shared by the models of one provider and id */
+	bool owns_limit;
+	bool has_logged_mismatch; /* model_mismatch has been logged */
+};
+
+struct services {
+	struct arena *arena;
+	struct reactor *reactor;
+	const struct settings *settings;
+	struct client *client;
+	struct service *model; /* one for each model in the settings, in their order */
+	struct service tools;  /* represents all tools */
+};
+
+/* Borrows the reactor and the settings. @n_connections is the expected peak of open requests. No
+ * model is connected yet. */
+struct services *services_new(struct reactor *, const struct settings *, int n_connections);
+/* Close all permits first. NULL is fine. */
+void services_free(struct services *);
+
+/* Returns the service of a tool or a configured model, or NULL if the model is not configured. */
+struct service *service_of(struct services *, const struct model *);
+
+/*
+ * Loads the model's endpoint and API key, unless that is done. For @waits, see credential_open().
+ * ST_INVALID: the endpoint or the credential is invalid. ST_DOWN: a credential command produced no
+ * key.
+ */
+enum status service_connect(struct service *, bool waits, struct err *err) MUST_CHECK;
+
+/* Whether it is the tools, or a model with an API key that is not being renewed. */
+bool service_is_ready(const struct service *);
+
+#endif

@@ -1,0 +1,378 @@
+/*
+ * worker/admit/admit.c - the gates that every request passes, and the permit that it gets.
+ *
+ * The first gate that holds a request decides what happens to it. A waiting request holds nothing,
+ * and after its wait it starts again at the first gate. It takes the slot, the money and the memory
+ * together, after the last gate, so no two requests can block each other with what they hold.
+ */
+#include "worker/admit/admit.h"
+
+#include "base/os/clock.h"
+#include "health.h"
+#include "loop/cost.h"
+#include "worker/admit/lane.h"
+
+/* A request that waits for the process is checked again after this delay. */
+enum { RECHECK_MS = 500 };
+/* A token is about 4 bytes. A job keeps the same text as a response, as a draft and in two
+ * events. */
+enum { KEPT_BYTES_PER_TOKEN = 16 };
+
+static const struct verdict go = {.kind = VERDICT_GO}, wait = {.kind = VERDICT_WAIT};
+
+static struct verdict park(struct park_key key)
+{
+	return (struct verdict){.kind = VERDICT_PARK, .key = key};
+}
+
+/* ---- the job is replaced, canceled or expired ---- */
+
+enum stop_reason admit_stop_reason(const struct request *request)
+{
+	if (request->is_replaced)
+		return STOP_superseded;
+	if (request->lane && lane_state(request->lane) == BATCH_CANCELED)
+		return STOP_canceled;
+	if (request->not_after_ms && clock_unix_ms() >= request->not_after_ms)
+		return STOP_expired;
+	return STOP_NONE;
+}
+
+static bool is_wanted(struct permit *p)
+{
+	return admit_stop_reason(p->request) == STOP_NONE;
+}
+
+static struct verdict stop(struct permit *p)
+{
+	return (struct verdict){.kind = VERDICT_STOP, .stop = admit_stop_reason(p->request)};
+}
+
+/* ---- its batch is paused, or has its share of the worker ---- */
+
+static bool has_turn(struct permit *p)
+{
+	const struct request *request = p->request;
+
+	return !request->lane ||
+	       (request->is_admitted && lane_state(request->lane) == BATCH_RUNNING);
+}
+
+static struct verdict park_in_lane(struct permit *p)
+{
+	return park(lane_key(p->request->lane));
+}
+
+/* ---- the worker lacks a model or a tool of its profile ---- */
+
+static bool is_configured(struct permit *p)
+{
+	return !p->request->blocked_version.p;
+}
+
+static struct verdict park_for_settings(struct permit *p)
+{
+	return park(
+		(struct park_key){.reason = PARK_settings, .name = p->request->blocked_version});
+}
+
+/* ---- money ---- */
+
+static bool fits_budget(struct permit *p)
+{
+	return spend_fits(p->gates->spend, p->bill);
+}
+
+static struct verdict park_at_cap(struct permit *p)
+{
+	struct park_key key;
+
+	return spend_refuses(p->gates->spend, p->bill, &key) ? park(key) : go;
+}
+
+/* Requests in flight usually return most of their reservations. Probes and jobs in progress go
+ * first, so that the remaining budget buys finished outputs. */
+static struct verdict wait_for_budget(struct permit *p)
+{
+	const bool goes_first = !p->request->lane || p->request->call->no > 0;
+
+	spend_wait(p->gates->spend, p->bill, goes_first, &p->money, p->events->wake, p->owner);
+	return wait;
+}
+
+/* ---- its model is unavailable ---- */
+
+/* Probes must reach an unavailable model, and a command gives up on one by itself. */
+static bool has_circuit_breaker(const struct permit *p)
+{
+	return p->request->lane && p->service->model;
+}
+
+static bool is_healthy(struct permit *p)
+{
+	return !has_circuit_breaker(p) || health_is_ok(p->gates->health, p->service, p->request);
+}
+
+static struct verdict park_or_try_model(struct permit *p)
+{
+	struct park_key key;
+
+	return health_refuses(p->gates->health, p->service, p->request, &key) ? park(key) : go;
+}
+
+/* ---- responses have filled the worker's memory ---- */
+
+static bool fits_memory(struct permit *p)
+{
+	return !p->request->lane || p->gates->bytes < 2 * BYTES_IN_MEMORY;
+}
+
+/* Counts only the text, because reasoning tokens are not returned. */
+static size_t response_bytes(const struct request *request)
+{
+	if (!request->profile || request->call->role == ROLE_TOOL)
+		return 0;
+	return (size_t)request->profile->max_output_tokens[request->call->role] *
+	       KEPT_BYTES_PER_TOKEN;
+}
+
+/* ---- the process has no lease, no database or no API key ---- */
+
+static bool may_send(struct permit *p)
+{
+	return (!p->gates->may_send || p->gates->may_send(p->gates->owner)) &&
+	       service_is_ready(p->service);
+}
+
+static struct verdict wait_for_process(struct permit *p)
+{
+	p->timer = timer_new(p->gates->services->reactor, p->events->wake, p->owner);
+	timer_start(p->timer, RECHECK_MS, 0);
+	return wait;
+}
+
+/* ---- the rate limit ---- */
+
+static void note_slot(struct permit *p)
+{
+	p->has_slot = true;
+	if (p->request->lane)
+		lane_count_calls(p->request->lane, 1);
+}
+
+static bool take_slot(struct permit *p)
+{
+	if (p->has_slot)
+		return true;
+	p->tokens = p->request->call->reserve_tokens;
+	p->slot_wait_ms = 0;
+	if (limit_try_acquire(p->service->limit, p->tokens))
+		note_slot(p);
+	return p->has_slot;
+}
+
+static void slot_granted(void *owner)
+{
+	struct permit *p = owner;
+
+	p->slot_wait = NULL;
+	p->slot_wait_ms = clock_mono_ms() - p->slot_wait_ms;
+	note_slot(p);
+	p->events->wake(p->owner);
+}
+
+static struct verdict wait_for_slot(struct permit *p)
+{
+	const struct lane *lane = p->request->lane;
+
+	p->slot_wait_ms = clock_mono_ms();
+	p->slot_wait = limit_wait(p->service->limit, lane ? lane_requester(lane) : NULL, p->tokens,
+				  slot_granted, p);
+	return wait;
+}
+
+/* ---- the gates, in order ---- */
+
+struct gate {
+	/* Only the last gate's has a side effect. */
+	bool (*is_open)(struct permit *);
+	/* Runs if the gate is not open. It may still let the request go. */
+	struct verdict (*hold)(struct permit *);
+};
+
+static const struct gate all_gates[] = {
+	{is_wanted, stop},
+	{has_turn, park_in_lane},
+	{is_configured, park_for_settings},
+	{fits_budget, park_at_cap},
+	{is_healthy, park_or_try_model},
+	/* admit_screen() ends here. */
+	{fits_memory, park_in_lane},
+	{may_send, wait_for_process},
+	{fits_budget, wait_for_budget},
+	{take_slot, wait_for_slot},
+};
+enum { N_SCREENING_GATES = 5, N_GATES = sizeof(all_gates) / sizeof(all_gates[0]) };
+
+static void look_up(struct permit *p)
+{
+	const struct call *call = p->request->call;
+
+	p->service = service_of(p->gates->services, call->model);
+	p->bill = (struct bill){.batch = p->request->batch};
+	if (call->role != ROLE_TOOL)
+		p->bill.micro_usd = cost_bound_micro_usd(call->model, call->prompt_bytes,
+							 call->max_output_tokens, clock_unix_ms());
+}
+
+static struct verdict pass_gates(struct permit *p, int n_gates)
+{
+	struct verdict verdict = go;
+
+	look_up(p);
+	for (int i = 0; i < n_gates && verdict.kind == VERDICT_GO; i++)
+		if (!all_gates[i].is_open(p))
+			verdict = all_gates[i].hold(p);
+	return verdict;
+}
+
+static void open_permit(struct permit *p)
+{
+	spend_reserve(p->gates->spend, p->bill, &p->money);
+	p->bytes = response_bytes(p->request);
+	p->gates->bytes += p->bytes;
+	p->state = PERMIT_OPEN;
+}
+
+static void return_slot(struct permit *p, const struct response *response)
+{
+	if (!p->has_slot)
+		return;
+	p->has_slot = false;
+	if (p->request->lane)
+		lane_count_calls(p->request->lane, -1);
+	if (response)
+		limit_release(p->service->limit, p->tokens, response);
+	else
+		limit_release_unused(p->service->limit, p->state == PERMIT_SENT ? 0 : p->tokens);
+}
+
+struct verdict admit(struct permit *p)
+{
+	if (p->state >= PERMIT_OPEN || p->slot_wait)
+		BUG("a request is admitted twice");
+	timer_close(p->timer);
+	p->timer = NULL;
+
+	const struct verdict verdict = pass_gates(p, N_GATES);
+	if (verdict.kind == VERDICT_GO) {
+		open_permit(p);
+		return verdict;
+	}
+	return_slot(p, NULL); /* it waited for one, and now an earlier gate holds it */
+	p->state = verdict.kind == VERDICT_WAIT ? PERMIT_WAITING : PERMIT_CLOSED;
+	return verdict;
+}
+
+bool admit_if_free(struct permit *p)
+{
+	if (p->state != PERMIT_CLOSED)
+		BUG("a request is admitted twice");
+	look_up(p);
+	for (int i = 0; i < N_GATES; i++)
+		if (!all_gates[i].is_open(p))
+			return false;
+	open_permit(p);
+	return true;
+}
+
+struct verdict admit_screen(struct permit *p)
+{
+	return pass_gates(p, N_SCREENING_GATES);
+}
+
+/* ---- the permit ---- */
+
+void permit_init(struct permit *p, struct gates *gates, struct request *request,
+		 const struct permit_events *events, void *owner)
+{
+	*p = (struct permit){.gates = gates, .request = request, .events = events, .owner = owner};
+}
+
+void permit_commit(struct permit *p, reactor_fn *committed)
+{
+	spend_when_stored(p->gates->spend, &p->money, committed, p->owner);
+}
+
+bool permit_confirm(struct permit *p)
+{
+	return has_turn(p) && may_send(p) && spend_start(p->gates->spend, &p->money);
+}
+
+void permit_send(struct permit *p, struct buf *body, int64_t timeout_ms)
+{
+	if (p->money.state != RESERVATION_SENT || p->state != PERMIT_OPEN)
+		BUG("a request is sent without a confirmed permit");
+	p->state = PERMIT_SENT;
+	if (has_circuit_breaker(p))
+		health_count_in_flight(p->gates->health, p->service, p->request, 1);
+	if (p->request->lane)
+		metrics_observe(p->gates->metrics, stage_seconds, p->slot_wait_ms, STAGE_slot);
+	p->exchange = (struct exchange){.service = p->service,
+					.model = p->request->call->model,
+					.timeout_ms = timeout_ms,
+					.replied = p->events->replied,
+					.owner = p->owner};
+	p->service->transport->send(&p->exchange, body);
+}
+
+struct response permit_read(const struct permit *p, struct arena *a, const struct reply *reply)
+{
+	const struct model *model = p->request->call->model;
+	const struct service *service = service_of(p->gates->services, model);
+
+	return client_read_response(a, model, service->credential, &service->endpoint, reply->sent,
+				    &reply->http, reply->why);
+}
+
+bool permit_renew_key(const struct permit *p, const struct reply *reply)
+{
+	return reply->http.status == HTTP_UNAUTHORIZED &&
+	       credential_rejected(p->service->credential, p->exchange.key_no);
+}
+
+static int64_t charge_micro_usd(const struct permit *p, const struct response *response)
+{
+	if (p->state != PERMIT_SENT)
+		return 0;
+	if (!response)
+		return p->money.micro_usd;
+	const int64_t cost = cost_response_micro_usd(p->request->profile, p->request->call->model,
+						     response, clock_unix_ms());
+	if (!response_maybe_billed(response->class))
+		return cost > 0 ? cost : 0;
+	return cost >= 0 && response_is_answer(response->class) ? cost : p->money.micro_usd;
+}
+
+int64_t permit_close(struct permit *p, const struct response *response)
+{
+	if (p->state == PERMIT_CLOSED)
+		return 0;
+	const int64_t charged = charge_micro_usd(p, response);
+
+	timer_close(p->timer);
+	limit_cancel(p->slot_wait);
+	if (p->exchange.in_flight)
+		p->service->transport->cancel(&p->exchange);
+	if (p->state == PERMIT_SENT && has_circuit_breaker(p))
+		health_count_in_flight(p->gates->health, p->service, p->request, -1);
+	return_slot(p, response);
+	spend_settle(&p->money, charged);
+	p->gates->bytes -= p->bytes;
+
+	p->timer = NULL;
+	p->slot_wait = NULL;
+	p->bytes = 0;
+	p->state = PERMIT_CLOSED;
+	return charged;
+}

@@ -1,0 +1,86 @@
+/*
+ * worker/admit/health.h - a circuit breaker: detects that a model is unavailable, and keeps its
+ * jobs parked until it recovers. Each worker does this independently.
+ *
+ * A model is unavailable in one of two ways:
+ *
+ *  - It fails a probe. All calls with the same parameters share one `struct route` and its probes.
+ *    The probe is repeated until it succeeds, and no job is charged for it.
+ *  - Probes succeed, but ten jobs have failed in a row. Only a successful real call ends such a
+ *    streak, so one job is occasionally sent as a trial.
+ *
+ * This file only decides. prober.c sends the probes. Every request here is a job's call to a model.
+ */
+#ifndef WORKER_ADMIT_HEALTH_H
+#define WORKER_ADMIT_HEALTH_H
+
+#include "db/parking.h"
+#include "llm/probe.h"
+#include "worker/admit/request.h"
+#include "worker/admit/service.h"
+
+/* A provider's error message is truncated to this length. */
+enum { FAILURE_DETAIL_BYTES = 300 };
+
+struct health;
+struct route;
+
+struct health_events {
+	/* The route's probe must be sent. One of the three route_probe_ calls below follows. */
+	void (*probe_due)(void *owner, struct route *);
+	/* Replaces the log line about an unavailable model if it returns true. */
+	bool (*unavailable)(void *owner, const struct model *, enum response_class,
+			    struct str setting);
+};
+
+/* Borrows all the arguments. */
+struct health *health_new(struct services *, const struct health_events *, void *owner);
+void health_free(struct health *);
+/* Frees what has been idle. Call it now and then. */
+void health_sweep(struct health *);
+
+/* ---- for the gates ---- */
+
+/* Whether the model is presumed healthy for this request. */
+bool health_is_ok(struct health *, struct service *, const struct request *);
+/* For a request that is not ok. Returns true with the key to park it under, or false if it may be
+ * sent after all, possibly as a trial. It may ask for a probe. */
+bool health_refuses(struct health *, struct service *, struct request *, struct park_key *key);
+/* Counts a request that was sent (1) or has ended (-1). */
+void health_count_in_flight(struct health *, struct service *, const struct request *, int change);
+/* Adds the keys of the parked jobs that would be refused again. */
+void health_blocked_keys(const struct health *, struct park_keys *);
+
+/* ---- for jobs ---- */
+
+void health_answered(struct health *, struct service *, const struct request *);
+/* Counts a failure that the request may have caused. */
+void health_failed(struct health *, struct service *, struct request *, const struct response *,
+		   int http_status);
+/* Asks for a probe with the request's parameters, and returns its number. */
+int64_t health_request_probe(struct health *, struct service *, const struct request *,
+			     int64_t delay_ms);
+/* Uses that probe to attribute the failure before it to the request or to the model. */
+enum failure_cause { CAUSE_UNKNOWN, CAUSE_REQUEST, CAUSE_MODEL };
+enum failure_cause health_failure_cause(struct health *, struct service *, const struct request *,
+					int64_t probe_no);
+
+/* ---- for the prober ---- */
+
+/* What to send, and the batch that pays. The probe's body lives as long as the route; the rest is
+ * valid until the next turn. */
+const struct probe *route_probe(const struct route *);
+struct str route_payer(const struct route *);
+/* The probe was not sent. With @lacks_payer, the next one waits for a job of another batch. */
+void route_probe_postponed(struct route *, bool lacks_payer);
+void route_probe_sent(struct route *);
+/* With @has_new_key, the probe is repeated and decides nothing. */
+void route_probe_ended(struct route *, const struct response *, int http_status, bool has_new_key);
+
+/* ---- for monitoring ---- */
+
+bool health_is_unavailable(const struct health *, const struct service *);
+/* Writes one line for each unavailable model: what is wrong, and which setting to check. */
+void health_alerts(const struct health *, struct buf *lines);
+
+#endif

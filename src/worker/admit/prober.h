@@ -1,0 +1,21 @@
+/*
+ * worker/admit/prober.h - sends the probes that the circuit breaker asks for. A probe passes the
+ * same gates as a job's call, so it stays within the rate limits and the budgets.
+ */
+#ifndef WORKER_ADMIT_PROBER_H
+#define WORKER_ADMIT_PROBER_H
+
+#include "health.h"
+#include "worker/admit/admit.h"
+
+struct prober;
+
+/* Borrows the gates. @ended runs after each probe, once its route has the result. */
+struct prober *prober_new(struct gates *, reactor_fn *ended, void *owner);
+/* Abandons the probes that are waiting or in flight. */
+void prober_free(struct prober *);
+
+/* Sends the route's probe as soon as the gates allow it. */
+void prober_start(struct prober *, struct route *);
+
+#endif

@@ -1,0 +1,118 @@
+/*
+ * worker/admit/service.c - gives each configured model its endpoint, API key and rate limit.
+ */
+#include "worker/admit/service.h"
+
+#include "config/model.h"
+#include "worker/sandbox/sandbox.h"
+
+static void tighten(int64_t *strictest, int64_t other)
+{
+	if (other && (!*strictest || other < *strictest))
+		*strictest = other;
+}
+
+/* Returns the strictest rates among the models with the same provider and id. */
+static struct rates rates_of(const struct settings *s, const struct model *m)
+{
+	struct rates strictest = {0};
+
+	for (int i = 0; i < s->n_model; i++) {
+		if (!model_has_same_id(&s->model[i], m))
+			continue;
+		tighten(&strictest.requests_per_minute, s->model[i].requests_per_minute);
+		tighten(&strictest.tokens_per_minute, s->model[i].tokens_per_minute);
+		tighten(&strictest.concurrency, s->model[i].concurrency);
+	}
+	return strictest;
+}
+
+/* Models with the same provider and id share a rate limit, even if their other settings differ. */
+static void add_model(struct services *all, int no)
+{
+	const struct model *m = &all->settings->model[no];
+	const struct rates strictest = rates_of(all->settings, m);
+	struct service *service = &all->model[no];
+
+	*service = (struct service){.all = all, .model = m, .transport = &http_transport};
+	for (int i = 0; i < no; i++)
+		if (model_has_same_id(all->model[i].model, m))
+			service->limit = all->model[i].limit;
+	service->owns_limit = !service->limit;
+	if (service->owns_limit)
+		service->limit = limit_new(all->reactor, &strictest);
+}
+
+struct services *services_new(struct reactor *reactor, const struct settings *s, int n_connections)
+{
+	const struct rates sandboxes = {.concurrency = sandbox_concurrency()};
+	struct arena *a = arena_new();
+	struct services *all = arena_alloc(a, sizeof(*all));
+
+	*all = (struct services){.arena = a,
+				 .reactor = reactor,
+				 .settings = s,
+				 .client = client_open(reactor, n_connections),
+				 .model = arena_array(a, struct service, s->n_model),
+				 .tools = {.all = all,
+					   .transport = &tool_transport,
+					   .limit = limit_new(reactor, &sandboxes)}};
+	for (int i = 0; i < s->n_model; i++)
+		add_model(all, i);
+	return all;
+}
+
+void services_free(struct services *all)
+{
+	if (!all)
+		return;
+	client_free(all->client);
+	limit_free(all->tools.limit);
+	for (int i = 0; i < all->settings->n_model; i++) {
+		if (all->model[i].owns_limit)
+			limit_free(all->model[i].limit);
+		credential_close(all->model[i].credential);
+	}
+	arena_free(all->arena);
+}
+
+struct service *service_of(struct services *all, const struct model *m)
+{
+	if (model_is_tool(m))
+		return &all->tools;
+	for (int i = 0; i < all->settings->n_model; i++) {
+		const struct model *own = all->model[i].model;
+
+		if (str_eq(own->name, m->name) && model_has_same_id(own, m) && own->api == m->api)
+			return &all->model[i];
+	}
+	return NULL;
+}
+
+/* All models of a provider share one credential. */
+enum status service_connect(struct service *service, bool waits, struct err *err)
+{
+	const struct services *all = service->all;
+	const struct provider *p = settings_provider(all->settings, service->model->provider);
+
+	if (service->credential)
+		return ST_OK;
+	if (provider_endpoint(p, all->arena, service->model, &service->endpoint, err) != ST_OK)
+		return ST_INVALID;
+	for (int i = 0; i < all->settings->n_model; i++) {
+		if (all->model[i].credential && str_eq(all->model[i].model->provider, p->name)) {
+			service->credential = credential_ref(all->model[i].credential);
+			return ST_OK;
+		}
+	}
+	const enum status status =
+		credential_open(all->reactor, p, waits, &service->credential, err);
+	if (status != ST_OK)
+		err_at(err, "providers.%.*s: ", STR_ARG(p->name));
+	return status;
+}
+
+bool service_is_ready(const struct service *service)
+{
+	return !service->model || (service->credential && credential_ready(service->credential));
+}

@@ -1,0 +1,215 @@
+/*
+ * worker/run/runs.c - the set of jobs in memory, as its owner sees it. It also connects the parts
+ * that the gates consult.
+ */
+#include "private.h"
+
+#include "worker/admit/prober.h"
+
+/* ---- arrivals ---- */
+
+void runs_message(struct runs *runs, const struct record *m, int n_crash)
+{
+	struct run *r = run_new(runs);
+
+	r->message = record_copy(r->arena, m);
+	if (n_crash < CRASHES_MAX)
+		run_move(r, intake_read(r, &(struct run_event){0}));
+	else
+		run_move(r, intake_reject(r, DEAD_poison,
+					  arena_printf(r->arena,
+						       "it crashed a worker %d times; not parsed",
+						       n_crash)));
+}
+
+void runs_orphan(struct runs *runs, struct orphan_job *o)
+{
+	struct run *r = run_new(runs);
+
+	metrics_add(runs->config.metrics, jobs_taken_over_total, !o->was_in_lane, 0);
+	run_move(r, resume_begin(r, o));
+}
+
+/* ---- changes that waiting jobs react to ---- */
+
+static void recheck_all(void *owner)
+{
+	struct runs *runs = owner;
+	struct run *r;
+
+	LIST_FOREACH(r, &runs->all, link)
+		run_recheck(r);
+}
+
+void runs_set_batches(struct runs *runs, const struct stopped_batch *stopped, int n)
+{
+	lanes_set_batches(runs->lanes, stopped, n);
+	recheck_all(runs);
+}
+
+void runs_sweep(struct runs *runs)
+{
+	recheck_all(runs);
+	lanes_sweep(runs->lanes, 2 * runs_busy(runs) < runs->n_runs);
+	health_sweep(runs->gates.health);
+}
+
+void runs_stop(struct runs *runs)
+{
+	runs->stopping = true;
+}
+
+void runs_set_fleet(struct runs *runs, int n_workers)
+{
+	for (int i = 0; i < runs->config.settings->n_model; i++)
+		limit_set_fleet(runs->gates.services->model[i].limit, n_workers);
+}
+
+/* ---- questions ---- */
+
+int runs_count(const struct runs *runs)
+{
+	return runs->n_runs;
+}
+
+int runs_admitted(const struct runs *runs)
+{
+	return lanes_n_admitted(runs->lanes);
+}
+
+int runs_busy(const struct runs *runs)
+{
+	int n = 0;
+
+	for (enum run_state state = 0; state < N_RUN_STATES; state++)
+		n += run_state_is_busy(state) ? runs->n_in_state[state] : 0;
+	return n;
+}
+
+size_t runs_bytes(const struct runs *runs)
+{
+	return runs->gates.bytes;
+}
+
+bool runs_may_keep_reading(const struct runs *runs)
+{
+	return lanes_may_keep_reading(runs->lanes);
+}
+
+bool runs_wait_for_profile(const struct runs *runs)
+{
+	return runs->n_in_state[RUN_FINDING_PROFILE] > 0;
+}
+
+void runs_blocked_keys(const struct runs *runs, struct park_keys *keys)
+{
+	spend_blocked_keys(runs->config.spend, keys);
+	health_blocked_keys(runs->gates.health, keys);
+	bindings_blocked_keys(runs, keys);
+}
+
+void runs_alerts(const struct runs *runs, struct buf *lines)
+{
+	health_alerts(runs->gates.health, lines);
+}
+
+void runs_measure_models(const struct runs *runs)
+{
+	struct metrics *m = runs->config.metrics;
+
+	for (int i = 0; i < runs->config.settings->n_model; i++) {
+		const struct service *service = &runs->gates.services->model[i];
+		const int name = metrics_model(m, service->model);
+
+		metrics_set(m, calls_in_flight, limit_n_acquired(service->limit), name);
+		metrics_set(m, model_unavailable,
+			    health_is_unavailable(runs->gates.health, service), name);
+	}
+}
+
+/* ---- lifecycle ---- */
+
+static bool may_send(void *owner)
+{
+	const struct runs *runs = owner;
+
+	return !runs->stopping && trail_is_up(runs->config.trail) &&
+	       runs->config.hooks->may_act(runs->config.owner);
+}
+
+static void on_probe_due(void *owner, struct route *route)
+{
+	prober_start(((struct runs *)owner)->prober, route);
+}
+
+static bool on_unavailable(void *owner, const struct model *model, enum response_class class,
+			   struct str setting)
+{
+	const struct runs_config *c = &((struct runs *)owner)->config;
+
+	if (c->hooks->model_unavailable)
+		c->hooks->model_unavailable(c->owner, model, class, setting);
+	return c->hooks->model_unavailable != NULL;
+}
+
+/* Loads the API keys of the models that a profile uses. The others are loaded when needed. */
+static enum status connect_models(struct runs *runs, struct err *err)
+{
+	const struct runs_config *c = &runs->config;
+	enum status status = ST_OK;
+
+	for (int i = 0; status == ST_OK && i < c->settings->n_model; i++) {
+		struct service *service = &runs->gates.services->model[i];
+
+		if (c->only ? profile_uses(c->only, service->model->name)
+			    : profiles_use(c->profiles, service->model))
+			status = service_connect(service, true, err);
+		if (status == ST_INVALID && !c->only)
+			profiles_annotate_error(c->profiles, service->model, err);
+	}
+	return status;
+}
+
+enum status runs_new(const struct runs_config *c, struct runs **out, struct err *err)
+{
+	static const struct health_events health_events = {.probe_due = on_probe_due,
+							   .unavailable = on_unavailable};
+	const int64_t n_jobs_max =
+		c->only ? 1 : c->settings->max_in_flight + spare_capacity(c->settings);
+	struct services *services = services_new(c->reactor, c->settings, (int)n_jobs_max);
+	struct arena *a = arena_new();
+	struct runs *runs = arena_alloc(a, sizeof(*runs));
+
+	*runs = (struct runs){.config = *c,
+			      .arena = a,
+			      .gates = {.services = services,
+					.health = health_new(services, &health_events, runs),
+					.spend = c->spend,
+					.metrics = c->metrics,
+					.may_send = may_send,
+					.owner = runs},
+			      .lanes = lanes_new(c->settings),
+			      .prober = prober_new(&runs->gates, recheck_all, runs)};
+	TAILQ_INIT(&runs->due);
+	reactor_turn(c->reactor, runs_take_turns, runs);
+
+	const enum status status = connect_models(runs, err);
+	if (status != ST_OK)
+		runs_free(runs);
+	*out = status == ST_OK ? runs : NULL;
+	return status;
+}
+
+void runs_free(struct runs *runs)
+{
+	if (!runs)
+		return;
+	while (!LIST_EMPTY(&runs->all))
+		run_move(LIST_FIRST(&runs->all), RUN_GONE);
+	reactor_turn_end(runs->config.reactor, runs);
+	prober_free(runs->prober);
+	lanes_free(runs->lanes);
+	health_free(runs->gates.health);
+	services_free(runs->gates.services);
+	arena_free(runs->arena);
+}

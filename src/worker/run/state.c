@@ -1,0 +1,307 @@
+/*
+ * worker/run/state.c - the state machine of a job in memory: what a job can be waiting for, and
+ * what wakes it. A job is in exactly one state of the table below, and only run_move() changes
+ * it.
+ *
+ * A job computes a step, stores it, and only then acts on it. This is the happy path, where the
+ * gates are open and each step's commit includes the intent of its call:
+ *
+ *	NEW -> STORING_JOB -> CALLING -> STEPPING -> STORING_STEP -> CALLING -> ...
+ *	                                    '-> ENDING -> STORING_STEP -> GONE
+ *
+ * The other paths:
+ *
+ *  - A gate is closed (admit/admit.c). ADMITTING -> STORING_INTENT -> CALLING, or PARKING if the
+ *    wait is long.
+ *  - An attempt fails. STORING_FAILURE -> DIAGNOSING -> BACKING_OFF -> ADMITTING, until the loop
+ *    gets the failure as its input.
+ *  - The job is canceled, replaced or expired. It goes to STEPPING with the input `stopped`.
+ *  - PostgreSQL is down. The job stays in its state while the write is retried.
+ *  - PostgreSQL rejects the job's data. It ends as `poison`.
+ *  - The worker dies, or the job is parked. It comes back through REPLAYING, here or elsewhere.
+ *
+ * The delivery guarantees follow from the table. A job has at most one write in flight, because it
+ * has one state. A write is never interrupted, because no state that waits for one has a `recheck`.
+ * No request is sent before its intent is stored, because only a commit leads to CALLING. And no
+ * permit leaks, because run_move() closes it on entering any state that has no use for it.
+ */
+#include "private.h"
+
+#include "base/os/clock.h"
+
+/* How long due jobs may run before the event loop polls again. */
+enum { TURN_MS = 1 };
+
+enum wait {
+	FOR_NOTHING,
+	FOR_TURN,   /* of the event loop, so that a large job does not delay the others for long */
+	FOR_COMMIT, /* the audit trail's next transaction */
+	FOR_GATE,   /* a slot, budget, or the worker's lease, database or API key */
+	FOR_REPLY,  /* of a model or a tool, or its timeout */
+	FOR_PROBE,  /* the result of a probe, which `recheck` finds */
+	FOR_TIMER,
+};
+
+struct state {
+	enum wait waits_for;
+	void (*write)(struct run *); /* queues what a FOR_COMMIT state waits for */
+	run_handler *wake;	     /* runs when the wait is over */
+	run_handler *recheck; /* runs twice a second and after each probe, and may end the wait */
+	bool has_permit;      /* otherwise the permit is closed in this state */
+	unsigned next;	      /* the states that may follow, besides RUN_GONE */
+};
+
+static void find_profile(struct run *), write_job(struct run *), write_step(struct run *),
+	write_attempt(struct run *), write_parking(struct run *);
+static run_handler parked;
+
+#define TO(name) (1u << RUN_##name)
+#define TO_WRITE_STEP (TO(STORING_STEP) | TO(ENDING))
+#define TO_START (TO(STORING_JOB) | TO(ENDING))
+#define TO_LEAVE_CALL (TO(STEPPING) | TO(PARKING))
+#define TO_ADMIT (TO(ADMITTING) | TO(STORING_INTENT) | TO_LEAVE_CALL)
+#define TO_SEND (TO(CALLING) | TO(WITHDRAWING))
+
+/* clang-format off */
+static const struct state states[N_RUN_STATES] = {
+	/* A message or an orphan has just arrived. */
+	[RUN_NEW] = {FOR_NOTHING, .next = TO(FINDING_PROFILE) | TO_START | TO(REPLAYING)},
+
+	/* The message pins a profile version that this worker has not loaded. */
+	[RUN_FINDING_PROFILE] = {FOR_COMMIT, find_profile, intake_start, .next = TO_START},
+
+	/* The message duplicates a canceled job, and is read again as the next revision. */
+	[RUN_REREADING] = {FOR_TURN, .wake = intake_read, .next = TO(FINDING_PROFILE) | TO_START},
+
+	/* The job was taken over. Each turn feeds one stored step to its loop. */
+	[RUN_REPLAYING] = {FOR_TURN, .wake = resume_replay,
+			   .next = TO(REPLAYING) | TO_WRITE_STEP | TO(PARKING)},
+
+	/* The loop has an input: a response, a failure or a reason to stop. */
+	[RUN_STEPPING] = {FOR_TURN, .wake = step_compute, .next = TO_WRITE_STEP},
+
+	/* The last step is computed, and the job's final events are not. */
+	[RUN_ENDING] = {FOR_TURN, .wake = step_add_final_events,
+			.next = TO(STORING_JOB) | TO(STORING_STEP)},
+
+	/* The job is stored with its first step, unless it turns out to be a duplicate. */
+	[RUN_STORING_JOB] = {FOR_COMMIT, write_job, intake_stored, .has_permit = true,
+			     .next = TO_SEND | TO_ADMIT | TO(REREADING)},
+
+	/* A later step is stored. Its permit is open if the step includes the next intent. */
+	[RUN_STORING_STEP] = {FOR_COMMIT, write_step, act_on_step, .has_permit = true,
+			      .next = TO_SEND | TO_ADMIT | TO(ENDING)},
+
+	/* A gate makes the call wait. */
+	[RUN_ADMITTING] = {FOR_GATE, .wake = call_admit, .recheck = call_screen, .has_permit = true,
+			   .next = TO_ADMIT},
+
+	/* The call has its permit, and a row announces its request. */
+	[RUN_STORING_INTENT] = {FOR_COMMIT, write_attempt, call_intent_stored, .has_permit = true,
+				.next = TO_SEND | TO(STEPPING)},
+
+	/* A gate closed while the intent was being stored, so another row withdraws it. */
+	[RUN_WITHDRAWING] = {FOR_COMMIT, write_attempt, call_withdrawn, .next = TO_ADMIT},
+
+	/* The request is in flight. */
+	[RUN_CALLING] = {FOR_REPLY, .wake = call_replied, .recheck = call_stop_if_unwanted,
+			 .has_permit = true, .next = TO(STEPPING) | TO(STORING_FAILURE)},
+
+	/* The attempt has failed, and a row closes its intent. */
+	[RUN_STORING_FAILURE] = {FOR_COMMIT, write_attempt, call_failure_stored,
+				 .next = TO(DIAGNOSING) | TO(BACKING_OFF) | TO_LEAVE_CALL},
+
+	/* A probe will show whether the request or the model caused that failure. */
+	[RUN_DIAGNOSING] = {FOR_PROBE, .recheck = call_diagnose,
+			    .next = TO(BACKING_OFF) | TO_LEAVE_CALL},
+
+	/* The next attempt is less than a minute away. */
+	[RUN_BACKING_OFF] = {FOR_TIMER, .wake = call_admit, .recheck = call_screen,
+			     .next = TO_ADMIT},
+
+	/* The job faces a long wait (db/parking.h), and its queue row is released. */
+	[RUN_PARKING] = {FOR_COMMIT, write_parking, parked},
+
+	/* The job has ended or is parked, the message is no job, or the worker is exiting. */
+	[RUN_GONE] = {FOR_NOTHING},
+};
+/* clang-format on */
+
+bool run_state_is_busy(enum run_state state)
+{
+	const enum wait wait = states[state].waits_for;
+
+	return wait == FOR_TURN || wait == FOR_COMMIT || wait == FOR_REPLY;
+}
+
+/* ---- what wakes a job ---- */
+
+static void wake(struct run *r, struct run_event event)
+{
+	run_move(r, states[r->state].wake(r, &event));
+}
+
+static void on_commit(void *owner, enum stored how, const struct stored_detail *detail)
+{
+	wake(owner, (struct run_event){.stored = how, .detail = detail});
+}
+
+static void on_gate_or_timer(void *owner)
+{
+	wake(owner, (struct run_event){0});
+}
+
+static void on_reply(void *owner, const struct reply *reply)
+{
+	wake(owner, (struct run_event){.reply = reply});
+}
+
+void runs_take_turns(void *owner)
+{
+	struct runs *runs = owner;
+	const int64_t begin_ms = clock_mono_ms();
+	struct run *r;
+
+	while ((r = TAILQ_FIRST(&runs->due)) && clock_mono_ms() - begin_ms < TURN_MS)
+		wake(r, (struct run_event){0});
+	if (r)
+		reactor_wake(runs->config.reactor);
+}
+
+void run_recheck(struct run *r)
+{
+	run_handler *recheck = states[r->state].recheck;
+	const enum run_state state = recheck ? recheck(r, &(struct run_event){0}) : r->state;
+
+	if (state != r->state)
+		run_move(r, state);
+}
+
+/* ---- writes ---- */
+
+static void find_profile(struct run *r)
+{
+	trail_find_profile(r->runs->config.trail, r->job->profile_version, on_commit, r);
+}
+
+static void write_job(struct run *r)
+{
+	struct intake in = {.job = &r->row,
+			    .replaces = r->job->replaces,
+			    .first = &r->rows,
+			    .profile = r->profile};
+
+	job_key(r->job, in.key);
+	trail_intake(r->runs->config.trail, &in, on_commit, r);
+}
+
+static void write_step(struct run *r)
+{
+	trail_step(r->runs->config.trail, &r->rows, on_commit, r);
+}
+
+static void write_attempt(struct run *r)
+{
+	trail_attempt(r->runs->config.trail, &r->call.attempt, on_commit, r);
+}
+
+static void write_parking(struct run *r)
+{
+	trail_park(r->runs->config.trail, &r->parking, on_commit, r);
+}
+
+/* If the write was rejected, the row is still ours, and the fleet will find it again. */
+static enum run_state parked(struct run *r, const struct run_event *event)
+{
+	const struct runs_config *c = &r->runs->config;
+
+	if (c->hooks->parked)
+		c->hooks->parked(c->owner, &r->parking);
+	return RUN_GONE;
+}
+
+/* ---- moving ---- */
+
+/* The arena counts twice, because a request or a write copies its contents. A job that is being
+ * parked no longer counts, or the memory gate would park every job that asks in the meantime. */
+static void count_bytes(struct run *r)
+{
+	const bool stays = r->state != RUN_PARKING && r->state != RUN_GONE;
+	const size_t bytes = stays ? 2 * arena_bytes(r->arena) + r->response.cap : 0;
+
+	r->runs->gates.bytes += bytes - r->bytes;
+	r->bytes = bytes;
+}
+
+static void end_wait(struct run *r)
+{
+	if (states[r->state].waits_for == FOR_TURN)
+		TAILQ_REMOVE(&r->runs->due, r, due);
+	timer_close(r->backoff);
+	r->backoff = NULL;
+}
+
+/* The permit has begun a wait for a gate or a reply, and the circuit breaker one for a probe. */
+static void begin_wait(struct run *r)
+{
+	const struct state *state = &states[r->state];
+	struct reactor *reactor = r->runs->config.reactor;
+
+	if (state->waits_for == FOR_COMMIT) {
+		state->write(r);
+	} else if (state->waits_for == FOR_TURN) {
+		TAILQ_INSERT_TAIL(&r->runs->due, r, due);
+		reactor_wake(reactor);
+	} else if (state->waits_for == FOR_TIMER) {
+		r->backoff = timer_new(reactor, on_gate_or_timer, r);
+		timer_start(r->backoff, run_backoff_ms(r), 0);
+	}
+}
+
+static void run_free(struct run *r)
+{
+	lane_leave(&r->request, r->out.finished);
+	run_forget_number(r);
+	LIST_REMOVE(r, link);
+	r->runs->n_runs--;
+	buf_release(&r->response);
+	if (r->orphan)
+		orphan_free(r->orphan);
+	arena_free(r->arena);
+}
+
+void run_move(struct run *r, enum run_state state)
+{
+	if (state != RUN_GONE && !(states[r->state].next & 1u << state))
+		BUG("job %lld cannot move from state %d to %d", (long long)r->job_no, r->state,
+		    state);
+	end_wait(r);
+	if (!states[state].has_permit)
+		permit_close(&r->permit, NULL);
+
+	r->runs->n_in_state[r->state]--;
+	r->state = state;
+	count_bytes(r);
+	if (state == RUN_GONE) {
+		run_free(r);
+		return;
+	}
+	r->runs->n_in_state[state]++;
+	begin_wait(r);
+}
+
+struct run *run_new(struct runs *runs)
+{
+	static const struct permit_events events = {.wake = on_gate_or_timer, .replied = on_reply};
+	struct arena *a = arena_new();
+	struct run *r = arena_alloc(a, sizeof(*r));
+
+	r->runs = runs;
+	r->arena = a;
+	buf_init(&r->response, RESPONSE_BYTES_MAX);
+	permit_init(&r->permit, &runs->gates, &r->request, &events, r);
+	LIST_INSERT_HEAD(&runs->all, r, link);
+	runs->n_runs++;
+	runs->n_in_state[RUN_NEW]++;
+	return r;
+}
