@@ -57,6 +57,8 @@ void trail_start(struct trail *, int64_t worker_id);
 int64_t trail_worker_id(const struct trail *);
 /* If false, do not start model calls, because their responses could not be stored. */
 bool trail_is_up(const struct trail *);
+/* How long the current commit has been pending, including retries; 0 until that is 3 s. */
+int64_t trail_stalled_ms(const struct trail *);
 bool trail_is_idle(const struct trail *); /* nothing is queued or in flight */
 size_t trail_bytes(const struct trail *); /* roughly the size of the queued writes */
 /* Must not be called from a callback. Callbacks of queued writes never run. Accepts NULL. */

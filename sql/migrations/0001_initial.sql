@@ -16,7 +16,7 @@
 -- draftmill_operator  `submit`, `report`, `show`, `verify`: reads what these commands need
 -- draftmill_reader    dashboards, auditors and ad hoc queries: reads everything
 -- draftmill_reviewer  reads reviews and adds decisions; give each reviewer a login in this role
--- The roles are created without passwords. Existing roles are not modified.
+-- The roles are created without passwords. Existing roles keep their attributes.
 do $$
 declare
 	name text;
@@ -38,6 +38,36 @@ exception when insufficient_privilege then
 		'or is not a member of draftmill_owner'
 		using hint = 'run migrate as a superuser, or have one create the roles '
 			'and grant draftmill_owner to this user';
+end $$;
+
+-- Each of these is optional, because it needs a privilege that the user may lack.
+do $$
+declare
+	setting constant text := 'idle_in_transaction_session_timeout';
+	statement text;
+begin
+	for statement in
+		-- End the transactions that people forget, unless a DBA has chosen a timeout.
+		select format('alter role %I set %s = %L', rolname, setting, '1min')
+		from pg_roles
+		where rolname in ('draftmill_operator', 'draftmill_reader', 'draftmill_reviewer')
+			and strpos(concat(rolconfig), setting) = 0
+		union all
+		-- Logins do not inherit settings from their roles, but they get the database's. A
+		-- database with tables is left alone, because another application uses it.
+		select format('alter database %I set %s = %L', current_database(), setting, '1min')
+		where current_setting(setting) = '0'
+			and not exists (select from pg_stat_user_tables)
+		union all
+		select 'grant pg_read_all_stats to draftmill_owner' -- for blocker_of()
+		where not pg_has_role('draftmill_owner', 'pg_read_all_stats', 'usage')
+	loop
+		begin
+			execute statement;
+		exception when insufficient_privilege then
+			null;
+		end;
+	end loop;
 end $$;
 
 create schema draftmill authorization draftmill_owner;
@@ -638,8 +668,9 @@ create unique index undo_window_is_one_row on undo_window ((true));
 
 -- ---- budgets ----
 
--- Locked to acquire a budget grant. The table has no rows, so vacuum never competes for the lock.
+-- Its only row is locked to acquire a budget grant.
 create table budget_lock ();
+insert into budget_lock default values;
 
 -- ---- the web UI ----
 

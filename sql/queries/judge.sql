@@ -42,6 +42,9 @@ order by d.draft_no <> $2;
 -- name: judge_begin
 select draftmill.begin_judgment($1, $2, $3, $4, $5, $6);
 
+-- name: judge_confirm
+select draftmill.confirm_judgment($1, $2);
+
 -- name: judge_end
 select draftmill.end_judgment($1, $2, $3);
 

@@ -3,9 +3,19 @@
 -- Locks the row of a batch until commit, creating the row if necessary.
 create or replace function lock_batch(name text) returns batch
 language sql set search_path = draftmill, pg_temp as $$
+	select limit_idle_time();
 	insert into batch (batch) values (name) on conflict do nothing;
 	select * from batch where batch = name for update;
 $$;
+
+-- The same for workers. Returns null if another transaction is changing or creating the batch.
+create or replace function try_lock_batch(name text) returns batch
+language plpgsql set search_path = draftmill, pg_temp set lock_timeout = '1ms' as $$
+begin
+	return lock_batch(name);
+exception when lock_not_available then
+	return null;
+end $$;
 
 -- Updates a locked batch, and records the change in batch_change if anything differs.
 create or replace function store_batch(b batch, person text) returns void
@@ -136,7 +146,11 @@ begin
 			where job_no = any(sample) and outcome = 'escalated'
 				and stop_reason <> 'high_stakes';
 		continue when percent <= 30;
-		if pause_batch(name, 'escalations', reason) then
+		if (try_lock_batch(name)).batch is null then
+			-- Reopen the sample, so that the batch's next job tries again.
+			update batch_sample set jobs = trim_array(jobs, 1)
+				where batch = name and profile_sha = version;
+		elsif pause_batch(name, 'escalations', reason) then
 			return next;
 		end if;
 	end loop;
@@ -193,9 +207,10 @@ end $$;
 -- owns will end as `superseded`. If the job @replaces another, that one must be the latest
 -- revision, and its open review is closed too. Intake then stores the new job only if it appears in
 -- the table `replacement`, so at most one of the two jobs can ever have an output.
+-- Returns false, and changes nothing, if another transaction has locked the job to be replaced.
 create or replace function replace_job(new_no bigint, identity uuid, new_revision bigint,
 	replaces bigint)
-returns void language plpgsql security definer set search_path = draftmill, pg_temp as $$
+returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	older bigint[];
 	newest bigint;
@@ -204,13 +219,16 @@ begin
 		from job_key
 		where round = 0 and (key = identity or (first_key = identity and revision > 0));
 	if older is null or newest >= new_revision or replaces <> older[1] then
-		return;
+		return true;
 	end if;
 	if replaces is not null then
 		older := array[replaces];
-		perform from job where job_no = replaces and salt is not null for update;
+		perform from job where job_no = replaces and salt is not null
+			for update skip locked;
 		if not found then
-			return; -- erased data must not be recreated
+			-- Unless it is locked, it was erased and must not be recreated.
+			return not exists (select from job
+				where job_no = replaces and salt is not null);
 		elsif close_review(replaces, 'rerun') then
 			insert into replacement values (replaces, new_no) on conflict do nothing;
 		end if;
@@ -219,6 +237,7 @@ begin
 		update queue set not_after = date_trunc('second', now())
 		where job_no = any(older) and kind = 'run' and worker_id is null returning job_no)
 	insert into replacement select job_no, new_no from woken on conflict do nothing;
+	return true;
 end $$;
 
 -- ---- privileges ----

@@ -43,6 +43,16 @@ begin
 	where (s.worker_id, s.grant_no) <> (except_worker, except_grant);
 end $$;
 
+-- Serializes the changes of grants. Only workers keep this lock; see confirm_charge().
+create or replace function lock_budgets() returns void language plpgsql as $$
+begin
+	perform from draftmill.budget_lock for update;
+	if not found then
+		raise exception 'the table budget_lock has lost its row'
+			using hint = 'insert into draftmill.budget_lock default values';
+	end if;
+end $$;
+
 -- The last statement of a worker's commit. It stores the totals of one grant, and resizes the grant
 -- on request or if it is too small. See `struct grant_row` in include/db/trail.h for the arguments
 -- and results. Totals are absolute, so retrying a commit is idempotent.
@@ -75,7 +85,7 @@ begin
 		granted := mine.granted;
 	end if;
 	if cap is not null and has_drawn then
-		lock table budget_lock in exclusive mode;
+		perform lock_budgets();
 		today := utc_day();
 		rest := other_grants(name, today, worker, number);
 		ceiling := cap + case when name is not null or mine.day is null then 0
@@ -88,8 +98,9 @@ begin
 		granted := greatest(granted, spent + sent); -- even if the cap was lowered
 
 		-- Pause only when no call is open, so that cheaper calls can finish their jobs.
+		-- If a person has locked the batch, a later commit pauses it.
 		if state = 'running' and refused > unspent and reserved + rest.reserved = 0 then
-			if (lock_batch(name)).budget = cap then
+			if (try_lock_batch(name)).budget = cap then
 				perform pause_batch(name, 'budget');
 			end if;
 		end if;
@@ -106,23 +117,45 @@ begin
 	where s.commit_no < excluded.commit_no; -- a lost connection may still deliver an older one
 end $$;
 
+-- Whether the day's grants and charges leave room for @micro_usd. @own_cap is the caller's daily
+-- cap, or null.
+create or replace function fits_day(micro_usd bigint, on_day date, own_cap bigint) returns boolean
+language sql set search_path = draftmill, pg_temp as $$
+	select ((other_grants(null, on_day, 0, 0)).committed + micro_usd
+		> least(daily_cap(), own_cap)) is not true
+$$;
+
 -- Charges a call made by a command to the daily cap. Returns false, and charges nothing, if that
--- would exceed the cap. A negative amount is a refund. @own_cap is the caller's daily cap.
+-- would exceed the cap. A negative amount is a refund. A person may leave the transaction open, so
+-- this does not lock the budgets, and each session has its own row. The caller must therefore
+-- commit, and then call confirm_charge() before it spends the money.
 create or replace function charge_day(micro_usd bigint, on_day date default utc_day(),
 	own_cap bigint default null) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
-	lock table budget_lock in exclusive mode;
-	if micro_usd > 0 and (other_grants(null, on_day, 0, 0)).committed + micro_usd
-		> least(daily_cap(), own_cap) then
+	if micro_usd > 0 and not fits_day(micro_usd, on_day, own_cap) then
 		return false;
 	end if;
+	perform limit_idle_time();
 	insert into budget_grant as s (worker_id, grant_no, commit_no, day, spent, reserved,
 		granted)
-	values (0, on_day - date '1970-01-01', 0, on_day, micro_usd, 0, micro_usd)
+	values (0, ((on_day - date '1970-01-01')::bigint << 32) | pg_backend_pid(), 0, on_day,
+		micro_usd, 0, micro_usd)
 	on conflict on constraint budget_grant_pkey do update
 		set spent = s.spent + micro_usd, granted = s.granted + micro_usd;
 	return true;
+end $$;
+
+-- Whether the cap holds with the charges that are committed. It first waits for a worker that is
+-- acquiring a grant without having seen them; any later one sees them.
+create or replace function confirm_charge(on_day date, own_cap bigint) returns boolean
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	perform require_read_committed();
+	perform lock_budgets();
+	raise sqlstate 'DM000'; -- rolls back, which releases the lock
+exception when sqlstate 'DM000' then
+	return fits_day(0, on_day, own_cap);
 end $$;
 
 -- How much of today's cap all workers and commands have used.

@@ -48,10 +48,7 @@ declare
 	statement text;
 	n_erased bigint;
 begin
-	if current_setting('transaction_isolation') <> 'read committed' then
-		raise exception 'nothing was erased: this transaction may not see the newest rows'
-			using hint = 'set transaction isolation level read committed';
-	end if;
+	perform require_read_committed(), limit_idle_time();
 	numbers := numbers || array(select rounds_of(numbers));
 	numbers := numbers || array(select dead_letters_of(numbers));
 	-- Wait for any transaction that is storing a decision or its events.

@@ -29,8 +29,21 @@ begin
 	then
 		raise exception 'invalid profile version' using hint = 'use `draftmill submit`';
 	end if;
+	perform limit_idle_time();
 	insert into profile values (sha256(convert_to(body, 'UTF8')), given ->> 'name', body)
 		on conflict do nothing;
+end $$;
+
+-- Stores a profile version in a worker's commit. If an open transaction is storing the same
+-- version, it raises DM002 with the version's hash as the message. An insert has no NOWAIT, so the
+-- timeout takes its place.
+create or replace function store_profile_nowait(sha bytea, name text, body text) returns void
+language plpgsql set lock_timeout = '10ms' as $$
+begin
+	insert into draftmill.profile (profile_sha, name, body) values (sha, name, body)
+		on conflict do nothing;
+exception when lock_not_available then
+	raise sqlstate 'DM002' using message = encode(sha, 'hex');
 end $$;
 
 -- The mean input tokens of a version's first critic calls. n_call is their number, at most 20.
@@ -60,7 +73,8 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine allocate_job_numbers, record_baselines to draftmill_worker;
+grant execute on routine allocate_job_numbers, store_profile_nowait, record_baselines
+	to draftmill_worker;
 grant execute on routine store_profile to draftmill_worker, draftmill_operator;
 grant execute on routine job_no_at, job_time, first_critic_input
 	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -42,6 +42,7 @@ $$;
 
 -- Charges a call's worst-case cost to the daily cap and returns the call's number, or null if that
 -- would exceed the cap. @daily_cap_micro_usd is the caller's spend.daily_cap_usd, or 0.
+-- Commit, and then call confirm_judgment() before sending the request.
 create or replace function begin_judgment(job bigint, first_draft int, second_draft int,
 	model_id text, worst_micro_usd bigint, daily_cap_micro_usd bigint, out number bigint)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -69,6 +70,19 @@ begin
 		where judgment_no = number;
 	perform charge_day(micro_usd - request.cost_micro_usd,
 		(request.at at time zone 'UTC')::date);
+end $$;
+
+-- Whether a call may be sent. If workers have used up the cap since begin_judgment(), the call ends
+-- as `failed` and is refunded.
+create or replace function confirm_judgment(number bigint, daily_cap_micro_usd bigint)
+returns boolean language plpgsql strict security definer set search_path = draftmill, pg_temp as $$
+begin
+	if confirm_charge((select (at at time zone 'UTC')::date from judgment
+		where judgment_no = number), nullif(daily_cap_micro_usd, 0)) then
+		return true;
+	end if;
+	perform end_judgment(number, 'failed', 0);
+	return false;
 end $$;
 
 -- One row for each answered question. The later draft wins or loses only if both orders agree.
@@ -104,7 +118,7 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine draw_judge_sample, begin_judgment, end_judgment
+grant execute on routine draw_judge_sample, begin_judgment, confirm_judgment, end_judgment
 	to draftmill_worker, draftmill_operator;
 grant execute on routine win_rate
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -26,21 +26,44 @@ begin
 	return null;
 end $$;
 
+-- Raises the horizon to the current time. The lock serializes callers and does not block inserts.
+create or replace function advance_horizon(out horizon timestamptz) language plpgsql as $$
+begin
+	lock table only draftmill.release in share update exclusive mode;
+	horizon := draftmill.release_time();
+	perform setval('draftmill.release_horizon', (extract(epoch from horizon) * 1000)::bigint);
+	raise sqlstate 'DM000'; -- rolls back, which releases the lock
+exception when sqlstate 'DM000' then
+	return;
+end $$;
+
+-- The other transactions that are releasing outputs.
+create or replace function releasing_transactions() returns setof text language sql as $$
+	select virtualtransaction from pg_locks
+	where relation = 'draftmill.release'::regclass and mode = 'RowExclusiveLock' and granted
+		and database = (select oid from pg_database where datname = current_database())
+		and pid is distinct from pg_backend_pid()
+$$;
+
 -- Returns a time such that every output with an earlier ready_at is already committed. Read the
--- outputs in a later transaction.
+-- outputs in a later transaction. It polls for the end of the commits in flight, because later
+-- commits would queue up behind a lock request.
 create or replace function output_horizon() returns timestamptz
 language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = '3s' as $$
 declare
 	horizon timestamptz;
+	in_flight text[];
 begin
-	lock table only release in share row exclusive mode; -- waits for commits in flight
-	horizon := release_time();
-	perform setval('release_horizon', (extract(epoch from horizon) * 1000)::bigint);
-	-- Roll back to release the lock, so that the caller's open transaction blocks no worker.
-	raise sqlstate 'DM000';
-exception when sqlstate 'DM000' then
-	return horizon;
-when lock_not_available then
+	horizon := advance_horizon();
+	in_flight := array(select releasing_transactions());
+	for i in 1..300 loop
+		if not in_flight && array(select releasing_transactions()) then
+			return horizon;
+		end if;
+		perform pg_sleep(0.01);
+	end loop;
+	raise lock_not_available;
+exception when lock_not_available then
 	raise exception 'timed out waiting for a transaction that releases outputs; try again';
 when read_only_sql_transaction then
 	raise exception 'a read-only session may miss outputs; connect to the primary server';

@@ -76,10 +76,7 @@ $$;
 
 create or replace function lock_job(number bigint) returns void language plpgsql as $$
 begin
-	if current_setting('transaction_isolation') not like 'read %' then
-		raise exception 'nothing was changed: this transaction may not see the newest rows'
-			using hint = 'set transaction isolation level read committed';
-	end if;
+	perform require_read_committed(), limit_idle_time();
 	perform from job where job_no = number for update;
 end $$;
 
@@ -459,6 +456,7 @@ begin
 end $$;
 
 -- The reviews that are due, decided ones first, with up to @max_rows of each kind.
+-- Null means all.
 create or replace function due_reviews(max_rows int) returns setof bigint language sql stable as $$
 	(select job_no from draftmill.open_review where state = 'pending' and wake_at <= now()
 		order by wake_at limit max_rows)
@@ -482,11 +480,11 @@ $$;
 create or replace function claim_reviews(max_rows int) returns table (number bigint, is_due boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
-	n_tried constant int := 16 * max_rows; -- other workers may have locked the first ones
 	pending decision;
 	blocker text;
 begin
-	for number in select due_reviews(n_tried) loop
+	-- There is no limit, because a person may have locked any number of the first ones.
+	for number in select * from due_reviews(null) loop
 		-- `closed` must not overtake `opened`.
 		continue when exists (select from queue where job_no = number);
 		perform from job where job_no = number for update skip locked;
@@ -514,7 +512,7 @@ create or replace function postpone_review(number bigint) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
 	update open_review set wake_at = now() + '1 minute',
 		state = case when review_blocker(number) is null then state else 'closing' end
-	where job_no = number
+	where job_no = (select job_no from job where job_no = number for update skip locked)
 $$;
 
 -- Makes a decision final. The caller has run the checks, and adds the output and the events in this

@@ -349,6 +349,7 @@ declare
 	taken rollup_queue[] := '{}';
 	n_taken int := 0;
 begin
+	perform limit_idle_time();
 	lock table daily_rollup in row exclusive mode; -- waits for reset_rollups()
 	for entry in entries loop
 		delete from rollup_queue where current of entries;

@@ -99,7 +99,7 @@ end $$;
 create or replace function is_double_submit(person text, id uuid) returns boolean language plpgsql
 security definer set search_path = draftmill, pg_temp as $$
 begin
-	perform pg_advisory_xact_lock(hashtextextended(ui_key() || person, 0));
+	perform limit_idle_time(), pg_advisory_xact_lock(hashtextextended(ui_key() || person, 0));
 	return exists (select from decision where reviewer = person
 			and at between now() - interval '0.5 s' and clock_timestamp() + '1 s')
 		and not exists (select from decision where decision_id = id);
@@ -133,6 +133,7 @@ begin
 			and not exists (select from sample s where s.job_no = r.job_no)
 			order by random() limit wanted);
 		continue when drawn = '{}';
+		perform limit_idle_time();
 		lock table sample in share row exclusive mode;
 		insert into sample select unnest(drawn), today
 			limit greatest(wanted - (select count(*) from sample where day = today), 0)
@@ -171,6 +172,7 @@ begin
 		raise exception
 			'a name must be one line of 1 to 200 characters, and a note at most 10,000';
 	end if;
+	perform limit_idle_time();
 	perform from job join sample using (job_no)
 		where job_no = number and salt is not null for share of job; -- waits for erase()
 	if not found then

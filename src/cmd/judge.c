@@ -196,18 +196,28 @@ static enum status begin(void *owner, struct question *q, bool *fits, struct err
 	*fits = judge->spent_micro_usd + q->worst_micro_usd <= judge->budget_micro_usd;
 	if (!*fits)
 		return ST_OK;
+	const char *daily_cap = digits(a, judge->settings->daily_cap_micro_usd);
 	const char *param[] = {pg_text(judge->missing, q->no, MISSING_JOB_NO).p,
 			       pg_text(judge->missing, q->no, MISSING_FIRST_NO).p,
 			       pg_text(judge->missing, q->no, MISSING_SECOND_NO).p,
 			       arena_str(a, judge->model->id).p,
 			       digits(a, q->worst_micro_usd),
-			       digits(a, judge->settings->daily_cap_micro_usd)};
+			       daily_cap};
 	enum status status = pg_query(judge->pg, SQL(judge_begin), param, 6, &rows, err);
 	if (status != ST_OK)
 		return status;
 	q->ticket = pg_int(rows, 0, 0);
 	pg_rows_free(rows);
 	*fits = q->ticket != ROW_NULL;
+	if (*fits) {
+		const char *confirm[] = {digits(a, q->ticket), daily_cap};
+
+		status = pg_query(judge->pg, SQL(judge_confirm), confirm, 2, &rows, err);
+		if (status != ST_OK)
+			return status;
+		*fits = pg_bool(rows, 0, 0);
+		pg_rows_free(rows);
+	}
 	judge->spent_micro_usd += *fits ? q->worst_micro_usd : 0;
 	return ST_OK;
 }

@@ -14,6 +14,7 @@ enum { ROUTINES_VERSION = 1 };
 
 /* A view or an SQL function may use only what its own file or an earlier one defines. */
 #define ROUTINES(X) \
+	X(routines, locks) \
 	X(routines, jobs) \
 	X(routines, partitions) \
 	X(routines, queue) \

@@ -11,12 +11,14 @@ EMBED(invariants_sql, "sql/invariants.sql");
 enum { SQL_BYTES_MAX = 64 << 10 };
 enum { FETCH_ROWS = 100 }; /* a row can be a megabyte */
 
+/* It may be idle for long, as when an export is piped to a pager. It locks no rows. */
 enum status snapshot_begin(struct pg *pg, struct err *err)
 {
 	return pg_script(pg,
 			 "begin isolation level repeatable read, read only;"
 			 "set local search_path = draftmill; set local timezone = 'UTC';"
 			 "set local bytea_output = hex; set local jit = off;"
+			 "set local idle_in_transaction_session_timeout = 0;"
 			 "set local cursor_tuple_fraction = 1",
 			 err);
 }

@@ -50,6 +50,15 @@ static const char has_dead_letter[] =
 	"job_no in (select l.dead_letter_no from draftmill.dead_letter l"
 	"           where l.dead_letter_no = any($1))";
 
+/* ON CONFLICT would wait for an open erase() that has changed the existing row. */
+static const char is_new_key[] =
+	"(select count(*) from draftmill.job_key k where k.key = t.key) = 0";
+
+static const char is_new_dead_letter[] =
+	"(select count(*) from draftmill.dead_letter l"
+	" where (l.cluster, l.topic, l.partition, l.\"offset\", l.value_sha)"
+	"     = (t.cluster, t.topic, t.partition, t.\"offset\", t.value_sha)) = 0";
+
 static const char has_replaced[] =
 	"(select count(*) from draftmill.replacement where by_job_no = t.job_no) > 0";
 
@@ -60,7 +69,7 @@ static const char or_raise_offset[] = "on conflict (cluster, topic, partition) d
 				      " where intake_offset.next_offset < excluded.next_offset";
 
 static const char replace_sql[] =
-	"select draftmill.replace_job(job_no, first_key, revision, replaces)"
+	"select job_no, draftmill.replace_job(job_no, first_key, revision, replaces)"
 	" from unnest($1::bigint[], $2::uuid[], $3::bigint[], $4::bigint[])"
 	"      as t (job_no, first_key, revision, replaces)"
 	" order by first_key";
@@ -72,6 +81,10 @@ static const char key_found_sql[] =
 	"      with ordinality as t (key, sha, job_no, n)"
 	" join draftmill.job_key k on k.key = t.key"
 	" where k.key = any($1)";
+
+static const char profile_sql[] =
+	"select draftmill.store_profile_nowait(sha, name, body)"
+	" from unnest($1::bytea[], $2::text[], $3::text[]) as t (sha, name, body) order by sha";
 
 static const char profile_found_sql[] =
 	"select profile_sha, body, (extract(epoch from at) * 1000)::bigint"
@@ -140,12 +153,12 @@ static const struct spec specs[N_STATEMENTS] = {
 	[KEY_REPLACING] = {.name = "key_replacing", .table = &key_table,
 		.where = has_replaced, .order = "key, job_no", .conflict = or_nothing},
 	[KEY] = {.name = "key", .table = &key_table,
-		.order = "key, job_no", .conflict = or_nothing},
-	[PROFILE] = {.name = "profile", .table = &profile_table,
-		.order = "profile_sha", .conflict = or_nothing},
+		.where = is_new_key, .order = "key, job_no", .conflict = or_nothing},
+	[PROFILE] = {.name = "profile", .table = &profile_table, .sql = profile_sql, .n_param = 3},
 	[PROFILE_FOUND] = {.name = "profile_found", .table = &profile_table,
 		.sql = profile_found_sql, .n_param = 1},
 	[DEAD_LETTER] = {.name = "dead_letter", .table = &dead_letter_table,
+		.where = is_new_dead_letter,
 		.order = "cluster, topic, partition, \"offset\", value_sha",
 		.conflict = or_nothing},
 	[DEAD_LETTER_FOUND] = {.name = "dead_letter_found", .table = &dead_letter_table,

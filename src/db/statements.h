@@ -3,7 +3,8 @@
  *
  * The caller collects rows for each statement. Each statement then runs once, in the order below,
  * with its rows passed as arrays. Workers cannot deadlock, because they all take locks in this
- * order, and in row order within a statement.
+ * order, and in row order within a statement. No statement may wait for a lock that a person can
+ * hold; see "Open transactions" in sql/README.md.
  */
 #ifndef DB_STATEMENTS_H
 #define DB_STATEMENTS_H
@@ -15,7 +16,7 @@
 enum statement {
 	FENCE, /* it has no rows */
 
-	REPLACE,       /* revision_row */
+	REPLACE,       /* revision_row; returns job_no, and false if the older job is locked */
 	KEY_REPLACING, /* key_row; it is stored only if REPLACE has ended the older job */
 	KEY,	       /* key_row; duplicates are skipped */
 	PROFILE,

@@ -12,6 +12,10 @@
  *   so it is retried with statements that skip existing rows.
  *   The server rejects the data. Each write is resent on its own, and only the bad one fails.
  *   The fence finds that the worker was declared dead. Nothing more is written.
+ *
+ * A commit never waits for a person's open transaction. A write that needs one of its rows is
+ * postponed and sent again later, while the others are stored. Any other delay is reported by
+ * fleet/stall.c.
  */
 #include "db/trail.h"
 
@@ -20,6 +24,7 @@
 #include <sys/queue.h>
 
 #include "base/arena.h"
+#include "base/digest.h"
 #include "base/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
@@ -28,7 +33,8 @@
 
 enum { COMMIT_WRITES = 1024, COMMIT_BYTES = 16 << 20 };
 enum { GATHER_WRITES = 256, GATHER_MS_MAX = 15 }; /* wait until either limit */
-enum { RETRY_MIN_MS = 50, RETRY_MAX_MS = 2000, FLUSH_MS = 100 };
+enum { RETRY_MIN_MS = 50, RETRY_MAX_MS = 2000, FLUSH_MS = 100, POSTPONE_MS = 250 };
+enum { STALL_MS = 3000 };    /* less than lock_timeout, so that the first wait can be observed */
 enum { WRITE_BYTES = 1000 }; /* approximate size of a write without its strings */
 
 enum write_kind {
@@ -67,6 +73,8 @@ struct write {
 	void *owner;
 	enum stored stored;
 	struct stored_detail why;
+	bool is_locked_out; /* of the current commit */
+	bool was_postponed;
 	char text[]; /* the strings of `sent` or `offset` */
 };
 
@@ -83,10 +91,11 @@ struct trail {
 	bool fenced;
 
 	struct queue waiting, deferred;
-	struct queue alone; /* writes of a rejected commit, to be resent one by one */
+	struct queue alone;	/* writes of a rejected commit, to be resent one by one */
+	struct queue postponed; /* they return to `waiting` after POSTPONE_MS */
 	size_t waiting_bytes;
 	int n_waiting;
-	struct timer *flush_timer, *pause_timer;
+	struct timer *flush_timer, *pause_timer, *postpone_timer;
 	bool flush_due;
 	bool paused; /* before a retry, or to let writes gather */
 	int64_t retry_ms;
@@ -103,7 +112,8 @@ struct trail {
 	int n_write;
 	bool is_unanswered, is_retry, step_differs;
 	int64_t sent_mono_ms;
-	struct arena *arena; /* for rows built in this file */
+	int64_t pending_mono_ms; /* when it was first sent; 0: it has ended */
+	struct arena *arena;	 /* for rows built in this file */
 	/* Results refer to a row by its position in one of these lists. */
 	struct write *intake[COMMIT_WRITES], *dead_letter[COMMIT_WRITES];
 	struct grant_row **grant;
@@ -130,6 +140,14 @@ static size_t step_bytes(const struct step_rows *rows)
 	return n;
 }
 
+static void add_waiting(struct trail *t, struct write *w)
+{
+	t->waiting_bytes += w->bytes;
+	t->n_waiting++;
+	STAILQ_INSERT_TAIL(&t->waiting, w, link);
+	reactor_wake(t->reactor);
+}
+
 static void queue_write(struct trail *t, const struct write *given, stored_fn *fn, void *owner)
 {
 	struct write *w = mem_must(malloc(sizeof *w));
@@ -138,10 +156,7 @@ static void queue_write(struct trail *t, const struct write *given, stored_fn *f
 	w->fn = fn;
 	w->owner = owner;
 	w->bytes += WRITE_BYTES;
-	t->waiting_bytes += w->bytes;
-	t->n_waiting++;
-	STAILQ_INSERT_TAIL(&t->waiting, w, link);
-	reactor_wake(t->reactor);
+	add_waiting(t, w);
 }
 
 void trail_intake(struct trail *t, const struct intake *intake, stored_fn *fn, void *owner)
@@ -242,6 +257,40 @@ static void on_flush_due(void *owner)
 {
 	struct trail *t = owner;
 	t->flush_due = true;
+}
+
+/* ---- postponing ---- */
+
+/* Takes the writes that met another transaction's lock out of the current commit. */
+static void postpone_locked_out(struct trail *t)
+{
+	int n_kept = 0;
+
+	for (int i = 0; i < t->n_write; i++) {
+		struct write *w = t->write[i];
+
+		if (!w->is_locked_out) {
+			t->write[n_kept++] = w;
+			continue;
+		}
+		if (!w->was_postponed)
+			log_info("intake_postponed", L_INT("job_no", w->job_no),
+				 L_STR("reason", "an open transaction has locked the job that it "
+						 "replaces, or its profile version"));
+		w->was_postponed = true;
+		if (STAILQ_EMPTY(&t->postponed))
+			timer_start(t->postpone_timer, POSTPONE_MS, 0);
+		STAILQ_INSERT_TAIL(&t->postponed, w, link);
+	}
+	t->n_write = n_kept;
+}
+
+static void on_postponed_due(void *owner)
+{
+	struct trail *t = owner;
+
+	while (!STAILQ_EMPTY(&t->postponed))
+		add_waiting(t, queue_take(&t->postponed));
 }
 
 /* ---- grants ---- */
@@ -388,6 +437,9 @@ static void add_dead_letter(struct trail *t, struct write *w)
 
 static void add_write(struct trail *t, struct write *w)
 {
+	/* The lock may have belonged to our own earlier attempt, on a connection that broke. */
+	t->is_retry |= w->was_postponed;
+	w->is_locked_out = false;
 	w->stored = STORED;
 	w->why = (struct stored_detail){.first_job_no = ROW_NULL};
 	switch (w->kind) {
@@ -483,6 +535,8 @@ static void send_commit(struct trail *t)
 		t->add_grants(t->grants_owner);
 	t->is_unanswered = true;
 	t->sent_mono_ms = clock_mono_ms();
+	if (!t->pending_mono_ms)
+		t->pending_mono_ms = t->sent_mono_ms;
 	statements_send(t->sql, t->pg, t->worker_id, t->is_retry);
 }
 
@@ -517,6 +571,8 @@ static void on_committed(struct trail *t)
 {
 	int n_awaited = 0;
 
+	t->pending_mono_ms = 0;
+	postpone_locked_out(t);
 	for (int i = 0; i < t->n_write; i++)
 		n_awaited += t->write[i]->fn != NULL;
 	/* A commit costs the server as much as dozens of writes, so a busy worker delays the next
@@ -541,6 +597,7 @@ static void fence(struct trail *t, const char *why)
 
 static void on_data_error(struct trail *t, const struct pg_error *error)
 {
+	t->pending_mono_ms = 0;
 	log_warn("trail_data_error", L_STR("sqlstate", error->sqlstate),
 		 L_STR("message", error->text), L_INT("n_writes", t->n_write));
 	if (t->n_write == 1) {
@@ -554,6 +611,19 @@ static void on_data_error(struct trail *t, const struct pg_error *error)
 		STAILQ_INSERT_TAIL(&t->alone, t->write[i], link);
 	t->n_write = 0;
 	t->is_retry = false;
+}
+
+/* The commit was rolled back. Its other writes are sent again immediately. */
+static void on_profile_locked(struct trail *t, const char *locked_sha)
+{
+	char sha[2 * SHA_BYTES + 1];
+
+	t->pending_mono_ms = 0;
+	for (int i = 0; i < t->n_intake; i++) {
+		hex_text(t->intake[i]->intake.profile->sha, SHA_BYTES, sha);
+		t->intake[i]->is_locked_out |= strcmp(sha, locked_sha) == 0;
+	}
+	postpone_locked_out(t);
 }
 
 static void on_transient_error(struct trail *t, const struct pg_error *error)
@@ -590,10 +660,23 @@ static void on_synced(void *owner, const struct pg_error *error)
 		on_committed(t);
 	else if (strcmp(error->sqlstate, PG_FENCED) == 0)
 		fence(t, error->text);
+	else if (strcmp(error->sqlstate, PG_PROFILE_LOCKED) == 0)
+		on_profile_locked(t, error->text);
 	else if (is_data_error(error->sqlstate))
 		on_data_error(t, error);
 	else
 		on_transient_error(t, error);
+}
+
+static void read_replace(struct trail *t, const struct pg_rows *rows, int i)
+{
+	enum { JOB_NO, IS_DONE };
+
+	if (pg_bool(rows, i, IS_DONE))
+		return;
+	const int64_t job_no = pg_int(rows, i, JOB_NO);
+	for (int k = 0; k < t->n_intake; k++)
+		t->intake[k]->is_locked_out |= t->intake[k]->job_no == job_no;
 }
 
 /* Reads which job has the key: this one, or an earlier one. */
@@ -638,7 +721,9 @@ static void on_answer(void *owner, struct pg_rows *rows)
 	struct trail *t = owner;
 	enum statement which = statements_answered(t->sql);
 	for (int i = 0; i < pg_n(rows); i++) {
-		if (which == KEY_FOUND)
+		if (which == REPLACE)
+			read_replace(t, rows, i);
+		else if (which == KEY_FOUND)
 			read_key(t, rows, i);
 		else if (which == PROFILE_FOUND)
 			read_profile(t, rows, i);
@@ -705,6 +790,8 @@ struct trail *trail_open(struct reactor *reactor, const char *conninfo,
 	STAILQ_INIT(&t->waiting);
 	STAILQ_INIT(&t->deferred);
 	STAILQ_INIT(&t->alone);
+	STAILQ_INIT(&t->postponed);
+	t->postpone_timer = timer_new(reactor, on_postponed_due, t);
 	t->retry_ms = RETRY_MIN_MS;
 	t->flush_timer = timer_new(reactor, on_flush_due, t);
 	t->pause_timer = timer_new(reactor, on_pause_over, t);
@@ -733,9 +820,17 @@ bool trail_is_up(const struct trail *t)
 	return !t->fenced && (!t->conninfo || (t->pg && pg_is_up(t->pg)));
 }
 
+int64_t trail_stalled_ms(const struct trail *t)
+{
+	const int64_t ms = t->pending_mono_ms ? clock_mono_ms() - t->pending_mono_ms : 0;
+
+	return ms >= STALL_MS ? ms : 0;
+}
+
 bool trail_is_idle(const struct trail *t)
 {
-	return !has_work(t) && !t->is_unanswered && STAILQ_EMPTY(&t->deferred);
+	return !has_work(t) && !t->is_unanswered && STAILQ_EMPTY(&t->deferred) &&
+	       STAILQ_EMPTY(&t->postponed);
 }
 
 size_t trail_bytes(const struct trail *t)
@@ -757,10 +852,12 @@ void trail_free(struct trail *t)
 	pg_free(t->pg);
 	timer_close(t->flush_timer);
 	timer_close(t->pause_timer);
+	timer_close(t->postpone_timer);
 	statements_free(t->sql);
 	free_writes(&t->waiting);
 	free_writes(&t->deferred);
 	free_writes(&t->alone);
+	free_writes(&t->postponed);
 	for (int i = 0; i < t->n_write; i++)
 		free(t->write[i]);
 	arena_free(t->arena);

@@ -600,6 +600,7 @@ static void tick(void *owner)
 		reviews_tick(w->reviews);
 	if (++w->n_tick % TICKS_PER_SECOND == 0 && !w->n_uncounted)
 		crash_note_collect(w->crash_note, on_crash_found, w);
+	fleet_report_stall(w->fleet, trail_stalled_ms(w->trail));
 	if (w->n_tick % TICKS_PER_SECOND == 0)
 		runs_reload_profiles(w->runs);
 	if (w->n_tick % PROGRESS_TICKS == 0) {

@@ -216,8 +216,15 @@ static void test_the_same_record_makes_one_dead_letter(void **state)
 	trail_dead_letter(w.trail, &dead_letter[0], &event[0], stored, &slot[0]);
 	trail_dead_letter(w.trail, &dead_letter[1], &event[1], stored, &slot[1]);
 	run(&w, 2);
+	/* Skipping a duplicate does not wait for a transaction that is erasing the original. */
+	struct pg *eraser;
+	assert_int_equal(pg_connect(database_conninfo(), "eraser", &eraser, NULL), ST_OK);
+	assert_int_equal(
+		pg_script(eraser, "begin; update draftmill.dead_letter set value_sha = null", NULL),
+		ST_OK);
 	trail_dead_letter(w.trail, &dead_letter[2], &event[2], stored, &slot[2]);
 	run(&w, 3);
+	pg_free(eraser);
 	assert_int_equal(w.stored[0] + w.stored[1], STORED + STORED_DUPLICATE);
 	assert_int_equal(w.stored[2], STORED_DUPLICATE);
 	assert_int_equal(count("outbox", &w), 1);

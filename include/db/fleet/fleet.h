@@ -133,6 +133,9 @@ bool fleet_batches_are_fresh(const struct fleet *);
 /* Reports that a job's outcome is stored, which may pause its batch automatically. */
 void fleet_note_end(struct fleet *, int64_t job_no);
 
+/* Call it on each tick with trail_stalled_ms(). It logs the cause of a stall, and the recovery. */
+void fleet_report_stall(struct fleet *, int64_t stalled_ms);
+
 /* The number of parked jobs in the fleet; may be a few seconds stale. */
 int64_t fleet_n_parked(const struct fleet *);
 

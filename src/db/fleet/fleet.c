@@ -315,6 +315,7 @@ void fleet_free(struct fleet *f)
 	runner_release(&f->control);
 	runner_release(&f->reviews);
 	runner_release(&f->rollups);
+	runner_release(&f->stall.runner);
 	free(f->conninfo);
 	timer_close(f->tick);
 	timer_close(f->leave_limit);

@@ -84,6 +84,15 @@ struct number_block {
 };
 
 /* fleet.c */
+/* stall.c */
+struct stall {
+	struct runner runner;
+	int64_t ms;	     /* its duration so far; 0: commits are not stalled */
+	int64_t ask_mono_ms; /* do not ask for the cause before this time */
+	bool is_logged;
+	int64_t blocker_pid; /* the one that was logged last; ROW_NULL: none */
+};
+
 struct fleet {
 	struct reactor *reactor;
 	struct fleet_events events;
@@ -113,6 +122,7 @@ struct fleet {
 	struct take take;
 	struct ledger ledger;
 	struct batch_watch batches;
+	struct stall stall;
 	struct review_work review_work;
 	int64_t rollups_mono_ms; /* rollups.c: do not update them before this time */
 

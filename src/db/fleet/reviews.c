@@ -301,8 +301,8 @@ static void on_decision_rolled_back(struct fleet *f, struct op *op)
 	on_stored(f, op);
 }
 
-/* A reviewer's open transaction may lock the job for hours. */
-static const char short_wait_sql[] = "select set_config('lock_timeout', '250ms', true)";
+/* An open transaction may have locked the job, and other reviews wait while this one does. */
+static const char short_wait_sql[] = "select set_config('lock_timeout', '20ms', true)";
 
 /* $1: this worker; $2: the message. */
 static const struct op_kind decide = {

@@ -46,6 +46,8 @@ static const char *not_ready_reason(const struct monitor *m, enum ready_part par
 	case READY_database:
 		if (is_registered(m) && !trail_is_up(of->trail))
 			return "not connected";
+		if (trail_stalled_ms(of->trail))
+			return "commits are stalled; see commits_stalled in the log";
 		return fleet_may_act(of->fleet) ? NULL : "no heartbeat within the lease timeout";
 	case READY_broker:
 		return consumer_is_assigned(of->consumer) ? NULL

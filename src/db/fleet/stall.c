@@ -1,0 +1,80 @@
+/*
+ * db/fleet/stall.c - logs why the group commit has stalled, and when it has recovered.
+ *
+ * The usual causes are the owner's or a superuser's lock, and a synchronous standby that does not
+ * answer. The worker's other connections may be waiting for the same thing, so this opens its own
+ * for the duration of the stall. It asks once a second, but logs again only if the blocker changes.
+ */
+#include "op.h"
+
+#include "base/os/clock.h"
+#include "base/os/log.h"
+
+enum { ASK_MS = 1000 };
+
+/* $1: this worker. */
+static const char cause_sql[] =
+	"select a.wait_event, b.pid, b.login, b.application, coalesce(b.state, 'unknown'),"
+	"       coalesce(b.transaction_ms, -1)"
+	" from pg_stat_activity a left join draftmill.blocker_of(a.pid) b on true"
+	" where a.application_name = 'draftmill-trail/' || $1 and a.datname = current_database()"
+	" order by a.backend_start desc limit 1";
+enum { WAIT_EVENT, PID, LOGIN, APPLICATION, STATE, TRANSACTION_MS };
+
+static void ask_finish(struct fleet *f, struct op *op)
+{
+	struct stall *s = &f->stall;
+	const struct pg_rows *rows = op->rows[0];
+	const struct str wait_event = pg_n(rows) ? pg_text(rows, 0, WAIT_EVENT) : str_c(NULL);
+	const int64_t pid = pg_n(rows) ? pg_int(rows, 0, PID) : ROW_NULL;
+
+	if (pid != ROW_NULL && pid != s->blocker_pid) {
+		s->blocker_pid = pid;
+		log_error("commits_stalled", L_INT("stalled_ms", s->ms),
+			  L_STR("reason", "another session holds a lock"),
+			  L_INT("blocker_pid", pid),
+			  L_STRN("blocker_login", pg_text(rows, 0, LOGIN)),
+			  L_STRN("blocker_application", pg_text(rows, 0, APPLICATION)),
+			  L_STRN("blocker_state", pg_text(rows, 0, STATE)),
+			  L_INT("blocker_transaction_ms", pg_int(rows, 0, TRANSACTION_MS)),
+			  L_STR("hint", "end that transaction, or use pg_terminate_backend()"));
+	} else if (!s->is_logged) {
+		log_error("commits_stalled", L_INT("stalled_ms", s->ms),
+			  L_STR("reason", str_is(wait_event, "SyncRep")
+						  ? "a synchronous standby does not answer"
+						  : "the server is slow, or commits keep failing"),
+			  L_STRN("wait_event", wait_event));
+	}
+	s->is_logged = true;
+	s->ask_mono_ms = clock_mono_ms() + ASK_MS;
+}
+
+static const struct op_kind ask = {
+	.name = "stall",
+	.statement = {{.name = "fleet_stall", .sql = cause_sql}},
+	.finish = ask_finish,
+	.once = true,
+};
+
+void fleet_report_stall(struct fleet *f, int64_t stalled_ms)
+{
+	struct stall *s = &f->stall;
+
+	if (stalled_ms < s->ms) {
+		if (s->is_logged)
+			log_info("commits_resumed", L_INT("stalled_ms", s->ms));
+		runner_release(&s->runner);
+		s->ms = 0;
+	}
+	if (!stalled_ms)
+		return;
+	if (!s->ms) {
+		*s = (struct stall){.blocker_pid = ROW_NULL};
+		runner_init(&s->runner, f, "stall", NULL);
+	}
+	s->ms = stalled_ms;
+	if (clock_mono_ms() < s->ask_mono_ms)
+		return;
+	s->ask_mono_ms = INT64_MAX; /* until it completes */
+	runner_add(&s->runner, op_new(&ask, f->worker_id));
+}

@@ -1,0 +1,254 @@
+"""An open transaction delays only what it touches, and any other stall is reported."""
+import contextlib
+import json
+import threading
+import urllib.error
+import urllib.request
+
+import psycopg2
+import pytest
+import reviews
+from jobs import QUICK_GROUP, QUICK_MODEL, ends, events, job, send
+from stack import PATIENCE_S, Stack, own_config, replace_in, wait_until
+
+OPERATOR, READER, REVIEWER = "draftmill_operator", "draftmill_reader", "draftmill_reviewer"
+TIMEOUT = "idle_in_transaction_session_timeout"
+
+
+@pytest.fixture(scope="module")
+def stack():
+    """Has a daily cap, so that commits lock the budgets."""
+    with Stack() as started:
+        started.config = own_config(started.folder)
+        started.settings.update(QUICK_GROUP, DRAFTMILL_METRICS_LISTEN="127.0.0.1:0",
+                                DRAFTMILL_SPEND_DAILY_CAP_USD="1000")
+        started.start_pg()
+        started.migrate()
+        started.start_broker()
+        started.start_model(**QUICK_MODEL)
+        started.worker = started.start_worker()
+        reviews.set_undo_seconds(started, 0)
+        yield started
+
+
+@contextlib.contextmanager
+def left_open(stack, role, query, parameters=None):
+    """Rolls back at the end, which fails if the server has ended the transaction by then."""
+    with contextlib.closing(stack.connect(role)) as connection, connection.cursor() as cursor:
+        cursor.execute(f"SET {TIMEOUT} = '1h'; SET application_name = 'forgotten'")
+        cursor.execute(f"BEGIN; {query}", parameters)
+        yield cursor
+        cursor.execute("ROLLBACK")
+
+
+def run(stack, *jobs):
+    send(stack, *jobs)
+    unfinished = ("SELECT unnest(%s) EXCEPT "
+                  "SELECT id FROM draftmill.job JOIN draftmill.outcome USING (job_no)")
+    wait_until(lambda: not stack.sql(unfinished, [[one["id"] for one in jobs]]), what="outcomes")
+
+
+def open_review(stack, id, **fields):
+    run(stack, job(id, stakes="high", **fields))
+    return reviews.review_of(stack, id)
+
+
+def assert_others_go_on(stack, name):
+    """A job of another batch is run, reviewed and released."""
+    answer = reviews.decide(stack, open_review(stack, f"other-{name}", batch="other"), "approve")
+    wait_until(lambda: reviews.state_of(stack, answer.decision_id) == ("final", None))
+
+
+def edit_profile(stack, old, new):
+    n_loaded = len(events(stack.worker, "profiles_reloaded"))
+    replace_in(stack.config.replace("draftmill.yaml", "profiles/customer-letter.yaml"),
+               f"undo_seconds: {old}", f"undo_seconds: {new}")
+    wait_until(lambda: events(stack.worker, "profiles_reloaded")[n_loaded:])
+
+
+def batch_state(stack, batch):
+    return stack.sql("SELECT state, reason FROM draftmill.batch WHERE batch = %s", [batch])
+
+
+def readyz(stack):
+    port = wait_until(lambda: events(stack.worker, "metrics_listening"))[0]["port"]
+    try:
+        return urllib.request.urlopen(f"http://127.0.0.1:{port}/readyz", timeout=PATIENCE_S).read()
+    except urllib.error.HTTPError as error:
+        return b"503 " + error.read()
+
+
+def test_an_open_decision_delays_only_the_rerun_of_its_job(stack):
+    review = open_review(stack, "held", batch="rerun")
+    open_review(stack, "free", batch="rerun")
+    replaced = "SELECT id FROM draftmill.job WHERE batch = 'rerun' AND revision = 1 ORDER BY 1"
+    edit_profile(stack, 60, 31)
+    rerun = threading.Thread(target=lambda: stack.draftmill("rerun", "--batch", "rerun",
+                                                            check=False))
+    with left_open(stack, REVIEWER, "SELECT draftmill.decide(%s, 'approve', 'x')", [review.job_no]):
+        rerun.start()
+        wait_until(lambda: stack.sql(replaced) == [("free",)], what="the other job's rerun")
+        wait_until(lambda: events(stack.worker, "intake_postponed"))
+        assert not stack.sql("SELECT FROM draftmill.job WHERE id = 'held' AND revision = 1")
+        assert_others_go_on(stack, "decision")
+    wait_until(lambda: stack.sql(replaced) == [("free",), ("held",)], what="the postponed rerun")
+    rerun.join()
+
+
+def test_an_open_judgment_blocks_neither_workers_nor_another_judge(stack):
+    begin = "SELECT draftmill.begin_judgment(1, 0, 1, 'model', 1000, 0)"
+    ((number,),) = stack.sql(begin, role=OPERATOR)
+    with left_open(stack, OPERATOR, f"{begin}; SELECT draftmill.confirm_judgment({number}, 0), "
+                                    f"draftmill.end_judgment({number}, 'tie', 10)"):
+        assert_others_go_on(stack, "judgment")
+        assert stack.sql(begin, role=OPERATOR)[0][0]
+
+
+def test_judgments_that_do_not_see_each_other_cannot_exceed_the_cap(stack):
+    begin = "SELECT draftmill.begin_judgment(1, 0, 1, 'model', 600000000, 0)"
+    confirm = "SELECT draftmill.confirm_judgment(%s, 0)"
+    with left_open(stack, OPERATOR, begin) as slow:
+        (late,) = slow.fetchone()
+        ((early,),) = stack.sql(begin, role=OPERATOR)
+        assert stack.sql(confirm, [early], role=OPERATOR) == [(True,)]
+        slow.execute("COMMIT")
+    assert stack.sql(confirm, [late], role=OPERATOR) == [(False,)]
+    stack.sql("SELECT draftmill.end_judgment(%s, 'failed', 0)", [early], role=OPERATOR)
+    assert stack.sql("SELECT spent_usd < 1 FROM draftmill.v_spend_today") == [(True,)]
+
+
+def test_a_locked_batch_keeps_its_budget_and_pauses_afterward(stack):
+    stack.sql("SELECT draftmill.change_batch('poor', new_budget => 1)")
+    with left_open(stack, OPERATOR, "SELECT draftmill.change_batch('poor', new_budget => 1000000)"):
+        send(stack, job("poor-1", batch="poor"))
+        wait_until(lambda: events(stack.worker, "cap_reached"))
+        assert_others_go_on(stack, "budget")
+        assert "poor-1" not in json.dumps(stack.model.ledger())
+    wait_until(lambda: batch_state(stack, "poor") == [("paused", "budget")])
+    stack.sql("SELECT draftmill.change_batch('poor', 'canceled')")
+
+
+def test_a_locked_batch_does_not_keep_another_from_pausing_itself(stack):
+    def bad(batch, numbers):
+        return [job(f"{batch}-{n}", "refused", batch=batch) for n in numbers]
+
+    with left_open(stack, OPERATOR, "SELECT draftmill.change_batch('locked', 'running')"):
+        run(stack, *bad("locked", range(200)))
+        run(stack, *bad("unlocked", range(200)))
+        wait_until(lambda: batch_state(stack, "unlocked") == [("paused", "escalations")])
+    send(stack, *bad("locked", [200]))
+    wait_until(lambda: batch_state(stack, "locked") == [("paused", "escalations")])
+    stack.sql("SELECT draftmill.change_batch(unnest('{locked,unlocked}'::text[]), 'canceled')")
+
+
+def test_many_locked_reviews_do_not_hide_the_others(stack):
+    ids = [f"bulk-{n}" for n in range(260)]
+    run(stack, *(job(id, "refused") for id in ids))
+    reviews.wait_settled(stack)
+    last = reviews.review_of(stack, ids.pop())
+    with left_open(stack, None, "SELECT FROM draftmill.job WHERE id = ANY(%s) FOR UPDATE", [ids]):
+        stack.sql("UPDATE draftmill.open_review SET wake_at = opened_at - interval '1 h' + "
+                  "(job_no = %s)::int * interval '30 min' WHERE job_no IN "
+                  "(SELECT job_no FROM draftmill.job WHERE id LIKE 'bulk-%%')", [last.job_no])
+        wait_until(lambda: stack.sql("SELECT FROM draftmill.open_review WHERE job_no = %s "
+                                     "AND wake_at > now()", [last.job_no]), what="the recheck")
+
+
+def test_an_open_profile_version_delays_only_its_jobs(stack):
+    (body,) = stack.sql("SELECT body FROM draftmill.profile ORDER BY at DESC")[0]
+    body = body.replace('"undo_seconds":31', '"undo_seconds":32')
+    with left_open(stack, OPERATOR, "SELECT draftmill.store_profile(%s)", [body]):
+        n_postponed = len(events(stack.worker, "intake_postponed"))
+        edit_profile(stack, 31, 32)
+        send(stack, job("version-1"))
+        wait_until(lambda: events(stack.worker, "intake_postponed")[n_postponed:])
+        run(stack, job("version-2", profile="customer-email", language="en"))
+    wait_until(lambda: ends(stack, "version-1"))
+
+
+def test_an_open_erasure_does_not_block_duplicates(stack):
+    erased = job("erased", data_subject="p-1")
+    run(stack, erased)
+    reviews.wait_settled(stack)
+    with left_open(stack, None, "SELECT draftmill.erase('p-1')"):
+        send(stack, erased, job("after-erased"), partition=0)
+        wait_until(lambda: ends(stack, "after-erased"))
+
+
+def test_a_reader_blocks_nothing_with_any_lock_that_it_can_take(stack):
+    tables = [name for name, in stack.sql(
+        "SELECT oid::regclass::text FROM pg_class WHERE relkind IN ('r', 'p') "
+        "AND relnamespace = 'draftmill'::regnamespace AND NOT relispartition")]
+    locks = [f"PREPARE p{i} AS DELETE FROM {table}" for i, table in enumerate(tables)]
+    locks += ["SELECT pg_advisory_lock(hashtext('draftmill.migrate')), "
+              "pg_advisory_lock('draftmill.judgment'::regclass::oid::bigint)",
+              "SELECT draftmill.output_horizon()", "SELECT FROM draftmill.v_job"]
+    with left_open(stack, READER, "; ".join(locks)):
+        assert_others_go_on(stack, "reader")
+
+
+def test_an_export_that_waits_makes_no_commit_wait(stack):
+    with left_open(stack, READER, "PREPARE p AS DELETE FROM draftmill.release"), \
+            contextlib.closing(stack.connect(READER)) as dashboard:
+        def export():
+            with contextlib.suppress(psycopg2.errors.RaiseException):
+                dashboard.cursor().execute("SELECT draftmill.output_horizon()")
+
+        waiting = threading.Thread(target=export)
+        waiting.start()
+        while waiting.is_alive():
+            stack.sql("BEGIN; LOCK ONLY draftmill.release IN ROW EXCLUSIVE MODE NOWAIT; COMMIT")
+
+
+def test_people_have_an_idle_timeout(stack):
+    stack.sql(f"CREATE ROLE ana LOGIN IN ROLE {OPERATOR}, {REVIEWER}")
+    for role in (OPERATOR, READER, REVIEWER, "ana"):
+        assert stack.sql(f"SHOW {TIMEOUT}", role=role) == [("1min",)]
+    stack.sql(f"ALTER DATABASE postgres RESET {TIMEOUT}")  # as in a shared database
+    assert stack.sql(f"SHOW {TIMEOUT}", role=READER) == [("1min",)]
+    assert stack.sql(f"SHOW {TIMEOUT}", role="ana") == [("0",)]
+    for call in ("decide(1, 'approve', 'x')", "undo(gen_random_uuid())", "change_batch('idle')",
+                 "add_score(1, gen_random_uuid(), 'Ana', 1, '')", "process_rollup_queue()",
+                 "begin_judgment(1, 0, 1, 'model', 1, 0)"):
+        assert stack.sql(f"BEGIN; SELECT draftmill.{call}; SHOW {TIMEOUT}", role="ana") == [
+            ("1min",)], call
+
+
+def test_nothing_so_far_has_made_a_commit_wait(stack):
+    assert not [line for line in events(stack.worker) if line.get("sqlstate") == "55P03"]
+    assert not [line for line in events(stack.worker, "commits_stalled") if "blocker_pid" in line]
+
+
+@contextlib.contextmanager
+def stalled(stack, id):
+    """Sends a job and yields the stall's log lines. The caller ends the stall."""
+    n_stalled, n_resumed = (len(events(stack.worker, f"commits_{e}"))
+                            for e in ("stalled", "resumed"))
+    send(stack, job(id))
+    wait_until(lambda: b"commits are stalled" in readyz(stack), what="a failing /readyz")
+    assert readyz(stack).startswith(b"503")
+    yield wait_until(lambda: events(stack.worker, "commits_stalled")[n_stalled:])
+    wait_until(lambda: ends(stack, id) and not readyz(stack).startswith(b"503"))
+    wait_until(lambda: events(stack.worker, "commits_resumed")[n_resumed:])
+
+
+def test_a_table_lock_fails_readyz_and_the_log_names_its_holder(stack):
+    with left_open(stack, None, "LOCK draftmill.queue; SELECT pg_backend_pid()") as holder, \
+            stalled(stack, "table-lock") as (line,):
+        assert line["blocker_pid"] == holder.fetchone()[0]
+        assert [line[f"blocker_{key}"] for key in ("login", "application", "state")] == [
+            "postgres", "forgotten", "idle in transaction"]
+        assert line["blocker_transaction_ms"] >= 3000
+        holder.execute("ROLLBACK")
+
+
+def test_a_silent_synchronous_standby_fails_readyz_and_is_named(stack):
+    def require_standby(name):
+        stack.sql("ALTER SYSTEM SET synchronous_standby_names = %s", [name])
+        stack.sql("SELECT pg_reload_conf()")
+
+    require_standby("absent")
+    wait_until(lambda: stack.sql("SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'"))
+    with stalled(stack, "standby") as (line,):
+        assert line["reason"] == "a synchronous standby does not answer"
+        require_standby("")
