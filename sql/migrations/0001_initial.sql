@@ -2,8 +2,8 @@
 -- Everything is in the schema draftmill and is owned by draftmill_owner. Functions, views and
 -- triggers are in sql/routines.
 --
--- `draftmill migrate` runs this file once. It needs a superuser, unless the five roles already
--- exist. In that case, a member of draftmill_owner who may create a schema is enough.
+-- `draftmill migrate` runs this file once. It needs a user who may create a schema, and who either
+-- has CREATEROLE or is a member of draftmill_owner when all five roles already exist.
 --
 -- There are two kinds of table:
 --   audit trail  Append-only, except for erase(). No login may update these rows.
@@ -20,6 +20,10 @@
 do $$
 declare
 	name text;
+	-- Since PostgreSQL 16, the creator of a role is a member that may not SET ROLE to it.
+	may_set_role constant text :=
+		case when current_setting('server_version_num')::int < 160000
+			then 'member' else 'set' end;
 begin
 	foreach name in array array['draftmill_owner', 'draftmill_worker', 'draftmill_operator',
 		'draftmill_reader', 'draftmill_reviewer']
@@ -29,15 +33,15 @@ begin
 				case name when 'draftmill_owner' then 'nologin' else 'login' end);
 		end if;
 	end loop;
-	if not pg_has_role(current_user, 'draftmill_owner', 'member') then
+	if not pg_has_role(current_user, 'draftmill_owner', may_set_role) then
 		execute format('grant draftmill_owner to %I', current_user);
 	end if;
 exception when insufficient_privilege then
 	raise exception 'this user may not create the roles draftmill_owner, draftmill_worker, '
 		'draftmill_operator, draftmill_reader and draftmill_reviewer, '
 		'or is not a member of draftmill_owner'
-		using hint = 'run migrate as a superuser, or have one create the roles '
-			'and grant draftmill_owner to this user';
+		using hint = 'run migrate as a user with CREATEROLE, or have a DBA create the '
+			'roles and grant draftmill_owner to this user';
 end $$;
 
 -- Each of these is optional, because it needs a privilege that the user may lack.

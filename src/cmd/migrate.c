@@ -51,7 +51,7 @@ const struct command migrate_command = {
 	.summary = "Create or update the database schema and roles",
 	.option = options,
 	.run = run,
-	.notes = "Connect as a superuser or as a member of draftmill_owner. Pending migrations\n"
-		 "and changed functions and views are applied in one transaction. Workers can\n"
-		 "keep running.",
+	.notes = "Connect as a member of draftmill_owner or, the first time, as a user with\n"
+		 "CREATEROLE. Pending migrations and changed functions and views are applied in\n"
+		 "one transaction. Workers can keep running.",
 };

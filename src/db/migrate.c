@@ -140,7 +140,7 @@ static void require_owner(struct plan *plan)
 		TEXT(plan, "case when %s\n\tthen not pg_has_role('draftmill_owner', 'member') end",
 		     HAS_TABLE("migration")),
 		"user ' || current_user || ' is not a member of draftmill_owner; "
-		"set --database.conninfo to connect as a member or as a superuser");
+		"set --database.conninfo to connect as a member");
 }
 
 /* A migration may drop views and triggers, so all routine files are applied after it. */
