@@ -45,7 +45,8 @@ struct limit_wait *limit_wait(struct limit *, const struct requester *, int64_t 
 /* Leaves the queue. Call it only before the callback. NULL is allowed. */
 void limit_cancel(struct limit_wait *);
 
-/* Releases a used slot and refunds the part of @tokens that the response did not use. */
+/* Releases a used slot and refunds the part of @tokens that the response did not use. If it
+ * reports an exhausted limit, other calls wait for the reset, up to 90 s, and resume gradually. */
 void limit_release(struct limit *, int64_t tokens, const struct response *);
 /* Releases a slot that was not used, or whose call was canceled. */
 void limit_release_unused(struct limit *, int64_t unused_tokens);

@@ -27,6 +27,7 @@
 	X(overloaded,   false) /* 503, 529 */ \
 	X(server_error, false) /* any other 5xx, 409 */ \
 	X(credentials,  false) /* invalid API key, account or URL: 401, 402, 405, 412, 3xx */ \
+	X(too_large,    false) /* over a size, context or per-minute limit by itself; also 413 */ \
 	X(rejected,     false) /* any other status; a probe determines the cause */ \
 	X(unreadable,   true)  /* 200, but the body is incomplete or has the wrong shape */ \
 	X(unsent,       false) /* nothing was sent: DNS, connect or TLS failed */ \
@@ -64,6 +65,7 @@ struct response {
 	struct usage usage;
 	bool is_flex;		/* served by the flex tier */
 	int64_t retry_after_ms; /* minimum delay requested by the provider, or -1 */
+	int64_t reset_ms;	/* if positive, the time until an exhausted rate limit resets */
 	struct str detail;	/* the provider's error message, at most 300 bytes */
 };
 
@@ -71,7 +73,8 @@ struct response {
 struct http_response {
 	int status; /* 0 if no response was received */
 	/* Lines of "name: value\n" with names in lower case. Only these are kept: content-type,
-	 * date, location, retry-after, retry-after-ms, x-request-id and request-id. */
+	 * date, location, retry-after, retry-after-ms, x-request-id and request-id, and the rate
+	 * limit headers of an error or of a response that exhausted a limit. */
 	struct str headers;
 	struct str body;
 	bool whole; /* the complete body was received */

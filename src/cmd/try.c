@@ -254,7 +254,8 @@ static void model_unavailable(void *owner, const struct model *m, enum response_
 	terminal_say(&tryout->term, "the model {} of provider {} also failed a probe; check {}\n",
 		     m->id, m->provider, setting);
 	flush_terminal(tryout);
-	tryout->job_status = class == RESPONSE_credentials || class == RESPONSE_rejected
+	tryout->job_status = class == RESPONSE_credentials || class == RESPONSE_rejected ||
+					     class == RESPONSE_too_large
 				     ? EXIT_CONFIG
 				     : EXIT_TEMPORARY;
 }

@@ -15,6 +15,7 @@
 #include "llm/api/stream.h"
 #include "llm/credential.h"
 
+#include <ctype.h>
 #include <curl/curl.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -29,7 +30,8 @@ enum {
 	IDLE_CONNECTIONS = 8, /* extra connections that a shard may cache */
 	SOCKS_MIN = 64,
 	EVENTS_PER_WAKE = 256,
-	KEPT_HEADER_BYTES = 2048,
+	KEPT_HEADER_BYTES = 4096,
+	HEADER_NAME_BYTES = 100,
 	KEY_HEADER_BYTES = 2 << 20,
 	/* libcurl allocates both buffers for each transfer, so they are kept small. */
 	RECEIVE_BYTES = 4096,
@@ -353,17 +355,44 @@ void client_drop(struct transfer *t)
 	transfer_free(t);
 }
 
-static void keep_headers(struct transfer *t)
+static bool is_always_kept(struct str name)
 {
 	static const char *const kept[] = {"content-type",   "date",	     "retry-after",
 					   "retry-after-ms", "x-request-id", "request-id",
 					   "location"};
+
+	for (size_t i = 0; i < sizeof(kept) / sizeof(kept[0]); i++)
+		if (str_is(name, kept[i]))
+			return true;
+	return false;
+}
+
+/* The audit trail stores these headers. Those about rate limits would add several hundred bytes to
+ * each call, so they are kept only if they matter. */
+static void keep_headers(struct transfer *t, long status)
+{
+	struct buf limits = BUF(KEPT_HEADER_BYTES);
 	struct curl_header *h = NULL;
 
-	while ((h = curl_easy_nextheader(t->easy, CURLH_HEADER, -1, h)))
-		for (size_t i = 0; i < sizeof(kept) / sizeof(kept[0]); i++)
-			if (!strcasecmp(h->name, kept[i]) && text_is_utf8(str_c(h->value)))
-				buf_printf(&t->headers, "%s: %s\n", kept[i], h->value);
+	while ((h = curl_easy_nextheader(t->easy, CURLH_HEADER, -1, h))) {
+		char lower[HEADER_NAME_BYTES];
+		struct str name = {lower, 0};
+
+		for (; h->name[name.n] && name.n < sizeof(lower); name.n++)
+			lower[name.n] = (char)tolower((unsigned char)h->name[name.n]);
+		const bool is_limit = http_is_rate_limit_header(name);
+
+		if ((is_limit || is_always_kept(name)) && text_is_utf8(name) &&
+		    text_is_utf8(str_c(h->value)))
+			buf_printf(is_limit ? &limits : &t->headers, "%.*s: %s\n", STR_ARG(name),
+				   h->value);
+	}
+	const size_t n_always = t->headers.n;
+
+	buf_str(&t->headers, buf_view(&limits));
+	buf_release(&limits);
+	if (status == HTTP_OK && http_reset_ms(buf_view(&t->headers), clock_unix_ms(), false) < 0)
+		buf_truncate(&t->headers, n_always);
 }
 
 static void deliver(struct transfer *t, CURLcode rc)
@@ -379,7 +408,7 @@ static void deliver(struct transfer *t, CURLcode rc)
 		why = curl_easy_strerror(rc);
 	if (sent == SENT_WHOLE) {
 		curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
-		keep_headers(t);
+		keep_headers(t, status);
 		response.status = (int)status;
 		response.headers = buf_view(&t->headers);
 		response.body = buf_view(&t->body);

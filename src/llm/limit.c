@@ -1,12 +1,16 @@
 /*
  * llm/limit.c - the rate and concurrency limiter for one model.
- * Two token buckets enforce the rates, and a counter enforces concurrency.
+ *
+ * A call gets a slot when three things allow it: a counter of concurrent calls, two token buckets
+ * for the configured rates, and the hold that follows a response that reports an exhausted limit.
+ * Until then it waits in the queue of its requester.
  */
 #include "llm/limit.h"
 
 #include "base/memory.h"
 #include "base/os/clock.h"
 
+#include <sys/param.h>
 #include <sys/queue.h>
 
 enum {
@@ -16,15 +20,34 @@ enum {
 	SECOND_MS = 1000,
 	MINUTE_S = 60,
 	MINUTE_MS = MINUTE_S * SECOND_MS,
+	/* A later reset is not that of a per-minute limit. Probes find out whether it is true. */
+	HOLD_MAX_MS = 90 * SECOND_MS,
+	/* After a hold, the rate starts at 10 calls per second and grows by 2 with each call. */
+	RESUME_FIRST_PER_S = 10,
+	RESUME_STEP_PER_S = 2,
 };
 
 struct limit_wait {
 	TAILQ_ENTRY(limit_wait) link;
-	struct limit *limit;
-	const struct requester *requester;
+	struct queue *queue;
+	int64_t arrival_no;
 	int64_t tokens;
 	slot_fn *slot;
 	void *owner;
+};
+
+/* The waiting calls of one requester, in FIFO order. It is freed with its last call. */
+struct queue {
+	LIST_ENTRY(queue) link;
+	struct limit *limit;
+	const struct requester *requester;
+	TAILQ_HEAD(, limit_wait) calls;
+};
+
+struct hold {
+	int64_t until_mono_us; /* no call starts earlier */
+	int64_t calls_per_s;   /* the pace after that time; 0 if there has been no hold */
+	bool is_unconfirmed;   /* since the last hold, all answers have said that nothing remains */
 };
 
 /* A token bucket, for requests or for tokens. */
@@ -42,8 +65,10 @@ struct limit {
 
 	int64_t n_acquired; /* slots in use */
 
-	TAILQ_HEAD(, limit_wait) waiting;
+	LIST_HEAD(, queue) queues;
+	int64_t n_arrived;
 
+	struct hold hold;
 	int64_t ramp; /* concurrency limit during a slow start; otherwise 0 */
 };
 
@@ -105,6 +130,36 @@ static struct bucket bucket_of(int64_t per_minute)
 	return bucket;
 }
 
+/* --- the provider's own limits --- */
+
+/* Holds calls back if the response reports an exhausted limit. Only a 429 proves such a report, so
+ * a server that adds it to every answer causes just one hold. */
+static void hold_update(struct hold *hold, const struct response *response)
+{
+	const bool is_limited = response->class == RESPONSE_rate_limited;
+
+	if (response->reset_ms <= 0) {
+		hold->is_unconfirmed &= !response_is_answer(response->class);
+		return;
+	}
+	if (response->reset_ms > HOLD_MAX_MS || (hold->is_unconfirmed && !is_limited))
+		return;
+	hold->until_mono_us =
+		MAX(hold->until_mono_us, (clock_mono_ms() + response->reset_ms) * 1000);
+	hold->calls_per_s = RESUME_FIRST_PER_S;
+	hold->is_unconfirmed = !is_limited;
+}
+
+/* Spaces out the calls after a hold, so that the next report arrives before many are wasted. The
+ * gaps shrink quickly: 100 calls take 1.6 s, and 10,000 take 4 s. */
+static void hold_pace(struct hold *hold)
+{
+	if (!hold->calls_per_s)
+		return;
+	hold->until_mono_us += MICRO / hold->calls_per_s;
+	hold->calls_per_s += RESUME_STEP_PER_S;
+}
+
 /* --- slots --- */
 
 static int64_t max_acquired(const struct limit *limit)
@@ -124,42 +179,50 @@ static int64_t wait_ms(struct limit *limit, int64_t tokens)
 		return -1;
 	requests_ms = bucket_wait_ms(&limit->requests, 1, limit->n_workers, now);
 	tokens_ms = bucket_wait_ms(&limit->tokens, tokens, limit->n_workers, now);
-	return requests_ms > tokens_ms ? requests_ms : tokens_ms;
+	return MAX(MAX(requests_ms, tokens_ms), limit->hold.until_mono_us / 1000 - now);
 }
 
 static void take(struct limit *limit, int64_t tokens)
 {
 	limit->n_acquired++;
+	hold_pace(&limit->hold);
 	bucket_spend(&limit->requests, 1);
 	bucket_spend(&limit->tokens, tokens);
 }
 
-static bool goes_before(const struct requester *a, const struct requester *b)
+/* Compares the first calls of two different queues. */
+static bool goes_before(const struct limit_wait *first, const struct limit_wait *second)
 {
-	if (a == b || !a || !b)
-		return !a && b;
+	const struct requester *a = first->queue->requester, *b = second->queue->requester;
+
+	if (!a || !b)
+		return !a;
 	if (a->rank != b->rank)
 		return a->rank < b->rank;
 
 	const int a_calls = a->batch->n_calls + a->tenant->n_calls;
 	const int b_calls = b->batch->n_calls + b->tenant->n_calls;
+	const int64_t a_served_no = a->batch->served_no + a->tenant->served_no;
+	const int64_t b_served_no = b->batch->served_no + b->tenant->served_no;
 
 	if (a_calls != b_calls)
 		return a_calls < b_calls;
-	return a->batch->served_no + a->tenant->served_no <
-	       b->batch->served_no + b->tenant->served_no;
+	if (a_served_no != b_served_no)
+		return a_served_no < b_served_no;
+	return first->arrival_no < second->arrival_no;
 }
 
-/* Returns NULL if the queue is empty or all slots are in use. */
+/* Returns NULL if no call is waiting or all slots are in use. */
 static struct limit_wait *next_served(struct limit *limit)
 {
-	struct limit_wait *wait, *best = TAILQ_FIRST(&limit->waiting);
+	struct limit_wait *best = NULL;
+	struct queue *queue;
 
 	if (limit->n_acquired >= max_acquired(limit))
 		return NULL;
-	TAILQ_FOREACH(wait, &limit->waiting, link)
-		if (goes_before(wait->requester, best->requester))
-			best = wait;
+	LIST_FOREACH(queue, &limit->queues, link)
+		if (!best || goes_before(TAILQ_FIRST(&queue->calls), best))
+			best = TAILQ_FIRST(&queue->calls);
 	return best;
 }
 
@@ -184,16 +247,31 @@ static void serve(void *owner)
 
 static void serve_soon(struct limit *limit)
 {
-	if (!TAILQ_EMPTY(&limit->waiting))
+	if (!LIST_EMPTY(&limit->queues))
 		timer_start(limit->timer, 0, 0);
 }
 
 bool limit_try_acquire(struct limit *limit, int64_t tokens)
 {
-	if (!TAILQ_EMPTY(&limit->waiting) || wait_ms(limit, tokens) != 0)
+	if (!LIST_EMPTY(&limit->queues) || wait_ms(limit, tokens) != 0)
 		return false;
 	take(limit, tokens);
 	return true;
+}
+
+static struct queue *queue_of(struct limit *limit, const struct requester *requester)
+{
+	struct queue *queue;
+
+	LIST_FOREACH(queue, &limit->queues, link)
+		if (queue->requester == requester)
+			return queue;
+	queue = mem_new(struct queue);
+	queue->limit = limit;
+	queue->requester = requester;
+	TAILQ_INIT(&queue->calls);
+	LIST_INSERT_HEAD(&limit->queues, queue, link);
+	return queue;
 }
 
 struct limit_wait *limit_wait(struct limit *limit, const struct requester *requester,
@@ -201,12 +279,12 @@ struct limit_wait *limit_wait(struct limit *limit, const struct requester *reque
 {
 	struct limit_wait *wait = mem_new(struct limit_wait);
 
-	*wait = (struct limit_wait){.limit = limit,
-				    .requester = requester,
+	*wait = (struct limit_wait){.queue = queue_of(limit, requester),
+				    .arrival_no = limit->n_arrived++,
 				    .tokens = tokens,
 				    .slot = slot,
 				    .owner = owner};
-	TAILQ_INSERT_TAIL(&limit->waiting, wait, link);
+	TAILQ_INSERT_TAIL(&wait->queue->calls, wait, link);
 	serve_soon(limit);
 	return wait;
 }
@@ -215,8 +293,14 @@ void limit_cancel(struct limit_wait *wait)
 {
 	if (!wait)
 		return;
-	TAILQ_REMOVE(&wait->limit->waiting, wait, link);
+	struct queue *queue = wait->queue;
+
+	TAILQ_REMOVE(&queue->calls, wait, link);
 	free(wait);
+	if (TAILQ_EMPTY(&queue->calls)) {
+		LIST_REMOVE(queue, link);
+		free(queue);
+	}
 }
 
 void limit_release_unused(struct limit *limit, int64_t unused_tokens)
@@ -234,6 +318,7 @@ void limit_release(struct limit *limit, int64_t tokens, const struct response *r
 		used = response->usage.in + response->usage.out;
 	if (limit->ramp && response_is_answer(response->class) && ++limit->ramp > RAMP_LAST)
 		limit->ramp = 0;
+	hold_update(&limit->hold, response);
 	limit_release_unused(limit, used < tokens ? tokens - used : 0);
 }
 
@@ -261,14 +346,14 @@ struct limit *limit_new(struct reactor *reactor, const struct rates *most)
 	limit->tokens = bucket_of(most->tokens_per_minute);
 	limit->concurrency = most->concurrency;
 	limit->n_workers = 1;
-	TAILQ_INIT(&limit->waiting);
+	LIST_INIT(&limit->queues);
 	return limit;
 }
 
 void limit_free(struct limit *limit)
 {
-	while (!TAILQ_EMPTY(&limit->waiting))
-		limit_cancel(TAILQ_FIRST(&limit->waiting));
+	while (!LIST_EMPTY(&limit->queues))
+		limit_cancel(TAILQ_FIRST(&LIST_FIRST(&limit->queues)->calls));
 	timer_close(limit->timer);
 	free(limit);
 }

@@ -42,6 +42,10 @@ struct str probe_setting(struct arena *a, const struct probe *probe, enum respon
 {
 	const struct model *model = probe->call.model;
 
+	if (class == RESPONSE_too_large)
+		return arena_printf(a,
+				    "models.%.*s.max_output_tokens and the limits of the account",
+				    STR_ARG(model->name));
 	if (http_status == HTTP_UNAUTHORIZED || http_status == HTTP_FORBIDDEN)
 		return arena_printf(a, "providers.%.*s.key", STR_ARG(model->provider));
 	if (http_status == HTTP_PAYMENT_REQUIRED || http_status == HTTP_TOO_MANY_REQUESTS)

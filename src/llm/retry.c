@@ -22,8 +22,9 @@ enum {
 
 bool retry_may_be_request_error(enum response_class class)
 {
-	return class == RESPONSE_rejected || class == RESPONSE_server_error ||
-	       class == RESPONSE_unreadable || class == RESPONSE_broken_off;
+	return class == RESPONSE_rejected || class == RESPONSE_too_large ||
+	       class == RESPONSE_server_error || class == RESPONSE_unreadable ||
+	       class == RESPONSE_broken_off;
 }
 
 bool retry_wants_probe(const struct response *response, int n_failed)

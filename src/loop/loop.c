@@ -530,15 +530,28 @@ static void on_truncated(struct loop *loop, const struct call *call)
 		skip_or_give_up(loop, call, STOP_truncated);
 }
 
-/* The worker gave up, because a limit prevents another attempt or the request keeps failing. */
+/* The worker gave up, because a limit prevents another attempt or the request keeps failing. It
+ * gives up on a rate-limited request only if the model serves smaller ones. */
+static enum stop_reason failure_reason(struct loop *loop, const struct call *call)
+{
+	const enum response_class class = loop->input->response.class;
+	const enum stop_reason cap = check_limits(loop, call, 1, loop->history.active_ms);
+
+	if (class == RESPONSE_too_large)
+		return STOP_request_too_large;
+	if (cap != STOP_NONE)
+		return cap;
+	return class == RESPONSE_rate_limited ? STOP_request_too_large : STOP_request_failed;
+}
+
 static void on_call_failed(struct loop *loop, const struct call *call)
 {
-	const enum stop_reason cap = check_limits(loop, call, 1, loop->history.active_ms);
+	const enum stop_reason reason = failure_reason(loop, call);
 
 	if (call->role == ROLE_TOOL)
 		loop->out->critique =
 			history_add_tool_result(&loop->history, call, &loop->input->response);
-	skip_or_give_up(loop, call, cap != STOP_NONE ? cap : STOP_request_failed);
+	skip_or_give_up(loop, call, reason);
 }
 
 /* Another worker took over the job. Reopens the call, with that worker's current model. */

@@ -54,6 +54,9 @@ static const struct str headers[] = {
 	STR("retry-after: Mon, 30 Nov 2026 00:01:00 GMT\n"),
 	STR("x-request-id: \xE3\x81\nretry-after: 1.5\nrequest-id: b\n"),
 	STR("retry-after: 604800\nretry-after-ms: 1500.5\n"),
+	STR("x-ratelimit-limit-tokens: 900\nx-ratelimit-remaining-tokens: 0\nx-ratelimit-reset-tokens: 1h6m0.5s20ms\n"),
+	STR("date: Mon, 30 Nov 2026 01:00:00 GMT\nanthropic-ratelimit-requests-reset: 2026-11-30T01:00:09Z\n"),
+	STR("x-ratelimit-remaining: 0\nx-ratelimit-reset: 1795996809000\nratelimit: \"a\";r=0;t=9, \"b\";r=1\n"),
 	STR(""),
 };
 static const int64_t received_ms = INT64_C(1795996800000); /* 2026-11-30T00:00:00Z */
@@ -133,8 +136,11 @@ static void a_response_has_a_class_whatever_it_is(struct fuzz *f)
 	FUZZ_TRUE(f, r.usage.in >= -1 && r.usage.out >= -1);
 	price(f, r.usage);
 	int64_t asked_ms = http_retry_after_ms(head, received_ms);
-	FUZZ_TRUE(f, asked_ms < 0 ? r.retry_after_ms == -1 || r.retry_after_ms > 0
-				  : r.retry_after_ms == asked_ms);
+	if (r.class == RESPONSE_too_large)
+		FUZZ_TRUE(f, r.retry_after_ms == -1 && r.reset_ms == -1);
+	else
+		FUZZ_TRUE(f, asked_ms < 0 ? r.retry_after_ms == -1 || r.retry_after_ms > 0
+					  : r.retry_after_ms == asked_ms);
 }
 
 static void retry_after_is_a_sane_wait_or_none(struct fuzz *f)
@@ -147,6 +153,16 @@ static void retry_after_is_a_sane_wait_or_none(struct fuzz *f)
 	FUZZ_TRUE(f, ms == -1 || http_header(head, "retry-after").n +
 						 http_header(head, "retry-after-ms").n >
 					 0);
+}
+
+static void a_reset_is_a_sane_wait_or_none(struct fuzz *f)
+{
+	struct str head = fuzz_mutate(f, headers, sizeof(headers) / sizeof(*headers));
+	const int64_t exhausted_ms = http_reset_ms(head, received_ms, false);
+	const int64_t ms = http_reset_ms(head, received_ms, true);
+
+	FUZZ_TRUE(f, ms == -1 || (ms > 0 && ms <= INT64_C(7) * 24 * 3600 * 1000));
+	FUZZ_TRUE(f, exhausted_ms == -1 || exhausted_ms == ms);
 }
 
 /* ---- streams ---- */
@@ -247,6 +263,7 @@ int main(int argc, char **argv)
 		{"a stream folds alike however it is split",
 		 a_stream_folds_alike_however_it_is_split, 20000},
 		{"retry-after is a sane wait or none", retry_after_is_a_sane_wait_or_none, 40000},
+		{"a reset is a sane wait or none", a_reset_is_a_sane_wait_or_none, 40000},
 		{"a request is JSON whatever the prompt", a_request_is_json_whatever_the_prompt,
 		 20000},
 	};

@@ -27,6 +27,8 @@
  *       FAULT may be "none". "of" limits it to requests with that text. A count of -1, the
  *       default, lasts until the next change. latency_ms also applies to calls in flight,
  *       unless "only_new" is true; -1 restores the default latencies.
+ *       {"limit":N,"window_ms":M} allows N requests in each window, and rejects the others.
+ *       Responses then have OpenAI's rate limit headers, but no Retry-After. 0 ends it.
  *   GET  /ledger      Lists every response that was sent in full, in order.
  *   GET  /stats       Returns the counters.
  *   POST /reset       Clears the ledger, the counters and the control state.
@@ -54,6 +56,7 @@ enum fault {
 	F404,
 	F400,
 	QUOTA,
+	TOO_LARGE,
 	FILTER,
 	CUT,
 	DROP,
@@ -72,7 +75,7 @@ static const struct {
 	const char *name;
 	enum delivery delivery;
 	int status;
-	const char *type, *code;
+	const char *type, *code, *message;
 } faults[N_FAULTS] = {
 	[NO_FAULT] = {.name = "none"},
 	[F429] = {.name = "429", .status = 429, .type = "requests", .code = "rate_limit_exceeded"},
@@ -84,6 +87,8 @@ static const struct {
 	[F404] = {.name = "404", .status = 404, .type = "invalid_request_error", .code = "model_not_found"},
 	[F400] = {.name = "400", .status = 400, .type = "invalid_request_error", .code = "model_decommissioned"},
 	[QUOTA] = {.name = "quota", .status = 429, .type = "insufficient_quota", .code = "insufficient_quota"},
+	[TOO_LARGE] = {.name = "too_large", .status = 429, .type = "tokens", .code = "rate_limit_exceeded",
+		       .message = "Request too large for m on tokens per min (TPM): Limit 30000, Requested 45000."},
 	[FILTER] = {.name = "filter", .status = 400, .type = "invalid_request_error", .code = "content_filter"},
 	[CUT] = {.name = "cut", .delivery = HALF},
 	[DROP] = {.name = "drop", .delivery = CLOSED},
@@ -115,6 +120,35 @@ static struct {
 	long n_requests, n_probes, by_role[N_ROLES], by_fault[N_FAULTS];
 } stats;
 
+/* --- the account's rate limit --- */
+
+static struct {
+	long limit, length_ms, n_used;
+	uint64_t end_ms;
+	char headers[256]; /* for the current request */
+} window;
+
+/* Counts a request. Returns false if the current window has no room for it. */
+static bool window_admits(void)
+{
+	const uint64_t now_ms = uv_now(uv_default_loop());
+
+	if (!window.limit)
+		return true;
+	if (now_ms >= window.end_ms) {
+		window.end_ms = now_ms + (uint64_t)window.length_ms;
+		window.n_used = 0;
+	}
+	const bool has_room = window.n_used < window.limit;
+
+	window.n_used += has_room;
+	snprintf(window.headers, sizeof window.headers,
+		 "X-RateLimit-Remaining-Requests: %ld\r\nX-RateLimit-Reset-Requests: %ldms\r\n"
+		 "X-RateLimit-Remaining-Tokens: 149000\r\nX-RateLimit-Reset-Tokens: 6m0s\r\n",
+		 window.limit - window.n_used, (long)(window.end_ms - now_ms));
+	return has_room;
+}
+
 /* --- error responses --- */
 
 /* Prepares an error response in the API's format. */
@@ -124,9 +158,9 @@ static void prepare_error(struct client *c, int status, const char *type, const 
 	json_object *root = json_object_new_object(), *error = add_object(root, "error");
 	const char *wait = *control.retry_after ? control.retry_after : options.retry_after;
 	bool has_retry_after = wait && (status == 429 || status == 503 || status == 529);
-	char *extra = format("x-request-id: req_sim_e%ld\r\n%s%s%s", stats.n_requests,
-			     has_retry_after ? "Retry-After: " : "", has_retry_after ? wait : "",
-			     has_retry_after ? "\r\n" : "");
+	char *extra = format("x-request-id: req_sim_e%ld\r\n%s%s%s%s", stats.n_requests,
+			     window.headers, has_retry_after ? "Retry-After: " : "",
+			     has_retry_after ? wait : "", has_retry_after ? "\r\n" : "");
 
 	add_text(error, "message", message);
 	add_text(error, "type", type);
@@ -402,8 +436,8 @@ static void prepare_completion(struct client *c, json_object *root, uint64_t req
 {
 	static long n_completions;
 	const char *model = json_object_get_string(json_object_object_get(root, "model"));
-	char *extra =
-		format("x-request-id: req_sim_%ld\r\nopenai-processing-ms: 1\r\n", ++n_completions);
+	char *extra = format("x-request-id: req_sim_%ld\r\nopenai-processing-ms: 1\r\n%s",
+			     ++n_completions, window.headers);
 	json_object *response = completion(n_completions, model, q, a);
 
 	add_text(response, "service_tier", is_flex(root) && options.flex ? "flex" : "default");
@@ -427,7 +461,7 @@ static void complete(struct client *c, const char *path, const char *body)
 	stats.n_requests++;
 	if (!authorized(c) || !read_request(c, root, &q))
 		goto out;
-	fault = choose_fault(request, body);
+	fault = window_admits() ? choose_fault(request, body) : F429;
 	q.echoes = fault == ECHO_FAULT;
 	if (is_probe(&q))
 		a = (struct sim_response){
@@ -446,7 +480,9 @@ static void complete(struct client *c, const char *path, const char *body)
 	if (faults[fault].status)
 		prepare_error(
 			c, faults[fault].status, faults[fault].type, faults[fault].code, NULL,
-			"ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。");
+			faults[fault].message
+				? faults[fault].message
+				: "ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。");
 	else if (a.refusal)
 		prepare_error(c, 400, "invalid_request_error", "invalid_value", "messages",
 			      a.refusal);
@@ -499,6 +535,11 @@ static void handle_control(struct client *c, const char *body)
 		snprintf(control.of, sizeof control.of, "%s",
 			 value ? json_object_get_string(value) : "");
 	}
+	if (json_object_object_get_ex(root, "limit", &value)) {
+		memset(&window, 0, sizeof window);
+		window.limit = json_object_get_int64(value);
+		window.length_ms = json_object_get_int64(json_object_object_get(root, "window_ms"));
+	}
 	if (json_object_object_get_ex(root, "latency_ms", &value)) {
 		control.latency_ms = json_object_get_int64(value);
 		if (!json_object_get_boolean(json_object_object_get(root, "only_new")))
@@ -545,6 +586,7 @@ static void reset(void)
 	     n_in_flight = http_stats.n_in_flight;
 
 	memset(&stats, 0, sizeof stats);
+	memset(&window, 0, sizeof window);
 	memset(&http_stats, 0, sizeof http_stats);
 	http_stats.n_connections = n_connections;
 	http_stats.n_open = n_open;

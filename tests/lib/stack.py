@@ -194,13 +194,17 @@ class Model(Process):
         """Fails the next `count` requests that contain the text `of`. A count of -1 is unlimited.
 
         `fail` is one of 429 500 503 504 529 400 401 404 quota filter cut drop hang empty broken
-        stream html garbage echo none.
+        stream html garbage echo too_large none.
 
         `latency_ms` also applies to calls in flight, unless `only_new` is set, so HELD_MS delays
         all responses until the test releases them. -1 restores the default latencies."""
         fields = {"fail": fail, "count": count if fail else None, "of": of, "retry_after": retry_after,
                   "latency_ms": latency_ms, "only_new": only_new}
         self._request("/control", {name: value for name, value in fields.items() if value is not None})
+
+    def limit(self, n_requests, window_ms):
+        """Allows `n_requests` in each window, and reports that in rate limit headers."""
+        self._request("/control", {"limit": n_requests, "window_ms": window_ms})
 
     def ledger(self):
         """Returns every response sent in full since the server started or was reset, in order."""

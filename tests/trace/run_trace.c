@@ -74,6 +74,7 @@ static struct http_response failure(enum response_class class)
 		[RESPONSE_rate_limited] = 429, [RESPONSE_overloaded] = 503,
 		[RESPONSE_server_error] = 500, [RESPONSE_credentials] = 401,
 		[RESPONSE_rejected] = 400,     [RESPONSE_unreadable] = 200,
+		[RESPONSE_too_large] = 413,
 	};
 	struct http_response http = {.status = status[class], .whole = true};
 

@@ -139,6 +139,77 @@ static void an_invalid_retry_after_is_ignored(void **state)
 	assert_int_equal(http_retry_after_ms(STR_OF("date: x\n"), RECEIVED_MS), -1);
 }
 
+#define EXHAUSTED(reset) "x-ratelimit-remaining: 0\nx-ratelimit-reset: " reset "\n"
+#define LIMIT(kind, limit, remaining, reset)                                                       \
+	"x-ratelimit-limit-" kind ": " limit "\nx-ratelimit-remaining-" kind ": " remaining        \
+	"\nx-ratelimit-reset-" kind ": " reset "\n"
+#define AN_HOUR_AHEAD "date: Sun, 09 Sep 2001 02:46:40 GMT\n"
+
+static void the_reset_is_that_of_the_exhausted_limit(void **state)
+{
+	static const struct {
+		const char *headers;
+		int64_t answered_ms, limited_ms;
+	} cases[] = {
+		{EXHAUSTED("6m0s"), 360000, 360000},
+		{EXHAUSTED("20ms"), 20, 20},
+		{EXHAUSTED("1h2m59.56s"), 3779560, 3779560},
+		{EXHAUSTED("11.5"), 11500, 11500},
+		{EXHAUSTED("1000000030"), 30000, 30000},
+		{EXHAUSTED("1000000000250"), 250, 250},
+		{EXHAUSTED("2001-09-09T01:46:50Z"), 10000, 10000},
+		{EXHAUSTED("Sun, 09 Sep 2001 01:46:50 GMT"), 10000, 10000},
+		{AN_HOUR_AHEAD EXHAUSTED("1000003630"), 30000, 30000},
+		{AN_HOUR_AHEAD "anthropic-ratelimit-input-tokens-remaining: 0\n"
+			       "anthropic-ratelimit-input-tokens-reset: 2001-09-09T02:46:45Z\n"
+			       "anthropic-ratelimit-requests-remaining: 7\n"
+			       "anthropic-ratelimit-requests-reset: 2001-09-09T02:47:30Z\n",
+		 5000, 5000},
+		{LIMIT("requests", "60", "0", "1s") LIMIT("tokens", "9000", "10", "50s"), 1000,
+		 1000},
+		{LIMIT("requests", "60", "0", "1s") LIMIT("tokens", "9000", "0", "50s"), 50000,
+		 50000},
+		{LIMIT("requests", "60", "1", "59s") LIMIT("tokens", "9000", "10", "50s"), -1,
+		 50000},
+		{LIMIT("requests", "60", "1", "59s") LIMIT("tokens", "9000", "8000", "5s"), -1, -1},
+		{LIMIT("tokens", "-1", "-1", "0"), -1, -1},
+		{"x-rate-limit-reset-tokens: 55\nx-ratelimit-remaining-requests: 9\n", -1, 55000},
+		{"ratelimit-remaining: 0\nratelimit-reset: 7\n", 7000, 7000},
+		{"ratelimit: limit=100, remaining=0, reset=5\n", 5000, 5000},
+		{"ratelimit: \"day\";r=9;t=8000, \"minute\"; r=0; t=30\n", 30000, 30000},
+		{"x-password-reset: 5\nx-ratelimit-limit: 5\n", -1, -1},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const struct str headers = str_c(cases[i].headers);
+
+		assert_int_equal(http_reset_ms(headers, RECEIVED_MS, false), cases[i].answered_ms);
+		assert_int_equal(http_reset_ms(headers, RECEIVED_MS, true), cases[i].limited_ms);
+	}
+	assert_int_equal(retry_after("Sun, 09 Sep 2001 02:46:50 GMT\n" AN_HOUR_AHEAD), 10000);
+}
+
+static void an_invalid_reset_is_ignored(void **state)
+{
+	static const char *const nothing[] = {
+		EXHAUSTED(""),
+		EXHAUSTED("0s"),
+		EXHAUSTED("-5s"),
+		EXHAUSTED("soon"),
+		EXHAUSTED("5sm"),
+		EXHAUSTED("1m30"),
+		EXHAUSTED("169h"),
+		EXHAUSTED("99999999999999h"),
+		EXHAUSTED("999999999"),
+		EXHAUSTED("99999999999999999999999"),
+		EXHAUSTED("2001-09-09T01:46:30Z"),
+		EXHAUSTED("9999-01-01T00:00:00Z"),
+	};
+
+	for (size_t i = 0; i < sizeof(nothing) / sizeof(nothing[0]); i++)
+		assert_int_equal(http_reset_ms(str_c(nothing[i]), RECEIVED_MS, true), -1);
+}
+
 /* --- OpenAI requests --- */
 
 static void check_request(const struct model *model, enum want want, const char *expected)
@@ -385,6 +456,19 @@ static void a_truncated_body_is_unreadable_even_if_it_parses(void **state)
 	assert_int_equal(read_http(*state, 200, "", body, false).class, RESPONSE_unreadable);
 }
 
+static void a_429_waits_for_retry_after_or_else_the_reset(void **state)
+{
+	const struct str body = STR("{}");
+	struct response r = read_http(*state, 429, "retry-after: 2\n" EXHAUSTED("50s"), body, true);
+
+	assert_int_equal(r.retry_after_ms, 2000);
+	assert_int_equal(r.reset_ms, 2000);
+	r = read_http(*state, 429, EXHAUSTED("100h"), body, true);
+	assert_int_equal(r.retry_after_ms, 10 * 60 * 1000);
+	r = read_http(*state, 413, EXHAUSTED("50s"), body, true);
+	assert_int_equal(r.reset_ms, -1);
+}
+
 static void the_status_determines_the_error_class(void **state)
 {
 	static const struct {
@@ -398,7 +482,7 @@ static void the_status_determines_the_error_class(void **state)
 		     {409, RESPONSE_server_error}, {402, RESPONSE_credentials},
 		     {401, RESPONSE_credentials},  {403, RESPONSE_rejected},
 		     {400, RESPONSE_rejected},	   {404, RESPONSE_rejected},
-		     {413, RESPONSE_rejected},	   {422, RESPONSE_rejected},
+		     {413, RESPONSE_too_large},	   {422, RESPONSE_rejected},
 		     {204, RESPONSE_rejected},	   {301, RESPONSE_credentials},
 		     {307, RESPONSE_credentials},  {405, RESPONSE_credentials},
 		     {412, RESPONSE_credentials}};
@@ -409,7 +493,7 @@ static void the_status_determines_the_error_class(void **state)
 		struct response r =
 			read_http(*state, cases[i].status, "retry-after: 3\n", good, true);
 		assert_int_equal(r.class, cases[i].class);
-		assert_int_equal(r.retry_after_ms, 3000);
+		assert_int_equal(r.retry_after_ms, r.class == RESPONSE_too_large ? -1 : 3000);
 		assert_null(r.text.p);
 	}
 }
@@ -536,6 +620,8 @@ int main(void)
 		cmocka_unit_test(a_header_is_found_by_its_whole_name),
 		cmocka_unit_test(retry_after_is_read_as_seconds_or_date),
 		cmocka_unit_test(an_invalid_retry_after_is_ignored),
+		cmocka_unit_test(the_reset_is_that_of_the_exhausted_limit),
+		cmocka_unit_test(an_invalid_reset_is_ignored),
 		cmocka_unit_test(the_smallest_request_has_no_sampling_and_no_format),
 		cmocka_unit_test(the_models_capabilities_decide_what_is_sent),
 		WITH_ARENA(a_schema_goes_out_strict_and_named),
@@ -547,6 +633,7 @@ int main(void)
 		WITH_ARENA(a_refusal_keeps_the_models_message),
 		WITH_ARENA(a_200_of_another_shape_is_unreadable),
 		WITH_ARENA(a_truncated_body_is_unreadable_even_if_it_parses),
+		WITH_ARENA(a_429_waits_for_retry_after_or_else_the_reset),
 		WITH_ARENA(the_status_determines_the_error_class),
 		WITH_ARENA(an_error_keeps_the_providers_message),
 		WITH_ARENA(long_words_are_cut_between_characters),

@@ -239,6 +239,81 @@ static void tokens_are_limited_at_their_worst_case_and_corrected(void **state)
 	assert_false(limit_try_acquire(w->limit, 500));
 }
 
+static void report(struct fixture *w, enum response_class class, int64_t reset_ms)
+{
+	limit_release(w->limit, 0, &(struct response){.class = class, .reset_ms = reset_ms});
+}
+
+static void calls_wait_for_a_reset_and_resume_gradually(void **state)
+{
+	struct fixture *w = *state;
+	struct waiter a = {w, 'a'};
+
+	w->limit = limit_of(w, 0, 0);
+	take(w, 1);
+	report(w, RESPONSE_complete, 2000);
+	assert_false(limit_try_acquire(w->limit, 0));
+	for (int i = 0; i < 10; i++)
+		limit_wait(w->limit, &anybody, 0, on_slot, &a);
+	assert_in_range(run(w, 1, 5000), 2000, 2005);
+	assert_int_equal(w->n_served, 1);
+	assert_in_range(run(w, 9, 5000), 500, 600);
+	run(w, 1, 5000);
+	take(w, 10000);
+}
+
+static void a_false_report_cannot_stall_the_model(void **state)
+{
+	struct fixture *w = *state;
+
+	w->limit = limit_of(w, 0, 0);
+	take(w, 1);
+	report(w, RESPONSE_rate_limited, 3600 * 1000);
+	take(w, 1);
+	report(w, RESPONSE_complete, 1000);
+	run(w, 1, 5000);
+	for (int i = 0; i < 3; i++) { /* every answer says that nothing remains */
+		take(w, 1);
+		report(w, RESPONSE_complete, 1000);
+	}
+	take(w, 1);
+	report(w, RESPONSE_rate_limited, 1000);
+	assert_false(limit_try_acquire(w->limit, 0));
+}
+
+static void equal_requesters_are_served_in_order_of_arrival(void **state)
+{
+	struct fixture *w = *state;
+	struct load idle = {0};
+	const struct requester one = {0, &idle, &idle}, other = one;
+	struct waiter waiter[] = {{w, 'a'}, {w, 'b'}, {w, 'c'}, {w, 'd'}, {w, 'e'}};
+
+	w->limit = limit_of(w, 0, 0);
+	for (int i = 0; i < 5; i++)
+		limit_wait(w->limit, i % 3 ? &other : &one, 0, on_slot, &waiter[i]);
+	run(w, 5, 1000);
+	assert_string_equal(w->served, "abcde");
+}
+
+static void count_slot(void *owner)
+{
+	++*(int *)owner;
+}
+
+/* This would take minutes if each slot scanned all waiting calls. */
+static void a_long_queue_is_served_in_linear_time(void **state)
+{
+	enum { N_CALLS = 200000 };
+	struct fixture *w = *state;
+	int n_served = 0;
+
+	w->limit = limit_of(w, 0, 0);
+	for (int i = 0; i < N_CALLS; i++)
+		limit_wait(w->limit, &anybody, 0, count_slot, &n_served);
+	run(w, 1, 2);
+	assert_int_equal(n_served, N_CALLS);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -253,6 +328,10 @@ int main(void)
 		TEST(a_probe_goes_first),
 		TEST(a_slow_start_grows_with_each_answer),
 		TEST(tokens_are_limited_at_their_worst_case_and_corrected),
+		TEST(calls_wait_for_a_reset_and_resume_gradually),
+		TEST(a_false_report_cannot_stall_the_model),
+		TEST(equal_requesters_are_served_in_order_of_arrival),
+		TEST(a_long_queue_is_served_in_linear_time),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -33,4 +33,14 @@ struct str http_header(struct str headers, const char *name);
  */
 int64_t http_retry_after_ms(struct str headers, int64_t received_ms);
 
+/* Whether a header is one of the rate limit headers. @name is lower case. */
+bool http_is_rate_limit_header(struct str name);
+
+/*
+ * Returns the milliseconds until all limits of which nothing remains have reset, according to the
+ * rate limit headers. If the request @was_limited although no count is 0, the limits that may be
+ * the cause take their place. Returns -1 if there is no such limit with a valid reset.
+ */
+int64_t http_reset_ms(struct str headers, int64_t received_ms, bool was_limited);
+
 #endif

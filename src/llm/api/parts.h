@@ -72,8 +72,8 @@ void stream_finish(struct stream *, const struct json *object, const char *key);
 void stream_keep(struct stream *, const struct json *object, const char *const *keys);
 void stream_put_kept(struct stream *, struct json_out *, const char *const *keys);
 
-/* Parses a duration such as "34" or "34.07" into milliseconds, using up to three decimal places.
- * Returns -1 if it is absent, malformed, 0, or longer than a week. */
-int64_t wait_read_ms(struct str, int64_t unit_ms);
+/* Parses a duration with units, such as "34.07s", "20ms" or "6m0s", into milliseconds. Returns -1
+ * if it is absent, malformed, 0, or longer than a week. */
+int64_t duration_read_ms(struct str);
 
 #endif

@@ -9,8 +9,11 @@
 
 #include "base/text.h"
 
+#include <sys/param.h>
+
 enum { WORD_BYTES_MAX = 200, DETAIL_BYTES_MAX = 300 };
 enum { HTTP_FIRST_ERROR = 400, HTTP_FIRST_SERVER_ERROR = 500, HTTP_LAST_ERROR = 599 };
+enum { RESET_WAIT_MAX_MS = 10 * 60 * 1000 }; /* then a retry checks whether the header was right */
 static const int64_t TOKENS_MAX = INT64_C(1) << 40;
 
 /* Returns a valid UTF-8 copy of at most @max bytes, truncated at a code point boundary. */
@@ -113,15 +116,24 @@ static const struct class_mapping error_codes[] = {
 	{"credit_balance_exhausted", RESPONSE_credentials},
 	{"billing_hard_limit_reached", RESPONSE_credentials},
 	{"enforced_spend_limit_reached", RESPONSE_credentials},
+	{"request_too_large", RESPONSE_too_large},
+	{"context_length_exceeded", RESPONSE_too_large},
+	{"string_above_max_length", RESPONSE_too_large},
+	{"exceed_context_size_error", RESPONSE_too_large}, /* llama.cpp */
 	{"content_filter", RESPONSE_blocked},
 	{"invalid_prompt", RESPONSE_blocked},
 	{"content_policy_violation", RESPONSE_blocked},
 	{0},
 };
 
-/* Errors without a code, matched by the start of their message or HTML title. */
+/* Errors without a code of their own, matched by the start of their message or HTML title. */
 static const struct class_mapping error_messages[] = {
 	{"Content violates usage guidelines", RESPONSE_blocked}, /* xAI, with 403 */
+	{"Request too large", RESPONSE_too_large},  /* OpenAI and Groq, as rate_limit_exceeded */
+	{"prompt is too long", RESPONSE_too_large}, /* Anthropic */
+	{"input length and `max_tokens` exceed", RESPONSE_too_large}, /* Anthropic */
+	{"The input token count", RESPONSE_too_large},		      /* Gemini */
+	{"This model's maximum context length", RESPONSE_too_large},  /* vLLM */
 	{0},
 };
 
@@ -210,6 +222,8 @@ static enum response_class class_of_status(int64_t status)
 	switch (status) {
 	case HTTP_TOO_MANY_REQUESTS:
 		return RESPONSE_rate_limited;
+	case 413: /* Content Too Large */
+		return RESPONSE_too_large;
 	case 503: /* Service Unavailable */
 	case 529: /* Anthropic: overloaded */
 		return RESPONSE_overloaded;
@@ -258,9 +272,8 @@ static int64_t retry_delay_ms(const struct json *error)
 	struct str delay;
 
 	for (size_t i = 0; (detail = detail_at(error, i)); i++) {
-		if (json_get_str(detail, "retryDelay", &delay) && delay.n > 0 &&
-		    delay.p[delay.n - 1] == 's')
-			return wait_read_ms(str_sub(delay, 0, delay.n - 1), 1000);
+		if (json_get_str(detail, "retryDelay", &delay))
+			return duration_read_ms(delay);
 	}
 	return -1;
 }
@@ -304,6 +317,23 @@ static void read_error(struct arena *a, const struct json *root, const struct ht
 	response_fail(a, class, message, out);
 	if (out->retry_after_ms < 0)
 		out->retry_after_ms = retry_delay_ms(error);
+}
+
+/* Adds what the rate limit headers say. Retry-After takes precedence, because a reset is the time
+ * until the limit is fully replenished. No delay helps a request that is too large. */
+static void read_reset(struct str headers, int64_t received_ms, struct response *out)
+{
+	const bool is_limited = out->class == RESPONSE_rate_limited;
+
+	if (out->class == RESPONSE_too_large) {
+		out->retry_after_ms = out->reset_ms = -1;
+		return;
+	}
+	out->reset_ms = http_reset_ms(headers, received_ms, is_limited);
+	if (is_limited && out->retry_after_ms < 0)
+		out->retry_after_ms = MIN(out->reset_ms, RESET_WAIT_MAX_MS);
+	else if (is_limited)
+		out->reset_ms = MIN(out->reset_ms, out->retry_after_ms);
 }
 
 static const struct str EVENT_STREAM =
@@ -351,6 +381,7 @@ void response_read(read_usage *usage, read_answer *answer, const struct http_res
 			      out);
 	else
 		answer(a, root, out);
+	read_reset(http->headers, received_ms, out);
 	/* A prompt or a nonempty output always has tokens, so a count of 0 means "not reported". */
 	if (out->usage.in == 0)
 		out->usage.in = -1;

@@ -1,0 +1,47 @@
+"""Workers stay within the provider's rate limits, and give up on requests that never fit."""
+import pytest
+import verify
+from jobs import drain, ends, job, send
+
+PASSED = ("passed", "no_issues")
+
+
+@pytest.fixture(autouse=True)
+def fresh_model(stack):
+    stack.model.reset()
+
+
+def n_rate_limited(stack):
+    return stack.model.stats()["faults"]["429"]
+
+
+def test_calls_wait_for_the_reset_that_an_answer_announces(stack):
+    """Without the headers, all remaining jobs would run into a 429 in each window."""
+    stack.model.limit(12, window_ms=2000)
+    send(stack, *(job(f"window-{number}") for number in range(24)))
+    drain(stack, "--models.drafting.concurrency=1", "--models.critiquing.concurrency=1")
+    assert list(ends(stack, "window-").values()) == [PASSED] * 24
+    assert n_rate_limited(stack) <= 8  # the two models share a window: at most two in each
+    stored = stack.sql("SELECT headers FROM draftmill.step WHERE headers LIKE '%%ratelimit%%'")
+    assert stored and all("remaining-requests: 0\n" in headers for headers, in stored)
+    verify.everything(stack)
+
+
+def test_a_429_waits_for_the_limit_that_is_exhausted(stack):
+    """The requests reset after 3 s. The tokens, of which many remain, reset after 6 minutes."""
+    stack.model.limit(1, window_ms=3000)
+    send(stack, job("reset"))
+    drain(stack)
+    assert ends(stack, "reset") == {"reset": PASSED}
+    assert n_rate_limited(stack) <= 1  # the backoff alone would take at least three attempts
+
+
+def test_a_request_that_is_too_large_ends_its_job_and_no_other(stack):
+    stack.model.control("too_large", of="R-size-huge", retry_after="600")
+    send(stack, job("size-huge"), job("size-small"))
+    drain(stack, env={"TEST_SPEEDUP": "8"})
+    assert ends(stack, "size-") == {"size-huge": ("escalated", "request_too_large"), "size-small": PASSED}
+    assert stack.model.stats()["faults"]["too_large"] == 3
+    assert stack.sql("SELECT class FROM draftmill.step JOIN draftmill.job USING (job_no) "
+                     "WHERE id = 'size-huge' AND class IS NOT NULL") == [("too_large",)]
+    verify.everything(stack)
