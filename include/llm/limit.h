@@ -1,8 +1,8 @@
 /*
  * llm/limit.h - the rate and concurrency limiter for one model. Each call needs a slot.
  *
- * It enforces this worker's concurrency limit and its share (1/n with n live workers) of the
- * model's requests and tokens per minute. Calls from the same requester are served in FIFO order.
+ * It enforces this worker's concurrency limit and its share of the model's requests and tokens per
+ * minute. Calls from the same requester are served in FIFO order.
  */
 #ifndef LLM_LIMIT_H
 #define LLM_LIMIT_H
@@ -34,7 +34,14 @@ struct requester {
 
 struct limit *limit_new(struct reactor *, const struct rates *);
 void limit_free(struct limit *);
-void limit_set_fleet(struct limit *, int n_workers);
+
+/* Appends a line with this worker's recent demand for the model, unless it has none. Call it once
+ * for each heartbeat, which carries the lines to the other workers. */
+void limit_report_demand(struct limit *, const struct model *, struct buf *lines);
+/* Sets this worker's share after that heartbeat. @others has the lines of all other workers, and
+ * @n_workers includes this one. A decrease applies at once. An increase applies with the next
+ * heartbeat, when the others have made room. Until the first call, the share is the whole. */
+void limit_share(struct limit *, const struct model *, struct str others, int n_workers);
 
 /* Acquires a slot if one is free and no call is waiting. @tokens is the call's maximum usage. */
 bool limit_try_acquire(struct limit *, int64_t tokens);

@@ -122,8 +122,9 @@ create table worker (
 create table worker_lease (
 	worker_id          bigint primary key,
 	lease_until        timestamptz not null,
-	daily_cap          bigint,                  -- its spend.daily_cap_usd, in micro-USD
-	unavailable_models text not null default '' -- one per line
+	daily_cap          bigint,                   -- its spend.daily_cap_usd, in micro-USD
+	unavailable_models text not null default '', -- one per line
+	demand             text not null default ''  -- for rate limits, one line per model
 ) with (fillfactor = 10, autovacuum_vacuum_threshold = 50);
 
 -- A worker's share of one cap, in micro-USD. acquire_budget_grant() writes it in the same commit as
@@ -797,7 +798,8 @@ grant insert (profile_sha, name, body) on profile to draftmill_worker;
 grant insert (profile_sha, n_call, input_tokens) on critic_input_baseline to draftmill_worker;
 grant insert (host, pid, version, topics), update (ended_at, end_reason) on worker
 	to draftmill_worker;
-grant insert, update (lease_until, unavailable_models), delete on worker_lease to draftmill_worker;
+grant insert, update (lease_until, unavailable_models, demand), delete on worker_lease
+	to draftmill_worker;
 grant insert, update (worker_id, parked_for, parked_batch, parked_name, parked_variant, parked_rank,
 	parked_until, not_after), delete on queue to draftmill_worker;
 grant insert (incident, target) on crash to draftmill_worker;

@@ -4,11 +4,14 @@
  * A call gets a slot when three things allow it: a counter of concurrent calls, two token buckets
  * for the configured rates, and the hold that follows a response that reports an exhausted limit.
  * Until then it waits in the queue of its requester.
+ *
+ * The buckets fill at this worker's share of the rates, which follows the demand of all workers.
  */
 #include "llm/limit.h"
 
 #include "base/memory.h"
 #include "base/os/clock.h"
+#include "share.h"
 
 #include <sys/param.h>
 #include <sys/queue.h>
@@ -20,6 +23,7 @@ enum {
 	SECOND_MS = 1000,
 	MINUTE_S = 60,
 	MINUTE_MS = MINUTE_S * SECOND_MS,
+	HEADROOM_PERCENT = 150, /* demand exceeds usage, so that a share can grow */
 	/* A later reset is not that of a per-minute limit. Probes find out whether it is true. */
 	HOLD_MAX_MS = 90 * SECOND_MS,
 	/* After a hold, the rate starts at 10 calls per second and grows by 2 with each call. */
@@ -55,13 +59,19 @@ struct bucket {
 	int64_t per_minute;  /* 0 = no limit */
 	int64_t level_micro; /* available now, in millionths; negative means debt */
 	int64_t filled_mono_ms;
+	int64_t n_spent; /* since demand was last measured */
 };
 
 struct limit {
 	struct timer *timer;
 	struct bucket requests, tokens;
 	int64_t concurrency; /* 0 = no limit */
-	int n_workers;
+
+	/* In millionths of the rates. */
+	int64_t demand;	      /* as last reported */
+	int64_t share;	      /* in use */
+	int64_t latest_share; /* as last computed; if it is higher, it is not yet in use */
+	int64_t measured_mono_ms;
 
 	int64_t n_acquired; /* slots in use */
 
@@ -74,26 +84,26 @@ struct limit {
 
 /* --- rates: a full bucket holds one second's worth, but at least 1 --- */
 
-static int64_t rate_micro_per_s(const struct bucket *bucket, int n_workers)
+static int64_t rate_micro_per_s(const struct bucket *bucket, int64_t share)
 {
-	return bucket->per_minute * MICRO / MINUTE_S / n_workers;
+	return bucket->per_minute * share / MINUTE_S;
 }
 
-static int64_t capacity_micro(const struct bucket *bucket, int n_workers)
+static int64_t capacity_micro(const struct bucket *bucket, int64_t share)
 {
-	const int64_t rate = rate_micro_per_s(bucket, n_workers);
+	const int64_t rate = rate_micro_per_s(bucket, share);
 
 	return rate > MICRO ? rate : MICRO;
 }
 
-static void bucket_fill(struct bucket *bucket, int n_workers, int64_t now)
+static void bucket_fill(struct bucket *bucket, int64_t share, int64_t now)
 {
-	const int64_t most = capacity_micro(bucket, n_workers);
+	const int64_t most = capacity_micro(bucket, share);
 	int64_t elapsed_ms = now - bucket->filled_mono_ms;
 
 	if (elapsed_ms > MINUTE_MS)
 		elapsed_ms = MINUTE_MS;
-	bucket->level_micro += rate_micro_per_s(bucket, n_workers) * elapsed_ms / SECOND_MS;
+	bucket->level_micro += rate_micro_per_s(bucket, share) * elapsed_ms / SECOND_MS;
 	if (bucket->level_micro > most)
 		bucket->level_micro = most;
 	bucket->filled_mono_ms = now;
@@ -101,32 +111,46 @@ static void bucket_fill(struct bucket *bucket, int n_workers, int64_t now)
 
 /* Milliseconds until @n can be spent. An amount larger than the bucket's capacity can be spent when
  * the bucket is full, and leaves a debt. */
-static int64_t bucket_wait_ms(struct bucket *bucket, int64_t n, int n_workers, int64_t now)
+static int64_t bucket_wait_ms(struct bucket *bucket, int64_t n, int64_t share, int64_t now)
 {
-	int64_t need = capacity_micro(bucket, n_workers);
+	int64_t need = capacity_micro(bucket, share);
 
 	if (!bucket->per_minute)
 		return 0;
 	if (n < need / MICRO)
 		need = n * MICRO;
-	bucket_fill(bucket, n_workers, now);
+	bucket_fill(bucket, share, now);
 	if (bucket->level_micro >= need)
 		return 0;
-	return 1 +
-	       (need - bucket->level_micro) * SECOND_MS / (rate_micro_per_s(bucket, n_workers) + 1);
+	return 1 + (need - bucket->level_micro) * SECOND_MS / (rate_micro_per_s(bucket, share) + 1);
 }
 
 static void bucket_spend(struct bucket *bucket, int64_t n)
 {
-	if (bucket->per_minute)
-		bucket->level_micro -= n * MICRO;
+	if (!bucket->per_minute)
+		return;
+	bucket->level_micro -= n * MICRO;
+	bucket->n_spent += n;
+}
+
+/* Returns the share that would sustain the usage of the last @elapsed_ms, and also serve
+ * @n_waiting within a second. Starts the next measurement. */
+static int64_t bucket_demand(struct bucket *bucket, int64_t n_waiting, int64_t elapsed_ms)
+{
+	const int64_t used_per_minute = MAX(bucket->n_spent, 0) * MINUTE_MS / MAX(elapsed_ms, 1);
+	const int64_t wanted = used_per_minute * HEADROOM_PERCENT / 100 + n_waiting * MINUTE_S;
+
+	bucket->n_spent = 0;
+	if (!bucket->per_minute)
+		return 0;
+	return MIN(wanted, bucket->per_minute) * SHARE_WHOLE / bucket->per_minute;
 }
 
 static struct bucket bucket_of(int64_t per_minute)
 {
 	struct bucket bucket = {.per_minute = per_minute, .filled_mono_ms = clock_mono_ms()};
 
-	bucket.level_micro = capacity_micro(&bucket, 1);
+	bucket.level_micro = capacity_micro(&bucket, SHARE_WHOLE);
 	return bucket;
 }
 
@@ -177,8 +201,8 @@ static int64_t wait_ms(struct limit *limit, int64_t tokens)
 
 	if (limit->n_acquired >= max_acquired(limit))
 		return -1;
-	requests_ms = bucket_wait_ms(&limit->requests, 1, limit->n_workers, now);
-	tokens_ms = bucket_wait_ms(&limit->tokens, tokens, limit->n_workers, now);
+	requests_ms = bucket_wait_ms(&limit->requests, 1, limit->share, now);
+	tokens_ms = bucket_wait_ms(&limit->tokens, tokens, limit->share, now);
 	return MAX(MAX(requests_ms, tokens_ms), limit->hold.until_mono_us / 1000 - now);
 }
 
@@ -332,10 +356,68 @@ int64_t limit_n_acquired(const struct limit *limit)
 	return limit->n_acquired;
 }
 
-void limit_set_fleet(struct limit *limit, int n_workers)
+/* --- sharing the rates with other workers --- */
+
+/* Falls by at most half each time, because the calls of a few jobs come in bursts. */
+static void measure_demand(struct limit *limit)
 {
-	limit->n_workers = n_workers > 0 ? n_workers : 1;
+	const int64_t elapsed_ms = clock_mono_ms() - limit->measured_mono_ms;
+	int64_t n_calls = 0, n_tokens = 0;
+	const struct limit_wait *wait;
+	const struct queue *queue;
+
+	if (limit->n_acquired < max_acquired(limit)) { /* or a larger share would not help them */
+		LIST_FOREACH(queue, &limit->queues, link) {
+			TAILQ_FOREACH(wait, &queue->calls, link) {
+				n_calls++;
+				n_tokens += wait->tokens;
+			}
+		}
+	}
+	const int64_t for_requests = bucket_demand(&limit->requests, n_calls, elapsed_ms);
+	const int64_t for_tokens = bucket_demand(&limit->tokens, n_tokens, elapsed_ms);
+
+	limit->demand = MAX(MAX(for_requests, for_tokens), limit->demand / 2);
+	limit->measured_mono_ms += elapsed_ms;
 }
+
+void limit_report_demand(struct limit *limit, const struct model *model, struct buf *lines)
+{
+	measure_demand(limit);
+	if (limit->demand)
+		buf_printf(lines, "%lld %.*s %.*s\n", (long long)limit->demand,
+			   STR_ARG(model->provider), STR_ARG(model->id));
+}
+
+/* Returns false if the line is about another model. */
+static bool read_demand(struct str line, const struct model *model, int64_t *demand)
+{
+	struct str number, provider;
+
+	return str_part(&line, " ", &number) && str_part(&line, " ", &provider) &&
+	       str_eq(provider, model->provider) && str_eq(line, model->id) &&
+	       str_to_int(number, 0, SHARE_WHOLE, demand);
+}
+
+void limit_share(struct limit *limit, const struct model *model, struct str others, int n_workers)
+{
+	int64_t *demand = mem_must(calloc((size_t)n_workers, sizeof(*demand)));
+	struct str line;
+
+	demand[0] = limit->demand;
+	for (int i = 1; i < n_workers && str_part(&others, "\n", &line);)
+		i += read_demand(line, model, &demand[i]);
+	const int64_t share = share_of_first(demand, n_workers);
+
+	free(demand);
+	bucket_fill(&limit->requests, limit->share, clock_mono_ms());
+	bucket_fill(&limit->tokens, limit->share, clock_mono_ms());
+	limit->share = MIN(share, limit->latest_share);
+	limit->latest_share = share;
+	serve_soon(limit);
+}
+
+/* --- the limiter --- */
 
 struct limit *limit_new(struct reactor *reactor, const struct rates *most)
 {
@@ -345,7 +427,8 @@ struct limit *limit_new(struct reactor *reactor, const struct rates *most)
 	limit->requests = bucket_of(most->requests_per_minute);
 	limit->tokens = bucket_of(most->tokens_per_minute);
 	limit->concurrency = most->concurrency;
-	limit->n_workers = 1;
+	limit->share = limit->latest_share = SHARE_WHOLE;
+	limit->measured_mono_ms = clock_mono_ms();
 	LIST_INIT(&limit->queues);
 	return limit;
 }

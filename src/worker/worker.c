@@ -379,6 +379,22 @@ static void unavailable_models(void *owner, struct buf *lines)
 		runs_alerts(w->runs, lines);
 }
 
+static void report_demand(void *owner, struct buf *lines)
+{
+	const struct worker *w = owner;
+
+	if (w->runs)
+		runs_report_demand(w->runs, lines);
+}
+
+static void on_others_demand(void *owner, struct str lines)
+{
+	const struct worker *w = owner;
+
+	if (w->runs)
+		runs_share_limits(w->runs, lines, fleet_n_alive(w->fleet));
+}
+
 static const struct fleet_events fleet_events = {
 	.ready = on_ready,
 	.fenced = on_fenced,
@@ -387,6 +403,8 @@ static const struct fleet_events fleet_events = {
 	.is_full = is_full,
 	.blocked_keys = blocked_keys,
 	.unavailable_models = unavailable_models,
+	.demand = report_demand,
+	.others_demand = on_others_demand,
 };
 
 static bool in_memory(void *owner, int64_t job_no, struct str kind)
@@ -594,7 +612,6 @@ static void tick(void *owner)
 
 	if (w->state == STARTING || w->state == LEAVING)
 		return;
-	runs_set_fleet(w->runs, fleet_n_alive(w->fleet));
 	runs_sweep(w->runs);
 	if (!w->n_uncounted)
 		reviews_tick(w->reviews);

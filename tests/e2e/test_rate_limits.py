@@ -1,7 +1,10 @@
 """Workers stay within the provider's rate limits, and give up on requests that never fit."""
+import statistics
+
 import pytest
 import verify
-from jobs import drain, ends, job, send
+from jobs import drain, ends, events, job, send, wait_ended
+from stack import wait_until
 
 PASSED = ("passed", "no_issues")
 
@@ -44,4 +47,30 @@ def test_a_request_that_is_too_large_ends_its_job_and_no_other(stack):
     assert stack.model.stats()["faults"]["too_large"] == 3
     assert stack.sql("SELECT class FROM draftmill.step JOIN draftmill.job USING (job_no) "
                      "WHERE id = 'size-huge' AND class IS NOT NULL") == [("too_large",)]
+    verify.everything(stack)
+
+
+def test_workers_divide_the_limit_by_demand(stack):
+    """Four workers share four drafts per second. An equal share would be one per second."""
+    def drafts_ms():
+        return [line["at_ms"] for line in stack.model.ledger() if line["role"] == "generator"]
+
+    workers = [stack.start_worker("--models.drafting.requests_per_minute=240") for _ in range(4)]
+    wait_until(lambda: all(events(worker, "worker_ready") for worker in workers))
+    first = [job(f"one-{number}") for number in range(36)]
+    send(stack, *first, partition=0)
+    wait_until(lambda: len(drafts_ms()) >= 24)
+    alone = drafts_ms()
+    assert statistics.median(later - sooner for sooner, later in zip(alone, alone[1:])) < 400
+
+    others = [job(f"all-{number}") for number in range(24)]
+    for partition in (1, 2, 3):
+        send(stack, *others[partition - 1::3], partition=partition)
+    wait_ended(stack, *(one["id"] for one in first + others))
+    times = drafts_ms()
+    # A burst has the requests of one second, one per worker, and those that a stall has held up.
+    for i, sooner in enumerate(times):
+        for n, later in enumerate(times[i:], 1):
+            assert n <= 12 + 4 * (later - sooner) / 1000
+    assert [worker.terminate() for worker in workers] == [0] * 4
     verify.everything(stack)

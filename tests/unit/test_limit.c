@@ -167,19 +167,92 @@ static void the_rate_is_kept_after_one_seconds_worth(void **state)
 	assert_in_range(took_ms, 95, 105);
 }
 
-static void a_fleet_shares_the_rate(void **state)
-{
-	struct fixture *w = *state;
-	struct waiter a = {w, 'a'};
-	int64_t took_ms;
+/* --- a fleet with a limit of 100 calls per second --- */
 
-	w->limit = limit_of(w, 1200, 0);
-	take(w, 20);
-	limit_set_fleet(w->limit, 5);
-	limit_wait(w->limit, &anybody, 0, on_slot, &a);
-	took_ms = run(w, 1, 1500);
-	assert_int_equal(w->n_served, 1);
-	assert_in_range(took_ms, 245, 255);
+enum { N_WORKERS = 8, BACKLOG = 1000 };
+
+struct worker {
+	struct limit *limit;
+	struct buf demand;
+	int wanted_per_s, n_waiting, n_served;
+};
+
+static const struct model shared = {.provider = STR("p"), .id = STR("m 1")};
+
+static void on_fleet_slot(void *owner)
+{
+	struct worker *worker = owner;
+
+	worker->n_waiting--;
+	worker->n_served++;
+	limit_release_unused(worker->limit, 0);
+}
+
+static void beat(struct worker *fleet, struct worker *worker)
+{
+	struct buf others = BUF(1000);
+
+	buf_clear(&worker->demand);
+	limit_report_demand(worker->limit, &shared, &worker->demand);
+	buf_puts(&others, "1000000 p m\n1000000 q m 1\n"); /* for other models */
+	for (int i = 0; i < N_WORKERS; i++)
+		if (&fleet[i] != worker)
+			buf_str(&others, buf_view(&fleet[i].demand));
+	limit_share(worker->limit, &shared, buf_view(&others), N_WORKERS);
+	buf_release(&others);
+}
+
+/* In each second, the workers beat in turn and the fleet must stay within the limit. Afterward,
+ * n_served counts the last second. */
+static void run_fleet(struct worker *fleet, int n_seconds)
+{
+	for (int second = 0; second < n_seconds; second++) {
+		int total = 0;
+
+		for (int i = 0; i < N_WORKERS; i++)
+			fleet[i].n_served = 0;
+		for (struct worker *w = fleet; w < fleet + N_WORKERS; w++) {
+			beat(fleet, w);
+			for (; w->n_waiting < w->wanted_per_s; w->n_waiting++)
+				limit_wait(w->limit, &anybody, 0, on_fleet_slot, w);
+			fake_time_run(clock_mono_ms() + 1000 / N_WORKERS);
+		}
+		for (int i = 0; i < N_WORKERS; i++)
+			total += fleet[i].n_served;
+		assert_in_range(total, 0, 100 + N_WORKERS); /* each bucket can save one call */
+	}
+}
+
+static void a_fleet_divides_the_rate_by_demand(void **state)
+{
+	struct worker fleet[N_WORKERS];
+
+	for (int i = 0; i < N_WORKERS; i++)
+		fleet[i] = (struct worker){.limit = limit_of(*state, 6000, 0), .demand = BUF(100)};
+	run_fleet(fleet, 1);
+	fleet[3].wanted_per_s = BACKLOG;
+	run_fleet(fleet, 4);
+	assert_in_range(fleet[3].n_served, 95, 100);
+
+	fleet[1].wanted_per_s = BACKLOG;
+	run_fleet(fleet, 1);
+	assert_true(fleet[1].n_served > 0);
+	run_fleet(fleet, 3);
+	assert_in_range(fleet[1].n_served, 47, 50);
+
+	fleet[6].wanted_per_s = 4;
+	run_fleet(fleet, 8);
+	assert_int_equal(fleet[6].n_served, 4);
+	assert_in_range(fleet[1].n_served + fleet[3].n_served, 88, 96);
+
+	for (int i = 0; i < N_WORKERS; i++)
+		fleet[i].wanted_per_s = BACKLOG;
+	run_fleet(fleet, 4);
+	for (int i = 0; i < N_WORKERS; i++) {
+		assert_in_range(fleet[i].n_served, 12, 13);
+		limit_free(fleet[i].limit);
+		buf_release(&fleet[i].demand);
+	}
 }
 
 static void give_n(struct fixture *w, enum response_class class, int n)
@@ -324,7 +397,7 @@ int main(void)
 		TEST(the_least_served_requester_goes_first),
 		TEST(the_queue_comes_before_a_newcomer),
 		TEST(the_rate_is_kept_after_one_seconds_worth),
-		TEST(a_fleet_shares_the_rate),
+		cmocka_unit_test(a_fleet_divides_the_rate_by_demand),
 		TEST(a_probe_goes_first),
 		TEST(a_slow_start_grows_with_each_answer),
 		TEST(tokens_are_limited_at_their_worst_case_and_corrected),

@@ -79,6 +79,10 @@ struct fleet_events {
 	void (*blocked_keys)(void *owner, struct park_keys *);
 	/* Lists the unavailable models, one per line, for `submit --wait`. May be NULL. */
 	void (*unavailable_models)(void *owner, struct buf *lines);
+	/* Each heartbeat stores the lines of this worker's demand for rate limits, and returns
+	 * those of all other live workers, which are borrowed. Both may be NULL. */
+	void (*demand)(void *owner, struct buf *lines);
+	void (*others_demand)(void *owner, struct str lines);
 };
 
 /* Frees the job and lets the next one load, which bounds the memory used by loaded jobs. */

@@ -106,8 +106,9 @@ int runs_busy(const struct runs *);
 bool runs_has(const struct runs *, int64_t job_no);
 /* Sets the gauges that have a model as their label. */
 void runs_measure_models(const struct runs *);
-/* Divides the models' rate limits among this many workers. */
-void runs_set_fleet(struct runs *, int n_workers);
+/* Call limit_report_demand() and limit_share() for each model. */
+void runs_report_demand(struct runs *, struct buf *lines);
+void runs_share_limits(struct runs *, struct str others, int n_workers);
 
 /* Reloads changed profile files, for jobs that do not pin a version. Call it once a second. */
 void runs_reload_profiles(struct runs *);

@@ -17,7 +17,7 @@
 #include "base/os/log.h"
 
 enum { BEAT_MS_MAX = 1000, DAY_MS = 24 * 3600 * 1000, ORPHANS_MAX = 10000 };
-enum { UNAVAILABLE_MODELS_BYTES_MAX = 1 << 20 };
+enum { LINES_BYTES_MAX = 1 << 20 };
 
 void fleet_queue(struct fleet *f, struct op *op)
 {
@@ -91,7 +91,7 @@ static bool count_beat(struct fleet *f, const struct op *op)
 
 static void beat_finish(struct fleet *f, struct op *op)
 {
-	enum { N_ALIVE, N_EXPIRED, N_ORPHANS, HAS_ORPHAN_EVENTS, TIMELINE, NOW };
+	enum { N_ALIVE, N_EXPIRED, N_ORPHANS, HAS_ORPHAN_EVENTS, TIMELINE, NOW, DEMAND };
 	const struct pg_rows *rows = op->rows[0];
 
 	f->is_heartbeat_pending = false;
@@ -108,6 +108,8 @@ static void beat_finish(struct fleet *f, struct op *op)
 	const bool leases_count = count_beat(f, op);
 	f->lease_until_mono_ms = op->sent_mono_ms + f->lease_timeout_ms;
 	f->n_alive = pg_int(rows, 0, N_ALIVE);
+	if (f->events.others_demand)
+		f->events.others_demand(f->owner, pg_text(rows, 0, DEMAND));
 	f->n_orphans = pg_int(rows, 0, N_ORPHANS);
 	f->orphan_events = pg_bool(rows, 0, HAS_ORPHAN_EVENTS);
 	if (pg_int(rows, 0, N_EXPIRED) > 0) /* A lease of -infinity was ended on purpose. */
@@ -116,14 +118,15 @@ static void beat_finish(struct fleet *f, struct op *op)
 }
 
 /*
- * $1: this worker; $2: lease in ms; $3: count limit; $4-$7: blocked keys; $8: unavailable models.
+ * $1: this worker; $2: lease in ms; $3: count limit; $4-$7: blocked keys; $8: unavailable models;
+ * $9: demand.
  * Declaring a worker dead sets its lease to -infinity. So a heartbeat that waited for that commit
  * finds nothing to extend. It also names the session, which was opened without the worker's id.
  */
 static const char beat_sql[] =
 	"update draftmill.worker_lease"
 	" set lease_until = clock_timestamp() + $2 * interval '1 millisecond',"
-	"     unavailable_models = $8"
+	"     unavailable_models = $8, demand = $9"
 	" where worker_id = $1 and lease_until > '-infinity'"
 	"   and (select w.ended_at from draftmill.worker w where w.worker_id = $1) is null"
 	" returning"
@@ -140,6 +143,8 @@ static const char beat_sql[] =
 	"               where worker_id is null and parked_for is null and kind <> 'run'),"
 	"    draftmill.timeline(),"
 	"    now(),"
+	"    (select string_agg(o.demand, '') from draftmill.worker_lease o"
+	"     where o.worker_id <> $1 and o.lease_until >= clock_timestamp()),"
 	"    set_config('application_name', 'draftmill-control/' || $1, false)";
 
 static const struct op_kind beat = {
@@ -148,16 +153,24 @@ static const struct op_kind beat = {
 	.finish = beat_finish,
 };
 
+/* Adds the lines that @write produces as a parameter. @write may be NULL. */
+static void add_lines(struct fleet *f, struct op *op, void (*write)(void *owner, struct buf *))
+{
+	struct buf lines = BUF(LINES_BYTES_MAX);
+
+	if (write)
+		write(f->owner, &lines);
+	op_text(op, buf_view(&lines));
+	buf_release(&lines);
+}
+
 static void queue_beat(struct fleet *f)
 {
 	struct op *op = op_with_blocked_keys(
 		f, op_new(&beat, f->worker_id, f->lease_timeout_ms, ORPHANS_MAX));
-	struct buf unavailable_models = BUF(UNAVAILABLE_MODELS_BYTES_MAX);
 
-	if (f->events.unavailable_models)
-		f->events.unavailable_models(f->owner, &unavailable_models);
-	op_text(op, buf_view(&unavailable_models));
-	buf_release(&unavailable_models);
+	add_lines(f, op, f->events.unavailable_models);
+	add_lines(f, op, f->events.demand);
 	fleet_queue(f, op);
 }
 

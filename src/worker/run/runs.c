@@ -59,10 +59,22 @@ void runs_stop(struct runs *runs)
 	runs->stopping = true;
 }
 
-void runs_set_fleet(struct runs *runs, int n_workers)
+void runs_report_demand(struct runs *runs, struct buf *lines)
 {
+	const struct service *service = runs->gates.services->model;
+
 	for (int i = 0; i < runs->config.settings->n_model; i++)
-		limit_set_fleet(runs->gates.services->model[i].limit, n_workers);
+		if (service[i].owns_limit)
+			limit_report_demand(service[i].limit, service[i].model, lines);
+}
+
+void runs_share_limits(struct runs *runs, struct str others, int n_workers)
+{
+	const struct service *service = runs->gates.services->model;
+
+	for (int i = 0; i < runs->config.settings->n_model; i++)
+		if (service[i].owns_limit)
+			limit_share(service[i].limit, service[i].model, others, n_workers);
 }
 
 /* ---- questions ---- */
