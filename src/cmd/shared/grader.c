@@ -145,8 +145,9 @@ static int64_t plan_retry(struct slot *slot, const struct response *response)
 			call->max_output_tokens = call->model->max_output_tokens;
 		return ++slot->n_unreadable < UNREADABLE_MAX ? 0 : -1;
 	}
-	if (response->class == RESPONSE_rejected || response->class == RESPONSE_credentials ||
-	    response->retry_after_ms > LONG_WAIT_MS || ++slot->n_failed == FAILURES_MAX)
+	if (response->class == RESPONSE_rejected || response->class == RESPONSE_too_large ||
+	    response->class == RESPONSE_credentials || response->retry_after_ms > LONG_WAIT_MS ||
+	    ++slot->n_failed == FAILURES_MAX)
 		return -1;
 	return speedup_ms(retry_wait_ms(slot->n_failed, response->retry_after_ms, arc4random()));
 }
