@@ -47,12 +47,13 @@ ALLOCATOR    = -ljemalloc
 MAIN_C := src/cmd/main.c
 MODULE_C := $(filter-out $(MAIN_C),$(wildcard src/*/*.c src/*/*/*.c)) $(BUILD)/queries.c
 TEST_C := $(wildcard tests/unit/*.c tests/trace/*.c tests/property/*.c tests/fuzz/*.c)
+UPGRADE_C := tests/upgrade/next_version.c
 TOOL_C := $(wildcard tests/lib/*.c)
 
 T := $(BUILD)/test
 objects = $(patsubst %.c,$(1)/obj/%.o,$(2))
 OBJECTS  := $(call objects,$(BUILD),$(MODULE_C) $(MAIN_C))
-TEST_OBJ := $(call objects,$T,$(MODULE_C) $(MAIN_C) $(TEST_C))
+TEST_OBJ := $(call objects,$T,$(MODULE_C) $(MAIN_C) $(TEST_C) $(UPGRADE_C))
 TOOLS    := $(patsubst tests/lib/%.c,$T/lib/%,$(TOOL_C))
 programs  = $(patsubst tests/%.c,$T/%,$(wildcard $(1)))
 UNIT     := $(call programs,tests/unit/test_*.c)
@@ -159,6 +160,7 @@ corpus fuzz: $(FUZZ)
 guided: # built by scripts/fuzz, with clang
 tools debian: $(TOOLS)
 smoke e2e crash: $(BUILD)/draftmill $T/draftmill $(TOOLS)
+e2e: $T/draftmill-next
 kafka: e2e # plus a second binary, linked with a newer librdkafka
 	scripts/build-librdkafka $(BUILD)/librdkafka
 	+PKG_CONFIG_PATH=$(abspath $(BUILD)/librdkafka/lib/pkgconfig) $(MAKE) BUILD=$(BUILD)/newer
@@ -193,6 +195,13 @@ $T/draftmill: $(call objects,$T,$(MAIN_C)) $T/modules.a
 	$(call say,LD)
 	$(Q)$(CC) $(SANITIZE) -o $@ $^ $(LIBS)
 
+# The next version, for tests/e2e/test_upgrade.py. A test file replaces a function F of the program
+# by defining __wrap_F.
+wraps = $(shell sed -n 's/^[a-z].* __wrap_\([a-z_]*\)[^a-z_;].*/-Wl,--wrap=\1/p' $(1))
+$T/draftmill-next: $(call objects,$T,$(MAIN_C) $(UPGRADE_C)) $T/modules.a
+	$(call say,LD)
+	$(Q)$(CC) $(SANITIZE) $(call wraps,$(UPGRADE_C)) -o $@ $^ $(LIBS)
+
 # A thin archive, from which each test links only the objects that it needs.
 $(BUILD)/modules.a: $(call objects,$(BUILD),$(MODULE_C))
 $T/modules.a: $(call objects,$T,$(MODULE_C))
@@ -202,7 +211,7 @@ $(BUILD)/modules.a $T/modules.a:
 
 $(TRACE): $(call objects,$T,$(wildcard tests/trace/*.c)) $T/modules.a
 	$(call say,LD)
-	$(Q)$(CC) $(SANITIZE) -o $@ $^ $(LIBS)
+	$(Q)$(CC) $(SANITIZE) $(call wraps,tests/trace/run_trace.c) -o $@ $^ $(LIBS)
 
 $(UNIT) $(PROPERTY) $(FUZZ): $T/%: $T/obj/tests/%.o $(FAKES) $T/modules.a
 	$(call say,LD)

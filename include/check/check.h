@@ -5,8 +5,8 @@
  * types/, and `draftmill help checks` prints that documentation.
  *
  * Checks run on the worker's only thread and the text may be hostile, so all checks of a text share
- * a work budget, CHECK_WORK_MAX. The budget counts work rather than time, so that a replay gets the
- * same results. One unit is roughly a nanosecond, and most types cost 4 to 60 units per byte. A
+ * a work budget, CHECK_WORK_MAX. The budget counts work rather than time, so that results are
+ * reproducible. One unit is roughly a nanosecond, and most types cost 4 to 60 units per byte. A
  * check that exceeds the budget always fails, with a detail that explains why.
  *
  * All texts must be valid UTF-8.
@@ -44,7 +44,7 @@ struct check {
 
 /* A check is skipped if it cannot judge the text. That blocks nothing, but it is not a pass. */
 enum check_status { CHECK_PASSED, CHECK_FAILED, CHECK_SKIPPED };
-extern const char *const check_status_names[];
+extern const char *const check_status_names[]; /* NULL at the end */
 
 struct check_result {
 	const struct check *check;
@@ -55,7 +55,7 @@ struct check_result {
 	bool unsure;	      /* the finding is soft, even if the check is hard */
 	int64_t cut_permille; /* how much of a text that is too long has to go; else 0 */
 
-	/* All spans in order, if the type finds them in a single run. See check_spans(). */
+	/* All spans in order, if the type finds them in a single run. See check_find_spans(). */
 	struct span *span;
 	int n_span;
 
@@ -188,16 +188,15 @@ void check_run(struct arena *a, const struct check *, const struct job_spec *, s
 /* Whether a failure of this result prevents the draft from passing. */
 bool check_is_hard(const struct check_result *);
 
-/* Finds the spans of a `local` result within @part of @text, as offsets into @text, and returns
- * their count. This may rerun the check, which adds to *work and stops at CHECK_WORK_MAX. */
-int check_spans(const struct check_result *, const struct job_spec *, struct str text,
-		struct span part, int64_t *work, struct span span[CHECK_SPANS_MAX]);
+/* For a type whose `local` failure has no list of spans. Finds them within @part of @text, as
+ * offsets into @text, and returns their count. It reruns the check on the text after each span,
+ * which adds to *work and stops at CHECK_WORK_MAX. */
+int check_find_spans(const struct check *, const struct job_spec *, struct str text,
+		     struct span part, int64_t *work, struct span span[CHECK_SPANS_MAX]);
 
-/* Estimates how many characters of @part must change for a failed check to pass; at least 1. A
- * failure of the text as a whole, such as the wrong language, outweighs any number of spans. The
- * arguments are those of check_spans(). */
-int64_t check_distance(const struct check_result *, const struct job_spec *, struct str text,
-		       struct span part, int64_t *work);
+/* Estimates how many characters must change for a failed check to pass; at least 1. A failure of
+ * the text as a whole, such as the wrong language, outweighs any number of spans. */
+int64_t check_distance(const struct check_result *);
 
 /* Returns a message for reviewers, allocated in @a: the result's `for_reader` if set, else the
  * type's `failure_message` followed by the quoted spans, else the rule that was violated. */

@@ -24,11 +24,14 @@ struct writer {
 	const struct writer *next;
 };
 
+struct journal; /* loop/record/journal.h */
+
 struct history {
 	struct arena *arena;
 	const struct job *job;
 	const struct profile *profile;
 	struct evidence *evidence; /* cached job_evidence(); if NULL, recomputed for each draft */
+	struct journal *journal;   /* of the latest step; NULL outside the loop */
 
 	struct draft draft[LOOP_DRAFTS];
 	int n_draft;
@@ -68,8 +71,15 @@ void history_note_model(struct history *, const struct call *, const struct resp
 /* Returns the defects that keep a model's text from becoming a draft; see output_find_defect(). */
 struct defects history_find_defects(const struct history *, const struct answer *);
 
-/* Runs all checks of the profile and the job on a draft that has its text and fields, and
- * gathers its figures. */
+/* Returns *n passed results in the history's arena, one for each check that applies to the job. */
+struct check_result *history_new_results(const struct history *, int *n);
+
+/* Whether the step in progress is being replayed from its journal. */
+bool history_is_replaying(const struct history *);
+
+/* Runs all checks of the profile and the job on a draft that has its text and fields, finds all
+ * spans of their failures, and gathers its figures. A replay loads all of these instead. The draft
+ * must live until the step's rows are built. */
 void history_check_draft(const struct history *, struct draft *);
 
 /* Adds a copy of a checked draft, and numbers it. */

@@ -2,7 +2,8 @@
  * loop/loop.h - the critic-refiner loop: a state machine that maps an input to the next action.
  *
  * The loop is pure: it uses no I/O, clock, randomness or state outside the job's arena. Because it
- * is deterministic, the audit trail can be replayed to resume a job after a crash or to verify it.
+ * is deterministic, the audit trail can be replayed to resume a job. A replay repeats only the
+ * loop's decisions: it loads check results, estimates and costs from the stored step.
  *
  * The caller must follow three rules:
  *
@@ -30,7 +31,8 @@ struct loop *loop_new(struct arena *, const struct job *, const struct profile *
  * Runs one step. The pointers in *out remain valid until the next step.
  *
  * Returns ST_DIVERGED if the input is impossible in this state, such as a response to a call that
- * is not open. In a live job that is a bug; in a replay, another version wrote the audit trail.
+ * is not open, or if its stored journal is malformed. In a live job that is a bug; in a replay,
+ * another version wrote the audit trail.
  */
 enum status loop_step(struct loop *, const struct loop_input *, struct loop_output *out) MUST_CHECK;
 

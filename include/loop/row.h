@@ -116,7 +116,8 @@ struct table {
 	H(SHA, seal) H(TEXT, action) \
 	/* Digests of the step's rows in four child tables; NULL if there are none. */ \
 	H(BYTES, attempt_sha) H(BYTES, draft_sha) H(BYTES, critique_sha) H(BYTES, issue_sha) \
-	U(SHA, hash)         /* follows the hash of the step before, or of the job */
+	U(SHA, hash)         /* follows the hash of the step before, or of the job */ \
+	P(TEXT, journal)     /* what a replay loads; NULL in a job's last step */
 
 /* What happened to a call between two steps. A row is an intent, or it closes the intent before it:
  * `reason` is one of these words, or the class of a failure. */

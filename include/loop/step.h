@@ -51,6 +51,9 @@ struct loop_input {
 	const struct model *models;
 	/* `models` in stored form. step_input() sets only this; its caller parses it. */
 	struct str models_json;
+
+	/* In a replay, the row of this step, borrowed until step_compare(); else NULL. */
+	const struct step_row *stored;
 };
 
 /* Bytes of a draft, and the bytes that replace them in the next draft. */
@@ -230,8 +233,9 @@ void step_rows(const struct history *, const struct loop_input *, const struct l
 	       int64_t job_no, int64_t worker_id, bool intent, const struct chain *,
 	       struct step_rows *rows);
 
-/* During replay, verifies that the output has the same action and digests as the stored row. On
- * ST_DIVERGED, *err describes the difference. */
+/* During replay, verifies that the loop decided as it did in the stored step: the same action,
+ * text, candidate, score and severities. Wording is never compared. On ST_DIVERGED, *err describes
+ * the difference. */
 enum status step_compare(const struct history *, const struct loop_output *,
 			 const struct step_row *stored, struct err *err) MUST_CHECK;
 

@@ -339,6 +339,8 @@ create table step (
 	chosen_draft_no smallint,                       -- the candidate that the loop chose
 	-- only_candidate equal checks both_orders one_order tie_rule
 	chosen_by       text,
+	-- JSON: the step's check results and estimates, which a worker loads to resume the job.
+	journal         personal_text compression lz4,
 	primary key (job_no, step_no)
 ) partition by range (job_no);
 -- A call never has two stored responses.

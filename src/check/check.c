@@ -18,7 +18,7 @@ enum { MATCH_WORK = 300 };	 /* per attempt to match a built-in pattern */
 
 enum { WHOLE_TEXT_DISTANCE = 10000 };
 
-const char *const check_status_names[] = {"passed", "failed", "skipped"};
+const char *const check_status_names[] = {"passed", "failed", "skipped", NULL};
 
 /* ---- work budget and shared state ---- */
 
@@ -227,20 +227,12 @@ struct str check_sentence(struct arena *a, const struct check_result *r,
 	return arena_take(a, &out);
 }
 
-int check_spans(const struct check_result *failed, const struct job_spec *spec, struct str text,
-		struct span part, int64_t *work, struct span span[CHECK_SPANS_MAX])
+int check_find_spans(const struct check *check, const struct job_spec *spec, struct str text,
+		     struct span part, int64_t *work, struct span span[CHECK_SPANS_MAX])
 {
+	struct arena *scratch = arena_new();
 	int n = 0;
 
-	for (int i = 0; i < failed->n_span; i++) {
-		span[n] = span_overlap(failed->span[i], part);
-		n += span[n].n > 0;
-	}
-	if (failed->n_span > 0)
-		return n;
-
-	/* The type reports only the first span, so rerun it on the text after each span. */
-	struct arena *scratch = arena_new();
 	text.n = (size_t)span_end(part);
 	for (size_t from = (size_t)part.at; n < CHECK_SPANS_MAX && from < text.n;) {
 		struct checked rest = {
@@ -249,7 +241,7 @@ int check_spans(const struct check_result *failed, const struct job_spec *spec, 
 
 		if (!check_charge(&rest, FOLD_WORK * (int64_t)rest.text.n, &r))
 			break;
-		check_run(scratch, failed->check, spec, &rest, &r);
+		check_run(scratch, check, spec, &rest, &r);
 		*work = rest.work;
 		if (r.status != CHECK_FAILED || r.at < 0 || r.n == 0)
 			break;
@@ -260,19 +252,13 @@ int check_spans(const struct check_result *failed, const struct job_spec *spec, 
 	return n;
 }
 
-int64_t check_distance(const struct check_result *failed, const struct job_spec *spec,
-		       struct str text, struct span part, int64_t *work)
+int64_t check_distance(const struct check_result *failed)
 {
-	struct span span[CHECK_SPANS_MAX];
-
 	if (failed->distance > 0)
 		return failed->distance;
 	if (!failed->local)
 		return WHOLE_TEXT_DISTANCE;
-
-	const int n_span = check_spans(failed, spec, text, part, work, span);
-
-	return PASSAGE_CHARACTERS * (n_span > 0 ? n_span : 1);
+	return PASSAGE_CHARACTERS * (failed->n_span > 0 ? failed->n_span : 1);
 }
 
 void check_put(const struct check_result *r, bool with_detail, struct json_out *o)

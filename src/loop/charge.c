@@ -14,8 +14,6 @@
 static void reserve(const struct history *history, int64_t at_ms, int64_t tokens, int64_t micro_usd,
 		    struct call *call)
 {
-	if (!call->model)
-		call->model = profile_model(history->profile, call->role);
 	const int64_t bytes = prompt_bytes(history, call);
 	if (call->role != ROLE_TOOL)
 		cap_fit(history, tokens - cost_estimate_tokens(call->model, bytes),
@@ -39,6 +37,7 @@ void charge_ahead(const struct history *history, int64_t at_ms, struct call *cal
 	for (int no = 0; is_optional && no < history->n_draft; no++) {
 		struct call critique = {.role = ROLE_CRITIC,
 					.want = WANT_CRITIQUE,
+					.model = profile_model(history->profile, ROLE_CRITIC),
 					.draft_no = no,
 					.nonce = call->nonce};
 

@@ -98,8 +98,7 @@ bool compare_choose(const struct history *history, bool may_compare, struct choi
 	else if (memcmp(draft[0].squeezed_sha, draft[1].squeezed_sha, SHA_BYTES) == 0)
 		*out = (struct choice){0, STR("equal")};
 	else if (draft[0].n_hard_failed > 0 || draft[1].n_hard_failed > 0)
-		*out = (struct choice){repair_distance(history, &draft[1]) <
-					       repair_distance(history, &draft[0]),
+		*out = (struct choice){repair_distance(&draft[1]) < repair_distance(&draft[0]),
 				       STR("checks")};
 	else if (may_compare && n < LOOP_COMPARISONS &&
 		 (n == 0 || history->comparison[n - 1].better != BETTER_invalid))

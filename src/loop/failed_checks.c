@@ -6,19 +6,24 @@
 
 #include "loop/history.h"
 
-static void find_spans(struct arena *a, const struct job *job, const struct draft *draft,
-		       const struct check_result *result, int64_t *work, struct failed_check *out)
+#include <sys/param.h>
+
+static void set_spans(struct arena *a, const struct draft *draft, const struct check_result *result,
+		      struct failed_check *out)
 {
 	const struct field *field = str_row(result->check->field, draft->field, draft->n_field);
-	const struct span part =
-		field ? (struct span){field->at, field->n} : span_of(draft->text, draft->text);
-	struct span *span = arena_array(a, struct span, CHECK_SPANS_MAX);
+	const int64_t part_bytes = field ? field->n : (int64_t)draft->text.n;
 
-	out->span = span;
-	if (result->local)
-		out->n_span = check_spans(result, &job->spec, draft->text, part, work, span);
-	if (out->n_span == 0 && result->at >= 0 && result->n > 0 && result->n < part.n)
-		span[out->n_span++] = (struct span){result->at, result->n};
+	if (result->local && result->n_span > 0) {
+		out->span = result->span;
+		out->n_span = MIN(result->n_span, CHECK_SPANS_MAX);
+	} else if (result->at >= 0 && result->n > 0 && result->n < part_bytes) {
+		struct span *span = arena_alloc(a, sizeof(*span));
+
+		*span = (struct span){result->at, result->n};
+		out->span = span;
+		out->n_span = 1;
+	}
 }
 
 static struct failed_checks run_checks(struct arena *a, const struct profile *profile,
@@ -30,7 +35,6 @@ static struct failed_checks run_checks(struct arena *a, const struct profile *pr
 			      .field = text->field,
 			      .n_field = text->n_field,
 			      .is_edit = is_edit};
-	int64_t work = 0;
 
 	history_check_draft(&history, &draft);
 	struct failed_check *failed = arena_array(a, struct failed_check, draft.n_failed);
@@ -46,7 +50,7 @@ static struct failed_checks run_checks(struct arena *a, const struct profile *pr
 			continue;
 		*failed = (struct failed_check){.check = result->check,
 						.hard = check_is_hard(result)};
-		find_spans(a, job, &draft, result, &work, failed);
+		set_spans(a, &draft, result, failed);
 		for (int language = 0; language < N_LANGUAGES; language++)
 			failed->sentence[language] =
 				check_sentence(a, result, &job->spec, draft.text, failed->span,

@@ -7,6 +7,10 @@
 #include "base/text.h"
 #include "loop/anchor.h"
 #include "loop/job/given.h"
+#include "loop/record/journal.h"
+
+/* The work that soft checks may spend on finding further spans. */
+enum { SOFT_SPANS_WORK_MAX = CHECK_WORK_MAX / 4 };
 
 /* ---- drafts ---- */
 
@@ -46,14 +50,29 @@ void history_note_model(struct history *history, const struct call *call,
 			model_same(&answered, &(struct model){.id = writer->id});
 }
 
-struct defects history_find_defects(const struct history *history, const struct answer *text)
+bool history_is_replaying(const struct history *history)
+{
+	return history->journal && history->journal->is_replay;
+}
+
+static struct str find_defect(const struct history *history, const struct answer *text)
 {
 	const struct draft_defect found =
 		output_find_defect(history->arena, history->profile, history->job, text);
+
+	return found.field.p ? found.sentence[history->job->spec.language] : str_c(NULL);
+}
+
+struct defects history_find_defects(const struct history *history, const struct answer *text)
+{
+	const struct str defect = history_is_replaying(history) ? history->journal->defect
+								: find_defect(history, text);
 	struct defects defects = DEFECT(DEFECT_CHECK);
 
-	defects.detail[DEFECT_CHECK] = found.sentence[history->job->spec.language];
-	return found.field.p ? defects : (struct defects){0};
+	if (history->journal)
+		history->journal->defect = defect;
+	defects.detail[DEFECT_CHECK] = defect;
+	return defect.p ? defects : (struct defects){0};
 }
 
 int draft_parts(const struct draft *draft)
@@ -111,45 +130,87 @@ static void run_check(const struct history *history, const struct check *check,
 	shift_result(history->arena, field, out);
 }
 
-void history_check_draft(const struct history *history, struct draft *draft)
+/* Completes the spans of a local failure whose type reports only the first, part by part. */
+static void find_spans(const struct history *history, const struct draft *draft, int64_t *work,
+		       struct check_result *failed)
+{
+	const struct field *field = str_row(failed->check->field, draft->field, draft->n_field);
+	struct span *span =
+		arena_array(history->arena, struct span, draft_parts(draft) * CHECK_SPANS_MAX);
+
+	for (int i = 0; i < draft_parts(draft); i++)
+		if (!field || field == &draft->field[i])
+			failed->n_span +=
+				check_find_spans(failed->check, &history->job->spec, draft->text,
+						 draft_part(draft, i), work, &span[failed->n_span]);
+	failed->span = span;
+}
+
+struct check_result *history_new_results(const struct history *history, int *n)
 {
 	const struct profile *profile = history->profile;
 	const struct job_spec *spec = &history->job->spec;
 	const int n_check = profile->n_check + spec->n_check;
 	struct check_result *result = arena_array(history->arena, struct check_result, n_check);
-	struct checked whole = {.scratch = arena_new(), .text = draft->text};
-	struct checked fields[FIELDS_MAX];
 
-	whole.evidence = history->evidence ? history->evidence
-					   : job_evidence(whole.scratch, history->job, profile);
-	whole.derived = draft->is_edit ? DERIVED_RECORDED : profile_derived_policy(profile);
-	whole.subject = subject_of(draft->field, draft->n_field);
-	for (int i = 0; i < draft->n_field; i++)
-		fields[i] = (struct checked){.scratch = whole.scratch,
-					     .evidence = whole.evidence,
-					     .derived = whole.derived,
-					     .text = field_text(&draft->field[i], draft->text)};
-	draft->result = result;
-	draft->n_result = 0;
+	*n = 0;
 	for (int i = 0; i < n_check; i++) {
 		const struct check *check = i < profile->n_check
 						    ? &profile->check[i]
 						    : &spec->check[i - profile->n_check];
 
-		if (!check_applies(check, spec))
+		if (check_applies(check, spec))
+			result[(*n)++] = (struct check_result){.check = check, .at = -1};
+	}
+	return result;
+}
+
+static void run_checks(const struct history *history, struct arena *scratch, struct draft *draft)
+{
+	const struct profile *profile = history->profile;
+	struct check_result *result = history_new_results(history, &draft->n_result);
+	struct checked whole = {.scratch = scratch, .text = draft->text};
+	struct checked fields[FIELDS_MAX];
+	int64_t hard_work = 0, soft_work = CHECK_WORK_MAX - SOFT_SPANS_WORK_MAX;
+
+	whole.evidence = history->evidence ? history->evidence
+					   : job_evidence(scratch, history->job, profile);
+	whole.derived = draft->is_edit ? DERIVED_RECORDED : profile_derived_policy(profile);
+	whole.subject = subject_of(draft->field, draft->n_field);
+	for (int i = 0; i < draft->n_field; i++)
+		fields[i] = (struct checked){.scratch = scratch,
+					     .evidence = whole.evidence,
+					     .derived = whole.derived,
+					     .text = field_text(&draft->field[i], draft->text)};
+	for (struct check_result *r = result; r < result + draft->n_result; r++) {
+		run_check(history, r->check, draft, &whole, fields, r);
+		if (r->status != CHECK_FAILED)
 			continue;
+		if (r->local && r->n_span == 0)
+			find_spans(history, draft, check_is_hard(r) ? &hard_work : &soft_work, r);
+		r->distance = check_distance(r);
+	}
+	draft->result = result;
+	draft->figures = figures_gather(history->arena, result, draft->n_result);
+}
 
-		struct check_result *out = &result[draft->n_result++];
+void history_check_draft(const struct history *history, struct draft *draft)
+{
+	struct arena *scratch = arena_new();
 
-		run_check(history, check, draft, &whole, fields, out);
-		if (out->status == CHECK_FAILED) {
+	if (!history_is_replaying(history) ||
+	    !journal_recall_draft(history->journal, scratch, draft))
+		run_checks(history, scratch, draft);
+	if (history->journal)
+		history->journal->checked = draft;
+	for (int i = 0; i < draft->n_result; i++) {
+		if (draft->result[i].status == CHECK_FAILED) {
 			draft->n_failed++;
-			draft->n_hard_failed += check_is_hard(out);
+			draft->n_hard_failed += check_is_hard(&draft->result[i]);
 		}
 	}
-	draft->figures = figures_gather(history->arena, result, draft->n_result);
-	sha256(text_normalize(whole.scratch, draft->text), draft->squeezed_sha);
-	arena_free(whole.scratch);
+	sha256(text_normalize(scratch, draft->text), draft->squeezed_sha);
+	arena_free(scratch);
 }
 
 const struct draft *history_add_draft(struct history *history, const struct draft *checked)

@@ -25,6 +25,7 @@
  *   - The repeat fails too. skip_or_give_up() continues only if the call was optional.
  *   - Refinement makes no progress (stuck.c), or max_repairs or max_refinements is reached.
  *   - The worker dies. Another replays the stored steps, and on_resumed() resends the open call.
+ *     A replay takes check results and estimates from the step's journal (record/journal.h).
  *
  * A job that cannot continue ends in give_up(), which escalates its best draft for review. Only
  * accept() can release an output, so an error is never mistaken for a pass.
@@ -37,6 +38,7 @@
 #include "loop/compare.h"
 #include "loop/job/given.h"
 #include "loop/prompt.h"
+#include "loop/record/journal.h"
 #include "loop/refine/repair.h"
 #include "loop/stakes.h"
 #include "stuck.h"
@@ -53,6 +55,7 @@ struct loop {
 	/* The step in progress. */
 	const struct loop_input *input;
 	struct loop_output *out;
+	struct journal journal;
 };
 
 /* --- ending a job --- */
@@ -120,14 +123,21 @@ static enum stop_reason check_limits(const struct loop *loop, const struct call 
 static enum stop_reason open_call(struct loop *loop, struct call call)
 {
 	const int64_t active_ms = loop->history.active_ms;
+	enum stop_reason reason;
 
-	charge_ahead(&loop->history, loop->input->at_ms, &call);
+	if (!call.model)
+		call.model = profile_model(loop->history.profile, call.role);
+	if (loop->journal.is_replay) { /* the job went on, so it does not matter which limit */
+		reason = journal_recall_call(&loop->journal, &call) ? STOP_NONE : STOP_budget;
+	} else {
+		charge_ahead(&loop->history, loop->input->at_ms, &call);
+		reason = check_limits(loop, &call, 1, active_ms);
+	}
 	loop->last = call;
-
-	const enum stop_reason reason = check_limits(loop, &call, 1, active_ms);
-
-	if (reason != STOP_NONE)
+	if (reason != STOP_NONE) {
+		loop->journal.n_denied++;
 		return reason;
+	}
 	call.timeout_ms = MIN(call.model->timeout_ms, call.end_ms - active_ms);
 	loop->open = call;
 	loop->is_open = true;
@@ -191,7 +201,7 @@ static void repeat_critic_call(struct loop *loop, const struct call *call,
 static const struct draft *add_first_draft(struct loop *loop, struct draft draft)
 {
 	history_check_draft(&loop->history, &draft);
-	loop->out->draft = history_add_draft(&loop->history, &draft);
+	loop->out->draft = loop->journal.checked = history_add_draft(&loop->history, &draft);
 	return loop->out->draft;
 }
 
@@ -281,12 +291,13 @@ static void on_repair(struct loop *loop, const struct call *call)
 }
 
 /* A low-stakes first draft skips the critic if the generator is confident, nothing is flagged,
- * and no figure is derived. */
+ * and no figure is derived. A replayed step did not end the job, so its draft did not pass. */
 static bool passes_gate(const struct history *history, const struct draft *draft)
 {
 	const struct profile *profile = history->profile;
 
-	return profile->gate && draft->from < 0 && stakes_of(history, draft) == STAKES_LOW &&
+	return profile->gate && !history_is_replaying(history) && draft->from < 0 &&
+	       stakes_of(history, draft) == STAKES_LOW &&
 	       draft->confidence_permille >= profile->gate_permille && draft->n_failed == 0 &&
 	       draft->figures.n_derived == 0 &&
 	       history_findings(history, draft->no, ISSUE_SEVERITY_MIN, NULL) == 0;
@@ -377,7 +388,9 @@ static void on_critique(struct loop *loop, const struct call *call)
 		return;
 	}
 
-	const enum stop_reason stuck = stuck_critique(history, critique);
+	/* The similarity of two critiques is an estimate, and a replayed step went on. */
+	const enum stop_reason stuck =
+		loop->journal.is_replay ? STOP_NONE : stuck_critique(history, critique);
 
 	if (stuck != STOP_NONE)
 		give_up(loop, stuck);
@@ -601,8 +614,11 @@ static void on_call_ended(struct loop *loop)
 	charge_response(&loop->history, input, &call);
 	cap_learn(&loop->history, &call, &input->response);
 	history_note_model(&loop->history, &call, &input->response);
+	if (!loop->journal.is_replay)
+		loop->journal.was_prompt_truncated =
+			prompt_was_truncated(&loop->history, &call, &input->response);
 
-	if (prompt_was_truncated(&loop->history, &call, &input->response))
+	if (loop->journal.was_prompt_truncated)
 		skip_or_give_up(loop, &call, STOP_truncated);
 	else if (input->response.class == RESPONSE_truncated)
 		on_truncated(loop, &call);
@@ -648,6 +664,10 @@ enum status loop_step(struct loop *loop, const struct loop_input *input, struct 
 	*out = (struct loop_output){.step_no = loop->n_step, .role = ROLE_NONE};
 	if (!is_possible(loop, input))
 		return ST_DIVERGED;
+	loop->journal = (struct journal){0};
+	if (input->stored && input->stored->journal.p &&
+	    !journal_read(history, input->stored->journal, &loop->journal))
+		return ST_DIVERGED;
 	loop->input = input;
 	loop->out = out;
 	history->active_ms = MAX(history->active_ms, input->active_ms);
@@ -661,6 +681,8 @@ enum status loop_step(struct loop *loop, const struct loop_input *input, struct 
 	else
 		on_call_ended(loop);
 
+	if (input->stored) /* at the prices of that time */
+		history->cost_micro_usd = spent_before + input->stored->cost_micro_usd;
 	out->cost_micro_usd = history->cost_micro_usd - spent_before;
 	out->action = step_action(history->arena, out);
 	loop->n_step++;
@@ -676,6 +698,7 @@ struct loop *loop_new(struct arena *arena, const struct job *job, const struct p
 		.job = job,
 		.profile = profile,
 		.evidence = job_evidence(arena, job, profile),
+		.journal = &loop->journal,
 	};
 	return loop;
 }

@@ -198,8 +198,8 @@ static void check_step(struct fuzz *f, const struct profile *p, const struct loo
 	}
 	if (out->draft &&
 	    (out->draft->origin == ORIGIN_repaired || out->draft->origin == ORIGIN_regenerated))
-		FUZZ_TRUE(f, repair_distance(h, out->draft) <=
-				     repair_distance(h, &h->draft[out->draft->from]));
+		FUZZ_TRUE(f, repair_distance(out->draft) <=
+				     repair_distance(&h->draft[out->draft->from]));
 	if (out->call && out->call->role == ROLE_CRITIC)
 		FUZZ_TRUE(f, h->draft[out->call->draft_no].n_hard_failed == 0);
 	if (out->critique)
@@ -257,11 +257,24 @@ static void response(struct fuzz *f, const struct profile *p, const struct loop 
  */
 enum { CALLS_MAX = 4 * ITERATIONS_MAX + 2 * REPAIRS_MAX + 6 + LOOP_TOOL_RESULTS };
 
+/* A second loop, which loads each step's journal, must arrive at the same row. */
+static void check_replay(struct fuzz *f, struct loop *twin, struct loop_input input,
+			 const struct chain *chain, const struct step_row *stored)
+{
+	struct loop_output out;
+	struct step_rows rows;
+
+	input.stored = stored;
+	FUZZ_TRUE(f, loop_step(twin, &input, &out) == ST_OK);
+	step_rows(loop_history(twin), &input, &out, 1, 1, 0, chain, &rows);
+	FUZZ_TRUE(f, memcmp(rows.step.hash, stored->hash, SHA_BYTES) == 0);
+}
+
 static void any_responses_end(struct fuzz *f)
 {
 	const int i = fuzz_draw(f, PROFILES);
 	const struct profile *p = profiles[i];
-	struct loop *l = loop_new(f->a, jobs[i], p);
+	struct loop *l = loop_new(f->a, jobs[i], p), *twin = loop_new(f->a, jobs[i], p);
 	struct loop_input input = {.type = INPUT_started, .at_ms = 1700000000000, .call_no = -1};
 	struct loop_output out = {.finished = false};
 	struct chain chain = {0};
@@ -271,6 +284,7 @@ static void any_responses_end(struct fuzz *f)
 		FUZZ_TRUE(f, n <= CALLS_MAX);
 		FUZZ_TRUE(f, loop_step(l, &input, &out) == ST_OK);
 		step_rows(loop_history(l), &input, &out, 1, 1, 0, &chain, &rows);
+		check_replay(f, twin, input, &chain, &rows.step);
 		chain = chain_from(rows.step.hash);
 		check_step(f, p, &out, loop_history(l));
 		if (!out.finished)

@@ -55,7 +55,7 @@ PLAIN = {
 }
 PERSONAL = {
     "job": "data_subject tags attributes payload formatted_values",
-    "step": "request_id finish_reason headers better_reasons response",
+    "step": "request_id finish_reason headers better_reasons response journal",
     "attempt": "detail",
     "draft": "body checks figures",
     "critique": "invalid_reason reasons figures",

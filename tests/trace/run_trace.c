@@ -269,6 +269,24 @@ static bool play_through(struct play *p)
 
 /* ---- replay ---- */
 
+/* The linker routes the loop's calls of these functions here, to count what a replay must load. */
+static int n_computed;
+__typeof__(check_run) __real_check_run, __wrap_check_run;
+__typeof__(prompt_bytes) __real_prompt_bytes, __wrap_prompt_bytes;
+
+void __wrap_check_run(struct arena *a, const struct check *check, const struct job_spec *spec,
+		      struct checked *checked, struct check_result *out)
+{
+	n_computed++;
+	__real_check_run(a, check, spec, checked, out);
+}
+
+int64_t __wrap_prompt_bytes(const struct history *history, const struct call *call)
+{
+	n_computed++;
+	return __real_prompt_bytes(history, call);
+}
+
 /* Replays a stored row, as a worker does when it takes the job over. */
 static bool replay_row(struct play *p, const struct step_row *row)
 {
@@ -279,8 +297,11 @@ static bool replay_row(struct play *p, const struct step_row *row)
 
 	if (step_input(p->a, row, c ? c->model : NULL, &f, &err) != ST_OK)
 		return wrong(p, line, "replay: %s", err.text);
+	n_computed = 0;
 	if (!run_step(p, &f, line))
 		return false;
+	if (n_computed > 0 && !p->out.finished)
+		return wrong(p, line, "replay: it ran a check or estimated a prompt");
 	p->active_ms = f.active_ms;
 	return step_compare(loop_history(p->loop), &p->out, row, &err) == ST_OK ||
 	       wrong(p, line, "replay: %s", err.text);
@@ -301,7 +322,7 @@ static bool replays(const struct play *stored)
 	return ok;
 }
 
-/* Whether the replay detects a row with a wrong digest. */
+/* Whether the replay detects a row with another action. */
 static bool detects_tampering(const struct play *stored)
 {
 	struct step_row row = stored->rows[0].step;
@@ -310,11 +331,11 @@ static bool detects_tampering(const struct play *stored)
 	struct err err;
 
 	play_begin(&p, stored);
-	row.draft_sha = STR_OF("another");
+	row.action = STR_OF("call critic 9");
 	bool ok = step_input(p.a, &row, NULL, &f, &err) == ST_OK && run_step(&p, &f, 0) &&
 		  step_compare(loop_history(p.loop), &p.out, &row, &err) == ST_DIVERGED;
 	play_end(&p);
-	return ok || wrong(stored, stored->t->step[0].line, "a changed digest was not detected");
+	return ok || wrong(stored, stored->t->step[0].line, "a changed action was not detected");
 }
 
 /*

@@ -120,11 +120,15 @@ static void a_failure_has_an_instruction_and_a_distance(void **state)
 
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const struct job_spec spec = spec_in(cases[i].language);
-		const struct check_result r = failure(cases[i].check, cases[i].text, &spec);
+		struct check_result r = failure(cases[i].check, cases[i].text, &spec);
 		const struct str text = str_c(cases[i].text);
+		struct span span[CHECK_SPANS_MAX];
 		int64_t work = 0;
-		const int64_t distance =
-			check_distance(&r, &spec, text, span_of(text, text), &work);
+
+		if (r.local && r.n_span == 0)
+			r.n_span = check_find_spans(r.check, &spec, text, span_of(text, text),
+						    &work, span);
+		const int64_t distance = check_distance(&r);
 
 		if (!str_is(r.instruction, cases[i].instruction) || distance != cases[i].distance ||
 		    r.needs_data != cases[i].needs_data)

@@ -1,4 +1,4 @@
-/* tests/unit/test_step.c - a step's rows can store the results of all checks, even the largest. */
+/* tests/unit/test_step.c - a step stores the results of all checks, and a replay loads them. */
 #include "loop/loop.h"
 
 #include "../lib/loop_case.h"
@@ -91,10 +91,62 @@ static void the_results_of_all_checks_are_stored_whole(void **state)
 	arena_free(a);
 }
 
+/* Replays the step that stored the first draft, as if its response had the text @text. */
+static enum status replay_draft(struct arena *a, const struct job *job,
+				const struct profile *profile, const struct step_row *stored,
+				const char *text)
+{
+	struct loop *loop = loop_new(a, job, profile);
+	struct loop_output out;
+	struct loop_input input = {.type = INPUT_started, .call_no = -1};
+	struct err err;
+
+	assert_int_equal(loop_step(loop, &input, &out), ST_OK);
+	input = (struct loop_input){
+		.type = INPUT_responded,
+		.response = {.class = RESPONSE_complete,
+			     .text = arena_printf(a, "{\"text\": \"%s\"}", text)},
+		.stored = stored};
+	if (loop_step(loop, &input, &out) != ST_OK)
+		return ST_DIVERGED;
+	return step_compare(loop_history(loop), &out, stored, &err);
+}
+
+static void stored_results_apply_only_to_their_text(void **state)
+{
+	static const char *const malformed[] = {
+		"{",
+		"{\"tokens\":-1}",
+		"{\"draft\":{\"bytes\":14}}",
+		"{\"draft\":{\"bytes\":14,\"checks\":{\"job0\":{\"status\":\"fine\"}}}}",
+		"{\"draft\":{\"bytes\":14,\"checks\":{},\"figures\":[{\"at\":9,\"n\":6}]}}",
+	};
+	struct arena *a = arena_new();
+	const struct profile *profile = profile_with_all_checks(a);
+	const struct job *job = job_with_all_checks(a, profile);
+	struct step_rows rows;
+
+	write_draft(a, job, profile, &rows);
+	assert_int_equal(replay_draft(a, job, profile, &rows.step, "Dear Ms Tanaka"), ST_OK);
+	assert_int_equal(replay_draft(a, job, profile, &rows.step, "Dear Mr Tanaka"), ST_DIVERGED);
+	for (size_t i = 0; i < sizeof(malformed) / sizeof(*malformed); i++) {
+		struct loop_output out;
+
+		rows.step.journal = str_c(malformed[i]);
+		assert_int_equal(
+			loop_step(loop_new(a, job, profile),
+				  &(struct loop_input){.type = INPUT_started, .stored = &rows.step},
+				  &out),
+			ST_DIVERGED);
+	}
+	arena_free(a);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_results_of_all_checks_are_stored_whole),
+		cmocka_unit_test(stored_results_apply_only_to_their_text),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

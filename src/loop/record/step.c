@@ -1,13 +1,14 @@
 /*
  * loop/record/step.c - converts a step to audit trail rows, and a stored row back to its input.
  *
- * A step's row has digests of the draft, critique and issues that the step produced. A replay
- * rebuilds those rows and compares the digests, which detects any change in the program's behavior.
+ * A step's row has digests of the draft, critique and issues that the step produced, which puts
+ * them into the hash chain. A replay does not compare them, because they cover wording.
  */
 #include "loop/step.h"
 
 #include "base/json.h"
 #include "loop/loop.h"
+#include "loop/record/journal.h"
 #include "loop/stakes.h"
 
 #define X(name) #name,
@@ -168,7 +169,7 @@ static const struct issue_row *make_issue_rows(const struct history *history, in
 	return row;
 }
 
-/* Builds the step's child rows, and the columns of its own row that a replay must reproduce. */
+/* Builds the step's child rows, and their digests in its own row. */
 static struct step_rows make_rows(const struct history *history, int64_t job_no,
 				  const struct loop_output *out)
 {
@@ -190,12 +191,20 @@ static struct step_rows make_rows(const struct history *history, int64_t job_no,
 	rows.step.draft_sha = arena_str(history->arena, fold_view(&drafts));
 	rows.step.critique_sha = arena_str(history->arena, fold_view(&critiques));
 	rows.step.issue_sha = arena_str(history->arena, fold_view(&issues));
-	rows.step.better = str_c(out->comparison ? better_names[out->comparison->better] : NULL);
-	rows.step.chosen_draft_no = out->choice ? out->choice->draft_no : ROW_NULL;
 	return rows;
 }
 
 /* ---- rows ---- */
+
+static struct str better_of(const struct loop_output *out)
+{
+	return str_c(out->comparison ? better_names[out->comparison->better] : NULL);
+}
+
+static int64_t chosen_draft_no(const struct loop_output *out)
+{
+	return out->choice ? out->choice->draft_no : ROW_NULL;
+}
 
 static void fill_input(const struct loop_input *input, struct step_row *row)
 {
@@ -240,10 +249,12 @@ static void fill_response(const struct loop_input *input, const struct loop_outp
 	row->n_spans = out->refinement ? out->refinement->n_spans : ROW_NULL;
 	row->n_edits = out->refinement ? out->refinement->n_edits : ROW_NULL;
 	row->rejected = out->refinement ? out->refinement->rejected : str_c(NULL);
+	row->better = better_of(out);
 	if (out->comparison)
 		row->better_reasons = out->comparison->invalid_reason.p
 					      ? out->comparison->invalid_reason
 					      : out->comparison->reasons;
+	row->chosen_draft_no = chosen_draft_no(out);
 	row->chosen_by = out->choice ? out->choice->reason : str_c(NULL);
 }
 
@@ -334,6 +345,8 @@ void step_rows(const struct history *history, const struct loop_input *input,
 		row->models = arena_str(history->arena, input->models_json);
 	if (input->models && out->call && out->call->role != ROLE_TOOL)
 		row->requested_model = out->call->model->id;
+	if (out->call)
+		row->journal = journal_write(history->arena, history->journal, out);
 	row->attempt_sha = arena_str(history->arena, fold_view(&chain->attempts));
 	row_seal(&step_table, row, history->job->salt, row->seal);
 	row_digest(&step_table, row, chain->hash, row->hash);
@@ -348,19 +361,24 @@ void step_rows(const struct history *history, const struct loop_input *input,
 enum status step_compare(const struct history *history, const struct loop_output *out,
 			 const struct step_row *stored, struct err *err)
 {
-	const struct step_row current = make_rows(history, stored->job_no, out).step;
+	const struct journal *journal = history->journal;
+	const char *what = NULL;
 
 	if (!str_eq(out->action, stored->action))
 		return err_set(err, ST_DIVERGED, "step %d: stored \"%.*s\", replayed \"%.*s\"",
 			       out->step_no, STR_ARG(stored->action), STR_ARG(out->action));
-	if (!str_eq(current.draft_sha, stored->draft_sha) ||
-	    !str_eq(current.critique_sha, stored->critique_sha) ||
-	    !str_eq(current.issue_sha, stored->issue_sha) ||
-	    !str_eq(current.better, stored->better) ||
-	    current.chosen_draft_no != stored->chosen_draft_no)
+	if (journal->has_other_text || (out->draft != NULL) != (stored->draft_sha.p != NULL))
+		what = "draft";
+	else if (journal->is_replay &&
+		 !str_eq(journal_summarize(history->arena, out->critique), journal->critique))
+		what = "score or list of issues";
+	else if (!str_eq(better_of(out), stored->better) ||
+		 chosen_draft_no(out) != stored->chosen_draft_no)
+		what = "choice between the candidates";
+	if (what)
 		return err_set(err, ST_DIVERGED,
-			       "step %d: draft, checks or critique differ from what is stored",
-			       out->step_no);
+			       "step %d: the stored response now yields another %s", out->step_no,
+			       what);
 	return ST_OK;
 }
 
@@ -373,7 +391,8 @@ enum status step_input(struct arena *a, const struct step_row *row, const struct
 				     .call_no = row->call_no == ROW_NULL ? -1 : (int)row->call_no,
 				     .n_maybe_billed = (int)row->n_maybe_billed,
 				     .n_lost = row->lost == ROW_NULL ? 0 : (int)row->lost,
-				     .stop = stop_reason_read(row->stop)};
+				     .stop = stop_reason_read(row->stop),
+				     .stored = row};
 	if (input->type == N_INPUT_TYPES ||
 	    (input->type == INPUT_stopped && input->stop == STOP_NONE))
 		return err_set(err, ST_DIVERGED,

@@ -17,14 +17,13 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-enum { SPANS_WORK_MAX = CHECK_WORK_MAX / 4, REPEATED_WORDS_MAX = 4, DOCUMENT_WORDS_MIN = 100 };
+enum { REPEATED_WORDS_MAX = 4, DOCUMENT_WORDS_MIN = 100 };
 
 /* ---- the spans ---- */
 
 struct flags {
 	struct flagged flag[FLAGS_MAX];
 	int n;
-	int64_t work; /* of the checks that search for further spans */
 };
 
 static void add_flag(struct flags *all, struct flagged flag)
@@ -74,12 +73,29 @@ static void flag_matches(const struct draft *draft, const struct issue *issue, i
 		all->n = n_before;
 }
 
-/* Flags the text that @issue refers to in part @i of the draft. */
-static void flag_issue(const struct job *job, const struct draft *draft, int i,
-		       const struct issue *issue, struct flags *all)
+/* Flags the sentence around the bytes of @found that are in part @i. Returns false if none are. */
+static bool flag_sentence(const struct draft *draft, int i, const struct issue *issue,
+			  struct span found, struct flags *all)
 {
 	const struct span part = draft_part(draft, i);
-	const struct str text = span_text(draft->text, part);
+	const struct span here = span_overlap(found, part);
+
+	if (here.n == 0)
+		return false;
+	struct span sentence = anchor_sentence(span_text(draft->text, part),
+					       (struct span){here.at - part.at, here.n});
+
+	sentence.at += part.at;
+	if (sentence.n > 0)
+		add_flag(all, (struct flagged){sentence, here, issue, i});
+	return true;
+}
+
+/* Flags the text that @issue refers to in part @i of the draft. */
+static void flag_issue(const struct draft *draft, int i, const struct issue *issue,
+		       struct flags *all)
+{
+	const struct span part = draft_part(draft, i);
 	const struct span about = issue->failed ? (struct span){issue->failed->at, issue->failed->n}
 						: (struct span){issue->at, issue->n};
 	const struct span here = span_overlap(about, part);
@@ -89,24 +105,12 @@ static void flag_issue(const struct job *job, const struct draft *draft, int i,
 	} else if (!issue->failed) {
 		flag_quote(draft, i, issue, about, all);
 	} else {
-		struct span found[CHECK_SPANS_MAX];
-		const bool applies_here = !issue->failed->check->field.p ||
-					  str_eq(issue->failed->check->field, draft->field[i].name);
-		int n = 0;
+		bool has_span = false;
 
-		if (applies_here && issue->failed->local)
-			n = check_spans(issue->failed, &job->spec, draft->text, part, &all->work,
-					found);
-		if (n == 0 && here.n > 0)
-			found[n++] = here;
-		for (int k = 0; k < n; k++) {
-			const struct span in_part = {found[k].at - part.at, found[k].n};
-			struct flagged flag = {anchor_sentence(text, in_part), found[k], issue, i};
-
-			flag.span.at += part.at;
-			if (flag.span.n > 0)
-				add_flag(all, flag);
-		}
+		for (int k = 0; issue->failed->local && k < issue->failed->n_span; k++)
+			has_span |= flag_sentence(draft, i, issue, issue->failed->span[k], all);
+		if (!has_span)
+			flag_sentence(draft, i, issue, about, all);
 	}
 }
 
@@ -127,7 +131,7 @@ struct refinement *refinement_plan(const struct history *history, int draft_no,
 {
 	const struct draft *draft = &history->draft[draft_no];
 	struct refinement *refinement = arena_alloc(history->arena, sizeof(*refinement));
-	struct flags all = {.work = CHECK_WORK_MAX - SPANS_WORK_MAX};
+	struct flags all = {.n = 0};
 
 	for (int i = 0; i < n; i++) {
 		const int n_before = all.n;
@@ -137,7 +141,7 @@ struct refinement *refinement_plan(const struct history *history, int draft_no,
 			continue;
 		}
 		for (int part = 0; part < draft_parts(draft); part++)
-			flag_issue(history->job, draft, part, &issue[i], &all);
+			flag_issue(draft, part, &issue[i], &all);
 		/* A check can fail on whitespace alone; in that case flag the whole text. */
 		const bool has_span = all.n > n_before;
 		for (int part = 0; !has_span && part < draft_parts(draft); part++)
@@ -583,7 +587,8 @@ struct defects refinement_apply(const struct history *history, struct refinement
 		return defects;
 	}
 
-	if (is_rewrite && profile_has_role(history->profile, ROLE_CRITIC))
+	if (is_rewrite && profile_has_role(history->profile, ROLE_CRITIC) &&
+	    !history_is_replaying(history))
 		next->lost = figures_lost(history->arena, &history->job->spec,
 					  refinement->draft->text, next->text, &next->n_lost);
 	out->n_edits = refinement->whole ? 0 : count_new(refinement, edit);

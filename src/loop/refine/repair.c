@@ -8,20 +8,13 @@ static bool fails_hard(const struct check_result *result)
 	return result->status == CHECK_FAILED && check_is_hard(result);
 }
 
-int64_t repair_distance(const struct history *history, const struct draft *draft)
+int64_t repair_distance(const struct draft *draft)
 {
-	int64_t distance = 0, work = 0;
+	int64_t distance = 0;
 
-	for (const struct check_result *r = draft->result; r < draft->result + draft->n_result;
-	     r++) {
-		const struct field *field = str_row(r->check->field, draft->field, draft->n_field);
-		const struct span part = field ? (struct span){field->at, field->n}
-					       : span_of(draft->text, draft->text);
-
-		if (fails_hard(r))
-			distance +=
-				check_distance(r, &history->job->spec, draft->text, part, &work);
-	}
+	for (int i = 0; i < draft->n_result; i++)
+		if (fails_hard(&draft->result[i]))
+			distance += draft->result[i].distance;
 	return distance;
 }
 
@@ -75,10 +68,9 @@ bool repair_needs_data(const struct refinement *repair)
 }
 
 /* A check reports only so many spans, so the distance does not show that a full set was fixed. */
-static bool is_closer(const struct history *history, const struct refinement *repair, int n_edits)
+static bool is_closer(const struct refinement *repair, int n_edits)
 {
-	const int64_t gain =
-		repair_distance(history, repair->draft) - repair_distance(history, repair->result);
+	const int64_t gain = repair_distance(repair->draft) - repair_distance(repair->result);
 
 	return gain > 0 || (gain == 0 && n_edits >= CHECK_SPANS_MAX);
 }
@@ -91,7 +83,7 @@ const struct draft *repair_apply(const struct history *history, struct refinemen
 	repair->defects = refinement_apply(history, repair, call, response, out);
 	if (!repair->result)
 		return NULL;
-	if (is_closer(history, repair, out->n_edits)) {
+	if (is_closer(repair, out->n_edits)) {
 		out->rejected = str_c(NULL);
 		return repair->result;
 	}

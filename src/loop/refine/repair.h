@@ -11,7 +11,7 @@
 #include "loop/refinement.h"
 
 /* Estimates how many characters must change before all hard checks pass; 0 if they do. */
-int64_t repair_distance(const struct history *, const struct draft *);
+int64_t repair_distance(const struct draft *);
 
 /* Plans the next repair of a draft that fails a hard check, in the history's arena. Its origin is
  * ORIGIN_regenerated if the generator is to write a fresh draft. */
