@@ -6,8 +6,8 @@
  *	STOPPING    until everything is stored and published, or the drain timeout expires
  *	LEAVING     until it has left the consumer group and the fleet
  *
- * A fenced worker exits immediately with EX_TEMPFAIL, in any state. See worker/watch/notify.h for
- * the notifications to the service manager.
+ * A fenced worker exits immediately with EX_TEMPFAIL, in any state, or restarts itself if a job
+ * stalled it. See worker/watch/notify.h for the notifications to the service manager.
  */
 #ifndef WORKER_WORKER_H
 #define WORKER_WORKER_H

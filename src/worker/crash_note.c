@@ -23,11 +23,16 @@
 enum { TOPIC_BYTES = 256 }; /* a topic name has at most 249 bytes */
 enum { NOTED_NOTHING, NOTED_MESSAGE, NOTED_JOB };
 
-/* The file is read only on the machine that wrote it, so byte order does not matter. */
-struct contents {
+struct entry {
 	int64_t kind; /* NOTED_...; it is cleared first and written last */
 	int64_t partition, offset_or_job;
+	int64_t cpu_ms;
 	char topic[TOPIC_BYTES];
+};
+
+/* The file is read only on the machine that wrote it, so byte order does not matter. */
+struct contents {
+	struct entry current, stall;
 };
 
 struct crash_note {
@@ -104,9 +109,10 @@ void crash_note_close(struct crash_note *note)
 
 void crash_note_set(struct crash_note *note, const struct record *m, int64_t job_no)
 {
-	struct contents *p = note->mapped;
+	struct entry *p = &note->mapped->current;
 
 	__atomic_store_n(&p->kind, NOTED_NOTHING, __ATOMIC_RELEASE);
+	p->cpu_ms = 0;
 	if (m) {
 		const size_t n = m->topic.n < TOPIC_BYTES ? m->topic.n : TOPIC_BYTES - 1;
 
@@ -121,11 +127,40 @@ void crash_note_set(struct crash_note *note, const struct record *m, int64_t job
 	}
 }
 
+/* ---- stalls ---- */
+
+int64_t crash_note_add_time(struct crash_note *note, int64_t cpu_ms)
+{
+	struct entry *current = &note->mapped->current;
+
+	return current->kind == NOTED_NOTHING ? 0 : (current->cpu_ms += cpu_ms);
+}
+
+void crash_note_set_stall(struct crash_note *note)
+{
+	struct contents *p = note->mapped;
+
+	if (!crash_note_has_stall(note) || p->current.cpu_ms > p->stall.cpu_ms)
+		p->stall = p->current;
+}
+
+void crash_note_clear_stall(struct crash_note *note)
+{
+	note->mapped->stall.kind = NOTED_NOTHING;
+}
+
+bool crash_note_has_stall(const struct crash_note *note)
+{
+	return note->mapped->stall.kind != NOTED_NOTHING;
+}
+
 /* ---- the notes of dead workers ---- */
 
-static void report(struct crash_note *note, const struct contents *p, const char *file,
+static void report(struct crash_note *note, const struct contents *contents, const char *file,
 		   crash_note_found_fn *found, void *owner)
 {
+	const bool is_stall = contents->stall.kind != NOTED_NOTHING;
+	const struct entry *p = is_stall ? &contents->stall : &contents->current;
 	struct crash crash = {.partition = (int32_t)p->partition, .offset = p->offset_or_job};
 
 	if (p->kind != NOTED_MESSAGE && p->kind != NOTED_JOB) {
@@ -134,7 +169,7 @@ static void report(struct crash_note *note, const struct contents *p, const char
 	}
 	if (p->kind == NOTED_MESSAGE)
 		crash.topic = (struct str){p->topic, strnlen(p->topic, TOPIC_BYTES)};
-	found(owner, &crash, file);
+	found(owner, &crash, file, is_stall);
 }
 
 static void read_if_dead(struct crash_note *note, const char *file, crash_note_found_fn *found,

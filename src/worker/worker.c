@@ -22,6 +22,8 @@
  *    because other workers may have taken over its jobs.
  *  - The worker crashes. Its crash note names the message or job, and the next worker with the same
  *    state directory counts the crash.
+ *  - A message or job stalls the worker until it loses its lease. That counts as a crash too, and
+ *    the worker restarts itself (lease_guard.h).
  *  - SIGTERM arrives. Calls in flight get worker.drain_timeout_ms to finish, and other workers take
  *    over the remaining jobs.
  */
@@ -34,6 +36,7 @@
 #include "drain.h"
 #include "kafka/cluster.h"
 #include "kafka/topics.h"
+#include "lease_guard.h"
 #include "offsets.h"
 #include "publish.h"
 #include "reviews.h"
@@ -43,7 +46,6 @@
 
 #include <limits.h>
 #include <signal.h>
-#include <stdatomic.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -101,16 +103,6 @@ struct worker {
 
 /* ---- the lease ---- */
 
-static _Atomic int64_t lease_until_mono_ms = INT64_MAX;
-
-/* A process that was suspended until after its lease expired must exit before any other code runs.
- * This is a signal handler, so it cannot log. */
-static void on_continue(int signal_no)
-{
-	if (clock_mono_ms() > atomic_load(&lease_until_mono_ms))
-		_exit(EX_TEMPFAIL);
-}
-
 /* No cleanup is needed, because other workers resume the jobs from the audit trail. */
 static void on_fenced(void *owner, const char *reason)
 {
@@ -118,7 +110,7 @@ static void on_fenced(void *owner, const char *reason)
 
 	log_error("fenced", L_INT("worker_id", w->fleet ? fleet_worker_id(w->fleet) : 0),
 		  L_STR("reason", reason));
-	_exit(EX_TEMPFAIL);
+	lease_guard_exit();
 }
 
 /* A paused virtual machine sends no SIGCONT, so detect the pause by a late event loop wakeup. */
@@ -570,7 +562,7 @@ static void turn(void *owner)
 
 	if (w->state == STARTING || w->state == LEAVING)
 		return;
-	atomic_store(&lease_until_mono_ms, fleet_lease_until_mono_ms(w->fleet));
+	lease_guard_update(fleet_lease_until_mono_ms(w->fleet));
 	if (may_accept_jobs(w))
 		fleet_adopt(w->fleet, capacity_for_orphans(&w->memory_users));
 	poll_records(w);
@@ -594,15 +586,15 @@ static void on_counted(void *owner)
 	c->worker->n_uncounted--;
 }
 
-static void on_crash_found(void *owner, const struct crash *s, const char *incident)
+static void on_crash_found(void *owner, const struct crash *s, const char *incident, bool is_stall)
 {
 	struct worker *w = owner;
 	struct uncounted_crash *c = arena_alloc(w->arena, sizeof(*c));
 
 	*c = (struct uncounted_crash){w, arena_str(w->arena, str_c(incident)).p};
 	w->n_uncounted++;
-	log_warn("crash_found", L_STRN("topic", s->topic), L_INT("partition", s->partition),
-		 L_INT("offset_or_job", s->offset));
+	log_warn(is_stall ? "stall_found" : "crash_found", L_STRN("topic", s->topic),
+		 L_INT("partition", s->partition), L_INT("offset_or_job", s->offset));
 	fleet_add_crash(w->fleet, s, incident, on_counted, c);
 }
 
@@ -772,7 +764,7 @@ int worker_run(const struct settings *s, struct profiles *profiles, bool drain)
 
 	if (status == ST_OK) {
 		signal(SIGPIPE, SIG_IGN);
-		signal(SIGCONT, on_continue);
+		lease_guard_start(w.crash_note, s->lease_timeout_ms);
 		reactor_signal(w.reactor, SIGTERM, on_signal, &w);
 		reactor_signal(w.reactor, SIGINT, on_signal, &w);
 		reactor_signal(w.reactor, SIGHUP, on_hangup, &w);
@@ -780,6 +772,7 @@ int worker_run(const struct settings *s, struct profiles *profiles, bool drain)
 		log_info("worker_starting", L_STR("version", DRAFTMILL_VERSION),
 			 L_STR("cluster", w.cluster));
 		reactor_run(w.reactor);
+		lease_guard_stop();
 		log_progress(&w, "worker_ended");
 		if (w.broker_timed_out) { /* librdkafka's cleanup would wait a minute */
 			crash_note_close(w.crash_note);

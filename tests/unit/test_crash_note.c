@@ -26,7 +26,7 @@ struct fixture {
 	char incident[256]; /* of the last crash found */
 };
 
-static void on_found(void *owner, const struct crash *s, const char *incident)
+static void on_found(void *owner, const struct crash *s, const char *incident, bool is_stall)
 {
 	struct fixture *w = owner;
 	const size_t n = strlen(w->reported);

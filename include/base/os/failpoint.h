@@ -2,7 +2,8 @@
  * base/os/failpoint.h - crash points for fault injection. They exist only in the test build.
  *
  * With DRAFTMILL_FAILPOINT=NAME:TEXT in the environment, the process aborts at the point NAME if
- * the subject contains TEXT.
+ * the subject contains TEXT. With TEST_FAILPOINT_ACTION=stop it sends itself SIGSTOP instead, and
+ * with a number it burns that many milliseconds of CPU time.
  *
  *	name      fires before                subject
  *	parse     parsing a message           the message

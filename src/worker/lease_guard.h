@@ -1,0 +1,28 @@
+/*
+ * worker/lease_guard.h - ends a worker that has lost its lease, and blames a job only if the job
+ * stalled the worker.
+ *
+ * A stall is measured in CPU time, which does not pass while the process is frozen from outside.
+ * The guard uses signal handlers, because it must also work while the event loop is stuck.
+ */
+#ifndef WORKER_LEASE_GUARD_H
+#define WORKER_LEASE_GUARD_H
+
+#include "crash_note.h"
+
+/* Installs the handlers. Call it once, on the event loop's thread. @note is borrowed until
+ * lease_guard_stop(). */
+void lease_guard_start(struct crash_note *note, int64_t lease_timeout_ms);
+void lease_guard_stop(void);
+
+/* Tells the guard when the lease expires. A renewal excuses the stalls before it. */
+void lease_guard_update(int64_t lease_until_mono_ms);
+
+/*
+ * Exits with EX_TEMPFAIL. If a message or job has stalled the worker since its last renewal, the
+ * process executes its command line again instead. The new worker then counts the stall, even in a
+ * container whose state directory would be lost. Safe to call from a signal handler.
+ */
+_Noreturn void lease_guard_exit(void);
+
+#endif
