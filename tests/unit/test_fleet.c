@@ -184,7 +184,7 @@ static void test_without_a_database_the_lease_runs_out_and_comes_back(void **sta
 	assert_int_equal(w->worker[0].n_ready, 1);
 	assert_int_equal(w->worker[0].n_fenced, 0);
 	assert_true(fleet_number(w->worker[0].fleet) > 0);
-	assert_false(happens(w, never, pg_reconnect_ms()));
+	assert_false(happens(w, never, pg_reconnect_ms(database_conninfo_worker())));
 	assert_false(is_dead(fellow)); /* the same outage may have hit it */
 	w->n = fellow;
 	assert_true(happens(w, other_is_dead, SOON_MS));

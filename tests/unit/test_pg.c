@@ -399,6 +399,15 @@ static void test_without_the_commands_password_there_is_no_connection(void **sta
 	pg_password_command(NULL);
 }
 
+static void test_the_reconnect_time_counts_every_host(void **state)
+{
+	assert_int_equal(pg_reconnect_ms("host=a"), 6000);
+	assert_int_equal(pg_reconnect_ms("host=a,b,c"), 16000);
+	assert_int_equal(pg_reconnect_ms("postgresql://a,b:1/db?connect_timeout=20"), 41000);
+	/* A dead connection still takes 5 s to notice. */
+	assert_int_equal(pg_reconnect_ms("hostaddr=::1,::2 connect_timeout=2"), 8000);
+}
+
 static void test_secrets_of_a_conninfo(void **state)
 {
 	struct err err;
@@ -408,6 +417,7 @@ static void test_secrets_of_a_conninfo(void **state)
 	assert_int_equal(pg_conninfo_check("postgresql://u:y@x/db", false, &err), ST_INVALID);
 	assert_int_equal(pg_conninfo_check("host=x sslpassword=y", false, &err), ST_INVALID);
 	assert_non_null(strstr(err.text, "a sslpassword does not belong here"));
+	assert_int_equal(pg_conninfo_check("connect_timeout=5s", true, &err), ST_INVALID);
 	assert_int_equal(pg_conninfo_check("host", true, &err), ST_INVALID);
 }
 
@@ -499,6 +509,7 @@ int main(void)
 		cmocka_unit_test(test_large_batches_flow_both_ways),
 		cmocka_unit_test(test_the_users_session_settings_override_ours),
 		cmocka_unit_test(test_without_the_commands_password_there_is_no_connection),
+		cmocka_unit_test(test_the_reconnect_time_counts_every_host),
 		cmocka_unit_test(test_secrets_of_a_conninfo),
 		cmocka_unit_test(test_a_host_name_is_resolved),
 		cmocka_unit_test(test_binary_arrays_match_their_rows),

@@ -48,9 +48,9 @@ void timer_stop(struct timer *);
 void timer_close(struct timer *); /* accepts NULL */
 
 /* Resolves @host on another thread. The callback runs once, never from within reactor_resolve(),
- * and receives the first address as a string, or the absent string on failure. */
+ * and receives the addresses separated by commas, or the absent string on failure. */
 struct resolving;
-typedef void resolved_fn(void *owner, struct str address);
+typedef void resolved_fn(void *owner, struct str addresses);
 struct resolving *reactor_resolve(struct reactor *, const char *host, resolved_fn *, void *owner);
 /* Cancels the callback, which must not have run yet. Accepts NULL. */
 void resolving_cancel(struct resolving *);

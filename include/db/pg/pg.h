@@ -4,8 +4,8 @@
  *   blocking, for commands:            pg_connect(), pg_query()
  *   on the event loop, for workers:    pg_open(), pg_send(), pg_sync()
  *
- * On the event loop nothing blocks, with one exception: if the conninfo lists several hosts, libpq
- * resolves their names itself.
+ * If the conninfo lists several hosts, both try each for connect_timeout (5 s by default), starting
+ * with the one that worked last. They skip read-only servers unless target_session_attrs is set.
  */
 #ifndef DB_PG_PG_H
 #define DB_PG_PG_H
@@ -96,8 +96,9 @@ struct pg_events {
 struct pg *pg_open(struct reactor *, const char *conninfo, const char *application_name,
 		   const struct pg_events *, void *owner);
 bool pg_is_up(const struct pg *);
-/* The maximum delay between the end of an outage and a connection attempt that can succeed. */
-int64_t pg_reconnect_ms(void);
+/* The maximum delay between the end of an outage and a connection attempt that can succeed. If
+ * there is only one host, the lookup of its name comes on top. */
+int64_t pg_reconnect_ms(const char *conninfo);
 /* pg_send() adds a statement to a transaction, and pg_sync() sends and commits it. With a @name the
  * statement is prepared once for each connection; the name must live as long as the connection.
  * The values are copied. Both functions do nothing while the connection is down. */

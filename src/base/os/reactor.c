@@ -55,9 +55,9 @@ struct signal_watch {
 struct resolving {
 	uv_work_t work;
 	struct reactor *reactor;
-	resolved_fn *fn; /* NULL once canceled; the lookup itself cannot be stopped */
+	resolved_fn *fn; /* NULL once canceled; a running lookup cannot be stopped */
 	void *owner;
-	char address[NI_MAXHOST]; /* "" until known */
+	char addresses[NI_MAXHOST]; /* "" until known */
 	char host[];
 };
 
@@ -270,12 +270,18 @@ static void resolve(uv_work_t *work)
 	struct resolving *g = work->data;
 	struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found = NULL;
 
-	if (getaddrinfo(g->host, NULL, &hints, &found) == 0) {
-		if (getnameinfo(found->ai_addr, found->ai_addrlen, g->address, sizeof(g->address),
-				NULL, 0, NI_NUMERICHOST) != 0)
-			g->address[0] = '\0';
-		freeaddrinfo(found);
+	if (getaddrinfo(g->host, NULL, &hints, &found) != 0)
+		return;
+	for (const struct addrinfo *a = found; a; a = a->ai_next) {
+		const size_t n = strlen(g->addresses);
+		char one[NI_MAXHOST];
+
+		if (getnameinfo(a->ai_addr, a->ai_addrlen, one, sizeof(one), NULL, 0,
+				NI_NUMERICHOST) == 0 &&
+		    n + 1 + strlen(one) < sizeof(g->addresses))
+			strcat(strcat(g->addresses, n ? "," : ""), one);
 	}
+	freeaddrinfo(found);
 }
 
 static void on_resolved(uv_work_t *work, int status)
@@ -284,7 +290,7 @@ static void on_resolved(uv_work_t *work, int status)
 
 	if (g->fn && !g->reactor->ending) {
 		run_guard(g->reactor);
-		g->fn(g->owner, str_c(g->address[0] ? g->address : NULL));
+		g->fn(g->owner, str_c(g->addresses[0] ? g->addresses : NULL));
 	}
 	free(g);
 }
@@ -307,8 +313,10 @@ struct resolving *reactor_resolve(struct reactor *r, const char *host, resolved_
 
 void resolving_cancel(struct resolving *g)
 {
-	if (g)
-		g->fn = NULL;
+	if (!g)
+		return;
+	g->fn = NULL;
+	uv_cancel((uv_req_t *)&g->work); /* It fails if the lookup has begun. */
 }
 
 /* ---- signals ---- */

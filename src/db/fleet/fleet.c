@@ -86,7 +86,7 @@ static bool count_beat(struct fleet *f, const struct op *op)
 		f->first_heartbeat_mono_ms = now_ms;
 	f->last_heartbeat_mono_ms = now_ms;
 	return op->sent_mono_ms - f->first_heartbeat_mono_ms >=
-	       pg_reconnect_ms() + f->lease_timeout_ms;
+	       f->reconnect_ms + f->lease_timeout_ms;
 }
 
 static void beat_finish(struct fleet *f, struct op *op)
@@ -302,6 +302,7 @@ struct fleet *fleet_open(struct reactor *reactor, const struct fleet_config *con
 	f->events = *events;
 	f->owner = owner;
 	f->lease_timeout_ms = config->lease_timeout_ms;
+	f->reconnect_ms = pg_reconnect_ms(config->conninfo);
 	f->n_alive = 1;
 	f->conninfo = mem_must(strdup(config->conninfo));
 	runner_init(&f->control, f, "control", on_control_lost);

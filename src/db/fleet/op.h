@@ -106,7 +106,7 @@ struct fleet {
 	bool ready, fenced, leaving;
 	bool is_heartbeat_pending, reaping, reading_ledger; /* that operation is in flight */
 
-	int64_t lease_timeout_ms;
+	int64_t lease_timeout_ms, reconnect_ms;
 	int64_t lease_until_mono_ms; /* 0 until a heartbeat succeeds */
 	/* The first and last of a run of uninterrupted heartbeats. Last is 0 after an outage. */
 	int64_t first_heartbeat_mono_ms, last_heartbeat_mono_ms;

@@ -1,20 +1,18 @@
 /*
  * db/pg/async.c - a connection on the event loop, with libpq in pipeline mode.
  *
- * It resolves the host, runs the password command, and connects. Once connected, it sends
- * statements without waiting for results, and tracks the outstanding results in a queue.
+ * Once dial.c has connected it, it sends statements without waiting for results, and tracks the
+ * outstanding results in a queue.
  *
  * Any failure closes the connection, empties that queue, notifies the owner and schedules a
  * reconnect. The owner decides what to retry.
  */
-#include <arpa/inet.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/memory.h"
-#include "base/os/child.h"
 #include "conn.h"
+#include "dial.h"
 
 /*
  * These settings override the role's; options in the conninfo override them in turn. They pin the
@@ -29,8 +27,8 @@ static const char session_settings[] =
 	" -c plan_cache_mode=force_generic_plan -c jit=off"
 	" -c enable_seqscan=off -c enable_nestloop=off -c enable_mergejoin=off";
 
-enum { OPTIONS_MAX = 10000, PARAMS_MAX = 64 };
-enum { CONNECT_MS = 5000, DELAY_MIN_MS = 100, DELAY_MAX_MS = 1000 };
+enum { PARAMS_MAX = 64 };
+enum { DELAY_MIN_MS = 100, DELAY_MAX_MS = 1000 };
 
 static void start(struct pg *pg);
 static void on_watch(void *owner, int events);
@@ -39,8 +37,8 @@ static void on_watch(void *owner, int events);
 
 static void disconnect(struct pg *pg)
 {
-	child_cancel(pg->child);
-	pg->child = NULL;
+	dial_cancel(pg->dial);
+	pg->dial = NULL;
 	watch_close(pg->watch);
 	pg->watch = NULL;
 	PQfinish(pg->conn);
@@ -81,8 +79,6 @@ static void on_timer(void *owner)
 	struct pg *pg = owner;
 	if (pg->state == PG_WAITING)
 		start(pg);
-	else if (pg->state == PG_CONNECTING)
-		lose(pg, "PostgreSQL did not answer within 5 s");
 	else if (pg->state == PG_BROKEN)
 		lose(pg, PQerrorMessage(pg->conn));
 }
@@ -103,143 +99,31 @@ static void on_notice(void *owner, const PGresult *notice)
 		       PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY));
 }
 
-static void watch(struct pg *pg, int events)
+static void on_dialed(void *owner, PGconn *conn, const char *why)
 {
-	pg->watch = watch_new(pg->reactor, PQsocket(pg->conn), on_watch, pg);
-	watch_set(pg->watch, events);
-}
-
-static void connect_on(struct pg *pg)
-{
-	/* libpq may open another socket under the same number. */
-	watch_close(pg->watch);
-	pg->watch = NULL;
-	switch (PQconnectPoll(pg->conn)) {
-	case PGRES_POLLING_READING:
-		watch(pg, WATCH_READ);
-		return;
-	case PGRES_POLLING_WRITING:
-		watch(pg, WATCH_WRITE);
-		return;
-	case PGRES_POLLING_OK:
-		break;
-	default:
-		lose(pg, PQerrorMessage(pg->conn));
+	struct pg *pg = owner;
+	pg->dial = NULL;
+	pg->conn = conn;
+	if (!conn || PQsetnonblocking(conn, 1) != 0 || !PQenterPipelineMode(conn)) {
+		lose(pg, conn ? PQerrorMessage(conn) : why);
 		return;
 	}
-	if (PQsetnonblocking(pg->conn, 1) != 0 || !PQenterPipelineMode(pg->conn)) {
-		lose(pg, PQerrorMessage(pg->conn));
-		return;
-	}
-	timer_stop(pg->timer);
+	PQsetNoticeReceiver(conn, on_notice, pg);
 	pg->delay_ms = DELAY_MIN_MS;
 	pg->state = PG_UP;
-	watch(pg, WATCH_READ);
+	pg->watch = watch_new(pg->reactor, PQsocket(conn), on_watch, pg);
+	watch_set(pg->watch, WATCH_READ);
 	pg->events.up(pg->owner);
-}
-
-/* Without a @password, libpq looks for one itself and reads its password file again. */
-static void connect_with(struct pg *pg, const char *password)
-{
-	struct conn_options options;
-	char silence_ms[16];
-	conn_options_init(&options, pg->conninfo, pg->application_name, "read-write");
-	/* Apply the connect timeout to an unresponsive established connection as well. */
-	snprintf(silence_ms, sizeof silence_ms, "%d", CONNECT_MS);
-	conn_options_put(&options, "tcp_user_timeout", silence_ms);
-	conn_options_put(&options, "keepalives_idle", "2");
-	conn_options_put(&options, "keepalives_interval", "1");
-	conn_options_put(&options, "options", pg->options.p);
-	conn_options_put(&options, "hostaddr", pg->hostaddr);
-	conn_options_put(&options, "password", password);
-	pg->conn = PQconnectStartParams(options.key, options.value, 1);
-	if (PQstatus(pg->conn) == CONNECTION_BAD) {
-		lose(pg, PQerrorMessage(pg->conn));
-		return;
-	}
-	PQsetNoticeReceiver(pg->conn, on_notice, pg);
-	pg->state = PG_CONNECTING;
-	timer_start(pg->timer, CONNECT_MS, 0);
-	watch(pg, WATCH_WRITE);
-}
-
-static void on_password(void *owner, enum status status, struct str output, const struct err *why)
-{
-	struct pg *pg = owner;
-	char password[PASSWORD_MAX];
-	struct err err;
-	pg->child = NULL;
-	if (status != ST_OK)
-		lose(pg, why->text);
-	else if (conn_read_password(output, password, &err) != ST_OK)
-		lose(pg, err.text);
-	else
-		connect_with(pg, password);
-	explicit_bzero(password, sizeof password);
-}
-
-static void ask_password(struct pg *pg)
-{
-	if (!conn_password_command()) {
-		connect_with(pg, NULL);
-		return;
-	}
-	const struct child_options how = {.argv = conn_password_command(), .limit_ms = PASSWORD_MS};
-	pg->child = child_start(pg->reactor, &how, on_password, pg);
-}
-
-static void on_resolved(void *owner, struct str address)
-{
-	struct pg *pg = owner;
-	pg->resolving = NULL;
-	if (!address.p) {
-		lose(pg, "the host in database.conninfo has no address");
-		return;
-	}
-	snprintf(pg->hostaddr, sizeof pg->hostaddr, "%.*s", STR_ARG(address));
-	ask_password(pg);
 }
 
 static void start(struct pg *pg)
 {
-	pg->state = PG_ASKING;
-	if (pg->host)
-		pg->resolving = reactor_resolve(pg->reactor, pg->host, on_resolved, pg);
-	else
-		ask_password(pg);
+	const struct dial_config config = {pg->conninfo, pg->application_name, session_settings};
+	pg->state = PG_CONNECTING;
+	pg->dial = dial_start(pg->reactor, &config, on_dialed, pg);
 }
 
 /* ---- the connection ---- */
-
-/* The value from the conninfo, or else from the environment. NULL: neither has one. */
-static const char *given(const PQconninfoOption *o, const char *key, const char *variable)
-{
-	while (o->keyword && strcmp(o->keyword, key) != 0)
-		o++;
-	return o->val ? o->val : getenv(variable);
-}
-
-/* Whether libpq would block on a DNS lookup for this host. A list of hosts is left to libpq. */
-static bool is_to_resolve(const char *host)
-{
-	uint8_t address[16];
-	return host && *host && *host != '/' && *host != '@' && !strchr(host, ',') &&
-	       inet_pton(AF_INET, host, address) != 1 && inet_pton(AF_INET6, host, address) != 1;
-}
-
-static void read_conninfo(struct pg *pg)
-{
-	PQconninfoOption *option = PQconninfoParse(pg->conninfo, NULL);
-	if (!option)
-		BUG("a conninfo that was not checked");
-	const char *host = given(option, "host", "PGHOST");
-	const char *own = given(option, "options", "PGOPTIONS");
-	if (is_to_resolve(host) && !given(option, "hostaddr", "PGHOSTADDR"))
-		pg->host = mem_must(strdup(host));
-	buf_init(&pg->options, OPTIONS_MAX);
-	buf_printf(&pg->options, "%s %s", session_settings, own ? own : "");
-	PQconninfoFree(option);
-}
 
 struct pg *pg_open(struct reactor *reactor, const char *conninfo, const char *application_name,
 		   const struct pg_events *events, void *owner)
@@ -250,7 +134,6 @@ struct pg *pg_open(struct reactor *reactor, const char *conninfo, const char *ap
 	pg->owner = owner;
 	pg->conninfo = mem_must(strdup(conninfo));
 	pg->application_name = mem_must(strdup(application_name));
-	read_conninfo(pg);
 	pg->delay_ms = DELAY_MIN_MS;
 	pg->state = PG_WAITING;
 	pg->timer = timer_new(reactor, on_timer, pg);
@@ -263,20 +146,17 @@ void pg_free(struct pg *pg)
 	if (!pg)
 		return;
 	disconnect(pg);
-	resolving_cancel(pg->resolving);
 	timer_close(pg->timer);
 	free(pg->conninfo);
 	free(pg->application_name);
-	free(pg->host);
-	buf_release(&pg->options);
 	free(pg->expected);
 	free(pg->prepared);
 	free(pg);
 }
 
-int64_t pg_reconnect_ms(void)
+int64_t pg_reconnect_ms(const char *conninfo)
 {
-	return CONNECT_MS + DELAY_MAX_MS + (conn_password_command() ? PASSWORD_MS : 0);
+	return DELAY_MAX_MS + dial_round_ms(conninfo);
 }
 
 bool pg_is_up(const struct pg *pg)
@@ -445,10 +325,6 @@ static void read_results(struct pg *pg)
 static void on_watch(void *owner, int events)
 {
 	struct pg *pg = owner;
-	if (pg->state == PG_CONNECTING) {
-		connect_on(pg);
-		return;
-	}
 	if (pg->state != PG_UP)
 		return;
 	bool alive = PQconsumeInput(pg->conn);

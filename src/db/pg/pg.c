@@ -1,6 +1,5 @@
 /*
- * db/pg/pg.c - the blocking connection, and what it shares with async.c: the options of a
- * connection, the password, parameters and results.
+ * db/pg/pg.c - the blocking connection, and what it shares with async.c: parameters and results.
  */
 #include "db/pg/pg.h"
 
@@ -9,38 +8,13 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "base/os/child.h"
-#include "base/os/log.h"
 #include "conn.h"
+#include "dial.h"
 #include "loop/row.h"
 
 enum { OID_INT8 = 20, OID_TEXT = 25 }; /* as in PostgreSQL's pg_type.dat */
 
 /* ---- options ---- */
-
-void conn_options_init(struct conn_options *p, const char *conninfo, const char *application_name,
-		       const char *session)
-{
-	*p = (struct conn_options){.n = 0};
-	conn_options_put(p, "client_encoding", "UTF8");
-	conn_options_put(p, "connect_timeout", "10");
-	/* Detect a dead connection in about 30 s rather than hours. */
-	conn_options_put(p, "keepalives_idle", "10");
-	conn_options_put(p, "keepalives_interval", "5");
-	conn_options_put(p, "keepalives_count", "4");
-	conn_options_put(p, "tcp_user_timeout", "30000"); /* ms */
-	conn_options_put(p, "target_session_attrs", session);
-	conn_options_put(p, "dbname", conninfo);
-	conn_options_put(p, "application_name", application_name);
-}
-
-void conn_options_put(struct conn_options *p, const char *key, const char *value)
-{
-	if (p->n + 1 == CONN_OPTIONS_MAX) /* The lists end with NULL. */
-		BUG("more than %d connection options", p->n);
-	p->key[p->n] = key;
-	p->value[p->n++] = value;
-}
 
 void conn_copy_line(char *out, size_t max, const char *message)
 {
@@ -71,58 +45,13 @@ enum status pg_conninfo_check(const char *conninfo, bool may_hold_secret, struct
 				 "passfile=.., or set database.password_command",
 				 secret)
 		       : ST_OK;
+	for (const PQconninfoOption *o = option; o->keyword; o++) {
+		if (o->val && strcmp(o->keyword, "connect_timeout") == 0 &&
+		    o->val[strspn(o->val, " +-0123456789")])
+			status = err_set(err, ST_INVALID,
+					 "connect_timeout must be a whole number of seconds");
+	}
 	PQconninfoFree(option);
-	return status;
-}
-
-/* ---- the password ---- */
-
-static const char *const *command; /* A process has only one database. */
-
-void pg_password_command(const char *const *argv)
-{
-	command = argv;
-}
-
-const char *const *conn_password_command(void)
-{
-	return command;
-}
-
-enum status conn_read_password(struct str output, char password[PASSWORD_MAX], struct err *err)
-{
-	size_t n = 0;
-	while (n < output.n && output.p[n] != '\n' && output.p[n] != '\r')
-		n++;
-	if (n == 0 || n >= PASSWORD_MAX || memchr(output.p, '\0', n))
-		return err_set(
-			err, ST_INVALID,
-			"the command %s printed no password: its first line is empty, too long "
-			"or not text",
-			command[0]);
-	memcpy(password, output.p, n);
-	password[n] = '\0';
-	return ST_OK;
-}
-
-/* Adds the password to @options, from the command if there is one. */
-static enum status ask_password(struct conn_options *options, char password[PASSWORD_MAX],
-				struct err *err)
-{
-	struct buf output = BUF(CHILD_OUTPUT_MAX);
-	if (!command)
-		return ST_OK;
-	enum status status = child_run(
-		&(struct child_options){.argv = command, .limit_ms = PASSWORD_MS}, &output, err);
-	if (status == ST_OK)
-		status = conn_read_password(buf_view(&output), password, err);
-	if (status == ST_OK)
-		conn_options_put(options, "password", password);
-	else
-		err_at(err, "database.password_command: ");
-	if (output.n)
-		explicit_bzero(output.p, output.n);
-	buf_release(&output);
 	return status;
 }
 
@@ -191,37 +120,30 @@ void pg_rows_free(struct pg_rows *rows)
 
 /* ---- blocking ---- */
 
-static void log_notice(void *owner, const PGresult *notice)
+static void on_dialed(void *owner, PGconn *conn, const char *why)
 {
-	const char *severity = PQresultErrorField(notice, PG_DIAG_SEVERITY_NONLOCALIZED);
-	if (severity && strcmp(severity, "WARNING") == 0)
-		log_warn("database_warning",
-			 L_STR("message", PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY)));
+	struct pg *pg = owner;
+
+	pg->conn = conn;
+	conn_copy_line(pg->error.text, sizeof pg->error.text, why);
+	reactor_stop(pg->reactor);
 }
 
 enum status pg_connect(const char *conninfo, const char *application_name, struct pg **out,
 		       struct err *err)
 {
-	struct conn_options options;
-	char password[PASSWORD_MAX];
 	*out = NULL;
 	if (pg_conninfo_check(conninfo, true, err) != ST_OK)
 		return ST_INVALID;
-	conn_options_init(&options, conninfo, application_name, NULL);
-	enum status status = ask_password(&options, password, err);
-	PGconn *conn = status == ST_OK ? PQconnectdbParams(options.key, options.value, 1) : NULL;
-	explicit_bzero(password, sizeof password);
-	if (status != ST_OK)
-		return ST_DOWN;
-	if (PQstatus(conn) != CONNECTION_OK) {
-		char why[PG_MESSAGE_BYTES];
-		conn_copy_line(why, sizeof why, PQerrorMessage(conn));
-		PQfinish(conn);
-		return err_set(err, ST_DOWN, "no connection to PostgreSQL: %s", why);
-	}
-	PQsetNoticeReceiver(conn, log_notice, NULL);
+	struct pg pg = {.reactor = reactor_new()};
+	dial_start(pg.reactor, &(struct dial_config){conninfo, application_name, NULL}, on_dialed,
+		   &pg);
+	reactor_run(pg.reactor);
+	reactor_free(pg.reactor);
+	if (!pg.conn)
+		return err_set(err, ST_DOWN, "%s", pg.error.text);
 	*out = mem_new(struct pg);
-	(*out)->conn = conn;
+	(*out)->conn = pg.conn;
 	return ST_OK;
 }
 

@@ -1,0 +1,30 @@
+/*
+ * db/pg/dial.h - one attempt to connect, on the event loop, to any of a conninfo's hosts.
+ */
+#ifndef DB_PG_DIAL_H
+#define DB_PG_DIAL_H
+
+#include <libpq-fe.h>
+
+#include "base/os/reactor.h"
+
+struct dial;
+
+/* The strings are borrowed until the callback. */
+struct dial_config {
+	const char *conninfo, *application_name;
+	/* The server options of a worker's session, which needs a writable server and must notice a
+	 * dead one quickly. NULL for other sessions. */
+	const char *worker_options;
+};
+
+/* Runs once, never from within dial_start(), and the dial is freed. The owner closes @conn. If it
+ * is NULL, @why has the error of each host. */
+typedef void dial_fn(void *owner, PGconn *conn, const char *why);
+
+struct dial *dial_start(struct reactor *, const struct dial_config *, dial_fn *, void *owner);
+void dial_cancel(struct dial *); /* no callback follows; NULL is fine */
+/* The longest time from the loss of a worker's server until the last host's turn. */
+int64_t dial_round_ms(const char *conninfo);
+
+#endif

@@ -1,0 +1,116 @@
+"""With host=A,B, every kind of connection reaches B, whatever is wrong with A."""
+import contextlib
+import socket
+
+import pytest
+from jobs import QUICK_GROUP, QUICK_MODEL, events, job, send, wait_ended
+from stack import Stack, free_port, wait_until
+from ui import WebUI
+
+
+def port_of(stack):
+    return dict(word.split("=", 1) for word in stack.conninfo.split())["port"]
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with Stack() as stack:
+        stack.settings.update(QUICK_GROUP)
+        stack.start_pg()
+        stack.migrate()
+        stack.start_broker()
+        stack.start_model(**QUICK_MODEL)
+        yield stack
+
+
+@pytest.fixture(scope="module")
+def standby():
+    """A standby that follows nobody. It has no schema, so a connection that settles for it fails."""
+    with Stack() as standby:
+        standby.start_pg()
+        standby.sql("CREATE ROLE draftmill_worker LOGIN; CREATE ROLE draftmill_reviewer LOGIN")
+        standby.stop_pg("fast")
+        open(f"{standby.folder}/pg/data/standby.signal", "w").close()
+        standby.start_pg()
+        yield standby
+
+
+@contextlib.contextmanager
+def bad_host(trouble, standby):
+    """Yields the host and port of A."""
+    port = free_port()
+    with contextlib.ExitStack() as sockets:
+        if trouble in ("drops", "silent"):
+            sockets.enter_context(socket.create_server(("127.0.0.1", port), backlog=0 if trouble == "drops" else 100))
+        for _ in range(2 if trouble == "drops" else 0):  # A full backlog drops SYNs.
+            filler = sockets.enter_context(socket.socket())
+            filler.setblocking(False)
+            filler.connect_ex(("127.0.0.1", port))
+        yield ("no..such.invalid" if trouble == "unknown" else "127.0.0.1", port_of(standby) if trouble == "standby" else port)
+
+
+def both(stack, a, role="draftmill_worker", more="connect_timeout=2"):
+    return {"DRAFTMILL_DATABASE_CONNINFO": f"host={a[0]},localhost port={a[1]},{port_of(stack)} dbname=postgres user={role} {more}"}
+
+
+TROUBLES = ["drops", "silent", "refuses", "unknown", "standby"]
+
+
+@pytest.mark.parametrize("trouble", TROUBLES)
+def test_a_worker_and_a_command_reach_the_second_host(stack, standby, trouble):
+    with bad_host(trouble, standby) as a:
+        stack.draftmill("report", env=both(stack, a, "postgres"))
+        worker = stack.start_worker(env=both(stack, a))
+        send(stack, job(trouble))
+        wait_ended(stack, trouble)
+        assert worker.terminate() == 0
+
+
+@pytest.mark.parametrize("trouble", TROUBLES)
+def test_the_web_ui_reaches_the_second_host(stack, standby, trouble, monkeypatch):
+    with bad_host(trouble, standby) as a:
+        monkeypatch.setattr(stack, "conninfo_of", lambda role: both(stack, a, role)["DRAFTMILL_DATABASE_CONNINFO"])
+        with WebUI(stack) as ui:
+            assert ui.person("ana").get("/").status in (200, 303)
+
+
+def test_a_running_worker_leaves_a_host_that_goes_silent_and_remembers_the_next(stack, standby):
+    proxy = stack.start_proxy()
+    worker = stack.start_worker(env=both(stack, ("127.0.0.1", proxy.port)))
+    wait_until(lambda: events(worker, "worker_ready"))
+    proxy.end()
+    with socket.create_server(("127.0.0.1", proxy.port), backlog=100) as silent:
+        send(stack, job("moved"))
+        wait_ended(stack, "moved")
+        silent.setblocking(False)
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                silent.accept()[0].close()
+        n_down = len(events(worker, "trail_down"))
+        stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name ~ '^draftmill-trail'")
+        wait_until(lambda: len(events(worker, "trail_down")) > n_down)
+        send(stack, job("stayed"))
+        wait_ended(stack, "stayed")
+        with pytest.raises(BlockingIOError):
+            silent.accept()
+    assert worker.terminate() == 0
+
+
+def test_the_error_names_each_host(stack, standby):
+    with bad_host("silent", standby) as (host, port):
+        conninfo = f"host={host},no..such.invalid port={port}"
+        done = stack.draftmill("report", env={"DRAFTMILL_DATABASE_CONNINFO": conninfo, "PGCONNECT_TIMEOUT": "1"}, check=False)
+    assert 'host "127.0.0.1" did not answer within 1 s; host "no..such.invalid" has no address' in done.stderr
+
+
+@pytest.mark.parametrize("attrs", ["any", "standby", "prefer-standby"])
+def test_target_session_attrs_can_ask_for_the_standby(stack, standby, attrs):
+    ports = [port_of(standby), port_of(stack)][::1 if attrs == "any" else -1]
+    conninfo = f"host=127.0.0.1,127.0.0.1 port={','.join(ports)} dbname=postgres user=postgres target_session_attrs={attrs}"
+    assert "draftmill migrate" in stack.draftmill("report", env={"DRAFTMILL_DATABASE_CONNINFO": conninfo}, check=False).stderr
+
+
+def test_hosts_may_come_from_a_service_file(stack, standby, tmp_path):
+    (tmp_path / "services").write_text(f"[pair]\nhost=127.0.0.1,127.0.0.1\nport={port_of(standby)},{port_of(stack)}\n")
+    stack.draftmill("report", env={"DRAFTMILL_DATABASE_CONNINFO": "service=pair dbname=postgres user=postgres",
+                                   "PGSERVICEFILE": f"{tmp_path}/services"})
