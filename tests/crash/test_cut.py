@@ -52,7 +52,7 @@ def test_cutting_the_audit_trail_connection_loses_nothing(stack, action):
 
 @pytest.mark.parametrize("edge", EDGES)
 def test_startup_survives_cuts_of_the_control_connection(control_stack, edge):
-    """Each of the first queries is cut once: registration, job numbers, offsets, heartbeats."""
+    """Each of the first queries is cut once: registration, job numbers, offsets, orphans."""
     stack = control_stack
     for n in range(1, 7):
         stack.proxy.arm("cut", edge, n)

@@ -60,11 +60,11 @@ def is_stopped(pid):
 
 @contextlib.contextmanager
 def frozen_heartbeat(stack, worker):
-    """Stops the server process of the worker's control connection between two transactions.
+    """Stops the server process of the worker's heartbeat connection between two transactions.
 
     Within a transaction it would keep its locks, and so block other connections too.
     """
-    name = f"draftmill-control/{events(worker, 'worker_ready')[0]['worker_id']}"
+    name = f"draftmill-heartbeat/{events(worker, 'worker_ready')[0]['worker_id']}"
     ((pid,),) = stack.sql("SELECT pid FROM pg_stat_activity WHERE application_name = %s", [name])
     while True:
         with frozen([pid]):
@@ -104,7 +104,7 @@ def test_a_worker_may_take_longer_than_a_lease_to_reconnect(stack):
         stack.model.control(latency_ms=5)
         time.sleep(LEASE_S + 1)
         stack.start_pg()
-        wait_until(lambda: [line["connection"] for line in events(quick, "fleet_up")].count("control") > 1, what="the first worker")
+        wait_until(lambda: [line["connection"] for line in events(quick, "fleet_up")].count("heartbeat") > 1, what="the first worker")
         time.sleep(LEASE_S + 2)
     assert_all_survive(stack, workers, batch)
 

@@ -112,7 +112,7 @@ def working(stack, **env):
     worker = stack.start_worker(env=env)
     wait_until(lambda: events(worker, "worker_ready"), what="a worker that is ready")
     wait_until(lambda: stack.sql("SELECT count(*) FROM pg_stat_activity WHERE application_name "
-                                 "~ '^draftmill-(trail|control|reviews)'") == [(3,)], what="its three connections")
+                                 "~ '^draftmill-(trail|heartbeat|control|reviews)'") == [(4,)], what="its four connections")
     yield worker
     assert worker.terminate() == 0
     for secret in SECRETS:

@@ -195,7 +195,7 @@ def test_a_worker_maintains_the_rollups(stack):
         stack.sql("select draftmill.reset_rollups()")
         wait_until(lambda: stack.sql("select count(*) from draftmill.rollup_queue") == [(0,)])
         assert stack.sql("select pg_terminate_backend(pid) from pg_stat_activity where datname = "
-                         "current_database() and application_name ~ '^draftmill-rollups'")
+                         "current_database() and application_name ~ '^draftmill-reviews'")
     assert worker.terminate() == 0
     assert report(stack)["panels"] == expected
 

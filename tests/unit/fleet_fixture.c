@@ -177,5 +177,5 @@ int64_t n_owned(int64_t worker_id)
 void cut_connections(void)
 {
 	database_run("select pg_terminate_backend(pid) from pg_stat_activity"
-		     " where application_name like 'draftmill-control/%'");
+		     " where application_name ~ '^draftmill-(control|heartbeat)/'");
 }

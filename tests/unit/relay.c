@@ -54,18 +54,19 @@ static void relay_one(struct relay *r, int client, int server)
 	 * Startup also ends with ReadyForQuery, so only what follows the client's next bytes is a
 	 * response.
 	 */
-	int n_requests = 0;
+	int n_requests = 0, is_heartbeat = 0;
 	for (;;) {
 		if (poll(fd, 2, -1) < 0)
 			return;
 		if (fd[0].revents) {
 			if (!pass(client, server, p, sizeof p, &n))
 				return;
+			is_heartbeat |= !n_requests && memmem(p, (size_t)n, "-heartbeat/", 11);
 			n_requests++;
 		}
 		if (!fd[1].revents)
 			continue;
-		if (n_requests < 2 || !r->shared->n_to_lose) {
+		if (n_requests < 2 || is_heartbeat || !r->shared->n_to_lose) {
 			if (!pass(server, client, p, sizeof p, &n))
 				return;
 			continue;
@@ -85,10 +86,14 @@ static void serve(struct relay *r, int listener)
 {
 	for (;;) {
 		int client = accept(listener, NULL, NULL);
-		int server = socket(AF_UNIX, SOCK_STREAM, 0);
-		if (connect(server, (const struct sockaddr *)&r->server, sizeof r->server) == 0)
-			relay_one(r, client, server);
-		close(server);
+		if (fork() == 0) {
+			int server = socket(AF_UNIX, SOCK_STREAM, 0);
+			prctl(PR_SET_PDEATHSIG, SIGKILL);
+			if (connect(server, (const struct sockaddr *)&r->server,
+				    sizeof r->server) == 0)
+				relay_one(r, client, server);
+			_exit(0);
+		}
 		close(client);
 	}
 }
@@ -123,6 +128,7 @@ struct relay *relay_start(const char *conninfo)
 	if (r->pid == 0) {
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		signal(SIGPIPE, SIG_IGN);
+		signal(SIGCHLD, SIG_IGN);
 		serve(r, listener);
 	}
 	close(listener);

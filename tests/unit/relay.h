@@ -11,7 +11,7 @@ struct relay *relay_start(const char *conninfo);  /* host= must be a socket dire
 const char *relay_conninfo(const struct relay *); /* the same server, through the relay */
 /*
  * Drops the responses to the next @n pipelines. The relay reads each response up to ReadyForQuery,
- * then closes both connections.
+ * then closes both connections. A worker's heartbeats pass untouched.
  */
 void relay_lose_answers(struct relay *, int n);
 int relay_n_lost(const struct relay *);

@@ -139,6 +139,11 @@ static bool may_act(struct fixture *w)
 	return fleet_may_act(w->worker[0].fleet);
 }
 
+static bool has_lease_until(struct fixture *w)
+{
+	return fleet_lease_until_mono_ms(w->worker[0].fleet) >= w->n;
+}
+
 static bool other_is_dead(struct fixture *w)
 {
 	return is_dead(w->n);
@@ -188,6 +193,22 @@ static void test_without_a_database_the_lease_runs_out_and_comes_back(void **sta
 	assert_false(is_dead(fellow)); /* the same outage may have hit it */
 	w->n = fellow;
 	assert_true(happens(w, other_is_dead, SOON_MS));
+}
+
+/* The fleet's other queries wait for these locks until they time out, and are then retried. */
+static void test_the_lease_is_renewed_while_other_queries_are_blocked(void **state)
+{
+	struct fixture *w = *state;
+	start(w, 1);
+	database_run("begin; lock table draftmill.queue, draftmill.intake_offset, draftmill.crash,"
+		     " draftmill.batch_change, draftmill.rollup_queue");
+	w->n = fleet_lease_until_mono_ms(w->worker[0].fleet) + 2 * LEASE_MS;
+	const bool was_renewed = happens(w, has_lease_until, SOON_MS);
+	const int64_t n_blocked = database_int("select count(*) from pg_locks where not granted");
+	database_run("rollback");
+	assert_true(was_renewed);
+	assert_true(n_blocked > 0);
+	assert_int_equal(w->worker[0].n_fenced, 0);
 }
 
 static void test_registration_survives_a_lost_answer(void **state)
@@ -334,6 +355,7 @@ int main(void)
 		FLEET_TEST(test_another_timeline_fences),
 		FLEET_TEST(test_one_fleet_has_one_set_of_topics),
 		FLEET_TEST(test_without_a_database_the_lease_runs_out_and_comes_back),
+		FLEET_TEST(test_the_lease_is_renewed_while_other_queries_are_blocked),
 		FLEET_TEST(test_registration_survives_a_lost_answer),
 		FLEET_TEST(test_an_expired_worker_is_ended_and_its_rows_are_orphans),
 		FLEET_TEST(test_connections_of_an_expired_worker_are_terminated),

@@ -2,7 +2,8 @@
  * db/fleet/fleet.h - coordination between workers: leases, job numbers, takeover of jobs, intake
  * offsets, crash counts and batch states.
  *
- * It uses a separate connection, so a heartbeat never waits for an audit trail commit.
+ * It has three connections, apart from the audit trail's: one for the heartbeat alone, so that
+ * nothing delays a lease renewal, one for reviews and rollups, and one for everything else.
  *
  * Each worker process registers and gets a lease, timed by the database's clock. When a lease
  * expires, the other workers declare its owner dead, and its jobs and events become orphans. A
@@ -108,7 +109,7 @@ int64_t fleet_lease_until_mono_ms(const struct fleet *);
 int64_t fleet_number(struct fleet *);
 int64_t fleet_n_numbers(const struct fleet *); /* how many are left */
 
-/* Takes over up to @n_jobs jobs and 256 events, if the last heartbeat saw any orphans. They arrive
+/* Takes over up to @n_jobs jobs and 256 events, if the last count saw any orphans. They arrive
  * via the `job` and `event` callbacks. Calls made while they load adopt nothing. */
 void fleet_adopt(struct fleet *, int n_jobs);
 /*
@@ -134,6 +135,8 @@ void fleet_watch_batches(struct fleet *, batches_fn *);
 /* If false, the cached states are older than BATCHES_KNOWN_MS; start no calls. */
 enum { BATCHES_KNOWN_MS = 2000 };
 bool fleet_batches_are_fresh(const struct fleet *);
+/* Whether they are at most a lease timeout past that. If not, the control connection is stuck. */
+bool fleet_is_responsive(const struct fleet *);
 /* Reports that a job's outcome is stored, which may pause its batch automatically. */
 void fleet_note_end(struct fleet *, int64_t job_no);
 

@@ -106,6 +106,11 @@ bool fleet_batches_are_fresh(const struct fleet *f)
 	return clock_mono_ms() < f->batches.known_until_mono_ms;
 }
 
+bool fleet_is_responsive(const struct fleet *f)
+{
+	return clock_mono_ms() < f->batches.known_until_mono_ms + f->lease_timeout_ms;
+}
+
 void fleet_note_end(struct fleet *f, int64_t job_no)
 {
 	buf_printf(&f->batches.ended, "%lld ", (long long)job_no);

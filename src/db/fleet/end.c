@@ -20,7 +20,7 @@
 #include "base/os/log.h"
 
 enum { LEAVE_MS = 2000 };
-/* Our own heartbeat waits while the server ends sessions, so it ends only a few at a time. */
+/* Other operations wait while the server ends sessions, so it ends only a few at a time. */
 enum { TERMINATE_MS = 250, TERMINATE_MAX = 4, DECLARE_MAX = 8 };
 
 /* ---- orphan ---- */
@@ -64,7 +64,7 @@ static void declare_finish(struct fleet *f, struct op *op)
 
 /*
  * $1: this worker; $2: the limit; $3: the lease expiration cutoff.
- * It skips locked rows, so our own heartbeat never waits. A heartbeat locks the lease while it
+ * It skips locked rows, so it never waits. A heartbeat locks the lease while it
  * extends it, and the fence locks the worker's row during a commit.
  */
 static const char declare_sql[] =
@@ -102,6 +102,7 @@ static const char terminate_sql[] =
 	"select pg_terminate_backend(a.pid, $2)"
 	" from draftmill.worker_lease l"
 	" join pg_stat_activity a on a.application_name in ('draftmill-trail/' || l.worker_id,"
+	"                                                   'draftmill-heartbeat/' || l.worker_id,"
 	"                                                   'draftmill-control/' || l.worker_id,"
 	"                                                   'draftmill-reviews/' || l.worker_id)"
 	" where l.worker_id <> $1 and l.lease_until <= $4::timestamptz"

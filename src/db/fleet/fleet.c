@@ -3,7 +3,7 @@
  *
  * After registering, it allocates job numbers, creates future partitions and reads the ledger. The
  * worker is ready when these and the first heartbeat have completed. Each heartbeat extends the
- * lease and returns the number of live workers, expired leases and waiting orphans.
+ * lease and returns the number of live workers and expired leases.
  *
  * The worker is fenced if a heartbeat finds it dead, or finds the server on another timeline.
  */
@@ -91,7 +91,7 @@ static bool count_beat(struct fleet *f, const struct op *op)
 
 static void beat_finish(struct fleet *f, struct op *op)
 {
-	enum { N_ALIVE, N_EXPIRED, N_ORPHANS, HAS_ORPHAN_EVENTS, TIMELINE, NOW, DEMAND };
+	enum { N_ALIVE, N_EXPIRED, TIMELINE, NOW, DEMAND };
 	const struct pg_rows *rows = op->rows[0];
 
 	f->is_heartbeat_pending = false;
@@ -110,23 +110,21 @@ static void beat_finish(struct fleet *f, struct op *op)
 	f->n_alive = pg_int(rows, 0, N_ALIVE);
 	if (f->events.others_demand)
 		f->events.others_demand(f->owner, pg_text(rows, 0, DEMAND));
-	f->n_orphans = pg_int(rows, 0, N_ORPHANS);
-	f->orphan_events = pg_bool(rows, 0, HAS_ORPHAN_EVENTS);
 	if (pg_int(rows, 0, N_EXPIRED) > 0) /* A lease of -infinity was ended on purpose. */
 		fleet_reap(f, leases_count ? pg_text(rows, 0, NOW) : STR_OF("-infinity"));
 	fleet_get_ready(f);
 }
 
 /*
- * $1: this worker; $2: lease in ms; $3: count limit; $4-$7: blocked keys; $8: unavailable models;
- * $9: demand.
+ * $1: this worker; $2: lease in ms; $3: unavailable models; $4: demand.
  * Declaring a worker dead sets its lease to -infinity. So a heartbeat that waited for that commit
- * finds nothing to extend. It also names the session, which was opened without the worker's id.
+ * finds nothing to extend. Keep this statement to the two small tables of workers, so that
+ * nothing else can delay it.
  */
 static const char beat_sql[] =
 	"update draftmill.worker_lease"
 	" set lease_until = clock_timestamp() + $2 * interval '1 millisecond',"
-	"     unavailable_models = $8, demand = $9"
+	"     unavailable_models = $3, demand = $4"
 	" where worker_id = $1 and lease_until > '-infinity'"
 	"   and (select w.ended_at from draftmill.worker w where w.worker_id = $1) is null"
 	" returning"
@@ -134,18 +132,10 @@ static const char beat_sql[] =
 	"     where o.worker_id <> $1 and o.lease_until >= clock_timestamp()) as n_alive,"
 	"    (select count(*) from draftmill.worker_lease o"
 	"     where o.worker_id <> $1 and o.lease_until < clock_timestamp()) as n_expired,"
-	"    (select count(*) from ("
-	"         select from draftmill.queue"
-	"         where worker_id is null and parked_for is null and kind = 'run' limit $3) o)"
-	"    + draftmill.count_due_jobs($4, $5, $6, $7, $3) as n_orphans,"
-	"    exists (select from draftmill.queue where not_after <= now())"
-	"    or exists (select from draftmill.queue"
-	"               where worker_id is null and parked_for is null and kind <> 'run'),"
 	"    draftmill.timeline(),"
 	"    now(),"
 	"    (select string_agg(o.demand, '') from draftmill.worker_lease o"
-	"     where o.worker_id <> $1 and o.lease_until >= clock_timestamp()),"
-	"    set_config('application_name', 'draftmill-control/' || $1, false)";
+	"     where o.worker_id <> $1 and o.lease_until >= clock_timestamp())";
 
 static const struct op_kind beat = {
 	.name = "beat",
@@ -166,12 +156,52 @@ static void add_lines(struct fleet *f, struct op *op, void (*write)(void *owner,
 
 static void queue_beat(struct fleet *f)
 {
-	struct op *op = op_with_blocked_keys(
-		f, op_new(&beat, f->worker_id, f->lease_timeout_ms, ORPHANS_MAX));
+	struct op *op = op_new(&beat, f->worker_id, f->lease_timeout_ms);
 
 	add_lines(f, op, f->events.unavailable_models);
 	add_lines(f, op, f->events.demand);
-	fleet_queue(f, op);
+	runner_add(&f->heartbeat, op);
+}
+
+static void on_heartbeat_lost(struct fleet *f)
+{
+	f->last_heartbeat_mono_ms = 0;
+}
+
+/* ---- orphans ---- */
+
+static void orphans_finish(struct fleet *f, struct op *op)
+{
+	f->is_counting_orphans = false;
+	f->n_orphans = pg_int(op->rows[0], 0, 0);
+	f->orphan_events = pg_bool(op->rows[0], 0, 1);
+}
+
+/* $1: this worker; $2: count limit; $3-$6: blocked keys. It also names the session, which was
+ * opened without the worker's id. */
+static const char orphans_sql[] =
+	"select"
+	"    (select count(*) from ("
+	"         select from draftmill.queue"
+	"         where worker_id is null and parked_for is null and kind = 'run' limit $2) o)"
+	"    + draftmill.count_due_jobs($3, $4, $5, $6, $2) as n_orphans,"
+	"    exists (select from draftmill.queue where not_after <= now())"
+	"    or exists (select from draftmill.queue"
+	"               where worker_id is null and parked_for is null and kind <> 'run'),"
+	"    set_config('application_name', 'draftmill-control/' || $1, false)";
+
+static const struct op_kind orphans = {
+	.name = "count_orphans",
+	.statement = {{.name = "fleet_count_orphans", .sql = orphans_sql}},
+	.finish = orphans_finish,
+};
+
+static void count_orphans(struct fleet *f)
+{
+	if (!f->is_counting_orphans)
+		fleet_queue(f,
+			    op_with_blocked_keys(f, op_new(&orphans, f->worker_id, ORPHANS_MAX)));
+	f->is_counting_orphans = true;
 }
 
 /* ---- months ---- */
@@ -211,11 +241,13 @@ static void on_tick(void *owner)
 		if (!f->is_heartbeat_pending)
 			queue_beat(f);
 		f->is_heartbeat_pending = true;
+		count_orphans(f);
 		fleet_read_ledger(f);
 		create_partitions(f);
 		fleet_find_lost_rows(f);
 		fleet_count_parked(f);
 	}
+	runner_send(&f->heartbeat);
 	runner_send(&f->control);
 }
 
@@ -288,12 +320,6 @@ void fleet_fence(struct fleet *f, const char *why)
 	f->events.fenced(f->owner, why);
 }
 
-static void on_control_lost(struct fleet *f)
-{
-	f->last_heartbeat_mono_ms = 0;
-	fleet_find_lost_rows_soon(f);
-}
-
 struct fleet *fleet_open(struct reactor *reactor, const struct fleet_config *config,
 			 const struct fleet_events *events, void *owner)
 {
@@ -305,9 +331,9 @@ struct fleet *fleet_open(struct reactor *reactor, const struct fleet_config *con
 	f->reconnect_ms = pg_reconnect_ms(config->conninfo);
 	f->n_alive = 1;
 	f->conninfo = mem_must(strdup(config->conninfo));
-	runner_init(&f->control, f, "control", on_control_lost);
+	runner_init(&f->heartbeat, f, "heartbeat", on_heartbeat_lost);
+	runner_init(&f->control, f, "control", fleet_find_lost_rows_soon);
 	runner_init(&f->reviews, f, "reviews", NULL);
-	runner_init(&f->rollups, f, "rollups", NULL);
 	int64_t beat_ms =
 		f->lease_timeout_ms / 3 < BEAT_MS_MAX ? f->lease_timeout_ms / 3 : BEAT_MS_MAX;
 	f->tick = timer_new(reactor, on_tick, f);
@@ -326,9 +352,9 @@ void fleet_free(struct fleet *f)
 {
 	if (!f)
 		return;
+	runner_release(&f->heartbeat);
 	runner_release(&f->control);
 	runner_release(&f->reviews);
-	runner_release(&f->rollups);
 	runner_release(&f->stall.runner);
 	free(f->conninfo);
 	timer_close(f->tick);

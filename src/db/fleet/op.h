@@ -98,7 +98,9 @@ struct fleet {
 	struct fleet_events events;
 	void *owner;
 	char *conninfo;
-	struct runner control, reviews, rollups;
+	struct runner heartbeat; /* runs nothing else */
+	struct runner control;	 /* short operations, some of which jobs wait for */
+	struct runner reviews;	 /* and the rollups; these may be slow */
 	struct timer *tick;
 
 	int64_t worker_id; /* 0: not registered */
@@ -110,6 +112,7 @@ struct fleet {
 	int64_t lease_until_mono_ms; /* 0 until a heartbeat succeeds */
 	/* The first and last of a run of uninterrupted heartbeats. Last is 0 after an outage. */
 	int64_t first_heartbeat_mono_ms, last_heartbeat_mono_ms;
+	bool is_counting_orphans;
 	int64_t n_alive, n_orphans, n_ended;
 	bool orphan_events; /* or parked jobs that must end; neither takes memory for long */
 

@@ -32,5 +32,5 @@ void fleet_update_rollups(struct fleet *f)
 	if (clock_mono_ms() < f->rollups_mono_ms)
 		return;
 	f->rollups_mono_ms = INT64_MAX; /* until it completes */
-	runner_add(&f->rollups, op_new(&update));
+	runner_add(&f->reviews, op_new(&update));
 }

@@ -18,7 +18,7 @@
 enum { LOOK_AGAIN_MS = 5000, LOOK_MS = 30000 };
 enum { EVENTS_MAX = 256, COUNT_PARKED_MS = 5000 };
 /* A whole backlog may come back from its lanes, and such jobs have short trails. Large jobs still
- * load one at a time, because the heartbeat waits behind them on this connection. */
+ * load one at a time, because the batch states wait behind them on this connection. */
 enum { LANE_LOADS_MAX = 32, SMALL_JOB_BYTES = 32 << 10 };
 
 static void load_next(struct fleet *f);
@@ -315,7 +315,7 @@ static void adopt_finish(struct fleet *f, struct op *op)
 		if (!l->row[i].is_in_lane)
 			n_orphans++;
 	}
-	if (l->n == 0) { /* a later heartbeat will report any new ones */
+	if (l->n == 0) { /* a later count will report any new ones */
 		f->orphan_events = false;
 		if (f->take.wants_jobs)
 			f->n_orphans = 0;

@@ -48,7 +48,9 @@ static const char *not_ready_reason(const struct monitor *m, enum ready_part par
 			return "not connected";
 		if (trail_stalled_ms(of->trail))
 			return "commits are stalled; see commits_stalled in the log";
-		return fleet_may_act(of->fleet) ? NULL : "no heartbeat within the lease timeout";
+		if (!fleet_may_act(of->fleet))
+			return "no heartbeat within the lease timeout";
+		return fleet_is_responsive(of->fleet) ? NULL : "the batch states cannot be read";
 	case READY_broker:
 		return consumer_is_assigned(of->consumer) ? NULL
 							  : "waiting for a partition assignment";
