@@ -16,7 +16,8 @@ select json_build_object('id', id, 'text', text, 'fields', fields,
 	'variables', coalesce(variables, '{}'),
 	'source', source, 'revision', revision, 'batch', batch, 'profile', profile,
 	'reviewer', reviewer,
-	'ready_at', to_char(ready_at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'))
+	'ready_at', to_char(ready_at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'),
+	'delivery_key', delivery_key)
 from v_output
 where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
 	and text is not null

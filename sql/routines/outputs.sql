@@ -78,6 +78,16 @@ returns json language sql stable strict as $$
 	from json_each(offsets::json)
 $$;
 
+-- The key on which senders deduplicate. It equals the `delivery_key` of the output's event, also if
+-- the job ran again after lost commits. The encoding is that of job_key() in include/loop/job.h.
+create or replace function delivery_key(source text, id text, revision bigint) returns uuid
+language sql stable strict as $$
+	select left(encode(sha256(string_agg(int4send(length(field)) || field, '' order by n)),
+		'hex'), 32)::uuid
+	from unnest(array['draftmill/job_key/1', convert_to(source, 'UTF8'), convert_to(id, 'UTF8'),
+		int8send(revision)]) with ordinality as fields (field, n)
+$$;
+
 -- One row for each (source, id, revision), with its last round, unless it was replaced.
 -- Its state and reason are:
 --   running       null
@@ -100,12 +110,14 @@ from job j left join outcome o using (job_no) left join review_end e using (job_
 where e.reason is distinct from 'revise'
 	and not exists (select from replacement x where x.job_no = j.job_no);
 
--- One row for each finished job, with its variables, except rounds that ended with `revise`. `text`
--- and `fields` are null unless the output is released.
+-- One row for each finished job, with its variables, except rounds that ended with `revise`.
+-- `text`, `fields` and `delivery_key` are null unless the output is released.
 create or replace view v_output as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
 	p.verdict, p.reviewer, t.body::text as text, split_fields(t.body, t.fields) as fields,
-	coalesce(m.message -> 'data', m.message) -> 'variables' as variables, r.ready_at
+	coalesce(m.message -> 'data', m.message) -> 'variables' as variables, r.ready_at,
+	case when t.body is not null then delivery_key(j.source, j.id, j.revision) end
+		as delivery_key
 from job j
 join outcome o using (job_no)
 left join review_end e using (job_no)
@@ -118,7 +130,7 @@ where e.reason is distinct from 'revise';
 -- ---- privileges ----
 
 grant execute on routine output_horizon to draftmill_worker, draftmill_operator, draftmill_reader;
-grant execute on routine split_fields
+grant execute on routine split_fields, delivery_key
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_job_status, v_output
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -87,6 +87,10 @@ def event_uuid(label, *values):
     return str(uuid.UUID(bytes=sha1[:16], version=5))
 
 
+def delivery_key(source, id, revision):
+    return str(uuid.UUID(bytes=digest("draftmill/job_key/1", source, id, revision)[:16]))
+
+
 # --- rows
 
 
@@ -289,6 +293,8 @@ def check_event_content(trail, event, job, row, errors):
     what, outcome = f"{job['job_no']}/{row['kind']}", trail.outcomes[job["job_no"]]
     drafts = {draft["draft_no"]: draft["body"] for draft in trail.drafts[job["job_no"]]}
     errors.expect(event["event_id"] == row["event_id"], f"{what}: event_id")
+    key = delivery_key(job["source"], job["id"], job["revision"]) if "text" in event else None
+    errors.expect(event.get("delivery_key") == key, f"{what}: delivery_key")
     was_read = outcome["stop_reason"] not in ("poison", "diverged") or event.get("variables")
     if row["kind"] != "closed" and "content_omitted" not in event and was_read:
         message = json.loads(job["payload"])

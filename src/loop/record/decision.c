@@ -181,13 +181,16 @@ static void put_uuid(struct json_out *o, const char *key, const uint8_t uuid[UUI
 /* A rejection does not load the job, so this reads only its message. */
 static void put_content(struct arena *a, struct json_out *o, const struct review_ending *ending)
 {
-	const struct record record = {.value = ending->job->payload};
+	const struct job_row *job = ending->job;
+	const struct job identity = {
+		.source = job->source, .id = job->id, .revision = job->revision};
+	const struct record record = {.value = job->payload};
 	struct buf originals = BUF(SIZE_MAX / 2);
 	struct message message;
 	struct err unused;
 
 	if (ending->output)
-		answer_put(o, "text", "fields", &ending->output->text);
+		event_put_output(o, &identity, ending->output);
 	if (message_read(a, &record, &message, &unused) == DEAD_NONE &&
 	    json_kind(json_get(message.body, "variables")) == JSON_OBJECT)
 		json_print(json_get(message.body, "variables"), &originals);

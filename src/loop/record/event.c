@@ -65,6 +65,18 @@ void event_put_time(struct json_out *o, const char *key, int64_t unix_ms)
 	buf_release(&text);
 }
 
+void event_put_output(struct json_out *o, const struct job *job, const struct output *output)
+{
+	uint8_t key[UUID_BYTES];
+	char text[UUID_TEXT + 1];
+
+	job_key(&(struct job){.source = job->source, .id = job->id, .revision = job->revision},
+		key);
+	uuid_text(key, text);
+	json_put_str(o, "delivery_key", str_c(text));
+	answer_put(o, "text", "fields", &output->text);
+}
+
 /* ---- members shared by `outcome` and `opened` ---- */
 
 void event_put_job(struct json_out *o, const struct job_row *job)
@@ -157,7 +169,7 @@ static void put_tail(struct json_out *o, const struct ending *ending)
 static void put_content(struct json_out *o, const struct ending *ending)
 {
 	if (ending->output)
-		answer_put(o, "text", "fields", &ending->output->text);
+		event_put_output(o, ending->history->job, ending->output);
 	else if (best_of(ending))
 		put_draft(o, "best_draft", "best_draft_fields", best_of(ending));
 	event_put_variables(o, ending->history->job->originals);
