@@ -29,3 +29,6 @@ begin
 			and relowner = 'draftmill_owner'::regrole;
 	perform ensure_partitions();
 end $$;
+
+-- Records the server of a new database, in case a failover loses everything that follows.
+select check_epoch(null, null) from epoch where seen_at is null;

@@ -55,6 +55,8 @@ struct trail *trail_open(struct reactor *, const char *conninfo, const struct tr
 /* Connects and begins to write. @worker_id comes from the fleet. */
 void trail_start(struct trail *, int64_t worker_id);
 int64_t trail_worker_id(const struct trail *);
+/* How many group commits the database has acknowledged. */
+int64_t trail_n_commits(const struct trail *);
 /* If false, do not start model calls, because their responses could not be stored. */
 bool trail_is_up(const struct trail *);
 /* How long the current commit has been pending, including retries; 0 until that is 3 s. */

@@ -24,8 +24,11 @@ void preflight_log(const struct settings *, struct cluster *);
 /* ---- for `draftmill check config` ---- */
 
 /* Checks the login, the schema, and that this user can append to the audit trail but not modify
- * it. */
-void preflight_database(const struct settings *, struct diagnostics *);
+ * it. Returns whether it could connect. */
+bool preflight_database(const struct settings *, struct diagnostics *);
+
+/* Reports asynchronous standbys, and settings that let the database lose commits. */
+void preflight_durability(const struct settings *, struct diagnostics *notes);
 
 /* Checks the login, that all topics exist, and access to the topics and the consumer group. */
 void preflight_broker(const struct settings *, struct diagnostics *);

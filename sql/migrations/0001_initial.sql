@@ -104,6 +104,21 @@ create table routine_file (
 	at      timestamptz not null default now()
 );
 
+-- A stretch of the database's history without a failover or a restore. See routines/epochs.sql.
+create table epoch (
+	epoch_no          int primary key,
+	began_at          timestamptz not null default clock_timestamp(),
+	loss              text,                           -- why commits before it may be lost
+	needs_pause       boolean not null default false, -- running batches are not paused yet
+	-- The server, as it was last seen.
+	seen_at           timestamptz,
+	server_started_at timestamptz,
+	timeline          text,
+	replication       text,
+	table_oid         oid                             -- restoring a dump changes it
+) with (fillfactor = 10, autovacuum_vacuum_threshold = 50);
+insert into epoch (epoch_no) values (1);
+
 -- One row per worker process, updated once, when the worker ends. Each of the worker's transactions
 -- holds a share lock on the row, so it cannot commit after being declared dead. See fence().
 create table worker (
@@ -112,11 +127,17 @@ create table worker (
 	pid        int not null,
 	version    text not null,
 	topics     text not null default '', -- the Kafka cluster and prefix that it publishes to
-	timeline   text not null default substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8),
+	epoch_no   int not null default 1,
 	started_at timestamptz not null default clock_timestamp(),
 	ended_at   timestamptz,
 	end_reason text
 );
+
+-- A worker's number of group commits. If the worker has counted more, commits were lost.
+create table worker_commits (
+	worker_id bigint primary key,
+	n_commits bigint not null
+) with (fillfactor = 10, autovacuum_vacuum_threshold = 50);
 
 -- Leases are in a separate table so that a heartbeat never waits for a commit.
 create table worker_lease (
@@ -203,7 +224,7 @@ create table intake_offset (
 create table batch (
 	batch      text primary key,
 	state      text not null default 'running', -- running paused canceled
-	reason     text,                            -- if not running: manual budget escalations
+	reason     text,                            -- if not running; see pause_batch()
 	detail     text,                            -- escalations: the most common stop reason
 	budget     bigint,                          -- micro-USD
 	changed_at timestamptz not null default clock_timestamp(),
@@ -791,6 +812,8 @@ grant usage on schema draftmill
 grant select on worker, job_key, queue, stop_reason, profile, critic_input_baseline, job, step,
 	attempt, draft, critique, issue, outcome, output, outbox, outbox_sent, erasure, dead_letter
 	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on epoch to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on worker_commits to draftmill_reader;
 grant select on worker_lease, crash, intake_offset to draftmill_worker, draftmill_reader;
 
 -- Only the worker appends to the audit trail and updates the bookkeeping.
@@ -798,7 +821,7 @@ grant insert on job_key, job, step, attempt, draft, critique, issue, outcome, ou
 	outbox_sent, dead_letter to draftmill_worker;
 grant insert (profile_sha, name, body) on profile to draftmill_worker;
 grant insert (profile_sha, n_call, input_tokens) on critic_input_baseline to draftmill_worker;
-grant insert (host, pid, version, topics), update (ended_at, end_reason) on worker
+grant insert (host, pid, version, topics, epoch_no), update (ended_at, end_reason) on worker
 	to draftmill_worker;
 grant insert, update (lease_until, unavailable_models, demand), delete on worker_lease
 	to draftmill_worker;

@@ -62,14 +62,14 @@ begin
 	return b.state;
 end $$;
 
--- Pauses a batch automatically, for `budget` or `escalations`, and returns whether it did.
--- Escalations take precedence, so that raising the budget does not resume a faulty profile.
+-- Pauses a batch automatically, for `budget`, `escalations` or `lost_commits`, and returns whether
+-- it did. Any reason replaces `budget`, so that raising the budget does not resume the batch.
 create or replace function pause_batch(name text, reason text, detail text default null)
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	b batch := lock_batch(name);
 begin
-	if b.state <> 'running' and (b.reason, reason) <> ('budget', 'escalations') then
+	if b.state <> 'running' and (b.reason <> 'budget' or reason = 'budget') then
 		return false;
 	end if;
 	b.state := 'paused';

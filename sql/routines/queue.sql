@@ -1,8 +1,4 @@
--- The work queue: fencing dead workers, resuming parked jobs, and rebuilding the queue.
-
--- The server's timeline. It changes when a standby is promoted, which may lose the last commits.
-create or replace function timeline() returns text language sql volatile as
-$$ select substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) $$;
+-- The work queue: resuming parked jobs, and rebuilding the queue.
 
 -- Returns the first row of up to 1,000 keys whose parked jobs may resume. It skips the keys of
 -- paused batches, and the blocked keys, which are passed as one array for each column. This is a
@@ -85,19 +81,6 @@ begin
 		order by not_after limit 64 for update skip locked);
 end $$;
 
--- The first statement of every worker transaction. It holds a share lock until commit, so the
--- worker cannot be declared dead in the meantime. If the worker is already dead, or was started on
--- another timeline, it raises DM001 and the transaction rolls back.
-create or replace function fence(id bigint) returns void language plpgsql as $$
-begin
-	perform from draftmill.worker w
-		where w.worker_id = id and w.ended_at is null and w.timeline = draftmill.timeline()
-		for share;
-	if not found then
-		raise exception 'worker % is fenced', id using errcode = 'DM001';
-	end if;
-end $$;
-
 -- Rebuilds `queue` and `open_review` from the audit trail, for example after a restore without
 -- them. Only the owner may call it, and only while no worker is running:
 --   set role draftmill_owner; select draftmill.requeue();
@@ -138,6 +121,5 @@ from worker join worker_lease using (worker_id) where lease_until >= clock_times
 
 -- ---- privileges ----
 
-grant execute on routine due_keys, count_due_jobs, lock_due_jobs, timeline, fence
-	to draftmill_worker;
+grant execute on routine due_keys, count_due_jobs, lock_due_jobs to draftmill_worker;
 grant select on v_worker to draftmill_worker, draftmill_operator, draftmill_reader;

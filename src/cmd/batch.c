@@ -43,6 +43,14 @@ static void put_pause_reason(struct terminal *term, const struct json *batch)
 		terminal_fill(term, batch,
 			      "\n*{batch}* has reached its budget. To continue, raise it:\n"
 			      "  draftmill batch budget '{batch}' DOLLARS\n");
+	} else if (str_is(why, "lost_commits")) {
+		terminal_fill(term, batch,
+			      "\n*{batch}* was paused at {since@}, because the database may have "
+			      "lost commits\nin a failover or restore. Its jobs may run again, and "
+			      "its spending may be higher than shown.\nCheck its budget, and that "
+			      "your sender deduplicates on delivery_key. Then:\n"
+			      "  draftmill verify --results --batch '{batch}'\n"
+			      "  draftmill batch resume '{batch}'\n");
 	} else {
 		terminal_fill(
 			term, batch,

@@ -20,7 +20,7 @@ enum { REFERENCE_IN_TOKENS = 1000, REFERENCE_OUT_TOKENS = 200 };
 enum { REPORT_BYTES_MAX = 1 << 20 };
 
 struct report {
-	bool offline, as_json;
+	bool offline, as_json, has_database;
 	struct probe_bill probes;
 	const char *prefix;   /* of each line of text */
 	struct json_out json; /* printed only with --json */
@@ -63,7 +63,7 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 		return profiles;
 	}
 	pg_password_command(settings->password_command);
-	preflight_database(settings, errors);
+	report->has_database = preflight_database(settings, errors);
 	preflight_broker(settings, errors);
 	return profiles;
 }
@@ -110,6 +110,8 @@ static int run(const struct command *self, const struct command_line *line)
 	json_open(&report.json, "notes", '[');
 	report.prefix = "note: ";
 	preflight_options(&settings, &notes);
+	if (report.has_database)
+		preflight_durability(&settings, &notes);
 	if (profiles)
 		check_config_advise(&settings, profiles, &notes);
 	profiles_free(profiles);

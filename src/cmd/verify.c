@@ -23,6 +23,23 @@ static const char *why_empty(const struct json *result)
 	return NULL;
 }
 
+static void put_affected(const struct json *results, struct terminal *term)
+{
+	const struct json *jobs = json_get(results, "affected_jobs");
+
+	if (json_size(jobs) == 0)
+		return;
+	terminal_fill(term, results,
+		      "The database has lost commits: {loss}.\n"
+		      "These jobs were affected, because it lacks an event that they published:\n");
+	for (size_t i = 0; i < json_size(jobs); i++)
+		terminal_fill(term, json_item(jobs, i),
+			      "  job {job_no} ({id})[, batch {batch}]"
+			      "[, output released with delivery_key {delivery_key}]\n");
+	terminal_printf(term, "They run again and may end differently. Do not rerun those with an "
+			      "output, because it may have been sent.\n\n");
+}
+
 static void put_result(const struct json *result, struct terminal *term)
 {
 	const struct json *results = json_get(result, "results");
@@ -31,6 +48,7 @@ static void put_result(const struct json *result, struct terminal *term)
 	verify_put_errors(result, term);
 	if (has_errors)
 		terminal_printf(term, "\n");
+	put_affected(results, term);
 	terminal_fill(term, result,
 		      "Checked {n_rows#row} of {n_jobs#job}[ and {n_dead_letters#dead letter}]"
 		      "[, {n_erased} erased].\n");
@@ -119,5 +137,6 @@ const struct command verify_command = {
 	.run = run,
 	.notes = "Without JOB, --batch or --month, the whole audit trail is checked. Nothing is\n"
 		 "modified. Only --results can detect a job that was deleted entirely or a hash\n"
-		 "chain that was recomputed.",
+		 "chain that was recomputed. It also lists the jobs that were affected when a\n"
+		 "failover or a restore lost commits.",
 };

@@ -147,7 +147,7 @@ struct spec {
 
 /* clang-format off */
 static const struct spec specs[N_STATEMENTS] = {
-	[FENCE] = {.name = "fence", .sql = "select draftmill.fence($1::bigint)"},
+	[FENCE] = {.name = "fence", .sql = "select draftmill.fence($1::bigint, $2::bigint)"},
 
 	[REPLACE] = {.name = "replace", .table = &revision_table, .sql = replace_sql, .n_param = 4},
 	[KEY_REPLACING] = {.name = "key_replacing", .table = &key_table,
@@ -311,13 +311,15 @@ static void send_rows(struct statements *sql, struct pg *pg, enum statement whic
 	send(sql, pg, which, param, n, is_retry);
 }
 
-void statements_send(struct statements *sql, struct pg *pg, int64_t worker_id, bool is_retry)
+void statements_send(struct statements *sql, struct pg *pg, int64_t worker_id, int64_t n_commits,
+		     bool is_retry)
 {
-	uint8_t bytes[sizeof(worker_id)];
-	const struct pg_param fence = pg_param_int8(bytes, worker_id);
+	uint8_t bytes[2][sizeof(int64_t)];
+	const struct pg_param fence[] = {pg_param_int8(bytes[0], worker_id),
+					 pg_param_int8(bytes[1], n_commits)};
 
 	sql->n_sent = sql->n_answered = 0;
-	send(sql, pg, FENCE, &fence, 1, false);
+	send(sql, pg, FENCE, fence, 2, false);
 	for (int i = FENCE + 1; i < N_STATEMENTS; i++) {
 		if (sql->rows[i].n && (is_retry || !specs[i].is_only_for_retry))
 			send_rows(sql, pg, (enum statement)i, is_retry);

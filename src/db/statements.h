@@ -92,8 +92,10 @@ void statements_clear(struct statements *);
 void statements_add(struct statements *, enum statement, const void *row);
 
 /* Sends one transaction: the fence and all statements that have rows. With @is_retry, it may have
- * committed already, so the inserts skip the rows that exist. */
-void statements_send(struct statements *, struct pg *, int64_t worker_id, bool is_retry);
+ * committed already, so the inserts skip the rows that exist. The fence checks that the worker's
+ * @n_commits acknowledged commits are still stored. */
+void statements_send(struct statements *, struct pg *, int64_t worker_id, int64_t n_commits,
+		     bool is_retry);
 
 /* Returns the statement that the next result belongs to. */
 enum statement statements_answered(struct statements *);

@@ -11,7 +11,8 @@
  *   The connection breaks, or the server reports a transient error. The commit may have succeeded,
  *   so it is retried with statements that skip existing rows.
  *   The server rejects the data. Each write is resent on its own, and only the bad one fails.
- *   The fence finds that the worker was declared dead. Nothing more is written.
+ *   The fence finds that the worker was declared dead, or that there was a failover or a restore.
+ *   Nothing more is written.
  *
  * A commit never waits for a person's open transaction. A write that needs one of its rows is
  * postponed and sent again later, while the others are stored. Any other delay is reported by
@@ -88,6 +89,7 @@ struct trail {
 	int64_t worker_id;
 	struct pg *pg; /* NULL until trail_start() */
 	struct statements *sql;
+	int64_t n_commits; /* acknowledged */
 	bool fenced;
 
 	struct queue waiting, deferred;
@@ -537,7 +539,7 @@ static void send_commit(struct trail *t)
 	t->sent_mono_ms = clock_mono_ms();
 	if (!t->pending_mono_ms)
 		t->pending_mono_ms = t->sent_mono_ms;
-	statements_send(t->sql, t->pg, t->worker_id, t->is_retry);
+	statements_send(t->sql, t->pg, t->worker_id, t->n_commits, t->is_retry);
 }
 
 /* ---- commit results ---- */
@@ -571,6 +573,7 @@ static void on_committed(struct trail *t)
 {
 	int n_awaited = 0;
 
+	t->n_commits++;
 	t->pending_mono_ms = 0;
 	postpone_locked_out(t);
 	for (int i = 0; i < t->n_write; i++)
@@ -813,6 +816,11 @@ void trail_start(struct trail *t, int64_t worker_id)
 int64_t trail_worker_id(const struct trail *t)
 {
 	return t->worker_id;
+}
+
+int64_t trail_n_commits(const struct trail *t)
+{
+	return t->n_commits;
 }
 
 bool trail_is_up(const struct trail *t)

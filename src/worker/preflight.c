@@ -5,6 +5,7 @@
 #include "worker/preflight.h"
 
 #include "base/os/log.h"
+#include "db/epoch.h"
 #include "db/migrate.h"
 #include "db/startup.h"
 #include "kafka/producer.h"
@@ -15,7 +16,7 @@ enum { BROKER_TIMEOUT_MS = 5000 };
 
 /* ---- the database ---- */
 
-void preflight_database(const struct settings *settings, struct diagnostics *errors)
+bool preflight_database(const struct settings *settings, struct diagnostics *errors)
 {
 	struct pg *pg = NULL;
 	struct err err;
@@ -27,6 +28,19 @@ void preflight_database(const struct settings *settings, struct diagnostics *err
 	else if (migrate_check(pg, &program_schema, &err) != ST_OK ||
 		 startup_check_privileges(pg, &err) != ST_OK)
 		diagnostics_add(errors, "database", "%s", err.text);
+	const bool is_reachable = pg != NULL;
+	pg_free(pg);
+	return is_reachable;
+}
+
+void preflight_durability(const struct settings *settings, struct diagnostics *notes)
+{
+	struct pg *pg = NULL;
+	struct err err;
+
+	if (pg_connect(settings->database_conninfo, "draftmill-check", &pg, &err) != ST_OK ||
+	    epoch_warn(pg, notes, &err) != ST_OK)
+		diagnostics_add(notes, "database", "replication was not checked: %s", err.text);
 	pg_free(pg);
 }
 

@@ -20,6 +20,7 @@
  *  - The broker goes down later. Events accumulate in memory until the worker stops accepting jobs.
  *  - The worker is fenced, or was suspended until after its lease expired. It exits immediately,
  *    because other workers may have taken over its jobs.
+ *  - The database fails over or is restored. That fences all workers; see recovery.c.
  *  - The worker crashes. Its crash note names the message or job, and the next worker with the same
  *    state directory counts the crash.
  *  - A message or job stalls the worker until it loses its lease. That counts as a crash too, and
@@ -39,6 +40,7 @@
 #include "lease_guard.h"
 #include "offsets.h"
 #include "publish.h"
+#include "recovery.h"
 #include "reviews.h"
 #include "worker/preflight.h"
 #include "worker/watch/monitor.h"
@@ -103,14 +105,22 @@ struct worker {
 
 /* ---- the lease ---- */
 
+/* A worker that is leaving has closed its audit trail, and claims no commits. */
+static int64_t n_commits(void *owner)
+{
+	const struct worker *w = owner;
+
+	return w->trail ? trail_n_commits(w->trail) : 0;
+}
+
 /* No cleanup is needed, because other workers resume the jobs from the audit trail. */
 static void on_fenced(void *owner, const char *reason)
 {
 	const struct worker *w = owner;
+	const int64_t id = w->fleet ? fleet_worker_id(w->fleet) : 0;
 
-	log_error("fenced", L_INT("worker_id", w->fleet ? fleet_worker_id(w->fleet) : 0),
-		  L_STR("reason", reason));
-	lease_guard_exit();
+	log_error("fenced", L_INT("worker_id", id), L_STR("reason", reason));
+	recovery_exit(w->settings, id, n_commits(owner));
 }
 
 /* A paused virtual machine sends no SIGCONT, so detect the pause by a late event loop wakeup. */
@@ -390,6 +400,7 @@ static void on_others_demand(void *owner, struct str lines)
 static const struct fleet_events fleet_events = {
 	.ready = on_ready,
 	.fenced = on_fenced,
+	.n_commits = n_commits,
 	.job = on_orphan_job,
 	.event = on_orphan_event,
 	.is_full = is_full,
@@ -639,6 +650,7 @@ static enum status query_cluster(struct worker *w, struct err *err)
 	if (status == ST_OK) {
 		w->cluster = arena_str(w->arena, str_c(id)).p;
 		preflight_log(s, cluster);
+		status = recovery_start(s, cluster, id, err);
 	}
 	if (status == ST_OK && w->drain)
 		status = drain_start(s, cluster, w->arena, &w->end, &w->n_end, err);

@@ -118,13 +118,11 @@ static void test_another_timeline_fences(void **state)
 {
 	struct fixture *w = *state;
 	start(w, 1);
-	database_run("alter function draftmill.timeline() rename to timeline_kept;"
-		     "create function draftmill.timeline() returns text language sql as"
-		     " $$ select '0000000F' $$;"
-		     "grant execute on function draftmill.timeline() to draftmill_worker");
+	database_run("update draftmill.epoch"
+		     " set timeline = '1/1', server_started_at = '2000-01-01'");
 	bool fenced = happens(w, is_fenced, SOON_MS);
-	database_run("drop function draftmill.timeline();"
-		     "alter function draftmill.timeline_kept() rename to timeline");
+	database_run("delete from draftmill.epoch where epoch_no > 1;"
+		     "update draftmill.epoch set server_started_at = null");
 	assert_true(fenced);
 	assert_false(fleet_may_act(w->worker[0].fleet));
 }

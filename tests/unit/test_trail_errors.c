@@ -83,9 +83,9 @@ static void test_a_dead_worker_stores_nothing(void **state)
 	expect_fenced("ended_at = now()");
 }
 
-static void test_a_worker_of_another_timeline_stores_nothing(void **state)
+static void test_a_worker_of_another_epoch_stores_nothing(void **state)
 {
-	expect_fenced("timeline = 'FFFFFFFF'");
+	expect_fenced("epoch_no = 0");
 }
 
 /* ---- lost connections ---- */
@@ -190,7 +190,7 @@ int main(void)
 		cmocka_unit_test(test_a_bad_row_is_refused_alone),
 		cmocka_unit_test(test_a_missing_month_stops_the_work_until_it_is_made),
 		cmocka_unit_test(test_a_dead_worker_stores_nothing),
-		cmocka_unit_test(test_a_worker_of_another_timeline_stores_nothing),
+		cmocka_unit_test(test_a_worker_of_another_epoch_stores_nothing),
 		cmocka_unit_test(test_a_cut_connection_stores_each_write_once),
 		cmocka_unit_test(test_a_lost_answer_stores_each_write_once),
 		cmocka_unit_test(test_a_conflicting_step_fences_the_worker),

@@ -67,9 +67,11 @@ struct orphan_event {
 struct fleet_events {
 	/* The worker is registered and has numbers, offsets and crash counts. It runs once. */
 	void (*ready)(void *owner, int64_t worker_id);
-	/* The worker must stop: it was declared dead, a standby was promoted, or the other workers
+	/* The worker must stop: it was declared dead, its epoch has ended, or the other workers
 	 * have other topics. It runs once, and nothing is sent afterwards. */
 	void (*fenced)(void *owner, const char *why);
+	/* Returns trail_n_commits(), so that an idle worker notices a loss too. May be NULL. */
+	int64_t (*n_commits)(void *owner);
 	/* The receiver owns the job, and frees it with orphan_free(). */
 	void (*job)(void *owner, struct orphan_job *);
 	void (*event)(void *owner, const struct orphan_event *);

@@ -208,6 +208,9 @@ static const struct reason {
 	{"paused manual", "paused", "it was paused manually; to continue: draftmill batch resume"},
 	{"paused budget", "paused",
 	 "it has reached its budget; to raise it: draftmill batch budget"},
+	{"paused lost_commits", "paused",
+	 "the database may have lost commits in a failover or restore; check its budget and "
+	 "`draftmill verify --results`, then: draftmill batch resume"},
 	{"paused escalations", "paused",
 	 "too many jobs need review; fix the profile, then: draftmill rerun --batch"},
 	{"budget", "waiting", "cap: the batch has reached its budget"},

@@ -4,6 +4,7 @@
 #ifndef CMD_VERIFY_PRIVATE_H
 #define CMD_VERIFY_PRIVATE_H
 
+#include "db/epoch.h"
 #include "db/snapshot.h"
 #include "loop/audit.h"
 #include "trail.h"
@@ -15,6 +16,7 @@ struct results {
 	struct result *event; /* sorted by job number; from malloc */
 	size_t n, cap, next;
 	int64_t n_compared, n_expired;
+	struct epoch epoch;
 };
 
 struct verify {
@@ -41,5 +43,7 @@ enum status results_read(struct verify *, struct err *) MUST_CHECK;
 bool results_next_job(const struct results *, int64_t *job_no);
 /* Compares the rows with the job's events. Call it in job number order. */
 void results_compare(struct verify *, const struct audit_rows *);
+/* Writes the members `loss` and `affected_jobs` if the database has recorded a loss. */
+void results_put_affected(const struct results *, struct json_out *);
 
 #endif

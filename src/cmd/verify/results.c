@@ -5,6 +5,8 @@
  * A row is committed before its event is published, and the event is published before outbox_sent
  * records it. An event from before the snapshot must therefore have its rows, and every outbox_sent
  * row must have its event on the topic as read after the snapshot began.
+ *
+ * If the database has lost commits, the events without rows also show which jobs were affected.
  */
 #include "private.h"
 
@@ -21,6 +23,8 @@ struct result {
 	int32_t partition;
 	int64_t offset;
 	uint8_t head[SHA_BYTES], value_sha[SHA_BYTES];
+	bool is_unmatched;
+	struct str summary; /* an item of `affected_jobs`; absent if no loss came after the job */
 };
 
 /* A partition that does not exist is empty. */
@@ -54,6 +58,24 @@ static bool read_result(const struct json *event, struct result *e)
 	       (e->is_early || hex_read(member_str(event, "chain_head"), e->head, SHA_BYTES));
 }
 
+static struct str summary_of(struct arena *a, const struct json *event)
+{
+	const struct json *job = json_get(event, "job");
+	struct buf text = BUF(EVENT_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+
+	json_open(&o, NULL, '{');
+	json_put_str(&o, "job_no", member_str(event, "job_no"));
+	json_put_str(&o, "source", member_str(job, "source"));
+	json_put_str(&o, "id", member_str(job, "id"));
+	json_put_int(&o, "revision", member_int(job, "revision"));
+	json_put_str(&o, "batch", member_str(job, "batch"));
+	json_put_str(&o, "kind", member_str(event, "kind"));
+	json_put_str(&o, "delivery_key", member_str(event, "delivery_key"));
+	json_close(&o, '}');
+	return arena_take(a, &text);
+}
+
 static void take_record(void *owner, const struct record *m)
 {
 	struct verify *v = owner;
@@ -73,6 +95,8 @@ static void take_record(void *owner, const struct record *m)
 	} else if (is_in_scope(v, event, e.job_no)) {
 		e.id = arena_str(v->arena, member_str(json_get(event, "job"), "id"));
 		sha256(m->value, e.value_sha);
+		if (e.job_no < r->epoch.loss_job_no)
+			e.summary = summary_of(v->arena, event);
 		mem_grow(r->event, r->n, r->cap);
 		r->event[r->n++] = e;
 	}
@@ -83,7 +107,9 @@ static int by_job(const void *a, const void *b)
 {
 	const struct result *x = a, *y = b;
 
-	return (x->job_no > y->job_no) - (x->job_no < y->job_no);
+	if (x->job_no != y->job_no)
+		return x->job_no > y->job_no ? 1 : -1;
+	return (x->offset > y->offset) - (x->offset < y->offset);
 }
 
 enum status results_begin(struct verify *v, struct err *err)
@@ -96,9 +122,12 @@ enum status results_read(struct verify *v, struct err *err)
 {
 	const struct verify_scope *s = v->scope;
 	struct results *r = &v->results;
-	enum status status = cluster_ends(s->cluster, &s->results_topic, 1, v->arena, &r->after,
-					  &r->n_after, err);
+	enum status status = epoch_read(v->pg, v->arena, &r->epoch, err);
 
+	if (status != ST_OK)
+		return status;
+	status = cluster_ends(s->cluster, &s->results_topic, 1, v->arena, &r->after, &r->n_after,
+			      err);
 	if (status == ST_OK)
 		status = cluster_read(s->cluster, r->after, r->n_after, take_record, v, err);
 	if (status == ST_OK) /* retention may have deleted records meanwhile */
@@ -174,13 +203,16 @@ void results_compare(struct verify *v, const struct audit_rows *rows)
 	bool has_outcome = false, has_reviewed = false;
 
 	for (; r->next < r->n && r->event[r->next].job_no == rows->job_no; r->next++) {
-		if (r->event[r->next].is_early) {
-			compare_early(v, rows, &r->event[r->next]);
-			continue;
-		}
-		compare_event(v, rows, &r->event[r->next]);
-		has_reviewed |= r->event[r->next].is_reviewed;
-		has_outcome |= !r->event[r->next].is_reviewed;
+		struct result *e = &r->event[r->next];
+		const int64_t n_errors = v->n_errors;
+
+		if (e->is_early)
+			compare_early(v, rows, e);
+		else
+			compare_event(v, rows, e);
+		e->is_unmatched = v->n_errors > n_errors;
+		has_reviewed |= e->is_reviewed;
+		has_outcome |= !e->is_reviewed && !e->is_early;
 	}
 	for (int i = 0; i < rows->n_sent; i++) {
 		const struct sent_row *sent = &rows->sent[i];
@@ -196,4 +228,27 @@ void results_compare(struct verify *v, const struct audit_rows *rows)
 			verify_error(v, ROW_NULL, sent_table.name,
 				     "the result is marked as sent, but it is not on the topic");
 	}
+}
+
+/* Each job is listed once, with the last of its lost events. */
+void results_put_affected(const struct results *r, struct json_out *o)
+{
+	const struct result *last = NULL;
+
+	if (!r->epoch.loss.p)
+		return;
+	json_put_str(o, "loss", r->epoch.loss);
+	json_open(o, "affected_jobs", '[');
+	for (size_t i = 0; i < r->n; i++) {
+		const struct result *e = &r->event[i];
+
+		if (!e->is_unmatched || !e->summary.p)
+			continue;
+		if (last && last->job_no != e->job_no)
+			json_put_raw(o, NULL, last->summary);
+		last = e;
+	}
+	if (last)
+		json_put_raw(o, NULL, last->summary);
+	json_close(o, ']');
 }

@@ -199,6 +199,7 @@ static void put_counts(struct verify *v)
 	json_put_str(&v->out, "topic", str_c(v->scope->results_topic));
 	json_put_int(&v->out, "n_events", v->results.n_compared);
 	json_put_int(&v->out, "n_expired", v->results.n_expired);
+	results_put_affected(&v->results, &v->out);
 	json_close(&v->out, '}');
 }
 

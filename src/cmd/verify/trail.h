@@ -30,6 +30,8 @@ enum { VERIFY_ERRORS_LISTED = 10000 }; /* further errors are only counted */
  *	errors      [{job_no, id, step_no, table, what}]; all but the last may be null
  *	n_errors, n_rows, n_jobs, n_dead_letters, n_erased
  *	results     with a cluster: {topic, n_events, n_expired}; expired events have left the topic
+ *	            after lost commits also: loss, the reason, and affected_jobs, which is
+ *	            [{job_no, source, id, revision, batch, kind, delivery_key}] from lost events
  *
  * Verification errors still return ST_OK. Any other status means that the database or the broker
  * could not be read. The connection stays in a read-only transaction, so later queries see the rows

@@ -5,7 +5,7 @@
  * worker is ready when these and the first heartbeat have completed. Each heartbeat extends the
  * lease and returns the number of live workers and expired leases.
  *
- * The worker is fenced if a heartbeat finds it dead, or finds the server on another timeline.
+ * The worker is fenced if a heartbeat finds it dead, or if its epoch ends in a failover or restore.
  */
 #include "op.h"
 
@@ -91,7 +91,7 @@ static bool count_beat(struct fleet *f, const struct op *op)
 
 static void beat_finish(struct fleet *f, struct op *op)
 {
-	enum { N_ALIVE, N_EXPIRED, TIMELINE, NOW, DEMAND };
+	enum { N_ALIVE, N_EXPIRED, NOW, DEMAND };
 	const struct pg_rows *rows = op->rows[0];
 
 	f->is_heartbeat_pending = false;
@@ -99,10 +99,6 @@ static void beat_finish(struct fleet *f, struct op *op)
 		return;
 	if (pg_n(rows) == 0) {
 		fleet_fence(f, "this worker was marked dead: its lease expired or was revoked");
-		return;
-	}
-	if (!str_is(pg_text(rows, 0, TIMELINE), f->timeline)) {
-		fleet_fence(f, "the database is on another timeline: a standby was promoted");
 		return;
 	}
 	const bool leases_count = count_beat(f, op);
@@ -132,7 +128,6 @@ static const char beat_sql[] =
 	"     where o.worker_id <> $1 and o.lease_until >= clock_timestamp()) as n_alive,"
 	"    (select count(*) from draftmill.worker_lease o"
 	"     where o.worker_id <> $1 and o.lease_until < clock_timestamp()) as n_expired,"
-	"    draftmill.timeline(),"
 	"    now(),"
 	"    (select string_agg(o.demand, '') from draftmill.worker_lease o"
 	"     where o.worker_id <> $1 and o.lease_until >= clock_timestamp())";
@@ -204,6 +199,32 @@ static void count_orphans(struct fleet *f)
 	f->is_counting_orphans = true;
 }
 
+/* ---- the epoch ---- */
+
+static void epoch_finish(struct fleet *f, struct op *op)
+{
+	const struct str why_ended = pg_text(op->rows[0], 0, 0);
+
+	f->is_checking_epoch = false;
+	if (why_ended.p)
+		fleet_fence(f, why_ended.p);
+}
+
+static const struct op_kind epoch = {
+	.name = "epoch",
+	.statement = {{.name = "fleet_epoch", .sql = "select draftmill.check_epoch($1, $2)"}},
+	.finish = epoch_finish,
+};
+
+static void check_epoch(struct fleet *f)
+{
+	const int64_t n_commits = f->events.n_commits ? f->events.n_commits(f->owner) : 0;
+
+	if (!f->is_checking_epoch)
+		fleet_queue(f, op_new(&epoch, f->worker_id, n_commits));
+	f->is_checking_epoch = true;
+}
+
 /* ---- months ---- */
 
 static void months_finish(struct fleet *f, struct op *op)
@@ -241,6 +262,7 @@ static void on_tick(void *owner)
 		if (!f->is_heartbeat_pending)
 			queue_beat(f);
 		f->is_heartbeat_pending = true;
+		check_epoch(f);
 		count_orphans(f);
 		fleet_read_ledger(f);
 		create_partitions(f);
@@ -253,8 +275,7 @@ static void on_tick(void *owner)
 
 static void register_finish(struct fleet *f, struct op *op)
 {
-	enum { WORKER_ID, TIMELINE, OTHER_HOST, OTHER_TOPICS };
-	const struct str timeline = pg_text(op->rows[0], 0, TIMELINE);
+	enum { WORKER_ID, OTHER_HOST, OTHER_TOPICS };
 	const struct str host = pg_text(op->rows[0], 0, OTHER_HOST);
 	const struct str topics = pg_text(op->rows[0], 0, OTHER_TOPICS);
 
@@ -268,7 +289,6 @@ static void register_finish(struct fleet *f, struct op *op)
 		return;
 	}
 	f->worker_id = pg_int(op->rows[0], 0, WORKER_ID);
-	snprintf(f->timeline, sizeof f->timeline, "%.*s", STR_ARG(timeline));
 	allocate_ahead(f);
 	on_tick(f);
 }
@@ -281,16 +301,18 @@ static const char register_sql[] =
 	"    from draftmill.worker join draftmill.worker_lease using (worker_id)"
 	"    where lease_until >= clock_timestamp() and topics <> $6 limit 1),"
 	" registered as ("
-	"    insert into draftmill.worker (host, pid, version, topics)"
-	"    select $4, $1::int, $5, $6 where not exists (select from other)"
-	"    returning worker_id, timeline),"
+	"    insert into draftmill.worker (host, pid, version, topics, epoch_no)"
+	"    select $4, $1::int, $5, $6,"
+	"        (select max(epoch_no) from draftmill.epoch where not needs_pause)"
+	"    where not exists (select from other)"
+	"    returning worker_id),"
 	" lease as ("
 	"    insert into draftmill.worker_lease (worker_id, lease_until, daily_cap)"
 	"    select worker_id, clock_timestamp() + $2 * interval '1 millisecond', nullif($3, 0)"
 	"    from registered)"
-	" select worker_id, timeline, null, null from registered"
+	" select worker_id, null, null from registered"
 	" union all"
-	" select 0, '', host, topics from other";
+	" select 0, host, topics from other";
 
 static const struct op_kind registration = {
 	.name = "register",

@@ -104,8 +104,7 @@ struct fleet {
 	struct timer *tick;
 
 	int64_t worker_id; /* 0: not registered */
-	char timeline[16]; /* the server's, at the registration */
-	bool ready, fenced, leaving;
+	bool ready, fenced, leaving, is_checking_epoch;
 	bool is_heartbeat_pending, reaping, reading_ledger; /* that operation is in flight */
 
 	int64_t lease_timeout_ms, reconnect_ms;

@@ -1,0 +1,38 @@
+/*
+ * db/epoch.h - asks the database about failovers, restores and lost commits, and gives it the
+ * evidence that only a worker has. sql/routines/epochs.sql draws the conclusions.
+ *
+ * Every function blocks, and fails like pg_query().
+ */
+#ifndef DB_EPOCH_H
+#define DB_EPOCH_H
+
+#include "base/arena.h"
+#include "base/diagnostics.h"
+#include "db/pg/pg.h"
+
+struct epoch {
+	int64_t number;
+	bool is_new_server;  /* it has restarted or was replaced since a worker last used it */
+	bool needs_pause;    /* no worker can join it before epoch_pause() */
+	struct str loss;     /* why commits were last considered lost; absent: they never were */
+	int64_t loss_job_no; /* jobs from this number on began after that loss; 0: there was none */
+};
+/* Reads the latest epoch. The string is allocated in @a. */
+enum status epoch_read(struct pg *, struct arena *a, struct epoch *out, struct err *err) MUST_CHECK;
+
+/* For a worker that is starting. Begins a new epoch if the latest one has ended. */
+enum status epoch_check(struct pg *, bool is_behind_kafka, struct err *err) MUST_CHECK;
+/* The same for a worker that was fenced after @n_commits acknowledged group commits. */
+enum status epoch_testify(struct pg *, int64_t worker_id, int64_t n_commits,
+			  struct err *err) MUST_CHECK;
+
+/* Pauses and logs the batches that have unfinished jobs or are in the JSON array @unread. Does
+ * nothing if another worker has done so for this epoch. */
+enum status epoch_pause(struct pg *, const struct epoch *, const char *unread,
+			struct err *err) MUST_CHECK;
+
+/* Adds a note for each way in which the server can lose an acknowledged commit. */
+enum status epoch_warn(struct pg *, struct diagnostics *notes, struct err *err) MUST_CHECK;
+
+#endif

@@ -1,0 +1,175 @@
+-- Detects failovers, restores and lost commits, and fences the workers that ran before them.
+--
+-- An epoch is a stretch of the database's history without any of these. A database cannot know what
+-- it has lost, so commits count as lost unless the old primary waited for the promoted standby.
+-- Two witnesses outside the database can also prove a loss: a worker that counted more commits than
+-- are stored, and Kafka's committed offsets. src/worker/recovery.c presents their evidence.
+
+-- The cluster and its timeline, or null if the server does not reveal them. A promotion changes the
+-- checkpoint's timeline only minutes later, and the recovery's timeline covers that gap.
+create or replace function timeline() returns text language plpgsql stable as $$
+begin
+	return (pg_control_system()).system_identifier || '/' || greatest(
+		(pg_control_checkpoint()).timeline_id,
+		(pg_control_recovery()).min_recovery_end_timeline);
+exception when others then
+	return null;
+end $$;
+
+-- How this server's commits are replicated. It reads only what needs no pg_monitor.
+--   synchronous   Each commit waits for all standbys.
+--   mixed         Each commit waits for some of them, or they cannot be counted.
+--   asynchronous  There is a standby, but commits do not wait for it.
+--   none          No standby is known.
+create or replace function replication() returns text language plpgsql stable as $$
+declare
+	names constant text := current_setting('synchronous_standby_names');
+	n_awaited constant int := coalesce(substring(names, '(\d+)\s*\('), '1');
+	waits constant boolean :=
+		names <> '' and current_setting('synchronous_commit') not in ('off', 'local');
+	n_standbys bigint;
+begin
+	select count(*) into n_standbys
+	from pg_stat_replication r full join pg_replication_slots s on s.active_pid = r.pid
+	where s.slot_type is distinct from 'logical'
+		and r.application_name is distinct from 'pg_basebackup';
+	if not waits then
+		return case when n_standbys > 0 then 'asynchronous' else 'none' end;
+	end if;
+	return case when n_standbys > n_awaited then 'mixed' else 'synchronous' end;
+exception when insufficient_privilege or feature_not_supported then
+	return case when waits then 'mixed' else 'none' end;
+end $$;
+
+-- For `check config`: the ways in which this server can lose a commit that it has acknowledged.
+create or replace function durability_warnings() returns setof text language sql stable as $$
+	select warning from draftmill.replication(), lateral (values
+		(replication = 'asynchronous', 'a standby is asynchronous, so a failover can '
+			'lose commits, repeat jobs and exceed budgets; '
+			'list it in synchronous_standby_names'),
+		(replication = 'mixed', 'some standbys may be asynchronous; '
+			'make sure that only a synchronous one can be promoted'),
+		(current_setting('synchronous_commit') in ('off', 'local'), 'synchronous_commit is '
+			|| current_setting('synchronous_commit') || ', so a crash or a failover '
+			'can lose commits; set it to on, also in database.conninfo'),
+		(current_setting('fsync') = 'off',
+			'fsync is off, so a power failure can lose commits; set it to on')
+	) as warnings (applies, warning) where applies
+$$;
+
+-- Whether this server ran at the same time as the epoch's primary, which a restored backup and a
+-- restarted primary did not.
+create or replace function was_standby(e epoch) returns boolean language sql stable as $$
+	select pg_postmaster_start_time() <> e.server_started_at
+		and pg_postmaster_start_time() < e.seen_at
+$$;
+
+-- What has ended an epoch: `dump`, `timeline`, or null if nothing has. A primary keeps its timeline
+-- while it runs, so commits do not call timeline().
+create or replace function epoch_break(e epoch) returns text language plpgsql stable as $$
+begin
+	if e.table_oid <> 'draftmill.epoch'::regclass::oid then
+		return 'dump';
+	elsif e.server_started_at <> pg_postmaster_start_time() then
+		if coalesce(e.timeline <> draftmill.timeline(), draftmill.was_standby(e)) then
+			return 'timeline';
+		end if;
+	end if;
+	return null;
+end $$;
+
+-- The first statement of every worker transaction. It holds a share lock until commit, so the
+-- worker cannot be declared dead in the meantime. The group commit also passes the number of its
+-- commits that were acknowledged, and is counted. If the worker is dead, its epoch has ended or one
+-- of its commits is missing, this raises DM001 and the transaction rolls back.
+create or replace function fence(id bigint, n_acknowledged bigint default null) returns void
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	e constant epoch := (select epoch from epoch order by epoch_no desc limit 1);
+begin
+	perform from worker where worker_id = id and ended_at is null and epoch_no = e.epoch_no
+		and epoch_break(e) is null for share;
+	if found and n_acknowledged = 0 then
+		insert into worker_commits values (id, 0) on conflict do nothing;
+		found := true;
+	end if;
+	if found and n_acknowledged is not null then
+		update worker_commits set n_commits = greatest(n_commits, n_acknowledged + 1)
+			where worker_id = id and n_commits >= n_acknowledged;
+	end if;
+	if not found then
+		raise exception 'worker % is fenced', id using errcode = 'DM001';
+	end if;
+end $$;
+
+-- Records the state of the server, and begins a new epoch if the latest one has ended. Workers call
+-- it at startup, every second, and when they are fenced. Returns null if worker @id may continue,
+-- and otherwise the reason. @n_acknowledged is as for fence().
+create or replace function check_epoch(id bigint, n_acknowledged bigint,
+	is_behind_kafka boolean default false) returns text
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	started_at constant timestamptz := pg_postmaster_start_time();
+	e epoch := (select epoch from epoch order by epoch_no desc limit 1);
+	own_epoch constant int := (select epoch_no from worker where worker_id = id);
+	why_lost text;
+begin
+	why_lost := case
+		when epoch_break(e) = 'dump' then 'the database was restored from a dump'
+		when e.loss is not null and e.server_started_at = started_at
+			and own_epoch is distinct from e.epoch_no then null -- already recorded
+		when id is not null and own_epoch is null or n_acknowledged
+			> coalesce((select n_commits from worker_commits where worker_id = id), 0)
+			then 'commits that a worker made are missing'
+		when is_behind_kafka and e.server_started_at <> started_at
+			then 'the database lacks records that it had acknowledged to Kafka'
+		when epoch_break(e) is null then null
+		when e.replication in ('synchronous', 'mixed') and own_epoch = e.epoch_no
+			and n_acknowledged > 0 then null -- all of this worker's commits are here
+		when not was_standby(e)
+			then 'the timeline has changed, probably because a backup was restored'
+		when e.replication = 'synchronous' then null
+		else 'the timeline has changed in a failover to a standby that was not known to be '
+			'synchronous' end;
+
+	if why_lost is not null or epoch_break(e) is not null then
+		insert into epoch (epoch_no, loss, needs_pause)
+		values (e.epoch_no + 1, why_lost, why_lost is not null or e.needs_pause)
+		-- Another worker was faster, but may have known less.
+		on conflict (epoch_no) do update set loss = excluded.loss, needs_pause = true
+			where epoch.loss is null and excluded.loss is not null;
+		-- Workers whose registration was lost may still run, so their ids are not reused.
+		perform setval('worker_worker_id_seq', nextval('worker_worker_id_seq') + 10000)
+			where why_lost is not null;
+		select * into e from epoch order by epoch_no desc limit 1;
+	end if;
+	update epoch set table_oid = 'epoch'::regclass, server_started_at = started_at,
+		timeline = timeline(), replication = replication(), seen_at = clock_timestamp()
+	where epoch_no = (select epoch_no from epoch where epoch_no = e.epoch_no
+		and (server_started_at is distinct from started_at
+			or seen_at < clock_timestamp() - interval '500 ms')
+		for update skip locked);
+	return case when own_epoch is distinct from e.epoch_no then
+		coalesce(e.loss, 'a standby was promoted') end;
+end $$;
+
+-- After a loss, pauses the batches with unfinished jobs and those in the JSON array @unread, which
+-- have records that are still to be read from Kafka. The database may know nothing of the latter,
+-- not even their budgets. Workers can join epoch @number only after this. Returns the batches.
+create or replace function pause_after_loss(number int, unread json) returns setof text
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	update epoch set needs_pause = false where epoch_no = number and needs_pause;
+	if found then
+		return query select name from (
+			select batch from v_running where batch is not null
+			union select json_array_elements_text(unread) order by 1) as running (name)
+		where pause_batch(name, 'lost_commits');
+	end if;
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine fence, check_epoch, pause_after_loss to draftmill_worker;
+grant execute on routine replication, durability_warnings
+	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -1,0 +1,181 @@
+/*
+ * worker/recovery.c - gathers the evidence about lost commits that is outside the database.
+ *
+ * A failover or a restore fences all workers, so each of them passes through recovery_start()
+ * before it works again. The first to do so after a loss pauses the batches. It finds their names
+ * on the job topics too, because the database may have lost every trace of a batch.
+ */
+#include "recovery.h"
+
+#include "base/memory.h"
+#include "base/os/log.h"
+#include "db/epoch.h"
+#include "db/query.h"
+#include "db/startup.h"
+#include "lease_guard.h"
+#include "loop/job.h"
+
+#include <search.h>
+#include <signal.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+enum { NAMES_BYTES_MAX = 256 << 20, TESTIFY_S = 5 };
+enum { NAME_BYTES_MAX = 4 * JOB_LABEL_CHARACTERS_MAX };
+
+/* ---- the batches on the job topics ---- */
+
+struct batch_names {
+	void *seen; /* a tsearch() tree of strings from malloc */
+	struct json_out array;
+};
+
+static int by_name(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
+static void add_name(struct batch_names *names, struct str name)
+{
+	if (!name.n || name.n > NAME_BYTES_MAX || strlen(name.p) != name.n ||
+	    tfind(name.p, &names->seen, by_name))
+		return;
+	mem_must(tsearch(mem_must(strdup(name.p)), &names->seen, by_name));
+	json_put_str(&names->array, NULL, name);
+}
+
+static void take_record(void *owner, const struct record *record)
+{
+	struct arena *a = arena_new();
+	struct message message;
+	struct err unused;
+
+	if (message_read(a, record, &message, &unused) == DEAD_NONE)
+		add_name(owner, member_str(message.body, "batch"));
+	json_free(message.doc);
+	arena_free(a);
+}
+
+/* ---- startup ---- */
+
+struct recovery {
+	const struct settings *settings;
+	struct cluster *cluster;
+	const char *cluster_id;
+	struct pg *pg;
+	struct arena *arena;
+};
+
+/* The records of the job topics that the database has not stored: [low, end) of each partition. */
+struct unread {
+	struct partition_end *partition;
+	int n;
+	bool is_behind_kafka; /* some of them are below the group's committed offset */
+};
+
+/* Offsets are committed to Kafka only after the database has stored them. So Kafka, which is asked
+ * first, can be ahead only if commits were lost. */
+static enum status find_unread(const struct recovery *r, struct unread *out, struct err *err)
+{
+	const struct settings *s = r->settings;
+	struct intake_offset *stored = NULL;
+	int n_stored = 0;
+	enum status status = cluster_ends(r->cluster, s->job_topic, s->n_job_topic, r->arena,
+					  &out->partition, &out->n, err);
+
+	if (status == ST_OK)
+		status = cluster_committed(r->cluster, s->kafka_group, out->partition, out->n, err);
+	if (status == ST_OK)
+		status = startup_read_offsets(r->pg, r->cluster_id, r->arena, &stored, &n_stored,
+					      err);
+	for (int i = 0; status == ST_OK && i < out->n; i++) {
+		struct partition_end *p = &out->partition[i];
+		int64_t next_offset = 0;
+
+		for (int k = 0; k < n_stored; k++)
+			if (stored[k].partition == p->partition &&
+			    str_eq(stored[k].topic, p->topic))
+				next_offset = stored[k].next_offset;
+		out->is_behind_kafka |= next_offset < p->committed;
+		p->low = MAX(p->low, MIN(next_offset, p->committed));
+	}
+	return status;
+}
+
+static enum status pause_batches(const struct recovery *r, const struct epoch *epoch,
+				 struct err *err)
+{
+	struct buf json = BUF(NAMES_BYTES_MAX);
+	struct batch_names names = {.array = {.buf = &json}};
+	struct unread unread = {0};
+	enum status status = find_unread(r, &unread, err);
+
+	log_error("commits_lost", L_STRN("reason", epoch->loss),
+		  L_STR("hint", "running batches pause, because jobs may be paid for again; "
+				"`draftmill verify --results` lists the affected jobs"));
+	json_open(&names.array, NULL, '[');
+	if (status == ST_OK)
+		status = cluster_read(r->cluster, unread.partition, unread.n, take_record, &names,
+				      err);
+	json_close(&names.array, ']');
+	if (status == ST_OK)
+		status = epoch_pause(r->pg, epoch, json.p, err);
+	tdestroy(names.seen, free);
+	buf_release(&json);
+	return status;
+}
+
+static enum status recover(const struct recovery *r, struct err *err)
+{
+	struct unread unread = {0};
+	struct epoch epoch;
+	enum status status = epoch_read(r->pg, r->arena, &epoch, err);
+
+	if (status == ST_OK && epoch.is_new_server)
+		status = find_unread(r, &unread, err);
+	if (status == ST_OK)
+		status = epoch_check(r->pg, unread.is_behind_kafka, err);
+	if (status == ST_OK)
+		status = epoch_read(r->pg, r->arena, &epoch, err);
+	if (status == ST_OK && epoch.needs_pause)
+		status = pause_batches(r, &epoch, err);
+	return status;
+}
+
+enum status recovery_start(const struct settings *s, struct cluster *cluster,
+			   const char *cluster_id, struct err *err)
+{
+	struct recovery r = {s, cluster, cluster_id, .arena = arena_new()};
+	enum status status = pg_connect(s->database_conninfo, "draftmill-start", &r.pg, err);
+
+	if (status == ST_OK)
+		status = recover(&r, err);
+	if (status != ST_OK)
+		err_at(err, "cannot check for lost commits: ");
+	pg_free(r.pg);
+	arena_free(r.arena);
+	return status == ST_OK ? ST_OK : ST_DOWN;
+}
+
+/* ---- after fencing ---- */
+
+static void exit_now(int signal_no)
+{
+	lease_guard_exit();
+}
+
+void recovery_exit(const struct settings *s, int64_t worker_id, int64_t n_commits)
+{
+	struct pg *pg;
+	struct err err;
+
+	/* No server-side timeout ends a commit's wait for a synchronous standby. */
+	signal(SIGALRM, exit_now);
+	alarm(TESTIFY_S);
+	if (worker_id &&
+	    (pg_connect(s->database_conninfo, "draftmill-fenced", &pg, &err) != ST_OK ||
+	     epoch_testify(pg, worker_id, n_commits, &err) != ST_OK))
+		log_warn("commits_unchecked", L_STR("reason", err.text));
+	alarm(0);
+	lease_guard_exit();
+}

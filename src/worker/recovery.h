@@ -1,0 +1,20 @@
+/*
+ * worker/recovery.h - what a worker does about a database that may have lost commits. Both
+ * functions block, so they run before the event loop starts or after it has been abandoned.
+ */
+#ifndef WORKER_RECOVERY_H
+#define WORKER_RECOVERY_H
+
+#include "config/settings.h"
+#include "kafka/cluster.h"
+
+/* Checks for a failover or a restore, and pauses the running batches if commits may be lost. Call
+ * it before registering. Any failure is ST_DOWN, and the worker must then not start. */
+enum status recovery_start(const struct settings *, struct cluster *, const char *cluster_id,
+			   struct err *err) MUST_CHECK;
+
+/* For a fenced worker: reports how many of its group commits were acknowledged, because that
+ * evidence is lost when the process exits. Calls lease_guard_exit() within a few seconds. */
+_Noreturn void recovery_exit(const struct settings *, int64_t worker_id, int64_t n_commits);
+
+#endif

@@ -1,0 +1,288 @@
+"""Failovers to real standbys, and restores. Batches pause exactly if commits may have been lost."""
+import csv
+import io
+import json
+import os
+import subprocess
+
+import pytest
+import verify
+from crashes import assert_consistent, crash_stack, end, ready, wait_all_ended
+from jobs import ends, events, job, send
+from stack import HELD_MS, ROOT, wait_until
+
+WAL_FUNCTIONS = "wal|xlog|lsn|pg_control_"
+TEMPORARY = 75
+
+
+@pytest.fixture
+def stack():
+    with crash_stack() as started:
+        started.copies = []
+        try:
+            yield started
+        finally:
+            for copy in started.copies:
+                copy.stop()
+
+
+class Copy:
+    """A base backup of the stack's server. It can run as a standby, or replace the server."""
+
+    def __init__(self, stack, name, *options):
+        self.stack, self.name, self.folder = stack, name, f"{stack.folder}/{name}"
+        os.mkdir(self.folder)
+        self.run("pg_basebackup", "-d", f"{stack.conninfo} application_name={name}", "-D", f"{self.folder}/data",
+                 "--checkpoint=fast", "--no-sync", *options)
+        if os.getuid() == 0:
+            self.run("chown", "-R", "postgres:", self.folder)
+        stack.copies.append(self)
+
+    @staticmethod
+    def run(*command):
+        return subprocess.run(command, check=True, text=True, stdout=subprocess.PIPE, env={**os.environ, "PG_FSYNC": "off"}).stdout
+
+    def start(self):
+        self.conninfo = self.run(f"{ROOT}/scripts/services/pg-up", self.folder).strip()
+        return self
+
+    def stop(self):
+        self.run(f"{ROOT}/scripts/services/pg-down", self.folder)
+
+    def sql(self, query):
+        return self.run("psql", self.conninfo, "-XAtc", query).strip()
+
+    def catch_up(self):
+        ((lsn,),) = self.stack.sql("SELECT pg_current_wal_flush_lsn()")
+        wait_until(lambda: self.sql(f"SELECT pg_last_wal_replay_lsn() >= '{lsn}'") == "t")
+
+    def disconnect(self):
+        """From here on, the standby lacks the primary's commits."""
+        self.catch_up()
+        self.sql("ALTER SYSTEM SET primary_conninfo = ''")
+        self.sql("SELECT pg_reload_conf()")
+        wait_until(lambda: self.sql("SELECT count(*) FROM pg_stat_wal_receiver") == "0")
+
+    def promote(self):
+        self.stack.stop_pg()
+        self.sql("SELECT pg_promote()")
+        self.stack.conninfo = self.conninfo
+
+
+def standby(stack, name):
+    """Starts a standby, and adds it to the hosts of the workers that start later."""
+    copy = Copy(stack, name, "--write-recovery-conf").start()
+    servers = [dict(word.split("=") for word in one.conninfo.split()) for one in (stack, *stack.copies) if hasattr(one, "conninfo")]
+    hosts, ports = (",".join(server[key] for server in servers) for key in ("host", "port"))
+    stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = (
+        f"{stack.conninfo_of('draftmill_worker')} host={hosts} port={ports} target_session_attrs=read-write")
+    wait_until(lambda: stack.sql("SELECT 1 FROM pg_stat_replication WHERE application_name = %s AND state = 'streaming'", [name]))
+    return copy
+
+
+def make_synchronous(stack, name):
+    stack.sql(f"ALTER SYSTEM SET synchronous_standby_names = '{name}'")
+    stack.sql("SELECT pg_reload_conf()")
+    wait_until(lambda: stack.sql("SELECT 1 FROM pg_stat_replication WHERE sync_state = 'sync'"))
+
+
+def revoke_wal_functions(stack):
+    for (function,) in stack.sql("SELECT oid::regprocedure::text FROM pg_proc WHERE proname ~ %s "
+                                 "AND proname ~ '^pg_' AND proname !~ '^pg_lsn'", [WAL_FUNCTIONS]):
+        stack.sql(f"REVOKE EXECUTE ON FUNCTION {function} FROM PUBLIC")
+
+
+def restore(stack, backup):
+    """Puts the backup in place of the server's data directory."""
+    stack.stop_pg()
+    os.rename(f"{stack.folder}/pg/data", f"{stack.folder}/pg/lost")
+    os.rename(f"{backup.folder}/data", f"{stack.folder}/pg/data")
+    stack.start_pg()
+
+
+def batch_of(name, n=4):
+    return [job(f"{name}-{i}", batch=name) for i in range(n)]
+
+
+def start_batch(stack):
+    """Returns a worker, and the jobs of the batch `may`, whose first calls stay in flight."""
+    jobs = batch_of("may")
+    ((began,),) = stack.sql("SELECT now()")
+    stack.model.control(latency_ms=HELD_MS)
+    (worker,) = ready(stack.start_worker())
+    send(stack, *jobs)
+    wait_until(lambda: stack.model.stats()["requests"] >= len(jobs))
+    wait_until(lambda: stack.sql("SELECT seen_at > %s FROM draftmill.epoch", [began]) == [(True,)], what="a look at the standbys")
+    return worker, jobs
+
+
+def replace_worker(stack, old):
+    stack.bury(old)
+    stack.model.control(latency_ms=-1)
+    return ready(stack.start_worker())[0]
+
+
+def paused(stack):
+    return dict(stack.sql("SELECT batch, reason FROM draftmill.batch WHERE state = 'paused'"))
+
+
+def notes(stack):
+    report = json.loads(stack.draftmill("check", "config", "--json", check=False).stdout)
+    return "\n".join(report["notes"])
+
+
+def test_an_asynchronous_standby_lacks_the_last_commits(stack):
+    copy = standby(stack, "behind")
+    worker, may = start_batch(stack)
+    copy.disconnect()
+    stack.draftmill("batch", "budget", "june", "5")  # the standby never hears of this batch
+    june, single = batch_of("june"), job("single")
+    send(stack, *june, single)
+    stack.model.control(latency_ms=-1)
+    wait_all_ended(stack, [*may, *june, single])
+    exported = stack.draftmill("export").stdout
+    copy.promote()
+    assert worker.wait() == TEMPORARY
+
+    worker = replace_worker(stack, worker)
+    assert paused(stack) == {"may": "lost_commits", "june": "lost_commits"}
+    assert "verify --results" in events(worker, "commits_lost")[0]["hint"]
+    assert {line["batch"] for line in events(worker, "batch_auto_paused")} == {"may", "june"}
+    send(stack, job("july-0", batch="july"))
+    wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.queue WHERE parked_for IS NOT NULL") == [(8,)] and len(ends(stack)) == 2)
+    assert set(ends(stack)) == {"single", "july-0"}
+    assert "draftmill batch resume 'june'" in stack.draftmill("batch").stdout
+    waited = stack.draftmill("submit", "--wait", "--profile", "customer-letter", "--batch", "may", "-", input=json.dumps(may[0]), check=False)
+    assert waited.returncode == 3 and "verify --results" in waited.stderr
+
+    done = stack.draftmill("verify", "--results", "--json", check=False)
+    affected = {one["id"]: one["delivery_key"] for one in json.loads(done.stdout)["results"]["affected_jobs"]}
+    keys = {one["id"]: verify.delivery_key("", one["id"], 0) for one in (*may, *june, single)}
+    assert done.returncode == 1 and affected == keys
+    assert f"(june-0), batch june, output released with delivery_key {keys['june-0']}" in stack.draftmill(
+        "verify", "--results", check=False).stdout
+
+    stack.draftmill("batch", "resume", "may")
+    stack.draftmill("batch", "resume", "june")
+    wait_all_ended(stack, [*may, *june])
+    end(worker)
+    end(stack.start_worker())
+    assert not paused(stack)
+    keys["july-0"] = verify.delivery_key("", "july-0", 0)
+    published = [json.loads(record.value) for record in stack.consume("draftmill.results")]
+    assert len(published) > len(keys)
+    assert {(event["job"]["id"], event["delivery_key"]) for event in published} == set(keys.items())
+    rows = [row for text in (exported, stack.draftmill("export").stdout) for row in csv.DictReader(io.StringIO(text.lstrip("\ufeff")))]
+    assert {(row["id"], row["delivery_key"]) for row in rows} == set(keys.items())
+
+
+@pytest.mark.parametrize("has_wal_functions", [True, False])
+def test_an_asynchronous_failover_pauses_without_a_witness(stack, has_wal_functions):
+    if not has_wal_functions:
+        revoke_wal_functions(stack)
+    copy = standby(stack, "behind")
+    worker, _ = start_batch(stack)
+    worker.kill()
+    copy.catch_up()
+    copy.promote()
+    replace_worker(stack, worker)
+    assert paused(stack) == {"may": "lost_commits"}
+
+
+@pytest.mark.parametrize("case", ["killed worker", "no WAL functions", "second standby"])
+def test_nothing_pauses_after_a_failover_to_a_synchronous_standby(stack, case):
+    if case == "no WAL functions":
+        revoke_wal_functions(stack)
+    copy = standby(stack, "twin")
+    if case == "second standby":
+        standby(stack, "remote")
+    make_synchronous(stack, "twin")
+    worker, jobs = start_batch(stack)
+    if case == "killed worker":
+        worker.kill()
+    copy.promote()
+    assert case == "killed worker" or worker.wait() == TEMPORARY
+    worker = replace_worker(stack, worker)
+    assert not paused(stack)
+    wait_all_ended(stack, jobs)
+    end(worker)
+    assert_consistent(stack, jobs, lost=len(jobs))
+
+
+def test_the_wrong_standby_is_promoted(stack):
+    standby(stack, "twin")
+    remote = standby(stack, "remote")
+    make_synchronous(stack, "twin")
+    worker, jobs = start_batch(stack)
+    remote.disconnect()
+    stack.model.control(latency_ms=-1)
+    wait_all_ended(stack, jobs)
+    remote.promote()
+    assert worker.wait() == TEMPORARY
+    replace_worker(stack, worker)
+    assert paused(stack) == {"may": "lost_commits"}
+
+
+def test_nothing_pauses_after_a_crash_or_a_restart(stack):
+    worker, jobs = start_batch(stack)
+    stack.stop_pg()
+    stack.start_pg()
+    wait_until(lambda: stack.sql("SELECT server_started_at = pg_postmaster_start_time() FROM draftmill.epoch") == [(True,)])
+    assert worker.alive
+    worker.kill()
+    stack.stop_pg("fast")
+    stack.start_pg()
+    replace_worker(stack, worker)
+    wait_all_ended(stack, jobs)
+    assert stack.sql("SELECT count(*) FROM draftmill.epoch") == [(1,)]
+
+
+def test_a_backup_of_a_synchronous_cluster_is_recovered(stack):
+    standby(stack, "twin")
+    make_synchronous(stack, "twin")
+    worker, _ = start_batch(stack)
+    worker.kill()
+    backup = Copy(stack, "backup")
+    with open(f"{backup.folder}/data/postgresql.auto.conf", "w") as settings, open(f"{backup.folder}/data/recovery.signal", "w"):
+        settings.write("restore_command = 'false'\n")
+    restore(stack, backup)
+    wait_until(lambda: stack.sql("SELECT pg_is_in_recovery()") == [(False,)])
+    replace_worker(stack, worker)
+    assert paused(stack) == {"may": "lost_commits"}
+
+
+@pytest.mark.parametrize("witness", ["worker", "Kafka"])
+def test_a_restore_on_the_same_timeline(stack, witness):
+    (worker,) = ready(stack.start_worker())
+    backup = Copy(stack, "backup")
+    send(stack, *batch_of("may"))
+    wait_all_ended(stack, batch_of("may"))
+    if witness == "Kafka":
+        end(worker)
+    restore(stack, backup)
+    assert witness == "Kafka" or worker.wait() == TEMPORARY
+    worker = replace_worker(stack, worker)
+    assert paused(stack) == {"may": "lost_commits"}
+    assert witness in events(worker, "commits_lost")[0]["reason"]
+
+
+def test_a_dump_is_restored(stack):
+    worker, _ = start_batch(stack)
+    worker.kill()
+    Copy.run("pg_dump", stack.conninfo, "--schema=draftmill", "-f", f"{stack.folder}/dump.sql")
+    stack.sql("DROP SCHEMA draftmill CASCADE")
+    Copy.run("psql", stack.conninfo, "-Xq", "-v", "ON_ERROR_STOP=1", "-f", f"{stack.folder}/dump.sql")
+    replace_worker(stack, worker)
+    assert paused(stack) == {"may": "lost_commits"}
+
+
+def test_check_config_warns_without_pg_monitor(stack):
+    assert "fsync is off" in notes(stack) and "standby" not in notes(stack)
+    standby(stack, "twin")
+    assert "a standby is asynchronous" in notes(stack)
+    make_synchronous(stack, "twin")
+    assert "standby" not in notes(stack)
+    standby(stack, "remote")
+    assert "only a synchronous one" in notes(stack)
+    stack.settings["DRAFTMILL_DATABASE_CONNINFO"] += " options=-csynchronous_commit=local"
+    assert "synchronous_commit is local" in notes(stack)
