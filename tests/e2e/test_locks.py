@@ -233,6 +233,7 @@ def stalled(stack, id):
 
 
 def test_a_table_lock_fails_readyz_and_the_log_names_its_holder(stack):
+    run(stack, job("before-lock"))  # A worker that starts under the lock takes in no job.
     with left_open(stack, None, "LOCK draftmill.queue; SELECT pg_backend_pid()") as holder, \
             stalled(stack, "table-lock") as (line,):
         assert line["blocker_pid"] == holder.fetchone()[0]
