@@ -225,7 +225,7 @@ create table batch (
 	batch      text primary key,
 	state      text not null default 'running', -- running paused canceled
 	reason     text,                            -- if not running; see pause_batch()
-	detail     text,                            -- escalations: the most common stop reason
+	detail     text,                            -- a stop reason or a response class
 	budget     bigint,                          -- micro-USD
 	changed_at timestamptz not null default clock_timestamp(),
 	swept_at   timestamptz                      -- when a canceled batch had no parked job left

@@ -62,8 +62,9 @@ begin
 	return b.state;
 end $$;
 
--- Pauses a batch automatically, for `budget`, `escalations` or `lost_commits`, and returns whether
--- it did. Any reason replaces `budget`, so that raising the budget does not resume the batch.
+-- Pauses a batch automatically, for `budget`, `escalations`, `failing` or `lost_commits`, and
+-- returns whether it did. Any reason replaces `budget`, so that raising the budget does not resume
+-- the batch.
 create or replace function pause_batch(name text, reason text, detail text default null)
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -78,6 +79,14 @@ begin
 	perform store_batch(b, 'draftmill');
 	return true;
 end $$;
+
+-- Pauses a batch whose requests keep failing with the response class @class. Returns whether it
+-- did. It does not wait for a lock, because the worker asks again after the next failure.
+create or replace function pause_failing_batch(name text, class text) returns boolean
+language sql security definer set search_path = draftmill, pg_temp as $$
+	select case when (try_lock_batch(name)).batch is null then false
+		else pause_batch(name, 'failing', class) end
+$$;
 
 -- For `submit`: the reason why a job has no output and may be resubmitted. Returns null if the job
 -- has an output or may still get one, was rejected by a reviewer, or is poison.
@@ -242,7 +251,7 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine pause_batch, sample_batches, wake_canceled, replace_job, next_revision,
-	canceled_in to draftmill_worker;
+grant execute on routine pause_batch, pause_failing_batch, sample_batches, wake_canceled,
+	replace_job, next_revision, canceled_in to draftmill_worker;
 grant execute on routine change_batch, missing_output_reason
 	to draftmill_worker, draftmill_operator;

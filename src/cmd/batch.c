@@ -51,6 +51,15 @@ static void put_pause_reason(struct terminal *term, const struct json *batch)
 			      "your sender deduplicates on delivery_key. Then:\n"
 			      "  draftmill verify --results --batch '{batch}'\n"
 			      "  draftmill batch resume '{batch}'\n");
+	} else if (str_is(why, "failing")) {
+		terminal_fill(
+			term, batch,
+			"\n*{batch}* was paused automatically: its requests keep failing "
+			"({commonest_reason}),\nalthough the model serves other batches. "
+			"`draftmill show --full JOB` has the responses.\n"
+			"If you resume it without a fix, the jobs that have failed go to review.\n"
+			"  draftmill rerun --batch '{batch}'    # after fixing the profile\n"
+			"  draftmill batch resume '{batch}'\n");
 	} else {
 		terminal_fill(
 			term, batch,

@@ -6,6 +6,8 @@
 
 #include "base/os/speedup.h"
 
+#include <math.h>
+
 enum {
 	WAIT_FIRST_MS = 500,
 	WAIT_LAST_MS = 60 * 60 * 1000,
@@ -18,13 +20,41 @@ enum {
 	/* Some failures are normal with a busy provider and do not justify a probe. */
 	USUAL_FAILURES = 1,
 	USUAL_RATE_LIMITS = 5,
+	LASTING_RATE_LIMITS = 10, /* their backoffs add up to about two minutes */
+	SURPRISE_MAX = 6,	  /* one good request in a million is given up on */
 };
+
+static const double USUAL_ERROR_RATE = 0.009;
 
 bool retry_may_be_request_error(enum response_class class)
 {
 	return class == RESPONSE_rejected || class == RESPONSE_too_large ||
 	       class == RESPONSE_server_error || class == RESPONSE_unreadable ||
 	       class == RESPONSE_broken_off;
+}
+
+bool retry_is_server_error(enum response_class class)
+{
+	return class == RESPONSE_server_error || class == RESPONSE_unreadable ||
+	       class == RESPONSE_broken_off;
+}
+
+bool retry_outlasts_rate_limit(const struct response *response, int n_rate_limits)
+{
+	return response->class == RESPONSE_rate_limited && n_rate_limits >= LASTING_RATE_LIMITS &&
+	       response->retry_after_ms <= LONG_WAIT_MS;
+}
+
+bool retry_rate_is_usual(double error_rate)
+{
+	return error_rate <= USUAL_ERROR_RATE;
+}
+
+bool retry_blame(struct blame *blame, double error_rate)
+{
+	blame->n_failures++;
+	blame->surprise -= log10(fmax(error_rate, USUAL_ERROR_RATE));
+	return blame->surprise > SURPRISE_MAX;
 }
 
 bool retry_wants_probe(const struct response *response, int n_failed)

@@ -215,6 +215,12 @@ static void parked(void *owner, const struct parking *parking)
 		fleet_add_orphan(((struct worker *)owner)->fleet);
 }
 
+static void batch_fails(void *owner, struct str batch, enum response_class class)
+{
+	fleet_pause_failing_batch(((struct worker *)owner)->fleet, batch,
+				  str_c(response_class_names[class]));
+}
+
 static struct capacity capacity(void *owner)
 {
 	return capacity_for_new_jobs(&((struct worker *)owner)->memory_users);
@@ -223,6 +229,7 @@ static struct capacity capacity(void *owner)
 static const struct run_hooks hooks = {
 	.capacity = capacity,
 	.parked = parked,
+	.batch_fails = batch_fails,
 	.number = new_number,
 	.may_act = may_call,
 	.processing = processing,

@@ -108,13 +108,14 @@ def test_an_unavailable_model_raises_one_alert_and_escalates_nothing(stack, faul
 
 @pytest.mark.parametrize("fault", ["400", "404", "500", "hang", "garbage"])
 def test_a_lone_rejected_request_ends_after_three_attempts(stack, fault):
+    restart(stack)  # A worker that has seen the model fail recently is more patient.
     id = f"lone-{fault}"
     stack.model.control(fault, of=f"R-{id}")
     send(stack, job(id))
     assert wait_ended(stack, id) == {id: FAILED}
     assert stack.model.stats()["faults"][fault] == 3
     assert select(stack, "count(*)", "v_failure", id) == [(3,)]
-    assert [line["cost_usd"] > 0 for line in logged(stack, "probe")] == [True] * 3
+    assert [line["cost_usd"] > 0 for line in logged(stack, "probe")] == [True] * (3 if fault[0] == "4" else 2)
     assert not logged(stack, "model_unavailable")
 
 
@@ -128,6 +129,7 @@ def test_jobs_whose_budgets_give_them_different_caps_share_probes(stack):
 
 
 def test_a_rate_limited_probe_decides_nothing(stack):
+    restart(stack)
     stack.model.control("429", count=4, of="connection test")
     send(stack, job("limited", "rejected"))
     assert wait_ended(stack, "limited") == {"limited": FAILED}

@@ -48,9 +48,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         wants_usage = request.pop("stream_options", {}).get("include_usage")
         headers = {name: value for name, value in self.headers.items() if name != "Content-Length"}
         body = json.dumps(request, ensure_ascii=False).encode()
+        is_probe = b"This is a connection test." in body
+        if status := gateway.refuse(body, is_probe):
+            return self.send_error(status)
         with urllib.request.urlopen(urllib.request.Request(gateway.upstream + path, body, headers)) as reply:
             response = json.load(reply)
-        is_probe = b"This is a connection test." in body
         gateway.rewrite(request, response)
         call_s = 0 if is_probe else gateway.call_s
         if not streams:
@@ -85,11 +87,15 @@ class Gateway(http.server.ThreadingHTTPServer):
     """Streams on request, and answers 524 if a call would be silent for longer than `idle_s`.
 
     Each call but a probe takes `call_s`. The next `n_cut` streams lose their last event.
-    `rewrite(request, response)` may change a response."""
+    `rewrite(request, response)` may change a response, and `refuse(body, is_probe)` may return an
+    error status."""
+    request_queue_size = 512
 
-    def __init__(self, upstream, call_s=0, idle_s=60, n_cut=0, rewrite=lambda request, response: None):
+    def __init__(self, upstream, call_s=0, idle_s=60, n_cut=0, rewrite=lambda request, response: None,
+                 refuse=lambda body, is_probe: None):
         super().__init__(("127.0.0.1", 0), Handler)
         self.upstream, self.call_s, self.idle_s, self.n_cut, self.rewrite = upstream, call_s, idle_s, n_cut, rewrite
+        self.refuse = refuse
         self.url = f"http://127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 

@@ -70,6 +70,33 @@ static void a_busy_provider_is_not_probed_at_once(void **state)
 	assert_true(retry_wants_probe(&(struct response){.class = RESPONSE_rejected}, 1));
 }
 
+static int n_attempts_at(double error_rate)
+{
+	struct blame blame = {0};
+
+	while (!retry_blame(&blame, error_rate))
+		;
+	return blame.n_failures;
+}
+
+static void a_request_gets_more_attempts_while_the_model_has_errors(void **state)
+{
+	assert_int_equal(n_attempts_at(0), ATTEMPTS_MAX);
+	assert_int_equal(n_attempts_at(0.11), 7);
+	assert_int_equal(n_attempts_at(0.5), 20);
+}
+
+static void failures_during_an_outage_count_little_after_it(void **state)
+{
+	struct blame blame = {0};
+
+	for (int i = 0; i < 30; i++)
+		assert_false(retry_blame(&blame, 0.9));
+	assert_false(retry_blame(&blame, 0));
+	assert_false(retry_blame(&blame, 0));
+	assert_true(retry_blame(&blame, 0));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -79,6 +106,8 @@ int main(void)
 		cmocka_unit_test(a_call_that_is_rate_limited_all_day_makes_few_attempts),
 		cmocka_unit_test(probes_that_may_be_billed_are_rarer),
 		cmocka_unit_test(a_busy_provider_is_not_probed_at_once),
+		cmocka_unit_test(a_request_gets_more_attempts_while_the_model_has_errors),
+		cmocka_unit_test(failures_during_an_outage_count_little_after_it),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

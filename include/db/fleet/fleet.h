@@ -52,7 +52,8 @@ struct orphan_job {
 	int n_attempt;
 	const struct draft_row *draft; /* by number */
 	int n_draft;
-	int n_crash; /* number of worker crashes while processing this job */
+	int n_crash;		  /* number of worker crashes while processing this job */
+	int64_t batch_changed_ms; /* Unix time of its batch's last change, or 0 */
 	bool was_parked;
 	bool was_in_lane; /* it was parked for its turn or for a pause */
 	bool is_replaced; /* by a newer revision; it must end without an output */
@@ -141,6 +142,9 @@ bool fleet_batches_are_fresh(const struct fleet *);
 bool fleet_is_responsive(const struct fleet *);
 /* Reports that a job's outcome is stored, which may pause its batch automatically. */
 void fleet_note_end(struct fleet *, int64_t job_no);
+/* Pauses a batch whose requests keep failing with the response class @why. It does nothing if
+ * someone else is changing the batch. Copies the strings. */
+void fleet_pause_failing_batch(struct fleet *, struct str batch, struct str why);
 
 /* Call it on each tick with trail_stalled_ms(). It logs the cause of a stall, and the recovery. */
 void fleet_report_stall(struct fleet *, int64_t stalled_ms);

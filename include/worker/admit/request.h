@@ -10,8 +10,9 @@ struct lane; /* lane.h */
 
 /* What the circuit breaker knows about one call, through all its attempts. */
 struct call_health {
-	/* The Unix time of the first failure that the request may have caused, or 0. */
-	int64_t suspect_since_ms;
+	int n_suspect;		  /* failures that the request may have caused */
+	int64_t suspect_since_ms; /* Unix time of the first one, or 0 */
+	int n_rate_limits;
 	bool needs_probe; /* do not send it until this worker has seen the model answer a probe */
 	bool is_in_streak;
 	bool is_trial; /* its next attempt may go to a model that keeps failing */
@@ -29,6 +30,7 @@ struct request {
 	struct str blocked_version; /* that profile's, if this worker cannot run it */
 	int64_t not_after_ms;	    /* Unix time; 0: no deadline */
 	bool is_replaced;	    /* by a newer revision */
+	int64_t batch_changed_ms; /* Unix time of its last pause or resume, if the job was parked */
 	struct call_health health;
 };
 

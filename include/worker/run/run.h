@@ -66,6 +66,8 @@ struct run_hooks {
 	/* Replaces the log line about an unavailable model. May be NULL. */
 	void (*model_unavailable)(void *owner, const struct model *, enum response_class,
 				  struct str setting);
+	/* A model fails the batch's requests and serves others, so pause the batch. May be NULL. */
+	void (*batch_fails)(void *owner, struct str batch, enum response_class);
 	/* A job was parked. May be NULL. */
 	void (*parked)(void *owner, const struct parking *);
 };

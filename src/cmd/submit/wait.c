@@ -211,6 +211,8 @@ static const struct reason {
 	{"paused lost_commits", "paused",
 	 "the database may have lost commits in a failover or restore; check its budget and "
 	 "`draftmill verify --results`, then: draftmill batch resume"},
+	{"paused failing", "paused",
+	 "the model fails its requests and serves other batches; for details: draftmill batch"},
 	{"paused escalations", "paused",
 	 "too many jobs need review; fix the profile, then: draftmill rerun --batch"},
 	{"budget", "waiting", "cap: the batch has reached its budget"},

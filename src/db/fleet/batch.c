@@ -35,6 +35,34 @@ static const struct op_kind maintain = {
 	.finish = maintain_finish,
 };
 
+static void pause_finish(struct fleet *f, struct op *op)
+{
+	const struct pg_rows *paused = op->rows[0];
+
+	if (pg_n(paused))
+		log_warn("batch_auto_paused", L_STRN("batch", pg_text(paused, 0, 0)),
+			 L_STRN("class", pg_text(paused, 0, 1)),
+			 L_STR("hint", "the model fails this batch's requests and serves others; "
+				       "`draftmill show --full JOB` has its responses"));
+}
+
+static const struct op_kind pause_failing = {
+	.name = "pause_failing_batch",
+	.statement =
+		{{.name = "fleet_pause_failing",
+		  .sql = "select $1::text, $2::text where draftmill.pause_failing_batch($1, $2)"}},
+	.finish = pause_finish,
+};
+
+void fleet_pause_failing_batch(struct fleet *f, struct str batch, struct str why)
+{
+	struct op *op = op_new(&pause_failing);
+
+	op_text(op, batch);
+	op_text(op, why);
+	fleet_queue(f, op);
+}
+
 static void read_finish(struct fleet *f, struct op *op)
 {
 	struct batch_watch *w = &f->batches;

@@ -71,7 +71,7 @@ void take_release(struct take *t)
 
 /* The statements of load_job, and the columns of its JOB_STATE. */
 enum { JOB, JOB_STEPS, JOB_ATTEMPTS, JOB_DRAFTS, JOB_STATE, JOB_EARLY_EVENTS };
-enum { N_CRASHES, PARKED_RANK, N_REPLACEMENTS };
+enum { N_CRASHES, PARKED_RANK, N_REPLACEMENTS, BATCH_CHANGED };
 /* The statements of load_event. */
 enum { EVENT, EVENT_DEAD_LETTER, EVENT_EARLY_EVENTS };
 
@@ -107,6 +107,7 @@ static struct orphan_job *read_job(struct fleet *f, const struct op *op)
 		.draft = read_rows(a, op, JOB_DRAFTS, &draft_table, sizeof(struct draft_row)),
 		.n_draft = pg_n(op->rows[JOB_DRAFTS]),
 		.n_crash = (int)pg_int(op->rows[JOB_STATE], 0, N_CRASHES),
+		.batch_changed_ms = pg_int(op->rows[JOB_STATE], 0, BATCH_CHANGED),
 		.was_parked = parked_rank != ROW_NULL,
 		.was_in_lane = parked_rank >= 0,
 		.is_replaced = pg_int(op->rows[JOB_STATE], 0, N_REPLACEMENTS) > 0,
@@ -171,7 +172,10 @@ static const char state_sql[] =
 	"select (select count(*) from draftmill.crash where target = $2::text),"
 	"       (select max(parked_rank) from draftmill.queue where job_no = $2),"
 	"       (select count(*) from draftmill.replacement where job_no = $2)"
-	"       + num_nonnulls(draftmill.next_revision($2))";
+	"       + num_nonnulls(draftmill.next_revision($2)),"
+	"       coalesce((select (extract(epoch from b.changed_at) * 1000)::bigint"
+	"                 from draftmill.job j join draftmill.batch b using (batch)"
+	"                 where j.job_no = $2), 0)";
 
 static const struct op_kind load_job = {
 	.name = "load_job",

@@ -1,5 +1,5 @@
 /*
- * worker/admit/health.c - keeps the routes and failure streaks of each model, and raises its alert.
+ * worker/admit/health.c - keeps the routes and the error rate of each model, and raises its alert.
  */
 #include "health.h"
 
@@ -13,12 +13,10 @@
 #include <sys/queue.h>
 
 enum {
-	STREAK_JOBS = 10,
 	PROBE_BURST = 10,	  /* probes that a route may send back to back */
 	PROBE_EVERY_MS = 10000,	  /* the probe interval after a burst */
 	POSTPONED_MS = 500,	  /* until a probe that could not be sent is tried again */
-	PAUSE_MAX_MS = 60 * 1000, /* between probes, and between trials of untried jobs */
-	REPEAT_PAUSE_MAX_MS = 15 * 60 * 1000, /* between trials of jobs that have failed before */
+	PAUSE_MAX_MS = 60 * 1000, /* between probes */
 	RETRY_AFTER_MAX_MS = 60 * 60 * 1000,
 	IDLE_MS = 60 * 1000, /* a healthy route is freed after this idle time */
 	BATCH_BYTES_MAX = 4096,
@@ -26,34 +24,29 @@ enum {
 	BILLED_PROBES = 2,
 	UNBILLED_PROBES = 3,
 	RATE_LIMITED_PROBES = 6,
+	FAILED_TRIALS_MAX = 3, /* of a batch, while other batches are served */
+	/* A call's first failure may be its own fault, so it is forgotten sooner than an error that
+	 * is proven to be the model's. */
+	SUSPICION_MS = 60 * 1000,
+	PROOF_MS = 5 * 60 * 1000,
+	RECENT_CALLS = 256, /* the error rate gives earlier ones less weight */
 };
 
-/* An untried job makes a better trial, because a job that has failed may itself be the cause. */
-enum trial_kind { TRIAL_UNTRIED, TRIAL_REPEAT, N_TRIAL_KINDS };
-
-/* The jobs that have failed since a model last responded to a real call (not a probe) in one
- * role. */
-struct streak {
-	int n_jobs;
-	enum response_class class; /* of the last one */
-	int http_status;
-	char detail[FAILURE_DETAIL_BYTES]; /* the common prefix of their error messages */
-	size_t n_detail_bytes;
-	int n_trials[N_TRIAL_KINDS];
-	int64_t trial_mono_ms[N_TRIAL_KINDS]; /* when the next one is due */
-	bool trial_has_failed;
-};
+/* Above this error rate, a model is having an outage, and no batch is blamed for failing. */
+static const double OUTAGE_RATE = 0.1;
 
 /* The health of one configured model. */
 struct circuit {
 	struct health *health;
 	struct service *service;
 	LIST_HEAD(, route) routes;
-	struct streak streak[N_ROLES];
-	int64_t answered_ms[N_ROLES]; /* Unix time of the last real response */
-	int n_in_flight[N_ROLES];
-	bool is_unavailable; /* its alert is raised */
-	struct err alert;    /* its line in health_alerts() */
+	struct streaks streaks[N_ROLES];
+	/* Its results since its errors began. They count until errors_until_mono_ms. */
+	double n_errors, n_results;
+	int64_t errors_until_mono_ms;
+	int64_t busy_until_mono_ms; /* it has recently applied a rate limit that passed */
+	bool is_unavailable;	    /* its alert is raised */
+	struct err alert;	    /* its line in health_alerts() */
 };
 
 struct route {
@@ -91,6 +84,58 @@ struct health {
 static struct circuit *circuit_of(const struct health *health, const struct service *service)
 {
 	return &health->circuit[service - health->services->model];
+}
+
+static struct streaks *streaks_of(const struct health *health, const struct service *service,
+				  const struct request *request)
+{
+	return &circuit_of(health, service)->streaks[request->call->role];
+}
+
+/* ---- the error rate ---- */
+
+static void count_results(struct circuit *circuit, int n)
+{
+	circuit->n_results += n;
+	if (circuit->n_results < RECENT_CALLS)
+		return;
+	circuit->n_errors /= 2;
+	circuit->n_results /= 2;
+}
+
+static void count_errors(struct circuit *circuit, int n, int64_t remember_ms)
+{
+	const int64_t now_ms = clock_mono_ms();
+
+	if (now_ms >= circuit->errors_until_mono_ms)
+		circuit->n_errors = circuit->n_results = 0;
+	circuit->errors_until_mono_ms =
+		MAX(circuit->errors_until_mono_ms, now_ms + speedup_ms(remember_ms));
+	circuit->n_errors += n;
+	count_results(circuit, n);
+}
+
+/* One error is left out, because it may be that of the job that asks. */
+static double error_rate(const struct circuit *circuit)
+{
+	if (clock_mono_ms() >= circuit->errors_until_mono_ms || circuit->n_errors <= 1)
+		return 0;
+	return (circuit->n_errors - 1) / circuit->n_results;
+}
+
+double health_error_rate(const struct health *health, const struct service *service)
+{
+	return error_rate(circuit_of(health, service));
+}
+
+static void note_rate_limit(struct circuit *circuit)
+{
+	circuit->busy_until_mono_ms = clock_mono_ms() + speedup_ms(PROOF_MS);
+}
+
+bool health_is_busy(const struct health *health, const struct service *service)
+{
+	return clock_mono_ms() < circuit_of(health, service)->busy_until_mono_ms;
 }
 
 /* ---- routes ---- */
@@ -184,19 +229,9 @@ static void route_free(struct route *route)
 	arena_free(route->arena);
 }
 
-static struct streak *streak_of(const struct route *route)
-{
-	return &route->circuit->streak[route->parameters.role];
-}
-
 static bool is_probing(const struct route *route)
 {
 	return route->wanted_no > route->answered_no;
-}
-
-static bool is_long(const struct streak *streak)
-{
-	return streak->n_jobs >= STREAK_JOBS;
 }
 
 /* ---- alerts: one per model, however many of its routes fail ---- */
@@ -230,12 +265,17 @@ static void raise_alert(const struct route *route, const char *why, enum respons
 static void clear_alert_if_healthy(struct circuit *circuit)
 {
 	const struct route *route;
+	const struct streak *streak;
 
 	if (!circuit->is_unavailable)
 		return;
 	LIST_FOREACH(route, &circuit->routes, link)
-		if (route->is_down || is_long(streak_of(route)))
+		if (route->is_down)
 			return;
+	for (int role = 0; role < N_ROLES; role++)
+		LIST_FOREACH(streak, &circuit->streaks[role].all, link)
+			if (streak_suspects_model(&circuit->streaks[role], streak))
+				return;
 	circuit->is_unavailable = false;
 	limit_slow_start(circuit->service->limit);
 	log_info("model_recovered", L_STRN("model", circuit->service->model->name));
@@ -297,24 +337,47 @@ void route_probe_sent(struct route *route)
 	route->sent_no++;
 }
 
+/* The streak's trial has failed, and yet a probe was answered. Whether the model serves other
+ * batches shows whose fault that is. */
+static void judge_streak(const struct route *route, struct streaks *streaks, struct streak *streak)
+{
+	const struct health *health = route->circuit->health;
+	const struct failures *f = &streak->failures;
+
+	if (streak_suspects_model(streaks, streak)) {
+		if (!streaks->of_batches.n_in_flight)
+			raise_alert(
+				route,
+				"ten jobs failed in a row; `draftmill show --full JOB` has each "
+				"response",
+				f->class, f->http_status,
+				(struct str){f->detail, f->n_detail_bytes});
+	} else if (f->n_failed_trials >= FAILED_TRIALS_MAX &&
+		   error_rate(route->circuit) < OUTAGE_RATE) {
+		if (streak->batch.n)
+			health->events->batch_fails(health->owner, streak->batch, f->class);
+		else /* there is no batch to pause, so these jobs end one by one */
+			streaks_forget(streaks, streak->batch);
+	}
+}
+
 static void probe_answered(struct route *route)
 {
-	struct streak *streak = streak_of(route);
+	struct streaks *streaks = &route->circuit->streaks[route->parameters.role];
+	struct streak *streak;
 
 	route->answered_no = route->sent_no;
 	route->used_mono_ms = clock_mono_ms();
 	route->n_failed = 0;
-	if (route->is_down) {
-		route->is_down = false;
-		*streak = (struct streak){0}; /* the outage explains those failures */
-		clear_alert_if_healthy(route->circuit);
-	} else if (streak->trial_has_failed) {
-		raise_alert(
-			route,
-			"ten jobs failed in a row; `draftmill show --full JOB` has each response",
-			streak->class, streak->http_status,
-			(struct str){streak->detail, streak->n_detail_bytes});
+	count_results(route->circuit, 1);
+	LIST_FOREACH(streak, &streaks->all, link) {
+		if (route->is_down) /* the outage explains those failures */
+			streak->failures = (struct failures){0};
+		else if (streak->failures.n_failed_trials)
+			judge_streak(route, streaks, streak);
 	}
+	route->is_down = false;
+	clear_alert_if_healthy(route->circuit);
 	if (is_probing(route))
 		schedule_probe(route, 0);
 }
@@ -322,8 +385,8 @@ static void probe_answered(struct route *route)
 /* Even a healthy model drops the occasional request, and a busy one applies rate limits. */
 static int n_probes_until_down(const struct response *response)
 {
-	if (response->class == RESPONSE_rejected || response->class == RESPONSE_credentials ||
-	    response->retry_after_ms > LONG_WAIT_MS)
+	if (response->class == RESPONSE_rejected || response->class == RESPONSE_too_large ||
+	    response->class == RESPONSE_credentials || response->retry_after_ms > LONG_WAIT_MS)
 		return 1;
 	if (response->class == RESPONSE_rate_limited)
 		return RATE_LIMITED_PROBES;
@@ -334,8 +397,12 @@ static void probe_failed(struct route *route, const struct response *response, i
 {
 	int64_t pause_ms = retry_pause_ms(++route->n_failed, response->class, PAUSE_MAX_MS);
 
-	if (response->class != RESPONSE_rate_limited)
+	if (response->class == RESPONSE_rate_limited) {
+		note_rate_limit(route->circuit);
+	} else {
 		route->failed_no = route->sent_no;
+		count_errors(route->circuit, 1, PROOF_MS);
+	}
 	if (route->n_failed >= n_probes_until_down(response)) {
 		route->is_down = true;
 		raise_alert(route, "probes are failing", response->class, http_status,
@@ -381,56 +448,28 @@ enum failure_cause health_failure_cause(struct health *health, struct service *s
 	return route->failed_no >= probe_no ? CAUSE_MODEL : CAUSE_REQUEST;
 }
 
-/* ---- failure streaks ---- */
+/* ---- the results of real calls ---- */
 
-static void schedule_trial(struct streak *streak, enum trial_kind kind)
+void health_count_in_flight(struct health *health, struct service *service,
+			    const struct request *request, int change)
 {
-	const int64_t max_ms = kind == TRIAL_REPEAT ? REPEAT_PAUSE_MAX_MS : PAUSE_MAX_MS;
-
-	streak->trial_mono_ms[kind] =
-		clock_mono_ms() + retry_pause_ms(++streak->n_trials[kind], streak->class, max_ms);
-}
-
-/* A provider's message may quote job content, which must not be logged, so the alert shows only the
- * prefix that the responses to all ten jobs have in common. */
-static void keep_common_prefix(struct streak *streak, struct str detail)
-{
-	size_t n = 0;
-
-	for (; n < detail.n && n < sizeof(streak->detail); n++) {
-		if (streak->n_jobs == 0)
-			streak->detail[n] = detail.p[n];
-		else if (n == streak->n_detail_bytes || streak->detail[n] != detail.p[n])
-			break;
-	}
-	streak->n_detail_bytes = str_cut(detail, n).n;
+	streaks_count_in_flight(streaks_of(health, service, request), request->batch, change);
 }
 
 void health_failed(struct health *health, struct service *service, struct request *request,
 		   const struct response *response, int http_status)
 {
-	struct circuit *circuit = circuit_of(health, service);
-	struct streak *streak = &circuit->streak[request->call->role];
+	struct streaks *streaks = streaks_of(health, service, request);
 	struct call_health *own = &request->health;
 
+	/* Retries are not counted, or a few bad jobs would keep the error rate high. */
+	if (!own->suspect_since_ms && retry_is_server_error(response->class) &&
+	    !streaks_holding(streaks, request->batch))
+		count_errors(circuit_of(health, service), 1, SUSPICION_MS);
 	if (!own->suspect_since_ms)
 		own->suspect_since_ms = clock_unix_ms();
-	if (is_long(streak)) {
-		streak->trial_has_failed |= own->is_trial;
-		return;
-	}
-	/* A real response since the job's first failure has ended the streak that it belonged
-	 * to. */
-	if (own->is_in_streak || own->suspect_since_ms <= circuit->answered_ms[request->call->role])
-		return;
-	own->is_in_streak = true;
-	keep_common_prefix(streak, response->detail);
-	streak->class = response->class;
-	streak->http_status = http_status;
-	if (++streak->n_jobs == STREAK_JOBS) {
-		schedule_trial(streak, TRIAL_UNTRIED);
-		schedule_trial(streak, TRIAL_REPEAT);
-	}
+	own->n_suspect++;
+	streaks_failed(streaks, request, response, http_status);
 }
 
 void health_answered(struct health *health, struct service *service, const struct request *request)
@@ -438,8 +477,13 @@ void health_answered(struct health *health, struct service *service, const struc
 	struct circuit *circuit = circuit_of(health, service);
 	struct route *route = route_find(circuit, request);
 
-	circuit->streak[request->call->role] = (struct streak){0};
-	circuit->answered_ms[request->call->role] = clock_unix_ms();
+	/* The same request has now succeeded, so the model caused its failures. */
+	if (request->health.n_suspect)
+		count_errors(circuit, request->health.n_suspect, PROOF_MS);
+	if (request->health.n_rate_limits)
+		note_rate_limit(circuit);
+	count_results(circuit, 1);
+	streaks_answered(streaks_of(health, service, request), request->batch);
 	if (route && !route->is_down) {
 		route->n_failed = 0;
 		route->used_mono_ms = clock_mono_ms();
@@ -447,72 +491,112 @@ void health_answered(struct health *health, struct service *service, const struc
 	clear_alert_if_healthy(circuit);
 }
 
-void health_count_in_flight(struct health *health, struct service *service,
-			    const struct request *request, int change)
+void health_forget_batch(struct health *health, struct str batch)
 {
-	circuit_of(health, service)->n_in_flight[request->call->role] += change;
+	for (int i = 0; i < health->n_circuit; i++) {
+		for (int role = 0; role < N_ROLES; role++)
+			streaks_forget(&health->circuit[i].streaks[role], batch);
+		clear_alert_if_healthy(&health->circuit[i]);
+	}
 }
 
 /* ---- admission ---- */
 
-/* Whether the route keeps jobs of this kind parked. */
-static bool blocks(const struct route *route, enum trial_kind kind)
+static bool route_blocks(const struct route *route)
 {
-	const struct streak *streak = streak_of(route);
-
-	if (route->is_down || !route->answered_no)
-		return true;
-	if (!is_long(streak))
-		return false;
-	/* A call in flight may still succeed, because errors arrive faster than responses. */
-	return is_probing(route) || route->circuit->n_in_flight[route->parameters.role] > 0 ||
-	       clock_mono_ms() < streak->trial_mono_ms[kind];
+	return route->is_down || !route->answered_no;
 }
 
-static struct park_key key_of(const struct route *route, enum trial_kind kind)
+static struct park_key route_key(const struct route *route)
 {
 	return (struct park_key){.reason = PARK_model,
 				 .name = route->circuit->service->model->name,
-				 .variant = route->hash ^ kind};
+				 .variant = route->hash};
+}
+
+/* The next trial waits for the probe that follows the last one. */
+static bool streak_blocks(const struct circuit *circuit, int role, const struct streak *streak,
+			  enum trial_kind kind)
+{
+	const struct route *route;
+
+	LIST_FOREACH(route, &circuit->routes, link)
+		if (route->parameters.role == role && is_probing(route) && !route->is_down &&
+		    !route->lacks_payer)
+			return true;
+	return !streak_trial_is_due(streak, kind);
+}
+
+static struct park_key streak_key(const struct circuit *circuit, int role,
+				  const struct streak *streak, enum trial_kind kind)
+{
+	const int64_t variant = role * N_TRIAL_KINDS + (int)kind;
+
+	return (struct park_key){.reason = PARK_model,
+				 .batch = streak->batch,
+				 .name = circuit->service->model->name,
+				 .variant = streak->batch.p ? variant : ~variant};
 }
 
 bool health_is_ok(struct health *health, struct service *service, const struct request *request)
 {
-	const struct circuit *circuit = circuit_of(health, service);
-	const struct route *route = route_find(circuit, request);
+	const struct route *route = route_find(circuit_of(health, service), request);
 
 	return service->credential && !request->health.needs_probe && !(route && route->is_down) &&
-	       (request->health.is_trial || !is_long(&circuit->streak[request->call->role]));
+	       (request->health.is_trial ||
+		!streaks_holding(streaks_of(health, service, request), request->batch));
 }
 
 bool health_refuses(struct health *health, struct service *service, struct request *request,
 		    struct park_key *key)
 {
-	struct route *route = route_of(circuit_of(health, service), request);
+	struct circuit *circuit = circuit_of(health, service);
+	struct route *route = route_of(circuit, request);
+	struct streak *streak =
+		streaks_holding(streaks_of(health, service, request), request->batch);
 	struct call_health *own = &request->health;
 	const enum trial_kind kind = own->suspect_since_ms ? TRIAL_REPEAT : TRIAL_UNTRIED;
+	const int role = (int)request->call->role;
 
 	if (!route->wanted_no)
 		request_probe(route, 0);
-	*key = key_of(route, kind);
-	if (blocks(route, kind))
+	if (route_blocks(route)) {
+		*key = route_key(route);
 		return true;
+	}
+	if (streak && streak_blocks(circuit, role, streak, kind)) {
+		*key = streak_key(circuit, role, streak, kind);
+		return true;
+	}
 	own->needs_probe = false;
-	own->is_trial = is_long(streak_of(route));
-	if (own->is_trial)
-		schedule_trial(streak_of(route), kind);
+	own->is_trial = streak != NULL;
+	if (streak)
+		streak_schedule_trial(streak, kind);
 	return false;
+}
+
+static void add_streak_keys(const struct circuit *circuit, int role, struct park_keys *keys)
+{
+	const struct streak *streak;
+
+	LIST_FOREACH(streak, &circuit->streaks[role].all, link)
+		for (enum trial_kind kind = 0; kind < N_TRIAL_KINDS; kind++)
+			if (streak->failures.long_since_ms &&
+			    streak_blocks(circuit, role, streak, kind))
+				park_keys_add(keys, streak_key(circuit, role, streak, kind));
 }
 
 void health_blocked_keys(const struct health *health, struct park_keys *keys)
 {
 	const struct route *route;
 
-	for (int i = 0; i < health->n_circuit; i++)
+	for (int i = 0; i < health->n_circuit; i++) {
 		LIST_FOREACH(route, &health->circuit[i].routes, link)
-			for (enum trial_kind kind = 0; kind < N_TRIAL_KINDS; kind++)
-				if (!route->lacks_payer && blocks(route, kind))
-					park_keys_add(keys, key_of(route, kind));
+			if (route_blocks(route) && !route->lacks_payer)
+				park_keys_add(keys, route_key(route));
+		for (int role = 0; role < N_ROLES; role++)
+			add_streak_keys(&health->circuit[i], role, keys);
+	}
 }
 
 /* ---- lifecycle ---- */
@@ -528,31 +612,35 @@ struct health *health_new(struct services *services, const struct health_events 
 				  .owner = owner,
 				  .circuit = arena_array(services->arena, struct circuit, n),
 				  .n_circuit = n};
-	for (int i = 0; i < n; i++)
+	for (int i = 0; i < n; i++) {
 		health->circuit[i] =
 			(struct circuit){.health = health, .service = &services->model[i]};
+		for (int role = 0; role < N_ROLES; role++)
+			streaks_init(&health->circuit[i].streaks[role]);
+	}
 	return health;
 }
 
-static void sweep_routes(struct circuit *circuit)
+static void sweep(struct circuit *circuit, bool is_final)
 {
 	for (struct route *route = LIST_FIRST(&circuit->routes), *next; route; route = next) {
 		next = LIST_NEXT(route, link);
-		if (!is_probing(route) && !is_long(streak_of(route)) &&
-		    clock_mono_ms() - route->used_mono_ms > IDLE_MS)
+		if (is_final ||
+		    (!is_probing(route) && clock_mono_ms() - route->used_mono_ms > IDLE_MS))
 			route_free(route);
 	}
+	for (int role = 0; role < N_ROLES; role++)
+		streaks_sweep(&circuit->streaks[role], is_final);
 }
 
 void health_sweep(struct health *health)
 {
 	for (int i = 0; i < health->n_circuit; i++)
-		sweep_routes(&health->circuit[i]);
+		sweep(&health->circuit[i], false);
 }
 
 void health_free(struct health *health)
 {
 	for (int i = 0; i < health->n_circuit; i++)
-		while (!LIST_EMPTY(&health->circuit[i].routes))
-			route_free(LIST_FIRST(&health->circuit[i].routes));
+		sweep(&health->circuit[i], true);
 }

@@ -2,12 +2,13 @@
  * worker/admit/health.h - a circuit breaker: detects that a model is unavailable, and keeps its
  * jobs parked until it recovers. Each worker does this independently.
  *
- * A model is unavailable in one of two ways:
+ * It weighs three kinds of evidence:
  *
- *  - It fails a probe. All calls with the same parameters share one `struct route` and its probes.
- *    The probe is repeated until it succeeds, and no job is charged for it.
- *  - Probes succeed, but ten jobs have failed in a row. Only a successful real call ends such a
- *    streak, so one job is occasionally sent as a trial.
+ *  - Probes. All calls with the same parameters share one `struct route` and its probes. A failed
+ *    probe is repeated until it succeeds, and no job is charged for it.
+ *  - Streaks of jobs that fail although probes succeed (streak.h). If the model serves other
+ *    batches meanwhile, the batch is paused. Otherwise the model counts as unavailable.
+ *  - The error rate over all jobs. While it is high, a failure says little about a request.
  *
  * This file only decides. prober.c sends the probes. Every request here is a job's call to a model.
  */
@@ -16,11 +17,8 @@
 
 #include "db/parking.h"
 #include "llm/probe.h"
-#include "worker/admit/request.h"
+#include "streak.h"
 #include "worker/admit/service.h"
-
-/* A provider's error message is truncated to this length. */
-enum { FAILURE_DETAIL_BYTES = 300 };
 
 struct health;
 struct route;
@@ -31,6 +29,8 @@ struct health_events {
 	/* Replaces the log line about an unavailable model if it returns true. */
 	bool (*unavailable)(void *owner, const struct model *, enum response_class,
 			    struct str setting);
+	/* The batch should be paused. It may be reported again until health_forget_batch(). */
+	void (*batch_fails)(void *owner, struct str batch, enum response_class);
 };
 
 /* Borrows all the arguments. */
@@ -38,6 +38,8 @@ struct health *health_new(struct services *, const struct health_events *, void 
 void health_free(struct health *);
 /* Frees what has been idle. Call it now and then. */
 void health_sweep(struct health *);
+/* Forgets the failures of a batch that is paused or canceled. */
+void health_forget_batch(struct health *, struct str batch);
 
 /* ---- for the gates ---- */
 
@@ -64,6 +66,10 @@ int64_t health_request_probe(struct health *, struct service *, const struct req
 enum failure_cause { CAUSE_UNKNOWN, CAUSE_REQUEST, CAUSE_MODEL };
 enum failure_cause health_failure_cause(struct health *, struct service *, const struct request *,
 					int64_t probe_no);
+/* The share of recent requests that failed for reasons of the model's own, from 0 to 1. */
+double health_error_rate(const struct health *, const struct service *);
+/* Whether the model has recently rate limited a probe, or a call that later succeeded. */
+bool health_is_busy(const struct health *, const struct service *);
 
 /* ---- for the prober ---- */
 

@@ -13,8 +13,9 @@
  *  - The lease, the API key or the budget runs out while the intent is being stored. Another row
  *    withdraws the intent.
  *  - The attempt fails. A row closes the intent, and a probe may determine the cause (health.h). If
- *    the request is the cause, the loop gets the failure after ATTEMPTS_MAX attempts. If the model
- *    is unavailable, the attempt's time is not charged, and the job retries or is parked.
+ *    the request is the cause, the loop gets the failure after ATTEMPTS_MAX attempts, or more while
+ *    the model has errors of its own. If the model is the cause, the attempt's time is not charged,
+ *    and the job retries or is parked.
  *  - The worker dies. The worker that takes over the job charges an open intent, because the call
  *    may have been sent. That is why an intent is stored only when its call can be sent
  *    immediately.
@@ -24,7 +25,6 @@
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
-#include "llm/retry.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -171,27 +171,41 @@ static void report_failure(const struct run *r, const struct response *response,
 			 L_STRN("detail", is_harmless ? response->detail : str_c(NULL)));
 }
 
+/* A request that is larger than the account's tokens per minute may get nothing but rate limits. */
+static bool may_be_request_error(const struct run *r, const struct response *response)
+{
+	const struct model *model = r->request.call->model;
+
+	if (model_is_tool(model) || llm_api_flex_is_full(model, response->class))
+		return false;
+	return retry_may_be_request_error(response->class) ||
+	       (retry_outlasts_rate_limit(response, r->request.health.n_rate_limits) &&
+		!health_is_busy(r->runs->gates.health, r->permit.service));
+}
+
 /* Counts the failure, and makes the row that closes the attempt's intent. */
 static enum run_state failed(struct run *r, const struct reply *reply)
 {
 	struct run_call *c = &r->call;
 	const struct response *response = &c->last.response;
 	const int status = reply->http.status;
-	const bool is_suspect = retry_may_be_request_error(response->class);
 	struct attempt_row failure = attempt_of(response_class_names[response->class]);
 
 	c->has_new_key = permit_renew_key(&r->permit, reply);
 	report_failure(r, response, status);
 	c->n_failed++;
-	if (is_suspect && r->request.call->role != ROLE_TOOL)
+	r->request.health.n_rate_limits += response->class == RESPONSE_rate_limited;
+	c->is_suspect = may_be_request_error(r, response);
+	if (c->is_suspect)
 		health_failed(r->runs->gates.health, r->permit.service, &r->request, response,
 			      status);
 	r->request.health.is_trial = false;
 
-	/* A job's three attempts are counted in memory, so the waits between them must be short. */
-	const int64_t wait_ms = retry_wait_ms(is_suspect ? c->n_request_errors + 1 : c->n_failed,
-					      response->retry_after_ms, arc4random());
-	c->retry_mono_ms = clock_mono_ms() + (is_suspect ? MIN(wait_ms, LONG_WAIT_MS) : wait_ms);
+	/* The blame is kept in memory, so the waits between suspect failures must be short. */
+	const int64_t wait_ms = retry_wait_ms(
+		retry_may_be_request_error(response->class) ? c->blame.n_failures + 1 : c->n_failed,
+		response->retry_after_ms, arc4random());
+	c->retry_mono_ms = clock_mono_ms() + (c->is_suspect ? MIN(wait_ms, LONG_WAIT_MS) : wait_ms);
 
 	failure.http_status = status ? status : ROW_NULL;
 	failure.latency_ms = c->last.latency_ms;
@@ -282,6 +296,16 @@ static enum run_state retry_without_charge(struct run *r)
 	return retry(r);
 }
 
+/* Holds the failure against the request, as far as the model's error rate does not explain it. */
+static enum run_state blame_request(struct run *r)
+{
+	const double error_rate = health_error_rate(r->runs->gates.health, r->permit.service);
+
+	if (retry_blame(&r->call.blame, error_rate))
+		return step_feed(r, &r->call.last);
+	return retry_rate_is_usual(error_rate) ? retry(r) : retry_without_charge(r);
+}
+
 enum run_state call_diagnose(struct run *r, const struct run_event *event)
 {
 	struct run_call *c = &r->call;
@@ -293,10 +317,9 @@ enum run_state call_diagnose(struct run *r, const struct run_event *event)
 		r->runs->gates.health, r->permit.service, &r->request, c->probe_no);
 	if (cause == CAUSE_UNKNOWN)
 		return RUN_DIAGNOSING;
-	if (cause == CAUSE_MODEL || r->request.health.is_trial ||
-	    !retry_may_be_request_error(c->last.response.class))
+	if (cause == CAUSE_MODEL || r->request.health.is_trial || !c->is_suspect)
 		return retry_without_charge(r);
-	return ++c->n_request_errors < ATTEMPTS_MAX ? retry(r) : step_feed(r, &c->last);
+	return blame_request(r);
 }
 
 enum run_state call_failure_stored(struct run *r, const struct run_event *event)
@@ -319,6 +342,10 @@ enum run_state call_failure_stored(struct run *r, const struct run_event *event)
 				retry_flex_wait_ms(++c->n_overloads, retry_after_ms, arc4random()));
 	if (c->has_new_key || !retry_wants_probe(response, c->n_failed))
 		return retry_without_charge(r);
+	/* Two attempts go without a probe between them. Otherwise a load balancer with one broken
+	 * server of two would answer every probe and fail every attempt. */
+	if (retry_is_server_error(response->class) && c->blame.n_failures == 1)
+		return blame_request(r);
 
 	/* A long Retry-After may apply only to this request; the probe will show. */
 	c->probe_no =

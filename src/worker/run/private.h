@@ -7,6 +7,7 @@
 #ifndef WORKER_RUN_PRIVATE_H
 #define WORKER_RUN_PRIVATE_H
 
+#include "llm/retry.h"
 #include "worker/admit/admit.h"
 #include "worker/admit/health.h"
 #include "worker/run/run.h"
@@ -84,7 +85,8 @@ struct run_call {
 	int n_overloads; /* the failures that were a rate limit or an overload */
 
 	int n_maybe_billed;
-	int n_request_errors;	    /* failures after which the probe succeeded */
+	struct blame blame;	    /* of the failures that no probe has explained */
+	bool is_suspect;	    /* the request may have caused the last failure */
 	struct attempt_row attempt; /* the row being stored */
 	struct loop_input last;	    /* how the last attempt ended */
 	int64_t sent_mono_ms;	    /* when it began */

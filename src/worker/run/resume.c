@@ -18,7 +18,6 @@
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
 #include "config/model.h"
-#include "llm/retry.h"
 #include "loop/stakes.h"
 
 /* ---- without the loop ---- */
@@ -180,7 +179,8 @@ static void count_attempts(struct run *r, int call_no)
 		r->call.n_failed += class < N_RESPONSE_CLASSES;
 		r->call.n_overloads +=
 			class == RESPONSE_rate_limited || class == RESPONSE_overloaded;
-		if (!r->request.health.suspect_since_ms && retry_may_be_request_error(class))
+		r->request.health.n_rate_limits += class == RESPONSE_rate_limited;
+		if (retry_may_be_request_error(class) && r->request.health.n_suspect++ == 0)
 			r->request.health.suspect_since_ms = t->at_ms;
 	}
 }
@@ -308,6 +308,7 @@ enum run_state resume_begin(struct run *r, struct orphan_job *o)
 	job_of_row(r, o->job);
 	run_join_lane(r, o->job->topic, NULL);
 	r->request.is_replaced = o->is_replaced;
+	r->request.batch_changed_ms = o->batch_changed_ms;
 	r->chain = chain_from(o->n_step ? o->step[o->n_step - 1].hash : o->job->hash);
 	for (int i = 0; i < o->n_attempt; i++)
 		if (o->attempt[i].step_no == o->n_step)

@@ -44,6 +44,8 @@ static void recheck_all(void *owner)
 void runs_set_batches(struct runs *runs, const struct stopped_batch *stopped, int n)
 {
 	lanes_set_batches(runs->lanes, stopped, n);
+	for (int i = 0; i < n; i++)
+		health_forget_batch(runs->gates.health, stopped[i].name);
 	recheck_all(runs);
 }
 
@@ -164,6 +166,14 @@ static bool on_unavailable(void *owner, const struct model *model, enum response
 	return c->hooks->model_unavailable != NULL;
 }
 
+static void on_batch_fails(void *owner, struct str batch, enum response_class class)
+{
+	const struct runs_config *c = &((struct runs *)owner)->config;
+
+	if (c->hooks->batch_fails)
+		c->hooks->batch_fails(c->owner, batch, class);
+}
+
 /* Loads the API keys of the models that a profile uses. The others are loaded when needed. */
 static enum status connect_models(struct runs *runs, struct err *err)
 {
@@ -185,7 +195,8 @@ static enum status connect_models(struct runs *runs, struct err *err)
 enum status runs_new(const struct runs_config *c, struct runs **out, struct err *err)
 {
 	static const struct health_events health_events = {.probe_due = on_probe_due,
-							   .unavailable = on_unavailable};
+							   .unavailable = on_unavailable,
+							   .batch_fails = on_batch_fails};
 	const int64_t n_jobs_max =
 		c->only ? 1 : c->settings->max_in_flight + spare_capacity(c->settings);
 	struct services *services = services_new(c->reactor, c->settings, (int)n_jobs_max);

@@ -1,0 +1,66 @@
+/*
+ * worker/admit/streak.h - counts the jobs that have failed in a row, for one model in one role.
+ *
+ * Each batch has its own streak, so its bad jobs hold up no other batch. One more streak counts the
+ * batches that have failed in a row. A streak of ten is long: it keeps its jobs parked, except for
+ * an occasional trial, until a real call succeeds. Jobs without a batch count as one batch.
+ */
+#ifndef WORKER_ADMIT_STREAK_H
+#define WORKER_ADMIT_STREAK_H
+
+#include "worker/admit/request.h"
+
+#include <sys/queue.h>
+
+/* A provider's error message is truncated to this length. */
+enum { FAILURE_DETAIL_BYTES = 300 };
+
+/* An untried job makes a better trial, because a job that has failed may itself be the cause. */
+enum trial_kind { TRIAL_UNTRIED, TRIAL_REPEAT, N_TRIAL_KINDS };
+
+struct streak {
+	LIST_ENTRY(streak) link;
+	struct str batch; /* empty for the jobs without one; absent for the streak of batches */
+	int n_in_flight;
+	int64_t answered_ms, used_ms; /* Unix time of the last real response, and of any use */
+
+	struct failures { /* since that response */
+		int n;
+		int64_t long_since_ms;	   /* Unix time; 0: the streak is not long */
+		enum response_class class; /* of the last one */
+		int http_status;
+		char detail[FAILURE_DETAIL_BYTES]; /* the common prefix of their error messages */
+		size_t n_detail_bytes;
+		int n_trials[N_TRIAL_KINDS], n_failed_trials;
+		int64_t trial_mono_ms[N_TRIAL_KINDS]; /* when the next one is due */
+	} failures;
+	int64_t joined_ms; /* when its batch last joined the streak of batches */
+};
+
+struct streaks {
+	struct streak of_batches;
+	LIST_HEAD(, streak) all; /* that one, and one for each batch with recent calls */
+	void *by_batch;		 /* the latter, in a tsearch() tree */
+};
+
+void streaks_init(struct streaks *); /* it must not move afterward */
+/* Frees the streaks that have been idle, or with @is_final all of them. */
+void streaks_sweep(struct streaks *, bool is_final);
+
+/* Counts a call that was sent (1) or has ended (-1). */
+void streaks_count_in_flight(struct streaks *, struct str batch, int change);
+void streaks_answered(struct streaks *, struct str batch);
+/* Counts a failure that the request may have caused. */
+void streaks_failed(struct streaks *, struct request *, const struct response *, int http_status);
+/* Forgets the failures of one batch. */
+void streaks_forget(struct streaks *, struct str batch);
+
+/* Returns the long streak that holds the batch's jobs, or NULL. */
+struct streak *streaks_holding(struct streaks *, struct str batch);
+/* Whether the streak is long, and the model has answered no batch since then. */
+bool streak_suspects_model(const struct streaks *, const struct streak *);
+
+bool streak_trial_is_due(const struct streak *, enum trial_kind);
+void streak_schedule_trial(struct streak *, enum trial_kind);
+
+#endif
