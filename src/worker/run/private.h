@@ -15,26 +15,27 @@
 #include <sys/queue.h>
 
 /* The table in state.c describes them. */
-enum run_state {
-	RUN_NEW,
-	RUN_FINDING_PROFILE,
-	RUN_REREADING,
-	RUN_REPLAYING,
-	RUN_STEPPING,
-	RUN_ENDING,
-	RUN_STORING_JOB,
-	RUN_STORING_STEP,
-	RUN_ADMITTING,
-	RUN_STORING_INTENT,
-	RUN_WITHDRAWING,
-	RUN_CALLING,
-	RUN_STORING_FAILURE,
-	RUN_DIAGNOSING,
-	RUN_BACKING_OFF,
-	RUN_PARKING,
-	RUN_GONE,
-	N_RUN_STATES
-};
+#define RUN_STATES(X)                                                                              \
+	X(NEW)                                                                                     \
+	X(FINDING_PROFILE)                                                                         \
+	X(REREADING)                                                                               \
+	X(REPLAYING)                                                                               \
+	X(STEPPING)                                                                                \
+	X(ENDING)                                                                                  \
+	X(STORING_JOB)                                                                             \
+	X(STORING_STEP)                                                                            \
+	X(ADMITTING)                                                                               \
+	X(STORING_INTENT)                                                                          \
+	X(WITHDRAWING)                                                                             \
+	X(CALLING)                                                                                 \
+	X(STORING_FAILURE)                                                                         \
+	X(DIAGNOSING)                                                                              \
+	X(BACKING_OFF)                                                                             \
+	X(PARKING)                                                                                 \
+	X(GONE)
+#define X(name) RUN_##name,
+enum run_state { RUN_STATES(X) N_RUN_STATES };
+#undef X
 
 struct run;
 

@@ -28,6 +28,7 @@
 #include "private.h"
 
 #include "base/os/clock.h"
+#include "base/os/log.h"
 
 /* How long due jobs may run before the event loop polls again. */
 enum { TURN_MS = 1 };
@@ -54,6 +55,9 @@ struct state {
 static void find_profile(struct run *), write_job(struct run *), write_step(struct run *),
 	write_attempt(struct run *), write_parking(struct run *);
 static run_handler parked;
+
+#define NAME(name) #name,
+static const char *const state_names[] = {RUN_STATES(NAME) NULL};
 
 #define TO(name) (1u << RUN_##name)
 #define TO_WRITE_STEP (TO(STORING_STEP) | TO(ENDING))
@@ -273,8 +277,10 @@ static void run_free(struct run *r)
 void run_move(struct run *r, enum run_state state)
 {
 	if (state != RUN_GONE && !(states[r->state].next & 1u << state))
-		BUG("job %lld cannot move from state %d to %d", (long long)r->job_no, r->state,
-		    state);
+		BUG("job %lld cannot move from %s to %s", (long long)r->job_no,
+		    state_names[r->state], state_names[state]);
+	log_debug("job_moved", L_INT("job_no", r->job_no), L_STR("from", state_names[r->state]),
+		  L_STR("to", state_names[state]));
 	end_wait(r);
 	if (!states[state].has_permit)
 		permit_close(&r->permit, NULL);
