@@ -75,7 +75,7 @@ static const struct state states[N_RUN_STATES] = {
 	[RUN_FINDING_PROFILE] = {FOR_COMMIT, find_profile, intake_start, .next = TO_START},
 
 	/* The message duplicates a canceled job, and is read again as the next revision. */
-	[RUN_REREADING] = {FOR_TURN, .wake = intake_read, .next = TO(FINDING_PROFILE) | TO_START},
+	[RUN_REREADING] = {FOR_TURN, .wake = intake_read, .next = TO_START},
 
 	/* The job was taken over. Each turn feeds one stored step to its loop. */
 	[RUN_REPLAYING] = {FOR_TURN, .wake = resume_replay,
