@@ -218,6 +218,9 @@ $(UNIT) $(PROPERTY) $(FUZZ): $T/%: $T/obj/tests/%.o $(FAKES) $T/modules.a
 	$(Q)$(CC) $(SANITIZE) -o $@ $< $(call fakes_of,tests/$*.c) $(filter %.a,$^) \
 		$(LIBS) -lcmocka $(FUZZ_ENGINE)
 
+# Its fakes replace single functions of the real modules.
+$T/property/test_run: private LIBS += -Wl,--allow-multiple-definition
+
 # Simulators of external services. Each is a single C file that uses no code from src/.
 $(TOOLS): $T/lib/%: tests/lib/%.c $T/flags
 	$(call say,LD)
