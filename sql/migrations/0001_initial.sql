@@ -193,12 +193,17 @@ create table queue (
 	parked_rank    int,            -- of a lane's topic; -1: the key is not a lane
 	parked_until   timestamptz(3), -- earliest time to resume; kept after resuming
 	not_after      timestamptz(3), -- when a parked job is loaded in order to end it
+	job_batch      text,           -- the batch of a parked job, for wake_canceled()
 	primary key (job_no, kind)
-) with (fillfactor = 80);
-create index queue_orphan on queue (job_no) where worker_id is null and parked_for is null;
+) with (fillfactor = 80, autovacuum_vacuum_scale_factor = 0.01);
+-- A query states the condition of just one of these indexes, and sorts by that index's columns.
+-- Otherwise, stale statistics may lead the planner through the whole backlog.
+create index queue_unparked on queue (worker_id, (kind = 'run'), job_no) where parked_for is null;
 create index queue_parked
 	on queue (parked_rank, parked_batch, parked_for, parked_name, parked_variant, parked_until)
 	where parked_for is not null;
+create index queue_waiting on queue (parked_for) where parked_for <> 'turn';
+create index queue_batch on queue (job_batch) where job_batch is not null;
 create index queue_deadline on queue (not_after) where not_after is not null;
 
 -- What a worker was processing when it crashed: a message as topic/partition/offset, or a job's
@@ -209,6 +214,7 @@ create table crash (
 	at       timestamptz not null default clock_timestamp()
 );
 create index crash_target on crash (target);
+create index crash_at on crash (at);
 
 -- All records of a Kafka partition below next_offset are stored in this database. After a restore
 -- from backup, intake resumes from there.
@@ -228,8 +234,10 @@ create table batch (
 	detail     text,                            -- a stop reason or a response class
 	budget     bigint,                          -- micro-USD
 	changed_at timestamptz not null default clock_timestamp(),
-	swept_at   timestamptz                      -- when a canceled batch had no parked job left
+	sweep_at   timestamptz                      -- when wake_canceled() checks it next
 );
+create index batch_stopped on batch (batch) where state <> 'running';
+create index batch_sweep on batch (sweep_at) where sweep_at is not null;
 
 -- All stop reasons, for reports. `migrate` fills the table from the list in the program.
 create table stop_reason (
@@ -521,8 +529,10 @@ create table batch_change (
 	budget    bigint,
 	actor     text not null,
 	login     text not null default session_user,
-	at        timestamptz not null
+	at        timestamptz not null,
+	xid       xid8 not null default pg_current_xact_id() -- see changed_batches()
 );
+create index batch_change_xid on batch_change (xid);
 
 -- A newer revision has replaced a waiting job or its open review.
 create table replacement (
@@ -826,7 +836,7 @@ grant insert (host, pid, version, topics, epoch_no), update (ended_at, end_reaso
 grant insert, update (lease_until, unavailable_models, demand), delete on worker_lease
 	to draftmill_worker;
 grant insert, update (worker_id, parked_for, parked_batch, parked_name, parked_variant, parked_rank,
-	parked_until, not_after), delete on queue to draftmill_worker;
+	parked_until, not_after, job_batch), delete on queue to draftmill_worker;
 grant insert (incident, target) on crash to draftmill_worker;
 grant insert, update (next_offset) on intake_offset to draftmill_worker;
 grant usage on sequence job_no_block to draftmill_worker;

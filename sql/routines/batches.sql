@@ -22,7 +22,8 @@ create or replace function store_batch(b batch, person text) returns void
 language sql set search_path = draftmill, pg_temp as $$
 	with changed as (
 		update batch set state = b.state, reason = b.reason, detail = b.detail,
-			budget = b.budget, changed_at = clock_timestamp()
+			budget = b.budget, changed_at = clock_timestamp(),
+			sweep_at = case when b.state = 'canceled' then now() end
 		where batch = b.batch
 			and (state, reason, budget) is distinct from (b.state, b.reason, b.budget)
 		returning *)
@@ -165,28 +166,50 @@ begin
 	end loop;
 end $$;
 
--- Makes the parked jobs of a canceled batch due, and returns their number. It keeps checking for a
--- minute, because a worker may park a job before it learns of the cancellation.
-create or replace function wake_canceled() returns bigint
-language plpgsql security definer set search_path = draftmill, pg_temp as $$
+-- If any batch has changed since this session's last call, returns a row of nulls, followed by the
+-- batches that are not running. Changes may commit out of order, so it remembers a snapshot and
+-- looks for the transactions that were not finished then. A new session always gets the rows.
+create or replace function changed_batches() returns table (name text, batch_state text)
+language plpgsql stable as $$
 declare
-	name text;
+	seen constant pg_snapshot := nullif(current_setting('draftmill.batches_seen', true), '');
+	latest constant pg_snapshot := pg_current_snapshot();
+	unfinished constant xid8[] := array(select pg_snapshot_xip(seen));
+begin
+	perform set_config('draftmill.batches_seen', latest::text, false);
+	-- The upper bound excludes rows that were restored from another server.
+	if seen is null or exists (select from draftmill.batch_change where xid = any(unfinished))
+		or exists (select from draftmill.batch_change
+			where xid >= pg_snapshot_xmax(seen) and xid < pg_snapshot_xmax(latest))
+	then
+		return next;
+		return query select batch, state from draftmill.batch where state <> 'running';
+	end if;
+end $$;
+
+-- Makes the parked jobs of a canceled batch due, and returns their number. It keeps checking for a
+-- minute, because a worker may park a job before it learns of the cancellation, and until
+-- due_reviews() has no review of the batch left.
+create or replace function wake_canceled() returns bigint
+language plpgsql security definer set search_path = draftmill, pg_temp
+set enable_bitmapscan = off as $$
+declare
+	b batch;
 	n_woken bigint;
 begin
-	select batch into name from batch where state = 'canceled' and (swept_at is null
-			or swept_at < least(changed_at + '1 minute', now() - interval '2 seconds'))
-		and not exists (select from queue where not_after <= now())
-		order by swept_at nulls first limit 1 for update skip locked;
-	if not found then
+	select * into b from batch where sweep_at <= now()
+		order by sweep_at limit 1 for update skip locked;
+	if not found or (select min(not_after) from queue) <= now() then
 		return 0;
 	end if;
 	update queue set not_after = date_trunc('second', now()) where ctid = any(array(
-		select ctid from queue
-		where parked_for is not null
-			and job_no in (select job_no from job where batch = name)
+		select ctid from queue where job_batch = b.batch
 		limit 5000 for update skip locked));
 	get diagnostics n_woken = row_count;
-	update batch set swept_at = now() where batch = name and n_woken = 0;
+	update batch set sweep_at = case when sweep_at < changed_at + '1 minute'
+			or exists (select from open_review where batch = b.batch)
+			then now() + '2 seconds' end
+		where batch = b.batch and n_woken = 0;
 	return n_woken;
 end $$;
 
@@ -252,6 +275,6 @@ end $$;
 -- ---- privileges ----
 
 grant execute on routine pause_batch, pause_failing_batch, sample_batches, wake_canceled,
-	replace_job, next_revision, canceled_in to draftmill_worker;
+	replace_job, next_revision, canceled_in, changed_batches to draftmill_worker;
 grant execute on routine change_batch, missing_output_reason
 	to draftmill_worker, draftmill_operator;

@@ -53,6 +53,22 @@ begin
 	end if;
 end $$;
 
+-- Merges a batch's grants that have been idle for over a day into one row, so that a long-lived
+-- batch does not slow down other_grants(). Workers forget a grant after 30 idle seconds. The row
+-- has a negative worker_id, which no commit writes to.
+create or replace function merge_old_grants(of_batch text, today date) returns void
+language sql set search_path = draftmill, pg_temp as $$
+	with merged as (
+		delete from budget_grant where ctid = any(array(select ctid from budget_grant
+			where batch = of_batch and day < today - 1 for update skip locked))
+		returning *, spent + reserved as charged)
+	insert into budget_grant (worker_id, grant_no, commit_no, batch, day, spent, reserved,
+		granted)
+	select -abs(worker_id), grant_no, 0, batch, max(day) over (), sum(charged) over (), 0,
+		sum(charged) over ()
+	from merged order by worker_id limit 1
+$$;
+
 -- The last statement of a worker's commit. It stores the totals of one grant, and resizes the grant
 -- on request or if it is too small. See `struct grant_row` in include/db/trail.h for the arguments
 -- and results. Totals are absolute, so retrying a commit is idempotent.
@@ -87,6 +103,9 @@ begin
 	if cap is not null and has_drawn then
 		perform lock_budgets();
 		today := utc_day();
+		if mine.day is null and name is not null then
+			perform merge_old_grants(name, today);
+		end if;
 		rest := other_grants(name, today, worker, number);
 		ceiling := cap + case when name is not null or mine.day is null then 0
 			when mine.day < today then mine.spent else mine.spent_earlier end;

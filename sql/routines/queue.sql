@@ -1,10 +1,13 @@
 -- The work queue: resuming parked jobs, and rebuilding the queue.
+--
+-- Functions that read the start of an index disable bitmap scans. With stale statistics, the
+-- planner would otherwise expect few rows, and fetch and sort the whole backlog.
 
 -- Returns the first row of up to 1,000 keys whose parked jobs may resume. It skips the keys of
 -- paused batches, and the blocked keys, which are passed as one array for each column. This is a
 -- loose index scan, so its cost does not depend on the number of parked jobs.
 create or replace function due_keys(reasons text[], batches text[], names text[], variants bigint[])
-returns setof queue language plpgsql stable as $$
+returns setof queue language plpgsql stable set enable_bitmapscan = off as $$
 declare
 	k draftmill.queue;
 	n_due int := 0;
@@ -13,9 +16,13 @@ begin
 		order by parked_rank, parked_batch, parked_for, parked_name, parked_variant,
 			parked_until limit 1;
 	while found and n_due < 1000 loop
-		if k.parked_until <= now()
-			and not exists (select from draftmill.batch
-				where batch = k.parked_batch and state = 'paused')
+		if (select state from draftmill.batch where batch = k.parked_batch) = 'paused' then
+			select * into k from draftmill.queue where parked_for is not null
+				and (parked_rank, parked_batch) > (k.parked_rank, k.parked_batch)
+				order by parked_rank, parked_batch, parked_for, parked_name,
+					parked_variant, parked_until limit 1;
+			continue;
+		elsif k.parked_until <= now()
 			and (k.parked_for, k.parked_batch, k.parked_name, k.parked_variant)
 				not in (select * from unnest(reasons, batches, names, variants))
 		then
@@ -31,12 +38,15 @@ begin
 	end loop;
 end $$;
 
--- Counts the parked jobs that may resume, up to @max_rows.
+-- Counts the orphaned jobs and the parked jobs that may resume, up to @max_rows.
 create or replace function count_due_jobs(reasons text[], batches text[], names text[],
-	variants bigint[], max_rows bigint) returns bigint language plpgsql stable as $$
+	variants bigint[], max_rows bigint) returns bigint
+language plpgsql stable set enable_bitmapscan = off as $$
 declare
 	k draftmill.queue;
-	n_due bigint := 0;
+	n_due bigint := (select count(*) from (select from draftmill.queue
+		where worker_id is null and parked_for is null and kind = 'run'
+		limit max_rows) orphans);
 begin
 	for k in select * from draftmill.due_keys(reasons, batches, names, variants) loop
 		exit when n_due >= max_rows;
@@ -49,12 +59,33 @@ begin
 	return n_due;
 end $$;
 
+-- The number of parked jobs, without those that only wait for their turn. Above 10,000, it is the
+-- estimate that autovacuum keeps.
+create or replace function count_parked_jobs() returns bigint
+language sql stable set enable_bitmapscan = off as $$
+	select case when count(*) < 10000 then count(*) else greatest(count(*), (
+		select reltuples::bigint from pg_class
+		where oid = 'draftmill.queue_waiting'::regclass)) end
+	from (select from draftmill.queue where parked_for <> 'turn'
+		order by parked_for limit 10000) parked
+$$;
+
+-- Locks the oldest jobs, or the oldest events, that have no worker and are not parked.
+create or replace function lock_orphans(are_jobs boolean, max_rows bigint) returns tid[]
+language plpgsql set enable_bitmapscan = off as $$
+begin
+	return array(select ctid from draftmill.queue
+		where worker_id is null and parked_for is null and (kind = 'run') = are_jobs
+		order by worker_id, kind = 'run', job_no limit max_rows for update skip locked);
+end $$;
+
 -- Locks up to @max_rows parked jobs that may resume. Lanes with a lower rank come first, keys of
 -- the same rank get equal shares, and keys other than lanes share the last rank. A lane that has
 -- jobs under both `pause` and `turn` gets one share, which goes to the older ones. A few jobs past
 -- their deadline are added even if blocked. They end immediately, so they need no worker capacity.
 create or replace function lock_due_jobs(reasons text[], batches text[], names text[],
-	variants bigint[], max_rows bigint) returns bigint[] language plpgsql as $$
+	variants bigint[], max_rows bigint) returns bigint[]
+language plpgsql set enable_bitmapscan = off as $$
 declare
 	due bigint[] := '{}';
 	k record;
@@ -121,5 +152,6 @@ from worker join worker_lease using (worker_id) where lease_until >= clock_times
 
 -- ---- privileges ----
 
-grant execute on routine due_keys, count_due_jobs, lock_due_jobs to draftmill_worker;
+grant execute on routine due_keys, count_due_jobs, count_parked_jobs, lock_orphans, lock_due_jobs
+	to draftmill_worker;
 grant select on v_worker to draftmill_worker, draftmill_operator, draftmill_reader;

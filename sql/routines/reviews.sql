@@ -457,7 +457,10 @@ end $$;
 
 -- The reviews that are due, decided ones first, with up to @max_rows of each kind.
 -- Null means all.
-create or replace function due_reviews(max_rows int) returns setof bigint language sql stable as $$
+create or replace function due_reviews(max_rows int) returns setof bigint
+language plpgsql stable set enable_bitmapscan = off as $$
+begin
+	return query
 	(select job_no from draftmill.open_review where state = 'pending' and wake_at <= now()
 		order by wake_at limit max_rows)
 	union all
@@ -467,13 +470,14 @@ create or replace function due_reviews(max_rows int) returns setof bigint langua
 	(select job_no from draftmill.open_review where state = 'open' and wake_at <= now()
 		order by wake_at limit max_rows)
 	union all
+	-- Those of canceled batches.
 	-- This form of `wake_at > now()` makes the planner use the index on batch.
 	(select job_no from draftmill.open_review
 		where batch = any(array(
-				select batch from draftmill.batch where state = 'canceled'))
+				select batch from draftmill.batch where sweep_at is not null))
 			and state <> 'closing' and wake_at - now() > '0'
-		limit max_rows)
-$$;
+		limit max_rows);
+end $$;
 
 -- Locks up to @max_rows due reviews, and ends those that are blocked. If is_due is true, the caller
 -- must finalize the review and create its events in this transaction.

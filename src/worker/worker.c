@@ -529,7 +529,7 @@ static void on_hangup(void *owner, int signal_no)
 				 "restart the worker to apply changed settings"));
 }
 
-static void on_drained(void *owner, bool drained, int64_t n_left)
+static void on_drained(void *owner, bool drained)
 {
 	struct worker *w = owner;
 

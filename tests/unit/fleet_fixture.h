@@ -18,7 +18,7 @@ enum {
 struct worker { /* and its callbacks' results */
 	struct fleet *fleet;
 	int n_ready, n_fenced, n_done, n_drained;
-	int64_t worker_id, n_left;
+	int64_t worker_id;
 	bool drained;
 	int n_job, n_event;
 	int64_t job_no[TAKEN];

@@ -80,12 +80,11 @@ static void test_offsets_are_read_with_each_heartbeat(void **state)
 	assert_true(happens(w, offset_is, SOON_MS));
 }
 
-static void on_drained(void *owner, bool drained, int64_t n_left)
+static void on_drained(void *owner, bool drained)
 {
 	struct worker *k = owner;
 	k->n_drained++;
 	k->drained = drained;
-	k->n_left = n_left;
 }
 
 static bool is_drained_told(struct fixture *w)
@@ -111,21 +110,18 @@ static void test_drained_needs_all_offsets_reached_and_no_earlier_job(void **sta
 	assert_false(drained(w));
 	database_run("insert into draftmill.intake_offset values ('c', 'jobs', 0, 9)");
 	assert_false(drained(w));
-	assert_int_equal(w->worker[0].n_left, 0);
 	database_run("update draftmill.intake_offset set next_offset = 10");
 	assert_true(drained(w));
 	plain_job(0, 10); /* beyond the end offset */
 	assert_true(drained(w));
 	plain_job(0, 9);
 	assert_false(drained(w));
-	assert_int_equal(w->worker[0].n_left, 1);
 	database_run(
 		"delete from draftmill.queue;"
 		"insert into draftmill.dead_letter (dead_letter_no, cluster, topic, partition, \"offset\","
 		" value_sha, reason, worker_id, at) values (77, 'c', 'jobs', 0, 8, '', 'empty', 1,"
 		" now()); insert into draftmill.queue values (77, 'dead', 1)");
 	assert_false(drained(w));
-	assert_int_equal(w->worker[0].n_left, 1);
 	database_run("delete from draftmill.queue; delete from draftmill.dead_letter");
 	assert_true(drained(w));
 }

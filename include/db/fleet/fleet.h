@@ -149,7 +149,7 @@ void fleet_pause_failing_batch(struct fleet *, struct str batch, struct str why)
 /* Call it on each tick with trail_stalled_ms(). It logs the cause of a stall, and the recovery. */
 void fleet_report_stall(struct fleet *, int64_t stalled_ms);
 
-/* The number of parked jobs in the fleet; may be a few seconds stale. */
+/* The number of parked jobs in the fleet; a few seconds stale, and estimated above 10,000. */
 int64_t fleet_n_parked(const struct fleet *);
 
 /* The intake offset of a partition, as of the last heartbeat. -1: it has none. */
@@ -162,8 +162,8 @@ void fleet_add_crash(struct fleet *, const struct crash *, const char *incident,
 		     void *owner);
 
 /* Checks whether all work up to the @n end offsets is done: every record is processed, none of
- * their jobs or events is queued, and no review is due. @n_left counts the last two. */
-typedef void drained_fn(void *owner, bool drained, int64_t n_left);
+ * their jobs or events is queued, and no review is due. */
+typedef void drained_fn(void *owner, bool drained);
 void fleet_drained(struct fleet *, const char *cluster, const struct partition_end *, int n,
 		   drained_fn *, void *owner);
 

@@ -72,23 +72,17 @@ static void read_finish(struct fleet *f, struct op *op)
 	w->known_until_mono_ms = op->sent_mono_ms + BATCHES_KNOWN_MS;
 	if (pg_n(rows) == 0 || f->leaving)
 		return;
-	w->n_changes = pg_int(rows, 0, 0);
-	const int n = pg_text(rows, 0, 1).p ? pg_n(rows) : 0;
+	const int n = pg_n(rows) - 1; /* The first row only reports the change. */
 	struct stopped_batch *stopped = arena_array(op->arena, struct stopped_batch, n);
 	for (int i = 0; i < n; i++) {
-		stopped[i].name = pg_text(rows, i, 1);
-		stopped[i].is_canceled = str_is(pg_text(rows, i, 2), "canceled");
+		stopped[i].name = pg_text(rows, i + 1, 0);
+		stopped[i].is_canceled = str_is(pg_text(rows, i + 1, 1), "canceled");
 		w->has_canceled |= stopped[i].is_canceled;
 	}
 	w->changed(f->owner, stopped, n);
 }
 
-/* $1: the number of changes at the last poll. Returns no rows while that is unchanged. It counts
- * the changes because their numbers may commit out of order. */
-static const char states_sql[] = "select c.n, b.batch, b.state"
-				 " from (select count(*) as n from draftmill.batch_change) c"
-				 " left join draftmill.batch b on b.state <> 'running'"
-				 " where c.n <> $1";
+static const char states_sql[] = "select name, batch_state from draftmill.changed_batches()";
 
 static const struct op_kind read_states = {
 	.name = "read_batches",
@@ -117,7 +111,7 @@ static void poll_batches(void *owner)
 		return;
 	fleet_update_batches(f);
 	f->batches.is_reading = true;
-	fleet_queue(f, op_new(&read_states, f->batches.n_changes));
+	fleet_queue(f, op_new(&read_states));
 }
 
 void fleet_watch_batches(struct fleet *f, batches_fn *changed)

@@ -43,7 +43,8 @@ static const char orphan_sql[] = "with dead as ("
 				 "    order by 1 for update skip locked),"
 				 " orphan as ("
 				 "    update draftmill.queue set worker_id = null"
-				 "    where worker_id = any(array(select worker_id from dead)))"
+				 "    where worker_id = any(array(select worker_id from dead))"
+				 "      and parked_for is null)"
 				 " delete from draftmill.worker_lease"
 				 " where worker_id = any(array(select worker_id from dead))"
 				 " returning worker_id";
@@ -72,12 +73,13 @@ static const char declare_sql[] =
 	"    select l.worker_id from draftmill.worker_lease l"
 	"    join draftmill.worker w on w.worker_id = l.worker_id"
 	"    where l.worker_id <> $1 and l.lease_until <= $3::timestamptz and w.ended_at is null"
+	"      and w.worker_id = any(array(select worker_id from draftmill.worker_lease))"
 	"    order by 1 limit $2 for update skip locked),"
 	" lease as ("
 	"    update draftmill.worker_lease l set lease_until = '-infinity'"
 	"    from dead where l.worker_id = dead.worker_id)"
 	" update draftmill.worker w set ended_at = clock_timestamp(), end_reason = 'lease'"
-	" from dead where w.worker_id = dead.worker_id";
+	" where w.worker_id = any(array(table dead))";
 
 static const struct op_kind declare = {
 	.name = "declare_dead",

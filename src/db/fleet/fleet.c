@@ -176,13 +176,11 @@ static void orphans_finish(struct fleet *f, struct op *op)
  * opened without the worker's id. */
 static const char orphans_sql[] =
 	"select"
-	"    (select count(*) from ("
-	"         select from draftmill.queue"
-	"         where worker_id is null and parked_for is null and kind = 'run' limit $2) o)"
-	"    + draftmill.count_due_jobs($3, $4, $5, $6, $2) as n_orphans,"
+	"    draftmill.count_due_jobs($3, $4, $5, $6, $2) as n_orphans,"
 	"    exists (select from draftmill.queue where not_after <= now())"
 	"    or exists (select from draftmill.queue"
-	"               where worker_id is null and parked_for is null and kind <> 'run'),"
+	"               where worker_id is null and parked_for is null"
+	"                 and (kind = 'run') is false),"
 	"    set_config('application_name', 'draftmill-control/' || $1, false)";
 
 static const struct op_kind orphans = {
@@ -299,7 +297,9 @@ static const char register_sql[] =
 	"with other as ("
 	"    select host, topics"
 	"    from draftmill.worker join draftmill.worker_lease using (worker_id)"
-	"    where lease_until >= clock_timestamp() and topics <> $6 limit 1),"
+	"    where lease_until >= clock_timestamp() and topics <> $6"
+	"      and worker.worker_id = any(array(select worker_id from draftmill.worker_lease))"
+	"    limit 1),"
 	" registered as ("
 	"    insert into draftmill.worker (host, pid, version, topics, epoch_no)"
 	"    select $4, $1::int, $5, $6,"

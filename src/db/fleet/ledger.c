@@ -45,9 +45,12 @@ static void ledger_finish(struct fleet *f, struct op *op)
 static const char offsets_sql[] =
 	"select cluster, topic, partition, next_offset from draftmill.intake_offset";
 
-/* Messages only. A job's crash count is read when the job is taken over. */
+/* Messages only, because a job's crash count is read when the job is taken over. A message that
+ * is still unprocessed is among the latest crashes. */
 static const char crashes_sql[] =
-	"select target, count(*) from draftmill.crash where target like '%/%' group by target";
+	"select target, count(*)"
+	" from (select target from draftmill.crash order by at desc limit 1000) latest"
+	" where target like '%/%' group by target";
 
 static const struct op_kind read_all = {
 	.name = "ledger",
@@ -138,32 +141,32 @@ void fleet_add_crash(struct fleet *f, const struct crash *s, const char *inciden
 
 static void drained_finish(struct fleet *f, struct op *op)
 {
-	const int64_t n_behind = pg_int(op->rows[0], 0, 0); /* partitions */
-	const int64_t n_left = pg_int(op->rows[0], 0, 1);
-
-	op->drained(op->owner, n_behind == 0 && n_left == 0, n_left);
+	op->drained(op->owner, pg_bool(op->rows[0], 0, 0));
 }
 
-/* $1: the cluster; $2 to $5: end offsets. Queue rows are looked up with `= any`, because nested
- * loops are disabled and a hash join would scan the audit trail. */
+/* $1: the cluster; $2 to $5: end offsets. The scan of the queue stops at the first row from before
+ * the ends. It begins with the oldest, so only a check that succeeds reads all rows. */
 static const char drained_sql[] =
-	"with ends as ("
+	"with ends as materialized ("
 	"    select $1 as cluster, e.*"
 	"    from unnest($2::text[], $3::integer[], $4::bigint[], $5::bigint[])"
-	"         as e (topic, partition, low, high)),"
-	" message as ("
-	"    select cluster, topic, partition, \"offset\" from draftmill.job"
-	"    where job_no = any(array(select job_no from draftmill.queue))"
-	"    union all"
-	"    select cluster, topic, partition, \"offset\" from draftmill.dead_letter"
-	"    where dead_letter_no = any(array(select job_no from draftmill.queue)))"
-	" select"
-	"    (select count(*)"
-	"     from ends e left join draftmill.intake_offset i using (cluster, topic, partition)"
-	"     where e.high > e.low and coalesce(i.next_offset, 0) < e.high),"
-	"    (select count(*) from message m join ends e using (cluster, topic, partition)"
-	"     where m.\"offset\" < e.high)"
-	"    + (select count(*) from draftmill.due_reviews(1))";
+	"         as e (topic, partition, low, high))"
+	" select case"
+	"    when exists ("
+	"        select from ends e"
+	"        left join draftmill.intake_offset i using (cluster, topic, partition)"
+	"        where e.high > e.low and coalesce(i.next_offset, 0) < e.high) then false"
+	"    when exists (select from draftmill.due_reviews(1)) then false"
+	"    else (select job_no from draftmill.queue q"
+	"          where (select true from ends e join ("
+	"                     select cluster, topic, partition, \"offset\""
+	"                     from draftmill.job where job_no = q.job_no"
+	"                     union all"
+	"                     select cluster, topic, partition, \"offset\""
+	"                     from draftmill.dead_letter where dead_letter_no = q.job_no) m"
+	"                 using (cluster, topic, partition)"
+	"                 where m.\"offset\" < e.high limit 1)"
+	"          order by job_no limit 1) is null end";
 
 static const struct op_kind ask_drained = {
 	.name = "drained",

@@ -63,7 +63,6 @@ struct ledger {
 struct batch_watch {
 	batches_fn *changed;
 	struct timer *timer;
-	int64_t n_changes; /* batch_change row count at the last poll */
 	int64_t known_until_mono_ms;
 	struct buf ended; /* job numbers, each followed by a space */
 	bool is_reading, is_updating, has_canceled;

@@ -281,8 +281,7 @@ static void count_finish(struct fleet *f, struct op *op)
 }
 
 /* rollup_is_due() is included because it is needed at the same interval. */
-static const char count_sql[] = "select count(*), draftmill.rollup_is_due()"
-				" from draftmill.queue where parked_for <> 'turn'";
+static const char count_sql[] = "select draftmill.count_parked_jobs(), draftmill.rollup_is_due()";
 
 static const struct op_kind count_parked = {
 	.name = "count_parked",
@@ -335,22 +334,17 @@ static void adopt_finish(struct fleet *f, struct op *op)
  * random order, because the first may be used to test a model and bad jobs tend to be adjacent.
  */
 static const char adopt_sql[] =
-	"with job as ("
-	"    select ctid from draftmill.queue"
-	"    where worker_id is null and parked_for is null and kind = 'run'"
-	"    order by job_no limit $2 for update skip locked),"
+	"with job as (select unnest(draftmill.lock_orphans(true, $2))),"
 	" parked as ("
 	"    select ctid from draftmill.queue"
 	"    where job_no = any(array(select unnest("
 	"              draftmill.lock_due_jobs($4, $5, $6, $7, $2 - (select count(*) from job)))))"
 	"      and kind = 'run' and worker_id is null"
 	"    for update skip locked),"
-	" event as ("
-	"    select ctid from draftmill.queue"
-	"    where worker_id is null and parked_for is null and kind <> 'run'"
-	"    order by job_no limit $3 for update skip locked),"
+	" event as (select unnest(draftmill.lock_orphans(false, $3))),"
 	" mine as ("
-	"    update draftmill.queue set worker_id = $1, parked_for = null, not_after = null"
+	"    update draftmill.queue"
+	"    set worker_id = $1, parked_for = null, not_after = null, job_batch = null"
 	"    where ctid = any(array(table job) || array(table parked) || array(table event))"
 	"    returning job_no, kind, parked_rank, parked_until)"
 	" select job_no, kind, parked_rank >= 0 from mine"
@@ -407,7 +401,8 @@ static void look_finish(struct fleet *f, struct op *op)
 }
 
 static const char mine_sql[] = "select job_no, kind, parked_rank >= 0 from draftmill.queue"
-			       " where worker_id = $1 order by 1, 2";
+			       " where worker_id = $1 and parked_for is null"
+			       " order by kind = 'run', job_no, kind";
 
 static const struct op_kind look = {
 	.name = "look",
