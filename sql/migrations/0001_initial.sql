@@ -177,6 +177,7 @@ create table job_key (
 	first_key     uuid                            -- key of revision 0; links all revisions
 );
 create index job_key_job_no on job_key (job_no);
+create index job_key_data_subject on job_key (data_subject) where data_subject is not null;
 create index job_key_first_key on job_key (first_key) where revision > 0 or round > 0;
 
 -- The work queue. `kind` is 'run' for an unfinished job, or else the kind of an unpublished event.
@@ -577,6 +578,12 @@ create table dead_letter (
 	hash           bytea,
 	unique (cluster, topic, partition, "offset", value_sha)
 );
+-- For erase(), which has to search the content of the messages in the last of these.
+create index dead_letter_data_subject on dead_letter (data_subject) where data_subject is not null;
+create index dead_letter_id on dead_letter (id) where id is not null;
+create index dead_letter_first_job on dead_letter (first_job_no) where first_job_no is not null;
+create index dead_letter_anonymous on dead_letter (dead_letter_no)
+	where data_subject is null and num_nonnulls(key, value, headers) > 0;
 
 -- ---- the judge ----
 

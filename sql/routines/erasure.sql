@@ -22,26 +22,34 @@ returns setof bigint language sql stable as $$
 	with theirs as materialized (
 		select source, id, '"id"\s*:\s*"' || draftmill.word_pattern(id) || '"' as has_id
 		from draftmill.job where job_no = any(jobs))
+	select dead_letter_no from draftmill.dead_letter where first_job_no = any(jobs)
+	union
+	select dead_letter_no from draftmill.dead_letter
+	where id = any(array(select id from theirs))
+		and (source, id) in (select source, id from theirs)
+	union
 	select dead_letter_no from draftmill.dead_letter l
-	where first_job_no = any(jobs) or (l.source, l.id) in (select source, id from theirs)
-		or substring(encode(value, 'escape') from '"job_no"\s*:\s*"?(\d+)')
-			= any(jobs::text[])
-		or (l.data_subject is null and l.id is null and exists (select from theirs t
-			where key = convert_to(t.id, 'UTF8') or encode(value, 'escape') ~ t.has_id))
+	where data_subject is null and num_nonnulls(key, value, headers) > 0 and (
+		substring(encode(value, 'escape') from '"job_no"\s*:\s*"?(\d+)') = any(jobs::text[])
+		or (l.id is null and exists (select from theirs t
+			where key = convert_to(t.id, 'UTF8')
+				or encode(value, 'escape') ~ t.has_id)))
 $$;
 
 -- All rounds of these jobs. Each round contains a copy of the previous round's draft.
 create or replace function rounds_of(jobs bigint[]) returns setof bigint language sql stable as $$
-	select r.job_no from draftmill.job_key own
-	join draftmill.job_key r on r.revision = own.revision and (r.key = own.first_key
-		or (r.first_key = own.first_key and (r.revision > 0 or r.round > 0)))
-	where own.job_no = any(jobs)
+	select r.job_no from draftmill.job_key own, lateral (
+		select job_no, revision from draftmill.job_key where key = own.first_key
+		union all
+		select job_no, revision from draftmill.job_key
+		where first_key = own.first_key and (revision > 0 or round > 0) offset 0) r
+	where own.job_no = any(jobs) and r.revision = own.revision
 $$;
 
 -- Atomically erases the jobs and dead letters with these numbers, including those jobs' rounds and
 -- dead letters. Returns how many were newly erased. Only the owner may call it.
 create or replace function erase_jobs(variadic numbers bigint[]) returns bigint
-language plpgsql set search_path = draftmill, pg_temp as $$
+language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
 declare
 	content_id constant text := '^content-[0-9a-f]{32}$';
 	busy bigint;
@@ -83,9 +91,11 @@ begin
 end $$;
 
 -- Erases all jobs and dead letters of @data_subject. A dead letter without a readable data subject
--- is erased if it contains the key, delimited by quotes, white space or punctuation.
+-- is erased if it contains the key, delimited by quotes, white space or punctuation. Personal
+-- columns have no statistics, so the planner has to be told to use their indexes.
 create or replace function erase(data_subject text) returns bigint
-language plpgsql strict set search_path = draftmill, pg_temp as $$
+language plpgsql strict set search_path = draftmill, pg_temp
+set enable_seqscan = off set jit = off as $$
 declare
 	boundary constant text := '(?:^|$|[][\s"'',:;=(){}<>]|\\\\[nrt"])';
 	has_person constant text :=
@@ -96,8 +106,10 @@ begin
 	return erase_jobs(variadic array(
 		select job_no from job_key t where t.data_subject = erase.data_subject
 		union all
+		select dead_letter_no from dead_letter t where t.data_subject = erase.data_subject
+		union all
 		select dead_letter_no from dead_letter t
-		where t.data_subject = erase.data_subject or (t.data_subject is null and (
+		where t.data_subject is null and num_nonnulls(key, value, headers) > 0 and (
 			encode(value, 'escape') ~ has_person or encode(key, 'escape') ~ has_person
-			or headers like '%"' || person_in_hex || '"]%'))));
+			or headers like '%"' || person_in_hex || '"]%')));
 end $$;
