@@ -36,6 +36,10 @@ bool retry_rate_is_usual(double error_rate);
 /* Whether to send a probe after this response, which is the call's @n_failed-th failure. */
 bool retry_wants_probe(const struct response *, int n_failed);
 
+/* The least delay before a retry: Retry-After, or else the reset of the exhausted rate limit. Not
+ * positive if there is neither. A reset is only an estimate, so it decides nothing but the delay. */
+int64_t retry_floor_ms(const struct response *);
+
 /* Backoff after a call's @n_failed-th failure. It doubles from half a second to a minute, stays
  * there for several minutes, and then doubles up to an hour. The upper half is jitter, derived from
  * @random. @retry_after_ms is the provider's minimum delay, or -1. */

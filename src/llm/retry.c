@@ -7,12 +7,14 @@
 #include "base/os/speedup.h"
 
 #include <math.h>
+#include <sys/param.h>
 
 enum {
 	WAIT_FIRST_MS = 500,
 	WAIT_LAST_MS = 60 * 60 * 1000,
 	SHORT_WAITS = 15, /* number of retries whose delay stays under LONG_WAIT_MS */
 	RETRY_AFTER_MAX_MS = 24 * 60 * 60 * 1000,
+	RESET_WAIT_MAX_MS = 10 * 60 * 1000, /* then a retry checks whether the header was right */
 	FLEX_FIRST_MS = 30 * 1000,
 	FLEX_LAST_MS = 15 * 60 * 1000,
 	PAUSE_FIRST_MS = 1000,
@@ -86,6 +88,13 @@ static int64_t jittered_ms(int64_t ceiling_ms, int64_t retry_after_ms, uint32_t 
 	if (floor_ms < half_ms)
 		floor_ms = half_ms;
 	return floor_ms + random % spread_ms;
+}
+
+int64_t retry_floor_ms(const struct response *response)
+{
+	if (response->retry_after_ms >= 0 || response->class != RESPONSE_rate_limited)
+		return response->retry_after_ms;
+	return MIN(response->reset_ms, RESET_WAIT_MAX_MS);
 }
 
 int64_t retry_wait_ms(int n_failed, int64_t retry_after_ms, uint32_t random)

@@ -1,5 +1,6 @@
 /* tests/unit/test_api.c - code shared by all API formats, and OpenAI requests and responses. */
 #include "llm/api/api.h"
+#include "llm/retry.h"
 #include "loop/prompt.h"
 
 #include <setjmp.h>
@@ -464,7 +465,8 @@ static void a_429_waits_for_retry_after_or_else_the_reset(void **state)
 	assert_int_equal(r.retry_after_ms, 2000);
 	assert_int_equal(r.reset_ms, 2000);
 	r = read_http(*state, 429, EXHAUSTED("100h"), body, true);
-	assert_int_equal(r.retry_after_ms, 10 * 60 * 1000);
+	assert_int_equal(r.retry_after_ms, -1);
+	assert_int_equal(retry_floor_ms(&r), 10 * 60 * 1000);
 	r = read_http(*state, 413, EXHAUSTED("50s"), body, true);
 	assert_int_equal(r.reset_ms, -1);
 }

@@ -149,7 +149,8 @@ static int64_t plan_retry(struct slot *slot, const struct response *response)
 	    response->class == RESPONSE_credentials || response->retry_after_ms > LONG_WAIT_MS ||
 	    ++slot->n_failed == FAILURES_MAX)
 		return -1;
-	return speedup_ms(retry_wait_ms(slot->n_failed, response->retry_after_ms, arc4random()));
+	return speedup_ms(retry_wait_ms(slot->n_failed, MIN(retry_floor_ms(response), LONG_WAIT_MS),
+					arc4random()));
 }
 
 static void give_up(struct slot *slot, enum response_class class, struct str why)

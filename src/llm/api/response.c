@@ -13,7 +13,6 @@
 
 enum { WORD_BYTES_MAX = 200, DETAIL_BYTES_MAX = 300 };
 enum { HTTP_FIRST_ERROR = 400, HTTP_FIRST_SERVER_ERROR = 500, HTTP_LAST_ERROR = 599 };
-enum { RESET_WAIT_MAX_MS = 10 * 60 * 1000 }; /* then a retry checks whether the header was right */
 static const int64_t TOKENS_MAX = INT64_C(1) << 40;
 
 /* Returns a valid UTF-8 copy of at most @max bytes, truncated at a code point boundary. */
@@ -330,9 +329,7 @@ static void read_reset(struct str headers, int64_t received_ms, struct response 
 		return;
 	}
 	out->reset_ms = http_reset_ms(headers, received_ms, is_limited);
-	if (is_limited && out->retry_after_ms < 0)
-		out->retry_after_ms = MIN(out->reset_ms, RESET_WAIT_MAX_MS);
-	else if (is_limited)
+	if (is_limited && out->retry_after_ms >= 0)
 		out->reset_ms = MIN(out->reset_ms, out->retry_after_ms);
 }
 

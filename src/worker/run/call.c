@@ -204,7 +204,7 @@ static enum run_state failed(struct run *r, const struct reply *reply)
 	/* The blame is kept in memory, so the waits between suspect failures must be short. */
 	const int64_t wait_ms = retry_wait_ms(
 		retry_may_be_request_error(response->class) ? c->blame.n_failures + 1 : c->n_failed,
-		response->retry_after_ms, arc4random());
+		retry_floor_ms(response), arc4random());
 	c->retry_mono_ms = clock_mono_ms() + (c->is_suspect ? MIN(wait_ms, LONG_WAIT_MS) : wait_ms);
 
 	failure.http_status = status ? status : ROW_NULL;
