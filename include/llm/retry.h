@@ -8,7 +8,6 @@
 #include "llm/api/api.h"
 
 enum {
-	ATTEMPTS_MAX = 3,	  /* failures per call while the model serves everything else */
 	FLEX_REFUSALS_MAX = 5,	  /* per call; then the fallback model is used */
 	LONG_WAIT_MS = 60 * 1000, /* a job that must wait longer is parked */
 };
@@ -16,7 +15,7 @@ enum {
 /* Whether the request's content can cause this failure. Only a probe can confirm that it did. */
 bool retry_may_be_request_error(enum response_class);
 
-/* Whether it is one of those failures, but more often the server's fault. */
+/* Whether it is one of those failures, but more often caused by the server. */
 bool retry_is_server_error(enum response_class);
 /* Whether this response, the call's @n_rate_limits-th rate limit, has outlasted the per-minute
  * limits so far that the request may be too large for them. */
@@ -25,11 +24,11 @@ bool retry_outlasts_rate_limit(const struct response *, int n_rate_limits);
 /* The evidence that a request is bad. A zeroed one is empty. */
 struct blame {
 	int n_failures;
-	double surprise; /* -log10 of the probability that a good request fails as often */
+	double log_p_value; /* log10 of the probability that a good request fails as often */
 };
 /* Adds a failure that happened while the model's error rate was @error_rate, from 0 to 1. Returns
- * whether to give up: after ATTEMPTS_MAX failures if the rate is usual, 7 at 10%, and 20 at 50%. */
-bool retry_blame(struct blame *, double error_rate);
+ * whether to give up: after 3 failures if the rate is usual (6 for a 5xx), and after 20 at 50%. */
+bool retry_blame(struct blame *, enum response_class, double error_rate);
 /* Whether the model has no more errors than a healthy one. */
 bool retry_rate_is_usual(double error_rate);
 
@@ -37,7 +36,7 @@ bool retry_rate_is_usual(double error_rate);
 bool retry_wants_probe(const struct response *, int n_failed);
 
 /* The least delay before a retry: Retry-After, or else the reset of the exhausted rate limit. Not
- * positive if there is neither. A reset is only an estimate, so it decides nothing but the delay. */
+ * positive if there is neither. A reset is only an estimate, so it decides nothing else. */
 int64_t retry_floor_ms(const struct response *);
 
 /* Backoff after a call's @n_failed-th failure. It doubles from half a second to a minute, stays

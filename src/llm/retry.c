@@ -23,10 +23,13 @@ enum {
 	USUAL_FAILURES = 1,
 	USUAL_RATE_LIMITS = 5,
 	LASTING_RATE_LIMITS = 10, /* their backoffs add up to about two minutes */
-	SURPRISE_MAX = 6,	  /* one good request in a million is given up on */
 };
 
 static const double USUAL_ERROR_RATE = 0.009;
+/* The first job to meet an outage has no error rate to go by. A 5xx is rarely the request's doing
+ * and costs nothing, so it is weighed as if an outage had begun. */
+static const double ASSUMED_5XX_RATE = 0.09;
+static const double LOG_P_VALUE_MIN = -6; /* one good request in a million is given up on */
 
 bool retry_may_be_request_error(enum response_class class)
 {
@@ -52,11 +55,13 @@ bool retry_rate_is_usual(double error_rate)
 	return error_rate <= USUAL_ERROR_RATE;
 }
 
-bool retry_blame(struct blame *blame, double error_rate)
+bool retry_blame(struct blame *blame, enum response_class class, double error_rate)
 {
+	const double least = class == RESPONSE_server_error ? ASSUMED_5XX_RATE : USUAL_ERROR_RATE;
+
 	blame->n_failures++;
-	blame->surprise -= log10(fmax(error_rate, USUAL_ERROR_RATE));
-	return blame->surprise > SURPRISE_MAX;
+	blame->log_p_value += log10(fmax(error_rate, least));
+	return blame->log_p_value < LOG_P_VALUE_MIN;
 }
 
 bool retry_wants_probe(const struct response *response, int n_failed)

@@ -121,6 +121,15 @@ def test_a_job_that_gets_nothing_but_rate_limits_ends(stack, gateway):
     assert outcomes(stack, submit(stack, "huge", 1)) == {("escalated", "request_too_large")}
 
 
+def test_an_outsized_job_ends_although_others_are_rate_limited_too(stack, gateway):
+    turns = itertools.cycle([429, None])
+    gateway.refuse = lambda body, is_probe: not is_probe and (429 if b"R-outsized-" in body else next(turns))
+    ids = submit(stack, "outsized", 1, task="Confirm the change of plan. " * 2000,
+                 limits={"max_total_tokens": 200000, "max_cost_usd": 1})
+    serve_others_until(stack, "beside-outsized-", lambda: ends(stack, "outsized"))
+    assert outcomes(stack, ids) == {("escalated", "request_too_large")}
+
+
 def test_no_job_ends_for_rate_limits_that_others_get_too(stack, gateway):
     turns = itertools.cycle([429, None])
     gateway.refuse = lambda body, is_probe: not is_probe and (429 if b"R-unlucky-" in body else next(turns))

@@ -106,16 +106,17 @@ def test_an_unavailable_model_raises_one_alert_and_escalates_nothing(stack, faul
     assert set(resumed) == {(0, int(fault in ("hang", "html")))}
 
 
-@pytest.mark.parametrize("fault", ["400", "404", "500", "hang", "garbage"])
-def test_a_lone_rejected_request_ends_after_three_attempts(stack, fault):
+@pytest.mark.parametrize("fault, n_attempts, n_probes", [
+    ("400", 3, 3), ("404", 3, 3), ("500", 6, 5), ("hang", 3, 2), ("garbage", 3, 2)])
+def test_a_lone_rejected_request_ends_after_a_few_attempts(stack, fault, n_attempts, n_probes):
     restart(stack)  # A worker that has seen the model fail recently is more patient.
     id = f"lone-{fault}"
     stack.model.control(fault, of=f"R-{id}")
     send(stack, job(id))
     assert wait_ended(stack, id) == {id: FAILED}
-    assert stack.model.stats()["faults"][fault] == 3
-    assert select(stack, "count(*)", "v_failure", id) == [(3,)]
-    assert [line["cost_usd"] > 0 for line in logged(stack, "probe")] == [True] * (3 if fault[0] == "4" else 2)
+    assert stack.model.stats()["faults"][fault] == n_attempts
+    assert select(stack, "count(*)", "v_failure", id) == [(n_attempts,)]
+    assert [line["cost_usd"] > 0 for line in logged(stack, "probe")] == [True] * n_probes
     assert not logged(stack, "model_unavailable")
 
 

@@ -70,20 +70,21 @@ static void a_busy_provider_is_not_probed_at_once(void **state)
 	assert_true(retry_wants_probe(&(struct response){.class = RESPONSE_rejected}, 1));
 }
 
-static int n_attempts_at(double error_rate)
+static int n_attempts_at(enum response_class class, double error_rate)
 {
 	struct blame blame = {0};
 
-	while (!retry_blame(&blame, error_rate))
+	while (!retry_blame(&blame, class, error_rate))
 		;
 	return blame.n_failures;
 }
 
 static void a_request_gets_more_attempts_while_the_model_has_errors(void **state)
 {
-	assert_int_equal(n_attempts_at(0), ATTEMPTS_MAX);
-	assert_int_equal(n_attempts_at(0.11), 7);
-	assert_int_equal(n_attempts_at(0.5), 20);
+	assert_int_equal(n_attempts_at(RESPONSE_rejected, 0), 3);
+	assert_int_equal(n_attempts_at(RESPONSE_server_error, 0), 6);
+	assert_int_equal(n_attempts_at(RESPONSE_server_error, 0.11), 7);
+	assert_int_equal(n_attempts_at(RESPONSE_server_error, 0.5), 20);
 }
 
 static void failures_during_an_outage_count_little_after_it(void **state)
@@ -91,10 +92,10 @@ static void failures_during_an_outage_count_little_after_it(void **state)
 	struct blame blame = {0};
 
 	for (int i = 0; i < 30; i++)
-		assert_false(retry_blame(&blame, 0.9));
-	assert_false(retry_blame(&blame, 0));
-	assert_false(retry_blame(&blame, 0));
-	assert_true(retry_blame(&blame, 0));
+		assert_false(retry_blame(&blame, RESPONSE_rejected, 0.9));
+	assert_false(retry_blame(&blame, RESPONSE_rejected, 0));
+	assert_false(retry_blame(&blame, RESPONSE_rejected, 0));
+	assert_true(retry_blame(&blame, RESPONSE_rejected, 0));
 }
 
 int main(void)

@@ -25,10 +25,10 @@ enum {
 	UNBILLED_PROBES = 3,
 	RATE_LIMITED_PROBES = 6,
 	FAILED_TRIALS_MAX = 3, /* of a batch, while other batches are served */
-	/* A call's first failure may be its own fault, so it is forgotten sooner than an error that
-	 * is proven to be the model's. */
-	SUSPICION_MS = 60 * 1000,
-	PROOF_MS = 5 * 60 * 1000,
+	/* How long errors are remembered. A call's first failure is unconfirmed, because the
+	 * request may have caused it. */
+	UNCONFIRMED_ERROR_MS = 60 * 1000,
+	CONFIRMED_ERROR_MS = 5 * 60 * 1000,
 	RECENT_CALLS = 256, /* the error rate gives earlier ones less weight */
 };
 
@@ -45,6 +45,7 @@ struct circuit {
 	double n_errors, n_results;
 	int64_t errors_until_mono_ms;
 	int64_t busy_until_mono_ms; /* it has recently applied a rate limit that passed */
+	int64_t most_tokens;	    /* reserved by the largest call that it has answered */
 	bool is_unavailable;	    /* its alert is raised */
 	struct err alert;	    /* its line in health_alerts() */
 };
@@ -130,12 +131,17 @@ double health_error_rate(const struct health *health, const struct service *serv
 
 static void note_rate_limit(struct circuit *circuit)
 {
-	circuit->busy_until_mono_ms = clock_mono_ms() + speedup_ms(PROOF_MS);
+	circuit->busy_until_mono_ms = clock_mono_ms() + speedup_ms(CONFIRMED_ERROR_MS);
 }
 
-bool health_is_busy(const struct health *health, const struct service *service)
+bool health_explains_rate_limit(const struct health *health, const struct service *service,
+				const struct request *request)
 {
-	return clock_mono_ms() < circuit_of(health, service)->busy_until_mono_ms;
+	const struct circuit *circuit = circuit_of(health, service);
+	const bool is_outsized =
+		circuit->most_tokens && request->call->reserve_tokens > 2 * circuit->most_tokens;
+
+	return clock_mono_ms() < circuit->busy_until_mono_ms && !is_outsized;
 }
 
 /* ---- routes ---- */
@@ -337,12 +343,12 @@ void route_probe_sent(struct route *route)
 	route->sent_no++;
 }
 
-/* The streak's trial has failed, and yet a probe was answered. Whether the model serves other
- * batches shows whose fault that is. */
+/* The streak's trial has failed, and yet a probe was answered. If the model serves other batches
+ * reliably, the cause is the batch. */
 static void judge_streak(const struct route *route, struct streaks *streaks, struct streak *streak)
 {
 	const struct health *health = route->circuit->health;
-	const struct failures *f = &streak->failures;
+	struct failures *f = &streak->failures;
 
 	if (streak_suspects_model(streaks, streak)) {
 		if (!streaks->of_batches.n_in_flight)
@@ -352,8 +358,9 @@ static void judge_streak(const struct route *route, struct streaks *streaks, str
 				"response",
 				f->class, f->http_status,
 				(struct str){f->detail, f->n_detail_bytes});
-	} else if (f->n_failed_trials >= FAILED_TRIALS_MAX &&
-		   error_rate(route->circuit) < OUTAGE_RATE) {
+	} else if (error_rate(route->circuit) >= OUTAGE_RATE) {
+		f->n_failed_trials = 0;
+	} else if (f->n_failed_trials >= FAILED_TRIALS_MAX) {
 		if (streak->batch.n)
 			health->events->batch_fails(health->owner, streak->batch, f->class);
 		else /* there is no batch to pause, so these jobs end one by one */
@@ -373,8 +380,9 @@ static void probe_answered(struct route *route)
 	LIST_FOREACH(streak, &streaks->all, link) {
 		if (route->is_down) /* the outage explains those failures */
 			streak->failures = (struct failures){0};
-		else if (streak->failures.n_failed_trials)
+		else if (streak->failures.awaits_probe && streak->failures.n_failed_trials)
 			judge_streak(route, streaks, streak);
+		streak->failures.awaits_probe = false;
 	}
 	route->is_down = false;
 	clear_alert_if_healthy(route->circuit);
@@ -401,7 +409,7 @@ static void probe_failed(struct route *route, const struct response *response, i
 		note_rate_limit(route->circuit);
 	} else {
 		route->failed_no = route->sent_no;
-		count_errors(route->circuit, 1, PROOF_MS);
+		count_errors(route->circuit, 1, CONFIRMED_ERROR_MS);
 	}
 	if (route->n_failed >= n_probes_until_down(response)) {
 		route->is_down = true;
@@ -465,7 +473,7 @@ void health_failed(struct health *health, struct service *service, struct reques
 	/* Retries are not counted, or a few bad jobs would keep the error rate high. */
 	if (!own->suspect_since_ms && retry_is_server_error(response->class) &&
 	    !streaks_holding(streaks, request->batch))
-		count_errors(circuit_of(health, service), 1, SUSPICION_MS);
+		count_errors(circuit_of(health, service), 1, UNCONFIRMED_ERROR_MS);
 	if (!own->suspect_since_ms)
 		own->suspect_since_ms = clock_unix_ms();
 	own->n_suspect++;
@@ -479,10 +487,11 @@ void health_answered(struct health *health, struct service *service, const struc
 
 	/* The same request has now succeeded, so the model caused its failures. */
 	if (request->health.n_suspect)
-		count_errors(circuit, request->health.n_suspect, PROOF_MS);
+		count_errors(circuit, request->health.n_suspect, CONFIRMED_ERROR_MS);
 	if (request->health.n_rate_limits)
 		note_rate_limit(circuit);
 	count_results(circuit, 1);
+	circuit->most_tokens = MAX(circuit->most_tokens, request->call->reserve_tokens);
 	streaks_answered(streaks_of(health, service, request), request->batch);
 	if (route && !route->is_down) {
 		route->n_failed = 0;
@@ -521,8 +530,8 @@ static bool streak_blocks(const struct circuit *circuit, int role, const struct 
 	const struct route *route;
 
 	LIST_FOREACH(route, &circuit->routes, link)
-		if (route->parameters.role == role && is_probing(route) && !route->is_down &&
-		    !route->lacks_payer)
+		if (streak->failures.awaits_probe && route->parameters.role == role &&
+		    is_probing(route) && !route->is_down && !route->lacks_payer)
 			return true;
 	return !streak_trial_is_due(streak, kind);
 }

@@ -68,8 +68,10 @@ enum failure_cause health_failure_cause(struct health *, struct service *, const
 					int64_t probe_no);
 /* The share of recent requests that failed for reasons of the model's own, from 0 to 1. */
 double health_error_rate(const struct health *, const struct service *);
-/* Whether the model has recently rate limited a probe, or a call that later succeeded. */
-bool health_is_busy(const struct health *, const struct service *);
+/* Whether the model has recently rate limited a probe, or a call that later succeeded. That does
+ * not explain it for a request twice as large as any that the model has answered. */
+bool health_explains_rate_limit(const struct health *, const struct service *,
+				const struct request *);
 
 /* ---- for the prober ---- */
 

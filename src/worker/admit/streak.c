@@ -124,6 +124,7 @@ static void add_failure(struct streak *streak, const struct response *response, 
 	if (++failures->n != LONG_STREAK)
 		return;
 	failures->long_since_ms = clock_unix_ms();
+	failures->awaits_probe = true;
 	streak_schedule_trial(streak, TRIAL_UNTRIED);
 	streak_schedule_trial(streak, TRIAL_REPEAT);
 }
@@ -137,6 +138,7 @@ void streaks_failed(struct streaks *streaks, struct request *request,
 
 	if (holding) {
 		holding->failures.n_failed_trials += own->is_trial;
+		holding->failures.awaits_probe |= own->is_trial;
 		return;
 	}
 	/* The streak of the job's first failure has ended if the batch has had a real response

@@ -15,7 +15,8 @@
 /* A provider's error message is truncated to this length. */
 enum { FAILURE_DETAIL_BYTES = 300 };
 
-/* An untried job makes a better trial, because a job that has failed may itself be the cause. */
+/* A trial is the one request that a half-open circuit breaker lets through. An untried job makes
+ * a better one, because a job that has failed may itself be the cause. */
 enum trial_kind { TRIAL_UNTRIED, TRIAL_REPEAT, N_TRIAL_KINDS };
 
 struct streak {
@@ -32,6 +33,7 @@ struct streak {
 		char detail[FAILURE_DETAIL_BYTES]; /* the common prefix of their error messages */
 		size_t n_detail_bytes;
 		int n_trials[N_TRIAL_KINDS], n_failed_trials;
+		bool awaits_probe; /* none has been answered since the last failed trial */
 		int64_t trial_mono_ms[N_TRIAL_KINDS]; /* when the next one is due */
 	} failures;
 	int64_t joined_ms; /* when its batch last joined the streak of batches */
@@ -39,8 +41,8 @@ struct streak {
 
 struct streaks {
 	struct streak of_batches;
-	LIST_HEAD(, streak) all; /* that one, and one for each batch with recent calls */
-	void *by_batch;		 /* the latter, in a tsearch() tree */
+	LIST_HEAD(, streak) all; /* of_batches, and the streak of each batch with recent calls */
+	void *by_batch;		 /* the batches' streaks, in a tsearch() tree */
 };
 
 void streaks_init(struct streaks *); /* it must not move afterward */

@@ -13,9 +13,9 @@
  *  - The lease, the API key or the budget runs out while the intent is being stored. Another row
  *    withdraws the intent.
  *  - The attempt fails. A row closes the intent, and a probe may determine the cause (health.h). If
- *    the request is the cause, the loop gets the failure after ATTEMPTS_MAX attempts, or more while
- *    the model has errors of its own. If the model is the cause, the attempt's time is not charged,
- *    and the job retries or is parked.
+ *    the request is the cause, the loop gets the failure after a few attempts; see retry_blame().
+ *    If the model is the cause, the attempt's time is not charged, and the job retries or is
+ *    parked.
  *  - The worker dies. The worker that takes over the job charges an open intent, because the call
  *    may have been sent. That is why an intent is stored only when its call can be sent
  *    immediately.
@@ -65,7 +65,7 @@ static enum stop_reason attempt_stored(struct run *r, const struct run_event *ev
 /* ---- before an attempt ---- */
 
 /* Returns @otherwise unless the verdict is to park or to stop. */
-static enum run_state obey(struct run *r, struct verdict verdict, enum run_state otherwise)
+static enum run_state apply_verdict(struct run *r, struct verdict verdict, enum run_state otherwise)
 {
 	if (verdict.kind == VERDICT_PARK)
 		return run_park(r, verdict.key, run_backoff_ms(r));
@@ -77,14 +77,14 @@ enum run_state call_admit(struct run *r, const struct run_event *event)
 	const struct verdict verdict = admit(&r->permit);
 
 	if (verdict.kind != VERDICT_GO)
-		return obey(r, verdict, RUN_ADMITTING);
+		return apply_verdict(r, verdict, RUN_ADMITTING);
 	set_attempt(r, attempt_of(ATTEMPT_INTENT));
 	return RUN_STORING_INTENT;
 }
 
 enum run_state call_screen(struct run *r, const struct run_event *event)
 {
-	return obey(r, admit_screen(&r->permit), r->state);
+	return apply_verdict(r, admit_screen(&r->permit), r->state);
 }
 
 enum run_state call_stop_if_unwanted(struct run *r, const struct run_event *event)
@@ -180,7 +180,7 @@ static bool may_be_request_error(const struct run *r, const struct response *res
 		return false;
 	return retry_may_be_request_error(response->class) ||
 	       (retry_outlasts_rate_limit(response, r->request.health.n_rate_limits) &&
-		!health_is_busy(r->runs->gates.health, r->permit.service));
+		!health_explains_rate_limit(r->runs->gates.health, r->permit.service, &r->request));
 }
 
 /* Counts the failure, and makes the row that closes the attempt's intent. */
@@ -301,7 +301,7 @@ static enum run_state blame_request(struct run *r)
 {
 	const double error_rate = health_error_rate(r->runs->gates.health, r->permit.service);
 
-	if (retry_blame(&r->call.blame, error_rate))
+	if (retry_blame(&r->call.blame, r->call.last.response.class, error_rate))
 		return step_feed(r, &r->call.last);
 	return retry_rate_is_usual(error_rate) ? retry(r) : retry_without_charge(r);
 }
@@ -312,7 +312,7 @@ enum run_state call_diagnose(struct run *r, const struct run_event *event)
 	const struct verdict verdict = admit_screen(&r->permit);
 
 	if (verdict.kind != VERDICT_GO)
-		return obey(r, verdict, RUN_DIAGNOSING);
+		return apply_verdict(r, verdict, RUN_DIAGNOSING);
 	const enum failure_cause cause = health_failure_cause(
 		r->runs->gates.health, r->permit.service, &r->request, c->probe_no);
 	if (cause == CAUSE_UNKNOWN)
