@@ -194,7 +194,7 @@ static struct verdict wait_for_slot(struct permit *p)
 /* ---- the gates, in order ---- */
 
 struct gate {
-	/* Only the last gate's has a side effect. */
+	/* It has no side effect, except that the last gate takes the slot. */
 	bool (*is_open)(struct permit *);
 	/* Runs if the gate is not open. It may still let the request go. */
 	struct verdict (*hold)(struct permit *);

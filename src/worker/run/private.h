@@ -90,10 +90,10 @@ struct run_call {
 	bool is_suspect;	    /* the request may have caused the last failure */
 	struct attempt_row attempt; /* the row being stored */
 	struct loop_input last;	    /* how the last attempt ended */
-	int64_t sent_mono_ms;	    /* when it began */
+	int64_t sent_mono_ms;	    /* when that attempt began */
 	int64_t active_before_ms;   /* the job's active time then */
-	bool has_new_key;	    /* its API key was rejected, and a new one is coming */
-	int64_t probe_no;	    /* the probe that will diagnose it */
+	bool has_new_key;	    /* the API key was rejected, and a new one is coming */
+	int64_t probe_no;	    /* the probe that will diagnose the failure */
 	int64_t retry_mono_ms;	    /* end of the backoff before the next attempt */
 };
 

@@ -23,25 +23,25 @@
 /* ---- without the loop ---- */
 
 /* Fills the job from its row, without parsing its message. That is enough for its final events. */
-static void job_of_row(struct run *r, const struct job_row *model)
+static void job_of_row(struct run *r, const struct job_row *row)
 {
 	struct profile *p = arena_alloc(r->arena, sizeof(*p));
 	struct job *job = arena_alloc(r->arena, sizeof(*job));
 
-	p->name = arena_str(r->arena, model->profile);
-	memcpy(p->sha, model->profile_sha, SHA_BYTES);
-	job->source = arena_str(r->arena, model->source);
-	job->id = arena_str(r->arena, model->id);
-	job->revision = model->revision;
-	job->round = (int)model->round;
-	job->batch = arena_str(r->arena, model->batch);
-	job->tenant = arena_str(r->arena, model->tenant);
-	job->data_subject = arena_str(r->arena, model->data_subject);
-	job->traceparent = arena_str(r->arena, model->traceparent);
-	memcpy(job->salt, model->salt, SALT_BYTES);
-	stakes_stored(r->arena, job, model);
+	p->name = arena_str(r->arena, row->profile);
+	memcpy(p->sha, row->profile_sha, SHA_BYTES);
+	job->source = arena_str(r->arena, row->source);
+	job->id = arena_str(r->arena, row->id);
+	job->revision = row->revision;
+	job->round = (int)row->round;
+	job->batch = arena_str(r->arena, row->batch);
+	job->tenant = arena_str(r->arena, row->tenant);
+	job->data_subject = arena_str(r->arena, row->data_subject);
+	job->traceparent = arena_str(r->arena, row->traceparent);
+	memcpy(job->salt, row->salt, SALT_BYTES);
+	stakes_stored(r->arena, job, row);
 	r->profile = p;
-	r->arm = arena_str(r->arena, model->arm);
+	r->arm = arena_str(r->arena, row->arm);
 	r->job = job;
 }
 
@@ -127,15 +127,15 @@ static const struct model *with_fallbacks(struct run *r, const struct model conf
 
 static enum status read_job(struct run *r, const struct orphan_job *o, struct err *err)
 {
-	const struct job_row *model = o->job;
+	const struct job_row *row = o->job;
 	struct profiles *profiles = r->runs->config.profiles;
 	struct job *job = arena_alloc(r->arena, sizeof(*job));
 	const struct profile *profile;
 
-	if (profiles_pinned(profiles, model->profile_sha, o->profile_json, &profile, err) != ST_OK)
+	if (profiles_pinned(profiles, row->profile_sha, o->profile_json, &profile, err) != ST_OK)
 		return ST_DIVERGED;
 	r->profile = profile;
-	if (!job_load(r->arena, model, profile, job, err))
+	if (!job_load(r->arena, row, profile, job, err))
 		return ST_DIVERGED;
 	r->job = job;
 	r->request.not_after_ms = job->not_after_ms;

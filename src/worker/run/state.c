@@ -3,22 +3,24 @@
  * what wakes it. A job is in exactly one state of the table below, and only run_move() changes
  * it.
  *
- * A job computes a step, stores it, and only then acts on it. This is the happy path, where the
- * gates are open and each step's commit includes the intent of its call:
+ * A job computes a step, stores it, and only then acts on it. Before it sends a request, it needs a
+ * permit from the gates (admit/admit.c), and commits an intent: a record that the request may be
+ * billed. This is the happy path, where the gates are open and each step includes the next intent:
  *
  *	NEW -> STORING_JOB -> CALLING -> STEPPING -> STORING_STEP -> CALLING -> ...
  *	                                    '-> ENDING -> STORING_STEP -> GONE
  *
  * The other paths:
  *
- *  - A gate is closed (admit/admit.c). ADMITTING -> STORING_INTENT -> CALLING, or PARKING if the
- *    wait is long.
- *  - An attempt fails. STORING_FAILURE -> DIAGNOSING -> BACKING_OFF -> ADMITTING, until the loop
- *    gets the failure as its input.
- *  - The job is canceled, replaced or expired. It goes to STEPPING with the input `stopped`.
+ *  - A gate is closed. ADMITTING -> STORING_INTENT -> CALLING, or PARKING if the wait is long.
+ *  - An attempt fails. STORING_FAILURE -> BACKING_OFF -> ADMITTING, until the loop gets the failure
+ *    as its input. DIAGNOSING comes first if a probe, a short test request, must find the cause.
+ *  - The job is canceled or expires. It goes to STEPPING with the input `stopped`.
  *  - PostgreSQL is down. The job stays in its state while the write is retried.
  *  - PostgreSQL rejects the job's data. It ends as `poison`.
- *  - The worker dies, or the job is parked. It comes back through REPLAYING, here or elsewhere.
+ *  - The job is parked, and leaves memory. Any worker adopts it once its time has come and that
+ *    worker no longer blocks its key (runs_blocked_keys()). It comes back through REPLAYING.
+ *  - The worker dies. The others adopt its jobs in the same way.
  *
  * The delivery guarantees follow from the table. A job has at most one write in flight, because it
  * has one state. A write is never interrupted, because no state that waits for one has a `recheck`.
@@ -36,7 +38,7 @@ enum { TURN_MS = 1 };
 enum wait {
 	FOR_NOTHING,
 	FOR_TURN,   /* of the event loop, so that a large job does not delay the others for long */
-	FOR_COMMIT, /* the audit trail's next transaction */
+	FOR_COMMIT, /* the end of the audit trail's next transaction */
 	FOR_GATE,   /* a slot, budget, or the worker's lease, database or API key */
 	FOR_REPLY,  /* of a model or a tool, or its timeout */
 	FOR_PROBE,  /* the result of a probe, which `recheck` finds */
@@ -45,11 +47,12 @@ enum wait {
 
 struct state {
 	enum wait waits_for;
-	void (*write)(struct run *); /* queues what a FOR_COMMIT state waits for */
-	run_handler *wake;	     /* runs when the wait is over */
-	run_handler *recheck; /* runs twice a second and after each probe, and may end the wait */
-	bool has_permit;      /* otherwise the permit is closed in this state */
-	unsigned next;	      /* the states that may follow, besides RUN_GONE */
+	void (*enqueue)(struct run *); /* adds a FOR_COMMIT state's work to that transaction */
+	run_handler *wake;	       /* runs when the wait is over */
+	/* Runs twice a second, after each probe and when a batch changes. It may end the wait. */
+	run_handler *recheck;
+	bool has_permit; /* otherwise the permit is closed in this state */
+	unsigned next;	 /* the states that may follow, besides RUN_GONE */
 };
 
 static void find_profile(struct run *), write_job(struct run *), write_step(struct run *),
@@ -60,29 +63,28 @@ static run_handler parked;
 static const char *const state_names[] = {RUN_STATES(NAME) NULL};
 
 #define TO(name) (1u << RUN_##name)
-#define TO_WRITE_STEP (TO(STORING_STEP) | TO(ENDING))
-#define TO_START (TO(STORING_JOB) | TO(ENDING))
-#define TO_LEAVE_CALL (TO(STEPPING) | TO(PARKING))
-#define TO_ADMIT (TO(ADMITTING) | TO(STORING_INTENT) | TO_LEAVE_CALL)
-#define TO_SEND (TO(CALLING) | TO(WITHDRAWING))
+#define AFTER_FIRST_STEP (TO(STORING_JOB) | TO(ENDING))
+#define AFTER_STEP (TO(STORING_STEP) | TO(ENDING))
+#define AFTER_GATES (TO(STORING_INTENT) | TO(ADMITTING) | TO(PARKING) | TO(STEPPING))
+#define AFTER_INTENT (TO(CALLING) | TO(WITHDRAWING) | TO(STEPPING))
 
 /* clang-format off */
 static const struct state states[N_RUN_STATES] = {
 	/* A message or an orphan has just arrived. */
-	[RUN_NEW] = {FOR_NOTHING, .next = TO(FINDING_PROFILE) | TO_START | TO(REPLAYING)},
+	[RUN_NEW] = {FOR_NOTHING, .next = AFTER_FIRST_STEP | TO(FINDING_PROFILE) | TO(REPLAYING)},
 
 	/* The message pins a profile version that this worker has not loaded. */
-	[RUN_FINDING_PROFILE] = {FOR_COMMIT, find_profile, intake_start, .next = TO_START},
+	[RUN_FINDING_PROFILE] = {FOR_COMMIT, find_profile, intake_start, .next = AFTER_FIRST_STEP},
 
 	/* The message duplicates a canceled job, and is read again as the next revision. */
-	[RUN_REREADING] = {FOR_TURN, .wake = intake_read, .next = TO_START},
+	[RUN_REREADING] = {FOR_TURN, .wake = intake_read, .next = AFTER_FIRST_STEP},
 
 	/* The job was taken over. Each turn feeds one stored step to its loop. */
 	[RUN_REPLAYING] = {FOR_TURN, .wake = resume_replay,
-			   .next = TO(REPLAYING) | TO_WRITE_STEP | TO(PARKING)},
+			   .next = TO(REPLAYING) | AFTER_STEP | TO(PARKING)},
 
 	/* The loop has an input: a response, a failure or a reason to stop. */
-	[RUN_STEPPING] = {FOR_TURN, .wake = step_compute, .next = TO_WRITE_STEP},
+	[RUN_STEPPING] = {FOR_TURN, .wake = step_compute, .next = AFTER_STEP},
 
 	/* The last step is computed, and the job's final events are not. */
 	[RUN_ENDING] = {FOR_TURN, .wake = step_add_final_events,
@@ -90,22 +92,22 @@ static const struct state states[N_RUN_STATES] = {
 
 	/* The job is stored with its first step, unless it turns out to be a duplicate. */
 	[RUN_STORING_JOB] = {FOR_COMMIT, write_job, intake_stored, .has_permit = true,
-			     .next = TO_SEND | TO_ADMIT | TO(REREADING)},
+			     .next = AFTER_INTENT | AFTER_GATES | TO(REREADING)},
 
 	/* A later step is stored. Its permit is open if the step includes the next intent. */
 	[RUN_STORING_STEP] = {FOR_COMMIT, write_step, act_on_step, .has_permit = true,
-			      .next = TO_SEND | TO_ADMIT | TO(ENDING)},
+			      .next = AFTER_INTENT | AFTER_GATES | TO(ENDING)},
 
 	/* A gate makes the call wait. */
 	[RUN_ADMITTING] = {FOR_GATE, .wake = call_admit, .recheck = call_screen, .has_permit = true,
-			   .next = TO_ADMIT},
+			   .next = AFTER_GATES},
 
 	/* The call has its permit, and a row announces its request. */
 	[RUN_STORING_INTENT] = {FOR_COMMIT, write_attempt, call_intent_stored, .has_permit = true,
-				.next = TO_SEND | TO(STEPPING)},
+				.next = AFTER_INTENT},
 
 	/* A gate closed while the intent was being stored, so another row withdraws it. */
-	[RUN_WITHDRAWING] = {FOR_COMMIT, write_attempt, call_withdrawn, .next = TO_ADMIT},
+	[RUN_WITHDRAWING] = {FOR_COMMIT, write_attempt, call_withdrawn, .next = AFTER_GATES},
 
 	/* The request is in flight. */
 	[RUN_CALLING] = {FOR_REPLY, .wake = call_replied, .recheck = call_stop_if_unwanted,
@@ -113,15 +115,16 @@ static const struct state states[N_RUN_STATES] = {
 
 	/* The attempt has failed, and a row closes its intent. */
 	[RUN_STORING_FAILURE] = {FOR_COMMIT, write_attempt, call_failure_stored,
-				 .next = TO(DIAGNOSING) | TO(BACKING_OFF) | TO_LEAVE_CALL},
+				 .next = TO(DIAGNOSING) | TO(BACKING_OFF) | TO(PARKING) |
+					 TO(STEPPING)},
 
 	/* A probe will show whether the request or the model caused that failure. */
 	[RUN_DIAGNOSING] = {FOR_PROBE, .recheck = call_diagnose,
-			    .next = TO(BACKING_OFF) | TO_LEAVE_CALL},
+			    .next = TO(BACKING_OFF) | TO(PARKING) | TO(STEPPING)},
 
 	/* The next attempt is less than a minute away. */
 	[RUN_BACKING_OFF] = {FOR_TIMER, .wake = call_admit, .recheck = call_screen,
-			     .next = TO_ADMIT},
+			     .next = AFTER_GATES},
 
 	/* The job faces a long wait (db/parking.h), and its queue row is released. */
 	[RUN_PARKING] = {FOR_COMMIT, write_parking, parked},
@@ -245,14 +248,14 @@ static void end_wait(struct run *r)
 	r->backoff = NULL;
 }
 
-/* The permit has begun a wait for a gate or a reply, and the circuit breaker one for a probe. */
+/* For a gate, a reply or a probe, the handler has already asked for what the job waits for. */
 static void begin_wait(struct run *r)
 {
 	const struct state *state = &states[r->state];
 	struct reactor *reactor = r->runs->config.reactor;
 
 	if (state->waits_for == FOR_COMMIT) {
-		state->write(r);
+		state->enqueue(r);
 	} else if (state->waits_for == FOR_TURN) {
 		TAILQ_INSERT_TAIL(&r->runs->due, r, due);
 		reactor_wake(reactor);
