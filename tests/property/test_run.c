@@ -784,7 +784,7 @@ static void stop_faults(void)
 		replace_worker();
 }
 
-/* Random events would hardly ever make enough jobs fail in a row to open the circuit breaker. */
+/* Random events would hardly ever fail enough jobs of a batch to open the circuit breaker. */
 static void fail_many_jobs(void)
 {
 	static const struct failure server_error = {"500", SENT_WHOLE, 500, ""};
@@ -792,7 +792,7 @@ static void fail_many_jobs(void)
 	world.outage = &server_error;
 	world.outage_spares_probes = true;
 	while (world.n_messages < MESSAGES_MAX * 3 / 4)
-		produce(new_job());
+		produce(case_patch(process.arena, new_job(), STR_OF("{\"batch\":\"a\"}")));
 	for (int round = 0; round < 10; round++)
 		run_round(100);
 }
