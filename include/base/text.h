@@ -97,6 +97,8 @@ bool text_in_word(struct str, size_t at);
 /* Returns the end of the sentence that begins at @at, which must be less than s.n. It includes
  * trailing whitespace. A line break ends a sentence, but "Dr." or the "?" in a URL does not. */
 size_t text_sentence_end(struct str s, size_t at);
+/* Returns the whole sentences of @s that contain the @n bytes at @at. */
+struct str text_sentences_around(struct str s, size_t at, size_t n);
 
 /* ---- normal forms for comparison ---- */
 

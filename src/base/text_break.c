@@ -8,13 +8,13 @@
 #include "base/memory.h"
 
 #include <pthread.h>
-#include <stdio.h>
+#include <search.h>
 #include <unicode/ubrk.h>
 #include <unicode/uchar.h>
 #include <unicode/ures.h>
 
 enum { N_TYPES = UBRK_SENTENCE + 1 };
-enum { ABBREVIATION_BYTES_MAX = 32, ABBREVIATIONS_BYTES_MAX = 64 << 10 };
+enum { ABBREVIATION_BYTES_MAX = 32 };
 
 /* ---- iterators ---- */
 
@@ -135,9 +135,14 @@ bool text_in_word(struct str s, size_t at)
 
 /* ---- sentences ---- */
 
-/* ICU's abbreviations in all languages, each between two line feeds. We match them ourselves,
+/* ICU's abbreviations in all languages, in a tsearch() tree. We match them ourselves,
  * because ICU's filter also matches the end of a word: it takes "Januar." for "r.". */
-static struct buf abbreviations = BUF(ABBREVIATIONS_BYTES_MAX);
+static void *abbreviations;
+
+static int by_text(const void *a, const void *b)
+{
+	return str_cmp(*(const struct str *)a, *(const struct str *)b);
+}
 
 /* One language's "out." (October) is another's ordinary word, unlike "Dr.", "z." and "u.a.". */
 static bool is_distinctive(struct str word)
@@ -146,7 +151,7 @@ static bool is_distinctive(struct str word)
 	       memchr(word.p, '.', word.n - 1);
 }
 
-static void add_abbreviations(const char *locale)
+static void add_abbreviations(struct arena *a, const char *locale)
 {
 	UErrorCode error = U_ZERO_ERROR;
 	UResourceBundle *rules = ures_open("ICUDATA-brkitr", locale, &error);
@@ -159,8 +164,12 @@ static void add_abbreviations(const char *locale)
 
 		error = U_ZERO_ERROR;
 		ures_getUTF8StringByIndex(list, i, word, &n, true, &error);
-		if (U_SUCCESS(error) && n > 0 && is_distinctive((struct str){word, (size_t)n}))
-			buf_printf(&abbreviations, "%.*s\n", n, word);
+		if (U_FAILURE(error) || n == 0 || !is_distinctive((struct str){word, (size_t)n}))
+			continue;
+		struct str *kept = arena_alloc(a, sizeof(*kept));
+
+		*kept = arena_str(a, (struct str){word, (size_t)n});
+		mem_must(tsearch(kept, &abbreviations, by_text));
 	}
 	ures_close(list);
 	ures_close(exceptions);
@@ -171,25 +180,24 @@ static void load_abbreviations(void)
 {
 	static const char *const languages_with_a_list[] = {"de", "en", "es", "fr",
 							    "it", "pt", "ru", NULL};
+	static struct arena *words; /* never freed */
 
-	buf_putc(&abbreviations, '\n');
+	words = arena_new();
 	for (const char *const *language = languages_with_a_list; *language; language++)
-		add_abbreviations(*language);
+		add_abbreviations(words, *language);
 }
 
 static bool ends_in_abbreviation(struct str s)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
-	char line[ABBREVIATION_BYTES_MAX + sizeof("\n\n")];
 	size_t from = s.n;
 
 	while (from > 0 && (s.p[from - 1] == '.' || text_is_spaced(text_ending_at(s, from))))
 		text_before(s, &from);
-	if (from == s.n || s.n - from > ABBREVIATION_BYTES_MAX)
-		return false;
+	const struct str word = str_sub(s, from, s.n);
+
 	(void)pthread_once(&once, load_abbreviations);
-	(void)snprintf(line, sizeof(line), "\n%.*s\n", STR_ARG(str_sub(s, from, s.n)));
-	return strstr(abbreviations.p, line);
+	return tfind(&word, &abbreviations, by_text);
 }
 
 /* Whether the text goes on after @piece, which ICU takes for a sentence. @next follows it. */
@@ -203,18 +211,40 @@ static bool continues(struct str piece, int32_t next)
 	return last != '\n' && ends_in_abbreviation(str_sub(piece, 0, last_at));
 }
 
-size_t text_sentence_end(struct str s, size_t at)
+/* Returns the end of the sentence that begins at @end. @sentences iterates over @s. */
+static size_t next_sentence(UBreakIterator *sentences, struct str s, size_t end)
 {
-	const struct str rest = str_sub(s, at, s.n);
-	UBreakIterator *sentences = iterate(UBRK_SENTENCE, rest);
-	size_t from, end = 0;
+	size_t from;
 
 	do {
 		from = end;
-		end = (size_t)ubrk_next(sentences);
-	} while (end < rest.n && continues(str_sub(rest, from, end - from), text_at(rest, end)));
+		const int32_t next = ubrk_next(sentences);
+
+		end = next == UBRK_DONE ? s.n : (size_t)next;
+	} while (end < s.n && continues(str_sub(s, from, end - from), text_at(s, end)));
 	/* UAX #29 leaves an opening bracket with the sentence before it, as in です。「 */
-	while (end < rest.n && u_charType(text_ending_at(rest, end)) == U_START_PUNCTUATION)
-		text_before(rest, &end);
-	return at + end;
+	while (end < s.n && u_charType(text_ending_at(s, end)) == U_START_PUNCTUATION)
+		text_before(s, &end);
+	return end;
+}
+
+size_t text_sentence_end(struct str s, size_t at)
+{
+	const struct str rest = str_sub(s, at, s.n);
+
+	return at + next_sentence(iterate(UBRK_SENTENCE, rest), rest, 0);
+}
+
+/* ICU looks several sentences ahead, so it is much cheaper to keep one iterator for all of them. */
+struct str text_sentences_around(struct str s, size_t at, size_t n)
+{
+	UBreakIterator *sentences = iterate(UBRK_SENTENCE, s);
+	size_t from = 0, to = 0;
+
+	while (to < s.n && (to <= at || to < at + n)) {
+		if (to <= at)
+			from = to;
+		to = next_sentence(sentences, s, to);
+	}
+	return str_sub(s, from, to - from);
 }

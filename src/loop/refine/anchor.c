@@ -150,20 +150,14 @@ void anchor_issues(struct arena *a, struct str draft, struct issue *issue, int n
 struct span anchor_sentence(struct str text, struct span span)
 {
 	const size_t at = (size_t)span.at, end = at + (size_t)span.n;
-	const struct str near = str_cut(text, end + SENTENCE_BYTES_MAX);
-	size_t from = at > SENTENCE_BYTES_MAX ? str_cut(text, at - SENTENCE_BYTES_MAX).n : 0;
-	size_t to = from;
+	const size_t from = at > SENTENCE_BYTES_MAX ? str_cut(text, at - SENTENCE_BYTES_MAX).n : 0;
+	const size_t to = str_cut(text, end + SENTENCE_BYTES_MAX).n;
+	const struct str near = str_sub(text, from, to - from);
 
-	while (to < near.n && (to <= at || to < end)) {
-		if (to <= at)
-			from = to;
-		to = text_sentence_end(near, to);
-	}
-	const struct str sentence = text_trim(str_sub(text, from, to - from));
-	return (struct span){sentence.p - text.p, (int64_t)sentence.n};
+	return span_of(text, text_trim(text_sentences_around(near, at - from, end - at)));
 }
 
-struct span anchor_context(struct str text, struct span span)
+struct span anchor_context(struct str text, struct span span, struct span sentence)
 {
 	int64_t from = span.at, to = span_end(span);
 
@@ -172,7 +166,7 @@ struct span anchor_context(struct str text, struct span span)
 	while (to < (int64_t)text.n && text.p[to] != '\n' && to - from <= LINE_BYTES_MAX)
 		to++;
 	if (to - from > LINE_BYTES_MAX)
-		return anchor_sentence(text, span);
+		return sentence;
 	return span_of(text, str_trim(span_text(text, span_between(from, to))));
 }
 

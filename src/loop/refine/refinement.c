@@ -174,6 +174,12 @@ struct refinement *refinement_plan(const struct history *history, int draft_no,
 		}
 		last->n_flag++;
 	}
+	for (int i = 0; !refinement->whole && i < refinement->n_span; i++) {
+		struct edit_span *span = &refinement->span[i];
+
+		span->sentence = anchor_sentence(draft->text, span->range);
+		span->context = anchor_context(draft->text, span->range, span->sentence);
+	}
 	return refinement;
 }
 
@@ -410,12 +416,12 @@ static bool read_edits(const struct history *history, const struct refinement *r
 			edit[i] = draft->n_field ? field_text(&whole->field[part], whole->text)
 						 : whole->text;
 		} else if (edit[i].n > 0) {
-			const struct span sentence = anchor_sentence(draft->text, span);
+			const struct span sentence = refinement->span[i].sentence;
+			const struct span context = refinement->span[i].context;
 
 			edit[i] =
 				without_repeat(draft->text, draft_part(draft, part), span, edit[i]);
-			edit[i] = without_repeat(draft->text, anchor_context(draft->text, span),
-						 span, edit[i]);
+			edit[i] = without_repeat(draft->text, context, span, edit[i]);
 			edit[i] = without_repeat(draft->text, sentence, span, edit[i]);
 			/* Only a longer edit can contain a copy: "sign in" + "in May" is fine. */
 			const int64_t more =
