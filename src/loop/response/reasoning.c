@@ -32,21 +32,27 @@ static const struct block {
 
 enum { N_BLOCKS = sizeof(blocks) / sizeof(blocks[0]) };
 
-/* Fast check of the first byte. Extend it when adding a tag that starts with a different byte. */
-static bool may_begin(struct str s, size_t at)
-{
-	return strchr("<[aA\xE2", s.p[at]) && s.p[at];
-}
-
 static bool has_tag_at(struct str s, size_t at, struct str tag)
 {
 	return tag.n && s.n - at >= tag.n && strncasecmp(s.p + at, tag.p, tag.n) == 0;
 }
 
+/* Fast check of the first bytes. Extend it when adding a tag that starts differently. */
+static bool may_begin(struct str s, size_t at)
+{
+	const char c = s.p[at];
+
+	if (c == 'a' || c == 'A')
+		return has_tag_at(s, at, STR_OF("assistant"));
+	return c == '<' || c == '[' || c == "◁"[0];
+}
+
 /* Returns the block whose opening tag is at @at, or NULL. */
 static const struct block *block_at(struct str s, size_t at)
 {
-	for (int i = 0; i < N_BLOCKS && may_begin(s, at); i++)
+	if (!may_begin(s, at))
+		return NULL;
+	for (int i = 0; i < N_BLOCKS; i++)
 		if (has_tag_at(s, at, blocks[i].begin))
 			return &blocks[i];
 	return NULL;
@@ -70,10 +76,15 @@ bool reasoning_skip(struct str s, size_t *at)
 
 size_t reasoning_open(struct str response)
 {
-	for (size_t at = 0; at < response.n && !block_at(response, at); at++)
-		for (int i = 0; i < N_BLOCKS && may_begin(response, at); i++)
+	for (size_t at = 0; at < response.n; at++) {
+		if (!may_begin(response, at))
+			continue;
+		if (block_at(response, at))
+			break;
+		for (int i = 0; i < N_BLOCKS; i++)
 			if (blocks[i].opens_in_prompt && has_tag_at(response, at, blocks[i].end))
 				return at + blocks[i].end.n;
+	}
 	return 0;
 }
 
