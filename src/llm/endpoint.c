@@ -111,6 +111,10 @@ static void set_tls(CURL *easy, const struct endpoint *endpoint)
 {
 	EASY_SET(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
 	EASY_SET(easy, CURLOPT_PROXY_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+	/* libcurl caches the parsed CA file only if no CA directory is set. Otherwise each new
+	 * connection parses its own copy, which takes 40 ms and 800 KB. */
+	EASY_SET(easy, CURLOPT_CAPATH, (const char *)NULL);
+	EASY_SET(easy, CURLOPT_PROXY_CAPATH, (const char *)NULL);
 	if (endpoint->ca_file) {
 		EASY_SET(easy, CURLOPT_CAINFO, endpoint->ca_file);
 		EASY_SET(easy, CURLOPT_PROXY_CAINFO, endpoint->ca_file);
