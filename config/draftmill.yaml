@@ -29,7 +29,7 @@ database:
 # Settings for each `draftmill worker` process.
 worker:
   # Maximum number of jobs in memory. Small batches may exceed it by one eighth. Type: integer (1 to
-  # 8000 jobs). Default: `2000`.
+  # 20000 jobs). Default: `2000`.
   max_in_flight: 2000
   # A worker that misses its heartbeats for this long is considered dead. Type: integer (1000 to
   # 600000 ms). Default: `10000`.

@@ -69,6 +69,9 @@ void client_free(struct client *);
 struct transfer *client_post(struct client *, const struct endpoint *, struct buf *body,
 			     int64_t timeout_ms, client_done *, void *owner);
 
+/* Returns the memory that a transfer and its connection need, besides the two bodies. */
+size_t client_transfer_bytes(const struct endpoint *);
+
 /* Cancels a transfer without running its callback. NULL is allowed. */
 void client_drop(struct transfer *);
 

@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { FIRST_CHUNK_BYTES = 4 << 10, CHUNK_BYTES_MAX = 64 << 10 };
+enum { FIRST_CHUNK_BYTES = 4 << 10, CHUNK_BYTES_MAX = 16 << 10 };
 
 struct chunk {
 	struct chunk *next;

@@ -63,7 +63,7 @@ static const struct field_row database_rows[] = {
 static const struct field_row worker_rows[] = {
 	{"max_in_flight", &as_integer,
 	 "Maximum number of jobs in memory. Small batches may exceed it by one eighth.",
-	 SETTING(max_in_flight), .fallback = "2000", RANGE(1, 8000), .unit = "jobs"},
+	 SETTING(max_in_flight), .fallback = "2000", RANGE(1, 20000), .unit = "jobs"},
 	{"lease_timeout_ms", &as_integer,
 	 "A worker that misses its heartbeats for this long is considered dead.",
 	 SETTING(lease_timeout_ms), .fallback = "10000", RANGE(1000, 600000), .unit = "ms"},

@@ -55,7 +55,8 @@ enum {
 	TICK_MS = 500,
 	RECORDS_PER_TURN = 64, /* so that a turn stays short */
 	BYTES_PER_TURN = 8 << 20,
-	QUEUED_BYTES_MAX = 64 << 20, /* intake pauses above this many pending bytes */
+	QUEUED_BYTES_MAX = 64 << 20,  /* intake pauses above this many pending bytes */
+	UNSENT_BYTES_MAX = 256 << 20, /* calls pause above this many bytes of events */
 	CLUSTER_WAIT_MS = 10000,
 	LEAVE_MS = 5000, /* for leaving the consumer group */
 	TICKS_PER_SECOND = 1000 / TICK_MS,
@@ -149,7 +150,7 @@ static bool may_call(void *owner)
 	const struct worker *w = owner;
 
 	return may_act(owner) && fleet_batches_are_fresh(w->fleet) &&
-	       publisher_bytes(w->publisher) < BYTES_IN_MEMORY;
+	       publisher_bytes(w->publisher) < UNSENT_BYTES_MAX;
 }
 
 static int64_t new_number(void *owner)

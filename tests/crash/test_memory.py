@@ -2,21 +2,19 @@
 import http.server
 import json
 import re
+import socket
+import ssl
+import subprocess
 import threading
 import time
 
 import pytest
 from crashes import crash_stack, n_inputs
 from jobs import ends, job, send
-from stack import BUILD, HELD_MS, ROOT, TOPICS, wait_until
+from stack import BUILD, HELD_MS, PATIENCE_S, ROOT, TOPICS, wait_until
 
 N_JOBS = 360
 MIB = 1 << 20
-
-
-def peak_bytes(worker):
-    with open(f"/proc/{worker.pid}/status") as status:
-        return int(re.search(r"VmHWM:\s+(\d+) kB", status.read())[1]) << 10
 
 
 def settled(count):
@@ -50,7 +48,7 @@ def test_jobs_of_a_megabyte(monkeypatch):
         first = stack.start_worker()
         wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.job") == [(N_JOBS,)], what="all jobs read")
         n_first = settled(n_owned)
-        assert n_first < N_JOBS / 3 and peak_bytes(first) < 512 * MIB
+        assert n_first < N_JOBS / 3 and first.peak_bytes() < 512 * MIB
         second = stack.start_worker()
         wait_until(lambda: n_owned() > N_JOBS / 2, what="more jobs than one worker holds")
         first.kill()
@@ -71,10 +69,10 @@ def test_jobs_of_a_megabyte(monkeypatch):
         for n in (1, N_JOBS // 2, N_JOBS):
             wait_until(lambda: not successor.alive or len(ends(stack)) >= n, every_s=0.5, what=f"{n} ended jobs")
             assert successor.alive, successor.log()[-3000:]
-        print(f"{n_first} jobs at once, peak {peak_bytes(successor) // MIB} MiB")
+        print(f"{n_first} jobs at once, peak {successor.peak_bytes() // MIB} MiB")
         with open(f"{ROOT}/config/systemd/draftmill.service") as unit:
             limit = int(re.search(r"^MemoryMax=(\d+)M", unit.read(), re.M)[1]) * MIB
-        assert peak_bytes(successor) < limit / 2
+        assert successor.peak_bytes() < limit / 2
 
 
 class VerboseModel(http.server.BaseHTTPRequestHandler):
@@ -120,7 +118,29 @@ def test_long_responses_cannot_exhaust_memory():
         for n in range(100, 500, 100):
             wait_until(lambda: count("draft") > n, every_s=0.5, what=f"{n} drafts")
         n_drafts = settled(lambda: count("draft"))
-        print(f"{n_drafts} drafts, peak {peak_bytes(worker) // MIB} MiB")
+        print(f"{n_drafts} drafts, peak {worker.peak_bytes() // MIB} MiB")
         n_in_memory = count("draft JOIN draftmill.queue USING (job_no) WHERE worker_id IS NOT NULL")
-        assert 400 < n_in_memory < 1500 and peak_bytes(worker) < 768 * MIB
+        assert 400 < n_in_memory < 1500 and worker.peak_bytes() < 768 * MIB
         server.shutdown()
+
+
+def test_tls_connections_do_not_each_load_the_ca_certificates(tmp_path):
+    n_jobs, held = 64, []
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "key.pem",
+                    "-out", "ca.pem", "-subj", "/CN=localhost"], cwd=tmp_path, check=True, capture_output=True)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(tmp_path / "ca.pem", tmp_path / "key.pem")
+    with open(tmp_path / "ca.pem", "a") as ours, open("/etc/ssl/certs/ca-certificates.crt") as system:
+        ours.write(system.read())
+
+    with crash_stack() as stack, socket.create_server(("127.0.0.1", 0)) as listener:
+        def peak_with(ids):
+            send(stack, *(job(f"tls-{id}") for id in ids))
+            held.extend(context.wrap_socket(listener.accept()[0], server_side=True) for _ in ids)
+            return worker.peak_bytes()
+
+        listener.settimeout(PATIENCE_S)
+        worker = stack.start_worker(f"--providers.openai.base_url=https://localhost:{listener.getsockname()[1]}",
+                                    f"--providers.openai.ca_file={tmp_path}/ca.pem")
+        with_one = peak_with(["first"])
+        assert (peak_with(range(n_jobs)) - with_one) / n_jobs < MIB / 4

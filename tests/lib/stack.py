@@ -133,6 +133,11 @@ class Process:
         with open(self.log_path, errors="replace") as log:
             return log.read()
 
+    def peak_bytes(self):
+        """Returns the highest resident set size so far."""
+        with open(f"/proc/{self.pid}/status") as status:
+            return int(re.search(r"VmHWM:\s+(\d+) kB", status.read())[1]) << 10
+
     def send(self, number):
         if self.alive:
             self.child.send_signal(number)

@@ -311,9 +311,10 @@ static void values_of_a_wrong_type_are_shown(void **state)
 {
 	assert_error(
 		"worker:\n  max_in_flight: many\n", 2,
-		"worker.max_in_flight: \"many\" is not valid; expected integer (1 to 8000 jobs)");
-	assert_error("worker:\n  max_in_flight: 0\n", 2,
-		     "worker.max_in_flight: \"0\" is not valid; expected integer (1 to 8000 jobs)");
+		"worker.max_in_flight: \"many\" is not valid; expected integer (1 to 20000 jobs)");
+	assert_error(
+		"worker:\n  max_in_flight: 0\n", 2,
+		"worker.max_in_flight: \"0\" is not valid; expected integer (1 to 20000 jobs)");
 	assert_error("log:\n  level: loud\n", 2,
 		     "log.level: \"loud\" is not valid; expected one of: debug, info, warn, error");
 	assert_error("kafka:\n  brokers: [a, b]\n", 2,

@@ -5,8 +5,8 @@
  *	admit() --> commit the intent --> permit_confirm() --> permit_send() --> permit_close()
  *
  * A permit holds the three things that a request uses up: a slot in the model's rate limit, the
- * money for its worst case, and memory for its response. permit_close() is the only way to return
- * them, and it works in every state.
+ * money for its worst case, and memory for itself and its response. permit_close() is the only way
+ * to return them, and it works in every state.
  */
 #ifndef WORKER_ADMIT_ADMIT_H
 #define WORKER_ADMIT_ADMIT_H
@@ -16,9 +16,12 @@
 #include "worker/admit/service.h"
 #include "worker/spend.h"
 
-/* A worker takes no more jobs above this many bytes. If long responses double that amount, the
- * memory gate parks jobs. Keep MemoryMax in config/systemd/draftmill.service in sync. */
-enum { BYTES_IN_MEMORY = 384 << 20 };
+/* These limits apply to an estimate of the resident memory of jobs and their requests. Keep
+ * MemoryMax in config/systemd/draftmill.service in sync. */
+enum {
+	BYTES_IN_MEMORY = 768 << 20,  /* above this, a worker takes no more jobs */
+	BYTES_TO_PARK_AT = 960 << 20, /* the jobs have grown, so the memory gate parks some */
+};
 
 /* What the gates consult. A command that runs no jobs sets only the first member. */
 struct gates {

@@ -124,16 +124,19 @@ static struct verdict park_or_try_model(struct permit *p)
 
 static bool fits_memory(struct permit *p)
 {
-	return !p->request->lane || p->gates->bytes < 2 * BYTES_IN_MEMORY;
+	return !p->request->lane || p->gates->bytes < BYTES_TO_PARK_AT;
 }
 
-/* Counts only the text, because reasoning tokens are not returned. */
-static size_t response_bytes(const struct request *request)
+/* The response counts only with its text, because reasoning tokens are not returned. */
+static size_t request_bytes(const struct permit *p)
 {
-	if (!request->profile || request->call->role == ROLE_TOOL)
+	const struct profile *profile = p->request->profile;
+	const struct call *call = p->request->call;
+
+	if (!profile || call->role == ROLE_TOOL)
 		return 0;
-	return (size_t)request->profile->max_output_tokens[request->call->role] *
-	       KEPT_BYTES_PER_TOKEN;
+	return client_transfer_bytes(&p->service->endpoint) + (size_t)call->prompt_bytes +
+	       (size_t)profile->max_output_tokens[call->role] * KEPT_BYTES_PER_TOKEN;
 }
 
 /* ---- the process has no lease, no database or no API key ---- */
@@ -239,7 +242,7 @@ static struct verdict pass_gates(struct permit *p, int n_gates)
 static void open_permit(struct permit *p)
 {
 	spend_reserve(p->gates->spend, p->bill, &p->money);
-	p->bytes = response_bytes(p->request);
+	p->bytes = request_bytes(p);
 	p->gates->bytes += p->bytes;
 	p->state = PERMIT_OPEN;
 }

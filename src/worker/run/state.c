@@ -229,12 +229,12 @@ static enum run_state parked(struct run *r, const struct run_event *event)
 
 /* ---- moving ---- */
 
-/* The arena counts twice, because a request or a write copies its contents. A job that is being
- * parked no longer counts, or the memory gate would park every job that asks in the meantime. */
+/* The permit counts the job's request. A job that is being parked no longer counts, or the memory
+ * gate would park every job that asks in the meantime. */
 static void count_bytes(struct run *r)
 {
 	const bool stays = r->state != RUN_PARKING && r->state != RUN_GONE;
-	const size_t bytes = stays ? 2 * arena_bytes(r->arena) + r->response.cap : 0;
+	const size_t bytes = stays ? arena_bytes(r->arena) + r->response.cap : 0;
 
 	r->runs->gates.bytes += bytes - r->bytes;
 	r->bytes = bytes;
