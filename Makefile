@@ -107,10 +107,10 @@ check: ## check formatting, warnings, module layering, purity and the manuals
 	+$(MAKE) --no-print-directory lint
 	+scripts/check
 
-bench: ## compare CPU time and throughput with the last results; RECORD=1 saves them
+bench: ## compare CPU time and throughput with the last results; CASE=name, RECORD=1
 	scripts/install-packages --test
 	+$(MAKE) all tools $(BUILD)/bench/bench_step $(BUILD)/bench/bench_check
-	BUILD=$(BUILD) tests/bench/run $(if $(RECORD),--record)
+	BUILD=$(BUILD) tests/bench/run $(if $(RECORD),--record) $(CASE)
 
 bench-quality: ## compare the loop with resampling on a real model; JOBS=n, RECORD=1
 	scripts/install-packages --test
