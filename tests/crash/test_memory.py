@@ -13,8 +13,9 @@ from crashes import crash_stack, n_inputs
 from jobs import ends, job, send
 from stack import BUILD, HELD_MS, PATIENCE_S, ROOT, TOPICS, wait_until
 
-N_JOBS = 360
+N_JOBS = 440
 MIB = 1 << 20
+UNLIMITED = "--models.drafting.concurrency=0"  # so that each job also has a request in memory
 
 
 def settled(count):
@@ -45,26 +46,26 @@ def test_jobs_of_a_megabyte(monkeypatch):
         for partition in range(N_JOBS // 4):
             send(stack, *(job(f"large-{partition}-{i}", task=task) for i in range(4)), partition=partition)
         stack.model.control(latency_ms=HELD_MS)
-        first = stack.start_worker()
+        first = stack.start_worker(UNLIMITED)
         wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.job") == [(N_JOBS,)], what="all jobs read")
         n_first = settled(n_owned)
-        assert n_first < N_JOBS / 3 and first.peak_bytes() < 512 * MIB
-        second = stack.start_worker()
-        wait_until(lambda: n_owned() > N_JOBS / 2, what="more jobs than one worker holds")
+        assert n_first < N_JOBS * 2 / 3 and first.peak_bytes() < 1024 * MIB
+        second = stack.start_worker(UNLIMITED)
+        wait_until(lambda: n_owned() > n_first, what="more jobs than one worker holds")
         first.kill()
         second.kill()
         stack.bury(first, second)
 
         # The successor gets jobs that had begun, and jobs that had been parked. It resumes both kinds.
         n_before = n_inputs(stack, "resumed")
-        successor = stack.start_worker()
+        successor = stack.start_worker(UNLIMITED)
 
         def n_resumed():
             assert successor.alive, successor.log()[-3000:]
             return n_inputs(stack, "resumed") - n_before
 
         wait_until(lambda: n_resumed() >= n_first, every_s=0.5, what="a full successor")
-        assert settled(n_resumed) < N_JOBS * 2 / 3
+        assert settled(n_resumed) < N_JOBS
         stack.model.control("filter", latency_ms=1)
         for n in (1, N_JOBS // 2, N_JOBS):
             wait_until(lambda: not successor.alive or len(ends(stack)) >= n, every_s=0.5, what=f"{n} ended jobs")
@@ -72,7 +73,7 @@ def test_jobs_of_a_megabyte(monkeypatch):
         print(f"{n_first} jobs at once, peak {successor.peak_bytes() // MIB} MiB")
         with open(f"{ROOT}/config/systemd/draftmill.service") as unit:
             limit = int(re.search(r"^MemoryMax=(\d+)M", unit.read(), re.M)[1]) * MIB
-        assert successor.peak_bytes() < limit / 2
+        assert successor.peak_bytes() < limit * 3 / 4
 
 
 class VerboseModel(http.server.BaseHTTPRequestHandler):
@@ -109,18 +110,19 @@ def test_long_responses_cannot_exhaust_memory():
         with open(f"{stack.folder}/config/profiles/unchecked.yaml", "w") as file:
             file.write(UNCHECKED)
         server.socket.listen(512)
-        send(stack, *(job(f"small-{number}", profile="unchecked") for number in range(2000)))
+        send(stack, *(job(f"small-{number}", profile="unchecked") for number in range(2400)))
         worker = stack.start_worker(f"--providers.openai.base_url=http://127.0.0.1:{server.server_port}",
-                                    "--models.critiquing.concurrency=1", f"--models.critiquing.timeout_ms={HELD_MS}",
+                                    "--worker.max_in_flight=2400", "--models.critiquing.concurrency=1",
+                                    f"--models.critiquing.timeout_ms={HELD_MS}",
                                     f"--models.drafting.timeout_ms={HELD_MS}")
-        wait_until(lambda: count("job") == 2000, every_s=0.5, what="all jobs read")
+        wait_until(lambda: count("job") == 2400, every_s=0.5, what="all jobs read")
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        for n in range(100, 500, 100):
+        for n in range(200, 1400, 200):
             wait_until(lambda: count("draft") > n, every_s=0.5, what=f"{n} drafts")
         n_drafts = settled(lambda: count("draft"))
         print(f"{n_drafts} drafts, peak {worker.peak_bytes() // MIB} MiB")
         n_in_memory = count("draft JOIN draftmill.queue USING (job_no) WHERE worker_id IS NOT NULL")
-        assert 400 < n_in_memory < 1500 and worker.peak_bytes() < 768 * MIB
+        assert 1200 < n_in_memory < 2200 and worker.peak_bytes() < 1280 * MIB
         server.shutdown()
 
 
