@@ -66,6 +66,8 @@ static inline void buf_putc(struct buf *b, char c)
 }
 
 void buf_printf(struct buf *, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Writes @n in decimal, several times faster than buf_printf(). */
+void buf_int(struct buf *, int64_t n);
 /* Writes @value / @scale as the shortest decimal: 1500 / 1000 is "1.5". @scale is a power of ten.
  * @value must not be negative. */
 void buf_decimal(struct buf *, int64_t value, int64_t scale);

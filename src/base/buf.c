@@ -7,7 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-enum { FIRST_BYTES = 256 };
+enum { FIRST_BYTES = 1024 };
 
 void buf_init(struct buf *b, size_t max_bytes)
 {
@@ -79,21 +79,35 @@ void buf_printf(struct buf *b, const char *format, ...)
 	b->n += (size_t)n;
 }
 
+void buf_int(struct buf *b, int64_t n)
+{
+	char text[sizeof("-9223372036854775808")];
+	size_t at = sizeof(text);
+	uint64_t rest = n < 0 ? -(uint64_t)n : (uint64_t)n;
+
+	do
+		text[--at] = (char)('0' + rest % 10);
+	while (rest /= 10);
+	if (n < 0)
+		text[--at] = '-';
+	buf_put(b, text + at, sizeof(text) - at);
+}
+
 void buf_decimal(struct buf *b, int64_t value, int64_t scale)
 {
 	int64_t rest = value % scale;
 
-	buf_printf(b, "%lld", (long long)(value / scale));
+	buf_int(b, value / scale);
 	if (rest)
 		buf_putc(b, '.');
 	for (; rest; rest = rest * 10 % scale)
-		buf_printf(b, "%lld", (long long)(rest * 10 / scale));
+		buf_int(b, rest * 10 / scale);
 }
 
 void buf_number(struct buf *b, int64_t n)
 {
 	if (n < 1000) {
-		buf_printf(b, "%d", (int)n);
+		buf_int(b, n);
 		return;
 	}
 	buf_number(b, n / 1000);

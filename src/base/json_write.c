@@ -5,8 +5,6 @@
 #include "json_scan.h"
 #include "utf8.h"
 
-#include <inttypes.h>
-
 static void put_escaped(struct buf *b, unsigned char c)
 {
 	static const char name[256] = {['"'] = '"',  ['\\'] = '\\', ['\b'] = 'b', ['\t'] = 't',
@@ -96,7 +94,7 @@ void json_put_strs(struct json_out *o, const char *key, const struct str *value,
 void json_put_int(struct json_out *o, const char *key, int64_t value)
 {
 	begin_value(o, str_c(key));
-	buf_printf(o->buf, "%" PRId64, value);
+	buf_int(o->buf, value);
 }
 
 void json_put_usd(struct json_out *o, const char *key, int64_t micro_usd)
