@@ -74,7 +74,16 @@ bool str_part(struct str *rest, const char *separator, struct str *part);
 struct str str_trim(struct str s);
 
 /* Returns the bytes [at, at + n), clamped to the length of @s. */
-struct str str_sub(struct str s, size_t at, size_t n);
+static inline struct str str_sub(struct str s, size_t at, size_t n)
+{
+	if (!s.p)
+		return s;
+	if (at > s.n)
+		at = s.n;
+	if (n > s.n - at)
+		n = s.n - at;
+	return (struct str){s.p + at, n};
+}
 
 static inline int64_t span_end(struct span s)
 {

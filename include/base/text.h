@@ -19,9 +19,17 @@ struct str text_to_utf8(struct arena *, struct str s);
 
 /* ---- code points ---- */
 
+int32_t text_next_multibyte(struct str, size_t *at); /* only for text_next() */
+
 /* Returns the code point at *at and moves *at past it, or returns -1 at the end of the text. An
  * ill-formed byte is read as U+FFFD. */
-int32_t text_next(struct str, size_t *at);
+static inline int32_t text_next(struct str s, size_t *at)
+{
+	if (*at >= s.n)
+		return -1;
+	return (unsigned char)s.p[*at] < 0x80 ? s.p[(*at)++] : text_next_multibyte(s, at);
+}
+
 /* Returns the code point that ends at *at and moves *at to its start, or returns -1 at 0. */
 int32_t text_before(struct str, size_t *at);
 /* Like the two above, but without moving the position. */

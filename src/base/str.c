@@ -39,17 +39,6 @@ struct str str_trim(struct str s)
 	return s;
 }
 
-struct str str_sub(struct str s, size_t at, size_t n)
-{
-	if (!s.p)
-		return s;
-	if (at > s.n)
-		at = s.n;
-	if (n > s.n - at)
-		n = s.n - at;
-	return (struct str){s.p + at, n};
-}
-
 /* Returns whether byte @at is a UTF-8 continuation byte. */
 static bool is_inside(struct str s, size_t at)
 {

@@ -42,14 +42,9 @@ struct str text_to_utf8(struct arena *a, struct str s)
 	return (struct str){p, (size_t)(end - p)};
 }
 
-int32_t text_next(struct str s, size_t *at)
+int32_t text_next_multibyte(struct str s, size_t *at)
 {
 	int32_t c;
-
-	if (*at >= s.n)
-		return -1;
-	if ((unsigned char)s.p[*at] < 0x80)
-		return s.p[(*at)++];
 	size_t n = utf8_decode((struct str){s.p + *at, s.n - *at}, &c);
 	if (n == 0) {
 		n = 1;
