@@ -174,8 +174,8 @@ static const char state_sql[] =
 	"       (select count(*) from draftmill.replacement where job_no = $2)"
 	"       + num_nonnulls(draftmill.next_revision($2)),"
 	"       coalesce((select (extract(epoch from b.changed_at) * 1000)::bigint"
-	"                 from draftmill.job j join draftmill.batch b using (batch)"
-	"                 where j.job_no = $2), 0)";
+	"                 from draftmill.batch b where b.batch ="
+	"                     (select batch from draftmill.job where job_no = $2)), 0)";
 
 static const struct op_kind load_job = {
 	.name = "load_job",
