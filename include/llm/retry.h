@@ -29,8 +29,8 @@ struct blame {
 /* Adds a failure that happened while the model's error rate was @error_rate, from 0 to 1. Returns
  * whether to give up: after 3 failures if the rate is usual (6 for a 5xx), and after 20 at 50%. */
 bool retry_blame(struct blame *, enum response_class, double error_rate);
-/* Whether the model has no more errors than a healthy one. */
-bool retry_rate_is_usual(double error_rate);
+/* Whether a model with this error rate is having a partial outage. */
+bool retry_rate_is_outage(double error_rate);
 
 /* Whether to send a probe after this response, which is the call's @n_failed-th failure. */
 bool retry_wants_probe(const struct response *, int n_failed);

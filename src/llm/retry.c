@@ -25,7 +25,7 @@ enum {
 	LASTING_RATE_LIMITS = 10, /* their backoffs add up to about two minutes */
 };
 
-static const double USUAL_ERROR_RATE = 0.009;
+static const double USUAL_ERROR_RATE = 0.009, OUTAGE_ERROR_RATE = 0.1;
 /* The first job to meet an outage has no error rate to go by. A 5xx is rarely the request's doing
  * and costs nothing, so it is weighed as if an outage had begun. */
 static const double ASSUMED_5XX_RATE = 0.09;
@@ -50,9 +50,9 @@ bool retry_outlasts_rate_limit(const struct response *response, int n_rate_limit
 	       response->retry_after_ms <= LONG_WAIT_MS;
 }
 
-bool retry_rate_is_usual(double error_rate)
+bool retry_rate_is_outage(double error_rate)
 {
-	return error_rate <= USUAL_ERROR_RATE;
+	return error_rate >= OUTAGE_ERROR_RATE;
 }
 
 bool retry_blame(struct blame *blame, enum response_class class, double error_rate)

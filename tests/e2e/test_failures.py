@@ -117,6 +117,9 @@ def test_caps_are_enforced_before_a_call_is_sent(stack):
 
 
 def test_time_with_a_call_in_flight_is_limited(stack):
+    # A worker that has seen the errors above takes them for an outage, and charges no time.
+    assert stack.worker.terminate() == 0
+    stack.worker = stack.start_worker()
     stack.model.control("hang", of="R-time")
     # The draft gets 10 s. Three eighths of the limit are kept for the calls that would follow it.
     assert run(stack, "time", limits={"max_active_ms": 16000}) == ("escalated", "timeout")

@@ -32,9 +32,6 @@ enum {
 	RECENT_CALLS = 256, /* the error rate gives earlier ones less weight */
 };
 
-/* Above this error rate, a model is having an outage, and no batch is blamed for failing. */
-static const double OUTAGE_RATE = 0.1;
-
 /* The health of one configured model. */
 struct circuit {
 	struct health *health;
@@ -358,7 +355,7 @@ static void judge_streak(const struct route *route, struct streaks *streaks, str
 				"response",
 				f->class, f->http_status,
 				(struct str){f->detail, f->n_detail_bytes});
-	} else if (error_rate(route->circuit) >= OUTAGE_RATE) {
+	} else if (retry_rate_is_outage(error_rate(route->circuit))) {
 		f->n_failed_trials = 0;
 	} else if (f->n_failed_trials >= FAILED_TRIALS_MAX) {
 		if (streak->batch.n)
@@ -465,13 +462,13 @@ void health_count_in_flight(struct health *health, struct service *service,
 }
 
 void health_failed(struct health *health, struct service *service, struct request *request,
-		   const struct response *response, int http_status)
+		   const struct response *response, int http_status, bool is_out_of_time)
 {
 	struct streaks *streaks = streaks_of(health, service, request);
 	struct call_health *own = &request->health;
 
 	/* Retries are not counted, or a few bad jobs would keep the error rate high. */
-	if (!own->suspect_since_ms && retry_is_server_error(response->class) &&
+	if (!own->suspect_since_ms && retry_is_server_error(response->class) && !is_out_of_time &&
 	    !streaks_holding(streaks, request->batch))
 		count_errors(circuit_of(health, service), 1, UNCONFIRMED_ERROR_MS);
 	if (!own->suspect_since_ms)

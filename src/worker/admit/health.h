@@ -56,9 +56,10 @@ void health_blocked_keys(const struct health *, struct park_keys *);
 /* ---- for jobs ---- */
 
 void health_answered(struct health *, struct service *, const struct request *);
-/* Counts a failure that the request may have caused. */
+/* Counts a failure that the request may have caused. @is_out_of_time: the job's own time limit has
+ * ended the attempt, which says nothing about the model. */
 void health_failed(struct health *, struct service *, struct request *, const struct response *,
-		   int http_status);
+		   int http_status, bool is_out_of_time);
 /* Asks for a probe with the request's parameters, and returns its number. */
 int64_t health_request_probe(struct health *, struct service *, const struct request *,
 			     int64_t delay_ms);

@@ -29,6 +29,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+enum { TIMER_SLACK_MS = 100 }; /* a timeout may come this much early */
+
 /* ---- attempt rows ---- */
 
 static struct attempt_row attempt_of(const char *reason)
@@ -198,7 +200,7 @@ static enum run_state failed(struct run *r, const struct reply *reply)
 	c->is_suspect = may_be_request_error(r, response);
 	if (c->is_suspect)
 		health_failed(r->runs->gates.health, r->permit.service, &r->request, response,
-			      status);
+			      status, r->active_ms + TIMER_SLACK_MS >= r->request.call->end_ms);
 	r->request.health.is_trial = false;
 
 	/* The blame is kept in memory, so the waits between suspect failures must be short. */
@@ -303,7 +305,7 @@ static enum run_state blame_request(struct run *r)
 
 	if (retry_blame(&r->call.blame, r->call.last.response.class, error_rate))
 		return step_feed(r, &r->call.last);
-	return retry_rate_is_usual(error_rate) ? retry(r) : retry_without_charge(r);
+	return retry_rate_is_outage(error_rate) ? retry_without_charge(r) : retry(r);
 }
 
 enum run_state call_diagnose(struct run *r, const struct run_event *event)
