@@ -109,7 +109,8 @@ def test_an_unavailable_model_raises_one_alert_and_escalates_nothing(stack, faul
 @pytest.mark.parametrize("fault, n_attempts, n_probes", [
     ("400", 3, 3), ("404", 3, 3), ("500", 6, 5), ("hang", 3, 2), ("garbage", 3, 2)])
 def test_a_lone_rejected_request_ends_after_a_few_attempts(stack, fault, n_attempts, n_probes):
-    restart(stack)  # A worker that has seen the model fail recently is more patient.
+    if fault != "hang":  # That case already has a new worker, with a short timeout.
+        restart(stack)  # A worker that has seen the model fail recently is more patient.
     id = f"lone-{fault}"
     stack.model.control(fault, of=f"R-{id}")
     send(stack, job(id))
