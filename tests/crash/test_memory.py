@@ -17,6 +17,10 @@ N_JOBS = 440
 MIB = 1 << 20
 UNLIMITED = "--models.drafting.concurrency=0"  # so that each job also has a request in memory
 
+with open(f"{ROOT}/config/systemd/draftmill.service") as unit:
+    # The unit's limit also covers the kernel's socket buffers.
+    PEAK_BYTES_MAX = (int(re.search(r"^MemoryMax=(\d+)M", unit.read(), re.M)[1]) - 256) * MIB
+
 
 def settled(count):
     """Returns count() once it is nonzero and has not changed for two seconds."""
@@ -49,7 +53,7 @@ def test_jobs_of_a_megabyte(monkeypatch):
         first = stack.start_worker(UNLIMITED)
         wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.job") == [(N_JOBS,)], what="all jobs read")
         n_first = settled(n_owned)
-        assert n_first < N_JOBS * 2 / 3 and first.peak_bytes() < 1024 * MIB
+        assert n_first < N_JOBS * 2 / 3 and first.peak_bytes() < PEAK_BYTES_MAX
         second = stack.start_worker(UNLIMITED)
         wait_until(lambda: n_owned() > n_first, what="more jobs than one worker holds")
         first.kill()
@@ -71,9 +75,7 @@ def test_jobs_of_a_megabyte(monkeypatch):
             wait_until(lambda: not successor.alive or len(ends(stack)) >= n, every_s=0.5, what=f"{n} ended jobs")
             assert successor.alive, successor.log()[-3000:]
         print(f"{n_first} jobs at once, peak {successor.peak_bytes() // MIB} MiB")
-        with open(f"{ROOT}/config/systemd/draftmill.service") as unit:
-            limit = int(re.search(r"^MemoryMax=(\d+)M", unit.read(), re.M)[1]) * MIB
-        assert successor.peak_bytes() < limit * 3 / 4
+        assert successor.peak_bytes() < PEAK_BYTES_MAX
 
 
 class VerboseModel(http.server.BaseHTTPRequestHandler):
@@ -122,7 +124,7 @@ def test_long_responses_cannot_exhaust_memory():
         n_drafts = settled(lambda: count("draft"))
         print(f"{n_drafts} drafts, peak {worker.peak_bytes() // MIB} MiB")
         n_in_memory = count("draft JOIN draftmill.queue USING (job_no) WHERE worker_id IS NOT NULL")
-        assert 1200 < n_in_memory < 2200 and worker.peak_bytes() < 1280 * MIB
+        assert 1200 < n_in_memory < 2200 and worker.peak_bytes() < PEAK_BYTES_MAX
         server.shutdown()
 
 
