@@ -59,6 +59,8 @@ int64_t trail_worker_id(const struct trail *);
 int64_t trail_n_commits(const struct trail *);
 /* If false, do not start model calls, because their responses could not be stored. */
 bool trail_is_up(const struct trail *);
+/* Drops the connection and opens another. Every write is kept, and is retried. */
+void trail_reconnect(struct trail *, const char *why);
 /* How long the current commit has been pending, including retries; 0 until that is 3 s. */
 int64_t trail_stalled_ms(const struct trail *);
 bool trail_is_idle(const struct trail *); /* nothing is queued or in flight */

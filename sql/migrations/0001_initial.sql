@@ -115,7 +115,9 @@ create table epoch (
 	server_started_at timestamptz,
 	timeline          text,
 	replication       text,
-	table_oid         oid                             -- restoring a dump changes it
+	table_oid         oid,                            -- restoring a dump changes it
+	kafka_checked_for timestamptz, -- the server start for which Kafka's offsets were compared
+	witnesses         bigint[]     -- the loss is ruled out if these workers miss no commit
 ) with (fillfactor = 10, autovacuum_vacuum_threshold = 50);
 insert into epoch (epoch_no) values (1);
 
@@ -145,7 +147,8 @@ create table worker_lease (
 	lease_until        timestamptz not null,
 	daily_cap          bigint,                   -- its spend.daily_cap_usd, in micro-USD
 	unavailable_models text not null default '', -- one per line
-	demand             text not null default ''  -- for rate limits, one line per model
+	demand             text not null default '', -- for rate limits, one line per model
+	n_heartbeats       bigint not null default 0 -- like worker_commits
 ) with (fillfactor = 10, autovacuum_vacuum_threshold = 50);
 
 -- A worker's share of one cap, in micro-USD. acquire_budget_grant() writes it in the same commit as
@@ -239,6 +242,11 @@ create table batch (
 );
 create index batch_stopped on batch (batch) where state <> 'running';
 create index batch_sweep on batch (sweep_at) where sweep_at is not null;
+
+-- A batch that must pause for lost commits, but whose row was locked. Workers treat it as paused.
+create table pending_pause (
+	batch text primary key
+);
 
 -- All stop reasons, for reports. `migrate` fills the table from the list in the program.
 create table stop_reason (
@@ -829,7 +837,7 @@ grant usage on schema draftmill
 grant select on worker, job_key, queue, stop_reason, profile, critic_input_baseline, job, step,
 	attempt, draft, critique, issue, outcome, output, outbox, outbox_sent, erasure, dead_letter
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on epoch to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on epoch, pending_pause to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on worker_commits to draftmill_reader;
 grant select on worker_lease, crash, intake_offset to draftmill_worker, draftmill_reader;
 
@@ -840,7 +848,7 @@ grant insert (profile_sha, name, body) on profile to draftmill_worker;
 grant insert (profile_sha, n_call, input_tokens) on critic_input_baseline to draftmill_worker;
 grant insert (host, pid, version, topics, epoch_no), update (ended_at, end_reason) on worker
 	to draftmill_worker;
-grant insert, update (lease_until, unavailable_models, demand), delete on worker_lease
+grant insert, update (lease_until, unavailable_models, demand, n_heartbeats), delete on worker_lease
 	to draftmill_worker;
 grant insert, update (worker_id, parked_for, parked_batch, parked_name, parked_variant, parked_rank,
 	parked_until, not_after, job_batch), delete on queue to draftmill_worker;

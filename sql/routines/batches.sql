@@ -183,7 +183,10 @@ begin
 			where xid >= pg_snapshot_xmax(seen) and xid < pg_snapshot_xmax(latest))
 	then
 		return next;
-		return query select batch, state from draftmill.batch where state <> 'running';
+		return query select batch, state from draftmill.batch where state <> 'running'
+			union all select batch, 'paused' from draftmill.pending_pause p
+			where not exists (select from draftmill.batch b
+				where b.batch = p.batch and state <> 'running');
 	end if;
 end $$;
 

@@ -2,8 +2,10 @@
 --
 -- An epoch is a stretch of the database's history without any of these. A database cannot know what
 -- it has lost, so commits count as lost unless the old primary waited for the promoted standby.
--- Two witnesses outside the database can also prove a loss: a worker that counted more commits than
--- are stored, and Kafka's committed offsets. src/worker/recovery.c presents their evidence.
+-- Two witnesses outside the database can also prove a loss: a worker that counted more commits or
+-- heartbeats than are stored, and Kafka's committed offsets. src/worker/recovery.c presents their
+-- evidence. If commits waited for only some standbys, a loss is ruled out once every worker that
+-- was live has found all of its own.
 
 -- The cluster and its timeline, or null if the server does not reveal them. A promotion changes the
 -- checkpoint's timeline only minutes later, and the recovery's timeline covers that gap.
@@ -102,10 +104,44 @@ begin
 	end if;
 end $$;
 
+-- Pauses the batches in pending_pause that nobody has locked. Returns those that were running.
+create or replace function apply_pending_pauses() returns setof text
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	name text;
+begin
+	for name in select batch from pending_pause order by 1 for update skip locked loop
+		continue when (try_lock_batch(name)).batch is null;
+		delete from pending_pause where batch = name;
+		if pause_batch(name, 'lost_commits') then
+			return next name;
+		end if;
+	end loop;
+end $$;
+
+-- Begins the epoch after @e. @why_lost is null if no commit was lost, and @awaited is null unless
+-- these workers can still rule the loss out.
+create or replace function begin_epoch(e epoch, why_lost text, awaited bigint[]) returns void
+language sql set search_path = draftmill, pg_temp as $$
+	insert into epoch (epoch_no, loss, needs_pause, witnesses, kafka_checked_for)
+	values (e.epoch_no + 1, why_lost, why_lost is not null or e.needs_pause, awaited,
+		case when why_lost is not null and awaited is null
+			then pg_postmaster_start_time() else e.kafka_checked_for end)
+	-- Another worker was faster, but may have known less.
+	on conflict (epoch_no) do update set loss = excluded.loss, needs_pause = true,
+		witnesses = null, kafka_checked_for = excluded.kafka_checked_for
+	where (epoch.loss is null or epoch.witnesses is not null)
+		and why_lost is not null and awaited is null;
+	-- Workers whose registration was lost may still run, so their ids are not reused.
+	select setval('worker_worker_id_seq', nextval('worker_worker_id_seq') + 10000)
+		where why_lost is not null;
+$$;
+
 -- Records the state of the server, and begins a new epoch if the latest one has ended. Workers call
--- it at startup, every second, and when they are fenced. Returns null if worker @id may continue,
--- and otherwise the reason. @n_acknowledged is as for fence().
-create or replace function check_epoch(id bigint, n_acknowledged bigint,
+-- it at startup (without an @id), every second, and when they are fenced. Returns null if worker
+-- @id may continue, and otherwise the reason. @n_acknowledged is as for fence(), and @n_beats is
+-- the same for heartbeats, so that an idle worker notices a loss too.
+create or replace function check_epoch(id bigint, n_acknowledged bigint, n_beats bigint default 0,
 	is_behind_kafka boolean default false) returns text
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -113,35 +149,42 @@ declare
 	e epoch := (select epoch from epoch order by epoch_no desc limit 1);
 	own_epoch constant int := (select epoch_no from worker where worker_id = id);
 	why_lost text;
+	awaited bigint[];
 begin
 	why_lost := case
 		when epoch_break(e) = 'dump' then 'the database was restored from a dump'
-		when e.loss is not null and e.server_started_at = started_at
+		when is_behind_kafka and e.kafka_checked_for <> started_at
+			then 'the database lacks records that it had acknowledged to Kafka'
+		when e.loss is not null and e.witnesses is null and e.server_started_at = started_at
 			and own_epoch is distinct from e.epoch_no then null -- already recorded
 		when id is not null and own_epoch is null or n_acknowledged
 			> coalesce((select n_commits from worker_commits where worker_id = id), 0)
-			then 'commits that a worker made are missing'
-		when is_behind_kafka and e.server_started_at <> started_at
-			then 'the database lacks records that it had acknowledged to Kafka'
-		when epoch_break(e) is null then null
-		when e.replication in ('synchronous', 'mixed') and own_epoch = e.epoch_no
-			and n_acknowledged > 0 then null -- all of this worker's commits are here
-		when not was_standby(e)
+			or n_beats > (select n_heartbeats from worker_lease where worker_id = id)
+			then 'commits that a worker made are missing' end;
+	if why_lost is null and epoch_break(e) is not null then
+		why_lost := case
+			when not was_standby(e)
 			then 'the timeline has changed, probably because a backup was restored'
-		when e.replication = 'synchronous' then null
-		else 'the timeline has changed in a failover to a standby that was not known to be '
-			'synchronous' end;
-
+			when e.replication is distinct from 'synchronous'
+			then 'the timeline has changed in a failover to a standby that was not '
+				'known to be synchronous' end;
+		select array_agg(worker_id) into awaited from worker
+		where epoch_no = e.epoch_no and ended_at is null and not e.needs_pause
+			and why_lost is not null and e.replication in ('synchronous', 'mixed');
+	end if;
 	if why_lost is not null or epoch_break(e) is not null then
-		insert into epoch (epoch_no, loss, needs_pause)
-		values (e.epoch_no + 1, why_lost, why_lost is not null or e.needs_pause)
-		-- Another worker was faster, but may have known less.
-		on conflict (epoch_no) do update set loss = excluded.loss, needs_pause = true
-			where epoch.loss is null and excluded.loss is not null;
-		-- Workers whose registration was lost may still run, so their ids are not reused.
-		perform setval('worker_worker_id_seq', nextval('worker_worker_id_seq') + 10000)
-			where why_lost is not null;
+		perform begin_epoch(e, why_lost, awaited);
 		select * into e from epoch order by epoch_no desc limit 1;
+	end if;
+
+	if id = any(e.witnesses) then -- It misses nothing, or the loss would be certain by now.
+		update epoch set witnesses = array_remove(witnesses, id)
+			where epoch_no = e.epoch_no;
+		update epoch set loss = null, needs_pause = false, witnesses = null
+			where epoch_no = e.epoch_no and witnesses = '{}';
+		e.loss := null;
+	elsif id is null and e.kafka_checked_for is distinct from started_at then
+		update epoch set kafka_checked_for = started_at where epoch_no = e.epoch_no;
 	end if;
 	update epoch set table_oid = 'epoch'::regclass, server_started_at = started_at,
 		timeline = timeline(), replication = replication(), seen_at = clock_timestamp()
@@ -149,22 +192,25 @@ begin
 		and (server_started_at is distinct from started_at
 			or seen_at < clock_timestamp() - interval '500 ms')
 		for update skip locked);
+	perform apply_pending_pauses();
 	return case when own_epoch is distinct from e.epoch_no then
 		coalesce(e.loss, 'a standby was promoted') end;
 end $$;
 
 -- After a loss, pauses the batches with unfinished jobs and those in the JSON array @unread, which
 -- have records that are still to be read from Kafka. The database may know nothing of the latter,
--- not even their budgets. Workers can join epoch @number only after this. Returns the batches.
+-- not even their budgets. Workers can join epoch @number only after this. Returns the batches,
+-- including those that stay in pending_pause because someone has locked them.
 create or replace function pause_after_loss(number int, unread json) returns setof text
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
-	update epoch set needs_pause = false where epoch_no = number and needs_pause;
+	update epoch set needs_pause = false, witnesses = null
+		where epoch_no = number and needs_pause;
 	if found then
-		return query select name from (
-			select batch from v_running where batch is not null
-			union select json_array_elements_text(unread) order by 1) as running (name)
-		where pause_batch(name, 'lost_commits');
+		insert into pending_pause select batch from v_running where batch is not null
+			union select json_array_elements_text(unread) on conflict do nothing;
+		return query select apply_pending_pauses();
+		return query select batch from pending_pause order by 1;
 	end if;
 end $$;
 

@@ -16,7 +16,9 @@ begin
 		order by parked_rank, parked_batch, parked_for, parked_name, parked_variant,
 			parked_until limit 1;
 	while found and n_due < 1000 loop
-		if (select state from draftmill.batch where batch = k.parked_batch) = 'paused' then
+		if (select state from draftmill.batch where batch = k.parked_batch) = 'paused'
+			or exists (select from draftmill.pending_pause where batch = k.parked_batch)
+		then
 			select * into k from draftmill.queue where parked_for is not null
 				and (parked_rank, parked_batch) > (k.parked_rank, k.parked_batch)
 				order by parked_rank, parked_batch, parked_for, parked_name,

@@ -372,6 +372,15 @@ begin
 	return n_taken;
 end $$;
 
+-- The same for workers. Returns null instead of waiting for another transaction.
+create or replace function try_process_rollup_queue() returns int
+language plpgsql set lock_timeout = '100ms' as $$
+begin
+	return draftmill.process_rollup_queue();
+exception when lock_not_available then
+	return null;
+end $$;
+
 -- Processes the whole queue without a worker, for example after a bulk load.
 create or replace procedure drain_rollup_queue() language plpgsql as $$
 begin
@@ -436,6 +445,7 @@ left join batch b using (batch) left join v_spend s using (batch);
 
 grant execute on routine rollup_is_due, process_rollup_queue, drain_rollup_queue
 	to draftmill_worker, draftmill_operator;
+grant execute on routine try_process_rollup_queue to draftmill_worker;
 grant execute on routine job_rollups, review_rollups, queued_rollups, rollups, batch_rollups,
 	week_of, is_canceled_or_superseded
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

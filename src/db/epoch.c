@@ -12,11 +12,12 @@ enum { NUMBER_BYTES = 24 };
 enum status epoch_read(struct pg *pg, struct arena *a, struct epoch *out, struct err *err)
 {
 	static const char sql[] =
-		"select e.epoch_no, (e.server_started_at <> pg_postmaster_start_time()) is true,"
-		"    e.needs_pause, l.loss, coalesce(draftmill.job_no_at(l.began_at), 0)"
+		"select e.epoch_no, (e.kafka_checked_for <> pg_postmaster_start_time()) is true,"
+		"    e.needs_pause, l.loss, coalesce(draftmill.job_no_at(l.began_at), 0),"
+		"    e.witnesses is not null and e.began_at > now() - interval '15 s'"
 		" from draftmill.epoch e left join draftmill.epoch l on l.loss is not null"
 		" order by e.epoch_no desc, l.epoch_no desc limit 1";
-	enum { NUMBER, IS_NEW_SERVER, NEEDS_PAUSE, LOSS, LOSS_JOB_NO };
+	enum { NUMBER, IS_NEW_SERVER, NEEDS_PAUSE, LOSS, LOSS_JOB_NO, AWAITS_WITNESSES };
 	struct pg_rows *rows;
 	const enum status status = pg_query(pg, sql, NULL, 0, &rows, err);
 
@@ -25,6 +26,7 @@ enum status epoch_read(struct pg *pg, struct arena *a, struct epoch *out, struct
 	*out = (struct epoch){.number = pg_int(rows, 0, NUMBER),
 			      .is_new_server = pg_bool(rows, 0, IS_NEW_SERVER),
 			      .needs_pause = pg_bool(rows, 0, NEEDS_PAUSE),
+			      .awaits_witnesses = pg_bool(rows, 0, AWAITS_WITNESSES),
 			      .loss = arena_str(a, pg_text(rows, 0, LOSS)),
 			      .loss_job_no = pg_int(rows, 0, LOSS_JOB_NO)};
 	pg_rows_free(rows);
@@ -35,17 +37,19 @@ enum status epoch_check(struct pg *pg, bool is_behind_kafka, struct err *err)
 {
 	const char *param = is_behind_kafka ? "true" : "false";
 
-	return pg_query(pg, "select draftmill.check_epoch(null, null, $1)", &param, 1, NULL, err);
+	return pg_query(pg, "select draftmill.check_epoch(null, null, 0, $1)", &param, 1, NULL,
+			err);
 }
 
-enum status epoch_testify(struct pg *pg, int64_t worker_id, int64_t n_commits, struct err *err)
+enum status epoch_testify(struct pg *pg, const struct testimony *t, struct err *err)
 {
-	char id[NUMBER_BYTES], n[NUMBER_BYTES];
+	char id[NUMBER_BYTES], n_commits[NUMBER_BYTES], n_heartbeats[NUMBER_BYTES];
 
-	snprintf(id, sizeof id, "%lld", (long long)worker_id);
-	snprintf(n, sizeof n, "%lld", (long long)n_commits);
-	return pg_query(pg, "select draftmill.check_epoch($1, $2)", (const char *const[]){id, n}, 2,
-			NULL, err);
+	snprintf(id, sizeof id, "%lld", (long long)t->worker_id);
+	snprintf(n_commits, sizeof n_commits, "%lld", (long long)t->n_commits);
+	snprintf(n_heartbeats, sizeof n_heartbeats, "%lld", (long long)t->n_heartbeats);
+	return pg_query(pg, "select draftmill.check_epoch($1, $2, $3)",
+			(const char *const[]){id, n_commits, n_heartbeats}, 3, NULL, err);
 }
 
 enum status epoch_pause(struct pg *pg, const struct epoch *epoch, const char *unread,

@@ -828,6 +828,11 @@ bool trail_is_up(const struct trail *t)
 	return !t->fenced && (!t->conninfo || (t->pg && pg_is_up(t->pg)));
 }
 
+void trail_reconnect(struct trail *t, const char *why)
+{
+	pg_reconnect(t->pg, why);
+}
+
 int64_t trail_stalled_ms(const struct trail *t)
 {
 	const int64_t ms = t->pending_mono_ms ? clock_mono_ms() - t->pending_mono_ms : 0;

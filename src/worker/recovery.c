@@ -20,7 +20,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-enum { NAMES_BYTES_MAX = 256 << 20, TESTIFY_S = 5 };
+enum { NAMES_BYTES_MAX = 256 << 20, TESTIFY_S = 5, POLL_US = 100000 };
 enum { NAME_BYTES_MAX = 4 * JOB_LABEL_CHARACTERS_MAX };
 
 /* ---- the batches on the job topics ---- */
@@ -137,6 +137,10 @@ static enum status recover(const struct recovery *r, struct err *err)
 		status = epoch_check(r->pg, unread.is_behind_kafka, err);
 	if (status == ST_OK)
 		status = epoch_read(r->pg, r->arena, &epoch, err);
+	while (status == ST_OK && epoch.awaits_witnesses) {
+		usleep(POLL_US);
+		status = epoch_read(r->pg, r->arena, &epoch, err);
+	}
 	if (status == ST_OK && epoch.needs_pause)
 		status = pause_batches(r, &epoch, err);
 	return status;
@@ -164,7 +168,7 @@ static void exit_now(int signal_no)
 	lease_guard_exit();
 }
 
-void recovery_exit(const struct settings *s, int64_t worker_id, int64_t n_commits)
+void recovery_exit(const struct settings *s, const struct testimony *testimony)
 {
 	struct pg *pg;
 	struct err err;
@@ -172,9 +176,9 @@ void recovery_exit(const struct settings *s, int64_t worker_id, int64_t n_commit
 	/* No server-side timeout ends a commit's wait for a synchronous standby. */
 	signal(SIGALRM, exit_now);
 	alarm(TESTIFY_S);
-	if (worker_id &&
+	if (testimony->worker_id &&
 	    (pg_connect(s->database_conninfo, "draftmill-fenced", &pg, &err) != ST_OK ||
-	     epoch_testify(pg, worker_id, n_commits, &err) != ST_OK))
+	     epoch_testify(pg, testimony, &err) != ST_OK))
 		log_warn("commits_unchecked", L_STR("reason", err.text));
 	alarm(0);
 	lease_guard_exit();

@@ -6,6 +6,7 @@
 #define WORKER_RECOVERY_H
 
 #include "config/settings.h"
+#include "db/epoch.h"
 #include "kafka/cluster.h"
 
 /* Checks for a failover or a restore, and pauses the running batches if commits may be lost. Call
@@ -13,8 +14,8 @@
 enum status recovery_start(const struct settings *, struct cluster *, const char *cluster_id,
 			   struct err *err) MUST_CHECK;
 
-/* For a fenced worker: reports how many of its group commits were acknowledged, because that
+/* For a fenced worker: reports how many of its commits were acknowledged, because that
  * evidence is lost when the process exits. Calls lease_guard_exit() within a few seconds. */
-_Noreturn void recovery_exit(const struct settings *, int64_t worker_id, int64_t n_commits);
+_Noreturn void recovery_exit(const struct settings *, const struct testimony *);
 
 #endif

@@ -121,7 +121,16 @@ static void on_fenced(void *owner, const char *reason)
 	const int64_t id = w->fleet ? fleet_worker_id(w->fleet) : 0;
 
 	log_error("fenced", L_INT("worker_id", id), L_STR("reason", reason));
-	recovery_exit(w->settings, id, n_commits(owner));
+	recovery_exit(w->settings, &(struct testimony){id, n_commits(owner),
+						       id ? fleet_n_heartbeats(w->fleet) : 0});
+}
+
+static void on_server_silent(void *owner, const char *why)
+{
+	const struct worker *w = owner;
+
+	if (w->trail)
+		trail_reconnect(w->trail, why);
 }
 
 /* A paused virtual machine sends no SIGCONT, so detect the pause by a late event loop wakeup. */
@@ -409,6 +418,7 @@ static const struct fleet_events fleet_events = {
 	.ready = on_ready,
 	.fenced = on_fenced,
 	.n_commits = n_commits,
+	.server_silent = on_server_silent,
 	.job = on_orphan_job,
 	.event = on_orphan_event,
 	.is_full = is_full,

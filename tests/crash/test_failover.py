@@ -1,8 +1,10 @@
 """Failovers to real standbys, and restores. Batches pause exactly if commits may have been lost."""
+import contextlib
 import csv
 import io
 import json
 import os
+import signal
 import subprocess
 
 import pytest
@@ -221,6 +223,110 @@ def test_the_wrong_standby_is_promoted(stack):
     assert worker.wait() == TEMPORARY
     replace_worker(stack, worker)
     assert paused(stack) == {"may": "lost_commits"}
+
+
+@pytest.mark.parametrize("survives", [True, False])
+def test_only_all_workers_together_can_rule_out_a_loss(stack, survives):
+    copy = standby(stack, "twin")
+    standby(stack, "remote")
+    make_synchronous(stack, "twin")
+    busy, _ = start_batch(stack)
+    (idle,) = ready(stack.start_worker())
+    busy.sigstop()
+    copy.promote()
+    assert idle.wait() == TEMPORARY
+    successor = stack.start_worker()
+    wait_until(lambda: stack.sql("SELECT FROM pg_stat_activity WHERE application_name = 'draftmill-start'"))
+    if survives:
+        busy.sigcont()
+        assert busy.wait() == TEMPORARY
+    else:
+        busy.kill()
+        stack.sql("UPDATE draftmill.epoch SET began_at = began_at - interval '15 s'")
+    ready(successor)
+    assert paused(stack) == ({} if survives else {"may": "lost_commits"})
+
+
+def test_an_idle_worker_misses_its_heartbeats_after_a_restore(stack):
+    worker, _ = start_batch(stack)
+    backup = Copy(stack, "backup")
+    count = "SELECT n_heartbeats FROM draftmill.worker_lease"
+    ((before,),) = stack.sql(count)
+    wait_until(lambda: stack.sql(count)[0][0] > before + 1)
+    restore(stack, backup)
+    assert worker.wait() == TEMPORARY
+    replace_worker(stack, worker)
+    assert paused(stack) == {"may": "lost_commits"}
+
+
+def test_a_surviving_worker_does_not_hide_the_evidence_in_kafka(stack):
+    worker, _ = start_batch(stack)
+    stack.stop_pg()
+    stack.start_pg()
+    wait_until(lambda: stack.sql("SELECT server_started_at = pg_postmaster_start_time() FROM draftmill.epoch") == [(True,)])
+    worker.kill()
+    stack.sql("SELECT draftmill.check_epoch(null, null, is_behind_kafka => true)")
+    replace_worker(stack, worker)
+    assert paused(stack) == {"may": "lost_commits"}
+
+
+def test_a_locked_batch_neither_delays_the_start_nor_runs_after_a_loss(stack):
+    worker, _ = start_batch(stack)
+    worker.kill()
+    stack.sql("UPDATE draftmill.epoch SET table_oid = 0")  # as after restoring a dump
+    with contextlib.closing(stack.connect("draftmill_operator")) as operator, operator.cursor() as cursor:
+        cursor.execute("BEGIN; SELECT draftmill.change_batch('may', 'running')")
+        worker = replace_worker(stack, worker)
+        assert [line["batch"] for line in events(worker, "batch_auto_paused")] == ["may"]
+        send(stack, job("single"))
+        wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.queue WHERE parked_for IS NOT NULL") == [(4,)] and ends(stack))
+        assert set(ends(stack)) == {"single"}
+        cursor.execute("COMMIT")
+    wait_until(lambda: paused(stack) == {"may": "lost_commits"})
+    stack.draftmill("batch", "resume", "may")
+    wait_all_ended(stack, batch_of("may"))
+
+
+@contextlib.contextmanager
+def frozen_primary(stack):
+    with open(f"{stack.folder}/pg/data/postmaster.pid") as file:
+        pids = [int(file.readline()), *(pid for pid, in stack.sql("SELECT pid FROM pg_stat_activity"))]
+
+    def signal_all(number):
+        for pid in pids:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, number)
+
+    signal_all(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        signal_all(signal.SIGCONT)
+
+
+def test_a_frozen_primary_is_abandoned(stack):
+    stack.settings["DRAFTMILL_WORKER_LEASE_TIMEOUT_MS"] = "8000"
+    copy = standby(stack, "twin")
+    make_synchronous(stack, "twin")
+    worker, jobs = start_batch(stack)
+    with frozen_primary(stack):
+        copy.sql("SELECT pg_promote()")
+        stack.conninfo = copy.conninfo
+        assert worker.wait() == TEMPORARY
+        replace_worker(stack, worker)
+        wait_all_ended(stack, jobs)
+    assert not paused(stack)
+
+
+def test_responses_are_kept_until_a_frozen_primary_returns(stack):
+    stack.settings["DRAFTMILL_WORKER_LEASE_TIMEOUT_MS"] = "8000"
+    worker, jobs = start_batch(stack)
+    with frozen_primary(stack):
+        stack.model.control(latency_ms=-1)
+        wait_until(lambda: events(worker, "trail_down"))
+    wait_all_ended(stack, jobs)
+    end(worker)
+    assert_consistent(stack, jobs, lost=0)
 
 
 def test_nothing_pauses_after_a_crash_or_a_restart(stack):

@@ -6,6 +6,7 @@ import subprocess
 
 import reviews
 import pytest
+import verify
 from jobs import job, send, wait_ended
 from stack import DRAFTMILL, ROOT, own_config, undeclare_variables, wait_until
 
@@ -152,6 +153,16 @@ def test_try_writes_the_same_csv(stack, tmp_path):
     assert (held["body"], held["stop_reason"]) == ("", "high_stakes")
     exported = read_csv(texts(stack).stdout)["email"]
     assert all(email[name] == exported[name] for name in ("subject", "body", "note", "sum"))
+
+
+def test_the_export_and_the_event_have_one_delivery_key(stack):
+    source, id = "büro-東京", "né-😀"
+    send(stack, job(id, source=source, revision=258, batch="keys"))
+    wait_ended(stack, id)
+    (row,) = read_csv(texts(stack, "--batch", "keys").stdout).values()
+    keys = wait_until(lambda: {event["delivery_key"] for record in stack.consume("draftmill.results")
+                               if (event := json.loads(record.value))["job"]["id"] == id})
+    assert keys == {row["delivery_key"]} == {verify.delivery_key(source, id, 258)}
 
 
 def test_the_audit_trail_verifies(stack):

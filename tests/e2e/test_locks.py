@@ -214,6 +214,12 @@ def test_people_have_an_idle_timeout(stack):
             ("1min",)], call
 
 
+def test_an_open_rollup_makes_no_worker_wait(stack):
+    with left_open(stack, None, "LOCK draftmill.daily_rollup"):
+        assert stack.sql("SELECT draftmill.try_process_rollup_queue()",
+                         role="draftmill_worker") == [(None,)]
+
+
 def test_nothing_so_far_has_made_a_commit_wait(stack):
     assert not [line for line in events(stack.worker) if line.get("sqlstate") == "55P03"]
     assert not [line for line in events(stack.worker, "commits_stalled") if "blocker_pid" in line]
@@ -241,6 +247,16 @@ def test_a_table_lock_fails_readyz_and_the_log_names_its_holder(stack):
             "postgres", "forgotten", "idle in transaction"]
         assert line["blocker_transaction_ms"] >= 3000
         holder.execute("ROLLBACK")
+
+
+@pytest.mark.parametrize("table", ["queue", "batch_change"])
+def test_a_table_lock_is_reported_although_no_commit_is_pending(stack, table):
+    n_stalled = len(events(stack.worker, "commits_stalled"))
+    with left_open(stack, None, f"LOCK draftmill.{table}; SELECT pg_backend_pid()") as holder:
+        line = wait_until(lambda: events(stack.worker, "commits_stalled")[n_stalled:])[0]
+        assert line["blocker_pid"] == holder.fetchone()[0]
+        assert readyz(stack).startswith(b"503")
+    wait_until(lambda: not readyz(stack).startswith(b"503"))
 
 
 def test_a_silent_synchronous_standby_fails_readyz_and_is_named(stack):

@@ -73,6 +73,8 @@ struct fleet_events {
 	void (*fenced)(void *owner, const char *why);
 	/* Returns trail_n_commits(), so that an idle worker notices a loss too. May be NULL. */
 	int64_t (*n_commits)(void *owner);
+	/* The fleet has given up on its connections, and the owner should too. May be NULL. */
+	void (*server_silent)(void *owner, const char *why);
 	/* The receiver owns the job, and frees it with orphan_free(). */
 	void (*job)(void *owner, struct orphan_job *);
 	void (*event)(void *owner, const struct orphan_event *);
@@ -148,6 +150,9 @@ void fleet_pause_failing_batch(struct fleet *, struct str batch, struct str why)
 
 /* Call it on each tick with trail_stalled_ms(). It logs the cause of a stall, and the recovery. */
 void fleet_report_stall(struct fleet *, int64_t stalled_ms);
+/* Whether the worker is stalled behind another session's lock, even if no commit is pending. */
+bool fleet_is_blocked(const struct fleet *);
+int64_t fleet_n_heartbeats(const struct fleet *); /* that were acknowledged */
 
 /* The number of parked jobs in the fleet; a few seconds stale, and estimated above 10,000. */
 int64_t fleet_n_parked(const struct fleet *);

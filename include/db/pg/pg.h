@@ -96,6 +96,8 @@ struct pg_events {
 struct pg *pg_open(struct reactor *, const char *conninfo, const char *application_name,
 		   const struct pg_events *, void *owner);
 bool pg_is_up(const struct pg *);
+/* If it is up, treats it as lost: down() runs now. Not from its own callbacks; NULL is fine. */
+void pg_reconnect(struct pg *, const char *why);
 /* The maximum delay between the end of an outage and a connection attempt that can succeed. If
  * there is only one host, the lookup of its name comes on top. */
 int64_t pg_reconnect_ms(const char *conninfo);

@@ -10,6 +10,7 @@
 #include "op.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/memory.h"
@@ -18,6 +19,7 @@
 
 enum { BEAT_MS_MAX = 1000, DAY_MS = 24 * 3600 * 1000, ORPHANS_MAX = 10000 };
 enum { LINES_BYTES_MAX = 1 << 20 };
+enum { SILENCE_MS_MIN = 6000 }; /* longer than the session's lock timeout */
 
 void fleet_queue(struct fleet *f, struct op *op)
 {
@@ -101,6 +103,7 @@ static void beat_finish(struct fleet *f, struct op *op)
 		fleet_fence(f, "this worker was marked dead: its lease expired or was revoked");
 		return;
 	}
+	f->n_heartbeats++;
 	const bool leases_count = count_beat(f, op);
 	f->lease_until_mono_ms = op->sent_mono_ms + f->lease_timeout_ms;
 	f->n_alive = pg_int(rows, 0, N_ALIVE);
@@ -112,7 +115,8 @@ static void beat_finish(struct fleet *f, struct op *op)
 }
 
 /*
- * $1: this worker; $2: lease in ms; $3: unavailable models; $4: demand.
+ * $1: this worker; $2: lease in ms; $3: acknowledged heartbeats; $4: unavailable models;
+ * $5: demand. A stored count that has fallen behind stays behind, as evidence for check_epoch().
  * Declaring a worker dead sets its lease to -infinity. So a heartbeat that waited for that commit
  * finds nothing to extend. Keep this statement to the two small tables of workers, so that
  * nothing else can delay it.
@@ -120,7 +124,8 @@ static void beat_finish(struct fleet *f, struct op *op)
 static const char beat_sql[] =
 	"update draftmill.worker_lease"
 	" set lease_until = clock_timestamp() + $2 * interval '1 millisecond',"
-	"     unavailable_models = $3, demand = $4"
+	"     n_heartbeats = n_heartbeats + (n_heartbeats = $3)::int,"
+	"     unavailable_models = $4, demand = $5"
 	" where worker_id = $1 and lease_until > '-infinity'"
 	"   and (select w.ended_at from draftmill.worker w where w.worker_id = $1) is null"
 	" returning"
@@ -151,7 +156,7 @@ static void add_lines(struct fleet *f, struct op *op, void (*write)(void *owner,
 
 static void queue_beat(struct fleet *f)
 {
-	struct op *op = op_new(&beat, f->worker_id, f->lease_timeout_ms);
+	struct op *op = op_new(&beat, f->worker_id, f->lease_timeout_ms, f->n_heartbeats);
 
 	add_lines(f, op, f->events.unavailable_models);
 	add_lines(f, op, f->events.demand);
@@ -161,6 +166,23 @@ static void queue_beat(struct fleet *f)
 static void on_heartbeat_lost(struct fleet *f)
 {
 	f->last_heartbeat_mono_ms = 0;
+}
+
+/* The kernel of a frozen server still acknowledges TCP, so its connections never break. */
+static void leave_silent_server(struct fleet *f)
+{
+	static const char why[] = "a heartbeat was not answered within the lease timeout";
+	const struct op *op = STAILQ_FIRST(&f->heartbeat.queue);
+
+	if (!op || !op->sent_mono_ms ||
+	    clock_mono_ms() - op->sent_mono_ms < MAX(f->lease_timeout_ms, SILENCE_MS_MIN))
+		return;
+	pg_reconnect(f->heartbeat.pg, why);
+	pg_reconnect(f->control.pg, why);
+	pg_reconnect(f->reviews.pg, why);
+	pg_reconnect(f->stall.runner.pg, why);
+	if (f->events.server_silent)
+		f->events.server_silent(f->owner, why);
 }
 
 /* ---- orphans ---- */
@@ -210,7 +232,7 @@ static void epoch_finish(struct fleet *f, struct op *op)
 
 static const struct op_kind epoch = {
 	.name = "epoch",
-	.statement = {{.name = "fleet_epoch", .sql = "select draftmill.check_epoch($1, $2)"}},
+	.statement = {{.name = "fleet_epoch", .sql = "select draftmill.check_epoch($1, $2, $3)"}},
 	.finish = epoch_finish,
 };
 
@@ -219,7 +241,7 @@ static void check_epoch(struct fleet *f)
 	const int64_t n_commits = f->events.n_commits ? f->events.n_commits(f->owner) : 0;
 
 	if (!f->is_checking_epoch)
-		fleet_queue(f, op_new(&epoch, f->worker_id, n_commits));
+		fleet_queue(f, op_new(&epoch, f->worker_id, n_commits, f->n_heartbeats));
 	f->is_checking_epoch = true;
 }
 
@@ -257,6 +279,7 @@ static void on_tick(void *owner)
 {
 	struct fleet *f = owner;
 	if (f->worker_id && !f->leaving && !f->fenced) {
+		leave_silent_server(f);
 		if (!f->is_heartbeat_pending)
 			queue_beat(f);
 		f->is_heartbeat_pending = true;
@@ -391,6 +414,11 @@ void fleet_free(struct fleet *f)
 int64_t fleet_worker_id(const struct fleet *f)
 {
 	return f->worker_id;
+}
+
+int64_t fleet_n_heartbeats(const struct fleet *f)
+{
+	return f->n_heartbeats;
 }
 
 int fleet_n_alive(const struct fleet *f)

@@ -88,6 +88,7 @@ struct stall {
 	struct runner runner;
 	int64_t ms;	     /* its duration so far; 0: commits are not stalled */
 	int64_t ask_mono_ms; /* do not ask for the cause before this time */
+	bool is_commit;	     /* a commit is stalled, and not only the control connection */
 	bool is_logged;
 	int64_t blocker_pid; /* the one that was logged last; ROW_NULL: none */
 };
@@ -107,6 +108,7 @@ struct fleet {
 	bool is_heartbeat_pending, reaping, reading_ledger; /* that operation is in flight */
 
 	int64_t lease_timeout_ms, reconnect_ms;
+	int64_t n_heartbeats;	     /* acknowledged */
 	int64_t lease_until_mono_ms; /* 0 until a heartbeat succeeds */
 	/* The first and last of a run of uninterrupted heartbeats. Last is 0 after an outage. */
 	int64_t first_heartbeat_mono_ms, last_heartbeat_mono_ms;

@@ -18,7 +18,7 @@ static void update_finish(struct fleet *f, struct op *op)
 }
 
 static const char update_sql[] =
-	"select draftmill.process_rollup_queue() where draftmill.rollup_is_due()";
+	"select draftmill.try_process_rollup_queue() where draftmill.rollup_is_due()";
 
 static const struct op_kind update = {
 	.name = "rollups",

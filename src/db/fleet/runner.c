@@ -8,6 +8,7 @@
 #include "base/os/log.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 enum { SQL_BYTES_MAX = 8 << 10 };
 
@@ -217,8 +218,20 @@ void runner_add(struct runner *r, struct op *op)
 		r->pg = pg_open(f->reactor, f->conninfo, name, &events, r);
 	}
 	op->runner = r;
+	op->added_mono_ms = clock_mono_ms();
 	STAILQ_INSERT_TAIL(&r->queue, op, link);
 	runner_send(r);
+}
+
+int64_t runner_waited_ms(const struct runner *r)
+{
+	const int64_t now_ms = clock_mono_ms();
+	const struct op *op;
+	int64_t ms = 0;
+
+	STAILQ_FOREACH(op, &r->queue, link)
+		ms = MAX(ms, now_ms - op->added_mono_ms);
+	return ms && pg_is_up(r->pg) ? ms : 0;
 }
 
 void runner_init(struct runner *r, struct fleet *f, const char *name, void (*lost)(struct fleet *))

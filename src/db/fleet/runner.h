@@ -48,6 +48,7 @@ struct op {
 	struct pg_param param[OP_PARAMS_MAX];
 	int n_param;
 
+	int64_t added_mono_ms;
 	int64_t sent_mono_ms;  /* 0: not sent yet */
 	op_fn *next;	       /* receives the results of the round trip in flight */
 	struct pg_rows **rows; /* those results, by statement */
@@ -98,5 +99,7 @@ void runner_release(struct runner *);	       /* disconnects, and drops the opera
 void runner_add(struct runner *, struct op *); /* takes ownership; sends it if connected */
 /* Sends the operations that the server has rejected, and any others that wait. */
 void runner_send(struct runner *);
+/* The age of its oldest operation, including retries; 0 if it has none or is not connected. */
+int64_t runner_waited_ms(const struct runner *);
 
 #endif

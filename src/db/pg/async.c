@@ -159,6 +159,12 @@ int64_t pg_reconnect_ms(const char *conninfo)
 	return DELAY_MAX_MS + dial_round_ms(conninfo);
 }
 
+void pg_reconnect(struct pg *pg, const char *why)
+{
+	if (pg && pg_is_up(pg))
+		lose(pg, why);
+}
+
 bool pg_is_up(const struct pg *pg)
 {
 	return pg->state == PG_UP;

@@ -46,7 +46,7 @@ static const char *not_ready_reason(const struct monitor *m, enum ready_part par
 	case READY_database:
 		if (is_registered(m) && !trail_is_up(of->trail))
 			return "not connected";
-		if (trail_stalled_ms(of->trail))
+		if (trail_stalled_ms(of->trail) || fleet_is_blocked(of->fleet))
 			return "commits are stalled; see commits_stalled in the log";
 		if (!fleet_may_act(of->fleet))
 			return "no heartbeat within the lease timeout";
