@@ -60,10 +60,8 @@ void spend_when_stored(struct spend *, struct reservation *, reactor_fn *, void 
 /* Call this from that commit's callback. If it returns true, send the request immediately. False
  * means that other workers claimed the budget first. */
 bool spend_start(struct spend *, struct reservation *) MUST_CHECK;
-/* Records the actual cost of the request, and empties the reservation. */
+/* Records the actual cost of the request, and empties the reservation in any state. */
 void spend_settle(struct reservation *, int64_t micro_usd);
-/* Empties the reservation in any state. A request that was sent is charged in full. */
-void spend_drop(struct reservation *);
 
 /* Calls back once, with the reservation empty again, when the bill fits or spend_refuses() it. */
 void spend_wait(struct spend *, struct bill, bool goes_first, struct reservation *empty,

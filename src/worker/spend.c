@@ -226,11 +226,6 @@ void spend_settle(struct reservation *res, int64_t micro_usd)
 	*res = (struct reservation){.state = RESERVATION_EMPTY};
 }
 
-void spend_drop(struct reservation *res)
-{
-	spend_settle(res, res->state == RESERVATION_SENT ? res->micro_usd : 0);
-}
-
 /* ---- calls that wait for budget ---- */
 
 void spend_wait(struct spend *spend, struct bill bill, bool goes_first, struct reservation *res,
@@ -279,7 +274,7 @@ static void wake_waiting(struct spend *spend)
 
 		leave_queue(res);
 		if (res->state == RESERVATION_WAITING)
-			spend_drop(res);
+			spend_settle(res, 0);
 		wake(owner);
 	}
 }
