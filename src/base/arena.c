@@ -12,6 +12,7 @@
 #include <stdlib.h>
 
 enum { FIRST_CHUNK_BYTES = 4 << 10, CHUNK_BYTES_MAX = 16 << 10 };
+enum { SHORT_TEXT_BYTES = 256 }; /* arena_printf() formats a longer text twice */
 
 struct chunk {
 	struct chunk *next;
@@ -111,13 +112,16 @@ struct str arena_take(struct arena *a, struct buf *b)
 
 struct str arena_printf(struct arena *a, const char *format, ...)
 {
+	char text[SHORT_TEXT_BYTES];
 	va_list args;
 
 	va_start(args, format);
-	int n = vsnprintf(NULL, 0, format, args);
+	int n = vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
 	if (n < 0)
 		BUG("arena_printf: bad format '%s'", format);
+	if ((size_t)n < sizeof(text))
+		return arena_str(a, (struct str){text, (size_t)n});
 	char *p = arena_alloc(a, (size_t)n + 1);
 	va_start(args, format);
 	vsnprintf(p, (size_t)n + 1, format, args);
