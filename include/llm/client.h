@@ -20,7 +20,8 @@ struct credential; /* llm/credential.h */
 
 enum { RESPONSE_BYTES_MAX = 256 << 10 }; /* a longer body is truncated and not `whole` */
 
-/* Everything needed to send a request to one model. It may change between requests. */
+/* Everything needed to send a request to one model. Once it has been used, only its key and proxy
+ * login may change, because the client remembers it by its address. */
 struct endpoint {
 	const char *url;
 	const char *const *header; /* "Name: value", NULL-terminated; Content-Type is added */
@@ -64,7 +65,7 @@ void client_free(struct client *);
 
 /*
  * Starts a request and calls back once, unless client_drop() is called first. The endpoint must
- * pass endpoint_check() and outlive the transfer. Takes ownership of @body's contents.
+ * pass endpoint_check() and outlive the client. Takes ownership of @body's contents.
  */
 struct transfer *client_post(struct client *, const struct endpoint *, struct buf *body,
 			     int64_t timeout_ms, client_done *, void *owner);

@@ -28,6 +28,7 @@ enum {
 	/* libcurl's cost per transfer grows with the number of connections in the multi handle. */
 	SHARD_CONNECTIONS = 32,
 	IDLE_CONNECTIONS = 8, /* extra connections that a shard may cache */
+	SPARE_HANDLES_MAX = 1024,
 	SOCKS_MIN = 64,
 	EVENTS_PER_WAKE = 256,
 	KEPT_HEADER_BYTES = 4096,
@@ -79,6 +80,12 @@ struct transfer {
 	char why[CURL_ERROR_SIZE];
 };
 
+/* An easy handle that has its endpoint's options. Setting those up is a sixth of libcurl's work. */
+struct spare_handle {
+	CURL *easy;
+	const struct endpoint *endpoint;
+};
+
 struct client {
 	struct reactor *reactor;
 	int epoll_fd; /* contains all libcurl descriptors */
@@ -89,6 +96,8 @@ struct client {
 	int n_sock;
 	CURLSH *sessions; /* lets a new transfer resume an earlier TLS session */
 	LIST_HEAD(, transfer) open;
+	struct spare_handle spare[SPARE_HANDLES_MAX];
+	int n_spare;
 };
 
 /* --- transfer callbacks --- */
@@ -256,11 +265,56 @@ static void set_headers(struct transfer *t, const struct endpoint *e)
 	EASY_SET(t->easy, CURLOPT_HTTPHEADER, first);
 }
 
+static CURL *handle_new(struct client *client, const struct endpoint *e)
+{
+	CURL *easy = mem_must(curl_easy_init());
+
+	endpoint_apply(e, easy);
+	EASY_SET(easy, CURLOPT_SHARE, client->sessions);
+	EASY_SET(easy, CURLOPT_USERAGENT, "draftmill/" DRAFTMILL_VERSION);
+	EASY_SET(easy, CURLOPT_POST, 1L);
+	EASY_SET(easy, CURLOPT_PREREQFUNCTION, on_send);
+	EASY_SET(easy, CURLOPT_HEADERFUNCTION, on_header);
+	EASY_SET(easy, CURLOPT_WRITEFUNCTION, on_body);
+	EASY_SET(easy, CURLOPT_BUFFERSIZE, (long)RECEIVE_BYTES);
+	EASY_SET(easy, CURLOPT_UPLOAD_BUFFERSIZE, (long)UPLOAD_BYTES);
+	EASY_SET(easy, CURLOPT_OPENSOCKETFUNCTION, on_open);
+	EASY_SET(easy, CURLOPT_OPENSOCKETDATA, client);
+	EASY_SET(easy, CURLOPT_CLOSESOCKETFUNCTION, on_close);
+	EASY_SET(easy, CURLOPT_CLOSESOCKETDATA, client);
+	return easy;
+}
+
+static CURL *handle_take(struct client *client, const struct endpoint *e)
+{
+	for (int i = client->n_spare; i-- > 0;) {
+		CURL *easy = client->spare[i].easy;
+
+		if (client->spare[i].endpoint != e)
+			continue;
+		client->spare[i] = client->spare[--client->n_spare];
+		return easy;
+	}
+	return handle_new(client, e);
+}
+
+/* A handle is not kept after a failure, nor with a proxy login, which may be renewed. */
+static void handle_return(struct transfer *t, bool has_succeeded)
+{
+	struct client *client = t->client;
+
+	EASY_SET(t->easy, CURLOPT_ERRORBUFFER, (char *)NULL);
+	if (has_succeeded && !t->endpoint->proxy_login.p && client->n_spare < SPARE_HANDLES_MAX)
+		client->spare[client->n_spare++] = (struct spare_handle){t->easy, t->endpoint};
+	else
+		curl_easy_cleanup(t->easy);
+}
+
 static struct transfer *transfer_new(struct client *client, const struct endpoint *e)
 {
 	struct transfer *t = mem_new(struct transfer);
 
-	t->easy = mem_must(curl_easy_init());
+	t->easy = handle_take(client, e);
 	t->client = client;
 	t->endpoint = e;
 	buf_init(&t->key, KEY_HEADER_BYTES);
@@ -268,25 +322,12 @@ static struct transfer *transfer_new(struct client *client, const struct endpoin
 	buf_init(&t->body, RESPONSE_BYTES_MAX);
 	if (e->stream_api)
 		t->stream = stream_new(e->stream_api, RESPONSE_BYTES_MAX);
-	endpoint_apply(e, t->easy);
 	set_headers(t, e);
 	EASY_SET(t->easy, CURLOPT_PRIVATE, t);
-	EASY_SET(t->easy, CURLOPT_SHARE, client->sessions);
 	EASY_SET(t->easy, CURLOPT_ERRORBUFFER, t->why);
-	EASY_SET(t->easy, CURLOPT_USERAGENT, "draftmill/" DRAFTMILL_VERSION);
-	EASY_SET(t->easy, CURLOPT_POST, 1L);
-	EASY_SET(t->easy, CURLOPT_PREREQFUNCTION, on_send);
 	EASY_SET(t->easy, CURLOPT_PREREQDATA, t);
-	EASY_SET(t->easy, CURLOPT_HEADERFUNCTION, on_header);
 	EASY_SET(t->easy, CURLOPT_HEADERDATA, t);
-	EASY_SET(t->easy, CURLOPT_WRITEFUNCTION, on_body);
 	EASY_SET(t->easy, CURLOPT_WRITEDATA, t);
-	EASY_SET(t->easy, CURLOPT_BUFFERSIZE, (long)RECEIVE_BYTES);
-	EASY_SET(t->easy, CURLOPT_UPLOAD_BUFFERSIZE, (long)UPLOAD_BYTES);
-	EASY_SET(t->easy, CURLOPT_OPENSOCKETFUNCTION, on_open);
-	EASY_SET(t->easy, CURLOPT_OPENSOCKETDATA, client);
-	EASY_SET(t->easy, CURLOPT_CLOSESOCKETFUNCTION, on_close);
-	EASY_SET(t->easy, CURLOPT_CLOSESOCKETDATA, client);
 	return t;
 }
 
@@ -342,9 +383,9 @@ static void detach(struct transfer *t)
 	buf_release(&t->request);
 }
 
-static void transfer_free(struct transfer *t)
+static void transfer_free(struct transfer *t, bool has_succeeded)
 {
-	curl_easy_cleanup(t->easy);
+	handle_return(t, has_succeeded);
 	curl_slist_free_all(t->header);
 	if (t->key.p)
 		explicit_bzero(t->key.p, t->key.n);
@@ -360,7 +401,7 @@ void client_drop(struct transfer *t)
 	if (!t || !t->shard) /* within its own callback, deliver() frees it */
 		return;
 	detach(t);
-	transfer_free(t);
+	transfer_free(t, false);
 }
 
 static bool is_always_kept(struct str name)
@@ -426,7 +467,7 @@ static void deliver(struct transfer *t, CURLcode rc)
 	}
 	detach(t);
 	t->done(t->owner, sent, &response, clock_mono_ms() - t->begin_ms, why);
-	transfer_free(t);
+	transfer_free(t, rc == CURLE_OK);
 }
 
 static void on_turn(void *owner)
@@ -531,6 +572,8 @@ void client_free(struct client *client)
 	reactor_turn_end(client->reactor, client);
 	while (!LIST_EMPTY(&client->open))
 		client_drop(LIST_FIRST(&client->open));
+	while (client->n_spare > 0)
+		curl_easy_cleanup(client->spare[--client->n_spare].easy);
 	for (int i = 0; i < client->n_shard; i++) {
 		curl_multi_cleanup(client->shard[i].multi);
 		timer_close(client->shard[i].timer);
