@@ -32,7 +32,7 @@ def wait_waiting(stack, n):
     """Waits until n commands have sent their rows and are polling for outcomes."""
     wait_until(lambda: n == len(stack.sql(
         "SELECT FROM pg_stat_activity WHERE application_name = 'draftmill-submit' "
-        "AND datname = current_database() AND query LIKE 'with w as%%'")), every_s=0.1)
+        "AND datname = current_database() AND query ~ 'submit_(ended|wait_reasons)'")), every_s=0.1)
 
 
 def wait_idle(stack):
