@@ -124,8 +124,7 @@ def test_a_job_that_gets_nothing_but_rate_limits_ends(stack, gateway):
 def test_an_outsized_job_ends_although_others_are_rate_limited_too(stack, gateway):
     turns = itertools.cycle([429, None])
     gateway.refuse = lambda body, is_probe: not is_probe and (429 if b"R-outsized-" in body else next(turns))
-    ids = submit(stack, "outsized", 1, task="Confirm the change of plan. " * 2000,
-                 limits={"max_total_tokens": 200000, "max_cost_usd": 1})
+    ids = submit(stack, "outsized", 1, task="Confirm the change of plan. " * 1000)
     serve_others_until(stack, "beside-outsized-", lambda: ends(stack, "outsized"))
     assert outcomes(stack, ids) == {("escalated", "request_too_large")}
 
