@@ -169,22 +169,30 @@ end $$;
 -- If any batch has changed since this session's last call, returns a row of nulls, followed by the
 -- batches that are not running. Changes may commit out of order, so it remembers a snapshot and
 -- looks for the transactions that were not finished then. A new session always gets the rows.
+-- A pause that has already ended is reported by one call, because it resets the failure streaks.
 create or replace function changed_batches() returns table (name text, batch_state text)
 language plpgsql stable as $$
 declare
 	seen constant pg_snapshot := nullif(current_setting('draftmill.batches_seen', true), '');
 	latest constant pg_snapshot := pg_current_snapshot();
 	unfinished constant xid8[] := array(select pg_snapshot_xip(seen));
+	n_changes bigint;
+	missed text[];
 begin
-	perform set_config('draftmill.batches_seen', latest::text, false);
 	-- The upper bound excludes rows that were restored from another server.
-	if seen is null or exists (select from draftmill.batch_change where xid = any(unfinished))
-		or exists (select from draftmill.batch_change
-			where xid >= pg_snapshot_xmax(seen) and xid < pg_snapshot_xmax(latest))
-	then
+	select count(*), array_agg(batch) filter (where c.state = 'paused' and 'running' =
+			(select b.state from draftmill.batch b where b.batch = c.batch))
+		into n_changes, missed
+	from (select batch, state from draftmill.batch_change where xid = any(unfinished)
+		union all select batch, state from draftmill.batch_change
+		where xid >= pg_snapshot_xmax(seen) and xid < pg_snapshot_xmax(latest)) c;
+	perform set_config('draftmill.batches_seen',
+		case when missed is null then latest::text else '' end, false);
+	if seen is null or n_changes > 0 then
 		return next;
 		return query select batch, state from draftmill.batch where state <> 'running'
-			union all select batch, 'paused' from draftmill.pending_pause p
+			union select unnest(missed), 'paused'
+			union select batch, 'paused' from draftmill.pending_pause p
 			where not exists (select from draftmill.batch b
 				where b.batch = p.batch and state <> 'running');
 	end if;

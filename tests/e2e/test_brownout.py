@@ -100,6 +100,17 @@ def test_resuming_without_a_fix_escalates_the_jobs_that_have_failed(stack, gatew
     assert outcomes(stack, bad) == {FAILED}
 
 
+def test_a_resume_counts_although_the_worker_never_saw_the_pause(stack, gateway):
+    gateway.refuse = refusing("R-unseen-", 400)
+    bad = submit(stack, "unseen", 12, batch="unseen")
+    wait_until(lambda: events(gateway.worker, "model_unavailable"))
+    gateway.worker.sigstop()
+    stack.draftmill("batch", "pause", "unseen")
+    stack.draftmill("batch", "resume", "unseen")
+    gateway.worker.sigcont()
+    assert outcomes(stack, bad) == {FAILED}
+
+
 def test_bad_jobs_without_a_batch_end_once_others_are_served(stack, gateway):
     gateway.refuse = refusing("R-loose-", 400)
     bad = submit(stack, "loose", 15)
