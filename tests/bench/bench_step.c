@@ -298,7 +298,7 @@ static void bench_intake(struct arena *a)
 	};
 
 	for (size_t i = 0; i < sizeof(forms) / sizeof(*forms); i++) {
-		struct str s = plain(a, "{\"id\":\"a\",\"profile\":\"letter\",\"task\":\"",
+		struct str s = plain(a, "{\"id\":\"a\",\"profile\":\"letter\",\"task\":\"Write: ",
 				     forms[i].unit, "\"}", JOB_BYTES);
 		bench("intake 1 MiB", forms[i].name, op_intake, &s);
 	}
@@ -430,10 +430,11 @@ static void play(const struct profile *profile, const struct job *job,
 	arena_free(a);
 }
 
-/* A profile patch whose checks use up the entire work limit, including case folding. */
+/* A profile patch whose checks use up the entire work limit, including case folding. They are
+ * soft, so that each draft goes to the critic. */
 #define PATCH                                                                                                                \
 	"{\"limits\":{\"max_total_tokens\":1000000000,\"max_cost_micro_usd\":1000000000,\"max_refinements\":2},\"checks\":[" \
-	"{\"name\":\"a\",\"type\":\"forbidden\",\"terms\":[\"guarantee\"]},"                                                 \
+	"{\"name\":\"a\",\"type\":\"forbidden\",\"hard\":false,\"severity\":1,\"terms\":[\"guarantee\"]},"                   \
 	"{\"name\":\"b\",\"type\":\"regex\",\"hard\":false,\"severity\":1,"                                                  \
 	"\"pattern\":\"[^\\u0001\\u0002]*+[\\u0001\\u0002]\"}]}"
 
@@ -456,7 +457,7 @@ static size_t unquoted_bytes(struct arena *a, const char *unit, size_t n)
 
 static struct str job_json(struct arena *a, const char *unit, size_t n)
 {
-	struct str task = plain(a, "", unit, "", unquoted_bytes(a, unit, n - 100));
+	struct str task = plain(a, "Write: ", unit, "", unquoted_bytes(a, unit, n - 120));
 
 	return arena_printf(a, "{\"id\":\"a\",\"profile\":\"letter\",\"task\":%s}",
 			    quoted(a, task).p);
