@@ -13,10 +13,10 @@
 
 struct epoch {
 	int64_t number;
-	bool is_new_server;    /* it has restarted or was replaced since the last epoch_check() */
-	bool needs_pause;      /* no worker can join it before epoch_pause() */
-	bool awaits_witnesses; /* workers may yet rule the loss out; for 15 s at most */
-	struct str loss;       /* why commits were last considered lost; absent: they never were */
+	bool is_new_server;  /* it has restarted or was replaced since the last epoch_check() */
+	bool needs_pause;    /* no worker can join it before epoch_pause() */
+	bool awaits_workers; /* workers may yet rule the loss out; for 15 s at most */
+	struct str loss;     /* why commits were last considered lost; absent: they never were */
 	int64_t loss_job_no; /* jobs from this number on began after that loss; 0: there was none */
 };
 /* Reads the latest epoch. The string is allocated in @a. */
@@ -26,11 +26,12 @@ enum status epoch_read(struct pg *, struct arena *a, struct epoch *out, struct e
 enum status epoch_check(struct pg *, bool is_behind_kafka, struct err *err) MUST_CHECK;
 
 /* How many of a worker's group commits and heartbeats were acknowledged. */
-struct testimony {
+struct commit_counts {
 	int64_t worker_id, n_commits, n_heartbeats;
 };
 /* Like epoch_check(), for a worker that was fenced. */
-enum status epoch_testify(struct pg *, const struct testimony *, struct err *err) MUST_CHECK;
+enum status epoch_report_commits(struct pg *, const struct commit_counts *,
+				 struct err *err) MUST_CHECK;
 
 /* Pauses and logs the batches that have unfinished jobs or are in the JSON array @unread. Does
  * nothing if another worker has done so for this epoch. */

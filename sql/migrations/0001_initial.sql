@@ -117,7 +117,7 @@ create table epoch (
 	replication       text,
 	table_oid         oid,                            -- restoring a dump changes it
 	kafka_checked_for timestamptz, -- the server start for which Kafka's offsets were compared
-	witnesses         bigint[]     -- the loss is ruled out if these workers miss no commit
+	unconfirmed       bigint[]     -- the loss is ruled out if these workers miss no commit
 ) with (fillfactor = 10, autovacuum_vacuum_threshold = 50);
 insert into epoch (epoch_no) values (1);
 

@@ -2,7 +2,7 @@
 --
 -- An epoch is a stretch of the database's history without any of these. A database cannot know what
 -- it has lost, so commits count as lost unless the old primary waited for the promoted standby.
--- Two witnesses outside the database can also prove a loss: a worker that counted more commits or
+-- Two sources outside the database can also prove a loss: a worker that counted more commits or
 -- heartbeats than are stored, and Kafka's committed offsets. src/worker/recovery.c presents their
 -- evidence. If commits waited for only some standbys, a loss is ruled out once every worker that
 -- was live has found all of its own.
@@ -123,14 +123,14 @@ end $$;
 -- these workers can still rule the loss out.
 create or replace function begin_epoch(e epoch, why_lost text, awaited bigint[]) returns void
 language sql set search_path = draftmill, pg_temp as $$
-	insert into epoch (epoch_no, loss, needs_pause, witnesses, kafka_checked_for)
+	insert into epoch (epoch_no, loss, needs_pause, unconfirmed, kafka_checked_for)
 	values (e.epoch_no + 1, why_lost, why_lost is not null or e.needs_pause, awaited,
 		case when why_lost is not null and awaited is null
 			then pg_postmaster_start_time() else e.kafka_checked_for end)
 	-- Another worker was faster, but may have known less.
 	on conflict (epoch_no) do update set loss = excluded.loss, needs_pause = true,
-		witnesses = null, kafka_checked_for = excluded.kafka_checked_for
-	where (epoch.loss is null or epoch.witnesses is not null)
+		unconfirmed = null, kafka_checked_for = excluded.kafka_checked_for
+	where (epoch.loss is null or epoch.unconfirmed is not null)
 		and why_lost is not null and awaited is null;
 	-- Workers whose registration was lost may still run, so their ids are not reused.
 	select setval('worker_worker_id_seq', nextval('worker_worker_id_seq') + 10000)
@@ -155,7 +155,8 @@ begin
 		when epoch_break(e) = 'dump' then 'the database was restored from a dump'
 		when is_behind_kafka and e.kafka_checked_for <> started_at
 			then 'the database lacks records that it had acknowledged to Kafka'
-		when e.loss is not null and e.witnesses is null and e.server_started_at = started_at
+		when e.loss is not null and e.unconfirmed is null
+			and e.server_started_at = started_at
 			and own_epoch is distinct from e.epoch_no then null -- already recorded
 		when id is not null and own_epoch is null or n_acknowledged
 			> coalesce((select n_commits from worker_commits where worker_id = id), 0)
@@ -177,11 +178,11 @@ begin
 		select * into e from epoch order by epoch_no desc limit 1;
 	end if;
 
-	if id = any(e.witnesses) then -- It misses nothing, or the loss would be certain by now.
-		update epoch set witnesses = array_remove(witnesses, id)
+	if id = any(e.unconfirmed) then -- It misses nothing, or the loss would be certain by now.
+		update epoch set unconfirmed = array_remove(unconfirmed, id)
 			where epoch_no = e.epoch_no;
-		update epoch set loss = null, needs_pause = false, witnesses = null
-			where epoch_no = e.epoch_no and witnesses = '{}';
+		update epoch set loss = null, needs_pause = false, unconfirmed = null
+			where epoch_no = e.epoch_no and unconfirmed = '{}';
 		e.loss := null;
 	elsif id is null and e.kafka_checked_for is distinct from started_at then
 		update epoch set kafka_checked_for = started_at where epoch_no = e.epoch_no;
@@ -204,7 +205,7 @@ end $$;
 create or replace function pause_after_loss(number int, unread json) returns setof text
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
-	update epoch set needs_pause = false, witnesses = null
+	update epoch set needs_pause = false, unconfirmed = null
 		where epoch_no = number and needs_pause;
 	if found then
 		insert into pending_pause select batch from v_running where batch is not null

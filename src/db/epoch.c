@@ -14,10 +14,10 @@ enum status epoch_read(struct pg *pg, struct arena *a, struct epoch *out, struct
 	static const char sql[] =
 		"select e.epoch_no, (e.kafka_checked_for <> pg_postmaster_start_time()) is true,"
 		"    e.needs_pause, l.loss, coalesce(draftmill.job_no_at(l.began_at), 0),"
-		"    e.witnesses is not null and e.began_at > now() - interval '15 s'"
+		"    e.unconfirmed is not null and e.began_at > now() - interval '15 s'"
 		" from draftmill.epoch e left join draftmill.epoch l on l.loss is not null"
 		" order by e.epoch_no desc, l.epoch_no desc limit 1";
-	enum { NUMBER, IS_NEW_SERVER, NEEDS_PAUSE, LOSS, LOSS_JOB_NO, AWAITS_WITNESSES };
+	enum { NUMBER, IS_NEW_SERVER, NEEDS_PAUSE, LOSS, LOSS_JOB_NO, AWAITS_WORKERS };
 	struct pg_rows *rows;
 	const enum status status = pg_query(pg, sql, NULL, 0, &rows, err);
 
@@ -26,7 +26,7 @@ enum status epoch_read(struct pg *pg, struct arena *a, struct epoch *out, struct
 	*out = (struct epoch){.number = pg_int(rows, 0, NUMBER),
 			      .is_new_server = pg_bool(rows, 0, IS_NEW_SERVER),
 			      .needs_pause = pg_bool(rows, 0, NEEDS_PAUSE),
-			      .awaits_witnesses = pg_bool(rows, 0, AWAITS_WITNESSES),
+			      .awaits_workers = pg_bool(rows, 0, AWAITS_WORKERS),
 			      .loss = arena_str(a, pg_text(rows, 0, LOSS)),
 			      .loss_job_no = pg_int(rows, 0, LOSS_JOB_NO)};
 	pg_rows_free(rows);
@@ -41,7 +41,7 @@ enum status epoch_check(struct pg *pg, bool is_behind_kafka, struct err *err)
 			err);
 }
 
-enum status epoch_testify(struct pg *pg, const struct testimony *t, struct err *err)
+enum status epoch_report_commits(struct pg *pg, const struct commit_counts *t, struct err *err)
 {
 	char id[NUMBER_BYTES], n_commits[NUMBER_BYTES], n_heartbeats[NUMBER_BYTES];
 

@@ -20,7 +20,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-enum { NAMES_BYTES_MAX = 256 << 20, TESTIFY_S = 5, POLL_US = 100000 };
+enum { NAMES_BYTES_MAX = 256 << 20, REPORT_TIMEOUT_S = 5, POLL_US = 100000 };
 enum { NAME_BYTES_MAX = 4 * JOB_LABEL_CHARACTERS_MAX };
 
 /* ---- the batches on the job topics ---- */
@@ -137,7 +137,7 @@ static enum status recover(const struct recovery *r, struct err *err)
 		status = epoch_check(r->pg, unread.is_behind_kafka, err);
 	if (status == ST_OK)
 		status = epoch_read(r->pg, r->arena, &epoch, err);
-	while (status == ST_OK && epoch.awaits_witnesses) {
+	while (status == ST_OK && epoch.awaits_workers) {
 		usleep(POLL_US);
 		status = epoch_read(r->pg, r->arena, &epoch, err);
 	}
@@ -168,17 +168,17 @@ static void exit_now(int signal_no)
 	lease_guard_exit();
 }
 
-void recovery_exit(const struct settings *s, const struct testimony *testimony)
+void recovery_exit(const struct settings *s, const struct commit_counts *counts)
 {
 	struct pg *pg;
 	struct err err;
 
 	/* No server-side timeout ends a commit's wait for a synchronous standby. */
 	signal(SIGALRM, exit_now);
-	alarm(TESTIFY_S);
-	if (testimony->worker_id &&
+	alarm(REPORT_TIMEOUT_S);
+	if (counts->worker_id &&
 	    (pg_connect(s->database_conninfo, "draftmill-fenced", &pg, &err) != ST_OK ||
-	     epoch_testify(pg, testimony, &err) != ST_OK))
+	     epoch_report_commits(pg, counts, &err) != ST_OK))
 		log_warn("commits_unchecked", L_STR("reason", err.text));
 	alarm(0);
 	lease_guard_exit();

@@ -121,8 +121,8 @@ static void on_fenced(void *owner, const char *reason)
 	const int64_t id = w->fleet ? fleet_worker_id(w->fleet) : 0;
 
 	log_error("fenced", L_INT("worker_id", id), L_STR("reason", reason));
-	recovery_exit(w->settings, &(struct testimony){id, n_commits(owner),
-						       id ? fleet_n_heartbeats(w->fleet) : 0});
+	recovery_exit(w->settings, &(struct commit_counts){id, n_commits(owner),
+							   id ? fleet_n_heartbeats(w->fleet) : 0});
 }
 
 static void on_server_silent(void *owner, const char *why)

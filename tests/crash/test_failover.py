@@ -179,7 +179,7 @@ def test_an_asynchronous_standby_lacks_the_last_commits(stack):
 
 
 @pytest.mark.parametrize("has_wal_functions", [True, False])
-def test_an_asynchronous_failover_pauses_without_a_witness(stack, has_wal_functions):
+def test_an_asynchronous_failover_pauses_without_a_surviving_worker(stack, has_wal_functions):
     if not has_wal_functions:
         revoke_wal_functions(stack)
     copy = standby(stack, "behind")
@@ -357,19 +357,19 @@ def test_a_backup_of_a_synchronous_cluster_is_recovered(stack):
     assert paused(stack) == {"may": "lost_commits"}
 
 
-@pytest.mark.parametrize("witness", ["worker", "Kafka"])
-def test_a_restore_on_the_same_timeline(stack, witness):
+@pytest.mark.parametrize("evidence", ["worker", "Kafka"])
+def test_a_restore_on_the_same_timeline(stack, evidence):
     (worker,) = ready(stack.start_worker())
     backup = Copy(stack, "backup")
     send(stack, *batch_of("may"))
     wait_all_ended(stack, batch_of("may"))
-    if witness == "Kafka":
+    if evidence == "Kafka":
         end(worker)
     restore(stack, backup)
-    assert witness == "Kafka" or worker.wait() == TEMPORARY
+    assert evidence == "Kafka" or worker.wait() == TEMPORARY
     worker = replace_worker(stack, worker)
     assert paused(stack) == {"may": "lost_commits"}
-    assert witness in events(worker, "commits_lost")[0]["reason"]
+    assert evidence in events(worker, "commits_lost")[0]["reason"]
 
 
 def test_a_dump_is_restored(stack):
