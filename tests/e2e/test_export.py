@@ -158,7 +158,7 @@ def test_try_writes_the_same_csv(stack, tmp_path):
 def test_the_export_and_the_event_have_one_delivery_key(stack):
     source, id = "büro-東京", "né-😀"
     send(stack, job(id, source=source, revision=258, batch="keys"))
-    wait_ended(stack, id)
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_output WHERE id = %s", [id]))
     (row,) = read_csv(texts(stack, "--batch", "keys").stdout).values()
     keys = wait_until(lambda: {event["delivery_key"] for record in stack.consume("draftmill.results")
                                if (event := json.loads(record.value))["job"]["id"] == id})

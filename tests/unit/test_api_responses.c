@@ -3,6 +3,7 @@
  * formats. One table lists the expected result for each.
  */
 #include "llm/api/api.h"
+#include "llm/retry.h"
 
 #include <dirent.h>
 #include <setjmp.h>
@@ -277,7 +278,7 @@ static void each_stored_response_is_read_as_the_table_says(void **state)
 		same_count(e->file, "tokens cached", r.usage.cached, e->usage.cached);
 		same_count(e->file, "tokens written", r.usage.cache_write, e->usage.cache_write);
 		same_count(e->file, "tokens out", r.usage.out, e->usage.out);
-		same_count(e->file, "wait in ms", r.retry_after_ms, e->wait_ms ? e->wait_ms : -1);
+		same_count(e->file, "wait in ms", retry_floor_ms(&r), e->wait_ms ? e->wait_ms : -1);
 	}
 }
 
