@@ -149,7 +149,10 @@ def test_a_worker_without_a_lease_leaves_no_intent(stack):
     """The worker stores the drafts, but must not call the critic."""
     (worker,) = ready(stack.start_worker(LEASE))
     batch = hold_calls(stack)
-    with frozen_heartbeat(stack, worker):
+    # The worker would abandon a frozen connection and renew its lease, so lock the lease instead.
+    with contextlib.closing(stack.connect()) as holder:
+        holder.cursor().execute("BEGIN; SET LOCAL idle_in_transaction_session_timeout = 0; "
+                                "SELECT FROM draftmill.worker_lease FOR UPDATE")
         time.sleep(LEASE_S + 1)
         stack.model.control(latency_ms=5)
         wait_until(lambda: count(stack, "draft") == len(batch), what="the drafts")
