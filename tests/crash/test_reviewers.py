@@ -107,7 +107,7 @@ def stack_with_reviews():
         yield stack
 
 
-def wait_for_rows(stack, table, n):
+def wait_for_rows(stack, table, n, total="count(*)"):
     """Also restarts workers that have exited, as systemd would."""
     def has_them():
         ended = [worker for worker in stack.workers if not worker.alive]
@@ -116,9 +116,9 @@ def wait_for_rows(stack, table, n):
         stack.bury(*ended)
         if sum(worker.alive for worker in stack.workers) < 2:
             stack.start_worker()
-        return stack.sql(f"SELECT count(*) FROM draftmill.{table}")[0][0] >= n
+        return stack.sql(f"SELECT coalesce({total}, 0) FROM draftmill.{table}")[0][0] >= n
 
-    wait_until(has_them, every_s=0.2, what=f"{n} rows of {table}")
+    wait_until(has_them, every_s=0.2, what=f"a {total} of {n} in {table}")
 
 
 def inject_failures(stack, rng):
@@ -159,8 +159,9 @@ def test_exactly_one_decision_wins_each_review_and_none_is_lost():
         assert producer.flush(PATIENCE_S) == 0
         n_sent = len(stack.consume("draftmill.decisions"))
         assert n_sent > 0
-        wait_until(lambda: stack.sql("SELECT sum(next_offset) FROM draftmill.intake_offset "
-                                     "WHERE topic = 'draftmill.decisions'") == [(n_sent,)], every_s=0.2)
+        for tenth in range(1, 11):  # The slower the machine, the more decisions have been sent.
+            wait_for_rows(stack, "intake_offset WHERE topic = 'draftmill.decisions'",
+                          n_sent * tenth // 10, total="sum(next_offset)")
         wait_settled(stack)
 
         stack.draftmill("verify", "--results")
