@@ -47,7 +47,7 @@ static void restart(void)
 _Noreturn void lease_guard_exit(void)
 {
 	if (guard.note) {
-		crash_note_set(guard.note, NULL, 0); /* being interrupted is not a job's fault */
+		crash_note_set(guard.note, NULL, 0); /* an interrupted job is not the cause */
 		if (crash_note_has_stall(guard.note) && guard.argv)
 			restart();
 	}

@@ -7,6 +7,7 @@
 #include "loop/record/journal.h"
 
 #include "base/json.h"
+#include "loop/event.h"
 
 static const char *const capped_by_names[] = {"profile", "model", "tokens", "money", NULL};
 
@@ -34,12 +35,6 @@ struct str journal_summarize(struct arena *a, const struct critique *critique)
 
 /* ---- writing ---- */
 
-static void put_text(struct json_out *o, const char *key, struct str text)
-{
-	if (text.p)
-		json_put_str(o, key, text);
-}
-
 static void put_count(struct json_out *o, const char *key, int64_t n)
 {
 	if (n)
@@ -65,7 +60,7 @@ static void put_failure(struct json_out *o, const struct check_result *result)
 	put_flag(o, "unsure", result->unsure);
 	put_flag(o, "local", result->local);
 	put_flag(o, "needs_data", result->needs_data);
-	put_text(o, "instruction", result->instruction);
+	event_put_optional(o, "instruction", result->instruction);
 	put_count(o, "distance", result->distance);
 	put_count(o, "cut_permille", result->cut_permille);
 	if (result->at >= 0)
@@ -92,7 +87,7 @@ static void put_draft(struct arena *a, struct json_out *o, const struct draft *d
 		json_open(o, r->check->name.p, '{');
 		if (r->status != CHECK_PASSED)
 			json_put_str(o, "status", str_c(check_status_names[r->status]));
-		put_text(o, "detail", r->detail);
+		event_put_optional(o, "detail", r->detail);
 		if (r->status == CHECK_FAILED)
 			put_failure(o, r);
 		json_close(o, '}');
@@ -102,7 +97,7 @@ static void put_draft(struct arena *a, struct json_out *o, const struct draft *d
 	for (int i = 0; i < figures->n; i++) {
 		json_open(o, NULL, '{');
 		put_span(o, figures->figure[i].span);
-		put_text(o, "source", figures->figure[i].source);
+		event_put_optional(o, "source", figures->figure[i].source);
 		put_count(o, "no", figures->figure[i].no);
 		json_close(o, '}');
 	}
@@ -120,10 +115,10 @@ struct str journal_write(struct arena *a, const struct journal *journal,
 
 	json_open(&o, NULL, '{');
 	put_flag(&o, "prompt_truncated", journal->was_prompt_truncated);
-	put_text(&o, "defect", journal->defect);
+	event_put_optional(&o, "defect", journal->defect);
 	if (journal->checked)
 		put_draft(a, &o, journal->checked);
-	put_text(&o, "critique", journal_summarize(a, out->critique));
+	event_put_optional(&o, "critique", journal_summarize(a, out->critique));
 	put_count(&o, "denied", journal->n_denied);
 	put_count(&o, "prompt_bytes", out->call->prompt_bytes);
 	put_count(&o, "cap", out->call->max_output_tokens);
