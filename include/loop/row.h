@@ -83,6 +83,7 @@ struct table {
 	P(TEXT, formatted_values) /* see variables_formatted_json() */ \
 	H(SHA, seal) \
 	H(SMALLINT, round) H(BIGINT, parent_no) H(BOOLEAN, has_initial_draft) H(TEXT, language) \
+	H(BIGINT, baseline_no) /* NULL unless it is an evaluation job */ \
 	U(SHA, hash)        /* the start of the chain */
 
 /* A job's idempotency key. It is derived from the job's row, and outlives that row's partition. */

@@ -320,11 +320,13 @@ create table job (
 	parent_no         bigint,                         -- the previous round; null in round 0
 	has_initial_draft boolean not null default false, -- draft 0 came with the job
 	language          text,                           -- ISO 639 code; null: unspecified
+	baseline_no       bigint,                         -- the job that an evaluation job repeats
 	hash              bytea                           -- the start of the chain
 ) partition by range (job_no);
 create index job_batch on job (batch) where batch is not null;
 create index job_id on job (id text_pattern_ops); -- for `draftmill show ID`; it compares bytes
 create index job_parent on job (parent_no) where parent_no is not null;
+create index job_baseline on job (baseline_no) where baseline_no is not null;
 
 -- One row for each input to a job's loop, with the resulting action. Replaying the rows in order
 -- yields the same actions, so any worker can take over a job.
@@ -637,6 +639,18 @@ create table batch_sample (
 	primary key (batch, profile_sha)
 );
 
+-- ---- evaluations ----
+
+-- A run of `draftmill eval`. Its jobs are those of its batch that have a baseline_no.
+create table evaluation (
+	batch      text primary key,
+	baseline   text not null, -- the batch that the sample was drawn from
+	profile    text not null, -- the profile under test
+	n_rejected int not null,  -- sampled jobs that are not valid under that profile
+	login      text not null default session_user,
+	at         timestamptz not null default clock_timestamp()
+);
+
 -- ---- outputs ----
 
 -- The latest horizon, in Unix milliseconds. It is a sequence because a sequence's new value is
@@ -859,7 +873,7 @@ grant usage on sequence job_no_block to draftmill_worker;
 -- The reviewer reads reviews, and writes only through functions such as decide().
 grant select (job_no, source, id, revision, batch, tenant, data_subject, tags, attributes, profile,
 	profile_sha, arm, stakes, stakes_source, not_after, at, payload, round, parent_no,
-	has_initial_draft, language, formatted_values) on job to draftmill_reviewer;
+	baseline_no, has_initial_draft, language, formatted_values) on job to draftmill_reviewer;
 grant select on profile, step, draft, critique, issue, outcome, output, outbox, stop_reason
 	to draftmill_reviewer;
 
@@ -867,6 +881,8 @@ grant select on profile, step, draft, critique, issue, outcome, output, outbox, 
 grant select on judge_sample, judgment to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on batch_sample to draftmill_reader;
 grant select on intake_offset to draftmill_operator; -- `rerun` and `submit` wait for intake
+grant select on evaluation
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on batch, batch_change, replacement
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on release

@@ -41,7 +41,7 @@ def sha256(data):
 # A row's digest covers the plain columns and its seal covers the personal ones, in this order.
 PLAIN = {
     "job": "job_no source id revision batch tenant traceparent profile profile_sha arm stakes stakes_source not_after cluster topic partition offset "
-           "worker_id at seal round parent_no has_initial_draft language",
+           "worker_id at seal round parent_no has_initial_draft language baseline_no",
     "step": "job_no step_no input profile_sha call_no worker_id at active_ms stop lost models n_maybe_billed intents role requested_model model "
             "class http_status whole input_tokens cached_tokens output_tokens cost_micro_usd latency_ms n_spans n_edits rejected better "
             "chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha",

@@ -69,6 +69,7 @@ static void fill_job_row(struct run *r)
 				  .id = job->id,
 				  .revision = job->revision,
 				  .parent_no = ROW_NULL,
+				  .baseline_no = ROW_NULL,
 				  .has_initial_draft = job->n_draft_part > 0,
 				  .batch = job->batch,
 				  .tenant = job->tenant,
