@@ -11,16 +11,16 @@ select from draftmill.batch where batch = $1 union all
 select from draftmill.job where batch = $1 limit 1;
 
 -- name: export_outputs
--- $1 is the batch or null, and [$2, $3) is the window.
-select json_build_object('id', id, 'text', text, 'fields', fields,
+-- $1 is the batch or null, and [$2, $3) is the window. An altered output has no JSON. Its columns
+-- are not even parsed, because that could fail the whole export.
+select case when is_intact then json_build_object('id', id, 'text', text, 'fields', fields,
 	'variables', coalesce(variables, '{}'),
 	'source', source, 'revision', revision, 'batch', batch, 'profile', profile,
-	'reviewer', reviewer,
+	'reviewer', reviewer, 'login', login, 'override', override,
 	'ready_at', to_char(ready_at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'),
-	'delivery_key', delivery_key)
-from v_output
+	'delivery_key', delivery_key) end, job_no, to_json(id)
+from v_output join v_output_integrity using (job_no)
 where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
-	and text is not null
 order by ready_at, job_no;
 
 -- name: export_missing

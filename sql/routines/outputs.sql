@@ -117,7 +117,8 @@ select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.st
 	p.verdict, p.reviewer, t.body::text as text, split_fields(t.body, t.fields) as fields,
 	coalesce(m.message -> 'data', m.message) -> 'variables' as variables, r.ready_at,
 	case when t.body is not null then delivery_key(j.source, j.id, j.revision) end
-		as delivery_key
+		as delivery_key,
+	p.login, p.override::json
 from job j
 join outcome o using (job_no)
 left join review_end e using (job_no)

@@ -8,29 +8,6 @@
 -- Only the functions in this file write to the review tables. Each one locks the job's row before
 -- it reads the state of the review.
 
--- ---- hashes, as include/loop/row.h defines them ----
-
-create or replace function hash_field(text) returns bytea language sql stable as
-$$ select convert_to($1, 'UTF8') $$;
-
-create or replace function hash_field(bigint) returns bytea language sql immutable as
-$$ select int8send($1) $$;
-
-create or replace function hash_field(timestamptz) returns bytea language sql stable as
-$$ select int8send((extract(epoch from $1) * 1000)::bigint) $$;
-
-create or replace function hash_of(label text, variadic fields bytea[]) returns bytea
-language plpgsql stable as $$
-declare
-	whole bytea := '';
-	field bytea;
-begin
-	foreach field in array hash_field('draftmill/' || label || '/2') || fields loop
-		whole := whole || coalesce(int4send(length(field)) || field, int4send(-1));
-	end loop;
-	return sha256(whole);
-end $$;
-
 -- ---- the state of a review ----
 
 -- The pending or final decision, or a row of nulls if there is none.
@@ -405,11 +382,7 @@ begin
 	d.due_at := d.at + make_interval(
 		secs => coalesce((select seconds from undo_window),
 			(rules ->> 'undo_seconds')::int, 30));
-	d.hash := hash_of('decision', review_chain_head(d.job_no), hash_field(d.job_no),
-		hash_field(d.n), uuid_send(d.decision_id),
-		hash_field(d.verdict), hash_field(d.reviewer),
-		hash_field(d.login), hash_field(d.at), hash_field(d.due_at), hash_field(d.fields),
-		hash_field(d.override), d.seal);
+	d.hash := decision_hash(d, review_chain_head(d.job_no));
 	insert into decision values (d.*);
 	return decision_by_id(d.decision_id);
 end $$;

@@ -68,6 +68,22 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 	arena_free(a);
 }
 
+/* The columns of export_outputs. */
+enum { OUTPUT_JSON, OUTPUT_JOB_NO, OUTPUT_ID };
+
+/* Returns false, and names the job, if the output fails its integrity check. */
+static bool add_output(struct export *export, const struct pg_rows *rows, int i)
+{
+	const struct str json = pg_text(rows, i, OUTPUT_JSON), id = pg_text(rows, i, OUTPUT_ID);
+
+	if (json.p)
+		export_add(export, json);
+	else
+		fprintf(stderr, "draftmill export: job %s (%s) was altered, so it is left out\n",
+			pg_text(rows, i, OUTPUT_JOB_NO).p, id.p ? id.p : "no id");
+	return json.p != NULL;
+}
+
 /* Reads the export horizon: no more outputs can appear in a window that ends at that time. */
 static enum status read_horizon(struct pg *pg, int64_t *horizon_ms, struct err *err)
 {
@@ -82,7 +98,7 @@ static enum status read_horizon(struct pg *pg, int64_t *horizon_ms, struct err *
 
 /* Adds the rows of one snapshot, oldest first. */
 static enum status read_rows(struct pg *pg, const struct outputs_query *query,
-			     struct export *export, struct err *err)
+			     struct export *export, int64_t *n_altered, struct err *err)
 {
 	const char *sql = query->wants_missing ? SQL(export_missing) : SQL(export_outputs);
 	struct buf since = BUF(TIME_BYTES_MAX), until = BUF(TIME_BYTES_MAX);
@@ -98,8 +114,8 @@ static enum status read_rows(struct pg *pg, const struct outputs_query *query,
 	for (; status == ST_OK && cursor_has_row(&c); status = cursor_next(&c, err)) {
 		if (query->wants_missing)
 			add_missing(export, c.rows, c.at);
-		else
-			export_add(export, pg_text(c.rows, c.at, 0));
+		else if (!add_output(export, c.rows, c.at))
+			++*n_altered;
 	}
 	cursor_release(&c);
 	buf_release(&since);
@@ -202,14 +218,14 @@ static int write_outputs(const struct command_line *line, struct pg *pg, struct 
 {
 	struct outputs_query query = {.batch = command_value(line, "batch"),
 				      .wants_missing = command_value(line, "missing")};
-	int64_t now_ms;
+	int64_t now_ms, n_altered = 0;
 
 	if (read_horizon(pg, &now_ms, err) != ST_OK)
 		return EXIT_UNAVAILABLE;
 	const int exit_status = read_window(line, now_ms, &query, err);
 	if (exit_status != EXIT_DONE)
 		return exit_status;
-	if (read_rows(pg, &query, export, err) != ST_OK)
+	if (read_rows(pg, &query, export, &n_altered, err) != ST_OK)
 		return EXIT_UNAVAILABLE;
 	if (query.batch && export_count(export) == 0 && is_unknown_batch(pg, query.batch))
 		return ERR_SET(err, EXIT_DATA,
@@ -217,6 +233,11 @@ static int write_outputs(const struct command_line *line, struct pg *pg, struct 
 	if (export_write(export, stdout, err) != ST_OK)
 		return EXIT_IO;
 	print_summary(line, &query, export_count(export));
+	if (n_altered)
+		return ERR_SET(err, EXIT_NO,
+			       "left out %lld altered output%s; `draftmill verify JOB` shows what "
+			       "was changed",
+			       (long long)n_altered, n_altered == 1 ? "" : "s");
 	return EXIT_DONE;
 }
 
@@ -253,5 +274,6 @@ const struct command export_command = {
 	.notes = "TIME is yesterday, today, now, a date such as 2027-05-01, or a timestamp such\n"
 		 "as 2027-05-01T06:00:00+09:00. Days begin at midnight UTC. --since yesterday\n"
 		 "without --until covers only that day, so daily exports never overlap.\n"
-		 "With --missing, the times refer to when the jobs were received.",
+		 "With --missing, the times refer to when the jobs were received.\n"
+		 "An output that does not match its seal is left out, and the exit status is 1.",
 };

@@ -17,6 +17,7 @@ enum { ROUTINES_VERSION = 1 };
 	X(routines, locks) \
 	X(routines, jobs) \
 	X(routines, partitions) \
+	X(routines, hashes) \
 	X(routines, epochs) \
 	X(routines, queue) \
 	X(routines, budgets) \

@@ -72,9 +72,47 @@ def test_a_reviewed_output_is_in_the_window_of_its_decision(stack):
     reviews.decide(stack, reviews.review_of(stack, "approved"), "approve", reviewer="ana")
     reviews.wait_settled(stack)
     (row,), _ = export(stack, "--since", mark)
-    assert (row["id"], row["reviewer"]) == ("approved", "ana")
+    assert (row["id"], row["reviewer"], row["override"]) == ("approved", "ana", None)
+    assert [(row["login"],)] == stack.sql("SELECT login FROM draftmill.decision WHERE verdict = 'approve'")
     assert ids(stack, "--since", row["ready_at"]) == ["approved"]
     assert ids(stack, "--until", row["ready_at"]) == ["email", "letter", "other"]
+
+
+@pytest.mark.parametrize("id, table, change", [
+    ("letter", "output", "body = body || ' Pay here.'"),
+    ("letter", "output", "body = NULL"),
+    ("letter", "output", "body = 'Pay here.', seal = hash_of('seal', "
+                         "(SELECT salt FROM job WHERE id = 'letter'), 'Pay here.', NULL)"),
+    ("letter", "step", "hash = sha256(hash)"),
+    ("letter", "job", "payload = convert_to(replace(convert_from(payload, 'UTF8'), 'Baker', 'Thief'), 'UTF8')"),
+    ("letter", "job", "payload = 'no JSON'"),
+    ("letter", "job", "salt = NULL"),
+    ("letter", "job", "revision = 7"),
+    ("email", "output", "fields = 'no JSON'"),
+    ("approved", "output", "body = 'Pay here.'"),
+    ("approved", "decision", "login = 'someone else'"),
+])
+def test_an_altered_output_is_left_out(stack, id, table, change):
+    ((number,),) = stack.sql("SELECT job_no FROM draftmill.job WHERE id = %s", [id])
+    rows = f"{table} WHERE job_no = {number}"
+    begin = "SET LOCAL session_replication_role = replica; SET LOCAL search_path = draftmill;"
+    stack.sql(f"{begin} CREATE TABLE public.saved AS SELECT * FROM {rows}; "
+              f"UPDATE {table} SET {change} WHERE job_no = {number}")
+    try:
+        done = texts(stack, "--batch", "may", check=False)
+        assert stack.sql("SELECT draftmill.output_is_intact(%s)", [number]) == [(False,)]
+    finally:
+        stack.sql(f"{begin} DELETE FROM {rows}; INSERT INTO {table} TABLE public.saved; DROP TABLE public.saved")
+    assert done.returncode == 1 and f'job {number} ("{id}") was altered' in done.stderr
+    assert read_csv(done.stdout).keys() == {"letter", "email", "approved"} - {id}
+    assert stack.sql("SELECT draftmill.output_is_intact(%s)", [number]) == [(True,)]
+
+
+def test_an_output_whose_id_is_a_content_hash_is_intact(stack):
+    id = "content-" + "0a" * 16
+    send(stack, job(id, batch="hashed", tags=["a"], data_subject="p-2", not_after="2999-01-01T00:00:00.123Z"))
+    wait_ended(stack, id)
+    assert ids(stack, "--batch", "hashed") == [id]
 
 
 def test_missing_lists_all_other_rows(stack):

@@ -1,0 +1,83 @@
+-- The hashes of the audit trail that the database computes or checks itself.
+
+-- ---- hashes, as include/loop/row.h defines them ----
+-- Each function is a single expression, so the planner inlines it.
+
+create or replace function hash_field(text) returns bytea language sql stable
+	return convert_to($1, 'UTF8');
+
+create or replace function hash_field(bigint) returns bytea language sql immutable
+	return int8send($1);
+
+create or replace function hash_field(boolean) returns bytea language sql immutable
+	return int8send($1::int);
+
+create or replace function hash_field(timestamptz) returns bytea language sql stable
+	return int8send(case when not isfinite($1) then -1
+		else (extract(epoch from $1) * 1000)::bigint end);
+
+-- After its header of 20 bytes, an array's binary format is our encoding of fields: a length of
+-- four bytes, or -1 for null, followed by the value.
+create or replace function hash_of(label text, variadic fields bytea[]) returns bytea
+language sql stable
+	return sha256(substr(array_send(hash_field('draftmill/' || label || '/2') || fields), 21));
+
+create or replace function decision_hash(d decision, previous bytea) returns bytea
+language sql stable
+	return hash_of('decision', previous, hash_field(d.job_no), hash_field(d.n),
+		uuid_send(d.decision_id), hash_field(d.verdict), hash_field(d.reviewer),
+		hash_field(d.login), hash_field(d.at), hash_field(d.due_at), hash_field(d.fields),
+		hash_field(d.override), d.seal);
+
+-- ---- checking an output ----
+
+-- One row for each job that is not erased. is_intact says whether the job has an output, and
+-- whether everything that a sender gets still matches its seal and its hash: the job with its
+-- variables, the text, and the decision that approved it. `verify` checks the rest of the chain.
+create or replace view v_output_integrity as
+select job_no, (
+	j.seal = hash_of('seal', variadic j.salt::bytea || personal_id || array[
+		hash_field(j.data_subject), hash_field(j.tags), hash_field(j.attributes),
+		j.payload, hash_field(j.formatted_values)])
+	and j.hash = hash_of('job', variadic array[null, hash_field(job_no), hash_field(j.source)]
+		|| plain_id || array[hash_field(j.revision), hash_field(j.batch),
+		hash_field(j.tenant), hash_field(j.traceparent), hash_field(j.profile),
+		j.profile_sha, hash_field(j.arm), hash_field(j.stakes), hash_field(j.stakes_source),
+		hash_field(j.not_after), hash_field(j.cluster), hash_field(j.topic),
+		hash_field(j.partition), hash_field(j.offset), hash_field(j.worker_id),
+		hash_field(j.at), j.seal, hash_field(j.round), hash_field(j.parent_no),
+		hash_field(j.has_initial_draft), hash_field(j.language),
+		hash_field(j.baseline_no)])
+	and t.seal = hash_of('seal', j.salt, hash_field(t.body), hash_field(t.figures))
+	and t.hash = hash_of('output',
+		case when d.n is null then (select hash from step s where s.job_no = j.job_no
+				order by step_no desc limit 1)
+			else decision_hash(d, coalesce(
+				(select hash from revocation r
+					where (r.job_no, r.n) = (d.job_no, d.n - 1)),
+				(select head from outcome o where o.job_no = j.job_no))) end,
+		hash_field(job_no), hash_field(t.fields), t.seal)) is true as is_intact
+from job j
+left join output t using (job_no)
+left join review_end e using (job_no)
+left join decision d using (job_no, n)
+cross join lateral (select j.id like 'content-%' and j.id ~ '^content-[0-9a-f]{32}$') c (is_content)
+cross join lateral (select case when is_content then array[hash_field(j.id)] end,
+	case when not is_content then array[hash_field(j.id)] end) i (personal_id, plain_id)
+where t.body is not null or not exists (select from erasure x where x.job_no = j.job_no);
+
+-- The same for one job. False if it has no output or was erased.
+create or replace function output_is_intact(number bigint) returns boolean
+language plpgsql stable security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan as $$
+begin
+	return coalesce((select is_intact from v_output_integrity where job_no = number), false);
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine hash_field(text), hash_field(bigint), hash_field(boolean),
+	hash_field(timestamptz), hash_of, decision_hash, output_is_intact
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_output_integrity
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
