@@ -9,10 +9,6 @@
 #include "loop/row.h"
 #include "loop/stop_reason.h"
 
-#include <pwd.h>
-#include <stdlib.h>
-#include <unistd.h>
-
 /* The name comes last, because it may have any width. */
 static void put_row(struct terminal *term, const struct json *batch)
 {
@@ -117,22 +113,10 @@ static const char *read_change(const struct command *self, const struct command_
 	return *change->batch ? NULL : "the batch name is empty";
 }
 
-/* Several people may share one database login, so a change also records the OS user name.
- * Returns NULL if there is none. */
-static const char *user_name(void)
-{
-	const char *before_sudo = getenv("SUDO_USER");
-	const struct passwd *user = getpwuid(getuid());
-
-	if (before_sudo)
-		return before_sudo;
-	return user ? user->pw_name : NULL;
-}
-
 static int apply_change(const struct command *self, struct pg *pg, const struct change *change)
 {
 	const char *const param[] = {change->batch, change->state, change->budget_micro_usd,
-				     user_name()};
+				     command_user_name()};
 	struct pg_rows *rows;
 	struct err err;
 

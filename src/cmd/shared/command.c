@@ -7,7 +7,9 @@
 #include "base/suggest.h"
 #include "db/pg/pg.h"
 
+#include <pwd.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 enum { NAME_BYTES_MAX = 60 };
@@ -180,6 +182,16 @@ struct pg *command_connect(const struct command *command, const struct command_l
 		return pg;
 	command_fail(command, EXIT_UNAVAILABLE, err.text);
 	return NULL;
+}
+
+const char *command_user_name(void)
+{
+	const char *before_sudo = getenv("SUDO_USER");
+	const struct passwd *user = getpwuid(getuid());
+
+	if (before_sudo)
+		return before_sudo;
+	return user ? user->pw_name : NULL;
 }
 
 int command_print(const struct command *command, const struct command_line *line,

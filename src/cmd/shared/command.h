@@ -86,6 +86,10 @@ struct profiles *command_profiles(const struct command_line *, const char *only)
 /* Connects to the database, or prints the error and returns NULL. The caller calls pg_free(). */
 struct pg *command_connect(const struct command *, const struct command_line *);
 
+/* Returns the OS user name, or NULL if there is none. Several people may share one database login,
+ * so the audit trail records both. */
+const char *command_user_name(void);
+
 /* Formats a command's result as human-readable text. */
 typedef void command_text_fn(const struct json *answer, struct terminal *);
 
