@@ -601,9 +601,11 @@ create index dead_letter_anonymous on dead_letter (dead_letter_no)
 --   loop        Is the final draft better than the first?
 --   last_round  Is the last draft better than the one before it?
 --   passed      Does a stricter critic find a real issue?
+--   baseline    Is an evaluation job's final draft better than its baseline job's?
+-- Here and in `judgment`, the draft number -1 stands for the final draft of the baseline job.
 create table judge_sample (
 	job_no     bigint,
-	kind       text check (kind in ('loop', 'last_round', 'passed')),
+	kind       text check (kind in ('loop', 'last_round', 'passed', 'baseline')),
 	later_no   smallint not null, -- draft numbers
 	earlier_no smallint not null, -- passed: the same as later_no
 	primary key (job_no, kind)

@@ -59,7 +59,8 @@ select json_build_object(
 	select * from (select kind, count(*) filter (where result = 'win') as n_win,
 			count(*) filter (where result = 'tie') as n_tie,
 			count(*) filter (where result = 'loss') as n_loss
-		from draftmill.v_judged where kind <> 'passed' and ($1::text is null or batch = $1)
+		from draftmill.v_judged
+		where kind in ('loop', 'last_round') and ($1::text is null or batch = $1)
 		group by 1) pairs, draftmill.win_rate(n_win, n_tie, n_loss)
 	order by kind desc) x),
 'dead_letters', array(select to_json(x) from (

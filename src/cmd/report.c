@@ -6,6 +6,7 @@
  */
 #include "report.h"
 
+#include "cmd/eval/comparison.h"
 #include "db/panels.h"
 #include "db/query.h"
 
@@ -390,6 +391,26 @@ static void put_alerts(const struct json *answer, struct terminal *term)
 
 /* ---- the command ---- */
 
+/* An evaluation is not in the rollups, so its report is the comparison with its baseline. Returns
+ * false if @batch is not an evaluation. */
+static bool report_evaluation(const struct command *self, const struct command_line *line,
+			      struct pg *pg, const char *batch, int *exit_status)
+{
+	struct json *comparison;
+	struct err err;
+
+	if (comparison_load(pg, batch, &comparison, &err) != ST_OK) {
+		*exit_status = command_fail(self, EXIT_UNAVAILABLE, err.text);
+		return true;
+	}
+	const bool is_evaluation = json_kind(comparison) == JSON_OBJECT;
+
+	if (is_evaluation)
+		*exit_status = command_print(self, line, comparison, comparison_text);
+	json_free(comparison);
+	return is_evaluation;
+}
+
 static int run(const struct command *self, const struct command_line *line)
 {
 	const char *batch = command_value(line, "batch");
@@ -407,6 +428,10 @@ static int run(const struct command *self, const struct command_line *line)
 
 	if (!pg)
 		return EXIT_UNAVAILABLE;
+	if (batch && report_evaluation(self, line, pg, batch, &exit_status)) {
+		pg_free(pg);
+		return exit_status;
+	}
 	if (will_be_slow(pg))
 		terminal_error(NULL, 0, "draftmill report",
 			       "this will be slow because the rollups are behind; start a worker, "
@@ -430,7 +455,7 @@ static int run(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"batch", "BATCH", "report only on this batch"},
+	{"batch", "BATCH", "report only on this batch or evaluation"},
 	{"full", NULL, "add detailed tables and weekly trends"},
 	{"alerts", NULL, "print only drift alerts; exit with 1 if any fires"},
 	{"json", NULL, "print the result as JSON"},

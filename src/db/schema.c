@@ -27,6 +27,7 @@ enum { ROUTINES_VERSION = 1 };
 	X(routines, erasure) \
 	X(routines, job_views) \
 	X(routines, judge) \
+	X(routines, comparison) \
 	X(routines, ui) \
 	X(routines, rollups) \
 	X(routines, dashboard) \

@@ -98,6 +98,22 @@ void terminal_put(struct terminal *term, const char *template, const struct str 
 	buf_puts(&term->text, template);
 }
 
+void terminal_wrap(struct terminal *term, int indent, int n_columns, const char *text)
+{
+	const size_t width = (size_t)(n_columns - indent);
+
+	while (strlen(text) > width) {
+		const char *space = memrchr(text, ' ', width + 1);
+		const struct str line = space ? (struct str){text, (size_t)(space - text)}
+					      : str_cut(str_c(text), width);
+
+		terminal_line(term, line);
+		terminal_printf(term, "\n%*s", indent, "");
+		text += line.n + (space != NULL);
+	}
+	terminal_say(term, "{}\n", str_c(text));
+}
+
 void terminal_text(struct terminal *term, struct str s)
 {
 	size_t at = 0, from = 0;

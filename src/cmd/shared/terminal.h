@@ -53,6 +53,10 @@ void terminal_line(struct terminal *, struct str);
 		     sizeof((const struct str[]){__VA_ARGS__}) / sizeof(struct str))
 void terminal_put(struct terminal *, const char *template, const struct str *text, size_t n);
 
+/* Like terminal_line(), but breaks the text at spaces so that it fits in @n_columns, and ends the
+ * last line. The cursor must already be at column @indent. */
+void terminal_wrap(struct terminal *, int indent, int n_columns, const char *text);
+
 /* Writes multi-line text, prefixing each line with a bar and keeping tabs. It may be called
  * repeatedly; terminal_text_end() ends the last line. */
 void terminal_text(struct terminal *, struct str);

@@ -1,0 +1,35 @@
+-- The paired comparison that `eval` and `report` print. See sql/routines/comparison.sql.
+
+-- name: comparison_result
+-- The comparison of evaluation $1, or null if there is no such evaluation. If a side has several
+-- profile versions, the changes are those of the version with the most jobs.
+with pairs as materialized (select * from draftmill.v_evaluation_pair where batch = $1),
+counted as (select * from pairs where left_out is null),
+versions as (select side, sha, p.name as profile, count(*) over (partition by side) as n_versions,
+		row_number() over (partition by side order by count(*) desc, sha) = 1 as is_main
+	from pairs, lateral (values ('baseline', baseline_profile_sha),
+		('candidate', candidate_profile_sha)) v (side, sha)
+	join draftmill.profile p on p.profile_sha = sha group by side, sha, p.name),
+main as (select side, sha, json_build_object('profile', profile, 'version', encode(sha, 'hex'),
+		'n_other_versions', n_versions - 1) as description
+	from versions where is_main),
+regressed as (select * from counted where baseline_passed and not candidate_passed)
+select (select json_build_object('evaluation', e.batch, 'baseline_batch', e.baseline,
+	'baseline', b.description, 'candidate', c.description,
+	'n_pairs', (select count(*) from counted),
+	'left_out', (select json_build_object('n_rejected', e.n_rejected,
+		'n_running', count(*) filter (where left_out = 'running'),
+		'n_stopped', count(*) filter (where left_out = 'stopped'),
+		'n_dropped', count(*) filter (where left_out = 'dropped')) from pairs),
+	'n_judged', (select count(judged) from counted),
+	'n_ties', (select count(*) from counted where judged = 'tie'),
+	'changes', array(select to_json(x) from draftmill.profile_changes(b.sha, c.sha) x
+		where b.sha is not null),
+	'metrics', array(select to_json(x) from draftmill.compare_evaluation($1) x),
+	'n_newly_needs_review', (select count(*) from regressed),
+	'newly_needs_review', array(select json_build_object('job_no', job_no::text, 'id', id,
+			'stop_reason', candidate_stop_reason)
+		from regressed order by baseline_no limit 5))
+	from draftmill.evaluation e
+	left join main b on b.side = 'baseline' left join main c on c.side = 'candidate'
+	where e.batch = $1);

@@ -1,0 +1,199 @@
+-- Compares the jobs of an evaluation with the baseline jobs that they repeat. sql/README.md defines
+-- each statistic under "Comparing an evaluation".
+
+-- One row for each evaluation job. A pair counts only if left_out is null. Erasure keeps outcomes
+-- and costs, so it changes no statistic.
+create or replace view v_evaluation_pair as
+with side as not materialized (
+	select job_no, j.id, j.profile_sha, o.outcome, o.stop_reason, o.draft_no, o.cost_micro_usd,
+		o.outcome in ('passed', 'direct') as passed,
+		o.outcome in ('passed', 'direct') and o.draft_no = coalesce((
+			select max(chosen_draft_no) from step s where s.job_no = j.job_no), 0)
+			as passed_first,
+		-- These ends say nothing about the profile. An evaluation has no deadlines.
+		o.outcome = 'failed' or o.stop_reason = 'expired' as was_stopped
+	from job j left join outcome o using (job_no))
+select e.batch, e.job_no, e.baseline_no, b.id,
+	case when b.job_no is null then 'dropped'
+		when b.was_stopped or c.was_stopped then 'stopped'
+		when b.outcome is null or c.outcome is null then 'running' end as left_out,
+	b.profile_sha as baseline_profile_sha, c.profile_sha as candidate_profile_sha,
+	b.stop_reason as baseline_stop_reason, c.stop_reason as candidate_stop_reason,
+	b.draft_no as baseline_draft_no, c.draft_no as candidate_draft_no,
+	b.passed as baseline_passed, c.passed as candidate_passed,
+	b.passed_first as baseline_passed_first, c.passed_first as candidate_passed_first,
+	b.cost_micro_usd as baseline_micro_usd, c.cost_micro_usd as candidate_micro_usd,
+	(select result from v_judged v where v.job_no = e.job_no and kind = 'baseline') as judged
+from job e
+join side c using (job_no)
+left join side b on b.job_no = e.baseline_no
+where e.baseline_no is not null;
+
+-- The 95% interval of the difference between two proportions of the same n pairs, of which
+-- @n_gained count only for the second proportion and @n_lost only for the first (Agresti and Min
+-- 2005, "Simple improved confidence intervals for comparing matched proportions").
+create or replace function agresti_min_bounds(n_gained bigint, n_lost bigint, n bigint,
+	out low float8, out high float8)
+language sql immutable parallel safe as $$
+	select greatest(-1, (net - spread) / (n + 2)), least(1, (net + spread) / (n + 2))
+	from (select (n_gained - n_lost)::float8 as net) d, lateral (
+		select 1.959964 * sqrt(n_gained + n_lost + 1 - net * net / (n + 2)) as spread) s
+	where n > 0
+$$;
+
+-- The 2,000 resamples of an evaluation's pairs, with the cost per passed output on each side. It is
+-- null if none passed. Pairs are dealt into at most 1,000 groups, which are resampled whole, so the
+-- work does not grow with the evaluation. The draws come from the MINSTD generator (Park, Miller
+-- and Stockmeyer 1993) instead of random(), so that anyone can repeat them.
+create or replace function resample_costs(of_batch text)
+returns table (baseline float8, candidate float8) language sql stable
+set search_path = draftmill, pg_temp set jit = off as $$
+	with recursive groups as (
+		select place % 1000 as place,
+			sum(baseline_micro_usd)::float8 as b_cost,
+			sum(baseline_passed::int)::float8 as b_passed,
+			sum(candidate_micro_usd)::float8 as c_cost,
+			sum(candidate_passed::int)::float8 as c_passed
+		from (select *, row_number() over (order by md5(baseline_no::text) collate "C") - 1
+				as place
+			from v_evaluation_pair where batch = of_batch and left_out is null) p
+		group by 1),
+	totals as materialized (
+		select count(*) as n, array_agg(b_cost order by place) as b_cost,
+			array_agg(b_passed order by place) as b_passed,
+			array_agg(c_cost order by place) as c_cost,
+			array_agg(c_passed order by place) as c_passed
+		from groups),
+	-- The generator's state after i steps is its seed times the ith of these.
+	multipliers (i, multiplier) as (
+		select 1, 48271::bigint from totals where n > 0
+		union all
+		select i + 1, multiplier * 48271 % 2147483647 from multipliers, totals where i < n),
+	seeds as materialized (
+		select ('x' || left(md5(resample::text), 7))::bit(28)::bigint + 1 as seed
+		from generate_series(1, 2000) resample)
+	select r.* from totals, seeds, lateral (
+		select sum(b_cost[drawn]) / nullif(sum(b_passed[drawn]), 0) / 1e6,
+			sum(c_cost[drawn]) / nullif(sum(c_passed[drawn]), 0) / 1e6
+		from (select (seed * multiplier % 2147483647 % n)::int + 1 as drawn
+			from multipliers offset 0) draws) r
+$$;
+
+-- The 95% percentile interval of a statistic, from its value in each resample. There is none if the
+-- statistic is undefined in more resamples than one tail of the interval holds.
+create or replace function percentile_bounds(resampled float8[], out low float8, out high float8)
+language sql immutable parallel safe as $$
+	select percentile_cont(0.025) within group (order by value),
+		percentile_cont(0.975) within group (order by value)
+	from unnest(resampled) value having count(value) >= 0.975 * count(*)
+$$;
+
+-- One row for each metric, in display order. Rates and differences are fractions, and costs are
+-- dollars. The difference in cost is relative to the baseline. A value that is undefined is null.
+create or replace function compare_evaluation(of_batch text)
+returns table (metric text, n bigint, n_baseline bigint, n_candidate bigint,
+	baseline float8, baseline_low float8, baseline_high float8,
+	candidate float8, candidate_low float8, candidate_high float8,
+	difference float8, difference_low float8, difference_high float8, result text)
+language sql stable set search_path = draftmill, pg_temp set jit = off as $$
+	with pairs as materialized (
+		select * from v_evaluation_pair where batch = of_batch and left_out is null),
+	-- `better` is the sign of a difference that favors the candidate.
+	counts as (
+		select m.*, count(b) as n,
+			count(*) filter (where b) as n_b, count(*) filter (where c) as n_c,
+			count(*) filter (where c and not b) as n_gained,
+			count(*) filter (where b and not c) as n_lost
+		from (values (1, 'first_draft_pass_rate', 1), (3, 'needs_review_rate', -1),
+			(4, 'judge_win_rate', 1)) m (place, metric, better)
+		left join (select v.* from pairs, lateral (values
+			(1, baseline_passed_first, candidate_passed_first),
+			(3, not baseline_passed, not candidate_passed),
+			(4, nullif(judged, 'tie') = 'loss', nullif(judged, 'tie') = 'win'))
+			v (place, b, c)) observed using (place)
+		group by 1, 2, 3),
+	rates as (
+		select place, better, metric, n, n_b, n_c,
+			n_b / nullif(n, 0)::float8, b.low, b.high,
+			n_c / nullif(n, 0)::float8, c.low, c.high,
+			(n_c - n_b) / nullif(n, 0)::float8, d.low, d.high
+		from counts, wilson_bounds(n_b, n) b, wilson_bounds(n_c, n) c, lateral (
+			-- The judge's two rates add up to 1, so one determines the difference.
+			select 2 * c.low - 1 as low, 2 * c.high - 1 as high
+			where metric = 'judge_win_rate'
+			union all
+			select * from agresti_min_bounds(n_gained, n_lost, n)
+			where metric <> 'judge_win_rate') d),
+	spent as (
+		select count(*) as n, count(*) filter (where baseline_passed) as n_b,
+			count(*) filter (where candidate_passed) as n_c,
+			sum(baseline_micro_usd)::float8 / 1e6 as b_usd,
+			sum(candidate_micro_usd)::float8 / 1e6 as c_usd
+		from pairs),
+	-- Resamples of a few pairs vary too little: one pair would always differ significantly.
+	resampled as (
+		select array_agg(baseline) as bs, array_agg(candidate) as cs,
+			array_agg(candidate / nullif(baseline, 0) - 1) as differences
+		from resample_costs(of_batch) where (select n from spent) >= 10),
+	cost as (
+		select 2, -1, 'cost_per_released_output', n, n_b, n_c,
+			b_mean, b.low, b.high, c_mean, c.low, c.high,
+			c_mean / nullif(b_mean, 0) - 1, d.low, d.high
+		from spent, resampled, percentile_bounds(bs) b, percentile_bounds(cs) c,
+			percentile_bounds(differences) d, lateral (
+			select b_usd / nullif(n_b, 0) as b_mean,
+				c_usd / nullif(n_c, 0) as c_mean) means)
+	select metric, n, n_b, n_c, b, b_low, b_high, c, c_low, c_high, d, d_low, d_high,
+		case when least(better * d_low, better * d_high) > 0 then 'better'
+			when greatest(better * d_low, better * d_high) < 0 then 'worse'
+			else 'not_significant' end
+	from (table rates union all table cost) metrics (place, better, metric, n, n_b, n_c,
+		b, b_low, b_high, c, c_low, c_high, d, d_low, d_high)
+	order by place
+$$;
+
+-- A profile version as one row for each value, or for each line of a text. The items of a list
+-- share its key, unless they have names.
+create or replace function profile_lines(sha bytea) returns table (key text, line text)
+language sql stable as $$
+	with recursive tree (key, value) as (
+		select null::text, body::jsonb from draftmill.profile where profile_sha = sha
+		union all
+		select concat_ws('.', t.key, child.name), child.value from tree t, lateral (
+			select * from jsonb_each(
+				case jsonb_typeof(t.value) when 'object' then t.value end)
+			union all
+			select item ->> 'name', item from jsonb_array_elements(
+				case jsonb_typeof(t.value) when 'array' then t.value end) item)
+			child (name, value))
+	select key, line from tree, string_to_table(value #>> '{}', E'\n') line
+	where jsonb_typeof(value) not in ('object', 'array') and line <> ''
+$$;
+
+-- The lines that only one of two profile versions has, by key. Another model is a single change,
+-- although its prices and parameters differ too.
+create or replace function profile_changes(old_sha bytea, new_sha bytea)
+returns table (key text, removed text[], added text[]) language sql stable as $$
+	with changes as (
+		select key, array_remove(array_agg(case when n_old > 0 then line end
+				order by line), null) as removed,
+			array_remove(array_agg(case when n_new > 0 then line end
+				order by line), null) as added
+		from (select key, line, sum(is_old::int) as n_old, sum((not is_old)::int) as n_new
+			from (select *, true as is_old from draftmill.profile_lines(old_sha)
+				union all select *, false from draftmill.profile_lines(new_sha)) l
+			group by key, line) counted
+		where (n_old = 0 or n_new = 0) and key <> 'name' group by key)
+	select * from changes c
+	where not exists (select from changes model where model.key ~ '^models\.\w+\.id$'
+		and c.key <> model.key and starts_with(c.key, left(model.key, -length('id'))))
+	order by key !~ '^(mode|models|constraints|task)\M', key collate "C"
+$$;
+
+-- ---- privileges ----
+
+grant select on v_evaluation_pair
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine agresti_min_bounds, resample_costs, percentile_bounds, compare_evaluation,
+	profile_lines, profile_changes
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
