@@ -10,10 +10,12 @@ asked as (select * from draftmill.judgment join wanted using (job_no, first_no, 
 missing as (table wanted except select job_no, first_no, second_no from asked where counts)
 
 -- name: judge_draw
--- Draws $2 pairs of each kind and $3 passed outputs from batch $1. Returns no row if another judge
--- holds the lock.
+-- Draws $2 pairs of each kind and $3 passed outputs from batch $1. If $2 is null, it draws 100
+-- pairs, or all those of an evaluation. Returns no row if another judge holds the lock.
 select array(select draftmill.draw_judge_sample(kind, $1, n) from (values
-	('loop', $2::int), ('last_round', $2::int), ('passed', $3::int)) as q (kind, n))
+		('loop', coalesce($2::int, 100)), ('last_round', coalesce($2, 100)),
+		('passed', $3::int)) as q (kind, n)
+	union all select draftmill.draw_evaluation_pairs($1, $2))
 where pg_try_advisory_lock('draftmill.judgment'::regclass::oid::bigint);
 
 -- name: judge_missing
@@ -29,15 +31,25 @@ order by job_no in (select job_no from asked where not counts),
 :with_sample
 select distinct requested_model from draftmill.step
 join draftmill.draft using (job_no, step_no)
-where job_no in (select job_no from missing) and requested_model is not null;
+where requested_model is not null and job_no in (select job_no from missing
+	union select baseline_no from draftmill.job join missing using (job_no));
 
 -- name: judge_drafts
--- Job $1 with its drafts $2 and $3, in that order. Returns no rows if the job is erased.
-select j.id, j.payload, j.profile_sha, p.body, d.body, d.fields, j.formatted_values
-from draftmill.job j join draftmill.profile p using (profile_sha)
-join draftmill.draft d using (job_no)
-where job_no = $1 and d.draft_no in ($2, $3) and j.salt is not null
-order by d.draft_no <> $2;
+-- Drafts $2 and $3 of job $1, in that order, each with its job. Draft -1 is the final draft of the
+-- baseline job. Returns no rows if either job is erased.
+with shown as (
+	select distinct on (no) place, no = -1 as is_baseline,
+		coalesce(b.job_no, j.job_no) as job_no, coalesce(b.draft_no, no) as draft_no
+	from draftmill.job j cross join (values (1, $2::int), (2, $3::int)) asked (place, no)
+	left join draftmill.outcome b on no = -1 and b.job_no = j.baseline_no
+	where j.job_no = $1),
+found as (
+	select j.id, j.payload, j.profile_sha, p.body as profile, d.body, d.fields,
+		j.formatted_values, is_baseline, place
+	from shown join draftmill.job j using (job_no) join draftmill.profile p using (profile_sha)
+	join draftmill.draft d using (job_no, draft_no) where j.salt is not null)
+select * from found where (select count(*) from found) = (select count(*) from shown)
+order by place;
 
 -- name: judge_begin
 select draftmill.begin_judgment($1, $2, $3, $4, $5, $6);
@@ -81,6 +93,11 @@ select json_build_object('is_out_of_money', $2::boolean,
 	'model', (select string_agg(distinct model, ', ') from asked where counts),
 	'loop', (select to_json(pairs) from pairs where kind = 'loop'),
 	'last_round', (select to_json(pairs) from pairs where kind = 'last_round'),
+	'baseline', (select to_json(x) from (
+		select $3 as batch, pairs.n, n_win, n_tie, n_loss, rate, low, high, (
+			select result from draftmill.compare_evaluation($3)
+			where metric = 'judge_win_rate')
+		from pairs where kind = 'baseline') x),
 	'passed', (select to_json(passed) from passed),
 	'n_wanted', (select count(*) from wanted), 'n_missing', (select count(*) from missing),
 	'cost_usd', (select trim_scale(coalesce(sum(cost_micro_usd), 0) / 1e6) from asked));

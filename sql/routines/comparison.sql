@@ -29,6 +29,22 @@ join side c using (job_no)
 left join side b on b.job_no = e.baseline_no
 where e.baseline_no is not null;
 
+-- Samples up to @max_rows pairs for the judge, or all if it is null, in the manner of
+-- draw_judge_sample(). A pair needs a draft on both sides.
+create or replace function draw_evaluation_pairs(of_batch text, max_rows int)
+returns setof judge_sample language sql security definer set search_path = draftmill, pg_temp as $$
+	with drawn as (
+		select job_no, 'baseline', candidate_draft_no, (-1)::smallint
+		from v_evaluation_pair p
+		where batch = of_batch and left_out is null
+			and baseline_draft_no is not null and candidate_draft_no is not null
+			and not exists (select from job j
+				where j.job_no in (p.job_no, p.baseline_no) and j.salt is null)
+		order by md5(job_no::text) limit max_rows),
+	kept as (insert into judge_sample select * from drawn on conflict do nothing)
+	select * from drawn
+$$;
+
 -- The 95% interval of the difference between two proportions of the same n pairs, of which
 -- @n_gained count only for the second proportion and @n_lost only for the first (Agresti and Min
 -- 2005, "Simple improved confidence intervals for comparing matched proportions").
@@ -192,6 +208,7 @@ $$;
 
 -- ---- privileges ----
 
+grant execute on routine draw_evaluation_pairs to draftmill_worker, draftmill_operator;
 grant select on v_evaluation_pair
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on routine agresti_min_bounds, resample_costs, percentile_bounds, compare_evaluation,

@@ -1,5 +1,6 @@
 /*
- * cmd/judge.c - `draftmill judge` uses an independent model to measure whether the loop helps.
+ * cmd/judge.c - `draftmill judge` uses an independent model to measure whether the loop helps,
+ * or whether the drafts of an evaluation are better than those of its baseline.
  *
  * It samples finished jobs and requests the verdicts that are not stored yet. The model sees the
  * job and the drafts, but no scores, critiques or check results. Each request is recorded at its
@@ -11,6 +12,7 @@
 #include "cmd/shared/command.h"
 
 #include "base/decimal.h"
+#include "cmd/judge/drafts.h"
 #include "cmd/shared/grader.h"
 #include "config/profile_file.h"
 #include "db/query.h"
@@ -19,11 +21,11 @@
 
 #include <inttypes.h>
 
-enum { PAIRS_DEFAULT = 100, SAMPLE_MAX = 100000, BUDGET_DEFAULT_MICRO_USD = 5000000 };
+enum { PAIRS_DEFAULT = -1, SAMPLE_MAX = 100000, BUDGET_DEFAULT_MICRO_USD = 5000000 };
 
 struct judge {
 	const char *batch;	  /* NULL: today and the seven days before */
-	int64_t n_pairs;	  /* for each of the two comparisons; may be 0 */
+	int64_t n_pairs;	  /* for each comparison; may be 0, or PAIRS_DEFAULT */
 	int64_t n_passed;	  /* outputs for the stricter critic; may be 0 */
 	int64_t budget_micro_usd; /* for the whole sample, including earlier runs */
 
@@ -32,7 +34,7 @@ struct judge {
 	const struct settings *settings;
 	const struct model *model;
 	struct arena *arena;
-	struct str compare[N_LANGUAGES], strict[N_LANGUAGES]; /* templates */
+	struct judge_prompts prompts;
 	const char *sample;	 /* judge_sample rows, as an array literal */
 	struct pg_rows *missing; /* the result of judge_missing */
 	int64_t spent_micro_usd; /* on the sample; calls in flight count at worst case */
@@ -40,17 +42,6 @@ struct judge {
 
 /* The columns of judge_missing. */
 enum { MISSING_JOB_NO, MISSING_FIRST_NO, MISSING_SECOND_NO, MISSING_SPENT };
-
-/* The columns of judge_drafts. */
-enum {
-	COLUMN_ID,
-	COLUMN_PAYLOAD,
-	COLUMN_SHA,
-	COLUMN_PROFILE,
-	COLUMN_TEXT,
-	COLUMN_FIELDS,
-	COLUMN_VALUES
-};
 
 static const char *digits(struct arena *a, int64_t n)
 {
@@ -120,56 +111,6 @@ static enum status check_generators(const struct judge *judge, struct err *err)
 
 /* ---- one question ---- */
 
-/* @ranges is the column draft.fields: the start and the length of each field, as JSON. */
-static void add_draft(struct history *h, struct str text, struct str ranges)
-{
-	const struct profile *profile = h->profile;
-	struct field *field = arena_array(h->arena, struct field, profile->n_field);
-	struct draft draft = {.from = -1, .text = arena_str(h->arena, text), .field = field};
-	struct json *object = NULL;
-	struct err err;
-
-	if (ranges.p && json_read(ranges, &object, &err) == JSON_OK) {
-		for (int i = 0; i < profile->n_field; i++) {
-			const struct json *span = json_get(object, profile->field[i].p);
-
-			field[draft.n_field++] = (struct field){.name = profile->field[i],
-								.at = json_int(json_item(span, 0)),
-								.n = json_int(json_item(span, 1))};
-		}
-		json_free(object);
-	}
-	history_add_draft(h, &draft);
-}
-
-/* Uses the job's pinned profile version, with the judge's prompts substituted. */
-static enum status read_drafts(const struct judge *judge, const struct pg_rows *rows,
-			       struct history *h, struct err *err)
-{
-	struct profiles *profiles = judge->profiles;
-	const struct job_row row = {.id = pg_text(rows, 0, COLUMN_ID),
-				    .payload = pg_bytes(rows, h->arena, 0, COLUMN_PAYLOAD),
-				    .formatted_values = pg_text(rows, 0, COLUMN_VALUES)};
-	const uint8_t *sha = (const uint8_t *)pg_bytes(rows, h->arena, 0, COLUMN_SHA).p;
-	struct profile *profile = arena_alloc(h->arena, sizeof(*profile));
-	struct job *job = arena_alloc(h->arena, sizeof(*job));
-	const struct profile *pinned;
-
-	if (profiles_pinned(profiles, sha, pg_text(rows, 0, COLUMN_PROFILE), &pinned, err) !=
-		    ST_OK ||
-	    !job_load(h->arena, &row, pinned, job, err))
-		return ST_INVALID;
-	*profile = *pinned;
-	profile->critique = CRITIQUE_JSON; /* each issue must quote the draft */
-	profile->prompt[job->spec.language][ROLE_CRITIC] = judge->strict[job->spec.language];
-	profile->candidate[job->spec.language].compare = judge->compare[job->spec.language];
-	h->profile = profile;
-	h->job = job;
-	for (int i = 0; i < pg_n(rows); i++)
-		add_draft(h, pg_text(rows, i, COLUMN_TEXT), pg_text(rows, i, COLUMN_FIELDS));
-	return ST_OK;
-}
-
 static enum status prepare(void *owner, struct question *q, struct err *err)
 {
 	const struct judge *judge = owner;
@@ -180,7 +121,7 @@ static enum status prepare(void *owner, struct question *q, struct err *err)
 	enum status status = pg_query(judge->pg, SQL(judge_drafts), param, 3, &rows, err);
 
 	if (status == ST_OK && pg_n(rows) > 0) /* otherwise it was just erased */
-		status = read_drafts(judge, rows, &q->history, err);
+		status = drafts_load(rows, judge->profiles, &judge->prompts, &q->history, err);
 	if (status != ST_OK)
 		err_at(err, "job %s: ", param[0]);
 	pg_rows_free(rows);
@@ -259,9 +200,9 @@ static enum status read_templates(struct judge *judge, struct err *err)
 	struct diagnostics errors = {.report = keep_error, .owner = err};
 
 	for (enum language l = 0; l < N_LANGUAGES; l++) {
-		judge->compare[l] =
+		judge->prompts.compare[l] =
 			template_read(judge->arena, judge->settings, l, "compare", &errors);
-		judge->strict[l] =
+		judge->prompts.strict[l] =
 			template_read(judge->arena, judge->settings, l, "critic-strict", &errors);
 	}
 	return errors.n ? ST_INVALID : ST_OK;
@@ -270,8 +211,10 @@ static enum status read_templates(struct judge *judge, struct err *err)
 /* Draws the sample and takes the single-judge advisory lock, which is held until disconnect. */
 static enum status draw(struct judge *judge, struct err *err)
 {
-	const char *param[] = {judge->batch, digits(judge->arena, judge->n_pairs),
-			       digits(judge->arena, judge->n_passed)};
+	const char *param[] = {
+		judge->batch,
+		judge->n_pairs == PAIRS_DEFAULT ? NULL : digits(judge->arena, judge->n_pairs),
+		digits(judge->arena, judge->n_passed)};
 	struct pg_rows *rows;
 	enum status status = pg_query(judge->pg, SQL(judge_draw), param, 3, &rows, err);
 
@@ -310,6 +253,14 @@ static enum status request_verdicts(struct judge *judge, struct json **summary, 
 /* Ties alone give no win rate, but they do show that an iteration rarely helps. */
 enum { SELDOM_PERMILLE = 100 };
 
+static void put_win_rate(struct terminal *term, const struct json *pairs)
+{
+	terminal_fill(term, pairs, "  {n#pair}: {n_win} better, {n_tie} tied, {n_loss} worse\n");
+	if (member_int(pairs, "rate") != ROW_NULL)
+		terminal_fill(term, pairs,
+			      "  win rate without ties: {rate%} (95% CI {low%} to {high%})\n");
+}
+
 static void put_pairs(struct terminal *term, const struct json *pairs, const char *heading)
 {
 	const int64_t n_more = member_int(pairs, "n_more");
@@ -317,10 +268,7 @@ static void put_pairs(struct terminal *term, const struct json *pairs, const cha
 	if (json_kind(pairs) != JSON_OBJECT)
 		return;
 	terminal_fill(term, pairs, heading);
-	terminal_fill(term, pairs, "  {n#pair}: {n_win} better, {n_tie} tied, {n_loss} worse\n");
-	if (member_int(pairs, "rate") != ROW_NULL)
-		terminal_fill(term, pairs,
-			      "  win rate without ties: {rate%} (95% CI {low%} to {high%})\n");
+	put_win_rate(term, pairs);
 	if (n_more == 0 && member_int(pairs, "n_win") > member_int(pairs, "n_loss"))
 		terminal_fill(term, pairs,
 			      "  Yes. Each improved output cost {cost_usd_per_gain$}, "
@@ -338,6 +286,20 @@ static void put_pairs(struct terminal *term, const struct json *pairs, const cha
 		terminal_fill(term, pairs,
 			      "  Inconclusive: about {n_more#more pair} would settle it.\n");
 	terminal_printf(term, "\n");
+}
+
+static void put_evaluation(struct terminal *term, const struct json *pairs)
+{
+	const struct str result = member_str(pairs, "result");
+
+	if (json_kind(pairs) != JSON_OBJECT)
+		return;
+	terminal_printf(term, "Is the candidate better than the baseline? %s\n",
+			str_eq(result, STR_OF("better"))  ? "Yes."
+			: str_eq(result, STR_OF("worse")) ? "No, it is worse."
+							  : "The difference is not significant.");
+	put_win_rate(term, pairs);
+	terminal_fill(term, pairs, "  For all metrics, run: draftmill report --batch {batch}\n\n");
 }
 
 static void put_passed(struct terminal *term, const struct json *passed)
@@ -366,6 +328,7 @@ static void put_verdicts(const struct json *summary, struct terminal *term)
 		  "*Is the final draft better than the first draft?*\n");
 	put_pairs(term, json_get(summary, "last_round"),
 		  "*For jobs that used every refinement, was the last one worth its cost?*\n");
+	put_evaluation(term, json_get(summary, "baseline"));
 	put_passed(term, json_get(summary, "passed"));
 	terminal_fill(term, summary, "[Judged by {model}. ]This sample has cost {cost_usd$}.\n");
 	if (member_int(summary, "n_missing") > 0)
@@ -485,5 +448,6 @@ const struct command judge_command = {
 	.run = run,
 	.notes = "The setting judge.model selects the model. --passed without --sample skips the\n"
 		 "comparisons. Verdicts are stored, so a second run requests only the missing\n"
-		 "ones, and the budget covers both runs.",
+		 "ones, and the budget covers both runs. If BATCH is an evaluation, the judge\n"
+		 "compares each job's final draft with its baseline's, by default for all pairs.",
 };

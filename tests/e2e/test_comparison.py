@@ -136,7 +136,6 @@ def compare(stack, name):
     """Returns the comparison as JSON and as text, after checking every number in it."""
     comparison = json.loads(stack.draftmill("report", "--batch", name, "--json").stdout)
     text = stack.draftmill("report", "--batch", name).stdout
-    print(text)
     assert max(map(len, text.splitlines())) <= 100 and "nan" not in text
     if comparison["n_pairs"]:
         for row, expected in zip(comparison["metrics"], recompute(stack, name), strict=True):

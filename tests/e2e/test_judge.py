@@ -211,6 +211,44 @@ def test_the_number_of_additional_pairs_needed_is_exact(stack, pairs):
     assert is_settled(sum(pairs) + n_more) and not is_settled(sum(pairs) + n_more - 1)
 
 
+# --- evaluations
+
+@pytest.fixture(scope="module")
+def evaluation(stack):
+    """Its profile has other fields and another rule than the baseline's, and keeps `plan` private."""
+    profile = f"{stack.folder}/config/profiles/candidate.yaml"
+    shutil.copy(f"{stack.folder}/config/profiles/customer-letter.yaml", profile)
+    replace_in(profile, "# fields:", "fields:")
+    replace_in(profile, "plan:      {type: string}", "plan: {type: string, private: true}")
+    replace_in(profile, "[customer, plan, reference]", "[customer, reference]")
+    replace_in(profile, "Be polite, and never blame the customer.", "Be cheerful.")
+    as_worker = {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker"), "TEST_SPEEDUP": "1",
+                 "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{stack.model.url}/v1"}
+    send(stack, *(job(f"before-{i}", variables={"plan": "Platinum Plus"}, batch="before") for i in range(N)))
+    send(stack, *(job(f"after-{i}", variables={"plan": "Platinum Plus"}, batch="after", profile="candidate") for i in range(N)))
+    drain(stack, env=as_worker)
+    stack.sql("update draftmill.job e set baseline_no = (select job_no from draftmill.job where id = replace(e.id, 'after', 'before')) where batch = 'after'; insert into draftmill.evaluation (batch, baseline, profile, n_rejected) values ('after', 'before', 'candidate', 0)")
+    return "after"
+
+
+def test_an_evaluation_is_judged_against_its_baseline(stack, evaluation, server):
+    server.opinion = lambda user: {"better": "second" if "subject:" in user.split("Second draft:")[-1] else "first"}
+    dashboard = "SELECT * FROM draftmill.v_panel_wins"
+    before = stack.sql(dashboard)
+    stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = 'before-0'")
+    assert "--judge.model NAME" in judge(stack, evaluation, "--judge.model", "drafting", status=78)
+    assert "raise it" in judge(stack, evaluation, "--budget", "0.002", status=3)
+    assert judge(stack, evaluation).startswith("Is the candidate better than the baseline? Yes.\n  9 pairs: 9 better")
+    assert results(judge(stack, evaluation, "--json")["baseline"]) == (N - 1, 0, 0)
+    assert len(server.asked) == 2 * (N - 1)
+    assert "is preferred by the judge" in stack.draftmill("report", "--batch", evaluation).stdout
+    assert stack.sql(dashboard) == before
+
+    prompts = json.dumps(server.asked)
+    assert stack.sql("SELECT 1 FROM draftmill.draft WHERE body LIKE '%Platinum Plus%'") and "Platinum" not in prompts
+    assert "Suit the tone" in prompts and "Be cheerful" not in prompts and "never blame" not in prompts
+
+
 # --- profile test --live
 
 CRITIC_TEST = """\

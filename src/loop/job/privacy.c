@@ -184,6 +184,15 @@ void privacy_apply(struct arena *a, struct job *job)
 	arena_free(s.scratch);
 }
 
+struct str variables_mask(struct arena *a, const struct job *job, struct str text)
+{
+	struct secrets s = secrets_of(job);
+
+	text = masked(a, &s, text);
+	arena_free(s.scratch);
+	return text;
+}
+
 /* ---- what cannot be masked ---- */
 
 /* Returns false if @text has a secret. The error then lacks its location. */

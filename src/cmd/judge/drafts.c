@@ -1,0 +1,201 @@
+/*
+ * cmd/judge/drafts.c - loads the job and the drafts that the judge is asked about.
+ *
+ * The drafts usually belong to one job. In an evaluation they belong to two, whose profiles may
+ * have different fields, rules and private variables. The judge then sees the same job and rules in
+ * both orders, and nothing that either profile keeps private.
+ */
+#include "drafts.h"
+
+#include "loop/variables.h"
+
+enum { DRAFTS_MAX = 2, TEXT_BYTES_MAX = 4 * MESSAGE_BYTES_MAX };
+
+/* The columns of judge_drafts. */
+enum {
+	COLUMN_ID,
+	COLUMN_PAYLOAD,
+	COLUMN_SHA,
+	COLUMN_PROFILE,
+	COLUMN_TEXT,
+	COLUMN_FIELDS,
+	COLUMN_VALUES,
+	COLUMN_IS_BASELINE
+};
+
+/* A draft, with its job and that job's pinned profile version. */
+struct side {
+	const struct profile *profile;
+	struct job *job;
+	struct draft draft;
+};
+
+/* @ranges is the column draft.fields: the start and the length of each field, as JSON. */
+static struct draft read_draft(struct arena *a, const struct profile *profile, struct str text,
+			       struct str ranges)
+{
+	struct field *field = arena_array(a, struct field, profile->n_field);
+	struct draft draft = {.from = -1, .text = arena_str(a, text), .field = field};
+	struct json *object = NULL;
+	struct err err;
+
+	if (ranges.p && json_read(ranges, &object, &err) == JSON_OK) {
+		for (int i = 0; i < profile->n_field; i++) {
+			const struct json *span = json_get(object, profile->field[i].p);
+
+			field[draft.n_field++] = (struct field){.name = profile->field[i],
+								.at = json_int(json_item(span, 0)),
+								.n = json_int(json_item(span, 1))};
+		}
+		json_free(object);
+	}
+	return draft;
+}
+
+static bool read_side(struct arena *a, const struct pg_rows *rows, int i, struct profiles *profiles,
+		      struct side *side, struct err *err)
+{
+	const struct job_row row = {.id = pg_text(rows, i, COLUMN_ID),
+				    .payload = pg_bytes(rows, a, i, COLUMN_PAYLOAD),
+				    .formatted_values = pg_text(rows, i, COLUMN_VALUES)};
+	const uint8_t *sha = (const uint8_t *)pg_bytes(rows, a, i, COLUMN_SHA).p;
+
+	side->job = arena_alloc(a, sizeof(*side->job));
+	if (profiles_pinned(profiles, sha, pg_text(rows, i, COLUMN_PROFILE), &side->profile, err) !=
+		    ST_OK ||
+	    !job_load(a, &row, side->profile, side->job, err))
+		return false;
+	side->draft = read_draft(a, side->profile, pg_text(rows, i, COLUMN_TEXT),
+				 pg_text(rows, i, COLUMN_FIELDS));
+	return true;
+}
+
+/* ---- drafts of two profiles ---- */
+
+/* A draft may quote a value that its own profile shows to models and the other does not. */
+static void mask_draft(struct arena *a, struct draft *draft, const struct job *other)
+{
+	struct field *field = arena_array(a, struct field, draft_parts(draft));
+	struct buf text = BUF(TEXT_BYTES_MAX);
+
+	for (int i = 0; i < draft_parts(draft); i++) {
+		const struct str part =
+			variables_mask(a, other, span_text(draft->text, draft_part(draft, i)));
+
+		if (draft->n_field)
+			field[i] = (struct field){.name = draft->field[i].name,
+						  .at = (int64_t)text.n,
+						  .n = (int64_t)part.n};
+		buf_str(&text, part);
+	}
+	draft->text = arena_take(a, &text);
+	draft->field = field;
+}
+
+static bool has_constraint(const struct profile *profile, const struct localized *constraint,
+			   struct str locale)
+{
+	for (int i = 0; i < profile->n_constraint; i++)
+		if (str_eq(localized_text(&profile->constraint[i], locale),
+			   localized_text(constraint, locale)))
+			return true;
+	return false;
+}
+
+static struct str rule_of(struct arena *a, const struct check *check, const struct job_spec *spec)
+{
+	struct buf rule = BUF(TEXT_BYTES_MAX);
+
+	buf_printf(&rule, "%.*s: ", STR_ARG(check->field));
+	check_phrase(check, spec, false, &rule);
+	return arena_take(a, &rule);
+}
+
+static bool has_check(struct arena *a, const struct profile *profile, const struct check *check,
+		      const struct job_spec *spec)
+{
+	const struct str rule = rule_of(a, check, spec);
+
+	for (int i = 0; i < profile->n_check; i++)
+		if (str_eq(rule_of(a, &profile->check[i], spec), rule))
+			return true;
+	return false;
+}
+
+/* A rule that only one of the writers was given would decide the verdict in that writer's favor. */
+static void keep_shared_rules(struct arena *a, struct profile *profile, const struct profile *other,
+			      const struct job_spec *spec)
+{
+	struct localized *constraint = arena_array(a, struct localized, profile->n_constraint);
+	struct check *check = arena_array(a, struct check, profile->n_check);
+	int n_constraint = 0, n_check = 0;
+
+	for (int i = 0; i < profile->n_constraint; i++)
+		if (has_constraint(other, &profile->constraint[i], spec->locale))
+			constraint[n_constraint++] = profile->constraint[i];
+	for (int i = 0; i < profile->n_check; i++)
+		if (has_check(a, other, &profile->check[i], spec))
+			check[n_check++] = profile->check[i];
+	profile->constraint = constraint;
+	profile->n_constraint = n_constraint;
+	profile->check = check;
+	profile->n_check = n_check;
+}
+
+/* Returns the side whose job the judge sees, or NULL. That is the baseline, which has every
+ * variable that either draft can rely on, unless the candidate has made one of them private. */
+static const struct side *choose_job(const struct side *baseline, const struct side *candidate,
+				     struct err *err)
+{
+	if (!variables_exposed(candidate->job, baseline->job).p)
+		return baseline;
+	const struct str name = variables_exposed(baseline->job, candidate->job);
+
+	return !name.p ? candidate
+		       : ERR_SET(err, NULL,
+				 "variables.%s: is private in the baseline, but the judge would "
+				 "see it; declare it as private, and evaluate the profile again",
+				 name.p);
+}
+
+enum status drafts_load(const struct pg_rows *rows, struct profiles *profiles,
+			const struct judge_prompts *prompts, struct history *history,
+			struct err *err)
+{
+	struct arena *a = history->arena;
+	struct side side[DRAFTS_MAX];
+	struct side *baseline = NULL, *candidate = NULL;
+
+	if (pg_n(rows) < 1 || pg_n(rows) > DRAFTS_MAX)
+		BUG("the judge was asked about %d drafts", pg_n(rows));
+	for (int i = 0; i < pg_n(rows); i++) {
+		if (!read_side(a, rows, i, profiles, &side[i], err))
+			return ST_INVALID;
+		if (pg_bool(rows, i, COLUMN_IS_BASELINE)) {
+			baseline = &side[i];
+			candidate = &side[1 - i];
+		}
+	}
+	const struct side *shown = baseline ? choose_job(baseline, candidate, err) : &side[0];
+
+	if (!shown)
+		return ST_INVALID;
+	const enum language language = shown->job->spec.language;
+	struct profile *profile = arena_alloc(a, sizeof(*profile));
+
+	*profile = *shown->profile;
+	profile->critique = CRITIQUE_JSON; /* each issue must quote the draft */
+	profile->prompt[language][ROLE_CRITIC] = prompts->strict[language];
+	profile->candidate[language].compare = prompts->compare[language];
+	if (baseline) {
+		keep_shared_rules(a, profile, (shown == baseline ? candidate : baseline)->profile,
+				  &shown->job->spec);
+		mask_draft(a, &baseline->draft, candidate->job);
+		mask_draft(a, &candidate->draft, baseline->job);
+	}
+	history->profile = profile;
+	history->job = shown->job;
+	for (int i = 0; i < pg_n(rows); i++)
+		history_add_draft(history, &side[i].draft);
+	return ST_OK;
+}

@@ -1,0 +1,20 @@
+/*
+ * cmd/judge/drafts.h - loads the job and the drafts that the judge is asked about.
+ */
+#ifndef CMD_JUDGE_DRAFTS_H
+#define CMD_JUDGE_DRAFTS_H
+
+#include "config/profiles.h"
+#include "db/pg/pg.h"
+#include "loop/history.h"
+
+struct judge_prompts {
+	struct str compare[N_LANGUAGES], strict[N_LANGUAGES]; /* templates */
+};
+
+/* Fills the job, profile and drafts of @history, in its arena, from the rows of judge_drafts. The
+ * profile has the judge's prompts. ST_INVALID: a job or its profile version cannot be read. */
+enum status drafts_load(const struct pg_rows *, struct profiles *, const struct judge_prompts *,
+			struct history *history, struct err *err) MUST_CHECK;
+
+#endif
