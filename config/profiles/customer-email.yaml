@@ -73,6 +73,7 @@ checks:
   - name: competitors           # replace these placeholder names with your own
     type: forbidden
     severity: 5
+    overridable: false          # not even a reviewer can release a draft that fails it
     terms: [Rivalware, ライバルウェア]
   - name: promises
     type: forbidden
@@ -97,6 +98,7 @@ checks:
   - name: internal              # variables that the reader must not see
     type: forbidden
     severity: 5
+    overridable: false
     variables: [segment]
   - type: urls
     severity: 5

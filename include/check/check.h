@@ -35,6 +35,7 @@ struct check {
 	const void *args; /* the type-specific argument struct */
 	int64_t severity; /* 1 to 5 */
 	bool hard;	  /* a draft never passes while a hard check fails */
+	bool overridable; /* a reviewer may release a draft that fails it; if not, it is hard */
 	struct str field; /* the draft field to check; absent for the whole draft */
 
 	/* BCP 47 tags, see check_applies(). At most one of the two lists is set. */

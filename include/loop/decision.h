@@ -48,7 +48,7 @@ struct decision_refusal {
 };
 
 /* Renders the output of an approval or an edit in @a. Returns NULL and sets *refusal if an edit has
- * a defect (loop/output.h), or fails a hard check that it does not override. */
+ * a defect (loop/output.h), or fails a hard check that it does not or may not override. */
 const struct output *decision_output(struct arena *a, const struct profile *, const struct job *,
 				     const struct review_ending *,
 				     struct decision_refusal *refusal);

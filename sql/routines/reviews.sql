@@ -253,6 +253,20 @@ begin
 	offsets := '{' || offsets || '}';
 end $$;
 
+-- The checks of a job that forbid overrides. The draft's results add the default names of the job's
+-- own checks.
+create or replace function checks_without_override(number bigint) returns setof text
+language sql stable as $$
+	select c ->> 'name'
+	from job j join profile p using (profile_sha) join outcome o using (job_no)
+	left join draft d using (job_no, draft_no),
+	lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m,
+	unnest(array[p.body::json -> 'checks', coalesce(message -> 'data', message) -> 'checks',
+		d.checks::json]) as list,
+	json_array_elements(case when json_typeof(list) = 'array' then list end) c
+	where job_no = number and c ->> 'overridable' = 'false'
+$$;
+
 -- Returns {reason, message} if @d must be refused, or null if it is valid.
 create or replace function validate_decision(d decision, has_edit boolean, field_names text[])
 returns text[] language plpgsql as $$
@@ -264,6 +278,7 @@ declare
 	ended outcome;
 	reviewed draft;
 	failed text;
+	forbidden text;
 begin
 	select * into ended from outcome where job_no = d.job_no;
 	select * into reviewed from draft where job_no = d.job_no and draft_no = ended.draft_no;
@@ -271,6 +286,10 @@ begin
 	from json_array_elements(reviewed.checks::json) c
 	where c ->> 'hard' = 'true' and c ->> 'status' = 'failed'
 		and not coalesce(d.override, '[]')::jsonb ? (c ->> 'name');
+	if d.override is not null then
+		select string_agg(distinct name, ', ') into forbidden
+		from checks_without_override(d.job_no) as name where d.override::jsonb ? name;
+	end if;
 	return case
 	when coalesce(d.verdict, '') not in ('approve', 'edit', 'reject', 'revise') then
 		array['no_verdict', 'The verdict must be approve, edit, reject or revise.']
@@ -300,6 +319,9 @@ begin
 		array['invalid', 'A text may have 2,000,000 bytes, and a note 10,000 characters.']
 	when d.override !~ '^\[("[a-z0-9_-]{1,40}",?)+\]$' or length(d.override) > 10000 then
 		array['invalid', '`override` must be a list of names of checks.']
+	when forbidden is not null then array['override_forbidden',
+		format('These checks cannot be overridden: %s. The text must pass them.',
+			forbidden)]
 	when d.verdict = 'approve' and failed is not null then array['failed_check',
 		failed_checks_message(failed)]
 	when d.verdict = 'revise' and is_blank(d.note) then
@@ -317,7 +339,7 @@ end $$;
 create or replace function failed_checks_message(checks text) returns text
 language sql immutable as $$
 	select 'These hard checks fail: ' || checks
-		|| '. Fix the text, or name them in `override`.'
+		|| '. Fix the text, or name them in `override` if they allow it.'
 $$;
 
 -- Records a decision from the web UI, Kafka or SQL. A refusal is returned, not raised.

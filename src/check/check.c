@@ -268,6 +268,8 @@ void check_put(const struct check_result *r, bool with_detail, struct json_out *
 	if (r->check->field.p)
 		json_put_str(o, "field", r->check->field);
 	json_put_bool(o, "hard", check_is_hard(r));
+	if (!r->check->overridable)
+		json_put_bool(o, "overridable", false);
 	json_put_int(o, "severity", r->check->severity);
 	json_put_str(o, "status", str_c(check_status_names[r->status]));
 	if (with_detail && r->detail.p)

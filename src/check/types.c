@@ -99,6 +99,9 @@ const struct field_row check_rows[] = {
 	 RANGE(SEVERITY_MIN, SEVERITY_MAX), .fallback = "4"},
 	{"hard", &as_bool, "A draft never passes while a hard check fails.",
 	 MEMBER(struct check, hard), .fallback = "true"},
+	{"overridable", &as_bool,
+	 "A reviewer may release a draft that fails the check. Only a hard check can forbid that.",
+	 MEMBER(struct check, overridable), .fallback = "true"},
 	{"field", &as_text, "The draft field to check. By default, the whole draft is checked.",
 	 MEMBER(struct check, field), CHARACTERS(NAME_BYTES_MAX)},
 	{"languages", &as_language, "Applies the check only to jobs in these languages.",
@@ -154,6 +157,9 @@ static bool read_check(struct field_reader *r, const struct field_row *row, cons
 		return false;
 	if (check->n_language > 0 && check->n_except_language > 0)
 		field_reject(r, spec, "except_languages", "set this key or languages, not both");
+	if (!check->hard && !check->overridable)
+		field_reject(r, spec, "overridable",
+			     "only a hard check can forbid overrides; remove this key or `hard`");
 	if (!check->name.p)
 		check->name = default_name(r, spec, check);
 

@@ -15,6 +15,7 @@ from stack import own_config, wait_until
 
 NEVER = 3600  # an undo time that no test waits for
 KIND, FAILING = " Thank you.", " This is guaranteed."  # The second fails the check `forbidden`.
+NO_RIVAL = {"type": "forbidden", "terms": ["Rivalware"], "overridable": False}
 
 
 @pytest.fixture(autouse=True)
@@ -184,6 +185,51 @@ def test_a_failed_draft_is_approved_only_with_an_override(stack):
     assert "fail: long." in decide(stack, review, "approve", override=["forbidden"]).detail
     decide(stack, review, "approve", override=["long"])
     assert end_of(stack, review)[0]["override"] == ["long"]
+    rows = map(json.loads, stack.draftmill("export", "--json").stdout.splitlines())
+    assert [(row["override"], row["login"]) for row in rows if row["id"] == "failed-draft"] == [(["long"], REVIEWER)]
+
+
+@pytest.mark.parametrize("check, more", [
+    ("competitors", {"profile": "customer-email"}),
+    ("rival", {"checks": [{**NO_RIVAL, "name": "rival"}]}), ("job-forbidden", {"checks": [NO_RIVAL]})])
+def test_an_edit_cannot_override_a_check_that_forbids_it(stack, check, more):
+    review = new_review(stack, f"strict-{check}", **more)
+    edit = ({"fields": {**review.fields, "subject": "Rivalware"}} if review.fields
+            else {"text": review.text + " Rivalware"})
+    assert decide(stack, review, "edit", **edit, override=[check]).reason == "override_forbidden"
+    assert by_topic(stack, message(review, "edit", **edit, override=[check])) == ["override_forbidden"]
+
+    # The worker does not rely on decide().
+    set_undo_seconds(stack, NEVER)
+    pending = decide(stack, review, "edit", **edit)
+    stack.sql("UPDATE draftmill.decision SET override = %(names)s, due_at = at WHERE job_no = %(job)s; "
+              "UPDATE draftmill.decision d SET hash = draftmill.decision_hash(d, o.head) "
+              "FROM draftmill.outcome o WHERE o.job_no = %(job)s AND d.job_no = o.job_no; "
+              "UPDATE draftmill.open_review SET wake_at = now() WHERE job_no = %(job)s",
+              {"names": json.dumps([check]), "job": review.job_no})
+    wait_until(lambda: state_of(stack, pending.decision_id)[0] != "pending")
+    assert state_of(stack, pending.decision_id) == ("refused", "failed_check")
+
+
+def test_an_approval_cannot_override_a_check_that_forbids_it(stack):
+    review = new_review(stack, "strict", checks=[
+        {"name": "long", "type": "words", "min": 5000, "overridable": False}])
+    assert decide(stack, review, "approve").reason == "failed_check"
+    assert decide(stack, review, "approve", override=["long"]).reason == "override_forbidden"
+    assert by_topic(stack, message(review, "approve", override=["long"])) == ["override_forbidden"]
+    ((opened,),) = stack.sql("SELECT convert_from(payload, 'UTF8')::json FROM draftmill.outbox "
+                             "WHERE job_no = %s AND kind = 'opened'", [review.job_no])
+    assert [check["name"] for check in opened["drafts"][0]["checks"]
+            if check.get("overridable") is False] == ["long"]
+
+
+def test_a_job_cannot_shadow_a_check_or_forbid_overrides_of_a_soft_one(stack):
+    send(stack, job("shadow", profile="customer-email", checks=[{"name": "competitors", "type": "words", "min": 1}]),
+         job("soft", checks=[{**NO_RIVAL, "hard": False}]))
+    query = "SELECT id, detail FROM draftmill.dead_letter WHERE id IN ('shadow', 'soft')"
+    wait_until(lambda: len(stack.sql(query)) == 2)
+    details = dict(stack.sql(query))
+    assert "has a check with this name" in details["shadow"] and "only a hard check" in details["soft"]
 
 
 def test_the_topic_checks_an_edit_immediately_and_accepts_an_undo(stack):

@@ -117,6 +117,17 @@ def test_an_override_covers_only_the_failures_that_it_was_given_for(stack, ana):
     assert decisions(stack, number, columns="override") == [('["promises"]',)]
 
 
+def test_an_override_is_not_offered_if_the_check_forbids_it(stack, ana):
+    (number,) = run_jobs(stack, "strict", email(FAILING_BODY.replace("guaranteed", "Rivalware")))
+    page = ana.get("/?batch=strict")
+    assert page.consent is None and 'value="approve"' not in page.html and "cannot be overridden" in page.text
+    for refused in (ana.decide(page, "approve", override="competitors"),
+                    ana.decide(page, "edit", body=BODY + " Rivalware.", override="competitors")):
+        assert refused.status == 422 and 'name="override"' not in refused.html
+    assert decisions(stack, number) == []
+    assert ana.decide(page, "edit", body=BODY).status == 303
+
+
 def test_one_person_cannot_decide_twice_within_half_a_second(stack, ana):
     numbers = run_jobs(stack, "haste", *[email()] * 8)
     pages = [ana.get(f"/review/{number}") for number in numbers]

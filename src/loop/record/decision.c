@@ -121,7 +121,7 @@ static bool is_named(const struct json *names, struct str name)
 	return false;
 }
 
-/* Returns the names of the hard checks that an edit fails and does not override, as "a, b". */
+/* Returns the names of the hard checks that an edit fails without a valid override, as "a, b". */
 static struct str blocking_checks(struct arena *a, struct failed_checks all,
 				  const struct decision_row *edit)
 {
@@ -129,7 +129,8 @@ static struct str blocking_checks(struct arena *a, struct failed_checks all,
 	struct str names = STR("");
 
 	for (const struct failed_check *failed = all.failed; failed < all.failed + all.n; failed++)
-		if (failed->hard && !is_named(override, failed->check->name))
+		if (failed->hard &&
+		    !(failed->check->overridable && is_named(override, failed->check->name)))
 			names = arena_printf(a, "%s%s%.*s", names.p, names.n ? ", " : "",
 					     STR_ARG(failed->check->name));
 	json_free(override);

@@ -38,6 +38,14 @@ const char *review_status_text(struct ui_request *req, const struct job_view *vi
 		  NULL);
 }
 
+const char *review_override_refusal(struct ui_request *req, struct failed_checks checks)
+{
+	for (int i = 0; i < checks.n; i++)
+		if (checks.failed[i].hard && !checks.failed[i].check->overridable)
+			return translate_name(req, "refusals", "override_forbidden");
+	return NULL;
+}
+
 /* Each failure is hashed together with the text that it flags. An override by check name alone
  * would also cover a forbidden term that the reviewer has not seen. */
 const char *review_override_token(struct ui_request *req, struct failed_checks checks,
@@ -118,6 +126,7 @@ static void put_issues(struct ui_request *req, const struct job_view *view,
 	request_put(req, "override", review_override_token(req, checks, view->text.text));
 	request_put(req, "skipped", checks.skipped.p);
 	json_put_bool(&req->data, "has_failed", checks.n > 0);
+	request_put(req, "override_refusal", review_override_refusal(req, checks));
 	json_put_bool(&req->data, "to_fix", checks.n > 0 || !has_text);
 	json_put_bool(&req->data, "has_issues", json_size(issues) > 0);
 	if (has_text && checks.n == 0 && json_size(issues) == 0)

@@ -16,6 +16,8 @@ void review_show_next(struct ui_request *, int status, const char *after, const 
 /* Describes who decided the review, or why it is closed. Returns NULL if it is open. */
 const char *review_status_text(struct ui_request *, const struct job_view *);
 
+/* Returns a message if one of these failed checks forbids overrides, and otherwise NULL. */
+const char *review_override_refusal(struct ui_request *, struct failed_checks);
 /* Returns the value of the `override` field that accepts exactly these failed hard checks. */
 const char *review_override_token(struct ui_request *, struct failed_checks, struct str text);
 

@@ -49,6 +49,8 @@ static struct proposal read_edit(struct ui_request *req, const struct job_view *
 	if (!edit.fatal_error)
 		edit.fatal_error = defect.sentence[req->language].p;
 	edit.checks = failed_checks_of_edit(req->a, view->profile, &view->job, &edit.text);
+	if (!edit.fatal_error)
+		edit.fatal_error = review_override_refusal(req, edit.checks);
 	return edit;
 }
 
@@ -192,9 +194,11 @@ void review_decide_post(struct ui_request *req)
 		reject_form(req, HTTP_OK, &view, edit, NULL);
 		return;
 	}
-	if (p.fatal_error || !has_override(req, &p)) {
+	const char *refusal = review_override_refusal(req, p.checks);
+
+	if (refusal || p.fatal_error || !has_override(req, &p)) {
 		reject_form(req, HTTP_UNPROCESSABLE, &view, edit,
-			    translate_name(req, "refusals", "failed_check"));
+			    refusal ? refusal : translate_name(req, "refusals", "failed_check"));
 		return;
 	}
 
