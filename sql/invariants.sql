@@ -17,9 +17,14 @@ with version as materialized (
 -- The decisions that are pending or final.
 effective as not materialized (
 	select * from decision d
-	where not exists (select from revocation r where r.job_no = d.job_no and r.n = d.n))
+	where not exists (select from revocation r where r.job_no = d.job_no and r.n = d.n)),
 
--- I2: a job has an outcome or waits in the queue.
+-- The outcomes that have consequences, which those of evaluation jobs do not.
+real_outcome as not materialized (
+	select * from outcome o where not exists (select from job j
+		where j.job_no = o.job_no and baseline_no is not null))
+
+-- I2: a job has an outcome or waits in the queue. Erasure drops an unfinished evaluation job.
 select 'I2' as invariant, job_no, null::int as step_no, 'queue' as "table",
 	'the job has no outcome and is not in the queue; draftmill.requeue() rebuilds the queue'
 		as breach
@@ -27,6 +32,7 @@ from job j
 where not exists (select from outcome o where o.job_no = j.job_no)
 	and not exists (select from queue t where t.job_no = j.job_no and t.kind = 'run')
 	and not exists (select from step s where s.job_no = j.job_no and s.action like 'finish %')
+	and (baseline_no is null or salt is not null)
 union all
 select 'I2', job_no, null, 'queue', 'the job has ended but is still in the queue'
 from queue join outcome using (job_no) where kind = 'run'
@@ -112,16 +118,16 @@ from outcome o where cost_micro_usd
 -- I7: an outcome has its events, and each event is sent or queued.
 union all
 select 'I7', job_no, null, 'outbox', 'the event `outcome` is missing'
-from outcome o
+from real_outcome o
 where not exists (select from outbox b where b.job_no = o.job_no and b.kind = 'outcome')
 union all
 select 'I7', job_no, null, 'outbox', 'an escalated job has an event `opened`, and no other job has'
-from outcome o where (outcome = 'escalated')
+from real_outcome o where (outcome = 'escalated')
 	<> exists (select from outbox b where b.job_no = o.job_no and b.kind = 'opened')
 union all
 select 'I7', job_no, step_no, 'outbox', 'the early event of draft ' || draft_no || ' is missing'
 from draft d join job using (job_no) join version using (profile_sha)
-where events = 'drafts' and round = 0
+where events = 'drafts' and round = 0 and baseline_no is null
 	and (from_draft_no is not null or has_initial_draft or candidates is distinct from 2
 		or exists (select from step s
 			where s.job_no = d.job_no and chosen_draft_no = draft_no))
@@ -225,7 +231,7 @@ where outcome = 'escalated'
 union all
 select 'I10', job_no, null, 'open_review',
 	'the queue has lost the review or its decision; draftmill.requeue() rebuilds the queue'
-from outcome o left join open_review c using (job_no) left join effective d using (job_no)
+from real_outcome o left join open_review c using (job_no) left join effective d using (job_no)
 where outcome = 'escalated'
 	and not exists (select from outbox b where b.job_no = o.job_no and b.kind = 'closed')
 	and (c.state is null or c.state = case when d.n is null then 'pending' else 'open' end)
@@ -290,3 +296,19 @@ from job r join outcome o on o.job_no = r.parent_no
 join draft shown on shown.job_no = o.job_no and shown.draft_no = o.draft_no
 join draft first on first.job_no = r.job_no and first.draft_no = 0
 where first.body is distinct from shown.body
+
+-- I17: an evaluation job has no effect, and is erased together with its baseline job.
+union all
+select 'I17', job_no, null, name, 'an evaluation job must not have such a row'
+from (select job_no, 'release' as name from release
+	union all select job_no, 'outbox' from outbox
+	union all select job_no, 'open_review' from open_review
+	union all select job_no, 'replacement' from replacement) effect
+join job using (job_no) where baseline_no is not null
+union all
+select 'I17', job_no, null, 'evaluation', 'the evaluation of the job was deleted'
+from job j where baseline_no is not null
+	and not exists (select from evaluation e where e.batch = j.batch)
+union all
+select 'I17', j.job_no, null, 'erasure', 'the baseline job was erased, but this copy was not'
+from job j join erasure z on z.job_no = j.baseline_no where salt is not null

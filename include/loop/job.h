@@ -16,6 +16,9 @@ enum { JOB_TAGS_MAX = 8, JOB_ID_BYTES_MAX = 512, JOB_SALT_BYTES = SALT_BYTES };
 enum { JOB_VARIABLES_MAX = 200 };	 /* values, including each one in a list */
 enum { JOB_LABEL_CHARACTERS_MAX = 256 }; /* of a batch, tenant or data subject */
 
+/* Begins the source and the batch of every evaluation job. No message may use it in either. */
+#define EVALUATION_PREFIX "eval:"
+
 struct job_variable; /* loop/variables.h */
 
 struct given_issue {
@@ -27,6 +30,7 @@ struct job {
 	int64_t revision;      /* 0 for the first job with this id, higher for later ones */
 	int64_t replaces;      /* number of the job that it replaces, or 0 */
 	int round;	       /* times a reviewer requested changes; not settable by a message */
+	bool is_evaluation;    /* it only measures a profile; not settable by a message */
 
 	struct str profile_name;
 	const uint8_t *profile_version; /* SHA_BYTES, or NULL if unspecified */
@@ -102,6 +106,10 @@ enum dead_reason job_bind(struct arena *a, struct job *, const struct profile *,
  * read. */
 bool job_load(struct arena *a, const struct job_row *, const struct profile *, struct job *out,
 	      struct err *err) MUST_CHECK;
+
+/* The reverse: the columns that follow from a bound job, borrowed or in @a. The caller adds where
+ * and when the job arrived, and then calls job_row_seal(). */
+struct job_row job_row_of(struct arena *a, const struct job *, const struct profile *);
 
 /* Collects the job's and profile's data for the checks (check/evidence.h), in @a. */
 struct evidence *job_evidence(struct arena *a, const struct job *, const struct profile *);

@@ -249,6 +249,9 @@ extern const struct table job_table, key_table, step_table, attempt_table, draft
 	critique_table, issue_table, outcome_table, output_table, outbox_table, sent_table,
 	dead_letter_table, decision_table, revocation_table, review_end_table, erasure_table;
 
+/* Sets the seal and the hash of a row whose other columns are final. */
+void job_row_seal(struct job_row *);
+
 /* Builds a job's row in the job_key table. @key is its job_key(). The result borrows from @job. */
 struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTES]);
 

@@ -206,7 +206,8 @@ create index queue_unparked on queue (worker_id, (kind = 'run'), job_no) where p
 create index queue_parked
 	on queue (parked_rank, parked_batch, parked_for, parked_name, parked_variant, parked_until)
 	where parked_for is not null;
-create index queue_waiting on queue (parked_for) where parked_for <> 'turn';
+create index queue_waiting on queue (parked_for)
+	where parked_for <> 'turn' and (job_batch like 'eval:%') is not true;
 create index queue_batch on queue (job_batch) where job_batch is not null;
 create index queue_deadline on queue (not_after) where not_after is not null;
 
@@ -643,12 +644,13 @@ create table batch_sample (
 
 -- ---- evaluations ----
 
--- A run of `draftmill eval`. Its jobs are those of its batch that have a baseline_no.
+-- A run of `draftmill eval`. See routines/evaluations.sql.
+create sequence evaluation_no;
 create table evaluation (
-	batch      text primary key,
-	baseline   text not null, -- the batch that the sample was drawn from
-	profile    text not null, -- the profile under test
-	n_rejected int not null,  -- sampled jobs that are not valid under that profile
+	batch      text primary key, -- eval:NUMBER
+	baseline   text not null,    -- the batch that the sample was drawn from
+	profile    text not null,    -- the profile under test
+	n_rejected int not null,     -- sampled jobs that are not valid under that profile
 	login      text not null default session_user,
 	at         timestamptz not null default clock_timestamp()
 );

@@ -19,7 +19,8 @@ s as materialized (
 	group by 1, 2, 3),
 versions as materialized (select * from draftmill.v_profile),
 running as materialized (
-	select job_no, round from draftmill.v_running where $1::text is null or batch = $1),
+	select job_no, round from draftmill.v_running
+	where baseline_no is null and ($1::text is null or batch = $1)),
 jobs as (
 	select coalesce(sum(n) filter (where measure = 'end'), 0) as n_ended,
 		coalesce(sum(n) filter (where kind in ('passed', 'direct')

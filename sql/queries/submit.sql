@@ -22,7 +22,7 @@ select batch from draftmill.batch where state = 'canceled';
 with recent as (
 	select o.cost_micro_usd, j.profile_sha = decode($2, 'hex') as is_same
 	from draftmill.job j join draftmill.outcome o using (job_no)
-	where j.profile = $1 and j.round = 0 and o.outcome <> 'failed'
+	where j.profile = $1 and j.round = 0 and j.baseline_no is null and o.outcome <> 'failed'
 		and o.stop_reason <> 'expired' and o.cost_micro_usd > 0
 	order by job_no desc limit 1000)
 select count(*), ceil(avg(cost_micro_usd) * $3::bigint) from recent

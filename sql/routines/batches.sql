@@ -138,6 +138,7 @@ begin
 	for name, version, sample in
 		select batch, profile_sha, array_agg(job_no) from job
 		where job_no = any(ended) and batch is not null and round = 0
+			and baseline_no is null
 		group by 1, 2 order by 1, 2
 	loop
 		continue when exists (select from batch_sample

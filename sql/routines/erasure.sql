@@ -46,8 +46,8 @@ create or replace function rounds_of(jobs bigint[]) returns setof bigint languag
 	where own.job_no = any(jobs) and r.revision = own.revision
 $$;
 
--- Atomically erases the jobs and dead letters with these numbers, including those jobs' rounds and
--- dead letters. Returns how many were newly erased. Only the owner may call it.
+-- Atomically erases the jobs and dead letters with these numbers, including those jobs' rounds,
+-- evaluation jobs and dead letters. Returns how many were newly erased. Only the owner may call it.
 create or replace function erase_jobs(variadic numbers bigint[]) returns bigint
 language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
 declare
@@ -61,8 +61,12 @@ begin
 	numbers := numbers || array(select dead_letters_of(numbers));
 	-- Wait for any transaction that is storing a decision or its events.
 	perform from job where job_no = any(numbers) order by job_no for update;
-	-- That decision may have added a round.
-	numbers := numbers || array(select rounds_of(numbers));
+	-- That decision may have added a round, and start_evaluation() holds the same locks.
+	numbers := numbers || array(select rounds_of(numbers))
+		|| array(select job_no from job where baseline_no = any(numbers));
+	-- An evaluation may stay paused forever, so its jobs are dropped unless a worker has them.
+	delete from queue where worker_id is null and job_no = any(array(
+		select job_no from job where job_no = any(numbers) and baseline_no is not null));
 	busy := (select min(job_no) from queue where job_no = any(numbers));
 	if busy is not null then
 		raise exception 'nothing was erased: job or dead letter % is still in progress',

@@ -79,7 +79,7 @@ select j.job_no, j.source, j.id, j.revision, j.batch, j.tenant, j.data_subject, 
 	o.draft_no, o.score, o.n_iterations, o.n_calls, o.input_tokens, o.cached_tokens,
 		o.output_tokens,
 	trim_scale(o.cost_micro_usd / 1e6) as cost_usd, o.active_ms, c.model_ms, e.elapsed_ms,
-	greatest(e.elapsed_ms - c.model_ms, 0) as overhead_ms
+	greatest(e.elapsed_ms - c.model_ms, 0) as overhead_ms, j.baseline_no
 from job j
 left join outcome o using (job_no)
 cross join lateral (select (extract(epoch from o.at - j.at) * 1000)::bigint as elapsed_ms) e

@@ -55,6 +55,7 @@ language sql stable as $$
 		-- With `=` instead of `between`, the planner may scan all steps.
 		where s.profile_sha between version and version
 			and s.role = 'critic' and s.input_tokens is not null
+			and (select baseline_no from draftmill.job where job_no = s.job_no) is null
 		order by s.profile_sha, s.job_no, s.step_no limit 20) c
 $$;
 

@@ -11,7 +11,8 @@ returns setof judge_sample language sql security definer set search_path = draft
 	shuffled as (
 		select job_no, o.draft_no
 		from job j join outcome o using (job_no) join rounds r using (profile_sha)
-		where j.salt is not null and j.round = 0 and o.outcome <> 'failed'
+		where j.salt is not null and j.round = 0 and j.baseline_no is null
+			and o.outcome <> 'failed'
 			and (of_kind = 'passed' or not j.has_initial_draft)
 			and (j.batch = of_batch or (of_batch is null and job_no
 				>= job_no_at(date_trunc('day', now(), 'UTC') - interval '168 h')))

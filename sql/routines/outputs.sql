@@ -21,8 +21,10 @@ end $$;
 create or replace function release_passed() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
-	perform release_output(variadic array(
-		select job_no from ended where outcome in ('passed', 'direct')));
+	perform release_output(variadic array(select job_no from job
+		where job_no = any(array(
+				select job_no from ended where outcome in ('passed', 'direct')))
+			and baseline_no is null));
 	return null;
 end $$;
 
@@ -88,8 +90,8 @@ language sql stable strict as $$
 		int8send(revision)]) with ordinality as fields (field, n)
 $$;
 
--- One row for each (source, id, revision), with its last round, unless it was replaced.
--- Its state and reason are:
+-- One row for each (source, id, revision), with its last round, unless it was replaced or is an
+-- evaluation job. Its state and reason are:
 --   running       null
 --   ready         the stop reason, `approve` or `edit`; the output is released
 --   needs_review  the stop reason; the review is open, or its decision is pending
@@ -107,11 +109,11 @@ select j.source, j.id, j.revision, j.batch, j.profile, j.job_no, j.round,
 		else 'closed' end as state,
 	coalesce(e.reason, o.stop_reason) as reason
 from job j left join outcome o using (job_no) left join review_end e using (job_no)
-where e.reason is distinct from 'revise'
+where e.reason is distinct from 'revise' and j.baseline_no is null
 	and not exists (select from replacement x where x.job_no = j.job_no);
 
--- One row for each finished job, with its variables, except rounds that ended with `revise`.
--- `text`, `fields` and `delivery_key` are null unless the output is released.
+-- One row for each finished job, with its variables, except evaluation jobs and rounds that ended
+-- with `revise`. `text`, `fields` and `delivery_key` are null unless the output is released.
 create or replace view v_output as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
 	p.verdict, p.reviewer, t.body::text as text, split_fields(t.body, t.fields) as fields,
@@ -126,7 +128,7 @@ left join decision p using (job_no, n)
 left join release r using (job_no)
 left join output t on t.job_no = r.job_no
 cross join lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m
-where e.reason is distinct from 'revise';
+where e.reason is distinct from 'revise' and j.baseline_no is null;
 
 -- ---- privileges ----
 

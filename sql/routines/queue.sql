@@ -61,14 +61,15 @@ begin
 	return n_due;
 end $$;
 
--- The number of parked jobs, without those that only wait for their turn. Above 10,000, it is the
--- estimate that autovacuum keeps.
+-- The number of parked jobs, without evaluation jobs and those that only wait for their turn. Above
+-- 10,000, it is the estimate that autovacuum keeps.
 create or replace function count_parked_jobs() returns bigint
 language sql stable set enable_bitmapscan = off as $$
 	select case when count(*) < 10000 then count(*) else greatest(count(*), (
 		select reltuples::bigint from pg_class
 		where oid = 'draftmill.queue_waiting'::regclass)) end
-	from (select from draftmill.queue where parked_for <> 'turn'
+	from (select from draftmill.queue
+		where parked_for <> 'turn' and (job_batch like 'eval:%') is not true
 		order by parked_for limit 10000) parked
 $$;
 
@@ -132,7 +133,8 @@ begin
 	end if;
 	insert into queue (job_no, kind)
 	select j.job_no, 'run' from job j
-		where not exists (select from outcome o where o.job_no = j.job_no)
+		where salt is not null
+			and not exists (select from outcome o where o.job_no = j.job_no)
 	union all
 	select e.job_no, e.kind from outbox e
 		where not exists (select from outbox_sent s

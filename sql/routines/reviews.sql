@@ -30,6 +30,7 @@ end $$;
 -- One row for each job. If `blocker` is not null, the job's review can no longer release an output.
 create or replace view v_review_blocker as
 select job_no, batch, language, not_after, round, parent_no, case
+	when baseline_no is not null then 'evaluation'
 	when salt is null then 'erased'
 	when (select state from batch b where b.batch = j.batch) = 'canceled' then 'canceled'
 	when revision < (select max(k.revision) from job_key k where k.revision > 0
@@ -73,7 +74,9 @@ declare
 	ended outcome;
 begin
 	select * into ended from outcome where job_no = number and outcome = 'escalated';
-	if not found or exists (select from outbox where job_no = number and kind = 'closed') then
+	if not found or review_blocker(number) = 'evaluation'
+		or exists (select from outbox where job_no = number and kind = 'closed')
+	then
 		delete from open_review where job_no = number;
 		return;
 	end if;
@@ -106,6 +109,7 @@ begin
 		case when round > 0 then (current_decision(parent_no)).reviewer end, at
 	from (select * from v_review_blocker where job_no = any(numbers) offset 0) j join ended
 		using (job_no)
+	where blocker is distinct from 'evaluation'
 	on conflict do nothing;
 	return null;
 end $$;
@@ -295,7 +299,7 @@ begin
 		array['no_verdict', 'The verdict must be approve, edit, reject or revise.']
 	when not is_name(d.reviewer) then
 		array['invalid', 'The reviewer must be a name of 1 to 200 characters on one line.']
-	when ended.outcome is distinct from 'escalated' then
+	when ended.outcome is distinct from 'escalated' or closed = 'evaluation' then
 		array['no_review', 'This job_no is not the number of an escalated job.']
 	when first.n is not null then
 		array['already_decided',

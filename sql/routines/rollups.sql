@@ -56,7 +56,7 @@ begin
 			output_tokens, cost_micro_usd as cost, active_ms
 		from job j join outcome o using (job_no)
 		where j.job_no between low and high and o.job_no between low and high
-			and (of_batch is null or batch = of_batch)
+			and baseline_no is null and (of_batch is null or batch = of_batch)
 			and (of_profile is null or profile = of_profile) offset 0) j offset 0),
 	draft_rows as (select d.* from runs, lateral (
 		select job_no, min(draft_no) as first_no, max(draft_no) as last_no,
@@ -406,8 +406,8 @@ $$;
 
 -- One row for each job that has not ended. It reads the queue, not all jobs.
 create or replace view v_running as
-select job_no, batch, profile, profile_sha, arm, round, at from queue join job using (job_no)
-where kind = 'run';
+select job_no, batch, profile, profile_sha, arm, round, at, baseline_no
+from queue join job using (job_no) where kind = 'run';
 
 -- One row for each batch that has a job or was changed. A replaced job does not count.
 -- spent_usd is what counts against the budget.
@@ -427,6 +427,11 @@ with parts (batch, n_running, n_done, n_needs_review, cost, started_at) as (
 	union all
 	select batch, 0, 0, 0, 0, day::timestamp at time zone 'UTC' - largest * interval '1 ms'
 	from batch_rollups('age')
+	union all
+	-- Evaluations have no rollups.
+	select batch, 0, 1, 0, cost_micro_usd, j.at from job j, lateral (
+		select cost_micro_usd from outcome where job_no = j.job_no offset 0) o
+	where baseline_no is not null
 	union all
 	select batch, 0, 0, 0, 0, null from batch)
 select batch, coalesce(b.state, 'running') as state, b.reason, b.detail, n_jobs, n_done,

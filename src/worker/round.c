@@ -66,8 +66,7 @@ struct round round_after(struct arena *a, const struct review_ending *ending, in
 	job.worker_id = worker_id;
 	job.at_ms = ending->at_ms;
 	arc4random_buf(job.salt, SALT_BYTES);
-	row_seal(&job_table, &job, job.salt, job.seal);
-	row_digest(&job_table, &job, NULL, job.hash);
+	job_row_seal(&job);
 
 	job_key(&(struct job){.source = job.source,
 			      .id = job.id,

@@ -138,6 +138,7 @@ void make_job(struct job_rows *j, const struct fixture *w, int64_t job_no, int k
 				       .profile = STR_OF("email"),
 				       .stakes = STR_OF("normal"),
 				       .not_after_ms = ROW_NULL,
+				       .baseline_no = ROW_NULL,
 				       .cluster = STR_OF("c"),
 				       .topic = STR_OF("jobs"),
 				       .partition = 3,

@@ -145,6 +145,33 @@ bool job_load(struct arena *a, const struct job_row *row, const struct profile *
 	return true;
 }
 
+struct job_row job_row_of(struct arena *a, const struct job *job, const struct profile *profile)
+{
+	struct job_row row = {.source = job->source,
+			      .id = job->id,
+			      .revision = job->revision,
+			      .parent_no = ROW_NULL,
+			      .baseline_no = ROW_NULL,
+			      .has_initial_draft = job->n_draft_part > 0,
+			      .batch = job->batch,
+			      .tenant = job->tenant,
+			      .data_subject = job->data_subject,
+			      .tags = job_tags_json(a, job),
+			      .attributes = job->attributes,
+			      .traceparent = job->traceparent,
+			      .profile = profile->name,
+			      .stakes = str_c(stakes_names[job->stakes]),
+			      .stakes_source = job->stakes_source,
+			      .language = job->spec.language_code,
+			      .not_after_ms = job->not_after_ms ? job->not_after_ms : ROW_NULL,
+			      .payload = job->payload,
+			      .formatted_values = variables_formatted_json(a, job)};
+
+	memcpy(row.profile_sha, profile->sha, SHA_BYTES);
+	memcpy(row.salt, job->salt, SALT_BYTES);
+	return row;
+}
+
 struct evidence *job_evidence(struct arena *a, const struct job *job, const struct profile *profile)
 {
 	struct evidence *e = evidence_new(a, &job->spec);

@@ -304,6 +304,11 @@ static enum dead_reason finish_job(struct arena *a, const struct message *messag
 	if (job_is_null(job, STR_OF("id"), job->id))
 		return ERR_SET(err, DEAD_missing_field,
 			       "id: \"%.*s\" means no value; set a real id", STR_ARG(job->id));
+	if (str_starts(job->source, EVALUATION_PREFIX) || str_starts(job->batch, EVALUATION_PREFIX))
+		return ERR_SET(err, DEAD_out_of_range,
+			       "%s: names that begin with \"" EVALUATION_PREFIX
+			       "\" are reserved for evaluations; choose another",
+			       str_starts(job->batch, EVALUATION_PREFIX) ? "batch" : "source");
 	if (body->replaces.p && !str_to_int(body->replaces, 1, INT64_MAX, &job->replaces))
 		return ERR_SET(err, DEAD_out_of_range,
 			       "replaces: is too large; expected a job number");
@@ -368,6 +373,9 @@ enum dead_reason job_read_row(struct arena *a, const struct job_row *row, struct
 	out->source = arena_str(a, row->source);
 	out->id = arena_str(a, row->id);
 	out->revision = row->revision;
+	out->is_evaluation = row->baseline_no > 0;
+	if (out->is_evaluation) /* its message names the baseline */
+		out->batch = arena_str(a, row->batch);
 	memcpy(out->salt, row->salt, SALT_BYTES);
 	return reason;
 }

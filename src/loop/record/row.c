@@ -131,6 +131,12 @@ static bool id_is_of_content(struct str id)
 	       str_only(hex, "0123456789abcdef");
 }
 
+void job_row_seal(struct job_row *job)
+{
+	row_seal(&job_table, job, job->salt, job->seal);
+	row_digest(&job_table, job, NULL, job->hash);
+}
+
 struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTES])
 {
 	struct key_row row = {.job_no = job->job_no,

@@ -76,7 +76,8 @@ enum run_state act_on_step(struct run *r, const struct run_event *event)
 		return replace_rejected_step(r, event->detail);
 	r->chain = chain_from(r->rows.step.hash);
 	buf_release(&r->response);
-	count_stored(r);
+	if (!r->job->is_evaluation) /* alerts are based on these metrics */
+		count_stored(r);
 	if (c->hooks->stepped)
 		c->hooks->stepped(c->owner, &r->rows, &r->out,
 				  r->loop ? loop_history(r->loop) : NULL);

@@ -238,7 +238,8 @@ static void count_attempt(const struct run *r, enum response_class class, int64_
 	const struct call *call = r->request.call;
 
 	metrics_add(m, calls_total, 1, metrics_model(m, call->model), call->role, class);
-	metrics_observe(m, stage_seconds, latency_ms, STAGE_generator + (int)call->role);
+	if (!r->job->is_evaluation)
+		metrics_observe(m, stage_seconds, latency_ms, STAGE_generator + (int)call->role);
 }
 
 enum run_state call_replied(struct run *r, const struct run_event *event)

@@ -62,39 +62,17 @@ static void fill_job_row(struct run *r)
 {
 	const struct record *m = r->message;
 	const struct runs_config *c = &r->runs->config;
-	const struct job *job = r->job;
 
-	r->row = (struct job_row){.job_no = r->job_no,
-				  .source = job->source,
-				  .id = job->id,
-				  .revision = job->revision,
-				  .parent_no = ROW_NULL,
-				  .baseline_no = ROW_NULL,
-				  .has_initial_draft = job->n_draft_part > 0,
-				  .batch = job->batch,
-				  .tenant = job->tenant,
-				  .data_subject = job->data_subject,
-				  .tags = job_tags_json(r->arena, job),
-				  .attributes = job->attributes,
-				  .traceparent = job->traceparent,
-				  .profile = r->profile->name,
-				  .arm = r->arm,
-				  .stakes = str_c(stakes_names[job->stakes]),
-				  .stakes_source = job->stakes_source,
-				  .language = job->spec.language_code,
-				  .not_after_ms = job->not_after_ms ? job->not_after_ms : ROW_NULL,
-				  .cluster = str_c(c->cluster),
-				  .topic = m->topic,
-				  .partition = m->partition,
-				  .offset = m->offset,
-				  .worker_id = trail_worker_id(c->trail),
-				  .at_ms = r->input.at_ms,
-				  .payload = job->payload,
-				  .formatted_values = variables_formatted_json(r->arena, job)};
-	memcpy(r->row.profile_sha, r->profile->sha, SHA_BYTES);
-	memcpy(r->row.salt, job->salt, SALT_BYTES);
-	row_seal(&job_table, &r->row, job->salt, r->row.seal);
-	row_digest(&job_table, &r->row, NULL, r->row.hash);
+	r->row = job_row_of(r->arena, r->job, r->profile);
+	r->row.job_no = r->job_no;
+	r->row.arm = r->arm;
+	r->row.cluster = str_c(c->cluster);
+	r->row.topic = m->topic;
+	r->row.partition = m->partition;
+	r->row.offset = m->offset;
+	r->row.worker_id = trail_worker_id(c->trail);
+	r->row.at_ms = r->input.at_ms;
+	job_row_seal(&r->row);
 }
 
 /* Finds the profile version that the job pins, or else the one in the profile files. @stored is the

@@ -34,6 +34,7 @@ static void job_of_row(struct run *r, const struct job_row *row)
 	job->id = arena_str(r->arena, row->id);
 	job->revision = row->revision;
 	job->round = (int)row->round;
+	job->is_evaluation = row->baseline_no > 0;
 	job->batch = arena_str(r->arena, row->batch);
 	job->tenant = arena_str(r->arena, row->tenant);
 	job->data_subject = arena_str(r->arena, row->data_subject);
@@ -264,8 +265,8 @@ static enum run_state resume(struct run *r)
 	return verdict.kind == VERDICT_PARK ? run_park(r, verdict.key, 0) : step_make_rows(r);
 }
 
-/* A round has no step when it is adopted (worker/round.h). */
-static enum run_state start_round(struct run *r)
+/* A round (worker/round.h) or an evaluation job has no step when it is adopted. */
+static enum run_state start(struct run *r)
 {
 	run_set_started(r, run_binding(r, r->orphan->profile_stored_ms));
 	leave_replay(r);
@@ -296,8 +297,8 @@ enum run_state resume_replay(struct run *r, const struct run_event *event)
 		run_load_locale(r);
 	if (r->n_replayed < o->n_step)
 		return RUN_REPLAYING;
-	if (o->job->round && !o->n_step)
-		return start_round(r);
+	if (!o->n_step)
+		return start(r);
 	return set_resumed(r, &err) == ST_OK ? resume(r) : diverged(r, &err);
 }
 

@@ -14,7 +14,8 @@ static struct str topic_prefix(const struct run *r)
 
 static enum run_state ready_to_store(struct run *r)
 {
-	event_add_early(r->history, &r->out, topic_prefix(r), &r->rows);
+	if (!r->job->is_evaluation)
+		event_add_early(r->history, &r->out, topic_prefix(r), &r->rows);
 	return r->message ? RUN_STORING_JOB : RUN_STORING_STEP;
 }
 
@@ -63,7 +64,8 @@ enum run_state step_add_final_events(struct run *r, const struct run_event *even
 				      .output = r->rows.output};
 
 	run_begin_processing(r);
-	r->rows.event = event_rows(&ending, topic_prefix(r), &r->rows.n_event);
+	if (!r->job->is_evaluation)
+		r->rows.event = event_rows(&ending, topic_prefix(r), &r->rows.n_event);
 	run_end_processing(r);
 	return ready_to_store(r);
 }

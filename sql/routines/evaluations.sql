@@ -1,0 +1,91 @@
+-- Evaluations run a sample of a batch's finished jobs again under another profile.
+--
+-- A client calls start_evaluation(), binds each sampled job to the profile, and passes the results
+-- to add_evaluation_job() and note_rejected_jobs(), all in one transaction. The jobs are stored as
+-- orphans, so any worker takes them, and they never pass through Kafka.
+--
+-- An evaluation job has a baseline_no. Its source and its batch are the evaluation's name, which no
+-- message may use, so it cannot supersede a real job or be superseded by one. Invariant I17 lists
+-- the effects that it never has.
+
+-- Creates an evaluation and its batch, with a @budget in micro-USD. Returns a simple random sample
+-- of up to @max_rows jobs of @baseline, each with the number for its evaluation job. Numbers are
+-- assigned in random order, so a run that is cut short has still started a random sample.
+-- The sampled jobs stay locked against erase() until the transaction ends.
+create or replace function start_evaluation(baseline text, profile_name text, max_rows int,
+	budget bigint, actor text default null)
+returns table (name text, sampled_no bigint, new_no bigint)
+language plpgsql security definer set search_path = draftmill, pg_temp set jit = off as $$
+declare
+	block_size constant int := 4096; -- of allocate_job_numbers()
+	drawn bigint[];
+	n_drawn int := 0;
+begin
+	if budget is null then
+		raise exception 'an evaluation needs a budget';
+	end if;
+	perform require_read_committed(), limit_idle_time();
+	drawn := array(select job_no from job j join outcome using (job_no)
+		where batch = baseline and round = 0 and baseline_no is null and salt is not null
+			and stop_reason not in ('canceled', 'superseded', 'expired', 'poison')
+			and not exists (select from job n where n.batch = baseline
+				and (n.source, n.id) = (j.source, j.id) and n.revision > j.revision)
+		order by random() limit max_rows);
+	drawn := array(select job_no from job where job_no = any(drawn) and salt is not null
+		order by job_no for key share);
+	if drawn = '{}' then
+		return;
+	end if;
+	loop
+		name := 'eval:' || nextval('evaluation_no');
+		exit when not exists (select from batch where batch = name);
+	end loop;
+	insert into evaluation (batch, baseline, profile, n_rejected)
+		values (name, baseline, profile_name, 0);
+	perform change_batch(name, null, budget, actor);
+	for sampled_no in select unnest(drawn) order by random() loop
+		new_no := case when n_drawn % block_size = 0 then allocate_job_numbers()
+			else new_no + 1 end;
+		n_drawn := n_drawn + 1;
+		return next;
+	end loop;
+end $$;
+
+-- Stores and queues the evaluation job @j, whose message has the hash @content_sha. It raises an
+-- error for any other kind of job, because its callers may not create real ones.
+create or replace function add_evaluation_job(j job, content_sha bytea) returns void
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	key constant uuid := delivery_key(j.source, j.id, j.revision);
+begin
+	perform require_read_committed(), limit_idle_time();
+	perform from job b join evaluation e on e.baseline = b.batch
+	where b.job_no = j.baseline_no and b.salt is not null and b.baseline_no is null
+		and (j.batch, j.source, j.id, j.profile)
+			= (e.batch, e.batch, e.batch || '/' || b.job_no, e.profile)
+		and (j.revision, j.round) = (0, 0) and num_nonnulls(j.parent_no, j.not_after) = 0
+		and j.data_subject is not distinct from b.data_subject and j.salt is not null
+		and (j.profile_sha, j.profile) in (select profile_sha, name from profile)
+	for key share of b;
+	if not found then
+		raise exception 'this is not a job of an evaluation, or its baseline job was erased'
+			using hint = 'use `draftmill eval`';
+	end if;
+	insert into job_key (key, first_key, sha, job_no, data_subject)
+		values (key, key, content_sha, j.job_no, j.data_subject);
+	insert into job select (j).*;
+	insert into queue (job_no, kind) values (j.job_no, 'run');
+end $$;
+
+-- Records how many sampled jobs the profile rejected. Only the transaction that started the
+-- evaluation can do so.
+create or replace function note_rejected_jobs(name text, n int) returns void
+language sql security definer set search_path = draftmill, pg_temp as $$
+	update evaluation set n_rejected = n
+	where batch = name and xmin = pg_current_xact_id()::xid
+$$;
+
+-- ---- privileges ----
+
+grant execute on routine start_evaluation, add_evaluation_job, note_rejected_jobs
+	to draftmill_operator;
