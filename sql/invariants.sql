@@ -127,7 +127,7 @@ from real_outcome o where (outcome = 'escalated')
 union all
 select 'I7', job_no, step_no, 'outbox', 'the early event of draft ' || draft_no || ' is missing'
 from draft d join job using (job_no) join version using (profile_sha)
-where events = 'drafts' and round = 0 and baseline_no is null
+where events = 'drafts' and round = 0 and baseline_no is null and not held
 	and (from_draft_no is not null or has_initial_draft or candidates is distinct from 2
 		or exists (select from step s
 			where s.job_no = d.job_no and chosen_draft_no = draft_no))
@@ -172,13 +172,30 @@ join step using (job_no, step_no) join version p using (profile_sha)
 where outcome in ('passed', 'direct') and role = 'tool'
 	and severity >= p.severity_threshold
 union all
-select 'I8', job_no, null, 'release', 'the output is ready but was not released'
-from v_job_status r where state = 'ready'
-	and not exists (select from release x where x.job_no = r.job_no)
+select 'I8', job_no, null, 'release', 'the output is not held, but was not released'
+from output t join job using (job_no)
+where not held and baseline_no is null
+	and not exists (select from release x where x.job_no = t.job_no)
 union all
-select 'I8', job_no, null, 'release', 'the output was released but is not ready'
-from release x
-where not exists (select from v_job_status r where r.job_no = x.job_no and state = 'ready')
+select 'I8', job_no, null, 'release', 'the output was released while its batch was on hold'
+from release join job j using (job_no) where held and not exists (select from batch_change c
+	where c.batch = j.batch and hold = 'released')
+union all
+select 'I8', job_no, null, 'withdrawal', 'the output was released although it was ' || reason
+from release join withdrawal using (job_no) where reason not in ('withdrawn', 'defect')
+union all
+select 'I8', job_no, null, 'output_queue',
+	'the queue has lost the output; draftmill.requeue() rebuilds the queue'
+from output t join job using (job_no) left join release x using (job_no)
+left join withdrawal w using (job_no)
+where case when w.reason is null then x.ready_at is null and baseline_no is null
+		else x.ready_at is not null and salt is not null and not exists (
+			select from outbox b where b.job_no = t.job_no and kind = 'withdrawn') end
+	and not exists (select from output_queue q where q.job_no = t.job_no)
+union all
+select 'I8', job_no, null, 'outbox', 'a held output has the event `released` once it is released'
+from job j where (held and exists (select from release x where x.job_no = j.job_no))
+	<> exists (select from outbox b where b.job_no = j.job_no and kind = 'released')
 union all
 select 'I8', job_no, null, 'output', 'the output was released but is not stored'
 from release x where not exists (select from output t where t.job_no = x.job_no)
@@ -223,9 +240,9 @@ select 'I10', job_no, null, 'review_end', 'no end of the review explains the eve
 from outbox left join review_end e using (job_no)
 where (kind = 'reviewed' and e.n is null) or (kind = 'closed' and e.reason is null)
 union all
-select 'I10', job_no, null, 'release',
-	'a review must be released if it was approved or edited, else not'
-from outcome left join review_end e using (job_no) left join release r using (job_no)
+select 'I10', job_no, null, 'output',
+	'a review must have an output if it was approved or edited, else not'
+from outcome left join review_end e using (job_no) left join output r using (job_no)
 where outcome = 'escalated'
 	and (r.job_no is null) = coalesce(e.reason in ('approve', 'edit'), false)
 union all
@@ -279,28 +296,35 @@ select 'I15', job_no, null, 'outcome', 'no step ends the job with this outcome'
 from outcome o where not exists (select from step s
 	where s.job_no = o.job_no and s.action = 'finish ' || o.outcome || ' ' || o.stop_reason)
 
--- I16: the verdict `revise` starts exactly one new round of the job, from the reviewed draft.
+-- I16: the verdict `revise` starts exactly one new round of the job, from the reviewed draft. Only
+-- a defect in a held output can start one too.
 union all
 select 'I16', e.job_no, null, 'job',
 	'changes were requested, but ' || count(r.job_no) || ' rounds follow'
 from review_end e left join job r on r.parent_no = e.job_no
 where e.reason = 'revise' group by e.job_no having count(r.job_no) <> 1
 union all
-select 'I16', r.job_no, null, 'job', 'the round does not follow a `revise` verdict'
+select 'I16', r.job_no, null, 'job', 'the round follows neither a `revise` verdict nor a defect'
 from job r join job p on p.job_no = r.parent_no left join review_end e on e.job_no = p.job_no
-where r.round > 2 or (e.reason, r.round - 1, r.source, r.id, r.revision, r.batch, r.profile_sha)
-	is distinct from ('revise', p.round, p.source, p.id, p.revision, p.batch, p.profile_sha)
+left join withdrawal w on w.job_no = p.job_no
+where case when r.failed_spot_check then w.reason = 'defect' else e.reason = 'revise' end
+		is not true
+	or (r.round - 1, r.source, r.id, r.revision, r.batch, r.profile_sha, r.held)
+		is distinct from
+		(p.round, p.source, p.id, p.revision, p.batch, p.profile_sha, p.held)
 union all
 select 'I16', r.job_no, 0, 'draft', 'the round does not begin with the reviewed draft'
 from job r join outcome o on o.job_no = r.parent_no
 join draft shown on shown.job_no = o.job_no and shown.draft_no = o.draft_no
 join draft first on first.job_no = r.job_no and first.draft_no = 0
 where first.body is distinct from shown.body
+	and not exists (select from review_end e where e.job_no = o.job_no and reason = 'edit')
 
 -- I17: an evaluation job has no effect, and is erased together with its baseline job.
 union all
 select 'I17', job_no, null, name, 'an evaluation job must not have such a row'
 from (select job_no, 'release' as name from release
+	union all select job_no, 'output_queue' from output_queue
 	union all select job_no, 'outbox' from outbox
 	union all select job_no, 'open_review' from open_review
 	union all select job_no, 'replacement' from replacement) effect

@@ -52,10 +52,11 @@ void event_put_optional(struct json_out *, const char *key, struct str);
 void event_put_time(struct json_out *, const char *key, int64_t unix_ms);
 /* Writes the member `variables` from job.originals. */
 void event_put_variables(struct json_out *, struct str originals);
-/* Writes a released output: `text`, `fields` and the `delivery_key` on which senders deduplicate.
- * The key is the job_key() of round 0, so it depends only on @job's source, id and revision.
+void event_put_uuid(struct json_out *, const char *key, const uint8_t uuid[UUID_BYTES]);
+/* Writes the delivery key of a job, on which senders deduplicate. It is the job_key() of round 0.
  * delivery_key() in sql/routines/outputs.sql computes the same key for exports. */
-void event_put_output(struct json_out *, const struct job *job, const struct output *);
+void event_put_key(struct json_out *, const char *key, struct str source, struct str id,
+		   int64_t revision);
 /* Writes the member `job`: its identity and its labels. */
 void event_put_job(struct json_out *, const struct job_row *);
 

@@ -29,8 +29,12 @@ struct job {
 	struct str source, id; /* source may be empty, but is never absent */
 	int64_t revision;      /* 0 for the first job with this id, higher for later ones */
 	int64_t replaces;      /* number of the job that it replaces, or 0 */
-	int round;	       /* times a reviewer requested changes; not settable by a message */
-	bool is_evaluation;    /* it only measures a profile; not settable by a message */
+	bool is_held;	       /* its output waits until its batch is released */
+
+	/* No message can set these three. */
+	int round;		/* times a person sent its text back */
+	bool failed_spot_check; /* this round only takes its draft to review */
+	bool is_evaluation;	/* it only measures a profile */
 
 	struct str profile_name;
 	const uint8_t *profile_version; /* SHA_BYTES, or NULL if unspecified */
@@ -100,6 +104,10 @@ enum dead_reason job_read(struct arena *a, const struct record *, struct job *ou
  */
 enum dead_reason job_bind(struct arena *a, struct job *, const struct profile *,
 			  struct err *err) MUST_CHECK;
+
+/* Holds a bound job if its profile says so. Returns DEAD_missing_field if a held job has no batch.
+ * This is not part of job_bind(), because commands that publish nothing ignore a hold. */
+enum dead_reason job_settle_hold(struct job *, const struct profile *, struct err *err) MUST_CHECK;
 
 /* Rebuilds a bound job in @a from its row and its profile version. Values are not formatted again,
  * so the job looks as it did at intake. Its payload is absent. Returns false if the row cannot be

@@ -85,6 +85,7 @@ struct profile {
 	enum mode mode;
 	struct limits limits;
 	enum events events;
+	bool hold;
 	int64_t undo_seconds; /* not used in C: decide() in SQL reads it from the JSON */
 
 	/* The data of a job. */

@@ -85,6 +85,7 @@ struct table {
 	H(SHA, seal) \
 	H(SMALLINT, round) H(BIGINT, parent_no) H(BOOLEAN, has_initial_draft) H(TEXT, language) \
 	H(BIGINT, baseline_no) /* NULL unless it is an evaluation job */ \
+	H(BOOLEAN, held) H(BOOLEAN, failed_spot_check) \
 	U(SHA, hash)        /* the start of the chain */
 
 /* A job's idempotency key. It is derived from the job's row, and outlives that row's partition. */

@@ -37,6 +37,9 @@
 	X(changes_requested, escalated, \
 	  "a reviewer requested changes, and the revised draft passed", \
 	  "差し戻しを受けて修正し、合格しました") \
+	X(spot_check_failed, escalated, \
+	  "a person scored the held output 1 or 2 in a spot check", \
+	  "抜き取り検査で、保留中の出力に 1 または 2 の評価が付きました") \
 	X(high_stakes, escalated, \
 	  "the draft passed, but high-stakes jobs always need review", \
 	  "合格しましたが、重要度が高いため人の確認が必要です") \

@@ -239,9 +239,10 @@ create table batch (
 	detail     text,                            -- a stop reason or a response class
 	budget     bigint,                          -- micro-USD
 	changed_at timestamptz not null default clock_timestamp(),
-	sweep_at   timestamptz                      -- when wake_canceled() checks it next
+	sweep_at   timestamptz,                     -- when wake_canceled() checks it next
+	hold       text                             -- held released; see hold_of()
 );
-create index batch_stopped on batch (batch) where state <> 'running';
+create index batch_watched on batch (batch) where state <> 'running' or hold is not null;
 create index batch_sweep on batch (sweep_at) where sweep_at is not null;
 
 -- A batch that must pause for lost commits, but whose row was locked. Workers treat it as paused.
@@ -317,16 +318,19 @@ create table job (
 	seal              bytea not null,
 	-- job, profile, or a rule: stakes_rules[0] VARIABLE
 	stakes_source     text,
-	round             smallint not null default 0,    -- 1 or 2: after a `revise` verdict
+	round             smallint not null default 0,    -- one more after a `revise` or a defect
 	parent_no         bigint,                         -- the previous round; null in round 0
 	has_initial_draft boolean not null default false, -- draft 0 came with the job
 	language          text,                           -- ISO 639 code; null: unspecified
 	baseline_no       bigint,                         -- the job that an evaluation job repeats
-	hash              bytea                           -- the start of the chain
+	hash              bytea,                          -- the start of the chain
+	held              boolean not null default false, -- its output waits for release_batch()
+	failed_spot_check boolean not null default false  -- this round only takes a text to review
 ) partition by range (job_no);
 create index job_batch on job (batch) where batch is not null;
 create index job_id on job (id text_pattern_ops); -- for `draftmill show ID`; it compares bytes
 create index job_parent on job (parent_no) where parent_no is not null;
+create index job_held on job (batch) where held;
 create index job_baseline on job (baseline_no) where baseline_no is not null;
 
 -- One row for each input to a job's loop, with the resulting action. Replaying the rows in order
@@ -506,6 +510,22 @@ create table release (
 ) partition by range (job_no);
 create index release_ready_at on release (ready_at);
 
+-- The output was taken back, or will never be released. Only add_withdrawal() adds rows. Reasons:
+--   withdrawn  A person withdrew it.
+--   defect     A person scored it 1 or 2.
+--   rerun      `draftmill rerun` replaced it.
+--   altered    It was on hold, and no longer matches its seal.
+--   expired, canceled, superseded, erased
+--              It was still on hold; see review_blocker().
+create table withdrawal (
+	job_no bigint primary key,
+	reason text not null,
+	actor  text not null,                      -- supplied by the caller
+	login  text not null default session_user,
+	note   personal_text,
+	at     timestamptz(3) not null default clock_timestamp()
+) partition by range (job_no);
+
 -- The events to publish. For a dead letter, job_no holds its dead_letter_no.
 create table outbox (
 	job_no      bigint,
@@ -542,11 +562,13 @@ create table batch_change (
 	actor     text not null,
 	login     text not null default session_user,
 	at        timestamptz not null,
-	xid       xid8 not null default pg_current_xact_id() -- see changed_batches()
+	xid       xid8 not null default pg_current_xact_id(), -- see changed_batches()
+	hold      text
 );
 create index batch_change_xid on batch_change (xid);
+create index batch_change_batch on batch_change (batch, change_no);
 
--- A newer revision has replaced a waiting job or its open review.
+-- A newer revision has replaced a waiting job, its open review or its held output.
 create table replacement (
 	job_no    bigint primary key,
 	by_job_no bigint not null,
@@ -660,6 +682,16 @@ create table evaluation (
 -- The latest horizon, in Unix milliseconds. It is a sequence because a sequence's new value is
 -- visible to all sessions immediately.
 create sequence release_horizon;
+
+-- The held outputs, and the withdrawn ones for which a worker has yet to create an event or a
+-- review. requeue() can rebuild this table from the audit trail.
+create table output_queue (
+	job_no bigint primary key,
+	batch  text,
+	due_at timestamptz -- when a worker settles it, even if its batch is still on hold
+) with (autovacuum_vacuum_scale_factor = 0.02);
+create index output_queue_batch on output_queue (batch, job_no);
+create index output_queue_due on output_queue (due_at) where due_at is not null;
 
 -- ---- reviews ----
 
@@ -877,7 +909,8 @@ grant usage on sequence job_no_block to draftmill_worker;
 -- The reviewer reads reviews, and writes only through functions such as decide().
 grant select (job_no, source, id, revision, batch, tenant, data_subject, tags, attributes, profile,
 	profile_sha, arm, stakes, stakes_source, not_after, at, payload, round, parent_no,
-	baseline_no, has_initial_draft, language, formatted_values) on job to draftmill_reviewer;
+	baseline_no, has_initial_draft, language, formatted_values, held, failed_spot_check)
+	on job to draftmill_reviewer;
 grant select on profile, step, draft, critique, issue, outcome, output, outbox, stop_reason
 	to draftmill_reviewer;
 
@@ -889,7 +922,7 @@ grant select on evaluation
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on batch, batch_change, replacement
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on release
+grant select on release, withdrawal, output_queue
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on decision, revocation, review_end, refusal, open_review, undo_window
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -36,7 +36,7 @@ from v_job_status r join job j using (job_no)
 	left join queue t on t.job_no = r.job_no and t.kind = 'run',
 	lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m
 where ($1::text is null or r.batch = $1) and j.at >= $2 and j.at < $3
-	and (r.state <> 'ready' or j.salt is null)
+	and (r.state <> 'released' or j.salt is null)
 	and not exists (select from job n left join release using (job_no)
 		where (n.source, n.id) = (r.source, r.id) and n.revision > r.revision
 			and (ready_at is not null or (($1 is null or n.batch = $1) and n.at < $3)))

@@ -22,13 +22,14 @@ create or replace function store_batch(b batch, person text) returns void
 language sql set search_path = draftmill, pg_temp as $$
 	with changed as (
 		update batch set state = b.state, reason = b.reason, detail = b.detail,
-			budget = b.budget, changed_at = clock_timestamp(),
+			budget = b.budget, hold = b.hold, changed_at = clock_timestamp(),
 			sweep_at = case when b.state = 'canceled' then now() end
-		where batch = b.batch
-			and (state, reason, budget) is distinct from (b.state, b.reason, b.budget)
+		where batch = b.batch and (state, reason, budget, hold)
+			is distinct from (b.state, b.reason, b.budget, b.hold)
 		returning *)
-	insert into batch_change (batch, state, reason, detail, budget, actor, at)
-	select batch, state, reason, detail, budget, coalesce(person, session_user), changed_at
+	insert into batch_change (batch, state, reason, detail, budget, hold, actor, at)
+	select batch, state, reason, detail, budget, hold, coalesce(person, session_user),
+		changed_at
 	from changed
 $$;
 
@@ -89,10 +90,40 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 		else pause_batch(name, 'failing', class) end
 $$;
 
+-- Whether a batch is paused, or is about to be, because the database may have lost commits.
+create or replace function has_lost_commits(name text) returns boolean language plpgsql stable as $$
+begin
+	return exists (select from draftmill.batch where batch = name and reason = 'lost_commits')
+		or exists (select from draftmill.pending_pause where batch = name);
+end $$;
+
+-- The number of the last round of job @number, which may be that job itself.
+create or replace function last_round(number bigint) returns bigint language plpgsql stable as $$
+declare
+	next_no constant bigint := (select job_no from draftmill.job where parent_no = number);
+begin
+	return case when next_no is null then number else draftmill.last_round(next_no) end;
+end $$;
+
+-- Whether the job is held in a batch that was canceled before it was released. No round of such a
+-- job can ever be released. An output that a person withdrew does not count, because it must not be
+-- written again.
+create or replace function is_canceled_on_hold(number bigint) returns boolean
+language plpgsql stable as $$
+begin
+	return exists (select from draftmill.job j where job_no = number and held
+			and (select state = 'canceled' and hold is distinct from 'released'
+				from draftmill.batch b where b.batch = j.batch))
+		and not exists (select from draftmill.withdrawal
+			where job_no = draftmill.last_round(number) and reason = 'withdrawn')
+		and not exists (select from draftmill.review_end
+			where job_no = draftmill.last_round(number) and reason = 'reject');
+end $$;
+
 -- For `submit`: the reason why a job has no output and may be resubmitted. Returns null if the job
--- has an output or may still get one, was rejected by a reviewer, or is poison.
+-- has an output or may still get one, was rejected or withdrawn by a person, or is poison.
 --   void     It was canceled or replaced.
---   expired  Its not_after passed before it was finished or reviewed.
+--   expired  Its not_after passed before it was finished, reviewed or released.
 --   ending   It is about to become one of these, unless its output is being committed right now.
 create or replace function missing_output_reason(number bigint) returns text
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
@@ -104,11 +135,12 @@ begin
 	if exists (select from release where job_no = number) then
 		return null;
 	end if;
-	end_reason := coalesce((select reason from review_end where job_no = number),
+	end_reason := coalesce((select reason from withdrawal where job_no = number),
+		(select reason from review_end where job_no = number),
 		(select stop_reason from outcome where job_no = number));
-	if end_reason in ('reject', 'poison') then
+	if end_reason in ('reject', 'withdrawn', 'poison') then
 		return null;
-	elsif end_reason in ('canceled', 'superseded', 'rerun') then
+	elsif end_reason in ('canceled', 'superseded', 'rerun') or is_canceled_on_hold(number) then
 		return 'void';
 	end if;
 	select (select changed_at from batch b where b.batch = j.batch and state = 'canceled'),
@@ -119,7 +151,10 @@ begin
 		when canceled_at > now() - interval '2 seconds' -- workers may not know yet
 			or exists (select from queue
 				where job_no = number and kind = 'run' and worker_id is not null)
-			or ((current_decision(number)).n is not null) then 'ending'
+			or exists (select from output_queue where job_no = number)
+			or ((current_decision(number)).n is not null
+				and not exists (select from review_end where job_no = number))
+			then 'ending'
 		when canceled_at is null then 'expired' else 'void' end;
 end $$;
 
@@ -168,11 +203,12 @@ begin
 end $$;
 
 -- If any batch has changed since this session's last call, returns a row of nulls, followed by the
--- batches that are not running. Changes may commit out of order, so it remembers a snapshot and
--- looks for the transactions that were not finished then. A new session always gets the rows.
+-- batches that are not running or have a hold. Changes may commit out of order, so it remembers a
+-- snapshot and looks for the transactions that were not finished then. A new session always gets
+-- the rows.
 -- A pause that has already ended is reported by one call, because it resets the failure streaks.
-create or replace function changed_batches() returns table (name text, batch_state text)
-language plpgsql stable as $$
+create or replace function changed_batches()
+returns table (name text, batch_state text, batch_hold text) language plpgsql stable as $$
 declare
 	seen constant pg_snapshot := nullif(current_setting('draftmill.batches_seen', true), '');
 	latest constant pg_snapshot := pg_current_snapshot();
@@ -191,11 +227,12 @@ begin
 		case when missed is null then latest::text else '' end, false);
 	if seen is null or n_changes > 0 then
 		return next;
-		return query select batch, state from draftmill.batch where state <> 'running'
-			union select unnest(missed), 'paused'
-			union select batch, 'paused' from draftmill.pending_pause p
-			where not exists (select from draftmill.batch b
-				where b.batch = p.batch and state <> 'running');
+		missed := missed || array(select batch from draftmill.pending_pause);
+		return query select batch, case when coalesce(state, 'running') = 'running'
+				and batch = any(missed) then 'paused' else state end, hold
+			from (select batch, state, hold from draftmill.batch
+				where state <> 'running' or hold is not null) watched
+			full join (select distinct unnest(missed) as batch) paused using (batch);
 	end if;
 end $$;
 
@@ -235,12 +272,12 @@ begin
 		where first_key = own.first_key and revision > 0 and revision > own.revision);
 end $$;
 
--- The batch in which a job ended as `canceled`, which allows the next revision to run instead. Null
--- if the job was not canceled, if it was erased, or if the producer has skipped that revision.
+-- The batch in which a job was canceled, which allows the next revision to run instead. Null if
+-- the job was not canceled, if it was erased, or if the producer has skipped that revision.
 create or replace function canceled_in(number bigint) returns text language plpgsql stable as $$
 begin
 	perform from draftmill.outcome where job_no = number and stop_reason = 'canceled';
-	if not found then
+	if not found and not draftmill.is_canceled_on_hold(number) then
 		return null;
 	end if;
 	return (select batch from draftmill.job where job_no = number and salt is not null
@@ -249,8 +286,9 @@ end $$;
 
 -- Called by intake before it stores job @new_no, a later revision. Older revisions that no worker
 -- owns will end as `superseded`. If the job @replaces another, that one must be the latest
--- revision, and its open review is closed too. Intake then stores the new job only if it appears in
--- the table `replacement`, so at most one of the two jobs can ever have an output.
+-- revision, and its open review or held output is ended too. Intake then stores the new job only if
+-- it appears in the table `replacement`, so at most one of the two jobs can ever be released. A
+-- later round can be replaced only if it is held.
 -- Returns false, and changes nothing, if another transaction has locked the job to be replaced.
 create or replace function replace_job(new_no bigint, identity uuid, new_revision bigint,
 	replaces bigint)
@@ -258,6 +296,7 @@ returns boolean language plpgsql security definer set search_path = draftmill, p
 declare
 	older bigint[];
 	newest bigint;
+	last_no bigint;
 begin
 	select array_agg(job_no order by revision desc), max(revision) into older, newest
 		from job_key
@@ -267,14 +306,16 @@ begin
 	end if;
 	if replaces is not null then
 		older := array[replaces];
-		perform from job where job_no = replaces and salt is not null
-			for update skip locked;
+		last_no := case when (select held from job where job_no = replaces)
+			then last_round(replaces) else replaces end;
+		perform from job where job_no = last_no and salt is not null for update skip locked;
 		if not found then
 			-- Unless it is locked, it was erased and must not be recreated.
 			return not exists (select from job
-				where job_no = replaces and salt is not null);
-		elsif close_review(replaces, 'rerun') then
-			insert into replacement values (replaces, new_no) on conflict do nothing;
+				where job_no = last_no and salt is not null);
+		elsif close_review(last_no, 'rerun') or end_held_output(last_no) then
+			insert into replacement values (replaces, new_no), (last_no, new_no)
+				on conflict do nothing;
 		end if;
 	end if;
 	with woken as (
@@ -287,6 +328,8 @@ end $$;
 -- ---- privileges ----
 
 grant execute on routine pause_batch, pause_failing_batch, sample_batches, wake_canceled,
-	replace_job, next_revision, canceled_in, changed_batches to draftmill_worker;
+	replace_job, next_revision, canceled_in, is_canceled_on_hold, changed_batches
+	to draftmill_worker;
+grant execute on routine last_round to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine change_batch, missing_output_reason
 	to draftmill_worker, draftmill_operator;

@@ -198,10 +198,10 @@ begin
 		coalesce(e.loss, 'a standby was promoted') end;
 end $$;
 
--- After a loss, pauses the batches with unfinished jobs and those in the JSON array @unread, which
--- have records that are still to be read from Kafka. The database may know nothing of the latter,
--- not even their budgets. Workers can join epoch @number only after this. Returns the batches,
--- including those that stay in pending_pause because someone has locked them.
+-- After a loss, pauses the batches with unfinished jobs or held outputs, and those in the JSON
+-- array @unread, which have records that are still to be read from Kafka. The database may know
+-- nothing of the latter, not even their budgets. Workers can join epoch @number only after this.
+-- Returns the batches, including those that stay in pending_pause because someone has locked them.
 create or replace function pause_after_loss(number int, unread json) returns setof text
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -209,6 +209,7 @@ begin
 		where epoch_no = number and needs_pause;
 	if found then
 		insert into pending_pause select batch from v_running where batch is not null
+			union select batch from output_queue where batch is not null
 			union select json_array_elements_text(unread) on conflict do nothing;
 		return query select apply_pending_pauses();
 		return query select batch from pending_pause order by 1;

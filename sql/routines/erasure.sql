@@ -67,7 +67,9 @@ begin
 	-- An evaluation may stay paused forever, so its jobs are dropped unless a worker has them.
 	delete from queue where worker_id is null and job_no = any(array(
 		select job_no from job where job_no = any(numbers) and baseline_no is not null));
-	busy := (select min(job_no) from queue where job_no = any(numbers));
+	busy := least((select min(job_no) from queue where job_no = any(numbers)),
+		(select min(job_no) from output_queue join release using (job_no) -- `withdrawn`
+			where job_no = any(numbers)));
 	if busy is not null then
 		raise exception 'nothing was erased: job or dead letter % is still in progress',
 			busy

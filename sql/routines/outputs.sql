@@ -18,13 +18,30 @@ begin
 	insert into draftmill.release select unnest(jobs), (select draftmill.release_time());
 end $$;
 
+-- Releases the new outputs of these jobs, or queues those that are held. It skips evaluation jobs.
+create or replace function release_or_hold(variadic jobs bigint[]) returns void
+language plpgsql as $$
+declare
+	on_hold bigint[];
+	free bigint[];
+begin
+	select array_agg(job_no) filter (where held), array_agg(job_no) filter (where not held)
+		into on_hold, free
+	from draftmill.job where job_no = any(jobs) and baseline_no is null;
+	if on_hold is not null then
+		insert into draftmill.output_queue select job_no, batch, not_after
+			from draftmill.job where job_no = any(on_hold);
+	end if;
+	if free is not null then
+		perform draftmill.release_output(variadic free);
+	end if;
+end $$;
+
 create or replace function release_passed() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
-	perform release_output(variadic array(select job_no from job
-		where job_no = any(array(
-				select job_no from ended where outcome in ('passed', 'direct')))
-			and baseline_no is null));
+	perform release_or_hold(variadic array(
+		select job_no from ended where outcome in ('passed', 'direct')));
 	return null;
 end $$;
 
@@ -93,7 +110,9 @@ $$;
 -- One row for each (source, id, revision), with its last round, unless it was replaced or is an
 -- evaluation job. Its state and reason are:
 --   running       null
---   ready         the stop reason, `approve` or `edit`; the output is released
+--   held          the stop reason, `approve` or `edit`; the output waits for its batch's release
+--   released      the same
+--   withdrawn     withdrawal.reason
 --   needs_review  the stop reason; the review is open, or its decision is pending
 --   rejected      `reject`
 --   closed        review_end.reason; the review ended without a decision
@@ -101,19 +120,26 @@ $$;
 create or replace view v_job_status as
 select j.source, j.id, j.revision, j.batch, j.profile, j.job_no, j.round,
 	case when o.outcome is null then 'running'
+		when w.reason = 'defect' and r.job_no is null
+			and exists (select from output_queue q where q.job_no = j.job_no)
+			then 'needs_review'
+		when w.reason is not null then 'withdrawn'
+		when r.job_no is not null then 'released'
 		when o.outcome in ('passed', 'direct') or e.reason in ('approve', 'edit')
-			then 'ready'
+			then 'held'
 		when o.outcome = 'failed' then 'failed'
 		when e.reason is null then 'needs_review'
 		when e.reason = 'reject' then 'rejected'
 		else 'closed' end as state,
-	coalesce(e.reason, o.stop_reason) as reason
+	coalesce(w.reason, e.reason, o.stop_reason) as reason
 from job j left join outcome o using (job_no) left join review_end e using (job_no)
-where e.reason is distinct from 'revise' and j.baseline_no is null
+left join release r using (job_no) left join withdrawal w using (job_no)
+where not exists (select from job n where n.parent_no = j.job_no) and j.baseline_no is null
 	and not exists (select from replacement x where x.job_no = j.job_no);
 
--- One row for each finished job, with its variables, except evaluation jobs and rounds that ended
--- with `revise`. `text`, `fields` and `delivery_key` are null unless the output is released.
+-- One row for each finished job, with its variables, except evaluation jobs and rounds that another
+-- one follows. `text`, `fields`, `ready_at` and `delivery_key` are null unless the output is
+-- released and not withdrawn.
 create or replace view v_output as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
 	p.verdict, p.reviewer, t.body::text as text, split_fields(t.body, t.fields) as fields,
@@ -125,10 +151,11 @@ from job j
 join outcome o using (job_no)
 left join review_end e using (job_no)
 left join decision p using (job_no, n)
-left join release r using (job_no)
+left join (select * from release r
+	where not exists (select from withdrawal w where w.job_no = r.job_no)) r using (job_no)
 left join output t on t.job_no = r.job_no
 cross join lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m
-where e.reason is distinct from 'revise' and j.baseline_no is null;
+where not exists (select from job n where n.parent_no = j.job_no) and j.baseline_no is null;
 
 -- ---- privileges ----
 

@@ -145,6 +145,11 @@ begin
 	from (select job_no from outcome o where outcome = 'escalated' and not exists (
 			select from outbox b where b.job_no = o.job_no and b.kind = 'closed')) c,
 		lock_job(c.job_no);
+	perform refresh_output(job_no)
+	from (select job_no from job j where held
+			and not exists (select from release r where r.job_no = j.job_no)
+		union select job_no from withdrawal) c,
+		lock_job(c.job_no);
 	return n_created;
 end $$;
 

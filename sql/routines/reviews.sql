@@ -44,6 +44,12 @@ begin
 	return (select blocker from v_review_blocker where job_no = number);
 end $$;
 
+-- The reviewer who requested a round, given its job's parent_no; null if there is none.
+create or replace function requester_of(parent_no bigint) returns text language plpgsql stable as $$
+begin
+	return (select reviewer from current_decision(parent_no) where verdict = 'revise');
+end $$;
+
 create or replace function closed_message(reason text) returns text language sql immutable as $$
 	select 'The review is closed: ' || case reason
 		when 'erased' then 'the person''s data were erased.'
@@ -87,7 +93,7 @@ begin
 		case when is_closing then now()
 			else least(not_after, coalesce(pending_until, next_check_at(ended.at))) end,
 		batch, coalesce(language, 'en'), not_after, ended.draft_no,
-		case when round > 0 then (current_decision(parent_no)).reviewer end, ended.at
+		case when round > 0 then requester_of(parent_no) end, ended.at
 	from job where job_no = number
 	on conflict (job_no) do update set state = excluded.state, wake_at = excluded.wake_at;
 end $$;
@@ -106,7 +112,7 @@ begin
 	select job_no, case when blocker is null then 'open' else 'closing' end,
 		case when blocker is null then least(not_after, next_check_at(at)) else now() end,
 		batch, coalesce(language, 'en'), not_after, draft_no,
-		case when round > 0 then (current_decision(parent_no)).reviewer end, at
+		case when round > 0 then requester_of(parent_no) end, at
 	from (select * from v_review_blocker where job_no = any(numbers) offset 0) j join ended
 		using (job_no)
 	where blocker is distinct from 'evaluation'
@@ -330,7 +336,8 @@ begin
 		failed_checks_message(failed)]
 	when d.verdict = 'revise' and is_blank(d.note) then
 		array['no_note', 'The verdict revise needs a note that says what to change.']
-	when d.verdict = 'revise' and (select round from job where job_no = d.job_no) >= 2 then
+	when d.verdict = 'revise' and (select count(*) from review_end where reason = 'revise'
+		and job_no = any(array(select rounds_of(array[d.job_no])))) >= 2 then
 		array['max_rounds', 'This text went back twice. Approve, edit or reject it.']
 	-- The new round is a job, and a job is limited to 1 MiB.
 	when d.verdict = 'revise' and octet_length(json_build_array(reviewed.body, d.note)::text)
@@ -534,7 +541,7 @@ begin
 	end if;
 	perform add_review_end(number, d.verdict, d.n);
 	if d.verdict in ('approve', 'edit') then
-		perform release_output(number);
+		perform release_or_hold(number);
 	end if;
 end $$;
 

@@ -33,7 +33,7 @@ create or replace function job_position(person text, number bigint)
 returns bigint language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
 	return (select review_position(person, number, not_after,
-		case when round > 0 then (current_decision(parent_no)).reviewer end)
+		case when round > 0 then requester_of(parent_no) end)
 		from job where job_no = number);
 end $$;
 

@@ -24,6 +24,7 @@ enum { ROUTINES_VERSION = 1 };
 	X(routines, batches) \
 	X(routines, outputs) \
 	X(routines, reviews) \
+	X(routines, holds) \
 	X(routines, evaluations) \
 	X(routines, erasure) \
 	X(routines, job_views) \

@@ -225,7 +225,9 @@ static void on_started(struct loop *loop)
 	const struct draft *draft =
 		add_first_draft(loop, given_draft(history->arena, history->job, history->profile));
 
-	if (history_has_given_issues(history, draft->no))
+	if (history->job->failed_spot_check)
+		finish(loop, STOP_spot_check_failed, draft->no);
+	else if (history_has_given_issues(history, draft->no))
 		refine(loop, draft);
 	else
 		assess_draft(loop, draft);

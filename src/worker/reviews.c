@@ -1,7 +1,9 @@
 /*
- * worker/reviews.c - stores the decisions that arrive via Kafka, and settles reviews that are due.
+ * worker/reviews.c - stores the decisions that arrive via Kafka, settles reviews that are due, and
+ * releases held outputs.
  *
- * It runs the transactions of db/fleet/reviews.h in turn, and renders their outputs and events.
+ * It runs the transactions of db/fleet/reviews.h and outputs.h in turn, and renders their outputs
+ * and events.
  *
  * Failure modes:
  *
@@ -17,13 +19,16 @@
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
+#include "db/fleet/outputs.h"
 #include "db/fleet/reviews.h"
 #include "round.h"
 
 #include <sys/queue.h>
 
 enum {
-	UNPUBLISHED_MAX = 1024, /* claim no reviews while this many events are pending */
+	/* Claim nothing while this many events, or bytes of them, are pending. */
+	UNPUBLISHED_MAX = 1024,
+	UNPUBLISHED_BYTES_MAX = 32 << 20,
 	MESSAGE_RETRY_MS = 2000,
 };
 
@@ -36,17 +41,25 @@ struct waiting {
 	int64_t due_mono_ms; /* never before that of an earlier message about the same job */
 };
 
+enum transaction { STORE_MESSAGE, SETTLE_REVIEWS, SETTLE_OUTPUTS, N_TRANSACTIONS };
+
 struct reviews {
 	struct reviews_config config;
 	STAILQ_HEAD(, waiting) waiting;
 	int n_waiting;
 	size_t waiting_bytes;
-	bool should_poll, is_stopped;
-	bool is_running;     /* a transaction */
-	bool is_for_message; /* that transaction, or else the last one */
+	bool has_due_reviews, has_due_outputs; /* perhaps; only a poll can tell */
+	bool is_stopped, is_running;
+	enum transaction last; /* the one that is running, if any is */
 };
 
 static void start_next(struct reviews *reviews);
+
+static void publish(struct reviews *reviews, const struct outbox_row *event)
+{
+	if (!publisher_has(reviews->config.publisher, event->job_no, event->kind))
+		publisher_add(reviews->config.publisher, event, NULL);
+}
 
 /* ---- outputs ---- */
 
@@ -103,10 +116,14 @@ static void settle(void *owner, struct arena *a, struct review *t)
 	if (t->refusal.reason.p)
 		return;
 	if (is_decided && str_is(t->decision.verdict, "revise")) {
+		const struct sent_back back = {.job = &t->job,
+					       .text = t->ending.text,
+					       .note = t->decision.note,
+					       .round_no = t->round_no,
+					       .at_ms = t->ending.at_ms};
 		struct round *next = arena_alloc(a, sizeof(*next));
 
-		*next = round_after(a, &t->ending, t->round_no,
-				    fleet_worker_id(reviews->config.fleet));
+		*next = round_after(a, &back, fleet_worker_id(reviews->config.fleet));
 		t->round_job = &next->job;
 		t->round_key = &next->key;
 	}
@@ -130,11 +147,47 @@ static void on_settled(void *owner, const struct review *settled, int n, bool ma
 			metrics_add(reviews->config.metrics, reviews_ended_total,
 				    str_is(reason, review_end_names[i]), i);
 		for (int i = 0; i < t->n_event; i++)
-			if (!publisher_has(reviews->config.publisher, t->job.job_no,
-					   t->event[i].kind))
-				publisher_add(reviews->config.publisher, &t->event[i], NULL);
+			publish(reviews, &t->event[i]);
 	}
-	reviews->should_poll |= may_be_more;
+	reviews->has_due_reviews |= may_be_more;
+	reviews->is_running = false;
+	start_next(reviews);
+}
+
+/* ---- held and withdrawn outputs ---- */
+
+static void settle_output(void *owner, struct arena *a, struct claimed_output *output)
+{
+	struct reviews *reviews = owner;
+
+	failpoint("release", output->job.id);
+	if (output->round_no == ROW_NULL) {
+		output->event = release_event(a, &output->change,
+					      str_c(reviews->config.settings->kafka_topic_prefix));
+		return;
+	}
+	const struct sent_back back = {.job = &output->job,
+				       .text = output->change.text,
+				       .note = output->note,
+				       .failed_spot_check = true,
+				       .round_no = output->round_no,
+				       .at_ms = output->change.at_ms};
+	struct round *next = arena_alloc(a, sizeof(*next));
+
+	*next = round_after(a, &back, fleet_worker_id(reviews->config.fleet));
+	output->round_job = &next->job;
+	output->round_key = &next->key;
+}
+
+static void on_outputs_settled(void *owner, const struct claimed_output *output, int n,
+			       bool may_be_more)
+{
+	struct reviews *reviews = owner;
+
+	for (int i = 0; i < n; i++)
+		if (!output[i].round_job)
+			publish(reviews, &output[i].event);
+	reviews->has_due_outputs |= may_be_more;
 	reviews->is_running = false;
 	start_next(reviews);
 }
@@ -231,23 +284,37 @@ void reviews_message(struct reviews *reviews, const struct record *m)
 
 /* ---- scheduling ---- */
 
-/* Messages and due reviews take turns. */
+/* Returns false if this transaction has nothing to do. */
+static bool start(struct reviews *reviews, enum transaction which)
+{
+	static const struct output_events events = {.settle = settle_output,
+						    .settled = on_outputs_settled};
+	struct fleet *fleet = reviews->config.fleet;
+	const bool may_publish = publisher_count(reviews->config.publisher) < UNPUBLISHED_MAX &&
+				 publisher_bytes(reviews->config.publisher) < UNPUBLISHED_BYTES_MAX;
+
+	if (which == STORE_MESSAGE && pick_message(reviews)) {
+		fleet_store_decision(fleet, STAILQ_FIRST(&reviews->waiting)->json);
+	} else if (which == SETTLE_REVIEWS && reviews->has_due_reviews && may_publish) {
+		reviews->has_due_reviews = false;
+		fleet_settle_reviews(fleet);
+	} else if (which == SETTLE_OUTPUTS && reviews->has_due_outputs && may_publish) {
+		reviews->has_due_outputs = false;
+		fleet_settle_outputs(fleet, &events, reviews);
+	} else {
+		return false;
+	}
+	return true;
+}
+
+/* The transactions take turns. */
 static void start_next(struct reviews *reviews)
 {
-	struct fleet *fleet = reviews->config.fleet;
-
-	if (reviews->is_running || reviews->is_stopped || !fleet_worker_id(fleet))
+	if (reviews->is_stopped || !fleet_worker_id(reviews->config.fleet))
 		return;
-	const bool may_poll = reviews->should_poll &&
-			      publisher_count(reviews->config.publisher) < UNPUBLISHED_MAX;
-
-	reviews->is_for_message = !(may_poll && reviews->is_for_message) && pick_message(reviews);
-	reviews->is_running = reviews->is_for_message || may_poll;
-	if (reviews->is_for_message) {
-		fleet_store_decision(fleet, STAILQ_FIRST(&reviews->waiting)->json);
-	} else if (may_poll) {
-		reviews->should_poll = false;
-		fleet_settle_reviews(fleet);
+	for (int i = 0; i < N_TRANSACTIONS && !reviews->is_running; i++) {
+		reviews->last = (reviews->last + 1) % N_TRANSACTIONS;
+		reviews->is_running = start(reviews, reviews->last);
 	}
 }
 
@@ -257,7 +324,7 @@ static void on_failed(void *owner)
 	struct reviews *reviews = owner;
 
 	reviews->is_running = false;
-	if (reviews->is_for_message)
+	if (reviews->last == STORE_MESSAGE)
 		postpone_messages(reviews);
 }
 
@@ -278,7 +345,7 @@ struct reviews *reviews_new(const struct reviews_config *c)
 
 void reviews_tick(struct reviews *reviews)
 {
-	reviews->should_poll = true;
+	reviews->has_due_reviews = reviews->has_due_outputs = true;
 	start_next(reviews);
 }
 

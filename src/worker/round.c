@@ -1,6 +1,6 @@
 /*
- * worker/round.c - builds the next round of a job after a reviewer has requested changes. The round
- * is stored in the transaction that settles the decision, so it is never lost or duplicated.
+ * worker/round.c - builds the next round of a job after a person has sent its text back. The round
+ * is stored in the transaction that settles their decision, so it is never lost or duplicated.
  */
 #include "round.h"
 
@@ -42,29 +42,30 @@ static struct str issues_json(struct arena *a, struct str message, struct str no
 		json_put_raw(&o, NULL, STR_OF("")); /* only the comma */
 		json_print(json_item(earlier, i), &json);
 	}
-	json_put_str(&o, NULL, note);
+	if (note.p)
+		json_put_str(&o, NULL, note);
 	json_close(&o, ']');
 	json_free(m.doc);
 	return arena_take(a, &json);
 }
 
-struct round round_after(struct arena *a, const struct review_ending *ending, int64_t job_no,
-			 int64_t worker_id)
+struct round round_after(struct arena *a, const struct sent_back *back, int64_t worker_id)
 {
 	static const char *const members[] = {"draft", "issues", NULL};
-	const struct job_row *parent = ending->job;
-	const struct str values[] = {draft_json(a, &ending->text),
-				     issues_json(a, parent->payload, ending->decision->note)};
+	const struct job_row *parent = back->job;
+	const struct str values[] = {draft_json(a, &back->text),
+				     issues_json(a, parent->payload, back->note)};
 	struct job_row job = *parent;
 	uint8_t key[UUID_BYTES];
 
-	job.job_no = job_no;
+	job.job_no = back->round_no;
 	job.parent_no = parent->job_no;
 	job.round = parent->round + 1;
-	job.has_initial_draft = ending->text.text.p != NULL;
+	job.has_initial_draft = back->text.text.p != NULL;
+	job.failed_spot_check = back->failed_spot_check;
 	job.payload = message_with_members(a, parent->payload, members, values);
 	job.worker_id = worker_id;
-	job.at_ms = ending->at_ms;
+	job.at_ms = back->at_ms;
 	arc4random_buf(job.salt, SALT_BYTES);
 	job_row_seal(&job);
 

@@ -1,9 +1,9 @@
 /*
- * worker/round.h - the round that follows the verdict `revise`.
+ * worker/round.h - the round that follows the verdict `revise`, or a defect in a held output.
  *
  * A round is a row in the job table with its own job number, hash chain and limits. It shares its
  * parent's identity, batch and profile version. Its message is the parent's, with the reviewed text
- * as `draft` and the reviewer's note appended to `issues` (loop/job/given.h). It is stored without
+ * as `draft` and the person's note appended to `issues` (loop/job/given.h). It is stored without
  * a step; the worker that adopts it computes the first one.
  */
 #ifndef WORKER_ROUND_H
@@ -11,14 +11,23 @@
 
 #include "loop/decision.h"
 
+/* A text that a person has sent back. Everything is borrowed. */
+struct sent_back {
+	const struct job_row *job;
+	struct answer text;	/* without its templates */
+	struct str note;	/* may be absent */
+	bool failed_spot_check; /* else a reviewer has requested changes */
+	int64_t round_no;	/* the job number of the next round */
+	int64_t at_ms;		/* Unix time */
+};
+
 struct round {
 	struct job_row job;
 	struct key_row key;
 };
 
-/* Returns the rows of the next round of a review that ends with `revise`. They are allocated in @a
- * and borrow from the review. decide() has verified that the message is not too large. */
-struct round round_after(struct arena *a, const struct review_ending *, int64_t job_no,
-			 int64_t worker_id);
+/* Returns the rows of the next round. They are allocated in @a and borrow from the argument. If the
+ * message gets too large, the round ends in a review without a draft; decide() prevents that. */
+struct round round_after(struct arena *a, const struct sent_back *, int64_t worker_id);
 
 #endif

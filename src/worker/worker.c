@@ -382,12 +382,12 @@ static void blocked_keys(void *owner, struct park_keys *keys)
 		runs_blocked_keys(w->runs, keys);
 }
 
-static void on_batches(void *owner, const struct stopped_batch *stopped, int n)
+static void on_batches(void *owner, const struct watched_batch *watched, int n)
 {
 	const struct worker *w = owner;
 
 	if (w->runs)
-		runs_set_batches(w->runs, stopped, n);
+		runs_set_batches(w->runs, watched, n);
 }
 
 static void unavailable_models(void *owner, struct buf *lines)

@@ -71,7 +71,7 @@ def test_an_approved_output_is_released_after_the_undo_time(stack):
     assert closed["reason"] == "approve"
     assert stack.sql("SELECT ready_at >= at + '1.999 s' FROM draftmill.decision JOIN draftmill.release "
                      "USING (job_no) WHERE job_no = %s", [review.job_no]) == [(True,)]
-    assert row_of(stack, review) == ("ready", "approve", review.text, True)
+    assert row_of(stack, review) == ("released", "approve", review.text, True)
     assert undo(stack, answer.decision_id, reviewer="Ana").reason == "undo_expired"
     assert state_of(stack, answer.decision_id) == ("final", None)
     shown = stack.draftmill("show", "approved").stdout
@@ -177,7 +177,7 @@ def test_a_failed_edit_opens_the_review_again_unless_override_names_its_check(st
     assert row_of(stack, review)[2:] == (None, False)
     decide(stack, review, "edit", text=review.text + FAILING, override=["forbidden"])
     assert end_of(stack, review)[0]["override"] == ["forbidden"]
-    assert row_of(stack, review) == ("ready", "edit", review.text + FAILING, True)
+    assert row_of(stack, review) == ("released", "edit", review.text + FAILING, True)
 
 
 def test_a_failed_draft_is_approved_only_with_an_override(stack):

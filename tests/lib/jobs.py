@@ -119,7 +119,8 @@ def wait_ended(stack, *ids):
     """Waits until these jobs have finished and all events are published. Returns the outcomes."""
     def ended():
         got = ends(stack)
-        left = stack.sql("SELECT count(*) + (SELECT count(*) FROM draftmill.due_reviews(1)) FROM draftmill.queue")[0][0]
+        left = stack.sql("SELECT count(*) + (SELECT count(*) FROM draftmill.due_reviews(1)) "
+                         "+ draftmill.outputs_are_due()::int FROM draftmill.queue")[0][0]
         return not left and all(id in got for id in ids) and {id: got[id] for id in ids}
 
     return wait_until(ended, every_s=0.1, what=f"the outcomes of {ids}")

@@ -41,7 +41,7 @@ def sha256(data):
 # A row's digest covers the plain columns and its seal covers the personal ones, in this order.
 PLAIN = {
     "job": "job_no source id revision batch tenant traceparent profile profile_sha arm stakes stakes_source not_after cluster topic partition offset "
-           "worker_id at seal round parent_no has_initial_draft language baseline_no",
+           "worker_id at seal round parent_no has_initial_draft language baseline_no held failed_spot_check",
     "step": "job_no step_no input profile_sha call_no worker_id at active_ms stop lost models n_maybe_billed intents role requested_model model "
             "class http_status whole input_tokens cached_tokens output_tokens cost_micro_usd latency_ms n_spans n_edits rejected better "
             "chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha",
@@ -284,7 +284,7 @@ def check_review_end(trail, event, job_no, errors):
     else:
         wanted.update(verdict=end["reason"], chain_head=(output or decision)["hash"].hex(), note=decision["note"],
                       override=json.loads(decision["override"] or "null"))
-        if output and "content_omitted" not in event:
+        if output and "content_omitted" not in event and "held" not in event:
             wanted.update(text=output["body"], fields=parts_of(output))
     errors += [f"{job_no}/{event['kind']}: {key}" for key in wanted if event.get(key) != wanted[key]]
 
@@ -299,6 +299,15 @@ def check_event_content(trail, event, job, row, errors):
     if row["kind"] != "closed" and "content_omitted" not in event and was_read:
         message = json.loads(job["payload"])
         errors.expect(event["variables"] == (message.get("data", message).get("variables") or {}), f"{what}: variables")
+    if row["kind"] in ("outcome", "reviewed"):
+        errors.expect(event.get("held", False) == job["held"], f"{what}: held")
+    if row["kind"] in ("released", "withdrawn"):
+        output = trail.outputs[job["job_no"]]
+        wanted = ({"text": output["body"], "fields": parts_of(output)} if row["kind"] == "released" else
+                  {"withdrawn_key": delivery_key(job["source"], job["id"], job["revision"])})
+        errors += [f"{what}: {key}" for key in wanted if event.get(key) != wanted[key]]
+        errors.expect(event["chain_head"] == output["hash"].hex(), f"{what}: chain_head")
+        return
     if row["kind"] in ("reviewed", "closed"):
         check_review_end(trail, event, job["job_no"], errors)
         return
@@ -312,7 +321,7 @@ def check_event_content(trail, event, job, row, errors):
     errors.expect(event["usage"] == {key: outcome[key] for key in ("input_tokens", "cached_tokens", "output_tokens")}, f"{what}: usage")
     errors.expect([event["job"][key] for key in ("source", "id", "revision")] == [job[key] for key in ("source", "id", "revision")],
                 f"{what}: identity")
-    if row["kind"] == "outcome" and "content_omitted" not in event:
+    if row["kind"] == "outcome" and "content_omitted" not in event and not job["held"]:
         has_passed = outcome["outcome"] in ("passed", "direct")
         best = next((draft for draft in trail.drafts[job["job_no"]] if draft["draft_no"] == outcome["draft_no"]), None)
         stored = trail.outputs[job["job_no"]] if has_passed else best
@@ -383,7 +392,8 @@ def check_topics(stack, trail, errors):
     schemas = {"outcome": schema("outcome"), "opened": schema("review-opened"), "dead_letter": schema("dead-letter")}
     schemas["draft"] = schemas["edits"] = schema("early")
     jobs, dead_letters = {job["job_no"]: job for job in trail.jobs}, {dead_letter["dead_letter_no"]: dead_letter for dead_letter in trail.dead_letters}
-    schemas.update(reviewed=schema("reviewed"), closed=schema("review-closed"))
+    schemas.update(reviewed=schema("reviewed"), closed=schema("review-closed"), released=schema("released"),
+                   withdrawn=schema("withdrawn"))
     by_id = collections.defaultdict(list)
     for topic in ("draftmill.results", "draftmill.review", "draftmill.jobs.dlq"):
         for record in stack.consume(topic):

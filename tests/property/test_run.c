@@ -292,14 +292,14 @@ static void ended(void *owner, const struct step_rows *last)
 
 static void announce_batches(void)
 {
-	struct stopped_batch stopped[N_BATCHES];
+	struct watched_batch watched[N_BATCHES];
 	int n = 0;
 
 	for (int i = 0; i < N_BATCHES; i++)
 		if (world.batch[i] != BATCH_RUNNING)
-			stopped[n++] = (struct stopped_batch){str_c(batch_names[i]),
-							      world.batch[i] == BATCH_CANCELED};
-	runs_set_batches(worker.runs, stopped, n);
+			watched[n++] = (struct watched_batch){.name = str_c(batch_names[i]),
+							      .state = world.batch[i]};
+	runs_set_batches(worker.runs, watched, n);
 }
 
 static void worker_begin(void)

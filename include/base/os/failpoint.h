@@ -12,6 +12,7 @@
  *	response  parsing a response          the job ID
  *	replay    replaying a stored step     the job ID
  *	edit      checking a reviewer's edit  the edited text
+ *	release   releasing a held output     the job ID
  */
 #ifndef BASE_OS_FAILPOINT_H
 #define BASE_OS_FAILPOINT_H

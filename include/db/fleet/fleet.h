@@ -130,12 +130,15 @@ int64_t fleet_n_orphans(const struct fleet *);
 /* Notes that a job we parked is due immediately. */
 void fleet_add_orphan(struct fleet *);
 
-struct stopped_batch {
+enum batch_state { BATCH_RUNNING, BATCH_PAUSED, BATCH_CANCELED };
+enum batch_hold { HOLD_NONE, HOLD_HELD, HOLD_RELEASED };
+struct watched_batch {
 	struct str name;
-	bool is_canceled; /* else it is paused */
+	enum batch_state state;
+	enum batch_hold hold;
 };
-/* Receives all paused and canceled batches (borrowed) whenever any batch has changed. */
-typedef void batches_fn(void *owner, const struct stopped_batch *, int n);
+/* Receives the batches that are not running or have a hold (borrowed) when any has changed. */
+typedef void batches_fn(void *owner, const struct watched_batch *, int n);
 void fleet_watch_batches(struct fleet *, batches_fn *);
 /* If false, the cached states are older than BATCHES_KNOWN_MS; start no calls. */
 enum { BATCHES_KNOWN_MS = 2000 };

@@ -34,13 +34,12 @@ static inline int64_t spare_capacity(const struct settings *s)
 	return 8 + s->max_in_flight / 8;
 }
 
-enum batch_state { BATCH_RUNNING, BATCH_PAUSED, BATCH_CANCELED };
-
 struct lanes *lanes_new(const struct settings *); /* borrows the settings */
 void lanes_free(struct lanes *);		  /* after all jobs have left */
 
-/* Sets the paused and canceled batches; all others are running. Copies the list. */
-void lanes_set_batches(struct lanes *, const struct stopped_batch *, int n);
+/* Copies the list. All other batches are running, and have no hold. */
+void lanes_set_batches(struct lanes *, const struct watched_batch *, int n);
+enum batch_hold lanes_hold(const struct lanes *, struct str batch); /* @batch may be absent */
 
 /* Adds a job that arrived on @topic to its lane, and sets request->lane and ->is_admitted. With a
  * NULL @capacity, every job of a running batch is admitted. */

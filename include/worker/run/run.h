@@ -81,6 +81,7 @@ struct runs_config {
 	struct trail *trail;
 	struct spend *spend; /* NULL: nothing is capped */
 	const char *cluster;
+	bool ignores_holds; /* for an owner that publishes nothing */
 	const struct run_hooks *hooks;
 	void *owner;
 	struct metrics *metrics; /* NULL: nothing is counted */
@@ -98,7 +99,7 @@ int runs_admitted(const struct runs *);
 /* Whether intake should keep consuming although memory is full. */
 bool runs_may_keep_reading(const struct runs *);
 /* Sets the paused and canceled batches; all others are running. Copies the list. */
-void runs_set_batches(struct runs *, const struct stopped_batch *, int n);
+void runs_set_batches(struct runs *, const struct watched_batch *, int n);
 /* An estimate of the memory that the jobs use or will soon use, in bytes. */
 size_t runs_bytes(const struct runs *);
 /* Stops starting calls. Calls in flight finish and are stored; other workers do the rest. */

@@ -14,12 +14,17 @@
 #include "db/query.h"
 #include "loop/decision.h"
 #include "loop/event.h"
+#include "loop/release.h"
+
+/* The events of the results topic that carry a chain head. Early events have none. */
+enum kind { EARLY = -1, OUTCOME, REVIEWED, RELEASED, WITHDRAWN, N_KINDS };
+static const char *const kind_names[N_KINDS + 1] = {RESULT_KIND, REVIEWED_KIND, RELEASED_KIND,
+						    WITHDRAWN_KIND};
 
 struct result {
 	int64_t job_no;
 	struct str id;
-	bool is_early;	  /* an early event has no chain head */
-	bool is_reviewed; /* the head is the last decision's hash */
+	enum kind kind;
 	int32_t partition;
 	int64_t offset;
 	uint8_t head[SHA_BYTES], value_sha[SHA_BYTES];
@@ -52,10 +57,12 @@ static bool read_result(const struct json *event, struct result *e)
 {
 	const struct str kind = member_str(event, "kind");
 
-	e->is_reviewed = str_is(kind, REVIEWED_KIND);
-	e->is_early = str_is(kind, "draft") || str_is(kind, "edits");
-	return str_to_int(member_str(event, "job_no"), 0, INT64_MAX, &e->job_no) &&
-	       (e->is_early || hex_read(member_str(event, "chain_head"), e->head, SHA_BYTES));
+	e->kind = str_among(kind, kind_names);
+	if (!str_to_int(member_str(event, "job_no"), 0, INT64_MAX, &e->job_no))
+		return false;
+	if (e->kind == EARLY)
+		return str_is(kind, "draft") || str_is(kind, "edits");
+	return hex_read(member_str(event, "chain_head"), e->head, SHA_BYTES);
 }
 
 static struct str summary_of(struct arena *a, const struct json *event)
@@ -148,30 +155,41 @@ bool results_next_job(const struct results *r, int64_t *job_no)
 	return true;
 }
 
+/* The head that an event of this kind must have, or NULL if the audit trail explains none. */
+static const uint8_t *head_of(const struct audit_rows *rows, enum kind kind)
+{
+	if (kind == OUTCOME)
+		return rows->n_outcome ? rows->outcome->head : NULL;
+	if (kind == REVIEWED && rows->n_review_end && rows->n_decision)
+		return rows->n_output ? rows->output->hash
+				      : rows->decision[rows->n_decision - 1].hash;
+	for (int i = 0; i < rows->n_outbox && rows->n_output; i++)
+		if (str_is(rows->outbox[i].kind, kind_names[kind]))
+			return rows->output->hash;
+	return NULL;
+}
+
 static void compare_event(struct verify *v, const struct audit_rows *rows, const struct result *e)
 {
 	struct results *r = &v->results;
-	const uint8_t *head = NULL;
+	static const struct table *const tables[N_KINDS] = {&outcome_table, &decision_table,
+							    &output_table, &output_table};
+	const uint8_t *head = head_of(rows, e->kind);
 	uint8_t sha[SHA_BYTES];
 
-	if (e->is_reviewed && rows->n_review_end && rows->n_decision)
-		head = rows->n_output ? rows->output->hash
-				      : rows->decision[rows->n_decision - 1].hash;
-	else if (!e->is_reviewed && rows->n_outcome)
-		head = rows->outcome->head;
 	if (!head && e->offset >= end_of(r->before, r->n_before, e->partition).end)
-		return; /* the job or review ended after the snapshot began */
+		return; /* it happened after the snapshot began */
 	r->n_compared++;
 	if (!rows->n_job) {
 		v->id = e->id;
 		verify_error(v, ROW_NULL, job_table.name,
 			     "the job is missing, but its result is on the topic");
 	} else if (!head || memcmp(head, e->head, SHA_BYTES) != 0) {
-		verify_error(v, ROW_NULL, e->is_reviewed ? decision_table.name : outcome_table.name,
+		verify_error(v, ROW_NULL, tables[e->kind]->name,
 			     "the chain does not end in the head that is on the topic");
 	}
 	for (int i = 0; i < rows->n_outbox && !rows->n_erasure; i++) {
-		if (!str_is(rows->outbox[i].kind, e->is_reviewed ? REVIEWED_KIND : RESULT_KIND))
+		if (!str_is(rows->outbox[i].kind, kind_names[e->kind]))
 			continue;
 		sha256(rows->outbox[i].payload, sha);
 		if (memcmp(sha, e->value_sha, SHA_BYTES) != 0)
@@ -200,26 +218,25 @@ static void compare_early(struct verify *v, const struct audit_rows *rows, const
 void results_compare(struct verify *v, const struct audit_rows *rows)
 {
 	struct results *r = &v->results;
-	bool has_outcome = false, has_reviewed = false;
+	bool is_on_topic[N_KINDS] = {false};
 
 	for (; r->next < r->n && r->event[r->next].job_no == rows->job_no; r->next++) {
 		struct result *e = &r->event[r->next];
 		const int64_t n_errors = v->n_errors;
 
-		if (e->is_early)
+		if (e->kind == EARLY) {
 			compare_early(v, rows, e);
-		else
+		} else {
 			compare_event(v, rows, e);
+			is_on_topic[e->kind] = true;
+		}
 		e->is_unmatched = v->n_errors > n_errors;
-		has_reviewed |= e->is_reviewed;
-		has_outcome |= !e->is_reviewed && !e->is_early;
 	}
 	for (int i = 0; i < rows->n_sent; i++) {
 		const struct sent_row *sent = &rows->sent[i];
-		const bool is_missing = (str_is(sent->kind, RESULT_KIND) && !has_outcome) ||
-					(str_is(sent->kind, REVIEWED_KIND) && !has_reviewed);
+		const int kind = str_among(sent->kind, kind_names);
 
-		if (!is_missing)
+		if (kind < 0 || is_on_topic[kind])
 			continue;
 		if (sent->offset >= 0 &&
 		    sent->offset < end_of(r->after, r->n_after, sent->partition).low)

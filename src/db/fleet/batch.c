@@ -1,5 +1,5 @@
 /*
- * db/fleet/batch.c - reads which batches are paused or canceled, four times a second.
+ * db/fleet/batch.c - reads which batches are paused, canceled or on hold, four times a second.
  * It also reports the jobs that have ended, so that a batch can pause itself.
  */
 #include "op.h"
@@ -73,16 +73,23 @@ static void read_finish(struct fleet *f, struct op *op)
 	if (pg_n(rows) == 0 || f->leaving)
 		return;
 	const int n = pg_n(rows) - 1; /* The first row only reports the change. */
-	struct stopped_batch *stopped = arena_array(op->arena, struct stopped_batch, n);
+	struct watched_batch *watched = arena_array(op->arena, struct watched_batch, n);
 	for (int i = 0; i < n; i++) {
-		stopped[i].name = pg_text(rows, i + 1, 0);
-		stopped[i].is_canceled = str_is(pg_text(rows, i + 1, 1), "canceled");
-		w->has_canceled |= stopped[i].is_canceled;
+		const struct str state = pg_text(rows, i + 1, 1), hold = pg_text(rows, i + 1, 2);
+
+		watched[i].name = pg_text(rows, i + 1, 0);
+		if (!str_is(state, "running"))
+			watched[i].state =
+				str_is(state, "canceled") ? BATCH_CANCELED : BATCH_PAUSED;
+		if (hold.p)
+			watched[i].hold = str_is(hold, "released") ? HOLD_RELEASED : HOLD_HELD;
+		w->has_canceled |= watched[i].state == BATCH_CANCELED;
 	}
-	w->changed(f->owner, stopped, n);
+	w->changed(f->owner, watched, n);
 }
 
-static const char states_sql[] = "select name, batch_state from draftmill.changed_batches()";
+static const char states_sql[] =
+	"select name, batch_state, batch_hold from draftmill.changed_batches()";
 
 static const struct op_kind read_states = {
 	.name = "read_batches",

@@ -4,6 +4,7 @@
 #ifndef DB_FLEET_OP_H
 #define DB_FLEET_OP_H
 
+#include "db/fleet/outputs.h"
 #include "db/fleet/reviews.h"
 #include "db/startup.h"
 #include "runner.h"
@@ -78,6 +79,15 @@ struct review_work {
 	int n_single_claims; /* after a failure, this many transactions claim one review each */
 };
 
+/* outputs.c */
+struct output_work {
+	const struct output_events *events;
+	void *owner;
+	struct claimed_output *claimed; /* by the open transaction; in its arena */
+	int n_claimed;
+	int n_taken; /* from the queue, including those that need nothing more */
+};
+
 struct number_block {
 	int64_t next, end;
 };
@@ -100,7 +110,7 @@ struct fleet {
 	char *conninfo;
 	struct runner heartbeat; /* runs nothing else */
 	struct runner control;	 /* short operations, some of which jobs wait for */
-	struct runner reviews;	 /* and the rollups; these may be slow */
+	struct runner reviews;	 /* and outputs and rollups; these may be slow */
 	struct timer *tick;
 
 	int64_t worker_id; /* 0: not registered */
@@ -127,6 +137,7 @@ struct fleet {
 	struct batch_watch batches;
 	struct stall stall;
 	struct review_work review_work;
+	struct output_work output_work;
 	int64_t rollups_mono_ms; /* rollups.c: do not update them before this time */
 
 	/* end.c */
@@ -156,6 +167,12 @@ void take_release(struct take *);
 /* ---- batch.c ---- */
 /* Reports the ended jobs and wakes those of canceled batches, if there are any. */
 void fleet_update_batches(struct fleet *);
+
+/* ---- reviews.c ---- */
+/* These two add statements to an interactive operation. The event is queued for this worker. The
+ * round is an orphan, so any worker with free capacity begins it. */
+void op_add_event(struct fleet *, struct op *, const struct outbox_row *);
+void op_add_round(struct op *, const struct job_row *, const struct key_row *);
 
 /* ---- rollups.c ---- */
 /* Adds queued jobs to the rollups until few are left. Does nothing if it is already running. */

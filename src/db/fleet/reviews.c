@@ -105,6 +105,22 @@ static void log_failure(const struct fleet *f, const struct op *op)
 
 /* ---- reviews that are due ---- */
 
+void op_add_event(struct fleet *f, struct op *op, const struct outbox_row *event)
+{
+	op_insert(op, &outbox_table, event);
+	SEND(op, "queue",
+	     "insert into draftmill.queue (job_no, kind, worker_id) values ($1, $2, $3)",
+	     OP_INT(event->job_no), pg_param_text(event->kind), OP_INT(f->worker_id));
+}
+
+void op_add_round(struct op *op, const struct job_row *job, const struct key_row *key)
+{
+	op_insert(op, &key_table, key);
+	op_insert(op, &job_table, job);
+	SEND(op, "queue_round", "insert into draftmill.queue (job_no, kind) values ($1, 'run')",
+	     OP_INT(job->job_no));
+}
+
 static void store_ending(struct fleet *f, struct op *op, const struct review *r)
 {
 	if (r->ending.output)
@@ -112,19 +128,10 @@ static void store_ending(struct fleet *f, struct op *op, const struct review *r)
 	if (!r->ending.closed_reason.p)
 		SEND(op, "settle", "select draftmill.settle_decision($1, $2::int)",
 		     OP_INT(r->job.job_no), OP_INT(r->decision.n));
-	if (r->round_job) { /* It is an orphan, so any worker with free capacity begins it. */
-		op_insert(op, &key_table, r->round_key);
-		op_insert(op, &job_table, r->round_job);
-		SEND(op, "queue_round",
-		     "insert into draftmill.queue (job_no, kind) values ($1, 'run')",
-		     OP_INT(r->round_no));
-	}
-	for (const struct outbox_row *event = r->event; event < r->event + r->n_event; event++) {
-		op_insert(op, &outbox_table, event);
-		SEND(op, "queue",
-		     "insert into draftmill.queue (job_no, kind, worker_id) values ($1, $2, $3)",
-		     OP_INT(event->job_no), pg_param_text(event->kind), OP_INT(f->worker_id));
-	}
+	if (r->round_job)
+		op_add_round(op, r->round_job, r->round_key);
+	for (int i = 0; i < r->n_event; i++)
+		op_add_event(f, op, &r->event[i]);
 }
 
 /* If the commit's result is lost, take.c finds the events in this worker's queue rows. */

@@ -133,6 +133,18 @@ enum dead_reason job_bind(struct arena *a, struct job *job, const struct profile
 	return reason == DEAD_NONE ? given_bind(job, profile, err) : reason;
 }
 
+enum dead_reason job_settle_hold(struct job *job, const struct profile *profile, struct err *err)
+{
+	job->is_held |= profile->hold;
+	if (job->is_held && !job->batch.p)
+		return ERR_SET(
+			err, DEAD_missing_field,
+			"batch: missing; %s holds the output until its batch is released, so "
+			"name a batch",
+			profile->hold ? "the profile" : "the job");
+	return DEAD_NONE;
+}
+
 bool job_load(struct arena *a, const struct job_row *row, const struct profile *profile,
 	      struct job *out, struct err *err)
 {
@@ -153,6 +165,7 @@ struct job_row job_row_of(struct arena *a, const struct job *job, const struct p
 			      .parent_no = ROW_NULL,
 			      .baseline_no = ROW_NULL,
 			      .has_initial_draft = job->n_draft_part > 0,
+			      .held = job->is_held,
 			      .batch = job->batch,
 			      .tenant = job->tenant,
 			      .data_subject = job->data_subject,

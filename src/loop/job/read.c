@@ -186,6 +186,7 @@ static const struct field_row job_rows[] = {
 	{"not_after", &as_time, BODY(job.not_after_ms), .may_be_null = true},
 	{"batch", &as_text, BODY(job.batch), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
 	 .may_be_null = true},
+	{"hold", &as_bool, BODY(job.is_held), .may_be_null = true},
 	{"tenant", &as_label, BODY(job.tenant), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
 	 .may_be_null = true},
 	{"data_subject", &as_label, BODY(job.data_subject), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
@@ -373,6 +374,8 @@ enum dead_reason job_read_row(struct arena *a, const struct job_row *row, struct
 	out->source = arena_str(a, row->source);
 	out->id = arena_str(a, row->id);
 	out->revision = row->revision;
+	out->is_held = row->held;
+	out->failed_spot_check = row->failed_spot_check;
 	out->is_evaluation = row->baseline_no > 0;
 	if (out->is_evaluation) /* its message names the baseline */
 		out->batch = arena_str(a, row->batch);

@@ -6,7 +6,7 @@
 #include "loop/decision.h"
 
 #include "base/os/clock.h"
-#include "loop/event.h"
+#include "followup.h"
 #include "loop/failed_checks.h"
 
 #include <ctype.h>
@@ -171,118 +171,64 @@ const struct output *decision_output(struct arena *a, const struct profile *prof
 
 /* ---- events ---- */
 
-static void put_uuid(struct json_out *o, const char *key, const uint8_t uuid[UUID_BYTES])
+static void put_decision(struct json_out *o, const struct review_ending *ending)
 {
-	char text[UUID_TEXT + 1];
-
-	uuid_text(uuid, text);
-	json_put_str(o, key, str_c(text));
+	if (!ending->closed_reason.p) {
+		event_put_uuid(o, "decision_id", ending->decision->decision_id);
+		json_put_str(o, "reviewer", ending->decision->reviewer);
+	} else if (ending->decision) {
+		event_put_uuid(o, "refused_decision_id", ending->decision->decision_id);
+	}
 }
 
-/* A rejection does not load the job, so this reads only its message. */
-static void put_content(struct arena *a, struct json_out *o, const struct review_ending *ending)
+static void put_reviewed(struct arena *a, struct json_out *o, const void *source)
 {
-	const struct job_row *job = ending->job;
-	const struct job identity = {
-		.source = job->source, .id = job->id, .revision = job->revision};
-	const struct record record = {.value = job->payload};
-	struct buf originals = BUF(SIZE_MAX / 2);
-	struct message message;
-	struct err unused;
-
-	if (ending->output)
-		event_put_output(o, &identity, ending->output);
-	if (message_read(a, &record, &message, &unused) == DEAD_NONE &&
-	    json_kind(json_get(message.body, "variables")) == JSON_OBJECT)
-		json_print(json_get(message.body, "variables"), &originals);
-	event_put_variables(o, (struct str){originals.p, originals.n});
-	buf_release(&originals);
-	json_free(message.doc);
-}
-
-static void put_reviewed(struct arena *a, struct json_out *o, const struct review_ending *ending,
-			 bool with_content)
-{
+	const struct review_ending *ending = source;
 	const struct decision_row *decision = ending->decision;
 
+	put_decision(o, ending);
 	json_put_str(o, "verdict", decision->verdict);
 	json_put_str(o, "login", decision->login);
 	event_put_optional(o, "note", decision->note);
 	if (decision->override.p)
 		json_put_raw(o, "override", decision->override);
-	if (!with_content)
-		json_put_bool(o, "content_omitted", true);
-	else
-		put_content(a, o, ending);
+	if (ending->job->held)
+		json_put_bool(o, "held", true);
 	event_put_time(o, "decided_at", decision->at_ms);
 	json_put_str(o, "chain_head",
 		     arena_hex(a, ending->output ? ending->output->row.hash : decision->hash,
 			       SHA_BYTES));
 }
 
-/* Returns absent if the payload is too large. */
-static struct str payload_of(struct arena *a, const struct review_ending *ending,
-			     const struct outbox_row *row, bool with_content)
+static void put_closed(struct arena *a, struct json_out *o, const void *source)
 {
-	struct buf body = BUF(EVENT_BYTES_MAX);
-	struct json_out o = {.buf = &body};
+	const struct review_ending *ending = source;
 
-	json_open(&o, NULL, '{');
-	put_uuid(&o, "event_id", row->event_id);
-	json_put_str(&o, "kind", row->kind);
-	event_put_job(&o, ending->job);
-	json_put_str(&o, "job_no", arena_printf(a, "%lld", (long long)row->job_no));
-	if (!ending->closed_reason.p) {
-		put_uuid(&o, "decision_id", ending->decision->decision_id);
-		json_put_str(&o, "reviewer", ending->decision->reviewer);
-	} else if (ending->decision) {
-		put_uuid(&o, "refused_decision_id", ending->decision->decision_id);
-	}
-	if (str_is(row->kind, REVIEWED_KIND))
-		put_reviewed(a, &o, ending, with_content);
-	else
-		json_put_str(&o, "reason",
-			     ending->closed_reason.p ? ending->closed_reason
-						     : ending->decision->verdict);
-	event_put_time(&o, "at", ending->at_ms);
-	json_close(&o, '}');
-	if (!body.full)
-		return arena_take(a, &body);
-	buf_release(&body);
-	return str_c(NULL);
-}
-
-static struct outbox_row row_of(struct arena *a, const struct review_ending *ending,
-				const char *kind, struct str topic_prefix, const char *topic)
-{
-	const struct job_row *job = ending->job;
-	/* If the id was erased, the job number keeps the event ids distinct. */
-	const struct job identity = {.source = job->source,
-				     .id = job->id,
-				     .revision = job->id.p ? job->revision : job->job_no,
-				     .round = (int)job->round};
-	struct outbox_row row = {.job_no = job->job_no,
-				 .kind = str_c(kind),
-				 .topic = arena_printf(a, "%.*s%s", STR_ARG(topic_prefix), topic),
-				 .key = job->id,
-				 .traceparent = job->traceparent};
-
-	event_id(&identity, kind, 0, row.event_id);
-	row.payload = payload_of(a, ending, &row, true);
-	if (!row.payload.p)
-		row.payload = payload_of(a, ending, &row, false);
-	row_seal(&outbox_table, &row, job->salt, row.seal);
-	row_digest(&outbox_table, &row, ending->outcome_head, row.hash);
-	return row;
+	put_decision(o, ending);
+	json_put_str(o, "reason",
+		     ending->closed_reason.p ? ending->closed_reason : ending->decision->verdict);
 }
 
 int decision_events(struct arena *a, const struct review_ending *ending, struct str topic_prefix,
 		    struct outbox_row out[REVIEW_EVENTS_MAX])
 {
+	const struct followup closed = {.job = ending->job,
+					.outcome_head = ending->outcome_head,
+					.kind = CLOSED_KIND,
+					.topic = REVIEW_TOPIC,
+					.at_ms = ending->at_ms,
+					.put_members = put_closed,
+					.source = ending};
+	struct followup reviewed = closed;
 	int n = 0;
 
+	reviewed.kind = REVIEWED_KIND;
+	reviewed.topic = RESULTS_TOPIC;
+	reviewed.output = ending->output && !ending->job->held ? &ending->output->text : NULL;
+	reviewed.has_variables = true;
+	reviewed.put_members = put_reviewed;
 	if (!ending->closed_reason.p)
-		out[n++] = row_of(a, ending, REVIEWED_KIND, topic_prefix, RESULTS_TOPIC);
-	out[n++] = row_of(a, ending, CLOSED_KIND, topic_prefix, REVIEW_TOPIC);
+		out[n++] = followup_row(a, &reviewed, topic_prefix);
+	out[n++] = followup_row(a, &closed, topic_prefix);
 	return n;
 }

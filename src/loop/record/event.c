@@ -65,16 +65,21 @@ void event_put_time(struct json_out *o, const char *key, int64_t unix_ms)
 	buf_release(&text);
 }
 
-void event_put_output(struct json_out *o, const struct job *job, const struct output *output)
+void event_put_uuid(struct json_out *o, const char *key, const uint8_t uuid[UUID_BYTES])
 {
-	uint8_t key[UUID_BYTES];
 	char text[UUID_TEXT + 1];
 
-	job_key(&(struct job){.source = job->source, .id = job->id, .revision = job->revision},
-		key);
-	uuid_text(key, text);
-	json_put_str(o, "delivery_key", str_c(text));
-	answer_put(o, "text", "fields", &output->text);
+	uuid_text(uuid, text);
+	json_put_str(o, key, str_c(text));
+}
+
+void event_put_key(struct json_out *o, const char *key, struct str source, struct str id,
+		   int64_t revision)
+{
+	uint8_t uuid[UUID_BYTES];
+
+	job_key(&(struct job){.source = source, .id = id, .revision = revision}, uuid);
+	event_put_uuid(o, key, uuid);
 }
 
 /* ---- members shared by `outcome` and `opened` ---- */
@@ -119,10 +124,8 @@ static void put_head(struct json_out *o, const struct ending *ending, const char
 	const struct job *job = ending->history->job;
 	const struct profile *profile = ending->history->profile;
 	const struct outcome_row *end = ending->outcome;
-	char id[UUID_TEXT + 1];
 
-	uuid_text(event_id, id);
-	json_put_str(o, "event_id", str_c(id));
+	event_put_uuid(o, "event_id", event_id);
 	json_put_str(o, "kind", str_c(kind));
 	put_job(o, ending->history);
 	json_put_str(o, "job_no", arena_printf(a, "%lld", (long long)end->job_no));
@@ -166,13 +169,16 @@ static void put_tail(struct json_out *o, const struct ending *ending)
 /* ---- outcome ---- */
 
 /* An unreleased draft uses a different member name, so that no consumer sends it by mistake. */
-static void put_content(struct json_out *o, const struct ending *ending)
+static void put_text(struct json_out *o, const struct ending *ending)
 {
-	if (ending->output)
-		event_put_output(o, ending->history->job, ending->output);
-	else if (best_of(ending))
+	const struct job *job = ending->history->job;
+
+	if (ending->output) {
+		event_put_key(o, "delivery_key", job->source, job->id, job->revision);
+		answer_put(o, "text", "fields", &ending->output->text);
+	} else if (best_of(ending)) {
 		put_draft(o, "best_draft", "best_draft_fields", best_of(ending));
-	event_put_variables(o, ending->history->job->originals);
+	}
 }
 
 static void put_skipped_checks(struct json_out *o, const struct draft *best)
@@ -197,10 +203,14 @@ static void write_outcome(const struct ending *ending, const uint8_t event_id[UU
 	put_head(&o, ending, "outcome", event_id);
 	put_optional_int(&o, "draft_no", ending->outcome->draft_no);
 	put_skipped_checks(&o, best_of(ending));
-	if (!with_content)
-		json_put_bool(&o, "content_omitted", true);
+	if (ending->history->job->is_held)
+		json_put_bool(&o, "held", true);
+	else if (with_content)
+		put_text(&o, ending);
+	if (with_content)
+		event_put_variables(&o, ending->history->job->originals);
 	else
-		put_content(&o, ending);
+		json_put_bool(&o, "content_omitted", true);
 	put_tail(&o, ending);
 	json_close(&o, '}');
 }
@@ -551,12 +561,10 @@ static void write_early(const struct history *history, const struct draft *d,
 			const struct outbox_row *row, bool with_content, struct buf *out)
 {
 	struct json_out o = {.buf = out};
-	char id[UUID_TEXT + 1];
 
-	uuid_text(row->event_id, id);
 	buf_clear(out);
 	json_open(&o, NULL, '{');
-	json_put_str(&o, "event_id", str_c(id));
+	event_put_uuid(&o, "event_id", row->event_id);
 	json_put_str(&o, "kind", str_c(d->from < 0 ? "draft" : "edits"));
 	put_job(&o, history);
 	json_put_str(&o, "job_no", arena_printf(history->arena, "%lld", (long long)row->job_no));
@@ -574,10 +582,11 @@ static void write_early(const struct history *history, const struct draft *d,
 }
 
 /* Returns the draft to publish early after this step, or NULL. With two candidates, only the chosen
- * one is published. Later rounds are visible only to the reviewer. */
+ * one is published. Later rounds are visible only to the reviewer, and held jobs to nobody. */
 static const struct draft *early_draft(const struct history *history, const struct loop_output *out)
 {
-	if (history->profile->events != EVENTS_DRAFTS || history->job->round)
+	if (history->profile->events != EVENTS_DRAFTS || history->job->round ||
+	    history->job->is_held)
 		return NULL;
 	if (out->choice)
 		return &history->draft[out->choice->draft_no];

@@ -15,12 +15,14 @@ enum {
 	SLOW_SWEEPS = 4,     /* after this many slower sweeps, parking is unlimited */
 };
 
-/* A batch that has jobs in memory, or is not running. Jobs without a batch have the empty name. */
+/* A batch that has jobs in memory, is not running, or has a hold. Jobs without a batch have the
+ * empty name. */
 struct batch {
 	struct str name;
 	LIST_ENTRY(batch) link;
 	struct arena *arena;
 	enum batch_state state;
+	enum batch_hold hold;
 	struct load load;
 	LIST_HEAD(, lane) lanes;
 };
@@ -72,23 +74,35 @@ static struct batch *batch_named(struct lanes *all, struct str name)
 
 static void free_if_unused(struct lanes *all, struct batch *batch)
 {
-	if (batch->state != BATCH_RUNNING || !LIST_EMPTY(&batch->lanes))
+	if (batch->state != BATCH_RUNNING || batch->hold != HOLD_NONE || !LIST_EMPTY(&batch->lanes))
 		return;
 	LIST_REMOVE(batch, link);
 	tdelete(batch, &all->by_name, by_name);
 	arena_free(batch->arena);
 }
 
-void lanes_set_batches(struct lanes *all, const struct stopped_batch *stopped, int n)
+void lanes_set_batches(struct lanes *all, const struct watched_batch *watched, int n)
 {
 	for (struct batch *batch = LIST_FIRST(&all->batches), *next; batch; batch = next) {
 		next = LIST_NEXT(batch, link);
 		batch->state = BATCH_RUNNING;
+		batch->hold = HOLD_NONE;
 		free_if_unused(all, batch);
 	}
-	for (int i = 0; i < n; i++)
-		batch_named(all, stopped[i].name)->state =
-			stopped[i].is_canceled ? BATCH_CANCELED : BATCH_PAUSED;
+	for (int i = 0; i < n; i++) {
+		struct batch *batch = batch_named(all, watched[i].name);
+
+		batch->state = watched[i].state;
+		batch->hold = watched[i].hold;
+	}
+}
+
+enum batch_hold lanes_hold(const struct lanes *all, struct str name)
+{
+	struct batch *const *found =
+		name.p ? tfind(&(struct batch){.name = name}, &all->by_name, by_name) : NULL;
+
+	return found ? (*found)->hold : HOLD_NONE;
 }
 
 struct lanes *lanes_new(const struct settings *settings)
@@ -101,7 +115,7 @@ struct lanes *lanes_new(const struct settings *settings)
 
 void lanes_free(struct lanes *all)
 {
-	lanes_set_batches(all, NULL, 0); /* frees the stopped batches */
+	lanes_set_batches(all, NULL, 0); /* frees the watched batches */
 	free(all);
 }
 

@@ -103,6 +103,22 @@ static enum dead_reason bind_profile(struct run *r, const struct stored_detail *
 	return job_bind(r->arena, r->job, r->profile, err);
 }
 
+/* A batch's hold overrides the job and its profile. If this worker has not heard of a release yet,
+ * the job is held, and its output is released as soon as it is stored. */
+static enum dead_reason settle_hold(struct run *r, struct err *err)
+{
+	const enum dead_reason reason = job_settle_hold(r->job, r->profile, err);
+	const enum batch_hold hold = lanes_hold(r->runs->lanes, r->job->batch);
+
+	if (r->runs->config.ignores_holds) {
+		r->job->is_held = false;
+		return DEAD_NONE;
+	}
+	if (hold != HOLD_NONE)
+		r->job->is_held = hold == HOLD_HELD;
+	return reason;
+}
+
 /* The first step is computed before the job is stored, so that the job, the step and the first
  * intent share one commit. A crash here counts against the message, because the job's number would
  * never be used again. */
@@ -136,8 +152,10 @@ enum run_state intake_start(struct run *r, const struct run_event *event)
 	struct err err = {""};
 
 	run_begin_processing(r);
-	const enum dead_reason reason = bind_profile(r, event->detail, &err);
-	if (reason == DEAD_unknown_profile)
+	enum dead_reason reason = bind_profile(r, event->detail, &err);
+	if (reason == DEAD_NONE)
+		reason = settle_hold(r, &err);
+	else if (reason == DEAD_unknown_profile)
 		select_variables(r);
 	run_end_processing(r);
 	if (reason != DEAD_NONE)

@@ -41,11 +41,12 @@ static void recheck_all(void *owner)
 		run_recheck(r);
 }
 
-void runs_set_batches(struct runs *runs, const struct stopped_batch *stopped, int n)
+void runs_set_batches(struct runs *runs, const struct watched_batch *watched, int n)
 {
-	lanes_set_batches(runs->lanes, stopped, n);
+	lanes_set_batches(runs->lanes, watched, n);
 	for (int i = 0; i < n; i++)
-		health_forget_batch(runs->gates.health, stopped[i].name);
+		if (watched[i].state != BATCH_RUNNING)
+			health_forget_batch(runs->gates.health, watched[i].name);
 	recheck_all(runs);
 }
 

@@ -1,0 +1,39 @@
+/*
+ * db/fleet/outputs.h - the transaction that releases held outputs and follows up on withdrawals.
+ *
+ * It shares the connection of db/fleet/reviews.h, and follows the same rules: only one of these
+ * transactions may run at a time, and it starts over if the connection breaks. Callbacks borrow
+ * their arguments.
+ */
+#ifndef DB_FLEET_OUTPUTS_H
+#define DB_FLEET_OUTPUTS_H
+
+#include "db/fleet/fleet.h"
+#include "loop/release.h"
+
+/* An output that the transaction has locked. It needs either an event or a review. */
+struct claimed_output {
+	struct job_row job;
+	struct output_change change;
+	/* For a review, change.text is the output without its templates. */
+	int64_t round_no; /* the job number of the round that reviews it; else ROW_NULL */
+	struct str note;  /* of the person who found the defect; may be absent */
+
+	/* The owner sets either the event or the round. */
+	struct outbox_row event;
+	const struct job_row *round_job;
+	const struct key_row *round_key;
+};
+
+struct output_events {
+	/* Runs inside the transaction, and allocates in @a. */
+	void (*settle)(void *owner, struct arena *a, struct claimed_output *);
+	/* Ends every call. @n is 0 if the transaction was rolled back. */
+	void (*settled)(void *owner, const struct claimed_output *, int n, bool may_be_more);
+};
+
+/* Settles some of the outputs that are due, and queues their events for this worker. @events must
+ * stay valid until `settled` is called. */
+void fleet_settle_outputs(struct fleet *, const struct output_events *events, void *owner);
+
+#endif

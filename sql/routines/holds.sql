@@ -1,0 +1,285 @@
+-- Holding outputs back, releasing them, and withdrawing them.
+--
+--   stored --not held--> released --withdraw(), or a score of 1 or 2--> withdrawn, with an event
+--     |                     ^
+--     +--> held ------------+  release_batch(), and then a worker; with an event
+--           |
+--           +--> withdrawn: by a person, by `rerun`, or for a review_blocker()
+--           +--> withdrawn for a score of 1 or 2; the job's next round takes the text to review
+--
+-- A job's `held` never changes, so a worker can leave the text out of its events without asking.
+-- Rows of `release` and `withdrawal` for an existing output are added only under its job's lock, so
+-- a release never follows a withdrawal. output_queue lists the outputs that still need a worker.
+
+-- ---- batches ----
+
+-- Returns `held`, `released`, or null for a batch that was never on hold. A job can be held by its
+-- own message or profile, so a batch can be on hold without having a row.
+create or replace function hold_of(name text) returns text language plpgsql stable as $$
+begin
+	return coalesce((select hold from draftmill.batch where batch = name),
+		(select 'held' from draftmill.job where batch = name and held limit 1));
+end $$;
+
+-- Puts a batch on hold before its jobs are submitted. Repeating the call changes nothing.
+create or replace function hold_batch(name text, actor text default null) returns void
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	b batch;
+begin
+	if change_batch(name) = 'canceled' then -- which also validates the name
+		raise exception 'batch % is canceled; choose another name', name;
+	end if;
+	b := lock_batch(name);
+	if b.hold = 'released' then
+		raise exception 'batch % was already released; choose another name', name;
+	elsif hold_of(name) is null and exists (select from job where batch = name) then
+		raise exception 'batch % already has jobs that are not held; choose another name',
+			name;
+	end if;
+	b.hold := 'held';
+	perform store_batch(b, actor);
+end $$;
+
+-- Ends the hold of a batch for good. Workers then release its outputs, including those that are
+-- stored later. Repeating the call changes nothing.
+create or replace function release_batch(name text, actor text default null,
+	override boolean default false) returns void
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	b batch;
+begin
+	if hold_of(name) is null then
+		raise exception 'batch % is not on hold; `draftmill batch` lists the batches', name;
+	end if;
+	perform require_read_committed();
+	b := lock_batch(name);
+	if b.state = 'canceled' then
+		raise exception 'batch % is canceled; submit its rows under another name', name;
+	elsif b.hold = 'released' then
+		return;
+	end if;
+	b.hold := 'released';
+	perform store_batch(b, actor);
+end $$;
+
+-- ---- outputs ----
+
+-- The outputs that are on hold. One with a `blocker` will never be released; see review_blocker().
+create or replace view v_held_output as
+select job_no, q.batch, blocker from output_queue q join v_review_blocker using (job_no)
+where not exists (select from withdrawal w where w.job_no = q.job_no);
+
+-- Recomputes a job's output_queue row from the audit trail. The caller must hold the job's lock.
+create or replace function refresh_output(number bigint) returns void language plpgsql as $$
+declare
+	is_released constant boolean := exists (select from release where job_no = number);
+	why constant text := (select reason from withdrawal where job_no = number);
+begin
+	delete from output_queue where job_no = number;
+	insert into output_queue
+	select number, batch, case when why is null then not_after else now() end
+	from job j where job_no = number and baseline_no is null and case
+		when why is null then not is_released
+			and exists (select from output where job_no = number)
+		when is_released then salt is not null and not exists (
+			select from outbox where job_no = number and kind = 'withdrawn')
+		else why = 'defect' and last_round(number) = number end;
+end $$;
+
+-- Withdraws an output, and returns false if it was withdrawn before. The caller must hold the job's
+-- lock. Table `withdrawal` lists the reasons.
+create or replace function add_withdrawal(number bigint, reason text, actor text, note text)
+returns boolean language plpgsql as $$
+begin
+	insert into withdrawal (job_no, reason, actor, note)
+		values (number, reason, coalesce(actor, session_user), nullif(note, ''))
+		on conflict do nothing;
+	if not found then
+		return false;
+	end if;
+	perform refresh_output(number);
+	return true;
+end $$;
+
+-- Takes back the output of job @job_no, or of its last round. Returns what it found:
+--   held               The output is withdrawn, and will never be released.
+--   released           The output is withdrawn, but may have been sent. An event tells consumers.
+--   already_withdrawn
+--   running, needs_review
+--                      Nothing was changed, and the job may still get an output.
+--   no_output          Nothing was changed, because the job has no output or was erased.
+create or replace function withdraw(job_no bigint, actor text default null, note text default null)
+returns text language plpgsql security definer set search_path = draftmill, pg_temp as $$
+#variable_conflict use_column
+declare
+	number bigint;
+begin
+	if not is_name(coalesce(actor, session_user)) or length(note) > 10000 then
+		raise exception
+			'a name must be one line of 1 to 200 characters, and a note at most 10,000';
+	end if;
+	loop -- until no round was added while it waited
+		number := last_round(withdraw.job_no);
+		perform lock_job(number);
+		exit when last_round(number) is not distinct from number;
+	end loop;
+	if not exists (select from job
+		where job_no = number and salt is not null and baseline_no is null) then
+		return 'no_output';
+	elsif not exists (select from output where job_no = number) then
+		return coalesce((select state from v_job_status where job_no = number
+			and state in ('running', 'needs_review')), 'no_output');
+	elsif not add_withdrawal(number, 'withdrawn', actor, note) then
+		return case (select state from v_job_status where job_no = number)
+			when 'needs_review' then 'needs_review' else 'already_withdrawn' end;
+	end if;
+	return case when exists (select from release where job_no = number)
+		then 'released' else 'held' end;
+end $$;
+
+-- For replace_job(), which holds the job's lock. Ends the held output of job @number, or the review
+-- that it is on its way to. Returns false if there is neither, or if its batch was released or may
+-- have been: after lost commits, its outputs may be out although the database has forgotten that.
+create or replace function end_held_output(number bigint) returns boolean language plpgsql as $$
+begin
+	perform from output_queue q left join batch b using (batch)
+	where job_no = number and hold is distinct from 'released' and not has_lost_commits(batch)
+		and not exists (select from release where job_no = number);
+	if not found then
+		return false;
+	end if;
+	perform add_withdrawal(number, 'rerun', 'draftmill', null);
+	return true;
+end $$;
+
+-- ---- for workers ----
+
+-- The batches whose held outputs can be released or dropped now. It skips from one batch to the
+-- next in the index, so it reads one row for each batch that has held outputs.
+create or replace function releasing_batches() returns setof text
+language plpgsql stable set enable_seqscan = off set enable_nestloop = on as $$
+begin
+	return query with recursive queued (name) as (
+		select min(batch) from draftmill.output_queue
+		union all
+		select (select min(batch) from draftmill.output_queue where batch > name)
+		from queued where name is not null)
+	select name from queued where (select hold = 'released' or state = 'canceled'
+		from draftmill.batch where batch = name) and not draftmill.has_lost_commits(name);
+end $$;
+
+create or replace function outputs_are_due() returns boolean language plpgsql stable
+security definer set search_path = draftmill, pg_temp set enable_seqscan = off as $$
+begin
+	return coalesce((select min(due_at) from output_queue) <= now(), false)
+		or exists (select from releasing_batches());
+end $$;
+
+-- Decides what becomes of a claimed output, and returns the action of claim_outputs() or null.
+create or replace function settle_output(number bigint) returns text language plpgsql as $$
+declare
+	why constant text := (select reason from withdrawal where job_no = number);
+	blocker constant text := review_blocker(number);
+begin
+	if why is not null then
+		return case when exists (select from release where job_no = number) then 'withdrawn'
+			when why = 'defect' and blocker is null then 'review' end;
+	elsif blocker is null and output_is_intact(number) then
+		return 'released';
+	end if;
+	perform add_withdrawal(number, coalesce(blocker, 'altered'), 'draftmill', null);
+	return null;
+end $$;
+
+-- Takes up to @max_rows outputs of one releasing batch from the queue, and as many that are due.
+-- Each call picks a batch at random, so a large one does not hold up the others. Locking the batch
+-- ensures that nothing is released once its cancellation has returned. In this transaction, the
+-- caller must complete the `action` of each row:
+--   released   The output is now released. Create its event.
+--   withdrawn  Create the event that takes back a released output.
+--   review     Create the round that takes the output to review.
+--   null       Nothing; the output will never be released.
+create or replace function claim_outputs(max_rows int) returns table (number bigint, action text)
+language plpgsql security definer set search_path = draftmill, pg_temp
+set enable_seqscan = off set enable_bitmapscan = off set enable_nestloop = on set jit = off as $$
+declare
+	name constant text := (select batch from batch
+		where batch = any(array(select releasing_batches()))
+		order by random() limit 1 for update skip locked);
+	released bigint[] := '{}';
+	n_bytes bigint := 0;
+begin
+	for number in
+		(select job_no from output_queue where due_at <= now()
+			order by due_at limit max_rows)
+		union
+		(select job_no from output_queue where batch = name
+			order by batch, job_no limit max_rows)
+	loop
+		perform from job where job_no = number for update skip locked;
+		continue when not found and exists (select from job where job_no = number);
+		-- An event must not overtake the job's earlier ones.
+		continue when exists (select from queue where job_no = number);
+		delete from output_queue
+			where job_no = number and (batch = name or due_at <= now());
+		continue when not found;
+		action := case when exists (select from job where job_no = number) -- or dropped
+			then settle_output(number) end;
+		if action = 'released' then
+			released := released || number;
+		end if;
+		return next;
+		n_bytes := n_bytes + coalesce((select octet_length(payload) + octet_length(body)
+			from job join output using (job_no) where job_no = number), 0);
+		exit when n_bytes > 4 << 20; -- the worker loads them all
+	end loop;
+	perform release_output(variadic released);
+end $$;
+
+-- What a worker needs for the @action of a claimed output. `people` has the event's members about
+-- who did it. For a review, `body` and `fields` are the text without its templates.
+create or replace function load_output(number bigint, action text, out outcome_head bytea,
+	out output_hash bytea, out body text, out fields text, out people text, out remark text,
+	out round_no bigint, out is_withdrawal boolean)
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	approval constant decision := current_decision(number);
+	w withdrawal;
+	best_no smallint;
+begin
+	select head, draft_no into outcome_head, best_no from outcome where job_no = number;
+	select t.hash, t.body, t.fields into output_hash, body, fields
+		from output t where job_no = number;
+	is_withdrawal := action = 'withdrawn';
+	if action = 'released' then
+		select json_strip_nulls(json_build_object('released_by', actor,
+				'released_by_login', login, 'reviewer', approval.reviewer,
+				'login', approval.login, 'override', approval.override::json))
+			into people from batch_change
+			where batch = (select batch from job where job_no = number)
+				and hold = 'released'
+			order by change_no limit 1;
+		return;
+	end if;
+	select * into w from withdrawal where job_no = number;
+	people := json_strip_nulls(json_build_object('reason', w.reason, 'withdrawn_by', w.actor,
+		'login', w.login, 'note', w.note));
+	if action = 'review' then
+		remark := w.note;
+		round_no := allocate_job_numbers();
+		select d.body, d.fields into body, fields
+			from draft d where job_no = number and draft_no = best_no;
+		if approval.verdict = 'edit' then
+			body := approval.body;
+			fields := approval.fields;
+		end if;
+	end if;
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine outputs_are_due, claim_outputs, load_output to draftmill_worker;
+grant execute on routine hold_batch, release_batch, withdraw to draftmill_operator;
+grant execute on routine hold_of to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_held_output to draftmill_operator, draftmill_reader;
