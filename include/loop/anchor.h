@@ -26,11 +26,14 @@ void anchor_issues(struct arena *a, struct str draft, struct issue *issue, int n
 
 bool issue_is_unanchored(const struct issue *);
 
-/* Widens a span to its line, such as a table row, or to its @sentence if the line is long. */
-struct span anchor_context(struct str text, struct span span, struct span sentence);
+/* Widens a span by 500 bytes on each side. The next two functions stay within the result. */
+struct span anchor_surroundings(struct str text, struct span span);
 
-/* Widens a span to whole sentences, by at most 500 bytes on each side, and trims whitespace. A
- * check flags a single word, but the refiner may have to rewrite the sentence around it. */
+/* Widens a span to its line, such as a table row, or to its sentence if the line is long. */
+struct span anchor_context(struct str text, struct span span);
+
+/* Widens a span to whole sentences, and trims whitespace. A check flags a single word, but the
+ * refiner may have to rewrite the sentence around it. */
 struct span anchor_sentence(struct str text, struct span span);
 
 /* Counts the unanchored issues whose severity is at least @severity. */

@@ -34,7 +34,6 @@ struct flagged {
 
 struct edit_span {
 	struct span range;
-	struct span sentence, context; /* around it (loop/anchor.h); not set for a rewrite */
 	const struct flagged *flag;
 	int n_flag;
 	struct str edit; /* absent: the span is unchanged; empty: it is deleted */

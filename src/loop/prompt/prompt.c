@@ -379,7 +379,7 @@ static void put_optional_spans(struct rendering *r, const struct refinement *ref
 					   : "%s\"%.*s\" is wrong in one or more of these spans:",
 				   r->n_item++ ? "\n" : "", STR_ARG(issue->snippet));
 		buf_printf(r->out, r->japanese ? "\n  箇所 %d: %.*s" : "\n  span %d, in: %.*s",
-			   i + 1, STR_ARG(span_text(text, span->context)));
+			   i + 1, STR_ARG(span_text(text, anchor_context(text, span->range))));
 	}
 	for (int i = 0; n > 0 && i < refinement->n_issue; i++) {
 		if (refinement_shares_spans(issue, &refinement->issue[i])) {

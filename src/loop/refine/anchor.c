@@ -147,17 +147,24 @@ void anchor_issues(struct arena *a, struct str draft, struct issue *issue, int n
 		anchor_loosely(a, draft, issue, n);
 }
 
-struct span anchor_sentence(struct str text, struct span span)
+struct span anchor_surroundings(struct str text, struct span span)
 {
 	const size_t at = (size_t)span.at, end = at + (size_t)span.n;
 	const size_t from = at > SENTENCE_BYTES_MAX ? str_cut(text, at - SENTENCE_BYTES_MAX).n : 0;
-	const size_t to = str_cut(text, end + SENTENCE_BYTES_MAX).n;
-	const struct str near = str_sub(text, from, to - from);
 
-	return span_of(text, text_trim(text_sentences_around(near, at - from, end - at)));
+	return span_between((int64_t)from, (int64_t)str_cut(text, end + SENTENCE_BYTES_MAX).n);
 }
 
-struct span anchor_context(struct str text, struct span span, struct span sentence)
+struct span anchor_sentence(struct str text, struct span span)
+{
+	const struct span near = anchor_surroundings(text, span);
+	const struct str sentences = text_sentences_around(
+		span_text(text, near), (size_t)(span.at - near.at), (size_t)span.n);
+
+	return span_of(text, text_trim(sentences));
+}
+
+struct span anchor_context(struct str text, struct span span)
 {
 	int64_t from = span.at, to = span_end(span);
 
@@ -166,7 +173,7 @@ struct span anchor_context(struct str text, struct span span, struct span senten
 	while (to < (int64_t)text.n && text.p[to] != '\n' && to - from <= LINE_BYTES_MAX)
 		to++;
 	if (to - from > LINE_BYTES_MAX)
-		return sentence;
+		return anchor_sentence(text, span);
 	return span_of(text, str_trim(span_text(text, span_between(from, to))));
 }
 

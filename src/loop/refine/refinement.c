@@ -174,12 +174,6 @@ struct refinement *refinement_plan(const struct history *history, int draft_no,
 		}
 		last->n_flag++;
 	}
-	for (int i = 0; !refinement->whole && i < refinement->n_span; i++) {
-		struct edit_span *span = &refinement->span[i];
-
-		span->sentence = anchor_sentence(draft->text, span->range);
-		span->context = anchor_context(draft->text, span->range, span->sentence);
-	}
 	return refinement;
 }
 
@@ -384,6 +378,37 @@ static struct span with_neighbors(struct str text, struct span limit, struct spa
 	return span_between(from, to);
 }
 
+/* Whether a suffix of @left is a prefix of @right. */
+static bool overlaps(struct str left, struct str right)
+{
+	for (size_t n = 1; n <= MIN(left.n, right.n); n++)
+		if (left.p[left.n - n] == right.p[0] && str_ends(left, str_sub(right, 0, n)))
+			return true;
+	return false;
+}
+
+/* Strips a copy of the line, the sentence or the few words around @span from its edit. */
+static struct str without_neighbors(struct str text, struct span span, struct str edit)
+{
+	const struct span near = anchor_surroundings(text, span);
+	const struct str before = span_text(text, span_between(near.at, span.at));
+	const struct str after = span_text(text, span_between(span_end(span), span_end(near)));
+
+	/* Most edits copy nothing, and finding sentences and words is slow. */
+	if (!overlaps(str_trim(before), edit) && !overlaps(edit, str_trim(after)))
+		return edit;
+	const struct span sentence = anchor_sentence(text, span);
+
+	edit = without_repeat(text, anchor_context(text, span), span, edit);
+	edit = without_repeat(text, sentence, span, edit);
+	/* Only a longer edit can contain a copy: "sign in" + "in May" is fine. */
+	const int64_t more = text_words(edit) - text_words(span_text(text, span));
+
+	for (int n = (int)MIN(more, REPEATED_WORDS_MAX); n > 0; n--)
+		edit = without_repeat(text, with_neighbors(text, sentence, span, n), span, edit);
+	return edit;
+}
+
 /* A span such as ", at no cost" includes the space that separates it from the previous word. An
  * edit that starts with a word needs that space too. */
 static struct str with_leading_space(struct arena *a, struct str old, struct str edit)
@@ -416,20 +441,9 @@ static bool read_edits(const struct history *history, const struct refinement *r
 			edit[i] = draft->n_field ? field_text(&whole->field[part], whole->text)
 						 : whole->text;
 		} else if (edit[i].n > 0) {
-			const struct span sentence = refinement->span[i].sentence;
-			const struct span context = refinement->span[i].context;
-
 			edit[i] =
 				without_repeat(draft->text, draft_part(draft, part), span, edit[i]);
-			edit[i] = without_repeat(draft->text, context, span, edit[i]);
-			edit[i] = without_repeat(draft->text, sentence, span, edit[i]);
-			/* Only a longer edit can contain a copy: "sign in" + "in May" is fine. */
-			const int64_t more =
-				text_words(edit[i]) - text_words(span_text(draft->text, span));
-			for (int n = (int)MIN(more, REPEATED_WORDS_MAX); n > 0; n--)
-				edit[i] = without_repeat(
-					draft->text, with_neighbors(draft->text, sentence, span, n),
-					span, edit[i]);
+			edit[i] = without_neighbors(draft->text, span, edit[i]);
 			edit[i] = with_leading_space(history->arena, span_text(draft->text, span),
 						     edit[i]);
 		}
