@@ -8,7 +8,7 @@
 #include "base/text.h"
 
 enum { CODE_POINT_BITS = 21, GRAM = 3 }; /* 3 * 21 bits: a 3-gram is one integer */
-enum { DIGIT_BITS = 11, DIGITS = 1 << DIGIT_BITS };
+enum { DIGIT_BITS = 8, DIGITS = 1 << DIGIT_BITS };
 
 struct grams {
 	uint64_t *gram; /* sorted */

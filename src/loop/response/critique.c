@@ -362,10 +362,10 @@ static struct str issue_text(struct arena *scratch, const struct issue *issue, i
 
 static bool is_similar(struct arena *a, struct str before, struct str now)
 {
-	if (text_words(before) <= 1 || text_words(now) <= 1)
-		return false;
-	return similarity_permille(text_fold_compact(a, before), text_fold_compact(a, now)) >
-	       REPEATS_OVER_PERMILLE;
+	const int64_t permille =
+		similarity_permille(text_fold_compact(a, before), text_fold_compact(a, now));
+
+	return permille > REPEATS_OVER_PERMILLE && text_words(before) > 1 && text_words(now) > 1;
 }
 
 bool critique_repeats(struct arena *a, const struct critique *before, const struct critique *now)
