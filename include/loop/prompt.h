@@ -38,8 +38,9 @@ void prompt_release(struct prompt *);
  * prompt. If a buffer is `full` afterward, the prompt is incomplete and must not be sent. */
 void prompt_write(const struct history *, const struct call *, struct prompt *out);
 
-/* Returns the size of both messages and the schema, or INT64_MAX if any of them is too large. */
-int64_t prompt_bytes(const struct history *, const struct call *);
+/* Returns the size of both messages and the schema, or INT64_MAX if any of them is too large. That
+ * takes rendering the prompt, which replaces *keep unless @keep is NULL. */
+int64_t prompt_bytes(const struct history *, const struct call *, struct prompt *keep);
 
 /* Whether the server counted too few input tokens to have read the whole prompt, whatever its
  * tokenizer. Needs call->prompt_bytes, and the history as it was when the call was sent. */

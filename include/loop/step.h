@@ -54,6 +54,10 @@ struct loop_input {
 
 	/* In a replay, the row of this step, borrowed until step_compare(); else NULL. */
 	const struct step_row *stored;
+
+	/* If not NULL, a live step that opens a call leaves the call's prompt here. The step has to
+	 * render it for the cost estimate, so this saves the caller a loop_prompt(). */
+	struct prompt *prompt;
 };
 
 /* Bytes of a draft, and the bytes that replace them in the next draft. */

@@ -12,9 +12,9 @@
 
 /* Shrinks the call's output cap toward the given budget, and computes its reserves. */
 static void reserve(const struct history *history, int64_t at_ms, int64_t tokens, int64_t micro_usd,
-		    struct call *call)
+		    struct call *call, struct prompt *prompt)
 {
-	const int64_t bytes = prompt_bytes(history, call);
+	const int64_t bytes = prompt_bytes(history, call, prompt);
 	if (call->role != ROLE_TOOL)
 		cap_fit(history, tokens - cost_estimate_tokens(call->model, bytes),
 			cost_affordable_output_tokens(call->model, bytes, micro_usd, at_ms), call);
@@ -24,7 +24,8 @@ static void reserve(const struct history *history, int64_t at_ms, int64_t tokens
 		cost_reserve_micro_usd(call->model, bytes, call->max_output_tokens, at_ms);
 }
 
-void charge_ahead(const struct history *history, int64_t at_ms, struct call *call)
+void charge_ahead(const struct history *history, int64_t at_ms, struct call *call,
+		  struct prompt *prompt)
 {
 	const struct limits *limits = &history->job->limits;
 	const int64_t tokens =
@@ -41,12 +42,12 @@ void charge_ahead(const struct history *history, int64_t at_ms, struct call *cal
 					.draft_no = no,
 					.nonce = call->nonce};
 
-		reserve(history, at_ms, tokens, micro_usd, &critique);
+		reserve(history, at_ms, tokens, micro_usd, &critique, NULL);
 		call->ahead_tokens = MAX(call->ahead_tokens, critique.reserve_tokens);
 		call->ahead_micro_usd = MAX(call->ahead_micro_usd, critique.reserve_micro_usd);
 	}
 	reserve(history, at_ms, tokens - call->ahead_tokens, micro_usd - call->ahead_micro_usd,
-		call);
+		call, prompt);
 }
 
 void charge_reserve(struct history *history, const struct call *call, int n)

@@ -8,8 +8,8 @@
 
 /* Fills in a call's model (unless set), output cap and reserves before it is opened or reopened. An
  * optional call (a second candidate or a comparison) also sets aside the reserve of the critique
- * that must follow it. */
-void charge_ahead(const struct history *, int64_t at_ms, struct call *);
+ * that must follow it. The call's prompt replaces *prompt, unless @prompt is NULL. */
+void charge_ahead(const struct history *, int64_t at_ms, struct call *, struct prompt *prompt);
 
 /* Charges @n failed attempts that may have been billed, each at the call's reserve. */
 void charge_reserve(struct history *, const struct call *, int n);

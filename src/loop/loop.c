@@ -130,7 +130,7 @@ static enum stop_reason open_call(struct loop *loop, struct call call)
 	if (loop->journal.is_replay) { /* the job went on, so it does not matter which limit */
 		reason = journal_recall_call(&loop->journal, &call) ? STOP_NONE : STOP_budget;
 	} else {
-		charge_ahead(&loop->history, loop->input->at_ms, &call);
+		charge_ahead(&loop->history, loop->input->at_ms, &call, loop->input->prompt);
 		reason = check_limits(loop, &call, 1, active_ms);
 	}
 	loop->last = call;

@@ -160,13 +160,35 @@ static bool make_input(struct play *p, const struct trace_step *s, struct loop_i
 
 /* ---- steps ---- */
 
+/* A worker sends the prompt that the step left on the first attempt, and renders it on a retry. */
+static bool is_prompt_of_call(const struct play *p, const struct prompt *left)
+{
+	struct prompt again = PROMPT;
+
+	loop_prompt(p->loop, p->out.call, &again);
+	const bool is_same = str_eq(buf_view(&left->system), buf_view(&again.system)) &&
+			     str_eq(buf_view(&left->user), buf_view(&again.user)) &&
+			     str_eq(buf_view(&left->schema), buf_view(&again.schema));
+	prompt_release(&again);
+	return is_same;
+}
+
 static bool run_step(struct play *p, const struct loop_input *f, int line)
 {
 	const struct chain chain =
 		chain_from(p->n_row ? p->rows[p->n_row - 1].step.hash : first_hash);
+	struct prompt prompt = PROMPT;
+	struct loop_input input = *f;
 
-	if (loop_step(p->loop, f, &p->out) != ST_OK)
+	input.prompt = &prompt;
+	const enum status status = loop_step(p->loop, &input, &p->out);
+	const bool is_stale = p->out.call && !f->stored && !is_prompt_of_call(p, &prompt);
+
+	prompt_release(&prompt);
+	if (status != ST_OK)
 		return wrong(p, line, "the loop rejects this input");
+	if (is_stale)
+		return wrong(p, line, "the step left another prompt than that of its call");
 	step_rows(loop_history(p->loop), f, &p->out, 7, 1, 0, &chain, &p->rows[p->n_row++]);
 	return true;
 }
@@ -281,10 +303,11 @@ void __wrap_check_run(struct arena *a, const struct check *check, const struct j
 	__real_check_run(a, check, spec, checked, out);
 }
 
-int64_t __wrap_prompt_bytes(const struct history *history, const struct call *call)
+int64_t __wrap_prompt_bytes(const struct history *history, const struct call *call,
+			    struct prompt *keep)
 {
 	n_computed++;
-	return __real_prompt_bytes(history, call);
+	return __real_prompt_bytes(history, call, keep);
 }
 
 /* Replays a stored row, as a worker does when it takes the job over. */

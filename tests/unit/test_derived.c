@@ -101,7 +101,7 @@ static void the_cap_message_names_the_share_of_the_figures(void **state)
 
 	struct call call = critic_call();
 
-	charge_ahead(&history, 0, &call);
+	charge_ahead(&history, 0, &call, NULL);
 	assert_int_equal(call.max_output_tokens, 740);
 	assert_string_equal(
 		cap_name(&history, STOP_truncated, &call, &(struct loop_input){0}).p,
@@ -119,8 +119,8 @@ static void a_comparison_reserves_for_the_candidate_with_more_figures(void **sta
 
 	struct call comparison = call_of(ROLE_CRITIC, WANT_COMPARISON, SCHEMA_MODE_JSON_SCHEMA);
 
-	charge_ahead(&history, 0, &critique);
-	charge_ahead(&history, 0, &comparison);
+	charge_ahead(&history, 0, &critique, NULL);
+	charge_ahead(&history, 0, &comparison, NULL);
 	assert_int_equal(comparison.ahead_tokens, critique.reserve_tokens);
 	assert_int_equal(comparison.ahead_micro_usd, critique.reserve_micro_usd);
 }

@@ -21,7 +21,7 @@ static bool is_truncated(const char *unit, int64_t n_tokens)
 			  .p);
 	struct call call = call_of(ROLE_GENERATOR, WANT_DRAFT, SCHEMA_MODE_JSON_SCHEMA);
 
-	call.prompt_bytes = prompt_bytes(&history, &call);
+	call.prompt_bytes = prompt_bytes(&history, &call, NULL);
 	return prompt_was_truncated(&history, &call, &(struct response){.usage.in = n_tokens});
 }
 

@@ -232,7 +232,7 @@ static void ask(struct slot *slot)
 {
 	struct call *call = &slot->call;
 
-	call->prompt_bytes = prompt_bytes(&slot->question.history, call);
+	call->prompt_bytes = prompt_bytes(&slot->question.history, call, NULL);
 	if (call->prompt_bytes == INT64_MAX) {
 		give_up(slot, RESPONSE_unsent, STR_OF("the prompt is too large"));
 		timer_start(slot->timer, 0, 0);

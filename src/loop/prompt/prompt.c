@@ -791,14 +791,17 @@ void prompt_write(const struct history *history, const struct call *call, struct
 		put_delimiters(&r);
 }
 
-int64_t prompt_bytes(const struct history *history, const struct call *call)
+int64_t prompt_bytes(const struct history *history, const struct call *call, struct prompt *keep)
 {
 	struct prompt p = PROMPT;
 
 	prompt_write(history, call, &p);
 	const bool full = p.system.full || p.user.full || p.schema.full;
 	const int64_t n = (int64_t)(p.system.n + p.user.n + p.schema.n);
-	prompt_release(&p);
+
+	prompt_release(keep ? keep : &p);
+	if (keep)
+		*keep = p;
 	return full ? INT64_MAX : n;
 }
 

@@ -112,7 +112,7 @@ enum run_state call_withdrawn(struct run *r, const struct run_event *event)
 
 /* ---- sending ---- */
 
-static void write_request(const struct run *r, struct buf *body)
+static void write_request(struct run *r, struct buf *body)
 {
 	const struct call *call = r->request.call;
 
@@ -121,12 +121,12 @@ static void write_request(const struct run *r, struct buf *body)
 		return;
 	}
 	struct model model = *call->model;
-	struct prompt prompt = PROMPT;
 
 	model.stream = r->permit.service->model->stream; /* a profile's version does not store it */
-	loop_prompt(r->loop, call, &prompt);
-	model.api->request(&model, &prompt, call->max_output_tokens, body);
-	prompt_release(&prompt);
+	if (r->prompt.user.n == 0)
+		loop_prompt(r->loop, call, &r->prompt);
+	model.api->request(&model, &r->prompt, call->max_output_tokens, body);
+	prompt_release(&r->prompt);
 }
 
 static int64_t timeout_ms(const struct run *r)
@@ -144,6 +144,7 @@ enum run_state call_send(struct run *r, const struct run_event *event)
 	struct buf body = BUF(REQUEST_BYTES_MAX);
 
 	if (!permit_confirm(&r->permit)) {
+		prompt_release(&r->prompt);
 		set_attempt(r, attempt_of(ATTEMPT_WITHDRAWN));
 		return RUN_WITHDRAWING;
 	}

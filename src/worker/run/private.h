@@ -121,8 +121,10 @@ struct run {
 	const struct history *history;
 	struct step_rows rows;
 	struct buf response; /* the bytes behind input.http */
-	struct chain chain;  /* as far as it is stored */
-	int64_t active_ms;   /* without the attempt in flight */
+	/* Of the open call, while the step with its intent is being stored; otherwise empty. */
+	struct prompt prompt;
+	struct chain chain; /* as far as it is stored */
+	int64_t active_ms;  /* without the attempt in flight */
 
 	struct run_call call;
 	struct request request;

@@ -272,6 +272,7 @@ static void run_free(struct run *r)
 	LIST_REMOVE(r, link);
 	r->runs->n_runs--;
 	buf_release(&r->response);
+	prompt_release(&r->prompt);
 	if (r->orphan)
 		orphan_free(r->orphan);
 	arena_free(r->arena);
@@ -308,6 +309,7 @@ struct run *run_new(struct runs *runs)
 	r->runs = runs;
 	r->arena = a;
 	buf_init(&r->response, RESPONSE_BYTES_MAX);
+	r->prompt = PROMPT;
 	permit_init(&r->permit, &runs->gates, &r->request, &events, r);
 	LIST_INSERT_HEAD(&runs->all, r, link);
 	runs->n_runs++;

@@ -25,6 +25,8 @@ static enum run_state make_rows(struct run *r, const struct history *h)
 {
 	const bool has_intent = r->out.call && admit_if_free(&r->permit);
 
+	if (!has_intent) /* only a permit accounts for its memory */
+		prompt_release(&r->prompt);
 	r->history = h;
 	step_rows(h, &r->input, &r->out, r->job_no, trail_worker_id(r->runs->config.trail),
 		  has_intent, &r->chain, &r->rows);
@@ -35,6 +37,7 @@ void step_run_loop(struct run *r, const char *failpoint_name)
 {
 	run_begin_processing(r);
 	failpoint(failpoint_name, r->job->id);
+	r->input.prompt = &r->prompt;
 	if (loop_step(r->loop, &r->input, &r->out) != ST_OK)
 		BUG("job %lld: the input matches no open call", (long long)r->job_no);
 	run_end_processing(r);
