@@ -61,13 +61,20 @@ struct sock {
 	uint32_t wanted, registered; /* EPOLLIN, EPOLLOUT */
 };
 
+/* An easy handle with its endpoint's options. Setting those up is a sixth of libcurl's work, so a
+ * handle serves one transfer after another. */
+struct handle {
+	const struct endpoint *endpoint;
+	CURL *easy;
+	CURLU *url;
+	struct curl_slist *headers; /* all but the key's */
+};
+
 struct transfer {
 	LIST_ENTRY(transfer) link;
 	struct client *client;
 	struct shard *shard; /* NULL: the transfer has ended */
-	const struct endpoint *endpoint;
-	CURL *easy;
-	struct curl_slist *header;
+	struct handle handle;
 	/* First node of the header list. Its text is stored in `key` so that we can wipe it. */
 	struct curl_slist key_header;
 	struct buf request, key, headers, body;
@@ -80,12 +87,6 @@ struct transfer {
 	char why[CURL_ERROR_SIZE];
 };
 
-/* An easy handle that has its endpoint's options. Setting those up is a sixth of libcurl's work. */
-struct spare_handle {
-	CURL *easy;
-	const struct endpoint *endpoint;
-};
-
 struct client {
 	struct reactor *reactor;
 	int epoll_fd; /* contains all libcurl descriptors */
@@ -96,7 +97,7 @@ struct client {
 	int n_sock;
 	CURLSH *sessions; /* lets a new transfer resume an earlier TLS session */
 	LIST_HEAD(, transfer) open;
-	struct spare_handle spare[SPARE_HANDLES_MAX];
+	struct handle spare[SPARE_HANDLES_MAX];
 	int n_spare;
 };
 
@@ -117,7 +118,7 @@ static size_t on_header(char *p, size_t size, size_t n, void *owner)
 	long status = 0;
 
 	if (str_trim((struct str){p, size * n}).n == 0) {
-		curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+		curl_easy_getinfo(t->handle.easy, CURLINFO_RESPONSE_CODE, &status);
 		t->has_headers |= status >= HTTP_OK;
 	}
 	return size * n;
@@ -241,35 +242,21 @@ static int on_timer_change(CURLM *multi, long timeout_ms, void *owner)
 
 /* --- transfer lifecycle --- */
 
-static void add_header(struct transfer *t, const char *line)
+static void add_header(struct handle *h, const char *line)
 {
-	t->header = mem_must(curl_slist_append(t->header, line));
+	h->headers = mem_must(curl_slist_append(h->headers, line));
 }
 
-static void set_headers(struct transfer *t, const struct endpoint *e)
-{
-	struct curl_slist *first;
-
-	add_header(t, "Content-Type: application/json");
-	add_header(t, "Expect:"); /* or a large POST may wait a second for "100 Continue" */
-	for (const char *const *h = e->header; h && *h; h++)
-		add_header(t, *h);
-	first = t->header;
-	if (e->key.p) {
-		const char *slot = strstr(e->key_header, KEY_SLOT);
-		buf_printf(&t->key, "%.*s%.*s%s", (int)(slot - e->key_header), e->key_header,
-			   STR_ARG(e->key), slot + strlen(KEY_SLOT));
-		t->key_header = (struct curl_slist){.data = t->key.p, .next = first};
-		first = &t->key_header;
-	}
-	EASY_SET(t->easy, CURLOPT_HTTPHEADER, first);
-}
-
-static CURL *handle_new(struct client *client, const struct endpoint *e)
+static struct handle handle_new(struct client *client, const struct endpoint *e)
 {
 	CURL *easy = mem_must(curl_easy_init());
+	struct handle h = {.endpoint = e, .easy = easy, .url = mem_must(curl_url())};
 
-	endpoint_apply(e, easy);
+	add_header(&h, "Content-Type: application/json");
+	add_header(&h, "Expect:"); /* or a large POST may wait a second for "100 Continue" */
+	for (const char *const *line = e->header; line && *line; line++)
+		add_header(&h, *line);
+	endpoint_apply(e, easy, h.url);
 	EASY_SET(easy, CURLOPT_SHARE, client->sessions);
 	EASY_SET(easy, CURLOPT_USERAGENT, "draftmill/" DRAFTMILL_VERSION);
 	EASY_SET(easy, CURLOPT_POST, 1L);
@@ -282,52 +269,70 @@ static CURL *handle_new(struct client *client, const struct endpoint *e)
 	EASY_SET(easy, CURLOPT_OPENSOCKETDATA, client);
 	EASY_SET(easy, CURLOPT_CLOSESOCKETFUNCTION, on_close);
 	EASY_SET(easy, CURLOPT_CLOSESOCKETDATA, client);
-	return easy;
+	return h;
 }
 
-static CURL *handle_take(struct client *client, const struct endpoint *e)
+static void handle_free(struct handle *h)
+{
+	curl_easy_cleanup(h->easy);
+	curl_url_cleanup(h->url);
+	curl_slist_free_all(h->headers);
+}
+
+static struct handle handle_take(struct client *client, const struct endpoint *e)
 {
 	for (int i = client->n_spare; i-- > 0;) {
-		CURL *easy = client->spare[i].easy;
+		const struct handle h = client->spare[i];
 
-		if (client->spare[i].endpoint != e)
+		if (h.endpoint != e)
 			continue;
 		client->spare[i] = client->spare[--client->n_spare];
-		return easy;
+		return h;
 	}
 	return handle_new(client, e);
 }
 
 /* A handle is not kept after a failure, nor with a proxy login, which may be renewed. */
-static void handle_return(struct transfer *t, bool has_succeeded)
+static void handle_return(struct client *client, struct handle *h, bool has_succeeded)
 {
-	struct client *client = t->client;
-
-	EASY_SET(t->easy, CURLOPT_ERRORBUFFER, (char *)NULL);
-	if (has_succeeded && !t->endpoint->proxy_login.p && client->n_spare < SPARE_HANDLES_MAX)
-		client->spare[client->n_spare++] = (struct spare_handle){t->easy, t->endpoint};
+	EASY_SET(h->easy, CURLOPT_ERRORBUFFER, (char *)NULL);
+	if (has_succeeded && !h->endpoint->proxy_login.p && client->n_spare < SPARE_HANDLES_MAX)
+		client->spare[client->n_spare++] = *h;
 	else
-		curl_easy_cleanup(t->easy);
+		handle_free(h);
+}
+
+static void set_headers(struct transfer *t, const struct endpoint *e)
+{
+	struct curl_slist *first = t->handle.headers;
+
+	if (e->key.p) {
+		const char *slot = strstr(e->key_header, KEY_SLOT);
+		buf_printf(&t->key, "%.*s%.*s%s", (int)(slot - e->key_header), e->key_header,
+			   STR_ARG(e->key), slot + strlen(KEY_SLOT));
+		t->key_header = (struct curl_slist){.data = t->key.p, .next = first};
+		first = &t->key_header;
+	}
+	EASY_SET(t->handle.easy, CURLOPT_HTTPHEADER, first);
 }
 
 static struct transfer *transfer_new(struct client *client, const struct endpoint *e)
 {
 	struct transfer *t = mem_new(struct transfer);
 
-	t->easy = handle_take(client, e);
+	t->handle = handle_take(client, e);
 	t->client = client;
-	t->endpoint = e;
 	buf_init(&t->key, KEY_HEADER_BYTES);
 	buf_init(&t->headers, KEPT_HEADER_BYTES);
 	buf_init(&t->body, RESPONSE_BYTES_MAX);
 	if (e->stream_api)
 		t->stream = stream_new(e->stream_api, RESPONSE_BYTES_MAX);
 	set_headers(t, e);
-	EASY_SET(t->easy, CURLOPT_PRIVATE, t);
-	EASY_SET(t->easy, CURLOPT_ERRORBUFFER, t->why);
-	EASY_SET(t->easy, CURLOPT_PREREQDATA, t);
-	EASY_SET(t->easy, CURLOPT_HEADERDATA, t);
-	EASY_SET(t->easy, CURLOPT_WRITEDATA, t);
+	EASY_SET(t->handle.easy, CURLOPT_PRIVATE, t);
+	EASY_SET(t->handle.easy, CURLOPT_ERRORBUFFER, t->why);
+	EASY_SET(t->handle.easy, CURLOPT_PREREQDATA, t);
+	EASY_SET(t->handle.easy, CURLOPT_HEADERDATA, t);
+	EASY_SET(t->handle.easy, CURLOPT_WRITEDATA, t);
 	return t;
 }
 
@@ -356,14 +361,14 @@ struct transfer *client_post(struct client *client, const struct endpoint *e, st
 	t->begin_ms = clock_mono_ms();
 	t->done = done;
 	t->owner = owner;
-	EASY_SET(t->easy, CURLOPT_POSTFIELDS, buf_view(&t->request).p);
-	EASY_SET(t->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)t->request.n);
-	EASY_SET(t->easy, CURLOPT_TIMEOUT_MS, limit_ms);
+	EASY_SET(t->handle.easy, CURLOPT_POSTFIELDS, buf_view(&t->request).p);
+	EASY_SET(t->handle.easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)t->request.n);
+	EASY_SET(t->handle.easy, CURLOPT_TIMEOUT_MS, limit_ms);
 
 	LIST_INSERT_HEAD(&client->open, t, link);
 	t->shard = choose_shard(client);
 	t->shard->n_open++;
-	CURLMcode rc = curl_multi_add_handle(t->shard->multi, t->easy);
+	CURLMcode rc = curl_multi_add_handle(t->shard->multi, t->handle.easy);
 	if (rc != CURLM_OK)
 		BUG("curl_multi_add_handle: %s", curl_multi_strerror(rc));
 	return t;
@@ -376,7 +381,7 @@ size_t client_transfer_bytes(const struct endpoint *e)
 
 static void detach(struct transfer *t)
 {
-	curl_multi_remove_handle(t->shard->multi, t->easy);
+	curl_multi_remove_handle(t->shard->multi, t->handle.easy);
 	t->shard->n_open--;
 	t->shard = NULL;
 	LIST_REMOVE(t, link);
@@ -385,8 +390,7 @@ static void detach(struct transfer *t)
 
 static void transfer_free(struct transfer *t, bool has_succeeded)
 {
-	handle_return(t, has_succeeded);
-	curl_slist_free_all(t->header);
+	handle_return(t->client, &t->handle, has_succeeded);
 	if (t->key.p)
 		explicit_bzero(t->key.p, t->key.n);
 	buf_release(&t->key);
@@ -423,7 +427,7 @@ static void keep_headers(struct transfer *t, long status)
 	struct buf limits = BUF(KEPT_HEADER_BYTES);
 	struct curl_header *h = NULL;
 
-	while ((h = curl_easy_nextheader(t->easy, CURLH_HEADER, -1, h))) {
+	while ((h = curl_easy_nextheader(t->handle.easy, CURLH_HEADER, -1, h))) {
 		char lower[HEADER_NAME_BYTES];
 		struct str name = {lower, 0};
 
@@ -452,11 +456,12 @@ static void deliver(struct transfer *t, CURLcode rc)
 	long status = 0;
 
 	if (!t->has_headers)
-		sent = endpoint_sent(t->endpoint, t->easy, t->n_send_attempts > 0, t->why);
+		sent = endpoint_sent(t->handle.endpoint, t->handle.easy, t->n_send_attempts > 0,
+				     t->why);
 	if (!t->why[0] && rc != CURLE_OK)
 		why = curl_easy_strerror(rc);
 	if (sent == SENT_WHOLE) {
-		curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+		curl_easy_getinfo(t->handle.easy, CURLINFO_RESPONSE_CODE, &status);
 		keep_headers(t, status);
 		response.status = (int)status;
 		response.headers = buf_view(&t->headers);
@@ -573,7 +578,7 @@ void client_free(struct client *client)
 	while (!LIST_EMPTY(&client->open))
 		client_drop(LIST_FIRST(&client->open));
 	while (client->n_spare > 0)
-		curl_easy_cleanup(client->spare[--client->n_spare].easy);
+		handle_free(&client->spare[--client->n_spare]);
 	for (int i = 0; i < client->n_shard; i++) {
 		curl_multi_cleanup(client->shard[i].multi);
 		timer_close(client->shard[i].timer);

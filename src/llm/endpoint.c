@@ -32,11 +32,10 @@ static bool is_loopback(const char *host)
 
 /* Returns false unless the URL is http or https and has a host. ":///" is rejected here, because
  * libcurl would parse "http:///v1" as "http://v1". */
-static bool url_read(const char *url, bool *https, bool *loopback)
+static bool url_read(const char *url, CURLU *parsed, bool *https, bool *loopback)
 {
-	CURLU *parsed = curl_url();
 	char *scheme = NULL, *host = NULL;
-	bool ok = parsed && !strstr(url, ":///") &&
+	bool ok = !strstr(url, ":///") &&
 		  curl_url_set(parsed, CURLUPART_URL, url, 0) == CURLUE_OK &&
 		  curl_url_get(parsed, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
 		  curl_url_get(parsed, CURLUPART_HOST, &host, 0) == CURLUE_OK;
@@ -48,15 +47,17 @@ static bool url_read(const char *url, bool *https, bool *loopback)
 	}
 	curl_free(scheme);
 	curl_free(host);
-	curl_url_cleanup(parsed);
 	return ok;
 }
 
 enum status endpoint_check(const struct endpoint *endpoint, struct err *err)
 {
+	CURLU *url = mem_must(curl_url());
 	bool https, loopback;
+	const bool is_valid = url_read(endpoint->url, url, &https, &loopback);
 
-	if (!url_read(endpoint->url, &https, &loopback))
+	curl_url_cleanup(url);
+	if (!is_valid)
 		return err_set(err, ST_INVALID,
 			       "base_url is not an http or https URL with a host; "
 			       "write https://HOST/PATH");
@@ -125,13 +126,13 @@ static void set_tls(CURL *easy, const struct endpoint *endpoint)
 	}
 }
 
-void endpoint_apply(const struct endpoint *endpoint, CURL *easy)
+void endpoint_apply(const struct endpoint *endpoint, CURL *easy, CURLU *url)
 {
 	bool https = false, loopback = false;
 
-	if (!url_read(endpoint->url, &https, &loopback) || !(https || loopback))
+	if (!url_read(endpoint->url, url, &https, &loopback) || !(https || loopback))
 		BUG("the endpoint was not validated");
-	EASY_SET(easy, CURLOPT_URL, endpoint->url);
+	EASY_SET(easy, CURLOPT_CURLU, url); /* CURLOPT_URL is parsed again for each request */
 	EASY_SET(easy, CURLOPT_PROTOCOLS_STR, https ? "https" : "http");
 	EASY_SET(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	EASY_SET(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);

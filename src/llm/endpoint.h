@@ -12,8 +12,9 @@
 #define EASY_SET(easy, option, value) endpoint_must(curl_easy_setopt(easy, option, value))
 void endpoint_must(CURLcode);
 
-/* Sets the URL, TLS, proxy and timeout options of a validated endpoint, but not its headers. */
-void endpoint_apply(const struct endpoint *, CURL *easy);
+/* Sets the URL, TLS, proxy and timeout options of a validated endpoint, but not its headers. The
+ * URL is parsed into @url, which must outlive @easy. */
+void endpoint_apply(const struct endpoint *, CURL *easy, CURLU *url);
 
 /*
  * Returns how far a request without a response got. @was_sent is true if libcurl started sending

@@ -476,15 +476,14 @@ static void a_dropped_transfer_has_no_callback(void **state)
 	assert_int_equal(w->server.n_requests, 2);
 }
 
-static void an_endpoint_that_changes_changes_nothing_in_flight(void **state)
+static void a_new_key_changes_nothing_in_flight(void **state)
 {
-	static const char *const header[] = {"Authorization: Bearer another", NULL};
 	static const struct fake_act act[] = {{SAY(OK_TWO), KEEP}, {SAY(OK_TWO), KEEP}};
 	struct fixture *w = *state;
 
 	START(w, act);
 	post(w, 5000);
-	w->endpoint.header = header;
+	w->endpoint.key = STR_OF("another");
 	reactor_run(w->reactor);
 	assert_int_equal(w->sent, SENT_WHOLE);
 	assert_non_null(strstr(w->server.request, "Bearer secret"));
@@ -573,7 +572,7 @@ int main(void)
 		TEST(an_unknown_host_sent_nothing),
 		TEST(a_failed_tls_handshake_sent_nothing),
 		TEST(a_dropped_transfer_has_no_callback),
-		TEST(an_endpoint_that_changes_changes_nothing_in_flight),
+		TEST(a_new_key_changes_nothing_in_flight),
 		TEST(one_transfer_may_drop_itself_and_another_may_drop_it),
 		TEST(open_transfers_are_dropped_at_the_end),
 		TEST(many_at_once_over_several_multi_handles),
