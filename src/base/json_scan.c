@@ -10,6 +10,8 @@
 #include "base/memory.h"
 #include "utf8.h"
 
+#include <endian.h>
+#include <limits.h>
 #include <math.h>
 
 enum { MAX_NUMBER_BYTES = 255, ARRAY_ITEMS = 4 /* initial capacity of an array */ };
@@ -38,16 +40,16 @@ struct scan {
 	struct err *err;
 };
 
-/* Whether one of the eight bytes of @word is less than @limit, which is at most 128. The lowest
- * such byte borrows in the subtraction, and that sets its top bit. */
-static bool has_byte_under(uint64_t word, uint8_t limit)
+/* Sets the top bit of the lowest byte of @word that is less than @limit, because that byte borrows
+ * in the subtraction. No lower bit is set. @limit is at most 128. */
+static uint64_t mark_under(uint64_t word, uint8_t limit)
 {
 	return (word - EACH_BYTE * limit) & ~word & EACH_BYTE * 0x80;
 }
 
-static bool has_byte(uint64_t word, uint8_t byte)
+static uint64_t mark_equal(uint64_t word, uint8_t byte)
 {
-	return has_byte_under(word ^ EACH_BYTE * byte, 1);
+	return mark_under(word ^ EACH_BYTE * byte, 1);
 }
 
 size_t json_literal_bytes(struct str s)
@@ -57,8 +59,12 @@ size_t json_literal_bytes(struct str s)
 
 	for (; s.n - n >= sizeof(word); n += sizeof(word)) {
 		memcpy(&word, s.p + n, sizeof(word));
-		if (has_byte_under(word, ' ') || has_byte(word, '"') || has_byte(word, '\\'))
-			break;
+		word = le64toh(word);
+		const uint64_t marks =
+			mark_under(word, ' ') | mark_equal(word, '"') | mark_equal(word, '\\');
+
+		if (marks)
+			return n + (size_t)__builtin_ctzll(marks) / CHAR_BIT;
 	}
 	while (n < s.n && (unsigned char)s.p[n] >= ' ' && s.p[n] != '"' && s.p[n] != '\\')
 		n++;

@@ -32,6 +32,7 @@ static void put_with_escapes(struct buf *b, struct str s)
 
 static void put_quoted(struct buf *b, struct str s)
 {
+	buf_reserve(b, s.n); /* or a long string would be moved several times */
 	buf_putc(b, '"');
 	while (s.n && !b->full) {
 		const size_t n_valid = utf8_valid_prefix(s);
