@@ -8,7 +8,6 @@
 
 #include "utf8.h"
 
-#include <ctype.h>
 #include <unicode/uchar.h>
 #include <unicode/unorm2.h>
 
@@ -46,9 +45,14 @@ static int32_t fold_punctuation(int32_t c)
 static void put_ascii(struct buf *out, struct str s, enum form form)
 {
 	buf_str(out, s);
-	for (size_t i = out->n - s.n; form == FOLDED && i < out->n; i++)
-		out->p[i] =
-			(char)(out->p[i] < ' ' ? fold_punctuation(out->p[i]) : tolower(out->p[i]));
+	if (form != FOLDED)
+		return;
+	for (char *end = out->p + out->n, *p = end - s.n; p < end; p++) {
+		if (*p >= 'A' && *p <= 'Z')
+			*p += 'a' - 'A';
+		else if (*p < ' ')
+			*p = (char)fold_punctuation(*p);
+	}
 }
 
 /* Writes the normal form of the piece that begins at @at, and returns the end of the piece. */
