@@ -33,4 +33,11 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *,
 			       const struct job_defaults *, struct str line, struct job_line *out,
 			       struct err *err) MUST_CHECK;
 
+/* Like job_line_read(), for the @message that was derived from the job @stored, whose profile
+ * version has the JSON @profile_json. It also returns false if the models would now see a value
+ * that was submitted as private. Of @stored, it reads what job_load() does, and the version. */
+bool job_line_reread(struct arena *a, struct profiles *, const struct job_row *stored,
+		     struct str profile_json, struct str message, struct job_line *out,
+		     struct err *err) MUST_CHECK;
+
 #endif

@@ -14,7 +14,7 @@ with side as not materialized (
 		o.outcome = 'failed' or o.stop_reason = 'expired' as was_stopped
 	from job j left join outcome o using (job_no))
 select e.batch, e.job_no, e.baseline_no, b.id,
-	case when b.job_no is null then 'dropped'
+	case when b.job_no is null or (e.salt is null and c.outcome is null) then 'dropped'
 		when b.was_stopped or c.was_stopped then 'stopped'
 		when b.outcome is null or c.outcome is null then 'running' end as left_out,
 	b.profile_sha as baseline_profile_sha, c.profile_sha as candidate_profile_sha,

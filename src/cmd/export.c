@@ -246,6 +246,8 @@ static int run(const struct command *self, const struct command_line *line)
 	const bool as_json = command_value(line, "json");
 	struct err err;
 
+	if (command_refuses_evaluation(self, command_value(line, "batch")))
+		return EXIT_DATA;
 	struct pg *pg = command_connect(self, line);
 	if (!pg)
 		return EXIT_UNAVAILABLE;

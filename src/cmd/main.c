@@ -30,6 +30,7 @@
 	X(ui)                                                                                      \
 	X(show)                                                                                    \
 	X(report)                                                                                  \
+	X(eval)                                                                                    \
 	X(judge)                                                                                   \
 	X(verify)                                                                                  \
 	X(check_config)                                                                            \

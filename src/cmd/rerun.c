@@ -18,7 +18,6 @@
 #include "kafka/cluster.h"
 #include "kafka/producer.h"
 #include "loop/stop_reason.h"
-#include "loop/variables.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -179,52 +178,29 @@ static enum status send_line(struct rerun *rerun, struct arena *a, const struct 
 	return status;
 }
 
-/* Data that was submitted as private stays private, whatever the profile says now. */
-static bool keeps_privacy(struct rerun *rerun, struct arena *a, const struct pg_rows *rows, int row,
-			  const struct job *next, struct err *err)
-{
-	const uint8_t *sha = (const uint8_t *)pg_bytes(rows, a, row, PROFILE_SHA).p;
-	const struct job_row stored = {.id = pg_text(rows, row, ID),
-				       .payload = pg_bytes(rows, a, row, PAYLOAD),
-				       .formatted_values = pg_text(rows, row, FORMATTED_VALUES)};
-	const struct profile *profile;
-	struct job job;
-
-	if (profiles_pinned(rerun->profiles, sha, pg_text(rows, row, PROFILE_JSON), &profile,
-			    err) != ST_OK ||
-	    !job_load(a, &stored, profile, &job, err))
-		return false;
-	const struct str name = variables_exposed(&job, next);
-
-	return !name.p ||
-	       ERR_SET(err, false,
-		       "variables.%s: was submitted as private, but models would now see "
-		       "it; declare it as private again, or submit the job anew",
-		       name.p);
-}
-
 static enum status replace(struct rerun *rerun, struct arena *a, const struct pg_rows *rows,
 			   int row, struct err *err)
 {
 	static const char *const keys[] = {"replaces", "revision", "id", "source", NULL};
-	static const struct job_defaults none;
 	const struct str values[] = {pg_text(rows, row, REPLACES_JSON),
 				     pg_text(rows, row, REVISION_JSON), pg_text(rows, row, ID_JSON),
 				     pg_text(rows, row, SOURCE_JSON)};
-	const struct str message =
-		message_with_members(a, pg_bytes(rows, a, row, PAYLOAD), keys, values);
+	struct job_row stored = {.id = pg_text(rows, row, ID),
+				 .payload = pg_bytes(rows, a, row, PAYLOAD),
+				 .formatted_values = pg_text(rows, row, FORMATTED_VALUES)};
 	struct job_line line;
 	struct err why;
 
-	if (job_line_read(a, rerun->profiles, &none, message, &line, &why) != DEAD_NONE ||
-	    !keeps_privacy(rerun, a, rows, row, &line.job, &why)) {
+	memcpy(stored.profile_sha, pg_bytes(rows, a, row, PROFILE_SHA).p, SHA_BYTES);
+	if (!job_line_reread(a, rerun->profiles, &stored, pg_text(rows, row, PROFILE_JSON),
+			     message_with_members(a, stored.payload, keys, values), &line, &why)) {
 		terminal_error(NULL, 0, pg_text(rows, row, ID).p, why.text);
 		rerun->n_invalid++;
 		return ST_OK;
 	}
 	if (is_true(rows, row, HAS_ENDED))
 		return send_line(rerun, a, &line, rows, row, err);
-	if (memcmp(pg_bytes(rows, a, row, PROFILE_SHA).p, line.profile->sha, SHA_BYTES) == 0)
+	if (memcmp(stored.profile_sha, line.profile->sha, SHA_BYTES) == 0)
 		return ST_OK; /* already on the current version */
 	if (is_true(rows, row, IS_AT_WORKER) ||
 	    (is_true(rows, row, HAS_RESPONSE) && !rerun->includes_started)) {
@@ -385,6 +361,8 @@ static int run(const struct command *self, const struct command_line *line)
 
 	if (!rerun.batch)
 		return command_fail(self, EXIT_USAGE, "--batch is required");
+	if (command_refuses_evaluation(self, rerun.batch))
+		return EXIT_DATA;
 	if (rerun.reason && !opens_review(rerun.reason))
 		return command_fail(
 			self, EXIT_USAGE,

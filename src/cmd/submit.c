@@ -5,69 +5,15 @@
 #include "cmd/submit/submit.h"
 
 #include "base/decimal.h"
-#include "base/os/clock.h"
 
 #include <errno.h>
 #include <limits.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 enum { WAIT_SECONDS_MAX = 30 * 24 * 3600, COUNTS_BYTES_MAX = 4096 };
-enum { LOG_MS = 2000, SLOW_LOG_MS = 60000, BAR_MS = 200, BAR_CELLS = 25 };
 
 /* ---- what the steps share ---- */
-
-static void clear_progress(struct submit *s)
-{
-	if (s->has_progress_line)
-		fputs("\r\033[K", stderr);
-	s->has_progress_line = false;
-}
-
-static void put_bar(int percent)
-{
-	fputc('[', stderr);
-	for (int i = 0; i < BAR_CELLS; i++)
-		fputc(i < percent * BAR_CELLS / 100 ? '#' : '.', stderr);
-	fprintf(stderr, "] %3d%%  ", percent);
-}
-
-/* When not on a terminal, log a line for each 10% of the work, or each minute. */
-static int progress_interval_ms(const struct submit *s, int64_t part, int64_t whole)
-{
-	if (s->is_terminal)
-		return BAR_MS;
-	if (s->last_progress[0] && llabs(part - s->last_part) * 10 < whole)
-		return SLOW_LOG_MS;
-	return LOG_MS;
-}
-
-void submit_progress(struct submit *s, int64_t part, int64_t whole, const char *format, ...)
-{
-	const int64_t now_ms = clock_mono_ms();
-	char text[PROGRESS_BYTES_MAX];
-	va_list args;
-
-	if (now_ms - s->progress_mono_ms < progress_interval_ms(s, part, whole))
-		return;
-	s->progress_mono_ms = now_ms;
-	va_start(args, format);
-	vsnprintf(text, sizeof(text), format, args);
-	va_end(args);
-	if (!s->is_terminal && strcmp(text, s->last_progress) == 0)
-		return;
-	strcpy(s->last_progress, text);
-	s->last_part = part;
-
-	clear_progress(s);
-	if (s->is_terminal && whole > 0)
-		put_bar((int)(part * 100 / whole));
-	fputs(text, stderr);
-	if (!s->is_terminal)
-		fputc('\n', stderr);
-	s->has_progress_line = s->is_terminal;
-}
 
 const char *submit_file_name(const struct submit *s, int file)
 {
@@ -76,7 +22,7 @@ const char *submit_file_name(const struct submit *s, int file)
 
 void submit_log(struct submit *s, const struct item *item, const char *what, const char *why)
 {
-	clear_progress(s);
+	progress_clear(&s->progress);
 	terminal_error(item ? submit_file_name(s, item->file) : NULL, item ? item->line_no : 0,
 		       what, why);
 }
@@ -132,7 +78,7 @@ static enum status read_and_send(struct submit *s, struct err *err)
 	if (status != ST_OK || config->is_dry_run)
 		return status;
 
-	clear_progress(s);
+	progress_clear(&s->progress);
 	if (s->counts->forecast.n_jobs || config->has_budget)
 		plan_print_forecast(&s->counts->forecast, stderr);
 	return submit_send(s, err);
@@ -145,8 +91,7 @@ enum status submit_run(const struct submit_config *config, struct submit_counts 
 	struct submit s = {.config = config,
 			   .counts = counts,
 			   .topic = config->topic,
-			   .is_terminal = isatty(STDERR_FILENO),
-			   .progress_mono_ms = clock_mono_ms()};
+			   .progress = progress_start()};
 
 	*counts = (struct submit_counts){0};
 	if (!s.topic.p)
@@ -163,7 +108,7 @@ enum status submit_run(const struct submit_config *config, struct submit_counts 
 	}
 	if (status == ST_OK && config->wait && !config->is_dry_run)
 		submit_wait(&s);
-	clear_progress(&s);
+	progress_clear(&s.progress);
 	pg_free(s.pg);
 	arena_free(s.arena);
 	return status;
@@ -307,6 +252,8 @@ static int run(const struct command *self, const struct command_line *line)
 
 	if (error)
 		return command_fail(self, EXIT_USAGE, error);
+	if (command_refuses_evaluation(self, config.defaults.batch.p))
+		return EXIT_DATA;
 	config.profiles = command_profiles(line, config.defaults.profile.p);
 	if (!config.profiles)
 		return EXIT_CONFIG;

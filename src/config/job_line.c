@@ -110,3 +110,24 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 			       MESSAGE_BYTES_MAX);
 	return reason;
 }
+
+bool job_line_reread(struct arena *a, struct profiles *profiles, const struct job_row *stored,
+		     struct str profile_json, struct str message, struct job_line *out,
+		     struct err *err)
+{
+	static const struct job_defaults none;
+	const struct profile *profile;
+	struct job before;
+
+	if (job_line_read(a, profiles, &none, message, out, err) != DEAD_NONE ||
+	    profiles_pinned(profiles, stored->profile_sha, profile_json, &profile, err) != ST_OK ||
+	    !job_load(a, stored, profile, &before, err))
+		return false;
+	const struct str name = variables_exposed(&before, &out->job);
+
+	return !name.p ||
+	       ERR_SET(err, false,
+		       "variables.%s: was submitted as private, but models would now see "
+		       "it; declare it as private again, or submit the job anew",
+		       name.p);
+}

@@ -7,7 +7,7 @@
 #ifndef DB_PG_ROW_H
 #define DB_PG_ROW_H
 
-#include "base/buf.h"
+#include "base/json.h"
 #include "db/pg/pg.h"
 #include "loop/row.h"
 
@@ -23,6 +23,9 @@ uint32_t row_array_oid(const struct column *);
 /* Writes an insert that takes one such array for each column. A `where` may follow; it sees the
  * rows as `t`. */
 void row_insert(struct buf *sql, const struct table *);
+
+/* Writes a row as the JSON object from which json_populate_record() rebuilds it. */
+void row_json(struct arena *scratch, struct json_out *, const struct table *, const void *row);
 
 /* Writes the select list that row_read() expects. */
 void row_columns(struct buf *out, const struct table *);

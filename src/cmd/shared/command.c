@@ -6,6 +6,7 @@
 #include "base/os/log.h"
 #include "base/suggest.h"
 #include "db/pg/pg.h"
+#include "loop/job.h"
 
 #include <pwd.h>
 #include <stdio.h>
@@ -250,4 +251,14 @@ int command_run(const struct command *command, int argc, char **argv)
 	int exit_status = run(command, argc, argv, &line);
 	arena_free(line.a);
 	return exit_status;
+}
+
+bool command_refuses_evaluation(const struct command *self, const char *batch)
+{
+	if (!str_starts(str_c(batch), EVALUATION_PREFIX))
+		return false;
+	command_fail(self, EXIT_DATA,
+		     "names that begin with \"" EVALUATION_PREFIX "\" belong to evaluations, whose "
+		     "outputs are never released; for the result: draftmill report --batch NAME");
+	return true;
 }

@@ -19,8 +19,8 @@
 	  "(`report --alerts`), 10% or more of the outputs have real issues (`judge --passed`), " \
 	  "the audit trail fails verification (`verify`, `show`, `export`), or access to a " \
 	  "topic is denied (`topics`).") \
-	X(PAUSED, 3, "The batch is paused (`submit --wait`), or a spending cap was reached " \
-	  "(`judge`).") \
+	X(PAUSED, 3, "The batch is paused (`submit --wait`, `eval`), or a spending cap was " \
+	  "reached (`judge`, `eval`).") \
 	X(USAGE, 64, "Invalid command line.") \
 	X(DATA, 65, "Some input was invalid or became a dead letter, and the rest was processed; " \
 	  "or a name matches no job, batch or profile, or matches several jobs.") \
@@ -89,6 +89,9 @@ struct pg *command_connect(const struct command *, const struct command_line *);
 /* Returns the OS user name, or NULL if there is none. Several people may share one database login,
  * so the audit trail records both. */
 const char *command_user_name(void);
+
+/* If @batch, which may be NULL, names an evaluation, prints an error and returns true. */
+bool command_refuses_evaluation(const struct command *, const char *batch);
 
 /* Formats a command's result as human-readable text. */
 typedef void command_text_fn(const struct json *answer, struct terminal *);

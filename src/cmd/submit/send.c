@@ -46,9 +46,9 @@ static void wait_for_broker(struct sender *sender)
 		poll(NULL, 0, TICK_MS);
 	else if (producer_flush(sender->producer, TICK_MS) == ST_OK)
 		return;
-	submit_progress(sender->submit, counts->n_sent, counts->forecast.n_jobs,
-			"%lld delivered, %lld in flight", (long long)counts->n_sent,
-			(long long)producer_queued(sender->producer));
+	progress_show(&sender->submit->progress, counts->n_sent, counts->forecast.n_jobs,
+		      "%lld delivered, %lld in flight", (long long)counts->n_sent,
+		      (long long)producer_queued(sender->producer));
 	sender->has_given_up = clock_mono_ms() - sender->last_report_mono_ms > SILENCE_MAX_MS;
 }
 

@@ -12,6 +12,7 @@
 #define CMD_SUBMIT_SUBMIT_H
 
 #include "cmd/shared/jobfile.h"
+#include "cmd/shared/progress.h"
 #include "config/job_line.h"
 #include "loop/stop_reason.h"
 
@@ -86,8 +87,6 @@ struct item {
 	struct item *next;	   /* in input order */
 };
 
-enum { PROGRESS_BYTES_MAX = 80 };
-
 struct submit {
 	const struct submit_config *config;
 	struct submit_counts *counts;
@@ -100,10 +99,7 @@ struct submit {
 	struct share *shares;		  /* message counts by profile version */
 	struct skip_notice *skip_notices; /* those printed so far */
 
-	bool is_terminal; /* stderr is a terminal, so progress is redrawn in place */
-	bool has_progress_line;
-	int64_t progress_mono_ms, last_part;
-	char last_progress[PROGRESS_BYTES_MAX]; /* avoids logging the same line twice */
+	struct progress progress;
 };
 
 /* ---- cmd/submit.c ---- */
@@ -118,9 +114,6 @@ enum status submit_run(const struct submit_config *, struct submit_counts *out,
 
 /* Prints "FILE:LINE: what: why" to stderr, or "what: why" if @item is NULL. */
 void submit_log(struct submit *, const struct item *, const char *what, const char *why);
-/* Prints rate-limited progress to stderr. A terminal also gets a bar, unless @whole is 0. */
-void submit_progress(struct submit *, int64_t part, int64_t whole, const char *format, ...)
-	PRINTF_LIKE(4, 5);
 /* Counts and reports the item as not delivered. @fix may be empty. */
 void submit_mark_undelivered(struct submit *, struct item *, const char *why, const char *fix);
 const char *submit_file_name(const struct submit *, int file);

@@ -366,18 +366,11 @@ void submit_wait(struct submit *s)
 			stall_ms = STALL_MS;
 		else if (is_stalled && stall_ms < LONG_STALL_MS)
 			stall_ms *= 2; /* so that a long wait does not flood the log */
-		if (counts->n_open == 0 && s->last_progress[0])
-			s->progress_mono_ms = INT32_MIN; /* always show the final count */
-		submit_progress(s, n_ended, n_awaited, "%lld of %lld jobs finished",
-				(long long)n_ended, (long long)n_awaited);
+		progress_show_jobs(&s->progress, n_ended, n_awaited);
 		if (counts->n_open == 0 || counts->is_paused || status == ST_INVALID ||
 		    clock_mono_ms() >= until_mono_ms)
 			break;
 		poll(NULL, 0, POLL_MS);
-	}
-	if (counts->n_open == 0 && s->has_progress_line) { /* keep the full bar on the screen */
-		fputc('\n', stderr);
-		s->has_progress_line = false;
 	}
 	count_approved(s);
 }

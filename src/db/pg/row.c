@@ -3,6 +3,8 @@
  */
 #include "db/pg/row.h"
 
+#include "loop/event.h"
+
 #include <endian.h>
 #include <limits.h>
 
@@ -143,6 +145,49 @@ void row_insert(struct buf *sql, const struct table *table)
 		buf_printf(sql, "%sunnest($%d::%s[]) as \"%s\"", i ? ", " : "", i + 1,
 			   types[table->column[i].type].name, table->column[i].name);
 	buf_puts(sql, ") as t");
+}
+
+static struct str bytea_text(struct arena *a, const void *bytes, size_t n)
+{
+	return arena_printf(a, "\\x%s", arena_hex(a, bytes, n).p);
+}
+
+void row_json(struct arena *a, struct json_out *o, const struct table *table, const void *row)
+{
+	json_open(o, NULL, '{');
+	for (const struct column *c = table->column; c < table->column + table->n_column; c++) {
+		const void *field = (const char *)row + c->offset;
+		const struct str *text = field;
+
+		if (is_null(c, row))
+			continue;
+		switch (c->type) {
+		case COL_BIGINT:
+		case COL_INTEGER:
+		case COL_SMALLINT:
+			json_put_int(o, c->name, *(const int64_t *)field);
+			break;
+		case COL_TIME:
+			event_put_time(o, c->name, *(const int64_t *)field);
+			break;
+		case COL_BOOLEAN:
+			json_put_bool(o, c->name, *(const bool *)field);
+			break;
+		case COL_TEXT:
+			json_put_str(o, c->name, *text);
+			break;
+		case COL_BYTES:
+			json_put_str(o, c->name, bytea_text(a, text->p, text->n));
+			break;
+		case COL_SHA:
+		case COL_SALT:
+			json_put_str(o, c->name, bytea_text(a, field, types[c->type].n_bytes));
+			break;
+		case COL_UUID:
+			json_put_str(o, c->name, arena_hex(a, field, UUID_BYTES));
+		}
+	}
+	json_close(o, '}');
 }
 
 /* ---- reading ---- */

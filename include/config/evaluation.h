@@ -1,0 +1,32 @@
+/*
+ * config/evaluation.h - starts an evaluation, which runs past jobs again under another profile.
+ * sql/routines/evaluations.sql has the rules. It needs PostgreSQL, but not Kafka.
+ */
+#ifndef CONFIG_EVALUATION_H
+#define CONFIG_EVALUATION_H
+
+#include "config/profiles.h"
+#include "db/pg/pg.h"
+
+struct evaluation_request {
+	const char *baseline; /* a batch */
+	const char *profile;  /* the name of one of the profiles */
+	int64_t n_sample;     /* at most this many jobs are drawn */
+	int64_t budget_micro_usd;
+	const char *actor; /* who sets that budget, for the audit trail; may be NULL */
+};
+
+struct evaluation {
+	const char *batch; /* its name; NULL: there was no job to run, so nothing was stored */
+	int n_jobs;
+	int n_rejected;	      /* sampled jobs that are not valid under the profile */
+	struct err rejection; /* the id of the first of those, and the reason */
+};
+
+/* Draws the sample and stores its evaluation jobs in one transaction, so that either all or none
+ * exist. The name is allocated in @a. Blocks, and fails like pg_query(). */
+enum status evaluation_start(struct arena *a, struct pg *, struct profiles *,
+			     const struct evaluation_request *, struct evaluation *out,
+			     struct err *err) MUST_CHECK;
+
+#endif

@@ -1,0 +1,193 @@
+/*
+ * cmd/eval.c - `draftmill eval` runs past jobs again under another profile, and compares the pairs.
+ *
+ * It stores the evaluation jobs, waits for the workers, and prints the comparison. Once the jobs
+ * are stored, nothing depends on this process, and `report` can print the same comparison later.
+ */
+#include "cmd/eval/comparison.h"
+
+#include "base/decimal.h"
+#include "cmd/shared/progress.h"
+#include "config/evaluation.h"
+#include "db/query.h"
+
+#include <poll.h>
+#include <stdio.h>
+
+enum { SAMPLE_DEFAULT = 200, SAMPLE_MAX = 100000, BUDGET_DEFAULT_MICRO_USD = 5 * ONE_USD };
+enum { POLL_MS = 500 };
+
+/* The words of eval_progress. */
+/* clang-format off */
+static const struct obstacle {
+	const char *word;
+	bool ends_wait;
+	const char *message, *verb, *argument; /* `draftmill batch VERB NAME ARGUMENT` removes it */
+} obstacles[] = {
+	{"budget", true, "The evaluation has reached its budget.", "budget", " DOLLARS"},
+	{"paused", true, "The evaluation is paused; `draftmill batch` says why.", "resume", ""},
+	{"day", true, "spend.daily_cap_usd is reached. The evaluation continues at 00:00 UTC, or "
+		      "when the cap is raised.", NULL, NULL},
+	{"no_worker", false, "No worker is running. Start one with `draftmill worker`.",
+	 NULL, NULL},
+	{"model", false, "The jobs are waiting for a model that is unavailable; see "
+			 "`draftmill check config`.", NULL, NULL},
+	{"settings", false, "The workers lack a model or a tool of the profile; see "
+			    "profile_cannot_run in their log.", NULL, NULL},
+};
+/* clang-format on */
+
+static void print_obstacle(const struct obstacle *obstacle, const char *batch)
+{
+	fprintf(stderr, "%s\n", obstacle->message);
+	if (obstacle->verb)
+		fprintf(stderr, "To continue: draftmill batch %s %s%s\n", obstacle->verb, batch,
+			obstacle->argument);
+}
+
+/* Waits until all jobs have finished, or until an obstacle ends the wait and sets *is_stopped. */
+static enum status await_jobs(struct pg *pg, const struct evaluation *evaluation, bool *is_stopped,
+			      struct err *err)
+{
+	const int n_obstacle = sizeof(obstacles) / sizeof(*obstacles);
+	const struct obstacle *reported = NULL;
+	struct progress progress = progress_start();
+	struct pg_rows *rows;
+	enum status status;
+
+	while ((status = pg_query(pg, SQL(eval_progress), &evaluation->batch, 1, &rows, err)) ==
+	       ST_OK) {
+		const int64_t n_left = pg_int(rows, 0, 0);
+		const struct obstacle *obstacle = NULL;
+
+		for (int i = 0; n_left > 0 && i < n_obstacle; i++)
+			if (str_is(pg_text(rows, 0, 1), obstacles[i].word))
+				obstacle = &obstacles[i];
+		pg_rows_free(rows);
+		if (obstacle && obstacle != reported) {
+			progress_clear(&progress);
+			print_obstacle(obstacle, evaluation->batch);
+			reported = obstacle;
+		}
+		*is_stopped = obstacle && obstacle->ends_wait;
+		if (*is_stopped)
+			break;
+		progress_show_jobs(&progress, evaluation->n_jobs - n_left, evaluation->n_jobs);
+		if (n_left == 0)
+			break;
+		poll(NULL, 0, POLL_MS);
+	}
+	progress_clear(&progress);
+	return status;
+}
+
+static int evaluate(const struct command *self, const struct command_line *line, struct pg *pg,
+		    struct profiles *profiles, const struct evaluation_request *request)
+{
+	struct evaluation evaluation;
+	struct json *comparison;
+	struct err err;
+	bool is_stopped = false;
+
+	if (evaluation_start(line->a, pg, profiles, request, &evaluation, &err) != ST_OK)
+		return command_fail(self, EXIT_UNAVAILABLE, err.text);
+	if (evaluation.n_rejected)
+		terminal_error(
+			NULL, 0,
+			arena_printf(
+				line->a, "The profile rejects %d of %d sampled jobs, for example",
+				evaluation.n_rejected, evaluation.n_rejected + evaluation.n_jobs)
+				.p,
+			evaluation.rejection.text);
+	if (!evaluation.batch)
+		return command_fail(self, EXIT_DATA,
+				    evaluation.n_rejected
+					    ? "--profile: no job is left to run"
+					    : "--baseline: no finished jobs found in this batch; "
+					      "`draftmill batch` lists the batches");
+	fprintf(stderr,
+		"Started %s with %d job%s and a budget of %s. It continues if you stop waiting.\n"
+		"To see the result later: draftmill report --batch %s\n",
+		evaluation.batch, evaluation.n_jobs, evaluation.n_jobs == 1 ? "" : "s",
+		usd_format(request->budget_micro_usd).text, evaluation.batch);
+	if (await_jobs(pg, &evaluation, &is_stopped, &err) != ST_OK ||
+	    comparison_load(pg, evaluation.batch, &comparison, &err) != ST_OK)
+		return command_fail(self, EXIT_TEMPORARY, err.text);
+	fputc('\n', stderr);
+
+	const int exit_status = command_print(self, line, comparison, comparison_text);
+
+	json_free(comparison);
+	if (exit_status != EXIT_DONE)
+		return exit_status;
+	return is_stopped ? EXIT_PAUSED : evaluation.n_rejected ? EXIT_DATA : EXIT_DONE;
+}
+
+/* Returns an error message, or NULL. */
+static const char *read_options(const struct command_line *line, struct evaluation_request *out)
+{
+	const char *sample = command_value(line, "sample"), *budget = command_value(line, "budget");
+
+	*out = (struct evaluation_request){.baseline = command_value(line, "baseline"),
+					   .profile = command_value(line, "profile"),
+					   .n_sample = SAMPLE_DEFAULT,
+					   .budget_micro_usd = BUDGET_DEFAULT_MICRO_USD,
+					   .actor = command_user_name()};
+	if (!out->baseline)
+		return "--baseline is required; it names the batch whose jobs run again";
+	if (!out->profile)
+		return "--profile is required; it names the profile to evaluate";
+	if (sample && !str_to_int(str_c(sample), 1, SAMPLE_MAX, &out->n_sample))
+		return "--sample: expected an integer from 1 to 100000";
+	if (budget && !usd_read(str_c(budget), &out->budget_micro_usd))
+		return "--budget: expected US dollars, such as 20 or 0.50";
+	return NULL;
+}
+
+static int run(const struct command *self, const struct command_line *line)
+{
+	struct evaluation_request request;
+	const char *error = read_options(line, &request);
+	struct pg *pg = NULL;
+	struct err err;
+	int exit_status = EXIT_UNAVAILABLE;
+
+	if (error)
+		return command_fail(self, EXIT_USAGE, error);
+	if (command_refuses_evaluation(self, request.baseline))
+		return EXIT_DATA;
+
+	struct profiles *profiles = command_profiles(line, request.profile);
+
+	if (!profiles)
+		return EXIT_CONFIG;
+	if (!profiles_named(profiles, str_c(request.profile), &err)) {
+		err_at(&err, "--profile: ");
+		exit_status = command_fail(self, EXIT_DATA, err.text);
+	} else if ((pg = command_connect(self, line))) {
+		exit_status = evaluate(self, line, pg, profiles, &request);
+	}
+	pg_free(pg);
+	profiles_free(profiles);
+	return exit_status;
+}
+
+static const struct option options[] = {
+	{"baseline", "BATCH", "the batch whose finished jobs run again"},
+	{"profile", "PROFILE", "the profile to evaluate"},
+	{"sample", "N", "number of jobs, drawn at random (default: 200)"},
+	{"budget", "DOLLARS", "stop before it costs more than this (default: 5)"},
+	{"json", NULL, "print the comparison as JSON"},
+	{.name = NULL},
+};
+
+const struct command eval_command = {
+	.name = "eval",
+	.usage = "--baseline BATCH --profile PROFILE [OPTION...]",
+	.summary = "Run past jobs under another profile, and compare the results",
+	.option = options,
+	.run = run,
+	.notes =
+		"The jobs run on the workers, but release no output, publish no event and open no\n"
+		"review. They count against spend.daily_cap_usd.",
+};

@@ -1,0 +1,155 @@
+/*
+ * config/evaluation.c - binds a sample of stored jobs to the profile under test, and stores the
+ * results as evaluation jobs. Their rows are complete and sealed, like those that intake stores.
+ */
+#include "config/evaluation.h"
+
+#include "base/os/clock.h"
+#include "config/job_line.h"
+#include "db/pg/row.h"
+#include "db/profile_store.h"
+#include "db/query.h"
+
+#include <stdlib.h>
+
+/* A message doubles in size as hex, and its formatted values are escaped a second time. */
+enum { ROW_JSON_BYTES_MAX = 16 * MESSAGE_BYTES_MAX };
+
+/* The columns of eval_start. */
+enum { NAME, BASELINE_NO, JOB_NO };
+
+struct starter {
+	struct pg *pg;
+	struct profiles *profiles;
+	const struct evaluation_request *request;
+	struct evaluation *evaluation;
+	const struct profile *stored; /* the version that was stored last */
+};
+
+static struct str quoted(struct arena *a, struct str text)
+{
+	struct buf json = BUF(MESSAGE_BYTES_MAX);
+
+	json_put_str(&(struct json_out){.buf = &json}, NULL, text);
+	return arena_take(a, &json);
+}
+
+/* The job keeps its baseline's topic, and with it its priority. */
+static struct job_row row_of(struct arena *a, const struct evaluation *evaluation, int64_t job_no,
+			     const struct job_row *baseline, const struct job_line *line)
+{
+	struct job_row row = job_row_of(a, &line->job, line->profile);
+
+	row.job_no = job_no;
+	row.baseline_no = baseline->job_no;
+	row.source = row.batch = str_c(evaluation->batch);
+	row.data_subject = baseline->data_subject;
+	row.arm = line->arm;
+	row.cluster = baseline->cluster;
+	row.topic = baseline->topic;
+	row.partition = baseline->partition;
+	row.offset = baseline->offset;
+	row.at_ms = clock_unix_ms();
+	arc4random_buf(row.salt, SALT_BYTES);
+	job_row_seal(&row);
+	return row;
+}
+
+static enum status store_job(struct pg *pg, struct arena *a, const struct job_row *row,
+			     const struct job_line *line, struct err *err)
+{
+	struct buf json = BUF(ROW_JSON_BYTES_MAX);
+
+	row_json(a, &(struct json_out){.buf = &json}, &job_table, row);
+	const char *const param[] = {arena_take(a, &json).p, arena_hex(a, line->sha, SHA_BYTES).p};
+
+	return pg_query(pg, SQL(eval_add_job), param, 2, NULL, err);
+}
+
+/* Stores the evaluation job for row @i of the sample, or counts it as rejected. */
+static enum status add_job(struct starter *s, struct arena *a, const struct pg_rows *sample, int i,
+			   struct err *err)
+{
+	static const char *const keys[] = {"id",       "profile",   "revision",
+					   "replaces", "not_after", NULL};
+	struct evaluation *evaluation = s->evaluation;
+	const char *baseline_no = pg_text(sample, i, BASELINE_NO).p;
+	const struct str values[] = {arena_printf(a, "\"%s/%s\"", evaluation->batch, baseline_no),
+				     quoted(a, str_c(s->request->profile)), str_c(NULL),
+				     str_c(NULL), str_c(NULL)};
+	struct job_row baseline = {.job_no = 0};
+	struct str profile_json;
+	struct job_line line;
+	struct err why;
+	enum status status = query_job(s->pg, baseline_no, a, &baseline, &profile_json, err);
+
+	if (status != ST_OK)
+		return status;
+	if (!job_line_reread(a, s->profiles, &baseline, profile_json,
+			     message_with_members(a, baseline.payload, keys, values), &line,
+			     &why)) {
+		if (evaluation->n_rejected++ == 0)
+			(void)err_set(&evaluation->rejection, ST_INVALID, "%.*s: %s",
+				      STR_ARG(baseline.id), why.text);
+		return ST_OK;
+	}
+	if (line.profile != s->stored &&
+	    (status = profile_store(s->pg, line.profile, err)) != ST_OK)
+		return status;
+	s->stored = line.profile;
+	evaluation->n_jobs++;
+
+	const struct job_row row =
+		row_of(a, evaluation, pg_int(sample, i, JOB_NO), &baseline, &line);
+
+	return store_job(s->pg, a, &row, &line, err);
+}
+
+static enum status add_sample(struct starter *s, struct arena *a, struct err *err)
+{
+	const struct evaluation_request *request = s->request;
+	const char *const param[] = {
+		request->baseline, request->profile,
+		arena_printf(a, "%lld", (long long)request->n_sample).p,
+		arena_printf(a, "%lld", (long long)request->budget_micro_usd).p, request->actor};
+	struct pg_rows *sample = NULL;
+	enum status status = pg_query(s->pg, SQL(eval_start), param, 5, &sample, err);
+
+	if (pg_n(sample))
+		s->evaluation->batch = arena_str(a, pg_text(sample, 0, NAME)).p;
+	for (int i = 0; i < pg_n(sample) && status == ST_OK; i++) {
+		struct arena *scratch = arena_new();
+
+		status = add_job(s, scratch, sample, i, err);
+		arena_free(scratch);
+	}
+	pg_rows_free(sample);
+	if (status != ST_OK)
+		return status;
+
+	const char *const rejected[] = {s->evaluation->batch,
+					arena_printf(a, "%d", s->evaluation->n_rejected).p};
+
+	return pg_query(s->pg, SQL(eval_note_rejected), rejected, 2, NULL, err);
+}
+
+enum status evaluation_start(struct arena *a, struct pg *pg, struct profiles *profiles,
+			     const struct evaluation_request *request, struct evaluation *out,
+			     struct err *err)
+{
+	struct starter s = {.pg = pg, .profiles = profiles, .request = request, .evaluation = out};
+	struct err unused;
+
+	*out = (struct evaluation){.batch = NULL};
+	enum status status = pg_query(pg, SQL(eval_begin), NULL, 0, NULL, err);
+
+	if (status == ST_OK)
+		status = add_sample(&s, a, err);
+	if (status == ST_OK && out->n_jobs > 0)
+		return pg_query(pg, SQL(eval_commit), NULL, 0, NULL, err);
+	out->batch = NULL;
+	if (pg_query(pg, SQL(eval_rollback), NULL, 0, NULL, status == ST_OK ? err : &unused) !=
+	    ST_OK)
+		return ST_DOWN;
+	return status;
+}
