@@ -4,7 +4,7 @@ import os
 import random
 
 import verify
-from jobs import QUICK_GROUP, QUICK_MODEL, ends, events, expected_end, job
+from jobs import QUICK_GROUP, QUICK_MODEL, ends, events, expected_end, job, n_left
 from stack import Stack, own_config, wait_until, widen_caps
 
 
@@ -32,10 +32,6 @@ def seeded():
     seed = int(os.environ.get("SEED") or random.SystemRandom().randrange(1 << 32))
     print(f"SEED={seed}")
     return random.Random(seed)
-
-
-def n_left(stack):
-    return stack.sql("SELECT count(*) + (SELECT count(*) FROM draftmill.due_reviews(1)) FROM draftmill.queue")[0][0]
 
 
 def n_inputs(stack, input):

@@ -1,8 +1,8 @@
 """All workers die during a batch, and the lost queue is rebuilt from the audit trail."""
 import psycopg2
 import pytest
-from crashes import assert_consistent, end, n_left, wait_all_ended
-from jobs import email_batch, send
+from crashes import assert_consistent, end, wait_all_ended
+from jobs import email_batch, n_left, send
 from stack import HELD_MS, wait_until
 
 

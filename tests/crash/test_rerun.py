@@ -5,8 +5,8 @@ import time
 
 import reviews
 import verify
-from crashes import crash_stack, jobs_of, n_left, seeded
-from jobs import PAUSE_HOLDS_S, send
+from crashes import crash_stack, jobs_of, seeded
+from jobs import PAUSE_HOLDS_S, n_left, send
 from stack import replace_in, wait_until
 
 N_REVIEWS, N_WAITING = 60, 300

@@ -1,7 +1,7 @@
 """A batch goes from Kafka to stored, published outcomes."""
 import pytest
 import verify
-from jobs import drain, email_batch, ends, events, expected_end, job, send
+from jobs import drain, email_batch, ends, events, expected_end, job, n_left, send
 
 
 def test_a_batch_ends_as_its_scenarios_say(stack):
@@ -45,6 +45,17 @@ def test_a_substituted_model_is_logged_once_and_priced_as_itself(stack):
                      "AND role = 'generator'")
     assert rows == [("alias-gpt-6-luna", "gpt-6-luna")]
     verify.everything(stack)
+
+
+def test_a_recheck_that_becomes_due_after_a_drain_is_no_unfinished_work(stack):
+    send(stack, job("recheck", "refused", batch="recheck"))
+    drain(stack)
+    stack.sql("UPDATE draftmill.open_review SET wake_at = now()")
+    assert stack.sql("SELECT FROM draftmill.due_reviews(1)") and n_left(stack) == 0
+    stack.sql("SELECT draftmill.change_batch('recheck', 'canceled')")
+    assert n_left(stack) > 0, "the review has to be closed"
+    drain(stack)
+    assert n_left(stack) == 0
 
 
 def test_drain_with_nothing_to_do_ends(stack):

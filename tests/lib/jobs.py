@@ -115,15 +115,43 @@ def ends(stack, prefix=""):
     return by_id
 
 
+def n_left(stack):
+    """Counts the jobs, events, releases and reviews that a worker still has to finish.
+
+    An open review also becomes due for a routine recheck, first after a minute. That does not
+    count, because it changes nothing and may happen just after the last worker has exited."""
+    return stack.sql("SELECT (SELECT count(*) FROM draftmill.queue) + draftmill.outputs_are_due()::int + count(*) "
+                     "FROM draftmill.due_reviews(NULL) due (job_no) JOIN draftmill.open_review USING (job_no) "
+                     "LEFT JOIN draftmill.v_review_blocker USING (job_no) "
+                     "WHERE state <> 'open' OR blocker IS NOT NULL")[0][0]
+
+
+def unfinished(stack, ids):
+    """Describes what wait_ended() is still waiting for, and how far intake has come."""
+    queue = stack.sql("SELECT id, job_no, kind, queue.worker_id, parked_for, parked_name, parked_until::text "
+                      "FROM draftmill.queue LEFT JOIN draftmill.job USING (job_no) ORDER BY job_no")
+    stored = {id for id, in stack.sql("SELECT id FROM draftmill.job")}
+    found = {
+        "never stored": sorted(set(ids) - stored),
+        "stored, but without an outcome": sorted(set(ids) & stored - set(ends(stack))),
+        f"{len(queue)} in the queue (id, job_no, kind, worker, parked for, name, until)": queue[:50],
+        "due reviews": stack.sql("SELECT job_no, state, wake_at::text FROM draftmill.due_reviews(50) due (job_no) "
+                                 "JOIN draftmill.open_review USING (job_no)"),
+        "held outputs are due": stack.sql("SELECT draftmill.outputs_are_due()")[0][0],
+        "dead letters": stack.sql("SELECT reason, count(*) FROM draftmill.dead_letter GROUP BY 1"),
+        "intake offsets": stack.sql("SELECT topic, partition, next_offset FROM draftmill.intake_offset ORDER BY 1, 2"),
+        "end of the last worker's log": "".join(worker.log()[-3000:] for worker in stack.workers[-1:]),
+    }
+    return "the jobs' outcomes and an empty queue" + "".join(f"\n{name}: {rows}" for name, rows in found.items() if rows)
+
+
 def wait_ended(stack, *ids):
     """Waits until these jobs have finished and all events are published. Returns the outcomes."""
     def ended():
         got = ends(stack)
-        left = stack.sql("SELECT count(*) + (SELECT count(*) FROM draftmill.due_reviews(1)) "
-                         "+ draftmill.outputs_are_due()::int FROM draftmill.queue")[0][0]
-        return not left and all(id in got for id in ids) and {id: got[id] for id in ids}
+        return not n_left(stack) and all(id in got for id in ids) and {id: got[id] for id in ids}
 
-    return wait_until(ended, every_s=0.1, what=f"the outcomes of {ids}")
+    return wait_until(ended, every_s=0.1, what=lambda: unfinished(stack, ids))
 
 
 def events(worker, name=None):

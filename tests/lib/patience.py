@@ -7,13 +7,16 @@ DAY_S = 24 * 3600
 
 
 def wait_until(condition, timeout_s=PATIENCE_S, every_s=0.05, what=None):
-    """Returns the first true result of `condition`. Raises AssertionError on timeout."""
+    """Returns the first true result of `condition`. Raises AssertionError on timeout.
+
+    `what` describes the condition. If it is a function, it is called after the timeout."""
     end = time.monotonic() + timeout_s
     while True:
         value = condition()
         if value:
             return value
-        assert time.monotonic() < end, f"timed out after {timeout_s} s: {what or condition}"
+        assert time.monotonic() < end, \
+            f"timed out after {timeout_s} s: {what() if callable(what) else what or condition}"
         time.sleep(every_s)
 
 

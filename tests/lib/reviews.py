@@ -3,6 +3,7 @@ import collections
 import json
 import uuid
 
+from jobs import n_left
 from patience import wait_until
 
 Answer = collections.namedtuple("Answer", "decision_id state reason detail")
@@ -56,7 +57,6 @@ def message(review, verdict, **more):
 
 
 def wait_settled(stack):
-    """Waits until no decision is pending, no review is due, and all events are published."""
-    wait_until(lambda: not stack.sql(
-        "SELECT FROM draftmill.open_review WHERE state <> 'open' UNION ALL SELECT FROM draftmill.queue "
-        "UNION ALL SELECT FROM draftmill.due_reviews(1)"), every_s=0.1, what="the end of the reviews")
+    """Waits until no decision is pending, no review has to be closed, and all events are published."""
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.open_review WHERE state <> 'open'") and not n_left(stack),
+               every_s=0.1, what="the end of the reviews")
