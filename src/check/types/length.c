@@ -87,9 +87,12 @@ static void instruct(struct arena *a, const struct length *length, const struct 
 	out->needs_data = is_short;
 	out->distance = (is_short ? length->min - n : n - length->max) *
 			(unit == &words ? WORD_CHARACTERS : 1);
-	if (unit == &graphemes && dictionary_work(text) == 0 && text_words(text) > 1) {
-		target = MAX(target * text_words(text) / n, 1);
-		n = text_words(text);
+
+	const int64_t n_words = unit == &graphemes && !dictionary_work(text) ? text_words(text) : 0;
+
+	if (n_words > 1) {
+		target = MAX(target * n_words / n, 1);
+		n = n_words;
 		unit = &words;
 	}
 
