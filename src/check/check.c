@@ -44,6 +44,14 @@ bool check_charge(struct checked *checked, int64_t work, struct check_result *ou
 	return false;
 }
 
+bool check_charge_spent(struct checked *checked, int64_t work, struct check_result *out)
+{
+	if (check_charge(checked, work, out))
+		return true;
+	checked->work = check_work_max(checked);
+	return false;
+}
+
 int64_t continuation_bytes(struct str text)
 {
 	return (int64_t)text.n - text_code_points(text);
@@ -58,10 +66,8 @@ bool check_fold(struct arena *a, struct checked *checked, struct str text, struc
 	const struct str result = text_fold(a, text);
 
 	if (result.n > text.n &&
-	    !check_charge(checked, GROWTH_WORK * (int64_t)(result.n - text.n), out)) {
-		checked->work = check_work_max(checked); /* keep later checks from retrying */
+	    !check_charge_spent(checked, GROWTH_WORK * (int64_t)(result.n - text.n), out))
 		return false;
-	}
 	*folded = result;
 	return true;
 }

@@ -41,6 +41,10 @@ struct texts texts_fold(struct field_reader *, const struct node *list, struct t
 
 bool check_charge(struct checked *, int64_t work, struct check_result *out) MUST_CHECK;
 
+/* For work that is already done. If too little was left, nothing is left afterward, so that later
+ * checks cannot repeat the work for free. */
+bool check_charge_spent(struct checked *, int64_t work, struct check_result *out);
+
 /* Counts the bytes that continue a character. Work that ASCII text skips is charged for these. */
 int64_t continuation_bytes(struct str text);
 

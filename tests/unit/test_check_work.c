@@ -160,6 +160,31 @@ static void built_in_patterns_pay_for_their_tries(void **state)
 	}
 }
 
+/* Otherwise each of a hundred checks would scan the text again before it gives up. */
+static void a_check_that_gives_up_pays_for_its_scan(void **state)
+{
+	static const struct {
+		const char *arguments, *unit;
+	} cases[] = {
+		{"\"type\": \"markdown\"", "*"},
+		{"\"type\": \"urls\"", "a.b "},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const struct check check = check_of(cases[i].arguments);
+		struct buf text = BUF(1 << 20);
+		struct check_result result;
+
+		while (text.n < 200000)
+			buf_puts(&text, cases[i].unit);
+		struct checked checked = {.scratch = arena, .text = arena_take(arena, &text)};
+
+		check_run(arena, &check, &job_spec, &checked, &result);
+		assert_true(is_undecided(&result));
+		assert_true(checked.work >= CHECK_WORK_MAX / 2);
+	}
+}
+
 /* These are the checks of the `document` profile that read the whole text, and two more. */
 static void a_document_of_4000_words_fits_the_budget(void **state)
 {
@@ -203,6 +228,7 @@ int main(void)
 		T(a_document_of_4000_words_fits_the_budget),
 		T(a_span_far_away_is_the_whole_text),
 		T(built_in_patterns_pay_for_their_tries),
+		T(a_check_that_gives_up_pays_for_its_scan),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

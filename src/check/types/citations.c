@@ -409,10 +409,8 @@ static void run_citations(struct arena *scratch, const void *args, const struct 
 	struct str said[N_LANGUAGES];
 
 	read_text(&s);
-	if (!check_charge(checked, s.work, out)) {
-		checked->work = check_work_max(checked);
+	if (!check_charge_spent(checked, s.work, out))
 		return;
-	}
 	if (s.ids.n + s.quotations.n == 0)
 		return;
 	for (int i = 0; i < s.ids.n; i++)

@@ -228,8 +228,7 @@ static void ground_links(struct search *s)
 		if (!s->untrusted.p && link.kind == LINK_URL)
 			s->untrusted = evidence_untrusted_variable(s->evidence, link.host);
 	}
-	if (!check_charge(s->checked, finder.work, s->out))
-		s->checked->work = check_work_max(s->checked);
+	check_charge_spent(s->checked, finder.work, s->out);
 }
 
 /* Whether the figure is certainly a code or phone number, and certainly not in the job. */

@@ -29,9 +29,10 @@ struct document {
 	int n_found;
 };
 
-static int64_t work_of(struct str s)
+/* The work beyond BYTE_WORK, which has already paid for this pass. */
+static int64_t markup_work(struct str s)
 {
-	int64_t work = BYTE_WORK * (int64_t)s.n, n_bracket = 0;
+	int64_t work = 0, n_bracket = 0;
 
 	for (size_t i = 0; i < s.n; i++) {
 		n_bracket += s.p[i] == '[';
@@ -280,7 +281,7 @@ static void run_markdown(struct arena *scratch, const void *args, const struct j
 			     .out = out,
 			     .detail = BUF(4 * CHECK_DETAIL_BYTES_MAX)};
 
-	if (!check_charge(checked, work_of(d.text), out))
+	if (!check_charge(checked, markup_work(d.text), out))
 		return;
 	read_lines(&d);
 	hide_escapes(&d);
@@ -291,7 +292,7 @@ static void run_markdown(struct arena *scratch, const void *args, const struct j
 }
 
 const struct check_type check_markdown_types[] = {
-	{"markdown", 0, run_markdown,
+	{"markdown", BYTE_WORK, run_markdown,
 	 .says = {"Must be valid Markdown: close all code and emphasis markers, write complete "
 		  "links, and do not skip heading levels.",
 		  "正しいMarkdownであること(閉じていないコードや強調、壊れたリンク、見出しの段飛ばしは不可)。"},

@@ -244,13 +244,11 @@ static enum mention find_value(const struct search *s, const struct job_spec *sp
 	text->work_max = check_work_max(checked) - checked->work;
 
 	const enum mention mention = mention_of(text, v);
-	const bool is_decided = check_charge(checked, text->work, s->out);
+	const bool is_decided = check_charge_spent(checked, text->work, s->out);
 
 	text->work = 0;
-	if (!is_decided) {
-		checked->work = check_work_max(checked);
+	if (!is_decided)
 		return MENTIONED; /* the check has failed already */
-	}
 	if (mention != ONLY_VERBATIM)
 		return mention;
 	return !v->exact.p || lacks_verbatim(s, v->value) ? NOT_MENTIONED : MENTIONED;

@@ -6,7 +6,8 @@
  */
 #include "check/types.h"
 
-enum { URL_WORK = 500, HOST_WORK = 16 };
+/* BYTE_WORK pays for the search for the first link, which runs before the budget is checked. */
+enum { BYTE_WORK = 1, URL_WORK = 500, HOST_WORK = 16 };
 enum { HOSTS_MAX = 100, NAMED_MAX = 5 };
 
 struct urls {
@@ -101,7 +102,7 @@ static void run_urls(struct arena *scratch, const void *args, const struct job_s
 			buf_puts(&named, remarks[link.kind]);
 		}
 	}
-	if (check_charge(checked, finder.work, out) && n_found > 0) {
+	if (check_charge_spent(checked, finder.work, out) && n_found > 0) {
 		result_fail(out, arena_printf(scratch, "not among the allowed hosts: %.*s%s",
 					      STR_ARG(buf_view(&named)),
 					      n_found > NAMED_MAX ? ", and more" : "")
@@ -178,7 +179,7 @@ static const struct field_row urls_rows[] = {
 };
 
 const struct check_type check_urls_types[] = {
-	{"urls", 0, run_urls, phrase_urls, .arg = urls_rows, .settle = settle_urls,
+	{"urls", BYTE_WORK, run_urls, phrase_urls, .arg = urls_rows, .settle = settle_urls,
 	 .prohibits = "a link that is not allowed", DEFAULTS(struct urls, .email = false),
 	 .wanted = allowed_host, .remedy = {"Remove the link.", "リンクを削除してください。"},
 	 .failure_message = {"A link leads to a site that is not allowed",
