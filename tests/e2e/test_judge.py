@@ -225,10 +225,12 @@ def evaluation(stack):
     as_worker = {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker"), "TEST_SPEEDUP": "1",
                  "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{stack.model.url}/v1"}
     send(stack, *(job(f"before-{i}", variables={"plan": "Platinum Plus"}, batch="before") for i in range(N)))
-    send(stack, *(job(f"after-{i}", variables={"plan": "Platinum Plus"}, batch="after", profile="candidate") for i in range(N)))
     drain(stack, env=as_worker)
-    stack.sql("update draftmill.job e set baseline_no = (select job_no from draftmill.job where id = replace(e.id, 'after', 'before')) where batch = 'after'; insert into draftmill.evaluation (batch, baseline, profile, n_rejected) values ('after', 'before', 'candidate', 0)")
-    return "after"
+    worker = stack.start_worker(env=as_worker)
+    done = stack.draftmill("eval", "--baseline", "before", "--profile", "candidate", "--json",
+                           env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator")})
+    worker.end()
+    return json.loads(done.stdout)["evaluation"]
 
 
 def test_an_evaluation_is_judged_against_its_baseline(stack, evaluation, server):
