@@ -34,6 +34,8 @@ select json_build_object(
 			when r.job_no is not null then case d.verdict
 				when 'approve' then 'approved' when 'edit' then 'edited'
 				else 'released' end
+			when j.baseline_no is not null and coalesce(o.at, z.at) is not null
+				then 'evaluated'
 			when p.job_no is not null then 'replaced'
 			when o.job_no is null then
 				case when t.parked_for is null then 'running' else 'parked' end
@@ -60,7 +62,7 @@ select json_build_object(
 	where j.job_no = $1::bigint) x),
 'job', (select row_to_json(x) from (
 	select job_no::text, source, id, revision, batch, tenant, data_subject, tags::json, profile,
-		nullif(round, 0) as round, parent_no::text,
+		nullif(round, 0) as round, parent_no::text, baseline_no::text,
 		encode(profile_sha, 'hex') as profile_sha, arm, stakes, stakes_source,
 		not_after, topic, partition, "offset", at
 	from draftmill.job where job_no = $1::bigint) x),

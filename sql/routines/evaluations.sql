@@ -63,7 +63,8 @@ begin
 	where b.job_no = j.baseline_no and b.salt is not null and b.baseline_no is null
 		and (j.batch, j.source, j.id, j.profile)
 			= (e.batch, e.batch, e.batch || '/' || b.job_no, e.profile)
-		and (j.revision, j.round) = (0, 0) and num_nonnulls(j.parent_no, j.not_after) = 0
+		and (j.revision, j.round, j.held) = (0, 0, false)
+		and num_nonnulls(j.parent_no, j.not_after) = 0
 		and j.data_subject is not distinct from b.data_subject and j.salt is not null
 		and (j.profile_sha, j.profile) in (select profile_sha, name from profile)
 	for key share of b;

@@ -49,7 +49,9 @@ language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	b batch;
 begin
-	if hold_of(name) is null then
+	if exists (select from evaluation where batch = name) then
+		raise exception 'batch % is an evaluation, whose outputs are never released', name;
+	elsif hold_of(name) is null then
 		raise exception 'batch % is not on hold; `draftmill batch` lists the batches', name;
 	end if;
 	perform require_read_committed();

@@ -44,6 +44,7 @@ static struct job_row row_of(struct arena *a, const struct evaluation *evaluatio
 	row.baseline_no = baseline->job_no;
 	row.source = row.batch = str_c(evaluation->batch);
 	row.data_subject = baseline->data_subject;
+	row.held = false;
 	row.arm = line->arm;
 	row.cluster = baseline->cluster;
 	row.topic = baseline->topic;

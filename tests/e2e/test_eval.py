@@ -35,7 +35,7 @@ def stack():
     avoid_midnight()
     with Stack() as stack:
         stack.config = own_config(stack.folder)
-        add_profile(stack, "next", ("# events: drafts ", "events: drafts "), ("pass_score: 80", "pass_score: 81"))
+        add_profile(stack, "next", ("# events: drafts ", "events: drafts "), ("pass_score: 80", "pass_score: 81\nhold: true"))
         stack.settings.update(QUICK_GROUP)
         stack.create_database()
         stack.start_broker()
@@ -73,7 +73,7 @@ def count(stack, rows):
 
 def effects(stack):
     """Everything that an evaluation must leave unchanged."""
-    tables = ("release", "outbox", "open_review", "replacement", "v_output", "v_job_status", "v_review", "batch_sample")
+    tables = ("release", "output_queue", "outbox", "open_review", "replacement", "v_output", "v_job_status", "v_review", "batch_sample")
     seen = {table: sorted(stack.sql(f"SELECT job_no FROM draftmill.{table}" if table != "batch_sample" else
                                     "SELECT batch FROM draftmill.batch_sample")) for table in tables}
     seen.update({topic: len(stack.consume(topic)) for topic in TOPICS})
@@ -116,6 +116,9 @@ def test_an_evaluation_has_no_effect_although_its_worker_is_killed(stack):
         "USING (job_no, draft_no) WHERE batch = %s AND outcome = 'escalated' LIMIT 1", [name])
     assert stack.sql("SELECT state, reason FROM draftmill.decide(%s, 'approve', draft_sha256 => %s, reviewer => 'Ana')",
                      [escalated, sha], role="draftmill_reviewer") == [("refused", "no_review")]
+    assert "part of an evaluation" in command(stack, "show", str(escalated)).stdout
+    with pytest.raises(psycopg2.Error, match="is an evaluation"):
+        stack.sql("SELECT draftmill.release_batch(%s)", [name], role="draftmill_operator")
     stack.sql("INSERT INTO draftmill.release (job_no, ready_at) VALUES (%s, now())", [escalated])
     assert "an evaluation job must not have such a row" in command(stack, "verify").stdout
 
@@ -171,7 +174,8 @@ def test_only_eval_creates_evaluation_jobs_and_commands_refuse_them(stack):
         stack.sql("SELECT draftmill.add_evaluation_job(json_populate_record(null::draftmill.job, %s), '')",
                   [json.dumps({**valid, **changes})], role="draftmill_operator")
 
-    for changes in ({"baseline_no": None}, {"source": ""}, {"batch": "jan"}, {"id": "j0"}, {"revision": 1}, {"data_subject": None}):
+    for changes in ({"baseline_no": None}, {"source": ""}, {"batch": "jan"}, {"id": "j0"}, {"revision": 1}, {"held": True},
+                    {"data_subject": None}):
         with pytest.raises(psycopg2.Error, match="not a job of an evaluation"):
             add(**changes)
     add()
@@ -194,7 +198,9 @@ def test_the_budget_stops_an_evaluation_and_does_not_block_erasure(stack):
     assert (result["n_pairs"], result["left_out"]["n_running"]) == (N - 2, 0)
 
     assert stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = 'j2'") == [(2,)]
-    assert count(stack, "job WHERE baseline_no > 0 AND payload IS NULL") == 3
+    erased = stack.sql("SELECT job_no FROM draftmill.job WHERE baseline_no > 0 AND payload IS NULL")
+    assert len(erased) == 3
+    assert all("part of an evaluation" in command(stack, "show", str(number)).stdout for number, in erased)
     assert count(stack, "draft JOIN draftmill.erasure USING (job_no) WHERE body IS NOT NULL") == 0
     assert command(stack, "verify").returncode == 0
 

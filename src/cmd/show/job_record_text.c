@@ -210,6 +210,7 @@ static const struct state {
 	 "*replaced at {at@}*\nFor the new job, run `draftmill show {next_job_no}`.\n"},
 	{"closed", OTHER, "*closed without a decision at {at@}*\n{detail}\n"},
 	{"withdrawn", STOPPED, "*withdrawn at {at@}*\n"},
+	{"evaluated", STOPPED, "*part of an evaluation, and never released*\n"},
 	{"failed", STOPPED, "*failed at {at@}*\n"},
 };
 
@@ -287,12 +288,12 @@ static void put_status(const struct page *p)
 
 	terminal_fill(p->term, job, member_str(job, "id").p ? "*{id}:* " : "*Job {job_no}:* ");
 	terminal_fill(p->term, status, state_of(p)->template);
-	if (state_of(p)->kind == STOPPED)
+	if (state_of(p)->kind == STOPPED && has_ended(p))
 		put_outcome(p, "");
 	if (strcmp(state_of(p)->name, "needs_review") == 0)
 		terminal_printf(p->term,
 				"A reviewer can approve, edit or reject it in `draftmill ui`.\n");
-	if (!has_ended(p))
+	if (!has_ended(p) && state_of(p)->kind != STOPPED)
 		put_progress(p);
 	terminal_fill(p->term, status, ERASURE);
 }
@@ -519,6 +520,7 @@ static void put_job(const struct page *p)
 	terminal_fill(p->term, job,
 		      "\n*JOB {job_no}*\n"
 		      "[  Batch         {batch}\n]"
+		      "[  Baseline      job {baseline_no}\n]"
 		      "[  Revision      {revision}\n]"
 		      "[  Round         {round}, after changes were requested on job {parent_no}\n]"
 		      "  Profile       {profile}[, arm {arm}]\n");
