@@ -785,14 +785,19 @@ create index open_review_due on open_review (not_after) where not_after is not n
 create index open_review_changes_requested on open_review (changes_requested_by)
 	where changes_requested_by is not null;
 
--- The daily sample (UTC) of passed outputs, which every reviewer is asked to score.
+-- An output that was drawn for scoring, either into the daily sample of passed outputs, which every
+-- reviewer is asked to score, or into a spot check.
 create table sample (
-	job_no bigint primary key,
-	day    date not null
+	job_no   bigint not null,
+	day      date,   -- of the daily sample, UTC
+	draw_no  bigint, -- of a spot check
+	position int,    -- in its spot check, from 1
+	unique nulls not distinct (job_no, draw_no)
 );
 create index sample_day on sample (day);
+create index sample_draw on sample (draw_no);
 
--- Only a reviewer's latest row for an output counts.
+-- Only a reviewer's latest row for an output counts. A score of 1 or 2 is always the latest.
 create table score (
 	job_no   bigint,
 	score_id uuid,                                   -- makes submitting the form idempotent
@@ -803,6 +808,37 @@ create table score (
 	at       timestamptz not null default clock_timestamp(),
 	primary key (job_no, score_id)
 ) partition by range (job_no);
+
+-- A draw for a spot check. The first draw begins the check. A later one extends it to a stricter
+-- target, or replaces erased outputs. See routines/spot_checks.sql.
+create table spot_check (
+	draw_no        bigint generated always as identity primary key,
+	batch          text not null,
+	check_no       int not null,      -- counts the checks of the batch from 1
+	target_percent numeric not null,
+	n_jobs         bigint not null,   -- in the batch at the first draw, without rounds
+	n_outputs      int not null,
+	n_planned      int not null,      -- the size of the sample, including earlier draws
+	outputs        bigint[] not null, -- the n_outputs jobs that the sample stands for
+	actor          text not null,
+	login          text not null default session_user,
+	at             timestamptz(3) not null default clock_timestamp()
+);
+create index spot_check_batch on spot_check (batch, draw_no);
+
+-- The release of a held batch, with its row of v_spot_check at that moment.
+create table batch_release (
+	batch         text primary key,
+	draw_no       bigint,
+	check_state   text not null,    -- `none` if no spot check was begun
+	n_checked     int,
+	n_defects     int,
+	bound_percent numeric,
+	is_override   boolean not null, -- a check was begun, and its target was not met
+	actor         text not null,
+	login         text not null default session_user,
+	at            timestamptz(3) not null default clock_timestamp()
+);
 
 -- The key that signs forms. It is stored here so that open forms survive a restart of the web UI
 -- and work across instances.
@@ -927,7 +963,7 @@ grant select on release, withdrawal, output_queue
 grant select on decision, revocation, review_end, refusal, open_review, undo_window
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on budget_grant, budget_lock to draftmill_reader;
-grant select on sample, score
+grant select on sample, score, spot_check, batch_release
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on migration, routine_file
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -42,7 +42,8 @@ begin
 end $$;
 
 -- Ends the hold of a batch for good. Workers then release its outputs, including those that are
--- stored later. Repeating the call changes nothing.
+-- stored later. Repeating the call changes nothing. It needs @override if a spot check was begun
+-- and its target is not met; see record_release().
 create or replace function release_batch(name text, actor text default null,
 	override boolean default false) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -61,6 +62,7 @@ begin
 	elsif b.hold = 'released' then
 		return;
 	end if;
+	perform record_release(name, actor, override);
 	b.hold := 'released';
 	perform store_batch(b, actor);
 end $$;
@@ -68,8 +70,10 @@ end $$;
 -- ---- outputs ----
 
 -- The outputs that are on hold. One with a `blocker` will never be released; see review_blocker().
+-- The limit forces a lookup for each row. A join may read all jobs if the statistics are stale.
 create or replace view v_held_output as
-select job_no, q.batch, blocker from output_queue q join v_review_blocker using (job_no)
+select job_no, batch, blocker from output_queue q,
+	lateral (select blocker from v_review_blocker b where b.job_no = q.job_no limit 1) b
 where not exists (select from withdrawal w where w.job_no = q.job_no);
 
 -- Recomputes a job's output_queue row from the audit trail. The caller must hold the job's lock.

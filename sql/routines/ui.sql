@@ -107,12 +107,6 @@ end $$;
 
 -- ---- the daily sample ----
 
-create or replace view v_score as
-select job_no, j.batch, j.profile, s.reviewer, s.score, s.note::text, s.at
-from (select distinct on (job_no, reviewer) * from score order by job_no, reviewer, at desc) s
-join job j using (job_no)
-where s.score is not null;
-
 -- Tops up today's sample from the outputs of the last 24 hours, or else of the last week, so that
 -- Monday can use Friday's outputs. The sample is stored, so new outputs do not change it. A random
 -- 0.1% of the outputs is tried first, which is enough on a day with millions of them.
@@ -130,12 +124,14 @@ begin
 			and (one_in = 1 or hashint8extended(job_no, seed) % one_in = 0)
 			and not exists (select from review_end e where e.job_no = r.job_no)
 			and not exists (select from erasure e where e.job_no = r.job_no)
-			and not exists (select from sample s where s.job_no = r.job_no)
+			and not exists (select from withdrawal w where w.job_no = r.job_no)
+			and not exists (select from sample s
+				where s.job_no = r.job_no and day is not null)
 			order by random() limit wanted);
 		continue when drawn = '{}';
 		perform limit_idle_time();
 		lock table sample in share row exclusive mode;
-		insert into sample select unnest(drawn), today
+		insert into sample (job_no, day) select unnest(drawn), today
 			limit greatest(wanted - (select count(*) from sample where day = today), 0)
 			on conflict do nothing;
 	end loop;
@@ -144,7 +140,7 @@ exception when lock_not_available then
 	return;
 end $$;
 
--- Today's sample, with the reviewer's scores.
+-- Today's sample, with the reviewer's scores. Withdrawn outputs are not offered for scoring.
 create or replace function sample_of(person text)
 returns table (job_no bigint, language text, score smallint, at timestamptz)
 language plpgsql security definer set search_path = draftmill, pg_temp
@@ -160,27 +156,8 @@ begin
 	cross join lateral (select * from job j where j.job_no = d.job_no limit 1) j
 	left join lateral (select * from score s where s.job_no = d.job_no and reviewer = person
 		order by s.at desc limit 1) s on true
-	where day = today and j.salt is not null;
-end $$;
-
--- Scores a sampled output. Null @points retracts the reviewer's score. Returns false if the output
--- is not in a sample or was erased.
-create or replace function add_score(number bigint, id uuid, person text, points int, remark text)
-returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
-begin
-	if not is_name(person) or length(remark) > 10000 then
-		raise exception
-			'a name must be one line of 1 to 200 characters, and a note at most 10,000';
-	end if;
-	perform limit_idle_time();
-	perform from job join sample using (job_no)
-		where job_no = number and salt is not null for share of job; -- waits for erase()
-	if not found then
-		return false;
-	end if;
-	insert into score (job_no, score_id, reviewer, score, note)
-		values (number, id, person, points, remark) on conflict do nothing;
-	return true;
+	where day = today and j.salt is not null and (s.score is not null
+		or not exists (select from withdrawal w where w.job_no = d.job_no));
 end $$;
 
 -- ---- the key that signs forms ----
@@ -195,6 +172,4 @@ $$;
 -- ---- privileges ----
 
 grant execute on routine job_position, reviews_between, has_higher_priority_review,
-	is_double_submit, sample_of, add_score, ui_key to draftmill_operator, draftmill_reviewer;
-grant select on v_score
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+	is_double_submit, sample_of, ui_key to draftmill_operator, draftmill_reviewer;

@@ -248,7 +248,7 @@ static void put_man(struct arena *a)
 
 static void put_words_of(const struct command *command)
 {
-	printf("\t\"%s\") words='", command->name);
+	printf("\t\"%s\") words+=' ", command->name);
 	for (const struct option *o = command->option; o && o->name; o++)
 		printf("--%s ", o->name);
 	for (const struct option *o = command_common_options; o->name; o++)
@@ -281,8 +281,9 @@ static void put_bash(struct arena *a)
 		const char *second = strchr(command->name, ' ');
 		if (second)
 			printf("\t%.*s)\n\t\t[ \"$COMP_CWORD\" -gt 2 ] || words+=' %s'\n"
-			       "\t\tname=\"${COMP_WORDS[1]} ${COMP_WORDS[2]}\" ;;&\n",
-			       (int)(second - command->name), command->name, second + 1);
+			       "\t\t[ \"${COMP_WORDS[2]}\" != %s ] || name='%s' ;;&\n",
+			       (int)(second - command->name), command->name, second + 1, second + 1,
+			       command->name);
 	}
 	puts("\tesac\n\tcase $name in");
 	for (int i = 0; (command = command_at(i)); i++)

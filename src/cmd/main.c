@@ -25,6 +25,7 @@
 	X(try)                                                                                     \
 	X(submit)                                                                                  \
 	X(batch)                                                                                   \
+	X(batch_spot_check)                                                                        \
 	X(rerun)                                                                                   \
 	X(export)                                                                                  \
 	X(ui)                                                                                      \
@@ -87,7 +88,7 @@ static void print_help(FILE *out)
 	      "commands:\n",
 	      out);
 	for (int i = 0; i < N_COMMANDS; i++)
-		fprintf(out, "  %-14s %s\n", commands[i]->name, commands[i]->summary);
+		fprintf(out, "  %-16s %s\n", commands[i]->name, commands[i]->summary);
 	fputs("\nRun `draftmill COMMAND --help` for the options of a command.\n"
 	      "Run `draftmill --version` for the program and library versions.\n",
 	      out);
@@ -112,15 +113,20 @@ static void print_version(void)
 /* Returns the command that @argv begins with, or NULL. Its name has *n_words words. */
 static const struct command *command_named(char **argv, int *n_words)
 {
+	const struct command *by_one_word = NULL;
 	char two[NAME_BYTES_MAX];
 
 	snprintf(two, sizeof(two), "%s %s", argv[0], argv[1] ? argv[1] : "");
 	for (int i = 0; i < N_COMMANDS; i++) {
-		*n_words = strcmp(commands[i]->name, two) == 0 ? 2 : 1;
-		if (*n_words == 2 || strcmp(commands[i]->name, argv[0]) == 0)
+		if (strcmp(commands[i]->name, two) == 0) {
+			*n_words = 2;
 			return commands[i];
+		}
+		if (strcmp(commands[i]->name, argv[0]) == 0)
+			by_one_word = commands[i];
 	}
-	return NULL;
+	*n_words = 1;
+	return by_one_word;
 }
 
 /* Returns the most similar command name, or an absent string if none is close. */

@@ -30,6 +30,7 @@ enum { ROUTINES_VERSION = 1 };
 	X(routines, job_views) \
 	X(routines, judge) \
 	X(routines, comparison) \
+	X(routines, spot_checks) \
 	X(routines, ui) \
 	X(routines, rollups) \
 	X(routines, dashboard) \

@@ -103,6 +103,7 @@ def test_the_readme_has_the_exit_statuses_of_the_man_page(alone):
 
 @pytest.mark.parametrize("line, wanted", [
     ("draftmill re", ["report", "rerun"]), ("draftmill check ", ["config", "text"]), ("draftmill check config --o", ["--offline"]),
+    ("draftmill batch --j", ["--json"]), ("draftmill batch spot-check --t", ["--target"]),
     ("draftmill worker --worker.l", ["--worker.lease_timeout_ms"]),
     ("draftmill submit --w", ["--wait"]), ("draftmill report --config READ", ["README.md"]),
 ])

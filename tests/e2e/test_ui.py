@@ -193,18 +193,37 @@ def test_everybody_scores_the_same_thirty_texts(stack, ui, ana):
 
     first = ana.get("/sample")
     assert [ana.post("/score", first, score=bad).status for bad in (0, 6, "x")] == [400] * 3
-    hers, done = score_all(ana, 2)
-    assert len(set(hers)) == 30 and set(hers) < set(passed) and "2.0 of 5" in done.text
+    hers, done = score_all(ana, 3)
+    assert len(set(hers)) == 30 and set(hers) < set(passed) and "3.0 of 5" in done.text
     (later,) = run_jobs(stack, "sample", {})
     assert score_all(ui.person("佐藤", "ja"), 5)[0] == hers
     assert ana.post("/score", first, score=3, job_no=later).status == 409
-    assert ana.post("/score", first, score=2).status == 303
-    assert stack.sql("SELECT count(*), avg(score) FROM draftmill.v_score") == [(60, 3.5)]
+    assert ana.post("/score", first, score=3).status == 303
+    assert stack.sql("SELECT count(*), avg(score) FROM draftmill.v_score") == [(60, 4)]
     assert ana.follow(ana.post("/undo", done, undo=hers[-1])).job_no == hers[-1]
     assert stack.sql("SELECT count(*) FROM draftmill.v_score") == [(59,)]
 
     stack.sql("UPDATE draftmill.sample SET day = day - 1")
     assert set(score_all(ana, 4)[0]) == {*passed, later} - set(hers)
+
+
+def test_a_defect_withdraws_the_output_and_cannot_be_undone(stack, ui):
+    bo, cy = ui.person("bo"), ui.person("cy", "ja")
+    page = bo.get("/sample")
+    assert "1 or 2 withdraws the output" in page.text and "取り下げ" in cy.get("/sample").text
+    assert cy.get("/sample").job_no == page.job_no
+    after = bo.follow(bo.post("/score", page, score=2, note="Wrong amount"))
+    assert "Withdrawn" in after.text and 'name="undo"' not in after.html
+    assert stack.sql("SELECT job_no, reason, actor, note FROM draftmill.withdrawal") == [
+        (page.job_no, "defect", "bo", "Wrong amount")]
+    assert bo.post("/undo", after, undo=page.job_no).status == 409
+    assert cy.get("/sample").job_no == after.job_no != page.job_no
+
+    stack.sql("DELETE FROM draftmill.sample")
+    stack.sql("UPDATE draftmill.release SET ready_at = now() - interval '1 month' "
+              "WHERE job_no NOT IN %s", [(page.job_no, after.job_no)])
+    assert cy.get("/sample").job_no == after.job_no
+    assert stack.sql("SELECT job_no FROM draftmill.sample") == [(after.job_no,)]
 
 
 def test_an_unfinished_sampling_blocks_no_page(stack, ana):

@@ -14,7 +14,7 @@ static const char *const keys[] = {
 	"1–5", "score",
 	"n", "write a note",
 	"Esc", "leave the note",
-	"u", "undo the last one",
+	"u", "undo the last score from 3 to 5",
 	"?", "these keys",
 	NULL,
 };
@@ -27,14 +27,18 @@ static int64_t sample_waiting(struct ui_request *req)
 	return n ? json_int(n) : 0;
 }
 
-static void put_last(struct ui_request *req, const char *job_no)
+/* A defect has withdrawn the output, so it cannot be undone. */
+static void put_last(struct ui_request *req, const struct json *today)
 {
+	const char *job_no = member_str(today, "last").p;
+	const bool is_defect = member_bool(today, "is_last_defect");
+
 	json_open(&req->data, "last", '{');
 	request_put(req, "last_job_no", job_no);
-	request_put(req, "last_did", translate_name(req, "did", "score"));
+	request_put(req, "last_did", translate_name(req, "did", is_defect ? "defect" : "score"));
 	request_put(req, "last_text", job_view_caption(req, job_no));
 	json_put_bool(&req->data, "accepted", true);
-	json_put_bool(&req->data, "undo", true);
+	json_put_bool(&req->data, "undo", !is_defect);
 	json_close(&req->data, '}');
 }
 
@@ -48,7 +52,7 @@ static void sample_get(struct ui_request *req)
 
 	request_put_keys(req, keys);
 	if (n_scored > 0)
-		put_last(req, member_str(today, "last").p);
+		put_last(req, today);
 	for (size_t i = 0; i < json_size(waiting); i++) {
 		if (!job_view_load(req, json_str(json_item(waiting, i)).p, &view))
 			continue;
@@ -87,7 +91,7 @@ static void score_post(struct ui_request *req)
 		request_redirect(req, "/sample");
 	else
 		request_error_page(req, HTTP_CONFLICT,
-				   tr(req, "This text is not in the sample.", NULL));
+				   tr(req, "This output can no longer be scored.", NULL));
 }
 
 bool sample_undo(struct ui_request *req, const char *job_no)

@@ -1,0 +1,39 @@
+-- The queries of `draftmill batch spot-check`. $1 is the batch, except in spot_check_score.
+
+-- name: spot_check_start
+-- $2 is the target in percent, or null, and $3 is the actor.
+select draftmill.start_spot_check($1, $2, $3);
+
+-- name: spot_check_next
+-- The first output without a score, or null. Its variables are converted to strings.
+select (select to_json(x) from (
+	select job_no::text, id, n_checked + 1 as n, n_planned, text, fields,
+		array(select to_json(v) from json_each_text(variables) v) as variables
+	from draftmill.v_spot_check c join draftmill.v_spot_check_sample s using (batch, check_no)
+	where batch = $1 and s.state = 'unscored' order by position limit 1) x);
+
+-- name: spot_check_score
+-- $1 is the job, $2 the reviewer or null, $3 the score and $4 the note.
+select draftmill.add_score($1, gen_random_uuid(), coalesce($2, session_user::text), $3,
+	nullif($4, ''));
+
+-- name: spot_check_status
+-- `stricter` is the next of the usual targets, if the check can be extended to it.
+select to_json(x) from (
+	select c.*, draftmill.hold_of($1) as hold,
+		n_planned - n_checked as n_remaining,
+		(select to_json(t) from (
+			select target as target_percent,
+				least(draftmill.spot_check_size(target), n_outputs)
+					- n_planned as n_more
+			from unnest(array[5, 2, 1]) target
+			where is_target_met and not is_exact and target < c.target_percent
+			order by 1 desc limit 1) t) as stricter,
+		array(select to_json(o) from (
+			select job_no::text, id, state, score, reviewer, note, text, fields,
+				variables, exists (select from draftmill.release r
+					where r.job_no = s.job_no) as was_released
+			from draftmill.v_spot_check_sample s
+			where (s.batch, s.check_no) = (c.batch, c.check_no) order by position) o)
+			as sample
+	from draftmill.v_spot_check c where batch = $1) x;

@@ -1,0 +1,323 @@
+/*
+ * cmd/batch_spot_check.c - `draftmill batch spot-check` has a person score a random sample of a
+ * batch, and prints the bound on its defect rate.
+ *
+ * The rules and the statistics are in sql/routines/spot_checks.sql. Each score is committed as it
+ * is given, so the command can be interrupted at any time, and continues when it is run again.
+ */
+#include "cmd/shared/command.h"
+
+#include "base/decimal.h"
+#include "base/text.h"
+#include "db/query.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { TARGET_PERMILLE_MAX = 500, NOTE_CHARACTERS_MAX = 10000 };
+
+struct spot_check {
+	const struct command *command;
+	struct pg *pg;
+	const char *batch, *target_percent; /* the target may be NULL */
+	struct terminal term;
+	bool is_interactive;
+	char *line; /* for getline() */
+	size_t line_bytes;
+	int64_t line_no;
+};
+
+/* ---- scoring ---- */
+
+static void put_output(struct terminal *term, const struct json *output)
+{
+	const struct json *fields = json_get(output, "fields"), *value;
+	struct str name;
+
+	terminal_fill(term, output, "\n*Spot check {n} of {n_planned}:* {id} (job {job_no})\n");
+	terminal_fill_each(term, json_get(output, "variables"), "  {key}: {value}\n");
+	terminal_printf(term, "\n");
+	if (json_size(fields) == 0) {
+		terminal_text(term, member_str(output, "text"));
+		terminal_text_end(term);
+	}
+	for (size_t i = 0; i < json_size(fields) && json_member(fields, i, &name, &value); i++) {
+		terminal_say(term, "  {}:\n", name);
+		terminal_text(term, json_str(value));
+		terminal_text_end(term);
+	}
+}
+
+struct answer {
+	char score[2];
+	const char *note; /* valid until the next line is read */
+};
+
+enum reply { REPLY_SCORE, REPLY_STOP, REPLY_INVALID };
+
+/* Reads one line: "4", "2 Wrong amount" or "q". */
+static enum reply read_reply(struct spot_check *check, struct answer *out)
+{
+	const ssize_t n = getline(&check->line, &check->line_bytes, stdin);
+
+	if (n < 0)
+		return REPLY_STOP;
+	check->line_no++;
+
+	const struct str line = str_trim((struct str){check->line, (size_t)n});
+
+	if (str_is(line, "q"))
+		return REPLY_STOP;
+	if (line.n == 0 || line.p[0] < '1' || line.p[0] > '5' || !text_is_utf8(line) ||
+	    (line.n > 1 && line.p[1] != ' ' && line.p[1] != '\t'))
+		return REPLY_INVALID;
+
+	const struct str note = str_trim(str_sub(line, 1, line.n - 1));
+
+	if (text_code_points(note) > NOTE_CHARACTERS_MAX)
+		return REPLY_INVALID;
+	*out = (struct answer){.score = {line.p[0]}, .note = note.p};
+	check->line[note.p + note.n - check->line] = '\0';
+	return REPLY_SCORE;
+}
+
+/* Only a terminal is asked again after an invalid line. In a pipe, the scores that follow would be
+ * given to the wrong outputs. */
+static enum reply ask(struct spot_check *check, struct answer *out)
+{
+	enum reply reply;
+
+	do {
+		if (check->is_interactive)
+			terminal_fill(&check->term, NULL,
+				      "\n*Would you send this?* 1 Harmful, 2 Wrong, 3 Acceptable, "
+				      "4 Good, 5 Excellent\n> ");
+		terminal_print(&check->term);
+		fflush(stdout);
+		reply = read_reply(check, out);
+		if (reply == REPLY_INVALID)
+			terminal_error(check->is_interactive ? NULL : "stdin", check->line_no,
+				       "invalid score",
+				       "expected 1 to 5, optionally followed by a note, or q");
+	} while (reply == REPLY_INVALID && check->is_interactive);
+	return reply;
+}
+
+static int store_score(struct spot_check *check, const struct json *output,
+		       const struct answer *answer)
+{
+	const char *const param[] = {member_str(output, "job_no").p, command_user_name(),
+				     answer->score, answer->note};
+	struct pg_rows *rows;
+	struct err err;
+
+	if (pg_query(check->pg, SQL(spot_check_score), param, 4, &rows, &err) != ST_OK)
+		return command_fail(check->command, EXIT_UNAVAILABLE, err.text);
+	if (!pg_bool(rows, 0, 0))
+		terminal_error(NULL, 0, "the score was not saved",
+			       "meanwhile, this output was erased or you scored it as a defect");
+	pg_rows_free(rows);
+	return EXIT_DONE;
+}
+
+/* Draws whatever the sample lacks. */
+static int draw(struct spot_check *check)
+{
+	const char *const param[] = {check->batch, check->target_percent, command_user_name()};
+	struct err err;
+
+	if (pg_query(check->pg, SQL(spot_check_start), param, 3, NULL, &err) == ST_OK)
+		return EXIT_DONE;
+	return command_fail(check->command,
+			    pg_failed_with(check->pg, "55000") ? EXIT_DATA : EXIT_UNAVAILABLE,
+			    err.text);
+}
+
+/* Asks for scores until the sample has them all, or the person stops. */
+static int score_sample(struct spot_check *check)
+{
+	enum reply reply = REPLY_SCORE;
+	int exit_status = EXIT_DONE;
+
+	while (reply == REPLY_SCORE && exit_status == EXIT_DONE) {
+		struct json *output;
+		struct answer answer;
+		struct err err;
+
+		if (query_json(check->pg, SQL(spot_check_next), &check->batch, 1, &output, &err) !=
+		    ST_OK)
+			return command_fail(check->command, EXIT_UNAVAILABLE, err.text);
+		if (json_kind(output) == JSON_NULL) {
+			json_free(output);
+			break;
+		}
+		if (check->line_no == 0)
+			terminal_printf(
+				&check->term,
+				"Score each output from 1 to 5, and add a note if you like: "
+				"2 Wrong amount\n"
+				"1 and 2 are defects and cannot be undone: a held output goes to "
+				"review, and a\nreleased one is withdrawn. q stops until you run "
+				"this command again.\n");
+		put_output(&check->term, output);
+		reply = ask(check, &answer);
+		if (reply == REPLY_SCORE)
+			exit_status = store_score(check, output, &answer);
+		json_free(output);
+	}
+	if (check->line_no > 0 || reply == REPLY_STOP)
+		terminal_printf(&check->term, "\n");
+	return reply == REPLY_INVALID ? EXIT_DATA : exit_status;
+}
+
+/* ---- the result ---- */
+
+static double percent(const struct json *object, const char *key)
+{
+	return json_double(json_get(object, key));
+}
+
+static void put_bound(struct terminal *term, const struct json *status)
+{
+	const bool is_exact = member_bool(status, "is_exact");
+
+	if (member_int(status, "n_remaining") == 0 && is_exact) {
+		terminal_printf(term, "That is the whole batch, so the count is exact.\n");
+	} else if (member_int(status, "n_remaining") == 0) {
+		terminal_printf(term, "The defect rate is under %g%%, at 95%% confidence.\n",
+				percent(status, "bound_percent"));
+		terminal_fill(term, status,
+			      "[As many as {max_defective,} of the {n_outputs,} outputs could be "
+			      "defective.\n]");
+	} else if (!is_exact) {
+		terminal_fill(term, status, "If the remaining {n_remaining,} have no defects, ");
+		terminal_printf(term, "the batch is under %g%% defects, at 95%% confidence.\n",
+				percent(status, "best_bound_percent"));
+	}
+}
+
+static void put_next_steps(struct terminal *term, const struct json *status)
+{
+	const struct json *stricter = json_get(status, "stricter");
+	const bool is_held = str_is(member_str(status, "hold"), "held");
+	const struct str state = member_str(status, "state");
+
+	if (str_is(state, "outdated")) {
+		terminal_fill(term, status,
+			      "\nJobs were added or rerun since the draw. To draw a new sample:\n"
+			      "  draftmill batch spot-check '{batch}'\n");
+	} else if (str_is(state, "scoring")) {
+		terminal_fill(term, status,
+			      "\nTo continue:\n  draftmill batch spot-check '{batch}'\n");
+	} else if (str_is(state, "missed")) {
+		terminal_printf(term, "\nThe target of under %g%% is not met.\n",
+				percent(status, "target_percent"));
+		if (is_held)
+			terminal_fill(term, status,
+				      "Fix the profile and write the outputs again, or release "
+				      "them anyway:\n"
+				      "  draftmill rerun --batch '{batch}'\n"
+				      "  draftmill batch release '{batch}' --override\n");
+	} else {
+		terminal_fill(term, status,
+			      is_held ? "\nThe target is met. To release the batch:\n"
+					"  draftmill batch release '{batch}'\n"
+				      : "\nThe target is met.\n");
+	}
+	if (json_kind(stricter) == JSON_OBJECT) {
+		terminal_fill(term, stricter,
+			      "Check {n_more,} more to test for under {target_percent}%:\n");
+		terminal_fill(term, status, "  draftmill batch spot-check '{batch}'");
+		terminal_fill(term, stricter, " --target {target_percent}\n");
+	}
+}
+
+static void put_status(const struct json *status, struct terminal *term)
+{
+	const struct json *sample = json_get(status, "sample");
+
+	terminal_fill(term, status,
+		      "*{n_checked,} of {n_planned,} checked, {n_defects#defect}.*\n");
+	for (size_t i = 0; i < json_size(sample); i++) {
+		const struct json *output = json_item(sample, i);
+
+		if (!str_is(member_str(output, "state"), "defect"))
+			continue;
+		terminal_fill(term, output, "  {id} was scored {score} by {reviewer}[ ({note})], ");
+		terminal_printf(term, "%s\n",
+				member_bool(output, "was_released")
+					? "and is withdrawn. It may have been sent already."
+					: "and was taken to review.");
+	}
+	terminal_fill(term, status,
+		      "[Erased before scoring, and left out of the sample: {n_erased,}.\n]");
+	put_bound(term, status);
+	put_next_steps(term, status);
+}
+
+static int print_status(struct spot_check *check, const struct command_line *line)
+{
+	struct json *status;
+	struct err err;
+
+	if (query_json(check->pg, SQL(spot_check_status), &check->batch, 1, &status, &err) != ST_OK)
+		return command_fail(check->command, EXIT_UNAVAILABLE, err.text);
+	const int exit_status = command_print(check->command, line, status, put_status);
+	const bool is_missed = str_is(member_str(status, "state"), "missed");
+
+	json_free(status);
+	return exit_status == EXIT_DONE && is_missed ? EXIT_NO : exit_status;
+}
+
+/* ---- the command ---- */
+
+static int run(const struct command *self, const struct command_line *line)
+{
+	struct spot_check check = {.command = self,
+				   .batch = line->operand[0],
+				   .target_percent = command_value(line, "target"),
+				   .term = TERMINAL(terminal_wants_color(STDOUT_FILENO)),
+				   .is_interactive = isatty(STDIN_FILENO)};
+	int64_t permille;
+
+	if (check.target_percent && !(str_to_scaled(str_c(check.target_percent), 10, &permille) &&
+				      permille > 0 && permille <= TARGET_PERMILLE_MAX))
+		return command_fail(self, EXIT_USAGE,
+				    "--target: expected a percentage from 0.1 to 50, such as 2");
+	check.pg = command_connect(self, line);
+	if (!check.pg)
+		return EXIT_UNAVAILABLE;
+
+	int exit_status = draw(&check);
+
+	if (exit_status == EXIT_DONE && !command_value(line, "json"))
+		exit_status = score_sample(&check);
+	terminal_print(&check.term);
+	if (exit_status == EXIT_DONE)
+		exit_status = print_status(&check, line);
+	buf_release(&check.term.text);
+	free(check.line);
+	pg_free(check.pg);
+	return exit_status;
+}
+
+static const struct option options[] = {
+	{"target", "PERCENT", "defect rate to test for (default: 5)"},
+	{"json", NULL, "print the status and the sample, and read no scores"},
+	{.name = NULL},
+};
+
+const struct command batch_spot_check_command = {
+	.name = "batch spot-check",
+	.usage = "[--target PERCENT] [--json] NAME",
+	.summary = "Score a random sample of a batch, and bound its defect rate",
+	.option = options,
+	.operands_min = 1,
+	.operands_max = 1,
+	.operands = "expected the name of a batch",
+	.run = run,
+	.notes = "The sample has 59 outputs for a target of 5%, 149 for 2% and 299 for 1%. For\n"
+		 "each, the command reads a line with a score from 1 to 5 and an optional note.\n"
+		 "Scores 1 and 2 are defects. The exit status is 1 if the target is missed.",
+};

@@ -1,0 +1,289 @@
+"""Spot checks: the bound, the draw, the rules that keep the bound valid, and the command."""
+import collections
+import concurrent.futures
+import contextlib
+import json
+import math
+import os
+import pty
+import subprocess
+import uuid
+from fractions import Fraction
+
+import planted
+import psycopg2
+import pytest
+from stack import DRAFTMILL, ROOT
+
+OPERATOR, REVIEWER = "draftmill_operator", "draftmill_reviewer"
+
+
+def plant(stack, batch, n):
+    """Adds `n` held outputs to a batch, and returns their job numbers."""
+    first = planted.plant(stack, n, batch=batch, escalates=0)
+    stack.sql("""UPDATE draftmill.job SET held = true WHERE job_no >= %(first)s;
+        DELETE FROM draftmill.release WHERE job_no >= %(first)s;
+        INSERT INTO draftmill.output_queue SELECT job_no, batch FROM draftmill.job
+        WHERE job_no >= %(first)s""", {"first": first})
+    return list(range(first, first + n))
+
+
+def start(stack, batch, target=None):
+    stack.sql("SELECT draftmill.start_spot_check(%s, %s, 'Ana')", [batch, target], role=OPERATOR)
+
+
+def sample(stack, batch, state="%"):
+    return [number for number, in stack.sql(
+        "SELECT job_no FROM draftmill.v_spot_check_sample s JOIN draftmill.v_spot_check "
+        "USING (batch, check_no) WHERE batch = %s AND s.state LIKE %s ORDER BY position",
+        [batch, state], role=REVIEWER)]
+
+
+def score(stack, number, points, person="Ana", id=None):
+    return stack.sql("SELECT draftmill.add_score(%s, %s, %s, %s, '')",
+                     [number, id or str(uuid.uuid4()), person, points], role=REVIEWER)[0][0]
+
+
+def score_rest(stack, batch, defects=0):
+    stack.sql("SELECT draftmill.add_score(job_no, gen_random_uuid(), 'Ana', "
+              "CASE WHEN n <= %s THEN 2 ELSE 3 END, '') "
+              "FROM unnest(%s::bigint[]) WITH ORDINALITY u (job_no, n)",
+              [defects, sample(stack, batch, "unscored")], role=REVIEWER)
+
+
+def status(stack, batch, columns):
+    (row,) = stack.sql(f"SELECT {columns} FROM draftmill.v_spot_check WHERE batch = %s", [batch],
+                       role=REVIEWER)
+    return row
+
+
+def release(stack, batch, override=False):
+    stack.sql("SELECT draftmill.release_batch(%s, 'Bo', %s)", [batch, override], role=OPERATOR)
+    return stack.sql("SELECT check_state, n_checked, n_defects, bound_percent::float8, is_override "
+                     "FROM draftmill.batch_release WHERE batch = %s AND actor = 'Bo' AND login = %s",
+                     [batch, OPERATOR])[0]
+
+
+def withdraw(stack, numbers):
+    stack.sql("SELECT draftmill.withdraw(n) FROM unnest(%s) n", [numbers], role=OPERATOR)
+
+
+def refused(words):
+    return pytest.raises(psycopg2.Error, match=words)
+
+
+def command(stack, *words, input=""):
+    return stack.draftmill("batch", "spot-check", *words, "--database.conninfo",
+                           stack.conninfo_of(OPERATOR), input=input, check=False)
+
+
+# ---- statistics ----
+
+def at_most(k, n, p):
+    """The exact probability of at most k defects among n."""
+    return sum(math.comb(n, i) * p ** i * (1 - p) ** (n - i) for i in range(k + 1))
+
+
+@pytest.mark.parametrize("n", [5, 59, 149, 299])
+def test_the_bound_is_where_the_binomial_tail_is_five_percent(stack, n):
+    for k in {0, 1, 2, n // 3, n - 1}:
+        ((bound,),) = stack.sql("SELECT draftmill.defect_bound(%s, %s)", [k, n])
+        below = Fraction(math.floor(bound * 10 ** 8), 10 ** 8)
+        assert at_most(k, n, below) > Fraction(1, 20) > at_most(k, n, below + Fraction(1, 10 ** 8))
+    assert stack.sql("SELECT draftmill.defect_bound(%s, %s)", [n, n]) == [(1,)]
+
+
+def test_each_size_is_the_smallest_that_meets_its_target(stack):
+    sizes = dict(stack.sql("SELECT i, draftmill.spot_check_size(i / 10.0) FROM generate_series(1, 500) i"))
+    assert [sizes[50], sizes[20], sizes[10]] == [59, 149, 299]
+    for permille, n in sizes.items():
+        p = Fraction(permille, 1000)
+        assert at_most(0, n, p) < Fraction(1, 20) < at_most(0, n - 1, p)
+
+
+def test_the_draw_is_uniform_and_cannot_be_seeded(stack):
+    outputs, n_draws, size = plant(stack, "uniform", 20), 300, 5
+    planted.plant(stack, 5, batch="uniform", escalates=1)
+    withdraw(stack, [outputs.pop()])
+    drawn, first = collections.Counter(), collections.Counter()
+    with contextlib.closing(stack.connect(OPERATOR)) as connection:
+        cursor = connection.cursor()
+        for _ in range(n_draws):
+            cursor.execute("BEGIN; SELECT setseed(0), draftmill.start_spot_check('uniform', 50); "
+                           "SELECT job_no FROM draftmill.v_spot_check_sample "
+                           "WHERE batch = 'uniform' ORDER BY position")
+            numbers = [number for number, in cursor.fetchall()]
+            cursor.execute("ROLLBACK")
+            assert len(set(numbers)) == size
+            drawn.update(numbers)
+            first[numbers[0]] += 1
+    assert drawn.keys() == set(outputs)
+    for counts in (drawn, first):
+        expected = counts.total() / len(outputs)
+        # With 18 degrees of freedom, chi-squared exceeds 65 less than once in a million.
+        assert sum((counts[n] - expected) ** 2 / expected for n in outputs) < 65
+
+
+# ---- rules ----
+
+def test_a_clean_check_can_be_extended(stack):
+    plant(stack, "clean", 400)
+    start(stack, "clean")
+    first = sample(stack, "clean")
+    with refused("before its sample is scored"):
+        start(stack, "clean", 2)
+    with refused("is not finished"):
+        release(stack, "clean")
+    score_rest(stack, "clean")
+    columns = "state, n_planned, n_checked, bound_percent::float8, max_defective"
+    assert status(stack, "clean", columns) == ("met", 59, 59, 5.0, 19)
+    start(stack, "clean", 2)
+    start(stack, "clean")
+    assert sample(stack, "clean")[:59] == first and len(set(sample(stack, "clean"))) == 149
+    assert status(stack, "clean", columns) == ("scoring", 149, 59, None, None)
+    score_rest(stack, "clean")
+    assert release(stack, "clean", override=True) == ("met", 149, 0, 2.0, False)
+
+
+def test_a_defect_is_final(stack):
+    plant(stack, "bad", 100)
+    start(stack, "bad")
+    numbers, id = sample(stack, "bad"), str(uuid.uuid4())
+    assert score(stack, numbers[0], 2, id=id) and score(stack, numbers[0], 2, id=id)
+    assert not score(stack, numbers[0], None) and not score(stack, numbers[0], 5)
+    assert score(stack, numbers[0], 5, "Bo") and score(stack, numbers[0], 5, "Cy")
+    score_rest(stack, "bad")
+    for target in (2, 10):
+        with refused("after a defect"):
+            start(stack, "bad", target)
+    start(stack, "bad")
+    assert sample(stack, "bad") == numbers
+    with refused("missed its target of 5%"):
+        release(stack, "bad")
+    assert release(stack, "bad", override=True) == ("missed", 59, 1, 7.8, True)
+
+
+def test_a_release_without_a_check_is_recorded_as_such(stack):
+    plant(stack, "unchecked", 2)
+    assert release(stack, "unchecked") == release(stack, "unchecked") == (
+        "none", None, None, None, False)
+
+
+@pytest.mark.parametrize("state", ["scoring", "missed"])
+def test_a_new_row_does_not_wash_out_a_check(stack, state):
+    old = plant(stack, state, 70)
+    start(stack, state)
+    numbers = sample(stack, state)
+    if state == "missed":
+        score_rest(stack, state, defects=1)
+    new = plant(stack, state, 1)
+    withdraw(stack, numbers)
+    start(stack, state)
+    assert status(stack, state, "check_no, state") == (1, state) and sample(stack, state) == numbers
+    withdraw(stack, old)
+    start(stack, state)
+    assert status(stack, state, "check_no") == (2,) and sample(stack, state) == new
+
+
+def test_a_passed_check_does_not_vouch_for_new_jobs(stack):
+    plant(stack, "grown", 3)
+    start(stack, "grown")
+    score_rest(stack, "grown")
+    plant(stack, "grown", 100)
+    with refused("does not cover"):
+        release(stack, "grown")
+    start(stack, "grown")
+    assert status(stack, "grown", "check_no, state, n_outputs") == (2, "scoring", 103)
+
+
+@pytest.mark.parametrize("n, state, percent", [(20, "missed", 5.0), (30, "met", 3.4)])
+def test_a_small_batch_is_counted_exactly(stack, n, state, percent):
+    outputs = plant(stack, f"small-{n}", n)
+    start(stack, f"small-{n}")
+    assert sorted(sample(stack, f"small-{n}")) == outputs
+    score_rest(stack, f"small-{n}", defects=1)
+    assert status(stack, f"small-{n}", "state, is_exact, bound_percent::float8, max_defective") == (
+        state, True, percent, 1)
+
+
+@pytest.mark.parametrize("n, planned", [(80, 59), (10, 9)])
+def test_a_withdrawn_output_is_still_scored_and_an_erased_one_is_replaced(stack, n, planned):
+    batch = f"lost-{n}"
+    plant(stack, batch, n)
+    start(stack, batch)
+    withdrawn, erased, scored = sample(stack, batch)[:3]
+    withdraw(stack, [withdrawn])
+    score(stack, scored, 4)
+    stack.sql("SELECT draftmill.erase_jobs(%s, %s)", [erased, scored])
+    assert withdrawn in sample(stack, batch, "unscored") and not score(stack, erased, 4)
+    score_rest(stack, batch)
+    assert status(stack, batch, "state, n_erased") == ("scoring", 1)
+    start(stack, batch)
+    score_rest(stack, batch)
+    assert status(stack, batch, "state, n_erased, n_checked") == ("met", 1, planned)
+
+
+def test_an_unfinished_batch_cannot_be_checked(stack):
+    last = plant(stack, "unfinished", 3)[-1]
+    stack.sql("DELETE FROM draftmill.outcome WHERE job_no = %s", [last])
+    planted.plant(stack, 2, batch="escalated", escalates=1)
+    for batch, why in (("unfinished", "must finish"), ("escalated", "no outputs"), ("typo", "no jobs")):
+        done = command(stack, batch)
+        assert done.returncode == 65 and why in done.stderr
+    assert not stack.sql("SELECT FROM draftmill.batch WHERE batch = 'typo'")
+
+
+def test_concurrent_draws_and_scores(stack):
+    plant(stack, "race", 200)
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+        list(pool.map(lambda _: start(stack, "race"), range(6)))
+        assert stack.sql("SELECT count(*) FROM draftmill.spot_check WHERE batch = 'race'") == [(1,)]
+        numbers = sample(stack, "race")[:8]
+        scores = [(n, points, person) for n in numbers
+                  for points, person in ((1, "Ana"), (5, "Ana"), (2, "Bo"))]
+        list(pool.map(lambda words: score(stack, *words), scores))
+    assert status(stack, "race", "n_checked, n_defects") == (8, 8)
+    assert stack.sql("SELECT max(score), (SELECT count(*) FROM draftmill.withdrawal "
+                     "WHERE job_no = ANY(%s)) FROM draftmill.v_score WHERE batch = 'race'",
+                     [numbers]) == [(2, 8)]
+
+
+# ---- the command ----
+
+def test_the_command_continues_where_it_stopped(stack):
+    plant(stack, "piped", 200)
+    done = command(stack, "piped", input="5\n4  Fine, really \nq\n5\n")
+    assert done.returncode == 0 and "2 of 59 checked, 0 defects." in done.stdout
+    assert "If the remaining 57 have no defects, the batch is under 5% defects" in done.stdout
+    for bad in ("\n", "0\n", "45\n", "s\n"):
+        done = command(stack, "piped", input=bad + "5\n")
+        assert done.returncode == 65 and "stdin:1: invalid score" in done.stderr
+    result = json.loads(command(stack, "piped", "--json", input="5\n").stdout)
+    assert [(one["score"], one["note"]) for one in result["sample"][:3]] == [
+        (5, None), (4, "Fine, really"), (None, None)]
+    done = command(stack, "piped", input="3\n" * 57)
+    assert "Spot check 3 of 59" in done.stdout and done.stdout.endswith(
+        "59 of 59 checked, 0 defects.\n"
+        "The defect rate is under 5%, at 95% confidence.\n"
+        "As many as 9 of the 200 outputs could be defective.\n\n"
+        "The target is met. To release the batch:\n"
+        "  draftmill batch release 'piped'\n"
+        "Check 90 more to test for under 2%:\n"
+        "  draftmill batch spot-check 'piped' --target 2\n")
+    done = command(stack, "piped", "--target", "2", input="1 Rude\n" + "3\n" * 89)
+    assert done.returncode == 1 and "under 3.2%" in done.stdout and "--override" in done.stdout
+    assert "(Rude)" in done.stdout and "more to test" not in done.stdout
+    assert [command(stack, "piped", "--target", t).returncode for t in ("1", "0", "2.55", "x")] == [
+        65, 64, 64, 64]
+
+
+def test_a_terminal_is_asked_again(stack):
+    plant(stack, "typed", 1)
+    keyboard, terminal = pty.openpty()
+    os.write(keyboard, b"\n4\n")
+    done = subprocess.run([DRAFTMILL, "batch", "spot-check", "typed", "--database.conninfo",
+                           stack.conninfo_of(OPERATOR)], cwd=ROOT, env=stack.environment(),
+                          stdin=terminal, capture_output=True, text=True, check=True)
+    os.close(keyboard)
+    os.close(terminal)
+    assert done.stdout.count("Would you send this?") == 2 and "the count is exact" in done.stdout
