@@ -46,6 +46,12 @@ spend:
   # (0.000001 to 1000000000 USD).
   #daily_cap_usd:
 
+# Human reviews.
+reviews:
+  # What one review costs you. `report` and the dashboard use it to compare the loop with one-shot
+  # mode. Type: decimal (0 to 1000 USD). Default: `1.50`.
+  cost_usd: 1.50
+
 # Metrics and health endpoints.
 metrics:
   # Address on which a worker serves /metrics, /healthz and /readyz, without authentication. An

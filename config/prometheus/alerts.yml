@@ -100,28 +100,17 @@ groups:
       - record: draftmill:jobs:before
         expr: sum(increase(draftmill_jobs_ended_total{outcome!="failed"}[7d] offset 1d)) >= 200
 
-      - alert: DraftmillNoIssuesRateHigh
-        expr: >-
-          sum(increase(draftmill_jobs_ended_total{stop_reason="no_issues"}[6h]))
-            / draftmill:jobs:recent > 0.8
-        for: 30m
-        annotations:
-          summary: "{{ $value | humanizePercentage }} of the jobs end as no_issues"
-          runbook: >-
-            The critic may be too lenient. Run `draftmill judge --passed 50`. Raise pass_score or
-            lower severity_threshold. If the outputs are good, raise this threshold.
-
       - alert: DraftmillPassRateHigh
         expr: >-
-          sum(increase(draftmill_jobs_ended_total{stop_reason=~"no_issues|high_stakes"}[6h]))
-            / (sum(increase(draftmill_jobs_ended_total{outcome=~"passed|escalated"}[6h])) >= 200)
-            > 0.95
+          sum(increase(draftmill_first_critiques_passed_total[6h]))
+            / (sum(increase(draftmill_first_critiques_total[6h])) >= 200) > 0.95
         for: 30m
         annotations:
-          summary: "the critic passes {{ $value | humanizePercentage }} of drafts"
+          summary: "{{ $value | humanizePercentage }} of first critiques raise no serious issue"
           runbook: >-
-            The critic passes almost every draft. Run `draftmill profile test PROFILE --live`. If it
-            misses defects, use a critic from another model family. If not, raise this threshold.
+            The critic may be too lenient. Run `draftmill profile test PROFILE --live`. If it misses
+            defects, lower severity_threshold or use a critic from another model family. If not,
+            raise this threshold.
 
       - alert: DraftmillChecksStillFailing
         expr: >-

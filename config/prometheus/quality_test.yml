@@ -136,60 +136,46 @@ tests:
         eval_time: 38h
         exp_samples: []
 
-  - name: many pass
+  - name: a healthy loop passes every job in the end
     interval: 1h
     input_series:
       - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
-        values: 0+70x29 2100+85x8
-      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="no_progress"}'
-        values: 0+24x29 720+9x8
-      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="max_iterations"}'
-        values: 0+4x29 120+4x8
-      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="budget"}'
-        values: 0+2x29 60+2x8
-      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
-        values: 0+0x29 0+0x8
+        values: 0+100x29 3000+100x8
+      - series: 'draftmill_first_critiques_total'
+        values: 0+100x29 3000+100x8
+      - series: 'draftmill_first_critiques_passed_total'
+        values: 0+85x29 2550+94x8
     promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalationRateHigh"})
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 38h
-        exp_samples:
-          - {labels: '{alertname="DraftmillNoIssuesRateHigh"}', value: 1}
+        exp_samples: []
 
-  - name: almost all pass
+  - name: a lenient critic passes almost every first draft
     interval: 1h
     input_series:
       - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
-        values: 0+70x29 2100+98x8
-      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="no_progress"}'
-        values: 0+24x29 720+1x8
-      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="max_iterations"}'
-        values: 0+4x29 120+1x8
-      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="budget"}'
-        values: 0+2x29 60+0x8
-      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
-        values: 0+0x29 0+0x8
+        values: 0+100x29 3000+100x8
+      - series: 'draftmill_first_critiques_total'
+        values: 0+100x29 3000+100x8
+      - series: 'draftmill_first_critiques_passed_total'
+        values: 0+85x29 2550+98x8
     promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalationRateHigh"})
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 38h
         exp_samples:
-          - {labels: '{alertname="DraftmillNoIssuesRateHigh"}', value: 1}
           - {labels: '{alertname="DraftmillPassRateHigh"}', value: 1}
 
-  - name: almost all of too few jobs pass
+  - name: almost all of too few first drafts pass
     interval: 1h
     input_series:
       - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
-        values: 0+70x29 2100+19.6x8
-      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="no_progress"}'
-        values: 0+24x29 720+0.2x8
-      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="max_iterations"}'
-        values: 0+4x29 120+0.2x8
-      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="budget"}'
-        values: 0+2x29 60+0x8
-      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
-        values: 0+0x29 0+0x8
+        values: 0+100x29 3000+20x8
+      - series: 'draftmill_first_critiques_total'
+        values: 0+100x29 3000+20x8
+      - series: 'draftmill_first_critiques_passed_total'
+        values: 0+85x29 2550+19.6x8
     promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalationRateHigh"})
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 38h
         exp_samples: []
 

@@ -123,7 +123,8 @@ struct check_type {
 	 * run() is still called, and may report what is wrong in any language. */
 	const char *(*skip_reason)(const void *args, const struct job_spec *);
 
-	bool quotes_job; /* its phrase may contain job data */
+	bool quotes_job;	     /* its phrase may contain job data */
+	bool needs_critic_if_unsure; /* with DERIVED_FAILS, its failures are never unsure */
 
 	/* Optional. Returns the @i-th value that the check requires or allows, or an absent string
 	 * past the end. Grounding treats these values as supported. */
@@ -188,6 +189,8 @@ void check_run(struct arena *a, const struct check *, const struct job_spec *, s
 
 /* Whether a failure of this result prevents the draft from passing. */
 bool check_is_hard(const struct check_result *);
+/* Whether it would do so with DERIVED_FAILS, where no critic can settle a doubt. */
+bool check_is_hard_without_critic(const struct check_result *);
 
 /* For a type whose `local` failure has no list of spans. Finds them within @part of @text, as
  * offsets into @text, and returns their count. It reruns the check on the text after each span,

@@ -37,7 +37,8 @@ struct settings {
 	int64_t max_in_flight, lease_timeout_ms, drain_timeout_ms;
 	const char *state_dir;
 	int64_t daily_cap_micro_usd; /* 0: no cap */
-	const char *metrics_listen;  /* NULL: off */
+	int64_t review_cost_micro_usd;
+	const char *metrics_listen; /* NULL: off */
 	const char *log_level;
 	struct str judge_model;
 

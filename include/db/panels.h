@@ -50,8 +50,16 @@ struct panel {
 const struct panel *panel_make(const struct wording *, const struct json *dashboard,
 			       enum panel_kind);
 
-/* Explains whether the loop is worth its cost. */
-const char *panels_worth(const struct wording *, const struct json *dashboard);
+enum { WORTH_ROWS = 7, WORTH_COLUMNS = 4 };
+
+/* The answer to "Is the loop worth it?", and the table behind it, whose first row is its header. */
+struct worth {
+	const char *heading, *verdict, *note;
+	const char *cell[WORTH_ROWS][WORTH_COLUMNS];
+};
+
+/* Compares the loop with one-shot mode. Returns NULL if no job has gone through the loop. */
+const struct worth *panels_worth(const struct wording *, const struct json *dashboard);
 
 /* States the total cost and how many jobs needed review. */
 const char *panels_totals(const struct wording *, const struct json *dashboard);

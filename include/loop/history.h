@@ -59,6 +59,12 @@ struct history {
 
 	const struct writer *writers;
 	bool is_self_critiqued; /* one of them has also answered as the critic */
+
+	struct { /* see loop/one_shot.h */
+		bool has_ended;
+		const struct draft *draft;
+		int64_t extra_micro_usd; /* spent after it would have ended */
+	} one_shot;
 };
 
 /* Switches to these models; an entry without a name leaves its role unchanged. The profile's hash

@@ -20,6 +20,7 @@ struct ui_setup {
 	const char *name_header;
 	struct str secret;  /* optional */
 	const char *origin; /* the public origin; if NULL, the Host header is used */
+	int64_t review_cost_micro_usd;
 };
 
 /* Starts the server threads, which run until ui_free(). ST_INVALID: the setup, the schema or the

@@ -489,7 +489,10 @@ create table outcome (
 	head           bytea not null, -- the chain's end
 	cap            text,           -- the setting to raise, if a cap ended the job
 	stakes_rule    text,           -- stakes_rules[0] FIELD, if that field escalated the job
-	self_critiqued boolean not null default false -- a model that wrote also answered as critic
+	self_critiqued boolean not null default false, -- a model that wrote also answered as critic
+	-- Whether one-shot mode would have released the first draft, and what it would have cost.
+	one_shot_passes    boolean not null default false,
+	one_shot_micro_usd bigint
 ) partition by range (job_no);
 
 -- The text for the recipient: a draft that passed or was approved, or a reviewer's edit, inside the
@@ -853,7 +856,7 @@ insert into ui_secret values (gen_random_uuid());
 -- an insert, an index entry and a delete each.
 create table rollup_queue (
 	jobs  bigint[] not null,
-	ended text not null -- the table with the new rows: outcome or review_end
+	ended text not null -- the table with the new rows: outcome, review_end or replacement
 );
 alter table rollup_queue alter jobs set storage external;
 
@@ -868,11 +871,11 @@ create table daily_rollup (
 	profile     text collate "C",
 	profile_sha bytea,
 	arm         text collate "C", -- '': none
-	bin         int,              -- time_bin() for durations, otherwise 0
+	bin         int,              -- time_bin() for durations; see also `top_issue`
 	n           bigint not null,
 	total       bigint not null,
 	squares     float8,           -- of the measures `cost` and `critic_input`
-	largest     bigint,           -- for durations
+	largest     bigint,           -- for durations; a job number for `top_issue`
 	primary key (measure, batch, kind, day, profile_sha, bin, item, profile, arm)
 ) with (fillfactor = 90);
 
@@ -887,12 +890,10 @@ create table quality_alert_rule (
 	fix       text not null  -- the usual remedy
 );
 insert into quality_alert_rule values
-('no_issues_high', 0.8, 'The critic may be too lenient.', 'draftmill judge --passed 50',
-	'Raise pass_score or lower severity_threshold. '
-	'If the outputs are good, raise this threshold.'),
-('all_pass', 0.95, 'Almost every draft passes the critic.',
+('all_pass', 0.95, 'The critic may be too lenient.',
 	'draftmill profile test PROFILE --live',
-	'If it misses defects, use a critic from another family. If not, raise this threshold.'),
+	'If it misses defects, lower severity_threshold or use a critic from another family. '
+	'If not, raise this threshold.'),
 ('failed_checks_stay', 1, 'Refinement is not fixing failed checks.', 'draftmill report',
 	'Look for checks that contradict each other or the task, or use a stronger generator.'),
 ('cap_reached', 1.5, 'More jobs are reaching a limit.', 'draftmill report',

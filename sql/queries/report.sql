@@ -1,8 +1,8 @@
 -- The queries of `draftmill report`. "The five panels" in sql/README.md defines the metrics.
 
 -- name: report_metrics
--- All metrics, as one JSON object from one snapshot. $1 is a batch, or null for all jobs. Money is
--- in dollars.
+-- All metrics, as one JSON object from one snapshot. $1 is a batch, or null for all jobs, and $2
+-- is the price of a review in micro-USD. Money in the result is in dollars.
 with by_version as materialized (
 	select measure, kind, item, profile_sha, bin, sum(n) as n, sum(total) as total,
 		max(largest) as largest
@@ -150,7 +150,8 @@ select json_build_object(
 	from s where (measure, kind) = ('wall_time', 'elapsed')),
 'own', (select json_build_object('n', n_ended, 'p50_ms', max(p50_ms), 'p95_ms', max(p95_ms))
 	from s where (measure, kind) = ('wall_time', 'own')),
-'panels', draftmill.dashboard($1, null))
+'top_issues', array(select to_json(x) from draftmill.top_issues($1) x),
+'panels', draftmill.dashboard($1, null, $2::bigint / 1e6))
 from jobs;
 
 -- name: report_is_slow

@@ -39,8 +39,8 @@ language sql stable set search_path = draftmill set jit = off as $$
 			max(largest) as largest,
 			profile_sha not in (select profile_sha from v_profile
 				where mode = 'oneshot') as loops
-		from unnest(array['end', 'checks', 'cost', 'day_time', 'critic_input', 'issue'])
-			as wanted,
+		from unnest(array['end', 'checks', 'cost', 'day_time', 'critic_input', 'issue',
+				'first_critique']) as wanted,
 			rollups(wanted, null, null) join quality_alert_period(n_wanted)
 				using (profile)
 		where has_enough and (day >= since or day <@ before) and day > current_date - 44
@@ -65,7 +65,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from shares where n >= 50),
 	checks as (
 		select profile, sum(n * (kind = 'failing')::int) as n_before,
-			sum(n * (item = 'failing')::int) as n_after, sum(total) as n_refined
+			sum(n * (item = 'failing')::int) as n_after
 		from metrics where is_recent and loops and measure = 'checks' group by 1),
 	means as (
 		select profile, measure, is_recent, sum(total) / sum(n) as mean,
@@ -95,18 +95,11 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from metrics where measure = 'day_time' group by 1, 2, 3 having sum(n) >= 50),
 	-- Each finding, with the level that is compared with the threshold.
 	findings (alert, profile, level, finding) as (
-		select 'no_issues_high', profile, low,
-			now_text || ' jobs ended as no_issues' || before_text
-		from tested_shares where (topic, item) = ('end', 'no_issues')
-		union all
 		select 'all_pass', profile, k / n - margin_below(k, n, 1.96),
-			format('%s of %s jobs passed; the loop refined %s',
-				k, n, n_refined)
-		from (select profile,
-			sum(n * (item in ('no_issues', 'high_stakes'))::int) as k, sum(n) as n
-			from metrics where is_recent and loops and measure = 'end'
-				and kind <> 'direct'
-			group by 1) judged join checks using (profile)
+			format('%s of %s first critiques raised no serious issue', k, n)
+		from (select profile, sum(total) as k, sum(n) as n
+			from metrics where is_recent and measure = 'first_critique'
+			group by 1) critiqued
 		union all
 		select 'cap_reached', profile, share / greatest(share0, 0.01),
 			now_text || ' jobs ended as ' || item || before_text

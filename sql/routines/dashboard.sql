@@ -154,98 +154,33 @@ create or replace view v_panel_latency as select * from panel_latency();
 
 create or replace view v_panel_cost as select * from panel_cost();
 
--- ---- return on investment ----
+-- ---- is the loop worth it? ----
 
--- The benefit and cost of the loop, for a batch or else for the latest 28 days. Profiles in oneshot
--- mode are excluded. sql/README.md explains the verdicts.
-create or replace function loop_roi(of_batch text default null, of_profile text default null)
-returns table (verdict text, since date, n_outputs bigint, n_fixed bigint, n_refined bigint,
-	n_better bigint, n_needs_review bigint, extra_usd float8, break_even_usd float8,
-	n_more bigint) language sql stable set search_path = draftmill set jit = off as $$
-	with period as (
-		select case when of_batch is null and min(day) <= max(day) - 28
-			then max(day) - 27 end as since
-		from rollups('end', of_batch, of_profile)),
-	looped as (
-		select * from (
-			select * from rollups('end', of_batch, of_profile)
-			union all select * from rollups('checks', of_batch, of_profile)
-			union all select * from rollups('review', of_batch, of_profile)
-				where kind = 'replaced'
-			union all select * from rollups('usage', of_batch, of_profile)
-				where kind = 'cost'
-			union all select * from rollups('cost', of_batch, of_profile)
-				where kind = 'one_shot') s
-		where day >= (select coalesce(since, '-infinity') from period)
-			and not is_canceled_or_superseded(item)
-			and profile_sha not in
-				(select profile_sha from v_profile where mode = 'oneshot')),
-	counted as (
-		select coalesce(sum(n) filter (where measure = 'checks'), 0) as n_outputs,
-			-- Drafts that started to fail a check are subtracted from those fixed.
-			sum(n * ((kind = 'failing')::int - (item = 'failing')::int)) as n_fixed,
-			sum(n * ((kind = 'failing') <> (item = 'failing'))::int) as n_flipped,
-			sum(total) filter (where measure = 'checks') as n_refined,
-			greatest(sum(case kind when 'escalated' then n when 'replaced' then -n end),
-				0) as n_needs_review,
-			sum(case kind when 'cost' then total when 'one_shot' then -total end)
-				as extra
-		from looped),
-	pairs as (
-		select profile, count(*) as n_pairs,
-			count(*) filter (where result = 'win') as n_win,
-			count(*) filter (where result = 'loss') as n_loss
-		from v_judged
-		where kind = 'loop' and (of_batch is null or batch = of_batch)
-			and (of_profile is null or profile = of_profile)
-			and (at at time zone 'UTC')::date
-				>= (select coalesce(since, '-infinity') from period)
-		group by profile),
-	-- The pairs sample their profile's refined outputs. Fewer than 10 are not extrapolated.
-	judged as (
-		select coalesce(sum(n_pairs), 0)::bigint as n_pairs, sum(n_win)::bigint as n_win,
-			sum(n_loss)::bigint as n_loss,
-			round(sum((n_win - n_loss) * case when n_pairs < 10 then 1
-				else (select sum(total) from looped where measure = 'checks'
-					and profile = pairs.profile) / n_pairs end)) as n_gained
-		from pairs),
-	tested as (
-		select *,
-			-- The sign test is significant when n_fixed - 1 >= 1.96 sqrt(n_flipped),
-			-- which would take n_needed outputs. If none was fixed, 300 outputs show
-			-- that the true proportion is under 1%.
-			case when n_fixed <= 0 then 300
-				else ceil(n_outputs * ((1.96 * sqrt(n_flipped)
-					+ sqrt(1.96 ^ 2 * n_flipped + 4 * n_fixed))
-					/ (2 * n_fixed)) ^ 2) end as n_needed,
-			case when (win_rate(n_win, n_pairs - n_win - n_loss, n_loss)).n_more = 0
-				and n_gained * (n_win - n_loss) > 0 then n_gained end as n_better
-		from counted, judged),
-	decided as (
-		select *, case when n_outputs = 0 then 'no_loop'
-			when n_better < 0 then 'worse'
-			when n_fixed > 0 and n_outputs >= n_needed
-				and n_fixed >= coalesce(n_better, 0)
-				then 'fixes'
-			when n_better > 0 then 'better'
-			-- If checks would need far more outputs, the judge is the faster test.
-			when n_outputs < n_needed and (n_outputs < 300 or n_needed <= 2 * n_outputs)
-				then 'too_few'
-			when n_pairs < least(n_refined, 50) then 'unjudged'
-			else 'no_gain' end as verdict
-		from tested)
-	select verdict, since, n_outputs, n_fixed, n_refined, n_better, n_needs_review,
-		extra / 1e6 / nullif(n_outputs, 0),
-		extra / 1e6
-			/ case verdict when 'fixes' then n_fixed when 'better' then n_better end,
-		case verdict when 'too_few' then n_needed - n_outputs end
-	from decided, period
+-- Two rows for the same jobs: what one-shot mode would have made of their first drafts, and what
+-- the loop did. A review costs @review_price_usd. It covers the jobs that ended on or after
+-- @since, or all if that is null, and has no rows if there are none. sql/README.md defines the
+-- columns.
+create or replace function loop_comparison(review_price_usd numeric, of_batch text default null,
+	of_profile text default null, since date default null)
+returns table (mode text, n_released bigint, n_reviews bigint, n_defects bigint,
+	model_usd numeric, review_usd numeric, total_usd numeric)
+language sql stable set search_path = draftmill set jit = off as $$
+	select *, trim_scale(n_reviews * review_price_usd),
+		trim_scale(model_usd + n_reviews * review_price_usd)
+	from (select kind, sum(n * (item = 'released')::int),
+			sum(n * (item = 'review')::int) as n_reviews,
+			sum(total * (item <> 'cost')::int),
+			trim_scale(sum(total * (item = 'cost')::int) / 1e6) as model_usd
+		from rollups('loop', of_batch, of_profile)
+		where day >= coalesce(since, '-infinity') and profile_sha not in
+			(select profile_sha from v_profile where mode = 'oneshot')
+		group by kind) modes
+	order by kind desc
 $$;
 
-create or replace view v_loop_roi as select * from loop_roi();
-
 -- All of the above from one snapshot, newest week first, for src/db/panels.c.
-create or replace function dashboard(of_batch text, of_profile text) returns json
+create or replace function dashboard(of_batch text, of_profile text, review_price_usd numeric)
+returns json
 language plpgsql stable set search_path = draftmill set jit = off set work_mem = '32MB'
 set plan_cache_mode = force_custom_plan as $$
 begin
@@ -258,7 +193,9 @@ begin
 		'times', array(select p from panel_latency(of_batch, of_profile) p
 			order by week desc, stage),
 		'cost', array(select p from panel_cost(of_batch, of_profile) p order by week desc),
-		'loop_roi', (select w from loop_roi(of_batch, of_profile) w),
+		'review_price_usd', trim_scale(review_price_usd),
+		'comparison', (select json_object_agg(mode, c)
+			from loop_comparison(review_price_usd, of_batch, of_profile) c),
 		'n_ended', coalesce(sum(n), 0),
 		'n_needs_review', coalesce(sum(n) filter (where kind = 'escalated'), 0) - (
 			select coalesce(sum(n), 0) from rollups('review', of_batch, of_profile)
@@ -268,6 +205,40 @@ begin
 			where kind = 'cost'))
 	from rollups('end', of_batch, of_profile) where not is_canceled_or_superseded(item));
 end $$;
+
+-- ---- top issues ----
+
+-- The @n_wanted issues that most jobs had in any draft, for a batch and a profile (null means all).
+-- The example is a flagged passage of a recent job, with the check's message or the suggested fix
+-- as its note. Either may be null, and both are untrusted text. The counts come from the rollups,
+-- which also point to the examples, so the time does not depend on the number of jobs.
+create or replace function top_issues(of_batch text default null, of_profile text default null,
+	n_wanted int default 10)
+returns table (source text, name text, n_jobs bigint, n_reviews bigint, job_no bigint,
+	draft_no smallint, at int, length int, passage text, note text)
+language sql stable set search_path = draftmill set jit = off as $$
+	select kind, item, n_jobs, n_reviews, example.*
+	from (select kind, item, sum(n) as n_jobs, sum(total) as n_reviews,
+			(array_agg(distinct largest order by largest desc))[:16] as recent
+		from rollups('top_issue', of_batch, of_profile)
+		group by 1, 2 having sum(n) > 0 order by 3 desc, 4 desc, 1, 2 limit n_wanted) top
+	left join lateral (
+		select i.job_no, i.draft_no, i.at, i.length,
+			(select convert_from(substr(convert_to(body, 'UTF8'), i.at + 1,
+					nullif(i.length, 0)), 'UTF8')
+				from draft d where d.job_no = number and d.draft_no = i.draft_no),
+			note
+		from unnest(recent) as number,
+			lateral (select issue_names from v_profile where profile_sha =
+				(select profile_sha from job where job_no = number) offset 0) p,
+			lateral (select * from job_issues(number, number) offset 0) i
+		where source = kind
+			and item = case when name = any(issue_names) then name else generic_name end
+		order by exists (select from replacement where job_no = number),
+			(i.at >= 0 and i.length > 0) is not true, number desc, i.draft_no, i.at
+		limit 1) example on true
+	order by 3 desc, 4 desc, 1, 2
+$$;
 
 -- ---- comparing profile versions ----
 
@@ -356,8 +327,9 @@ create or replace view v_critic_input as select * from critic_input(null);
 grant execute on routine arms, critic_input
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine margin_below, proportions_differ, variance_of_mean, percentile,
-	panel_outcomes, panel_checks, panel_wins, panel_latency, panel_cost, loop_roi, dashboard
+	panel_outcomes, panel_checks, panel_wins, panel_latency, panel_cost, loop_comparison,
+	dashboard, top_issues
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_arm, v_critic_input to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_panel_outcomes, v_panel_checks, v_panel_wins, v_panel_latency, v_panel_cost,
-	v_loop_roi to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_panel_outcomes, v_panel_checks, v_panel_wins, v_panel_latency, v_panel_cost
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

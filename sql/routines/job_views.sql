@@ -148,16 +148,43 @@ from draft join outcome using (job_no) join job using (job_no)
 where round = 0 group by job_no;
 
 -- One row for each profile version. Versions with the same checks_sha run the same checks on the
--- same fields, so their results are comparable.
+-- same fields, so their results are comparable. issue_names are its checks and its critic's
+-- categories, including the two that the program assigns.
 create or replace view v_profile as
 select profile_sha, name, body::json ->> 'mode' as mode,
 	sha256(convert_to(concat(body::json ->> 'checks', body::json ->> 'fields'), 'UTF8'))
-		as checks_sha
+		as checks_sha,
+	(body::json ->> 'severity_threshold')::int as severity_threshold,
+	array(select json_array_elements_text(body::json -> 'categories')
+		union select json_array_elements(body::json -> 'checks') ->> 'name'
+		union values ('figure'), ('text')) as issue_names
 from profile;
+
+-- The failed checks and the issues of all drafts of the jobs numbered @low to @high, unless they
+-- were erased. `source` is check, critic or tool. `at` and `length` are bytes of the draft.
+-- A name that a job or a critic made up may contain personal data, so reports use generic_name
+-- instead of a name that is not among the profile's issue_names.
+create or replace function job_issues(low bigint, high bigint)
+returns table (job_no bigint, draft_no smallint, source text, name text, generic_name text,
+	at int, length int, note text) language sql stable as $$
+	select job_no, draft_no, 'check', c.name, c.type, nullif(c.at, -1), c.n, c.detail
+	from draftmill.draft, json_to_recordset(replace(checks, '\u0000', '\ufffd')::json)
+		as c (name text, type text, status text, detail text, at int, n int)
+	where job_no between low and high and n_failed > 0 and c.status = 'failed'
+	union all
+	select job_no, draft_no, case when verdict is null then 'tool' else 'critic' end,
+		case when verdict is not null then category end,
+		case when verdict is null then substring(category from '^tool:([^/]*)')
+			else 'other' end,
+		at, length, suggestion
+	from draftmill.issue i join draftmill.critique c using (job_no, step_no)
+	where i.job_no between low and high and c.job_no between low and high
+		and category is not null
+$$;
 
 -- ---- privileges ----
 
-grant execute on routine wilson_bounds, wilson_interval
+grant execute on routine wilson_bounds, wilson_interval, job_issues
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_critique, v_failure, v_intent, v_unanswered, v_violation
 	to draftmill_worker, draftmill_operator, draftmill_reader;

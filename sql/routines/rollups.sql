@@ -1,8 +1,9 @@
 -- Daily rollups, which let reports avoid reading millions of jobs.
 --
--- The commit that ends a job or a review also queues it in `rollup_queue`. A worker later adds
--- queued jobs to `daily_rollup` and dequeues them in one transaction. Readers add the queued jobs
--- to the stored rollups, so every snapshot counts each job once, even if no worker is running.
+-- The commit that ends a job or a review, or replaces a job, also queues it in `rollup_queue`. A
+-- worker later adds queued jobs to `daily_rollup` and dequeues them in one transaction. Readers add
+-- the queued jobs to the stored rollups, so every snapshot counts each job once, even if no worker
+-- is running.
 
 create or replace function enqueue_rollup() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -53,16 +54,16 @@ begin
 	job_rows as (select j.* from runs, lateral (
 		select job_no, batch, profile, profile_sha, arm, round, j.at as received_at, o.at,
 			outcome, stop_reason, draft_no, n_calls, input_tokens, cached_tokens,
-			output_tokens, cost_micro_usd as cost, active_ms
+			output_tokens, cost_micro_usd as cost, active_ms, one_shot_passes,
+			one_shot_micro_usd as one_shot, has_initial_draft
 		from job j join outcome o using (job_no)
 		where j.job_no between low and high and o.job_no between low and high
 			and baseline_no is null and (of_batch is null or batch = of_batch)
 			and (of_profile is null or profile = of_profile) offset 0) j offset 0),
 	draft_rows as (select d.* from runs, lateral (
 		select job_no, min(draft_no) as first_no, max(draft_no) as last_no,
-			min(draft_no) filter (where from_draft_no is not null) as first_refined_no,
+			min(draft_no) filter (where origin = 'refined') as first_refined_no,
 			array_agg(draft_no) filter (where n_failed > 0) as failed_nos,
-			min(step_no) filter (where draft_no = 0) as drafted_in,
 			max(n_bytes) as n_bytes, least(sum(n_changed), max(n_bytes)) as n_changed
 		from draft where job_no between low and high group by job_no) d offset 0),
 	step_rows as (select s.* from runs, lateral (
@@ -76,7 +77,7 @@ begin
 		select job_no, sum(latency_ms)::bigint as attempt_ms
 		from attempt where job_no between low and high group by job_no) a offset 0),
 	critique_rows as (select c.* from runs, lateral (
-		select job_no, valid, score, shape, n_cut, n_unlisted
+		select job_no, step_no, draft_no, valid, verdict, score, shape, n_cut, n_unlisted
 		from critique where job_no between low and high offset 0) c offset 0),
 	issue_rows as (select i.* from runs, lateral (
 		select job_no, step_no, severity, category,
@@ -94,32 +95,44 @@ begin
 		select slot, batch, profile, profile_sha, arm, at::date as day, count(*) as n_jobs,
 			min(received_at) as first_received_at
 		from ended group by 1, 2, 3, 4, 5, 6),
+	versions as materialized (
+		select slot, severity_threshold, issue_names
+		from slots, lateral (select * from v_profile
+			where profile_sha = slots.profile_sha offset 0) p),
 	drafted as materialized (
 		select slot, job_no, round, is_excluded, cost, n_bytes, n_changed, first_no,
-			failed_nos, first_refined_no, drafted_in,
+			failed_nos, first_refined_no, outcome, one_shot_passes, one_shot,
+			n_calls > 0 and not has_initial_draft as is_generated,
 			coalesce(draft_no, last_no) as final_no,
 			(date_part('epoch', at - received_at) * 1000)::bigint as elapsed_ms
 		from ended left join draft_rows using (job_no)),
 	steps as materialized (
-		select slot, s.*, drafted_in from step_rows s join drafted using (job_no)),
-	-- one_shot is the generator's cost up to the first draft. Sums of float8 are exact at this
-	-- magnitude, and cheaper than sums of bigint.
+		select slot, s.* from step_rows s join ended using (job_no)),
+	-- Sums of float8 are exact at this magnitude, and cheaper than sums of bigint.
 	job_steps as (
 		select job_no, max(chosen_draft_no) as chosen_no,
 			sum(latency_ms::float8) filter (where is_response)::bigint as response_ms,
-			sum(cost::float8) filter (where role = 'generator'
-				and step_no <= coalesce(drafted_in, step_no))::bigint as one_shot,
 			(min(array[step_no, input_tokens]) filter (where role = 'critic'
 				and input_tokens is not null))[2] as first_input
 		from steps group by job_no),
 	jobs as materialized (
 		select slot, round, is_excluded, cost, first_no, final_no, failed_nos,
 			first_refined_no, coalesce(chosen_no, 0) as chosen_no, one_shot,
-			first_input, elapsed_ms,
+			is_generated, first_input, elapsed_ms,
 			elapsed_ms - coalesce(response_ms, 0) - coalesce(attempt_ms, 0)
 				as overhead_ms
 		from drafted left join job_steps using (job_no)
 			left join attempt_rows using (job_no)),
+	-- The critic's first valid critique of each job, and the number of its serious issues.
+	first_critiques as materialized (
+		select slot, c.job_no, critiqued[2] = any(failed_nos) is not true as passed_checks,
+			count(*) filter (where severity >= severity_threshold
+				and is_unanchored is not true) as n_serious
+		from (select job_no, min(array[step_no, draft_no]) as critiqued
+			from critique_rows where verdict is not null group by 1) c
+		join drafted using (job_no) join versions using (slot)
+		left join issue_rows i on (i.job_no, i.step_no) = (c.job_no, critiqued[1])
+		where round = 0 and not is_excluded group by 1, 2, 3),
 	calls as materialized (
 		select slot, role, case when latency_ms >= 0 then time_bin(latency_ms) end as bin,
 			count(*) as n, count(*) filter (where not is_response) as n_failed,
@@ -172,13 +185,47 @@ begin
 				sum(one_shot) as one_shot, sum(cost) as cost,
 				sum(cost::float8 * cost) as squares
 			from jobs where 'cost' like wanted and not is_excluded
-				and (round > 0 or one_shot is not null)
+				and (round > 0 or is_generated)
 			group by 1, 2) paid,
 			lateral (values ('one_shot', false, one_shot, null),
 				('job', false, cost, squares),
 				('later_round', true, cost, squares))
 				v (kind, is_later, total, squares)
 		where v.is_later = paid.is_later
+		union all
+		-- For loop_comparison(). `total` is the cost, or the number of defects.
+		select slot, 'loop', v.kind, v.item, 0, v.n, v.total, null, null
+		from (select d.slot, outcome = 'escalated' as needs_review, one_shot_passes,
+				count(*) as n, sum(cost) as cost,
+				coalesce(sum(one_shot), 0) as one_shot,
+				sum(n_serious) filter (where passed_checks) as n_defects
+			from drafted d left join first_critiques using (job_no)
+			where 'loop' like wanted and round = 0 and outcome <> 'failed'
+			group by 1, 2, 3) compared,
+			lateral (values ('loop', 'cost', n, cost),
+				('oneshot', 'cost', n, one_shot),
+				('loop', case when needs_review then 'review' else 'released' end,
+					n, coalesce(n_defects, 0)),
+				('oneshot', case when one_shot_passes then 'released'
+					else 'review' end, n, 0)) v (kind, item, n, total)
+		union all
+		-- `total` counts the critiques without a serious issue.
+		select slot, 'first_critique', '', '', 0, count(*),
+			count(*) filter (where n_serious = 0), null, null
+		from first_critiques where 'first_critique' like wanted group by 1
+		union all
+		-- For top_issues(). `total` counts escalated jobs, and `largest` is a job to quote.
+		-- The bins only provide several of those, in case one is erased.
+		select slot, 'top_issue', source, name, (job_no % 8)::int, count(*),
+			count(*) filter (where outcome = 'escalated'), null, max(job_no)
+		from (select distinct slot, job_no, outcome, source,
+				case when name = any(issue_names) then name
+					else generic_name end as name
+			from (select i.* from runs, lateral (select * from job_issues(low, high)
+				offset 0) i offset 0) i
+			join ended using (job_no) join versions using (slot)
+			where 'top_issue' like wanted and round = 0 and not is_excluded) found
+		group by 1, 3, 4, 5
 		union all
 		-- Durations need many bins, so `time` and `wall_time` are stored by week.
 		-- `day_time` is the daily version for alerts.
@@ -300,6 +347,14 @@ begin
 			array(select unnest(jobs) from unnest(queued) where ended = 'outcome'),
 			of_measure, of_batch, of_profile);
 	end if;
+	-- A replaced job is taken out of these measures again, except for what it cost.
+	return query
+		select batch, measure, kind, item, day, profile, profile_sha, arm, bin, -n, -total,
+			squares, largest
+		from unnest(array['loop', 'top_issue']) as wanted, job_rollups(
+			array(select unnest(jobs) from unnest(queued) where ended = 'replacement'),
+			wanted, of_batch, of_profile)
+		where wanted = coalesce(of_measure, wanted) and (measure, item) <> ('loop', 'cost');
 	if coalesce(of_measure, 'review') = 'review' then
 		return query select * from review_rollups(
 			array(select unnest(jobs) from unnest(queued) where ended = 'review_end'),
@@ -400,7 +455,9 @@ returns void language sql set search_path = draftmill, pg_temp as $$
 	select array_agg(job_no), ended
 	from (select job_no, ended, row_number() over (order by job_no) / 100 as chunk
 		from (select job_no, 'outcome' as ended from outcome
-			union all select job_no, 'review_end' from review_end) every_end) numbered
+			union all select job_no, 'review_end' from review_end
+			union all select job_no, 'replacement' from replacement) every_end
+		) numbered
 	group by chunk, ended order by chunk;
 $$;
 

@@ -32,3 +32,6 @@ create or replace trigger enqueue_rollup after insert on outcome referencing new
 
 create or replace trigger enqueue_rollup after insert on review_end referencing new table as added
 	for each statement execute function enqueue_rollup();
+
+create or replace trigger enqueue_rollup after insert on replacement referencing new table as added
+	for each statement execute function enqueue_rollup();

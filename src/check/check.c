@@ -209,6 +209,11 @@ bool check_is_hard(const struct check_result *r)
 	return r->check->hard && !r->unsure;
 }
 
+bool check_is_hard_without_critic(const struct check_result *r)
+{
+	return r->check->hard && (!r->unsure || r->check->type->needs_critic_if_unsure);
+}
+
 struct str check_sentence(struct arena *a, const struct check_result *r,
 			  const struct job_spec *spec, struct str text, const struct span *span,
 			  int n_span, bool japanese)

@@ -11,8 +11,10 @@
 #include "db/query.h"
 
 #include <ctype.h>
+#include <stdio.h>
 
 enum { SCREEN_COLUMNS = 80, BATCH_NAME_BYTES = 48, TOP_REASONS = 3, WEEKS_SHOWN = 4 };
+enum { TOP_ISSUES = 5, EXAMPLE_INDENT = 4 };
 enum { TABLE_COLUMNS = 1 + PANEL_COLUMNS };
 enum { EDITS_PERMILLE_MAX = 100 }; /* above this, early drafts mislead their readers */
 enum { RETIREMENTS_BYTES_MAX = 1 << 20 };
@@ -31,9 +33,13 @@ static bool will_be_slow(struct pg *pg)
 	return is_behind;
 }
 
-enum status report_load(struct pg *pg, const char *batch, struct json **out, struct err *err)
+enum status report_load(struct pg *pg, const char *batch, int64_t review_cost_micro_usd,
+			struct json **out, struct err *err)
 {
-	return query_json(pg, SQL(report_metrics), &batch, 1, out, err);
+	char price[24];
+
+	snprintf(price, sizeof(price), "%lld", (long long)review_cost_micro_usd);
+	return query_json(pg, SQL(report_metrics), (const char *[]){batch, price}, 2, out, err);
 }
 
 /* ---- layout ---- */
@@ -168,13 +174,65 @@ static void put_totals(struct terminal *term, const struct json *report)
 	terminal_fill(term, report, "[*Dead letters*   {n_dead_letters,} across all batches\n]");
 }
 
+/* ---- after the summary ---- */
+
+/* Prints the flagged passage, or else the note, on one line. No character is wider than it is long
+ * in UTF-8, so a limit in bytes is also one in columns. */
+static void put_example(struct terminal *term, struct arena *a, const struct json *issue)
+{
+	const char *quote = member_str(issue, "passage").n ? "\"" : "";
+	const struct str text = str_c(filled(a, issue, *quote ? "{passage}" : "[{note}]"));
+	const struct str shown = str_cut(text, SCREEN_COLUMNS - EXAMPLE_INDENT - strlen("\"...\""));
+
+	if (text.n)
+		terminal_printf(term, "%*s%s%.*s%s%s\n", EXAMPLE_INDENT, "", quote, STR_ARG(shown),
+				shown.n < text.n ? "..." : "", quote);
+}
+
+static void put_top_issues(struct terminal *term, struct arena *a, const struct json *issues,
+			   size_t n_max)
+{
+	if (!json_size(issues))
+		return;
+	terminal_fill(term, issues, "\n*Top issues* (in any draft)");
+	terminal_printf(term, "%36s  %14s\n", "Jobs", "Sent to review");
+	for (size_t i = 0; i < json_size(issues) && i < n_max; i++) {
+		const struct json *issue = json_item(issues, i);
+
+		terminal_fill(term, issue,
+			      "  {source:-6}  {name.40:-40}{n_jobs,:11}{n_reviews,:16}\n");
+		put_example(term, a, issue);
+	}
+}
+
+static void put_worth(struct terminal *term, const struct worth *worth)
+{
+	struct table_row row[WORTH_ROWS] = {0};
+
+	if (!worth)
+		return;
+	for (int r = 0; r < WORTH_ROWS; r++)
+		memcpy(row[r].cell, worth->cell[r], sizeof(worth->cell[r]));
+	put_heading(term, worth->heading);
+	put_note(term, worth->verdict);
+	put_grid(term, row, WORTH_ROWS);
+}
+
+static void put_overview(struct terminal *term, const struct wording *w, const struct json *report,
+			 size_t n_issues_max)
+{
+	put_jobs(term, w->a, report);
+	put_review_reasons(term, w->a, json_get(report, "outcomes"));
+	put_totals(term, report);
+	put_top_issues(term, w->a, json_get(report, "top_issues"), n_issues_max);
+	put_worth(term, panels_worth(w, json_get(report, "panels")));
+}
+
 void report_text(const struct json *report, struct terminal *term)
 {
 	struct arena *a = arena_new();
 
-	put_jobs(term, a, report);
-	put_review_reasons(term, a, json_get(report, "outcomes"));
-	put_totals(term, report);
+	put_overview(term, &(struct wording){.a = a, .gap = " "}, report, TOP_ISSUES);
 	if (json_size(json_get(report, "outcomes")))
 		terminal_printf(term, "\nAdd --full for details and weekly trends.\n");
 	arena_free(a);
@@ -280,7 +338,7 @@ static void put_counters(struct terminal *term, struct arena *a, const struct js
 		    "[  With a rating but no matching issue{n_unlisted,:13}\n]"
 		    "[  Issues that misquote the draft     {n_unanchored,:13}\n]"
 		    "[  Issues that cite an unknown source {n_invalid_citations,:13}\n]");
-	put_section(term, a, "Refinements", json_get(report, "refinements"),
+	put_section(term, a, "Repairs and refinements", json_get(report, "refinements"),
 		    "[  Spans flagged                      {n_spans,:13}\n]"
 		    "[  Edits accepted                     {n_edits,:13}\n]"
 		    "[  Full rewrites requested            {n_rewrites,:13}\n]"
@@ -330,8 +388,7 @@ void report_full_text(const struct json *report, struct terminal *term)
 	const struct wording english = {.a = a, .gap = " "};
 	const struct json *panels = json_get(report, "panels");
 
-	put_jobs(term, a, report);
-	put_totals(term, report);
+	put_overview(term, &english, report, SIZE_MAX);
 	for (size_t i = 0; i < sizeof(tables) / sizeof(*tables); i++)
 		put_table(term, a, report, &tables[i]);
 	put_early_draft_warnings(term, json_get(report, "early_drafts"));
@@ -339,10 +396,6 @@ void report_full_text(const struct json *report, struct terminal *term)
 	for (enum panel_kind kind = 0; kind < N_PANELS; kind++)
 		put_panel(term, &english, panel_make(&english, panels, kind),
 			  kind == PANEL_ENDS ? PANEL_ROWS : WEEKS_SHOWN);
-	if (member_int(json_get(panels, "loop_roi"), "n_outputs") > 0) {
-		put_heading(term, "Is the loop worth its cost?");
-		put_note(term, panels_worth(&english, panels));
-	}
 	arena_free(a);
 }
 
@@ -437,8 +490,10 @@ static int run(const struct command *self, const struct command_line *line)
 			       "this will be slow because the rollups are behind; start a worker, "
 			       "or run `call draftmill.drain_rollup_queue()` in psql");
 
-	const enum status status = wants_alerts ? load_alerts(pg, &line->settings, &answer, &err)
-						: report_load(pg, batch, &answer, &err);
+	const enum status status =
+		wants_alerts ? load_alerts(pg, &line->settings, &answer, &err)
+			     : report_load(pg, batch, line->settings.review_cost_micro_usd, &answer,
+					   &err);
 
 	pg_free(pg);
 	if (status != ST_OK)

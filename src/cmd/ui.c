@@ -37,6 +37,7 @@ static enum status read_setup(const struct command_line *line, struct ui_setup *
 		.name = command_value(line, "as"),
 		.name_header = command_value(line, "name-header"),
 		.origin = command_value(line, "origin"),
+		.review_cost_micro_usd = line->settings.review_cost_micro_usd,
 	};
 	if (setup->listen && setup->socket_path)
 		return err_set(err, ST_INVALID, "use either --listen or --socket, not both");

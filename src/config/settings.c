@@ -82,6 +82,15 @@ static const struct field_row spend_rows[] = {
 	{0},
 };
 
+static const struct field_row reviews_rows[] = {
+	{"cost_usd", &as_decimal,
+	 "What one review costs you. `report` and the dashboard use it to compare the loop with "
+	 "one-shot mode.",
+	 SETTING(review_cost_micro_usd), .fallback = "1.50", .scale = ONE_USD,
+	 RANGE(0, 1000 * ONE_USD), .unit = "USD"},
+	{0},
+};
+
 static const struct field_row metrics_rows[] = {
 	{"listen", &as_address,
 	 "Address on which a worker serves /metrics, /healthz and /readyz, without authentication. "
@@ -148,6 +157,8 @@ const struct field_row settings_rows[] = {
 	 .rows = worker_rows},
 	{"spend", &as_map, "Spending limits.",
 	 .rows = spend_rows},
+	{"reviews", &as_map, "Human reviews.",
+	 .rows = reviews_rows},
 	{"metrics", &as_map, "Metrics and health endpoints.",
 	 .rows = metrics_rows},
 	{"log", &as_map, "Logging to standard error.",

@@ -13,6 +13,7 @@
 
 enum { SENTENCE_BYTES_MAX = 4000, DAY_SECONDS = 86400, WEEK_DAYS = 7 };
 enum { SECOND_MS = 1000 };
+enum { WHOLE_USD_MIN = 10 }; /* in a sentence, larger amounts have no cents */
 
 static const struct layout {
 	const char *member, *heading;
@@ -337,62 +338,80 @@ const struct panel *panel_make(const struct wording *w, const struct json *dashb
 	return p;
 }
 
-/* ---- is it worth it? ---- */
+/* ---- is the loop worth it? ---- */
 
-static const char *worth_gain(const struct wording *w, const struct json *roi)
+static const char *rounded_usd(const struct wording *w, double usd)
 {
-	const struct str verdict = member_str(roi, "verdict");
-	const char *n_outputs = count(w, roi, "n_outputs");
-
-	if (str_is(verdict, "better") && number(roi, "n_fixed") > 0)
-		return phrase(w,
-			      "fixed failed checks in {0} of {1} drafts and, "
-			      "according to the judge, improved about {2}",
-			      count(w, roi, "n_fixed"), n_outputs, count(w, roi, "n_better"));
-	if (str_is(verdict, "better"))
-		return phrase(w, "improved about {0} of {1} drafts, according to the judge",
-			      count(w, roi, "n_better"), n_outputs);
-	if (number(roi, "n_fixed") > 0)
-		return phrase(w, "fixed failed checks in {0} of {1} drafts",
-			      count(w, roi, "n_fixed"), n_outputs);
-	return phrase(w, "refined {0} of {1} drafts without reducing failed checks",
-		      count(w, roi, "n_refined"), n_outputs);
+	return usd < WHOLE_USD_MIN ? panel_value(w, PANEL_USD, usd)
+				   : arena_printf(w->a, "$%s", panel_value(w, PANEL_COUNT, usd)).p;
 }
 
-static const char *worth_conclusion(const struct wording *w, const struct json *roi)
+static const char *verdict(const struct wording *w, const struct json *one_shot,
+			   const struct json *loop)
 {
-	const struct str verdict = member_str(roi, "verdict");
+	const double extra = number(loop, "total_usd") - number(one_shot, "total_usd");
+	const double n_defects = number(loop, "n_defects");
+	const char *amount = rounded_usd(w, fabs(extra));
+	const char *defects = n_defects == 1
+				      ? translate(w, "1 defect")
+				      : phrase(w, "{0} defects", count(w, loop, "n_defects"));
 
-	if (str_is(verdict, "worse"))
-		return translate(w,
-				 "It does not pay off, because the judge prefers the first drafts");
-	if (str_is(verdict, "too_few"))
-		return phrase(w, "About {0} more jobs are needed to tell whether it pays off",
-			      count(w, roi, "n_more"));
-	if (str_is(verdict, "unjudged"))
-		return translate(w, "There is no proven gain. Run draftmill judge to see "
-				    "whether the refined drafts are better");
-	if (str_is(verdict, "no_gain"))
-		return translate(w, "There is no proven gain, so consider mode: oneshot");
-	return phrase(
-		w, "Excluding reviewers' time, it pays off if a bad output costs you more than {0}",
-		money(w, roi, "break_even_usd"));
+	if (n_defects == 0 && extra == 0)
+		return translate(w, "No. It saved nothing and caught no defects.");
+	if (n_defects == 0)
+		return extra < 0 ? phrase(w, "Yes. It saved about {0}.", amount)
+				 : phrase(w, "No. It cost {0} more and caught no defects.", amount);
+	if (extra <= 0)
+		return phrase(
+			w, "Yes. It saved about {0} and caught {1} that checks alone would miss.",
+			amount, defects);
+	return phrase(w, "Not on cost alone. It cost {0} more and caught {1}, or {2} each.", amount,
+		      defects, panel_value(w, PANEL_USD, extra / n_defects));
 }
 
-const char *panels_worth(const struct wording *w, const struct json *dashboard)
+const struct worth *panels_worth(const struct wording *w, const struct json *dashboard)
 {
-	const struct json *roi = json_get(dashboard, "loop_roi");
-	const int64_t since = day_of(roi, "since");
+	const struct json *one_shot = json_get(json_get(dashboard, "comparison"), "oneshot");
+	const struct json *loop = json_get(json_get(dashboard, "comparison"), "loop");
 
-	if (!(number(roi, "n_outputs") > 0))
-		return translate(w, "No job has gone through the loop yet.");
-	return phrase(w,
-		      "{0} {1}. It cost {2} more per job than one-shot generation, "
-		      "and {3} needed review. {4}.",
-		      since ? phrase(w, "Since {0}, the loop", day_name(w, since))
-			    : translate(w, "The loop"),
-		      worth_gain(w, roi), money(w, roi, "extra_usd"),
-		      count(w, roi, "n_needs_review"), worth_conclusion(w, roi));
+	if (!loop)
+		return NULL;
+
+	const struct panel_column rows[WORTH_ROWS - 1] = {
+		{translate(w, "Outputs released without review"), PANEL_COUNT, "n_released", NULL},
+		{translate(w, "Sent to review"), PANEL_COUNT, "n_reviews", NULL},
+		{translate(w, "Defects the critic caught"), PANEL_COUNT, "n_defects", NULL},
+		{translate(w, "Model cost"), PANEL_USD, "model_usd", NULL},
+		{phrase(w, "Review cost at {0} each", money(w, dashboard, "review_price_usd")),
+		 PANEL_USD, "review_usd", NULL},
+		{translate(w, "Total cost"), PANEL_USD, "total_usd", NULL},
+	};
+	struct worth *worth = arena_alloc(w->a, sizeof(*worth));
+
+	*worth = (struct worth){
+		.heading = translate(w, "Is the loop worth it?"),
+		.verdict = verdict(w, one_shot, loop),
+		.note = translate(w,
+				  "One-shot is estimated from the first drafts of the same jobs. "
+				  "Held outputs count as released, and defects are the critic's "
+				  "serious findings in drafts that passed every check."),
+		.cell[0] = {"", translate(w, "One-shot"), translate(w, "With the loop"),
+			    translate(w, "Difference")},
+	};
+	for (int i = 0; i < WORTH_ROWS - 1; i++) {
+		const double before = number(one_shot, rows[i].member);
+		const double after = number(loop, rows[i].member);
+		const char *sign = after > before ? "+" : after < before ? "-" : "";
+		const char **cell = worth->cell[1 + i];
+
+		cell[0] = rows[i].head;
+		cell[1] = panel_value(w, rows[i].unit, before);
+		cell[2] = panel_value(w, rows[i].unit, after);
+		cell[3] = arena_printf(w->a, "%s%s", sign,
+				       panel_value(w, rows[i].unit, fabs(after - before)))
+				  .p;
+	}
+	return worth;
 }
 
 const char *panels_totals(const struct wording *w, const struct json *dashboard)

@@ -37,6 +37,7 @@
 #include "loop/cap.h"
 #include "loop/compare.h"
 #include "loop/job/given.h"
+#include "loop/one_shot.h"
 #include "loop/prompt.h"
 #include "loop/record/journal.h"
 #include "loop/refine/repair.h"
@@ -312,6 +313,7 @@ static void assess_draft(struct loop *loop, const struct draft *draft)
 	const struct profile *profile = history->profile;
 	int n_done;
 
+	one_shot_end(&loop->history, draft);
 	history_tool_results(history, draft->no, &n_done);
 
 	const bool has_findings =
@@ -487,6 +489,7 @@ static void next_candidate(struct loop *loop, const struct call *call, enum stop
 		const struct call second = {.role = ROLE_GENERATOR, .draft_no = -1, .candidate = 1};
 		const enum stop_reason denied = try_call(loop, second);
 
+		one_shot_end(&loop->history, loop->out->draft);
 		if (denied == STOP_NONE)
 			return;
 		loop->last = first; /* with no draft, report the first call's limit */
@@ -662,6 +665,7 @@ enum status loop_step(struct loop *loop, const struct loop_input *input, struct 
 {
 	struct history *history = &loop->history;
 	const int64_t spent_before = history->cost_micro_usd;
+	const bool is_extra = history->one_shot.has_ended;
 
 	*out = (struct loop_output){.step_no = loop->n_step, .role = ROLE_NONE};
 	if (!is_possible(loop, input))
@@ -686,6 +690,8 @@ enum status loop_step(struct loop *loop, const struct loop_input *input, struct 
 	if (input->stored) /* at the prices of that time */
 		history->cost_micro_usd = spent_before + input->stored->cost_micro_usd;
 	out->cost_micro_usd = history->cost_micro_usd - spent_before;
+	if (is_extra)
+		history->one_shot.extra_micro_usd += out->cost_micro_usd;
 	out->action = step_action(history->arena, out);
 	loop->n_step++;
 	return ST_OK;

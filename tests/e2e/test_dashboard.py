@@ -1,4 +1,4 @@
-"""The five panels and the closing sentence. Each number is recomputed from the tables."""
+"""The five panels. Each number is recomputed from the tables."""
 import collections
 import concurrent.futures
 import contextlib
@@ -123,7 +123,7 @@ def cells_of_views(stack):
 
 
 def test_the_report_shows_the_views_cell_by_cell(stack):
-    blocks = stack.draftmill("report", "--full").stdout.split("\n\n")[-6:-1]
+    blocks = stack.draftmill("report", "--full").stdout.split("\n\n")[-5:]
     tables = [block.splitlines()[2:-1] for block in blocks]
     assert [[re.split("  +", line.strip())[1:] for line in table]
             for table in tables] == cells_of_views(stack)
@@ -132,11 +132,12 @@ def test_the_report_shows_the_views_cell_by_cell(stack):
 def test_the_ui_shows_the_views_cell_by_cell_and_obeys_its_filter(stack):
     with WebUI(stack) as ui:
         ana = ui.person("ana")
-        tables = re.findall("<tbody>.*?</tbody>", ana.get("/dashboard").html, re.S)
+        tables = re.findall("<tbody>.*?</tbody>", ana.get("/dashboard").html, re.S)[1:]
         assert [[re.findall("<td>(.*?)</td>", row.replace("\u00a0", " "))
                  for row in table.split("<tr>")[1:]] for table in tables] == cells_of_views(stack)
         other = ana.get("/dashboard?batch=other").text
-        assert sentences(stack, "other").split("its cost? ")[1] in other
+        worth = stack.draftmill("report", "--batch", "other").stdout.split("\n\n")[-2]
+        assert "".join(worth.split()) in "".join(other.split())
         assert "In total, 240 jobs cost" in other and "of 8 pairs" in other
         letters = ana.get("/dashboard?profile=letters")
         assert "Run draftmill judge" in letters.text and letters.html.count("<svg") == 4
@@ -233,53 +234,19 @@ def test_a_past_batch_does_not_say_this_week(stack):
     told = sentences(stack, "past")
     assert "this week" not in told and "the week before" not in told
     assert "from the week of" in told and "Is the final draft better" not in told
-    assert report(stack, "--batch", "past")["panels"]["loop_roi"]["n_outputs"] == 200
-    everything = report(stack)
-    assert everything["panels"]["loop_roi"]["n_outputs"] == everything["n_jobs"] - 200
+    for since, n_jobs in ((None, 200), (today() - datetime.timedelta(35), 100)):
+        assert [mode["n_released"] + mode["n_reviews"]
+                for mode in comparison(stack, "past", since)] == [n_jobs] * 2
 
 
-def test_the_closing_sentence_follows_from_the_tables(stack):
-    first = plant(stack, 400, batch="worth")
-    (fixed, refined, people, extra), = stack.sql("""
-        select sum(first_n_failed - last_n_failed), sum(draft_no),
-            sum((outcome = 'escalated')::int),
-            sum(o.cost_micro_usd - s.cost_micro_usd)::float8 / 1e6
-        from draftmill.v_violation join draftmill.outcome o using (job_no)
-        join draftmill.step s using (job_no) where batch = 'worth' and step_no = 1""")
-    plant(stack, 50, batch="worth", mode="oneshot")
-    price = (f"It cost {dollars(extra / 400)} more per job than one-shot generation, and {people} "
-             "needed review. Excluding reviewers' time, it pays off if a bad output costs you "
-             "more than")
-    assert sentences(stack, "worth").endswith(
-        f"The loop fixed failed checks in {fixed} of 400 drafts. {price} {dollars(extra / fixed)}.")
-    judge(stack, first, wins=70, ties=20, losses=10)
-    better = round(0.6 * refined)
-    assert sentences(stack, "worth").endswith(
-        f"{fixed} of 400 drafts and, according to the judge, improved about {better}. "
-        f"{price} {dollars(extra / better)}.")
+def comparison(stack, batch, since=None):
+    return rows(stack, "select * from draftmill.loop_comparison(1.5, %s, since => %s)", batch, since)
 
 
-@pytest.mark.parametrize("batch, n, changes, pairs, end", [
-    ("three", 3, dict(failed=1, stays_failed=0), None, "3 more jobs are needed to tell whether it pays off."),
-    ("clean", 100, dict(failed=0), None, "200 more jobs are needed to tell whether it pays off."),
-    ("unjudged", 300, dict(failed=0), None, "whether the refined drafts are better."),
-    ("level", 300, dict(stays_failed=1), (30, 20, 28), "so consider mode: oneshot."),
-    ("harmful", 300, {}, (10, 5, 40), "the judge prefers the first drafts.")])
-def test_the_closing_sentence_claims_no_gain_without_proof(stack, batch, n, changes, pairs, end):
-    first = plant(stack, n, batch=batch, **changes)
-    if pairs:
-        judge(stack, first, *pairs)
-    assert sentences(stack, batch).endswith(end)
-
-
-def test_the_loop_is_not_evaluated_for_one_shot_jobs(stack):
+def test_one_shot_jobs_are_not_compared_with_themselves(stack):
     plant(stack, 50, batch="oneshot", mode="oneshot")
-    assert loop_roi(stack, "oneshot")["verdict"] == "no_loop"
-    assert "worth its cost" not in sentences(stack, "oneshot")
-
-
-def loop_roi(stack, batch):
-    return rows(stack, "select * from draftmill.loop_roi(%s)", batch)[0]
+    assert not comparison(stack, "oneshot")
+    assert "worth it" not in stack.draftmill("report", "--batch", "oneshot").stdout
 
 
 @pytest.mark.parametrize("wins, losses", [(4, 0), (0, 5)])
@@ -287,22 +254,7 @@ def test_a_handful_of_pairs_proves_nothing(stack, wins, losses):
     """A fair coin lands on the same side five times in a row in 1 of 16 trials."""
     batch = f"handful-{wins}"
     judge(stack, plant(stack, 300, batch=batch, failed=0), wins, 0, losses)
-    assert loop_roi(stack, batch)["verdict"] == "unjudged"
     assert report(stack, "--batch", batch)["judge"][0]["n_more"] == 6 - wins - losses
-
-
-def test_one_refinement_among_many_outputs_points_to_the_judge(stack):
-    plant(stack, 400, batch="rare", failed=0)
-    plant(stack, 1, batch="rare", failed=1, stays_failed=0)
-    assert loop_roi(stack, "rare")["verdict"] == "unjudged"
-
-
-def test_the_wins_of_one_profile_do_not_speak_for_another(stack):
-    refined = dict(batch="mixed", failed=0, escalates=1)
-    judge(stack, plant(stack, 60, profile="small", **refined), 30, 0, 0)
-    judge(stack, plant(stack, 300, profile="level", **refined), 10, 0, 10)
-    judge(stack, plant(stack, 100, profile="glimpsed", **refined), 1, 0, 0)
-    assert loop_roi(stack, "mixed")["n_better"] == 60 + 0 + 1
 
 
 def test_canceled_jobs_count_toward_cost_but_not_loop_metrics(stack):
@@ -323,7 +275,7 @@ def test_a_review_replaced_by_rerun_needed_no_reviewer():
         own.create_database()
         end_reviews(own, plant(own, 20, escalates=1), 15, "rerun")
         panels = report(own)["panels"]
-        assert panels["loop_roi"]["n_needs_review"] == panels["n_needs_review"] == 5
+        assert panels["n_needs_review"] == 5
 
 
 def test_old_jobs_are_rolled_up_before_their_month_can_be_dropped(stack):

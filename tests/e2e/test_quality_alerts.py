@@ -9,8 +9,7 @@ from stack import Stack
 
 # Each regression has a profile of its own: what changes today, and the alerts that must follow.
 REGRESSIONS = {
-    "lenient": (dict(escalates=0.1), {"no_issues_high"}),
-    "blind": (dict(escalates=0.005), {"no_issues_high", "all_pass"}),
+    "blind": (dict(escalates=0.005, failed=0, flagged=0.005), {"all_pass"}),
     "useless": (dict(stays_failed=1), {"failed_checks_stay"}),
     "rounds": (dict(capped=0.7), {"cap_reached"}),
     "budget": (dict(cap="budget"), {"cap_reached"}),
@@ -97,10 +96,12 @@ def test_a_good_yesterday_does_not_hide_a_small_bad_day(stack):
 
 
 def test_all_pass_distinguishes_a_working_loop_from_a_lenient_critic(stack):
-    plant(stack, 200, profile="fixing", escalates=0, failed=1)
-    assert stack.sql("select finding from draftmill.v_quality_alert "
-                     "where (alert, profile) = ('all_pass', 'fixing')") == [
-        ("200 of 200 jobs passed; the loop refined 200",)]
+    """Every job passes in the end in both, but only one critic has asked for changes."""
+    plant(stack, 400, profile="fixing", escalates=0, failed=0, flagged=0.15)
+    plant(stack, 400, profile="nitpicking", escalates=0, failed=0, flagged=0.15, severity=2)
+    assert stack.sql("select profile, alert, finding from draftmill.v_quality_alert "
+                     "where profile in ('fixing', 'nitpicking') and alert <> 'one_severity'") == [
+        ("nitpicking", "all_pass", "400 of 400 first critiques raised no serious issue")]
 
 
 def test_a_slow_growth_of_the_critics_input_shows_against_its_first_calls(stack):

@@ -141,6 +141,9 @@ def test_quality_counters_agree_with_the_audit_trail_and_the_report(stack, port)
                      "FROM draftmill.v_violation")
     assert (told["first_drafts_failed_checks_total"][()], told["final_drafts_failed_checks_total"][()]) == failed != (0, 0)
     assert stack.sql("SELECT sum(n_before), sum(n_after) FROM draftmill.v_panel_checks") == [failed]
+    first = told["first_critiques_total"][()], told["first_critiques_passed_total"][()]
+    assert stack.sql("SELECT sum(n), sum(total) FROM draftmill.rollups('first_critique', null, null)") == [first]
+    assert 0 < first[1] < first[0] < told["critiques_total"][()]
     assert [(told["critiques_total"][()], told["critic_tokens_total"][()])] == stack.sql(
         "SELECT count(input_tokens), sum(input_tokens) FROM draftmill.step "
         "JOIN draftmill.critique USING (job_no, step_no)")

@@ -13,6 +13,7 @@ HEALTHY = dict(
     cap="max_iterations",
     capped=0.2,          # probability that an escalated job stops because of `cap`
     failed=0.2,          # probability that a first draft has a failed check
+    flagged=0.15,        # probability that the critic flags a draft that would pass otherwise
     stays_failed=0.1,    # probability that the check still fails on the final draft
     slowness=1.0,        # multiplies all latencies
     price=1.0,           # multiplies all costs
@@ -20,6 +21,8 @@ HEALTHY = dict(
     severity=None,       # of all issues; None: mixed
     category=None)
 CATEGORIES = ["fact", "instruction", "tone", "clarity"]
+RULES = {"categories": CATEGORIES, "severity_threshold": 3, "checks": [{"name": "promises"}]}
+FAILURE = {"name": "promises", "type": "forbidden", "status": "failed", "at": 1, "n": 2}
 
 JOBS = """
 set search_path = draftmill;
@@ -29,7 +32,7 @@ where job_no = (select max(job_no) from job);
 insert into profile values (sha256(%(body)s::bytea), %(profile)s, %(body)s) on conflict do nothing;
 
 create temp table planned as
-select *, loops and (is_failed or escalates or random() < 0.15) as is_refined,
+select *, loops and (is_failed or escalates or random() < %(flagged)s) as is_refined,
     is_failed and (not loops or random() < %(stays_failed)s) as stays_failed,
     case when not escalates then case when loops then 'no_issues' else 'oneshot' end
         when random() < %(capped)s then %(cap)s
@@ -63,22 +66,24 @@ select job_no, step_no, 'responded', sha, step_no - 1, 1, at, 0, role, tokens, 2
 insert into draft (job_no, draft_no, step_no, from_draft_no, origin, body, checks, seal, n_hard_failed,
     n_failed, n_bytes, n_changed)
 select job_no, no, 1 + 2 * no, nullif(no - 1, -1),
-    case no when 0 then 'generated' else 'refined' end, 'text', '[]', '', 0,
-    case no when 0 then is_failed else stays_failed end::int, 300, 40 * no
-from planned, generate_series(0, is_refined::int) no;
-insert into critique (job_no, step_no, draft_no, valid, score, seal, n_issue)
-select job_no, step_no, step_no / 4, true, 60 + 40 * random(), '', 0
+    case no when 0 then 'generated' else 'refined' end, 'text',
+    case n_failed when 0 then '[]' else %(failure)s end, '', 0, n_failed, 300, 40 * no
+from planned, generate_series(0, is_refined::int) no,
+    lateral (select case no when 0 then is_failed else stays_failed end::int) checked (n_failed);
+insert into critique (job_no, step_no, draft_no, valid, verdict, score, seal, n_issue)
+select job_no, step_no, step_no / 4, true, 'pass', 60 + 40 * random(), '', 0
 from calls where role = 'critic';
 insert into issue (job_no, step_no, n, category, severity, seal)
 select job_no, 2, 0, coalesce(%(category)s, (%(categories)s)[1 + floor(4 * random())]),
     coalesce(%(severity)s, 2 + 3 * random()), '' from planned where is_refined;
 insert into outcome (job_no, outcome, stop_reason, draft_no, n_iterations, n_calls, input_tokens,
-    cached_tokens, output_tokens, cost_micro_usd, active_ms, worker_id, at, head)
+    cached_tokens, output_tokens, cost_micro_usd, active_ms, worker_id, at, head, one_shot_passes,
+    one_shot_micro_usd)
 select job_no, r.outcome, stop_reason, is_refined::int, n / 2, n, tokens, 0, 200 * n, cost, ms, 1,
-    at + (ms + 500 * random()) * interval '1 ms', ''
+    at + (ms + 500 * random()) * interval '1 ms', '', not is_failed, first_cost
 from planned join stop_reason r on r.name = planned.stop_reason
-join (select job_no, count(*) as n, sum(tokens) as tokens, sum(cost) as cost, sum(ms) as ms
-    from calls group by 1) summed using (job_no) order by job_no;
+join (select job_no, count(*) as n, sum(tokens) as tokens, sum(cost) as cost, sum(ms) as ms,
+    sum(cost) filter (where step_no = 1) as first_cost from calls group by 1) summed using (job_no) order by job_no;
 insert into output (job_no, body, seal, hash)
 select job_no, 'text', '', '' from planned where not escalates;
 select min(job_no) from planned
@@ -104,9 +109,9 @@ def plant(stack, n, days_ago=0, **changes):
     """Adds `n` finished jobs and returns the first job number. The result is deterministic."""
     assert changes.keys() <= HEALTHY.keys()
     values = {**HEALTHY, **changes}
-    body = {key: values[key] for key in ("profile", "mode", "arm")} | {"categories": CATEGORIES}
+    body = {key: values[key] for key in ("profile", "mode", "arm")} | RULES
     values.update(n=n, day=today() - datetime.timedelta(days_ago), categories=CATEGORIES,
-                  body=json.dumps(body))
+                  body=json.dumps(body), failure=json.dumps([FAILURE]))
     return stack.sql(JOBS, values)[0][0]
 
 

@@ -51,7 +51,7 @@ PLAIN = {
     "issue": "job_no step_no n severity at length seal is_ambiguous",
     "output": "job_no fields seal",
     "outcome": "job_no outcome stop_reason draft_no score n_iterations n_calls input_tokens cached_tokens output_tokens cost_micro_usd "
-               "active_ms worker_id at cap stakes_rule self_critiqued",
+               "active_ms worker_id at cap stakes_rule self_critiqued one_shot_passes one_shot_micro_usd",
 }
 PERSONAL = {
     "job": "data_subject tags attributes payload formatted_values",

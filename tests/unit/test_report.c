@@ -183,7 +183,7 @@ static struct json *load(const char *batch)
 	struct json *figures = NULL;
 	struct err err = {""};
 
-	if (report_load(pg, batch, &figures, &err) != ST_OK)
+	if (report_load(pg, batch, 1500000, &figures, &err) != ST_OK)
 		fail_msg("%s", err.text);
 	pg_free(pg);
 	return figures;

@@ -47,6 +47,10 @@
 	  "finished jobs whose first draft failed a check, excluding one-shot jobs") \
 	X(final_drafts_failed_checks_total, counter, 1, (NONE), \
 	  "finished jobs whose final draft fails a check, excluding one-shot jobs") \
+	X(first_critiques_total, counter, 1, (NONE), \
+	  "jobs that received their first valid critique") \
+	X(first_critiques_passed_total, counter, 1, (NONE), \
+	  "first critiques that raised no serious issue") \
 	X(critiques_total, counter, 1, (NONE), \
 	  "critiques with a known input token count") \
 	X(critic_tokens_total, counter, 1, (NONE), \

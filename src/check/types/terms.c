@@ -529,7 +529,7 @@ const struct check_type check_terms_types[] = {
 	{"must_include", 0, run_must_include, phrase_must_include, .arg = must_include_rows,
 	 DEFAULTS(struct terms, .term = {0}), .settle = settle_must_include, .quotes_job = true,
 	 .wanted = wanted_value, .variable = variable_name, .requires_variables = true,
-	 .needs_data = true,
+	 .needs_data = true, .needs_critic_if_unsure = true,
 	 .about = "Requires every value to appear, ignoring case and character width, and "
 		  "not inside a word (Pro, product). A number, amount, date or time may be "
 		  "written in any usual way. For a `name`, one of its words is enough, also "

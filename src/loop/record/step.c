@@ -8,6 +8,7 @@
 
 #include "base/json.h"
 #include "loop/loop.h"
+#include "loop/one_shot.h"
 #include "loop/record/journal.h"
 #include "loop/stakes.h"
 
@@ -301,6 +302,8 @@ static const struct outcome_row *make_outcome_row(const struct history *history,
 		.cap = out->finish.cap,
 		.stakes_rule = escalating_rule(history, &out->finish),
 		.self_critiqued = history->is_self_critiqued,
+		.one_shot_passes = one_shot_passes(history),
+		.one_shot_micro_usd = history->cost_micro_usd - history->one_shot.extra_micro_usd,
 		.draft_no = or_null(no),
 		.score = no >= 0 && no < history->n_draft ? or_null(history->draft[no].score)
 							  : ROW_NULL,

@@ -315,6 +315,30 @@ static void put_panel(struct ui_request *req, const struct wording *wording,
 		draw_intervals(&chart);
 }
 
+static void put_worth(struct ui_request *req, const struct worth *worth)
+{
+	if (!worth)
+		return;
+	request_put(req, "worth", worth->heading);
+	request_put(req, "verdict", worth->verdict);
+	request_put(req, "worth_note", worth->note);
+	json_open(&req->data, "modes", '[');
+	for (int column = 1; column < WORTH_COLUMNS; column++)
+		put_item(req, "head", worth->cell[0][column]);
+	json_close(&req->data, ']');
+	json_open(&req->data, "compared", '[');
+	for (int row = 1; row < WORTH_ROWS; row++) {
+		json_open(&req->data, NULL, '{');
+		request_put(req, "row", worth->cell[row][0]);
+		json_open(&req->data, "cells", '[');
+		for (int column = 1; column < WORTH_COLUMNS; column++)
+			put_item(req, "cell", worth->cell[row][column]);
+		json_close(&req->data, ']');
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
+}
+
 static void put_choices(struct ui_request *req, const struct json *answer, const char *name,
 			const char *chosen)
 {
@@ -339,12 +363,14 @@ static void dashboard_get(struct ui_request *req)
 					.translate = translate,
 					.owner = req,
 					.gap = translate(req, NO_BREAK_SPACE)};
-	const struct json *answer = request_query(req, SQL(ui_dashboard), batch, profile);
+	const char *price =
+		arena_printf(req->a, "%lld", (long long)req->ui->setup.review_cost_micro_usd).p;
+	const struct json *answer = request_query(req, SQL(ui_dashboard), batch, profile, price);
 	const struct json *dashboard = json_get(answer, "dashboard");
 
 	put_choices(req, answer, "profiles", profile);
 	put_choices(req, answer, "batches", batch);
-	request_put(req, "verdict", panels_worth(&wording, dashboard));
+	put_worth(req, panels_worth(&wording, dashboard));
 	request_put(req, "totals", panels_totals(&wording, dashboard));
 	json_open(&req->data, "panels", '[');
 	for (enum panel_kind kind = 0; kind < N_PANELS; kind++) {

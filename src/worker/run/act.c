@@ -5,6 +5,23 @@
 #include "private.h"
 
 #include "base/os/log.h"
+#include "loop/anchor.h"
+
+/* Later critiques mostly pass because the draft was refined, so only the first shows leniency. */
+static void count_first_critique(struct metrics *m, const struct history *h,
+				 const struct critique *critique)
+{
+	bool passed = true;
+
+	for (int i = 0; i < h->n_critique - 1; i++)
+		if (h->critique[i].valid)
+			return;
+	for (int i = 0; i < critique->n_issue; i++)
+		passed &= critique->issue[i].severity < h->profile->severity_threshold ||
+			  issue_is_unanchored(&critique->issue[i]);
+	metrics_add(m, first_critiques_total, 1, 0);
+	metrics_add(m, first_critiques_passed_total, passed, 0);
+}
 
 /* Updates the metrics behind the quality alerts. */
 static void count_quality(const struct run *r)
@@ -18,6 +35,8 @@ static void count_quality(const struct run *r)
 	}
 	for (int i = 0; critique && critique->valid && i < critique->n_issue; i++)
 		metrics_add(m, issues_total, 1, (int)critique->issue[i].severity - 1);
+	if (critique && critique->valid && r->job->round == 0)
+		count_first_critique(m, loop_history(r->loop), critique);
 	if (!r->out.finished || r->out.finish.draft_no < 0 || !r->loop)
 		return;
 

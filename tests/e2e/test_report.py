@@ -1,0 +1,238 @@
+"""The top issues and the comparison with one-shot mode, on jobs that a worker has run.
+
+Each variant of the profile runs the same jobs twice: in its batch with the loop, and in a second
+batch in one-shot mode. Every number is compared with that run, or recomputed from the tables."""
+import collections
+import json
+import re
+
+import pytest
+import verify
+from jobs import ENDS, QUICK_GROUP, QUICK_MODEL, drain, job, send
+from stack import Stack, own_config
+from test_ground import FAILS, NO_SANDBOX, TONE
+from ui import WebUI
+
+PROFILE = """
+limits: {max_cost_usd: 1.00, max_total_tokens: 200000}
+checks:
+  - {name: promises, type: forbidden, terms: [guarantee, guarantees, guaranteed]}
+  - {name: facts, type: must_include, variables: [customer, plan]}
+"""
+LOOP = "models: {generator: drafting, critic: critiquing}\n"
+ONESHOT = "models: {generator: drafting}\nmode: oneshot\n"
+NAMES = {"tool:lint": "lint", **{name: name for name in (
+    "fact", "instruction", "grammar", "spelling", "tone", "clarity", "figure")}}
+GREETING = "Dear Baker,\n\nWelcome to the Team plan. "
+
+
+def tool(script):
+    return f"tools: [{{name: lint, command: {json.dumps(['/usr/bin/python3', '-c', script])}}}]\n"
+
+
+def scenarios(*names, **fields):
+    return [dict(scenario=name, **fields) for name in names]
+
+
+# By batch: what both profiles add, what only the loop's profile adds, and the jobs.
+VARIANTS = {
+    "plain": ("", "", scenarios(*sorted(ENDS.keys() - {"slow"}))),
+    "stakes": ("stakes_rules: [{variable: segment, one_of: [churn-risk], stakes: high}]\n", "", [
+        *scenarios("clean", "tone", stakes="high"), *scenarios("clean"),
+        *scenarios("clean", variables={"segment": "churn-risk"})]),
+    "fields": ("fields: [subject, body]\nstakes_rules: [{field: subject, one_of: [Court], stakes: high}]\n",
+               "", [dict(draft={"subject": subject, "body": GREETING}) for subject in ("Court", "Plan")]),
+    "supplied": ("", "", [dict(draft=GREETING), dict(draft="We guarantee it, Baker."),
+                          dict(draft=GREETING, issues=["Be warmer."])]),
+    "unsure": ("variables: {customer: {type: name}, plan: {type: percent}}\n", "", [
+        dict(language="pl", variables={"plan": 15}, draft="Pani Baker, rabat wynosi 15 proc.")]),
+    "figures": ("  - {type: grounding}\n", "", scenarios("clean", "derived", "miscalculated")),
+    "candidates": ("", "candidates: 2\n", scenarios("clean", "forbidden", "tone", "truncated", "refused")),
+    "repair": ("", None, scenarios("clean", "forbidden", "tone")),
+    "tool": (tool(TONE), "", scenarios("clean", "tone", "forbidden")),
+    "broken-tool": (tool(FAILS), "", scenarios("clean")),
+}
+if NO_SANDBOX.returncode:
+    del VARIANTS["tool"], VARIANTS["broken-tool"]
+
+
+@pytest.fixture(scope="module")
+def stack(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("report")
+    config = own_config(folder)
+    jobs = []
+    for name, (shared, own, cases) in VARIANTS.items():
+        loop = ONESHOT.replace("oneshot", "repair") if own is None else LOOP + own
+        for batch, mode in ((name, loop), (f"{name}-once", ONESHOT)):
+            (folder / f"config/profiles/{batch}.yaml").write_text(mode + PROFILE + shared)
+            for i, case in enumerate(cases):
+                variables = {"reference": f"R-{2001 + i}", **case.get("variables", {})}
+                jobs.append(job(f"{batch}-{i}", **{**case, "variables": variables}, profile=batch, batch=batch))
+    with Stack(config=str(config)) as stack:
+        stack.settings.update(QUICK_GROUP)
+        stack.create_database()
+        stack.start_broker()
+        stack.start_model(**QUICK_MODEL)
+        send(stack, *jobs)
+        drain(stack)
+        assert stack.sql("select count(*) from draftmill.outcome") == [(len(jobs),)]
+        yield stack
+
+
+def report(stack, batch, *words):
+    return json.loads(stack.draftmill("report", "--json", "--batch", batch, *words).stdout)
+
+
+def jobs_of(stack, batch):
+    """The outcomes of the jobs that were not replaced, with their raw rows in order."""
+    return [row for row, in stack.sql("""
+        select to_json(x) from (select o.*,
+            array(select d from draftmill.draft d where job_no = o.job_no order by draft_no) as drafts,
+            array(select to_jsonb(c) || jsonb_build_object('role', role, 'issues', array(
+                    select i from draftmill.issue i where (job_no, step_no) = (c.job_no, c.step_no)))
+                from draftmill.critique c join draftmill.step using (job_no, step_no)
+                where job_no = o.job_no and valid order by step_no) as critiques
+        from draftmill.outcome o join draftmill.job using (job_no)
+        where batch = %s and job_no not in (select job_no from draftmill.replacement)) x""", [batch])]
+
+
+def defects_of(one):
+    first = next((c for c in one["critiques"] if c["role"] == "critic"), None)
+    if not first or one["drafts"][first["draft_no"]]["n_failed"]:
+        return 0
+    text = one["drafts"][first["draft_no"]]["body"]
+    return sum(issue["severity"] >= 3 and (issue["snippet"] or "") in text for issue in first["issues"])
+
+
+def totals(jobs, price=1.5):
+    n_reviews = sum(one["outcome"] == "escalated" for one in jobs)
+    cost = sum(one["cost_micro_usd"] for one in jobs) / 1e6
+    return dict(n_released=len(jobs) - n_reviews, n_reviews=n_reviews, n_defects=sum(map(defects_of, jobs)),
+                model_usd=cost, review_usd=n_reviews * price, total_usd=cost + n_reviews * price)
+
+
+def compared(stack, batch, *words):
+    modes = report(stack, batch, *words)["panels"]["comparison"]
+    return [{key: value for key, value in modes[mode].items() if key != "mode"} for mode in ("oneshot", "loop")]
+
+
+def test_the_audit_trail_is_consistent(stack):
+    verify.everything(stack)
+
+
+@pytest.mark.parametrize("batch", VARIANTS)
+def test_the_control_equals_a_real_run_in_one_shot_mode(stack, batch):
+    control, loop = compared(stack, batch)
+    assert loop == pytest.approx(totals(jobs_of(stack, batch)), abs=1e-7)
+    real = totals(jobs_of(stack, f"{batch}-once"))
+    # In these two, the generator's prompt depends on the profile, and so does its price.
+    assert control == pytest.approx(real, abs=0.1 * real["model_usd"] if batch in ("figures", "candidates") else 1e-7)
+
+
+def test_the_control_follows_the_rules_that_apply_only_without_a_critic(stack):
+    for batch, n_reviews in (("figures", 2), ("unsure", 1)):
+        assert not any(one["drafts"][0]["n_hard_failed"] for one in jobs_of(stack, batch))
+        assert compared(stack, batch)[0]["n_reviews"] == n_reviews
+
+
+def verdict(stack, batch, *words):
+    text = " ".join(stack.draftmill("report", "--batch", batch, *words).stdout.split())
+    return re.search(r"Is the loop worth it\? (.*) One-shot With the loop", text)[1]
+
+
+def test_the_verdict_can_be_no_and_depends_on_the_price_of_a_review(stack):
+    control, loop = compared(stack, "plain", "--reviews.cost_usd", "40")
+    assert loop == pytest.approx(totals(jobs_of(stack, "plain"), price=40))
+    extra = loop["total_usd"] - control["total_usd"]
+    assert verdict(stack, "plain", "--reviews.cost_usd", "40") == (
+        f"Not on cost alone. It cost ${extra:.0f} more and caught {loop['n_defects']} defects, "
+        f"or ${extra / loop['n_defects']:.2f} each.")
+    assert verdict(stack, "repair") == "Yes. It saved about $1.50."
+    assert re.fullmatch(r"No\. It cost \$0\.0\d+ more and caught no defects\.",
+                        verdict(stack, "repair", "--reviews.cost_usd", "0"))
+    assert verdict(stack, "figures").endswith("and caught 1 defect that checks alone would miss.")
+    with WebUI(stack, "--as", "ana", "--reviews.cost_usd", "40") as ui:
+        page = ui.person("ana").get("/dashboard?batch=plain").text
+    assert verdict(stack, "plain", "--reviews.cost_usd", "40") in page and "at $40.00 each" in page
+
+
+def test_a_repair_is_not_a_refinement(stack):
+    assert [draft["origin"] for one in jobs_of(stack, "repair") for draft in one["drafts"][1:]] == ["repaired"]
+    assert report(stack, "repair")["violations"] == dict(n_jobs=3, n_refined=0, n_before=1, n_after=0)
+
+
+def issues_of(one):
+    found = {("check", check["name"]) for draft in one["drafts"]
+             for check in json.loads(draft["checks"]) if check["status"] == "failed"}
+    return found | {(c["role"], NAMES.get(issue["category"], "other"))
+                    for c in one["critiques"] for issue in c["issues"]}
+
+
+def assert_top_issues(stack, batch):
+    jobs = {one["job_no"]: one for one in jobs_of(stack, batch)}
+    expected = collections.defaultdict(list)
+    for one in jobs.values():
+        for issue in issues_of(one):
+            expected[issue].append(one["outcome"] == "escalated")
+    top = report(stack, batch)["top_issues"]
+    assert [(-row["n_jobs"], -row["n_reviews"], row["source"], row["name"]) for row in top] == sorted(
+        (-len(ends), -sum(ends), *issue) for issue, ends in expected.items())
+    return top, jobs
+
+
+@pytest.mark.parametrize("batch", VARIANTS)
+def test_the_top_issues_agree_with_the_tables(stack, batch):
+    top, jobs = assert_top_issues(stack, batch)
+    for row in top:
+        one = jobs[row["job_no"]]
+        assert (row["source"], row["name"]) in issues_of(one)
+        assert row["passage"] in one["drafts"][row["draft_no"]]["body"] if row["passage"] else row["note"]
+
+
+def test_the_report_quotes_the_flagged_passage(stack):
+    text = stack.draftmill("report", "--batch", "plain").stdout
+    assert re.search(r'^  check +promises +\d+ +\d+\n    "guarantee"$', text, re.M)
+    assert re.search(r'^  critic +tone +\d+ +\d+\n    "You should have read', text, re.M)
+
+
+def test_rollups_change_neither(stack):
+    before = [report(stack, batch) for batch in VARIANTS]
+    stack.sql("call draftmill.drain_rollup_queue()")
+    assert [report(stack, batch) for batch in VARIANTS] == before
+
+
+def test_a_replaced_job_counts_only_with_its_cost(stack):
+    before = compared(stack, "plain")
+    stack.sql("""insert into draftmill.replacement select job_no, 0 from draftmill.job
+        where batch = 'plain' and convert_from(payload, 'UTF8') ~ 'scenario: (stubborn|forbidden)"'""")
+    for statement in ("select", "call draftmill.drain_rollup_queue()", "select draftmill.reset_rollups()"):
+        stack.sql(statement)
+        after = compared(stack, "plain")
+        for old, new in zip(before, after):
+            assert new["n_released"] + new["n_reviews"] == old["n_released"] + old["n_reviews"] - 2
+            assert new["model_usd"] == old["model_usd"]
+        assert after[0]["n_reviews"] < before[0]["n_reviews"]
+        expected = totals(jobs_of(stack, "plain"))
+        assert [after[1][key] for key in ("n_reviews", "n_defects")] == [expected["n_reviews"], expected["n_defects"]]
+        assert_top_issues(stack, "plain")
+
+
+def test_an_erased_job_gives_no_example(stack):
+    def tone():
+        row, = [row for row in report(stack, "plain")["top_issues"] if row["name"] == "tone"]
+        return row
+
+    stack.sql("call draftmill.drain_rollup_queue()")
+    first = tone()
+    stack.sql("select draftmill.erase_jobs(%s)", [first["job_no"]])
+    assert tone()["job_no"] not in (None, first["job_no"]) and tone()["n_jobs"] == first["n_jobs"]
+    stack.sql("select draftmill.erase_jobs(variadic array_agg(job_no)) from draftmill.job where batch = 'plain'")
+    assert [tone()[key] for key in ("job_no", "passage", "note")] == [None] * 3
+
+
+def test_a_name_that_a_job_made_up_is_not_kept(stack):
+    check = {"name": "ms-baker", "type": "forbidden", "terms": ["Welcome"], "hard": False}
+    send(stack, job("own", profile="plain-once", batch="own", draft=GREETING, checks=[check]))
+    drain(stack)
+    stack.sql("call draftmill.drain_rollup_queue()")
+    assert [(row["name"], row["passage"]) for row in report(stack, "own")["top_issues"]] == [("forbidden", "Welcome")]
