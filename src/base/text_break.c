@@ -235,12 +235,40 @@ size_t text_sentence_end(struct str s, size_t at)
 	return at + next_sentence(iterate(UBRK_SENTENCE, rest), rest, 0);
 }
 
-/* ICU looks several sentences ahead, so it is much cheaper to keep one iterator for all of them. */
-struct str text_sentences_around(struct str s, size_t at, size_t n)
+/* Whether a sentence begins at @at in any context, as "Then" does in " done. Then". A lowercase
+ * word of two or more letters is never one of our abbreviations. */
+static bool is_sure_start(struct str s, size_t at)
 {
+	if (!str_ends(str_sub(s, 0, at), STR_OF(". ")) || s.p[at] < 'A' || s.p[at] > 'Z')
+		return false;
+	const size_t period = at - strlen(". ");
+	size_t word = period;
+
+	while (word > 0 && s.p[word - 1] >= 'a' && s.p[word - 1] <= 'z')
+		word--;
+	return period - word >= 2 && word > 0 && s.p[word - 1] == ' ';
+}
+
+/* Widens the @n bytes at @at to the nearest sure starts of sentences, or to the ends of @s. */
+static struct str between_sure_starts(struct str s, size_t at, size_t n)
+{
+	size_t from = at < s.n ? at : 0, to = at + (n ? n : 1);
+
+	while (from > 0 && !is_sure_start(s, from))
+		from--;
+	while (to < s.n && !is_sure_start(s, to))
+		to++;
+	return str_sub(s, from, to - from);
+}
+
+/* ICU is slow and looks several sentences ahead, so it gets only the part that is in doubt. */
+struct str text_sentences_around(struct str text, size_t at, size_t n)
+{
+	const struct str s = between_sure_starts(text, at, n);
 	UBreakIterator *sentences = iterate(UBRK_SENTENCE, s);
 	size_t from = 0, to = 0;
 
+	at -= (size_t)(s.p - text.p);
 	while (to < s.n && (to <= at || to < at + n)) {
 		if (to <= at)
 			from = to;

@@ -17,6 +17,12 @@ static void assert_ends(const char *marked)
 	for (size_t at = 0, end; at < text.n; at = end) {
 		end = text_sentence_end(buf_view(&text), at);
 		buf_printf(&out, "%.*s|", (int)(end - at), text.p + at);
+		for (size_t i = at; i < end; i++) {
+			const struct str around = text_sentences_around(buf_view(&text), i, 1);
+
+			assert_ptr_equal(around.p, text.p + at);
+			assert_int_equal(around.n, end - at);
+		}
 	}
 	assert_string_equal(out.p, marked);
 	buf_release(&text);
@@ -47,6 +53,7 @@ static void an_abbreviation_ends_no_sentence(void **state)
 	assert_ends("Ask Dr. Miller or Mr. Lee. |They know.|");
 	assert_ends("Es gilt z. B. Montag im Januar. |Danke.|");
 	assert_ends("It ran out. |Ask the Dr.\n|Thanks|");
+	assert_ends("We are done. |See the Dept. Head, or z. B. Lee. |It is etc. and so on. |Bye|");
 }
 
 int main(void)
