@@ -52,21 +52,10 @@ static const char *filled(struct arena *a, const struct json *object, const char
 	return arena_take(a, &term.text).p;
 }
 
-/* Prints @text, wrapping at spaces. The cursor must already be at column @indent. */
-static void put_wrapped(struct terminal *term, int indent, const char *text)
-{
-	const size_t width = (size_t)(SCREEN_COLUMNS - indent);
-	const char *space;
-
-	for (; strlen(text) > width && (space = memrchr(text, ' ', width + 1)); text = space + 1)
-		terminal_printf(term, "%.*s\n%*s", (int)(space - text), text, indent, "");
-	terminal_say(term, "{}\n", str_c(text));
-}
-
 static void put_note(struct terminal *term, const char *text)
 {
 	terminal_printf(term, "  ");
-	put_wrapped(term, 2, text);
+	terminal_wrap(term, 2, SCREEN_COLUMNS, text);
 }
 
 struct table_row {
@@ -147,10 +136,10 @@ static void put_review_reasons(struct terminal *term, struct arena *a, const str
 		const char *count = filled(a, row, "  {n,:5}  ");
 
 		terminal_printf(term, "%s", count);
-		put_wrapped(term, (int)strlen(count),
-			    arena_printf(a, "%s (%s)", stop_reason_sentence(reason, false),
-					 stop_reason_names[reason])
-				    .p);
+		terminal_wrap(term, (int)strlen(count), SCREEN_COLUMNS,
+			      arena_printf(a, "%s (%s)", stop_reason_sentence(reason, false),
+					   stop_reason_names[reason])
+				      .p);
 	}
 }
 
