@@ -130,8 +130,7 @@ static int draw(struct spot_check *check)
 	if (pg_query(check->pg, SQL(spot_check_start), param, 3, NULL, &err) == ST_OK)
 		return EXIT_DONE;
 	return command_fail(check->command,
-			    pg_failed_with(check->pg, "55000") ? EXIT_DATA : EXIT_UNAVAILABLE,
-			    err.text);
+			    pg_was_refused(check->pg) ? EXIT_DATA : EXIT_UNAVAILABLE, err.text);
 }
 
 /* Asks for scores until the sample has them all, or the person stops. */

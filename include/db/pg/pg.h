@@ -74,6 +74,8 @@ enum status pg_query(struct pg *, const char *sql, const char *const *param, int
 enum status pg_script(struct pg *, const char *sql, struct err *err) MUST_CHECK;
 /* Whether the last pg_query() or pg_script() failed with this SQLSTATE. */
 bool pg_failed_with(const struct pg *, const char *sqlstate);
+/* Whether it failed because one of our routines refused the request. */
+bool pg_was_refused(const struct pg *);
 /* ST_INVALID: the other end is a pooler, which shares sessions between its clients. */
 enum status pg_refuse_pooler(struct pg *, struct err *err) MUST_CHECK;
 

@@ -166,9 +166,17 @@ static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, stru
 	const char *field = r ? PQresultErrorField(r, PG_DIAG_SQLSTATE) : NULL;
 	if (field)
 		conn_copy_line(pg->sqlstate, sizeof pg->sqlstate, field);
+	/* Our routines write their refusals for people, who do not need the call stack. */
+	const bool is_plain = field && pg_was_refused(pg) &&
+			      !PQresultErrorField(r, PG_DIAG_MESSAGE_HINT) &&
+			      !PQresultErrorField(r, PG_DIAG_MESSAGE_DETAIL);
+	if (is_plain)
+		conn_copy_line(why, sizeof why, PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY));
 	PQclear(r);
 	if (PQstatus(pg->conn) != CONNECTION_OK)
 		return err_set(err, ST_DOWN, "lost the connection to PostgreSQL: %s", why);
+	if (is_plain)
+		return err_set(err, ST_INVALID, "%s", why);
 	/* These are invalid_schema_name and undefined_table. */
 	bool no_schema = pg_failed_with(pg, "3F000") || pg_failed_with(pg, "42P01");
 	return err_set(err, ST_INVALID, "PostgreSQL (%s): %s%s", pg->sqlstate, why,
@@ -192,6 +200,12 @@ enum status pg_script(struct pg *pg, const char *sql, struct err *err)
 bool pg_failed_with(const struct pg *pg, const char *sqlstate)
 {
 	return strcmp(pg->sqlstate, sqlstate) == 0;
+}
+
+/* These are raise_exception and object_not_in_prerequisite_state. */
+bool pg_was_refused(const struct pg *pg)
+{
+	return pg_failed_with(pg, "P0001") || pg_failed_with(pg, "55000");
 }
 
 /* When a client connects, a pooler gives it a made-up process id. */
