@@ -37,6 +37,14 @@ select (select budget from draftmill.batch where batch = $1),
 -- Registers batch $1, and sets its budget unless $2 is null.
 select draftmill.change_batch($1, null, $2);
 
+-- name: submit_hold
+-- $1 maps batches to `explicit`, `profile` or `none`, and $2 is the actor. Returns those that are
+-- on hold. A profile's hold does not apply to a released batch, but an explicit one is an error.
+select batch, draftmill.hold_batch(batch, $2)
+from (select key as batch from json_each_text($1::json)
+	where value = 'explicit' or coalesce(draftmill.hold_of(key) = 'held', value = 'profile')
+	order by 1 offset 0) wanted;
+
 -- name: submit_ended
 -- Returns a row for each job that has ended and for each dead letter. $5 is the topic. The others
 -- are arrays of keys, message hashes, partitions, offsets and content hashes.
@@ -47,33 +55,41 @@ with w as (select *
 		from draftmill.job_key where key = any($1::uuid[])),
 	o as materialized (select job_no, outcome, stop_reason from draftmill.outcome
 		where job_no = any(array(select job_no from k))),
-	j as materialized (select job_no, batch, cluster, topic, partition, "offset"
+	j as materialized (select job_no, batch, cluster, topic, partition, "offset",
+			held and draftmill.is_canceled_on_hold(job_no) as is_canceled_on_hold
 		from draftmill.job where job_no = any(array(select job_no from k)))
 select w.n, o.outcome, (j.topic, j.partition, j."offset") = ($5, w.partition, w."offset"),
-	null, case when stop_reason = 'canceled' and k.sha is not null then j.batch end,
-	case when stop_reason in ('canceled', 'superseded') then (
+	null, case when is_canceled and k.sha is not null then j.batch end,
+	case when is_canceled or stop_reason = 'superseded' then (
 		select replace(h.key::text, '-', '') from draftmill.job_key h
 		where h.first_key = k.first_key and h.revision > 0 and h.revision > k.revision
 			and round = 0 and encode(h.sha, 'hex') = content
 		order by h.revision limit 1) end,
-	stop_reason = 'canceled' and w."offset" >= coalesce((select next_offset
+	is_canceled and w."offset" >= coalesce((select next_offset
 		from draftmill.intake_offset m
 		where (m.cluster, m.topic, m.partition) = (j.cluster, $5, w.partition)), 0)
-from w join k using (key) join o using (job_no) join j using (job_no)
-where k.sha = w.content or stop_reason = 'canceled' or k.sha is null -- erased
+from w join k using (key) join o using (job_no) join j using (job_no),
+	lateral (select stop_reason = 'canceled' or is_canceled_on_hold as is_canceled) c
+where k.sha = w.content or is_canceled or k.sha is null -- erased
 union all
 select w.n, 'dead', true, concat_ws(': ', l.reason, l.detail), null, null, false
 from w join draftmill.dead_letter l on encode(l.value_sha, 'hex') = w.sha
 	and (l.topic, l.partition, l."offset") = ($5, w.partition, w."offset");
 
--- name: submit_count_approved
--- Counts the jobs with keys in $1 that released an output in any round.
-with recursive rounds (numbers) as (
+-- name: submit_count_outputs
+-- Counts the released and the held outputs of the jobs with keys in $1, of their later rounds, and
+-- of the jobs that `rerun` made of them.
+with recursive jobs (numbers) as (
 	select array(select job_no from draftmill.job_key where key = any($1::uuid[]))
-	union all select array(select job_no from draftmill.job where parent_no = any(numbers))
-	from rounds where numbers <> '{}')
-select count(*) from draftmill.release
-	where job_no = any(array(select unnest(numbers) from rounds));
+	union all select array(select job_no from draftmill.job where parent_no = any(numbers)
+		union select by_job_no from draftmill.replacement where job_no = any(numbers))
+	from jobs where numbers <> '{}')
+select (select count(*) from (select job_no from draftmill.release where job_no = any(numbers)
+		except select job_no from draftmill.withdrawal where job_no = any(numbers)) r),
+	(select count(*) from unnest(numbers) number, lateral (
+		select from draftmill.v_held_output
+		where job_no = number and blocker is null offset 0) h)
+from (select array(select distinct unnest(numbers) from jobs) as numbers offset 0) a;
 
 -- name: submit_wait_reasons
 -- $1 maps keys to batches, because a job that is still on the topic has no batch in the database.

@@ -328,8 +328,8 @@ end $$;
 -- ---- privileges ----
 
 grant execute on routine pause_batch, pause_failing_batch, sample_batches, wake_canceled,
-	replace_job, next_revision, canceled_in, is_canceled_on_hold, changed_batches
-	to draftmill_worker;
+	replace_job, next_revision, canceled_in, changed_batches to draftmill_worker;
+grant execute on routine has_lost_commits to draftmill_worker, draftmill_operator;
 grant execute on routine last_round to draftmill_worker, draftmill_operator, draftmill_reader;
-grant execute on routine change_batch, missing_output_reason
+grant execute on routine change_batch, missing_output_reason, is_canceled_on_hold
 	to draftmill_worker, draftmill_operator;

@@ -76,6 +76,20 @@ select job_no, batch, blocker from output_queue q,
 	lateral (select blocker from v_review_blocker b where b.job_no = q.job_no limit 1) b
 where not exists (select from withdrawal w where w.job_no = q.job_no);
 
+-- Completes the sentence "It is withdrawn because", for a withdrawal's reason or a blocker.
+create or replace function withdrawal_message(reason text) returns text language sql immutable as $$
+	select case reason
+		when 'withdrawn' then 'a person took it back'
+		when 'defect' then 'a person scored it 1 or 2'
+		when 'rerun' then '`draftmill rerun` replaced it'
+		when 'expired' then 'its not_after has passed'
+		when 'canceled' then 'its batch was canceled'
+		when 'superseded' then 'a newer revision exists'
+		when 'erased' then 'its data was erased'
+		when 'altered' then 'it does not match its seal'
+		else reason end
+$$;
+
 -- Recomputes a job's output_queue row from the audit trail. The caller must hold the job's lock.
 create or replace function refresh_output(number bigint) returns void language plpgsql as $$
 declare
@@ -111,7 +125,7 @@ end $$;
 -- Takes back the output of job @job_no, or of its last round. Returns what it found:
 --   held               The output is withdrawn, and will never be released.
 --   released           The output is withdrawn, but may have been sent. An event tells consumers.
---   already_withdrawn
+--   already_withdrawn  By anyone and for any reason, which is in the table `withdrawal`.
 --   running, needs_review
 --                      Nothing was changed, and the job may still get an output.
 --   no_output          Nothing was changed, because the job has no output or was erased.
@@ -136,7 +150,12 @@ begin
 	elsif not exists (select from output where job_no = number) then
 		return coalesce((select state from v_job_status where job_no = number
 			and state in ('running', 'needs_review')), 'no_output');
-	elsif not add_withdrawal(number, 'withdrawn', actor, note) then
+	end if;
+	-- The row of a canceled or expired output may already have been submitted again, so the
+	-- caller must not be told that it is stopped.
+	perform add_withdrawal(number, blocker, 'draftmill', null) from v_held_output
+		where job_no = number and blocker is not null;
+	if not add_withdrawal(number, 'withdrawn', actor, note) then
 		return case (select state from v_job_status where job_no = number)
 			when 'needs_review' then 'needs_review' else 'already_withdrawn' end;
 	end if;
@@ -287,5 +306,6 @@ end $$;
 
 grant execute on routine outputs_are_due, claim_outputs, load_output to draftmill_worker;
 grant execute on routine hold_batch, release_batch, withdraw to draftmill_operator;
-grant execute on routine hold_of to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_held_output to draftmill_operator, draftmill_reader;
+grant execute on routine hold_of, withdrawal_message
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_held_output to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -5,6 +5,7 @@
 #include "cmd/submit/submit.h"
 
 #include "base/decimal.h"
+#include "db/query.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -109,6 +110,7 @@ enum status submit_run(const struct submit_config *config, struct submit_counts 
 	if (status == ST_OK && config->wait && !config->is_dry_run)
 		submit_wait(&s);
 	progress_clear(&s.progress);
+	hold_forget(&s);
 	pg_free(s.pg);
 	arena_free(s.arena);
 	return status;
@@ -116,19 +118,41 @@ enum status submit_run(const struct submit_config *config, struct submit_counts 
 
 /* ---- the result ---- */
 
+static void put_next_steps(const struct json *counts, struct terminal *term)
+{
+	terminal_printf(term,
+			json_get(counts, "ended")
+				? "To inspect and release them:\n"
+				: "The outputs will be on hold. When the jobs have finished:\n");
+	terminal_fill(term, counts,
+		      member_str(counts, "held_batch").p
+			      ? "  draftmill batch spot-check '{held_batch}'\n"
+				"  draftmill batch release '{held_batch}'\n"
+			      : "  draftmill batch    # lists the batches that are on hold\n");
+}
+
 static void put_text(const struct json *counts, struct terminal *term)
 {
 	terminal_fill(term, counts,
 		      "read {read}, sent {sent}, duplicates {duplicates}, invalid {invalid}"
 		      "[, changed and skipped {changed}][, new revisions {revised}]"
 		      "[, NOT DELIVERED {undelivered}]\n");
-	if (!json_get(counts, "ended"))
+	if (!json_get(counts, "ended")) {
+		if (member_bool(counts, "hold"))
+			put_next_steps(counts, term);
 		return;
+	}
 	terminal_fill(term, json_get(counts, "ended"),
 		      "finished: passed {passed}, direct {direct}, escalated {escalated}, failed "
 		      "{failed}, "
 		      "dead letters {dead_letters}");
-	terminal_fill(term, counts, "; still open {open}\nreleased outputs: {ready}\n");
+	terminal_fill(term, counts, "; still open {open}\n");
+	if (member_int(counts, "ready") || !member_int(counts, "held"))
+		terminal_fill(term, counts, "released outputs: {ready}\n");
+	if (member_int(counts, "held")) {
+		terminal_fill(term, counts, "outputs on hold: {held}\n");
+		put_next_steps(counts, term);
+	}
 }
 
 static void put_forecast(struct json_out *o, const struct forecast *forecast)
@@ -157,6 +181,10 @@ static struct str counts_json(struct arena *a, const struct submit_config *confi
 	json_put_int(&o, "changed", counts->n_changed);
 	json_put_int(&o, "revised", counts->n_revised);
 	json_put_int(&o, "undelivered", counts->n_undelivered);
+	if (counts->forecast.is_held) {
+		json_put_bool(&o, "hold", true);
+		json_put_str(&o, "held_batch", counts->held_batch);
+	}
 	if (config->is_dry_run) {
 		put_forecast(&o, &counts->forecast);
 	} else if (config->wait) {
@@ -166,9 +194,9 @@ static struct str counts_json(struct arena *a, const struct submit_config *confi
 		json_put_int(&o, "dead_letters", counts->n_dead);
 		json_close(&o, '}');
 		json_put_int(&o, "open", counts->n_open);
-		json_put_int(&o, "ready",
-			     counts->n_outcome[OUTCOME_passed] + counts->n_outcome[OUTCOME_direct] +
-				     counts->n_approved);
+		json_put_int(&o, "ready", counts->n_released);
+		if (counts->n_held)
+			json_put_int(&o, "held", counts->n_held);
 	}
 	json_close(&o, '}');
 	return arena_take(a, &text);
@@ -196,6 +224,7 @@ static const char *read_options(const struct command_line *line, struct submit_c
 
 	*config = (struct submit_config){
 		.settings = &line->settings,
+		.arena = line->a,
 		.defaults = {.profile = str_c(command_value(line, "profile")),
 			     .batch = str_c(command_value(line, "batch")),
 			     .source = str_c(command_value(line, "source"))},
@@ -204,6 +233,7 @@ static const char *read_options(const struct command_line *line, struct submit_c
 		.file = (const char *const *)line->operand,
 		.n_file = line->n_operand,
 		.rewrites = changed && strcmp(changed, "rewrite") == 0,
+		.holds = command_value(line, "hold") != NULL,
 		.wait = command_value(line, "wait") != NULL,
 		.is_dry_run = command_value(line, "dry-run") != NULL,
 		.has_budget = budget != NULL,
@@ -235,13 +265,18 @@ static int submit_and_print(const struct command *self, const struct command_lin
 
 	const enum status status = submit_run(config, &counts, &err);
 
+	if (counts.is_refused)
+		return command_fail(self, EXIT_DATA, err.text);
 	if (status != ST_OK)
 		return command_fail(self, status == ST_INVALID ? EXIT_CONFIG : EXIT_TEMPORARY,
 				    err.text);
-	if (config->is_dry_run && !command_value(line, "json"))
+	if (config->is_dry_run && !command_value(line, "json")) {
 		plan_print_forecast(&counts.forecast, stdout);
-	else
+		if (counts.forecast.is_held)
+			puts("hold: outputs would be held until `draftmill batch release`");
+	} else {
 		command_print_json(self, line, counts_json(line->a, config, &counts), put_text);
+	}
 	return exit_status_of(&counts);
 }
 
@@ -268,6 +303,7 @@ static const struct option options[] = {
 	{"profile", "PROFILE", "profile for jobs that do not specify one"},
 	{"batch", "BATCH", "add all jobs to this batch, overriding any batch column"},
 	{"budget", "DOLLARS", "pause the batch before it costs more than this"},
+	{"hold", NULL, "hold the batch's outputs until `batch release`"},
 	{"dry-run", NULL, "estimate the cost without submitting anything"},
 	{"wait", NULL, "wait until all jobs have finished or are paused"},
 	{"timeout", "SECONDS", "stop waiting after this time, with exit status 75"},

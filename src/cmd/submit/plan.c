@@ -5,7 +5,6 @@
 #include "submit.h"
 
 #include "base/decimal.h"
-#include "base/memory.h"
 #include "db/query.h"
 #include "loop/cost.h"
 
@@ -118,12 +117,14 @@ void plan_each(struct submit *s, plan_message_fn *fn, void *owner)
 
 	rewind(s->spool);
 	while (!ferror(s->spool) && fread(&head, sizeof(head), 1, s->spool) == 1) {
-		char *bytes = mem_must(malloc(head.n_id + head.n_value));
+		struct arena *a = arena_new();
+		char *bytes = arena_alloc(a, head.n_id + head.n_value);
+		const struct str message = {bytes + head.n_id, head.n_value};
 
 		if (fread(bytes, head.n_id + head.n_value, 1, s->spool) == 1)
 			fn(owner, head.item, (struct str){bytes, head.n_id},
-			   (struct str){bytes + head.n_id, head.n_value});
-		free(bytes);
+			   hold_message(s, a, head.item, message));
+		arena_free(a);
 	}
 }
 
@@ -218,7 +219,8 @@ enum status plan_finish(struct submit *s, struct err *err)
 	if (fflush(s->spool) != 0 || ferror(s->spool))
 		return err_set(err, ST_DOWN, "nothing was sent: /tmp has no space for the jobs");
 	if (!submit_connect(s, err) || find_probable(s, forecast, err) != ST_OK ||
-	    find_budget(s, forecast, err) != ST_OK || store_batch(s, err) != ST_OK) {
+	    find_budget(s, forecast, err) != ST_OK || hold_batches(s, err) != ST_OK ||
+	    store_batch(s, err) != ST_OK) {
 		err_at(err, "nothing was sent: ");
 		return ST_DOWN;
 	}

@@ -246,6 +246,7 @@ static void end_chunk(struct reader *r)
 						"submit it again");
 		else if (chunk->item[i]->state == ITEM_READ)
 			plan_add(s, chunk->item[i], &chunk->line[i]);
+		hold_add(s, chunk->item[i], &chunk->line[i]);
 	}
 	arena_free(chunk->arena);
 	*chunk = (struct chunk){.arena = arena_new()};
@@ -321,6 +322,25 @@ static void note_ignored(struct reader *r, const struct job *job)
 	}
 }
 
+/* Applies --hold, and requires a batch for any hold. Afterward, job.is_held means that the line or
+ * the option asked for it, which is stricter than a profile's hold; see submit_hold. */
+static enum dead_reason check_hold(const struct submit_config *config, struct job_line *line,
+				   struct err *err)
+{
+	line->job.is_held |= config->holds;
+
+	struct job settled = line->job;
+
+	if (job_settle_hold(&settled, line->profile, err) == DEAD_NONE)
+		return DEAD_NONE;
+	return ERR_SET(err, DEAD_missing_field, "batch: missing; %s needs one, so %s",
+		       config->holds	   ? "--hold"
+		       : line->job.is_held ? "`hold`"
+					   : "the profile's `hold`",
+		       config->defaults.batch.p ? "add it to the event's data"
+						: "add --batch NAME");
+}
+
 /* @item has the line's location. It is copied if the job enters the chunk. */
 static void process_line(struct reader *r, struct item *item, struct str text)
 {
@@ -328,10 +348,12 @@ static void process_line(struct reader *r, struct item *item, struct str text)
 	const struct submit_config *config = s->config;
 	struct job_line line = {0};
 	struct err err = {""};
-	const enum dead_reason reason = job_line_read(r->chunk.arena, config->profiles,
-						      &config->defaults, text, &line, &err);
+	enum dead_reason reason = job_line_read(r->chunk.arena, config->profiles, &config->defaults,
+						text, &line, &err);
 
 	note_ignored(r, &line.job);
+	if (reason == DEAD_NONE)
+		reason = check_hold(config, &line, &err);
 	if (reason != DEAD_NONE) {
 		reject(s, item, dead_names[reason], err.text);
 		return;

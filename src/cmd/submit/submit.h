@@ -3,6 +3,7 @@
  *
  *	read.c   reads and checks each job, and drops those already in the database
  *	plan.c   keeps the new jobs in a temporary file, forecasts their cost, and sets the budget
+ *	hold.c   puts their batches on hold, if that is requested
  *	send.c   sends them to Kafka
  *	wait.c   with --wait, polls the database until they have ended
  *
@@ -19,6 +20,7 @@
 /* The parsed command line. */
 struct submit_config {
 	const struct settings *settings;
+	struct arena *arena; /* for submit_counts.held_batch */
 	struct profiles *profiles;
 	struct job_defaults defaults;
 	struct str topic; /* absent: the last job topic of the settings */
@@ -26,6 +28,7 @@ struct submit_config {
 	const char *const *file; /* "-" is standard input */
 	int n_file;
 	bool rewrites; /* a changed row becomes the next revision; otherwise it is skipped */
+	bool holds;
 	bool wait;
 	int64_t timeout_ms; /* of the wait; 0: none */
 	bool is_dry_run;    /* forecast only; nothing is stored or sent */
@@ -41,6 +44,7 @@ struct forecast {
 	int64_t n_seen;		  /* earlier jobs in that estimate; 0: no estimate */
 	int64_t budget_micro_usd; /* of the batch; ROW_NULL: it has none */
 	int64_t spent_micro_usd;
+	bool is_held; /* a batch of the input is on hold */
 };
 
 /* n_read = n_sent + n_duplicate + n_changed + n_invalid + n_undelivered */
@@ -54,13 +58,15 @@ struct submit_counts {
 	int64_t n_revised; /* rows that got the next revision */
 	int64_t n_unread;  /* files that could not be read completely */
 	struct forecast forecast;
+	struct str held_batch; /* absent unless exactly one is on hold */
+	bool is_refused;       /* the run failed because a batch cannot be put on hold */
 
 	/* Only --wait fills these. */
 	int64_t n_open; /* jobs with neither an outcome nor a dead letter */
 	int64_t n_dead, n_outcome[N_OUTCOMES];
-	int64_t n_canceled; /* failed jobs whose batch was canceled */
-	int64_t n_approved; /* escalated jobs that a reviewer approved or edited */
-	bool is_paused;	    /* all open jobs belong to paused batches */
+	int64_t n_canceled;	    /* failed jobs whose batch was canceled */
+	int64_t n_released, n_held; /* outputs, including those that a reviewer approved */
+	bool is_paused;		    /* all open jobs belong to paused batches */
 };
 
 enum item_state {
@@ -81,7 +87,7 @@ struct item {
 	int file; /* an index of submit_config.file */
 	int64_t line_no;
 	enum item_state state;
-	bool is_escalated;
+	bool has_outcome;
 	bool has_made_job;	   /* the job came from the record that this run sent */
 	int64_t partition, offset; /* in Kafka, once it is delivered; otherwise -1 */
 	struct item *next;	   /* in input order */
@@ -98,6 +104,8 @@ struct submit {
 	FILE *spool;			  /* the messages that will be sent */
 	struct share *shares;		  /* message counts by profile version */
 	struct skip_notice *skip_notices; /* those printed so far */
+	struct target *targets;		  /* the batches that hold_add() has seen */
+	void *by_batch;			  /* the same as a tree; see tsearch(3) */
 
 	struct progress progress;
 };
@@ -130,12 +138,21 @@ void submit_read(struct submit *);
 /* Opens submit.spool, which the caller closes. */
 enum status plan_open(struct submit *, struct err *) MUST_CHECK;
 void plan_add(struct submit *, struct item *, const struct job_line *);
-/* Completes the forecast and commits the budget. ST_DOWN: nothing may be sent. */
+/* Completes the forecast, and commits the holds and the budget. ST_DOWN: nothing may be sent. */
 enum status plan_finish(struct submit *, struct err *) MUST_CHECK;
 void plan_print_forecast(const struct forecast *, FILE *);
 /* Passes each planned message to @fn, in order. After a read error the rest stays ITEM_READ. */
 typedef void plan_message_fn(void *owner, struct item *, struct str id, struct str value);
 void plan_each(struct submit *, plan_message_fn *fn, void *owner);
+
+/* Notes the batch of a classified item, and whether its job asks for a hold. */
+void hold_add(struct submit *, const struct item *, const struct job_line *);
+/* Puts all of those batches that need it on hold, or none. ST_DOWN: nothing may be sent. */
+enum status hold_batches(struct submit *, struct err *) MUST_CHECK;
+/* Returns the item's message, with `"hold": true` if its batch is on hold. */
+struct str hold_message(const struct submit *, struct arena *, const struct item *,
+			struct str message);
+void hold_forget(struct submit *);
 
 /* Waits for each planned item to be delivered or fail. ST_INVALID: a Kafka option is wrong. */
 enum status submit_send(struct submit *, struct err *) MUST_CHECK;

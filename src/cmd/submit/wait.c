@@ -137,7 +137,7 @@ static void count_end(struct submit *s, struct item *item, const struct pg_rows 
 	}
 	for (int i = 0; i < N_OUTCOMES; i++)
 		s->counts->n_outcome[i] += str_is(outcome, outcome_names[i]);
-	item->is_escalated = str_is(outcome, outcome_names[OUTCOME_escalated]);
+	item->has_outcome = !str_is(outcome, "dead");
 	if (item->state == ITEM_DELIVERED && !item->has_made_job) { /* already submitted */
 		s->counts->n_sent--;
 		s->counts->n_duplicate++;
@@ -168,8 +168,8 @@ static enum status count_ends(struct submit *s, struct item **from)
 	return ST_OK;
 }
 
-/* Reviews continue during the wait, so approvals are counted at its end. */
-static void count_approved(struct submit *s)
+/* Reviews and releases continue during the wait, so outputs are counted at its end. */
+static void count_outputs(struct submit *s)
 {
 	for (struct item *item = s->first; item;) {
 		struct item *chunk[QUERY_ITEMS];
@@ -179,21 +179,22 @@ static void count_approved(struct submit *s)
 		int n = 0;
 
 		for (; item && n < QUERY_ITEMS; item = item->next)
-			if (item->is_escalated)
+			if (item->has_outcome)
 				chunk[n++] = item;
 		if (n == 0)
 			return;
 		submit_put_keys(&keys, chunk, n);
 		const char *param = keys.p;
 		const bool is_answered =
-			submit_connect(s, &err) && pg_query(s->pg, SQL(submit_count_approved),
-							    &param, 1, &rows, &err) == ST_OK;
+			submit_connect(s, &err) &&
+			pg_query(s->pg, SQL(submit_count_outputs), &param, 1, &rows, &err) == ST_OK;
 		buf_release(&keys);
 		if (!is_answered) {
-			submit_log(s, NULL, "cannot count approved outputs", err.text);
+			submit_log(s, NULL, "cannot count the outputs", err.text);
 			return;
 		}
-		s->counts->n_approved += pg_int(rows, 0, 0);
+		s->counts->n_released += pg_int(rows, 0, 0);
+		s->counts->n_held += pg_int(rows, 0, 1);
 		pg_rows_free(rows);
 	}
 }
@@ -372,5 +373,5 @@ void submit_wait(struct submit *s)
 			break;
 		poll(NULL, 0, POLL_MS);
 	}
-	count_approved(s);
+	count_outputs(s);
 }
