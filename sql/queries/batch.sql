@@ -5,7 +5,14 @@
 -- `since` describe the last state change, which excludes budget changes.
 select coalesce(json_agg(b order by started_at, batch), '[]') from (
 	select batch, state, reason, detail as commonest_reason, n_jobs, n_done, n_needs_review,
-		spent_usd, budget_usd, started_at, c.actor, c.since
+		spent_usd, budget_usd, started_at, c.actor, c.since,
+		draftmill.hold_of(batch) as hold,
+		(select to_json(s) from (select state, target_percent::text, n_checked, n_planned
+			from draftmill.v_spot_check s
+			where s.batch = v_batch.batch and draftmill.hold_of(s.batch) = 'held') s)
+			as spot_check,
+		(select count(*) from draftmill.v_held_output h
+			where h.batch = v_batch.batch and blocker is null) as n_held
 	from draftmill.v_batch left join (
 		select distinct on (batch) batch, actor, at::timestamptz(0) as since
 		from (select *, lag(state || coalesce(reason, ''))
@@ -18,3 +25,35 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 -- name: batch_change
 -- $1 is the batch, $2 its state, $3 its budget in micro-USD and $4 the actor. Null changes nothing.
 select draftmill.change_batch($1, $2, $3, $4);
+
+-- name: batch_release
+-- $1 is the batch, $2 the actor, and $3 whether to override a spot check.
+select draftmill.release_batch($1, $2, $3);
+
+-- name: batch_release_progress
+-- The number of outputs that need a worker, and whether one can take them.
+select count(*), exists (select from draftmill.v_worker) and not draftmill.has_lost_commits($1)
+from draftmill.output_queue where batch = $1;
+
+-- name: batch_release_result
+-- Jobs that were replaced are not counted, because their successors are. An output that was
+-- withdrawn after its release counts as released.
+with counts as (
+	select case when h.blocker is not null then 'withdrawn'
+			when state = 'withdrawn'
+				and exists (select from draftmill.release where job_no = s.job_no)
+			then 'released' else state end as state,
+		coalesce(h.blocker, reason) as reason, count(*) as n
+	from draftmill.v_job_status s left join draftmill.v_held_output h using (job_no, batch)
+	where batch = $1 group by 1, 2)
+select to_json(x) from (
+	select $1 as batch, coalesce(sum(n) filter (where state = 'released'), 0) as released,
+		coalesce(sum(n) filter (where state = 'held'), 0) as queued,
+		coalesce(sum(n) filter (where state = 'needs_review'), 0) as needs_review,
+		coalesce(sum(n) filter (where state = 'running'), 0) as running,
+		coalesce(json_agg(json_build_object('reason', reason, 'n', n,
+				'detail', draftmill.withdrawal_message(reason))
+			order by n desc, reason) filter (where state = 'withdrawn'), '[]') as never,
+		exists (select from draftmill.v_worker) as has_worker,
+		draftmill.has_lost_commits($1) as lost_commits
+	from counts) x;

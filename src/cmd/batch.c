@@ -9,15 +9,32 @@
 #include "loop/row.h"
 #include "loop/stop_reason.h"
 
+/* Nothing of a canceled batch can be released, so its hold no longer matters. */
+static bool is_on_hold(const struct json *batch)
+{
+	return str_is(member_str(batch, "hold"), "held") &&
+	       !str_is(member_str(batch, "state"), "canceled");
+}
+
+static const char *shown_state(const struct json *batch)
+{
+	const int64_t n_jobs = member_int(batch, "n_jobs");
+
+	if (!str_is(member_str(batch, "state"), "running") || member_int(batch, "n_done") != n_jobs)
+		return member_str(batch, "state").p;
+	if (is_on_hold(batch))
+		return "on hold";
+	if (member_int(batch, "n_held") > 0)
+		return "releasing";
+	return n_jobs > 0 ? "done" : "empty";
+}
+
 /* The name comes last, because it may have any width. */
 static void put_row(struct terminal *term, const struct json *batch)
 {
-	const int64_t n_jobs = member_int(batch, "n_jobs"), n_done = member_int(batch, "n_done");
+	const int64_t n_done = member_int(batch, "n_done");
 
-	if (str_is(member_str(batch, "state"), "running") && n_done == n_jobs)
-		terminal_printf(term, "%-9s", n_jobs > 0 ? "done" : "empty");
-	else
-		terminal_fill(term, batch, "{state:-9}");
+	terminal_printf(term, "%-9s", shown_state(batch));
 	terminal_fill(term, batch, " {n_done:8} {n_jobs:8}");
 	if (n_done > 0)
 		terminal_printf(term, " %12.1f%%",
@@ -70,6 +87,45 @@ static void put_pause_reason(struct terminal *term, const struct json *batch)
 	}
 }
 
+#define SPOT_CHECK "  draftmill batch spot-check '{batch}'"
+#define RELEASE "  draftmill batch release '{batch}'"
+
+/* What to do next with a batch on hold, by the state of its spot check. */
+static const struct advice {
+	const char *state, *finding, *commands;
+} advice[] = {
+	{"scoring", "Its spot check has scored {n_checked} of {n_planned#output}.\n",
+	 SPOT_CHECK "\n"},
+	{"outdated", "Jobs were added or rerun since its spot check.\n", SPOT_CHECK "\n"},
+	{"met", "Its spot check met the target of {target_percent}%.\n", RELEASE "\n"},
+	{"missed", "Its spot check missed the target of {target_percent}%.\n",
+	 "  draftmill rerun --batch '{batch}'    # after fixing the profile\n" RELEASE
+	 " --override\n"},
+	{NULL, "", SPOT_CHECK "\n" RELEASE "\n"},
+};
+
+static void put_hold(struct terminal *term, const struct json *batch)
+{
+	const struct json *check = json_get(batch, "spot_check");
+	const struct advice *next = advice;
+
+	if (!is_on_hold(batch)) {
+		terminal_fill(term, batch,
+			      "[\n*{batch}* is released. Workers have yet to publish "
+			      "{n_held#output}.\n]");
+		return;
+	}
+	terminal_fill(term, batch,
+		      "\n*{batch}* is on hold[, with {n_held#output} ready to release].\n");
+	if (member_int(batch, "n_held") == 0 ||
+	    member_int(batch, "n_done") < member_int(batch, "n_jobs"))
+		return;
+	while (next->state && !str_is(member_str(check, "state"), next->state))
+		next++;
+	terminal_fill(term, check, next->finding);
+	terminal_fill(term, batch, next->commands);
+}
+
 static void put_text(const struct json *list, struct terminal *term)
 {
 	if (json_size(list) == 0) {
@@ -81,9 +137,11 @@ static void put_text(const struct json *list, struct terminal *term)
 		      "*state         done     jobs  needs review      spent     budget  batch*\n");
 	for (size_t i = 0; i < json_size(list); i++)
 		put_row(term, json_item(list, i));
-	for (size_t i = 0; i < json_size(list); i++)
+	for (size_t i = 0; i < json_size(list); i++) {
 		if (str_is(member_str(json_item(list, i), "state"), "paused"))
 			put_pause_reason(term, json_item(list, i));
+		put_hold(term, json_item(list, i));
+	}
 }
 
 /* The arguments of change_batch() in SQL. A NULL member is left unchanged. */
@@ -181,5 +239,6 @@ const struct command batch_command = {
 	.operands = "expected pause NAME, resume NAME, cancel NAME or budget NAME DOLLARS",
 	.run = run,
 	.notes = "Changes reach all workers within 2 seconds. Pausing loses no work. Canceling\n"
-		 "cannot be undone, but outputs that were already released remain available.",
+		 "cannot be undone, but outputs that were already released remain available.\n"
+		 "For a batch that is on hold, see `batch spot-check` and `batch release`.",
 };

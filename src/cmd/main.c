@@ -26,7 +26,9 @@
 	X(submit)                                                                                  \
 	X(batch)                                                                                   \
 	X(batch_spot_check)                                                                        \
+	X(batch_release)                                                                           \
 	X(rerun)                                                                                   \
+	X(withdraw)                                                                                \
 	X(export)                                                                                  \
 	X(ui)                                                                                      \
 	X(show)                                                                                    \
