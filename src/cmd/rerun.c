@@ -1,5 +1,5 @@
 /*
- * cmd/rerun.c - `draftmill rerun` reruns a batch's unfinished jobs with the current profile.
+ * cmd/rerun.c - `draftmill rerun` runs a batch's unreleased jobs with the current profile.
  *
  * The command only produces messages: the next revision of each job, naming the job it replaces. A
  * worker ends the old job and stores the new one in a single transaction. A crash or a concurrent
@@ -29,8 +29,8 @@ enum { JOBS_AT_ONCE = 500, COUNTS_BYTES_MAX = 4096 };
 /* clang-format off */
 enum {
 	REPLACES_JSON, REVISION_JSON, ID_JSON, SOURCE_JSON, PAYLOAD, PROFILE_SHA, ATTRIBUTES,
-	TRACEPARENT, TOPIC, HAS_ENDED, IS_AT_WORKER, HAS_RESPONSE, JOB_NO, ID, FORMATTED_VALUES,
-	PROFILE_JSON
+	TRACEPARENT, TOPIC, HAS_ENDED, IS_BUSY, HAS_RESPONSE, JOB_NO, ID, FORMATTED_VALUES,
+	PROFILE_JSON, IS_FIRST_REVIEW, HOLD_JSON
 };
 /* clang-format on */
 
@@ -50,11 +50,11 @@ struct rerun {
 	int64_t n_sent;
 	struct err undelivered; /* empty: no delivery has failed */
 
-	int64_t n_reviews, n_waiting; /* successfully replaced */
-	int64_t n_overtaken;	      /* a reviewer or a worker got there first */
-	int64_t n_invalid;	      /* rejected by the current profile */
-	int64_t n_started;	      /* keep their older profile version */
-	bool is_paused;
+	int64_t n_held, n_reviews, n_waiting; /* successfully replaced */
+	int64_t n_overtaken;		      /* a reviewer or a worker got there first */
+	int64_t n_invalid;		      /* rejected by the current profile */
+	int64_t n_started;		      /* keep their older profile version */
+	bool is_paused, is_on_hold;
 };
 
 static bool is_true(const struct pg_rows *rows, int row, int column)
@@ -181,10 +181,11 @@ static enum status send_line(struct rerun *rerun, struct arena *a, const struct 
 static enum status replace(struct rerun *rerun, struct arena *a, const struct pg_rows *rows,
 			   int row, struct err *err)
 {
-	static const char *const keys[] = {"replaces", "revision", "id", "source", NULL};
+	static const char *const keys[] = {"replaces", "revision", "id", "source", "hold", NULL};
 	const struct str values[] = {pg_text(rows, row, REPLACES_JSON),
 				     pg_text(rows, row, REVISION_JSON), pg_text(rows, row, ID_JSON),
-				     pg_text(rows, row, SOURCE_JSON)};
+				     pg_text(rows, row, SOURCE_JSON),
+				     pg_text(rows, row, HOLD_JSON)};
 	struct job_row stored = {.id = pg_text(rows, row, ID),
 				 .payload = pg_bytes(rows, a, row, PAYLOAD),
 				 .formatted_values = pg_text(rows, row, FORMATTED_VALUES)};
@@ -198,12 +199,13 @@ static enum status replace(struct rerun *rerun, struct arena *a, const struct pg
 		rerun->n_invalid++;
 		return ST_OK;
 	}
-	if (is_true(rows, row, HAS_ENDED))
+	if (is_true(rows, row, IS_FIRST_REVIEW))
 		return send_line(rerun, a, &line, rows, row, err);
 	if (memcmp(stored.profile_sha, line.profile->sha, SHA_BYTES) == 0)
 		return ST_OK; /* already on the current version */
-	if (is_true(rows, row, IS_AT_WORKER) ||
-	    (is_true(rows, row, HAS_RESPONSE) && !rerun->includes_started)) {
+	if (!is_true(rows, row, HAS_ENDED) &&
+	    (is_true(rows, row, IS_BUSY) ||
+	     (is_true(rows, row, HAS_RESPONSE) && !rerun->includes_started))) {
 		rerun->n_started++;
 		return ST_OK;
 	}
@@ -250,6 +252,7 @@ static enum status check_batch(struct rerun *rerun, struct err *err)
 		status = pg_query(rerun->pg, SQL(rerun_has_jobs), &rerun->batch, 1, &jobs, err);
 	if (status == ST_OK && pg_n(jobs) == 0)
 		status = err_set(err, ST_INVALID, "--batch: no jobs found in this batch");
+	rerun->is_on_hold = pg_n(jobs) && str_is(pg_text(jobs, 0, 0), "held");
 	if (str_is(name, "canceled"))
 		status = err_set(err, ST_INVALID,
 				 "--batch: this batch is canceled; submit its rows under another "
@@ -275,7 +278,8 @@ static enum status replace_all(struct rerun *rerun, struct err *err)
 		     &rows, err) != ST_OK)
 		return ST_DOWN;
 	rerun->n_reviews = pg_int(rows, 0, 1);
-	rerun->n_waiting = pg_int(rows, 0, 0) - rerun->n_reviews;
+	rerun->n_held = pg_int(rows, 0, 2);
+	rerun->n_waiting = pg_int(rows, 0, 0) - rerun->n_reviews - rerun->n_held;
 	rerun->n_overtaken = rerun->n_sent - pg_int(rows, 0, 0);
 	pg_rows_free(rows);
 	return ST_OK;
@@ -312,13 +316,21 @@ static enum status replace_batch(struct rerun *rerun, struct err *err)
 
 static void put_text(const struct json *counts, struct terminal *term)
 {
+	terminal_printf(term, "Requeued with the current profile: ");
 	terminal_fill(
 		term, counts,
-		"Requeued with the current profile: {reviews#open review}, {waiting#waiting job}.\n"
+		member_int(counts, "held")
+			? "{held#held output}[, {reviews#open review}][, {waiting#waiting job}]. "
+			  "The new outputs will be on hold too.\n"
+			: "{reviews#open review}, {waiting#waiting job}.\n");
+	terminal_fill(
+		term, counts,
 		"[Skipped because a reviewer or a worker got there first: {overtaken}.\n]"
 		"[Skipped because the current profile rejects them: {invalid}.\n]"
 		"[Already started with an older profile: {started}. To restart them too, pause the "
 		"batch and add --started.\n]");
+	if (member_int(counts, "started") && member_bool(counts, "on_hold"))
+		terminal_printf(term, "Or run this command again when they have finished.\n");
 	if (member_bool(counts, "paused"))
 		terminal_fill(term, counts,
 			      "The batch is still paused. To continue: draftmill batch resume "
@@ -333,6 +345,9 @@ static struct str counts_json(const struct rerun *rerun)
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "batch", str_c(rerun->batch));
 	json_put_bool(&o, "paused", rerun->is_paused);
+	if (rerun->is_on_hold)
+		json_put_bool(&o, "on_hold", true);
+	json_put_int(&o, "held", rerun->n_held);
 	json_put_int(&o, "reviews", rerun->n_reviews);
 	json_put_int(&o, "waiting", rerun->n_waiting);
 	json_put_int(&o, "overtaken", rerun->n_overtaken);
@@ -401,10 +416,12 @@ static const struct option options[] = {
 const struct command rerun_command = {
 	.name = "rerun",
 	.usage = "--batch BATCH [--reason REASON] [--started] [--json]",
-	.summary = "Rerun a batch's unfinished jobs with the current profile",
+	.summary = "Rerun a batch's unreleased jobs with the current profile",
 	.option = options,
 	.run = run,
-	.notes = "Reruns the jobs that need review or have not started. A worker must be running.\n"
-		 "Reviewers' decisions are kept, and no job produces a second output. A paused\n"
+	.notes = "Reruns the jobs that need review or have not started. In a batch that is on\n"
+		 "hold, it also rewrites the outputs of an older profile version, even those that\n"
+		 "a reviewer approved or edited. Released, withdrawn and rejected jobs are left\n"
+		 "alone, so no job produces a second output. A worker must be running. A paused\n"
 		 "batch stays paused.",
 };
