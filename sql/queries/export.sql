@@ -1,5 +1,5 @@
 -- The queries of `draftmill export`. They run with search_path set to draftmill, except the first
--- two.
+-- three.
 
 -- name: export_horizon
 -- The export horizon, in Unix milliseconds.
@@ -9,6 +9,11 @@ select (extract(epoch from draftmill.output_horizon()) * 1000)::bigint;
 -- Returns a row if batch $1 is known.
 select from draftmill.batch where batch = $1 union all
 select from draftmill.job where batch = $1 limit 1;
+
+-- name: export_count_held
+-- The outputs of batch $1 that are not released yet, and whether it is still on hold.
+select count(*), draftmill.hold_of($1) = 'held' from draftmill.v_held_output
+where batch = $1 and blocker is null;
 
 -- name: export_outputs
 -- $1 is the batch or null, and [$2, $3) is the window. An altered output has no JSON. Its columns
@@ -28,7 +33,15 @@ order by ready_at, job_no;
 -- valid JSON, so its batch is found by searching its bytes.
 select r.id, case when j.salt is null then 'erased' else r.state end,
 	case when j.salt is null then 'erased' else r.reason end,
-	'the job is parked: ' || t.parked_for, r.source, r.revision, r.batch,
+	case when j.salt is null then null
+		when r.state = 'withdrawn'
+			then 'withdrawn, because ' || withdrawal_message(r.reason)
+		when r.state = 'held' then coalesce('it will never be released, because ' || (
+			select withdrawal_message(blocker) from v_held_output
+			where job_no = r.job_no), 'the output is on hold')
+		when r.reason = 'defect' then 'it needs review: ' || withdrawal_message(r.reason)
+		else 'the job is parked: ' || t.parked_for end,
+	r.source, r.revision, r.batch,
 	coalesce(coalesce(message -> 'data', message) -> 'variables', '{}'),
 	exists (select from job e join release using (job_no)
 		where (e.source, e.id) = (r.source, r.id) and e.revision < r.revision), r.job_no

@@ -74,10 +74,15 @@ select to_json(t) from (select n_calls, input_tokens + output_tokens as tokens, 
 from outcome o where job_no = $1) t;
 
 -- name: review_change_request
--- The decision that started round $1.
+-- The decision or the score that started round $1.
+with own as (select parent_no, failed_spot_check from job where job_no = $1)
 select to_json(t) from (
-	select reviewer, note from decision join review_end using (job_no, n)
-	where job_no = (select parent_no from job where job_no = $1)) t;
+	select reviewer, note, null as score from own, decision join review_end using (job_no, n)
+	where job_no = parent_no and not failed_spot_check
+	union all
+	select actor, note, (select min(score) from v_score s
+		where s.job_no = w.job_no and s.reviewer = w.actor)
+	from own, withdrawal w where job_no = parent_no and failed_spot_check) t;
 
 -- name: review_decide
 -- Returns no row if the reviewer has just decided another review.

@@ -28,9 +28,19 @@ select json_build_object(
 -- $1 is the job's number, $2 maps stop reasons to their sentences, $3 is the member `input`, and $4
 -- precedes the name of a limit. A call has no row until it ends, so calls are taken from the
 -- actions of the steps, such as "call critic 1".
+with stored as (
+	select json_build_object('text', body, 'fields', fields::json) as output,
+		exists (select from draftmill.release where job_no = $1::bigint) and not exists (
+			select from draftmill.withdrawal where job_no = $1::bigint) as is_released
+	from draftmill.output where job_no = $1::bigint)
 select json_build_object(
 'status', (select row_to_json(x) from (
 	select case
+			when w.reason = 'defect' and r.job_no is null and p.job_no is null
+				then 'defect'
+			when w.reason is not null and p.job_no is null then 'withdrawn'
+			when h.job_no is not null then
+				case when h.blocker is null then 'held' else 'blocked' end
 			when r.job_no is not null then case d.verdict
 				when 'approve' then 'approved' when 'edit' then 'edited'
 				else 'released' end
@@ -39,20 +49,31 @@ select json_build_object(
 			when p.job_no is not null then 'replaced'
 			when o.job_no is null then
 				case when t.parked_for is null then 'running' else 'parked' end
-			when draftmill.is_canceled_or_superseded(stop_reason) then 'withdrawn'
+			when draftmill.is_canceled_or_superseded(stop_reason) then stop_reason
 			when outcome = 'failed' then 'failed'
 			when d.state = 'pending' then 'pending'
 			when e.job_no is null then 'needs_review'
 			when e.n is null then 'closed'
 			when d.verdict = 'reject' then 'rejected' else 'revised' end as state,
-		coalesce(r.ready_at, p.at, e.at, d.due_at, o.at) as at, d.reviewer, d.verdict,
-		case when e.reason is not null and e.n is null
-			then draftmill.closed_message(e.reason) end as detail,
+		coalesce(p.at, w.at, r.ready_at, e.at, d.due_at, o.at) as at, d.reviewer, d.verdict,
+		r.ready_at as released_at,
+		case when j.held and r.job_no is not null then (
+			select actor from draftmill.batch_change
+			where batch = j.batch and hold = 'released' order by change_no limit 1)
+			end as released_by,
+		case when w.reason in ('withdrawn', 'defect') then w.actor end as withdrawn_by,
+		w.reason as withdrawal_reason, w.note,
+		case when coalesce(w.reason, h.blocker) is not null
+				then draftmill.withdrawal_message(coalesce(w.reason, h.blocker))
+			when e.reason is not null and e.n is null
+				then draftmill.closed_message(e.reason) end as detail,
 		coalesce(p.by_job_no, (select min(job_no) from draftmill.job
 			where id = j.id and parent_no = j.job_no))::text as next_job_no,
 		z.at as erased_at, z.login as erased_by
 	from draftmill.job j left join draftmill.outcome o using (job_no)
 		left join draftmill.release r using (job_no)
+		left join draftmill.withdrawal w using (job_no)
+		left join draftmill.v_held_output h using (job_no)
 		left join draftmill.replacement p using (job_no)
 		left join draftmill.review_end e using (job_no)
 		left join draftmill.erasure z using (job_no)
@@ -62,7 +83,8 @@ select json_build_object(
 	where j.job_no = $1::bigint) x),
 'job', (select row_to_json(x) from (
 	select job_no::text, source, id, revision, batch, tenant, data_subject, tags::json, profile,
-		nullif(round, 0) as round, parent_no::text, baseline_no::text,
+		nullif(round, 0) as round, parent_no::text, baseline_no::text, held,
+		failed_spot_check,
 		encode(profile_sha, 'hex') as profile_sha, arm, stakes, stakes_source,
 		not_after, topic, partition, "offset", at
 	from draftmill.job where job_no = $1::bigint) x),
@@ -126,9 +148,8 @@ select json_build_object(
 		cached_tokens, output_tokens, trim_scale(cost_micro_usd / 1e6) as cost_usd,
 		active_ms, at, encode(head, 'hex') as chain_head
 	from draftmill.outcome where job_no = $1::bigint) x),
-'output', (select row_to_json(x) from (
-	select body as text, fields::json
-	from draftmill.output where job_no = $1::bigint) x),
+'output', (select output from stored where is_released),
+'withheld_output', (select output from stored where not is_released),
 'decisions', (select coalesce(json_agg(x order by n), '[]') from (
 	select n, v.decision_id, v.verdict, v.reviewer, v.login, v.at, v.due_at, state, reason,
 		detail, note, override::json, body as text, fields::json

@@ -26,6 +26,10 @@ where j.job_no = $1
 select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.profile,
 	convert_from(j.payload, 'UTF8') as payload, j.formatted_values,
 	(select body from profile where profile_sha = j.profile_sha) as version,
+	case when j.round = 0 then 0 else (select count(*) from job r
+		where (r.source, r.id, r.revision) = (j.source, j.id, j.revision)
+			and r.round between 1 and j.round and not r.failed_spot_check)
+		end as n_revisions,
 	o.outcome = 'escalated' as is_review, o.stop_reason, o.draft_no::text,
 	split_part(o.stakes_rule, ' ', 2) as stakes_field,
 	coalesce(p.body, d.body) as body, coalesce(p.fields, d.fields)::json as spans,

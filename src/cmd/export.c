@@ -96,6 +96,26 @@ static enum status read_horizon(struct pg *pg, int64_t *horizon_ms, struct err *
 	return status;
 }
 
+/* Describes the outputs that the export will leave out because they are not released yet. It runs
+ * first, so that an output that is released meanwhile is not missing from both. */
+static enum status describe_held(struct pg *pg, struct arena *a, const char *batch,
+				 const char **notice, struct err *err)
+{
+	struct pg_rows *rows;
+	const enum status status = pg_query(pg, SQL(export_count_held), &batch, 1, &rows, err);
+	const long long n = status == ST_OK ? pg_int(rows, 0, 0) : 0;
+
+	if (n > 0)
+		*notice = arena_printf(a, "Left out %lld output%s that %s %s.\n", n,
+				       n == 1 ? "" : "s", n == 1 ? "is" : "are",
+				       str_is(pg_text(rows, 0, 1), "t")
+					       ? "on hold until `draftmill batch release`"
+					       : "still being released")
+				  .p;
+	pg_rows_free(rows);
+	return status;
+}
+
 /* Adds the rows of one snapshot, oldest first. */
 static enum status read_rows(struct pg *pg, const struct outputs_query *query,
 			     struct export *export, int64_t *n_altered, struct err *err)
@@ -219,7 +239,11 @@ static int write_outputs(const struct command_line *line, struct pg *pg, struct 
 	struct outputs_query query = {.batch = command_value(line, "batch"),
 				      .wants_missing = command_value(line, "missing")};
 	int64_t now_ms, n_altered = 0;
+	const char *held_notice = "";
 
+	if (query.batch && !query.wants_missing &&
+	    describe_held(pg, line->a, query.batch, &held_notice, err) != ST_OK)
+		return EXIT_UNAVAILABLE;
 	if (read_horizon(pg, &now_ms, err) != ST_OK)
 		return EXIT_UNAVAILABLE;
 	const int exit_status = read_window(line, now_ms, &query, err);
@@ -232,6 +256,7 @@ static int write_outputs(const struct command_line *line, struct pg *pg, struct 
 			       "--batch: no batch has this name; `draftmill batch` lists them");
 	if (export_write(export, stdout, err) != ST_OK)
 		return EXIT_IO;
+	fputs(held_notice, stderr);
 	print_summary(line, &query, export_count(export));
 	if (n_altered)
 		return ERR_SET(err, EXIT_NO,
@@ -277,5 +302,6 @@ const struct command export_command = {
 		 "as 2027-05-01T06:00:00+09:00. Days begin at midnight UTC. --since yesterday\n"
 		 "without --until covers only that day, so daily exports never overlap.\n"
 		 "With --missing, the times refer to when the jobs were received.\n"
+		 "Outputs that are on hold or withdrawn are left out; --missing lists them.\n"
 		 "An output that does not match its seal is left out, and the exit status is 1.",
 };

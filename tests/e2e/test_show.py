@@ -65,7 +65,7 @@ def test_a_replaced_job_points_to_its_replacement(stack):
         f"d: replaced at TIME\nFor the new job, run `draftmill show {second.job_no}`.\n")
 
 
-def test_a_parked_job_is_withdrawn_when_its_batch_is_canceled(stack):
+def test_a_parked_job_ends_when_its_batch_is_canceled(stack):
     escalate(stack, "e-first", batch="stop")
     stack.draftmill("batch", "pause", "stop")
 
@@ -77,4 +77,4 @@ def test_a_parked_job_is_withdrawn_when_its_batch_is_canceled(stack):
     (id,), *_ = wait_until(park_one, every_s=0.5)
     assert show(stack, id).startswith(f"{id}: parked\nIts batch is paused.")
     stack.draftmill("batch", "cancel", "stop")
-    wait_until(lambda: show(stack, id).startswith(f"{id}: withdrawn at TIME\nOutcome: failed ("))
+    wait_until(lambda: show(stack, id).startswith(f"{id}: canceled at TIME\nOutcome: failed ("))

@@ -5,6 +5,7 @@
  * status, job, request, input, drafts, critiques, comparisons, calls, takeovers, outcome,
  * decisions, waits, events and conflicts. `request` is the message, and `input` has the effective
  * task and the formatted variables. `outcome` is null while the job runs, and `waits` afterward.
+ * `output` is null unless it is released and not withdrawn; any other is `withheld_output`.
  * Money is in dollars, and durations are in milliseconds.
  *
  * If a name does not match exactly one job, the object lists the matches: {"jobs", "dead_letters"}.

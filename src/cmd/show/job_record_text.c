@@ -196,6 +196,14 @@ static const struct state {
 	{"released", RELEASED, "*released automatically at {at@}*\n"},
 	{"approved", RELEASED, "*approved and released by {reviewer} at {at@}*\n"},
 	{"edited", RELEASED, "*edited and released by {reviewer} at {at@}*\n"},
+	{"held", OTHER,
+	 "*on hold*\n[{reviewer} chose \"{verdict}\". ]"
+	 "It is not released until its batch is.\n"},
+	{"blocked", OTHER, "*not released*\nIt never will be, because {detail}.\n"},
+	{"defect", OTHER,
+	 "*sent to review by {withdrawn_by} at {at@}*\nIt was scored 1 or 2 in a spot check.\n"
+	 "[Note: {note}\n][For the review, run `draftmill show {next_job_no}`.\n]"},
+	{"withdrawn", OTHER, "*withdrawn[ by {withdrawn_by}] at {at@}*\n"},
 	{"running", OTHER, "*running*\n"},
 	{"parked", OTHER, "*parked*\n"},
 	{"needs_review", STOPPED, "*needs review*\n"},
@@ -209,7 +217,8 @@ static const struct state {
 	{"replaced", OTHER,
 	 "*replaced at {at@}*\nFor the new job, run `draftmill show {next_job_no}`.\n"},
 	{"closed", OTHER, "*closed without a decision at {at@}*\n{detail}\n"},
-	{"withdrawn", STOPPED, "*withdrawn at {at@}*\n"},
+	{"canceled", STOPPED, "*canceled at {at@}*\n"},
+	{"superseded", STOPPED, "*superseded at {at@}*\n"},
 	{"evaluated", STOPPED, "*part of an evaluation, and never released*\n"},
 	{"failed", STOPPED, "*failed at {at@}*\n"},
 };
@@ -281,13 +290,35 @@ static bool has_ended(const struct page *p)
 	return json_kind(json_get(p->record, "outcome")) == JSON_OBJECT;
 }
 
+/* The output of a held job is released by whoever releases its batch. */
+static const char *headline_of(const struct page *p)
+{
+	if (member_str(json_get(p->record, "status"), "released_by").p &&
+	    state_of(p)->kind == RELEASED)
+		return "*released by {released_by} at {at@}*\n[{reviewer} chose \"{verdict}\".\n]";
+	return state_of(p)->template;
+}
+
+static void put_withdrawal(struct terminal *term, const struct json *status)
+{
+	if (!str_is(member_str(status, "withdrawal_reason"), "withdrawn"))
+		terminal_fill(term, status, "Reason: {detail}\n");
+	terminal_fill(term, status, "[Note: {note}\n]");
+	terminal_fill(term, status,
+		      member_str(status, "released_at").p
+			      ? "It was released at {released_at@}, so it may have been sent.\n"
+			      : "It was never released.\n");
+}
+
 static void put_status(const struct page *p)
 {
 	const struct json *job = json_get(p->record, "job");
 	const struct json *status = json_get(p->record, "status");
 
 	terminal_fill(p->term, job, member_str(job, "id").p ? "*{id}:* " : "*Job {job_no}:* ");
-	terminal_fill(p->term, status, state_of(p)->template);
+	terminal_fill(p->term, status, headline_of(p));
+	if (strcmp(state_of(p)->name, "withdrawn") == 0)
+		put_withdrawal(p->term, status);
 	if (state_of(p)->kind == STOPPED && has_ended(p))
 		put_outcome(p, "");
 	if (strcmp(state_of(p)->name, "needs_review") == 0)
@@ -298,7 +329,7 @@ static void put_status(const struct page *p)
 	terminal_fill(p->term, status, ERASURE);
 }
 
-/* Prints the released output, or else the draft that is closest to becoming one. */
+/* Prints the output, or else the draft that is closest to becoming one. */
 static void put_output(const struct page *p)
 {
 	const struct json *drafts = json_get(p->record, "drafts");
@@ -310,6 +341,10 @@ static void put_output(const struct page *p)
 	if (state_of(p)->kind == RELEASED) {
 		heading = "\n*OUTPUT*\n";
 		version = json_get(p->record, "output");
+	} else if (json_kind(json_get(p->record, "withheld_output")) == JSON_OBJECT) {
+		heading = strcmp(state_of(p)->name, "held") == 0 ? "\n*OUTPUT (on hold)*\n"
+								 : "\n*OUTPUT (do not send)*\n";
+		version = json_get(p->record, "withheld_output");
 	}
 	if (!member_str(version, "text").p)
 		return;
@@ -487,6 +522,7 @@ static void put_history(const struct page *p)
 {
 	const struct json *requested = json_get(json_get(p->record, "request"), "issues");
 	const struct json *decisions = json_get(p->record, "decisions");
+	const bool is_defect = member_bool(json_get(p->record, "job"), "failed_spot_check");
 	const bool shows_outcome = has_ended(p) && state_of(p)->kind != STOPPED;
 
 	if (!json_size(json_get(p->record, "drafts")) && !json_size(decisions) && !shows_outcome)
@@ -495,10 +531,11 @@ static void put_history(const struct page *p)
 	for (size_t i = 0; i < json_size(requested); i++) {
 		const struct json *issue = json_item(requested, i);
 
+		terminal_fill(p->term, NULL, is_defect ? "  *Note*: " : "  *Requested change*: ");
 		terminal_fill(p->term, issue,
 			      json_kind(issue) == JSON_STRING
-				      ? "  *Requested change*: {}\n"
-				      : "  *Requested change*: [\"{snippet}\" -> ]{suggestion}\n");
+				      ? "{}\n"
+				      : "[\"{snippet}\" -> ]{suggestion}\n");
 	}
 	p->term->indent = 2;
 	put_steps(p);
@@ -521,9 +558,13 @@ static void put_job(const struct page *p)
 		      "\n*JOB {job_no}*\n"
 		      "[  Batch         {batch}\n]"
 		      "[  Baseline      job {baseline_no}\n]"
-		      "[  Revision      {revision}\n]"
-		      "[  Round         {round}, after changes were requested on job {parent_no}\n]"
-		      "  Profile       {profile}[, arm {arm}]\n");
+		      "[  Revision      {revision}\n]");
+	terminal_fill(p->term, job,
+		      member_bool(job, "failed_spot_check")
+			      ? "  Round         {round}, after a spot check of job {parent_no}\n"
+			      : "[  Round         {round}, after changes were requested on job "
+				"{parent_no}\n]");
+	terminal_fill(p->term, job, "  Profile       {profile}[, arm {arm}]\n");
 	if (json_get(outcome, "self_critiqued") && json_bool(json_get(outcome, "self_critiqued")))
 		terminal_printf(p->term, "  Critic        " SELF_CRITIQUED "\n");
 	terminal_fill(p->term, outcome, "[  Cost          {cost_usd$}\n]");

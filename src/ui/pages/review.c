@@ -7,7 +7,7 @@
 #include "ui/pages.h"
 #include "ui/queue.h"
 
-enum { ROUND_LAST = 2, OVERRIDE_BYTES = 12 };
+enum { REVISIONS_MAX = 2, OVERRIDE_BYTES = 12 };
 
 /* clang-format off */
 static const char *const keys[] = {
@@ -188,7 +188,8 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 	json_put_str(&req->data, "not_after", member_str(view->row, "not_after"));
 	json_put_bool(&req->data, "open", !status_text);
 	json_put_bool(&req->data, "editing", typed != NULL);
-	json_put_bool(&req->data, "may_revise", view->job.round < ROUND_LAST);
+	json_put_bool(&req->data, "may_revise",
+		      member_int(view->row, "n_revisions") < REVISIONS_MAX);
 	job_view_put_request(req, view);
 	put_issues(req, view, typed);
 	put_decision(req, view);

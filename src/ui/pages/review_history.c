@@ -111,15 +111,21 @@ static void put_rounds(struct ui_request *req, const struct json *rounds)
 	json_close(&req->data, ']');
 }
 
-/* The reviewer of a revised draft needs to see which changes were requested. */
+/* The reviewer of a later round needs to see who sent it back, and why. */
 static void put_change_request(struct ui_request *req, const struct job_view *view)
 {
 	const struct json *decision =
 		view->job.round > 0 ? request_query(req, SQL(review_change_request), view->job_no)
 				    : NULL;
+	const char *who = member_str(decision, "reviewer").p;
+	const int64_t score = member_int(decision, "score");
 
-	request_put(req, "requested_by",
-		    tr(req, "Sent back by {who}", "who", member_str(decision, "reviewer").p, NULL));
+	if (score > 0)
+		request_put(req, "requested_by",
+			    tr(req, "{who} scored it {score} of 5", "who", who, "score",
+			       format_count(req, score), NULL));
+	else if (who)
+		request_put(req, "requested_by", tr(req, "Sent back by {who}", "who", who, NULL));
 	json_put_str(&req->data, "change_request", member_str(decision, "note"));
 }
 
