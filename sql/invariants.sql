@@ -193,9 +193,12 @@ where case when w.reason is null then x.ready_at is null and baseline_no is null
 			select from outbox b where b.job_no = t.job_no and kind = 'withdrawn') end
 	and not exists (select from output_queue q where q.job_no = t.job_no)
 union all
-select 'I8', job_no, null, 'outbox', 'a held output has the event `released` once it is released'
+select 'I8', job_no, null, 'release', 'a held output has the event `released` once it is released'
 from job j where (held and exists (select from release x where x.job_no = j.job_no))
 	<> exists (select from outbox b where b.job_no = j.job_no and kind = 'released')
+union all
+select 'I8', job_no, null, 'release', 'the row was changed or added'
+from release where hash is distinct from release_hash(job_no, ready_at)
 union all
 select 'I8', job_no, null, 'output', 'the output was released but is not stored'
 from release x where not exists (select from output t where t.job_no = x.job_no)

@@ -509,7 +509,8 @@ create table output (
 -- When a job's output was released. Only release_output() adds rows.
 create table release (
 	job_no   bigint primary key,
-	ready_at timestamptz(3) not null
+	ready_at timestamptz(3) not null,
+	hash     bytea not null           -- release_hash()
 ) partition by range (job_no);
 create index release_ready_at on release (ready_at);
 
@@ -585,6 +586,21 @@ create table erasure (
 	login  text not null default session_user,
 	at     timestamptz not null default clock_timestamp()
 );
+
+-- The hash chains of what people do, one for each job and batch. See routines/chain.sql.
+create sequence chain_link_no as bigint;
+create table chain_link (
+	link_no    bigint primary key,
+	job_no     bigint,
+	batch      text,           -- only if job_no is null
+	table_name text not null,  -- of the row that the link stands for
+	digest     bytea not null, -- of that row's plain columns
+	seal       bytea,          -- null: the row has no personal data
+	previous   bytea,          -- null: the start of the chain
+	hash       bytea not null
+);
+create index chain_link_job on chain_link (job_no, link_no);
+create index chain_link_batch on chain_link (batch, link_no) where batch is not null;
 
 -- Messages that are not valid jobs. The table is not partitioned, so the unique key applies across
 -- months, and a redelivered record does not create a second dead letter.
@@ -675,7 +691,7 @@ create table evaluation (
 	batch      text primary key, -- eval:NUMBER
 	baseline   text not null,    -- the batch that the sample was drawn from
 	profile    text not null,    -- the profile under test
-	n_rejected int not null,     -- sampled jobs that are not valid under that profile
+	n_rejected int,              -- sampled jobs that are not valid under that profile
 	login      text not null default session_user,
 	at         timestamptz not null default clock_timestamp()
 );
@@ -750,6 +766,7 @@ create table refusal (
 	login       text not null default session_user,
 	at          timestamptz(3) not null default clock_timestamp()
 );
+create index refusal_job on refusal (job_no);
 
 -- The review queue. refresh_review() maintains a row until the `closed` event is created.
 create table open_review (
@@ -953,6 +970,7 @@ grant select on profile, step, draft, critique, issue, outcome, output, outbox, 
 
 -- The remaining tables are written only through functions.
 grant select on judge_sample, judgment to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on chain_link to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on batch_sample to draftmill_reader;
 grant select on intake_offset to draftmill_operator; -- `rerun` and `submit` wait for intake
 grant select on evaluation

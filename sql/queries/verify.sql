@@ -11,6 +11,41 @@ set local row_security = off;
 select job_no_at(to_timestamp(min(right(inhrelid::regclass::text, 7)), 'YYYY_MM'))
 from pg_inherits where inhparent = 'draftmill.job'::regclass;
 
+-- name: verify_links
+-- Compares what people did with its hash chains. The parameters are those of expected_links(), and
+-- the columns are the VIOLATION_ ones of include/db/snapshot.h.
+with link as materialized (
+	select l.*, hash = link_hash(l) as is_intact from chain_link l
+	where job_no between $1::bigint and $2::bigint
+			and ($3::bigint[] is null or job_no = any($3))
+		or job_no is null and ($3 is null or batch = $4::text)),
+-- Erasure removes what a seal covers, and the rows of a dropped month leave their links behind.
+stored as (
+	select job_no, batch, table_name, digest, case when seal is not null
+		and not exists (select from erasure e where e.job_no = l.job_no) then seal end
+	from link l
+	where table_name not in (select relname from pg_class
+			where relnamespace = 'draftmill'::regnamespace and relkind = 'p')
+		or exists (select from job j where j.job_no = l.job_no)),
+unmatched as (
+	select job_no, batch, table_name, sum(sign) as surplus
+	from (select *, 1 as sign from expected_links($1, $2, $3, $4)
+		union all select *, -1 from stored) both_sides
+	group by job_no, batch, table_name, digest, seal having sum(sign) <> 0),
+broken as (
+	select job_no, batch, table_name, case when max(surplus) < 0 then 'a row was deleted'
+		when min(surplus) > 0 then 'a row was added, or its link was deleted'
+		else 'a row was changed' end as what
+	from unmatched group by 1, 2, 3
+	union all
+	select job_no, batch, 'chain_link', 'a link was changed' from link where not is_intact
+	union all
+	select job_no, batch, 'chain_link', 'a link was deleted' from link l
+	where previous is not null and not exists (select from link p where p.hash = l.previous))
+select job_no, (select min(id) from job j where j.job_no = b.job_no), null, table_name,
+	concat(what, ' (batch ' || to_json(batch) || ')')
+from broken b order by job_no, batch, table_name;
+
 -- name: verify_job
 -- $1 is the id, $2 the source or null, and $3 the id if it is a number.
 select coalesce(min(n), 0), coalesce(max(n), 0), coalesce(array_agg(n), '{}')

@@ -40,8 +40,7 @@ begin
 		name := 'eval:' || nextval('evaluation_no');
 		exit when not exists (select from batch where batch = name);
 	end loop;
-	insert into evaluation (batch, baseline, profile, n_rejected)
-		values (name, baseline, profile_name, 0);
+	insert into evaluation (batch, baseline, profile) values (name, baseline, profile_name);
 	perform change_batch(name, null, budget, actor);
 	for sampled_no in select unnest(drawn) order by random() loop
 		new_no := case when n_drawn % block_size = 0 then allocate_job_numbers()
@@ -78,12 +77,12 @@ begin
 	insert into queue (job_no, kind) values (j.job_no, 'run');
 end $$;
 
--- Records how many sampled jobs the profile rejected. Only the transaction that started the
--- evaluation can do so.
+-- Records how many sampled jobs the profile rejected, which completes the evaluation's row. Only
+-- the transaction that started the evaluation can do so, and only once.
 create or replace function note_rejected_jobs(name text, n int) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
 	update evaluation set n_rejected = n
-	where batch = name and xmin = pg_current_xact_id()::xid
+	where batch = name and n_rejected is null and xmin = pg_current_xact_id()::xid
 $$;
 
 -- ---- privileges ----

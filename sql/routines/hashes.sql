@@ -29,11 +29,17 @@ language sql stable
 		hash_field(d.login), hash_field(d.at), hash_field(d.due_at), hash_field(d.fields),
 		hash_field(d.override), d.seal);
 
+-- Workers release outputs in their group commit, so a release carries its own hash instead of
+-- adding a row to chain_link. Its deletion still shows, because it breaks an invariant.
+create or replace function release_hash(job_no bigint, ready_at timestamptz) returns bytea
+language sql stable
+	return hash_of('release', hash_field(job_no), hash_field(ready_at));
+
 -- ---- checking an output ----
 
 -- One row for each job that is not erased. is_intact says whether the job has an output, and
 -- whether everything that a sender gets still matches its seal and its hash: the job with its
--- variables, the text, and the decision that approved it. `verify` checks the rest of the chain.
+-- variables, the text, its approval and its release. `verify` checks the rest of the chain.
 create or replace view v_output_integrity as
 select job_no, (
 	j.seal = hash_of('seal', variadic j.salt::bytea || personal_id || array[
@@ -56,15 +62,17 @@ select job_no, (
 				(select hash from revocation r
 					where (r.job_no, r.n) = (d.job_no, d.n - 1)),
 				(select head from outcome o where o.job_no = j.job_no))) end,
-		hash_field(job_no), hash_field(t.fields), t.seal)) is true as is_intact
+		hash_field(job_no), hash_field(t.fields), t.seal)
+	and (x.job_no is null or x.hash = release_hash(job_no, x.ready_at))) is true as is_intact
 from job j
 left join output t using (job_no)
+left join release x using (job_no)
 left join review_end e using (job_no)
 left join decision d using (job_no, n)
 cross join lateral (select j.id like 'content-%' and j.id ~ '^content-[0-9a-f]{32}$') c (is_content)
 cross join lateral (select case when is_content then array[hash_field(j.id)] end,
 	case when not is_content then array[hash_field(j.id)] end) i (personal_id, plain_id)
-where t.body is not null or not exists (select from erasure x where x.job_no = j.job_no);
+where t.body is not null or not exists (select from erasure z where z.job_no = j.job_no);
 
 -- The same for one job. False if it has no output or was erased.
 create or replace function output_is_intact(number bigint) returns boolean
@@ -77,7 +85,7 @@ end $$;
 -- ---- privileges ----
 
 grant execute on routine hash_field(text), hash_field(bigint), hash_field(boolean),
-	hash_field(timestamptz), hash_of, decision_hash, output_is_intact
+	hash_field(timestamptz), hash_of, decision_hash, release_hash, output_is_intact
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_output_integrity
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

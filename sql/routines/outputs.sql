@@ -15,7 +15,8 @@ end $$;
 create or replace function release_output(variadic jobs bigint[]) returns void
 language plpgsql as $$
 begin
-	insert into draftmill.release select unnest(jobs), (select draftmill.release_time());
+	insert into draftmill.release select job_no, at, draftmill.release_hash(job_no, at)
+	from unnest(jobs) as job_no, cast(draftmill.release_time() as timestamptz(3)) as at;
 end $$;
 
 -- Releases the new outputs of these jobs, or queues those that are held. It skips evaluation jobs.

@@ -35,3 +35,23 @@ create or replace trigger enqueue_rollup after insert on review_end referencing 
 
 create or replace trigger enqueue_rollup after insert on replacement referencing new table as added
 	for each statement execute function enqueue_rollup();
+
+-- The tables of what people do. Decisions and undos are in the hash chain of their review instead.
+do $$
+declare
+	name text;
+begin
+	foreach name in array array['batch_change', 'batch_release', 'erasure', 'judge_sample',
+		'refusal', 'replacement', 'sample', 'score', 'spot_check', 'withdrawal']
+	loop
+		execute format('create or replace trigger chain after insert on %I '
+			'for each row execute function append_link()', name);
+	end loop;
+end $$;
+
+-- The rows of these two are chained when their single update completes them.
+create or replace trigger chain after insert or update on evaluation
+	for each row when (new.n_rejected is not null) execute function append_link();
+
+create or replace trigger chain after insert or update on judgment
+	for each row when (new.verdict is not null) execute function append_link();

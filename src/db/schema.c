@@ -18,6 +18,7 @@ enum { ROUTINES_VERSION = 1 };
 	X(routines, jobs) \
 	X(routines, partitions) \
 	X(routines, hashes) \
+	X(routines, chain) \
 	X(routines, epochs) \
 	X(routines, queue) \
 	X(routines, budgets) \

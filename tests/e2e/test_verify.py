@@ -25,7 +25,7 @@ def trail(stack):
     decide(stack, review, "approve", note="This one")
     drain(stack)
     stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = stack.conninfo_of("draftmill_operator")
-    for table in (*TABLES, "dead_letter", "profile", "erasure", "release"):
+    for table in (*TABLES, "dead_letter", "profile", "erasure", "release", "chain_link"):
         stack.sql(f"CREATE TABLE public.{table} AS TABLE draftmill.{table}")
     return verify.everything(stack)
 
@@ -37,7 +37,7 @@ def tampered(stack, statements, parameters=None):
         yield
     finally:
         stack.sql(NO_TRIGGERS + ";".join(f"DELETE FROM draftmill.{table}; INSERT INTO draftmill.{table} TABLE public.{table}"
-                           for table in (*TABLES, "dead_letter", "profile", "erasure", "release")))
+                           for table in (*TABLES, "dead_letter", "profile", "erasure", "release", "chain_link")))
 
 
 def run(stack, *words, status=0):
@@ -137,7 +137,8 @@ def test_a_deleted_step(stack, step_no):
 
 
 def test_a_change_cannot_pose_as_an_erasure(stack):
-    with tampered(stack, "SELECT erase('c-1'); UPDATE draft SET body = 'Free for ever.' "
+    with tampered(stack, "RESET session_replication_role; SELECT erase('c-1'); "
+                         "UPDATE draft SET body = 'Free for ever.' "
                          f"WHERE job_no = {VICTIM} AND draft_no = 0"):
         assert named(stack) == {("victim", 1, "draft")}
 

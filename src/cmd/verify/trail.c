@@ -157,7 +157,36 @@ static enum status check_chains(struct verify *v, struct err *err)
 	return status;
 }
 
-/* ---- the invariants ---- */
+/* ---- the checks in SQL ---- */
+
+/* Reports each row of a cursor whose opening returned @status, and releases the cursor. */
+static enum status report_violations(struct verify *v, struct cursor *c, enum status status,
+				     struct err *err)
+{
+	for (; status == ST_OK && cursor_has_row(c); status = cursor_next(c, err)) {
+		v->job_no = pg_int(c->rows, c->at, VIOLATION_JOB_NO);
+		v->id = pg_text(c->rows, c->at, VIOLATION_ID);
+		verify_error(v, pg_int(c->rows, c->at, VIOLATION_STEP_NO),
+			     pg_text(c->rows, c->at, VIOLATION_TABLE).p,
+			     pg_text(c->rows, c->at, VIOLATION_TEXT).p);
+	}
+	cursor_release(c);
+	return status;
+}
+
+/* Checks what people did; see sql/routines/chain.sql. A batch belongs to no month, so all batches
+ * are checked with each month. */
+static enum status check_links(struct verify *v, struct err *err)
+{
+	const char *param[] = {arena_printf(v->arena, "%lld", (long long)v->range.low).p,
+			       arena_printf(v->arena, "%lld", (long long)v->range.high).p,
+			       v->range.numbers, v->scope->batch};
+	struct cursor c = {0};
+	const enum status status =
+		cursor_open(&c, v->pg, "links", SQL(verify_links), param, 4, err);
+
+	return report_violations(v, &c, status, err);
+}
 
 static enum status check_invariants(struct verify *v, struct err *err)
 {
@@ -166,14 +195,7 @@ static enum status check_invariants(struct verify *v, struct err *err)
 
 	if (status == ST_OK)
 		status = cursor_open_violations(&c, v->pg, &v->range, err);
-	for (; status == ST_OK && cursor_has_row(&c); status = cursor_next(&c, err)) {
-		v->job_no = pg_int(c.rows, c.at, VIOLATION_JOB_NO);
-		v->id = pg_text(c.rows, c.at, VIOLATION_ID);
-		verify_error(v, pg_int(c.rows, c.at, VIOLATION_STEP_NO),
-			     pg_text(c.rows, c.at, VIOLATION_TABLE).p,
-			     pg_text(c.rows, c.at, VIOLATION_TEXT).p);
-	}
-	cursor_release(&c);
+	status = report_violations(v, &c, status, err);
 	if (status != ST_INVALID || !v->n_errors)
 		return status;
 	/* A tampered row can make the query fail. Still report the errors found so far. */
@@ -210,7 +232,7 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 	struct verify v = {.arena = arena_new(),
 			   .pg = pg,
 			   .scope = scope,
-			   .range.high = INT64_MAX,
+			   .range = {.low = INT64_MIN, .high = INT64_MAX},
 			   .job_no = ROW_NULL,
 			   .out = {.buf = &text}};
 
@@ -227,6 +249,8 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 		status = results_read(&v, err);
 	if (status == ST_OK)
 		status = check_chains(&v, err);
+	if (status == ST_OK)
+		status = check_links(&v, err);
 	if (status == ST_OK)
 		status = check_invariants(&v, err);
 	json_close(&v.out, ']');

@@ -1,9 +1,9 @@
 /*
  * cmd/verify/trail.h - verifies the audit trail, for `verify` and `show`.
  *
- * It checks the hash chains (loop/audit.h), sql/invariants.sql and, if asked, the events on the
- * results topic. It is read-only, and workers may keep running. It needs memory for one job at a
- * time, plus about 150 bytes per compared event.
+ * It checks the hash chains (loop/audit.h, sql/routines/chain.sql), sql/invariants.sql and, if
+ * asked, the events on the results topic. It is read-only, and workers may keep running. It needs
+ * memory for one job at a time, plus about 150 bytes per compared event.
  */
 #ifndef CMD_VERIFY_TRAIL_H
 #define CMD_VERIFY_TRAIL_H

@@ -1,0 +1,168 @@
+"""Everything that people do is hash-chained, so `verify` detects a superuser's changes to it.
+
+The tables come from the catalog. A new table fails these tests until it is chained and the fixture
+adds a row to it, or until sql/README.md lists it as bookkeeping.
+"""
+import contextlib
+import json
+import re
+import uuid
+
+import pytest
+from jobs import drain, job, send
+from reviews import REVIEWER, decide, review_of
+from stack import ROOT
+
+OPERATOR = "draftmill_operator"
+AS_SUPERUSER = "SET LOCAL session_replication_role = replica; SET LOCAL search_path = draftmill;"
+OTHER_VALUE = {
+    "text": "coalesce({}, '') || 'x'", "bytea": "coalesce({}, '') || 'x'::bytea", "boolean": "NOT {}",
+    "uuid": "gen_random_uuid()", "timestamp with time zone": "coalesce({}, now()) + interval '1 ms'",
+    "date": "coalesce({} - 1, current_date)", "ARRAY": "{0}[2:]", "xid8": "'1'",
+}
+WITHIN_CONSTRAINTS = {("score", "score"): "score % 5 + 1", ("judgment", "verdict"): "NULL",
+                      ("judge_sample", "kind"): "'last_round'"}
+
+
+@pytest.fixture(scope="module", autouse=True)
+def actions(stack):
+    """Does each thing that a person can do to the batch `may`."""
+    def as_operator(statement):
+        # The hashes must not depend on the caller's settings.
+        return stack.sql("SET LOCAL timezone = 'Asia/Tokyo'; SET LOCAL search_path = draftmill;"
+                         + statement, role=OPERATOR)
+
+    as_operator("SELECT hold_batch('may', 'Ana'), change_batch('june', 'running', 9000000)")
+    send(stack, *(job(id, batch="may", hold=True, data_subject=id) for id in ("a", "b", "gone")),
+         job("review", batch="may", hold=True, stakes="high"), job("stranger", batch="june"))
+    drain(stack)
+    review = review_of(stack, "review")
+    assert decide(stack, review, "sing").state == "refused"
+    send(stack, job("review", batch="may", hold=True, revision=1, replaces=str(review.job_no)))
+    drain(stack)
+    as_operator("SELECT start_spot_check('may', 5, 'Ana')")
+    for (number,) in stack.sql("SELECT job_no FROM draftmill.sample"):
+        stack.sql("SELECT draftmill.add_score(%s, %s, 'Ana', 4, 'Fine.')", [number, str(uuid.uuid4())], role=REVIEWER)
+    as_operator("SELECT withdraw(job_no, 'Ana', 'Too late.') FROM job WHERE id IN ('b', 'gone')")
+    as_operator("SELECT release_batch('may', 'Ana')")
+    drain(stack)
+    ((number,),) = as_operator("SELECT begin_judgment(job_no, 0, 0, 'judge', 9, 0) FROM draw_judge_sample('passed', 'may', 1)")
+    stack.draftmill("verify")  # with a call in flight
+    as_operator(f"SELECT end_judgment({number}, 'acceptable', 5)")
+    as_operator("SELECT FROM start_evaluation('may', 'customer-letter', 1, 1000, 'Ana'); "
+                "SELECT note_rejected_jobs('eval:1', 1)")
+    stack.sql("SELECT draftmill.erase('gone')")
+    stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = stack.conninfo_of(OPERATOR)
+    stack.draftmill("verify")
+
+
+def tables_where(stack, condition):
+    return {name for (name,) in stack.sql(
+        "SELECT relname FROM pg_class c WHERE relnamespace = 'draftmill'::regnamespace "
+        f"AND relkind IN ('r', 'p') AND NOT relispartition AND {condition}")}
+
+
+def chained_tables(stack):
+    return tables_where(stack, "EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgname = 'chain')")
+
+
+def columns_of(stack, table):
+    return dict(stack.sql("SELECT column_name, data_type FROM information_schema.columns WHERE is_generated = 'NEVER' "
+                          "AND table_schema = 'draftmill' AND table_name = %s ORDER BY ordinal_position", [table]))
+
+
+@contextlib.contextmanager
+def tampered(stack, tables, statement):
+    for table in tables:
+        stack.sql(f"CREATE TABLE public.{table} AS SELECT {', '.join(columns_of(stack, table))} FROM draftmill.{table}")
+    try:
+        stack.sql(AS_SUPERUSER + statement)
+        yield
+    finally:
+        for table in tables:
+            stack.sql(f"{AS_SUPERUSER} DELETE FROM {table}; INSERT INTO {table} ({', '.join(columns_of(stack, table))}) "
+                      f"OVERRIDING SYSTEM VALUE TABLE public.{table}; DROP TABLE public.{table}")
+
+
+def blamed(stack, *words):
+    done = stack.draftmill("verify", "--json", *words, check=False)
+    tables = {error["table"] for error in json.loads(done.stdout)["errors"]}
+    assert done.returncode == bool(tables), done.stderr
+    return tables
+
+
+def rows_of(stack, table):
+    """Returns a condition that selects the newest row of `may`, and the scopes that include it."""
+    if table == "evaluation":
+        return "true", [[], ["--batch", "eval:1"]]
+    if "job_no" not in columns_of(stack, table):
+        return f"ctid = (SELECT max(ctid) FROM {table} WHERE batch = 'may')", [[], ["--batch", "may"]]
+    ((number,),) = stack.sql(f"SELECT max(job_no) FROM draftmill.{table} JOIN draftmill.job j USING (job_no) "
+                             f"WHERE j.batch = 'may'")
+    assert number, f"the fixture must add a row to {table}"
+    return (f"job_no = {number} AND ctid = (SELECT max(ctid) FROM {table} WHERE job_no = {number})",
+            [[], ["--batch", "may"], [str(number)]])
+
+
+def test_each_table_is_chained_or_hashed_or_bookkeeping(stack):
+    manual = open(f"{ROOT}/sql/README.md").read().split("| bookkeeping |")[1].split("\n\n")[0]
+    bookkeeping = {name for line in manual.splitlines()[2:] for name in re.findall(r"`(\w+)`", line.split("|")[1])}
+    hashed = tables_where(stack, "EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid "
+                                 "AND attname IN ('hash', 'head', 'seal'))")
+    derived = {"job_key", "profile", "critic_input_baseline"}
+    assert tables_where(stack, "true") - bookkeeping - hashed - derived == chained_tables(stack)
+
+
+def test_a_change_of_any_column_is_detected(stack):
+    for table in sorted(chained_tables(stack) | {"release", "chain_link"}):
+        row, scopes = rows_of(stack, table)
+        for i, (column, kind) in enumerate(columns_of(stack, table).items()):
+            value = WITHIN_CONSTRAINTS.get((table, column)) or OTHER_VALUE.get(
+                kind, "coalesce({} + 100, 99)").format(column)
+            if stack.sql("SELECT FROM pg_attribute WHERE attrelid = %s::regclass AND attname = %s "
+                         "AND attidentity <> ''", [f"draftmill.{table}", column]):
+                value = "DEFAULT"
+            with tampered(stack, [table], f"UPDATE {table} SET {column} = {value} WHERE {row}"):
+                scope = [] if table == "chain_link" else scopes[i % len(scopes)]
+                assert table in blamed(stack, *scope), (table, column, scope)
+
+
+def test_deleting_the_newest_row_or_all_rows_is_detected(stack):
+    for table in sorted(chained_tables(stack) | {"release"}):
+        row, scopes = rows_of(stack, table)
+        with tampered(stack, [table], f"DELETE FROM {table} WHERE {row}"):
+            assert all(table in blamed(stack, *scope) for scope in scopes), table
+            assert not blamed(stack, "--batch", "june")
+        with tampered(stack, [table], f"DELETE FROM {table}"):
+            assert table in blamed(stack), table
+    with tampered(stack, ["chain_link"], "DELETE FROM chain_link"):
+        assert blamed(stack) == chained_tables(stack)
+
+
+def test_deleting_a_row_with_its_link_breaks_the_chain(stack):
+    with tampered(stack, ["batch_change", "chain_link"], "DELETE FROM batch_change WHERE hold = 'held'; "
+                  "DELETE FROM chain_link WHERE batch = 'may' AND previous IS NULL"):
+        assert 'table chain_link: a link was deleted (batch "may")' in stack.draftmill("verify", check=False).stdout
+
+
+def test_a_note_cannot_be_changed_or_return_after_erasure(stack):
+    for id, note in (("b", "NULL"), ("b", "'Other.'"), ("gone", "'Too late.'")):
+        with tampered(stack, ["withdrawal"], f"UPDATE withdrawal SET note = {note} "
+                                             f"WHERE job_no = (SELECT job_no FROM job WHERE id = '{id}')"):
+            assert blamed(stack, id) == {"withdrawal"}
+
+
+def test_an_open_transaction_does_not_hold_up_a_chain(stack):
+    refuse = "SELECT draftmill.decide(7, 'sing', '')"
+    with contextlib.closing(stack.connect(REVIEWER)) as person:
+        person.cursor().execute(f"BEGIN; {refuse}")
+        stack.sql(f"SET LOCAL lock_timeout = 1; {refuse}", role=REVIEWER)
+        person.cursor().execute("COMMIT")
+    assert not blamed(stack)
+
+
+def test_a_dropped_month_still_verifies(stack):
+    for (table,) in stack.sql("SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' AND relname ~ (SELECT "
+                              "to_char(draftmill.job_time(min(job_no)) AT TIME ZONE 'UTC', 'YYYY_MM') FROM draftmill.job)"):
+        stack.sql(f"DROP TABLE {table}")
+    assert json.loads(stack.draftmill("verify", "--json", check=False).stdout)["errors"] == []
