@@ -160,7 +160,9 @@ static const uint8_t *head_of(const struct audit_rows *rows, enum kind kind)
 {
 	if (kind == OUTCOME)
 		return rows->n_outcome ? rows->outcome->head : NULL;
-	if (kind == REVIEWED && rows->n_review_end && rows->n_decision)
+	if (kind == REVIEWED && !(rows->n_review_end && rows->n_decision))
+		return NULL;
+	if (kind == REVIEWED)
 		return rows->n_output ? rows->output->hash
 				      : rows->decision[rows->n_decision - 1].hash;
 	for (int i = 0; i < rows->n_outbox && rows->n_output; i++)
