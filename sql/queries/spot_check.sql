@@ -6,11 +6,14 @@ select draftmill.start_spot_check($1, $2, $3);
 
 -- name: spot_check_next
 -- The first output without a score, or null. Its variables are converted to strings.
+with latest as (select * from draftmill.spot_check where batch = $1 order by draw_no desc limit 1),
+sample as (select * from draftmill.v_spot_check_sample
+	where batch = $1 and check_no = (select check_no from latest))
 select (select to_json(x) from (
-	select job_no::text, id, n_checked + 1 as n, n_planned, text, fields,
+	select job_no::text, id, (select count(score) + 1 from sample) as n,
+		(select n_planned from latest), text, fields,
 		array(select to_json(v) from json_each_text(variables) v) as variables
-	from draftmill.v_spot_check c join draftmill.v_spot_check_sample s using (batch, check_no)
-	where batch = $1 and s.state = 'unscored' order by position limit 1) x);
+	from sample where state = 'unscored' order by position limit 1) x);
 
 -- name: spot_check_score
 -- $1 is the job, $2 the reviewer or null, $3 the score and $4 the note.

@@ -191,7 +191,7 @@ static void put_bound(struct terminal *term, const struct json *status)
 			      "defective.\n]");
 	} else if (!is_exact) {
 		terminal_fill(term, status, "If the remaining {n_remaining,} have no defects, ");
-		terminal_printf(term, "the batch is under %g%% defects, at 95%% confidence.\n",
+		terminal_printf(term, "the batch is under %g%% defects,\nat 95%% confidence.\n",
 				percent(status, "best_bound_percent"));
 	}
 }
@@ -243,11 +243,11 @@ static void put_status(const struct json *status, struct terminal *term)
 
 		if (!str_is(member_str(output, "state"), "defect"))
 			continue;
-		terminal_fill(term, output, "  {id} was scored {score} by {reviewer}[ ({note})], ");
+		terminal_fill(term, output, "  {id} was scored {score} by {reviewer}[ ({note})]. ");
 		terminal_printf(term, "%s\n",
 				member_bool(output, "was_released")
-					? "and is withdrawn. It may have been sent already."
-					: "and was taken to review.");
+					? "It is withdrawn, but may have been sent."
+					: "It was taken to review.");
 	}
 	terminal_fill(term, status,
 		      "[Erased before scoring, and left out of the sample: {n_erased,}.\n]");

@@ -13,7 +13,9 @@ from fractions import Fraction
 import planted
 import psycopg2
 import pytest
-from stack import DRAFTMILL, ROOT
+import reviews
+from jobs import QUICK_GROUP, QUICK_MODEL, job, send, wait_ended
+from stack import DRAFTMILL, ROOT, Stack, wait_until
 
 OPERATOR, REVIEWER = "draftmill_operator", "draftmill_reviewer"
 
@@ -34,9 +36,9 @@ def start(stack, batch, target=None):
 
 def sample(stack, batch, state="%"):
     return [number for number, in stack.sql(
-        "SELECT job_no FROM draftmill.v_spot_check_sample s JOIN draftmill.v_spot_check "
-        "USING (batch, check_no) WHERE batch = %s AND s.state LIKE %s ORDER BY position",
-        [batch, state], role=REVIEWER)]
+        "SELECT job_no FROM draftmill.v_spot_check_sample WHERE batch = %s AND state LIKE %s AND "
+        "check_no = (SELECT max(check_no) FROM draftmill.spot_check WHERE batch = %s) "
+        "ORDER BY position", [batch, state, batch], role=REVIEWER)]
 
 
 def score(stack, number, points, person="Ana", id=None):
@@ -287,3 +289,46 @@ def test_a_terminal_is_asked_again(stack):
     os.close(keyboard)
     os.close(terminal)
     assert done.stdout.count("Would you send this?") == 2 and "the count is exact" in done.stdout
+
+
+# ---- with a worker ----
+
+def test_a_defect_goes_to_review_if_held_and_is_withdrawn_if_released():
+    with Stack() as stack:
+        stack.settings.update(QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{stack.folder}/state")
+        stack.create_database()
+        stack.start_broker()
+        stack.start_model(**QUICK_MODEL)
+        stack.start_worker()
+        reviews.set_undo_seconds(stack, 0)
+        held = [job(f"held-{i}", batch="held", hold=True) for i in range(2)]
+        send(stack, *held, job("approved", batch="held", hold=True, stakes="high"),
+             job("out", batch="out", profile="customer-email"))
+        wait_ended(stack, "held-0", "held-1", "approved", "out")
+        reviews.decide(stack, reviews.review_of(stack, "approved"), "approve")
+        reviews.wait_settled(stack)
+
+        def published(member):
+            events = (json.loads(record.value) for record in stack.consume("draftmill.results"))
+            return {event["job"]["id"]: event[member] for event in events if member in event}
+
+        shown = json.loads(command(stack, "held", "--json").stdout)["sample"]
+        assert {one["id"] for one in shown} == {"held-0", "held-1", "approved"}
+        done = command(stack, "held", input="2 Wrong amount\n4\n4\n")
+        assert done.returncode == 1 and "taken to review" in done.stdout
+        defect = shown[0]["id"]
+        review = wait_until(lambda: reviews.review_of(stack, defect))
+        release(stack, "held", override=True)
+        wait_until(lambda: len(published("delivery_key")) == 3)
+        assert defect not in published("delivery_key")
+        reviews.decide(stack, review, "approve")
+        wait_until(lambda: defect in published("delivery_key"))
+
+        done = command(stack, "out", input="1\n")
+        assert "may have been sent" in done.stdout
+        assert published("fields")["out"]["subject"] in done.stdout
+        assert wait_until(lambda: published("withdrawn_key")) == {
+            "out": published("delivery_key")["out"]}
+        assert not stack.draftmill("export", "--batch", "out", "--json").stdout
+        reviews.wait_settled(stack)
+        stack.draftmill("verify")

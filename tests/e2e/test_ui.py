@@ -216,7 +216,8 @@ def test_a_defect_withdraws_the_output_and_cannot_be_undone(stack, ui):
     assert "Withdrawn" in after.text and 'name="undo"' not in after.html
     assert stack.sql("SELECT job_no, reason, actor, note FROM draftmill.withdrawal") == [
         (page.job_no, "defect", "bo", "Wrong amount")]
-    assert bo.post("/undo", after, undo=page.job_no).status == 409
+    bo.post("/undo", after, undo=page.job_no)
+    assert stack.sql("SELECT score FROM draftmill.v_score WHERE reviewer = 'bo'") == [(2,)]
     assert cy.get("/sample").job_no == after.job_no != page.job_no
 
     stack.sql("DELETE FROM draftmill.sample")
