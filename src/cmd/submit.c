@@ -147,9 +147,9 @@ static void put_text(const struct json *counts, struct terminal *term)
 		      "{failed}, "
 		      "dead letters {dead_letters}");
 	terminal_fill(term, counts, "; still open {open}\n");
-	if (member_int(counts, "ready") || !member_int(counts, "held"))
+	if (member_int(counts, "ready") || !json_get(counts, "held"))
 		terminal_fill(term, counts, "released outputs: {ready}\n");
-	if (member_int(counts, "held")) {
+	if (json_get(counts, "held")) {
 		terminal_fill(term, counts, "outputs on hold: {held}\n");
 		put_next_steps(counts, term);
 	}
