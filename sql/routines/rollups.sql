@@ -355,6 +355,15 @@ begin
 			array(select unnest(jobs) from unnest(queued) where ended = 'replacement'),
 			wanted, of_batch, of_profile)
 		where wanted = coalesce(of_measure, wanted) and (measure, item) <> ('loop', 'cost');
+	-- For v_batch: how the replaced jobs had ended. Those that failed had not ended yet.
+	if coalesce(of_measure, 'replaced') = 'replaced' then
+		return query
+			select batch, 'replaced', kind, item, day, profile, profile_sha, arm, bin,
+				n, total, squares, largest
+			from job_rollups(array(select unnest(jobs) from unnest(queued)
+				where ended = 'replacement'), 'end', of_batch, of_profile)
+			where kind <> 'failed';
+	end if;
 	if coalesce(of_measure, 'review') = 'review' then
 		return query select * from review_rollups(
 			array(select unnest(jobs) from unnest(queued) where ended = 'review_end'),
@@ -478,7 +487,7 @@ with parts (batch, n_running, n_done, n_needs_review, cost, started_at) as (
 	select batch, 0, n, n * (kind = 'escalated')::int, 0, null from batch_rollups('end')
 	where item <> 'superseded'
 	union all
-	select batch, 0, -n, -n, 0, null from batch_rollups('review') where kind = 'replaced'
+	select batch, 0, -n, -n * (kind = 'escalated')::int, 0, null from batch_rollups('replaced')
 	union all
 	select batch, 0, 0, 0, total, null from batch_rollups('usage') where kind = 'cost'
 	union all
