@@ -60,8 +60,8 @@ from (select j.id, j.data_subject, coalesce(p.body, d.body) as body,
 select json_agg(t) from (select *, count(*) over () as n_batches,
 	(spent_usd * 1e6)::bigint as spent, (budget_usd * 1e6)::bigint as budget,
 	round(100.0 * n_needs_review / greatest(n_done, 1)) as percent
-from v_batch, lateral (select case when state = 'running' and n_jobs > 0
-	and n_done >= n_jobs then 'done' else state end as shown_state) s
+from v_batch, lateral (select case when state <> 'running' or n_jobs = 0 or n_done < n_jobs
+	then state when hold_of(batch) = 'held' then 'held' else 'done' end as shown_state) s
 order by shown_state in ('done', 'canceled'), started_at desc, batch
 limit 200) t;
 
