@@ -1,0 +1,276 @@
+"""The commands around a hold: submit, batch, batch release, rerun, withdraw, export and show."""
+import datetime
+import json
+import pathlib
+import re
+
+import pytest
+import reviews
+import verify
+from jobs import job
+from stack import own_config, replace_in, wait_until, widen_caps
+from ui import WebUI
+
+
+@pytest.fixture(scope="module", autouse=True)
+def fleet(stack):
+    stack.config = own_config(stack.folder)
+    widen_caps(stack.config)
+    letter = profile_path(stack).read_text()
+    profile_path(stack, "held-letter").write_text(f"{letter}hold: true\n")
+    reviews.set_undo_seconds(stack, 0)
+    stack.start_worker()
+
+
+def profile_path(stack, name="customer-letter"):
+    return pathlib.Path(stack.config).parent / f"profiles/{name}.yaml"
+
+
+def change_profile(stack):
+    score = int(re.search(r"pass_score: (\d+)", profile_path(stack).read_text())[1])
+    replace_in(profile_path(stack), f"pass_score: {score}", f"pass_score: {score - 1}")
+
+
+def operator(stack, *words, status=0, input=None):
+    done = stack.draftmill(*words, input=input, check=False, env={
+        "DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator"), "SUDO_USER": "ana"})
+    assert done.returncode == status, done.stderr
+    print(f"$ draftmill {' '.join(words)}\n{done.stderr}{done.stdout[:1500]}")
+    return done
+
+
+def submit(stack, batch, jobs, *words, status=0):
+    return operator(stack, "submit", "--profile", "customer-letter", *(["--batch", batch] if batch else []),
+                    *words, "-", status=status, input="\n".join(map(json.dumps, jobs)))
+
+
+def states(stack, batch):
+    """Returns the state of each job by ID, once the workers have nothing left to do."""
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue UNION ALL SELECT WHERE draftmill.outputs_are_due() "
+                                     "UNION ALL SELECT FROM draftmill.open_review WHERE state <> 'open'"))
+    rows = stack.sql("SELECT id, state FROM draftmill.v_job_status WHERE batch = %s", [batch])
+    assert len(dict(rows)) == len(rows)
+    return dict(rows)
+
+
+def exported(stack, batch, *words):
+    lines = operator(stack, "export", "--json", "--batch", batch, *words).stdout.splitlines()
+    return {row["id"]: row for row in map(json.loads, lines)}
+
+
+def listed(stack, batch):
+    return next(one for one in json.loads(operator(stack, "batch", "--json").stdout) if one["batch"] == batch)
+
+
+def show(stack, name):
+    return re.sub(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC", "TIME", operator(stack, "show", str(name)).stdout)
+
+
+def decide(stack, id, verdict, **more):
+    review = wait_until(lambda: reviews.review_of(stack, id))
+    assert reviews.decide(stack, review, verdict, reviewer="Rita", **more).state != "refused"
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.review_end WHERE job_no = %s", [review.job_no]))
+
+
+def score_as_defect(stack, batch, id):
+    stack.sql("SELECT draftmill.start_spot_check(%s)", [batch])
+    assert stack.sql("SELECT draftmill.add_score(job_no, gen_random_uuid(), 'Sam', 2, 'Wrong amount') "
+                     "FROM draftmill.v_spot_check_sample WHERE batch = %s AND id = %s", [batch, id]) == [(True,)]
+    return wait_until(lambda: reviews.review_of(stack, id))
+
+
+def messages(stack, batch):
+    bodies = [json.loads(record.value) for record in stack.consume("draftmill.jobs")]
+    return [body.get("data", body) for body in bodies if body.get("data", body).get("batch") == batch]
+
+
+def test_a_batch_is_held_until_it_is_released(stack):
+    jobs = [job("a-1"), job("a-2"), job("a-3", stakes="high"), job("a-4", stakes="high")]
+    assert "would be held" in submit(stack, "a", jobs, "--hold", "--dry-run").stdout
+    assert stack.sql("SELECT FROM draftmill.batch WHERE batch = 'a'") == []
+
+    summary = submit(stack, "a", jobs, "--hold", "--wait").stdout
+    assert "outputs on hold: 2\n" in summary and "draftmill batch release 'a'" in summary
+    assert "released outputs" not in summary
+    decide(stack, "a-3", "approve")
+    counts = json.loads(submit(stack, "a", [*jobs, job("a-5")], "--wait", "--json").stdout)
+    assert (counts["ready"], counts["held"], counts["hold"]) == (0, 4, True)
+    assert [message["hold"] for message in messages(stack, "a")] == [True] * 5
+
+    assert re.search(r"^on hold +5 +5 .* a\n\na is on hold, with 4 outputs ready to release",
+                     operator(stack, "batch").stdout, re.M)
+    export = operator(stack, "export", "--json", "--batch", "a")
+    assert export.stdout == "" and "Left out 4 outputs that are on hold" in export.stderr
+    assert exported(stack, "a", "--missing")["a-1"]["state"] == "held"
+    assert show(stack, "a-1").startswith("a-1: on hold\nIt is not released until its batch is.\n\nOUTPUT (on hold)\n")
+    record = json.loads(operator(stack, "show", "--json", "a-1").stdout)
+    assert (record["status"]["state"], record["output"]) == ("held", None) and record["withheld_output"]["text"]
+
+    assert "will never be released" in operator(stack, "withdraw", "a-2", "--note", "Has left").stdout
+    assert show(stack, "a-2").startswith("a-2: withdrawn by ana at TIME\nNote: Has left\nIt was never released.\n")
+    for _ in range(2):
+        assert operator(stack, "batch", "release", "a").stdout == (
+            "a: released 3 outputs.\n1 output will never be released: a person took it back.\n"
+            "1 job in review will be released on approval.\n")
+    assert set(exported(stack, "a")) == {"a-1", "a-3", "a-5"}
+    assert exported(stack, "a", "--missing")["a-2"]["detail"] == "withdrawn, because a person took it back"
+    assert show(stack, "a-3").startswith('a-3: released by ana at TIME\nRita chose "approve".\n\nOUTPUT\n')
+    assert re.search(r"^done .* a$", operator(stack, "batch").stdout, re.M)
+
+
+def test_a_hold_that_cannot_be_kept_sends_nothing(stack):
+    assert submit(stack, "b-open", [job("b-1")], "--wait").stdout.endswith("released outputs: 1\n")
+    for words in ([], ["--dry-run"]):
+        assert submit(stack, "b-open", [job("b-2")], "--hold", *words, status=65).stderr.endswith(
+            "nothing was sent: batch b-open already has jobs that are not held; choose another name\n")
+    assert "not held" in submit(stack, "b-open", [job("b-1")], "--hold", status=65).stderr
+    assert "not held" in submit(stack, None, [job("b-3", batch="b-new"), job("b-2", batch="b-open")],
+                                "--hold", status=65).stderr
+    assert stack.sql("SELECT draftmill.hold_of('b-new')") == [(None,)]
+    assert "is not on hold" in operator(stack, "batch", "release", "b-open", status=65).stderr
+
+    for one, words in [(job("b-2"), ["--hold"]), (job("b-2", hold=True), []), (job("b-2", profile="held-letter"), [])]:
+        assert "add --batch NAME" in submit(stack, None, [one], *words, status=65).stderr
+
+    submit(stack, "b-out", [job("b-4", profile="held-letter")], "--wait")
+    operator(stack, "batch", "release", "b-out")
+    assert "already released" in submit(stack, "b-out", [job("b-2")], "--hold", status=65).stderr
+    assert "already released" in submit(stack, "b-out", [job("b-2", hold=True)], status=65).stderr
+    submit(stack, "b-out", [job("b-5", profile="held-letter")], "--wait")
+    assert states(stack, "b-out") == {"b-4": "released", "b-5": "released"}
+    assert not [record for record in stack.consume("draftmill.jobs") if record.key in (b"b-2", b"b-3")]
+
+
+def test_one_held_line_holds_its_batch_and_keeps_ids_and_content(stack):
+    without_id = {name: value for name, value in job("c-0").items() if name != "id"}
+    event = {"specversion": "1.0", "id": "c-2", "source": "crm", "type": "draftmill.job",
+             "data": {**without_id, "batch": "c"}}
+    submit(stack, "c", [without_id, event, job("c-1", hold=True), job("c-3", hold=False)], "--wait")
+    assert [message["hold"] for message in messages(stack, "c")] == [True] * 4
+    assert set(states(stack, "c").values()) == {"held"}
+    again = submit(stack, "c-again", [{**without_id, "hold": True}, event, job("c-1")], "--json")
+    assert json.loads(again.stdout)["duplicates"] == 3
+
+
+def test_rerun_rewrites_held_outputs_in_any_round(stack):
+    submit(stack, "d", [job("d-passed"), job("d-defect"), job("d-fixed"), job("d-withdrawn"),
+                        job("d-approved", stakes="high"), job("d-rejected", stakes="high")], "--hold", "--wait")
+    decide(stack, "d-approved", "approve")
+    decide(stack, "d-rejected", "reject")
+    score_as_defect(stack, "d", "d-fixed")
+    decide(stack, "d-fixed", "approve")
+    score_as_defect(stack, "d", "d-defect")
+    operator(stack, "withdraw", "d-withdrawn")
+
+    def rerun():
+        counts = json.loads(operator(stack, "rerun", "--json", "--batch", "d").stdout)
+        return counts["held"], counts["reviews"], counts["overtaken"]
+
+    def sizes():
+        return [listed(stack, "d")[name] for name in ("n_jobs", "n_done", "n_needs_review")]
+
+    assert rerun() == (0, 0, 0) and sizes() == [6, 6, 2]
+    (old,), = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'd-passed'")
+    change_profile(stack)
+    assert rerun() == (3, 1, 0)
+    decide(stack, "d-approved", "approve")
+    assert states(stack, "d") == {"d-passed": "held", "d-defect": "held", "d-fixed": "held", "d-approved": "held",
+                                  "d-withdrawn": "withdrawn", "d-rejected": "rejected"}
+    assert rerun() == (0, 0, 0) and sizes() == [6, 6, 2]
+    stack.sql("CALL draftmill.drain_rollup_queue()")
+    assert sizes() == [6, 6, 2]
+    assert [message["hold"] for message in messages(stack, "d") if "replaces" in message] == [True] * 4
+
+    assert "was replaced; to withdraw the new one" in operator(stack, "withdraw", str(old), status=65).stderr
+    assert operator(stack, "withdraw", "d-passed").stdout.startswith("d-passed, revision 1: withdrawn.\n")
+    assert "needs an override" in operator(stack, "batch", "release", "d", status=65).stderr
+    operator(stack, "batch", "release", "--override", "d")
+    change_profile(stack)
+    assert rerun() == (0, 0, 0)
+    assert {id: row["revision"] for id, row in exported(stack, "d").items()} == {
+        "d-defect": 1, "d-fixed": 1, "d-approved": 1}
+
+
+def test_the_rows_of_a_canceled_hold_can_be_submitted_once_more(stack):
+    jobs = [job("e-passed"), job("e-defect"), job("e-withdrawn"), job("e-rejected", stakes="high")]
+    submit(stack, "e", jobs, "--hold", "--wait")
+    decide(stack, "e-rejected", "reject")
+    score_as_defect(stack, "e", "e-defect")
+    operator(stack, "withdraw", "e-withdrawn")
+    operator(stack, "batch", "cancel", "e")
+    assert "its batch was canceled" in operator(stack, "withdraw", "e-passed", status=65).stderr
+    assert "is canceled" in operator(stack, "batch", "release", "e", status=65).stderr
+
+    assert json.loads(submit(stack, "e-2", jobs, "--wait", "--json").stdout)["sent"] == 2
+    assert json.loads(submit(stack, "e-3", jobs, "--wait", "--json").stdout)["sent"] == 0
+    assert set(exported(stack, "e-2")) == {"e-passed", "e-defect"} and exported(stack, "e") == {}
+
+
+def test_an_output_that_expired_on_hold_can_be_submitted_again(stack):
+    def hold_until_it_expires(seconds):
+        id, end = f"f-{seconds}", datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=seconds)
+        submit(stack, id, [job(id, not_after=end.isoformat(timespec="milliseconds"))], "--hold", "--wait")
+        return stack.sql("SELECT FROM draftmill.v_job WHERE id = %s AND outcome = 'passed'", [id]) and id
+
+    id = next(filter(None, map(hold_until_it_expires, (3, 10, 60))))  # longer on a busy machine
+    wait_until(lambda: states(stack, id) == {id: "withdrawn"})
+    assert "1 output will never be released: its not_after has passed" in operator(stack, "batch", "release", id).stdout
+    submit(stack, "f-again", [job(id)], "--wait")
+    assert set(exported(stack, "f-again")) == {id}
+
+
+def test_withdrawing_a_released_output(stack):
+    submit(stack, "g", [job("g-1"), job("g-2"), job("g-review", stakes="high")], "--wait")
+    assert "may have been sent already" in operator(stack, "withdraw", "g-1").stdout
+    again = operator(stack, "withdraw", "g-1").stdout
+    assert "already withdrawn by ana" in again and "may have been sent already" in again
+    assert set(exported(stack, "g")) == {"g-2"}
+    assert "so it may have been sent.\n\nOUTPUT (do not send)\n" in show(stack, "g-1")
+    assert json.loads(operator(stack, "show", "--json", "g-1").stdout)["output"] is None
+    assert "released outputs: 1\n" in submit(stack, "g", [job("g-1"), job("g-2")], "--wait").stdout
+
+    assert "is in review" in operator(stack, "withdraw", "g-review", status=65).stderr
+    decide(stack, "g-review", "reject")
+    assert "has no output" in operator(stack, "withdraw", "g-review", status=65).stderr
+    assert "no job has this id" in operator(stack, "withdraw", "g-unknown", status=65).stderr
+
+    submit(stack, "g", [job("g-2", variables={"plan": "Basic"})], "--changed", "rewrite", "--wait")
+    first, second = re.findall(r"job (\d+)", operator(stack, "withdraw", "g-2", status=65).stdout)
+    assert f"This does not affect job {first}, batch g: released" in operator(stack, "withdraw", second).stdout
+    assert exported(stack, "g")["g-2"]["revision"] == 0
+
+    submit(stack, "g", [job("g-2")], "--source", "crm", "--wait")
+    operator(stack, "withdraw", "g-2", status=65)
+    operator(stack, "withdraw", "g-2", "--source", "crm")
+    assert exported(stack, "g")["g-2"]["source"] == ""
+
+
+def test_the_reviewer_of_a_defect_sees_who_scored_it(stack):
+    submit(stack, "h", [job("h-1")], "--hold", "--wait")
+    (first,), = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'h-1'")
+    review = score_as_defect(stack, "h", "h-1")
+    assert show(stack, first).startswith("h-1: sent to review by Sam at TIME\n")
+    assert "after a spot check of job" in show(stack, "h-1")
+    with WebUI(stack) as ui:
+        page = ui.person("rita").get(f"/review/{review.job_no}").text
+        assert "Sam scored it 2 of 5" in page and "Wrong amount" in page and "Sent back" not in page
+
+        # The spot check does not use up one of the reviewer's two requests for changes.
+        decide(stack, "h-1", "revise", note="Be brief.")
+        review = wait_until(lambda: reviews.review_of(stack, "h-1"))
+        page = ui.person("rita").get(f"/review/{review.job_no}")
+        assert "Sent back by Rita" in page.text and 'value="revise"' in page.html
+        assert "h on hold" in ui.person("rita").get("/batches").text
+
+
+def test_a_release_without_workers_is_completed_by_the_next_one(stack):
+    submit(stack, "i", [job("i-1"), job("i-2")], "--hold", "--wait")
+    assert stack.workers[0].terminate() == 0
+    assert operator(stack, "batch", "release", "i").stdout == (
+        "i is no longer on hold.\nNo worker is running. 2 outputs will be released when one starts.\n")
+    assert "Left out 2 outputs that are still being released" in operator(stack, "export", "--batch", "i").stderr
+    assert re.search(r"^releasing .* i$", operator(stack, "batch").stdout, re.M)
+    stack.start_worker()
+    assert states(stack, "i") == {"i-1": "released", "i-2": "released"}
+    verify.everything(stack)
+    operator(stack, "verify")
