@@ -88,4 +88,4 @@ $$;
 -- ---- privileges ----
 
 grant execute on routine start_evaluation, add_evaluation_job, note_rejected_jobs
-	to draftmill_operator;
+	to draftmill_worker, draftmill_operator;

@@ -95,6 +95,9 @@ static int release(const struct command *self, const struct command_line *line, 
 
 static int run(const struct command *self, const struct command_line *line)
 {
+	if (command_refuses_evaluation(self, line->operand[0]))
+		return EXIT_DATA;
+
 	struct pg *pg = command_connect(self, line);
 
 	if (!pg)

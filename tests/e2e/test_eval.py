@@ -161,7 +161,7 @@ def test_only_eval_creates_evaluation_jobs_and_commands_refuse_them(stack):
     assert count(stack, "dead_letter WHERE detail LIKE '%reserved for evaluations%'") == 3
     assert count(stack, "job") == N + 1
 
-    for words in (("export", "--batch", name), ("rerun", "--batch", name),
+    for words in (("export", "--batch", name), ("rerun", "--batch", name), ("batch", "release", name),
                   ("eval", "--baseline", name, "--profile", "next"), ("submit", "--batch", name, "--profile", "next", "-")):
         done = command(stack, *words, input=json.dumps(letter("new")))
         assert done.returncode == 65 and "belong to evaluations" in done.stderr and not done.stdout, words
