@@ -15,7 +15,7 @@ import psycopg2
 import pytest
 import reviews
 from jobs import QUICK_GROUP, QUICK_MODEL, job, send, wait_ended
-from stack import DRAFTMILL, ROOT, Stack, wait_until
+from stack import DRAFTMILL, ROOT, Stack, own_config, replace_in, wait_until
 
 OPERATOR, REVIEWER = "draftmill_operator", "draftmill_reviewer"
 
@@ -293,42 +293,68 @@ def test_a_terminal_is_asked_again(stack):
 
 # ---- with a worker ----
 
-def test_a_defect_goes_to_review_if_held_and_is_withdrawn_if_released():
-    with Stack() as stack:
-        stack.settings.update(QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{stack.folder}/state")
-        stack.create_database()
-        stack.start_broker()
-        stack.start_model(**QUICK_MODEL)
-        stack.start_worker()
-        reviews.set_undo_seconds(stack, 0)
-        held = [job(f"held-{i}", batch="held", hold=True) for i in range(2)]
-        send(stack, *held, job("approved", batch="held", hold=True, stakes="high"),
-             job("out", batch="out", profile="customer-email"))
-        wait_ended(stack, "held-0", "held-1", "approved", "out")
-        reviews.decide(stack, reviews.review_of(stack, "approved"), "approve")
-        reviews.wait_settled(stack)
+@pytest.fixture(scope="module")
+def live():
+    """A stack without planted jobs, whose audit trail can be verified."""
+    with Stack() as started:
+        started.settings.update(QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{started.folder}/state")
+        started.config = own_config(started.folder)
+        started.create_database()
+        started.start_broker()
+        started.start_model(**QUICK_MODEL)
+        started.start_worker()
+        reviews.set_undo_seconds(started, 0)
+        yield started
 
-        def published(member):
-            events = (json.loads(record.value) for record in stack.consume("draftmill.results"))
-            return {event["job"]["id"]: event[member] for event in events if member in event}
 
-        shown = json.loads(command(stack, "held", "--json").stdout)["sample"]
-        assert {one["id"] for one in shown} == {"held-0", "held-1", "approved"}
-        done = command(stack, "held", input="2 Wrong amount\n4\n4\n")
-        assert done.returncode == 1 and "taken to review" in done.stdout
-        defect = shown[0]["id"]
-        review = wait_until(lambda: reviews.review_of(stack, defect))
-        release(stack, "held", override=True)
-        wait_until(lambda: len(published("delivery_key")) == 3)
-        assert defect not in published("delivery_key")
-        reviews.decide(stack, review, "approve")
-        wait_until(lambda: defect in published("delivery_key"))
+def test_a_defect_goes_to_review_if_held_and_is_withdrawn_if_released(live):
+    held = [job(f"held-{i}", batch="held", hold=True) for i in range(2)]
+    send(live, *held, job("approved", batch="held", hold=True, stakes="high"),
+         job("out", batch="out", profile="customer-email"))
+    wait_ended(live, "held-0", "held-1", "approved", "out")
+    reviews.decide(live, reviews.review_of(live, "approved"), "approve")
+    reviews.wait_settled(live)
 
-        done = command(stack, "out", input="1\n")
-        assert "may have been sent" in done.stdout
-        assert published("fields")["out"]["subject"] in done.stdout
-        assert wait_until(lambda: published("withdrawn_key")) == {
-            "out": published("delivery_key")["out"]}
-        assert not stack.draftmill("export", "--batch", "out", "--json").stdout
-        reviews.wait_settled(stack)
-        stack.draftmill("verify")
+    def published(member):
+        events = (json.loads(record.value) for record in live.consume("draftmill.results"))
+        return {event["job"]["id"]: event[member] for event in events if member in event}
+
+    shown = json.loads(command(live, "held", "--json").stdout)["sample"]
+    assert {one["id"] for one in shown} == {"held-0", "held-1", "approved"}
+    done = command(live, "held", input="2 Wrong amount\n4\n4\n")
+    assert done.returncode == 1 and "taken to review" in done.stdout
+    defect = shown[0]["id"]
+    review = wait_until(lambda: reviews.review_of(live, defect))
+    release(live, "held", override=True)
+    wait_until(lambda: len(published("delivery_key")) == 3)
+    assert defect not in published("delivery_key")
+    reviews.decide(live, review, "approve")
+    wait_until(lambda: defect in published("delivery_key"))
+
+    done = command(live, "out", input="1\n")
+    assert "may have been sent" in done.stdout
+    assert published("fields")["out"]["subject"] in done.stdout
+    assert wait_until(lambda: published("withdrawn_key")) == {
+        "out": published("delivery_key")["out"]}
+    assert not live.draftmill("export", "--batch", "out", "--json").stdout
+    reviews.wait_settled(live)
+    live.draftmill("verify")
+
+
+def test_a_rerun_allows_a_new_check(live):
+    send(live, *(job(f"redo-{i}", batch="redo", hold=True) for i in range(3)))
+    wait_until(lambda: len(live.sql("SELECT FROM draftmill.v_held_output WHERE batch = 'redo'")) == 3)
+    assert command(live, "redo", input="2\n4\n4\n").returncode == 1
+    first = sample(live, "redo")
+    wait_until(lambda: live.sql("SELECT FROM draftmill.v_review WHERE batch = 'redo'"))
+    replace_in(f"{os.path.dirname(live.config)}/profiles/customer-letter.yaml",
+               "never blame the customer.", "never blame the customer. Be kind.")
+    live.draftmill("rerun", "--batch", "redo")
+    reviews.wait_settled(live)
+    with refused("does not cover"):
+        release(live, "redo")
+    assert command(live, "redo", input="4\n4\n4\n").returncode == 0
+    assert not set(first) & set(sample(live, "redo"))
+    assert release(live, "redo") == ("met", 3, 0, 0, False)
+    reviews.wait_settled(live)
+    live.draftmill("verify")
