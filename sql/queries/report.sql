@@ -21,13 +21,25 @@ versions as materialized (select * from draftmill.v_profile),
 running as materialized (
 	select job_no, round from draftmill.v_running
 	where baseline_no is null and ($1::text is null or batch = $1)),
+-- The outputs that are not out. A held one with a defect counts in the round that reviews it.
+kept_back as (
+	select count(*) as n_taken_back, count(*) filter (where reason <> 'defect'
+			or exists (select from draftmill.release r where r.job_no = w.job_no))
+			as n_given_up,
+		(select count(*) from draftmill.output_queue q
+			where ($1::text is null or batch = $1) and not exists (
+				select from draftmill.withdrawal where job_no = q.job_no)) as n_held
+	from draftmill.withdrawal w join draftmill.job using (job_no)
+	where $1::text is null or batch = $1),
 jobs as (
 	select coalesce(sum(n) filter (where measure = 'end'), 0) as n_ended,
 		coalesce(sum(n) filter (where kind in ('passed', 'direct')
-			or item in ('approve', 'edit')), 0) as n_released,
+			or item in ('approve', 'edit')), 0)
+			- (select n_taken_back from kept_back) as n_outputs,
 		coalesce(sum(n) filter (where item = 'reject'), 0) as n_rejected,
 		coalesce(sum(n) filter (where kind in ('closed undecided', 'replaced')
-			or draftmill.is_canceled_or_superseded(item)), 0) as n_withdrawn,
+			or draftmill.is_canceled_or_superseded(item)), 0)
+			+ (select n_given_up from kept_back) as n_withdrawn,
 		coalesce(sum(n) filter (where kind = 'failed'
 			and not draftmill.is_canceled_or_superseded(item)), 0) as n_failed,
 		(select count(*) from running where round = 0) as n_open
@@ -36,7 +48,8 @@ jobs as (
 select json_build_object(
 'batch', $1::text,
 'n_jobs', n_ended + n_open,
-'n_released', n_released,
+'n_released', n_outputs - n_held,
+'n_held', n_held,
 'n_needs_review', (select count(*) from draftmill.open_review
 	where state <> 'closing' and ($1::text is null or batch = $1)),
 'n_rejected', n_rejected,
@@ -112,7 +125,7 @@ select json_build_object(
 		coalesce(sum(total) filter (where kind = 'cached_tokens'), 0) as cached_tokens,
 		coalesce(sum(total) filter (where kind = 'output_tokens'), 0) as output_tokens,
 		trim_scale(coalesce(sum(total) filter (where kind = 'cost'), 0) / 1e6) as cost_usd,
-		round(sum(total) filter (where kind = 'cost') / 1e6 / nullif(n_released, 0), 6)
+		round(sum(total) filter (where kind = 'cost') / 1e6 / nullif(n_outputs, 0), 6)
 			as cost_usd_per_output,
 		round(sum(total) filter (where kind = 'cost') / 1e6 / nullif(n_ended, 0), 6)
 			as cost_usd_per_job
@@ -152,7 +165,7 @@ select json_build_object(
 	from s where (measure, kind) = ('wall_time', 'own')),
 'top_issues', array(select to_json(x) from draftmill.top_issues($1) x),
 'panels', draftmill.dashboard($1, null, $2::bigint / 1e6))
-from jobs;
+from jobs, kept_back;
 
 -- name: report_is_slow
 -- Whether so many jobs are missing from the daily rollups that the report will be slow.

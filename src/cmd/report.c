@@ -110,16 +110,17 @@ static void put_jobs(struct terminal *term, struct arena *a, const struct json *
 	terminal_ink(term, INK_PLAIN);
 	terminal_fill(term, report,
 		      "*{n_jobs,#job}*\n"
-		      "[  Released      {n_released,:11}]"
-		      "[  ({n_reflect,} by self-review, mode reflect)]");
+		      "[  Released      {n_released,:11}]");
 	if (member_int(report, "n_released") > 0)
-		terminal_printf(term, "\n");
-	terminal_fill(term, report,
-		      "[  Needs review  {n_needs_review,:11}\n]"
-		      "[  Rejected      {n_rejected,:11}\n]"
-		      "[  Withdrawn     {n_withdrawn,:11}  (canceled, expired or replaced)\n]"
-		      "[  Failed        {n_failed,:11}\n]"
-		      "[  Running       {n_running,:11}\n]");
+		terminal_fill(term, report, "[  ({n_reflect,} by self-review, mode reflect)]\n");
+	terminal_fill(
+		term, report,
+		"[  On hold       {n_held,:11}\n]"
+		"[  Needs review  {n_needs_review,:11}\n]"
+		"[  Rejected      {n_rejected,:11}\n]"
+		"[  Withdrawn     {n_withdrawn,:11}  (taken back, canceled, expired or replaced)\n]"
+		"[  Failed        {n_failed,:11}\n]"
+		"[  Running       {n_running,:11}\n]");
 }
 
 static void put_review_reasons(struct terminal *term, struct arena *a, const struct json *outcomes)
@@ -150,7 +151,7 @@ static void put_totals(struct terminal *term, const struct json *report)
 	if (member_int(json_get(report, "spent"), "n_jobs") > 0) {
 		terminal_fill(term, json_get(report, "spent"),
 			      "\n*Cost*           {cost_usd$}"
-			      "[, or {cost_usd_per_output$} per released output]\n");
+			      "[, or {cost_usd_per_output$} per output]\n");
 		terminal_fill(
 			term, json_get(report, "elapsed"),
 			"*Latency*        p50 {p50_ms~}, p95 {p95_ms~}, from intake to outcome\n");

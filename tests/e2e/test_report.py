@@ -230,6 +230,23 @@ def test_an_erased_job_gives_no_example(stack):
     assert [tone()[key] for key in ("job_no", "passage", "note")] == [None] * 3
 
 
+def test_the_summary_tells_held_and_withdrawn_outputs_from_released_ones(stack):
+    def counts():
+        told = report(stack, "held")
+        assert told["panels"]["comparison"]["loop"]["n_released"] == told["n_jobs"] == 4
+        return [told[f"n_{state}"] for state in ("released", "held", "withdrawn", "needs_review")]
+
+    send(stack, *(job(f"held-{i}", profile="plain", batch="held", hold=True) for i in range(4)))
+    drain(stack)
+    assert counts() == [0, 4, 0, 0]
+    assert re.search(r"On hold +4\n", stack.draftmill("report", "--batch", "held").stdout)
+    stack.sql("set search_path = draftmill; select withdraw(job_no) from job where id = 'held-0';"
+              "select add_withdrawal(job_no, 'defect', 'Maya', null) from job where id = 'held-1';"
+              "select release_batch('held')")
+    drain(stack)
+    assert counts() == [2, 0, 1, 1]
+
+
 def test_a_name_that_a_job_made_up_is_not_kept(stack):
     check = {"name": "ms-baker", "type": "forbidden", "terms": ["Welcome"], "hard": False}
     send(stack, job("own", profile="plain-once", batch="own", draft=GREETING, checks=[check]))

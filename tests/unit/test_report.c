@@ -70,7 +70,7 @@ static void the_summary_fits_one_screen(void **state)
 {
 	static const char worst[] =
 		"{'batch': '%0200d', 'n_jobs': N, 'n_released': N, 'n_reflect': N, 'n_rejected': N,"
-		" 'n_needs_review': N, 'n_withdrawn': N, 'n_failed': N, 'n_running': N,"
+		" 'n_needs_review': N, 'n_withdrawn': N, 'n_held': N, 'n_failed': N, 'n_running': N,"
 		" 'n_dead_letters': N, 'elapsed': {'p50_ms': N, 'p95_ms': N},"
 		" 'spent': {'n_jobs': N, 'cost_usd': N, 'cost_usd_per_output': N},"
 		" 'violations': {'n_jobs': N, 'n_refined': N, 'n_before': N, 'n_after': N},"
