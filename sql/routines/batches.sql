@@ -56,7 +56,8 @@ begin
 	end if;
 	if new_state is not null or (b.reason = 'budget' and new_budget > b.budget) then
 		b.state := coalesce(new_state, 'running');
-		b.reason := case when b.state <> 'running' then 'manual' end;
+		b.reason := case when b.state = 'running' then null
+			when b.reason = 'lost_commits' then b.reason else 'manual' end;
 		b.detail := null;
 	end if;
 	b.budget := coalesce(new_budget, b.budget);
@@ -66,13 +67,14 @@ end $$;
 
 -- Pauses a batch automatically, for `budget`, `escalations`, `failing` or `lost_commits`, and
 -- returns whether it did. Any reason replaces `budget`, so that raising the budget does not resume
--- the batch.
+-- the batch. `lost_commits` replaces any reason, and stays until the batch is resumed.
 create or replace function pause_batch(name text, reason text, detail text default null)
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	b batch := lock_batch(name);
 begin
-	if b.state <> 'running' and (b.reason <> 'budget' or reason = 'budget') then
+	if b.state = 'canceled' or b.reason = reason
+		or (b.reason <> 'budget' and reason <> 'lost_commits') then
 		return false;
 	end if;
 	b.state := 'paused';
@@ -113,7 +115,8 @@ language plpgsql stable as $$
 begin
 	return exists (select from draftmill.job j where job_no = number and held
 			and (select state = 'canceled' and hold is distinct from 'released'
-				from draftmill.batch b where b.batch = j.batch))
+				from draftmill.batch b where b.batch = j.batch)
+			and not draftmill.has_lost_commits(batch))
 		and not exists (select from draftmill.withdrawal
 			where job_no = draftmill.last_round(number) and reason = 'withdrawn')
 		and not exists (select from draftmill.review_end
@@ -132,7 +135,8 @@ declare
 	canceled_at timestamptz;
 	has_expired boolean;
 begin
-	if exists (select from release where job_no = number) then
+	if exists (select from release where job_no = number) or (select has_lost_commits(batch)
+		from output_queue where job_no = number) then -- then it may have been released
 		return null;
 	end if;
 	end_reason := coalesce((select reason from withdrawal where job_no = number),

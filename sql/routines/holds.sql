@@ -98,7 +98,7 @@ declare
 begin
 	delete from output_queue where job_no = number;
 	insert into output_queue
-	select number, batch, case when why is null then not_after else now() end
+	select number, batch, case when why is null then not_after else '-infinity' end
 	from job j where job_no = number and baseline_no is null and case
 		when why is null then not is_released
 			and exists (select from output where job_no = number)
@@ -202,14 +202,18 @@ begin
 end $$;
 
 -- Decides what becomes of a claimed output, and returns the action of claim_outputs() or null.
-create or replace function settle_output(number bigint) returns text language plpgsql as $$
+-- Unless its batch @is_releasing, an output that is still on hold was claimed for its deadline.
+create or replace function settle_output(number bigint, is_releasing boolean) returns text
+language plpgsql as $$
 declare
 	why constant text := (select reason from withdrawal where job_no = number);
-	blocker constant text := review_blocker(number);
+	blocker text := review_blocker(number);
 begin
 	if why is not null then
 		return case when exists (select from release where job_no = number) then 'withdrawn'
 			when why = 'defect' and blocker is null then 'review' end;
+	elsif blocker is null and not is_releasing then
+		blocker := 'expired';
 	elsif blocker is null and output_is_intact(number) then
 		return 'released';
 	end if;
@@ -227,37 +231,47 @@ end $$;
 --   null       Nothing; the output will never be released.
 create or replace function claim_outputs(max_rows int) returns table (number bigint, action text)
 language plpgsql security definer set search_path = draftmill, pg_temp
-set enable_seqscan = off set enable_bitmapscan = off set enable_nestloop = on set jit = off as $$
+set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set enable_nestloop = on
+set jit = off as $$
 declare
 	name constant text := (select batch from batch
 		where batch = any(array(select releasing_batches()))
 		order by random() limit 1 for update skip locked);
+	is_releasing boolean;
 	released bigint[] := '{}';
-	n_bytes bigint := 0;
+	n_taken int;
+	n_bytes bigint;
 begin
-	for number in
-		(select job_no from output_queue where due_at <= now()
-			order by due_at limit max_rows)
-		union
-		(select job_no from output_queue where batch = name
-			order by batch, job_no limit max_rows)
-	loop
-		perform from job where job_no = number for update skip locked;
-		continue when not found and exists (select from job where job_no = number);
-		-- An event must not overtake the job's earlier ones.
-		continue when exists (select from queue where job_no = number);
-		delete from output_queue
-			where job_no = number and (batch = name or due_at <= now());
-		continue when not found;
-		action := case when exists (select from job where job_no = number) -- or dropped
-			then settle_output(number) end;
-		if action = 'released' then
-			released := released || number;
-		end if;
-		return next;
-		n_bytes := n_bytes + coalesce((select octet_length(payload) + octet_length(body)
-			from job join output using (job_no) where job_no = number), 0);
-		exit when n_bytes > 4 << 20; -- the worker loads them all
+	foreach is_releasing in array array[false, true] loop
+		n_taken := 0;
+		n_bytes := 0;
+		-- There is no limit, because a person may have locked any number of the first ones.
+		for number in
+			(select job_no from output_queue where not is_releasing and due_at <= now()
+				order by due_at)
+			union all
+			(select job_no from output_queue where is_releasing and batch = name
+				order by batch, job_no)
+		loop
+			perform from job where job_no = number for update skip locked;
+			continue when not found and exists (select from job where job_no = number);
+			-- An event must not overtake the job's earlier ones.
+			continue when exists (select from queue where job_no = number);
+			delete from output_queue
+				where job_no = number and (is_releasing or due_at <= now());
+			continue when not found;
+			action := case when exists (select from job where job_no = number)
+				then settle_output(number, is_releasing) end; -- else it was dropped
+			if action = 'released' then
+				released := released || number;
+			end if;
+			return next;
+			n_taken := n_taken + 1;
+			n_bytes := n_bytes + coalesce((
+				select octet_length(payload) + octet_length(body)
+				from job join output using (job_no) where job_no = number), 0);
+			exit when n_taken = max_rows or n_bytes > 4 << 20; -- all are loaded
+		end loop;
 	end loop;
 	perform release_output(variadic released);
 end $$;

@@ -160,6 +160,22 @@ def test_canceling_stops_a_release(stack):
     assert sent(stack, "e") == []
 
 
+def test_after_lost_commits_a_held_output_may_already_be_out(stack):
+    send(stack, *held("h", 1), *held("i", 1))
+    drain(stack)
+    release(stack, "h")
+    stack.sql("SELECT draftmill.change_batch('h', 'paused'), draftmill.pause_batch('h', 'lost_commits'), "
+              "draftmill.change_batch('h', 'paused'), "
+              "draftmill.pause_batch('i', 'lost_commits'), draftmill.change_batch('i', 'canceled')")
+    drain(stack)
+    assert sent(stack, "h") == []
+    assert stack.sql("SELECT draftmill.missing_output_reason(%(n)s), draftmill.canceled_in(%(n)s)",
+                     {"n": number_of(stack, "i-1")}) == [(None, None)]
+    stack.draftmill("batch", "resume", "h")
+    drain(stack)
+    assert sent(stack, "h") == ["1"]
+
+
 def test_withdrawing_a_released_output_tells_consumers(stack):
     send(stack, job("f-1", batch="f"), job("f-review", batch="f", stakes="high"))
     drain(stack)
@@ -221,7 +237,16 @@ def test_a_large_release_survives_crashes_and_takes_turns(stack):
         worker = stack.start_worker()
         wait_until(lambda: sent(stack, "small") == ["1"])
         person.cursor().execute("ROLLBACK")
-    worker.terminate()
+        worker.terminate()
+
+        # Locked jobs at the head of the queue do not block those behind them.
+        person.cursor().execute("BEGIN; SELECT draftmill.withdraw(job_no) FROM (SELECT job_no FROM draftmill.output_queue "
+                                "WHERE batch = 'large' ORDER BY job_no LIMIT 101) head")
+        worker = stack.start_worker()
+        wait_until(lambda: stack.sql("SELECT count(*) <= 101 FROM draftmill.output_queue WHERE batch = 'large'")[0][0])
+        person.cursor().execute("ROLLBACK")
+        worker.kill()
+        stack.bury(worker)
 
     stack.sql("DELETE FROM draftmill.output_queue; SELECT draftmill.requeue()")
     drain(stack, n=2)

@@ -35,6 +35,7 @@ static void job_of_row(struct run *r, const struct job_row *row)
 	job->revision = row->revision;
 	job->round = (int)row->round;
 	job->is_evaluation = row->baseline_no > 0;
+	job->is_held = row->held;
 	job->batch = arena_str(r->arena, row->batch);
 	job->tenant = arena_str(r->arena, row->tenant);
 	job->data_subject = arena_str(r->arena, row->data_subject);
