@@ -45,7 +45,8 @@ ALLOCATOR    = -ljemalloc
 
 # Sources, objects and programs.
 MAIN_C := src/cmd/main.c
-MODULE_C := $(filter-out $(MAIN_C),$(wildcard src/*/*.c src/*/*/*.c)) $(BUILD)/queries.c
+MODULE_C := $(filter-out $(MAIN_C),$(wildcard src/*/*.c src/*/*/*.c)) $(BUILD)/queries.c \
+	$(BUILD)/ui_files.c
 TEST_C := $(wildcard tests/unit/*.c tests/trace/*.c tests/property/*.c tests/fuzz/*.c)
 UPGRADE_C := tests/upgrade/next_version.c
 TOOL_C := $(wildcard tests/lib/*.c)
@@ -238,12 +239,17 @@ $(BUILD)/queries.c: scripts/support/embed-queries $(wildcard sql/queries/*.sql)
 	$(call say,SQL)
 	$(Q)awk -f $^ >$@
 
+# The directories are listed too, so that removing a file takes effect.
+UI_FILES := $(filter-out %.c %.h,$(wildcard src/ui/*/*))
+$(BUILD)/ui_files.c: scripts/support/embed-files $(UI_FILES) $(sort $(dir $(UI_FILES)))
+	$(call say,GEN)
+	$(Q)$< $(UI_FILES) >$@
+
 # Files that base/embed.h embeds into an object.
 embedder = $(call objects,$(BUILD),src/$(1)) $(call objects,$T,src/$(1))
 $(call embedder,check/text/language.c): src/check/text/language.data
 $(call embedder,db/schema.c): sql/after_routines.sql $(wildcard sql/migrations/* sql/routines/*)
 $(call embedder,worker/sandbox/sandbox.c): src/worker/sandbox/sandbox.sh
-$(call embedder,ui/files.c): $(filter-out %.c %.h,$(wildcard src/ui/*/*))
 $(call embedder,db/snapshot.c): sql/invariants.sql
 
 # These files record the command lines, so that a change of flags rebuilds the objects.

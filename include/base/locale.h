@@ -21,6 +21,8 @@ struct locale {
 /* Parses "ja", "jpn", "ja_JP.UTF-8", "Japanese", "Japanese (Japan)" or "日本語", ignoring case.
  * Returns false if @text is unknown or ambiguous. The strings are static or allocated in @a. */
 bool locale_read(struct arena *a, struct str text, struct locale *out);
+/* Returns the name of the language @code in the language @in, such as "German", or else @code. */
+struct str locale_language_name(struct arena *a, struct str code, const char *in);
 /* Whether ICU has formats and calendar names for @tag, which must be NUL-terminated. */
 bool locale_has_data(struct str tag);
 /* Returns the tag, or only the code if that implies the rest: "en" for en-US, but "en-GB". */

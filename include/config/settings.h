@@ -38,6 +38,10 @@ struct settings {
 	const char *state_dir;
 	int64_t daily_cap_micro_usd; /* 0: no cap */
 	int64_t review_cost_micro_usd;
+
+	const char *ui_operator_conninfo; /* may be NULL */
+	const char **ui_operator;
+	int n_ui_operator;
 	const char *metrics_listen; /* NULL: off */
 	const char *log_level;
 	struct str judge_model;

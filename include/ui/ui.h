@@ -1,5 +1,5 @@
 /*
- * ui/ui.h - the web UI, where reviewers decide reviews, score a sample and monitor batches.
+ * ui/ui.h - the web UI, where operators run batches, and reviewers decide reviews.
  *
  * The web UI is stateless. It can be killed at any time, and several instances can run at once.
  */
@@ -14,7 +14,10 @@ struct ui;
  * in `name_header`, and must either use the Unix socket or send the secret. All strings are
  * borrowed. */
 struct ui_setup {
-	const char *conninfo;
+	const char *conninfo;	       /* with the reviewer's login */
+	const char *operator_conninfo; /* NULL: it serves reviewers only */
+	const char *const *operator;   /* the names of the users who get that login */
+	int n_operator;
 	const char *listen, *socket_path; /* see base/server/site.h */
 	const char *name;
 	const char *name_header;

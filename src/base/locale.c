@@ -320,6 +320,15 @@ int locale_match(struct str range, struct str tag)
 	return rank;
 }
 
+struct str locale_language_name(struct arena *a, struct str code, const char *in)
+{
+	UErrorCode status = U_ZERO_ERROR;
+	struct utf16 name;
+
+	name.n = uloc_getDisplayLanguage(arena_str(a, code).p, in, name.unit, UTF16_MAX, &status);
+	return U_SUCCESS(status) && name.n > 0 ? utf16_to_str(a, &name) : code;
+}
+
 bool locale_has_data(struct str tag)
 {
 	UErrorCode status = U_ZERO_ERROR;

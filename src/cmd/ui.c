@@ -32,6 +32,9 @@ static enum status read_setup(const struct command_line *line, struct ui_setup *
 
 	*setup = (struct ui_setup){
 		.conninfo = line->settings.database_conninfo,
+		.operator_conninfo = line->settings.ui_operator_conninfo,
+		.operator= line->settings.ui_operator,
+		.n_operator = line->settings.n_ui_operator,
 		.listen = command_value(line, "listen"),
 		.socket_path = command_value(line, "socket"),
 		.name = command_value(line, "as"),
@@ -97,10 +100,10 @@ static const struct option options[] = {
 const struct command ui_command = {
 	.name = "ui",
 	.usage = "[--as NAME | --socket PATH | --secret-file FILE]",
-	.summary = "Serve the web UI for reviews and the dashboard",
+	.summary = "Serve the web UI for batches, reviews and the dashboard",
 	.option = options,
 	.run = run,
-	.notes = "Connect to the database as draftmill_reviewer. With draftmill_operator, every\n"
-		 "user of the web UI can also pause, resume and cancel batches. The options\n"
+	.notes = "Connect to the database as draftmill_reviewer. The users in ui.operators get\n"
+		 "the login of ui.operator_conninfo, and can also run batches. The options\n"
 		 "marked \"proxy\" are for running behind an authenticating reverse proxy.",
 };

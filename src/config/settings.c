@@ -82,6 +82,16 @@ static const struct field_row spend_rows[] = {
 	{0},
 };
 
+static const struct field_row ui_rows[] = {
+	{"operators", &as_string,
+	 "Names of the users who may run batches and see all jobs. Everyone else only reviews.",
+	 LIST(struct settings, ui_operator, n_ui_operator), .has_commas = true},
+	{"operator_conninfo", &as_conninfo,
+	 "Connection string with the operator's login, which only those users' requests use.",
+	 SETTING(ui_operator_conninfo)},
+	{0},
+};
+
 static const struct field_row reviews_rows[] = {
 	{"cost_usd", &as_decimal,
 	 "What one review costs you. `report` and the dashboard use it to compare the loop with "
@@ -159,6 +169,8 @@ const struct field_row settings_rows[] = {
 	 .rows = spend_rows},
 	{"reviews", &as_map, "Human reviews.",
 	 .rows = reviews_rows},
+	{"ui", &as_map, "The web UI.",
+	 .rows = ui_rows},
 	{"metrics", &as_map, "Metrics and health endpoints.",
 	 .rows = metrics_rows},
 	{"log", &as_map, "Logging to standard error.",

@@ -66,6 +66,9 @@ enum status access_check_setup(const struct ui_setup *setup, struct err *err)
 			       "--secret-file: the secret is shorter than %d bytes; "
 			       "generate one with `openssl rand -hex 32`",
 			       SECRET_BYTES_MIN);
+	if (!setup->operator_conninfo != (setup->n_operator == 0))
+		return err_set(err, ST_INVALID,
+			       "set both ui.operators and ui.operator_conninfo, or neither");
 	if (setup->origin && host_of(str_c(setup->origin)).n == 0)
 		return err_set(err, ST_INVALID,
 			       "--origin: expected a URL such as https://ui.example.com, "
@@ -139,13 +142,21 @@ const char *access_reviewer(const struct ui_setup *setup, struct exchange *x)
 	return arena_str(x->a, text_trim(site_header(x, setup->name_header))).p;
 }
 
+bool access_is_operator(const struct ui_setup *setup, const char *name)
+{
+	for (int i = 0; i < setup->n_operator; i++)
+		if (strcmp(setup->operator[i], name) == 0)
+			return true;
+	return false;
+}
+
 /* Each field is hashed with its length, so a token cannot be extended to another name. */
 const char *access_token(const struct ui_request *req)
 {
 	struct digest *digest = digest_begin("draftmill/ui_token/1");
 	uint8_t token[SHA_BYTES];
 
-	digest_bytes(digest, req->ui->key);
+	digest_bytes(digest, req->ui->key[req->is_operator]);
 	digest_bytes(digest, str_c(req->reviewer));
 	digest_end(digest, token);
 	return arena_hex(req->a, token, sizeof(token)).p;

@@ -14,6 +14,7 @@ const char *access_denial(const struct ui_setup *, struct exchange *);
 
 /* For accepted requests only. The strings live as long as the exchange. */
 const char *access_reviewer(const struct ui_setup *, struct exchange *);
+bool access_is_operator(const struct ui_setup *, const char *name);
 /* The CSRF token that every form must include. */
 const char *access_token(const struct ui_request *);
 bool access_has_token(const struct ui_request *);

@@ -1,13 +1,27 @@
 /*
- * ui/files.h - the embedded templates and static files of the web UI.
+ * ui/files.h - the templates, translations and static files of the web UI. The Makefile compiles
+ * all files in the subdirectories of src/ui into the program, so their names must be unique.
  */
 #ifndef UI_FILES_H
 #define UI_FILES_H
 
+#include "base/status.h"
 #include "base/str.h"
 
-/* Returns the contents of a file by its base name, such as "review.html". An unknown name is a
- * BUG. */
-struct str ui_file(const char *name);
+struct ui_file {
+	const char *name; /* without its directory, such as "review.html"; NULL ends the list */
+	const char *begin, *end;
+};
+
+extern const struct ui_file ui_files[];
+
+/* Returns the contents of a file. An unknown name is a BUG. */
+static inline struct str ui_file(const char *name)
+{
+	for (const struct ui_file *file = ui_files; file->name; file++)
+		if (strcmp(file->name, name) == 0)
+			return (struct str){file->begin, (size_t)(file->end - file->begin)};
+	BUG("the web UI has no file %s", name);
+}
 
 #endif

@@ -11,23 +11,24 @@
 /* One entry per page, in navigation order. */
 /* clang-format off */
 #define PAGES(X) \
+	X(batches) \
 	X(review) \
 	X(sample) \
-	X(dashboard) \
-	X(batches)
+	X(dashboard)
 /* clang-format on */
 
-enum { PAGE_ROUTES_MAX = 8 };
+enum { PAGE_ROUTES_MAX = 12 };
 
 struct route {
 	const char *method, *path;
 	void (*handle)(struct ui_request *);
 	bool is_prefix; /* also matches every path that begins with `path` */
+	bool is_for_operators;
 };
 
 struct page {
-	const char *name;  /* NAME */
-	const char *title; /* in English, for the navigation */
+	const char *title;	    /* in English; NULL: the navigation does not link to it */
+	const struct page *section; /* then the page that the navigation marks as current */
 	/* Optional. Returns the count that the navigation shows next to the title. */
 	int64_t (*count_waiting)(struct ui_request *);
 	/* The navigation links to the first route. */

@@ -5,6 +5,7 @@
 
 #include "access.h"
 #include "base/os/log.h"
+#include "format.h"
 #include "pages.h"
 #include "pool.h"
 #include "template.h"
@@ -105,6 +106,13 @@ void request_put(struct ui_request *req, const char *name, const char *text)
 	json_put_str(&req->data, name, str_c(text));
 }
 
+void request_put_json(struct ui_request *req, const char *name, const struct json *value)
+{
+	json_put_raw(&req->data, name, str_c(value ? "" : "null"));
+	if (value)
+		json_print(value, req->data.buf);
+}
+
 void request_put_form_id(struct ui_request *req)
 {
 	uint8_t id[UUID_BYTES];
@@ -151,28 +159,34 @@ void request_put_typed(struct ui_request *req)
 const char *request_link(struct ui_request *req, const char *link, const char *name,
 			 const char *value)
 {
-	struct buf out = BUF(PAGE_BYTES_MAX);
-
 	if (!value)
 		return link;
-	buf_printf(&out, "%s%c%s=", link, strchr(link, '?') ? '&' : '?', name);
-	for (const unsigned char *c = (const unsigned char *)value; *c; c++)
-		buf_printf(&out, isalnum(*c) || strchr("-._", *c) ? "%c" : "%%%02X", *c);
-	return arena_take(req->a, &out).p;
+	return arena_printf(req->a, "%s%c%s=%s", link, strchr(link, '?') ? '&' : '?',
+			    format_url(req, str_c(name)).p, format_url(req, str_c(value)).p)
+		.p;
+}
+
+/* The link is relative, so that a path such as //example.com cannot lead to another site. */
+static const char *request_own_link(struct ui_request *req)
+{
+	const char *link = "";
+
+	for (int i = 0; i < req->exchange->n_field; i++)
+		link = request_link(req, link, req->exchange->field[i].name,
+				    req->exchange->field[i].value);
+	return *link ? link : "?";
 }
 
 /* ---- responses ---- */
 
 void request_fragment(struct ui_request *req, int status, const char *template)
 {
-	const char *language = language_names[req->language];
 	struct buf html = BUF(PAGE_BYTES_MAX);
 
-	request_put(req, "lang", language);
+	request_put(req, "lang", language_names[req->language]);
 	json_close(&req->data, '}');
-	template_render(arena_printf(req->a, "{{>%s}}\n", template),
-			request_parse(req, buf_view(req->data.buf)),
-			json_get(req->ui->translations, language), &html);
+	template_render(req, arena_printf(req->a, "{{>%s}}\n", template),
+			request_parse(req, buf_view(req->data.buf)), &html);
 	if (html.full || req->data.buf->full)
 		request_fail(req, &(struct err){.text = "the page is too large"});
 	req->exchange->status = status;
@@ -180,18 +194,23 @@ void request_fragment(struct ui_request *req, int status, const char *template)
 	req->exchange->body = arena_take(req->a, &html);
 }
 
-static void put_navigation(struct ui_request *req, const char *current)
+static void put_navigation(struct ui_request *req)
 {
+	const struct page *current =
+		req->page && req->page->section ? req->page->section : req->page;
+
 	json_open(&req->data, "pages", '[');
 	for (int i = 0; ui_pages[i]; i++) {
 		const struct page *page = ui_pages[i];
-		const int64_t n = page->count_waiting ? page->count_waiting(req) : 0;
 
+		if (!page->title || (page->route[0].is_for_operators && !req->is_operator))
+			continue;
 		json_open(&req->data, NULL, '{');
 		request_put(req, "href", page->route[0].path);
 		request_put(req, "name", tr(req, page->title, NULL));
-		request_put(req, "waiting", n > 0 ? format_count(req, n) : NULL);
-		json_put_bool(&req->data, "current", strcmp(page->name, current) == 0);
+		json_put_int(&req->data, "waiting",
+			     page->count_waiting ? page->count_waiting(req) : 0);
+		json_put_bool(&req->data, "current", page == current);
 		json_close(&req->data, '}');
 	}
 	json_close(&req->data, ']');
@@ -201,9 +220,10 @@ void request_page(struct ui_request *req, int status, const char *template, cons
 {
 	request_put(req, "title", title);
 	request_put(req, "version", req->ui->version.p);
-	request_put(req, "reviewer", req->reviewer);
+	request_put(req, "user", req->reviewer);
+	json_put_bool(&req->data, "is_operator", req->is_operator);
 	request_put(req, "token", access_token(req));
-	put_navigation(req, template);
+	put_navigation(req);
 	request_fragment(req, status, template);
 }
 
@@ -211,6 +231,8 @@ void request_error_page(struct ui_request *req, int status, const char *sentence
 {
 	begin_data(req);
 	request_put_typed(req);
+	if (status == HTTP_UNAVAILABLE && !is_post(req))
+		request_put(req, "retry", request_own_link(req));
 	req->exchange->location = NULL;
 	request_page(req, status, "error", sentence);
 }
@@ -227,30 +249,36 @@ void request_redirect(struct ui_request *req, const char *location)
 	req->exchange->location = location;
 }
 
-void request_run(const struct ui *ui, struct exchange *x, void (*handle)(struct ui_request *))
+void request_run(const struct ui *ui, struct exchange *x, const struct page *page,
+		 const struct route *route)
 {
 	struct buf data = BUF(PAGE_BYTES_MAX);
-	struct ui_request *req =
-		&(struct ui_request){.ui = ui, .exchange = x, .a = x->a, .data.buf = &data};
+	struct ui_request *req = &(struct ui_request){
+		.ui = ui, .exchange = x, .a = x->a, .page = page, .data.buf = &data};
 	struct err err;
 
 	req->reviewer = access_reviewer(&ui->setup, x);
+	req->is_operator = ui->operator_pool && access_is_operator(&ui->setup, req->reviewer);
+	struct pool *pool = req->is_operator ? ui->operator_pool : ui->reviewer_pool;
+
 	choose_language(req);
 	begin_data(req);
-	req->pg = pool_acquire(ui->pool, &err);
+	req->pg = pool_acquire(pool, &err);
 	if (!req->pg)
 		request_fail(req, &err);
+	else if (route->is_for_operators && !req->is_operator)
+		request_error_page(req, HTTP_FORBIDDEN,
+				   tr(req, "Only operators can use this page.", NULL));
 	else if (is_post(req) && !access_has_token(req))
 		request_error_page(req, HTTP_FORBIDDEN,
 				   tr(req, "This page is too old. Nothing was changed.", NULL));
 	else
-		handle(req);
+		route->handle(req);
 	if (req->failed)
-		request_error_page(
-			req, HTTP_UNAVAILABLE,
-			tr(req, "The database does not answer. Reload in a moment.", NULL));
+		request_error_page(req, HTTP_UNAVAILABLE,
+				   tr(req, "The database is not responding.", NULL));
 	if (req->pg)
-		pool_release(ui->pool, req->pg, req->failed);
+		pool_release(pool, req->pg, req->failed);
 	for (struct document *document = req->documents; document; document = document->next)
 		json_free(document->root);
 	buf_release(&data);

@@ -15,6 +15,9 @@
 #include "loop/job.h"
 #include "ui/ui.h"
 
+struct page; /* these two are in pages.h */
+struct route;
+
 enum { PAGE_BYTES_MAX = 64 << 20, VERSION_BYTES = 6 };
 
 /* State shared by all requests. It is read-only; the pool and the cache have their own locks. */
@@ -22,12 +25,12 @@ struct ui {
 	struct ui_setup setup;
 	struct arena *a;
 	struct site *site;
-	struct pool *pool;
+	struct pool *reviewer_pool;
+	struct pool *operator_pool; /* NULL: it serves reviewers only */
 	struct count_cache *count_cache;
-	struct json *translations; /* static/translations.json */
+	struct json *translations; /* an array of the files in translations/ */
 	struct str version;	   /* a hash of the style sheet and the script */
-	struct str key;		   /* the secret that CSRF tokens are derived from */
-	bool may_change_batches;   /* the database login has the operator role */
+	struct str key[2]; /* the secrets that CSRF tokens are derived from, by is_operator */
 };
 
 struct ui_request {
@@ -35,10 +38,12 @@ struct ui_request {
 	struct exchange *exchange;
 	struct arena *a;
 	struct pg *pg;
-	const char *reviewer;
-	enum language language; /* of the page */
-	const char *reads;	/* the browser's languages as an SQL array; NULL means all */
-	struct json_out data;	/* builds the JSON object that is passed to the template */
+	const struct page *page; /* NULL: the path is unknown */
+	const char *reviewer;	 /* the user's name */
+	bool is_operator;	 /* `pg` has the operator's login */
+	enum language language;	 /* of the page */
+	const char *reads;	 /* the browser's languages as an SQL array; NULL means all */
+	struct json_out data;	 /* builds the JSON object that is passed to the template */
 	bool failed;
 	struct document *documents; /* the query results, which request.c frees */
 	const struct json *counts;  /* the queue counts, cached by queue.c */
@@ -63,6 +68,8 @@ void request_fail(struct ui_request *, const struct err *);
 
 /* Adds a string to the template data. NULL becomes null. */
 void request_put(struct ui_request *, const char *name, const char *text);
+/* Adds a query's result to the template data. NULL becomes null. */
+void request_put_json(struct ui_request *, const char *name, const struct json *);
 /* Adds a new `decision_id`, which makes submitting the form idempotent. */
 void request_put_form_id(struct ui_request *);
 /* Adds the keyboard help: NULL-terminated pairs of a key and its English description. */
@@ -81,16 +88,17 @@ void request_redirect(struct ui_request *, const char *location);
 const char *request_link(struct ui_request *, const char *link, const char *name,
 			 const char *value);
 
-/* Calls @handle with a new request and a database connection. A POST needs a valid CSRF token. */
-void request_run(const struct ui *, struct exchange *, void (*handle)(struct ui_request *));
+/* Calls the route's handler with a new request, and a database connection that has the user's role.
+ * A POST needs a valid CSRF token. */
+void request_run(const struct ui *, struct exchange *, const struct page *, const struct route *);
 
 /* ---- translations.c ---- */
 
 /* Sets `language` and `reads` from the Accept-Language header. */
 void choose_language(struct ui_request *);
 /* Returns the translation of @english, or @english itself. */
-const char *find_translation(const struct json *translations, enum language, const char *english);
-/* Returns the entry for @name in a translations.json table such as "reasons", or else @name. */
+const char *translate(const struct ui_request *, const char *english);
+/* Returns the entry for @name in a table of translations/, such as "reasons", or else @name. */
 const char *translate_name(const struct ui_request *, const char *table, const char *name);
 /* Explains an escalation: the entry in "reasons", or else the stop reason's description. */
 const char *translate_stop_reason(const struct ui_request *, struct str name);

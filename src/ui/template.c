@@ -4,10 +4,11 @@
 #include "template.h"
 
 #include "files.h"
+#include "format.h"
 
 #include <stdio.h>
 
-enum { NAME_BYTES_MAX = 200 };
+enum { NAME_BYTES_MAX = 500 };
 
 struct scope {
 	const struct json *item;
@@ -29,6 +30,10 @@ static bool take_tag(struct str *rest, struct tag *tag)
 		return false;
 	str_part(rest, "{{", &tag->before);
 	str_part(rest, "}}", &inside);
+	if (str_starts(*rest, "}") && str_has(inside, "{")) { /* it ends with a placeholder */
+		inside.n++;
+		*rest = str_sub(*rest, 1, rest->n);
+	}
 	if (!rest->p || inside.n == 0 || inside.n >= NAME_BYTES_MAX)
 		BUG("a template has a malformed tag: %.*s", STR_ARG(inside));
 	tag->kind = strchr("#^/>_", *inside.p) ? *inside.p : 0;
@@ -53,12 +58,26 @@ static struct str take_section(struct str *rest, const char *name)
 	BUG("a template does not close the section %s", name);
 }
 
-static const struct json *look_up(const struct scope *scope, const char *name)
+static const struct json *member_named(const struct json *object, struct str name)
+{
+	char key[NAME_BYTES_MAX];
+
+	snprintf(key, sizeof(key), "%.*s", STR_ARG(name));
+	return json_get(object, key);
+}
+
+static const struct json *look_up(const struct scope *scope, struct str path)
 {
 	const struct json *value = NULL;
+	struct str name;
 
+	if (str_is(path, "."))
+		return scope->item;
+	str_part(&path, ".", &name);
 	for (; scope && !value; scope = scope->outer)
-		value = json_get(scope->item, name);
+		value = member_named(scope->item, name);
+	while (str_part(&path, ".", &name))
+		value = member_named(value, name);
 	return value;
 }
 
@@ -71,7 +90,8 @@ static size_t count_items(const struct json *value)
 	case JSON_BOOL:
 		return json_bool(value);
 	case JSON_INT:
-		return json_int(value) != 0;
+	case JSON_DOUBLE:
+		return json_double(value) != 0;
 	case JSON_STRING:
 		return json_str(value).n > 0;
 	case JSON_ARRAY:
@@ -98,14 +118,28 @@ static void put_escaped(struct str text, struct buf *out)
 	buf_str(out, str_sub(text, done, text.n));
 }
 
-static void put_value(const struct json *value, struct buf *out)
+/* @expression is NAME or NAME|FORMAT. */
+static void put_value(struct ui_request *req, struct str expression, const struct scope *scope,
+		      struct buf *out)
 {
-	char digits[JSON_INT_BYTES];
+	struct str name;
 
-	if (json_kind(value) == JSON_STRING)
-		put_escaped(json_str(value), out);
-	else if (json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE)
-		buf_str(out, json_number(value, digits));
+	str_part(&expression, "|", &name);
+	put_escaped(format_value(req, expression.p ? arena_str(req->a, expression).p : "",
+				 look_up(scope, name)),
+		    out);
+}
+
+static void put_translated(struct ui_request *req, const char *english, const struct scope *scope,
+			   struct buf *out)
+{
+	struct str rest = str_c(translate(req, english)), text;
+
+	while (str_part(&rest, "{", &text)) {
+		put_escaped(text, out);
+		if (str_part(&rest, "}", &text))
+			put_value(req, text, scope, out);
+	}
 }
 
 static struct str included(const char *name)
@@ -116,51 +150,60 @@ static struct str included(const char *name)
 	return str_trim(ui_file(file));
 }
 
-static void render(struct str rest, const struct scope *scope, const struct json *translations,
+static void render(struct ui_request *, struct str, const struct scope *, struct buf *out);
+
+static void put_section(struct ui_request *req, const struct tag *tag, struct str body,
+			const struct scope *scope, struct buf *out)
+{
+	struct str wanted = str_c(tag->name), name;
+
+	str_part(&wanted, "=", &name);
+	const struct json *value = look_up(scope, name);
+	const size_t n =
+		wanted.p ? str_eq(format_value(req, "", value), wanted) : count_items(value);
+
+	if (tag->kind == '^' || wanted.p) {
+		if ((n > 0) == (tag->kind == '#'))
+			render(req, body, scope, out);
+		return;
+	}
+	for (size_t i = 0; i < n; i++) {
+		const struct json *item =
+			json_kind(value) == JSON_ARRAY ? json_item(value, i) : value;
+
+		render(req, body, &(struct scope){.item = item, .outer = scope}, out);
+	}
+}
+
+static void render(struct ui_request *req, struct str rest, const struct scope *scope,
 		   struct buf *out)
 {
 	struct tag tag;
 
 	while (take_tag(&rest, &tag)) {
-		const struct json *value = look_up(scope, tag.name);
-		struct str text;
-
 		buf_str(out, tag.before);
 		switch (tag.kind) {
 		case '_':
-			text = str_c(tag.name);
-			json_get_str(translations, tag.name, &text);
-			put_escaped(text, out);
+			put_translated(req, tag.name, scope, out);
 			break;
 		case '>':
-			render(included(tag.name), scope, translations, out);
+			render(req, included(tag.name), scope, out);
 			break;
 		case '#':
-			text = take_section(&rest, tag.name);
-			for (size_t i = 0; i < count_items(value); i++) {
-				struct scope inner = {.item = value, .outer = scope};
-
-				if (json_kind(value) == JSON_ARRAY)
-					inner.item = json_item(value, i);
-				render(text, &inner, translations, out);
-			}
-			break;
 		case '^':
-			text = take_section(&rest, tag.name);
-			if (count_items(value) == 0)
-				render(text, scope, translations, out);
+			put_section(req, &tag, take_section(&rest, tag.name), scope, out);
 			break;
 		case '/':
 			BUG("a template closes the section %s, which is not open", tag.name);
 		default:
-			put_value(value, out);
+			put_value(req, str_c(tag.name), scope, out);
 		}
 	}
 	buf_str(out, rest);
 }
 
-void template_render(struct str template, const struct json *data, const struct json *translations,
+void template_render(struct ui_request *req, struct str template, const struct json *data,
 		     struct buf *out)
 {
-	render(template, &(struct scope){.item = data}, translations, out);
+	render(req, template, &(struct scope){.item = data}, out);
 }

@@ -1,6 +1,6 @@
 /*
  * ui/translations.c - parses Accept-Language and translates page text. The English strings are in
- * the code and the templates; the translations are in static/translations.json.
+ * the code and the templates; the translations are in translations/.
  */
 #include "request.h"
 
@@ -44,17 +44,26 @@ void choose_language(struct ui_request *req)
 	buf_release(&codes);
 }
 
-const char *find_translation(const struct json *translations, enum language language,
-			     const char *english)
+static const struct json *find_entry(const struct ui_request *req, const char *table,
+				     const char *name)
 {
-	const char *found = member_str(json_get(translations, language_names[language]), english).p;
+	const struct json *files = req->ui->translations, *entry = NULL;
 
-	return found ? found : english;
+	for (size_t i = 0; i < json_size(files) && !entry; i++)
+		entry = json_get(json_get(json_item(files, i), table), name);
+	return entry;
+}
+
+const char *translate(const struct ui_request *req, const char *english)
+{
+	const struct json *entry = find_entry(req, language_names[req->language], english);
+
+	return entry ? json_str(entry).p : english;
 }
 
 const char *translate_name(const struct ui_request *req, const char *table, const char *name)
 {
-	const struct json *entry = json_get(json_get(req->ui->translations, table), name);
+	const struct json *entry = find_entry(req, table, name);
 
 	return entry ? json_str(json_item(entry, req->language)).p : name;
 }
@@ -63,15 +72,14 @@ const char *translate_stop_reason(const struct ui_request *req, struct str name)
 {
 	const enum stop_reason reason = stop_reason_read(name);
 
-	if (reason == STOP_NONE || json_get(json_get(req->ui->translations, "reasons"), name.p))
+	if (reason == STOP_NONE || find_entry(req, "reasons", name.p))
 		return translate_name(req, "reasons", name.p);
 	return stop_reason_sentence(reason, req->language == LANG_JA);
 }
 
 const char *tr(struct ui_request *req, const char *english, ...)
 {
-	struct str rest = str_c(find_translation(req->ui->translations, req->language, english)),
-		   text, placeholder;
+	struct str rest = str_c(translate(req, english)), text, placeholder;
 	struct buf out = BUF(PAGE_BYTES_MAX);
 
 	while (str_part(&rest, "{", &text)) {

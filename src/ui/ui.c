@@ -52,19 +52,23 @@ static void not_found(struct ui_request *req)
 	request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such page.", NULL));
 }
 
-static const struct route *find_route(struct str method, struct str path)
+static const struct route *find_route(struct str method, struct str path, const struct page **out)
 {
+	static const struct route unknown = {.handle = not_found};
+
 	for (const struct page *const *page = ui_pages; *page; page++) {
 		for (int i = 0; i < PAGE_ROUTES_MAX && (*page)->route[i].path; i++) {
 			const struct route *route = &(*page)->route[i];
 			const bool matches = route->is_prefix ? str_starts(path, route->path)
 							      : str_is(path, route->path);
 
+			*out = *page;
 			if (matches && str_is(method, route->method))
 				return route;
 		}
 	}
-	return NULL;
+	*out = NULL;
+	return &unknown;
 }
 
 static void dispatch(void *owner, struct exchange *x)
@@ -82,13 +86,16 @@ static void dispatch(void *owner, struct exchange *x)
 			return;
 		}
 	}
-	const struct route *route = find_route(method, path);
-	request_run(ui, x, route ? route->handle : not_found);
+	const struct page *page;
+	const struct route *route = find_route(method, path, &page);
+
+	request_run(ui, x, page, route);
 }
 
 static void read_files(struct ui *ui)
 {
 	struct digest *digest = digest_begin("draftmill/ui_files/1");
+	struct buf list = BUF(PAGE_BYTES_MAX);
 	uint8_t sha[SHA_BYTES];
 	struct err err;
 
@@ -96,32 +103,52 @@ static void read_files(struct ui *ui)
 		digest_bytes(digest, ui_file(assets[i].path + 1));
 	digest_end(digest, sha);
 	ui->version = arena_hex(ui->a, sha, VERSION_BYTES);
-	if (json_read(ui_file("translations.json"), &ui->translations, &err) != JSON_OK)
-		BUG("translations.json: %s", err.text);
+	for (const struct ui_file *file = ui_files; file->name; file++)
+		if (str_ends(str_c(file->name), STR_OF(".json")))
+			buf_printf(&list, "%c%s", list.n ? ',' : '[', file->begin);
+	buf_putc(&list, ']');
+	if (json_read(buf_view(&list), &ui->translations, &err) != JSON_OK)
+		BUG("translations: %s", err.text);
+	buf_release(&list);
 }
 
-/* A server that is exposed to users must not have a login that can write the audit trail. */
-static enum status read_login(struct ui *ui, struct pg *pg, struct err *err)
+/* A server that is exposed to users must not have a login that can write the audit trail, and
+ * reviewers must not get the operator's. */
+static enum status check_login(const struct json *rights, bool is_for_operators, struct err *err)
 {
+	const bool is_operator = member_bool(rights, "operator");
+
+	if (!member_bool(rights, "too_strong") && is_operator == is_for_operators &&
+	    (is_operator || member_bool(rights, "reviewer")))
+		return ST_OK;
+	return err_set(err, ST_INVALID, "%s: the web UI cannot use the login %s; set user=%s",
+		       is_for_operators ? "ui.operator_conninfo" : "database.conninfo",
+		       member_str(rights, "login").p,
+		       is_for_operators ? "draftmill_operator" : "draftmill_reviewer");
+}
+
+/* Each login has its own key, so a reviewer who can read theirs cannot forge an operator's form. */
+static enum status open_pool(struct ui *ui, struct pool *pool, struct err *err)
+{
+	const bool is_for_operators = pool == ui->operator_pool;
 	struct json *rights = NULL, *key = NULL;
+	struct pg *pg = pool_acquire(pool, err);
+
+	if (!pg)
+		return ST_DOWN;
 	enum status status = migrate_check(pg, &program_schema, err);
 
 	if (status == ST_OK)
 		status = query_json(pg, SQL(ui_privileges), NULL, 0, &rights, err);
-	ui->may_change_batches = member_bool(rights, "operator");
-	const bool may_decide = ui->may_change_batches || member_bool(rights, "reviewer");
-	if (status == ST_OK && (!may_decide || member_bool(rights, "too_strong")))
-		status = err_set(
-			err, ST_INVALID,
-			"the web UI cannot use the login %s; set --database.conninfo with "
-			"user=draftmill_reviewer, or user=draftmill_operator to manage batches",
-			member_str(rights, "login").p);
+	if (status == ST_OK)
+		status = check_login(rights, is_for_operators, err);
 	if (status == ST_OK)
 		status = query_json(pg, SQL(ui_csrf_key), NULL, 0, &key, err);
 	if (status == ST_OK)
-		ui->key = arena_str(ui->a, json_str(key));
+		ui->key[is_for_operators] = arena_str(ui->a, json_str(key));
 	json_free(rights);
 	json_free(key);
+	pool_release(pool, pg, status != ST_OK);
 	return status;
 }
 
@@ -138,11 +165,10 @@ static enum status start(struct ui *ui, struct err *err)
 
 	if (access_check_setup(&ui->setup, err) != ST_OK)
 		return ST_INVALID;
-	struct pg *pg = pool_acquire(ui->pool, err);
-	if (!pg)
-		return ST_DOWN;
-	const enum status status = read_login(ui, pg, err);
-	pool_release(ui->pool, pg, status != ST_OK);
+	enum status status = ui->operator_pool ? open_pool(ui, ui->operator_pool, err) : ST_OK;
+
+	if (status == ST_OK)
+		status = open_pool(ui, ui->reviewer_pool, err);
 	return status == ST_OK ? site_open(&site, &ui->site, err) : status;
 }
 
@@ -151,7 +177,9 @@ enum status ui_open(const struct ui_setup *setup, struct ui **out, struct err *e
 	struct arena *a = arena_new();
 	struct ui *ui = arena_array(a, struct ui, 1);
 
-	*ui = (struct ui){.setup = *setup, .a = a, .pool = pool_new(setup->conninfo)};
+	*ui = (struct ui){.setup = *setup, .a = a, .reviewer_pool = pool_new(setup->conninfo)};
+	if (setup->operator_conninfo)
+		ui->operator_pool = pool_new(setup->operator_conninfo);
 	ui->count_cache = count_cache_new();
 	read_files(ui);
 
@@ -166,7 +194,9 @@ enum status ui_open(const struct ui_setup *setup, struct ui **out, struct err *e
 void ui_free(struct ui *ui)
 {
 	site_free(ui->site);
-	pool_free(ui->pool);
+	pool_free(ui->reviewer_pool);
+	if (ui->operator_pool)
+		pool_free(ui->operator_pool);
 	count_cache_free(ui->count_cache);
 	json_free(ui->translations);
 	arena_free(ui->a);

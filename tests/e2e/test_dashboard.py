@@ -152,7 +152,7 @@ def test_every_panel_sentence_has_a_japanese_translation():
     with open(f"{ROOT}/src/db/panels.c", encoding="utf-8") as source:
         code = re.sub(r'"\s+"', "", source.read())
     said = set(re.findall(r'(?:phrase|translate)\(\s*w,\s*"(.*?)"', code))
-    with open(f"{ROOT}/src/ui/static/translations.json", encoding="utf-8") as words:
+    with open(f"{ROOT}/src/ui/translations/review.json", encoding="utf-8") as words:
         assert len(said) > 30 and not said - json.load(words)["ja"].keys()
 
 

@@ -2,6 +2,7 @@
 import concurrent.futures
 import contextlib
 import datetime
+import collections
 import glob
 import json
 import re
@@ -243,7 +244,7 @@ def test_only_an_operators_ui_controls_batches(stack, ana):
     assert "$0.00 / $1.50" in seen.text and "/?batch=a%26b%20%C3%BC" in seen.html
     assert "<button" not in seen.html
     assert ana.post("/batch", review, batch=name, do="cancel").status == 403
-    with WebUI(stack, role="draftmill_operator") as own:
+    with WebUI(stack, operators=["olga"]) as own:
         olga = own.person("olga")
         page = olga.get("/batches")
         assert olga.post("/batch", page, batch="unknown", do="cancel").status == 400
@@ -260,12 +261,17 @@ def test_every_sentence_has_a_japanese_translation(stack):
         return "".join(open(path, encoding="utf-8").read()
                        for path in glob.glob(f"{ROOT}/src/ui/{pattern}"))
 
-    words = json.loads(read("static/translations.json"))
+    words = collections.defaultdict(dict)
+    for path in glob.glob(f"{ROOT}/src/ui/translations/*.json"):
+        for table, entries in json.loads(read(path.removeprefix(f"{ROOT}/src/ui/"))).items():
+            assert all(words[table].get(key, entry) == entry for key, entry in entries.items()), \
+                f"{path} contradicts another file: {[key for key in entries if words[table].get(key, entries[key]) != entries[key]]}"
+            words[table].update(entries)
     said = re.findall(r'\btr\(\s*req,\s*"(.*?)",', re.sub(r'"\s+"', "", read("*.c") + read("*/*.c")))
     assert len(said) > 20
-    assert not {*said, *re.findall(r"{{_(.*?)}}", read("*/*.html"))} - set(words["ja"])
-    for english, japanese in words["ja"].items():
-        assert set(re.findall(r"{\w+}", english)) == set(re.findall(r"{\w+}", japanese))
+    assert not {*said, *re.findall(r"{{_(.*?}?)}}(?!})", read("*/*.html"))} - set(words["ja"])
+    for english, japanese in words["ja"].items():  # Japanese has no plurals, such as {n|job/jobs}
+        assert set(re.findall(r"{[^/}]+}", english)) == set(re.findall(r"{[^}]+}", japanese)), english
     reasons = stack.sql("SELECT name FROM draftmill.stop_reason WHERE outcome = 'escalated'")
     # The web UI shows the loop's own sentence for any other reason.
     assert not set(words["reasons"]) - {name for (name,) in reasons}

@@ -24,7 +24,7 @@ FAILING_BODY = BODY.replace("be glad", "be guaranteed")
 class WebUI:
     """Runs the web UI in proxy mode with a secret, unless `words` has other options."""
 
-    def __init__(self, stack, *words, role="draftmill_reviewer"):
+    def __init__(self, stack, *words, role="draftmill_reviewer", operators=()):
         self.stack, self.port = stack, free_port()
         self.url = f"http://127.0.0.1:{self.port}"
         secret_file = f"{stack.folder}/ui-secret"
@@ -32,6 +32,9 @@ class WebUI:
             print(SECRET, file=file)
         self.command = [DRAFTMILL, "ui", "--database.conninfo", stack.conninfo_of(role),
                         *(words or ["--secret-file", secret_file])]
+        if operators:
+            self.command += ["--ui.operators", ",".join(operators),
+                             "--ui.operator_conninfo", stack.conninfo_of("draftmill_operator")]
         if "--socket" not in words:
             self.command += ["--listen", f"127.0.0.1:{self.port}"]
         self.start()

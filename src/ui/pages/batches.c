@@ -61,7 +61,7 @@ static void show(struct ui_request *req, int status, const char *notice)
 	const size_t n = json_size(rows);
 
 	request_put(req, "notice", notice);
-	json_put_bool(&req->data, "may_change_batches", req->ui->may_change_batches);
+	json_put_bool(&req->data, "may_change_batches", req->is_operator);
 	json_put_bool(&req->data, "has_batches", n > 0);
 	json_put_bool(&req->data, "has_more",
 		      n > 0 && member_int(json_item(rows, 0), "n_batches") > (int64_t)n);
@@ -84,7 +84,7 @@ static void batch_post(struct ui_request *req)
 	const int action = str_among(str_c(request_field(req, "do")), actions);
 	const struct json *state = NULL;
 
-	if (!req->ui->may_change_batches) {
+	if (!req->is_operator) {
 		show(req, HTTP_FORBIDDEN,
 		     tr(req, "Only an operator's desk can change a batch.", NULL));
 		return;
@@ -102,7 +102,6 @@ static void batch_post(struct ui_request *req)
 }
 
 const struct page batches_page = {
-	.name = "batches",
 	.title = "Batches",
 	.route[0] = {.method = "GET", .path = "/batches", .handle = batches_get},
 	.route[1] = {.method = "POST", .path = "/batch", .handle = batch_post},

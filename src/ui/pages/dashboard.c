@@ -32,11 +32,11 @@ struct chart {
 	double top; /* the value at the top grid line */
 };
 
-static const char *translate(void *owner, const char *english)
+static const char *translate_panel(void *owner, const char *english)
 {
 	const struct ui_request *req = owner;
 
-	return find_translation(req->ui->translations, req->language, english);
+	return translate(req, english);
 }
 
 static void put_measure(struct ui_request *req, const char *name, double measure)
@@ -360,7 +360,7 @@ static void dashboard_get(struct ui_request *req)
 {
 	const char *batch = request_field(req, "batch"), *profile = request_field(req, "profile");
 	const struct wording wording = {.a = req->a,
-					.translate = translate,
+					.translate = translate_panel,
 					.owner = req,
 					.gap = translate(req, NO_BREAK_SPACE)};
 	const char *price =
@@ -383,7 +383,6 @@ static void dashboard_get(struct ui_request *req)
 }
 
 const struct page dashboard_page = {
-	.name = "dashboard",
 	.title = "Figures",
 	.route[0] = {.method = "GET", .path = "/dashboard", .handle = dashboard_get},
 };

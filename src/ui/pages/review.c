@@ -239,7 +239,6 @@ static void review_get(struct ui_request *req)
 }
 
 const struct page review_page = {
-	.name = "review",
 	.title = "Cases",
 	.count_waiting = queue_waiting,
 	.route[0] = {.method = "GET", .path = "/", .handle = next_review_get},

@@ -100,7 +100,6 @@ bool sample_undo(struct ui_request *req, const char *job_no)
 }
 
 const struct page sample_page = {
-	.name = "sample",
 	.title = "Sample",
 	.count_waiting = sample_waiting,
 	.route[0] = {.method = "GET", .path = "/sample", .handle = sample_get},

@@ -1,0 +1,152 @@
+/*
+ * ui/format.c - the formats of numbers, times and names that templates use.
+ */
+#include "format.h"
+
+#include "base/locale.h"
+#include "base/timestamp.h"
+
+#include <ctype.h>
+#include <math.h>
+#include <time.h>
+
+#define MINUS "\u2212"
+
+static const char *count_of(struct ui_request *req, double n)
+{
+	return arena_printf(req->a, "%s%s", n < 0 ? MINUS : "", format_count(req, llround(fabs(n))))
+		.p;
+}
+
+/* The cost of one job is a few cents, so small amounts get four decimals. */
+static const char *usd_of(struct ui_request *req, double usd)
+{
+	const char *sign = usd < 0 ? MINUS : "";
+	const long long cents = llround(fabs(usd) * 100);
+
+	if (usd != 0 && cents < 10)
+		return arena_printf(req->a, "%s$%.4f", sign, fabs(usd)).p;
+	return arena_printf(req->a, "%s$%s.%02lld", sign, format_count(req, cents / 100),
+			    cents % 100)
+		.p;
+}
+
+static const char *percent_of(struct ui_request *req, double fraction)
+{
+	return arena_printf(req->a, "%s%.1f%%", fraction < 0 ? MINUS : "", fabs(fraction) * 100).p;
+}
+
+static const char *duration_of(struct ui_request *req, double seconds)
+{
+	enum { MINUTE = 60, HOUR = 60 * MINUTE, DAY = 24 * HOUR };
+
+	if (seconds < MINUTE)
+		return tr(req, "{n} s", "n", arena_printf(req->a, "%.*f", seconds < 10, seconds).p,
+			  NULL);
+	if (seconds < HOUR)
+		return tr(req, "{n} min", "n", count_of(req, floor(seconds / MINUTE)), NULL);
+	if (seconds < 2 * DAY)
+		return tr(req, "{n} h", "n", count_of(req, floor(seconds / HOUR)), NULL);
+	return tr(req, "{n} days", "n", count_of(req, floor(seconds / DAY)), NULL);
+}
+
+static bool read_time(struct ui_request *req, struct str text, struct tm *out)
+{
+	int64_t unix_ms;
+
+	if (!timestamp_read(text, &unix_ms) &&
+	    !timestamp_read(arena_printf(req->a, "%.*sT00:00:00Z", STR_ARG(text)), &unix_ms))
+		return false;
+	return gmtime_r(&(time_t){unix_ms / 1000}, out) != NULL;
+}
+
+static const char *date_of(struct ui_request *req, const struct tm *t)
+{
+	static const char months[][4] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
+					 "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
+	const int year = t->tm_year + 1900;
+	struct tm now;
+	const bool has_year = gmtime_r(&(time_t){time(NULL)}, &now)->tm_year != t->tm_year;
+
+	if (req->language == LANG_JA)
+		return arena_printf(req->a, "%s%d月%d日",
+				    has_year ? arena_printf(req->a, "%d年", year).p : "",
+				    t->tm_mon + 1, t->tm_mday)
+			.p;
+	return arena_printf(req->a, "%s %d%s", months[t->tm_mon], t->tm_mday,
+			    has_year ? arena_printf(req->a, ", %d", year).p : "")
+		.p;
+}
+
+static const char *time_of(struct ui_request *req, const struct tm *t)
+{
+	return arena_printf(req->a, "%s%s %02d:%02d", date_of(req, t),
+			    req->language == LANG_JA ? "" : ",", t->tm_hour, t->tm_min)
+		.p;
+}
+
+static const char *clock_of(struct ui_request *req, const struct tm *t)
+{
+	return arena_printf(req->a, "%02d:%02d:%02d", t->tm_hour, t->tm_min, t->tm_sec).p;
+}
+
+struct str format_url(struct ui_request *req, struct str text)
+{
+	struct buf out = BUF(PAGE_BYTES_MAX);
+
+	for (size_t i = 0; i < text.n; i++) {
+		const unsigned char c = (unsigned char)text.p[i];
+
+		buf_printf(&out, isalnum(c) || c == '-' || c == '.' || c == '_' ? "%c" : "%%%02X",
+			   c);
+	}
+	return arena_take(req->a, &out);
+}
+
+static struct str language_of(struct ui_request *req, struct str code)
+{
+	return locale_language_name(req->a, code, language_names[req->language]);
+}
+
+/* Each format has one of the three functions. */
+static const struct {
+	const char *name;
+	const char *(*of_number)(struct ui_request *, double);
+	const char *(*of_time)(struct ui_request *, const struct tm *);
+	struct str (*of_text)(struct ui_request *, struct str);
+} formats[] = {
+	{"count", .of_number = count_of},     {"usd", .of_number = usd_of},
+	{"percent", .of_number = percent_of}, {"duration", .of_number = duration_of},
+	{"date", .of_time = date_of},	      {"time", .of_time = time_of},
+	{"clock", .of_time = clock_of},	      {"language", .of_text = language_of},
+	{"url", .of_text = format_url},
+};
+
+struct str format_value(struct ui_request *req, const char *format, const struct json *value)
+{
+	const bool is_number = json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE;
+	struct str text = STR(""), plural = str_c(format), singular;
+	char digits[JSON_INT_BYTES];
+	struct tm time;
+
+	if (is_number)
+		text = arena_str(req->a, json_number(value, digits));
+	else if (json_kind(value) == JSON_STRING)
+		text = json_str(value);
+	if (!*format || !text.n)
+		return text;
+	if (str_has(plural, "/") && str_part(&plural, "/", &singular))
+		return str_is(text, "1") ? singular : plural;
+	for (size_t i = 0; i < sizeof(formats) / sizeof(*formats); i++) {
+		if (strcmp(formats[i].name, format) != 0)
+			continue;
+		if (formats[i].of_text)
+			return formats[i].of_text(req, text);
+		if (formats[i].of_number && is_number)
+			return str_c(formats[i].of_number(req, json_double(value)));
+		if (formats[i].of_time && read_time(req, text, &time))
+			return str_c(formats[i].of_time(req, &time));
+		return STR_OF("");
+	}
+	return str_c(translate_name(req, format, text.p));
+}

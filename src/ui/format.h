@@ -1,0 +1,27 @@
+/*
+ * ui/format.h - formats a value for the reader's language. Templates name these formats:
+ *
+ *	count      1234                     1,234
+ *	usd        dollars                  $1,200.00, $0.0112
+ *	percent    a fraction               71.3%
+ *	duration   seconds                  3.1 s, 19 h
+ *	date       RFC 3339, or YYYY-MM-DD  Dec 14, with the year unless it is the current one
+ *	time       RFC 3339                 Dec 14, 15:02; all times are UTC
+ *	clock      RFC 3339                 15:02:41
+ *	language   an ISO 639 code          German
+ *	url        a string                 percent-encoded, for a query parameter
+ *	job/jobs   a number                 the first word for 1, else the second
+ *
+ * Any other name is a table in translations/, such as `states`.
+ */
+#ifndef UI_FORMAT_H
+#define UI_FORMAT_H
+
+#include "request.h"
+
+/* Returns plain text in the request's arena. It is empty if @value is NULL or has the wrong
+ * type. */
+struct str format_value(struct ui_request *, const char *format, const struct json *value);
+struct str format_url(struct ui_request *, struct str);
+
+#endif
