@@ -189,7 +189,8 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 		const char *breach, *invariant;
 	} c[] = {
 		{"select 1", ""},
-		{"delete from outcome; delete from release; delete from step where step_no = 4",
+		{"delete from outcome; delete from output; delete from release; "
+		 "delete from step where step_no = 4",
 		 "I2 "},
 		{"insert into draftmill.queue select j, 'run', 1 from draftmill.n", "I2 "},
 		{"delete from draftmill.step where step_no = 0", "I15 "},
