@@ -11,6 +11,12 @@
 #include "database.h"
 #include "db/query.h"
 
+static bool is_transaction_control(struct str after_name)
+{
+	return str_starts(after_name, "*/ begin") || str_starts(after_name, "*/ commit") ||
+	       str_starts(after_name, "*/ rollback");
+}
+
 static void every_query_can_be_prepared(void **state)
 {
 	struct arena *a = arena_new();
@@ -26,7 +32,8 @@ static void every_query_can_be_prepared(void **state)
 					     ? sql
 					     : arena_printf(a, "prepare q%d as %s", i, sql).p;
 
-		if (pg_script(pg, script, &err) != ST_OK)
+		if (!is_transaction_control(str_c(after_name)) &&
+		    pg_script(pg, script, &err) != ST_OK)
 			fail_msg("%.*s*/ %s", (int)(after_name - sql), sql, err.text);
 	}
 	pg_free(pg);
