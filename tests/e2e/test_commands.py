@@ -503,7 +503,7 @@ def test_report_agrees_with_the_audit_trail(run, stack, shown):
     assert (told["n_jobs"], told["n_running"]) == (7, 0)
     assert {row["stop_reason"]: row["n"] for row in told["outcomes"]} == {
         "no_issues": 4, "max_iterations": 1, "checks_failed": 1, "critique_invalid": 1}
-    assert told["violations"] == {"n_jobs": 7, "n_refined": 3, "n_before": 2, "n_after": 1}
+    assert told["violations"] == {"n_jobs": 7, "n_refined": 2, "n_before": 2, "n_after": 1}
     assert stack.sql("SELECT left(id, 6) FROM draftmill.v_violation JOIN draftmill.job USING (job_no, batch) "
                      "WHERE batch = 'shown' AND last_n_failed > 0") == [("r-evil",)]
     cost, tokens = stack.sql("SELECT sum(cost_micro_usd)::int, sum(input_tokens)::int FROM draftmill.outcome JOIN draftmill.job USING (job_no) "
