@@ -319,7 +319,8 @@ end $$;
 -- ---- privileges ----
 
 grant execute on routine outputs_are_due, claim_outputs, load_output to draftmill_worker;
-grant execute on routine hold_batch, release_batch, withdraw to draftmill_worker, draftmill_operator;
+grant execute on routine hold_batch, release_batch, withdraw
+	to draftmill_worker, draftmill_operator;
 grant execute on routine hold_of, withdrawal_message
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_held_output to draftmill_worker, draftmill_operator, draftmill_reader;
