@@ -52,6 +52,14 @@ reviews:
   # mode. Type: decimal (0 to 1000 USD). Default: `1.50`.
   cost_usd: 1.50
 
+# The web UI.
+ui:
+  # Names of the users who may run batches and see all jobs. Everyone else only reviews. Type: list
+  # of strings.
+  #operators:
+  # Connection string with the operator's login, which only those users' requests use.
+  #operator_conninfo:
+
 # Metrics and health endpoints.
 metrics:
   # Address on which a worker serves /metrics, /healthz and /readyz, without authentication. An

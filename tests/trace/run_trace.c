@@ -396,6 +396,7 @@ static bool plays_format(const struct trace *t, enum trace_format format,
 	setting.profile = case_profile(a, case_patch(a, t->profile, patch));
 	struct job *job = case_job(a, setting.profile, t->job);
 	job->round = t->is_revised;
+	job->failed_spot_check = t->failed_spot_check;
 	setting.job = job;
 	play_begin(&p, &setting);
 	bool ok = play_through(&p) && replays(&p) && detects_tampering(&p);

@@ -95,7 +95,7 @@ struct trace {
 	int only_format;	 /* an enum trace_format; -1: both */
 	struct trace_step step[TRACE_STEPS_MAX];
 	int n_step;
-	bool is_revised;
+	bool is_revised, failed_spot_check;
 	int64_t best_draft_no;					    /* -1: none */
 	int64_t n_iterations, n_calls, used_tokens, cost_micro_usd; /* -1: not checked */
 };
