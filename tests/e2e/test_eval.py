@@ -119,7 +119,7 @@ def test_an_evaluation_has_no_effect_although_its_worker_is_killed(stack):
     assert "part of an evaluation" in command(stack, "show", str(escalated)).stdout
     with pytest.raises(psycopg2.Error, match="is an evaluation"):
         stack.sql("SELECT draftmill.release_batch(%s)", [name], role="draftmill_operator")
-    stack.sql("INSERT INTO draftmill.release (job_no, ready_at) VALUES (%s, now())", [escalated])
+    stack.sql("INSERT INTO draftmill.release (job_no, ready_at, hash) VALUES (%s, now(), '')", [escalated])
     assert "an evaluation job must not have such a row" in command(stack, "verify").stdout
 
 
