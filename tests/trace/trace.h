@@ -6,6 +6,7 @@
  *	                                       patches tests/data/profile.json; may be repeated
  *	job {"stakes":"low"}                   patches the job
  *	revised                                the job is in round 1
+ *	failed_spot_check                      that round only takes its draft to review
  *	format json | format delimiters        runs only this format; the default is both
  *
  *	started                                 => call generator 0
