@@ -43,8 +43,11 @@ END
 
 # The worker's death sends SIGALRM, and timeout then kills this process group. The sandbox's init
 # is in the group from its start, so the kill has no race. setsid takes the tool out of the group.
+# Older versions of timeout exit without killing if the signal arrives while they fork, so it stays
+# blocked until timeout is ready for it.
 # The kernel counts --nproc per user namespace: it allows init and 8 more in each sandbox.
-exec timeout --signal=KILL "$seconds" choom -n 1000 -- \
+exec env --block-signal=ALRM timeout --signal=KILL "$seconds" \
+	env --default-signal=ALRM choom -n 1000 -- \
 	bwrap --unshare-all --unshare-user --uid 1000 --gid 1000 --cap-drop ALL --die-with-parent \
 	"${mounts[@]}" --perms 0555 --file 4 /opt/bin/untrusted --remount-ro / --chdir /tmp \
 	--clearenv --setenv PATH /usr/local/bin:/usr/bin:/bin:/opt/bin --setenv HOME /tmp \
