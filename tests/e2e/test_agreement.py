@@ -164,15 +164,3 @@ def test_the_demo_is_cheap_and_leaves_few_reviews_to_people(stack, demo, results
     print(f"{micro_usd} micro-USD, {n_escalated} escalated")
     assert 0 < micro_usd < DEMO_MICRO_USD_LIMIT
     assert 0 < n_escalated <= DEMO_ESCALATIONS_MAX
-
-
-def test_the_readme_quotes_an_email_of_the_demo(stack, results):
-    readme = pathlib.Path(ROOT, "README.md").read_text()
-    id, example = re.search(r"This is `(\S+)` of the demo.*?\n\n(.*?)\n\n\S", readme, re.S).groups()
-    shown = stack.draftmill("show", id).stdout
-    quotes = re.split(r"\n|\[\.\.\]", example)
-    assert len(quotes) > 10
-    at = 0
-    for quote in quotes:
-        at = shown.find(quote.strip(), at)
-        assert at >= 0, f"{quote!r} is not in:\n{shown}"

@@ -198,8 +198,12 @@ static void test_the_lease_is_renewed_while_other_queries_are_blocked(void **sta
 {
 	struct fixture *w = *state;
 	start(w, 1);
-	database_run("begin; lock table draftmill.queue, draftmill.intake_offset, draftmill.crash,"
-		     " draftmill.batch_change, draftmill.rollup_queue");
+	/* Waiting for one lock while holding another could deadlock with the worker's queries. */
+	database_run("begin; do $$ begin loop begin"
+		     " lock table draftmill.queue, draftmill.intake_offset, draftmill.crash,"
+		     " draftmill.batch_change, draftmill.rollup_queue nowait; exit;"
+		     " exception when lock_not_available then perform pg_sleep(0.01);"
+		     " end; end loop; end $$");
 	w->n = fleet_lease_until_mono_ms(w->worker[0].fleet) + 2 * LEASE_MS;
 	const bool was_renewed = happens(w, has_lease_until, SOON_MS);
 	const int64_t n_blocked = database_int("select count(*) from pg_locks where not granted");
