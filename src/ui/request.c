@@ -75,21 +75,33 @@ const struct json *request_parse(struct ui_request *req, struct str text)
 	return document->root;
 }
 
-const struct json *request_query_params(struct ui_request *req, const char *sql,
-					const char *const *param, int n)
+/* Without @refusal, a refusal is an error. */
+const struct json *request_try_params(struct ui_request *req, const char **refusal, const char *sql,
+				      const char *const *param, int n)
 {
 	struct pg_rows *rows;
 	struct err err;
 
+	if (refusal)
+		*refusal = NULL;
 	if (req->failed)
 		return NULL;
 	if (pg_query(req->pg, sql, param, n, &rows, &err) != ST_OK) {
-		request_fail(req, &err);
+		if (refusal && pg_was_refused(req->pg))
+			*refusal = translate_refusal(req, err.text);
+		else
+			request_fail(req, &err);
 		return NULL;
 	}
 	const struct json *answer = pg_n(rows) ? request_parse(req, pg_text(rows, 0, 0)) : NULL;
 	pg_rows_free(rows);
 	return answer;
+}
+
+const struct json *request_query_params(struct ui_request *req, const char *sql,
+					const char *const *param, int n)
+{
+	return request_try_params(req, NULL, sql, param, n);
 }
 
 /* ---- template data ---- */

@@ -61,6 +61,13 @@ const char *request_uuid(const struct ui_request *, const char *name);
 			     sizeof((const char *[]){__VA_ARGS__}) / sizeof(const char *))
 const struct json *request_query_params(struct ui_request *, const char *sql,
 					const char *const *param, int n);
+/* Like request_query(), for a routine that may refuse. A refusal is not an error: *refusal becomes
+ * a sentence for a notice on the page, and later queries still run. Otherwise it becomes NULL. */
+#define request_try(request, refusal, sql, ...)                                                    \
+	request_try_params((request), (refusal), (sql), (const char *[]){__VA_ARGS__},             \
+			   sizeof((const char *[]){__VA_ARGS__}) / sizeof(const char *))
+const struct json *request_try_params(struct ui_request *, const char **refusal, const char *sql,
+				      const char *const *param, int n);
 /* Parses trusted JSON. Returns NULL if @text is absent or invalid. */
 const struct json *request_parse(struct ui_request *, struct str text);
 /* Logs the error. The reviewer will get the error page. */
@@ -100,6 +107,9 @@ void choose_language(struct ui_request *);
 const char *translate(const struct ui_request *, const char *english);
 /* Returns the entry for @name in a table of translations/, such as "reasons", or else @name. */
 const char *translate_name(const struct ui_request *, const char *table, const char *name);
+/* Turns a routine's refusal into a sentence: the entry in "refusals" whose name is part of
+ * @message, or else the message itself. */
+const char *translate_refusal(struct ui_request *, const char *message);
 /* Explains an escalation: the entry in "reasons", or else the stop reason's description. */
 const char *translate_stop_reason(const struct ui_request *, struct str name);
 /* Translates and fills placeholders: tr(req, "{n} of {total}", "n", "1", "total", "9", NULL). */

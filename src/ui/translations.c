@@ -9,6 +9,7 @@
 #include "base/locale.h"
 #include "base/text.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 
 enum { LANGUAGES_MAX = 32 };
@@ -66,6 +67,23 @@ const char *translate_name(const struct ui_request *req, const char *table, cons
 	const struct json *entry = find_entry(req, table, name);
 
 	return entry ? json_str(json_item(entry, req->language)).p : name;
+}
+
+const char *translate_refusal(struct ui_request *req, const char *message)
+{
+	for (size_t i = 0; i < json_size(req->ui->translations); i++) {
+		const struct json *table =
+			json_get(json_item(req->ui->translations, i), "refusals");
+		const struct json *entry;
+		struct str name;
+
+		for (size_t k = 0; json_member(table, k, &name, &entry); k++)
+			if (str_has(str_c(message), name.p))
+				return json_str(json_item(entry, req->language)).p;
+	}
+	if (!*message)
+		return message;
+	return arena_printf(req->a, "%c%s.", toupper((unsigned char)*message), message + 1).p;
 }
 
 const char *translate_stop_reason(const struct ui_request *req, struct str name)

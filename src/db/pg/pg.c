@@ -202,10 +202,11 @@ bool pg_failed_with(const struct pg *pg, const char *sqlstate)
 	return strcmp(pg->sqlstate, sqlstate) == 0;
 }
 
-/* These are raise_exception and object_not_in_prerequisite_state. */
+/* These are raise_exception, object_not_in_prerequisite_state and invalid_parameter_value. */
 bool pg_was_refused(const struct pg *pg)
 {
-	return pg_failed_with(pg, "P0001") || pg_failed_with(pg, "55000");
+	return pg_failed_with(pg, "P0001") || pg_failed_with(pg, "55000") ||
+	       pg_failed_with(pg, "22023");
 }
 
 /* When a client connects, a pooler gives it a made-up process id. */
