@@ -199,7 +199,7 @@ begin
 		'n_ended', coalesce(sum(n), 0),
 		'n_needs_review', coalesce(sum(n) filter (where kind = 'escalated'), 0) - (
 			select coalesce(sum(n), 0) from rollups('review', of_batch, of_profile)
-			where kind = 'replaced'),
+			where kind = 'replaced' and bin = 0), -- a later round was not counted
 		'cost_usd', (select trim_scale(coalesce(sum(total), 0) / 1e6)
 			from rollups('usage', of_batch, of_profile)
 			where kind = 'cost'))

@@ -319,22 +319,23 @@ begin
 	from measured join slots s using (slot) where n > 0;
 end $$;
 
--- The measure `review` of these ended reviews. A null batch or profile means all.
+-- The measure `review` of these ended reviews. A null batch or profile means all. `bin` is 1 for a
+-- replaced review of a later round.
 create or replace function review_rollups(numbers bigint[], of_batch text, of_profile text)
 returns setof daily_rollup language sql stable security definer
 set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
 	select batch, 'review',
 		case when c.n is not null then 'decided' when reason = 'rerun' then 'replaced'
 			else 'closed undecided' end,
-		reason, (c.at at time zone 'UTC')::date, profile, profile_sha, coalesce(arm, ''), 0,
-		count(*), 0, null::float8, null::bigint
+		reason, (c.at at time zone 'UTC')::date, profile, profile_sha, coalesce(arm, ''),
+		(reason = 'rerun' and round > 0)::int, count(*), 0, null::float8, null::bigint
 	from unnest(numbers) number,
 		lateral (select n, reason, at from review_end where job_no = number limit 1) c,
-		lateral (select batch, profile, profile_sha, arm from job
+		lateral (select batch, profile, profile_sha, arm, round from job
 			where job_no = number limit 1) j
 	where (of_batch is null or batch = of_batch)
 		and (of_profile is null or profile = of_profile)
-	group by 1, 3, 4, 5, 6, 7, 8
+	group by 1, 3, 4, 5, 6, 7, 8, 9
 $$;
 
 -- The rollups of these rows of the queue. Several rows of the result may have the same key.

@@ -167,7 +167,8 @@ def test_rerun_rewrites_held_outputs_in_any_round(stack):
         return counts["held"], counts["reviews"], counts["overtaken"]
 
     def sizes():
-        return [listed(stack, "d")[name] for name in ("n_jobs", "n_done", "n_needs_review")]
+        batch = listed(stack, "d")
+        return [batch["n_jobs"], batch["n_done"], batch["n_needs_review"]]
 
     assert rerun() == (0, 0, 0) and sizes() == [6, 6, 2]
     (old,), = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'd-passed'")
@@ -179,6 +180,7 @@ def test_rerun_rewrites_held_outputs_in_any_round(stack):
     assert rerun() == (0, 0, 0) and sizes() == [6, 6, 2]
     stack.sql("CALL draftmill.drain_rollup_queue()")
     assert sizes() == [6, 6, 2]
+    assert json.loads(operator(stack, "report", "--json", "--batch", "d").stdout)["panels"]["n_needs_review"] == 3
     assert [message["hold"] for message in messages(stack, "d") if "replaces" in message] == [True] * 4
 
     assert "was replaced; to withdraw the new one" in operator(stack, "withdraw", str(old), status=65).stderr

@@ -129,7 +129,9 @@ static void put_issues(struct ui_request *req, const struct job_view *view,
 	request_put(req, "override_refusal", review_override_refusal(req, checks));
 	json_put_bool(&req->data, "to_fix", checks.n > 0 || !has_text);
 	json_put_bool(&req->data, "has_issues", json_size(issues) > 0);
-	if (has_text && checks.n == 0 && json_size(issues) == 0)
+	/* After a spot check, the critique belongs to the previous round. */
+	if (has_text && checks.n == 0 && json_size(issues) == 0 &&
+	    !str_is(member_str(view->row, "stop_reason"), "spot_check_failed"))
 		request_put(req, "nothing",
 			    issues ? tr(req, "No check failed, and the critic names nothing.", NULL)
 				   : tr(req, "No check failed. No critic has judged it.", NULL));
