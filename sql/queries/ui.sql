@@ -34,6 +34,11 @@ select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.p
 	split_part(o.stakes_rule, ' ', 2) as stakes_field,
 	coalesce(p.body, d.body) as body, coalesce(p.fields, d.fields)::json as spans,
 	encode(sha256(convert_to(coalesce(d.body::text, ''), 'UTF8')), 'hex') as draft_sha256,
+	(select json_object_agg(text, json_build_object('derivation', derivation,
+			'supported', supported))
+		from (select distinct on (text) * from v_figure
+			where job_no = $1 and draft_no = o.draft_no and derivation is not null) f)
+		as accounts,
 	p.reviewer, p.verdict, p.note, p.due_at < now() as is_final,
 	exists (select from v_review where job_no = $1) as is_open,
 	coalesce((select reason from review_end where job_no = $1), case

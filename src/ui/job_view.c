@@ -95,6 +95,46 @@ const char *job_view_caption(struct ui_request *req, const char *job_no)
 	return caption && json_str(caption).n ? json_str(caption).p : job_no;
 }
 
+struct str job_view_variable(const struct job_view *view, enum variable_type type)
+{
+	for (int i = 0; i < view->job.n_variable; i++)
+		if (view->job.variable[i].typed.type == type)
+			return view->job.variable[i].typed.value;
+	return str_c(NULL);
+}
+
+bool job_view_is_subject(struct str field)
+{
+	return str_is(field, "subject") || str_is(field, "title");
+}
+
+bool job_view_is_edited(const struct job_view *view)
+{
+	return str_is(member_str(view->row, "verdict"), "edit");
+}
+
+bool job_view_is_serious(const struct job_view *view, const struct json *issue)
+{
+	return member_int(issue, "severity") >= view->profile->severity_threshold;
+}
+
+struct failed_checks job_view_check(struct ui_request *req, const struct job_view *view)
+{
+	if (!view->text.text.p)
+		return (struct failed_checks){.n = 0};
+	if (job_view_is_edited(view))
+		return failed_checks_of_edit(req->a, view->profile, &view->job, &view->text);
+	return failed_checks_of(req->a, view->profile, &view->job, &view->text);
+}
+
+static struct str find_subject(const struct answer *text)
+{
+	for (int i = 0; text->text.p && i < text->n_field; i++)
+		if (job_view_is_subject(text->field[i].name))
+			return field_text(&text->field[i], text->text);
+	return str_c(NULL);
+}
+
 /* An implied currency or zone is left out, because the formatted values show it. */
 static void put_variable(struct ui_request *req, const struct job_view *view,
 			 const struct job_variable *variable)
@@ -104,8 +144,9 @@ static void put_variable(struct ui_request *req, const struct job_view *view,
 	if (variable_is_implied(variable))
 		return;
 	json_open(&req->data, NULL, '{');
-	json_put_str(&req->data, "variable", label ? str_c(label) : variable->typed.name);
-	json_put_str(&req->data, "is", variable->typed.value);
+	json_put_str(&req->data, "variable", variable->typed.name);
+	json_put_str(&req->data, "label", label ? str_c(label) : variable->typed.name);
+	json_put_str(&req->data, "value", variable->typed.value);
 	json_put_bool(&req->data, "is_private", variable_is_private(variable));
 	json_close(&req->data, '}');
 }
@@ -113,16 +154,23 @@ static void put_variable(struct ui_request *req, const struct job_view *view,
 void job_view_put_request(struct ui_request *req, const struct job_view *view)
 {
 	const struct job *job = &view->job;
+	bool has_private = false;
 
-	json_put_bool(&req->data, "review", true);
+	json_put_str(&req->data, "job_id", job->id);
+	json_put_str(&req->data, "customer", job_view_variable(view, VARIABLE_NAME));
+	json_put_str(&req->data, "subject", find_subject(&view->text));
 	request_put(req, "job_no", view->job_no);
 	request_put_form_id(req);
 	json_put_str(&req->data, "task", job->spec.task);
 	json_put_str(&req->data, "text_lang",
 		     job->spec.language_code.p ? job->spec.language_code : str_c("en"));
-	json_put_bool(&req->data, "has_variables", job->n_variable > 0);
+	json_put_bool(&req->data, "has_variables", job->spec.n_variable > 0);
 	json_open(&req->data, "variables", '[');
-	for (int i = 0; i < job->n_variable; i++)
+	for (int i = 0; i < job->n_variable; i++) {
 		put_variable(req, view, &job->variable[i]);
+		has_private |= variable_is_private(&job->variable[i]) &&
+			       !variable_is_implied(&job->variable[i]);
+	}
 	json_close(&req->data, ']');
+	json_put_bool(&req->data, "has_private_variables", has_private);
 }

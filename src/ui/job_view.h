@@ -1,6 +1,6 @@
 /*
- * ui/job_view.h - a finished job with its draft, task and variables, for the review and sample
- * pages.
+ * ui/job_view.h - a finished job with its draft, task and variables, for the pages that show
+ * one output.
  */
 #ifndef UI_JOB_VIEW_H
 #define UI_JOB_VIEW_H
@@ -10,7 +10,7 @@
 
 struct job_view {
 	const char *job_no;
-	/* See load_sql in job_view.c for its members. NULL if there is no such finished job. */
+	/* See the query ui_job for its members. NULL if there is no such finished job. */
 	const struct json *row;
 	const struct profile *profile; /* the version that the job ran with */
 	struct job job;
@@ -30,14 +30,30 @@ const char *job_view_check_message(struct ui_request *, const struct job_view *,
 /* Returns a short caption for a job: the customer, and the subject or first words of the draft. */
 const char *job_view_caption(struct ui_request *, const char *job_no);
 
-/* Adds the job number, form ID, task, language and variables to the template data. */
+/* Returns the job's first value of this type, or the absent string. */
+struct str job_view_variable(const struct job_view *, enum variable_type);
+bool job_view_is_subject(struct str field);
+bool job_view_is_edited(const struct job_view *);
+/* Whether the severity of @issue reaches the profile's threshold. */
+bool job_view_is_serious(const struct job_view *, const struct json *issue);
+/* Runs the profile's checks on the text, which also finds its figures. */
+struct failed_checks job_view_check(struct ui_request *, const struct job_view *);
+
+/* Adds `job_no`, `job_id`, `task`, `text_lang`, `customer` and `subject`, a form ID, and the data
+ * of variables.html and private_variables.html. */
 void job_view_put_request(struct ui_request *, const struct job_view *);
 
-/* ---- highlight.c ---- */
+/* ---- output.c ---- */
 
-/* Adds `parts`, `failed` and `issues`, numbered in reading order. @issues is an array of {at,
- * length, advice}, or NULL. The editor's fields are filled from @typed. */
-void job_view_put_text(struct ui_request *, const struct job_view *, struct failed_checks,
-		       const struct json *issues, const struct answer *typed);
+/*
+ * Adds `output`, the data of output.html and figures.html. The failed checks and @issues become its
+ * `remarks`, which are flagged in the text. @issues is an array of {at, length, severity}, or NULL.
+ * An editor's fields are filled from @typed, unless it is NULL.
+ *
+ * A page that sets `has_figure_table` lists every figure in figures.html. On other pages, a figure
+ * that is copied from a variable links to variables.html instead.
+ */
+void job_view_put_output(struct ui_request *, const struct job_view *, struct failed_checks,
+			 const struct json *issues, const struct answer *typed);
 
 #endif

@@ -122,7 +122,7 @@ static void put_issues(struct ui_request *req, const struct job_view *view,
 		checks = failed_checks_of_edit(req->a, view->profile, &view->job, &view->text);
 	else if (has_text)
 		checks = failed_checks_of(req->a, view->profile, &view->job, &view->text);
-	job_view_put_text(req, view, checks, issues, typed ? typed : &view->text);
+	job_view_put_output(req, view, checks, issues, typed);
 	request_put(req, "override", review_override_token(req, checks, view->text.text));
 	request_put(req, "skipped", checks.skipped.p);
 	json_put_bool(&req->data, "has_failed", checks.n > 0);

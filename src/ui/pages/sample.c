@@ -62,7 +62,7 @@ static void sample_get(struct ui_request *req)
 
 		request_put(req, "position", position);
 		job_view_put_request(req, &view);
-		job_view_put_text(req, &view, (struct failed_checks){.n = 0}, NULL, &view.text);
+		job_view_put_output(req, &view, (struct failed_checks){.n = 0}, NULL, NULL);
 		request_page(req, HTTP_OK, "sample",
 			     arena_printf(req->a, "%s · %s", position, view.job.id.p).p);
 		return;

@@ -1,0 +1,404 @@
+/*
+ * ui/output.c - lays out an output: its fields inside their templates, split into paragraphs, and
+ * these into runs of plain, flagged and linked text. Flags can overlap each other and the figures,
+ * and can extend from one field into the next.
+ */
+#include "job_view.h"
+
+#include "loop/anchor.h"
+#include "loop/format.h"
+#include "loop/output.h"
+
+#include <stdlib.h>
+
+enum { LINE_BYTES_MAX = 60, LONG_BYTES = 2500, QUOTE_BYTES_MAX = 300 };
+enum { ROW_BYTES = 70, ROWS_MIN = 3, ROWS_MAX = 60 };
+
+/* A failed check, or an issue that the critic or a tool raised. */
+struct remark {
+	const struct failed_check *failed;
+	const struct json *issue;
+	bool is_serious;
+	int no;		  /* from 1, in reading order; those without a span come last */
+	struct span span; /* of its first flag; empty if it has none */
+};
+
+struct flag {
+	struct span span;
+	struct remark *remark;
+};
+
+struct layout {
+	struct ui_request *req;
+	const struct job_view *view;
+	struct remark *remark;
+	struct flag *flag; /* sorted by where they begin */
+	int n_remark, n_flag, next_flag;
+	struct draft_figures figures;
+	int next_figure;
+};
+
+/* ---- remarks ---- */
+
+static void add_flag(struct layout *l, struct span span)
+{
+	span = span_overlap(span, (struct span){.n = (int64_t)l->view->text.text.n});
+	if (span.n > 0)
+		l->flag[l->n_flag++] = (struct flag){span, &l->remark[l->n_remark - 1]};
+}
+
+static int by_start(const void *left, const void *right)
+{
+	const struct flag *x = left, *y = right;
+
+	if (x->span.at != y->span.at)
+		return x->span.at < y->span.at ? -1 : 1;
+	return (int)(x->remark - y->remark);
+}
+
+static void find_remarks(struct layout *l, struct failed_checks checks, const struct json *issues)
+{
+	const size_t n = (size_t)checks.n + json_size(issues);
+	int no = 0;
+
+	l->remark = arena_array(l->req->a, struct remark, n);
+	l->flag = arena_array(l->req->a, struct flag, n * CHECK_SPANS_MAX);
+	for (int i = 0; i < checks.n; i++) {
+		l->remark[l->n_remark++] =
+			(struct remark){.failed = &checks.failed[i], .is_serious = true};
+		for (int k = 0; k < checks.failed[i].n_span; k++)
+			add_flag(l, checks.failed[i].span[k]);
+	}
+	for (size_t i = 0; i < json_size(issues); i++) {
+		const struct json *issue = json_item(issues, i);
+
+		l->remark[l->n_remark++] = (struct remark){
+			.issue = issue, .is_serious = job_view_is_serious(l->view, issue)};
+		if (member_int(issue, "length") > 0)
+			add_flag(l, (struct span){member_int(issue, "at"),
+						  member_int(issue, "length")});
+	}
+	qsort(l->flag, (size_t)l->n_flag, sizeof(*l->flag), by_start);
+	for (const struct flag *flag = l->flag; flag < l->flag + l->n_flag; flag++) {
+		if (flag->remark->no)
+			continue;
+		flag->remark->no = ++no;
+		flag->remark->span = flag->span;
+	}
+	for (int i = 0; i < l->n_remark; i++)
+		if (!l->remark[i].no)
+			l->remark[i].no = ++no;
+}
+
+static const char *tone_of(const struct remark *remark)
+{
+	return remark->is_serious ? "bad" : "warn";
+}
+
+/* Offers to delete the sentences around a span, unless nothing would be left of the field. */
+static void put_deletion(struct layout *l, struct span span)
+{
+	struct json_out *out = &l->req->data;
+	int n_part;
+	const struct str *name = format_parts(l->view->profile, &n_part);
+	const struct span sentence = anchor_sentence(l->view->text.text, span);
+
+	for (int i = 0; i < n_part; i++) {
+		const struct span part = job_view_part(&l->view->text, i);
+
+		if (span_overlap(sentence, part).n != sentence.n || sentence.n == part.n)
+			continue;
+		json_open(out, "deletion", '{');
+		json_put_str(out, "field", name[i]);
+		json_put_str(out, "sentence", span_text(l->view->text.text, sentence));
+		json_put_int(out, "at", span.at);
+		json_put_int(out, "length", span.n);
+		json_close(out, '}');
+		return;
+	}
+}
+
+static void put_remark(struct layout *l, const struct remark *remark)
+{
+	struct json_out *out = &l->req->data;
+	const struct str quote = span_text(l->view->text.text, remark->span);
+
+	json_open(out, NULL, '{');
+	json_put_int(out, "no", remark->no);
+	request_put(l->req, "key", remark->no < 10 ? format_count(l->req, remark->no) : NULL);
+	request_put(l->req, "tone", tone_of(remark));
+	json_put_bool(out, "is_serious", remark->is_serious);
+	json_put_str(out, "quote", str_cut(quote, QUOTE_BYTES_MAX));
+	request_put_json(l->req, "issue", remark->issue);
+	if (remark->failed) {
+		json_put_str(out, "check", remark->failed->check->name);
+		request_put(l->req, "message",
+			    job_view_check_message(l->req, l->view, remark->failed));
+	}
+	if (quote.n)
+		put_deletion(l, remark->span);
+	json_close(out, '}');
+}
+
+static void put_remarks(struct layout *l)
+{
+	json_open(&l->req->data, "remarks", '[');
+	for (int no = 1; no <= l->n_remark; no++)
+		for (int i = 0; i < l->n_remark; i++)
+			if (l->remark[i].no == no)
+				put_remark(l, &l->remark[i]);
+	json_close(&l->req->data, ']');
+}
+
+/* ---- figures ---- */
+
+static struct str without_prefix(struct str s, const char *prefix)
+{
+	return str_starts(s, prefix) ? str_sub(s, strlen(prefix), s.n) : (struct str){NULL, 0};
+}
+
+/* Returns the index of the first figure with the same text and source. */
+static int first_figure(const struct layout *l, int i)
+{
+	const struct draft_figure *figure = l->figures.figure;
+	const struct str text = l->view->text.text;
+
+	for (int k = 0; k < i && k < DERIVED_FIGURES_MAX; k++)
+		if (str_eq(span_text(text, figure[k].span), span_text(text, figure[i].span)) &&
+		    str_eq(figure[k].source, figure[i].source))
+			return k;
+	return i;
+}
+
+static void put_figure(struct layout *l, const char *key, int i)
+{
+	struct json_out *out = &l->req->data;
+	const struct draft_figure *figure = &l->figures.figure[i];
+	const struct str text = arena_str(l->req->a, span_text(l->view->text.text, figure->span));
+	const struct str variable = without_prefix(figure->source, "variables.");
+	const struct str source = without_prefix(figure->source, "sources.");
+
+	json_open(out, key, '{');
+	json_put_int(out, "row", first_figure(l, i) + 1);
+	json_put_str(out, "text", text);
+	json_put_str(out, "variable", variable);
+	json_put_str(out, "source", source);
+	json_put_str(out, "origin", variable.p || source.p ? str_c(NULL) : figure->source);
+	json_put_bool(out, "is_derived", !figure->source.p);
+	request_put_json(l->req, "account", json_get(json_get(l->view->row, "accounts"), text.p));
+	json_close(out, '}');
+}
+
+static void put_figures(struct layout *l)
+{
+	bool has_other = false;
+
+	json_open(&l->req->data, "figures", '[');
+	for (int i = 0; i < l->figures.n; i++) {
+		has_other |= !str_starts(l->figures.figure[i].source, "variables.");
+		if (first_figure(l, i) == i)
+			put_figure(l, NULL, i);
+	}
+	json_close(&l->req->data, ']');
+	json_put_bool(&l->req->data, "has_figures", l->figures.n > 0);
+	json_put_bool(&l->req->data, "has_other_figures", has_other);
+}
+
+/* ---- text ---- */
+
+/* Whether @span covers byte @at. Moves *end back to the next edge of the span. */
+static bool covers(struct span span, int64_t at, int64_t *end)
+{
+	const int64_t edge = span.at <= at ? span_end(span) : span.at;
+
+	if (edge > at && edge < *end)
+		*end = edge;
+	return span.at <= at && edge > at;
+}
+
+static void put_pins(struct layout *l, int64_t at)
+{
+	json_open(&l->req->data, "pins", '[');
+	for (; l->next_flag < l->n_flag && l->flag[l->next_flag].span.at <= at; l->next_flag++) {
+		json_open(&l->req->data, NULL, '{');
+		json_put_int(&l->req->data, "no", l->flag[l->next_flag].remark->no);
+		request_put(l->req, "tone", tone_of(l->flag[l->next_flag].remark));
+		json_close(&l->req->data, '}');
+	}
+	json_close(&l->req->data, ']');
+}
+
+/* Adds the run that begins at @at, and returns its end: the next edge of a flag or a figure. */
+static int64_t put_run(struct layout *l, int64_t at, int64_t end)
+{
+	const struct draft_figure *figure = l->figures.figure;
+	const struct remark *worst = NULL;
+
+	for (const struct flag *flag = l->flag; flag < l->flag + l->n_flag; flag++)
+		if (covers(flag->span, at, &end) && (!worst || flag->remark->is_serious))
+			worst = flag->remark;
+	while (l->next_figure < l->figures.n && span_end(figure[l->next_figure].span) <= at)
+		l->next_figure++;
+	json_open(&l->req->data, NULL, '{');
+	if (!worst && l->next_figure < l->figures.n &&
+	    covers(figure[l->next_figure].span, at, &end))
+		put_figure(l, "figure", l->next_figure);
+	else
+		json_put_null(&l->req->data, "figure");
+	put_pins(l, at);
+	request_put(l->req, "tone", worst ? tone_of(worst) : NULL);
+	json_put_str(&l->req->data, "run", span_text(l->view->text.text, span_between(at, end)));
+	json_close(&l->req->data, '}');
+	return end;
+}
+
+static void put_runs(struct layout *l, struct span span)
+{
+	json_open(&l->req->data, "runs", '[');
+	for (int64_t at = span.at; at < span_end(span);)
+		at = put_run(l, at, span_end(span));
+	json_close(&l->req->data, ']');
+}
+
+static bool is_heading(struct str line)
+{
+	struct str hashes;
+
+	return str_part(&line, " ", &hashes) && line.n && hashes.n && str_only(hashes, "#");
+}
+
+/* Takes the next paragraph from *rest. It ends at a blank line, except in a Markdown code block,
+ * and a Markdown heading is a paragraph of its own. */
+static bool take_paragraph(struct str *rest, struct str *out)
+{
+	bool is_in_code = false;
+	struct str line;
+
+	*out = (struct str){NULL, 0};
+	while (str_part(rest, "\n", &line)) {
+		if (!str_trim(line).n && !is_in_code) {
+			if (out->p)
+				break;
+			continue;
+		}
+		if (!out->p)
+			out->p = line.p;
+		out->n = (size_t)(line.p + line.n - out->p);
+		is_in_code ^= str_starts(line, "```");
+		if (is_heading(line) && out->p == line.p)
+			break;
+	}
+	return out->p != NULL;
+}
+
+/* Markdown is shown as written, because the recipient may get it that way. */
+static const char *style_of(struct str paragraph)
+{
+	if (str_starts(paragraph, "```") || str_starts(paragraph, "|"))
+		return "code";
+	return is_heading(paragraph) ? "heading" : NULL;
+}
+
+static void put_paragraphs(struct layout *l, struct span part)
+{
+	struct str rest = span_text(l->view->text.text, part), paragraph;
+
+	json_open(&l->req->data, "paragraphs", '[');
+	while (take_paragraph(&rest, &paragraph)) {
+		json_open(&l->req->data, NULL, '{');
+		request_put(l->req, "style", style_of(paragraph));
+		put_runs(l, span_of(l->view->text.text, paragraph));
+		json_close(&l->req->data, '}');
+	}
+	json_close(&l->req->data, ']');
+}
+
+static void put_template(struct json_out *out, const char *key, struct str text)
+{
+	struct str paragraph;
+
+	if (!str_trim(text).n) {
+		json_put_null(out, key);
+		return;
+	}
+	json_open(out, key, '{');
+	json_put_str(out, "inline", text);
+	json_open(out, "paragraphs", '[');
+	while (take_paragraph(&text, &paragraph))
+		json_put_str(out, NULL, str_trim(paragraph));
+	json_close(out, ']');
+	json_close(out, '}');
+}
+
+/* Estimates the editor's height, for browsers that cannot size it to its content. */
+static int64_t count_rows(struct str text)
+{
+	struct str line;
+	size_t n = ROWS_MIN;
+
+	while (n < ROWS_MAX && str_part(&text, "\n", &line))
+		n += 1 + line.n / ROW_BYTES;
+	return n < ROWS_MAX ? (int64_t)n : ROWS_MAX;
+}
+
+/* A subject, or a short field such as a verdict, is a line in the header. Returns whether it is. */
+static bool put_part(struct layout *l, int i, const struct answer *typed)
+{
+	static const char *const bodies[] = {"body", "text", NULL};
+	struct json_out *out = &l->req->data;
+	const struct job_view *view = l->view;
+	int n_part;
+	const struct str name = format_parts(view->profile, &n_part)[i];
+	const struct span span = job_view_part(&view->text, i);
+	const struct str value = span_text(typed->text, job_view_part(typed, i));
+	const struct frame frame = output_frame(l->req->a, view->profile, &view->job, name);
+	const bool is_body = str_among(name, bodies) >= 0;
+	const bool is_short = !is_body && i < n_part - 1 && span.n > 0 && span.n <= LINE_BYTES_MAX;
+	const bool is_line = (job_view_is_subject(name) || is_short) && !str_has(value, "\n");
+
+	json_open(out, NULL, '{');
+	json_put_str(out, "field", name);
+	request_put(l->req, "label", job_view_label(l->req, view, name));
+	json_put_bool(out, "is_line", is_line);
+	json_put_bool(out, "is_body", is_body);
+	put_template(out, "before", frame.before);
+	put_template(out, "after", frame.after);
+	json_put_str(out, "value", value);
+	json_put_int(out, "rows", count_rows(value));
+	if (is_line)
+		put_runs(l, span);
+	else
+		put_paragraphs(l, span);
+	json_close(out, '}');
+	return is_line;
+}
+
+void job_view_put_output(struct ui_request *req, const struct job_view *view,
+			 struct failed_checks checks, const struct json *issues,
+			 const struct answer *typed)
+{
+	struct layout l = {.req = req, .view = view, .figures = checks.figures};
+	const struct str email = job_view_variable(view, VARIABLE_EMAIL);
+	const struct str name = job_view_variable(view, VARIABLE_NAME);
+	bool has_header = email.p || name.p;
+	int n_part;
+
+	format_parts(view->profile, &n_part);
+	find_remarks(&l, checks, issues);
+	json_open(&req->data, "output", '{');
+	json_put_str(&req->data, "to_name", name);
+	json_put_str(&req->data, "to_email", email);
+	json_put_bool(&req->data, "has_recipient", has_header);
+	json_put_bool(&req->data, "has_text", view->text.text.p != NULL);
+	json_put_bool(&req->data, "is_edited", job_view_is_edited(view));
+	json_put_bool(&req->data, "is_long", view->text.text.n > LONG_BYTES);
+	json_open(&req->data, "parts", '[');
+	for (int i = 0; i < n_part; i++)
+		has_header |= put_part(&l, i, typed ? typed : &view->text);
+	json_close(&req->data, ']');
+	json_put_bool(&req->data, "has_header", has_header);
+	json_put_bool(&req->data, "has_remarks", l.n_remark > 0);
+	put_remarks(&l);
+	put_figures(&l);
+	json_close(&req->data, '}');
+}
