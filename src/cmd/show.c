@@ -4,8 +4,9 @@
 #include "cmd/shared/command.h"
 
 #include "cmd/show/job_record.h"
-#include "cmd/verify/trail.h"
+#include "cmd/verify/errors.h"
 #include "db/query.h"
+#include "db/verify.h"
 
 #include <stdio.h>
 

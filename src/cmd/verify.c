@@ -1,12 +1,13 @@
 /*
- * cmd/verify.c - `draftmill verify` checks the audit trail for tampering. verify/trail.c runs the
+ * cmd/verify.c - `draftmill verify` checks the audit trail for tampering. db/verify/ runs the
  * checks, and this file turns the result into text and an exit status.
  */
 #include "cmd/shared/command.h"
 
 #include "base/timestamp.h"
-#include "cmd/verify/trail.h"
+#include "cmd/verify/errors.h"
 #include "db/query.h"
+#include "db/verify.h"
 #include "loop/event.h"
 
 enum { BROKER_TIMEOUT_MS = 10000 };

@@ -1,12 +1,5 @@
 /*
- * cmd/show/job_record.h - everything that the audit trail holds about one job.
- *
- * A job record is one JSON object, read from one snapshot so that it is consistent. Its members are
- * status, job, request, input, drafts, critiques, comparisons, calls, takeovers, outcome,
- * decisions, waits, events and conflicts. `request` is the message, and `input` has the effective
- * task and the formatted variables. `outcome` is null while the job runs, and `waits` afterward.
- * `output` is null unless it is released and not withdrawn; any other is `withheld_output`.
- * Money is in dollars, and durations are in milliseconds.
+ * cmd/show/job_record.h - finds and prints the record of a job; see ui/job_record.h.
  *
  * If a name does not match exactly one job, the object lists the matches: {"jobs", "dead_letters"}.
  */

@@ -7,7 +7,7 @@
 #include "job_record.h"
 
 #include "check/check.h"
-#include "check/text/similarity.h"
+#include "check/text/excerpt.h"
 #include "db/parking.h"
 #include "db/query.h"
 #include "figures.h"
@@ -45,35 +45,14 @@ static void put_marked(struct terminal *term, struct str text, enum ink ink, con
 	terminal_text(term, str_c(term->color ? "" : after));
 }
 
-/* Returns the start of @text, up to a line break or the last whole word that fits. */
-static struct str context_after_edit(struct str text)
-{
-	const struct str head = str_cut(text, CONTEXT_BYTES);
-	const char *end = memchr(head.p, '\n', head.n);
-
-	if (!end && head.n < text.n)
-		end = memrchr(head.p, ' ', head.n);
-	return end ? str_sub(head, 0, (size_t)(end - head.p)) : head;
-}
-
-/* Returns the end of @text, from a line break or the first whole word that fits. */
-static struct str context_before_edit(struct str text)
-{
-	const size_t skip = text.n > CONTEXT_BYTES ? str_cut(text, text.n - CONTEXT_BYTES).n : 0;
-	const struct str tail = str_sub(text, skip, text.n - skip);
-	const char *start = memrchr(tail.p, '\n', tail.n);
-
-	if (!start && skip)
-		start = memchr(tail.p, ' ', tail.n);
-	return start ? (struct str){start + 1, (size_t)(tail.p + tail.n - start - 1)} : tail;
-}
-
 /* Prints only those parts of an unchanged passage that are next to an edit. */
 static void put_context(struct terminal *term, struct str text, bool follows_edit,
 			bool precedes_edit)
 {
-	const struct str head = follows_edit ? context_after_edit(text) : str_sub(text, 0, 0);
-	const struct str tail = precedes_edit ? context_before_edit(text) : str_sub(text, 0, 0);
+	const struct str head =
+		follows_edit ? excerpt_start(text, CONTEXT_BYTES) : str_sub(text, 0, 0);
+	const struct str tail =
+		precedes_edit ? excerpt_end(text, CONTEXT_BYTES) : str_sub(text, 0, 0);
 
 	if (head.n + tail.n + 1 >= text.n) {
 		terminal_text(term, text);
@@ -88,33 +67,6 @@ static void put_context(struct terminal *term, struct str text, bool follows_edi
 	terminal_text(term, tail);
 }
 
-/*
- * Prints the change that starts at @run as one deletion and one insertion. Changes separated only
- * by spaces are merged, because a rewritten sentence is unreadable word by word. Returns how many
- * of the @n runs were printed.
- */
-static int put_change(struct terminal *term, const struct diff *run, int n)
-{
-	struct buf deleted = BUF(TERMINAL_BYTES_MAX), inserted = BUF(TERMINAL_BYTES_MAX);
-	int i;
-
-	for (i = 0; i < n; i++) {
-		if (run[i].kind == DIFF_KEPT && (i == n - 1 || !str_only(run[i].text, " ")))
-			break;
-		if (run[i].kind != DIFF_PUT)
-			buf_str(&deleted, run[i].text);
-		if (run[i].kind != DIFF_CUT)
-			buf_str(&inserted, run[i].text);
-	}
-	if (deleted.n)
-		put_marked(term, buf_view(&deleted), INK_RED, "[-", "-]");
-	if (inserted.n)
-		put_marked(term, buf_view(&inserted), INK_GREEN, "{+", "+}");
-	buf_release(&deleted);
-	buf_release(&inserted);
-	return i;
-}
-
 /* Prints @after with its differences from @before, or as is if @before is absent. */
 static void put_diff(const struct page *p, struct str before, struct str after)
 {
@@ -125,18 +77,17 @@ static void put_diff(const struct page *p, struct str before, struct str after)
 
 	struct arena *a = arena_new();
 	int n;
-	const struct diff *run = diff_words(a, before, after, &n);
+	const struct diff *run = diff_phrases(a, before, after, &n);
 
-	for (int i = 0; i < n;) {
-		if (run[i].kind != DIFF_KEPT) {
-			i += put_change(p->term, &run[i], n - i);
-			continue;
-		}
-		if (p->is_full)
+	for (int i = 0; i < n; i++) {
+		if (run[i].kind == DIFF_CUT)
+			put_marked(p->term, run[i].text, INK_RED, "[-", "-]");
+		else if (run[i].kind == DIFF_PUT)
+			put_marked(p->term, run[i].text, INK_GREEN, "{+", "+}");
+		else if (p->is_full)
 			terminal_text(p->term, run[i].text);
 		else
 			put_context(p->term, run[i].text, i > 0, i < n - 1);
-		i++;
 	}
 	terminal_text_end(p->term);
 	arena_free(a);

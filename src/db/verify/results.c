@@ -1,5 +1,5 @@
 /*
- * cmd/verify/results.c - compares the audit trail with the results topic, in both directions. This
+ * db/verify/results.c - compares the audit trail with the results topic, in both directions. This
  * detects a job that was deleted entirely, or a hash chain that was recomputed.
  *
  * A row is committed before its event is published, and the event is published before outbox_sent

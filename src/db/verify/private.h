@@ -1,13 +1,13 @@
 /*
- * cmd/verify/private.h - what trail.c and results.c share.
+ * db/verify/private.h - what trail.c and results.c share.
  */
-#ifndef CMD_VERIFY_PRIVATE_H
-#define CMD_VERIFY_PRIVATE_H
+#ifndef DB_VERIFY_PRIVATE_H
+#define DB_VERIFY_PRIVATE_H
 
 #include "db/epoch.h"
 #include "db/snapshot.h"
+#include "db/verify.h"
 #include "loop/audit.h"
-#include "trail.h"
 
 /* The events on the results topic that are in the scope. */
 struct results {

@@ -1,5 +1,5 @@
 /*
- * cmd/verify/trail.c - verifies the audit trail job by job, in one snapshot. Each table is read
+ * db/verify/trail.c - verifies the audit trail job by job, in one snapshot. Each table is read
  * through a cursor in job number order, so only one job is in memory at a time.
  */
 #include "private.h"
@@ -8,7 +8,7 @@
 #include "db/pg/row.h"
 #include "db/query.h"
 
-enum { TEXT_BYTES_MAX = 1024 };
+enum { TEXT_BYTES_MAX = 1024, RESULT_BYTES_MAX = 256 << 20 };
 
 void verify_error(void *owner, int64_t step_no, const char *table, const char *what)
 {
@@ -43,6 +43,14 @@ static enum status find_scope(struct verify *v, struct err *err)
 		return status;
 	v->oldest_month = pg_int(rows, 0, 0);
 	pg_rows_free(rows);
+	if (s->job_no) {
+		v->range = (struct job_range){
+			.is_limited = true,
+			.low = s->job_no,
+			.high = s->job_no,
+			.numbers = arena_printf(v->arena, "{%lld}", (long long)s->job_no).p};
+		return ST_OK;
+	}
 	if (s->job) {
 		const bool is_number = str_to_int(str_c(s->job), 0, INT64_MAX, &number);
 		const char *param[] = {s->job, s->source, is_number ? s->job : NULL};
@@ -228,7 +236,7 @@ static void put_counts(struct verify *v)
 enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct json **out,
 		       struct err *err)
 {
-	struct buf text = BUF(TERMINAL_BYTES_MAX);
+	struct buf text = BUF(RESULT_BYTES_MAX);
 	struct verify v = {.arena = arena_new(),
 			   .pg = pg,
 			   .scope = scope,
@@ -262,25 +270,4 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 	free(v.results.event);
 	arena_free(v.arena);
 	return status;
-}
-
-void verify_put_errors(const struct json *result, struct terminal *term)
-{
-	const struct json *errors = json_get(result, "errors");
-	const int64_t n_unlisted = member_int(result, "n_errors") - (int64_t)json_size(errors);
-
-	for (size_t i = 0; i < json_size(errors); i++) {
-		const struct json *error = json_item(errors, i);
-
-		if (member_str(error, "job_no").p)
-			terminal_fill(term, error, "job {job_no}[ ({id})], ");
-		if (member_int(error, "step_no") != ROW_NULL)
-			terminal_fill(term, error, "step {step_no}, ");
-		terminal_fill(term, error, "[table {table}: ]{what}\n");
-	}
-	if (n_unlisted)
-		terminal_printf(
-			term,
-			"%lld more errors are not listed. Verify one batch or month at a time.\n",
-			(long long)n_unlisted);
 }

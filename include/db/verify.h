@@ -1,19 +1,20 @@
 /*
- * cmd/verify/trail.h - verifies the audit trail, for `verify` and `show`.
+ * db/verify.h - verifies the audit trail, for `verify`, `show` and the job page.
  *
  * It checks the hash chains (loop/audit.h, sql/routines/chain.sql), sql/invariants.sql and, if
  * asked, the events on the results topic. It is read-only, and workers may keep running. It needs
  * memory for one job at a time, plus about 150 bytes per compared event.
  */
-#ifndef CMD_VERIFY_TRAIL_H
-#define CMD_VERIFY_TRAIL_H
+#ifndef DB_VERIFY_H
+#define DB_VERIFY_H
 
-#include "cmd/shared/terminal.h"
+#include "base/json.h"
 #include "db/pg/pg.h"
 #include "kafka/cluster.h"
 
-/* What to check. At most one of job, batch and month is set; none means everything. */
+/* What to check. At most one of job_no, job, batch and month is set; none means everything. */
 struct verify_scope {
+	int64_t job_no;	    /* exactly this job; 0: not set */
 	const char *job;    /* the number or id of a job or a dead letter */
 	const char *source; /* of that id; NULL: any */
 	const char *batch;
@@ -39,8 +40,5 @@ enum { VERIFY_ERRORS_LISTED = 10000 }; /* further errors are only counted */
  */
 enum status verify_run(struct pg *, const struct verify_scope *, struct json **out,
 		       struct err *err) MUST_CHECK;
-
-/* Writes the errors of that object, one per line. */
-void verify_put_errors(const struct json *, struct terminal *);
 
 #endif

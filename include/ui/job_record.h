@@ -1,0 +1,23 @@
+/*
+ * ui/job_record.h - everything that the audit trail holds about one job, for the job page and for
+ * `draftmill show`.
+ *
+ * A job record is one JSON object, read from one snapshot so that it is consistent. Its members are
+ * status, job, request, input, drafts, critiques, comparisons, calls, takeovers, outcome,
+ * decisions, waits, events and conflicts. `request` is the message, and `input` has the effective
+ * task and the formatted variables. `outcome` is null while the job runs, and `waits` afterward.
+ * `output` is null unless it is released and not withdrawn; any other is `withheld_output`.
+ * Money is in dollars, and durations are in milliseconds.
+ */
+#ifndef UI_JOB_RECORD_H
+#define UI_JOB_RECORD_H
+
+#include "base/json.h"
+#include "db/pg/pg.h"
+
+/* `job` is null if there is no such job. The caller frees *out with json_free(). Blocks, and fails
+ * like pg_query(). */
+enum status job_record_read(struct pg *, const char *job_no, struct json **out,
+			    struct err *err) MUST_CHECK;
+
+#endif

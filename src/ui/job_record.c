@@ -1,0 +1,81 @@
+/*
+ * ui/job_record.c - reads the record of a job from the audit trail.
+ */
+#include "ui/job_record.h"
+
+#include "config/profile.h"
+#include "db/query.h"
+#include "loop/stop_reason.h"
+#include "loop/variables.h"
+
+enum { SENTENCES_BYTES_MAX = 16 << 10 };
+enum { INPUT_BYTES_MAX = 8 * MESSAGE_BYTES_MAX };
+
+static void put_sentences(struct buf *out)
+{
+	struct json_out o = {.buf = out};
+
+	json_open(&o, NULL, '{');
+	for (int i = 0; i < N_STOP_REASONS; i++)
+		json_put_str(&o, stop_reason_names[i], str_c(stop_reason_sentence(i, false)));
+	json_close(&o, '}');
+}
+
+/* Implied currencies and zones are left out, because the formatted values show them. */
+static void put_input(const struct job *job, struct buf *out)
+{
+	struct json_out o = {.buf = out};
+
+	json_open(&o, NULL, '{');
+	json_put_str(&o, "task", job->spec.task);
+	json_open(&o, "variables", '[');
+	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable;
+	     v++) {
+		if (variable_is_implied(v))
+			continue;
+		json_open(&o, NULL, '{');
+		json_put_str(&o, "name", v->typed.name);
+		json_put_str(&o, "value", v->typed.value);
+		json_put_bool(&o, "private", variable_is_private(v));
+		json_close(&o, '}');
+	}
+	json_close(&o, ']');
+	json_close(&o, '}');
+}
+
+/* Writes the task and the formatted variables. Writes nothing if the job is erased or damaged. */
+static enum status load_input(struct pg *pg, const char *job_no, struct buf *out, struct err *err)
+{
+	struct arena *a = arena_new();
+	struct job_row row;
+	struct str profile_json;
+	struct job job;
+	struct err unused;
+	const enum status status = query_job(pg, job_no, a, &row, &profile_json, err);
+
+	if (profile_json.p) {
+		const struct profile *profile =
+			profile_read(a, profile_json, &(struct diagnostics){.n = 0});
+
+		if (profile && job_load(a, &row, profile, &job, &unused))
+			put_input(&job, out);
+	}
+	arena_free(a);
+	return status;
+}
+
+enum status job_record_read(struct pg *pg, const char *job_no, struct json **out, struct err *err)
+{
+	struct buf sentences = BUF(SENTENCES_BYTES_MAX);
+	struct buf input = BUF(INPUT_BYTES_MAX);
+
+	put_sentences(&sentences);
+	enum status status = load_input(pg, job_no, &input, err);
+	const char *param[] = {job_no, sentences.p, input.p, STOP_ADVICE};
+
+	if (status == ST_OK)
+		status = query_json(pg, SQL(show_record), param, 4, out, err);
+	buf_release(&input);
+	buf_release(&sentences);
+	return status;
+}
