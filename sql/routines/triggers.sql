@@ -37,17 +37,26 @@ create or replace trigger enqueue_rollup after insert on replacement referencing
 	for each statement execute function enqueue_rollup();
 
 -- The tables of what people do. Decisions and undos are in the hash chain of their review instead.
-do $$
-declare
-	name text;
-begin
-	foreach name in array array['batch_change', 'batch_release', 'erasure', 'judge_sample',
-		'refusal', 'replacement', 'sample', 'score', 'spot_check', 'withdrawal']
-	loop
-		execute format('create or replace trigger chain after insert on %I '
-			'for each row execute function append_link()', name);
-	end loop;
-end $$;
+create or replace trigger chain after insert on batch_change
+	for each row execute function append_link();
+create or replace trigger chain after insert on batch_release
+	for each row execute function append_link();
+create or replace trigger chain after insert on erasure
+	for each row execute function append_link();
+create or replace trigger chain after insert on judge_sample
+	for each row execute function append_link();
+create or replace trigger chain after insert on refusal
+	for each row execute function append_link();
+create or replace trigger chain after insert on replacement
+	for each row execute function append_link();
+create or replace trigger chain after insert on sample
+	for each row execute function append_link();
+create or replace trigger chain after insert on score
+	for each row execute function append_link();
+create or replace trigger chain after insert on spot_check
+	for each row execute function append_link();
+create or replace trigger chain after insert on withdrawal
+	for each row execute function append_link();
 
 -- The rows of these two are chained when their single update completes them.
 create or replace trigger chain after insert or update on evaluation
