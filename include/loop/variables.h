@@ -77,6 +77,10 @@ void variables_select(struct arena *a, struct job *, const struct profile *);
 /* Returns the column job.formatted_values of a bound job, in @a; absent if it would be empty. */
 struct str variables_formatted_json(struct arena *a, const struct job *);
 
+/* Returns the column job.contacts of a bound job, in @a: its first name, its first email address
+ * and then all other values of those two types, one per line. Absent if it has none. */
+struct str variables_contacts(struct arena *a, const struct job *);
+
 /* Returns the name of a private variable of @before that models would see in @after, or else the
  * absent string. Both jobs are bound, usually to two versions of a profile. */
 struct str variables_exposed(const struct job *before, const struct job *after);

@@ -325,9 +325,17 @@ create table job (
 	baseline_no       bigint,                         -- the job that an evaluation job repeats
 	hash              bytea,                          -- the start of the chain
 	held              boolean not null default false, -- its output waits for release_batch()
-	failed_spot_check boolean not null default false  -- this round only takes a text to review
+	failed_spot_check boolean not null default false, -- this round only takes a text to review
+	-- The values of its `name` and `email` variables, one per line. Line 1 is the first name
+	-- and line 2 the first email address; either may be empty.
+	contacts          personal_text
 ) partition by range (job_no);
-create index job_batch on job (batch) where batch is not null;
+create index job_batch on job (batch, job_no) where batch is not null;
+create index job_language on job (language, job_no);
+-- For jobs_named(). Entries are appended to a list, which is short so that no commit takes long to
+-- merge it.
+create index job_contacts on job using gin (string_to_array(lower(contacts), E'\n'))
+	with (gin_pending_list_limit = 256) where contacts is not null;
 create index job_id on job (id text_pattern_ops); -- for `draftmill show ID`; it compares bytes
 create index job_parent on job (parent_no) where parent_no is not null;
 create index job_held on job (batch) where held;
@@ -431,6 +439,7 @@ create table draft (
 	origin              text not null default 'generated',
 	primary key (job_no, draft_no)
 ) partition by range (job_no);
+create index draft_failed on draft (job_no) where n_failed > 0; -- for find_jobs()
 
 -- The verdict of the critic, or of a tool, on one draft.
 create table critique (
@@ -494,6 +503,8 @@ create table outcome (
 	one_shot_passes    boolean not null default false,
 	one_shot_micro_usd bigint
 ) partition by range (job_no);
+-- For find_jobs(). Most jobs pass, and so need no entry.
+create index outcome_reason on outcome (stop_reason, job_no) where stop_reason <> 'no_issues';
 
 -- The text for the recipient: a draft that passed or was approved, or a reviewer's edit, inside the
 -- profile's templates. It is stored together with the outcome, or with the end of the review.

@@ -6,9 +6,11 @@ select json_build_object(
 'jobs', (select coalesce(json_agg(x), '[]') from (
 	select j.job_no::text, source, id, revision, j.at, batch, outcome
 	from draftmill.job j left join draftmill.outcome o on o.job_no = j.job_no
-	where (j.job_no = $1::bigint or id = $2) and ($3::text is null or source = $3)
-		and (j.job_no = $1::bigint -- an id refers to the latest round
-			or not exists (select from draftmill.job n where n.parent_no = j.job_no))
+	where j.job_no = any(array(select draftmill.jobs_named($2)) || $1::bigint)
+		and ($3::text is null or source = $3)
+		-- A name refers to the latest round, and a person has no evaluation jobs.
+		and (j.job_no = $1::bigint or ((id = $2 or baseline_no is null)
+			and not exists (select from draftmill.job n where n.parent_no = j.job_no)))
 	order by j.job_no limit 100) x),
 'dead_letters', (select coalesce(json_agg(x), '[]') from (
 	select dead_letter_no::text, source, id, revision, l.at, reason, detail, l.topic,

@@ -44,7 +44,7 @@ create or replace view v_output_integrity as
 select job_no, (
 	j.seal = hash_of('seal', variadic j.salt::bytea || personal_id || array[
 		hash_field(j.data_subject), hash_field(j.tags), hash_field(j.attributes),
-		j.payload, hash_field(j.formatted_values)])
+		j.payload, hash_field(j.formatted_values), hash_field(j.contacts)])
 	and j.hash = hash_of('job', variadic array[null, hash_field(job_no), hash_field(j.source)]
 		|| plain_id || array[hash_field(j.revision), hash_field(j.batch),
 		hash_field(j.tenant), hash_field(j.traceparent), hash_field(j.profile),

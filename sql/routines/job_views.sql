@@ -89,6 +89,23 @@ cross join lateral (
 		+ coalesce((select sum(a.latency_ms) from attempt a
 			where a.job_no = j.job_no), 0)::bigint as model_ms) c;
 
+-- One row for each job, with its first variables of the types `name` and `email`.
+create or replace view v_job_label as
+select job_no, nullif(split_part(contacts, E'\n', 1), '') as customer,
+	nullif(split_part(contacts, E'\n', 2), '') as email
+from job;
+
+-- The jobs that have this id or data subject, or this value in a `name` or `email` variable. Only
+-- the last ignores case, as far as the database's locale knows it. These columns have no
+-- statistics, so the planner has to be told to use the indexes.
+create or replace function jobs_named(name text) returns setof bigint language sql stable strict
+set enable_seqscan = off set jit = off rows 10 as $$
+	select job_no from draftmill.job where id = name
+	union select job_no from draftmill.job_key where data_subject = name
+	union select job_no from draftmill.job where contacts is not null and name <> ''
+		and string_to_array(lower(contacts), E'\n') @> array[lower(name)]
+$$;
+
 -- One row for each job with a draft: the failed checks of its first and last draft. With two
 -- candidates, the chosen one counts as the first. The last is the outcome's draft, if there is one.
 create or replace view v_violation as
@@ -186,7 +203,8 @@ $$;
 
 grant execute on routine wilson_bounds, wilson_interval, job_issues
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on v_critique, v_failure, v_intent, v_unanswered, v_violation
+grant execute on routine jobs_named to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_critique, v_failure, v_intent, v_job_label, v_unanswered, v_violation
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_call, v_edit_ratio, v_figure, v_job, v_profile
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -9,10 +9,12 @@ returns setof name language sql stable as $$
 $$;
 
 -- Planner statistics contain sample values, which pg_stats would still show after an erasure. Ids
--- and keys are included because they may be hashes of a job's content.
+-- and keys are included because they may be hashes of a job's content. An index on an expression
+-- has statistics of its own.
 create or replace function disable_statistics(of_table regclass) returns void language plpgsql as $$
 declare
 	column_name name;
+	index_name regclass;
 begin
 	for column_name in select attname from pg_attribute
 		where attrelid = of_table and attstattarget is distinct from 0
@@ -20,6 +22,13 @@ begin
 				or attname in ('id', 'key', 'first_key'))
 	loop
 		execute format('alter table %s alter %I set statistics 0', of_table, column_name);
+	end loop;
+	for index_name in select indexrelid from pg_index
+		where indrelid = of_table and indkey[0] = 0 and exists (
+			select from draftmill.personal_columns(of_table) c
+			where strpos(pg_get_expr(indexprs, indrelid), c) > 0)
+	loop
+		execute format('alter index %s alter 1 set statistics 0', index_name);
 	end loop;
 end $$;
 

@@ -54,7 +54,7 @@ PLAIN = {
                "active_ms worker_id at cap stakes_rule self_critiqued one_shot_passes one_shot_micro_usd",
 }
 PERSONAL = {
-    "job": "data_subject tags attributes payload formatted_values",
+    "job": "data_subject tags attributes payload formatted_values contacts",
     "step": "request_id finish_reason headers better_reasons response journal",
     "attempt": "detail",
     "draft": "body checks figures",

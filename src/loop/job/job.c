@@ -178,7 +178,8 @@ struct job_row job_row_of(struct arena *a, const struct job *job, const struct p
 			      .language = job->spec.language_code,
 			      .not_after_ms = job->not_after_ms ? job->not_after_ms : ROW_NULL,
 			      .payload = job->payload,
-			      .formatted_values = variables_formatted_json(a, job)};
+			      .formatted_values = variables_formatted_json(a, job),
+			      .contacts = variables_contacts(a, job)};
 
 	memcpy(row.profile_sha, profile->sha, SHA_BYTES);
 	memcpy(row.salt, job->salt, SALT_BYTES);

@@ -297,6 +297,32 @@ struct str variables_formatted_json(struct arena *a, const struct job *job)
 	return arena_take(a, &text);
 }
 
+struct str variables_contacts(struct arena *a, const struct job *job)
+{
+	struct buf others = BUF(4 * MESSAGE_BYTES_MAX);
+	struct str name = STR(""), email = STR("");
+
+	for (int i = 0; i < job->n_variable; i++) {
+		const struct declaration *declared = job->variable[i].declaration;
+		const struct str value = job->variable[i].typed.value;
+
+		if (!declared || !value.n ||
+		    (declared->value.type != VARIABLE_NAME &&
+		     declared->value.type != VARIABLE_EMAIL))
+			continue;
+		struct str *first = declared->value.type == VARIABLE_NAME ? &name : &email;
+
+		if (first->n)
+			buf_printf(&others, "\n%.*s", STR_ARG(value));
+		else
+			*first = value;
+	}
+	if (!name.n && !email.n)
+		return str_c(NULL);
+	return arena_printf(a, "%.*s\n%.*s%s", STR_ARG(name), STR_ARG(email),
+			    arena_take(a, &others).p);
+}
+
 static struct str stored_part(struct arena *a, const struct json *parts, size_t i)
 {
 	return json_kind(parts) == JSON_ARRAY && i < json_size(parts)
