@@ -75,16 +75,3 @@ limit 200) t;
 select to_json(change_batch($1, $2, null, $3))
 where exists (select from batch where batch = $1)
 	or exists (select from job where batch = $1);
-
--- name: ui_dashboard
--- $1 is the batch, $2 the profile, and $3 the price of a review in micro-USD. The filter offers
--- the 200 newest batches.
-with known as (
-	select batch, profile, max(day) as day from draftmill.batch_rollups('end') group by 1, 2)
-select json_build_object('dashboard', draftmill.dashboard($1, $2, $3::bigint / 1e6),
-	'profiles', array(select profile from draftmill.rollups('end', null, null)
-		union select $2 where $2 is not null order by 1),
-	'batches', array(select batch from (
-			select batch, day from known where $2 is null or profile = $2
-			union all select $1, 'infinity' where $1 is not null) offered
-		group by 1 order by max(day) desc, 1 limit 200));

@@ -1,4 +1,4 @@
--- The metrics that `draftmill report` and the dashboard show, computed from the daily rollups.
+-- The metrics that `draftmill report` shows, computed from the daily rollups.
 --
 -- Each panel is a function of a batch and a profile (null means all), plus a view over all jobs.
 -- It returns rows for each week that has jobs. Weeks begin on Monday, UTC. `changed` is true if a
@@ -178,7 +178,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 	order by kind desc
 $$;
 
--- All of the above from one snapshot, newest week first, for src/db/panels.c.
+-- All of the above from one snapshot, newest week first, for src/cmd/report_panels.c.
 create or replace function dashboard(of_batch text, of_profile text, review_price_usd numeric)
 returns json
 language plpgsql stable set search_path = draftmill set jit = off set work_mem = '32MB'

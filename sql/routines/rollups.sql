@@ -55,7 +55,7 @@ begin
 		select job_no, batch, profile, profile_sha, arm, round, j.at as received_at, o.at,
 			outcome, stop_reason, draft_no, n_calls, input_tokens, cached_tokens,
 			output_tokens, cost_micro_usd as cost, active_ms, one_shot_passes,
-			one_shot_micro_usd as one_shot, has_initial_draft
+			one_shot_micro_usd as one_shot, has_initial_draft, language
 		from job j join outcome o using (job_no)
 		where j.job_no between low and high and o.job_no between low and high
 			and baseline_no is null and (of_batch is null or batch = of_batch)
@@ -101,7 +101,7 @@ begin
 			where profile_sha = slots.profile_sha offset 0) p),
 	drafted as materialized (
 		select slot, job_no, round, is_excluded, cost, n_bytes, n_changed, first_no,
-			failed_nos, first_refined_no, outcome, one_shot_passes, one_shot,
+			failed_nos, first_refined_no, outcome, one_shot_passes, one_shot, language,
 			n_calls > 0 and not has_initial_draft as is_generated,
 			coalesce(draft_no, last_no) as final_no,
 			(date_part('epoch', at - received_at) * 1000)::bigint as elapsed_ms
@@ -152,6 +152,17 @@ begin
 		select slot, 'end', outcome, stop_reason, 0, count(*), 0::numeric, null::float8,
 			null::bigint
 		from ended where 'end' like wanted and round = 0 group by 1, 3, 4
+		union all
+		-- For the dashboard: how jobs ended, by language. Later rounds only add reviews.
+		select slot, 'result', case when round > 0 then 'later_review'
+				when outcome = 'escalated' then 'review'
+				when outcome = 'failed' then 'failed'
+				when final_no >= first_refined_no then 'refined' else 'first' end,
+			coalesce(language, ''), 0, count(*), 0, null, null
+		from drafted
+		where 'result' like wanted and not is_excluded
+			and (round = 0 or outcome = 'escalated')
+		group by 1, 3, 4
 		union all
 		-- The age in ms of the oldest job at the start of the day, for v_batch.
 		select slot, 'age', '', '', 0, n_jobs, 0, null,
@@ -228,7 +239,7 @@ begin
 		group by 1, 3, 4, 5
 		union all
 		-- Durations need many bins, so `time` and `wall_time` are stored by week.
-		-- `day_time` is the daily version for alerts.
+		-- `day_time` is the daily version for alerts and the dashboard.
 		select slot, measure, stage, '', bin, n, total, null, largest
 		from (select slot, role, bin, n, total_ms, largest_ms
 			from calls where bin is not null

@@ -5,9 +5,9 @@
  * defines them. This file only formats them. The summary fits in 24 lines of 80 columns.
  */
 #include "report.h"
+#include "report_panels.h"
 
 #include "cmd/eval/comparison.h"
-#include "db/panels.h"
 #include "db/query.h"
 
 #include <ctype.h>
@@ -208,21 +208,21 @@ static void put_worth(struct terminal *term, const struct worth *worth)
 	put_grid(term, row, WORTH_ROWS);
 }
 
-static void put_overview(struct terminal *term, const struct wording *w, const struct json *report,
+static void put_overview(struct terminal *term, struct arena *a, const struct json *report,
 			 size_t n_issues_max)
 {
-	put_jobs(term, w->a, report);
-	put_review_reasons(term, w->a, json_get(report, "outcomes"));
+	put_jobs(term, a, report);
+	put_review_reasons(term, a, json_get(report, "outcomes"));
 	put_totals(term, report);
-	put_top_issues(term, w->a, json_get(report, "top_issues"), n_issues_max);
-	put_worth(term, panels_worth(w, json_get(report, "panels")));
+	put_top_issues(term, a, json_get(report, "top_issues"), n_issues_max);
+	put_worth(term, panels_worth(a, json_get(report, "panels")));
 }
 
 void report_text(const struct json *report, struct terminal *term)
 {
 	struct arena *a = arena_new();
 
-	put_overview(term, &(struct wording){.a = a, .gap = " "}, report, TOP_ISSUES);
+	put_overview(term, a, report, TOP_ISSUES);
 	if (json_size(json_get(report, "outcomes")))
 		terminal_printf(term, "\nAdd --full for details and weekly trends.\n");
 	arena_free(a);
@@ -347,7 +347,7 @@ static void put_counters(struct terminal *term, struct arena *a, const struct js
 }
 
 /* Prints the last @n_shown rows of a panel, and whether the latest week is a significant change. */
-static void put_panel(struct terminal *term, const struct wording *w, const struct panel *panel,
+static void put_panel(struct terminal *term, struct arena *a, const struct panel *panel,
 		      int n_shown)
 {
 	struct table_row row[1 + PANEL_ROWS] = {{{panel->row_head}}};
@@ -356,14 +356,14 @@ static void put_panel(struct terminal *term, const struct wording *w, const stru
 	if (panel->n_row == 0)
 		return;
 	for (int c = 0; c < panel->n_column; c++)
-		row[0].cell[1 + c] = arena_printf(w->a, "%c%s", toupper(panel->column[c].head[0]),
+		row[0].cell[1 + c] = arena_printf(a, "%c%s", toupper(panel->column[c].head[0]),
 						  panel->column[c].head + 1)
 					     .p;
 	for (int r = panel->n_row > n_shown ? panel->n_row - n_shown : 0; r < panel->n_row; r++) {
 		row[n].cell[0] = panel->row[r].name;
 		for (int c = 0; c < panel->n_column; c++)
 			row[n].cell[1 + c] =
-				panel_value(w, panel->column[c].unit, panel->row[r].value[c]);
+				panel_value(a, panel->column[c].unit, panel->row[r].value[c]);
 		n++;
 	}
 	put_heading(term, panel->heading);
@@ -375,16 +375,15 @@ static void put_panel(struct terminal *term, const struct wording *w, const stru
 void report_full_text(const struct json *report, struct terminal *term)
 {
 	struct arena *a = arena_new();
-	const struct wording english = {.a = a, .gap = " "};
 	const struct json *panels = json_get(report, "panels");
 
-	put_overview(term, &english, report, SIZE_MAX);
+	put_overview(term, a, report, SIZE_MAX);
 	for (size_t i = 0; i < sizeof(tables) / sizeof(*tables); i++)
 		put_table(term, a, report, &tables[i]);
 	put_early_draft_warnings(term, json_get(report, "early_drafts"));
 	put_counters(term, a, report);
 	for (enum panel_kind kind = 0; kind < N_PANELS; kind++)
-		put_panel(term, &english, panel_make(&english, panels, kind),
+		put_panel(term, a, panel_make(a, panels, kind),
 			  kind == PANEL_ENDS ? PANEL_ROWS : WEEKS_SHOWN);
 	arena_free(a);
 }

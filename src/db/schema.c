@@ -36,6 +36,7 @@ enum { ROUTINES_VERSION = 1 };
 	X(routines, rollups) \
 	X(routines, dashboard) \
 	X(routines, alerts) \
+	X(routines, ui_dashboard) \
 	X(routines, triggers)
 
 #define EMBED_FILE(folder, name) EMBED(sql_##name, "sql/" #folder "/" #name ".sql");

@@ -3,6 +3,7 @@
  */
 #include "format.h"
 
+#include "base/decimal.h"
 #include "base/locale.h"
 #include "base/timestamp.h"
 
@@ -29,6 +30,12 @@ static const char *usd_of(struct ui_request *req, double usd)
 	return arena_printf(req->a, "%s$%s.%02lld", sign, format_count(req, cents / 100),
 			    cents % 100)
 		.p;
+}
+
+static const char *rough_usd_of(struct ui_request *req, double usd)
+{
+	return usd < 10 ? arena_printf(req->a, "%s", usd_format(llround(usd * 1e6)).text).p
+			: arena_printf(req->a, "$%s", count_of(req, usd)).p;
 }
 
 static const char *percent_of(struct ui_request *req, double fraction)
@@ -119,7 +126,7 @@ static const struct {
 	{"percent", .of_number = percent_of}, {"duration", .of_number = duration_of},
 	{"date", .of_time = date_of},	      {"time", .of_time = time_of},
 	{"clock", .of_time = clock_of},	      {"language", .of_text = language_of},
-	{"url", .of_text = format_url},
+	{"url", .of_text = format_url},	      {"rough_usd", .of_number = rough_usd_of},
 };
 
 struct str format_value(struct ui_request *req, const char *format, const struct json *value)

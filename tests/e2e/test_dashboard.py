@@ -129,33 +129,6 @@ def test_the_report_shows_the_views_cell_by_cell(stack):
             for table in tables] == cells_of_views(stack)
 
 
-def test_the_ui_shows_the_views_cell_by_cell_and_obeys_its_filter(stack):
-    with WebUI(stack) as ui:
-        ana = ui.person("ana")
-        tables = re.findall("<tbody>.*?</tbody>", ana.get("/dashboard").html, re.S)[1:]
-        assert [[re.findall("<td>(.*?)</td>", row.replace("\u00a0", " "))
-                 for row in table.split("<tr>")[1:]] for table in tables] == cells_of_views(stack)
-        other = ana.get("/dashboard?batch=other").text
-        worth = stack.draftmill("report", "--batch", "other").stdout.split("\n\n")[-2]
-        assert "".join(worth.split()) in "".join(other.split())
-        assert "In total, 240 jobs cost" in other and "of 8 pairs" in other
-        letters = ana.get("/dashboard?profile=letters")
-        assert "Run draftmill judge" in letters.text and letters.html.count("<svg") == 4
-        nothing = ana.get("/dashboard?batch=%3Cb%3E").html
-        assert "No data yet." in nothing and "<b>" not in nothing
-        japanese = ui.person("aki", "ja").get("/dashboard").html
-        shown = re.sub("<.*?>", "", japanese[japanese.index('<div class="panels">'):])
-        assert "秒" in shown and "$0.0" in shown and not re.search("[a-z]", shown)
-
-
-def test_every_panel_sentence_has_a_japanese_translation():
-    with open(f"{ROOT}/src/db/panels.c", encoding="utf-8") as source:
-        code = re.sub(r'"\s+"', "", source.read())
-    said = set(re.findall(r'(?:phrase|translate)\(\s*w,\s*"(.*?)"', code))
-    with open(f"{ROOT}/src/ui/translations/review.json", encoding="utf-8") as words:
-        assert len(said) > 30 and not said - json.load(words)["ja"].keys()
-
-
 def test_the_queries_for_grafana_run(stack):
     with open(f"{ROOT}/sql/README.md", encoding="utf-8") as manual:
         queries = re.findall(r"^select week::.*?;", manual.read(), re.M | re.S)
@@ -339,4 +312,5 @@ def test_one_setting_disables_the_loop_but_keeps_results_ui_and_audit_trail():
         cost, = told["panels"]["cost"]
         assert cost["job_usd"] == cost["one_shot_usd"] > 0
         ana = WebUI(own).person("ana")
-        assert ana.get("/").job_no and "of 2 jobs needed no review" in ana.get("/dashboard").text
+        assert ana.get("/review").status in (200, 303)
+        assert "Needs-review rate50.0% 1 of 2 jobs" in ana.get("/dashboard").text

@@ -152,8 +152,8 @@ def test_the_verdict_can_be_no_and_depends_on_the_price_of_a_review(stack):
                         verdict(stack, "repair", "--reviews.cost_usd", "0"))
     assert verdict(stack, "figures").endswith("and caught 1 defect that checks alone would miss.")
     with WebUI(stack, "--as", "ana", "--reviews.cost_usd", "40") as ui:
-        page = ui.person("ana").get("/dashboard?batch=plain").text
-    assert verdict(stack, "plain", "--reviews.cost_usd", "40") in page and "at $40.00 each" in page
+        page = ui.person("ana").get("/dashboard").text
+    assert "at $40.00 each" in page
 
 
 def test_a_repair_is_not_a_refinement(stack):

@@ -366,14 +366,17 @@ def test_daily_sample(stack):
 
 @keeps("the five dashboard panels and the drift alerts")
 def test_panels_and_alerts(stack):
+    plant(stack, 400, days_ago=14)
     plant(stack, 400, days_ago=7)
     judge(stack, plant(stack, 400, price=1.4), wins=30, ties=9, losses=11)
     with WebUI(stack) as ui:
         dashboard = ui.person("ana").get("/dashboard").text
     report = stack.draftmill("report", "--full").stdout
-    for panel in ("Outcomes by stop reason", "Failed checks", "Is the final draft better than the first?",
-                  "p95 latency", "Cost per job"):
-        assert panel in dashboard and panel in report
+    for card, panel in (("Stop reasons", "Outcomes by stop reason"), ("Check failure rate", "Failed checks"),
+                        ("Judge win rate", "Is the final draft better than the first?"),
+                        ("p95 latency", "p95 latency"), ("Cost per released output", "Cost per job")):
+        assert card in dashboard and panel in report
+    assert "Quality alert emails: Jobs cost more" in dashboard
     alerts = json.loads(stack.draftmill("report", "--alerts", "--json", check=False).stdout)["alerts"]
     assert [alert["alert"] for alert in alerts if alert["profile"] == "emails"] == ["cost_up"]
 

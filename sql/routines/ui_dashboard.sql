@@ -1,0 +1,322 @@
+-- The web UI's dashboard. "The dashboard" in sql/README.md defines its metrics. Reviewers may call
+-- ui_dashboard(), so it must return only totals, and never the text or identity of a job.
+
+-- ---- presentation ----
+
+-- A y-axis from 0 to `top`, which is at least @largest. It has @n_steps round steps of at least
+-- @min_step each. `y` is a tick's distance from the top, in percent.
+create or replace function chart_axis(largest numeric, n_steps int, min_step numeric, unit text)
+returns json language sql immutable as $$
+	select json_build_object('top', trim_scale(step * n_steps)::text, 'unit', unit,
+		'ticks', array(select json_build_object('y', 100 - 100.0 * i / n_steps,
+				'value', step * i, 'label', trim_scale(step * i)::text)
+			from generate_series(0, n_steps) i))
+	from greatest(largest / n_steps, min_step) as exact,
+		power(10, floor(log(exact))) as magnitude,
+		lateral (select ceil(exact / magnitude) * magnitude as step) rounded
+$$;
+
+-- How a metric has changed, or null if a value is missing. The change of a rate is in percentage
+-- points, and any other is in percent. @better is 1 if more is better, -1 if less is, or else 0.
+create or replace function metric_change(before numeric, after numeric, is_rate boolean, better int)
+returns json language sql immutable as $$
+	select json_build_object('size', abs(change)::text, 'is_rate', is_rate,
+		'direction', sign(change)::int, 'tone', (sign(change) * better)::int)
+	from (select case when is_rate then round(100 * (after - before), 1)
+		else round(100 * (after / nullif(before, 0) - 1)) end as change) c
+	where change is not null
+$$;
+
+-- ---- the cards. A null profile means all, and a card without data is null. ----
+
+-- The counts of @first_day and of each later day up to today.
+create or replace function dashboard_days(of_profile text, first_day date)
+returns table (day date, n_jobs numeric, n_first numeric, n_refined numeric, n_review numeric,
+	n_failed numeric, n_outputs numeric, n_held numeric, cost_usd numeric, n_checked numeric,
+	n_failed_before numeric, n_failed_after numeric, n_open numeric)
+language sql stable as $$
+	with counts (day, name, n) as (
+		select day, kind, sum(n) from rollups('result', null, of_profile) group by 1, 2
+		union all
+		select day, case when item in ('approve', 'edit') then 'approved' else 'closed' end,
+			sum(n)
+		from rollups('review', null, of_profile) group by 1, 2
+		union all
+		select day, 'cost', sum(total) from rollups('usage', null, of_profile)
+		where kind = 'cost' group by 1
+		union all
+		select day, v.* from rollups('checks', null, of_profile),
+			lateral (values ('checked', n), ('before', n * (kind = 'failing')::int),
+				('after', n * (item = 'failing')::int)) v
+		union all
+		-- The outputs that are not out, by the day on which they were counted.
+		select coalesce((select at from review_end where job_no = k.job_no),
+				(select at from outcome where job_no = k.job_no))::date,
+			name, count(*)
+		from (select job_no, 'withdrawn' as name from withdrawal
+			union all
+			select job_no, 'held' from output_queue q
+			where not exists (select from withdrawal where job_no = q.job_no)) k
+		where of_profile is null
+			or of_profile = (select profile from job where job_no = k.job_no)
+		group by 1, 2
+		union all
+		select first_day + i, '', 0 from generate_series(0, current_date - first_day) i)
+	select * from (
+		select day,
+			sum(n * (name in ('first', 'refined', 'review', 'failed'))::int),
+			sum(n * (name = 'first')::int), sum(n * (name = 'refined')::int),
+			sum(n * (name = 'review')::int), sum(n * (name = 'failed')::int),
+			sum(n * (name in ('first', 'refined', 'approved'))::int)
+				- sum(n * (name = 'withdrawn')::int),
+			sum(n * (name = 'held')::int), sum(n * (name = 'cost')::int) / 1e6,
+			sum(n * (name = 'checked')::int), sum(n * (name = 'before')::int),
+			sum(n * (name = 'after')::int),
+			sum(sum(n * (name in ('review', 'later_review'))::int)
+				- sum(n * (name in ('approved', 'closed'))::int))
+				over (order by day)
+		from counts group by day) history
+	where day between first_day and current_date
+$$;
+
+-- The six most frequent stop reasons. If there are more, the sixth row is the rest, without a name.
+create or replace function dashboard_stop_reasons(of_profile text, first_day date)
+returns json language sql stable as $$
+	with ends as (
+		select day, kind, item, sum(n) as n, sum(sum(n)) over (partition by day) as n_day
+		from rollups('end', null, of_profile)
+		where day >= first_day and not is_canceled_or_superseded(item) group by 1, 2, 3),
+	ranked as (
+		select item, case when row_number() over (order by sum(n) desc, item) <= 5
+			or count(*) over () = 6 then item else '' end as reason
+		from ends group by item),
+	daily as (
+		select reason, d.day, coalesce(sum(n), 0) as n, d.n_day,
+			bool_and(kind in ('passed', 'direct')) as is_pass
+		from ranked cross join (select distinct day, n_day from ends) d
+		left join ends using (day, item) group by reason, d.day, d.n_day)
+	select json_agg(r order by reason = '', n desc, reason)
+	from (select reason, sum(n) as n, sum(n) / sum(n_day) as share,
+			bool_and(is_pass) as is_pass, round(max(n / n_day), 6)::text as top,
+			string_agg(format('%s,-%s', day - first_day, round(n / n_day, 6)), ' '
+				order by day) as points
+		from daily group by reason) r
+$$;
+
+-- The judge's win rate in percent, overall and for the 7 days up to each day.
+create or replace function dashboard_wins(of_profile text, first_day date, has_trend boolean)
+returns json language sql stable as $$
+	with judged as (
+		select at::date as day, count(*) filter (where result = 'win') as n_win,
+			count(*) as n
+		from v_judged
+		where kind = 'loop' and result <> 'tie' and at >= first_day - 6
+			and (of_profile is null or profile = of_profile)
+		group by 1),
+	weeks as (
+		select x, round(100 * sum(n_win) / sum(n), 1) as rate,
+			(wilson_interval(sum(n_win)::bigint, sum(n)::bigint)).*
+		from generate_series(0, current_date - first_day) x
+		join judged on first_day + x - day between 0 and 6 group by x)
+	select json_build_object('n', n, 'n_win', n_win, 'rate', round(100.0 * n_win / n),
+		'low', round(low / 10.0), 'high', round(high / 10.0),
+		'axis', chart_axis(100, 2, 1, 'percent'),
+		'line', case when has_trend and n_points > 1 then line end, 'band', band)
+	from (select sum(n_win)::bigint as n_win, sum(n)::bigint as n
+			from judged where day >= first_day) total,
+		wilson_interval(n_win, n),
+		(select string_agg(format('%s,-%s', x, rate), ' ' order by x) as line,
+			string_agg(format('%s,-%s', x, round(low / 10.0)), ' ' order by x) || ' ' ||
+			string_agg(format('%s,-%s', x, round(high / 10.0)), ' ' order by x desc)
+				as band, count(*) as n_points
+			from weeks) chart
+	where n > 0
+$$;
+
+-- The p95 latency of a call in seconds, for each role, overall and by day.
+create or replace function dashboard_latency(of_profile text, first_day date)
+returns json language sql stable as $$
+	with p95 as (
+		select kind, day,
+			round(percentile(0.95, array_agg(n), array_agg(largest)) / 1e3, 3) as p95
+		from (select kind, day, sum(n) as n, max(largest) as largest
+			from rollups('day_time', null, of_profile)
+			where day >= first_day
+				and kind in ('generator', 'refiner', 'critic')
+			group by grouping sets ((kind, bin, day), (kind, bin))) bins
+		group by 1, 2),
+	stages as (
+		select kind as stage, max(p95) filter (where day is null) as p95, max(p95) as peak,
+			string_agg(format('%s,-%s', day - first_day, p95), ' ' order by day)
+				filter (where day is not null) as points
+		from p95 group by 1)
+	select json_build_object('axis', chart_axis(max(peak), 2, 0.01, 'seconds'),
+		'stages', json_agg(s order by position),
+		'first', json_agg(s order by position) -> 0)
+	from (select *, p95 / greatest(max(p95) over (), 0.001) as share
+		from stages join (values (1, 'generator', 's1'), (2, 'refiner', 's3'),
+			(3, 'critic', 's4')) shown (position, stage, series) using (stage)) s
+	having count(*) > 0
+$$;
+
+-- The reviews that are open now, and the batches in which some have waited for over 24 hours.
+create or replace function dashboard_open_reviews(of_profile text)
+returns json language sql stable as $$
+	with waiting as materialized (
+		select batch, date_part('epoch', now() - opened_at) as age_s from v_review r
+		where of_profile is null
+			or of_profile = (select profile from job where job_no = r.job_no))
+	select json_build_object('n', count(*), 'oldest_s', max(age_s),
+		'median_s', percentile_cont(0.5) within group (order by age_s),
+		'ages', array(select json_build_object('band', band, 'n', count(age_s),
+				'share', count(age_s) / sum(count(age_s)) over ())
+			from generate_series(0, 3) band
+			left join waiting on band = width_bucket(age_s / 3600, '{1,8,24}'::float8[])
+			group by band order by band),
+		'overdue', array(select json_build_object('batch', batch, 'n', count(*))
+			from waiting where age_s >= 24 * 3600
+			group by batch order by max(age_s) desc, batch limit 3))
+	from waiting having count(*) > 0
+$$;
+
+-- Each sampled output counts once, with its lowest score.
+create or replace function dashboard_scores(of_profile text, first_day date)
+returns json language sql stable as $$
+	with outputs as (
+		select min(score) as score from v_score
+		where at >= first_day and (of_profile is null or profile = of_profile)
+		group by job_no)
+	select json_build_object('n', n, 'mean', mean::text, 'n_defects', n_defects,
+		'bound', ceil(1000 * defect_bound(n_defects, n)) / 1000,
+		'counts', array(select json_build_object('score', score, 'n', count(o.score),
+				'share', count(o.score)::float8 / n, 'is_defect', score <= 2)
+			from generate_series(1, 5) score left join outputs o using (score)
+			group by score order by score desc))
+	from (select count(*) as n, round(avg(score), 1) as mean,
+		count(*) filter (where score <= 2) as n_defects from outputs) total
+	where n > 0
+$$;
+
+-- loop_comparison(), with one row for each measure.
+create or replace function dashboard_worth(of_profile text, first_day date, price_usd numeric)
+returns json language sql stable as $$
+	with modes as (select * from loop_comparison(price_usd, null, of_profile, first_day))
+	select json_build_object('price_usd', price_usd, 'n_defects', b.n_defects,
+		'extra', sign(extra_usd)::int, 'amount_usd', abs(extra_usd),
+		'per_defect_usd', extra_usd / nullif(b.n_defects, 0),
+		'rows', array(select json_build_object('measure', measure, 'is_usd', is_usd,
+				'oneshot', oneshot, 'loop', loop, 'difference', loop - oneshot,
+				'is_more', loop > oneshot)
+			from (values ('released', false, a.n_released, b.n_released),
+				('reviews', false, a.n_reviews, b.n_reviews),
+				('defects', false, a.n_defects, b.n_defects),
+				('model_cost', true, a.model_usd, b.model_usd),
+				('review_cost', true, a.review_usd, b.review_usd))
+				v (measure, is_usd, oneshot, loop)),
+		'oneshot_usd', a.total_usd, 'loop_usd', b.total_usd, 'extra_usd', extra_usd)
+	from modes a, modes b, lateral (select b.total_usd - a.total_usd as extra_usd) e
+	where (a.mode, b.mode) = ('oneshot', 'loop')
+$$;
+
+-- What replaces the charts while there are fewer than three days of data.
+create or replace function dashboard_first_days(of_profile text, first_day date)
+returns json language sql stable as $$
+	select json_build_object(
+		'languages', array(select l from (
+			select item as language, sum(n) as n_jobs,
+				sum(n * (kind = 'first')::int) as n_first,
+				sum(n * (kind = 'refined')::int) as n_refined,
+				sum(n * (kind = 'review')::int) as n_review
+			from rollups('result', null, of_profile)
+			where day >= first_day and kind <> 'later_review'
+			group by 1 order by 2 desc, 1) l),
+		'first_batch', (select min(batch) from batch_rollups('end')
+			having min(batch) = max(batch) and min(day) = current_date),
+		'n_approved', coalesce(sum(n) filter (where item in ('approve', 'edit')), 0),
+		'n_rejected', coalesce(sum(n) filter (where item = 'reject'), 0))
+	from rollups('review', null, of_profile) where day >= first_day
+$$;
+
+-- ---- the page ----
+
+-- Everything that the page shows, from one snapshot. In a chart, x is a day from 0 to 29.
+create or replace function ui_dashboard(of_profile text, review_price_usd numeric)
+returns json language plpgsql stable security definer
+set search_path = draftmill, pg_temp set timezone = 'UTC' set jit = off set work_mem = '32MB'
+set plan_cache_mode = force_custom_plan as $$
+declare
+	first_day constant date := current_date - 29;
+	open_reviews constant json := dashboard_open_reviews(of_profile);
+	paused constant json := (select json_agg(p order by age_s desc) from (
+		select batch, count(*) as n, date_part('epoch', now() - changed_at) as age_s
+		from batch b, lateral (select profile, baseline_no from v_running
+			where batch = b.batch offset 0) r
+		where state = 'paused' and reason = 'budget' and baseline_no is null
+			and (of_profile is null or profile = of_profile)
+		group by batch) p);
+	alerts constant json := (select json_agg(a order by profile, alert) from v_quality_alert a
+		where of_profile is null or profile = of_profile);
+begin
+	return (
+	with history as materialized (
+		select day - first_day as x, * from dashboard_days(of_profile, first_day - 30)),
+	days as (
+		select *, n_first + n_refined as n_passed, n_jobs - n_failed as n_not_failed,
+			round(100 * n_failed_before / nullif(n_checked, 0), 2) as before_percent,
+			round(100 * n_failed_after / nullif(n_checked, 0), 2) as after_percent,
+			round(cost_usd / nullif(greatest(n_outputs, 0), 0), 6) as output_usd
+		from history where x >= 0),
+	periods as (
+		select *, n_first / n_jobs as first_rate, n_review / n_jobs as review_rate,
+			(n_first + n_refined) / n_jobs as pass_rate,
+			1 - n_failed / n_jobs as not_failed_rate,
+			n_failed_before / nullif(n_checked, 0) as before_rate,
+			n_failed_after / nullif(n_checked, 0) as after_rate,
+			cost_usd / nullif(n_released + n_held, 0) as output_usd
+		from (select x >= 0 as is_current, count(*) filter (where n_jobs > 0) as n_days,
+				sum(n_jobs) as n_jobs, sum(n_first) as n_first,
+				sum(n_refined) as n_refined, sum(n_review) as n_review,
+				sum(n_failed) as n_failed, sum(n_held) as n_held,
+				sum(n_outputs - n_held) as n_released, sum(cost_usd) as cost_usd,
+				sum(n_checked) as n_checked, sum(n_failed_after) as n_failed_after,
+				sum(n_failed_before) as n_failed_before
+			from history group by 1) sums
+		where n_jobs > 0)
+	select json_build_object(
+		'first_day', first_day, 'middle_day', first_day + 14, 'last_day', current_date,
+		'profiles', array(select json_build_object('name', name,
+				'is_chosen', name = of_profile)
+			from (select profile from rollups('end', null, null)
+				union select of_profile where of_profile is not null) p (name)
+			order by name),
+		'paused', paused, 'alerts', alerts, 'open', open_reviews,
+		'has_notices', coalesce(paused, alerts, open_reviews -> 'overdue' -> 0) is not null,
+		'totals', to_json(a),
+		'early', case when a.n_days < 3
+			then dashboard_first_days(of_profile, first_day) end,
+		'trends', case when a.n_days >= 3 then (select json_build_object(
+			'days', json_agg(days order by x),
+			'jobs_axis', chart_axis(max(n_jobs), 3, 1, 'count'),
+			'checks_axis', chart_axis(max(greatest(before_percent, after_percent)), 2,
+				1, 'percent'),
+			'cost_axis', chart_axis(max(output_usd), 2, 0.0001, 'usd'),
+			'queue_axis', chart_axis(max(n_open), 2, 1, 'count'),
+			'has_reviews', max(n_open + n_review) > 0) from days) end,
+		'changes', case when a.n_days >= 3 and b.n_jobs > 0 then json_build_object(
+			'released', metric_change(b.n_released, a.n_released, false, 0),
+			'first_rate', metric_change(b.first_rate, a.first_rate, true, 1),
+			'review_rate', metric_change(b.review_rate, a.review_rate, true, -1),
+			'cost', metric_change(b.cost_usd, a.cost_usd, false, 0),
+			'output_cost', metric_change(b.output_usd, a.output_usd, false, -1)) end,
+		'stop_reasons', dashboard_stop_reasons(of_profile, first_day),
+		'wins', dashboard_wins(of_profile, first_day, a.n_days >= 3),
+		'latency', dashboard_latency(of_profile, first_day),
+		'worth', dashboard_worth(of_profile, first_day, review_price_usd),
+		'scores', dashboard_scores(of_profile, first_day))
+	from (select) always
+	left join periods a on a.is_current left join periods b on not b.is_current);
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine ui_dashboard to draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -1,0 +1,173 @@
+"""The web UI's dashboard. Each number is recomputed from the tables."""
+import collections
+import datetime
+import math
+import re
+
+import pytest
+from patience import avoid_midnight
+from planted import end_reviews, judge, plant, sum_all, today
+from stack import Stack
+from ui import WebUI
+
+HOSTILE = '"><b>x'
+JOBS = """
+select to_json(x) from (
+    select job_no, profile, outcome, stop_reason, draft_no, cost_micro_usd,
+        current_date - o.at::date as age, r.reason as verdict, current_date - r.at::date as ended,
+        array(select n_failed from draft where job_no = o.job_no order by draft_no) as failed,
+        array(select array[role, latency_ms::text] from step where job_no = o.job_no) as calls,
+        (select string_agg(verdict, ' ' order by first_no) from judgment
+            where job_no = o.job_no) as judged,
+        (select min(score) from score where job_no = o.job_no) as score,
+        job_no in (select job_no from withdrawal) as is_withdrawn,
+        job_no in (select job_no from output_queue) as is_held
+    from outcome o join job using (job_no) left join review_end r using (job_no)
+    where stop_reason <> 'canceled') x"""
+
+
+def sql(stack, query, *parameters):
+    return stack.sql(f"set search_path = draftmill; set timezone = 'UTC'; {query}", parameters)
+
+
+@pytest.fixture(scope="module")
+def ui(stack):
+    """Two periods, whose first and last days have jobs. The newest are not in the rollups yet."""
+    avoid_midnight()
+    for days_ago in (60, 59, 30, 29, 8, 3, 0):
+        first = plant(stack, 90, days_ago, batch=HOSTILE, escalates=0.5 if days_ago > 29 else 0.2)
+        judge(stack, first, wins=9, ties=2, losses=3)
+        end_reviews(stack, first, 5, "approve")
+        end_reviews(stack, first, 2, "reject")
+        sum_all(stack)
+        plant(stack, 30, days_ago, profile="letters", batch=None, price=2, slowness=2)
+    first = plant(stack, 12, escalates=0)
+    plant(stack, 5, escalates=1, capped=1, cap="canceled", price=0)
+    sql(stack, "insert into output_queue select generate_series(%s, %s), 'nightly'", first, first + 3)
+    sql(stack, "insert into withdrawal (job_no, reason, actor) values (%s, 'withdrawn', 'ana')", first)
+    for i, (reviewer, score) in enumerate((("ana", 5), ("ben", 2), ("ana", 4), ("ben", 4), ("ana", 3))):
+        sql(stack, "insert into score (job_no, score_id, reviewer, score) "
+            "values (%s, gen_random_uuid(), %s, %s)", first + 5 + i // 2, reviewer, score)
+    with WebUI(stack, operators=["olga"]) as started:
+        yield started
+
+
+def summarize(jobs, ages):
+    own = [job for job in jobs if job["age"] in ages]
+    outputs = [job for job in jobs if not job["is_withdrawn"] and (
+        job["age"] in ages if job["outcome"] == "passed"
+        else job["verdict"] == "approve" and job["ended"] in ages)]
+    return dict(
+        n_jobs=len(own), n_review=sum(job["outcome"] == "escalated" for job in own),
+        n_first=sum(job["outcome"] == "passed" and job["draft_no"] == 0 for job in own),
+        n_refined=sum(job["outcome"] == "passed" and job["draft_no"] > 0 for job in own),
+        n_held=sum(job["is_held"] for job in outputs),
+        n_released=sum(not job["is_held"] for job in outputs),
+        n_failed_before=sum(job["failed"][0] for job in own),
+        n_failed_after=sum(job["failed"][job["draft_no"]] for job in own),
+        cost_usd=sum(job["cost_micro_usd"] for job in own) / 1e6)
+
+
+@pytest.mark.parametrize("profile", [None, "emails", "letters"])
+def test_the_numbers_agree_with_the_tables(stack, ui, profile):
+    (shown,), = stack.sql("select draftmill.ui_dashboard(%s, 1.5)", [profile], role="draftmill_reviewer")
+    jobs = [job for job, in sql(stack, JOBS) if profile in (None, job["profile"])]
+    recent = [job for job in jobs if job["age"] < 30]
+    now, before = summarize(jobs, range(30)), summarize(jobs, range(30, 60))
+    assert {key: shown["totals"][key] for key in now} == pytest.approx(now)
+    assert shown["totals"]["output_usd"] == pytest.approx(now["cost_usd"] / (now["n_released"] + now["n_held"]))
+
+    changes = {name: change["direction"] * float(change["size"]) for name, change in shown["changes"].items()}
+    for name, key in (("released", "n_released"), ("cost", "cost_usd")):
+        assert changes[name] == pytest.approx(100 * (now[key] / before[key] - 1), abs=0.501)
+    for name, key in (("first_rate", "n_first"), ("review_rate", "n_review")):
+        assert changes[name] == pytest.approx(
+            100 * (now[key] / now["n_jobs"] - before[key] / before["n_jobs"]), abs=0.051)
+
+    assert len(shown["trends"]["days"]) == 30
+    for day in shown["trends"]["days"]:
+        age = 29 - day["x"]
+        assert day["day"] == str(today() - datetime.timedelta(age))
+        expected = summarize(jobs, [age])
+        assert day["n_outputs"] == expected.pop("n_released") + expected["n_held"]
+        assert {key: day[key] for key in expected} == pytest.approx(expected)
+        assert day["n_jobs"] <= float(shown["trends"]["jobs_axis"]["top"])
+        assert day["n_open"] == sum(job["outcome"] == "escalated" and job["age"] >= age
+                                    and not (job["verdict"] and job["ended"] >= age) for job in jobs)
+
+    assert {row["reason"]: row["n"] for row in shown["stop_reasons"]} == collections.Counter(
+        job["stop_reason"] for job in recent)
+    waiting = [job for job in jobs if job["outcome"] == "escalated" and not job["verdict"]]
+    assert shown["open"]["n"] == len(waiting) == sum(band["n"] for band in shown["open"]["ages"])
+    assert shown["open"]["ages"][3]["n"] == sum(job["age"] > 0 for job in waiting)
+    assert shown["open"]["oldest_s"] // 86400 == 60
+    assert shown["worth"]["rows"][1]["loop"] == now["n_review"]
+
+    if profile == "letters":
+        assert shown["wins"] is shown["scores"] is None
+        return
+    judged = collections.Counter(job["judged"] for job in recent)
+    assert (shown["wins"]["n_win"], shown["wins"]["n"]) == (
+        judged["second first"], judged["second first"] + judged["first second"])
+    scores = [job["score"] for job in recent if job["score"]]
+    assert [row["n"] for row in shown["scores"]["counts"]] == [scores.count(s) for s in (5, 4, 3, 2, 1)]
+    assert (shown["scores"]["mean"], shown["scores"]["bound"]) == ("3.0", 0.865)  # 1 defect in 3
+    for stage in shown["latency"]["stages"] if profile else []:
+        values = sorted(int(ms) / 1000 for job in recent for role, ms in job["calls"] if role == stage["stage"])
+        exact = values[math.ceil(95 * len(values) / 100) - 1]
+        assert exact / 1.05 <= stage["p95"] <= exact * 1.05  # canceled jobs add a few calls
+
+
+def headings(page):
+    return re.findall("<h2>(.*?)</h2>", page.html)
+
+
+def test_cards_without_data_are_omitted(ui):
+    cards = ["Jobs by outcome", "Stop reasons", "Check failure rate", "Judge win rate",
+             "Cost per released output", "p95 latency by stage", "Review queue", "Age of open reviews",
+             "Is the loop worth it?", "Spot-check scores"]
+    page = ui.person("ana").get("/dashboard")
+    assert headings(page) == cards and "vs. previous 30 days" in page.text and "3 more on hold" in page.text
+    assert set(cards) - set(headings(ui.person("ana").get("/dashboard?profile=letters"))) == {
+        "Judge win rate", "Spot-check scores"}
+    unknown = ui.person("ana").get("/dashboard?profile=%22%3E%3Cb%3Ex")
+    assert f"No jobs of {HOSTILE} have finished" in unknown.text and HOSTILE not in unknown.html
+    assert not headings(unknown)
+
+
+def test_notices_link_only_to_what_the_role_may_use(stack, ui):
+    first = plant(stack, 2, batch="stuck", escalates=0, profile="stuck")
+    sql(stack, "insert into queue (job_no, kind) values (%s, 'run'); select pause_batch('stuck', 'budget')", first)
+    reviewer, operator = (ui.person(name).get("/dashboard") for name in ("ana", "olga"))
+    for page in (reviewer, operator):
+        assert re.search("Budget reached stuck has been paused for .*, with 1 job left", page.text)
+        assert f"reviews in {HOSTILE} have waited more than 24 h" in page.text and HOSTILE not in page.html
+    assert 'href="/batch?name=stuck"' in operator.html and 'href="/jobs?reason=no_issues"' in operator.html
+    assert not re.search('href="/(batch\\?|jobs)', reviewer.html)
+    assert "Budget reached" not in ui.person("ana").get("/dashboard?profile=letters").text
+
+
+def test_the_first_days_and_the_verdicts_of_report():
+    with Stack() as own:
+        own.create_database()
+        with WebUI(own) as ui:
+            assert "No jobs have finished in the last 30 days." in ui.person("ana").get("/dashboard").text
+
+        def page_with_the_verdict(price, beginning):
+            words = ("--reviews.cost_usd", price)
+            report = " ".join(own.draftmill("report", *words).stdout.split())
+            verdict = re.search(r"Is the loop worth it\? .*? One-shot", report)[0]
+            with WebUI(own, "--as", "ana", *words) as ui:
+                page = ui.person("ana").get("/dashboard")
+            assert f"it? {beginning}" in verdict and verdict.removesuffix(" One-shot") in page.text
+            return page
+
+        plant(own, 50, escalates=0, flagged=0)
+        page = page_with_the_verdict("1.5", "Yes. It saved")
+        assert "Today, from your first batch, nightly." in page.text and "Unspecified" in page.text
+        plant(own, 50, days_ago=1, escalates=0, flagged=0)
+        page = page_with_the_verdict("0", "No. It cost")
+        assert 'class="chart"' not in page.html and "previous 30 days" not in page.text
+        plant(own, 50, days_ago=2, escalates=0, severity=4)
+        assert 'class="chart"' in page_with_the_verdict("0", "Not on cost alone.").html
+        assert "previous 30 days" not in page_with_the_verdict("40", "Yes. It saved").text
