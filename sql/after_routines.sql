@@ -13,8 +13,9 @@ begin
 			and proowner = 'draftmill_owner'::regrole
 		union all
 		select 'table ' || oid::regclass from pg_class
-		where relnamespace = 'draftmill'::regnamespace and relkind = 'v'
-			and relowner = 'draftmill_owner'::regrole
+		where relnamespace in ('draftmill'::regnamespace,
+				'draftmill_reviewer'::regnamespace)
+			and relkind = 'v' and relowner = 'draftmill_owner'::regrole
 	loop
 		execute format('revoke all on %s from public, draftmill_worker, '
 			'draftmill_operator, draftmill_reader, draftmill_reviewer', object);

@@ -75,6 +75,7 @@ begin
 end $$;
 
 create schema draftmill authorization draftmill_owner;
+create schema if not exists draftmill_reviewer authorization draftmill_owner;
 set local role draftmill_owner;
 set local search_path = draftmill;
 
@@ -971,32 +972,31 @@ grant insert (incident, target) on crash to draftmill_worker;
 grant insert, update (next_offset) on intake_offset to draftmill_worker;
 grant usage on sequence job_no_block to draftmill_worker;
 
--- The reviewer reads reviews, and writes only through functions such as decide().
-grant select (job_no, source, id, revision, batch, tenant, data_subject, tags, attributes, profile,
-	profile_sha, arm, stakes, stakes_source, not_after, at, payload, round, parent_no,
-	baseline_no, has_initial_draft, language, formatted_values, held, failed_spot_check)
-	on job to draftmill_reviewer;
-grant select on profile, step, draft, critique, issue, outcome, output, outbox, stop_reason
-	to draftmill_reviewer;
+-- The reviewer reads jobs only through routines/reviewer_views.sql, and writes only through
+-- functions such as decide().
+grant usage on schema draftmill_reviewer to draftmill_reviewer;
+grant select on profile, stop_reason to draftmill_reviewer;
 
 -- The remaining tables are written only through functions.
 grant select on judge_sample, judgment to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on chain_link to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on batch_sample to draftmill_reader;
 grant select on intake_offset to draftmill_operator; -- `rerun` and `submit` wait for intake
-grant select on evaluation
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on batch, batch_change, replacement
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on evaluation to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on batch to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on batch_change, replacement to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on release, withdrawal, output_queue
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on revocation, review_end, open_review, undo_window
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on decision, revocation, review_end, refusal, open_review, undo_window
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on decision, refusal to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on budget_grant, budget_lock to draftmill_reader;
-grant select on sample, score, spot_check, batch_release
+grant select on sample, batch_release
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on score, spot_check to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on migration, routine_file
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on rollup_queue, daily_rollup
+grant select on daily_rollup
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on rollup_queue to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on quality_alert_rule to draftmill_worker, draftmill_operator, draftmill_reader;

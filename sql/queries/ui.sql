@@ -1,14 +1,18 @@
 -- The general queries of the web UI. Each of its queries returns at most one JSON value.
 
 -- name: ui_session
--- Runs once on each new connection.
-set search_path = draftmill, pg_temp; set timezone = 'UTC';
+-- Runs once on each new connection. For a reviewer, names such as `job` and `draft` resolve to the
+-- views of routines/reviewer_views.sql.
+select set_config('search_path', case when exists (select from pg_roles
+		where rolname = 'draftmill_operator' and pg_has_role(oid, 'usage'))
+	then 'draftmill, pg_temp' else 'draftmill_reviewer, draftmill, pg_temp' end, false);
+set timezone = 'UTC';
 set default_transaction_isolation = 'read committed';
 set statement_timeout = '20s'; set jit = off;
 
 -- name: ui_privileges
 select json_build_object('login', session_user,
-	'too_strong', has_table_privilege('step', 'insert'),
+	'too_strong', has_table_privilege('draftmill.step', 'insert'),
 	'reviewer', pg_has_role('draftmill_reviewer', 'usage'),
 	'operator', pg_has_role('draftmill_operator', 'usage'));
 
@@ -26,9 +30,11 @@ where j.job_no = $1
 select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.profile,
 	convert_from(j.payload, 'UTF8') as payload, j.formatted_values,
 	(select body from profile where profile_sha = j.profile_sha) as version,
-	case when j.round = 0 then 0 else (select count(*) from job r
-		where (r.source, r.id, r.revision) = (j.source, j.id, j.revision)
-			and r.round between 1 and j.round and not r.failed_spot_check)
+	case when j.round = 0 then 0 else (
+		with recursive rounds as (select j.parent_no, j.failed_spot_check
+			union all select r.parent_no, r.failed_spot_check
+			from rounds, job r where r.job_no = rounds.parent_no)
+		select count(parent_no) from rounds where not failed_spot_check)
 		end as n_revisions,
 	o.outcome = 'escalated' as is_review, o.stop_reason, o.draft_no::text,
 	split_part(o.stakes_rule, ' ', 2) as stakes_field,

@@ -209,8 +209,7 @@ $$;
 -- ---- privileges ----
 
 grant execute on routine draw_evaluation_pairs to draftmill_worker, draftmill_operator;
-grant select on v_evaluation_pair
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine agresti_min_bounds, resample_costs, percentile_bounds, compare_evaluation,
-	profile_lines, profile_changes
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_evaluation_pair to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine agresti_min_bounds, resample_costs, percentile_bounds,
+	compare_evaluation, profile_lines, profile_changes
+	to draftmill_worker, draftmill_operator, draftmill_reader;

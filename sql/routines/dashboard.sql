@@ -89,7 +89,7 @@ $$;
 create or replace function panel_wins(of_batch text default null, of_profile text default null)
 returns table (week date, n_win bigint, n_tie bigint, n_loss bigint, win_percent float8,
 	low_percent float8, high_percent float8, n_more bigint, changed boolean)
-language sql stable as $$
+language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select weeks.*, r.rate / 10.0, r.low / 10.0, r.high / 10.0, r.n_more,
 		draftmill.proportions_differ(n_win, n_win + n_loss, lag(n_win) over w,
 			lag(n_win + n_loss) over w)
@@ -328,8 +328,8 @@ grant execute on routine arms, critic_input
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine margin_below, proportions_differ, variance_of_mean, percentile,
 	panel_outcomes, panel_checks, panel_wins, panel_latency, panel_cost, loop_comparison,
-	dashboard, top_issues
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+	dashboard to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine top_issues to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_arm, v_critic_input to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_panel_outcomes, v_panel_checks, v_panel_wins, v_panel_latency, v_panel_cost
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -86,6 +86,5 @@ end $$;
 
 grant execute on routine hash_field(text), hash_field(bigint), hash_field(boolean),
 	hash_field(timestamptz), hash_of, decision_hash, release_hash, output_is_intact
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on v_output_integrity
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_output_integrity to draftmill_worker, draftmill_operator, draftmill_reader;

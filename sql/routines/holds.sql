@@ -15,7 +15,8 @@
 
 -- Returns `held`, `released`, or null for a batch that was never on hold. A job can be held by its
 -- own message or profile, so a batch can be on hold without having a row.
-create or replace function hold_of(name text) returns text language plpgsql stable as $$
+create or replace function hold_of(name text) returns text language plpgsql stable
+security definer set search_path = draftmill, pg_temp as $$
 begin
 	return coalesce((select hold from draftmill.batch where batch = name),
 		(select 'held' from draftmill.job where batch = name and held limit 1));

@@ -201,10 +201,11 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine wilson_bounds, wilson_interval, job_issues
+grant execute on routine wilson_bounds, wilson_interval
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine jobs_named to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_critique, v_failure, v_intent, v_job_label, v_unanswered, v_violation
+grant execute on routine job_issues, jobs_named
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_call, v_edit_ratio, v_figure, v_job, v_profile
+grant select on v_profile
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_call, v_critique, v_edit_ratio, v_failure, v_figure, v_intent, v_job, v_job_label,
+	v_unanswered, v_violation to draftmill_worker, draftmill_operator, draftmill_reader;

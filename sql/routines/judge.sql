@@ -123,5 +123,4 @@ grant execute on routine draw_judge_sample, begin_judgment, confirm_judgment, en
 	to draftmill_worker, draftmill_operator;
 grant execute on routine win_rate
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on v_judged
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_judged to draftmill_worker, draftmill_operator, draftmill_reader;

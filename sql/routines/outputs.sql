@@ -161,7 +161,7 @@ where not exists (select from job n where n.parent_no = j.job_no) and j.baseline
 -- ---- privileges ----
 
 grant execute on routine output_horizon to draftmill_worker, draftmill_operator, draftmill_reader;
-grant execute on routine split_fields, delivery_key
+grant execute on routine split_fields
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on v_job_status, v_output
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine delivery_key to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_job_status, v_output to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -383,6 +383,15 @@ begin
 	end if;
 end $$;
 
+-- The rollups of the whole queue. A reviewer may call this, but may not choose the jobs.
+create or replace function pending_rollups(of_measure text, of_batch text, of_profile text)
+returns setof daily_rollup language plpgsql stable
+security definer set search_path = draftmill, pg_temp as $$
+begin
+	return query select * from queued_rollups(array(select q from rollup_queue q),
+		of_measure, of_batch, of_profile);
+end $$;
+
 -- The current rollups of one measure, for a batch and a profile (null means all). Several rows may
 -- have the same key.
 create or replace function rollups(of_measure text, of_batch text, of_profile text)
@@ -391,8 +400,7 @@ returns setof daily_rollup language sql stable as $$
 	where batch = coalesce(of_batch, '') and measure = of_measure
 		and (of_profile is null or profile = of_profile)
 	union all
-	select * from draftmill.queued_rollups(array(select q from draftmill.rollup_queue q),
-		of_measure, of_batch, of_profile)
+	select * from draftmill.pending_rollups(of_measure, of_batch, of_profile)
 $$;
 
 -- The same, separately for each batch.
@@ -401,9 +409,7 @@ returns setof daily_rollup language sql stable as $$
 	select * from (
 		select * from draftmill.daily_rollup where measure = of_measure
 		union all
-		select * from draftmill.queued_rollups(
-			array(select q from draftmill.rollup_queue q),
-			of_measure, null, null)) s
+		select * from draftmill.pending_rollups(of_measure, null, null)) s
 	where batch <> ''
 $$;
 
@@ -529,8 +535,11 @@ left join batch b using (batch) left join v_spend s using (batch);
 grant execute on routine rollup_is_due, process_rollup_queue, drain_rollup_queue
 	to draftmill_worker, draftmill_operator;
 grant execute on routine try_process_rollup_queue to draftmill_worker;
-grant execute on routine job_rollups, review_rollups, queued_rollups, rollups, batch_rollups,
-	week_of, is_canceled_or_superseded
+grant execute on routine pending_rollups, rollups, batch_rollups, week_of,
+	is_canceled_or_superseded
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on v_running, v_batch
+grant execute on routine job_rollups, review_rollups, queued_rollups
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_batch
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_running to draftmill_worker, draftmill_operator, draftmill_reader;

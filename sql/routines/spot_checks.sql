@@ -263,5 +263,6 @@ grant execute on routine start_spot_check to draftmill_worker, draftmill_operato
 grant execute on routine add_score to draftmill_worker, draftmill_operator, draftmill_reviewer;
 grant execute on routine defect_bound, spot_check_size, is_outdated
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on v_score, v_spot_check, v_spot_check_sample
+grant select on v_spot_check, v_spot_check_sample
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_score to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -110,10 +110,13 @@ end $$;
 -- Tops up today's sample from the outputs of the last 24 hours, or else of the last week, so that
 -- Monday can use Friday's outputs. The sample is stored, so new outputs do not change it. A random
 -- 0.1% of the outputs is tried first, which is enough on a day with millions of them.
+-- The draw depends only on the day and a secret, or else a reviewer could read every output by
+-- drawing, reading and rolling back.
 create or replace function draw_sample(today date, wanted int) returns void
 language plpgsql set plan_cache_mode = force_custom_plan set lock_timeout = '1s' as $$
 declare
-	seed constant bigint := random() * 1e15;
+	seed constant bigint := (select hashtextextended(secret::text || (today - '2000-01-01'), 0)
+		from ui_secret);
 	reach interval;
 	one_in int;
 	drawn bigint[];
@@ -127,7 +130,7 @@ begin
 			and not exists (select from withdrawal w where w.job_no = r.job_no)
 			and not exists (select from sample s
 				where s.job_no = r.job_no and day is not null)
-			order by random() limit wanted);
+			order by hashint8extended(job_no, seed) limit wanted);
 		continue when drawn = '{}';
 		perform limit_idle_time();
 		lock table sample in share row exclusive mode;

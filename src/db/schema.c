@@ -33,6 +33,7 @@ enum { ROUTINES_VERSION = 1 };
 	X(routines, comparison) \
 	X(routines, spot_checks) \
 	X(routines, ui) \
+	X(routines, reviewer_views) \
 	X(routines, rollups) \
 	X(routines, dashboard) \
 	X(routines, alerts) \

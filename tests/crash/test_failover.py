@@ -375,8 +375,8 @@ def test_a_restore_on_the_same_timeline(stack, evidence):
 def test_a_dump_is_restored(stack):
     worker, _ = start_batch(stack)
     worker.kill()
-    Copy.run("pg_dump", stack.conninfo, "--schema=draftmill", "-f", f"{stack.folder}/dump.sql")
-    stack.sql("DROP SCHEMA draftmill CASCADE")
+    Copy.run("pg_dump", stack.conninfo, "--schema=draftmill*", "-f", f"{stack.folder}/dump.sql")
+    stack.sql("DROP SCHEMA draftmill, draftmill_reviewer CASCADE")
     Copy.run("psql", stack.conninfo, "-Xq", "-v", "ON_ERROR_STOP=1", "-f", f"{stack.folder}/dump.sql")
     replace_worker(stack, worker)
     assert paused(stack) == {"may": "lost_commits"}

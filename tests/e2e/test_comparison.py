@@ -165,7 +165,7 @@ def test_a_known_example(stack):
         {"key": "models.generator.id", "removed": ["large-1"], "added": ["small-1"]}]
     assert not json.loads(stack.draftmill("report", "--json").stdout)["judge"]
     assert stack.sql("select count(*) from draftmill.v_panel_wins") == [(0,)]
-    assert len(stack.sql("select * from draftmill.compare_evaluation('known')", role="draftmill_reviewer")) == 4
+    assert len(stack.sql("select * from draftmill.compare_evaluation('known')", role="draftmill_reader")) == 4
 
 
 def test_thousands_of_pairs_with_every_kind_of_end(stack):

@@ -71,8 +71,9 @@ def test_the_reader_and_the_operator_change_nothing(stack, table):
 
 
 def test_the_reviewer_role_can_only_call_the_decision_function(stack):
-    decide = ("SELECT state, reason, login FROM draftmill.job j, "
-              "draftmill.decide(j.job_no, 'reject', encode(sha256(''), 'hex'))")
+    (number,), = stack.sql("SELECT job_no FROM draftmill.job")
+    decide = ("SELECT state, reason, login "
+              f"FROM draftmill.decide({number}, 'reject', encode(sha256(''), 'hex'))")
     assert stack.sql(decide, role="draftmill_reviewer") == [("refused", "no_review", "draftmill_reviewer")]
     stack.sql("INSERT INTO draftmill.outcome SELECT job_no, 'escalated', 'budget', NULL, NULL, "
               "0, 0, 0, 0, 0, 0, 0, 1, now(), '' FROM draftmill.job")

@@ -1,0 +1,81 @@
+-- What a reviewer's login can read of individual jobs: only reviews and samples.
+--
+-- The role has no privilege on the tables that describe a job. The schema draftmill_reviewer has
+-- views of the same names instead, so one query serves both reviewers and operators, depending on
+-- search_path. Row-level security is not used, because it would apply to the statements of every
+-- role, and `verify` could no longer treat any policy as an attempt to hide rows.
+
+-- Whether a job is in a review or a sample. An ended review stays readable for 24 hours, so that
+-- its page can say who decided it. Earlier rounds are readable as long as a later one is.
+create or replace function is_open_to_reviewers(number bigint) returns boolean
+language plpgsql stable strict security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+begin
+	return exists (select from open_review where job_no = number)
+		or exists (select from review_end
+			where job_no = number and at > now() - interval '24 hours')
+		or exists (select from sample where job_no = number
+			and (draw_no is not null or day >= (now() at time zone 'UTC')::date - 1))
+		or exists (select from job
+			where parent_no = number and is_open_to_reviewers(job_no));
+end $$;
+
+-- `offset 0` keeps a caller's conditions out of the subquery, so they never see a hidden row. A
+-- security barrier would let comparisons in, and EXPLAIN ANALYZE would reveal their results. Only
+-- job_no is outside, so these views are fast only if a query selects or joins them by job_no.
+do $$
+declare
+	relation text;
+	columns text;
+begin
+	for relation, columns in values
+		('job', 'source, id, revision, batch, tenant, data_subject, profile, profile_sha, '
+			'arm, stakes, stakes_source, not_after, at, payload, formatted_values, '
+			'round, parent_no, has_initial_draft, language, baseline_no, held, '
+			'failed_spot_check'),
+		('step', 'step_no, input, call_no, at, role, requested_model, model, input_tokens, '
+			'output_tokens, cost_micro_usd, latency_ms, n_spans, n_edits, '
+			'chosen_draft_no'),
+		('draft', 'draft_no, step_no, from_draft_no, body, checks, figures, n_hard_failed, '
+			'n_failed, confidence_permille, fields, origin'),
+		('critique', 'step_no, draft_no, valid, score, verdict, reasons, figures, n_issue'),
+		('issue', 'step_no, n, category, severity, at, length, snippet, suggestion, '
+			'source, is_ambiguous'),
+		('outcome', 'outcome, stop_reason, draft_no, score, n_iterations, n_calls, '
+			'input_tokens, output_tokens, cost_micro_usd, active_ms, at, cap, '
+			'stakes_rule'),
+		('output', 'body, fields, figures'),
+		('release', 'ready_at'),
+		('withdrawal', 'reason, actor, note, at'),
+		('v_figure', 'draft_no, at, length, text, source, figure, derivation, supported'),
+		('v_score', 'batch, profile, reviewer, score, note, at')
+	loop
+		execute format('create or replace view draftmill_reviewer.%1$I as '
+			'select j.job_no, visible.* from job j, lateral ('
+			'select %2$s from %1$I t '
+			'where t.job_no = j.job_no and is_open_to_reviewers(j.job_no) '
+			'offset 0) visible', relation, columns);
+	end loop;
+end $$;
+
+-- Who decided or scored what, and when, stays readable. Only the texts are hidden.
+create or replace view draftmill_reviewer.decision as
+select job_no, n, decision_id, verdict, reviewer, login, at, due_at, fields, override,
+	case when is_open_to_reviewers(job_no) then body end as body,
+	case when is_open_to_reviewers(job_no) then note end as note
+from decision;
+
+create or replace view draftmill_reviewer.score as
+select job_no, score_id, reviewer, login, score, at,
+	case when is_open_to_reviewers(job_no) then note end as note
+from score;
+
+-- Without the list of all outputs from which the sample was drawn.
+create or replace view draftmill_reviewer.spot_check as
+select draw_no, batch, check_no, target_percent, n_jobs, n_outputs, n_planned, actor, login, at
+from spot_check;
+
+-- ---- privileges ----
+
+grant execute on routine is_open_to_reviewers to draftmill_reviewer;
+grant select on all tables in schema draftmill_reviewer to draftmill_reviewer;
