@@ -41,4 +41,8 @@ struct str csv_field(struct str *rest);
 /* Returns how many bytes of the file have been read. */
 int64_t csv_bytes(const struct csv *);
 
+/* Writes a cell, after a comma unless it is the first of its row. A cell that a spreadsheet would
+ * evaluate as a formula gets a leading apostrophe. */
+void csv_put_cell(struct buf *out, struct str cell, bool is_first);
+
 #endif

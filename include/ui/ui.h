@@ -1,13 +1,15 @@
 /*
  * ui/ui.h - the web UI, where operators run batches, and reviewers decide reviews.
  *
- * The web UI is stateless. It can be killed at any time, and several instances can run at once.
+ * The web UI keeps no state except for uploads that await their start. It can be killed at any
+ * time, and several instances can run at once.
  */
 #ifndef UI_UI_H
 #define UI_UI_H
 
 #include "base/err.h"
 
+struct settings;
 struct ui;
 
 /* If `name` is set, the web UI serves that one user. Otherwise a proxy passes the reviewer's name
@@ -24,12 +26,17 @@ struct ui_setup {
 	struct str secret;  /* optional */
 	const char *origin; /* the public origin; if NULL, the Host header is used */
 	int64_t review_cost_micro_usd;
+	const struct settings *settings; /* for reading the profile files */
+	const char **setting_option;	 /* options that give a command these settings */
+	int n_setting_option;
 };
 
 /* Starts the server threads, which run until ui_free(). ST_INVALID: the setup, the schema or the
  * database login is wrong. ST_DOWN: the database is unreachable, or the address is in use. */
 enum status ui_open(const struct ui_setup *, struct ui **out, struct err *err) MUST_CHECK;
 void ui_free(struct ui *);
+/* Deletes uploads that have expired. Call it every few seconds. */
+void ui_tick(struct ui *);
 const char *ui_address(const struct ui *); /* valid until ui_free() */
 
 #endif

@@ -34,8 +34,8 @@ select (select budget from draftmill.batch where batch = $1),
 	coalesce((select (spent_usd * 1e6)::bigint from draftmill.v_spend where batch = $1), 0);
 
 -- name: submit_store_batch
--- Registers batch $1, and sets its budget unless $2 is null.
-select draftmill.change_batch($1, null, $2);
+-- Registers batch $1, and sets its budget unless $2 is null. $3 is the actor.
+select draftmill.change_batch($1, null, $2, $3);
 
 -- name: submit_begin
 begin;

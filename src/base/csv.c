@@ -178,3 +178,29 @@ int64_t csv_bytes(const struct csv *c)
 {
 	return decode_bytes(c->decode);
 }
+
+/* ---- writing ---- */
+
+/* Whether a spreadsheet would evaluate the cell. Signed amounts and phone numbers are harmless. */
+static bool is_formula(struct str cell)
+{
+	cell = str_trim(cell);
+	return cell.n && strchr("=+-@", cell.p[0]) && !str_only(cell, "+-0123456789 .,()/%");
+}
+
+void csv_put_cell(struct buf *out, struct str cell, bool is_first)
+{
+	bool is_quoted = false;
+
+	for (size_t i = 0; i < cell.n; i++)
+		is_quoted |= strchr("\",;\t\r\n", cell.p[i]) != NULL;
+	buf_puts(out, is_first ? "" : ",");
+	buf_puts(out, is_quoted ? "\"" : "");
+	buf_puts(out, is_formula(cell) ? "'" : "");
+	for (size_t i = 0; i < cell.n; i++) {
+		if (cell.p[i] == '"')
+			buf_putc(out, '"');
+		buf_putc(out, cell.p[i]);
+	}
+	buf_puts(out, is_quoted ? "\"" : "");
+}

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { WAIT_SECONDS_MAX = 30 * 24 * 3600, COUNTS_BYTES_MAX = 4096 };
+enum { WAIT_SECONDS_MAX = 30 * 24 * 3600, COUNTS_BYTES_MAX = 128 << 20 };
 
 /* ---- what the steps share ---- */
 
@@ -187,6 +187,8 @@ static struct str counts_json(struct arena *a, const struct submit_config *confi
 	}
 	if (config->is_dry_run) {
 		put_forecast(&o, &counts->forecast);
+		if (config->preview)
+			preview_put(config->preview, &o);
 	} else if (config->wait) {
 		json_open(&o, "ended", '{');
 		for (int i = 0; i < N_OUTCOMES; i++)
@@ -251,6 +253,11 @@ static const char *read_options(const struct command_line *line, struct submit_c
 	if (timeout && !str_to_int(str_c(timeout), 1, WAIT_SECONDS_MAX, &seconds))
 		return "--timeout: expected seconds, from 1 to 2592000";
 	config->timeout_ms = seconds * 1000;
+	if (!command_value(line, "preview"))
+		return NULL;
+	if (!config->is_dry_run || !command_value(line, "json") || config->n_file != 1)
+		return "--preview requires --dry-run, --json and exactly one file";
+	config->preview = preview_new(line->a);
 	return NULL;
 }
 
@@ -295,6 +302,8 @@ static int run(const struct command *self, const struct command_line *line)
 
 	const int exit_status = submit_and_print(self, line, &config);
 
+	if (config.preview)
+		preview_release(config.preview);
 	profiles_free(config.profiles);
 	return exit_status;
 }
@@ -311,6 +320,7 @@ static const struct option options[] = {
 	{"source", "SOURCE", "namespace of the job ids; use the same one in every run"},
 	{"topic", "TOPIC", "full topic name (default: last of kafka.job_topics)"},
 	{"json", NULL, "print the counts as JSON"},
+	{"preview", NULL, "with --dry-run --json, add example and invalid CSV rows"},
 	JOBFILE_OPTIONS,
 	{.name = NULL},
 };

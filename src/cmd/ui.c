@@ -25,6 +25,21 @@ static enum status read_secret(struct arena *a, const char *path, struct str *ou
 	return ST_OK;
 }
 
+/* The commands that operators run get the same settings, except for the login. */
+static void pass_settings(const struct command_line *line, struct ui_setup *setup)
+{
+	const char **option = arena_array(line->a, const char *, line->n_flag + 1);
+	int n = 0;
+
+	if (line->settings.path)
+		option[n++] = arena_printf(line->a, "--config=%s", line->settings.path).p;
+	for (const struct flag *flag = line->flag; flag < line->flag + line->n_flag; flag++)
+		if (!str_ends(str_c(flag->key), STR_OF("conninfo")))
+			option[n++] = arena_printf(line->a, "--%s=%s", flag->key, flag->value).p;
+	setup->setting_option = option;
+	setup->n_setting_option = n;
+}
+
 static enum status read_setup(const struct command_line *line, struct ui_setup *setup,
 			      struct err *err)
 {
@@ -40,8 +55,10 @@ static enum status read_setup(const struct command_line *line, struct ui_setup *
 		.name = command_value(line, "as"),
 		.name_header = command_value(line, "name-header"),
 		.origin = command_value(line, "origin"),
+		.settings = &line->settings,
 		.review_cost_micro_usd = line->settings.review_cost_micro_usd,
 	};
+	pass_settings(line, setup);
 	if (setup->listen && setup->socket_path)
 		return err_set(err, ST_INVALID, "use either --listen or --socket, not both");
 	if (setup->name && setup->name_header)
@@ -69,7 +86,7 @@ static int run(const struct command *self, const struct command_line *line)
 
 	if (read_setup(line, &setup, &err) != ST_OK)
 		return command_fail(self, EXIT_CONFIG, err.text);
-	/* The server's threads inherit this mask, so only sigwait() sees the signals. */
+	/* The server's threads inherit this mask, so only sigtimedwait() sees the signals. */
 	sigemptyset(&stop_signals);
 	sigaddset(&stop_signals, SIGINT);
 	sigaddset(&stop_signals, SIGTERM);
@@ -82,7 +99,8 @@ static int run(const struct command *self, const struct command_line *line)
 				    err.text);
 	printf("The web UI is open at %s\n", ui_address(ui));
 	fflush(stdout);
-	sigwait(&stop_signals, &(int){0});
+	while (sigtimedwait(&stop_signals, NULL, &(struct timespec){.tv_sec = 1}) < 0)
+		ui_tick(ui);
 	ui_free(ui);
 	return EXIT_DONE;
 }

@@ -12,6 +12,9 @@
 /* clang-format off */
 #define PAGES(X) \
 	X(batches) \
+	X(new_batch) \
+	X(new_batch_preview) \
+	X(rerun) \
 	X(review) \
 	X(sample) \
 	X(dashboard)
@@ -24,6 +27,7 @@ struct route {
 	void (*handle)(struct ui_request *);
 	bool is_prefix; /* also matches every path that begins with `path` */
 	bool is_for_operators;
+	bool expects_file; /* the form is multipart; only for operators */
 };
 
 struct page {

@@ -28,6 +28,7 @@ struct ui {
 	struct pool *reviewer_pool;
 	struct pool *operator_pool; /* NULL: it serves reviewers only */
 	struct count_cache *count_cache;
+	struct uploads *uploads;
 	struct json *translations; /* an array of the files in translations/ */
 	struct str version;	   /* a hash of the style sheet and the script */
 	struct str key[2]; /* the secrets that CSRF tokens are derived from, by is_operator */

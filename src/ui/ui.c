@@ -14,6 +14,7 @@
 #include "pages.h"
 #include "pool.h"
 #include "queue.h"
+#include "uploads.h"
 
 #define X(name) &name##_page,
 const struct page *const ui_pages[] = {PAGES(X) NULL};
@@ -38,15 +39,6 @@ static const struct site_pair headers[] = {
 	{.name = NULL},
 };
 
-static void admit(void *owner, struct exchange *x)
-{
-	const struct ui *ui = owner;
-	const char *denial = access_denial(&ui->setup, x);
-
-	if (denial)
-		site_reject(x, HTTP_FORBIDDEN, denial);
-}
-
 static void not_found(struct ui_request *req)
 {
 	request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such page.", NULL));
@@ -69,6 +61,21 @@ static const struct route *find_route(struct str method, struct str path, const 
 	}
 	*out = NULL;
 	return &unknown;
+}
+
+/* Runs before the body is read, so that only an operator can make the server store a file. */
+static void admit(void *owner, struct exchange *x)
+{
+	const struct ui *ui = owner;
+	const char *denial = access_denial(&ui->setup, x);
+	const struct page *page;
+
+	x->expects_file = find_route(str_c(x->method), str_c(x->path), &page)->expects_file;
+	if (!denial && x->expects_file &&
+	    !access_is_operator(&ui->setup, access_reviewer(&ui->setup, x)))
+		denial = "Only operators can upload files.";
+	if (denial)
+		site_reject(x, HTTP_FORBIDDEN, denial);
 }
 
 static void dispatch(void *owner, struct exchange *x)
@@ -181,6 +188,7 @@ enum status ui_open(const struct ui_setup *setup, struct ui **out, struct err *e
 	if (setup->operator_conninfo)
 		ui->operator_pool = pool_new(setup->operator_conninfo);
 	ui->count_cache = count_cache_new();
+	ui->uploads = uploads_new();
 	read_files(ui);
 
 	const enum status status = start(ui, err);
@@ -198,8 +206,14 @@ void ui_free(struct ui *ui)
 	if (ui->operator_pool)
 		pool_free(ui->operator_pool);
 	count_cache_free(ui->count_cache);
+	uploads_free(ui->uploads);
 	json_free(ui->translations);
 	arena_free(ui->a);
+}
+
+void ui_tick(struct ui *ui)
+{
+	uploads_expire(ui->uploads);
 }
 
 const char *ui_address(const struct ui *ui)

@@ -114,6 +114,18 @@ class Person:
             fields.update({"field.subject": "Your plan", "field.body": fields.pop("body")})
         return self.request("POST", path, urllib.parse.urlencode({**page.form, **fields}), headers)
 
+    def upload(self, content, file_name="invoices.csv", **fields):
+        """Submits step 1 of a new batch. Fields whose value is None are omitted."""
+        if "token" not in fields:
+            fields["token"] = self.get("/new-batch").form["token"]
+        parts = [(f'name="file"; filename="{file_name}"', content),
+                 *((f'name="{name}"', value) for name, value in fields.items() if value is not None)]
+        body = b"".join(f"--part\r\nContent-Disposition: form-data; {head}\r\n\r\n".encode()
+                        + (value if isinstance(value, bytes) else value.encode()) + b"\r\n"
+                        for head, value in parts)
+        return self.request("POST", "/new-batch", body + b"--part--\r\n",
+                            {"Content-Type": "multipart/form-data; boundary=part"})
+
     def decide(self, page, verdict, **fields):
         time.sleep(max(0, self.decided_at + DOUBLE_SUBMIT_S - time.monotonic()))
         answer = self.post("/decide", page, verdict=verdict, **fields)

@@ -10,12 +10,18 @@
 #include "base/arena.h"
 #include "base/err.h"
 
-enum { SITE_FIELDS_MAX = 32, SITE_FORM_BYTES_MAX = 8 << 20 };
+enum { SITE_FIELDS_MAX = 32, SITE_FORM_BYTES_MAX = 8 << 20, SITE_FILE_BYTES_MAX = 64 << 20 };
 
 struct site;
 
 struct site_pair {
 	const char *name, *value;
+};
+
+/* An uploaded file, which has no name in the file system. The server closes it. */
+struct site_file {
+	int fd;
+	size_t n; /* bytes; above SITE_FILE_BYTES_MAX, the file is incomplete */
 };
 
 /* A request and its response. Strings are static or in the arena, which the server frees. */
@@ -25,6 +31,9 @@ struct exchange {
 	/* From the form of a POST, or else the query string. Valid UTF-8, with unique names. */
 	struct site_pair field[SITE_FIELDS_MAX];
 	int n_field;
+	/* If admit() sets this, the body must be a multipart form with at most one file. */
+	bool expects_file;
+	struct site_file file;
 
 	int status; /* 0: no response yet */
 	struct str body;

@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <string.h>
@@ -20,6 +21,7 @@
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "base/os/clock.h"
 
 enum { ERROR_MAX = 200 }; /* bytes of standard error that are kept */
 
@@ -308,4 +310,81 @@ enum status child_run(const struct child_options *options, struct buf *out, stru
 	reactor_run(w.reactor);
 	reactor_free(w.reactor);
 	return w.status;
+}
+
+/* Appends what is available to @out, and closes the stream at its end. */
+static void stream_take(struct stream *s, struct buf *out)
+{
+	char bytes[16 << 10];
+	const ssize_t n = s->fd < 0 ? 0 : read(s->fd, bytes, sizeof bytes);
+
+	if (n > 0)
+		buf_put(out, bytes, (size_t)n);
+	else if (n == 0 || (errno != EAGAIN && errno != EINTR))
+		stream_close(s);
+}
+
+static void keep_last_line(struct buf *text)
+{
+	const char *end = text->n > 1 ? memrchr(text->p, '\n', text->n - 1) : NULL;
+
+	if (end) {
+		const size_t n = text->n - (size_t)(end + 1 - text->p);
+
+		memmove(text->p, end + 1, n);
+		buf_truncate(text, n);
+	}
+}
+
+static enum status collect(struct child *c, int64_t limit_ms, struct buf *out, struct err *err)
+{
+	const int64_t until_mono_ms = clock_mono_ms() + limit_ms;
+	struct buf error = BUF(CHILD_OUTPUT_MAX);
+	enum status status = ST_OK;
+
+	while (status == ST_OK && (c->out.fd >= 0 || c->error.fd >= 0)) {
+		struct pollfd ready[] = {{.fd = c->out.fd, .events = POLLIN},
+					 {.fd = c->error.fd, .events = POLLIN}};
+		const int64_t left_ms = until_mono_ms - clock_mono_ms();
+
+		if (left_ms <= 0 || out->full)
+			status = err_set(err, ST_DOWN, "the command %s exceeded its limits",
+					 c->name);
+		else
+			poll(ready, 2, (int)left_ms);
+		stream_take(&c->out, out);
+		stream_take(&c->error, &error);
+		keep_last_line(&error);
+	}
+	if (status == ST_OK && (out->n == 0 || out->full))
+		status =
+			error.n ? err_set(err, ST_DOWN, "%.*s", STR_ARG(str_trim(buf_view(&error))))
+				: err_set(err, ST_DOWN, "the command %s has failed", c->name);
+	buf_release(&error);
+	return status;
+}
+
+enum status child_filter(const struct child_options *options, int input, struct buf *out,
+			 struct err *err)
+{
+	struct child *c = mem_new(struct child);
+	const int to_out = stream_open(&c->out, c, NULL, 0);
+	const int to_error = stream_open(&c->error, c, NULL, 0);
+	const int in = input < 0 ? input_open(STR_OF("")) : fcntl(input, F_DUPFD_CLOEXEC, 0);
+	const int error_no = in < 0 || to_out < 0 || to_error < 0
+				     ? errno
+				     : spawn(c, options, in, to_out, to_error);
+
+	c->name = options->name ? options->name : options->argv[0];
+	c->pid_fd = -1;
+	close(in);
+	close(to_out);
+	close(to_error);
+
+	const enum status status =
+		error_no ? err_set(err, ST_DOWN, "cannot run %s: %s", c->name, strerror(error_no))
+			 : collect(c, options->limit_ms, out, err);
+
+	child_cancel(c);
+	return status;
 }

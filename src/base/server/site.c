@@ -7,7 +7,9 @@
 #include "base/http_status.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "framing.h"
 #include "listener.h"
+#include "multipart.h"
 
 #include <microhttpd.h>
 #include <pthread.h>
@@ -45,6 +47,7 @@ struct request {
 	struct MHD_Connection *connection;
 	struct client *client;
 	struct buf form;
+	struct multipart *multipart; /* instead of the form, if a file is expected */
 };
 
 /* ---- connections ---- */
@@ -229,10 +232,17 @@ static struct request *begin_request(struct site *site, struct MHD_Connection *c
 	request->client =
 		MHD_get_connection_info(c, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
 	buf_init(&request->form, SITE_FORM_BYTES_MAX);
-	site->setup.admit(site->setup.owner, x);
+	if (framing_is_ambiguous(c))
+		site_reject(x, HTTP_BAD_REQUEST, FRAMING_ERROR);
+	else
+		site->setup.admit(site->setup.owner, x);
+	if (x->status)
+		return request;
 
 	const struct str length = site_header(x, "Content-Length");
-	if (!x->status && length.p && !str_to_int(length, 0, SITE_FORM_BYTES_MAX, &n))
+	if (x->expects_file)
+		request->multipart = multipart_begin(c, x);
+	else if (length.p && !str_to_int(length, 0, SITE_FORM_BYTES_MAX, &n))
 		site_reject(x, HTTP_CONTENT_TOO_LARGE,
 			    "The form is too large. Go back and shorten the text.");
 	return request;
@@ -250,6 +260,12 @@ static enum MHD_Result on_request(void *owner, struct MHD_Connection *c, const c
 		*state = request = begin_request(site, c, method, path);
 		return request->exchange.status ? send_response(site, request) : MHD_YES;
 	}
+	if (*n_upload && request->multipart) {
+		const struct str bytes = {upload, *n_upload};
+
+		*n_upload = 0;
+		return multipart_add(request->multipart, bytes) ? MHD_YES : MHD_NO;
+	}
 	if (*n_upload) {
 		buf_put(&request->form, upload, *n_upload);
 		if (request->form.full ||
@@ -260,7 +276,9 @@ static enum MHD_Result on_request(void *owner, struct MHD_Connection *c, const c
 	}
 
 	struct exchange *x = &request->exchange;
-	if (strcmp(method, MHD_HTTP_METHOD_POST) == 0)
+	if (request->multipart)
+		read_form(x, multipart_end(request->multipart, x));
+	else if (strcmp(method, MHD_HTTP_METHOD_POST) == 0)
 		read_form(x, buf_view(&request->form));
 	else
 		MHD_get_connection_values_n(c, MHD_GET_ARGUMENT_KIND, on_argument, x);
@@ -282,6 +300,7 @@ static void on_completed(void *owner, struct MHD_Connection *c, void **state,
 		return;
 	site->form_bytes -= request->form.n;
 	buf_release(&request->form);
+	multipart_free(request->multipart);
 	arena_free(request->exchange.a);
 	free(request);
 	*state = NULL;

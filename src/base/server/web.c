@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
+#include "framing.h"
 #include "listener.h"
 
 #include <errno.h>
@@ -78,10 +79,15 @@ static enum MHD_Result on_request(void *owner, struct MHD_Connection *c, const c
 	struct MHD_Response *r;
 	enum MHD_Result result;
 
-	if (strcmp(method, MHD_HTTP_METHOD_GET) == 0 || strcmp(method, MHD_HTTP_METHOD_HEAD) == 0)
+	if (framing_is_ambiguous(c)) {
+		status = MHD_HTTP_BAD_REQUEST;
+		buf_puts(&body, FRAMING_ERROR "\n");
+	} else if (strcmp(method, MHD_HTTP_METHOD_GET) == 0 ||
+		   strcmp(method, MHD_HTTP_METHOD_HEAD) == 0) {
 		status = (unsigned int)w->answer(w->owner, path, &body);
-	else
+	} else {
 		buf_puts(&body, "GET or HEAD\n");
+	}
 	r = mem_must(MHD_create_response_from_buffer(body.n, (void *)buf_view(&body).p,
 						     MHD_RESPMEM_MUST_COPY));
 	buf_release(&body);

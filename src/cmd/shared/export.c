@@ -4,6 +4,7 @@
  */
 #include "export.h"
 
+#include "base/csv.h"
 #include "base/json.h"
 #include "base/memory.h"
 #include "loop/content.h"
@@ -138,31 +139,13 @@ int64_t export_count(const struct export *export)
 
 /* ---- writing ---- */
 
-/* Whether a spreadsheet would evaluate the cell. Signed amounts and phone numbers are harmless. */
-static bool is_formula(struct str cell)
-{
-	cell = str_trim(cell);
-	return cell.n && strchr("=+-@", cell.p[0]) && !str_only(cell, "+-0123456789 .,()/%");
-}
-
 static void put_cell(FILE *out, struct str cell, bool is_first)
 {
-	if (!is_first)
-		putc(',', out);
-	if (!cell.n)
-		return;
-	const bool is_quoted = strpbrk(cell.p, "\",;\t\r\n") != NULL;
-	if (is_quoted)
-		putc('"', out);
-	if (is_formula(cell))
-		putc('\'', out);
-	for (size_t i = 0; i < cell.n; i++) {
-		if (cell.p[i] == '"')
-			putc('"', out);
-		putc(cell.p[i], out);
-	}
-	if (is_quoted)
-		putc('"', out);
+	struct buf text = BUF(2 * cell.n + sizeof(",\"'\""));
+
+	csv_put_cell(&text, cell, is_first);
+	fwrite(buf_view(&text).p, 1, text.n, out);
+	buf_release(&text);
 }
 
 /* A name that collides with another column gets a prefix: "variables.subject". */

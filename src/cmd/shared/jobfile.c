@@ -324,6 +324,11 @@ struct str jobfile_columns(const struct jobfile *jobs)
 	return buf_view(&jobs->columns_text);
 }
 
+const struct columns *jobfile_header(const struct jobfile *jobs)
+{
+	return jobs->encoding && jobs->status == ST_OK ? &jobs->columns : NULL;
+}
+
 int64_t jobfile_bytes(const struct jobfile *jobs)
 {
 	return jobs->csv ? csv_bytes(jobs->csv) : ftello(jobs->file);

@@ -82,6 +82,9 @@ enum jobfile_result jobfile_next(struct jobfile *, struct jobfile_line *out);
 /* Describes the column mapping for the user. The string is empty for JSON lines, and valid until
  * jobfile_close(). */
 struct str jobfile_columns(const struct jobfile *);
+/* Returns the columns (columns.h), with the cells of the row that was read last. Returns NULL for
+ * JSON lines, and if the whole file is rejected. */
+const struct columns *jobfile_header(const struct jobfile *);
 /* Returns the number of bytes read so far. */
 int64_t jobfile_bytes(const struct jobfile *);
 

@@ -175,13 +175,14 @@ static enum status store_batch(struct submit *s, struct err *err)
 	const struct submit_config *config = s->config;
 	const bool has_nothing_new = !s->counts->forecast.n_jobs && !s->counts->n_invalid;
 	const char *budget = arena_printf(s->arena, "%lld", (long long)config->budget_micro_usd).p;
-	const char *param[] = {config->defaults.batch.p, config->has_budget ? budget : NULL};
+	const char *param[] = {config->defaults.batch.p, config->has_budget ? budget : NULL,
+			       command_user_name()};
 	struct pg_rows *rows;
 
 	if (config->is_dry_run || !config->defaults.batch.n ||
 	    !(config->has_budget || has_nothing_new))
 		return ST_OK;
-	if (pg_query(s->pg, SQL(submit_store_batch), param, 2, &rows, err) != ST_OK)
+	if (pg_query(s->pg, SQL(submit_store_batch), param, 3, &rows, err) != ST_OK)
 		return ST_DOWN;
 	pg_rows_free(rows);
 	return ST_OK;

@@ -274,6 +274,8 @@ static void reject(struct submit *s, const struct item *item, const char *reason
 {
 	s->counts->n_invalid++;
 	submit_log(s, item, reason, why);
+	if (s->config->preview)
+		preview_invalid(s->config->preview, item->line_no, why, 0);
 }
 
 /* Counts an item whose identity came earlier in the input, as @first. */
@@ -288,7 +290,11 @@ static void count_repeat(struct submit *s, const struct item *first, const struc
 		      is_same ? "is the same"
 			      : "has the same id but different content; only that row is used");
 	if (!is_same) {
-		reject(s, item, dead_names[DEAD_conflict], why.text);
+		s->counts->n_invalid++;
+		submit_log(s, item, dead_names[DEAD_conflict], why.text);
+		if (s->config->preview)
+			preview_invalid(s->config->preview, item->line_no, why.text,
+					first->line_no);
 		return;
 	}
 	s->counts->n_duplicate++;
@@ -380,6 +386,8 @@ static void process_line(struct reader *r, struct item *item, struct str text)
 		count_repeat(s, *first, item, line.is_id_made);
 		return;
 	}
+	if (config->preview)
+		preview_valid(config->preview, item->line_no, &line);
 	r->chunk.item[r->chunk.n] = add_item(r, item);
 	r->chunk.line[r->chunk.n++] = line;
 }
@@ -394,6 +402,10 @@ static void read_file(struct reader *r, int file_no, FILE *file)
 	struct jobfile_line line;
 	enum jobfile_result got;
 
+	if (s->config->preview)
+		preview_header(
+			s->config->preview, jobs,
+			profiles_named(s->config->profiles, s->config->defaults.profile, NULL));
 	if (jobfile_columns(jobs).n)
 		submit_log(s, NULL, submit_file_name(s, file_no), jobfile_columns(jobs).p);
 	while ((got = jobfile_next(jobs, &line)) == JOBFILE_JOB || got == JOBFILE_INVALID) {

@@ -1,11 +1,12 @@
 /*
  * cmd/submit/submit.h - the state of one run of `draftmill submit`, and its steps.
  *
- *	read.c   reads and checks each job, and drops those already in the database
- *	plan.c   keeps the new jobs in a temporary file, forecasts their cost, and sets the budget
- *	hold.c   puts their batches on hold, if that is requested
- *	send.c   sends them to Kafka
- *	wait.c   with --wait, polls the database until they have ended
+ *	read.c     reads and checks each job, and drops those already in the database
+ *	preview.c  with --preview, describes the columns and the invalid rows
+ *	plan.c     spools the new jobs to a file, forecasts their cost, and sets the budget
+ *	hold.c     puts their batches on hold, if that is requested
+ *	send.c     sends them to Kafka
+ *	wait.c     with --wait, polls the database until they have ended
  *
  * Nothing is sent before all input is read. config/batches.md covers resubmitted rows.
  */
@@ -30,8 +31,9 @@ struct submit_config {
 	bool rewrites; /* a changed row becomes the next revision; otherwise it is skipped */
 	bool holds;
 	bool wait;
-	int64_t timeout_ms; /* of the wait; 0: none */
-	bool is_dry_run;    /* forecast only; nothing is stored or sent */
+	int64_t timeout_ms;	 /* of the wait; 0: none */
+	bool is_dry_run;	 /* forecast only; nothing is stored or sent */
+	struct preview *preview; /* NULL without --preview */
 	bool has_budget;
 	int64_t budget_micro_usd; /* of defaults.batch */
 };
@@ -134,6 +136,15 @@ void submit_put_keys(struct buf *, struct item *const *, int n);
 
 /* Builds the list of items, and passes each new job to plan_add(). */
 void submit_read(struct submit *);
+
+struct preview *preview_new(struct arena *);
+void preview_release(struct preview *);
+/* Call this for the file, and then one of the next two for each row. */
+void preview_header(struct preview *, const struct jobfile *, const struct profile *);
+void preview_valid(struct preview *, int64_t line_no, const struct job_line *);
+/* @same_id_line_no is 0, or the earlier row that makes this one invalid. */
+void preview_invalid(struct preview *, int64_t line_no, const char *why, int64_t same_id_line_no);
+void preview_put(const struct preview *, struct json_out *);
 
 /* Opens submit.spool, which the caller closes. */
 enum status plan_open(struct submit *, struct err *) MUST_CHECK;

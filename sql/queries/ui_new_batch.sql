@@ -1,0 +1,26 @@
+-- The web UI's pages for a new batch and for a rerun.
+
+-- name: ui_new_batch_costs
+-- Maps profiles to their mean cost in USD, among the last $1 finished jobs.
+select json_object_agg(profile, usd)
+from (select profile, round(avg(cost_micro_usd) / 1e6, 6) as usd
+	from (select job_no, cost_micro_usd from draftmill.outcome
+		where outcome <> 'failed' and cost_micro_usd > 0
+		order by job_no desc limit $1::int) o
+	join draftmill.job j using (job_no)
+	where j.round = 0 and j.baseline_no is null
+	group by profile) recent;
+
+-- name: ui_new_batch_name
+-- The first of $1, $1-2, $1-3 and so on that no batch has.
+with recursive candidate (n, name) as (
+	select 1, $1::text
+	union all
+	select n + 1, $1 || '-' || n + 1 from candidate c
+	where (select true from draftmill.batch b where b.batch = c.name)
+		or (select true from draftmill.job j where j.batch = c.name limit 1))
+select to_json(name) from candidate order by n desc limit 1;
+
+-- name: ui_rerun_has_worker
+-- Returns no row if no worker is running.
+select to_json(true) from draftmill.v_worker limit 1;

@@ -1,0 +1,195 @@
+/*
+ * cmd/submit/preview.c - collects what `submit --preview` prints about one CSV file: its languages,
+ * missing columns, example rows and invalid rows. The web UI shows this before a batch starts.
+ */
+#include "submit.h"
+
+#include "cmd/shared/columns.h"
+#include "loop/variables.h"
+
+enum { EXAMPLES_MAX = 20, EXAMPLE_COLUMNS_MAX = 250, INVALID_MAX = 10000, LANGUAGES_MAX = 20 };
+enum { CELL_BYTES_MAX = 200, LIST_BYTES_MAX = 32 << 20 };
+
+/* A JSON array without its brackets. */
+struct list {
+	struct buf text;
+	struct json_out out;
+	int n;
+};
+
+struct preview {
+	struct arena *arena;
+	const struct columns *columns; /* NULL: the whole file is rejected */
+	struct str error;	       /* the reason for that */
+	struct list missing, examples, invalid;
+	struct str language[LANGUAGES_MAX];
+	int n_language;
+};
+
+static void list_init(struct list *list)
+{
+	*list = (struct list){.text = BUF(LIST_BYTES_MAX), .out.buf = &list->text};
+}
+
+struct preview *preview_new(struct arena *a)
+{
+	struct preview *p = arena_array(a, struct preview, 1);
+
+	p->arena = a;
+	list_init(&p->missing);
+	list_init(&p->examples);
+	list_init(&p->invalid);
+	return p;
+}
+
+void preview_header(struct preview *p, const struct jobfile *jobs, const struct profile *profile)
+{
+	p->columns = jobfile_header(jobs);
+	for (int i = 0; p->columns && i < profile->n_variable; i++) {
+		const struct declaration *declared = &profile->variable[i];
+		bool is_missing = !declared->value.is_optional && !declared->is_implied;
+
+		for (int k = 0; k < p->columns->n_target; k++)
+			is_missing &=
+				!variable_is_under(p->columns->target[k].name, declared->name);
+		if (is_missing)
+			json_put_str(&p->missing.out, NULL, declared->name);
+	}
+}
+
+static struct str cell_of(const struct preview *p, const struct target *column)
+{
+	return str_cut(p->columns->field[column->field], CELL_BYTES_MAX);
+}
+
+/* ---- valid rows ---- */
+
+static const char *implied_type(const struct profile *profile, struct str name)
+{
+	for (int i = 0; i < profile->n_variable; i++)
+		if (str_eq(profile->variable[i].value.zone_from, name))
+			return "zone";
+	return "currency";
+}
+
+static void put_variable(struct json_out *o, const struct job_line *line, struct str name)
+{
+	const struct declaration *list, *declared = declarations_find(line->profile, name, &list);
+	const struct job_variable *value = variables_find(&line->job, name, -1);
+	const char *type = line->profile->n_variable ? "ignored" : "string";
+
+	if (declared && declared->is_implied)
+		type = implied_type(line->profile, declared->name);
+	else if (declared)
+		type = declared->n_member ? "list" : variable_type_names[declared->value.type];
+	json_put_str(o, "type", str_c(type));
+	json_put_bool(o, "private",
+		      declared && declared->value.is_private && !declared->is_implied);
+	json_put_str(o, "formatted",
+		     value ? str_cut(value->typed.value, CELL_BYTES_MAX) : str_c(NULL));
+}
+
+void preview_valid(struct preview *p, int64_t line_no, const struct job_line *line)
+{
+	const struct str language = line->job.spec.language_code;
+	struct json_out *o = &p->examples.out;
+
+	if (language.p && p->n_language < LANGUAGES_MAX &&
+	    !str_row(language, p->language, p->n_language))
+		p->language[p->n_language++] = arena_str(p->arena, language);
+	if (!p->columns || p->examples.n++ >= EXAMPLES_MAX)
+		return;
+	json_open(o, NULL, '{');
+	json_put_int(o, "row", line_no);
+	json_put_str(o, "language", language);
+	json_open(o, "columns", '[');
+	for (int i = 0; i < p->columns->n_target && i < EXAMPLE_COLUMNS_MAX; i++) {
+		const struct target *column = &p->columns->target[i];
+		const bool is_typed =
+			str_is(column->name, "id") || str_is(column->name, "language");
+
+		json_open(o, NULL, '{');
+		json_put_str(o, "column", str_cut(column->name, CELL_BYTES_MAX));
+		json_put_str(o, "cell", cell_of(p, column));
+		if (column->is_member)
+			json_put_str(o, "type", is_typed ? column->name : STR_OF("field"));
+		else
+			put_variable(o, line, column->name);
+		json_close(o, '}');
+	}
+	json_close(o, ']');
+	json_close(o, '}');
+}
+
+/* ---- invalid rows ---- */
+
+/* An error about one value reads "NAME: problem" or "variables.NAME: problem". */
+static void put_problem(struct preview *p, struct json_out *o, struct str why)
+{
+	struct str problem = why, name;
+
+	if (!str_part(&problem, ": ", &name) || !problem.p || str_has(name, " ")) {
+		json_put_str(o, "problem", why);
+		return;
+	}
+	if (str_starts(name, "variables."))
+		name = str_sub(name, strlen("variables."), name.n);
+	json_put_str(o, "column", name);
+	json_put_str(o, "problem", problem);
+	for (int i = 0; i < p->columns->n_target; i++) {
+		if (variable_is_named(p->columns->target[i].name, name)) {
+			json_put_str(o, "cell", cell_of(p, &p->columns->target[i]));
+			return;
+		}
+	}
+}
+
+void preview_invalid(struct preview *p, int64_t line_no, const char *why, int64_t same_id_line_no)
+{
+	struct json_out *o = &p->invalid.out;
+
+	if (!p->columns) {
+		struct str reason = str_c(why), prefix;
+
+		if (str_starts(reason, "the whole file"))
+			str_part(&reason, ": ", &prefix);
+		p->error = arena_printf(p->arena, "line %lld: %s", (long long)line_no, reason.p);
+		return;
+	}
+	if (p->invalid.n++ >= INVALID_MAX)
+		return;
+	json_open(o, NULL, '{');
+	json_put_int(o, "row", line_no);
+	if (same_id_line_no) {
+		json_put_str(o, "column", STR_OF("id"));
+		json_put_int(o, "same_id_row", same_id_line_no);
+	} else {
+		put_problem(p, o, str_c(why));
+	}
+	json_close(o, '}');
+}
+
+/* ---- the result ---- */
+
+static void put_list(struct json_out *o, const char *key, const struct list *list)
+{
+	json_open(o, key, '[');
+	buf_str(o->buf, buf_view(&list->text));
+	json_close(o, ']');
+}
+
+void preview_put(const struct preview *p, struct json_out *o)
+{
+	json_put_str(o, "file_error", p->error);
+	json_put_strs(o, "languages", p->language, p->n_language);
+	put_list(o, "missing_columns", &p->missing);
+	put_list(o, "examples", &p->examples);
+	put_list(o, "invalid_rows", &p->invalid);
+}
+
+void preview_release(struct preview *p)
+{
+	buf_release(&p->missing.text);
+	buf_release(&p->examples.text);
+	buf_release(&p->invalid.text);
+}

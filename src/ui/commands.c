@@ -1,0 +1,124 @@
+/*
+ * ui/commands.c - reads the profile files, and runs commands with the web UI's configuration.
+ */
+#include "commands.h"
+
+#include "base/os/child.h"
+#include "base/os/log.h"
+
+#include <stdatomic.h>
+#include <unistd.h>
+
+enum { RUNNING_MAX = 3, LIMIT_MS = 5 * 60 * 1000, WORDS_MAX = 16, SHORT_SHA_DIGITS = 7 };
+enum { OUTPUT_BYTES_MAX = 32 << 20 };
+
+/* ---- profiles ---- */
+
+struct profiles *request_profiles(struct ui_request *req, const char *name, const char **error)
+{
+	struct diagnostics errors = {.n = 0};
+	struct profiles *profiles =
+		profiles_open(req->ui->setup.settings, name ? name : "", &errors);
+
+	if (profiles && (!name || profiles_named(profiles, str_c(name), &errors.first)))
+		return profiles;
+	profiles_free(profiles);
+	*error = tr(req, "The profile cannot be used: {reason}", "reason", errors.first.text, NULL);
+	return NULL;
+}
+
+void request_put_profiles(struct ui_request *req, const struct json *costs)
+{
+	const char *chosen = request_field(req, "profile"), *error;
+	struct profiles *profiles = request_profiles(req, NULL, &error);
+	const struct profile *previous = NULL;
+
+	json_open(&req->data, "profiles", '[');
+	for (int i = 0; profiles && profiles_at(profiles, i); i++) {
+		struct str name_and_arm = profiles_name_at(profiles, i), name;
+
+		str_part(&name_and_arm, "/", &name);
+		const struct profile *profile = profiles_named(profiles, name, &(struct err){""});
+
+		if (!profile || profile == previous)
+			continue;
+		json_open(&req->data, NULL, '{');
+		json_put_str(&req->data, "name", name);
+		json_put_str(&req->data, "version",
+			     str_cut(arena_hex(req->a, profile->sha, SHA_BYTES), SHORT_SHA_DIGITS));
+		json_put_str(&req->data, "task", profile->task);
+		request_put_json(req, "mean_usd", json_get(costs, profile->name.p));
+		json_put_usd(&req->data, "limit_usd", profile->limits.max_cost_micro_usd);
+		json_put_bool(&req->data, "is_first", !previous);
+		json_put_bool(&req->data, "is_chosen", chosen ? str_is(name, chosen) : !previous);
+		json_close(&req->data, '}');
+		previous = profile;
+	}
+	json_close(&req->data, ']');
+	profiles_free(profiles);
+}
+
+/* ---- commands ---- */
+
+const char *command_option(struct ui_request *req, const char *name, const char *value)
+{
+	return arena_printf(req->a, "--%s=%s", name, value).p;
+}
+
+static const char **arguments_of(struct ui_request *req, const char *const *word)
+{
+	const struct ui_setup *setup = &req->ui->setup;
+	const char **argv = arena_array(req->a, const char *, WORDS_MAX + setup->n_setting_option);
+	int n = 0;
+
+	argv[n++] = "/proc/self/exe";
+	for (; *word; word++)
+		argv[n++] = *word;
+	for (int i = 0; i < setup->n_setting_option; i++)
+		argv[n++] = setup->setting_option[i];
+	return argv;
+}
+
+/* Unlike the command line, the environment is hidden from other users. As under sudo, the audit
+ * trail records SUDO_USER as the actor. */
+static const char **environment_of(struct ui_request *req)
+{
+	static const char login[] = "DRAFTMILL_DATABASE_CONNINFO=", actor[] = "SUDO_USER=";
+	int n = 0;
+
+	while (environ[n])
+		n++;
+	const char **environment = arena_array(req->a, const char *, n + 3);
+
+	n = 0;
+	environment[n++] = arena_printf(req->a, "%s%s", login, req->ui->setup.operator_conninfo).p;
+	environment[n++] = arena_printf(req->a, "%s%s", actor, req->reviewer).p;
+	for (char **entry = environ; *entry; entry++)
+		if (!str_starts(str_c(*entry), login) && !str_starts(str_c(*entry), actor))
+			environment[n++] = *entry;
+	return environment;
+}
+
+const struct json *request_command(struct ui_request *req, const char *const *word, int input,
+				   const char **error)
+{
+	static atomic_int n_running;
+	const struct child_options options = {.argv = arguments_of(req, word),
+					      .environment = environment_of(req),
+					      .name = word[0],
+					      .limit_ms = LIMIT_MS};
+	struct buf output = BUF(OUTPUT_BYTES_MAX);
+	struct err err = {"too many commands are running"};
+	const struct json *result = NULL;
+
+	if (++n_running <= RUNNING_MAX && child_filter(&options, input, &output, &err) == ST_OK)
+		result = request_parse(req, buf_view(&output));
+	n_running--;
+	buf_release(&output);
+	if (!result) {
+		log_error("ui_failed", L_STR("path", req->exchange->path),
+			  L_STR("reason", "the command printed no result"));
+		*error = translate_refusal(req, err.text);
+	}
+	return result;
+}

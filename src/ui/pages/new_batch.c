@@ -1,0 +1,288 @@
+/*
+ * ui/pages/new_batch.c - step 1 of a new batch: receives a CSV file, and has `submit` preview it.
+ */
+#include "new_batch.h"
+
+#include "base/csv.h"
+#include "base/os/file.h"
+#include "base/text.h"
+#include "config/sample.h"
+#include "loop/variables.h"
+#include "ui/commands.h"
+
+#include <unistd.h>
+
+/* `submit` keeps about 200 bytes for each row, so the number of lines bounds its memory. */
+enum { LINES_MAX = 1000000, PIECE_BYTES = 16 << 10, NAME_BYTES_MAX = 200 };
+
+void new_batch_form(struct ui_request *req, int status, const char *error)
+{
+	request_put(req, "error", error);
+	request_put(req, "batch", request_field(req, "name"));
+	request_put_profiles(req, request_query(req, SQL(ui_new_batch_costs), "5000"));
+	request_page(req, status, "new_batch", tr(req, "New batch", NULL));
+}
+
+static void show_form(struct ui_request *req)
+{
+	new_batch_form(req, HTTP_OK, NULL);
+}
+
+/* ---- the file ---- */
+
+static size_t count_byte(struct str text, char byte)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < text.n; i++)
+		n += text.p[i] == byte;
+	return n;
+}
+
+static size_t count_lines(int fd)
+{
+	char piece[PIECE_BYTES];
+	size_t n_lines = 0;
+	ssize_t n;
+
+	for (off_t at = 0; (n = pread(fd, piece, sizeof(piece), at)) > 0; at += n)
+		n_lines += count_byte((struct str){piece, (size_t)n}, '\n');
+	return n_lines;
+}
+
+/* Depending on its locale, a spreadsheet separates cells with semicolons or tabs. */
+static const char *delimiter_of(struct str head)
+{
+	struct str header = head;
+
+	str_part(&head, "\n", &header);
+	const size_t n_commas = count_byte(header, ',');
+
+	return count_byte(header, ';') > n_commas    ? ";"
+	       : count_byte(header, '\t') > n_commas ? "tab"
+						     : ",";
+}
+
+const struct json *new_batch_submit(struct ui_request *req, const struct upload *upload,
+				    const char *option, const char *second_option,
+				    const char **error)
+{
+	char piece[PIECE_BYTES];
+	const ssize_t n = pread(upload->fd, piece, sizeof(piece), 0);
+	const struct str head = {piece, n > 0 ? (size_t)n : 0};
+	const bool is_utf16 = str_starts(head, "\xFF\xFE") || str_starts(head, "\xFE\xFF");
+	const char *const word[] = {"submit",
+				    "-",
+				    "--json",
+				    "--format=csv",
+				    command_option(req, "delimiter", delimiter_of(head)),
+				    command_option(req, "encoding", is_utf16 ? "UTF-16" : "UTF-8"),
+				    command_option(req, "profile", upload->profile),
+				    command_option(req, "batch", upload->batch),
+				    option,
+				    second_option,
+				    NULL};
+
+	lseek(upload->fd, 0, SEEK_SET);
+	return request_command(req, word, upload->fd, error);
+}
+
+/* ---- the name ---- */
+
+const char *new_batch_free_name(struct ui_request *req, const char *wanted)
+{
+	const struct json *name = request_query(req, SQL(ui_new_batch_name), wanted);
+
+	return name ? json_str(name).p : wanted;
+}
+
+/* Drops the directories and the extension. */
+static struct str stem_of(struct str path)
+{
+	for (size_t i = path.n; i > 0; i--)
+		if (path.p[i - 1] == '/' || path.p[i - 1] == '\\')
+			return stem_of(str_sub(path, i, path.n));
+
+	const char *dot = memrchr(path.p, '.', path.n);
+
+	return dot && dot > path.p ? str_sub(path, 0, (size_t)(dot - path.p)) : path;
+}
+
+static bool is_batch_name(struct str name)
+{
+	for (size_t i = 0; i < name.n; i++)
+		if ((unsigned char)name.p[i] < ' ')
+			return false;
+	return name.n > 0 && name.n <= NAME_BYTES_MAX && !str_starts(name, EVALUATION_PREFIX);
+}
+
+/* ---- the upload ---- */
+
+/* These two return a sentence, or NULL if nothing is wrong. */
+static const char *check_form(struct ui_request *req, const struct upload *upload, struct str name)
+{
+	const char *error = NULL;
+
+	if (req->exchange->file.n == 0)
+		return tr(req, "Choose a CSV file that is not empty.", NULL);
+	if (req->exchange->file.n > SITE_FILE_BYTES_MAX || count_lines(upload->fd) > LINES_MAX)
+		return tr(req, "The file has more than {size} MiB or {n} lines. Split it.", "size",
+			  format_count(req, SITE_FILE_BYTES_MAX >> 20), "n",
+			  format_count(req, LINES_MAX), NULL);
+	if (!is_batch_name(name))
+		return tr(req, "Enter a short batch name that does not begin with “eval:”.", NULL);
+	profiles_free(request_profiles(req, upload->profile, &error));
+	return error;
+}
+
+static const char *check_preview(struct ui_request *req, const struct upload *upload,
+				 const struct json *preview)
+{
+	const struct json *missing = json_get(preview, "missing_columns");
+	const int64_t n_rows = member_int(preview, "read"),
+		      n_changed = member_int(preview, "changed");
+	const int64_t n_known = member_int(preview, "duplicates") + n_changed;
+
+	if (member_str(preview, "file_error").p)
+		return join_sentences(req, tr(req, "The file cannot be read.", NULL),
+				      translate_refusal(req, member_str(preview, "file_error").p));
+	if (member_int(preview, "undelivered"))
+		return tr(req, "Some rows could not be checked. Try again.", NULL);
+	if (json_size(missing) && member_int(preview, "invalid") == n_rows)
+		return tr(req, "The file has no “{column}” column, which {profile} requires.",
+			  "column", json_str(json_item(missing, 0)).p, "profile", upload->profile,
+			  NULL);
+	if (n_rows == 0)
+		return tr(req, "The file has no rows below its header.", NULL);
+	if (n_known < n_rows)
+		return NULL;
+	if (n_rows == 1)
+		return tr(req, "The only row was submitted before.", NULL);
+	return tr(req, "All {n} rows were submitted before.", "n", format_count(req, n_rows), NULL);
+}
+
+static void receive(struct ui_request *req)
+{
+	const char *file_name = request_field(req, "file"),
+		   *profile = request_field(req, "profile");
+	const char *typed_name = request_field(req, "name");
+	struct upload upload = {
+		.file_name = arena_str(req->a,
+				       str_cut(str_c(file_name ? file_name : ""), NAME_BYTES_MAX))
+				     .p,
+		.profile = profile ? profile : "",
+		.fd = req->exchange->file.fd};
+	const struct str name =
+		arena_str(req->a, text_trim(typed_name ? str_c(typed_name)
+						       : stem_of(str_c(upload.file_name))));
+	const char *error = check_form(req, &upload, name);
+	const struct json *preview = NULL;
+
+	if (!error) {
+		upload.batch = new_batch_free_name(req, name.p);
+		preview = new_batch_submit(req, &upload, "--dry-run", "--preview", &error);
+	}
+	if (preview)
+		error = check_preview(req, &upload, preview);
+	/* The budget and the hold of a new batch must not change those of an earlier one. */
+	if (!error && typed_name && !str_is(name, upload.batch))
+		error = tr(req, "A batch named “{name}” already exists. Choose another name.",
+			   "name", name.p, NULL);
+	if (error) {
+		new_batch_form(req, HTTP_UNPROCESSABLE, error);
+		return;
+	}
+	struct buf text = BUF(PAGE_BYTES_MAX);
+
+	json_print(preview, &text);
+	upload.preview = arena_take(req->a, &text);
+	request_redirect(
+		req, request_link(req, "/new-batch/preview", "upload", uploads_add(req, &upload)));
+}
+
+/* ---- the sample file ---- */
+
+static const struct json *first_sample(struct ui_request *req, struct str profile)
+{
+	const char *folder = settings_profile_path(req->a, req->ui->setup.settings, profile);
+	struct str jobs, line;
+	struct json *job;
+	struct err err;
+
+	if (file_read(req->a, file_path(req->a, folder, SAMPLE_JOBS), &jobs, &err) != ST_OK ||
+	    !str_part(&jobs, "\n", &line) || json_read(line, &job, &err) != JSON_OK)
+		return NULL;
+	json_free(job);
+	return request_parse(req, line);
+}
+
+static void put_column(struct buf row[static 2], struct str name, const struct json *value)
+{
+	struct buf text = BUF(PAGE_BYTES_MAX);
+
+	if (json_kind(value) == JSON_STRING)
+		buf_str(&text, json_str(value));
+	else if (json_kind(value) != JSON_NULL)
+		json_print(value, &text);
+	csv_put_cell(&row[0], name, row[0].n == 0);
+	csv_put_cell(&row[1], buf_view(&text), str_is(buf_view(&row[0]), "id"));
+	buf_release(&text);
+}
+
+/* The columns are those that the profile reads, and the row is its first sample job. */
+static void download_sample(struct ui_request *req)
+{
+	const char *name = request_field(req, "profile"), *error;
+	struct profiles *profiles = request_profiles(req, name ? name : "", &error);
+
+	if (!profiles) {
+		request_error_page(req, HTTP_NOT_FOUND, error);
+		return;
+	}
+	const struct profile *profile = profiles_named(profiles, str_c(name), &(struct err){""});
+	const struct json *job = first_sample(req, profile->name), *value;
+	const struct json *variables = json_get(job, "variables");
+	struct buf row[] = {BUF(PAGE_BYTES_MAX), BUF(PAGE_BYTES_MAX)};
+	struct str key;
+
+	put_column(row, STR_OF("id"), json_get(job, "id"));
+	put_column(row, STR_OF("language"), json_get(job, "language"));
+	if (json_kind(json_get(job, "draft")) == JSON_STRING)
+		put_column(row, STR_OF("draft"), json_get(job, "draft"));
+	else if (!profile->task.p)
+		put_column(row, STR_OF("task"), json_get(job, "task"));
+	for (int i = 0; i < profile->n_variable; i++)
+		put_column(row, profile->variable[i].name,
+			   json_get(variables, profile->variable[i].name.p));
+	for (size_t i = 0; !profile->n_variable && json_member(variables, i, &key, &value); i++)
+		put_column(row, key, value);
+	buf_printf(&row[0], "\r\n%s\r\n", row[1].p);
+	new_batch_download(req, &row[0]);
+	buf_release(&row[1]);
+	profiles_free(profiles);
+}
+
+void new_batch_download(struct ui_request *req, struct buf *csv)
+{
+	req->exchange->status = HTTP_OK;
+	req->exchange->type = "text/csv; charset=utf-8";
+	/* Excel needs the byte order mark to read UTF-8. */
+	req->exchange->body = arena_printf(req->a, "\xEF\xBB\xBF%s", arena_take(req->a, csv).p);
+}
+
+const struct page new_batch_page = {
+	.section = &batches_page,
+	.route = {{.method = "GET",
+		   .path = "/new-batch",
+		   .handle = show_form,
+		   .is_for_operators = true},
+		  {.method = "POST",
+		   .path = "/new-batch",
+		   .handle = receive,
+		   .is_for_operators = true,
+		   .expects_file = true},
+		  {.method = "GET",
+		   .path = "/new-batch/sample.csv",
+		   .handle = download_sample,
+		   .is_for_operators = true}},
+};

@@ -1,0 +1,127 @@
+/*
+ * ui/pages/rerun.c - runs a batch's jobs again, to replace them or to evaluate a profile.
+ */
+#include "ui/pages.h"
+
+#include "base/decimal.h"
+#include "config/evaluation.h"
+#include "ui/commands.h"
+
+enum { SAMPLE_MAX = 100000 };
+
+/* The members of the result of `rerun --json` that the page shows. */
+static const char *const counts[] = {"held",	"reviews", "waiting", "overtaken",
+				     "invalid", "started", NULL};
+
+static void respond(struct ui_request *req, int status, const char *title, const char *error)
+{
+	request_put(req, "batch", request_field(req, "name"));
+	request_put(req, "error", error);
+	request_page(req, status, "rerun", title);
+}
+
+static void show_result(struct ui_request *req)
+{
+	int64_t n_requeued = 0;
+
+	for (int i = 0; counts[i]; i++) {
+		int64_t n = 0;
+
+		(void)str_to_int(str_c(request_field(req, counts[i])), 0, INT32_MAX, &n);
+		json_put_int(&req->data, counts[i], n);
+		if (str_among(str_c(counts[i]),
+			      (const char *[]){"held", "reviews", "waiting", NULL}) >= 0)
+			n_requeued += n;
+	}
+	json_put_int(&req->data, "n_requeued", n_requeued);
+	request_put(req, "paused", request_field(req, "paused"));
+	respond(req, HTTP_OK, tr(req, "Result of the rerun", NULL), NULL);
+}
+
+static void rerun(struct ui_request *req)
+{
+	const char *name = request_field(req, "name");
+	const char *error = tr(req, "No worker is running. Start one, and try again.", NULL);
+	const struct json *result = NULL;
+
+	if (!name) {
+		request_bad_form(req);
+		return;
+	}
+	const char *const word[] = {"rerun", "--json", command_option(req, "batch", name), NULL};
+
+	if (request_query_params(req, SQL(ui_rerun_has_worker), NULL, 0))
+		result = request_command(req, word, -1, &error);
+	if (!result) {
+		respond(req, HTTP_CONFLICT, tr(req, "The rerun did not finish", NULL), error);
+		return;
+	}
+	const char *link = request_link(req, "/rerun", "name", name);
+
+	for (int i = 0; counts[i]; i++)
+		link = request_link(
+			req, link, counts[i],
+			arena_printf(req->a, "%lld", (long long)member_int(result, counts[i])).p);
+	request_redirect(
+		req, request_link(req, link, "paused", member_bool(result, "paused") ? "1" : NULL));
+}
+
+/* Returns the name of the evaluation, or NULL with a sentence in *error. */
+static const char *start_evaluation(struct ui_request *req,
+				    const struct evaluation_request *request, const char **error)
+{
+	struct profiles *profiles = request_profiles(req, request->profile, error);
+	struct evaluation evaluation = {.batch = NULL};
+	struct err err;
+
+	if (!profiles)
+		return NULL;
+	if (evaluation_start(req->a, req->pg, profiles, request, &evaluation, &err) != ST_OK)
+		request_fail(req, &err);
+	else if (evaluation.n_rejected)
+		*error = tr(req, "The profile rejects the jobs of this batch: {reason}", "reason",
+			    evaluation.rejection.text, NULL);
+	else
+		*error = tr(req, "This batch has no finished jobs to evaluate.", NULL);
+	profiles_free(profiles);
+	return req->failed ? NULL : evaluation.batch;
+}
+
+static void evaluate(struct ui_request *req)
+{
+	struct evaluation_request request = {.baseline = request_field(req, "name"),
+					     .profile = request_field(req, "profile"),
+					     .actor = req->reviewer};
+	const char *error = NULL, *name = NULL;
+
+	if (!request.baseline || !request.profile ||
+	    str_starts(str_c(request.baseline), EVALUATION_PREFIX)) {
+		request_bad_form(req);
+		return;
+	}
+	if (!str_to_int(str_c(request_field(req, "sample")), 1, SAMPLE_MAX, &request.n_sample))
+		error = tr(req, "Enter a number of jobs from 1 to {n}.", "n",
+			   format_count(req, SAMPLE_MAX), NULL);
+	else if (!usd_read(str_c(request_field(req, "budget")), &request.budget_micro_usd))
+		error = tr(req, "Enter the budget in US dollars, such as 50 or 0.50.", NULL);
+	else
+		name = start_evaluation(req, &request, &error);
+	if (name)
+		request_redirect(req, request_link(req, "/compare", "name", name));
+	else
+		respond(req, HTTP_UNPROCESSABLE, tr(req, "The evaluation did not start", NULL),
+			error);
+}
+
+const struct page rerun_page = {
+	.section = &batches_page,
+	.route = {{.method = "GET",
+		   .path = "/rerun",
+		   .handle = show_result,
+		   .is_for_operators = true},
+		  {.method = "POST", .path = "/rerun", .handle = rerun, .is_for_operators = true},
+		  {.method = "POST",
+		   .path = "/evaluate",
+		   .handle = evaluate,
+		   .is_for_operators = true}},
+};

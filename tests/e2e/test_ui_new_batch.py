@@ -1,0 +1,201 @@
+"""Uploads, reruns and evaluations in the web UI, and how both HTTP servers frame a request."""
+import concurrent.futures
+import csv
+import glob
+import io
+import re
+import socket
+
+import pytest
+from stack import PATIENCE_S, free_port, wait_until
+from ui import SECRET, WebUI, email, run_jobs
+
+PROFILE = "payment-reminder"
+HEADER = "id,invoice_no,customer,email,language,amount_cents,currency,due_date,pay_url,crm_owner\n"
+METRICS_PORT = free_port()
+
+
+def row(id, amount="124900", address="jonas@example.net"):
+    return (f"{id},INV-7,Jonas Albrecht,{address},de,{amount},eur,2026-12-01,"
+            "https://pay.example.com/7c1e,Okafor\n")
+
+
+def rows(prefix, n):
+    return HEADER + "".join(row(f"{prefix}-{i}") for i in range(n))
+
+
+def count_jobs(stack, batch):
+    return stack.sql("SELECT count(*) FROM draftmill.job WHERE batch = %s", [batch])[0][0]
+
+
+@pytest.fixture(scope="module")
+def ui(stack):
+    with WebUI(stack, operators=["olga", "omar"]) as started:
+        yield started
+
+
+@pytest.fixture(scope="module")
+def worker(stack):
+    return stack.start_worker("--metrics.listen", f"127.0.0.1:{METRICS_PORT}")
+
+
+@pytest.fixture
+def olga(ui):
+    return ui.person("olga")
+
+
+def preview(person, content, **fields):
+    return person.follow(person.upload(content, **{"profile": PROFILE, **fields}))
+
+
+def test_a_rerun_says_that_no_worker_is_running(olga):
+    page = olga.post("/rerun", olga.get("/new-batch"), name="any")
+    assert page.status == 409 and "No worker is running" in page.text
+
+
+def test_a_file_becomes_a_held_batch(stack, worker, olga):
+    content = (rows("may", 3) + row("bad", amount="=1+cmd") + row("empty", address="")
+               + row("may-0", amount="5"))
+    page = preview(olga, content, file_name="may.csv")
+    for words in ("Preview may", "Rows in the file6 German", "Ready to run3", "1.249,00 €",
+                  "1. Dezember 2026", "The To address", "Not in the profile", "3 invalid rows",
+                  "the cell is empty", "Row 2 has the same ID", "Maximum$0.90", "Start 3 jobs"):
+        assert words in page.text
+    assert 'value="on" checked' in page.html
+    link = f"?upload={page.form['upload']}"
+    assert "Example: row 3" in olga.get(f"/new-batch/preview{link}&example=1").text
+    invalid = list(csv.reader(io.StringIO(olga.get(f"/new-batch/invalid.csv{link}").html)))
+    assert [cells[:3] for cells in invalid[1:]] == [
+        ["5", "amount_cents", "'=1+cmd"], ["6", "email", ""], ["7", "id", ""]]
+    assert not stack.sql("SELECT FROM draftmill.batch WHERE batch = 'may'")
+
+    with concurrent.futures.ThreadPoolExecutor() as clicks:
+        answers = list(clicks.map(lambda _: olga.post("/new-batch/start", page, budget="7", hold="on"),
+                                  range(3)))
+    assert {answer.headers["Location"] for answer in answers} == {"/batch?name=may"}
+    wait_until(lambda: count_jobs(stack, "may") == 3)
+    assert stack.sql("SELECT budget, draftmill.hold_of(batch) FROM draftmill.batch "
+                     "WHERE batch = 'may'") == [(7000000, "held")]
+    assert stack.sql("SELECT DISTINCT actor FROM draftmill.batch_change WHERE batch = 'may'") == [("olga",)]
+    assert "Okafor" not in str(stack.sql("SELECT encode(payload, 'escape') FROM draftmill.job"))
+
+    assert "All 3 rows were submitted before." in olga.upload(rows("may", 3), profile=PROFILE).text
+    assert "Preview may-2" in preview(olga, rows("may", 4), file_name="may.csv").text
+    assert "already exists" in olga.upload(rows("may", 4), profile=PROFILE, name="may").text
+
+
+def test_a_small_budget_needs_a_second_click(stack, worker, olga):
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.outcome WHERE cost_micro_usd > 0 "
+                                 "AND outcome <> 'failed'"))
+    page = preview(olga, rows("small", 2000), name="small")
+    assert "Estimated" in page.text and "Start 2,000 jobs" in page.text
+    assert olga.post("/new-batch/start", page, budget="--wait").status == 422
+    page = olga.post("/new-batch/start", page, budget="0.01")
+    assert re.search(r"This budget covers about \d+ of 2,000 jobs", page.text)
+    assert olga.post("/new-batch/start", page, budget="0.01").status == 303
+    wait_until(lambda: count_jobs(stack, "small") == 2000)
+
+
+@pytest.mark.parametrize("content, words", [
+    (b"", "not empty"),
+    (HEADER, "no rows below its header"),
+    (rows("x", 1).replace("due_date", "due"), "no “due_date” column, which payment-reminder requires"),
+    (row("no") + row("header"), "has no “customer” column"),
+    (rows("x", 1) + "\0", "not a text file"),
+    (rows("é", 1).encode("latin-1"), "not UTF-8"),
+    (bytes(range(256)) * 99, "cannot be read"),
+    (HEADER + '"open', "Line 2: the quote that opens here is never closed"),
+    (b"\n" * 1000001, "Split it"),
+    (b"x" * (65 << 20), "more than 64 MiB"),
+], ids=range(10))
+def test_a_bad_file_stays_on_step_1(olga, content, words):
+    page = olga.upload(content, profile=PROFILE, name="kept")
+    assert page.status == 422 and words in page.text
+    assert 'value="kept"' in page.html and f'value="{PROFILE}" required checked' in page.html
+
+
+def test_files_from_spreadsheets_and_the_sample_file_are_read(olga):
+    for content in (rows("x", 1).replace(",", ";"), rows("x", 1).replace(",", "\t").encode("utf-16"),
+                    olga.get(f"/new-batch/sample.csv?profile={PROFILE}").html):
+        assert "Start 1 job" in preview(olga, content).text
+    assert olga.get("/new-batch/sample.csv?profile=../draftmill").status == 404
+
+
+def test_names_are_only_data(stack, worker, olga):
+    page = preview(olga, rows("x", 1).replace("crm_owner", "<i>").replace("Okafor", "<i>"),
+                   file_name="../../<i>$(id).csv")
+    assert "Preview <i>$(id)" in page.text and "<i>" not in page.html
+    for name in ("--help", "-h"):
+        page = preview(olga, rows(name, 1), name=name)
+        assert olga.post("/new-batch/start", page, budget="1").status == 303
+        wait_until(lambda: count_jobs(stack, name) == 1)
+    for fields in ({"profile": "--help"}, {"profile": None}, {"profile": PROFILE, "name": "eval:x"}):
+        assert olga.upload(rows("x", 1), **fields).status == 422
+
+
+def test_an_upload_belongs_to_one_operator(ui, olga):
+    page, omar, ana = preview(olga, rows("own", 1)), ui.person("omar"), ui.person("ana")
+    link = f"/new-batch/preview?upload={page.form['upload']}"
+    assert omar.get(link).status == 404 and ana.get(link).status == 403
+    assert omar.post("/new-batch/start", omar.get("/new-batch"), budget="1",
+                     upload=page.form["upload"]).status == 404
+    assert ana.upload(rows("x", 1), token="x", profile=PROFILE).status == 403
+    assert olga.upload(rows("x", 1), token=None, profile=PROFILE).status == 403
+    assert olga.post("/new-batch/discard", page).status == 303
+    assert "has expired" in olga.get(link).text
+
+
+def test_pending_uploads_are_bounded(ui, olga):
+    links = [olga.upload(rows("x", 1), profile=PROFILE).headers["Location"] for _ in range(5)]
+    assert [olga.get(link).status for link in links] == [404, 200, 200, 200, 200]
+    pid = ui.process.pid
+    assert not "".join(open(path).read() for path in glob.glob(f"/proc/{pid}/task/{pid}/children"))
+
+
+def head(ui, *lines):
+    return "\r\n".join(["POST /new-batch HTTP/1.1", f"Host: 127.0.0.1:{ui.port}", f"Origin: {ui.url}",
+                        f"X-Draftmill-Secret: {SECRET}", "X-Reviewer: olga",
+                        "Content-Type: multipart/form-data; boundary=part", *lines, "", ""]).encode()
+
+
+def exchange(port, request):
+    """Returns all that the server sends until it closes the connection."""
+    with socket.create_connection(("127.0.0.1", port), PATIENCE_S) as connection:
+        connection.sendall(request)
+        return connection.makefile("rb").read()
+
+
+def test_huge_endless_and_truncated_bodies_are_refused(ui, olga):
+    assert exchange(ui.port, head(ui, f"Content-Length: {1 << 40}")).startswith(b"HTTP/1.1 413")
+    with socket.create_connection(("127.0.0.1", ui.port), PATIENCE_S) as connection:
+        connection.sendall(head(ui, "Transfer-Encoding: chunked"))
+        with pytest.raises(ConnectionError):
+            for _ in range(400):
+                connection.sendall(b"100000\r\n" + b"x" * (1 << 20) + b"\r\n")
+    part = b'--part\r\nContent-Disposition: form-data; name="file"; filename="a"\r\n\r\nid\n1\n2\n3'
+    for body in (part, part + b"\r\n" + part + b"\r\n--part--\r\n"):
+        assert olga.request("POST", "/new-batch", body,
+                            {"Content-Type": "multipart/form-data; boundary=part"}).status == 400
+
+
+@pytest.mark.parametrize("lengths", [
+    "Content-Length: 5\r\nTransfer-Encoding: chunked", "Content-Length: 5\r\nContent-Length: 50",
+    "Transfer-Encoding: chunked\r\nTransfer-Encoding: chunked", "Transfer-Encoding: gzip"])
+def test_a_request_with_two_lengths_closes_the_connection(ui, worker, lengths):
+    wait_until(lambda: "metrics_listening" in worker.log())
+    for port in (ui.port, METRICS_PORT):
+        get = f"GET /style.css HTTP/1.1\r\nHost: x\r\nX-Draftmill-Secret: {SECRET}\r\nX-Reviewer: a\r\n"
+        answer = exchange(port, f"{get}{lengths}\r\n\r\n0\r\n\r\n{get}\r\n".encode())
+        assert answer.startswith(b"HTTP/1.1 400") and answer.count(b"HTTP/1.1 ") == 1
+
+
+def test_an_operator_starts_an_evaluation_and_a_rerun(stack, worker, olga):
+    run_jobs(stack, "june", {}, email())
+    form = olga.get("/new-batch")
+    fields = {"name": "june", "profile": "customer-email", "sample": "5", "budget": "2"}
+    assert olga.post("/evaluate", form, **fields).headers["Location"].startswith("/compare?name=eval")
+    for wrong in ({"name": "none"}, {"profile": "none"}, {"sample": "0"}, {"budget": "-1"}):
+        assert olga.post("/evaluate", form, **{**fields, **wrong}).status == 422
+
+    assert "Requeued 1 job" in olga.follow(olga.post("/rerun", form, name="june")).text
+    assert "This batch has no jobs" in olga.post("/rerun", form, name="--help").text
