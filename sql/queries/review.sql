@@ -1,8 +1,9 @@
 -- The queries of the web UI's review page.
 
 -- name: review_counts
--- The open reviews and the decisions of today, by batch and language.
-select coalesce(json_agg(t), '[]') from (
+-- `groups` has the open reviews and the decisions of today, by batch and language. The other two
+-- members are the options of the filters.
+with counts as (
 	select batch, language, count(*) as n_open, 0 as n_decided
 	from v_review group by 1, 2
 	union all
@@ -10,11 +11,18 @@ select coalesce(json_agg(t), '[]') from (
 	from job where job_no = any(array(
 		select job_no from decision d where at >= current_date and not exists (
 			select from revocation r where (r.job_no, r.n) = (d.job_no, d.n))))
-	group by 1, 2) t;
+	group by 1, 2)
+select json_build_object('groups', (select json_agg(counts) from counts),
+	'languages', (select json_agg(t) from (
+		select language as value, sum(n_open) as n from counts where n_open > 0
+		group by 1 order by 2 desc, 1 limit 200) t),
+	'batches', (select json_agg(t order by value) from (
+		select batch as value, sum(n_open) as n from counts
+		where n_open > 0 and batch is not null group by 1 order by 2 desc, 1 limit 200) t));
 
 -- name: review_next
--- In this query and the next two, $1 is the reviewer, $2 their languages, $3 the batch filter and
--- $4 the current job.
+-- In this query and the next two, $1 is the reviewer, $2 the language filter, $3 the batch filter
+-- and $4 the current job.
 select to_json(job_no::text) from reviews_between($1, $2, $3,
 	coalesce(job_position($1, $4), -1), 1::bigint << 62, 1) as job_no;
 
@@ -41,37 +49,20 @@ where reason is distinct from 'undone' limit 1;
 select count(*) from v_decision
 where reviewer = $1 and at >= current_date and state in ('pending', 'final');
 
--- name: review_history
--- How job $1 arrived at the draft under review.
-select to_json(t) from (select n_calls, input_tokens + output_tokens as tokens, cost_micro_usd,
-	to_char(at, 'YYYY-MM-DD HH24:MI "UTC"') as ended,
-	(select body from draft where job_no = $1 and draft_no < o.draft_no
-		and draft_no = (select coalesce(max(chosen_draft_no), 0) from step
-			where job_no = $1)) as first_text,
-	exists (select from critique join step using (job_no, step_no)
-		where job_no = $1 and draft_no = o.draft_no and valid
-			and (role = 'critic' or n_issue > 0)) as is_judged,
-	-- The last critique of the displayed draft, and each tool's findings.
-	(select coalesce(json_agg(json_build_object('at', i.at, 'length', length,
-			'ambiguous', case when is_ambiguous then snippet end,
-			'advice', suggestion) order by severity desc, step_no, n), '[]')
-		from issue i where job_no = $1 and step_no in (
-			select max(step_no) from critique join step using (job_no, step_no)
-			where job_no = $1 and draft_no = o.draft_no and valid
-			group by case when role = 'tool' then requested_model end)) as issues,
-	(select json_agg(f order by supported, figure) from (
-		select distinct on (figure) figure, text, derivation, supported from v_figure
-		where job_no = $1 and draft_no = o.draft_no and figure is not null
-		order by figure, at) f) as figures,
-	(select json_agg(r order by step_no, n_failed is null) from (
-		select step_no, draft_no, n_failed, null as valid, null as score, null as said
-		from draft where job_no = $1
-		union all
-		select step_no, draft_no, null, valid, score, coalesce(
-			(select string_agg(suggestion, ' ' order by n) from issue
-				where job_no = $1 and step_no = c.step_no), reasons)
-		from critique c where job_no = $1) r) as rounds
-from outcome o where job_no = $1) t;
+-- name: review_issues
+-- The issues of job $1's draft $2, from its last critique and from each tool's last run.
+select json_agg(json_build_object('at', i.at, 'length', length, 'category', category,
+		'severity', severity, 'ambiguous', case when is_ambiguous then snippet end,
+		'advice', suggestion) order by severity desc, step_no, n)
+from issue i where job_no = $1 and step_no in (
+	select max(step_no) from critique join step using (job_no, step_no)
+	where job_no = $1 and draft_no = $2 and valid
+	group by case when role = 'tool' then requested_model end);
+
+-- name: review_first_draft
+-- The draft that the loop of job $1 began with, unless it is draft $2.
+select to_json(body) from draft where job_no = $1 and draft_no < $2
+	and draft_no = (select coalesce(max(chosen_draft_no), 0) from step where job_no = $1);
 
 -- name: review_change_request
 -- The decision or the score that started round $1.

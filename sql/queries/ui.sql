@@ -51,7 +51,10 @@ select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.p
 		when j.payload is null then 'erased' when j.not_after <= now() then 'expired'
 		when (select state from batch where batch = j.batch) = 'canceled' then 'canceled'
 		else 'superseded' end) as closed_message,
-	to_char(j.not_after, 'YYYY-MM-DD HH24:MI "UTC"') as not_after,
+	j.not_after, extract(epoch from now() - o.at)::bigint as waiting_s,
+	extract(epoch from now() - p.at)::float8 as decided_s,
+	j.held and (select hold from batch where batch = j.batch) is distinct from 'released'
+		as is_held,
 	floor(extract(epoch from now()) * 1000)::text as now
 :from_finished_job
 ) t;

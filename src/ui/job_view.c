@@ -174,3 +174,31 @@ void job_view_put_request(struct ui_request *req, const struct job_view *view)
 	json_close(&req->data, ']');
 	json_put_bool(&req->data, "has_private_variables", has_private);
 }
+
+void job_view_put_context(struct ui_request *req, const struct job_view *view)
+{
+	enum { SHORT_SOURCE_BYTES = 2000 };
+	const struct job_spec *spec = &view->job.spec;
+
+	json_put_bool(&req->data, "has_constraints",
+		      view->profile->n_constraint + spec->n_constraint > 0);
+	json_open(&req->data, "constraints", '[');
+	for (int i = 0; i < view->profile->n_constraint; i++) {
+		const struct str text = localized_text(&view->profile->constraint[i], spec->locale);
+
+		if (text.p)
+			json_put_str(&req->data, NULL, text);
+	}
+	for (int i = 0; i < spec->n_constraint; i++)
+		json_put_str(&req->data, NULL, spec->constraint[i]);
+	json_close(&req->data, ']');
+	json_open(&req->data, "sources", '[');
+	for (int i = 0; i < spec->n_source; i++) {
+		json_open(&req->data, NULL, '{');
+		json_put_str(&req->data, "id", spec->sources[i].id);
+		json_put_str(&req->data, "text", spec->sources[i].text);
+		json_put_bool(&req->data, "is_short", spec->sources[i].text.n < SHORT_SOURCE_BYTES);
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
+}

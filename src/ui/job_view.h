@@ -43,6 +43,9 @@ struct failed_checks job_view_check(struct ui_request *, const struct job_view *
  * of variables.html and private_variables.html. */
 void job_view_put_request(struct ui_request *, const struct job_view *);
 
+/* Adds the rest of the data of context.html: the constraints and the sources. */
+void job_view_put_context(struct ui_request *, const struct job_view *);
+
 /* ---- output.c ---- */
 
 /*

@@ -45,8 +45,4 @@ PAGES(X)
 
 extern const struct page *const ui_pages[]; /* ends with NULL */
 
-/* Withdraws the reviewer's score. Returns false if the job is not in a sample. It is declared here
- * because the sample page shares the /undo route with the review page. */
-bool sample_undo(struct ui_request *, const char *job_no);
-
 #endif

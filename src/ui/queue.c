@@ -6,11 +6,25 @@
 
 #include "base/memory.h"
 #include "base/os/clock.h"
+#include "base/text.h"
 
 #include <pthread.h>
 
-enum { LONG_QUEUE = 2000, CACHE_TTL_MS = 2000 };
+#define FILTER_COOKIE "draftmill_review"
+
+enum { LONG_QUEUE = 2000, CACHE_TTL_MS = 2000, COOKIE_BYTES_MAX = 4000 };
 static const int64_t TIME_MS_MAX = INT64_C(1) << 45;
+
+struct filter {
+	const char *language, *batch; /* NULL: all */
+	const char *languages;	      /* the language as an SQL array */
+};
+
+static const struct filter NO_FILTER;
+
+struct queue_size {
+	int64_t n_open, n_decided_today;
+};
 
 /* Counting a long queue takes longer than the rest of a page, so requests share the result. */
 struct count_cache {
@@ -34,33 +48,68 @@ void count_cache_free(struct count_cache *cache)
 	free(cache);
 }
 
-static bool reads_language(const char *reads, struct str language)
+static bool has_filter_fields(struct ui_request *req)
 {
-	if (!reads)
-		return true;
-	struct str codes = {reads + 1, strlen(reads) - 2}, code; /* without the braces */
-	while (str_part(&codes, ",", &code)) {
-		if (str_eq(code, language))
-			return true;
-	}
-	return false;
+	return site_field(req->exchange, "language") || site_field(req->exchange, "batch");
 }
 
-static struct queue_size sum_counts(const struct json *rows, const char *reads, const char *batch)
+/* Cookie values are hexadecimal, because a batch name can have any character. */
+static const char *filter_value(struct ui_request *req, const char *name)
 {
+	if (has_filter_fields(req))
+		return request_field(req, name);
+	struct str rest = str_c(site_cookie(req->exchange, FILTER_COOKIE)), key, hex;
+
+	while (str_part(&rest, ".", &key) && str_part(&rest, ".", &hex)) {
+		char *value = arena_array(req->a, char, hex.n / 2 + 1);
+
+		if (str_is(key, name) && hex_read(hex, (uint8_t *)value, hex.n / 2) && *value &&
+		    text_is_utf8(str_c(value)))
+			return value;
+	}
+	return NULL;
+}
+
+static struct filter filter_of(struct ui_request *req)
+{
+	struct filter filter = {.batch = filter_value(req, "batch")};
+	const struct str language = str_c(filter_value(req, "language"));
+
+	if (language.p && str_only(language, "abcdefghijklmnopqrstuvwxyz")) {
+		filter.language = language.p;
+		filter.languages = arena_printf(req->a, "{%s}", language.p).p;
+	}
+	return filter;
+}
+
+void queue_remember_filter(struct ui_request *req)
+{
+	const struct filter filter = filter_of(req);
+	struct buf cookie = BUF(COOKIE_BYTES_MAX);
+
+	buf_puts(&cookie, FILTER_COOKIE "=language.");
+	buf_hex(&cookie, (const uint8_t *)filter.language, str_c(filter.language).n);
+	buf_puts(&cookie, ".batch.");
+	buf_hex(&cookie, (const uint8_t *)filter.batch, str_c(filter.batch).n);
+	buf_puts(&cookie, "; Path=/; Max-Age=31536000; HttpOnly; SameSite=Lax");
+	if (has_filter_fields(req) && !cookie.full)
+		req->exchange->cookie = arena_str(req->a, buf_view(&cookie)).p;
+	buf_release(&cookie);
+}
+
+static struct queue_size sum_counts(const struct json *counts, struct filter filter)
+{
+	const struct json *groups = json_get(counts, "groups");
 	struct queue_size size = {.n_open = 0};
 
-	for (size_t i = 0; i < json_size(rows); i++) {
-		const struct json *row = json_item(rows, i);
+	for (size_t i = 0; i < json_size(groups); i++) {
+		const struct json *group = json_item(groups, i);
 
-		if (batch && !str_is(member_str(row, "batch"), batch))
+		if ((filter.batch && !str_is(member_str(group, "batch"), filter.batch)) ||
+		    (filter.language && !str_is(member_str(group, "language"), filter.language)))
 			continue;
-		if (reads_language(reads, member_str(row, "language"))) {
-			size.n_open += member_int(row, "n_open");
-			size.n_decided_today += member_int(row, "n_decided");
-		} else {
-			size.n_other_languages += member_int(row, "n_open");
-		}
+		size.n_open += member_int(group, "n_open");
+		size.n_decided_today += member_int(group, "n_decided");
 	}
 	return size;
 }
@@ -81,7 +130,7 @@ static const struct json *load_counts(struct ui_request *req)
 		return req->counts;
 
 	req->counts = request_query_params(req, SQL(review_counts), NULL, 0);
-	const struct queue_size all = sum_counts(req->counts, NULL, NULL);
+	const struct queue_size all = sum_counts(req->counts, NO_FILTER);
 	pthread_mutex_lock(&shared->lock);
 	buf_clear(&shared->json);
 	if (all.n_open + all.n_decided_today > LONG_QUEUE)
@@ -90,20 +139,57 @@ static const struct json *load_counts(struct ui_request *req)
 	return req->counts;
 }
 
-struct queue_size queue_size(struct ui_request *req)
-{
-	return sum_counts(load_counts(req), req->reads, request_field(req, "batch"));
-}
-
 int64_t queue_waiting(struct ui_request *req)
 {
-	return sum_counts(load_counts(req), req->reads, NULL).n_open;
+	return sum_counts(load_counts(req), NO_FILTER).n_open;
+}
+
+static void put_option(struct ui_request *req, const char *value, int64_t n, bool is_selected)
+{
+	json_open(&req->data, NULL, '{');
+	request_put(req, "value", value);
+	json_put_int(&req->data, "n", n);
+	json_put_bool(&req->data, "is_selected", is_selected);
+	json_close(&req->data, '}');
+}
+
+/* The selected option is offered even after its last review has been decided. */
+static void put_options(struct ui_request *req, const char *name, const char *selected)
+{
+	const struct json *options = json_get(load_counts(req), name);
+	bool is_missing = selected != NULL;
+
+	json_open(&req->data, name, '[');
+	for (size_t i = 0; i < json_size(options); i++) {
+		const struct str value = member_str(json_item(options, i), "value");
+		const bool is_selected = selected && str_is(value, selected);
+
+		put_option(req, value.p, member_int(json_item(options, i), "n"), is_selected);
+		is_missing &= !is_selected;
+	}
+	if (is_missing)
+		put_option(req, selected, 0, true);
+	json_close(&req->data, ']');
+}
+
+bool queue_put_filter(struct ui_request *req)
+{
+	const struct filter filter = filter_of(req);
+
+	request_put(req, "only_language", filter.language);
+	request_put(req, "only_batch", filter.batch);
+	put_options(req, "languages", filter.language);
+	put_options(req, "batches", filter.batch);
+	json_put_int(&req->data, "n_filtered_out",
+		     queue_waiting(req) - sum_counts(load_counts(req), filter).n_open);
+	return filter.language || filter.batch || queue_waiting(req) > 0;
 }
 
 const char *queue_next(struct ui_request *req, const char *after)
 {
-	const struct json *next = request_query(req, SQL(review_next), req->reviewer, req->reads,
-						request_field(req, "batch"), after);
+	const struct filter filter = filter_of(req);
+	const struct json *next = request_query(req, SQL(review_next), req->reviewer,
+						filter.languages, filter.batch, after);
 
 	if (next)
 		return json_str(next).p;
@@ -112,19 +198,21 @@ const char *queue_next(struct ui_request *req, const char *after)
 
 const char *queue_resume(struct ui_request *req, const char *job_no)
 {
+	const struct filter filter = filter_of(req);
 	const char *since = request_number(req, "since", TIME_MS_MAX);
 
-	if (since && request_query(req, SQL(review_has_higher_priority), req->reviewer, req->reads,
-				   request_field(req, "batch"), job_no, since))
+	if (since && request_query(req, SQL(review_has_higher_priority), req->reviewer,
+				   filter.languages, filter.batch, job_no, since))
 		return NULL;
 	return job_no;
 }
 
 const char *queue_position(struct ui_request *req, const char *job_no)
 {
+	const struct filter filter = filter_of(req);
 	const struct json *skipped = request_query(req, SQL(review_count_skipped), req->reviewer,
-						   req->reads, request_field(req, "batch"), job_no);
-	const struct queue_size size = queue_size(req);
+						   filter.languages, filter.batch, job_no);
+	const struct queue_size size = sum_counts(load_counts(req), filter);
 	const int64_t n = size.n_decided_today + (skipped ? json_int(skipped) : 0) + 1;
 	const int64_t total = size.n_decided_today + size.n_open;
 
@@ -132,14 +220,20 @@ const char *queue_position(struct ui_request *req, const char *job_no)
 		  format_count(req, total > n ? total : n), NULL);
 }
 
+static const char *with_filter(struct ui_request *req, const char *link)
+{
+	const struct filter filter = filter_of(req);
+
+	return request_link(req, request_link(req, link, "batch", filter.batch), "language",
+			    filter.language);
+}
+
 const char *queue_link_after(struct ui_request *req, const char *job_no)
 {
-	return request_link(req, request_link(req, "/", "after", job_no), "batch",
-			    request_field(req, "batch"));
+	return with_filter(req, request_link(req, "/review", "after", job_no));
 }
 
 const char *queue_link_to(struct ui_request *req, const char *job_no)
 {
-	return request_link(req, arena_printf(req->a, "/review/%s", job_no).p, "batch",
-			    request_field(req, "batch"));
+	return with_filter(req, arena_printf(req->a, "/review/%s", job_no).p);
 }

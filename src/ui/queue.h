@@ -1,25 +1,24 @@
 /*
  * ui/queue.h - the queue of open reviews, as seen by one reviewer.
  *
- * The queue is filtered by the browser's languages, and by batch if the request has a `batch`
- * field. Job numbers are strings of digits.
+ * The request's fields `language` and `batch` filter the queue. If it has neither, the filter is
+ * the one that was last stored in a cookie. Job numbers are strings of digits.
  */
 #ifndef UI_QUEUE_H
 #define UI_QUEUE_H
 
 #include "request.h"
 
-struct queue_size {
-	int64_t n_open, n_decided_today;
-	int64_t n_other_languages; /* open, but in other languages */
-};
-
 /* A cache of queue counts, shared by all requests. Counts of a long queue can be 2 s stale. */
 struct count_cache *count_cache_new(void);
 void count_cache_free(struct count_cache *);
 
-struct queue_size queue_size(struct ui_request *);
-int64_t queue_waiting(struct ui_request *); /* across all batches */
+int64_t queue_waiting(struct ui_request *); /* the number of open reviews, without the filter */
+
+/* Adds the filter, its options and `n_filtered_out`. Returns whether there is anything to filter,
+ * or a filter to clear. */
+bool queue_put_filter(struct ui_request *);
+void queue_remember_filter(struct ui_request *);
 
 /* Returns the review after @after, wrapping around to the first. Returns NULL if none is open. */
 const char *queue_next(struct ui_request *, const char *after);
@@ -28,7 +27,7 @@ const char *queue_next(struct ui_request *, const char *after);
 const char *queue_resume(struct ui_request *, const char *job_no);
 const char *queue_position(struct ui_request *, const char *job_no); /* "3 of 18" */
 
-/* Links that preserve the batch filter. */
+/* Links that preserve the filter. */
 const char *queue_link_after(struct ui_request *, const char *job_no);
 const char *queue_link_to(struct ui_request *, const char *job_no);
 

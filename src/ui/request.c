@@ -137,18 +137,6 @@ void request_put_form_id(struct ui_request *req)
 	request_put(req, "decision_id", text);
 }
 
-void request_put_keys(struct ui_request *req, const char *const *pairs)
-{
-	json_open(&req->data, "keys", '[');
-	for (; *pairs; pairs += 2) {
-		json_open(&req->data, NULL, '{');
-		request_put(req, "key", pairs[0]);
-		request_put(req, "does", tr(req, pairs[1], NULL));
-		json_close(&req->data, '}');
-	}
-	json_close(&req->data, ']');
-}
-
 static bool is_post(const struct ui_request *req)
 {
 	return strcmp(req->exchange->method, "POST") == 0;

@@ -80,8 +80,6 @@ void request_put(struct ui_request *, const char *name, const char *text);
 void request_put_json(struct ui_request *, const char *name, const struct json *);
 /* Adds a new `decision_id`, which makes submitting the form idempotent. */
 void request_put_form_id(struct ui_request *);
-/* Adds the keyboard help: NULL-terminated pairs of a key and its English description. */
-void request_put_keys(struct ui_request *, const char *const *pairs);
 /* Adds the text that the reviewer typed, for a page that does not show the form again. */
 void request_put_typed(struct ui_request *);
 

@@ -123,7 +123,7 @@ def test_a_reviewer_sees_the_derivation(stack):
         {"figure": 1, "derivation": "The values add up to 4,200.", "supported": True}]
     with WebUI(stack) as ui:
         page = ui.person("ana").get(f"/review/{review.job_no}")
-    assert "<dt>4,200</dt><dd>The values add up to 4,200.</dd>" in page.html
+    assert "4,200 The values add up to 4,200. Confirmed by the critic" in page.text
 
 
 def test_a_derived_figure_does_not_block_a_reviewers_edit(stack):

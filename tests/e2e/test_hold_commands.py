@@ -255,13 +255,13 @@ def test_the_reviewer_of_a_defect_sees_who_scored_it(stack):
     assert "after a spot check of job" in show(stack, "h-1")
     with WebUI(stack) as ui:
         page = ui.person("rita").get(f"/review/{review.job_no}").text
-        assert "Sam scored it 2 of 5" in page and "Wrong amount" in page and "Sent back" not in page
+        assert "Sam scored it 2 of 5" in page and "Wrong amount" in page and "requested changes" not in page
 
         # The spot check does not use up one of the reviewer's two requests for changes.
         decide(stack, "h-1", "revise", note="Be brief.")
         review = wait_until(lambda: reviews.review_of(stack, "h-1"))
         page = ui.person("rita").get(f"/review/{review.job_no}")
-        assert "Sent back by Rita" in page.text and 'value="revise"' in page.html
+        assert "Rita requested changes" in page.text and 'value="revise"' in page.html
         assert "h on hold" in ui.person("rita").get("/batches").text
 
 

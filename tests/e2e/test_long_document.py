@@ -153,6 +153,6 @@ def test_the_audit_trail_and_the_web_ui_claim_no_position(stack, server):
     assert '"no change" (occurs more than once)' in stack.draftmill("show", "--full", "open").stdout
     stack.draftmill("verify")
     with WebUI(stack) as ui:
-        page = ui.person("ana").get("/").html
-    assert "occurs more than once</span> <q>no change</q> Route 14 is up." in page
-    assert "<mark" not in page and "whole text" not in page
+        page = ui.person("ana").get("/review").html
+    assert "“no change” occurs more than once." in page and "Route 14 is up." in page
+    assert "<mark" not in page

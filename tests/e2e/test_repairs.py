@@ -50,8 +50,8 @@ def test_a_job_whose_repairs_run_out_is_escalated_without_a_critique(stack):
     told = stack.draftmill("show", "spent").stdout
     assert 'Failed check "reproach"' in told and "critic" not in told.lower()
     with WebUI(stack) as ui:
-        page = ui.person("ana").get("/").text
-    assert "No critic has reviewed it" in page and "The critic says" not in page
+        page = ui.person("ana").get("/review").text
+    assert "No critic has reviewed it" in page and "severity" not in page
 
 
 def test_the_audit_trail_and_the_events_verify(stack):

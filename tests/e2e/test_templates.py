@@ -174,16 +174,16 @@ def test_the_web_ui_shows_the_output_and_edits_the_draft(stack):
     with WebUI(stack) as ui, Browser(stack.folder) as browser:
         tab = browser.tab(headers=proxy_headers("Ann"))
         tab.open(f"{ui.url}/review/{review.job_no}")
-        for name, text in rendered("browsed", review.fields).items():
-            assert tab.value(f"document.querySelector('[data-part={name}]').textContent") == text
+        for text in rendered("browsed", review.fields).values():
+            assert " ".join(text.split()) in " ".join(tab.text(".reading").split())
         tab.press("e")
-        assert tab.value("document.querySelector('#f-body').value") == review.fields["body"]
+        assert tab.value("document.querySelector('#field-body').value") == review.fields["body"]
         assert "Pay online: https://acme.com/pay/browsed" in tab.text("#edit")
 
         ann = ui.person("Ann")
         refused = ann.decide(ann.get(f"/review/{review.job_no}"), "edit", body="Write to {{email}}.")
         assert refused.status == 422 and "Do not write {{email}}." in refused.text
-        assert '<span class="fixed">[Acme] </span>' in ann.get("/sample").html.replace("\n\t", " ")
+        assert '<span class="muted">[Acme] </span>' in ann.get("/sample").html.replace("\n\t", " ")
 
 
 def test_a_job_that_is_resumed_after_a_kill(stack, worker):

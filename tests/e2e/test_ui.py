@@ -6,6 +6,7 @@ import collections
 import glob
 import json
 import re
+import urllib.parse
 
 import pytest
 from reviews import set_undo_seconds
@@ -36,7 +37,7 @@ def in_hours(hours):
 
 def skip_through(person, batch, n_decided=0):
     """The job numbers of one round."""
-    seen, page = [], person.get(f"/?batch={batch}")
+    seen, page = [], person.get(f"/review?batch={batch}")
     while page.job_no not in seen:
         seen.append(page.job_no)
         assert f" {n_decided + len(seen)} of " in page.text
@@ -45,7 +46,7 @@ def skip_through(person, batch, n_decided=0):
 
 
 def test_an_empty_ui_says_so(ana):
-    assert "Nothing waits for you." in ana.get("/").text
+    assert "Nothing needs review." in ana.get("/review").text
     assert "nothing to score" in ana.get("/sample").text
     assert "No batch" in ana.get("/batches").text
 
@@ -54,38 +55,39 @@ def test_a_review_shows_the_reason_the_draft_the_issues_and_the_variables(stack,
     (number,) = run_jobs(stack, "shown", {"scenario": "stubborn"})
     snippet, advice = stack.sql("SELECT snippet, suggestion FROM draftmill.issue "
                                 "WHERE job_no = %s ORDER BY step_no DESC", [number])[0]
-    page = ana.get("/?batch=shown")
-    for words in ("1 of 1", "It was rewritten as often as allowed", "Confirm the change of plan.",
-                  f"1 {advice}", "customerBaker", "What the rounds changed", "tokens, $0.0"):
+    page = ana.get("/review?batch=shown")
+    for words in ("1 of 1", "after the maximum number of refinements", advice, "customerBaker",
+                  "Confirm the change of plan.", "Serious, severity", "since the first draft"):
         assert words in page.text
-    assert f'<mark class="flag">{snippet}</mark>' in page.html
-    assert "お客様Baker" in ui.person("佐藤", "ja,en;q=0.5").get("/?batch=shown").text
+    assert f'class="bad">{snippet}</mark>' in page.html
+    assert "/job?" not in page.html and "/batch?" not in page.html, "these are for operators"
+    assert "お客様Baker" in ui.person("佐藤", "ja,en;q=0.5").get("/review?batch=shown").text
 
 
 def test_highlights_may_overlap_and_are_numbered_in_reading_order(stack, ana):
     checks = [{"name": f"own-{i}", "type": "forbidden", "terms": [term]}
               for i, term in enumerate(("guaranteed to", "Your plan"))]
     run_jobs(stack, "marks", email(FAILING_BODY, checks=checks))
-    page = ana.get("/?batch=marks")
-    for words in ("Your plan1 Dear", "changed your plan1 to", "be guaranteed2 to3 help"):
+    page = ana.get("/review?batch=marks")
+    for words in ("1Your plan Dear", "changed 1your plan to", "be 23guaranteed to help"):
         assert words in page.text
-    assert sorted(re.findall(r'id="([im]\d)"', page.html)) == ["i1", "i2", "i3", "m1", "m2", "m3"]
+    assert re.findall(r'id="issue-(\d)"', page.html) == ["1", "2", "3"]
 
 
 def test_a_decision_brings_the_next_review_and_can_be_undone(stack, ui, ana):
     numbers = run_jobs(stack, "next", email(), email())
-    first = ana.get("/?batch=next")
+    first = ana.get("/review?batch=next")
     answer = ana.decide(first, "approve")
     again = ana.post("/decide", first, verdict="approve")
     for one in (answer, again):
-        assert one.headers["Location"] == f"/?after={first.job_no}&batch=next"
+        assert one.headers["Location"] == f"/review?after={first.job_no}&batch=next"
     assert decisions(stack, *numbers, columns="verdict, login") == [
         ("approve", "draftmill_reviewer")]
     second = ana.follow(answer)
-    assert "2 of 2" in second.text and "Approved: Baker · Your plan Undo within 3" in second.text
+    assert "2 of 2" in second.text and "Approved: Baker · Your plan Undo (3" in second.text
 
     ben = ui.person("ben")
-    assert ben.post("/undo", ben.get("/"), undo=first.job_no).status == 409
+    assert ben.post("/undo", ben.get("/review"), undo=first.job_no).status == 409
     assert ana.follow(ana.post("/undo", second, undo=first.job_no)).job_no == first.job_no
     assert ana.decide(first, "approve").status == 409, "the old form must not decide again"
     assert decisions(stack, *numbers) == []
@@ -94,18 +96,18 @@ def test_a_decision_brings_the_next_review_and_can_be_undone(stack, ui, ana):
 def test_a_released_edit_cannot_be_undone(stack, ana):
     (number,) = run_jobs(stack, "out", email(FAILING_BODY))
     set_undo_seconds(stack, 0)
-    page = ana.follow(ana.decide(ana.get("/?batch=out"), "edit", body=BODY.replace("\n", "\r\n")))
-    assert "Undo" not in page.text and "ask whoever sends" in page.text
+    page = ana.follow(ana.decide(ana.get("/review?batch=out"), "edit", body=BODY.replace("\n", "\r\n")))
+    assert 'name="undo"' not in page.html
     late = ana.post("/undo", page, undo=number)
-    assert late.status == 409 and "too late" in late.text and "be glad" in late.text
+    assert late.status == 409 and "Too late to undo." in late.text and "be glad" in late.text
     assert wait_until(lambda: stack.sql(
         "SELECT fields FROM draftmill.v_output WHERE job_no = %s", [number])[0][0])["body"] == BODY
 
 
 def test_an_override_covers_only_the_failures_that_it_was_given_for(stack, ana):
     (number,) = run_jobs(stack, "red", email(FAILING_BODY))
-    page = ana.get("/?batch=red")
-    assert '<mark class="red">guaranteed</mark>' in page.html and "promises" not in page.html
+    page = ana.get("/review?batch=red")
+    assert 'class="bad">guaranteed</mark>' in page.html and "a" not in page.links
     for blind in ("", "1", "promises"):
         assert ana.decide(page, "approve", override=blind).status == 422
     other = FAILING_BODY.replace("guaranteed", "risk-free")  # the same check finds it
@@ -118,9 +120,52 @@ def test_an_override_covers_only_the_failures_that_it_was_given_for(stack, ana):
     assert decisions(stack, number, columns="override") == [('["promises"]',)]
 
 
+def test_a_serious_issue_needs_an_override_too(stack, ana):
+    serious, clean = run_jobs(stack, "serious", {"scenario": "stubborn"}, {"stakes": "high"})
+    page = ana.get(f"/review/{clean}")
+    assert page.consent is None and "A" not in page.links and 'data-key="a"' in page.html
+    page = ana.get(f"/review/{serious}")
+    assert page.links["A"] == "#approve" and 'data-key="a"' not in page.html
+    assert ana.decide(page, "approve").status == 422
+    assert ana.decide(page, "approve", override=page.consent).status == 303
+    assert decisions(stack, serious, columns="override") == [('["serious-issues"]',)]
+
+
+@pytest.mark.parametrize("body, rest", [
+    ("Dear Baker,\n\nOne. It is guaranteed. Two.", "Dear Baker,\n\nOne. Two."),
+    ("One. It is guaranteed.\n\nTwo.", "One.\n\nTwo."),
+    ("One.\n\nIt is guaranteed. Two.", "One.\n\nTwo."),
+    ("It is guaranteed. Two.", "Two."),
+    ("はい。guaranteed です。以上。", "はい。以上。")])
+def test_delete_sentence_opens_the_editor_without_it(stack, ana, body, rest):
+    (number,) = run_jobs(stack, "delete", email(body))
+    link = ana.get(f"/review/{number}").links["1"].removesuffix("#edit")
+    page = ana.get(link)
+    assert f"\n{rest}</textarea>" in page.html and "panel open" in page.html
+    for at, length in ((0, 10 ** 6), (10 ** 6, 1), (-1, 2), (13, 1), (14, 1), (0, 20), (9, 1)):
+        assert ana.get(f"/review/{number}?delete={at}&length={length}").status == 200
+    assert decisions(stack, number) == []
+
+
+def test_all_languages_are_shown_until_a_filter_is_chosen_and_remembered(stack, ana):
+    name = "für; a=b. ü"
+    (german,) = run_jobs(stack, name, email(language="de"))
+    assert ana.get(f"/review?batch={urllib.parse.quote(name)}").job_no == german
+    for query in ("language=de&batch=", f"language=&batch={urllib.parse.quote(name)}"):
+        cookie = {"Cookie": "a=b; " + ana.get(f"/review?{query}").headers["Set-Cookie"].split(";")[0]}
+        page = ana.get("/review", cookie)
+        assert page.job_no == german and "1 of 1" in page.text and "filter on" in page.html
+    assert "filter on" not in ana.get("/review?language=&batch=", cookie).html
+    assert re.search(r"No reviews in French\. \d+ in other languages\. Show all",
+                     ana.get("/review?language=fr").text)
+    for junk in ("", "batch", "batch.f", "batch.ff", "batch.00", "language.7d", "." * 999):
+        page = ana.get("/review", {"Cookie": f"draftmill_review={junk}"})
+        assert page.status == 200 and "filter on" not in page.html
+
+
 def test_an_override_is_not_offered_if_the_check_forbids_it(stack, ana):
     (number,) = run_jobs(stack, "strict", email(FAILING_BODY.replace("guaranteed", "Rivalware")))
-    page = ana.get("/?batch=strict")
+    page = ana.get("/review?batch=strict")
     assert page.consent is None and 'value="approve"' not in page.html and "cannot be overridden" in page.text
     for refused in (ana.decide(page, "approve", override="competitors"),
                     ana.decide(page, "edit", body=BODY + " Rivalware.", override="competitors")):
@@ -141,16 +186,13 @@ def test_one_person_cannot_decide_twice_within_half_a_second(stack, ana):
 
 
 def test_what_is_due_comes_first_and_each_person_has_an_order(stack, ui, ana):
-    due, japanese, *rest = run_jobs(
-        stack, "order", email(not_after=in_hours(23)),
-        email(language="ja"), email(not_after=in_hours(25)), *[email()] * 11)
+    due, *rest = run_jobs(stack, "order", email(not_after=in_hours(23)), email(language="ja"),
+                          email(not_after=in_hours(25)), *[email()] * 10)
     hers, his = skip_through(ana, "order"), skip_through(ui.person("ben"), "order")
     assert hers[0] == his[0] == due and hers != his
     assert sorted(hers[1:]) == sorted(his[1:]) == sorted(rest)
-    assert "1 more in languages" in ana.get("/?batch=order").text
-    assert ui.person("佐藤", "ja-JP, en;q=0").get("/?batch=order").job_no == japanese
 
-    page = ana.follow(ana.decide(ana.get(f"/?batch=order&after={due}"), "reject"))
+    page = ana.follow(ana.decide(ana.get(f"/review?batch=order&after={due}"), "reject"))
     assert page.job_no == hers[2], "what was skipped comes at the end of the round"
     (new,) = run_jobs(stack, "order", email(not_after=in_hours(1)))
     assert ana.follow(ana.decide(page, "reject")).job_no in (due, new)
@@ -166,20 +208,20 @@ def test_a_revised_output_returns_to_its_reviewer_first_and_at_most_twice(stack,
         assert ana.decide(page, "revise", note=note).status == 303
         ((number,),) = wait_until(lambda: stack.sql(
             "SELECT job_no FROM draftmill.v_review WHERE changes_requested_by IS NOT NULL"))
-        page = ana.get("/?batch=revise")
+        page = ana.get("/review?batch=revise")
         assert page.job_no == number and note in page.text
         assert skip_through(ui.person("ben"), "revise", n_decided)[-1] == number
-    assert "b" not in page.links
-    assert "went back twice" in ana.decide(page, "revise", note="Once more.").text
+    assert "c" not in page.links
+    assert "only twice" in ana.decide(page, "revise", note="Once more.").text
 
 
 def test_an_erased_review_shows_nothing(stack, ana):
     (number,) = run_jobs(stack, "erased", email(data_subject="person-1"))
-    page = ana.get("/?batch=erased")
+    page = ana.get("/review?batch=erased")
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"))
     stack.sql("SELECT draftmill.erase('person-1')")
     for answer in (ana.decide(page, "approve"), ana.get(f"/review/{number}")):
-        assert "data were erased" in answer.text and "Baker" not in answer.text
+        assert "data was erased" in answer.text and "Baker" not in answer.text
 
 
 def test_everybody_scores_the_same_thirty_texts(stack, ui, ana):
@@ -195,13 +237,13 @@ def test_everybody_scores_the_same_thirty_texts(stack, ui, ana):
     first = ana.get("/sample")
     assert [ana.post("/score", first, score=bad).status for bad in (0, 6, "x")] == [400] * 3
     hers, done = score_all(ana, 3)
-    assert len(set(hers)) == 30 and set(hers) < set(passed) and "3.0 of 5" in done.text
+    assert len(set(hers)) == 30 and set(hers) < set(passed) and "sample is done" in done.text
     (later,) = run_jobs(stack, "sample", {})
     assert score_all(ui.person("佐藤", "ja"), 5)[0] == hers
     assert ana.post("/score", first, score=3, job_no=later).status == 409
     assert ana.post("/score", first, score=3).status == 303
     assert stack.sql("SELECT count(*), avg(score) FROM draftmill.v_score") == [(60, 4)]
-    assert ana.follow(ana.post("/undo", done, undo=hers[-1])).job_no == hers[-1]
+    assert ana.follow(ana.post("/score", done, undo=hers[-1])).job_no == hers[-1]
     assert stack.sql("SELECT count(*) FROM draftmill.v_score") == [(59,)]
 
     stack.sql("UPDATE draftmill.sample SET day = day - 1")
@@ -211,13 +253,13 @@ def test_everybody_scores_the_same_thirty_texts(stack, ui, ana):
 def test_a_defect_withdraws_the_output_and_cannot_be_undone(stack, ui):
     bo, cy = ui.person("bo"), ui.person("cy", "ja")
     page = bo.get("/sample")
-    assert "1 or 2 withdraws the output" in page.text and "取り下げ" in cy.get("/sample").text
+    assert "count as defects" in page.text and "不良" in cy.get("/sample").text
     assert cy.get("/sample").job_no == page.job_no
     after = bo.follow(bo.post("/score", page, score=2, note="Wrong amount"))
     assert "Withdrawn" in after.text and 'name="undo"' not in after.html
     assert stack.sql("SELECT job_no, reason, actor, note FROM draftmill.withdrawal") == [
         (page.job_no, "defect", "bo", "Wrong amount")]
-    bo.post("/undo", after, undo=page.job_no)
+    assert bo.post("/score", after, undo=page.job_no).status == 409
     assert stack.sql("SELECT score FROM draftmill.v_score WHERE reviewer = 'bo'") == [(2,)]
     assert cy.get("/sample").job_no == after.job_no != page.job_no
 
@@ -228,20 +270,48 @@ def test_a_defect_withdraws_the_output_and_cannot_be_undone(stack, ui):
     assert stack.sql("SELECT job_no FROM draftmill.sample") == [(after.job_no,)]
 
 
+def test_a_spot_check_is_found_scored_and_finished(stack, ana):
+    numbers = run_jobs(stack, "spot", *[{}] * 61)
+    assert ana.get("/spot-check?batch=spot").status == 404
+    stack.sql("SELECT draftmill.start_spot_check('spot')")
+    assert 'href="/spot-check"' in ana.get("/review").html
+    assert 'href="/spot-check?batch=spot"' in ana.get("/spot-check").html
+    first = ana.get("/spot-check?batch=spot")
+    assert "Spot check 1 of 59" in first.text and "under 5% defects" in first.text
+    assert "s" not in first.links and "/batch?" not in first.html
+    page = ana.follow(ana.post("/score", first, score=5))
+    page = ana.follow(ana.post("/score", page, undo=first.job_no))
+    assert page.job_no == first.job_no and "0 of 59 checked" in page.text
+    page = ana.follow(ana.post("/score", page, score=1, note="<b>Wrong</b> plan"))
+    assert "1 of 59 checked, 1 defect " in page.text and "under 7.8% defects" in page.text
+    for _ in range(57):
+        assert page.job_no in numbers
+        page = ana.follow(ana.post("/score", page, score=4))
+    with WebUI(stack, operators=["olga"]) as own:
+        olga = own.person("olga")
+        last = olga.post("/score", olga.get("/spot-check?batch=spot"), score=4)
+        assert last.headers["Location"] == "/batch?name=spot"
+    assert "This spot check is done." in ana.get("/spot-check?batch=spot").text
+    assert "batch=spot" not in ana.get("/spot-check").html
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_review WHERE batch = 'spot'"))
+    review = ana.get("/review?batch=spot")
+    assert "scored it 1 of 5 <b>Wrong</b> plan" in review.text and review.consent
+
+
 def test_an_unfinished_sampling_blocks_no_page(stack, ana):
     run_jobs(stack, "drawn", {})
     stack.sql("DELETE FROM draftmill.sample")
     with contextlib.closing(stack.connect("draftmill_reviewer")) as tool:
         tool.cursor().execute("BEGIN; SELECT draftmill.sample_of('Eve')")
-        assert ana.get("/").status == 200
+        assert ana.get("/sample").status == 200
 
 
 def test_only_an_operators_ui_controls_batches(stack, ana):
     name = "a&b ü"
     run_jobs(stack, name, email())
     stack.sql("SELECT draftmill.change_batch(%s, 'paused', 1500000)", [name])
-    review, seen = ana.get("/?batch=a%26b%20%C3%BC"), ana.get("/batches")
-    assert "$0.00 / $1.50" in seen.text and "/?batch=a%26b%20%C3%BC" in seen.html
+    review, seen = ana.get("/review?batch=a%26b%20%C3%BC"), ana.get("/batches")
+    assert "$0.00 / $1.50" in seen.text and "/review?batch=a%26b%20%C3%BC" in seen.html
     assert "<button" not in seen.html
     assert ana.post("/batch", review, batch=name, do="cancel").status == 403
     with WebUI(stack, operators=["olga"]) as own:
@@ -250,7 +320,7 @@ def test_only_an_operators_ui_controls_batches(stack, ana):
         assert olga.post("/batch", page, batch="unknown", do="cancel").status == 400
         assert [olga.post("/batch", page, do=do).status
                 for do in ("resume", "pause", "cancel", "resume")] == [303, 303, 303, 409]
-        assert olga.decide(olga.get("/"), "reject").status == 303
+        assert olga.decide(olga.get("/review"), "reject").status == 303
     assert stack.sql("SELECT state FROM draftmill.batch_change WHERE actor = 'olga' "
                      "ORDER BY change_no") == [("running",), ("paused",), ("canceled",)]
     assert "its batch was canceled" in ana.decide(review, "approve").text

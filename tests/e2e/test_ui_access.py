@@ -65,9 +65,9 @@ def test_an_unsafe_setup_does_not_start(stack, role, words, advice):
 def test_a_name_counts_only_with_the_secret(ui):
     ana = ui.person("ana")
     for secret in (None, "", SECRET[:-1], SECRET + "x"):
-        assert ana.get("/", {"X-Draftmill-Secret": secret}).status == 403
+        assert ana.get("/review", {"X-Draftmill-Secret": secret}).status == 403
     for name in (None, "", b"\xff", "a\x1bb", "a\u202eb".encode(), "x" * 201):
-        assert ana.get("/", {"X-Reviewer": name}).status == 403
+        assert ana.get("/review", {"X-Reviewer": name}).status == 403
     proxy = [f"X-Draftmill-Secret: {SECRET}", "X-Reviewer: ana"]
     assert status_of(ui.port, *proxy) == 200
     assert status_of(ui.port, *proxy, "x-reviewer: boss") == 403
@@ -76,11 +76,11 @@ def test_a_name_counts_only_with_the_secret(ui):
 @pytest.mark.parametrize("path", ["/decide", "/check", "/undo", "/score", "/batch"])
 def test_every_post_needs_our_origin_and_the_persons_token(ui, path):
     ana = ui.person("ana")
-    page = ana.get("/")
+    page = ana.get("/review")
     for origin in (None, "null", "http://evil.example", f"{ui.url}.evil.example",
                    "http://127.0.0.1"):
         assert "another address" in ana.post(path, page, {"Origin": origin}, verdict="reject").text
-    for token in ("", "0" * 64, ui.person("ben").get("/").form["token"]):
+    for token in ("", "0" * 64, ui.person("ben").get("/review").form["token"]):
         answer = ana.post(path, page, token=token, verdict="reject", note="my words")
         assert answer.status == 403 and "too old" in answer.text and "my words" in answer.text
     assert ana.get(f"{path}?verdict=reject&{urllib.parse.urlencode(page.form)}").status == 404
@@ -88,7 +88,7 @@ def test_every_post_needs_our_origin_and_the_persons_token(ui, path):
 
 def test_every_response_has_the_security_headers(ui):
     ana = ui.person("ana")
-    pages = [ana.get("/"), ana.get("/../translations.json"), ana.get("/", {"X-Reviewer": None})]
+    pages = [ana.get("/review"), ana.get("/../translations.json"), ana.get("/review", {"X-Reviewer": None})]
     script = ana.get("/ui.js?1")
     assert [page.headers["Cache-Control"] for page in pages] == ["no-store"] * 3
     assert "max-age=31536000" in script.headers["Cache-Control"]
@@ -102,10 +102,10 @@ def test_every_response_has_the_security_headers(ui):
 def test_a_ui_for_one_person_serves_nobody_else(stack):
     with WebUI(stack, "--as", "ana") as own:
         boss = own.person("boss")
-        assert '"who">ana<' in boss.get("/").html
+        assert '"user muted">ana<' in boss.get("/review").html
         for headers in ({"Host": "evil.example"}, {"Host": "127.0.0.1.evil.example"},
                         {"X-Forwarded-For": "192.0.2.1"}):
-            assert boss.get("/", headers).status == 403
+            assert boss.get("/review", headers).status == 403
         ask = (f"import http.client as h; c = h.HTTPConnection('127.0.0.1', {own.port}); "
                "c.request('GET', '/'); print(c.getresponse().read())")
         become = ["sudo", "-n"] if os.geteuid() else []
@@ -129,13 +129,13 @@ def test_a_named_origin_is_the_only_one(stack):
     with WebUI(stack, "--secret-file", f"{stack.folder}/ui-secret",
               "--origin", "https://ui.example") as own:
         ana = own.person("ana")
-        assert [ana.post("/check", ana.get("/"), {"Origin": origin}).status for origin in
+        assert [ana.post("/check", ana.get("/review"), {"Origin": origin}).status for origin in
                 ("https://ui.example", "http://ui.example", own.url)] == [200, 403, 403]
 
 
 def test_broken_requests_are_refused_without_an_error(stack, ui):
     ana = ui.person("ana")
-    page = ana.get("/")
+    page = ana.get("/review")
     for junk in ("", "-1", "9" * 19, str(2 ** 63 - 1), "' or 1=1 --", '{"}', "%n%s", "\r\nX: y",
                  "\0", b"\xff", "x" * 9000):
         for field in ("job_no", "decision_id", "draft_no", "verdict"):
@@ -143,10 +143,10 @@ def test_broken_requests_are_refused_without_an_error(stack, ui):
             assert answer.status in (400, 409)
         for path in ("/undo", "/score", "/check"):
             assert ana.post(path, page, undo=junk, job_no=junk, score=3).status in (400, 404, 409)
-        for path in ("/review/", "/?after=", "/?batch=", "/?after=1&since=", "/sample?job_no="):
+        for path in ("/review/", "/review?after=", "/review?batch=", "/review?after=1&since=", "/sample?job_no="):
             assert ana.get(path + urllib.parse.quote(junk)).status in (200, 400, 404)
     for language in ("", ",;,", "*", '"}', b"\xff", "ja;q=", "en;q=nan", "en," * 999):
-        assert ana.get("/", {"Accept-Language": language}).status == 200
+        assert ana.get("/review", {"Accept-Language": language}).status == 200
     for form in ("a=1&a=2", "&".join(map(str, range(99)))):
         assert ana.request("POST", "/decide", form).status == 400
     assert ana.request("POST", "/decide", None, {"Content-Length": 9 << 20}).status == 413
@@ -162,12 +162,12 @@ def test_idle_clients_block_nobody(ui):
         for _ in range(12):
             for _ in range(50):
                 clients.enter_context(connect(ui.port)).sendall(b"GET / HT")
-            assert ui.person("ana").get("/").status == 200
+            assert ui.person("ana").get("/review").status == 200
 
 
 def test_without_the_database_the_text_is_kept_and_the_same_form_works_later(stack, ui):
     ana = ui.person("ana")
-    page = ana.get("/")
+    page = ana.get("/review")
     stack.stop_pg("fast")
     answer = ana.decide(page, "edit", body=BODY)
     assert answer.status == 503 and BODY in answer.html and "PostgreSQL" not in answer.html

@@ -59,26 +59,23 @@ def job_of(tab):
 
 def test_every_verdict_by_keys(stack, sit):
     numbers = run_jobs(stack, "keys", *[email()] * 4)
-    tab = sit("/?batch=keys")
+    tab = sit("/review?batch=keys")
     first = job_of(tab)
     tab.submit("a")
     tab.submit("u")
     assert job_of(tab) == first
     tab.submit("s")
     tab.submit("a")
-    for key, note in (("r", "a bad review"), ("b", "be brief")):  # these letters are keys, too
+    for key, note in (("r", "a bad review"), ("c", "be brief")):  # these letters are keys, too
         tab.press(key)
         tab.type(note)
         tab.submit("Ctrl+Enter")
     assert job_of(tab) == first
-    top = "document.querySelector('%s').getBoundingClientRect().top"
-    before = tab.value(top % ".email .text")
     tab.press("e")
-    assert abs(tab.value(top % "#edit textarea") - before) < 1
     tab.press("Ctrl+End")
     tab.type(" here")
     tab.submit("Ctrl+Enter")
-    assert tab.text("h1") == "Nothing waits for you."
+    assert tab.text(".lead") == "Nothing needs review."
     assert decisions(stack, *numbers, columns="verdict, note, body") == [
         ("approve", None, None), ("reject", "a bad review", None), ("revise", "be brief", None),
         ("edit", None, f"Your plan\n\n{BODY} here")]
@@ -93,45 +90,71 @@ def test_every_verdict_by_keys(stack, sit):
 
 def test_accidents_approve_nothing(stack, sit):
     (number,) = run_jobs(stack, "slips", email(FAILING_BODY))
-    tab = sit("/?batch=slips")
+    tab = sit("/review?batch=slips")
     tab.press("a")
     tab.press("A")  # Caps Lock
     tab.press("Shift+A", autoRepeat=True)
     tab.press("Shift+A", timestamp=tab.value("performance.timeOrigin + loadedAt + 200") / 1000)
-    tab.click("[value=approve]", count=2)
+    tab.click("[href='#approve']", count=2)
+    assert tab.value("location.hash") == ""
     tab.press("e")
     tab.press("Shift+Tab")
     tab.press("Enter")  # in the subject
     tab.press("Escape")
     assert tab.value("sentAt < 0") and decisions(stack, number) == []
-    tab.submit("Shift+A")
+    tab.press("Shift+A")
+    tab.submit("Ctrl+Enter")
     assert decisions(stack, number, columns="override") == [('["promises"]',)]
 
 
 def test_an_edit_is_checked_as_it_is_typed_and_an_override_does_not_carry_over(stack, sit):
     (number,) = run_jobs(stack, "live", email(FAILING_BODY))
-    tab = sit("/?batch=live")
+    tab = sit("/review?batch=live")
     tab.press("e")
     assert tab.value(SELECTED) == "guaranteed"
     tab.type("glad")
-    tab.wait_text("#red", "No check failed.")
+    tab.wait_text("#checks", "All checks passed")
     tab.type(" risk-free")
-    tab.wait_text("#red", "risk-free")
-    tab.press("Tab")
+    tab.wait_text("#checks", "risk-free")
+    tab.tab_to("#checks [name=override]")
     tab.press(" ")
-    tab.press("Shift+Tab")
+    tab.tab_to("#edit textarea")
     tab.type(" Rivalware")
     tab.submit("Ctrl+Enter")
-    assert "Rivalware" in tab.text("#red") and decisions(stack, number) == []
-    tab.tab_to("#edit [name=override]")
+    assert "Rivalware" in tab.text("#checks") and decisions(stack, number) == []
+    tab.tab_to("#checks [name=override]")
     tab.press(" ")
     tab.submit("Ctrl+Enter")
     assert decisions(stack, number) == [("edit",)]
 
 
+def test_a_key_deletes_the_flagged_sentence_and_keeps_other_changes(stack, sit):
+    (number,) = run_jobs(stack, "delete", email(BODY.replace("asked.", "asked. It is guaranteed.")))
+    tab = sit("/review?batch=delete")
+    tab.press("e")
+    tab.press("Ctrl+End")
+    tab.type(" here")
+    tab.press("Escape")
+    tab.press("1")
+    tab.wait_text("#checks", "All checks passed")
+    assert "Run checks" not in tab.text(".actions")
+    tab.submit("Ctrl+Enter")
+    assert decisions(stack, number, columns="body") == [(f"Your plan\n\n{BODY} here",)]
+
+
+def test_a_filter_applies_at_once_and_is_remembered(stack, ui, sit):
+    (german,) = run_jobs(stack, "filter", email(language="de"))
+    tab = sit("/review")
+    assert "Apply" not in tab.text("main")
+    tab.tab_to("[name=language]")
+    tab.submit("g")
+    tab.open(f"{ui.url}/review")
+    assert job_of(tab) == german and tab.value("document.querySelector('.on select').value") == "de"
+
+
 def test_an_input_method_keeps_its_keys(stack, sit):
     (number,) = run_jobs(stack, "ime", {**JAPANESE, "stakes": "high"})
-    tab = sit("/?batch=ime", language="ja")
+    tab = sit("/review?batch=ime", language="ja")
     tab.press("a", windowsVirtualKeyCode=229)
     tab.press("e")
     tab.compose("ぜったい")
@@ -139,9 +162,9 @@ def test_an_input_method_keeps_its_keys(stack, sit):
     tab.press("Ctrl+Enter")
     assert tab.value("location.hash") == "#edit" and tab.value("sentAt < 0")
     tab.commit("絶対")
-    tab.wait_text("#red", "絶対")
+    tab.wait_text("#checks", "絶対")
     tab.press("Escape")
-    tab.press("b")
+    tab.press("c")
     tab.compose("ていねいに")
     tab.commit("丁寧に")
     tab.submit("Ctrl+Enter")
@@ -151,7 +174,7 @@ def test_an_input_method_keeps_its_keys(stack, sit):
 
 def test_every_action_works_without_script(stack, ui, sit):
     *numbers, passed = run_jobs(stack, "plain", *[email()] * 4, {})
-    tab = sit("/?batch=plain", script=False)
+    tab = sit("/review?batch=plain", script=False)
     assert tab.value("typeof loadedAt") == "undefined"
 
     def use(selector):
@@ -168,9 +191,11 @@ def test_every_action_works_without_script(stack, ui, sit):
         tab.type("Hello. ")
         if verdict == "edit":
             use("[value=check]")
-            assert "No check failed" in tab.text("#red") and "Hello." in tab.value(TYPED)
+            assert "All checks passed" in tab.text("#checks") and "Hello." in tab.value(TYPED)
         use(f"[value={verdict}]")
     assert decisions(stack, *numbers) == [("approve",), ("reject",), ("revise",), ("edit",)]
+    use("[href='/review?language=&batch=']")
+    use("[href='/spot-check']")
     use("[href='/sample']")
     use("[name=score][value='4']")
     assert stack.sql("SELECT job_no, score FROM draftmill.v_score") == [(passed, 4)]
@@ -199,29 +224,28 @@ def test_of_two_people_the_second_learns_who_was_first_and_keeps_her_text(stack,
     ana.press("e")
     ben.submit("a")
     ana.type("My words. ")
-    ana.wait_text("#red", "ben has approved")
+    ana.wait_text("#checks", "ben approved this")
     ana.submit("Ctrl+Enter")
-    ana.tab_to(".notice summary")
-    ana.press("Enter")
-    assert "ben has approved" in ana.text(".notice") and "My words." in ana.text(".notice")
+    assert "ago. Your edit was not saved." in ana.text(".notice") and "My words." in ana.text("#kept")
+    ana.submit("s")
     assert job_of(ana) == other
     assert decisions(stack, number, columns="reviewer") == [("ben",)]
 
 
 def test_the_server_is_killed_while_somebody_types(stack, ui, sit):
     (number,) = run_jobs(stack, "killed", email())
-    tab = sit("/?batch=killed")
+    tab = sit("/review?batch=killed")
     tab.press("e")
     tab.type("Good ")
     ui.process.kill()
     tab.type("morning. ")
-    tab.wait_text(".foot", "does not answer")
+    tab.wait_text(".editing", "is not responding")
     ui.start()
-    tab.wait_text(".foot", "No check failed.")  # the old page's token still works
+    tab.wait_text(".editing", "All checks passed")  # the old page's token still works
     ui.process.kill()
     tab.submit("Ctrl+Enter")
     ui.start()
-    tab.open(f"{ui.url}/?batch=killed")
+    tab.open(f"{ui.url}/review?batch=killed")
     tab.press("a")  # must not send the old text
     tab.press("e")
     tab.submit("Ctrl+Enter")
@@ -230,7 +254,7 @@ def test_the_server_is_killed_while_somebody_types(stack, ui, sit):
 
 def test_the_undo_time_and_an_unfinished_edit_expire(stack, sit):
     run_jobs(stack, "time", email(), email())
-    tab = sit("/?batch=time")
+    tab = sit("/review?batch=time")
     tab.submit("a")
     tab.press("e")
     tab.type("x")
@@ -240,8 +264,7 @@ def test_the_undo_time_and_an_unfinished_edit_expire(stack, sit):
     assert int(tab.text("#seconds")) < 3599 and tab.value(TYPED) == "x" + BODY
     later = f"Date.now = () => {tab.value('Date.now()') + 49 * 3600_000}"
     tab.value(later)
-    tab.wait_text(".last", "ask whoever sends")
-    assert "Undo" not in tab.text(".last")
+    tab.wait("document.querySelector('[name=undo]').hidden")
     tab.call("Page.addScriptToEvaluateOnNewDocument", source=later)
     tab.reload()
     assert tab.value("localStorage.length") == 0 and tab.value(TYPED) == BODY
@@ -250,12 +273,13 @@ def test_the_undo_time_and_an_unfinished_edit_expire(stack, sit):
 def test_a_text_of_a_megabyte_opens_and_scrolls(stack, sit):
     text = ("The reading room opens early and closes late. " * 10 + "\n\n") * 2170 + "The end."
     (number,) = run_jobs(stack, "long", email(profile="document", draft=text))
-    tab = sit("/?batch=long")
+    tab = sit("/review?batch=long")
     assert len(text) > 1_000_000 and tab.value(TYPED) == text
     tab.press("End")
     tab.wait("document.querySelector('.email').getBoundingClientRect().bottom < innerHeight")
     assert tab.value("scrollY") > 100_000
-    tab.submit("Shift+A")
+    tab.press("Shift+A")
+    tab.submit("Ctrl+Enter")
     assert decisions(stack, number) == [("approve",)]
 
 
@@ -286,11 +310,13 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
 
     tab = sit(f"/review/{flagged}")
     audit("review", unfold=True)
-    for state, key in (("revise", "b"), ("reject", "r"), ("keys", "Shift+?")):
+    for state, key in (("revise", "c"), ("reject", "r"), ("keys", "Shift+?")):
         tab.press(key)
         audit(state)
         tab.press("Escape")
-    tab.submit("a")
+    tab.press("Shift+A")
+    audit("approve")
+    tab.submit("Ctrl+Enter")
     audit("red", f"/review/{red}")
     tab.press("e")
     tab.submit("Ctrl+Enter")
@@ -299,9 +325,10 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
     ben.decide(ben.get(f"/review/{red}"), "reject", note="Too bold.")
     tab.submit("Ctrl+Enter")
     audit("too-late", unfold=True)
-    pages = {"sample": "/sample", "dashboard": "/dashboard", "batches": "/batches"}
+    pages = {"sample": "/sample", "spot-checks": "/spot-check",
+             "dashboard": "/dashboard", "batches": "/batches"}
     for state, path in {**pages, "decided": f"/review/{red}", "no-text": f"/review/{empty}",
-                        "done": "/?batch=none", "trouble": "/none"}.items():
+                        "done": "/review?batch=none", "trouble": "/none"}.items():
         audit(state, path, unfold=True)
 
     tab = sit(f"/review/{japanese}", language="ja")
@@ -327,14 +354,14 @@ def test_the_injection_corpus_runs_no_script(stack, ui, sit):
              sources=[{"id": "S1", "text": text}], variables={"note": markup},
              limits={"max_repairs": 0})
         for text in texts))
-    tab = sit("/", markup)
+    tab = sit("/review", markup)
     tab.call("Page.setBypassCSP", enabled=True)  # escaping must hold by itself
 
     def assert_harmless():
         assert tab.value("typeof hit") == "undefined"
         assert tab.value(
             "document.querySelectorAll('script, img, [onload], [onfocus]').length") == 1
-        assert tab.text(".who") == markup
+        assert tab.text(".user") == markup
         assert markup in tab.value("document.querySelector('main').textContent")
 
     for number, text in zip(numbers, texts):
@@ -342,7 +369,7 @@ def test_the_injection_corpus_runs_no_script(stack, ui, sit):
         assert tab.value(TYPED) == text.replace("\r\n", "\n").replace("\r", "\n")
         tab.press("e")
         tab.type("x")
-        tab.wait("document.querySelector('#red li') != null")
+        tab.wait("document.querySelector('#checks .notice') != null")
         assert_harmless()
         person = ui.person(markup)
         assert person.decide(person.get(f"/review/{number}"), "reject", note=text).status == 303
@@ -357,4 +384,4 @@ def test_the_injection_corpus_runs_no_script(stack, ui, sit):
     for text in corpus:
         name = " ".join("".join(filter(str.isprintable, f"a {text[:45]}")).split())
         shown = html.escape(name).replace("&#x27;", "&#39;")
-        assert f'"who">{shown}</span>' in ui.person(name).get("/none").html
+        assert f'"user muted">{shown}</span>' in ui.person(name).get("/none").html

@@ -143,7 +143,8 @@ def test_reviewers_see_formatted_and_private_values(stack):
     assert f"  email (private): csv-stuck@{PRIVATE}.com\n" in shown
     with WebUI(stack) as ui:
         page = ui.person("Ann").get(f"/review/{review_of(stack, 'csv-stuck').job_no}")
-    assert "$49.00" in page.text and f"email (private)csv-stuck@{PRIVATE}.com" in page.text
+    assert "$49.00" in page.text and f"emailcsv-stuck@{PRIVATE}.com" in page.text.split(
+        "Private variables")[1]
 
 
 def test_a_note_that_quotes_a_private_value_is_masked(stack, requests):

@@ -1,7 +1,7 @@
 """ui - starts `draftmill ui` on a stack, creates reviews, and drives it over HTTP.
 
     ana = WebUI(stack).person("ana")
-    page = ana.get("/")
+    page = ana.get("/review")
     page = ana.follow(ana.decide(page, "approve"))
 """
 import html.parser

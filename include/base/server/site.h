@@ -39,6 +39,7 @@ struct exchange {
 	struct str body;
 	const char *type;     /* NULL: plain text */
 	const char *location; /* NULL: none */
+	const char *cookie;   /* the value of Set-Cookie; NULL: none */
 	bool immutable;	      /* cacheable for a year; otherwise not cacheable */
 };
 
@@ -60,6 +61,8 @@ const char *site_address(const struct site *);
 
 /* Returns the absent string if the request has no such header, or several. */
 struct str site_header(struct exchange *, const char *name);
+/* Returns NULL if the request has no such cookie. */
+const char *site_cookie(struct exchange *, const char *name);
 /* Returns NULL if the request has no such field. */
 const char *site_field(const struct exchange *, const char *name);
 /* Returns the user ID of the local peer, or -1 if the kernel does not report it. */

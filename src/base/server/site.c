@@ -129,6 +129,16 @@ struct str site_header(struct exchange *x, const char *name)
 	return search.n_found == 1 ? search.value : str_c(NULL);
 }
 
+const char *site_cookie(struct exchange *x, const char *name)
+{
+	struct str rest = site_header(x, "Cookie"), cookie, key;
+
+	while (str_part(&rest, ";", &cookie))
+		if (str_part(&cookie, "=", &key) && str_is(str_trim(key), name))
+			return arena_str(x->a, cookie).p;
+	return NULL;
+}
+
 const char *site_field(const struct exchange *x, const char *name)
 {
 	for (int i = 0; i < x->n_field; i++) {
@@ -210,6 +220,8 @@ static enum MHD_Result send_response(const struct site *site, struct request *re
 				x->type ? x->type : "text/plain; charset=utf-8");
 	MHD_add_response_header(response, "Cache-Control",
 				x->immutable ? "max-age=31536000, immutable" : "no-store");
+	if (x->cookie)
+		MHD_add_response_header(response, "Set-Cookie", x->cookie);
 	if (x->location)
 		MHD_add_response_header(response, "Location", x->location);
 	for (const struct site_pair *header = site->setup.headers; header->name; header++)

@@ -4,26 +4,12 @@
  */
 #include "review.h"
 
+#include "check/text/similarity.h"
+#include "ui/format.h"
 #include "ui/pages.h"
 #include "ui/queue.h"
 
 enum { REVISIONS_MAX = 2, OVERRIDE_BYTES = 12 };
-
-/* clang-format off */
-static const char *const keys[] = {
-	"a", "approve",
-	"⇧ a", "approve although a check is red",
-	"e", "edit",
-	"b", "send back to the writer",
-	"r", "reject",
-	"s", "skip",
-	"u", "undo the last one",
-	"Ctrl ↵", "save or send what you wrote",
-	"Esc", "leave without saving; what you wrote is kept",
-	"?", "these keys",
-	NULL,
-};
-/* clang-format on */
 
 const char *review_status_text(struct ui_request *req, const struct job_view *view)
 {
@@ -34,8 +20,8 @@ const char *review_status_text(struct ui_request *req, const struct job_view *vi
 	if (!verdict)
 		return translate_name(req, "closed", member_str(view->row, "closed_message").p);
 	return tr(req, translate_name(req, "decided_by", verdict), "who",
-		  member_str(view->row, "reviewer").p, "text", job_view_caption(req, view->job_no),
-		  NULL);
+		  member_str(view->row, "reviewer").p, "time",
+		  format_value(req, "duration", json_get(view->row, "decided_s")).p, NULL);
 }
 
 const char *review_override_refusal(struct ui_request *req, struct failed_checks checks)
@@ -71,179 +57,214 @@ const char *review_override_token(struct ui_request *req, struct failed_checks c
 	return arena_take(req->a, &words).p;
 }
 
-/* Adds the reviewer's last decision of today, and whether it can still be undone. */
-static void put_last(struct ui_request *req)
+/* The critique does not apply to a reviewer's edit. */
+static const struct json *load_issues(struct ui_request *req, const struct job_view *view)
+{
+	if (job_view_is_edited(view))
+		return NULL;
+	return request_query(req, SQL(review_issues), view->job_no,
+			     member_str(view->row, "draft_no").p);
+}
+
+static bool has_serious_issue(const struct job_view *view, const struct json *issues)
+{
+	for (size_t i = 0; i < json_size(issues); i++)
+		if (job_view_is_serious(view, json_item(issues, i)))
+			return true;
+	return str_is(member_str(view->row, "stop_reason"), "spot_check_failed");
+}
+
+bool review_has_serious_issue(struct ui_request *req, const struct job_view *view)
+{
+	return has_serious_issue(view, load_issues(req, view));
+}
+
+/* Adds the reviewer's last decision of today, if there is one, and whether it can be undone. */
+static bool put_last(struct ui_request *req)
 {
 	const struct json *last = request_query(req, SQL(review_last_decision), req->reviewer);
 
 	if (!last)
-		return;
+		return false;
 	const char *job_no = member_str(last, "job_no").p;
 	const bool is_refused = member_str(last, "reason").p;
-	const char *verdict = is_refused ? "refused" : member_str(last, "verdict").p;
 	const int64_t seconds = member_int(last, "seconds");
 
 	json_open(&req->data, "last", '{');
-	request_put(req, "last_job_no", job_no);
-	request_put(req, "last_did", translate_name(req, "did", verdict));
-	request_put(req, "last_text", job_view_caption(req, job_no));
-	request_put(req, "last_link", queue_link_to(req, job_no));
-	request_put(req, "afterwards", translate_name(req, "afterwards", verdict));
-	json_put_bool(&req->data, "accepted", !is_refused);
-	json_put_bool(&req->data, "undo",
+	request_put(req, "job_no", job_no);
+	request_put(req, "verdict", is_refused ? "refused" : member_str(last, "verdict").p);
+	request_put(req, "caption", job_view_caption(req, job_no));
+	request_put(req, "link", queue_link_to(req, job_no));
+	request_put(req, "undo_path", "/undo");
+	json_put_bool(&req->data, "is_refused", is_refused);
+	json_put_bool(&req->data, "may_undo",
 		      !is_refused && member_bool(last, "is_ours") && seconds > 0);
 	json_put_int(&req->data, "seconds", seconds);
 	json_close(&req->data, '}');
+	return true;
 }
 
-/* Adds the data that the page shows whether or not there is a review. */
-static void put_frame(struct ui_request *req, const char *notice)
-{
-	const int64_t n_other_languages = queue_size(req).n_other_languages;
-
-	request_put(req, "notice", notice);
-	request_put(req, "only_batch", request_field(req, "batch"));
-	if (n_other_languages > 0)
-		request_put(req, "foreign",
-			    tr(req, "{n} more in languages that your browser does not ask for", "n",
-			       format_count(req, n_other_languages), NULL));
-	request_put_keys(req, keys);
-	put_last(req);
-}
-
-static void put_issues(struct ui_request *req, const struct job_view *view,
+/* Adds the output with its remarks, and the ways in which it can be approved. */
+static void put_output(struct ui_request *req, const struct job_view *view,
 		       const struct answer *typed)
 {
-	const bool has_text = view->text.text.p;
-	const struct json *issues = review_put_history(req, view);
-	struct failed_checks checks = {.n = 0};
+	const struct json *issues = load_issues(req, view);
+	const struct failed_checks checks = job_view_check(req, view);
+	const char *refusal = review_override_refusal(req, checks);
+	const bool is_serious = has_serious_issue(view, issues);
+	const bool needs_override = is_serious || checks.n > 0;
+	const bool may_approve = view->text.text.p && !refusal;
 
-	if (has_text && str_is(member_str(view->row, "verdict"), "edit"))
-		checks = failed_checks_of_edit(req->a, view->profile, &view->job, &view->text);
-	else if (has_text)
-		checks = failed_checks_of(req->a, view->profile, &view->job, &view->text);
 	job_view_put_output(req, view, checks, issues, typed);
-	request_put(req, "override", review_override_token(req, checks, view->text.text));
 	request_put(req, "skipped", checks.skipped.p);
+	request_put(req, "override_refusal", refusal);
 	json_put_bool(&req->data, "has_failed", checks.n > 0);
-	request_put(req, "override_refusal", review_override_refusal(req, checks));
-	json_put_bool(&req->data, "to_fix", checks.n > 0 || !has_text);
-	json_put_bool(&req->data, "has_issues", json_size(issues) > 0);
-	/* After a spot check, the critique belongs to the previous round. */
-	if (has_text && checks.n == 0 && json_size(issues) == 0 &&
-	    !str_is(member_str(view->row, "stop_reason"), "spot_check_failed"))
-		request_put(req, "nothing",
-			    issues ? tr(req, "No check failed, and the critic names nothing.", NULL)
-				   : tr(req, "No check failed. No critic has judged it.", NULL));
+	json_put_bool(&req->data, "is_clean", may_approve && !needs_override);
+	json_put_bool(&req->data, "may_override", may_approve && needs_override);
+	json_put_str(&req->data, "approval_override",
+		     str_trim(arena_printf(req->a, "%s %s",
+					   review_override_token(req, checks, view->text.text),
+					   is_serious ? SERIOUS_ISSUES : "")));
 }
 
-static void put_decision(struct ui_request *req, const struct job_view *view)
+static void put_changes(struct ui_request *req, const struct job_view *view)
 {
-	json_put_str(&req->data, "their_note", member_str(view->row, "note"));
-	if (member_bool(view->row, "is_final"))
-		request_put(req, "consequence",
-			    translate_name(req, "afterwards", member_str(view->row, "verdict").p));
+	static const char *const kind[] = {
+		[DIFF_KEPT] = "keep", [DIFF_CUT] = "cut", [DIFF_PUT] = "put"};
+	const struct json *first = request_query(req, SQL(review_first_draft), view->job_no,
+						 member_str(view->row, "draft_no").p);
+	int n;
+
+	if (!first || !view->text.text.p)
+		return;
+	const struct diff *run = diff_words(req->a, json_str(first), view->text.text, &n);
+
+	json_put_bool(&req->data, "has_changes", true);
+	json_open(&req->data, "changes", '[');
+	for (int i = 0; i < n; i++) {
+		json_open(&req->data, NULL, '{');
+		json_put_str(&req->data, kind[run[i].kind], run[i].text);
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
 }
 
-static const char *escalation_text(struct ui_request *req, const struct job_view *view)
+/* Adds why the job was escalated, and for a later round also who started it. */
+static void put_reason(struct ui_request *req, const struct job_view *view)
 {
 	const char *field = member_str(view->row, "stakes_field").p;
 
-	if (!field)
-		return translate_stop_reason(req, member_str(view->row, "stop_reason"));
-	return tr(req, "It passed, but the value of “{field}” requires a review.", "field", field,
-		  NULL);
+	request_put(req, "reason",
+		    field ? tr(req, "It passed, but the value of “{field}” requires a review.",
+			       "field", field, NULL)
+			  : translate_stop_reason(req, member_str(view->row, "stop_reason")));
+	if (view->job.round > 0)
+		request_put_json(req, "request",
+				 request_query(req, SQL(review_change_request), view->job_no));
+}
+
+static void put_open(struct ui_request *req, const struct job_view *view, bool is_editing)
+{
+	json_put_bool(&req->data, "is_open", true);
+	json_put_bool(&req->data, "editing", is_editing);
+	json_put_bool(&req->data, "may_revise",
+		      member_int(view->row, "n_revisions") < REVISIONS_MAX);
+	request_put(req, "position", queue_position(req, view->job_no));
+	request_put(req, "here", queue_link_to(req, view->job_no));
 }
 
 void review_show(struct ui_request *req, int status, const struct job_view *view,
 		 const struct answer *typed, const char *notice)
 {
 	if (!member_bool(view->row, "is_review")) {
-		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such case.", NULL));
+		request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such review.", NULL));
 		return;
 	}
-	const char *status_text = review_status_text(req, view);
-	const char *now = member_str(view->row, "now").p;
+	const char *closed = review_status_text(req, view);
+	const struct str verdict = member_str(view->row, "verdict");
 
+	if (closed)
+		notice = notice ? join_sentences(req, closed, notice) : closed;
 	request_put(req, "next",
-		    request_link(req, queue_link_after(req, view->job_no), "since", now));
-	if (!typed)
+		    request_link(req, queue_link_after(req, view->job_no), "since",
+				 member_str(view->row, "now").p));
+	if (closed || !typed)
 		request_put_typed(req);
 	if (!view->profile) {
-		const char *why =
-			status_text
-				? status_text
-				: tr(req, "This version of the desk cannot read the case.", NULL);
-
-		request_page(req, status, "error", notice ? join_sentences(req, notice, why) : why);
+		request_page(
+			req, status, "error",
+			closed ? notice
+			       : tr(req, "This version of draftmill cannot read the job.", NULL));
 		return;
 	}
-	const char *position =
-		status_text ? tr(req, "Closed", NULL) : queue_position(req, view->job_no);
-
-	put_frame(req, notice);
-	request_put(req, "position", position);
-	request_put(req, "reason", status_text ? status_text : escalation_text(req, view));
-	request_put(req, "here", queue_link_to(req, view->job_no));
-	request_put(req, "since", now);
-	json_put_str(&req->data, "draft_no", member_str(view->row, "draft_no"));
-	json_put_str(&req->data, "not_after", member_str(view->row, "not_after"));
-	json_put_bool(&req->data, "open", !status_text);
-	json_put_bool(&req->data, "editing", typed != NULL);
-	json_put_bool(&req->data, "may_revise",
-		      member_int(view->row, "n_revisions") < REVISIONS_MAX);
+	request_put(req, "notice", notice);
+	request_put(req, "notice_tone", status == HTTP_OK ? "info" : "warn");
+	json_put_bool(&req->data, "may_withdraw",
+		      req->is_operator && member_bool(view->row, "is_final") &&
+			      (str_is(verdict, "approve") || str_is(verdict, "edit")));
+	json_put_bool(&req->data, "has_filters", queue_put_filter(req));
+	json_put_bool(&req->data, "has_actions", true);
+	request_put_json(req, "review", view->row);
+	if (!closed)
+		put_open(req, view, typed != NULL);
+	put_last(req);
+	put_reason(req, view);
+	put_output(req, view, typed);
+	put_changes(req, view);
 	job_view_put_request(req, view);
-	put_issues(req, view, typed);
-	put_decision(req, view);
-	request_page(req, status, "review",
-		     arena_printf(req->a, "%s · %s", position, view->job.id.p).p);
+	job_view_put_context(req, view);
+	request_page(req, status, "review", tr(req, "Review: {id}", "id", view->job.id.p, NULL));
 }
 
-void review_show_next(struct ui_request *req, int status, const char *after, const char *notice)
+static void show_empty_queue(struct ui_request *req)
 {
-	struct job_view view;
+	const bool has_last = put_last(req);
 
-	/* Another reviewer may decide the review between the two queries. */
-	while ((after = queue_next(req, after))) {
-		job_view_load(req, after, &view);
-		if (!view.row || member_bool(view.row, "is_open")) {
-			if (notice)
-				notice = join_sentences(req, notice,
-							tr(req, "Here is the next case.", NULL));
-			review_show(req, status, &view, NULL, notice);
-			return;
-		}
-	}
-	const struct json *n = request_query(req, SQL(review_count_decided), req->reviewer);
-
-	put_frame(req, notice);
-	request_put_typed(req);
-	request_put(req, "done_text",
-		    tr(req, "You decided {n} today.", "n", format_count(req, n ? json_int(n) : 0),
-		       NULL));
-	request_page(req, status, "review", tr(req, "Nothing waits for you.", NULL));
+	json_put_bool(&req->data, "has_actions", has_last);
+	json_put_bool(&req->data, "has_filters", queue_put_filter(req));
+	request_put_json(req, "n_decided",
+			 request_query(req, SQL(review_count_decided), req->reviewer));
+	request_page(req, HTTP_OK, "review", tr(req, "Review", NULL));
 }
 
 static void next_review_get(struct ui_request *req)
 {
-	review_show_next(req, HTTP_OK, queue_resume(req, request_number(req, "after", INT64_MAX)),
-			 NULL);
+	const char *after = queue_resume(req, request_number(req, "after", INT64_MAX));
+	struct job_view view;
+
+	queue_remember_filter(req);
+	/* Another reviewer may decide the review between the two queries. */
+	while ((after = queue_next(req, after))) {
+		job_view_load(req, after, &view);
+		if (!view.row || member_bool(view.row, "is_open")) {
+			review_show(req, HTTP_OK, &view, NULL, NULL);
+			return;
+		}
+	}
+	show_empty_queue(req);
 }
 
 static void review_get(struct ui_request *req)
 {
 	const char *job_no = req->exchange->path + strlen("/review/");
 	struct job_view view;
+	struct span span;
 
-	job_view_load(req, str_to_int(str_c(job_no), 0, INT64_MAX, &(int64_t){0}) ? job_no : NULL,
-		      &view);
-	review_show(req, HTTP_OK, &view, NULL, NULL);
+	if (!str_to_int(str_c(job_no), 0, INT64_MAX, &(int64_t){0}))
+		job_no = NULL;
+	if (job_view_load(req, job_no, &view) && member_bool(view.row, "is_open") &&
+	    str_to_int(str_c(request_field(req, "delete")), 0, INT32_MAX, &span.at) &&
+	    str_to_int(str_c(request_field(req, "length")), 1, (int64_t)view.text.text.n - span.at,
+		       &span.n))
+		review_delete_sentence(req, &view, span);
+	else
+		review_show(req, HTTP_OK, &view, NULL, NULL);
 }
 
 const struct page review_page = {
-	.title = "Cases",
+	.title = "Review",
 	.count_waiting = queue_waiting,
-	.route[0] = {.method = "GET", .path = "/", .handle = next_review_get},
+	.route[0] = {.method = "GET", .path = "/review", .handle = next_review_get},
 	.route[1] = {.method = "GET", .path = "/review/", .handle = review_get, .is_prefix = true},
 	.route[2] = {.method = "POST", .path = "/decide", .handle = review_decide_post},
 	.route[3] = {.method = "POST", .path = "/check", .handle = review_check_post},

@@ -8,6 +8,7 @@
 #include "review.h"
 
 #include "base/text.h"
+#include "loop/anchor.h"
 #include "loop/format.h"
 #include "loop/output.h"
 #include "ui/pages.h"
@@ -17,30 +18,29 @@
 struct proposal {
 	struct answer text;
 	struct failed_checks checks;
+	bool has_serious_issue;
 	const char *fatal_error; /* an error that cannot be overridden, or NULL */
 };
 
 enum { EDIT_BYTES_MAX = 2000000 }; /* as in decide() */
 
-static struct proposal read_edit(struct ui_request *req, const struct job_view *view)
+/* @value has the text of each field. */
+static struct proposal check_edit(struct ui_request *req, const struct job_view *view,
+				  struct str *value)
 {
 	struct proposal edit = {.fatal_error = NULL};
-	struct str value[FIELDS_MAX];
 	int n;
 	const struct str *name = format_parts(view->profile, &n);
 
 	for (int i = 0; i < n; i++) {
-		const char *typed =
-			request_field(req, arena_printf(req->a, "field.%s", name[i].p).p);
-
-		value[i] = str_trim(str_c(typed ? typed : ""));
+		value[i] = str_trim(value[i]);
 		if (!edit.fatal_error && text_trim(value[i]).n == 0)
-			edit.fatal_error = tr(req, "{part}: This must not be empty.", "part",
+			edit.fatal_error = tr(req, "{part} must not be empty.", "part",
 					      job_view_label(req, view, name[i]), NULL);
 	}
 	answer_join(req->a, view->profile, value, &edit.text);
 	if (edit.text.text.n > EDIT_BYTES_MAX) {
-		edit.fatal_error = tr(req, "The text is longer than 2 MB.", NULL);
+		edit.fatal_error = tr(req, "The output is longer than 2 MB.", NULL);
 		return edit;
 	}
 	const struct draft_defect defect =
@@ -54,24 +54,84 @@ static struct proposal read_edit(struct ui_request *req, const struct job_view *
 	return edit;
 }
 
+static struct proposal read_edit(struct ui_request *req, const struct job_view *view)
+{
+	struct str value[FIELDS_MAX];
+	int n;
+	const struct str *name = format_parts(view->profile, &n);
+
+	for (int i = 0; i < n; i++) {
+		const char *typed =
+			request_field(req, arena_printf(req->a, "field.%s", name[i].p).p);
+
+		value[i] = str_c(typed ? typed : "");
+	}
+	return check_edit(req, view, value);
+}
+
 /* Adds the data of verdict.html. */
 static void put_verdict(struct ui_request *req, const struct job_view *view,
 			const struct proposal *edit)
 {
-	json_put_bool(&req->data, "checked", true);
-	json_put_bool(&req->data, "has_new_failed", edit->fatal_error || edit->checks.n > 0);
-	request_put(req, "fatal_error", edit->fatal_error);
+	json_open(&req->data, "checked", '{');
+	json_put_bool(&req->data, "has_errors", edit->fatal_error || edit->checks.n > 0);
+	json_put_int(&req->data, "n_failed", edit->checks.n);
+	json_put_int(&req->data, "n_checks", view->profile->n_check + view->job.spec.n_check);
 	if (!edit->fatal_error)
-		request_put(req, "new_override",
+		request_put(req, "override",
 			    review_override_token(req, edit->checks, edit->text.text));
-	json_open(&req->data, "new_failed", '[');
-	for (int i = 0; i < edit->checks.n; i++) {
-		json_open(&req->data, NULL, '{');
-		request_put(req, "message",
-			    job_view_check_message(req, view, &edit->checks.failed[i]));
-		json_close(&req->data, '}');
-	}
+	json_open(&req->data, "errors", '[');
+	for (int i = 0; i < edit->checks.n; i++)
+		request_put(req, NULL, job_view_check_message(req, view, &edit->checks.failed[i]));
+	if (edit->fatal_error)
+		request_put(req, NULL, edit->fatal_error);
 	json_close(&req->data, ']');
+	json_close(&req->data, '}');
+}
+
+static size_t count_line_breaks(struct str s)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < s.n; i++)
+		n += s.p[i] == '\n';
+	return n;
+}
+
+/* Of the whitespace before and after @cut, the one with more line breaks remains. */
+static struct str without(struct arena *a, struct str text, struct span cut)
+{
+	const struct str head = str_sub(text, 0, (size_t)cut.at);
+	const struct str tail = str_sub(text, (size_t)span_end(cut), text.n);
+	const struct str before = str_trim(head), after = str_trim(tail);
+	struct str gap = str_sub(head, (size_t)span_end(span_of(head, before)), head.n);
+	const struct str other = str_sub(tail, 0, (size_t)span_of(tail, after).at);
+
+	if (count_line_breaks(other) > count_line_breaks(gap))
+		gap = other;
+	return arena_printf(a, "%.*s%.*s%.*s", STR_ARG(before), STR_ARG(gap), STR_ARG(after));
+}
+
+void review_delete_sentence(struct ui_request *req, const struct job_view *view, struct span span)
+{
+	const struct span sentence = anchor_sentence(view->text.text, span);
+	struct str value[FIELDS_MAX];
+	int n;
+
+	format_parts(view->profile, &n);
+	for (int i = 0; i < n; i++) {
+		const struct span part = job_view_part(&view->text, i);
+		const struct span cut = span_overlap(sentence, part);
+
+		value[i] = span_text(view->text.text, part);
+		if (cut.n > 0)
+			value[i] =
+				without(req->a, value[i], (struct span){cut.at - part.at, cut.n});
+	}
+	const struct proposal edit = check_edit(req, view, value);
+
+	put_verdict(req, view, &edit);
+	review_show(req, HTTP_OK, view, &edit.text, NULL);
 }
 
 void review_check_post(struct ui_request *req)
@@ -102,14 +162,16 @@ static bool has_override(struct ui_request *req, const struct proposal *p)
 		if (str_find(given, word, 0) < 0)
 			return false;
 	}
-	return true;
+	return !p->has_serious_issue || str_has(given, SERIOUS_ISSUES);
 }
 
-/* Returns the names of the failed hard checks, separated by commas. */
-static const char *failed_names(struct ui_request *req, struct failed_checks checks)
+/* Returns the names of what the decision overrides, separated by commas. */
+static const char *override_names(struct ui_request *req, const struct proposal *p)
 {
+	const struct failed_checks checks = p->checks;
 	struct buf names = BUF(PAGE_BYTES_MAX);
 
+	buf_puts(&names, p->has_serious_issue ? SERIOUS_ISSUES : "");
 	for (int i = 0; i < checks.n; i++) {
 		if (checks.failed[i].hard)
 			buf_printf(&names, "%s%.*s", names.n ? "," : "",
@@ -141,7 +203,7 @@ static const struct json *store(struct ui_request *req, const struct job_view *v
 			     request_field(req, "note"),
 			     is_edit && !has_fields ? p->text.text.p : NULL,
 			     is_edit && has_fields ? fields_json(req, &p->text) : NULL,
-			     failed_names(req, p->checks), request_field(req, "decision_id"));
+			     override_names(req, p), request_field(req, "decision_id"));
 }
 
 /* Responds to a form that recorded no decision, preserving what the reviewer typed. */
@@ -149,12 +211,10 @@ static void reject_form(struct ui_request *req, int status, struct job_view *vie
 			const struct proposal *edit, const char *why)
 {
 	job_view_load(req, view->job_no, view); /* it may have been decided by now */
-	const char *status_text = view->row ? review_status_text(req, view) : NULL;
-
-	if (status_text) {
-		review_show_next(req, HTTP_CONFLICT, view->job_no,
-				 join_sentences(req, status_text,
-						tr(req, "Your decision was not taken.", NULL)));
+	if (!member_bool(view->row, "is_open")) {
+		review_show(req, HTTP_CONFLICT, view, NULL,
+			    edit ? tr(req, "Your edit was not saved.", NULL)
+				 : tr(req, "Your decision was not saved.", NULL));
 		return;
 	}
 	if (edit && view->profile)
@@ -186,10 +246,12 @@ void review_decide_post(struct ui_request *req)
 	struct proposal p = {.text = view.text};
 	const struct proposal *edit = verdict == EDIT || verdict == CHECK ? &p : NULL;
 
-	if (edit)
+	if (edit) {
 		p = read_edit(req, &view);
-	else if (verdict == APPROVE && view.text.text.p)
-		p.checks = failed_checks_of(req->a, view.profile, &view.job, &view.text);
+	} else if (verdict == APPROVE) {
+		p.checks = job_view_check(req, &view);
+		p.has_serious_issue = review_has_serious_issue(req, &view);
+	}
 	if (verdict == CHECK) {
 		reject_form(req, HTTP_OK, &view, edit, NULL);
 		return;
@@ -226,8 +288,6 @@ void review_undo_post(struct ui_request *req)
 
 	if (str_is(member_str(undone, "state"), "undone")) {
 		request_redirect(req, queue_link_to(req, job_no));
-	} else if (!undone && sample_undo(req, job_no)) {
-		request_redirect(req, request_link(req, "/sample", "job_no", job_no));
 	} else {
 		const bool is_not_owner =
 			!undone || str_is(member_str(undone, "reason"), "not_owner");

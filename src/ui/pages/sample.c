@@ -1,6 +1,7 @@
 /*
- * ui/pages/sample.c - the sample page, where reviewers score today's passed outputs from 1 to 5.
- * The page never shows the critic's score, because it would bias them.
+ * ui/pages/sample.c - the pages on which people score outputs from 1 to 5: the spot check of a
+ * batch, and the daily sample. They never show the critic's opinion, because it would bias the
+ * score, and they offer no way to skip an output.
  */
 #include "ui/job_view.h"
 
@@ -9,72 +10,113 @@
 
 enum { SCORE_MAX = 5, NOTE_CHARACTERS_MAX = 10000 };
 
-/* clang-format off */
-static const char *const keys[] = {
-	"1–5", "score",
-	"n", "write a note",
-	"Esc", "leave the note",
-	"u", "undo the last score from 3 to 5",
-	"?", "these keys",
-	NULL,
-};
-/* clang-format on */
-
-static int64_t sample_waiting(struct ui_request *req)
+/* Returns the progress of the spot check that the field `batch` names, or else of today's sample.
+ * Returns NULL if the batch has no spot check. */
+static const struct json *load_sample(struct ui_request *req)
 {
-	const struct json *n = request_query(req, SQL(sample_count_waiting), req->reviewer);
+	const char *batch = request_field(req, "batch");
 
-	return n ? json_int(n) : 0;
+	if (batch)
+		return request_query(req, SQL(sample_spot_check), req->reviewer, batch);
+	return request_query(req, SQL(sample_today), req->reviewer, req->reads,
+			     request_number(req, "job_no", INT64_MAX));
+}
+
+/* Returns NULL for the daily sample, and for a user who cannot open the batch page. */
+static const char *batch_link(struct ui_request *req)
+{
+	const char *batch = request_field(req, "batch");
+
+	return batch && req->is_operator ? request_link(req, "/batch", "name", batch) : NULL;
 }
 
 /* A defect has withdrawn the output, so it cannot be undone. */
-static void put_last(struct ui_request *req, const struct json *today)
+static bool put_last(struct ui_request *req, const struct json *sample)
 {
-	const char *job_no = member_str(today, "last").p;
-	const bool is_defect = member_bool(today, "is_last_defect");
+	const char *job_no = member_str(sample, "last_job_no").p;
+	const bool is_defect = member_bool(sample, "is_last_defect");
 
+	if (!job_no)
+		return false;
 	json_open(&req->data, "last", '{');
-	request_put(req, "last_job_no", job_no);
-	request_put(req, "last_did", translate_name(req, "did", is_defect ? "defect" : "score"));
-	request_put(req, "last_text", job_view_caption(req, job_no));
-	json_put_bool(&req->data, "accepted", true);
-	json_put_bool(&req->data, "undo", !is_defect);
+	request_put(req, "job_no", job_no);
+	request_put(req, "verdict", is_defect ? "defect" : "score");
+	request_put(req, "caption", job_view_caption(req, job_no));
+	request_put(req, "undo_path", "/score");
+	json_put_bool(&req->data, "may_undo", !is_defect);
 	json_close(&req->data, '}');
+	return true;
+}
+
+static bool put_next_output(struct ui_request *req, const struct json *waiting)
+{
+	struct job_view view;
+
+	for (size_t i = 0; i < json_size(waiting); i++) {
+		if (!job_view_load(req, json_str(json_item(waiting, i)).p, &view))
+			continue;
+		const struct failed_checks none = {.figures = job_view_check(req, &view).figures};
+
+		job_view_put_request(req, &view);
+		job_view_put_context(req, &view);
+		job_view_put_output(req, &view, none, NULL, NULL);
+		return true;
+	}
+	return false;
 }
 
 static void sample_get(struct ui_request *req)
 {
-	const struct json *today = request_query(req, SQL(sample_today), req->reviewer, req->reads,
-						 request_number(req, "job_no", INT64_MAX));
-	const struct json *waiting = json_get(today, "waiting");
-	const int64_t n_scored = member_int(today, "n_scored");
-	struct job_view view;
+	const char *batch = request_field(req, "batch");
+	const struct json *sample = load_sample(req);
+	const bool has_last = put_last(req, sample);
+	const bool has_output = put_next_output(req, json_get(sample, "waiting"));
 
-	request_put_keys(req, keys);
-	if (n_scored > 0)
-		put_last(req, today);
-	for (size_t i = 0; i < json_size(waiting); i++) {
-		if (!job_view_load(req, json_str(json_item(waiting, i)).p, &view))
-			continue;
-		const char *position =
-			tr(req, "{n} of {total}", "n", format_count(req, n_scored + 1), "total",
-			   format_count(req, member_int(today, "n")), NULL);
+	if (batch_link(req))
+		req->page = &batches_page;
+	request_put_json(req, "sample", sample);
+	request_put(req, "only_batch", batch);
+	request_put(req, "batch_link", batch_link(req));
+	json_put_bool(&req->data, "has_actions", has_output || has_last);
+	request_page(req, batch && !sample ? HTTP_NOT_FOUND : HTTP_OK, "sample",
+		     batch ? tr(req, "Spot check", NULL) : tr(req, "Daily sample", NULL));
+}
 
-		request_put(req, "position", position);
-		job_view_put_request(req, &view);
-		job_view_put_output(req, &view, (struct failed_checks){.n = 0}, NULL, NULL);
-		request_page(req, HTTP_OK, "sample",
-			     arena_printf(req->a, "%s · %s", position, view.job.id.p).p);
+static void spot_check_get(struct ui_request *req)
+{
+	if (request_field(req, "batch")) {
+		sample_get(req);
 		return;
 	}
-	if (n_scored > 0)
-		request_put(req, "done_text",
-			    tr(req, "You scored {n}, with {mean} of 5 on average.", "n",
-			       format_count(req, n_scored), "mean", member_str(today, "mean").p,
-			       NULL));
-	request_page(req, HTTP_OK, "sample",
-		     n_scored > 0 ? tr(req, "Today's sample is done.", NULL)
-				  : tr(req, "There is nothing to score today.", NULL));
+	request_put_json(req, "checks",
+			 request_query_params(req, SQL(sample_open_spot_checks), NULL, 0));
+	request_page(req, HTTP_OK, "spot_checks", tr(req, "Spot checks", NULL));
+}
+
+/* The next output, which is @job_no if that is not NULL, or the result. */
+static void redirect_to_next(struct ui_request *req, const char *job_no)
+{
+	const char *batch = request_field(req, "batch");
+
+	if (!batch)
+		request_redirect(req, request_link(req, "/sample", "job_no", job_no));
+	else if (batch_link(req) && !json_size(json_get(load_sample(req), "waiting")))
+		request_redirect(req, batch_link(req));
+	else
+		request_redirect(req, request_link(req, "/spot-check", "batch", batch));
+}
+
+static void undo_score(struct ui_request *req)
+{
+	const char *job_no = request_number(req, "undo", INT64_MAX);
+
+	if (!job_no)
+		request_bad_form(req);
+	else if (request_query(req, SQL(sample_undo), job_no, req->reviewer))
+		redirect_to_next(req, job_no);
+	else
+		request_error_page(req, HTTP_CONFLICT,
+				   tr(req, "This score cannot be undone.", NULL));
 }
 
 static void score_post(struct ui_request *req)
@@ -84,24 +126,21 @@ static void score_post(struct ui_request *req)
 	const char *score = request_number(req, "score", SCORE_MAX);
 	const char *note = request_field(req, "note");
 
-	if (!job_no || !id || !score || strcmp(score, "0") == 0 ||
-	    text_code_points(str_c(note)) > NOTE_CHARACTERS_MAX)
+	if (request_field(req, "undo"))
+		undo_score(req);
+	else if (!job_no || !id || !score || strcmp(score, "0") == 0 ||
+		 text_code_points(str_c(note)) > NOTE_CHARACTERS_MAX)
 		request_bad_form(req);
 	else if (request_query(req, SQL(sample_score), job_no, id, req->reviewer, score, note))
-		request_redirect(req, "/sample");
+		redirect_to_next(req, NULL);
 	else
 		request_error_page(req, HTTP_CONFLICT,
 				   tr(req, "This output can no longer be scored.", NULL));
 }
 
-bool sample_undo(struct ui_request *req, const char *job_no)
-{
-	return request_query(req, SQL(sample_undo), job_no, req->reviewer);
-}
-
 const struct page sample_page = {
-	.title = "Sample",
-	.count_waiting = sample_waiting,
-	.route[0] = {.method = "GET", .path = "/sample", .handle = sample_get},
-	.route[1] = {.method = "POST", .path = "/score", .handle = score_post},
+	.section = &review_page,
+	.route[0] = {.method = "GET", .path = "/spot-check", .handle = spot_check_get},
+	.route[1] = {.method = "GET", .path = "/sample", .handle = sample_get},
+	.route[2] = {.method = "POST", .path = "/score", .handle = score_post},
 };
