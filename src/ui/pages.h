@@ -15,6 +15,7 @@
 	X(new_batch) \
 	X(new_batch_preview) \
 	X(rerun) \
+	X(job) \
 	X(review) \
 	X(sample) \
 	X(dashboard)

@@ -1,0 +1,217 @@
+/*
+ * ui/pages/job.c - the job page: a job's output, the sources of its figures and its audit trail.
+ *
+ * It verifies the job and reads its record as `draftmill show` does, all from one snapshot, so the
+ * badge vouches for exactly the rows that the page shows.
+ */
+#include "ui/pages.h"
+
+#include "db/snapshot.h"
+#include "db/verify.h"
+#include "ui/job_record.h"
+#include "ui/job_view.h"
+#include "ui/passages.h"
+
+/* request_fail() unless @status is ST_OK. Returns whether it is. */
+static bool succeeds(struct ui_request *req, enum status status, const struct err *err)
+{
+	if (status != ST_OK)
+		request_fail(req, err);
+	return status == ST_OK;
+}
+
+static struct str text_of(struct ui_request *req, const struct json *value)
+{
+	struct buf text = BUF(PAGE_BYTES_MAX);
+
+	json_print(value, &text);
+	return arena_take(req->a, &text);
+}
+
+static void respond_not_found(struct ui_request *req)
+{
+	request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such job.", NULL));
+}
+
+/* The figures are those that were stored, which a newer version might not find again. */
+static void put_output(struct ui_request *req, const char *job_no, const struct json *figures)
+{
+	struct draft_figure *figure = arena_array(req->a, struct draft_figure, json_size(figures));
+	struct failed_checks stored = {.figures.figure = figure};
+	struct job_view view;
+
+	if (!job_view_load(req, job_no, &view))
+		return;
+	for (size_t i = 0; i < json_size(figures); i++) {
+		const struct json *row = json_item(figures, i);
+		const struct span span = {member_int(row, "at"), member_int(row, "length")};
+
+		if (span.at >= 0 && span.n > 0 && span_end(span) <= (int64_t)view.text.text.n)
+			figure[stored.figures.n++] = (struct draft_figure){
+				.span = span, .source = member_str(row, "source")};
+	}
+	json_put_bool(&req->data, "has_figure_table", true);
+	job_view_put_request(req, &view);
+	job_view_put_output(req, &view, stored, NULL, NULL);
+}
+
+static void put_entry(struct ui_request *req, const struct json *entry)
+{
+	const struct str text = member_str(entry, "text");
+	const struct str stop_reason = member_str(entry, "stop_reason");
+	const struct json *marks = json_get(entry, "marks");
+
+	json_open(&req->data, NULL, '{');
+	request_put_json(req, "entry", entry);
+	json_put_bool(&req->data, "has_marks", json_size(marks) > 0);
+	json_put_bool(&req->data, "has_remarks", json_size(json_get(entry, "remarks")) > 0);
+	if (stop_reason.p)
+		request_put(req, "explanation", translate_stop_reason(req, stop_reason));
+	if (text.p) {
+		passages_put_changes(req, "changes", member_str(entry, "before"), text);
+		passages_put_marks(req, "excerpt", text, marks, true);
+		passages_put_marks(req, "whole", text, marks, false);
+	}
+	json_close(&req->data, '}');
+}
+
+/* Errors are those of pg_query(), and then nothing has been added. */
+static enum status put_record(struct ui_request *req, const char *job_no, const struct json *record,
+			      struct err *err)
+{
+	const char *param[] = {job_no, text_of(req, record).p};
+	struct json *page = NULL, *timeline = NULL;
+	enum status status = query_json(req->pg, SQL(ui_job_page), param, 2, &page, err);
+
+	if (status == ST_OK)
+		status = query_json(req->pg, SQL(ui_job_timeline), param, 2, &timeline, err);
+	if (status == ST_OK) {
+		const struct json *entries = json_get(timeline, "entries");
+
+		request_put_json(req, "record", record);
+		request_put_json(req, "page", page);
+		put_output(req, job_no, json_get(page, "figures"));
+		json_put_bool(&req->data, "is_one_day", member_bool(timeline, "is_one_day"));
+		json_open(&req->data, "timeline", '[');
+		for (size_t i = 0; i < json_size(entries); i++)
+			put_entry(req, json_item(entries, i));
+		json_close(&req->data, ']');
+	}
+	json_free(page);
+	json_free(timeline);
+	return status;
+}
+
+static void put_verification(struct ui_request *req, const struct json *verified)
+{
+	const struct json *errors = json_get(verified, "errors");
+	const int64_t step_no =
+		json_size(errors) ? member_int(json_item(errors, 0), "step_no") : ROW_NULL;
+
+	request_put_json(req, "verified", verified);
+	request_put(req, "failed_step", step_no == ROW_NULL ? NULL : format_count(req, step_no));
+}
+
+/* A tampered row may keep the record from loading. The page then shows only the errors. */
+static void show_verified(struct ui_request *req, const char *job_no, const struct json *verified,
+			  int http_status)
+{
+	const bool is_intact = member_int(verified, "n_errors") == 0;
+	struct json *record = NULL;
+	struct err err;
+	enum status status = job_record_read(req->pg, job_no, &record, &err);
+	const struct json *job = json_get(record, "job");
+	const char *id = member_str(job, "id").p;
+
+	if (status == ST_OK && json_kind(job) == JSON_OBJECT)
+		status = put_record(req, job_no, record, &err);
+	if (status != ST_INVALID || is_intact)
+		succeeds(req, status, &err);
+	succeeds(req, snapshot_end(req->pg, &err), &err);
+	put_verification(req, verified);
+	if (is_intact && json_kind(job) != JSON_OBJECT)
+		respond_not_found(req);
+	else
+		request_page(req, http_status, "job",
+			     id ? id : tr(req, "Job {no}", "no", job_no, NULL));
+	json_free(record);
+}
+
+static void show(struct ui_request *req, int http_status)
+{
+	const char *job_no = request_field(req, "no");
+	struct verify_scope scope = {0};
+	struct json *verified;
+	struct err err;
+
+	if (!str_to_int(str_c(job_no), 1, INT64_MAX, &scope.job_no)) {
+		respond_not_found(req);
+	} else if (!req->failed &&
+		   succeeds(req, verify_run(req->pg, &scope, &verified, &err), &err)) {
+		show_verified(req, job_no, verified, http_status);
+		json_free(verified);
+	}
+}
+
+static void job_get(struct ui_request *req)
+{
+	show(req, HTTP_OK);
+}
+
+static void download_get(struct ui_request *req)
+{
+	const char *job_no = request_number(req, "no", INT64_MAX);
+	struct json *record = NULL;
+	struct err err;
+
+	if (job_no && !succeeds(req, job_record_read(req->pg, job_no, &record, &err), &err))
+		return;
+	if (json_kind(json_get(record, "job")) == JSON_OBJECT) {
+		req->exchange->status = HTTP_OK;
+		req->exchange->type = "application/json";
+		req->exchange->body = text_of(req, record);
+	} else {
+		respond_not_found(req);
+	}
+	json_free(record);
+}
+
+static void withdraw_post(struct ui_request *req)
+{
+	const char *job_no = request_number(req, "no", INT64_MAX);
+	const char *note = request_field(req, "note"), *refusal = NULL;
+	struct str found = {NULL, 0};
+
+	if (!job_no) {
+		request_bad_form(req);
+		return;
+	}
+	if (!str_trim(str_c(note)).n) {
+		refusal = tr(req, "Give a reason for the withdrawal. Nothing was changed.", NULL);
+	} else {
+		const struct json *result = request_try(req, &refusal, SQL(ui_job_withdraw), job_no,
+							req->reviewer, note);
+
+		found = result ? json_str(result) : found;
+	}
+	if (str_is(found, "held") || str_is(found, "released")) {
+		request_redirect(req, request_link(req, "/job", "no", job_no));
+		return;
+	}
+	request_put(req, "notice",
+		    found.p ? translate_name(req, "not_withdrawn", found.p) : refusal);
+	request_put_typed(req);
+	show(req, found.p ? HTTP_CONFLICT : HTTP_BAD_REQUEST);
+}
+
+const struct page job_page = {
+	.route[0] = {.method = "GET", .path = "/job", .handle = job_get, .is_for_operators = true},
+	.route[1] = {.method = "GET",
+		     .path = "/job.json",
+		     .handle = download_get,
+		     .is_for_operators = true},
+	.route[2] = {.method = "POST",
+		     .path = "/withdraw",
+		     .handle = withdraw_post,
+		     .is_for_operators = true},
+};

@@ -1,0 +1,209 @@
+"""The job page: the output, the sources of its figures, the audit trail, and withdrawal."""
+import html
+import json
+import re
+
+import pytest
+from jobs import job, send
+from reviews import decide, review_of, set_undo_seconds, undo, wait_settled
+from stack import wait_until
+from ui import FAILING_BODY, WebUI, email, run_jobs
+
+HOSTILE = '"><img src=x onerror=alert(1)>'
+
+
+@pytest.fixture(scope="module")
+def ui(stack):
+    set_undo_seconds(stack, 0)
+    stack.start_worker()
+    with WebUI(stack, operators=["olga"]) as ui:
+        yield ui
+
+
+@pytest.fixture
+def olga(ui):
+    return ui.person("olga")
+
+
+def run(stack, batch, **members):
+    """Runs one job, and returns its number and ID."""
+    (no,) = run_jobs(stack, batch, members)
+    return no, stack.sql("SELECT id FROM draftmill.job WHERE job_no = %s", [no])[0][0]
+
+
+def page_of(person, no):
+    page = person.get(f"/job?no={no}")
+    assert page.status == 200, page.text
+    return page
+
+
+def texts(page, pattern):
+    return [" ".join(html.unescape(re.sub("<[^>]*>", "", found)).split())
+            for found in re.findall(pattern, page.html, re.S)]
+
+
+def steps(page):
+    return texts(page, r"<h3>(.*?)</h3>")
+
+
+def badge(page):
+    return texts(page, r'<h1>.*?<span class="badge[^>]*>(.*?)</span>')[0]
+
+
+def withdraw(person, no, note="The invoice was paid."):
+    return person.post("/withdraw", page_of(person, no), note=note)
+
+
+def test_the_timeline_shows_what_was_flagged_and_how_it_was_changed(stack, olga):
+    no, _ = run(stack, "refined", scenario="tone")
+    page = page_of(olga, no)
+    assert badge(page) == "Released" and "Hash chain verified" in page.text
+    assert steps(page) == ["Submitted", "Draft 1", "Checks and critique 1", "Refinement 1",
+                           "Checks and critique 2", "Passed", "Output released"]
+    ((snippet, suggestion),) = stack.sql(
+        "SELECT snippet, suggestion FROM draftmill.issue WHERE job_no = %s", [no])
+    assert snippet in texts(page, r"<mark[^>]*>(.*?)</mark>") and suggestion in page.text
+    assert "<del" in page.html and re.search(r"Score \d+, needs 80", page.text)
+
+
+def test_a_repair_follows_its_failed_check(stack, olga):
+    page = page_of(olga, run(stack, "repaired", scenario="forbidden")[0])
+    assert steps(page)[:4] == ["Submitted", "Draft 1", "Checks", "Repair 1"]
+    assert re.search(r"1 of \d+ failed", page.text)
+
+
+def test_each_figure_links_to_its_source(stack, olga):
+    no, _ = run(stack, "figures", scenario="derived", profile="customer-letter",
+                variables={"price": "$40", "fee": "$5"})
+    page = page_of(olga, no)
+    links = re.findall(r'class="figure[^"]*"[^>]*href="#([^"]+)"', page.html)
+    assert links and all(f'<tr id="{row}">' in page.html for row in links)
+    assert "Confirmed by the critic" in page.text and "The critic confirmed" in page.text
+
+
+def test_failed_calls_and_a_running_job(stack, olga):
+    stack.model.control(fail="500", count=1, of="R-retried")
+    send(stack, job("retried"))
+    ((no,),) = wait_until(lambda: stack.sql(
+        "SELECT job_no FROM draftmill.v_output WHERE id = 'retried'"))
+    page = page_of(olga, no)
+    assert steps(page)[1] == "Generator: 1 attempt failed" and "(HTTP 500)" in page.text
+
+    stack.model.control(latency_ms=600_000)
+    send(stack, job("slow"))
+    ((no,),) = wait_until(lambda: stack.sql(
+        "SELECT job_no FROM draftmill.job JOIN draftmill.step USING (job_no) WHERE id = 'slow'"))
+    page = page_of(olga, no)
+    stack.model.control(latency_ms=-1)
+    assert badge(page) == "Running" and steps(page)[-1] == "Generator: waiting for a response"
+    assert "R-slow" in page.text and "Withdraw output" not in page.text
+
+
+def test_decisions_show_their_undo_override_and_login(stack, olga):
+    no, id = run(stack, "decided", **email(FAILING_BODY))
+    page = page_of(olga, no)
+    assert badge(page) == "Needs review" and f'href="/review/{no}"' in page.html
+    review = review_of(stack, id)
+    set_undo_seconds(stack, 3600)
+    answer = decide(stack, review, "reject", reviewer="Ana", note=HOSTILE)
+    assert badge(page_of(olga, no)) == "Decision pending"
+    undo(stack, answer.decision_id, reviewer="Ana")
+    set_undo_seconds(stack, 0)
+    failed = [check["name"] for check in json.loads(stack.sql(
+        "SELECT checks FROM draftmill.draft WHERE job_no = %s", [no])[0][0])
+        if check["status"] == "failed"]
+    decide(stack, review, "edit", reviewer="Bo", override=failed,
+           fields={"subject": "Your plan", "body": FAILING_BODY.replace("changed", "moved")})
+    wait_settled(stack)
+    page = page_of(olga, no)
+    assert steps(page)[-5:] == ["Sent to review", "Rejected by Ana", "The decision was undone",
+                                "Edited and approved by Bo", "Output released"]
+    assert texts(page, r"<ins>(.*?)</ins>") == ["moved"]
+    assert f"Despite the failed check “{failed[0]}”" in page.text
+    assert "Database login: draftmill_reviewer" in page.text
+    assert HOSTILE in page.text and "<img" not in page.html
+
+
+def test_rounds_revisions_and_reruns_link_to_each_other(stack, olga):
+    first, id = run(stack, "rounds", stakes="high")
+    decide(stack, review_of(stack, id), "revise", reviewer="Ana", note="Be warmer.")
+    second = wait_until(lambda: review_of(stack, id)).job_no
+    page = page_of(olga, first)
+    assert badge(page) == "Changes requested" and steps(page)[-1] == "Round 2 started"
+    assert f'href="/job?no={second}"' in page.html
+    page = page_of(olga, second)
+    assert "Be warmer." in page.text and f'href="/job?no={first}"' in page.html
+
+    ((reason,),) = stack.sql("SELECT stop_reason FROM draftmill.outcome WHERE job_no = %s", [second])
+    stack.draftmill("rerun", "--batch", "rounds", "--reason", reason)
+    wait_until(lambda: badge(page_of(olga, second)) == "Replaced")
+    send(stack, job(id, revision=7))
+    wait_until(lambda: "Revision 7 was submitted" in steps(page_of(olga, second)))
+
+
+def test_a_held_output_is_not_shown_as_released_until_it_is(stack, olga):
+    kept, taken = run_jobs(stack, "held", {"hold": True}, {"hold": True})
+    page = page_of(olga, taken)
+    assert badge(page) == "On hold" and "Released" not in page.text
+    assert "may have been sent" not in page.text
+    assert withdraw(olga, taken, " ").status == 400
+    page = olga.follow(withdraw(olga, taken, HOSTILE))
+    assert badge(page) == "Withdrawn" and f"by olga: {HOSTILE} It was never released." in page.text
+    assert "<img" not in page.html and "Withdraw output" not in page.text
+    again = olga.post("/withdraw", page_of(olga, kept), no=taken, note="Again.")
+    assert again.status == 409 and "already withdrawn" in again.text
+
+    stack.sql("SELECT draftmill.release_batch('held', 'Maya')")
+    wait_until(lambda: badge(page_of(olga, kept)) == "Released")
+    page = page_of(olga, kept)
+    assert "Released by Maya" in steps(page) and "It may have been sent already" in page.text
+    page = olga.follow(withdraw(olga, kept))
+    assert badge(page) == "Withdrawn" and "so it may have been sent" in page.text
+    assert steps(page)[-1] == "Withdrawn by olga"
+
+
+def test_an_erased_job_keeps_its_timeline_without_text(stack, olga):
+    no, _ = run(stack, "erased", scenario="tone", data_subject="cus/7 8")
+    before = page_of(olga, no)
+    assert 'href="/jobs?q=cus%2F7%208"' in before.html and "Baker" in before.text
+    stack.sql("SELECT draftmill.erase('cus/7 8')")
+    page = page_of(olga, no)
+    assert "This job’s data was erased on" in page.text and "Hash chain verified" in page.text
+    assert len(steps(page)) == len(steps(before)) + 1 and steps(page)[-1] == "Personal data erased"
+    assert "Baker" not in page.html and "cus" not in page.text.replace("customer", "")
+
+
+@pytest.mark.parametrize("change, words", [
+    ("UPDATE draftmill.step SET latency_ms = 1234567 WHERE step_no = 1 AND", "failed at step 1."),
+    ("UPDATE draftmill.output SET body = 'Pay us twice.' WHERE", "failed"),
+    ("UPDATE draftmill.draft SET checks = 'not JSON' WHERE", "failed"),
+    ("DELETE FROM draftmill.job WHERE", "failed")])
+def test_an_altered_record_fails_verification(stack, olga, change, words):
+    no, other = run_jobs(stack, "altered", {}, {})
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue WHERE job_no = %s", [no]))
+    stack.sql(f"SET session_replication_role = replica; {change} job_no = {no}; "
+              "RESET session_replication_role")
+    page = page_of(olga, no)
+    assert f"Verification {words}" in page.text and "may have been altered" in page.text
+    assert "Hash chain verified" not in page.text
+    assert "Hash chain verified" in page_of(olga, other).text
+
+
+def test_the_download_is_the_document_of_show(stack, olga):
+    no, _ = run(stack, "download", scenario="tone")
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue WHERE job_no = %s", [no]))
+    answer = olga.get(f"/job.json?no={no}")
+    assert answer.headers["Content-Type"] == "application/json"
+    assert json.loads(answer.html) == json.loads(stack.draftmill("show", "--json", str(no)).stdout)
+
+
+def test_only_operators_see_or_withdraw_a_job(stack, ui, olga):
+    no, _ = run(stack, "roles")
+    ana = ui.person("ana")
+    assert [ana.get(f"{path}?no={no}").status for path in ("/job", "/job.json")] == [403, 403]
+    assert ana.post("/withdraw", page_of(olga, no), no=no, note="Mine.").status == 403
+    assert olga.post("/withdraw", page_of(olga, no), token="0", note="Forged.").status == 403
+    assert badge(page_of(olga, no)) == "Released"
+    for path in ("/job", "/job.json"):
+        for query in ("", "?no=1", "?no=-1", "?no=x", "?no=" + "9" * 30):
+            assert olga.get(path + query).status == 404
