@@ -11,8 +11,7 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 			from draftmill.v_spot_check s
 			where s.batch = v_batch.batch and draftmill.hold_of(s.batch) = 'held') s)
 			as spot_check,
-		(select count(*) from draftmill.v_held_output h
-			where h.batch = v_batch.batch and blocker is null) as n_held
+		draftmill.count_held_outputs(batch) as n_held
 	from draftmill.v_batch left join (
 		select distinct on (batch) batch, actor, at::timestamptz(0) as since
 		from (select *, lag(state || coalesce(reason, ''))

@@ -21,17 +21,10 @@ select draftmill.add_score($1, gen_random_uuid(), coalesce($2, session_user::tex
 	nullif($4, ''));
 
 -- name: spot_check_status
--- `stricter` is the next of the usual targets, if the check can be extended to it.
 select to_json(x) from (
 	select c.*, draftmill.hold_of($1) as hold,
 		n_planned - n_checked as n_remaining,
-		(select to_json(t) from (
-			select target as target_percent,
-				least(draftmill.spot_check_size(target), n_outputs)
-					- n_planned as n_more
-			from unnest(array[5, 2, 1]) target
-			where is_target_met and not is_exact and target < c.target_percent
-			order by 1 desc limit 1) t) as stricter,
+		draftmill.stricter_spot_check(c) as stricter,
 		array(select to_json(o) from (
 			select job_no::text, id, state, score, reviewer, note, text, fields,
 				variables, exists (select from draftmill.release r

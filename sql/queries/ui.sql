@@ -68,19 +68,3 @@ from (select j.id, j.data_subject, coalesce(p.body, d.body) as body,
 	ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message
 	:from_finished_job
 	) t, json_extract_path(coalesce(message -> 'data', message), 'variables') as variables;
-
--- name: ui_batches
--- At most 200 batches, unfinished ones first.
-select json_agg(t) from (select *, count(*) over () as n_batches,
-	(spent_usd * 1e6)::bigint as spent, (budget_usd * 1e6)::bigint as budget,
-	round(100.0 * n_needs_review / greatest(n_done, 1)) as percent
-from v_batch, lateral (select case when state <> 'running' or n_jobs = 0 or n_done < n_jobs
-	then state when hold_of(batch) = 'held' then 'held' else 'done' end as shown_state) s
-order by shown_state in ('done', 'canceled'), started_at desc, batch
-limit 200) t;
-
--- name: ui_change_batch
--- Gives batch $1 the state $2 on behalf of $3. Returns no row if the batch is unknown.
-select to_json(change_batch($1, $2, null, $3))
-where exists (select from batch where batch = $1)
-	or exists (select from job where batch = $1);

@@ -118,7 +118,7 @@ begin
 	jobs as materialized (
 		select slot, round, is_excluded, cost, first_no, final_no, failed_nos,
 			first_refined_no, coalesce(chosen_no, 0) as chosen_no, one_shot,
-			is_generated, first_input, elapsed_ms,
+			is_generated, first_input, elapsed_ms, outcome, language,
 			elapsed_ms - coalesce(response_ms, 0) - coalesce(attempt_ms, 0)
 				as overhead_ms
 		from drafted left join job_steps using (job_no)
@@ -157,9 +157,9 @@ begin
 		select slot, 'result', case when round > 0 then 'later_review'
 				when outcome = 'escalated' then 'review'
 				when outcome = 'failed' then 'failed'
-				when final_no >= first_refined_no then 'refined' else 'first' end,
+				when final_no <> chosen_no then 'refined' else 'first' end,
 			coalesce(language, ''), 0, count(*), 0, null, null
-		from drafted
+		from jobs
 		where 'result' like wanted and not is_excluded
 			and (round = 0 or outcome = 'escalated')
 		group by 1, 3, 4
@@ -375,6 +375,14 @@ begin
 			from job_rollups(array(select unnest(jobs) from unnest(queued)
 				where ended = 'replacement'), 'end', of_batch, of_profile)
 			where kind <> 'failed';
+	end if;
+	-- The same for the batch page.
+	if coalesce(of_measure, 'replaced_result') = 'replaced_result' then
+		return query
+			select batch, 'replaced_result', kind, item, day, profile, profile_sha, arm,
+				bin, n, total, squares, largest
+			from job_rollups(array(select unnest(jobs) from unnest(queued)
+				where ended = 'replacement'), 'result', of_batch, of_profile);
 	end if;
 	if coalesce(of_measure, 'review') = 'review' then
 		return query select * from review_rollups(

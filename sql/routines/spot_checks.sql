@@ -101,6 +101,13 @@ left join lateral (select * from v_score where job_no = d.job_no order by score,
 	on true
 cross join lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m;
 
+-- The number of jobs that a batch has ever had, without later rounds.
+create or replace function count_batch_jobs(name text) returns bigint language plpgsql stable as $$
+begin
+	return (select coalesce(sum(n), 0) from draftmill.rollups('end', name, null))
+		+ (select count(*) from draftmill.v_running where batch = name and round = 0);
+end $$;
+
 -- Whether draw @number no longer speaks for its batch, because jobs were added or rerun since. A
 -- check that has not @passed stands while any of its outputs does, so that adding a row does not
 -- earn a second try.
@@ -108,10 +115,10 @@ create or replace function is_outdated(number bigint, passed boolean) returns bo
 language plpgsql stable security definer set search_path = draftmill, pg_temp set jit = off as $$
 begin
 	return (select case
-		when n_jobs = (select count(*) from job where batch = c.batch and round = 0)
-			then false
+		when n_jobs = count_batch_jobs(batch) then false
 		when passed then true
-		else not exists (select unnest(outputs) intersect select live_outputs(c.batch)) end
+		else not exists (select from (select unnest(outputs) as drawn) o where exists (
+			select from live_outputs(c.batch) live where live = drawn offset 0)) end
 		from spot_check c where draw_no = number);
 end $$;
 
@@ -146,6 +153,17 @@ cross join lateral (select round(ceil(1000 * rate) / 10, 1) as percent,
 cross join lateral (
 	select case when is_outdated(draw_no, passed) then 'outdated' when passed then 'met'
 		when is_complete then 'missed' else 'scoring' end as state offset 0) s;
+
+-- The next of the usual targets, and the number of outputs that it adds to the sample. Null if the
+-- check @c, a row of v_spot_check, cannot be extended.
+create or replace function stricter_spot_check(c anyelement) returns json
+language sql stable as $$
+	select json_build_object('target_percent', target,
+		'n_more', least(draftmill.spot_check_size(target), c.n_outputs) - c.n_planned)
+	from unnest(array[5, 2, 1]) target
+	where c.is_target_met and not c.is_exact and target < c.target_percent
+	order by target desc limit 1
+$$;
 
 -- Stores the draw @d. It adds outputs at random from @candidates to the sample of its check, until
 -- that has the size for the target. The order comes from gen_random_uuid(), because a caller could
@@ -198,7 +216,7 @@ begin
 
 	if status.state is null or status.state = 'outdated' then
 		-- One statement, so that no job can arrive or finish between these three.
-		select count(*) filter (where round = 0),
+		select count_batch_jobs(name),
 				count(*) filter (where not exists (
 					select from outcome where job_no = j.job_no)),
 				array(select live_outputs(name))
@@ -261,7 +279,7 @@ end $$;
 
 grant execute on routine start_spot_check to draftmill_worker, draftmill_operator;
 grant execute on routine add_score to draftmill_worker, draftmill_operator, draftmill_reviewer;
-grant execute on routine defect_bound, spot_check_size, is_outdated
+grant execute on routine defect_bound, spot_check_size, is_outdated, stricter_spot_check
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_spot_check, v_spot_check_sample
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

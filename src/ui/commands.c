@@ -27,9 +27,9 @@ struct profiles *request_profiles(struct ui_request *req, const char *name, cons
 	return NULL;
 }
 
-void request_put_profiles(struct ui_request *req, const struct json *costs)
+void request_put_profiles(struct ui_request *req, const char *chosen, const struct json *costs)
 {
-	const char *chosen = request_field(req, "profile"), *error;
+	const char *error;
 	struct profiles *profiles = request_profiles(req, NULL, &error);
 	const struct profile *previous = NULL;
 

@@ -15,9 +15,9 @@
 struct profiles *request_profiles(struct ui_request *, const char *name, const char **error);
 
 /* Adds `profiles`, the valid ones as [{name, version, task, mean_usd, limit_usd, is_first,
- * is_chosen}]. `is_chosen` marks the one that the request's field `profile` names, or else the
- * first. @costs maps names to `mean_usd`, and may be NULL. */
-void request_put_profiles(struct ui_request *, const struct json *costs);
+ * is_chosen}]. `is_chosen` marks the one named @chosen, or the first if that is NULL.
+ * @costs maps names to `mean_usd`, and may be NULL. */
+void request_put_profiles(struct ui_request *, const char *chosen, const struct json *costs);
 
 /* Returns "--name=value". Because it is one word, the value cannot act as an option. */
 const char *command_option(struct ui_request *, const char *name, const char *value);

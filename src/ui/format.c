@@ -43,6 +43,11 @@ static const char *percent_of(struct ui_request *req, double fraction)
 	return arena_printf(req->a, "%s%.1f%%", fraction < 0 ? MINUS : "", fabs(fraction) * 100).p;
 }
 
+static const char *points_of(struct ui_request *req, double change)
+{
+	return arena_printf(req->a, "%s%.1f", change < 0 ? MINUS : "+", fabs(change) * 100).p;
+}
+
 static const char *duration_of(struct ui_request *req, double seconds)
 {
 	enum { MINUTE = 60, HOUR = 60 * MINUTE, DAY = 24 * HOUR };
@@ -127,6 +132,7 @@ static const struct {
 	{"date", .of_time = date_of},	      {"time", .of_time = time_of},
 	{"clock", .of_time = clock_of},	      {"language", .of_text = language_of},
 	{"url", .of_text = format_url},	      {"rough_usd", .of_number = rough_usd_of},
+	{"points", .of_number = points_of},
 };
 
 struct str format_value(struct ui_request *req, const char *format, const struct json *value)

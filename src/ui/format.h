@@ -5,6 +5,7 @@
  *	usd        dollars                  $1,200.00, $0.0112
  *	rough_usd  dollars, in a sentence   $6,472, $1.50
  *	percent    a fraction               71.3%
+ *	points     a change in a fraction   +12.5
  *	duration   seconds                  3.1 s, 19 h
  *	date       RFC 3339, or YYYY-MM-DD  Dec 14, with the year unless it is the current one
  *	time       RFC 3339                 Dec 14, 15:02; all times are UTC

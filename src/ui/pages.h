@@ -12,6 +12,7 @@
 /* clang-format off */
 #define PAGES(X) \
 	X(batches) \
+	X(batch) \
 	X(new_batch) \
 	X(new_batch_preview) \
 	X(rerun) \

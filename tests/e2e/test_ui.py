@@ -1,4 +1,4 @@
-"""The web UI over HTTP: decisions, the order of reviews, the sample and the batches."""
+"""The web UI over HTTP: decisions, the order of reviews and the sample."""
 import concurrent.futures
 import contextlib
 import datetime
@@ -48,7 +48,6 @@ def skip_through(person, batch, n_decided=0):
 def test_an_empty_ui_says_so(ana):
     assert "Nothing needs review." in ana.get("/review").text
     assert "nothing to score" in ana.get("/sample").text
-    assert "No batch" in ana.get("/batches").text
 
 
 def test_a_review_shows_the_reason_the_draft_the_issues_and_the_variables(stack, ui, ana):
@@ -304,26 +303,6 @@ def test_an_unfinished_sampling_blocks_no_page(stack, ana):
     with contextlib.closing(stack.connect("draftmill_reviewer")) as tool:
         tool.cursor().execute("BEGIN; SELECT draftmill.sample_of('Eve')")
         assert ana.get("/sample").status == 200
-
-
-def test_only_an_operators_ui_controls_batches(stack, ana):
-    name = "a&b ü"
-    run_jobs(stack, name, email())
-    stack.sql("SELECT draftmill.change_batch(%s, 'paused', 1500000)", [name])
-    review, seen = ana.get("/review?batch=a%26b%20%C3%BC"), ana.get("/batches")
-    assert "$0.00 / $1.50" in seen.text and "/review?batch=a%26b%20%C3%BC" in seen.html
-    assert "<button" not in seen.html
-    assert ana.post("/batch", review, batch=name, do="cancel").status == 403
-    with WebUI(stack, operators=["olga"]) as own:
-        olga = own.person("olga")
-        page = olga.get("/batches")
-        assert olga.post("/batch", page, batch="unknown", do="cancel").status == 400
-        assert [olga.post("/batch", page, do=do).status
-                for do in ("resume", "pause", "cancel", "resume")] == [303, 303, 303, 409]
-        assert olga.decide(olga.get("/review"), "reject").status == 303
-    assert stack.sql("SELECT state FROM draftmill.batch_change WHERE actor = 'olga' "
-                     "ORDER BY change_no") == [("running",), ("paused",), ("canceled",)]
-    assert "its batch was canceled" in ana.decide(review, "approve").text
 
 
 def test_every_sentence_has_a_japanese_translation(stack):

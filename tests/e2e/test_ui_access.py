@@ -73,7 +73,7 @@ def test_a_name_counts_only_with_the_secret(ui):
     assert status_of(ui.port, *proxy, "x-reviewer: boss") == 403
 
 
-@pytest.mark.parametrize("path", ["/decide", "/check", "/undo", "/score", "/batch"])
+@pytest.mark.parametrize("path", ["/decide", "/check", "/undo", "/score", "/batch/cancel"])
 def test_every_post_needs_our_origin_and_the_persons_token(ui, path):
     ana = ui.person("ana")
     page = ana.get("/review")

@@ -19,7 +19,8 @@ void new_batch_form(struct ui_request *req, int status, const char *error)
 {
 	request_put(req, "error", error);
 	request_put(req, "batch", request_field(req, "name"));
-	request_put_profiles(req, request_query(req, SQL(ui_new_batch_costs), "5000"));
+	request_put_profiles(req, request_field(req, "profile"),
+			     request_query(req, SQL(ui_new_batch_costs), "5000"));
 	request_page(req, status, "new_batch", tr(req, "New batch", NULL));
 }
 

@@ -1,0 +1,194 @@
+-- The queries of the web UI's batches page and batch page.
+
+-- fragment: batch_status
+-- v_batch, with a `status` that is one of `batch_states` in src/ui/translations/batch.json.
+select b.*, hold, e.batch is not null as is_evaluation, case
+	when state <> 'running' then state
+	when n_done < n_jobs then 'running'
+	when n_jobs = 0 then 'empty'
+	when e.batch is not null then 'evaluation'
+	when hold = 'held' then 'held'
+	when hold is null then 'finished'
+	when (select q.batch from output_queue q where q.batch >= b.batch
+		order by q.batch limit 1) = b.batch then 'releasing'
+	else 'released' end as status
+from v_batch b left join evaluation e using (batch), hold_of(batch) as hold
+
+-- fragment: batch_details
+-- Adds columns to a row `b` of batch_status. They are too costly to compute for every batch.
+-- Sorting by batch makes the planner use the index, even if most jobs are in one batch.
+left join lateral (select profile, left(encode(profile_sha, 'hex'), 7) as version from job j
+	where j.batch >= b.batch and j.batch <= b.batch order by j.batch limit 1) any_job on true
+left join (select batch as ended_batch, sum(n) as n_canceled from batch_rollups('end')
+	where item = 'canceled' group by 1) canceled on ended_batch = b.batch
+cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
+	n_jobs - n_done as n_left,
+	case when hold = 'held' or status = 'releasing' then count_held_outputs(b.batch) else 0 end
+		as n_held,
+	(select count(*) from open_review r where r.batch = b.batch and r.state = 'open')
+		as n_reviews,
+	(select actor from batch_change c where c.batch = b.batch and at <= started_at
+		order by change_no limit 1) as creator,
+	(select to_json(r) from batch_release r where r.batch = b.batch) as release,
+	nullif(greatest(0, ceil(spent_usd / nullif(n_done, 0) * n_jobs - budget_usd)), 0)
+		as shortfall_usd,
+	case when status <> 'running' then null
+		when not exists (select from v_worker) then 'no_worker'
+		else (select parked_for from queue where job_batch = b.batch
+			and parked_for in ('model', 'day', 'settings')
+			and (job_batch like 'eval:%') is not true limit 1) end as waits_for,
+	-- The pace so far predicts nothing if it includes a pause.
+	case when n_done >= 10 and not exists (select from batch_change c
+			where c.batch = b.batch and c.state = 'paused')
+		then greatest(60, extract(epoch from now() - started_at) / n_done
+			* (n_jobs - n_done)) end as seconds_left offset 0) details
+
+-- name: ui_batches
+-- The page of tab $1 that begins with batch $2, newest first.
+with batches as materialized (
+	select *, row_number() over (order by started_at desc, batch) as rank, array['all',
+		case when status in ('running', 'empty', 'releasing') then 'active' end,
+		case when status in ('held', 'paused') then 'needs-attention' end,
+		case when is_evaluation then 'evaluations' end] as tabs
+	from (
+		:batch_status
+	) s),
+listed as (select *, row_number() over (order by rank) as place from batches where $1 = any(tabs)),
+page as (
+	select * from listed where rank >= coalesce((select rank from batches where batch = $2), 0)
+	order by rank limit 10)
+select json_build_object('show', $1::text, 'n_batches', (select count(*) from batches),
+	'tabs', array(select json_build_object('tab', tab, 'is_current', tab = $1,
+			'n', (select count(*) from batches where tab = any(tabs)))
+		from unnest(array['all', 'active', 'needs-attention', 'evaluations']) tab),
+	'first', first, 'last', last, 'n_listed', (select count(*) from listed),
+	'previous', (select batch from listed where place = greatest(first - 10, 1) and first > 1),
+	'next', (select batch from listed where place = last + 1),
+	'batches', array(select to_json(x) from (select * from page b
+		:batch_details
+		order by rank) x))
+from (select min(place) as first, max(place) as last from page) bounds;
+
+-- name: ui_batch
+-- Returns no row if batch $1 is unknown. `changed_by` is who gave it its state.
+select to_json(x) from (
+	select *, n_held::float8 / nullif(n_jobs, 0) as held_share,
+		n_finished::float8 / nullif(n_jobs, 0) as finished_share,
+		spent_usd / nullif(n_finished, 0) as job_usd,
+		least(200, n_finished) as n_sample,
+		least(200, n_finished) * spent_usd / nullif(n_finished, 0) as sample_usd,
+		greatest(1, ceil(400 * spent_usd / greatest(200, n_finished))) as sample_budget,
+		state = 'running' and n_done = n_jobs and n_jobs > 0 as is_complete,
+		hold = 'held' and state <> 'canceled' as is_on_hold,
+		state <> 'canceled' and (n_reviews > 0 or (hold = 'held' and n_held > 0))
+			as can_rerun,
+		status = 'held' or exists (select from spot_check where batch = $1)
+			as has_panel_actions,
+		array(select json_build_object('target', target,
+				'n', least(spot_check_size(target), n_held))
+			from unnest(array[5, 2, 1]) target) as targets,
+		status in ('running', 'empty', 'paused', 'held', 'releasing') as is_open,
+		round(greatest(1, 1.5 * budget_usd, 1.2 * spent_usd,
+			1.1 * (budget_usd + shortfall_usd)), 2)::text as suggested_budget,
+		(select json_build_object('actor', actor, 'at', at) from batch_change c
+			where c.batch = $1 and change_no > coalesce((select max(change_no)
+				from batch_change o where o.batch = $1 and (o.state, o.reason)
+					is distinct from (b.state, b.reason)), 0)
+			order by change_no limit 1) as changed_by,
+		(select e.batch from evaluation e where baseline = $1 order by at desc limit 1)
+			as latest_evaluation
+	from (
+		:batch_status
+		where batch = $1) b
+	:batch_details
+) x;
+
+-- name: ui_batch_outcomes
+-- How the jobs of batch $1 ended. Each part has its position in the bar, as a fraction.
+with results as (
+	select kind, n from rollups('result', $1, null) where kind <> 'later_review'
+	union all
+	select kind, -n from rollups('replaced_result', $1, null) where kind <> 'later_review'),
+passed as (
+	select sum(n) as n_ended, sum(n * (kind = 'first')::int) as n_first,
+		sum(n * (kind in ('first', 'refined'))::int) as n_passed
+	from results),
+counts (place, outcome, series, filter, n) as (
+	select 1, 'first_draft', 's1', 'result=first', n_first from passed
+	union all
+	select 2, 'refined', 's2', 'result=refined', n_passed - n_first from passed
+	union all
+	select v.*, sum(n) from rollups('review', $1, null), lateral (
+		select 3, 'approved', 's4', 'result=approved' where item in ('approve', 'edit')
+		union all select 5, 'rejected', 's5', 'status=rejected' where item = 'reject'
+		union all select 6, 'closed', 's5', 'status=closed' where kind = 'closed undecided'
+		) v (place, outcome, series, filter)
+	group by 1, 2, 3, 4
+	union all
+	select 4, 'needs_review', 's3', 'status=needs_review', count(*) from open_review
+	where batch = $1 and state <> 'closing'
+	union all
+	select 7, 'failed', 's5', 'status=failed', sum(n) from rollups('end', $1, null)
+	where kind = 'failed' and item <> 'superseded')
+select json_build_object('has_rates', n_ended > 0, 'first_rate', n_first / nullif(n_ended, 0),
+	'final_rate', n_passed / nullif(n_ended, 0),
+	'has_parts', exists (select from counts where n > 0),
+	'parts', array(select to_json(p) from (
+		select *, n / sum(n) over () as width,
+			(sum(n) over (order by place) - n) / sum(n) over () as x
+		from counts where n > 0 order by place) p))
+from passed;
+
+-- name: ui_batch_issues
+-- Each example is shown with the rest of its sentence, up to 60 characters on each side.
+select json_build_object('rows', json_agg(x order by n_jobs desc, n_reviews desc, source, name))
+from (select source, name, n_jobs, n_reviews,
+		left(passage, 200) as passage, left(note, 200) as note,
+		upper(left(name, 1)) || translate(substr(name, 2), '_-', '  ') as label,
+		case source when 'check' then 'check' else 'category' end as filter,
+		n_jobs::float8 / max(n_jobs) over () as share,
+		(select language from job where job_no = t.job_no) as language,
+		ltrim(substring(right(before, 60) from '[^.!?。\n]*$')) as before,
+		case when passage !~ '[.!?。]$'
+			then substring(left(after, 60) from '^[^.!?。\n]*[.!?。]?') end as after
+	from top_issues($1) t left join lateral (
+		select convert_from(substr(bytes, 1, t.at), 'UTF8') as before,
+			convert_from(substr(bytes, t.at + t.length + 1), 'UTF8') as after
+		from draft d, convert_to(body, 'UTF8') as bytes
+		where (d.job_no, d.draft_no) = (t.job_no, t.draft_no) and passage is not null
+		limit 1) around on true) x
+having count(*) > 0;
+
+-- name: ui_batch_spot_check
+-- The latest spot check of batch $1. `sample` has only its defects, unless $2 is given.
+select to_json(x) from (
+	select c.*, n_checked - n_defects as n_acceptable, n_checked >= n_planned as is_complete,
+		trim_scale(bound_percent)::text as shown_bound,
+		n_defects > 0 or $2::text is not null as has_sample,
+		(select string_agg(distinct reviewer, ', ') from v_spot_check_sample s
+			where (s.batch, s.check_no) = (c.batch, c.check_no)) as reviewers,
+		stricter_spot_check(c) as stricter, $2 is not null as shows_all,
+		array(select json_build_object('job_no', job_no::text, 'id', id, 'state', s.state,
+				'score', score, 'reviewer', reviewer, 'note', note)
+			from v_spot_check_sample s
+			where (s.batch, s.check_no) = (c.batch, c.check_no)
+				and (s.state = 'defect' or $2 is not null)
+			order by position) as sample
+	from v_spot_check c where batch = $1) x;
+
+-- name: ui_batch_target
+-- What an action needs to know about batch $1. Returns no row if it is unknown.
+select json_build_object('is_evaluation', exists (select from evaluation where batch = $1),
+	'needs_override', hold_of($1) = 'held'
+		and not exists (select from v_spot_check where batch = $1 and is_target_met))
+where exists (select from batch where batch = $1) or exists (select from v_batch where batch = $1);
+
+-- name: ui_batch_change
+-- Gives batch $1 the state $2 and the budget $3 on behalf of $4, and returns its state.
+select to_json(change_batch($1, $2, $3, $4));
+
+-- name: ui_batch_release
+select null::json from release_batch($1, $2, $3);
+
+-- name: ui_batch_start_spot_check
+select null::json from start_spot_check($1, $2, $3);

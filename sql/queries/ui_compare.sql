@@ -1,0 +1,95 @@
+-- The queries of the web UI's compare page.
+
+-- name: ui_compare_metrics
+-- Lays out the metrics of $1, which is the result of comparison_result. All intervals share a
+-- scale, and their positions are fractions of its width.
+with metrics as (
+	select *, 2.1 * max(greatest(abs(difference_low), abs(difference_high), abs(difference),
+		0.01)) over () as width
+	from json_array_elements($1::json -> 'metrics') with ordinality as e (item, place),
+		json_to_record(item) as m (metric text, result text, difference float8,
+			difference_low float8, difference_high float8)
+	where metric <> 'judge_win_rate' or ($1::json ->> 'n_judged')::int > 0),
+findings as (
+	select metric || '.' || result as finding, result, place,
+		case when row_number() over (order by result, place) = 1 then 'first'
+			when row_number() over side = 1 then 'but'
+			when lead(place) over side is null then 'and' else 'comma' end as joiner
+	from metrics where result <> 'not_significant'
+	window side as (partition by result order by place))
+select json_build_object(
+	'findings', array(select to_json(f) from findings f order by result, place),
+	'has_findings', exists (select from findings), 'finding_end', 'end',
+	'has_changes', json_array_length($1::json -> 'changes') > 0,
+	'baseline_version', left($1::json #>> '{baseline,version}', 7),
+	'candidate_version', left($1::json #>> '{candidate,version}', 7),
+	'n_left_out', (select sum(value::int) from json_each_text($1::json -> 'left_out')),
+	'n_undecided', count(*) filter (where result = 'not_significant' and difference <> 0),
+	'rows', json_agg(item::jsonb || jsonb_build_object('x', 0.5 + difference / width,
+		'x_low', 0.5 + difference_low / width, 'x_high', 0.5 + difference_high / width,
+		'is_cost', metric = 'cost_per_released_output',
+		'sides', array(select json_build_object('side', side, 'value', item -> side,
+				'low', item -> (side || '_low'), 'high', item -> (side || '_high'),
+				'has_interval', item ->> (side || '_low') is not null)
+			from unnest(array['baseline', 'candidate']) side)) order by place))
+from metrics;
+
+-- name: ui_compare_pairs
+-- The page of evaluation $1's tab $2 that begins with the baseline job $3. It shows drafts, because
+-- an output may contain private values. A draft is cut at the edges of its flagged passages.
+with pairs as materialized (
+	select *, array['all', judged, case when baseline_passed and not candidate_passed
+		then 'newly-needs-review' end] as tabs
+	from v_evaluation_pair where batch = $1 and left_out is null),
+listed as (
+	select *, row_number() over (order by baseline_no) as place
+	from pairs where $2 = any(tabs)),
+page as (select * from listed where baseline_no >= coalesce($3::bigint, 0) order by place limit 10),
+private_names as materialized (
+	select profile_sha from profile
+	where profile_sha in (select unnest(array[baseline_profile_sha, candidate_profile_sha])
+			from page)
+		and body::jsonb @? '$.variables.** ? (@.type == "name" && @.private == true)'),
+sides as (
+	select place, side, number::text as job_no, passed, micro_usd / 1e6 as usd, j.language,
+		j.salt is null as is_erased,
+		(select count(*) from draft where job_no = number and draft_no <= final_no
+			and origin in ('refined', 'repaired')) as n_refinements,
+		array(with flagged as (select at, at + length as stop, source
+				from job_issues(number, number)
+				where draft_no = final_no and at >= 0 and length > 0),
+			cuts as (select cut, lead(cut) over (order by cut) as next_cut from (
+				select unnest(array[at, stop]) from flagged
+				union values (0), (length(bytes))) c (cut))
+			select json_build_object('text',
+				convert_from(substr(bytes, cut + 1, next_cut - cut), 'UTF8'),
+				'tone', (select min(case source when 'check' then 'bad'
+						else 'warn' end)
+					from flagged where at <= cut and cut < stop))
+			from cuts where next_cut is not null order by cut) as runs
+	from page, lateral (values
+		('baseline', baseline_no, baseline_draft_no, baseline_passed, baseline_micro_usd),
+		('candidate', job_no, candidate_draft_no, candidate_passed, candidate_micro_usd))
+		v (side, number, final_no, passed, micro_usd),
+		lateral (select language, salt from job where job_no = number limit 1) j,
+		lateral (select (select convert_to(body, 'UTF8') from draft
+			where job_no = number and draft_no = final_no) as bytes offset 0) d)
+select json_build_object('show', $2::text,
+	'tabs', array(select json_build_object('tab', tab, 'is_current', tab = $2,
+			'n', (select count(*) from pairs where tab = any(tabs)))
+		from unnest(array['all', 'win', 'loss', 'tie', 'newly-needs-review']) tab
+		where tab not in ('win', 'loss', 'tie')
+			or exists (select from pairs where judged is not null)),
+	'first', first, 'last', last, 'n_listed', (select count(*) from listed),
+	'previous', (select baseline_no::text from listed
+		where place = greatest(first - 10, 1) and first > 1),
+	'next', (select baseline_no::text from listed where place = last + 1),
+	'pairs', array(select json_build_object('id', id, 'baseline_no', baseline_no::text,
+			'judged', judged,
+			'customer', (select customer from v_job_label where job_no = baseline_no
+				and not exists (select from private_names where profile_sha
+					in (baseline_profile_sha, candidate_profile_sha))),
+			'sides', array(select to_json(s) from sides s where s.place = p.place
+				order by side))
+		from page p order by place))
+from (select min(place) as first, max(place) as last from page) bounds;

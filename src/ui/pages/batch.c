@@ -1,0 +1,206 @@
+/*
+ * ui/pages/batch.c - the page of one batch, and the actions on it. The page of an evaluation
+ * compares it with its baseline instead.
+ *
+ * An action that succeeds redirects to the page. One that is refused shows the page with a notice.
+ */
+#include "ui/pages.h"
+
+#include "base/decimal.h"
+#include "ui/commands.h"
+
+static void put_batch(struct ui_request *req, const char *name, const struct json *batch)
+{
+	request_put_json(req, "outcomes", request_query(req, SQL(ui_batch_outcomes), name));
+	request_put_json(req, "issues", request_query(req, SQL(ui_batch_issues), name));
+	request_put_json(
+		req, "check",
+		request_query(req, SQL(ui_batch_spot_check), name, request_field(req, "sample")));
+	request_put_profiles(req, member_str(batch, "profile").p, NULL);
+}
+
+static void put_comparison(struct ui_request *req, const char *name)
+{
+	const struct json *comparison = request_query(req, SQL(comparison_result), name);
+	const char *tab = request_field(req, "show");
+	struct buf text = BUF(PAGE_BYTES_MAX);
+
+	if (!comparison)
+		return;
+	json_print(comparison, &text);
+	request_put_json(req, "comparison", comparison);
+	request_put_json(req, "table",
+			 request_query(req, SQL(ui_compare_metrics), arena_take(req->a, &text).p));
+	request_put_json(req, "list",
+			 request_query(req, SQL(ui_compare_pairs), name, tab ? tab : "all",
+				       request_number(req, "from", INT64_MAX)));
+}
+
+static void not_found(struct ui_request *req)
+{
+	request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such batch.", NULL));
+}
+
+static void show(struct ui_request *req, int status, const char *refusal)
+{
+	const char *name = request_field(req, "name");
+	const struct json *batch = request_query(req, SQL(ui_batch), name);
+
+	if (!batch) {
+		not_found(req);
+		return;
+	}
+	const bool is_evaluation = member_bool(batch, "is_evaluation");
+
+	request_put(req, "refusal", refusal);
+	request_put_json(req, "this", batch);
+	if (is_evaluation)
+		put_comparison(req, name);
+	else
+		put_batch(req, name, batch);
+	request_page(req, status, is_evaluation ? "compare" : "batch", name);
+}
+
+static void batch_get(struct ui_request *req)
+{
+	show(req, HTTP_OK, NULL);
+}
+
+/* ---- actions ---- */
+
+/* The routines would create a batch that does not exist, so this responds and returns NULL then. */
+static const struct json *find_target(struct ui_request *req)
+{
+	const struct json *target =
+		request_query(req, SQL(ui_batch_target), request_field(req, "name"));
+
+	if (!target)
+		not_found(req);
+	return target;
+}
+
+static void conclude(struct ui_request *req, const struct json *target, const char *refusal)
+{
+	const char *page = member_bool(target, "is_evaluation") ? "/compare" : "/batch";
+
+	if (refusal)
+		show(req, HTTP_CONFLICT, refusal);
+	else
+		request_redirect(req, request_link(req, page, "name", request_field(req, "name")));
+}
+
+static void change(struct ui_request *req, const char *state, const char *micro_usd)
+{
+	const struct json *target = find_target(req);
+	const char *refusal;
+
+	if (!target)
+		return;
+	const struct json *result =
+		request_try(req, &refusal, SQL(ui_batch_change), request_field(req, "name"), state,
+			    micro_usd, req->reviewer);
+
+	if (str_is(json_str(result), "canceled") && !str_is(str_c(state), "canceled"))
+		refusal = tr(req, "This batch is canceled, so it cannot be changed.", NULL);
+	conclude(req, target, refusal);
+}
+
+static void pause_post(struct ui_request *req)
+{
+	change(req, "paused", NULL);
+}
+
+static void resume_post(struct ui_request *req)
+{
+	change(req, "running", NULL);
+}
+
+static void cancel_post(struct ui_request *req)
+{
+	change(req, "canceled", NULL);
+}
+
+static void budget_post(struct ui_request *req)
+{
+	const char *budget = request_field(req, "budget");
+	int64_t micro_usd;
+
+	if (budget && usd_read(str_c(budget), &micro_usd))
+		change(req, NULL, arena_printf(req->a, "%lld", (long long)micro_usd).p);
+	else
+		show(req, HTTP_BAD_REQUEST,
+		     tr(req, "Enter the budget in US dollars, such as 40 or 12.50.", NULL));
+}
+
+/* Unlike `draftmill batch release`, the page also needs an override if no spot check was begun. */
+static void release_post(struct ui_request *req)
+{
+	const struct json *target = find_target(req);
+	const bool has_override = request_field(req, "override");
+	const char *refusal;
+
+	if (!target)
+		return;
+	if (member_bool(target, "needs_override") && !has_override)
+		refusal =
+			tr(req, "No spot check has met its target, so releasing needs an override.",
+			   NULL);
+	else
+		request_try(req, &refusal, SQL(ui_batch_release), request_field(req, "name"),
+			    req->reviewer, has_override ? "true" : "false");
+	conclude(req, target, refusal);
+}
+
+static void spot_check_post(struct ui_request *req)
+{
+	const char *name = request_field(req, "name"), *refusal;
+	const char *percent = request_number(req, "target", 100);
+
+	if (!percent && request_field(req, "target")) {
+		request_bad_form(req);
+		return;
+	}
+	if (!find_target(req))
+		return;
+	request_try(req, &refusal, SQL(ui_batch_start_spot_check), name, percent, req->reviewer);
+	if (refusal)
+		show(req, HTTP_CONFLICT, refusal);
+	else
+		request_redirect(req, request_link(req, "/spot-check", "batch", name));
+}
+
+const struct page batch_page = {
+	.section = &batches_page,
+	.route[0] = {.method = "GET",
+		     .path = "/batch",
+		     .handle = batch_get,
+		     .is_for_operators = true},
+	.route[1] = {.method = "GET",
+		     .path = "/compare",
+		     .handle = batch_get,
+		     .is_for_operators = true},
+	.route[2] = {.method = "POST",
+		     .path = "/batch/pause",
+		     .handle = pause_post,
+		     .is_for_operators = true},
+	.route[3] = {.method = "POST",
+		     .path = "/batch/resume",
+		     .handle = resume_post,
+		     .is_for_operators = true},
+	.route[4] = {.method = "POST",
+		     .path = "/batch/cancel",
+		     .handle = cancel_post,
+		     .is_for_operators = true},
+	.route[5] = {.method = "POST",
+		     .path = "/batch/budget",
+		     .handle = budget_post,
+		     .is_for_operators = true},
+	.route[6] = {.method = "POST",
+		     .path = "/batch/release",
+		     .handle = release_post,
+		     .is_for_operators = true},
+	.route[7] = {.method = "POST",
+		     .path = "/batch/spot-check",
+		     .handle = spot_check_post,
+		     .is_for_operators = true},
+};

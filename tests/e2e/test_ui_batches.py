@@ -1,0 +1,251 @@
+"""The batches, batch and compare pages: each state, each action, and who may use them."""
+import re
+import urllib.parse
+
+import planted
+import pytest
+from jobs import QUICK_GROUP, QUICK_MODEL, job, send
+from patience import avoid_midnight
+from stack import Stack, own_config, replace_in, wait_until
+from ui import WebUI, email, run_jobs
+
+HOSTILE = "a&b ü\"><script>alert(1)</script>"
+
+
+@pytest.fixture(scope="module")
+def stack():
+    avoid_midnight()
+    with Stack() as stack:
+        stack.config = own_config(stack.folder)
+        stack.settings.update(QUICK_GROUP)
+        stack.create_database()
+        yield stack
+
+
+@pytest.fixture(scope="module")
+def ui(stack):
+    with WebUI(stack, operators=["olga", "佐藤"]) as started:
+        yield started
+
+
+@pytest.fixture(scope="module")
+def worker(stack):
+    """The tests that use it come last, because a worker would try to release planted outputs."""
+    stack.sql("DELETE FROM draftmill.output_queue")
+    stack.start_broker()
+    stack.start_model(**QUICK_MODEL)
+    return stack.start_worker()
+
+
+@pytest.fixture
+def olga(ui):
+    return ui.person("olga")
+
+
+def link(name, page="batch"):
+    return f"/{page}?name={urllib.parse.quote(name, safe='')}"
+
+
+def plant_held(stack, name, n):
+    stack.sql("SELECT draftmill.hold_batch(%s, 'Maya')", [name])
+    first = planted.plant(stack, n, batch=name, escalates=0)
+    stack.sql("""UPDATE draftmill.job SET held = true WHERE job_no >= %(first)s;
+        DELETE FROM draftmill.release WHERE job_no >= %(first)s;
+        INSERT INTO draftmill.output_queue SELECT job_no, batch FROM draftmill.job
+        WHERE job_no >= %(first)s""", {"first": first})
+    return first
+
+
+def score_sample(stack, name, defects=0):
+    stack.sql("SELECT draftmill.add_score(job_no, gen_random_uuid(), 'Ana', CASE WHEN "
+              "row_number() OVER () <= %s THEN 2 ELSE 4 END, %s) FROM draftmill.v_spot_check_sample "
+              "WHERE batch = %s AND state = 'unscored'", [defects, HOSTILE, name])
+
+
+def assert_says(page, *phrases):
+    for words in phrases:
+        assert words in page.text
+    assert "<script>" not in page.html
+
+
+def test_the_first_visit_offers_a_new_batch(olga):
+    assert "Create your first batch." in olga.follow(olga.get("/")).text
+
+
+def test_a_reviewer_can_neither_see_nor_change_a_batch(stack, ui):
+    stack.sql("SELECT draftmill.change_batch('guarded')")
+    ana = ui.person("ana")
+    assert ana.get("/").headers["Location"] == "/review"
+    for path in ("/batches", link("guarded"), link("guarded", "compare")):
+        assert ana.get(path).status == 403
+    for action in ("pause", "resume", "cancel", "budget", "release", "spot-check"):
+        refused = ana.post(f"/batch/{action}", ana.get("/batches"), name="guarded", budget=1)
+        assert refused.status == 403 and "Only operators" in refused.text
+
+
+def test_an_unknown_batch_is_not_created(stack, olga):
+    known = olga.get(link("guarded"))
+    assert_says(known, "Waiting for jobs")
+    for name in ("unknown", "", "x" * 300):
+        assert olga.get(link(name)).status == 404
+        for action in ("pause", "budget", "release", "spot-check"):
+            assert olga.post(f"/batch/{action}", known, name=name, budget=1).status == 404
+    assert stack.sql("SELECT batch FROM draftmill.batch") == [("guarded",)]
+
+
+def test_a_batch_is_paused_resumed_and_canceled(stack, olga):
+    plant_held(stack, HOSTILE, 5)
+    page = olga.get(link(HOSTILE))
+    assert_says(page, HOSTILE, "5 held outputs will never be released")
+    assert_says(olga.follow(olga.post("/batch/pause", page)), "UTC by olga", "Resume")
+    assert_says(olga.get("/batches?show=needs-attention"), HOSTILE, "Paused", "1–1 of 1 batch")
+    assert_says(olga.follow(olga.post("/batch/resume", page)), "On hold")
+    assert_says(olga.follow(olga.post("/batch/cancel", page)), "Canceled", "Nothing was released")
+    for action in ("resume", "budget", "release"):
+        refused = olga.post(f"/batch/{action}", page, budget=9, override="yes")
+        assert refused.status == 409 and "This batch is canceled" in refused.text
+    assert stack.sql("SELECT state FROM draftmill.batch_change WHERE actor = 'olga' "
+                     "ORDER BY change_no") == [("paused",), ("running",), ("canceled",)]
+
+
+@pytest.mark.parametrize("reason, words", [
+    ("escalations", "More than 30%"), ("failing", "keep failing"), ("lost_commits", "failover")])
+def test_a_paused_batch_says_why(stack, olga, reason, words):
+    stack.sql("SELECT draftmill.pause_batch(%s, %s)", [reason, reason])
+    assert_says(olga.get(link(reason)), words, "Resume")
+
+
+def test_raising_the_budget_resumes_a_batch(stack, olga):
+    planted.plant(stack, 5, batch="poor")
+    stack.sql("SELECT draftmill.change_batch('poor', null, 10000), "
+              "draftmill.pause_batch('poor', 'budget')")
+    page = olga.get(link("poor"))
+    assert_says(page, "Paused: budget reached", "Raise budget")
+    assert "Resume" not in page.text
+    for bad in ("", "-1", "ten", "1e99"):
+        refused = olga.post("/batch/budget", page, budget=bad)
+        assert refused.status == 400 and "in US dollars" in refused.text
+    assert_says(olga.follow(olga.post("/batch/budget", page, budget="12.5")),
+                "of $12.50", "Released without a hold")
+
+
+def test_a_spot_check_leads_to_a_release(stack, olga):
+    plant_held(stack, "q4", 400)
+    page = olga.get(link("q4"))
+    assert_says(page, "Start spot check", "Release 400 outputs", "Top issues")
+    assert olga.post("/batch/release", page).status == 409
+    assert [olga.post("/batch/spot-check", page, target=bad).status
+            for bad in ("x", 0, 51)] == [400, 409, 409]
+    assert olga.post("/batch/spot-check", page, target=5).headers["Location"] == "/spot-check?batch=q4"
+    assert_says(olga.get(link("q4")), "0 of 59 checked", "Continue spot check")
+    assert olga.post("/batch/release", page).status == 409
+
+    score_sample(stack, "q4")
+    page = olga.get(link("q4") + "&sample=all")
+    assert_says(page, "59 checked, 0 defects: under 5% defects", "Check 90 more", "Target met")
+    assert page.box is None and page.text.count("4 Acceptable") == 59
+    assert_says(olga.follow(olga.post("/batch/release", page)), "Releasing", "400 left to release")
+    stack.sql("DELETE FROM draftmill.output_queue WHERE batch = 'q4'")
+    page = olga.get(link("q4"))
+    assert re.search("Released .* UTC by olga", page.text) and "Cancel batch" not in page.text
+
+
+def test_a_missed_target_cannot_be_extended_and_needs_an_override(stack, ui, olga):
+    plant_held(stack, "flawed", 100)
+    olga.post("/batch/spot-check", olga.get(link("flawed")))
+    score_sample(stack, "flawed", defects=1)
+    page = olga.get(link("flawed"))
+    assert_says(page, "1 defect: under 7.8%", "Target missed", "Release 99 outputs", HOSTILE)
+    assert not re.search(r"Check \d+ more", page.text)
+    sato = ui.person("佐藤", "ja")
+    refused = sato.post("/batch/spot-check", sato.get(link("flawed")), target=2)
+    assert refused.status == 409 and "変更できません" in refused.text
+    assert_says(olga.follow(olga.post("/batch/release", page, override=page.box)), "with an override")
+
+
+def test_added_jobs_call_for_a_new_spot_check(stack, olga):
+    plant_held(stack, "grown", 3)
+    olga.post("/batch/spot-check", olga.get(link("grown")))
+    score_sample(stack, "grown")
+    assert_says(olga.get(link("grown")), "All 3 checked, 0 defects")
+    plant_held(stack, "grown", 1)
+    assert_says(olga.get(link("grown")), "Outdated", "Start spot check")
+
+
+def test_outputs_that_will_never_be_released_are_not_counted(stack, olga):
+    first = plant_held(stack, "blocked", 10)
+    stack.sql("""SELECT draftmill.withdraw(%(n)s);
+        UPDATE draftmill.job SET not_after = now() - interval '1 s' WHERE job_no = %(n)s + 1;
+        UPDATE draftmill.output_queue SET due_at = now() WHERE job_no = %(n)s + 1;
+        UPDATE draftmill.job SET salt = null WHERE job_no = %(n)s + 2;
+        INSERT INTO draftmill.erasure VALUES (%(n)s + 2);
+        UPDATE draftmill.job SET revision = job_no - %(n)s - 3 WHERE job_no - %(n)s IN (4, 5);
+        INSERT INTO draftmill.job_key (key, first_key, job_no, revision)
+        SELECT md5(id || revision)::uuid, md5(id || 0)::uuid, job_no, revision
+        FROM (VALUES ('a', 0, %(n)s + 3), ('a', 1, %(n)s + 4), ('a', 2, %(n)s + 5))
+            v (id, revision, job_no)""", {"n": first})
+    assert_says(olga.get("/batches"), "5 ready to release")
+    assert stack.sql("SELECT count(*) FROM draftmill.v_held_output "
+                     "WHERE batch = 'blocked' AND blocker IS NULL") == [(5,)]
+
+
+def test_paging_shows_each_batch_once(stack, olga):
+    stack.sql("SELECT draftmill.change_batch('page ' || n) FROM generate_series(1, 15) n")
+
+    def step(page, direction):
+        found = re.search(rf'href="([^"]*)"\s+rel="{direction}"', page.html)
+        return found and olga.get(found[1].replace("&amp;", "&"))
+
+    pages = [olga.get("/batches")]
+    while page := step(pages[-1], "next"):
+        pages.append(page)
+    names = [name for page in pages for name in re.findall(r'<th scope="row".*?>(.*?)</a>', page.html)]
+    assert len(set(names)) == len(names) == stack.sql("SELECT count(*) FROM draftmill.v_batch")[0][0]
+    assert step(pages[2], "prev").text == pages[1].text and not step(pages[0], "prev")
+    assert "No batches match" in olga.get("/batches?show=nonsense&from=nothing").text
+
+
+def test_outcomes_and_top_issues_link_to_their_jobs(stack, worker, olga):
+    run_jobs(stack, "mixed", {}, {}, {"scenario": "forbidden"}, email())
+    page = olga.get(link("mixed"))
+    assert_says(page, "Passed on the first draft 2", "Passed after refinement 1", "Needs review 1",
+                "50.0% 75.0% after refinement", "Failed check")
+    assert "/jobs?batch=mixed&amp;check=promises" in page.html and "<mark" in page.html
+
+
+def test_an_evaluation_is_compared_with_its_baseline(stack, worker, olga):
+    scenarios = ["clean", "forbidden", "stubborn"] * 4
+    send(stack, *(job(f"j{i}", scenario, {"email": "private@example.com"}, batch="jan")
+                  for i, scenario in enumerate(scenarios)))
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_batch WHERE batch = 'jan' AND n_done = 12"))
+    replace_in(f"{stack.folder}/config/profiles/customer-letter.yaml", "pass_score: 80", "pass_score: 81")
+    stack.draftmill("eval", "--baseline", "jan", "--profile", "customer-letter", "--budget", "0.000001",
+                    check=False)
+    page = olga.get(link("eval:1", "compare"))
+    assert_says(page, "The budget is used up.", "no finished pairs")
+    assert olga.post("/batch/release", page, override="yes").status == 409
+    assert olga.post("/batch/budget", page, budget=5).headers["Location"] == link("eval:1", "compare")
+
+    wait_until(lambda: "1–10 of 12 pairs" in olga.get(link("eval:1", "compare")).text)
+    page = olga.get(link("eval:1", "compare"))
+    assert_says(page, "does not differ significantly", "+ pass_score: 81", "4 and 4 of 12 jobs",
+                "+0.0 pts", "draftmill judge --batch eval:1", "1 refinement")
+    assert "<mark" in page.html and "Judge" not in page.text and "Ties" not in page.text
+    assert "private@example.com" not in page.html
+    baseline = olga.get(link("jan"))
+    assert_says(baseline, "Latest evaluation: eval:1", "First-draft pass rate33.3%")
+    assert 'value="customer-letter" selected' in baseline.html
+    assert "<h3>Baker" in page.html
+    stack.sql("""UPDATE draftmill.profile SET body = jsonb_set(body::jsonb, '{variables}',
+        '[{"name": "customer", "type": "name", "private": true}]') WHERE profile_sha IN
+        (SELECT candidate_profile_sha FROM draftmill.v_evaluation_pair)""")
+    assert "<h3>Baker" not in olga.get(link("eval:1", "compare")).html
+
+    stack.sql("""INSERT INTO draftmill.judge_sample SELECT job_no, 'baseline', 0, -1
+        FROM draftmill.job WHERE batch = 'eval:1';
+        INSERT INTO draftmill.judgment (job_no, first_no, second_no, model, verdict, cost_micro_usd)
+        SELECT job_no, one, other, 'm', verdict, 0 FROM draftmill.judge_sample,
+            (VALUES (0, -1, 'first'), (-1, 0, 'second')) v (one, other, verdict)""")
+    assert_says(olga.get(link("eval:1", "compare") + "&show=win"), "Candidate wins 12",
+                "The candidate is preferred by the judge.", "Significantly better")
+    assert_says(olga.get(link("eval:1", "compare") + "&show=tie&from=x"), "No pairs match")
