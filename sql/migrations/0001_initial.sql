@@ -332,7 +332,7 @@ create table job (
 	contacts          personal_text
 ) partition by range (job_no);
 create index job_batch on job (batch, job_no) where batch is not null;
-create index job_language on job (language, job_no);
+create index job_language on job (coalesce(language, 'en'), job_no); -- for find_jobs()
 -- For jobs_named(). Entries are appended to a list, which is short so that no commit takes long to
 -- merge it.
 create index job_contacts on job using gin (string_to_array(lower(contacts), E'\n'))
@@ -768,6 +768,7 @@ create table review_end (
 	hash   bytea not null
 ) partition by range (job_no);
 create index review_end_undecided on review_end (at) where n is null;
+create index review_end_unapproved on review_end (job_no) where reason not in ('approve', 'edit');
 
 -- Decisions that decide() refused, so that the caller can look them up. The job need not exist.
 create table refusal (

@@ -15,15 +15,21 @@ select from draftmill.job where batch = $1 limit 1;
 select count(*), draftmill.hold_of($1) = 'held' from draftmill.v_held_output
 where batch = $1 and blocker is null;
 
+-- fragment: output_members
+-- The exported columns of v_output, as arguments of json_build_object().
+'id', id, 'text', text, 'fields', fields,
+'variables', coalesce(variables, '{}'),
+'source', source, 'revision', revision, 'batch', batch, 'profile', profile,
+'reviewer', reviewer, 'login', login, 'override', override,
+'ready_at', to_char(ready_at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'),
+'delivery_key', delivery_key
+
 -- name: export_outputs
 -- $1 is the batch or null, and [$2, $3) is the window. An altered output has no JSON. Its columns
 -- are not even parsed, because that could fail the whole export.
-select case when is_intact then json_build_object('id', id, 'text', text, 'fields', fields,
-	'variables', coalesce(variables, '{}'),
-	'source', source, 'revision', revision, 'batch', batch, 'profile', profile,
-	'reviewer', reviewer, 'login', login, 'override', override,
-	'ready_at', to_char(ready_at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'),
-	'delivery_key', delivery_key) end, job_no, to_json(id)
+select case when is_intact then json_build_object(
+	:output_members
+	) end, job_no, to_json(id)
 from v_output join v_output_integrity using (job_no)
 where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
 order by ready_at, job_no;
@@ -63,3 +69,74 @@ union all (
 			encode(convert_to('"batch":' || to_json($1), 'UTF8'), 'escape')) > 0)
 	order by source, id, dead_letter_no desc)
 order by job_no;
+
+-- name: export_download_session
+-- Finding the columns of a million jobs takes longer than a page may. Rows are then wanted early.
+set local statement_timeout = '10min'; set local cursor_tuple_fraction = 0.1;
+set local plan_cache_mode = force_custom_plan;
+
+-- fragment: job_variables
+(select coalesce(message -> 'data', message) -> 'variables' as variables
+	from cast(ltrim(convert_from(j.payload, 'UTF8'), chr(65279)) as json) as message)
+
+-- name: export_jobs_columns
+-- Rows that together have the columns of export_jobs: one for each set of fields or of variables.
+with shapes as (
+	select min(job_no) as job_no, t.job_no is not null as has_output,
+		(select json_object_agg(key, null)::text from json_object_keys(t.fields::json) key)
+			as fields,
+		(select json_object_agg(key, null)::text from json_object_keys(
+			:job_variables
+			) key) as variables
+	from matching_jobs($1) join job j using (job_no) left join output t using (job_no)
+	group by 2, 3, 4)
+select json_object_agg(key, null) from unnest('{state, reason, source, revision, batch, profile,
+	reviewer, login, override, ready_at, delivery_key}'::text[]) key
+union all (
+	select case when has_output then json_build_object('text', null, 'fields', fields::json,
+			'variables', variables::json)
+		else json_build_object('variables', variables::json) end
+	from shapes order by job_no);
+
+-- name: export_jobs
+-- Every job that matches filter $1. Only a released, intact output has its text. The reason of a
+-- released job that lacks it is `erased` or `altered`.
+select case when status = 'released' and j.salt is not null and output_is_intact(job_no) then (
+		select json_build_object('state', status, 'reason', l.reason,
+			:output_members
+			) from v_output o where o.job_no = j.job_no)
+	else json_build_object('id', j.id, 'state', status,
+		'reason', case when j.salt is null then 'erased'
+			when status = 'released' then 'altered' else l.reason end,
+		'variables', case when status <> 'released' then
+			:job_variables
+			end,
+		'source', source, 'revision', revision, 'batch', j.batch, 'profile', profile) end
+from matching_jobs($1) l join job j using (job_no)
+order by job_no;
+
+-- name: export_find_evaluation
+select to_json(batch) from evaluation where batch = $1;
+
+-- fragment: evaluation_pairs
+-- The texts are drafts, because an output's templates can insert private variables.
+select json_build_object('id', id,
+	'baseline_text', (select body from draft d
+		where (d.job_no, draft_no) = (baseline_no, baseline_draft_no)),
+	'candidate_text', (select body from draft d
+		where (d.job_no, draft_no) = (p.job_no, candidate_draft_no)),
+	'baseline_stop_reason', baseline_stop_reason,
+	'candidate_stop_reason', candidate_stop_reason,
+	'baseline_cost_usd', trim_scale(baseline_micro_usd / 1e6),
+	'candidate_cost_usd', trim_scale(candidate_micro_usd / 1e6),
+	'judged', judged, 'left_out', left_out)
+from v_evaluation_pair p where batch = $1
+
+-- name: export_pairs_columns
+:evaluation_pairs
+limit 1;
+
+-- name: export_pairs
+-- The pairs of evaluation $1.
+:evaluation_pairs
+order by baseline_no;

@@ -8,10 +8,10 @@
 #include "cmd/shared/command.h"
 
 #include "base/timestamp.h"
-#include "cmd/shared/export.h"
 #include "db/query.h"
 #include "db/snapshot.h"
 #include "loop/stop_reason.h"
+#include "ui/export.h"
 
 enum { DAY_MS = 24 * 3600 * 1000, TIME_BYTES_MAX = 32, ROW_BYTES_MAX = 16 << 20 };
 

@@ -8,11 +8,11 @@
 #include "cmd/shared/command.h"
 
 #include "base/decimal.h"
-#include "cmd/shared/export.h"
 #include "cmd/shared/jobfile.h"
 #include "config/job_line.h"
 #include "loop/compare.h"
 #include "loop/refinement.h"
+#include "ui/export.h"
 #include "worker/run/run.h"
 
 #include <errno.h>

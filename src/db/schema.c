@@ -32,6 +32,7 @@ enum { ROUTINES_VERSION = 1 };
 	X(routines, judge) \
 	X(routines, comparison) \
 	X(routines, spot_checks) \
+	X(routines, search) \
 	X(routines, ui) \
 	X(routines, reviewer_views) \
 	X(routines, rollups) \

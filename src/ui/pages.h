@@ -17,6 +17,7 @@
 	X(new_batch_preview) \
 	X(rerun) \
 	X(job) \
+	X(jobs) \
 	X(review) \
 	X(sample) \
 	X(dashboard)

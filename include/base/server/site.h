@@ -10,6 +10,8 @@
 #include "base/arena.h"
 #include "base/err.h"
 
+#include <sys/types.h>
+
 enum { SITE_FIELDS_MAX = 32, SITE_FORM_BYTES_MAX = 8 << 20, SITE_FILE_BYTES_MAX = 64 << 20 };
 
 struct site;
@@ -22,6 +24,14 @@ struct site_pair {
 struct site_file {
 	int fd;
 	size_t n; /* bytes; above SITE_FILE_BYTES_MAX, the file is incomplete */
+};
+
+/* A body that is produced while it is sent. */
+struct site_stream {
+	/* Returns the number of bytes, 0 at the end, or -1 to break the connection. */
+	ssize_t (*read)(void *owner, char *out, size_t max);
+	void (*close)(void *owner); /* always called, once */
+	void *owner;
 };
 
 /* A request and its response. Strings are static or in the arena, which the server frees. */
@@ -37,10 +47,12 @@ struct exchange {
 
 	int status; /* 0: no response yet */
 	struct str body;
-	const char *type;     /* NULL: plain text */
-	const char *location; /* NULL: none */
-	const char *cookie;   /* the value of Set-Cookie; NULL: none */
-	bool immutable;	      /* cacheable for a year; otherwise not cacheable */
+	struct site_stream stream; /* if it is set, it is sent instead of `body` */
+	const char *type;	   /* NULL: plain text */
+	const char *file_name;	   /* makes it a download; needs no quoting. NULL: none */
+	const char *location;	   /* NULL: none */
+	const char *cookie;	   /* the value of Set-Cookie; NULL: none */
+	bool immutable;		   /* cacheable for a year; otherwise not cacheable */
 };
 
 struct site_setup {

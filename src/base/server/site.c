@@ -23,6 +23,7 @@ enum {
 	IDLE_S = 30,
 	ALL_FORMS_BYTES_MAX = 128 << 20,
 	URL_BYTES_MAX = 200,
+	CHUNK_BYTES = 32 << 10,
 };
 
 struct client {
@@ -210,11 +211,24 @@ static void read_form(struct exchange *x, struct str form)
 
 /* ---- requests ---- */
 
+static ssize_t on_read(void *owner, uint64_t position, char *out, size_t max)
+{
+	const struct site_stream *stream = owner;
+	const ssize_t n = stream->read(stream->owner, out, max);
+
+	if (n < 0)
+		return MHD_CONTENT_READER_END_WITH_ERROR;
+	return n ? n : MHD_CONTENT_READER_END_OF_STREAM;
+}
+
 static enum MHD_Result send_response(const struct site *site, struct request *request)
 {
-	const struct exchange *x = &request->exchange;
-	struct MHD_Response *response = mem_must(MHD_create_response_from_buffer(
-		x->body.n, (void *)x->body.p, MHD_RESPMEM_MUST_COPY));
+	struct exchange *x = &request->exchange;
+	struct MHD_Response *response = mem_must(
+		x->stream.read ? MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, CHUNK_BYTES,
+								   on_read, &x->stream, NULL)
+			       : MHD_create_response_from_buffer(x->body.n, (void *)x->body.p,
+								 MHD_RESPMEM_MUST_COPY));
 
 	MHD_add_response_header(response, "Content-Type",
 				x->type ? x->type : "text/plain; charset=utf-8");
@@ -222,6 +236,10 @@ static enum MHD_Result send_response(const struct site *site, struct request *re
 				x->immutable ? "max-age=31536000, immutable" : "no-store");
 	if (x->cookie)
 		MHD_add_response_header(response, "Set-Cookie", x->cookie);
+	if (x->file_name)
+		MHD_add_response_header(
+			response, "Content-Disposition",
+			arena_printf(x->a, "attachment; filename=\"%s\"", x->file_name).p);
 	if (x->location)
 		MHD_add_response_header(response, "Location", x->location);
 	for (const struct site_pair *header = site->setup.headers; header->name; header++)
@@ -313,6 +331,8 @@ static void on_completed(void *owner, struct MHD_Connection *c, void **state,
 	site->form_bytes -= request->form.n;
 	buf_release(&request->form);
 	multipart_free(request->multipart);
+	if (request->exchange.stream.close)
+		request->exchange.stream.close(request->exchange.stream.owner);
 	arena_free(request->exchange.a);
 	free(request);
 	*state = NULL;

@@ -205,6 +205,7 @@ static void withdraw_post(struct ui_request *req)
 }
 
 const struct page job_page = {
+	.section = &jobs_page,
 	.route[0] = {.method = "GET", .path = "/job", .handle = job_get, .is_for_operators = true},
 	.route[1] = {.method = "GET",
 		     .path = "/job.json",

@@ -1,13 +1,13 @@
 /*
- * cmd/shared/export.h - writes rows as JSON lines, or as CSV that Excel opens.
+ * ui/export.h - writes rows as JSON lines, or as CSV that Excel opens.
  *
  * A row is a JSON object with an "id". In CSV each of its members is a column, and so is each
  * member of its objects "fields" and "variables". A row with fields has no "text" cell.
  *
  * Rows are spooled to an unnamed temporary file, because the header depends on all of them.
  */
-#ifndef CMD_SHARED_EXPORT_H
-#define CMD_SHARED_EXPORT_H
+#ifndef UI_EXPORT_H
+#define UI_EXPORT_H
 
 #include "base/err.h"
 
@@ -26,5 +26,11 @@ int64_t export_count(const struct export *);
 
 /* Writes all rows so far, and flushes. ST_DOWN: the output is not complete. */
 enum status export_write(struct export *, FILE *out, struct err *err) MUST_CHECK;
+
+/* For a caller that streams CSV. It adds only enough rows to name all columns, writes the header,
+ * and then writes each row itself. ST_DOWN: too many columns, or a row is not JSON. */
+enum status export_write_header(struct export *, FILE *out, struct err *err) MUST_CHECK;
+enum status export_write_row(const struct export *, struct str json, FILE *out,
+			     struct err *err) MUST_CHECK;
 
 #endif

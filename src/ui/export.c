@@ -1,8 +1,8 @@
 /*
- * cmd/shared/export.c - collects rows and their columns, then writes them as CSV or JSON lines.
+ * ui/export.c - collects rows and their columns, then writes them as CSV or JSON lines.
  * The CSV is RFC 4180 in UTF-8. It begins with a byte order mark, so that Excel reads it as UTF-8.
  */
-#include "export.h"
+#include "ui/export.h"
 
 #include "base/csv.h"
 #include "base/json.h"
@@ -191,29 +191,43 @@ static void put_record(const struct export *export, const struct json *row, FILE
 	arena_free(a);
 }
 
-enum status export_write(struct export *export, FILE *out, struct err *err)
+enum status export_write_header(struct export *export, FILE *out, struct err *err)
 {
-	char *line = NULL;
-	size_t cap = 0;
-	struct json *row;
-
-	if (!export->error.text[0] && fseeko(export->spool, 0, SEEK_SET) != 0)
-		spool_failed(export);
 	if (export->error.text[0])
 		return err_set(err, ST_DOWN, "%s", export->error.text);
 	if (export->format == EXPORT_CSV) {
 		fputs("\xEF\xBB\xBF", out);
 		put_record(export, NULL, out);
 	}
+	return ST_OK;
+}
+
+enum status export_write_row(const struct export *export, struct str json, FILE *out,
+			     struct err *err)
+{
+	struct json *row;
+
+	if (json_read_exact(json, &row, err) != JSON_OK)
+		return ST_DOWN;
+	put_record(export, row, out);
+	json_free(row);
+	return ST_OK;
+}
+
+enum status export_write(struct export *export, FILE *out, struct err *err)
+{
+	char *line = NULL;
+	size_t cap = 0;
+
+	if (!export->error.text[0] && fseeko(export->spool, 0, SEEK_SET) != 0)
+		spool_failed(export);
+	if (export_write_header(export, out, err) != ST_OK)
+		return ST_DOWN;
 	while (getline(&line, &cap, export->spool) > 0) {
-		if (export->format == EXPORT_JSONL) {
+		if (export->format == EXPORT_JSONL)
 			fputs(line, out);
-			continue;
-		}
-		if (json_read_exact(str_c(line), &row, err) != JSON_OK)
+		else if (export_write_row(export, str_c(line), out, err) != ST_OK)
 			BUG("cannot parse a spooled row: %s", err->text);
-		put_record(export, row, out);
-		json_free(row);
 	}
 	free(line);
 	if (!feof(export->spool) || fflush(out) != 0 || ferror(out))

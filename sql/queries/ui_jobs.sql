@@ -1,0 +1,53 @@
+-- The queries of the jobs page. $1 is a filter, which sql/routines/search.sql describes.
+
+-- name: ui_jobs
+-- The page of 20 jobs that are older than job $2, or else newer than job $3. $4 jobs precede it.
+-- Counting stops where find_jobs() does, and the total is then a round number below the count.
+with newer as (
+	select * from find_jobs($1, $3, true, 20) where $3::bigint is not null),
+start as (
+	select after, case when after is null then 0 else coalesce($4::int, 0) end as n_before
+	from (select coalesce($2::bigint, (select stopped_at + 1 from newer)) as after) s),
+found as materialized (
+	select *, jobs[:20] as page, n_before + cardinality(jobs) as n
+	from start, find_jobs($1, after, false, 5000)),
+listed as (
+	select job_no::text as no, job_no, l.*, customer, email, is_erased, cost_usd, finished_at
+	from found, unnest(page) as job_no, lateral (
+		select id, batch, status, reason, language
+		from v_job_list l where l.job_no = job_no.job_no offset 0) l, lateral (
+		select customer, email, z.job_no is not null as is_erased,
+			cost_micro_usd / 1e6 as cost_usd, o.at as finished_at
+		from v_job_label j left join outcome o using (job_no)
+			left join erasure z using (job_no)
+		where j.job_no = job_no.job_no offset 0) more)
+select json_build_object(
+	'jobs', (select json_agg(to_jsonb(listed) - 'job_no' order by job_no desc) from listed),
+	'has_jobs', page <> '{}',
+	'exact', (select min(no) from listed
+		where id = $1::jsonb ->> 'q' and after is null having count(*) = 1),
+	'first', n_before + 1, 'last', n_before + cardinality(page),
+	'total', case when stopped_at is null then n end,
+	'at_least', case when n >= 1000 then n / 1000 * 1000 else n end,
+	'previous', case when after is not null then json_build_object(
+		'before', (after - 1)::text, 'skipped', greatest(n_before - 20, 0)) end,
+	'next', case when cardinality(jobs) > 20 or stopped_at is not null then json_build_object(
+		'after', coalesce(page[20], stopped_at)::text,
+		'skipped', n_before + cardinality(page)) end)
+from found;
+
+-- name: ui_jobs_options
+-- The options of each menu. The chosen value is always one of them.
+with options as (
+	select member, value, min(place) as place from (
+		select * from filter_values()
+		union all
+		select 'status', * from unnest('{queued, running, needs_review, held, released,
+			withdrawn, rejected, closed, canceled, failed}'::text[]) with ordinality
+		union all
+		select key, value, null from jsonb_each_text($1)) o
+	group by 1, 2)
+select json_object_agg(member, menu) from (
+	select member, json_agg(json_build_object('value', value,
+		'is_chosen', value = $1::jsonb ->> member) order by place, value) as menu
+	from options group by 1) menus;

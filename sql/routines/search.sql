@@ -1,0 +1,189 @@
+-- The web UI's list of jobs. A filter is a JSON object with any of these members:
+--   q                                a name for jobs_named()
+--   batch, status, reason, language  a value of that column of v_job_list
+--   check, category                  a name from top_issues()
+--   passed                           `first` or `refined`, as in the rollups' measure `result`
+--   decision                         `approved`, with or without an edit
+
+-- The jobs of v_job_status. `status` is their state, except that a parked job is `queued` and a
+-- canceled one is `canceled`. `reason` is always the stop reason.
+create or replace view v_job_list as
+select job_no, s.id, s.batch,
+	case when state = 'failed' and s.reason = 'canceled' then 'canceled'
+		when state = 'running' and (select parked_for is not null from queue q
+			where q.job_no = s.job_no and kind = 'run') then 'queued'
+		else state end as status,
+	(select stop_reason from outcome o where o.job_no = s.job_no) as reason,
+	(select coalesce(language, 'en') from job j where j.job_no = s.job_no) as language
+from v_job_status s;
+
+-- Whether top_issues() counts the job under this name, for a check or else for a critic or a tool.
+create or replace function has_issue(number bigint, is_check boolean, wanted text) returns boolean
+language plpgsql stable cost 1000 set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan as $$
+begin
+	return exists (select from job_issues(number, number) i
+		where (source = 'check') = is_check and case when name = wanted then true
+			when generic_name = wanted then name is null or (
+				select i.name <> all(issue_names) from v_profile where profile_sha =
+					(select profile_sha from job where job_no = number)) end);
+end $$;
+
+-- All jobs that match. The planner inlines it and drops the conditions that are not set.
+create or replace function matching_jobs(filter jsonb) returns setof v_job_list
+language sql stable as $$
+	select * from draftmill.v_job_list l
+	where (not filter ? 'q' or job_no = any(array(select draftmill.jobs_named(filter ->> 'q'))))
+		and (not filter ? 'batch' or batch = filter ->> 'batch')
+		and (not filter ? 'status' or status = filter ->> 'status')
+		and (not filter ? 'reason' or reason = filter ->> 'reason')
+		and (not filter ? 'language' or language = filter ->> 'language')
+		and (not filter ? 'passed' or filter ->> 'passed' = (
+			select case when (select min(draft_no) from draftmill.draft d
+					where d.job_no = o.job_no and origin = 'refined')
+					<= draft_no then 'refined' else 'first' end
+			from draftmill.outcome o
+			where o.job_no = l.job_no and outcome in ('passed', 'direct')))
+		and (not filter ? 'decision' or (filter ->> 'decision' = 'approved' and (
+			select reason in ('approve', 'edit') from draftmill.review_end e
+			where e.job_no = l.job_no)))
+		and (not filter ? 'check' or draftmill.has_issue(job_no, true, filter ->> 'check'))
+		and (not filter ? 'category'
+			or draftmill.has_issue(job_no, false, filter ->> 'category'))
+$$;
+
+-- A query that an index answers in the order of job_no, and that includes every job that matches
+-- this member of a filter. Its second column is false for a row that cannot match.
+create or replace function candidates_query(member text, value text) returns text
+language sql stable
+	return format(case member
+	when 'q' then 'select jobs_named(%1$L), true'
+	when 'batch' then 'select job_no, true from job where batch = %1$L'
+	when 'language' then $$select job_no, true from job where coalesce(language, 'en') = %1$L$$
+	when 'reason' then case value
+		when 'no_issues' then 'select job_no, stop_reason = %1$L from outcome'
+		else 'select job_no, true from outcome where stop_reason = %1$L' end
+	when 'passed' then $$select job_no,
+		outcome in ('passed', 'direct') and (draft_no > 0 or %1$L = 'first') from outcome$$
+	when 'decision' then $$select job_no, reason in ('approve', 'edit') from review_end$$
+	when 'check' then $$select job_no, checks ~ (%2$L || '[^}]*"failed"')
+		from draft where n_failed > 0$$
+	when 'category' then $$select job_no, category = %1$L or %1$L = 'other'
+		or starts_with(category, 'tool:' || %1$L) from issue$$
+	when 'status' then case
+		when value in ('queued', 'running') then $$select job_no, kind = 'run'
+			and (parked_for is null) = (%1$L = 'running') from queue$$
+		when value = 'needs_review' then $$select job_no, true from open_review
+			union all select job_no, reason = 'defect' from withdrawal$$
+		when value = 'held' then 'select job_no, true from output_queue'
+		when value = 'released' then 'select job_no, true from release'
+		when value = 'withdrawn' then 'select job_no, true from withdrawal'
+		when value in ('rejected', 'closed') then $$select job_no,
+			(reason = 'reject') = (%1$L = 'rejected')
+			from review_end where reason not in ('approve', 'edit')$$
+		when value = 'canceled'
+			then 'select job_no, true from outcome where stop_reason = %1$L'
+		when value = 'failed' then $$select job_no, true from outcome
+			where stop_reason in ('poison', 'superseded')$$
+		else 'select 0::bigint, false' end
+	else 'select job_no, true from job' end,
+	value, regexp_replace(to_json(value)::text, '\W', '\\\&', 'g'));
+
+-- Up to @wanted matching jobs that follow job @start, toward newer or older ones. A null @start is
+-- the beginning. `stopped_at` is where to continue, or null if there are no more matches.
+--
+-- No single index serves every filter, and the planner cannot know that a value is rare in one
+-- batch and common in the next. So each step reads a little from the index of each member of the
+-- filter, and tests the candidates of the one that gets furthest for its cost. The search stops
+-- after a fixed amount of work, about 0.1 s, so it can return fewer jobs than there are.
+create or replace function find_jobs(filter jsonb, start bigint, is_ascending boolean, wanted int,
+	out jobs bigint[], out stopped_at bigint)
+language plpgsql stable set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
+declare
+	step_rows constant int := 10000;
+	-- The unit of work is reading one candidate.
+	test_cost constant int := case when filter ?| '{check, category}' then 100 else 15 end;
+	work_left int := 75000;
+	direction constant text := case when is_ascending then 'asc' else 'desc' end;
+	low bigint;
+	high bigint;
+	step_query text;
+	step record;
+	n_tested int;
+begin
+	select min(job_no), max(job_no) into low, high from job
+	where not filter ? 'batch' or batch = filter ->> 'batch';
+	select string_agg(format($q$
+		select coalesce(array_agg(distinct job_no order by job_no %2$s)
+				filter (where may_match), '{}') as candidates, count(*) as n_read,
+			case when count(*) = $3 then %3$s(job_no) end as reach
+		from (select * from (%1$s) c (job_no, may_match) where job_no between $1 and $2
+			order by job_no %2$s limit $3) c$q$,
+		candidates_query(key, value), direction,
+		case when is_ascending then 'max' else 'min' end), ' union all ')
+	into step_query from jsonb_each_text(coalesce(nullif(filter, '{}'), '{"all": ""}'));
+
+	jobs := '{}';
+	stopped_at := start;
+	loop
+		if is_ascending then
+			low := greatest(low, stopped_at + 1);
+		else
+			high := least(high, stopped_at - 1);
+		end if;
+		-- The row at `reach` may not be its job's last, so that job is always tested.
+		execute format($q$select candidates || array_remove(array[reach], null) as jobs, *
+			from (%s) s order by (n_read + $4 * cardinality(candidates))
+				/ (1.0 + coalesce(abs(reach - $5), abs($2 - $1))) limit 1$q$,
+			step_query)
+		into step using low, high, step_rows, test_cost,
+			case when is_ascending then low else high end;
+		n_tested := least(cardinality(step.jobs), greatest(work_left / test_cost, 100),
+			greatest(wanted - cardinality(jobs), 1000));
+		jobs := jobs || array(select job_no from matching_jobs(filter)
+			where job_no = any(step.jobs[:n_tested])
+			order by case when is_ascending then job_no else -job_no end);
+		stopped_at := case when n_tested < cardinality(step.jobs) then step.jobs[n_tested]
+			else step.reach end;
+		work_left := work_left - step.n_read - n_tested * test_cost;
+		exit when stopped_at is null or cardinality(jobs) >= wanted or work_left <= 0;
+	end loop;
+	if cardinality(jobs) > wanted then
+		jobs := jobs[:wanted];
+		stopped_at := jobs[wanted];
+	end if;
+end $$;
+
+-- The batches, languages and stop reasons to offer as filters, to be sorted by `place`.
+-- It takes one step through an index for each value.
+create or replace function filter_values() returns table (member text, value text, place bigint)
+language sql stable set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off
+as $$
+	with recursive batches as (
+		(select batch, job_no from job where batch is not null
+			order by batch desc, job_no desc limit 1)
+		union all
+		select j.* from batches b, lateral (select batch, job_no from job
+			where batch < b.batch order by batch desc, job_no desc limit 1) j),
+	languages (code) as (
+		select min(coalesce(language, 'en')) from job
+		union all
+		select (select min(coalesce(language, 'en')) from job
+			where coalesce(language, 'en') > code)
+		from languages where code is not null)
+	(select 'batch', batch, -job_no from batches
+		where batch not in (select batch from evaluation) order by job_no desc limit 200)
+	union all
+	select 'language', code, (code <> 'en')::int from languages where code is not null
+	union all
+	select 'reason', name, rank from stop_reason
+	where name = 'no_issues' or name = (select min(stop_reason) from outcome
+		where stop_reason >= name and stop_reason <> 'no_issues')
+$$;
+
+-- ---- privileges ----
+
+grant execute on routine has_issue, matching_jobs, candidates_query, find_jobs, filter_values
+	to draftmill_operator, draftmill_reader;
+grant select on v_job_list to draftmill_operator, draftmill_reader;

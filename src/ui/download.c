@@ -1,0 +1,144 @@
+/*
+ * ui/download.c - streams the rows of a cursor as CSV, one row at a time.
+ *
+ * The status is sent before the rows are read. After an error, the response therefore lacks its
+ * last chunk, so that a browser marks the download as failed. A proxy that speaks HTTP/1.0 cannot
+ * see that, so the file also ends with a line that says so.
+ */
+#include "download.h"
+
+#include "base/memory.h"
+#include "base/os/log.h"
+#include "db/snapshot.h"
+#include "pool.h"
+#include "ui/export.h"
+
+#include <ctype.h>
+#include <stdatomic.h>
+
+enum { DOWNLOADS_MAX = 4 }; /* each holds a connection, and the pages need some too */
+
+static atomic_int n_downloads;
+
+struct download {
+	struct pool *pool;
+	struct pg *pg;
+	struct cursor cursor;
+	struct export *export;
+	FILE *out; /* writes to `text`, which has the current row */
+	char *text;
+	size_t n_text, n_sent;
+	bool has_failed;
+};
+
+static void download_free(void *owner)
+{
+	struct download *d = owner;
+
+	cursor_release(&d->cursor);
+	if (d->pool)
+		pool_release(d->pool, d->pg, snapshot_end(d->pg, &(struct err){0}) != ST_OK);
+	export_free(d->export);
+	(void)fclose(d->out);
+	free(d->text);
+	free(d);
+	n_downloads--;
+}
+
+static void write_next_row(struct download *d)
+{
+	struct err err;
+
+	rewind(d->out);
+	d->n_sent = 0;
+	if (export_write_row(d->export, pg_text(d->cursor.rows, d->cursor.at, 0), d->out, &err) !=
+		    ST_OK ||
+	    cursor_next(&d->cursor, &err) != ST_OK) {
+		struct str text = str_c(err.text), summary;
+
+		str_part(&text, " DETAIL:", &summary); /* the detail can quote personal data */
+		log_error("download_failed", L_STRN("reason", summary));
+		fputs("ERROR: This file is incomplete. Download it again.\r\n", d->out);
+		d->has_failed = true;
+	}
+	(void)fflush(d->out);
+}
+
+static ssize_t download_read(void *owner, char *out, size_t max)
+{
+	struct download *d = owner;
+	size_t n = 0;
+
+	while (n < max) {
+		const size_t n_left = d->n_text - d->n_sent;
+		const size_t n_copied = n_left < max - n ? n_left : max - n;
+
+		memcpy(out + n, d->text + d->n_sent, n_copied);
+		d->n_sent += n_copied;
+		n += n_copied;
+		if (n_left)
+			continue;
+		if (d->has_failed || !cursor_has_row(&d->cursor))
+			break;
+		write_next_row(d);
+	}
+	return n == 0 && d->has_failed ? -1 : (ssize_t)n;
+}
+
+static enum status start(struct download *d, const char *columns_sql, const char *rows_sql,
+			 const char *param, struct err *err)
+{
+	struct cursor *c = &d->cursor;
+	enum status status = snapshot_begin(d->pg, err);
+
+	if (status == ST_OK)
+		status = pg_script(d->pg, SQL(export_download_session), err);
+	if (status == ST_OK)
+		status = cursor_open(c, d->pg, "columns", columns_sql, &param, 1, err);
+	for (; status == ST_OK && cursor_has_row(c); status = cursor_next(c, err))
+		export_add(d->export, pg_text(c->rows, c->at, 0));
+	cursor_release(c);
+	if (status == ST_OK)
+		status = export_write_header(d->export, d->out, err);
+	(void)fflush(d->out);
+	return status == ST_OK ? cursor_open(c, d->pg, "rows", rows_sql, &param, 1, err) : status;
+}
+
+/* Keeps only the characters that are safe in a header and on every file system. */
+static const char *file_name(struct arena *a, const char *name)
+{
+	char *safe = (char *)arena_printf(a, "%.100s.csv", name).p;
+
+	for (char *c = safe; *c; c++) {
+		if (!isalnum((unsigned char)*c) && (*c != '.' || c == safe) && *c != '_')
+			*c = '-';
+	}
+	return safe;
+}
+
+void download_csv(struct ui_request *req, const char *name, const char *columns_sql,
+		  const char *rows_sql, const char *param)
+{
+	struct exchange *x = req->exchange;
+	struct download *d = mem_new(struct download);
+	struct err err;
+
+	d->pg = req->pg;
+	d->export = export_new(EXPORT_CSV);
+	d->out = mem_must(open_memstream(&d->text, &d->n_text));
+	if (++n_downloads > DOWNLOADS_MAX) {
+		request_error_page(req, HTTP_UNAVAILABLE,
+				   tr(req, "Too many downloads are running.", NULL));
+	} else if (start(d, columns_sql, rows_sql, param, &err) != ST_OK) {
+		request_fail(req, &err);
+	} else {
+		d->pool = req->ui->operator_pool;
+		req->pg = NULL;
+		x->status = HTTP_OK;
+		x->type = "text/csv; charset=utf-8";
+		x->file_name = file_name(req->a, name);
+		x->stream = (struct site_stream){download_read, download_free, d};
+		return;
+	}
+	download_free(d);
+}

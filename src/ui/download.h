@@ -1,0 +1,15 @@
+/*
+ * ui/download.h - responds with a CSV file of any size, which is read while it is sent.
+ */
+#ifndef UI_DOWNLOAD_H
+#define UI_DOWNLOAD_H
+
+#include "request.h"
+
+/* Both queries take @param, run in one snapshot, and return rows as ui/export.h describes them.
+ * Those of @columns_sql only name the columns. The file is called NAME.csv. This takes over an
+ * operator's database connection, so it must be the handler's last call. */
+void download_csv(struct ui_request *, const char *name, const char *columns_sql,
+		  const char *rows_sql, const char *param);
+
+#endif
