@@ -23,40 +23,67 @@ end $$;
 -- `offset 0` keeps a caller's conditions out of the subquery, so they never see a hidden row. A
 -- security barrier would let comparisons in, and EXPLAIN ANALYZE would reveal their results. Only
 -- job_no is outside, so these views are fast only if a query selects or joins them by job_no.
-do $$
-declare
-	relation text;
-	columns text;
-begin
-	for relation, columns in values
-		('job', 'source, id, revision, batch, tenant, data_subject, profile, profile_sha, '
-			'arm, stakes, stakes_source, not_after, at, payload, formatted_values, '
-			'round, parent_no, has_initial_draft, language, baseline_no, held, '
-			'failed_spot_check'),
-		('step', 'step_no, input, call_no, at, role, requested_model, model, input_tokens, '
-			'output_tokens, cost_micro_usd, latency_ms, n_spans, n_edits, '
-			'chosen_draft_no'),
-		('draft', 'draft_no, step_no, from_draft_no, body, checks, figures, n_hard_failed, '
-			'n_failed, confidence_permille, fields, origin'),
-		('critique', 'step_no, draft_no, valid, score, verdict, reasons, figures, n_issue'),
-		('issue', 'step_no, n, category, severity, at, length, snippet, suggestion, '
-			'source, is_ambiguous'),
-		('outcome', 'outcome, stop_reason, draft_no, score, n_iterations, n_calls, '
-			'input_tokens, output_tokens, cost_micro_usd, active_ms, at, cap, '
-			'stakes_rule'),
-		('output', 'body, fields, figures'),
-		('release', 'ready_at'),
-		('withdrawal', 'reason, actor, note, at'),
-		('v_figure', 'draft_no, at, length, text, source, figure, derivation, supported'),
-		('v_score', 'batch, profile, reviewer, score, note, at')
-	loop
-		execute format('create or replace view draftmill_reviewer.%1$I as '
-			'select j.job_no, visible.* from job j, lateral ('
-			'select %2$s from %1$I t '
-			'where t.job_no = j.job_no and is_open_to_reviewers(j.job_no) '
-			'offset 0) visible', relation, columns);
-	end loop;
-end $$;
+create or replace view draftmill_reviewer.job as
+select j.job_no, visible.* from job j, lateral (
+	select source, id, revision, batch, tenant, data_subject, profile, profile_sha, arm,
+		stakes, stakes_source, not_after, at, payload, formatted_values, round, parent_no,
+		has_initial_draft, language, baseline_no, held, failed_spot_check
+	from job where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
+
+create or replace view draftmill_reviewer.step as
+select j.job_no, visible.* from job j, lateral (
+	select step_no, input, call_no, at, role, requested_model, model, input_tokens,
+		output_tokens, cost_micro_usd, latency_ms, n_spans, n_edits, chosen_draft_no
+	from step where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
+
+create or replace view draftmill_reviewer.draft as
+select j.job_no, visible.* from job j, lateral (
+	select draft_no, step_no, from_draft_no, body, checks, figures, n_hard_failed,
+		n_failed, confidence_permille, fields, origin
+	from draft where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
+
+create or replace view draftmill_reviewer.critique as
+select j.job_no, visible.* from job j, lateral (
+	select step_no, draft_no, valid, score, verdict, reasons, figures, n_issue
+	from critique where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
+
+create or replace view draftmill_reviewer.issue as
+select j.job_no, visible.* from job j, lateral (
+	select step_no, n, category, severity, at, length, snippet, suggestion, source,
+		is_ambiguous
+	from issue where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
+
+create or replace view draftmill_reviewer.outcome as
+select j.job_no, visible.* from job j, lateral (
+	select outcome, stop_reason, draft_no, score, n_iterations, n_calls, input_tokens,
+		output_tokens, cost_micro_usd, active_ms, at, cap, stakes_rule
+	from outcome where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
+
+create or replace view draftmill_reviewer.output as
+select j.job_no, visible.* from job j, lateral (
+	select body, fields, figures
+	from output where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
+
+create or replace view draftmill_reviewer.release as
+select j.job_no, visible.* from job j, lateral (
+	select ready_at
+	from release where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
+
+create or replace view draftmill_reviewer.withdrawal as
+select j.job_no, visible.* from job j, lateral (
+	select reason, actor, note, at
+	from withdrawal
+	where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
+
+create or replace view draftmill_reviewer.v_figure as
+select j.job_no, visible.* from job j, lateral (
+	select draft_no, at, length, text, source, figure, derivation, supported
+	from v_figure where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
+
+create or replace view draftmill_reviewer.v_score as
+select j.job_no, visible.* from job j, lateral (
+	select batch, profile, reviewer, score, note, at
+	from v_score where job_no = j.job_no and is_open_to_reviewers(j.job_no) offset 0) visible;
 
 -- Who decided or scored what, and when, stays readable. Only the texts are hidden.
 create or replace view draftmill_reviewer.decision as

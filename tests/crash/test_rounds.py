@@ -8,7 +8,7 @@ from stack import Stack, wait_until
 N_JOBS, ROUNDS_PER_KILL = 60, 30
 REQUEST_CHANGES = """
 SELECT draftmill.decide(job_no, 'revise', draft_sha256, note => 'Thank her.') FROM (
-    SELECT job_no, draft_sha256 FROM draftmill.v_review JOIN draftmill.job USING (job_no)
+    SELECT job_no, draft_sha256 FROM draftmill.v_review JOIN draftmill_reviewer.job USING (job_no)
     WHERE round < 2 ORDER BY job_no LIMIT 5) c"""
 
 

@@ -43,7 +43,7 @@ def end_of(stack, review):
 
 def row_of(stack, review):
     return stack.sql("SELECT state, reason, text, ready_at IS NOT NULL FROM draftmill.v_job_status JOIN "
-                     "draftmill.v_output USING (job_no) WHERE job_no = %s", [review.job_no], role=REVIEWER)[0]
+                     "draftmill.v_output USING (job_no) WHERE job_no = %s", [review.job_no], role="draftmill_reader")[0]
 
 
 def by_topic(stack, *messages):

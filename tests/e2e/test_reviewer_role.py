@@ -1,8 +1,10 @@
 """A reviewer reads only reviews, samples and totals, in psql and in the web UI."""
+import collections
 import contextlib
 import itertools
 import pathlib
 import re
+from urllib.parse import urlencode
 
 import planted
 import psycopg2
@@ -14,6 +16,8 @@ from ui import BODY, WebUI, email, run_jobs
 
 REVIEWER, OPERATOR = "draftmill_reviewer", "draftmill_operator"
 MARKER = "quokka"
+FOR_EVERYONE = {"/", "/review", "/review/", "/decide", "/check", "/undo", "/spot-check", "/sample",
+                "/score", "/dashboard"}
 OURS = "('draftmill'::regnamespace, 'draftmill_reviewer'::regnamespace)"
 
 
@@ -132,29 +136,26 @@ def test_a_login_with_both_roles_reads_everything(stack):
                      role="both_roles")
 
 
-def all_routes():
-    source = "".join(path.read_text() for path in sorted(pathlib.Path(ROOT, "src/ui/pages").glob("*.c")))
-    routes = re.findall(r'\{(?:\.method = )?"(GET|POST)",\s*(?:\.path = )?"([^"]+)"([^{}]*)\}',
-                        source)
-    return [(method, path, "is_for_operators" in rest) for method, path, rest in routes]
+def all_paths():
+    """Returns every path that a page's handler or template mentions."""
+    source = "".join(path.read_text() for path in pathlib.Path(ROOT, "src/ui").glob("pa*/*"))
+    return set(re.findall(r'"(/[a-z./-]*)["?{]', source)) - {"/style.css", "/ui.js"}
 
 
 def test_no_page_shows_a_reviewer_another_job(stack):
-    routes = all_routes()
-    assert any(is_for_operators for _, _, is_for_operators in routes)
+    statuses = collections.defaultdict(set)
     with WebUI(stack, operators=["olga"]) as ui:
         ana = ui.person("ana")
         form = ana.get(f"/review/{stack.open}")
         assert "wombat" in form.text
-        for (method, path, is_for_operators), number in itertools.product(routes, stack.hidden):
+        for path, number in itertools.product(all_paths(), stack.hidden):
             fields = dict(no=number, job_no=number, name="may", batch="may", verdict="reject")
-            if method == "POST":
-                page = ana.post(path, form, **fields)
-            else:
-                page = ana.get(f"{path}{number}" if path.endswith("/") and path != "/" else
-                               path + "?" + "&".join(f"{k}={v}" for k, v in fields.items()))
-            assert MARKER not in page.html and page.status < 500, (method, path)
-            assert page.status == 403 or not is_for_operators, (method, path)
+            link = f"{path}{number}" if path == "/review/" else f"{path}?{urlencode(fields)}"
+            for page in (ana.get(link), ana.post(path, form, **fields)):
+                assert MARKER not in page.html and page.status < 500, path
+                statuses[path].add(page.status)
+    assert {path for path in statuses if statuses[path] - {403, 404}} <= FOR_EVERYONE
+    assert 403 in statuses["/job"] & statuses["/jobs.csv"] & statuses["/batch/release"]
 
 
 def test_only_a_listed_name_gets_the_operators_login(stack):

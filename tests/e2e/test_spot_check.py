@@ -37,7 +37,7 @@ def start(stack, batch, target=None):
 def sample(stack, batch, state="%"):
     return [number for number, in stack.sql(
         "SELECT job_no FROM draftmill.v_spot_check_sample WHERE batch = %s AND state LIKE %s AND "
-        "check_no = (SELECT max(check_no) FROM draftmill.spot_check WHERE batch = %s) "
+        "check_no = (SELECT max(check_no) FROM draftmill.v_spot_check WHERE batch = %s) "
         "ORDER BY position", [batch, state, batch], role=REVIEWER)]
 
 
