@@ -13,7 +13,7 @@
 #include <ctype.h>
 #include <stdio.h>
 
-enum { SCREEN_COLUMNS = 80, BATCH_NAME_BYTES = 48, TOP_REASONS = 3, WEEKS_SHOWN = 4 };
+enum { SCREEN_COLUMNS = 80, BATCH_NAME_BYTES = 48, TOP_REASONS = 3 };
 enum { TOP_ISSUES = 5, EXAMPLE_INDENT = 4 };
 enum { TABLE_COLUMNS = 1 + PANEL_COLUMNS };
 enum { EDITS_PERMILLE_MAX = 100 }; /* above this, early drafts mislead their readers */
@@ -346,9 +346,8 @@ static void put_counters(struct terminal *term, struct arena *a, const struct js
 		    "[  Scored below 3                     {under_3_permille%:13}\n]");
 }
 
-/* Prints the last @n_shown rows of a panel, and whether the latest week is a significant change. */
-static void put_panel(struct terminal *term, struct arena *a, const struct panel *panel,
-		      int n_shown)
+/* Prints a panel, and whether the latest week is a significant change. */
+static void put_panel(struct terminal *term, struct arena *a, const struct panel *panel)
 {
 	struct table_row row[1 + PANEL_ROWS] = {{{panel->row_head}}};
 	size_t n = 1;
@@ -359,7 +358,7 @@ static void put_panel(struct terminal *term, struct arena *a, const struct panel
 		row[0].cell[1 + c] = arena_printf(a, "%c%s", toupper(panel->column[c].head[0]),
 						  panel->column[c].head + 1)
 					     .p;
-	for (int r = panel->n_row > n_shown ? panel->n_row - n_shown : 0; r < panel->n_row; r++) {
+	for (int r = 0; r < panel->n_row; r++) {
 		row[n].cell[0] = panel->row[r].name;
 		for (int c = 0; c < panel->n_column; c++)
 			row[n].cell[1 + c] =
@@ -383,8 +382,7 @@ void report_full_text(const struct json *report, struct terminal *term)
 	put_early_draft_warnings(term, json_get(report, "early_drafts"));
 	put_counters(term, a, report);
 	for (enum panel_kind kind = 0; kind < N_PANELS; kind++)
-		put_panel(term, a, panel_make(a, panels, kind),
-			  kind == PANEL_ENDS ? PANEL_ROWS : WEEKS_SHOWN);
+		put_panel(term, a, panel_make(a, panels, kind));
 	arena_free(a);
 }
 

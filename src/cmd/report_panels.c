@@ -80,16 +80,6 @@ static double number(const struct json *row, const char *member)
 	return json_kind(value) == JSON_NULL ? NAN : json_double(value);
 }
 
-static const char *count(struct arena *a, const struct json *row, const char *member)
-{
-	return panel_value(a, PANEL_COUNT, number(row, member));
-}
-
-static const char *money(struct arena *a, const struct json *row, const char *member)
-{
-	return panel_value(a, PANEL_USD, number(row, member));
-}
-
 /* Returns days since 1970, or 0 if the member is not a date. */
 static int64_t day_of(const struct json *row, const char *member)
 {
@@ -175,18 +165,15 @@ static void tabulate_weeks(struct arena *a, const struct json *dashboard,
 	const struct json *rows = json_get(dashboard, layout->member);
 
 	p->row_head = "Week";
-	for (; p->n_column < PANEL_COLUMNS && layout->column[p->n_column].head; p->n_column++) {
+	for (; p->n_column < PANEL_COLUMNS && layout->column[p->n_column].head; p->n_column++)
 		p->column[p->n_column] = layout->column[p->n_column];
-		p->column[p->n_column].head = layout->column[p->n_column].head;
-	}
 	for (int week = n_week - 1; week >= 0; week--) {
 		struct panel_row *row = &p->row[p->n_row++];
 
-		row->day = monday[week];
-		row->name = week_name(a, dashboard, row->day);
+		row->name = week_name(a, dashboard, monday[week]);
 		for (int i = 0; i < p->n_column; i++)
 			row->value[i] =
-				number(find_row(rows, row->day, "stage", p->column[i].stage),
+				number(find_row(rows, monday[week], "stage", p->column[i].stage),
 				       p->column[i].member);
 	}
 }
@@ -240,31 +227,27 @@ static const char *rounded_usd(struct arena *a, double usd)
 				   : arena_printf(a, "$%s", panel_value(a, PANEL_COUNT, usd)).p;
 }
 
-static const char *verdict(struct arena *a, const struct json *one_shot, const struct json *loop)
+static struct str verdict(struct arena *a, const struct json *one_shot, const struct json *loop)
 {
 	const double extra = number(loop, "total_usd") - number(one_shot, "total_usd");
 	const double n_defects = number(loop, "n_defects");
 	const char *amount = rounded_usd(a, fabs(extra));
-	const char *defects =
-		n_defects == 1 ? "1 defect"
-			       : arena_printf(a, "%s defects", count(a, loop, "n_defects")).p;
+	const struct str defects =
+		arena_printf(a, "%s defect%s", panel_value(a, PANEL_COUNT, n_defects),
+			     n_defects == 1 ? "" : "s");
 
 	if (n_defects == 0 && extra == 0)
-		return "No. It saved nothing and caught no defects.";
+		return STR_OF("No. It saved nothing and caught no defects.");
+	if (n_defects == 0 && extra < 0)
+		return arena_printf(a, "Yes. It saved about %s.", amount);
 	if (n_defects == 0)
-		return extra < 0 ? arena_printf(a, "Yes. It saved about %s.", amount).p
-				 : arena_printf(a, "No. It cost %s more and caught no defects.",
-						amount)
-					   .p;
+		return arena_printf(a, "No. It cost %s more and caught no defects.", amount);
 	if (extra <= 0)
 		return arena_printf(
-			       a,
-			       "Yes. It saved about %s and caught %s that checks alone would miss.",
-			       amount, defects)
-			.p;
+			a, "Yes. It saved about %s and caught %s that checks alone would miss.",
+			amount, defects.p);
 	return arena_printf(a, "Not on cost alone. It cost %s more and caught %s, or %s each.",
-			    amount, defects, rounded_usd(a, extra / n_defects))
-		.p;
+			    amount, defects.p, panel_value(a, PANEL_USD, extra / n_defects));
 }
 
 const struct worth *panels_worth(struct arena *a, const struct json *dashboard)
@@ -275,21 +258,20 @@ const struct worth *panels_worth(struct arena *a, const struct json *dashboard)
 	if (!loop)
 		return NULL;
 
+	const char *price = panel_value(a, PANEL_USD, number(dashboard, "review_price_usd"));
 	const struct panel_column rows[WORTH_ROWS - 1] = {
 		{"Outputs released without review", PANEL_COUNT, "n_released", NULL},
 		{"Sent to review", PANEL_COUNT, "n_reviews", NULL},
 		{"Defects the critic caught", PANEL_COUNT, "n_defects", NULL},
 		{"Model cost", PANEL_USD, "model_usd", NULL},
-		{arena_printf(a, "Review cost at %s each", money(a, dashboard, "review_price_usd"))
-			 .p,
-		 PANEL_USD, "review_usd", NULL},
+		{arena_printf(a, "Review cost at %s each", price).p, PANEL_USD, "review_usd", NULL},
 		{"Total cost", PANEL_USD, "total_usd", NULL},
 	};
 	struct worth *worth = arena_alloc(a, sizeof(*worth));
 
 	*worth = (struct worth){
 		.heading = "Is the loop worth it?",
-		.verdict = verdict(a, one_shot, loop),
+		.verdict = verdict(a, one_shot, loop).p,
 		.cell[0] = {"", "One-shot", "With the loop", "Difference"},
 	};
 	for (int i = 0; i < WORTH_ROWS - 1; i++) {

@@ -12,7 +12,7 @@
 
 enum panel_kind { PANEL_ENDS, PANEL_CHECKS, PANEL_WINS, PANEL_TIMES, PANEL_COST, N_PANELS };
 enum panel_unit { PANEL_COUNT, PANEL_PERCENT, PANEL_MS, PANEL_USD };
-enum { PANEL_WEEKS = 12, PANEL_ROWS = PANEL_WEEKS + N_STOP_REASONS, PANEL_COLUMNS = 6 };
+enum { PANEL_WEEKS = 4, PANEL_ROWS = PANEL_WEEKS + N_STOP_REASONS, PANEL_COLUMNS = 6 };
 
 struct panel_column {
 	const char *head;
@@ -23,7 +23,6 @@ struct panel_column {
 
 struct panel_row {
 	const char *name;	     /* a week; in PANEL_ENDS a stop reason */
-	int64_t day;		     /* the week's Monday, in days since 1970 */
 	double value[PANEL_COLUMNS]; /* NAN if there is no data */
 };
 

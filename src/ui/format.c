@@ -32,9 +32,14 @@ static const char *usd_of(struct ui_request *req, double usd)
 		.p;
 }
 
+static const char *short_usd_of(struct ui_request *req, double usd)
+{
+	return arena_printf(req->a, "%s", usd_format(llround(usd * 1e6)).text).p;
+}
+
 static const char *rough_usd_of(struct ui_request *req, double usd)
 {
-	return usd < 10 ? arena_printf(req->a, "%s", usd_format(llround(usd * 1e6)).text).p
+	return usd < 10 ? short_usd_of(req, usd)
 			: arena_printf(req->a, "$%s", count_of(req, usd)).p;
 }
 
@@ -127,11 +132,17 @@ static const struct {
 	const char *(*of_time)(struct ui_request *, const struct tm *);
 	struct str (*of_text)(struct ui_request *, struct str);
 } formats[] = {
-	{"count", .of_number = count_of},     {"usd", .of_number = usd_of},
-	{"percent", .of_number = percent_of}, {"duration", .of_number = duration_of},
-	{"date", .of_time = date_of},	      {"time", .of_time = time_of},
-	{"clock", .of_time = clock_of},	      {"language", .of_text = language_of},
-	{"url", .of_text = format_url},	      {"rough_usd", .of_number = rough_usd_of},
+	{"count", .of_number = count_of},
+	{"usd", .of_number = usd_of},
+	{"percent", .of_number = percent_of},
+	{"duration", .of_number = duration_of},
+	{"date", .of_time = date_of},
+	{"time", .of_time = time_of},
+	{"clock", .of_time = clock_of},
+	{"language", .of_text = language_of},
+	{"url", .of_text = format_url},
+	{"short_usd", .of_number = short_usd_of},
+	{"rough_usd", .of_number = rough_usd_of},
 	{"points", .of_number = points_of},
 };
 

@@ -3,7 +3,8 @@
  *
  *	count      1234                     1,234
  *	usd        dollars                  $1,200.00, $0.0112
- *	rough_usd  dollars, in a sentence   $6,472, $1.50
+ *	short_usd  dollars, as in `report`  $1,200.00, $0.011
+ *	rough_usd  dollars, as in `report`  $1,200, $1.50
  *	percent    a fraction               71.3%
  *	points     a change in a fraction   +12.5
  *	duration   seconds                  3.1 s, 19 h

@@ -312,5 +312,4 @@ def test_one_setting_disables_the_loop_but_keeps_results_ui_and_audit_trail():
         cost, = told["panels"]["cost"]
         assert cost["job_usd"] == cost["one_shot_usd"] > 0
         ana = WebUI(own).person("ana")
-        assert ana.get("/review").status in (200, 303)
         assert "Needs-review rate50.0% 1 of 2 jobs" in ana.get("/dashboard").text

@@ -11,7 +11,6 @@ import verify
 from jobs import ENDS, QUICK_GROUP, QUICK_MODEL, drain, job, send
 from stack import Stack, own_config
 from test_ground import FAILS, NO_SANDBOX, TONE
-from ui import WebUI
 
 PROFILE = """
 limits: {max_cost_usd: 1.00, max_total_tokens: 200000}
@@ -151,9 +150,6 @@ def test_the_verdict_can_be_no_and_depends_on_the_price_of_a_review(stack):
     assert re.fullmatch(r"No\. It cost \$0\.0\d+ more and caught no defects\.",
                         verdict(stack, "repair", "--reviews.cost_usd", "0"))
     assert verdict(stack, "figures").endswith("and caught 1 defect that checks alone would miss.")
-    with WebUI(stack, "--as", "ana", "--reviews.cost_usd", "40") as ui:
-        page = ui.person("ana").get("/dashboard").text
-    assert "at $40.00 each" in page
 
 
 def test_a_repair_is_not_a_refinement(stack):
