@@ -25,6 +25,8 @@ select json_build_object('customer', l.customer, 'email', l.email, 'language', j
 	'seconds', (r #>> '{outcome,active_ms}')::bigint / 1e3,
 	'cost_usd', (select sum(cost_micro_usd) / 1e6 from step where job_no = $1),
 	'has_sources', r #> '{request,sources,0}' is not null,
+	'has_one_short_source', r #> '{request,sources,1}' is null
+		and length(r #>> '{request,sources,0,text}') < 2000,
 	-- A pending edit has no figures until it takes effect.
 	'figures', (select json_agg(json_build_object('at', at, 'length', length, 'source', source)
 			order by at)
@@ -110,9 +112,12 @@ of_loop (step_no, rank, kind, tone, x) as (
 		'no', d.draft_no + 1, 'text', d.text,
 		'before', case when d.origin <> 'regenerated' then b.text end,
 		'confidence', (d.x ->> 'confidence_permille')::int / 1e3,
+		-- A check that fails for a whole field flags no passage.
 		'marks', (select jsonb_agg(x order by (x -> 'at')::int) from remarks m
 			where m.draft_no = d.draft_no and (x ->> 'at')::int >= 0
-				and (x ->> 'length')::int > 0))
+				and (x ->> 'length')::int between 1 and octet_length(d.text) - 1
+				and jsonb_build_array(x -> 'at', x -> 'length')
+					is distinct from d.x -> 'fields' -> (x ->> 'field')))
 	from drafts d left join drafts b on b.draft_no = d.from_draft_no
 	union all
 	select step_no, 5, 'checks',

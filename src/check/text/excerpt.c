@@ -24,10 +24,10 @@ struct str excerpt_end(struct str text, size_t bytes_max)
 	return start ? (struct str){start + 1, (size_t)(tail.p + tail.n - start - 1)} : tail;
 }
 
-/* Whether word[i] is unchanged, and more than the spaces between two changes. */
+/* Whether word[i] is unchanged, and more than a separator between two changes. */
 static bool is_context(const struct diff *word, int i, int n)
 {
-	return word[i].kind == DIFF_KEPT && (i == 0 || i == n - 1 || !str_only(word[i].text, " "));
+	return word[i].kind == DIFF_KEPT && (i == 0 || i == n - 1 || !str_only(word[i].text, " ,."));
 }
 
 const struct diff *diff_phrases(struct arena *a, struct str before, struct str after, int *n)
