@@ -3,16 +3,18 @@
 --   PGOPTIONS=-csearch_path=draftmill psql -f sql/invariants.sql
 
 -- The profile versions that match their hash. Only these are parsed, once each.
-with version as materialized (
-	select profile_sha, name,
-		body::json ->> 'events' as events, (body::json ->> 'candidates')::int as candidates,
-		body::json ->> 'critique' as critique,
-		(body::json ->> 'pass_score')::int as pass_score,
-		(body::json ->> 'severity_threshold')::int as severity_threshold,
-		(body::json #>> '{limits,max_refinements}')::int + 1 as iterations,
-		body::json ->> 'mode' as mode,
-		(body::json #>> '{limits,max_repairs}')::int as repairs
+with intact as materialized (
+	select profile_sha, name, body::jsonb
 	from profile where profile_sha = sha256(convert_to(body, 'UTF8'))),
+version as materialized (
+	select profile_sha, name, body ->> 'events' as events,
+		(body ->> 'candidates')::int as candidates, body ->> 'critique' as critique,
+		(body ->> 'pass_score')::int as pass_score,
+		(body ->> 'severity_threshold')::int as severity_threshold,
+		(body #>> '{limits,max_refinements}')::int + 1 as iterations,
+		body ->> 'mode' as mode,
+		(body #>> '{limits,max_repairs}')::int as repairs
+	from intact),
 
 -- The decisions that are pending or final.
 effective as not materialized (

@@ -11,6 +11,7 @@ import reviews
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
 from patience import wait_until
 from stack import Stack
+from ui import WebUI
 
 N_PARKED, N_OLD = 30000, 3000
 ROWS_MAX = {"queue": 10001}  # Workers count parked jobs up to a limit.
@@ -106,12 +107,15 @@ class Plans:
         self.text += self.log.read()
         return self.text
 
-    def assert_bounded(self):
-        """Fails with a line for each statement that has a scan that read too much."""
+    def assert_bounded(self, but=None):
+        """Fails with a line for each statement that has a scan that read too much, unless the
+        statement mentions `but`."""
         found = {}
         for text in re.findall(r"plan:\n\t(\{.*?\n\t\})", self.text, re.S):
             plan = json.loads(text)
             query = " ".join(plan["Query Text"].split())
+            if but and but in query:
+                continue
             for node in [] if query[:3].isupper() else scans(plan["Plan"]):  # uppercase: the test's own
                 table, loops = node["Relation Name"], node["Actual Loops"]
                 n_rows = loops * (node["Actual Rows"] + node.get("Rows Removed by Filter", 0))
@@ -164,6 +168,13 @@ def test_a_worker_reads_neither_the_backlog_nor_the_history(stack):
             wait_until(lambda: part in plans.read(), every_s=0.2, what=part)
         worker.terminate()
     plans.assert_bounded()
+
+
+def test_the_job_page_reads_only_its_job(stack):
+    ((no,),) = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'first'")
+    with Plans(stack) as plans, WebUI(stack, operators=["olga"]) as ui:
+        assert "Hash chain verified" in ui.person("olga").get(f"/job?no={no}").text
+    plans.assert_bounded(but="_counts */")  # the navigation's count, which is cached
 
 
 def test_erase_does_not_read_the_history(stack):

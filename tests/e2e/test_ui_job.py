@@ -1,15 +1,29 @@
 """The job page: the output, the sources of its figures, the audit trail, and withdrawal."""
 import html
 import json
+import pathlib
 import re
 
 import pytest
-from jobs import job, send
+from jobs import QUICK_GROUP, QUICK_MODEL, job, send
 from reviews import decide, review_of, set_undo_seconds, undo, wait_settled
-from stack import wait_until
+from stack import Stack, own_config, wait_until
 from ui import FAILING_BODY, WebUI, email, run_jobs
 
 HOSTILE = '"><img src=x onerror=alert(1)>'
+
+
+@pytest.fixture(scope="module")
+def stack(tmp_path_factory):
+    config = pathlib.Path(own_config(tmp_path_factory.mktemp("job")))
+    letter = (config.parent / "profiles/customer-letter.yaml").read_text()
+    (config.parent / "profiles/two.yaml").write_text(letter + "candidates: 2\n")
+    with Stack(config=str(config)) as stack:
+        stack.settings.update(QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{stack.folder}/state")
+        stack.create_database()
+        stack.start_broker()
+        stack.start_model(**QUICK_MODEL)
+        yield stack
 
 
 @pytest.fixture(scope="module")
@@ -73,8 +87,7 @@ def test_a_repair_follows_its_failed_check(stack, olga):
 
 
 def test_each_figure_links_to_its_source(stack, olga):
-    no, _ = run(stack, "figures", scenario="derived", profile="customer-letter",
-                variables={"price": "$40", "fee": "$5"})
+    no, _ = run(stack, "figures", scenario="derived", profile="customer-letter")
     page = page_of(olga, no)
     links = re.findall(r'class="figure[^"]*"[^>]*href="#([^"]+)"', page.html)
     assert links and all(f'<tr id="{row}">' in page.html for row in links)
@@ -160,6 +173,41 @@ def test_a_held_output_is_not_shown_as_released_until_it_is(stack, olga):
     page = olga.follow(withdraw(olga, kept))
     assert badge(page) == "Withdrawn" and "so it may have been sent" in page.text
     assert steps(page)[-1] == "Withdrawn by olga"
+
+
+def test_a_defect_in_a_spot_check_leads_to_its_review(stack, olga):
+    no, _ = run(stack, "scored", hold=True)
+    stack.sql("SELECT draftmill.start_spot_check('scored')")
+    stack.sql("SELECT draftmill.add_score(%s, gen_random_uuid(), 'Ana', 2, 'Wrong plan.')", [no])
+    page = wait_until(lambda: "Round 2 started" in steps(page := page_of(olga, no)) and page)
+    assert badge(page) == "Failed spot check" and "Scored 2 of 5 by Ana" in steps(page)
+    assert "Wrong plan." in page.text and "Released" not in page.text
+
+
+def test_a_parked_job_says_why_and_ends_when_it_is_canceled(stack, olga):
+    run(stack, "paused")
+    stack.draftmill("batch", "pause", "paused")
+
+    def park_one(numbers=iter(range(1000))):  # the worker learns of the pause a little later
+        send(stack, job(f"paused-{next(numbers)}", batch="paused"))
+        return stack.sql("SELECT job_no FROM draftmill.queue WHERE parked_for = 'pause'")
+
+    (no,), *_ = wait_until(park_one, every_s=0.5)
+    page = page_of(olga, no)
+    assert badge(page) == "Parked" and "Its batch is paused." in page.text
+    stack.draftmill("batch", "cancel", "paused")
+    wait_until(lambda: badge(page_of(olga, no)) == "Canceled")
+
+
+def test_candidates_and_evaluations(stack, olga):
+    baseline, _ = run(stack, "baseline", profile="customer-letter")
+    stack.draftmill("eval", "--baseline", "baseline", "--profile", "two", check=False)
+    ((no,),) = stack.sql("SELECT job_no FROM draftmill.job WHERE baseline_no = %s", [baseline])
+    page = page_of(olga, no)
+    assert badge(page) == "Evaluation" and f'href="/job?no={baseline}"' in page.html
+    assert "Withdraw" not in page.text and steps(page)[-1] == "Evaluation finished"
+    assert {"Draft 1", "Draft 2"} < set(steps(page))
+    assert re.search(r"Draft \d was chosen", page.text)
 
 
 def test_an_erased_job_keeps_its_timeline_without_text(stack, olga):

@@ -27,7 +27,8 @@ struct str excerpt_end(struct str text, size_t bytes_max)
 /* Whether word[i] is unchanged, and more than a separator between two changes. */
 static bool is_context(const struct diff *word, int i, int n)
 {
-	return word[i].kind == DIFF_KEPT && (i == 0 || i == n - 1 || !str_only(word[i].text, " ,."));
+	return word[i].kind == DIFF_KEPT &&
+	       (i == 0 || i == n - 1 || !str_only(word[i].text, " ,."));
 }
 
 const struct diff *diff_phrases(struct arena *a, struct str before, struct str after, int *n)
