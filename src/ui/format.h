@@ -15,7 +15,7 @@
  *	url        a string                 percent-encoded, for a query parameter
  *	job/jobs   a number                 the first word for 1, else the second
  *
- * Any other name is a table in translations/, such as `states`.
+ * Any other name is a table in translations/, such as `batch_states`.
  */
 #ifndef UI_FORMAT_H
 #define UI_FORMAT_H

@@ -262,7 +262,6 @@ def test_the_reviewer_of_a_defect_sees_who_scored_it(stack):
         review = wait_until(lambda: reviews.review_of(stack, "h-1"))
         page = ui.person("rita").get(f"/review/{review.job_no}")
         assert "Rita requested changes" in page.text and 'value="revise"' in page.html
-        assert "h on hold" in ui.person("rita").get("/batches").text
 
 
 def test_a_release_without_workers_is_completed_by_the_next_one(stack):

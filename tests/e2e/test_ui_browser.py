@@ -201,7 +201,8 @@ def test_every_action_works_without_script(stack, ui, sit):
     assert stack.sql("SELECT job_no, score FROM draftmill.v_score") == [(passed, 4)]
     stack.sql("SELECT draftmill.change_batch('plain', 'paused')")
     use("[href='/batches']")
-    use("[value=resume]")
+    use("[href='/batch?name=plain']")
+    use("[action='/batch/resume'] button")
     assert stack.sql("SELECT state FROM draftmill.batch WHERE batch = 'plain'") == [("running",)]
 
 
