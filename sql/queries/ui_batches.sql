@@ -114,12 +114,12 @@ passed as (
 		sum(n * (kind in ('first', 'refined'))::int) as n_passed
 	from results),
 counts (place, outcome, series, filter, n) as (
-	select 1, 'first_draft', 's1', 'result=first', n_first from passed
+	select 1, 'first_draft', 's1', 'passed=first', n_first from passed
 	union all
-	select 2, 'refined', 's2', 'result=refined', n_passed - n_first from passed
+	select 2, 'refined', 's2', 'passed=refined', n_passed - n_first from passed
 	union all
 	select v.*, sum(n) from rollups('review', $1, null), lateral (
-		select 3, 'approved', 's4', 'result=approved' where item in ('approve', 'edit')
+		select 3, 'approved', 's4', 'decision=approved' where item in ('approve', 'edit')
 		union all select 5, 'rejected', 's5', 'status=rejected' where item = 'reject'
 		union all select 6, 'closed', 's5', 'status=closed' where kind = 'closed undecided'
 		) v (place, outcome, series, filter)
@@ -128,15 +128,17 @@ counts (place, outcome, series, filter, n) as (
 	select 4, 'needs_review', 's3', 'status=needs_review', count(*) from open_review
 	where batch = $1 and state <> 'closing'
 	union all
-	select 7, 'failed', 's5', 'status=failed', sum(n) from rollups('end', $1, null)
-	where kind = 'failed' and item <> 'superseded')
+	select 7, outcome, 's5', 'status=' || outcome, sum(n) from (
+		select case item when 'canceled' then item else 'failed' end as outcome, n
+		from rollups('end', $1, null) where kind = 'failed' and item <> 'superseded') e
+	group by outcome)
 select json_build_object('has_rates', n_ended > 0, 'first_rate', n_first / nullif(n_ended, 0),
 	'final_rate', n_passed / nullif(n_ended, 0),
 	'has_parts', exists (select from counts where n > 0),
 	'parts', array(select to_json(p) from (
 		select *, n / sum(n) over () as width,
-			(sum(n) over (order by place) - n) / sum(n) over () as x
-		from counts where n > 0 order by place) p))
+			(sum(n) over (order by place, outcome) - n) / sum(n) over () as x
+		from counts where n > 0 order by place, outcome) p))
 from passed;
 
 -- name: ui_batch_issues

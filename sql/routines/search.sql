@@ -39,9 +39,9 @@ language sql stable as $$
 		and (not filter ? 'reason' or reason = filter ->> 'reason')
 		and (not filter ? 'language' or language = filter ->> 'language')
 		and (not filter ? 'passed' or filter ->> 'passed' = (
-			select case when (select min(draft_no) from draftmill.draft d
-					where d.job_no = o.job_no and origin = 'refined')
-					<= draft_no then 'refined' else 'first' end
+			select case draft_no when (select coalesce(max(chosen_draft_no), 0)
+					from draftmill.step s where s.job_no = o.job_no)
+				then 'first' else 'refined' end
 			from draftmill.outcome o
 			where o.job_no = l.job_no and outcome in ('passed', 'direct')))
 		and (not filter ? 'decision' or (filter ->> 'decision' = 'approved' and (

@@ -210,7 +210,12 @@ def test_outcomes_and_top_issues_link_to_their_jobs(stack, worker, olga):
     page = olga.get(link("mixed"))
     assert_says(page, "Passed on the first draft 2", "Passed after refinement 1", "Needs review 1",
                 "50.0% 75.0% after refinement", "Failed check")
-    assert "/jobs?batch=mixed&amp;check=promises" in page.html and "<mark" in page.html
+    assert "<mark" in page.html
+    counts = re.findall(r'href="(/jobs\?batch=mixed&[^"]*)"\s*>(\d+)<', page.html)
+    assert len(counts) == 4
+    for path, n in counts:
+        listed = olga.get(path.replace("&amp;", "&"))
+        assert len(set(re.findall(r"/job\?no=\d+", listed.html))) == int(n), path
 
 
 def test_an_evaluation_is_compared_with_its_baseline(stack, worker, olga):
