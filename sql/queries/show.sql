@@ -1,16 +1,22 @@
 -- The queries of `draftmill show`. include/ui/job_record.h describes the record.
 
 -- name: show_candidates
--- $1 is the name if it is a number, $2 is the name, and $3 is the source or null.
+-- $1 is the name if it is a number, $2 is the name, and $3 is the source or null. A job's id
+-- takes precedence over the data subjects, names and email addresses of other jobs.
+with named as materialized (
+	select job_no, id = $2 as has_id from draftmill.job
+	where job_no = any(array(select draftmill.jobs_named($2)))
+		and ($3::text is null or source = $3)
+		and (id = $2 or baseline_no is null)) -- an evaluation job is not about a person
 select json_build_object(
 'jobs', (select coalesce(json_agg(x), '[]') from (
 	select j.job_no::text, source, id, revision, j.at, batch, outcome
 	from draftmill.job j left join draftmill.outcome o on o.job_no = j.job_no
-	where j.job_no = any(array(select draftmill.jobs_named($2)) || $1::bigint)
+	where j.job_no = any($1::bigint || array(select job_no from named
+			where has_id or not exists (select from named where has_id)))
 		and ($3::text is null or source = $3)
-		-- A name refers to the latest round, and a person has no evaluation jobs.
-		and (j.job_no = $1::bigint or ((id = $2 or baseline_no is null)
-			and not exists (select from draftmill.job n where n.parent_no = j.job_no)))
+		and (j.job_no = $1::bigint -- a name refers to the latest round
+			or not exists (select from draftmill.job n where n.parent_no = j.job_no))
 	order by j.job_no limit 100) x),
 'dead_letters', (select coalesce(json_agg(x), '[]') from (
 	select dead_letter_no::text, source, id, revision, l.at, reason, detail, l.topic,

@@ -66,7 +66,9 @@ language sql stable
 	when 'passed' then $$select job_no,
 		outcome in ('passed', 'direct') and (draft_no > 0 or %1$L = 'first') from outcome$$
 	when 'decision' then $$select job_no, reason in ('approve', 'edit') from review_end$$
-	when 'check' then $$select job_no, checks ~ (%2$L || '[^}]*"failed"')
+	-- Parsing JSON is slow, so this only looks at the text that precedes the failed status.
+	when 'check' then $$select job_no, n_failed > 1
+		or strpos(split_part(split_part(checks, '"failed"', 1), '{', -1), %1$L) > 0
 		from draft where n_failed > 0$$
 	when 'category' then $$select job_no, category = %1$L or %1$L = 'other'
 		or starts_with(category, 'tool:' || %1$L) from issue$$
@@ -86,8 +88,7 @@ language sql stable
 		when value = 'failed' then $$select job_no, true from outcome
 			where stop_reason in ('poison', 'superseded')$$
 		else 'select 0::bigint, false' end
-	else 'select job_no, true from job' end,
-	value, regexp_replace(to_json(value)::text, '\W', '\\\&', 'g'));
+	else 'select job_no, true from job' end, value);
 
 -- Up to @wanted matching jobs that follow job @start, toward newer or older ones. A null @start is
 -- the beginning. `stopped_at` is where to continue, or null if there are no more matches.
@@ -102,9 +103,10 @@ language plpgsql stable set search_path = draftmill, pg_temp set plan_cache_mode
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off as $$
 declare
 	step_rows constant int := 10000;
-	-- The unit of work is reading one candidate.
-	test_cost constant int := case when filter ?| '{check, category}' then 100 else 15 end;
-	work_left int := 75000;
+	-- The unit of work is about a microsecond.
+	read_cost constant int := case when filter ? 'check' then 2 else 1 end;
+	test_cost constant int := case when filter ?| '{check, category}' then 500 else 15 end;
+	work_left int := 60000;
 	direction constant text := case when is_ascending then 'asc' else 'desc' end;
 	low bigint;
 	high bigint;
@@ -139,14 +141,14 @@ begin
 			step_query)
 		into step using low, high, step_rows, test_cost,
 			case when is_ascending then low else high end;
-		n_tested := least(cardinality(step.jobs), greatest(work_left / test_cost, 100),
+		n_tested := least(cardinality(step.jobs), greatest(work_left / test_cost, 25),
 			greatest(wanted - cardinality(jobs), 1000));
 		jobs := jobs || array(select job_no from matching_jobs(filter)
 			where job_no = any(step.jobs[:n_tested])
 			order by case when is_ascending then job_no else -job_no end);
 		stopped_at := case when n_tested < cardinality(step.jobs) then step.jobs[n_tested]
 			else step.reach end;
-		work_left := work_left - step.n_read - n_tested * test_cost;
+		work_left := work_left - step.n_read * read_cost - n_tested * test_cost;
 		exit when stopped_at is null or cardinality(jobs) >= wanted or work_left <= 0;
 	end loop;
 	if cardinality(jobs) > wanted then

@@ -32,7 +32,7 @@ static int print_record(const struct command *self, const struct command_line *l
 	if (exit_status == EXIT_DONE && kind == JOB_RECORD_SEVERAL)
 		exit_status = command_fail(
 			self, EXIT_DATA,
-			"this id has several matches; pass a number from the list, or --source");
+			"there are several matches; pass a number from the list, or --source");
 	json_free(record);
 	return exit_status;
 }
@@ -91,6 +91,8 @@ const struct command show_command = {
 	.operands_max = 1,
 	.operands = "expected one job id or number",
 	.run = run,
-	.notes = "JOB is the id or number of a job or a dead letter. A warning is printed if\n"
-		 "the job's audit trail fails verification.",
+	.notes =
+		"JOB is the id or number of a job or a dead letter, or a job's data subject, or\n"
+		"the value of one of its `name` or `email` variables. Several matches are listed.\n"
+		"A warning is printed if the job's audit trail fails verification.",
 };

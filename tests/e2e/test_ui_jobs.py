@@ -163,6 +163,7 @@ def planted(stack, numbers):
     end_reviews(stack, first, 2, "reject")
     end_reviews(stack, first, 1, "expired")
     end_reviews(stack, first, 1, "approve")
+    stack.sql("SELECT draftmill.release_output(job_no) FROM draftmill.review_end WHERE reason = 'approve'")
     stack.sql("UPDATE draftmill.job SET language = 'fr' WHERE job_no = %s", [first])
     plant(stack, 6000, batch="large", failed=0.02)
     stack.sql("ANALYZE")
@@ -174,7 +175,7 @@ def planted(stack, numbers):
     ("reason=timeout", "stop_reason = 'timeout'"),
     ("status=rejected", "state = 'rejected'"),
     ("status=closed", "state = 'closed'"),
-    ("status=held", "s.batch = 'feb'"),
+    ("status=held", "state = 'held'"),
     ("status=needs_review&batch=old", "state = 'needs_review' AND s.batch = 'old'"),
     ("status=released&reason=no_issues&language=en&batch=old",
      "state = 'released' AND language IS NULL AND s.batch = 'old'"),
