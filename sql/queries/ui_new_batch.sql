@@ -24,3 +24,18 @@ select to_json(name) from candidate order by n desc limit 1;
 -- name: ui_rerun_has_worker
 -- Returns no row if no worker is running.
 select to_json(true) from draftmill.v_worker limit 1;
+
+-- name: ui_evaluate_lock
+-- Locks the user $1. Returns the time from which an equal evaluation counts as a repetition.
+select to_json(now() - interval '10 seconds')
+from pg_advisory_lock(hashtextextended(draftmill.ui_key() || $1, 1));
+
+-- name: ui_evaluate_repeated
+-- The evaluation of baseline $1 and profile $2 that user $3 has started since $4.
+select to_json(batch) from draftmill.evaluation e
+where (baseline, profile) = ($1, $2) and at > $4::timestamptz
+	and exists (select from draftmill.batch_change c where c.batch = e.batch and actor = $3)
+limit 1;
+
+-- name: ui_evaluate_unlock
+select to_json(pg_advisory_unlock(hashtextextended(draftmill.ui_key() || $1, 1)));

@@ -46,7 +46,8 @@ where s.score is not null;
 
 -- Scores an output of the daily sample or of a spot check. Null @points retracts the reviewer's
 -- score. A score of 1 or 2 is a defect, which withdraws the output and is therefore final. Returns
--- false if the output is in no sample, was erased, or has a defect that this reviewer reported.
+-- false if the output is in no current sample, was erased, has a defect that this reviewer
+-- reported, or was scored under this name by another login.
 -- Repeating a call with the same @id changes nothing.
 create or replace function add_score(number bigint, id uuid, person text, points int, remark text)
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -56,13 +57,14 @@ begin
 			'a name must be one line of 1 to 200 characters, and a note at most 10,000';
 	end if;
 	perform lock_job(number);
-	perform from job join sample using (job_no) where job_no = number and salt is not null;
+	perform from job join sample using (job_no) where job_no = number and salt is not null
+		and (draw_no is not null or day >= (now() at time zone 'UTC')::date - 1);
 	if not found then
 		return false;
 	elsif exists (select from score where job_no = number and score_id = id) then
 		return true;
-	elsif exists (select from score
-			where job_no = number and reviewer = person and score <= 2) then
+	elsif exists (select from score where job_no = number and reviewer = person
+			and (score <= 2 or login <> session_user)) then
 		return false;
 	end if;
 	insert into score (job_no, score_id, reviewer, score, note)
@@ -94,7 +96,9 @@ select c.batch, c.check_no, d.position, d.job_no, j.id, s.score, s.reviewer, s.n
 		when t.body is null then 'erased' else 'unscored' end as state,
 	t.body::text as text, split_fields(t.body, t.fields) as fields,
 	coalesce(m.message -> 'data', m.message) -> 'variables' as variables
-from spot_check c join sample d using (draw_no)
+from spot_check c
+-- The offset keeps a reviewer's conditions from ever seeing a row of the daily sample.
+cross join lateral (select * from sample where draw_no = c.draw_no offset 0) d
 left join lateral (select * from job where job_no = d.job_no limit 1) j on true
 left join lateral (select * from output where job_no = d.job_no limit 1) t on true
 left join lateral (select * from v_score where job_no = d.job_no order by score, at limit 1) s

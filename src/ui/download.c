@@ -8,6 +8,7 @@
 #include "download.h"
 
 #include "base/memory.h"
+#include "base/os/clock.h"
 #include "base/os/log.h"
 #include "db/snapshot.h"
 #include "pool.h"
@@ -17,6 +18,8 @@
 #include <stdatomic.h>
 
 enum { DOWNLOADS_MAX = 4 }; /* each holds a connection, and the pages need some too */
+
+enum { LIFE_MS = 30 * 60 * 1000 }; /* its snapshot keeps VACUUM from removing rows */
 
 static atomic_int n_downloads;
 
@@ -28,6 +31,7 @@ struct download {
 	FILE *out; /* writes to `text`, which has the current row */
 	char *text;
 	size_t n_text, n_sent;
+	int64_t until_mono_ms;
 	bool has_failed;
 };
 
@@ -69,6 +73,8 @@ static ssize_t download_read(void *owner, char *out, size_t max)
 	struct download *d = owner;
 	size_t n = 0;
 
+	if (clock_mono_ms() > d->until_mono_ms)
+		return -1;
 	while (n < max) {
 		const size_t n_left = d->n_text - d->n_sent;
 		const size_t n_copied = n_left < max - n ? n_left : max - n;
@@ -91,6 +97,7 @@ static enum status start(struct download *d, const char *columns_sql, const char
 	struct cursor *c = &d->cursor;
 	enum status status = snapshot_begin(d->pg, err);
 
+	d->until_mono_ms = clock_mono_ms() + LIFE_MS;
 	if (status == ST_OK)
 		status = pg_script(d->pg, SQL(export_download_session), err);
 	if (status == ST_OK)

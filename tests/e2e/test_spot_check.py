@@ -165,6 +165,15 @@ def test_a_defect_is_final(stack):
     assert release(stack, "bad", override=True) == ("missed", 59, 1, 7.8, True)
 
 
+def test_a_score_needs_a_current_sample_and_belongs_to_its_login(stack):
+    old, current = plant(stack, "daily", 2)
+    stack.sql("INSERT INTO draftmill.sample (job_no, day) VALUES (%s, current_date - 3), (%s, current_date)",
+              [old, current])
+    assert not score(stack, old, 1) and score(stack, current, 4)
+    assert stack.sql("SELECT draftmill.add_score(%s, gen_random_uuid(), 'Ana', null, null)",
+                     [current], role=OPERATOR) == [(False,)]
+
+
 def test_a_release_without_a_check_is_recorded_as_such(stack):
     plant(stack, "unchecked", 2)
     assert release(stack, "unchecked") == release(stack, "unchecked") == (

@@ -193,7 +193,9 @@ def test_an_operator_starts_an_evaluation_and_a_rerun(stack, worker, olga):
     run_jobs(stack, "june", {}, email())
     form = olga.get("/new-batch")
     fields = {"name": "june", "profile": "customer-email", "sample": "5", "budget": "2"}
-    assert olga.post("/evaluate", form, **fields).headers["Location"].startswith("/compare?name=eval")
+    with concurrent.futures.ThreadPoolExecutor() as clicks:  # a double click pays once
+        location, = set(clicks.map(lambda _: olga.post("/evaluate", form, **fields).headers["Location"], range(2)))
+    assert location.startswith("/compare?name=eval")
     for wrong in ({"name": "none"}, {"profile": "none"}, {"sample": "0"}, {"budget": "-1"}):
         assert olga.post("/evaluate", form, **{**fields, **wrong}).status == 422
 

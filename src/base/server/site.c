@@ -270,6 +270,8 @@ static struct request *begin_request(struct site *site, struct MHD_Connection *c
 		return request;
 
 	const struct str length = site_header(x, "Content-Length");
+	if (x->expects_file) /* uploads have their own limits */
+		set_waiting(site, request->client, false);
 	if (x->expects_file)
 		request->multipart = multipart_begin(c, x);
 	else if (length.p && !str_to_int(length, 0, SITE_FORM_BYTES_MAX, &n))
@@ -315,7 +317,6 @@ static enum MHD_Result on_request(void *owner, struct MHD_Connection *c, const c
 	if (!x->status) {
 		set_waiting(site, request->client, false);
 		site->setup.answer(site->setup.owner, x);
-		set_waiting(site, request->client, true);
 	}
 	return send_response(site, request);
 }
@@ -331,6 +332,7 @@ static void on_completed(void *owner, struct MHD_Connection *c, void **state,
 	site->form_bytes -= request->form.n;
 	buf_release(&request->form);
 	multipart_free(request->multipart);
+	set_waiting(site, request->client, true);
 	if (request->exchange.stream.close)
 		request->exchange.stream.close(request->exchange.stream.owner);
 	arena_free(request->exchange.a);

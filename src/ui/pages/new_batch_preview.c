@@ -201,8 +201,10 @@ static enum upload_result submit(struct ui_request *req, const struct upload *up
 		req, upload, command_option(req, "budget", request_field(req, "budget")),
 		request_field(req, "hold") ? "--hold" : NULL, error);
 
-	if (!counts)
-		return UPLOAD_TRIED;
+	if (!counts) /* If it did not create the batch, someone else still may. */
+		return strcmp(new_batch_free_name(req, upload->batch), upload->batch)
+			       ? UPLOAD_TRIED
+			       : UPLOAD_VIEWED;
 	if (member_int(counts, "undelivered") == 0)
 		return UPLOAD_STARTED;
 	*error = tr(req, "{n} jobs could not be queued. Start again to retry; no job runs twice.",

@@ -87,6 +87,24 @@ static const char *start_evaluation(struct ui_request *req,
 	return req->failed ? NULL : evaluation.batch;
 }
 
+/* Each evaluation costs money, so a form that is submitted twice leads to the first one. The lock
+ * serializes a user's requests, and ends with the connection if a query fails. */
+static const char *start_once(struct ui_request *req, const struct evaluation_request *request,
+			      const char **error)
+{
+	const struct json *since = request_query(req, SQL(ui_evaluate_lock), request->actor);
+	const struct json *earlier =
+		since ? request_query(req, SQL(ui_evaluate_repeated), request->baseline,
+				      request->profile, request->actor, json_str(since).p)
+		      : NULL;
+	const char *name = earlier ? json_str(earlier).p : NULL;
+
+	if (!name && !req->failed)
+		name = start_evaluation(req, request, error);
+	request_query(req, SQL(ui_evaluate_unlock), request->actor);
+	return name;
+}
+
 static void evaluate(struct ui_request *req)
 {
 	struct evaluation_request request = {.baseline = request_field(req, "name"),
@@ -105,7 +123,7 @@ static void evaluate(struct ui_request *req)
 	else if (!usd_read(str_c(request_field(req, "budget")), &request.budget_micro_usd))
 		error = tr(req, "Enter the budget in US dollars, such as 50 or 0.50.", NULL);
 	else
-		name = start_evaluation(req, &request, &error);
+		name = start_once(req, &request, &error);
 	if (name)
 		request_redirect(req, request_link(req, "/compare", "name", name));
 	else
