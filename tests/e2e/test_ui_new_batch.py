@@ -58,9 +58,10 @@ def test_a_file_becomes_a_held_batch(stack, worker, olga):
                + row("may-0", amount="5"))
     page = preview(olga, content, file_name="may.csv")
     for words in ("Preview may", "Rows in the file6 German", "Ready to run3", "1.249,00 €",
-                  "1. Dezember 2026", "The To address", "Not in the profile", "3 invalid rows",
+                  "1. Dezember 2026", "The To address", "Inserted by the template",
+                  "=1+cmd is not a plain number", "Not in the profile", "3 invalid rows",
                   "the cell is empty", "Row 2 has the same ID", "Maximum$0.90", "Start 3 jobs"):
-        assert words in page.text
+        assert words in page.text, page.text
     assert 'value="on" checked' in page.html
     link = f"?upload={page.form['upload']}"
     assert "Example: row 3" in olga.get(f"/new-batch/preview{link}&example=1").text

@@ -5,10 +5,11 @@
 #include "submit.h"
 
 #include "cmd/shared/columns.h"
+#include "loop/output.h"
 #include "loop/variables.h"
 
 enum { EXAMPLES_MAX = 20, EXAMPLE_COLUMNS_MAX = 250, INVALID_MAX = 10000, LANGUAGES_MAX = 20 };
-enum { CELL_BYTES_MAX = 200, LIST_BYTES_MAX = 32 << 20 };
+enum { SHORT_SHA_DIGITS = 7, CELL_BYTES_MAX = 200, LIST_BYTES_MAX = 32 << 20 };
 
 /* A JSON array without its brackets. */
 struct list {
@@ -21,6 +22,7 @@ struct preview {
 	struct arena *arena;
 	const struct columns *columns; /* NULL: the whole file is rejected */
 	struct str error;	       /* the reason for that */
+	struct str version;	       /* of the profile, abbreviated */
 	struct list missing, examples, invalid;
 	struct str language[LANGUAGES_MAX];
 	int n_language;
@@ -45,6 +47,7 @@ struct preview *preview_new(struct arena *a)
 void preview_header(struct preview *p, const struct jobfile *jobs, const struct profile *profile)
 {
 	p->columns = jobfile_header(jobs);
+	p->version = str_cut(arena_hex(p->arena, profile->sha, SHA_BYTES), SHORT_SHA_DIGITS);
 	for (int i = 0; p->columns && i < profile->n_variable; i++) {
 		const struct declaration *declared = &profile->variable[i];
 		bool is_missing = !declared->value.is_optional && !declared->is_implied;
@@ -72,6 +75,18 @@ static const char *implied_type(const struct profile *profile, struct str name)
 	return "currency";
 }
 
+static bool is_in_template(const struct job_line *line, const struct job_variable *value)
+{
+	const struct profile *profile = line->profile;
+
+	for (int i = 0; value && i < profile->n_template; i++)
+		if (template_prints(
+			    output_template(profile, &line->job, profile->template[i].field),
+			    &line->job, value))
+			return true;
+	return false;
+}
+
 static void put_variable(struct json_out *o, const struct job_line *line, struct str name)
 {
 	const struct declaration *list, *declared = declarations_find(line->profile, name, &list);
@@ -85,6 +100,7 @@ static void put_variable(struct json_out *o, const struct job_line *line, struct
 	json_put_str(o, "type", str_c(type));
 	json_put_bool(o, "private",
 		      declared && declared->value.is_private && !declared->is_implied);
+	json_put_bool(o, "in_template", is_in_template(line, value));
 	json_put_str(o, "formatted",
 		     value ? str_cut(value->typed.value, CELL_BYTES_MAX) : str_c(NULL));
 }
@@ -180,6 +196,7 @@ static void put_list(struct json_out *o, const char *key, const struct list *lis
 
 void preview_put(const struct preview *p, struct json_out *o)
 {
+	json_put_str(o, "profile_version", p->version);
 	json_put_str(o, "file_error", p->error);
 	json_put_strs(o, "languages", p->language, p->n_language);
 	put_list(o, "missing_columns", &p->missing);

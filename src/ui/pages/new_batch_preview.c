@@ -9,11 +9,12 @@
 #include "base/decimal.h"
 #include "ui/commands.h"
 
+#include <ctype.h>
 #include <math.h>
 
 enum { INVALID_SHOWN_MAX = 50 };
 
-/* The suggested budget leaves this much room above the estimate. */
+/* The suggested budget leaves this much room above the estimate, plus the limit of one job. */
 static const double BUDGET_MARGIN = 1.4;
 
 /* Returns false after it has responded. Otherwise the caller returns the upload. */
@@ -51,9 +52,13 @@ static const char *problem_of(struct ui_request *req, const struct json *row, bo
 		return tr(req, "The value is required, but the file has no such column.", NULL);
 	if (str_starts(problem, "has no value") && !cell.n)
 		return tr(req, "The value is required, but the cell is empty.", NULL);
+	const char *sentence = translate_refusal(req, problem.p);
+
 	*follows_cell = cell.n && (str_starts(problem, "is ") || str_starts(problem, "has "));
-	return *follows_cell ? arena_printf(req->a, "%s.", problem.p).p
-			     : translate_refusal(req, problem.p);
+	return *follows_cell ? arena_printf(req->a, "%c%s", tolower((unsigned char)*sentence),
+					    sentence + 1)
+				       .p
+			     : sentence;
 }
 
 static void put_invalid_rows(struct ui_request *req, const struct json *rows)
@@ -94,7 +99,8 @@ static void put_cost(struct ui_request *req, const struct json *preview)
 	const double n_jobs = fmax(1, forecast_of(preview, "jobs"));
 	const double expected = forecast_of(preview, "expected_usd");
 	const double most = forecast_of(preview, "max_usd");
-	const double budget = expected ? fmin(ceil(expected * BUDGET_MARGIN), most) : most;
+	const double budget =
+		expected ? fmin(ceil(expected * BUDGET_MARGIN + most / n_jobs), most) : most;
 	const char *typed = request_field(req, "budget");
 
 	json_put_usd(&req->data, "mean_usd", llround(expected / n_jobs * ONE_USD));
