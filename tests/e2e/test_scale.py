@@ -174,7 +174,7 @@ def test_the_job_page_reads_only_its_job(stack):
     ((no,),) = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'first'")
     with Plans(stack) as plans, WebUI(stack, operators=["olga"]) as ui:
         assert "Hash chain verified" in ui.person("olga").get(f"/job?no={no}").text
-    plans.assert_bounded(but="_counts */")  # the navigation's count, which is cached
+    plans.assert_bounded(but="review_counts")  # the navigation's count, which is cached
 
 
 def test_erase_does_not_read_the_history(stack):

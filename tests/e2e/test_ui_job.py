@@ -138,7 +138,7 @@ def test_decisions_show_their_undo_override_and_login(stack, olga):
 
 
 def test_rounds_revisions_and_reruns_link_to_each_other(stack, olga):
-    first, id = run(stack, "rounds", stakes="high")
+    first, id = run(stack, "rounds", stakes="high", hold=True)
     decide(stack, review_of(stack, id), "revise", reviewer="Ana", note="Be warmer.")
     second = wait_until(lambda: review_of(stack, id)).job_no
     page = page_of(olga, first)
