@@ -220,9 +220,12 @@ static void put_pins(struct layout *l, int64_t at)
 {
 	json_open(&l->req->data, "pins", '[');
 	for (; l->next_flag < l->n_flag && l->flag[l->next_flag].span.at <= at; l->next_flag++) {
+		const struct flag *flag = &l->flag[l->next_flag];
+
 		json_open(&l->req->data, NULL, '{');
-		json_put_int(&l->req->data, "no", l->flag[l->next_flag].remark->no);
-		request_put(l->req, "tone", tone_of(l->flag[l->next_flag].remark));
+		json_put_int(&l->req->data, "no", flag->remark->no);
+		json_put_bool(&l->req->data, "is_first", flag->span.at == flag->remark->span.at);
+		request_put(l->req, "tone", tone_of(flag->remark));
 		json_close(&l->req->data, '}');
 	}
 	json_close(&l->req->data, ']');

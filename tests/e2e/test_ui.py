@@ -135,9 +135,9 @@ def test_a_serious_issue_needs_an_override_too(stack, ana):
     ("One. It is guaranteed.\n\nTwo.", "One.\n\nTwo."),
     ("One.\n\nIt is guaranteed. Two.", "One.\n\nTwo."),
     ("It is guaranteed. Two.", "Two."),
-    ("はい。guaranteed です。以上。", "はい。以上。")])
+    ("はい。絶対に大丈夫です。以上。", "はい。以上。")])
 def test_delete_sentence_opens_the_editor_without_it(stack, ana, body, rest):
-    (number,) = run_jobs(stack, "delete", email(body))
+    (number,) = run_jobs(stack, "delete", email(body, language="en" if body.isascii() else "ja"))
     link = ana.get(f"/review/{number}").links["1"].removesuffix("#edit")
     page = ana.get(link)
     assert f"\n{rest}</textarea>" in page.html and "panel open" in page.html
@@ -252,7 +252,7 @@ def test_everybody_scores_the_same_thirty_texts(stack, ui, ana):
 def test_a_defect_withdraws_the_output_and_cannot_be_undone(stack, ui):
     bo, cy = ui.person("bo"), ui.person("cy", "ja")
     page = bo.get("/sample")
-    assert "count as defects" in page.text and "不良" in cy.get("/sample").text
+    assert "withdraw the output" in page.text and "不良" in cy.get("/sample").text
     assert cy.get("/sample").job_no == page.job_no
     after = bo.follow(bo.post("/score", page, score=2, note="Wrong amount"))
     assert "Withdrawn" in after.text and 'name="undo"' not in after.html
@@ -270,13 +270,14 @@ def test_a_defect_withdraws_the_output_and_cannot_be_undone(stack, ui):
 
 
 def test_a_spot_check_is_found_scored_and_finished(stack, ana):
-    numbers = run_jobs(stack, "spot", *[{}] * 61)
+    numbers = run_jobs(stack, "spot", *[{"hold": True}] * 61)
     assert ana.get("/spot-check?batch=spot").status == 404
     stack.sql("SELECT draftmill.start_spot_check('spot')")
     assert 'href="/spot-check"' in ana.get("/review").html
     assert 'href="/spot-check?batch=spot"' in ana.get("/spot-check").html
     first = ana.get("/spot-check?batch=spot")
     assert "Spot check 1 of 59" in first.text and "under 5% defects" in first.text
+    assert "send the output to review" in first.text
     assert "s" not in first.links and "/batch?" not in first.html
     page = ana.follow(ana.post("/score", first, score=5))
     page = ana.follow(ana.post("/score", page, undo=first.job_no))

@@ -57,6 +57,7 @@ static bool put_next_output(struct ui_request *req, const struct json *waiting)
 			continue;
 		const struct failed_checks none = {.figures = job_view_check(req, &view).figures};
 
+		json_put_bool(&req->data, "is_held", member_bool(view.row, "is_held"));
 		job_view_put_request(req, &view);
 		job_view_put_context(req, &view);
 		job_view_put_output(req, &view, none, NULL, NULL);
