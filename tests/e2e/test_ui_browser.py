@@ -119,9 +119,9 @@ def test_an_edit_is_checked_as_it_is_typed_and_an_override_does_not_carry_over(s
     tab.tab_to("#checks [name=override]")
     tab.press(" ")
     tab.tab_to("#edit textarea")
-    tab.type(" Rivalware")
+    tab.type(" guaranteed")
     tab.submit("Ctrl+Enter")
-    assert "Rivalware" in tab.text("#checks") and decisions(stack, number) == []
+    assert "guaranteed" in tab.text("#checks") and decisions(stack, number) == []
     tab.tab_to("#checks [name=override]")
     tab.press(" ")
     tab.submit("Ctrl+Enter")
