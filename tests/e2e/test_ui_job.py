@@ -138,7 +138,7 @@ def test_decisions_show_their_undo_override_and_login(stack, olga):
 
 
 def test_rounds_revisions_and_reruns_link_to_each_other(stack, olga):
-    first, id = run(stack, "rounds", stakes="high", hold=True)
+    first, id = run(stack, "rounds", stakes="high")
     decide(stack, review_of(stack, id), "revise", reviewer="Ana", note="Be warmer.")
     second = wait_until(lambda: review_of(stack, id)).job_no
     page = page_of(olga, first)
@@ -147,11 +147,16 @@ def test_rounds_revisions_and_reruns_link_to_each_other(stack, olga):
     page = page_of(olga, second)
     assert "Be warmer." in page.text and f'href="/job?no={first}"' in page.html
 
-    ((reason,),) = stack.sql("SELECT stop_reason FROM draftmill.outcome WHERE job_no = %s", [second])
-    stack.draftmill("rerun", "--batch", "rounds", "--reason", reason)
-    wait_until(lambda: badge(page_of(olga, second)) == "Replaced")
     send(stack, job(id, revision=7))
     wait_until(lambda: "Revision 7 was submitted" in steps(page_of(olga, second)))
+
+    old, id = run(stack, "rerun", stakes="high")
+    stack.draftmill("rerun", "--batch", "rerun", "--reason", "high_stakes")
+    new = wait_until(lambda: (review := review_of(stack, id)) and review.job_no != old
+                     and review.job_no)
+    page = page_of(olga, old)
+    assert badge(page) == "Replaced" and f'href="/job?no={new}"' in page.html
+    assert f'href="/job?no={old}"' in page_of(olga, new).html
 
 
 def test_a_held_output_is_not_shown_as_released_until_it_is(stack, olga):
