@@ -3,6 +3,7 @@ import html
 import json
 import os
 import subprocess
+import urllib.parse
 
 import pytest
 from browser import Browser
@@ -23,7 +24,7 @@ MARKUP = ["<script>hit=1</script>", '"><img src=x onerror=hit=1>', "' autofocus 
 def ui(stack):
     avoid_midnight()
     stack.start_worker()
-    with WebUI(stack, role="draftmill_operator") as started:
+    with WebUI(stack, operators=["ana"]) as started:
         yield started
 
 
@@ -378,9 +379,8 @@ def test_the_injection_corpus_runs_no_script(stack, ui, sit):
         assert_harmless()
         tab.open(f"{ui.url}/review/{number}", guard_ms=0)
         assert_harmless()
-    for path in ("/batches", "/dashboard"):
-        tab.open(ui.url + path, guard_ms=0)
-        assert_harmless()
+    tab.open(f"{ui.url}/review?{urllib.parse.urlencode({'batch': markup})}", guard_ms=0)
+    assert_harmless()
 
     for text in corpus:
         name = " ".join("".join(filter(str.isprintable, f"a {text[:45]}")).split())
