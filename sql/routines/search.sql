@@ -104,7 +104,8 @@ set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off se
 declare
 	step_rows constant int := 10000;
 	-- The unit of work is about a microsecond.
-	read_cost constant int := case when filter ? 'check' then 2 else 1 end;
+	read_cost constant int := case when filter ? 'check' then 6
+		when filter ? 'category' then 2 else 1 end;
 	test_cost constant int := case when filter ?| '{check, category}' then 500 else 15 end;
 	work_left int := 60000;
 	direction constant text := case when is_ascending then 'asc' else 'desc' end;
