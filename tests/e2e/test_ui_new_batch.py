@@ -201,4 +201,4 @@ def test_an_operator_starts_an_evaluation_and_a_rerun(stack, worker, olga):
         assert olga.post("/evaluate", form, **{**fields, **wrong}).status == 422
 
     assert "Requeued 1 job" in olga.follow(olga.post("/rerun", form, name="june")).text
-    assert "This batch has no jobs" in olga.post("/rerun", form, name="--help").text
+    assert "This batch has no jobs" in olga.post("/rerun", form, name="--version").text
