@@ -183,7 +183,7 @@ def test_the_web_ui_shows_the_output_and_edits_the_draft(stack):
         ann = ui.person("Ann")
         refused = ann.decide(ann.get(f"/review/{review.job_no}"), "edit", body="Write to {{email}}.")
         assert refused.status == 422 and "Do not write {{email}}." in refused.text
-        assert '<span class="muted">[Acme] </span>' in ann.get("/sample").html.replace("\n\t", " ")
+        assert '<span class="muted">[Acme] </span>' in refused.html.replace("\n\t", " ")
 
 
 def test_a_job_that_is_resumed_after_a_kill(stack, worker):

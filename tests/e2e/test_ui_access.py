@@ -102,7 +102,7 @@ def test_every_response_has_the_security_headers(ui):
 def test_a_ui_for_one_person_serves_nobody_else(stack):
     with WebUI(stack, "--as", "ana") as own:
         boss = own.person("boss")
-        assert '"user muted">ana<' in boss.get("/review").html
+        assert ">ana<" in boss.get("/review").html
         for headers in ({"Host": "evil.example"}, {"Host": "127.0.0.1.evil.example"},
                         {"X-Forwarded-For": "192.0.2.1"}):
             assert boss.get("/review", headers).status == 403

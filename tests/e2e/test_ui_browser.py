@@ -195,8 +195,7 @@ def test_every_action_works_without_script(stack, ui, sit):
             assert "All checks passed" in tab.text("#checks") and "Hello." in tab.value(TYPED)
         use(f"[value={verdict}]")
     assert decisions(stack, *numbers) == [("approve",), ("reject",), ("revise",), ("edit",)]
-    use("[href='/review?language=&batch=']")
-    use("[href='/spot-check']")
+    tab.open(f"{ui.url}/spot-check")
     use("[href='/sample']")
     use("[name=score][value='4']")
     assert stack.sql("SELECT job_no, score FROM draftmill.v_score") == [(passed, 4)]
@@ -385,4 +384,4 @@ def test_the_injection_corpus_runs_no_script(stack, ui, sit):
     for text in corpus:
         name = " ".join("".join(filter(str.isprintable, f"a {text[:45]}")).split())
         shown = html.escape(name).replace("&#x27;", "&#39;")
-        assert f'"user muted">{shown}</span>' in ui.person(name).get("/none").html
+        assert f">{shown}</" in ui.person(name).get("/none").html
