@@ -534,12 +534,14 @@ create index release_ready_at on release (ready_at);
 --   expired, canceled, superseded, erased
 --              It was still on hold; see review_blocker().
 create table withdrawal (
-	job_no bigint primary key,
-	reason text not null,
-	actor  text not null,                      -- supplied by the caller
-	login  text not null default session_user,
-	note   personal_text,
-	at     timestamptz(3) not null default clock_timestamp()
+	job_no  bigint primary key,
+	reason  text not null,
+	actor   text not null,                      -- supplied by the caller
+	login   text not null default session_user,
+	note    personal_text,
+	at      timestamptz(3) not null default clock_timestamp(),
+	profile text,                               -- these two are as in output_queue
+	day     date
 ) partition by range (job_no);
 
 -- The events to publish. For a dead letter, job_no holds its dead_letter_no.
@@ -717,9 +719,12 @@ create sequence release_horizon;
 -- The held outputs, and the withdrawn ones for which a worker has yet to create an event or a
 -- review. requeue() can rebuild this table from the audit trail.
 create table output_queue (
-	job_no bigint primary key,
-	batch  text,
-	due_at timestamptz -- when a worker settles it, even if its batch is still on hold
+	job_no  bigint primary key,
+	batch   text,
+	due_at  timestamptz, -- when a worker settles it, even if its batch is still on hold
+	-- These two let the dashboard count without looking up each job.
+	profile text,
+	day     date         -- output_day(); null: the output is withdrawn
 ) with (autovacuum_vacuum_scale_factor = 0.02);
 create index output_queue_batch on output_queue (batch, job_no);
 create index output_queue_due on output_queue (due_at) where due_at is not null;

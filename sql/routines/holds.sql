@@ -123,7 +123,8 @@ declare
 begin
 	delete from output_queue where job_no = number;
 	insert into output_queue
-	select number, batch, case when why is null then not_after else '-infinity' end
+	select number, batch, case when why is null then not_after else '-infinity' end,
+		profile, case when why is null then output_day(number) end
 	from job j where job_no = number and baseline_no is null and case
 		when why is null then not is_released
 			and exists (select from output where job_no = number)
@@ -137,8 +138,9 @@ end $$;
 create or replace function add_withdrawal(number bigint, reason text, actor text, note text)
 returns boolean language plpgsql as $$
 begin
-	insert into withdrawal (job_no, reason, actor, note)
-		values (number, reason, coalesce(actor, session_user), nullif(note, ''))
+	insert into withdrawal (job_no, reason, actor, note, profile, day)
+		values (number, reason, coalesce(actor, session_user), nullif(note, ''),
+			(select profile from job where job_no = number), output_day(number))
 		on conflict do nothing;
 	if not found then
 		return false;

@@ -19,6 +19,13 @@ begin
 	from unnest(jobs) as job_no, cast(draftmill.release_time() as timestamptz(3)) as at;
 end $$;
 
+-- The day (UTC) on which a job's output passed or was approved.
+create or replace function output_day(number bigint) returns date language plpgsql stable as $$
+begin
+	return coalesce((select at from draftmill.review_end where job_no = number),
+		(select at from draftmill.outcome where job_no = number)) at time zone 'UTC';
+end $$;
+
 -- Releases the new outputs of these jobs, or queues those that are held. It skips evaluation jobs.
 create or replace function release_or_hold(variadic jobs bigint[]) returns void
 language plpgsql as $$
@@ -30,7 +37,8 @@ begin
 		into on_hold, free
 	from draftmill.job where job_no = any(jobs) and baseline_no is null;
 	if on_hold is not null then
-		insert into draftmill.output_queue select job_no, batch, not_after
+		insert into draftmill.output_queue
+			select job_no, batch, not_after, profile, draftmill.output_day(job_no)
 			from draftmill.job where job_no = any(on_hold);
 	end if;
 	if free is not null then

@@ -50,16 +50,11 @@ language sql stable as $$
 				('after', n * (item = 'failing')::int)) v
 		union all
 		-- The outputs that are not out, by the day on which they were counted.
-		select coalesce((select at from review_end where job_no = k.job_no),
-				(select at from outcome where job_no = k.job_no))::date,
-			name, count(*)
-		from (select job_no, 'withdrawn' as name from withdrawal
-			union all
-			select job_no, 'held' from output_queue q
-			where not exists (select from withdrawal where job_no = q.job_no)) k
-		where of_profile is null
-			or of_profile = (select profile from job where job_no = k.job_no)
-		group by 1, 2
+		select day, 'withdrawn', count(*) from withdrawal
+		where day >= first_day and (of_profile is null or profile = of_profile) group by 1
+		union all
+		select day, 'held', count(*) from output_queue
+		where day >= first_day and (of_profile is null or profile = of_profile) group by 1
 		union all
 		select first_day + i, '', 0 from generate_series(0, current_date - first_day) i)
 	select * from (

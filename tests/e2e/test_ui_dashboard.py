@@ -43,8 +43,9 @@ def ui(stack):
         plant(stack, 30, days_ago, profile="letters", batch=None, price=2, slowness=2)
     first = plant(stack, 12, escalates=0)
     plant(stack, 5, escalates=1, capped=1, cap="canceled", price=0)
-    sql(stack, "insert into output_queue select generate_series(%s, %s), 'nightly'", first, first + 3)
-    sql(stack, "insert into withdrawal (job_no, reason, actor) values (%s, 'withdrawn', 'ana')", first)
+    sql(stack, "delete from release where job_no between %s and %s", first, first + 3)
+    sql(stack, "select refresh_output(generate_series(%s::bigint, %s))", first, first + 3)
+    sql(stack, "select add_withdrawal(%s, 'withdrawn', 'ana', null)", first)
     for i, (reviewer, score) in enumerate((("ana", 5), ("ben", 2), ("ana", 4), ("ben", 4), ("ana", 3))):
         sql(stack, "insert into score (job_no, score_id, reviewer, score) "
             "values (%s, gen_random_uuid(), %s, %s)", first + 5 + i // 2, reviewer, score)
