@@ -796,7 +796,8 @@ create table open_review (
 	not_after            timestamptz(3),
 	draft_no             smallint,             -- the draft to review; null: none
 	changes_requested_by text,                 -- the reviewer who sent it back
-	opened_at            timestamptz(3) not null
+	opened_at            timestamptz(3) not null,
+	profile              text
 ) with (autovacuum_vacuum_scale_factor = 0.02);
 create index open_review_wake on open_review (state, wake_at);
 create index open_review_batch on open_review (batch);

@@ -10,7 +10,7 @@ start as (
 	from (select coalesce($2::bigint, (select stopped_at + 1 from newer)) as after) s),
 found as materialized (
 	select *, jobs[:20] as page, n_before + cardinality(jobs) as n
-	from start, find_jobs($1, after, false, 4000)),
+	from start, find_jobs($1, after, false, 2000)),
 listed as (
 	select job_no::text as no, job_no, l.*, customer, email, is_erased, cost_usd, finished_at
 	from found, unnest(page) as job_no, lateral (

@@ -36,7 +36,7 @@ select job_no, batch, language, not_after, round, parent_no, case
 	when revision < (select max(k.revision) from job_key k where k.revision > 0
 		and k.first_key = (select first_key from job_key where job_no = j.job_no))
 		then 'superseded'
-	when not_after <= clock_timestamp() then 'expired' end as blocker
+	when not_after <= clock_timestamp() then 'expired' end as blocker, profile
 from job j;
 
 create or replace function review_blocker(number bigint) returns text language plpgsql as $$
@@ -93,7 +93,7 @@ begin
 		case when is_closing then now()
 			else least(not_after, coalesce(pending_until, next_check_at(ended.at))) end,
 		batch, coalesce(language, 'en'), not_after, ended.draft_no,
-		case when round > 0 then requester_of(parent_no) end, ended.at
+		case when round > 0 then requester_of(parent_no) end, ended.at, profile
 	from job where job_no = number
 	on conflict (job_no) do update set state = excluded.state, wake_at = excluded.wake_at;
 end $$;
@@ -112,7 +112,7 @@ begin
 	select job_no, case when blocker is null then 'open' else 'closing' end,
 		case when blocker is null then least(not_after, next_check_at(at)) else now() end,
 		batch, coalesce(language, 'en'), not_after, draft_no,
-		case when round > 0 then requester_of(parent_no) end, at
+		case when round > 0 then requester_of(parent_no) end, at, profile
 	from (select * from v_review_blocker where job_no = any(numbers) offset 0) j join ended
 		using (job_no)
 	where blocker is distinct from 'evaluation'
@@ -190,7 +190,8 @@ select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
 		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)) as fields,
 	encode(sha256(convert_to(coalesce((select d.body::text from draft d
 		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)), ''), 'UTF8')), 'hex')
-		as draft_sha256
+		as draft_sha256,
+	c.profile
 from open_review c
 where c.state = 'open' and (c.not_after is null or c.not_after > now())
 	and (c.batch is null or c.batch not in (select batch from batch where state = 'canceled'));

@@ -158,9 +158,8 @@ $$;
 create or replace function dashboard_open_reviews(of_profile text)
 returns json language sql stable as $$
 	with waiting as materialized (
-		select batch, date_part('epoch', now() - opened_at) as age_s from v_review r
-		where of_profile is null
-			or of_profile = (select profile from job where job_no = r.job_no))
+		select batch, date_part('epoch', now() - opened_at) as age_s from v_review
+		where of_profile is null or profile = of_profile)
 	select json_build_object('n', count(*), 'oldest_s', max(age_s),
 		'median_s', percentile_cont(0.5) within group (order by age_s),
 		'ages', array(select json_build_object('band', band, 'n', count(age_s),
