@@ -28,7 +28,7 @@ def stack():
 
 @pytest.fixture(scope="module")
 def ui(stack):
-    with WebUI(stack) as started:
+    with WebUI(stack, operators=["olga"]) as started:
         yield started
 
 
@@ -42,7 +42,7 @@ def connect(address):
 def status_of(address, *headers):
     with connect(address) as client:
         client.sendall(
-            "\r\n".join(["GET / HTTP/1.1", "Host: localhost", *headers, "", ""]).encode())
+            "\r\n".join(["GET /dashboard HTTP/1.1", "Host: localhost", *headers, "", ""]).encode())
         return int(client.recv(100).split()[1])
 
 
@@ -75,7 +75,7 @@ def test_a_name_counts_only_with_the_secret(ui):
 
 @pytest.mark.parametrize("path", ["/decide", "/check", "/undo", "/score", "/batch/cancel"])
 def test_every_post_needs_our_origin_and_the_persons_token(ui, path):
-    ana = ui.person("ana")
+    ana = ui.person("olga" if path.startswith("/batch") else "ana")
     page = ana.get("/review")
     for origin in (None, "null", "http://evil.example", f"{ui.url}.evil.example",
                    "http://127.0.0.1"):

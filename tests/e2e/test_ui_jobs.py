@@ -178,7 +178,7 @@ def planted(stack, numbers):
     ("status=held", "state = 'held'"),
     ("status=needs_review&batch=old", "state = 'needs_review' AND s.batch = 'old'"),
     ("status=released&reason=no_issues&language=en&batch=old",
-     "state = 'released' AND language IS NULL AND s.batch = 'old'"),
+     "state = 'released' AND stop_reason = 'no_issues' AND language IS NULL AND s.batch = 'old'"),
     ("passed=first&batch=old", "s.batch = 'old' AND outcome = 'passed' AND draft_no = 0"),
     ("passed=refined&batch=old", "s.batch = 'old' AND outcome = 'passed' AND draft_no = 1"),
     ("decision=approved", "reason = 'approve'"),
