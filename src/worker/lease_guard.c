@@ -73,6 +73,17 @@ static void on_sample(int signal_no)
 		lease_guard_exit();
 }
 
+static void on_shutdown_stuck(int signal_no)
+{
+	_exit(EX_OK);
+}
+
+void lease_guard_limit_shutdown(unsigned seconds)
+{
+	signal(SIGALRM, on_shutdown_stuck);
+	alarm(seconds);
+}
+
 void lease_guard_update(int64_t lease_until_mono_ms)
 {
 	guard.lease_until_mono_ms = lease_until_mono_ms;

@@ -15,6 +15,10 @@
 void lease_guard_start(struct crash_note *note, int64_t lease_timeout_ms);
 void lease_guard_stop(void);
 
+/* Makes the process exit with EX_OK after @seconds, even if a library call never returns. Call it
+ * once the worker has nothing left to store; its lease then simply expires. */
+void lease_guard_limit_shutdown(unsigned seconds);
+
 /* Tells the guard when the lease expires. A renewal excuses the stalls before it. */
 void lease_guard_update(int64_t lease_until_mono_ms);
 

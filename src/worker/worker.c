@@ -31,6 +31,7 @@
 #include "worker/worker.h"
 
 #include "base/os/clock.h"
+#include "base/os/failpoint.h"
 #include "base/os/log.h"
 #include "capacity.h"
 #include "crash_note.h"
@@ -59,6 +60,7 @@ enum {
 	UNSENT_BYTES_MAX = 256 << 20, /* calls pause above this many bytes of events */
 	CLUSTER_WAIT_MS = 10000,
 	LEAVE_MS = 5000, /* for leaving the consumer group */
+	SHUTDOWN_S = 30, /* for all that follows the last job; librdkafka can block forever */
 	TICKS_PER_SECOND = 1000 / TICK_MS,
 	PROGRESS_TICKS = 10 * TICKS_PER_SECOND,
 	NUMBERS_PER_MESSAGE = 2, /* one for the job, one in case it becomes a dead letter */
@@ -491,7 +493,9 @@ static void leave(struct worker *w)
 {
 	w->state = LEAVING;
 	log_progress(w, "worker_leaving");
+	lease_guard_limit_shutdown(SHUTDOWN_S);
 	close_work(w);
+	failpoint("leave", STR_OF("group"));
 	timer_start(w->deadline, LEAVE_MS, 0); /* a broker that is down never responds */
 	consumer_close(w->consumer, leave_fleet, w);
 }

@@ -53,3 +53,10 @@ def test_a_second_sigterm_exits_immediately(stack):
     drain(stack)
     assert set(ends(stack, "twice-").values()) == {("passed", "no_issues")} and len(ends(stack, "twice-")) == 10
     verify.everything(stack, lost=True)
+
+
+def test_a_shutdown_ends_even_if_the_event_loop_is_blocked(stack):
+    worker = stack.start_worker(env={"DRAFTMILL_FAILPOINT": "leave:group", "TEST_FAILPOINT_ACTION": "hang"})
+    wait_until(lambda: events(worker, "worker_ready"))
+    assert worker.terminate() == 0 and not events(worker, "worker_ended")
+    stack.bury(worker)

@@ -2,8 +2,8 @@
  * base/os/failpoint.h - crash points for fault injection. They exist only in the test build.
  *
  * With DRAFTMILL_FAILPOINT=NAME:TEXT in the environment, the process aborts at the point NAME if
- * the subject contains TEXT. With TEST_FAILPOINT_ACTION=stop it sends itself SIGSTOP instead, and
- * with a number it burns that many milliseconds of CPU time.
+ * the subject contains TEXT. With TEST_FAILPOINT_ACTION=stop it sends itself SIGSTOP instead, with
+ * `hang` it blocks forever, and with a number it burns that many milliseconds of CPU time.
  *
  *	name      fires before                subject
  *	parse     parsing a message           the message
@@ -13,6 +13,7 @@
  *	replay    replaying a stored step     the job ID
  *	edit      checking a reviewer's edit  the edited text
  *	release   releasing a held output     the job ID
+ *	leave     leaving the consumer group  the word group
  */
 #ifndef BASE_OS_FAILPOINT_H
 #define BASE_OS_FAILPOINT_H

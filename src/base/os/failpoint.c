@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
 static int64_t cpu_ms(void)
 {
@@ -24,6 +25,8 @@ static void fail(void)
 		abort();
 	if (strcmp(action, "stop") == 0)
 		raise(SIGSTOP);
+	while (strcmp(action, "hang") == 0)
+		pause();
 	for (const int64_t end_ms = cpu_ms() + atoll(action); cpu_ms() < end_ms;)
 		;
 }
