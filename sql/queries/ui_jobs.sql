@@ -5,7 +5,7 @@
 -- Counting stops where find_jobs() does, and the total is then a round number below the count.
 with newer as (
 	select * from find_jobs($1, $3, true, 20) where $3::bigint is not null),
-start as (
+start as materialized (
 	select after, case when after is null then 0 else coalesce($4::int, 0) end as n_before
 	from (select coalesce($2::bigint, (select stopped_at + 1 from newer)) as after) s),
 found as materialized (
