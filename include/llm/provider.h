@@ -23,6 +23,8 @@ struct provider {
 	const char *path;	 /* appended to base_url; may contain {model} and a query */
 	const char *auth_header; /* "Authorization: Bearer {key}" */
 
+	const char *batch_endpoint; /* `endpoint` of an OpenAI batch; NULL: the default */
+
 	const char *const *header; /* extra headers, each "Name: value" */
 	int n_header;
 	const char *ca_file;	     /* NULL: the system's certificates */

@@ -30,6 +30,7 @@ struct job {
 	int64_t revision;      /* 0 for the first job with this id, higher for later ones */
 	int64_t replaces;      /* number of the job that it replaces, or 0 */
 	bool is_held;	       /* its output waits until its batch is released */
+	bool batch_api;	       /* its generator and refiner calls may wait for half price */
 
 	/* No message can set these three. */
 	int round;		/* times a person sent its text back */

@@ -21,7 +21,8 @@ struct prompt {
 
 struct json;
 struct json_out;
-struct stream; /* llm/api/stream.h */
+struct stream;	     /* llm/api/stream.h */
+struct batch_format; /* private to llm */
 
 struct llm_api {
 	const char *name;
@@ -39,6 +40,7 @@ struct llm_api {
 	unsigned schema_modes;	   /* a set of 1 << enum schema_mode */
 	int64_t temperature_max_milli;
 	bool has_flex;
+	const struct batch_format *batch;   /* NULL: its batch API is not supported */
 	bool thinking_excludes_temperature; /* unless `thinking` is "none" */
 
 	/* Appends the body of a request. It requests structured output according to schema_mode. */

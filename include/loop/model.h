@@ -52,6 +52,8 @@ struct model {
 
 	/* The rest is not stored in a profile's version. 0 or absent means none. */
 	bool stream;	       /* responses are requested as server-sent events */
+	bool batch_api;	       /* offered at half price, by a batch API or else a flex tier */
+	struct str batch_id;   /* replaces `id` in a provider batch */
 	struct str family;     /* models of one family do not judge each other */
 	struct str fallback;   /* the name of a model of the standard tier */
 	int64_t retirement_ms; /* Unix time at which the provider retires the model */

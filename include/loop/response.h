@@ -63,10 +63,11 @@ struct response {
 	struct str model; /* the id of the model that answered; absent if not reported */
 	struct str request_id, finish_reason;
 	struct usage usage;
-	bool is_flex;		/* served by the flex tier */
-	int64_t retry_after_ms; /* minimum delay requested by the provider, or -1 */
-	int64_t reset_ms;	/* if positive, the time until an exhausted rate limit resets */
-	struct str detail;	/* the provider's error message, at most 300 bytes */
+	bool is_flex;		   /* served by the flex tier */
+	struct str provider_batch; /* the id of the batch that served it; absent: it was live */
+	int64_t retry_after_ms;	   /* minimum delay requested by the provider, or -1 */
+	int64_t reset_ms;	   /* if positive, the time until an exhausted rate limit resets */
+	struct str detail;	   /* the provider's error message, at most 300 bytes */
 };
 
 /* An HTTP response as received. */
