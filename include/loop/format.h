@@ -35,6 +35,13 @@ struct nonce format_nonce(const struct job *, int call_no);
 /* Whether the member "nonce" of @object equals @nonce. Sets *err if it does not. */
 bool format_has_nonce(const struct json *object, const struct nonce *nonce, struct err *err);
 
+/* Whether @text has any call's nonce where a format puts one: as the member "nonce", in a delimiter
+ * or in a fence. The text need not be well-formed. */
+bool format_has_any_nonce(struct str text);
+
+/* Whether @text contains @nonce anywhere, even if a model copied it with one mistake. */
+bool format_has_trace_of(struct str text, const struct nonce *nonce);
+
 /* Whether every member of @object is among @known, which ends with NULL. Sets *err if not. */
 bool format_has_only(const struct json *object, const char *const *known, struct err *err);
 

@@ -39,6 +39,11 @@ enum status loop_step(struct loop *, const struct loop_input *, struct loop_outp
 /* Returns the call that is awaiting a response, or NULL if the job has not started or has ended. */
 const struct call *loop_open(const struct loop *);
 
+/* Whether the text of a response, complete or truncated, repeats the nonce of some other call and
+ * not that of the open one. It may then hold another job's data, so the caller must not store it.
+ * A response without any nonce is only malformed. */
+bool loop_is_for_another_call(const struct loop *, const struct response *);
+
 /*
  * Call before each retry, to check that another attempt of the open call stays within the job's
  * limits when @n_maybe_billed earlier attempts are charged at their reserve. Returns STOP_NONE,

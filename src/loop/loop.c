@@ -716,6 +716,12 @@ const struct call *loop_open(const struct loop *loop)
 	return loop->is_open ? &loop->open : NULL;
 }
 
+bool loop_is_for_another_call(const struct loop *loop, const struct response *response)
+{
+	return loop->is_open && format_has_any_nonce(response->text) &&
+	       !format_has_trace_of(response->text, &loop->open.nonce);
+}
+
 enum stop_reason loop_may_retry(const struct loop *loop, int n_maybe_billed, int64_t active_ms)
 {
 	return check_limits(loop, &loop->open, 1 + n_maybe_billed, active_ms);

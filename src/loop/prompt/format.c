@@ -5,6 +5,7 @@
 #include "loop/format.h"
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof(*(array))))
+#define HEX_DIGITS "0123456789abcdef"
 
 struct nonce format_nonce(const struct job *job, int call_no)
 {
@@ -28,6 +29,46 @@ bool format_has_nonce(const struct json *object, const struct nonce *nonce, stru
 		return ERR_SET(err, false, "nonce is missing");
 	return str_is(given, nonce->text) ||
 	       ERR_SET(err, false, "nonce is not the nonce of this call");
+}
+
+/* Removes from the end of *s every byte that is in @set. */
+static void drop_last(struct str *s, const char *set)
+{
+	while (s->n > 0 && str_only(str_sub(*s, s->n - 1, 1), set))
+		s->n--;
+}
+
+/* The place matters, because the last group of a UUID looks like a nonce too. */
+static bool is_place_of_nonce(struct str before, struct str after)
+{
+	if (str_starts(after, "\"")) {
+		drop_last(&before, "\": \t\r\n");
+		return str_ends(before, STR_OF("\"nonce"));
+	}
+	if (str_starts(after, ">") && str_ends(before, STR_OF("-"))) {
+		before.n--;
+		drop_last(&before, "abcdefghijklmnopqrstuvwxyz0123456789_");
+		return str_ends(before, STR_OF("<")) || str_ends(before, STR_OF("</"));
+	}
+	return str_ends(before, STR_OF("<<<"));
+}
+
+bool format_has_any_nonce(struct str text)
+{
+	for (size_t at = 0; at + NONCE_DIGITS <= text.n; at++)
+		if (text.p[at] >= 'c' && str_only(str_sub(text, at, NONCE_DIGITS), HEX_DIGITS) &&
+		    is_place_of_nonce(str_sub(text, 0, at),
+				      str_sub(text, at + NONCE_DIGITS, text.n)))
+			return true;
+	return false;
+}
+
+bool format_has_trace_of(struct str text, const struct nonce *nonce)
+{
+	enum { HALF = NONCE_DIGITS / 2 }; /* one mistake leaves the other half intact */
+
+	return str_find(text, (struct str){nonce->text, HALF}, 0) >= 0 ||
+	       str_has(text, nonce->text + HALF);
 }
 
 bool format_has_only(const struct json *object, const char *const *known, struct err *err)

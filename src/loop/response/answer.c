@@ -178,14 +178,6 @@ static struct str without_reasoning(struct str text)
 	return rest.n == 0 && str_trim(text).n > 0 ? NO_TEXT : rest;
 }
 
-/* If a model copies the nonce with one mistake, half of it is still intact. */
-static bool has_half_of(struct str text, const char *nonce)
-{
-	enum { HALF = NONCE_DIGITS / 2 };
-
-	return str_find(text, (struct str){nonce, HALF}, 0) >= 0 || str_has(text, nonce + HALF);
-}
-
 /* Strips the markup that a model may echo around @text. Returns absent if no usable text
  * remains. */
 static struct str clean_text(const struct parser *r, struct str text)
@@ -193,7 +185,8 @@ static struct str clean_text(const struct parser *r, struct str text)
 	text = unwrapped(*r, r->nonce, without_reasoning(text));
 	text = unwrapped(*r, "NONCE", text); /* the system message's placeholder */
 	text = without_reasoning(text);
-	if (!text.p || has_half_of(text, r->nonce) || str_is(text, FORMAT_PLACEHOLDER))
+	if (!text.p || format_has_trace_of(text, &r->call->nonce) ||
+	    str_is(text, FORMAT_PLACEHOLDER))
 		return NO_TEXT;
 	return r->is_edit ? text : without_backticks(text);
 }
