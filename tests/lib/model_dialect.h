@@ -129,6 +129,7 @@ static json_object *to_gemini(json_object *response, const char *text, const cha
 		    *candidate = json_object_new_object(), *parts = json_object_new_array(),
 		    *part = json_object_new_object(), *usage;
 	json_object *counts = member(response, "usage");
+	const char *tier = json_object_get_string(member(response, "service_tier"));
 
 	json_object_object_add(root, "candidates", list);
 	json_object_array_add(list, candidate);
@@ -137,7 +138,7 @@ static json_object *to_gemini(json_object *response, const char *text, const cha
 	add_text(part, "text", text);
 	add_text(candidate, "finishReason", word_for(finish, "STOP", "MAX_TOKENS", "SAFETY"));
 	usage = add_object(root, "usageMetadata");
-	take(usage, "serviceTier", response, "service_tier");
+	add_text(usage, "serviceTier", strcmp(tier, "default") ? tier : "standard");
 	take(usage, "promptTokenCount", counts, "prompt_tokens");
 	take(usage, "candidatesTokenCount", counts, "completion_tokens");
 	take(usage, "totalTokenCount", counts, "total_tokens");

@@ -3,7 +3,7 @@
  * OpenAI's chat completions, Gemini's generateContent and Anthropic's Messages.
  *
  *   model_sim [--port N] [--seed N] [--key KEY] [--keep 1] [--shares SCENARIO=N,SCENARIO=N,..]
- *             [--ledger FILE] [--prompts FILE] [--bill FILE]
+ *             [--ledger FILE] [--prompts FILE] [--bill FILE] [--models ID,ID,..]
  *             [--generator-ms N] [--critic-ms N] [--refiner-ms N] [--scale F]
  *             [--fail-429 P] [--fail-500 P] [--cut P] [--drop P] [--hang P] [--html P]
  *             [--garbage P] [--retry-after TEXT] [--reasoning TOKENS] [--inline 1] [--flex 0]
@@ -22,7 +22,7 @@
  *
  *   POST .../chat/completions, .../models/MODEL:generateContent, .../messages
  *       Responds using model_script.h, and rejects unknown fields. Model alias-X responds as X.
- *   GET  .../models   Returns an empty list if the API key is valid.
+ *   GET  .../models   Lists the IDs in --models if the API key is valid.
  *   POST /control     {"fail":FAULT,"count":N,"of":"TEXT","retry_after":"2","latency_ms":M}
  *       FAULT may be "none". "of" limits it to requests with that text. A count of -1, the
  *       default, lasts until the next change. latency_ms also applies to calls in flight,
@@ -105,7 +105,7 @@ static const struct {
 static struct {
 	double port, seed, keep, scale, role_ms[N_ROLES], share[N_FAULTS];
 	double reasoning, is_inline, flex;
-	const char *key, *bill, *ledger, *prompts, *shares, *retry_after;
+	const char *key, *bill, *ledger, *prompts, *shares, *retry_after, *models;
 } options = {.seed = 1, .flex = 1, .scale = 1, .role_ms = {60, 25, 40, 1}};
 
 static struct {
@@ -233,7 +233,7 @@ static const char *unknown_field(json_object *root)
 {
 	static const char known[] =
 		" messages model max_completion_tokens max_tokens temperature response_format seed n user"
-		" store metadata reasoning_effort service_tier ";
+		" store metadata reasoning_effort service_tier stream ";
 
 	json_object_object_foreach(root, name, value) {
 		char *word = format(" %s ", name);
@@ -306,6 +306,8 @@ static bool read_request(struct client *c, json_object *root, struct sim_request
 		reject(c, "invalid_json", NULL, "the body is not a JSON object");
 	else if ((unknown = unknown_field(root)))
 		reject(c, "unknown_parameter", unknown, "Unrecognized request argument supplied");
+	else if (json_object_get_boolean(member(root, "stream")))
+		reject(c, "unsupported_value", "stream", "gateway.py simulates streaming");
 	else if (!is_type(root, "model", json_type_string))
 		reject(c, "missing_required_parameter", "model",
 		       "you must provide a model parameter");
@@ -580,6 +582,25 @@ static void send_stats(struct client *c)
 	json_object_put(root);
 }
 
+static void send_models(struct client *c)
+{
+	json_object *root = json_object_new_object(), *list = json_object_new_array();
+	char *ids = strdup(options.models ? options.models : ""), *rest = NULL;
+
+	add_text(root, "object", "list");
+	json_object_object_add(root, "data", list);
+	for (char *id = strtok_r(ids, ",", &rest); id; id = strtok_r(NULL, ",", &rest)) {
+		json_object *model = json_object_new_object();
+
+		json_object_array_add(list, model);
+		add_text(model, "id", id);
+		add_text(model, "object", "model");
+	}
+	client_answer(c, 200, json_text(root));
+	json_object_put(root);
+	free(ids);
+}
+
 static void reset(void)
 {
 	long n_connections = http_stats.n_connections, n_open = http_stats.n_open,
@@ -620,7 +641,7 @@ static void handle(struct client *c, const char *method, const char *path, const
 		send_stats(c);
 	} else if (ends_in(path, "/models")) {
 		if (authorized(c))
-			client_answer(c, 200, "{\"object\":\"list\",\"data\":[]}");
+			send_models(c);
 	} else {
 		prepare_error(c, 404, "invalid_request_error", "unknown_url", NULL,
 			      "Unknown request URL");
@@ -681,6 +702,7 @@ static void read_options(int argc, char **argv)
 		{"--flex", &options.flex, NULL},
 		{"--ledger", NULL, &options.ledger},
 		{"--prompts", NULL, &options.prompts},
+		{"--models", NULL, &options.models},
 		{"--shares", NULL, &options.shares},
 	};
 
