@@ -20,11 +20,19 @@ bool price_follows(const struct price *before, const struct price *row);
  * their date. Usage must be known; otherwise the caller charges the call's reserve instead. */
 int64_t cost_micro_usd(const struct model *, struct usage, int64_t at_ms);
 
-/* Prices a response from @requested at the tier that served it. If another of the profile's models
- * served it, that model's prices apply, and for an unknown model the highest of them. The profile
- * may be NULL. Returns -1 if usage is unknown. */
+/* What a call that costs @micro_usd at the list price costs in a provider batch: half, as OpenAI,
+ * Azure OpenAI and Anthropic charge. */
+int64_t cost_at_batch_price(int64_t micro_usd);
+
+/* Prices a response from @requested as it was served: live, by the flex tier or by a provider
+ * batch. If another of the profile's models served it, that model's prices apply, and for an
+ * unknown model the highest of them. The profile may be NULL. Returns -1 if usage is unknown. */
 int64_t cost_response_micro_usd(const struct profile *, const struct model *requested,
 				const struct response *, int64_t at_ms);
+
+/* How much less than the list price that is; 0 if usage is unknown. */
+int64_t cost_saved_micro_usd(const struct profile *, const struct model *requested,
+			     const struct response *, int64_t at_ms);
 
 /* Returns a conservative estimate of the number of tokens in @bytes of text. */
 int64_t cost_estimate_tokens(const struct model *, int64_t bytes);

@@ -121,7 +121,8 @@ struct table {
 	/* Digests of the step's rows in four child tables; NULL if there are none. */ \
 	H(BYTES, attempt_sha) H(BYTES, draft_sha) H(BYTES, critique_sha) H(BYTES, issue_sha) \
 	U(SHA, hash)         /* follows the hash of the step before, or of the job */ \
-	P(TEXT, journal)     /* what a replay loads; NULL in a job's last step */
+	P(TEXT, journal)     /* what a replay loads; NULL in a job's last step */ \
+	H(TEXT, provider_batch) H(BIGINT, saved_micro_usd)
 
 /* What happened to a call between two steps. A row is an intent, or it closes the intent before it:
  * `reason` is one of these words, or the class of a failure. */

@@ -395,6 +395,9 @@ create table step (
 	chosen_by       text,
 	-- JSON: the step's check results and estimates, which a worker loads to resume the job.
 	journal         personal_text compression lz4,
+	provider_batch  text,                           -- the provider's id; null: a live response
+	-- The response's list price minus its price in a provider batch or the flex tier, or null.
+	saved_micro_usd bigint,
 	primary key (job_no, step_no)
 ) partition by range (job_no);
 -- A call never has two stored responses.

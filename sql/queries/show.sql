@@ -130,7 +130,7 @@ select json_build_object(
 		or chosen_by is not null)) x),
 'calls', (select coalesce(json_agg(x order by call_no), '[]') from (
 	select o.call_no, s.step_no, o.role, o.at as opened_at, requested_model, model, class,
-		http_status, finish_reason, request_id,
+		http_status, finish_reason, request_id, provider_batch,
 		input_tokens, cached_tokens, output_tokens,
 		trim_scale(cost_micro_usd / 1e6) as cost_usd,
 		latency_ms, n_spans, n_edits, rejected,

@@ -10,7 +10,8 @@ select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no,
 	s.input_tokens, s.cached_tokens, s.output_tokens,
 	trim_scale(s.cost_micro_usd / 1e6) as cost_usd, s.n_maybe_billed,
 		s.worker_id,
-	s.at, s.n_spans, s.n_edits, s.rejected, s.better, s.chosen_draft_no, s.chosen_by
+	s.at, s.n_spans, s.n_edits, s.rejected, s.better, s.chosen_draft_no, s.chosen_by,
+	s.provider_batch, trim_scale(s.saved_micro_usd / 1e6) as saved_usd
 from step s join job j using (job_no)
 where s.call_no is not null;
 

@@ -64,7 +64,10 @@ void charge_response(struct history *history, const struct loop_input *input,
 						     &input->response, input->at_ms);
 
 	if (cost < 0) {
-		charge_reserve(history, call, 1);
+		history->input_tokens += call->reserve_tokens;
+		history->cost_micro_usd += input->response.provider_batch.p
+						   ? cost_at_batch_price(call->reserve_micro_usd)
+						   : call->reserve_micro_usd;
 		return;
 	}
 	history->input_tokens += usage->in;

@@ -9,7 +9,7 @@
 #include <sys/param.h>
 
 enum { TOKENS_PER_PRICE = 1000000, BYTES_PER_KB = 1000, DAY_MS = 24 * 60 * 60 * 1000 };
-enum { PERCENT = 100 };
+enum { PERCENT = 100, BATCH_PRICE_DIVISOR = 2 };
 enum { FRAMING_TOKENS = 1024 }; /* provider overhead: roles and schema instructions */
 
 /* Sums and products saturate at INT64_MAX. Counts and prices are never negative. */
@@ -113,15 +113,30 @@ static int64_t standard_micro_usd(const struct profile *profile, const struct mo
 	return highest;
 }
 
+int64_t cost_at_batch_price(int64_t micro_usd)
+{
+	return divide_up(micro_usd, BATCH_PRICE_DIVISOR);
+}
+
 int64_t cost_response_micro_usd(const struct profile *profile, const struct model *requested,
 				const struct response *response, int64_t at_ms)
 {
 	if (response->usage.in < 0 || response->usage.out < 0)
 		return -1;
 	const int64_t standard = standard_micro_usd(profile, requested, response, at_ms);
+	if (response->provider_batch.p)
+		return cost_at_batch_price(standard);
 	if (requested->tier != TIER_FLEX || !response->is_flex)
 		return standard;
 	return divide_up(standard * requested->flex_price_percent, PERCENT);
+}
+
+int64_t cost_saved_micro_usd(const struct profile *profile, const struct model *requested,
+			     const struct response *response, int64_t at_ms)
+{
+	const int64_t cost = cost_response_micro_usd(profile, requested, response, at_ms);
+
+	return cost < 0 ? 0 : standard_micro_usd(profile, requested, response, at_ms) - cost;
 }
 
 int64_t cost_estimate_tokens(const struct model *model, int64_t bytes)

@@ -44,7 +44,7 @@ PLAIN = {
            "worker_id at seal round parent_no has_initial_draft language baseline_no held failed_spot_check",
     "step": "job_no step_no input profile_sha call_no worker_id at active_ms stop lost models n_maybe_billed intents role requested_model model "
             "class http_status whole input_tokens cached_tokens output_tokens cost_micro_usd latency_ms n_spans n_edits rejected better "
-            "chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha",
+            "chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha provider_batch saved_micro_usd",
     "attempt": "job_no call_no attempt_no worker_id at reason http_status latency_ms step_no seal",
     "draft": "job_no draft_no step_no from_draft_no seal n_hard_failed n_failed confidence_permille n_bytes n_changed origin fields",
     "critique": "job_no step_no draft_no valid score verdict seal n_issue shape n_cut n_unlisted",
@@ -202,7 +202,7 @@ def check_output(trail, job, errors):
 
 
 def price(profile, model_id, step):
-    """Returns the cost of a response in micro-USD, or None if the profile has no such model."""
+    """Returns the cost and the list price of a response in micro-USD, or None if the profile has no such model."""
     for model in profile["models"].values():
         if model["id"] != model_id:
             continue
@@ -212,7 +212,8 @@ def price(profile, model_id, step):
         micro = (step["input_tokens"] - cached) * row[0]["in"] + cached * row[0]["cached"] + step["output_tokens"] * row[0]["out"]
         standard = -(-micro // 1_000_000)
         is_flex = model.get("tier") == "flex" and b'"flex"' in bytes(step["response"])
-        return -(-standard * model["flex_price_percent"] // 100) if is_flex else standard
+        percent = 50 if step["provider_batch"] else model["flex_price_percent"] if is_flex else 100
+        return -(-standard * percent // 100), standard
     return None
 
 
@@ -222,10 +223,12 @@ def check_money(trail, job, errors):
         if step["models"]:
             profile["models"] = json.loads(step["models"])
         if step["input"] == "responded" and step["input_tokens"] is not None and not step["n_maybe_billed"]:
-            cost = price(profile, step["model"], step)
-            if cost is None and step["model"]:
-                cost = max(price(profile, model["id"], step) for model in profile["models"].values())
+            prices = price(profile, step["model"], step)
+            if prices is None and step["model"]:
+                prices = max(price(profile, model["id"], step) for model in profile["models"].values())
+            cost, standard = prices or (None, None)
             errors.expect(cost == step["cost_micro_usd"], f"{job_no}: step {step['step_no']} costs {cost}, not {step['cost_micro_usd']}")
+            errors.expect(standard == step["cost_micro_usd"] + (step["saved_micro_usd"] or 0), f"{job_no}: saving of step {step['step_no']}")
 
 
 def check_trail(stack, trail, errors):

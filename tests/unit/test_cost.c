@@ -145,6 +145,21 @@ static void the_tier_that_answered_sets_the_price(void **state)
 	assert_true(cost_bound_micro_usd(&flex, 0, 200, 700) >= 6000);
 	response.is_flex = true;
 	assert_int_equal(cost_response_micro_usd(NULL, &flex, &response, 700), 3000);
+	assert_int_equal(cost_saved_micro_usd(NULL, &flex, &response, 700), 3000);
+}
+
+static void a_provider_batch_costs_half(void **state)
+{
+	struct response response = {.usage = {.in = 1000, .out = 200}};
+
+	assert_int_equal(cost_saved_micro_usd(NULL, &model, &response, 700), 0);
+	response.provider_batch = str_c("batch_1");
+	assert_int_equal(cost_response_micro_usd(NULL, &model, &response, 700), 3000);
+	assert_int_equal(cost_saved_micro_usd(NULL, &model, &response, 700), 3000);
+	response.usage.in = -1;
+	assert_int_equal(cost_response_micro_usd(NULL, &model, &response, 700), -1);
+	assert_int_equal(cost_saved_micro_usd(NULL, &model, &response, 700), 0);
+	assert_int_equal(cost_at_batch_price(3), 2);
 }
 
 int main(void)
@@ -160,6 +175,7 @@ int main(void)
 		cmocka_unit_test(a_long_prompt_raises_the_price_of_the_whole_call),
 		cmocka_unit_test(the_bound_holds_when_each_byte_is_a_token),
 		cmocka_unit_test(the_tier_that_answered_sets_the_price),
+		cmocka_unit_test(a_provider_batch_costs_half),
 		cmocka_unit_test(a_day_opens_with_its_base_price),
 	};
 

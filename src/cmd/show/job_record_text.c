@@ -578,7 +578,7 @@ static void put_call(struct terminal *term, const struct json *call)
 		terminal_fill(term, call, ", served by {model}");
 	if (class.p && !str_is(class, "complete"))
 		terminal_fill(term, call, " ({class})");
-	terminal_printf(term, "\n");
+	terminal_fill(term, call, "\n[    In provider batch {provider_batch}\n]");
 	for (size_t i = 0; i < json_size(attempts); i++) {
 		if (response_class_read(member_str(json_item(attempts, i), "reason")) <
 		    N_RESPONSE_CLASSES)

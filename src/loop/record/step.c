@@ -7,6 +7,7 @@
 #include "loop/step.h"
 
 #include "base/json.h"
+#include "loop/cost.h"
 #include "loop/loop.h"
 #include "loop/one_shot.h"
 #include "loop/record/journal.h"
@@ -219,6 +220,16 @@ static void fill_input(const struct loop_input *input, struct step_row *row)
 		row->lost = input->n_lost;
 }
 
+static int64_t saved_micro_usd(const struct history *history, const struct loop_input *input,
+			       const struct loop_output *out)
+{
+	if (input->type != INPUT_responded)
+		return ROW_NULL;
+	const int64_t saved =
+		cost_saved_micro_usd(history->profile, out->model, &input->response, input->at_ms);
+	return saved > 0 ? saved : ROW_NULL;
+}
+
 static void fill_response(const struct loop_input *input, const struct loop_output *out,
 			  struct step_row *row)
 {
@@ -241,6 +252,7 @@ static void fill_response(const struct loop_input *input, const struct loop_outp
 		row->response = input->http.body;
 		row->model = input->response.model;
 		row->request_id = input->response.request_id;
+		row->provider_batch = input->response.provider_batch;
 		row->finish_reason = input->response.finish_reason;
 		row->input_tokens = or_null(input->response.usage.in);
 		row->cached_tokens = or_null(input->response.usage.cached);
@@ -344,6 +356,7 @@ void step_rows(const struct history *history, const struct loop_input *input,
 	row->action = out->action;
 	fill_input(input, row);
 	fill_response(input, out, row);
+	row->saved_micro_usd = saved_micro_usd(history, input, out);
 	if (input->models)
 		row->models = arena_str(history->arena, input->models_json);
 	if (input->models && out->call && out->call->role != ROLE_TOOL)
@@ -417,6 +430,7 @@ enum status step_input(struct arena *a, const struct step_row *row, const struct
 		input->http =
 			(struct http_response){status, row->headers, row->response, row->whole};
 		model->api->response(&input->http, input->at_ms, a, &input->response);
+		input->response.provider_batch = arena_str(a, row->provider_batch);
 	}
 	return ST_OK;
 }
