@@ -84,6 +84,9 @@ judge:
 # providers.NAME.key
 #     Source of the API key. A file is reread when it changes, and a command is rerun before its
 #     token expires. Type: secret source (env:VARIABLE, file:PATH or [PROGRAM, ARGUMENT, ...]).
+# providers.NAME.batch_endpoint
+#     The `endpoint` that a provider batch names in the openai API. Defaults to
+#     /v1/chat/completions.
 # providers.NAME.auth_header
 #     Header that carries the API key, such as "api-key: {key}". The default depends on the API.
 # providers.NAME.path
@@ -150,6 +153,11 @@ judge:
 #     Default: `50`.
 # models.NAME.fallback
 #     Standard-tier model that takes over a job after the flex tier rejects a call five times.
+# models.NAME.batch_api
+#     Whether the provider offers the model at half price through its batch API, or for Gemini
+#     through the flex tier. Only jobs that ask for it use it. Type: boolean. Default: `false`.
+# models.NAME.batch_id
+#     Model ID in a provider batch, such as Azure's batch deployment. Defaults to `id`.
 # models.NAME.retirement_date
 #     Date (UTC) on which the provider retires the model. Profiles cannot use it from that date on.
 #     Warnings begin 30 days earlier. Type: date (YYYY-MM-DD).
@@ -205,6 +213,7 @@ models:
     provider: openai
     thinking: low
     #retirement_date: YYYY-MM-DD
+    batch_api: true
     prices:
       - valid_from: 2026-11-17
         input_usd_per_mtok: 2.00
@@ -222,6 +231,7 @@ models:
   #  id: gpt-6.2-astra
   #  provider: openai
   #  thinking: high
+  #  batch_api: true
   #  prices:
   #    - {valid_from: 2026-11-17, input_usd_per_mtok: 8.00, cached_usd_per_mtok: 0.40, output_usd_per_mtok: 40.00}
 
@@ -232,6 +242,7 @@ models:
     provider: openai
     thinking: none
     timeout_ms: 60000
+    batch_api: true
     prices:
       - valid_from: 2026-09-22
         input_usd_per_mtok: 0.10
@@ -246,6 +257,7 @@ models:
     provider: gemini
     api: gemini
     thinking: low
+    batch_api: true
     prices:
       - valid_from: 2026-11-19
         input_usd_per_mtok: 3.00
@@ -259,6 +271,7 @@ models:
     api: gemini
     thinking: minimal
     timeout_ms: 60000
+    batch_api: true
     prices:
       - valid_from: 2026-07-21
         input_usd_per_mtok: 0.30
@@ -271,6 +284,7 @@ models:
     provider: anthropic
     api: anthropic
     thinking: low
+    batch_api: true
     prices:
       - valid_from: 2026-10-07
         input_usd_per_mtok: 2.00
@@ -284,6 +298,7 @@ models:
     api: anthropic
     thinking: none
     timeout_ms: 60000
+    batch_api: true
     prices:
       - valid_from: 2026-10-07
         input_usd_per_mtok: 0.10

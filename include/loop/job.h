@@ -31,6 +31,7 @@ struct job {
 	int64_t replaces;      /* number of the job that it replaces, or 0 */
 	bool is_held;	       /* its output waits until its batch is released */
 	bool batch_api;	       /* its generator and refiner calls may wait for half price */
+	bool has_batch_api;    /* set by the message; otherwise binding takes the profile's */
 
 	/* No message can set these three. */
 	int round;		/* times a person sent its text back */

@@ -86,6 +86,7 @@ struct profile {
 	struct limits limits;
 	enum events events;
 	bool hold;
+	bool batch_api;	      /* the default of its jobs */
 	int64_t undo_seconds; /* not used in C: decide() in SQL reads it from the JSON */
 
 	/* The data of a job. */

@@ -337,7 +337,7 @@ static int try_job(struct tryout *tryout, const struct job_line *job)
 				     .profiles = tryout->profiles,
 				     .only = job->profile,
 				     .cluster = "",
-				     .ignores_holds = true,
+				     .is_trial = true,
 				     .hooks = &hooks,
 				     .owner = tryout};
 	const struct record record = {.topic = STR_OF("try"), .value = job->value};

@@ -95,6 +95,13 @@ const struct field_row model_rows[] = {
 	{"fallback", &as_line,
 	 "Standard-tier model that takes over a job after the flex tier rejects a call five times.",
 	 MODEL(fallback), .form = FIELD_GIVEN},
+	{"batch_api", &as_bool,
+	 "Whether the provider offers the model at half price through its batch API, or for Gemini "
+	 "through the flex tier. Only jobs that ask for it use it.",
+	 MODEL(batch_api), .fallback = "false", .form = FIELD_GIVEN},
+	{"batch_id", &as_line,
+	 "Model ID in a provider batch, such as Azure's batch deployment. Defaults to `id`.",
+	 MODEL(batch_id), .form = FIELD_GIVEN},
 	{"retirement_date", &as_date,
 	 "Date (UTC) on which the provider retires the model. Profiles cannot use it from that "
 	 "date on. Warnings begin 30 days earlier.",

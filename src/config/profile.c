@@ -242,6 +242,10 @@ const struct field_row profile_rows[] = {
 	{"hold", &as_bool,
 	 "Whether outputs are held until someone releases their batch. Jobs then need a batch.",
 	 PROFILE(hold)},
+	{"batch_api", &as_bool,
+	 "Whether generator and refiner calls go through the provider's batch API, at half price. "
+	 "Each call can then take up to 24 hours. A job can override this.",
+	 PROFILE(batch_api)},
 	{"undo_seconds", &as_integer,
 	 "Time during which a reviewer can undo a decision. Defaults to 30.",
 	 PROFILE(undo_seconds), RANGE(0, ONE_DAY_MS / 1000), .unit = "seconds"},

@@ -130,6 +130,10 @@ static const struct field_row provider_rows[] = {
 	 "Source of the API key. A file is reread when it changes, and a command is rerun before "
 	 "its token expires.",
 	 PROVIDER(key)},
+	{"batch_endpoint", &as_string,
+	 "The `endpoint` that a provider batch names in the openai API. Defaults to "
+	 "/v1/chat/completions.",
+	 PROVIDER(batch_endpoint)},
 	{"auth_header", &as_string,
 	 "Header that carries the API key, such as \"api-key: {key}\". The default depends on the "
 	 "API.",
@@ -413,6 +417,9 @@ static void check_model(struct field_reader *r, const struct settings *s, const 
 			     "only a model with `tier: flex` falls back; leave it out");
 	else if (model->fallback.p && (!fallback || fallback->tier != TIER_STANDARD))
 		field_reject(r, node, "fallback", "expected a model whose tier is standard");
+
+	if (model->batch_id.p && !model->batch_api)
+		field_reject(r, node, "batch_id", "has no effect without `batch_api: true`");
 
 	if (!model->provider.n || settings_provider(s, model->provider))
 		return;

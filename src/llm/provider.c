@@ -44,6 +44,9 @@ enum status provider_check(const struct provider *p, struct err *err)
 		return err_set(err, ST_INVALID,
 			       "path: \"%s\" does not begin with a /, or contains a # or a space",
 			       p->path);
+	if (p->batch_endpoint && *p->batch_endpoint != '/')
+		return err_set(err, ST_INVALID,
+			       "batch_endpoint: expected a path, such as /v1/chat/completions");
 	for (int i = 0; i < p->n_header; i++) {
 		if (!is_header(p->header[i], ""))
 			return err_set(

@@ -81,7 +81,7 @@ struct runs_config {
 	struct trail *trail;
 	struct spend *spend; /* NULL: nothing is capped */
 	const char *cluster;
-	bool ignores_holds; /* for an owner that publishes nothing */
+	bool is_trial; /* nothing is stored or published, so jobs ignore `hold` and `batch_api` */
 	const struct run_hooks *hooks;
 	void *owner;
 	struct metrics *metrics; /* NULL: nothing is counted */

@@ -30,6 +30,7 @@ struct submit_config {
 	int n_file;
 	bool rewrites; /* a changed row becomes the next revision; otherwise it is skipped */
 	bool holds;
+	bool batch_api; /* for the jobs that do not set it themselves */
 	bool wait;
 	int64_t timeout_ms;	 /* of the wait; 0: none */
 	bool is_dry_run;	 /* forecast only; nothing is stored or sent */

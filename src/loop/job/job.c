@@ -101,6 +101,10 @@ static bool begin_binding(struct arena *a, struct job *job, const struct profile
 	variables_select(a, job, profile);
 	if (!job->spec.language_code.p)
 		job_set_locale(job, &profile->locale);
+	if (job->round || job->is_evaluation) /* a person is waiting for it */
+		job->batch_api = false;
+	else if (!job->has_batch_api)
+		job->batch_api = profile->batch_api;
 	return bind_limits(&job->limits, &profile->limits, err);
 }
 

@@ -187,6 +187,7 @@ static const struct field_row job_rows[] = {
 	{"batch", &as_text, BODY(job.batch), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
 	 .may_be_null = true},
 	{"hold", &as_bool, BODY(job.is_held), .may_be_null = true},
+	{"batch_api", &as_bool, BODY(job.batch_api), .may_be_null = true},
 	{"tenant", &as_label, BODY(job.tenant), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
 	 .may_be_null = true},
 	{"data_subject", &as_label, BODY(job.data_subject), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
@@ -316,6 +317,7 @@ static enum dead_reason finish_job(struct arena *a, const struct message *messag
 	if (!job->profile_version)
 		job->profile_arm = str_c(NULL);
 	job->has_stakes = json_kind(json_get(message->body, "stakes")) != JSON_NULL;
+	job->has_batch_api = json_kind(json_get(message->body, "batch_api")) != JSON_NULL;
 	job->attributes = arena_str(a, message->attributes);
 	job->traceparent = arena_str(a, message->traceparent);
 

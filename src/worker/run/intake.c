@@ -110,8 +110,8 @@ static enum dead_reason settle_hold(struct run *r, struct err *err)
 	const enum dead_reason reason = job_settle_hold(r->job, r->profile, err);
 	const enum batch_hold hold = lanes_hold(r->runs->lanes, r->job->batch);
 
-	if (r->runs->config.ignores_holds) {
-		r->job->is_held = false;
+	if (r->runs->config.is_trial) {
+		r->job->is_held = r->job->batch_api = false;
 		return DEAD_NONE;
 	}
 	if (hold != HOLD_NONE)
