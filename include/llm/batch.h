@@ -25,7 +25,7 @@ enum batch_status {
 	BATCH_FAILED,	  /* the request had no effect; it may be tried again later */
 	BATCH_UNKNOWN,	  /* only from batch_create(): the batch may or may not exist */
 	BATCH_NOT_FOUND,  /* providers also say this of batches and files that are very new */
-	BATCH_QUEUE_FULL, /* only from batch_create(): too large for the provider, or for now */
+	BATCH_QUEUE_FULL, /* from an upload or a creation: too large, or too much for now */
 };
 
 /* A provider batch, as far as the provider has described it. */
@@ -83,7 +83,7 @@ void batch_begin(struct batch_session *);
 /* @id has at most 64 characters of [A-Za-z0-9_-]. @body is a live request without streaming. */
 void batch_add(struct batch_session *, struct str id, struct str body);
 /* Uploads the requests and returns info.input_file. It costs nothing, so it is safe to repeat. The
- * file expires by itself after a few days. For Anthropic, it sends nothing. */
+ * file expires by itself after 14 days. For Anthropic, it sends nothing. */
 void batch_upload(struct batch_session *, struct str name);
 /* Creates the batch and returns info.id. This is the only operation that spends money. */
 void batch_create(struct batch_session *, struct str name, struct str input_file);

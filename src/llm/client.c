@@ -14,12 +14,14 @@
 #include "endpoint.h"
 #include "llm/api/stream.h"
 #include "llm/credential.h"
+#include "transfer.h"
 
 #include <ctype.h>
 #include <curl/curl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/queue.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -40,6 +42,17 @@ enum {
 	/* Resident memory per request in flight, measured with libcurl 7.88 and OpenSSL 3.0. */
 	TRANSFER_BYTES = 20 << 10,
 	TLS_BYTES = 80 << 10,
+};
+
+/* For client_send(). */
+enum {
+	BULK_BUFFER_BYTES = 64 << 10,
+	BULK_RESPONSE_BYTES_MAX = 16 << 20, /* a rejected batch may list an error for each row */
+	BULK_TIMEOUT_S = 3600,
+	/* A transfer has stalled if it is slower than this for STALL_S. The server gets another
+	 * second for each megabyte that it has to process. */
+	STALL_BYTES_PER_S = 1000,
+	STALL_S = 60,
 };
 
 struct shard {
@@ -70,6 +83,11 @@ struct handle {
 	struct curl_slist *headers; /* all but the key's */
 };
 
+struct bulk {
+	struct bulk_request request;
+	size_t n_bytes, n_read; /* the size of the body, and how much of it libcurl has taken */
+};
+
 struct transfer {
 	LIST_ENTRY(transfer) link;
 	struct client *client;
@@ -79,6 +97,7 @@ struct transfer {
 	struct curl_slist key_header;
 	struct buf request, key, headers, body;
 	struct stream *stream; /* takes the place of `body` if the endpoint streams */
+	struct bulk *bulk;     /* NULL unless it is from client_send() */
 	int n_send_attempts;   /* number of times libcurl was about to send the request */
 	bool has_headers;      /* all headers of the final response have arrived */
 	int64_t begin_ms;
@@ -132,6 +151,40 @@ static size_t on_body(char *p, size_t size, size_t n, void *owner)
 		return stream_read(t->stream, (struct str){p, size * n}) ? size * n : 0;
 	buf_put(&t->body, p, size * n);
 	return t->body.full ? 0 : size * n;
+}
+
+static size_t on_bulk_body(char *p, size_t size, size_t n, void *owner)
+{
+	struct transfer *t = owner;
+	long status = 0;
+
+	curl_easy_getinfo(t->handle.easy, CURLINFO_RESPONSE_CODE, &status);
+	if (status != HTTP_OK || !t->bulk->request.sink)
+		return on_body(p, size, n, owner);
+	return fwrite(p, 1, size * n, t->bulk->request.sink);
+}
+
+static size_t on_bulk_read(char *p, size_t size, size_t n, void *owner)
+{
+	struct bulk *bulk = owner;
+	const struct bulk_request *r = &bulk->request;
+	const size_t at = bulk->n_read, tail_at = r->head.n + r->source_bytes;
+
+	if (at == bulk->n_bytes)
+		return 0;
+	if (at >= r->head.n && at < tail_at) {
+		const ssize_t got = pread(fileno(r->source), p, MIN(size * n, tail_at - at),
+					  (off_t)(at - r->head.n));
+		if (got <= 0)
+			return CURL_READFUNC_ABORT;
+		bulk->n_read += (size_t)got;
+	} else {
+		const struct str part = at < r->head.n ? str_sub(r->head, at, size * n)
+						       : str_sub(r->tail, at - tail_at, size * n);
+		memcpy(p, part.p, part.n);
+		bulk->n_read += part.n;
+	}
+	return bulk->n_read - at;
 }
 
 /* --- sockets and timers --- */
@@ -247,12 +300,17 @@ static void add_header(struct handle *h, const char *line)
 	h->headers = mem_must(curl_slist_append(h->headers, line));
 }
 
-static struct handle handle_new(struct client *client, const struct endpoint *e)
+static struct handle handle_new(struct client *client, const struct endpoint *e,
+				const char *content_type)
 {
+	char type_line[2 * HEADER_NAME_BYTES];
 	CURL *easy = mem_must(curl_easy_init());
 	struct handle h = {.endpoint = e, .easy = easy, .url = mem_must(curl_url())};
 
-	add_header(&h, "Content-Type: application/json");
+	/* libcurl leaves out a header that has no value. */
+	snprintf(type_line, sizeof(type_line), "Content-Type: %s",
+		 content_type ? content_type : "");
+	add_header(&h, type_line);
 	add_header(&h, "Expect:"); /* or a large POST may wait a second for "100 Continue" */
 	for (const char *const *line = e->header; line && *line; line++)
 		add_header(&h, *line);
@@ -289,7 +347,7 @@ static struct handle handle_take(struct client *client, const struct endpoint *e
 		client->spare[i] = client->spare[--client->n_spare];
 		return h;
 	}
-	return handle_new(client, e);
+	return handle_new(client, e, "application/json");
 }
 
 /* A handle is not kept after a failure, nor with a proxy login, which may be renewed. */
@@ -316,11 +374,16 @@ static void set_headers(struct transfer *t, const struct endpoint *e)
 	EASY_SET(t->handle.easy, CURLOPT_HTTPHEADER, first);
 }
 
-static struct transfer *transfer_new(struct client *client, const struct endpoint *e)
+static struct transfer *transfer_new(struct client *client, struct handle handle, client_done *done,
+				     void *owner)
 {
+	const struct endpoint *e = handle.endpoint;
 	struct transfer *t = mem_new(struct transfer);
 
-	t->handle = handle_take(client, e);
+	t->handle = handle;
+	t->begin_ms = clock_mono_ms();
+	t->done = done;
+	t->owner = owner;
 	t->client = client;
 	buf_init(&t->key, KEY_HEADER_BYTES);
 	buf_init(&t->headers, KEPT_HEADER_BYTES);
@@ -350,28 +413,65 @@ static struct shard *choose_shard(struct client *client)
 	return least;
 }
 
-struct transfer *client_post(struct client *client, const struct endpoint *e, struct buf *body,
-			     int64_t timeout_ms, client_done *done, void *owner)
+static struct transfer *attach(struct transfer *t)
 {
-	struct transfer *t = transfer_new(client, e);
-	long limit_ms = timeout_ms < 1 ? 1 : timeout_ms > LONG_MAX ? LONG_MAX : (long)timeout_ms;
-
-	t->request = *body;
-	buf_init(body, body->max);
-	t->begin_ms = clock_mono_ms();
-	t->done = done;
-	t->owner = owner;
-	EASY_SET(t->handle.easy, CURLOPT_POSTFIELDS, buf_view(&t->request).p);
-	EASY_SET(t->handle.easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)t->request.n);
-	EASY_SET(t->handle.easy, CURLOPT_TIMEOUT_MS, limit_ms);
-
-	LIST_INSERT_HEAD(&client->open, t, link);
-	t->shard = choose_shard(client);
+	LIST_INSERT_HEAD(&t->client->open, t, link);
+	t->shard = choose_shard(t->client);
 	t->shard->n_open++;
 	CURLMcode rc = curl_multi_add_handle(t->shard->multi, t->handle.easy);
 	if (rc != CURLM_OK)
 		BUG("curl_multi_add_handle: %s", curl_multi_strerror(rc));
 	return t;
+}
+
+struct transfer *client_post(struct client *client, const struct endpoint *e, struct buf *body,
+			     int64_t timeout_ms, client_done *done, void *owner)
+{
+	struct transfer *t = transfer_new(client, handle_take(client, e), done, owner);
+	long limit_ms = timeout_ms < 1 ? 1 : timeout_ms > LONG_MAX ? LONG_MAX : (long)timeout_ms;
+
+	t->request = *body;
+	buf_init(body, body->max);
+	EASY_SET(t->handle.easy, CURLOPT_POSTFIELDS, buf_view(&t->request).p);
+	EASY_SET(t->handle.easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)t->request.n);
+	EASY_SET(t->handle.easy, CURLOPT_TIMEOUT_MS, limit_ms);
+	return attach(t);
+}
+
+struct transfer *client_send(struct client *client, const struct endpoint *e,
+			     const struct bulk_request *request, client_done *done, void *owner)
+{
+	struct transfer *t =
+		transfer_new(client, handle_new(client, e, request->content_type), done, owner);
+	const size_t n_bytes = request->head.n + request->source_bytes + request->tail.n;
+	CURL *easy = t->handle.easy;
+
+	t->bulk = mem_new(struct bulk);
+	*t->bulk = (struct bulk){.request = *request, .n_bytes = n_bytes};
+	buf_init(&t->body, BULK_RESPONSE_BYTES_MAX);
+	if (strcmp(request->method, "POST") == 0) {
+		EASY_SET(easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)n_bytes);
+	} else {
+		EASY_SET(easy, CURLOPT_HTTPGET, 1L);
+		EASY_SET(easy, CURLOPT_CUSTOMREQUEST, request->method);
+	}
+	EASY_SET(easy, CURLOPT_READFUNCTION, on_bulk_read);
+	EASY_SET(easy, CURLOPT_READDATA, t->bulk);
+	EASY_SET(easy, CURLOPT_WRITEFUNCTION, on_bulk_body);
+	EASY_SET(easy, CURLOPT_BUFFERSIZE, (long)BULK_BUFFER_BYTES);
+	EASY_SET(easy, CURLOPT_UPLOAD_BUFFERSIZE, (long)BULK_BUFFER_BYTES);
+	EASY_SET(easy, CURLOPT_TIMEOUT, (long)BULK_TIMEOUT_S);
+	EASY_SET(easy, CURLOPT_LOW_SPEED_LIMIT, (long)STALL_BYTES_PER_S);
+	EASY_SET(easy, CURLOPT_LOW_SPEED_TIME, STALL_S + (long)(n_bytes >> 20));
+	/* If a reused connection were closed, we could not tell whether the request arrived. */
+	EASY_SET(easy, CURLOPT_FRESH_CONNECT, 1L);
+	EASY_SET(easy, CURLOPT_FORBID_REUSE, 1L);
+	return attach(t);
+}
+
+struct reactor *client_reactor(const struct client *client)
+{
+	return client->reactor;
 }
 
 size_t client_transfer_bytes(const struct endpoint *e)
@@ -390,13 +490,14 @@ static void detach(struct transfer *t)
 
 static void transfer_free(struct transfer *t, bool has_succeeded)
 {
-	handle_return(t->client, &t->handle, has_succeeded);
+	handle_return(t->client, &t->handle, has_succeeded && !t->bulk);
 	if (t->key.p)
 		explicit_bzero(t->key.p, t->key.n);
 	buf_release(&t->key);
 	buf_release(&t->headers);
 	buf_release(&t->body);
 	stream_free(t->stream);
+	free(t->bulk);
 	free(t);
 }
 
@@ -458,6 +559,8 @@ static void deliver(struct transfer *t, CURLcode rc)
 	if (!t->has_headers)
 		sent = endpoint_sent(t->handle.endpoint, t->handle.easy, t->n_send_attempts > 0,
 				     t->why);
+	if (sent == SENT_MAYBE && t->bulk && t->bulk->n_read < t->bulk->n_bytes)
+		sent = SENT_NOTHING;
 	if (!t->why[0] && rc != CURLE_OK)
 		why = curl_easy_strerror(rc);
 	if (sent == SENT_WHOLE) {

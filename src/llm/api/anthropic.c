@@ -2,6 +2,7 @@
  * llm/api/anthropic.c - Anthropic's Messages API.
  * The format is described at https://docs.anthropic.com/en/api/messages.
  */
+#include "batch_format.h"
 #include "parts.h"
 
 /* The first N_EFFORTS entries are effort levels for adaptive thinking. The rest are thinking
@@ -187,6 +188,7 @@ const struct llm_api llm_api_anthropic = {
 	.schema_modes = 1 << SCHEMA_MODE_JSON_SCHEMA | 1 << SCHEMA_MODE_NONE,
 	.temperature_max_milli = 1000,
 	.thinking_excludes_temperature = true,
+	.batch = &batch_format_anthropic,
 	.request = write_request,
 	.response = read_response,
 	.stream = {.normal_finish = "end_turn",

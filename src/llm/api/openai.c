@@ -2,6 +2,7 @@
  * llm/api/openai.c - OpenAI's Chat Completions API and compatible servers.
  * The format is described at https://platform.openai.com/docs/api-reference/chat.
  */
+#include "batch_format.h"
 #include "parts.h"
 
 static void put_message(struct json_out *o, const char *role, const struct buf *content)
@@ -164,6 +165,7 @@ const struct llm_api llm_api_openai = {
 		1 << SCHEMA_MODE_JSON_SCHEMA | 1 << SCHEMA_MODE_JSON_OBJECT | 1 << SCHEMA_MODE_NONE,
 	.temperature_max_milli = 2000,
 	.has_flex = true,
+	.batch = &batch_format_openai,
 	.request = write_request,
 	.response = read_response,
 	.stream = {.normal_finish = "stop",
