@@ -125,6 +125,8 @@ select json_build_object(
 		coalesce(sum(total) filter (where kind = 'cached_tokens'), 0) as cached_tokens,
 		coalesce(sum(total) filter (where kind = 'output_tokens'), 0) as output_tokens,
 		trim_scale(coalesce(sum(total) filter (where kind = 'cost'), 0) / 1e6) as cost_usd,
+		(select trim_scale(coalesce(sum(total), 0) / 1e6) from s
+			where (measure, item) = ('call', 'saved')) as saved_usd,
 		round(sum(total) filter (where kind = 'cost') / 1e6 / nullif(n_outputs, 0), 6)
 			as cost_usd_per_output,
 		round(sum(total) filter (where kind = 'cost') / 1e6 / nullif(n_ended, 0), 6)

@@ -69,7 +69,8 @@ begin
 	step_rows as (select s.* from runs, lateral (
 		select job_no, step_no, call_no, input = 'responded' as is_response, role,
 			input_tokens, output_tokens, cost_micro_usd as cost, latency_ms, n_spans,
-			n_edits, rejected, chosen_draft_no
+			n_edits, rejected, chosen_draft_no, saved_micro_usd as saved,
+			provider_batch is null as is_live
 		from step where job_no between low and high
 			and (call_no is not null or chosen_draft_no is not null)
 		offset 0) s offset 0),
@@ -133,11 +134,14 @@ begin
 		join drafted using (job_no) join versions using (slot)
 		left join issue_rows i on (i.job_no, i.step_no) = (c.job_no, critiqued[1])
 		where round = 0 and not is_excluded group by 1, 2, 3),
+	-- The hours that a provider batch takes say nothing about the model's latency.
 	calls as materialized (
-		select slot, role, case when latency_ms >= 0 then time_bin(latency_ms) end as bin,
+		select slot, role,
+			case when is_live and latency_ms >= 0 then time_bin(latency_ms) end as bin,
 			count(*) as n, count(*) filter (where not is_response) as n_failed,
 			sum(latency_ms) as total_ms, max(latency_ms) as largest_ms,
 			coalesce(sum(cost), 0) as cost,
+			count(saved) as n_discounted, sum(saved) as saved,
 			count(input_tokens) as n_in, sum(input_tokens) as input_tokens,
 			sum(input_tokens::float8 * input_tokens) as squares_in,
 			count(output_tokens) as n_out, sum(output_tokens) as output_tokens,
@@ -261,7 +265,7 @@ begin
 		union all
 		select slot, 'call', role, v.item, 0, sum(v.n)::bigint, sum(v.total), null, null
 		from calls, lateral (values ('cost', n, cost), ('failed', n_failed, n_failed),
-			('input_tokens', n_in, input_tokens),
+			('saved', n_discounted, saved), ('input_tokens', n_in, input_tokens),
 			('output_tokens', n_out, output_tokens),
 			('spans', n_asked, n_spans), ('edits', n_edited, n_edits),
 			('rewrites_taken', n_rewrites, n_taken)) v (item, n, total)

@@ -149,9 +149,11 @@ static void put_totals(struct terminal *term, const struct json *report)
 	const struct json *checks = json_get(report, "violations");
 
 	if (member_int(json_get(report, "spent"), "n_jobs") > 0) {
-		terminal_fill(term, json_get(report, "spent"),
-			      "\n*Cost*           {cost_usd$}"
-			      "[, or {cost_usd_per_output$} per output]\n");
+		terminal_fill(
+			term, json_get(report, "spent"),
+			"\n*Cost*           {cost_usd$}"
+			"[, or {cost_usd_per_output$} per output]\n"
+			"[*Saved*          {saved_usd$} by provider batches or the flex tier\n]");
 		terminal_fill(
 			term, json_get(report, "elapsed"),
 			"*Latency*        p50 {p50_ms~}, p95 {p95_ms~}, from intake to outcome\n");

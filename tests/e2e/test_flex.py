@@ -1,4 +1,5 @@
 """The providers' flex tier: price, timeouts, fallback, and its validation by `check config`."""
+import json
 import time
 
 import pytest
@@ -39,6 +40,10 @@ def test_a_slow_response_may_exceed_the_time_limits_and_costs_half(stack):
     assert any(cached for _, _, cached, _ in steps)  # Japanese prompts are long enough to be cached
     for (cost, *tokens), prices in zip(steps, [(2, 0.1, 10), (0.1, 0.01, 0.5)], strict=True):
         assert cost == pytest.approx(sum(n * usd for n, usd in zip(tokens, prices)) / 2, abs=1)
+    saved = sum(saved for saved, in responses(stack, "slow", "saved_micro_usd"))
+    spent = json.loads(stack.draftmill("report", "--json").stdout)["spent"]
+    assert spent["saved_usd"] == saved / 1e6 == pytest.approx(spent["cost_usd"], abs=3e-6)
+    assert "\nSaved          $0.00" in stack.draftmill("report").stdout
 
 
 def test_five_refusals_lead_to_the_fallback(stack):
