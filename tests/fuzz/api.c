@@ -8,6 +8,7 @@
 #include "llm/api/api.h"
 #include "../lib/fuzz.h"
 
+#include "llm/api/batch_format.h"
 #include "llm/api/stream.h"
 #include "loop/cost.h"
 
@@ -213,6 +214,48 @@ static void a_stream_folds_alike_however_it_is_split(struct fuzz *f)
 	price(f, r.usage);
 }
 
+/* ---- batch APIs ---- */
+
+static const struct str batch_texts[] = {
+	STR("{\"custom_id\":\"n-1\",\"response\":{\"status_code\":200,\"request_id\":\"r\",\"body\":{\"a\":[\"\\\"}\"]}},\"error\":null}"),
+	STR("{\"custom_id\":\"n-2\",\"response\":{\"status_code\":429,\"body\":\"{}\"},\"error\":{\"code\":\"batch_expired\"}}"),
+	STR("{\"result\":{\"type\":\"errored\",\"message\":{},\"error\":{\"error\":{\"type\":\"api_error\"}}},\"custom_id\":\"n-3\"}"),
+	STR("{\"data\":[{\"id\":\"b\",\"status\":\"failed\",\"created_at\":1795996800,\"errors\":{\"data\":[{\"code\":\"x\",\"line\":1}]},"
+	    "\"metadata\":{\"draftmill\":\"n\"}}],\"has_more\":true}"),
+	STR("{\"data\":[{\"id\":\"b\",\"processing_status\":\"ended\",\"created_at\":\"2026-11-30T00:00:00Z\","
+	    "\"request_counts\":{\"succeeded\":2,\"expired\":1}}],\"has_more\":false}"),
+};
+
+static void batch_results_and_listings_are_read_safely(struct fuzz *f)
+{
+	const struct llm_api *api =
+		llm_api_named(str_c(fuzz_chance(f, 50) ? "openai" : "anthropic"));
+	const struct str text = fuzz_mutate(f, CORPUS(batch_texts));
+	const bool is_cut = fuzz_chance(f, 10);
+	struct batch_lookup lookup = {
+		.search = {.name = STR("n"), .n_rows = 3, .sent_ms = received_ms}};
+	struct batch_row row;
+	struct json *doc = NULL;
+	struct str id;
+
+	const bool has_row = batch_read_row(api->batch, f->a, text, is_cut, &row);
+	if (has_row) {
+		FUZZ_TRUE(f,
+			  row.id.n > 0 && text_is_utf8(row.id) && text_is_utf8(row.http.headers));
+		FUZZ_TRUE(f, row.http.status == 0 ||
+				     (row.http.status >= 200 && row.http.status < 600));
+		FUZZ_TRUE(f, row.http.body.p && !(is_cut && row.http.whole));
+	}
+	/* The scanner agrees with the parser, except that it does not decode keys. */
+	if (!is_cut && str_starts(text, "{") && !str_has(text, "\\u") &&
+	    json_read(text, &doc, NULL) == JSON_OK && json_get_str(doc, "custom_id", &id) && id.n)
+		FUZZ_TRUE(f, has_row && str_eq(row.id, id) && row.http.whole);
+	json_free(doc);
+	if (batch_read_page(api->batch, f->a, text, &lookup) && lookup.best.info.id.p)
+		FUZZ_TRUE(f,
+			  lookup.best.info.rejected_row >= -1 && lookup.best.info.n_succeeded >= 0);
+}
+
 /* ---- requests ---- */
 
 static void a_request_is_json_whatever_the_prompt(struct fuzz *f)
@@ -262,6 +305,8 @@ int main(int argc, char **argv)
 		 60000},
 		{"a stream folds alike however it is split",
 		 a_stream_folds_alike_however_it_is_split, 20000},
+		{"batch results and listings are read safely",
+		 batch_results_and_listings_are_read_safely, 20000},
 		{"retry-after is a sane wait or none", retry_after_is_a_sane_wait_or_none, 40000},
 		{"a reset is a sane wait or none", a_reset_is_a_sane_wait_or_none, 40000},
 		{"a request is JSON whatever the prompt", a_request_is_json_whatever_the_prompt,
