@@ -42,6 +42,13 @@ union all
 select 'I2', job_no, null, 'queue', 'a parked job must have a key, a time and no worker'
 from queue where parked_for is not null and (kind <> 'run' or worker_id is not null
 	or num_nulls(parked_batch, parked_name, parked_variant, parked_rank, parked_until) > 0)
+union all
+select 'I2', job_no, null, 'queue', 'the job waits for a provider batch but has no call in one'
+from queue q where parked_for = 'batch_api'
+	and not exists (select from batch_call c where c.job_no = q.job_no and result is null)
+union all
+select 'I2', job_no, null, 'batch_call', 'the job has ended but still has a batch call'
+from batch_call join outcome using (job_no)
 
 -- I3: no response is stored twice, and all steps ran under the job's stored profile.
 union all
@@ -104,12 +111,17 @@ from critique c join draft d using (job_no, draft_no)
 join job using (job_no) join version p using (profile_sha)
 where n_hard_failed > 0 and mode <> 'oneshot'
 
--- I5: another worker adds a step only by taking the job over or ending it.
+-- I5: another worker adds a step only by taking the job over or ending it, or after it has
+-- received a response or a failure from a provider batch.
 union all
 select 'I5', job_no, step_no, 'step', 'another worker wrote the step without a takeover'
-from (select job_no, step_no, input, worker_id,
+from (select job_no, step_no, input, worker_id, provider_batch,
 	lag(worker_id) over (partition by job_no order by step_no) as before from step) s
-where before <> worker_id and input not in ('resumed', 'stopped')
+where before <> worker_id and input not in ('resumed', 'stopped') and provider_batch is null
+	and not exists (select from attempt a where a.job_no = s.job_no and a.step_no = s.step_no
+		and a.worker_id = s.worker_id and a.attempt_no = (select min(attempt_no)
+			from attempt f where f.job_no = a.job_no and f.step_no = a.step_no
+				and f.worker_id = a.worker_id) and a.reason <> 'intent')
 
 -- I6: the cost of an outcome is the sum of its steps.
 union all
@@ -283,8 +295,8 @@ select 'I14', job_no, null, 'draft', 'the outcome names draft ' || draft_no || '
 from outcome o where draft_no is not null
 	and not exists (select from draft d where d.job_no = o.job_no and d.draft_no = o.draft_no)
 
--- I15: every response has an intent. Every intent has a response, unless the job was taken over or
--- stopped.
+-- I15: every live response has an intent. Every intent has a response, unless the job was taken
+-- over or stopped.
 union all
 select 'I15', job_no, step_no, 'step', 'call ' || call_no || ' was never answered'
 from v_intent i join outcome using (job_no)
@@ -294,7 +306,7 @@ where not exists (select from step s where s.job_no = i.job_no and s.call_no = i
 		and s.step_no > coalesce(i.step_no, 0))
 union all
 select 'I15', job_no, step_no, 'step', 'the response to call ' || call_no || ' has no intent'
-from step s where input = 'responded'
+from step s where input = 'responded' and provider_batch is null
 	and not exists (select from v_intent i where i.job_no = s.job_no and i.call_no = s.call_no)
 union all
 select 'I15', job_no, null, 'outcome', 'no step ends the job with this outcome'

@@ -11,14 +11,15 @@
 #include "base/arena.h"
 
 #define PARK_REASONS(X)                                                                            \
-	X(model)    /* its model is unavailable, or has to answer a probe first */                 \
-	X(retry)    /* its next attempt is more than a minute away */                              \
-	X(settings) /* the worker lacks one of its models or tools */                              \
-	X(budget)   /* its call would exceed the batch's budget */                                 \
-	X(day)	    /* its call would exceed spend.daily_cap_usd */                                \
-	X(flex)	    /* the flex tier has no capacity */                                            \
-	X(pause)    /* its batch is paused; the key is a lane */                                   \
-	X(turn)	    /* memory was full, and its batch had its share; the key is a lane */
+	X(model)     /* its model is unavailable, or has to answer a probe first */                \
+	X(retry)     /* its next attempt is more than a minute away */                             \
+	X(settings)  /* the worker lacks one of its models or tools */                             \
+	X(budget)    /* its call would exceed the batch's budget */                                \
+	X(day)	     /* its call would exceed spend.daily_cap_usd */                               \
+	X(flex)	     /* the flex tier has no capacity */                                           \
+	X(batch_api) /* its call waits for a provider batch; the key is a lane */                  \
+	X(pause)     /* its batch is paused; the key is a lane */                                  \
+	X(turn)	     /* memory was full, and its batch had its share; the key is a lane */
 
 enum park_reason {
 #define X(name) PARK_##name,
@@ -39,11 +40,21 @@ struct park_key {
 	int rank; /* of a lane's topic; ignored for other keys */
 };
 
+/* The call of a job that is parked for `batch_api`. Its members are columns of `batch_call`. */
+struct batch_request {
+	int64_t step_no, attempt_no;
+	struct str provider, model;
+	struct str body; /* absent: the call is already stored */
+	int64_t bound_micro_usd;
+	int64_t live_at_ms; /* Unix time; ROW_NULL: never */
+};
+
 struct parking {
 	int64_t job_no, worker_id;
 	struct park_key key;
 	int64_t until_ms;     /* earliest Unix time to resume */
 	int64_t not_after_ms; /* Unix time of a forced takeover; ROW_NULL: never */
+	struct batch_request call;
 };
 
 /* A list of blocked keys. Each blocks the keys with the same reason, batch, name and variant. */
@@ -59,6 +70,7 @@ struct park_row {
 	int64_t variant;
 	int64_t rank; /* -1: the key is not a lane */
 	int64_t until_ms, not_after_ms;
+	struct batch_request call;
 };
 struct park_row park_row_of(const struct parking *); /* borrows the strings */
 

@@ -34,6 +34,11 @@ int64_t cost_response_micro_usd(const struct profile *, const struct model *requ
 int64_t cost_saved_micro_usd(const struct profile *, const struct model *requested,
 			     const struct response *, int64_t at_ms);
 
+/* The same for any attempt, also one that failed. Returns -1 if it may have been billed and its
+ * usage is unknown or not to be trusted. */
+int64_t cost_billed_micro_usd(const struct profile *, const struct model *requested,
+			      const struct response *, int64_t at_ms);
+
 /* Returns a conservative estimate of the number of tokens in @bytes of text. */
 int64_t cost_estimate_tokens(const struct model *, int64_t bytes);
 

@@ -216,6 +216,7 @@ struct step_rows {
 	const struct outcome_row *outcome;
 	const struct outbox_row *event; /* loop/event.h builds them */
 	int n_event;
+	bool ends_batch_call; /* the worker sets this; see struct batch_call */
 };
 
 struct history;

@@ -212,6 +212,77 @@ create index queue_waiting on queue (parked_for)
 create index queue_batch on queue (job_batch) where job_batch is not null;
 create index queue_deadline on queue (not_after) where not_after is not null;
 
+-- A batch at a provider's batch API. See routines/provider_batches.sql. Amounts are in micro-USD.
+-- It cannot be rebuilt, and it stays after it is closed, because the budgets count its cost.
+create sequence provider_batch_no;
+create table provider_batch (
+	provider_batch_no bigint primary key,
+	name          text not null default left(replace(gen_random_uuid()::text, '-', ''), 12),
+	batch         text not null,               -- whose budget pays; empty: none
+	provider      text not null,
+	model         text not null,               -- as in batch_call
+	model_key     bigint not null,
+	n_rows        int not null,
+	is_full       boolean not null default false, -- more calls were waiting than it could hold
+	is_limited    boolean not null default false, -- to fewer rows than the provider allows
+	day           date not null,               -- on which it counts against the daily cap, UTC
+	reserved      bigint not null,             -- worst-case cost of the unsettled rows
+	spent         bigint not null default 0,
+	state         text not null default 'gathered',
+	id            text,                        -- the provider's
+	is_guess      boolean not null default false, -- that id matches only in time and size
+	wrong_guesses text[] not null default '{}',
+	files         text,                        -- ids of its input and result files, by spaces
+	n_stored      int not null default 0,      -- rows with a response
+	n_succeeded   int not null default 0,      -- of those, the ones with status 200
+	worker_id     bigint,                      -- the collector that is acting on it
+	claim_no      bigint not null default 0,
+	created_at    timestamptz not null default now(),
+	sent_at       timestamptz,
+	due_at        timestamptz not null default now(), -- of the next action
+	missing_since timestamptz,                 -- the provider has denied having it, or results
+	error         text,                        -- of the last action
+	-- These describe a provider batch that ran nothing, and delay the model's next one.
+	rejection     text,
+	is_queue_full boolean not null default false,
+	n_failures    int not null default 0,      -- in a row
+	retry_at      timestamptz
+) with (fillfactor = 50);
+create index provider_batch_open on provider_batch (state) where state <> 'closed';
+create index provider_batch_batch on provider_batch (batch);
+create index provider_batch_day on provider_batch (day);
+create index provider_batch_model on provider_batch (model_key, provider_batch_no);
+
+-- The open call of a job that uses the batch API, until the job has stored its result.
+create table batch_call (
+	job_no            bigint primary key,
+	step_no           int not null,    -- the step and the attempt that will store the result
+	attempt_no        int not null,
+	batch             text not null,   -- empty: none
+	provider          text not null,
+	model             text not null,   -- as JSON, with its prices
+	model_key         bigint not null, -- a hash of that
+	request           personal_text,   -- null once it has a response
+	bytes             int not null,    -- of the request
+	reserved          bigint not null, -- its worst case at the batch price, in micro-USD
+	live_at           timestamptz,     -- from then on, a provider batch might miss not_after
+	queued_at         timestamptz not null default now(),
+	provider_batch_no bigint,          -- null: it waits to be gathered
+	result            text,            -- response, not_run or lost; null: none yet
+	provider_batch    text,            -- the id or name of the one that had this result
+	ended_at          timestamptz,
+	detail            text,            -- why there is no response
+	http_status       int,
+	headers           personal_text,
+	whole             boolean,
+	response          personal_bytea
+) with (toast_tuple_target = 256, autovacuum_vacuum_scale_factor = 0.01);
+create index batch_call_waiting on batch_call (batch, model_key, queued_at)
+	where provider_batch_no is null;
+create index batch_call_sent on batch_call (provider_batch_no, job_no)
+	where provider_batch_no is not null and result is null;
+create index batch_call_ended on batch_call (batch, ended_at) where result is not null;
+
 -- What a worker was processing when it crashed: a message as topic/partition/offset, or a job's
 -- number. After three crashes the message or job is poison.
 create table crash (
@@ -965,6 +1036,8 @@ grant select on worker, job_key, queue, stop_reason, profile, critic_input_basel
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on epoch, pending_pause to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on worker_commits to draftmill_reader;
+grant select on provider_batch, batch_call
+	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on worker_lease, crash, intake_offset to draftmill_worker, draftmill_reader;
 
 -- Only the worker appends to the audit trail and updates the bookkeeping.

@@ -242,7 +242,8 @@ end $$;
 
 -- Makes the parked jobs of a canceled batch due, and returns their number. It keeps checking for a
 -- minute, because a worker may park a job before it learns of the cancellation, and until
--- due_reviews() has no review of the batch left.
+-- due_reviews() has no review of the batch left. A job whose call is in a provider batch waits for
+-- the result, which tells what was billed.
 create or replace function wake_canceled() returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_bitmapscan = off as $$
@@ -256,7 +257,9 @@ begin
 		return 0;
 	end if;
 	update queue set not_after = date_trunc('second', now()) where ctid = any(array(
-		select ctid from queue where job_batch = b.batch
+		select ctid from queue q where job_batch = b.batch and (parked_for <> 'batch_api'
+			or (select provider_batch_no from batch_call c where c.job_no = q.job_no)
+				is null)
 		limit 5000 for update skip locked));
 	get diagnostics n_woken = row_count;
 	update batch set sweep_at = case when sweep_at < changed_at + '1 minute'

@@ -3,13 +3,21 @@
 -- its grant, a worker spends without taking a lock. Amounts are in micro-USD.
 
 -- All grants. A dead worker's open calls count as spent, and the rest of its grant is released. A
--- worker's lease is deleted only after fencing has stopped its commits.
+-- worker's lease is deleted only after fencing has stopped its commits. A provider batch has a
+-- durable grant of its batch's budget, and one of the cap of the day on which it was created.
 create or replace view v_budget_grant as
 select worker_id, grant_no, batch, day, spent_earlier,
 	case when is_alive then spent else spent + reserved end as spent,
 	case when is_alive then reserved else 0 end as reserved,
-	case when is_alive then granted else spent + reserved end as granted
-from (select *, worker_id in (select worker_id from worker_lease) as is_alive from budget_grant) s;
+	case when is_alive then granted else spent + reserved end as granted,
+	false as is_durable
+from (select *, worker_id in (select worker_id from worker_lease) as is_alive from budget_grant) s
+union all
+select 0, -provider_batch_no, batch, day, 0, spent, reserved, spent + reserved, true
+from provider_batch where batch <> ''
+union all
+select 0, -provider_batch_no, null, day, 0, spent, reserved, spent + reserved, true
+from provider_batch where day >= cast(now() at time zone 'UTC' as date);
 
 -- What counts against each batch's budget.
 create or replace view v_spend as
@@ -29,12 +37,16 @@ end $$;
 
 -- Sums all grants of a batch's budget except one, or of today's cap if the batch is null.
 -- `committed` is the most that they can spend. A call that is open at midnight counts on both days.
+-- `durable` is the part of `reserved` that provider batches hold.
 create or replace function other_grants(of_batch text, today date, except_worker bigint,
-	except_grant bigint, out spent numeric, out reserved numeric, out committed numeric)
+	except_grant bigint, out spent numeric, out reserved numeric, out committed numeric,
+	out durable numeric)
 language plpgsql stable as $$
 begin
 	select coalesce(sum(s.spent - earlier), 0), coalesce(sum(s.reserved), 0),
-		coalesce(sum(s.granted - earlier), 0) into spent, reserved, committed
+		coalesce(sum(s.granted - earlier), 0),
+		coalesce(sum(s.reserved) filter (where s.is_durable), 0)
+		into spent, reserved, committed, durable
 	from (select v.*, 0 as earlier from draftmill.v_budget_grant v where v.batch = of_batch
 		union all
 		select v.*, case when v.day < today then v.spent else v.spent_earlier end
@@ -109,7 +121,8 @@ begin
 		rest := other_grants(name, today, worker, number);
 		ceiling := cap + case when name is not null or mine.day is null then 0
 			when mine.day < today then mine.spent else mine.spent_earlier end;
-		unspent := greatest(ceiling - rest.spent - spent, 0);
+		-- A job is parked if only money that comes back in hours could pay for its call.
+		unspent := greatest(ceiling - rest.spent - rest.durable - spent, 0);
 		ceiling := greatest(ceiling - rest.committed, 0);
 		-- Acquire enough for one more round of calls, but leave most of the cap to others.
 		granted := least(ceiling, needed + case when draws_ahead

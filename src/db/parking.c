@@ -11,7 +11,8 @@ const char *const park_reason_names[] = {PARK_REASONS(NAME) NULL};
 struct park_row park_row_of(const struct parking *parking)
 {
 	const struct park_key *key = &parking->key;
-	const bool is_lane = key->reason == PARK_pause || key->reason == PARK_turn;
+	const bool is_lane = key->reason == PARK_pause || key->reason == PARK_turn ||
+			     key->reason == PARK_batch_api;
 
 	return (struct park_row){.job_no = parking->job_no,
 				 .worker_id = parking->worker_id,
@@ -21,7 +22,8 @@ struct park_row park_row_of(const struct parking *parking)
 				 .variant = key->variant,
 				 .rank = is_lane ? key->rank : -1,
 				 .until_ms = parking->until_ms,
-				 .not_after_ms = parking->not_after_ms};
+				 .not_after_ms = parking->not_after_ms,
+				 .call = parking->call};
 }
 
 void park_keys_add(struct park_keys *keys, struct park_key key)

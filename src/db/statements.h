@@ -48,8 +48,10 @@ enum statement {
 	OUTPUT,
 	OUTCOME,
 	OUTBOX,
-	RUN_GONE, /* outcome_row; it deletes the job's `run` queue row */
-	PARK,	  /* park_row */
+	RUN_GONE,	 /* outcome_row; it deletes the job's `run` queue row */
+	PARK,		 /* park_row */
+	BATCH_CALL,	 /* park_row of a job that PARK has parked for the batch API */
+	BATCH_CALL_GONE, /* step_row; it deletes the batch call that the step has ended */
 	EVENT_QUEUE,
 	STEP_DIFFERS, /* step_row; on a retry it returns those stored with another hash */
 	SENT,

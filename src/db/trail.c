@@ -196,8 +196,10 @@ void trail_attempt(struct trail *t, const struct attempt_row *row, stored_fn *fn
 
 void trail_park(struct trail *t, const struct parking *parking, stored_fn *fn, void *owner)
 {
-	const struct write w = {
-		.kind = WRITE_PARK, .job_no = parking->job_no, .parking = park_row_of(parking)};
+	const struct write w = {.kind = WRITE_PARK,
+				.job_no = parking->job_no,
+				.bytes = parking->call.body.n + parking->call.model.n,
+				.parking = park_row_of(parking)};
 	queue_write(t, &w, fn, owner);
 }
 
@@ -413,6 +415,8 @@ static void add_step(struct trail *t, const struct step_rows *rows)
 {
 	statements_add(t->sql, STEP, &rows->step);
 	statements_add(t->sql, STEP_DIFFERS, &rows->step);
+	if (rows->ends_batch_call)
+		statements_add(t->sql, BATCH_CALL_GONE, &rows->step);
 	if (rows->draft)
 		statements_add(t->sql, DRAFT, rows->draft);
 	if (rows->critique)
@@ -456,6 +460,8 @@ static void add_write(struct trail *t, struct write *w)
 		break;
 	case WRITE_PARK:
 		statements_add(t->sql, PARK, &w->parking);
+		if (str_is(w->parking.reason, park_reason_names[PARK_batch_api]))
+			statements_add(t->sql, BATCH_CALL, &w->parking);
 		break;
 	case WRITE_DEAD_LETTER:
 		add_dead_letter(t, w);

@@ -139,6 +139,16 @@ int64_t cost_saved_micro_usd(const struct profile *profile, const struct model *
 	return cost < 0 ? 0 : standard_micro_usd(profile, requested, response, at_ms) - cost;
 }
 
+int64_t cost_billed_micro_usd(const struct profile *profile, const struct model *requested,
+			      const struct response *response, int64_t at_ms)
+{
+	const int64_t cost = cost_response_micro_usd(profile, requested, response, at_ms);
+
+	if (!response_maybe_billed(response->class))
+		return MAX(cost, 0);
+	return response_is_answer(response->class) ? cost : -1;
+}
+
 int64_t cost_estimate_tokens(const struct model *model, int64_t bytes)
 {
 	return saturate(divide_up(multiply(bytes, model->tokens_per_kb), BYTES_PER_KB));

@@ -34,6 +34,7 @@
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
 #include "capacity.h"
+#include "collector.h"
 #include "crash_note.h"
 #include "drain.h"
 #include "kafka/cluster.h"
@@ -77,6 +78,7 @@ struct worker {
 	struct trail *trail;
 	struct runs *runs;
 	struct reviews *reviews;
+	struct collector *collector;
 	struct dead_letters *dead_letters;
 	struct spend *spend;
 	struct consumer *consumer;
@@ -473,6 +475,7 @@ static void close_work(struct worker *w)
 {
 	monitor_free(w->monitor);
 	reviews_free(w->reviews);
+	collector_free(w->collector);
 	publisher_free(w->publisher);
 	trail_free(w->trail);
 	dead_letters_free(w->dead_letters);
@@ -481,6 +484,7 @@ static void close_work(struct worker *w)
 	w->spend = NULL;
 	w->monitor = NULL;
 	w->reviews = NULL;
+	w->collector = NULL;
 	w->publisher = NULL;
 	w->trail = NULL;
 	w->dead_letters = NULL;
@@ -521,6 +525,7 @@ static void stop(struct worker *w, const char *reason)
 	w->state = STOPPING;
 	runs_stop(w->runs);
 	reviews_stop(w->reviews);
+	collector_stop(w->collector);
 	notify("STOPPING=1");
 	monitor_stopping(w->monitor);
 	timer_start(w->deadline, w->settings->drain_timeout_ms, 0);
@@ -600,7 +605,7 @@ static void turn(void *owner)
 		fleet_adopt(w->fleet, capacity_for_orphans(&w->memory_users));
 	poll_records(w);
 	if (w->state == STOPPING && !runs_busy(w->runs) && !publisher_count(w->publisher) &&
-	    trail_is_idle(w->trail) && !reviews_busy(w->reviews))
+	    trail_is_idle(w->trail) && !reviews_busy(w->reviews) && !collector_busy(w->collector))
 		leave(w);
 }
 
@@ -640,6 +645,7 @@ static void tick(void *owner)
 	runs_sweep(w->runs);
 	if (!w->n_uncounted)
 		reviews_tick(w->reviews);
+	collector_tick(w->collector);
 	if (++w->n_tick % TICKS_PER_SECOND == 0 && !w->n_uncounted)
 		crash_note_collect(w->crash_note, on_crash_found, w);
 	fleet_report_stall(w->fleet, trail_stalled_ms(w->trail));
@@ -767,6 +773,7 @@ static enum status open_all(struct worker *w, struct err *err)
 							  .metrics = w->metrics,
 							  .settled = settled,
 							  .owner = w});
+	w->collector = collector_new(w->fleet, runs_services(w->runs));
 	w->memory_users =
 		(struct memory_users){w->settings, w->runs, w->reviews, w->publisher, w->fleet};
 	w->monitor =

@@ -20,6 +20,7 @@
 #include "base/os/reactor.h"
 #include "db/parking.h"
 #include "kafka/cluster.h"
+#include "loop/response.h"
 #include "loop/row.h"
 
 struct fleet;
@@ -39,6 +40,16 @@ struct crash {
 	int64_t offset; /* or the job's number */
 };
 
+/* A job's call that a provider batch has taken. */
+struct batch_call {
+	int64_t step_no, attempt_no; /* that are to store its result */
+	struct str result;	     /* "response", "not_run" or "lost"; absent: none yet */
+	struct str provider_batch;   /* its id, or our name for it */
+	struct str detail;	     /* why there is no response */
+	struct http_response http;
+	int64_t waited_ms;
+};
+
 /* A job that this worker has taken over, with all that is needed to resume it. */
 struct orphan_job {
 	struct fleet *fleet;
@@ -52,6 +63,7 @@ struct orphan_job {
 	int n_attempt;
 	const struct draft_row *draft; /* by number */
 	int n_draft;
+	const struct batch_call *batch_call; /* NULL: it has none */
 	int n_crash;		  /* number of worker crashes while processing this job */
 	int64_t batch_changed_ms; /* Unix time of its batch's last change, or 0 */
 	bool was_parked;
@@ -170,7 +182,7 @@ void fleet_add_crash(struct fleet *, const struct crash *, const char *incident,
 		     void *owner);
 
 /* Checks whether all work up to the @n end offsets is done: every record is processed, none of
- * their jobs or events is queued, and no review is due. */
+ * their jobs or events is queued, no review is due, and no provider batch awaits its deletion. */
 typedef void drained_fn(void *owner, bool drained);
 void fleet_drained(struct fleet *, const char *cluster, const struct partition_end *, int n,
 		   drained_fn *, void *owner);

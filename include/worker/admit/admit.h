@@ -37,10 +37,11 @@ struct gates {
 
 struct verdict {
 	enum {
-		VERDICT_GO,   /* the permit is open */
-		VERDICT_WAIT, /* the permit's `wake` follows */
-		VERDICT_PARK, /* the wait is long, so leave memory until `key` is not blocked */
-		VERDICT_STOP, /* never; `stop` says why */
+		VERDICT_GO,    /* the permit is open */
+		VERDICT_WAIT,  /* the permit's `wake` follows */
+		VERDICT_PARK,  /* the wait is long, so leave memory until `key` is not blocked */
+		VERDICT_BATCH, /* store the request for a provider batch, and leave memory */
+		VERDICT_STOP,  /* never; `stop` says why */
 	} kind;
 	struct park_key key; /* its strings are borrowed until the next turn */
 	enum stop_reason stop;

@@ -31,6 +31,7 @@ struct request {
 	int64_t not_after_ms;	    /* Unix time; 0: no deadline */
 	bool is_replaced;	    /* by a newer revision */
 	int64_t batch_changed_ms; /* Unix time of its last pause or resume, if the job was parked */
+	bool is_batched; /* it goes through the provider's batch API, and needs no permit */
 	struct call_health health;
 };
 

@@ -93,6 +93,7 @@ enum status runs_new(const struct runs_config *, struct runs **out, struct err *
 /* Drops all jobs immediately; other workers resume them from their stored steps. NULL is fine. */
 void runs_free(struct runs *);
 
+struct services *runs_services(const struct runs *);
 int runs_count(const struct runs *);
 /* Counts the admitted jobs. The others are only stored, and then parked or ended. */
 int runs_admitted(const struct runs *);

@@ -158,6 +158,7 @@ static const char drained_sql[] =
 	"        where e.high > e.low and coalesce(i.next_offset, 0) < e.high) then false"
 	"    when exists (select from draftmill.due_reviews(1)) then false"
 	"    when draftmill.outputs_are_due() then false"
+	"    when draftmill.provider_batch_is_closing() then false"
 	"    else (select job_no from draftmill.queue q"
 	"          where (select true from ends e join ("
 	"                     select cluster, topic, partition, \"offset\""

@@ -4,6 +4,7 @@
 #ifndef DB_FLEET_OP_H
 #define DB_FLEET_OP_H
 
+#include "db/fleet/collect.h"
 #include "db/fleet/outputs.h"
 #include "db/fleet/reviews.h"
 #include "db/startup.h"
@@ -88,6 +89,14 @@ struct output_work {
 	int n_taken; /* from the queue, including those that need nothing more */
 };
 
+/* collect.c */
+struct collect_work {
+	const struct collect_events *events;
+	void *owner;
+	struct str providers; /* these three are the arguments of the claim that follows a poll */
+	int64_t max_rows, max_bytes;
+};
+
 struct number_block {
 	int64_t next, end;
 };
@@ -110,7 +119,7 @@ struct fleet {
 	char *conninfo;
 	struct runner heartbeat; /* runs nothing else */
 	struct runner control;	 /* short operations, some of which jobs wait for */
-	struct runner reviews;	 /* and outputs and rollups; these may be slow */
+	struct runner reviews;	 /* and outputs, provider batches and rollups; may be slow */
 	struct timer *tick;
 
 	int64_t worker_id; /* 0: not registered */
@@ -138,6 +147,7 @@ struct fleet {
 	struct stall stall;
 	struct review_work review_work;
 	struct output_work output_work;
+	struct collect_work collect;
 	int64_t rollups_mono_ms; /* rollups.c: do not update them before this time */
 
 	/* end.c */

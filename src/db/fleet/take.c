@@ -70,7 +70,7 @@ void take_release(struct take *t)
 /* ---- loading one ---- */
 
 /* The statements of load_job, and the columns of its JOB_STATE. */
-enum { JOB, JOB_STEPS, JOB_ATTEMPTS, JOB_DRAFTS, JOB_STATE, JOB_EARLY_EVENTS };
+enum { JOB, JOB_STEPS, JOB_ATTEMPTS, JOB_DRAFTS, JOB_STATE, JOB_EARLY_EVENTS, JOB_BATCH_CALL };
 enum { N_CRASHES, PARKED_RANK, N_REPLACEMENTS, BATCH_CHANGED };
 /* The statements of load_event. */
 enum { EVENT, EVENT_DEAD_LETTER, EVENT_EARLY_EVENTS };
@@ -84,6 +84,38 @@ static void *read_rows(struct arena *a, const struct op *op, int i, const struct
 	for (int k = 0; k < n; k++)
 		row_read(table, op->rows[i], k, a, all + (size_t)k * size);
 	return all;
+}
+
+static const struct batch_call *read_batch_call(struct arena *a, const struct pg_rows *rows)
+{
+	enum {
+		STEP,
+		ATTEMPT,
+		RESULT,
+		PROVIDER_BATCH,
+		DETAIL,
+		STATUS,
+		HEADERS,
+		BODY,
+		WHOLE,
+		WAITED
+	};
+
+	if (!pg_n(rows))
+		return NULL;
+	struct batch_call *call = arena_alloc(a, sizeof(*call));
+	*call = (struct batch_call){.step_no = pg_int(rows, 0, STEP),
+				    .attempt_no = pg_int(rows, 0, ATTEMPT),
+				    .result = arena_str(a, pg_text(rows, 0, RESULT)),
+				    .provider_batch =
+					    arena_str(a, pg_text(rows, 0, PROVIDER_BATCH)),
+				    .detail = arena_str(a, pg_text(rows, 0, DETAIL)),
+				    .http = {.status = (int)pg_int(rows, 0, STATUS),
+					     .headers = arena_str(a, pg_text(rows, 0, HEADERS)),
+					     .body = pg_bytes(rows, a, 0, BODY),
+					     .whole = pg_bool(rows, 0, WHOLE)},
+				    .waited_ms = pg_int(rows, 0, WAITED)};
+	return call;
 }
 
 static struct orphan_job *read_job(struct fleet *f, const struct op *op)
@@ -106,6 +138,7 @@ static struct orphan_job *read_job(struct fleet *f, const struct op *op)
 		.n_attempt = pg_n(op->rows[JOB_ATTEMPTS]),
 		.draft = read_rows(a, op, JOB_DRAFTS, &draft_table, sizeof(struct draft_row)),
 		.n_draft = pg_n(op->rows[JOB_DRAFTS]),
+		.batch_call = read_batch_call(a, op->rows[JOB_BATCH_CALL]),
 		.n_crash = (int)pg_int(op->rows[JOB_STATE], 0, N_CRASHES),
 		.batch_changed_ms = pg_int(op->rows[JOB_STATE], 0, BATCH_CHANGED),
 		.was_parked = parked_rank != ROW_NULL,
@@ -176,6 +209,11 @@ static const char state_sql[] =
 	"       coalesce((select (extract(epoch from b.changed_at) * 1000)::bigint"
 	"                 from draftmill.batch b where b.batch ="
 	"                     (select batch from draftmill.job where job_no = $2)), 0)";
+static const char batch_call_sql[] =
+	"select step_no, attempt_no, result, provider_batch, detail, coalesce(http_status, 0),"
+	"       headers, response, whole,"
+	"       least(extract(epoch from ended_at - queued_at) * 1000, 2e9)::bigint"
+	" from draftmill.take_batch_call($1, $2)";
 
 static const struct op_kind load_job = {
 	.name = "load_job",
@@ -187,6 +225,7 @@ static const struct op_kind load_job = {
 			[JOB_DRAFTS] = {"fleet_drafts", drafts_sql, &draft_table},
 			[JOB_STATE] = {"fleet_job_state", state_sql, NULL},
 			[JOB_EARLY_EVENTS] = {"fleet_early", early_sql, &outbox_table},
+			[JOB_BATCH_CALL] = {"fleet_batch_call", batch_call_sql, NULL},
 		},
 	.finish = job_finish,
 };

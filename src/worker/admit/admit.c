@@ -76,6 +76,18 @@ static struct verdict park_for_settings(struct permit *p)
 		(struct park_key){.reason = PARK_settings, .name = p->request->blocked_version});
 }
 
+/* ---- it goes through a provider batch, which reserves its money and has its own limits ---- */
+
+static bool is_live(struct permit *p)
+{
+	return !p->request->is_batched;
+}
+
+static struct verdict leave_to_collector(struct permit *p)
+{
+	return (struct verdict){.kind = VERDICT_BATCH};
+}
+
 /* ---- money ---- */
 
 static bool fits_budget(struct permit *p)
@@ -207,6 +219,7 @@ static const struct gate all_gates[] = {
 	{is_wanted, stop},
 	{has_turn, park_in_lane},
 	{is_configured, park_for_settings},
+	{is_live, leave_to_collector},
 	{fits_budget, park_at_cap},
 	{is_healthy, park_or_try_model},
 	/* admit_screen() ends here. */
@@ -215,7 +228,7 @@ static const struct gate all_gates[] = {
 	{fits_budget, wait_for_budget},
 	{take_slot, wait_for_slot},
 };
-enum { N_SCREENING_GATES = 5, N_GATES = sizeof(all_gates) / sizeof(all_gates[0]) };
+enum { N_SCREENING_GATES = 6, N_GATES = sizeof(all_gates) / sizeof(all_gates[0]) };
 
 static void look_up(struct permit *p)
 {
@@ -348,13 +361,11 @@ static int64_t charge_micro_usd(const struct permit *p, const struct response *r
 {
 	if (p->state != PERMIT_SENT)
 		return 0;
-	if (!response)
-		return p->money.micro_usd;
-	const int64_t cost = cost_response_micro_usd(p->request->profile, p->request->call->model,
-						     response, clock_unix_ms());
-	if (!response_maybe_billed(response->class))
-		return cost > 0 ? cost : 0;
-	return cost >= 0 && response_is_answer(response->class) ? cost : p->money.micro_usd;
+	const int64_t cost =
+		response ? cost_billed_micro_usd(p->request->profile, p->request->call->model,
+						 response, clock_unix_ms())
+			 : -1;
+	return cost < 0 ? p->money.micro_usd : cost;
 }
 
 int64_t permit_close(struct permit *p, const struct response *response)

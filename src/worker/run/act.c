@@ -94,6 +94,7 @@ enum run_state act_on_step(struct run *r, const struct run_event *event)
 	if (event->stored == STORED_REJECTED)
 		return replace_rejected_step(r, event->detail);
 	r->chain = chain_from(r->rows.step.hash);
+	r->has_batch_call = false;
 	buf_release(&r->response);
 	if (!r->job->is_evaluation) /* alerts are based on these metrics */
 		count_stored(r);

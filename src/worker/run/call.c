@@ -78,6 +78,8 @@ enum run_state call_admit(struct run *r, const struct run_event *event)
 {
 	const struct verdict verdict = admit(&r->permit);
 
+	if (verdict.kind == VERDICT_BATCH)
+		return batch_call_send(r);
 	if (verdict.kind != VERDICT_GO)
 		return apply_verdict(r, verdict, RUN_ADMITTING);
 	set_attempt(r, attempt_of(ATTEMPT_INTENT));
@@ -187,16 +189,30 @@ static bool may_be_request_error(const struct run *r, const struct response *res
 }
 
 /* Counts the failure, and makes the row that closes the attempt's intent. */
+static enum run_state store_failure(struct run *r, int status)
+{
+	const struct response *response = &r->call.last.response;
+	struct attempt_row failure = attempt_of(response_class_names[response->class]);
+
+	r->call.n_failed++;
+	batch_call_count_failure(r, response->class);
+	failure.http_status = status ? status : ROW_NULL;
+	failure.latency_ms = r->call.last.latency_ms;
+	if (response->detail.p)
+		failure.detail = str_cut(response->detail, FAILURE_DETAIL_BYTES);
+	set_attempt(r, failure);
+	return RUN_STORING_FAILURE;
+}
+
+/* Tells the circuit breaker about a live attempt, and sets the backoff. */
 static enum run_state failed(struct run *r, const struct reply *reply)
 {
 	struct run_call *c = &r->call;
 	const struct response *response = &c->last.response;
 	const int status = reply->http.status;
-	struct attempt_row failure = attempt_of(response_class_names[response->class]);
 
 	c->has_new_key = permit_renew_key(&r->permit, reply);
 	report_failure(r, response, status);
-	c->n_failed++;
 	r->request.health.n_rate_limits += response->class == RESPONSE_rate_limited;
 	c->is_suspect = may_be_request_error(r, response);
 	if (c->is_suspect)
@@ -206,16 +222,11 @@ static enum run_state failed(struct run *r, const struct reply *reply)
 
 	/* The blame is kept in memory, so the waits between suspect failures must be short. */
 	const int64_t wait_ms = retry_wait_ms(
-		retry_may_be_request_error(response->class) ? c->blame.n_failures + 1 : c->n_failed,
+		(retry_may_be_request_error(response->class) ? c->blame.n_failures : c->n_failed) +
+			1,
 		retry_floor_ms(response), arc4random());
 	c->retry_mono_ms = clock_mono_ms() + (c->is_suspect ? MIN(wait_ms, LONG_WAIT_MS) : wait_ms);
-
-	failure.http_status = status ? status : ROW_NULL;
-	failure.latency_ms = c->last.latency_ms;
-	if (response->detail.p)
-		failure.detail = str_cut(response->detail, FAILURE_DETAIL_BYTES);
-	set_attempt(r, failure);
-	return RUN_STORING_FAILURE;
+	return store_failure(r, status);
 }
 
 /* Warns only once, because every response to a model alias reports a different id. */
@@ -239,30 +250,23 @@ static void count_attempt(const struct run *r, enum response_class class, int64_
 	const struct call *call = r->request.call;
 
 	metrics_add(m, calls_total, 1, metrics_model(m, call->model), call->role, class);
-	if (!r->job->is_evaluation)
+	if (!r->job->is_evaluation && !r->request.is_batched)
 		metrics_observe(m, stage_seconds, latency_ms, STAGE_generator + (int)call->role);
 }
 
-enum run_state call_replied(struct run *r, const struct run_event *event)
+/* Records how the attempt ended, and returns whether it answers the call. */
+static bool note_reply(struct run *r, const struct reply *reply, const struct response *response)
 {
-	const struct reply *reply = event->reply;
 	struct run_call *c = &r->call;
+	const bool is_answer = response_is_answer(response->class);
 
-	r->active_ms = run_active_ms(r);
-	run_begin_processing(r);
-	failpoint("response", r->job->id);
-	const struct response response = permit_read(&r->permit, r->arena, reply);
-	run_end_processing(r);
-	permit_close(&r->permit, &response);
-	count_attempt(r, response.class, reply->latency_ms);
-
-	const bool is_answer = response_is_answer(response.class);
-	c->n_maybe_billed += !is_answer && response_maybe_billed(response.class);
+	count_attempt(r, response->class, reply->latency_ms);
+	c->n_maybe_billed += !is_answer && response_maybe_billed(response->class);
 	c->last = (struct loop_input){.type = is_answer ? INPUT_responded : INPUT_call_failed,
 				      .at_ms = clock_unix_ms(),
 				      .active_ms = r->active_ms,
 				      .call_no = r->request.call->no,
-				      .response = response,
+				      .response = *response,
 				      .latency_ms = reply->latency_ms,
 				      .n_maybe_billed = c->n_maybe_billed};
 	if (reply->sent == SENT_WHOLE) { /* the bytes are kept until a step has stored them */
@@ -272,13 +276,40 @@ enum run_state call_replied(struct run *r, const struct run_event *event)
 		c->last.http.headers = arena_str(r->arena, reply->http.headers);
 		c->last.http.body = buf_view(&r->response);
 	}
-	if (!is_answer)
+	return is_answer;
+}
+
+enum run_state call_replied(struct run *r, const struct run_event *event)
+{
+	const struct reply *reply = event->reply;
+
+	r->active_ms = run_active_ms(r);
+	run_begin_processing(r);
+	failpoint("response", r->job->id);
+	const struct response response = permit_read(&r->permit, r->arena, reply);
+	run_end_processing(r);
+	permit_close(&r->permit, &response);
+	if (!note_reply(r, reply, &response))
 		return failed(r, reply);
 	if (r->request.call->role != ROLE_TOOL) {
 		warn_model_mismatch(r->permit.service, &response);
 		health_answered(r->runs->gates.health, r->permit.service, &r->request);
 	}
-	return step_feed(r, &c->last);
+	return step_feed(r, &r->call.last);
+}
+
+enum run_state call_collected(struct run *r, const struct batch_call *stored)
+{
+	struct reply reply;
+
+	r->request.is_batched = true;
+	run_begin_processing(r);
+	failpoint("response", r->job->id);
+	const struct response response = batch_call_read(r, stored, &reply);
+	run_end_processing(r);
+	if (note_reply(r, &reply, &response))
+		return step_feed(r, &r->call.last);
+	return store_failure(r, reply.http.status);
 }
 
 /* ---- after a failed attempt ---- */
@@ -338,6 +369,10 @@ enum run_state call_failure_stored(struct run *r, const struct run_event *event)
 		return step_stop(r, stop);
 	if (r->job->not_after_ms && c->last.at_ms + retry_after_ms >= r->job->not_after_ms)
 		return step_stop(r, STOP_expired);
+	if (r->request.is_batched) { /* the collector backs off for all calls together */
+		r->request.is_batched = batch_call_is_possible(r);
+		return retry(r);
+	}
 	if (call->role == ROLE_TOOL)
 		return response->class == RESPONSE_unsent ? retry_without_charge(r)
 							  : step_feed(r, &c->last);

@@ -83,7 +83,8 @@ struct run_call {
 	/* A resumed job rebuilds these from its attempt rows. */
 	int attempt_no; /* of the last row; 0: there is none */
 	int n_failed;
-	int n_overloads; /* the failures that were a rate limit or an overload */
+	int n_overloads;      /* the failures that were a rate limit or an overload */
+	int n_batch_failures; /* see batch_call_count_failure() */
 
 	int n_maybe_billed;
 	struct blame blame;	    /* of the failures that no probe has explained */
@@ -130,6 +131,7 @@ struct run {
 	struct request request;
 	struct permit permit;
 	struct parking parking; /* being stored */
+	bool has_batch_call;	/* in the database; the next step deletes it */
 };
 
 /* ---- run.c ---- */
@@ -159,6 +161,15 @@ void run_set_models(struct run *, struct loop_input *, const struct model *model
 void run_set_started(struct run *, const struct profile_binding *);
 void bindings_blocked_keys(const struct runs *, struct park_keys *);
 
+/* ---- batch_call.c ---- */
+/* Whether the next attempt of the open call is to go through a provider batch. */
+bool batch_call_is_possible(const struct run *);
+void batch_call_count_failure(struct run *, enum response_class);
+/* Both park the job. The first stores the request, and the second is for one that is stored. */
+enum run_state batch_call_send(struct run *), batch_call_wait(struct run *);
+/* Turns a stored result into a reply, which borrows from it, and parses that. */
+struct response batch_call_read(struct run *, const struct batch_call *, struct reply *);
+
 /* ---- step.c ---- */
 /* Feeds r->input to the loop and fills r->out. @failpoint_name is for crash tests. */
 void step_run_loop(struct run *, const char *failpoint_name);
@@ -177,6 +188,8 @@ enum run_state step_end_outside(struct run *, const struct loop_output *end,
 /* ---- call.c ---- */
 run_handler call_admit, call_send, call_replied, call_diagnose;
 run_handler call_intent_stored, call_withdrawn, call_failure_stored;
+/* Continues as if the open call had just received this result from a provider batch. */
+enum run_state call_collected(struct run *, const struct batch_call *);
 /* These two return the current state if nothing has changed. */
 run_handler call_screen, call_stop_if_unwanted;
 

@@ -3,7 +3,8 @@
  *
  * The happy path: resume_replay() parses the job again and feeds the stored steps to a new loop,
  * one per turn. Each step must reproduce what was stored. A `resumed` step then switches to this
- * worker's models and reopens the pending call.
+ * worker's models and reopens the pending call. A job that a provider batch has answered takes that
+ * response instead.
  *
  * Failure modes:
  *
@@ -179,6 +180,7 @@ static void count_attempts(struct run *r, int call_no)
 			continue;
 		r->call.attempt_no = (int)t->attempt_no;
 		r->call.n_failed += class < N_RESPONSE_CLASSES;
+		batch_call_count_failure(r, class);
 		r->call.n_overloads +=
 			class == RESPONSE_rate_limited || class == RESPONSE_overloaded;
 		r->request.health.n_rate_limits += class == RESPONSE_rate_limited;
@@ -187,8 +189,9 @@ static void count_attempts(struct run *r, int call_no)
 	}
 }
 
-/* Counts the attempts since the last step that may have been billed: interrupted ones, and an
- * intent that was never closed. Their cost is charged, but their time is not. */
+/* Counts the attempts since the last step that may have been billed: interrupted ones, an
+ * intent that was never closed, and a call that a provider batch still has. Their cost is charged,
+ * but their time is not. */
 static int lost_attempts(const struct orphan_job *o)
 {
 	bool is_open = o->step[o->n_step - 1].intents;
@@ -203,7 +206,7 @@ static int lost_attempts(const struct orphan_job *o)
 		is_open = str_is(t->reason, ATTEMPT_INTENT);
 		n_maybe_billed += class < N_RESPONSE_CLASSES && response_maybe_billed(class);
 	}
-	return n_maybe_billed + is_open;
+	return n_maybe_billed + (is_open || (o->batch_call && !o->batch_call->result.p));
 }
 
 /* ---- turn by turn ---- */
@@ -221,17 +224,12 @@ static enum run_state diverged(struct run *r, const struct err *err)
 static enum status set_resumed(struct run *r, struct err *err)
 {
 	const struct orphan_job *o = r->orphan;
-	const struct call *open = loop_open(r->loop);
 
-	if (!open)
-		return err_set(err, ST_DIVERGED, "no call is open after %d steps", o->n_step);
-	r->active_ms = o->step[o->n_step - 1].active_ms;
 	r->input = (struct loop_input){.type = INPUT_resumed,
 				       .at_ms = clock_unix_ms(),
 				       .active_ms = r->active_ms,
 				       .call_no = -1,
 				       .n_lost = lost_attempts(o)};
-	count_attempts(r, open->no);
 	const struct profile_binding *binding = run_binding(r, o->profile_stored_ms);
 	if (binding->status == ST_DIVERGED)
 		return err_set(err, ST_DIVERGED, "%s", binding->why.text);
@@ -266,6 +264,49 @@ static enum run_state resume(struct run *r)
 	return verdict.kind == VERDICT_PARK ? run_park(r, verdict.key, 0) : step_make_rows(r);
 }
 
+/* Takes the result of the job's batch call, which must be read and priced as the model's that it
+ * was sent to. If this worker has other models, the job is then parked, and resumes with them. */
+static enum run_state collect(struct run *r)
+{
+	const struct profile_binding *binding = run_binding(r, r->orphan->profile_stored_ms);
+
+	r->request.call = loop_open(r->loop);
+	r->request.profile = loop_history(r->loop)->profile;
+	r->call.n_maybe_billed = lost_attempts(r->orphan);
+	if (binding->status != ST_OK ||
+	    !str_eq(role_models_json(r->arena, with_fallbacks(r, binding->models)),
+		    role_models_json(r->arena, r->request.profile->model)))
+		r->request.blocked_version = binding->version;
+
+	const enum run_state state = call_collected(r, r->orphan->batch_call);
+	leave_replay(r);
+	return state;
+}
+
+/* All stored steps are replayed. */
+static enum run_state continue_call(struct run *r)
+{
+	const struct orphan_job *o = r->orphan;
+	const struct batch_call *batched = o->batch_call;
+	const struct call *open = loop_open(r->loop);
+	struct err err = {""};
+
+	if (!open) {
+		err_set(&err, ST_DIVERGED, "no call is open after %d steps", o->n_step);
+		return diverged(r, &err);
+	}
+	r->active_ms = o->step[o->n_step - 1].active_ms;
+	count_attempts(r, open->no);
+	/* A failure that is already stored leaves its row behind. */
+	if (batched && batched->result.p && batched->attempt_no > r->call.attempt_no)
+		return collect(r);
+	if (batched && !batched->result.p && admit_stop_reason(&r->request) == STOP_NONE) {
+		leave_replay(r);
+		return batch_call_wait(r);
+	}
+	return set_resumed(r, &err) == ST_OK ? resume(r) : diverged(r, &err);
+}
+
 /* A round (worker/round.h) or an evaluation job has no step when it is adopted. */
 static enum run_state start(struct run *r)
 {
@@ -298,9 +339,7 @@ enum run_state resume_replay(struct run *r, const struct run_event *event)
 		run_load_locale(r);
 	if (r->n_replayed < o->n_step)
 		return RUN_REPLAYING;
-	if (!o->n_step)
-		return start(r);
-	return set_resumed(r, &err) == ST_OK ? resume(r) : diverged(r, &err);
+	return o->n_step ? continue_call(r) : start(r);
 }
 
 enum run_state resume_begin(struct run *r, struct orphan_job *o)
@@ -309,6 +348,7 @@ enum run_state resume_begin(struct run *r, struct orphan_job *o)
 	run_set_number(r, o->job->job_no);
 	job_of_row(r, o->job);
 	run_join_lane(r, o->job->topic, NULL);
+	r->has_batch_call = o->batch_call != NULL;
 	r->request.is_replaced = o->is_replaced;
 	r->request.batch_changed_ms = o->batch_changed_ms;
 	r->chain = chain_from(o->n_step ? o->step[o->n_step - 1].hash : o->job->hash);

@@ -82,6 +82,11 @@ void runs_share_limits(struct runs *runs, struct str others, int n_workers)
 
 /* ---- questions ---- */
 
+struct services *runs_services(const struct runs *runs)
+{
+	return runs->gates.services;
+}
+
 int runs_count(const struct runs *runs)
 {
 	return runs->n_runs;

@@ -20,6 +20,8 @@
  *  - PostgreSQL rejects the job's data. It ends as `poison`.
  *  - The job is parked, and leaves memory. Any worker adopts it once its time has come and that
  *    worker no longer blocks its key (runs_blocked_keys()). It comes back through REPLAYING.
+ *  - The call goes through a provider batch (batch_call.c). The job is parked with its request, and
+ *    the result takes it from REPLAYING to STEPPING or STORING_FAILURE.
  *  - The worker dies. The others adopt its jobs in the same way.
  *
  * The delivery guarantees follow from the table. A job has at most one write in flight, because it
@@ -81,7 +83,8 @@ static const struct state states[N_RUN_STATES] = {
 
 	/* The job was taken over. Each turn feeds one stored step to its loop. */
 	[RUN_REPLAYING] = {FOR_TURN, .wake = resume_replay,
-			   .next = TO(REPLAYING) | AFTER_STEP | TO(PARKING)},
+			   .next = TO(REPLAYING) | AFTER_STEP | TO(PARKING) | TO(STEPPING) |
+				   TO(STORING_FAILURE)},
 
 	/* The loop has an input: a response, a failure or a reason to stop. */
 	[RUN_STEPPING] = {FOR_TURN, .wake = step_compute, .next = AFTER_STEP},

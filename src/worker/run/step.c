@@ -30,6 +30,7 @@ static enum run_state make_rows(struct run *r, const struct history *h)
 	r->history = h;
 	step_rows(h, &r->input, &r->out, r->job_no, trail_worker_id(r->runs->config.trail),
 		  has_intent, &r->chain, &r->rows);
+	r->rows.ends_batch_call = r->has_batch_call;
 	return r->out.finished ? RUN_ENDING : ready_to_store(r);
 }
 
@@ -43,6 +44,7 @@ void step_run_loop(struct run *r, const char *failpoint_name)
 	run_end_processing(r);
 	r->request.call = r->out.call;
 	r->request.profile = loop_history(r->loop)->profile;
+	r->request.is_batched = batch_call_is_possible(r);
 }
 
 enum run_state step_make_rows(struct run *r)

@@ -1,0 +1,444 @@
+/*
+ * worker/collector.c - takes the next step of one provider batch at a time: it claims one, does
+ * what its state calls for, and reports the result. The database decides what follows, and when;
+ * see sql/routines/provider_batches.sql.
+ *
+ *	gathered    read the requests, upload them, commit `sending`, create the batch
+ *	creating    look for the batch, because the response to its creation was lost
+ *	running     poll; cancel if asked to; download the results, and store them page by page
+ *	collected   delete the provider's copies
+ *
+ * Failure modes:
+ *
+ *  - The worker dies, or a request or a statement fails. The step is taken again from its start.
+ *    Every step can be repeated, except the creation, and so `sending` is committed before it.
+ *  - A row belongs to no call of this provider batch, or appears twice. It is ignored.
+ *  - A row has another call's response. Its job finds that out; see run/batch_call.c.
+ */
+#include "collector.h"
+
+#include "base/memory.h"
+#include "base/os/failpoint.h"
+#include "base/os/log.h"
+#include "config/model.h"
+#include "db/fleet/collect.h"
+#include "llm/batch.h"
+#include "loop/cost.h"
+
+/* A page of results is parsed in one turn of the event loop. */
+enum { PAGE_ROWS = 200, PAGE_BYTES = 2 << 20 };
+
+typedef void step_fn(struct collector *, const struct batch_reply *);
+
+struct collector {
+	struct fleet *fleet;
+	struct services *services;
+	struct buf providers; /* those of this worker's models, one per line */
+	bool is_working, is_stopped;
+
+	/* The rest belongs to the claim. */
+	struct arena *arena;
+	struct provider_batch batch;
+	const struct model *model;
+	struct batch_session *session;
+	step_fn *next;		/* continues after the provider's reply, or after a statement */
+	struct batch_info info; /* what is known of it at the provider */
+	struct str detail;	/* how it ended */
+	int64_t n_rows, last_job_no; /* of the requests that were read */
+	int n_read;		     /* of the last page */
+	bool is_creating;
+};
+
+/* ---- reporting ---- */
+
+/* The files are stored as one string, in this order, with "-" for a missing one. */
+static struct str files_text(struct arena *a, const struct batch_info *info)
+{
+	const struct str none = STR_OF("-");
+
+	return arena_printf(a, "%.*s %.*s %.*s",
+			    STR_ARG(info->input_file.n ? info->input_file : none),
+			    STR_ARG(info->result_file[0].n ? info->result_file[0] : none),
+			    STR_ARG(info->result_file[1].n ? info->result_file[1] : none));
+}
+
+/* Takes the next word from *text. It is absent at the end, or if it is "-". */
+static struct str take_word(struct str *text)
+{
+	const char *space = text->n ? memchr(text->p, ' ', text->n) : NULL;
+	const struct str word = {text->p, space ? (size_t)(space - text->p) : text->n};
+
+	*text = space ? (struct str){space + 1, text->n - word.n - 1} : str_c(NULL);
+	return word.n && !str_is(word, "-") ? word : str_c(NULL);
+}
+
+static void report(struct collector *c, const char *event, int64_t count, struct str detail)
+{
+	const bool is_routine = !strcmp(event, "pending") || !strcmp(event, "sending");
+
+	if (!is_routine)
+		log_info("provider_batch", L_INT("no", c->batch.no),
+			 L_STRN("batch", c->batch.batch), L_STR("state", event),
+			 L_STRN("id", c->info.id), L_INT("n_rows", c->batch.n_rows),
+			 L_STRN("detail", detail));
+	fleet_report_provider_batch(
+		c->fleet, &c->batch,
+		&(struct provider_batch_report){.event = event,
+						.count = count,
+						.id = c->info.id,
+						.files = files_text(c->arena, &c->info),
+						.detail = detail});
+}
+
+/* Reports an operation that did not succeed, and returns whether it was one. */
+static bool has_failed(struct collector *c, const struct batch_reply *reply)
+{
+	if (reply->status == BATCH_NOT_FOUND)
+		report(c, "missing", 0, str_c(NULL));
+	else if (reply->status != BATCH_OK)
+		report(c, "error", 0, reply->detail);
+	return reply->status != BATCH_OK;
+}
+
+/* ---- gathered ---- */
+
+static void created(struct collector *c, const struct batch_reply *reply)
+{
+	failpoint("batch_created", c->batch.batch);
+	c->info.id = arena_str(c->arena, reply->info.id);
+	if (reply->status == BATCH_OK)
+		report(c, "created", 0, str_c(NULL));
+	else if (reply->status == BATCH_UNKNOWN)
+		report(c, "error", 0, reply->detail);
+	else
+		report(c, reply->status == BATCH_QUEUE_FULL ? "queue_full" : "rejected", -1,
+		       reply->detail);
+}
+
+static void create(struct collector *c, const struct batch_reply *unused)
+{
+	/* Without a lease, another worker may already be looking for it. */
+	if (!fleet_may_act(c->fleet)) {
+		report(c, "rejected", -1, STR_OF("the worker's lease was not renewed in time"));
+		return;
+	}
+	c->next = created;
+	batch_create(c->session, c->batch.name, c->info.input_file);
+}
+
+/* A failed upload returns the calls, so that they hold no money and can go live in time. */
+static void uploaded(struct collector *c, const struct batch_reply *reply)
+{
+	if (reply->status != BATCH_OK) {
+		report(c, reply->status == BATCH_QUEUE_FULL ? "queue_full" : "rejected", -1,
+		       reply->detail);
+		return;
+	}
+	c->info.input_file = arena_str(c->arena, reply->info.input_file);
+	c->is_creating = true;
+	c->next = create;
+	report(c, "sending", c->n_rows, str_c(NULL));
+}
+
+static void on_request(void *owner, int64_t job_no, struct str request)
+{
+	struct collector *c = owner;
+
+	batch_add(c->session,
+		  arena_printf(c->arena, "%.*s-%lld", STR_ARG(c->batch.name), (long long)job_no),
+		  request);
+	c->n_rows++;
+	c->last_job_no = job_no;
+}
+
+static void requests_read(struct collector *c, const struct batch_reply *unused)
+{
+	if (c->n_read) {
+		fleet_read_batch_requests(c->fleet, &c->batch, c->last_job_no);
+	} else if (c->n_rows) {
+		c->next = uploaded;
+		batch_upload(c->session, c->batch.name);
+	} else { /* all its jobs have ended */
+		report(c, "sending", 0, str_c(NULL));
+	}
+}
+
+static void read_requests(struct collector *c)
+{
+	c->n_rows = c->last_job_no = 0;
+	batch_begin(c->session);
+	c->next = requests_read;
+	fleet_read_batch_requests(c->fleet, &c->batch, 0);
+}
+
+/* ---- creating ---- */
+
+static void found(struct collector *c, const struct batch_reply *reply)
+{
+	if (has_failed(c, reply))
+		return;
+	c->info.id = arena_str(c->arena, reply->info.id);
+	report(c, reply->info.is_guess ? "guessed" : "created", 0, str_c(NULL));
+}
+
+static void find(struct collector *c)
+{
+	struct str others = c->batch.other_ids;
+	struct str *other = arena_array(c->arena, struct str, others.n / 2 + 1);
+	int n = 0;
+
+	while (others.n)
+		other[n++] = take_word(&others);
+	c->next = found;
+	batch_find(c->session, &(struct batch_search){.name = c->batch.name,
+						      .input_file = c->info.input_file,
+						      .n_rows = c->batch.n_rows,
+						      .sent_ms = c->batch.sent_ms,
+						      .other_id = other,
+						      .n_other = n});
+}
+
+/* ---- running ---- */
+
+/* Returns the job that a row's id names, or 0 if the id is not one of this provider batch. */
+static int64_t job_of(const struct collector *c, struct str id)
+{
+	const struct str name = c->batch.name;
+	int64_t job_no;
+
+	if (id.n <= name.n || memcmp(id.p, name.p, name.n) != 0 || id.p[name.n] != '-')
+		return 0;
+	const struct str number = {id.p + name.n + 1, id.n - name.n - 1};
+	return str_to_int(number, 1, INT64_MAX, &job_no) ? job_no : 0;
+}
+
+static int64_t cost_of(const struct collector *c, struct arena *a, const struct http_response *http)
+{
+	struct response response;
+
+	if (!http->status)
+		return 0;
+	c->model->api->response(http, c->batch.sent_ms, a, &response);
+	response.provider_batch = c->info.id;
+	const int64_t cost = cost_billed_micro_usd(NULL, c->model, &response, c->batch.sent_ms);
+	return cost < 0 ? ROW_NULL : cost;
+}
+
+static void store_page(struct collector *c, const struct batch_reply *unused)
+{
+	struct arena *a = arena_new();
+	struct batch_result *result = arena_array(a, struct batch_result, PAGE_ROWS);
+	struct batch_row row;
+	int n = 0;
+
+	failpoint("batch_page", c->batch.batch);
+	while (n < PAGE_ROWS && arena_bytes(a) < PAGE_BYTES &&
+	       batch_next_row(c->session, a, &row)) {
+		const int64_t job_no = job_of(c, row.id);
+
+		if (job_no > 0) {
+			result[n++] = (struct batch_result){
+				job_no,	       row.http.status, row.http.headers,
+				row.http.body, row.http.whole,	cost_of(c, a, &row.http)};
+		} else if (n == 0) { /* a wrong guess has nothing but such rows */
+			arena_free(a);
+			a = arena_new();
+			result = arena_array(a, struct batch_result, PAGE_ROWS);
+		}
+	}
+	if (n)
+		fleet_store_batch_results(c->fleet, &c->batch, result, n);
+	else
+		report(c, "ended", c->info.n_succeeded, c->detail);
+	arena_free(a);
+}
+
+static void downloaded(struct collector *c, const struct batch_reply *reply)
+{
+	if (has_failed(c, reply))
+		return;
+	c->next = store_page;
+	store_page(c, NULL);
+}
+
+static void canceled(struct collector *c, const struct batch_reply *reply)
+{
+	if (!has_failed(c, reply))
+		report(c, "pending", 0, str_c(NULL));
+}
+
+static void polled(struct collector *c, const struct batch_reply *reply)
+{
+	const struct batch_info *info = &reply->info;
+
+	if (has_failed(c, reply))
+		return;
+	for (int i = 0; i < 2; i++)
+		c->info.result_file[i] = arena_str(c->arena, info->result_file[i]);
+	c->info.n_succeeded = info->n_succeeded;
+	c->detail = arena_str(c->arena, reply->detail);
+
+	if (info->phase == BATCH_REJECTED) {
+		report(c, info->is_queue_full ? "queue_full" : "rejected",
+		       info->is_queue_full ? -1 : info->rejected_row, c->detail);
+	} else if (info->phase == BATCH_ENDED) {
+		c->next = downloaded;
+		batch_download(c->session, &c->info);
+	} else if (info->phase == BATCH_IN_PROGRESS && c->batch.must_cancel) {
+		c->next = canceled;
+		batch_cancel(c->session, c->info.id);
+	} else {
+		report(c, "pending", 0, str_c(NULL));
+	}
+}
+
+/* ---- collected ---- */
+
+static void deleted(struct collector *c, const struct batch_reply *reply)
+{
+	if (!has_failed(c, reply))
+		report(c, "deleted", 0, str_c(NULL));
+}
+
+/* ---- the claim ---- */
+
+static void on_replied(void *owner, const struct batch_reply *reply)
+{
+	struct collector *c = owner;
+
+	c->next(c, reply);
+}
+
+/* The model may have left the settings since, so any model of its provider supplies the key. */
+static enum status open_session(struct collector *c, struct err *err)
+{
+	const struct settings *settings = c->services->settings;
+	struct service *service = c->services->model;
+
+	c->model = role_models_read(c->arena, c->batch.model);
+	if (!c->model || !c->model->api->batch)
+		return err_set(err, ST_INVALID, "this version cannot read its model");
+	while (!str_eq(service->model->provider, c->model->provider))
+		service++;
+	if (service_connect(service, false, err) != ST_OK)
+		return ST_INVALID;
+	if (!service_is_ready(service))
+		return err_set(err, ST_DOWN, "the provider's API key is being renewed");
+	return batch_session_new(
+		&(struct batch_session_config){
+			.client = c->services->client,
+			.provider = settings_provider(settings, c->model->provider),
+			.api = c->model->api,
+			.credential = service->credential,
+			.directory = settings->state_dir,
+			.done = on_replied,
+			.owner = c},
+		&c->session, err);
+}
+
+static void on_claimed(void *owner, const struct provider_batch *claimed)
+{
+	struct collector *c = owner;
+	struct arena *a = c->arena = arena_new();
+	struct str files = arena_str(a, claimed->files);
+	struct err err = {""};
+
+	c->batch = *claimed;
+	c->batch.name = arena_str(a, claimed->name);
+	c->batch.batch = arena_str(a, claimed->batch);
+	c->batch.model = arena_str(a, claimed->model);
+	c->batch.other_ids = arena_str(a, claimed->other_ids);
+	c->info = (struct batch_info){.id = arena_str(a, claimed->id)};
+	c->info.input_file = take_word(&files);
+	for (int i = 0; i < 2; i++)
+		c->info.result_file[i] = take_word(&files);
+
+	if (open_session(c, &err) != ST_OK) {
+		report(c, "error", 0, str_c(err.text));
+		return;
+	}
+	switch (claimed->state) {
+	case PROVIDER_BATCH_gathered:
+		read_requests(c);
+		break;
+	case PROVIDER_BATCH_creating:
+		find(c);
+		break;
+	case PROVIDER_BATCH_running:
+		c->next = polled;
+		batch_poll(c->session, c->info.id);
+		break;
+	case PROVIDER_BATCH_collected:
+		c->next = deleted;
+		batch_delete(c->session, &c->info);
+	}
+}
+
+static void on_proceed(void *owner, int n_read)
+{
+	struct collector *c = owner;
+
+	c->n_read = n_read;
+	c->next(c, NULL);
+}
+
+static void end_claim(struct collector *c)
+{
+	batch_session_free(c->session);
+	arena_free(c->arena);
+	c->session = NULL;
+	c->arena = NULL;
+	c->is_working = c->is_creating = false;
+}
+
+static void on_released(void *owner, bool may_be_more)
+{
+	end_claim(owner);
+	if (may_be_more)
+		collector_tick(owner);
+}
+
+void collector_tick(struct collector *c)
+{
+	if (c->is_working || c->is_stopped || !fleet_may_act(c->fleet))
+		return;
+	c->is_working = true;
+	fleet_claim_provider_batch(c->fleet, buf_view(&c->providers), PROVIDER_BATCH_ROWS_MAX,
+				   PROVIDER_BATCH_BYTES_MAX);
+}
+
+struct collector *collector_new(struct fleet *fleet, struct services *services)
+{
+	static const struct collect_events events = {.claimed = on_claimed,
+						     .request = on_request,
+						     .proceed = on_proceed,
+						     .released = on_released};
+	const struct settings *settings = services->settings;
+	struct collector *c = mem_new(struct collector);
+
+	*c = (struct collector){
+		.fleet = fleet, .services = services, .providers = BUF(SIZE_MAX / 2)};
+	for (int i = 0; i < settings->n_model; i++)
+		buf_printf(&c->providers, "%.*s\n", STR_ARG(settings->model[i].provider));
+	fleet_watch_provider_batches(fleet, &events, c);
+	return c;
+}
+
+void collector_stop(struct collector *c)
+{
+	c->is_stopped = true;
+}
+
+bool collector_busy(const struct collector *c)
+{
+	return c->is_creating;
+}
+
+void collector_free(struct collector *c)
+{
+	if (!c)
+		return;
+	end_claim(c);
+	buf_release(&c->providers);
+	free(c);
+}

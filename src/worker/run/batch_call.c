@@ -1,0 +1,117 @@
+/*
+ * worker/run/batch_call.c - a job's side of a call that goes through a provider's batch API.
+ *
+ * The job stores its request and is parked, in one commit. worker/collector.c sends the request
+ * with many others, stores the result and makes the job due. The worker that adopts the job then
+ * treats the result as the reply to an attempt that it has just made.
+ *
+ * A row that was not run is simply sent again. After a row that the provider rejects, or after a
+ * few that fail, the call goes live, where a probe can tell whether the request is the cause.
+ */
+#include "private.h"
+
+#include "base/os/clock.h"
+#include "config/model.h"
+#include "loop/cost.h"
+
+enum { FAILURES_MAX = 3 };
+
+#define HOUR_MS INT64_C(3600000)
+/* A provider batch may take 24 hours. The rest is for collecting it, and for the live calls. */
+#define PROVIDER_BATCH_MS (26 * HOUR_MS)
+/* A job without a deadline is parked until it is woken. */
+#define FOREVER_MS (100 * 365 * 24 * HOUR_MS)
+
+/* Returns the Unix time from which a provider batch might miss the deadline, or ROW_NULL. */
+static int64_t live_at_ms(const struct run *r)
+{
+	return r->job->not_after_ms ? r->job->not_after_ms - PROVIDER_BATCH_MS : ROW_NULL;
+}
+
+bool batch_call_is_possible(const struct run *r)
+{
+	const struct call *call = r->request.call;
+
+	if (!r->job->batch_api || !call ||
+	    (call->role != ROLE_GENERATOR && call->role != ROLE_REFINER))
+		return false;
+	const struct service *service = service_of(r->runs->gates.services, call->model);
+	return service && service->model->batch_api && call->model->api->batch &&
+	       r->call.n_batch_failures < FAILURES_MAX &&
+	       (!r->job->not_after_ms || clock_unix_ms() < live_at_ms(r));
+}
+
+void batch_call_count_failure(struct run *r, enum response_class class)
+{
+	if (class == RESPONSE_rejected || class == RESPONSE_too_large)
+		r->call.n_batch_failures = FAILURES_MAX;
+	else if (class < N_RESPONSE_CLASSES && class != RESPONSE_unsent)
+		r->call.n_batch_failures++;
+}
+
+enum run_state batch_call_wait(struct run *r)
+{
+	const int64_t left_ms = r->job->not_after_ms ? live_at_ms(r) - clock_unix_ms() : 0;
+	struct park_key key = lane_key(r->request.lane);
+
+	key.reason = PARK_batch_api;
+	return run_park(r, key, left_ms > 0 ? left_ms : FOREVER_MS);
+}
+
+enum run_state batch_call_send(struct run *r)
+{
+	const struct call *call = r->request.call;
+	const struct str batch_id = r->permit.service->model->batch_id;
+	struct model *model = arena_array(r->arena, struct model, N_ROLES);
+	struct buf body = BUF(REQUEST_BYTES_MAX);
+
+	*model = *call->model;
+	model->id = batch_id.n ? batch_id : model->id;
+	model->stream = false;
+	model->tier = TIER_STANDARD;
+	loop_prompt(r->loop, call, &r->prompt);
+	model->api->request(model, &r->prompt, call->max_output_tokens, &body);
+	prompt_release(&r->prompt);
+
+	const enum run_state state = batch_call_wait(r);
+	r->parking.call = (struct batch_request){
+		.step_no = r->out.step_no + 1,
+		.attempt_no = r->call.attempt_no + 1,
+		.provider = model->provider,
+		.model = role_models_json(r->arena, model),
+		.body = arena_take(r->arena, &body),
+		.bound_micro_usd = cost_at_batch_price(r->permit.bill.micro_usd),
+		.live_at_ms = live_at_ms(r)};
+	return state;
+}
+
+struct response batch_call_read(struct run *r, const struct batch_call *stored, struct reply *reply)
+{
+	const struct model *model = r->request.call->model;
+	const bool is_lost = str_is(stored->result, "lost");
+
+	*reply = (struct reply){.sent = is_lost ? SENT_MAYBE : SENT_NOTHING,
+				.latency_ms = stored->waited_ms,
+				.why = stored->detail.p ? stored->detail.p : ""};
+	if (str_is(stored->result, "response")) {
+		reply->sent = SENT_WHOLE;
+		reply->http = stored->http;
+	}
+	struct response response =
+		client_read_response(r->arena, model, NULL, &(struct endpoint){.url = "batch"},
+				     reply->sent, &reply->http, reply->why);
+
+	/* Another customer's text must not enter this job's audit trail. */
+	if (loop_is_for_another_call(r->loop, &response)) {
+		*reply = (struct reply){.sent = SENT_MAYBE, .latency_ms = stored->waited_ms};
+		response = (struct response){
+			.class = RESPONSE_unreadable,
+			.usage = {.in = -1, .out = -1},
+			.detail = arena_printf(r->arena,
+					       "its row in provider batch %.*s has the response to "
+					       "another call",
+					       STR_ARG(stored->provider_batch))};
+	}
+	response.provider_batch = arena_str(r->arena, stored->provider_batch);
+	return response;
+}
