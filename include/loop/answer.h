@@ -3,7 +3,8 @@
  *
  * The text is either a member of a JSON object or enclosed in delimiters (loop/format.h); the rest
  * of the response is discarded. Extra delimiters or fences around the text are stripped. Text that
- * still contains the call's nonce was copied from the prompt, and is rejected.
+ * still contains the call's nonce was copied from the prompt, and is rejected. So is a response
+ * whose object or delimiters lack that nonce.
  *
  * A draft with several fields is stored as one string, with a blank line between fields, so that
  * the checks, the critic and the refiner all use the same byte offsets.

@@ -2,11 +2,12 @@
  * loop/format.h - the response formats that models are required to use.
  *
  * Every call has a nonce that the author of a job, source or draft cannot predict. It appears in
- * the fences around untrusted text in a prompt, in response delimiters, and in every verdict.
+ * the fences around untrusted text in a prompt, and the response must repeat it. That tells a
+ * verdict from one planted in a draft, and this call's response from one meant for another call.
  *
  *	want         with structured output                     schema_mode: none
- *	draft        {"text": ".."}, or a member for each field <text-NONCE>..</text-NONCE>
- *	edits        {"edits": [{"span": 1, "text": ".."}]}     <1-NONCE>..</1-NONCE>
+ *	draft        {"nonce", "text"}, or a member per field   <text-NONCE>..</text-NONCE>
+ *	edits        {"nonce", "edits": [{"span", "text"}]}     <1-NONCE>..</1-NONCE>
  *	critique     {"nonce", "figures", "ratings", "issues", "reasons", "score", "verdict"}
  *	comparison   {"nonce", "reasons", "better"}
  *

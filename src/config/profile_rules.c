@@ -50,13 +50,15 @@ static void check_field_exists(struct field_reader *r, const struct node *root,
 			     field.p);
 }
 
-/* A field's name is a member of the generator's JSON response, alongside `confidence`. */
+/* A field's name is a member of the generator's JSON response, like `nonce` and `confidence`. */
 static void check_fields(struct field_reader *r, const struct node *root, const struct profile *p)
 {
 	for (int i = 0; i < p->n_field; i++)
-		if (str_has(p->field[i], "-") || str_is(p->field[i], "confidence"))
-			field_reject(r, node_item(node_get(root, STR_OF("fields")), i), NULL,
-				     "a field name cannot contain - or be \"confidence\"");
+		if (str_has(p->field[i], "-") || str_is(p->field[i], "nonce") ||
+		    str_is(p->field[i], "confidence"))
+			field_reject(
+				r, node_item(node_get(root, STR_OF("fields")), i), NULL,
+				"a field name cannot contain - or be \"nonce\" or \"confidence\"");
 	for (int i = 0; i < p->n_check; i++)
 		check_field_exists(r, root, p, "checks", i, p->check[i].field);
 	for (int i = 0; i < p->n_stakes_rule; i++)

@@ -46,20 +46,19 @@ static struct str complete_response(const struct play *play, const struct call *
 	struct buf response = BUF(TEXT_BYTES_MAX);
 	struct json_out o = {.buf = &response};
 
-	if (c->role == ROLE_CRITIC && str_is(str_trim(text), FORMAT_NO_DEFECTS)) {
-		buf_printf(&response, FORMAT_NO_DEFECTS " %s", c->nonce.text);
-	} else if (c->role == ROLE_CRITIC && is_object) {
-		json_open(&o, NULL, '{');
-		json_put_str(&o, "nonce", str_c(c->nonce.text));
-		if (c->want == WANT_CRITIQUE && !str_has(text, "\"ratings\":"))
-			put_ratings(&o, p);
+	if (c->role == ROLE_CRITIC && str_is(str_trim(text), FORMAT_NO_DEFECTS))
+		return arena_printf(play->a, FORMAT_NO_DEFECTS " %s", c->nonce.text);
+	if (c->role == ROLE_TOOL || (c->role == ROLE_CRITIC && !is_object))
+		return text;
+	json_open(&o, NULL, '{');
+	json_put_str(&o, "nonce", str_c(c->nonce.text));
+	if (c->want == WANT_CRITIQUE && !str_has(text, "\"ratings\":"))
+		put_ratings(&o, p);
+	if (is_object) {
 		buf_printf(&response, ",%.*s", STR_ARG(str_sub(text, 1, text.n)));
-	} else if (c->role != ROLE_CRITIC && !is_object) {
-		json_open(&o, NULL, '{');
+	} else {
 		json_put_str(&o, "text", text);
 		json_close(&o, '}');
-	} else {
-		return text;
 	}
 	return arena_take(play->a, &response);
 }

@@ -80,18 +80,20 @@ def test_jobs_of_a_megabyte(monkeypatch):
 
 class VerboseModel(http.server.BaseHTTPRequestHandler):
     """Returns 245 KB drafts regardless of the token cap, and does not respond to the critic."""
-    MESSAGE = {"content": json.dumps({"text": "Welcome. " * 27000})}
-    DRAFT = json.dumps({"choices": [{"finish_reason": "stop", "message": MESSAGE}],
-                        "usage": {"prompt_tokens": 100, "completion_tokens": 100}}).encode()
+    TEXT = "Welcome. " * 27000
 
     def do_POST(self):
-        has_draft = len(self.rfile.read(int(self.headers["Content-Length"]))) > len(self.DRAFT) / 2
+        request = self.rfile.read(int(self.headers["Content-Length"]))
+        has_draft = len(request) > len(self.TEXT) / 2
         if has_draft:
             self.rfile.read()  # until the worker closes the connection
             return
+        nonce = json.loads(request)["messages"][-1]["content"].split()[-1]
+        message = {"content": json.dumps({"nonce": nonce, "text": self.TEXT})}
         self.send_response_only(200)
         self.end_headers()
-        self.wfile.write(self.DRAFT)
+        self.wfile.write(json.dumps({"choices": [{"finish_reason": "stop", "message": message}],
+                                     "usage": {"prompt_tokens": 100, "completion_tokens": 100}}).encode())
 
 
 # Without checks, each draft goes to the critic, and costs little CPU time.

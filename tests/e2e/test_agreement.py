@@ -106,7 +106,7 @@ def test_the_model_settings_select_json_or_delimiters(stack, chosen, of):
                for line in stack.model.ledger()
                if line["reference"] == reference_of(chosen) and line["role"] != "critic"}
     assert members == ({"generator": None, "refiner": None} if uses_delimiters else
-                       {"generator": FIELDS[chosen.kind] or ["text"], "refiner": ["edits"]})
+                       {"generator": ["nonce", *(FIELDS[chosen.kind] or ["text"])], "refiner": ["nonce", "edits"]})
 
 
 def test_only_the_flagged_sentence_changes(chosen, of):

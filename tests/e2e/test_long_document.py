@@ -44,7 +44,8 @@ class Model(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        answer = self.server.script.pop(0)(request["messages"][-1]["content"])
+        prompt = request["messages"][-1]["content"]
+        answer = {"nonce": prompt.split()[-1], **self.server.script.pop(0)(prompt)}
         body = json.dumps({"model": request["model"],
                            "choices": [{"message": {"content": json.dumps(answer)}, "finish_reason": "stop"}],
                            "usage": {"prompt_tokens": len(json.dumps(request)) // 4, "completion_tokens": 100}})
@@ -62,7 +63,7 @@ def writer(text):
 
 def critic(*issues):
     return lambda prompt: {
-        "nonce": re.findall(r"nonce: (\w+)", prompt)[-1], "ratings": {"fact": "issue" if issues else "ok"},
+        "ratings": {"fact": "issue" if issues else "ok"},
         "issues": [{"category": "fact", "severity": 5, **issue} for issue in issues],
         "score": 50 if issues else 95, "verdict": "fail" if issues else "pass"}
 

@@ -19,9 +19,9 @@ FIRST_LINES = {
 CUSTOMERS = {"en": "Ann Lee", "ja": "佐藤花子"}
 NONCE = "c0a1b2c3d4e5"
 FORMATS = {  # The model reads the format of its response from the system message.
-    "generator": '{"text": "...", "confidence": N}',
+    "generator": '{"nonce": "...", "text": "...", "confidence": N}',
     "critic": '{"nonce": "...", "ratings": {"tone": "..."}, "score": N}\n- score: 0-100',
-    "refiner": '{"text": "..."}',
+    "refiner": '{"nonce": "...", "text": "..."}',
 }
 AGAIN = "Your last response was not in the required format.\n"
 

@@ -81,7 +81,8 @@ class Model(http.server.BaseHTTPRequestHandler):
             call = Call(request["model"], system, user, fence[1], request)
             self.server.calls.append(call)
             answer = self.server.script.pop(0)
-            answer = answer(call) if callable(answer) else answer
+            while callable(answer):
+                answer = answer(call)
         body = json.dumps({
             "choices": [{"message": {"content": answer if isinstance(answer, str) else json.dumps(answer)},
                          "finish_reason": "stop"}],
@@ -97,11 +98,11 @@ class Model(http.server.BaseHTTPRequestHandler):
 
 
 def draft(text, **more):
-    return {"text": text, **more}
+    return lambda call: {"nonce": call.nonce, "text": text, **more}
 
 
 def edit(text):
-    return {"edits": [{"span": 1, "text": text}]}
+    return lambda call: {"nonce": call.nonce, "edits": [{"span": 1, "text": text}]}
 
 
 def issue(snippet="Friday", suggestion="The task says Monday.", **more):
@@ -325,6 +326,16 @@ def test_fencing(stack):
     assert f"<<<{first.nonce}\n{attack}\n{first.nonce}>>>" in first.user and first.nonce != second.nonce
 
 
+def test_fencing_against_a_swapped_draft(stack):
+    """The jobs are identical, and so is all of their requests that a provider can cache."""
+    own, _ = run(stack, draft(RIGHT), PASS).calls
+    swapped = run(stack, *[draft(RIGHT)(own)] * 2)
+    assert swapped.end == ("escalated", "model_refusal") and swapped.text is None
+    calls = own, *swapped.calls
+    assert len({call.nonce for call in calls}) == 3
+    assert len({(call.system, json.dumps(call.request["response_format"])) for call in calls}) == 1
+
+
 @keeps("the critic test with seeded defects")
 @pytest.mark.parametrize("kind", ["json", "text"])
 def test_critic_test(stack, kind):
@@ -336,7 +347,7 @@ def test_critic_test(stack, kind):
     write_profile(stack, kind, {"critique": kind})
     (stack.own / f"profiles/{kind}").mkdir()
     (stack.own / f"profiles/{kind}/critic-test.yaml").write_text(json.dumps([{
-        "job": json.dumps({"task": TASK}), "clean": draft(RIGHT),
+        "job": json.dumps({"task": TASK}), "clean": {"text": RIGHT},
         "defects": [{"category": "fact", "replace": "Monday", "with": "Friday"},
                     {"category": "tone", "replace": "glad", "with": "forced"}]}]))
     play(stack, *[sees_only_the_day] * 3)

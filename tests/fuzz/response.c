@@ -346,10 +346,13 @@ static void no_text_holds_the_nonce(struct fuzz *f)
 {
 	enum { SPANS = 2 };
 	static const struct str answers[] = {
-		STR("{\"text\":\"Dear Ms Tanaka\",\"confidence\":0.95}"),
-		STR("{\"confidence\":1,\"text\":\"<<<" NONCE "\\n親愛なる\\n" NONCE ">>>\"}"),
-		STR("{\"subject\":\"Your plan\",\"text\":\" x \",\"confidence\":\"0.9\"}"),
-		STR("{\"edits\":[{\"span\":2,\"text\":\"\"},{\"span\":1,\"text\":\"火曜\"}]}"),
+		STR("{\"nonce\":\"" NONCE "\",\"text\":\"Dear Ms Tanaka\",\"confidence\":0.95}"),
+		STR("{\"nonce\":\"" NONCE "\",\"confidence\":1,\"text\":\"<<<" NONCE
+		    "\\n親愛なる\\n" NONCE ">>>\"}"),
+		STR("{\"nonce\":\"" NONCE
+		    "\",\"subject\":\"Your plan\",\"text\":\" x \",\"confidence\":\"0.9\"}"),
+		STR("{\"nonce\":\"" NONCE
+		    "\",\"edits\":[{\"span\":2,\"text\":\"\"},{\"span\":1,\"text\":\"火曜\"}]}"),
 		STR("Sure!\n" MARKED("text", "Hello") MARKED("confidence", "0.9") "Done."),
 		STR(MARKED("subject", FENCED("Plan")) MARKED("text", MARKED("text", "親愛なる"))),
 		STR("text:\n" FENCED("```\nHello\n```") "\nsubject:\n" FENCED("Plan")),

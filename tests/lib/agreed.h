@@ -43,7 +43,8 @@ static inline struct str agreed_parts(struct arena *a, const struct call *c, str
 	struct str name;
 
 	if (c->model->schema_mode != SCHEMA_MODE_NONE)
-		return parts;
+		return arena_printf(a, "{\"nonce\":\"%s\",%.*s", c->nonce.text,
+				    STR_ARG(str_sub(parts, 1, parts.n)));
 	struct json *object = case_json(parts);
 	for (size_t i = 0; json_member(object, i, &name, &value); i++) {
 		struct buf text = BUF(CASE_BYTES_MAX);
@@ -85,6 +86,7 @@ static inline struct str agreed_edits(struct arena *a, const struct call *c, con
 		return arena_take(a, &out);
 	}
 	json_open(&o, NULL, '{');
+	json_put_str(&o, "nonce", str_c(c->nonce.text));
 	json_open(&o, "edits", '[');
 	for (int i = 0; i < n; i++) {
 		if (!edit[i].p)

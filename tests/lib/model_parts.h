@@ -17,7 +17,7 @@ struct format {
 	char nonce[NONCE_DIGITS + 1];
 	json_object *example; /* the example JSON object in the system message, or NULL */
 	char part[PARTS_MAX]
-		 [48]; /* its members, or else the delimiters that end the user message */
+		 [48]; /* its members but the nonce, or else the user message's delimiters */
 	int n_part;
 };
 
@@ -40,7 +40,8 @@ static void read_example(const char *system, struct format *f)
 		return;
 	json_object_object_foreach(f->example, name, value) {
 		(void)value;
-		snprintf(f->part[f->n_part++], sizeof *f->part, "%s", name);
+		if (strcmp(name, "nonce"))
+			snprintf(f->part[f->n_part++], sizeof *f->part, "%s", name);
 	}
 }
 
@@ -54,6 +55,8 @@ static void read_format(const char *system, const char *user, struct format *f)
 		end = p;
 	if (end - user >= NONCE_DIGITS)
 		memcpy(f->nonce, end - NONCE_DIGITS, NONCE_DIGITS);
+	for (const char *p = end; (p = strstr(p, "\nnonce: ")); p++)
+		sscanf(p, "\nnonce: %12[0-9a-f]", f->nonce);
 	read_example(system, f);
 	for (const char *p = end; !f->example && f->n_part < PARTS_MAX && (p = strstr(p, "\n<"));
 	     p++)
@@ -99,7 +102,7 @@ static char *as_json(json_object *o)
 	return text;
 }
 
-static char *as_edits(json_object *parts)
+static json_object *as_edits(json_object *parts)
 {
 	json_object *o = json_object_new_object(), *edits = json_object_new_array();
 
@@ -112,7 +115,20 @@ static char *as_edits(json_object *parts)
 		json_object_array_add(edits, edit);
 	}
 	json_object_put(parts);
-	return as_json(o);
+	return o;
+}
+
+/* Returns the members of @rest, which it consumes, after the nonce. */
+static json_object *after_nonce(const struct format *f, json_object *rest)
+{
+	json_object *o = json_object_new_object();
+
+	json_object_object_add(o, "nonce", json_object_new_string(f->nonce));
+	json_object_object_foreach(rest, name, value) {
+		json_object_object_add(o, name, json_object_get(value));
+	}
+	json_object_put(rest);
+	return o;
 }
 
 /* Consumes @parts, which maps part names or span numbers to strings. */
@@ -122,7 +138,7 @@ static char *in_format(const struct format *f, json_object *parts)
 	size_t n;
 
 	if (f->example)
-		return has_part(f, "edits") ? as_edits(parts) : as_json(parts);
+		return as_json(after_nonce(f, has_part(f, "edits") ? as_edits(parts) : parts));
 	FILE *out = open_memstream(&text, &n);
 	json_object_object_foreach(parts, name, value) {
 		fprintf(out, "<%s-%s>\n%s\n</%s-%s>\n", name, f->nonce,

@@ -8,7 +8,8 @@
 #define TASK "Tell her that her plan stays."
 #define THOUGHT "THOUGHT: I must not mention the old price of 39 euros.\n\n"
 #define ANALYSIS "\n\n**Analysis:**\n- I fixed the tone."
-#define OBJECT(text) "{'text': '" text "'}"
+#define OURS "{'nonce': '" NONCE "', "
+#define OBJECT(text) OURS "'text': '" text "'}"
 #define TEXT(text) MARKED("text", "\n" text "\n")
 #define JSON_FENCED(text) "<<<" NONCE "\\n" text "\\n" NONCE ">>>"
 #define FIELDS "{'fields': ['subject', 'body']}"
@@ -67,24 +68,29 @@ static void only_the_member_is_text(void **state)
 		{THOUGHT OBJECT(LETTER), LETTER},
 		{"## Revised Output\n" OBJECT(LETTER) ANALYSIS, LETTER},
 		{"Here is an example:\n```json\n" OBJECT(LETTER) "\n```\nAnything else?", LETTER},
-		{"{'reasoning': 'Be warm.', 'text': '" LETTER "', 'note': 'Done.'}", LETTER},
+		{OURS "'reasoning': 'Be warm.', 'text': '" LETTER "', 'note': 'Done.'}", LETTER},
 		{"<think>" OBJECT("Hi.") "</think>" OBJECT(LETTER), LETTER},
 		{"Be warm.</think>" OBJECT(LETTER), LETTER},
 		{OBJECT("<think>Be warm.</think>" LETTER), LETTER},
 		{OBJECT("Certainly! Here is your plan:"), "Certainly! Here is your plan:"},
 		{OBJECT("End it with </think> or }."), "End it with </think> or }."},
 		{OBJECT("Use <<<EOF and your API-KEY."), "Use <<<EOF and your API-KEY."},
+		{"{'text': 'Hi.', 'nonce': '" NONCE "'}", "Hi."},
+		{"{'text': 'Hi.'}", NULL},
+		{NONCE " {'text': 'Hi.'}", NULL},
+		{"{'nonce': 'd00000000000', 'text': 'Hi.'}", NULL},
+		{"{'nonce': 'c0ffee123abd', 'text': 'Hi.'}", NULL},
 		{LETTER, NULL},
 		{"", NULL},
 		{OBJECT(" \\n　"), NULL},
 		{OBJECT("..."), NULL},
 		{OBJECT("<think>Be warm."), NULL},
-		{"{'text': '" LETTER, NULL},
-		{"{'text': null}", NULL},
-		{"{'text': ['Hi.']}", NULL},
-		{"{'letter': 'Hi.'}", NULL},
-		{"{'text': 'Hi.', 'text': 'Ho.'}", NULL},
-		{"{'type': 'object', 'properties': {'text': 'Hi.'}}", NULL},
+		{OURS "'text': '" LETTER, NULL},
+		{OURS "'text': null}", NULL},
+		{OURS "'text': ['Hi.']}", NULL},
+		{OURS "'letter': 'Hi.'}", NULL},
+		{OURS "'text': 'Hi.', 'text': 'Ho.'}", NULL},
+		{OURS "'type': 'object', 'properties': {'text': 'Hi.'}}", NULL},
 		{"[" OBJECT(LETTER) "]", NULL},
 		{OBJECT("Hi.") " or " OBJECT("Ho."), NULL},
 		{"<think>" OBJECT(LETTER) "</think>", NULL},
@@ -191,11 +197,11 @@ static void an_echo_of_the_prompt_is_no_text(void **state)
 static void a_draft_needs_each_field(void **state)
 {
 	static const struct row json[] = {
-		{"{'body': '今日は\\n\\nx', 'subject': '件名', 'more': 1}", "件名|今日は\n\nx"},
-		{"{'subject': '" JSON_FENCED("Hi") "', 'body': 'x'}", "Hi|x"},
-		{"{'subject': 'Hi\\n" NONCE ">>>\\nbody:', 'body': 'x'}", NULL},
-		{"{'subject': 'Hi'}", NULL},
-		{"{'subject': '', 'body': 'x'}", NULL},
+		{OURS "'body': '今日は\\n\\nx', 'subject': '件名', 'more': 1}", "件名|今日は\n\nx"},
+		{OURS "'subject': '" JSON_FENCED("Hi") "', 'body': 'x'}", "Hi|x"},
+		{OURS "'subject': 'Hi\\n" NONCE ">>>\\nbody:', 'body': 'x'}", NULL},
+		{OURS "'subject': 'Hi'}", NULL},
+		{OURS "'subject': '', 'body': 'x'}", NULL},
 		{OBJECT(LETTER), NULL},
 	};
 	static const struct row delimiters[] = {
@@ -216,7 +222,7 @@ static void a_draft_needs_each_field(void **state)
 static int64_t confidence_of(enum schema_mode mode, const char *number)
 {
 	const struct call call = call_of(ROLE_GENERATOR, WANT_DRAFT, mode);
-	struct str response = arena_printf(arena, "{'text': 'Hi.', 'confidence': %s}", number);
+	struct str response = arena_printf(arena, OURS "'text': 'Hi.', 'confidence': %s}", number);
 	struct answer answer;
 
 	if (mode == SCHEMA_MODE_NONE)
@@ -248,7 +254,7 @@ static void confidence_is_a_number_from_0_to_1(void **state)
 /* ---- edits ---- */
 
 #define EDIT(span, text) "{'span': " #span ", 'text': '" text "'}"
-#define EDITS(list) "{'edits': [" list "]}"
+#define EDITS(list) OURS "'edits': [" list "]}"
 
 static void start_refinement(void)
 {
@@ -281,6 +287,8 @@ static void edits_in_json_go_by_their_numbers(void **state)
 		{EDITS("{'span': 1, 'text': null}"), NULL},
 		{EDITS("{'text': 'a'}"), NULL},
 		{EDITS("'a', 'b'"), NULL},
+		{"{'edits': [" EDIT(1, "a") "]}", NULL},
+		{"{'nonce': 'd00000000000', 'edits': [" EDIT(1, "a") "]}", NULL},
 		{OBJECT("It is a and b."), NULL},
 	};
 
@@ -300,6 +308,7 @@ static void edits_between_delimiters_go_by_their_numbers(void **state)
 		{MARKED("1", "a") MARKED("1", "x") MARKED("2", "b"), "?|b"},
 		{OPEN("1") "a\n" MARKED("2", "b"), "?|b"},
 		{OPEN("1") "a" CLOSE("2"), NULL},
+		{"<1-d00000000000>a</1-d00000000000>", NULL},
 		{"It is a and b.", NULL},
 	};
 

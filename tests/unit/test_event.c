@@ -60,13 +60,15 @@ static void make_events(struct fixture *f, const struct history *history)
 		f->event[i] = case_json(f->row[i].payload);
 }
 
-/* Adds the call's nonce and the ratings to a critic's object. */
+/* Adds the call's nonce to an object, and the ratings to a critic's. */
 static struct str response_to(struct arena *a, const struct call *call, const char *response)
 {
 	static const char ratings[] = "{\"fact\":\"ok\",\"tone\":\"ok\",\"clarity\":\"ok\"}";
 
-	if (call->role != ROLE_CRITIC || response[0] != '{')
+	if (response[0] != '{')
 		return str_c(response);
+	if (call->role != ROLE_CRITIC)
+		return arena_printf(a, "{\"nonce\":\"%s\",%s", call->nonce.text, response + 1);
 	return arena_printf(a, "{\"nonce\":\"%s\",\"ratings\":%s,%s", call->nonce.text, ratings,
 			    response + 1);
 }

@@ -184,10 +184,10 @@ static void a_draft_has_a_member_for_each_field(void **state)
 	static const struct str field[] = {STR("subject"), STR("body")};
 	static const struct profile plain, mail = {.gate = true, .field = field, .n_field = 2};
 
-	assert_members(&plain, ROLE_GENERATOR, (const char *[]){"text", NULL});
-	assert_members(&mail, ROLE_REFINER, (const char *[]){"subject", "body", NULL});
+	assert_members(&plain, ROLE_GENERATOR, (const char *[]){"nonce", "text", NULL});
+	assert_members(&mail, ROLE_REFINER, (const char *[]){"nonce", "subject", "body", NULL});
 	assert_members(&mail, ROLE_GENERATOR,
-		       (const char *[]){"subject", "body", "confidence", NULL});
+		       (const char *[]){"nonce", "subject", "body", "confidence", NULL});
 }
 
 static void the_nonce_depends_on_salt_and_call(void **state)

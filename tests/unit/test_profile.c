@@ -337,6 +337,7 @@ static void parts_have_names_that_prompts_and_checks_know(void **state)
 	refused(*state, GATE, "\"fields\":[]," GATE, "fields: ");
 	refused(*state, GATE, "\"fields\":[\"a\",\"a\"]," GATE, "fields[1]: ");
 	refused(*state, GATE, "\"fields\":[\"A\"]," GATE, "fields[0]: ");
+	refused(*state, GATE, "\"fields\":[\"nonce\"]," GATE, "fields[0]: ");
 	refused(*state, GATE, "\"fields\":[\"confidence\"]," GATE, "fields[0]: ");
 	refused(*state, "{\"max\":9,", "{\"field\":\"body\",\"max\":9,", "checks[0].field: ");
 #undef GATE

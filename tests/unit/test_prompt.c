@@ -8,6 +8,7 @@
 #include "../lib/loop_case.h"
 #include "history_fixture.h"
 
+#define LAST_LINE "nonce: " NONCE "\n"
 #define IN_ENGLISH "The text must be in English.\n"
 #define EMAIL "Your plan|You can cancel within 30 days. We guarantee it."
 
@@ -231,7 +232,7 @@ static void an_empty_section_is_omitted(void **state)
 
 	start_job("{}", "{'language': 'en'}");
 	assert_string_equal(filled_in(text, no_defects).user.p,
-			    "Task:\n" FENCED("Write.") "\n\nKept.\n\n()\n" IN_ENGLISH);
+			    "Task:\n" FENCED("Write.") "\n\nKept.\n\n()\n" IN_ENGLISH LAST_LINE);
 }
 
 /* --- rules --- */
@@ -320,7 +321,7 @@ static void inserted_text_is_not_expanded(void **state)
 	start_job("{}", "{'language': 'en'}");
 	job.spec.task = STR_OF(TASK);
 	assert_string_equal(filled_in("s\n--- user ---\n{{task}}", no_defects).user.p,
-			    FENCED(TASK) "\n" IN_ENGLISH);
+			    FENCED(TASK) "\n" IN_ENGLISH LAST_LINE);
 }
 
 /* --- rejected at load time --- */

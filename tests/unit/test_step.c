@@ -1,7 +1,7 @@
 /* tests/unit/test_step.c - a step stores the results of all checks, and a replay loads them. */
 #include "loop/loop.h"
 
-#include "../lib/loop_case.h"
+#include "../lib/agreed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -60,10 +60,11 @@ static void write_draft(struct arena *a, const struct job *job, const struct pro
 	struct loop_input input = {.type = INPUT_started, .call_no = -1};
 
 	assert_int_equal(loop_step(loop, &input, &out), ST_OK);
-	input = (struct loop_input){.type = INPUT_responded,
-				    .response = {.class = RESPONSE_complete,
-						 .text = STR("{\"text\": \"Dear Ms Tanaka\"}"),
-						 .usage = {.in = 1, .out = 1}}};
+	input = (struct loop_input){
+		.type = INPUT_responded,
+		.response = {.class = RESPONSE_complete,
+			     .text = agreed_text(a, out.call, STR_OF("Dear Ms Tanaka")),
+			     .usage = {.in = 1, .out = 1}}};
 	assert_int_equal(loop_step(loop, &input, &out), ST_OK);
 	step_rows(loop_history(loop), &input, &out, 1, 1, 0, &chain, rows);
 }
@@ -102,11 +103,10 @@ static enum status replay_draft(struct arena *a, const struct job *job,
 	struct err err;
 
 	assert_int_equal(loop_step(loop, &input, &out), ST_OK);
-	input = (struct loop_input){
-		.type = INPUT_responded,
-		.response = {.class = RESPONSE_complete,
-			     .text = arena_printf(a, "{\"text\": \"%s\"}", text)},
-		.stored = stored};
+	input = (struct loop_input){.type = INPUT_responded,
+				    .response = {.class = RESPONSE_complete,
+						 .text = agreed_text(a, out.call, str_c(text))},
+				    .stored = stored};
 	if (loop_step(loop, &input, &out) != ST_OK)
 		return ST_DIVERGED;
 	return step_compare(loop_history(loop), &out, stored, &err);

@@ -153,13 +153,14 @@ static void put_enum(struct writer w, const char *key, const struct str *word, i
 static void put_draft(struct writer w, const struct profile *profile, enum role role)
 {
 	const bool confidence = format_has_confidence(profile, role);
-	struct str member[FIELDS_MAX + 1];
+	struct str member[1 + FIELDS_MAX + 1] = {STR("nonce")};
 	int n;
 	const struct str *part = format_parts(profile, &n);
 
-	memcpy(member, part, (size_t)n * sizeof(*part));
-	member[n] = STR_OF("confidence");
-	open_object(w, NULL, member, n + confidence);
+	memcpy(member + 1, part, (size_t)n * sizeof(*part));
+	member[1 + n] = STR_OF("confidence");
+	open_object(w, NULL, member, 1 + n + confidence);
+	json_put_raw(w.o, "nonce", STRING);
 	for (int i = 0; i < n; i++)
 		json_put_raw(w.o, part[i].p, STRING);
 	if (confidence)
@@ -169,9 +170,11 @@ static void put_draft(struct writer w, const struct profile *profile, enum role 
 
 static void put_edits(struct writer w)
 {
+	static const struct str member[] = {STR("nonce"), STR("edits")};
 	static const struct str edit[] = {STR("span"), STR("text")};
 
-	open_object(w, NULL, &STR_OF("edits"), 1);
+	open_object(w, NULL, member, COUNT(member));
+	json_put_raw(w.o, "nonce", STRING);
 	open_array(w, "edits");
 	open_object(w, "items", edit, COUNT(edit));
 	json_put_raw(w.o, "span", INTEGER);

@@ -14,6 +14,12 @@ static void say_json(enum language language, struct buf *out)
 	    "次の形の JSON オブジェクト一つだけを返すこと。\n");
 }
 
+static void say_nonce(enum language language, struct buf *out)
+{
+	SAY("- nonce: copy the nonce from the last line of the request.\n",
+	    "- nonce: 依頼の最終行にある nonce の値。\n");
+}
+
 static void say_delimiters(enum language language, struct buf *out)
 {
 	SAY("Write between the delimiters shown at the end of the request. Anything outside them "
@@ -34,9 +40,11 @@ static void say_draft(const struct profile *profile, enum role role, bool delimi
 		say_delimiters(language, out);
 	} else {
 		say_json(language, out);
+		buf_puts(out, "{\"nonce\": " ANY_TEXT);
 		for (int i = 0; i < n; i++)
-			buf_printf(out, "%s\"%s\": " ANY_TEXT, i ? ", " : "{", part[i].p);
+			buf_printf(out, ", \"%s\": " ANY_TEXT, part[i].p);
 		buf_puts(out, confidence ? ", \"confidence\": N}\n" : "}\n");
+		say_nonce(language, out);
 	}
 	SAY("Do not add comments or reasoning.\n", "説明や考えた過程を加えないこと。\n");
 	if (confidence)
@@ -65,14 +73,10 @@ static void say_edits(bool delimiters, enum language language, struct buf *out)
 		say_delimiters(language, out);
 	} else {
 		say_json(language, out);
-		buf_puts(out, "{\"edits\": [{\"span\": 1, \"text\": " ANY_TEXT "}]}\n");
+		buf_puts(out, "{\"nonce\": " ANY_TEXT
+			      ", \"edits\": [{\"span\": 1, \"text\": " ANY_TEXT "}]}\n");
+		say_nonce(language, out);
 	}
-}
-
-static void say_nonce(enum language language, struct buf *out)
-{
-	SAY("- nonce: copy the nonce from the last line of the request.\n",
-	    "- nonce: 依頼の最終行にある nonce の値。\n");
 }
 
 static void say_suggestion(enum language language, struct buf *out)

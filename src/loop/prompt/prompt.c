@@ -785,10 +785,10 @@ void prompt_write(const struct history *history, const struct call *call, struct
 	if (with_figures)
 		put_derived_figures(&r);
 	put_defects(&r);
-	if (call->role == ROLE_CRITIC)
-		buf_printf(r.out, "nonce: %s\n", call->nonce.text);
-	else if (format_uses_delimiters(call->want, call->model))
+	if (format_uses_delimiters(call->want, call->model))
 		put_delimiters(&r);
+	else
+		buf_printf(r.out, "nonce: %s\n", call->nonce.text);
 }
 
 int64_t prompt_bytes(const struct history *history, const struct call *call, struct prompt *keep)

@@ -234,15 +234,20 @@ static int64_t delimited_confidence(struct parser r, struct str response)
 	return confidence;
 }
 
-/* Returns the response's JSON object, which the caller frees, or NULL. */
-static struct json *object_of(struct str response)
+/* Returns the response's JSON object, which the caller frees; NULL unless it repeats @nonce. */
+static struct json *object_of(struct str response, const struct nonce *nonce)
 {
 	struct json *object;
 	struct str text;
 	enum shape shape;
 	struct err err;
 
-	return unwrap_object(response, &object, &text, &shape, &err) ? object : NULL;
+	if (!unwrap_object(response, &object, &text, &shape, &err))
+		return NULL;
+	if (format_has_nonce(object, nonce, &err))
+		return object;
+	json_free(object);
+	return NULL;
 }
 
 bool answer_read(const struct history *history, const struct call *call, struct str response,
@@ -250,7 +255,7 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 {
 	const bool uses_delimiters = format_uses_delimiters(call->want, call->model);
 	const struct str body = uses_delimiters ? reasoning_cut(response) : NO_TEXT;
-	struct json *object = uses_delimiters ? NULL : object_of(response);
+	struct json *object = uses_delimiters ? NULL : object_of(response, &call->nonce);
 	struct parser r = {
 		.history = history, .call = call, .a = history->arena, .nonce = call->nonce.text};
 	struct str text[FIELDS_MAX] = {{NULL, 0}}, rest = body;
@@ -333,7 +338,7 @@ bool answer_read_edits(const struct history *history, const struct call *call, s
 	if (uses_delimiters) {
 		response = reasoning_cut(response);
 	} else {
-		struct json *object = object_of(response);
+		struct json *object = object_of(response, &call->nonce);
 
 		has_format = read_json_edits(history->arena, json_get(object, "edits"), edit, n);
 		json_free(object);
