@@ -13,6 +13,7 @@
 #include "db/fleet/fleet.h"
 #include "db/trail.h"
 #include "sim_process.h"
+#include "worker/run/private.h"
 
 enum { JOBS_MAX = 200, ROWS_MAX = 200, WRITES_MAX = 200, N_BATCHES = 3 };
 
@@ -29,7 +30,9 @@ struct stored_job {
 	bool has_intent; /* its last row is an intent that no request has used */
 	bool is_parked, has_ended, was_canceled;
 	struct park_row parking;
-	bool is_corrupt; /* a worker was given a step that cannot be replayed */
+	enum { NO_CALL, CALL_WAITS, CALL_IS_SENT, CALL_HAS_ENDED } batch_state;
+	struct batch_call batch_call; /* its `http` is the answer, even before it has a result */
+	bool is_corrupt;	      /* a worker was given a step that cannot be replayed */
 };
 
 /* A batch's budget or the daily cap, in micro-USD. */
@@ -206,6 +209,8 @@ static void store_step(const struct step_rows *rows)
 		keep_strings(&draft_table, &job->draft[job->n_draft++]);
 	}
 	job->has_intent = rows->step.intents;
+	REQUIRE(rows->ends_batch_call || job->batch_state == NO_CALL);
+	job->batch_state = NO_CALL;
 	was_class_stored[response_class_read(rows->step.class)] = true;
 	if (!rows->outcome)
 		return;
@@ -228,7 +233,32 @@ static void store_attempt(const struct attempt_row *row)
 	was_class_stored[response_class_read(row->reason)] = true;
 }
 
-static void store_parking(const struct parking *parking)
+/* sim_provider.h defines it. */
+static struct http_response answer(const struct call *);
+
+/* Follows wake_batch_calls() in sql/routines/provider_batches.sql. */
+static void wake_for_batch_call(struct stored_job *job)
+{
+	if (job->batch_state == CALL_HAS_ENDED && str_is(job->parking.reason, "batch_api"))
+		job->parking.until_ms = 0;
+}
+
+static void store_batch_call(struct stored_job *job, const struct run *r)
+{
+	const struct batch_request *request = &r->parking.call;
+
+	/* Nothing is bought while an earlier request may still be answered. */
+	REQUIRE(job->batch_state == NO_CALL || job->batch_state == CALL_HAS_ENDED);
+	REQUIRE(job->batch_state == NO_CALL || request->attempt_no > job->batch_call.attempt_no);
+	REQUIRE(request->step_no == job->n_step && request->bound_micro_usd > 0);
+	job->batch_state = CALL_WAITS;
+	job->batch_call = (struct batch_call){.step_no = request->step_no,
+					      .attempt_no = request->attempt_no,
+					      .provider_batch = STR_OF("batch_1"),
+					      .http = answer(r->request.call)};
+}
+
+static void store_parking(const struct parking *parking, const struct run *r)
 {
 	struct stored_job *job = held_job(parking->job_no);
 
@@ -237,6 +267,9 @@ static void store_parking(const struct parking *parking)
 	job->parking.batch = arena_str(process.arena, job->parking.batch);
 	job->parking.name = arena_str(process.arena, job->parking.name);
 	was_parked_for[parking->key.reason] = true;
+	if (parking->call.body.p)
+		store_batch_call(job, r);
+	wake_for_batch_call(job);
 }
 
 static void store_job(struct write *w)
@@ -325,7 +358,7 @@ static void commit_apply(void)
 		else if (w->attempt)
 			store_attempt(w->attempt);
 		else if (w->parking)
-			store_parking(w->parking);
+			store_parking(w->parking, w->owner);
 		else
 			store_job(w);
 	}
@@ -381,6 +414,11 @@ static struct orphan_job *take_over(struct stored_job *job)
 				 .n_draft = job->n_draft,
 				 .was_parked = job->is_parked,
 				 .was_in_lane = job->is_parked && job->parking.rank >= 0};
+	if (job->batch_state == CALL_WAITS)
+		job->batch_state = NO_CALL;
+	if (job->batch_state != NO_CALL)
+		o->batch_call = memcpy(arena_alloc(a, sizeof(job->batch_call)), &job->batch_call,
+				       sizeof(job->batch_call));
 	job->is_parked = false;
 	job->has_intent = false; /* its request may have been sent */
 	return o;

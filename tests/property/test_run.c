@@ -234,6 +234,7 @@ static void check_request(const struct permit *p)
 	struct stored_job *job = held_job(r->job_no);
 
 	REQUIRE(job->has_intent && !n_writes_of(r));
+	REQUIRE(job->batch_state == NO_CALL || job->batch_state == CALL_HAS_ENDED);
 	job->has_intent = false;
 	has_sent_trial |= request->health.is_trial;
 	REQUIRE(world.batch[batch_no(job->row.batch)] == BATCH_RUNNING);
@@ -367,6 +368,8 @@ static struct str new_job(void)
 		json_put_str(&o, "batch", str_c(PICK(batch_names)));
 	if (chance(50))
 		json_put_str(&o, "tenant", str_c(chance(50) ? "x" : "y"));
+	if (chance(25))
+		json_put_raw(&o, "batch_api", STR_OF("true"));
 	if (chance(15))
 		json_put_str(&o, "draft", STR_OF("Thank you for writing."));
 	if (chance(8)) /* too few for any call */
@@ -554,6 +557,38 @@ static bool fail_request(void)
 	return reply(failure, failure);
 }
 
+/* A collector takes a job's batch call, or stores its result. */
+static bool advance_batch_call(const struct failure *failure)
+{
+	struct stored_job *job = db.n_jobs ? db.job[draw(db.n_jobs)] : NULL;
+
+	if (!job || (job->batch_state != CALL_WAITS && job->batch_state != CALL_IS_SENT))
+		return false;
+	struct batch_call *call = &job->batch_call;
+
+	note("the batch call of job %lld advances", (long long)job->row.job_no);
+	if (++job->batch_state == CALL_IS_SENT)
+		return true;
+	call->result = STR_OF("response");
+	if (failure && failure->sent == SENT_WHOLE)
+		call->http =
+			(struct http_response){failure->status, STR_OF(""), STR_OF("{}"), true};
+	else if (failure)
+		call->result = str_c(failure->sent == SENT_MAYBE ? "lost" : "not_run");
+	wake_for_batch_call(job);
+	return true;
+}
+
+static bool collect_batch_call(void)
+{
+	return advance_batch_call(NULL);
+}
+
+static bool fail_batch_call(void)
+{
+	return advance_batch_call(&PICK(failures));
+}
+
 static bool wait_for_timer(void)
 {
 	return fire_timer(1000);
@@ -696,12 +731,14 @@ static const struct event {
 	{take_turn, 100, false},
 	{advance_commit, 100, false},
 	{end_request, 30, false},
+	{collect_batch_call, 60, false},
 	{wait_for_timer, 25, false},
 	{fire_due_timer, 100, false},
 	{sweep, 5, false},
 	{recover, 12, false},
 	{end_drain, 20, false},
 	{fail_request, 40, true},
+	{fail_batch_call, 60, true},
 	{toggle_outage, 3, true},
 	{resume_odd_job, 5, true},
 	{retry_commit, 5, true},
@@ -759,8 +796,9 @@ static bool is_finished(void)
 /* Lets time pass, and then lets the worker make progress without new faults. */
 static void run_round(int64_t wait_ms)
 {
-	static bool (*const progress[])(void) = {deliver_message, resume_job,  take_turn,
-						 advance_commit,  end_request, fire_due_timer};
+	static bool (*const progress[])(void) = {deliver_message,   resume_job,	 take_turn,
+						 advance_commit,    end_request, fire_due_timer,
+						 collect_batch_call};
 
 	process.mono_ms += wait_ms;
 	sweep();

@@ -10,6 +10,7 @@ models:
     id: writer-1
     provider: openai
     concurrency: 2
+    batch_api: true
     prices: [{valid_from: 2026-01-01, input_usd_per_mtok: 1, output_usd_per_mtok: 4}]
   critic:
     id: critic-1
