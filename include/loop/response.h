@@ -54,6 +54,7 @@ struct usage {
 	int64_t cached;	     /* input read from the provider's cache; 0 if not reported */
 	int64_t out;	     /* all that is billed as output, including reasoning */
 	int64_t cache_write; /* input written to the cache; 0 if not reported */
+	int64_t hour_write;  /* the part of cache_write that is kept for an hour (Anthropic) */
 };
 
 /* A parsed response. Its strings are allocated in the arena passed to the API adapter. */

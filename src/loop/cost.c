@@ -78,18 +78,24 @@ static struct price worst_price(const struct model *model, int64_t prompt_tokens
 	return worst;
 }
 
+/* Writing to Anthropic's one-hour cache costs twice the input price. We never ask for it, but a
+ * gateway can. See https://docs.claude.com/en/docs/build-with-claude/prompt-caching. */
+enum { HOUR_WRITE_FACTOR = 2 };
+
 int64_t cost_micro_usd(const struct model *model, struct usage usage, int64_t at_ms)
 {
 	const struct price *price = price_at(model, usage.in, at_ms);
 
 	if (usage.in < 0 || usage.out < 0 || usage.cached < 0 || usage.cached > usage.in ||
-	    usage.cache_write < 0 || usage.cache_write > usage.in - usage.cached)
+	    usage.hour_write < 0 || usage.hour_write > usage.cache_write ||
+	    usage.cache_write > usage.in - usage.cached)
 		BUG("invalid usage: %lld input, %lld cached, %lld cache write, %lld output",
 		    (long long)usage.in, (long long)usage.cached, (long long)usage.cache_write,
 		    (long long)usage.out);
 	int64_t in = multiply(usage.in - usage.cached - usage.cache_write, price->in);
-	int64_t cached = add(multiply(usage.cached, price->cached),
-			     multiply(usage.cache_write, price->cache_write));
+	int64_t written = add(multiply(usage.cache_write - usage.hour_write, price->cache_write),
+			      multiply(usage.hour_write, HOUR_WRITE_FACTOR * price->in));
+	int64_t cached = add(multiply(usage.cached, price->cached), written);
 	int64_t out = multiply(usage.out, price->out);
 	return saturate(divide_up(add(add(in, cached), out), TOKENS_PER_PRICE));
 }

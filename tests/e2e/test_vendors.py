@@ -1,5 +1,6 @@
 """Three providers' models and a self-hosted server: reasoning, caps, bad responses and keys."""
 import contextlib
+import itertools
 import json
 import re
 import subprocess
@@ -7,6 +8,7 @@ import urllib.request
 
 import pytest
 import verify
+from gateway import Gateway
 from jobs import QUICK_MODEL, drain, job, send
 from stack import BUILD, ROOT, Stack, replace_in
 
@@ -90,6 +92,21 @@ def test_the_cap_that_ends_a_job_is_named(reasoning, fields, reason, cap):
 def test_a_malformed_response_is_retried_once(provider, slip, count, end):
     with served(provider) as stack:
         stack.model.control(fail=slip, count=count)
+        event, calls = write(stack)
+        assert (event["stop_reason"], calls) == end
+
+
+@pytest.mark.parametrize("failing, end", [({0}, ("no_issues", 3)), ({1}, ("no_issues", 3)),
+                                          ({0, 1}, ("model_refusal", 2))])
+def test_a_response_that_violates_the_schema_is_discarded_and_retried_once(failing, end):
+    numbers = itertools.count()
+
+    def rewrite(request, response):
+        if next(numbers) in failing:
+            response["stop_reason"] = "schema_enforcement_failed"
+
+    with served("anthropic") as stack, Gateway(stack.model.url, rewrite=rewrite) as gateway:
+        stack.settings.update(reach("anthropic", gateway))
         event, calls = write(stack)
         assert (event["stop_reason"], calls) == end
 

@@ -18,7 +18,7 @@ static const struct model model = {.tokens_per_kb = 400, .price = prices, .n_pri
 
 static int64_t cost(int64_t in, int64_t cached, int64_t out)
 {
-	return cost_micro_usd(&model, (struct usage){in, cached, out, 0}, 700);
+	return cost_micro_usd(&model, (struct usage){in, cached, out, 0, 0}, 700);
 }
 
 static void a_thousand_in_and_200_out_cost_6000_micro_usd(void **state)
@@ -39,9 +39,9 @@ static void a_call_is_rounded_up_once(void **state)
 	static const struct price cheap = {.in = 300000, .cached = 300000, .out = 300000};
 	static const struct model small = {.price = &cheap, .n_price = 1};
 
-	assert_int_equal(cost_micro_usd(&small, (struct usage){1, 0, 0, 0}, 0), 1);
-	assert_int_equal(cost_micro_usd(&small, (struct usage){2, 1, 1, 0}, 0), 1);
-	assert_int_equal(cost_micro_usd(&small, (struct usage){2, 1, 2, 0}, 0), 2);
+	assert_int_equal(cost_micro_usd(&small, (struct usage){1, 0, 0, 0, 0}, 0), 1);
+	assert_int_equal(cost_micro_usd(&small, (struct usage){2, 1, 1, 0, 0}, 0), 1);
+	assert_int_equal(cost_micro_usd(&small, (struct usage){2, 1, 2, 0, 0}, 0), 2);
 }
 
 static void the_price_at_the_time_of_the_call_counts(void **state)
@@ -79,16 +79,18 @@ static void a_reserve_is_the_worst_case(void **state)
 
 /*
  * Of 1,000 input tokens, 600 are read from the cache and 300 are written to it. They cost 100 * 3 +
- * 600 * 0.3 + 300 * 3.75 = 1605.
+ * 600 * 0.3 + 300 * 3.75 = 1605. Keeping 100 of them for an hour adds 100 * (2 * 3 - 3.75) = 225.
  */
 static void what_is_written_to_the_cache_has_its_own_price(void **state)
 {
 	static const struct price dear = {
 		.in = 3000000, .cached = 300000, .out = 15000000, .cache_write = 3750000};
 	static const struct model writer = {.tokens_per_kb = 400, .price = &dear, .n_price = 1};
-	const struct usage u = {.in = 1000, .cached = 600, .cache_write = 300};
+	struct usage u = {.in = 1000, .cached = 600, .cache_write = 300};
 
 	assert_int_equal(cost_micro_usd(&writer, u, 0), 1605);
+	u.hour_write = 100;
+	assert_int_equal(cost_micro_usd(&writer, u, 0), 1605 + 225);
 	/* In the worst case the whole prompt is written to the cache. */
 	assert_int_equal(cost_reserve_micro_usd(&writer, 1000, 200, 0),
 			 400 * 3750 / 1000 + 200 * 15);

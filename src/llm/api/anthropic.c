@@ -90,8 +90,7 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	json_close(&o, '}');
 }
 
-/* The three input counts are disjoint, and the output count includes reasoning. We never request
- * one-hour cache entries and have no price for them, so usage that includes any is unknown. */
+/* The three input counts are disjoint, and the output count includes reasoning. */
 static struct usage usage_of(const struct json *root)
 {
 	const struct json *usage = json_get(root, "usage");
@@ -99,10 +98,11 @@ static struct usage usage_of(const struct json *root)
 	struct usage u = {.in = -1,
 			  .cached = response_count(usage, "cache_read_input_tokens", 0),
 			  .cache_write = response_count(usage, "cache_creation_input_tokens", 0),
+			  .hour_write = response_count(json_get(usage, "cache_creation"),
+						       "ephemeral_1h_input_tokens", 0),
 			  .out = response_count(usage, "output_tokens", -1)};
 
-	if (fresh < 0 || u.cached < 0 || u.cache_write < 0 ||
-	    response_count(json_get(usage, "cache_creation"), "ephemeral_1h_input_tokens", 0) != 0)
+	if (fresh < 0 || u.cached < 0 || u.hour_write < 0 || u.hour_write > u.cache_write)
 		return (struct usage){.in = -1, .out = -1};
 	u.in = fresh + u.cached + u.cache_write;
 	return u;
@@ -112,6 +112,7 @@ static void answer_of(struct arena *a, const struct json *root, struct response 
 {
 	static const struct class_mapping endings[] = {
 		{"end_turn", RESPONSE_complete},
+		{"schema_enforcement_failed", RESPONSE_complete},
 		{"max_tokens", RESPONSE_truncated},
 		{"model_context_window_exceeded", RESPONSE_truncated},
 		{0}};
@@ -124,6 +125,9 @@ static void answer_of(struct arena *a, const struct json *root, struct response 
 		return;
 	}
 	response_end(a, endings, response_join(a, content, response_part_is_text), out);
+	/* This text must be discarded. The loop retries an empty response as malformed. */
+	if (str_is(out->finish_reason, "schema_enforcement_failed"))
+		out->text = STR_OF("");
 	if (out->class == RESPONSE_refused &&
 	    json_get_str(json_get(root, "stop_details"), "explanation", &why))
 		response_fail(a, RESPONSE_refused, why, out);
@@ -182,6 +186,7 @@ const struct llm_api llm_api_anthropic = {
 	.base_url = "https://api.anthropic.com/v1",
 	.path = "/messages",
 	.auth_header = "x-api-key: {key}",
+	/* The SDK's version 2026-10-21 rejects `temperature`, which older models accept. */
 	.header = "anthropic-version: 2023-06-01",
 	.level = levels,
 	.budget_min_tokens = 1024,
