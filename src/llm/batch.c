@@ -442,9 +442,10 @@ static void delete_next(struct batch_session *s)
 		send_request(s, path, (struct bulk_request){.method = "DELETE"});
 }
 
+/* A server that cannot delete at all, such as ogx in Anthropic's form, answers 405. */
 static void on_deleted(struct batch_session *s, enum sent sent, const struct http_response *http)
 {
-	if (http->status == HTTP_NOT_FOUND)
+	if (http->status == HTTP_NOT_FOUND || http->status == HTTP_METHOD_NOT_ALLOWED)
 		s->op.reply = (struct batch_reply){.info.rejected_row = -1};
 	if (s->op.reply.status == BATCH_OK)
 		delete_next(s);

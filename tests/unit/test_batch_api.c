@@ -434,7 +434,7 @@ static void what_is_gone_counts_as_deleted(void **state)
 {
 	struct fixture *f = *state;
 
-	SERVE(f, "openai", "200 {'id':'b','status':'cancelling'}", "404 {}", "200 {}", "204 ",
+	SERVE(f, "openai", "200 {'id':'b','status':'cancelling'}", "404 {}", "405 {}", "204 ",
 	      "500 ");
 	batch_cancel(f->session, ended.id);
 	assert_int_equal(await(f), BATCH_OK);
