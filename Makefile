@@ -68,9 +68,9 @@ FAKES    := $(call objects,$T,$(FAKE_C))
 included  = $(shell sed -n 's/^\#include "\([a-z_]*\)\.h".*/\1/p' $(1))
 fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(call included,$(1))))
 
-.PHONY: all test test-all test-slow test-kafka test-model test-debian check bench bench-quality \
-	demo format install deb test-package clean help lint tools unit trace property corpus \
-	smoke fuzz guided e2e crash kafka debian FORCE
+.PHONY: all test test-all test-slow test-kafka test-model test-vendors test-debian check bench \
+	bench-quality demo format install deb test-package clean help lint tools unit trace \
+	property corpus smoke fuzz guided e2e crash kafka vendors debian FORCE
 .DELETE_ON_ERROR:
 
 all: $(BUILD)/draftmill ## build the program, build/draftmill
@@ -80,7 +80,8 @@ test: ## run the quick suite: unit, trace, property, fuzz corpus and main end-to
 	+tests/run
 
 test-all: ## run make test and all the test targets below
-	+scripts/support/run-stages test test-slow test-kafka test-model test-package test-debian
+	+scripts/support/run-stages test test-slow test-kafka test-model test-vendors \
+		test-package test-debian
 
 test-slow: ## run the remaining end-to-end tests, the crash tests and the fuzzers
 	scripts/install-packages
@@ -102,6 +103,10 @@ test-model: ## test the calls to a real llama.cpp server, with a tiny model
 	scripts/install-packages --test
 	+$(MAKE) all tools
 	BUILD=$(BUILD) timeout --foreground -k 60 20m tests/model/run
+
+test-vendors: ## test requests against the vendors' SDKs, and batches against the ogx server
+	scripts/install-packages --test
+	+tests/run vendors
 
 check: ## check formatting, warnings, module layering, purity and the manuals
 	scripts/install-packages
@@ -160,6 +165,7 @@ property: $(PROPERTY)
 corpus fuzz: $(FUZZ)
 guided: # built by scripts/fuzz, with clang
 tools debian: $(TOOLS)
+vendors: $T/draftmill $(TOOLS)
 smoke e2e crash: $(BUILD)/draftmill $T/draftmill $(TOOLS)
 e2e: $T/draftmill-next
 kafka: e2e # plus a second binary, linked with a newer librdkafka
