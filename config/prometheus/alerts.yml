@@ -43,8 +43,8 @@ groups:
         annotations:
           summary: "jobs have been parked for 30 minutes; see queue.parked_for"
           runbook: >-
-            Jobs are waiting for a model, a paused batch or budget. Run `draftmill batch`. Resume
-            the batch or raise its cap.
+            Jobs are waiting for a model, a paused batch, budget or a failing batch API. Run
+            `draftmill batch`. Resume the batch, raise its cap, or fix the error that it shows.
 
       - alert: DraftmillConsumerLagHigh
         expr: sum by (topic) (draftmill_consumer_lag_records) > 0 and on () sum(rate(draftmill_jobs_ended_total[15m])) == 0

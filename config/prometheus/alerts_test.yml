@@ -74,8 +74,8 @@ tests:
           - exp_annotations:
               summary: "jobs have been parked for 30 minutes; see queue.parked_for"
               runbook: >-
-                Jobs are waiting for a model, a paused batch or budget. Run `draftmill batch`.
-                Resume the batch or raise its cap.
+                Jobs are waiting for a model, a paused batch, budget or a failing batch API. Run
+                `draftmill batch`. Resume the batch, raise its cap, or fix the error that it shows.
       - alertname: DraftmillConsumerLagHigh
         eval_time: 40m
         exp_alerts:

@@ -208,7 +208,7 @@ create index queue_parked
 	on queue (parked_rank, parked_batch, parked_for, parked_name, parked_variant, parked_until)
 	where parked_for is not null;
 create index queue_waiting on queue (parked_for)
-	where parked_for <> 'turn' and (job_batch like 'eval:%') is not true;
+	where parked_for not in ('turn', 'batch_api') and (job_batch like 'eval:%') is not true;
 create index queue_batch on queue (job_batch) where job_batch is not null;
 create index queue_deadline on queue (not_after) where not_after is not null;
 

@@ -11,7 +11,8 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 			from draftmill.v_spot_check s
 			where s.batch = v_batch.batch and draftmill.hold_of(s.batch) = 'held') s)
 			as spot_check,
-		draftmill.count_held_outputs(batch) as n_held
+		draftmill.count_held_outputs(batch) as n_held,
+		coalesce(provider_waits, '[]') as provider_waits
 	from draftmill.v_batch left join (
 		select distinct on (batch) batch, actor, at::timestamptz(0) as since
 		from (select *, lag(state || coalesce(reason, ''))
@@ -19,6 +20,8 @@ select coalesce(json_agg(b order by started_at, batch), '[]') from (
 			from draftmill.batch_change) l
 		where before is distinct from state || coalesce(reason, '')
 		order by batch, change_no desc) c using (batch)
+	left join (select batch, json_agg(to_jsonb(w) - 'batch' order by since) as provider_waits
+		from draftmill.v_provider_wait w group by batch) w using (batch)
 	where $1::text is null or batch = $1) b;
 
 -- name: batch_change

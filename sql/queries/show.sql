@@ -165,7 +165,12 @@ select json_build_object(
 	where job_no = $1::bigint) x),
 'waits', (select row_to_json(x) from (
 	select t.worker_id, host, w.worker_id is not null and ended_at is null as alive,
-		parked_for, nullif(parked_name, '') as parked_name, parked_until
+		parked_for, nullif(parked_name, '') as parked_name, parked_until,
+		(select json_agg(to_jsonb(p) - 'batch' order by since)
+			from draftmill.v_provider_wait p
+			where parked_for = 'batch_api'
+				and p.batch is not distinct from nullif(job_batch, ''))
+			as provider_waits
 	from draftmill.queue t left join draftmill.worker w using (worker_id)
 	where job_no = $1::bigint and kind = 'run') x),
 'events', (select coalesce(json_agg(x order by kind = 'closed', kind), '[]') from (

@@ -99,7 +99,8 @@ from (select array(select distinct unnest(numbers) from jobs) as numbers offset 
 
 -- name: submit_wait_reasons
 -- $1 maps keys to batches, because a job that is still on the topic has no batch in the database.
--- The result has one row for each reason: a word, and for a paused batch its name and a detail.
+-- The result has one row for each reason: a word, the batch if it is paused or waits for provider
+-- batches, and a detail.
 with w as (select key::uuid, value as batch from json_each_text($1::json)),
 	k as materialized (select key, job_no from draftmill.job_key
 		where key = any(array(select key from w))),
@@ -110,11 +111,17 @@ with w as (select key::uuid, value as batch from json_each_text($1::json)),
 select distinct case when k.job_no is not null and t.job_no is null then 'running'
 		when b.batch is not null then 'paused ' || b.reason
 		when k.job_no is null then 'unread'
-		else coalesce(t.parked_for, 'running') end, b.batch, b.detail
+		else coalesce(t.parked_for, 'running') end,
+	coalesce(b.batch, case t.parked_for when 'batch_api' then j.batch end), b.detail
 from w left join k using (key) left join j using (job_no) left join t using (job_no)
 left join draftmill.batch b on b.state = 'paused'
 	and b.batch = case when k.job_no is null then w.batch else j.batch end
 order by 1, 2;
+
+-- name: submit_provider_waits
+-- What batch $1 is waiting for, obstacles first.
+select coalesce(json_agg(w order by waiting_for in ('provider', 'gathering'), since), '[]')
+from draftmill.v_provider_wait w where batch is not distinct from $1;
 
 -- name: submit_unavailable_models
 -- No rows: no worker is running. A worker whose models are all available yields a null.

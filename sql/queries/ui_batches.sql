@@ -37,6 +37,10 @@ cross join lateral (select n_done - coalesce(n_canceled, 0) as n_finished,
 		else (select parked_for from queue where job_batch = b.batch
 			and parked_for in ('model', 'day', 'settings')
 			and (job_batch like 'eval:%') is not true limit 1) end as waits_for,
+	-- Obstacles come first.
+	(select json_agg(w order by waiting_for in ('provider', 'gathering'), since)
+		from v_provider_wait w where w.batch = b.batch and n_done < b.n_jobs)
+		as provider_waits,
 	-- The pace so far predicts nothing if it includes a pause.
 	case when n_done >= 10 and not exists (select from batch_change c
 			where c.batch = b.batch and c.state = 'paused')
@@ -64,7 +68,8 @@ select json_build_object('show', $1::text, 'n_batches', (select count(*) from ba
 	'first', first, 'last', last, 'n_listed', (select count(*) from listed),
 	'previous', (select batch from listed where place = greatest(first - 10, 1) and first > 1),
 	'next', (select batch from listed where place = last + 1),
-	'batches', array(select to_json(x) from (select * from page b
+	'batches', array(select to_json(x) from (select *, provider_waits -> 0 as provider_wait
+		from page b
 		:batch_details
 		order by rank) x))
 from (select min(place) as first, max(place) as last from page) bounds;
@@ -75,6 +80,9 @@ select to_json(x) from (
 	select *, n_held::float8 / nullif(n_jobs, 0) as held_share,
 		n_finished::float8 / nullif(n_jobs, 0) as finished_share,
 		spent_usd / nullif(n_finished, 0) as job_usd,
+		(select sum(total) / 1e6 from rollups('call', $1, null) where item = 'saved')
+			as saved_usd,
+		provider_waits -> 0 as provider_wait,
 		least(200, n_finished) as n_sample,
 		least(200, n_finished) * spent_usd / nullif(n_finished, 0) as sample_usd,
 		greatest(1, ceil(400 * spent_usd / greatest(200, n_finished))) as sample_budget,

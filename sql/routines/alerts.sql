@@ -1,4 +1,5 @@
--- The quality alerts of `draftmill report`. Each profile is evaluated separately.
+-- The quality alerts of `draftmill report`, which evaluate each profile separately, and an input of
+-- the alert on parked jobs.
 
 -- The two periods that the alerts compare, for each profile with jobs in the last 7 days.
 --   recent  the latest days that add up to @n_wanted jobs, or else all of the last 7 days
@@ -151,8 +152,25 @@ select * from wide
 union all
 select * from quality_alerts(50) where (alert, profile) not in (select alert, profile from wide);
 
+-- The jobs that wait for a provider batch and need an operator, because the provider keeps failing
+-- or their batch is paused. They count as parked, for the alert on that metric. Unlike
+-- v_provider_wait, this reads a bounded number of calls, and stays above 0 during a retry.
+create or replace function count_blocked_batch_calls() returns bigint
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select (select coalesce(sum(n_rows - n_stored), 0) from provider_batch
+			where state in ('gathered', 'creating', 'running')
+				and (error is not null or (n_failures > 0 and state <> 'running')))
+		+ (select count(*) from waiting_groups() g, last_provider_batch(g.model_key) l,
+			lateral (select from batch_call c where c.provider_batch_no is null
+				and c.batch = g.batch and c.model_key = g.model_key
+				order by c.queued_at limit 10000) waiting
+			where not batch_is_running(g.batch)
+				or (l.rejection is not null and not l.is_queue_full))
+$$;
+
 -- ---- privileges ----
 
+grant execute on routine count_blocked_batch_calls to draftmill_worker;
 grant execute on routine quality_alert_period, quality_alerts
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_quality_alert_period, v_quality_alert to draftmill_worker, draftmill_operator,

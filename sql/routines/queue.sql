@@ -61,15 +61,16 @@ begin
 	return n_due;
 end $$;
 
--- The number of parked jobs, without evaluation jobs and those that only wait for their turn. Above
--- 10,000, it is the estimate that autovacuum keeps.
+-- The number of parked jobs, without evaluation jobs and those that wait for their turn or for a
+-- provider batch. Above 10,000, it is the estimate that autovacuum keeps.
 create or replace function count_parked_jobs() returns bigint
 language sql stable set enable_bitmapscan = off as $$
 	select case when count(*) < 10000 then count(*) else greatest(count(*), (
 		select reltuples::bigint from pg_class
 		where oid = 'draftmill.queue_waiting'::regclass)) end
 	from (select from draftmill.queue
-		where parked_for <> 'turn' and (job_batch like 'eval:%') is not true
+		where parked_for not in ('turn', 'batch_api')
+			and (job_batch like 'eval:%') is not true
 		order by parked_for limit 10000) parked
 $$;
 

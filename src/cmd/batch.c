@@ -3,6 +3,7 @@
  * its budget.
  */
 #include "cmd/shared/command.h"
+#include "cmd/shared/provider_wait.h"
 
 #include "base/decimal.h"
 #include "db/query.h"
@@ -126,6 +127,15 @@ static void put_hold(struct terminal *term, const struct json *batch)
 	terminal_fill(term, batch, next->commands);
 }
 
+static void put_waits(struct terminal *term, const struct json *batch)
+{
+	const struct json *waits = json_get(batch, "provider_waits");
+
+	if (json_size(waits))
+		terminal_fill(term, batch, "\n*{batch}* is waiting\n");
+	provider_wait_put_each(term, waits);
+}
+
 static void put_text(const struct json *list, struct terminal *term)
 {
 	if (json_size(list) == 0) {
@@ -140,6 +150,7 @@ static void put_text(const struct json *list, struct terminal *term)
 	for (size_t i = 0; i < json_size(list); i++) {
 		if (str_is(member_str(json_item(list, i), "state"), "paused"))
 			put_pause_reason(term, json_item(list, i));
+		put_waits(term, json_item(list, i));
 		put_hold(term, json_item(list, i));
 	}
 }

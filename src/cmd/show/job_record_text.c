@@ -8,6 +8,7 @@
 
 #include "check/check.h"
 #include "check/text/excerpt.h"
+#include "cmd/shared/provider_wait.h"
 #include "db/parking.h"
 #include "db/query.h"
 #include "figures.h"
@@ -181,9 +182,17 @@ static const char *const parking_reasons[N_PARK_REASONS] = {
 	[PARK_budget] = "It resumes when the budget of its batch is raised.\n",
 	[PARK_day] = "It resumes at 00:00 UTC, or when the daily spending cap is raised.\n",
 	[PARK_flex] = "The flex tier is full. It will try again after {parked_until@}.\n",
+	[PARK_batch_api] = "It resumes when its call returns from a provider batch.\n",
 	[PARK_pause] = "Its batch is paused. `draftmill batch` shows why.\n",
 	[PARK_turn] = "It resumes when a worker has capacity for its batch.\n",
 };
+
+static void put_provider_waits(struct terminal *term, const struct json *waits)
+{
+	if (json_size(waits))
+		terminal_printf(term, "Calls to the batch API are waiting\n");
+	provider_wait_put_each(term, waits);
+}
 
 /* Explains what an unfinished job is waiting for. */
 static void put_progress(const struct page *p)
@@ -199,6 +208,7 @@ static void put_progress(const struct page *p)
 	for (int i = 0; i < N_PARK_REASONS; i++) {
 		if (str_is(member_str(waits, "parked_for"), park_reason_names[i])) {
 			terminal_fill(p->term, waits, parking_reasons[i]);
+			put_provider_waits(p->term, json_get(waits, "provider_waits"));
 			return;
 		}
 	}

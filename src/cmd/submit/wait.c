@@ -4,18 +4,20 @@
  * Each poll queries the outcomes and dead letters of all open items. If `rerun` has replaced a job,
  * the item follows the new revision. After ten seconds without progress, the reasons are printed. A
  * lost connection is reopened. The wait ends early when all open jobs are paused, or at the
- * timeout.
+ * timeout. Waiting hours for a provider batch is normal, so it is announced once, and then shown in
+ * the progress line.
  */
 #include "submit.h"
 
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
+#include "cmd/shared/provider_wait.h"
 #include "db/parking.h"
 #include "db/query.h"
 
 #include <poll.h>
 
-enum { POLL_MS = 500, STALL_MS = 10000, LONG_STALL_MS = 60000 };
+enum { POLL_MS = 500, STALL_MS = 10000, LONG_STALL_MS = 60000, PROVIDER_POLL_MS = 5000 };
 enum { QUERY_ITEMS = 2000, PARAM_BYTES_MAX = 8 << 20 }; /* items and bytes of one parameter */
 
 static bool is_awaited(const struct item *item)
@@ -199,6 +201,79 @@ static void count_outputs(struct submit *s)
 	}
 }
 
+/* ---- provider batches ---- */
+
+struct provider_watch {
+	struct json *waits; /* the latest result of submit_provider_waits, or NULL */
+	int64_t due_mono_ms;
+};
+
+static bool has_wait(const struct json *waits, const struct json *wait)
+{
+	for (size_t i = 0; i < json_size(waits); i++) {
+		const struct json *other = json_item(waits, i);
+
+		if (str_eq(member_str(other, "waiting_for"), member_str(wait, "waiting_for")))
+			return true;
+	}
+	return false;
+}
+
+/* Announces each wait that has begun since the last query. */
+static void watch_provider(struct submit *s, struct provider_watch *watch, const char *batch)
+{
+	struct json *waits;
+	struct err err;
+
+	if (clock_mono_ms() < watch->due_mono_ms)
+		return;
+	watch->due_mono_ms = clock_mono_ms() + speedup_ms(PROVIDER_POLL_MS);
+	if (query_json(s->pg, SQL(submit_provider_waits), &batch, 1, &waits, &err) != ST_OK) {
+		submit_log(s, NULL, "waiting", err.text);
+		return;
+	}
+	for (size_t i = 0; i < json_size(waits); i++) {
+		struct terminal term = TERMINAL(false);
+
+		if (has_wait(watch->waits, json_item(waits, i)))
+			continue;
+		provider_wait_put(&term, json_item(waits, i));
+		submit_log(s, NULL, "waiting", term.text.p);
+		buf_release(&term.text);
+	}
+	json_free(watch->waits);
+	watch->waits = waits;
+}
+
+static bool waits_for_provider(const struct pg_rows *jobs, int row)
+{
+	return str_is(pg_text(jobs, row, 0), park_reason_names[PARK_batch_api]);
+}
+
+/* Follows the first batch among the rows of submit_wait_reasons that waits for the provider. */
+static void update_watch(struct submit *s, struct provider_watch *watch, const struct pg_rows *jobs)
+{
+	for (int i = 0; i < pg_n(jobs); i++) {
+		if (waits_for_provider(jobs, i)) {
+			watch_provider(s, watch, pg_text(jobs, i, 1).p);
+			return;
+		}
+	}
+	json_free(watch->waits);
+	watch->waits = NULL;
+}
+
+static void show_progress(struct submit *s, const struct json *waits, int64_t n_ended,
+			  int64_t n_awaited)
+{
+	if (json_size(waits))
+		progress_show(&s->progress, n_ended, n_awaited, "%lld of %lld, waiting for %s",
+			      (long long)n_ended, (long long)n_awaited,
+			      provider_wait_cause(json_item(waits, 0)));
+	else
+		progress_show_jobs(&s->progress, n_ended, n_awaited);
+}
+
 /* ---- why jobs are waiting ---- */
 
 /* The words that submit_wait_reasons returns. */
@@ -293,6 +368,8 @@ static void log_reasons(struct submit *s, const struct pg_rows *jobs)
 		submit_log(s, NULL, "waiting",
 			   "no worker is running; start one with `draftmill worker`");
 	for (int i = 0; pg_n(unavailable_models) && i < pg_n(jobs); i++) {
+		if (waits_for_provider(jobs, i))
+			continue;
 		if (!str_is(pg_text(jobs, i, 0), park_reason_names[PARK_model]) ||
 		    !pg_text(unavailable_models, 0, 0).p) {
 			log_reason(s, jobs, i);
@@ -308,7 +385,7 @@ static void log_reasons(struct submit *s, const struct pg_rows *jobs)
 /* Returns whether all open jobs are in paused batches. If so, or with @prints_reasons, prints why
  * they are waiting. The first chunk with an unpaused job serves as a sample, so that a large batch
  * costs one query. */
-static bool is_all_paused(struct submit *s, bool prints_reasons)
+static bool is_all_paused(struct submit *s, struct provider_watch *watch, bool prints_reasons)
 {
 	struct item *chunk[QUERY_ITEMS], *from = s->first;
 	struct pg_rows *jobs = NULL;
@@ -322,6 +399,7 @@ static bool is_all_paused(struct submit *s, bool prints_reasons)
 			return false;
 		}
 	}
+	update_watch(s, watch, jobs);
 	const bool is_paused = jobs && are_all_paused(jobs);
 	for (int i = 0; is_paused && i < pg_n(jobs); i++)
 		log_reason(s, jobs, i);
@@ -339,6 +417,7 @@ void submit_wait(struct submit *s)
 	const int64_t until_mono_ms = timeout_ms ? clock_mono_ms() + timeout_ms : INT64_MAX;
 	struct submit_counts *counts = s->counts;
 	int64_t quiet_since_mono_ms = clock_mono_ms(), stall_ms = STALL_MS, n_awaited = 0;
+	struct provider_watch watch = {.waits = NULL};
 	struct err err;
 
 	for (const struct item *item = s->first; item; item = item->next)
@@ -360,18 +439,19 @@ void submit_wait(struct submit *s)
 		const int64_t n_ended = n_awaited - counts->n_open;
 
 		if (status == ST_OK && !has_moved)
-			counts->is_paused = is_all_paused(s, is_stalled);
+			counts->is_paused = is_all_paused(s, &watch, is_stalled);
 		if (has_moved || is_stalled)
 			quiet_since_mono_ms = clock_mono_ms();
 		if (has_moved)
 			stall_ms = STALL_MS;
 		else if (is_stalled && stall_ms < LONG_STALL_MS)
 			stall_ms *= 2; /* so that a long wait does not flood the log */
-		progress_show_jobs(&s->progress, n_ended, n_awaited);
+		show_progress(s, has_moved ? NULL : watch.waits, n_ended, n_awaited);
 		if (counts->n_open == 0 || counts->is_paused || status == ST_INVALID ||
 		    clock_mono_ms() >= until_mono_ms)
 			break;
 		poll(NULL, 0, POLL_MS);
 	}
+	json_free(watch.waits);
 	count_outputs(s);
 }

@@ -320,7 +320,9 @@ static void count_finish(struct fleet *f, struct op *op)
 }
 
 /* rollup_is_due() is included because it is needed at the same interval. */
-static const char count_sql[] = "select draftmill.count_parked_jobs(), draftmill.rollup_is_due()";
+static const char count_sql[] =
+	"select draftmill.count_parked_jobs() + draftmill.count_blocked_batch_calls(),"
+	"    draftmill.rollup_is_due()";
 
 static const struct op_kind count_parked = {
 	.name = "count_parked",
