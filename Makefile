@@ -223,7 +223,7 @@ $(TRACE): $(call objects,$T,$(wildcard tests/trace/*.c)) $T/modules.a
 $(UNIT) $(PROPERTY) $(FUZZ): $T/%: $T/obj/tests/%.o $(FAKES) $T/modules.a
 	$(call say,LD)
 	$(Q)$(CC) $(SANITIZE) -o $@ $< $(call fakes_of,tests/$*.c) $(filter %.a,$^) \
-		$(LIBS) -lcmocka $(FUZZ_ENGINE)
+		$(call wraps,tests/$*.c) $(LIBS) -lcmocka $(FUZZ_ENGINE)
 
 # Its fakes replace single functions of the real modules.
 $T/property/test_run: private LIBS += -Wl,--allow-multiple-definition

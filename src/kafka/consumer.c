@@ -125,6 +125,20 @@ static void stop_reading(struct consumer *c)
 	warn_code(c, rd_kafka_assign(c->reader, NULL));
 }
 
+/*
+ * rd_kafka_assign() only queues the stop of each partition, and the stop resets the partition's
+ * queue forwarding. If it came after choose_queue(), the records would pile up in a queue that
+ * nobody polls. librdkafka serves requests in order, so any synchronous one waits for the stops.
+ */
+static void wait_until_stopped(struct consumer *c)
+{
+	rd_kafka_topic_partition_list_t *none = NULL;
+
+	warn_code(c, rd_kafka_assignment(c->reader, &none));
+	if (none)
+		rd_kafka_topic_partition_list_destroy(none);
+}
+
 static void choose_queue(struct consumer *c, const rd_kafka_topic_partition_t *p)
 {
 	for (int i = 0; i < c->n_urgent; i++) {
@@ -141,6 +155,7 @@ static void choose_queue(struct consumer *c, const rd_kafka_topic_partition_t *p
 static void start_reading(struct consumer *c, const rd_kafka_topic_partition_list_t *committed)
 {
 	stop_reading(c);
+	wait_until_stopped(c);
 	for (int i = 0; i < committed->cnt; i++) {
 		const rd_kafka_topic_partition_t *p = &committed->elems[i];
 		choose_queue(c, p);
@@ -596,6 +611,9 @@ void consumer_close(struct consumer *c, reactor_fn *done, void *owner)
 	c->membership = REBALANCING;
 	c->closing = rd_kafka_queue_new(c->member);
 	wakeup_attach(&c->wakeup, c->closing);
+	/* Closing does not wait for a rebalance that is already queued. Before 2.10, librdkafka may
+	 * then drop the requests of on_rebalance() unanswered, which blocks the event loop. */
+	serve_group(c);
 	warn_error(c, rd_kafka_consumer_close_queue(c->member, c->closing));
 }
 

@@ -46,7 +46,8 @@ void fake_kafka_get(struct fake_kafka *, const char *topic, int32_t partition, i
 enum fake_request {
 	PRODUCE = 0,
 	LIST_OFFSETS = 2,
-	OFFSET_FETCH = 9
+	OFFSET_FETCH = 9,
+	HEARTBEAT = 12
 }; /* the API keys of the Kafka protocol */
 void fake_kafka_fail(struct fake_kafka *, enum fake_request, int n, int code, int after_ms);
 
