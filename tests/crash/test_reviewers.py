@@ -118,7 +118,7 @@ def wait_for_rows(stack, table, n, total="count(*)"):
             stack.start_worker()
         return stack.sql(f"SELECT coalesce({total}, 0) FROM draftmill.{table}")[0][0] >= n
 
-    wait_until(has_them, every_s=0.2, what=f"a {total} of {n} in {table}")
+    wait_until(has_them, every_s=0.2, what=lambda: f"a {total} of {n} in {table}\n{stack.describe()}")
 
 
 def inject_failures(stack, rng):

@@ -53,6 +53,15 @@ LEASE_MS = 60000  # A worker exits if it stalls for longer than its lease. See S
 HELD_MS = 10 * 60 * 1000  # see Model.control()
 RECORD_BYTES_MAX = 20 << 20  # of a real broker's topics; the mock has no limit
 
+STATE_QUERIES = {  # see Stack.describe()
+    "intake offsets": "SELECT topic, array_agg(next_offset ORDER BY partition) FROM draftmill.intake_offset GROUP BY 1",
+    "queue (kind, worker, parked for, count)":
+        "SELECT kind, worker_id, parked_for, count(*) FROM draftmill.queue GROUP BY 1, 2, 3",
+    "sessions (pid, name, state, for seconds, blocked by, query)":
+        "SELECT pid, application_name, state, extract(epoch FROM now() - state_change)::int, pg_blocking_pids(pid), "
+        "left(query, 80) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid() ORDER BY 2",
+}
+
 # headers is a list of (name, bytes or None).
 Record = collections.namedtuple("Record", "topic partition offset key value headers")
 
@@ -132,6 +141,15 @@ class Process:
     def log(self):
         with open(self.log_path, errors="replace") as log:
             return log.read()
+
+    def last_lines(self):
+        """Returns the last two log lines of each event and topic, in order, and with their counts.
+        The end of the log would show only the most frequent event."""
+        lines, kinds = self.log().splitlines(), collections.defaultdict(list)
+        for i, line in enumerate(lines):
+            kinds[tuple(re.findall(r'"(?:event|topic)":"([^"]*)"', line))].append(i)
+        last = sorted((i, len(found)) for found in kinds.values() for i in found[-2:])
+        return [f"{n:5} x {lines[i][:300]}" for i, n in last]
 
     def peak_bytes(self):
         """Returns the highest resident set size so far."""
@@ -441,6 +459,19 @@ class Stack:
         worker = self._own(Process(command, log_path, env=env))
         self.workers.append(worker)
         return worker
+
+    def describe(self):
+        """Returns the state of intake, the queue, the sessions and the workers, for the message of
+        a wait that has timed out."""
+        lines = []
+        for title, query in STATE_QUERIES.items():
+            lines += [f"{title}:", *(f"  {row}" for row in self.sql(query))]
+        if isinstance(self.broker, Process) and not self.broker.alive:
+            lines.append(f"the broker has exited:\n{self.broker.log()[-1000:]}")
+        for worker in self.workers:
+            if worker.alive:
+                lines += [f"worker {worker.pid}:", *(f"  {line}" for line in worker.last_lines())]
+        return "\n".join(lines)
 
     def bury(self, *dead):
         """Expires the leases of killed workers, so that the others take over immediately.
