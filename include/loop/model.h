@@ -64,6 +64,12 @@ struct model {
 /* Returns the request timeout. For the flex tier it is at least what the providers recommend. */
 int64_t model_timeout_ms(const struct model *);
 
+/* How the model serves a job that has `batch_api`: by a provider batch or by the flex tier. */
+enum discount { DISCOUNT_NONE, DISCOUNT_BATCH, DISCOUNT_FLEX };
+
+/* Needs the model of the settings, because a profile's version does not store `batch_api`. */
+enum discount model_discount(const struct model *);
+
 /* `thinking` as a number of tokens; -1 if it is absent or a level. */
 int64_t model_thinking_tokens(const struct model *);
 

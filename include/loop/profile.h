@@ -148,4 +148,8 @@ enum derived_policy profile_derived_policy(const struct profile *);
 /* Whether any role that the profile uses has a model with this name. */
 bool profile_uses(const struct profile *, struct str model_name);
 
+/* Whether the generator and the refiner each have a batch API or a flex tier. If not, *err names
+ * the model and its setting. The profile must come from a file; see model_discount(). */
+bool profile_offers_batch_api(const struct profile *, struct err *err);
+
 #endif

@@ -4,6 +4,7 @@
 #include "loop/model.h"
 
 #include "base/text.h"
+#include "loop/llm_api.h"
 
 #define DIGITS "0123456789"
 
@@ -21,6 +22,15 @@ int64_t model_timeout_ms(const struct model *model)
 	if (model->tier == TIER_FLEX && model->timeout_ms < FLEX_TIMEOUT_MS)
 		return FLEX_TIMEOUT_MS;
 	return model->timeout_ms;
+}
+
+enum discount model_discount(const struct model *model)
+{
+	if (model->batch_api && model->api->batch)
+		return DISCOUNT_BATCH;
+	if (model->tier == TIER_FLEX || (model->batch_api && model->api->has_flex))
+		return DISCOUNT_FLEX;
+	return DISCOUNT_NONE;
 }
 
 int64_t model_thinking_tokens(const struct model *model)

@@ -37,3 +37,20 @@ bool profile_uses(const struct profile *profile, struct str model_name)
 			return true;
 	return false;
 }
+
+bool profile_offers_batch_api(const struct profile *profile, struct err *err)
+{
+	for (int role = 0; role < N_ROLES; role++) {
+		const struct model *model = profile_model(profile, role);
+
+		if (role != ROLE_CRITIC && model_discount(model) == DISCOUNT_NONE)
+			return ERR_SET(
+				err, false,
+				"the %s of profile %.*s, %.*s, has neither a batch API nor a "
+				"flex tier; if its provider offers one, set "
+				"models.%.*s.batch_api to true",
+				role_names[role], STR_ARG(profile->name), STR_ARG(model->id),
+				STR_ARG(model->name));
+	}
+	return true;
+}

@@ -13,6 +13,7 @@
 #include <inttypes.h>
 
 enum { TAGS_JSON_BYTES_MAX = 64 << 10 };
+enum { FLEX_WAIT_MS = 3600 * 1000, BATCH_WAIT_MS = 26 * 3600 * 1000 };
 
 /* A job may lower a limit but not raise it. The stored value is multiplied by @scale, and is @unset
  * if the job uses the profile's limit. */
@@ -147,6 +148,13 @@ enum dead_reason job_settle_hold(struct job *job, const struct profile *profile,
 			"name a batch",
 			profile->hold ? "the profile" : "the job");
 	return DEAD_NONE;
+}
+
+bool job_can_wait(const struct job *job, enum discount discount, int64_t now_ms)
+{
+	return !job->not_after_ms ||
+	       job->not_after_ms - now_ms >=
+		       (discount == DISCOUNT_BATCH ? BATCH_WAIT_MS : FLEX_WAIT_MS);
 }
 
 bool job_load(struct arena *a, const struct job_row *row, const struct profile *profile,

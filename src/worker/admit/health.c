@@ -53,10 +53,11 @@ struct route {
 	struct arena *arena;
 	struct route_parameters {
 		uint8_t profile_sha[SHA_BYTES];
-		int64_t role, want, cap_class;
+		int64_t role, want, cap_class, tier;
 	} parameters;
 	int64_t hash; /* of the parameters, for parking keys */
 	struct probe probe;
+	struct model model;  /* the probe's; a job's `batch_api` can change the configured tier */
 	struct timer *timer; /* until the next probe */
 
 	/* Probes are numbered from 1. A failure is diagnosed by a probe that was sent after it. */
@@ -161,7 +162,8 @@ static struct route_parameters parameters_of(const struct request *request)
 {
 	struct route_parameters parameters = {.role = request->call->role,
 					      .want = request->call->want,
-					      .cap_class = cap_class_of(request)};
+					      .cap_class = cap_class_of(request),
+					      .tier = request->call->model->tier};
 
 	memcpy(parameters.profile_sha, request->profile->sha, SHA_BYTES);
 	return parameters;
@@ -170,7 +172,9 @@ static struct route_parameters parameters_of(const struct request *request)
 static void write_probe(struct route *route, const struct request *request)
 {
 	route->probe = probe_of(route->arena, request->profile, request->call);
-	route->probe.call.model = route->circuit->service->model; /* it outlives the job */
+	route->model = *route->circuit->service->model; /* it outlives the job */
+	route->model.tier = request->call->model->tier;
+	route->probe.call.model = &route->model;
 }
 
 static struct route *route_find(const struct circuit *circuit, const struct request *request)

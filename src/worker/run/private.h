@@ -155,6 +155,8 @@ enum run_state run_park(struct run *, struct park_key key, int64_t wait_ms);
 /* Returns the binding of r->profile. @stored_ms is used only if run_has_binding() is false. */
 const struct profile_binding *run_binding(const struct run *, int64_t stored_ms);
 bool run_has_binding(const struct run *, const struct profile *);
+/* Returns the binding's models, or a copy in which the job's `batch_api` selects the flex tier. */
+const struct model *run_models(struct run *, const struct profile_binding *);
 /* Sets the models of all roles in the input, which borrows them. */
 void run_set_models(struct run *, struct loop_input *, const struct model *models);
 /* Sets the input of the first step, with this worker's models. */

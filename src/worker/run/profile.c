@@ -168,11 +168,35 @@ void run_set_models(struct run *r, struct loop_input *input, const struct model 
 	input->models_json = role_models_json(r->arena, models);
 }
 
+const struct model *run_models(struct run *r, const struct profile_binding *binding)
+{
+	struct model *models = NULL;
+
+	if (!r->job->batch_api || !job_can_wait(r->job, DISCOUNT_FLEX, clock_unix_ms()))
+		return binding->models;
+	for (int role = 0; role < N_ROLES; role++) {
+		const struct model *model = &binding->models[role];
+
+		if (role == ROLE_CRITIC || model->tier == TIER_FLEX ||
+		    model_discount(model) != DISCOUNT_FLEX)
+			continue;
+		if (!models)
+			models = memcpy(arena_array(r->arena, struct model, N_ROLES),
+					binding->models, N_ROLES * sizeof(*models));
+		models[role].tier = TIER_FLEX;
+	}
+	return models ? models : binding->models;
+}
+
 void run_set_started(struct run *r, const struct profile_binding *binding)
 {
 	r->input =
 		(struct loop_input){.type = INPUT_started, .at_ms = clock_unix_ms(), .call_no = -1};
 	r->request.blocked_version = binding->status == ST_OK ? str_c(NULL) : binding->version;
-	if (binding->status == ST_OK && binding->has_other_models)
-		run_set_models(r, &r->input, binding->models);
+	if (binding->status != ST_OK)
+		return;
+	const struct model *models = run_models(r, binding);
+
+	if (binding->has_other_models || models != binding->models)
+		run_set_models(r, &r->input, models);
 }

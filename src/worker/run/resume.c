@@ -234,7 +234,7 @@ static enum status set_resumed(struct run *r, struct err *err)
 	if (binding->status == ST_DIVERGED)
 		return err_set(err, ST_DIVERGED, "%s", binding->why.text);
 	if (binding->status == ST_OK)
-		run_set_models(r, &r->input, with_fallbacks(r, binding->models));
+		run_set_models(r, &r->input, with_fallbacks(r, run_models(r, binding)));
 	else
 		r->request.blocked_version = binding->version;
 	return ST_OK;
