@@ -54,4 +54,7 @@ struct usd_text {
  * precise: "$1,200.00", "$0.21", "$0.0042". For exact amounts, use json_put_usd(). */
 struct usd_text usd_format(int64_t micro_usd);
 
+/* Rounds an amount that is not negative up to whole cents, so that an upper bound stays one. */
+int64_t usd_ceil_to_cent(int64_t micro_usd);
+
 #endif

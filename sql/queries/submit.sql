@@ -19,19 +19,32 @@ select batch from draftmill.batch where state = 'canceled';
 -- name: submit_probable_cost
 -- $1 is the profile, $2 its version in hex, $3 the number of jobs. The mean is that of the
 -- profile's last 1,000 finished jobs. If 20 or more of them have this version, only those count.
+-- Returns their number, and the expected micro-USD of the generator and the refiner at the list
+-- price, and of everything else.
 with recent as (
-	select o.cost_micro_usd, j.profile_sha = decode($2, 'hex') as is_same
+	select job_no, o.cost_micro_usd, j.profile_sha = decode($2, 'hex') as is_same
 	from draftmill.job j join draftmill.outcome o using (job_no)
 	where j.profile = $1 and j.round = 0 and j.baseline_no is null and o.outcome <> 'failed'
 		and o.stop_reason <> 'expired' and o.cost_micro_usd > 0
 	order by job_no desc limit 1000)
-select count(*), ceil(avg(cost_micro_usd) * $3::bigint) from recent
+select count(*), coalesce(ceil(avg(generator) * $3::bigint), 0),
+	coalesce(ceil(avg(refiner) * $3), 0), coalesce(ceil(avg(cost_micro_usd - paid) * $3), 0)
+from recent r, lateral (
+	select coalesce(sum(list) filter (where role = 'generator'), 0) as generator,
+		coalesce(sum(list) filter (where role = 'refiner'), 0) as refiner,
+		coalesce(sum(s.cost_micro_usd), 0) as paid
+	from draftmill.step s, lateral (
+		select s.cost_micro_usd + coalesce(saved_micro_usd, 0) as list) l
+	where s.job_no = r.job_no and role in ('generator', 'refiner')) writers
 where is_same or (select count(*) from recent where is_same) < 20;
 
 -- name: submit_budget
--- The budget of batch $1 and what it has spent, in micro-USD.
+-- The budget of batch $1, what it has spent, and the daily cap, in micro-USD. The cap is that of
+-- the running workers, or else $2 unless that is 0.
 select (select budget from draftmill.batch where batch = $1),
-	coalesce((select (spent_usd * 1e6)::bigint from draftmill.v_spend where batch = $1), 0);
+	coalesce((select (spent_usd * 1e6)::bigint from draftmill.v_spend where batch = $1), 0),
+	coalesce((select (daily_cap_usd * 1e6)::bigint from draftmill.v_spend_today),
+		nullif($2::bigint, 0));
 
 -- name: submit_store_batch
 -- Registers batch $1, and sets its budget unless $2 is null. $3 is the actor.

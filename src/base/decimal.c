@@ -141,3 +141,10 @@ struct usd_text usd_format(int64_t micro_usd)
 	buf_release(&out);
 	return usd;
 }
+
+int64_t usd_ceil_to_cent(int64_t micro_usd)
+{
+	const int64_t cent = ONE_USD / 100;
+
+	return (micro_usd + cent - 1) / cent * cent;
+}

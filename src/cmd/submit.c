@@ -89,6 +89,8 @@ enum status submit_run(const struct submit_config *config, struct submit_counts 
 		       struct err *err)
 {
 	const struct settings *settings = config->settings;
+	const struct profile *profile =
+		profiles_named(config->profiles, config->defaults.profile, NULL);
 	struct submit s = {.config = config,
 			   .counts = counts,
 			   .topic = config->topic,
@@ -97,6 +99,10 @@ enum status submit_run(const struct submit_config *config, struct submit_counts 
 	*counts = (struct submit_counts){0};
 	if (!s.topic.p)
 		s.topic = str_c(settings->job_topic[settings->n_job_topic - 1]);
+	if ((config->batch_api || profile->batch_api) && !profile_offers_batch_api(profile, err)) {
+		err_at(err, "nothing was sent: ");
+		return ST_INVALID;
+	}
 	if (!submit_connect(&s, err))
 		return ST_DOWN;
 	s.arena = arena_new();
@@ -164,6 +170,7 @@ static void put_forecast(struct json_out *o, const struct forecast *forecast)
 		json_put_usd(o, "expected_usd", forecast->probable_micro_usd);
 	if (forecast->budget_micro_usd != ROW_NULL)
 		json_put_usd(o, "budget_usd", forecast->budget_micro_usd);
+	batch_api_put(forecast, o);
 	json_close(o, '}');
 }
 

@@ -1,6 +1,7 @@
 """The forecast, budgets, the daily cap, and how `submit --wait` explains a stall."""
 import json
 import urllib.request
+from unittest.mock import ANY
 
 import pytest
 import verify
@@ -47,8 +48,8 @@ def test_a_dry_run_prints_the_maximum_cost_and_changes_nothing(stack):
     jobs = jobs_of("dry", 10) + [job("dry-cheap", limits={"max_cost_usd": 0.05})]
     done = submit(stack, "dry", jobs, "--dry-run", "--budget", "2.5", "--wait")
     assert (done.returncode, done.stderr) == (0, "")
-    assert done.stdout == ("cost: at most $4.05 for 11 new jobs\n"
-                           "budget: the batch pauses at $2.50\n")
+    assert done.stdout.startswith("cost: at most $4.05 for 11 new jobs\n"
+                                  "budget: the batch pauses at $2.50\nfirst drafts: at most $")
     assert not stack.consume("draftmill.jobs")
     assert not stack.sql("SELECT FROM draftmill.batch UNION ALL SELECT FROM draftmill.profile")
 
@@ -69,7 +70,7 @@ def test_wait_says_that_there_is_no_worker(stack):
 def test_the_forecast_uses_earlier_jobs_and_skips_known_rows(stack):
     done = submit(stack, "next", jobs_of("first", 105), "--dry-run", "--json")
     assert json.loads(done.stdout)["forecast"] == {
-        "jobs": 100, "max_usd": 40, "expected_usd": 20 * spent(stack, "first") / 1e6}
+        "jobs": 100, "max_usd": 40, "expected_usd": 20 * spent(stack, "first") / 1e6, "batch_api": ANY}
 
 
 def test_a_budget_pauses_its_batch_alone_and_a_higher_one_resumes_it(stack):

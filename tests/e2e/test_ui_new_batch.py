@@ -85,6 +85,20 @@ def test_a_file_becomes_a_held_batch(stack, worker, olga):
     assert "already exists" in olga.upload(rows("may", 4), profile=PROFILE, name="may").text
 
 
+def test_the_preview_offers_the_batch_api(stack, worker, olga):
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.outcome WHERE cost_micro_usd > 0 "
+                                 "AND outcome <> 'failed'"))
+    page = preview(olga, rows("slow", 1), name="slow")
+    assert re.search(r"batch API\s*About \$[\d.]+ instead of \$[\d.]+\.\s*Each round", page.text), page.text
+    page = olga.post("/new-batch/start", page, budget="none", batch_api="on")
+    assert 'name="batch_api" value="on" checked' in page.html
+    assert olga.post("/new-batch/start", page, budget="1", batch_api="on").status == 303
+    wait_until(lambda: count_jobs(stack, "slow") == 1)
+    assert stack.sql("SELECT convert_from(payload, 'UTF8')::json ->> 'batch_api' FROM draftmill.job "
+                     "WHERE batch = 'slow'") == [("true",)]
+    stack.sql("SELECT draftmill.change_batch('slow', 'canceled', null, 'olga')")
+
+
 def test_a_small_budget_needs_a_second_click(stack, worker, olga):
     wait_until(lambda: stack.sql("SELECT FROM draftmill.outcome WHERE cost_micro_usd > 0 "
                                  "AND outcome <> 'failed'"))

@@ -113,6 +113,7 @@ void check_config_advise(const struct settings *settings, const struct profiles 
 			 struct diagnostics *notes)
 {
 	const struct profile *profile;
+	struct err err;
 
 	note_unread_files(settings, notes);
 	for (int i = 0; (profile = profiles_at(profiles, i)); i++) {
@@ -124,6 +125,8 @@ void check_config_advise(const struct settings *settings, const struct profiles 
 				"drafts and tends to miss its own mistakes; use another model as "
 				"the critic",
 				STR_ARG(name));
+		if (profile->batch_api && !profile_offers_batch_api(profile, &err))
+			diagnostics_add(notes, NULL, "batch_api: %s", err.text);
 		note_variables(profiles, profile, notes);
 		for (int k = 0; k < profile->n_check; k++)
 			note_repeated_variables(profile, &profile->check[k], notes);

@@ -10,15 +10,9 @@
 
 #include <errno.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 
-enum { CENT_MICRO_USD = 10000, NOTICE_BYTES_MAX = 1000 };
-
-/* The planned jobs of one profile version. */
-struct share {
-	const struct profile *profile;
-	int64_t n_jobs;
-	struct share *next;
-};
+enum { NOTICE_BYTES_MAX = 1000 };
 
 /* In the spool, each job is this header, its id and its message. */
 struct spool_header {
@@ -100,6 +94,7 @@ void plan_add(struct submit *s, struct item *item, const struct job_line *line)
 		s->shares = share;
 	}
 	report_skipped_checks(s, line);
+	batch_api_add(s, share, line);
 	share->n_jobs++;
 	forecast->n_jobs++;
 	if (forecast->most_micro_usd < COST_MAX)
@@ -132,6 +127,9 @@ void plan_each(struct submit *s, plan_message_fn *fn, void *owner)
 
 static enum status find_probable(struct submit *s, struct forecast *forecast, struct err *err)
 {
+	struct batch_api_forecast *both = &forecast->batch_api;
+	bool has_gap = false; /* a profile has no earlier jobs */
+
 	for (const struct share *share = s->shares; share; share = share->next) {
 		const char *param[] = {share->profile->name.p,
 				       arena_hex(s->arena, share->profile->sha, SHA_BYTES).p,
@@ -140,30 +138,34 @@ static enum status find_probable(struct submit *s, struct forecast *forecast, st
 
 		if (pg_query(s->pg, SQL(submit_probable_cost), param, 3, &rows, err) != ST_OK)
 			return ST_DOWN;
-		const int64_t n_seen = pg_int(rows, 0, 0), micro_usd = pg_int(rows, 0, 1);
+		batch_api_add_share(forecast, share,
+				    &(struct history_cost){.generator = pg_int(rows, 0, 1),
+							   .refiner = pg_int(rows, 0, 2),
+							   .other = pg_int(rows, 0, 3)});
+		has_gap |= pg_int(rows, 0, 0) == 0;
+		forecast->n_seen = has_gap ? 0 : forecast->n_seen + pg_int(rows, 0, 0);
 		pg_rows_free(rows);
-		if (!n_seen) {
-			forecast->n_seen = 0;
-			break;
-		}
-		forecast->n_seen += n_seen;
-		forecast->probable_micro_usd += micro_usd;
 	}
-	if (forecast->probable_micro_usd > forecast->most_micro_usd)
-		forecast->probable_micro_usd = forecast->most_micro_usd;
+	both->micro_usd = MIN(both->micro_usd, forecast->most_micro_usd);
+	both->live_micro_usd = MIN(both->live_micro_usd, forecast->most_micro_usd);
+	forecast->probable_micro_usd = both->is_chosen ? both->micro_usd : both->live_micro_usd;
 	return ST_OK;
 }
 
 static enum status find_budget(struct submit *s, struct forecast *forecast, struct err *err)
 {
+	const char *param[] = {
+		s->config->defaults.batch.p,
+		arena_printf(s->arena, "%lld", (long long)s->config->settings->daily_cap_micro_usd)
+			.p};
 	struct pg_rows *rows;
 
-	if (pg_query(s->pg, SQL(submit_budget), &s->config->defaults.batch.p, 1, &rows, err) !=
-	    ST_OK)
+	if (pg_query(s->pg, SQL(submit_budget), param, 2, &rows, err) != ST_OK)
 		return ST_DOWN;
 	forecast->budget_micro_usd =
 		s->config->has_budget ? s->config->budget_micro_usd : pg_int(rows, 0, 0);
 	forecast->spent_micro_usd = pg_int(rows, 0, 1);
+	forecast->daily_cap_micro_usd = pg_int(rows, 0, 2);
 	pg_rows_free(rows);
 	return ST_OK;
 }
@@ -190,15 +192,20 @@ static enum status store_batch(struct submit *s, struct err *err)
 
 void plan_print_forecast(const struct forecast *forecast, FILE *out)
 {
-	/* An upper bound must not be rounded down. */
-	const int64_t most_cents = (forecast->most_micro_usd + CENT_MICRO_USD - 1) / CENT_MICRO_USD;
+	const struct batch_api_forecast *both = &forecast->batch_api;
 
 	fprintf(out, "cost: at most %s for %lld new job%s",
-		usd_format(most_cents * CENT_MICRO_USD).text, (long long)forecast->n_jobs,
-		forecast->n_jobs == 1 ? "" : "s");
-	if (forecast->n_seen)
-		fprintf(out, "; probably %s, based on %lld earlier jobs",
-			usd_format(forecast->probable_micro_usd).text, (long long)forecast->n_seen);
+		usd_format(usd_ceil_to_cent(forecast->most_micro_usd)).text,
+		(long long)forecast->n_jobs, forecast->n_jobs == 1 ? "" : "s");
+	if (forecast->n_seen) {
+		fprintf(out, "; probably %s", usd_format(forecast->probable_micro_usd).text);
+		if (both->micro_usd < both->live_micro_usd)
+			fprintf(out, " (%s %s --batch-api)",
+				usd_format(both->is_chosen ? both->live_micro_usd : both->micro_usd)
+					.text,
+				both->is_chosen ? "without" : "with");
+		fprintf(out, ", based on %lld earlier jobs", (long long)forecast->n_seen);
+	}
 	fputc('\n', out);
 	if (forecast->budget_micro_usd != ROW_NULL) {
 		fprintf(out, "budget: the batch pauses at %s",
@@ -211,12 +218,15 @@ void plan_print_forecast(const struct forecast *forecast, FILE *out)
 			fputs("; that is probably not enough", out);
 		fputc('\n', out);
 	}
+	batch_api_print(forecast, out);
 }
 
 enum status plan_finish(struct submit *s, struct err *err)
 {
 	struct forecast *forecast = &s->counts->forecast;
 
+	if (*s->batch_api_error.text)
+		return err_set(err, ST_INVALID, "nothing was sent: %s", s->batch_api_error.text);
 	if (fflush(s->spool) != 0 || ferror(s->spool))
 		return err_set(err, ST_DOWN, "nothing was sent: /tmp has no space for the jobs");
 	if (!submit_connect(s, err) || find_probable(s, forecast, err) != ST_OK ||

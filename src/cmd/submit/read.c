@@ -347,15 +347,6 @@ static enum dead_reason check_hold(const struct submit_config *config, struct jo
 						: "add --batch NAME");
 }
 
-static void apply_batch_api(struct arena *a, struct job_line *line)
-{
-	if (line->job.has_batch_api)
-		return;
-	line->job.batch_api = true;
-	line->value = message_with_members(a, line->value, (const char *const[]){"batch_api", NULL},
-					   &STR_OF("true"));
-}
-
 /* @item has the line's location. It is copied if the job enters the chunk. */
 static void process_line(struct reader *r, struct item *item, struct str text)
 {
@@ -380,7 +371,7 @@ static void process_line(struct reader *r, struct item *item, struct str text)
 		return;
 	}
 	if (config->batch_api)
-		apply_batch_api(r->chunk.arena, &line);
+		batch_api_apply(r->chunk.arena, &line);
 	log_nulls(r, item, &line.job);
 	r->n_without_id += line.is_id_made;
 

@@ -1,12 +1,13 @@
 /*
  * cmd/submit/submit.h - the state of one run of `draftmill submit`, and its steps.
  *
- *	read.c     reads and checks each job, and drops those already in the database
- *	preview.c  with --preview, describes the columns and the invalid rows
- *	plan.c     spools the new jobs to a file, forecasts their cost, and sets the budget
- *	hold.c     puts their batches on hold, if that is requested
- *	send.c     sends them to Kafka
- *	wait.c     with --wait, polls the database until they have ended
+ *	read.c       reads and checks each job, and drops those already in the database
+ *	preview.c    with --preview, describes the columns and the invalid rows
+ *	plan.c       spools the new jobs to a file, forecasts their cost, and sets the budget
+ *	batch_api.c  adds what --batch-api saves to the forecast, and how long it takes
+ *	hold.c       puts their batches on hold, if that is requested
+ *	send.c       sends them to Kafka
+ *	wait.c       with --wait, polls the database until they have ended
  *
  * Nothing is sent before all input is read. config/batches.md covers resubmitted rows.
  */
@@ -39,6 +40,16 @@ struct submit_config {
 	int64_t budget_micro_usd; /* of defaults.batch */
 };
 
+/* The jobs that use `batch_api`, or if none does, those that could. */
+struct batch_api_forecast {
+	bool is_chosen;
+	int64_t n_jobs;
+	int64_t n_urgent; /* they ask for it, but must run live because of not_after */
+	int64_t micro_usd, live_micro_usd;	       /* probable, of all new jobs */
+	int64_t first_micro_usd, first_live_micro_usd; /* the worst case of their first drafts */
+	int64_t n_reserving, reserve_micro_usd;	       /* the part in provider batches */
+};
+
 /* What the new jobs will cost. */
 struct forecast {
 	int64_t n_jobs;
@@ -47,6 +58,8 @@ struct forecast {
 	int64_t n_seen;		  /* earlier jobs in that estimate; 0: no estimate */
 	int64_t budget_micro_usd; /* of the batch; ROW_NULL: it has none */
 	int64_t spent_micro_usd;
+	int64_t daily_cap_micro_usd; /* ROW_NULL: there is none */
+	struct batch_api_forecast batch_api;
 	bool is_held; /* a batch of the input is on hold */
 };
 
@@ -96,6 +109,21 @@ struct item {
 	struct item *next;	   /* in input order */
 };
 
+/* The planned jobs of one profile version. */
+struct share {
+	const struct profile *profile;
+	int64_t n_jobs;
+	int64_t n_offered, n_chosen;	      /* those that can use `batch_api`, and that do */
+	int64_t n_sampled, sampled_micro_usd; /* the worst cases of some of their first drafts */
+	struct share *next;
+};
+
+/* What a share costs if it is like its profile's earlier jobs, in micro-USD. */
+struct history_cost {
+	int64_t generator, refiner; /* at the list price */
+	int64_t other;
+};
+
 struct submit {
 	const struct submit_config *config;
 	struct submit_counts *counts;
@@ -110,6 +138,7 @@ struct submit {
 	struct target *targets;		  /* the batches that hold_add() has seen */
 	void *by_batch;			  /* the same as a tree; see tsearch(3) */
 
+	struct err batch_api_error; /* a job asks for it, but its models do not offer it */
 	struct progress progress;
 };
 
@@ -150,12 +179,20 @@ void preview_put(const struct preview *, struct json_out *);
 /* Opens submit.spool, which the caller closes. */
 enum status plan_open(struct submit *, struct err *) MUST_CHECK;
 void plan_add(struct submit *, struct item *, const struct job_line *);
-/* Completes the forecast, and commits the holds and the budget. ST_DOWN: nothing may be sent. */
+/* Completes the forecast, and commits the holds and the budget. On failure, send nothing. */
 enum status plan_finish(struct submit *, struct err *) MUST_CHECK;
 void plan_print_forecast(const struct forecast *, FILE *);
 /* Passes each planned message to @fn, in order. After a read error the rest stays ITEM_READ. */
 typedef void plan_message_fn(void *owner, struct item *, struct str id, struct str value);
 void plan_each(struct submit *, plan_message_fn *fn, void *owner);
+
+/* Sets `batch_api` in the line's job and message, unless the line has that member. */
+void batch_api_apply(struct arena *, struct job_line *);
+void batch_api_add(struct submit *, struct share *, const struct job_line *);
+/* Call this for each share, after all jobs were added. */
+void batch_api_add_share(struct forecast *, const struct share *, const struct history_cost *);
+void batch_api_print(const struct forecast *, FILE *);
+void batch_api_put(const struct forecast *, struct json_out *);
 
 /* Notes the batch of a classified item, and whether its job asks for a hold. */
 void hold_add(struct submit *, const struct item *, const struct job_line *);

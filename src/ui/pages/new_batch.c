@@ -65,7 +65,7 @@ static const char *delimiter_of(struct str head)
 }
 
 const struct json *new_batch_submit(struct ui_request *req, const struct upload *upload,
-				    const char *option, const char *second_option,
+				    const char *const option[SUBMIT_OPTIONS_MAX],
 				    const char **error)
 {
 	char piece[PIECE_BYTES];
@@ -80,8 +80,9 @@ const struct json *new_batch_submit(struct ui_request *req, const struct upload 
 				    command_option(req, "encoding", is_utf16 ? "UTF-16" : "UTF-8"),
 				    command_option(req, "profile", upload->profile),
 				    command_option(req, "batch", upload->batch),
-				    option,
-				    second_option,
+				    option[0],
+				    option[1],
+				    option[2],
 				    NULL};
 
 	lseek(upload->fd, 0, SEEK_SET);
@@ -181,7 +182,9 @@ static void receive(struct ui_request *req)
 
 	if (!error) {
 		upload.batch = new_batch_free_name(req, name.p);
-		preview = new_batch_submit(req, &upload, "--dry-run", "--preview", &error);
+		preview = new_batch_submit(
+			req, &upload, (const char *[SUBMIT_OPTIONS_MAX]){"--dry-run", "--preview"},
+			&error);
 	}
 	if (preview)
 		error = check_preview(req, &upload, preview);

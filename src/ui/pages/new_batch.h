@@ -10,9 +10,13 @@
 /* Responds with step 1, which keeps the request's `profile` and `name`. @error may be NULL. */
 void new_batch_form(struct ui_request *, int status, const char *error);
 
-/* Runs `submit` on the upload, with up to two more options. Returns like request_command(). */
-const struct json *new_batch_submit(struct ui_request *, const struct upload *, const char *option,
-				    const char *second_option, const char **error);
+enum { SUBMIT_OPTIONS_MAX = 3 };
+
+/* Runs `submit` on the upload, with the options before the first NULL. Returns like
+ * request_command(). */
+const struct json *new_batch_submit(struct ui_request *, const struct upload *,
+				    const char *const option[SUBMIT_OPTIONS_MAX],
+				    const char **error);
 
 /* Returns @wanted if no batch has that name, or else a name such as WANTED-2. */
 const char *new_batch_free_name(struct ui_request *, const char *wanted);

@@ -109,6 +109,7 @@ static void put_cost(struct ui_request *req, const struct json *preview)
 		    typed ? typed
 			  : arena_printf(req->a, "%.2f", ceil(budget * 100 - 1e-6) / 100).p);
 	json_put_bool(&req->data, "holds", !typed || request_field(req, "hold"));
+	json_put_bool(&req->data, "uses_batch_api", request_field(req, "batch_api"));
 }
 
 static void put_languages(struct ui_request *req, const struct json *codes)
@@ -179,8 +180,12 @@ static void download_invalid(struct ui_request *req)
 /* Returns true after it has added a warning that the user has not seen for this amount. */
 static bool warn_of_budget(struct ui_request *req, const struct json *preview, int64_t micro_usd)
 {
-	const double usd = (double)micro_usd / ONE_USD,
-		     expected = forecast_of(preview, "expected_usd");
+	const struct json *discounted =
+		json_get(json_get(json_get(preview, "forecast"), "batch_api"), "with_usd");
+	const double usd = (double)micro_usd / ONE_USD;
+	const double expected = discounted && request_field(req, "batch_api")
+					? json_double(discounted)
+					: forecast_of(preview, "expected_usd");
 
 	if (usd >= expected ||
 	    str_is(str_c(request_field(req, "warned_budget")), request_field(req, "budget")))
@@ -203,9 +208,15 @@ static enum upload_result submit(struct ui_request *req, const struct upload *up
 	}
 	if (req->failed)
 		return UPLOAD_VIEWED;
-	const struct json *counts = new_batch_submit(
-		req, upload, command_option(req, "budget", request_field(req, "budget")),
-		request_field(req, "hold") ? "--hold" : NULL, error);
+	const char *option[SUBMIT_OPTIONS_MAX] = {
+		command_option(req, "budget", request_field(req, "budget"))};
+	int n = 1;
+
+	if (request_field(req, "hold"))
+		option[n++] = "--hold";
+	if (request_field(req, "batch_api"))
+		option[n] = "--batch-api";
+	const struct json *counts = new_batch_submit(req, upload, option, error);
 
 	if (!counts) /* If it did not create the batch, someone else still may. */
 		return strcmp(new_batch_free_name(req, upload->batch), upload->batch)

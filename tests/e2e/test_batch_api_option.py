@@ -1,0 +1,156 @@
+"""Which jobs `batch_api` applies to, what `submit` says about it, and Gemini's flex tier."""
+import datetime
+import json
+import pathlib
+import re
+
+import pytest
+import verify
+from jobs import events, job, send
+from money import submit
+from reviews import decide, review_of, set_undo_seconds
+from stack import own_config, wait_until
+
+GEMINI = {"DRAFTMILL_MODELS_DRAFTING_ID": "gemini-4-argon", "DRAFTMILL_MODELS_DRAFTING_API": "gemini",
+          "DRAFTMILL_MODELS_CRITIQUING_ID": "gemini-3.5-flash", "DRAFTMILL_MODELS_CRITIQUING_API": "gemini",
+          "DRAFTMILL_MODELS_CRITIQUING_THINKING": "minimal", "TEST_SPEEDUP": "2000"}
+OPENAI = ("--models.drafting.id=gpt-6.2-sol", "--models.drafting.api=openai")
+NOT_OFFERED = "--models.drafting.batch_api=false"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def worker(stack):
+    stack.settings.update(GEMINI)
+    set_undo_seconds(stack, 0)
+    return stack.start_worker()
+
+
+@pytest.fixture(scope="module")
+def slow_profile(stack):
+    """The option that selects a configuration whose customer-letter has `batch_api: true`."""
+    config = pathlib.Path(own_config(f"{stack.folder}/slow"))
+    with open(config.parent / "profiles/customer-letter.yaml", "a") as profile:
+        profile.write("batch_api: true\n")
+    return f"--config={config}"
+
+
+def hours_from_now(n):
+    return (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=n)).isoformat()
+
+
+def discounted(stack, id, where="true"):
+    """Returns the roles of a job's responses that cost less than the list price."""
+    return [role for role, in stack.sql(
+        "SELECT role FROM draftmill.step JOIN draftmill.job USING (job_no) "
+        f"WHERE id = %s AND saved_micro_usd > 0 AND {where} ORDER BY job_no, step_no", [id])]
+
+
+def wait_outcomes(stack, id, n):
+    wait_until(lambda: len(stack.sql("SELECT FROM draftmill.outcome JOIN draftmill.job USING (job_no) "
+                                     "WHERE id = %s", [id])) == n)
+
+
+def test_a_model_without_a_discount_is_refused_before_anything_is_sent(stack, slow_profile):
+    for jobs, *words in (([job("a")], "--batch-api"), ([job("a")], slow_profile),
+                         ([job("a"), job("b", batch_api=True)],)):
+        done = submit(stack, "none", jobs, NOT_OFFERED, "--budget=1", *words)
+        assert done.returncode == 78, done.stderr
+        assert "gemini-4-argon" in done.stderr and "models.drafting.batch_api" in done.stderr
+    assert not stack.consume("draftmill.jobs") and not stack.sql("SELECT FROM draftmill.batch")
+    done = stack.draftmill("check", "config", "--offline", slow_profile, NOT_OFFERED, check=False)
+    assert "models.drafting.batch_api" in done.stdout + done.stderr
+    assert submit(stack, "none", [job("a")], NOT_OFFERED, "--models.drafting.tier=flex", "--batch-api",
+                  "--dry-run").returncode == 0
+
+
+@pytest.mark.parametrize("words, error", [
+    ((NOT_OFFERED, "--models.drafting.batch_id=slow"), "without `batch_api: true`"),
+    (("--providers.openai.batch_endpoint=chat",), "batch_endpoint: expected a path")])
+def test_an_invalid_setting_is_rejected(stack, words, error):
+    done = stack.draftmill("check", "config", "--offline", *words, check=False)
+    assert done.returncode == 78 and error in done.stdout + done.stderr
+
+
+def test_submit_warns_of_rounds_and_of_deadlines(stack):
+    def forecast(*words):
+        jobs = [job(f"many-{i:03}") for i in range(120)] + [job("soon", not_after=hours_from_now(20))]
+        said = submit(stack, "many", jobs, "--batch-api", "--dry-run", *OPENAI, *words).stdout
+        print(said)
+        return said
+
+    said = forecast("--budget=0.50")
+    half, full = map(float, re.search(r"at most \$(\S+) with --batch-api, \$(\S+) without", said).groups())
+    rounds, enough = re.search(r"at least (\d+) rounds .* the budget .* \$(\S+) would", said).groups()
+    assert half == pytest.approx(full / 2, abs=0.01) and float(enough) == pytest.approx(half / 0.9, abs=0.02)
+    assert half / 0.45 <= int(rounds) < half / 0.4 + 1
+    assert "1 job will run live" in said
+    assert "warning" not in forecast(f"--budget={enough}")
+    assert re.search("at least 2 rounds .* spend.daily_cap_usd",
+                     forecast(f"--spend.daily_cap_usd={float(enough) - 0.02:.2f}"))
+
+
+def test_only_the_generator_and_the_refiner_use_the_flex_tier(stack):
+    jobs = [job("cheap", "tone"), job("declined", batch_api=False),
+            job("urgent", not_after=hours_from_now(0.5))]
+    done = submit(stack, "flex", jobs, "--batch-api", "--wait")
+    assert done.returncode == 0 and "flex tier" in done.stderr and "1 job will run live" in done.stderr
+    assert discounted(stack, "cheap") == ["generator", "refiner"]
+    assert discounted(stack, "declined") == discounted(stack, "urgent") == []
+    assert "duplicates 3" in submit(stack, "again", jobs).stdout
+
+
+def test_the_forecast_shows_both_costs_whatever_earlier_jobs_paid(stack):
+    ((live, critic),) = stack.sql("SELECT sum(cost_micro_usd + coalesce(saved_micro_usd, 0))::float / 1e6, "
+                                  "sum(cost_micro_usd) FILTER (WHERE role = 'critic')::float / 1e6 "
+                                  "FROM draftmill.step")
+    jobs = [job(f"next-{i}") for i in range(3)]
+    forecast = json.loads(submit(stack, "next", jobs, "--dry-run", "--json", "--batch-api").stdout)["forecast"]
+    assert forecast["expected_usd"] == forecast["batch_api"]["with_usd"]
+    assert forecast["batch_api"]["with_usd"] == pytest.approx((live + critic) / 2, abs=1e-5)
+    assert forecast["batch_api"]["without_usd"] == pytest.approx(live, abs=1e-5)
+    assert " with --batch-api), based on 3" in submit(stack, "next", jobs, "--dry-run").stdout
+
+
+def test_a_job_overrides_its_profile(stack, slow_profile):
+    submit(stack, "profile", [job("default"), job("own", batch_api=False)], slow_profile, "--wait")
+    assert (discounted(stack, "default"), discounted(stack, "own")) == (["generator"], [])
+
+
+def test_a_rerun_keeps_it_and_a_round_does_not(stack):
+    submit(stack, "review", [job("redone", "refused"), job("revised", stakes="high")], "--batch-api", "--wait")
+    decide(stack, review_of(stack, "revised"), "revise", note="Be brief.")
+    wait_outcomes(stack, "revised", 2)
+    assert discounted(stack, "revised") == ["generator"]
+    stack.draftmill("rerun", "--batch", "review", "--reason", "model_refusal",
+                    env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator")})
+    wait_outcomes(stack, "redone", 2)
+    assert discounted(stack, "redone", "revision = 1") == ["generator"]
+
+
+def test_a_full_flex_tier_parks_the_job_and_spares_live_ones(stack, worker):
+    stack.model.control(fail="503", of="serviceTier")
+    send(stack, job("patient", batch_api=True))
+    wait_until(lambda: stack.model.stats()["faults"]["503"] > 6, what="seven refusals")
+    send(stack, job("live"))
+    wait_outcomes(stack, "live", 1)
+    stack.model.control(fail="none")
+    wait_outcomes(stack, "patient", 1)
+    assert discounted(stack, "patient") == ["generator"]
+    assert not events(worker, "model_unavailable")
+
+
+def test_the_flex_tier_has_its_own_probes(stack, worker):
+    stack.model.control(fail="400", of="serviceTier")
+    send(stack, job("blocked", batch="night", batch_api=True))
+    wait_until(lambda: events(worker, "model_unavailable"))
+    send(stack, job("unaffected", batch="day"))
+    wait_outcomes(stack, "unaffected", 1)
+    stack.model.control(fail="none")
+    wait_outcomes(stack, "blocked", 1)
+    assert discounted(stack, "blocked") == ["generator"]
+    verify.everything(stack)
+
+
+def test_try_ignores_it(stack, slow_profile):
+    stack.model.control(fail="400", of="serviceTier")
+    stack.draftmill("try", slow_profile, "--profile", "customer-letter", "-", input=json.dumps(job("tried")))
