@@ -35,6 +35,7 @@ struct batch_info {
 	/* These are set by batch_poll(). */
 	enum batch_phase {
 		BATCH_IN_PROGRESS,
+		BATCH_VALIDATING, /* OpenAI may still reject it */
 		BATCH_CANCELING,
 		BATCH_ENDED,	/* completed, expired, canceled or failed; it may have results */
 		BATCH_REJECTED, /* it failed validation, so no row has run */
@@ -106,7 +107,8 @@ void batch_find(struct batch_session *, const struct batch_search *search);
 void batch_poll(struct batch_session *, struct str id);
 void batch_cancel(struct batch_session *, struct str id);
 /* Downloads all results of a batch that has ended. BATCH_OK means that every transfer was complete,
- * also if there are no results. Copies @info. */
+ * also if there are no results. Otherwise the whole rows that did arrive can still be read. Copies
+ * @info. */
 void batch_download(struct batch_session *, const struct batch_info *info);
 
 struct batch_row {

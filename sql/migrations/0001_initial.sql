@@ -230,6 +230,7 @@ create table provider_batch (
 	spent         bigint not null default 0,
 	state         text not null default 'gathered',
 	id            text,                        -- the provider's
+	is_validated  boolean not null default false, -- the provider will not reject it anymore
 	is_guess      boolean not null default false, -- that id matches only in time and size
 	wrong_guesses text[] not null default '{}',
 	files         text,                        -- ids of its input and result files, by spaces
@@ -272,7 +273,7 @@ create table batch_call (
 	provider_batch    text,            -- the id or name of the one that had this result
 	ended_at          timestamptz,
 	detail            text,            -- why there is no response
-	http_status       int,
+	http_status       int,             -- 0: the provider says that it was not run
 	headers           personal_text,
 	whole             boolean,
 	response          personal_bytea

@@ -48,10 +48,10 @@ begin
 	where request is not null
 	on conflict (job_no) do update set (step_no, attempt_no, provider, model, model_key,
 			request, bytes, reserved, live_at, queued_at, provider_batch_no, result,
-			headers, response)
+			http_status, headers, response)
 		= (excluded.step_no, excluded.attempt_no, excluded.provider, excluded.model,
 			excluded.model_key, excluded.request, excluded.bytes, excluded.reserved,
-			excluded.live_at, excluded.queued_at, null, null, null, null)
+			excluded.live_at, excluded.queued_at, null, null, null, null, null)
 		where (c.step_no, c.attempt_no) < (excluded.step_no, excluded.attempt_no);
 	-- A job that was in memory while its result was stored could not be woken then.
 	perform from batch_call where job_no = any(jobs) order by job_no for update;
@@ -134,8 +134,11 @@ $$;
 create or replace function is_time_to_gather(oldest batch_call) returns boolean
 language plpgsql stable set search_path = draftmill, pg_temp as $$
 begin
+	-- OpenAI reports a full queue only after validation, so a backlog waits for that answer.
 	return batch_is_running(oldest.batch)
-		and ((last_provider_batch(oldest.model_key)).retry_at > now()) is not true
+		and (select retry_at > now() or (is_full and not is_validated
+				and state in ('gathered', 'creating', 'running'))
+			from last_provider_batch(oldest.model_key)) is not true
 		and (select max(created_at) + count(*) * interval '1 minute' > now()
 			from provider_batch
 			where state in ('gathered', 'creating', 'running') and not is_full
@@ -147,7 +150,7 @@ begin
 				and queued_at > now() - interval '3 seconds'))
 		and not exists (select from batch_call where result is not null
 			and batch = oldest.batch and ended_at > now() - interval '10 minutes'
-			and oldest.batch <> '');
+			and http_status = 200 and oldest.batch <> '');
 end $$;
 
 -- The most rows that the next provider batch of a model may have. The size of a provider's queue
@@ -223,8 +226,9 @@ begin
 	select sum(reserved) into total from taken;
 	-- Every worker's commit may need this lock, so it is taken only after the slow part.
 	perform lock_budgets();
-	if total > least(batch_api_room(oldest.batch, oldest.reserved),
-		batch_api_room(null, oldest.reserved))
+	if not fits_day(total, utc_day(), null)
+		or (other_grants(oldest.batch, utc_day(), 0, 0)).committed + total
+			> (select budget from batch where batch = oldest.batch)
 	then
 		raise sqlstate 'DM000';
 	end if;
@@ -312,8 +316,8 @@ $$;
 
 -- Stores responses, settles their calls and wakes their jobs. A null cost is unknown, and takes the
 -- whole reservation. A row is ignored unless its call is still waiting for this provider batch, so
--- duplicates and repeated downloads do no harm. A row with the status 0 was not run, and only
--- confirms a guess. Returns false if the claim is no longer valid.
+-- duplicates and repeated downloads do no harm. A row with the status 0 was not run, and is
+-- only marked. Any row confirms a guess. Returns false if the claim is no longer valid.
 create or replace function store_batch_rows(number bigint, claim bigint, jobs bigint[],
 	statuses int[], header_lines text[], bodies bytea[], wholes boolean[], costs bigint[])
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp
@@ -326,6 +330,10 @@ begin
 	if not found then
 		return false;
 	end if;
+	update batch_call set http_status = 0
+	where job_no = any(array(select job_no from unnest(jobs, statuses) as t (job_no, status)
+			where status = 0))
+		and provider_batch_no + 0 = number and result is null;
 	with stored as (
 		update batch_call c set result = 'response', http_status = t.status,
 			headers = t.headers, response = t.body, whole = t.whole, detail = null,
@@ -338,7 +346,8 @@ begin
 			and c.provider_batch_no + 0 = number and c.result is null
 		returning t.status, c.reserved, coalesce(t.cost, c.reserved) as cost)
 	update provider_batch set (is_guess, reserved, spent, n_stored, n_succeeded) = (
-		select false, p.reserved - coalesce(sum(s.reserved), 0),
+		select p.is_guess and cardinality(jobs) = 0,
+			p.reserved - coalesce(sum(s.reserved), 0),
 			p.spent + coalesce(sum(cost), 0), p.n_stored + count(*),
 			p.n_succeeded + count(*) filter (where status = 200)
 		from stored s)
@@ -349,7 +358,7 @@ end $$;
 
 -- Ends the calls that a provider batch has left, and settles the rest of its reservation.
 --   not_run  They cost nothing. Their jobs record the attempt, and ask again.
---   lost     The same, but they may have been billed, and so they are charged in full.
+--   lost     The same, but they are charged in full, unless they are marked as not run.
 --   null     The provider batch never ran. They wait for the next one, and their jobs stay parked.
 create or replace function end_provider_batch(inout p provider_batch, how text, why text)
 language plpgsql set search_path = draftmill, pg_temp as $$
@@ -358,15 +367,20 @@ declare
 	unused bigint;
 begin
 	with ended as (
-		update batch_call set result = how, detail = why, ended_at = now(),
+		update batch_call set ended_at = now(),
+			result = case when http_status = 0 and how = 'lost' then 'not_run'
+				else how end,
+			detail = case when http_status = 0 and how = 'lost'
+				then format('provider batch %s did not run this request', p.id)
+				else why end,
 			provider_batch = coalesce(p.id, p.name),
 			provider_batch_no = case when how is not null then provider_batch_no end
 		where provider_batch_no = p.provider_batch_no and result is null
-		returning job_no, reserved)
-	select array_agg(job_no), coalesce(sum(reserved), 0) into jobs, unused from ended;
+		returning job_no, reserved, result)
+	select array_agg(job_no), coalesce(sum(reserved) filter (where result = 'not_run'), 0)
+		into jobs, unused from ended;
 	perform wake_batch_calls(jobs);
-	p.spent := p.spent + case how when 'lost' then p.reserved
-		when 'not_run' then p.reserved - unused else 0 end;
+	p.spent := p.spent + case when how is null then 0 else p.reserved - unused end;
 	p.reserved := 0;
 	p.state := 'collected';
 	p.due_at := now();
@@ -390,6 +404,7 @@ create or replace function report_provider_batch(number bigint, claim bigint, co
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	p provider_batch;
+	is_open boolean;
 	is_gone boolean;
 begin
 	select * into p from provider_batch
@@ -408,21 +423,30 @@ begin
 	end if;
 
 	-- Providers deny knowing batches and results that are minutes old, so absence takes time.
-	if event = 'ended' and count > p.n_succeeded and not p.is_guess and exists (
-		select from batch_call where provider_batch_no = number and result is null)
-	then
+	if event = 'foreign' and not p.is_guess then
+		event := 'ended';
+	end if;
+	is_open := exists (select from batch_call
+		where provider_batch_no = number and result is null and http_status is null);
+	if event = 'ended' and (p.is_guess or (is_open and count > p.n_succeeded)) then
 		event := 'missing';
 		why := 'its results lack responses that the provider has counted';
 	end if;
 	p.missing_since := case event when 'missing' then coalesce(p.missing_since, now())
 		when 'error' then p.missing_since end;
-	is_gone := event = 'missing' and p.missing_since < now() - interval '1 minute'
-		* case p.state when 'creating' then 5 else 10 end;
+	is_gone := p.state in ('creating', 'running') and case event
+		when 'missing' then p.missing_since < now() - interval '1 minute'
+			* case p.state when 'creating' then 5 else 10 end
+		when 'error' then p.sent_at < now() - interval '7 days' end;
+	if is_gone and count between 1 and p.n_succeeded then -- only the errors are missing
+		event := 'ended';
+	end if;
+	p.is_validated := p.is_validated or (event = 'pending' and count > 0);
 	p.error := case when event in ('error', 'rejected') then why end;
 	p.due_at := now() + least(interval '1 minute',
 		greatest(interval '1 second', (now() - p.created_at) / 10));
 
-	if p.is_guess and (event = 'ended' or is_gone) then -- it had none of our rows
+	if p.is_guess and (event = 'foreign' or is_gone) then
 		p.wrong_guesses := p.wrong_guesses || p.id;
 		p.state := 'creating';
 		p.id := null;
@@ -466,10 +490,10 @@ begin
 	end if;
 	update provider_batch set (worker_id, claim_no, state, id, is_guess, wrong_guesses, files,
 			reserved, spent, due_at, missing_since, error, is_queue_full, n_failures,
-			retry_at, rejection)
+			retry_at, rejection, is_validated)
 		= (null, claim + 1, p.state, p.id, p.is_guess, p.wrong_guesses, p.files, p.reserved,
 			p.spent, p.due_at, p.missing_since, p.error, p.is_queue_full, p.n_failures,
-			p.retry_at, p.rejection)
+			p.retry_at, p.rejection, p.is_validated)
 	where provider_batch_no = number;
 	return false;
 end $$;

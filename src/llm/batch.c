@@ -100,6 +100,8 @@ static bool flush_file(struct batch_session *s)
 
 /* --- operations and their requests --- */
 
+static response_fn on_downloaded;
+
 static void on_timer(void *owner)
 {
 	struct batch_session *s = owner;
@@ -107,6 +109,8 @@ static void on_timer(void *owner)
 
 	if (op.transfer)
 		return;
+	if (op.on_response == on_downloaded && s->file)
+		rewind(s->file);
 	s->op = (struct operation){0};
 	s->config.done(s->config.owner, &op.reply);
 	arena_free(op.arena);
@@ -367,35 +371,34 @@ static bool end_last_line(struct batch_session *s)
 	const char *newline = memrchr(s->line, '\n', n);
 	const struct str last = str_trim(
 		str_sub((struct str){s->line, n}, newline ? (size_t)(newline - s->line) : 0, n));
+	const bool is_whole = !newline && n == LINE_BYTES_MAX ? str_ends(last, STR_OF("}"))
+							      : last.n == 0 || raw_is_object(last);
 
-	check_file(s, putc('\n', s->file) != EOF);
-	if (!newline && n == LINE_BYTES_MAX)
-		return str_ends(last, STR_OF("}"));
-	return last.n == 0 || raw_is_object(last);
+	if (is_whole)
+		check_file(s, putc('\n', s->file) != EOF);
+	return is_whole;
 }
 
 static void download_next(struct batch_session *s)
 {
 	const char *path = s->op.target[s->op.n_done++];
 
-	if (!flush_file(s))
-		return;
-	if (path)
+	if (flush_file(s) && path)
 		send_request(s, path, (struct bulk_request){.method = "GET", .sink = s->file});
-	else
-		rewind(s->file);
 }
 
 static void on_downloaded(struct batch_session *s, enum sent sent, const struct http_response *http)
 {
 	if (!flush_file(s) || !is_found(s, http))
 		return;
-	if (http->status != HTTP_OK)
+	if (http->status != HTTP_OK) {
 		describe_error(s, http);
-	else if (!end_last_line(s))
-		fail(s, STR_OF("the results end in the middle of a line"));
-	else
+	} else if (end_last_line(s)) {
 		download_next(s);
+	} else {
+		s->op.reply.status = BATCH_NOT_FOUND;
+		s->op.reply.detail = STR_OF("the results end in the middle of a line");
+	}
 }
 
 void batch_download(struct batch_session *s, const struct batch_info *info)

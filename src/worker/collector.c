@@ -46,6 +46,10 @@ struct collector {
 	struct str detail;	/* how it ended */
 	int64_t n_rows, last_job_no; /* of the requests that were read */
 	int n_read;		     /* of the last page */
+	struct results {
+		enum batch_status status; /* of their download */
+		int64_t n_rows, n_own;	  /* that were read */
+	} results;
 	bool is_creating;
 };
 
@@ -224,39 +228,57 @@ static int64_t cost_of(const struct collector *c, struct arena *a, const struct 
 	return cost < 0 ? ROW_NULL : cost;
 }
 
+/* All rows that arrived are stored. */
+static void end_results(struct collector *c)
+{
+	const struct results *r = &c->results;
+
+	if (r->status == BATCH_FAILED)
+		report(c, "error", 0, c->detail);
+	else if (r->status == BATCH_NOT_FOUND)
+		report(c, "missing", c->info.n_succeeded, c->detail);
+	else
+		report(c, r->n_rows > 0 && !r->n_own ? "foreign" : "ended", c->info.n_succeeded,
+		       c->detail);
+}
+
 static void store_page(struct collector *c, const struct batch_reply *unused)
 {
 	struct arena *a = arena_new();
 	struct batch_result *result = arena_array(a, struct batch_result, PAGE_ROWS);
 	struct batch_row row;
-	int n = 0;
+	int n_read = 0, n_own = 0;
 
 	failpoint("batch_page", c->batch.batch);
-	while (n < PAGE_ROWS && arena_bytes(a) < PAGE_BYTES &&
+	while (n_read < PAGE_ROWS && arena_bytes(a) < PAGE_BYTES &&
 	       batch_next_row(c->session, a, &row)) {
 		const int64_t job_no = job_of(c, row.id);
 
-		if (job_no > 0) {
-			result[n++] = (struct batch_result){
-				job_no,	       row.http.status, row.http.headers,
-				row.http.body, row.http.whole,	cost_of(c, a, &row.http)};
-		} else if (n == 0) { /* a wrong guess has nothing but such rows */
-			arena_free(a);
-			a = arena_new();
-			result = arena_array(a, struct batch_result, PAGE_ROWS);
-		}
+		n_read++;
+		if (job_no > 0)
+			result[n_own++] =
+				(struct batch_result){.job_no = job_no,
+						      .status = row.http.status,
+						      .headers = row.http.headers,
+						      .body = row.http.body,
+						      .whole = row.http.whole,
+						      .cost_micro_usd = cost_of(c, a, &row.http)};
 	}
-	if (n)
-		fleet_store_batch_results(c->fleet, &c->batch, result, n);
+	c->results.n_rows += n_read;
+	c->results.n_own += n_own;
+	if (n_read)
+		fleet_store_batch_results(c->fleet, &c->batch, result, n_own);
 	else
-		report(c, "ended", c->info.n_succeeded, c->detail);
+		end_results(c);
 	arena_free(a);
 }
 
+/* A download that has failed may still have brought rows that are paid for. */
 static void downloaded(struct collector *c, const struct batch_reply *reply)
 {
-	if (has_failed(c, reply))
-		return;
+	c->results = (struct results){.status = reply->status};
+	if (reply->status != BATCH_OK)
+		c->detail = arena_str(c->arena, reply->detail);
 	c->next = store_page;
 	store_page(c, NULL);
 }
@@ -284,11 +306,11 @@ static void polled(struct collector *c, const struct batch_reply *reply)
 	} else if (info->phase == BATCH_ENDED) {
 		c->next = downloaded;
 		batch_download(c->session, &c->info);
-	} else if (info->phase == BATCH_IN_PROGRESS && c->batch.must_cancel) {
+	} else if (info->phase != BATCH_CANCELING && c->batch.must_cancel) {
 		c->next = canceled;
 		batch_cancel(c->session, c->info.id);
 	} else {
-		report(c, "pending", 0, str_c(NULL));
+		report(c, "pending", info->phase != BATCH_VALIDATING, str_c(NULL));
 	}
 }
 

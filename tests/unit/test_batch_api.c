@@ -423,7 +423,10 @@ static void a_cut_download_fails(void **state)
 	SERVE(f, "anthropic", "200 {'custom_id':'a'}\n{'custom_id':'b','result':{}",
 	      "200\nContent-Length: 99\r\n\r\n{'custom_id':'a'}\n", "206 {'custom_id':'a'}\n",
 	      "404 {}", "200 ");
-	for (int i = 0; i < 3; i++)
+	assert_int_equal(download(f), BATCH_NOT_FOUND);
+	assert_true(batch_next_row(f->session, f->a, &(struct batch_row){0}));
+	assert_false(batch_next_row(f->session, f->a, &(struct batch_row){0}));
+	for (int i = 0; i < 2; i++)
 		assert_int_equal(download(f), BATCH_FAILED);
 	assert_int_equal(download(f), BATCH_NOT_FOUND);
 	assert_int_equal(download(f), BATCH_OK);

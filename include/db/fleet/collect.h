@@ -49,9 +49,10 @@ struct provider_batch_report {
 	 *	guessed     The provider has a batch `id` of the same size and time.
 	 *	rejected    No row will run. `count` is the row that was named, from 0, or -1.
 	 *	queue_full  The same, because it is too large for the provider's queue.
-	 *	pending     It has not ended.
-	 *	missing     The provider does not know it, or its results.
+	 *	pending     It has not ended. `count` is 1 if it has passed validation.
+	 *	missing     The provider does not know it, or its results; see `ended` for `count`.
 	 *	ended       All its results are stored. The provider has billed `count` rows.
+	 *	foreign     The same, but all rows of the results have other ids.
 	 *	deleted     The provider's copies are gone.
 	 *	error       The action failed without any effect, and is to be repeated.
 	 */

@@ -102,6 +102,8 @@ static bool read_batch(struct arena *a, struct str object, struct batch_object *
 		.created_ms = raw_count(object, "created_at") * 1000};
 	if (str_is(status, "failed")) {
 		read_failure(a, object, out);
+	} else if (str_is(status, "validating")) {
+		out->info.phase = BATCH_VALIDATING;
 	} else if (str_is(status, "cancelling")) {
 		out->info.phase = BATCH_CANCELING;
 	} else if (str_is(status, "completed")) {
