@@ -62,7 +62,7 @@
 	X(jobs_waiting, gauge, 1, (NONE), \
 	  "jobs in memory that wait for a slot, a retry or a probe") \
 	X(jobs_parked, gauge, 1, (NONE), \
-	  "the fleet's parked jobs, except routine waits (turn, batch_api); estimated above 10,000") \
+	  "parked jobs, except routine waits for capacity or a batch API; estimated above 10,000") \
 	X(reviews_ended_total, counter, 1, (REASON), \
 	  "reviews that this worker has ended, by verdict or close reason") \
 	X(calls_total, counter, 1, (MODEL, ROLE, CLASS), \
