@@ -204,7 +204,7 @@ def check_output(trail, job, errors):
 def price(profile, model_id, step):
     """Returns the cost and the list price of a response in micro-USD, or None if the profile has no such model."""
     for model in profile["models"].values():
-        if model["id"] != model_id:
+        if model["id"].split("/")[-1] != (model_id or "").split("/")[-1]:  # a gateway's prefix does not count
             continue
         rows = [p for p in model["prices"] if p["over_prompt_tokens"] < step["input_tokens"]]
         row = [p for p in rows if p["valid_from_ms"] <= step["at"]][-1:] or rows[:1]
