@@ -83,6 +83,7 @@ def test_submit_announces_a_wait_once(stack, parked):
 def test_the_pages_show_the_waits_instead_of_an_estimate(stack, parked):
     set_waits(stack, "provider", "error")
     stack.start_worker()
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_worker"), what="the worker")
     with WebUI(stack, operators=["olga"]) as ui:
         olga = ui.person("olga")
         for path in ("/batch?name=night", f"/job?no={parked}"):
