@@ -114,6 +114,8 @@ enum dead_reason job_settle_hold(struct job *, const struct profile *, struct er
 /* Whether not_after leaves time for one more call with this discount: 26 hours for a provider
  * batch, which may take 24, and one hour for the flex tier. @now_ms is Unix time. */
 bool job_can_wait(const struct job *, enum discount, int64_t now_ms);
+/* The Unix time from which it does not. The job must have a not_after. */
+int64_t job_waits_until_ms(const struct job *, enum discount);
 
 /* Rebuilds a bound job in @a from its row and its profile version. Values are not formatted again,
  * so the job looks as it did at intake. Its payload is absent. Returns false if the row cannot be

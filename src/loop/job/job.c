@@ -150,11 +150,14 @@ enum dead_reason job_settle_hold(struct job *job, const struct profile *profile,
 	return DEAD_NONE;
 }
 
+int64_t job_waits_until_ms(const struct job *job, enum discount discount)
+{
+	return job->not_after_ms - (discount == DISCOUNT_BATCH ? BATCH_WAIT_MS : FLEX_WAIT_MS);
+}
+
 bool job_can_wait(const struct job *job, enum discount discount, int64_t now_ms)
 {
-	return !job->not_after_ms ||
-	       job->not_after_ms - now_ms >=
-		       (discount == DISCOUNT_BATCH ? BATCH_WAIT_MS : FLEX_WAIT_MS);
+	return !job->not_after_ms || now_ms < job_waits_until_ms(job, discount);
 }
 
 bool job_load(struct arena *a, const struct job_row *row, const struct profile *profile,

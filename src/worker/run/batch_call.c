@@ -16,16 +16,13 @@
 
 enum { FAILURES_MAX = 3 };
 
-#define HOUR_MS INT64_C(3600000)
-/* A provider batch may take 24 hours. The rest is for collecting it, and for the live calls. */
-#define PROVIDER_BATCH_MS (26 * HOUR_MS)
 /* A job without a deadline is parked until it is woken. */
-#define FOREVER_MS (100 * 365 * 24 * HOUR_MS)
+#define FOREVER_MS (INT64_C(100) * 365 * 24 * 60 * 60 * 1000)
 
 /* Returns the Unix time from which a provider batch might miss the deadline, or ROW_NULL. */
 static int64_t live_at_ms(const struct run *r)
 {
-	return r->job->not_after_ms ? r->job->not_after_ms - PROVIDER_BATCH_MS : ROW_NULL;
+	return r->job->not_after_ms ? job_waits_until_ms(r->job, DISCOUNT_BATCH) : ROW_NULL;
 }
 
 bool batch_call_is_possible(const struct run *r)
@@ -36,9 +33,9 @@ bool batch_call_is_possible(const struct run *r)
 	    (call->role != ROLE_GENERATOR && call->role != ROLE_REFINER))
 		return false;
 	const struct service *service = service_of(r->runs->gates.services, call->model);
-	return service && service->model->batch_api && call->model->api->batch &&
+	return service && model_discount(service->model) == DISCOUNT_BATCH &&
 	       r->call.n_batch_failures < FAILURES_MAX &&
-	       (!r->job->not_after_ms || clock_unix_ms() < live_at_ms(r));
+	       job_can_wait(r->job, DISCOUNT_BATCH, clock_unix_ms());
 }
 
 void batch_call_count_failure(struct run *r, enum response_class class)

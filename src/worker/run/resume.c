@@ -274,7 +274,7 @@ static enum run_state collect(struct run *r)
 	r->request.profile = loop_history(r->loop)->profile;
 	r->call.n_maybe_billed = lost_attempts(r->orphan);
 	if (binding->status != ST_OK ||
-	    !str_eq(role_models_json(r->arena, with_fallbacks(r, binding->models)),
+	    !str_eq(role_models_json(r->arena, with_fallbacks(r, run_models(r, binding))),
 		    role_models_json(r->arena, r->request.profile->model)))
 		r->request.blocked_version = binding->version;
 
