@@ -293,7 +293,7 @@ class BatchSim(http.server.ThreadingHTTPServer):
         self._upstream = urllib.parse.urlsplit(upstream).netloc
         self._lock = threading.Condition()
         self._thread = threading.local()
-        self._n_orders = 0
+        self._n_orders, self._unused_uploads = 0, set()
         self.reset()
         threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
 
@@ -343,6 +343,11 @@ class BatchSim(http.server.ThreadingHTTPServer):
     def pass_time(self, seconds):
         for batch in self.batches:
             batch.created_s -= seconds
+
+    def expire_unused_uploads(self):
+        """Deletes the uploads that have an expiry and were never made into a batch."""
+        while self._unused_uploads:
+            self.files.pop(self._unused_uploads.pop(), None)
 
     def own_batches(self):
         return [batch for batch in self.batches if not batch.is_foreign]
@@ -416,7 +421,10 @@ class BatchSim(http.server.ThreadingHTTPServer):
         require_members(fields, "purpose file", "expires_after[anchor] expires_after[seconds]")
         require(fields["purpose"] == b"batch", "purpose")
         require(3600 <= int(fields.get("expires_after[seconds]", 3600)) <= 30 * DAY_S, "seconds")
-        return {"id": self._add_file(fields["file"]), "object": "file", "purpose": "batch",
+        id = self._add_file(fields["file"])
+        if "expires_after[seconds]" in fields:
+            self._unused_uploads.add(id)
+        return {"id": id, "object": "file", "purpose": "batch",
                 "bytes": len(fields["file"]), "created_at": int(time.time()), "status": "processed"}
 
     def _add_file(self, content):
@@ -450,6 +458,7 @@ class BatchSim(http.server.ThreadingHTTPServer):
         require((request.form == AZURE) == (models <= set(BATCH_DEPLOYMENTS)), "the deployment")
         batch = self._new_batch(request.form, [(line["custom_id"], line["body"]) for line in lines])
         batch.given = given
+        self._unused_uploads.discard(given["input_file_id"])
         if self._n_queued() + batch.n_rows > self.queue_rows_max:
             batch.errors = [{"code": "token_limit_exceeded", "line": None, "param": None,
                              "message": "Enqueued token limit reached."}]

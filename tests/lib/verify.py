@@ -425,8 +425,12 @@ def intents(trail, job_no):
         for bit, (role, number) in enumerate(opened):
             roles[int(number)] = role
             counts[int(number)] += (step["intents"] or 0) >> bit & 1
+        # A call in a provider batch has no intent row, only a record of how it ended.
+        if step["provider_batch"]:
+            counts[step["call_no"]] += 1
     for attempt in trail.attempts[job_no]:
         counts[attempt["call_no"]] += {"intent": 1, "withdrawn": -1}.get(attempt["reason"], 0)
+        counts[attempt["call_no"]] += attempt["reason"] != "unsent" and "provider batch" in (attempt["detail"] or "")
     return counts, roles
 
 
