@@ -291,7 +291,10 @@ end $$;
 create or replace function must_cancel(p provider_batch) returns boolean
 language sql stable security definer set search_path = draftmill, pg_temp as $$
 	select not p.is_guess and (p.sent_at < now() - interval '24 hours 10 minutes'
-		or exists (select from batch where batch = p.batch and state = 'canceled'))
+		or exists (select from batch where batch = p.batch and state = 'canceled')
+		-- All its jobs have ended, as after a rerun.
+		or not exists (select from batch_call
+			where provider_batch_no = p.provider_batch_no and result is null))
 $$;
 
 -- The ids that a search for a lost creation must skip, separated by spaces.

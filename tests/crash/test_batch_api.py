@@ -64,7 +64,7 @@ def test_a_kill_at_a_request(rig, form, operation, when):
     pause.resume(drop=True)
     is_repeated = (operation, when) == ("create", BEFORE)
     if is_repeated:
-        rig.wait_requests("list", 1)
+        rig.wait_for(batch, "lookup")
         rig.pass_time(6)
     rig.finish(batch, jobs)
     if (operation, when) == ("upload", AFTER):
@@ -144,7 +144,8 @@ def test_random_kills_of_two_workers_among_faults(rig):
     def keep_going():
         """Gives up lookups that have failed, and raises a budget that is spent."""
         rig.sql("UPDATE provider_batch SET missing_since = now() - interval '1 hour' WHERE provider_batch_no IN "
-                "(SELECT provider_batch_no FROM provider_batch WHERE missing_since IS NOT NULL FOR UPDATE SKIP LOCKED)")
+                "(SELECT provider_batch_no FROM provider_batch WHERE state = 'creating' AND missing_since IS NOT NULL "
+                "FOR UPDATE SKIP LOCKED)")
         for batch, in rig.sql("SELECT batch FROM batch WHERE batch IN %s AND state = 'paused'", tuple(budgets)):
             assert rig.billed(batch) <= budgets[batch] * 1e6
             budgets[batch] = round(budgets[batch] + 0.1, 2)

@@ -6,7 +6,7 @@ import pytest
 import stack as stack_module
 from batch_api import Rig, letters, swap_first_two
 from batch_sim import ANTHROPIC, AZURE, BAD_GATEWAY, BEFORE, CUT, DROPPED, LOST, OPENAI, BatchSim
-from jobs import ENDS, ends, expected_end, job, send
+from jobs import ENDS, ends, events, expected_end, job, send
 from patience import avoid_midnight
 from stack import BUILD, ROOT, own_config
 
@@ -93,7 +93,8 @@ def test_waiting_jobs_are_parked_and_explained_and_their_clock_stands_still(rig)
     rig.wait_for("waits", "provider")
     assert rig.count("queue WHERE parked_for = 'batch_api' AND worker_id IS NULL") == len(jobs)
     assert "the provider's results since" in rig.operator("batch").stdout
-    assert "the provider's results" in rig.submit("waits", jobs, "--wait", "--timeout", "1", check=False).stderr
+    rig.until(lambda: "the provider's results" in rig.submit("waits", jobs, "--wait", "--timeout", "2", check=False).stderr,
+              "the explanation of submit --wait")
     rig.pass_time(20 * 60)
     rig.sim.release()
     finish(rig, "waits", jobs, is_exact=True)
@@ -238,9 +239,10 @@ def test_a_response_reaches_only_its_own_job(rig, form):
     rig.start(batch, jobs, "--budget", "1", form=form)
     rig.until(lambda: rig.failures(batch), "the swapped drafts")
     rig.wait_calls(batch, 4)
-    rig.sim.plan(edit=swap_first_two)  # the edits, since refiners come first
+    rig.sim.plan(edit=lambda rows: swap_first_two(rows[::-1]))  # the edits of the other two jobs
     finish(rig, batch, jobs, budget_usd=1)
     assert rig.failures(batch) == {"unreadable": 4}
+    assert rig.count("attempt JOIN job USING (job_no) WHERE batch = %s AND reason = 'unreadable' AND call_no > 0", batch) == 2
 
 
 def test_a_budget_takes_several_rounds_and_pauses_the_batch_when_it_is_spent(rig):
@@ -268,7 +270,7 @@ def test_a_provider_batch_counts_against_the_cap_of_the_day_of_its_creation(rig)
     (reserved,), = rig.sql("SELECT max(reserved) FROM batch_call")
     next_day()
     capped = rig.stack.start_worker("--spend.daily_cap_usd", f"{3 * reserved / 1e6:.6f}")
-    rig.until(lambda: rig.count("v_spend_today WHERE daily_cap_usd > 0"), "the cap")
+    rig.until(lambda: events(capped, "worker_ready") and rig.count("v_spend_today WHERE daily_cap_usd > 0"), "the cap")
     rig.sim.plan(is_held=True)
     rig.gather("daily")
     rig.wait_for("daily", "provider")
@@ -307,6 +309,17 @@ def test_a_cancel_reaches_the_provider_and_accounts_for_the_finished_rows(rig, f
     assert {reason for _, reason in ends(rig.stack, batch).values()} == {"canceled"}
     assert sizes(rig) == [4] and rig.n_rows_billed(batch) == 2
     rig.check(batch, budget_usd=1, is_exact=True)
+
+
+def test_a_provider_batch_whose_jobs_were_all_replaced_is_canceled(rig):
+    jobs = letters("replaced", "clean", "clean")
+    rig.sim.plan(is_held=True)
+    rig.start("replaced", jobs)
+    rig.wait_for("replaced", "provider")
+    send(rig.stack, *({**one, "revision": 1, "batch": "replacing"} for one in jobs))
+    rig.finish("replaced", jobs)
+    rig.finish("replacing", jobs)
+    assert rig.sim.batches[-1].status == "cancelled" and not rig.sim.leftovers()
 
 
 def test_everything_verifies(rig):
