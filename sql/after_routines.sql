@@ -18,7 +18,8 @@ begin
 			and relkind = 'v' and relowner = 'draftmill_owner'::regrole
 	loop
 		execute format('revoke all on %s from public, draftmill_worker, '
-			'draftmill_operator, draftmill_reader, draftmill_reviewer', object);
+			'draftmill_operator, draftmill_reader, draftmill_reviewer, '
+			'draftmill_privacy', object);
 	end loop;
 end $$;
 

@@ -276,7 +276,7 @@ union all
 select distinct 'I11', null::bigint, null::int, relname::text collate "default",
 	rolname::text collate "default" || ' has more privileges than it needs'
 from pg_class c, pg_roles login, unnest(array['draftmill_worker', 'draftmill_operator',
-	'draftmill_reader', 'draftmill_reviewer']) as ours
+	'draftmill_reader', 'draftmill_reviewer', 'draftmill_privacy']) as ours
 where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p') and (rolname = ours
 		or (pg_has_role(login.oid, ours, 'usage')
 			and not pg_has_role(login.oid, relowner, 'member')))

@@ -3,7 +3,7 @@
 -- triggers are in sql/routines.
 --
 -- `draftmill migrate` runs this file once. It needs a user who may create a schema, and who either
--- has CREATEROLE or is a member of draftmill_owner when all five roles already exist.
+-- has CREATEROLE or is a member of draftmill_owner when all six roles already exist.
 --
 -- There are two kinds of table:
 --   audit trail  Append-only, except for erase(). No login may update these rows.
@@ -16,6 +16,7 @@
 -- draftmill_operator  `submit`, `report`, `show`, `verify`: reads what these commands need
 -- draftmill_reader    dashboards, auditors and ad hoc queries: reads everything
 -- draftmill_reviewer  reads reviews and adds decisions; give each reviewer a login in this role
+-- draftmill_privacy   `erase` and `prune`: calls their functions, and cannot read any job
 -- The roles are created without passwords. Existing roles keep their attributes.
 do $$
 declare
@@ -26,7 +27,7 @@ declare
 			then 'member' else 'set' end;
 begin
 	foreach name in array array['draftmill_owner', 'draftmill_worker', 'draftmill_operator',
-		'draftmill_reader', 'draftmill_reviewer']
+		'draftmill_reader', 'draftmill_reviewer', 'draftmill_privacy']
 	loop
 		if not exists (select from pg_roles where rolname = name) then
 			execute format('create role %I %s', name,
@@ -38,7 +39,7 @@ begin
 	end if;
 exception when insufficient_privilege then
 	raise exception 'this user may not create the roles draftmill_owner, draftmill_worker, '
-		'draftmill_operator, draftmill_reader and draftmill_reviewer, '
+		'draftmill_operator, draftmill_reader, draftmill_reviewer and draftmill_privacy, '
 		'or is not a member of draftmill_owner'
 		using hint = 'run migrate as a user with CREATEROLE, or have a DBA create the '
 			'roles and grant draftmill_owner to this user';
@@ -54,7 +55,8 @@ begin
 		-- End the transactions that people forget, unless a DBA has chosen a timeout.
 		select format('alter role %I set %s = %L', rolname, setting, '1min')
 		from pg_roles
-		where rolname in ('draftmill_operator', 'draftmill_reader', 'draftmill_reviewer')
+		where rolname in ('draftmill_operator', 'draftmill_reader', 'draftmill_reviewer',
+				'draftmill_privacy')
 			and strpos(concat(rolconfig), setting) = 0
 		union all
 		-- Logins do not inherit settings from their roles, but they get the database's. A
@@ -1027,8 +1029,8 @@ insert into quality_alert_rule values
 	'draftmill export --missing', 'Decide reviews sooner, or give the jobs a later not_after.');
 
 -- ---- privileges: each role gets only what its statements need ----
-grant usage on schema draftmill
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant usage on schema draftmill to draftmill_worker, draftmill_operator, draftmill_reader,
+	draftmill_reviewer, draftmill_privacy;
 
 -- `show` and `verify` need the salts. A salt reveals nothing to a role that can read the salted
 -- data, and it is erased together with that data.
@@ -1078,8 +1080,8 @@ grant select on budget_grant, budget_lock to draftmill_reader;
 grant select on sample, batch_release
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on score, spot_check to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on migration, routine_file
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on migration, routine_file to draftmill_worker, draftmill_operator, draftmill_reader,
+	draftmill_reviewer, draftmill_privacy;
 grant select on daily_rollup
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on rollup_queue to draftmill_worker, draftmill_operator, draftmill_reader;

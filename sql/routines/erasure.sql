@@ -46,6 +46,26 @@ create or replace function rounds_of(jobs bigint[]) returns setof bigint languag
 	where own.job_no = any(jobs) and r.revision = own.revision
 $$;
 
+-- Sets the personal columns of these jobs and dead letters to null, in every table but job_key. The
+-- caller must hold the jobs' locks, and record in the table `erasure` why the data is gone.
+create or replace function null_personal_columns(numbers bigint[]) returns void
+language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+	statement text;
+begin
+	for statement in
+		select format('update %I set %s where %I = any($1)', relname,
+			string_agg(format('%I = null', personal), ', '),
+			case relname when 'dead_letter' then 'dead_letter_no' else 'job_no' end)
+		from pg_class, personal_columns(oid) as personal
+		where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p')
+			and not relispartition and relname <> 'job_key'
+		group by relname
+	loop
+		execute statement using numbers;
+	end loop;
+end $$;
+
 -- Atomically erases the jobs and dead letters with these numbers, including those jobs' rounds,
 -- evaluation jobs and dead letters. Returns how many were newly erased. Only the owner may call it.
 create or replace function erase_jobs(variadic numbers bigint[]) returns bigint
@@ -53,7 +73,6 @@ language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = off s
 declare
 	content_id constant text := '^content-[0-9a-f]{32}$';
 	busy bigint;
-	statement text;
 	n_erased bigint;
 begin
 	perform require_read_committed(), limit_idle_time();
@@ -82,17 +101,8 @@ begin
 	get diagnostics n_erased = row_count;
 	update job set id = null where job_no = any(numbers) and id ~ content_id;
 	delete from job_key where job_no = any(numbers) and is_content_id;
-	for statement in
-		select format('update %I set %s where %I = any($1)', relname,
-			string_agg(format('%I = null', personal), ', '),
-			case relname when 'dead_letter' then 'dead_letter_no' else 'job_no' end)
-		from pg_class, personal_columns(oid) as personal
-		where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p')
-			and not relispartition
-		group by relname
-	loop
-		execute statement using numbers;
-	end loop;
+	update job_key set sha = null, data_subject = null where job_no = any(numbers);
+	perform null_personal_columns(numbers);
 	return n_erased;
 end $$;
 
