@@ -2,6 +2,11 @@
 # (--kafka.brokers) override both. Relative paths are resolved from this file's directory, which
 # also contains profiles/, prompts/ and tools/. Do not put secrets here.
 
+# Time zone in which days begin for the daily cap, daily batches and `export`. Reports and the web
+# UI stay in UTC. The worker that started last sets it for all workers. Type: time zone (an IANA
+# name, such as Asia/Tokyo). Default: `UTC`.
+time_zone: UTC
+
 # Kafka connection and topics.
 kafka:
   # Comma-separated list of bootstrap brokers, each as HOST:PORT. Default: `localhost:9092`.
@@ -42,7 +47,7 @@ worker:
 
 # Spending limits.
 spend:
-  # Maximum total spending of all workers per UTC day. If unset, there is no cap. Type: decimal
+  # Maximum total spending of all workers per day. If unset, there is no cap. Type: decimal
   # (0.000001 to 1000000000 USD).
   #daily_cap_usd:
 

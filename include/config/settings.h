@@ -36,6 +36,7 @@ struct settings {
 
 	int64_t max_in_flight, lease_timeout_ms, drain_timeout_ms;
 	const char *state_dir;
+	const char *time_zone;	     /* a name that zone_find() knows */
 	int64_t daily_cap_micro_usd; /* 0: no cap */
 	int64_t review_cost_micro_usd;
 

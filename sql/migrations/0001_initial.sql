@@ -891,6 +891,13 @@ create unique index undo_window_is_one_row on undo_window ((true));
 create table budget_lock ();
 insert into budget_lock default values;
 
+-- Its only row has the time_zone of the worker that started last; see local_day().
+create table day_zone (
+	name      text not null,
+	first_day date -- the day on which the zone was last changed
+);
+insert into day_zone (name) values ('UTC');
+
 -- ---- the web UI ----
 
 -- The first expression must match lane_of() in routines/ui.sql.
@@ -1076,7 +1083,7 @@ grant select on release, withdrawal, output_queue
 grant select on revocation, review_end, open_review, undo_window
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on decision, refusal to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on budget_grant, budget_lock to draftmill_reader;
+grant select on budget_grant, budget_lock, day_zone to draftmill_reader;
 grant select on sample, batch_release
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on score, spot_check to draftmill_worker, draftmill_operator, draftmill_reader;

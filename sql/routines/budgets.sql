@@ -2,6 +2,29 @@
 -- Workers acquire grants one at a time, and the grants never add up to more than the cap. Within
 -- its grant, a worker spends without taking a lock. Amounts are in micro-USD.
 
+-- The day of @at in the setting time_zone; by default, today. It names the daily cap's days.
+create or replace function local_day(at timestamptz default clock_timestamp()) returns date
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+declare
+	zone day_zone;
+begin
+	select * into zone from day_zone;
+	return greatest((at at time zone coalesce(zone.name, 'UTC'))::date, zone.first_day);
+end $$;
+
+-- Stores the time_zone of a worker that starts, so that all workers and commands agree on the day.
+-- The day never goes back, or each change of the zone could renew the daily cap. Returns false if
+-- PostgreSQL does not know the zone.
+create or replace function set_time_zone(new_name text) returns boolean
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	perform now() at time zone new_name;
+	update day_zone set name = new_name, first_day = local_day() where name <> new_name;
+	return true;
+exception when invalid_parameter_value then
+	return false;
+end $$;
+
 -- All grants. A dead worker's open calls count as spent, and the rest of its grant is released. A
 -- worker's lease is deleted only after fencing has stopped its commits. A provider batch has a
 -- durable grant of its batch's budget, and one of the cap of the day on which it was created.
@@ -17,16 +40,13 @@ select 0, -provider_batch_no, batch, day, 0, spent, reserved, spent + reserved, 
 from provider_batch where batch <> ''
 union all
 select 0, -provider_batch_no, null, day, 0, spent, reserved, spent + reserved, true
-from provider_batch where day >= cast(now() at time zone 'UTC' as date);
+from provider_batch where day >= (select local_day(now()));
 
 -- What counts against each batch's budget.
 create or replace view v_spend as
 select batch, trim_scale(sum(spent) / 1e6) as spent_usd,
 	trim_scale(sum(reserved) / 1e6) as reserved_usd
 from v_budget_grant where batch is not null group by batch;
-
-create or replace function utc_day() returns date language sql volatile as
-$$ select (clock_timestamp() at time zone 'UTC')::date $$;
 
 -- The lowest spend.daily_cap_usd among the workers that have not ended, or null if none sets it.
 create or replace function daily_cap() returns bigint language plpgsql stable as $$
@@ -92,7 +112,7 @@ language plpgsql security definer set search_path = draftmill, pg_temp as $$
 #variable_conflict use_variable
 declare
 	needed constant bigint := spent + reserved;
-	today date := utc_day();
+	today date := local_day();
 	state text;
 	mine budget_grant;
 	rest record;
@@ -114,7 +134,7 @@ begin
 	end if;
 	if cap is not null and has_drawn then
 		perform lock_budgets();
-		today := utc_day();
+		today := local_day();
 		if mine.day is null and name is not null then
 			perform merge_old_grants(name, today);
 		end if;
@@ -161,7 +181,7 @@ $$;
 -- would exceed the cap. A negative amount is a refund. A person may leave the transaction open, so
 -- this does not lock the budgets, and each session has its own row. The caller must therefore
 -- commit, and then call confirm_charge() before it spends the money.
-create or replace function charge_day(micro_usd bigint, on_day date default utc_day(),
+create or replace function charge_day(micro_usd bigint, on_day date default local_day(),
 	own_cap bigint default null) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
@@ -197,12 +217,14 @@ select (select trim_scale(min(daily_cap) / 1e6) from worker_lease
 	trim_scale(coalesce(sum(spent - spent_earlier) filter (where day >= today), 0) / 1e6)
 		as spent_usd,
 	trim_scale(coalesce(sum(reserved), 0) / 1e6) as reserved_usd
-from v_budget_grant, cast(now() at time zone 'UTC' as date) as today
+from v_budget_grant, local_day(now()) as today
 where batch is null and day >= today - 1;
 
 -- ---- privileges ----
 
-grant execute on routine acquire_budget_grant to draftmill_worker;
+grant execute on routine acquire_budget_grant, set_time_zone to draftmill_worker;
+grant execute on routine local_day
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_budget_grant to draftmill_reader;
 grant select on v_spend_today to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_spend

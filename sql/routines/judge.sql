@@ -50,8 +50,7 @@ language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	began constant timestamptz := clock_timestamp();
 begin
-	if charge_day(worst_micro_usd, (began at time zone 'UTC')::date,
-		nullif(daily_cap_micro_usd, 0)) then
+	if charge_day(worst_micro_usd, local_day(began), nullif(daily_cap_micro_usd, 0)) then
 		insert into judgment (job_no, first_no, second_no, model, cost_micro_usd, at)
 		values (job, first_draft, second_draft, model_id, worst_micro_usd, began)
 		returning judgment_no into number;
@@ -69,8 +68,7 @@ begin
 		where judgment_no = number and verdict is null and login = session_user for update;
 	update judgment set verdict = new_verdict, cost_micro_usd = micro_usd
 		where judgment_no = number;
-	perform charge_day(micro_usd - request.cost_micro_usd,
-		(request.at at time zone 'UTC')::date);
+	perform charge_day(micro_usd - request.cost_micro_usd, local_day(request.at));
 end $$;
 
 -- Whether a call may be sent. If workers have used up the cap since begin_judgment(), the call ends
@@ -78,7 +76,7 @@ end $$;
 create or replace function confirm_judgment(number bigint, daily_cap_micro_usd bigint)
 returns boolean language plpgsql strict security definer set search_path = draftmill, pg_temp as $$
 begin
-	if confirm_charge((select (at at time zone 'UTC')::date from judgment
+	if confirm_charge((select local_day(at) from judgment
 		where judgment_no = number), nullif(daily_cap_micro_usd, 0)) then
 		return true;
 	end if;

@@ -111,7 +111,7 @@ begin
 	if cap is null then
 		return null;
 	end if;
-	used := other_grants(of_batch, utc_day(), 0, 0);
+	used := other_grants(of_batch, local_day(), 0, 0);
 	return least(cap - used.committed, greatest(0.9 * (cap - used.spent) - used.durable,
 		case when used.durable = 0 then first_call end));
 end $$;
@@ -169,7 +169,7 @@ $$;
 create or replace function pause_if_spent(name text, micro_usd bigint) returns void
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
-	used constant record := other_grants(name, utc_day(), 0, 0);
+	used constant record := other_grants(name, local_day(), 0, 0);
 	cap constant bigint := (select budget from batch where batch = name);
 begin
 	if used.reserved = 0 and used.spent + micro_usd > cap then
@@ -226,8 +226,8 @@ begin
 	select sum(reserved) into total from taken;
 	-- Every worker's commit may need this lock, so it is taken only after the slow part.
 	perform lock_budgets();
-	if not fits_day(total, utc_day(), null)
-		or (other_grants(oldest.batch, utc_day(), 0, 0)).committed + total
+	if not fits_day(total, local_day(), null)
+		or (other_grants(oldest.batch, local_day(), 0, 0)).committed + total
 			> (select budget from batch where batch = oldest.batch)
 	then
 		raise sqlstate 'DM000';
@@ -235,7 +235,7 @@ begin
 	insert into provider_batch (provider_batch_no, batch, provider, model, model_key, n_rows,
 		is_full, is_limited, day, reserved, n_failures)
 	values (number, oldest.batch, oldest.provider, oldest.model, oldest.model_key,
-		cardinality(jobs), is_full, n_rows_max < max_rows, utc_day(), total,
+		cardinality(jobs), is_full, n_rows_max < max_rows, local_day(), total,
 		coalesce((select n_failures from last_provider_batch(oldest.model_key)
 			where retry_at is not null), 0));
 	return number;
@@ -418,7 +418,7 @@ begin
 	p.files := coalesce(new_files, p.files);
 	-- The day must be the one on which the money was reserved.
 	if event = 'sending' and (p.state = 'creating'
-		or (count > 0 and batch_is_running(p.batch) and p.day = utc_day()))
+		or (count > 0 and batch_is_running(p.batch) and p.day = local_day()))
 	then
 		update provider_batch set state = 'creating', sent_at = clock_timestamp(),
 			n_rows = count, files = p.files where provider_batch_no = number;

@@ -26,7 +26,7 @@ static const struct obstacle {
 } obstacles[] = {
 	{"budget", true, "The evaluation has reached its budget.", "budget", " DOLLARS"},
 	{"paused", true, "The evaluation is paused; `draftmill batch` says why.", "resume", ""},
-	{"day", true, "spend.daily_cap_usd is reached. The evaluation continues at 00:00 UTC, or "
+	{"day", true, "spend.daily_cap_usd is reached. The evaluation continues at midnight, or "
 		      "when the cap is raised.", NULL, NULL},
 	{"no_worker", false, "No worker is running. Start one with `draftmill worker`.",
 	 NULL, NULL},

@@ -115,11 +115,16 @@ static void put_yaml_row(void *arena, const char *key, const struct field_row *r
 	} else if (is_section(row)) {
 		printf(row->is_named ? "\n# %s\n" : "\n# %s\n%s:\n", row->about, key);
 	} else {
-		put_wrapped("  # ", explain(arena, row), YAML_COLUMNS);
+		const char *indent = strchr(key, '.') ? "  " : "";
+
+		if (!*indent)
+			putchar('\n');
+		put_wrapped(arena_printf(arena, "%s# ", indent).p, explain(arena, row),
+			    YAML_COLUMNS);
 		if (row->fallback)
-			printf("  %s: %s\n", row->key, row->fallback);
+			printf("%s%s: %s\n", indent, row->key, row->fallback);
 		else
-			printf("  #%s:\n", row->key);
+			printf("%s#%s:\n", indent, row->key);
 	}
 }
 

@@ -76,7 +76,7 @@ static const struct field_row worker_rows[] = {
 
 static const struct field_row spend_rows[] = {
 	{"daily_cap_usd", &as_decimal,
-	 "Maximum total spending of all workers per UTC day. If unset, there is no cap.",
+	 "Maximum total spending of all workers per day. If unset, there is no cap.",
 	 SETTING(daily_cap_micro_usd), .scale = ONE_USD, RANGE(1, 1000000000 * ONE_USD),
 	 .unit = "USD"},
 	{0},
@@ -163,6 +163,10 @@ static const struct field_row provider_rows[] = {
 };
 
 const struct field_row settings_rows[] = {
+	{"time_zone", &as_time_zone,
+	 "Time zone in which days begin for the daily cap, daily batches and `export`. Reports and "
+	 "the web UI stay in UTC. The worker that started last sets it for all workers.",
+	 SETTING(time_zone), .fallback = "UTC"},
 	{"kafka", &as_map, "Kafka connection and topics.",
 	 .rows = kafka_rows},
 	{"database", &as_map, "PostgreSQL connection for the audit trail.",

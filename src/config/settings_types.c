@@ -7,6 +7,7 @@
 #include "base/os/file.h"
 #include "base/server/web.h"
 #include "base/suggest.h"
+#include "base/zone.h"
 #include "config/model.h"
 #include "config/settings.h"
 #include "db/pg/pg.h"
@@ -111,6 +112,19 @@ const struct field_type as_path = {"path", NODE_WORD, read_path, NULL, NULL};
 const struct field_type as_url = {"URL", NODE_WORD, read_url, NULL, NULL};
 const struct field_type as_address = {"address", NODE_WORD, read_address, NULL,
 				      .syntax = "IP:PORT, such as 127.0.0.1:9464 or [::1]:9464"};
+
+static bool read_time_zone(struct field_reader *r, const struct field_row *row,
+			   const struct node *node, void *member)
+{
+	if (!zone_find(node->text))
+		return field_reject(
+			r, node, NULL,
+			"unknown time zone; use an IANA name, such as Asia/Tokyo or UTC");
+	return as_string.read(r, row, node, member);
+}
+
+const struct field_type as_time_zone = {"time zone", NODE_WORD, read_time_zone, NULL,
+					.syntax = "an IANA name, such as Asia/Tokyo"};
 
 /* ---- values that may contain secrets ---- */
 

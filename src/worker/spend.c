@@ -366,7 +366,7 @@ static void set_reached(struct spend *spend, struct budget_grant *grant, bool is
 	const char *hint =
 		grant->batch.p
 			? "the batch pauses; raise its budget: draftmill batch budget NAME DOLLARS"
-			: "jobs wait until 00:00 UTC, unless you raise the cap on all workers";
+			: "jobs wait until midnight, unless you raise the cap on all workers";
 
 	if (is_reached == grant->is_reached)
 		return;

@@ -716,6 +716,7 @@ static void open_fleet(struct worker *w)
 		.host = host,
 		.version = DRAFTMILL_VERSION,
 		.topics = arena_printf(w->arena, "%s* of cluster %s", prefix, w->cluster).p,
+		.time_zone = w->settings->time_zone,
 		.daily_cap_micro_usd = w->settings->daily_cap_micro_usd,
 		.lease_timeout_ms = w->settings->lease_timeout_ms};
 

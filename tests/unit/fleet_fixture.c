@@ -91,6 +91,7 @@ void open_worker(struct fixture *w, int i, const char *conninfo)
 	static const struct fleet_events events = {
 		.ready = on_ready, .fenced = on_fenced, .job = on_job, .event = on_event};
 	struct fleet_config config = {.conninfo = conninfo,
+				      .time_zone = "UTC",
 				      .host = "host-a",
 				      .version = "1.2.3",
 				      .topics = "",

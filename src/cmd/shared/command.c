@@ -85,8 +85,8 @@ static bool read_option(const struct command *command, char ***argv, struct comm
 	const struct option *option = own ? own : option_named(command_common_options, &near);
 	const char *value = "";
 
-	/* A name with a dot is a setting. settings_read() checks it later. */
-	if (!option && !str_has(name, "."))
+	/* Every setting but one has a dot in its name. settings_read() checks it later. */
+	if (!option && !str_has(name, ".") && !str_is(name, "time_zone"))
 		return reject_option(command, name, "unknown option", near.best);
 	if (option && !option->value) {
 		if (equals)

@@ -293,7 +293,7 @@ static const struct reason {
 	 "too many jobs need review; fix the profile, then: draftmill rerun --batch"},
 	{"budget", "waiting", "cap: the batch has reached its budget"},
 	{"day", "waiting",
-	 "cap: spend.daily_cap_usd is reached; jobs resume at 00:00 UTC, or when it is raised on "
+	 "cap: spend.daily_cap_usd is reached; jobs resume at midnight, or when it is raised on "
 	 "all workers"},
 	{"flex", "waiting", "the flex tier has no capacity; jobs will retry later"},
 	{"model", "waiting", "jobs are parked until their model answers a probe"},

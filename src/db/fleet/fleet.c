@@ -310,12 +310,18 @@ static void register_finish(struct fleet *f, struct op *op)
 		return;
 	}
 	f->worker_id = pg_int(op->rows[0], 0, WORKER_ID);
+	if (!f->worker_id) {
+		fleet_fence(f, "time_zone: PostgreSQL does not know this zone; choose one of "
+			       "pg_timezone_names");
+		return;
+	}
 	allocate_ahead(f);
 	on_tick(f);
 }
 
-/* $1: pid; $2: the lease in ms; $3: the daily cap; $4: host; $5: version; $6: topics.
- * Workers take over each other's jobs, so all live ones must use the same topics. */
+/* $1: pid; $2: the lease in ms; $3: the daily cap; $4: host; $5: version; $6: topics;
+ * $7: the time zone. Workers take over each other's jobs, so all live ones must use the same
+ * topics. */
 static const char register_sql[] =
 	"with other as ("
 	"    select host, topics"
@@ -327,15 +333,15 @@ static const char register_sql[] =
 	"    insert into draftmill.worker (host, pid, version, topics, epoch_no)"
 	"    select $4, $1::int, $5, $6,"
 	"        (select max(epoch_no) from draftmill.epoch where not needs_pause)"
-	"    where not exists (select from other)"
+	"    where case when exists (select from other) then false"
+	"        else draftmill.set_time_zone($7) end"
 	"    returning worker_id),"
 	" lease as ("
 	"    insert into draftmill.worker_lease (worker_id, lease_until, daily_cap)"
 	"    select worker_id, clock_timestamp() + $2 * interval '1 millisecond', nullif($3, 0)"
 	"    from registered)"
-	" select worker_id, null, null from registered"
-	" union all"
-	" select 0, host, topics from other";
+	" select coalesce((select worker_id from registered), 0), (select host from other),"
+	"    (select topics from other)";
 
 static const struct op_kind registration = {
 	.name = "register",
@@ -389,6 +395,7 @@ struct fleet *fleet_open(struct reactor *reactor, const struct fleet_config *con
 	op_text(op, str_c(config->host));
 	op_text(op, str_c(config->version));
 	op_text(op, str_c(config->topics));
+	op_text(op, str_c(config->time_zone));
 	fleet_queue(f, op);
 	return f;
 }
