@@ -1,0 +1,138 @@
+#!/usr/bin/python3
+"""send_email.py BROKERS SMTP_URL FROM STATE_FILE - sends each released output as an email.
+
+Events are first copied into a SQLite file, which has one row for each delivery_key, and emails are
+sent from there. It is safe to kill. README.md says what can still be sent twice.
+Requires python3-confluent-kafka.
+"""
+import email.message
+import email.utils
+import fcntl
+import json
+import os
+import re
+import smtplib
+import sqlite3
+import ssl
+import sys
+import time
+import urllib.parse
+
+from confluent_kafka import Consumer, KafkaError, KafkaException, TopicPartition
+
+TOPIC, RECIPIENT, DEFAULT_SUBJECT = "draftmill.results", "email", "A message for you"
+KAFKA = {"group.id": "send-email", "auto.offset.reset": "earliest"}  # add your login here
+TRIES_MAX = 18  # the waits double from one second, so this is about a day and a half
+
+
+def store(db, event):
+    """A withdrawal leaves its key behind, so that a replay of the output cannot send it."""
+    if key := event.get("delivery_key"):
+        db.execute("INSERT OR IGNORE INTO email (key, event) VALUES (?, ?)", (key, json.dumps(event)))
+    elif key := event.get("withdrawn_key"):
+        db.execute("INSERT OR IGNORE INTO email (key) VALUES (?)", (key,))
+        finish(db, key, "withdrawn")
+    elif event.get("content_omitted"):
+        print("job", event["job_no"], "is too large for an event; use draftmill export", flush=True)
+
+
+def finish(db, key, state):
+    """Only the key is kept, without the address and the text."""
+    if db.execute("UPDATE email SET state = ?, event = NULL WHERE key = ? AND state = 'queued'",
+                  (state, key)).rowcount:
+        print(key, state, flush=True)
+
+
+def compose(key, event, sender):
+    recipient = event.get("variables", {}).get(RECIPIENT)
+    if not re.fullmatch(r"[^\s@,;:<>()\"]+@[^\s@,;:<>()\"]+", str(recipient)):
+        raise ValueError("not exactly one address")
+    fields, message = event.get("fields", {}), email.message.EmailMessage()
+    message["From"], message["To"] = sender, recipient
+    message["Subject"] = fields.get("subject", DEFAULT_SUBJECT)
+    message["Date"] = email.utils.formatdate()
+    message["Message-ID"] = f"<{key}@{email.utils.parseaddr(sender)[1].split('@')[-1]}>"
+    message.set_content(fields.get("body", event["text"]), cte="quoted-printable")
+    return message
+
+
+def connect(url):
+    tls = ssl.create_default_context()
+    if url.scheme == "smtps":
+        smtp = smtplib.SMTP_SSL(url.hostname, url.port or 465, timeout=120, context=tls)
+    else:
+        smtp = smtplib.SMTP(url.hostname, url.port or 587, timeout=120)
+        if url.hostname not in ("localhost", "127.0.0.1", "::1"):
+            smtp.starttls(context=tls)
+    if url.username:
+        smtp.login(urllib.parse.unquote(url.username), os.environ["SMTP_PASSWORD"])
+    return smtp
+
+
+def send(db, smtp, sender, key, event, n_tries):
+    """Raises OSError for errors that are not this email's fault. Replies may quote the address,
+    so only their codes are logged."""
+    try:
+        smtp.send_message(compose(key, json.loads(event), sender))
+        return finish(db, key, "sent")
+    except (ValueError, smtplib.SMTPNotSupportedError):
+        return finish(db, key, "failed: invalid address or subject")
+    except smtplib.SMTPRecipientsRefused as error:
+        ((code, _),) = error.recipients.values()
+    except smtplib.SMTPDataError as error:
+        code = error.smtp_code
+    if code >= 500 or n_tries + 1 == TRIES_MAX:
+        return finish(db, key, f"failed: {code}")
+    db.execute("UPDATE email SET n_tries = n_tries + 1, due = ? WHERE key = ?",
+               (time.time() + 2 ** n_tries, key))
+
+
+def main(brokers, smtp_url, sender, path):
+    os.umask(0o077)
+    fcntl.flock(os.open(f"{path}.lock", os.O_CREAT), fcntl.LOCK_EX | fcntl.LOCK_NB)
+    db = sqlite3.connect(path)
+    db.executescript("""PRAGMA secure_delete = on;
+        CREATE TABLE IF NOT EXISTS email (key PRIMARY KEY, event, state DEFAULT 'queued',
+                                          n_tries DEFAULT 0, due DEFAULT 0);
+        CREATE INDEX IF NOT EXISTS queued ON email (due) WHERE state = 'queued'""")
+    kafka = Consumer({**KAFKA, "bootstrap.servers": brokers, "enable.auto.commit": False,
+                      "enable.partition.eof": True})
+    behind = set(kafka.list_topics(TOPIC, 60).topics[TOPIC].partitions)
+    if not behind:
+        sys.exit(f"The topic {TOPIC} does not exist.")
+    kafka.assign([TopicPartition(TOPIC, partition) for partition in behind])
+    smtp, is_idle, paused_until = None, True, 0
+    while True:
+        records = kafka.consume(1000, 0.5 if is_idle else 0)
+        for record in records:
+            if not record.error():
+                behind.add(record.partition())
+                store(db, json.loads(record.value()))
+            elif record.error().code() == KafkaError._PARTITION_EOF:
+                behind.discard(record.partition())
+            else:
+                raise KafkaException(record.error())
+        db.commit()
+        if records:
+            kafka.commit()
+        # A withdrawal follows its output, so nothing is sent while there is more to read.
+        due = db.execute("SELECT key, event, n_tries FROM email WHERE state = 'queued' AND due <= ? "
+                         "ORDER BY due LIMIT 1", (time.time(),)).fetchone()
+        is_idle = behind or not due or time.time() < paused_until
+        try:
+            if not is_idle:
+                smtp = smtp or connect(urllib.parse.urlsplit(smtp_url))
+                send(db, smtp, sender, *due)
+                db.commit()
+            elif smtp and not due:
+                smtp.close()
+                smtp = None
+        except OSError as error:
+            print("SMTP failed:", type(error).__name__, getattr(error, "smtp_code", ""), flush=True)
+            smtp, paused_until = None, time.time() + 5
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 5:
+        sys.exit(__doc__)
+    main(*sys.argv[1:])

@@ -1,0 +1,100 @@
+"""config/recipes/send_email.py, from a worker's events to a real SMTP server."""
+import json
+import pathlib
+
+import confluent_kafka
+import pytest
+from jobs import drain
+from mailbox_server import Mailbox
+from stack import PATIENCE_S, wait_until
+
+
+@pytest.fixture(scope="module")
+def shared_mailbox(stack):
+    with Mailbox(stack) as mailbox:
+        yield mailbox
+
+
+@pytest.fixture
+def mailbox(shared_mailbox):
+    yield shared_mailbox
+    shared_mailbox.kill_sender()
+
+
+def write(stack, *names, language="en", words=()):
+    rows = "".join(f"{name},{language},Dana Miller,INV-7,58800,USD,2026-11-16,{name}@example.com,"
+                   "https://pay.example.com/i/7\n" for name in names)
+    stack.draftmill("submit", "--profile", "payment-reminder", "--format", "csv", *words, "-",
+                    input="id,language,customer,invoice_no,amount_cents,currency,due_date,email,pay_url\n" + rows)
+    drain(stack)
+
+
+def events(stack, name):
+    return [event for record in stack.consume("draftmill.results")
+            if (event := json.loads(record.value))["job"]["id"] == name]
+
+
+def publish(stack, *events):
+    producer = confluent_kafka.Producer({"bootstrap.servers": stack.brokers})
+    for event in events:
+        producer.produce("draftmill.results", json.dumps(event), partition=0)
+    assert producer.flush(PATIENCE_S) == 0
+
+
+def output(name, address=None):
+    return {"job": {"id": name}, "delivery_key": name, "text": "Hello.",
+            "variables": {"email": address or f"{name}@example.com"}}
+
+
+def wait_logged(mailbox, *lines):
+    wait_until(lambda: all(line in mailbox.log() for line in lines), what=mailbox.log)
+
+
+def test_each_output_is_sent_once_unless_it_is_held_or_withdrawn(stack, mailbox):
+    write(stack, "ana", "ben", language="ja")
+    write(stack, "held", words=("--batch", "later", "--hold"))
+    stack.draftmill("withdraw", "ben")
+    drain(stack)
+    (event,) = events(stack, "ana")
+    publish(stack, event, events(stack, "ben")[0], output("last"))
+    mailbox.start_sender()
+    wait_logged(mailbox, f"{event['delivery_key']} sent", "last sent")
+    assert sorted(message["To"] for message in mailbox.messages) == ["ana@example.com", "last@example.com"]
+    (message,) = mailbox.to("ana@example.com")
+    assert message["Subject"] == event["fields"]["subject"]
+    assert message.get_content().splitlines() == event["fields"]["body"].splitlines()
+    assert "https://pay.example.com/i/7" in message.get_content()
+
+    stack.draftmill("batch", "release", "later")
+    drain(stack)
+    wait_until(lambda: mailbox.to("held@example.com"))
+    wait_logged(mailbox, f"{events(stack, 'held')[-1]['delivery_key']} sent")
+    assert "example.com" not in mailbox.log()
+    assert b"@example.com" not in pathlib.Path(mailbox.state_file).read_bytes()
+
+
+def test_only_temporary_errors_are_retried(stack, mailbox):
+    mailbox.refusals = {"busy@example.com": ["451 later"], "gone@example.com": ["550 gone@example.com", "250 OK"],
+                        "full@example.com": ["452 later"] * 100}
+    publish(stack, *map(output, ["full", "busy", "gone"]), output("two", "a@example.com, b@example.com"),
+            output("header", "a@example.com\r\nBcc: b@example.com"))
+    mailbox.start_sender()
+    wait_logged(mailbox, "busy sent", "gone failed: 550", "two failed", "header failed")
+    publish(stack, {"job": {"id": "full"}, "withdrawn_key": "full"})
+    wait_logged(mailbox, "full withdrawn")
+    assert len(mailbox.to("busy@example.com")) == 1 and "example.com" not in mailbox.log()
+
+
+def test_a_kill_loses_nothing_and_repeats_only_the_email_in_flight(stack, mailbox):
+    names, n_before = [f"k{n}" for n in range(20)], len(mailbox.messages)
+    publish(stack, *map(output, names))
+    mailbox.is_holding = True
+    mailbox.start_sender()
+    wait_until(lambda: len(mailbox.messages) > n_before)
+    mailbox.kill_sender()
+    mailbox.is_holding = False
+    mailbox.start_sender()
+    wait_logged(mailbox, *(f"{name} sent" for name in names))
+    first, *rest = mailbox.messages[n_before:]
+    assert sorted(message["To"] for message in rest) == sorted(f"{name}@example.com" for name in names)
+    assert [message["Message-ID"] for message in mailbox.to(first["To"])] == [first["Message-ID"]] * 2
