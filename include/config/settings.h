@@ -13,6 +13,7 @@
 #include "kafka/consumer.h"
 #include "kafka/topics.h"
 #include "llm/provider.h"
+#include "loop/mapping.h"
 #include "loop/profile.h"
 
 struct settings {
@@ -27,6 +28,8 @@ struct settings {
 	const char *kafka_brokers, *kafka_group, *kafka_topic_prefix;
 	const char *const *job_topic; /* with the prefix */
 	int n_job_topic;
+	const struct mapping *mapping;
+	int n_mapping;
 	const struct kafka_option *kafka_option;
 	int n_kafka_option;
 
@@ -82,6 +85,9 @@ const struct topics *settings_topics(const struct settings *);
 
 /* Returns the topic's zero-based index among the job topics. An unknown topic ranks last. */
 int settings_topic_rank(const struct settings *, struct str topic);
+
+/* Returns the mapping that reads @topic, or NULL. */
+const struct mapping *settings_mapping(const struct settings *, struct str topic);
 
 /* These three return NULL if there is none. @named is a model of a profile. */
 const struct provider *settings_provider(const struct settings *, struct str name);

@@ -11,6 +11,7 @@
 #include "base/os/file.h"
 #include "base/suggest.h"
 #include "base/yaml.h"
+#include "config/mapping.h"
 #include "config/model.h"
 #include "config/settings_types.h"
 
@@ -20,7 +21,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { NAMED_MAX = 200 }; /* providers, models, or Kafka options */
+enum { NAMED_MAX = 200 }; /* providers, models, mappings or Kafka options */
 
 static const char *const log_levels[] = {"debug", "info", "warn", "error", NULL};
 
@@ -39,6 +40,11 @@ static const struct field_row kafka_rows[] = {
 	 "Topics to consume jobs from, without the prefix, highest priority first.",
 	 LIST(struct settings, job_topic, n_job_topic), .fallback = "[jobs]", .min_items = 1,
 	 .has_commas = true},
+	{"mappings", &as_mapping,
+	 "Topics whose own events become jobs, keyed by a name that you choose, which also names "
+	 "their daily batches. See config/mappings.md.",
+	 LIST(struct settings, mapping, n_mapping), .is_named = true, .max_items = NAMED_MAX,
+	 .rows = mapping_rows},
 	{"options", &as_kafka_option,
 	 "Additional librdkafka configuration properties. Set passwords in the environment.",
 	 LIST(struct settings, kafka_option, n_kafka_option), .is_named = true,
@@ -483,6 +489,34 @@ static void check_topics(struct field_reader *r, const struct settings *s, const
 	}
 }
 
+/* Two mappings with one source would take each other's ids for duplicates. */
+static void check_mapping(struct field_reader *r, const struct settings *s,
+			  const struct mapping *mapping, const struct node *node)
+{
+	int n_own;
+	const struct topic_need *topic = topics_needed(settings_topics(s), &n_own);
+
+	check_topic_name(r, node, "topic", mapping->topic);
+	for (int i = 0; i < n_own; i++)
+		if (strcmp(topic[i].name, mapping->topic) == 0)
+			field_reject(r, node, "topic",
+				     "%s is one of draftmill's own topics; name the topic of your "
+				     "events",
+				     mapping->topic);
+	for (const struct mapping *other = s->mapping; other < mapping; other++) {
+		if (strcmp(other->topic, mapping->topic) == 0)
+			field_reject(r, node, "topic",
+				     "the mapping %s reads it too; a topic can have only one",
+				     other->name.p);
+		if (str_eq(other->source, mapping->source))
+			field_reject(
+				r, node, "source",
+				"the mapping %s has it too, so their ids would collide; choose "
+				"another",
+				other->name.p);
+	}
+}
+
 bool settings_read(struct arena *a, const char *path, const struct flag *flag, int n_flag,
 		   struct settings *out, struct diagnostics *errors)
 {
@@ -522,6 +556,9 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 	}
 	out->job_topic = topic;
 	check_topics(&r, out, root);
+	const struct node *mappings = node_get(node_get(root, STR_OF("kafka")), STR_OF("mappings"));
+	for (int i = 0; i < out->n_mapping; i++)
+		check_mapping(&r, out, &out->mapping[i], node_item(mappings, i));
 	return errors->n == n_before;
 }
 
@@ -549,6 +586,14 @@ int settings_topic_rank(const struct settings *s, struct str topic)
 	while (rank < s->n_job_topic - 1 && !str_is(topic, s->job_topic[rank]))
 		rank++;
 	return rank;
+}
+
+const struct mapping *settings_mapping(const struct settings *s, struct str topic)
+{
+	for (int i = 0; i < s->n_mapping; i++)
+		if (str_is(topic, s->mapping[i].topic))
+			return &s->mapping[i];
+	return NULL;
 }
 
 const struct model *settings_model(const struct settings *s, struct str name)

@@ -208,7 +208,7 @@ const struct field_type as_kafka_option = {"string", NODE_WORD, read_kafka_optio
 /* ---- providers and models ---- */
 
 /* Dots and underscores are not allowed, because they are separators in flags and variables. */
-static bool read_name(struct field_reader *r, const struct node *node, struct str *name)
+bool settings_read_name(struct field_reader *r, const struct node *node, struct str *name)
 {
 	*name = arena_str(r->a, node->key);
 	if (name->n == 0 || name->n > NAME_BYTES_MAX || !str_only(*name, LOWER_CASE_AND_DIGITS "-"))
@@ -234,7 +234,8 @@ static bool read_provider(struct field_reader *r, const struct field_row *row,
 	struct provider *provider = member;
 	struct err err;
 
-	if (!read_name(r, node, &provider->name) || !field_read(r, row->rows, node, provider))
+	if (!settings_read_name(r, node, &provider->name) ||
+	    !field_read(r, row->rows, node, provider))
 		return false;
 	provider->ca_file_location = settings_location(r->a, node, "ca_file");
 	provider->client_cert_location = settings_location(r->a, node, "client_cert");
@@ -247,7 +248,7 @@ static bool read_named_model(struct field_reader *r, const struct field_row *row
 	struct model *model = member;
 	struct err err;
 
-	if (!read_name(r, node, &model->name) || !as_model.read(r, row, node, model))
+	if (!settings_read_name(r, node, &model->name) || !as_model.read(r, row, node, model))
 		return false;
 	if (!str_is(model->max_tokens_field, "max_completion_tokens") &&
 	    strcmp(model->api->name, "openai") != 0)

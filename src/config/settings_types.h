@@ -18,6 +18,9 @@ extern const struct field_type as_kafka_option; /* struct kafka_option */
 extern const struct field_type as_provider;	/* struct provider */
 extern const struct field_type as_named_model;	/* struct model */
 
+/* Reads the key of @node as the name of a provider, a model or a mapping. */
+bool settings_read_name(struct field_reader *, const struct node *node, struct str *name);
+
 /* Returns the variable that sets @key: DRAFTMILL_KAFKA_TOPIC_PREFIX for kafka.topic_prefix. */
 struct str settings_variable(struct arena *, struct str key);
 

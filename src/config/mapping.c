@@ -1,0 +1,121 @@
+/*
+ * config/mapping.c - reads one entry of `kafka.mappings`. settings.c compares the entries.
+ */
+#include "config/mapping.h"
+
+#include "base/decimal.h"
+#include "base/timestamp.h"
+#include "config/settings_types.h"
+#include "loop/content.h"
+#include "loop/job.h"
+#include "loop/mapping.h"
+
+enum { IDS_MAX = 8, CONDITIONS_MAX = 20, SOURCE_BYTES_MAX = 200 };
+
+static bool check_pointer(struct field_reader *r, const struct node *node, struct str text)
+{
+	if (mapping_is_pointer(text))
+		return true;
+	return field_reject(r, node, NULL, "\"%.*s\" is not a JSON Pointer; %s", STR_ARG(text),
+			    str_starts(text, "/") ? "write ~ as ~0, and a / in a name as ~1"
+						  : "put a / before each name, as in /after/id");
+}
+
+static bool read_pointer(struct field_reader *r, const struct field_row *row,
+			 const struct node *node, void *member)
+{
+	return as_line.read(r, row, node, member) && check_pointer(r, node, node->text);
+}
+
+static const struct field_type as_pointer = {"JSON Pointer", NODE_WORD, .read = read_pointer};
+
+static bool read_variable(struct field_reader *r, const struct field_row *row,
+			  const struct node *node, void *member)
+{
+	struct mapped_variable *variable = member;
+
+	variable->name = arena_str(r->a, node->key);
+	return read_pointer(r, row, node, &variable->pointer);
+}
+
+static bool read_condition(struct field_reader *r, const struct field_row *row,
+			   const struct node *node, void *member)
+{
+	struct condition *condition = member;
+
+	condition->pointer = arena_str(r->a, node->key);
+	if (node->kind != NODE_NULL)
+		condition->value = arena_str(r->a, node->text);
+	return check_pointer(r, node, node->key);
+}
+
+static bool read_time(struct field_reader *r, const struct field_row *row, const struct node *node,
+		      void *member)
+{
+	return timestamp_read(node->text, member);
+}
+
+static const struct field_type as_variable = {"JSON Pointer", NODE_WORD, .read = read_variable};
+static const struct field_type as_condition = {"single value", NODE_WORD | NODE_NULL,
+					       .read = read_condition};
+static const struct field_type as_time = {"timestamp", NODE_WORD, .read = read_time,
+					  .syntax = "RFC 3339, such as 2026-11-30T12:00:00Z"};
+
+/* clang-format off */
+#define MAPPING(member) MEMBER(struct mapping, member)
+
+const struct field_row mapping_rows[] = {
+	{"topic", &as_string, "Full name of the topic, which is never created or altered.",
+	 MAPPING(topic), .required = true},
+	{"profile", &as_name, "Profile of every job.",
+	 MAPPING(profile), .required = true},
+	{"source", &as_line,
+	 "Source of every job, which no other job may use. Defaults to the mapping's name.",
+	 MAPPING(source), .max = SOURCE_BYTES_MAX},
+	{"id", &as_pointer,
+	 "The member that identifies the job, or several. Later events with the same id are "
+	 "duplicates.",
+	 LIST(struct mapping, id, n_id), .required = true, .min_items = 1, .max_items = IDS_MAX,
+	 .has_commas = true},
+	{"language", &as_pointer, "The member with the output's language.",
+	 MAPPING(language)},
+	{"data_subject", &as_pointer, "The member with the key for `draftmill erase`.",
+	 MAPPING(data_subject)},
+	{"variables", &as_variable, "The member for each variable of the profile.",
+	 LIST(struct mapping, variable, n_variable), .is_named = true,
+	 .max_items = JOB_VARIABLES_MAX},
+	{"filter", &as_condition,
+	 "The value that each JSON Pointer must have. Other events are skipped.",
+	 LIST(struct mapping, filter, n_filter), .is_named = true, .max_items = CONDITIONS_MAX},
+	{"since", &as_time,
+	 "Events with an earlier Kafka timestamp are skipped. If unset, the topic's whole history "
+	 "becomes jobs.",
+	 MAPPING(since_ms)},
+	{"budget_usd", &as_decimal, "Budget of each day's batch.",
+	 MAPPING(budget_micro_usd), .scale = ONE_USD, RANGE(1, 1000000000 * ONE_USD),
+	 .unit = "USD"},
+	{"hold", &as_bool, "Whether each day's outputs wait until their batch is released.",
+	 MAPPING(hold), .fallback = "false"},
+	{0},
+};
+/* clang-format on */
+
+static bool read_mapping(struct field_reader *r, const struct field_row *row,
+			 const struct node *node, void *member)
+{
+	struct mapping *mapping = member;
+
+	if (!settings_read_name(r, node, &mapping->name) ||
+	    !field_read(r, row->rows, node, mapping))
+		return false;
+	if (!mapping->source.p)
+		mapping->source = mapping->name;
+	mapping->source = arena_str(r->a, content_clean_id(r->a, mapping->source));
+	if (!mapping->source.n || str_starts(mapping->source, EVALUATION_PREFIX))
+		return field_reject(r, node, "source",
+				    "is blank or begins with \"" EVALUATION_PREFIX
+				    "\", which is reserved; choose another");
+	return true;
+}
+
+const struct field_type as_mapping = {"map", NODE_MAP, read_mapping, NULL, NULL};
