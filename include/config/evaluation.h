@@ -21,6 +21,7 @@ struct evaluation {
 	int n_jobs;
 	int n_rejected;	      /* sampled jobs that are not valid under the profile */
 	struct err rejection; /* the id of the first of those, and the reason */
+	bool is_refused;      /* it failed by a rule of the database, such as a retired version */
 };
 
 /* Draws the sample and stores its evaluation jobs in one transaction, so that either all or none

@@ -23,6 +23,7 @@ enum stored {
 	STORED,
 	STORED_DUPLICATE, /* the same job, or the same dead letter, is already stored */
 	STORED_CONFLICT,  /* a job with this identity but different content exists */
+	STORED_RETIRED,	  /* the job is new, but its profile version is retired */
 	STORED_REJECTED,  /* PostgreSQL rejected the data; nothing was stored */
 };
 

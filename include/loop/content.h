@@ -31,6 +31,11 @@ bool content_is_null(struct str text);
 /* Returns @id in NFC, trimmed and without invisible characters. It may borrow from @id. */
 struct str content_clean_id(struct arena *a, struct str id);
 
+/* The same for a batch name from any source, so that "may " cannot escape the budget or hold of
+ * "may". The result is NUL-terminated. A name that is absent or not UTF-8 stays as it is. The SQL
+ * function clean_batch_name() must match. */
+struct str content_clean_batch(struct arena *a, struct str name);
+
 /* Hashes the content of a job @message; submit, the worker and verify all use it. Content is
  * profile, task, language, variables, constraints, checks, sources, draft, issues, stakes, tenant
  * and data_subject. Remove undeclared variables first, see loop/variables.h.

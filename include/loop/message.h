@@ -25,6 +25,7 @@
 	X(unknown_field)                                                                           \
 	X(out_of_range) /* length, number, enum, time, or a regular expression in a job */         \
 	X(unknown_profile)                                                                         \
+	X(retired_profile) /* its profile version was retired */                                   \
 	X(limits_loosened) /* a limit of the job exceeds its profile's */                          \
 	X(conflict)	   /* the job exists with different content */                             \
 	X(poison)	   /* it crashed the worker three times; not parsed */

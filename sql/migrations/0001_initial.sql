@@ -349,6 +349,16 @@ create table profile (
 	profile_sha bytea primary key,
 	name        text not null,
 	body        text compression lz4 not null,
+	at          timestamptz not null default clock_timestamp(),
+	actor       text, -- the person who stored it first; null: a worker did, from its files
+	login       text not null default session_user
+);
+
+-- A profile version that no new job may use.
+create table profile_retirement (
+	profile_sha bytea primary key,
+	actor       text not null,
+	login       text not null default session_user,
 	at          timestamptz not null default clock_timestamp()
 );
 
@@ -683,7 +693,7 @@ create sequence chain_link_no as bigint;
 create table chain_link (
 	link_no    bigint primary key,
 	job_no     bigint,
-	batch      text,           -- only if job_no is null
+	batch      text,           -- only if job_no is null; empty: the row has no batch either
 	table_name text not null,  -- of the row that the link stands for
 	digest     bytea not null, -- of that row's plain columns
 	seal       bytea,          -- null: the row has no personal data
@@ -1073,6 +1083,7 @@ grant select on profile, stop_reason to draftmill_reviewer;
 -- The remaining tables are written only through functions.
 grant select on judge_sample, judgment to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on chain_link to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on profile_retirement to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on batch_sample to draftmill_reader;
 grant select on intake_offset to draftmill_operator; -- `rerun` and `submit` wait for intake
 grant select on evaluation to draftmill_worker, draftmill_operator, draftmill_reader;

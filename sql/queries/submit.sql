@@ -39,12 +39,14 @@ from recent r, lateral (
 where is_same or (select count(*) from recent where is_same) < 20;
 
 -- name: submit_budget
--- The budget of batch $1, what it has spent, and the daily cap, in micro-USD. The cap is that of
--- the running workers, or else $2 unless that is 0.
+-- The budget of batch $1 and what it has spent, then the daily cap and today's spending, in
+-- micro-USD. The cap is that of the workers or, if none is running, $2 unless that is 0.
 select (select budget from draftmill.batch where batch = $1),
 	coalesce((select (spent_usd * 1e6)::bigint from draftmill.v_spend where batch = $1), 0),
-	coalesce((select (daily_cap_usd * 1e6)::bigint from draftmill.v_spend_today),
-		nullif($2::bigint, 0));
+	coalesce((daily_cap_usd * 1e6)::bigint, case
+		when not exists (select from draftmill.v_worker) then nullif($2::bigint, 0) end),
+	(spent_usd * 1e6)::bigint
+from draftmill.v_spend_today;
 
 -- name: submit_store_batch
 -- Registers batch $1, and sets its budget unless $2 is null. $3 is the actor.

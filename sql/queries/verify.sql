@@ -43,7 +43,7 @@ broken as (
 	select job_no, batch, 'chain_link', 'a link was deleted' from link l
 	where previous is not null and not exists (select from link p where p.hash = l.previous))
 select job_no, (select min(id) from job j where j.job_no = b.job_no), null, table_name,
-	concat(what, ' (batch ' || to_json(batch) || ')')
+	concat(what, ' (batch ' || to_json(nullif(batch, '')) || ')')
 from broken b order by job_no, batch, table_name;
 
 -- name: verify_job

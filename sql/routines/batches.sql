@@ -42,6 +42,7 @@ language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	b batch;
 begin
+	name := clean_batch_name(name);
 	if new_state not in ('running', 'paused', 'canceled') then
 		raise exception 'the state of a batch must be running, paused or canceled, not %',
 			new_state;

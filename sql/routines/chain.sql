@@ -2,8 +2,9 @@
 --
 -- A table joins by getting the trigger `chain` in triggers.sql. For each new row, the trigger
 -- appends a link with the row's digest to the chain of its job or, if it has no job_no, of its
--- batch. The links are in a table of their own, so a row that is deleted leaves its link behind,
--- even if it was the newest or its whole table was emptied.
+-- batch. Rows that have neither share one chain, under the empty batch name. The links are in a
+-- table of their own, so a row that is deleted leaves its link behind, even if it was the newest or
+-- its whole table was emptied.
 --
 -- Appending takes no lock. A link follows the newest one that its transaction can see, so two
 -- concurrent actions may follow the same link.
@@ -44,7 +45,7 @@ begin
 		l.previous := (select hash from chain_link where job_no = l.job_no
 			order by link_no desc limit 1);
 	else
-		l.batch := action ->> 'batch';
+		l.batch := coalesce(action ->> 'batch', '');
 		l.previous := (select hash from chain_link where batch = l.batch
 			order by link_no desc limit 1);
 	end if;
@@ -72,7 +73,7 @@ begin
 		-- If the table lacks job_no or batch, the name refers to the column of `absent`.
 		return query execute format($query$
 			select t.job_no, case when t.job_no is null then t.batch end, $5, h.*
-			from (select null::bigint, null::text) absent (job_no, batch),
+			from (select null::bigint, ''::text) absent (job_no, batch),
 				lateral (select job_no, batch, to_jsonb(new) as action
 					from %s new where %s) t,
 				hash_action($5, action, $6) h

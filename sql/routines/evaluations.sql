@@ -21,6 +21,7 @@ declare
 	drawn bigint[];
 	n_drawn int := 0;
 begin
+	baseline := clean_batch_name(baseline);
 	if budget is null then
 		raise exception 'an evaluation needs a budget';
 	end if;

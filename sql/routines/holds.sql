@@ -28,6 +28,7 @@ language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	b batch;
 begin
+	name := clean_batch_name(name);
 	if change_batch(name) = 'canceled' then -- which also validates the name
 		raise exception 'batch % is canceled; choose another name', name;
 	end if;
@@ -51,6 +52,7 @@ language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	b batch;
 begin
+	name := clean_batch_name(name);
 	if exists (select from evaluation where batch = name) then
 		raise exception 'batch % is an evaluation, whose outputs are never released', name;
 	elsif hold_of(name) is null then
@@ -82,6 +84,7 @@ where not exists (select from withdrawal w where w.job_no = q.job_no);
 create or replace function count_held_outputs(name text) returns bigint language plpgsql stable
 set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan set jit = off as $$
 begin
+	name := clean_batch_name(name);
 	if exists (select from batch where batch = name and state = 'canceled') then
 		return 0;
 	end if;

@@ -1,4 +1,4 @@
--- Job numbers, profile versions, and the baseline of the critic's input size.
+-- Job numbers, batch names, profile versions, and the baseline of the critic's input size.
 
 -- A job_no is the milliseconds since 2025-01-01 UTC, shifted left by 20 bits, plus a sequence
 -- number. It is also the partition key, so all rows of a job are in the same month's partitions,
@@ -16,12 +16,69 @@ $$ select to_timestamp(((n >> 20) + 1735689600000) / 1000.0) $$;
 create or replace function allocate_job_numbers() returns bigint language sql volatile as
 $$ select draftmill.job_no_at(clock_timestamp()) | (nextval('draftmill.job_no_block') & 1044480) $$;
 
--- Stores a profile version for `submit`. It validates the members that views cast, because one bad
--- row would break those views for everyone.
-create or replace function store_profile(body text) returns void
-language plpgsql strict security definer set search_path = draftmill, pg_temp as $$
+-- A batch's name as its jobs have it: without invisible characters, in NFC, and with each run of
+-- whitespace trimmed or reduced to one space. It must match content_clean_batch() in C.
+create or replace function clean_batch_name(name text) returns text
+language sql immutable parallel safe
+return btrim(regexp_replace(normalize(regexp_replace(name,
+	'[\u0001-\u0008\u000e-\u001f\u007f\u00ad\u034f\u061c\u115f\u1160\u17b4\u17b5\u180b-\u180f'
+	'\u200b-\u200f\u202a-\u202e\u2060-\u206f\u3164\ufe00-\ufe0f\ufeff\uffa0\ufff0-\ufffb'
+	'\U0001bca0-\U0001bca3\U0001d173-\U0001d17a\U000e0000-\U000e0fff]', '', 'g')),
+	'[\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]+', ' ', 'g'));
+
+-- Raises an error for a person if the profile version is retired.
+create or replace function require_active_profile(version bytea) returns void
+language plpgsql stable as $$
+declare
+	r record;
+begin
+	select p.name, t.actor into r
+	from draftmill.profile_retirement t join draftmill.profile p using (profile_sha)
+	where profile_sha = version;
+	if found then
+		raise exception 'version % of the profile % was retired by %; '
+			'update or change the profile''s files',
+			left(encode(version, 'hex'), 12), r.name, r.actor;
+	end if;
+end $$;
+
+-- The same for the new jobs of a worker's commit. It raises DM003 with the hash of a retired
+-- version as the message.
+create or replace function refuse_retired_profiles(versions bytea[]) returns void
+language plpgsql stable as $$
+declare
+	retired constant bytea := (select profile_sha from draftmill.profile_retirement
+		where profile_sha = any(versions) limit 1);
+begin
+	if retired is not null then
+		raise sqlstate 'DM003' using message = encode(retired, 'hex');
+	end if;
+end $$;
+
+-- Refuses all new jobs of a version from now on. Returns false if it was retired already.
+create or replace function retire_profile(version bytea, actor text default null) returns boolean
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	person constant text := coalesce(actor, session_user);
+begin
+	if not is_name(person) then
+		raise exception 'a name must be one line of 1 to 200 characters';
+	elsif not exists (select from profile where profile_sha = version) then
+		raise exception 'no such profile version; `draftmill profile list` lists them';
+	end if;
+	perform limit_idle_time();
+	insert into profile_retirement values (version, person) on conflict do nothing;
+	return found;
+end $$;
+
+-- Stores a profile version for a command, unless it is retired. It validates the members that views
+-- cast, because one bad row would break those views for everyone.
+create or replace function store_profile(body text, actor text default null) returns void
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	given constant json := body::json;
+	version constant bytea := sha256(convert_to(body, 'UTF8'));
+	person constant text := coalesce(actor, session_user);
 begin
 	if octet_length(body) > 4 << 20 or num_nulls(body::jsonb, (given ->> 'pass_score')::int,
 		(given ->> 'severity_threshold')::int,
@@ -29,9 +86,9 @@ begin
 	then
 		raise exception 'invalid profile version' using hint = 'use `draftmill submit`';
 	end if;
-	perform limit_idle_time();
-	insert into profile values (sha256(convert_to(body, 'UTF8')), given ->> 'name', body)
-		on conflict do nothing;
+	perform require_active_profile(version), limit_idle_time();
+	insert into profile (profile_sha, name, body, actor)
+	values (version, given ->> 'name', body, person) on conflict do nothing;
 end $$;
 
 -- Stores a profile version in a worker's commit. If an open transaction is storing the same
@@ -74,8 +131,9 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine allocate_job_numbers, store_profile_nowait, record_baselines
-	to draftmill_worker;
-grant execute on routine store_profile to draftmill_worker, draftmill_operator;
-grant execute on routine job_no_at, job_time, first_critic_input
+grant execute on routine allocate_job_numbers, store_profile_nowait, refuse_retired_profiles,
+	record_baselines to draftmill_worker;
+grant execute on routine store_profile, require_active_profile, retire_profile
+	to draftmill_worker, draftmill_operator;
+grant execute on routine job_no_at, job_time, clean_batch_name, first_critic_input
 	to draftmill_worker, draftmill_operator, draftmill_reader;

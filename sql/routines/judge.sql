@@ -14,7 +14,7 @@ returns setof judge_sample language sql security definer set search_path = draft
 		where j.salt is not null and j.round = 0 and j.baseline_no is null
 			and o.outcome <> 'failed'
 			and (of_kind = 'passed' or not j.has_initial_draft)
-			and (j.batch = of_batch or (of_batch is null and job_no
+			and (j.batch = clean_batch_name(of_batch) or (of_batch is null and job_no
 				>= job_no_at(date_trunc('day', now(), 'UTC') - interval '168 h')))
 			and case of_kind
 				when 'passed' then o.outcome = 'passed'

@@ -210,6 +210,7 @@ declare
 	candidates bigint[];
 	n_running bigint;
 begin
+	name := clean_batch_name(name);
 	if target not between 0.1 and 50 or target <> round(target, 1) then
 		raise invalid_parameter_value using
 			message = 'the target must be from 0.1 to 50 percent, in steps of 0.1';

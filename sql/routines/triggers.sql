@@ -45,6 +45,10 @@ create or replace trigger chain after insert on erasure
 	for each row execute function append_link();
 create or replace trigger chain after insert on judge_sample
 	for each row execute function append_link();
+create or replace trigger chain after insert on profile
+	for each row execute function append_link();
+create or replace trigger chain after insert on profile_retirement
+	for each row execute function append_link();
 create or replace trigger chain after insert on refusal
 	for each row execute function append_link();
 create or replace trigger chain after insert on replacement

@@ -178,7 +178,7 @@ static const char *read_change(const struct command *self, const struct command_
 	} else {
 		return self->operands;
 	}
-	change->batch = line->operand[1];
+	change->batch = command_batch(line, line->operand[1]);
 	return *change->batch ? NULL : "the batch name is empty";
 }
 

@@ -66,7 +66,7 @@ static void put_text(const struct json *result, struct terminal *term)
 
 static int release(const struct command *self, const struct command_line *line, struct pg *pg)
 {
-	const char *batch = line->operand[0];
+	const char *batch = command_batch(line, line->operand[0]);
 	const char *const param[] = {batch, command_user_name(),
 				     command_value(line, "override") ? "true" : "false"};
 	struct json *result;
@@ -95,7 +95,7 @@ static int release(const struct command *self, const struct command_line *line, 
 
 static int run(const struct command *self, const struct command_line *line)
 {
-	if (command_refuses_evaluation(self, line->operand[0]))
+	if (command_refuses_evaluation(self, command_batch(line, line->operand[0])))
 		return EXIT_DATA;
 
 	struct pg *pg = command_connect(self, line);

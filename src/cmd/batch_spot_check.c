@@ -274,7 +274,7 @@ static int print_status(struct spot_check *check, const struct command_line *lin
 static int run(const struct command *self, const struct command_line *line)
 {
 	struct spot_check check = {.command = self,
-				   .batch = line->operand[0],
+				   .batch = command_batch(line, line->operand[0]),
 				   .target_percent = command_value(line, "target"),
 				   .term = TERMINAL(terminal_wants_color(STDOUT_FILENO)),
 				   .is_interactive = isatty(STDIN_FILENO)};

@@ -90,7 +90,8 @@ static int evaluate(const struct command *self, const struct command_line *line,
 	bool is_stopped = false;
 
 	if (evaluation_start(line->a, pg, profiles, request, &evaluation, &err) != ST_OK)
-		return command_fail(self, EXIT_UNAVAILABLE, err.text);
+		return command_fail(self, evaluation.is_refused ? EXIT_DATA : EXIT_UNAVAILABLE,
+				    err.text);
 	if (evaluation.n_rejected)
 		terminal_error(
 			NULL, 0,

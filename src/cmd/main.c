@@ -38,6 +38,8 @@
 	X(verify)                                                                                  \
 	X(check_config)                                                                            \
 	X(check_text)                                                                              \
+	X(profile_list)                                                                            \
+	X(profile_retire)                                                                          \
 	X(profile_test)                                                                            \
 	X(migrate)                                                                                 \
 	X(topics)                                                                                  \

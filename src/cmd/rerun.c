@@ -163,8 +163,9 @@ static enum status send_line(struct rerun *rerun, struct arena *a, const struct 
 	const struct header *header = headers_of(a, rows, row, &n_header);
 	enum status status;
 
-	if (line->profile != rerun->stored && profile_store(rerun->pg, line->profile, err) != ST_OK)
-		return ST_DOWN;
+	if (line->profile != rerun->stored &&
+	    (status = profile_store(rerun->pg, line->profile, command_user_name(), err)) != ST_OK)
+		return status;
 	rerun->stored = line->profile;
 	while ((status = producer_send(rerun->producer, str_c(topic), line->job.id, line->value,
 				       header, n_header, NULL, err)) == ST_AGAIN) {

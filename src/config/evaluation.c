@@ -95,7 +95,7 @@ static enum status add_job(struct starter *s, struct arena *a, const struct pg_r
 		return ST_OK;
 	}
 	if (line.profile != s->stored &&
-	    (status = profile_store(s->pg, line.profile, err)) != ST_OK)
+	    (status = profile_store(s->pg, line.profile, s->request->actor, err)) != ST_OK)
 		return status;
 	s->stored = line.profile;
 	evaluation->n_jobs++;
@@ -149,6 +149,7 @@ enum status evaluation_start(struct arena *a, struct pg *pg, struct profiles *pr
 	if (status == ST_OK && out->n_jobs > 0)
 		return pg_query(pg, SQL(eval_commit), NULL, 0, NULL, err);
 	out->batch = NULL;
+	out->is_refused = status != ST_OK && pg_was_refused(pg);
 	if (pg_query(pg, SQL(eval_rollback), NULL, 0, NULL, status == ST_OK ? err : &unused) !=
 	    ST_OK)
 		return ST_DOWN;

@@ -81,10 +81,10 @@ static const struct field_row worker_rows[] = {
 };
 
 static const struct field_row spend_rows[] = {
-	{"daily_cap_usd", &as_decimal,
-	 "Maximum total spending of all workers per day. If unset, there is no cap.",
-	 SETTING(daily_cap_micro_usd), .scale = ONE_USD, RANGE(1, 1000000000 * ONE_USD),
-	 .unit = "USD"},
+	{"daily_cap_usd", &as_cap,
+	 "Maximum total spending of all workers per day.",
+	 SETTING(daily_cap_micro_usd), .fallback = "100", .scale = ONE_USD,
+	 RANGE(1, 1000000000 * ONE_USD), .unit = "USD"},
 	{0},
 };
 
@@ -356,7 +356,7 @@ static void set_key(struct field_reader *r, struct node *root, struct str key, c
 	struct node *map = root;
 	struct str section;
 
-	/* An accidentally empty variable must not remove a cap set in the file. */
+	/* An accidentally empty variable must not remove a value set in the file. */
 	if (!*value && row && !row->fallback && !row->required)
 		return;
 	*source = from;

@@ -228,6 +228,16 @@ static bool refuse_key(struct field_reader *r, const struct node *node, const st
 	return field_reject(r, node, arena_str(r->a, key).p, "%.*s", STR_ARG(why));
 }
 
+/* Zero is rejected, because it could mean either "no cap" or "spend nothing". */
+static bool read_cap(struct field_reader *r, const struct field_row *row, const struct node *node,
+		     void *member)
+{
+	*(int64_t *)member = 0;
+	return str_is(node->text, "off") || as_decimal.read(r, row, node, member);
+}
+
+const struct field_type as_cap = {"decimal or \"off\"", NODE_WORD, read_cap, NULL, NULL};
+
 static bool read_provider(struct field_reader *r, const struct field_row *row,
 			  const struct node *node, void *member)
 {

@@ -12,6 +12,7 @@ extern const struct field_type as_path;		/* const char *, relative to its file *
 extern const struct field_type as_url;		/* const char *, without a trailing slash */
 extern const struct field_type as_address;	/* const char *; NULL for "" */
 extern const struct field_type as_time_zone;	/* const char * */
+extern const struct field_type as_cap;		/* int64_t, like as_decimal; 0 for "off" */
 extern const struct field_type as_conninfo;	/* const char * */
 extern const struct field_type as_key_source;	/* struct key_source */
 extern const struct field_type as_kafka_option; /* struct kafka_option */

@@ -4,12 +4,23 @@
  */
 #include "db/profile_store.h"
 
-enum status profile_store(struct pg *pg, const struct profile *profile, struct err *err)
+static enum status call(struct pg *pg, const char *sql, const char *const *param, int n_param,
+			struct err *err)
 {
-	struct pg_rows *rows = NULL;
-	const enum status status =
-		pg_query(pg, "select draftmill.store_profile($1)", &profile->json.p, 1, &rows, err);
+	if (pg_query(pg, sql, param, n_param, NULL, err) == ST_OK)
+		return ST_OK;
+	return pg_was_refused(pg) ? ST_INVALID : ST_DOWN;
+}
 
-	pg_rows_free(rows);
-	return status;
+enum status profile_store(struct pg *pg, const struct profile *profile, const char *actor,
+			  struct err *err)
+{
+	return call(pg, "select draftmill.store_profile($1, $2)",
+		    (const char *const[]){profile->json.p, actor}, 2, err);
+}
+
+enum status profile_require_active(struct pg *pg, const struct profile *profile, struct err *err)
+{
+	return call(pg, "select draftmill.require_active_profile(sha256(convert_to($1, 'UTF8')))",
+		    &profile->json.p, 1, err);
 }

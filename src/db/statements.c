@@ -158,6 +158,8 @@ struct spec {
 static const struct spec specs[N_STATEMENTS] = {
 	[FENCE] = {.name = "fence", .sql = "select draftmill.fence($1::bigint, $2::bigint)"},
 
+	[RETIRED] = {.name = "retired", .table = &profile_table, .n_param = 1,
+		.sql = "select draftmill.refuse_retired_profiles($1)"},
 	[REPLACE] = {.name = "replace", .table = &revision_table, .sql = replace_sql, .n_param = 4},
 	[KEY_REPLACING] = {.name = "key_replacing", .table = &key_table,
 		.where = has_replaced, .order = "key, job_no", .conflict = or_nothing},

@@ -16,6 +16,7 @@
 enum statement {
 	FENCE, /* it has no rows */
 
+	RETIRED,       /* profile_row; fails the transaction if one of the versions is retired */
 	REPLACE,       /* revision_row; returns job_no, and false if the older job is locked */
 	KEY_REPLACING, /* key_row; it is stored only if REPLACE has ended the older job */
 	KEY,	       /* key_row; duplicates are skipped */

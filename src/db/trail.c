@@ -108,6 +108,9 @@ struct trail {
 	/* Profile versions already stored. The last n_new_profile are in this commit. */
 	uint8_t (*profile)[SHA_BYTES];
 	int n_profile, n_new_profile, cap_profile;
+	/* Retired versions that have failed a commit. Retirement is final. */
+	uint8_t (*retired)[SHA_BYTES];
+	int n_retired, cap_retired;
 
 	/* The rest belongs to the current commit. */
 	struct write *write[COMMIT_WRITES];
@@ -334,12 +337,19 @@ static void read_grant(struct trail *t, const struct pg_rows *rows, int i)
 
 /* ---- the rows of a commit ---- */
 
+static bool is_among(const uint8_t sha[SHA_BYTES], uint8_t (*list)[SHA_BYTES], int n)
+{
+	for (int i = 0; i < n; i++) {
+		if (memcmp(list[i], sha, SHA_BYTES) == 0)
+			return true;
+	}
+	return false;
+}
+
 static void add_profile(struct trail *t, const struct profile *p)
 {
-	for (int i = 0; i < t->n_profile; i++) {
-		if (memcmp(t->profile[i], p->sha, SHA_BYTES) == 0)
-			return;
-	}
+	if (is_among(p->sha, t->profile, t->n_profile))
+		return;
 	mem_grow(t->profile, t->n_profile, t->cap_profile);
 	memcpy(t->profile[t->n_profile++], p->sha, SHA_BYTES);
 	t->n_new_profile++;
@@ -350,11 +360,11 @@ static void add_profile(struct trail *t, const struct profile *p)
 	statements_add(t->sql, PROFILE, row);
 }
 
-static void add_wanted_profile(struct trail *t, const uint8_t sha[SHA_BYTES])
+static void add_version(struct trail *t, enum statement which, const uint8_t sha[SHA_BYTES])
 {
 	struct profile_row *row = arena_array(t->arena, struct profile_row, 1);
 	memcpy(row->profile_sha, sha, SHA_BYTES);
-	statements_add(t->sql, PROFILE_FOUND, row);
+	statements_add(t->sql, which, row);
 }
 
 static void enqueue(struct trail *t, enum statement which, int64_t job_no, struct str kind)
@@ -391,12 +401,18 @@ static void add_intake(struct trail *t, struct write *w)
 	if (first->critique || first->n_issue)
 		BUG("a first step that makes a critique");
 	w->key = key_row_of(job, w->intake.key);
+	statements_add(t->sql, KEY_FOUND, &w->key);
+	t->intake[t->n_intake++] = w;
+	/* The key is still looked up, because a job that was accepted earlier is a duplicate. */
+	if (is_among(job->profile_sha, t->retired, t->n_retired)) {
+		w->stored = STORED_RETIRED;
+		return;
+	}
 	w->stored = STORED_DUPLICATE; /* until KEY_FOUND says otherwise */
+	add_version(t, RETIRED, job->profile_sha);
 	if (job->revision > 0)
 		add_revision(t, w);
 	statements_add(t->sql, w->intake.replaces ? KEY_REPLACING : KEY, &w->key);
-	statements_add(t->sql, KEY_FOUND, &w->key);
-	t->intake[t->n_intake++] = w;
 	add_profile(t, w->intake.profile);
 	statements_add(t->sql, NEW_JOB, job);
 	statements_add(t->sql, NEW_STEP, &first->step);
@@ -467,7 +483,7 @@ static void add_write(struct trail *t, struct write *w)
 		add_dead_letter(t, w);
 		break;
 	case WRITE_FIND_PROFILE:
-		add_wanted_profile(t, w->profile_sha);
+		add_version(t, PROFILE_FOUND, w->profile_sha);
 		break;
 	case WRITE_SENT:
 		statements_add(t->sql, SENT, &w->sent);
@@ -635,6 +651,15 @@ static void on_profile_locked(struct trail *t, const char *locked_sha)
 	postpone_locked_out(t);
 }
 
+/* The commit was rolled back. It is sent again immediately, without the jobs of that version. */
+static void on_profile_retired(struct trail *t, const char *sha)
+{
+	t->pending_mono_ms = 0;
+	mem_grow(t->retired, t->n_retired, t->cap_retired);
+	if (!hex_read(str_c(sha), t->retired[t->n_retired++], SHA_BYTES))
+		BUG("not a profile version: %s", sha);
+}
+
 static void on_transient_error(struct trail *t, const struct pg_error *error)
 {
 	log_warn("trail_error", L_STR("sqlstate", error->sqlstate), L_STR("message", error->text),
@@ -671,6 +696,8 @@ static void on_synced(void *owner, const struct pg_error *error)
 		fence(t, error->text);
 	else if (strcmp(error->sqlstate, PG_PROFILE_LOCKED) == 0)
 		on_profile_locked(t, error->text);
+	else if (strcmp(error->sqlstate, PG_PROFILE_RETIRED) == 0)
+		on_profile_retired(t, error->text);
 	else if (is_data_error(error->sqlstate))
 		on_data_error(t, error);
 	else
@@ -701,6 +728,7 @@ static void read_key(struct trail *t, const struct pg_rows *rows, int i)
 	}
 	const struct str sha = pg_bytes(rows, t->arena, i, SHA);
 	w->why.first_job_no = first_job_no;
+	w->stored = STORED_DUPLICATE;
 	w->why.canceled_in = arena_str(t->arena, pg_text(rows, i, CANCELED_IN));
 	/* An erased job has no hash. Reporting a conflict would store the erased data again. */
 	if (!w->intake.replaces && sha.n == SHA_BYTES &&
@@ -881,6 +909,7 @@ void trail_free(struct trail *t)
 		free(t->write[i]);
 	arena_free(t->arena);
 	free(t->profile);
+	free(t->retired);
 	free(t->grant);
 	free(t->conninfo);
 	free(t);

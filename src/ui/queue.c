@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "base/os/clock.h"
 #include "base/text.h"
+#include "loop/content.h"
 
 #include <pthread.h>
 
@@ -72,7 +73,8 @@ static const char *filter_value(struct ui_request *req, const char *name)
 
 static struct filter filter_of(struct ui_request *req)
 {
-	struct filter filter = {.batch = filter_value(req, "batch")};
+	struct filter filter = {
+		.batch = content_clean_batch(req->a, str_c(filter_value(req, "batch"))).p};
 	const struct str language = str_c(filter_value(req, "language"));
 
 	if (language.p && str_only(language, "abcdefghijklmnopqrstuvwxyz")) {

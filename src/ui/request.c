@@ -6,6 +6,7 @@
 #include "access.h"
 #include "base/os/log.h"
 #include "format.h"
+#include "loop/content.h"
 #include "pages.h"
 #include "pool.h"
 #include "template.h"
@@ -25,6 +26,13 @@ const char *request_field(const struct ui_request *req, const char *name)
 	const char *value = site_field(req->exchange, name);
 
 	return value && *value ? value : NULL;
+}
+
+const char *request_batch(const struct ui_request *req, const char *name)
+{
+	const struct str value = content_clean_batch(req->a, str_c(request_field(req, name)));
+
+	return value.n ? value.p : NULL;
 }
 
 const char *request_number(const struct ui_request *req, const char *name, int64_t max)

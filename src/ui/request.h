@@ -52,6 +52,8 @@ struct ui_request {
 
 /* Returns a form field or query parameter, or NULL if it is missing or empty. */
 const char *request_field(const struct ui_request *, const char *name);
+/* Like request_field(), for the name of a batch; see content_clean_batch(). */
+const char *request_batch(const struct ui_request *, const char *name);
 /* Like request_field(), but the value must be an integer from 0 to @max, or a UUID. */
 const char *request_number(const struct ui_request *, const char *name, int64_t max);
 const char *request_uuid(const struct ui_request *, const char *name);

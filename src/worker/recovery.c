@@ -13,6 +13,7 @@
 #include "db/query.h"
 #include "db/startup.h"
 #include "lease_guard.h"
+#include "loop/content.h"
 #include "loop/job.h"
 
 #include <search.h>
@@ -51,7 +52,7 @@ static void take_record(void *owner, const struct record *record)
 	struct err unused;
 
 	if (message_read(a, record, &message, &unused) == DEAD_NONE)
-		add_name(owner, member_str(message.body, "batch"));
+		add_name(owner, content_clean_batch(a, member_str(message.body, "batch")));
 	json_free(message.doc);
 	arena_free(a);
 }

@@ -51,6 +51,7 @@ def actions(stack):
     as_operator(f"SELECT end_judgment({number}, 'acceptable', 5)")
     as_operator("SELECT FROM start_evaluation('may', 'customer-letter', 1, 1000, 'Ana'); "
                 "SELECT note_rejected_jobs('eval:1', 1)")
+    as_operator("SELECT retire_profile(profile_sha, 'Ana') FROM profile")
     stack.sql("SELECT draftmill.erase('gone')")
     stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = stack.conninfo_of(OPERATOR)
     stack.draftmill("verify")
@@ -95,6 +96,8 @@ def rows_of(stack, table):
     """Returns a condition that selects the newest row of `may`, and the scopes that include it."""
     if table == "evaluation":
         return "true", [[], ["--batch", "eval:1"]]
+    if table.startswith("profile"):
+        return "true", [[]]
     if "job_no" not in columns_of(stack, table):
         return f"ctid = (SELECT max(ctid) FROM {table} WHERE batch = 'may')", [[], ["--batch", "may"]]
     ((number,),) = stack.sql(f"SELECT max(job_no) FROM draftmill.{table} JOIN draftmill.job j USING (job_no) "
@@ -109,7 +112,7 @@ def test_each_table_is_chained_or_hashed_or_bookkeeping(stack):
     bookkeeping = {name for line in manual.splitlines()[2:] for name in re.findall(r"`(\w+)`", line.split("|")[1])}
     hashed = tables_where(stack, "EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid "
                                  "AND attname IN ('hash', 'head', 'seal'))")
-    derived = {"job_key", "profile", "critic_input_baseline"}
+    derived = {"job_key", "critic_input_baseline"}
     assert tables_where(stack, "true") - bookkeeping - hashed - derived == chained_tables(stack)
 
 

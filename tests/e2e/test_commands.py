@@ -17,7 +17,7 @@ from patience import avoid_midnight
 from stack import DRAFTMILL, PATIENCE_S, ROOT, Stack
 
 COMMANDS = ["init", "try", "submit", "batch", "rerun", "export", "ui", "show", "report", "eval", "judge", "verify", "check config",
-            "check text", "profile test", "migrate", "topics", "worker", "help"]
+            "check text", "profile list", "profile retire", "profile test", "migrate", "topics", "worker", "help"]
 PROFILE = ["--profile", "customer-letter"]
 EVIL_DRAFT = ("Dear Baker,\n\nEve\x1b[31m\u202e has the Team plan. Please quote R-evil. You will hear from us as "
               "soon as there is news. The settings page shows every option.\n\nKind regards,\nThe Customer Team")

@@ -290,6 +290,8 @@ class Stack:
         self.folder = tempfile.mkdtemp(prefix="draftmill-", dir="/tmp")
         os.chmod(self.folder, 0o711)  # PostgreSQL runs as another user, in a subdirectory
         self.settings = {"DRAFTMILL_WORKER_STATE_DIR": f"{self.folder}/state", "DRAFTMILL_METRICS_LISTEN": "", "OPENAI_API_KEY": "test-key"}
+        # Thousands of open calls reserve more than the shipped cap, and a test of a cap sets its own.
+        self.settings["DRAFTMILL_SPEND_DAILY_CAP_USD"] = "off"
         self.broker = self.model = self.proxy = self.brokers = self.conninfo = None
         self.workers = []
         self._processes = []

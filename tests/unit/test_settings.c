@@ -521,11 +521,21 @@ static void every_setting_says_what_it_is_for(void **state)
 	assert_true(n_outside_kafka <= 53); /* keeps the list readable */
 }
 
+static void the_daily_cap_is_on_until_it_is_turned_off(void **state)
+{
+	assert_int_equal(read_text(""), 0);
+	assert_int_equal(settings.daily_cap_micro_usd, 100000000);
+	assert_int_equal(read_text("spend: {daily_cap_usd: off}\n"), 0);
+	assert_int_equal(settings.daily_cap_micro_usd, 0);
+	assert_error("spend: {daily_cap_usd: 0}\n", 1,
+		     "spend.daily_cap_usd: \"0\" is not valid; expected decimal or \"off\" "
+		     "(0.000001 to 1000000000 USD)");
+}
+
 static void an_empty_variable_lifts_no_cap(void **state)
 {
 	setenv("DRAFTMILL_SPEND_DAILY_CAP_USD", "", 1);
-	assert_int_equal(read_text("spend: {daily_cap_usd: 2.5}\n"), 0);
-	assert_int_equal(settings.daily_cap_micro_usd, 2500000);
+	assert_int_equal(read_text("spend: {daily_cap_usd: 2.5}\n"), 1);
 	unsetenv("DRAFTMILL_SPEND_DAILY_CAP_USD");
 }
 
@@ -563,6 +573,7 @@ int main(void)
 		TEST(prices_are_exact_and_hold_from_their_day),
 		TEST(implausible_prices_are_refused_with_their_unit),
 		TEST(price_rows_are_whole_and_in_order),
+		TEST(the_daily_cap_is_on_until_it_is_turned_off),
 		TEST(an_empty_variable_lifts_no_cap),
 		TEST(every_setting_says_what_it_is_for),
 	};

@@ -24,8 +24,9 @@ struct pg_param {
 };
 
 /* A server error. SQLSTATE classes 22 and 23 indicate bad data. */
-#define PG_FENCED "DM001"	  /* the SQLSTATE of fence() in sql/routines/queue.sql */
-#define PG_PROFILE_LOCKED "DM002" /* of store_profile_nowait() in sql/routines/jobs.sql */
+#define PG_FENCED "DM001"	   /* the SQLSTATE of fence() in sql/routines/queue.sql */
+#define PG_PROFILE_LOCKED "DM002"  /* of store_profile_nowait() in sql/routines/jobs.sql */
+#define PG_PROFILE_RETIRED "DM003" /* of refuse_retired_profiles(), in the same file */
 #define PG_LOCK_NOT_AVAILABLE "55P03"
 #define PG_DEADLOCK_DETECTED "40P01"
 #define PG_DEPENDENT_OBJECTS "2BP01"

@@ -6,6 +6,7 @@
 #include "base/os/log.h"
 #include "base/suggest.h"
 #include "db/pg/pg.h"
+#include "loop/content.h"
 #include "loop/job.h"
 
 #include <pwd.h>
@@ -97,6 +98,8 @@ static bool read_option(const struct command *command, char ***argv, struct comm
 			return reject_option(command, name, "requires a value", str_c(NULL));
 	}
 
+	if (own && str_is(str_c(own->value), "BATCH"))
+		value = command_batch(out, value);
 	if (own)
 		out->option[out->n_option++] = (struct flag){own->name, value};
 	else if (option) /* --config; command_run() has dealt with --help */
@@ -143,6 +146,11 @@ const char *command_value(const struct command_line *line, const char *option)
 			value = line->option[i].value;
 	}
 	return value;
+}
+
+const char *command_batch(const struct command_line *line, const char *name)
+{
+	return content_clean_batch(line->a, str_c(name)).p;
 }
 
 /* --- settings --- */

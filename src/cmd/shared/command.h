@@ -80,6 +80,10 @@ int command_run(const struct command *, int argc, char **argv);
 /* Returns the last value of an option, "" if the option takes none, or NULL if it is not given. */
 const char *command_value(const struct command_line *, const char *option);
 
+/* Returns a batch name as jobs have it; see content_clean_batch(). This has already been applied to
+ * each option whose placeholder is BATCH. */
+const char *command_batch(const struct command_line *, const char *name);
+
 /* Reads the profiles, or prints their errors and returns NULL. If @only names a profile, errors in
  * the others are ignored. The caller frees the result with profiles_free(). */
 struct profiles *command_profiles(const struct command_line *, const char *only);

@@ -65,7 +65,7 @@ void batch_api_add(struct submit *s, struct share *share, const struct job_line 
 		return;
 	if (!profile_offers_batch_api(line->profile, &why)) {
 		if (job->batch_api)
-			s->batch_api_error = why;
+			s->refusal = why;
 		return;
 	}
 	if (!job_can_wait(job, model_discount(&line->profile->model[ROLE_GENERATOR]),

@@ -166,6 +166,7 @@ static enum status find_budget(struct submit *s, struct forecast *forecast, stru
 		s->config->has_budget ? s->config->budget_micro_usd : pg_int(rows, 0, 0);
 	forecast->spent_micro_usd = pg_int(rows, 0, 1);
 	forecast->daily_cap_micro_usd = pg_int(rows, 0, 2);
+	forecast->spent_today_micro_usd = pg_int(rows, 0, 3);
 	pg_rows_free(rows);
 	return ST_OK;
 }
@@ -188,6 +189,18 @@ static enum status store_batch(struct submit *s, struct err *err)
 		return ST_DOWN;
 	pg_rows_free(rows);
 	return ST_OK;
+}
+
+int64_t plan_days(const struct forecast *forecast)
+{
+	const int64_t cap = forecast->daily_cap_micro_usd;
+	int64_t cost = forecast->n_seen ? forecast->probable_micro_usd : forecast->most_micro_usd;
+
+	if (forecast->budget_micro_usd != ROW_NULL)
+		cost = MIN(cost, forecast->budget_micro_usd - forecast->spent_micro_usd);
+	if (cap == ROW_NULL || cost <= 0)
+		return 1;
+	return howmany(MIN(forecast->spent_today_micro_usd, cap) + cost, cap);
 }
 
 void plan_print_forecast(const struct forecast *forecast, FILE *out)
@@ -218,6 +231,12 @@ void plan_print_forecast(const struct forecast *forecast, FILE *out)
 			fputs("; that is probably not enough", out);
 		fputc('\n', out);
 	}
+	if (plan_days(forecast) > 1)
+		fprintf(out,
+			"daily cap: %s %lld days including today, at %s a day "
+			"(spend.daily_cap_usd)\n",
+			forecast->n_seen ? "probably" : "up to", (long long)plan_days(forecast),
+			usd_format(forecast->daily_cap_micro_usd).text);
 	batch_api_print(forecast, out);
 }
 
@@ -225,8 +244,8 @@ enum status plan_finish(struct submit *s, struct err *err)
 {
 	struct forecast *forecast = &s->counts->forecast;
 
-	if (*s->batch_api_error.text)
-		return err_set(err, ST_INVALID, "nothing was sent: %s", s->batch_api_error.text);
+	if (*s->refusal.text)
+		return err_set(err, ST_INVALID, "nothing was sent: %s", s->refusal.text);
 	if (fflush(s->spool) != 0 || ferror(s->spool))
 		return err_set(err, ST_DOWN, "nothing was sent: /tmp has no space for the jobs");
 	if (!submit_connect(s, err) || find_probable(s, forecast, err) != ST_OK ||

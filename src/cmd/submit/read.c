@@ -13,6 +13,7 @@
 
 #include "base/memory.h"
 #include "base/os/clock.h"
+#include "cmd/shared/command.h"
 #include "db/profile_store.h"
 #include "db/query.h"
 
@@ -214,17 +215,22 @@ static enum status store_versions(struct submit *s, const struct chunk *chunk, s
 {
 	enum status status = ST_OK;
 
-	if (s->config->is_dry_run)
-		return ST_OK;
 	for (int i = 0; i < chunk->n && status == ST_OK; i++) {
+		const struct profile *profile = chunk->line[i].profile;
 		int first = 0;
 
-		while (chunk->line[first].profile != chunk->line[i].profile)
+		while (chunk->line[first].profile != profile)
 			first++;
 		if (first == i)
-			status = profile_store(s->pg, chunk->line[i].profile, err);
+			status = s->config->is_dry_run
+					 ? profile_require_active(s->pg, profile, err)
+					 : profile_store(s->pg, profile, command_user_name(), err);
 	}
-	return status;
+	if (status != ST_INVALID)
+		return status;
+	s->refusal = *err;
+	s->counts->is_refused = true;
+	return ST_OK;
 }
 
 /* Adds the chunk's new jobs to the plan, and empties the chunk. */

@@ -59,6 +59,7 @@ struct forecast {
 	int64_t budget_micro_usd; /* of the batch; ROW_NULL: it has none */
 	int64_t spent_micro_usd;
 	int64_t daily_cap_micro_usd; /* ROW_NULL: there is none */
+	int64_t spent_today_micro_usd;
 	struct batch_api_forecast batch_api;
 	bool is_held; /* a batch of the input is on hold */
 };
@@ -75,7 +76,7 @@ struct submit_counts {
 	int64_t n_unread;  /* files that could not be read completely */
 	struct forecast forecast;
 	struct str held_batch; /* absent unless exactly one is on hold */
-	bool is_refused;       /* the run failed because a batch cannot be put on hold */
+	bool is_refused;       /* the database refused a hold or a profile version */
 
 	/* Only --wait fills these. */
 	int64_t n_open; /* jobs with neither an outcome nor a dead letter */
@@ -138,7 +139,7 @@ struct submit {
 	struct target *targets;		  /* the batches that hold_add() has seen */
 	void *by_batch;			  /* the same as a tree; see tsearch(3) */
 
-	struct err batch_api_error; /* a job asks for it, but its models do not offer it */
+	struct err refusal; /* why nothing may be sent, such as a retired version */
 	struct progress progress;
 };
 
@@ -182,6 +183,9 @@ void plan_add(struct submit *, struct item *, const struct job_line *);
 /* Completes the forecast, and commits the holds and the budget. On failure, send nothing. */
 enum status plan_finish(struct submit *, struct err *) MUST_CHECK;
 void plan_print_forecast(const struct forecast *, FILE *);
+/* Returns the number of days, including today, over which the daily cap spreads the probable cost,
+ * or the maximum cost if there is no estimate. */
+int64_t plan_days(const struct forecast *);
 /* Passes each planned message to @fn, in order. After a read error the rest stays ITEM_READ. */
 typedef void plan_message_fn(void *owner, struct item *, struct str id, struct str value);
 void plan_each(struct submit *, plan_message_fn *fn, void *owner);

@@ -120,6 +120,11 @@ struct str content_clean_id(struct arena *a, struct str id)
 	return text_normalize(a, (struct str){visible, n});
 }
 
+struct str content_clean_batch(struct arena *a, struct str name)
+{
+	return arena_str(a, name.p && text_is_utf8(name) ? content_clean_id(a, name) : name);
+}
+
 static struct str normal_text(struct arena *a, const struct json *value)
 {
 	const struct str text = content_text(a, value);

@@ -97,6 +97,20 @@ static bool read_issue(struct field_reader *r, const struct field_row *row, cons
 	return field_read(r, row->rows, node, issue);
 }
 
+static bool read_batch(struct field_reader *r, const struct field_row *row, const struct node *node,
+		       void *member)
+{
+	struct node clean = *node;
+
+	if (!as_text.read(r, row, node, member))
+		return false;
+	clean.text = content_clean_batch(r->a, node->text);
+	if (!clean.text.n)
+		return field_reject(r, node, NULL, "is blank; name a batch, or omit this field");
+	return as_text.read(r, row, &clean, member); /* normalization can make it longer */
+}
+
+static const struct field_type as_batch = {"string", FIELD_TEXT_KINDS, .read = read_batch};
 static const struct field_type as_label = {"value", NODE_STRING | NODE_LITERAL, .read = read_label,
 					   .syntax = "string or integer"};
 static const struct field_type as_id = {"value", NODE_STRING | NODE_LITERAL, .read = read_id,
@@ -184,7 +198,7 @@ static const struct field_row job_rows[] = {
 	{"limits", &as_map, BODY(job.limits), .rows = limit_rows},
 	{"stakes", &as_choice, BODY(job.stakes), .choices = stakes_names, .may_be_null = true},
 	{"not_after", &as_time, BODY(job.not_after_ms), .may_be_null = true},
-	{"batch", &as_text, BODY(job.batch), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
+	{"batch", &as_batch, BODY(job.batch), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
 	 .may_be_null = true},
 	{"hold", &as_bool, BODY(job.is_held), .may_be_null = true},
 	{"batch_api", &as_bool, BODY(job.batch_api), .may_be_null = true},

@@ -43,7 +43,7 @@ static void not_found(struct ui_request *req)
 
 static void show(struct ui_request *req, int status, const char *refusal)
 {
-	const char *name = request_field(req, "name");
+	const char *name = request_batch(req, "name");
 	const struct json *batch = request_query(req, SQL(ui_batch), name);
 
 	if (!batch) {
@@ -72,7 +72,7 @@ static void batch_get(struct ui_request *req)
 static const struct json *find_target(struct ui_request *req)
 {
 	const struct json *target =
-		request_query(req, SQL(ui_batch_target), request_field(req, "name"));
+		request_query(req, SQL(ui_batch_target), request_batch(req, "name"));
 
 	if (!target)
 		not_found(req);
@@ -86,7 +86,7 @@ static void conclude(struct ui_request *req, const struct json *target, const ch
 	if (refusal)
 		show(req, HTTP_CONFLICT, refusal);
 	else
-		request_redirect(req, request_link(req, page, "name", request_field(req, "name")));
+		request_redirect(req, request_link(req, page, "name", request_batch(req, "name")));
 }
 
 static void change(struct ui_request *req, const char *state, const char *micro_usd)
@@ -97,7 +97,7 @@ static void change(struct ui_request *req, const char *state, const char *micro_
 	if (!target)
 		return;
 	const struct json *result =
-		request_try(req, &refusal, SQL(ui_batch_change), request_field(req, "name"), state,
+		request_try(req, &refusal, SQL(ui_batch_change), request_batch(req, "name"), state,
 			    micro_usd, req->reviewer);
 
 	if (str_is(json_str(result), "canceled") && !str_is(str_c(state), "canceled"))
@@ -146,14 +146,14 @@ static void release_post(struct ui_request *req)
 			tr(req, "No spot check has met its target, so releasing needs an override.",
 			   NULL);
 	else
-		request_try(req, &refusal, SQL(ui_batch_release), request_field(req, "name"),
+		request_try(req, &refusal, SQL(ui_batch_release), request_batch(req, "name"),
 			    req->reviewer, has_override ? "true" : "false");
 	conclude(req, target, refusal);
 }
 
 static void spot_check_post(struct ui_request *req)
 {
-	const char *name = request_field(req, "name"), *refusal;
+	const char *name = request_batch(req, "name"), *refusal;
 	const char *percent = request_number(req, "target", 100);
 
 	if (!percent && request_field(req, "target")) {

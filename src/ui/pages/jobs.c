@@ -27,6 +27,8 @@ static struct filter read_filter(struct ui_request *req)
 
 		if (strcmp(*name, "q") == 0)
 			value = arena_str(req->a, str_trim(value));
+		if (strcmp(*name, "batch") == 0)
+			value = str_c(request_batch(req, *name));
 		if (!value.n)
 			continue;
 		json_put_str(&o, *name, value);
@@ -61,7 +63,7 @@ static void show_jobs(struct ui_request *req)
 
 static void download_jobs(struct ui_request *req)
 {
-	const char *batch = request_field(req, "batch");
+	const char *batch = request_batch(req, "batch");
 
 	download_csv(req, batch ? batch : "jobs", SQL(export_jobs_columns), SQL(export_jobs),
 		     read_filter(req).json);
@@ -69,7 +71,7 @@ static void download_jobs(struct ui_request *req)
 
 static void download_comparison(struct ui_request *req)
 {
-	const char *name = request_field(req, "name");
+	const char *name = request_batch(req, "name");
 
 	if (request_query(req, SQL(export_find_evaluation), name))
 		download_csv(req, name, SQL(export_pairs_columns), SQL(export_pairs), name);

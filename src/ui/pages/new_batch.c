@@ -7,6 +7,7 @@
 #include "base/os/file.h"
 #include "base/text.h"
 #include "config/sample.h"
+#include "loop/content.h"
 #include "loop/variables.h"
 #include "ui/commands.h"
 
@@ -18,7 +19,7 @@ enum { LINES_MAX = 1000000, PIECE_BYTES = 16 << 10, NAME_BYTES_MAX = 200 };
 void new_batch_form(struct ui_request *req, int status, const char *error)
 {
 	request_put(req, "error", error);
-	request_put(req, "batch", request_field(req, "name"));
+	request_put(req, "batch", request_batch(req, "name"));
 	request_put_profiles(req, request_field(req, "profile"),
 			     request_query(req, SQL(ui_new_batch_costs), "5000"));
 	request_page(req, status, "new_batch", tr(req, "New batch", NULL));
@@ -167,16 +168,15 @@ static void receive(struct ui_request *req)
 {
 	const char *file_name = request_field(req, "file"),
 		   *profile = request_field(req, "profile");
-	const char *typed_name = request_field(req, "name");
+	const char *typed_name = request_batch(req, "name");
 	struct upload upload = {
 		.file_name = arena_str(req->a,
 				       str_cut(str_c(file_name ? file_name : ""), NAME_BYTES_MAX))
 				     .p,
 		.profile = profile ? profile : "",
 		.fd = req->exchange->file.fd};
-	const struct str name =
-		arena_str(req->a, text_trim(typed_name ? str_c(typed_name)
-						       : stem_of(str_c(upload.file_name))));
+	const struct str name = content_clean_batch(
+		req->a, typed_name ? str_c(typed_name) : stem_of(str_c(upload.file_name)));
 	const char *error = check_form(req, &upload, name);
 	const struct json *preview = NULL;
 

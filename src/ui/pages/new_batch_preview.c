@@ -103,6 +103,8 @@ static void put_cost(struct ui_request *req, const struct json *preview)
 		expected ? fmin(ceil(expected * BUDGET_MARGIN + most / n_jobs), most) : most;
 	const char *typed = request_field(req, "budget");
 
+	if (forecast_of(preview, "days"))
+		json_put_int(&req->data, "n_days", llround(forecast_of(preview, "days")));
 	json_put_usd(&req->data, "mean_usd", llround(expected / n_jobs * ONE_USD));
 	json_put_usd(&req->data, "limit_usd", llround(most / n_jobs * ONE_USD));
 	request_put(req, "budget",

@@ -15,7 +15,7 @@ static const char *const counts[] = {"held",	"reviews", "waiting", "overtaken",
 
 static void respond(struct ui_request *req, int status, const char *title, const char *error)
 {
-	request_put(req, "batch", request_field(req, "name"));
+	request_put(req, "batch", request_batch(req, "name"));
 	request_put(req, "error", error);
 	request_page(req, status, "rerun", title);
 }
@@ -40,7 +40,7 @@ static void show_result(struct ui_request *req)
 
 static void rerun(struct ui_request *req)
 {
-	const char *name = request_field(req, "name");
+	const char *name = request_batch(req, "name");
 	const char *error = tr(req, "No worker is running. Start one, and try again.", NULL);
 	const struct json *result = NULL;
 
@@ -76,7 +76,13 @@ static const char *start_evaluation(struct ui_request *req,
 
 	if (!profiles)
 		return NULL;
-	if (evaluation_start(req->a, req->pg, profiles, request, &evaluation, &err) != ST_OK)
+
+	const enum status status =
+		evaluation_start(req->a, req->pg, profiles, request, &evaluation, &err);
+
+	if (evaluation.is_refused)
+		*error = arena_str(req->a, str_c(err.text)).p;
+	else if (status != ST_OK)
 		request_fail(req, &err);
 	else if (evaluation.n_rejected)
 		*error = tr(req, "The profile rejects the jobs of this batch: {reason}", "reason",
@@ -107,7 +113,7 @@ static const char *start_once(struct ui_request *req, const struct evaluation_re
 
 static void evaluate(struct ui_request *req)
 {
-	struct evaluation_request request = {.baseline = request_field(req, "name"),
+	struct evaluation_request request = {.baseline = request_batch(req, "name"),
 					     .profile = request_field(req, "profile"),
 					     .actor = req->reviewer};
 	const char *error = NULL, *name = NULL;

@@ -14,7 +14,7 @@ enum { SCORE_MAX = 5, NOTE_CHARACTERS_MAX = 10000 };
  * Returns NULL if the batch has no spot check. */
 static const struct json *load_sample(struct ui_request *req)
 {
-	const char *batch = request_field(req, "batch");
+	const char *batch = request_batch(req, "batch");
 
 	if (batch)
 		return request_query(req, SQL(sample_spot_check), req->reviewer, batch);
@@ -25,7 +25,7 @@ static const struct json *load_sample(struct ui_request *req)
 /* Returns NULL for the daily sample, and for a user who cannot open the batch page. */
 static const char *batch_link(struct ui_request *req)
 {
-	const char *batch = request_field(req, "batch");
+	const char *batch = request_batch(req, "batch");
 
 	return batch && req->is_operator ? request_link(req, "/batch", "name", batch) : NULL;
 }
@@ -68,7 +68,7 @@ static bool put_next_output(struct ui_request *req, const struct json *waiting)
 
 static void sample_get(struct ui_request *req)
 {
-	const char *batch = request_field(req, "batch");
+	const char *batch = request_batch(req, "batch");
 	const struct json *sample = load_sample(req);
 	const bool has_last = put_last(req, sample);
 	const bool has_output = put_next_output(req, json_get(sample, "waiting"));
@@ -85,7 +85,7 @@ static void sample_get(struct ui_request *req)
 
 static void spot_check_get(struct ui_request *req)
 {
-	if (request_field(req, "batch")) {
+	if (request_batch(req, "batch")) {
 		sample_get(req);
 		return;
 	}
@@ -97,7 +97,7 @@ static void spot_check_get(struct ui_request *req)
 /* The next output, which is @job_no if that is not NULL, or the result. */
 static void redirect_to_next(struct ui_request *req, const char *job_no)
 {
-	const char *batch = request_field(req, "batch");
+	const char *batch = request_batch(req, "batch");
 
 	if (!batch)
 		request_redirect(req, request_link(req, "/sample", "job_no", job_no));

@@ -10,8 +10,9 @@
  *  - The message names a profile version that this worker has not loaded. Intake waits for the
  *    database.
  *  - The same job is already stored. The message is a duplicate and is dropped.
- *  - The message is invalid, reuses an identity with different content, is rejected by PostgreSQL,
- *    or has crashed workers. The owner stores it as a dead letter.
+ *  - The message is invalid, uses a retired profile version, reuses an identity with different
+ *    content, is rejected by PostgreSQL, or has crashed workers. The owner stores it as a dead
+ *    letter.
  */
 #include "private.h"
 
@@ -210,6 +211,22 @@ static enum run_state reread_as_next_revision(struct run *r)
 	return RUN_REREADING;
 }
 
+static enum run_state reject_retired(struct run *r)
+{
+	const bool is_pinned = r->job->profile_version != NULL;
+
+	return intake_reject(
+		r, DEAD_retired_profile,
+		arena_printf(r->arena, "%s: version %.12s of \"%.*s\" is retired; %s",
+			     is_pinned ? "profile_version" : "profile",
+			     arena_hex(r->arena, r->profile->sha, SHA_BYTES).p,
+			     STR_ARG(r->profile->name),
+			     is_pinned
+				     ? "submit the job with the current profile, or omit this field"
+				     : "update the profile's files on the workers, and "
+				       "send the job again"));
+}
+
 enum run_state intake_stored(struct run *r, const struct run_event *event)
 {
 	const struct runs_config *c = &r->runs->config;
@@ -224,6 +241,8 @@ enum run_state intake_stored(struct run *r, const struct run_event *event)
 		return intake_reject(r, DEAD_poison,
 				     arena_printf(r->arena, "PostgreSQL rejected it: %s %s",
 						  why->sqlstate, why->text));
+	if (event->stored == STORED_RETIRED)
+		return reject_retired(r);
 	if (follows_canceled(r, why))
 		return reread_as_next_revision(r);
 	if (event->stored == STORED_CONFLICT)

@@ -1,0 +1,69 @@
+/*
+ * cmd/profile_list.c - `draftmill profile list` lists the stored profile versions.
+ */
+#include "cmd/shared/command.h"
+
+#include "db/query.h"
+
+static void put_text(const struct json *versions, struct terminal *term)
+{
+	struct str profile = str_c(NULL);
+
+	if (json_size(versions) == 0)
+		terminal_printf(term, "No profile versions yet. The first job stores one.\n");
+	for (size_t i = 0; i < (size_t)json_size(versions); i++) {
+		const struct json *version = json_item(versions, i);
+
+		if (!str_eq(profile, member_str(version, "profile")))
+			terminal_fill(term, version, i ? "\n*{profile}*\n" : "*{profile}*\n");
+		profile = member_str(version, "profile");
+		terminal_fill(
+			term, version,
+			"  {version.12}  stored  {stored_at@} by {author|a worker} ({login})\n"
+			"[                *retired* {retired_at@} by {retired_by} "
+			"({retired_login})\n]");
+	}
+}
+
+static int run(const struct command *self, const struct command_line *line)
+{
+	const char *name = line->operand[0];
+	struct pg *pg = command_connect(self, line);
+	struct json *versions;
+	struct err err;
+
+	if (!pg)
+		return EXIT_UNAVAILABLE;
+
+	const enum status status = query_json(pg, SQL(profile_list), &name, 1, &versions, &err);
+
+	pg_free(pg);
+	if (status != ST_OK)
+		return command_fail(self, EXIT_UNAVAILABLE, err.text);
+
+	const int exit_status =
+		name && json_size(versions) == 0
+			? command_fail(self, EXIT_DATA,
+				       "no version has this profile name; omit it to list them all")
+			: command_print(self, line, versions, put_text);
+
+	json_free(versions);
+	return exit_status;
+}
+
+static const struct option options[] = {
+	{"json", NULL, "print the versions as JSON"},
+	{.name = NULL},
+};
+
+const struct command profile_list_command = {
+	.name = "profile list",
+	.usage = "[--json] [PROFILE]",
+	.summary = "List the stored profile versions and their authors",
+	.option = options,
+	.operands_max = 1,
+	.operands = "expected at most one profile name",
+	.run = run,
+	.notes = "The newest version comes first. Its author is the person whose command first\n"
+		 "stored it, followed by the database login.",
+};

@@ -1,0 +1,113 @@
+"""A sender cannot get around a profile change, a batch's budget or the daily cap.
+
+The stack runs with the daily cap as shipped.
+"""
+import json
+import pathlib
+
+import pytest
+import verify
+from jobs import QUICK_GROUP, QUICK_MODEL, drain, events, job, send, wait_ended
+from patience import avoid_midnight
+from stack import Stack, own_config, replace_in, wait_until
+
+OPERATOR = "draftmill_operator"
+PROFILE = ["--profile", "customer-letter"]
+INVALID = 65
+
+
+@pytest.fixture(scope="module")
+def stack():
+    avoid_midnight()
+    with Stack() as stack:
+        stack.config = own_config(stack.folder)
+        del stack.settings["DRAFTMILL_SPEND_DAILY_CAP_USD"]
+        stack.settings.update(QUICK_GROUP)
+        stack.create_database()
+        stack.start_broker()
+        stack.start_model(**QUICK_MODEL)
+        yield stack
+
+
+def as_ana(stack, *words, jobs=(), status=0):
+    done = stack.draftmill(*words, "--database.conninfo", stack.conninfo_of(OPERATOR), check=False,
+                           env={"SUDO_USER": "ana"}, input="\n".join(map(json.dumps, jobs)))
+    print(done.stdout, done.stderr)
+    assert done.returncode == status
+    return done
+
+
+def versions(stack):
+    return json.loads(as_ana(stack, "profile", "list", "--json", "customer-letter").stdout)
+
+
+def dead_letters(stack, n):
+    wait_until(lambda: len(stack.sql("SELECT FROM draftmill.dead_letter")) >= n, what="dead letters")
+    return {id: rest for id, *rest in stack.sql("SELECT id, reason, detail FROM draftmill.dead_letter")}
+
+
+def test_the_forecast_applies_the_shipped_cap_without_a_worker(stack):
+    def forecast(*words):
+        return as_ana(stack, "submit", *PROFILE, "--dry-run", *words, "-",
+                      jobs=[job(f"f-{i}") for i in range(600)]).stdout
+
+    days = -(-json.loads(forecast("--json"))["forecast"]["max_usd"] // 100)
+    assert f"daily cap: up to {days:.0f} days including today, at $100" in forecast()
+    assert "daily cap" not in forecast("--spend.daily_cap_usd", "off")
+    assert "daily cap" not in forecast("--batch", "small", "--budget", "50")
+
+
+def test_a_worker_ships_with_a_cap(stack):
+    stack.worker = stack.start_worker()
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_spend_today WHERE daily_cap_usd = 100"), what="the cap")
+
+
+def test_padding_does_not_make_another_batch(stack):
+    as_ana(stack, "submit", *PROFILE, "--batch", " tight\u3000", "--budget", "0.000001", "-", jobs=[job("t-1")])
+    send(stack, job("t-2", batch="tight\u200b "), job("blank", batch="\u00a0"))
+    wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.queue WHERE parked_batch = 'tight'") == [(2,)],
+               what="both jobs to be parked")
+    assert "batch: is blank" in dead_letters(stack, 1)["blank"][1]
+    stack.sql("SELECT draftmill.change_batch('tight ', 'paused')", role=OPERATOR)
+    as_ana(stack, "batch", "budget", "tight\t", "5")
+    assert stack.sql("SELECT batch, state, budget FROM draftmill.batch") == [("tight", "paused", 5_000_000)]
+
+
+def test_a_retired_version_takes_no_new_job(stack):
+    (old,) = versions(stack)
+    assert (old["author"], old["retired_at"]) == ("ana", None) and "operator" in old["login"]
+    version = old["version"]
+    send(stack, job("done", batch="past"), job("review", batch="past", stakes="high"))
+    wait_until(lambda: len(stack.sql("SELECT FROM draftmill.outcome")) == 2, what="both outcomes")
+
+    as_ana(stack, "profile", "retire", "0000000", status=INVALID)
+    said = as_ana(stack, "profile", "retire", version[:7]).stdout
+    assert "2 accepted jobs" in said and "files still have this version" in said
+    assert "already retired by ana" in as_ana(stack, "profile", "retire", version).stdout
+    assert "retired" in as_ana(stack, "profile", "list").stdout
+
+    for words in (["submit", *PROFILE, "-"], ["submit", *PROFILE, "--dry-run", "-"], ["rerun", "--batch", "past"],
+                  ["eval", *PROFILE, "--baseline", "past", "--budget", "1"]):
+        assert "was retired by ana" in as_ana(stack, *words, jobs=[job("refused")], status=INVALID).stderr
+
+    # The worker has the version in memory, both pinned and from its files.
+    send(stack, job("done", batch="past", profile_version=version), job("pinned", profile_version=version),
+         job("unpinned"))
+    dead = dead_letters(stack, 3)
+    assert dead.keys() == {"blank", "pinned", "unpinned"}
+    assert dead["pinned"][0] == dead["unpinned"][0] == "retired_profile"
+    assert "omit this field" in dead["pinned"][1] and "files on the workers" in dead["unpinned"][1]
+
+
+def test_accepted_jobs_finish_and_a_new_version_runs(stack):
+    as_ana(stack, "batch", "resume", "tight")
+    replace_in(pathlib.Path(stack.config).parent / "profiles/customer-letter.yaml",
+               "mode: critic_refiner", "mode: oneshot")
+    wait_until(lambda: events(stack.worker, "profiles_reloaded"), what="the reload")
+    send(stack, job("unpinned"))
+    drain(stack)
+    assert [wait_ended(stack, id)[id][0] for id in ("t-1", "t-2", "unpinned")] == ["passed", "passed", "direct"]
+    assert [(v["author"], v["retired_by"]) for v in versions(stack)] == [(None, None), ("ana", "ana")]
+    assert len(dead_letters(stack, 3)) == 3
+    stack.draftmill("verify")
+    verify.everything(stack)
