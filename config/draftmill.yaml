@@ -47,6 +47,9 @@ kafka:
 # kafka.mappings.NAME.hold
 #     Whether each day's outputs wait until their batch is released. Type: boolean. Default:
 #     `false`.
+  # Program and arguments to run, without a shell, that print a SASL/OAUTHBEARER token. It runs
+  # again before the token expires. Type: list of strings (not empty).
+  #token_command:
   # Additional librdkafka configuration properties. Set passwords in the environment. Type: map of
   # strings (up to 200 items).
   #options:

@@ -32,6 +32,8 @@ struct settings {
 	int n_mapping;
 	const struct kafka_option *kafka_option;
 	int n_kafka_option;
+	const char *const *token_command; /* NULL-terminated; NULL if unset */
+	int n_token_command;
 
 	const char *database_conninfo;
 	const char *const *password_command; /* NULL-terminated; NULL if unset */

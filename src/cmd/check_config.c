@@ -63,6 +63,7 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 		return profiles;
 	}
 	pg_password_command(settings->password_command);
+	kafka_token_command(settings->token_command);
 	report->has_database = preflight_database(settings, errors);
 	preflight_broker(settings, errors);
 	return profiles;

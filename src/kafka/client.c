@@ -6,6 +6,7 @@
 
 #include "base/os/clock.h"
 #include "base/os/log.h"
+#include "login.h"
 
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -16,6 +17,7 @@ enum { SYSLOG_NOTICE = 5, SYSLOG_INFO = 6 };
 static bool is_noise(const char *facility)
 {
 	static const char *const noise[] = {
+		"BGQUEUE",     /* a client was closed while kafka.token_command ran */
 		"CONFWARN",    /* an option for the other client type; both get all options */
 		"FAIL",	       /* the error callback reports it too */
 		"SSLCERTVRFY", /* likewise */
@@ -57,6 +59,10 @@ rd_kafka_conf_t *kafka_conf(const char *brokers, const struct kafka_option *own,
 		{"allow.auto.create.topics", "false"}, {"socket.nagle.disable", "true"},
 		{"reconnect.backoff.max.ms", "500"},
 	};
+	const struct kafka_option with_token[] = {
+		{"security.protocol", "sasl_ssl"},
+		{"sasl.mechanisms", "OAUTHBEARER"},
+	};
 	rd_kafka_conf_t *conf;
 
 	for (int i = 0; i < n_option; i++)
@@ -65,6 +71,8 @@ rd_kafka_conf_t *kafka_conf(const char *brokers, const struct kafka_option *own,
 	conf = rd_kafka_conf_new();
 	rd_kafka_conf_set_log_cb(conf, on_log);
 	set_all(conf, common, sizeof(common) / sizeof(*common));
+	if (login_has_command())
+		set_all(conf, with_token, sizeof(with_token) / sizeof(*with_token));
 	set_all(conf, own, n_own);
 	set_all(conf, option, n_option);
 	return conf;

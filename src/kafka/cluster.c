@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "base/os/clock.h"
 #include "client.h"
+#include "login.h"
 
 #include <poll.h>
 #include <stdatomic.h>
@@ -119,10 +120,11 @@ enum status cluster_open(const char *brokers, const struct kafka_option *option,
 		{"enable.partition.eof", "true"},
 		{"auto.offset.reset", "earliest"},
 	};
+
+	if (login_first_token(err) != ST_OK)
+		return ST_DOWN;
 	rd_kafka_conf_t *conf =
 		kafka_conf(brokers, own, sizeof(own) / sizeof(*own), option, n_option, err);
-	char why[KAFKA_ERROR_BYTES];
-
 	if (!conf)
 		return ST_INVALID;
 	struct cluster *c = mem_new(struct cluster);
@@ -131,14 +133,10 @@ enum status cluster_open(const char *brokers, const struct kafka_option *option,
 	rd_kafka_conf_set_error_cb(conf, on_error);
 	/* This fails if librdkafka was built without TLS, and then it is not needed. */
 	(void)rd_kafka_conf_set_ssl_cert_verify_cb(conf, on_certificate);
-	c->rk = rd_kafka_new(RD_KAFKA_CONSUMER, conf, why, sizeof(why));
+	c->rk = login_client_new(RD_KAFKA_CONSUMER, conf, err);
 	if (!c->rk) {
-		rd_kafka_conf_destroy(conf);
 		free(c);
-		return err_set(err, ST_INVALID, "kafka.options: %s%s", why,
-			       strstr(why, "location failed")
-				       ? "; the file must exist and be in PEM format"
-				       : "");
+		return ST_INVALID;
 	}
 	c->answers = rd_kafka_queue_new(c->rk);
 	*out = c;
@@ -152,7 +150,7 @@ void cluster_close(struct cluster *c)
 	if (c->id)
 		rd_kafka_mem_free(c->rk, c->id);
 	rd_kafka_queue_destroy(c->answers);
-	rd_kafka_destroy_flags(c->rk, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
+	login_client_free(c->rk);
 	free(c);
 }
 

@@ -23,6 +23,7 @@
 #include "base/memory.h"
 #include "base/os/log.h"
 #include "client.h"
+#include "login.h"
 
 #include <sys/param.h>
 
@@ -304,24 +305,13 @@ static rd_kafka_t *open_client(struct consumer *c, const struct consumer_config 
 	};
 	rd_kafka_conf_t *conf = kafka_conf(config->brokers, own, sizeof(own) / sizeof(*own),
 					   config->option, config->n_option, err);
-	char why[KAFKA_ERROR_BYTES];
 
 	if (!conf)
 		return NULL;
 	rd_kafka_conf_set_opaque(conf, c);
 	rd_kafka_conf_set_rebalance_cb(conf, on_rebalance);
 	rd_kafka_conf_set_error_cb(conf, on_error);
-	rd_kafka_t *rk = rd_kafka_new(RD_KAFKA_CONSUMER, conf, why, sizeof(why));
-	if (rk)
-		return rk;
-	rd_kafka_conf_destroy(conf);
-	return ERR_SET(err, NULL, "kafka.options: %s", why);
-}
-
-static void close_client(rd_kafka_t *rk)
-{
-	if (rk)
-		rd_kafka_destroy_flags(rk, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
+	return login_client_new(RD_KAFKA_CONSUMER, conf, err);
 }
 
 static void on_wakeup(void *owner);
@@ -350,7 +340,7 @@ enum status consumer_open(struct reactor *r, const struct consumer_config *confi
 	c->member = open_client(c, config, err);
 	c->reader = c->member ? open_client(c, config, err) : NULL;
 	if (!c->reader) {
-		close_client(c->member);
+		login_client_free(c->member);
 		free(c);
 		return ST_INVALID;
 	}
@@ -643,8 +633,8 @@ void consumer_free(struct consumer *c)
 	rd_kafka_topic_partition_list_destroy(c->reading);
 	rd_kafka_topic_partition_list_destroy(c->unread);
 	rd_kafka_topic_partition_list_destroy(c->stored);
-	close_client(c->reader);
-	close_client(c->member);
+	login_client_free(c->reader);
+	login_client_free(c->member);
 	wakeup_close(&c->wakeup);
 	free(c->header);
 	free(c->group);

@@ -5,6 +5,7 @@
 #include "kafka/option.h"
 
 #include "client.h"
+#include "login.h"
 
 #include <strings.h>
 
@@ -168,6 +169,9 @@ static const struct {
 
 const char *kafka_error_hint(const char *text)
 {
+	if (login_has_command() && strstr(text, "SASL authentication error"))
+		return "the broker rejected the token; check the identity that kafka.token_command "
+		       "uses, and the system clock";
 	for (size_t i = 0; i < sizeof(fixes) / sizeof(*fixes); i++) {
 		if (strstr(text, fixes[i].part) &&
 		    (!fixes[i].before || rd_kafka_version() < fixes[i].before))

@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "base/os/log.h"
 #include "client.h"
+#include "login.h"
 
 #include <pthread.h>
 
@@ -56,14 +57,9 @@ static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 
 static enum status open_client(struct producer *p, struct err *err)
 {
-	char why[KAFKA_ERROR_BYTES];
-	rd_kafka_conf_t *conf = rd_kafka_conf_dup(p->conf);
-
-	p->rk = rd_kafka_new(RD_KAFKA_PRODUCER, conf, why, sizeof(why));
-	if (!p->rk) {
-		rd_kafka_conf_destroy(conf);
-		return err_set(err, ST_INVALID, "kafka.options: %s", why);
-	}
+	p->rk = login_client_new(RD_KAFKA_PRODUCER, rd_kafka_conf_dup(p->conf), err);
+	if (!p->rk)
+		return ST_INVALID;
 	p->queue = rd_kafka_queue_get_main(p->rk);
 	wakeup_attach(&p->wakeup, p->queue);
 	return ST_OK;
@@ -71,7 +67,7 @@ static enum status open_client(struct producer *p, struct err *err)
 
 static void *destroy(void *rk)
 {
-	rd_kafka_destroy(rk);
+	login_client_free(rk);
 	return NULL;
 }
 
@@ -139,9 +135,11 @@ enum status producer_open(struct reactor *r, const char *brokers, const struct k
 		/* Set high, so that the broker's limit applies. */
 		{"message.max.bytes", "10485760"},
 	};
+
+	if (login_first_token(err) != ST_OK)
+		return ST_DOWN;
 	rd_kafka_conf_t *conf =
 		kafka_conf(brokers, own, sizeof(own) / sizeof(*own), option, n_option, err);
-
 	if (!conf)
 		return ST_INVALID;
 	struct producer *p = mem_new(struct producer);

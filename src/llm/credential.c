@@ -7,13 +7,12 @@
  */
 #include "llm/credential.h"
 
-#include "base/json.h"
 #include "base/memory.h"
 #include "base/os/child.h"
 #include "base/os/clock.h"
 #include "base/os/file.h"
 #include "base/os/log.h"
-#include "base/timestamp.h"
+#include "base/token.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -161,50 +160,18 @@ static void reread_if_changed(struct credential *credential, struct secret *s)
 
 /* --- the command --- */
 
-/* Sets *expires_ms to Unix time, or to 0 if there is no expiry. Returns false if it is
- * malformed. */
-static bool read_expiry(const struct json *doc, int64_t *expires_ms)
-{
-	struct str text;
-	int64_t s;
-
-	*expires_ms = 0;
-	if (json_get_str(doc, "expires_at", &text))
-		return timestamp_read(text, expires_ms);
-	if (json_get_int(doc, "expires_at", 0, INT64_MAX / 1000, &s))
-		*expires_ms = s * 1000;
-	else if (json_get_int(doc, "expires_in", 0, INT32_MAX, &s))
-		*expires_ms = clock_unix_ms() + s * 1000;
-	else
-		return !json_get(doc, "expires_at") && !json_get(doc, "expires_in");
-	return true;
-}
-
+/* Sets *expires_ms to Unix time, or to 0 if there is no expiry. */
 static enum status read_token(struct credential *credential, struct str output, int64_t *expires_ms,
 			      struct err *err)
 {
 	const char *command = credential->key.from.word[0];
-	struct json *doc = NULL;
-	struct str token = str_trim(output);
-	enum status status = ST_OK;
+	struct token token;
+	enum status status = token_read(output, command, &token, err);
 
-	*expires_ms = 0;
-	if (str_starts(token, "{")) {
-		if (json_read(token, &doc, NULL) != JSON_OK ||
-		    !json_get_str(doc, "token", &token) || !read_expiry(doc, expires_ms))
-			status = err_set(err, ST_INVALID,
-					 "the command %s printed no {\"token\": TEXT} with a valid "
-					 "expires_at or expires_in; fix it",
-					 command);
-		else if (*expires_ms && *expires_ms <= clock_unix_ms())
-			status = err_set(err, ST_INVALID,
-					 "the command %s printed a token that has expired; "
-					 "fix the command or the system clock",
-					 command);
-	}
 	if (status == ST_OK)
-		status = set_value(&credential->key, token, command, err);
-	json_free(doc);
+		status = set_value(&credential->key, token.text, command, err);
+	*expires_ms = token.expires_ms;
+	json_free(token.doc);
 	return status;
 }
 

@@ -240,7 +240,9 @@ static void a_malformed_token_is_a_failure_and_not_shown(void **state)
 		 "a valid expires_at"},
 		{"echo '{\"token\": \"secret\", \"expires_in\": -1}'", "a valid expires_at"},
 		{"echo '{\"token\": \"secret\", \"expires_at\": 1700000000}'", "has expired"},
+		{"echo '{\"token\": \"secret\", \"expires_at\": 1700000000000}'", "has expired"},
 		{"echo '{\"token\": \"secret\", \"expires_in\": 0}'", "has expired"},
+		{"echo secret.eyJleHAiOjE3MDAwMDAwMDB9.", "has expired"}, /* {"exp":1700000000} */
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {

@@ -172,6 +172,7 @@ static bool read_settings(struct command_line *line)
 	if (log_level_read(str_c(line->settings.log_level), &level))
 		log_set_level(level);
 	pg_password_command(line->settings.password_command);
+	kafka_token_command(line->settings.token_command);
 	return true;
 }
 

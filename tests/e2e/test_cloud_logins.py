@@ -1,0 +1,67 @@
+"""kafka.token_command without a broker, and the manuals' recipes for cloud services.
+
+tests/kafka/test_token.py logs in to a real broker."""
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import textwrap
+
+import pytest
+from stack import DRAFTMILL, ROOT
+
+KEYS = {name: "test-key" for name in ("OPENAI_API_KEY", "AZURE_OPENAI_KEY", "AWS_BEARER_TOKEN_BEDROCK")}
+
+
+def run(folder, settings, *words, **env):
+    (folder / "draftmill.yaml").write_text(settings)
+    return subprocess.run([DRAFTMILL, *words, "--config", folder / "draftmill.yaml"], text=True, capture_output=True,
+                          env={"PATH": os.environ["PATH"], "HOME": str(folder), **KEYS, **env})
+
+
+def blocks(manual, heading):
+    """Returns the indented blocks under a heading."""
+    with open(f"{ROOT}/config/{manual}") as file:
+        section = file.read().split(f"\n### {heading}\n")[1].split("\n#")[0]
+    return [textwrap.dedent(block) for block in re.findall(r"(?:^    .*\n)+", section, re.M)]
+
+
+@pytest.mark.parametrize("script, said", [
+    ("echo secret; echo no credentials >&2; exit 3", "ended with status 3: no credentials"),
+    ("echo secret", "printed a token without an expiry"),
+    ("echo Logged in; echo secret", "printed no token, or more than a token"),
+    ("true", "printed no token"),
+    ("""echo '{"token": "secret", "expires_in": 60, "extensions": ["a"]}'""", 'printed "extensions" that are not an object'),
+])
+def test_a_bad_token_command_is_reported_without_its_output(tmp_path, script, said):
+    done = run(tmp_path, json.dumps({"kafka": {"token_command": ["sh", "-c", script]}}), "topics", "--create")
+    assert done.returncode != 0
+    assert f"kafka.token_command: the command sh {said}" in done.stderr and "secret" not in done.stdout + done.stderr
+
+
+def test_the_msk_script_prints_a_usable_token_and_other_mechanisms_are_refused(tmp_path):
+    """The signer is a stand-in. Options are checked only after a token has been accepted."""
+    (tmp_path / "msk.py").write_text(blocks("operations.md", "Amazon MSK with IAM")[0])
+    (tmp_path / "aws_msk_iam_sasl_signer.py").write_text(
+        "class MSKAuthTokenProvider:\n    generate_auth_token = lambda region: ('aHR0cHM6Ly9r', 4102444800000)\n")
+    kafka = {"token_command": [sys.executable, f"{tmp_path}/msk.py"], "options": {"security.protocol": "ssl"}}
+    assert "kafka.token_command needs sasl.mechanism OAUTHBEARER" in run(tmp_path, json.dumps({"kafka": kafka}), "topics", "--create").stderr
+
+
+@pytest.mark.parametrize("manual, heading", [
+    ("operations.md", "Amazon MSK with IAM"), ("operations.md", "Confluent Cloud"),
+    ("models.md", "Azure OpenAI"), ("models.md", "Amazon Bedrock"), ("models.md", "Vertex AI")])
+def test_a_recipe_passes_check_config(tmp_path, manual, heading):
+    shutil.copytree(f"{ROOT}/config", tmp_path, dirs_exist_ok=True)
+    shipped = (tmp_path / "draftmill.yaml").read_text()
+    recipes = [block for block in blocks(manual, heading) if block.startswith(("kafka:", "providers:"))]
+    assert recipes
+    for recipe in recipes:
+        settings = re.sub(r"^  brokers: .*\n", "", shipped, flags=re.M) if manual == "operations.md" else shipped
+        for key, body in re.findall(r"^(\w+):\n((?: .*\n)+)", recipe, re.M):
+            assert f"\n{key}:\n" in settings
+            settings = settings.replace(f"\n{key}:\n", f"\n{key}:\n{body}")
+        done = run(tmp_path, settings, "check", "config", "--offline")
+        assert done.returncode == 0, done.stdout + done.stderr
