@@ -1,0 +1,127 @@
+# draftmill on one host: Kafka, PostgreSQL, the migration, a worker and the web UI.
+# README.md has the commands. Passwords and API keys come from the file .env.
+
+x-draftmill: &draftmill
+  image: ${DRAFTMILL_IMAGE:-draftmill}
+  pull_policy: never
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+
+x-files:
+  - &settings ../draftmill.yaml:/etc/draftmill/draftmill.yaml:ro
+  - &profiles ../profiles:/etc/draftmill/profiles:ro
+
+services:
+  kafka:
+    image: apache/kafka:4.1.0
+    restart: unless-stopped
+    environment:
+      KAFKA_NODE_ID: "1"
+      KAFKA_PROCESS_ROLES: broker,controller
+      KAFKA_LISTENERS: PLAINTEXT://:9092,CONTROLLER://:9093
+      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://kafka:9092
+      KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
+      KAFKA_CONTROLLER_QUORUM_VOTERS: 1@localhost:9093
+      KAFKA_LOG_DIRS: /var/lib/kafka/data
+      KAFKA_AUTO_CREATE_TOPICS_ENABLE: "false"
+      KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: "1"
+    volumes: ["kafka:/var/lib/kafka/data"]
+    healthcheck:
+      test: /opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server kafka:9092
+      interval: 10s
+      timeout: 30s
+      retries: 12
+
+  postgres:
+    image: postgres:17
+    restart: unless-stopped
+    environment:
+      POSTGRES_DB: draftmill
+      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:?see README.md}
+    shm_size: 256mb
+    volumes: ["postgres:/var/lib/postgresql/data"]
+    healthcheck:
+      test: pg_isready --host postgres # the first start listens only on a socket while it sets up
+      interval: 5s
+      retries: 12
+
+  # Creates or upgrades the schema, sets the roles' passwords, and creates the topics.
+  migrate:
+    <<: *draftmill
+    depends_on:
+      kafka: {condition: service_healthy}
+      postgres: {condition: service_healthy}
+    environment:
+      DRAFTMILL_KAFKA_BROKERS: kafka:9092
+      DRAFTMILL_DATABASE_CONNINFO: postgresql://postgres:${POSTGRES_PASSWORD}@postgres/draftmill
+      WORKER_PASSWORD: ${WORKER_PASSWORD:?see README.md}
+      OPERATOR_PASSWORD: ${OPERATOR_PASSWORD:?see README.md}
+      REVIEWER_PASSWORD: ${REVIEWER_PASSWORD:?see README.md}
+    volumes: [*settings, *profiles]
+    entrypoint: [sh, -ec]
+    command:
+      - |
+        draftmill migrate
+        psql "$$DRAFTMILL_DATABASE_CONNINFO" -Xq -v ON_ERROR_STOP=1 <<END
+        alter role draftmill_worker password '$$WORKER_PASSWORD';
+        alter role draftmill_operator password '$$OPERATOR_PASSWORD';
+        alter role draftmill_reviewer password '$$REVIEWER_PASSWORD';
+        END
+        draftmill topics --create
+
+  worker:
+    <<: *draftmill
+    command: [worker]
+    restart: unless-stopped
+    depends_on:
+      migrate: {condition: service_completed_successfully}
+    environment:
+      DRAFTMILL_KAFKA_BROKERS: kafka:9092
+      DRAFTMILL_DATABASE_CONNINFO: postgresql://draftmill_worker:${WORKER_PASSWORD}@postgres/draftmill
+      OPENAI_API_KEY:
+      ANTHROPIC_API_KEY:
+      GEMINI_API_KEY:
+    volumes: [*settings, *profiles]
+    mem_limit: 1536m
+    stop_grace_period: 70s # worker.drain_timeout_ms, and up to 30 s to leave
+
+  ui:
+    <<: *draftmill
+    command: [ui, --socket, /run/draftmill-ui/socket, --origin, "http://localhost:8640"]
+    restart: unless-stopped
+    depends_on:
+      migrate: {condition: service_completed_successfully}
+    environment:
+      DRAFTMILL_KAFKA_BROKERS: kafka:9092
+      DRAFTMILL_DATABASE_CONNINFO: postgresql://draftmill_reviewer:${REVIEWER_PASSWORD}@postgres/draftmill
+      DRAFTMILL_UI_OPERATOR_CONNINFO: postgresql://draftmill_operator:${OPERATOR_PASSWORD}@postgres/draftmill
+      DRAFTMILL_UI_OPERATORS: ${UI_OPERATORS:-admin}
+    volumes: [*settings, *profiles, "ui-socket:/run/draftmill-ui"]
+
+  # The web UI has no user accounts, so this proxy checks the passwords in the file `users`.
+  proxy:
+    image: nginxinc/nginx-unprivileged:1.28
+    restart: unless-stopped
+    depends_on: [ui]
+    group_add: ["10001"] # the group of the socket
+    ports: ["127.0.0.1:8640:8080"]
+    volumes:
+      - ./nginx.conf:/etc/nginx/conf.d/default.conf:ro
+      - ./users:/etc/nginx/users:ro
+      - ui-socket:/run/draftmill-ui
+
+  # Runs commands as the operator: docker compose run --rm -T cli batch
+  cli:
+    <<: *draftmill
+    profiles: [cli]
+    command: [help]
+    environment:
+      DRAFTMILL_KAFKA_BROKERS: kafka:9092
+      DRAFTMILL_DATABASE_CONNINFO: postgresql://draftmill_operator:${OPERATOR_PASSWORD}@postgres/draftmill
+    volumes: [*settings, *profiles]
+
+volumes:
+  kafka:
+  postgres:
+  ui-socket:
+    driver_opts: {type: tmpfs, device: tmpfs, o: "uid=10001,gid=10001,mode=750"}

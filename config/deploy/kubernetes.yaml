@@ -1,0 +1,63 @@
+# draftmill workers on Kubernetes. README.md creates the secret and the config maps.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: draftmill-worker
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app.kubernetes.io/name: draftmill-worker}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: draftmill-worker}
+    spec:
+      # worker.drain_timeout_ms for the calls in flight, and up to 30 s to leave the group.
+      terminationGracePeriodSeconds: 70
+      automountServiceAccountToken: false
+      # A service named draftmill would add variables that look like misspelled settings.
+      enableServiceLinks: false
+      # Anyone can write to an emptyDir, and a worker needs a private directory.
+      initContainers:
+        - name: state
+          image: &image registry.example.com/draftmill:0.1.0
+          command: [mkdir, -p, -m, "700", /volume/private]
+          volumeMounts: [{name: state, mountPath: /volume}]
+          securityContext: &restricted
+            runAsNonRoot: true
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: worker
+          image: *image
+          args: [worker]
+          envFrom: [{secretRef: {name: draftmill-worker}}]
+          env:
+            - {name: DRAFTMILL_METRICS_LISTEN, value: "0.0.0.0:9464"}
+            # Crash notes must survive a restart of the container, to identify a poison message.
+            - {name: DRAFTMILL_WORKER_STATE_DIR, value: /state}
+          ports: [{name: metrics, containerPort: 9464}]
+          # An outage of the database or the broker fails only /readyz; a restart would not help.
+          startupProbe:
+            httpGet: {path: /healthz, port: metrics}
+            periodSeconds: 2
+            failureThreshold: 60
+          livenessProbe:
+            httpGet: {path: /healthz, port: metrics}
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: {path: /readyz, port: metrics}
+            timeoutSeconds: 5
+          resources:
+            requests: {cpu: 500m, memory: 1Gi}
+            limits: {memory: 1536Mi}
+          volumeMounts:
+            - {name: state, mountPath: /state, subPath: private}
+            - {name: settings, mountPath: /etc/draftmill/draftmill.yaml, subPath: draftmill.yaml}
+            - {name: profiles, mountPath: /etc/draftmill/profiles}
+          securityContext: *restricted
+      volumes:
+        - {name: state, emptyDir: {}}
+        - {name: settings, configMap: {name: draftmill-settings}}
+        - {name: profiles, configMap: {name: draftmill-profiles}}
