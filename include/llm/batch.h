@@ -83,8 +83,8 @@ void batch_session_free(struct batch_session *);
 void batch_begin(struct batch_session *);
 /* @id has at most 64 characters of [A-Za-z0-9_-]. @body is a live request without streaming. */
 void batch_add(struct batch_session *, struct str id, struct str body);
-/* Uploads the requests and returns info.input_file. It costs nothing, so it is safe to repeat. The
- * file expires by itself after 14 days. For Anthropic, it sends nothing. */
+/* Uploads the requests and returns info.input_file. It costs nothing, and the file
+ * expires by itself after 14 days. For Anthropic, it sends nothing. */
 void batch_upload(struct batch_session *, struct str name);
 /* Creates the batch and returns info.id. This is the only operation that spends money. */
 void batch_create(struct batch_session *, struct str name, struct str input_file);
@@ -126,5 +126,8 @@ bool batch_next_row(struct batch_session *, struct arena *a, struct batch_row *r
 /* Deletes whatever @info names, as far as the provider allows: OpenAI's files, or Anthropic's
  * batch. Something that no longer exists counts as deleted. Copies @info. */
 void batch_delete(struct batch_session *, const struct batch_info *info);
+/* Looks among the newest files for an upload whose response was lost, and returns info.input_file,
+ * which is absent if there is none. Borrows @name. */
+void batch_find_upload(struct batch_session *, struct str name);
 
 #endif

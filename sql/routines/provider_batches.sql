@@ -72,7 +72,7 @@ begin
 end $$;
 
 -- Deletes the calls that these steps have ended. If a job stops while the provider has its call,
--- the reservation stays with the provider batch, and is charged in full.
+-- the reservation stays with the provider batch until that ends.
 create or replace function end_batch_calls(jobs bigint[], step_nos int[]) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
 	delete from batch_call c using unnest(jobs, step_nos) as t (job_no, step_no)
@@ -403,10 +403,11 @@ $$;
 -- describes the events. Each one ends the claim, except a `sending` that is allowed. Returns
 -- whether the claim goes on. A report that is repeated or late has no effect.
 create or replace function report_provider_batch(number bigint, claim bigint, count bigint,
-	event text, new_id text, new_files text, why text) returns boolean
+	cost bigint, event text, new_id text, new_files text, why text) returns boolean
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	p provider_batch;
+	settled bigint;
 	is_open boolean;
 	is_gone boolean;
 begin
@@ -475,8 +476,12 @@ begin
 		p.retry_at := batch_api_backoff(p.n_failures);
 		p.rejection := why;
 	elsif event = 'ended' then
+		settled := p.spent;
 		p := end_provider_batch(p, 'not_run', format('provider batch %s ended without '
 			'running this request%s', p.id, ': ' || why));
+		if cost >= 0 then -- jobs that have stopped left their whole reservation
+			p.spent := least(p.spent, greatest(settled, cost));
+		end if;
 		if p.n_stored = 0 then
 			p.n_failures := p.n_failures + 1;
 			p.retry_at := batch_api_backoff(p.n_failures);

@@ -264,6 +264,31 @@ void batch_upload(struct batch_session *s, struct str name)
 		post(s, s->format->files, s->format->upload(s->op.arena, name));
 }
 
+static void on_files(struct batch_session *s, enum sent sent, const struct http_response *http)
+{
+	struct arena *a = s->op.arena;
+	const struct str wanted = arena_printf(a, "%.*s.jsonl", STR_ARG(s->op.lookup.search.name));
+	struct str files = raw_open(raw_get(http->body, "data"), "["), file;
+
+	while (raw_next(&files, &file))
+		if (str_eq(raw_string(a, raw_get(file, "filename")), wanted))
+			s->op.reply.info.input_file = batch_read_id(a, file, "id");
+	if (http->status == HTTP_NOT_FOUND || http->status == HTTP_METHOD_NOT_ALLOWED)
+		s->op.reply = (struct batch_reply){.info.rejected_row = -1};
+}
+
+void batch_find_upload(struct batch_session *s, struct str name)
+{
+	start_operation(s, on_files);
+	s->op.lookup.search.name = name;
+	if (s->format->files)
+		send_request(s,
+			     arena_printf(s->op.arena, "%s?purpose=batch&limit=%d",
+					  s->format->files, PAGE_BATCHES)
+				     .p,
+			     (struct bulk_request){.method = "GET"});
+}
+
 static void on_created(struct batch_session *s, enum sent sent, const struct http_response *http)
 {
 	struct batch_reply *reply = &s->op.reply;

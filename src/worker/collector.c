@@ -25,6 +25,8 @@
 #include "llm/batch.h"
 #include "loop/cost.h"
 
+#include <sys/param.h>
+
 /* A page of results is parsed in one turn of the event loop. */
 enum { PAGE_ROWS = 200, PAGE_BYTES = 2 << 20 };
 
@@ -47,8 +49,9 @@ struct collector {
 	int64_t n_rows, last_job_no; /* of the requests that were read */
 	int n_read;		     /* of the last page */
 	struct results {
-		enum batch_status status; /* of their download */
-		int64_t n_rows, n_own;	  /* that were read */
+		enum batch_status status;	    /* of their download */
+		int64_t n_rows, n_own, n_succeeded; /* that were read */
+		int64_t cost_micro_usd;		    /* of our own; ROW_NULL: unknown */
 	} results;
 	bool is_creating;
 };
@@ -78,6 +81,7 @@ static struct str take_word(struct str *text)
 
 static void report(struct collector *c, const char *event, int64_t count, struct str detail)
 {
+	const bool is_complete = !strcmp(event, "ended") && c->results.n_succeeded == count;
 	const bool is_routine = !strcmp(event, "pending") || !strcmp(event, "sending");
 
 	if (!is_routine)
@@ -87,11 +91,13 @@ static void report(struct collector *c, const char *event, int64_t count, struct
 			 L_STRN("detail", detail));
 	fleet_report_provider_batch(
 		c->fleet, &c->batch,
-		&(struct provider_batch_report){.event = event,
-						.count = count,
-						.id = c->info.id,
-						.files = files_text(c->arena, &c->info),
-						.detail = detail});
+		&(struct provider_batch_report){
+			.event = event,
+			.count = count,
+			.cost_micro_usd = is_complete ? c->results.cost_micro_usd : ROW_NULL,
+			.id = c->info.id,
+			.files = files_text(c->arena, &c->info),
+			.detail = detail});
 }
 
 /* Reports an operation that did not succeed, and returns whether it was one. */
@@ -169,6 +175,12 @@ static void requests_read(struct collector *c, const struct batch_reply *unused)
 
 static void read_requests(struct collector *c)
 {
+	/* An earlier claim may have left an upload, which only closing it can find and delete. Its
+	 * calls go into the next provider batch. */
+	if (c->batch.claim_no > 1) {
+		report(c, "sending", 0, str_c(NULL));
+		return;
+	}
 	c->n_rows = c->last_job_no = 0;
 	batch_begin(c->session);
 	c->next = requests_read;
@@ -242,6 +254,16 @@ static void end_results(struct collector *c)
 		       c->detail);
 }
 
+static void add_result(struct results *all, const struct batch_result *row)
+{
+	const bool is_known = all->cost_micro_usd != ROW_NULL && row->cost_micro_usd != ROW_NULL;
+
+	all->n_own++;
+	all->n_succeeded += row->status == HTTP_OK;
+	all->cost_micro_usd =
+		is_known ? MIN(all->cost_micro_usd + row->cost_micro_usd, COST_MAX) : ROW_NULL;
+}
+
 static void store_page(struct collector *c, const struct batch_reply *unused)
 {
 	struct arena *a = arena_new();
@@ -265,7 +287,8 @@ static void store_page(struct collector *c, const struct batch_reply *unused)
 						      .cost_micro_usd = cost_of(c, a, &row.http)};
 	}
 	c->results.n_rows += n_read;
-	c->results.n_own += n_own;
+	for (int i = 0; i < n_own; i++)
+		add_result(&c->results, &result[i]);
 	if (n_read)
 		fleet_store_batch_results(c->fleet, &c->batch, result, n_own);
 	else
@@ -320,6 +343,26 @@ static void deleted(struct collector *c, const struct batch_reply *reply)
 {
 	if (!has_failed(c, reply))
 		report(c, "deleted", 0, str_c(NULL));
+}
+
+static void delete_copies(struct collector *c, const struct batch_reply *found_upload)
+{
+	if (has_failed(c, found_upload))
+		return;
+	c->info.input_file = arena_str(c->arena, found_upload->info.input_file);
+	c->next = deleted;
+	batch_delete(c->session, &c->info);
+}
+
+static void clean_up(struct collector *c)
+{
+	if (c->info.input_file.p) {
+		c->next = deleted;
+		batch_delete(c->session, &c->info);
+	} else {
+		c->next = delete_copies;
+		batch_find_upload(c->session, c->batch.name);
+	}
 }
 
 /* ---- the claim ---- */
@@ -391,8 +434,7 @@ static void on_claimed(void *owner, const struct provider_batch *claimed)
 		batch_poll(c->session, c->info.id);
 		break;
 	case PROVIDER_BATCH_collected:
-		c->next = deleted;
-		batch_delete(c->session, &c->info);
+		clean_up(c);
 	}
 }
 

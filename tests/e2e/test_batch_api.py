@@ -2,6 +2,7 @@
 import datetime
 import random
 
+import money
 import pytest
 import stack as stack_module
 from batch_api import Rig, letters, swap_first_two
@@ -313,13 +314,15 @@ def test_a_cancel_reaches_the_provider_and_accounts_for_the_finished_rows(rig, f
 
 def test_a_provider_batch_whose_jobs_were_all_replaced_is_canceled(rig):
     jobs = letters("replaced", "clean", "clean")
-    rig.sim.plan(is_held=True)
+    rig.sim.plan(is_held=True, n_run=1)
     rig.start("replaced", jobs)
     rig.wait_for("replaced", "provider")
     send(rig.stack, *({**one, "revision": 1, "batch": "replacing"} for one in jobs))
     rig.finish("replaced", jobs)
     rig.finish("replacing", jobs)
     assert rig.sim.batches[-1].status == "cancelled" and not rig.sim.leftovers()
+    (billed,) = (charge.micro_usd for charge in rig.sim.ledger if charge.batch == rig.sim.batches[-1].id)
+    assert money.spent(rig.stack, "replaced") == pytest.approx(billed, abs=2)
 
 
 def test_everything_verifies(rig):

@@ -223,6 +223,7 @@ def describe(batch):
 
 ROUTES = [  # method, path, operation, method of BatchSim
     ("POST", r"/files", "upload", "_upload"),
+    ("GET", r"/files", "list_files", "_list_files"),
     ("GET", r"/files/([\w-]+)/content", "download", "_file_content"),
     ("DELETE", r"/files/([\w-]+)", "delete", "_delete_file"),
     ("POST", r"/batches", "create", "_create_from_file"),
@@ -293,7 +294,7 @@ class BatchSim(http.server.ThreadingHTTPServer):
         self._upstream = urllib.parse.urlsplit(upstream).netloc
         self._lock = threading.Condition()
         self._thread = threading.local()
-        self._n_orders, self._unused_uploads = 0, set()
+        self._n_orders, self._uploads = 0, {}
         self.reset()
         threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
 
@@ -343,11 +344,6 @@ class BatchSim(http.server.ThreadingHTTPServer):
     def pass_time(self, seconds):
         for batch in self.batches:
             batch.created_s -= seconds
-
-    def expire_unused_uploads(self):
-        """Deletes the uploads that have an expiry and were never made into a batch."""
-        while self._unused_uploads:
-            self.files.pop(self._unused_uploads.pop(), None)
 
     def own_batches(self):
         return [batch for batch in self.batches if not batch.is_foreign]
@@ -422,10 +418,14 @@ class BatchSim(http.server.ThreadingHTTPServer):
         require(fields["purpose"] == b"batch", "purpose")
         require(3600 <= int(fields.get("expires_after[seconds]", 3600)) <= 30 * DAY_S, "seconds")
         id = self._add_file(fields["file"])
-        if "expires_after[seconds]" in fields:
-            self._unused_uploads.add(id)
+        self._uploads[id] = re.search(rb'filename="([^"]+)"', request.body)[1].decode()
         return {"id": id, "object": "file", "purpose": "batch",
                 "bytes": len(fields["file"]), "created_at": int(time.time()), "status": "processed"}
+
+    def _list_files(self, request):
+        files = [{"id": id, "object": "file", "purpose": "batch", "filename": name}
+                 for id, name in reversed(self._uploads.items()) if id in self.files]
+        return {"object": "list", "data": files[:int(request.query["limit"])]}
 
     def _add_file(self, content):
         id = new_id("file-")
@@ -458,7 +458,6 @@ class BatchSim(http.server.ThreadingHTTPServer):
         require((request.form == AZURE) == (models <= set(BATCH_DEPLOYMENTS)), "the deployment")
         batch = self._new_batch(request.form, [(line["custom_id"], line["body"]) for line in lines])
         batch.given = given
-        self._unused_uploads.discard(given["input_file_id"])
         if self._n_queued() + batch.n_rows > self.queue_rows_max:
             batch.errors = [{"code": "token_limit_exceeded", "line": None, "param": None,
                              "message": "Enqueued token limit reached."}]

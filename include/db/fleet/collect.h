@@ -58,6 +58,7 @@ struct provider_batch_report {
 	 */
 	const char *event;
 	int64_t count;
+	int64_t cost_micro_usd; /* of all rows, if it has ended and that is known; or ROW_NULL */
 	struct str id;
 	struct str files;  /* absent: unchanged */
 	struct str detail; /* for operators; never the provider's own words */

@@ -160,10 +160,12 @@ void fleet_store_batch_results(struct fleet *f, const struct provider_batch *p,
 void fleet_report_provider_batch(struct fleet *f, const struct provider_batch *p,
 				 const struct provider_batch_report *report)
 {
-	static const struct op_kind apply = FENCED(
-		"report_provider_batch",
-		"select draftmill.report_provider_batch($2, $3, $4, $5, $6, $7, $8)", on_changed);
-	struct op *op = op_new(&apply, f->worker_id, p->no, p->claim_no, report->count);
+	static const struct op_kind apply =
+		FENCED("report_provider_batch",
+		       "select draftmill.report_provider_batch($2, $3, $4, $5, $6, $7, $8, $9)",
+		       on_changed);
+	struct op *op = op_new(&apply, f->worker_id, p->no, p->claim_no, report->count,
+			       report->cost_micro_usd == ROW_NULL ? -1 : report->cost_micro_usd);
 
 	op_text(op, str_c(report->event));
 	op_text(op, report->id);

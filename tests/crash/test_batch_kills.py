@@ -67,8 +67,6 @@ def test_a_kill_at_a_request(rig, form, operation, when):
         rig.wait_for(batch, "lookup")
         rig.pass_time(6)
     rig.finish(batch, jobs)
-    if (operation, when) == ("upload", AFTER):
-        rig.sim.expire_unused_uploads()  # no worker has learned its ID
 
     if operation == "cancel":
         assert {reason for _, reason in ends(rig.stack, batch).values()} == {"canceled"}
@@ -162,7 +160,6 @@ def test_random_kills_of_two_workers_among_faults(rig):
         workers[victim] = replace(stack, workers[victim])
     rig.sim.reset()
     rig.until(keep_going, "the end of the jobs", jobs)
-    rig.sim.expire_unused_uploads()
     for batch, budget in budgets.items():
         assert_ends(stack, jobs[batch])
         print(batch, f"${budget}", rig.failures(batch), rig.transports(batch))
