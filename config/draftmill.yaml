@@ -83,6 +83,10 @@ spend:
   # USD). Default: `100`.
   daily_cap_usd: 100
 
+# Age at which `draftmill prune` erases a job's texts and variables. Nothing is erased unless you
+# run that command. Type: integer (0 to 36500 days).
+#retention_days:
+
 # Human reviews.
 reviews:
   # What one review costs you. `report` and the dashboard use it to compare the loop with one-shot

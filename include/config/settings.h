@@ -44,6 +44,7 @@ struct settings {
 	const char *time_zone;	     /* a name that zone_find() knows */
 	int64_t daily_cap_micro_usd; /* 0: no cap */
 	int64_t review_cost_micro_usd;
+	int64_t retention_days; /* -1: not set */
 
 	const char *ui_operator_conninfo; /* may be NULL */
 	const char **ui_operator;

@@ -29,6 +29,7 @@ enum { VERIFY_ERRORS_LISTED = 10000 }; /* further errors are only counted */
  * Sets *out to a JSON object, which the caller frees:
  *
  *	errors      [{job_no, id, step_no, table, what}]; all but the last may be null
+ *	dropped_months  [{month, login, at}]: those in the scope that `draftmill prune` dropped
  *	n_errors, n_rows, n_jobs, n_dead_letters, n_erased
  *	results     with a cluster: {topic, n_events, n_expired}; expired events have left the topic
  *	            after lost commits also: loss, the reason, and affected_jobs, which is

@@ -31,14 +31,14 @@
 	X(review_end, "job_no", "job_no")                                                          \
 	X(outbox, "job_no", "kind")                                                                \
 	X(sent, "job_no", "kind")                                                                  \
-	X(erasure, "job_no", "job_no")                                                             \
+	X(erasure, "job_no", "is_pruned")                                                          \
 	X(dead_letter, "dead_letter_no", "dead_letter_no")
 
 /* All rows of one job or dead letter. They are borrowed and untrusted: a column may contain any
  * value that its type allows. */
 struct audit_rows {
 	int64_t job_no;
-	bool month_is_dropped; /* the number is older than the oldest partition */
+	bool month_is_dropped; /* the partitions of the number's month are gone */
 #define X(name, number, order)                                                                     \
 	const struct name##_row *name;                                                             \
 	int n_##name;

@@ -214,7 +214,7 @@ struct table {
 
 /* erase() writes it. */
 #define ERASURE_ROW(H, P, I, U, T) \
-	H(BIGINT, job_no) H(TEXT, login) T(at)
+	H(BIGINT, job_no) H(TEXT, login) T(at) H(BOOLEAN, is_pruned)
 
 /* Each column becomes a member of its row's struct. */
 #define ROW_FIELD(type, name) ROW_##type(name);

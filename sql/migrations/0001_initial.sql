@@ -423,6 +423,7 @@ create index job_contacts on job using gin (string_to_array(lower(contacts), E'\
 	with (gin_pending_list_limit = 256) where contacts is not null;
 create index job_id on job (id text_pattern_ops); -- for `draftmill show ID`; it compares bytes
 create index job_parent on job (parent_no) where parent_no is not null;
+create index job_unerased on job (job_no) where salt is not null; -- for prune_jobs()
 create index job_held on job (batch) where held;
 create index job_baseline on job (baseline_no) where baseline_no is not null;
 
@@ -681,9 +682,19 @@ create table replacement (
 );
 create index replacement_by on replacement (by_job_no);
 
--- Who erased a job or a dead letter, and when.
+-- Who erased a job or a dead letter, and when. One that was pruned can still be erased on request.
 create table erasure (
-	job_no bigint primary key,
+	job_no    bigint,
+	login     text not null default session_user,
+	at        timestamptz not null default clock_timestamp(),
+	is_pruned boolean not null default false, -- because of its age; see routines/retention.sql
+	primary key (job_no, is_pruned)
+);
+
+-- Who dropped the partitions of a month, and when.
+create table dropped_month (
+	month  date primary key, -- its first day, UTC
+	n_jobs bigint not null,
 	login  text not null default session_user,
 	at     timestamptz not null default clock_timestamp()
 );
@@ -731,6 +742,7 @@ create table dead_letter (
 	hash           bytea,
 	unique (cluster, topic, partition, "offset", value_sha)
 );
+create index dead_letter_unerased on dead_letter (dead_letter_no) where salt is not null;
 -- For erase(), which has to search the content of the messages in the last of these.
 create index dead_letter_data_subject on dead_letter (data_subject) where data_subject is not null;
 create index dead_letter_id on dead_letter (id) where id is not null;
@@ -1082,8 +1094,8 @@ grant select on profile, stop_reason to draftmill_reviewer;
 
 -- The remaining tables are written only through functions.
 grant select on judge_sample, judgment to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on chain_link to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on profile_retirement to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on chain_link, dropped_month to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on batch_sample to draftmill_reader;
 grant select on intake_offset to draftmill_operator; -- `rerun` and `submit` wait for intake
 grant select on evaluation to draftmill_worker, draftmill_operator, draftmill_reader;

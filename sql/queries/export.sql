@@ -34,12 +34,19 @@ from v_output join v_output_integrity using (job_no)
 where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3
 order by ready_at, job_no;
 
+-- name: export_count_pruned
+-- The outputs that export_outputs leaves out because they were pruned. The parameters are the same.
+select count(*) from release r join erasure z using (job_no)
+where is_pruned and ready_at >= $2 and ready_at < $3
+	and ($1::text is null or (select batch from job where job_no = r.job_no) = $1)
+	and not exists (select from withdrawal where job_no = r.job_no);
+
 -- name: export_missing
 -- A job is omitted if a later revision has an output or is listed instead. A dead letter may not be
 -- valid JSON, so its batch is found by searching its bytes.
 select r.id, case when j.salt is null then 'erased' else r.state end,
-	case when j.salt is null then 'erased' else r.reason end,
-	case when j.salt is null then null
+	case when j.salt is null and not is_pruned then 'erased' else r.reason end,
+	case when is_pruned then 'it had no output when it was pruned' when j.salt is null then null
 		when r.state = 'withdrawn'
 			then 'withdrawn, because ' || withdrawal_message(r.reason)
 		when r.state = 'held' then coalesce('it will never be released, because ' || (
@@ -53,9 +60,11 @@ select r.id, case when j.salt is null then 'erased' else r.state end,
 		where (e.source, e.id) = (r.source, r.id) and e.revision < r.revision), r.job_no
 from v_job_status r join job j using (job_no)
 	left join queue t on t.job_no = r.job_no and t.kind = 'run',
-	lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m
+	lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m,
+	lateral (select j.salt is null and not exists (select from erasure z
+		where z.job_no = j.job_no and not z.is_pruned) as is_pruned) p
 where ($1::text is null or r.batch = $1) and j.at >= $2 and j.at < $3
-	and (r.state <> 'released' or j.salt is null)
+	and (r.state <> 'released' or j.salt is null and not is_pruned)
 	and not exists (select from job n left join release using (job_no)
 		where (n.source, n.id) = (r.source, r.id) and n.revision > r.revision
 			and (ready_at is not null or (($1 is null or n.batch = $1) and n.at < $3)))

@@ -7,7 +7,7 @@ with by_version as materialized (
 	select measure, kind, item, profile_sha, bin, sum(n) as n, sum(total) as total,
 		max(largest) as largest
 	from unnest(array['end', 'usage', 'checks', 'time', 'wall_time', 'call', 'critique',
-		'issue', 'failure', 'review', 'edits']) as wanted,
+		'issue', 'failure', 'review', 'edits', 'withdrawal', 'score']) as wanted,
 		lateral (select * from draftmill.rollups(wanted, $1, null) offset 0) rollups
 	group by 1, 2, 3, 4, 5),
 s as materialized (
@@ -23,14 +23,17 @@ running as materialized (
 	where baseline_no is null and ($1::text is null or batch = $1)),
 -- The outputs that are not out. A held one with a defect counts in the round that reviews it.
 kept_back as (
-	select count(*) as n_taken_back, count(*) filter (where reason <> 'defect'
-			or exists (select from draftmill.release r where r.job_no = w.job_no))
-			as n_given_up,
+	select sum(n) as n_taken_back, sum(n_given_up) as n_given_up,
 		(select count(*) from draftmill.output_queue q
 			where ($1::text is null or batch = $1) and not exists (
 				select from draftmill.withdrawal where job_no = q.job_no)) as n_held
-	from draftmill.withdrawal w join draftmill.job using (job_no)
-	where $1::text is null or batch = $1),
+	from (select count(*), count(*) filter (where reason <> 'defect'
+			or exists (select from draftmill.release r where r.job_no = w.job_no))
+		from draftmill.withdrawal w join draftmill.job using (job_no)
+		where $1::text is null or batch = $1
+		union all -- of dropped months
+		select n, n * (kind = 'given_up')::int from s where measure = 'withdrawal'
+		) withdrawn (n, n_given_up)),
 jobs as (
 	select coalesce(sum(n) filter (where measure = 'end'), 0) as n_ended,
 		coalesce(sum(n) filter (where kind in ('passed', 'direct')
@@ -66,9 +69,12 @@ select json_build_object(
 'reviews', array(select to_json(x) from (
 	select kind as state, item as reason, n from s where measure = 'review' order by 1, 2) x),
 'sample', (select to_json(x) from (
-	select count(*) as n_scores, round(100 * avg(score)) as mean_hundredths,
-		round(1000 * avg((score < 3)::int)) as under_3_permille
-	from draftmill.v_score where $1::text is null or batch = $1) x),
+	select coalesce(sum(n), 0) as n_scores, round(100 * sum(total) / sum(n)) as mean_hundredths,
+		round(1000 * sum(n * is_defect::int) / sum(n)) as under_3_permille
+	from (select 1, score, score < 3 from draftmill.v_score where $1::text is null or batch = $1
+		union all -- of dropped months
+		select n, total, kind = 'defect' from s where measure = 'score'
+		) scores (n, total, is_defect)) x),
 'judge', array(select to_json(x) from (
 	select * from (select kind, count(*) filter (where result = 'win') as n_win,
 			count(*) filter (where result = 'tie') as n_tie,

@@ -23,9 +23,11 @@ select json_build_object(
 		l.partition, l."offset",
 		octet_length(value) as n_bytes, encode(value_sha, 'hex') as value_sha,
 		first_job_no::text, encode(first_sha, 'hex') as first_sha, event_id,
-		s.at as sent_at, z.at as erased_at, z.login as erased_by
+		s.at as sent_at, z.at as erased_at, z.login as erased_by,
+		case when z.is_pruned then 'retention period' end as erased_for
 	from draftmill.dead_letter l
-		left join draftmill.erasure z on z.job_no = dead_letter_no
+		left join lateral (select * from draftmill.erasure where job_no = dead_letter_no
+			order by is_pruned limit 1) z on true
 		left join draftmill.outbox b on b.job_no = dead_letter_no
 		left join draftmill.outbox_sent s on s.job_no = dead_letter_no
 	where (dead_letter_no = $1::bigint or id = $2 or l.key = convert_to($2, 'UTF8'))
@@ -77,14 +79,16 @@ select json_build_object(
 				then draftmill.closed_message(e.reason) end as detail,
 		coalesce(p.by_job_no, (select min(job_no) from draftmill.job
 			where id = j.id and parent_no = j.job_no))::text as next_job_no,
-		z.at as erased_at, z.login as erased_by
+		z.at as erased_at, z.login as erased_by,
+		case when z.is_pruned then 'retention period' end as erased_for
 	from draftmill.job j left join draftmill.outcome o using (job_no)
 		left join draftmill.release r using (job_no)
 		left join draftmill.withdrawal w using (job_no)
 		left join draftmill.v_held_output h using (job_no)
 		left join draftmill.replacement p using (job_no)
 		left join draftmill.review_end e using (job_no)
-		left join draftmill.erasure z using (job_no)
+		left join lateral (select * from draftmill.erasure where job_no = j.job_no
+			order by is_pruned limit 1) z on true
 		left join draftmill.queue t on t.job_no = j.job_no and t.kind = 'run'
 		left join draftmill.v_decision d on d.job_no = j.job_no
 			and d.state in ('pending', 'final')

@@ -67,8 +67,8 @@ from (select key as batch from json_each_text($1::json)
 	order by 1 offset 0) wanted;
 
 -- name: submit_ended
--- Returns a row for each job that has ended and for each dead letter. $5 is the topic. The others
--- are arrays of keys, message hashes, partitions, offsets and content hashes.
+-- Returns a row for each job that has ended or was dropped, and for each dead letter. $5 is the
+-- topic. The others are arrays of keys, message hashes, partitions, offsets and content hashes.
 with w as (select *
 		from unnest($1::uuid[], $2::text[], $3::int[], $4::bigint[], $6::text[])
 		with ordinality w(key, sha, partition, "offset", content, n)),
@@ -92,6 +92,9 @@ select w.n, o.outcome, (j.topic, j.partition, j."offset") = ($5, w.partition, w.
 from w join k using (key) join o using (job_no) join j using (job_no),
 	lateral (select stop_reason = 'canceled' or is_canceled_on_hold as is_canceled) c
 where k.sha = w.content or is_canceled or k.sha is null -- erased
+union all
+select w.n, 'dropped', false, null, null, null, false
+from w join k using (key) where job_no not in (select job_no from j)
 union all
 select w.n, 'dead', true, concat_ws(': ', l.reason, l.detail), null, null, false
 from w join draftmill.dead_letter l on encode(l.value_sha, 'hex') = w.sha

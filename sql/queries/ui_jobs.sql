@@ -16,10 +16,10 @@ listed as (
 	from found, unnest(page) as job_no, lateral (
 		select id, batch, status, reason, language
 		from v_job_list l where l.job_no = job_no.job_no offset 0) l, lateral (
-		select customer, email, z.job_no is not null as is_erased,
+		select customer, email,
+			exists (select from erasure z where z.job_no = j.job_no) as is_erased,
 			cost_micro_usd / 1e6 as cost_usd, o.at as finished_at
 		from v_job_label j left join outcome o using (job_no)
-			left join erasure z using (job_no)
 		where j.job_no = job_no.job_no offset 0) more)
 select json_build_object(
 	'jobs', (select json_agg(to_jsonb(listed) - 'job_no' order by job_no desc) from listed),

@@ -6,10 +6,20 @@
 -- A row that a policy hides then causes an error.
 set local row_security = off;
 
--- name: verify_oldest_month
--- The first job number of the oldest partition.
-select job_no_at(to_timestamp(min(right(inhrelid::regclass::text, 7)), 'YYYY_MM'))
-from pg_inherits where inhparent = 'draftmill.job'::regclass;
+-- name: verify_missing_months
+-- The months without partitions that were dropped or that had jobs, with their job numbers. `login`
+-- is null if no drop is recorded. A month is listed only if it has numbers from $1 to $2.
+with months as (
+	select first::date as month, job_no_at(first at time zone 'UTC') as low,
+		job_no_at((first + interval '1 month') at time zone 'UTC') as high
+	from generate_series(timestamp '2025-01-01', now() at time zone 'UTC', '1 month') first)
+select low, high, to_char(month, 'YYYY-MM'), login, to_json(at) #>> '{}'
+from months m left join dropped_month using (month)
+where high > $1::bigint and low <= $2::bigint and month not in (select month from v_month)
+	and (login is not null
+		or (select min(job_no) from job_key where job_no >= low) < high
+		or (select min(dead_letter_no) from dead_letter where dead_letter_no >= low) < high)
+order by month;
 
 -- name: verify_links
 -- Compares what people did with its hash chains. The parameters are those of expected_links(), and

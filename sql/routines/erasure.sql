@@ -46,6 +46,10 @@ create or replace function rounds_of(jobs bigint[]) returns setof bigint languag
 	where own.job_no = any(jobs) and r.revision = own.revision
 $$;
 
+-- What job_key keeps of the data subject of a pruned job, so that an erasure still finds the job.
+create or replace function pruned_subject(data_subject text) returns text language sql immutable
+	return 'sha256:' || encode(sha256(convert_to(data_subject, 'UTF8')), 'hex');
+
 -- Sets the personal columns of these jobs and dead letters to null, in every table but job_key. The
 -- caller must hold the jobs' locks, and record in the table `erasure` why the data is gone.
 create or replace function null_personal_columns(numbers bigint[]) returns void
@@ -120,7 +124,8 @@ declare
 		encode(convert_to(nullif(data_subject, ''), 'UTF8'), 'hex');
 begin
 	return erase_jobs(variadic array(
-		select job_no from job_key t where t.data_subject = erase.data_subject
+		select job_no from job_key t
+		where t.data_subject in (erase.data_subject, pruned_subject(erase.data_subject))
 		union all
 		select dead_letter_no from dead_letter t where t.data_subject = erase.data_subject
 		union all

@@ -53,6 +53,8 @@ language sql stable as $$
 		select day, 'withdrawn', count(*) from withdrawal
 		where day >= first_day and (of_profile is null or profile = of_profile) group by 1
 		union all
+		select day, 'withdrawn', n from rollups('withdrawal', null, of_profile) -- dropped
+		union all
 		select day, 'held', count(*) from output_queue
 		where day >= first_day and (of_profile is null or profile = of_profile) group by 1
 		union all

@@ -116,6 +116,20 @@ static enum status describe_held(struct pg *pg, struct arena *a, const char *bat
 	return status;
 }
 
+/* @param is that of export_outputs. */
+static enum status mention_pruned(struct pg *pg, const char *const *param, struct err *err)
+{
+	struct pg_rows *rows;
+	const enum status status = pg_query(pg, SQL(export_count_pruned), param, 3, &rows, err);
+	const long long n = status == ST_OK ? pg_int(rows, 0, 0) : 0;
+
+	if (n > 0)
+		fprintf(stderr, "Left out %lld output%s that `draftmill prune` has erased.\n", n,
+			n == 1 ? "" : "s");
+	pg_rows_free(rows);
+	return status;
+}
+
 /* Adds the rows of one snapshot, oldest first. */
 static enum status read_rows(struct pg *pg, const struct outputs_query *query,
 			     struct export *export, int64_t *n_altered, struct err *err)
@@ -138,6 +152,8 @@ static enum status read_rows(struct pg *pg, const struct outputs_query *query,
 			++*n_altered;
 	}
 	cursor_release(&c);
+	if (status == ST_OK && !query->wants_missing)
+		status = mention_pruned(pg, param, err);
 	buf_release(&since);
 	buf_release(&until);
 	return status == ST_OK ? snapshot_end(pg, err) : status;

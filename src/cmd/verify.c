@@ -15,7 +15,8 @@ enum { BROKER_TIMEOUT_MS = 10000 };
 /* A result without errors proves nothing if nothing was checked. Returns why, or NULL. */
 static const char *why_empty(const struct json *result)
 {
-	if (member_int(result, "n_jobs") + member_int(result, "n_dead_letters") == 0)
+	if (member_int(result, "n_jobs") + member_int(result, "n_dead_letters") == 0 &&
+	    json_size(json_get(result, "dropped_months")) == 0)
 		return "nothing was verified: no jobs or dead letters found; "
 		       "check the name and database.conninfo";
 	if (member_int(json_get(result, "results"), "n_events") == 0)
@@ -53,6 +54,8 @@ static void put_result(const struct json *result, struct terminal *term)
 	terminal_fill(term, result,
 		      "Checked {n_rows#row} of {n_jobs#job}[ and {n_dead_letters#dead letter}]"
 		      "[, {n_erased} erased].\n");
+	terminal_fill_each(term, json_get(result, "dropped_months"),
+			   "{month} was dropped by {login} at {at@}.\n");
 	if (results)
 		terminal_fill(term, results,
 			      "Compared {n_events#event} on {topic}"

@@ -185,6 +185,10 @@ const struct field_row settings_rows[] = {
 	 .rows = worker_rows},
 	{"spend", &as_map, "Spending limits.",
 	 .rows = spend_rows},
+	{"retention_days", &as_integer,
+	 "Age at which `draftmill prune` erases a job's texts and variables. Nothing is erased "
+	 "unless you run that command.",
+	 SETTING(retention_days), RANGE(0, 36500), .unit = "days"},
 	{"reviews", &as_map, "Human reviews.",
 	 .rows = reviews_rows},
 	{"ui", &as_map, "The web UI.",
@@ -530,6 +534,7 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 	path = find_file(a, path);
 	*out = (struct settings){.arena = a,
 				 .path = path,
+				 .retention_days = -1,
 				 .directory = folder_of(a, path),
 				 .modified_ms = path ? file_modified_ms(path) : 0};
 	out->user_profiles = user_profiles_of(a, out->directory);

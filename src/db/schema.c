@@ -37,6 +37,7 @@ enum { ROUTINES_VERSION = 1 };
 	X(routines, ui) \
 	X(routines, reviewer_views) \
 	X(routines, rollups) \
+	X(routines, retention) \
 	X(routines, dashboard) \
 	X(routines, alerts) \
 	X(routines, ui_dashboard) \

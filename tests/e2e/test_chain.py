@@ -53,6 +53,7 @@ def actions(stack):
                 "SELECT note_rejected_jobs('eval:1', 1)")
     as_operator("SELECT retire_profile(profile_sha, 'Ana') FROM profile")
     stack.sql("SELECT draftmill.erase('gone')")
+    stack.sql("INSERT INTO draftmill.dropped_month VALUES ('2025-01-01', 0)")
     stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = stack.conninfo_of(OPERATOR)
     stack.draftmill("verify")
 
@@ -96,7 +97,7 @@ def rows_of(stack, table):
     """Returns a condition that selects the newest row of `may`, and the scopes that include it."""
     if table == "evaluation":
         return "true", [[], ["--batch", "eval:1"]]
-    if table.startswith("profile"):
+    if table.startswith("profile") or table == "dropped_month":
         return "true", [[]]
     if "job_no" not in columns_of(stack, table):
         return f"ctid = (SELECT max(ctid) FROM {table} WHERE batch = 'may')", [[], ["--batch", "may"]]
@@ -164,8 +165,9 @@ def test_an_open_transaction_does_not_hold_up_a_chain(stack):
     assert not blamed(stack)
 
 
-def test_a_dropped_month_still_verifies(stack):
+def test_a_month_that_vanished_without_a_record_is_one_error(stack):
     for (table,) in stack.sql("SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' AND relname ~ (SELECT "
                               "to_char(draftmill.job_time(min(job_no)) AT TIME ZONE 'UTC', 'YYYY_MM') FROM draftmill.job)"):
         stack.sql(f"DROP TABLE {table}")
-    assert json.loads(stack.draftmill("verify", "--json", check=False).stdout)["errors"] == []
+    (error,) = json.loads(stack.draftmill("verify", "--json", check=False).stdout)["errors"]
+    assert re.fullmatch(r"the month \d{4}-\d\d is missing, and `draftmill prune` did not drop it", error["what"])

@@ -121,6 +121,8 @@ def test_a_key_is_erased_after_its_month_is_dropped(stack):
     for (table,) in stack.sql("SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' AND relname ~ (SELECT "
                               "to_char(draftmill.job_time(min(job_no)) AT TIME ZONE 'UTC', 'YYYY_MM') FROM draftmill.job)"):
         stack.sql(f"DROP TABLE {table}")
+    stack.sql("INSERT INTO draftmill.dropped_month SELECT date_trunc('month', draftmill.job_time(min(job_no)) "
+              "AT TIME ZONE 'UTC'), 0 FROM draftmill.job_key")
     assert erase(stack, f"{PERSON}11") == 2
     assert stack.sql("SELECT count(sha) FROM draftmill.job_key") == [(0,)]
     assert not holders(stack, PERSON)

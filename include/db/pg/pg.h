@@ -28,6 +28,7 @@ struct pg_param {
 #define PG_PROFILE_LOCKED "DM002"  /* of store_profile_nowait() in sql/routines/jobs.sql */
 #define PG_PROFILE_RETIRED "DM003" /* of refuse_retired_profiles(), in the same file */
 #define PG_LOCK_NOT_AVAILABLE "55P03"
+#define PG_INSUFFICIENT_PRIVILEGE "42501"
 #define PG_DEADLOCK_DETECTED "40P01"
 #define PG_DEPENDENT_OBJECTS "2BP01"
 enum { PG_SQLSTATE_BYTES = 6, PG_MESSAGE_BYTES = 400 };

@@ -76,6 +76,15 @@ static const struct option *option_named(const struct option *option, struct sug
 	return NULL;
 }
 
+/* A name with a dot is taken for a setting, and settings_read() checks it later. */
+static bool is_setting(struct str name)
+{
+	for (const struct field_row *row = settings_rows; row->key; row++)
+		if (!row->rows && str_is(name, row->key))
+			return true;
+	return str_has(name, ".");
+}
+
 /* Reads "--name", "--name=value" or "--name value". Leaves *argv at the last word that it used. */
 static bool read_option(const struct command *command, char ***argv, struct command_line *out)
 {
@@ -86,8 +95,7 @@ static bool read_option(const struct command *command, char ***argv, struct comm
 	const struct option *option = own ? own : option_named(command_common_options, &near);
 	const char *value = "";
 
-	/* Every setting but one has a dot in its name. settings_read() checks it later. */
-	if (!option && !str_has(name, ".") && !str_is(name, "time_zone"))
+	if (!option && !is_setting(name))
 		return reject_option(command, name, "unknown option", near.best);
 	if (option && !option->value) {
 		if (equals)

@@ -18,7 +18,9 @@
 #include "loop/unwrap.h"
 
 #define KAFKA_POSITION "{topic} partition {partition} offset {offset}"
-#define ERASURE "[Its content was erased by {erased_by} at {erased_at@}.\n]"
+#define ERASURE                                                                                    \
+	"[Its content was erased by {erased_by} at {erased_at@}.\n]"                               \
+	"[Its {erased_for} had ended.\n]"
 
 enum { CONTEXT_BYTES = 30 }; /* of unchanged text on each side of an edit */
 

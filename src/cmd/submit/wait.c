@@ -44,7 +44,7 @@ enum { KEYS, VALUE_SHAS, PARTITIONS, OFFSETS, TOPIC, CONTENT_SHAS, N_PARAMS };
 /* Its columns. */
 enum {
 	POSITION, /* in the arrays, from 1 */
-	OUTCOME,  /* the outcome, or `dead` */
+	OUTCOME,  /* the outcome, `dead`, or `dropped` with its month */
 	IS_OWN,	  /* the job came from the record that this run sent */
 	DEAD_REASON,
 	CANCELED_IN,   /* the name of the batch */
@@ -139,7 +139,7 @@ static void count_end(struct submit *s, struct item *item, const struct pg_rows 
 	}
 	for (int i = 0; i < N_OUTCOMES; i++)
 		s->counts->n_outcome[i] += str_is(outcome, outcome_names[i]);
-	item->has_outcome = !str_is(outcome, "dead");
+	item->has_outcome = !str_is(outcome, "dead") && !str_is(outcome, "dropped");
 	if (item->state == ITEM_DELIVERED && !item->has_made_job) { /* already submitted */
 		s->counts->n_sent--;
 		s->counts->n_duplicate++;

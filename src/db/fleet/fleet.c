@@ -55,6 +55,25 @@ static void allocate_ahead(struct fleet *f)
 	}
 }
 
+/* A job's number decides its partition. So a worker with few jobs replaces both blocks every day,
+ * or it would keep adding jobs to a month that may have been dropped. */
+static void renew_finish(struct fleet *f, struct op *op)
+{
+	for (int i = 0; i < 2; i++) {
+		const int64_t first = pg_int(op->rows[0], i, 0);
+
+		f->block[i] = (struct number_block){first, first + NUMBER_BLOCK};
+	}
+}
+
+static const struct op_kind renew = {
+	.name = "renew",
+	.statement = {{.name = "fleet_renew",
+		       .sql = "select draftmill.allocate_job_numbers()"
+			      " from generate_series(1, 2) order by 1"}},
+	.finish = renew_finish,
+};
+
 int64_t fleet_number(struct fleet *f)
 {
 	if (f->block[0].next == f->block[0].end)
@@ -269,6 +288,8 @@ static void create_partitions(struct fleet *f)
 	int64_t now_ms = clock_mono_ms();
 	if (now_ms < f->months_mono_ms)
 		return;
+	if (f->last_month_ms)
+		fleet_queue(f, op_new(&renew));
 	f->months_mono_ms = now_ms + DAY_MS;
 	fleet_queue(f, op_new(&months));
 }

@@ -23,8 +23,8 @@ struct verify {
 	struct arena *arena;
 	struct pg *pg;
 	const struct verify_scope *scope;
-	struct job_range range; /* the job numbers in scope */
-	int64_t oldest_month;	/* the first job number of the oldest partition */
+	struct job_range range;		/* the job numbers in scope */
+	struct pg_rows *missing_months; /* from verify_missing_months */
 	struct results results;
 
 	int64_t job_no; /* the job being checked; ROW_NULL: none */

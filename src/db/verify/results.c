@@ -226,6 +226,8 @@ void results_compare(struct verify *v, const struct audit_rows *rows)
 		struct result *e = &r->event[r->next];
 		const int64_t n_errors = v->n_errors;
 
+		if (rows->month_is_dropped)
+			continue;
 		if (e->kind == EARLY) {
 			compare_early(v, rows, e);
 		} else {

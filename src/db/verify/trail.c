@@ -37,12 +37,8 @@ static enum status find_scope(struct verify *v, struct err *err)
 	const struct verify_scope *s = v->scope;
 	struct pg_rows *rows;
 	int64_t number;
-	enum status status = pg_query(v->pg, SQL(verify_oldest_month), NULL, 0, &rows, err);
+	enum status status;
 
-	if (status != ST_OK)
-		return status;
-	v->oldest_month = pg_int(rows, 0, 0);
-	pg_rows_free(rows);
 	if (s->job_no) {
 		v->range = (struct job_range){
 			.is_limited = true,
@@ -70,6 +66,55 @@ static enum status find_scope(struct verify *v, struct err *err)
 	v->range.numbers = arena_str(v->arena, pg_text(rows, 0, 2)).p;
 	pg_rows_free(rows);
 	return ST_OK;
+}
+
+/* ---- months without partitions ---- */
+
+enum { MONTH_LOW, MONTH_HIGH, MONTH_NAME, MONTH_DROPPED_BY, MONTH_DROPPED_AT };
+
+/* A month that vanished without a record is one error, instead of one for each of its jobs. */
+static enum status check_months(struct verify *v, struct err *err)
+{
+	const char *param[] = {arena_printf(v->arena, "%lld", (long long)v->range.low).p,
+			       arena_printf(v->arena, "%lld", (long long)v->range.high).p};
+	const enum status status =
+		pg_query(v->pg, SQL(verify_missing_months), param, 2, &v->missing_months, err);
+
+	for (int i = 0; status == ST_OK && i < pg_n(v->missing_months); i++)
+		if (!pg_text(v->missing_months, i, MONTH_DROPPED_BY).p)
+			verify_error(v, ROW_NULL, job_table.name,
+				     arena_printf(v->arena,
+						  "the month %s is missing, and `draftmill prune` "
+						  "did not drop it",
+						  pg_text(v->missing_months, i, MONTH_NAME).p)
+					     .p);
+	return status;
+}
+
+static bool is_in_missing_month(const struct verify *v)
+{
+	for (int i = 0; i < pg_n(v->missing_months); i++)
+		if (v->job_no >= pg_int(v->missing_months, i, MONTH_LOW) &&
+		    v->job_no < pg_int(v->missing_months, i, MONTH_HIGH))
+			return true;
+	return false;
+}
+
+static void put_dropped_months(struct verify *v)
+{
+	const struct pg_rows *rows = v->missing_months;
+
+	json_open(&v->out, "dropped_months", '[');
+	for (int i = 0; i < pg_n(rows); i++) {
+		if (!pg_text(rows, i, MONTH_DROPPED_BY).p)
+			continue;
+		json_open(&v->out, NULL, '{');
+		json_put_str(&v->out, "month", pg_text(rows, i, MONTH_NAME));
+		json_put_str(&v->out, "login", pg_text(rows, i, MONTH_DROPPED_BY));
+		json_put_str(&v->out, "at", pg_text(rows, i, MONTH_DROPPED_AT));
+		json_close(&v->out, '}');
+	}
+	json_close(&v->out, ']');
 }
 
 /* ---- the chains ---- */
@@ -130,8 +175,7 @@ static enum status check_job(struct verify *v, struct cursor cursor[N_TABLES], s
 	if (status != ST_OK)
 		return status;
 
-	struct audit_rows rows = {.job_no = v->job_no,
-				  .month_is_dropped = v->job_no < v->oldest_month};
+	struct audit_rows rows = {.job_no = v->job_no, .month_is_dropped = is_in_missing_month(v)};
 #define X(name, number, order)                                                                     \
 	rows.name = (const void *)read[TABLE_##name].p;                                            \
 	rows.n_##name = (int)(read[TABLE_##name].n / sizeof(*rows.name));
@@ -140,7 +184,7 @@ static enum status check_job(struct verify *v, struct cursor cursor[N_TABLES], s
 	v->id = rows.n_job ? rows.job->id : str_c(NULL);
 	v->n_jobs += rows.n_job;
 	v->n_dead_letters += rows.n_dead_letter;
-	v->n_erased += rows.n_erasure;
+	v->n_erased += rows.n_erasure && rows.n_job + rows.n_dead_letter > 0;
 	audit_job(&rows, verify_error, v);
 	if (v->scope->cluster)
 		results_compare(v, &rows);
@@ -253,6 +297,8 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 		status = pg_script(pg, SQL(verify_see_all_rows), err);
 	if (status == ST_OK)
 		status = find_scope(&v, err);
+	if (status == ST_OK)
+		status = check_months(&v, err);
 	if (status == ST_OK && scope->cluster)
 		status = results_read(&v, err);
 	if (status == ST_OK)
@@ -262,11 +308,14 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 	if (status == ST_OK)
 		status = check_invariants(&v, err);
 	json_close(&v.out, ']');
+	if (status == ST_OK)
+		put_dropped_months(&v);
 	put_counts(&v);
 	json_close(&v.out, '}');
 	if (status == ST_OK && json_read(buf_view(&text), out, err) != JSON_OK)
 		BUG("verify produced invalid JSON: %s", err->text);
 	buf_release(&text);
+	pg_rows_free(v.missing_months);
 	free(v.results.event);
 	arena_free(v.arena);
 	return status;

@@ -25,6 +25,13 @@ static void report(const struct audit *audit, int64_t step_no, const struct tabl
 	audit->error(audit->owner, step_no, table->name, what);
 }
 
+/* Whether the content was only pruned, which keeps the hashes that identify a job. The row of an
+ * erasure on request sorts first. */
+static bool is_pruned(const struct audit *audit)
+{
+	return audit->rows->n_erasure && audit->rows->erasure->is_pruned;
+}
+
 static void check_seal(const struct audit *audit, int64_t step_no, const struct table *table,
 		       const void *row, const uint8_t stored[SHA_BYTES])
 {
@@ -139,11 +146,13 @@ static void check_key(const struct audit *audit)
 			      .round = (int)job->round},
 		key);
 	const struct key_row expected = key_row_of(job, key);
+	const bool has_other_content = memcmp(stored->sha, expected.sha, SHA_BYTES) != 0 ||
+				       !str_eq(stored->data_subject, expected.data_subject);
+
 	if (memcmp(stored->key, expected.key, UUID_BYTES) != 0 ||
 	    memcmp(stored->first_key, expected.first_key, UUID_BYTES) != 0 ||
 	    stored->revision != expected.revision || stored->round != expected.round ||
-	    memcmp(stored->sha, expected.sha, SHA_BYTES) != 0 ||
-	    !str_eq(stored->data_subject, expected.data_subject) ||
+	    (has_other_content && !is_pruned(audit)) ||
 	    stored->is_content_id != expected.is_content_id)
 		report(audit, ROW_NULL, &key_table, "the key does not match its job");
 }
@@ -321,7 +330,10 @@ void audit_job(const struct audit_rows *rows, audit_error_fn *error, void *owner
 	if (rows->n_outcome > 1)
 		report(&audit, ROW_NULL, &outcome_table, ADDED);
 	audit.salt = rows->job->salt;
-	check_seal(&audit, ROW_NULL, &job_table, rows->job, rows->job->seal);
+	struct job_row sealed = *rows->job;
+	if (is_pruned(&audit))
+		sealed.id = str_c(NULL); /* even a content id stays, and check_key() covers it */
+	check_seal(&audit, ROW_NULL, &job_table, &sealed, rows->job->seal);
 	check_hash(&audit, ROW_NULL, &job_table, rows->job, NULL, rows->job->hash);
 	check_key(&audit);
 	check_steps(&audit);

@@ -1,0 +1,139 @@
+"""`draftmill prune` erases old texts and drops old months, but no total changes and no row runs twice.
+
+The tests depend on each other and run in order.
+"""
+import json
+
+import pytest
+from jobs import drain, job, send
+from reviews import REVIEWER, decide, review_of, set_undo_seconds
+from stack import DRAFTMILL, Process, wait_until
+
+NAME, PERSON, MONTH, NEXT_MONTH = "Quackenbush", "q@example.com", "2026-01", "2026-02"
+NUMBERS = ("CREATE OR REPLACE FUNCTION draftmill.allocate_job_numbers() RETURNS bigint LANGUAGE sql AS "
+           "$$ SELECT draftmill.job_no_at({}) + nextval('draftmill.job_no_block') - 1 $$")
+OWN = job("own", "tone", {"customer": NAME}, batch="old", data_subject=PERSON)
+ROWS = [OWN, {key: value for key, value in job("content", "clean", {"customer": NAME}).items() if key != "id"}]
+
+
+def as_privacy(stack):
+    return {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_privacy")}
+
+
+def prune(stack, *words, check=True):
+    return stack.draftmill("prune", *words, env=as_privacy(stack), check=check)
+
+
+def submit(stack, *words):
+    return json.loads(stack.draftmill("submit", "--profile", "customer-letter", "--batch", "old", "--json", *words, "-",
+                                      input="\n".join(map(json.dumps, ROWS))).stdout)
+
+
+def unpruned(stack):
+    return sorted(id for (id,) in stack.sql("SELECT id FROM draftmill.job WHERE salt IS NOT NULL"))
+
+
+def totals(stack):
+    """Returns the numbers of `report` and of the dashboard that describe the old batch."""
+    report = json.loads(stack.draftmill("report", "--batch", "old", "--json").stdout)
+    for issue in report["top_issues"]:
+        for example in set(issue) - {"source", "name", "n_jobs", "n_reviews"}:
+            del issue[example]
+    days = stack.sql("SET search_path = draftmill; SELECT * FROM dashboard_days(NULL, current_date - 1) WHERE n_jobs > 0")
+    return {**report, "days": days}
+
+
+def assert_old_rows_are_duplicates(stack, records):
+    counts = "SELECT (SELECT count(*) FROM draftmill.job_key), (SELECT count(*) FROM draftmill.dead_letter)"
+    before = stack.sql(counts)
+    stack.produce("draftmill.jobs", *records)
+    drain(stack)
+    assert submit(stack, "--wait")["duplicates"] == 2
+    assert stack.sql(counts) == before
+
+
+@pytest.fixture(scope="module", autouse=True)
+def records(stack):
+    """Makes jobs in the partitions of MONTH. Returns the Kafka records of ROWS."""
+    ((source,),) = stack.sql("SELECT pg_get_functiondef('draftmill.ensure_partitions'::regproc)")
+    backdated = source.replace("now()", f"timestamptz '{MONTH}-15'")
+    stack.sql(f"{backdated}; SELECT draftmill.ensure_partitions(0); {source}")
+    stack.sql(NUMBERS.format(f"'{MONTH}-15'"))
+    set_undo_seconds(stack, 0)
+    submit(stack)
+    send(stack, job("withdrawn", batch="old"), job("review", batch="old", stakes="high"),
+         job("held", batch="hold", hold=True), job("invalid", variables={"customer": NAME}, colour="red"))
+    drain(stack)
+    stack.sql(NUMBERS.format("date_trunc('second', now())"))
+    stack.draftmill("withdraw", "withdrawn")
+    stack.sql("INSERT INTO draftmill.score (job_no, score_id, reviewer, score, note) "
+              "SELECT job_no, gen_random_uuid(), 'Ana', 4, %s FROM draftmill.job WHERE id = 'own'", [NAME])
+    decide(stack, review_of(stack, "review"), "revise", role=REVIEWER, note="Shorter.")
+    drain(stack)
+    return [bytes(payload).decode() for (payload,) in stack.sql(
+        "SELECT payload FROM draftmill.job WHERE id = 'own' OR id LIKE 'content-%'")]
+
+
+def test_pruning_needs_a_retention_period_and_the_privacy_role(stack):
+    assert "retention_days is not set" in prune(stack, check=False).stderr
+    assert "user=draftmill_privacy" in stack.draftmill("prune", "--retention_days", "0", check=False).stderr
+    assert prune(stack, "--drop-before", "2999-01", check=False).returncode == 64
+    assert prune(stack, "--retention_days", "1").stdout == "Nothing is old enough to prune.\n"
+    assert "within retention_days" in prune(stack, "--retention_days", "1", "--drop-before", NEXT_MONTH, check=False).stderr
+    assert len(unpruned(stack)) == 6
+
+
+def test_texts_are_erased_unless_their_job_is_in_use(stack, records):
+    before = totals(stack)
+    assert prune(stack, "--retention_days", "0").stdout == (
+        "Erased the texts and variables of 3 jobs and 1 dead letter.\n"
+        "Kept 3 old jobs: open, held, under review or recently released.\n")
+    assert unpruned(stack) == ["held", "review", "review"]  # the second round keeps the first
+    for (table,) in stack.sql("SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' "
+                              "AND relnamespace = 'draftmill'::regnamespace"):
+        rows = str(stack.sql(f"SELECT t::text FROM {table} t"))
+        assert not any(form in rows for word in (NAME, PERSON) for form in (word, word.encode().hex())), table
+    assert totals(stack) == before
+    stack.draftmill("verify", "--results")
+    assert "Its retention period had ended." in stack.draftmill("show", "own").stdout
+    assert "Left out 2 outputs that `draftmill prune` has erased" in stack.draftmill("export", "--batch", "old").stderr
+    assert '"own"' not in stack.draftmill("export", "--batch", "old", "--missing").stdout
+    assert_old_rows_are_duplicates(stack, records)
+
+
+def test_a_pruned_job_can_still_be_erased(stack):
+    stack.sql("SELECT draftmill.erase(%s)", [PERSON])
+    assert stack.sql("SELECT is_pruned, k.sha, k.data_subject FROM draftmill.erasure JOIN draftmill.job_key k USING (job_no) "
+                     "JOIN draftmill.job USING (job_no) WHERE id = 'own' ORDER BY 1") == [(False, None, None), (True, None, None)]
+    assert "retention period" not in stack.draftmill("show", "own").stdout
+
+
+def test_a_month_with_jobs_in_use_is_not_dropped(stack):
+    done = prune(stack, "--drop-before", NEXT_MONTH, check=False)
+    assert done.returncode == 65 and f"{MONTH} was not dropped, because 2 jobs are open, held" in done.stderr
+    decide(stack, review_of(stack, "review"), "approve")
+    stack.draftmill("withdraw", "held")
+    drain(stack)
+
+
+def test_workers_continue_while_a_reader_delays_a_drop(stack, records):
+    reader = stack.connect("draftmill_reader")
+    reader.cursor().execute("BEGIN; SET LOCAL idle_in_transaction_session_timeout = 0; SELECT FROM draftmill.step")
+    dropping = Process([DRAFTMILL, "prune", "--drop-before", NEXT_MONTH], f"{stack.folder}/prune.log",
+                       env=stack.environment(**as_privacy(stack)))
+    try:
+        wait_until(lambda: f"Waiting: process {reader.get_backend_pid()} (draftmill_reader)" in dropping.log())
+        send(stack, job("new"))
+        drain(stack)
+        assert dropping.alive
+        before = totals(stack)
+        reader.close()
+        assert dropping.wait() == 0 and f"Dropped {MONTH}: 5 jobs" in dropping.log()
+    finally:
+        dropping.end()
+    assert stack.sql("SELECT FROM pg_class WHERE relname LIKE '%2026\\_01'") == []
+    assert totals(stack) == before
+    assert f"{MONTH} was dropped by draftmill_privacy" in stack.draftmill("verify", "--results").stdout
+    stack.draftmill("verify", "--month", MONTH)
+    stack.draftmill("show", "--full", "review")  # its first round is gone
+    assert_old_rows_are_duplicates(stack, records)
