@@ -11,6 +11,9 @@ time_zone: UTC
 kafka:
   # Comma-separated list of bootstrap brokers, each as HOST:PORT. Default: `localhost:9092`.
   brokers: localhost:9092
+  # Program and arguments to run, without a shell, that print a SASL/OAUTHBEARER token. It runs
+  # again before the token expires. Type: list of strings (not empty).
+  #token_command:
   # Consumer group shared by all workers. Default: `draftmill`.
   group: draftmill
   # Prefix added to every topic name. Default: `draftmill.`.
@@ -47,9 +50,6 @@ kafka:
 # kafka.mappings.NAME.hold
 #     Whether each day's outputs wait until their batch is released. Type: boolean. Default:
 #     `false`.
-  # Program and arguments to run, without a shell, that print a SASL/OAUTHBEARER token. It runs
-  # again before the token expires. Type: list of strings (not empty).
-  #token_command:
   # Additional librdkafka configuration properties. Set passwords in the environment. Type: map of
   # strings (up to 200 items).
   #options:

@@ -32,6 +32,10 @@ static const char *const log_levels[] = {"debug", "info", "warn", "error", NULL}
 static const struct field_row kafka_rows[] = {
 	{"brokers", &as_string, "Comma-separated list of bootstrap brokers, each as HOST:PORT.",
 	 SETTING(kafka_brokers), .fallback = "localhost:9092"},
+	{"token_command", &as_string,
+	 "Program and arguments to run, without a shell, that print a SASL/OAUTHBEARER token. It "
+	 "runs again before the token expires.",
+	 LIST(struct settings, token_command, n_token_command), .min_items = 1, .has_commas = true},
 	{"group", &as_string, "Consumer group shared by all workers.",
 	 SETTING(kafka_group), .fallback = "draftmill"},
 	{"topic_prefix", &as_string, "Prefix added to every topic name.",
@@ -45,10 +49,6 @@ static const struct field_row kafka_rows[] = {
 	 "their daily batches. See config/mappings.md.",
 	 LIST(struct settings, mapping, n_mapping), .is_named = true, .max_items = NAMED_MAX,
 	 .rows = mapping_rows},
-	{"token_command", &as_string,
-	 "Program and arguments to run, without a shell, that print a SASL/OAUTHBEARER token. It "
-	 "runs again before the token expires.",
-	 LIST(struct settings, token_command, n_token_command), .min_items = 1, .has_commas = true},
 	{"options", &as_kafka_option,
 	 "Additional librdkafka configuration properties. Set passwords in the environment.",
 	 LIST(struct settings, kafka_option, n_kafka_option), .is_named = true,
