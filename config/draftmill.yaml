@@ -21,35 +21,9 @@ kafka:
   # Topics to consume jobs from, without the prefix, highest priority first. Type: list of strings
   # (not empty). Default: `[jobs]`.
   job_topics: [jobs]
-
-# Topics whose own events become jobs, keyed by a name that you choose, which also names their daily batches. See config/mappings.md.
-# kafka.mappings.NAME.topic
-#     Full name of the topic, which is never created or altered. Required.
-# kafka.mappings.NAME.profile
-#     Profile of every job. Type: name (characters a-z 0-9 _ -). Required.
-# kafka.mappings.NAME.source
-#     Source of every job, which no other job may use. Defaults to the mapping's name. Type: string
-#     (up to 200 bytes).
-# kafka.mappings.NAME.id
-#     The member that identifies the job, or several. Later events with the same id are duplicates.
-#     Type: list of JSON Pointers (1 to 8 items). Required.
-# kafka.mappings.NAME.language
-#     The member with the output's language. Type: JSON Pointer.
-# kafka.mappings.NAME.data_subject
-#     The member with the key for `draftmill erase`. Type: JSON Pointer.
-# kafka.mappings.NAME.variables
-#     The member for each variable of the profile. Type: map of JSON Pointers (up to 200 items).
-# kafka.mappings.NAME.filter
-#     The value that each JSON Pointer must have. Other events are skipped. Type: map of single
-#     values (up to 20 items).
-# kafka.mappings.NAME.since
-#     Events with an earlier Kafka timestamp are skipped. If unset, the topic's whole history
-#     becomes jobs. Type: timestamp (RFC 3339, such as 2026-11-30T12:00:00Z).
-# kafka.mappings.NAME.budget_usd
-#     Budget of each day's batch. Type: decimal (0.000001 to 1000000000 USD).
-# kafka.mappings.NAME.hold
-#     Whether each day's outputs wait until their batch is released. Type: boolean. Default:
-#     `false`.
+  # Topics whose own events become jobs, keyed by a name that you choose, which also names their
+  # daily batches. See config/mappings.md.
+  #mappings:
   # Additional librdkafka configuration properties. Set passwords in the environment. Type: map of
   # strings (up to 200 items).
   #options:

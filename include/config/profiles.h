@@ -47,6 +47,9 @@ bool profiles_use(const struct profiles *, const struct model *);
 /* Appends the name of the first profile that uses the model to the provider error in *err. */
 void profiles_annotate_error(const struct profiles *, const struct model *, struct err *err);
 
+/* Checks that each mapping's profile exists, and that its variables match the declared ones. */
+void profiles_check_mappings(const struct profiles *, struct diagnostics *);
+
 /* Whether any profile file loaded since profiles_open() defined this exact tool command. */
 bool profiles_allow_tool(const struct profiles *, const struct tool *);
 

@@ -1,9 +1,9 @@
 /*
  * loop/mapping.h - turns an event that knows nothing of draftmill into a job message.
  *
- * A mapping (`kafka.mappings` in the settings, see config/mappings.md) names the event's members by
- * JSON Pointers (RFC 6901). The job has only those members, and takes its profile, source, batch and
- * hold from the mapping. Errors never quote the event, because its other members must not be stored.
+ * A mapping (see config/mappings.md) names the event's members by JSON Pointers (RFC 6901). The job
+ * has only those members, and takes its profile, source, batch and hold from the mapping. Errors
+ * never quote the event, because its other members must not be stored.
  */
 #ifndef LOOP_MAPPING_H
 #define LOOP_MAPPING_H
@@ -36,6 +36,7 @@ struct mapping {
 	int64_t since_ms;	  /* Unix time; 0: every event is recent enough */
 	int64_t budget_micro_usd; /* of each day's batch; 0: none */
 	bool hold;
+	const char *location; /* of `profile` in the settings, for errors; may be NULL */
 };
 
 struct mapping_input {

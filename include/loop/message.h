@@ -6,6 +6,8 @@
  * are headers named ce_*, and the value is the job. The mode is detected from the content rather
  * than the content type, so kcat can send any of them. Structured mode ignores all headers except
  * `traceparent`.
+ *
+ * The value may also have Schema Registry's framing, Kafka Connect's envelope, or both.
  */
 #ifndef LOOP_MESSAGE_H
 #define LOOP_MESSAGE_H
@@ -63,6 +65,7 @@ const struct record *record_copy(struct arena *a, const struct record *);
 
 /* A parsed record. Its strings live as long as the record, `doc` and the arena. */
 struct message {
+	struct str value;	 /* the record's value without framing and envelope: JSON */
 	struct json *doc;	 /* json_free() it; NULL after a failure */
 	const struct json *body; /* the job: doc itself, or its `data` */
 	struct str source, id;	 /* from the CloudEvent; absent if it has none */

@@ -55,6 +55,7 @@ static struct profiles *check_all(struct report *report, struct settings *settin
 		diagnostics_add(errors, NULL, "%s", err.text);
 	struct profiles *profiles = profiles_open(settings, NULL, errors);
 	if (profiles) {
+		profiles_check_mappings(profiles, errors);
 		preflight_tools(settings, profiles, errors);
 		report->probes = check_config_models(settings, profiles, report->offline, errors);
 	}

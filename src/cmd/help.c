@@ -109,10 +109,12 @@ static void put_markdown_row(void *arena, const char *key, const struct field_ro
 /* Provider and model keys appear only as comments, because the user chooses their names. */
 static void put_yaml_row(void *arena, const char *key, const struct field_row *row)
 {
+	if (strstr(key, ".mappings.")) /* its section refers to the manual */
+		return;
 	if (strstr(key, "NAME")) {
 		put_wrapped("# ", key, YAML_COLUMNS);
 		put_wrapped("#     ", explain(arena, row), YAML_COLUMNS);
-	} else if (is_section(row)) {
+	} else if (is_section(row) && !strchr(key, '.')) {
 		printf(row->is_named ? "\n# %s\n" : "\n# %s\n%s:\n", row->about, key);
 	} else {
 		const char *indent = strchr(key, '.') ? "  " : "";

@@ -8,6 +8,7 @@
 #include "cmd/shared/command.h"
 
 #include "base/decimal.h"
+#include "base/suggest.h"
 #include "cmd/shared/jobfile.h"
 #include "config/job_line.h"
 #include "loop/compare.h"
@@ -24,7 +25,8 @@ enum { JOBS_DEFAULT = 10, JOBS_MAX = 1000, ROW_BYTES_MAX = 64 << 20 };
 struct tryout {
 	const struct settings *settings;
 	struct profiles *profiles;
-	struct str profile_name; /* default profile; may be absent */
+	struct str profile_name;       /* default profile; may be absent */
+	const struct mapping *mapping; /* NULL: the input has jobs, not events */
 	const char *file_name;
 	struct jobfile_options input;
 	int64_t n_jobs_max;
@@ -33,6 +35,7 @@ struct tryout {
 	struct terminal term;
 	int64_t last_job_no;
 	bool has_named_ignored;
+	int n_skipped; /* events */
 
 	/* These belong to the job that is running. */
 	struct reactor *reactor;
@@ -388,11 +391,48 @@ static int try_line(struct tryout *tryout, const struct jobfile_line *from)
 	if (why != DEAD_NONE) {
 		terminal_error(tryout->file_name, from->line_no, dead_names[why], err.text);
 	} else {
-		if (!tryout->input.is_one_job)
+		if (!tryout->input.is_one_job && !tryout->mapping)
 			printf("\n--- line %lld\n", (long long)from->line_no);
 		if (line.arm.p)
 			printf("using arm %.*s\n", STR_ARG(line.arm));
 		exit_status = try_job(tryout, &line);
+	}
+	arena_free(a);
+	return exit_status;
+}
+
+/* Shows what the mapping makes of an event, and runs that job. Returns an exit status. */
+static int try_event(struct tryout *tryout, const struct jobfile_line *from)
+{
+	const struct mapping_input event = {
+		.value = from->text,
+		.profile =
+			profiles_named(tryout->profiles, tryout->profile_name, &(struct err){""}),
+	};
+	struct arena *a = arena_new();
+	struct mapping_result mapped;
+	struct err err;
+	int exit_status = EXIT_DATA;
+	const enum mapping_verdict verdict =
+		mapping_apply(a, tryout->mapping, &event, &mapped, &err);
+
+	if (!tryout->input.is_one_job)
+		terminal_printf(&tryout->term, "\n--- line %lld\n", (long long)from->line_no);
+	if (verdict == MAPPING_SKIP)
+		terminal_say(&tryout->term, "skipped: {}\n", str_c(err.text));
+	else if (verdict == MAPPING_JOB)
+		terminal_say(&tryout->term, "job: {}\n\n", mapped.message);
+	flush_terminal(tryout);
+
+	if (verdict == MAPPING_JOB) {
+		exit_status = try_line(tryout, &(struct jobfile_line){.text = mapped.message,
+								      .line_no = from->line_no});
+	} else if (verdict == MAPPING_SKIP) {
+		tryout->n_skipped++;
+		exit_status = EXIT_DONE;
+	} else {
+		terminal_error(tryout->file_name, from->line_no, dead_names[mapped.reason],
+			       err.text);
 	}
 	arena_free(a);
 	return exit_status;
@@ -419,7 +459,8 @@ static int try_jobs(struct tryout *tryout)
 		if (got == JOBFILE_END)
 			break;
 		if (got == JOBFILE_JOB) {
-			status = try_line(tryout, &line);
+			status = tryout->mapping ? try_event(tryout, &line)
+						 : try_line(tryout, &line);
 		} else {
 			terminal_error(tryout->file_name, line.line_no,
 				       line.error ? line.error : "unread", line.why.text);
@@ -434,9 +475,13 @@ static int try_jobs(struct tryout *tryout)
 	}
 	jobfile_close(jobs);
 
-	printf("\n%d tried: %d passed, %d did not pass; %d invalid\n", n_passed + n_not_passed,
+	n_passed -= tryout->n_skipped;
+	printf("\n%d tried: %d passed, %d did not pass; %d invalid", n_passed + n_not_passed,
 	       n_passed, n_not_passed, n_invalid);
-	if (!tryout->out)
+	if (tryout->n_skipped)
+		printf(", %d skipped", tryout->n_skipped);
+	printf("\n");
+	if (!tryout->out && n_passed + n_not_passed > 0)
 		printf("Nothing was saved. Add --out FILE to save the outputs.\n");
 	if (is_fatal(status))
 		return status;
@@ -477,6 +522,27 @@ static enum status read_options(const struct command_line *line, struct tryout *
 					: jobfile_check(&tryout->input, &tryout->file_name, 1, err);
 }
 
+static enum status choose_mapping(struct tryout *tryout, const char *name, struct err *err)
+{
+	const struct settings *s = tryout->settings;
+	struct suggest meant = {.wanted = str_c(name)};
+
+	if (!name)
+		return ST_OK;
+	if (tryout->profile_name.p)
+		return err_set(err, ST_INVALID, "--profile: the mapping names it; leave it out");
+	tryout->mapping = str_row(meant.wanted, s->mapping, s->n_mapping);
+	if (tryout->mapping) {
+		tryout->profile_name = tryout->mapping->profile;
+		return ST_OK;
+	}
+	for (int i = 0; i < s->n_mapping; i++)
+		suggest_offer(&meant, s->mapping[i].name);
+	return err_set(err, ST_INVALID, "--mapping: there is no mapping \"%s\"; %s%.*s", name,
+		       meant.best.p ? "did you mean " : "add it to kafka.mappings in the settings",
+		       STR_ARG(meant.best));
+}
+
 static enum status choose_profile(struct tryout *tryout, const char *arm, struct err *err)
 {
 	if (tryout->profile_name.p) {
@@ -484,7 +550,7 @@ static enum status choose_profile(struct tryout *tryout, const char *arm, struct
 			profiles_named(tryout->profiles, tryout->profile_name, err);
 
 		if (!profile) {
-			err_at(err, "--profile: ");
+			err_at(err, "%s: ", tryout->mapping ? "--mapping" : "--profile");
 			return ST_INVALID;
 		}
 		tryout->input.has_declarations = profile->n_variable > 0;
@@ -539,7 +605,8 @@ static int run(const struct command *self, const struct command_line *line)
 	struct err err;
 	int exit_status;
 
-	if (read_options(line, &tryout, &err) != ST_OK)
+	if (read_options(line, &tryout, &err) != ST_OK ||
+	    choose_mapping(&tryout, command_value(line, "mapping"), &err) != ST_OK)
 		return command_fail(self, EXIT_USAGE, err.text);
 	tryout.profiles = command_profiles(line, tryout.profile_name.p);
 	if (!tryout.profiles)
@@ -555,6 +622,7 @@ static int run(const struct command *self, const struct command_line *line)
 
 static const struct option options[] = {
 	{"profile", "NAME", "profile for jobs that do not specify one"},
+	{"mapping", "NAME", "read events, and show the jobs that this mapping makes"},
 	{"first", "N", "run only the first N jobs (default: 10)"},
 	{"out", "FILE", "save the results: CSV for *.csv, otherwise JSON lines"},
 	{"arm", "NAME", "run all jobs with this A/B arm of their profile"},
@@ -570,8 +638,10 @@ const struct command try_command = {
 	.operands_max = 1,
 	.operands = "expected at most one file",
 	.run = run,
-	.notes = "FILE is read as CSV or JSON lines if it ends in .csv, .tsv or .jsonl, or if\n"
-		 "--format is given. Otherwise it must contain a single job as JSON. With no\n"
-		 "FILE, read standard input.\n"
-		 "\n" JOBFILE_NOTES,
+	.notes =
+		"FILE is read as CSV or JSON lines if it ends in .csv, .tsv or .jsonl, or if\n"
+		"--format is given. Otherwise it must contain a single job as JSON. With no\n"
+		"FILE, read standard input. With --mapping, it contains events as they are on the\n"
+		"mapped topic. Each job is shown before it runs, also without an API key.\n"
+		"\n" JOBFILE_NOTES,
 };

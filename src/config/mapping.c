@@ -1,14 +1,16 @@
 /*
- * config/mapping.c - reads one entry of `kafka.mappings`. settings.c compares the entries.
+ * config/mapping.c - reads the entries of `kafka.mappings`, and checks them against their profiles.
+ * settings.c compares them with each other.
  */
 #include "config/mapping.h"
 
 #include "base/decimal.h"
+#include "base/suggest.h"
 #include "base/timestamp.h"
+#include "config/profiles.h"
 #include "config/settings_types.h"
 #include "loop/content.h"
-#include "loop/job.h"
-#include "loop/mapping.h"
+#include "loop/variables.h"
 
 enum { IDS_MAX = 8, CONDITIONS_MAX = 20, SOURCE_BYTES_MAX = 200 };
 
@@ -108,6 +110,7 @@ static bool read_mapping(struct field_reader *r, const struct field_row *row,
 	if (!settings_read_name(r, node, &mapping->name) ||
 	    !field_read(r, row->rows, node, mapping))
 		return false;
+	mapping->location = settings_location(r->a, node, "profile");
 	if (!mapping->source.p)
 		mapping->source = mapping->name;
 	mapping->source = arena_str(r->a, content_clean_id(r->a, mapping->source));
@@ -119,3 +122,79 @@ static bool read_mapping(struct field_reader *r, const struct field_row *row,
 }
 
 const struct field_type as_mapping = {"map", NODE_MAP, read_mapping, NULL, NULL};
+
+/* ---- the profile ---- */
+
+static bool is_mapped(const struct mapping *mapping, struct str name)
+{
+	for (int i = 0; i < mapping->n_variable; i++)
+		if (variable_is_named(mapping->variable[i].name, name))
+			return true;
+	return false;
+}
+
+/* @name may be absent. */
+static void check_mapped(const struct mapping *mapping, struct str name, struct diagnostics *errors)
+{
+	if (name.p && !is_mapped(mapping, name))
+		diagnostics_add(
+			errors, mapping->location,
+			"kafka.mappings.%s.variables: the profile %s needs %s; add a pointer "
+			"for it",
+			mapping->name.p, mapping->profile.p, name.p);
+}
+
+static void check_declared(const struct mapping *mapping, struct str name,
+			   const struct profile *profile, struct diagnostics *errors)
+{
+	struct suggest meant = {.wanted = name};
+
+	for (int i = 0; i < profile->n_variable; i++) {
+		if (variable_is_named(name, profile->variable[i].name))
+			return;
+		suggest_offer(&meant, profile->variable[i].name);
+	}
+	diagnostics_add(
+		errors, mapping->location,
+		"kafka.mappings.%s.variables.%s: the profile %s does not declare it; %s%.*s",
+		mapping->name.p, name.p, profile->name.p,
+		meant.best.p ? "did you mean " : "remove it", STR_ARG(meant.best));
+}
+
+static void check_profile(const struct mapping *mapping, const struct profile *profile,
+			  struct diagnostics *errors)
+{
+	for (int i = 0; profile->n_variable && i < mapping->n_variable; i++)
+		check_declared(mapping, mapping->variable[i].name, profile, errors);
+	for (int i = 0; i < profile->n_variable; i++) {
+		const struct declaration *declared = &profile->variable[i];
+
+		if (declared->value.is_optional && !is_mapped(mapping, declared->name))
+			continue;
+		check_mapped(mapping, declared->name, errors);
+		check_mapped(mapping, declared->value.currency_from, errors);
+		check_mapped(mapping, declared->value.zone_from, errors);
+	}
+	if (!profile->task.p)
+		diagnostics_add(errors, mapping->location,
+				"kafka.mappings.%s.profile: %s has no `task`, and an event cannot "
+				"set one; add it to the profile",
+				mapping->name.p, profile->name.p);
+}
+
+void profiles_check_mappings(const struct profiles *profiles, struct diagnostics *errors)
+{
+	const struct settings *s = profiles_settings(profiles);
+	struct err err;
+
+	for (int i = 0; i < s->n_mapping; i++) {
+		const struct mapping *mapping = &s->mapping[i];
+		const struct profile *profile = profiles_named(profiles, mapping->profile, &err);
+
+		if (profile)
+			check_profile(mapping, profile, errors);
+		else
+			diagnostics_add(errors, mapping->location, "kafka.mappings.%s.profile: %s",
+					mapping->name.p, err.text);
+	}
+}

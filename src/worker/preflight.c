@@ -157,6 +157,7 @@ enum status preflight_start(const struct settings *s, const struct profiles *pro
 {
 	struct diagnostics errors = {.report = NULL};
 
+	profiles_check_mappings(profiles, &errors);
 	preflight_tools(s, profiles, &errors);
 	if (errors.n)
 		*err = errors.first;

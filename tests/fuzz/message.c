@@ -4,6 +4,7 @@
  */
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
+#include "loop/mapping.h"
 
 static const struct str corpus[] = {
 	STR("{\"id\":\"order-1/welcome\",\"profile\":\"letter\",\"source\":\"crm\",\"revision\":2,\"task\":\"Welcome them.\","
@@ -19,6 +20,7 @@ static const struct str corpus[] = {
 	    "\"yes\":true,\"traceparent\":\"00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01\","
 	    "\"data\":{\"profile\":\"letter\",\"task\":\"x\",\"limits\":{\"max_total_tokens\":1.0}}}"),
 	STR("{\"profile\":\"letter\",\"stakes\":\"low\",\"variables\":{}}"),
+	STR("\0\0\0\0\1{\"schema\":{\"type\":\"struct\"},\"payload\":{\"id\":1,\"profile\":\"letter\"}}"),
 	STR("\xEF\xBB\xBF{\"id\":\"a\",\"profile\":\"nobody\"} "),
 };
 
@@ -167,10 +169,60 @@ static void a_record_is_a_job_or_has_a_reason(struct fuzz *f)
 	FUZZ_TRUE(f, job.stakes >= profile->stakes && job.stakes_source.n > 0);
 }
 
+static const struct str events[] = {
+	STR("{\"schema\":{\"type\":\"struct\",\"fields\":[{\"field\":\"after\",\"fields\":["
+	    "{\"field\":\"id\",\"name\":\"org.apache.kafka.connect.data.Decimal\",\"parameters\":{\"scale\":\"2\"}},"
+	    "{\"field\":\"at\",\"name\":\"io.debezium.time.MicroTimestamp\"},"
+	    "{\"field\":\"v\",\"items\":{\"name\":\"io.debezium.data.VariableScaleDecimal\"}}]}]},"
+	    "\"payload\":{\"op\":\"u\",\"after\":{\"id\":\"z8c=\",\"at\":1529507596945104,"
+	    "\"v\":[{\"scale\":-3,\"value\":\"AJw=\"}]}}}"),
+	STR("\0\0\0\0\1{\"op\":\"u\",\"after\":{\"id\":7,\"at\":\"a:b\",\"v\":{\"w\":[1.50,null]}}}"),
+	STR("{\"schema\":null,\"payload\":\"{\\\"op\\\":\\\"d\\\",\\\"after\\\":null}\"}"),
+	STR("{\"op\":\"u\",\"after\":\"{\\\"id\\\":1,\\\"at\\\":2}\"}"),
+};
+
+/* Whatever the event says, the message is JSON with the mapping's own profile and source. */
+static void an_event_is_mapped_skipped_or_invalid(struct fuzz *f)
+{
+	const struct mapping mapping = {
+		.profile = STR("letter"),
+		.source = STR("crm"),
+		.id = (const struct str[]){STR("/after/id"), STR("/after/at")},
+		.n_id = 2,
+		.variable = &(struct mapped_variable){STR("v"), STR("/after/v")},
+		.n_variable = 1,
+		.filter = &(struct condition){STR("/op"), STR("u")},
+		.n_filter = 1,
+	};
+	const struct mapping_input input = {
+		.value = fuzz_mutate(f, events, sizeof(events) / sizeof(*events))};
+	struct mapping_result out;
+	struct err err = {""};
+	struct json *doc;
+	const enum mapping_verdict verdict = mapping_apply(f->a, &mapping, &input, &out, &err);
+
+	FUZZ_TRUE(f, (verdict == MAPPING_INVALID) == (out.reason != DEAD_NONE));
+	FUZZ_TRUE(f, verdict == MAPPING_JOB ? out.message.p != NULL : err.text[0] != 0);
+	if (!out.message.p)
+		return;
+	FUZZ_TRUE(f, verdict != MAPPING_SKIP);
+	if (json_read_exact(out.message, &doc, &err) != JSON_OK) {
+		FUZZ_TRUE(f, strstr(err.text, "more than")); /* too deep, or too many values */
+		return;
+	}
+	FUZZ_TRUE(f, str_is(json_str(json_get(doc, "profile")), "letter"));
+	FUZZ_TRUE(f, str_is(json_str(json_get(doc, "source")), "crm"));
+	FUZZ_TRUE(f, json_size(doc) == (json_get(doc, "id") ? 4 : 3));
+	FUZZ_TRUE(f, verdict != MAPPING_JOB || json_get(doc, "id"));
+	json_free(doc);
+}
+
 int main(int argc, char **argv)
 {
 	static const struct fuzz_test tests[] = {
 		{"a record is a job or has a reason", a_record_is_a_job_or_has_a_reason, 12000},
+		{"an event is mapped skipped or invalid", an_event_is_mapped_skipped_or_invalid,
+		 6000},
 	};
 
 	kept = arena_new();

@@ -119,6 +119,8 @@ static bool read_iso(struct str s, struct moment *out)
 	if (!take_date(&s, &t))
 		return false;
 	out->has_time = take(&s, "T") || take(&s, "t") || take(&s, " ");
+	if (!out->has_time && str_is(s, "Z")) /* Debezium's IsoDate */
+		s.n = 0;
 	if (out->has_time ? !take_time(&s, &t) : s.n > 0)
 		return false;
 	out->has_offset = s.n > 0;

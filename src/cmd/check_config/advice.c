@@ -109,6 +109,25 @@ static void note_unread_files(const struct settings *settings, struct diagnostic
 	arena_free(a);
 }
 
+static void note_mapping(const struct mapping *mapping, const struct profiles *profiles,
+			 struct diagnostics *notes)
+{
+	const struct profile *profile =
+		profiles_named(profiles, mapping->profile, &(struct err){""});
+
+	if (mapping->data_subject.p && str_row(mapping->data_subject, mapping->id, mapping->n_id))
+		diagnostics_add(notes, NULL,
+				"kafka.mappings.%s.id: %s is also the data subject, but ids are "
+				"logged and remain after an erasure; prefer another member",
+				mapping->name.p, mapping->data_subject.p);
+	if (!mapping->data_subject.p && profile && !profile->data_subject.p)
+		diagnostics_add(
+			notes, NULL,
+			"kafka.mappings.%s: without a data_subject, `draftmill erase` cannot "
+			"find its jobs",
+			mapping->name.p);
+}
+
 void check_config_advise(const struct settings *settings, const struct profiles *profiles,
 			 struct diagnostics *notes)
 {
@@ -116,6 +135,8 @@ void check_config_advise(const struct settings *settings, const struct profiles 
 	struct err err;
 
 	note_unread_files(settings, notes);
+	for (int i = 0; i < settings->n_mapping; i++)
+		note_mapping(&settings->mapping[i], profiles, notes);
 	for (int i = 0; (profile = profiles_at(profiles, i)); i++) {
 		const struct str name = profiles_name_at(profiles, i);
 		if (profile->mode == MODE_REFLECT)

@@ -225,8 +225,7 @@ static bool multiply_add(struct digits *d, int factor, int carry)
 /* Reads the base64 of a big-endian integer in two's complement. */
 static bool read_unscaled(struct str base64, struct digits *out)
 {
-	static const char alphabet[] =
-		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+	static const char alphabet[] = BASE64_ALPHABET;
 	unsigned bits = 0, n_bit = 0, n_byte = 0;
 
 	*out = (struct digits){0};

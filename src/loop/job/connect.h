@@ -10,6 +10,8 @@
 
 #include "loop/message.h"
 
+#define BASE64_ALPHABET "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
+
 /* A value and its Connect schema, which is NULL if there is none. */
 struct typed_json {
 	const struct json *value, *schema;

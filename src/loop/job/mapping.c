@@ -203,35 +203,44 @@ static void put_text(struct mapper *m, const char *key, struct str pointer, bool
 		json_put_str(&m->job, key, text);
 }
 
+/* Dates as days and timestamps as microseconds fail the checks of check/value.h anyway, but without
+ * this advice. Debezium's milliseconds would pass as UTC, although their column has no zone. */
+static bool is_encoded_time(const struct mapper *m, const struct member *member)
+{
+	enum { DAYS_DIGITS_MAX = 7, MILLISECONDS_DIGITS = 13 };
+	const bool is_change = json_get(m->event.value, "op") && json_get(m->event.value, "after");
+
+	return member->kind == JSON_INT && !member->has_schema &&
+	       (is_change || member->text.n <= DAYS_DIGITS_MAX ||
+		member->text.n > MILLISECONDS_DIGITS);
+}
+
+static bool is_encoded_decimal(const struct member *member)
+{
+	const bool is_base64 = member->kind == JSON_STRING && member->text.n % 4 == 0 &&
+			       str_only(member->text, BASE64_ALPHABET "=") &&
+			       !str_only(member->text, "0123456789+") &&
+			       !content_is_null(member->text);
+
+	return !member->has_schema && (is_base64 || member->kind == JSON_OBJECT);
+}
+
 /* Without a schema, only the profile's declaration can reveal that Debezium encoded a value.
  * Returns the error, or NULL. */
-static const char *undecoded(const struct value_spec *declared, const struct member *member)
+static const char *encoding_error(const struct mapper *m, const struct value_spec *declared,
+				  const struct member *member)
 {
-	const bool is_number = member->kind == JSON_INT || member->kind == JSON_DOUBLE;
-	const bool is_base64 =
-		member->kind == JSON_STRING && member->text.n % 4 == 0 &&
-		!content_is_null(member->text) && !str_only(member->text, "0123456789+") &&
-		str_only(member->text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-				       "0123456789+/=");
+	const enum variable_type type = declared->type;
 
-	switch (declared->type) {
-	case VARIABLE_DATE:
-	case VARIABLE_DATETIME:
-		if (!is_number || declared->format.p)
-			return NULL;
-		return "is a number, which may count days, seconds, milliseconds or microseconds; "
-		       "send ISO 8601 text (Debezium: set value.converter.schemas.enable=true, or "
-		       "time.precision.mode=isostring)";
-	case VARIABLE_NUMBER:
-	case VARIABLE_MONEY:
-	case VARIABLE_PERCENT:
-		if (member->has_schema || (!is_base64 && member->kind != JSON_OBJECT))
-			return NULL;
-		return "is not a number; if it is a decimal from Debezium, set "
-		       "decimal.handling.mode=string or value.converter.schemas.enable=true";
-	default:
-		return NULL;
-	}
+	if ((type == VARIABLE_DATE || type == VARIABLE_DATETIME) && !declared->format.p &&
+	    is_encoded_time(m, member))
+		return "is a number of unknown unit, not a date; in Debezium, set "
+		       "value.converter.schemas.enable=true or time.precision.mode=isostring";
+	if ((type == VARIABLE_NUMBER || type == VARIABLE_MONEY || type == VARIABLE_PERCENT) &&
+	    is_encoded_decimal(member))
+		return "is not a number; in Debezium, set value.converter.schemas.enable=true or "
+		       "decimal.handling.mode=string";
+	return NULL;
 }
 
 static void put_variable(struct mapper *m, const struct mapped_variable *variable)
@@ -241,7 +250,7 @@ static void put_variable(struct mapper *m, const struct mapped_variable *variabl
 	const struct declaration *list,
 		*declared =
 			m->profile ? declarations_find(m->profile, variable->name, &list) : NULL;
-	const char *why = declared ? undecoded(&declared->value, &member) : NULL;
+	const char *why = declared ? encoding_error(m, &declared->value, &member) : NULL;
 
 	if (why)
 		reject(m, DEAD_wrong_type, key, variable->pointer, why);

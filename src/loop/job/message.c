@@ -5,6 +5,7 @@
 #include "loop/message.h"
 
 #include "base/text.h"
+#include "connect.h"
 
 #include <stdlib.h>
 
@@ -214,28 +215,38 @@ static bool has_huge_number(const struct json *json)
 	return number.n > NUMBER_BYTES_MAX || exponent > EXPONENT_MAX || exponent < -EXPONENT_MAX;
 }
 
-/* Parses the record's value. Errors are detected in the order of DEAD_REASONS. */
-static enum dead_reason read_value(struct str value, struct json **doc, struct err *err)
+/* Replaces a Connect envelope by its decoded payload, which is what the audit trail stores. */
+static enum dead_reason decode_payload(struct arena *a, struct unwrapped *value, struct err *err)
 {
-	static const enum dead_reason reasons[] = {
-		[JSON_OK] = DEAD_NONE,
-		[JSON_EMPTY] = DEAD_empty,
-		[JSON_NOT_UTF8] = DEAD_not_utf8,
-		[JSON_NOT_JSON] = DEAD_not_json,
-		[JSON_DUPLICATE_KEY] = DEAD_duplicate_key,
-	};
+	struct buf text = BUF(MESSAGE_BYTES_MAX);
+	const bool ok = connect_put(&(struct json_out){.buf = &text}, NULL, value->payload, err);
+	const bool is_full = text.full;
 
-	if (!value.p)
-		return ERR_SET(err, DEAD_null, "the message has no value (a tombstone)");
-	if (str_trim(value).n == 0)
-		return ERR_SET(err, DEAD_empty, "the message is blank");
-	if (value.n > MESSAGE_BYTES_MAX)
-		return ERR_SET(err, DEAD_too_large, "the message has %zu bytes; the maximum is %d",
-			       value.n, MESSAGE_BYTES_MAX);
-	const enum json_error error = json_read_exact(value, doc, err);
-	if (error == JSON_OK && has_huge_number(*doc))
+	value->text = arena_take(a, &text);
+	if (!ok)
+		return DEAD_out_of_range;
+	json_free(value->doc);
+	value->doc = NULL;
+	if (is_full || json_read_exact(value->text, &value->doc, NULL) != JSON_OK)
+		return ERR_SET(err, DEAD_too_large, "the decoded payload exceeds %d bytes",
+			       MESSAGE_BYTES_MAX);
+	return DEAD_NONE;
+}
+
+/* Sets out->doc, also after a failure, and out->value. */
+static enum dead_reason read_value(struct arena *a, struct str bytes, struct message *out,
+				   struct err *err)
+{
+	struct unwrapped value;
+	enum dead_reason reason = connect_unwrap(bytes, MESSAGE_BYTES_MAX, &value, err);
+
+	if (reason == DEAD_NONE && !value.text.p)
+		reason = decode_payload(a, &value, err);
+	out->doc = value.doc;
+	out->value = value.text;
+	if (reason == DEAD_NONE && has_huge_number(out->doc))
 		return ERR_SET(err, DEAD_not_json, "number out of range; send it as a string");
-	return reasons[error];
+	return reason;
 }
 
 enum dead_reason message_read(struct arena *a, const struct record *record, struct message *out,
@@ -244,7 +255,7 @@ enum dead_reason message_read(struct arena *a, const struct record *record, stru
 	enum dead_reason reason;
 
 	*out = (struct message){0};
-	reason = read_value(record->value, &out->doc, err);
+	reason = read_value(a, record->value, out, err);
 	if (reason == DEAD_NONE)
 		reason = read_envelope(a, record, out, err);
 	if (reason == DEAD_NONE)

@@ -355,6 +355,7 @@ static enum dead_reason read_record(struct arena *a, const struct record *record
 	*out = body.job;
 	if (reason != DEAD_NONE)
 		return reason;
+	body.job.payload = message.value;
 	if (row) {
 		message.id = row->id;
 		message.attributes = row->attributes;

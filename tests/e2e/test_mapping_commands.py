@@ -1,0 +1,95 @@
+"""The example of config/mappings.md in `try` and `check config`, and Connect's envelope on a job topic."""
+import json
+import re
+from pathlib import Path
+
+import pytest
+import verify
+from jobs import drain, ends, job
+from stack import ROOT, own_config, replace_in
+
+EXAMPLE = re.search(r"```yaml\n(.*?)```", Path(f"{ROOT}/config/mappings.md").read_text(), re.S)[1]
+EVENT = Path(f"{ROOT}/config/examples/invoice-overdue.json").read_text()
+
+
+@pytest.fixture
+def config(tmp_path):
+    path = own_config(tmp_path)
+    replace_in(path, "\nkafka:\n", f"\n{EXAMPLE}")
+    return path
+
+
+def try_event(stack, config, event, *words, **env):
+    return stack.draftmill("try", "--config", config, "--mapping", "overdue", *words, input=event, env=env, check=False)
+
+
+def check(stack, config):
+    return json.loads(stack.draftmill("check", "config", "--offline", "--json", "--config", config, check=False).stdout)
+
+
+def test_try_shows_the_job_and_runs_it(stack, config):
+    done = try_event(stack, config, EVENT)
+    assert done.returncode == 0, done.stdout + done.stderr
+    made = json.loads(done.stdout.splitlines()[0].removeprefix("job: "))
+    assert (made["id"], made["source"], made["data_subject"]) == ("4105:2026-11-16", "overdue", "981")
+    assert "$588.00" in done.stdout and "Disputed" not in done.stdout
+
+    without_key = try_event(stack, config, EVENT, OPENAI_API_KEY="")
+    assert without_key.returncode == 78 and without_key.stdout.splitlines()[0] == done.stdout.splitlines()[0]
+
+
+def test_try_says_why_an_event_is_no_job(stack, config):
+    bare = json.loads(EVENT)["payload"]
+    lines = [{**bare, "op": "r"}, {**bare, "before": None}, bare]
+    done = try_event(stack, config, "\n".join(map(json.dumps, lines)), "--format", "jsonl")
+    assert done.returncode == 65
+    assert 'skipped: filter: /op is not "u"' in done.stdout and "the event has no /before/status" in done.stdout
+    assert "0 passed, 0 did not pass; 1 invalid, 2 skipped" in done.stdout
+    assert "stdin:3: wrong_type: variables.amount_cents" in done.stderr and "decimal.handling.mode=string" in done.stderr
+    assert "did you mean overdue" in stack.draftmill("try", "--config", config, "--mapping", "overdu", check=False).stderr
+
+
+def test_dates_may_come_as_debeziums_iso_strings(stack, config):
+    bare = json.loads(EVENT)["payload"]
+    bare["after"].update(due_date="2026-11-16Z", amount_cents="58800")
+    done = try_event(stack, config, json.dumps(bare))
+    assert done.returncode == 0 and "November 16, 2026" in done.stdout, done.stdout + done.stderr
+
+
+@pytest.mark.parametrize("old, new, problem", [
+    ("profile: payment-reminder", "profile: payment-remindr", "kafka.mappings.overdue.profile: "),
+    ("profile: payment-reminder", "profile: customer-email", "customer-email has no `task`"),
+    ("invoice_no: /", "invoice_nr: /", "does not declare it; did you mean invoice_no"),
+    ("        currency: /after/currency\n", "", "the profile payment-reminder needs currency"),
+    ("language: /after/locale", "language: after.locale", "is not a JSON Pointer; put a / before each name"),
+    ("{/op: u,", "{op: u,", '"op" is not a JSON Pointer'),
+    ("topic: billing.public.invoices", "topic: draftmill.results", "is one of draftmill's own topics"),
+    ("  mappings:\n", "  mappings:\n    a: {topic: billing.public.invoices, profile: p, id: /id}\n", "a topic can have only one"),
+    ("  mappings:\n", "  mappings:\n    a: {topic: t, source: overdue, profile: p, id: /id}\n", "their ids would collide"),
+])
+def test_check_config_finds_mistakes(stack, config, old, new, problem):
+    replace_in(config, old, new)
+    assert problem in "\n".join(check(stack, config)["problems"])
+
+
+def test_the_example_is_valid_and_a_worker_refuses_a_mismatch(stack, config):
+    assert check(stack, config)["problems"] == []
+    replace_in(config, "data_subject: /after/customer_id", "data_subject: /after/id")
+    assert "is also the data subject" in "\n".join(check(stack, config)["notes"])
+    replace_in(config, "        email: /after/email\n", "")
+    done = stack.draftmill("worker", "--drain", "--config", config, check=False)
+    assert done.returncode == 78 and "needs email" in done.stderr
+
+
+def test_a_wrapped_job_is_stored_unwrapped(stack):
+    def envelope(payload):
+        return json.dumps({"schema": {"type": "struct", "fields": []}, "payload": payload}).encode()
+
+    frame = b"\0\0\0\0\7"
+    stack.produce("draftmill.jobs", frame + json.dumps(job("framed")).encode(), envelope(job("connect")),
+                  frame + envelope(job("both")), json.dumps(job("both")), partition=0)
+    drain(stack)
+    assert sorted(ends(stack)) == ["both", "connect", "framed"]
+    assert stack.sql("SELECT count(*) FROM draftmill.job WHERE convert_from(payload, 'UTF8')::json ->> 'id' = id") == [(3,)]
+    assert stack.sql("SELECT reason FROM draftmill.dead_letter") == []
+    verify.everything(stack)

@@ -1,0 +1,243 @@
+/* tests/unit/test_mapping.c - unwrapping events, decoding Debezium's values, and mapping them. */
+#include "loop/mapping.h"
+#include "loop/variables.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define FRAME "\0\0\0\1\x2c"
+#define DECIMAL(scale)                                                                             \
+	"'name':'org.apache.kafka.connect.data.Decimal','parameters':{'scale':'" #scale "'}"
+#define TIME(name) "'name':'io.debezium.time." #name "'"
+
+static struct arena *a;
+static struct mapping mapping;
+static struct mapping_input input;
+static struct mapping_result result;
+static struct err err;
+
+static int set_up(void **state)
+{
+	static const struct str id = STR("/id");
+	static const struct mapped_variable variable = {STR("v"), STR("/v")};
+
+	a = arena_new();
+	mapping = (struct mapping){.profile = STR("p"),
+				   .source = STR("s"),
+				   .id = &id,
+				   .n_id = 1,
+				   .variable = &variable,
+				   .n_variable = 1};
+	input = (struct mapping_input){0};
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	arena_free(a);
+	return 0;
+}
+
+static const char *double_quoted(const char *text)
+{
+	char *copy = memcpy(arena_alloc(a, strlen(text) + 1), text, strlen(text));
+
+	for (char *quote = copy; (quote = strchr(quote, '\''));)
+		*quote = '"';
+	return copy;
+}
+
+/* Returns the job, "skip: WHY" or "REASON: WHY". */
+static const char *map_bytes(struct str value)
+{
+	input.value = value;
+	const enum mapping_verdict verdict = mapping_apply(a, &mapping, &input, &result, &err);
+
+	if (verdict == MAPPING_JOB)
+		return result.message.p;
+	return arena_printf(a, "%s: %s",
+			    verdict == MAPPING_SKIP ? "skip" : dead_names[result.reason], err.text)
+		.p;
+}
+
+/* Both functions take ' for ". */
+static const char *map(const char *event)
+{
+	return map_bytes(str_c(double_quoted(event)));
+}
+
+static void assert_has(const char *text, const char *part)
+{
+	if (!strstr(text, double_quoted(part)))
+		fail_msg("%s lacks %s", text, part);
+}
+
+static void only_mapped_members_reach_the_job(void **state)
+{
+	mapping.language = STR_OF("/a~1b/0");
+	mapping.data_subject = STR_OF("/~0");
+	mapping.hold = true;
+	input.batch = STR_OF("b");
+	assert_string_equal(
+		map("{'id':18446744073709551616,'a/b':['de'],'~':7,'v':12.50,'profile':'x','n':1e999}"),
+		double_quoted(
+			"{'id':'18446744073709551616','source':'s','profile':'p','batch':'b',"
+			"'hold':true,'language':'de','data_subject':'7','variables':{'v':12.50}}"));
+}
+
+static void an_invalid_event_keeps_what_erasure_needs(void **state)
+{
+	mapping.data_subject = STR_OF("/who");
+	assert_has(map("{'who':'k','v':1}"),
+		   "missing_field: id (/id): the event has no such member");
+	assert_has(result.message.p, "'data_subject':'k','variables':{'v':1}");
+	assert_has(map("{'id':{'secret':1},'who':'k'}"), "wrong_type: id (/id)");
+	assert_null(strstr(result.message.p, "secret"));
+	assert_has(map("{'id':1,'who':null}"), "missing_field: data_subject (/who): has no value");
+	assert_null(strstr(map("{'secret':1,'secret':2}"), "secret"));
+	assert_null(result.message.p);
+	assert_has(map("[1]"), "wrong_type: the event is array");
+}
+
+static void the_parts_of_an_id_stay_apart(void **state)
+{
+	mapping.id = (const struct str[]){STR("/a"), STR("/b")};
+	mapping.n_id = 2;
+	assert_has(map("{'a':'x:y','b':'z'}"), "'id':'x\\\\:y:z'");
+	assert_has(map("{'a':'x','b':'y:z'}"), "'id':'x:y\\\\:z'");
+	assert_has(map("{'a':'x','b':''}"), "missing_field: id (/b)");
+	assert_null(strstr(result.message.p, "\"id\""));
+}
+
+static void unwanted_events_are_skipped(void **state)
+{
+	mapping.filter = (const struct condition[]){{STR("/n"), STR("1")}, {STR("/old"), {0}}};
+	mapping.n_filter = 2;
+	mapping.since_ms = 1000;
+	assert_has(map("{'id':1,'n':1,'old':null}"), "'id':'1'");
+	assert_has(map("{'id':1,'n':'1','old':null}"), "'id':'1'");
+	assert_has(map("{'n':2}"), "skip: filter: /n is not '1'");
+	assert_has(map("{'n':1,'old':0}"), "skip: filter: /old is not null");
+	assert_has(map("{'n':1}"), "skip: filter: the event has no /old");
+	assert_has(map_bytes(str_c(NULL)), "skip: ");
+	assert_has(map("{'schema':null,'payload':null}"), "skip: ");
+	mapping.id = &STR_OF("/after/id");
+	assert_has(map("{'op':'d','before':{'id':1},'after':null}"), "skip: the row was deleted");
+	input.timestamp_ms = 999;
+	assert_has(map("not JSON"), "skip: the event is older");
+	input.timestamp_ms = 1000;
+	assert_has(map("not JSON"), "not_json: ");
+}
+
+static void wrappers_are_removed(void **state)
+{
+	assert_has(map_bytes(STR_OF(FRAME "{\"id\":1}")), "'id':'1'");
+	assert_has(map_bytes(STR_OF(FRAME "{\"schema\":null,\"payload\":{\"id\":1}}")), "'id':'1'");
+	assert_has(map("{'schema':{'type':'string'},'payload':'{\\'id\\':1}'}"), "'id':'1'");
+	assert_has(map("{'schema':null,'payload':{'id':2},'id':1}"), "'id':'1'");
+	assert_has(map_bytes(STR_OF(FRAME "{\"id\":")), "not_json: the text ends too soon");
+	assert_has(map_bytes(STR_OF(FRAME "42")), "is Avro or Protobuf (Schema Registry id 300)");
+	assert_has(map_bytes(STR_OF(FRAME "{\xff")), "is Avro or Protobuf");
+	assert_has(map_bytes(STR_OF(FRAME "\0\n\1x")), "is Protobuf or Avro");
+	mapping.id = &STR_OF("/column/id");
+	assert_has(map("{'column':'{\\'id\\':1}'}"), "'id':'1'");
+}
+
+/* The expected values are from Python's datetime and int.to_bytes(). */
+static void a_schema_decodes_values(void **state)
+{
+	static const char *const cases[][3] = {
+		{TIME(Date), "20813", "'v':'2026-12-26'}"},
+		{TIME(Date), "-1", "'v':'1969-12-31'}"},
+		{TIME(Date), "11016", "'v':'2000-02-29'}"},
+		{TIME(Date), "-719162", "'v':'0001-01-01'}"},
+		{TIME(Date), "2932897", "out of range"},
+		{TIME(Date), "'x'", "is not an integer"},
+		{TIME(Date), "null", "'variables':{}"},
+		{TIME(Timestamp), "-1", "'v':'1969-12-31T23:59:59'}"},
+		{TIME(MicroTimestamp), "1529507596945104", "'v':'2018-06-20T15:13:16'}"},
+		{TIME(MicroTimestamp), "9223372036825200000", "out of range"}, /* infinity */
+		{TIME(NanoTimestamp), "1529507596945104000", "'v':'2018-06-20T15:13:16'}"},
+		{TIME(MicroTime), "34200000000", "'v':'09:30:00'}"},
+		{TIME(ZonedTimestamp), "'2026-12-26T09:30:00Z'", "'v':'2026-12-26T09:30:00Z'}"},
+		{TIME(MicroDuration), "1", "interval.handling.mode=string"},
+		{"'name':'org.apache.kafka.connect.data.Timestamp'", "0", "T00:00:00Z'}"},
+		{DECIMAL(2), "'MDk='", "'v':123.45}"},
+		{DECIMAL(2), "'z8c='", "'v':-123.45}"},
+		{DECIMAL(2), "'AA=='", "'v':0.00}"},
+		{DECIMAL(3), "'/w=='", "'v':-0.001}"},
+		{DECIMAL(0), "'AA=='", "'v':0}"},
+		{DECIMAL(0), "'AQAAAAAAAAAA'", "'v':18446744073709551616}"},
+		{DECIMAL(-2), "'gA=='", "'v':-12800}"},
+		{DECIMAL(-2), "'AA=='", "'v':0}"},
+		{DECIMAL(2), "12.50", "'v':12.50}"},
+		{DECIMAL(2), "'1.5'", "decimal.handling.mode=string"},
+		{DECIMAL(x), "'MDk='", "decimal.handling.mode=string"},
+		{"'name':'io.debezium.data.VariableScaleDecimal'", "{'scale':2,'value':'AJw='}",
+		 "'v':1.56}"},
+		{"'type':'bytes'", "'MDk='", "binary.handling.mode"},
+		{"'items':{'fields':[{'field':'d'," TIME(Date) "}]}", "[{'d':0},{'d':1}]",
+		 "'v':[{'d':'1970-01-01'},{'d':'1970-01-02'}]}"},
+		{"'type':'string'", "'__debezium_unavailable_value'", "REPLICA IDENTITY FULL"},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
+		assert_has(map(arena_printf(a,
+					    "{'schema':{'type':'struct','fields':[{'field':'v',%s},"
+					    "{'field':'other','type':'bytes'}]},"
+					    "'payload':{'id':1,'other':'','v':%s}}",
+					    cases[i][0], cases[i][1])
+				       .p),
+			   cases[i][2]);
+}
+
+static void a_declaration_reveals_encoded_values(void **state)
+{
+	struct declaration v = {.name = STR("v"), .value.type = VARIABLE_DATE};
+	const struct profile profile = {.variable = &v, .n_variable = 1};
+
+	input.profile = &profile;
+	assert_has(map("{'id':1,'v':20813}"), "time.precision.mode=isostring");
+	assert_has(map("{'id':1,'v':1529507596945104}"), "time.precision.mode=isostring");
+	assert_has(map("{'id':1,'v':1529507596945,'op':'c','after':{}}"), "time.precision.mode");
+	assert_has(map("{'id':1,'v':1529507596}"), "'v':1529507596}");
+	assert_has(map("{'id':1}"), "missing_field: variables.v (/v)");
+	v.value.type = VARIABLE_MONEY;
+	assert_has(map("{'id':1,'v':'MDk='}"), "decimal.handling.mode=string");
+	assert_has(map("{'id':1,'v':'1249'}"), "'v':'1249'}");
+}
+
+static void an_ordinary_job_is_decoded_too(void **state)
+{
+	const struct record record = {
+		.value = str_c(double_quoted(
+			"{'schema':{'type':'struct','fields':[{'field':'not_after','name':"
+			"'org.apache.kafka.connect.data.Timestamp'}]},"
+			"'payload':{'id':'1','profile':'p','not_after':86400000}}"))};
+	struct job job;
+
+	assert_int_equal(job_read(a, &record, &job, &err), DEAD_NONE);
+	assert_string_equal(
+		job.payload.p,
+		double_quoted("{'id':'1','profile':'p','not_after':'1970-01-02T00:00:00Z'}"));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(only_mapped_members_reach_the_job),
+		TEST(an_invalid_event_keeps_what_erasure_needs),
+		TEST(the_parts_of_an_id_stay_apart),
+		TEST(unwanted_events_are_skipped),
+		TEST(wrappers_are_removed),
+		TEST(a_schema_decodes_values),
+		TEST(a_declaration_reveals_encoded_values),
+		TEST(an_ordinary_job_is_decoded_too),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
