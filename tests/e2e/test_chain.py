@@ -136,7 +136,7 @@ def test_deleting_the_newest_row_or_all_rows_is_detected(stack):
         row, scopes = rows_of(stack, table)
         with tampered(stack, [table], f"DELETE FROM {table} WHERE {row}"):
             assert all(table in blamed(stack, *scope) for scope in scopes), table
-            assert not blamed(stack, "--batch", "june")
+            assert table == "profile" or not blamed(stack, "--batch", "june")  # both use that version
         with tampered(stack, [table], f"DELETE FROM {table}"):
             assert table in blamed(stack), table
     with tampered(stack, ["chain_link"], "DELETE FROM chain_link"):

@@ -60,7 +60,7 @@ static void every_reason_has_a_name(void **state)
 	assert_string_equal(dead_names[DEAD_null], "null");
 	assert_string_equal(dead_names[DEAD_limits_loosened], "limits_loosened");
 	assert_string_equal(dead_names[DEAD_poison], "poison");
-	assert_int_equal(N_DEAD_REASONS, 14);
+	assert_int_equal(N_DEAD_REASONS, 15);
 }
 
 /* The path is relative to the root of the repository. */

@@ -321,8 +321,11 @@ static void test_a_retried_park_leaves_a_resumed_job_with_its_worker(void **stat
 
 	open_fixture(&w, database_conninfo_worker());
 	take_in(&w, job, 1);
-	struct parking parking = {
-		w.base, w.worker_id, {PARK_model, .name = STR("k")}, 1000, ROW_NULL};
+	struct parking parking = {w.base,
+				  w.worker_id,
+				  {PARK_model, .name = STR("k")},
+				  1000,
+				  .not_after_ms = ROW_NULL};
 	trail_park(w.trail, &parking, stored, &slot[1]);
 	run(&w, 2);
 	assert_int_equal(count_queued(&w, "run"), 0);
