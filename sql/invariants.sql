@@ -129,7 +129,7 @@ select 'I6', job_no, null, 'outcome', 'the cost is not the sum of the steps'
 from outcome o where cost_micro_usd
 	<> (select coalesce(sum(s.cost_micro_usd), 0) from step s where s.job_no = o.job_no)
 
--- I7: an outcome has its events, and each event is sent or queued.
+-- I7: an outcome has its events, and each event is sent or queued, unless it was erased.
 union all
 select 'I7', job_no, null, 'outbox', 'the event `outcome` is missing'
 from real_outcome o
@@ -151,7 +151,8 @@ where events = 'drafts' and round = 0 and baseline_no is null and not held
 union all
 select 'I7', job_no, null, 'outbox_sent', 'the event `' || kind || '` must be either sent or queued'
 from outbox b
-where exists (select from outbox_sent s where s.job_no = b.job_no and s.kind = b.kind)
+where event_id is not null
+	and exists (select from outbox_sent s where s.job_no = b.job_no and s.kind = b.kind)
 	= exists (select from queue t where t.job_no = b.job_no and t.kind = b.kind)
 union all
 select 'I7', job_no, null, 'outbox', 'the event `' || kind || '` was sent, but its row is missing'

@@ -35,6 +35,7 @@ struct ending {
 	const struct outcome_row *outcome;
 	struct str arm;		     /* of the profile; absent: it has none */
 	const struct output *output; /* NULL unless the job passed */
+	bool is_erased;		     /* or about to be, so its events omit their content */
 };
 
 struct event_kind {

@@ -122,6 +122,8 @@ int64_t job_waits_until_ms(const struct job *, enum discount);
  * read. */
 bool job_load(struct arena *a, const struct job_row *, const struct profile *, struct job *out,
 	      struct err *err) MUST_CHECK;
+/* What a log says instead of that error, which may quote personal data. */
+#define JOB_UNREADABLE "this version of draftmill cannot read the stored job"
 
 /* The reverse: the columns that follow from a bound job, borrowed or in @a. The caller adds where
  * and when the job arrived, and then calls job_row_seal(). */

@@ -699,6 +699,12 @@ create table dropped_month (
 	at     timestamptz not null default clock_timestamp()
 );
 
+-- Bookkeeping: a job that is erased as soon as no worker owns it. See routines/erasure.sql.
+create table erasure_request (
+	job_no bigint primary key,
+	state  text -- v_job_status.state at the time of the request
+);
+
 -- The hash chains of what people do, one for each job and batch. See routines/chain.sql.
 create sequence chain_link_no as bigint;
 create table chain_link (
@@ -1070,6 +1076,7 @@ grant select on epoch, pending_pause to draftmill_worker, draftmill_operator, dr
 grant select on worker_commits to draftmill_reader;
 grant select on provider_batch, batch_call
 	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on erasure_request to draftmill_worker, draftmill_reader;
 grant select on worker_lease, crash, intake_offset to draftmill_worker, draftmill_reader;
 
 -- Only the worker appends to the audit trail and updates the bookkeeping.

@@ -328,7 +328,10 @@ begin
 	end if;
 	with woken as (
 		update queue set not_after = date_trunc('second', now())
-		where job_no = any(older) and kind = 'run' and worker_id is null returning job_no)
+		where kind = 'run' and worker_id is null and job_no = any(array(
+			select job_no from job where job_no = any(older)
+			for key share skip locked)) -- an open erasure also holds the queue row
+		returning job_no)
 	insert into replacement select job_no, new_no from woken on conflict do nothing;
 	return true;
 end $$;

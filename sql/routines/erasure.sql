@@ -1,6 +1,14 @@
 -- Erases a person's data, which is the only change that the audit trail allows. Every column of a
 -- type personal_* is set to null, including the salts. The seals remain, so the hash chain still
 -- verifies.
+--
+-- A worker writes a job's rows from memory, so a job is erased only while no worker owns any of its
+-- queue rows. request_erasure() gets there in two phases:
+--
+--   requested  A row of erasure_request makes the job's worker cancel it, and blocks its review
+--              and its held output. The caller commits, and asks again.
+--   erased     An unfinished job stays in the queue, and the next worker stores its outcome without
+--              reading its message. Events that were not sent are dropped.
 
 -- A regular expression that finds @word in a malformed message after encode(message, 'escape').
 -- Each character may be UTF-8 or a JSON escape, including a surrogate pair (RFC 8259, section 7).
@@ -70,33 +78,114 @@ begin
 	end loop;
 end $$;
 
--- Atomically erases the jobs and dead letters with these numbers, including those jobs' rounds,
--- evaluation jobs and dead letters. Returns how many were newly erased. Only the owner may call it.
+-- These numbers, with all revisions, rounds and evaluation jobs of the jobs among them.
+create or replace function with_related_jobs(numbers bigint[]) returns bigint[]
+language sql stable as $$
+	with related as (
+		select unnest(numbers) as job_no
+		union
+		select r.job_no from draftmill.job_key own, lateral (
+			select job_no from draftmill.job_key where key = own.first_key
+			union all
+			select job_no from draftmill.job_key
+			where first_key = own.first_key and (revision > 0 or round > 0) offset 0) r
+		where own.job_no = any(numbers))
+	select array(table related union
+		select job_no from draftmill.job where baseline_no = any(array(table related)))
+$$;
+
+-- Whether this worker can still commit. Null stands for no worker.
+create or replace function may_write(id bigint) returns boolean language sql stable as $$
+	select exists (select from draftmill.worker where worker_id = id and ended_at is null)
+$$;
+
+-- Locks the queue rows and batch calls of these jobs and dead letters. Returns one that a worker
+-- may still write or send, or null. Workers lock these tables in several orders, so it never waits.
+create or replace function take_from_workers(numbers bigint[]) returns bigint
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	free_rows tid[];
+	free_calls bigint[];
+	idle_batches bigint[];
+begin
+	-- No other worker may be there to fence a dead one. See src/db/fleet/end.c.
+	with dead as (
+		select worker_id from worker_lease join worker using (worker_id)
+		where worker_id = any(array(select worker_id from queue where job_no = any(numbers)
+				union select p.worker_id from batch_call
+				join provider_batch p using (provider_batch_no)
+				where job_no = any(numbers)))
+			and lease_until < clock_timestamp() and ended_at is null
+		for update skip locked),
+	lease as (update worker_lease set lease_until = '-infinity'
+		where worker_id = any(array(table dead)))
+	update worker set ended_at = clock_timestamp(), end_reason = 'lease'
+	where worker_id = any(array(table dead));
+
+	free_rows := array(select ctid from queue
+		where job_no = any(numbers) and not may_write(worker_id) for update skip locked);
+	free_calls := array(select job_no from batch_call where job_no = any(numbers)
+		for update skip locked);
+	-- A collector may have read the requests of a provider batch that it is about to create.
+	idle_batches := array(select provider_batch_no from provider_batch
+		where provider_batch_no = any(array(select provider_batch_no from batch_call
+				where job_no = any(numbers)))
+			and (state not in ('gathered', 'creating') or not may_write(worker_id))
+		for update skip locked);
+	return least(
+		(select min(job_no) from queue
+			where job_no = any(numbers) and ctid <> all(free_rows)),
+		(select min(job_no) from batch_call where job_no = any(numbers)
+			and (job_no <> all(free_calls)
+				or provider_batch_no is not null
+					and provider_batch_no <> all(idle_batches))));
+end $$;
+
+-- Ends whatever is open for these jobs, which are being erased and which no worker owns.
+create or replace function end_erased_jobs(numbers bigint[]) returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	-- As for any job that stops, the reservation stays with the provider batch.
+	delete from batch_call where job_no = any(numbers);
+	-- An evaluation job needs no outcome, because nobody waits for its event.
+	delete from queue where job_no = any(numbers) and (kind <> 'run' or job_no = any(array(
+		select job_no from job where job_no = any(numbers) and baseline_no is not null)));
+	update queue set worker_id = null, parked_for = null, not_after = null, job_batch = null
+	where job_no = any(numbers);
+	perform end_blocked_review(job_no) from open_review where job_no = any(numbers);
+	perform add_withdrawal(job_no, 'erased', 'draftmill', null)
+	from output_queue where job_no = any(numbers);
+	-- A worker still announces the withdrawal of a released output, but needs the job's id.
+	delete from output_queue where job_no = any(array(
+		select job_no from job where job_no = any(numbers) and id is null));
+end $$;
+
+-- Atomically erases the jobs and dead letters with these numbers, including those jobs' revisions,
+-- rounds, evaluation jobs and dead letters. Returns how many were newly erased. It changes nothing
+-- if a worker owns one of them. Only the owner may call it.
 create or replace function erase_jobs(variadic numbers bigint[]) returns bigint
 language plpgsql set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
 declare
 	content_id constant text := '^content-[0-9a-f]{32}$';
+	fresh bigint[];
 	busy bigint;
 	n_erased bigint;
 begin
 	perform require_read_committed(), limit_idle_time();
-	numbers := numbers || array(select rounds_of(numbers));
+	numbers := with_related_jobs(numbers);
 	numbers := numbers || array(select dead_letters_of(numbers));
 	-- Wait for any transaction that is storing a decision or its events.
 	perform from job where job_no = any(numbers) order by job_no for update;
 	-- That decision may have added a round, and start_evaluation() holds the same locks.
-	numbers := numbers || array(select rounds_of(numbers))
-		|| array(select job_no from job where baseline_no = any(numbers));
-	-- An evaluation may stay paused forever, so its jobs are dropped unless a worker has them.
-	delete from queue where worker_id is null and job_no = any(array(
-		select job_no from job where job_no = any(numbers) and baseline_no is not null));
-	busy := least((select min(job_no) from queue where job_no = any(numbers)),
-		(select min(job_no) from output_queue join release using (job_no) -- `withdrawn`
-			where job_no = any(numbers)));
+	numbers := with_related_jobs(numbers);
+	-- The events after an earlier erasure have no personal data, and may be in flight.
+	fresh := array(select unnest(numbers)
+		except select job_no from erasure where job_no = any(numbers));
+	busy := take_from_workers(fresh);
 	if busy is not null then
 		raise exception 'nothing was erased: job or dead letter % is still in progress',
 			busy
-			using hint = 'let a worker finish it, then erase again';
+			using hint = '`draftmill erase` stops it first';
 	end if;
 	insert into erasure (job_no)
 		select job_no from job_key where job_no = any(numbers)
@@ -106,31 +195,106 @@ begin
 	update job set id = null where job_no = any(numbers) and id ~ content_id;
 	delete from job_key where job_no = any(numbers) and is_content_id;
 	update job_key set sha = null, data_subject = null where job_no = any(numbers);
-	perform null_personal_columns(numbers);
+	perform null_personal_columns(fresh);
+	perform end_erased_jobs(fresh);
+	delete from erasure_request where job_no = any(numbers);
 	return n_erased;
 end $$;
 
--- Erases all jobs and dead letters of @data_subject. A dead letter without a readable data subject
--- is erased if it contains the key, delimited by quotes, white space or punctuation. Personal
+-- The jobs and dead letters of @data_subject. A dead letter without a readable data subject counts
+-- if it contains the key, delimited by quotes, white space, punctuation or control bytes. Personal
 -- columns have no statistics, so the planner has to be told to use their indexes.
-create or replace function erase(data_subject text) returns bigint
-language plpgsql strict set search_path = draftmill, pg_temp
+create or replace function numbers_of(data_subject text) returns bigint[]
+language plpgsql stable strict set search_path = draftmill, pg_temp
 set enable_seqscan = off set jit = off as $$
 declare
-	boundary constant text := '(?:^|$|[][\s"'',:;=(){}<>]|\\\\[nrt"])';
-	has_person constant text :=
-		boundary || word_pattern(data_subject) || '\.?' || boundary;
-	person_in_hex constant text :=
-		encode(convert_to(nullif(data_subject, ''), 'UTF8'), 'hex');
+	person constant text := nullif(trim(data_subject), '');
+	boundary constant text := '(?:^|$|[][\s[:cntrl:]"'',:;=(){}<>]|\\\\[nrt"]|\\000)';
+	has_person constant text := boundary || word_pattern(person) || '\.?' || boundary;
+	person_in_hex constant text := encode(convert_to(person, 'UTF8'), 'hex');
 begin
-	return erase_jobs(variadic array(
-		select job_no from job_key t
-		where t.data_subject in (erase.data_subject, pruned_subject(erase.data_subject))
+	return array(
+		select job_no from job_key t where t.data_subject in (person, pruned_subject(person))
 		union all
-		select dead_letter_no from dead_letter t where t.data_subject = erase.data_subject
+		select dead_letter_no from dead_letter t where t.data_subject = person
 		union all
 		select dead_letter_no from dead_letter t
 		where t.data_subject is null and num_nonnulls(key, value, headers) > 0 and (
 			encode(value, 'escape') ~ has_person or encode(key, 'escape') ~ has_person
-			or headers like '%"' || person_in_hex || '"]%')));
+			or headers like '%"' || person_in_hex || '"]%'));
 end $$;
+
+create or replace function erase(data_subject text) returns bigint language sql strict as $$
+	select draftmill.erase_jobs(variadic draftmill.numbers_of(data_subject))
+$$;
+
+-- What erasing these requested jobs and dead letters removes, and where it leaves copies.
+create or replace function describe_erasure(numbers bigint[]) returns jsonb
+language sql stable set search_path = draftmill, pg_temp as $$
+	select jsonb_build_object(
+		'n_jobs', count(*) filter (where round = 0 and baseline_no is null),
+		'n_rounds', count(*) filter (where round > 0),
+		'n_evaluation_jobs', count(baseline_no),
+		'n_dead_letters',
+			(select count(*) from dead_letter where dead_letter_no = any(numbers)),
+		'n_canceled', count(*) filter (where state = 'running'),
+		'n_reviews_closed', count(*) filter (where state = 'needs_review'),
+		'n_held_withdrawn', count(*) filter (where state = 'held'),
+		'n_released', (select count(*) from release where job_no = any(numbers)),
+		'n_content_ids', (select count(*) from job_key
+			where job_no = any(numbers) and is_content_id and round = 0),
+		'topics', array(select topic from job where job_no = any(numbers)
+				and round = 0 and baseline_no is null
+			union select topic from dead_letter where dead_letter_no = any(numbers)
+			union select topic from outbox where job_no = any(numbers) order by 1),
+		'models', array(select distinct requested_model from step
+			where job_no = any(numbers) and requested_model is not null
+				and role is distinct from 'tool' order by 1))
+	from job left join erasure_request using (job_no) where job_no = any(numbers)
+$$;
+
+-- For `draftmill erase`: erases a @data_subject, or the job or dead letter @number, and returns
+-- describe_erasure(). If it returns null, workers have yet to let go of a job, or somebody has
+-- locked one: commit, and call it again.
+create or replace function request_erasure(data_subject text, number bigint default null)
+returns jsonb language plpgsql security definer set search_path = draftmill, pg_temp
+set lock_timeout = '1s' set jit = off as $$
+declare
+	numbers bigint[] :=
+		with_related_jobs(array_remove(numbers_of(data_subject) || number, null));
+	summary jsonb;
+begin
+	perform require_read_committed(), limit_idle_time();
+	numbers := numbers || array(select dead_letters_of(numbers));
+	begin
+		insert into erasure_request
+		select job_no, (select state from v_job_status s where s.job_no = j.job_no)
+		from job j where job_no = any(numbers) and salt is not null
+		order by job_no on conflict do nothing;
+	exception when lock_not_available then -- by another erasure
+		return null;
+	end;
+	summary := describe_erasure(array(select unnest(numbers)
+		except select job_no from erasure e where job_no = any(numbers) and not exists (
+			select from job_key k
+			where k.job_no = e.job_no and k.data_subject is not null)));
+	begin
+		perform erase_jobs(variadic numbers);
+	exception when raise_exception or lock_not_available then
+		return null;
+	end;
+	return summary;
+end $$;
+
+-- The jobs that no erasure of a data subject can find. It reads all keys.
+create or replace function count_jobs_without_subject() returns bigint
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select count(*) from job_key k join job j using (job_no)
+	where j.salt is not null and j.baseline_no is null and k.round = 0
+		and k.data_subject is null and not exists (select from job_key other
+			where other.first_key = k.first_key and other.data_subject is not null)
+$$;
+
+-- ---- privileges ----
+
+grant execute on routine request_erasure, count_jobs_without_subject to draftmill_privacy;

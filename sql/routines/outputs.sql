@@ -128,7 +128,8 @@ $$;
 --   failed        the stop reason
 create or replace view v_job_status as
 select j.source, j.id, j.revision, j.batch, j.profile, j.job_no, j.round,
-	case when o.outcome is null then 'running'
+	case when o.outcome is null and j.salt is null then 'failed' -- a worker will cancel it
+		when o.outcome is null then 'running'
 		when w.reason = 'defect' and r.job_no is null
 			and exists (select from output_queue q where q.job_no = j.job_no)
 			then 'needs_review'
@@ -140,7 +141,8 @@ select j.source, j.id, j.revision, j.batch, j.profile, j.job_no, j.round,
 		when e.reason is null then 'needs_review'
 		when e.reason = 'reject' then 'rejected'
 		else 'closed' end as state,
-	coalesce(w.reason, e.reason, o.stop_reason) as reason
+	coalesce(w.reason, e.reason, o.stop_reason, case when j.salt is null then 'canceled' end)
+		as reason
 from job j left join outcome o using (job_no) left join review_end e using (job_no)
 left join release r using (job_no) left join withdrawal w using (job_no)
 where not exists (select from job n where n.parent_no = j.job_no) and j.baseline_no is null

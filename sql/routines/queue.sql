@@ -134,11 +134,11 @@ begin
 	end if;
 	insert into queue (job_no, kind)
 	select j.job_no, 'run' from job j
-		where salt is not null
+		where (salt is not null or baseline_no is null)
 			and not exists (select from outcome o where o.job_no = j.job_no)
 	union all
 	select e.job_no, e.kind from outbox e
-		where not exists (select from outbox_sent s
+		where event_id is not null and not exists (select from outbox_sent s
 			where s.job_no = e.job_no and s.kind = e.kind)
 	on conflict do nothing;
 	get diagnostics n_created = row_count;

@@ -31,7 +31,8 @@ end $$;
 create or replace view v_review_blocker as
 select job_no, batch, language, not_after, round, parent_no, case
 	when baseline_no is not null then 'evaluation'
-	when salt is null then 'erased'
+	when salt is null or (select true from erasure_request r where r.job_no = j.job_no)
+		then 'erased'
 	when (select state from batch b where b.batch = j.batch) = 'canceled' then 'canceled'
 	when revision < (select max(k.revision) from job_key k where k.revision > 0
 		and k.first_key = (select first_key from job_key where job_no = j.job_no))
@@ -175,6 +176,21 @@ begin
 	end if;
 	perform add_review_end(number, reason, null);
 	return true;
+end $$;
+
+-- Ends a review that has a blocker, and revokes its pending decision. The caller must hold the
+-- job's lock.
+create or replace function end_blocked_review(number bigint) returns void language plpgsql as $$
+declare
+	pending constant decision := current_decision(number);
+	blocker constant text := review_blocker(number);
+begin
+	if blocker is null or exists (select from review_end where job_no = number) then
+		return;
+	elsif pending.n is not null then
+		perform add_revocation(pending, blocker, closed_message(blocker));
+	end if;
+	perform add_review_end(number, blocker, null);
 end $$;
 
 -- ---- views ----
@@ -490,9 +506,6 @@ end $$;
 -- must finalize the review and create its events in this transaction.
 create or replace function claim_reviews(max_rows int) returns table (number bigint, is_due boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
-declare
-	pending decision;
-	blocker text;
 begin
 	-- There is no limit, because a person may have locked any number of the first ones.
 	for number in select * from due_reviews(null) loop
@@ -500,15 +513,7 @@ begin
 		continue when exists (select from queue where job_no = number);
 		perform from job where job_no = number for update skip locked;
 		continue when not found and exists (select from job where job_no = number);
-		pending := current_decision(number);
-		blocker := review_blocker(number);
-		if blocker is not null
-			and not exists (select from review_end where job_no = number) then
-			if pending.n is not null then
-				perform add_revocation(pending, blocker, closed_message(blocker));
-			end if;
-			perform add_review_end(number, blocker, null);
-		end if;
+		perform end_blocked_review(number);
 		perform refresh_review(number);
 		is_due := exists (select from open_review where job_no = number
 			and wake_at <= now());

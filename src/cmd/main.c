@@ -35,6 +35,7 @@
 	X(report)                                                                                  \
 	X(eval)                                                                                    \
 	X(judge)                                                                                   \
+	X(erase)                                                                                   \
 	X(prune)                                                                                   \
 	X(verify)                                                                                  \
 	X(check_config)                                                                            \

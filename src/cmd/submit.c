@@ -70,11 +70,26 @@ enum status submit_check(const struct submit_config *config, struct err *err)
 	return jobfile_check(&config->input, config->file, config->n_file, err);
 }
 
+static void warn_of_missing_subjects(struct submit *s)
+{
+	const int64_t n = s->counts->n_without_subject;
+
+	if (!n)
+		return;
+	progress_clear(&s->progress);
+	fprintf(stderr,
+		"warning: %lld %s no data subject, which `draftmill erase` needs to find a "
+		"person's jobs; add a data_subject column, or fill the profile's data_subject "
+		"variable\n",
+		(long long)n, n == 1 ? "job has" : "jobs have");
+}
+
 static enum status read_and_send(struct submit *s, struct err *err)
 {
 	const struct submit_config *config = s->config;
 
 	submit_read(s);
+	warn_of_missing_subjects(s);
 	enum status status = plan_finish(s, err);
 	if (status != ST_OK || config->is_dry_run)
 		return status;

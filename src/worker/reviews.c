@@ -80,11 +80,12 @@ static const struct output *make_output(struct reviews *reviews, struct arena *a
 		return NULL;
 	if (t->decision.body.p)
 		failpoint("edit", t->decision.body);
-	if (profiles_pinned(profiles, t->job.profile_sha, t->profile_json, &profile, &err) ==
-		    ST_OK &&
-	    job_load(a, &t->job, profile, &job, &err))
+	if (profiles_pinned(profiles, t->job.profile_sha, t->profile_json, &profile, &err) != ST_OK)
+		refusal->detail = arena_str(a, str_c(err.text));
+	else if (!job_load(a, &t->job, profile, &job, &err))
+		refusal->detail = STR_OF(JOB_UNREADABLE);
+	else
 		return decision_output(a, profile, &job, &t->ending, refusal);
-	refusal->detail = arena_str(a, str_c(err.text));
 	return NULL;
 }
 

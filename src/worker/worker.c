@@ -394,6 +394,14 @@ static void on_batches(void *owner, const struct watched_batch *watched, int n)
 		runs_set_batches(w->runs, watched, n);
 }
 
+static void on_erasure(void *owner, int64_t job_no)
+{
+	const struct worker *w = owner;
+
+	if (w->runs)
+		runs_stop_for_erasure(w->runs, job_no);
+}
+
 static void unavailable_models(void *owner, struct buf *lines)
 {
 	const struct worker *w = owner;
@@ -723,7 +731,7 @@ static void open_fleet(struct worker *w)
 	gethostname(host, sizeof(host) - 1);
 	w->fleet = fleet_open(w->reactor, &c, &fleet_events, w);
 	fleet_set_known_fn(w->fleet, in_memory, w);
-	fleet_watch_batches(w->fleet, on_batches);
+	fleet_watch_batches(w->fleet, on_batches, on_erasure);
 }
 
 static enum status open_all(struct worker *w, struct err *err)

@@ -16,7 +16,7 @@ from jobs import QUICK_MODEL, drain, email_batch, ends, expected_end, job
 from patience import avoid_midnight
 from stack import DRAFTMILL, PATIENCE_S, ROOT, Stack
 
-COMMANDS = ["init", "try", "submit", "batch", "rerun", "export", "ui", "show", "report", "eval", "judge", "verify", "check config",
+COMMANDS = ["init", "try", "submit", "batch", "rerun", "export", "ui", "show", "report", "eval", "judge", "erase", "verify", "check config",
             "check text", "profile list", "profile retire", "profile test", "migrate", "topics", "worker", "help"]
 PROFILE = ["--profile", "customer-letter"]
 EVIL_DRAFT = ("Dear Baker,\n\nEve\x1b[31m\u202e has the Team plan. Please quote R-evil. You will hear from us as "

@@ -60,9 +60,10 @@ def hashes(stack):
     return [*(hashlib.sha256(value).hexdigest() for value in values if NAME.encode() in value), *is_content_id, *contents, *letter_ids]
 
 
-def test_nothing_is_erased_while_a_job_is_running(stack):
+def test_nothing_is_erased_while_a_worker_has_a_job(stack):
     with pytest.raises(psycopg2.errors.RaiseException, match="still in progress"):
-        stack.sql("INSERT INTO draftmill.queue SELECT job_no, 'outcome' FROM draftmill.job WHERE id = 'first';"
+        stack.sql("WITH live AS (INSERT INTO draftmill.worker (host, pid, version) VALUES ('', 0, '') RETURNING worker_id) "
+                  "INSERT INTO draftmill.queue SELECT job_no, 'outcome', live.worker_id FROM draftmill.job, live WHERE id = 'first';"
                   "SELECT draftmill.erase(%s)", [PERSON])
 
 

@@ -181,8 +181,6 @@ def test_withdrawing_a_released_output_tells_consumers(stack):
     drain(stack)
     assert (withdraw(stack, "f-1", "Paid today."), withdraw(stack, "f-review")) == ("released", "needs_review")
     assert exported(stack, "f") == []
-    with pytest.raises(psycopg2.Error, match="still in progress"):  # the event needs the job's ID
-        stack.sql("SELECT draftmill.erase_jobs(%s)", [number_of(stack, "f-1")])
     drain(stack)
     outcome, withdrawn = results(stack, "f")["1"]
     assert withdrawn.items() >= {"kind": "withdrawn", "withdrawn_key": outcome["delivery_key"],

@@ -146,7 +146,7 @@ def test_a_batch_that_fails_though_probes_are_answered_is_parked(stack):
     stack.model.control("400", of="R-all-")
     ids = send_many(stack, "all", 40)
     alert = wait_alarm(stack)
-    assert "ten jobs" in alert["reason"] and "model_decommissioned" in alert["provider_message"]
+    assert "ten jobs" in alert["reason"] and "model_decommissioned" not in str(alert)
     restart(stack, env=real_time)
     wait_alarm(stack)
     assert ends(stack, "all-") == {}

@@ -70,6 +70,7 @@ struct orphan_job {
 	bool was_parked;
 	bool was_in_lane; /* it was parked for its turn or for a pause */
 	bool is_replaced; /* by a newer revision; it must end without an output */
+	bool is_erased;	  /* or about to be; it must end without sending anything */
 };
 
 /* An event that this worker must publish. It is borrowed for the callback. */
@@ -152,7 +153,9 @@ struct watched_batch {
 };
 /* Receives the batches that are not running or have a hold (borrowed) when any has changed. */
 typedef void batches_fn(void *owner, const struct watched_batch *, int n);
-void fleet_watch_batches(struct fleet *, batches_fn *);
+/* Receives each job that an erasure waits for, repeatedly. Another worker may own it. */
+typedef void erasure_fn(void *owner, int64_t job_no);
+void fleet_watch_batches(struct fleet *, batches_fn *, erasure_fn *);
 /* If false, the cached states are older than BATCHES_KNOWN_MS; start no calls. */
 enum { BATCHES_KNOWN_MS = 2000 };
 bool fleet_batches_are_fresh(const struct fleet *);

@@ -30,6 +30,7 @@ struct request {
 	struct str blocked_version; /* that profile's, if this worker cannot run it */
 	int64_t not_after_ms;	    /* Unix time; 0: no deadline */
 	bool is_replaced;	    /* by a newer revision */
+	bool is_erased;		    /* or about to be */
 	int64_t batch_changed_ms; /* Unix time of its last pause or resume, if the job was parked */
 	bool is_batched; /* it goes through the provider's batch API, and needs no permit */
 	struct call_health health;

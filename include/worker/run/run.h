@@ -108,6 +108,8 @@ void runs_stop(struct runs *);
 /* Counts the jobs with a request or write in flight. A worker waits for them after runs_stop(). */
 int runs_busy(const struct runs *);
 bool runs_has(const struct runs *, int64_t job_no);
+/* Cancels the job if it is in memory, at the next runs_sweep() at the latest. */
+void runs_stop_for_erasure(struct runs *, int64_t job_no);
 /* Sets the gauges that have a model as their label. */
 void runs_measure_models(const struct runs *);
 /* Call limit_report_demand() and limit_share() for each model. */

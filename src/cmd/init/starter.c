@@ -114,7 +114,8 @@ static void put_variables(struct buf *out, const struct table *table)
 
 		if (c->use == DECLARED && own > width && own <= ALIGNED_NAME_MAX)
 			width = own;
-		if (!subject && c->spec.type == VARIABLE_EMAIL && !c->spec.is_optional)
+		if (c->use == DECLARED && c->spec.type == VARIABLE_EMAIL &&
+		    (!subject || (subject->spec.is_optional && !c->spec.is_optional)))
 			subject = c;
 	}
 	buf_puts(out,

@@ -247,11 +247,13 @@ static void end_chunk(struct reader *r)
 		s->pg = NULL;
 	}
 	for (int i = 0; i < chunk->n; i++) {
-		if (!s->pg)
+		if (!s->pg) {
 			submit_mark_undelivered(s, chunk->item[i], "no database",
 						"submit it again");
-		else if (chunk->item[i]->state == ITEM_READ)
+		} else if (chunk->item[i]->state == ITEM_READ) {
+			s->counts->n_without_subject += !chunk->line[i].job.data_subject.p;
 			plan_add(s, chunk->item[i], &chunk->line[i]);
+		}
 		hold_add(s, chunk->item[i], &chunk->line[i]);
 	}
 	arena_free(chunk->arena);

@@ -72,8 +72,9 @@ struct submit_counts {
 	int64_t n_changed;   /* submitted before with different content; skipped */
 	int64_t n_invalid;
 	int64_t n_undelivered;
-	int64_t n_revised; /* rows that got the next revision */
-	int64_t n_unread;  /* files that could not be read completely */
+	int64_t n_revised;	   /* rows that got the next revision */
+	int64_t n_unread;	   /* files that could not be read completely */
+	int64_t n_without_subject; /* new jobs that have no data subject */
 	struct forecast forecast;
 	struct str held_batch; /* absent unless exactly one is on hold */
 	bool is_refused;       /* the database refused a hold or a profile version */

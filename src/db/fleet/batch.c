@@ -1,6 +1,7 @@
 /*
- * db/fleet/batch.c - reads which batches are paused, canceled or on hold, four times a second.
- * It also reports the jobs that have ended, so that a batch can pause itself.
+ * db/fleet/batch.c - reads which batches are paused, canceled or on hold, and which jobs must
+ * stop for an erasure, four times a second. It also reports the jobs that have ended, so that a
+ * batch can pause itself.
  */
 #include "op.h"
 
@@ -70,6 +71,8 @@ static void read_finish(struct fleet *f, struct op *op)
 
 	w->is_reading = false;
 	w->known_until_mono_ms = op->sent_mono_ms + BATCHES_KNOWN_MS;
+	for (int i = 0; i < pg_n(op->rows[1]) && !f->leaving; i++)
+		w->must_erase(f->owner, pg_int(op->rows[1], i, 0));
 	if (pg_n(rows) == 0 || f->leaving)
 		return;
 	const int n = pg_n(rows) - 1; /* The first row only reports the change. */
@@ -93,7 +96,9 @@ static const char states_sql[] =
 
 static const struct op_kind read_states = {
 	.name = "read_batches",
-	.statement = {{.name = "fleet_batches", .sql = states_sql}},
+	.statement = {{.name = "fleet_batches", .sql = states_sql},
+		      {.name = "fleet_erasures",
+		       .sql = "select job_no from draftmill.erasure_request"}},
 	.finish = read_finish,
 };
 
@@ -121,9 +126,10 @@ static void poll_batches(void *owner)
 	fleet_queue(f, op_new(&read_states));
 }
 
-void fleet_watch_batches(struct fleet *f, batches_fn *changed)
+void fleet_watch_batches(struct fleet *f, batches_fn *changed, erasure_fn *must_erase)
 {
 	f->batches = (struct batch_watch){.changed = changed,
+					  .must_erase = must_erase,
 					  .timer = timer_new(f->reactor, poll_batches, f),
 					  .ended = BUF(ENDED_BYTES_MAX)};
 	timer_start(f->batches.timer, POLL_MS, POLL_MS);

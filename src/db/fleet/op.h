@@ -64,6 +64,7 @@ struct ledger {
 /* batch.c */
 struct batch_watch {
 	batches_fn *changed;
+	erasure_fn *must_erase;
 	struct timer *timer;
 	int64_t known_until_mono_ms;
 	struct buf ended; /* job numbers, each followed by a space */

@@ -71,7 +71,7 @@ void take_release(struct take *t)
 
 /* The statements of load_job, and the columns of its JOB_STATE. */
 enum { JOB, JOB_STEPS, JOB_ATTEMPTS, JOB_DRAFTS, JOB_STATE, JOB_EARLY_EVENTS, JOB_BATCH_CALL };
-enum { N_CRASHES, PARKED_RANK, N_REPLACEMENTS, BATCH_CHANGED };
+enum { N_CRASHES, PARKED_RANK, N_REPLACEMENTS, BATCH_CHANGED, N_ERASURES };
 /* The statements of load_event. */
 enum { EVENT, EVENT_DEAD_LETTER, EVENT_EARLY_EVENTS };
 
@@ -144,6 +144,7 @@ static struct orphan_job *read_job(struct fleet *f, const struct op *op)
 		.was_parked = parked_rank != ROW_NULL,
 		.was_in_lane = parked_rank >= 0,
 		.is_replaced = pg_int(op->rows[JOB_STATE], 0, N_REPLACEMENTS) > 0,
+		.is_erased = pg_int(op->rows[JOB_STATE], 0, N_ERASURES) > 0,
 	};
 	f->take.last_was_small = o->job->payload.n <= SMALL_JOB_BYTES;
 	return o;
@@ -208,7 +209,9 @@ static const char state_sql[] =
 	"       + num_nonnulls(draftmill.next_revision($2)),"
 	"       coalesce((select (extract(epoch from b.changed_at) * 1000)::bigint"
 	"                 from draftmill.batch b where b.batch ="
-	"                     (select batch from draftmill.job where job_no = $2)), 0)";
+	"                     (select batch from draftmill.job where job_no = $2)), 0),"
+	"       (select count(*) from draftmill.erasure_request where job_no = $2)"
+	"       + (select count(*) from draftmill.erasure where job_no = $2)";
 static const char batch_call_sql[] =
 	"select step_no, attempt_no, result, provider_batch, detail, coalesce(http_status, 0),"
 	"       headers, response, whole,"

@@ -282,6 +282,9 @@ static void note_error(struct pg *pg, const PGresult *r)
 	conn_copy_line(pg->error.sqlstate, sizeof pg->error.sqlstate, sqlstate ? sqlstate : "");
 	conn_copy_line(pg->error.text, sizeof pg->error.text,
 		       text && *text ? text : "no reason given");
+	/* The message is logged, and that of a data exception quotes the value. */
+	if (!strncmp(pg->error.sqlstate, "22", 2))
+		pg->error.text[strcspn(pg->error.text, "\"")] = '\0';
 }
 
 /* Returns whether @r was handed to the owner. */

@@ -39,6 +39,18 @@ static bool read_label(struct field_reader *r, const struct field_row *row, cons
 	return as_text.read(r, row, node, member);
 }
 
+/* Blanks around the key would hide the job from an erasure. */
+static bool read_subject(struct field_reader *r, const struct field_row *row,
+			 const struct node *node, void *member)
+{
+	struct str *key = member;
+
+	if (!read_label(r, row, node, member))
+		return false;
+	*key = text_trim(*key).n ? arena_str(r->a, text_trim(*key)) : str_c(NULL);
+	return true;
+}
+
 /* Ids are compared as strings, so 7.0 and 7 would be different jobs. */
 static bool read_id(struct field_reader *r, const struct field_row *row, const struct node *node,
 		    void *member)
@@ -113,6 +125,8 @@ static bool read_batch(struct field_reader *r, const struct field_row *row, cons
 static const struct field_type as_batch = {"string", FIELD_TEXT_KINDS, .read = read_batch};
 static const struct field_type as_label = {"value", NODE_STRING | NODE_LITERAL, .read = read_label,
 					   .syntax = "string or integer"};
+static const struct field_type as_subject = {"value", NODE_STRING | NODE_LITERAL,
+					     .read = read_subject, .syntax = "string or integer"};
 static const struct field_type as_id = {"value", NODE_STRING | NODE_LITERAL, .read = read_id,
 					.syntax = "string or integer"};
 static const struct field_type as_version = {"string", NODE_STRING, .read = read_version,
@@ -204,7 +218,7 @@ static const struct field_row job_rows[] = {
 	{"batch_api", &as_bool, BODY(job.batch_api), .may_be_null = true},
 	{"tenant", &as_label, BODY(job.tenant), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
 	 .may_be_null = true},
-	{"data_subject", &as_label, BODY(job.data_subject), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
+	{"data_subject", &as_subject, BODY(job.data_subject), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
 	 .may_be_null = true},
 	{"tags", &as_text, LIST(struct body, job.tag, job.n_tag), .max_items = JOB_TAGS_MAX,
 	 CHARACTERS(NAME_CHARACTERS_MAX)},

@@ -252,13 +252,13 @@ static void check_review(struct audit *audit, const uint8_t *previous)
 	}
 }
 
-/* An erasure closes the open review. That event has no salt, and contains no personal data. */
+/* An erasure ends what is open. The events about that have no salt, and no personal data. */
 static bool follows_erasure(const struct audit *audit, const struct outbox_row *event)
 {
 	static const uint8_t no_salt[SALT_BYTES];
 	uint8_t seal[SHA_BYTES];
 
-	if (!audit->rows->n_erasure || !str_is(event->kind, CLOSED_KIND))
+	if (!audit->rows->n_erasure)
 		return false;
 	row_seal(&outbox_table, event, no_salt, seal);
 	return memcmp(seal, event->seal, SHA_BYTES) == 0;

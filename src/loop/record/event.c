@@ -102,19 +102,21 @@ void event_put_job(struct json_out *o, const struct job_row *job)
 	json_close(o, '}');
 }
 
-static void put_job(struct json_out *o, const struct history *history)
+static void put_job(struct json_out *o, struct arena *a, const struct job *job, bool is_erased)
 {
-	const struct job *job = history->job;
+	struct job_row row = {.source = job->source,
+			      .id = job->id,
+			      .revision = job->revision,
+			      .round = job->round,
+			      .batch = job->batch,
+			      .tenant = job->tenant};
 
-	event_put_job(o, &(struct job_row){.source = job->source,
-					   .id = job->id,
-					   .revision = job->revision,
-					   .round = job->round,
-					   .batch = job->batch,
-					   .tenant = job->tenant,
-					   .data_subject = job->data_subject,
-					   .tags = job_tags_json(history->arena, job),
-					   .attributes = job->attributes});
+	if (!is_erased) {
+		row.data_subject = job->data_subject;
+		row.tags = job_tags_json(a, job);
+		row.attributes = job->attributes;
+	}
+	event_put_job(o, &row);
 }
 
 static void put_head(struct json_out *o, const struct ending *ending, const char *kind,
@@ -127,7 +129,7 @@ static void put_head(struct json_out *o, const struct ending *ending, const char
 
 	event_put_uuid(o, "event_id", event_id);
 	json_put_str(o, "kind", str_c(kind));
-	put_job(o, ending->history);
+	put_job(o, a, job, ending->is_erased);
 	json_put_str(o, "job_no", arena_printf(a, "%lld", (long long)end->job_no));
 	if (job->revision > 0) {
 		json_open(o, "supersedes", '{');
@@ -492,14 +494,17 @@ static void fill_row(const struct ending *ending, const struct event_kind *kind,
 {
 	struct arena *a = ending->history->arena;
 	struct buf body = BUF(EVENT_BYTES_MAX);
+	struct job identity = *ending->history->job;
 
+	if (!identity.id.p) /* it was erased, so the job number keeps the event ids distinct */
+		identity.revision = ending->outcome->job_no;
 	row->job_no = ending->outcome->job_no;
 	row->kind = str_c(kind->name);
-	event_id(ending->history->job, kind->name, 0, row->event_id);
+	event_id(&identity, kind->name, 0, row->event_id);
 	row->topic = arena_printf(a, "%.*s%s", STR_ARG(topic_prefix), kind->topic);
 	row->key = ending->history->job->id;
 	row->traceparent = ending->history->job->traceparent;
-	kind->write(ending, row->event_id, true, &body);
+	kind->write(ending, row->event_id, !ending->is_erased, &body);
 	if (body.full) {
 		buf_clear(&body);
 		kind->write(ending, row->event_id, false, &body);
@@ -566,7 +571,7 @@ static void write_early(const struct history *history, const struct draft *d,
 	json_open(&o, NULL, '{');
 	event_put_uuid(&o, "event_id", row->event_id);
 	json_put_str(&o, "kind", str_c(d->from < 0 ? "draft" : "edits"));
-	put_job(&o, history);
+	put_job(&o, history->arena, history->job, false);
 	json_put_str(&o, "job_no", arena_printf(history->arena, "%lld", (long long)row->job_no));
 	json_put_int(&o, "draft_no", d->no);
 	put_optional_int(&o, "from", d->from);

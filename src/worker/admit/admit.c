@@ -25,10 +25,12 @@ static struct verdict park(struct park_key key)
 	return (struct verdict){.kind = VERDICT_PARK, .key = key};
 }
 
-/* ---- the job is replaced, canceled or expired ---- */
+/* ---- the job is erased, replaced, canceled or expired ---- */
 
 enum stop_reason admit_stop_reason(const struct request *request)
 {
+	if (request->is_erased)
+		return STOP_canceled;
 	if (request->is_replaced)
 		return STOP_superseded;
 	if (request->lane && lane_state(request->lane) == BATCH_CANCELED)

@@ -243,6 +243,7 @@ static bool is_probing(const struct route *route)
 
 /* ---- alerts: one per model, however many of its routes fail ---- */
 
+/* @detail is logged, so it must come from a probe, whose prompt is fixed. */
 static void raise_alert(const struct route *route, const char *why, enum response_class class,
 			int http_status, struct str detail)
 {
@@ -357,8 +358,7 @@ static void judge_streak(const struct route *route, struct streaks *streaks, str
 				route,
 				"ten jobs failed in a row; `draftmill show --full JOB` has each "
 				"response",
-				f->class, f->http_status,
-				(struct str){f->detail, f->n_detail_bytes});
+				f->class, f->http_status, str_c(NULL));
 	} else if (retry_rate_is_outage(error_rate(route->circuit))) {
 		f->n_failed_trials = 0;
 	} else if (f->n_failed_trials >= FAILED_TRIALS_MAX) {

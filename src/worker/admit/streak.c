@@ -99,26 +99,10 @@ void streaks_forget(struct streaks *streaks, struct str batch)
 	streak->answered_ms = streak->used_ms = clock_unix_ms();
 }
 
-/* A provider's message may quote job content, which must not be logged, so an alert shows only the
- * prefix that the responses to all ten jobs have in common. */
-static void keep_common_prefix(struct failures *failures, struct str detail)
-{
-	size_t n = 0;
-
-	for (; n < detail.n && n < sizeof(failures->detail); n++) {
-		if (failures->n == 0)
-			failures->detail[n] = detail.p[n];
-		else if (n == failures->n_detail_bytes || failures->detail[n] != detail.p[n])
-			break;
-	}
-	failures->n_detail_bytes = str_cut(detail, n).n;
-}
-
 static void add_failure(struct streak *streak, const struct response *response, int http_status)
 {
 	struct failures *failures = &streak->failures;
 
-	keep_common_prefix(failures, response->detail);
 	failures->class = response->class;
 	failures->http_status = http_status;
 	if (++failures->n != LONG_STREAK)

@@ -12,9 +12,6 @@
 
 #include <sys/queue.h>
 
-/* A provider's error message is truncated to this length. */
-enum { FAILURE_DETAIL_BYTES = 300 };
-
 /* A trial is the one request that a half-open circuit breaker lets through. An untried job makes
  * a better one, because a job that has failed may itself be the cause. */
 enum trial_kind { TRIAL_UNTRIED, TRIAL_REPEAT, N_TRIAL_KINDS };
@@ -30,8 +27,6 @@ struct streak {
 		int64_t long_since_ms;	   /* Unix time; 0: the streak is not long */
 		enum response_class class; /* of the last one */
 		int http_status;
-		char detail[FAILURE_DETAIL_BYTES]; /* the common prefix of their error messages */
-		size_t n_detail_bytes;
 		int n_trials[N_TRIAL_KINDS], n_failed_trials;
 		bool awaits_probe; /* none has been answered since the last failed trial */
 		int64_t trial_mono_ms[N_TRIAL_KINDS]; /* when the next one is due */

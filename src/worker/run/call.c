@@ -159,12 +159,15 @@ enum run_state call_send(struct run *r, const struct run_event *event)
 
 /* ---- the reply ---- */
 
-/* Logs the provider's message only in cases where it cannot quote job content or an API key. */
+/* A provider's error message is truncated to this length. */
+enum { FAILURE_DETAIL_BYTES = 300 };
+
+/* What a provider or a tool says may quote the job, so only a transport error is logged. */
 static void report_failure(const struct run *r, const struct response *response, int status)
 {
 	const struct runs_config *config = &r->runs->config;
 	const struct call *call = r->request.call;
-	const bool is_harmless = status == 0 || status == HTTP_NOT_FOUND;
+	const bool is_harmless = status == 0 && call->role != ROLE_TOOL;
 
 	if (config->hooks->attempt_failed && !r->call.has_new_key)
 		config->hooks->attempt_failed(config->owner, call->model, response, status);

@@ -9,6 +9,7 @@
  * Failure modes:
  *
  *  - The job has crashed workers too often. It ends as `poison`, and its message is not parsed.
+ *  - The job was erased. It ends as `canceled`, from what is left of its rows.
  *  - This version of the program cannot parse the job, or decides a step differently. The job ends
  *    as `diverged`, with its last draft.
  *  - This worker lacks a model or a tool of the job. The job is parked for another worker.
@@ -91,6 +92,7 @@ static void leave_replay(struct run *r)
 static enum run_state end_outside(struct run *r, enum stop_reason why)
 {
 	const int n_step = r->orphan->n_step;
+	const bool has_draft = why != STOP_poison && !r->request.is_erased;
 	struct history *h = arena_alloc(r->arena, sizeof(*h));
 
 	*h = (struct history){.arena = r->arena, .job = r->job, .profile = r->profile};
@@ -100,8 +102,7 @@ static enum run_state end_outside(struct run *r, enum stop_reason why)
 		r,
 		&(struct loop_output){
 			.step_no = n_step,
-			.finish = {.reason = why,
-				   .draft_no = why == STOP_poison ? -1 : h->n_draft - 1}},
+			.finish = {.reason = why, .draft_no = has_draft ? h->n_draft - 1 : -1}},
 		h);
 }
 
@@ -139,7 +140,7 @@ static enum status read_job(struct run *r, const struct orphan_job *o, struct er
 		return ST_DIVERGED;
 	r->profile = profile;
 	if (!job_load(r->arena, row, profile, job, err))
-		return ST_DIVERGED;
+		return err_set(err, ST_DIVERGED, JOB_UNREADABLE);
 	r->job = job;
 	r->request.not_after_ms = job->not_after_ms;
 	return ST_OK;
@@ -350,10 +351,13 @@ enum run_state resume_begin(struct run *r, struct orphan_job *o)
 	run_join_lane(r, o->job->topic, NULL);
 	r->has_batch_call = o->batch_call != NULL;
 	r->request.is_replaced = o->is_replaced;
+	r->request.is_erased = o->is_erased;
 	r->request.batch_changed_ms = o->batch_changed_ms;
 	r->chain = chain_from(o->n_step ? o->step[o->n_step - 1].hash : o->job->hash);
 	for (int i = 0; i < o->n_attempt; i++)
 		if (o->attempt[i].step_no == o->n_step)
 			fold_add(&r->chain.attempts, &attempt_table, &o->attempt[i]);
+	if (o->is_erased)
+		return end_outside(r, STOP_canceled);
 	return o->n_crash < CRASHES_MAX ? RUN_REPLAYING : end_outside(r, STOP_poison);
 }

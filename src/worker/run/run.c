@@ -35,6 +35,14 @@ bool runs_has(const struct runs *runs, int64_t job_no)
 	return tfind(&(struct run){.job_no = job_no}, &runs->by_number, by_number);
 }
 
+void runs_stop_for_erasure(struct runs *runs, int64_t job_no)
+{
+	struct run **found = tfind(&(struct run){.job_no = job_no}, &runs->by_number, by_number);
+
+	if (found)
+		(*found)->request.is_erased = true;
+}
+
 void run_join_lane(struct run *r, struct str topic, const struct capacity *capacity)
 {
 	lane_leave(&r->request, false); /* a message that is read again has a lane */

@@ -66,7 +66,8 @@ enum run_state step_add_final_events(struct run *r, const struct run_event *even
 	const struct ending ending = {.history = r->history,
 				      .outcome = r->rows.outcome,
 				      .arm = r->arm,
-				      .output = r->rows.output};
+				      .output = r->rows.output,
+				      .is_erased = r->request.is_erased};
 
 	run_begin_processing(r);
 	if (!r->job->is_evaluation)

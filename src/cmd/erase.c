@@ -1,0 +1,157 @@
+/*
+ * cmd/erase.c - `draftmill erase` erases a person's data, and says where copies remain.
+ *
+ * The work is done by request_erasure() in sql/routines/erasure.sql, which is called until no
+ * worker can write or send the data anymore. Only then does the command exit with 0.
+ */
+#include "cmd/shared/command.h"
+
+#include "base/os/clock.h"
+#include "base/text.h"
+#include "db/query.h"
+
+#include <poll.h>
+#include <stdio.h>
+
+enum { POLL_MS = 200, QUIET_MS = 3000, TIMEOUT_S = 60, TIMEOUT_S_MAX = 86400 };
+
+static void put_list(struct terminal *term, const char *title, const struct json *names)
+{
+	for (size_t i = 0; i < json_size(names); i++)
+		terminal_say(term, "{}{}", str_c(i ? ", " : title), json_str(json_item(names, i)));
+	if (json_size(names))
+		terminal_printf(term, "\n");
+}
+
+static void put_text(const struct json *result, struct terminal *term)
+{
+	if (member_int(result, "n_jobs") || member_int(result, "n_dead_letters") ||
+	    member_int(result, "n_evaluation_jobs")) {
+		terminal_fill(term, result,
+			      "*Erased {n_jobs#job}[, {n_rounds#later round}]"
+			      "[, {n_evaluation_jobs#evaluation job}]"
+			      "[, {n_dead_letters#dead letter}].*\n"
+			      "[  Canceled {n_canceled#unfinished job}.\n]"
+			      "[  Closed {n_reviews_closed#review}.\n]"
+			      "[  Withdrew {n_held_withdrawn#held output}.\n]"
+			      "\nCopies remain\n");
+		put_list(term, "  in Kafka, until they expire: ", json_get(result, "topics"));
+		put_list(term, "  at the providers of: ", json_get(result, "models"));
+		terminal_fill(
+			term, result,
+			"[  in exports and with consumers: {n_released#released output}\n]"
+			"  in your input files and database backups, and on disk until VACUUM\n"
+			"\nThe source, id, batch and tenant of each job are kept.\n"
+			"[The generated id of {n_content_ids#job} was erased too, so such a row "
+			"runs again\nif it is submitted again or reread from Kafka.\n]");
+	} else {
+		terminal_printf(term, "Nothing to erase: no job or dead letter matches, or it was "
+				      "erased before.\n");
+	}
+	terminal_fill(term, result,
+		      "[Not searched: {n_jobs_without_subject#job} without a data subject; see "
+		      "--job.\n]");
+}
+
+static int fail(const struct command *self, struct pg *pg, const struct err *err)
+{
+	if (!pg_failed_with(pg, "42501")) /* insufficient_privilege */
+		return command_fail(self, EXIT_UNAVAILABLE, err->text);
+	return command_fail(self, EXIT_CONFIG,
+			    "this database login may not erase; set user=draftmill_privacy in "
+			    "--database.conninfo");
+}
+
+static int erase(const struct command *self, const struct command_line *line, struct pg *pg,
+		 const char *const param[2], int64_t timeout_ms)
+{
+	const int64_t begin_ms = clock_mono_ms();
+	bool is_quiet = true;
+	struct pg_rows *rows;
+	struct json *result;
+	struct err err;
+
+	for (;; poll(NULL, 0, POLL_MS)) {
+		if (pg_query(pg, SQL(erase_request), param, 2, &rows, &err) != ST_OK)
+			return fail(self, pg, &err);
+		if (pg_n(rows))
+			break;
+		pg_rows_free(rows);
+
+		const int64_t waited_ms = clock_mono_ms() - begin_ms;
+
+		if (waited_ms >= timeout_ms)
+			return command_fail(
+				self, EXIT_TEMPORARY,
+				"not erased yet, because a worker or an open transaction "
+				"still has one of the jobs; they are being stopped, so "
+				"run this command again");
+		if (is_quiet && waited_ms >= QUIET_MS) {
+			fputs("Waiting for workers to let go of the jobs...\n", stderr);
+			is_quiet = false;
+		}
+	}
+	const enum status status =
+		query_json(pg, SQL(erase_result), (const char *const[]){pg_text(rows, 0, 0).p}, 1,
+			   &result, &err);
+
+	pg_rows_free(rows);
+	if (status != ST_OK)
+		return fail(self, pg, &err);
+
+	const int exit_status = command_print(self, line, result, put_text);
+
+	json_free(result);
+	return exit_status;
+}
+
+static int run(const struct command *self, const struct command_line *line)
+{
+	const char *key = command_value(line, "data-subject"), *job = command_value(line, "job");
+	const char *timeout = command_value(line, "timeout");
+	int64_t number, timeout_s = TIMEOUT_S;
+
+	if (line->n_option - !!timeout - !!command_value(line, "json") != 1)
+		return command_fail(self, EXIT_USAGE,
+				    "give one --data-subject KEY or --job NUMBER");
+	if (key && !*(key = arena_str(line->a, text_trim(str_c(key))).p))
+		return command_fail(self, EXIT_USAGE, "--data-subject: the key is empty");
+	if (job && !str_to_int(str_c(job), 0, INT64_MAX, &number))
+		return command_fail(self, EXIT_USAGE,
+				    "--job: expected a number; `draftmill show ID` prints it");
+	if (timeout && !str_to_int(str_c(timeout), 0, TIMEOUT_S_MAX, &timeout_s))
+		return command_fail(self, EXIT_USAGE, "--timeout: expected 0 to 86400 seconds");
+
+	struct pg *pg = command_connect(self, line);
+
+	if (!pg)
+		return EXIT_UNAVAILABLE;
+
+	const int exit_status =
+		erase(self, line, pg, (const char *const[]){key, job}, timeout_s * 1000);
+
+	pg_free(pg);
+	return exit_status;
+}
+
+static const struct option options[] = {
+	{"data-subject", "KEY", "erase the jobs and dead letters of this person"},
+	{"job", "NUMBER", "erase one job or dead letter instead"},
+	{"timeout", "SECONDS", "how long to wait for workers (default: 60)"},
+	{"json", NULL, "print the result as JSON"},
+	{.name = NULL},
+};
+
+const struct command erase_command = {
+	.name = "erase",
+	.usage = "[--timeout SECONDS] [--json] --data-subject KEY | --job NUMBER",
+	.summary = "Erase a person's data, and end their open jobs",
+	.option = options,
+	.run = run,
+	.notes =
+		"Erases all revisions, rounds, evaluation jobs and dead letters. Unfinished jobs\n"
+		"are canceled, reviews are closed, and held outputs are withdrawn. It needs the\n"
+		"database login draftmill_privacy, but no worker. It exits with 0 once the data\n"
+		"is gone, also if nothing matches, and with 75 if it timed out. Erasing cannot be\n"
+		"undone.",
+};
