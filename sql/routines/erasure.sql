@@ -214,7 +214,8 @@ declare
 	person_in_hex constant text := encode(convert_to(person, 'UTF8'), 'hex');
 begin
 	return array(
-		select job_no from job_key t where t.data_subject in (person, pruned_subject(person))
+		select job_no from job_key t
+		where t.data_subject in (person, pruned_subject(person))
 		union all
 		select dead_letter_no from dead_letter t where t.data_subject = person
 		union all
