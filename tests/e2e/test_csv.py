@@ -186,7 +186,7 @@ def test_columns_are_found_by_name_and_by_map(stack, submit):
 
 def test_the_columns_are_reported(stack, lenient):
     done = stack.draftmill("submit", *PROFILE, "--config", str(lenient), "--format", "csv", "-", input="id,langauge\nC-1,ja\n")
-    columns, cost = done.stderr.splitlines()
+    columns, _no_data_subject, cost = done.stderr.splitlines()
     assert columns == ("stdin: job fields: id; variables: langauge; if you meant the job field, use "
                        '--map language="langauge"')
     assert cost.startswith("cost: at most $0.40 for 1 new job")
@@ -253,7 +253,7 @@ def test_dead_letters_of_the_batch_are_listed(stack, submit):
 def test_progress_is_reported(stack, tmp_path):
     """No worker runs, so the wait times out after a few seconds. No log line is repeated."""
     path = tmp_path / "far.jsonl"
-    path.write_text(json.dumps(job("far-1")) + "\n")
+    path.write_text(json.dumps(job("far-1", data_subject="p-1")) + "\n")
     words = [DRAFTMILL, "submit", *PROFILE, "--config", stack.config, "--wait", "--timeout", "3", str(path)]
     plain = subprocess.run([*words, "--timeout", "5"], cwd=ROOT, env=stack.environment(), text=True, capture_output=True)
     cost, *progress = plain.stderr.splitlines()

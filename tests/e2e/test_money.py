@@ -47,7 +47,8 @@ def wait_says(stack, batch, n, words):
 def test_a_dry_run_prints_the_maximum_cost_and_changes_nothing(stack):
     jobs = jobs_of("dry", 10) + [job("dry-cheap", limits={"max_cost_usd": 0.05})]
     done = submit(stack, "dry", jobs, "--dry-run", "--budget", "2.5", "--wait")
-    assert (done.returncode, done.stderr) == (0, "")
+    (warning,) = done.stderr.splitlines()
+    assert done.returncode == 0 and warning.startswith("warning: 11 jobs have no data subject")
     assert done.stdout.startswith("cost: at most $4.05 for 11 new jobs\n"
                                   "budget: the batch pauses at $2.50\nfirst drafts: at most $")
     assert not stack.consume("draftmill.jobs")
