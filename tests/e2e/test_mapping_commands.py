@@ -27,6 +27,21 @@ def check(stack, config):
     return json.loads(stack.draftmill("check", "config", "--offline", "--json", "--config", config, check=False).stdout)
 
 
+def test_a_wrapped_job_is_stored_unwrapped(stack):
+    """This runs first, because `try` makes calls that are not in the audit trail."""
+    def envelope(payload):
+        return json.dumps({"schema": {"type": "struct", "fields": []}, "payload": payload}).encode()
+
+    frame = b"\0\0\0\0\7"
+    stack.produce("draftmill.jobs", frame + json.dumps(job("framed")).encode(), envelope(job("connect")),
+                  frame + envelope(job("both")), json.dumps(job("both")), partition=0)
+    drain(stack)
+    assert sorted(ends(stack)) == ["both", "connect", "framed"]
+    assert stack.sql("SELECT count(*) FROM draftmill.job WHERE convert_from(payload, 'UTF8')::json ->> 'id' = id") == [(3,)]
+    assert stack.sql("SELECT reason FROM draftmill.dead_letter") == []
+    verify.everything(stack)
+
+
 def test_try_shows_the_job_and_runs_it(stack, config):
     done = try_event(stack, config, EVENT)
     assert done.returncode == 0, done.stdout + done.stderr
@@ -79,17 +94,3 @@ def test_the_example_is_valid_and_a_worker_refuses_a_mismatch(stack, config):
     replace_in(config, "        email: /after/email\n", "")
     done = stack.draftmill("worker", "--drain", "--config", config, check=False)
     assert done.returncode == 78 and "needs email" in done.stderr
-
-
-def test_a_wrapped_job_is_stored_unwrapped(stack):
-    def envelope(payload):
-        return json.dumps({"schema": {"type": "struct", "fields": []}, "payload": payload}).encode()
-
-    frame = b"\0\0\0\0\7"
-    stack.produce("draftmill.jobs", frame + json.dumps(job("framed")).encode(), envelope(job("connect")),
-                  frame + envelope(job("both")), json.dumps(job("both")), partition=0)
-    drain(stack)
-    assert sorted(ends(stack)) == ["both", "connect", "framed"]
-    assert stack.sql("SELECT count(*) FROM draftmill.job WHERE convert_from(payload, 'UTF8')::json ->> 'id' = id") == [(3,)]
-    assert stack.sql("SELECT reason FROM draftmill.dead_letter") == []
-    verify.everything(stack)
