@@ -49,16 +49,20 @@ static bool take_fraction(struct str *s, int *ms)
 	return true;
 }
 
+/* Consumes Z, +05, +0530 or +05:30. */
 static bool take_offset(struct str *s, int *minutes)
 {
-	int hour, minute;
+	int hour, minute = 0;
 
 	*minutes = 0;
 	if (take_char(s, "Zz"))
 		return true;
 	bool west = s->n && s->p[0] == '-';
-	if (!take_char(s, "+-") || !take_digits(s, 2, &hour) || !take_char(s, ":") ||
-	    !take_digits(s, 2, &minute) || hour > 23 || minute > 59)
+	if (!take_char(s, "+-") || !take_digits(s, 2, &hour))
+		return false;
+	if ((take_char(s, ":") || s->n) && !take_digits(s, 2, &minute))
+		return false;
+	if (hour > 23 || minute > 59)
 		return false;
 	*minutes = (west ? -1 : 1) * (hour * 60 + minute);
 	return true;
@@ -70,7 +74,7 @@ bool timestamp_read(struct str s, int64_t *unix_ms)
 	int year, month, ms, offset;
 
 	if (!take_digits(&s, 4, &year) || !take_char(&s, "-") || !take_digits(&s, 2, &month) ||
-	    !take_char(&s, "-") || !take_digits(&s, 2, &t.tm_mday) || !take_char(&s, "Tt") ||
+	    !take_char(&s, "-") || !take_digits(&s, 2, &t.tm_mday) || !take_char(&s, "Tt ") ||
 	    !take_digits(&s, 2, &t.tm_hour) || !take_char(&s, ":") ||
 	    !take_digits(&s, 2, &t.tm_min) || !take_char(&s, ":") ||
 	    !take_digits(&s, 2, &t.tm_sec) || !take_fraction(&s, &ms) ||
