@@ -1,4 +1,5 @@
 """CSV as real systems export it (encodings, quotes, numeric ids), and the output of `submit`."""
+import gzip
 import json
 import os
 import pty
@@ -143,10 +144,22 @@ def test_a_bad_row_is_named_and_the_others_are_sent(submit):
     ("id,x\nN-1,a\0b\n", 2, "NUL"),
     ("id,x\rN-1,a\r", 1, "carriage return"),
     ("PK\3\4\x14\0\6\0", 1, "workbook"),
+    (b"\x28\xb5\x2f\xfd\0", 1, "zstd"),
+    (gzip.compress(b"id,task\nZ-0,x\n", mtime=0)[:-1], 1, "truncated"),
+    (gzip.compress(b"id,task\nZ-0,x\n", mtime=0) + b"Z-1,x\n", 1, "damaged"),
 ])
 def test_a_malformed_file_is_rejected(submit, data, line, said):
     counts, told, _ = submit(data, status=65)
     assert counts == [1, 0, 0, 1] and said in told[line]
+
+
+def test_gzip_is_read_from_a_file_and_from_a_pipe(stack, submit):
+    parts = b"id,task,not_after\nZ-1,x,2999-03-15 12:00:00+00\n", b"Z-2,x,\n"
+    assert submit(b"".join(map(gzip.compress, parts)), name="jobs.csv.gz")[0] == [2, 2, 0, 0]
+    lines = "".join(json.dumps(job(f"Z-line-{i}")) + "\n" for i in range(300)).encode()
+    done = subprocess.run([DRAFTMILL, "submit", "--dry-run", "--json", "-"], cwd=ROOT, env=stack.environment(),
+                          input=gzip.compress(lines), stdout=subprocess.PIPE, check=True)
+    assert json.loads(done.stdout)["read"] == 300
 
 
 # --- columns

@@ -4,6 +4,7 @@
 #include "columns.h"
 
 #include "base/memory.h"
+#include "base/os/gzip.h"
 #include "loop/message.h"
 
 #include <errno.h>
@@ -11,11 +12,18 @@
 
 #define BYTE_ORDER_MARK "\xEF\xBB\xBF"
 
-enum { COPY_BYTES = 64 << 10 };
+#define INFLATED_BYTES_MAX (INT64_C(4) << 30) /* protects the temporary directory */
+
+enum { COPY_BYTES = 64 << 10, MAGIC_BYTES_MAX = 8 };
 
 struct jobfile {
 	FILE *file;
-	struct buf text; /* the line, or the job built from a CSV row */
+	struct buf text;	   /* the line, or the job built from a CSV row */
+	FILE *copy;		   /* of a pipe or a gzip file, or NULL */
+	double compression;	   /* bytes of the given file for each byte that is read */
+	enum status status;	   /* anything but ST_OK stops reading */
+	struct jobfile_line error; /* location and reason of that status */
+	bool is_finished;	   /* jobfile_next() has reported that error */
 
 	/* JSON lines */
 	int64_t line_no;
@@ -24,14 +32,10 @@ struct jobfile {
 	/* CSV */
 	const char *encoding; /* NULL: the file is JSON lines */
 	char delimiter;
-	FILE *copy; /* of a pipe, or NULL */
 	struct csv *csv;
 	struct arena *arena;
 	struct columns columns;
 	struct buf columns_text;
-	enum status status;	   /* anything but ST_OK stops reading */
-	struct jobfile_line error; /* location and reason of that status */
-	bool is_finished;	   /* jobfile_next() has reported that error */
 };
 
 /* ---- the options ---- */
@@ -58,11 +62,14 @@ struct jobfile_options jobfile_options_of(const struct command_line *line)
 	return options;
 }
 
+/* Ignores a final ".gz". */
 static bool ends_with(const char *name, const char *ending)
 {
 	size_t n = strlen(name), n_ending = strlen(ending);
 
-	return n >= n_ending && strcasecmp(name + n - n_ending, ending) == 0;
+	if (n >= strlen(".gz") && strcasecmp(name + n - strlen(".gz"), ".gz") == 0)
+		n -= strlen(".gz");
+	return n >= n_ending && strncasecmp(name + n - n_ending, ending, n_ending) == 0;
 }
 
 static bool is_csv(const struct jobfile_options *options, const char *name)
@@ -70,7 +77,7 @@ static bool is_csv(const struct jobfile_options *options, const char *name)
 	if (options->format)
 		return strcmp(options->format, "csv") == 0;
 	return ends_with(name, ".csv") || ends_with(name, ".tsv") ||
-	       ends_with(name, ".xlsx"); /* the CSV reader explains that it cannot read these */
+	       ends_with(name, ".xlsx"); /* open_binary() explains that it cannot be read */
 }
 
 bool jobfile_has_format(const struct jobfile_options *options, const char *name)
@@ -150,6 +157,91 @@ static enum jobfile_result job_in(const struct jobfile *jobs, struct str text,
 	return JOBFILE_JOB;
 }
 
+/* ---- pipes and compressed files ---- */
+
+/* Copies the rest of @file to a temporary file. On failure it returns NULL and sets errno. */
+static FILE *copy_of(FILE *file)
+{
+	FILE *copy = tmpfile();
+	char piece[COPY_BYTES];
+	size_t n;
+
+	while (copy && (n = fread(piece, 1, sizeof(piece), file)) > 0)
+		if (fwrite(piece, 1, n, copy) != n)
+			break;
+	if (copy && (ferror(file) || ferror(copy) || fflush(copy) != 0)) {
+		(void)fclose(copy);
+		return NULL;
+	}
+	if (copy)
+		rewind(copy);
+	return copy;
+}
+
+static enum status make_seekable(struct jobfile *jobs)
+{
+	if (ftello(jobs->file) >= 0)
+		return ST_OK;
+	jobs->copy = copy_of(jobs->file);
+	if (!jobs->copy)
+		return err_set(&jobs->error.why, ST_DOWN, "cannot create a temporary copy: %s",
+			       strerror(errno));
+	jobs->file = jobs->copy;
+	return ST_OK;
+}
+
+/* Decompresses the whole file first, so that no job of a truncated one is sent. */
+static enum status open_gzip(struct jobfile *jobs)
+{
+	FILE *plain;
+	const enum status status =
+		gzip_inflate(jobs->file, INFLATED_BYTES_MAX, &plain, &jobs->error.why);
+
+	if (status != ST_OK)
+		return status;
+	jobs->compression = (double)ftello(jobs->file) / ((double)ftello(plain) + 1);
+	rewind(plain);
+	if (jobs->copy)
+		(void)fclose(jobs->copy);
+	jobs->file = jobs->copy = plain;
+	return ST_OK;
+}
+
+/* Recognizes binary formats by their first bytes, because a pipe has no name. */
+static enum status open_binary(struct jobfile *jobs)
+{
+	static const struct {
+		const char *magic, *error;
+	} formats[] = {
+		{GZIP_MAGIC, NULL},
+		{"PK\3\4", "it is a zip archive or a workbook; extract it, or save it as CSV"},
+		{"\xD0\xCF\x11\xE0", "it is an Excel workbook; save it as CSV"},
+		{"\x28\xB5\x2F\xFD", "it is compressed with zstd; decompress it, or use gzip"},
+		{"\3757zXZ", "it is compressed with xz; decompress it, or use gzip"},
+		{"BZh91AY", "it is compressed with bzip2; decompress it, or use gzip"},
+		{"PAR1\x15", "it is a Parquet file; convert it to CSV or JSON lines"},
+	};
+	const int first = ungetc(getc(jobs->file), jobs->file);
+	char head[MAGIC_BYTES_MAX];
+
+	for (size_t i = 0; i < sizeof(formats) / sizeof(*formats); i++) {
+		/* JSON lines stop here, so they are read from a pipe as they arrive. */
+		if (first != (unsigned char)formats[i].magic[0])
+			continue;
+		if (make_seekable(jobs) != ST_OK)
+			return ST_DOWN;
+		const size_t n = fread(head, 1, sizeof(head), jobs->file);
+
+		if (fseeko(jobs->file, -(off_t)n, SEEK_CUR) != 0)
+			return err_set(&jobs->error.why, ST_DOWN, "%s", strerror(errno));
+		if (str_starts((struct str){head, n}, formats[i].magic))
+			return formats[i].error ? err_set(&jobs->error.why, ST_INVALID, "%s",
+							  formats[i].error)
+						: open_gzip(jobs);
+	}
+	return ST_OK;
+}
+
 /* ---- JSON lines ---- */
 
 static enum jobfile_result next_line(struct jobfile *jobs, struct jobfile_line *line)
@@ -177,25 +269,6 @@ static enum jobfile_result next_line(struct jobfile *jobs, struct jobfile_line *
 }
 
 /* ---- CSV ---- */
-
-/* Copies the rest of @file to a temporary file. On failure it returns NULL and sets errno. */
-static FILE *copy_of(FILE *file)
-{
-	FILE *copy = tmpfile();
-	char piece[COPY_BYTES];
-	size_t n;
-
-	while (copy && (n = fread(piece, 1, sizeof(piece), file)) > 0)
-		if (fwrite(piece, 1, n, copy) != n)
-			break;
-	if (copy && (ferror(file) || ferror(copy) || fflush(copy) != 0)) {
-		(void)fclose(copy);
-		return NULL;
-	}
-	if (copy)
-		rewind(copy);
-	return copy;
-}
 
 static enum status read_header(struct jobfile *jobs, struct csv_row *header)
 {
@@ -225,24 +298,16 @@ static enum status check_file(struct jobfile *jobs, const struct jobfile_options
 	if (status == ST_OK)
 		columns_describe(&jobs->columns, !options->has_declarations, &jobs->columns_text);
 	jobs->error.line_no = row.line_no;
-	if (status == ST_INVALID)
-		err_at(&jobs->error.why, "the whole file is rejected: ");
 	return status;
 }
 
 static enum status open_csv(struct jobfile *jobs, const struct jobfile_options *options)
 {
-	off_t start = ftello(jobs->file);
 	struct csv_row header;
 
-	if (start < 0) {
-		start = 0;
-		jobs->copy = copy_of(jobs->file);
-		if (!jobs->copy)
-			return err_set(&jobs->error.why, ST_DOWN,
-				       "cannot create a temporary copy: %s", strerror(errno));
-		jobs->file = jobs->copy;
-	}
+	if (make_seekable(jobs) != ST_OK)
+		return ST_DOWN;
+	const off_t start = ftello(jobs->file);
 	enum status status = check_file(jobs, options);
 	if (status != ST_OK)
 		return status;
@@ -292,11 +357,16 @@ struct jobfile *jobfile_open(FILE *file, const char *name, const struct jobfile_
 	jobs->arena = arena_new();
 	buf_init(&jobs->text, 2 * MESSAGE_BYTES_MAX);
 	buf_init(&jobs->columns_text, MESSAGE_BYTES_MAX);
-	if (is_csv(options, name)) {
+	jobs->compression = 1;
+	jobs->error.line_no = 1;
+	jobs->status = open_binary(jobs);
+	if (jobs->status == ST_OK && is_csv(options, name)) {
 		jobs->encoding = options->encoding ? options->encoding : "UTF-8";
 		jobs->delimiter = delimiter_of(options, name);
 		jobs->status = open_csv(jobs, options);
 	}
+	if (jobs->status == ST_INVALID)
+		err_at(&jobs->error.why, "the whole file is rejected: ");
 	return jobs;
 }
 
@@ -316,7 +386,7 @@ enum jobfile_result jobfile_next(struct jobfile *jobs, struct jobfile_line *out)
 	*out = (struct jobfile_line){0};
 	if (jobs->is_finished)
 		return JOBFILE_END;
-	return jobs->encoding ? next_row(jobs, out) : next_line(jobs, out);
+	return jobs->encoding || jobs->status != ST_OK ? next_row(jobs, out) : next_line(jobs, out);
 }
 
 struct str jobfile_columns(const struct jobfile *jobs)
@@ -331,5 +401,7 @@ const struct columns *jobfile_header(const struct jobfile *jobs)
 
 int64_t jobfile_bytes(const struct jobfile *jobs)
 {
-	return jobs->csv ? csv_bytes(jobs->csv) : ftello(jobs->file);
+	const int64_t n = jobs->csv ? csv_bytes(jobs->csv) : ftello(jobs->file);
+
+	return (int64_t)((double)n * jobs->compression);
 }

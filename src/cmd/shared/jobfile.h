@@ -30,7 +30,7 @@
 	"stakes, not_after, profile, batch, tenant, data_subject and draft set job\n" \
 	"fields, and all other columns become variables. Null markers such as NULL, nan\n" \
 	"and #N/A count as empty. A job without an id gets one derived from its content.\n" \
-	"See config/batches.md for details."
+	"Input may be compressed with gzip. See config/batches.md for details."
 /* clang-format on */
 
 /* Input format options. A NULL member selects the default. */

@@ -5,12 +5,15 @@
 
 #include "base/csv.h"
 #include "base/os/file.h"
+#include "base/os/gzip.h"
 #include "base/text.h"
 #include "config/sample.h"
 #include "loop/content.h"
 #include "loop/variables.h"
 #include "ui/commands.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <unistd.h>
 
 /* `submit` keeps about 200 bytes for each row, so the number of lines bounds its memory. */
@@ -50,6 +53,30 @@ static size_t count_lines(int fd)
 	for (off_t at = 0; (n = pread(fd, piece, sizeof(piece), at)) > 0; at += n)
 		n_lines += count_byte((struct str){piece, (size_t)n}, '\n');
 	return n_lines;
+}
+
+/* Replaces a gzip file with its content, to which the limits on uploads then apply. */
+static enum status decompress(struct ui_request *req, int fd, struct err *err)
+{
+	char head[sizeof(GZIP_MAGIC)] = "";
+	FILE *plain;
+
+	if (pread(fd, head, strlen(GZIP_MAGIC), 0) < 0 || strcmp(head, GZIP_MAGIC) != 0)
+		return ST_OK;
+	FILE *packed = fdopen(fcntl(fd, F_DUPFD_CLOEXEC, 0), "r");
+
+	if (!packed)
+		return err_set(err, ST_DOWN, "%s", strerror(errno));
+	rewind(packed);
+	enum status status = gzip_inflate(packed, SITE_FILE_BYTES_MAX, &plain, err);
+
+	(void)fclose(packed);
+	if (status != ST_OK)
+		return status;
+	if (dup3(fileno(plain), fd, O_CLOEXEC) < 0)
+		status = err_set(err, ST_DOWN, "%s", strerror(errno));
+	(void)fclose(plain);
+	return status;
 }
 
 /* Depending on its locale, a spreadsheet separates cells with semicolons or tabs. */
@@ -106,6 +133,8 @@ static struct str stem_of(struct str path)
 		if (path.p[i - 1] == '/' || path.p[i - 1] == '\\')
 			return stem_of(str_sub(path, i, path.n));
 
+	if (str_ends(path, STR_OF(".gz")))
+		path.n -= strlen(".gz");
 	const char *dot = memrchr(path.p, '.', path.n);
 
 	return dot && dot > path.p ? str_sub(path, 0, (size_t)(dot - path.p)) : path;
@@ -125,9 +154,14 @@ static bool is_batch_name(struct str name)
 static const char *check_form(struct ui_request *req, const struct upload *upload, struct str name)
 {
 	const char *error = NULL;
+	struct err err;
 
 	if (req->exchange->file.n == 0)
 		return tr(req, "Choose a CSV file that is not empty.", NULL);
+	if (req->exchange->file.n <= SITE_FILE_BYTES_MAX &&
+	    decompress(req, upload->fd, &err) != ST_OK)
+		return join_sentences(req, tr(req, "The file cannot be read.", NULL),
+				      translate_refusal(req, err.text));
 	if (req->exchange->file.n > SITE_FILE_BYTES_MAX || count_lines(upload->fd) > LINES_MAX)
 		return tr(req, "The file has more than {size} MiB or {n} lines. Split it.", "size",
 			  format_count(req, SITE_FILE_BYTES_MAX >> 20), "n",

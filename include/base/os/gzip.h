@@ -1,0 +1,19 @@
+/*
+ * base/os/gzip.h - decompresses gzip files (RFC 1952).
+ */
+#ifndef BASE_OS_GZIP_H
+#define BASE_OS_GZIP_H
+
+#include "base/err.h"
+
+#include <stdint.h>
+#include <stdio.h>
+
+#define GZIP_MAGIC "\x1F\x8B" /* the first bytes of a gzip file */
+
+/* Decompresses the rest of @in, which may be several concatenated files, into a temporary file.
+ * The caller closes *out, which is positioned at its end. ST_INVALID: the data is damaged or
+ * truncated, or expands to over @bytes_max. ST_DOWN: an I/O error. */
+enum status gzip_inflate(FILE *in, int64_t bytes_max, FILE **out, struct err *err) MUST_CHECK;
+
+#endif
