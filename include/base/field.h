@@ -17,7 +17,7 @@
  * A message (a job or a decision) is untrusted input. With `is_message`, the reader rejects regular
  * expressions, keeps invalid values out of its errors because they may be personal data, and
  * abandons a list or map at its first error, so that rejecting a message costs no more than
- * accepting it.
+ * accepting it. An optional member that is null or empty counts as omitted.
  */
 #ifndef BASE_FIELD_H
 #define BASE_FIELD_H
@@ -43,7 +43,6 @@ struct field_row {
 	const char *unit;
 	const char *const *choices;   /* the allowed values, NULL-terminated */
 	bool may_be_empty;	      /* "" is a value; otherwise it unsets an optional key */
-	bool may_be_null;	      /* null is the same as omitting the key */
 	bool counts_characters;	      /* max counts code points, as JSON Schema does, not bytes */
 	const struct field_row *rows; /* the keys of a map */
 

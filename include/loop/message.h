@@ -78,6 +78,9 @@ struct message {
 enum dead_reason message_read(struct arena *a, const struct record *, struct message *out,
 			      struct err *err) MUST_CHECK;
 
+/* Whether @body has a value for an optional member. null, "", [] and {} mean that it has none. */
+bool message_has(const struct json *body, const char *key);
+
 /* Reads a message's @body (node_of_json()) into the struct at @base, with the rules for untrusted
  * input in base/field.h. Values are allocated in @a. Errors are as for message_read(); the valid
  * members are filled in even on failure. */

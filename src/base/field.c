@@ -384,8 +384,14 @@ bool field_read_value(struct field_reader *r, const struct field_row *row, const
 static bool is_omitted(const struct field_reader *r, const struct field_row *row,
 		       const struct node *node)
 {
-	if (!node || ((r->is_stored || row->may_be_null) && node->kind == NODE_NULL))
+	if (!node || (r->is_stored && node->kind == NODE_NULL))
 		return true;
+	/* Serializers write null or an empty value for a member that is not set. */
+	if (r->is_message)
+		return !row->required &&
+		       (node->kind == NODE_NULL ||
+			(node->kind == NODE_STRING && node->text.n == 0) ||
+			(node->kind == NODE_LIST && row->min_items && !node->child));
 	return node->kind == NODE_WORD && node->text.n == 0 && !row->may_be_empty &&
 	       !row->fallback && !row->required;
 }
@@ -401,7 +407,8 @@ bool field_read_known(struct field_reader *r, const struct field_row *rows, cons
 		if (!key)
 			continue;
 		const struct node *node = node_get(map, str_c(key));
-		if (r->is_message && row->type == &as_pattern && (node || row->required)) {
+		if (r->is_message && row->type == &as_pattern &&
+		    (row->required || !is_omitted(r, row, node))) {
 			field_reject(r, map, key,
 				     "a job cannot contain a regular expression; "
 				     "put this check into the profile");

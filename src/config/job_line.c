@@ -27,27 +27,30 @@ static struct str with_version(struct arena *a, const struct job_line *line)
 	return message_with_members(a, line->value, KEYS("profile_version", "profile_arm"), values);
 }
 
-static void put_default(struct json_out *o, const struct json *body, const char *key,
-			struct str value)
-{
-	if (value.p && !json_get(body, key))
-		json_put_str(o, key, value);
-}
-
 /* --batch overrides the line's batch, so that pausing it stops every job submitted with it. */
 static struct str with_defaults(struct arena *a, const struct job_defaults *d,
 				const struct json *body, struct str made_id)
 {
+	const struct {
+		const char *key;
+		struct str value;
+	} member[] = {{"profile", message_has(body, "profile") ? str_c(NULL) : d->profile},
+		      {"batch", d->batch},
+		      {"source", message_has(body, "source") ? str_c(NULL) : d->source},
+		      {"id", made_id}};
+	enum { N_MEMBERS = sizeof(member) / sizeof(*member) };
+	const char *replaced[N_MEMBERS + 1] = {NULL};
 	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
 	json_open(&o, NULL, '{');
-	put_default(&o, body, "profile", d->profile);
-	if (d->batch.p)
-		json_put_str(&o, "batch", d->batch);
-	put_default(&o, body, "source", d->source);
-	put_default(&o, body, "id", made_id);
-	json_put_members(&o, body, KEYS(d->batch.p ? "batch" : NULL));
+	for (int i = 0, n = 0; i < N_MEMBERS; i++) {
+		if (!member[i].value.p)
+			continue;
+		json_put_str(&o, member[i].key, member[i].value);
+		replaced[n++] = member[i].key;
+	}
+	json_put_members(&o, body, replaced);
 	json_close(&o, '}');
 	return arena_take(a, &text);
 }
@@ -77,7 +80,7 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 	if (reason != DEAD_NONE)
 		return reason;
 	const bool is_event = m.body != m.doc;
-	out->has_revision = json_get(m.body, "revision");
+	out->has_revision = message_has(m.body, "revision");
 	out->is_id_made = !is_event && !json_get(m.body, "id");
 	const struct str made_id = out->is_id_made ? content_id(a, line) : str_c(NULL);
 	out->value = is_event ? arena_str(a, line) : with_defaults(a, d, m.body, made_id);

@@ -19,7 +19,7 @@ STRICTER_FOR_JOBS = {
     "id and source are limited in bytes, not characters": r"(id|source): is too long",
     "an integer id is written without a decimal point": r"id: has a decimal point",
     "the language must exist": r"language: .* is not a known language|checks\[0\]\.(except_)?languages\[0\]: is not valid",
-    "the deadline must be a valid time": r"not_after: is (not valid|empty)",
+    "the deadline must be a valid time": r"not_after: is not valid",
     "the names of checks are unique": r"checks\[1\]: \"length\" ",
     "a check has the arguments of its type": rf"checks\[0\](: set |\.{UNKNOWN}: unknown)",
     "the ids of sources are unique": r"sources\[1\]\.id: .* has the same id",
@@ -61,7 +61,7 @@ def variants(root, schema, base=None):
     for bound, beyond in (("minimum", -1), ("maximum", 1)):
         if bound in schema:
             yield from (schema[bound], schema[bound] + beyond)
-    if "maxLength" in schema:
+    if schema.get("maxLength"):
         yield from (letter * (schema["maxLength"] + more) for letter in "xé" for more in (0, 1))
     elif "pattern" in schema:
         valid = example(root, schema)
@@ -111,6 +111,14 @@ def dead_letters_of(stack, topic, messages):
     return [found.get(offset, (None, "")) for offset in range(len(messages))]
 
 
+def reason_of(error):
+    if (error.validator, error.validator_value) == ("maxLength", 0):  # "" is the only string that it takes
+        return "wrong_type"
+    if list(error.path) == ["id"] and error.instance in (None, ""):  # a CloudEvent could have supplied it
+        return "missing_field"
+    return REASONS.get(error.validator, "out_of_range")
+
+
 def assert_agreement(stack, name, base, stricter, more=()):
     validator = verify.schema(name)
     root = validator.schema
@@ -119,7 +127,7 @@ def assert_agreement(stack, name, base, stricter, more=()):
     results = dead_letters_of(stack, f"draftmill.{name}s", messages)
     disagreements, rules_seen = [], set()
     for message, (reason, detail) in zip(messages, results):
-        expected = {REASONS.get(error.validator, "out_of_range") for error in validator.iter_errors(message)}
+        expected = set(map(reason_of, validator.iter_errors(message)))
         rules = {rule for rule, pattern in stricter.items() if re.match(pattern, detail)}
         if not expected and rules:
             rules_seen |= rules

@@ -265,6 +265,23 @@ enum dead_reason message_read(struct arena *a, const struct record *record, stru
 	return reason;
 }
 
+bool message_has(const struct json *body, const char *key)
+{
+	const struct json *value = json_get(body, key);
+
+	switch (json_kind(value)) {
+	case JSON_NULL:
+		return false;
+	case JSON_STRING:
+		return json_str(value).n > 0;
+	case JSON_ARRAY:
+	case JSON_OBJECT:
+		return json_size(value) > 0;
+	default:
+		return true;
+	}
+}
+
 enum dead_reason message_read_members(struct arena *a, const struct field_row *rows,
 				      const struct node *body, void *base, struct err *err)
 {

@@ -135,7 +135,7 @@ static const struct field_type as_time = {"timestamp", NODE_STRING, .read = read
 					  .syntax = "RFC 3339, such as 2026-11-30T12:00:00Z"};
 static const struct field_type as_variables = {"map", NODE_MAP, .read = read_variables};
 static const struct field_type as_draft = {
-	"draft", NODE_STRING | NODE_MAP | NODE_NULL, .read = read_draft,
+	"draft", NODE_STRING | NODE_MAP, .read = read_draft,
 	.syntax = "a string, or a map with a string for each field"};
 static const struct field_type as_issue = {"issue", NODE_STRING | NODE_MAP, .read = read_issue,
 					   .syntax = "a string, or a map with a suggestion"};
@@ -149,7 +149,7 @@ static const struct field_row source_rows[] = {
 };
 
 static const struct field_row issue_rows[] = {
-	{"snippet", &as_text, MEMBER(struct given_issue, snippet), .may_be_empty = true},
+	{"snippet", &as_text, MEMBER(struct given_issue, snippet)},
 	{"suggestion", &as_text, MEMBER(struct given_issue, suggestion), .required = true},
 	{0},
 };
@@ -187,16 +187,15 @@ static const struct field_row limit_rows[] = {
 
 static const struct field_row job_rows[] = {
 	{"id", &as_id, BODY(id), .max = JOB_ID_BYTES_MAX}, /* or in the CloudEvents envelope */
-	{"source", &as_text, BODY(source), .max = JOB_ID_BYTES_MAX, .may_be_empty = true},
+	{"source", &as_text, BODY(source), .max = JOB_ID_BYTES_MAX},
 	{"revision", &as_integer, BODY(job.revision), RANGE(0, EXACT_INTEGER_MAX)},
 	{"replaces", &as_job_no, BODY(replaces)},
 	{"profile", &as_text, BODY(job.profile_name), CHARACTERS(NAME_CHARACTERS_MAX),
 	 .required = true},
 	{"profile_version", &as_version, BODY(job.profile_version)},
 	{"profile_arm", &as_name, BODY(job.profile_arm), .max = ARM_BYTES_MAX},
-	{"task", &as_text, BODY(task), .may_be_empty = true, .may_be_null = true},
-	{"language", &as_text, BODY(language), CHARACTERS(LANGUAGE_NAME_MAX), .may_be_empty = true,
-	 .may_be_null = true},
+	{"task", &as_text, BODY(task)},
+	{"language", &as_text, BODY(language), CHARACTERS(LANGUAGE_NAME_MAX)},
 	{"variables", &as_variables, BODY(job.originals)}, /* set by read_record() */
 	{"literal", &as_text, LIST(struct body, job.literal, job.n_literal),
 	 .max_items = LITERALS_MAX, CHARACTERS(LITERAL_CHARACTERS_MAX), .may_be_empty = true},
@@ -207,19 +206,15 @@ static const struct field_row job_rows[] = {
 	{"sources", &as_map, LIST(struct body, job.spec.sources, job.spec.n_source),
 	 .max_items = SOURCES_MAX, .rows = source_rows},
 	{"draft", &as_draft, BODY(draft)},
-	{"issues", &as_issue, LIST(struct body, job.issue, job.n_issue), .rows = issue_rows,
-	 .may_be_null = true},
+	{"issues", &as_issue, LIST(struct body, job.issue, job.n_issue), .rows = issue_rows},
 	{"limits", &as_map, BODY(job.limits), .rows = limit_rows},
-	{"stakes", &as_choice, BODY(job.stakes), .choices = stakes_names, .may_be_null = true},
-	{"not_after", &as_time, BODY(job.not_after_ms), .may_be_null = true},
-	{"batch", &as_batch, BODY(job.batch), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
-	 .may_be_null = true},
-	{"hold", &as_bool, BODY(job.is_held), .may_be_null = true},
-	{"batch_api", &as_bool, BODY(job.batch_api), .may_be_null = true},
-	{"tenant", &as_label, BODY(job.tenant), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
-	 .may_be_null = true},
-	{"data_subject", &as_subject, BODY(job.data_subject), CHARACTERS(JOB_LABEL_CHARACTERS_MAX),
-	 .may_be_null = true},
+	{"stakes", &as_choice, BODY(job.stakes), .choices = stakes_names},
+	{"not_after", &as_time, BODY(job.not_after_ms)},
+	{"batch", &as_batch, BODY(job.batch), CHARACTERS(JOB_LABEL_CHARACTERS_MAX)},
+	{"hold", &as_bool, BODY(job.is_held)},
+	{"batch_api", &as_bool, BODY(job.batch_api)},
+	{"tenant", &as_label, BODY(job.tenant), CHARACTERS(JOB_LABEL_CHARACTERS_MAX)},
+	{"data_subject", &as_subject, BODY(job.data_subject), CHARACTERS(JOB_LABEL_CHARACTERS_MAX)},
 	{"tags", &as_text, LIST(struct body, job.tag, job.n_tag), .max_items = JOB_TAGS_MAX,
 	 CHARACTERS(NAME_CHARACTERS_MAX)},
 	{0},
@@ -344,8 +339,8 @@ static enum dead_reason finish_job(struct arena *a, const struct message *messag
 			       "replaces: is too large; expected a job number");
 	if (!job->profile_version)
 		job->profile_arm = str_c(NULL);
-	job->has_stakes = json_kind(json_get(message->body, "stakes")) != JSON_NULL;
-	job->has_batch_api = json_kind(json_get(message->body, "batch_api")) != JSON_NULL;
+	job->has_stakes = message_has(message->body, "stakes");
+	job->has_batch_api = message_has(message->body, "batch_api");
 	job->attributes = arena_str(a, message->attributes);
 	job->traceparent = arena_str(a, message->traceparent);
 

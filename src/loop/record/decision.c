@@ -64,10 +64,26 @@ static const struct field_row decision_rows[] = {
 	{0},
 };
 
+/* Leaves out the optional members that have no value, which decide() would take for one. */
+static struct str without_empty_members(struct arena *a, const struct json *body)
+{
+	const char *empty[sizeof(decision_rows) / sizeof(*decision_rows)] = {NULL};
+	struct buf text = BUF(SIZE_MAX / 2);
+	struct json_out o = {.buf = &text};
+	int n = 0;
+
+	for (const struct field_row *row = decision_rows; row->key; row++)
+		if (!row->required && !message_has(body, row->key))
+			empty[n++] = row->key;
+	json_open(&o, NULL, '{');
+	json_put_members(&o, body, empty);
+	json_close(&o, '}');
+	return arena_take(a, &text);
+}
+
 enum dead_reason decision_read(struct arena *a, const struct record *record, struct str *json,
 			       struct str *job_no, struct err *err)
 {
-	struct buf text = BUF(SIZE_MAX / 2);
 	struct decision_message decision = {0};
 	struct message message;
 	enum dead_reason reason = message_read(a, record, &message, err);
@@ -77,8 +93,7 @@ enum dead_reason decision_read(struct arena *a, const struct record *record, str
 	struct arena *scratch = arena_new();
 	reason = message_read_members(scratch, decision_rows, node_of_json(scratch, message.body),
 				      &decision, err);
-	json_print(message.body, &text);
-	*json = arena_take(a, &text);
+	*json = without_empty_members(a, message.body);
 	*job_no = arena_str(a, decision.job_no);
 	arena_free(scratch);
 	json_free(message.doc);
