@@ -913,6 +913,13 @@ create table undo_window (
 );
 create unique index undo_window_is_one_row on undo_window ((true));
 
+-- Where each NAME of `export --since-last` stands.
+create table export_cursor (
+	name           text primary key,
+	batch          text, -- null: all batches
+	exported_until timestamptz not null
+);
+
 -- ---- budgets ----
 
 -- Its only row is locked to acquire a budget grant.
@@ -1108,7 +1115,7 @@ grant select on intake_offset to draftmill_operator; -- `rerun` and `submit` wai
 grant select on evaluation to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on batch to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on batch_change, replacement to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on release, withdrawal, output_queue
+grant select on release, withdrawal, output_queue, export_cursor
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on revocation, review_end, open_review, undo_window
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

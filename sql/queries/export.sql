@@ -15,6 +15,23 @@ select from draftmill.job where batch = $1 limit 1;
 select count(*), draftmill.hold_of($1) = 'held' from draftmill.v_held_output
 where batch = $1 and blocker is null;
 
+-- name: export_begin
+-- The transaction may be idle for long, as when the output is piped to a pager. It locks no rows.
+begin isolation level read committed; set local search_path = draftmill;
+set local timezone = 'UTC'; set local bytea_output = hex; set local jit = off;
+set local idle_in_transaction_session_timeout = 0; set local cursor_tuple_fraction = 1;
+
+-- name: export_close
+-- An open SQL cursor would hold back vacuum while a slow reader takes the output.
+close all;
+
+-- name: export_lock_cursor
+-- Where cursor $1 stands, in Unix milliseconds, and its batch. Both are null for a new name.
+select (extract(epoch from exported_until) * 1000)::bigint, batch from lock_export_cursor($1);
+
+-- name: export_advance_cursor
+select advance_export_cursor($1, $2, $3);
+
 -- fragment: output_members
 -- The exported columns of v_output, as arguments of json_build_object().
 'id', id, 'text', text, 'fields', fields,
@@ -55,12 +72,11 @@ select r.id, case when j.salt is null then 'erased' else r.state end,
 		when r.reason = 'defect' then 'it needs review: ' || withdrawal_message(r.reason)
 		else 'the job is parked: ' || t.parked_for end,
 	r.source, r.revision, r.batch,
-	coalesce(coalesce(message -> 'data', message) -> 'variables', '{}'),
+	coalesce(variables_of(j.payload), '{}'),
 	exists (select from job e join release using (job_no)
 		where (e.source, e.id) = (r.source, r.id) and e.revision < r.revision), r.job_no
 from v_job_status r join job j using (job_no)
 	left join queue t on t.job_no = r.job_no and t.kind = 'run',
-	lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m,
 	lateral (select j.salt is null and not exists (select from erasure z
 		where z.job_no = j.job_no and not z.is_pruned) as is_pruned) p
 where ($1::text is null or r.batch = $1) and j.at >= $2 and j.at < $3
@@ -84,19 +100,14 @@ order by job_no;
 set local statement_timeout = '10min'; set local cursor_tuple_fraction = 0.1;
 set local plan_cache_mode = force_custom_plan;
 
--- fragment: job_variables
-(select coalesce(message -> 'data', message) -> 'variables' as variables
-	from cast(ltrim(convert_from(j.payload, 'UTF8'), chr(65279)) as json) as message)
-
 -- name: export_jobs_columns
 -- Rows that together have the columns of export_jobs: one for each set of fields or of variables.
 with shapes as (
 	select min(job_no) as job_no, t.job_no is not null as has_output,
 		(select json_object_agg(key, null)::text from json_object_keys(t.fields::json) key)
 			as fields,
-		(select json_object_agg(key, null)::text from json_object_keys(
-			:job_variables
-			) key) as variables
+		(select json_object_agg(key, null)::text
+			from json_object_keys(variables_of(j.payload)) key) as variables
 	from matching_jobs($1) join job j using (job_no) left join output t using (job_no)
 	group by 2, 3, 4)
 select json_object_agg(key, null) from unnest('{state, reason, source, revision, batch, profile,
@@ -117,9 +128,7 @@ select case when status = 'released' and j.salt is not null and output_is_intact
 	else json_build_object('id', j.id, 'state', status,
 		'reason', case when j.salt is null then 'erased'
 			when status = 'released' then 'altered' else l.reason end,
-		'variables', case when status <> 'released' then
-			:job_variables
-			end,
+		'variables', case when status <> 'released' then variables_of(j.payload) end,
 		'source', source, 'revision', revision, 'batch', j.batch, 'profile', profile) end
 from matching_jobs($1) l join job j using (job_no)
 order by job_no;

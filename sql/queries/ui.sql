@@ -65,6 +65,6 @@ select to_json(concat_ws(' · ', left(coalesce(variables ->> 'customer',
 	variables ->> 'name', data_subject, id), 60), nullif(regexp_replace(
 	split_part(left(body, 61), E'\n', 1), '(.{59})..', '\1…'), '')))
 from (select j.id, j.data_subject, coalesce(p.body, d.body) as body,
-	ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message
+	j.payload
 	:from_finished_job
-	) t, json_extract_path(coalesce(message -> 'data', message), 'variables') as variables;
+	) t, draftmill.variables_of(payload) as variables;

@@ -97,6 +97,23 @@ when read_only_sql_transaction then
 	raise exception 'a read-only session may miss outputs; connect to the primary server';
 end $$;
 
+-- Locks the cursor of `export --since-last` until the transaction ends, and returns it. A new name
+-- has only nulls. Unlike a row lock, this lock does not hold back vacuum during a slow export.
+create or replace function lock_export_cursor(cursor_name text) returns export_cursor
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	perform require_read_committed(), limit_idle_time();
+	perform pg_advisory_xact_lock(hashtextextended('export ' || cursor_name, 0));
+	return (select c from export_cursor c where name = cursor_name);
+end $$;
+
+-- Records that the outputs before @until are exported. Call lock_export_cursor() first.
+create or replace function advance_export_cursor(cursor_name text, of_batch text, until timestamptz)
+returns void language sql security definer set search_path = draftmill, pg_temp as $$
+	insert into export_cursor values (cursor_name, of_batch, until)
+	on conflict (name) do update set exported_until = until
+$$;
+
 -- Splits a draft or an output into its named fields. @offsets is the value of a `fields` column.
 create or replace function split_fields(body text, offsets text)
 returns json language sql stable strict as $$
@@ -104,6 +121,15 @@ returns json language sql stable strict as $$
 		substr(convert_to(body, 'UTF8'), (value ->> 0)::int + 1, (value ->> 1)::int),
 		'UTF8'))
 	from json_each(offsets::json)
+$$;
+
+-- The variables in a job's message, or null if it has none.
+create or replace function variables_of(payload bytea) returns json
+language sql stable strict as $$
+	select variables
+	from cast(ltrim(convert_from(payload, 'UTF8'), chr(65279)) as json) message,
+		json_extract_path(coalesce(message -> 'data', message), 'variables') as variables
+	where json_typeof(variables) = 'object'
 $$;
 
 -- The key on which senders deduplicate. It equals the `delivery_key` of the output's event, also if
@@ -154,7 +180,7 @@ where not exists (select from job n where n.parent_no = j.job_no) and j.baseline
 create or replace view v_output as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
 	p.verdict, p.reviewer, t.body::text as text, split_fields(t.body, t.fields) as fields,
-	coalesce(m.message -> 'data', m.message) -> 'variables' as variables, r.ready_at,
+	variables_of(j.payload) as variables, r.ready_at,
 	case when t.body is not null then delivery_key(j.source, j.id, j.revision) end
 		as delivery_key,
 	p.login, p.override::json
@@ -165,13 +191,14 @@ left join decision p using (job_no, n)
 left join (select * from release r
 	where not exists (select from withdrawal w where w.job_no = r.job_no)) r using (job_no)
 left join output t on t.job_no = r.job_no
-cross join lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m
 where not exists (select from job n where n.parent_no = j.job_no) and j.baseline_no is null;
 
 -- ---- privileges ----
 
 grant execute on routine output_horizon to draftmill_worker, draftmill_operator, draftmill_reader;
-grant execute on routine split_fields
+grant execute on routine lock_export_cursor, advance_export_cursor
+	to draftmill_worker, draftmill_operator;
+grant execute on routine split_fields, variables_of
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on routine delivery_key to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_job_status, v_output to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -95,15 +95,14 @@ select c.batch, c.check_no, d.position, d.job_no, j.id, s.score, s.reviewer, s.n
 	case when s.score <= 2 then 'defect' when s.score > 2 then 'acceptable'
 		when t.body is null then 'erased' else 'unscored' end as state,
 	t.body::text as text, split_fields(t.body, t.fields) as fields,
-	coalesce(m.message -> 'data', m.message) -> 'variables' as variables
+	variables_of(j.payload) as variables
 from spot_check c
 -- The offset keeps a reviewer's conditions from ever seeing a row of the daily sample.
 cross join lateral (select * from sample where draw_no = c.draw_no offset 0) d
 left join lateral (select * from job where job_no = d.job_no limit 1) j on true
 left join lateral (select * from output where job_no = d.job_no limit 1) t on true
 left join lateral (select * from v_score where job_no = d.job_no order by score, at limit 1) s
-	on true
-cross join lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m;
+	on true;
 
 -- The number of jobs that a batch has ever had, without later rounds.
 create or replace function count_batch_jobs(name text) returns bigint language plpgsql stable as $$

@@ -4,19 +4,27 @@
  * Each output falls into exactly one time window; sql/routines/outputs.sql explains why. A window
  * that ends in the future is rejected rather than shortened, because the next export would then
  * leave a gap.
+ *
+ * With --since-last, one transaction locks the cursor, reads the rows, and advances the cursor
+ * after they are written. A run that fails therefore leaves its window to the next one.
  */
 #include "cmd/shared/command.h"
 
 #include "base/timestamp.h"
+#include "base/zone.h"
 #include "db/query.h"
 #include "db/snapshot.h"
 #include "loop/stop_reason.h"
 #include "ui/export.h"
 
-enum { DAY_MS = 24 * 3600 * 1000, TIME_BYTES_MAX = 32, ROW_BYTES_MAX = 16 << 20 };
+#include <errno.h>
+#include <unistd.h>
+
+enum { TIME_BYTES_MAX = 32, ROW_BYTES_MAX = 16 << 20 };
 
 struct outputs_query {
 	const char *batch;	    /* NULL: all */
+	const char *cursor;	    /* the NAME of --since-last, or NULL */
 	int64_t since_ms, until_ms; /* Unix time; the window is [since, until) */
 	bool wants_missing;	    /* the window then applies to intake time */
 };
@@ -130,21 +138,19 @@ static enum status mention_pruned(struct pg *pg, const char *const *param, struc
 	return status;
 }
 
-/* Adds the rows of one snapshot, oldest first. */
+/* Adds the rows, oldest first. Runs in a transaction. */
 static enum status read_rows(struct pg *pg, const struct outputs_query *query,
 			     struct export *export, int64_t *n_altered, struct err *err)
 {
 	const char *sql = query->wants_missing ? SQL(export_missing) : SQL(export_outputs);
 	struct buf since = BUF(TIME_BYTES_MAX), until = BUF(TIME_BYTES_MAX);
 	struct cursor c = {0};
-	enum status status = snapshot_begin(pg, err);
 
 	timestamp_write(&since, query->since_ms);
 	timestamp_write(&until, query->until_ms);
 	const char *param[] = {query->batch, since.p, until.p};
+	enum status status = cursor_open(&c, pg, "export", sql, param, 3, err);
 
-	if (status == ST_OK)
-		status = cursor_open(&c, pg, "export", sql, param, 3, err);
 	for (; status == ST_OK && cursor_has_row(&c); status = cursor_next(&c, err)) {
 		if (query->wants_missing)
 			add_missing(export, c.rows, c.at);
@@ -156,7 +162,7 @@ static enum status read_rows(struct pg *pg, const struct outputs_query *query,
 		status = mention_pruned(pg, param, err);
 	buf_release(&since);
 	buf_release(&until);
-	return status == ST_OK ? snapshot_end(pg, err) : status;
+	return status == ST_OK ? pg_script(pg, SQL(export_close), err) : status;
 }
 
 /* Returns false if the query fails. */
@@ -174,19 +180,35 @@ static bool is_unknown_batch(struct pg *pg, const char *batch)
 
 /* ---- the command ---- */
 
-static bool read_time(struct arena *a, const char *text, int64_t now_ms, int64_t *ms)
+/* Returns when a day begins. @midnight_s is its wall time, which some zones skip or repeat. */
+static int64_t day_start_ms(const struct zone *zone, int64_t midnight_s)
 {
-	const int64_t today_ms = now_ms - now_ms % DAY_MS;
+	const int before = zone_offset(zone, midnight_s - DAY_S);
+	const int after = zone_offset(zone, midnight_s + DAY_S);
+	const bool has_changed = zone_offset(zone, midnight_s - before) != before &&
+				 zone_offset(zone, midnight_s - after) == after;
+	const int64_t start_s = midnight_s - (has_changed ? after : before);
+
+	return start_s > 0 ? start_s * 1000 : 0;
+}
+
+static bool read_time(const struct command_line *line, const char *text, int64_t now_ms,
+		      int64_t *ms)
+{
+	const struct zone *zone = zone_find(str_c(line->settings.time_zone));
+	const int64_t wall_s = now_ms / 1000 + zone_offset(zone, now_ms / 1000);
+	const int64_t today_s = wall_s - wall_s % DAY_S;
 
 	if (strcmp(text, "now") == 0)
 		*ms = now_ms;
 	else if (strcmp(text, "today") == 0)
-		*ms = today_ms;
+		*ms = day_start_ms(zone, today_s);
 	else if (strcmp(text, "yesterday") == 0)
-		*ms = today_ms - DAY_MS;
+		*ms = day_start_ms(zone, today_s - DAY_S);
+	else if (timestamp_read(arena_printf(line->a, "%sT00:00:00Z", text), ms))
+		*ms = day_start_ms(zone, *ms / 1000);
 	else
-		return timestamp_read(str_c(text), ms) ||
-		       timestamp_read(arena_printf(a, "%sT00:00:00Z", text), ms);
+		return timestamp_read(str_c(text), ms);
 	return true;
 }
 
@@ -216,9 +238,9 @@ static int read_window(const struct command_line *line, int64_t now_ms, struct o
 
 	if (!until)
 		until = is_only_yesterday(line) ? "today" : "now";
-	if (since && !read_time(line->a, since, now_ms, &query->since_ms))
+	if (since && !read_time(line, since, now_ms, &query->since_ms))
 		return ERR_SET(err, EXIT_USAGE, "--since: %s", forms);
-	if (!read_time(line->a, until, now_ms, &query->until_ms))
+	if (!read_time(line, until, now_ms, &query->until_ms))
 		return ERR_SET(err, EXIT_USAGE, "--until: %s", forms);
 	if (query->until_ms > now_ms)
 		return ERR_SET(
@@ -233,19 +255,72 @@ static int read_window(const struct command_line *line, int64_t now_ms, struct o
 	return EXIT_DONE;
 }
 
-/* config/recipes/export-outputs reads the time from this line. */
+/* Waits for other exports with the same cursor, and starts the window where the last one ended.
+ * Returns an exit status. */
+static int lock_cursor(const struct command_line *line, struct pg *pg, struct outputs_query *query,
+		       struct err *err)
+{
+	enum { UNTIL_MS, LAST_BATCH };
+	struct pg_rows *rows;
+
+	if (pg_query(pg, SQL(export_lock_cursor), &query->cursor, 1, &rows, err) != ST_OK)
+		return EXIT_UNAVAILABLE;
+	const bool is_new = !pg_text(rows, 0, UNTIL_MS).p;
+	const struct str batch = arena_str(line->a, pg_text(rows, 0, LAST_BATCH));
+
+	if (!is_new)
+		query->since_ms = pg_int(rows, 0, UNTIL_MS);
+	pg_rows_free(rows);
+	if (is_new)
+		return EXIT_DONE;
+	if (command_value(line, "since"))
+		return ERR_SET(err, EXIT_USAGE,
+			       "--since: only the first export with a name can choose where to "
+			       "start; omit --since or --since-last");
+	if (batch.p ? !query->batch || !str_is(batch, query->batch) : query->batch != NULL)
+		return ERR_SET(err, EXIT_USAGE,
+			       "--batch: %s was first exported %s%s; use another name, or outputs "
+			       "would be skipped",
+			       query->cursor, batch.p ? "with --batch " : "without --batch",
+			       batch.p ? batch.p : "");
+	if (query->until_ms < query->since_ms) /* the export that it waited for went further */
+		query->until_ms = query->since_ms;
+	return EXIT_DONE;
+}
+
+/* Returns an exit status. */
+static int advance_cursor(struct arena *a, struct pg *pg, const struct outputs_query *query,
+			  struct err *err)
+{
+	const char *param[] = {query->cursor, query->batch, time_text(a, query->until_ms)};
+	struct pg_rows *rows;
+
+	if (fsync(STDOUT_FILENO) != 0 && errno != EINVAL) /* EINVAL: a pipe or a terminal */
+		return ERR_SET(err, EXIT_IO, "the output is incomplete: %s", strerror(errno));
+	const enum status status = pg_query(pg, SQL(export_advance_cursor), param, 3, &rows, err);
+
+	pg_rows_free(rows);
+	if (status == ST_OK && snapshot_end(pg, err) == ST_OK)
+		return EXIT_DONE;
+	err_at(err, "the output is complete, but the next export may repeat it: ");
+	return EXIT_UNAVAILABLE;
+}
+
 static void print_summary(const struct command_line *line, const struct outputs_query *query,
 			  long long n)
 {
 	const char *plural = n == 1 ? "" : "s";
 
 	if (is_only_yesterday(line))
-		fputs("Exported yesterday only (UTC). Use --since today for the rest.\n", stderr);
+		fprintf(stderr, "Exported yesterday only (%s). Use --since today for the rest.\n",
+			line->settings.time_zone);
 	if (query->wants_missing)
 		fprintf(stderr, "%lld row%s without an output.\n", n, plural);
+	else if (query->cursor && query->since_ms)
+		fprintf(stderr, "%lld output%s since %s.\n", n, plural,
+			time_text(line->a, query->since_ms));
 	else
-		fprintf(stderr, "%lld output%s. To continue from here, use --since %s\n", n, plural,
-			time_text(line->a, query->until_ms));
+		fprintf(stderr, "%lld output%s.\n", n, plural);
 }
 
 /* Returns an exit status. */
@@ -253,25 +328,38 @@ static int write_outputs(const struct command_line *line, struct pg *pg, struct 
 			 struct err *err)
 {
 	struct outputs_query query = {.batch = command_value(line, "batch"),
+				      .cursor = command_value(line, "since-last"),
 				      .wants_missing = command_value(line, "missing")};
 	int64_t now_ms, n_altered = 0;
 	const char *held_notice = "";
 
+	if (query.cursor && !*query.cursor)
+		return ERR_SET(err, EXIT_USAGE, "--since-last: expected a name, such as mailer");
+	if (query.cursor && query.wants_missing)
+		return ERR_SET(err, EXIT_USAGE, "--since-last: cannot be used with --missing");
 	if (query.batch && !query.wants_missing &&
 	    describe_held(pg, line->a, query.batch, &held_notice, err) != ST_OK)
 		return EXIT_UNAVAILABLE;
 	if (read_horizon(pg, &now_ms, err) != ST_OK)
 		return EXIT_UNAVAILABLE;
-	const int exit_status = read_window(line, now_ms, &query, err);
+	int exit_status = read_window(line, now_ms, &query, err);
 	if (exit_status != EXIT_DONE)
+		return exit_status;
+	if (pg_script(pg, SQL(export_begin), err) != ST_OK)
+		return EXIT_UNAVAILABLE;
+	if (query.cursor && (exit_status = lock_cursor(line, pg, &query, err)) != EXIT_DONE)
 		return exit_status;
 	if (read_rows(pg, &query, export, &n_altered, err) != ST_OK)
 		return EXIT_UNAVAILABLE;
 	if (query.batch && export_count(export) == 0 && is_unknown_batch(pg, query.batch))
 		return ERR_SET(err, EXIT_DATA,
 			       "--batch: no batch has this name; `draftmill batch` lists them");
+	if (!query.cursor && snapshot_end(pg, err) != ST_OK)
+		return EXIT_UNAVAILABLE;
 	if (export_write(export, stdout, err) != ST_OK)
 		return EXIT_IO;
+	if (query.cursor && (exit_status = advance_cursor(line->a, pg, &query, err)) != EXIT_DONE)
+		return exit_status;
 	fputs(held_notice, stderr);
 	print_summary(line, &query, export_count(export));
 	if (n_altered)
@@ -302,6 +390,7 @@ static int run(const struct command *self, const struct command_line *line)
 static const struct option options[] = {
 	{"batch", "BATCH", "export only this batch"},
 	{"since", "TIME", "export outputs released at or after this time"},
+	{"since-last", "NAME", "export outputs released since the last export with this name"},
 	{"until", "TIME", "export outputs released before this time"},
 	{"missing", NULL, "list the jobs without an output, with the reason"},
 	{"json", NULL, "write JSON lines instead of CSV"},
@@ -315,8 +404,10 @@ const struct command export_command = {
 	.option = options,
 	.run = run,
 	.notes = "TIME is yesterday, today, now, a date such as 2027-05-01, or a timestamp such\n"
-		 "as 2027-05-01T06:00:00+09:00. Days begin at midnight UTC. --since yesterday\n"
-		 "without --until covers only that day, so daily exports never overlap.\n"
+		 "as 2027-05-01T06:00:00+09:00. The setting time_zone says when days begin.\n"
+		 "--since yesterday without --until covers only that day.\n"
+		 "--since-last keeps a cursor in the database, and advances it once the output is\n"
+		 "written. A new NAME starts with the oldest output, or at --since.\n"
 		 "With --missing, the times refer to when the jobs were received.\n"
 		 "Outputs that are on hold or withdrawn are left out; --missing lists them.\n"
 		 "An output that does not match its seal is left out, and the exit status is 1.",

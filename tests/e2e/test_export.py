@@ -3,6 +3,8 @@ import csv
 import io
 import json
 import subprocess
+import uuid
+from concurrent.futures import ThreadPoolExecutor
 
 import reviews
 import pytest
@@ -38,13 +40,11 @@ def texts(stack, *words, **how):
 
 
 def export(stack, *words):
-    """Returns the rows, and the time at which the next export starts."""
-    done = texts(stack, "--json", *words)
-    return [json.loads(line) for line in done.stdout.splitlines()], done.stderr.split()[-1]
+    return [json.loads(line) for line in texts(stack, "--json", *words).stdout.splitlines()]
 
 
 def ids(stack, *words):
-    return sorted(row["id"] for row in export(stack, *words)[0])
+    return sorted(row["id"] for row in export(stack, *words))
 
 
 def read_csv(text):
@@ -62,16 +62,16 @@ def test_csv_has_the_outputs_of_the_events_and_no_formula(stack):
         **events["email"]["fields"], "text": "", "note": ODD["note"], "phone": ODD["phone"],
         "variables.subject": "mine", "variables.source": "fair", "big": str(ODD["big"]),
         "sum": "'" + ODD["sum"], "sneaky": "'" + ODD["sneaky"], "batch": "may"}.items()
-    (exact,) = [row for row in export(stack)[0] if row["id"] == "email"]
+    (exact,) = [row for row in export(stack) if row["id"] == "email"]
     assert exact["variables"]["sum"] == ODD["sum"]
 
 
 def test_a_reviewed_output_is_in_the_window_of_its_decision(stack):
-    _, mark = export(stack)
+    assert ids(stack, "--since-last", "reviews") == ["email", "letter", "other"]
     reviews.decide(stack, reviews.review_of(stack, "rejected"), "reject")
     reviews.decide(stack, reviews.review_of(stack, "approved"), "approve", reviewer="ana")
     reviews.wait_settled(stack)
-    (row,), _ = export(stack, "--since", mark)
+    (row,) = export(stack, "--since-last", "reviews")
     assert (row["id"], row["reviewer"], row["override"]) == ("approved", "ana", None)
     assert [(row["login"],)] == stack.sql("SELECT login FROM draftmill.decision WHERE verdict = 'approve'")
     assert ids(stack, "--since", row["ready_at"]) == ["approved"]
@@ -130,32 +130,32 @@ def test_an_export_never_skips_an_output_that_is_being_committed(stack):
     ((number,),) = stack.sql("DELETE FROM draftmill.release USING draftmill.job j "
                              "WHERE j.job_no = release.job_no AND id = 'other' RETURNING j.job_no")
     assert "release" in stack.draftmill("verify", "other", check=False).stdout
-    _, mark = export(stack)
+    assert not export(stack, "--since-last", "slow", "--since", "now")
     slow = stack.connect()
     slow.cursor().execute("BEGIN; SELECT draftmill.release_output(%s)", [number])
-    done = texts(stack, "--since", mark, check=False)
+    done = texts(stack, "--since-last", "slow", check=False)
     assert (done.returncode, done.stdout) == (BUSY, "") and "releases outputs; try again" in done.stderr
     slow.cursor().execute("COMMIT")
     slow.close()
-    assert ids(stack, "--since", mark) == ["other"]
+    assert ids(stack, "--since-last", "slow") == ["other"]
 
 
-def test_exports_while_a_worker_runs_have_each_output_once(stack):
+def test_concurrent_exports_while_a_worker_runs_have_each_output_once(stack):
     idle = stack.connect("draftmill_reader")  # its open transaction must not block others
     idle.cursor().execute("BEGIN; SELECT draftmill.output_horizon()")
     wanted, got = [f"many-{i:03}" for i in range(250)], []
-    _, mark = export(stack)
+    export(stack, "--since-last", "many")
     send(stack, *map(job, wanted))
 
-    def export_more():
-        nonlocal mark
-        done = texts(stack, "--json", "--since", mark, check=False)
-        if done.returncode == BUSY and "releases outputs; try again" in done.stderr:  # A commit stalls.
-            assert not done.stdout
-            return False
-        assert done.returncode == 0, done.stderr
+    def export_once(_):
+        done = texts(stack, "--json", "--since-last", "many", check=False)
+        is_stalled = done.returncode == BUSY and "releases outputs; try again" in done.stderr
+        assert not done.stdout if is_stalled else done.returncode == 0, done.stderr
         got.extend(json.loads(line)["id"] for line in done.stdout.splitlines())
-        mark = done.stderr.split()[-1]
+
+    def export_more():
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(export_once, range(2)))
         return len(got) >= len(wanted)
 
     wait_until(export_more)
@@ -165,17 +165,19 @@ def test_exports_while_a_worker_runs_have_each_output_once(stack):
 
 @pytest.mark.parametrize("words, status", [
     (["--until", "2999-01-01"], 75), (["--since", "2999-01-01"], 64), (["--since", ""], 64),
-    (["--since", "2026-05-01T06:00:00"], 64), (["--batch", "mai"], 65)])
+    (["--since", "2026-05-01T06:00:00"], 64), (["--batch", "mai"], 65),
+    (["--since-last", ""], 64), (["--since-last", "new", "--missing"], 64),
+    (["--since", "today", "--since-last", "many"], 64), (["--batch", "may", "--since-last", "many"], 64)])
 def test_an_invalid_export_writes_nothing(stack, words, status):
     done = texts(stack, *words, check=False)
     assert (done.returncode, done.stdout) == (status, "") and words[0] in done.stderr
 
 
-def test_a_full_disk_prints_no_resume_time(stack):
+def test_a_full_disk_does_not_advance_the_cursor(stack):
     with open("/dev/full", "w") as full:
-        done = subprocess.run([DRAFTMILL, "export"], cwd=ROOT, env=stack.environment(), stdout=full,
-                              stderr=subprocess.PIPE, text=True)
-    assert done.returncode == 74 and "--since" not in done.stderr
+        done = subprocess.run([DRAFTMILL, "export", "--since-last", "full"], cwd=ROOT,
+                              env=stack.environment(), stdout=full)
+    assert done.returncode == 74 and ids(stack, "--since-last", "full") == ids(stack)
 
 
 def test_try_writes_the_same_csv(stack, tmp_path):
@@ -203,6 +205,40 @@ def test_the_export_and_the_event_have_one_delivery_key(stack):
     assert keys == {row["delivery_key"]} == {verify.delivery_key(source, id, 258)}
 
 
+def test_an_export_waits_for_another_with_its_name(stack):
+    other = stack.connect("draftmill_operator")
+    other.cursor().execute("BEGIN; SELECT draftmill.lock_export_cursor('shared')")
+    with ThreadPoolExecutor() as pool:
+        waiting = pool.submit(ids, stack, "--since-last", "shared")
+        wait_until(lambda: stack.sql("SELECT FROM pg_stat_activity WHERE wait_event = 'advisory' "
+                                     "AND datname = current_database()"))
+        other.cursor().execute("SELECT draftmill.advance_export_cursor('shared', NULL, clock_timestamp()); COMMIT")
+        assert waiting.result() == []
+    other.close()
+
+
+@pytest.mark.parametrize("empty", [None, ""])
+def test_a_job_and_a_decision_may_leave_optional_members_empty(stack, empty):
+    def filled(name, message):
+        schema = verify.schema(name)
+        message = dict.fromkeys(schema.schema["properties"], empty) | message
+        schema.validate(message)
+        return json.dumps(message)
+
+    id = f"empty-{empty!r}"
+    line = filled("job", {"id": id, "profile": "customer-email", "task": "Say hello.", "stakes": "high",
+                          "not_after": "2999-03-15 12:00:00+00"})
+    stack.produce("draftmill.jobs", line)
+    review = wait_until(lambda: reviews.review_of(stack, id))
+    stack.produce("draftmill.decisions", filled("decision", {
+        "decision_id": str(uuid.uuid4()), "job_no": str(review.job_no), "verdict": "approve",
+        "reviewer": "ana", "draft_sha256": review.draft_sha256}))
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.v_output WHERE id = %s AND text <> ''", [id]))
+    assert [row["variables"] for row in export(stack) if row["id"] == id] == [{}]
+    done = stack.draftmill("submit", "--dry-run", "--json", "--source", "crm", "-", input=line)
+    assert json.loads(done.stdout)["invalid"] == 0
+
+
 def test_the_audit_trail_verifies(stack):
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"))
     stack.draftmill("verify")
@@ -219,3 +255,15 @@ def test_days_meet_at_midnight_even_if_the_clock_is_set_back(stack):
     assert ids(stack, "--since", "yesterday") == ["first", "last"]
     assert ids(stack, "--since", "today") == ["late"]
     assert ids(stack, "--since", "2100-01-02", "--until", "now") == ["first", "last", "late"]
+    assert ids(stack, "--since", "2100-01-03 09:00:00+09") == ["late"]
+    assert ids(stack, "--since", "yesterday", "--time_zone", "Asia/Tokyo") == ["early", "first"]
+    assert ids(stack, "--since", "2100-01-02", "--time_zone", "America/New_York") == ["last", "late"]
+
+
+@pytest.mark.parametrize("zone, day, start", [
+    ("Europe/Berlin", "2025-03-31", "2025-03-30T22"), ("Asia/Tokyo", "2025-01-01", "2024-12-31T15"),
+    ("America/Havana", "2025-03-09", "2025-03-09T05"),  # no midnight
+    ("America/Havana", "2025-11-02", "2025-11-02T04")])  # two midnights
+def test_a_day_begins_when_the_clocks_of_the_zone_first_show_it(stack, zone, day, start):
+    done = texts(stack, "--since-last", day, "--since", day, "--until", day, "--time_zone", zone)
+    assert done.stderr == f"0 outputs since {start}:00:00.000Z.\n"

@@ -102,7 +102,7 @@ def test_dead_letters_are_sent_again_once(stack):
 
 
 def test_an_export_that_is_killed_at_any_step_has_each_text_once(stack, tmp_path):
-    command, sent = f"export-outputs {tmp_path}", []
+    command, sent = f"export-outputs mailer {tmp_path}", []
 
     def send_and_remove_the_files():
         for path in tmp_path.glob("outputs-*.csv"):
@@ -110,13 +110,11 @@ def test_an_export_that_is_killed_at_any_step_has_each_text_once(stack, tmp_path
                 sent.extend(row["id"] for row in csv.DictReader(file))
             path.unlink()
 
-    assert run(stack, command) == 78
-    (tmp_path / ".since").write_text("2020-01-01\n")
-    for step in (1, 2, 3):
+    for step, deadly in enumerate(["draftmill() { echo id; echo half; kill -9 $$; }; export -f draftmill",
+                                   "mv() { kill -9 $$; }; export -f mv"]):
         send(stack, job(f"export-{step}"))
         wait_ended(stack, f"export-{step}")
-        deadly = f'mv() {{ n=$((${{n-0}} + 1)); [ $n != {step} ] || kill -9 $$; /bin/mv "$@"; }}'
-        assert run(stack, f"{deadly}; export -f mv; exec {command}") == -9
+        assert run(stack, f"{deadly}; exec {command}") == -9
         send_and_remove_the_files()
         assert run(stack, command, DRAFTMILL_DATABASE_CONNINFO="host=/nowhere") == 69
         assert run(stack, command) == 0
