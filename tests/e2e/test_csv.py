@@ -157,8 +157,8 @@ def test_gzip_is_read_from_a_file_and_from_a_pipe(stack, submit):
     parts = b"id,task,not_after\nZ-1,x,2999-03-15 12:00:00+00\n", b"Z-2,x,\n"
     assert submit(b"".join(map(gzip.compress, parts)), name="jobs.csv.gz")[0] == [2, 2, 0, 0]
     lines = "".join(json.dumps(job(f"Z-line-{i}")) + "\n" for i in range(300)).encode()
-    done = subprocess.run([DRAFTMILL, "submit", "--dry-run", "--json", "-"], cwd=ROOT, env=stack.environment(),
-                          input=gzip.compress(lines), stdout=subprocess.PIPE, check=True)
+    done = subprocess.run([DRAFTMILL, "submit", *PROFILE, "--dry-run", "--json", "-"], cwd=ROOT,
+                          env=stack.environment(), input=gzip.compress(lines), stdout=subprocess.PIPE, check=True)
     assert json.loads(done.stdout)["read"] == 300
 
 

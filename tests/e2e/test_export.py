@@ -226,16 +226,15 @@ def test_a_job_and_a_decision_may_leave_optional_members_empty(stack, empty):
         return json.dumps(message)
 
     id = f"empty-{empty!r}"
-    line = filled("job", {"id": id, "profile": "customer-email", "task": "Say hello.", "stakes": "high",
-                          "not_after": "2999-03-15 12:00:00+00"})
+    line = filled("job", job(id, stakes="high", not_after="2999-03-15 12:00:00+00"))
     stack.produce("draftmill.jobs", line)
     review = wait_until(lambda: reviews.review_of(stack, id))
     stack.produce("draftmill.decisions", filled("decision", {
         "decision_id": str(uuid.uuid4()), "job_no": str(review.job_no), "verdict": "approve",
         "reviewer": "ana", "draft_sha256": review.draft_sha256}))
     wait_until(lambda: stack.sql("SELECT FROM draftmill.v_output WHERE id = %s AND text <> ''", [id]))
-    assert [row["variables"] for row in export(stack) if row["id"] == id] == [{}]
-    done = stack.draftmill("submit", "--dry-run", "--json", "--source", "crm", "-", input=line)
+    assert stack.sql("SELECT draftmill.variables_of(%s)", [filled("job", {"id": id, "profile": "p"}).encode()]) == [(None,)]
+    done = stack.draftmill("submit", "--dry-run", "--json", "--profile", "customer-letter", "--source", "crm", "-", input=line)
     assert json.loads(done.stdout)["invalid"] == 0
 
 

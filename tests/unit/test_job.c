@@ -196,8 +196,8 @@ static void each_fault_has_its_reason(void **state)
 		{"{\"id\":\"a\",\"id\":\"b\"" PROFILE "}", "duplicate_key", ""},
 		{"\"a\"", "wrong_type", ""},
 		{"{\"id\":true" PROFILE "}", "wrong_type", "id: "},
-		{"{\"id\":null" PROFILE "}", "wrong_type", "id: "},
-		{"{\"id\":\"\"" PROFILE "}", "out_of_range", "id: "},
+		{"{\"id\":null" PROFILE "}", "missing_field", "id: "},
+		{"{\"id\":\"\"" PROFILE "}", "missing_field", "id: "},
 		{"{\"profile\":\"p\"}", "missing_field", "id: "},
 		{"{\"id\":\"a\"}", "missing_field", "profile: "},
 		{JOB("\"colour\":1"), "unknown_field", "colour: "},
@@ -311,7 +311,7 @@ static void the_envelope_gives_what_the_body_lacks(void **state)
 		read_with(f, "{\"id\":\"a\",\"source\":\"\",\"profile\":\"p\"}", header, 3),
 		DEAD_NONE);
 	assert_str(f->job.id, "a");
-	assert_str(f->job.source, "");
+	assert_str(f->job.source, "/s");
 	assert_int_equal(read_with(f, "{}", header, 3), DEAD_missing_field);
 	assert_true(str_starts(str_c(f->err.text), "profile: missing; expected "));
 	assert_int_equal(read_with(f, "{\"profile\":\"p\"}", only_source, 1), DEAD_missing_field);
