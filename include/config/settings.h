@@ -16,6 +16,8 @@
 #include "loop/mapping.h"
 #include "loop/profile.h"
 
+struct job;
+
 struct settings {
 	struct arena *arena;
 	const char *path;      /* of the file; NULL: there is none */
@@ -26,7 +28,9 @@ struct settings {
 
 	/* The rows of settings.c describe the other members. */
 	const char *kafka_brokers, *kafka_group, *kafka_topic_prefix;
-	const char *const *job_topic; /* with the prefix */
+	/* The n_job_topic job topics with the prefix, followed by the topic of each mapping. */
+	const char *const *job_topic;
+	const char *const *mapped_topic; /* the second part of that array */
 	int n_job_topic;
 	const struct mapping *mapping;
 	int n_mapping;
@@ -91,6 +95,9 @@ int settings_topic_rank(const struct settings *, struct str topic);
 
 /* Returns the mapping that reads @topic, or NULL. */
 const struct mapping *settings_mapping(const struct settings *, struct str topic);
+/* Whether the job claims the source or a daily batch of a mapping, which a job on a job topic may
+ * not do. If so, *err says which. A job with `replaces` may, because that is how `rerun` works. */
+bool settings_reserve(const struct settings *, const struct job *, struct err *err);
 
 /* These three return NULL if there is none. @named is a model of a profile. */
 const struct provider *settings_provider(const struct settings *, struct str name);

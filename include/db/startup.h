@@ -24,4 +24,8 @@ enum status startup_read_offsets(struct pg *, const char *cluster, struct arena 
 enum status startup_lower_offset(struct pg *, const struct intake_offset *, int64_t to,
 				 struct err *err) MUST_CHECK;
 
+/* Sets *name to the batch that a mapping's next job would join, allocated in @a. */
+enum status startup_daily_batch(struct pg *, const char *mapping, bool holds, struct arena *a,
+				struct str *name, struct err *err) MUST_CHECK;
+
 #endif

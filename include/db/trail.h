@@ -35,6 +35,7 @@ struct stored_detail {
 	const char *sqlstate, *text;  /* REFUSED: the server's error */
 	struct str profile_json;      /* from trail_find_profile(); absent if not found */
 	int64_t profile_stored_ms;    /* Unix time */
+	struct str batch;	      /* from trail_open_batch(); absent if it was rejected */
 };
 
 /* Runs once for each write, from the event loop. It never runs inside the call that queued it. */
@@ -82,6 +83,17 @@ void trail_intake(struct trail *, const struct intake *, stored_fn *, void *owne
 
 /* Reads a profile version in the next commit. */
 void trail_find_profile(struct trail *, const uint8_t sha[SHA_BYTES], stored_fn *, void *owner);
+
+/* The arguments of open_daily_batch() in sql/routines/daily_batches.sql. */
+struct daily_batch {
+	struct str mapping;
+	int64_t budget_micro_usd; /* ROW_NULL: none */
+	bool hold;
+};
+/* Finds the batch that the mapping's next job joins, and commits its budget and hold. The struct
+ * itself is copied. Callbacks of one commit run in the order of @offset. */
+void trail_open_batch(struct trail *, const struct daily_batch *, int64_t offset, stored_fn *,
+		      void *owner);
 
 /* Stores a step with its rows. If it ends the job, the job is dequeued and its events are
  * queued. */

@@ -26,8 +26,11 @@ struct consumer;
 
 struct consumer_config {
 	const char *brokers, *group;
-	const char *const *topic; /* in priority order; all but the last are urgent */
+	const char *const *topic; /* in priority order */
 	int n_topic;
+	/* The last so many topics had other readers first, so what the broker deleted before a
+	 * partition's first record was read is no loss. */
+	int n_foreign;
 	const struct kafka_option *option;
 	int n_option;
 };
@@ -55,8 +58,9 @@ enum status consumer_open(struct reactor *, const struct consumer_config *,
 /* Delivers up to @n_want records, one at a time, and returns the count. Call it on every event loop
  * iteration. The consumer stays in its group even while @n_want is 0. */
 int consumer_poll(struct consumer *, int n_want);
-/* Delivers one record of an urgent topic. Returns false if there is none. */
-bool consumer_poll_urgent(struct consumer *);
+/* Delivers one record of the first @n_topic topics, which must not be all of them. Returns false if
+ * there is none. */
+bool consumer_poll_first(struct consumer *, int n_topic);
 /* Whether more records may be waiting. */
 bool consumer_ready(const struct consumer *);
 

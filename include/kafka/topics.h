@@ -13,6 +13,8 @@ struct topics {
 	const char *prefix;
 	const char *const *job_topic; /* full names, the most urgent first */
 	int n_job_topic;
+	const char *const *mapped_topic; /* they belong to other systems */
+	int n_mapped_topic;
 
 	/* These appear only in the commands that messages suggest. */
 	const char *brokers, *group;
@@ -24,11 +26,12 @@ struct topic_need {
 	const char *name;	  /* with the prefix */
 	const char *operation;	  /* ACL operation that a worker needs: "Read" or "Write" */
 	struct topic recommended; /* partitions and retention */
+	bool is_mapped;		  /* then it is never created, and nothing is recommended */
 };
 
-/* Returns all topics in this order: jobs, events, dead letters, decisions. */
+/* Returns all topics in this order: jobs, mapped, events, dead letters, decisions. */
 const struct topic_need *topics_needed(const struct topics *, int *n);
-/* Returns the topics that a worker reads: first the decisions, then the job topics. */
+/* Returns the topics that a worker reads: the decisions, the job topics, the mapped topics. */
 const char *const *topics_read(const struct topics *, int *n);
 
 /* Returns false if the topic exists. Otherwise @out describes the problem and the command that

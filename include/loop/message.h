@@ -58,6 +58,7 @@ struct record {
 	struct str key, value; /* absent = null */
 	const struct header *header;
 	int n_header;
+	int64_t timestamp_ms; /* Unix time; 0 or less: unknown */
 };
 
 /* Deep-copies a record into @a. */

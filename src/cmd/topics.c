@@ -18,7 +18,7 @@ static enum status create_if_missing(struct cluster *cluster, const struct topic
 		return status;
 	if (topic->state == TOPIC_EXISTS)
 		printf("%s already exists.\n", need->name);
-	if (topic->state != TOPIC_MISSING)
+	if (topic->state != TOPIC_MISSING || need->is_mapped)
 		return ST_OK;
 
 	*topic = need->recommended;

@@ -14,6 +14,7 @@
 #include "config/mapping.h"
 #include "config/model.h"
 #include "config/settings_types.h"
+#include "loop/job.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -486,7 +487,8 @@ static void check_topics(struct field_reader *r, const struct settings *s, const
 				  "what is to be read again to a topic of jobs";
 		int same = i + 1;
 
-		while (same < n_topic && strcmp(topic[i].name, topic[same].name) != 0)
+		while (same < n_topic &&
+		       (topic[same].is_mapped || strcmp(topic[i].name, topic[same].name) != 0))
 			same++;
 		if (same < s->n_job_topic)
 			why = "is listed twice; remove one";
@@ -506,7 +508,7 @@ static void check_mapping(struct field_reader *r, const struct settings *s,
 
 	check_topic_name(r, node, "topic", mapping->topic);
 	for (int i = 0; i < n_own; i++)
-		if (strcmp(topic[i].name, mapping->topic) == 0)
+		if (!topic[i].is_mapped && strcmp(topic[i].name, mapping->topic) == 0)
 			field_reject(r, node, "topic",
 				     "%s is one of draftmill's own topics; name the topic of your "
 				     "events",
@@ -558,12 +560,15 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 
 	check_judge(&r, out, root);
 	check_topic_name(&r, root, "kafka.topic_prefix", out->kafka_topic_prefix);
-	const char **topic = arena_array(a, const char *, out->n_job_topic);
+	const char **topic = arena_array(a, const char *, out->n_job_topic + out->n_mapping);
 	for (int i = 0; i < out->n_job_topic; i++) {
 		check_topic_name(&r, root, "kafka.job_topics", out->job_topic[i]);
 		topic[i] = arena_printf(a, "%s%s", out->kafka_topic_prefix, out->job_topic[i]).p;
 	}
+	for (int i = 0; i < out->n_mapping; i++)
+		topic[out->n_job_topic + i] = out->mapping[i].topic;
 	out->job_topic = topic;
+	out->mapped_topic = topic + out->n_job_topic;
 	check_topics(&r, out, root);
 	const struct node *mappings = node_get(node_get(root, STR_OF("kafka")), STR_OF("mappings"));
 	for (int i = 0; i < out->n_mapping; i++)
@@ -581,6 +586,8 @@ const struct topics *settings_topics(const struct settings *s)
 				  .prefix = s->kafka_topic_prefix,
 				  .job_topic = s->job_topic,
 				  .n_job_topic = s->n_job_topic,
+				  .mapped_topic = s->mapped_topic,
+				  .n_mapped_topic = s->n_mapping,
 				  .brokers = s->kafka_brokers,
 				  .group = s->kafka_group,
 				  .option = s->kafka_option,
@@ -603,6 +610,40 @@ const struct mapping *settings_mapping(const struct settings *s, struct str topi
 		if (str_is(topic, s->mapping[i].topic))
 			return &s->mapping[i];
 	return NULL;
+}
+
+/* Whether @batch is NAME-YYYY-MM-DD or NAME-YYYY-MM-DD.N; see sql/routines/daily_batches.sql. */
+static bool is_daily_batch(const struct mapping *mapping, struct str batch)
+{
+	static const char form[] = "-0000-00-00.";
+	const size_t n_date = strlen(form) - 1;
+
+	if (batch.n < mapping->name.n + n_date || !str_starts(batch, mapping->name.p))
+		return false;
+	for (size_t i = 0; i < batch.n - mapping->name.n; i++) {
+		const char c = batch.p[mapping->name.n + i], wanted = i <= n_date ? form[i] : '0';
+
+		if (wanted == '0' ? c < '0' || c > '9' : c != wanted)
+			return false;
+	}
+	return true;
+}
+
+bool settings_reserve(const struct settings *s, const struct job *job, struct err *err)
+{
+	for (int i = 0; i < s->n_mapping && !job->replaces; i++) {
+		const struct mapping *mapping = &s->mapping[i];
+		const char *member = str_eq(job->source, mapping->source)  ? "source"
+				     : is_daily_batch(mapping, job->batch) ? "batch"
+									   : NULL;
+
+		if (member)
+			return ERR_SET(err, true,
+				       "%s: is reserved for the events of topic %s "
+				       "(kafka.mappings.%s); choose another",
+				       member, mapping->topic, mapping->name.p);
+	}
+	return false;
 }
 
 const struct model *settings_model(const struct settings *s, struct str name)

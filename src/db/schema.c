@@ -23,6 +23,7 @@ enum { ROUTINES_VERSION = 1 };
 	X(routines, queue) \
 	X(routines, budgets) \
 	X(routines, batches) \
+	X(routines, daily_batches) \
 	X(routines, provider_batches) \
 	X(routines, outputs) \
 	X(routines, reviews) \

@@ -82,3 +82,17 @@ enum status startup_lower_offset(struct pg *pg, const struct intake_offset *offs
 	snprintf(new, sizeof(new), "%lld", (long long)to);
 	return pg_query(pg, sql, param, sizeof(param) / sizeof(*param), NULL, err);
 }
+
+enum status startup_daily_batch(struct pg *pg, const char *mapping, bool holds, struct arena *a,
+				struct str *name, struct err *err)
+{
+	static const char sql[] = "select name from draftmill.daily_batch($1, null, $2)";
+	const char *const param[] = {mapping, holds ? "t" : "f"};
+	struct pg_rows *rows;
+	const enum status status = pg_query(pg, sql, param, 2, &rows, err);
+
+	if (status == ST_OK)
+		*name = arena_str(a, pg_text(rows, 0, 0));
+	pg_rows_free(rows);
+	return status;
+}

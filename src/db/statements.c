@@ -43,6 +43,10 @@ static const struct table offset_table = TABLE("intake_offset",
 static const struct table step_hash_table = TABLE("step",
 	COLUMN(BIGINT, struct step_row, job_no), COLUMN(INTEGER, struct step_row, step_no),
 	COLUMN(SHA, struct step_row, hash));
+static const struct table daily_batch_table = TABLE("batch",
+	COLUMN(TEXT, struct daily_batch, mapping),
+	COLUMN(BIGINT, struct daily_batch, budget_micro_usd),
+	COLUMN(BOOLEAN, struct daily_batch, hold));
 static const struct table grant_table = TABLE("budget_grant",
 	COLUMN(BIGINT, struct grant_row, worker_id), COLUMN(BIGINT, struct grant_row, grant_no),
 	COLUMN(BIGINT, struct grant_row, commit_no), COLUMN(TEXT, struct grant_row, batch),
@@ -62,10 +66,12 @@ static const char has_dead_letter[] =
 static const char is_new_key[] =
 	"(select count(*) from draftmill.job_key k where k.key = t.key) = 0";
 
+/* An erased dead letter has no hash, and a replay must not store its data again. */
 static const char is_new_dead_letter[] =
 	"(select count(*) from draftmill.dead_letter l"
-	" where (l.cluster, l.topic, l.partition, l.\"offset\", l.value_sha)"
-	"     = (t.cluster, t.topic, t.partition, t.\"offset\", t.value_sha)) = 0";
+	" where (l.cluster, l.topic, l.partition, l.\"offset\")"
+	"     = (t.cluster, t.topic, t.partition, t.\"offset\")"
+	"   and (l.value_sha = t.value_sha or l.value_sha is null)) = 0";
 
 static const char has_replaced[] =
 	"(select count(*) from draftmill.replacement where by_job_no = t.job_no) > 0";
@@ -141,6 +147,10 @@ static const char grant_sql[] =
 	"      draftmill.acquire_budget_grant(worker, grant_no, commit_no, batch, spent,"
 	"                           reserved, sent, refused, draws, ahead) d";
 
+static const char daily_batch_sql[] = "select n, draftmill.open_daily_batch(mapping, budget, hold)"
+				      " from unnest($1::text[], $2::bigint[], $3::boolean[])"
+				      "      with ordinality as t (mapping, budget, hold, n)";
+
 /* A statement is either @sql, or an insert of all columns of its table. */
 struct spec {
 	const char *name;
@@ -214,6 +224,8 @@ static const struct spec specs[N_STATEMENTS] = {
 	[INTAKE_OFFSET] = {.name = "intake_offset", .table = &offset_table,
 		.order = "cluster, topic, partition", .conflict = or_raise_offset},
 	[GRANT] = {.name = "budget_grant", .table = &grant_table, .sql = grant_sql, .n_param = 10},
+	[DAILY_BATCH] = {.name = "daily_batch", .table = &daily_batch_table,
+		.sql = daily_batch_sql, .n_param = 3},
 };
 /* clang-format on */
 

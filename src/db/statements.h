@@ -58,7 +58,10 @@ enum statement {
 	SENT,
 	SENT_GONE,     /* sent_row; it deletes the event's row from queue */
 	INTAKE_OFFSET, /* offset_row; a lower offset changes nothing */
-	GRANT,	       /* grant_row; last, because it may take the global budget lock */
+
+	/* These come last, because they may take the global budget lock. */
+	GRANT,	     /* grant_row */
+	DAILY_BATCH, /* daily_batch; returns its position, and the result of open_daily_batch() */
 	N_STATEMENTS
 };
 

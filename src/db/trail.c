@@ -45,6 +45,7 @@ enum write_kind {
 	WRITE_PARK,
 	WRITE_DEAD_LETTER,
 	WRITE_FIND_PROFILE,
+	WRITE_OPEN_BATCH,
 	WRITE_SENT, /* the last two are deferred */
 	WRITE_OFFSET,
 };
@@ -67,6 +68,7 @@ struct write {
 			const struct outbox_row *event;
 		};
 		const uint8_t *profile_sha;
+		struct daily_batch daily;
 		struct sent_row sent;
 		struct offset_row offset;
 	};
@@ -121,8 +123,9 @@ struct trail {
 	struct arena *arena;	 /* for rows built in this file */
 	/* Results refer to a row by its position in one of these lists. */
 	struct write *intake[COMMIT_WRITES], *dead_letter[COMMIT_WRITES];
+	const struct daily_batch *daily[COMMIT_WRITES]; /* one for each mapping */
 	struct grant_row **grant;
-	int n_intake, n_dead_letter, n_grant, cap_grant;
+	int n_intake, n_dead_letter, n_daily, n_grant, cap_grant;
 };
 
 /* ---- queueing ---- */
@@ -176,6 +179,13 @@ void trail_intake(struct trail *t, const struct intake *intake, stored_fn *fn, v
 void trail_find_profile(struct trail *t, const uint8_t sha[SHA_BYTES], stored_fn *fn, void *owner)
 {
 	const struct write w = {.kind = WRITE_FIND_PROFILE, .profile_sha = sha};
+	queue_write(t, &w, fn, owner);
+}
+
+void trail_open_batch(struct trail *t, const struct daily_batch *daily, int64_t offset,
+		      stored_fn *fn, void *owner)
+{
+	const struct write w = {.kind = WRITE_OPEN_BATCH, .call_no = offset, .daily = *daily};
 	queue_write(t, &w, fn, owner);
 }
 
@@ -282,8 +292,9 @@ static void postpone_locked_out(struct trail *t)
 		}
 		if (!w->was_postponed)
 			log_info("intake_postponed", L_INT("job_no", w->job_no),
-				 L_STR("reason", "an open transaction has locked the job that it "
-						 "replaces, or its profile version"));
+				 L_STR("reason",
+				       "an open transaction has locked the job that it "
+				       "replaces, its profile version or its daily batch"));
 		w->was_postponed = true;
 		if (STAILQ_EMPTY(&t->postponed))
 			timer_start(t->postpone_timer, POSTPONE_MS, 0);
@@ -365,6 +376,16 @@ static void add_version(struct trail *t, enum statement which, const uint8_t sha
 	struct profile_row *row = arena_array(t->arena, struct profile_row, 1);
 	memcpy(row->profile_sha, sha, SHA_BYTES);
 	statements_add(t->sql, which, row);
+}
+
+static void add_daily_batch(struct trail *t, const struct daily_batch *daily)
+{
+	for (int i = 0; i < t->n_daily; i++) {
+		if (str_eq(t->daily[i]->mapping, daily->mapping))
+			return;
+	}
+	t->daily[t->n_daily++] = daily;
+	statements_add(t->sql, DAILY_BATCH, daily);
 }
 
 static void enqueue(struct trail *t, enum statement which, int64_t job_no, struct str kind)
@@ -485,6 +506,9 @@ static void add_write(struct trail *t, struct write *w)
 	case WRITE_FIND_PROFILE:
 		add_version(t, PROFILE_FOUND, w->profile_sha);
 		break;
+	case WRITE_OPEN_BATCH:
+		add_daily_batch(t, &w->daily);
+		break;
 	case WRITE_SENT:
 		statements_add(t->sql, SENT, &w->sent);
 		statements_add(t->sql, SENT_GONE, &w->sent);
@@ -548,7 +572,7 @@ static void send_commit(struct trail *t)
 	arena_free(t->arena);
 	t->arena = arena_new();
 	statements_clear(t->sql);
-	t->n_intake = t->n_dead_letter = 0;
+	t->n_intake = t->n_dead_letter = t->n_daily = 0;
 	t->n_profile -= t->n_new_profile;
 	t->n_new_profile = 0;
 	t->step_differs = false;
@@ -753,6 +777,22 @@ static void read_profile(struct trail *t, const struct pg_rows *rows, int i)
 	}
 }
 
+static void read_daily_batch(struct trail *t, const struct pg_rows *rows, int i)
+{
+	enum { POSITION, NAME };
+	const struct str mapping = t->daily[pg_int(rows, i, POSITION) - 1]->mapping;
+	const struct str name = arena_str(t->arena, pg_text(rows, i, NAME));
+
+	for (int k = 0; k < t->n_write; k++) {
+		struct write *w = t->write[k];
+
+		if (w->kind != WRITE_OPEN_BATCH || !str_eq(w->daily.mapping, mapping))
+			continue;
+		w->why.batch = name;
+		w->is_locked_out = !name.p;
+	}
+}
+
 static void on_answer(void *owner, struct pg_rows *rows)
 {
 	struct trail *t = owner;
@@ -768,6 +808,8 @@ static void on_answer(void *owner, struct pg_rows *rows)
 			t->dead_letter[pg_int(rows, i, 0) - 1]->stored = STORED;
 		else if (which == GRANT)
 			read_grant(t, rows, i);
+		else if (which == DAILY_BATCH)
+			read_daily_batch(t, rows, i);
 		else if (which == STEP_DIFFERS)
 			t->step_differs = true;
 	}

@@ -10,7 +10,7 @@
  *
  *  1. on_rebalance() receives the member's partitions and requests their committed offsets.
  *  2. start_reading() gives the partitions and their start offsets to the reader.
- *  3. consumer_poll() delivers the records, those of urgent topics first.
+ *  3. consumer_poll() delivers the records, those of earlier topics first.
  *  4. commit() sends the offsets that the owner has stored.
  *
  * Failure modes:
@@ -39,8 +39,9 @@ enum membership {
 struct consumer {
 	rd_kafka_t *member, *reader;
 	rd_kafka_queue_t *group_events, *records;
-	rd_kafka_queue_t **urgent; /* one per topic, so a backlog elsewhere does not block it */
-	int n_urgent;
+	/* One for each topic but the last, so that a backlog elsewhere does not block it. */
+	rd_kafka_queue_t **urgent;
+	int n_urgent, n_foreign;
 	rd_kafka_queue_t *answers; /* results of committed-offset requests */
 	rd_kafka_queue_t *closing; /* replaces group_events while the member leaves, else NULL */
 	rd_kafka_topic_partition_list_t *topics;
@@ -97,14 +98,23 @@ static int64_t start_offset(int64_t intake_offset, const rd_kafka_topic_partitio
 	return MIN(intake_offset, committed->offset);
 }
 
+static bool is_foreign(const struct consumer *c, const char *topic)
+{
+	for (int i = c->topics->cnt - c->n_foreign; i < c->topics->cnt; i++)
+		if (!strcmp(topic, c->topics->elems[i].topic))
+			return true;
+	return false;
+}
+
 static void set_start(struct consumer *c, rd_kafka_topic_partition_t *p,
 		      const rd_kafka_topic_partition_t *committed)
 {
 	int64_t intake_offset = c->events.assigned(c->owner, str_c(p->topic), p->partition);
+	const int64_t read_until = MAX(intake_offset, committed->offset);
 
 	p->offset = start_offset(intake_offset, committed);
 	rd_kafka_topic_partition_list_add(c->unread, p->topic, p->partition)->offset =
-		MAX(0, MAX(intake_offset, committed->offset));
+		read_until < 0 && is_foreign(c, p->topic) ? INT64_MAX : MAX(0, read_until);
 	log_info("partition_assigned", L_STR("topic", p->topic), L_INT("partition", p->partition),
 		 L_INT("intake_offset", intake_offset), L_INT("committed", committed->offset),
 		 L_INT("start", p->offset));
@@ -361,6 +371,7 @@ enum status consumer_open(struct reactor *r, const struct consumer_config *confi
 	wakeup_attach(&c->wakeup, c->records);
 	c->urgent = mem_must(calloc((size_t)config->n_topic, sizeof(*c->urgent)));
 	c->n_urgent = config->n_topic - 1;
+	c->n_foreign = config->n_foreign;
 	for (int i = 0; i < c->n_urgent; i++) {
 		c->urgent[i] = rd_kafka_queue_new(c->reader);
 		wakeup_attach(&c->wakeup, c->urgent[i]);
@@ -448,18 +459,19 @@ static bool deliver(struct consumer *c, const rd_kafka_message_t *m)
 		.key = {m->key, m->key_len},
 		.value = {m->payload, m->len},
 		.n_header = borrow_headers(c, m),
+		.timestamp_ms = rd_kafka_message_timestamp(m, NULL),
 	};
 	record.header = c->header;
 	c->events.record(c->owner, &record);
 	return true;
 }
 
-bool consumer_poll_urgent(struct consumer *c)
+bool consumer_poll_first(struct consumer *c, int n_topic)
 {
 	bool has_delivered = false;
 	rd_kafka_message_t *m;
 
-	for (int i = 0; i < c->n_urgent && c->ready && !c->closing; i++) {
+	for (int i = 0; i < n_topic && c->ready && !c->closing; i++) {
 		while (!has_delivered && (m = rd_kafka_consume_queue(c->urgent[i], 0))) {
 			has_delivered = deliver(c, m);
 			rd_kafka_message_destroy(m);
@@ -478,7 +490,7 @@ int consumer_poll(struct consumer *c, int n_want)
 		c->membership = REBALANCING;
 		warn_code(c, rd_kafka_subscribe(c->member, c->topics));
 	}
-	while (n_delivered < n_want && consumer_poll_urgent(c))
+	while (n_delivered < n_want && consumer_poll_first(c, c->n_urgent))
 		n_delivered++;
 	while (c->ready && n_delivered < n_want) {
 		rd_kafka_message_t *m = rd_kafka_consumer_poll(c->reader, 0);

@@ -46,7 +46,7 @@ const struct topic_need *topics_needed(const struct topics *topics, int *n)
 
 	while (event_kind_at(n_kind))
 		n_kind++;
-	*n = topics->n_job_topic + n_kind + N_OTHER_TOPICS;
+	*n = topics->n_job_topic + topics->n_mapped_topic + n_kind + N_OTHER_TOPICS;
 	struct topic_need *const all = arena_array(topics->arena, struct topic_need, *n);
 	struct topic_need *need = all;
 
@@ -54,6 +54,9 @@ const struct topic_need *topics_needed(const struct topics *topics, int *n)
 		*need = need_of(topics, ANY_JOB_TOPIC, "Read");
 		need->name = topics->job_topic[i];
 	}
+	for (int i = 0; i < topics->n_mapped_topic; i++)
+		*need++ = (struct topic_need){
+			.name = topics->mapped_topic[i], .operation = "Read", .is_mapped = true};
 	for (int i = 0; i < n_kind; i++)
 		*need++ = need_of(topics, event_kind_at(i)->topic, "Write");
 	*need++ = need_of(topics, DEAD_LETTER_TOPIC, "Write");
@@ -63,12 +66,14 @@ const struct topic_need *topics_needed(const struct topics *topics, int *n)
 
 const char *const *topics_read(const struct topics *topics, int *n)
 {
-	*n = 1 + topics->n_job_topic;
+	*n = 1 + topics->n_job_topic + topics->n_mapped_topic;
 	const char **name = arena_array(topics->arena, const char *, *n);
 
 	name[0] = need_of(topics, DECISIONS_TOPIC, "Read").name;
 	for (int i = 0; i < topics->n_job_topic; i++)
 		name[1 + i] = topics->job_topic[i];
+	for (int i = 0; i < topics->n_mapped_topic; i++)
+		name[1 + topics->n_job_topic + i] = topics->mapped_topic[i];
 	return name;
 }
 
@@ -91,7 +96,12 @@ static void explain_denial(const struct topics *topics, const char *resource, co
 bool topics_error(const struct topics *topics, const struct topic_need *need,
 		  enum topic_state state, struct err *out)
 {
-	if (state == TOPIC_MISSING)
+	if (state == TOPIC_MISSING && need->is_mapped)
+		(void)err_set(out, ST_INVALID,
+			      "topic %s does not exist; check its name in kafka.mappings, because "
+			      "draftmill never creates a mapped topic",
+			      need->name);
+	else if (state == TOPIC_MISSING)
 		(void)err_set(out, ST_INVALID,
 			      "topic %s does not exist; run `draftmill topics --create`",
 			      need->name);

@@ -67,7 +67,7 @@ struct recovery {
 	struct arena *arena;
 };
 
-/* The records of the job topics that the database has not stored: [low, end) of each partition. */
+/* The records of some topics that the database has not stored: [low, end) of each partition. */
 struct unread {
 	struct partition_end *partition;
 	int n;
@@ -76,13 +76,14 @@ struct unread {
 
 /* Offsets are committed to Kafka only after the database has stored them. So Kafka, which is asked
  * first, can be ahead only if commits were lost. */
-static enum status find_unread(const struct recovery *r, struct unread *out, struct err *err)
+static enum status find_unread(const struct recovery *r, const char *const *topic, int n_topic,
+			       struct unread *out, struct err *err)
 {
 	const struct settings *s = r->settings;
 	struct intake_offset *stored = NULL;
 	int n_stored = 0;
-	enum status status = cluster_ends(r->cluster, s->job_topic, s->n_job_topic, r->arena,
-					  &out->partition, &out->n, err);
+	enum status status =
+		cluster_ends(r->cluster, topic, n_topic, r->arena, &out->partition, &out->n, err);
 
 	if (status == ST_OK)
 		status = cluster_committed(r->cluster, s->kafka_group, out->partition, out->n, err);
@@ -103,13 +104,46 @@ static enum status find_unread(const struct recovery *r, struct unread *out, str
 	return status;
 }
 
+/* A mapped topic that is missing or unreadable must not keep the worker from starting. */
+static enum status find_loss(const struct recovery *r, struct unread *out, struct err *err)
+{
+	const struct settings *s = r->settings;
+
+	for (int i = 0; i < s->n_mapping; i++) {
+		struct topic topic;
+
+		if (cluster_topic(r->cluster, s->mapped_topic[i], &topic, err) != ST_OK ||
+		    (topic.state == TOPIC_EXISTS &&
+		     find_unread(r, &s->mapped_topic[i], 1, out, err) != ST_OK))
+			return ST_DOWN;
+	}
+	return find_unread(r, s->job_topic, s->n_job_topic, out, err);
+}
+
+/* The events of a mapped topic that are read again join today's batch. */
+static enum status add_daily_batches(const struct recovery *r, struct batch_names *names,
+				     struct err *err)
+{
+	for (int i = 0; i < r->settings->n_mapping; i++) {
+		const struct mapping *mapping = &r->settings->mapping[i];
+		struct str name;
+
+		if (startup_daily_batch(r->pg, mapping->name.p, mapping->hold, r->arena, &name,
+					err) != ST_OK)
+			return ST_DOWN;
+		add_name(names, name);
+	}
+	return ST_OK;
+}
+
 static enum status pause_batches(const struct recovery *r, const struct epoch *epoch,
 				 struct err *err)
 {
+	const struct settings *s = r->settings;
 	struct buf json = BUF(NAMES_BYTES_MAX);
 	struct batch_names names = {.array = {.buf = &json}};
 	struct unread unread = {0};
-	enum status status = find_unread(r, &unread, err);
+	enum status status = find_unread(r, s->job_topic, s->n_job_topic, &unread, err);
 
 	log_error("commits_lost", L_STRN("reason", epoch->loss),
 		  L_STR("hint", "running batches pause, because jobs may be paid for again; "
@@ -118,6 +152,8 @@ static enum status pause_batches(const struct recovery *r, const struct epoch *e
 	if (status == ST_OK)
 		status = cluster_read(r->cluster, unread.partition, unread.n, take_record, &names,
 				      err);
+	if (status == ST_OK)
+		status = add_daily_batches(r, &names, err);
 	json_close(&names.array, ']');
 	if (status == ST_OK)
 		status = epoch_pause(r->pg, epoch, json.p, err);
@@ -133,7 +169,7 @@ static enum status recover(const struct recovery *r, struct err *err)
 	enum status status = epoch_read(r->pg, r->arena, &epoch, err);
 
 	if (status == ST_OK && epoch.is_new_server)
-		status = find_unread(r, &unread, err);
+		status = find_loss(r, &unread, err);
 	if (status == ST_OK)
 		status = epoch_check(r->pg, unread.is_behind_kafka, err);
 	if (status == ST_OK)

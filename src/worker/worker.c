@@ -184,8 +184,12 @@ static void processing(void *owner, const struct record *m, int64_t job_no)
 static void settled(void *owner, const struct record *m, enum settled how)
 {
 	struct worker *w = owner;
+	const struct mapping *mapping = settings_mapping(w->settings, m->topic);
 
 	metrics_add(w->metrics, messages_total, 1, (int)how);
+	if (mapping)
+		metrics_add(w->metrics, mapped_events_total, 1,
+			    (int)(mapping - w->settings->mapping), (int)how);
 	w->n_settled[how]++;
 	w->n_unsettled--;
 	offsets_settle(w->offsets, m->topic, m->partition, m->offset);
@@ -291,7 +295,7 @@ static void on_lost(void *owner, struct str topic, int32_t partition, int64_t n)
 	struct worker *w = owner;
 	const int label = partition < METRIC_PARTITIONS ? partition : METRIC_PARTITIONS - 1;
 
-	for (int i = 0; i < w->settings->n_job_topic; i++)
+	for (int i = 0; i < w->settings->n_job_topic + w->settings->n_mapping; i++)
 		if (str_is(topic, w->settings->job_topic[i]))
 			metrics_add(w->metrics, offsets_lost_total, n, i, label);
 }
@@ -473,6 +477,7 @@ static void log_progress(const struct worker *w, const char *event)
 	log_info(event, L_INT("n_in_flight", w->runs ? runs_count(w->runs) : 0),
 		 L_INT("n_job", w->n_settled[SETTLED_JOB]),
 		 L_INT("n_duplicate", w->n_settled[SETTLED_DUPLICATE]),
+		 L_INT("n_skipped", w->n_settled[SETTLED_SKIPPED]),
 		 L_INT("n_dead_letter", w->n_settled[SETTLED_DEAD]), L_INT("n_ended", w->n_ended),
 		 L_INT("n_parked", fleet_n_parked(w->fleet)),
 		 L_INT("n_unpublished", w->publisher ? publisher_count(w->publisher) : 0));
@@ -583,21 +588,28 @@ static bool may_read(const struct worker *w)
 	       !runs_wait_for_profile(w->runs);
 }
 
-/* Urgent topics are read even when memory is full. */
+/* Reads one record, if there is one. The decisions topic and all job topics but the last are
+ * urgent, and are read even when memory is full. */
+static bool poll_record(struct worker *w)
+{
+	const int n_job_topic = w->settings->n_job_topic;
+
+	if (capacity(w).n_free <= 0 && !runs_may_keep_reading(w->runs))
+		return consumer_poll_first(w->consumer, n_job_topic);
+	if (runs_wait_for_batch(w->runs))
+		return consumer_poll_first(w->consumer, n_job_topic + 1);
+	return consumer_poll(w->consumer, 1);
+}
+
 static void poll_records(struct worker *w)
 {
 	int n_taken = 0;
 
 	w->turn_bytes = 0;
 	consumer_poll(w->consumer, 0);
-	for (; n_taken < RECORDS_PER_TURN && w->turn_bytes < BYTES_PER_TURN && may_read(w);
-	     n_taken++) {
-		const bool reads_all = capacity(w).n_free > 0 || runs_may_keep_reading(w->runs);
-
-		if (!(reads_all ? consumer_poll(w->consumer, 1)
-				: consumer_poll_urgent(w->consumer)))
-			break;
-	}
+	while (n_taken < RECORDS_PER_TURN && w->turn_bytes < BYTES_PER_TURN && may_read(w) &&
+	       poll_record(w))
+		n_taken++;
 	if (n_taken && consumer_ready(w->consumer))
 		reactor_wake(w->reactor);
 }
@@ -703,6 +715,7 @@ static enum status open_kafka(struct worker *w, struct err *err)
 					  .group = s->kafka_group,
 					  .topic = topic,
 					  .n_topic = n_topic,
+					  .n_foreign = s->n_mapping,
 					  .option = s->kafka_option,
 					  .n_option = s->n_kafka_option};
 

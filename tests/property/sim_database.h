@@ -116,6 +116,12 @@ static void queue_write(struct write write, stored_fn *fn, void *owner)
 	connection.write[connection.n_writes++] = write;
 }
 
+void trail_open_batch(struct trail *t, const struct daily_batch *daily, int64_t offset,
+		      stored_fn *fn, void *owner)
+{
+	BUG("no topic is mapped");
+}
+
 void trail_find_profile(struct trail *t, const uint8_t sha[SHA_BYTES], stored_fn *fn, void *owner)
 {
 	queue_write((struct write){.version = sha}, fn, owner);

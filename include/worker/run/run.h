@@ -30,7 +30,14 @@ struct runs; /* all jobs of the process */
 enum { CRASHES_MAX = 3 };
 
 /* What a message has become when its row is committed. */
-enum settled { SETTLED_JOB, SETTLED_DUPLICATE, SETTLED_DEAD, SETTLED_DECISION, N_SETTLED };
+enum settled {
+	SETTLED_JOB,
+	SETTLED_DUPLICATE,
+	SETTLED_DEAD,
+	SETTLED_DECISION,
+	SETTLED_SKIPPED,
+	N_SETTLED
+};
 
 /* A message that cannot be used. Everything is borrowed. */
 struct bad_message {
@@ -121,6 +128,9 @@ void runs_reload_profiles(struct runs *);
 /* Whether a message is waiting for its profile version. If so, do not pass in another message,
  * which could overtake it. */
 bool runs_wait_for_profile(const struct runs *);
+/* Whether so many events of mapped topics are waiting for their batch that no more should be
+ * read. */
+bool runs_wait_for_batch(const struct runs *);
 /* Adds the keys of the parked jobs that this worker cannot resume. */
 void runs_blocked_keys(const struct runs *, struct park_keys *);
 /* Writes one line for each unavailable model: what is wrong, and which setting to check. */

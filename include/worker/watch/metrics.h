@@ -39,6 +39,8 @@
 	  "1 for each component that is ready: database, broker, months, worker") \
 	X(messages_total, counter, 1, (RESULT), \
 	  "job and decision messages consumed and committed to the database") \
+	X(mapped_events_total, counter, 1, (MAPPED_TOPIC, RESULT), \
+	  "events consumed from mapped topics; they count as messages too") \
 	X(jobs_taken_over_total, counter, 1, (NONE), \
 	  "orphaned or parked jobs that this worker resumed") \
 	X(jobs_ended_total, counter, 1, (OUTCOME_AND_STOP_REASON), \

@@ -366,6 +366,8 @@ static void process_line(struct reader *r, struct item *item, struct str text)
 						text, &line, &err);
 
 	note_ignored(r, &line.job);
+	if (reason == DEAD_NONE && settings_reserve(config->settings, &line.job, &err))
+		reason = DEAD_out_of_range;
 	if (reason == DEAD_NONE)
 		reason = check_hold(config, &line, &err);
 	if (reason != DEAD_NONE) {

@@ -9,6 +9,8 @@
  *
  *  - The message names a profile version that this worker has not loaded. Intake waits for the
  *    database.
+ *  - The record is an event of a mapped topic. intake_begin() skips it, or replaces it with the job
+ *    message that its mapping makes. Intake then waits for the database to open the day's batch.
  *  - The same job is already stored. The message is a duplicate and is dropped.
  *  - The message is invalid, uses a retired profile version, reuses an identity with different
  *    content, is rejected by PostgreSQL, or has crashed workers. The owner stores it as a dead
@@ -17,9 +19,12 @@
 #include "private.h"
 
 #include "base/os/failpoint.h"
+#include "base/os/log.h"
 #include "loop/variables.h"
 
 #include <stdlib.h>
+
+enum { SKIPS_TO_WARN = 1000 }; /* a typo in a filter would skip every event silently */
 
 /* ---- messages that are no jobs ---- */
 
@@ -36,9 +41,16 @@ static enum run_state reject(const struct run *r, enum dead_reason reason, struc
 	return RUN_GONE;
 }
 
-enum run_state intake_reject(struct run *r, enum dead_reason reason, struct str detail)
+static enum run_state intake_reject(struct run *r, enum dead_reason reason, struct str detail)
 {
 	return reject(r, reason, detail, NULL);
+}
+
+static enum run_state reject_for_database(struct run *r, const struct stored_detail *why)
+{
+	return intake_reject(
+		r, DEAD_poison,
+		arena_printf(r->arena, "PostgreSQL rejected it: %s %s", why->sqlstate, why->text));
 }
 
 /* A message that was rejected before binding may still name a profile. If so, its dead letter loses
@@ -58,6 +70,16 @@ static void select_variables(struct run *r)
 }
 
 /* ---- before the commit ---- */
+
+/* @value must be in the run's arena. */
+static void set_value(struct run *r, struct str value)
+{
+	struct record *message = arena_alloc(r->arena, sizeof(*message));
+
+	*message = *r->message;
+	message->value = value;
+	r->message = message;
+}
 
 static void fill_job_row(struct run *r)
 {
@@ -154,13 +176,16 @@ enum run_state intake_start(struct run *r, const struct run_event *event)
 
 	run_begin_processing(r);
 	enum dead_reason reason = bind_profile(r, event->detail, &err);
-	if (reason == DEAD_NONE)
+	const bool lacks_batch = r->mapping && !r->job->batch.p;
+	if (reason == DEAD_NONE && !lacks_batch)
 		reason = settle_hold(r, &err);
 	else if (reason == DEAD_unknown_profile)
 		select_variables(r);
 	run_end_processing(r);
 	if (reason != DEAD_NONE)
 		return intake_reject(r, reason, str_c(err.text));
+	if (lacks_batch)
+		return RUN_OPENING_BATCH;
 	run_load_locale(r);
 	run_begin_processing(r);
 	const enum run_state state =
@@ -176,7 +201,10 @@ enum run_state intake_read(struct run *r, const struct run_event *event)
 	run_begin_processing(r);
 	r->job = arena_alloc(r->arena, sizeof(*r->job));
 	failpoint("parse", r->message->value);
-	const enum dead_reason reason = job_read(r->arena, r->message, r->job, &err);
+	enum dead_reason reason = job_read(r->arena, r->message, r->job, &err);
+	if (reason == DEAD_NONE && !r->mapping && !r->runs->config.is_trial &&
+	    settings_reserve(r->runs->config.settings, r->job, &err))
+		reason = DEAD_out_of_range;
 	if (reason != DEAD_NONE)
 		select_variables(r);
 	run_end_processing(r);
@@ -187,6 +215,78 @@ enum run_state intake_read(struct run *r, const struct run_event *event)
 	if (version && !run_has_binding(r, profiles_version(r->runs->config.profiles, version)))
 		return RUN_FINDING_PROFILE;
 	return intake_start(r, &(struct run_event){.detail = &(struct stored_detail){0}});
+}
+
+/* Gives r->message, which has only the event's position, the value that its mapping makes. */
+static enum run_state map_event(struct run *r, const struct record *event)
+{
+	const struct runs_config *c = &r->runs->config;
+	struct err err = {""}, unused;
+	const struct mapping_input input = {
+		.value = event->value,
+		.timestamp_ms = event->timestamp_ms,
+		.profile = profiles_named(c->profiles, r->mapping->profile, &unused)};
+	struct mapping_result result = {0};
+	int64_t *n_skipped = &r->runs->n_skipped[r->mapping - c->settings->mapping];
+
+	run_begin_processing(r);
+	failpoint("parse", event->value);
+	const enum mapping_verdict verdict =
+		mapping_apply(r->arena, r->mapping, &input, &result, &err);
+	set_value(r, result.message);
+	if (verdict == MAPPING_INVALID && result.message.p) { /* find its data subject */
+		r->job = arena_alloc(r->arena, sizeof(*r->job));
+		const enum dead_reason ignored = job_read(r->arena, r->message, r->job, &unused);
+		(void)ignored;
+		select_variables(r);
+	}
+	run_end_processing(r);
+	*n_skipped = verdict == MAPPING_SKIP && *n_skipped >= 0 ? *n_skipped + 1 : -1;
+	if (verdict == MAPPING_INVALID)
+		return intake_reject(r, result.reason, str_c(err.text));
+	if (verdict == MAPPING_JOB)
+		return intake_read(r, &(struct run_event){0});
+	log_debug("event_skipped", L_STRN("topic", event->topic),
+		  L_INT("partition", event->partition), L_INT("offset", event->offset),
+		  L_STR("reason", err.text));
+	if (*n_skipped == SKIPS_TO_WARN)
+		log_warn("all_events_skipped", L_STRN("topic", event->topic),
+			 L_INT("n_events", *n_skipped), L_STR("reason", err.text),
+			 L_STR("hint",
+			       "if some should be jobs, pass one to `draftmill try --mapping`"));
+	c->hooks->settled(c->owner, r->message, SETTLED_SKIPPED);
+	return RUN_GONE;
+}
+
+/* Reads the message again with its batch and hold. Only valid jobs get this far, so a dead letter
+ * is the same on any day, and a replay does not repeat it. */
+enum run_state intake_join_batch(struct run *r, const struct run_event *event)
+{
+	if (event->stored == STORED_REJECTED)
+		return reject_for_database(r, event->detail);
+	const struct str values[] = {
+		arena_printf(r->arena, "\"%.*s\"", STR_ARG(event->detail->batch)),
+		str_c(r->mapping->hold ? "true" : NULL)};
+
+	set_value(r, message_with_members(r->arena, r->message->value,
+					  (const char *const[]){"batch", "hold", NULL}, values));
+	return intake_read(r, &(struct run_event){0});
+}
+
+enum run_state intake_begin(struct run *r, const struct record *m, int n_crash)
+{
+	const struct record position = {
+		.topic = m->topic, .partition = m->partition, .offset = m->offset};
+
+	/* An event's key, headers and other members are not copied, so nothing can store them. */
+	r->mapping = settings_mapping(r->runs->config.settings, m->topic);
+	r->message = record_copy(r->arena, r->mapping ? &position : m);
+	if (n_crash >= CRASHES_MAX)
+		return intake_reject(r, DEAD_poison,
+				     arena_printf(r->arena,
+						  "it crashed a worker %d times; not parsed",
+						  n_crash));
+	return r->mapping ? map_event(r, m) : intake_read(r, &(struct run_event){0});
 }
 
 /* ---- after the commit ---- */
@@ -204,10 +304,7 @@ static bool follows_canceled(const struct run *r, const struct stored_detail *fi
 /* Keeps the unused job number, because intake reserves only two numbers per message. */
 static enum run_state reread_as_next_revision(struct run *r)
 {
-	struct record message = *r->message;
-
-	message.value = message_with_revision(r->arena, message.value, r->job->revision + 1);
-	r->message = record_copy(r->arena, &message);
+	set_value(r, message_with_revision(r->arena, r->message->value, r->job->revision + 1));
 	return RUN_REREADING;
 }
 
@@ -238,14 +335,13 @@ enum run_state intake_stored(struct run *r, const struct run_event *event)
 		return act_on_step(r, event);
 	}
 	if (event->stored == STORED_REJECTED)
-		return intake_reject(r, DEAD_poison,
-				     arena_printf(r->arena, "PostgreSQL rejected it: %s %s",
-						  why->sqlstate, why->text));
+		return reject_for_database(r, why);
 	if (event->stored == STORED_RETIRED)
 		return reject_retired(r);
 	if (follows_canceled(r, why))
 		return reread_as_next_revision(r);
-	if (event->stored == STORED_CONFLICT)
+	/* Change data capture sends many updates of one row, and only the first becomes a job. */
+	if (event->stored == STORED_CONFLICT && !r->mapping)
 		return reject(
 			r, DEAD_conflict,
 			arena_printf(r->arena,

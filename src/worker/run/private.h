@@ -18,6 +18,7 @@
 #define RUN_STATES(X)                                                                              \
 	X(NEW)                                                                                     \
 	X(FINDING_PROFILE)                                                                         \
+	X(OPENING_BATCH)                                                                           \
 	X(REREADING)                                                                               \
 	X(REPLAYING)                                                                               \
 	X(STEPPING)                                                                                \
@@ -75,7 +76,8 @@ struct runs {
 	TAILQ_HEAD(, run) due; /* those that wait for a turn, in order */
 	void *by_number;       /* jobs that have a number, in a tsearch() tree */
 	int n_runs, n_in_state[N_RUN_STATES];
-	bool stopping; /* no further call is started */
+	int64_t *n_skipped; /* events of each mapping; -1 once one was not skipped */
+	bool stopping;	    /* no further call is started */
 };
 
 /* The call that the last step has opened. It lasts through all its attempts. */
@@ -110,10 +112,11 @@ struct run {
 	int64_t job_no;
 	struct job *job;
 	const struct profile *profile;
-	struct str arm;		      /* of that profile; absent: it has none */
-	const struct record *message; /* until its row is stored; NULL for one taken over */
-	struct job_row row;	      /* until it is stored */
-	struct orphan_job *orphan;    /* owned, while its stored steps are replayed */
+	struct str arm;		       /* of that profile; absent: it has none */
+	const struct record *message;  /* until its row is stored; NULL for one taken over */
+	const struct mapping *mapping; /* that made the message; NULL: none, or taken over */
+	struct job_row row;	       /* until it is stored */
+	struct orphan_job *orphan;     /* owned, while its stored steps are replayed */
 	int n_replayed;
 
 	struct loop *loop;
@@ -199,8 +202,9 @@ run_handler call_screen, call_stop_if_unwanted;
 run_handler act_on_step;
 
 /* ---- intake.c ---- */
-run_handler intake_read, intake_start, intake_stored;
-enum run_state intake_reject(struct run *, enum dead_reason, struct str detail);
+run_handler intake_read, intake_start, intake_join_batch, intake_stored;
+/* Takes a borrowed record that has crashed a worker @n_crash times. */
+enum run_state intake_begin(struct run *, const struct record *, int n_crash);
 
 /* ---- resume.c ---- */
 enum run_state resume_begin(struct run *, struct orphan_job *);

@@ -6,20 +6,16 @@
 
 #include "worker/admit/prober.h"
 
+/* Well below the number of waiting messages at which capacity.c stops all intake. */
+enum { OPENING_BATCH_MAX = 128 };
+
 /* ---- arrivals ---- */
 
 void runs_message(struct runs *runs, const struct record *m, int n_crash)
 {
 	struct run *r = run_new(runs);
 
-	r->message = record_copy(r->arena, m);
-	if (n_crash < CRASHES_MAX)
-		run_move(r, intake_read(r, &(struct run_event){0}));
-	else
-		run_move(r, intake_reject(r, DEAD_poison,
-					  arena_printf(r->arena,
-						       "it crashed a worker %d times; not parsed",
-						       n_crash)));
+	run_move(r, intake_begin(r, m, n_crash));
 }
 
 void runs_orphan(struct runs *runs, struct orphan_job *o)
@@ -121,6 +117,11 @@ bool runs_wait_for_profile(const struct runs *runs)
 	return runs->n_in_state[RUN_FINDING_PROFILE] > 0;
 }
 
+bool runs_wait_for_batch(const struct runs *runs)
+{
+	return runs->n_in_state[RUN_OPENING_BATCH] >= OPENING_BATCH_MAX;
+}
+
 void runs_blocked_keys(const struct runs *runs, struct park_keys *keys)
 {
 	spend_blocked_keys(runs->config.spend, keys);
@@ -217,6 +218,7 @@ enum status runs_new(const struct runs_config *c, struct runs **out, struct err 
 					.metrics = c->metrics,
 					.may_send = may_send,
 					.owner = runs},
+			      .n_skipped = arena_array(a, int64_t, c->settings->n_mapping),
 			      .lanes = lanes_new(c->settings),
 			      .prober = prober_new(&runs->gates, recheck_all, runs)};
 	TAILQ_INIT(&runs->due);

@@ -57,8 +57,8 @@ struct state {
 	unsigned next;	 /* the states that may follow, besides RUN_GONE */
 };
 
-static void find_profile(struct run *), write_job(struct run *), write_step(struct run *),
-	write_attempt(struct run *), write_parking(struct run *);
+static void find_profile(struct run *), open_batch(struct run *), write_job(struct run *),
+	write_step(struct run *), write_attempt(struct run *), write_parking(struct run *);
 static run_handler parked;
 
 #define NAME(name) #name,
@@ -73,10 +73,14 @@ static const char *const state_names[] = {RUN_STATES(NAME) NULL};
 /* clang-format off */
 static const struct state states[N_RUN_STATES] = {
 	/* A message or an orphan has just arrived. */
-	[RUN_NEW] = {FOR_NOTHING, .next = AFTER_FIRST_STEP | TO(FINDING_PROFILE) | TO(REPLAYING)},
+	[RUN_NEW] = {FOR_NOTHING, .next = AFTER_FIRST_STEP | TO(FINDING_PROFILE) |
+					  TO(OPENING_BATCH) | TO(REPLAYING)},
 
 	/* The message pins a profile version that this worker has not loaded. */
 	[RUN_FINDING_PROFILE] = {FOR_COMMIT, find_profile, intake_start, .next = AFTER_FIRST_STEP},
+
+	/* The message is an event of a mapped topic, and the database chooses its batch. */
+	[RUN_OPENING_BATCH] = {FOR_COMMIT, open_batch, intake_join_batch, .next = AFTER_FIRST_STEP},
 
 	/* The message duplicates a canceled job, and is read again as the next revision. */
 	[RUN_REREADING] = {FOR_TURN, .wake = intake_read, .next = AFTER_FIRST_STEP},
@@ -192,6 +196,15 @@ void run_recheck(struct run *r)
 static void find_profile(struct run *r)
 {
 	trail_find_profile(r->runs->config.trail, r->job->profile_version, on_commit, r);
+}
+
+static void open_batch(struct run *r)
+{
+	const struct mapping *m = r->mapping;
+	const struct daily_batch daily = {
+		m->name, m->budget_micro_usd ? m->budget_micro_usd : ROW_NULL, m->hold};
+
+	trail_open_batch(r->runs->config.trail, &daily, r->message->offset, on_commit, r);
 }
 
 static void write_job(struct run *r)

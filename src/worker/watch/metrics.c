@@ -24,6 +24,7 @@ enum dimension {
 	CAP,
 	STAGE,
 	TOPIC,
+	MAPPED_TOPIC,
 	PARTITION,
 	N_DIMENSIONS
 };
@@ -34,7 +35,7 @@ static const char *const parts[] = {READY_PARTS(X)}, *const stages[] = {STAGES(X
 static const char *const versions[] = {DRAFTMILL_VERSION};
 static const char *const severities[] = {"1", "2", "3", "4", "5"};
 /* These follow enum settled, enum token_kind and enum cap_kind. */
-static const char *const results[] = {"job", "duplicate", "dead_letter", "decision"};
+static const char *const results[] = {"job", "duplicate", "dead_letter", "decision", "skipped"};
 static const char *const kinds[] = {"input", "cached", "output"};
 static const char *const caps[] = {"budget", "day"};
 
@@ -58,6 +59,7 @@ static const struct label {
 	[CAP] = {"cap", VALUES(caps)},
 	[STAGE] = {"stage", VALUES(stages)},
 	[TOPIC] = {"topic", NULL, 0}, /* filled from the settings */
+	[MAPPED_TOPIC] = {"mapped_topic", NULL, 0},
 	[PARTITION] = {"partition", NULL, METRIC_PARTITIONS},
 };
 
@@ -114,7 +116,9 @@ struct metrics *metrics_new(const struct settings *settings)
 
 	memcpy(m->label, labels, sizeof(labels));
 	m->label[TOPIC].value = settings->job_topic;
-	m->label[TOPIC].n = settings->n_job_topic;
+	m->label[TOPIC].n = settings->n_job_topic + settings->n_mapping;
+	m->label[MAPPED_TOPIC].value = settings->mapped_topic;
+	m->label[MAPPED_TOPIC].n = settings->n_mapping;
 	m->label[MODEL].value = (const char *const *)m->model;
 	/* Allocate for all models. The model is always the first label, so a new one moves no
 	 * series. */

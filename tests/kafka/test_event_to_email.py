@@ -1,0 +1,65 @@
+"""Events of a producer that knows nothing of draftmill end up as emails in a mailbox."""
+import json
+import time
+
+import confluent_kafka
+import verify
+from jobs import drain, events
+from mailbox_server import Mailbox
+from patience import avoid_midnight
+from stack import PATIENCE_S, RECORD_BYTES_MAX, own_config, replace_in, wait_until
+
+TOPIC = "billing.public.invoices"
+MAPPING = """
+kafka:
+  mappings:
+    overdue:
+      topic: %s
+      profile: payment-reminder
+      id: /after/id
+      language: /after/locale
+      variables: {customer: /after/name, invoice_no: /after/number, amount_cents: /after/cents, currency: /after/currency,
+                  due_date: /after/due, email: /after/email, pay_url: /after/link}
+      filter: {/before/status: open, /after/status: overdue}
+      since: %s
+      budget_usd: 5
+      hold: true
+"""
+
+
+def change(id, name, status="overdue"):
+    row = {"id": id, "name": "Dana Miller", "number": f"INV-{id}", "cents": 58800, "currency": "USD", "due": "2026-11-16",
+           "locale": "en-US", "email": f"{name}@example.com", "link": f"https://pay.example.com/i/{id}", "iban": "IE29AIBK"}
+    return json.dumps({"op": "u", "before": {**row, "status": "open"}, "after": {**row, "status": status}}).encode()
+
+
+def test_an_overdue_invoice_becomes_one_email(stack):
+    avoid_midnight()
+    stack.config = own_config(stack.folder)
+    replace_in(stack.config, "\nkafka:\n", MAPPING % (TOPIC, time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - 3600))))
+    assert "never creates" in stack.draftmill("topics", "--create", check=False).stderr
+    stack.broker.make_topics({TOPIC: 2}, max_message_bytes=RECORD_BYTES_MAX)  # fails if it exists
+
+    producer = confluent_kafka.Producer({"bootstrap.servers": stack.brokers})
+    producer.produce(TOPIC, change(1, "old"), "1", timestamp=int(time.time() - 7200) * 1000)
+    producer.produce(TOPIC, change(2, "ana"), "2")
+    producer.produce(TOPIC, change(2, "twice"), "2")
+    producer.produce(TOPIC, change(3, "paid", status="paid"), "3")
+    producer.produce(TOPIC, None, "3")
+    producer.produce(TOPIC, change(4, "ben"), "4")
+    assert producer.flush(PATIENCE_S) == 0
+    worker, = drain(stack)
+    ended, = events(worker, "worker_ended")
+    assert [ended[name] for name in ("n_job", "n_duplicate", "n_skipped", "n_dead_letter")] == [2, 1, 3, 0]
+    assert not any(b"delivery_key" in record.value for record in stack.consume("draftmill.results"))
+
+    stack.draftmill("batch", "release", f"overdue-{time.strftime('%Y-%m-%d', time.gmtime())}")
+    drain(stack)
+    with Mailbox(stack) as mailbox:
+        mailbox.start_sender()
+        wait_until(lambda: len(mailbox.messages) == 2, what=mailbox.log)
+        mailbox.kill_sender()
+    for id, name in (2, "ana"), (4, "ben"):
+        message, = mailbox.to(f"{name}@example.com")
+        assert f"INV-{id}" in message.get_content() and "$588.00" in message.get_content()
+    verify.everything(stack)
