@@ -85,8 +85,10 @@ def test_submit_warns_of_rounds_and_of_deadlines(stack):
     assert half / 0.45 <= int(rounds) < half / 0.4 + 1
     assert "1 job will run live" in said
     assert "warning" not in forecast(f"--budget={enough}")
-    assert re.search("at least 2 rounds .* spend.daily_cap_usd",
-                     forecast(f"--spend.daily_cap_usd={float(enough) - 0.02:.2f}"))
+    stack.sql("UPDATE draftmill.worker_lease SET daily_cap = %s", [round((float(enough) - 0.02) * 1e6)])
+    capped = forecast()  # the running worker's cap applies, not the sender's
+    stack.sql("UPDATE draftmill.worker_lease SET daily_cap = NULL")
+    assert re.search("at least 2 rounds .* spend.daily_cap_usd", capped)
 
 
 def test_only_the_generator_and_the_refiner_use_the_flex_tier(stack):
