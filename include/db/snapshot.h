@@ -30,6 +30,8 @@ enum status cursor_open(struct cursor *, struct pg *, const char *name, const ch
 bool cursor_has_row(const struct cursor *);
 enum status cursor_next(struct cursor *, struct err *err) MUST_CHECK;
 void cursor_release(struct cursor *); /* a zeroed cursor is fine */
+/* Closes the cursors on the server, where they hold back vacuum until the transaction ends. */
+enum status cursor_close_all(struct pg *, struct err *err) MUST_CHECK;
 
 /* A set of job numbers. */
 struct job_range {

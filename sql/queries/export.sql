@@ -21,10 +21,6 @@ begin isolation level read committed; set local search_path = draftmill;
 set local timezone = 'UTC'; set local bytea_output = hex; set local jit = off;
 set local idle_in_transaction_session_timeout = 0; set local cursor_tuple_fraction = 1;
 
--- name: export_close
--- An open SQL cursor would hold back vacuum while a slow reader takes the output.
-close all;
-
 -- name: export_lock_cursor
 -- Where cursor $1 stands, in Unix milliseconds, and its batch. Both are null for a new name.
 select (extract(epoch from exported_until) * 1000)::bigint, batch from lock_export_cursor($1);

@@ -162,7 +162,7 @@ static enum status read_rows(struct pg *pg, const struct outputs_query *query,
 		status = mention_pruned(pg, param, err);
 	buf_release(&since);
 	buf_release(&until);
-	return status == ST_OK ? pg_script(pg, SQL(export_close), err) : status;
+	return status == ST_OK ? cursor_close_all(pg, err) : status;
 }
 
 /* Returns false if the query fails. */

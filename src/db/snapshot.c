@@ -73,6 +73,11 @@ enum status cursor_next(struct cursor *c, struct err *err)
 	return ++c->at == FETCH_ROWS ? fetch(c, err) : ST_OK;
 }
 
+enum status cursor_close_all(struct pg *pg, struct err *err)
+{
+	return pg_script(pg, "close all", err);
+}
+
 void cursor_release(struct cursor *c)
 {
 	pg_rows_free(c->rows);

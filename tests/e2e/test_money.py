@@ -157,12 +157,16 @@ def test_the_day_of_the_cap_follows_time_zone_and_never_goes_back(stack):
     def today():
         return stack.sql("SELECT draftmill.local_day()")[0][0]
 
+    def start_in(zone):
+        start_worker(stack, "--time_zone", zone)
+        wait_until(lambda: stack.sql("SELECT name FROM draftmill.day_zone") == [(zone,)], what=zone)
+
     # Of these zones, the first is always a day ahead of the second.
-    start_worker(stack, "--time_zone", "Pacific/Kiritimati")
+    start_in("Pacific/Kiritimati")
     assert stack.sql("SELECT draftmill.local_day('2999-01-01 10:00Z')::text") == [("2999-01-02",)]
     ahead = today()
     assert submit(stack, "zoned", jobs_of("zoned", 1), "--wait").returncode == 0
     assert stack.sql("SELECT max(day) FROM draftmill.budget_grant")[0][0] >= ahead
-    start_worker(stack, "--time_zone", "Pacific/Pago_Pago")
-    assert stack.sql("SELECT name FROM draftmill.day_zone") == [("Pacific/Pago_Pago",)] and today() >= ahead
+    start_in("Pacific/Pago_Pago")
+    assert today() >= ahead
     assert stack.sql("SELECT draftmill.set_time_zone('Mars/Olympus')") == [(False,)]
