@@ -35,7 +35,7 @@ def test_json_is_a_job_and_the_binary_formats_are_named(stack):
     drain(stack)
 
     assert ends(stack) == {"job-1": ("passed", "no_issues"), "event-1": ("passed", "no_issues")}
-    assert len(stack.draftmill("export", "--format", "jsonl", "--since", "2000-01-01").stdout.splitlines()) == 2
+    assert len(stack.sql("SELECT * FROM draftmill.v_output")) == 2
     for topic in MESSAGES:
         avro, protobuf = stack.sql('SELECT detail, value IS NOT NULL FROM draftmill.dead_letter WHERE topic = %s '
                                    'ORDER BY "offset"', [topic])
