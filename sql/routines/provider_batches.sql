@@ -102,7 +102,7 @@ end $$;
 -- null. Returns null if there is no cap. They hold their money for hours, so together they leave a
 -- tenth of what is unspent to live calls. @first_call may use that tenth if nothing else is open.
 create or replace function batch_api_room(of_batch text, first_call bigint) returns numeric
-language plpgsql security definer set search_path = draftmill, pg_temp as $$
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
 	cap constant bigint := case when of_batch is null then daily_cap()
 		else (select budget from batch where batch = of_batch) end;
