@@ -8,6 +8,7 @@ import pytest
 from jobs import drain, job, send
 from reviews import REVIEWER, decide, review_of, set_undo_seconds
 from stack import DRAFTMILL, Process, wait_until
+from ui import WebUI
 
 NAME, PERSON, MONTH, NEXT_MONTH = "Quackenbush", "q@example.com", "2026-01", "2026-02"
 NUMBERS = ("CREATE OR REPLACE FUNCTION draftmill.allocate_job_numbers() RETURNS bigint LANGUAGE sql AS "
@@ -36,6 +37,7 @@ def unpruned(stack):
 def totals(stack):
     """Returns the numbers of `report` and of the dashboard that describe the old batch."""
     report = json.loads(stack.draftmill("report", "--batch", "old", "--json").stdout)
+    del report["critic_input"]  # its baseline is stored only after 20 calls
     for issue in report["top_issues"]:
         for example in set(issue) - {"source", "name", "n_jobs", "n_reviews"}:
             del issue[example]
@@ -136,4 +138,7 @@ def test_workers_continue_while_a_reader_delays_a_drop(stack, records):
     assert f"{MONTH} was dropped by draftmill_privacy" in stack.draftmill("verify", "--results").stdout
     stack.draftmill("verify", "--month", MONTH)
     stack.draftmill("show", "--full", "review")  # its first round is gone
+    ((number,),) = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'review'")
+    with WebUI(stack, operators=["Ana"]) as ui:
+        assert ui.person("Ana").get(f"/job?no={number}").status == 200
     assert_old_rows_are_duplicates(stack, records)
