@@ -22,7 +22,7 @@ from confluent_kafka import Consumer, KafkaError, KafkaException, TopicPartition
 
 TOPIC, RECIPIENT, DEFAULT_SUBJECT = "draftmill.results", "email", "A message for you"
 KAFKA = {"group.id": "send-email", "auto.offset.reset": "earliest"}  # add your login here
-TRIES_MAX = 18  # the waits double from one second, so this is about a day and a half
+TRIES_MAX = 18  # the waits double from one second, so this is about three days
 
 
 def store(db, event):
@@ -36,11 +36,11 @@ def store(db, event):
         print("job", event["job_no"], "is too large for an event; use draftmill export", flush=True)
 
 
-def finish(db, key, state):
-    """Only the key is kept, without the address and the text."""
-    if db.execute("UPDATE email SET state = ?, event = NULL WHERE key = ? AND state = 'queued'",
-                  (state, key)).rowcount:
-        print(key, state, flush=True)
+def finish(db, key, state, why=""):
+    """Only a failed email keeps its address and text, so that it can be queued again."""
+    if db.execute("UPDATE email SET state = ?1, event = iif(?1 = 'failed', event, NULL) "
+                  "WHERE key = ?2 AND state IN ('queued', 'failed')", (state, key)).rowcount:
+        print(key, state, why, flush=True)
 
 
 def compose(key, event, sender):
@@ -70,21 +70,26 @@ def connect(url):
 
 
 def send(db, smtp, sender, key, event, n_tries):
-    """Raises OSError for errors that are not this email's fault. Replies may quote the address,
-    so only their codes are logged."""
-    try:
-        smtp.send_message(compose(key, json.loads(event), sender))
-        return finish(db, key, "sent")
-    except (ValueError, smtplib.SMTPNotSupportedError):
-        return finish(db, key, "failed: invalid address or subject")
-    except smtplib.SMTPRecipientsRefused as error:
-        ((code, _),) = error.recipients.values()
-    except smtplib.SMTPDataError as error:
-        code = error.smtp_code
-    if code >= 500 or n_tries + 1 == TRIES_MAX:
-        return finish(db, key, f"failed: {code}")
+    """Records the attempt first, so that no email can block the others or be sent without limit.
+    Raises OSError if the connection is unusable. Replies may quote the address and are not logged."""
     db.execute("UPDATE email SET n_tries = n_tries + 1, due = ? WHERE key = ?",
                (time.time() + 2 ** n_tries, key))
+    db.commit()
+    if n_tries >= TRIES_MAX:
+        return finish(db, key, "failed", "too many attempts")
+    try:
+        message = compose(key, json.loads(event), sender)
+    except Exception:  # Python's header parser raises many kinds
+        return finish(db, key, "failed", "invalid address or subject")
+    try:
+        smtp.send_message(message)
+        return finish(db, key, "sent")
+    except smtplib.SMTPRecipientsRefused as error:
+        ((code, reply),) = error.recipients.values()
+    except smtplib.SMTPDataError as error:
+        code, reply = error.smtp_code, error.smtp_error
+    if code >= 500 and code != 530 and not reply.startswith(b"5.7."):  # those concern our login
+        finish(db, key, "failed", code)
 
 
 def main(brokers, smtp_url, sender, path):
@@ -105,12 +110,13 @@ def main(brokers, smtp_url, sender, path):
     while True:
         records = kafka.consume(1000, 0.5 if is_idle else 0)
         for record in records:
+            behind.discard(record.partition())
             if not record.error():
-                behind.add(record.partition())
                 store(db, json.loads(record.value()))
-            elif record.error().code() == KafkaError._PARTITION_EOF:
-                behind.discard(record.partition())
-            else:
+                partition = TopicPartition(TOPIC, record.partition())
+                if record.offset() + 1 < kafka.get_watermark_offsets(partition, cached=True)[1]:
+                    behind.add(record.partition())
+            elif record.error().code() != KafkaError._PARTITION_EOF:
                 raise KafkaException(record.error())
         db.commit()
         if records:

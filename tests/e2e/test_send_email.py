@@ -75,11 +75,11 @@ def test_each_output_is_sent_once_unless_it_is_held_or_withdrawn(stack, mailbox)
 
 def test_only_temporary_errors_are_retried(stack, mailbox):
     mailbox.refusals = {"busy@example.com": ["451 later"], "gone@example.com": ["550 gone@example.com", "250 OK"],
-                        "full@example.com": ["452 later"] * 100}
-    publish(stack, *map(output, ["full", "busy", "gone"]), output("two", "a@example.com, b@example.com"),
+                        "full@example.com": ["452 later"] * 100, "relay@example.com": ["554 5.7.1 Relay access denied"]}
+    publish(stack, *map(output, ["full", "busy", "gone", "relay"]), output("two", "a@example.com, b@example.com"),
             output("header", "a@example.com\r\nBcc: b@example.com"))
     mailbox.start_sender()
-    wait_logged(mailbox, "busy sent", "gone failed: 550", "two failed", "header failed")
+    wait_logged(mailbox, "busy sent", "gone failed 550", "relay sent", "two failed", "header failed")
     publish(stack, {"job": {"id": "full"}, "withdrawn_key": "full"})
     wait_logged(mailbox, "full withdrawn")
     assert len(mailbox.to("busy@example.com")) == 1 and "example.com" not in mailbox.log()
