@@ -9,7 +9,7 @@ select draftmill.count_expired($1, $2);
 select last_no, n_examined, n_jobs, n_dead_letters from draftmill.prune_jobs($1, $2, $3);
 
 -- name: prune_roll_up
-call draftmill.drain_rollup_queue();
+select draftmill.process_rollup_queue();
 
 -- name: prune_drop_month
 select month, n_jobs, n_bytes, blocker from draftmill.drop_month($1);

@@ -224,6 +224,6 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine count_expired, prune_jobs, drop_month, process_rollup_queue,
-	drain_rollup_queue to draftmill_privacy;
+grant execute on routine count_expired, prune_jobs, drop_month, process_rollup_queue
+	to draftmill_privacy;
 grant select on v_month to draftmill_worker, draftmill_operator, draftmill_reader;

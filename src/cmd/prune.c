@@ -13,7 +13,8 @@
 
 #include <stdio.h>
 
-enum { DROP_ATTEMPTS_MAX = 60 }; /* each waits for about 5 s */
+enum { DROP_ATTEMPTS_MAX = 60 };  /* each waits for about 5 s */
+enum { ROLLUP_JOBS_MAX = 10000 }; /* per call of process_rollup_queue() */
 enum { RESULT_BYTES_MAX = 1 << 20 };
 
 struct prune {
@@ -24,6 +25,21 @@ struct prune {
 	struct json_out out;
 };
 
+/* A job cannot be pruned before it is in the rollups, which read its content. */
+static enum status roll_up(struct prune *p, struct err *err)
+{
+	for (bool has_more = true; has_more;) {
+		struct pg_rows *rows;
+		const enum status status = pg_query(p->pg, SQL(prune_roll_up), NULL, 0, &rows, err);
+
+		if (status != ST_OK)
+			return status;
+		has_more = pg_int(rows, 0, 0) >= ROLLUP_JOBS_MAX;
+		pg_rows_free(rows);
+	}
+	return ST_OK;
+}
+
 /* Without a retention period, only the months that are to be dropped are pruned. */
 static enum status prune_jobs(struct prune *p, struct err *err)
 {
@@ -32,7 +48,7 @@ static enum status prune_jobs(struct prune *p, struct err *err)
 	const char *const param[] = {p->days, p->days ? NULL : p->before, after};
 	int64_t n_expired = 0, n_examined = 0, n_jobs = 0, n_dead_letters = 0;
 	struct pg_rows *rows;
-	enum status status = pg_script(p->pg, SQL(prune_roll_up), err);
+	enum status status = roll_up(p, err);
 
 	if (status == ST_OK)
 		status = pg_query(p->pg, SQL(prune_count), param, 2, &rows, err);
