@@ -180,7 +180,7 @@ def test_the_job_page_reads_only_its_job(stack):
 def test_erase_does_not_read_the_history(stack):
     with Plans(stack) as plans:
         assert stack.sql("SET ROLE draftmill_owner; SELECT draftmill.erase('somebody')")[0][0] >= 1
-    assert "from job_key t where t.data_subject" in plans.text
+    assert "where t.data_subject in" in plans.text
     plans.assert_bounded()
 
 
