@@ -869,6 +869,9 @@ static const char *missing_case(void)
 
 	for (int from = 0; from < RUN_GONE; from++) {
 		for (int to = 0; to < N_RUN_STATES; to++) {
+			/* No topic is mapped here; see e2e/test_mapped_topics.py. */
+			if (from == RUN_OPENING_BATCH || to == RUN_OPENING_BATCH)
+				continue;
 			if (n_moves[from][to] || !(to == RUN_GONE || states[from].next & 1u << to))
 				continue;
 			snprintf(move, sizeof(move), "%s -> %s", state_names[from],
