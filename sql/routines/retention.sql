@@ -227,3 +227,4 @@ end $$;
 grant execute on routine count_expired, prune_jobs, drop_month, process_rollup_queue
 	to draftmill_privacy;
 grant select on v_month to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_in_use to draftmill_reader;
