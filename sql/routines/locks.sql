@@ -4,7 +4,8 @@
 -- what each one holds, and how workers avoid waiting for it. Two rules keep that list short:
 --   * People and workers share only row locks. Any login can take any advisory lock, and PREPARE
 --     takes a ROW EXCLUSIVE lock on a table without checking privileges.
---   * A function that leaves a person with a lock calls limit_idle_time().
+--   * A function that leaves a person with a lock calls limit_idle_time(), unless the lock
+--     can only delay an export.
 
 -- Gives the caller's transaction an idle timeout, unless the session has one. Logins do not inherit
 -- settings from the roles that they are granted, so the roles' timeout is not enough.

@@ -99,10 +99,12 @@ end $$;
 
 -- Locks the cursor of `export --since-last` until the transaction ends, and returns it. A new name
 -- has only nulls. Unlike a row lock, this lock does not hold back vacuum during a slow export.
+-- It sets no idle timeout, because an export that is ended while it waits for its reader would
+-- repeat its rows in every run.
 create or replace function lock_export_cursor(cursor_name text) returns export_cursor
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
-	perform require_read_committed(), limit_idle_time();
+	perform require_read_committed();
 	perform pg_advisory_xact_lock(hashtextextended('export ' || cursor_name, 0));
 	return (select c from export_cursor c where name = cursor_name);
 end $$;

@@ -207,7 +207,10 @@ def test_the_export_and_the_event_have_one_delivery_key(stack):
 
 def test_an_export_waits_for_another_with_its_name(stack):
     other = stack.connect("draftmill_operator")
-    other.cursor().execute("BEGIN; SELECT draftmill.lock_export_cursor('shared')")
+    cursor = other.cursor()
+    cursor.execute("BEGIN; SET LOCAL idle_in_transaction_session_timeout = 0; "
+                   "SELECT draftmill.lock_export_cursor('shared'); SHOW idle_in_transaction_session_timeout")
+    assert cursor.fetchone() == ("0",), "an export may wait for a slow reader"
     with ThreadPoolExecutor() as pool:
         waiting = pool.submit(ids, stack, "--since-last", "shared")
         wait_until(lambda: stack.sql("SELECT FROM pg_stat_activity WHERE wait_event = 'advisory' "
