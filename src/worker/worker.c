@@ -579,12 +579,14 @@ static bool may_accept_jobs(const struct worker *w)
 	       capacity_allows_intake(&w->memory_users);
 }
 
-/* Each unsettled message may still need a number for a dead letter. */
+/* Each unsettled message may still need a number for a dead letter, and some for their job too. */
 static bool may_read(const struct worker *w)
 {
+	const int n_reserved = w->n_unsettled + runs_n_unnumbered(w->runs);
+
 	return may_accept_jobs(w) && trail_is_up(w->trail) && fleet_may_act(w->fleet) &&
 	       trail_bytes(w->trail) <= QUEUED_BYTES_MAX &&
-	       fleet_n_numbers(w->fleet) >= w->n_unsettled + NUMBERS_PER_MESSAGE &&
+	       fleet_n_numbers(w->fleet) >= n_reserved + NUMBERS_PER_MESSAGE &&
 	       !runs_wait_for_profile(w->runs);
 }
 

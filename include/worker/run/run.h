@@ -131,6 +131,8 @@ bool runs_wait_for_profile(const struct runs *);
 /* Whether so many events of mapped topics are waiting for their batch that no more should be
  * read. */
 bool runs_wait_for_batch(const struct runs *);
+/* How many messages are waiting for their profile or batch, and so have no job number yet. */
+int runs_n_unnumbered(const struct runs *);
 /* Adds the keys of the parked jobs that this worker cannot resume. */
 void runs_blocked_keys(const struct runs *, struct park_keys *);
 /* Writes one line for each unavailable model: what is wrong, and which setting to check. */

@@ -122,6 +122,11 @@ bool runs_wait_for_batch(const struct runs *runs)
 	return runs->n_in_state[RUN_OPENING_BATCH] >= OPENING_BATCH_MAX;
 }
 
+int runs_n_unnumbered(const struct runs *runs)
+{
+	return runs->n_in_state[RUN_FINDING_PROFILE] + runs->n_in_state[RUN_OPENING_BATCH];
+}
+
 void runs_blocked_keys(const struct runs *runs, struct park_keys *keys)
 {
 	spend_blocked_keys(runs->config.spend, keys);
