@@ -36,6 +36,7 @@ struct stored_detail {
 	struct str profile_json;      /* from trail_find_profile(); absent if not found */
 	int64_t profile_stored_ms;    /* Unix time */
 	struct str batch;	      /* from trail_open_batch(); absent if it was rejected */
+	bool is_batch_held;	      /* likewise */
 };
 
 /* Runs once for each write, from the event loop. It never runs inside the call that queued it. */

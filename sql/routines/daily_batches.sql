@@ -4,8 +4,9 @@
 
 -- The batch that a mapping's next job joins, and the budget in micro-USD that it starts with: the
 -- mapping's for the first batch of a day, and for a later one what the one before it has left.
+-- It is held if the mapping @holds, or if it or an earlier batch of the day was put on hold.
 create or replace function daily_batch(mapping text, day_budget bigint, holds boolean,
-	out name text, out budget bigint)
+	out name text, out budget bigint, out is_held boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	today constant date := local_day();
@@ -15,9 +16,11 @@ declare
 begin
 	name := first_name;
 	budget := day_budget;
+	is_held := holds;
 	loop
 		select * into b from batch where batch = name;
-		exit when (b.state = 'canceled' or (holds and b.hold = 'released')) is not true;
+		is_held := is_held or b.hold is not null;
+		exit when (b.state = 'canceled' or b.hold = 'released') is not true;
 		budget := coalesce(b.budget, budget);
 		budget := budget - least(budget, (other_grants(name, today, 0, 0)).committed);
 		part := part + 1;
@@ -25,28 +28,31 @@ begin
 	end loop;
 end $$;
 
--- Returns the name of that batch, after giving it the budget and the hold that it lacks. What an
--- operator has set stays. Returns null if it lacks one and a person's transaction has locked it.
-create or replace function open_daily_batch(mapping text, day_budget bigint, holds boolean)
-returns text language plpgsql security definer set search_path = draftmill, pg_temp as $$
+-- Returns that batch, after giving it the budget and the hold that it lacks. What an operator has
+-- set stays. The name is null if it lacks one and a person's transaction has locked it.
+create or replace function open_daily_batch(mapping text, day_budget bigint, holds boolean,
+	out name text, out is_held boolean)
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	daily record := daily_batch(mapping, day_budget, holds);
 	b batch;
 begin
 	select * into b from batch where batch = daily.name;
-	if (daily.budget is null or b.budget is not null) and (not holds or b.hold is not null) then
-		return daily.name;
-	end if;
-	-- Workers that race for a new batch wait here, so that only a person makes one give up.
-	perform lock_budgets();
-	daily := daily_batch(mapping, day_budget, holds);
-	b := try_lock_batch(daily.name);
-	if b.batch is not null then
+	if (daily.budget is not null and b.budget is null)
+		or (daily.is_held and b.hold is null) then
+		-- Workers that race for a new batch wait here, so only a person makes one give up.
+		perform lock_budgets();
+		daily := daily_batch(mapping, day_budget, holds);
+		b := try_lock_batch(daily.name);
+		if b.batch is null then
+			return;
+		end if;
 		b.budget := coalesce(b.budget, daily.budget);
-		b.hold := coalesce(b.hold, case when holds then 'held' end);
+		b.hold := coalesce(b.hold, case when daily.is_held then 'held' end);
 		perform store_batch(b, 'draftmill');
 	end if;
-	return b.batch;
+	name := daily.name;
+	is_held := daily.is_held;
 end $$;
 
 -- ---- privileges ----

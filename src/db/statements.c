@@ -147,9 +147,10 @@ static const char grant_sql[] =
 	"      draftmill.acquire_budget_grant(worker, grant_no, commit_no, batch, spent,"
 	"                           reserved, sent, refused, draws, ahead) d";
 
-static const char daily_batch_sql[] = "select n, draftmill.open_daily_batch(mapping, budget, hold)"
+static const char daily_batch_sql[] = "select n, d.name, d.is_held"
 				      " from unnest($1::text[], $2::bigint[], $3::boolean[])"
-				      "      with ordinality as t (mapping, budget, hold, n)";
+				      "      with ordinality as t (mapping, budget, hold, n),"
+				      "      draftmill.open_daily_batch(mapping, budget, hold) d";
 
 /* A statement is either @sql, or an insert of all columns of its table. */
 struct spec {

@@ -779,7 +779,7 @@ static void read_profile(struct trail *t, const struct pg_rows *rows, int i)
 
 static void read_daily_batch(struct trail *t, const struct pg_rows *rows, int i)
 {
-	enum { POSITION, NAME };
+	enum { POSITION, NAME, IS_HELD };
 	const struct str mapping = t->daily[pg_int(rows, i, POSITION) - 1]->mapping;
 	const struct str name = arena_str(t->arena, pg_text(rows, i, NAME));
 
@@ -789,6 +789,7 @@ static void read_daily_batch(struct trail *t, const struct pg_rows *rows, int i)
 		if (w->kind != WRITE_OPEN_BATCH || !str_eq(w->daily.mapping, mapping))
 			continue;
 		w->why.batch = name;
+		w->why.is_batch_held = name.p && pg_bool(rows, i, IS_HELD);
 		w->is_locked_out = !name.p;
 	}
 }

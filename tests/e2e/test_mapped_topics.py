@@ -12,7 +12,8 @@ from stack import HELD_MS, TOPICS, Stack, own_config, replace_in, wait_until
 MARKER = "zq-unmapped-zq"
 OPERATOR = "draftmill_operator"
 MAPPINGS = {"plain": "", "held": ", hold: true, budget_usd: 5", "tight": ", budget_usd: 0.05",
-            "killed": ", hold: true", "locked": ", hold: true", "future": ", since: 2200-01-01T00:00:00Z"}
+            "killed": ", hold: true", "locked": ", hold: true", "manual": "", "retired": "",
+            "future": ", since: 2200-01-01T00:00:00Z"}
 
 
 @pytest.fixture(scope="module")
@@ -137,6 +138,14 @@ def test_two_workers_open_one_held_batch_and_the_day_goes_on_after_its_release(s
     assert "1 held output" in stack.draftmill("rerun", "--batch", f"{name}.3").stdout
     wait_until(lambda: jobs(stack, "held")["3"] == (f"{name}.3", "held"), what="the new output")
     assert worker.terminate() == 0
+
+
+def test_a_hold_that_is_not_the_mapping_s_also_goes_on_after_its_release(stack, today):
+    name = f"manual-{today}"
+    stack.sql("SELECT draftmill.hold_batch(%s), draftmill.release_batch(%s)", [name, name], role=OPERATOR)
+    emit(stack, "manual", event(1))
+    drain(stack)
+    assert jobs(stack, "manual") == {"1": (f"{name}.2", "held")}
 
 
 def test_a_locked_batch_delays_only_its_own_events(stack, today):

@@ -266,7 +266,7 @@ enum run_state intake_join_batch(struct run *r, const struct run_event *event)
 		return reject_for_database(r, event->detail);
 	const struct str values[] = {
 		arena_printf(r->arena, "\"%.*s\"", STR_ARG(event->detail->batch)),
-		str_c(r->mapping->hold ? "true" : NULL)};
+		str_c(event->detail->is_batch_held ? "true" : NULL)};
 
 	set_value(r, message_with_members(r->arena, r->message->value,
 					  (const char *const[]){"batch", "hold", NULL}, values));
