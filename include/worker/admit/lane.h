@@ -40,6 +40,7 @@ void lanes_free(struct lanes *);		  /* after all jobs have left */
 /* Copies the list. All other batches are running, and have no hold. */
 void lanes_set_batches(struct lanes *, const struct watched_batch *, int n);
 enum batch_hold lanes_hold(const struct lanes *, struct str batch); /* @batch may be absent */
+bool lanes_is_closed(const struct lanes *, struct str batch);	    /* released or canceled */
 
 /* Adds a job that arrived on @topic to its lane, and sets request->lane and ->is_admitted. With a
  * NULL @capacity, every job of a running batch is admitted. */

@@ -105,6 +105,13 @@ enum batch_hold lanes_hold(const struct lanes *all, struct str name)
 	return found ? (*found)->hold : HOLD_NONE;
 }
 
+bool lanes_is_closed(const struct lanes *all, struct str name)
+{
+	struct batch *const *found = tfind(&(struct batch){.name = name}, &all->by_name, by_name);
+
+	return found && ((*found)->hold == HOLD_RELEASED || (*found)->state == BATCH_CANCELED);
+}
+
 struct lanes *lanes_new(const struct settings *settings)
 {
 	struct lanes *all = mem_new(struct lanes);

@@ -264,6 +264,8 @@ enum run_state intake_join_batch(struct run *r, const struct run_event *event)
 {
 	if (event->stored == STORED_REJECTED)
 		return reject_for_database(r, event->detail);
+	if (lanes_is_closed(r->runs->lanes, event->detail->batch)) /* since it was chosen */
+		return RUN_OPENING_BATCH;
 	const struct str values[] = {
 		arena_printf(r->arena, "\"%.*s\"", STR_ARG(event->detail->batch)),
 		str_c(event->detail->is_batch_held ? "true" : NULL)};

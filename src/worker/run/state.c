@@ -79,8 +79,10 @@ static const struct state states[N_RUN_STATES] = {
 	/* The message pins a profile version that this worker has not loaded. */
 	[RUN_FINDING_PROFILE] = {FOR_COMMIT, find_profile, intake_start, .next = AFTER_FIRST_STEP},
 
-	/* The message is an event of a mapped topic, and the database chooses its batch. */
-	[RUN_OPENING_BATCH] = {FOR_COMMIT, open_batch, intake_join_batch, .next = AFTER_FIRST_STEP},
+	/* The message is an event of a mapped topic, and the database chooses its batch. It
+	 * chooses again if that batch has been released or canceled meanwhile. */
+	[RUN_OPENING_BATCH] = {FOR_COMMIT, open_batch, intake_join_batch,
+			       .next = AFTER_FIRST_STEP | TO(OPENING_BATCH)},
 
 	/* The message duplicates a canceled job, and is read again as the next revision. */
 	[RUN_REREADING] = {FOR_TURN, .wake = intake_read, .next = AFTER_FIRST_STEP},
