@@ -6,9 +6,11 @@
 -- queue rows. request_erasure() gets there in two phases:
 --
 --   requested  A row of erasure_request makes the job's worker cancel it, and blocks its review
---              and its held output. The caller commits, and asks again.
+--              and its held output. Workers give up the events that they failed to publish.
+--              The caller commits, and asks again.
 --   erased     An unfinished job stays in the queue, and the next worker stores its outcome without
---              reading its message. Events that were not sent are dropped.
+--              reading its message. Events that were not sent are dropped, but a `withdrawn` event
+--              is created again.
 
 -- A regular expression that finds @word in a malformed message after encode(message, 'escape').
 -- Each character may be UTF-8 or a JSON escape, including a surrogate pair (RFC 8259, section 7).
@@ -147,6 +149,15 @@ language plpgsql set search_path = draftmill, pg_temp as $$
 begin
 	-- As for any job that stops, the reservation stays with the provider batch.
 	delete from batch_call where job_no = any(numbers);
+	-- An unsent `withdrawn` event has lost its payload, so a worker must create it again.
+	with unsent as (
+		delete from outbox where kind = 'withdrawn' and job_no = any(array(
+			select job_no from queue
+			where job_no = any(numbers) and kind = 'withdrawn'))
+		returning job_no)
+	insert into output_queue (job_no, batch, due_at, profile)
+	select job_no, batch, '-infinity', profile from job
+	where job_no = any(array(table unsent));
 	-- An evaluation job needs no outcome, because nobody waits for its event.
 	delete from queue where job_no = any(numbers) and (kind <> 'run' or job_no = any(array(
 		select job_no from job where job_no = any(numbers) and baseline_no is not null)));
@@ -202,16 +213,19 @@ begin
 end $$;
 
 -- The jobs and dead letters of @data_subject. A dead letter without a readable data subject counts
--- if it contains the key, delimited by quotes, white space, punctuation or control bytes. Personal
--- columns have no statistics, so the planner has to be told to use their indexes.
+-- if it contains the key, delimited by quotes, white space, punctuation or control bytes. Binary
+-- formats have no delimiters, so there any occurrence counts, unless the key is so short that it
+-- would occur by chance. Personal columns have no statistics, so the planner has to be told to use
+-- their indexes.
 create or replace function numbers_of(data_subject text) returns bigint[]
 language plpgsql stable strict set search_path = draftmill, pg_temp
 set enable_seqscan = off set jit = off as $$
 declare
 	person constant text := nullif(trim(data_subject), '');
-	boundary constant text := '(?:^|$|[][\s[:cntrl:]"'',:;=(){}<>]|\\\\[nrt"]|\\000)';
+	boundary constant text := '(?:^|$|[][\s[:cntrl:]"'',:;=(){}<>|&/?#]|\\\\[nrt"/]|\\000)';
 	has_person constant text := boundary || word_pattern(person) || '\.?' || boundary;
-	person_in_hex constant text := encode(convert_to(person, 'UTF8'), 'hex');
+	is_binary constant text := '\\000|[\x01-\x08\x0b\x0c\x0e-\x1f]';
+	bytes constant bytea := convert_to(person, 'UTF8');
 begin
 	return array(
 		select job_no from job_key t
@@ -221,12 +235,24 @@ begin
 		union all
 		select dead_letter_no from dead_letter t
 		where t.data_subject is null and num_nonnulls(key, value, headers) > 0 and (
-			encode(value, 'escape') ~ has_person or encode(key, 'escape') ~ has_person
-			or headers like '%"' || person_in_hex || '"]%'));
+			headers like '%"' || encode(bytes, 'hex') || '"]%'
+			or exists (select from unnest(array[key, value]) as part
+				where encode(part, 'escape') ~ has_person
+					or length(bytes) >= 5 and position(bytes in part) > 0
+						and encode(part, 'escape') ~ is_binary)));
 end $$;
 
 create or replace function erase(data_subject text) returns bigint language sql strict as $$
 	select draftmill.erase_jobs(variadic draftmill.numbers_of(data_subject))
+$$;
+
+-- The withdrawals of released outputs that are not published yet, and cannot be after an erasure,
+-- because their event is derived from a generated id.
+create or replace function withdrawals_at_risk(numbers bigint[]) returns setof withdrawal
+language sql stable set search_path = draftmill, pg_temp as $$
+	select w.* from withdrawal w join release using (job_no) join job_key using (job_no)
+	where job_no = any(numbers) and is_content_id and not exists (
+		select from outbox_sent s where s.job_no = w.job_no and kind = 'withdrawn')
 $$;
 
 -- What erasing these requested jobs and dead letters removes, and where it leaves copies.
@@ -242,8 +268,8 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		'n_reviews_closed', count(*) filter (where state = 'needs_review'),
 		'n_held_withdrawn', count(*) filter (where state = 'held'),
 		'n_released', (select count(*) from release where job_no = any(numbers)),
-		'n_content_ids', (select count(*) from job_key
-			where job_no = any(numbers) and is_content_id and round = 0),
+		'n_unannounced', (select count(*) from withdrawals_at_risk(numbers)),
+		'n_content_ids', count(*) filter (where is_content_id and round = 0),
 		'topics', array(select topic from job where job_no = any(numbers)
 				and round = 0 and baseline_no is null
 			union select topic from dead_letter where dead_letter_no = any(numbers)
@@ -251,12 +277,16 @@ language sql stable set search_path = draftmill, pg_temp as $$
 		'models', array(select distinct requested_model from step
 			where job_no = any(numbers) and requested_model is not null
 				and role is distinct from 'tool' order by 1))
-	from job left join erasure_request using (job_no) where job_no = any(numbers)
+	-- Only the key is left of a job in a dropped month, and a replaced job has lost its key.
+	from (select job_no, round, baseline_no from job where job_no = any(numbers)) j
+	full join (select job_no, round, is_content_id from job_key where job_no = any(numbers)) k
+		using (job_no, round)
+	left join erasure_request using (job_no)
 $$;
 
 -- For `draftmill erase`: erases a @data_subject, or the job or dead letter @number, and returns
--- describe_erasure(). If it returns null, workers have yet to let go of a job, or somebody has
--- locked one: commit, and call it again.
+-- describe_erasure(). If it returns null, workers have yet to let go of a job or to announce its
+-- withdrawal, or somebody has locked one: commit, and call it again.
 create or replace function request_erasure(data_subject text, number bigint default null)
 returns jsonb language plpgsql security definer set search_path = draftmill, pg_temp
 set lock_timeout = '1s' set jit = off as $$
@@ -271,14 +301,23 @@ begin
 		insert into erasure_request
 		select job_no, (select state from v_job_status s where s.job_no = j.job_no)
 		from job j where job_no = any(numbers) and salt is not null
+		union all
+		select dead_letter_no, null from dead_letter
+		where dead_letter_no = any(numbers) and salt is not null
 		order by job_no on conflict do nothing;
 	exception when lock_not_available then -- by another erasure
 		return null;
 	end;
+	-- The wait is bounded, because the workers may be unable to publish.
+	if exists (select from withdrawals_at_risk(numbers) where at > now() - interval '30 s')
+		and exists (select from worker_lease where lease_until > now())
+	then
+		return null;
+	end if;
 	summary := describe_erasure(array(select unnest(numbers)
 		except select job_no from erasure e where job_no = any(numbers) and not exists (
 			select from job_key k
-			where k.job_no = e.job_no and k.data_subject is not null)));
+			where k.job_no = e.job_no and k.sha is not null)));
 	begin
 		perform erase_jobs(variadic numbers);
 	exception when raise_exception or lock_not_available then
@@ -296,6 +335,18 @@ language sql stable security definer set search_path = draftmill, pg_temp as $$
 			where other.first_key = k.first_key and other.data_subject is not null)
 $$;
 
+-- Whether there are jobs with this source and id, and all of their revisions were erased.
+create or replace function is_erased_id(source text, id text) returns boolean
+language plpgsql stable strict security definer set search_path = draftmill, pg_temp
+set enable_seqscan = off set jit = off as $$
+declare
+	first constant uuid := delivery_key(source, id, 0);
+begin
+	return (select coalesce(bool_and(sha is null), false) from job_key
+		where (key = first or first_key = first and revision > 0) and round = 0);
+end $$;
+
 -- ---- privileges ----
 
+grant execute on routine is_erased_id to draftmill_worker;
 grant execute on routine request_erasure, count_jobs_without_subject to draftmill_privacy;

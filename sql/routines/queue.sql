@@ -74,12 +74,15 @@ language sql stable set enable_bitmapscan = off as $$
 		order by parked_for limit 10000) parked
 $$;
 
--- Locks the oldest jobs, or the oldest events, that have no worker and are not parked.
+-- Locks the oldest jobs, or the oldest events, that have no worker and are not parked. Events that
+-- an erasure is about to drop are left alone.
 create or replace function lock_orphans(are_jobs boolean, max_rows bigint) returns tid[]
 language plpgsql set enable_bitmapscan = off as $$
 begin
 	return array(select ctid from draftmill.queue
 		where worker_id is null and parked_for is null and (kind = 'run') = are_jobs
+			and (are_jobs or job_no <> all(array(
+				select job_no from draftmill.erasure_request)))
 		order by worker_id, kind = 'run', job_no limit max_rows for update skip locked);
 end $$;
 

@@ -34,6 +34,8 @@ static void put_text(const struct json *result, struct terminal *term)
 			      "[  Canceled {n_canceled#unfinished job}.\n]"
 			      "[  Closed {n_reviews_closed#review}.\n]"
 			      "[  Withdrew {n_held_withdrawn#held output}.\n]"
+			      "[  *Could not announce {n_unannounced#withdrawal}*, so a sender "
+			      "may still use the output.\n]"
 			      "\nCopies remain\n");
 		put_list(term, "  in Kafka, until they expire: ", json_get(result, "topics"));
 		put_list(term, "  at the providers of: ", json_get(result, "models"));
@@ -83,9 +85,10 @@ static int erase(const struct command *self, const struct command_line *line, st
 		if (waited_ms >= timeout_ms)
 			return command_fail(
 				self, EXIT_TEMPORARY,
-				"not erased yet, because a worker or an open transaction "
-				"still has one of the jobs; they are being stopped, so "
-				"run this command again");
+				"not erased yet, because a worker or an open transaction still "
+				"has one of the jobs, or Kafka has not acknowledged one of their "
+				"events; run this command again, and check the workers' logs "
+				"and the brokers if it keeps failing");
 		if (is_quiet && waited_ms >= QUIET_MS) {
 			fputs("Waiting for workers to let go of the jobs...\n", stderr);
 			is_quiet = false;

@@ -66,12 +66,14 @@ static const char has_dead_letter[] =
 static const char is_new_key[] =
 	"(select count(*) from draftmill.job_key k where k.key = t.key) = 0";
 
-/* An erased dead letter has no hash, and a replay must not store its data again. */
+/* A replay must not store erased data again, whether that was a dead letter, which has no hash
+ * anymore, or a job whose message has become invalid. */
 static const char is_new_dead_letter[] =
 	"(select count(*) from draftmill.dead_letter l"
 	" where (l.cluster, l.topic, l.partition, l.\"offset\")"
 	"     = (t.cluster, t.topic, t.partition, t.\"offset\")"
-	"   and (l.value_sha = t.value_sha or l.value_sha is null)) = 0";
+	"   and (l.value_sha = t.value_sha or l.value_sha is null)) = 0"
+	" and draftmill.is_erased_id(t.source, t.id) is not true";
 
 static const char has_replaced[] =
 	"(select count(*) from draftmill.replacement where by_job_no = t.job_no) > 0";

@@ -7,7 +7,7 @@
  * Failure modes:
  *
  *  - The producer rejects the event, or the delivery fails. The event is retried every second for
- *    as long as the worker runs.
+ *    as long as the worker runs, or until an erasure makes publisher_give_up() drop it.
  *  - A dead letter is too large for the broker. shrink_dead_letter() omits its value.
  *  - A retried event could be overtaken, so an event waits for the early events of its job.
  */
@@ -304,6 +304,23 @@ void publisher_add(struct publisher *p, const struct outbox_row *row,
 	e->bytes = 2 * arena_bytes(a);
 	p->bytes += e->bytes;
 	send_in_order(e);
+}
+
+void publisher_give_up(struct publisher *p, int64_t job_no, publish_dropped_fn *dropped)
+{
+	struct event *e, *next;
+
+	/* All or none, because the events of a job may be waiting for each other. */
+	LIST_FOREACH(e, &p->all, link)
+		if (e->row.job_no == job_no && e->with_producer)
+			return;
+	for (e = LIST_FIRST(&p->all); e; e = next) {
+		next = LIST_NEXT(e, link);
+		if (e->row.job_no == job_no) {
+			dropped(p->owner, job_no, e->row.kind);
+			event_free(e);
+		}
+	}
 }
 
 /* ---- the publisher ---- */

@@ -28,6 +28,10 @@ void publisher_free(struct publisher *);
 void publisher_add(struct publisher *, const struct outbox_row *,
 		   const struct dead_letter_row *dead_letter);
 
+/* Drops the job's undelivered events and reports each one, unless the producer has one of them. */
+typedef void publish_dropped_fn(void *owner, int64_t job_no, struct str kind);
+void publisher_give_up(struct publisher *, int64_t job_no, publish_dropped_fn *);
+
 int publisher_count(const struct publisher *);	  /* the events that are not delivered yet */
 size_t publisher_bytes(const struct publisher *); /* the memory of those events */
 bool publisher_has(const struct publisher *, int64_t job_no, struct str kind);

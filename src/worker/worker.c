@@ -398,12 +398,19 @@ static void on_batches(void *owner, const struct watched_batch *watched, int n)
 		runs_set_batches(w->runs, watched, n);
 }
 
+static void on_event_dropped(void *owner, int64_t job_no, struct str kind)
+{
+	fleet_release_event(((struct worker *)owner)->fleet, job_no, kind);
+}
+
 static void on_erasure(void *owner, int64_t job_no)
 {
 	const struct worker *w = owner;
 
 	if (w->runs)
 		runs_stop_for_erasure(w->runs, job_no);
+	if (w->publisher)
+		publisher_give_up(w->publisher, job_no, on_event_dropped);
 }
 
 static void unavailable_models(void *owner, struct buf *lines)

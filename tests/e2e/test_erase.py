@@ -94,7 +94,7 @@ def test_the_chain_still_verifies(stack):
 
 def test_a_job_that_is_sent_again_stays_erased(stack):
     stack.draftmill("submit", "--profile", "customer-letter", "--wait", "-", input=json.dumps(theirs("second")))
-    send(stack, theirs("first", "minor"))
+    send(stack, theirs("first", "minor"), theirs("second", profile="renamed"))
     drain(stack)
     assert not holders(stack, NAME)
 
@@ -103,6 +103,7 @@ def test_a_job_that_is_sent_again_stays_erased(stack):
     ("森", '{"data_subject": "森田"', 0), ("ann@x.com", '{"data_subject": "jo.ann@x.com"', 0),
     ("a.c", '{"data_subject": "abc"', 0), ("𠮷田-1", json.dumps("𠮷田-1"), 1),
     ("c-2", json.dumps("customer:\nc-2"), 1), ("c+(3)", "It is about c+(3).", 1),
+    ("c-400", "\0\0\0\0\1Hc-400x", 1), ("c-5", "\0\0\0\0\1Hc-5x", 0), ("c-600", "Hc-600x", 0), ("c-7", "a|c-7&b", 1),
 ])
 def test_an_invalid_message_is_erased_only_with_its_data_subject(stack, person, message, n_erased):
     with contextlib.closing(stack.connect()) as connection, connection.cursor() as cursor:
@@ -124,7 +125,8 @@ def test_a_key_is_erased_after_its_month_is_dropped(stack):
         stack.sql(f"DROP TABLE {table}")
     stack.sql("INSERT INTO draftmill.dropped_month SELECT date_trunc('month', draftmill.job_time(min(job_no)) "
               "AT TIME ZONE 'UTC'), 0 FROM draftmill.job_key")
-    assert erase(stack, f"{PERSON}11") == 2
+    assert stack.draftmill("erase", "--data-subject", f"{PERSON}11", env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of(
+        "draftmill_privacy")}).stdout.startswith("Erased 1 job, 1 dead letter.")
     assert stack.sql("SELECT count(sha) FROM draftmill.job_key") == [(0,)]
     assert not holders(stack, PERSON)
     stack.draftmill("verify")

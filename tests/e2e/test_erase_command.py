@@ -8,7 +8,7 @@ import threading
 import pytest
 from batch_api import Rig
 from batch_sim import BatchSim
-from jobs import QUICK_GROUP, QUICK_MODEL, ends, events, job, n_left, send, wait_ended
+from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, events, job, n_left, send, wait_ended
 from reviews import decide, review_of, set_undo_seconds
 from stack import HELD_MS, Stack, own_config, wait_until
 
@@ -158,6 +158,41 @@ def test_the_command_line(stack):
     assert erase(stack, "--data-subject", KEY).stdout.startswith("Nothing to erase")
     assert "without a data subject" not in erase(stack, "--job", str(number_of(stack, "nobody's"))).stdout
     assert not traces(stack)
+    assert worker.terminate() == 0
+
+
+def test_a_withdrawal_is_announced_or_reported(stack):
+    without_id = {key: value for key, value in theirs("x").items() if key != "id"}
+    stack.draftmill("submit", "--profile", "customer-letter", "-", input="\n".join(map(json.dumps, [theirs("unsent"), without_id])))
+    drain(stack)
+    number = number_of(stack, "unsent")
+    stack.sql("SELECT draftmill.withdraw(%s, note => %s)", [number, MARKER])
+    drain(stack)
+    with contextlib.closing(stack.connect()) as connection, connection.cursor() as cursor:
+        cursor.execute("BEGIN; SELECT draftmill.withdraw(job_no) FROM draftmill.job_key WHERE is_content_id;"
+                       "WITH live AS (INSERT INTO draftmill.worker (host, pid, version) VALUES ('', 0, '') RETURNING worker_id) "
+                       "INSERT INTO draftmill.worker_lease (worker_id, lease_until) SELECT worker_id, 'infinity' FROM live;"
+                       "SELECT draftmill.request_erasure(%s)", [KEY])
+        assert cursor.fetchall() == [(None,)]  # It waits for a running worker to announce the withdrawal.
+    # As if the worker had died before it sent the event.
+    stack.sql("DELETE FROM draftmill.outbox_sent WHERE job_no = %(no)s AND kind = 'withdrawn';"
+              "INSERT INTO draftmill.queue VALUES (%(no)s, 'withdrawn');"
+              "SELECT draftmill.withdraw(job_no) FROM draftmill.job_key WHERE is_content_id", {"no": number})
+    assert "Could not announce 1 withdrawal," in erase(stack, "--data-subject", KEY, "--timeout", "180").stdout
+    drain(stack)
+    before, after = [event for record in stack.consume("draftmill.results")
+                     if (event := json.loads(record.value))["kind"] == "withdrawn" and event["job_no"] == str(number)]
+    assert after["withdrawn_key"] == before["withdrawn_key"] and MARKER not in str(after)
+    assert not traces(stack)
+    stack.draftmill("verify", "--results")
+
+
+def test_events_that_cannot_be_published_do_not_block_it(stack):
+    worker = stack.start_worker(env={"DRAFTMILL_KAFKA_OPTIONS_MESSAGE_MAX_BYTES": "1000"})
+    send(stack, theirs("stuck"))
+    wait_until(lambda: events(worker, "event_rejected"), what="an event that is too large")
+    erase(stack, "--data-subject", KEY, "--timeout", "180")
+    assert not traces(stack) and not n_left(stack)
     assert worker.terminate() == 0
 
 

@@ -153,9 +153,11 @@ struct watched_batch {
 };
 /* Receives the batches that are not running or have a hold (borrowed) when any has changed. */
 typedef void batches_fn(void *owner, const struct watched_batch *, int n);
-/* Receives each job that an erasure waits for, repeatedly. Another worker may own it. */
+/* Receives each job or dead letter that an erasure waits for, repeatedly, whoever owns it. */
 typedef void erasure_fn(void *owner, int64_t job_no);
 void fleet_watch_batches(struct fleet *, batches_fn *, erasure_fn *);
+/* Gives up this worker's queue row of an event that it will not publish. @kind is copied. */
+void fleet_release_event(struct fleet *, int64_t job_no, struct str kind);
 /* If false, the cached states are older than BATCHES_KNOWN_MS; start no calls. */
 enum { BATCHES_KNOWN_MS = 2000 };
 bool fleet_batches_are_fresh(const struct fleet *);

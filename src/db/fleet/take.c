@@ -413,6 +413,22 @@ void fleet_adopt(struct fleet *f, int n_jobs)
 	fleet_queue(f, op_with_blocked_keys(f, op_new(&adopt, f->worker_id, n_jobs, EVENTS_MAX)));
 }
 
+static const char release_sql[] = "update draftmill.queue set worker_id = null"
+				  " where worker_id = $1 and job_no = $2 and kind = $3";
+
+static const struct op_kind release = {
+	.name = "release_event",
+	.statement = {{.name = "fleet_release_event", .sql = release_sql}},
+};
+
+void fleet_release_event(struct fleet *f, int64_t job_no, struct str kind)
+{
+	struct op *op = op_new(&release, f->worker_id, job_no);
+
+	op_text(op, kind);
+	fleet_queue(f, op);
+}
+
 /* ---- lost rows ---- */
 
 void fleet_set_known_fn(struct fleet *f, fleet_known_fn *knows, void *owner)
