@@ -2,6 +2,7 @@
 import json
 from contextlib import closing
 
+import confluent_kafka
 import pytest
 import verify
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, events, job, send
@@ -177,6 +178,27 @@ def test_a_killed_worker_loses_and_repeats_nothing(stack, today):
     drain(stack)
     assert jobs(stack, "killed") == {str(no): (f"killed-{today}", "held") for no in range(6)}
     assert not dead_letters(stack, "crm.killed")
+
+
+def test_a_rewind_turns_dead_letters_into_jobs_and_repeats_none(stack, today):
+    emit(stack, "retired", event(1))
+    drain(stack)
+    stack.sql("SELECT draftmill.retire_profile(profile_sha) FROM draftmill.job WHERE source = 'retired'")
+    emit(stack, "retired", event(2))
+    drain(stack)
+    (reason, detail), = stack.sql("SELECT reason, detail FROM draftmill.dead_letter WHERE topic = 'crm.retired'")
+    assert reason == "retired_profile" and "rewind the consumer group" in detail
+
+    replace_in(stack.config.replace("draftmill.yaml", "profiles/customer-letter.yaml"), "hank the", "hank, once more, the")
+    with closing(confluent_kafka.Consumer({"bootstrap.servers": stack.brokers, "group.id": "draftmill", "enable.auto.commit": False,
+                                           "session.timeout.ms": 4000, "heartbeat.interval.ms": 500})) as group:
+        group.subscribe(["crm.retired"])  # the mock broker takes commits only from a member
+        wait_until(lambda: (group.poll(0), group.assignment())[1], what="the assignment")
+        group.commit(offsets=[confluent_kafka.TopicPartition("crm.retired", 0, 0)], asynchronous=False)
+    worker = stack.start_worker()
+    wait_until(lambda: jobs(stack, "retired").get("2") == (f"retired-{today}", "released"), what="the dead letter's output")
+    assert worker.terminate() == 0
+    assert stack.sql("SELECT id FROM draftmill.job WHERE source = 'retired' ORDER BY 1") == [("1",), ("2",)]
 
 
 def test_the_budget_holds_from_the_first_job(stack, today):

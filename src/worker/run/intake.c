@@ -310,20 +310,23 @@ static enum run_state reread_as_next_revision(struct run *r)
 	return RUN_REREADING;
 }
 
+static const char *retired_hint(const struct run *r)
+{
+	if (r->job->profile_version)
+		return "submit the job with the current profile, or omit this field";
+	if (r->mapping)
+		return "update the profile's files on the workers, and rewind the consumer group "
+		       "to this event; see \"Dead letters\" in config/mappings.md";
+	return "update the profile's files on the workers, and send the job again";
+}
+
 static enum run_state reject_retired(struct run *r)
 {
-	const bool is_pinned = r->job->profile_version != NULL;
-
-	return intake_reject(
-		r, DEAD_retired_profile,
-		arena_printf(r->arena, "%s: version %.12s of \"%.*s\" is retired; %s",
-			     is_pinned ? "profile_version" : "profile",
-			     arena_hex(r->arena, r->profile->sha, SHA_BYTES).p,
-			     STR_ARG(r->profile->name),
-			     is_pinned
-				     ? "submit the job with the current profile, or omit this field"
-				     : "update the profile's files on the workers, and "
-				       "send the job again"));
+	return intake_reject(r, DEAD_retired_profile,
+			     arena_printf(r->arena, "%s: version %.12s of \"%.*s\" is retired; %s",
+					  r->job->profile_version ? "profile_version" : "profile",
+					  arena_hex(r->arena, r->profile->sha, SHA_BYTES).p,
+					  STR_ARG(r->profile->name), retired_hint(r)));
 }
 
 enum run_state intake_stored(struct run *r, const struct run_event *event)
