@@ -223,7 +223,8 @@ static void check_prompt(struct fuzz *f, const struct loop *l, const struct call
 
 static void check_events(struct fuzz *f, const struct history *h, const struct step_rows *last)
 {
-	const struct ending e = {h, last->outcome, STR(""), last->output};
+	const struct ending e = {
+		.history = h, .outcome = last->outcome, .arm = STR(""), .output = last->output};
 	int n;
 	const struct outbox_row *row = event_rows(&e, STR_OF("mill."), &n);
 	for (int i = 0; i < n; i++) {

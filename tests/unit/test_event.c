@@ -53,7 +53,10 @@ static int tear_down(void **state)
 
 static void make_events(struct fixture *f, const struct history *history)
 {
-	const struct ending e = {history, f->last.outcome, f->arm, f->last.output};
+	const struct ending e = {.history = history,
+				 .outcome = f->last.outcome,
+				 .arm = f->arm,
+				 .output = f->last.output};
 
 	f->row = event_rows(&e, STR_OF("mill."), &f->n_row);
 	for (int i = 0; i < f->n_row; i++)
