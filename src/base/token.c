@@ -3,7 +3,6 @@
  */
 #include "base/token.h"
 
-#include "base/os/clock.h"
 #include "base/timestamp.h"
 
 #include <string.h>
@@ -23,7 +22,7 @@ static bool read_unix_time(const struct json *value, int64_t *unix_ms)
 }
 
 /* Returns false if the expiry is malformed. */
-static bool read_expiry(const struct json *doc, int64_t *expires_ms)
+static bool read_expiry(const struct json *doc, int64_t now_ms, int64_t *expires_ms)
 {
 	const struct json *at = json_get(doc, "expires_at");
 	int64_t seconds;
@@ -34,7 +33,7 @@ static bool read_expiry(const struct json *doc, int64_t *expires_ms)
 		return read_unix_time(at, expires_ms);
 	if (!json_get_int(doc, "expires_in", 0, INT32_MAX, &seconds))
 		return !json_get(doc, "expires_in");
-	*expires_ms = clock_unix_ms() + seconds * 1000;
+	*expires_ms = now_ms + seconds * 1000;
 	return true;
 }
 
@@ -73,19 +72,20 @@ static int64_t jwt_expiry(struct str token)
 	return expires_ms;
 }
 
-enum status token_read(struct str output, const char *command, struct token *out, struct err *err)
+enum status token_read(struct str output, const char *command, int64_t now_ms, struct token *out,
+		       struct err *err)
 {
 	*out = (struct token){.text = str_trim(output)};
 	if (str_starts(out->text, "{") && (json_read(out->text, &out->doc, NULL) != JSON_OK ||
 					   !json_get_str(out->doc, "token", &out->text) ||
-					   !read_expiry(out->doc, &out->expires_ms)))
+					   !read_expiry(out->doc, now_ms, &out->expires_ms)))
 		return err_set(err, ST_INVALID,
 			       "the command %s printed no {\"token\": TEXT} with a valid "
 			       "expires_at or expires_in; fix it",
 			       command);
 	if (!out->expires_ms && out->text.n)
 		out->expires_ms = jwt_expiry(out->text);
-	if (out->expires_ms && out->expires_ms <= clock_unix_ms())
+	if (out->expires_ms && out->expires_ms <= now_ms)
 		return err_set(err, ST_INVALID,
 			       "the command %s printed a token that has expired; "
 			       "fix the command or the system clock",

@@ -105,7 +105,7 @@ static void take_output(struct str output)
 	struct login new = {.arena = arena_new()};
 	struct token token;
 
-	if (token_read(output, command[0], &token, &failure) == ST_OK &&
+	if (token_read(output, command[0], clock_unix_ms(), &token, &failure) == ST_OK &&
 	    read_login(&token, &new, &failure) == ST_OK) {
 		arena_free(current.arena);
 		current = new;

@@ -166,7 +166,7 @@ static enum status read_token(struct credential *credential, struct str output, 
 {
 	const char *command = credential->key.from.word[0];
 	struct token token;
-	enum status status = token_read(output, command, &token, err);
+	enum status status = token_read(output, command, clock_unix_ms(), &token, err);
 
 	if (status == ST_OK)
 		status = set_value(&credential->key, token.text, command, err);
@@ -186,7 +186,7 @@ static void on_output(void *owner, enum status status, struct str output, const 
 {
 	struct credential *credential = owner;
 	struct err err;
-	int64_t expires_ms;
+	int64_t expires_ms = 0;
 
 	credential->child = NULL;
 	if (status == ST_OK && read_token(credential, output, &expires_ms, &err) == ST_OK) {
@@ -220,7 +220,7 @@ static enum status run_first(struct credential *credential, struct err *err)
 {
 	const struct child_options how = command_of(credential);
 	struct buf output = BUF(CHILD_OUTPUT_MAX);
-	int64_t expires_ms;
+	int64_t expires_ms = 0;
 	enum status status = child_run(&how, &output, err);
 
 	if (status == ST_OK)
