@@ -147,7 +147,7 @@ static const struct option options[] = {
 
 const struct command erase_command = {
 	.name = "erase",
-	.usage = "[--timeout SECONDS] [--json] --data-subject KEY | --job NUMBER",
+	.usage = "[OPTION...] --data-subject KEY | --job NUMBER",
 	.summary = "Erase a person's data, and end their open jobs",
 	.option = options,
 	.run = run,

@@ -390,7 +390,7 @@ static int run(const struct command *self, const struct command_line *line)
 static const struct option options[] = {
 	{"batch", "BATCH", "export only this batch"},
 	{"since", "TIME", "export outputs released at or after this time"},
-	{"since-last", "NAME", "export outputs released since the last export with this name"},
+	{"since-last", "NAME", "export what is new since the last export with this name"},
 	{"until", "TIME", "export outputs released before this time"},
 	{"missing", NULL, "list the jobs without an output, with the reason"},
 	{"json", NULL, "write JSON lines instead of CSV"},

@@ -46,7 +46,7 @@ BAD = {
     "no profile": (without("profile"), "missing_field"),
     "no variable that a hard check wants": (body(id="bad-none", variables={"customer": "Baker", "plan": "Team"}), "missing_field"),
     "an unknown field": (body(id="bad-field", prioritiy=1), "unknown_field"),
-    "an empty id": (body(id=""), "out_of_range"),
+    "an empty id": (body(id=""), "missing_field"),
     "an id of 1 MB": (body(id="i" * 1_000_000, variables={}), "out_of_range"),
     "an unknown stake": (body(id="bad-stakes", stakes="huge"), "out_of_range"),
     "no time": (body(id="bad-time", not_after="tomorrow"), "out_of_range"),

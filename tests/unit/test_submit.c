@@ -93,7 +93,7 @@ static void a_line_without_id_gets_one_from_its_content(void **state)
 	assert_int_equal(read_line("{\"id\":\"content-c68676298155fcf8e0f53a005517e30f\"}", &other),
 			 DEAD_NONE);
 	assert_false(other.is_id_made);
-	assert_int_equal(read_line("{\"id\":\"\"}", &line), DEAD_out_of_range);
+	assert_int_equal(read_line("{\"id\":\"\"}", &line), DEAD_missing_field);
 	assert_int_equal(read_line("{\"id\":null}", &line), DEAD_wrong_type);
 }
 
