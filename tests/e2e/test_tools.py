@@ -180,7 +180,7 @@ def test_a_generator_gives_its_confidence(model):
 
 
 @pytest.mark.parametrize("change, status, code", [
-    ({"stream": True}, 400, "unknown_parameter"),
+    ({"streem": True}, 400, "unknown_parameter"),
     ({"model": 4}, 400, "missing_required_parameter"),
     ({"messages": []}, 400, "invalid_type"),
     ({"response_format": {"type": "json_schema", "json_schema": {"name": "x"}}}, 400, "invalid_value"),

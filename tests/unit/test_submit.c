@@ -94,7 +94,7 @@ static void a_line_without_id_gets_one_from_its_content(void **state)
 			 DEAD_NONE);
 	assert_false(other.is_id_made);
 	assert_int_equal(read_line("{\"id\":\"\"}", &line), DEAD_missing_field);
-	assert_int_equal(read_line("{\"id\":null}", &line), DEAD_wrong_type);
+	assert_int_equal(read_line("{\"id\":null}", &line), DEAD_missing_field);
 }
 
 static void an_unknown_profile_in_a_line_is_rejected(void **state)
