@@ -109,7 +109,7 @@ def wait_calls(stack, n):
 
 
 def test_a_pause_starts_no_call_loses_nothing_and_blocks_no_other_batch(stack):
-    name = "五月\n/a"
+    name = "五月 /a"
     with responses_held(stack):
         submit(stack, name, many("pause", 40))
         wait_calls(stack, IN_FLIGHT)
