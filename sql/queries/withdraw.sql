@@ -31,9 +31,12 @@ select coalesce(json_agg(x), '[]') from (
 select draftmill.withdraw($1, $2, $3);
 
 -- name: withdraw_result
--- $1 is the job's number, and $2 is what withdraw() returned.
+-- $1 is the job's number, and $2 is what withdraw() returned. A cancellation that committed during
+-- withdraw() may have let `submit` send the row again before it could see the withdrawal.
 select to_json(x) from (
-	select $2::text as result, job_no::text, source, id, revision, w.reason,
+	select case when $2::text = 'held' and own.batch in (select batch from draftmill.batch
+			where state = 'canceled') then 'canceled' else $2 end as result,
+		job_no::text, source, id, revision, w.reason,
 		draftmill.withdrawal_message(w.reason) as detail, w.actor, w.at,
 		ready_at as released_at, by_job_no::text as replaced_by,
 		(select coalesce(json_agg(o), '[]') from (

@@ -46,9 +46,14 @@ static const char *refusal_of(const struct json *result)
 	if (member_str(result, "replaced_by").p)
 		return "this revision of {id} was replaced; to withdraw the new one: draftmill "
 		       "withdraw {replaced_by}";
+	if (str_is(found, "canceled"))
+		return "{id} is withdrawn, but its batch was canceled at the same moment, so its "
+		       "row may have been submitted again; check with `draftmill show {id}`";
 	if (str_is(found, "no_output"))
 		return "{id} has no output; `draftmill show {job_no}` explains why";
-	if (!str_is(why, "withdrawn") && !str_is(why, "defect"))
+	/* A held output with a defect may be written again, if its batch was canceled. */
+	if (!str_is(why, "withdrawn") &&
+	    !(str_is(why, "defect") && member_str(result, "released_at").p))
 		return "nothing to withdraw: this output of {id} will never be released, because "
 		       "{detail}";
 	return NULL;

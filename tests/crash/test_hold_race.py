@@ -129,7 +129,10 @@ class Race:
                 assert batch_of[one["id"], one.get("revision", 0)] in self.may_be_released, f"held: {one}"
                 keys[one["id"]].add(one["delivery_key"])
                 texts[one["id"]].add(one["text"])
-        assert not self.withdrawn & set(keys), "a withdrawn output is out"
+        for id in self.withdrawn & set(keys):
+            raise AssertionError(f"the withdrawn output of {id} is out: " + str(self.stack.sql(
+                "SELECT revision, round, batch, j.at::text, w.reason, w.at::text FROM draftmill.job j "
+                "LEFT JOIN draftmill.withdrawal w USING (job_no) WHERE id = %s ORDER BY 1, 2", [id])))
         assert not {id for id in keys if len(keys[id]) > 1 or len(texts[id]) > 1}, "two outputs"
         return keys
 

@@ -188,6 +188,29 @@ def test_withdrawing_a_released_output_tells_consumers(stack):
     assert not {"delivery_key", "text"} & set(withdrawn)
 
 
+def test_withdrawing_promises_nothing_for_a_defect_in_a_canceled_batch(stack):
+    """Its row may be submitted again, and then gets a new output."""
+    send(stack, *held("dc", 1))
+    drain(stack)
+    find_defect(stack, "dc-1")
+    stack.draftmill("batch", "cancel", "dc")
+    drain(stack)
+    assert stack.sql("SELECT draftmill.missing_output_reason(%s)", [number_of(stack, "dc-1")]) == [("void",)]
+    done = stack.draftmill("withdraw", "dc-1", check=False)
+    assert done.returncode == 65 and "nothing to withdraw" in done.stderr
+
+
+def test_withdrawing_promises_nothing_if_the_batch_is_canceled_meanwhile(stack):
+    send(stack, *held("wc", 1))
+    drain(stack)
+    stack.sql("""CREATE FUNCTION public.cancel() RETURNS trigger LANGUAGE plpgsql AS
+                 $$ BEGIN PERFORM draftmill.change_batch('wc', 'canceled'); RETURN NULL; END $$;
+                 CREATE TRIGGER cancel AFTER INSERT ON draftmill.withdrawal EXECUTE FUNCTION public.cancel()""")
+    done = stack.draftmill("withdraw", "wc-1", check=False)
+    stack.sql("DROP FUNCTION public.cancel CASCADE")
+    assert done.returncode == 65 and "may have been submitted again" in done.stderr
+
+
 def test_a_held_output_with_a_defect_goes_to_review_without_a_call(stack):
     send(stack, *held("g", 1))
     drain(stack)

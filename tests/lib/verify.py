@@ -428,6 +428,8 @@ def intents(trail, job_no):
         # A call in a provider batch has no intent row, only a record of how it ended.
         if step["provider_batch"]:
             counts[step["call_no"]] += 1
+        if step["lost"] and not counts[call_no := max(roles)]:
+            counts[call_no] += 1
     for attempt in trail.attempts[job_no]:
         counts[attempt["call_no"]] += {"intent": 1, "withdrawn": -1}.get(attempt["reason"], 0)
         counts[attempt["call_no"]] += attempt["reason"] != "unsent" and "provider batch" in (attempt["detail"] or "")
