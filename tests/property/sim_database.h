@@ -240,7 +240,7 @@ static void store_attempt(const struct attempt_row *row)
 }
 
 /* sim_provider.h defines it. */
-static struct http_response answer(const struct call *);
+static struct http_response answer(const struct request *);
 
 /* Follows wake_batch_calls() in sql/routines/provider_batches.sql. */
 static void wake_for_batch_call(struct stored_job *job)
@@ -261,7 +261,7 @@ static void store_batch_call(struct stored_job *job, const struct run *r)
 	job->batch_call = (struct batch_call){.step_no = request->step_no,
 					      .attempt_no = request->attempt_no,
 					      .provider_batch = STR_OF("batch_1"),
-					      .http = answer(r->request.call)};
+					      .http = answer(&r->request)};
 }
 
 static void store_parking(const struct parking *parking, const struct run *r)

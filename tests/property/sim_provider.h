@@ -133,28 +133,30 @@ bool credential_rejected(struct credential *credential, int key_no)
 
 /* ---- replies ---- */
 
-static struct str answer_text(const struct call *call)
+static struct str answer_text(const struct request *request)
 {
 	static const char *const drafts[] = {"Thank you for your order.", "Thank you very much.",
 					     "Thank you. We guarantee it."};
 	static const char *const critiques[] = {
 		"{\"issues\":[],\"score\":92,\"verdict\":\"pass\"}",
 		"{\"issues\":[{\"category\":\"tone\",\"severity\":4,\"snippet\":\"Thank you\","
-		"\"suggestion\":\"Be warmer.\"}],\"score\":50,\"verdict\":\"revise\"}"};
+		"\"suggestion\":\"Be warmer.\"}],\"score\":50,\"verdict\":\"fail\"}"};
+	const struct call *call = request->call;
 
-	if (call->role == ROLE_CRITIC)
-		return str_c(PICK(critiques));
+	if (call->role == ROLE_CRITIC && request->profile) /* a probe has none */
+		return agreed_verdict(process.arena, request->profile, call,
+				      str_c(PICK(critiques)));
 	if (call->want == WANT_EDITS)
 		return agreed_edits(process.arena, call, &STR_OF("Many thanks"), 1);
 	return agreed_text(process.arena, call, str_c(PICK(drafts)));
 }
 
-static struct http_response answer(const struct call *call)
+static struct http_response answer(const struct request *request)
 {
 	static const char *const odd_endings[] = {"length", "content_filter", "unheard_of"};
-	struct completion completion = {.text = answer_text(call),
+	struct completion completion = {.text = answer_text(request),
 					.finish_reason = STR_OF("stop"),
-					.model = call->model->id,
+					.model = request->call->model->id,
 					.usage = {.in = 100, .out = 20}};
 
 	if (chance(10))
@@ -169,7 +171,7 @@ static void reply_as_model(const struct transfer *t, const struct failure *failu
 	struct http_response http = {0};
 
 	if (!failure)
-		http = answer(t->permit->request->call);
+		http = answer(t->permit->request);
 	else if (failure->sent == SENT_WHOLE)
 		http = (struct http_response){failure->status, str_c(failure->headers),
 					      STR_OF("{}"), true};
