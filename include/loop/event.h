@@ -38,33 +38,15 @@ struct ending {
 	bool is_erased;		     /* or about to be, so its events omit their content */
 };
 
-struct event_kind {
-	const char *name;		    /* "outcome", "opened" */
-	const char *topic;		    /* "results", "review" */
-	bool (*due)(const struct ending *); /* whether this job gets one; NULL: always */
-	void (*write)(const struct ending *, const uint8_t event_id[UUID_BYTES], bool with_content,
-		      struct buf *out);
-};
-
-const struct event_kind *event_kind_at(int i); /* NULL past the end */
-
 /* Shared member writers. An absent string is omitted, and times are RFC 3339 in UTC. */
 void event_put_optional(struct json_out *, const char *key, struct str);
 void event_put_time(struct json_out *, const char *key, int64_t unix_ms);
 /* Writes the member `variables` from job.originals. */
 void event_put_variables(struct json_out *, struct str originals);
-void event_put_uuid(struct json_out *, const char *key, const uint8_t uuid[UUID_BYTES]);
-/* Writes the delivery key of a job, on which senders deduplicate. It is the job_key() of round 0.
- * delivery_key() in sql/routines/outputs.sql computes the same key for exports. */
-void event_put_key(struct json_out *, const char *key, struct str source, struct str id,
-		   int64_t revision);
-/* Writes the member `job`: its identity and its labels. */
-void event_put_job(struct json_out *, const struct job_row *);
 
-/* UUIDv5 over the canonical fields source, id, revision, kind, n, and the round unless it is 0. It
- * is deterministic, so it survives a database restore. */
-void event_id(const struct job *, const char *kind, int n, uint8_t out[UUID_BYTES]);
-/* The same for a dead letter, over cluster, topic, partition, offset and the value's SHA-256. */
+/* The id of a dead letter's event: a UUIDv5 over cluster, topic, partition, offset and the value's
+ * SHA-256. That of any other event is over source, id, revision, kind, 0, and the round unless it
+ * is 0. Both use the canonical fields of base/digest.h. */
 void event_dead_letter_id(const struct dead_letter_row *, uint8_t out[UUID_BYTES]);
 
 /* Builds the *n final events of a job, in the job's arena. */

@@ -21,7 +21,7 @@ static const struct {
 	int n_partitions, days;
 } recommended[] = {
 	{ANY_JOB_TOPIC, 12, 14}, /* also the default for unlisted suffixes */
-	{"results", 6, 14},	    {"review", 3, 30},
+	{RESULTS_TOPIC, 6, 14},	    {REVIEW_TOPIC, 3, 30},
 	{DEAD_LETTER_TOPIC, 1, 30}, {DECISIONS_TOPIC, 1, 30},
 };
 
@@ -41,12 +41,9 @@ static struct topic_need need_of(const struct topics *topics, const char *suffix
 
 const struct topic_need *topics_needed(const struct topics *topics, int *n)
 {
-	enum { N_OTHER_TOPICS = 2 }; /* dead letters and decisions */
-	int n_kind = 0;
+	enum { N_OTHER_TOPICS = 4 }; /* results, reviews, dead letters and decisions */
 
-	while (event_kind_at(n_kind))
-		n_kind++;
-	*n = topics->n_job_topic + topics->n_mapped_topic + n_kind + N_OTHER_TOPICS;
+	*n = topics->n_job_topic + topics->n_mapped_topic + N_OTHER_TOPICS;
 	struct topic_need *const all = arena_array(topics->arena, struct topic_need, *n);
 	struct topic_need *need = all;
 
@@ -57,8 +54,8 @@ const struct topic_need *topics_needed(const struct topics *topics, int *n)
 	for (int i = 0; i < topics->n_mapped_topic; i++)
 		*need++ = (struct topic_need){
 			.name = topics->mapped_topic[i], .operation = "Read", .is_mapped = true};
-	for (int i = 0; i < n_kind; i++)
-		*need++ = need_of(topics, event_kind_at(i)->topic, "Write");
+	*need++ = need_of(topics, RESULTS_TOPIC, "Write");
+	*need++ = need_of(topics, REVIEW_TOPIC, "Write");
 	*need++ = need_of(topics, DEAD_LETTER_TOPIC, "Write");
 	*need = need_of(topics, DECISIONS_TOPIC, "Read");
 	return all;

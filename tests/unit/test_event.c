@@ -23,7 +23,6 @@ struct fixture {
 	struct arena *a;
 	const char *patch; /* of the profile; NULL: none */
 	struct str arm;
-	const struct job *job;
 	struct step_rows last;
 	const struct outbox_row *row;
 	int n_row;
@@ -58,6 +57,8 @@ static void make_events(struct fixture *f, const struct history *history)
 				 .arm = f->arm,
 				 .output = f->last.output};
 
+	for (int i = 0; i < f->n_row; i++) /* of an earlier job */
+		json_free(f->event[i]);
 	f->row = event_rows(&e, STR_OF("mill."), &f->n_row);
 	for (int i = 0; i < f->n_row; i++)
 		f->event[i] = case_json(f->row[i].payload);
@@ -91,7 +92,6 @@ static void play(struct fixture *f, const char *job_json, const char *const *res
 	struct loop_output out = {.finished = false};
 	struct chain chain = {0};
 
-	f->job = job;
 	while (!out.finished) {
 		assert_int_equal(loop_step(loop, &input, &out), ST_OK);
 		step_rows(loop_history(loop), &input, &out, 4711, 1, 0, &chain, &f->last);
@@ -183,7 +183,6 @@ static void an_event_names_the_arm(void **state)
 
 	play(f, JOB "}", responses);
 	assert_null(json_get(json_get(f->event[0], "profile"), "arm"));
-	json_free(f->event[0]);
 	f->arm = STR_OF("strict");
 	play(f, JOB "}", responses);
 	validate("outcome", f->event[0]);
@@ -205,8 +204,6 @@ static void fields_of_a_text_are_listed_separately(void **state)
 	assert_member(json_get(f->event[0], "fields"), "subject", "Hello");
 	assert_member(json_get(f->event[0], "fields"), "body", "It comes on Tuesday.");
 	assert_member(json_get(f->event[0], "fields"), "end", "敬具");
-	for (int i = 0; i < f->n_row; i++)
-		json_free(f->event[i]);
 	play(f, JOB ",\"limits\":{\"max_refinements\":0}}", opened);
 	validate("outcome", f->event[0]);
 	validate("review-opened", f->event[1]);
@@ -220,7 +217,7 @@ static void rows_name_topic_key_and_digest(void **state)
 {
 	static const char *const responses[] = {DRAFT(SECOND_TEXT), FAIL("10", ""), NULL};
 	struct fixture *f = *state;
-	uint8_t id[UUID_BYTES], sha[SHA_BYTES];
+	uint8_t sha[SHA_BYTES];
 	char text[UUID_TEXT + 1], head[2 * SHA_BYTES + 1];
 
 	play(f, JOB ",\"limits\":{\"max_refinements\":0}}", responses);
@@ -233,9 +230,7 @@ static void rows_name_topic_key_and_digest(void **state)
 		assert_int_equal(r->job_no, 4711);
 		row_digest(&outbox_table, r, f->last.outcome->head, sha);
 		assert_memory_equal(r->hash, sha, SHA_BYTES);
-		event_id(f->job, i ? "opened" : "outcome", 0, id);
-		assert_memory_equal(r->event_id, id, UUID_BYTES);
-		uuid_text(id, text);
+		uuid_text(r->event_id, text);
 		assert_member(f->event[i], "event_id", text);
 		hex_text(f->last.outcome->head, SHA_BYTES, head);
 		assert_member(f->event[i], "chain_head", head);
@@ -407,18 +402,17 @@ static void assert_uuid(const uint8_t id[UUID_BYTES], const char *expected)
  */
 static void event_ids_never_change(void **state)
 {
-	struct job job = {.source = STR("crm"), .id = STR("order-7")};
+	static const char *const responses[] = {DRAFT(SECOND_TEXT), FAIL("10", ""), NULL};
+	struct fixture *f = *state;
 	struct dead_letter_row dead_letter = {
 		.cluster = STR("main"), .topic = STR("jobs"), .partition = 3, .offset = 42};
 	uint8_t id[UUID_BYTES];
 
-	event_id(&job, "outcome", 0, id);
-	assert_uuid(id, "01fe4d3c-d440-53e8-a0ad-2cf610243677");
-	event_id(&job, "opened", 0, id);
-	assert_uuid(id, "58a215f7-4a19-57d2-9878-ef68cfe8abf5");
-	job.revision = 1;
-	event_id(&job, "outcome", 0, id);
-	assert_uuid(id, "d6b7d164-03ff-5cc7-8857-08646cad3732");
+	play(f, JOB ",\"limits\":{\"max_refinements\":0}}", responses);
+	assert_uuid(f->row[0].event_id, "01fe4d3c-d440-53e8-a0ad-2cf610243677");
+	assert_uuid(f->row[1].event_id, "58a215f7-4a19-57d2-9878-ef68cfe8abf5");
+	play(f, JOB ",\"revision\":1}", responses);
+	assert_uuid(f->row[0].event_id, "d6b7d164-03ff-5cc7-8857-08646cad3732");
 	sha256(STR_OF("x"), dead_letter.value_sha);
 	event_dead_letter_id(&dead_letter, id);
 	assert_uuid(id, "88c31025-fae8-5311-b661-66aef6508f7b");
@@ -438,7 +432,7 @@ int main(void)
 		TEST(where_the_first_draft_is_the_best_there_is_no_diff),
 		TEST(a_job_canceled_before_its_first_draft),
 		TEST(texts_too_large_for_a_broker_are_left_out),
-		cmocka_unit_test(event_ids_never_change),
+		TEST(event_ids_never_change),
 		cmocka_unit_test(all_events_matched_their_schemas),
 	};
 

@@ -1,12 +1,9 @@
 /*
- * loop/record/decision.c - parses decision messages, checks edited text, and builds the output and
- * the events that close a review. Apart from the output, the events depend only on stored rows, so
- * a review can be rejected or closed even if its job can no longer be loaded.
+ * loop/record/decision.c - parses a reviewer's decision, checks the text of an edit, and builds the
+ * output that an approval or an edit releases.
  */
 #include "loop/decision.h"
 
-#include "base/os/clock.h"
-#include "followup.h"
 #include "loop/failed_checks.h"
 
 #include <ctype.h>
@@ -182,68 +179,4 @@ const struct output *decision_output(struct arena *a, const struct profile *prof
 	if (decision->body.p && !check_edit(a, profile, job, decision, &source, refusal))
 		return NULL;
 	return output_new(a, profile, job, &source);
-}
-
-/* ---- events ---- */
-
-static void put_decision(struct json_out *o, const struct review_ending *ending)
-{
-	if (!ending->closed_reason.p) {
-		event_put_uuid(o, "decision_id", ending->decision->decision_id);
-		json_put_str(o, "reviewer", ending->decision->reviewer);
-	} else if (ending->decision) {
-		event_put_uuid(o, "refused_decision_id", ending->decision->decision_id);
-	}
-}
-
-static void put_reviewed(struct arena *a, struct json_out *o, const void *source)
-{
-	const struct review_ending *ending = source;
-	const struct decision_row *decision = ending->decision;
-
-	put_decision(o, ending);
-	json_put_str(o, "verdict", decision->verdict);
-	json_put_str(o, "login", decision->login);
-	event_put_optional(o, "note", decision->note);
-	if (decision->override.p)
-		json_put_raw(o, "override", decision->override);
-	if (ending->job->held)
-		json_put_bool(o, "held", true);
-	event_put_time(o, "decided_at", decision->at_ms);
-	json_put_str(o, "chain_head",
-		     arena_hex(a, ending->output ? ending->output->row.hash : decision->hash,
-			       SHA_BYTES));
-}
-
-static void put_closed(struct arena *a, struct json_out *o, const void *source)
-{
-	const struct review_ending *ending = source;
-
-	put_decision(o, ending);
-	json_put_str(o, "reason",
-		     ending->closed_reason.p ? ending->closed_reason : ending->decision->verdict);
-}
-
-int decision_events(struct arena *a, const struct review_ending *ending, struct str topic_prefix,
-		    struct outbox_row out[REVIEW_EVENTS_MAX])
-{
-	const struct followup closed = {.job = ending->job,
-					.outcome_head = ending->outcome_head,
-					.kind = CLOSED_KIND,
-					.topic = REVIEW_TOPIC,
-					.at_ms = ending->at_ms,
-					.put_members = put_closed,
-					.source = ending};
-	struct followup reviewed = closed;
-	int n = 0;
-
-	reviewed.kind = REVIEWED_KIND;
-	reviewed.topic = RESULTS_TOPIC;
-	reviewed.output = ending->output && !ending->job->held ? &ending->output->text : NULL;
-	reviewed.has_variables = true;
-	reviewed.put_members = put_reviewed;
-	if (!ending->closed_reason.p)
-		out[n++] = followup_row(a, &reviewed, topic_prefix);
-	out[n++] = followup_row(a, &closed, topic_prefix);
-	return n;
 }
