@@ -26,6 +26,9 @@ void anchor_issues(struct arena *a, struct str draft, struct issue *issue, int n
 
 bool issue_is_unanchored(const struct issue *);
 
+/* Whether @text contains @words, and not only inside longer words. */
+bool anchor_has_words(struct str text, struct str words);
+
 /* Widens a span by 500 bytes on each side. The next two functions stay within the result. */
 struct span anchor_surroundings(struct str text, struct span span);
 

@@ -40,11 +40,10 @@ struct edit_span {
 	bool is_open;	 /* the next call asks for its edit */
 };
 
-/* One refinement of one draft. It lives in the history's arena. */
+/* One refinement or repair (loop/refine/repair.h) of a draft. It lives in the history's arena. */
 struct refinement {
 	const struct draft *draft;
-	enum origin
-		origin; /* of the result; a repair uses this struct too (loop/refine/repair.h) */
+	enum origin origin;	/* of the result */
 	struct defects defects; /* of the latest discarded repair of the draft */
 	bool may_break_checks;	/* accept edits even if they fail a hard check that passed before */
 	const struct issue *issue;
@@ -58,6 +57,8 @@ struct refinement {
 /* Finds the spans of the @n issues of a draft. @n is at least 1. Borrows the issues. */
 struct refinement *refinement_plan(const struct history *, int draft_no, const struct issue *issue,
 				   int n);
+
+bool edit_span_has_issue(const struct edit_span *, const struct issue *);
 
 /* Whether both issues have the same ambiguous snippet, and so the same optional spans. */
 bool refinement_shares_spans(const struct issue *, const struct issue *);

@@ -1,6 +1,6 @@
 /*
  * tests/lib/edit_rules.h - invariants of a refinement by edits, for any response of the refiner.
- * The oracle works on a byte map of the draft, and shares no code with loop/refine/refinement.c.
+ * The oracle works on a byte map of the draft, and shares no code with loop/refine.
  */
 #ifndef TESTS_LIB_EDIT_RULES_H
 #define TESTS_LIB_EDIT_RULES_H

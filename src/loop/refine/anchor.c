@@ -59,6 +59,19 @@ static int find_all(struct str text, struct str snippet, struct span *match)
 	return n;
 }
 
+static bool is_whole_words(struct str text, struct span span)
+{
+	return !text_in_word(text, (size_t)span.at) && !text_in_word(text, (size_t)span_end(span));
+}
+
+bool anchor_has_words(struct str text, struct str words)
+{
+	for (int64_t at = -1; (at = str_find(text, words, (size_t)(at + 1))) >= 0;)
+		if (is_whole_words(text, (struct span){at, (int64_t)words.n}))
+			return true;
+	return false;
+}
+
 /* A search that was cut short is not narrowed to whole words, because more of them may follow. */
 static int find_exactly(struct str draft, struct str snippet, struct span *match)
 {
@@ -66,8 +79,7 @@ static int find_exactly(struct str draft, struct str snippet, struct span *match
 	int n_words = 0;
 
 	for (int i = 0; n < SEARCHED_MAX && i < n; i++)
-		if (!text_in_word(draft, (size_t)match[i].at) &&
-		    !text_in_word(draft, (size_t)span_end(match[i])))
+		if (is_whole_words(draft, match[i]))
 			match[n_words++] = match[i];
 	return n_words ? n_words : n;
 }

@@ -1,0 +1,196 @@
+/*
+ * loop/refine/plan.c - decides which parts of a draft the refiner may change.
+ *
+ * Each issue flags one or more ranges: the words that it quotes, the sentences that fail its check,
+ * or whole fields. The flags are sorted, and those that overlap are merged into numbered spans. If
+ * any flag is a whole field, the refinement is a rewrite.
+ */
+#include "loop/refinement.h"
+
+#include "loop/anchor.h"
+
+#include <stdlib.h>
+
+struct flags {
+	struct flagged flag[FLAGS_MAX];
+	int n;
+};
+
+static void add_flag(struct flags *all, struct flagged flag)
+{
+	if (all->n < FLAGS_MAX)
+		all->flag[all->n++] = flag;
+}
+
+/* Widens @span to whole sentences, but not beyond part @i of the draft. */
+static struct span sentence_in_part(const struct draft *draft, int i, struct span span)
+{
+	const struct span part = draft_part(draft, i);
+	const struct span sentence = anchor_sentence(span_text(draft->text, part),
+						     (struct span){span.at - part.at, span.n});
+
+	return (struct span){part.at + sentence.at, sentence.n};
+}
+
+static void flag_whole_part(const struct draft *draft, int i, const struct issue *issue,
+			    struct flags *all)
+{
+	add_flag(all, (struct flagged){.span = draft_part(draft, i), .issue = issue, .part = i});
+}
+
+/* Flags the words of @quoted that are in part @i of the draft. */
+static void flag_quote(const struct draft *draft, int i, const struct issue *issue,
+		       struct span quoted, struct flags *all)
+{
+	const struct span here = span_overlap(quoted, draft_part(draft, i));
+
+	if (here.n == 0)
+		return;
+	const struct span quote = span_of(draft->text, str_trim(span_text(draft->text, here)));
+	/* The claim around an unsupported figure may have to go too. */
+	const struct span span = issue->is_about_figure ? sentence_in_part(draft, i, quote) : quote;
+
+	add_flag(all, (struct flagged){span, quote, issue, i});
+}
+
+bool refinement_shares_spans(const struct issue *a, const struct issue *b)
+{
+	return a->n_match > 0 && b->n_match > 0 && str_eq(a->snippet, b->snippet);
+}
+
+/* Flags all matches of issue[@no] or none, because the one that it means could be left out. */
+static void flag_matches(const struct draft *draft, const struct issue *issue, int no,
+			 struct flags *all)
+{
+	const int n_before = all->n;
+
+	for (int i = 0; i < no; i++)
+		if (refinement_shares_spans(&issue[i], &issue[no]))
+			return;
+	for (int i = 0; i < issue[no].n_match; i++)
+		for (int part = 0; part < draft_parts(draft); part++)
+			flag_quote(draft, part, &issue[no], issue[no].match[i], all);
+	if (all->n == FLAGS_MAX && n_before > 0)
+		all->n = n_before;
+}
+
+/* Flags the sentence around the bytes of @found that are in part @i. Returns false if none are. */
+static bool flag_sentence(const struct draft *draft, int i, const struct issue *issue,
+			  struct span found, struct flags *all)
+{
+	const struct span here = span_overlap(found, draft_part(draft, i));
+
+	if (here.n == 0)
+		return false;
+	const struct span sentence = sentence_in_part(draft, i, here);
+
+	if (sentence.n > 0)
+		add_flag(all, (struct flagged){sentence, here, issue, i});
+	return true;
+}
+
+/* Flags the text in part @i of the draft that fails the check behind @issue. */
+static void flag_failure(const struct draft *draft, int i, const struct issue *issue,
+			 struct flags *all)
+{
+	const struct check_result *failed = issue->failed;
+	const struct span part = draft_part(draft, i), found = {failed->at, failed->n};
+	bool has_span = false;
+
+	if (found.at < 0 || (!failed->local && span_overlap(found, part).n == part.n)) {
+		flag_whole_part(draft, i, issue, all);
+		return;
+	}
+	for (int k = 0; failed->local && k < failed->n_span; k++)
+		has_span |= flag_sentence(draft, i, issue, failed->span[k], all);
+	if (!has_span)
+		flag_sentence(draft, i, issue, found, all);
+}
+
+/* Flags the text that an unambiguous issue refers to. If there is none, as when the issue has no
+ * snippet or a check fails on whitespace alone, it flags the whole draft. */
+static void flag_issue(const struct draft *draft, const struct issue *issue, struct flags *all)
+{
+	const int n_before = all->n;
+
+	for (int i = 0; i < draft_parts(draft); i++) {
+		if (issue->failed)
+			flag_failure(draft, i, issue, all);
+		else if (issue->at >= 0)
+			flag_quote(draft, i, issue, (struct span){issue->at, issue->n}, all);
+	}
+	if (all->n == n_before)
+		for (int i = 0; i < draft_parts(draft); i++)
+			flag_whole_part(draft, i, issue, all);
+}
+
+/* A total order, so that a replay sorts identically on every machine. */
+static int flag_order(const void *a, const void *b)
+{
+	const struct flagged *x = a, *y = b;
+
+	if (x->span.at != y->span.at)
+		return x->span.at < y->span.at ? -1 : 1;
+	if (x->issue != y->issue)
+		return x->issue < y->issue ? -1 : 1;
+	return (x->quote.at > y->quote.at) - (x->quote.at < y->quote.at);
+}
+
+/* Merges the @n sorted flags into the refinement's spans. */
+static void merge_flags(struct refinement *refinement, const struct flagged *flag, int n)
+{
+	struct edit_span *last = NULL;
+
+	for (int i = 0; i < n; i++) {
+		const struct span span = refinement->whole
+						 ? draft_part(refinement->draft, flag[i].part)
+						 : flag[i].span;
+
+		if (!last || span.at >= span_end(last->range)) {
+			last = &refinement->span[refinement->n_span++];
+			*last = (struct edit_span){
+				.range = span, .flag = &flag[i], .is_open = true};
+		} else if (span_end(span) > span_end(last->range)) {
+			last->range.n = span_end(span) - last->range.at;
+		}
+		last->n_flag++;
+	}
+}
+
+struct refinement *refinement_plan(const struct history *history, int draft_no,
+				   const struct issue *issue, int n)
+{
+	const struct draft *draft = &history->draft[draft_no];
+	struct refinement *refinement = arena_alloc(history->arena, sizeof(*refinement));
+	struct flags all = {.n = 0};
+
+	for (int i = 0; i < n; i++) {
+		if (issue[i].n_match > 0)
+			flag_matches(draft, issue, i, &all);
+		else
+			flag_issue(draft, &issue[i], &all);
+	}
+
+	struct flagged *flag = arena_array(history->arena, struct flagged, all.n);
+	memcpy(flag, all.flag, (size_t)all.n * sizeof(*flag));
+	qsort(flag, (size_t)all.n, sizeof(*flag), flag_order);
+
+	*refinement =
+		(struct refinement){.draft = draft,
+				    .origin = ORIGIN_refined,
+				    .issue = issue,
+				    .n_issue = n,
+				    .span = arena_array(history->arena, struct edit_span, all.n)};
+	for (int i = 0; i < all.n; i++)
+		refinement->whole |= flag[i].quote.n == 0;
+	merge_flags(refinement, flag, all.n);
+	return refinement;
+}
+
+bool edit_span_has_issue(const struct edit_span *span, const struct issue *issue)
+{
+	for (int i = 0; i < span->n_flag; i++)
+		if (span->flag[i].issue == issue)
+			return true;
+	return false;
+}
