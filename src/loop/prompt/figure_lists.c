@@ -6,9 +6,10 @@
  *	- | Total | 200 EUR |
  *
  * The context is an exact quote, without markers or ellipses, because critics copy their snippets
- * from it. The size of each list is bounded, whatever the draft.
+ * from it. The size of each list is bounded, whatever the draft. Both quote the draft, so
+ * both are fenced.
  */
-#include "figure_lists.h"
+#include "rendering.h"
 
 #include "base/text.h"
 
@@ -51,14 +52,6 @@ static struct str context_of(struct str text, struct span span)
 	return text_trim(str_sub(text, from, to - from));
 }
 
-static bool is_among(struct str text, const struct str *list, int n)
-{
-	for (int i = 0; i < n; i++)
-		if (str_eq(list[i], text))
-			return true;
-	return false;
-}
-
 /* @first is the figure's first occurrence. */
 static void put_figure(const struct draft *draft, const struct draft_figure *first, struct buf *out)
 {
@@ -79,7 +72,7 @@ static void put_figure(const struct draft *draft, const struct draft_figure *fir
 
 		const struct str context = context_of(draft->text, figure->span);
 
-		if (is_among(context, shown, n_shown))
+		if (str_row(context, shown, n_shown))
 			continue;
 		shown[n_shown++] = context;
 		buf_puts(out, "\n- ");
@@ -89,7 +82,7 @@ static void put_figure(const struct draft *draft, const struct draft_figure *fir
 		buf_printf(out, "\n(and %d more in the draft)", n_omitted);
 }
 
-void list_derived_figures(const struct draft *draft, struct buf *out)
+static void list_derived_figures(const struct draft *draft, struct buf *out)
 {
 	int next_no = 1; /* numbers first appear in ascending order */
 
@@ -101,7 +94,7 @@ void list_derived_figures(const struct draft *draft, struct buf *out)
 	}
 }
 
-void list_lost_figures(const struct draft *draft, struct buf *out)
+static void list_lost_figures(const struct draft *draft, struct buf *out)
 {
 	for (int i = 0; i < MIN(draft->n_lost, LOST_MAX); i++) {
 		buf_puts(out, i ? "\n- " : "- ");
@@ -109,4 +102,29 @@ void list_lost_figures(const struct draft *draft, struct buf *out)
 	}
 	if (draft->n_lost > LOST_MAX)
 		buf_printf(out, "\n(and %d more)", draft->n_lost - LOST_MAX);
+}
+
+void render_derived_figures(struct rendering *r)
+{
+	say(r,
+	    "\nDerived figures. The automated checks could not match these to the job's data, so "
+	    "only you can verify them. Account for each one in `figures`:\n",
+	    "\n導出された数値。自動チェックでは依頼の内容と照合できなかったため、あなたの検証が必要です。"
+	    "一つずつ `figures` で説明してください。\n");
+	open_fence(r);
+	list_derived_figures(r->draft, r->out);
+	close_fence(r);
+	buf_putc(r->out, '\n');
+}
+
+void render_lost_figures(struct rendering *r)
+{
+	say(r,
+	    "\nThis draft is a rewrite, which dropped these figures and values. Report one "
+	    "as an issue only if the task or the reader still needs it:\n",
+	    "\nこの草稿は書き直したもので、次の数値や値がなくなりました。依頼または読み手にとって必要なものに限り、指摘してください。\n");
+	open_fence(r);
+	list_lost_figures(r->draft, r->out);
+	close_fence(r);
+	buf_putc(r->out, '\n');
 }
