@@ -6,11 +6,10 @@
  *
  *  1. If only one candidate was generated, it wins.
  *  2. If both are equal apart from whitespace and Unicode normalization, the first wins.
- *  3. If only one fails a hard check, the other wins.
+ *  3. If either fails a hard check, the one that is closer to passing wins, or else the first.
  *  4. The critic compares them, once in each order, because LLMs have position bias. A draft wins
  *     if it is preferred in both orders, or in one while the other order is a tie.
- *  5. The draft with fewer failed hard checks wins, then the one with fewer failed checks, then the
- *     first.
+ *  5. The draft with fewer failed soft checks wins, or else the first.
  *
  * The second candidate and the comparisons are skipped unless the job's limits leave enough for a
  * critique afterward. If the first comparison fails, the second is skipped.

@@ -87,14 +87,4 @@ bool critique_passes(const struct profile *, const struct critique *);
 struct issue issue_of_check(struct arena *a, const struct check_result *, struct str draft,
 			    int64_t threshold);
 
-/*
- * Whether @now repeats @before, meaning that the cosine similarity of their trigrams exceeds 0.9.
- * Compares the first 8 KiB of snippets and suggestions, ignoring case, whitespace and Unicode
- * normalization. A critique of one word or less never matches.
- */
-bool critique_repeats(struct arena *a, const struct critique *before, const struct critique *now);
-
-/* Like critique_repeats(), for the first 500 bytes of two issues. */
-bool issue_repeats(struct arena *a, const struct issue *before, const struct issue *now);
-
 #endif

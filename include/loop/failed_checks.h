@@ -22,7 +22,7 @@ struct failed_check {
 
 struct failed_checks {
 	const struct failed_check *failed; /* those of the profile first, then the job's own */
-	int n, n_hard;
+	int n;
 	struct str skipped; /* see check_skipped_names() */
 	struct draft_figures figures;
 };

@@ -11,8 +11,8 @@
  *  2. Store a step with the intent of its call before sending that call.
  *  3. Drop the open call when the job finishes.
  *
- * Each call is repeated at most once, so a job makes at most 4 LLM calls per iteration, plus 6 if
- * it has two candidates. Each tool runs once per draft.
+ * Each call is repeated at most once, so a job makes at most 4 LLM calls per iteration and 2 per
+ * repair, plus 6 if it has two candidates. Each tool runs once per draft.
  *
  * A malformed response is an ordinary input, not an error. A bug aborts the process.
  */

@@ -92,8 +92,8 @@ struct draft {
 	bool rewritten;		/* produced by a rewrite, not by edits */
 	const struct str *lost; /* the figures and values that the rewrite dropped */
 	int n_lost;
-	int64_t confidence_permille;	 /* reported by the generator, or -1 */
-	uint8_t squeezed_sha[SHA_BYTES]; /* to detect a repeated draft */
+	int64_t confidence_permille;	   /* reported by the generator, or -1 */
+	uint8_t normalized_sha[SHA_BYTES]; /* to detect a repeated draft */
 };
 
 /* A first draft, not checked yet. It borrows from the answer. */

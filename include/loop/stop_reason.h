@@ -58,9 +58,6 @@
 	X(repeated_critique, escalated, \
 	  "the critic raised the same issue again after the refinement", \
 	  "修正後も批評者が同じ指摘を繰り返しました") \
-	X(oscillation, escalated, \
-	  "the critic raised an issue from an earlier iteration again", \
-	  "批評者が二回以上前と同じ指摘に戻り、修正が堂々巡りしています") \
 	X(not_converging, escalated, \
 	  "each issue was fixed, but the critic kept finding just as many new minor ones", \
 	  "指摘はすべて修正されましたが、批評者が小さな新しい指摘を減らすことなく出し続けています") \

@@ -10,8 +10,7 @@
  *	snippet                optional: the text, copied exactly from the draft
  *	category               optional
  *
- * An unanchored finding (loop/anchor.h) applies to the whole text. Other members are counted
- * and ignored.
+ * An unanchored finding (loop/anchor.h) applies to the whole text. Other members are ignored.
  *
  * The loop treats a run as a call to a free model with the role `tool`, so it is stored and
  * replayed like any other call.

@@ -6,9 +6,9 @@
 
 #include "loop/history.h"
 
-/* Fills in a call's model (unless set), output cap and reserves before it is opened or reopened. An
- * optional call (a second candidate or a comparison) also sets aside the reserve of the critique
- * that must follow it. The call's prompt replaces *prompt, unless @prompt is NULL. */
+/* Fills in a call's output cap and reserves before it is opened or reopened. An optional call (a
+ * second candidate or a comparison) also sets aside the reserve of the critique that must follow
+ * it. The call's prompt replaces *prompt, unless @prompt is NULL. */
 void charge_ahead(const struct history *, int64_t at_ms, struct call *, struct prompt *prompt);
 
 /* Charges @n failed attempts that may have been billed, each at the call's reserve. */

@@ -1,6 +1,6 @@
 /*
- * loop/history.c - stores the drafts, tool findings and critiques of a job. It also runs the checks
- * on each draft, picks the best draft, and collects the issues that must be fixed.
+ * loop/history.c - stores the drafts, tool findings and critiques of a job. It also picks the best
+ * draft, and collects the issues that must be fixed.
  */
 #include "loop/history.h"
 
@@ -9,46 +9,7 @@
 #include "loop/job/given.h"
 #include "loop/record/journal.h"
 
-/* The work that soft checks may spend on finding further spans. */
-enum { SOFT_SPANS_WORK_MAX = CHECK_WORK_MAX / 4 };
-
 /* ---- drafts ---- */
-
-struct draft draft_of_answer(const struct answer *answer)
-{
-	return (struct draft){.from = -1,
-			      .text = answer->text,
-			      .field = answer->field,
-			      .n_field = answer->n_field,
-			      .confidence_permille = answer->confidence_permille};
-}
-
-struct answer answer_of_draft(const struct draft *draft)
-{
-	return (struct answer){.text = draft->text,
-			       .field = draft->field,
-			       .n_field = draft->n_field,
-			       .confidence_permille = draft->confidence_permille};
-}
-
-void history_note_model(struct history *history, const struct call *call,
-			const struct response *response)
-{
-	const struct model answered = {.id = response->model.n ? response->model : call->model->id};
-
-	if (call->role == ROLE_TOOL || response->class != RESPONSE_complete)
-		return;
-	if (call->role != ROLE_CRITIC) {
-		struct writer *writer = arena_alloc(history->arena, sizeof(*writer));
-
-		*writer = (struct writer){answered.id, history->writers};
-		history->writers = writer;
-		return;
-	}
-	for (const struct writer *writer = history->writers; writer; writer = writer->next)
-		history->is_self_critiqued |=
-			model_same(&answered, &(struct model){.id = writer->id});
-}
 
 bool history_is_replaying(const struct history *history)
 {
@@ -73,144 +34,6 @@ struct defects history_find_defects(const struct history *history, const struct 
 		history->journal->defect = defect;
 	defects.detail[DEFECT_CHECK] = defect;
 	return defect.p ? defects : (struct defects){0};
-}
-
-int draft_parts(const struct draft *draft)
-{
-	return draft->n_field ? draft->n_field : 1;
-}
-
-struct span draft_part(const struct draft *draft, int i)
-{
-	return draft->n_field ? (struct span){draft->field[i].at, draft->field[i].n}
-			      : span_of(draft->text, draft->text);
-}
-
-/* Makes the spans of a field's result relative to the whole draft. */
-static void shift_result(struct arena *a, const struct field *field, struct check_result *result)
-{
-	struct figure *figure = arena_array(a, struct figure, result->figures.n);
-
-	for (int i = 0; i < result->figures.n; i++) {
-		figure[i] = result->figures.figure[i];
-		figure[i].span.at += field->at;
-	}
-	result->figures.figure = figure;
-	if (result->status != CHECK_FAILED)
-		return;
-	if (result->at < 0) { /* the whole field fails */
-		result->at = 0;
-		result->n = field->n;
-	}
-	result->at += field->at;
-	for (int i = 0; i < result->n_span; i++)
-		result->span[i].at += field->at;
-}
-
-/*
- * Runs a check on the whole draft, or on the field that it names. Spans in the result are relative
- * to the whole draft. All checks of a draft share the work budget in @whole.
- */
-static void run_check(const struct history *history, const struct check *check,
-		      const struct draft *draft, struct checked *whole, struct checked *fields,
-		      struct check_result *out)
-{
-	const struct field *field = str_row(check->field, draft->field, draft->n_field);
-
-	if (!field) {
-		check_run(history->arena, check, &history->job->spec, whole, out);
-		return;
-	}
-
-	struct checked *part = &fields[field - draft->field];
-
-	part->work = whole->work;
-	check_run(history->arena, check, &history->job->spec, part, out);
-	whole->work = part->work;
-	shift_result(history->arena, field, out);
-}
-
-/* Completes the spans of a local failure whose type reports only the first, part by part. */
-static void find_spans(const struct history *history, const struct draft *draft, int64_t *work,
-		       struct check_result *failed)
-{
-	const struct field *field = str_row(failed->check->field, draft->field, draft->n_field);
-	struct span *span =
-		arena_array(history->arena, struct span, draft_parts(draft) * CHECK_SPANS_MAX);
-
-	for (int i = 0; i < draft_parts(draft); i++)
-		if (!field || field == &draft->field[i])
-			failed->n_span +=
-				check_find_spans(failed->check, &history->job->spec, draft->text,
-						 draft_part(draft, i), work, &span[failed->n_span]);
-	failed->span = span;
-}
-
-struct check_result *history_new_results(const struct history *history, int *n)
-{
-	const struct profile *profile = history->profile;
-	const struct job_spec *spec = &history->job->spec;
-	const int n_check = profile->n_check + spec->n_check;
-	struct check_result *result = arena_array(history->arena, struct check_result, n_check);
-
-	*n = 0;
-	for (int i = 0; i < n_check; i++) {
-		const struct check *check = i < profile->n_check
-						    ? &profile->check[i]
-						    : &spec->check[i - profile->n_check];
-
-		if (check_applies(check, spec))
-			result[(*n)++] = (struct check_result){.check = check, .at = -1};
-	}
-	return result;
-}
-
-static void run_checks(const struct history *history, struct arena *scratch, struct draft *draft)
-{
-	const struct profile *profile = history->profile;
-	struct check_result *result = history_new_results(history, &draft->n_result);
-	struct checked whole = {.scratch = scratch, .text = draft->text};
-	struct checked fields[FIELDS_MAX];
-	int64_t hard_work = 0, soft_work = CHECK_WORK_MAX - SOFT_SPANS_WORK_MAX;
-
-	whole.evidence = history->evidence ? history->evidence
-					   : job_evidence(scratch, history->job, profile);
-	whole.derived = draft->is_edit ? DERIVED_RECORDED : profile_derived_policy(profile);
-	whole.subject = subject_of(draft->field, draft->n_field);
-	for (int i = 0; i < draft->n_field; i++)
-		fields[i] = (struct checked){.scratch = scratch,
-					     .evidence = whole.evidence,
-					     .derived = whole.derived,
-					     .text = field_text(&draft->field[i], draft->text)};
-	for (struct check_result *r = result; r < result + draft->n_result; r++) {
-		run_check(history, r->check, draft, &whole, fields, r);
-		if (r->status != CHECK_FAILED)
-			continue;
-		if (r->local && r->n_span == 0)
-			find_spans(history, draft, check_is_hard(r) ? &hard_work : &soft_work, r);
-		r->distance = check_distance(r);
-	}
-	draft->result = result;
-	draft->figures = figures_gather(history->arena, result, draft->n_result);
-}
-
-void history_check_draft(const struct history *history, struct draft *draft)
-{
-	struct arena *scratch = arena_new();
-
-	if (!history_is_replaying(history) ||
-	    !journal_recall_draft(history->journal, scratch, draft))
-		run_checks(history, scratch, draft);
-	if (history->journal)
-		history->journal->checked = draft;
-	for (int i = 0; i < draft->n_result; i++) {
-		if (draft->result[i].status == CHECK_FAILED) {
-			draft->n_failed++;
-			draft->n_hard_failed += check_is_hard(&draft->result[i]);
-		}
-	}
-	sha256(text_normalize(scratch, draft->text), draft->squeezed_sha);
-	arena_free(scratch);
 }
 
 const struct draft *history_add_draft(struct history *history, const struct draft *checked)
@@ -404,4 +227,23 @@ void history_use_models(struct history *history, const struct model model[N_ROLE
 		if (model[role].name.p)
 			current->model[role] = model[role];
 	history->profile = current;
+}
+
+void history_note_model(struct history *history, const struct call *call,
+			const struct response *response)
+{
+	const struct model answered = {.id = response->model.n ? response->model : call->model->id};
+
+	if (call->role == ROLE_TOOL || response->class != RESPONSE_complete)
+		return;
+	if (call->role != ROLE_CRITIC) {
+		struct writer *writer = arena_alloc(history->arena, sizeof(*writer));
+
+		*writer = (struct writer){answered.id, history->writers};
+		history->writers = writer;
+		return;
+	}
+	for (const struct writer *writer = history->writers; writer; writer = writer->next)
+		history->is_self_critiqued |=
+			model_same(&answered, &(struct model){.id = writer->id});
 }

@@ -5,20 +5,68 @@
 #include "stuck.h"
 
 #include "base/text.h"
+#include "check/text/similarity.h"
 #include "loop/anchor.h"
 
 enum {
 	SUGGESTION_BYTES_MAX = 1 << 10, /* longer ones are not searched */
 	ADJACENT_BYTES = 2,		/* a quote this close to a deletion refers to it */
+	REPEATS_OVER_PERMILLE = 900,
+	/* Only a prefix is compared, because each is compared with all earlier ones. */
+	COMPARED_BYTES_MAX = 8 << 10,
+	ISSUE_BYTES_MAX = 500,
 };
 
 bool stuck_draft(const struct history *history, const struct draft *refined)
 {
 	for (int i = 0; i < refined->from; i++)
-		if (memcmp(history->draft[i].squeezed_sha, refined->squeezed_sha, SHA_BYTES) == 0)
+		if (memcmp(history->draft[i].normalized_sha, refined->normalized_sha, SHA_BYTES) ==
+		    0)
 			return true;
 	return false;
 }
+
+/* ---- the same wording ---- */
+
+/* Joins the snippets and suggestions of issues, up to @max bytes. */
+static struct str issue_text(struct arena *scratch, const struct issue *issue, int n_issue,
+			     size_t max)
+{
+	size_t n = 0;
+
+	for (int i = 0; i < n_issue; i++)
+		n += issue[i].snippet.n + issue[i].suggestion.n + strlen("\n\n");
+	struct buf all = BUF(n + 1);
+	for (int i = 0; i < n_issue; i++) {
+		buf_str(&all, issue[i].snippet);
+		buf_putc(&all, '\n');
+		buf_str(&all, issue[i].suggestion);
+		buf_putc(&all, '\n');
+	}
+	return str_cut(arena_take(scratch, &all), max);
+}
+
+static bool is_similar(struct arena *a, struct str before, struct str now)
+{
+	const int64_t permille =
+		similarity_permille(text_fold_compact(a, before), text_fold_compact(a, now));
+
+	return permille > REPEATS_OVER_PERMILLE && text_words(before) > 1 && text_words(now) > 1;
+}
+
+bool critique_repeats(struct arena *a, const struct critique *before, const struct critique *now)
+{
+	return is_similar(a, issue_text(a, before->issue, before->n_issue, COMPARED_BYTES_MAX),
+			  issue_text(a, now->issue, now->n_issue, COMPARED_BYTES_MAX));
+}
+
+bool issue_repeats(struct arena *a, const struct issue *before, const struct issue *now)
+{
+	return is_similar(a, issue_text(a, before, 1, ISSUE_BYTES_MAX),
+			  issue_text(a, now, 1, ISSUE_BYTES_MAX));
+}
+
+/* ---- the same span ---- */
 
 /* Maps a span from the previous draft into @draft, extending it over any edit that it overlaps. */
 static struct span map_span(const struct draft *draft, struct span span)
@@ -57,15 +105,8 @@ static struct str differing_words(struct str text, struct str other)
 
 static bool suggests(struct arena *a, const struct issue *issue, struct str words)
 {
-	if (issue->suggestion.n > SUGGESTION_BYTES_MAX)
-		return false;
-	const struct str suggestion = text_fold(a, issue->suggestion);
-	words = text_trim(text_fold(a, words));
-	for (int64_t at = -1; (at = str_find(suggestion, words, (size_t)(at + 1))) >= 0;)
-		if (!text_in_word(suggestion, (size_t)at) &&
-		    !text_in_word(suggestion, (size_t)at + words.n))
-			return true;
-	return false;
+	return issue->suggestion.n <= SUGGESTION_BYTES_MAX &&
+	       anchor_has_words(text_fold(a, issue->suggestion), text_trim(text_fold(a, words)));
 }
 
 /* Issues about figures are left to critique_repeats(). A derivation names old and new values alike,
@@ -112,6 +153,8 @@ static enum stop_reason compare_at_span(const struct history *history, const str
 		return STOP_repeated_critique;
 	return STOP_NONE;
 }
+
+/* ---- the whole critique ---- */
 
 /* Counts a draft's blocking issues if all of them are new, from the critic, and exactly at the
  * threshold. Otherwise returns 0. */
@@ -168,7 +211,7 @@ static enum stop_reason higher_priority(enum stop_reason a, enum stop_reason b)
 
 enum stop_reason stuck_critique(const struct history *history, const struct critique *now)
 {
-	enum stop_reason reason = STOP_NONE, repeat = STOP_repeated_critique;
+	enum stop_reason reason = STOP_NONE;
 
 	for (const struct draft *draft = &history->draft[now->draft_no]; draft->from >= 0;
 	     draft = &history->draft[draft->from]) {
@@ -176,9 +219,7 @@ enum stop_reason stuck_critique(const struct history *history, const struct crit
 
 		if (critique_repeats(history->arena, before, now) &&
 		    !has_fewer_matches(before, now))
-			reason = higher_priority(reason, repeat);
-		if (draft->origin == ORIGIN_refined)
-			repeat = STOP_oscillation; /* for critiques before the previous one */
+			reason = higher_priority(reason, STOP_repeated_critique);
 		for (int i = 0; i < before->n_issue; i++)
 			for (int k = 0; k < now->n_issue; k++)
 				reason = higher_priority(reason, compare_at_span(history, draft,

@@ -9,6 +9,7 @@
 #include "loop/compare.h"
 #include "loop/critique.h"
 #include "loop/refinement.h"
+#include "loop/stuck.h"
 
 #define NONCE "c0ffee123456"
 #define HEAD(rating) "{\"nonce\":\"" NONCE "\",\"ratings\":{\"fact\":\"" rating "\"},"

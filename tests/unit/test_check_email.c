@@ -41,7 +41,6 @@ static struct email check_email(const char *spec, const struct job *j, const cha
 
 	answer_join(arena, &profile, (struct str[]){str_c(subject), str_c(body)}, &answer);
 	const struct failed_checks all = failed_checks_of(arena, &profile, j, &answer);
-	assert_int_equal(all.n_hard, all.n && all.failed->hard);
 	return (struct email){answer.text, all.n ? all.failed : NULL};
 }
 

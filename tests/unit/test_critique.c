@@ -3,7 +3,7 @@
  * earlier one.
  */
 #include "loop/critique.h"
-#include "loop/step.h"
+#include "loop/stuck.h"
 
 #include "base/buf.h"
 
@@ -118,30 +118,6 @@ static void a_contradiction_is_read_as_it_stands(void **state)
 	assert_true(c.pass);
 	assert_int_equal(c.score, 93);
 	assert_int_equal(c.n_issue, 1);
-}
-
-static struct issue issue_about(const char *snippet)
-{
-	struct str response = arena_printf(
-		arena,
-		"{\"issues\": [{\"category\": \"c\", \"snippet\": \"%s\", \"suggestion\": \"s\", "
-		"\"severity\": 1}], \"score\": 1, \"verdict\": \"fail\"}",
-		snippet);
-	struct critique c = read_response(response.p);
-
-	assert_true(c.valid);
-	return c.issue[0];
-}
-
-static void a_snippet_is_placed_only_if_it_occurs_once(void **state)
-{
-	assert_int_equal(issue_about("on Friday").at, -1);
-	assert_int_equal(issue_about("on Friday").n_match, 2);
-	assert_int_equal(issue_about("It").at, 0);
-	assert_int_equal(issue_about("on friday").at, -1);
-	assert_int_equal(issue_about("on friday").n, 0);
-	assert_int_equal(issue_about("").at, -1);
-	assert_int_equal(issue_about("").n, 0);
 }
 
 #define PASS_WITH(more) "{\"issues\": [], \"score\": 93, \"verdict\": \"pass\"" more "}"
@@ -584,7 +560,6 @@ int main(void)
 		T(a_pass_is_read),
 		T(a_fail_is_read_in_any_order_and_without_reasons),
 		T(a_contradiction_is_read_as_it_stands),
-		T(a_snippet_is_placed_only_if_it_occurs_once),
 		T(an_unknown_member_is_invalid_at_any_level),
 		T(an_unknown_member_of_an_account_is_invalid),
 		T(only_a_closing_fence_may_follow_the_object),

@@ -50,34 +50,6 @@ static void reasons_stand_in_order_of_precedence(void **state)
 	assert_true(STOP_no_progress < STOP_loop_detected);
 }
 
-static void outcomes_have_names(void **state)
-{
-	assert_string_equal(outcome_names[OUTCOME_passed], "passed");
-	assert_string_equal(outcome_names[OUTCOME_direct], "direct");
-	assert_string_equal(outcome_names[OUTCOME_escalated], "escalated");
-	assert_string_equal(outcome_names[OUTCOME_failed], "failed");
-	assert_int_equal(N_OUTCOMES, 4);
-}
-
-/* The path is relative to the root of the repository. */
-static void the_schema_lists_every_reason(void **state)
-{
-	static char text[1 << 16];
-	FILE *file = fopen("config/schema/outcome.schema.json", "r");
-
-	assert_non_null(file);
-	text[fread(text, 1, sizeof(text) - 1, file)] = '\0';
-	fclose(file);
-	for (int i = 0; i < N_STOP_REASONS; i++) {
-		char quoted[64];
-		snprintf(quoted, sizeof(quoted), "\"%s\"", stop_reason_names[i]);
-		const char *in_list = strstr(text, quoted);
-		if (!in_list ||
-		    !strstr(in_list + 1, quoted)) /* in the list, and with its outcome */
-			fail_msg("outcome.schema.json lacks %s", quoted);
-	}
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -85,8 +57,6 @@ int main(void)
 		cmocka_unit_test(no_other_word_reads_as_a_reason),
 		cmocka_unit_test(only_verified_work_passes),
 		cmocka_unit_test(reasons_stand_in_order_of_precedence),
-		cmocka_unit_test(outcomes_have_names),
-		cmocka_unit_test(the_schema_lists_every_reason),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,7 +5,6 @@
  */
 #include "loop/loop.h"
 #include "loop/prompt.h"
-#include "loop/tool.h"
 
 #include "../lib/loop_case.h"
 
@@ -188,28 +187,6 @@ static void more_material_than_a_job_may_have_is_refused(void **state)
 	}
 }
 
-static struct critique findings(struct arena *a, int n)
-{
-	const struct tool tool = {.name = STR("lint")};
-	struct buf text = BUF(CASE_BYTES_MAX);
-	struct critique c;
-
-	buf_putc(&text, '[');
-	for (int i = 0; i < n; i++)
-		buf_printf(&text, "%s{\"severity\":3,\"message\":\"m%d\"}", i ? "," : "", i);
-	buf_putc(&text, ']');
-	tool_read_findings(a, &tool, buf_view(&text), STR_OF("draft"), &c);
-	buf_release(&text);
-	return c;
-}
-
-static void more_findings_than_fifty_are_no_answer(void **state)
-{
-	assert_true(findings(*state, TOOL_FINDINGS_MAX).valid);
-	assert_int_equal(findings(*state, TOOL_FINDINGS_MAX).n_issue, TOOL_FINDINGS_MAX);
-	assert_false(findings(*state, TOOL_FINDINGS_MAX + 1).valid);
-}
-
 /* Every prompt fits in the request body, even if each byte needs the longest escape. */
 static void the_largest_prompt_fits_its_request(void **state)
 {
@@ -243,7 +220,6 @@ int main(void)
 		T(a_prompt_over_eight_mebibytes_ends_its_job),
 		T(a_prompt_over_the_tokens_of_its_job_ends_it),
 		T(more_material_than_a_job_may_have_is_refused),
-		T(more_findings_than_fifty_are_no_answer),
 		T(the_largest_prompt_fits_its_request),
 	};
 

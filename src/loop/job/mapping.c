@@ -11,7 +11,7 @@
 #include "loop/content.h"
 #include "loop/variables.h"
 
-enum { EVENT_BYTES_MAX = 8 * MESSAGE_BYTES_MAX }; /* it may hold a row twice, and a schema */
+enum { RECORD_BYTES_MAX = 8 * MESSAGE_BYTES_MAX }; /* it may hold a row twice, and a schema */
 
 /* Debezium's stand-in for a large PostgreSQL value that an update did not change. */
 #define UNAVAILABLE "__debezium_unavailable_value"
@@ -303,7 +303,7 @@ enum mapping_verdict mapping_apply(struct arena *a, const struct mapping *mappin
 	if (in->timestamp_ms > 0 && in->timestamp_ms < mapping->since_ms)
 		return ERR_SET(err, MAPPING_SKIP, "the event is older than `since`");
 
-	m.reason = connect_unwrap(in->value, EVENT_BYTES_MAX, &event, err);
+	m.reason = connect_unwrap(in->value, RECORD_BYTES_MAX, &event, err);
 	m.event = event.payload;
 	if (m.reason == DEAD_duplicate_key)
 		m.reason = ERR_SET(err, m.reason, "an object of the event has a key twice");

@@ -145,11 +145,6 @@ static enum dead_reason read_structured(struct envelope *envelope, const struct 
 		       : ERR_SET(envelope->err, DEAD_missing_field, "data: is missing");
 }
 
-static int by_key(const void *a, const void *b)
-{
-	return str_cmp(((const struct attribute *)a)->key, ((const struct attribute *)b)->key);
-}
-
 static enum dead_reason write_attributes(struct envelope *envelope)
 {
 	struct buf text = BUF(ATTRIBUTES_BYTES_MAX);
@@ -158,7 +153,7 @@ static enum dead_reason write_attributes(struct envelope *envelope)
 	if (envelope->n_attribute == 0)
 		return DEAD_NONE;
 	qsort(envelope->attribute, (size_t)envelope->n_attribute, sizeof(*envelope->attribute),
-	      by_key);
+	      str_order);
 	json_open(&out, NULL, '{');
 	for (int i = 0; i < envelope->n_attribute; i++)
 		json_put_pair(&out, envelope->attribute[i].key, envelope->attribute[i].value);

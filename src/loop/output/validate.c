@@ -31,7 +31,7 @@ static bool has_control(struct str text)
 	int32_t c;
 
 	for (size_t at = 0; (c = text_next(text, &at)) >= 0;)
-		if ((c < ' ' && !text_is_space(c)) || (c >= 0x7F && c < 0xA0) ||
+		if ((text_is_control(c) && !(c >= '\t' && c <= '\r')) ||
 		    (c >= 0x202A && c <= 0x202E) || (c >= 0x2066 && c <= 0x2069))
 			return true;
 	return false;

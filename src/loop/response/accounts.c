@@ -5,6 +5,7 @@
 #include "accounts.h"
 
 #include "base/text.h"
+#include "loop/anchor.h"
 #include "loop/refinement.h"
 
 enum { SEARCHED_BYTES_MAX = 1000 }; /* of a plain issue, for the figure that it quotes */
@@ -46,15 +47,6 @@ static bool read_accounts(struct arena *a, const struct json *array, struct acco
 	return true;
 }
 
-static bool quotes(struct str text, struct str words)
-{
-	text = str_cut(text, SEARCHED_BYTES_MAX);
-	for (int64_t at = -1; (at = str_find(text, words, (size_t)(at + 1))) >= 0;)
-		if (!text_in_word(text, (size_t)at) && !text_in_word(text, (size_t)at + words.n))
-			return true;
-	return false;
-}
-
 /* Returns the listed issue that is about the same words as @raised, or NULL. A plain string has no
  * snippet, so it matches if it quotes the figure. */
 static struct issue *find_listed(const struct profile *profile, struct issue *listed, int n,
@@ -63,14 +55,15 @@ static struct issue *find_listed(const struct profile *profile, struct issue *li
 	const struct span figure = {raised->at, raised->n};
 
 	for (struct issue *issue = listed; issue < listed + n; issue++) {
+		const struct span quote = {issue->at, issue->n};
 		const bool is_plain =
 			profile->critique == CRITIQUE_PLAIN_ISSUES && !issue->snippet.p;
 
 		if (issue->is_about_figure)
 			continue;
-		if (is_plain ? quotes(issue->suggestion, raised->snippet)
-			     : span_overlap((struct span){issue->at, issue->n}, figure).n ==
-				       figure.n)
+		if (is_plain ? anchor_has_words(str_cut(issue->suggestion, SEARCHED_BYTES_MAX),
+						raised->snippet)
+			     : span_overlap(quote, figure).n == figure.n)
 			return issue;
 	}
 	return NULL;

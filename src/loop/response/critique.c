@@ -1,23 +1,15 @@
 /*
  * loop/response/critique.c - parses a critic's response as specified in loop/critique.h. It also
- * converts failed checks to issues, and detects repeated critiques.
+ * converts failed checks to issues.
  */
 #include "loop/critique.h"
 
 #include "accounts.h"
 #include "base/text.h"
-#include "check/text/similarity.h"
 #include "loop/anchor.h"
 #include "loop/response/reasoning.h"
 
 #include <math.h>
-
-enum {
-	REPEATS_OVER_PERMILLE = 900,
-	/* Only a prefix is compared, because each is compared with all earlier ones. */
-	COMPARED_BYTES_MAX = 8 << 10,
-	ISSUE_BYTES_MAX = 500,
-};
 
 /* "figures" is first so that it can be skipped for drafts without derived figures. */
 static const char *const keys[] = {"figures", "issues",	 "reasons", "nonce",
@@ -340,42 +332,4 @@ struct issue issue_of_check(struct arena *a, const struct check_result *r, struc
 		issue.snippet = str_sub(draft, (size_t)s.at, (size_t)s.n);
 	}
 	return issue;
-}
-
-/* Joins the snippets and suggestions of issues, up to @max bytes. */
-static struct str issue_text(struct arena *scratch, const struct issue *issue, int n_issue,
-			     size_t max)
-{
-	size_t n = 0;
-
-	for (int i = 0; i < n_issue; i++)
-		n += issue[i].snippet.n + issue[i].suggestion.n + strlen("\n\n");
-	struct buf all = BUF(n + 1);
-	for (int i = 0; i < n_issue; i++) {
-		buf_str(&all, issue[i].snippet);
-		buf_putc(&all, '\n');
-		buf_str(&all, issue[i].suggestion);
-		buf_putc(&all, '\n');
-	}
-	return str_cut(arena_take(scratch, &all), max);
-}
-
-static bool is_similar(struct arena *a, struct str before, struct str now)
-{
-	const int64_t permille =
-		similarity_permille(text_fold_compact(a, before), text_fold_compact(a, now));
-
-	return permille > REPEATS_OVER_PERMILLE && text_words(before) > 1 && text_words(now) > 1;
-}
-
-bool critique_repeats(struct arena *a, const struct critique *before, const struct critique *now)
-{
-	return is_similar(a, issue_text(a, before->issue, before->n_issue, COMPARED_BYTES_MAX),
-			  issue_text(a, now->issue, now->n_issue, COMPARED_BYTES_MAX));
-}
-
-bool issue_repeats(struct arena *a, const struct issue *before, const struct issue *now)
-{
-	return is_similar(a, issue_text(a, before, 1, ISSUE_BYTES_MAX),
-			  issue_text(a, now, 1, ISSUE_BYTES_MAX));
 }

@@ -1,0 +1,207 @@
+/*
+ * loop/checks.c - runs the checks of a profile and a job on a draft.
+ *
+ * The loop checks each new draft, unless a replay loads the results from the step's journal. The
+ * same checks run on the text that a reviewer views or edits, where each failure is explained.
+ */
+#include "loop/failed_checks.h"
+
+#include "base/text.h"
+#include "loop/record/journal.h"
+
+#include <sys/param.h>
+
+/* The work that soft checks may spend on finding further spans. */
+enum { SOFT_SPANS_WORK_MAX = CHECK_WORK_MAX / 4 };
+
+/* Makes the spans of a field's result relative to the whole draft. */
+static void shift_result(struct arena *a, const struct field *field, struct check_result *result)
+{
+	struct figure *figure = arena_array(a, struct figure, result->figures.n);
+
+	for (int i = 0; i < result->figures.n; i++) {
+		figure[i] = result->figures.figure[i];
+		figure[i].span.at += field->at;
+	}
+	result->figures.figure = figure;
+	if (result->status != CHECK_FAILED)
+		return;
+	if (result->at < 0) { /* the whole field fails */
+		result->at = 0;
+		result->n = field->n;
+	}
+	result->at += field->at;
+	for (int i = 0; i < result->n_span; i++)
+		result->span[i].at += field->at;
+}
+
+/*
+ * Runs a check on the whole draft, or on the field that it names. Spans in the result are relative
+ * to the whole draft. All checks of a draft share the work budget in @whole.
+ */
+static void run_check(const struct history *history, const struct check *check,
+		      const struct draft *draft, struct checked *whole, struct checked *fields,
+		      struct check_result *out)
+{
+	const struct field *field = str_row(check->field, draft->field, draft->n_field);
+
+	if (!field) {
+		check_run(history->arena, check, &history->job->spec, whole, out);
+		return;
+	}
+
+	struct checked *part = &fields[field - draft->field];
+
+	part->work = whole->work;
+	check_run(history->arena, check, &history->job->spec, part, out);
+	whole->work = part->work;
+	shift_result(history->arena, field, out);
+}
+
+/* Completes the spans of a local failure whose type reports only the first, part by part. */
+static void find_spans(const struct history *history, const struct draft *draft, int64_t *work,
+		       struct check_result *failed)
+{
+	const struct field *field = str_row(failed->check->field, draft->field, draft->n_field);
+	struct span *span =
+		arena_array(history->arena, struct span, draft_parts(draft) * CHECK_SPANS_MAX);
+
+	for (int i = 0; i < draft_parts(draft); i++)
+		if (!field || field == &draft->field[i])
+			failed->n_span +=
+				check_find_spans(failed->check, &history->job->spec, draft->text,
+						 draft_part(draft, i), work, &span[failed->n_span]);
+	failed->span = span;
+}
+
+struct check_result *history_new_results(const struct history *history, int *n)
+{
+	const struct profile *profile = history->profile;
+	const struct job_spec *spec = &history->job->spec;
+	const int n_check = profile->n_check + spec->n_check;
+	struct check_result *result = arena_array(history->arena, struct check_result, n_check);
+
+	*n = 0;
+	for (int i = 0; i < n_check; i++) {
+		const struct check *check = i < profile->n_check
+						    ? &profile->check[i]
+						    : &spec->check[i - profile->n_check];
+
+		if (check_applies(check, spec))
+			result[(*n)++] = (struct check_result){.check = check, .at = -1};
+	}
+	return result;
+}
+
+static void run_checks(const struct history *history, struct arena *scratch, struct draft *draft)
+{
+	const struct profile *profile = history->profile;
+	struct check_result *result = history_new_results(history, &draft->n_result);
+	struct checked whole = {.scratch = scratch, .text = draft->text};
+	struct checked fields[FIELDS_MAX];
+	int64_t hard_work = 0, soft_work = CHECK_WORK_MAX - SOFT_SPANS_WORK_MAX;
+
+	whole.evidence = history->evidence ? history->evidence
+					   : job_evidence(scratch, history->job, profile);
+	whole.derived = draft->is_edit ? DERIVED_RECORDED : profile_derived_policy(profile);
+	whole.subject = subject_of(draft->field, draft->n_field);
+	for (int i = 0; i < draft->n_field; i++)
+		fields[i] = (struct checked){.scratch = scratch,
+					     .evidence = whole.evidence,
+					     .derived = whole.derived,
+					     .text = field_text(&draft->field[i], draft->text)};
+	for (struct check_result *r = result; r < result + draft->n_result; r++) {
+		run_check(history, r->check, draft, &whole, fields, r);
+		if (r->status != CHECK_FAILED)
+			continue;
+		if (r->local && r->n_span == 0)
+			find_spans(history, draft, check_is_hard(r) ? &hard_work : &soft_work, r);
+		r->distance = check_distance(r);
+	}
+	draft->result = result;
+	draft->figures = figures_gather(history->arena, result, draft->n_result);
+}
+
+void history_check_draft(const struct history *history, struct draft *draft)
+{
+	struct arena *scratch = arena_new();
+
+	if (!history_is_replaying(history) ||
+	    !journal_recall_draft(history->journal, scratch, draft))
+		run_checks(history, scratch, draft);
+	if (history->journal)
+		history->journal->checked = draft;
+	for (int i = 0; i < draft->n_result; i++) {
+		if (draft->result[i].status == CHECK_FAILED) {
+			draft->n_failed++;
+			draft->n_hard_failed += check_is_hard(&draft->result[i]);
+		}
+	}
+	sha256(text_normalize(scratch, draft->text), draft->normalized_sha);
+	arena_free(scratch);
+}
+
+/* ---- for reviewers ---- */
+
+static void set_spans(struct arena *a, const struct draft *draft, const struct check_result *result,
+		      struct failed_check *out)
+{
+	const struct field *field = str_row(result->check->field, draft->field, draft->n_field);
+	const int64_t part_bytes = field ? field->n : (int64_t)draft->text.n;
+
+	if (result->local && result->n_span > 0) {
+		out->span = result->span;
+		out->n_span = MIN(result->n_span, CHECK_SPANS_MAX);
+	} else if (result->at >= 0 && result->n > 0 && result->n < part_bytes) {
+		struct span *span = arena_alloc(a, sizeof(*span));
+
+		*span = (struct span){result->at, result->n};
+		out->span = span;
+		out->n_span = 1;
+	}
+}
+
+static struct failed_checks explain_failures(struct arena *a, const struct profile *profile,
+					     const struct job *job, const struct answer *text,
+					     bool is_edit)
+{
+	const struct history history = {.arena = a, .profile = profile, .job = job};
+	struct draft draft = {.text = text->text,
+			      .field = text->field,
+			      .n_field = text->n_field,
+			      .is_edit = is_edit};
+
+	history_check_draft(&history, &draft);
+	struct failed_check *failed = arena_array(a, struct failed_check, draft.n_failed);
+	const struct failed_checks all = {
+		.failed = failed,
+		.n = draft.n_failed,
+		.figures = draft.figures,
+		.skipped = check_skipped_names(a, draft.result, draft.n_result)};
+	for (const struct check_result *result = draft.result;
+	     result < draft.result + draft.n_result; result++) {
+		if (result->status != CHECK_FAILED)
+			continue;
+		*failed = (struct failed_check){.check = result->check,
+						.hard = check_is_hard(result)};
+		set_spans(a, &draft, result, failed);
+		for (int language = 0; language < N_LANGUAGES; language++)
+			failed->sentence[language] =
+				check_sentence(a, result, &job->spec, draft.text, failed->span,
+					       failed->n_span, language == LANG_JA);
+		failed++;
+	}
+	return all;
+}
+
+struct failed_checks failed_checks_of(struct arena *a, const struct profile *profile,
+				      const struct job *job, const struct answer *text)
+{
+	return explain_failures(a, profile, job, text, false);
+}
+
+struct failed_checks failed_checks_of_edit(struct arena *a, const struct profile *profile,
+					   const struct job *job, const struct answer *text)
+{
+	return explain_failures(a, profile, job, text, true);
+}
