@@ -6,7 +6,6 @@
 #include "cmd/shared/provider_wait.h"
 
 #include "base/decimal.h"
-#include "db/query.h"
 #include "loop/row.h"
 #include "loop/stop_reason.h"
 
@@ -161,78 +160,61 @@ struct change {
 };
 
 /* Parses the operands. Returns an error message, or NULL. */
-static const char *read_change(const struct command *self, const struct command_line *line,
-			       struct change *change)
+static const char *read_change(const struct invocation *cmd, struct change *change)
 {
 	static const char *const verbs[] = {"pause", "resume", "cancel", NULL};
 	static const char *const states[] = {"paused", "running", "canceled"};
-	const int verb = str_among(str_c(line->operand[0]), verbs);
+	const int verb = str_among(str_c(cmd->operand[0]), verbs);
 	int64_t micro_usd;
 
-	if (verb >= 0 && line->n_operand == 2) {
+	if (verb >= 0 && cmd->n_operand == 2) {
 		change->state = states[verb];
-	} else if (strcmp(line->operand[0], "budget") == 0 && line->n_operand == 3) {
-		if (!usd_read(str_c(line->operand[2]), &micro_usd))
+	} else if (strcmp(cmd->operand[0], "budget") == 0 && cmd->n_operand == 3) {
+		if (!usd_read(str_c(cmd->operand[2]), &micro_usd))
 			return "budget: expected US dollars, such as 120 or 0.50";
-		change->budget_micro_usd = arena_printf(line->a, "%lld", (long long)micro_usd).p;
+		change->budget_micro_usd = arena_printf(cmd->a, "%lld", (long long)micro_usd).p;
 	} else {
-		return self->operands;
+		return cmd->command->operands;
 	}
-	change->batch = command_batch(line, line->operand[1]);
+	change->batch = command_batch(cmd, cmd->operand[1]);
 	return *change->batch ? NULL : "the batch name is empty";
 }
 
-static int apply_change(const struct command *self, struct pg *pg, const struct change *change)
+static bool apply_change(struct invocation *cmd, const struct change *change)
 {
-	const char *const param[] = {change->batch, change->state, change->budget_micro_usd,
-				     command_user_name()};
-	struct pg_rows *rows;
-	struct err err;
+	const struct pg_rows *state =
+		command_rows(cmd, SQL(batch_change), change->batch, change->state,
+			     change->budget_micro_usd, command_user_name());
 
-	if (pg_query(pg, SQL(batch_change), param, 4, &rows, &err) != ST_OK)
-		return command_fail(self, EXIT_UNAVAILABLE, err.text);
-	const bool is_canceled = str_is(pg_text(rows, 0, 0), "canceled");
-	pg_rows_free(rows);
-	if (is_canceled && !str_is(str_c(change->state), "canceled"))
-		return command_fail(
-			self, EXIT_DATA,
-			"this batch is canceled permanently; submit its rows under another batch "
-			"name (rows that already have an output are skipped)");
-	return EXIT_DONE;
+	if (!state)
+		return false;
+	if (!str_is(pg_text(state, 0, 0), "canceled") || str_is(str_c(change->state), "canceled"))
+		return true;
+	command_fail(cmd, EXIT_DATA,
+		     "this batch is canceled permanently; submit its rows under another batch "
+		     "name (rows that already have an output are skipped)");
+	return false;
 }
 
-static int list(const struct command *self, const struct command_line *line, struct pg *pg,
-		const char *batch)
-{
-	struct json *batches;
-	struct err err;
-
-	if (query_json(pg, SQL(batch_list), &batch, 1, &batches, &err) != ST_OK)
-		return command_fail(self, EXIT_UNAVAILABLE, err.text);
-	const int exit_status = command_print(self, line, batches, put_text);
-	if (batch && member_int(json_item(batches, 0), "n_jobs") == 0)
-		terminal_error(
-			NULL, 0, batch,
-			"this batch has no jobs yet, so check the name; the change applies to jobs "
-			"that arrive later");
-	json_free(batches);
-	return exit_status;
-}
-
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
 	struct change change = {.batch = NULL};
-	const char *error = line->n_operand ? read_change(self, line, &change) : NULL;
+	const char *error = cmd->n_operand ? read_change(cmd, &change) : NULL;
 
 	if (error)
-		return command_fail(self, EXIT_USAGE, error);
-	struct pg *pg = command_connect(self, line);
-	if (!pg)
-		return EXIT_UNAVAILABLE;
-	int exit_status = change.batch ? apply_change(self, pg, &change) : EXIT_DONE;
-	if (exit_status == EXIT_DONE)
-		exit_status = list(self, line, pg, change.batch);
-	pg_free(pg);
+		return command_fail(cmd, EXIT_USAGE, error);
+	if (change.batch && !apply_change(cmd, &change))
+		return cmd->failure;
+
+	const struct json *batches = command_query(cmd, SQL(batch_list), change.batch);
+	if (!batches)
+		return cmd->failure;
+
+	const int exit_status = command_print(cmd, batches, put_text);
+	if (change.batch && member_int(json_item(batches, 0), "n_jobs") == 0)
+		terminal_error(NULL, 0, change.batch,
+			       "this batch has no jobs yet, so check the name; the change applies "
+			       "to jobs that arrive later");
 	return exit_status;
 }
 

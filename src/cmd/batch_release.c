@@ -7,7 +7,6 @@
 #include "cmd/shared/command.h"
 
 #include "cmd/shared/progress.h"
-#include "db/query.h"
 
 #include <poll.h>
 
@@ -26,7 +25,7 @@ static enum status await_workers(struct pg *pg, const char *batch, struct err *e
 	while ((status = pg_query(pg, SQL(batch_release_progress), &batch, 1, &rows, err)) ==
 	       ST_OK) {
 		const int64_t n_queued = pg_int(rows, 0, N_QUEUED);
-		const bool can_continue = str_is(pg_text(rows, 0, CAN_CONTINUE), "t");
+		const bool can_continue = pg_bool(rows, 0, CAN_CONTINUE);
 
 		pg_rows_free(rows);
 		if (n_queued == 0 || !can_continue)
@@ -64,49 +63,32 @@ static void put_text(const struct json *result, struct terminal *term)
 		      "[{running#unfinished job} will be released on passing.\n]");
 }
 
-static int release(const struct command *self, const struct command_line *line, struct pg *pg)
+static int run(struct invocation *cmd)
 {
-	const char *batch = command_batch(line, line->operand[0]);
+	const char *batch = command_batch(cmd, cmd->operand[0]);
 	const char *const param[] = {batch, command_user_name(),
-				     command_value(line, "override") ? "true" : "false"};
+				     command_value(cmd, "override") ? "true" : "false"};
 	struct json *result;
 	struct err err;
 
-	if (pg_query(pg, SQL(batch_release), param, 3, NULL, &err) != ST_OK) {
-		const char *fix = pg_failed_with(pg, SPOT_CHECK_REFUSAL)
-					  ? "; see `draftmill batch spot-check`, or add --override"
-					  : "";
-
-		return command_fail(self, pg_was_refused(pg) ? EXIT_DATA : EXIT_UNAVAILABLE,
-				    arena_printf(line->a, "%s%s", err.text, fix).p);
+	if (command_refuses_evaluation(cmd, batch) || !command_connect(cmd))
+		return cmd->failure;
+	if (pg_query(cmd->pg, SQL(batch_release), param, 3, NULL, &err) != ST_OK) {
+		if (pg_failed_with(cmd->pg, SPOT_CHECK_REFUSAL))
+			(void)err_set(&err, ST_INVALID,
+				      "%s; see `draftmill batch spot-check`, or add --override",
+				      err.text);
+		return command_fail_query(cmd, &err);
 	}
-	if (await_workers(pg, batch, &err) != ST_OK ||
-	    query_json(pg, SQL(batch_release_result), &batch, 1, &result, &err) != ST_OK) {
+	if (await_workers(cmd->pg, batch, &err) != ST_OK ||
+	    query_json(cmd->pg, SQL(batch_release_result), &batch, 1, &result, &err) != ST_OK) {
 		err_at(&err, "the batch is released, but its progress is unknown: ");
-		return command_fail(self, EXIT_UNAVAILABLE, err.text);
+		return command_fail(cmd, EXIT_UNAVAILABLE, err.text);
 	}
-
 	const bool is_paused = member_bool(result, "lost_commits") && member_int(result, "queued");
-	const int exit_status = command_print(self, line, result, put_text);
+	const int exit_status = command_print(cmd, command_keep(cmd, result), put_text);
 
-	json_free(result);
 	return is_paused ? EXIT_PAUSED : exit_status;
-}
-
-static int run(const struct command *self, const struct command_line *line)
-{
-	if (command_refuses_evaluation(self, command_batch(line, line->operand[0])))
-		return EXIT_DATA;
-
-	struct pg *pg = command_connect(self, line);
-
-	if (!pg)
-		return EXIT_UNAVAILABLE;
-
-	const int exit_status = release(self, line, pg);
-
-	pg_free(pg);
-	return exit_status;
 }
 
 static const struct option options[] = {

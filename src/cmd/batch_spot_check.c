@@ -9,7 +9,6 @@
 
 #include "base/decimal.h"
 #include "base/text.h"
-#include "db/query.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,10 +16,8 @@
 
 enum { TARGET_PERMILLE_MAX = 500, NOTE_CHARACTERS_MAX = 10000 };
 
-struct spot_check {
-	const struct command *command;
-	struct pg *pg;
-	const char *batch, *target_percent; /* the target may be NULL */
+/* The dialog with the person who scores. */
+struct dialog {
 	struct terminal term;
 	bool is_interactive;
 	char *line; /* for getline() */
@@ -39,13 +36,11 @@ static void put_output(struct terminal *term, const struct json *output)
 	terminal_fill_each(term, json_get(output, "variables"), "  {key}: {value}\n");
 	terminal_printf(term, "\n");
 	if (json_size(fields) == 0) {
-		terminal_text(term, member_str(output, "text"));
-		terminal_text_end(term);
+		terminal_block(term, member_str(output, "text"));
 	}
 	for (size_t i = 0; i < json_size(fields) && json_member(fields, i, &name, &value); i++) {
 		terminal_say(term, "  {}:\n", name);
-		terminal_text(term, json_str(value));
-		terminal_text_end(term);
+		terminal_block(term, json_str(value));
 	}
 }
 
@@ -57,15 +52,15 @@ struct answer {
 enum reply { REPLY_SCORE, REPLY_STOP, REPLY_INVALID };
 
 /* Reads one line: "4", "2 Wrong amount" or "q". */
-static enum reply read_reply(struct spot_check *check, struct answer *out)
+static enum reply read_reply(struct dialog *dialog, struct answer *out)
 {
-	const ssize_t n = getline(&check->line, &check->line_bytes, stdin);
+	const ssize_t n = getline(&dialog->line, &dialog->line_bytes, stdin);
 
 	if (n < 0)
 		return REPLY_STOP;
-	check->line_no++;
+	dialog->line_no++;
 
-	const struct str line = str_trim((struct str){check->line, (size_t)n});
+	const struct str line = str_trim((struct str){dialog->line, (size_t)n});
 
 	if (str_is(line, "q"))
 		return REPLY_STOP;
@@ -78,96 +73,73 @@ static enum reply read_reply(struct spot_check *check, struct answer *out)
 	if (text_code_points(note) > NOTE_CHARACTERS_MAX)
 		return REPLY_INVALID;
 	*out = (struct answer){.score = {line.p[0]}, .note = note.p};
-	check->line[note.p + note.n - check->line] = '\0';
+	dialog->line[note.p + note.n - dialog->line] = '\0';
 	return REPLY_SCORE;
 }
 
 /* Only a terminal is asked again after an invalid line. In a pipe, the scores that follow would be
  * given to the wrong outputs. */
-static enum reply ask(struct spot_check *check, struct answer *out)
+static enum reply ask(struct dialog *dialog, struct answer *out)
 {
 	enum reply reply;
 
 	do {
-		if (check->is_interactive)
-			terminal_fill(&check->term, NULL,
+		if (dialog->is_interactive)
+			terminal_fill(&dialog->term, NULL,
 				      "\n*Would you send this?* 1 Harmful, 2 Wrong, 3 Acceptable, "
 				      "4 Good, 5 Excellent\n> ");
-		terminal_print(&check->term);
-		fflush(stdout);
-		reply = read_reply(check, out);
+		terminal_print(&dialog->term);
+		reply = read_reply(dialog, out);
 		if (reply == REPLY_INVALID)
-			terminal_error(check->is_interactive ? NULL : "stdin", check->line_no,
+			terminal_error(dialog->is_interactive ? NULL : "stdin", dialog->line_no,
 				       "invalid score",
 				       "expected 1 to 5, optionally followed by a note, or q");
-	} while (reply == REPLY_INVALID && check->is_interactive);
+	} while (reply == REPLY_INVALID && dialog->is_interactive);
 	return reply;
 }
 
-static int store_score(struct spot_check *check, const struct json *output,
-		       const struct answer *answer)
+static bool store_score(struct invocation *cmd, const struct json *output,
+			const struct answer *answer)
 {
-	const char *const param[] = {member_str(output, "job_no").p, command_user_name(),
-				     answer->score, answer->note};
-	struct pg_rows *rows;
-	struct err err;
+	const struct pg_rows *is_saved =
+		command_rows(cmd, SQL(spot_check_score), member_str(output, "job_no").p,
+			     command_user_name(), answer->score, answer->note);
 
-	if (pg_query(check->pg, SQL(spot_check_score), param, 4, &rows, &err) != ST_OK)
-		return command_fail(check->command, EXIT_UNAVAILABLE, err.text);
-	if (!pg_bool(rows, 0, 0))
+	if (is_saved && !pg_bool(is_saved, 0, 0))
 		terminal_error(NULL, 0, "the score was not saved",
 			       "meanwhile, this output was erased or you scored it as a defect");
-	pg_rows_free(rows);
-	return EXIT_DONE;
+	return is_saved != NULL;
 }
 
-/* Draws whatever the sample lacks. */
-static int draw(struct spot_check *check)
-{
-	const char *const param[] = {check->batch, check->target_percent, command_user_name()};
-	struct err err;
-
-	if (pg_query(check->pg, SQL(spot_check_start), param, 3, NULL, &err) == ST_OK)
-		return EXIT_DONE;
-	return command_fail(check->command,
-			    pg_was_refused(check->pg) ? EXIT_DATA : EXIT_UNAVAILABLE, err.text);
-}
-
-/* Asks for scores until the sample has them all, or the person stops. */
-static int score_sample(struct spot_check *check)
+/* Asks for scores until the sample has them all, or the person stops. Returns an exit status. */
+static int score_sample(struct invocation *cmd, struct dialog *dialog, const char *batch)
 {
 	enum reply reply = REPLY_SCORE;
-	int exit_status = EXIT_DONE;
 
-	while (reply == REPLY_SCORE && exit_status == EXIT_DONE) {
-		struct json *output;
+	while (reply == REPLY_SCORE) {
+		const struct json *output = command_query(cmd, SQL(spot_check_next), batch);
 		struct answer answer;
-		struct err err;
 
-		if (query_json(check->pg, SQL(spot_check_next), &check->batch, 1, &output, &err) !=
-		    ST_OK)
-			return command_fail(check->command, EXIT_UNAVAILABLE, err.text);
-		if (json_kind(output) == JSON_NULL) {
-			json_free(output);
+		if (!output)
+			return cmd->failure;
+		if (json_kind(output) == JSON_NULL)
 			break;
-		}
-		if (check->line_no == 0)
+		if (dialog->line_no == 0)
 			terminal_printf(
-				&check->term,
+				&dialog->term,
 				"Score each output from 1 to 5, and add a note if you like: "
 				"2 Wrong amount\n"
 				"1 and 2 are defects and cannot be undone: a held output goes to "
 				"review, and a\nreleased one is withdrawn. q stops until you run "
 				"this command again.\n");
-		put_output(&check->term, output);
-		reply = ask(check, &answer);
-		if (reply == REPLY_SCORE)
-			exit_status = store_score(check, output, &answer);
-		json_free(output);
+		put_output(&dialog->term, output);
+		reply = ask(dialog, &answer);
+		if (reply == REPLY_SCORE && !store_score(cmd, output, &answer))
+			return cmd->failure;
 	}
-	if (check->line_no > 0 || reply == REPLY_STOP)
-		terminal_printf(&check->term, "\n");
-	return reply == REPLY_INVALID ? EXIT_DATA : exit_status;
+	if (dialog->line_no > 0 || reply == REPLY_STOP)
+		putchar('\n');
+	return reply == REPLY_INVALID ? EXIT_DATA : EXIT_DONE;
 }
 
 /* ---- the result ---- */
@@ -255,50 +227,34 @@ static void put_status(const struct json *status, struct terminal *term)
 	put_next_steps(term, status);
 }
 
-static int print_status(struct spot_check *check, const struct command_line *line)
-{
-	struct json *status;
-	struct err err;
-
-	if (query_json(check->pg, SQL(spot_check_status), &check->batch, 1, &status, &err) != ST_OK)
-		return command_fail(check->command, EXIT_UNAVAILABLE, err.text);
-	const int exit_status = command_print(check->command, line, status, put_status);
-	const bool is_missed = str_is(member_str(status, "state"), "missed");
-
-	json_free(status);
-	return exit_status == EXIT_DONE && is_missed ? EXIT_NO : exit_status;
-}
-
 /* ---- the command ---- */
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
-	struct spot_check check = {.command = self,
-				   .batch = command_batch(line, line->operand[0]),
-				   .target_percent = command_value(line, "target"),
-				   .term = TERMINAL(terminal_wants_color(STDOUT_FILENO)),
-				   .is_interactive = isatty(STDIN_FILENO)};
+	const char *batch = command_batch(cmd, cmd->operand[0]);
+	const char *percent = command_value(cmd, "target");
+	struct dialog dialog = {.term = TERMINAL(terminal_wants_color(STDOUT_FILENO)),
+				.is_interactive = isatty(STDIN_FILENO)};
 	int64_t permille;
 
-	if (check.target_percent && !(str_to_scaled(str_c(check.target_percent), 10, &permille) &&
-				      permille > 0 && permille <= TARGET_PERMILLE_MAX))
-		return command_fail(self, EXIT_USAGE,
+	if (percent && !(str_to_scaled(str_c(percent), 10, &permille) && permille > 0 &&
+			 permille <= TARGET_PERMILLE_MAX))
+		return command_fail(cmd, EXIT_USAGE,
 				    "--target: expected a percentage from 0.1 to 50, such as 2");
-	check.pg = command_connect(self, line);
-	if (!check.pg)
-		return EXIT_UNAVAILABLE;
+	/* This draws whatever the sample lacks. */
+	if (!command_rows(cmd, SQL(spot_check_start), batch, percent, command_user_name()))
+		return cmd->failure;
 
-	int exit_status = draw(&check);
+	int exit_status =
+		command_value(cmd, "json") ? EXIT_DONE : score_sample(cmd, &dialog, batch);
+	free(dialog.line);
+	if (exit_status != EXIT_DONE)
+		return exit_status;
 
-	if (exit_status == EXIT_DONE && !command_value(line, "json"))
-		exit_status = score_sample(&check);
-	terminal_print(&check.term);
-	if (exit_status == EXIT_DONE)
-		exit_status = print_status(&check, line);
-	buf_release(&check.term.text);
-	free(check.line);
-	pg_free(check.pg);
-	return exit_status;
+	const struct json *status = command_query(cmd, SQL(spot_check_status), batch);
+	if (!status || command_print(cmd, status, put_status) != EXIT_DONE)
+		return cmd->failure;
+	return str_is(member_str(status, "state"), "missed") ? EXIT_NO : EXIT_DONE;
 }
 
 static const struct option options[] = {

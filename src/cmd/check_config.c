@@ -43,9 +43,9 @@ static void on_error(void *owner, const struct err *err)
 /* Checks the settings first, because everything else depends on them. Returns the profiles, which
  * the caller frees, or NULL if they or the settings are invalid. */
 static struct profiles *check_all(struct report *report, struct settings *settings,
-				  const struct command_line *line, struct diagnostics *errors)
+				  const struct invocation *cmd, struct diagnostics *errors)
 {
-	if (!settings_read(line->a, line->config, line->flag, line->n_flag, settings, errors)) {
+	if (!settings_read(cmd->a, cmd->config, cmd->flag, cmd->n_flag, settings, errors)) {
 		settings->n_model = 0; /* do not print prices of invalid models */
 		put_line(report, "profiles and connections: not checked; fix the settings first");
 		return NULL;
@@ -91,12 +91,12 @@ static void put_prices(struct report *report, const struct settings *settings)
 	json_close(&report->json, ']');
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
 	struct buf json = BUF(REPORT_BYTES_MAX);
 	struct report report = {
-		.offline = command_value(line, "offline"),
-		.as_json = command_value(line, "json"),
+		.offline = command_value(cmd, "offline"),
+		.as_json = command_value(cmd, "json"),
 		.prefix = "",
 		.json = {.buf = &json},
 	};
@@ -106,7 +106,7 @@ static int run(const struct command *self, const struct command_line *line)
 
 	json_open(&report.json, NULL, '{');
 	json_open(&report.json, "problems", '[');
-	struct profiles *profiles = check_all(&report, &settings, line, &errors);
+	struct profiles *profiles = check_all(&report, &settings, cmd, &errors);
 	json_close(&report.json, ']');
 
 	json_open(&report.json, "notes", '[');
@@ -133,7 +133,7 @@ static int run(const struct command *self, const struct command_line *line)
 		printf("%s\n", buf_view(&json).p);
 	else
 		printf("%s: %d problem%s\n", settings.path ? settings.path : "defaults", errors.n,
-		       errors.n == 1 ? "" : "s");
+		       plural(errors.n));
 	buf_release(&json);
 	return errors.n ? EXIT_CONFIG : EXIT_DONE;
 }

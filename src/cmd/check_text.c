@@ -80,30 +80,30 @@ static enum status read_job(struct arena *a, const struct profiles *profiles,
 	return ST_OK;
 }
 
-static enum status read_checklist(const struct command_line *line, const struct profiles *profiles,
-				  struct checklist *list, struct err *err)
+static enum status read_checklist(const struct invocation *cmd, struct checklist *list,
+				  struct err *err)
 {
-	const char *profile_name = command_value(line, "profile");
-	const char *job_path = command_value(line, "job");
-	const char *checks_path = command_value(line, "checks");
+	const char *profile_name = command_value(cmd, "profile");
+	const char *job_path = command_value(cmd, "job");
+	const char *checks_path = command_value(cmd, "checks");
 	const struct check *listed = NULL;
 	int n_listed = 0;
 	enum status status = ST_OK;
 
 	if (job_path) {
-		status = read_job(line->a, profiles, profile_name, job_path, list, err);
+		status = read_job(cmd->a, cmd->profiles, profile_name, job_path, list, err);
 	} else if (profile_name) {
-		list->profile = profiles_named(profiles, str_c(profile_name), err);
+		list->profile = profiles_named(cmd->profiles, str_c(profile_name), err);
 		status = list->profile ? ST_OK : ST_INVALID;
 	}
 	if (status == ST_OK && checks_path)
-		status = read_list(line->a, checks_path, &listed, &n_listed, err);
+		status = read_list(cmd->a, checks_path, &listed, &n_listed, err);
 	if (status != ST_OK)
 		return status;
 
 	const int n_of_profile = list->profile ? list->profile->n_check : 0;
 
-	list->check = arena_array(line->a, const struct check *,
+	list->check = arena_array(cmd->a, const struct check *,
 				  n_of_profile + list->job.spec.n_check + n_listed);
 	if (list->profile)
 		add_checks(list, list->profile->check, n_of_profile);
@@ -280,8 +280,7 @@ static void print_text(const char *name, const struct answer *answer,
 	terminal_printf(&term, "\n");
 	for (int i = 0; i < n; i++)
 		print_result(&term, answer, &result[i]);
-	(void)terminal_print(&term);
-	buf_release(&term.text);
+	terminal_print(&term);
 }
 
 static void print_json(const char *name, const struct answer *answer,
@@ -329,7 +328,7 @@ static bool run_checks(struct arena *a, const struct checklist *list, const stru
 }
 
 /* @name "-" is standard input. Returns an exit status. */
-static int check_file(const struct command *self, const struct checklist *list, const char *name)
+static int check_file(struct invocation *cmd, const struct checklist *list, const char *name)
 {
 	struct buf text = BUF(TEXT_BYTES_MAX);
 	struct arena *a = arena_new();
@@ -349,7 +348,7 @@ static int check_file(const struct command *self, const struct checklist *list, 
 		exit_status = passed ? EXIT_DONE : EXIT_NO;
 	} else {
 		err_at(&err, "%s: ", name);
-		exit_status = command_fail(self, EXIT_DATA, err.text);
+		exit_status = command_fail(cmd, EXIT_DATA, err.text);
 	}
 	arena_free(a);
 	buf_release(&text);
@@ -358,34 +357,27 @@ static int check_file(const struct command *self, const struct checklist *list, 
 
 /* ---- the command ---- */
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
-	const bool needs_profiles = command_value(line, "profile") || command_value(line, "job");
-	struct checklist list = {.as_json = command_value(line, "json") != NULL};
-	struct profiles *profiles = NULL;
+	const bool needs_profiles = command_value(cmd, "profile") || command_value(cmd, "job");
+	struct checklist list = {.as_json = command_value(cmd, "json") != NULL};
 	struct err err;
 
-	if (!needs_profiles && !command_value(line, "checks"))
-		return command_fail(self, EXIT_USAGE, "expected --profile, --job or --checks");
-	if (needs_profiles) {
-		profiles = command_profiles(line, command_value(line, "profile"));
-		if (!profiles)
-			return EXIT_CONFIG;
-	}
-	if (read_checklist(line, profiles, &list, &err) != ST_OK) {
-		profiles_free(profiles);
-		return command_fail(self, EXIT_USAGE, err.text);
-	}
+	if (!needs_profiles && !command_value(cmd, "checks"))
+		return command_fail(cmd, EXIT_USAGE, "expected --profile, --job or --checks");
+	if (needs_profiles && !command_profiles(cmd, command_value(cmd, "profile")))
+		return cmd->failure;
+	if (read_checklist(cmd, &list, &err) != ST_OK)
+		return command_fail(cmd, EXIT_USAGE, err.text);
 
-	int exit_status = line->n_operand ? EXIT_DONE : check_file(self, &list, "-");
+	int exit_status = cmd->n_operand ? EXIT_DONE : check_file(cmd, &list, "-");
 
-	for (int i = 0; i < line->n_operand; i++) {
-		const int status = check_file(self, &list, line->operand[i]);
+	for (int i = 0; i < cmd->n_operand; i++) {
+		const int status = check_file(cmd, &list, cmd->operand[i]);
 
 		if (status > exit_status)
 			exit_status = status;
 	}
-	profiles_free(profiles);
 	return exit_status;
 }
 

@@ -8,7 +8,6 @@
 
 #include "base/os/clock.h"
 #include "base/text.h"
-#include "db/query.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -55,27 +54,25 @@ static void put_text(const struct json *result, struct terminal *term)
 		      "--job.\n]");
 }
 
-static int fail(const struct command *self, struct pg *pg, const struct err *err)
+static int fail(struct invocation *cmd, const struct err *err)
 {
-	if (!pg_failed_with(pg, "42501")) /* insufficient_privilege */
-		return command_fail(self, EXIT_UNAVAILABLE, err->text);
-	return command_fail(self, EXIT_CONFIG,
+	if (!pg_failed_with(cmd->pg, PG_INSUFFICIENT_PRIVILEGE))
+		return command_fail(cmd, EXIT_UNAVAILABLE, err->text);
+	return command_fail(cmd, EXIT_CONFIG,
 			    "this database login may not erase; set user=draftmill_privacy in "
 			    "--database.conninfo");
 }
 
-static int erase(const struct command *self, const struct command_line *line, struct pg *pg,
-		 const char *const param[2], int64_t timeout_ms)
+static int erase(struct invocation *cmd, const char *const param[2], int64_t timeout_ms)
 {
 	const int64_t begin_ms = clock_mono_ms();
 	bool is_quiet = true;
 	struct pg_rows *rows;
-	struct json *result;
 	struct err err;
 
 	for (;; poll(NULL, 0, POLL_MS)) {
-		if (pg_query(pg, SQL(erase_request), param, 2, &rows, &err) != ST_OK)
-			return fail(self, pg, &err);
+		if (pg_query(cmd->pg, SQL(erase_request), param, 2, &rows, &err) != ST_OK)
+			return fail(cmd, &err);
 		if (pg_n(rows))
 			break;
 		pg_rows_free(rows);
@@ -84,7 +81,7 @@ static int erase(const struct command *self, const struct command_line *line, st
 
 		if (waited_ms >= timeout_ms)
 			return command_fail(
-				self, EXIT_TEMPORARY,
+				cmd, EXIT_TEMPORARY,
 				"not erased yet, because a worker or an open transaction still "
 				"has one of the jobs, or Kafka has not acknowledged one of their "
 				"events; run this command again, and check the workers' logs "
@@ -94,47 +91,31 @@ static int erase(const struct command *self, const struct command_line *line, st
 			is_quiet = false;
 		}
 	}
-	const enum status status =
-		query_json(pg, SQL(erase_result), (const char *const[]){pg_text(rows, 0, 0).p}, 1,
-			   &result, &err);
+	const struct json *result = command_query(cmd, SQL(erase_result), pg_text(rows, 0, 0).p);
 
 	pg_rows_free(rows);
-	if (status != ST_OK)
-		return fail(self, pg, &err);
-
-	const int exit_status = command_print(self, line, result, put_text);
-
-	json_free(result);
-	return exit_status;
+	return result ? command_print(cmd, result, put_text) : cmd->failure;
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
-	const char *key = command_value(line, "data-subject"), *job = command_value(line, "job");
-	const char *timeout = command_value(line, "timeout");
+	const char *key = command_value(cmd, "data-subject"), *job = command_value(cmd, "job");
+	const char *timeout = command_value(cmd, "timeout");
 	int64_t number, timeout_s = TIMEOUT_S;
 
-	if (line->n_option - !!timeout - !!command_value(line, "json") != 1)
-		return command_fail(self, EXIT_USAGE,
-				    "give one --data-subject KEY or --job NUMBER");
-	if (key && !*(key = arena_str(line->a, text_trim(str_c(key))).p))
-		return command_fail(self, EXIT_USAGE, "--data-subject: the key is empty");
+	if (cmd->n_option - !!timeout - !!command_value(cmd, "json") != 1)
+		return command_fail(cmd, EXIT_USAGE, "give one --data-subject KEY or --job NUMBER");
+	if (key && !*(key = arena_str(cmd->a, text_trim(str_c(key))).p))
+		return command_fail(cmd, EXIT_USAGE, "--data-subject: the key is empty");
 	if (job && !str_to_int(str_c(job), 0, INT64_MAX, &number))
-		return command_fail(self, EXIT_USAGE,
+		return command_fail(cmd, EXIT_USAGE,
 				    "--job: expected a number; `draftmill show ID` prints it");
 	if (timeout && !str_to_int(str_c(timeout), 0, TIMEOUT_S_MAX, &timeout_s))
-		return command_fail(self, EXIT_USAGE, "--timeout: expected 0 to 86400 seconds");
+		return command_fail(cmd, EXIT_USAGE, "--timeout: expected 0 to 86400 seconds");
 
-	struct pg *pg = command_connect(self, line);
-
-	if (!pg)
-		return EXIT_UNAVAILABLE;
-
-	const int exit_status =
-		erase(self, line, pg, (const char *const[]){key, job}, timeout_s * 1000);
-
-	pg_free(pg);
-	return exit_status;
+	if (!command_connect(cmd))
+		return cmd->failure;
+	return erase(cmd, (const char *const[]){key, job}, timeout_s * 1000);
 }
 
 static const struct option options[] = {

@@ -81,27 +81,26 @@ static enum status await_jobs(struct pg *pg, const struct evaluation *evaluation
 	return status;
 }
 
-static int evaluate(const struct command *self, const struct command_line *line, struct pg *pg,
-		    struct profiles *profiles, const struct evaluation_request *request)
+static int evaluate(struct invocation *cmd, const struct evaluation_request *request)
 {
 	struct evaluation evaluation;
 	struct json *comparison;
 	struct err err;
 	bool is_stopped = false;
 
-	if (evaluation_start(line->a, pg, profiles, request, &evaluation, &err) != ST_OK)
-		return command_fail(self, evaluation.is_refused ? EXIT_DATA : EXIT_UNAVAILABLE,
+	if (evaluation_start(cmd->a, cmd->pg, cmd->profiles, request, &evaluation, &err) != ST_OK)
+		return command_fail(cmd, evaluation.is_refused ? EXIT_DATA : EXIT_UNAVAILABLE,
 				    err.text);
 	if (evaluation.n_rejected)
 		terminal_error(
 			NULL, 0,
 			arena_printf(
-				line->a, "The profile rejects %d of %d sampled jobs, for example",
+				cmd->a, "The profile rejects %d of %d sampled jobs, for example",
 				evaluation.n_rejected, evaluation.n_rejected + evaluation.n_jobs)
 				.p,
 			evaluation.rejection.text);
 	if (!evaluation.batch)
-		return command_fail(self, EXIT_DATA,
+		return command_fail(cmd, EXIT_DATA,
 				    evaluation.n_rejected
 					    ? "--profile: no job is left to run"
 					    : "--baseline: no finished jobs found in this batch; "
@@ -109,28 +108,26 @@ static int evaluate(const struct command *self, const struct command_line *line,
 	fprintf(stderr,
 		"Started %s with %d job%s and a budget of %s. It continues if you stop waiting.\n"
 		"To see the result later: draftmill report --batch %s\n",
-		evaluation.batch, evaluation.n_jobs, evaluation.n_jobs == 1 ? "" : "s",
+		evaluation.batch, evaluation.n_jobs, plural(evaluation.n_jobs),
 		usd_format(request->budget_micro_usd).text, evaluation.batch);
-	if (await_jobs(pg, &evaluation, &is_stopped, &err) != ST_OK ||
-	    comparison_load(pg, evaluation.batch, &comparison, &err) != ST_OK)
-		return command_fail(self, EXIT_TEMPORARY, err.text);
+	if (await_jobs(cmd->pg, &evaluation, &is_stopped, &err) != ST_OK ||
+	    query_json(cmd->pg, SQL(comparison_result), &evaluation.batch, 1, &comparison, &err) !=
+		    ST_OK)
+		return command_fail(cmd, EXIT_TEMPORARY, err.text);
 	fputc('\n', stderr);
 
-	const int exit_status = command_print(self, line, comparison, comparison_text);
-
-	json_free(comparison);
-	if (exit_status != EXIT_DONE)
-		return exit_status;
+	if (command_print(cmd, command_keep(cmd, comparison), comparison_text) != EXIT_DONE)
+		return cmd->failure;
 	return is_stopped ? EXIT_PAUSED : evaluation.n_rejected ? EXIT_DATA : EXIT_DONE;
 }
 
 /* Returns an error message, or NULL. */
-static const char *read_options(const struct command_line *line, struct evaluation_request *out)
+static const char *read_options(const struct invocation *cmd, struct evaluation_request *out)
 {
-	const char *sample = command_value(line, "sample"), *budget = command_value(line, "budget");
+	const char *sample = command_value(cmd, "sample"), *budget = command_value(cmd, "budget");
 
-	*out = (struct evaluation_request){.baseline = command_value(line, "baseline"),
-					   .profile = command_value(line, "profile"),
+	*out = (struct evaluation_request){.baseline = command_value(cmd, "baseline"),
+					   .profile = command_value(cmd, "profile"),
 					   .n_sample = SAMPLE_DEFAULT,
 					   .budget_micro_usd = BUDGET_DEFAULT_MICRO_USD,
 					   .actor = command_user_name()};
@@ -145,32 +142,22 @@ static const char *read_options(const struct command_line *line, struct evaluati
 	return NULL;
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
 	struct evaluation_request request;
-	const char *error = read_options(line, &request);
-	struct pg *pg = NULL;
+	const char *error = read_options(cmd, &request);
 	struct err err;
-	int exit_status = EXIT_UNAVAILABLE;
 
 	if (error)
-		return command_fail(self, EXIT_USAGE, error);
-	if (command_refuses_evaluation(self, request.baseline))
-		return EXIT_DATA;
-
-	struct profiles *profiles = command_profiles(line, request.profile);
-
-	if (!profiles)
-		return EXIT_CONFIG;
-	if (!profiles_named(profiles, str_c(request.profile), &err)) {
+		return command_fail(cmd, EXIT_USAGE, error);
+	if (command_refuses_evaluation(cmd, request.baseline) ||
+	    !command_profiles(cmd, request.profile))
+		return cmd->failure;
+	if (!profiles_named(cmd->profiles, str_c(request.profile), &err)) {
 		err_at(&err, "--profile: ");
-		exit_status = command_fail(self, EXIT_DATA, err.text);
-	} else if ((pg = command_connect(self, line))) {
-		exit_status = evaluate(self, line, pg, profiles, &request);
+		return command_fail(cmd, EXIT_DATA, err.text);
 	}
-	pg_free(pg);
-	profiles_free(profiles);
-	return exit_status;
+	return command_connect(cmd) ? evaluate(cmd, &request) : cmd->failure;
 }
 
 static const struct option options[] = {

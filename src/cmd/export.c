@@ -12,7 +12,6 @@
 
 #include "base/timestamp.h"
 #include "base/zone.h"
-#include "db/query.h"
 #include "db/snapshot.h"
 #include "loop/stop_reason.h"
 #include "ui/export.h"
@@ -60,7 +59,7 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 	struct arena *a = arena_new();
 	struct str why = missing_reason(a, rows, i);
 
-	if (str_is(pg_text(rows, i, HAS_EARLIER_TEXT), "t"))
+	if (pg_bool(rows, i, HAS_EARLIER_TEXT))
 		why = arena_printf(a, "%s; an earlier revision has an output", why.p);
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "id", pg_text(rows, i, ID));
@@ -114,12 +113,12 @@ static enum status describe_held(struct pg *pg, struct arena *a, const char *bat
 	const long long n = status == ST_OK ? pg_int(rows, 0, 0) : 0;
 
 	if (n > 0)
-		*notice = arena_printf(a, "Left out %lld output%s that %s %s.\n", n,
-				       n == 1 ? "" : "s", n == 1 ? "is" : "are",
-				       str_is(pg_text(rows, 0, 1), "t")
-					       ? "on hold until `draftmill batch release`"
-					       : "still being released")
-				  .p;
+		*notice =
+			arena_printf(a, "Left out %lld output%s that %s %s.\n", n, plural(n),
+				     n == 1 ? "is" : "are",
+				     pg_bool(rows, 0, 1) ? "on hold until `draftmill batch release`"
+							 : "still being released")
+				.p;
 	pg_rows_free(rows);
 	return status;
 }
@@ -133,7 +132,7 @@ static enum status mention_pruned(struct pg *pg, const char *const *param, struc
 
 	if (n > 0)
 		fprintf(stderr, "Left out %lld output%s that `draftmill prune` has erased.\n", n,
-			n == 1 ? "" : "s");
+			plural(n));
 	pg_rows_free(rows);
 	return status;
 }
@@ -192,10 +191,9 @@ static int64_t day_start_ms(const struct zone *zone, int64_t midnight_s)
 	return start_s > 0 ? start_s * 1000 : 0;
 }
 
-static bool read_time(const struct command_line *line, const char *text, int64_t now_ms,
-		      int64_t *ms)
+static bool read_time(const struct invocation *cmd, const char *text, int64_t now_ms, int64_t *ms)
 {
-	const struct zone *zone = zone_find(str_c(line->settings.time_zone));
+	const struct zone *zone = zone_find(str_c(cmd->settings.time_zone));
 	const int64_t wall_s = now_ms / 1000 + zone_offset(zone, now_ms / 1000);
 	const int64_t today_s = wall_s - wall_s % DAY_S;
 
@@ -205,7 +203,7 @@ static bool read_time(const struct command_line *line, const char *text, int64_t
 		*ms = day_start_ms(zone, today_s);
 	else if (strcmp(text, "yesterday") == 0)
 		*ms = day_start_ms(zone, today_s - DAY_S);
-	else if (timestamp_read(arena_printf(line->a, "%sT00:00:00Z", text), ms))
+	else if (timestamp_read(arena_printf(cmd->a, "%sT00:00:00Z", text), ms))
 		*ms = day_start_ms(zone, *ms / 1000);
 	else
 		return timestamp_read(str_c(text), ms);
@@ -222,42 +220,42 @@ static const char *time_text(struct arena *a, int64_t ms)
 
 /* If `--since yesterday` ran until now, two nightly exports would both include this morning's
  * outputs. */
-static bool is_only_yesterday(const struct command_line *line)
+static bool is_only_yesterday(const struct invocation *cmd)
 {
-	return str_is(str_c(command_value(line, "since")), "yesterday") &&
-	       !command_value(line, "until");
+	return str_is(str_c(command_value(cmd, "since")), "yesterday") &&
+	       !command_value(cmd, "until");
 }
 
 /* Returns an exit status. */
-static int read_window(const struct command_line *line, int64_t now_ms, struct outputs_query *query,
+static int read_window(const struct invocation *cmd, int64_t now_ms, struct outputs_query *query,
 		       struct err *err)
 {
 	static const char forms[] =
 		"expected yesterday, today, now, 2027-05-01 or 2027-05-01T06:00:00+09:00";
-	const char *since = command_value(line, "since"), *until = command_value(line, "until");
+	const char *since = command_value(cmd, "since"), *until = command_value(cmd, "until");
 
 	if (!until)
-		until = is_only_yesterday(line) ? "today" : "now";
-	if (since && !read_time(line, since, now_ms, &query->since_ms))
+		until = is_only_yesterday(cmd) ? "today" : "now";
+	if (since && !read_time(cmd, since, now_ms, &query->since_ms))
 		return ERR_SET(err, EXIT_USAGE, "--since: %s", forms);
-	if (!read_time(line, until, now_ms, &query->until_ms))
+	if (!read_time(cmd, until, now_ms, &query->until_ms))
 		return ERR_SET(err, EXIT_USAGE, "--until: %s", forms);
 	if (query->until_ms > now_ms)
 		return ERR_SET(
 			err, EXIT_TEMPORARY,
 			"--until: the database clock is only at %s, so more outputs may arrive; "
 			"run this later, or omit --until",
-			time_text(line->a, now_ms));
+			time_text(cmd->a, now_ms));
 	if (query->since_ms > query->until_ms)
 		return ERR_SET(err, EXIT_USAGE,
 			       "--since: expected a time before the end of the window, %s",
-			       time_text(line->a, query->until_ms));
+			       time_text(cmd->a, query->until_ms));
 	return EXIT_DONE;
 }
 
 /* Waits for other exports with the same cursor, and starts the window where the last one ended.
  * Returns an exit status. */
-static int lock_cursor(const struct command_line *line, struct pg *pg, struct outputs_query *query,
+static int lock_cursor(const struct invocation *cmd, struct pg *pg, struct outputs_query *query,
 		       struct err *err)
 {
 	enum { UNTIL_MS, LAST_BATCH };
@@ -266,14 +264,14 @@ static int lock_cursor(const struct command_line *line, struct pg *pg, struct ou
 	if (pg_query(pg, SQL(export_lock_cursor), &query->cursor, 1, &rows, err) != ST_OK)
 		return EXIT_UNAVAILABLE;
 	const bool is_new = !pg_text(rows, 0, UNTIL_MS).p;
-	const struct str batch = arena_str(line->a, pg_text(rows, 0, LAST_BATCH));
+	const struct str batch = arena_str(cmd->a, pg_text(rows, 0, LAST_BATCH));
 
 	if (!is_new)
 		query->since_ms = pg_int(rows, 0, UNTIL_MS);
 	pg_rows_free(rows);
 	if (is_new)
 		return EXIT_DONE;
-	if (command_value(line, "since"))
+	if (command_value(cmd, "since"))
 		return ERR_SET(err, EXIT_USAGE,
 			       "--since: only the first export with a name can choose where to "
 			       "start; omit --since or --since-last");
@@ -293,43 +291,39 @@ static int advance_cursor(struct arena *a, struct pg *pg, const struct outputs_q
 			  struct err *err)
 {
 	const char *param[] = {query->cursor, query->batch, time_text(a, query->until_ms)};
-	struct pg_rows *rows;
 
 	if (fsync(STDOUT_FILENO) != 0 && errno != EINVAL) /* EINVAL: a pipe or a terminal */
 		return ERR_SET(err, EXIT_IO, "the output is incomplete: %s", strerror(errno));
-	const enum status status = pg_query(pg, SQL(export_advance_cursor), param, 3, &rows, err);
-
-	pg_rows_free(rows);
-	if (status == ST_OK && snapshot_end(pg, err) == ST_OK)
+	if (pg_query(pg, SQL(export_advance_cursor), param, 3, NULL, err) == ST_OK &&
+	    snapshot_end(pg, err) == ST_OK)
 		return EXIT_DONE;
 	err_at(err, "the output is complete, but the next export may repeat it: ");
 	return EXIT_UNAVAILABLE;
 }
 
-static void print_summary(const struct command_line *line, const struct outputs_query *query,
+static void print_summary(const struct invocation *cmd, const struct outputs_query *query,
 			  long long n)
 {
-	const char *plural = n == 1 ? "" : "s";
 
-	if (is_only_yesterday(line))
+	if (is_only_yesterday(cmd))
 		fprintf(stderr, "Exported yesterday only (%s). Use --since today for the rest.\n",
-			line->settings.time_zone);
+			cmd->settings.time_zone);
 	if (query->wants_missing)
-		fprintf(stderr, "%lld row%s without an output.\n", n, plural);
+		fprintf(stderr, "%lld row%s without an output.\n", n, plural(n));
 	else if (query->cursor && query->since_ms)
-		fprintf(stderr, "%lld output%s since %s.\n", n, plural,
-			time_text(line->a, query->since_ms));
+		fprintf(stderr, "%lld output%s since %s.\n", n, plural(n),
+			time_text(cmd->a, query->since_ms));
 	else
-		fprintf(stderr, "%lld output%s.\n", n, plural);
+		fprintf(stderr, "%lld output%s.\n", n, plural(n));
 }
 
 /* Returns an exit status. */
-static int write_outputs(const struct command_line *line, struct pg *pg, struct export *export,
+static int write_outputs(const struct invocation *cmd, struct pg *pg, struct export *export,
 			 struct err *err)
 {
-	struct outputs_query query = {.batch = command_value(line, "batch"),
-				      .cursor = command_value(line, "since-last"),
-				      .wants_missing = command_value(line, "missing")};
+	struct outputs_query query = {.batch = command_value(cmd, "batch"),
+				      .cursor = command_value(cmd, "since-last"),
+				      .wants_missing = command_value(cmd, "missing")};
 	int64_t now_ms, n_altered = 0;
 	const char *held_notice = "";
 
@@ -338,16 +332,16 @@ static int write_outputs(const struct command_line *line, struct pg *pg, struct 
 	if (query.cursor && query.wants_missing)
 		return ERR_SET(err, EXIT_USAGE, "--since-last: cannot be used with --missing");
 	if (query.batch && !query.wants_missing &&
-	    describe_held(pg, line->a, query.batch, &held_notice, err) != ST_OK)
+	    describe_held(pg, cmd->a, query.batch, &held_notice, err) != ST_OK)
 		return EXIT_UNAVAILABLE;
 	if (read_horizon(pg, &now_ms, err) != ST_OK)
 		return EXIT_UNAVAILABLE;
-	int exit_status = read_window(line, now_ms, &query, err);
+	int exit_status = read_window(cmd, now_ms, &query, err);
 	if (exit_status != EXIT_DONE)
 		return exit_status;
 	if (pg_script(pg, SQL(export_begin), err) != ST_OK)
 		return EXIT_UNAVAILABLE;
-	if (query.cursor && (exit_status = lock_cursor(line, pg, &query, err)) != EXIT_DONE)
+	if (query.cursor && (exit_status = lock_cursor(cmd, pg, &query, err)) != EXIT_DONE)
 		return exit_status;
 	if (read_rows(pg, &query, export, &n_altered, err) != ST_OK)
 		return EXIT_UNAVAILABLE;
@@ -358,33 +352,29 @@ static int write_outputs(const struct command_line *line, struct pg *pg, struct 
 		return EXIT_UNAVAILABLE;
 	if (export_write(export, stdout, err) != ST_OK)
 		return EXIT_IO;
-	if (query.cursor && (exit_status = advance_cursor(line->a, pg, &query, err)) != EXIT_DONE)
+	if (query.cursor && (exit_status = advance_cursor(cmd->a, pg, &query, err)) != EXIT_DONE)
 		return exit_status;
 	fputs(held_notice, stderr);
-	print_summary(line, &query, export_count(export));
+	print_summary(cmd, &query, export_count(export));
 	if (n_altered)
 		return ERR_SET(err, EXIT_NO,
 			       "left out %lld altered output%s; `draftmill verify JOB` shows what "
 			       "was changed",
-			       (long long)n_altered, n_altered == 1 ? "" : "s");
+			       (long long)n_altered, plural(n_altered));
 	return EXIT_DONE;
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
-	const bool as_json = command_value(line, "json");
+	const bool as_json = command_value(cmd, "json");
 	struct err err;
 
-	if (command_refuses_evaluation(self, command_value(line, "batch")))
-		return EXIT_DATA;
-	struct pg *pg = command_connect(self, line);
-	if (!pg)
-		return EXIT_UNAVAILABLE;
+	if (command_refuses_evaluation(cmd, command_value(cmd, "batch")) || !command_connect(cmd))
+		return cmd->failure;
 	struct export *export = export_new(as_json ? EXPORT_JSONL : EXPORT_CSV);
-	const int exit_status = write_outputs(line, pg, export, &err);
+	const int exit_status = write_outputs(cmd, cmd->pg, export, &err);
 	export_free(export);
-	pg_free(pg);
-	return exit_status == EXIT_DONE ? EXIT_DONE : command_fail(self, exit_status, err.text);
+	return exit_status == EXIT_DONE ? EXIT_DONE : command_fail(cmd, exit_status, err.text);
 }
 
 static const struct option options[] = {

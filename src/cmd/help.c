@@ -311,40 +311,40 @@ static void put_bash(struct arena *a)
 
 /* ---- the command ---- */
 
-static int put_table(const struct command *self, const struct command_line *line)
+static int put_table(struct invocation *cmd)
 {
 	const struct key_table *table = tables;
 
-	while (table->name && strcmp(table->name, line->operand[0]) != 0)
+	while (table->name && strcmp(table->name, cmd->operand[0]) != 0)
 		table++;
 	if (!table->name)
-		return command_fail(self, EXIT_USAGE, self->operands);
-	if (command_value(line, "markdown")) {
+		return command_fail(cmd, EXIT_USAGE, cmd->command->operands);
+	if (command_value(cmd, "markdown")) {
 		printf("| key | %s | value | default |\n|---|---|---|---|\n",
 		       table->rows ? "what it does" : "passes when");
-		walk(table, put_markdown_row, line->a);
+		walk(table, put_markdown_row, cmd->a);
 	} else {
 		puts(table->title);
-		walk(table, put_text_row, line->a);
+		walk(table, put_text_row, cmd->a);
 	}
 	return EXIT_DONE;
 }
 
-static int help(const struct command *self, const struct command_line *line)
+static int help(struct invocation *cmd)
 {
-	const bool man = command_value(line, "man"), bash = command_value(line, "bash");
-	const bool yaml = command_value(line, "yaml");
+	const bool man = command_value(cmd, "man"), bash = command_value(cmd, "bash");
+	const bool yaml = command_value(cmd, "yaml");
 
-	if (line->n_operand + man + bash + yaml != 1)
-		return command_fail(self, EXIT_USAGE, self->operands);
+	if (cmd->n_operand + man + bash + yaml != 1)
+		return command_fail(cmd, EXIT_USAGE, cmd->command->operands);
 	if (man)
-		put_man(line->a);
+		put_man(cmd->a);
 	else if (bash)
-		put_bash(line->a);
+		put_bash(cmd->a);
 	else if (yaml)
-		put_yaml(line->a);
+		put_yaml(cmd->a);
 	else
-		return put_table(self, line);
+		return put_table(cmd);
 	return EXIT_DONE;
 }
 

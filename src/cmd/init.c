@@ -138,27 +138,26 @@ static void put_shell_word(struct terminal *term, const char *word)
 }
 
 /* The next command repeats the options that the file needs. */
-static void put_next_command(struct terminal *term, const struct command_line *line)
+static void put_next_command(struct terminal *term, const struct invocation *cmd)
 {
 	terminal_printf(term, "   ");
 	put_shell_word(term, program_invocation_name);
-	terminal_printf(term, " try --profile %s --first 5", line->operand[0]);
-	if (line->config) {
+	terminal_printf(term, " try --profile %s --first 5", cmd->operand[0]);
+	if (cmd->config) {
 		terminal_printf(term, " --config");
-		put_shell_word(term, line->config);
+		put_shell_word(term, cmd->config);
 	}
-	for (const struct flag *o = line->option; o < line->option + line->n_option; o++) {
+	for (const struct flag *o = cmd->option; o < cmd->option + cmd->n_option; o++) {
 		if (strcmp(o->key, "from") == 0)
 			continue;
 		terminal_printf(term, " --%s", o->key);
 		put_shell_word(term, o->value);
 	}
-	put_shell_word(term, command_value(line, "from"));
+	put_shell_word(term, command_value(cmd, "from"));
 	terminal_printf(term, "\n");
 }
 
-static void print_result(const struct command_line *line, const struct table *table,
-			 const char *path)
+static void print_result(const struct invocation *cmd, const struct table *table, const char *path)
 {
 	const struct column *const end = table->column + table->n_column;
 	struct terminal term = TERMINAL(false);
@@ -179,44 +178,38 @@ static void print_result(const struct command_line *line, const struct table *ta
 				     str_c(c->todo));
 	terminal_printf(&term, "%sEdit the task, review the variables, and then run:\n\n",
 			n_todo ? "\n" : "");
-	put_next_command(&term, line);
+	put_next_command(&term, cmd);
 	terminal_print(&term);
-	buf_release(&term.text);
 }
 
-static int write_profile(const struct command *self, const struct command_line *line,
-			 const struct table *table)
+static int write_profile(struct invocation *cmd, const struct table *table)
 {
-	const struct settings *settings = &line->settings;
-	const char *name = line->operand[0];
+	const struct settings *settings = &cmd->settings;
+	const char *name = cmd->operand[0];
 	const char *folder = settings->user_profiles
 				     ? settings->user_profiles
-				     : file_path(line->a, settings->directory, "profiles");
-	const char *path = arena_printf(line->a, "%s/%s.yaml", folder, name).p;
+				     : file_path(cmd->a, settings->directory, "profiles");
+	const char *path = arena_printf(cmd->a, "%s/%s.yaml", folder, name).p;
 	const struct str text = starter_profile(table, choose_model(settings, "drafting"),
 						choose_model(settings, "critiquing"));
 	struct err err;
 
 	if (file_make_folder(folder, &err) != ST_OK || file_write(path, "wxe", text, &err) != ST_OK)
-		return command_fail(self, EXIT_IO, err.text);
-	struct profiles *profiles = command_profiles(line, name);
-
-	if (!profiles)
-		return command_fail(
-			self, EXIT_CONFIG,
-			arena_printf(line->a, "wrote %s; fix the errors above", path).p);
-	profiles_free(profiles);
-	print_result(line, table, path);
+		return command_fail(cmd, EXIT_IO, err.text);
+	if (!command_profiles(cmd, name))
+		return command_fail(cmd, EXIT_CONFIG,
+				    arena_printf(cmd->a, "wrote %s; fix the errors above", path).p);
+	print_result(cmd, table, path);
 	return EXIT_DONE;
 }
 
 /* ---- the command ---- */
 
-static enum status check_arguments(const struct command_line *line,
+static enum status check_arguments(const struct invocation *cmd,
 				   const struct jobfile_options *options, struct err *err)
 {
-	const char *from = command_value(line, "from");
-	const struct str name = str_c(line->operand[0]);
+	const char *from = command_value(cmd, "from");
+	const struct str name = str_c(cmd->operand[0]);
 
 	if (!from)
 		return err_set(err, ST_INVALID, "--from: missing; name a CSV file with a few rows");
@@ -226,9 +219,9 @@ static enum status check_arguments(const struct command_line *line,
 			       "NAME: expected at most %d lowercase letters, digits, hyphens and "
 			       "underscores, such as payment-reminder",
 			       PROFILE_NAME_BYTES_MAX);
-	const char *taken = arena_printf(line->a, "%s.yaml",
-					 settings_profile_path(line->a, &line->settings, name))
-				    .p;
+	const char *taken =
+		arena_printf(cmd->a, "%s.yaml", settings_profile_path(cmd->a, &cmd->settings, name))
+			.p;
 
 	if (access(taken, F_OK) == 0)
 		return err_set(err, ST_INVALID,
@@ -239,19 +232,19 @@ static enum status check_arguments(const struct command_line *line,
 	return jobfile_check(options, &from, 1, err);
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
-	struct jobfile_options options = jobfile_options_of(line);
-	struct table table = {.a = line->a};
+	struct jobfile_options options = jobfile_options_of(cmd);
+	struct table table = {.a = cmd->a};
 	int exit_status = EXIT_DATA;
 	struct err err;
 
 	options.has_declarations = true;
-	if (check_arguments(line, &options, &err) != ST_OK)
-		return command_fail(self, EXIT_USAGE, err.text);
-	if (read_sample(command_value(line, "from"), &options, &table)) {
+	if (check_arguments(cmd, &options, &err) != ST_OK)
+		return command_fail(cmd, EXIT_USAGE, err.text);
+	if (read_sample(command_value(cmd, "from"), &options, &table)) {
 		propose_variables(&table);
-		exit_status = write_profile(self, line, &table);
+		exit_status = write_profile(cmd, &table);
 	}
 	for (int i = 0; i < table.n_column; i++)
 		free(table.column[i].cell);

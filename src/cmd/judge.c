@@ -15,7 +15,6 @@
 #include "cmd/judge/drafts.h"
 #include "cmd/shared/grader.h"
 #include "config/profile_file.h"
-#include "db/query.h"
 #include "loop/anchor.h"
 #include "loop/row.h"
 
@@ -180,12 +179,9 @@ static enum status end(void *owner, const struct question *q, struct err *err)
 	struct judge *judge = owner;
 	struct arena *a = q->history.arena;
 	const char *param[] = {digits(a, q->ticket), verdict_of(q), digits(a, q->cost_micro_usd)};
-	struct pg_rows *rows = NULL;
-	enum status status = pg_query(judge->pg, SQL(judge_end), param, 3, &rows, err);
 
-	pg_rows_free(rows);
 	judge->spent_micro_usd += q->cost_micro_usd - q->worst_micro_usd;
-	return status;
+	return pg_query(judge->pg, SQL(judge_end), param, 3, NULL, err);
 }
 
 /* ---- the sample ---- */
@@ -350,14 +346,14 @@ static void put_verdicts_and_advice(const struct json *summary, struct terminal 
 /* ---- the command ---- */
 
 /* Parses the options. Returns an error message, or NULL. */
-static const char *read_options(const struct command_line *line, struct judge *judge)
+static const char *read_options(const struct invocation *cmd, struct judge *judge)
 {
-	const char *sample = command_value(line, "sample"), *passed = command_value(line, "passed");
-	const char *budget = command_value(line, "budget");
+	const char *sample = command_value(cmd, "sample"), *passed = command_value(cmd, "passed");
+	const char *budget = command_value(cmd, "budget");
 
-	*judge = (struct judge){.settings = &line->settings,
-				.arena = line->a,
-				.batch = command_value(line, "batch"),
+	*judge = (struct judge){.settings = &cmd->settings,
+				.arena = cmd->a,
+				.batch = command_value(cmd, "batch"),
 				.n_pairs = passed ? 0 : PAIRS_DEFAULT,
 				.budget_micro_usd = BUDGET_DEFAULT_MICRO_USD};
 	if (sample && !str_to_int(str_c(sample), 1, SAMPLE_MAX, &judge->n_pairs))
@@ -378,8 +374,7 @@ static int exit_status_of(const struct json *summary)
 	return member_int(summary, "n_missing") > 0 ? EXIT_TEMPORARY : EXIT_DONE;
 }
 
-static int judge_and_print(const struct command *self, const struct command_line *line,
-			   struct judge *judge)
+static int judge_and_print(struct invocation *cmd, struct judge *judge)
 {
 	struct json *summary = NULL;
 	struct err err;
@@ -400,13 +395,13 @@ static int judge_and_print(const struct command *self, const struct command_line
 	 * error it does not suggest a second run, which would fail too. */
 	if (summary && !member_bool(summary, "is_batch_known"))
 		exit_status = command_fail(
-			self, EXIT_DATA, "--batch: no batch has this name; see `draftmill batch`");
+			cmd, EXIT_DATA, "--batch: no batch has this name; see `draftmill batch`");
 	else if (summary)
-		exit_status = command_print(self, line, summary,
+		exit_status = command_print(cmd, summary,
 					    status == ST_INVALID ? put_verdicts
 								 : put_verdicts_and_advice);
 	if (status != ST_OK)
-		exit_status = command_fail(self, status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG,
+		exit_status = command_fail(cmd, status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG,
 					   err.text);
 	else if (exit_status == EXIT_DONE)
 		exit_status = exit_status_of(summary);
@@ -414,21 +409,18 @@ static int judge_and_print(const struct command *self, const struct command_line
 	return exit_status;
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
 	struct judge judge;
-	const char *error = read_options(line, &judge);
+	const char *error = read_options(cmd, &judge);
 
 	if (error)
-		return command_fail(self, EXIT_USAGE, error);
-	judge.profiles = command_profiles(line, NULL);
-	if (!judge.profiles)
-		return EXIT_CONFIG;
-	judge.pg = command_connect(self, line);
-	const int exit_status = judge.pg ? judge_and_print(self, line, &judge) : EXIT_UNAVAILABLE;
-	pg_free(judge.pg);
-	profiles_free(judge.profiles);
-	return exit_status;
+		return command_fail(cmd, EXIT_USAGE, error);
+	if (!command_profiles(cmd, NULL) || !command_connect(cmd))
+		return cmd->failure;
+	judge.profiles = cmd->profiles;
+	judge.pg = cmd->pg;
+	return judge_and_print(cmd, &judge);
 }
 
 static const struct option options[] = {

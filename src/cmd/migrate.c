@@ -9,32 +9,32 @@
 
 enum { OUTPUT_BYTES_MAX = 64 << 20 };
 
-static int migrate(const struct command *self, const struct command_line *line, struct buf *out)
+static int migrate(struct invocation *cmd, struct buf *out)
 {
-	struct pg *pg = command_connect(self, line);
 	struct err err;
 
-	if (!pg)
-		return EXIT_UNAVAILABLE;
-	enum status status = migrate_run(pg, &program_schema, MIGRATE_TIMEOUT_MS, out, &err);
-	pg_free(pg);
+	if (!command_connect(cmd))
+		return cmd->failure;
+
+	const enum status status =
+		migrate_run(cmd->pg, &program_schema, MIGRATE_TIMEOUT_MS, out, &err);
 	if (status != ST_OK)
-		return command_fail(self, status == ST_INVALID ? EXIT_CONFIG : EXIT_UNAVAILABLE,
+		return command_fail(cmd, status == ST_INVALID ? EXIT_CONFIG : EXIT_UNAVAILABLE,
 				    err.text);
 	puts(buf_view(out).n ? "Updated the schema from these files:"
 			     : "The schema is up to date.");
 	return EXIT_DONE;
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
 	struct buf out = BUF(OUTPUT_BYTES_MAX);
 	int exit_status = EXIT_DONE;
 
-	if (command_value(line, "print"))
+	if (command_value(cmd, "print"))
 		migrate_print(&program_schema, &out);
 	else
-		exit_status = migrate(self, line, &out);
+		exit_status = migrate(cmd, &out);
 	printf("%.*s", STR_ARG(buf_view(&out)));
 	buf_release(&out);
 	return exit_status;

@@ -3,8 +3,6 @@
  */
 #include "cmd/shared/command.h"
 
-#include "db/query.h"
-
 static void put_text(const struct json *versions, struct terminal *term)
 {
 	struct str profile = str_c(NULL);
@@ -25,30 +23,17 @@ static void put_text(const struct json *versions, struct terminal *term)
 	}
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
-	const char *name = line->operand[0];
-	struct pg *pg = command_connect(self, line);
-	struct json *versions;
-	struct err err;
+	const char *name = cmd->operand[0];
+	const struct json *versions = command_query(cmd, SQL(profile_list), name);
 
-	if (!pg)
-		return EXIT_UNAVAILABLE;
-
-	const enum status status = query_json(pg, SQL(profile_list), &name, 1, &versions, &err);
-
-	pg_free(pg);
-	if (status != ST_OK)
-		return command_fail(self, EXIT_UNAVAILABLE, err.text);
-
-	const int exit_status =
-		name && json_size(versions) == 0
-			? command_fail(self, EXIT_DATA,
-				       "no version has this profile name; omit it to list them all")
-			: command_print(self, line, versions, put_text);
-
-	json_free(versions);
-	return exit_status;
+	if (!versions)
+		return cmd->failure;
+	if (name && json_size(versions) == 0)
+		return command_fail(cmd, EXIT_DATA,
+				    "no version has this profile name; omit it to list them all");
+	return command_print(cmd, versions, put_text);
 }
 
 static const struct option options[] = {

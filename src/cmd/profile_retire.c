@@ -4,7 +4,6 @@
 #include "cmd/shared/command.h"
 
 #include "config/profiles.h"
-#include "db/query.h"
 
 enum { VERSION_DIGITS_MIN = 7 }; /* as many as the web UI shows */
 
@@ -23,9 +22,9 @@ static void put_text(const struct json *version, struct terminal *term)
 }
 
 /* Invalid profile files must not prevent a retirement, so their errors are ignored. */
-static bool is_in_files(const struct command_line *line, struct str version)
+static bool is_in_files(const struct invocation *cmd, struct str version)
 {
-	struct profiles *profiles = profiles_open(&line->settings, NULL, &(struct diagnostics){0});
+	struct profiles *profiles = profiles_open(&cmd->settings, NULL, &(struct diagnostics){0});
 	uint8_t sha[SHA_BYTES];
 	const bool is_found =
 		profiles && hex_read(version, sha, SHA_BYTES) && profiles_version(profiles, sha);
@@ -34,57 +33,36 @@ static bool is_in_files(const struct command_line *line, struct str version)
 	return is_found;
 }
 
-static int retire(const struct command *self, const struct command_line *line, struct pg *pg,
-		  struct str version)
+static int retire(struct invocation *cmd, struct str version)
 {
-	struct pg_rows *is_new;
-	struct json *result;
-	struct err err;
+	const struct pg_rows *is_new =
+		command_rows(cmd, SQL(profile_retire), version.p, command_user_name());
+	if (!is_new)
+		return cmd->failure;
 
-	if (pg_query(pg, SQL(profile_retire), (const char *const[]){version.p, command_user_name()},
-		     2, &is_new, &err) != ST_OK)
-		return command_fail(self, pg_was_refused(pg) ? EXIT_DATA : EXIT_UNAVAILABLE,
-				    err.text);
-
-	const char *const param[] = {version.p, pg_bool(is_new, 0, 0) ? "false" : "true",
-				     is_in_files(line, version) ? "true" : "false"};
-
-	pg_rows_free(is_new);
-	if (query_json(pg, SQL(profile_retired), param, 3, &result, &err) != ST_OK)
-		return command_fail(self, EXIT_UNAVAILABLE, err.text);
-
-	const int exit_status = command_print(self, line, result, put_text);
-
-	json_free(result);
-	return exit_status;
+	const struct json *result = command_query(cmd, SQL(profile_retired), version.p,
+						  pg_bool(is_new, 0, 0) ? "false" : "true",
+						  is_in_files(cmd, version) ? "true" : "false");
+	return result ? command_print(cmd, result, put_text) : cmd->failure;
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
-	const char *prefix = line->operand[0];
-	struct pg_rows *found;
-	struct err err;
-	int exit_status;
+	const char *prefix = cmd->operand[0];
 
 	if (strlen(prefix) < VERSION_DIGITS_MIN || !str_only(str_c(prefix), "0123456789abcdef"))
-		return command_fail(self, EXIT_USAGE, self->operands);
+		return command_fail(cmd, EXIT_USAGE, cmd->command->operands);
 
-	struct pg *pg = command_connect(self, line);
-
-	if (!pg)
-		return EXIT_UNAVAILABLE;
-	if (pg_query(pg, SQL(profile_find), &prefix, 1, &found, &err) != ST_OK)
-		exit_status = command_fail(self, EXIT_UNAVAILABLE, err.text);
-	else if (pg_n(found) == 1)
-		exit_status = retire(self, line, pg, pg_text(found, 0, 0));
-	else
-		exit_status = command_fail(
-			self, EXIT_DATA,
-			pg_n(found) ? "several versions begin with these digits; pass more of them"
-				    : "no such version; `draftmill profile list` lists them");
-	pg_rows_free(found);
-	pg_free(pg);
-	return exit_status;
+	const struct pg_rows *found = command_rows(cmd, SQL(profile_find), prefix);
+	if (!found)
+		return cmd->failure;
+	if (pg_n(found) == 0)
+		return command_fail(cmd, EXIT_DATA,
+				    "no such version; `draftmill profile list` lists them");
+	if (pg_n(found) > 1)
+		return command_fail(cmd, EXIT_DATA,
+				    "several versions begin with these digits; pass more of them");
+	return retire(cmd, pg_text(found, 0, 0));
 }
 
 static const struct option options[] = {

@@ -45,10 +45,10 @@ static int play_samples(struct arena *a, const struct profiles *profiles,
 }
 
 /* Tests one profile or one arm of it. @name is "profile" or "profile/arm". */
-static int test_profile(const struct command_line *line, const struct profiles *profiles,
-			const struct profile *profile, struct str name)
+static int test_profile(const struct invocation *cmd, const struct profile *profile,
+			struct str name)
 {
-	const char *folder = settings_profile_path(line->a, &line->settings, profile->name);
+	const char *folder = settings_profile_path(cmd->a, &cmd->settings, profile->name);
 	struct terminal term = TERMINAL(false);
 	int exit_status;
 
@@ -58,41 +58,37 @@ static int test_profile(const struct command_line *line, const struct profiles *
 			     "samples to {}\n",
 			     name, str_c(folder));
 		/* This is an error only if the user named this profile. */
-		exit_status = line->n_operand ? EXIT_DATA : EXIT_DONE;
-	} else if (command_value(line, "live")) {
+		exit_status = cmd->n_operand ? EXIT_DATA : EXIT_DONE;
+	} else if (command_value(cmd, "live")) {
 		terminal_say(&term, "{}\n", name);
-		exit_status = critic_test_run(profiles, profile, &term);
+		exit_status = critic_test_run(cmd->profiles, profile, &term);
 	} else {
-		exit_status = play_samples(line->a, profiles, profile, name, &term);
+		exit_status = play_samples(cmd->a, cmd->profiles, profile, name, &term);
 	}
 	terminal_print(&term);
-	buf_release(&term.text);
 	return exit_status;
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
-	const struct str wanted = str_c(line->operand[0]);
-	struct profiles *profiles = command_profiles(line, wanted.p);
+	const struct str wanted = str_c(cmd->operand[0]);
 	const struct profile *profile;
 	int exit_status = EXIT_DONE;
 	struct err err;
 
-	if (!profiles)
-		return EXIT_CONFIG;
-	if (wanted.p && !profiles_named(profiles, wanted, &err))
-		exit_status = command_fail(self, EXIT_DATA, err.text);
-	for (int i = 0; (profile = profiles_at(profiles, i)); i++) {
+	if (!command_profiles(cmd, wanted.p))
+		return cmd->failure;
+	if (wanted.p && !profiles_named(cmd->profiles, wanted, &err))
+		exit_status = command_fail(cmd, EXIT_DATA, err.text);
+	for (int i = 0; (profile = profiles_at(cmd->profiles, i)); i++) {
 		if (wanted.p && !str_eq(wanted, profile->name))
 			continue;
 
-		const int status =
-			test_profile(line, profiles, profile, profiles_name_at(profiles, i));
+		const int status = test_profile(cmd, profile, profiles_name_at(cmd->profiles, i));
 
 		if (status > exit_status)
 			exit_status = status;
 	}
-	profiles_free(profiles);
 	return exit_status;
 }
 

@@ -9,7 +9,6 @@
 #include "base/os/clock.h"
 #include "base/timestamp.h"
 #include "cmd/shared/progress.h"
-#include "db/query.h"
 
 #include <stdio.h>
 
@@ -131,20 +130,18 @@ static void put_text(const struct json *result, struct terminal *term)
 }
 
 /* Prints what was done, even if a month cannot be dropped. */
-static int prune_and_print(const struct command *self, const struct command_line *line,
-			   struct prune *p)
+static int prune_and_print(struct invocation *cmd, struct prune *p)
 {
-	struct json *result;
-	struct err err, unused;
+	struct err err;
 
 	json_open(&p->out, NULL, '{');
 	if (prune_jobs(p, &err) != ST_OK) {
 		progress_clear(&p->progress);
 		if (pg_failed_with(p->pg, PG_INSUFFICIENT_PRIVILEGE))
-			return command_fail(self, EXIT_CONFIG,
+			return command_fail(cmd, EXIT_CONFIG,
 					    "this login may not prune; set user=draftmill_privacy "
 					    "in database.conninfo");
-		return command_fail(self, EXIT_UNAVAILABLE, err.text);
+		return command_fail(cmd, EXIT_UNAVAILABLE, err.text);
 	}
 	json_open(&p->out, "dropped", '[');
 	const int drop_status = p->before ? drop_months(p, &err) : EXIT_DONE;
@@ -152,44 +149,39 @@ static int prune_and_print(const struct command *self, const struct command_line
 	json_close(&p->out, '}');
 	progress_clear(&p->progress);
 
-	if (json_read(buf_view(p->out.buf), &result, &unused) != JSON_OK)
-		BUG("prune produced invalid JSON: %s", unused.text);
-	const int exit_status = command_print(self, line, result, put_text);
-	json_free(result);
-	fflush(stdout);
-	return drop_status == EXIT_DONE ? exit_status : command_fail(self, drop_status, err.text);
+	const int exit_status = command_print_json(cmd, buf_view(p->out.buf), put_text);
+	return drop_status == EXIT_DONE ? exit_status : command_fail(cmd, drop_status, err.text);
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
-	const char *month = command_value(line, "drop-before");
+	const char *month = command_value(cmd, "drop-before");
 	struct buf text = BUF(RESULT_BYTES_MAX);
 	struct prune p = {.progress = progress_start(), .out = {.buf = &text}};
 	int64_t month_ms;
 
-	if (line->settings.retention_days >= 0)
-		p.days = arena_printf(line->a, "%lld", (long long)line->settings.retention_days).p;
-	if (month && !timestamp_read(arena_printf(line->a, "%s-01T00:00:00Z", month), &month_ms))
-		return command_fail(self, EXIT_USAGE,
+	if (cmd->settings.retention_days >= 0)
+		p.days = arena_printf(cmd->a, "%lld", (long long)cmd->settings.retention_days).p;
+	if (month && !timestamp_read(arena_printf(cmd->a, "%s-01T00:00:00Z", month), &month_ms))
+		return command_fail(cmd, EXIT_USAGE,
 				    "--drop-before: expected YYYY-MM, such as 2026-01");
 	if (month && month_ms > clock_unix_ms())
-		return command_fail(self, EXIT_USAGE,
+		return command_fail(cmd, EXIT_USAGE,
 				    "--drop-before: expected this month or an earlier one, because "
 				    "only months that are over can be dropped");
 	if (month)
-		p.before = arena_printf(line->a, "%s-01", month).p;
+		p.before = arena_printf(cmd->a, "%s-01", month).p;
 	if (!p.days && !p.before)
-		return command_fail(self, EXIT_CONFIG,
+		return command_fail(cmd, EXIT_CONFIG,
 				    "retention_days is not set; add `retention_days: 90`, for "
 				    "example, to the settings");
-	p.pg = command_connect(self, line);
-	if (!p.pg)
-		return EXIT_UNAVAILABLE;
+	if (!command_connect(cmd))
+		return cmd->failure;
+	p.pg = cmd->pg;
 
-	const int exit_status = prune_and_print(self, line, &p);
+	const int exit_status = prune_and_print(cmd, &p);
 
 	buf_release(&text);
-	pg_free(p.pg);
 	return exit_status;
 }
 

@@ -19,20 +19,6 @@ enum { TABLE_COLUMNS = 1 + PANEL_COLUMNS };
 enum { EDITS_PERMILLE_MAX = 100 }; /* above this, early drafts mislead their readers */
 enum { RETIREMENTS_BYTES_MAX = 1 << 20 };
 
-static bool will_be_slow(struct pg *pg)
-{
-	struct json *answer;
-	struct err err;
-
-	if (query_json(pg, SQL(report_is_slow), NULL, 0, &answer, &err) != ST_OK)
-		return false; /* the main query will report the error */
-
-	const bool is_behind = json_bool(answer);
-
-	json_free(answer);
-	return is_behind;
-}
-
 enum status report_load(struct pg *pg, const char *batch, int64_t review_cost_micro_usd,
 			struct json **out, struct err *err)
 {
@@ -43,14 +29,6 @@ enum status report_load(struct pg *pg, const char *batch, int64_t review_cost_mi
 }
 
 /* ---- layout ---- */
-
-static const char *filled(struct arena *a, const struct json *object, const char *template)
-{
-	struct terminal term = TERMINAL(false);
-
-	terminal_fill(&term, object, template);
-	return arena_take(a, &term.text).p;
-}
 
 static void put_note(struct terminal *term, const char *text)
 {
@@ -102,7 +80,7 @@ static void put_heading(struct terminal *term, const char *heading)
 
 static void put_jobs(struct terminal *term, struct arena *a, const struct json *report)
 {
-	const struct str batch = str_c(filled(a, report, "[Batch {batch}]"));
+	const struct str batch = str_c(terminal_filled(a, report, "[Batch {batch}]"));
 	const struct str name = batch.n ? str_cut(batch, BATCH_NAME_BYTES) : str_c("All batches");
 
 	terminal_ink(term, INK_BOLD);
@@ -134,7 +112,7 @@ static void put_review_reasons(struct terminal *term, struct arena *a, const str
 		if (n_shown++ == 0)
 			put_heading(term, "Top reasons for review");
 
-		const char *count = filled(a, row, "  {n,:5}  ");
+		const char *count = terminal_filled(a, row, "  {n,:5}  ");
 
 		terminal_printf(term, "%s", count);
 		terminal_wrap(term, (int)strlen(count), SCREEN_COLUMNS,
@@ -173,7 +151,7 @@ static void put_totals(struct terminal *term, const struct json *report)
 static void put_example(struct terminal *term, struct arena *a, const struct json *issue)
 {
 	const char *quote = member_str(issue, "passage").n ? "\"" : "";
-	const struct str text = str_c(filled(a, issue, *quote ? "{passage}" : "[{note}]"));
+	const struct str text = str_c(terminal_filled(a, issue, *quote ? "{passage}" : "[{note}]"));
 	const struct str shown = str_cut(text, SCREEN_COLUMNS - EXAMPLE_INDENT - strlen("\"...\""));
 
 	if (text.n)
@@ -293,7 +271,7 @@ static void put_table(struct terminal *term, struct arena *a, const struct json 
 		row[0].cell[c] = table->column[c].head;
 		for (size_t i = 0; i < n; i++)
 			row[1 + i].cell[c] =
-				filled(a, json_item(list, i), table->column[c].template);
+				terminal_filled(a, json_item(list, i), table->column[c].template);
 	}
 	put_heading(term, table->heading);
 	put_grid(term, row, 1 + n);
@@ -311,7 +289,7 @@ static void put_early_draft_warnings(struct terminal *term, const struct json *p
 static void put_section(struct terminal *term, struct arena *a, const char *heading,
 			const struct json *object, const char *template)
 {
-	if (!*filled(a, object, template))
+	if (!*terminal_filled(a, object, template))
 		return;
 	put_heading(term, heading);
 	terminal_fill(term, object, template);
@@ -390,26 +368,6 @@ void report_full_text(const struct json *report, struct terminal *term)
 
 /* ---- alerts ---- */
 
-static enum status load_alerts(struct pg *pg, const struct settings *settings, struct json **out,
-			       struct err *err)
-{
-	struct buf retirements = BUF(RETIREMENTS_BYTES_MAX);
-	struct json_out o = {.buf = &retirements};
-
-	json_open(&o, NULL, '{');
-	for (int i = 0; i < settings->n_model; i++)
-		if (settings->model[i].retirement_ms)
-			json_put_int(&o, settings->model[i].name.p,
-				     settings->model[i].retirement_ms);
-	json_close(&o, '}');
-
-	const enum status status =
-		query_json(pg, SQL(report_alerts), (const char *[]){retirements.p}, 1, out, err);
-
-	buf_release(&retirements);
-	return status;
-}
-
 static void put_alerts(const struct json *answer, struct terminal *term)
 {
 	const struct json *alerts = json_get(answer, "alerts");
@@ -433,69 +391,75 @@ static void put_alerts(const struct json *answer, struct terminal *term)
 
 /* ---- the command ---- */
 
-/* An evaluation is not in the rollups, so its report is the comparison with its baseline. Returns
- * false if @batch is not an evaluation. */
-static bool report_evaluation(const struct command *self, const struct command_line *line,
-			      struct pg *pg, const char *batch, int *exit_status)
+static void warn_if_slow(struct pg *pg)
 {
-	struct json *comparison;
-	struct err err;
+	struct json *is_behind = NULL;
+	struct err unused; /* the main query will report it */
 
-	if (comparison_load(pg, batch, &comparison, &err) != ST_OK) {
-		*exit_status = command_fail(self, EXIT_UNAVAILABLE, err.text);
-		return true;
-	}
-	const bool is_evaluation = json_kind(comparison) == JSON_OBJECT;
-
-	if (is_evaluation)
-		*exit_status = command_print(self, line, comparison, comparison_text);
-	json_free(comparison);
-	return is_evaluation;
-}
-
-static int run(const struct command *self, const struct command_line *line)
-{
-	const char *batch = command_value(line, "batch");
-	const bool wants_alerts = command_value(line, "alerts");
-	command_text_fn *put_report = command_value(line, "full") ? report_full_text : report_text;
-	struct json *answer;
-	struct err err;
-	int exit_status;
-
-	if (batch && wants_alerts)
-		return command_fail(self, EXIT_USAGE,
-				    "--alerts covers all batches; remove --batch");
-
-	struct pg *pg = command_connect(self, line);
-
-	if (!pg)
-		return EXIT_UNAVAILABLE;
-	if (batch && report_evaluation(self, line, pg, batch, &exit_status)) {
-		pg_free(pg);
-		return exit_status;
-	}
-	if (will_be_slow(pg))
+	if (query_json(pg, SQL(report_is_slow), NULL, 0, &is_behind, &unused) == ST_OK &&
+	    json_bool(is_behind))
 		terminal_error(NULL, 0, "draftmill report",
 			       "this will be slow because the rollups are behind; start a worker, "
 			       "or run `call draftmill.drain_rollup_queue()` in psql");
+	json_free(is_behind);
+}
 
-	const enum status status =
-		wants_alerts ? load_alerts(pg, &line->settings, &answer, &err)
-			     : report_load(pg, batch, line->settings.review_cost_micro_usd, &answer,
-					   &err);
+static int report_alerts(struct invocation *cmd)
+{
+	const struct settings *settings = &cmd->settings;
+	struct buf retirements = BUF(RETIREMENTS_BYTES_MAX);
+	struct json_out o = {.buf = &retirements};
 
-	pg_free(pg);
-	if (status != ST_OK)
-		return command_fail(self, EXIT_UNAVAILABLE, err.text);
-	if (batch && member_int(answer, "n_jobs") == 0)
-		exit_status = command_fail(self, EXIT_DATA, "--batch: no jobs found in this batch");
-	else
-		exit_status =
-			command_print(self, line, answer, wants_alerts ? put_alerts : put_report);
-	if (exit_status == EXIT_DONE && json_size(json_get(answer, "alerts")))
-		exit_status = EXIT_NO;
-	json_free(answer);
-	return exit_status;
+	json_open(&o, NULL, '{');
+	for (int i = 0; i < settings->n_model; i++)
+		if (settings->model[i].retirement_ms)
+			json_put_int(&o, settings->model[i].name.p,
+				     settings->model[i].retirement_ms);
+	json_close(&o, '}');
+	warn_if_slow(cmd->pg);
+
+	const struct json *answer =
+		command_query(cmd, SQL(report_alerts), arena_take(cmd->a, &retirements).p);
+	if (!answer || command_print(cmd, answer, put_alerts) != EXIT_DONE)
+		return cmd->failure;
+	return json_size(json_get(answer, "alerts")) ? EXIT_NO : EXIT_DONE;
+}
+
+static int report_metrics(struct invocation *cmd, const char *batch)
+{
+	struct json *report;
+	struct err err;
+
+	warn_if_slow(cmd->pg);
+	if (report_load(cmd->pg, batch, cmd->settings.review_cost_micro_usd, &report, &err) !=
+	    ST_OK)
+		return command_fail(cmd, EXIT_UNAVAILABLE, err.text);
+	command_keep(cmd, report);
+	if (batch && member_int(report, "n_jobs") == 0)
+		return command_fail(cmd, EXIT_DATA, "--batch: no jobs found in this batch");
+	return command_print(cmd, report,
+			     command_value(cmd, "full") ? report_full_text : report_text);
+}
+
+static int run(struct invocation *cmd)
+{
+	const char *batch = command_value(cmd, "batch");
+	const bool wants_alerts = command_value(cmd, "alerts");
+
+	if (batch && wants_alerts)
+		return command_fail(cmd, EXIT_USAGE, "--alerts covers all batches; remove --batch");
+	if (!command_connect(cmd))
+		return cmd->failure;
+	if (!batch)
+		return wants_alerts ? report_alerts(cmd) : report_metrics(cmd, NULL);
+
+	/* An evaluation is not in the rollups. Its report compares it with its baseline. */
+	const struct json *comparison = command_query(cmd, SQL(comparison_result), batch);
+	if (!comparison)
+		return cmd->failure;
+	if (json_kind(comparison) == JSON_OBJECT)
+		return command_print(cmd, comparison, comparison_text);
+	return report_metrics(cmd, batch);
 }
 
 static const struct option options[] = {

@@ -4,6 +4,7 @@
 #include "report_panels.h"
 
 #include "base/decimal.h"
+#include "cmd/shared/terminal.h"
 #include "db/query.h"
 
 #include <math.h>
@@ -232,9 +233,8 @@ static struct str verdict(struct arena *a, const struct json *one_shot, const st
 	const double extra = number(loop, "total_usd") - number(one_shot, "total_usd");
 	const double n_defects = number(loop, "n_defects");
 	const char *amount = rounded_usd(a, fabs(extra));
-	const struct str defects =
-		arena_printf(a, "%s defect%s", panel_value(a, PANEL_COUNT, n_defects),
-			     n_defects == 1 ? "" : "s");
+	const struct str defects = arena_printf(
+		a, "%s defect%s", panel_value(a, PANEL_COUNT, n_defects), plural(n_defects));
 
 	if (n_defects == 0 && extra == 0)
 		return STR_OF("No. It saved nothing and caught no defects.");

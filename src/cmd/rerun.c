@@ -14,7 +14,6 @@
 #include "base/os/speedup.h"
 #include "config/job_line.h"
 #include "db/profile_store.h"
-#include "db/query.h"
 #include "kafka/cluster.h"
 #include "kafka/producer.h"
 #include "loop/stop_reason.h"
@@ -56,11 +55,6 @@ struct rerun {
 	int64_t n_started;		      /* keep their older profile version */
 	bool is_paused, is_on_hold;
 };
-
-static bool is_true(const struct pg_rows *rows, int row, int column)
-{
-	return str_is(pg_text(rows, row, column), "t");
-}
 
 static void put_number(struct buf *list, struct str number)
 {
@@ -200,13 +194,13 @@ static enum status replace(struct rerun *rerun, struct arena *a, const struct pg
 		rerun->n_invalid++;
 		return ST_OK;
 	}
-	if (is_true(rows, row, IS_FIRST_REVIEW))
+	if (pg_bool(rows, row, IS_FIRST_REVIEW))
 		return send_line(rerun, a, &line, rows, row, err);
 	if (memcmp(stored.profile_sha, line.profile->sha, SHA_BYTES) == 0)
 		return ST_OK; /* already on the current version */
-	if (!is_true(rows, row, HAS_ENDED) &&
-	    (is_true(rows, row, IS_BUSY) ||
-	     (is_true(rows, row, HAS_RESPONSE) && !rerun->includes_started))) {
+	if (!pg_bool(rows, row, HAS_ENDED) &&
+	    (pg_bool(rows, row, IS_BUSY) ||
+	     (pg_bool(rows, row, HAS_RESPONSE) && !rerun->includes_started))) {
 		rerun->n_started++;
 		return ST_OK;
 	}
@@ -365,43 +359,36 @@ static bool opens_review(const char *name)
 	return reason != STOP_NONE && stop_reason_outcome(reason) == OUTCOME_escalated;
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
-	struct rerun rerun = {.batch = command_value(line, "batch"),
-			      .reason = command_value(line, "reason"),
-			      .includes_started = command_value(line, "started") != NULL,
-			      .settings = &line->settings,
-			      .arena = line->a,
+	struct rerun rerun = {.batch = command_value(cmd, "batch"),
+			      .reason = command_value(cmd, "reason"),
+			      .includes_started = command_value(cmd, "started") != NULL,
+			      .settings = &cmd->settings,
+			      .arena = cmd->a,
 			      .sent = BUF(LIST_BYTES_MAX)};
 	struct err err;
 
 	if (!rerun.batch)
-		return command_fail(self, EXIT_USAGE, "--batch is required");
-	if (command_refuses_evaluation(self, rerun.batch))
+		return command_fail(cmd, EXIT_USAGE, "--batch is required");
+	if (command_refuses_evaluation(cmd, rerun.batch))
 		return EXIT_DATA;
 	if (rerun.reason && !opens_review(rerun.reason))
 		return command_fail(
-			self, EXIT_USAGE,
+			cmd, EXIT_USAGE,
 			"--reason: expected the stop reason of a review, such as "
 			"max_iterations; `draftmill report --full` lists those of a batch");
-	rerun.profiles = command_profiles(line, NULL);
-	if (!rerun.profiles)
-		return EXIT_CONFIG;
-	rerun.pg = command_connect(self, line);
-	if (!rerun.pg) {
-		profiles_free(rerun.profiles);
-		return EXIT_UNAVAILABLE;
-	}
+	if (!command_profiles(cmd, NULL) || !command_connect(cmd))
+		return cmd->failure;
+	rerun.profiles = cmd->profiles;
+	rerun.pg = cmd->pg;
 
 	const enum status status = replace_batch(&rerun, &err);
-
-	pg_free(rerun.pg);
-	profiles_free(rerun.profiles);
 	if (status != ST_OK)
-		return command_fail(self, status == ST_INVALID ? EXIT_DATA : EXIT_TEMPORARY,
+		return command_fail(cmd, status == ST_INVALID ? EXIT_DATA : EXIT_TEMPORARY,
 				    err.text);
 
-	const int exit_status = command_print_json(self, line, counts_json(&rerun), put_text);
+	const int exit_status = command_print_json(cmd, counts_json(&rerun), put_text);
 
 	return rerun.n_invalid ? EXIT_DATA : exit_status;
 }

@@ -5,36 +5,28 @@
 
 #include "cmd/show/job_record.h"
 #include "cmd/verify/errors.h"
-#include "db/query.h"
 #include "db/verify.h"
 
-#include <stdio.h>
-
-static int print_record(const struct command *self, const struct command_line *line, struct pg *pg)
+static int print_record(struct invocation *cmd)
 {
+	command_text_fn *put = command_value(cmd, "full") ? job_record_full_text : job_record_text;
 	struct json *record;
 	struct err err;
 
-	if (job_record_load(pg, line->operand[0], command_value(line, "source"), &record, &err) !=
-	    ST_OK)
-		return command_fail(self, EXIT_UNAVAILABLE, err.text);
+	if (job_record_load(cmd->pg, cmd->operand[0], command_value(cmd, "source"), &record,
+			    &err) != ST_OK)
+		return command_fail(cmd, EXIT_UNAVAILABLE, err.text);
 
-	const enum job_record kind = job_record_kind(record);
-	int exit_status;
-
+	const enum job_record kind = job_record_kind(command_keep(cmd, record));
 	if (kind == JOB_RECORD_NONE)
-		exit_status = command_fail(self, EXIT_DATA,
-					   "no job or dead letter has this id or number");
-	else
-		exit_status = command_print(self, line, record,
-					    command_value(line, "full") ? job_record_full_text
-									: job_record_text);
-	if (exit_status == EXIT_DONE && kind == JOB_RECORD_SEVERAL)
-		exit_status = command_fail(
-			self, EXIT_DATA,
+		return command_fail(cmd, EXIT_DATA, "no job or dead letter has this id or number");
+	if (command_print(cmd, record, put) != EXIT_DONE)
+		return cmd->failure;
+	if (kind == JOB_RECORD_SEVERAL)
+		return command_fail(
+			cmd, EXIT_DATA,
 			"there are several matches; pass a number from the list, or --source");
-	json_free(record);
-	return exit_status;
+	return EXIT_DONE;
 }
 
 static void put_warning(const struct json *result, struct terminal *term)
@@ -48,30 +40,23 @@ static void put_warning(const struct json *result, struct terminal *term)
 
 /* Verifies first, because a tampered row may keep the record from loading. They share a
  * snapshot. */
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
-	const struct verify_scope scope = {.job = line->operand[0],
-					   .source = command_value(line, "source")};
-	struct pg *pg = command_connect(self, line);
+	const struct verify_scope scope = {.job = cmd->operand[0],
+					   .source = command_value(cmd, "source")};
 	struct json *result;
 	struct err err;
 
-	if (!pg)
-		return EXIT_UNAVAILABLE;
-	if (verify_run(pg, &scope, &result, &err) != ST_OK) {
-		pg_free(pg);
-		return command_fail(self, EXIT_UNAVAILABLE, err.text);
-	}
-	const bool verifies = member_int(result, "n_errors") == 0;
-	if (!verifies && !command_value(line, "json"))
-		command_print(self, line, result, put_warning);
-	const int exit_status = print_record(self, line, pg);
-	json_free(result);
-	pg_free(pg);
-	if (verifies)
-		return exit_status;
-	fflush(stdout);
-	return command_fail(self, EXIT_NO,
+	if (!command_connect(cmd))
+		return cmd->failure;
+	if (verify_run(cmd->pg, &scope, &result, &err) != ST_OK)
+		return command_fail(cmd, EXIT_UNAVAILABLE, err.text);
+	if (member_int(command_keep(cmd, result), "n_errors") == 0)
+		return print_record(cmd);
+	if (!command_value(cmd, "json"))
+		command_print(cmd, result, put_warning);
+	print_record(cmd);
+	return command_fail(cmd, EXIT_NO,
 			    "this job fails verification; `draftmill verify` lists the rows");
 }
 

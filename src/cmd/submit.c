@@ -241,28 +241,28 @@ static int exit_status_of(const struct submit_counts *counts)
 /* ---- the command ---- */
 
 /* Parses the options. Returns an error message, or NULL. */
-static const char *read_options(const struct command_line *line, struct submit_config *config)
+static const char *read_options(const struct invocation *cmd, struct submit_config *config)
 {
-	const char *timeout = command_value(line, "timeout");
-	const char *changed = command_value(line, "changed");
-	const char *budget = command_value(line, "budget");
+	const char *timeout = command_value(cmd, "timeout");
+	const char *changed = command_value(cmd, "changed");
+	const char *budget = command_value(cmd, "budget");
 	int64_t seconds = 0;
 
 	*config = (struct submit_config){
-		.settings = &line->settings,
-		.arena = line->a,
-		.defaults = {.profile = str_c(command_value(line, "profile")),
-			     .batch = str_c(command_value(line, "batch")),
-			     .source = str_c(command_value(line, "source"))},
-		.topic = str_c(command_value(line, "topic")),
-		.input = jobfile_options_of(line),
-		.file = (const char *const *)line->operand,
-		.n_file = line->n_operand,
+		.settings = &cmd->settings,
+		.arena = cmd->a,
+		.defaults = {.profile = str_c(command_value(cmd, "profile")),
+			     .batch = str_c(command_value(cmd, "batch")),
+			     .source = str_c(command_value(cmd, "source"))},
+		.topic = str_c(command_value(cmd, "topic")),
+		.input = jobfile_options_of(cmd),
+		.file = (const char *const *)cmd->operand,
+		.n_file = cmd->n_operand,
 		.rewrites = changed && strcmp(changed, "rewrite") == 0,
-		.holds = command_value(line, "hold") != NULL,
-		.batch_api = command_value(line, "batch-api") != NULL,
-		.wait = command_value(line, "wait") != NULL,
-		.is_dry_run = command_value(line, "dry-run") != NULL,
+		.holds = command_value(cmd, "hold") != NULL,
+		.batch_api = command_value(cmd, "batch-api") != NULL,
+		.wait = command_value(cmd, "wait") != NULL,
+		.is_dry_run = command_value(cmd, "dry-run") != NULL,
 		.has_budget = budget != NULL,
 	};
 	if (!config->defaults.profile.p)
@@ -278,58 +278,56 @@ static const char *read_options(const struct command_line *line, struct submit_c
 	if (timeout && !str_to_int(str_c(timeout), 1, WAIT_SECONDS_MAX, &seconds))
 		return "--timeout: expected seconds, from 1 to 2592000";
 	config->timeout_ms = seconds * 1000;
-	if (!command_value(line, "preview"))
+	if (!command_value(cmd, "preview"))
 		return NULL;
-	if (!config->is_dry_run || !command_value(line, "json") || config->n_file != 1)
+	if (!config->is_dry_run || !command_value(cmd, "json") || config->n_file != 1)
 		return "--preview requires --dry-run, --json and exactly one file";
-	config->preview = preview_new(line->a);
+	config->preview = preview_new(cmd->a);
 	return NULL;
 }
 
-static int submit_and_print(const struct command *self, const struct command_line *line,
-			    const struct submit_config *config)
+static int submit_and_print(struct invocation *cmd, const struct submit_config *config)
 {
 	struct submit_counts counts;
 	struct err err;
 
 	if (submit_check(config, &err) != ST_OK)
-		return command_fail(self, EXIT_USAGE, err.text);
+		return command_fail(cmd, EXIT_USAGE, err.text);
 
 	const enum status status = submit_run(config, &counts, &err);
 
 	if (counts.is_refused)
-		return command_fail(self, EXIT_DATA, err.text);
+		return command_fail(cmd, EXIT_DATA, err.text);
 	if (status != ST_OK)
-		return command_fail(self, status == ST_INVALID ? EXIT_CONFIG : EXIT_TEMPORARY,
+		return command_fail(cmd, status == ST_INVALID ? EXIT_CONFIG : EXIT_TEMPORARY,
 				    err.text);
-	if (config->is_dry_run && !command_value(line, "json")) {
+	if (config->is_dry_run && !command_value(cmd, "json")) {
 		plan_print_forecast(&counts.forecast, stdout);
 		if (counts.forecast.is_held)
 			puts("hold: outputs would be held until `draftmill batch release`");
 	} else {
-		command_print_json(self, line, counts_json(line->a, config, &counts), put_text);
+		command_print_json(cmd, counts_json(cmd->a, config, &counts), put_text);
 	}
 	return exit_status_of(&counts);
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
 	struct submit_config config;
-	const char *error = read_options(line, &config);
+	const char *error = read_options(cmd, &config);
 
 	if (error)
-		return command_fail(self, EXIT_USAGE, error);
-	if (command_refuses_evaluation(self, config.defaults.batch.p))
+		return command_fail(cmd, EXIT_USAGE, error);
+	if (command_refuses_evaluation(cmd, config.defaults.batch.p))
 		return EXIT_DATA;
-	config.profiles = command_profiles(line, config.defaults.profile.p);
-	if (!config.profiles)
-		return EXIT_CONFIG;
+	if (!command_profiles(cmd, config.defaults.profile.p))
+		return cmd->failure;
+	config.profiles = cmd->profiles;
 
-	const int exit_status = submit_and_print(self, line, &config);
+	const int exit_status = submit_and_print(cmd, &config);
 
 	if (config.preview)
 		preview_release(config.preview);
-	profiles_free(config.profiles);
 	return exit_status;
 }
 

@@ -31,17 +31,17 @@ static enum status create_if_missing(struct cluster *cluster, const struct topic
 	return status;
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
-	const struct settings *settings = &line->settings;
+	const struct settings *settings = &cmd->settings;
 	struct cluster *cluster = NULL;
 	int exit_status = EXIT_DONE;
 	struct err err;
 	int n_topics;
 
-	if (!command_value(line, "create"))
+	if (!command_value(cmd, "create"))
 		return command_fail(
-			self, EXIT_USAGE,
+			cmd, EXIT_USAGE,
 			"--create is required; `draftmill check config` lists missing topics");
 
 	const struct topic_need *need = topics_needed(settings_topics(settings), &n_topics);
@@ -55,11 +55,11 @@ static int run(const struct command *self, const struct command_line *line)
 		status = create_if_missing(cluster, &need[i], &topic, &err);
 		if (status == ST_OK &&
 		    topics_error(settings_topics(settings), &need[i], topic.state, &err))
-			exit_status = command_fail(self, EXIT_NO, err.text);
+			exit_status = command_fail(cmd, EXIT_NO, err.text);
 	}
 	cluster_close(cluster);
 	if (status != ST_OK)
-		return command_fail(self, status == ST_DOWN ? EXIT_UNAVAILABLE : EXIT_CONFIG,
+		return command_fail(cmd, status == ST_DOWN ? EXIT_UNAVAILABLE : EXIT_CONFIG,
 				    err.text);
 	return exit_status;
 }

@@ -144,14 +144,7 @@ static void print_end(struct terminal *term, const struct outcome_row *o, const 
 		return;
 	const struct answer draft = answer_of_draft(&h->draft[o->draft_no]);
 
-	terminal_text(term, output_render(h->arena, h->profile, h->job, &draft).text);
-	terminal_text_end(term);
-}
-
-static void flush_terminal(struct tryout *tryout)
-{
-	terminal_print(&tryout->term);
-	fflush(stdout);
+	terminal_block(term, output_render(h->arena, h->profile, h->job, &draft).text);
 }
 
 /* ---- the results ---- */
@@ -234,7 +227,7 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	terminal_printf(&tryout->term, "=> %.*s\n", STR_ARG(out->action));
 	if (rows->outcome)
 		end_job(tryout, rows, h);
-	flush_terminal(tryout);
+	terminal_print(&tryout->term);
 }
 
 static void attempt_failed(void *owner, const struct model *m, const struct response *response,
@@ -245,7 +238,7 @@ static void attempt_failed(void *owner, const struct model *m, const struct resp
 	terminal_printf(&tryout->term, "  attempt failed: %s, HTTP status %d: ",
 			response_class_names[response->class], http_status);
 	terminal_say(&tryout->term, "{}\n", response->detail);
-	flush_terminal(tryout);
+	terminal_print(&tryout->term);
 }
 
 /* An interactive run fails rather than wait for a corrected API key or the end of an outage. */
@@ -256,7 +249,7 @@ static void model_unavailable(void *owner, const struct model *m, enum response_
 
 	terminal_say(&tryout->term, "the model {} of provider {} also failed a probe; check {}\n",
 		     m->id, m->provider, setting);
-	flush_terminal(tryout);
+	terminal_print(&tryout->term);
 	tryout->job_status = class == RESPONSE_credentials || class == RESPONSE_rejected ||
 					     class == RESPONSE_too_large
 				     ? EXIT_CONFIG
@@ -268,7 +261,7 @@ static void parked(void *owner, const struct parking *parking)
 	struct tryout *tryout = owner;
 
 	terminal_printf(&tryout->term, "a worker would park this job and resume it later\n");
-	flush_terminal(tryout);
+	terminal_print(&tryout->term);
 	if (tryout->job_status != EXIT_CONFIG)
 		tryout->job_status = EXIT_TEMPORARY;
 	reactor_stop(tryout->reactor);
@@ -422,7 +415,7 @@ static int try_event(struct tryout *tryout, const struct jobfile_line *from)
 		terminal_say(&tryout->term, "skipped: {}\n", str_c(err.text));
 	else if (verdict == MAPPING_JOB)
 		terminal_say(&tryout->term, "job: {}\n\n", mapped.message);
-	flush_terminal(tryout);
+	terminal_print(&tryout->term);
 
 	if (verdict == MAPPING_JOB) {
 		exit_status = try_line(tryout, &(struct jobfile_line){.text = mapped.message,
@@ -500,15 +493,15 @@ static bool is_same_file(const char *path, const char *other_path)
 	       one.st_dev == other.st_dev && one.st_ino == other.st_ino;
 }
 
-static enum status read_options(const struct command_line *line, struct tryout *tryout,
+static enum status read_options(const struct invocation *cmd, struct tryout *tryout,
 				struct err *err)
 {
-	const char *first = command_value(line, "first"), *out = command_value(line, "out");
+	const char *first = command_value(cmd, "first"), *out = command_value(cmd, "out");
 
-	*tryout = (struct tryout){.settings = &line->settings,
-				  .profile_name = str_c(command_value(line, "profile")),
-				  .file_name = line->n_operand ? line->operand[0] : "-",
-				  .input = jobfile_options_of(line),
+	*tryout = (struct tryout){.settings = &cmd->settings,
+				  .profile_name = str_c(command_value(cmd, "profile")),
+				  .file_name = cmd->n_operand ? cmd->operand[0] : "-",
+				  .input = jobfile_options_of(cmd),
 				  .n_jobs_max = JOBS_DEFAULT,
 				  .term = TERMINAL(false)};
 	tryout->input.is_one_job = !jobfile_has_format(&tryout->input, tryout->file_name);
@@ -575,7 +568,7 @@ static bool open_out(struct tryout *tryout, const char *path)
 	return tryout->out != NULL;
 }
 
-static int open_and_try(const struct command *self, struct tryout *tryout, const char *out_path)
+static int open_and_try(struct invocation *cmd, struct tryout *tryout, const char *out_path)
 {
 	if (strcmp(tryout->file_name, "-") == 0) {
 		tryout->file_name = "stdin";
@@ -595,29 +588,24 @@ static int open_and_try(const struct command *self, struct tryout *tryout, const
 
 	export_free(tryout->export);
 	if (fclose(tryout->out) != 0 || has_failed)
-		return command_fail(self, EXIT_IO, "--out: could not write the whole file");
+		return command_fail(cmd, EXIT_IO, "--out: could not write the whole file");
 	return exit_status;
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
 	struct tryout tryout;
 	struct err err;
-	int exit_status;
 
-	if (read_options(line, &tryout, &err) != ST_OK ||
-	    choose_mapping(&tryout, command_value(line, "mapping"), &err) != ST_OK)
-		return command_fail(self, EXIT_USAGE, err.text);
-	tryout.profiles = command_profiles(line, tryout.profile_name.p);
-	if (!tryout.profiles)
-		return EXIT_CONFIG;
-	if (choose_profile(&tryout, command_value(line, "arm"), &err) == ST_OK)
-		exit_status = open_and_try(self, &tryout, command_value(line, "out"));
-	else
-		exit_status = command_fail(self, EXIT_USAGE, err.text);
-	buf_release(&tryout.term.text);
-	profiles_free(tryout.profiles);
-	return exit_status;
+	if (read_options(cmd, &tryout, &err) != ST_OK ||
+	    choose_mapping(&tryout, command_value(cmd, "mapping"), &err) != ST_OK)
+		return command_fail(cmd, EXIT_USAGE, err.text);
+	if (!command_profiles(cmd, tryout.profile_name.p))
+		return cmd->failure;
+	tryout.profiles = cmd->profiles;
+	if (choose_profile(&tryout, command_value(cmd, "arm"), &err) != ST_OK)
+		return command_fail(cmd, EXIT_USAGE, err.text);
+	return open_and_try(cmd, &tryout, command_value(cmd, "out"));
 }
 
 static const struct option options[] = {

@@ -26,39 +26,38 @@ static enum status read_secret(struct arena *a, const char *path, struct str *ou
 }
 
 /* The commands that operators run get the same settings, except for the login. */
-static void pass_settings(const struct command_line *line, struct ui_setup *setup)
+static void pass_settings(const struct invocation *cmd, struct ui_setup *setup)
 {
-	const char **option = arena_array(line->a, const char *, line->n_flag + 1);
+	const char **option = arena_array(cmd->a, const char *, cmd->n_flag + 1);
 	int n = 0;
 
-	if (line->settings.path)
-		option[n++] = arena_printf(line->a, "--config=%s", line->settings.path).p;
-	for (const struct flag *flag = line->flag; flag < line->flag + line->n_flag; flag++)
+	if (cmd->settings.path)
+		option[n++] = arena_printf(cmd->a, "--config=%s", cmd->settings.path).p;
+	for (const struct flag *flag = cmd->flag; flag < cmd->flag + cmd->n_flag; flag++)
 		if (!str_ends(str_c(flag->key), STR_OF("conninfo")))
-			option[n++] = arena_printf(line->a, "--%s=%s", flag->key, flag->value).p;
+			option[n++] = arena_printf(cmd->a, "--%s=%s", flag->key, flag->value).p;
 	setup->setting_option = option;
 	setup->n_setting_option = n;
 }
 
-static enum status read_setup(const struct command_line *line, struct ui_setup *setup,
-			      struct err *err)
+static enum status read_setup(const struct invocation *cmd, struct ui_setup *setup, struct err *err)
 {
-	const char *secret_file = command_value(line, "secret-file");
+	const char *secret_file = command_value(cmd, "secret-file");
 
 	*setup = (struct ui_setup){
-		.conninfo = line->settings.database_conninfo,
-		.operator_conninfo = line->settings.ui_operator_conninfo,
-		.operator= line->settings.ui_operator,
-		.n_operator = line->settings.n_ui_operator,
-		.listen = command_value(line, "listen"),
-		.socket_path = command_value(line, "socket"),
-		.name = command_value(line, "as"),
-		.name_header = command_value(line, "name-header"),
-		.origin = command_value(line, "origin"),
-		.settings = &line->settings,
-		.review_cost_micro_usd = line->settings.review_cost_micro_usd,
+		.conninfo = cmd->settings.database_conninfo,
+		.operator_conninfo = cmd->settings.ui_operator_conninfo,
+		.operator= cmd->settings.ui_operator,
+		.n_operator = cmd->settings.n_ui_operator,
+		.listen = command_value(cmd, "listen"),
+		.socket_path = command_value(cmd, "socket"),
+		.name = command_value(cmd, "as"),
+		.name_header = command_value(cmd, "name-header"),
+		.origin = command_value(cmd, "origin"),
+		.settings = &cmd->settings,
+		.review_cost_micro_usd = cmd->settings.review_cost_micro_usd,
 	};
-	pass_settings(line, setup);
+	pass_settings(cmd, setup);
 	if (setup->listen && setup->socket_path)
 		return err_set(err, ST_INVALID, "use either --listen or --socket, not both");
 	if (setup->name && setup->name_header)
@@ -69,23 +68,23 @@ static enum status read_setup(const struct command_line *line, struct ui_setup *
 		secret_file || setup->socket_path || setup->name_header || setup->origin;
 	const struct passwd *account = getpwuid(geteuid());
 	if (!has_proxy && !setup->name && account)
-		setup->name = arena_str(line->a, str_c(account->pw_name)).p;
+		setup->name = arena_str(cmd->a, str_c(account->pw_name)).p;
 	if (!setup->listen)
 		setup->listen = "127.0.0.1:8640";
 	if (!setup->name_header)
 		setup->name_header = "X-Reviewer";
-	return secret_file ? read_secret(line->a, secret_file, &setup->secret, err) : ST_OK;
+	return secret_file ? read_secret(cmd->a, secret_file, &setup->secret, err) : ST_OK;
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
 	struct ui_setup setup;
 	struct ui *ui;
 	struct err err;
 	sigset_t stop_signals;
 
-	if (read_setup(line, &setup, &err) != ST_OK)
-		return command_fail(self, EXIT_CONFIG, err.text);
+	if (read_setup(cmd, &setup, &err) != ST_OK)
+		return command_fail(cmd, EXIT_CONFIG, err.text);
 	/* The server's threads inherit this mask, so only sigtimedwait() sees the signals. */
 	sigemptyset(&stop_signals);
 	sigaddset(&stop_signals, SIGINT);
@@ -95,7 +94,7 @@ static int run(const struct command *self, const struct command_line *line)
 
 	const enum status status = ui_open(&setup, &ui, &err);
 	if (status != ST_OK)
-		return command_fail(self, status == ST_DOWN ? EXIT_UNAVAILABLE : EXIT_CONFIG,
+		return command_fail(cmd, status == ST_DOWN ? EXIT_UNAVAILABLE : EXIT_CONFIG,
 				    err.text);
 	printf("The web UI is open at %s\n", ui_address(ui));
 	fflush(stdout);

@@ -6,7 +6,6 @@
 
 #include "base/timestamp.h"
 #include "cmd/verify/errors.h"
-#include "db/query.h"
 #include "db/verify.h"
 #include "loop/event.h"
 
@@ -69,55 +68,51 @@ static void put_result(const struct json *result, struct terminal *term)
 	terminal_ink(term, INK_PLAIN);
 }
 
-static int verify_and_print(const struct command *self, const struct command_line *line,
-			    const struct verify_scope *scope)
+static int verify_and_print(struct invocation *cmd, const struct verify_scope *scope)
 {
-	struct pg *pg = command_connect(self, line);
 	struct json *result;
 	struct err err;
 
-	if (!pg)
-		return EXIT_UNAVAILABLE;
-	const enum status status = verify_run(pg, scope, &result, &err);
-	pg_free(pg);
-	if (status != ST_OK)
-		return command_fail(self, EXIT_UNAVAILABLE, err.text);
-	int exit_status = command_print(self, line, result, put_result);
+	if (!command_connect(cmd))
+		return cmd->failure;
+	if (verify_run(cmd->pg, scope, &result, &err) != ST_OK)
+		return command_fail(cmd, EXIT_UNAVAILABLE, err.text);
+	pg_free(cmd->pg); /* ends the snapshot, which must not wait for a pager */
+	cmd->pg = NULL;
+
+	const int exit_status = command_print(cmd, command_keep(cmd, result), put_result);
 	if (member_int(result, "n_errors"))
-		exit_status = EXIT_NO;
-	else if (why_empty(result))
-		exit_status = command_fail(self, EXIT_DATA, why_empty(result));
-	json_free(result);
-	return exit_status;
+		return EXIT_NO;
+	return why_empty(result) ? command_fail(cmd, EXIT_DATA, why_empty(result)) : exit_status;
 }
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
-	const struct settings *settings = &line->settings;
+	const struct settings *settings = &cmd->settings;
 	struct verify_scope scope = {
-		.job = line->operand[0],
-		.source = command_value(line, "source"),
-		.batch = command_value(line, "batch"),
-		.month = command_value(line, "month"),
+		.job = cmd->operand[0],
+		.source = command_value(cmd, "source"),
+		.batch = command_value(cmd, "batch"),
+		.month = command_value(cmd, "month"),
 		.results_topic =
-			arena_printf(line->a, "%s" RESULTS_TOPIC, settings->kafka_topic_prefix).p,
+			arena_printf(cmd->a, "%s" RESULTS_TOPIC, settings->kafka_topic_prefix).p,
 	};
 	int64_t month_ms;
 	struct err err;
 
 	if ((scope.job != NULL) + (scope.batch != NULL) + (scope.month != NULL) > 1)
-		return command_fail(self, EXIT_USAGE,
+		return command_fail(cmd, EXIT_USAGE,
 				    "expected only one of JOB, --batch and --month");
 	if (scope.source && !scope.job)
-		return command_fail(self, EXIT_USAGE, "--source requires a job id");
+		return command_fail(cmd, EXIT_USAGE, "--source requires a job id");
 	if (scope.month &&
-	    !timestamp_read(arena_printf(line->a, "%s-01T00:00:00Z", scope.month), &month_ms))
-		return command_fail(self, EXIT_USAGE, "--month: expected YYYY-MM, such as 2026-12");
-	if (command_value(line, "results") &&
+	    !timestamp_read(arena_printf(cmd->a, "%s-01T00:00:00Z", scope.month), &month_ms))
+		return command_fail(cmd, EXIT_USAGE, "--month: expected YYYY-MM, such as 2026-12");
+	if (command_value(cmd, "results") &&
 	    cluster_open(settings->kafka_brokers, settings->kafka_option, settings->n_kafka_option,
 			 BROKER_TIMEOUT_MS, &scope.cluster, &err) != ST_OK)
-		return command_fail(self, EXIT_CONFIG, err.text);
-	const int exit_status = verify_and_print(self, line, &scope);
+		return command_fail(cmd, EXIT_CONFIG, err.text);
+	const int exit_status = verify_and_print(cmd, &scope);
 	cluster_close(scope.cluster);
 	return exit_status;
 }

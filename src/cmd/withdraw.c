@@ -5,10 +5,6 @@
  */
 #include "cmd/shared/command.h"
 
-#include "db/query.h"
-
-#include <stdio.h>
-
 #define REVISION "job {job_no}[, source {source}][, revision {revision}][, batch {batch}]: {state}"
 
 static void put_matches(const struct json *jobs, struct terminal *term)
@@ -59,79 +55,42 @@ static const char *refusal_of(const struct json *result)
 	return NULL;
 }
 
-static int withdraw(const struct command *self, const struct command_line *line, struct pg *pg,
-		    const char *job_no)
+static int withdraw(struct invocation *cmd, const char *job_no)
 {
-	const char *const param[] = {job_no, command_user_name(), command_value(line, "note")};
-	struct terminal error = TERMINAL(false);
-	struct pg_rows *found;
-	struct json *result;
-	struct err err;
+	const struct pg_rows *found = command_rows(cmd, SQL(withdraw_output), job_no,
+						   command_user_name(), command_value(cmd, "note"));
+	if (!found)
+		return cmd->failure;
 
-	if (pg_query(pg, SQL(withdraw_output), param, 3, &found, &err) != ST_OK)
-		return command_fail(self, pg_was_refused(pg) ? EXIT_DATA : EXIT_UNAVAILABLE,
-				    err.text);
-
-	const enum status status =
-		query_json(pg, SQL(withdraw_result),
-			   (const char *const[]){job_no, pg_text(found, 0, 0).p}, 2, &result, &err);
-
-	pg_rows_free(found);
-	if (status != ST_OK)
-		return command_fail(self, EXIT_UNAVAILABLE, err.text);
+	const struct json *result =
+		command_query(cmd, SQL(withdraw_result), job_no, pg_text(found, 0, 0).p);
+	if (!result)
+		return cmd->failure;
 
 	const char *refusal = refusal_of(result);
-
 	if (refusal)
-		terminal_fill(&error, result, refusal);
-
-	const int exit_status = refusal ? command_fail(self, EXIT_DATA, error.text.p)
-					: command_print(self, line, result, put_text);
-
-	buf_release(&error.text);
-	json_free(result);
-	return exit_status;
+		return command_fail(cmd, EXIT_DATA, terminal_filled(cmd->a, result, refusal));
+	return command_print(cmd, result, put_text);
 }
 
-static int find_and_withdraw(const struct command *self, const struct command_line *line,
-			     struct pg *pg)
+static int run(struct invocation *cmd)
 {
-	const char *name = line->operand[0];
-	int64_t number;
-	const char *const param[] = {str_to_int(str_c(name), 0, INT64_MAX, &number) ? name : NULL,
-				     name, command_value(line, "source")};
-	struct json *jobs;
-	struct err err;
-	int exit_status;
+	const char *name = cmd->operand[0];
+	const bool is_number = str_to_int(str_c(name), 0, INT64_MAX, &(int64_t){0});
+	const struct json *jobs = command_query(cmd, SQL(withdraw_find), is_number ? name : NULL,
+						name, command_value(cmd, "source"));
 
-	if (query_json(pg, SQL(withdraw_find), param, 3, &jobs, &err) != ST_OK)
-		return command_fail(self, EXIT_UNAVAILABLE, err.text);
-	if (json_size(jobs) == 0) {
-		exit_status = command_fail(self, EXIT_DATA, "no job has this id or number");
-	} else if (json_size(jobs) == 1) {
-		exit_status = withdraw(self, line, pg, member_str(json_item(jobs, 0), "job_no").p);
-	} else {
-		command_print(self, line, jobs, put_matches);
-		fflush(stdout);
-		exit_status = command_fail(self, EXIT_DATA,
-					   "nothing was withdrawn, because this id has several "
-					   "matches; pass a job number from the list");
-	}
-	json_free(jobs);
-	return exit_status;
-}
-
-static int run(const struct command *self, const struct command_line *line)
-{
-	struct pg *pg = command_connect(self, line);
-
-	if (!pg)
-		return EXIT_UNAVAILABLE;
-
-	const int exit_status = find_and_withdraw(self, line, pg);
-
-	pg_free(pg);
-	return exit_status;
+	if (!jobs)
+		return cmd->failure;
+	if (json_size(jobs) == 0)
+		return command_fail(cmd, EXIT_DATA, "no job has this id or number");
+	if (json_size(jobs) == 1)
+		return withdraw(cmd, member_str(json_item(jobs, 0), "job_no").p);
+	command_print(cmd, jobs, put_matches);
+	return command_fail(
+		cmd, EXIT_DATA,
+		"nothing was withdrawn, because this id has several matches; pass a job "
+		"number from the list");
 }
 
 static const struct option options[] = {

@@ -5,16 +5,11 @@
 
 #include "worker/worker.h"
 
-static int run(const struct command *self, const struct command_line *line)
+static int run(struct invocation *cmd)
 {
-	struct profiles *profiles = command_profiles(line, NULL);
-
-	if (!profiles)
-		return EXIT_CONFIG;
-	int exit_status =
-		worker_run(&line->settings, profiles, command_value(line, "drain") != NULL);
-	profiles_free(profiles);
-	return exit_status;
+	if (!command_profiles(cmd, NULL))
+		return cmd->failure;
+	return worker_run(&cmd->settings, cmd->profiles, command_value(cmd, "drain") != NULL);
 }
 
 static const struct option options[] = {

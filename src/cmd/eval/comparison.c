@@ -19,20 +19,15 @@ static const struct metric {
 	const char *name, *counts;  /* the two lines of its heading; the second is a template */
 	const char *better, *worse; /* what the candidate does */
 } metrics[N_METRICS] = {
-	[FIRST_DRAFT] = {"First-draft pass rate", "{n_baseline,} and {n_candidate,} jobs",
+	[FIRST_DRAFT] = {"First-draft pass rate", "  {n_baseline,} and {n_candidate,} jobs",
 			 "passes more first drafts", "passes fewer first drafts"},
-	[COST] = {"Cost per released output", "{n_baseline,} and {n_candidate,} outputs",
+	[COST] = {"Cost per released output", "  {n_baseline,} and {n_candidate,} outputs",
 		  "costs less", "costs more"},
-	[NEEDS_REVIEW] = {"Needs-review rate", "{n_baseline,} and {n_candidate,} jobs",
+	[NEEDS_REVIEW] = {"Needs-review rate", "  {n_baseline,} and {n_candidate,} jobs",
 			  "needs fewer reviews", "needs more reviews"},
-	[JUDGE] = {"Judge win rate", "{n_baseline,} and {n_candidate,} wins",
+	[JUDGE] = {"Judge win rate", "  {n_baseline,} and {n_candidate,} wins",
 		   "is preferred by the judge", "loses with the judge"},
 };
-
-enum status comparison_load(struct pg *pg, const char *batch, struct json **out, struct err *err)
-{
-	return query_json(pg, SQL(comparison_result), &batch, 1, out, err);
-}
 
 static const struct json *metric_row(const struct json *comparison, int metric)
 {
@@ -210,7 +205,6 @@ static void put_metric(struct terminal *term, struct arena *a, const struct json
 	const struct cell candidate = cell_of(a, row, metric, "candidate");
 	const struct cell difference = cell_of(a, row, metric, "difference");
 	const bool is_better = has_result(row, "better"), is_worse = has_result(row, "worse");
-	struct terminal counts = TERMINAL(false);
 
 	put_row(term, metrics[metric].name, baseline.value, candidate.value, difference.value);
 	terminal_ink(term, is_better ? INK_GREEN : is_worse ? INK_RED : INK_PLAIN);
@@ -219,10 +213,8 @@ static void put_metric(struct terminal *term, struct arena *a, const struct json
 	else if (*difference.interval)
 		terminal_printf(term, "  Not significant");
 	terminal_ink(term, INK_PLAIN);
-	terminal_printf(&counts, "  ");
-	terminal_fill(&counts, row, metrics[metric].counts);
-	put_row(term, arena_take(a, &counts.text).p, baseline.interval, candidate.interval,
-		difference.interval);
+	put_row(term, terminal_filled(a, row, metrics[metric].counts), baseline.interval,
+		candidate.interval, difference.interval);
 }
 
 static void put_table(struct terminal *term, struct arena *a, const struct json *comparison)

@@ -5,7 +5,6 @@
 
 #include "base/os/log.h"
 #include "base/suggest.h"
-#include "db/pg/pg.h"
 #include "loop/content.h"
 #include "loop/job.h"
 
@@ -16,6 +15,12 @@
 
 enum { NAME_BYTES_MAX = 60 };
 
+struct result {
+	struct pg_rows *rows;
+	struct json *json;
+	struct result *next;
+};
+
 const struct option command_common_options[] = {
 	{.name = "config",
 	 .value = "FILE",
@@ -24,13 +29,7 @@ const struct option command_common_options[] = {
 	{.name = NULL},
 };
 
-int command_fail(const struct command *command, int exit_status, const char *text)
-{
-	fprintf(stderr, "draftmill %s: %s\n", command->name, text);
-	return exit_status;
-}
-
-/* --- help --- */
+/* ---- help ---- */
 
 static void print_options(const struct option *option)
 {
@@ -53,7 +52,7 @@ static void print_help(const struct command *command)
 		printf("\n%s\n", command->notes);
 }
 
-/* --- the command line --- */
+/* ---- the command line ---- */
 
 /* Prints a usage error and returns false. @nearest may be absent. */
 static bool reject_option(const struct command *command, struct str name, const char *why,
@@ -86,8 +85,9 @@ static bool is_setting(struct str name)
 }
 
 /* Reads "--name", "--name=value" or "--name value". Leaves *argv at the last word that it used. */
-static bool read_option(const struct command *command, char ***argv, struct command_line *out)
+static bool read_option(struct invocation *cmd, char ***argv)
 {
+	const struct command *command = cmd->command;
 	const char *word = **argv + strlen("--"), *equals = strchr(word, '=');
 	const struct str name = {word, equals ? (size_t)(equals - word) : strlen(word)};
 	struct suggest near = {.wanted = name};
@@ -107,13 +107,13 @@ static bool read_option(const struct command *command, char ***argv, struct comm
 	}
 
 	if (own && str_is(str_c(own->value), "BATCH"))
-		value = command_batch(out, value);
+		value = command_batch(cmd, value);
 	if (own)
-		out->option[out->n_option++] = (struct flag){own->name, value};
+		cmd->option[cmd->n_option++] = (struct flag){own->name, value};
 	else if (option) /* --config; command_run() has dealt with --help */
-		out->config = value;
+		cmd->config = value;
 	else
-		out->flag[out->n_flag++] = (struct flag){arena_str(out->a, name).p, value};
+		cmd->flag[cmd->n_flag++] = (struct flag){arena_str(cmd->a, name).p, value};
 	return true;
 }
 
@@ -126,42 +126,41 @@ static bool asks_for_help(char **argv)
 	return false;
 }
 
-static bool read_line(const struct command *command, int argc, char **argv,
-		      struct command_line *out)
+static bool read_line(struct invocation *cmd, int argc, char **argv)
 {
 	bool saw_double_dash = false;
 
-	out->option = arena_array(out->a, struct flag, argc);
-	out->flag = arena_array(out->a, struct flag, argc);
-	out->operand = arena_array(out->a, char *, argc + 1);
+	cmd->option = arena_array(cmd->a, struct flag, argc);
+	cmd->flag = arena_array(cmd->a, struct flag, argc);
+	cmd->operand = arena_array(cmd->a, char *, argc + 1);
 	for (; *argv; argv++) {
 		if (saw_double_dash || strncmp(*argv, "--", 2) != 0)
-			out->operand[out->n_operand++] = *argv;
+			cmd->operand[cmd->n_operand++] = *argv;
 		else if (strcmp(*argv, "--") == 0)
 			saw_double_dash = true;
-		else if (!read_option(command, &argv, out))
+		else if (!read_option(cmd, &argv))
 			return false;
 	}
 	return true;
 }
 
-const char *command_value(const struct command_line *line, const char *option)
+const char *command_value(const struct invocation *cmd, const char *option)
 {
 	const char *value = NULL;
 
-	for (int i = 0; i < line->n_option; i++) {
-		if (strcmp(line->option[i].key, option) == 0)
-			value = line->option[i].value;
+	for (int i = 0; i < cmd->n_option; i++) {
+		if (strcmp(cmd->option[i].key, option) == 0)
+			value = cmd->option[i].value;
 	}
 	return value;
 }
 
-const char *command_batch(const struct command_line *line, const char *name)
+const char *command_batch(const struct invocation *cmd, const char *name)
 {
-	return content_clean_batch(line->a, str_c(name)).p;
+	return content_clean_batch(cmd->a, str_c(name)).p;
 }
 
-/* --- settings --- */
+/* ---- settings ---- */
 
 static void print_error(void *owner, const struct err *err)
 {
@@ -169,37 +168,18 @@ static void print_error(void *owner, const struct err *err)
 }
 
 /* On failure, prints errors and returns false. */
-static bool read_settings(struct command_line *line)
+static bool read_settings(struct invocation *cmd)
 {
 	struct diagnostics errors = {.report = print_error};
 	enum log_level level;
 
-	if (!settings_read(line->a, line->config, line->flag, line->n_flag, &line->settings,
-			   &errors))
+	if (!settings_read(cmd->a, cmd->config, cmd->flag, cmd->n_flag, &cmd->settings, &errors))
 		return false;
-	if (log_level_read(str_c(line->settings.log_level), &level))
+	if (log_level_read(str_c(cmd->settings.log_level), &level))
 		log_set_level(level);
-	pg_password_command(line->settings.password_command);
-	kafka_token_command(line->settings.token_command);
+	pg_password_command(cmd->settings.password_command);
+	kafka_token_command(cmd->settings.token_command);
 	return true;
-}
-
-struct profiles *command_profiles(const struct command_line *line, const char *only)
-{
-	return profiles_open(&line->settings, only, &(struct diagnostics){.report = print_error});
-}
-
-struct pg *command_connect(const struct command *command, const struct command_line *line)
-{
-	char name[NAME_BYTES_MAX];
-	struct pg *pg;
-	struct err err;
-
-	snprintf(name, sizeof(name), "draftmill-%s", command->name);
-	if (pg_connect(line->settings.database_conninfo, name, &pg, &err) == ST_OK)
-		return pg;
-	command_fail(command, EXIT_UNAVAILABLE, err.text);
-	return NULL;
 }
 
 const char *command_user_name(void)
@@ -212,50 +192,130 @@ const char *command_user_name(void)
 	return user ? user->pw_name : NULL;
 }
 
-int command_print(const struct command *command, const struct command_line *line,
-		  const struct json *answer, command_text_fn *put_text)
+bool command_profiles(struct invocation *cmd, const char *only)
 {
-	bool as_json = command_value(line, "json");
-	struct terminal term = TERMINAL(!as_json && terminal_wants_color(STDOUT_FILENO));
-
-	if (as_json)
-		terminal_json(answer, &term);
-	else
-		put_text(answer, &term);
-
-	bool fine = terminal_print(&term);
-	buf_release(&term.text);
-	return fine ? EXIT_DONE : command_fail(command, EXIT_IO, "the output is over 256 MiB");
+	cmd->profiles =
+		profiles_open(&cmd->settings, only, &(struct diagnostics){.report = print_error});
+	if (!cmd->profiles)
+		cmd->failure = EXIT_CONFIG;
+	return cmd->profiles != NULL;
 }
 
-int command_print_json(const struct command *command, const struct command_line *line,
-		       struct str answer, command_text_fn *put_text)
+bool command_refuses_evaluation(struct invocation *cmd, const char *batch)
+{
+	if (!str_starts(str_c(batch), EVALUATION_PREFIX))
+		return false;
+	command_fail(cmd, EXIT_DATA,
+		     "names that begin with \"" EVALUATION_PREFIX "\" belong to evaluations, whose "
+		     "outputs are never released; for the result: draftmill report --batch NAME");
+	return true;
+}
+
+/* ---- the database ---- */
+
+bool command_connect(struct invocation *cmd)
+{
+	const char *name = arena_printf(cmd->a, "draftmill-%s", cmd->command->name).p;
+	struct err err;
+
+	if (cmd->pg || pg_connect(cmd->settings.database_conninfo, name, &cmd->pg, &err) == ST_OK)
+		return true;
+	command_fail(cmd, EXIT_UNAVAILABLE, err.text);
+	return false;
+}
+
+static struct result *add_result(struct invocation *cmd)
+{
+	struct result *result = arena_array(cmd->a, struct result, 1);
+
+	result->next = cmd->results;
+	cmd->results = result;
+	return result;
+}
+
+const struct json *command_keep(struct invocation *cmd, struct json *json)
+{
+	add_result(cmd)->json = json;
+	return json;
+}
+
+const struct pg_rows *command_rows_params(struct invocation *cmd, const char *sql,
+					  const char *const *param, int n)
+{
+	struct result *result = add_result(cmd);
+	struct err err;
+
+	if (command_connect(cmd) && pg_query(cmd->pg, sql, param, n, &result->rows, &err) != ST_OK)
+		command_fail_query(cmd, &err);
+	return result->rows;
+}
+
+const struct json *command_query_params(struct invocation *cmd, const char *sql,
+					const char *const *param, int n)
+{
+	struct result *result = add_result(cmd);
+	struct err err;
+
+	if (command_connect(cmd) &&
+	    query_json(cmd->pg, sql, param, n, &result->json, &err) != ST_OK)
+		command_fail_query(cmd, &err);
+	return result->json;
+}
+
+/* ---- output ---- */
+
+int command_print(struct invocation *cmd, const struct json *answer, command_text_fn *put_text)
+{
+	struct terminal term = TERMINAL(terminal_wants_color(STDOUT_FILENO));
+
+	if (command_value(cmd, "json")) {
+		json_print(answer, &term.text);
+		buf_putc(&term.text, '\n');
+	} else {
+		put_text(answer, &term);
+	}
+	return terminal_print(&term) ? EXIT_DONE
+				     : command_fail(cmd, EXIT_IO, "the output is over 256 MiB");
+}
+
+int command_print_json(struct invocation *cmd, struct str answer, command_text_fn *put_text)
 {
 	struct json *parsed;
 	struct err err;
 
 	if (json_read(answer, &parsed, &err) != JSON_OK)
-		BUG("%s produced invalid JSON: %s", command->name, err.text);
+		BUG("%s produced invalid JSON: %s", cmd->command->name, err.text);
+	return command_print(cmd, command_keep(cmd, parsed), put_text);
+}
 
-	const int exit_status = command_print(command, line, parsed, put_text);
-
-	json_free(parsed);
+int command_fail(struct invocation *cmd, int exit_status, const char *text)
+{
+	fflush(stdout);
+	fprintf(stderr, "draftmill %s: %s\n", cmd->command->name, text);
+	cmd->failure = exit_status;
 	return exit_status;
 }
 
-/* --- running --- */
-
-static int run(const struct command *command, int argc, char **argv, struct command_line *line)
+int command_fail_query(struct invocation *cmd, const struct err *err)
 {
-	if (!read_line(command, argc, argv, line))
+	return command_fail(cmd, pg_was_refused(cmd->pg) ? EXIT_DATA : EXIT_UNAVAILABLE, err->text);
+}
+
+/* ---- running ---- */
+
+static int run(struct invocation *cmd, int argc, char **argv)
+{
+	const struct command *command = cmd->command;
+
+	if (!read_line(cmd, argc, argv))
 		return EXIT_USAGE;
-	if (line->n_operand < command->operands_min || line->n_operand > command->operands_max)
-		return command_fail(command, EXIT_USAGE,
+	if (cmd->n_operand < command->operands_min || cmd->n_operand > command->operands_max)
+		return command_fail(cmd, EXIT_USAGE,
 				    command->operands ? command->operands
 						      : "this command takes no arguments");
-	if (!command->reads_settings && !read_settings(line))
+	if (!command->reads_settings && !read_settings(cmd))
 		return EXIT_CONFIG;
-	return command->run(command, line);
+	return command->run(cmd);
 }
 
 int command_run(const struct command *command, int argc, char **argv)
@@ -264,18 +324,15 @@ int command_run(const struct command *command, int argc, char **argv)
 		print_help(command);
 		return EXIT_DONE;
 	}
-	struct command_line line = {.a = arena_new()};
-	int exit_status = run(command, argc, argv, &line);
-	arena_free(line.a);
-	return exit_status;
-}
+	struct invocation cmd = {.command = command, .a = arena_new()};
+	const int exit_status = run(&cmd, argc, argv);
 
-bool command_refuses_evaluation(const struct command *self, const char *batch)
-{
-	if (!str_starts(str_c(batch), EVALUATION_PREFIX))
-		return false;
-	command_fail(self, EXIT_DATA,
-		     "names that begin with \"" EVALUATION_PREFIX "\" belong to evaluations, whose "
-		     "outputs are never released; for the result: draftmill report --batch NAME");
-	return true;
+	for (const struct result *result = cmd.results; result; result = result->next) {
+		pg_rows_free(result->rows);
+		json_free(result->json);
+	}
+	pg_free(cmd.pg);
+	profiles_free(cmd.profiles);
+	arena_free(cmd.a);
+	return exit_status;
 }

@@ -1,13 +1,19 @@
 /*
- * cmd/shared/command.h - describes a command, and reads its command line.
+ * cmd/shared/command.h - describes a command, and gives it its options, settings and resources.
  *
- * Every command gets --config, --help and a flag for each setting from here.
+ * Every command gets --config, --help and a flag for each setting from here. Whatever a function
+ * of this header returns belongs to the invocation, and is freed when the command has returned. A
+ * function that fails has printed the error, so a typical command reads:
+ *
+ *	const struct json *result = command_query(cmd, SQL(name), cmd->operand[0]);
+ *
+ *	return result ? command_print(cmd, result, put_text) : cmd->failure;
  */
 #ifndef CMD_SHARED_COMMAND_H
 #define CMD_SHARED_COMMAND_H
 
 #include "config/profiles.h"
-#include "db/pg/pg.h"
+#include "db/query.h"
 #include "terminal.h"
 
 /* The exit statuses, for the code and the man page. 64 and above follow <sysexits.h>. */
@@ -37,14 +43,15 @@ enum { EXIT_STATUSES(X) };
 #undef X
 
 struct option {
-	const char *name; /* without "--"; NULL ends a list */
-	const char
-		*value;	  /* the placeholder in the help, such as "FILE"; NULL: it takes no value */
-	const char *text; /* at most 56 columns */
+	const char *name;  /* without "--"; NULL ends a list */
+	const char *value; /* its placeholder in the help, such as "FILE", or NULL */
+	const char *text;  /* at most 56 columns */
 };
 
-struct command_line {
-	struct arena *a; /* lives until the command returns */
+/* One run of a command. */
+struct invocation {
+	const struct command *command;
+	struct arena *a;
 	struct settings settings;
 	const char *config;  /* the value of --config, or NULL */
 	struct flag *option; /* the command's own options, in the order given */
@@ -53,6 +60,11 @@ struct command_line {
 	int n_flag;
 	char **operand; /* ends with NULL */
 	int n_operand;
+
+	struct pg *pg;		   /* NULL before command_connect() */
+	struct profiles *profiles; /* NULL before command_profiles() */
+	struct result *results;	   /* of queries */
+	int failure;		   /* the exit status for the last error that was printed */
 };
 
 struct command {
@@ -62,10 +74,9 @@ struct command {
 	const char *notes;	     /* more help, in lines of at most 80 columns; may be NULL */
 	const struct option *option; /* may be NULL */
 	int operands_min, operands_max;
-	const char *operands; /* the message for a wrong number of operands */
-	bool reads_settings;  /* if set, command_line.settings is left empty */
-	int (*run)(const struct command *,
-		   const struct command_line *); /* returns the exit status */
+	const char *operands;		 /* the message for a wrong number of operands */
+	bool reads_settings;		 /* if set, invocation.settings is left empty */
+	int (*run)(struct invocation *); /* returns the exit status */
 };
 
 /* Returns a row of the table in main.c, or NULL past its end. */
@@ -77,38 +88,58 @@ extern const struct option command_common_options[];
  * and ends with NULL. Returns the exit status. */
 int command_run(const struct command *, int argc, char **argv);
 
+/* ---- input ---- */
+
 /* Returns the last value of an option, "" if the option takes none, or NULL if it is not given. */
-const char *command_value(const struct command_line *, const char *option);
+const char *command_value(const struct invocation *, const char *option);
 
 /* Returns a batch name as jobs have it; see content_clean_batch(). This has already been applied to
  * each option whose placeholder is BATCH. */
-const char *command_batch(const struct command_line *, const char *name);
+const char *command_batch(const struct invocation *, const char *name);
 
-/* Reads the profiles, or prints their errors and returns NULL. If @only names a profile, errors in
- * the others are ignored. The caller frees the result with profiles_free(). */
-struct profiles *command_profiles(const struct command_line *, const char *only);
-
-/* Connects to the database, or prints the error and returns NULL. The caller calls pg_free(). */
-struct pg *command_connect(const struct command *, const struct command_line *);
+/* Sets cmd->profiles. If @only names a profile, errors in the others are ignored. */
+bool command_profiles(struct invocation *, const char *only);
 
 /* Returns the OS user name, or NULL if there is none. Several people may share one database login,
  * so the audit trail records both. */
 const char *command_user_name(void);
 
 /* If @batch, which may be NULL, names an evaluation, prints an error and returns true. */
-bool command_refuses_evaluation(const struct command *, const char *batch);
+bool command_refuses_evaluation(struct invocation *, const char *batch);
+
+/* ---- the database ---- */
+
+/* Sets cmd->pg, unless it is connected already. */
+bool command_connect(struct invocation *);
+
+/* Both connect if necessary, and run a query with the given parameters, of which NULL is SQL's
+ * NULL. They return its rows, or its one JSON value, or NULL after an error. Results accumulate, so
+ * a loop that polls should call pg_query(). */
+#define command_rows(cmd, sql, ...) command_rows_params((cmd), (sql), QUERY_PARAMS(__VA_ARGS__))
+#define command_query(cmd, sql, ...) command_query_params((cmd), (sql), QUERY_PARAMS(__VA_ARGS__))
+#define QUERY_PARAMS(...)                                                                          \
+	(const char *[]){__VA_ARGS__}, sizeof((const char *[]){__VA_ARGS__}) / sizeof(const char *)
+const struct pg_rows *command_rows_params(struct invocation *, const char *sql,
+					  const char *const *param, int n);
+const struct json *command_query_params(struct invocation *, const char *sql,
+					const char *const *param, int n);
+
+/* Takes ownership of a JSON document, and returns it. */
+const struct json *command_keep(struct invocation *, struct json *);
+
+/* ---- output ---- */
 
 /* Formats a command's result as human-readable text. */
 typedef void command_text_fn(const struct json *answer, struct terminal *);
 
 /* Prints @answer as text or, with the option --json, as JSON. Returns the exit status. */
-int command_print(const struct command *, const struct command_line *, const struct json *answer,
-		  command_text_fn *);
+int command_print(struct invocation *, const struct json *answer, command_text_fn *);
 /* Like command_print(), for a result that is given as valid JSON text. */
-int command_print_json(const struct command *, const struct command_line *, struct str answer,
-		       command_text_fn *);
+int command_print_json(struct invocation *, struct str answer, command_text_fn *);
 
-/* Prints "draftmill NAME: text" to stderr, and returns @exit_status. */
-int command_fail(const struct command *, int exit_status, const char *text);
+/* Prints "draftmill NAME: text" to stderr, after any pending output. Returns @exit_status. */
+int command_fail(struct invocation *, int exit_status, const char *text);
+/* The same for the error of a query. The exit status tells whether a routine has refused it. */
+int command_fail_query(struct invocation *, const struct err *);
 
 #endif

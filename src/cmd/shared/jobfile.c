@@ -40,24 +40,24 @@ struct jobfile {
 
 /* ---- the options ---- */
 
-struct jobfile_options jobfile_options_of(const struct command_line *line)
+struct jobfile_options jobfile_options_of(const struct invocation *cmd)
 {
-	const char **map = arena_array(line->a, const char *, line->n_option);
-	struct str *literal = arena_array(line->a, struct str, line->n_option);
+	const char **map = arena_array(cmd->a, const char *, cmd->n_option);
+	struct str *literal = arena_array(cmd->a, struct str, cmd->n_option);
 	struct jobfile_options options = {
-		.format = command_value(line, "format"),
-		.delimiter = command_value(line, "delimiter"),
-		.encoding = command_value(line, "encoding"),
+		.format = command_value(cmd, "format"),
+		.delimiter = command_value(cmd, "delimiter"),
+		.encoding = command_value(cmd, "encoding"),
 		.map = map,
-		.columns = command_value(line, "columns"),
+		.columns = command_value(cmd, "columns"),
 		.literal = literal,
 	};
 
-	for (int i = 0; i < line->n_option; i++) {
-		if (strcmp(line->option[i].key, "map") == 0)
-			map[options.n_map++] = line->option[i].value;
-		if (strcmp(line->option[i].key, "literal") == 0)
-			literal[options.n_literal++] = str_c(line->option[i].value);
+	for (int i = 0; i < cmd->n_option; i++) {
+		if (strcmp(cmd->option[i].key, "map") == 0)
+			map[options.n_map++] = cmd->option[i].value;
+		if (strcmp(cmd->option[i].key, "literal") == 0)
+			literal[options.n_literal++] = str_c(cmd->option[i].value);
 	}
 	return options;
 }

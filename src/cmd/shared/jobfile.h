@@ -48,7 +48,7 @@ struct jobfile_options {
 };
 
 /* Reads JOBFILE_OPTIONS. The result borrows its strings. */
-struct jobfile_options jobfile_options_of(const struct command_line *);
+struct jobfile_options jobfile_options_of(const struct invocation *);
 
 /* Whether --format or the file name identifies it as CSV or JSON lines. */
 bool jobfile_has_format(const struct jobfile_options *, const char *name);

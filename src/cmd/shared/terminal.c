@@ -34,7 +34,7 @@ void terminal_printf(struct terminal *term, const char *format, ...)
 
 static void put_word(struct buf *out, int64_t n, struct str word)
 {
-	buf_printf(out, " %.*s%s", STR_ARG(word), n == 1 ? "" : "s");
+	buf_printf(out, " %.*s%s", STR_ARG(word), plural(n));
 }
 
 void terminal_count(struct terminal *term, int64_t n, const char *word)
@@ -135,6 +135,12 @@ void terminal_text_end(struct terminal *term)
 	if (term->is_in_line)
 		buf_putc(&term->text, '\n');
 	term->is_in_line = false;
+}
+
+void terminal_block(struct terminal *term, struct str s)
+{
+	terminal_text(term, s);
+	terminal_text_end(term);
 }
 
 /* ---- templates ---- */
@@ -282,10 +288,12 @@ void terminal_fill_each(struct terminal *term, const struct json *list, const ch
 		terminal_fill(term, json_item(list, i), template);
 }
 
-void terminal_json(const struct json *value, struct terminal *term)
+const char *terminal_filled(struct arena *a, const struct json *object, const char *template)
 {
-	json_print(value, &term->text);
-	buf_putc(&term->text, '\n');
+	struct terminal term = TERMINAL(false);
+
+	terminal_fill(&term, object, template);
+	return arena_take(a, &term.text).p;
 }
 
 bool terminal_wants_color(int fd)
@@ -300,7 +308,8 @@ bool terminal_print(struct terminal *term)
 	bool fine = !term->text.full;
 
 	fwrite(buf_view(&term->text).p, 1, term->text.n, stdout);
-	buf_clear(&term->text);
+	fflush(stdout);
+	buf_release(&term->text);
 	return fine;
 }
 

@@ -11,7 +11,7 @@
 
 enum ink { INK_PLAIN, INK_BOLD, INK_RED, INK_GREEN };
 
-/* Initialize with TERMINAL(). Free with buf_release(&term.text). */
+/* Initialize with TERMINAL(). terminal_print() frees the text, and so does buf_release(). */
 struct terminal {
 	struct buf text;
 	bool color;	 /* without it, terminal_ink() writes nothing */
@@ -26,8 +26,8 @@ enum { TERMINAL_BYTES_MAX = 256 << 20 };
 /* Whether @fd is a terminal with colors, and NO_COLOR (no-color.org) is not set. */
 bool terminal_wants_color(int fd);
 
-/* Writes the text to stdout and empties it. Returns false if it was over TERMINAL_BYTES_MAX. main()
- * checks for write errors on exit. */
+/* Writes the text to stdout, and frees it; the terminal stays usable. Returns false if the text was
+ * over TERMINAL_BYTES_MAX. main() checks for write errors on exit. */
 bool terminal_print(struct terminal *);
 
 /* Prints "FILE:LINE: WHAT: WHY" to stderr at once, or "WHAT: WHY" if @file is NULL. */
@@ -40,6 +40,12 @@ void terminal_printf(struct terminal *, const char *format, ...) PRINTF_LIKE(2, 
 /* Writes "1 call" or "2 calls". */
 void terminal_count(struct terminal *, int64_t n, const char *word);
 void terminal_ink(struct terminal *, enum ink);
+
+/* The ending of a regular noun after the number @n. */
+static inline const char *plural(int64_t n)
+{
+	return n == 1 ? "" : "s";
+}
 
 /* ---- untrusted text ---- */
 
@@ -61,6 +67,8 @@ void terminal_wrap(struct terminal *, int indent, int n_columns, const char *tex
  * repeatedly; terminal_text_end() ends the last line. */
 void terminal_text(struct terminal *, struct str);
 void terminal_text_end(struct terminal *);
+/* Writes a whole text in that way. */
+void terminal_block(struct terminal *, struct str);
 
 /*
  * Writes @template, and fills its slots with members of @object:
@@ -84,7 +92,7 @@ void terminal_fill(struct terminal *, const struct json *object, const char *tem
 /* The same for each item of @list. */
 void terminal_fill_each(struct terminal *, const struct json *list, const char *template);
 
-/* Writes the value as one line of JSON. */
-void terminal_json(const struct json *, struct terminal *);
+/* Returns what terminal_fill() would write, without colors. */
+const char *terminal_filled(struct arena *, const struct json *object, const char *template);
 
 #endif

@@ -34,8 +34,7 @@ struct page {
 
 static void put_text(struct terminal *term, struct str text)
 {
-	terminal_text(term, text);
-	terminal_text_end(term);
+	terminal_block(term, text);
 }
 
 static void put_marked(struct terminal *term, struct str text, enum ink ink, const char *before,
@@ -63,8 +62,7 @@ static void put_context(struct terminal *term, struct str text, bool follows_edi
 	}
 	terminal_text(term, head);
 	if (follows_edit && text.p[head.n] != '\n')
-		terminal_text(term, str_c(" ..."));
-	terminal_text_end(term);
+		terminal_block(term, str_c(" ..."));
 	if (precedes_edit && text.p[text.n - tail.n - 1] != '\n')
 		terminal_text(term, str_c("... "));
 	terminal_text(term, tail);

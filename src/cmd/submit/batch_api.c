@@ -172,7 +172,7 @@ void batch_api_print(const struct forecast *forecast, FILE *out)
 		fprintf(out,
 			"note: %lld job%s will run live at full price, because not_after is "
 			"too close\n",
-			(long long)f->n_urgent, f->n_urgent == 1 ? "" : "s");
+			(long long)f->n_urgent, plural(f->n_urgent));
 	warn_of_rounds(out, budget_rounds(forecast), "the budget",
 		       one_round_micro_usd(f, forecast->spent_micro_usd));
 	warn_of_rounds(out, daily_rounds(forecast), "spend.daily_cap_usd",

@@ -180,15 +180,11 @@ static enum status store_batch(struct submit *s, struct err *err)
 	const char *budget = arena_printf(s->arena, "%lld", (long long)config->budget_micro_usd).p;
 	const char *param[] = {config->defaults.batch.p, config->has_budget ? budget : NULL,
 			       command_user_name()};
-	struct pg_rows *rows;
 
 	if (config->is_dry_run || !config->defaults.batch.n ||
 	    !(config->has_budget || has_nothing_new))
 		return ST_OK;
-	if (pg_query(s->pg, SQL(submit_store_batch), param, 3, &rows, err) != ST_OK)
-		return ST_DOWN;
-	pg_rows_free(rows);
-	return ST_OK;
+	return pg_query(s->pg, SQL(submit_store_batch), param, 3, NULL, err);
 }
 
 int64_t plan_days(const struct forecast *forecast)
@@ -209,7 +205,7 @@ void plan_print_forecast(const struct forecast *forecast, FILE *out)
 
 	fprintf(out, "cost: at most %s for %lld new job%s",
 		usd_format(usd_ceil_to_cent(forecast->most_micro_usd)).text,
-		(long long)forecast->n_jobs, forecast->n_jobs == 1 ? "" : "s");
+		(long long)forecast->n_jobs, plural(forecast->n_jobs));
 	if (forecast->n_seen) {
 		fprintf(out, "; probably %s", usd_format(forecast->probable_micro_usd).text);
 		if (both->micro_usd < both->live_micro_usd)

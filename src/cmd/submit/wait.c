@@ -119,10 +119,10 @@ static void count_end(struct submit *s, struct item *item, const struct pg_rows 
 
 	if (!is_awaited(item))
 		return;
-	item->has_made_job |= str_is(pg_text(rows, row, IS_OWN), "t");
+	item->has_made_job |= pg_bool(rows, row, IS_OWN);
 	if (!is_canceled && hex_read(pg_text(rows, row, SUCCESSOR_KEY), item->key, UUID_BYTES))
 		return; /* wait for the successor instead */
-	if (!is_canceled && str_is(pg_text(rows, row, IS_UNREAD), "t"))
+	if (!is_canceled && pg_bool(rows, row, IS_UNREAD))
 		return;
 	s->counts->n_open--;
 	if (canceled_in.p && !is_canceled) {
