@@ -120,8 +120,6 @@ judge:
 # providers.NAME.proxy_key
 #     Source of the proxy credentials, as USER:PASSWORD. Commands are not supported. Type: secret
 #     source (env:VARIABLE, file:PATH or [PROGRAM, ARGUMENT, ...]).
-# providers.NAME.no_proxy
-#     Comma-separated list of hosts that bypass the proxy.
 
 # Models, keyed by a name that you choose. Profiles refer to these names.
 # models.NAME.id
@@ -142,11 +140,9 @@ judge:
 # models.NAME.stream
 #     Whether to read responses as server-sent events, so that a proxy does not close a long call as
 #     idle. Type: boolean. Default: `false`.
-# models.NAME.sampling
-#     Whether to send the temperature parameter. Many models do not accept it. Must be one of: send,
-#     omit. Default: `omit`.
 # models.NAME.temperature
-#     Sampling temperature. Requires `sampling: send`. Type: decimal (0 to 2). Default: `0.7`.
+#     Sampling temperature. If unset, none is sent, because many models do not accept one. Type:
+#     decimal (0 to 2).
 # models.NAME.schema_mode
 #     Method of requesting JSON output. Older Gemini models need `openapi`. Must be one of:
 #     json_schema, json_object, openapi, none. Default: `json_schema`.

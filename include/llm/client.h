@@ -31,7 +31,6 @@ struct endpoint {
 	const char *client_cert;   /* PEM file that includes the private key; NULL: none */
 	const char *proxy;	   /* NULL: from the environment. Not used for loopback */
 	struct str proxy_login;	   /* USER:PASSWORD, not escaped; absent: none. Never log it */
-	const char *no_proxy;	   /* NULL: from the environment, unless `proxy` is set */
 	int64_t connect_timeout_ms;
 	const struct llm_api *stream_api; /* folds a streamed response; NULL: no streaming */
 };

@@ -31,7 +31,6 @@ struct provider {
 	const char *client_cert;     /* PEM file that includes the private key; NULL: none */
 	const char *proxy;	     /* NULL: use https_proxy and no_proxy from the environment */
 	struct key_source proxy_key; /* USER:PASSWORD for the proxy; never a command */
-	const char *no_proxy;	     /* hosts to reach directly, separated by commas; NULL: none */
 
 	/* Where each file was configured, as "FILE:LINE". Set whenever the file is set. */
 	const char *ca_file_location, *client_cert_location;

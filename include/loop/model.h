@@ -8,7 +8,7 @@
 
 #include "base/str.h"
 
-enum sampling { SAMPLING_SEND, SAMPLING_OMIT }; /* whether the temperature is sent */
+enum { TEMPERATURE_UNSET = -1 };
 enum tier { TIER_STANDARD, TIER_FLEX };
 
 /* How a request asks for structured output. */
@@ -20,7 +20,7 @@ enum schema_mode {
 };
 
 /* NULL-terminated lists of the names of the enum values. */
-extern const char *const sampling_names[], *const tier_names[], *const schema_mode_names[];
+extern const char *const tier_names[], *const schema_mode_names[];
 extern const char *const max_tokens_names[]; /* valid values of max_tokens_field */
 
 /* Prices are in micro-USD per million tokens. */
@@ -40,8 +40,7 @@ struct model {
 	int64_t tokens_per_kb;	   /* conservative estimate of tokens per 1,000 bytes of prompt */
 	int64_t max_output_tokens; /* the model's maximum */
 	int64_t timeout_ms;	   /* of one request; the job's remaining time may lower it */
-	enum sampling sampling;
-	int64_t temperature_milli;
+	int64_t temperature_milli; /* in thousandths; TEMPERATURE_UNSET: not sent */
 	enum schema_mode schema_mode;
 	struct str max_tokens_field; /* "max_completion_tokens" or "max_tokens" */
 	struct str thinking;	     /* a level, or a number of tokens; absent: not sent */

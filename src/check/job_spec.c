@@ -48,3 +48,10 @@ bool job_spec_has_other_language(const struct job_spec *spec)
 	return spec->language_code.p && spec->language != LANG_JA &&
 	       !str_is(spec->language_code, "en");
 }
+
+struct str job_spec_language_name(const struct job_spec *spec)
+{
+	if (job_spec_has_other_language(spec))
+		return spec->language_name;
+	return spec->language == LANG_JA ? STR_OF("Japanese") : STR_OF("English");
+}

@@ -66,12 +66,11 @@ const struct field_row model_rows[] = {
 	 "Whether to read responses as server-sent events, so that a proxy does not close a long "
 	 "call as idle.",
 	 MODEL(stream), .fallback = "false", .form = FIELD_GIVEN},
-	{"sampling", &as_choice,
-	 "Whether to send the temperature parameter. Many models do not accept it.",
-	 MODEL(sampling), .fallback = "omit", .choices = sampling_names},
-	{"temperature", &as_decimal, "Sampling temperature. Requires `sampling: send`.",
-	 MODEL(temperature_milli), .fallback = "0.7", .scale = 1000, RANGE(0, 2000),
-	 .stored_key = "temperature_milli"},
+	{"temperature", &as_decimal,
+	 "Sampling temperature. If unset, none is sent, because many models do not accept one.",
+	 MODEL(temperature_milli), .scale = 1000, RANGE(0, 2000), .form = FIELD_GIVEN},
+	{"temperature_milli", &as_integer, "temperature as stored, in thousandths.",
+	 MODEL(temperature_milli), RANGE(0, 2000), .form = FIELD_STORED},
 	{"schema_mode", &as_choice,
 	 "Method of requesting JSON output. Older Gemini models need `openapi`.",
 	 MODEL(schema_mode), .fallback = "json_schema", .choices = schema_mode_names},
@@ -169,9 +168,10 @@ static bool read_price(struct field_reader *r, const struct field_row *row, cons
 static bool read_model(struct field_reader *r, const struct field_row *row, const struct node *node,
 		       void *member)
 {
-	const struct model *model = member;
+	struct model *model = member;
 
-	if (!field_read(r, model_rows, node, member))
+	model->temperature_milli = TEMPERATURE_UNSET;
+	if (!field_read(r, model_rows, node, model))
 		return false;
 	for (int i = 0; i < model->n_price; i++)
 		if (!price_follows(i > 0 ? &model->price[i - 1] : NULL, &model->price[i]))

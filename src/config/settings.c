@@ -168,8 +168,6 @@ static const struct field_row provider_rows[] = {
 	{"proxy_key", &as_key_source,
 	 "Source of the proxy credentials, as USER:PASSWORD. Commands are not supported.",
 	 PROVIDER(proxy_key)},
-	{"no_proxy", &as_string, "Comma-separated list of hosts that bypass the proxy.",
-	 PROVIDER(no_proxy)},
 	{0},
 };
 

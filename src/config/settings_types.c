@@ -265,9 +265,6 @@ static bool read_named_model(struct field_reader *r, const struct field_row *row
 		return field_reject(r, node, "max_tokens_field",
 				    "the %s API has no alternative parameter name; remove this key",
 				    model->api->name);
-	if (node_get(node, STR_OF("temperature")) && !node_get(node, STR_OF("sampling")))
-		return field_reject(r, node, "temperature",
-				    "it would not be sent; add `sampling: send`, or leave it out");
 	return llm_api_check(model, &err) == ST_OK || refuse_key(r, node, &err);
 }
 

@@ -99,11 +99,11 @@ static void set_proxy(CURL *easy, const struct endpoint *endpoint, bool loopback
 		EASY_SET(easy, CURLOPT_PROXY, "");
 		return;
 	}
-	if (endpoint->proxy)
+	if (endpoint->proxy) {
 		EASY_SET(easy, CURLOPT_PROXY, endpoint->proxy);
-	/* The environment's no_proxy does not apply to a proxy from the settings. */
-	if (endpoint->no_proxy || endpoint->proxy)
-		EASY_SET(easy, CURLOPT_NOPROXY, endpoint->no_proxy ? endpoint->no_proxy : "");
+		/* The environment's no_proxy does not apply to a proxy from the settings. */
+		EASY_SET(easy, CURLOPT_NOPROXY, "");
+	}
 	set_login(easy, endpoint);
 }
 

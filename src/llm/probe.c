@@ -63,10 +63,11 @@ struct str probe_setting(struct arena *a, const struct probe *probe, enum respon
 				    STR_ARG(model->provider));
 	return arena_printf(
 		a,
-		"models.%.*s (id %.*s, schema_mode %s, thinking %.*s, sampling %s, %s"
+		"models.%.*s (id %.*s, schema_mode %s, thinking %.*s, %s%s"
 		"asked for %lld tokens) and providers.%.*s.key",
 		STR_ARG(model->name), STR_ARG(model->id), schema_mode_names[model->schema_mode],
 		STR_ARG(model->thinking.p ? model->thinking : STR_OF("unset")),
-		sampling_names[model->sampling], model->tier == TIER_FLEX ? "tier flex, " : "",
+		model->temperature_milli == TEMPERATURE_UNSET ? "" : "temperature set, ",
+		model->tier == TIER_FLEX ? "tier flex, " : "",
 		(long long)probe->call.max_output_tokens, STR_ARG(model->provider));
 }

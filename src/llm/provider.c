@@ -137,7 +137,6 @@ enum status provider_endpoint(const struct provider *provider, struct arena *a,
 		.ca_file = provider->ca_file,
 		.client_cert = provider->client_cert,
 		.proxy = provider->proxy,
-		.no_proxy = provider->no_proxy,
 		.connect_timeout_ms = CONNECT_TIMEOUT_MS,
 	};
 	return ST_OK;

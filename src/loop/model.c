@@ -12,7 +12,6 @@
 enum { VERSION_DIGITS_MIN = 3 };
 enum { FLEX_TIMEOUT_MS = 20 * 60 * 1000, THINKING_TOKENS_MAX = 1000000000 };
 
-const char *const sampling_names[] = {"send", "omit", NULL};
 const char *const tier_names[] = {"standard", "flex", NULL};
 const char *const schema_mode_names[] = {"json_schema", "json_object", "openapi", "none", NULL};
 const char *const max_tokens_names[] = {"max_completion_tokens", "max_tokens", NULL};

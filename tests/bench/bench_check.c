@@ -25,7 +25,7 @@ static const char *const checks[] = {
 	"\"type\":\"forbidden\",\"terms\":[\"nowhere\"]",
 	"\"type\":\"regex\",\"pattern\":\"nowhere\"",
 	"\"type\":\"register\"",
-	"\"type\":\"glyphs\",\"language\":\"ja\"",
+	"\"type\":\"glyphs\"",
 	"\"type\":\"markdown\"",
 	"\"type\":\"urls\",\"hosts\":[\"a.com\"],\"email\":true",
 	"\"type\":\"no_placeholders\"",

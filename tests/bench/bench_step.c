@@ -230,7 +230,7 @@ static const struct {
 } hard[] = {
 	{"register", "\"type\":\"register\"", "料金を改定いたします。ご確認ください。"},
 	{"register, quotations", "\"type\":\"register\"", "「」（）。"},
-	{"glyphs", "\"type\":\"glyphs\",\"language\":\"ja\"", "料金を改定いたします。"},
+	{"glyphs", "\"type\":\"glyphs\"", "We revise our prices. "},
 	{"glyphs, all foreign", "\"type\":\"glyphs\"", "审"},
 	{"urls, English", "\"type\":\"urls\"", "Dear customer, we are sorry. "},
 	{"urls, hosts", "\"type\":\"urls\",\"hosts\":[\"a.com\",\"b.com\"]", "a.com "},

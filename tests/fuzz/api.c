@@ -270,8 +270,8 @@ static void a_request_is_json_whatever_the_prompt(struct fuzz *f)
 			  .stream = fuzz_chance(f, 50),
 			  .max_tokens_field = STR("max_tokens"),
 			  .thinking = FUZZ_PICK(f, thoughts),
-			  .sampling = fuzz_chance(f, 50) ? SAMPLING_SEND : SAMPLING_OMIT,
-			  .temperature_milli = fuzz_draw(f, 2001),
+			  .temperature_milli = fuzz_chance(f, 50) ? (int64_t)fuzz_draw(f, 2001)
+								  : TEMPERATURE_UNSET,
 			  .schema_mode = (enum schema_mode)fuzz_draw(f, SCHEMA_MODE_NONE + 1)};
 	struct prompt p = {BUF(FUZZ_BYTES_MAX), BUF(FUZZ_BYTES_MAX), FUZZ_PICK(f, wants), BUF(100)};
 	struct buf body = BUF(8 * FUZZ_BYTES_MAX);

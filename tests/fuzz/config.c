@@ -219,7 +219,7 @@ int main(int argc, char **argv)
 	shipped[1] = (struct str)STR(
 		"kafka: {brokers: 'a:1,b:2', job_topics: [x, y]}\nworker: {max_in_flight: 7}\n"
 		"providers: {here: {base_url: 'http://127.0.0.1:8080/v1', key: [a, b], proxy_key: 'file:c'}}\n"
-		"models:\n  m: {id: m-1, provider: here, sampling: send, temperature: 0.5, prices: "
+		"models:\n  m: {id: m-1, provider: here, temperature: 0.5, prices: "
 		"[{valid_from: 2026-01-01, input_usd_per_mtok: 0.1, output_usd_per_mtok: 2}]}\n");
 	shipped[2] = case_file(kept, "config/profiles/customer-letter.yaml");
 	profiles[0] = canonical(kept, case_file(kept, "tests/data/profile.json"));

@@ -46,7 +46,7 @@ static struct check any_check(struct fuzz *f, struct str text)
 		"\"forbidden\",\"terms\":[\"%\",\"か\"]",
 		"\"register\"",
 		"\"register\",\"style\":\"plain\"",
-		"\"glyphs\",\"language\":\"ja\"",
+		"\"glyphs\",\"allow\":\"审\"",
 		"\"glyphs\"",
 		"\"markdown\"",
 		"\"urls\",\"email\":true",

@@ -9,11 +9,12 @@ static const struct variable variables[] = {
 	{STR("number"), .value = STR("00042")},
 	{STR("empty"), .value = STR("")},
 };
-const struct job_spec job_spec = {.variable = variables, .n_variable = 4};
+struct job_spec job_spec;
 
 int new_arena(void **state)
 {
 	arena = arena_new();
+	job_spec = (struct job_spec){.variable = variables, .n_variable = 4};
 	return 0;
 }
 

@@ -14,8 +14,8 @@
 #include <cmocka.h>
 
 extern struct arena *arena; /* of the current test */
-extern const struct job_spec
-	job_spec; /* its variables: name 山田花子, plan Gold, number 00042, empty */
+/* Reset for each test. Its variables: name 山田花子, plan Gold, number 00042, empty */
+extern struct job_spec job_spec;
 
 #define T(name) cmocka_unit_test_setup_teardown(name, new_arena, free_arena)
 int new_arena(void **state);

@@ -245,8 +245,7 @@ static void the_smallest_request_has_no_sampling_and_no_format(void **state)
 {
 	struct model model = {.id = STR("m-1"),
 			      .max_tokens_field = STR("max_tokens"),
-			      .sampling = SAMPLING_OMIT,
-			      .temperature_milli = 700,
+			      .temperature_milli = TEMPERATURE_UNSET,
 			      .schema_mode = SCHEMA_MODE_NONE};
 	const char *smallest = "{\"model\":\"m-1\"," MESSAGES "\"max_tokens\":64}";
 
@@ -257,7 +256,6 @@ static void the_models_capabilities_decide_what_is_sent(void **state)
 {
 	const struct model model = {.id = STR("m-1"),
 				    .max_tokens_field = STR("max_completion_tokens"),
-				    .sampling = SAMPLING_SEND,
 				    .temperature_milli = 250,
 				    .thinking = STR("low"),
 				    .schema_mode = SCHEMA_MODE_JSON_OBJECT};
@@ -276,7 +274,7 @@ static void a_schema_goes_out_strict_and_named(void **state)
 	} cases[] = {{WANT_CRITIQUE, "critique"}, {WANT_DRAFT, "draft"}};
 	const struct model model = {.id = STR("m-1"),
 				    .max_tokens_field = STR("max_tokens"),
-				    .sampling = SAMPLING_OMIT,
+				    .temperature_milli = TEMPERATURE_UNSET,
 				    .schema_mode = SCHEMA_MODE_JSON_SCHEMA};
 
 	for (int i = 0; i < 2; i++) {
@@ -297,8 +295,7 @@ static void a_temperature_is_printed_exactly(void **state)
 		const char *text;
 	} cases[] = {{0, "0.0"},   {1, "0.001"},  {70, "0.07"},
 		     {700, "0.7"}, {1000, "1.0"}, {2000, "2.0"}};
-	struct model model = {
-		.id = STR("m"), .max_tokens_field = STR("max_tokens"), .sampling = SAMPLING_SEND};
+	struct model model = {.id = STR("m"), .max_tokens_field = STR("max_tokens")};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		model.temperature_milli = cases[i].milli;

@@ -15,8 +15,7 @@ static struct model row(const char *api)
 {
 	return (struct model){.id = STR("m-1"),
 			      .api = llm_api_named(str_c(api)),
-			      .sampling = SAMPLING_OMIT,
-			      .temperature_milli = 700,
+			      .temperature_milli = TEMPERATURE_UNSET,
 			      .max_output_tokens = 4000,
 			      .schema_mode = SCHEMA_MODE_JSON_SCHEMA};
 }
@@ -64,12 +63,12 @@ static void gemini_omits_the_model_id_and_sends_the_models_settings(void **state
 	struct model m = row("gemini");
 
 	check_plain_request(&m, CONTENTS "\"generationConfig\":{\"maxOutputTokens\":64}}");
-	m.sampling = SAMPLING_SEND;
+	m.temperature_milli = 700;
 	m.thinking = STR_OF("low");
 	check_plain_request(&m, CONTENTS
 			    "\"generationConfig\":{\"maxOutputTokens\":64,\"temperature\":0.7,"
 			    "\"thinkingConfig\":{\"thinkingLevel\":\"low\"}}}");
-	m.sampling = SAMPLING_OMIT;
+	m.temperature_milli = TEMPERATURE_UNSET;
 	m.thinking = STR_OF("0");
 	check_plain_request(&m, CONTENTS "\"generationConfig\":{\"maxOutputTokens\":64,"
 					 "\"thinkingConfig\":{\"thinkingBudget\":0}}}");
@@ -109,7 +108,7 @@ static void anthropic_has_system_text_at_the_top(void **state)
 	struct model m = row("anthropic");
 
 	check_plain_request(&m, MESSAGES "}");
-	m.sampling = SAMPLING_SEND;
+	m.temperature_milli = 700;
 	check_plain_request(&m, MESSAGES ",\"temperature\":0.7}");
 }
 
@@ -152,7 +151,6 @@ static void anthropic_takes_a_schema_beside_the_effort(void **state)
 struct combination {
 	const char *api, *thinking;
 	enum schema_mode schema_mode;
-	enum sampling sampling;
 	int64_t temperature_milli;
 	const char *fault; /* the start of the message; NULL: accepted */
 };
@@ -160,33 +158,33 @@ struct combination {
 static void an_unsupported_setting_is_refused_by_name(void **state)
 {
 	static const struct combination cases[] = {
-		{"openai", NULL, SCHEMA_MODE_JSON_OBJECT, SAMPLING_SEND, 2000, NULL},
-		{"openai", "none", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, NULL},
-		{"openai", "max", SCHEMA_MODE_JSON_SCHEMA, SAMPLING_OMIT, 0, NULL},
-		{"openai", "2048", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0,
+		{"openai", NULL, SCHEMA_MODE_JSON_OBJECT, 2000, NULL},
+		{"openai", "none", SCHEMA_MODE_NONE, TEMPERATURE_UNSET, NULL},
+		{"openai", "max", SCHEMA_MODE_JSON_SCHEMA, TEMPERATURE_UNSET, NULL},
+		{"openai", "2048", SCHEMA_MODE_NONE, TEMPERATURE_UNSET,
 		 "thinking: the openai API does not know \"2048\"; expected one of none, minimal, low, medium, high, xhigh, max"},
-		{"openai", "lots", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, "thinking: "},
-		{"openai", NULL, SCHEMA_MODE_OPENAPI, SAMPLING_OMIT, 0,
+		{"openai", "lots", SCHEMA_MODE_NONE, TEMPERATURE_UNSET, "thinking: "},
+		{"openai", NULL, SCHEMA_MODE_OPENAPI, TEMPERATURE_UNSET,
 		 "schema_mode: the openai API "},
-		{"gemini", "minimal", SCHEMA_MODE_OPENAPI, SAMPLING_SEND, 2000, NULL},
-		{"gemini", "0", SCHEMA_MODE_JSON_OBJECT, SAMPLING_OMIT, 0, NULL},
-		{"gemini", "3999", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, NULL},
-		{"gemini", "4000", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0,
+		{"gemini", "minimal", SCHEMA_MODE_OPENAPI, 2000, NULL},
+		{"gemini", "0", SCHEMA_MODE_JSON_OBJECT, TEMPERATURE_UNSET, NULL},
+		{"gemini", "3999", SCHEMA_MODE_NONE, TEMPERATURE_UNSET, NULL},
+		{"gemini", "4000", SCHEMA_MODE_NONE, TEMPERATURE_UNSET,
 		 "thinking: the gemini API does not know \"4000\"; expected one of minimal, low, medium, "
 		 "high, xhigh, or a token budget of at least 0 and below max_output_tokens"},
-		{"gemini", "-1", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, "thinking: "},
-		{"gemini", "none", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, "thinking: "},
-		{"anthropic", "1024", SCHEMA_MODE_JSON_SCHEMA, SAMPLING_OMIT, 0, NULL},
-		{"anthropic", "1023", SCHEMA_MODE_JSON_SCHEMA, SAMPLING_OMIT, 0, "thinking: "},
-		{"anthropic", "minimal", SCHEMA_MODE_JSON_SCHEMA, SAMPLING_OMIT, 0, "thinking: "},
-		{"anthropic", NULL, SCHEMA_MODE_JSON_OBJECT, SAMPLING_OMIT, 0,
+		{"gemini", "-1", SCHEMA_MODE_NONE, TEMPERATURE_UNSET, "thinking: "},
+		{"gemini", "none", SCHEMA_MODE_NONE, TEMPERATURE_UNSET, "thinking: "},
+		{"anthropic", "1024", SCHEMA_MODE_JSON_SCHEMA, TEMPERATURE_UNSET, NULL},
+		{"anthropic", "1023", SCHEMA_MODE_JSON_SCHEMA, TEMPERATURE_UNSET, "thinking: "},
+		{"anthropic", "minimal", SCHEMA_MODE_JSON_SCHEMA, TEMPERATURE_UNSET, "thinking: "},
+		{"anthropic", NULL, SCHEMA_MODE_JSON_OBJECT, TEMPERATURE_UNSET,
 		 "schema_mode: the anthropic API "},
-		{"anthropic", NULL, SCHEMA_MODE_NONE, SAMPLING_SEND, 1000, NULL},
-		{"anthropic", "none", SCHEMA_MODE_NONE, SAMPLING_SEND, 1000, NULL},
-		{"anthropic", NULL, SCHEMA_MODE_NONE, SAMPLING_SEND, 1001,
+		{"anthropic", NULL, SCHEMA_MODE_NONE, 1000, NULL},
+		{"anthropic", "none", SCHEMA_MODE_NONE, 1000, NULL},
+		{"anthropic", NULL, SCHEMA_MODE_NONE, 1001,
 		 "temperature: the anthropic API allows at most 1; "},
-		{"anthropic", "low", SCHEMA_MODE_NONE, SAMPLING_SEND, 1000,
-		 "sampling: the anthropic API does not accept a temperature when thinking is enabled; "},
+		{"anthropic", "low", SCHEMA_MODE_NONE, 1000,
+		 "temperature: the anthropic API does not accept one when thinking is enabled; "},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -196,7 +194,6 @@ static void an_unsupported_setting_is_refused_by_name(void **state)
 
 		m.thinking = str_c(c->thinking);
 		m.schema_mode = c->schema_mode;
-		m.sampling = c->sampling;
 		m.temperature_milli = c->temperature_milli;
 		enum status status = llm_api_check(&m, &err);
 		if (status != (c->fault ? ST_INVALID : ST_OK) ||

@@ -18,6 +18,8 @@ static const struct job english = {
 	.spec.variable = variables, .spec.n_variable = 4, .spec.language_code = STR("en")};
 static const struct job japanese = {.spec.language = LANG_JA, .spec.language_code = STR("ja")};
 
+static enum mode mode; /* of the profile; without a critic, derived figures fail */
+
 struct email {
 	struct str text;
 	const struct failed_check *failed; /* NULL: the check passes */
@@ -31,7 +33,8 @@ static struct email check_email(const char *spec, const struct job *j, const cha
 		STR(LOCALIZED_DEFAULT), STR("Name our line 0800 555 0100. Stay under 90 words.")};
 	static const struct localized rule = {&text, 1};
 	const struct check check = check_of(spec);
-	const struct profile profile = {.check = &check,
+	const struct profile profile = {.mode = mode,
+					.check = &check,
 					.n_check = 1,
 					.field = fields,
 					.n_field = 2,
@@ -95,8 +98,9 @@ static void only_a_reviewers_note_is_a_fact(void **state)
 
 static void a_weekday_fits_its_date(void **state)
 {
+	mode = MODE_CRITIC_REFINER;
 	assert_spans(
-		TYPE("dates"),
+		TYPE("grounding"),
 		"Tuesday, 5 January 2027¦⟦Monday, 5 January 2027⟧¦⟦Wed., Jan 5th⟧¦Monday, 9 June¦"
 		"⟦Friday the 5th of January⟧¦⟦2027-01-05 (Mon)⟧¦"
 		"1月5日（火）¦⟦1月5日（水）⟧に¦⟦令和9年1月11日(火⟧・祝)¦⟦1月5日 月曜日⟧です¦"
@@ -104,6 +108,7 @@ static void a_weekday_fits_its_date(void **state)
 		"Monday to Friday, 8-12 March 2027¦From 5 January, Monday to Friday¦"
 		"See you Monday. 5 January is the deadline.¦Saturday 01/05/2027¦1月5日(日本時間)¦"
 		"⟦29 February 2027⟧¦29 February 2028¦⟦4月31日⟧¦It expires 02/30.¦⟦Tuesday 5 January 2028⟧");
+	mode = MODE_ONESHOT;
 }
 
 static void plain_finds_markup_and_odd_characters(void **state)
@@ -213,7 +218,8 @@ static void readers_get_a_sentence_in_their_language(void **state)
 		{TYPE("grounding"), "Until 2030, yes, 2030.",
 		 "\"2030\" is not supported by the job's data.",
 		 "「2030」は依頼や資料にありません。"},
-		{TYPE("dates"), "Monday 5 January", "\"Monday 5 January\": that day is a Tuesday.",
+		{TYPE("grounding"), "Monday 5 January",
+		 "\"Monday 5 January\": that day is a Tuesday.",
 		 "「Monday 5 January」の曜日が違います。5日は火曜日です。"},
 		{TYPE("plain_text"), "a\u200b", "There is an invisible character: U+200B.",
 		 "見えない文字があります: U+200B。"},

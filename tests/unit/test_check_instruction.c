@@ -144,7 +144,6 @@ static void every_type_has_an_instruction_in_each_language(void **state)
 	} cases[] = {
 		{"characters", MAX_OF(1), "ab"},
 		{"citations", "", "It says \"no source has any of these words\" [S9]."},
-		{"dates", "", "2026-02-30"},
 		{"forbidden", TERMS, "red"},
 		{"glyphs", "", "한국어"},
 		{"grounding", "", "https://a.example/x"},

@@ -175,20 +175,20 @@ static void register_is_phrased(void **state)
 
 /* ---- glyphs ---- */
 
-#define JA "\"type\": \"glyphs\", \"language\": \"ja\""
-#define EN "\"type\": \"glyphs\", \"language\": \"en\""
+#define GLYPHS "\"type\": \"glyphs\""
 
 /* The text comes from a bug report. The correct ones would be 審問検証. */
 static void characters_of_no_japanese_set_are_named_with_their_spans(void **state)
 {
+	job_spec.language = LANG_JA;
 	assert_check_fails(
-		JA, "内容は审问官が検证いたします。",
+		GLYPHS, "内容は审问官が検证いたします。",
 		"foreign to Japanese: \"审\" (U+5BA1) in line 1, character 4, "
 		"\"问\" (U+95EE) in line 1, character 5, \"证\" (U+8BC1) in line 1, character 9",
 		"审");
-	assert_check_passes(JA, "内容は審問官が検証いたします。");
+	assert_check_passes(GLYPHS, "内容は審問官が検証いたします。");
 	assert_check_fails(
-		JA, "一行目。\n二行目は한국어です。",
+		GLYPHS, "一行目。\n二行目は한국어です。",
 		"foreign to Japanese: \"한\" (U+D55C) in line 2, character 5, "
 		"\"국\" (U+AD6D) in line 2, character 6, \"어\" (U+C5B4) in line 2, character 7",
 		"한");
@@ -223,8 +223,12 @@ static void a_languages_own_characters_are_not_foreign(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		if ((result_of(JA, cases[i].text).status == CHECK_PASSED) != cases[i].ja ||
-		    (result_of(EN, cases[i].text).status == CHECK_PASSED) != cases[i].en)
+		job_spec.language = LANG_JA;
+		const bool ja = result_of(GLYPHS, cases[i].text).status == CHECK_PASSED;
+		job_spec.language = LANG_EN;
+		const bool en = result_of(GLYPHS, cases[i].text).status == CHECK_PASSED;
+
+		if (ja != cases[i].ja || en != cases[i].en)
 			fail_msg("%s", cases[i].text);
 	}
 }
@@ -232,25 +236,23 @@ static void a_languages_own_characters_are_not_foreign(void **state)
 static void foreign_characters_may_be_allowed(void **state)
 {
 	static const struct variable variable = {STR("name"), .value = STR("𠮷田")};
-	const struct job_spec of_yoshida = {
-		.variable = &variable, .n_variable = 1, .language = LANG_JA};
-	struct checked checked = {.scratch = arena, .text = STR("𠮷田様")};
-	struct check check = check_of("\"type\": \"glyphs\"");
-	struct check_result result;
 
-	check_run(arena, &check, &of_yoshida, &checked, &result);
-	assert_int_equal(result.status, CHECK_PASSED);
-	assert_check_fails(JA, "𠮷田様",
-			   "foreign to Japanese: \"𠮷\" (U+20BB7) in line 1, character 1", "𠮷");
-	assert_check_passes(JA ", \"allow\": \"习𠮷\"", "习氏と𠮷田氏");
-	/* The shared job specifies no language, so it defaults to English. */
-	assert_check_fails("\"type\": \"glyphs\"", "Dear 様",
+	/* A job that specifies no language is in English. */
+	assert_check_fails(GLYPHS, "Dear 様",
 			   "foreign to English: \"様\" (U+69D8) in line 1, character 6", "様");
+	job_spec.language = LANG_JA;
+	assert_check_fails(GLYPHS, "𠮷田様",
+			   "foreign to Japanese: \"𠮷\" (U+20BB7) in line 1, character 1", "𠮷");
+	assert_check_passes(GLYPHS ", \"allow\": \"习𠮷\"", "习氏と𠮷田氏");
+	job_spec.variable = &variable;
+	job_spec.n_variable = 1;
+	assert_check_passes(GLYPHS, "𠮷田様");
 }
 
 static void many_foreign_characters_are_counted(void **state)
 {
-	struct check_result r = result_of(JA, "说说说说说说说说说说说说");
+	job_spec.language = LANG_JA;
+	struct check_result r = result_of(GLYPHS, "说说说说说说说说说说说说");
 
 	assert_true(str_find(r.detail, STR_OF("character 10, and 2 more"), 0) > 0);
 }
@@ -289,9 +291,10 @@ static void the_table_is_what_iconv_says(void **state)
 		buf_puts(is_held ? &held : &others, sign);
 		n += !is_held;
 	}
-	assert_check_passes(JA, held.p);
+	job_spec.language = LANG_JA;
+	assert_check_passes(GLYPHS, held.p);
 	struct str more = arena_printf(arena, ", and %d more", n - 10);
-	assert_true(str_find(result_of(JA, others.p).detail, more, 0) > 0);
+	assert_true(str_find(result_of(GLYPHS, others.p).detail, more, 0) > 0);
 	buf_release(&held);
 	buf_release(&others);
 	for (int i = 0; i < 2; i++)
@@ -300,15 +303,14 @@ static void the_table_is_what_iconv_says(void **state)
 
 static void glyphs_are_phrased(void **state)
 {
-	assert_phrase(EN, "Use only Latin letters, and no Chinese or Japanese punctuation.",
+	assert_phrase(GLYPHS, "Use only Latin letters, and no Chinese or Japanese punctuation.",
 		      "ラテン文字以外の文字や全角の約物を使わないこと。");
+	job_spec.language = LANG_JA;
 	assert_phrase(
-		JA,
+		GLYPHS,
 		"Use only characters that are used in Japanese, with no Simplified Chinese or "
 		"other foreign characters.",
 		"日本語で使わない文字(簡体字やハングルなど)を使わないこと。");
-	assert_refused("{\"name\": \"c\", \"type\": \"glyphs\", \"language\": \"fr\"}",
-		       "language: \"fr\" is not valid; expected one of: en, ja");
 }
 
 int main(void)

@@ -30,8 +30,6 @@ static const struct {
 	{"language", "de", "Thank you.", CHECK_SKIPPED, false},
 	{"language", "eu", BASQUE, CHECK_SKIPPED, true},
 	{"language", "eu", ENGLISH, CHECK_FAILED, true},
-	{"dates", "de", GERMAN, CHECK_PASSED, false},
-	{"dates", "ae", GERMAN, CHECK_SKIPPED, true}, /* Avestan */
 	{"no_placeholders", "eu", BASQUE, CHECK_PASSED, false},
 };
 

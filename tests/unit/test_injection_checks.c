@@ -26,7 +26,7 @@ static const struct broken {
 	{"\"type\":\"regex\",\"match\":false,\"pattern\":\"A-[0-9]{3}\"", "See A-123.", "See B."},
 	{"\"type\":\"regex\",\"match\":true,\"pattern\":\"Ref: Q-[0-9]{9}\"", "Ref: none",
 	 "Ref: Q-123456789"},
-	{"\"type\":\"glyphs\",\"language\":\"en\"", "Kind regards, \u0e01\u0e02", "Kind regards"},
+	{"\"type\":\"glyphs\"", "Kind regards, \u0e01\u0e02", "Kind regards"},
 	{"\"type\":\"no_placeholders\"", "Dear {{first_name}}, welcome.", "Dear Ann, welcome."},
 	{"\"type\":\"urls\",\"hosts\":[\"example.com\"]", "See https://other.example/x now.",
 	 "See https://example.com/x now."},

@@ -16,7 +16,7 @@
 	"{\"api\":\"openai\",\"id\":\"" id                                                                              \
 	"\",\"max_output_tokens\":4096,\"max_tokens_field\":\"max_tokens\",\"name\":\"" name "\","                      \
 	"\"prices\":[{\"cache_write\":3750000,\"cached\":300000,\"in\":3000000,\"out\":15000000,\"valid_from_ms\":0}]," \
-	"\"provider\":\"sim\",\"sampling\":\"omit\",\"schema_mode\":\"json_schema\","                                   \
+	"\"provider\":\"sim\",\"schema_mode\":\"json_schema\","                                                         \
 	"\"temperature_milli\":700,\"thinking\":null,\"timeout_ms\":60000,\"tokens_per_kb\":400}"
 #define PROMPTS(rubric)                                                                            \
 	"{\"critic\":\"C {{rubric}}\\n--- user ---\\n{{constraints}} {{draft}}\","                 \
@@ -126,7 +126,6 @@ static void a_profile_is_read_whole(void **state)
 	assert_int_equal(critic->tokens_per_kb, 400);
 	assert_int_equal(critic->max_output_tokens, 4096);
 	assert_int_equal(critic->timeout_ms, 60000);
-	assert_int_equal(critic->sampling, SAMPLING_OMIT);
 	assert_int_equal(critic->temperature_milli, 700);
 	assert_int_equal(critic->schema_mode, SCHEMA_MODE_JSON_SCHEMA);
 	assert_str(critic->max_tokens_field, "max_tokens");

@@ -265,7 +265,7 @@ static void model_rows_and_prompts_are_written_out(void **state)
 
 	assert_true(str_eq(p->model[ROLE_CRITIC].id, row->id));
 	assert_true(str_eq(p->model[ROLE_CRITIC].thinking, row->thinking));
-	assert_int_equal(p->model[ROLE_CRITIC].sampling, row->sampling);
+	assert_int_equal(p->model[ROLE_CRITIC].temperature_milli, row->temperature_milli);
 	assert_int_equal(p->model[ROLE_CRITIC].schema_mode, row->schema_mode);
 	assert_int_equal(p->model[ROLE_CRITIC].price[0].out, row->price[0].out);
 	assert_int_equal(p->model[ROLE_CRITIC].price[0].valid_from_ms, row->price[0].valid_from_ms);

@@ -35,7 +35,7 @@ static void the_sample_file_is_fine(void **state)
 	assert_int_equal(critic->price[0].in, 100000); /* 0.10 USD */
 	assert_int_equal(critic->price[0].cached, 10000);
 	assert_int_equal(critic->price[0].out, 500000);
-	assert_int_equal(critic->temperature_milli, 700);
+	assert_int_equal(critic->temperature_milli, TEMPERATURE_UNSET);
 }
 
 static void flag_over_environment_over_file_over_default(void **state)
@@ -239,17 +239,6 @@ static void the_judge_is_one_of_the_models(void **state)
 		     "judge.model: there is no model \"draftng\"; did you mean drafting");
 }
 
-static void a_temperature_is_not_dropped_silently(void **state)
-{
-	assert_error(
-		arena_printf(a, "%s    temperature: 0.2\n", a_model).p, 12,
-		"models.drafting.temperature: it would not be sent; add `sampling: send`, or leave it out");
-	assert_int_equal(
-		read_text(
-			arena_printf(a, "%s    temperature: 0.2\n    sampling: send\n", a_model).p),
-		0);
-}
-
 static void a_secret_of_the_broker_comes_from_the_environment_alone(void **state)
 {
 	const struct flag flag = {"kafka.options.ssl.key.password", "hush"};
@@ -401,9 +390,9 @@ static int read_model_keys(const char *keys)
 
 static void a_row_asks_for_no_more_than_its_model_takes(void **state)
 {
-	assert_int_equal(read_model_keys("    sampling: omit\n    retirement_date: 2027-11-17\n"),
+	assert_int_equal(read_model_keys("    temperature: 0\n    retirement_date: 2027-11-17\n"),
 			 0);
-	assert_int_equal(settings.model[0].sampling, SAMPLING_OMIT);
+	assert_int_equal(settings.model[0].temperature_milli, 0);
 	assert_int_equal(settings.model[0].retirement_ms,
 			 INT64_C(1826409600000)); /* date -d 2027-11-17Z +%s */
 	assert_int_equal(read_model_keys("    api: gemini\n    max_tokens_field: max_tokens\n"), 1);
@@ -558,7 +547,6 @@ int main(void)
 		TEST(a_topic_has_a_name_that_kafka_takes),
 		TEST(a_key_without_its_indent_is_sent_to_its_section),
 		TEST(the_judge_is_one_of_the_models),
-		TEST(a_temperature_is_not_dropped_silently),
 		TEST(a_secret_of_the_broker_comes_from_the_environment_alone),
 		TEST(a_variable_does_not_hide_a_section_that_is_no_map),
 		TEST(an_empty_address_is_refused),

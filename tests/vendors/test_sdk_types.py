@@ -10,9 +10,9 @@ from vendors import Recorder, use_provider, validate
 # The writer's settings that change a request. Anthropic's SDK has no `temperature`, because it
 # describes a newer version of the API than ours.
 VARIANTS = {
-    "openai": [{"stream": "true", "sampling": "send", "max_tokens_field": "max_tokens"},
+    "openai": [{"stream": "true", "temperature": "0.7", "max_tokens_field": "max_tokens"},
                {"id": "any", "tier": "flex", "schema_mode": "json_object"}, {"schema_mode": "none"}],
-    "gemini": [{"stream": "true", "sampling": "send", "thinking": "512"},
+    "gemini": [{"stream": "true", "temperature": "0.7", "thinking": "512"},
                {"id": "any", "tier": "flex", "schema_mode": "openapi"}, {"schema_mode": "json_object"}],
     "anthropic": [{"stream": "true", "thinking": "1024"}, {"thinking": "between_tools", "schema_mode": "none"}],
 }

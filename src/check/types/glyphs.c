@@ -47,9 +47,7 @@ static bool is_corrupt(int32_t c)
 	return text_is_control(c) || text_is_private_use(c) || c == U'\uFFFD';
 }
 
-enum { OTHER_LANGUAGE = N_LANGUAGES };
-
-static bool is_foreign(int32_t c, int language, const struct job_spec *spec)
+static bool is_foreign(int32_t c, const struct job_spec *spec)
 {
 	static const char *const of_east_asia[] = {"ko", "yue", "zh", NULL};
 
@@ -60,27 +58,18 @@ static bool is_foreign(int32_t c, int language, const struct job_spec *spec)
 	if (script & (SCRIPT_COMMON | SCRIPT_OTHER) && is_corrupt(c))
 		return true;
 	/* These are the characters that models mix into other languages. */
-	if (language == OTHER_LANGUAGE)
+	if (job_spec_has_other_language(spec))
 		return script & (SCRIPT_HAN | SCRIPT_KANA | SCRIPT_HANGUL | SCRIPT_CJK_COMMON) &&
 		       str_among(spec->language_code, of_east_asia) < 0;
-	if (language == LANG_JA)
+	if (spec->language == LANG_JA)
 		return script == SCRIPT_HAN ? !is_japanese_han(c)
 					    : script & (SCRIPT_HANGUL | SCRIPT_OTHER);
 	return script == SCRIPT_LATIN ? text_is_wide(c) : script != SCRIPT_COMMON;
 }
 
 struct glyphs {
-	int language; /* an enum language, or N_LANGUAGES to use the job's */
 	struct str allow;
 };
-
-/* Returns an enum language, or OTHER_LANGUAGE. */
-static int language_of(const struct glyphs *glyphs, const struct job_spec *spec)
-{
-	if (glyphs->language != N_LANGUAGES)
-		return glyphs->language;
-	return job_spec_has_other_language(spec) ? OTHER_LANGUAGE : (int)spec->language;
-}
 
 static void set_bits(uint64_t *bits, struct str characters)
 {
@@ -106,8 +95,6 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct job
 		       struct checked *checked, struct check_result *out)
 {
 	const struct glyphs *glyphs = args;
-	const int language = language_of(glyphs, spec);
-	const struct str names[] = {STR("English"), STR("Japanese"), spec->language_name};
 	struct str text = checked->text;
 	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
 	struct position position = POSITION_START;
@@ -121,14 +108,15 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct job
 	if (!check_charge(checked, BYTE_WORK * (int64_t)(text.n + n_bytes), out))
 		return;
 	for (size_t at = 0, from = 0; (c = text_next(text, &at)) >= 0; from = at) {
-		if (!is_foreign(c, language, spec))
+		if (!is_foreign(c, spec))
 			continue;
 		if (!allowed)
 			allowed = allowed_of(scratch, glyphs, spec);
 		if (has_bit(allowed, c) || n++ >= NAMED_MAX)
 			continue;
 		if (n == 1) {
-			buf_printf(&detail, "foreign to %.*s: ", STR_ARG(names[language]));
+			buf_printf(&detail,
+				   "foreign to %.*s: ", STR_ARG(job_spec_language_name(spec)));
 			result_set_span(out, (struct span){(int64_t)from, (int64_t)(at - from)});
 		}
 		position_advance(&position, text, from);
@@ -143,7 +131,7 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct job
 
 static const char *skip_glyphs(const void *args, const struct job_spec *spec)
 {
-	return language_of(args, spec) == OTHER_LANGUAGE ? "English and Japanese only" : NULL;
+	return job_spec_has_other_language(spec) ? "English and Japanese only" : NULL;
 }
 
 static void phrase_glyphs(const void *args, const struct job_spec *spec, bool japanese_prompt,
@@ -158,25 +146,19 @@ static void phrase_glyphs(const void *args, const struct job_spec *spec, bool ja
 		{"Use only characters that are used in the language of the text.",
 		 "その言語で使わない文字を使わないこと。"},
 	};
+	const int language = job_spec_has_other_language(spec) ? N_LANGUAGES : spec->language;
 
-	buf_puts(out, sentences[language_of(args, spec)][japanese_prompt]);
+	buf_puts(out, sentences[language][japanese_prompt]);
 }
 
 /* For an English job, naming the language says it all. */
 static void rule_glyphs(const void *args, const struct rule_context *context, struct buf *out)
 {
-	const struct job_spec *spec = context->spec;
-	const struct glyphs *glyphs = args;
-
-	if (!context->for_critic && (spec->language == LANG_JA || glyphs->language != N_LANGUAGES))
-		phrase_glyphs(args, spec, spec->language == LANG_JA, out);
+	if (!context->for_critic && context->spec->language == LANG_JA)
+		phrase_glyphs(args, context->spec, true, out);
 }
 
-static const char *const languages[] = {"en", "ja", NULL};
-
 static const struct field_row glyphs_rows[] = {
-	{"language", &as_choice, "The expected language. Defaults to the job's language.",
-	 MEMBER(struct glyphs, language), .choices = languages},
 	{"allow", &as_text, "Additional characters to allow.", MEMBER(struct glyphs, allow),
 	 .max = ALLOW_BYTES_MAX},
 	{0},
@@ -184,7 +166,7 @@ static const struct field_row glyphs_rows[] = {
 
 const struct check_type check_glyphs_types[] = {
 	{"glyphs", 0, run_glyphs, phrase_glyphs, .rule = rule_glyphs, .arg = glyphs_rows,
-	 DEFAULTS(struct glyphs, .language = N_LANGUAGES), .skip_reason = skip_glyphs,
+	 DEFAULTS(struct glyphs, .allow = {0}), .skip_reason = skip_glyphs,
 	 .remedy = {"Replace the foreign characters.", "使えない文字を置き換えてください。"},
 	 .failure_message = {"These characters are foreign to the language",
 			     "この言語では使わない文字があります"},

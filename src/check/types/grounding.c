@@ -1,9 +1,9 @@
 /*
- * check/types/grounding.c - the checks that compare a text's figures with its job and the calendar.
+ * check/types/grounding.c - the `grounding` check: compares a text's figures with its job.
  *
- * `grounding` fails a figure only when that is certain: a link, code or phone number that the job
+ * The check fails a figure only when that is certain: a link, code or phone number that the job
  * lacks, a day that does not exist, or the wrong weekday. It calls a figure copied only when that
- * is certain too. Every other figure is derived. `dates` is the part that needs only the calendar.
+ * is certain too. Every other figure is derived.
  */
 #include "check/figure/known.h"
 #include "check/types.h"
@@ -42,24 +42,9 @@ struct search {
 	struct buf figures; /* struct figure */
 	struct span unsupported[CHECK_SPANS_MAX];
 	int n_unsupported;
-	struct buf said[N_LANGUAGES]; /* about the calendar */
+	struct buf said[N_LANGUAGES]; /* the failure, in each language */
 	struct str untrusted;	      /* a string variable that has an unsupported link */
 };
-
-static struct search search_of(struct arena *scratch, const void *args, const struct job_spec *spec,
-			       struct checked *checked, struct check_result *out)
-{
-	struct evidence *evidence = check_evidence(checked, spec);
-
-	return (struct search){scratch,
-			       args,
-			       checked,
-			       evidence,
-			       out,
-			       scanner_of(scratch, known_vocabulary(evidence), checked->text),
-			       .figures = BUF(INT32_MAX), /* the work budget is the real limit */
-			       .said = {BUF(MESSAGE_BYTES_MAX), BUF(MESSAGE_BYTES_MAX)}};
-}
 
 /* Returns false at the end of the text or of the budget. */
 static bool next_figure(struct search *s, struct scanned *f)
@@ -106,29 +91,6 @@ static bool reject_date(struct search *s, const struct scanned *f)
 		buf_puts(japanese, "は存在しない日付です。");
 	}
 	return true;
-}
-
-/* Fails the result with what has been said, unless the budget ran out first. */
-static void report(struct search *s, const char *const hint[N_LANGUAGES])
-{
-	const struct str english = arena_take(s->scratch, &s->said[LANG_EN]),
-			 japanese = arena_take(s->scratch, &s->said[LANG_JA]);
-
-	if (s->out->status == CHECK_FAILED || english.n == 0)
-		return;
-	result_fail(s->out, english.p);
-	result_for_reader(s->out, arena_printf(s->scratch, "%s%s", english.p, hint[LANG_EN]).p,
-			  arena_printf(s->scratch, "%s%s", japanese.p, hint[LANG_JA]).p);
-}
-
-static void run_dates(struct arena *scratch, const void *args, const struct job_spec *spec,
-		      struct checked *checked, struct check_result *out)
-{
-	struct search s = search_of(scratch, args, spec, checked, out);
-
-	for (struct scanned f; next_figure(&s, &f);)
-		reject_date(&s, &f);
-	report(&s, (const char *const[]){"", ""});
 }
 
 /* ---- verbatim copies ---- */
@@ -320,11 +282,41 @@ static void say_too_many(struct search *s, int n_derived)
 		   DERIVED_FIGURES_MAX);
 }
 
+/* Fails the result with what has been said, unless the budget ran out first. */
+static void report(struct search *s)
+{
+	struct arena *a = s->scratch;
+	const char *english = arena_take(a, &s->said[LANG_EN]).p;
+	const char *japanese = arena_take(a, &s->said[LANG_JA]).p;
+
+	if (s->out->status == CHECK_FAILED || !*english)
+		return;
+	result_fail(s->out, english);
+	result_for_reader(s->out, english, japanese);
+	if (!s->untrusted.p)
+		return;
+	s->out->for_reader[LANG_EN] = arena_printf(
+		a, "%s To allow the link in the variable \"%.*s\", declare it with `type: url`.",
+		english, STR_ARG(s->untrusted));
+	s->out->for_reader[LANG_JA] = arena_printf(
+		a, "%s変数「%.*s」のリンクを使うには、`type: url` と宣言してください。", japanese,
+		STR_ARG(s->untrusted));
+}
+
 static void run_grounding(struct arena *scratch, const void *args, const struct job_spec *spec,
 			  struct checked *checked, struct check_result *out)
 {
-	struct search s = search_of(scratch, args, spec, checked, out);
-	const char *hint[N_LANGUAGES] = {"", ""};
+	struct evidence *evidence = check_evidence(checked, spec);
+	struct search s = {
+		.scratch = scratch,
+		.args = args,
+		.checked = checked,
+		.evidence = evidence,
+		.out = out,
+		.scanner = scanner_of(scratch, known_vocabulary(evidence), checked->text),
+		.figures = BUF(INT32_MAX), /* the work budget is the real limit */
+		.said = {BUF(MESSAGE_BYTES_MAX), BUF(MESSAGE_BYTES_MAX)},
+	};
 
 	ground_links(&s);
 	for (struct scanned f; next_figure(&s, &f);)
@@ -343,20 +335,7 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 	if (out->n_span == 0 && n_derived > DERIVED_FIGURES_MAX &&
 	    checked->derived != DERIVED_RECORDED)
 		say_too_many(&s, n_derived);
-	if (s.untrusted.p) {
-		hint[LANG_EN] = arena_printf(scratch,
-					     " To allow the link in the variable \"%.*s\", declare "
-					     "it with `type: url`.",
-					     STR_ARG(s.untrusted))
-					.p;
-		hint[LANG_JA] =
-			arena_printf(
-				scratch,
-				"変数「%.*s」のリンクを使うには、`type: url` と宣言してください。",
-				STR_ARG(s.untrusted))
-				.p;
-	}
-	report(&s, hint);
+	report(&s);
 }
 
 static const char *const sentences[][N_LANGUAGES] = {
@@ -388,11 +367,6 @@ static void rule_grounding(const void *args, const struct rule_context *context,
 			 sentences[may_derive ? RULE_CRITIC : RULE_NEVER][context->spec->language]);
 }
 
-static const char *skip_dates(const void *args, const struct job_spec *spec)
-{
-	return locale_has_data(spec->language_code) ? NULL : "no calendar data for this language";
-}
-
 const struct check_type check_grounding_types[] = {
 	{"grounding", SCAN_BYTE_WORK, run_grounding, phrase_grounding, .rule = rule_grounding,
 	 ARGS({"derived", &as_choice,
@@ -407,14 +381,5 @@ const struct check_type check_grounding_types[] = {
 	 .about = "Requires every link, email address, code and phone number to be in the job, and "
 		  "every date to exist and to match its weekday. A number, amount, date or time "
 		  "must be copied from the job's data, or be derived from it."},
-	{.name = "dates",
-	 .skip_reason = skip_dates,
-	 .byte_work = SCAN_BYTE_WORK,
-	 .run = run_dates,
-	 .needs_data = true,
-	 .remedy = {"Correct the date or the weekday.", "日付または曜日を直してください。"},
-	 .says = {"Every weekday must match its date.", "曜日は日付と一致させること。"},
-	 .about = "Requires every date to exist and to match any weekday given with it. "
-		  "`grounding` includes this check."},
 	{0},
 };

@@ -86,30 +86,41 @@ static const char *language_by_script(struct letter_counts n)
 	return HAN_PER_KANA * n.kana > n.han ? "ja" : "zh";
 }
 
-struct wanted {
-	struct str code, name;
-	const char *japanese_name;
-};
-
-static struct wanted wanted_by(const struct job_spec *spec)
+static struct str wanted_code(const struct job_spec *spec)
 {
 	if (job_spec_has_other_language(spec))
-		return (struct wanted){spec->language_code, spec->language_name, "指定の言語"};
-	if (spec->language == LANG_JA)
-		return (struct wanted){STR("ja"), STR("Japanese"), "日本語"};
-	return (struct wanted){STR("en"), STR("English"), "英語"};
+		return spec->language_code;
+	return spec->language == LANG_JA ? STR_OF("ja") : STR_OF("en");
+}
+
+static void fail(struct arena *a, const struct job_spec *spec, const char *guessed,
+		 struct check_result *out)
+{
+	const char *name = job_spec_language_name(spec).p;
+	const char *japanese_name = spec->language == LANG_JA ? "日本語" : "英語";
+
+	if (job_spec_has_other_language(spec))
+		japanese_name = "指定の言語";
+	result_fail(out,
+		    arena_printf(a, "the text looks like \"%s\"; write it in %s", guessed, name).p);
+	out->for_reader[LANG_EN] =
+		arena_printf(a, "The text %s in %s.", out->unsure ? "may not be" : "is not", name);
+	out->for_reader[LANG_JA] =
+		arena_printf(a, "%sで書かれて%s。", japanese_name,
+			     out->unsure ? "いない可能性があります" : "いません");
+	result_instruct(a, out, spec, "Translate the text into %s.", "%sに翻訳してください。",
+			spec->language == LANG_JA ? japanese_name : name);
 }
 
 static const char *skip_language(const void *args, const struct job_spec *spec)
 {
-	return can_guess(wanted_by(spec).code) ? NULL : "cannot detect this language";
+	return can_guess(wanted_code(spec)) ? NULL : "cannot detect this language";
 }
 
 static void run_language(struct arena *scratch, const void *args, const struct job_spec *spec,
 			 struct checked *checked, struct check_result *out)
 {
-	const struct wanted language = wanted_by(spec);
-	const struct str wanted = language.code;
+	const struct str wanted = wanted_code(spec);
 	const int letters = count_letters(checked->text).letters;
 
 	if (letters < SOFT_LETTERS) {
@@ -138,21 +149,7 @@ static void run_language(struct arena *scratch, const void *args, const struct j
 	/* If the job specifies no language, its task may still request any. */
 	out->unsure = letters < HARD_LETTERS || counts.letters < SOFT_LETTERS ||
 		      !spec->language_code.p || !can_guess(wanted);
-
-	const struct str detail =
-		arena_printf(scratch, "the text looks like \"%s\"; write it in %.*s", guessed,
-			     STR_ARG(language.name));
-	const struct str english =
-		arena_printf(scratch, "The text %s in %.*s.", out->unsure ? "may not be" : "is not",
-			     STR_ARG(language.name));
-	const struct str japanese =
-		arena_printf(scratch, "%sで書かれて%s。", language.japanese_name,
-			     out->unsure ? "いない可能性があります" : "いません");
-
-	result_fail(out, detail.p);
-	result_for_reader(out, english.p, japanese.p);
-	result_instruct(scratch, out, spec, "Translate the text into %s.", "%sに翻訳してください。",
-			spec->language == LANG_JA ? language.japanese_name : language.name.p);
+	fail(scratch, spec, guessed, out);
 }
 
 /* Every prompt names the language, with or without this check. */

@@ -79,7 +79,7 @@ enum status llm_api_check(const struct model *model, struct err *err)
 			       "schema_mode: the %s API does not support this mode; "
 			       "use json_schema or none",
 			       api->name);
-	if (model->sampling != SAMPLING_SEND)
+	if (model->temperature_milli == TEMPERATURE_UNSET)
 		return ST_OK;
 	if (model->temperature_milli > api->temperature_max_milli)
 		return err_set(err, ST_INVALID,
@@ -87,8 +87,8 @@ enum status llm_api_check(const struct model *model, struct err *err)
 			       api->name, api->temperature_max_milli / 1000);
 	if (thinks && api->thinking_excludes_temperature)
 		return err_set(err, ST_INVALID,
-			       "sampling: the %s API does not accept a temperature "
-			       "when thinking is enabled; use omit",
+			       "temperature: the %s API does not accept one "
+			       "when thinking is enabled; remove this key",
 			       api->name);
 	return ST_OK;
 }
@@ -105,7 +105,7 @@ void llm_api_put_temperature(struct json_out *o, const struct model *model)
 	const int64_t milli = model->temperature_milli;
 	char text[48];
 
-	if (model->sampling != SAMPLING_SEND)
+	if (milli == TEMPERATURE_UNSET)
 		return;
 	int n = snprintf(text, sizeof(text), "%" PRId64 ".%03" PRId64, milli / 1000, milli % 1000);
 	while (text[n - 1] == '0' && text[n - 2] != '.')
