@@ -27,8 +27,6 @@ struct str locale_language_name(struct arena *a, struct str code, const char *in
 bool locale_has_data(struct str tag);
 /* Returns the tag, or only the code if that implies the rest: "en" for en-US, but "en-GB". */
 struct str locale_shortest_tag(const struct locale *);
-/* Whether @tag has or implies the ISO 15924 code @script: zh-TW implies "Hant". */
-bool locale_has_script(struct str tag, struct str script);
 /* Returns how specifically @range covers @tag, or 0 if it does not. Both "pt" and "pt-BR" cover
  * "pt-BR", and a region counts for more than a script. */
 int locale_match(struct str range, struct str tag);

@@ -16,6 +16,9 @@
 bool text_is_utf8(struct str);
 /* Replaces each ill-formed byte with U+FFFD. Returns @s itself if it is well-formed. */
 struct str text_to_utf8(struct arena *, struct str s);
+/* Percent-encodes all bytes but ASCII letters, digits, "-._~" (RFC 3986, section 2.3) and those in
+ * @also_plain. The result is NUL-terminated. */
+struct str text_percent_encode(struct arena *, struct str, const char *also_plain);
 
 /* ---- code points ---- */
 

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 
 enum { EXPONENT_DIGITS_MAX = 9 };
+enum { CENT = ONE_USD / 100 };
 
 /* @text is what follows the `e`. It may be empty. */
 static bool read_exponent(struct str text, int64_t *out)
@@ -84,8 +85,6 @@ bool str_to_scaled(struct str s, int64_t scale, int64_t *out)
 	return true;
 }
 
-enum { CENT = 10000 }; /* in micro-USD */
-
 bool decimal_to_scaled(const struct decimal *d, int64_t scale, int64_t *out)
 {
 	enum { DIGITS_MAX = 18 };
@@ -144,7 +143,5 @@ struct usd_text usd_format(int64_t micro_usd)
 
 int64_t usd_ceil_to_cent(int64_t micro_usd)
 {
-	const int64_t cent = ONE_USD / 100;
-
-	return (micro_usd + cent - 1) / cent * cent;
+	return (micro_usd + CENT - 1) / CENT * CENT;
 }

@@ -289,7 +289,8 @@ bool locale_read(struct arena *a, struct str text, struct locale *out)
 	       read_name(a, before(name, "("), out);
 }
 
-bool locale_has_script(struct str tag, struct str script)
+/* Whether @tag has or implies the ISO 15924 code @script: zh-TW implies "Hant". */
+static bool has_script(struct str tag, struct str script)
 {
 	char likely[ULOC_FULLNAME_CAPACITY], found[ULOC_SCRIPT_CAPACITY];
 	UErrorCode status = U_ZERO_ERROR;
@@ -313,7 +314,7 @@ int locale_match(struct str range, struct str tag)
 	while (str_part(&range, "-", &subtag)) {
 		const bool is_script = subtag.n == SCRIPT_LETTERS;
 
-		if (is_script ? !locale_has_script(tag, subtag) : !str_eq(subtag, region))
+		if (is_script ? !has_script(tag, subtag) : !str_eq(subtag, region))
 			return 0;
 		rank += is_script ? PLUS_SCRIPT : PLUS_REGION;
 	}

@@ -22,24 +22,28 @@ bool text_is_utf8(struct str s)
 
 struct str text_to_utf8(struct arena *a, struct str s)
 {
-	static const char replacement[] = "\xEF\xBF\xBD";
-	size_t valid = utf8_valid_prefix(s);
-
-	if (valid == s.n)
+	if (text_is_utf8(s))
 		return s;
-	char *p = arena_alloc(a, 3 * s.n + 1), *end = p; /* at worst each byte becomes three */
-	for (;;) {
-		memcpy(end, s.p, valid);
-		end += valid;
-		s = str_sub(s, valid, s.n);
-		if (s.n == 0)
-			break;
-		memcpy(end, replacement, 3);
-		end += 3;
-		s = str_sub(s, 1, s.n);
-		valid = utf8_valid_prefix(s);
+	struct buf valid = BUF(3 * s.n); /* U+FFFD has three bytes */
+
+	for (size_t at = 0; at < s.n;)
+		text_put(&valid, text_next(s, &at));
+	return arena_take(a, &valid);
+}
+
+struct str text_percent_encode(struct arena *a, struct str s, const char *also_plain)
+{
+	struct buf encoded = BUF(3 * s.n + 1);
+
+	for (size_t i = 0; i < s.n; i++) {
+		const unsigned char c = (unsigned char)s.p[i];
+
+		if (isalnum(c) || text_is_among(c, "-._~") || text_is_among(c, also_plain))
+			buf_putc(&encoded, (char)c);
+		else
+			buf_printf(&encoded, "%%%02X", c);
 	}
-	return (struct str){p, (size_t)(end - p)};
+	return arena_take(a, &encoded);
 }
 
 int32_t text_next_multibyte(struct str s, size_t *at)

@@ -139,11 +139,6 @@ bool text_in_word(struct str s, size_t at)
  * because ICU's filter also matches the end of a word: it takes "Januar." for "r.". */
 static void *abbreviations;
 
-static int by_text(const void *a, const void *b)
-{
-	return str_cmp(*(const struct str *)a, *(const struct str *)b);
-}
-
 /* One language's "out." (October) is another's ordinary word, unlike "Dr.", "z." and "u.a.". */
 static bool is_distinctive(struct str word)
 {
@@ -169,7 +164,7 @@ static void add_abbreviations(struct arena *a, const char *locale)
 		struct str *kept = arena_alloc(a, sizeof(*kept));
 
 		*kept = arena_str(a, (struct str){word, (size_t)n});
-		mem_must(tsearch(kept, &abbreviations, by_text));
+		mem_must(tsearch(kept, &abbreviations, str_order));
 	}
 	ures_close(list);
 	ures_close(exceptions);
@@ -197,7 +192,7 @@ static bool ends_in_abbreviation(struct str s)
 	const struct str word = str_sub(s, from, s.n);
 
 	(void)pthread_once(&once, load_abbreviations);
-	return tfind(&word, &abbreviations, by_text);
+	return tfind(&word, &abbreviations, str_order);
 }
 
 /* Whether the text goes on after @piece, which ICU takes for a sentence. @next follows it. */

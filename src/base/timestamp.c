@@ -3,7 +3,7 @@
  */
 #include "base/timestamp.h"
 
-#include <time.h>
+#include "base/zone.h"
 
 static const int64_t LAST_MS = 253402300799999; /* 9999-12-31T23:59:59.999Z */
 
@@ -68,39 +68,42 @@ static bool take_offset(struct str *s, int *minutes)
 	return true;
 }
 
+static bool take_date(struct str *s, struct civil_time *t)
+{
+	return take_digits(s, 4, &t->year) && take_char(s, "-") && take_digits(s, 2, &t->month) &&
+	       take_char(s, "-") && take_digits(s, 2, &t->day);
+}
+
+static bool take_time(struct str *s, struct civil_time *t)
+{
+	return take_digits(s, 2, &t->hour) && take_char(s, ":") && take_digits(s, 2, &t->minute) &&
+	       take_char(s, ":") && take_digits(s, 2, &t->second);
+}
+
 bool timestamp_read(struct str s, int64_t *unix_ms)
 {
-	struct tm t = {0};
-	int year, month, ms, offset;
+	struct civil_time t;
+	int ms, offset_minutes;
+	int64_t wall_s;
 
-	if (!take_digits(&s, 4, &year) || !take_char(&s, "-") || !take_digits(&s, 2, &month) ||
-	    !take_char(&s, "-") || !take_digits(&s, 2, &t.tm_mday) || !take_char(&s, "Tt ") ||
-	    !take_digits(&s, 2, &t.tm_hour) || !take_char(&s, ":") ||
-	    !take_digits(&s, 2, &t.tm_min) || !take_char(&s, ":") ||
-	    !take_digits(&s, 2, &t.tm_sec) || !take_fraction(&s, &ms) ||
-	    !take_offset(&s, &offset) || s.n != 0)
+	if (!take_date(&s, &t) || !take_char(&s, "Tt ") || !take_time(&s, &t) ||
+	    !take_fraction(&s, &ms) || !take_offset(&s, &offset_minutes) || s.n != 0 ||
+	    !civil_to_wall(t, &wall_s))
 		return false;
-	t.tm_year = year - 1900;
-	t.tm_mon = month - 1;
-	struct tm parsed = t;
-	/* timegm() normalizes February 30 to a day in March, so any field that it changes was
-	 * invalid. This also rejects leap seconds. */
-	int64_t at = ((int64_t)timegm(&t) - (int64_t)offset * 60) * 1000 + ms;
-	if (t.tm_mon != parsed.tm_mon || t.tm_mday != parsed.tm_mday ||
-	    t.tm_hour != parsed.tm_hour || t.tm_min != parsed.tm_min || t.tm_sec != parsed.tm_sec ||
-	    at < 0 || at > LAST_MS)
+	const int64_t at_ms = (wall_s - offset_minutes * MINUTE_S) * 1000 + ms;
+
+	if (at_ms < 0 || at_ms > LAST_MS)
 		return false;
-	*unix_ms = at;
+	*unix_ms = at_ms;
 	return true;
 }
 
 void timestamp_write(struct buf *b, int64_t unix_ms)
 {
-	time_t seconds = unix_ms / 1000;
-	struct tm t;
-
-	if (unix_ms < 0 || unix_ms > LAST_MS || !gmtime_r(&seconds, &t))
+	if (unix_ms < 0 || unix_ms > LAST_MS)
 		BUG("timestamp_write: %lld ms is outside 1970 to 9999", (long long)unix_ms);
-	buf_printf(b, "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", t.tm_year + 1900, t.tm_mon + 1,
-		   t.tm_mday, t.tm_hour, t.tm_min, t.tm_sec, (int)(unix_ms % 1000));
+	const struct civil_time t = civil_of_wall(unix_ms / 1000);
+
+	buf_printf(b, "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", t.year, t.month, t.day, t.hour,
+		   t.minute, t.second, (int)(unix_ms % 1000));
 }

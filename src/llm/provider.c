@@ -4,11 +4,12 @@
  */
 #include "llm/provider.h"
 
-#include <ctype.h>
+#include "base/text.h"
+
 #include <errno.h>
 #include <unistd.h>
 
-enum { CONNECT_TIMEOUT_MS = 10000, ESCAPED_ID_BYTES_MAX = 3 * 4096 };
+enum { CONNECT_TIMEOUT_MS = 10000 };
 
 /* libcurl would not open the file until the first request, and its error would not name the
  * setting. */
@@ -94,19 +95,13 @@ static const char *url_of(struct arena *a, const struct provider *provider,
 	const char *base = provider->base_url ? provider->base_url : model->api->base_url;
 	const char *path = path_of(a, provider, model);
 	const char *at = strstr(path, slot);
-	struct buf id = BUF(ESCAPED_ID_BYTES_MAX);
 
 	if (!at)
 		return arena_printf(a, "%s%s", base, path).p;
-	for (size_t i = 0; i < model->id.n; i++) {
-		const unsigned char c = (unsigned char)model->id.p[i];
-		bool plain = isalnum(c) || strchr("-._~:@", c);
-		buf_printf(&id, plain ? "%c" : "%%%02X", c);
-	}
-	struct str url = arena_printf(a, "%s%.*s%.*s%s", base, (int)(at - path), path,
-				      STR_ARG(buf_view(&id)), at + strlen(slot));
-	buf_release(&id);
-	return url.p;
+	const struct str id = text_percent_encode(a, model->id, ":@");
+
+	return arena_printf(a, "%s%.*s%s%s", base, (int)(at - path), path, id.p, at + strlen(slot))
+		.p;
 }
 
 enum status provider_endpoint(const struct provider *provider, struct arena *a,

@@ -5,9 +5,9 @@
 
 #include "base/decimal.h"
 #include "base/locale.h"
+#include "base/text.h"
 #include "base/timestamp.h"
 
-#include <ctype.h>
 #include <math.h>
 #include <time.h>
 
@@ -109,15 +109,7 @@ static const char *clock_of(struct ui_request *req, const struct tm *t)
 
 struct str format_url(struct ui_request *req, struct str text)
 {
-	struct buf out = BUF(PAGE_BYTES_MAX);
-
-	for (size_t i = 0; i < text.n; i++) {
-		const unsigned char c = (unsigned char)text.p[i];
-
-		buf_printf(&out, isalnum(c) || c == '-' || c == '.' || c == '_' ? "%c" : "%%%02X",
-			   c);
-	}
-	return arena_take(req->a, &out);
+	return text_percent_encode(req->a, text, "");
 }
 
 static struct str language_of(struct ui_request *req, struct str code)
@@ -150,11 +142,10 @@ struct str format_value(struct ui_request *req, const char *format, const struct
 {
 	const bool is_number = json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE;
 	struct str text = STR(""), plural = str_c(format), singular;
-	char digits[JSON_INT_BYTES];
 	struct tm time;
 
 	if (is_number)
-		text = arena_str(req->a, json_number(value, digits));
+		text = arena_str(req->a, json_number(value));
 	else if (json_kind(value) == JSON_STRING)
 		text = json_str(value);
 	if (!*format || !text.n)

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 #include <unicode/ubrk.h>
+#include <unicode/uchar.h>
 #include <unicode/unorm2.h>
 #include <unicode/ustring.h>
 
@@ -93,6 +94,13 @@ static void ill_formed_bytes_are_replaced_one_by_one(void **state)
 	check_str(text_to_utf8(*state, str_c("敬\xE6\x95")), "敬\xEF\xBF\xBD\xEF\xBF\xBD");
 	check_str(text_to_utf8(*state, str_c("\xED\xA0\x80")),
 		  "\xEF\xBF\xBD\xEF\xBF\xBD\xEF\xBF\xBD");
+}
+
+static void only_unreserved_bytes_escape_percent_encoding(void **state)
+{
+	check_str(text_percent_encode(*state, STR_OF("aZ9-._~ /:%é\0"), ":"),
+		  "aZ9-._~%20%2F:%25%C3%A9%00");
+	check_str(text_percent_encode(*state, STR_OF(""), ""), "");
 }
 
 static void code_points_come_one_after_another(void **state)
@@ -222,7 +230,7 @@ static void folding_makes_spellings_of_a_term_equal(void **state)
 	assert_null(text_fold(*state, str_c(NULL)).p);
 }
 
-static void squeezing_forgets_only_white_space_and_composition(void **state)
+static void normalizing_changes_only_white_space_and_composition(void **state)
 {
 	check_str(text_normalize(*state, str_c(" \n a \t\r\n b  ")), "a b");
 	check_str(
@@ -234,7 +242,7 @@ static void squeezing_forgets_only_white_space_and_composition(void **state)
 	assert_null(text_normalize(*state, str_c(NULL)).p);
 }
 
-static void bare_text_has_no_white_space(void **state)
+static void compact_text_has_no_white_space(void **state)
 {
 	check_str(text_fold_compact(*state, str_c(" Ａ B\n\xE3\x80\x80ｃ ")), "abc");
 	check_str(text_fold_compact(*state, str_c("")), "");
@@ -405,6 +413,17 @@ static void assert_graphemes(UBreakIterator *graphemes, struct str s)
 	utext_close(text);
 }
 
+/* Ideographs, Hangul syllables, and private and unassigned code points come in long runs with the
+ * same properties, so a sample of them is enough. */
+static bool is_tested(int32_t c)
+{
+	const bool is_in_run = u_hasBinaryProperty(c, UCHAR_UNIFIED_IDEOGRAPH) ||
+			       ublock_getCode(c) == UBLOCK_HANGUL_SYLLABLES ||
+			       u_charType(c) == U_PRIVATE_USE_CHAR || u_charType(c) == U_UNASSIGNED;
+
+	return !is_in_run || c % 101 == 0;
+}
+
 /*
  * Each code point is tested alone, doubled, before and after joining characters, and between
  * letters. The fast path may skip only what ICU leaves unchanged.
@@ -418,22 +437,14 @@ static void every_code_point_is_mapped_as_icu_does(void **state)
 		"\xE2\x80\x8D",		    /* joiner, ignorable */
 		"\xE1\x85\xA1\xE1\x86\xA8", /* Hangul vowel and final */
 	};
-	struct arena *a = NULL;
+	struct arena *a = *state;
 	UErrorCode error = U_ZERO_ERROR;
 	UBreakIterator *graphemes = ubrk_open(UBRK_CHARACTER, "", NULL, 0, &error);
 
 	for (int32_t c = 1; c < 0x110000; c++) {
 		char sign[4], text[100];
-		if (c >= 0xD800 && c < 0xE000)
+		if (U_IS_SURROGATE(c) || !is_tested(c))
 			continue;
-		if (c % 0x1000 == 1) {
-			arena_free(a);
-			a = arena_new();
-		}
-		if (c == 0x32000) /* unassigned up to U+E0000 */
-			c = 0xE0000;
-		if (c == 0xE1000) /* only private use from here on */
-			c = 0x10F000;
 		int n = 0;
 		U8_APPEND_UNSAFE(sign, n, c);
 		char *end = text;
@@ -447,7 +458,6 @@ static void every_code_point_is_mapped_as_icu_does(void **state)
 		assert_graphemes(graphemes, s);
 	}
 	ubrk_close(graphemes);
-	arena_free(a);
 }
 
 static void a_code_point_has_a_class(void **state)
@@ -488,12 +498,13 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(utf8_is_strict),
 		ARENA_TEST(ill_formed_bytes_are_replaced_one_by_one),
+		ARENA_TEST(only_unreserved_bytes_escape_percent_encoding),
 		cmocka_unit_test(code_points_come_one_after_another),
 		cmocka_unit_test(graphemes_are_what_people_count),
 		cmocka_unit_test(words_are_counted_in_every_script),
 		ARENA_TEST(folding_makes_spellings_of_a_term_equal),
-		ARENA_TEST(squeezing_forgets_only_white_space_and_composition),
-		ARENA_TEST(bare_text_has_no_white_space),
+		ARENA_TEST(normalizing_changes_only_white_space_and_composition),
+		ARENA_TEST(compact_text_has_no_white_space),
 		cmocka_unit_test_setup_teardown(white_space_inside_japanese_is_closed, new_arena,
 						free_arena),
 		cmocka_unit_test(trimming_knows_all_white_space),
@@ -501,7 +512,7 @@ int main(void)
 		ARENA_TEST(invisible_characters_do_not_keep_a_mark_from_its_letter),
 		cmocka_unit_test(threads_do_not_share_an_iterator),
 		cmocka_unit_test(encoded_words_are_found),
-		cmocka_unit_test(every_code_point_is_mapped_as_icu_does),
+		ARENA_TEST(every_code_point_is_mapped_as_icu_does),
 		cmocka_unit_test(a_code_point_has_a_class),
 		ARENA_TEST(case_is_forgotten_code_point_by_code_point),
 		ARENA_TEST(a_long_run_of_combining_marks_is_not_slow),

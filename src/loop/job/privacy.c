@@ -52,22 +52,6 @@ static void add_secret(struct secrets *s, const struct variable *variable, struc
 		s->secret[s->n++] = (struct secret){lower, variable->name};
 }
 
-/* The spelling in a query string, such as that of an unsubscribe link. */
-static struct str percent_encoded(struct arena *a, struct str text)
-{
-	struct buf out = BUF(3 * text.n);
-
-	for (size_t i = 0; i < text.n; i++) {
-		const unsigned char c = (unsigned char)text.p[i];
-
-		if (isalnum(c) || strchr("-._~", c))
-			buf_putc(&out, (char)c);
-		else
-			buf_printf(&out, "%%%02X", c);
-	}
-	return arena_take(a, &out);
-}
-
 /* A URL without a path is left whole, because its host also occurs in public addresses. */
 static struct str without_scheme(struct str url)
 {
@@ -90,8 +74,9 @@ static struct secrets secrets_of(const struct job *job)
 			continue;
 		add_secret(&s, &v->typed, text_trim(v->original));
 		add_secret(&s, &v->typed, text_trim(v->typed.value));
-		if (is_address(&v->typed))
-			add_secret(&s, &v->typed, percent_encoded(s.scratch, v->typed.value));
+		if (is_address(&v->typed)) /* as in the query string of an unsubscribe link */
+			add_secret(&s, &v->typed,
+				   text_percent_encode(s.scratch, v->typed.value, ""));
 		if (v->typed.type == VARIABLE_URL)
 			add_secret(&s, &v->typed, without_scheme(v->typed.value));
 	}
