@@ -22,8 +22,8 @@ enum status kafka_option_check(const struct kafka_option *, struct err *err) MUS
 bool kafka_option_is_secret(const char *key);
 
 /* Makes all clients of the process log in with the SASL/OAUTHBEARER tokens that @argv prints. It is
- * borrowed and ends with NULL; NULL means no command. Call this before opening a client. The first
- * cluster_open() or producer_open() then waits for the command, and returns ST_DOWN if it fails. */
+ * borrowed and ends with NULL; NULL means no command. Call this before opening a client. Opening
+ * the first one then waits for the command, and returns ST_DOWN if it fails. */
 void kafka_token_command(const char *const *argv);
 
 /* Returns the names of all properties, in @a. */

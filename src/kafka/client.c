@@ -51,8 +51,9 @@ static void set_all(rd_kafka_conf_t *conf, const struct kafka_option *option, in
 			BUG("kafka: %s", why);
 }
 
-rd_kafka_conf_t *kafka_conf(const char *brokers, const struct kafka_option *own, int n_own,
-			    const struct kafka_option *option, int n_option, struct err *err)
+enum status kafka_conf(const char *brokers, const struct kafka_option *own, int n_own,
+		       const struct kafka_option *option, int n_option, rd_kafka_conf_t **out,
+		       struct err *err)
 {
 	const struct kafka_option common[] = {
 		{"bootstrap.servers", brokers},	       {"client.id", "draftmill"},
@@ -63,19 +64,22 @@ rd_kafka_conf_t *kafka_conf(const char *brokers, const struct kafka_option *own,
 		{"security.protocol", "sasl_ssl"},
 		{"sasl.mechanisms", "OAUTHBEARER"},
 	};
-	rd_kafka_conf_t *conf;
 
+	if (login_first_token(err) != ST_OK)
+		return ST_DOWN;
 	for (int i = 0; i < n_option; i++)
 		if (kafka_option_check(&option[i], err) != ST_OK)
-			return NULL;
-	conf = rd_kafka_conf_new();
+			return ST_INVALID;
+	rd_kafka_conf_t *conf = rd_kafka_conf_new();
+
 	rd_kafka_conf_set_log_cb(conf, on_log);
 	set_all(conf, common, sizeof(common) / sizeof(*common));
 	if (login_has_command())
 		set_all(conf, with_token, sizeof(with_token) / sizeof(*with_token));
 	set_all(conf, own, n_own);
 	set_all(conf, option, n_option);
-	return conf;
+	*out = conf;
+	return ST_OK;
 }
 
 bool kafka_topic(struct str topic, char text[TOPIC_NAME_BYTES])
@@ -85,6 +89,12 @@ bool kafka_topic(struct str topic, char text[TOPIC_NAME_BYTES])
 	memcpy(text, topic.p, topic.n);
 	text[topic.n] = '\0';
 	return true;
+}
+
+void kafka_clear(rd_kafka_topic_partition_list_t *list)
+{
+	while (list->cnt)
+		rd_kafka_topic_partition_list_del_by_idx(list, list->cnt - 1);
 }
 
 const rd_kafka_topic_partition_list_t *kafka_committed_offsets(rd_kafka_event_t *answer)
@@ -109,6 +119,12 @@ void kafka_warn(struct kafka_log_throttle *t, const rd_kafka_t *rk, rd_kafka_res
 	log_warn("kafka_error", L_STR("client", rd_kafka_name(rk)),
 		 L_STR("code", rd_kafka_err2name(code)), L_STR("message", text),
 		 L_STR("hint", kafka_error_hint(text)));
+}
+
+void kafka_warn_code(struct kafka_log_throttle *t, const rd_kafka_t *rk, rd_kafka_resp_err_t code)
+{
+	if (code)
+		kafka_warn(t, rk, code, rd_kafka_err2str(code));
 }
 
 static void on_signal(void *owner, int events)
@@ -146,9 +162,12 @@ void wakeup_attach(struct wakeup *w, rd_kafka_queue_t *queue)
 	rd_kafka_queue_io_event_enable(queue, w->fd, &one, sizeof(one));
 }
 
-void wakeup_detach(rd_kafka_queue_t *queue)
+void wakeup_destroy_queue(rd_kafka_queue_t *queue)
 {
+	if (!queue)
+		return;
 	rd_kafka_queue_io_event_enable(queue, -1, NULL, 0);
+	rd_kafka_queue_destroy(queue);
 }
 
 void wakeup_close(struct wakeup *w)

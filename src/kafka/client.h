@@ -15,12 +15,16 @@ enum { TOPIC_NAME_BYTES = 250 };  /* Kafka's limit is 249 */
 enum { KAFKA_ERROR_BYTES = 256 }; /* for a librdkafka error message */
 
 /* Builds a client configuration. The user's @option overrides the client's @own defaults, which
- * override the common defaults. Returns NULL if an option is invalid; *err names it. */
-rd_kafka_conf_t *kafka_conf(const char *brokers, const struct kafka_option *own, int n_own,
-			    const struct kafka_option *option, int n_option, struct err *err);
+ * override the common defaults. ST_INVALID: *err names an invalid option. ST_DOWN: see
+ * login_first_token(). */
+enum status kafka_conf(const char *brokers, const struct kafka_option *own, int n_own,
+		       const struct kafka_option *option, int n_option, rd_kafka_conf_t **out,
+		       struct err *err) MUST_CHECK;
 
 /* Copies @topic as a NUL-terminated string. Returns false if it is too long for a topic name. */
 bool kafka_topic(struct str topic, char text[TOPIC_NAME_BYTES]);
+
+void kafka_clear(rd_kafka_topic_partition_list_t *);
 
 /* Returns the partitions in a successful ListConsumerGroupOffsets result for one group. They are
  * owned by @answer. */
@@ -36,6 +40,8 @@ struct kafka_log_throttle {
 };
 void kafka_warn(struct kafka_log_throttle *, const rd_kafka_t *, rd_kafka_resp_err_t,
 		const char *text);
+/* The same with the code's standard text. Does nothing if there is no error. */
+void kafka_warn_code(struct kafka_log_throttle *, const rd_kafka_t *, rd_kafka_resp_err_t);
 
 /* Wakes the event loop when an attached queue becomes nonempty. librdkafka signals only the first
  * event, so the callback must poll until the queue is empty. The wakeup also fires twice a second,
@@ -49,7 +55,7 @@ struct wakeup {
 };
 void wakeup_open(struct wakeup *, struct reactor *, reactor_fn *, void *owner);
 void wakeup_attach(struct wakeup *, rd_kafka_queue_t *);
-void wakeup_detach(rd_kafka_queue_t *);
-void wakeup_close(struct wakeup *); /* call it after the client is destroyed */
+void wakeup_destroy_queue(rd_kafka_queue_t *); /* an attached one, or NULL */
+void wakeup_close(struct wakeup *);	       /* call it after the client is destroyed */
 
 #endif

@@ -30,12 +30,12 @@ struct cluster {
 	char *id;	 /* allocated by librdkafka */
 	atomic_int cert; /* why the certificate was rejected; 0 if it was not */
 	struct err why;	 /* the last error that has a hint, or else the last error */
-	bool has_fix;
+	bool has_hint;
 };
 
 /* ---- connection errors ---- */
 
-static const char *fix_of(const struct cluster *c, const char *text)
+static const char *hint_of(const struct cluster *c, const char *text)
 {
 	if (strstr(text, "certificate verify failed")) {
 		if (c->cert == CERT_OTHER_HOST || c->cert == CERT_OTHER_ADDRESS)
@@ -53,13 +53,13 @@ static const char *fix_of(const struct cluster *c, const char *text)
 static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 {
 	struct cluster *c = owner;
-	const char *fix = fix_of(c, text), *after = strstr(text, " (after ");
+	const char *hint = hint_of(c, text), *after = strstr(text, " (after ");
 
-	if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || (c->has_fix && !*fix))
+	if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || (c->has_hint && !*hint))
 		return;
-	c->has_fix = *fix;
+	c->has_hint = *hint;
 	(void)err_set(&c->why, ST_DOWN, "%.*s%s%s", (int)(after ? after - text : DETAILS_BYTES_MAX),
-		      text, *fix ? "; " : "", fix);
+		      text, *hint ? "; " : "", hint);
 }
 
 /* Runs on librdkafka's threads. */
@@ -120,13 +120,12 @@ enum status cluster_open(const char *brokers, const struct kafka_option *option,
 		{"enable.partition.eof", "true"},
 		{"auto.offset.reset", "earliest"},
 	};
+	rd_kafka_conf_t *conf;
+	enum status status =
+		kafka_conf(brokers, own, sizeof(own) / sizeof(*own), option, n_option, &conf, err);
 
-	if (login_first_token(err) != ST_OK)
-		return ST_DOWN;
-	rd_kafka_conf_t *conf =
-		kafka_conf(brokers, own, sizeof(own) / sizeof(*own), option, n_option, err);
-	if (!conf)
-		return ST_INVALID;
+	if (status != ST_OK)
+		return status;
 	struct cluster *c = mem_new(struct cluster);
 	c->timeout_ms = timeout_ms;
 	rd_kafka_conf_set_opaque(conf, c);
@@ -216,11 +215,6 @@ static enum status status_of(struct cluster *c, rd_kafka_resp_err_t code, struct
 	return connection_error(c, code, err);
 }
 
-static enum status await(struct cluster *c, rd_kafka_event_t **answer, struct err *err)
-{
-	return status_of(c, await_code(c, answer), err);
-}
-
 static rd_kafka_AdminOptions_t *admin_options(struct cluster *c, rd_kafka_admin_op_t op)
 {
 	rd_kafka_AdminOptions_t *options = rd_kafka_AdminOptions_new(c->rk, op);
@@ -261,7 +255,7 @@ static enum status create(struct cluster *c, rd_kafka_NewTopic_t *topic, struct 
 	size_t n;
 
 	rd_kafka_CreateTopics(c->rk, &topic, 1, options, c->answers);
-	enum status status = await(c, &answer, err);
+	enum status status = status_of(c, await_code(c, &answer), err);
 	if (status == ST_OK) {
 		const rd_kafka_topic_result_t **result = rd_kafka_CreateTopics_result_topics(
 			rd_kafka_event_CreateTopics_result(answer), &n);

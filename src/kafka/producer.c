@@ -42,8 +42,7 @@ static void on_report(rd_kafka_t *rk, const rd_kafka_message_t *m, void *owner)
 	struct producer *p = owner;
 
 	p->n_queued--;
-	if (m->err)
-		kafka_warn(&p->log_throttle, rk, m->err, rd_kafka_err2str(m->err));
+	kafka_warn_code(&p->log_throttle, rk, m->err);
 	if (p->done)
 		p->done(p->owner, m->_private, report_status(m->err), rd_kafka_err2str(m->err),
 			m->partition, m->offset);
@@ -84,8 +83,7 @@ static void close_client(struct producer *p)
 {
 	if (!p->rk)
 		return;
-	wakeup_detach(p->queue);
-	rd_kafka_queue_destroy(p->queue);
+	wakeup_destroy_queue(p->queue);
 	join_destroyer(p);
 	if (pthread_create(&p->destroyer, NULL, destroy, p->rk))
 		BUG("cannot create a thread: %m");
@@ -135,13 +133,12 @@ enum status producer_open(struct reactor *r, const char *brokers, const struct k
 		/* Set high, so that the broker's limit applies. */
 		{"message.max.bytes", "10485760"},
 	};
+	rd_kafka_conf_t *conf;
+	enum status status =
+		kafka_conf(brokers, own, sizeof(own) / sizeof(*own), option, n_option, &conf, err);
 
-	if (login_first_token(err) != ST_OK)
-		return ST_DOWN;
-	rd_kafka_conf_t *conf =
-		kafka_conf(brokers, own, sizeof(own) / sizeof(*own), option, n_option, err);
-	if (!conf)
-		return ST_INVALID;
+	if (status != ST_OK)
+		return status;
 	struct producer *p = mem_new(struct producer);
 	p->conf = conf;
 	p->done = done;
@@ -150,7 +147,7 @@ enum status producer_open(struct reactor *r, const char *brokers, const struct k
 	rd_kafka_conf_set_dr_msg_cb(conf, on_report);
 	rd_kafka_conf_set_error_cb(conf, on_error);
 	wakeup_open(&p->wakeup, r, serve, p);
-	enum status status = open_client(p, err);
+	status = open_client(p, err);
 	if (status != ST_OK) {
 		producer_free(p);
 		return status;

@@ -1,0 +1,315 @@
+/*
+ * kafka/member.c - follows the rebalances of a consumer group, and commits offsets.
+ *
+ *	NOT_JOINED -> REBALANCING -> FETCHING_OFFSETS -> ASSIGNED
+ *
+ *  1. on_rebalance() receives the member's partitions and requests their committed offsets.
+ *  2. serve_answer() passes the partitions and their offsets on to the owner.
+ *  3. member_commit() sends the offsets that the owner has stored.
+ *
+ * Failure modes:
+ *
+ *  - Another rebalance begins. This can happen at any time, and leads back to REBALANCING.
+ *  - The broker does not return the committed offsets. The member retries after a second.
+ *  - A commit fails. That causes only duplicates, and the next commit supersedes it.
+ */
+#include "member.h"
+
+#include "base/memory.h"
+#include "login.h"
+
+enum { RETRY_MS = 1000, COMMIT_MS = 1000 };
+
+enum membership {
+	NOT_JOINED,	  /* before member_join() */
+	REBALANCING,	  /* waiting for an assignment */
+	FETCHING_OFFSETS, /* has an assignment; waiting for its committed offsets */
+	ASSIGNED,	  /* the owner has the assignment */
+};
+
+struct member {
+	struct member_config config;
+	rd_kafka_t *rk;
+	enum membership membership;
+	rd_kafka_topic_partition_list_t *granted; /* the group's assignment */
+	rd_kafka_topic_partition_list_t *stored;  /* offsets for the next commit */
+	struct timer *retry_timer, *commit_timer;
+
+	rd_kafka_queue_t *group_events;
+	rd_kafka_queue_t *answers; /* results of committed-offset requests */
+	rd_kafka_queue_t *closing; /* replaces group_events while the member leaves, else NULL */
+	reactor_fn *left;	   /* NULL if not leaving, or already called */
+	void *left_owner;
+};
+
+static void warn_error(struct member *m, rd_kafka_error_t *error)
+{
+	if (error)
+		kafka_warn(m->config.log_throttle, m->rk, rd_kafka_error_code(error),
+			   rd_kafka_error_string(error));
+	rd_kafka_error_destroy(error);
+}
+
+static void warn_code(struct member *m, rd_kafka_resp_err_t code)
+{
+	kafka_warn_code(m->config.log_throttle, m->rk, code);
+}
+
+static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
+{
+	struct member *m = owner;
+	kafka_warn(m->config.log_throttle, rk, (rd_kafka_resp_err_t)code, text);
+}
+
+/* ---- committing ---- */
+
+void member_store(struct member *m, const char *topic, int32_t partition, int64_t next_offset)
+{
+	rd_kafka_topic_partition_list_del(m->stored, topic, partition);
+	rd_kafka_topic_partition_list_add(m->stored, topic, partition)->offset = next_offset;
+}
+
+void member_commit(struct member *m)
+{
+	const int async = 1;
+
+	if (m->stored->cnt)
+		warn_code(m, rd_kafka_commit(m->rk, m->stored, async));
+	kafka_clear(m->stored);
+}
+
+static void on_commit_timer(void *owner)
+{
+	member_commit(owner);
+}
+
+/* ---- fetching the committed offsets ---- */
+
+static void pass_on(struct member *m, const rd_kafka_topic_partition_list_t *committed)
+{
+	m->config.assigned(m->config.owner, committed);
+	m->membership = ASSIGNED;
+}
+
+/* Uses the admin API, because rd_kafka_committed() would block the event loop. */
+static void request_committed(void *owner)
+{
+	struct member *m = owner;
+
+	if (m->membership != FETCHING_OFFSETS)
+		return;
+	rd_kafka_ListConsumerGroupOffsets_t *of =
+		rd_kafka_ListConsumerGroupOffsets_new(m->config.group, m->granted);
+	rd_kafka_ListConsumerGroupOffsets(m->rk, &of, 1, NULL, m->answers);
+	rd_kafka_ListConsumerGroupOffsets_destroy(of);
+}
+
+/* Returns the partitions in @answer, or NULL if the request failed. */
+static const rd_kafka_topic_partition_list_t *committed_of(struct member *m,
+							   rd_kafka_event_t *answer)
+{
+	rd_kafka_resp_err_t code = rd_kafka_event_error(answer);
+
+	if (code) {
+		kafka_warn(m->config.log_throttle, m->rk, code,
+			   rd_kafka_event_error_string(answer));
+		return NULL;
+	}
+	return kafka_committed_offsets(answer);
+}
+
+static bool has_same_partitions(const rd_kafka_topic_partition_list_t *a,
+				const rd_kafka_topic_partition_list_t *b)
+{
+	for (int i = 0; i < a->cnt; i++)
+		if (!rd_kafka_topic_partition_list_find(b, a->elems[i].topic,
+							a->elems[i].partition))
+			return false;
+	return a->cnt == b->cnt;
+}
+
+/* The result may be for an earlier assignment. */
+static void serve_answer(struct member *m, rd_kafka_event_t *answer)
+{
+	const rd_kafka_topic_partition_list_t *committed = committed_of(m, answer);
+
+	if (m->membership != FETCHING_OFFSETS)
+		return;
+	if (committed && has_same_partitions(m->granted, committed))
+		pass_on(m, committed);
+	else
+		timer_start(m->retry_timer, RETRY_MS, 0);
+}
+
+/* ---- rebalancing ---- */
+
+static bool is_cooperative(rd_kafka_t *rk)
+{
+	const char *protocol = rd_kafka_rebalance_protocol(rk);
+	return protocol && !strcmp(protocol, "COOPERATIVE");
+}
+
+/* librdkafka requires one of these calls to finish a rebalance. The member gets no partitions. */
+static void confirm_rebalance(struct member *m, bool grants)
+{
+	rd_kafka_topic_partition_list_t *none = rd_kafka_topic_partition_list_new(0);
+
+	if (!is_cooperative(m->rk))
+		warn_code(m, rd_kafka_assign(m->rk, grants ? none : NULL));
+	else if (grants)
+		warn_error(m, rd_kafka_incremental_assign(m->rk, none));
+	else
+		warn_error(m, rd_kafka_incremental_unassign(m->rk, none));
+	rd_kafka_topic_partition_list_destroy(none);
+}
+
+static void on_rebalance(rd_kafka_t *rk, rd_kafka_resp_err_t code,
+			 rd_kafka_topic_partition_list_t *list, void *owner)
+{
+	struct member *m = owner;
+	const bool grants = code == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
+
+	if (rd_kafka_assignment_lost(rk))
+		kafka_clear(m->stored);
+	member_commit(m);
+	if (!is_cooperative(rk))
+		kafka_clear(m->granted);
+	for (int i = 0; i < list->cnt; i++) {
+		const rd_kafka_topic_partition_t *p = &list->elems[i];
+		rd_kafka_topic_partition_list_del(m->granted, p->topic, p->partition);
+		if (grants)
+			rd_kafka_topic_partition_list_add(m->granted, p->topic, p->partition);
+	}
+	confirm_rebalance(m, grants);
+	m->membership = grants && !m->closing ? FETCHING_OFFSETS : REBALANCING;
+	if (m->membership == FETCHING_OFFSETS &&
+	    m->granted->cnt == 0) /* more members than partitions */
+		pass_on(m, m->granted);
+	else
+		request_committed(m);
+}
+
+void member_join(struct member *m, const rd_kafka_topic_partition_list_t *topics)
+{
+	if (m->membership != NOT_JOINED)
+		return;
+	m->membership = REBALANCING;
+	warn_code(m, rd_kafka_subscribe(m->rk, topics));
+}
+
+bool member_is_assigned(const struct member *m)
+{
+	return m->membership == ASSIGNED;
+}
+
+/* Polling runs on_rebalance() and keeps the member in its group. It returns only errors. */
+static void serve_group(struct member *m)
+{
+	rd_kafka_message_t *message;
+
+	while ((message = rd_kafka_consumer_poll(m->rk, 0))) {
+		kafka_warn(m->config.log_throttle, m->rk, message->err,
+			   rd_kafka_message_errstr(message));
+		rd_kafka_message_destroy(message);
+	}
+}
+
+/* ---- leaving ---- */
+
+/* A consumer with a fatal error has already left its group. */
+static bool is_closed(struct member *m)
+{
+	char why[KAFKA_ERROR_BYTES];
+	return rd_kafka_consumer_closed(m->rk) || rd_kafka_fatal_error(m->rk, why, sizeof(why));
+}
+
+static void serve_close(struct member *m)
+{
+	reactor_fn *left = m->left;
+	rd_kafka_message_t *message;
+
+	while ((message = rd_kafka_consume_queue(m->closing, 0)))
+		rd_kafka_message_destroy(message);
+	if (!left || !is_closed(m))
+		return;
+	m->left = NULL;
+	left(m->left_owner); /* it may free the member */
+}
+
+void member_leave(struct member *m, reactor_fn *done, void *owner)
+{
+	m->left = done;
+	m->left_owner = owner;
+	m->membership = REBALANCING;
+	m->closing = rd_kafka_queue_new(m->rk);
+	wakeup_attach(m->config.wakeup, m->closing);
+	/* Closing does not wait for a rebalance that is already queued. Before 2.10, librdkafka may
+	 * then drop the requests of on_rebalance() unanswered, which blocks the event loop. */
+	serve_group(m);
+	warn_error(m, rd_kafka_consumer_close_queue(m->rk, m->closing));
+}
+
+bool member_is_leaving(const struct member *m)
+{
+	return m->closing != NULL;
+}
+
+/* ---- the member ---- */
+
+void member_serve(struct member *m)
+{
+	rd_kafka_event_t *answer;
+
+	while ((answer = rd_kafka_queue_poll(m->answers, 0))) {
+		serve_answer(m, answer);
+		rd_kafka_event_destroy(answer);
+	}
+	if (m->closing)
+		serve_close(m);
+	else
+		serve_group(m);
+}
+
+struct member *member_new(struct reactor *r, const struct member_config *config,
+			  rd_kafka_conf_t *conf, struct err *err)
+{
+	struct member *m = mem_new(struct member);
+
+	m->config = *config;
+	rd_kafka_conf_set_opaque(conf, m);
+	rd_kafka_conf_set_rebalance_cb(conf, on_rebalance);
+	rd_kafka_conf_set_error_cb(conf, on_error);
+	m->rk = login_client_new(RD_KAFKA_CONSUMER, conf, err);
+	if (!m->rk) {
+		free(m);
+		return NULL;
+	}
+	m->config.group = mem_must(strdup(config->group));
+	m->granted = rd_kafka_topic_partition_list_new(0);
+	m->stored = rd_kafka_topic_partition_list_new(0);
+	rd_kafka_poll_set_consumer(m->rk);
+	m->group_events = rd_kafka_queue_get_consumer(m->rk);
+	m->answers = rd_kafka_queue_new(m->rk);
+	wakeup_attach(config->wakeup, m->group_events);
+	wakeup_attach(config->wakeup, m->answers);
+	m->retry_timer = timer_new(r, request_committed, m);
+	m->commit_timer = timer_new(r, on_commit_timer, m);
+	timer_start(m->commit_timer, COMMIT_MS, COMMIT_MS);
+	return m;
+}
+
+void member_free(struct member *m)
+{
+	if (!m)
+		return;
+	wakeup_destroy_queue(m->group_events);
+	wakeup_destroy_queue(m->answers);
+	wakeup_destroy_queue(m->closing);
+	timer_close(m->retry_timer);
+	timer_close(m->commit_timer);
+	rd_kafka_topic_partition_list_destroy(m->granted);
+	rd_kafka_topic_partition_list_destroy(m->stored);
+	login_client_free(m->rk);
+	free((char *)m->config.group);
+	free(m);
+}
