@@ -1,34 +1,30 @@
 /*
  * llm/batch.c - runs the operations of a batch API, each as a series of HTTP requests.
  *
- * An operation names the function that reads its responses. That function either sends the next
- * request or returns, and the timer then delivers the reply. So the owner's callback never runs
- * inside one of our functions, even if the operation needs no request.
+ *  1. A public function calls start_operation() with the function that reads its responses, and
+ *     sends the first request.
+ *  2. on_transfer() describes a failure in the reply, and calls that function. The function
+ *     completes the reply, or sends the next request.
+ *  3. When no request is in flight, on_timer() delivers the reply. So the owner's callback never
+ *     runs inside one of our functions, even if the operation needs no request.
+ *
+ * An operation fails on an HTTP error, a lost connection, a missing key or a full disk. Only after
+ * a creation does it matter whether the provider may have acted anyway; see on_created().
  */
 #include "api/batch_format.h"
 #include "base/memory.h"
+#include "base/text.h"
+#include "bulk.h"
 #include "llm/credential.h"
-#include "transfer.h"
+#include "spool.h"
 
-#include <ctype.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <sys/param.h>
-#include <unistd.h>
+enum { PAGE_ITEMS = 100, PAGES_MAX = 500, TARGETS_MAX = 3 };
 
-enum {
-	/* A line of results may hold its response as a string, with escapes. Of a longer line, the
-	 * start and the end are kept, because the id is in one of them. */
-	LINE_BYTES_MAX = 4 * RESPONSE_BYTES_MAX,
-	LINE_END_BYTES = 4096,
-	PAGE_BATCHES = 100,
-	PAGES_MAX = 500,
-	TARGETS_MAX = 3,
-};
+static const struct batch_reply EMPTY_REPLY = {.status = BATCH_OK, .info.rejected_row = -1};
 
 /* Reads the response to a request; its status is 0 if there is none. The reply already describes
  * a failure, and is BATCH_OK otherwise. */
-typedef void response_fn(struct batch_session *, enum sent, const struct http_response *http);
+typedef void response_fn(struct batch_session *, const struct http_response *http);
 
 struct batch_session {
 	struct batch_session_config config;
@@ -38,17 +34,14 @@ struct batch_session {
 	const char *base_url;
 	const char *query; /* from the provider's path, without the "?"; NULL: none */
 	struct timer *timer;
-
-	FILE *file;	/* holds the requests or the results */
-	int file_error; /* the first errno since it was opened */
-	size_t request_bytes;
-	char *line; /* LINE_BYTES_MAX */
+	struct spool spool; /* holds the requests or the results */
 
 	struct operation {
 		struct arena *arena;
 		response_fn *on_response;
 		struct transfer *transfer;
 		int key_no;
+		enum sent sent; /* how far the last request got */
 		struct batch_reply reply;
 		struct batch_lookup lookup;
 		int n_pages;
@@ -57,30 +50,7 @@ struct batch_session {
 	} op;
 };
 
-/* --- the temporary file --- */
-
-static void check_file(struct batch_session *s, bool has_succeeded)
-{
-	if (!has_succeeded && !s->file_error)
-		s->file_error = errno ? errno : EIO;
-}
-
-static void open_file(struct batch_session *s)
-{
-	char path[PATH_MAX];
-
-	if (s->file)
-		fclose(s->file);
-	s->file = NULL;
-	s->file_error = 0;
-	s->request_bytes = 0;
-	snprintf(path, sizeof(path), "%s/batch-XXXXXX", s->config.directory);
-	const int fd = mkostemp(path, O_CLOEXEC);
-
-	check_file(s, fd >= 0 && unlink(path) == 0);
-	if (fd >= 0)
-		s->file = mem_must(fdopen(fd, "w+"));
-}
+/* --- operations and their requests --- */
 
 static void fail(struct batch_session *s, struct str detail)
 {
@@ -91,14 +61,12 @@ static void fail(struct batch_session *s, struct str detail)
 /* Fails the operation unless everything was written. */
 static bool flush_file(struct batch_session *s)
 {
-	check_file(s, s->file && fflush(s->file) == 0 && !ferror(s->file));
-	if (s->file_error)
-		fail(s, arena_printf(s->op.arena, "cannot write a temporary file in %s: %s",
-				     s->config.directory, strerror(s->file_error)));
-	return !s->file_error;
+	if (spool_flush(&s->spool))
+		return true;
+	fail(s, arena_printf(s->op.arena, "cannot write a temporary file in %s: %s",
+			     s->config.directory, strerror(s->spool.error)));
+	return false;
 }
-
-/* --- operations and their requests --- */
 
 static response_fn on_downloaded;
 
@@ -109,8 +77,8 @@ static void on_timer(void *owner)
 
 	if (op.transfer)
 		return;
-	if (op.on_response == on_downloaded && s->file)
-		rewind(s->file);
+	if (op.on_response == on_downloaded)
+		spool_rewind(&s->spool);
 	s->op = (struct operation){0};
 	s->config.done(s->config.owner, &op.reply);
 	arena_free(op.arena);
@@ -121,7 +89,7 @@ static void start_operation(struct batch_session *s, response_fn *on_response)
 	if (s->op.arena)
 		BUG("the batch session is busy");
 	s->op = (struct operation){
-		.arena = arena_new(), .on_response = on_response, .reply.info.rejected_row = -1};
+		.arena = arena_new(), .on_response = on_response, .reply = EMPTY_REPLY};
 	timer_start(s->timer, 0, 0);
 }
 
@@ -142,11 +110,12 @@ static void on_transfer(void *owner, enum sent sent, const struct http_response 
 	struct batch_reply *reply = &s->op.reply;
 
 	s->op.transfer = NULL;
+	s->op.sent = sent;
 	if (sent == SENT_WHOLE && http->status >= HTTP_FIRST_REDIRECT)
 		describe_error(s, http);
 	else if (sent != SENT_WHOLE || !http->whole)
 		fail(s, arena_str(s->op.arena, str_c(why)));
-	s->op.on_response(s, sent, http);
+	s->op.on_response(s, http);
 	if (reply->detail.p && credential_is_quoted(s->config.credential, reply->detail))
 		reply->detail = STR_OF("(it quotes the key)");
 	timer_start(s->timer, 0, 0);
@@ -168,6 +137,11 @@ static void send_request(struct batch_session *s, const char *path, struct bulk_
 	s->op.transfer = client_send(s->config.client, &s->endpoint, &request, on_transfer, s);
 }
 
+static void get(struct batch_session *s, const char *path)
+{
+	send_request(s, path, (struct bulk_request){.method = "GET"});
+}
+
 static void post(struct batch_session *s, const char *path, struct batch_body body)
 {
 	if (body.has_requests && !flush_file(s))
@@ -176,27 +150,17 @@ static void post(struct batch_session *s, const char *path, struct batch_body bo
 		     (struct bulk_request){.method = "POST",
 					   .content_type = body.content_type,
 					   .head = body.head,
-					   .source = s->file,
-					   .source_bytes = body.has_requests ? s->request_bytes : 0,
+					   .source = s->spool.file,
+					   .source_bytes = body.has_requests ? s->spool.n_bytes : 0,
 					   .tail = body.tail});
-}
-
-/* Escapes an id for a path segment or a query (RFC 3986, 2.3). */
-static const char *escaped(struct batch_session *s, struct str id)
-{
-	struct buf out = BUF(INT32_MAX);
-
-	for (size_t i = 0; i < id.n; i++) {
-		const unsigned char c = (unsigned char)id.p[i];
-		buf_printf(&out, isalnum(c) || (c && strchr("-._~", c)) ? "%c" : "%%%02X", c);
-	}
-	return arena_take(s->op.arena, &out).p;
 }
 
 static const char *path_of(struct batch_session *s, const char *collection, struct str id,
 			   const char *suffix)
 {
-	return arena_printf(s->op.arena, "%s/%s%s", collection, escaped(s, id), suffix).p;
+	return arena_printf(s->op.arena, "%s/%s%s", collection,
+			    text_percent_encode(s->op.arena, id, "").p, suffix)
+		.p;
 }
 
 static void add_target(struct batch_session *s, const char *collection, struct str id,
@@ -214,6 +178,13 @@ static bool is_found(struct batch_session *s, const struct http_response *http)
 	return s->op.reply.status == BATCH_OK;
 }
 
+/* Not every server can list or delete files; ogx in Anthropic's form answers 405. */
+static void ignore_if_absent(struct batch_session *s, const struct http_response *http)
+{
+	if (http->status == HTTP_NOT_FOUND || http->status == HTTP_METHOD_NOT_ALLOWED)
+		s->op.reply = EMPTY_REPLY;
+}
+
 /* Returns the id of what was just created, or fails the operation. */
 static struct str created_id(struct batch_session *s, const struct http_response *http)
 {
@@ -228,28 +199,25 @@ static struct str created_id(struct batch_session *s, const struct http_response
 
 void batch_begin(struct batch_session *s)
 {
-	open_file(s);
+	spool_open(&s->spool, s->config.directory);
 }
 
 void batch_add(struct batch_session *s, struct str id, struct str body)
 {
 	struct buf line = BUF(INT32_MAX);
 
-	if (s->file_error)
-		return;
-	if (s->request_bytes > 0)
+	if (s->spool.n_bytes > 0)
 		buf_puts(&line, s->format->separator);
 	s->format->put_request(&(struct json_out){.buf = &line}, s->config.provider->batch_endpoint,
 			       id, body);
 	for (char *p = line.p; (p = strpbrk(p, "\r\n"));)
 		*p = ' '; /* in JSON, a line break can only be whitespace */
 	buf_puts(&line, s->format->terminator);
-	check_file(s, fwrite(line.p, 1, line.n, s->file) == line.n);
-	s->request_bytes += line.n;
+	spool_write(&s->spool, buf_view(&line));
 	buf_release(&line);
 }
 
-static void on_uploaded(struct batch_session *s, enum sent sent, const struct http_response *http)
+static void on_uploaded(struct batch_session *s, const struct http_response *http)
 {
 	if (s->op.reply.status == BATCH_OK)
 		s->op.reply.info.input_file = created_id(s, http);
@@ -264,40 +232,16 @@ void batch_upload(struct batch_session *s, struct str name)
 		post(s, s->format->files, s->format->upload(s->op.arena, name));
 }
 
-static void on_files(struct batch_session *s, enum sent sent, const struct http_response *http)
+static void on_created(struct batch_session *s, const struct http_response *http)
 {
-	struct arena *a = s->op.arena;
-	const struct str wanted = arena_printf(a, "%.*s.jsonl", STR_ARG(s->op.lookup.search.name));
-	struct str files = raw_open(raw_get(http->body, "data"), "["), file;
-
-	while (raw_next(&files, &file))
-		if (str_eq(raw_string(a, raw_get(file, "filename")), wanted))
-			s->op.reply.info.input_file = batch_read_id(a, file, "id");
-	if (http->status == HTTP_NOT_FOUND || http->status == HTTP_METHOD_NOT_ALLOWED)
-		s->op.reply = (struct batch_reply){.info.rejected_row = -1};
-}
-
-void batch_find_upload(struct batch_session *s, struct str name)
-{
-	start_operation(s, on_files);
-	s->op.lookup.search.name = name;
-	if (s->format->files)
-		send_request(s,
-			     arena_printf(s->op.arena, "%s?purpose=batch&limit=%d",
-					  s->format->files, PAGE_BATCHES)
-				     .p,
-			     (struct bulk_request){.method = "GET"});
-}
-
-static void on_created(struct batch_session *s, enum sent sent, const struct http_response *http)
-{
+	const bool may_have_arrived = s->op.sent == SENT_WHOLE || s->op.sent == SENT_MAYBE;
 	struct batch_reply *reply = &s->op.reply;
 
 	if (reply->status == BATCH_OK)
 		reply->info.id = created_id(s, http);
 	if (http->status >= HTTP_FIRST_REDIRECT)
 		reply->status = batch_creation_error(s->op.arena, http);
-	else if (!reply->info.id.p && (sent == SENT_WHOLE || sent == SENT_MAYBE))
+	else if (!reply->info.id.p && may_have_arrived)
 		reply->status = BATCH_UNKNOWN;
 }
 
@@ -309,19 +253,42 @@ void batch_create(struct batch_session *s, struct str name, struct str input_fil
 	     s->format->create(s->op.arena, s->config.provider->batch_endpoint, name, input_file));
 }
 
+/* --- finding what was created, after a lost response --- */
+
+static void on_files(struct batch_session *s, const struct http_response *http)
+{
+	struct arena *a = s->op.arena;
+	const struct str wanted = arena_printf(a, "%.*s.jsonl", STR_ARG(s->op.lookup.search.name));
+	struct str files = raw_open(raw_get(http->body, "data"), "["), file;
+
+	while (raw_next(&files, &file))
+		if (str_eq(raw_string(a, raw_get(file, "filename")), wanted))
+			s->op.reply.info.input_file = batch_read_id(a, file, "id");
+	ignore_if_absent(s, http);
+}
+
+void batch_find_upload(struct batch_session *s, struct str name)
+{
+	const char *files = s->format->files;
+
+	start_operation(s, on_files);
+	s->op.lookup.search.name = name;
+	if (files)
+		get(s, arena_printf(s->op.arena, "%s?purpose=batch&limit=%d", files, PAGE_ITEMS).p);
+}
+
 static void request_page(struct batch_session *s)
 {
 	const struct str cursor = s->op.lookup.cursor;
-	struct str path =
-		arena_printf(s->op.arena, "%s?limit=%d", s->format->batches, PAGE_BATCHES);
+	struct str path = arena_printf(s->op.arena, "%s?limit=%d", s->format->batches, PAGE_ITEMS);
 
 	if (cursor.p)
 		path = arena_printf(s->op.arena, "%s&%s=%s", path.p, s->format->cursor,
-				    escaped(s, cursor));
-	send_request(s, path.p, (struct bulk_request){.method = "GET"});
+				    text_percent_encode(s->op.arena, cursor, "").p);
+	get(s, path.p);
 }
 
-static void on_page(struct batch_session *s, enum sent sent, const struct http_response *http)
+static void on_page(struct batch_session *s, const struct http_response *http)
 {
 	struct operation *op = &s->op;
 
@@ -357,7 +324,7 @@ void batch_find(struct batch_session *s, const struct batch_search *search)
 
 /* --- collecting --- */
 
-static void on_batch(struct batch_session *s, enum sent sent, const struct http_response *http)
+static void on_batch(struct batch_session *s, const struct http_response *http)
 {
 	struct batch_object batch;
 
@@ -374,8 +341,7 @@ static void on_batch(struct batch_session *s, enum sent sent, const struct http_
 void batch_poll(struct batch_session *s, struct str id)
 {
 	start_operation(s, on_batch);
-	send_request(s, path_of(s, s->format->batches, id, ""),
-		     (struct bulk_request){.method = "GET"});
+	get(s, path_of(s, s->format->batches, id, ""));
 }
 
 void batch_cancel(struct batch_session *s, struct str id)
@@ -384,41 +350,22 @@ void batch_cancel(struct batch_session *s, struct str id)
 	post(s, path_of(s, s->format->batches, id, "/cancel"), (struct batch_body){0});
 }
 
-/* Some servers leave out the last line break, so this adds it. Returns false if the last line is
- * cut, which HTTP does not reveal if the body ends with the connection. */
-static bool end_last_line(struct batch_session *s)
-{
-	const off_t size = ftello(s->file);
-	const size_t n = (size_t)MIN(size, LINE_BYTES_MAX);
-
-	if (size < 0 || pread(fileno(s->file), s->line, n, size - (off_t)n) != (ssize_t)n)
-		return false;
-	const char *newline = memrchr(s->line, '\n', n);
-	const struct str last = str_trim(
-		str_sub((struct str){s->line, n}, newline ? (size_t)(newline - s->line) : 0, n));
-	const bool is_whole = !newline && n == LINE_BYTES_MAX ? str_ends(last, STR_OF("}"))
-							      : last.n == 0 || raw_is_object(last);
-
-	if (is_whole)
-		check_file(s, putc('\n', s->file) != EOF);
-	return is_whole;
-}
-
 static void download_next(struct batch_session *s)
 {
 	const char *path = s->op.target[s->op.n_done++];
 
 	if (flush_file(s) && path)
-		send_request(s, path, (struct bulk_request){.method = "GET", .sink = s->file});
+		send_request(s, path,
+			     (struct bulk_request){.method = "GET", .sink = s->spool.file});
 }
 
-static void on_downloaded(struct batch_session *s, enum sent sent, const struct http_response *http)
+static void on_downloaded(struct batch_session *s, const struct http_response *http)
 {
 	if (!flush_file(s) || !is_found(s, http))
 		return;
 	if (http->status != HTTP_OK) {
 		describe_error(s, http);
-	} else if (end_last_line(s)) {
+	} else if (spool_end_line(&s->spool)) {
 		download_next(s);
 	} else {
 		s->op.reply.status = BATCH_NOT_FOUND;
@@ -429,7 +376,7 @@ static void on_downloaded(struct batch_session *s, enum sent sent, const struct 
 void batch_download(struct batch_session *s, const struct batch_info *info)
 {
 	start_operation(s, on_downloaded);
-	open_file(s);
+	spool_open(&s->spool, s->config.directory);
 	if (s->format->files) {
 		add_target(s, s->format->files, info->result_file[0], "/content");
 		add_target(s, s->format->files, info->result_file[1], "/content");
@@ -441,26 +388,16 @@ void batch_download(struct batch_session *s, const struct batch_info *info)
 
 bool batch_next_row(struct batch_session *s, struct arena *a, struct batch_row *row)
 {
-	size_t n = 0;
-	bool is_cut = false;
+	struct str line;
+	bool is_cut;
 
-	for (int c; s->file && (c = getc_unlocked(s->file)) != EOF;) {
-		if (c == '\n') {
-			if (batch_read_row(s->format, a, (struct str){s->line, n}, is_cut, row))
-				return true;
-			n = 0;
-			is_cut = false;
-			continue;
-		}
-		if (n == LINE_BYTES_MAX) {
-			n -= LINE_END_BYTES;
-			memcpy(s->line + n - LINE_END_BYTES, s->line + n, LINE_END_BYTES);
-			is_cut = true;
-		}
-		s->line[n++] = (char)c;
-	}
+	while (spool_read_line(&s->spool, &line, &is_cut))
+		if (batch_read_row(s->format, a, line, is_cut, row))
+			return true;
 	return false;
 }
+
+/* --- deleting --- */
 
 static void delete_next(struct batch_session *s)
 {
@@ -470,11 +407,9 @@ static void delete_next(struct batch_session *s)
 		send_request(s, path, (struct bulk_request){.method = "DELETE"});
 }
 
-/* A server that cannot delete at all, such as ogx in Anthropic's form, answers 405. */
-static void on_deleted(struct batch_session *s, enum sent sent, const struct http_response *http)
+static void on_deleted(struct batch_session *s, const struct http_response *http)
 {
-	if (http->status == HTTP_NOT_FOUND || http->status == HTTP_METHOD_NOT_ALLOWED)
-		s->op.reply = (struct batch_reply){.info.rejected_row = -1};
+	ignore_if_absent(s, http);
 	if (s->op.reply.status == BATCH_OK)
 		delete_next(s);
 }
@@ -517,8 +452,8 @@ enum status batch_session_new(const struct batch_session_config *config, struct 
 				    .endpoint = endpoint,
 				    .base_url = endpoint.url,
 				    .query = query ? query + 1 : NULL,
-				    .timer = timer_new(client_reactor(config->client), on_timer, s),
-				    .line = mem_must(malloc(LINE_BYTES_MAX))};
+				    .timer =
+					    timer_new(client_reactor(config->client), on_timer, s)};
 	*out = s;
 	return ST_OK;
 }
@@ -529,10 +464,8 @@ void batch_session_free(struct batch_session *s)
 		return;
 	client_drop(s->op.transfer);
 	timer_close(s->timer);
-	if (s->file)
-		fclose(s->file);
+	spool_close(&s->spool);
 	arena_free(s->op.arena);
 	arena_free(s->arena);
-	free(s->line);
 	free(s);
 }

@@ -1,5 +1,5 @@
 /*
- * llm/endpoint.h - private interface for client.c: applies an endpoint to a libcurl handle.
+ * llm/endpoint.h - applies an endpoint to a libcurl handle.
  */
 #ifndef LLM_ENDPOINT_H
 #define LLM_ENDPOINT_H

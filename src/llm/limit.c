@@ -91,21 +91,15 @@ static int64_t rate_micro_per_s(const struct bucket *bucket, int64_t share)
 
 static int64_t capacity_micro(const struct bucket *bucket, int64_t share)
 {
-	const int64_t rate = rate_micro_per_s(bucket, share);
-
-	return rate > MICRO ? rate : MICRO;
+	return MAX(rate_micro_per_s(bucket, share), MICRO);
 }
 
 static void bucket_fill(struct bucket *bucket, int64_t share, int64_t now)
 {
-	const int64_t most = capacity_micro(bucket, share);
-	int64_t elapsed_ms = now - bucket->filled_mono_ms;
+	const int64_t elapsed_ms = MIN(now - bucket->filled_mono_ms, MINUTE_MS);
+	const int64_t added = rate_micro_per_s(bucket, share) * elapsed_ms / SECOND_MS;
 
-	if (elapsed_ms > MINUTE_MS)
-		elapsed_ms = MINUTE_MS;
-	bucket->level_micro += rate_micro_per_s(bucket, share) * elapsed_ms / SECOND_MS;
-	if (bucket->level_micro > most)
-		bucket->level_micro = most;
+	bucket->level_micro = MIN(bucket->level_micro + added, capacity_micro(bucket, share));
 	bucket->filled_mono_ms = now;
 }
 

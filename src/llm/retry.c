@@ -34,8 +34,7 @@ static const double LOG_P_VALUE_MIN = -6; /* one good request in a million is gi
 bool retry_may_be_request_error(enum response_class class)
 {
 	return class == RESPONSE_rejected || class == RESPONSE_too_large ||
-	       class == RESPONSE_server_error || class == RESPONSE_unreadable ||
-	       class == RESPONSE_broken_off;
+	       retry_is_server_error(class);
 }
 
 bool retry_is_server_error(enum response_class class)
@@ -77,22 +76,17 @@ static int64_t backoff_ms(int64_t ms, int factor, int n_times, int64_t most_ms)
 {
 	while (n_times-- > 0 && ms < most_ms)
 		ms *= factor;
-	return ms < most_ms ? ms : most_ms;
+	return MIN(ms, most_ms);
 }
 
 static int64_t jittered_ms(int64_t ceiling_ms, int64_t retry_after_ms, uint32_t random)
 {
 	const int64_t half_ms = speedup_ms(ceiling_ms / 2);
-	int64_t floor_ms =
-		retry_after_ms < RETRY_AFTER_MAX_MS ? retry_after_ms : RETRY_AFTER_MAX_MS;
+	const int64_t floor_ms = MIN(retry_after_ms, RETRY_AFTER_MAX_MS);
 	/* Many calls get the same Retry-After at the same time, so spread out their retries. */
-	int64_t spread_ms = (floor_ms < LONG_WAIT_MS ? floor_ms : LONG_WAIT_MS) / 2;
+	const int64_t spread_ms = MIN(floor_ms, LONG_WAIT_MS) / 2;
 
-	if (spread_ms < half_ms)
-		spread_ms = half_ms;
-	if (floor_ms < half_ms)
-		floor_ms = half_ms;
-	return floor_ms + random % spread_ms;
+	return MAX(floor_ms, half_ms) + random % MAX(spread_ms, half_ms);
 }
 
 int64_t retry_floor_ms(const struct response *response)

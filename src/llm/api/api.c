@@ -6,24 +6,18 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* NAME.c defines llm_api_NAME. */
-#define FORMATS(X) X(openai) X(gemini) X(anthropic)
+extern const struct llm_api llm_api_openai, llm_api_gemini, llm_api_anthropic;
 
-#define X(name) extern const struct llm_api llm_api_##name;
-FORMATS(X)
-#undef X
+static const struct llm_api *const formats[] = {&llm_api_openai, &llm_api_gemini,
+						&llm_api_anthropic, NULL};
 
 const struct llm_api *llm_api_named(struct str name)
 {
-#define X(name) &llm_api_##name,
-	static const struct llm_api *const format[] = {FORMATS(X)};
-#undef X
+	const struct llm_api *const *format = formats;
 
-	for (size_t i = 0; i < sizeof(format) / sizeof(*format); i++) {
-		if (str_is(name, format[i]->name))
-			return format[i];
-	}
-	return NULL;
+	while (*format && !str_is(name, (*format)->name))
+		format++;
+	return *format;
 }
 
 /* --- validating a model's settings --- */

@@ -8,12 +8,12 @@
  */
 #include "llm/api/stream.h"
 
+#include "base/memory.h"
 #include "parts.h"
 
 enum { KEPT_MAX = 10, KEPT_BYTES_MAX = 16 << 10 };
 
 struct stream {
-	struct arena *arena; /* holds only this struct */
 	const struct llm_api *api;
 
 	struct buf line, data; /* the incomplete line and event */
@@ -235,11 +235,9 @@ void stream_end(struct stream *s, struct http_response *http)
 
 struct stream *stream_new(const struct llm_api *api, size_t max_bytes)
 {
-	struct arena *arena = arena_new();
-	struct stream *s = arena_alloc(arena, sizeof(*s));
+	struct stream *s = mem_new(struct stream);
 	const struct buf empty = BUF(max_bytes);
 
-	s->arena = arena;
 	s->api = api;
 	s->line = s->data = s->other = s->finish_reason = s->body = empty;
 	s->text[STREAM_ANSWER] = s->text[STREAM_REFUSAL] = empty;
@@ -261,5 +259,5 @@ void stream_free(struct stream *s)
 		buf_release(&s->text[i]);
 	for (int i = 0; i < KEPT_MAX; i++)
 		buf_release(&s->kept[i].json);
-	arena_free(s->arena);
+	free(s);
 }

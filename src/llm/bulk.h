@@ -1,12 +1,12 @@
 /*
- * llm/transfer.h - private interface of client.c for batch.c: requests with any method, whose
- * bodies may be too large for memory.
+ * llm/bulk.h - HTTP requests with any method, whose bodies may be too large for memory.
  */
-#ifndef LLM_TRANSFER_H
-#define LLM_TRANSFER_H
+#ifndef LLM_BULK_H
+#define LLM_BULK_H
 
 #include "llm/client.h"
 
+#include <curl/curl.h>
 #include <stdio.h>
 
 struct bulk_request {
@@ -19,6 +19,8 @@ struct bulk_request {
 	FILE *sink; /* receives the body of a response with status 200; NULL: the callback does */
 };
 
+/* --- in client.c, for batch.c --- */
+
 /*
  * Like client_post(), but it times out when the transfer stalls, and accepts a response of several
  * megabytes. A request whose body was not sent to its end counts as SENT_NOTHING. The endpoint and
@@ -28,5 +30,15 @@ struct transfer *client_send(struct client *, const struct endpoint *,
 			     const struct bulk_request *request, client_done *, void *owner);
 
 struct reactor *client_reactor(const struct client *);
+
+/* --- in bulk.c, for client.c --- */
+
+struct bulk {
+	struct bulk_request request;
+	size_t n_bytes, n_read; /* the size of the body, and how much of it libcurl has taken */
+};
+
+/* Sets the method, body, buffers and timeouts of @easy. The caller frees the result after @easy. */
+struct bulk *bulk_new(const struct bulk_request *, CURL *easy);
 
 #endif
