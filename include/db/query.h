@@ -18,6 +18,10 @@ struct job_row;
 	})
 extern const char *const all_queries[]; /* ends with NULL */
 
+/* Turns a list of strings into the two arguments `param, n_param`. */
+#define QUERY_PARAMS(...)                                                                          \
+	(const char *[]){__VA_ARGS__}, sizeof((const char *[]){__VA_ARGS__}) / sizeof(const char *)
+
 /* @sql must return one row of one column; NULL becomes JSON null. Times are in UTC. The caller
  * frees *out with json_free(). Blocks, and fails like pg_query(). */
 enum status query_json(struct pg *, const char *sql, const char *const *param, int n_param,
@@ -32,5 +36,7 @@ enum status query_job(struct pg *, const char *job_no, struct arena *a, struct j
 struct str member_str(const struct json *object, const char *key);
 int64_t member_int(const struct json *object, const char *key);
 bool member_bool(const struct json *object, const char *key);
+/* Reads any number. A missing or null member yields NAN. */
+double member_double(const struct json *object, const char *key);
 
 #endif

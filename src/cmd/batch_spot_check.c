@@ -144,11 +144,6 @@ static int score_sample(struct invocation *cmd, struct dialog *dialog, const cha
 
 /* ---- the result ---- */
 
-static double percent(const struct json *object, const char *key)
-{
-	return json_double(json_get(object, key));
-}
-
 static void put_bound(struct terminal *term, const struct json *status)
 {
 	const bool is_exact = member_bool(status, "is_exact");
@@ -157,14 +152,14 @@ static void put_bound(struct terminal *term, const struct json *status)
 		terminal_printf(term, "That is the whole batch, so the count is exact.\n");
 	} else if (member_int(status, "n_remaining") == 0) {
 		terminal_printf(term, "The defect rate is under %g%%, at 95%% confidence.\n",
-				percent(status, "bound_percent"));
+				member_double(status, "bound_percent"));
 		terminal_fill(term, status,
 			      "[As many as {max_defective,} of the {n_outputs,} outputs could be "
 			      "defective.\n]");
 	} else if (!is_exact) {
 		terminal_fill(term, status, "If the remaining {n_remaining,} have no defects, ");
 		terminal_printf(term, "the batch is under %g%% defects,\nat 95%% confidence.\n",
-				percent(status, "best_bound_percent"));
+				member_double(status, "best_bound_percent"));
 	}
 }
 
@@ -183,7 +178,7 @@ static void put_next_steps(struct terminal *term, const struct json *status)
 			      "\nTo continue:\n  draftmill batch spot-check '{batch}'\n");
 	} else if (str_is(state, "missed")) {
 		terminal_printf(term, "\nThe target of under %g%% is not met.\n",
-				percent(status, "target_percent"));
+				member_double(status, "target_percent"));
 		if (is_held)
 			terminal_fill(term, status,
 				      "Fix the profile and write the outputs again, or release "

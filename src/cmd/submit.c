@@ -46,12 +46,10 @@ bool submit_connect(struct submit *s, struct err *err)
 
 void submit_put_keys(struct buf *out, struct item *const *item, int n)
 {
-	char text[UUID_TEXT + 1];
-
 	buf_putc(out, '{');
 	for (int i = 0; i < n; i++) {
-		uuid_text(item[i]->key, text);
-		buf_printf(out, "%s%s", i ? "," : "", text);
+		buf_puts(out, i ? "," : "");
+		buf_hex(out, item[i]->key, UUID_BYTES);
 	}
 	buf_putc(out, '}');
 }
@@ -70,26 +68,12 @@ enum status submit_check(const struct submit_config *config, struct err *err)
 	return jobfile_check(&config->input, config->file, config->n_file, err);
 }
 
-static void warn_of_missing_subjects(struct submit *s)
-{
-	const int64_t n = s->counts->n_without_subject;
-
-	if (!n)
-		return;
-	progress_clear(&s->progress);
-	fprintf(stderr,
-		"warning: %lld %s no data subject, which `draftmill erase` needs to find a "
-		"person's jobs; add a data_subject column, or fill the profile's data_subject "
-		"variable\n",
-		(long long)n, n == 1 ? "job has" : "jobs have");
-}
-
 static enum status read_and_send(struct submit *s, struct err *err)
 {
 	const struct submit_config *config = s->config;
 
 	submit_read(s);
-	warn_of_missing_subjects(s);
+	notices_print(s);
 	enum status status = plan_finish(s, err);
 	if (status != ST_OK || config->is_dry_run)
 		return status;

@@ -5,6 +5,8 @@
 
 #include "db/pg/row.h"
 
+#include <math.h>
+
 enum { SQL_BYTES_MAX = 4096 };
 
 enum status query_json(struct pg *pg, const char *sql, const char *const *param, int n_param,
@@ -70,4 +72,11 @@ bool member_bool(const struct json *object, const char *key)
 	bool yes = false;
 
 	return json_get_bool(object, key, &yes) && yes;
+}
+
+double member_double(const struct json *object, const char *key)
+{
+	const struct json *value = json_get(object, key);
+
+	return json_kind(value) == JSON_NULL ? NAN : json_double(value);
 }

@@ -3,7 +3,7 @@
  * tests/data/report/NAME.json must print as NAME.txt, and with --full as NAME.full.txt.
  * GOLDEN=1 rewrites those files.
  */
-#include "cmd/report.h"
+#include "cmd/report/report.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

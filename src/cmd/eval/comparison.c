@@ -39,14 +39,6 @@ static bool has_result(const struct json *row, const char *result)
 	return str_eq(member_str(row, "result"), str_c(result));
 }
 
-/* Returns NAN for a value that is undefined. */
-static double value_of(const struct json *row, const char *key)
-{
-	const struct json *value = json_get(row, key);
-
-	return json_kind(value) == JSON_NULL ? NAN : json_double(value);
-}
-
 /* ---- the conclusion ---- */
 
 /* Writes "A, B and C" for the metrics with this result, after @lead. Returns their number. */
@@ -72,8 +64,8 @@ static void put_conclusion(struct terminal *term, const struct json *comparison)
 	for (int m = 0; m < N_METRICS; m++) {
 		const struct json *row = metric_row(comparison, m);
 
-		n_undecided +=
-			has_result(row, "not_significant") && fabs(value_of(row, "difference")) > 0;
+		n_undecided += has_result(row, "not_significant") &&
+			       fabs(member_double(row, "difference")) > 0;
 	}
 	const int n_better = list_findings(&text, comparison, true, "The candidate ");
 	const int n_worse =
@@ -170,9 +162,9 @@ static struct cell cost_cell(struct arena *a, double usd, double low, double hig
 /* Formats the members @key, @key_low and @key_high of a metric's row. */
 static struct cell cell_of(struct arena *a, const struct json *row, int metric, const char *key)
 {
-	const double value = value_of(row, key);
-	const double low = value_of(row, arena_printf(a, "%s_low", key).p);
-	const double high = value_of(row, arena_printf(a, "%s_high", key).p);
+	const double value = member_double(row, key);
+	const double low = member_double(row, arena_printf(a, "%s_low", key).p);
+	const double high = member_double(row, arena_printf(a, "%s_high", key).p);
 	struct cell cell;
 
 	if (isnan(value))

@@ -117,8 +117,6 @@ bool command_connect(struct invocation *);
  * a loop that polls should call pg_query(). */
 #define command_rows(cmd, sql, ...) command_rows_params((cmd), (sql), QUERY_PARAMS(__VA_ARGS__))
 #define command_query(cmd, sql, ...) command_query_params((cmd), (sql), QUERY_PARAMS(__VA_ARGS__))
-#define QUERY_PARAMS(...)                                                                          \
-	(const char *[]){__VA_ARGS__}, sizeof((const char *[]){__VA_ARGS__}) / sizeof(const char *)
 const struct pg_rows *command_rows_params(struct invocation *, const char *sql,
 					  const char *const *param, int n);
 const struct json *command_query_params(struct invocation *, const char *sql,

@@ -2,9 +2,7 @@
  * cmd/show/figures.c - prints the figures of a text: one line for each source that figures were
  * copied from, and one for each derived figure.
  */
-#include "figures.h"
-
-#include "db/query.h"
+#include "page.h"
 
 enum { COPIED_SHOWN_MAX = 5 }; /* per source */
 
@@ -37,15 +35,19 @@ static const char *template_of(const struct json *figure)
 						: "  \"{text}\" *unsupported*: {derivation}\n";
 }
 
-void figures_print(struct terminal *term, const struct json *figures, bool is_full)
+/* The record lists copied figures by source, and then the others. */
+void show_figures(const struct page *p)
 {
+	const struct json *figures = json_get(p->record, "figures");
+	struct terminal *term = p->term;
+
 	if (json_size(figures))
 		terminal_fill(term, NULL, "\n*FIGURES*\n");
 	for (size_t i = 0; i < json_size(figures);) {
 		const struct json *figure = json_item(figures, i);
 
 		if (member_str(figure, "source").p) {
-			i += put_copied(term, figures, i, is_full);
+			i += put_copied(term, figures, i, p->is_full);
 		} else {
 			terminal_fill(term, figure, template_of(figure));
 			i++;

@@ -1,9 +1,9 @@
 /*
- * cmd/show/job_record.c - finds a job by its id or number, and loads its record.
+ * cmd/show/job_record.c - finds a job by its id or number, and prints its record part by part.
  */
 #include "job_record.h"
 
-#include "db/query.h"
+#include "page.h"
 #include "ui/job_record.h"
 
 enum status job_record_load(struct pg *pg, const char *name, const char *source, struct json **out,
@@ -37,4 +37,59 @@ enum job_record job_record_kind(const struct json *record)
 	if (n_job + n_dead_letter == 0)
 		return JOB_RECORD_NONE;
 	return n_job == 0 && n_dead_letter == 1 ? JOB_RECORD_DEAD_LETTER : JOB_RECORD_SEVERAL;
+}
+
+static void put_dead_letter(const struct page *p, const struct json *dead_letter)
+{
+	terminal_fill(p->term, dead_letter,
+		      "*Dead letter {dead_letter_no}: {reason}*\n"
+		      "[{detail}\n]"
+		      "The message was rejected at {at@}, so there is no output.\n" ERASURE
+		      "[  ID            {id}\n]"
+		      "[  Source        {source}\n]"
+		      "[  Existing job  {first_job_no}\n]");
+	if (p->is_full)
+		terminal_fill(p->term, dead_letter,
+			      "  Message       " KAFKA_POSITION "[, {n_bytes#byte}]\n"
+			      "[  SHA-256       {value_sha}\n]"
+			      "[  Job's SHA-256 {first_sha}\n]"
+			      "[  Event         {event_id}\n]"
+			      "[  Published     {sent_at@}\n]");
+}
+
+#define MATCH "  {at@}[  source {source}][  revision {revision}]  "
+
+static void put_record(const struct page *p)
+{
+	const struct json *dead_letters = json_get(p->record, "dead_letters");
+
+	switch (job_record_kind(p->record)) {
+	case JOB_RECORD_DEAD_LETTER:
+		put_dead_letter(p, json_item(dead_letters, 0));
+		break;
+	case JOB_RECORD_JOB:
+		show_status(p);
+		show_output(p);
+		show_figures(p);
+		show_history(p);
+		show_job(p);
+		if (p->is_full)
+			show_details(p);
+		break;
+	default:
+		terminal_fill_each(p->term, json_get(p->record, "jobs"),
+				   "*Job {job_no}*" MATCH "{outcome|running}\n");
+		terminal_fill_each(p->term, dead_letters,
+				   "*Dead letter {dead_letter_no}*" MATCH "{reason}\n");
+	}
+}
+
+void job_record_text(const struct json *record, struct terminal *term)
+{
+	put_record(&(struct page){term, record, .is_full = false});
+}
+
+void job_record_full_text(const struct json *record, struct terminal *term)
+{
+	put_record(&(struct page){term, record, .is_full = true});
 }

@@ -12,59 +12,11 @@
 #include <sys/mman.h>
 #include <sys/param.h>
 
-enum { NOTICE_BYTES_MAX = 1000 };
-
 /* In the spool, each job is this header, its id and its message. */
 struct spool_header {
 	struct item *item;
 	size_t n_id, n_value;
 };
-
-struct skip_notice {
-	struct str profile, language;
-	struct skip_notice *next;
-};
-
-/* ---- skipped checks ---- */
-
-static void put_skipped(struct buf *out, const struct check *check, int n,
-			const struct job_spec *spec)
-{
-	for (int i = 0; i < n; i++) {
-		const char *reason = check_skip_reason(&check[i], spec);
-
-		if (reason && check_applies(&check[i], spec))
-			buf_printf(out, "%s%.*s (%s)", out->n ? ", " : "", STR_ARG(check[i].name),
-				   reason);
-	}
-}
-
-/* Names the checks that cannot judge the job's language, once for each profile and language. */
-static void report_skipped_checks(struct submit *s, const struct job_line *line)
-{
-	const struct job_spec *spec = &line->job.spec;
-	struct skip_notice *notice = s->skip_notices;
-	struct buf skipped = BUF(NOTICE_BYTES_MAX);
-
-	for (; notice; notice = notice->next) {
-		if (str_eq(notice->profile, line->profile->name) &&
-		    str_eq(notice->language, spec->language_code))
-			return;
-	}
-	put_skipped(&skipped, line->profile->check, line->profile->n_check, spec);
-	put_skipped(&skipped, spec->check, spec->n_check, spec);
-	if (skipped.n == 0)
-		return;
-	notice = arena_alloc(s->arena, sizeof(*notice));
-	*notice = (struct skip_notice){line->profile->name,
-				       arena_str(s->arena, spec->language_code), s->skip_notices};
-	s->skip_notices = notice;
-	submit_log(
-		s, NULL,
-		arena_printf(s->arena, "checks skipped for %.*s", STR_ARG(spec->language_name)).p,
-		skipped.p);
-	buf_release(&skipped);
-}
 
 /* ---- the spool ---- */
 
@@ -93,7 +45,6 @@ void plan_add(struct submit *s, struct item *item, const struct job_line *line)
 		*share = (struct share){.profile = line->profile, .next = s->shares};
 		s->shares = share;
 	}
-	report_skipped_checks(s, line);
 	batch_api_add(s, share, line);
 	share->n_jobs++;
 	forecast->n_jobs++;

@@ -1,13 +1,16 @@
 /*
  * cmd/submit/submit.h - the state of one run of `draftmill submit`, and its steps.
  *
- *	read.c       reads and checks each job, and drops those already in the database
+ *	read.c       reads and checks each job
+ *	chunk.c      drops the jobs that are already in the database
+ *	notices.c    points out what may surprise the sender
  *	preview.c    with --preview, describes the columns and the invalid rows
  *	plan.c       spools the new jobs to a file, forecasts their cost, and sets the budget
  *	batch_api.c  adds what --batch-api saves to the forecast, and how long it takes
  *	hold.c       puts their batches on hold, if that is requested
  *	send.c       sends them to Kafka
- *	wait.c       with --wait, polls the database until they have ended
+ *	wait.c       with --wait, polls the database until they have ended; wait_reasons.c says
+ *	             why they have not
  *
  * Nothing is sent before all input is read. config/batches.md covers resubmitted rows.
  */
@@ -72,9 +75,8 @@ struct submit_counts {
 	int64_t n_changed;   /* submitted before with different content; skipped */
 	int64_t n_invalid;
 	int64_t n_undelivered;
-	int64_t n_revised;	   /* rows that got the next revision */
-	int64_t n_unread;	   /* files that could not be read completely */
-	int64_t n_without_subject; /* new jobs that have no data subject */
+	int64_t n_revised; /* rows that got the next revision */
+	int64_t n_unread;  /* files that could not be read completely */
 	struct forecast forecast;
 	struct str held_batch; /* absent unless exactly one is on hold */
 	bool is_refused;       /* the database refused a hold or a profile version */
@@ -126,6 +128,17 @@ struct history_cost {
 	int64_t other;
 };
 
+enum { IGNORED_NAMED_MAX = 50 };
+
+struct notices {
+	int64_t n_with_null, n_without_id;     /* valid rows */
+	int64_t n_without_subject;	       /* new jobs */
+	struct str ignored[IGNORED_NAMED_MAX]; /* undeclared variables */
+	int n_ignored;
+	bool has_more_ignored;
+	struct skip_notice *skips; /* those printed so far */
+};
+
 struct submit {
 	const struct submit_config *config;
 	struct submit_counts *counts;
@@ -134,11 +147,11 @@ struct submit {
 	struct pg *pg; /* NULL: the connection is lost */
 	struct item *first;
 
-	FILE *spool;			  /* the messages that will be sent */
-	struct share *shares;		  /* message counts by profile version */
-	struct skip_notice *skip_notices; /* those printed so far */
-	struct target *targets;		  /* the batches that hold_add() has seen */
-	void *by_batch;			  /* the same as a tree; see tsearch(3) */
+	FILE *spool;	      /* the messages that will be sent */
+	struct share *shares; /* message counts by profile version */
+	struct notices notices;
+	struct target *targets; /* the batches that hold_add() has seen */
+	void *by_batch;		/* the same as a tree; see tsearch(3) */
 
 	struct err refusal; /* why nothing may be sent, such as a retired version */
 	struct progress progress;
@@ -166,8 +179,32 @@ void submit_put_keys(struct buf *, struct item *const *, int n);
 
 /* ---- the steps ---- */
 
-/* Builds the list of items, and passes each new job to plan_add(). */
+/* Builds the list of items. */
 void submit_read(struct submit *);
+
+enum { CHUNK_JOBS = 500, CHUNK_BYTES = 8 << 20 }; /* either limit ends a chunk */
+
+/* The jobs that have been read, but not yet compared with the database. */
+struct chunk {
+	struct submit *submit;
+	struct arena *arena; /* for the lines */
+	struct item *item[CHUNK_JOBS];
+	struct job_line line[CHUNK_JOBS];
+	int n;
+
+	/* These cover the whole run. */
+	int64_t ending_waited_ms;
+	bool has_logged_canceled;
+};
+
+/* Passes each new job to plan_add(), and empties the chunk. */
+void chunk_end(struct chunk *);
+
+/* Call these for each line, each valid line, and each job that will be sent. */
+void notices_add_ignored(struct submit *, const struct job *);
+void notices_add_valid(struct submit *, const struct item *, const struct job_line *);
+void notices_add_new(struct submit *, const struct job_line *);
+void notices_print(struct submit *);
 
 struct preview *preview_new(struct arena *);
 void preview_release(struct preview *);
@@ -213,5 +250,20 @@ enum status submit_send(struct submit *, struct err *) MUST_CHECK;
 
 /* Returns when all jobs have finished, all open ones are paused, or the timeout expires. */
 void submit_wait(struct submit *);
+
+enum { QUERY_ITEMS = 2000, PARAM_BYTES_MAX = 8 << 20 }; /* items and bytes of one parameter */
+
+/* Collects the next awaited items and moves *from past them. Returns their number. */
+int wait_next_items(struct item **from, struct item *out[QUERY_ITEMS]);
+
+struct provider_watch {
+	struct json *waits; /* the latest result of submit_provider_waits, or NULL */
+	int64_t due_mono_ms;
+};
+
+/* Returns whether all open jobs are in paused batches. If so, or with @prints_reasons, prints why
+ * they are waiting. The first chunk with an unpaused job serves as a sample, so that a large batch
+ * costs one query. */
+bool wait_is_all_paused(struct submit *, struct provider_watch *, bool prints_reasons);
 
 #endif

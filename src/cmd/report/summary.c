@@ -1,0 +1,128 @@
+/*
+ * cmd/report/summary.c - what `report` prints without --full: the counts, the totals and
+ * the top issues.
+ */
+#include "report.h"
+
+#include "loop/stop_reason.h"
+
+enum { BATCH_NAME_BYTES = 48, TOP_REASONS = 3, TOP_ISSUES = 5, EXAMPLE_INDENT = 4 };
+
+/* ---- the summary ---- */
+
+static void put_jobs(struct terminal *term, struct arena *a, const struct json *report)
+{
+	const struct str batch = str_c(terminal_filled(a, report, "[Batch {batch}]"));
+	const struct str name = batch.n ? str_cut(batch, BATCH_NAME_BYTES) : str_c("All batches");
+
+	terminal_ink(term, INK_BOLD);
+	terminal_say(term, "{}{}: ", name, str_c(name.n < batch.n ? "..." : ""));
+	terminal_ink(term, INK_PLAIN);
+	terminal_fill(term, report,
+		      "*{n_jobs,#job}*\n"
+		      "[  Released      {n_released,:11}]");
+	if (member_int(report, "n_released") > 0)
+		terminal_fill(term, report, "[  ({n_reflect,} by self-review, mode reflect)]\n");
+	terminal_fill(
+		term, report,
+		"[  On hold       {n_held,:11}\n]"
+		"[  Needs review  {n_needs_review,:11}\n]"
+		"[  Rejected      {n_rejected,:11}\n]"
+		"[  Withdrawn     {n_withdrawn,:11}  (taken back, canceled, expired or replaced)\n]"
+		"[  Failed        {n_failed,:11}\n]"
+		"[  Running       {n_running,:11}\n]");
+}
+
+static void put_review_reasons(struct terminal *term, struct arena *a, const struct json *outcomes)
+{
+	for (size_t i = 0, n_shown = 0; i < json_size(outcomes) && n_shown < TOP_REASONS; i++) {
+		const struct json *row = json_item(outcomes, i);
+		const enum stop_reason reason = stop_reason_read(member_str(row, "stop_reason"));
+
+		if (reason == STOP_NONE || stop_reason_outcome(reason) != OUTCOME_escalated)
+			continue;
+		if (n_shown++ == 0)
+			report_heading(term, "Top reasons for review");
+
+		const char *count = terminal_filled(a, row, "  {n,:5}  ");
+
+		terminal_printf(term, "%s", count);
+		terminal_wrap(term, (int)strlen(count), SCREEN_COLUMNS,
+			      arena_printf(a, "%s (%s)", stop_reason_sentence(reason, false),
+					   stop_reason_names[reason])
+				      .p);
+	}
+}
+
+static void put_totals(struct terminal *term, const struct json *report)
+{
+	const struct json *checks = json_get(report, "violations");
+
+	if (member_int(json_get(report, "spent"), "n_jobs") > 0) {
+		terminal_fill(
+			term, json_get(report, "spent"),
+			"\n*Cost*           {cost_usd$}"
+			"[, or {cost_usd_per_output$} per output]\n"
+			"[*Saved*          {saved_usd$} by provider batches or the flex tier\n]");
+		terminal_fill(
+			term, json_get(report, "elapsed"),
+			"*Latency*        p50 {p50_ms~}, p95 {p95_ms~}, from intake to outcome\n");
+	}
+	terminal_fill(term, checks, "[*Refined*        {n_refined,} of {n_jobs,#first draft}\n]");
+	if (member_int(checks, "n_before") > 0 || member_int(checks, "n_after") > 0)
+		terminal_fill(term, checks,
+			      "*Failed checks*  {n_before,#draft} before the loop, "
+			      "{n_after,} after it\n");
+	terminal_fill(term, report, "[*Dead letters*   {n_dead_letters,} across all batches\n]");
+}
+
+/* ---- after the summary ---- */
+
+/* Prints the flagged passage, or else the note, on one line. No character is wider than it is long
+ * in UTF-8, so a limit in bytes is also one in columns. */
+static void put_example(struct terminal *term, struct arena *a, const struct json *issue)
+{
+	const char *quote = member_str(issue, "passage").n ? "\"" : "";
+	const struct str text = str_c(terminal_filled(a, issue, *quote ? "{passage}" : "[{note}]"));
+	const struct str shown = str_cut(text, SCREEN_COLUMNS - EXAMPLE_INDENT - strlen("\"...\""));
+
+	if (text.n)
+		terminal_printf(term, "%*s%s%.*s%s%s\n", EXAMPLE_INDENT, "", quote, STR_ARG(shown),
+				shown.n < text.n ? "..." : "", quote);
+}
+
+static void put_top_issues(struct terminal *term, struct arena *a, const struct json *issues,
+			   size_t n_max)
+{
+	if (!json_size(issues))
+		return;
+	terminal_fill(term, issues, "\n*Top issues* (in any draft)");
+	terminal_printf(term, "%36s  %14s\n", "Jobs", "Sent to review");
+	for (size_t i = 0; i < json_size(issues) && i < n_max; i++) {
+		const struct json *issue = json_item(issues, i);
+
+		terminal_fill(term, issue,
+			      "  {source:-6}  {name.40:-40}{n_jobs,:11}{n_reviews,:16}\n");
+		put_example(term, a, issue);
+	}
+}
+
+void report_overview(struct terminal *term, struct arena *a, const struct json *report,
+		     size_t n_issues_max)
+{
+	put_jobs(term, a, report);
+	put_review_reasons(term, a, json_get(report, "outcomes"));
+	put_totals(term, report);
+	put_top_issues(term, a, json_get(report, "top_issues"), n_issues_max);
+	report_worth(term, a, json_get(report, "panels"));
+}
+
+void report_text(const struct json *report, struct terminal *term)
+{
+	struct arena *a = arena_new();
+
+	report_overview(term, a, report, TOP_ISSUES);
+	if (json_size(json_get(report, "outcomes")))
+		terminal_printf(term, "\nAdd --full for details and weekly trends.\n");
+	arena_free(a);
+}

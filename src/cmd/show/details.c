@@ -1,0 +1,133 @@
+/*
+ * cmd/show/details.c - prints a job's attributes and, with --full, its task, calls and events.
+ */
+#include "page.h"
+
+#include "llm/api/api.h"
+#include "loop/event.h"
+
+void show_job(const struct page *p)
+{
+	const struct json *job = json_get(p->record, "job");
+	const struct json *outcome = json_get(p->record, "outcome");
+
+	terminal_fill(p->term, job,
+		      "\n*JOB {job_no}*\n"
+		      "[  Batch         {batch}\n]"
+		      "[  Baseline      job {baseline_no}\n]"
+		      "[  Revision      {revision}\n]");
+	terminal_fill(p->term, job,
+		      member_bool(job, "failed_spot_check")
+			      ? "  Round         {round}, after a spot check of job {parent_no}\n"
+			      : "[  Round         {round}, after changes were requested on job "
+				"{parent_no}\n]");
+	terminal_fill(p->term, job, "  Profile       {profile}[, arm {arm}]\n");
+	if (json_get(outcome, "self_critiqued") && json_bool(json_get(outcome, "self_critiqued")))
+		terminal_printf(p->term, "  Critic        " SELF_CRITIQUED "\n");
+	terminal_fill(p->term, outcome, "[  Cost          {cost_usd$}\n]");
+	if (!p->is_full)
+		return;
+	terminal_fill(p->term, outcome,
+		      "[  Active time   {active_ms~}\n]"
+		      "[  Finished      {at@}\n]"
+		      "[  Chain head    {chain_head}\n]");
+	terminal_fill(p->term, json_get(p->record, "waits"),
+		      "[  Worker        {worker_id} on {host}\n]"
+		      "[  Parked for    {parked_for}\n]"
+		      "[  Waiting on    {parked_name}\n]");
+	terminal_fill(p->term, job,
+		      "  Version       {profile_sha.12}\n"
+		      "[  Source        {source}\n]"
+		      "[  Tenant        {tenant}\n]"
+		      "[  Data subject  {data_subject}\n]"
+		      "  Stakes        {stakes}[, set by {stakes_source}]\n"
+		      "[  Deadline      {not_after@}\n]"
+		      "  Received      {at@}, " KAFKA_POSITION "\n");
+	terminal_fill_each(p->term, json_get(p->record, "conflicts"),
+			   "  Conflict      dead letter {dead_letter_no} has the same id\n");
+}
+
+static void put_request(struct terminal *term, const struct json *record)
+{
+	const struct json *request = json_get(record, "request"),
+			  *input = json_get(record, "input");
+	const struct json *sources = json_get(request, "sources");
+
+	if (json_kind(request) != JSON_OBJECT)
+		return;
+	terminal_fill(term, NULL, "\n*TASK*\n");
+	terminal_block(term, member_str(input, "task"));
+	for (size_t i = 0; i < json_size(json_get(input, "variables")); i++) {
+		const struct json *variable = json_item(json_get(input, "variables"), i);
+
+		terminal_fill(term, variable,
+			      member_bool(variable, "private") ? "  {name} (private): {value}\n"
+							       : "  {name}: {value}\n");
+	}
+	terminal_fill_each(term, json_get(request, "constraints"), "  Constraint: {}\n");
+	for (size_t i = 0; i < json_size(sources); i++) {
+		terminal_fill(term, json_item(sources, i), "\n*SOURCE[ {id}]*\n");
+		terminal_block(term, member_str(json_item(sources, i), "text"));
+	}
+}
+
+static void put_call(struct terminal *term, const struct json *call)
+{
+	const struct json *attempts = json_get(call, "attempts");
+	const struct str class = member_str(call, "class"), model = member_str(call, "model");
+
+	terminal_fill(
+		term, call,
+		"  {role:-9}{input_tokens,:11}{cached_tokens,:8}{output_tokens,:8}{cost_usd$:11}"
+		"{latency_ms~:9}  {requested_model|in progress}");
+	if (model.p && !str_eq(model, member_str(call, "requested_model")))
+		terminal_fill(term, call, ", served by {model}");
+	if (class.p && !str_is(class, "complete"))
+		terminal_fill(term, call, " ({class})");
+	terminal_fill(term, call, "\n[    In provider batch {provider_batch}\n]");
+	for (size_t i = 0; i < json_size(attempts); i++) {
+		if (response_class_read(member_str(json_item(attempts, i), "reason")) <
+		    N_RESPONSE_CLASSES)
+			terminal_fill(term, json_item(attempts, i),
+				      "    Attempt failed at {at@}[ after {latency_ms~}]: {reason}"
+				      "[ (HTTP {http_status})][: {detail}]\n");
+	}
+}
+
+static void put_calls(struct terminal *term, const struct json *record)
+{
+	const struct json *calls = json_get(record, "calls");
+
+	if (json_size(calls))
+		terminal_fill(
+			term, NULL,
+			"\n*CALLS*\n"
+			"  Role       Tokens in  Cached     Out       Cost  Latency  Model\n");
+	for (size_t i = 0; i < json_size(calls); i++)
+		put_call(term, json_item(calls, i));
+	terminal_fill_each(term, json_get(record, "takeovers"),
+			   "  Worker {worker_id} took over at {at@}[, using {requested_model}]"
+			   "[; {n_lost#attempt} lost][, charged {cost_usd$}]\n");
+}
+
+static void put_events(struct terminal *term, const struct json *events)
+{
+	if (json_size(events))
+		terminal_fill(term, NULL, "\n*EVENTS*\n");
+	for (size_t i = 0; i < json_size(events); i++) {
+		const struct json *event = json_item(events, i);
+
+		terminal_fill(term, event, "  {kind:-12}  {event_id}\n");
+		terminal_fill(term, event,
+			      member_str(event, "at").p ? "    Published at {at@}, " KAFKA_POSITION
+							  "\n"
+							: "    Queued for {topic}\n");
+	}
+}
+
+void show_details(const struct page *p)
+{
+	put_request(p->term, p->record);
+	put_calls(p->term, p->record);
+	put_events(p->term, json_get(p->record, "events"));
+}

@@ -1,0 +1,106 @@
+/*
+ * cmd/show/drafts.c - prints a draft, or how it differs from an earlier one.
+ */
+#include "page.h"
+
+#include "check/text/excerpt.h"
+
+enum { CONTEXT_BYTES = 30 }; /* of unchanged text on each side of an edit */
+
+static void put_marked(struct terminal *term, struct str text, enum ink ink, const char *before,
+		       const char *after)
+{
+	terminal_text(term, str_c(term->color ? "" : before));
+	terminal_ink(term, ink);
+	terminal_text(term, text);
+	terminal_ink(term, INK_PLAIN);
+	terminal_text(term, str_c(term->color ? "" : after));
+}
+
+/* Prints only those parts of an unchanged passage that are next to an edit. */
+static void put_context(struct terminal *term, struct str text, bool follows_edit,
+			bool precedes_edit)
+{
+	const struct str head =
+		follows_edit ? excerpt_start(text, CONTEXT_BYTES) : str_sub(text, 0, 0);
+	const struct str tail =
+		precedes_edit ? excerpt_end(text, CONTEXT_BYTES) : str_sub(text, 0, 0);
+
+	if (head.n + tail.n + 1 >= text.n) {
+		terminal_text(term, text);
+		return;
+	}
+	terminal_text(term, head);
+	if (follows_edit && text.p[head.n] != '\n')
+		terminal_block(term, str_c(" ..."));
+	if (precedes_edit && text.p[text.n - tail.n - 1] != '\n')
+		terminal_text(term, str_c("... "));
+	terminal_text(term, tail);
+}
+
+/* Prints @after with its differences from @before, or as is if @before is absent. */
+static void put_diff(const struct page *p, struct str before, struct str after)
+{
+	if (!before.p) {
+		terminal_block(p->term, after);
+		return;
+	}
+
+	struct arena *a = arena_new();
+	int n;
+	const struct diff *run = diff_phrases(a, before, after, &n);
+
+	for (int i = 0; i < n; i++) {
+		if (run[i].kind == DIFF_CUT)
+			put_marked(p->term, run[i].text, INK_RED, "[-", "-]");
+		else if (run[i].kind == DIFF_PUT)
+			put_marked(p->term, run[i].text, INK_GREEN, "{+", "+}");
+		else if (p->is_full)
+			terminal_text(p->term, run[i].text);
+		else
+			put_context(p->term, run[i].text, i > 0, i < n - 1);
+	}
+	terminal_text_end(p->term);
+	arena_free(a);
+}
+
+/* Returns one field of a draft. The member `fields` holds its offset and length in bytes. */
+static struct str field_of(const struct json *draft, const char *name)
+{
+	const struct json *range = json_get(json_get(draft, "fields"), name);
+
+	if (json_kind(range) != JSON_ARRAY || json_size(range) != 2 ||
+	    json_kind(json_item(range, 0)) != JSON_INT ||
+	    json_kind(json_item(range, 1)) != JSON_INT)
+		return str_c(NULL);
+	return str_sub(member_str(draft, "text"), (size_t)json_int(json_item(range, 0)),
+		       (size_t)json_int(json_item(range, 1)));
+}
+
+void show_version(const struct page *p, const struct json *earlier, const struct json *version)
+{
+	const struct json *fields = json_get(version, "fields"), *range;
+	struct str name;
+
+	if (!member_str(version, "text").p)
+		return;
+	if (!json_size(fields))
+		put_diff(p, member_str(earlier, "text"), member_str(version, "text"));
+	for (size_t i = 0; i < json_size(fields) && json_member(fields, i, &name, &range); i++) {
+		const struct str before = field_of(earlier, name.p);
+		const struct str after = field_of(version, name.p);
+
+		if (before.p && str_eq(before, after) && !p->is_full)
+			continue;
+		terminal_printf(p->term, "  %*s%.*s:\n", p->term->indent, "", STR_ARG(name));
+		put_diff(p, before, after);
+	}
+}
+
+const struct json *show_draft_of(const struct page *p, const struct json *row, const char *key)
+{
+	const struct json *drafts = json_get(p->record, "drafts");
+	const int64_t no = member_int(row, key);
+
+	return no >= 0 && (size_t)no < json_size(drafts) ? json_item(drafts, (size_t)no) : NULL;
+}

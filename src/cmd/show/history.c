@@ -1,0 +1,202 @@
+/*
+ * cmd/show/history.c - prints a job's drafts, critiques and reviews, in the order they happened.
+ */
+#include "page.h"
+
+#include "check/check.h"
+#include "loop/compare.h"
+#include "loop/refinement.h"
+#include "loop/unwrap.h"
+
+static bool has_status(const struct json *check, enum check_status status)
+{
+	return str_is(member_str(check, "status"), check_status_names[status]);
+}
+
+/* Names the checks that could not judge the outcome's draft, or else the latest one. */
+static void put_skipped_checks(const struct page *p)
+{
+	const struct json *drafts = json_get(p->record, "drafts");
+	const struct json *draft = show_draft_of(p, json_get(p->record, "outcome"), "draft_no");
+	int n = 0;
+
+	if (!draft && json_size(drafts))
+		draft = json_item(drafts, json_size(drafts) - 1);
+
+	const struct json *checks = json_get(draft, "checks");
+
+	for (size_t i = 0; i < json_size(checks); i++) {
+		if (!has_status(json_item(checks, i), CHECK_SKIPPED))
+			continue;
+		terminal_printf(p->term, n++ ? ", " : "  Skipped checks: ");
+		terminal_fill(p->term, json_item(checks, i), "{name}[ ({detail})]");
+	}
+	if (n > 0)
+		terminal_printf(p->term, "\n");
+}
+
+static void put_draft(const struct page *p, const struct json *draft)
+{
+	const struct json *earlier = show_draft_of(p, draft, "from_draft_no");
+	const struct json *checks = json_get(draft, "checks");
+
+	terminal_fill(p->term, draft, "  *Draft {draft_no}*, {origin}");
+	if (earlier)
+		terminal_fill(p->term, draft, " from draft {from_draft_no}");
+	terminal_fill(p->term, draft, "[, confidence {confidence_permille%}]\n");
+	if (earlier || p->is_full)
+		show_version(p, earlier, draft);
+	for (size_t i = 0; i < json_size(checks); i++) {
+		const struct json *check = json_item(checks, i);
+
+		if (has_status(check, CHECK_FAILED))
+			terminal_fill(p->term, check,
+				      member_bool(check, "hard")
+					      ? "    Failed check \"{name}\": {detail}\n"
+					      : "    Failed soft check \"{name}\": {detail}\n");
+	}
+}
+
+static void put_issue(struct terminal *term, const struct json *issue)
+{
+	terminal_fill(term, issue,
+		      "    Issue: [{category}, ]severity {severity}[, source {source}]"
+		      "[, cites unknown source {invalid_citation}]\n");
+	if (member_bool(issue, "is_ambiguous"))
+		terminal_fill(term, issue, "[      \"{snippet}\" (occurs more than once)\n]");
+	else if (member_int(issue, "at") < 0)
+		terminal_fill(term, issue, "[      \"{snippet}\" (not in the draft)\n]");
+	else
+		terminal_fill(term, issue, "[      \"{snippet}\"\n]");
+	terminal_fill(term, issue, "[      -> {suggestion}\n]");
+}
+
+/* Prints a critique, or the findings of a tool. */
+static void put_critique(const struct page *p, const struct json *critique)
+{
+	const struct json *issues = json_get(critique, "issues");
+	const struct str shape = member_str(critique, "shape");
+	const bool is_tool = member_str(critique, "tool").p,
+		   is_valid = member_bool(critique, "valid");
+
+	if (is_tool && is_valid && !json_size(issues))
+		return;
+	terminal_fill(p->term, critique, "  *{tool|Critic}* on draft {draft_no}: ");
+	terminal_fill(p->term, critique,
+		      !is_valid ? "invalid response[ ({invalid_reason})]\n"
+		      : is_tool ? "{n_issue#finding}\n"
+				: "{verdict}[, score {score}]\n");
+	if (p->is_full || (!json_size(issues) && !str_is(member_str(critique, "verdict"), "pass")))
+		terminal_block(p->term, member_str(critique, "reasons"));
+	for (size_t i = 0; i < json_size(issues); i++)
+		put_issue(p->term, json_item(issues, i));
+	terminal_fill(p->term, critique,
+		      "[    {n_unlisted#rating} reported a problem without listing an issue\n]");
+	if (!p->is_full)
+		return;
+	terminal_fill(p->term, critique, "[    {n_cut#less severe issue} omitted\n]");
+	if (shape.p && !str_is(shape, shape_names[SHAPE_whole]))
+		terminal_fill(p->term, critique, "    The JSON was extracted from: {shape}\n");
+}
+
+/* Prints which of two candidates the critic preferred, and which one was chosen. */
+static void put_comparison(const struct page *p, const struct json *comparison)
+{
+	const struct str chosen_by = member_str(comparison, "chosen_by");
+
+	terminal_fill(p->term, comparison, "[  *Critic* compared the candidates: {better}\n]");
+	terminal_block(p->term, member_str(comparison, "better_reasons"));
+	if (chosen_by.p) {
+		terminal_fill(p->term, comparison, "  *Chose draft {chosen_draft_no}*");
+		terminal_say(p->term, ": {}\n", str_c(compare_explain(chosen_by)));
+	}
+}
+
+static void put_rejected_refinement(const struct page *p, const struct json *call)
+{
+	const struct str reason = member_str(call, "rejected");
+
+	if (!reason.p)
+		return;
+	terminal_fill(p->term, call, "  *Response rejected* ({rejected})");
+	terminal_say(p->term, ": {}\n", str_c(refinement_explain(reason)));
+}
+
+static void put_decision(const struct page *p, const struct json *decision)
+{
+	terminal_fill(p->term, decision, "  *Review* by {reviewer}: {verdict}");
+	if (!str_is(member_str(decision, "state"), "final"))
+		terminal_fill(p->term, decision, " ({state})");
+	terminal_fill(p->term, decision, "\n[    {detail}\n][    Note: {note}\n]");
+	terminal_fill_each(p->term, json_get(decision, "override"),
+			   "    Overrode the failed check \"{}\"\n");
+	show_version(p, show_draft_of(p, json_get(p->record, "outcome"), "draft_no"), decision);
+	if (p->is_full)
+		terminal_fill(p->term, decision,
+			      "    Decision {decision_id}, login {login}\n"
+			      "    Made at {at@}, undo deadline {due_at@}\n");
+}
+
+/* Merges the lists of the record by step number. Within a step, the order below applies. */
+static void put_steps(const struct page *p)
+{
+	struct list {
+		const struct json *rows;
+		void (*put)(const struct page *, const struct json *row);
+		size_t next;
+	} lists[] = {
+		{json_get(p->record, "drafts"), put_draft, 0},
+		{json_get(p->record, "comparisons"), put_comparison, 0},
+		{json_get(p->record, "critiques"), put_critique, 0},
+		{json_get(p->record, "calls"), put_rejected_refinement, 0},
+	};
+
+	for (;;) {
+		struct list *first = NULL;
+		int64_t first_step = INT64_MAX;
+
+		for (struct list *l = lists; l < lists + sizeof(lists) / sizeof(*lists); l++) {
+			if (l->next == json_size(l->rows))
+				continue;
+
+			const int64_t step = member_int(json_item(l->rows, l->next), "step_no");
+
+			if (step < first_step) {
+				first = l;
+				first_step = step;
+			}
+		}
+		if (!first)
+			return;
+		first->put(p, json_item(first->rows, first->next++));
+	}
+}
+
+void show_history(const struct page *p)
+{
+	const struct json *requested = json_get(json_get(p->record, "request"), "issues");
+	const struct json *decisions = json_get(p->record, "decisions");
+	const bool is_defect = member_bool(json_get(p->record, "job"), "failed_spot_check");
+	const bool shows_outcome = show_has_ended(p) && !show_status_has_outcome(p);
+
+	if (!json_size(json_get(p->record, "drafts")) && !json_size(decisions) && !shows_outcome)
+		return;
+	terminal_fill(p->term, NULL, "\n*HISTORY*\n");
+	for (size_t i = 0; i < json_size(requested); i++) {
+		const struct json *issue = json_item(requested, i);
+
+		terminal_fill(p->term, NULL, is_defect ? "  *Note*: " : "  *Requested change*: ");
+		terminal_fill(p->term, issue,
+			      json_kind(issue) == JSON_STRING
+				      ? "{}\n"
+				      : "[\"{snippet}\" -> ]{suggestion}\n");
+	}
+	p->term->indent = 2;
+	put_steps(p);
+	put_skipped_checks(p);
+	if (shows_outcome)
+		show_outcome(p, "  ");
+	for (size_t i = 0; i < json_size(decisions); i++)
+		put_decision(p, json_item(decisions, i));
+	p->term->indent = 0;
+}

@@ -1,0 +1,45 @@
+/*
+ * cmd/show/page.h - the parts of the text that `draftmill show` prints.
+ *
+ * The templates are those of terminal_fill(), and their slots name members of the query
+ * show_record.
+ */
+#ifndef CMD_SHOW_PAGE_H
+#define CMD_SHOW_PAGE_H
+
+#include "cmd/shared/terminal.h"
+#include "db/query.h"
+
+#define KAFKA_POSITION "{topic} partition {partition} offset {offset}"
+#define ERASURE                                                                                    \
+	"[Its content was erased by {erased_by} at {erased_at@}.\n]"                               \
+	"[Its {erased_for} had ended.\n]"
+
+struct page {
+	struct terminal *term;
+	const struct json *record;
+	bool is_full;
+};
+
+/* The parts, from top to bottom. One that has nothing to say prints nothing. */
+void show_status(const struct page *);
+/* Prints the output, or else the draft that is closest to becoming one. */
+void show_output(const struct page *);
+void show_figures(const struct page *);
+void show_history(const struct page *);
+void show_job(const struct page *);
+void show_details(const struct page *);
+
+/* ---- what they share ---- */
+
+bool show_has_ended(const struct page *);
+/* Whether show_status() prints the outcome, because it explains the job's state. */
+bool show_status_has_outcome(const struct page *);
+void show_outcome(const struct page *, const char *prefix);
+
+/* Returns the draft whose number is in the member @key of @row, or NULL. */
+const struct json *show_draft_of(const struct page *, const struct json *row, const char *key);
+/* Prints a draft or a reviewer's edit, compared with @earlier unless that is NULL. */
+void show_version(const struct page *, const struct json *earlier, const struct json *version);
+
+#endif

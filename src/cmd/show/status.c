@@ -1,0 +1,184 @@
+/*
+ * cmd/show/status.c - prints the state of a job, what it is waiting for, and its output.
+ */
+#include "page.h"
+
+#include "cmd/shared/provider_wait.h"
+#include "db/parking.h"
+
+static const struct state {
+	const char *name;
+	enum { RELEASED, STOPPED, OTHER } kind; /* STOPPED: the outcome explains the state */
+	const char *template;
+} states[] = {
+	{"released", RELEASED, "*released automatically at {at@}*\n"},
+	{"approved", RELEASED, "*approved and released by {reviewer} at {at@}*\n"},
+	{"edited", RELEASED, "*edited and released by {reviewer} at {at@}*\n"},
+	{"held", OTHER,
+	 "*on hold*\n[{reviewer} chose \"{verdict}\". ]"
+	 "It is not released until its batch is.\n"},
+	{"blocked", OTHER, "*not released*\nIt never will be, because {detail}.\n"},
+	{"defect", OTHER,
+	 "*sent to review by {withdrawn_by} at {at@}*\nIt was scored 1 or 2 in a spot check.\n"
+	 "[Note: {note}\n][For the review, run `draftmill show {next_job_no}`.\n]"},
+	{"withdrawn", OTHER, "*withdrawn[ by {withdrawn_by}] at {at@}*\n"},
+	{"running", OTHER, "*running*\n"},
+	{"parked", OTHER, "*parked*\n"},
+	{"needs_review", STOPPED, "*needs review*\n"},
+	{"pending", OTHER,
+	 "*decision pending*\n{reviewer} chose \"{verdict}\". "
+	 "Unless it is undone, it takes effect at {at@}.\n"},
+	{"rejected", OTHER, "*rejected by {reviewer} at {at@}*\n"},
+	{"revised", OTHER,
+	 "*changes requested by {reviewer} at {at@}*\n"
+	 "[For the next round, run `draftmill show {next_job_no}`.\n]"},
+	{"replaced", OTHER,
+	 "*replaced at {at@}*\nFor the new job, run `draftmill show {next_job_no}`.\n"},
+	{"closed", OTHER, "*closed without a decision at {at@}*\n{detail}\n"},
+	{"canceled", STOPPED, "*canceled at {at@}*\n"},
+	{"superseded", STOPPED, "*superseded at {at@}*\n"},
+	{"evaluated", STOPPED, "*part of an evaluation, and never released*\n"},
+	{"failed", STOPPED, "*failed at {at@}*\n"},
+};
+
+static const char *const parking_reasons[N_PARK_REASONS] = {
+	[PARK_model] = "It resumes when its model is available again.\n",
+	[PARK_retry] = "A call failed, and will be retried after {parked_until@}.\n",
+	[PARK_settings] = "It resumes when a worker has the models and tools that it needs.\n",
+	[PARK_budget] = "It resumes when the budget of its batch is raised.\n",
+	[PARK_day] = "It resumes at midnight, or when the daily spending cap is raised.\n",
+	[PARK_flex] = "The flex tier is full. It will try again after {parked_until@}.\n",
+	[PARK_batch_api] = "It resumes when its call returns from a provider batch.\n",
+	[PARK_pause] = "Its batch is paused. `draftmill batch` shows why.\n",
+	[PARK_turn] = "It resumes when a worker has capacity for its batch.\n",
+};
+
+static void put_provider_waits(struct terminal *term, const struct json *waits)
+{
+	if (json_size(waits))
+		terminal_printf(term, "Calls to the batch API are waiting\n");
+	provider_wait_put_each(term, waits);
+}
+
+/* Explains what an unfinished job is waiting for. */
+static void put_progress(const struct page *p)
+{
+	const struct json *waits = json_get(p->record, "waits");
+	const struct json *calls = json_get(p->record, "calls");
+
+	if (json_kind(waits) != JSON_OBJECT) {
+		terminal_printf(p->term, "It is missing from the queue. To restore it, call "
+					 "draftmill.requeue() as draftmill_owner.\n");
+		return;
+	}
+	for (int i = 0; i < N_PARK_REASONS; i++) {
+		if (str_is(member_str(waits, "parked_for"), park_reason_names[i])) {
+			terminal_fill(p->term, waits, parking_reasons[i]);
+			put_provider_waits(p->term, json_get(waits, "provider_waits"));
+			return;
+		}
+	}
+	if (!member_bool(waits, "alive")) {
+		terminal_printf(p->term, "It is waiting for a worker to take it over.\n");
+		return;
+	}
+	for (size_t i = 0; i < json_size(calls); i++) {
+		const struct json *call = json_item(calls, i);
+
+		if (!member_str(call, "class").p)
+			terminal_fill(
+				p->term, call,
+				member_int(call, "n_attempts")
+					? "It is waiting for the {role} to respond.\n"
+					: "It is waiting for a free slot to call the {role}.\n");
+	}
+}
+
+void show_outcome(const struct page *p, const char *prefix)
+{
+	terminal_printf(p->term, "%s", prefix);
+	terminal_fill(p->term, json_get(p->record, "outcome"),
+		      "Outcome: {outcome} ({stop_reason})[, because {reason}]\n"
+		      "[The draft raised the stakes, by {stakes_rule}.\n]");
+}
+
+static const struct state *state_of(const struct page *p)
+{
+	const struct str name = member_str(json_get(p->record, "status"), "state");
+
+	for (size_t i = 0; i < sizeof(states) / sizeof(*states); i++)
+		if (str_is(name, states[i].name))
+			return &states[i];
+	BUG("a job record has the unknown state '%.*s'", STR_ARG(name));
+}
+
+bool show_has_ended(const struct page *p)
+{
+	return json_kind(json_get(p->record, "outcome")) == JSON_OBJECT;
+}
+
+bool show_status_has_outcome(const struct page *p)
+{
+	return state_of(p)->kind == STOPPED && show_has_ended(p);
+}
+
+/* The output of a held job is released by whoever releases its batch. */
+static const char *headline_of(const struct page *p)
+{
+	if (member_str(json_get(p->record, "status"), "released_by").p &&
+	    state_of(p)->kind == RELEASED)
+		return "*released by {released_by} at {at@}*\n[{reviewer} chose \"{verdict}\".\n]";
+	return state_of(p)->template;
+}
+
+static void put_withdrawal(struct terminal *term, const struct json *status)
+{
+	if (!str_is(member_str(status, "withdrawal_reason"), "withdrawn"))
+		terminal_fill(term, status, "Reason: {detail}\n");
+	terminal_fill(term, status, "[Note: {note}\n]");
+	terminal_fill(term, status,
+		      member_str(status, "released_at").p
+			      ? "It was released at {released_at@}, so it may have been sent.\n"
+			      : "It was never released.\n");
+}
+
+void show_status(const struct page *p)
+{
+	const struct json *job = json_get(p->record, "job");
+	const struct json *status = json_get(p->record, "status");
+
+	terminal_fill(p->term, job, member_str(job, "id").p ? "*{id}:* " : "*Job {job_no}:* ");
+	terminal_fill(p->term, status, headline_of(p));
+	if (strcmp(state_of(p)->name, "withdrawn") == 0)
+		put_withdrawal(p->term, status);
+	if (show_status_has_outcome(p))
+		show_outcome(p, "");
+	if (strcmp(state_of(p)->name, "needs_review") == 0)
+		terminal_printf(p->term,
+				"A reviewer can approve, edit or reject it in `draftmill ui`.\n");
+	if (!show_has_ended(p) && state_of(p)->kind != STOPPED)
+		put_progress(p);
+	terminal_fill(p->term, status, ERASURE);
+}
+
+void show_output(const struct page *p)
+{
+	const struct json *drafts = json_get(p->record, "drafts");
+	const struct json *version = show_draft_of(p, json_get(p->record, "outcome"), "draft_no");
+	const char *heading = "\n*DRAFT {draft_no} (not released)*\n";
+
+	if (!show_has_ended(p) && json_size(drafts))
+		version = json_item(drafts, json_size(drafts) - 1);
+	if (state_of(p)->kind == RELEASED) {
+		heading = "\n*OUTPUT*\n";
+		version = json_get(p->record, "output");
+	} else if (json_kind(json_get(p->record, "withheld_output")) == JSON_OBJECT) {
+		heading = strcmp(state_of(p)->name, "held") == 0 ? "\n*OUTPUT (on hold)*\n"
+								 : "\n*OUTPUT (do not send)*\n";
+		version = json_get(p->record, "withheld_output");
+	}
+	if (!member_str(version, "text").p)
+		return;
+	terminal_fill(p->term, version, heading);
+	show_version(p, NULL, version);
+}

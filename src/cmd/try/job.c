@@ -1,0 +1,143 @@
+/*
+ * cmd/try/job.c - runs one job with the worker's driver, on an event loop of its own.
+ *
+ * The audit trail acknowledges each step without storing it. Where a worker would park the job,
+ * such as for an invalid API key or an outage, the job ends with an error.
+ */
+#include "try.h"
+
+static void stepped(void *owner, const struct step_rows *rows, const struct loop_output *out,
+		    const struct history *h)
+{
+	struct tryout *tryout = owner;
+
+	try_print_step(&tryout->term, rows, out, h);
+	if (!rows->outcome)
+		return;
+	tryout->job_status = rows->output ? EXIT_DONE : EXIT_NO;
+	if (!results_add(&tryout->results, rows, h))
+		tryout->job_status = EXIT_IO;
+}
+
+static void attempt_failed(void *owner, const struct model *m, const struct response *response,
+			   int http_status)
+{
+	struct tryout *tryout = owner;
+
+	terminal_printf(&tryout->term, "  attempt failed: %s, HTTP status %d: ",
+			response_class_names[response->class], http_status);
+	terminal_say(&tryout->term, "{}\n", response->detail);
+	terminal_print(&tryout->term);
+}
+
+/* An interactive run fails rather than wait for a corrected API key or the end of an outage. */
+static void model_unavailable(void *owner, const struct model *m, enum response_class class,
+			      struct str setting)
+{
+	struct tryout *tryout = owner;
+
+	terminal_say(&tryout->term, "the model {} of provider {} also failed a probe; check {}\n",
+		     m->id, m->provider, setting);
+	terminal_print(&tryout->term);
+	tryout->job_status = class == RESPONSE_credentials || class == RESPONSE_rejected ||
+					     class == RESPONSE_too_large
+				     ? EXIT_CONFIG
+				     : EXIT_TEMPORARY;
+}
+
+static void parked(void *owner, const struct parking *parking)
+{
+	struct tryout *tryout = owner;
+
+	terminal_printf(&tryout->term, "a worker would park this job and resume it later\n");
+	terminal_print(&tryout->term);
+	if (tryout->job_status != EXIT_CONFIG)
+		tryout->job_status = EXIT_TEMPORARY;
+	reactor_stop(tryout->reactor);
+}
+
+/* The other hooks exist for Kafka and the database, so they do little or nothing here. */
+
+static int64_t number(void *owner)
+{
+	return ++((struct tryout *)owner)->last_job_no;
+}
+
+static bool may_act(void *owner)
+{
+	return true;
+}
+
+static void processing(void *owner, const struct record *m, int64_t job_no)
+{
+}
+
+static void settled(void *owner, const struct record *m, enum settled how)
+{
+}
+
+static void ended(void *owner, const struct step_rows *last)
+{
+	reactor_stop(((struct tryout *)owner)->reactor);
+}
+
+static void bad_message(void *owner, const struct bad_message *bad)
+{
+	BUG("%.*s: job_line_read() has accepted this job", STR_ARG(bad->reason));
+}
+
+static void fenced(void *owner, const char *why)
+{
+	BUG("fenced without a database");
+}
+
+static void offset_stored(void *owner, struct str topic, int32_t partition, int64_t next_offset)
+{
+}
+
+static const struct run_hooks hooks = {
+	.number = number,
+	.may_act = may_act,
+	.processing = processing,
+	.settled = settled,
+	.ended = ended,
+	.bad_message = bad_message,
+	.stepped = stepped,
+	.attempt_failed = attempt_failed,
+	.model_unavailable = model_unavailable,
+	.parked = parked,
+};
+static const struct trail_events trail_events = {.fenced = fenced, .offset_stored = offset_stored};
+
+int try_job(struct tryout *tryout, const struct job_line *job)
+{
+	tryout->reactor = reactor_new();
+	tryout->job_status = EXIT_SOFTWARE; /* until a hook sets it */
+
+	struct runs_config config = {.reactor = tryout->reactor,
+				     .settings = tryout->settings,
+				     .profiles = tryout->profiles,
+				     .only = job->profile,
+				     .cluster = "",
+				     .is_trial = true,
+				     .hooks = &hooks,
+				     .owner = tryout};
+	const struct record record = {.topic = STR_OF("try"), .value = job->value};
+	struct err err;
+
+	config.trail = trail_open(tryout->reactor, NULL, &trail_events, tryout);
+	trail_start(config.trail, 1);
+	struct runs *runs;
+	enum status status = runs_new(&config, &runs, &err);
+	if (status == ST_OK) {
+		runs_message(runs, &record, 0);
+		reactor_run(tryout->reactor);
+	} else {
+		fprintf(stderr, "draftmill try: %s\n", err.text);
+		tryout->job_status = status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG;
+	}
+	trail_free(config.trail);
+	runs_free(runs);
+	reactor_free(tryout->reactor);
+	return tryout->job_status;
+}

@@ -1,0 +1,87 @@
+/*
+ * cmd/try/results.c - saves the results to the file of --out, as CSV or as outcome events.
+ */
+#include "try.h"
+
+#include "ui/export.h"
+
+#include <strings.h>
+#include <unistd.h>
+
+enum { ROW_BYTES_MAX = 64 << 20 };
+
+bool results_open(struct results *results, const char *path)
+{
+	const char *suffix = strrchr(path, '.');
+
+	results->file = fopen(path, "r+e");
+	if (!results->file)
+		results->file = fopen(path, "we");
+	if (results->file && suffix && strcasecmp(suffix, ".csv") == 0)
+		results->export = export_new(EXPORT_CSV);
+	return results->file != NULL;
+}
+
+/* The file is truncated at the first result, so a run that fails early leaves it intact. */
+static void write_event(FILE *file, struct str event)
+{
+	if (ftello(file) == 0)
+		(void)!ftruncate(fileno(file), 0);
+	fprintf(file, "%.*s\n", STR_ARG(event));
+}
+
+/* As in `export`, a row has text only if the output is released. */
+static void add_row(struct export *export, const struct step_rows *rows, const struct history *h)
+{
+	const struct answer *output = rows->output ? &rows->output->text : &(struct answer){0};
+	struct buf row = BUF(ROW_BYTES_MAX);
+	struct json_out o = {.buf = &row};
+
+	json_open(&o, NULL, '{');
+	json_put_str(&o, "id", h->job->id);
+	json_put_str(&o, "text", output->text);
+	json_open(&o, "fields", '{');
+	for (int i = 0; i < h->profile->n_field; i++)
+		json_put_pair(&o, h->profile->field[i], answer_part(output, h->profile->field[i]));
+	json_close(&o, '}');
+	event_put_variables(&o, h->job->originals);
+	json_put_str(&o, "outcome", rows->outcome->outcome);
+	json_put_str(&o, "stop_reason", rows->outcome->stop_reason);
+	json_close(&o, '}');
+	export_add(export, buf_view(&row));
+	buf_release(&row);
+}
+
+/* Rewrites the file after each job, because a row may add a column and Ctrl-C must not lose
+ * rows. */
+static bool write_csv(const struct results *results)
+{
+	struct err err;
+
+	rewind(results->file);
+	(void)!ftruncate(fileno(results->file), 0);
+	if (export_write(results->export, results->file, &err) == ST_OK)
+		return true;
+	terminal_error(NULL, 0, "--out", err.text);
+	return false;
+}
+
+bool results_add(struct results *results, const struct step_rows *last, const struct history *h)
+{
+	if (results->export) {
+		add_row(results->export, last, h);
+		return write_csv(results);
+	}
+	for (int i = 0; results->file && i < last->n_event; i++)
+		if (str_is(last->event[i].kind, "outcome"))
+			write_event(results->file, last->event[i].payload);
+	return true;
+}
+
+bool results_close(struct results *results)
+{
+	const bool has_failed = ferror(results->file);
+
+	export_free(results->export);
+	return fclose(results->file) == 0 && !has_failed;
+}

@@ -1,0 +1,129 @@
+/*
+ * cmd/try/steps.c - prints each step of a job as it happens.
+ */
+#include "try.h"
+
+#include "base/decimal.h"
+#include "loop/compare.h"
+#include "loop/refinement.h"
+
+static void print_checks(struct terminal *term, const struct draft *d)
+{
+	terminal_printf(term, "  draft %d, %s: %d of %d checks failed\n", d->no,
+			origin_names[d->origin], d->n_failed, d->n_result);
+	for (int i = 0; i < d->n_result; i++) {
+		const struct check_result *r = &d->result[i];
+
+		if (r->status == CHECK_SKIPPED)
+			terminal_say(term, "    skipped {}: {}\n", r->check->name, r->detail);
+		if (r->status == CHECK_FAILED)
+			terminal_say(term,
+				     check_is_hard(r) ? "    hard {}: {}\n" : "    soft {}: {}\n",
+				     r->check->name, r->detail);
+	}
+}
+
+static void print_refinement(struct terminal *term, const struct refinement_result *r)
+{
+	if (r->n_spans)
+		terminal_printf(term, "  %d of %d spans edited\n", r->n_edits, r->n_spans);
+	if (r->rejected.p)
+		terminal_printf(term, "  rejected (%.*s): %s\n", STR_ARG(r->rejected),
+				refinement_explain(r->rejected));
+}
+
+static void print_issue(struct terminal *term, const struct issue *i)
+{
+	terminal_printf(term, "    %lld ", (long long)i->severity);
+	terminal_line(term, i->category);
+	if (i->source.p)
+		terminal_say(term, ", source {}", i->source);
+	else if (i->invalid_citation.p)
+		terminal_say(term, ", cites unknown source {}", i->invalid_citation);
+	terminal_say(term, ": \"{}\" -> {}\n", i->snippet, i->suggestion);
+}
+
+static void print_critique(struct terminal *term, const struct critique *c)
+{
+	if (!c->valid) {
+		terminal_say(term, c->tool.p ? "  tool failed: {}" : "  invalid critique: {}",
+			     c->invalid_reason);
+		if (c->reasons.p)
+			terminal_say(term, "; {}", c->reasons);
+		terminal_printf(term, "\n");
+		return;
+	}
+	if (c->tool.p)
+		terminal_printf(term, "  %.*s: %d found\n", STR_ARG(c->tool), c->n_issue);
+	else if (c->score < 0)
+		terminal_printf(term, "  critique: %s\n", c->pass ? "pass" : "fail");
+	else
+		terminal_printf(term, "  critique: %s, score %lld\n", c->pass ? "pass" : "fail",
+				(long long)c->score);
+	for (int i = 0; i < c->n_issue; i++)
+		print_issue(term, &c->issue[i]);
+}
+
+static void print_comparison(struct terminal *term, const struct loop_output *out)
+{
+	const struct comparison *c = out->comparison;
+
+	if (c && c->better != BETTER_invalid)
+		terminal_printf(term, "  comparison, draft %d first: %s\n", c->first_no,
+				better_names[c->better]);
+	if (c && c->better == BETTER_invalid)
+		terminal_say(term, "  invalid comparison: {}\n", c->invalid_reason);
+	if (out->choice)
+		terminal_printf(term, "  chosen: draft %d (%s)\n", out->choice->draft_no,
+				compare_explain(out->choice->reason));
+}
+
+static void print_response(struct terminal *term, const struct step_row *s)
+{
+	terminal_printf(term, "%.*s %.*s call %lld: %.*s", STR_ARG(s->input), STR_ARG(s->role),
+			(long long)s->call_no, STR_ARG(s->class));
+	if (s->input_tokens != ROW_NULL && s->output_tokens != ROW_NULL)
+		terminal_printf(term, ", %lld tokens in, %lld out", (long long)s->input_tokens,
+				(long long)s->output_tokens);
+	terminal_printf(term, ", %s, %lld ms\n", usd_format(s->cost_micro_usd).text,
+			(long long)s->latency_ms);
+}
+
+/* Ends with the output, or with what a reviewer's approval would release. */
+static void print_end(struct terminal *term, const struct outcome_row *o, const struct history *h)
+{
+	terminal_printf(
+		term, "\n%.*s: %.*s (%s)\n", STR_ARG(o->outcome), STR_ARG(o->stop_reason),
+		stop_reason_explain(h->arena, stop_reason_read(o->stop_reason), o->cap, false).p);
+	if (o->self_critiqued)
+		terminal_printf(term, "Note: " SELF_CRITIQUED "\n");
+	terminal_count(term, o->n_calls, "call");
+	terminal_printf(term, ", ");
+	terminal_count(term, o->input_tokens, "token");
+	terminal_printf(term, " in, %lld out, %s, %lld ms in model calls\n\n",
+			(long long)o->output_tokens, usd_format(o->cost_micro_usd).text,
+			(long long)o->active_ms);
+	if (o->draft_no == ROW_NULL)
+		return;
+	const struct answer draft = answer_of_draft(&h->draft[o->draft_no]);
+
+	terminal_block(term, output_render(h->arena, h->profile, h->job, &draft).text);
+}
+
+void try_print_step(struct terminal *term, const struct step_rows *rows,
+		    const struct loop_output *out, const struct history *h)
+{
+	if (rows->step.call_no != ROW_NULL)
+		print_response(term, &rows->step);
+	if (out->refinement)
+		print_refinement(term, out->refinement);
+	if (out->draft)
+		print_checks(term, out->draft);
+	print_comparison(term, out);
+	if (out->critique)
+		print_critique(term, out->critique);
+	terminal_printf(term, "=> %.*s\n", STR_ARG(out->action));
+	if (rows->outcome)
+		print_end(term, rows->outcome, h);
+	terminal_print(term);
+}
