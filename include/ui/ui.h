@@ -16,18 +16,13 @@ struct ui;
  * in `name_header`, and must either use the Unix socket or send the secret. All strings are
  * borrowed. */
 struct ui_setup {
-	const char *conninfo;	       /* with the reviewer's login */
-	const char *operator_conninfo; /* NULL: it serves reviewers only */
-	const char *const *operator;   /* the names of the users who get that login */
-	int n_operator;
+	const struct settings *settings;  /* for the logins, the operators and the profile files */
 	const char *listen, *socket_path; /* see base/server/site.h */
 	const char *name;
 	const char *name_header;
-	struct str secret;  /* optional */
-	const char *origin; /* the public origin; if NULL, the Host header is used */
-	int64_t review_cost_micro_usd;
-	const struct settings *settings; /* for reading the profile files */
-	const char **setting_option;	 /* options that give a command these settings */
+	struct str secret;	     /* optional */
+	const char *origin;	     /* the public origin; if NULL, the Host header is used */
+	const char **setting_option; /* options that give a command these settings */
 	int n_setting_option;
 };
 

@@ -45,17 +45,12 @@ static enum status read_setup(const struct invocation *cmd, struct ui_setup *set
 	const char *secret_file = command_value(cmd, "secret-file");
 
 	*setup = (struct ui_setup){
-		.conninfo = cmd->settings.database_conninfo,
-		.operator_conninfo = cmd->settings.ui_operator_conninfo,
-		.operator= cmd->settings.ui_operator,
-		.n_operator = cmd->settings.n_ui_operator,
+		.settings = &cmd->settings,
 		.listen = command_value(cmd, "listen"),
 		.socket_path = command_value(cmd, "socket"),
 		.name = command_value(cmd, "as"),
 		.name_header = command_value(cmd, "name-header"),
 		.origin = command_value(cmd, "origin"),
-		.settings = &cmd->settings,
-		.review_cost_micro_usd = cmd->settings.review_cost_micro_usd,
 	};
 	pass_settings(cmd, setup);
 	if (setup->listen && setup->socket_path)

@@ -8,6 +8,7 @@
 #include "access.h"
 
 #include "base/text.h"
+#include "config/settings.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -66,7 +67,7 @@ enum status access_check_setup(const struct ui_setup *setup, struct err *err)
 			       "--secret-file: the secret is shorter than %d bytes; "
 			       "generate one with `openssl rand -hex 32`",
 			       SECRET_BYTES_MIN);
-	if (!setup->operator_conninfo != (setup->n_operator == 0))
+	if (!setup->settings->ui_operator_conninfo != (setup->settings->n_ui_operator == 0))
 		return err_set(err, ST_INVALID,
 			       "set both ui.operators and ui.operator_conninfo, or neither");
 	if (setup->origin && host_of(str_c(setup->origin)).n == 0)
@@ -144,8 +145,8 @@ const char *access_reviewer(const struct ui_setup *setup, struct exchange *x)
 
 bool access_is_operator(const struct ui_setup *setup, const char *name)
 {
-	for (int i = 0; i < setup->n_operator; i++)
-		if (strcmp(setup->operator[i], name) == 0)
+	for (int i = 0; i < setup->settings->n_ui_operator; i++)
+		if (strcmp(setup->settings->ui_operator[i], name) == 0)
 			return true;
 	return false;
 }

@@ -91,7 +91,9 @@ static const char **environment_of(struct ui_request *req)
 	const char **environment = arena_array(req->a, const char *, n + 3);
 
 	n = 0;
-	environment[n++] = arena_printf(req->a, "%s%s", login, req->ui->setup.operator_conninfo).p;
+	environment[n++] =
+		arena_printf(req->a, "%s%s", login, req->ui->setup.settings->ui_operator_conninfo)
+			.p;
 	environment[n++] = arena_printf(req->a, "%s%s", actor, req->reviewer).p;
 	for (char **entry = environ; *entry; entry++)
 		if (!str_starts(str_c(*entry), login) && !str_starts(str_c(*entry), actor))

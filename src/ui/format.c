@@ -7,11 +7,14 @@
 #include "base/locale.h"
 #include "base/text.h"
 #include "base/timestamp.h"
+#include "base/zone.h"
 
 #include <math.h>
 #include <time.h>
 
 #define MINUS "\u2212"
+
+enum { DATE_BYTES_MAX = 32 };
 
 static const char *count_of(struct ui_request *req, double n)
 {
@@ -19,22 +22,19 @@ static const char *count_of(struct ui_request *req, double n)
 		.p;
 }
 
+static const char *short_usd_of(struct ui_request *req, double usd)
+{
+	return arena_printf(req->a, "%s", usd_format(llround(usd * 1e6)).text).p;
+}
+
 /* The cost of one job is a few cents, so small amounts get four decimals. */
 static const char *usd_of(struct ui_request *req, double usd)
 {
 	const char *sign = usd < 0 ? MINUS : "";
-	const long long cents = llround(fabs(usd) * 100);
 
-	if (usd != 0 && cents < 10)
+	if (usd != 0 && llround(fabs(usd) * 100) < 10)
 		return arena_printf(req->a, "%s$%.4f", sign, fabs(usd)).p;
-	return arena_printf(req->a, "%s$%s.%02lld", sign, format_count(req, cents / 100),
-			    cents % 100)
-		.p;
-}
-
-static const char *short_usd_of(struct ui_request *req, double usd)
-{
-	return arena_printf(req->a, "%s", usd_format(llround(usd * 1e6)).text).p;
+	return arena_printf(req->a, "%s%s", sign, short_usd_of(req, fabs(usd))).p;
 }
 
 static const char *rough_usd_of(struct ui_request *req, double usd)
@@ -55,16 +55,15 @@ static const char *points_of(struct ui_request *req, double change)
 
 static const char *duration_of(struct ui_request *req, double seconds)
 {
-	enum { MINUTE = 60, HOUR = 60 * MINUTE, DAY = 24 * HOUR };
 
-	if (seconds < MINUTE)
+	if (seconds < MINUTE_S)
 		return tr(req, "{n} s", "n", arena_printf(req->a, "%.*f", seconds < 10, seconds).p,
 			  NULL);
-	if (seconds < HOUR)
-		return tr(req, "{n} min", "n", count_of(req, floor(seconds / MINUTE)), NULL);
-	if (seconds < 2 * DAY)
-		return tr(req, "{n} h", "n", count_of(req, floor(seconds / HOUR)), NULL);
-	return tr(req, "{n} days", "n", count_of(req, floor(seconds / DAY)), NULL);
+	if (seconds < HOUR_S)
+		return tr(req, "{n} min", "n", count_of(req, floor(seconds / MINUTE_S)), NULL);
+	if (seconds < 2 * DAY_S)
+		return tr(req, "{n} h", "n", count_of(req, floor(seconds / HOUR_S)), NULL);
+	return tr(req, "{n} days", "n", count_of(req, floor(seconds / DAY_S)), NULL);
 }
 
 static bool read_time(struct ui_request *req, struct str text, struct tm *out)
@@ -77,22 +76,18 @@ static bool read_time(struct ui_request *req, struct str text, struct tm *out)
 	return gmtime_r(&(time_t){unix_ms / 1000}, out) != NULL;
 }
 
+/* The program stays in the C locale, where the months have their English names. */
 static const char *date_of(struct ui_request *req, const struct tm *t)
 {
-	static const char months[][4] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-					 "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-	const int year = t->tm_year + 1900;
 	struct tm now;
 	const bool has_year = gmtime_r(&(time_t){time(NULL)}, &now)->tm_year != t->tm_year;
+	char *text = arena_alloc(req->a, DATE_BYTES_MAX);
 
 	if (req->language == LANG_JA)
-		return arena_printf(req->a, "%s%d月%d日",
-				    has_year ? arena_printf(req->a, "%d年", year).p : "",
-				    t->tm_mon + 1, t->tm_mday)
-			.p;
-	return arena_printf(req->a, "%s %d%s", months[t->tm_mon], t->tm_mday,
-			    has_year ? arena_printf(req->a, ", %d", year).p : "")
-		.p;
+		strftime(text, DATE_BYTES_MAX, has_year ? "%Y年%-m月%-d日" : "%-m月%-d日", t);
+	else
+		strftime(text, DATE_BYTES_MAX, has_year ? "%b %-d, %Y" : "%b %-d", t);
+	return text;
 }
 
 static const char *time_of(struct ui_request *req, const struct tm *t)

@@ -25,12 +25,17 @@
 
 enum { PAGE_ROUTES_MAX = 12 };
 
+enum route_access {
+	FOR_OPERATORS,
+	FOR_OPERATOR_UPLOADS, /* the form is multipart, and may have a file */
+	FOR_EVERYONE,
+};
+
 struct route {
-	const char *method, *path;
+	const char *method;
+	const char *path; /* a final "*" matches any rest */
 	void (*handle)(struct ui_request *);
-	bool is_prefix; /* also matches every path that begins with `path` */
-	bool is_for_operators;
-	bool expects_file; /* the form is multipart; only for operators */
+	enum route_access access;
 };
 
 struct page {

@@ -83,6 +83,14 @@ const struct json *request_parse(struct ui_request *req, struct str text)
 	return document->root;
 }
 
+struct str request_json_text(struct ui_request *req, const struct json *value)
+{
+	struct buf text = BUF(PAGE_BYTES_MAX);
+
+	json_print(value, &text);
+	return arena_take(req->a, &text);
+}
+
 /* Without @refusal, a refusal is an error. */
 const struct json *request_try_params(struct ui_request *req, const char **refusal, const char *sql,
 				      const char *const *param, int n)
@@ -211,7 +219,7 @@ static void put_navigation(struct ui_request *req)
 	for (int i = 0; ui_pages[i]; i++) {
 		const struct page *page = ui_pages[i];
 
-		if (!page->title || (page->route[0].is_for_operators && !req->is_operator))
+		if (!page->title || (page->route[0].access != FOR_EVERYONE && !req->is_operator))
 			continue;
 		json_open(&req->data, NULL, '{');
 		request_put(req, "href", page->route[0].path);
@@ -274,7 +282,7 @@ void request_run(const struct ui *ui, struct exchange *x, const struct page *pag
 	req->pg = pool_acquire(pool, &err);
 	if (!req->pg)
 		request_fail(req, &err);
-	else if (route->is_for_operators && !req->is_operator)
+	else if (route->access != FOR_EVERYONE && !req->is_operator)
 		request_error_page(req, HTTP_FORBIDDEN,
 				   tr(req, "Only operators can use this page.", NULL));
 	else if (is_post(req) && !access_has_token(req))

@@ -60,19 +60,18 @@ const char *request_uuid(const struct ui_request *, const char *name);
 
 /* Runs a query that returns one JSON value. Returns NULL for no rows, SQL NULL, or an error. */
 #define request_query(request, sql, ...)                                                           \
-	request_query_params((request), (sql), (const char *[]){__VA_ARGS__},                      \
-			     sizeof((const char *[]){__VA_ARGS__}) / sizeof(const char *))
+	request_query_params((request), (sql), QUERY_PARAMS(__VA_ARGS__))
 const struct json *request_query_params(struct ui_request *, const char *sql,
 					const char *const *param, int n);
 /* Like request_query(), for a routine that may refuse. A refusal is not an error: *refusal becomes
  * a sentence for a notice on the page, and later queries still run. Otherwise it becomes NULL. */
 #define request_try(request, refusal, sql, ...)                                                    \
-	request_try_params((request), (refusal), (sql), (const char *[]){__VA_ARGS__},             \
-			   sizeof((const char *[]){__VA_ARGS__}) / sizeof(const char *))
+	request_try_params((request), (refusal), (sql), QUERY_PARAMS(__VA_ARGS__))
 const struct json *request_try_params(struct ui_request *, const char **refusal, const char *sql,
 				      const char *const *param, int n);
 /* Parses trusted JSON. Returns NULL if @text is absent or invalid. */
 const struct json *request_parse(struct ui_request *, struct str text);
+struct str request_json_text(struct ui_request *, const struct json *);
 /* Logs the error. The reviewer will get the error page. */
 void request_fail(struct ui_request *, const struct err *);
 

@@ -44,18 +44,23 @@ static void not_found(struct ui_request *req)
 	request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such page.", NULL));
 }
 
+static bool matches(const char *pattern, struct str path)
+{
+	const struct str prefix = {pattern, strcspn(pattern, "*")};
+
+	return str_eq(prefix, pattern[prefix.n] ? str_sub(path, 0, prefix.n) : path);
+}
+
 static const struct route *find_route(struct str method, struct str path, const struct page **out)
 {
-	static const struct route unknown = {.handle = not_found};
+	static const struct route unknown = {.handle = not_found, .access = FOR_EVERYONE};
 
 	for (const struct page *const *page = ui_pages; *page; page++) {
 		for (int i = 0; i < PAGE_ROUTES_MAX && (*page)->route[i].path; i++) {
 			const struct route *route = &(*page)->route[i];
-			const bool matches = route->is_prefix ? str_starts(path, route->path)
-							      : str_is(path, route->path);
 
 			*out = *page;
-			if (matches && str_is(method, route->method))
+			if (matches(route->path, path) && str_is(method, route->method))
 				return route;
 		}
 	}
@@ -69,8 +74,9 @@ static void admit(void *owner, struct exchange *x)
 	const struct ui *ui = owner;
 	const char *denial = access_denial(&ui->setup, x);
 	const struct page *page;
+	const struct route *route = find_route(str_c(x->method), str_c(x->path), &page);
 
-	x->expects_file = find_route(str_c(x->method), str_c(x->path), &page)->expects_file;
+	x->expects_file = route->access == FOR_OPERATOR_UPLOADS;
 	if (!denial && x->expects_file &&
 	    !access_is_operator(&ui->setup, access_reviewer(&ui->setup, x)))
 		denial = "Only operators can upload files.";
@@ -184,9 +190,11 @@ enum status ui_open(const struct ui_setup *setup, struct ui **out, struct err *e
 	struct arena *a = arena_new();
 	struct ui *ui = arena_array(a, struct ui, 1);
 
-	*ui = (struct ui){.setup = *setup, .a = a, .reviewer_pool = pool_new(setup->conninfo)};
-	if (setup->operator_conninfo)
-		ui->operator_pool = pool_new(setup->operator_conninfo);
+	*ui = (struct ui){.setup = *setup,
+			  .a = a,
+			  .reviewer_pool = pool_new(setup->settings->database_conninfo)};
+	if (setup->settings->ui_operator_conninfo)
+		ui->operator_pool = pool_new(setup->settings->ui_operator_conninfo);
 	ui->count_cache = count_cache_new();
 	ui->uploads = uploads_new();
 	read_files(ui);

@@ -139,7 +139,7 @@ def test_a_login_with_both_roles_reads_everything(stack):
 def all_paths():
     """Returns every path that a page's handler or template mentions."""
     source = "".join(path.read_text() for path in pathlib.Path(ROOT, "src/ui").glob("pa*/*"))
-    return set(re.findall(r'"(/[a-z./-]*)["?{]', source)) - {"/style.css", "/ui.js"}
+    return set(re.findall(r'"(/[a-z./-]*)["?{*]', source)) - {"/style.css", "/ui.js"}
 
 
 def test_no_page_shows_a_reviewer_another_job(stack):

@@ -1,4 +1,5 @@
 """The batches, batch and compare pages: each state, each action, and who may use them."""
+import pathlib
 import re
 import urllib.parse
 
@@ -106,6 +107,23 @@ def test_a_batch_is_paused_resumed_and_canceled(stack, olga):
         assert refused.status == 409 and "This batch is canceled" in refused.text
     assert stack.sql("SELECT state FROM draftmill.batch_change WHERE actor = 'olga' "
                      "ORDER BY change_no") == [("paused",), ("running",), ("canceled",)]
+
+
+def test_a_change_that_fails_gets_the_error_page(stack, olga):
+    page = olga.get(link(HOSTILE))
+    stack.sql("ALTER FUNCTION draftmill.change_batch RENAME TO missing")
+    try:
+        assert olga.post("/batch/pause", page).status == 503
+    finally:
+        stack.sql("ALTER FUNCTION draftmill.missing RENAME TO change_batch")
+
+
+def test_a_profile_without_variables_or_samples_has_a_sample_file(stack, olga):
+    profile = pathlib.Path(stack.config).parent / "profiles/bare.yaml"
+    profile.write_text("models: {generator: drafting, critic: critiquing}\n")
+    sample = olga.get("/new-batch/sample.csv?profile=bare")
+    profile.unlink()
+    assert "id,language,task" in sample.html
 
 
 @pytest.mark.parametrize("reason, words", [

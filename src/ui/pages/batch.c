@@ -23,14 +23,13 @@ static void put_comparison(struct ui_request *req, const char *name)
 {
 	const struct json *comparison = request_query(req, SQL(comparison_result), name);
 	const char *tab = request_field(req, "show");
-	struct buf text = BUF(PAGE_BYTES_MAX);
 
 	if (!comparison)
 		return;
-	json_print(comparison, &text);
 	request_put_json(req, "comparison", comparison);
-	request_put_json(req, "table",
-			 request_query(req, SQL(ui_compare_metrics), arena_take(req->a, &text).p));
+	request_put_json(
+		req, "table",
+		request_query(req, SQL(ui_compare_metrics), request_json_text(req, comparison).p));
 	request_put_json(req, "list",
 			 request_query(req, SQL(ui_compare_pairs), name, tab ? tab : "all",
 				       request_number(req, "from", INT64_MAX)));
@@ -100,7 +99,7 @@ static void change(struct ui_request *req, const char *state, const char *micro_
 		request_try(req, &refusal, SQL(ui_batch_change), request_batch(req, "name"), state,
 			    micro_usd, req->reviewer);
 
-	if (str_is(json_str(result), "canceled") && !str_is(str_c(state), "canceled"))
+	if (result && str_is(json_str(result), "canceled") && !str_is(str_c(state), "canceled"))
 		refusal = tr(req, "This batch is canceled, so it cannot be changed.", NULL);
 	conclude(req, target, refusal);
 }
@@ -171,36 +170,12 @@ static void spot_check_post(struct ui_request *req)
 
 const struct page batch_page = {
 	.section = &batches_page,
-	.route[0] = {.method = "GET",
-		     .path = "/batch",
-		     .handle = batch_get,
-		     .is_for_operators = true},
-	.route[1] = {.method = "GET",
-		     .path = "/compare",
-		     .handle = batch_get,
-		     .is_for_operators = true},
-	.route[2] = {.method = "POST",
-		     .path = "/batch/pause",
-		     .handle = pause_post,
-		     .is_for_operators = true},
-	.route[3] = {.method = "POST",
-		     .path = "/batch/resume",
-		     .handle = resume_post,
-		     .is_for_operators = true},
-	.route[4] = {.method = "POST",
-		     .path = "/batch/cancel",
-		     .handle = cancel_post,
-		     .is_for_operators = true},
-	.route[5] = {.method = "POST",
-		     .path = "/batch/budget",
-		     .handle = budget_post,
-		     .is_for_operators = true},
-	.route[6] = {.method = "POST",
-		     .path = "/batch/release",
-		     .handle = release_post,
-		     .is_for_operators = true},
-	.route[7] = {.method = "POST",
-		     .path = "/batch/spot-check",
-		     .handle = spot_check_post,
-		     .is_for_operators = true},
+	.route = {{"GET", "/batch", batch_get, FOR_OPERATORS},
+		  {"GET", "/compare", batch_get, FOR_OPERATORS},
+		  {"POST", "/batch/pause", pause_post, FOR_OPERATORS},
+		  {"POST", "/batch/resume", resume_post, FOR_OPERATORS},
+		  {"POST", "/batch/cancel", cancel_post, FOR_OPERATORS},
+		  {"POST", "/batch/budget", budget_post, FOR_OPERATORS},
+		  {"POST", "/batch/release", release_post, FOR_OPERATORS},
+		  {"POST", "/batch/spot-check", spot_check_post, FOR_OPERATORS}},
 };

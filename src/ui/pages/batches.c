@@ -20,9 +20,6 @@ static void home_get(struct ui_request *req)
 
 const struct page batches_page = {
 	.title = "Batches",
-	.route[0] = {.method = "GET",
-		     .path = "/batches",
-		     .handle = batches_get,
-		     .is_for_operators = true},
-	.route[1] = {.method = "GET", .path = "/", .handle = home_get},
+	.route = {{"GET", "/batches", batches_get, FOR_OPERATORS},
+		  {"GET", "/", home_get, FOR_EVERYONE}},
 };

@@ -6,11 +6,13 @@
  */
 #include "ui/pages.h"
 
+#include "config/settings.h"
+
 static void dashboard_get(struct ui_request *req)
 {
 	const char *profile = request_field(req, "profile");
-	const char *price =
-		arena_printf(req->a, "%lld", (long long)req->ui->setup.review_cost_micro_usd).p;
+	const long long micro_usd = req->ui->setup.settings->review_cost_micro_usd;
+	const char *price = arena_printf(req->a, "%lld", micro_usd).p;
 
 	request_put(req, "profile", profile);
 	request_put_json(req, "dashboard", request_query(req, SQL(ui_dashboard), profile, price));
@@ -19,5 +21,5 @@ static void dashboard_get(struct ui_request *req)
 
 const struct page dashboard_page = {
 	.title = "Dashboard",
-	.route[0] = {.method = "GET", .path = "/dashboard", .handle = dashboard_get},
+	.route = {{"GET", "/dashboard", dashboard_get, FOR_EVERYONE}},
 };

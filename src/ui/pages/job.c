@@ -20,14 +20,6 @@ static bool succeeds(struct ui_request *req, enum status status, const struct er
 	return status == ST_OK;
 }
 
-static struct str text_of(struct ui_request *req, const struct json *value)
-{
-	struct buf text = BUF(PAGE_BYTES_MAX);
-
-	json_print(value, &text);
-	return arena_take(req->a, &text);
-}
-
 static void respond_not_found(struct ui_request *req)
 {
 	request_error_page(req, HTTP_NOT_FOUND, tr(req, "There is no such job.", NULL));
@@ -79,7 +71,7 @@ static void put_entry(struct ui_request *req, const struct json *entry)
 static enum status put_record(struct ui_request *req, const char *job_no, const struct json *record,
 			      struct err *err)
 {
-	const char *param[] = {job_no, text_of(req, record).p};
+	const char *param[] = {job_no, request_json_text(req, record).p};
 	struct json *page = NULL, *timeline = NULL;
 	enum status status = query_json(req->pg, SQL(ui_job_page), param, 2, &page, err);
 
@@ -169,7 +161,7 @@ static void download_get(struct ui_request *req)
 	if (json_kind(json_get(record, "job")) == JSON_OBJECT) {
 		req->exchange->status = HTTP_OK;
 		req->exchange->type = "application/json";
-		req->exchange->body = text_of(req, record);
+		req->exchange->body = request_json_text(req, record);
 	} else {
 		respond_not_found(req);
 	}
@@ -206,13 +198,7 @@ static void withdraw_post(struct ui_request *req)
 
 const struct page job_page = {
 	.section = &jobs_page,
-	.route[0] = {.method = "GET", .path = "/job", .handle = job_get, .is_for_operators = true},
-	.route[1] = {.method = "GET",
-		     .path = "/job.json",
-		     .handle = download_get,
-		     .is_for_operators = true},
-	.route[2] = {.method = "POST",
-		     .path = "/withdraw",
-		     .handle = withdraw_post,
-		     .is_for_operators = true},
+	.route = {{"GET", "/job", job_get, FOR_OPERATORS},
+		  {"GET", "/job.json", download_get, FOR_OPERATORS},
+		  {"POST", "/withdraw", withdraw_post, FOR_OPERATORS}},
 };

@@ -82,7 +82,7 @@ static void download_comparison(struct ui_request *req)
 
 const struct page jobs_page = {
 	.title = "Jobs",
-	.route = {{"GET", "/jobs", show_jobs, .is_for_operators = true},
-		  {"GET", "/jobs.csv", download_jobs, .is_for_operators = true},
-		  {"GET", "/compare.csv", download_comparison, .is_for_operators = true}},
+	.route = {{"GET", "/jobs", show_jobs, FOR_OPERATORS},
+		  {"GET", "/jobs.csv", download_jobs, FOR_OPERATORS},
+		  {"GET", "/compare.csv", download_comparison, FOR_OPERATORS}},
 };

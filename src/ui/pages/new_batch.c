@@ -230,10 +230,7 @@ static void receive(struct ui_request *req)
 		new_batch_form(req, HTTP_UNPROCESSABLE, error);
 		return;
 	}
-	struct buf text = BUF(PAGE_BYTES_MAX);
-
-	json_print(preview, &text);
-	upload.preview = arena_take(req->a, &text);
+	upload.preview = request_json_text(req, preview);
 	request_redirect(
 		req, request_link(req, "/new-batch/preview", "upload", uploads_add(req, &upload)));
 }
@@ -292,7 +289,8 @@ static void download_sample(struct ui_request *req)
 	for (int i = 0; i < profile->n_variable; i++)
 		put_column(row, profile->variable[i].name,
 			   json_get(variables, profile->variable[i].name.p));
-	for (size_t i = 0; !profile->n_variable && json_member(variables, i, &key, &value); i++)
+	for (size_t i = 0;
+	     !profile->n_variable && variables && json_member(variables, i, &key, &value); i++)
 		put_column(row, key, value);
 	buf_printf(&row[0], "\r\n%s\r\n", row[1].p);
 	new_batch_download(req, &row[0]);
@@ -310,17 +308,7 @@ void new_batch_download(struct ui_request *req, struct buf *csv)
 
 const struct page new_batch_page = {
 	.section = &batches_page,
-	.route = {{.method = "GET",
-		   .path = "/new-batch",
-		   .handle = show_form,
-		   .is_for_operators = true},
-		  {.method = "POST",
-		   .path = "/new-batch",
-		   .handle = receive,
-		   .is_for_operators = true,
-		   .expects_file = true},
-		  {.method = "GET",
-		   .path = "/new-batch/sample.csv",
-		   .handle = download_sample,
-		   .is_for_operators = true}},
+	.route = {{"GET", "/new-batch", show_form, FOR_OPERATORS},
+		  {"POST", "/new-batch", receive, FOR_OPERATOR_UPLOADS},
+		  {"GET", "/new-batch/sample.csv", download_sample, FOR_OPERATORS}},
 };

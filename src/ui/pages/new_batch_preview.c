@@ -262,14 +262,10 @@ static void discard(struct ui_request *req)
 	request_redirect(req, "/batches");
 }
 
-#define ROUTE(verb, name, handler)                                                                 \
-	{                                                                                          \
-		.method = (verb), .path = "/new-batch/" name, .handle = (handler),                 \
-		.is_for_operators = true                                                           \
-	}
-
 const struct page new_batch_preview_page = {
 	.section = &batches_page,
-	.route = {ROUTE("GET", "preview", show), ROUTE("GET", "invalid.csv", download_invalid),
-		  ROUTE("POST", "start", start), ROUTE("POST", "discard", discard)},
+	.route = {{"GET", "/new-batch/preview", show, FOR_OPERATORS},
+		  {"GET", "/new-batch/invalid.csv", download_invalid, FOR_OPERATORS},
+		  {"POST", "/new-batch/start", start, FOR_OPERATORS},
+		  {"POST", "/new-batch/discard", discard, FOR_OPERATORS}},
 };

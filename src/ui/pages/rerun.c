@@ -139,13 +139,7 @@ static void evaluate(struct ui_request *req)
 
 const struct page rerun_page = {
 	.section = &batches_page,
-	.route = {{.method = "GET",
-		   .path = "/rerun",
-		   .handle = show_result,
-		   .is_for_operators = true},
-		  {.method = "POST", .path = "/rerun", .handle = rerun, .is_for_operators = true},
-		  {.method = "POST",
-		   .path = "/evaluate",
-		   .handle = evaluate,
-		   .is_for_operators = true}},
+	.route = {{"GET", "/rerun", show_result, FOR_OPERATORS},
+		  {"POST", "/rerun", rerun, FOR_OPERATORS},
+		  {"POST", "/evaluate", evaluate, FOR_OPERATORS}},
 };

@@ -264,9 +264,9 @@ static void review_get(struct ui_request *req)
 const struct page review_page = {
 	.title = "Review",
 	.count_waiting = queue_waiting,
-	.route[0] = {.method = "GET", .path = "/review", .handle = next_review_get},
-	.route[1] = {.method = "GET", .path = "/review/", .handle = review_get, .is_prefix = true},
-	.route[2] = {.method = "POST", .path = "/decide", .handle = review_decide_post},
-	.route[3] = {.method = "POST", .path = "/check", .handle = review_check_post},
-	.route[4] = {.method = "POST", .path = "/undo", .handle = review_undo_post},
+	.route = {{"GET", "/review", next_review_get, FOR_EVERYONE},
+		  {"GET", "/review/*", review_get, FOR_EVERYONE},
+		  {"POST", "/decide", review_decide_post, FOR_EVERYONE},
+		  {"POST", "/check", review_check_post, FOR_EVERYONE},
+		  {"POST", "/undo", review_undo_post, FOR_EVERYONE}},
 };

@@ -141,7 +141,7 @@ static void score_post(struct ui_request *req)
 
 const struct page sample_page = {
 	.section = &review_page,
-	.route[0] = {.method = "GET", .path = "/spot-check", .handle = spot_check_get},
-	.route[1] = {.method = "GET", .path = "/sample", .handle = sample_get},
-	.route[2] = {.method = "POST", .path = "/score", .handle = score_post},
+	.route = {{"GET", "/spot-check", spot_check_get, FOR_EVERYONE},
+		  {"GET", "/sample", sample_get, FOR_EVERYONE},
+		  {"POST", "/score", score_post, FOR_EVERYONE}},
 };
