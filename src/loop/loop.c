@@ -59,6 +59,14 @@ struct loop {
 	struct journal journal;
 };
 
+/* The loop is a cycle, so these are called before they are defined. */
+static void assess_draft(struct loop *loop, const struct draft *draft);
+static void refine(struct loop *loop, const struct draft *draft);
+static void refine_if_allowed(struct loop *loop, const struct draft *draft);
+static void add_refined_draft(struct loop *loop);
+static void next_candidate(struct loop *loop, const struct call *call, enum stop_reason reason);
+static void skip_or_give_up(struct loop *loop, const struct call *call, enum stop_reason reason);
+
 /* --- ending a job --- */
 
 static void finish(struct loop *loop, enum stop_reason reason, int draft_no)
@@ -171,8 +179,6 @@ static void call_or_give_up(struct loop *loop, struct call call)
 		give_up(loop, reason);
 }
 
-static void skip_or_give_up(struct loop *loop, const struct call *call, enum stop_reason reason);
-
 /* Repeats a call whose response had defects. If it was already a repeat, fails with @reason. */
 static void repeat_call(struct loop *loop, const struct call *call, struct defects defects,
 			enum stop_reason reason)
@@ -205,12 +211,6 @@ static const struct draft *add_first_draft(struct loop *loop, struct draft draft
 	loop->out->draft = loop->journal.checked = history_add_draft(&loop->history, &draft);
 	return loop->out->draft;
 }
-
-static void assess_draft(struct loop *loop, const struct draft *draft);
-static void refine(struct loop *loop, const struct draft *draft);
-static void refine_if_allowed(struct loop *loop, const struct draft *draft);
-static void add_refined_draft(struct loop *loop);
-static void next_candidate(struct loop *loop, const struct call *call, enum stop_reason reason);
 
 static void on_started(struct loop *loop)
 {
@@ -441,17 +441,17 @@ static void add_refined_draft(struct loop *loop)
 static void on_refinement(struct loop *loop, const struct call *call)
 {
 	struct history *history = &loop->history;
-	struct refinement_result *refinement = arena_alloc(history->arena, sizeof(*refinement));
+	struct refinement_result *result = arena_alloc(history->arena, sizeof(*result));
 	const struct defects defects = refinement_apply(history, history->refinement, call,
-							loop->input->response.text, refinement);
+							loop->input->response.text, result);
 	const bool is_only_format = defects.kinds == DEFECT(DEFECT_FORMAT).kinds;
 
-	loop->out->refinement = refinement;
+	loop->out->refinement = result;
 	if (!defects.kinds) {
 		add_refined_draft(loop);
 		return;
 	}
-	history->rejected[history->n_rejected++] = refinement->rejected;
+	history->rejected[history->n_rejected++] = result->rejected;
 	/* The refiner first gets a chance to keep the checks within the flagged spans. If its
 	 * second response breaks one too, a repair can still save the edits. */
 	history->refinement->may_break_checks = may_repair(history);
@@ -553,12 +553,12 @@ static void on_truncated(struct loop *loop, const struct call *call)
 static enum stop_reason failure_reason(struct loop *loop, const struct call *call)
 {
 	const enum response_class class = loop->input->response.class;
-	const enum stop_reason cap = check_limits(loop, call, 1, loop->history.active_ms);
+	const enum stop_reason limit = check_limits(loop, call, 1, loop->history.active_ms);
 
 	if (class == RESPONSE_too_large)
 		return STOP_request_too_large;
-	if (cap != STOP_NONE)
-		return cap;
+	if (limit != STOP_NONE)
+		return limit;
 	return class == RESPONSE_rate_limited ? STOP_request_too_large : STOP_request_failed;
 }
 

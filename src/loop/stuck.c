@@ -209,24 +209,34 @@ static enum stop_reason higher_priority(enum stop_reason a, enum stop_reason b)
 	return a < b ? a : b;
 }
 
+/* Compares @now with the critique that led to the draft @refined: as a whole, and by issue. */
+static enum stop_reason compare_with_earlier(const struct history *history,
+					     const struct draft *refined,
+					     const struct critique *now)
+{
+	const struct critique *before = history_critique_of(history, refined->from);
+	enum stop_reason reason = STOP_NONE;
+
+	if (critique_repeats(history->arena, before, now) && !has_fewer_matches(before, now))
+		reason = STOP_repeated_critique;
+	for (int i = 0; i < before->n_issue; i++) {
+		const struct issue *earlier = &before->issue[i];
+
+		for (int k = 0; k < now->n_issue; k++)
+			reason = higher_priority(
+				reason, compare_at_span(history, refined, earlier, &now->issue[k]));
+	}
+	return reason;
+}
+
 enum stop_reason stuck_critique(const struct history *history, const struct critique *now)
 {
 	enum stop_reason reason = STOP_NONE;
 
 	for (const struct draft *draft = &history->draft[now->draft_no]; draft->from >= 0;
-	     draft = &history->draft[draft->from]) {
-		const struct critique *before = history_critique_of(history, draft->from);
-
-		if (critique_repeats(history->arena, before, now) &&
-		    !has_fewer_matches(before, now))
-			reason = higher_priority(reason, STOP_repeated_critique);
-		for (int i = 0; i < before->n_issue; i++)
-			for (int k = 0; k < now->n_issue; k++)
-				reason = higher_priority(reason, compare_at_span(history, draft,
-										 &before->issue[i],
-										 &now->issue[k]));
-	}
-	return reason == STOP_NONE && is_not_converging(history, now->draft_no)
-		       ? STOP_not_converging
-		       : reason;
+	     draft = &history->draft[draft->from])
+		reason = higher_priority(reason, compare_with_earlier(history, draft, now));
+	if (reason == STOP_NONE && is_not_converging(history, now->draft_no))
+		return STOP_not_converging;
+	return reason;
 }

@@ -7,11 +7,13 @@
  */
 #include "connect.h"
 
+#include "base/zone.h"
+
 #include <inttypes.h>
 
 enum { FRAME_BYTES = 5 };
 enum { DECIMAL_DIGITS_MAX = 100, TIME_BYTES_MAX = 64 };
-enum { DAY_S = 86400, FIRST_DAY = -719162 /* 0001-01-01 */, LAST_DAY = 2932896 /* 9999-12-31 */ };
+enum { FIRST_DAY = -719162 /* 0001-01-01 */, LAST_DAY = 2932896 /* 9999-12-31 */ };
 
 /* ---- unwrapping ---- */
 
@@ -158,19 +160,6 @@ static const struct temporal_type temporal_types[] = {
 	{STR("org.apache.kafka.connect.data.Timestamp"), MILLIS, true, "Z"},
 };
 
-/* This is civil_from_days() of Howard Hinnant's "chrono-Compatible Low-Level Date Algorithms".
- * base/timestamp.h begins in 1970, which is too late for birthdays. */
-static void put_date(struct buf *out, int days)
-{
-	const int era = (days + 719468) / 146097, of_era = (days + 719468) % 146097;
-	const int year = (of_era - of_era / 1460 + of_era / 36524 - of_era / 146096) / 365;
-	const int of_year = of_era - (365 * year + year / 4 - year / 100);
-	const int from_march = (5 * of_year + 2) / 153;
-
-	buf_printf(out, "%04d-%02d-%02d", era * 400 + year + (from_march >= 10),
-		   (from_march + 2) % 12 + 1, of_year - (153 * from_march + 2) / 5 + 1);
-}
-
 /* Fractions of a second are dropped. */
 static bool put_temporal(struct json_out *o, const char *key, const struct temporal_type *type,
 			 const struct json *value, struct err *err)
@@ -184,15 +173,15 @@ static bool put_temporal(struct json_out *o, const char *key, const struct tempo
 	if (type->has_date ? days < FIRST_DAY || days > LAST_DAY : days != 0)
 		return ERR_SET(err, false, "a value of type %s is out of range", type->name.p);
 
-	if (type->has_date)
-		put_date(&text, (int)days);
-	if (type->per_day > 1) {
-		const int s =
-			(int)((rest < 0 ? rest + type->per_day : rest) / (type->per_day / DAY_S));
+	const int64_t of_day = rest < 0 ? rest + type->per_day : rest;
+	const bool has_time = type->per_day > 1;
+	const struct civil_time t =
+		civil_of_wall(days * DAY_S + (has_time ? of_day / (type->per_day / DAY_S) : 0));
 
-		buf_printf(&text, "%s%02d:%02d:%02d%s", type->has_date ? "T" : "", s / 3600,
-			   s / 60 % 60, s % 60, type->offset);
-	}
+	if (type->has_date)
+		buf_printf(&text, "%04d-%02d-%02d%s", t.year, t.month, t.day, has_time ? "T" : "");
+	if (has_time)
+		buf_printf(&text, "%02d:%02d:%02d%s", t.hour, t.minute, t.second, type->offset);
 	json_put_str(o, key, buf_view(&text));
 	buf_release(&text);
 	return true;
