@@ -293,6 +293,17 @@ static void stakes_rules_match_original_and_private_values(void **state)
 	assert_string_equal(job.stakes_source.p, "stakes_rules[1] items.kind");
 }
 
+static void none_of_matches_an_item_without_the_member(void **state)
+{
+	use("variables: {items: {type: list, items: {name: {type: string}, kind: {type: string, "
+	    "optional: true}}}}, stakes_rules: [{variable: items.kind, none_of: [a, NA], "
+	    "stakes: high}]");
+	bind_members("'variables':{'items':[{'name':'x','kind':'a'},{'name':'y','kind':'NA'}]}");
+	assert_int_equal(job.stakes, STAKES_NORMAL);
+	bind_members("'variables':{'items':[{'name':'x','kind':'a'},{'name':'y'}]}");
+	assert_int_equal(job.stakes, STAKES_HIGH);
+}
+
 static void a_required_value_must_pass_the_hard_checks(void **state)
 {
 	use("fields: [subject, body], checks: [{type: must_include, field: body, variables: [who]},"
@@ -494,6 +505,7 @@ int main(void)
 		TEST(an_invalid_value_is_rejected_with_its_name),
 		TEST(undeclared_variables_leave_the_payload),
 		TEST(stakes_rules_match_original_and_private_values),
+		TEST(none_of_matches_an_item_without_the_member),
 		TEST(a_required_value_must_pass_the_hard_checks),
 		TEST(a_value_in_a_template_must_pass_the_hard_checks),
 		TEST(a_repeated_private_value_is_masked),

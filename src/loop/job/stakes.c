@@ -41,6 +41,40 @@ static bool apply_to(struct arena *scratch, const struct stakes_rule *rule, stru
 	return true;
 }
 
+static bool is_in_item(struct str name, struct str item, struct str wanted)
+{
+	return str_common_head(name, item) == item.n && variable_is_named(name, wanted);
+}
+
+/* Whether @item, such as "items[1]", has a value or a null marker for @wanted. */
+static bool item_has(const struct job *job, struct str item, struct str wanted)
+{
+	for (int i = 0; i < job->n_variable; i++)
+		if (is_in_item(job->variable[i].typed.name, item, wanted))
+			return true;
+	for (int i = 0; i < job->n_null; i++)
+		if (is_in_item(job->null[i].name, item, wanted))
+			return true;
+	return false;
+}
+
+/* Whether an item of a list lacks the member @wanted, such as "items.kind". */
+static bool is_missing_from_an_item(const struct job *job, struct str wanted)
+{
+	for (int i = 0; i < job->n_variable; i++) {
+		const struct str name = job->variable[i].typed.name; /* "items[1].price" */
+		const struct str list = str_sub(name, 0, strcspn(name.p, "["));
+		const struct str item = str_sub(name, 0, strcspn(name.p, "]") + 1);
+		const bool is_about_list = list.n < name.n &&
+					   variable_is_named(list, str_sub(wanted, 0, list.n)) &&
+					   str_starts(str_sub(wanted, list.n, wanted.n), ".");
+
+		if (is_about_list && !item_has(job, item, wanted))
+			return true;
+	}
+	return false;
+}
+
 static void apply(struct arena *scratch, const struct stakes_rule *rule, struct job *job)
 {
 	bool is_present = false;
@@ -51,7 +85,7 @@ static void apply(struct arena *scratch, const struct stakes_rule *rule, struct 
 	/* A word such as "NA" counts as a missing value, but a rule may list it. */
 	for (int i = 0; i < job->n_null; i++)
 		is_present |= apply_to(scratch, rule, job->null[i].name, job->null[i].value, job);
-	if (!is_present && rule->n_none_of)
+	if (rule->n_none_of && (!is_present || is_missing_from_an_item(job, rule->variable)))
 		raise_to(job, rule->stakes, rule->by);
 }
 
