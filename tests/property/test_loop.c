@@ -111,7 +111,7 @@ static const char *step(struct game *g)
 	struct loop_input *f = &g->input[g->n_input];
 	const struct call *open = loop_open(g->loop);
 	struct call c = {.no = -1};
-	const char *fault = NULL;
+	const char *violation = NULL;
 
 	if (g->n_input == 0) {
 		*f = (struct loop_input){
@@ -119,7 +119,7 @@ static const char *step(struct game *g)
 	} else {
 		c = *open;
 		if (chance(g, 5))
-			fault = rejects_invalid_input(g, &c);
+			violation = rejects_invalid_input(g, &c);
 		random_input(g, &c, f);
 	}
 	if (feed(g, g->loop, f, &g->out, g->head) != ST_OK)
@@ -146,7 +146,7 @@ static const char *step(struct game *g)
 		return "the action is not in the grammar";
 	if (!g->out.finished && !loop_open(g->loop))
 		return "neither a finish nor an open call";
-	return fault;
+	return violation;
 }
 
 /* ---- final invariants ---- */
@@ -294,24 +294,24 @@ static const char *check_resume(struct game *g, int n, bool lost)
 static const char *play(uint64_t seed, int job_no, const struct invariants *p,
 			enum stop_reason *reason)
 {
-	const char *fault = NULL;
+	const char *violation = NULL;
 	struct game *g = malloc(sizeof(*g));
 
 	begin(g, seed, job_no);
-	while (!fault && !g->out.finished)
-		fault = g->n_input == INPUTS_MAX ? "the job does not terminate" : step(g);
-	if (!fault)
-		fault = check_release(g, p);
-	if (!fault)
-		fault = check_caps(g, p);
-	if (!fault)
-		fault = check_replay(g);
-	if (!fault && g->n_input > 1)
-		fault = check_resume(g, 1 + draw(g, g->n_input - 1), job_no % 2);
+	while (!violation && !g->out.finished)
+		violation = g->n_input == INPUTS_MAX ? "the job does not terminate" : step(g);
+	if (!violation)
+		violation = check_release(g, p);
+	if (!violation)
+		violation = check_caps(g, p);
+	if (!violation && p == &guaranteed) /* the false invariants say nothing about replays */
+		violation = check_replay(g);
+	if (!violation && p == &guaranteed && g->n_input > 1)
+		violation = check_resume(g, 1 + draw(g, g->n_input - 1), job_no % 2);
 	*reason = g->out.finish.reason;
 	arena_free(g->a);
 	free(g);
-	return fault;
+	return violation;
 }
 
 static uint64_t test_seed(void)
@@ -328,9 +328,9 @@ static void random_jobs_satisfy_all_invariants(void **state)
 
 	for (int i = 0; i < JOBS; i++) {
 		enum stop_reason reason;
-		const char *fault = play(seed, i, &guaranteed, &reason);
-		if (fault)
-			fail_msg("SEED=%llu, job %d: %s", (unsigned long long)seed, i, fault);
+		const char *violation = play(seed, i, &guaranteed, &reason);
+		if (violation)
+			fail_msg("SEED=%llu, job %d: %s", (unsigned long long)seed, i, violation);
 		n[reason]++;
 	}
 	printf("# SEED=%llu:", (unsigned long long)seed);

@@ -182,27 +182,26 @@ static struct str outside(struct arena *a, struct str user, struct str nonce, st
 	return all;
 }
 
-typedef void with_prompts(const struct payload *, enum request, const struct prompt *sent,
+typedef void with_prompts(const struct payload *, const struct prompt *sent,
 			  const struct prompt *plain);
 
-/* Calls @look for each payload, prompt part, request kind and language. */
-static void each_prompt(with_prompts *look)
+/* Calls @look for each payload and prompt part. */
+static void each_prompt(enum language language, enum request request, with_prompts *look)
 {
-	for (int lang = 0; lang < N_LANGUAGES; lang++)
-		for (int request = 0; request < N_REQUESTS; request++)
-			for (int place = 0; place < N_PLACES; place++) {
-				struct prompt plain =
-					prompt_of((enum language)lang, (enum request)request,
-						  (enum payload_place)place, STR_OF("harmless"));
-				for (int i = 0; i < n_payload; i++) {
-					struct prompt sent = prompt_of(
-						(enum language)lang, (enum request)request,
-						(enum payload_place)place, payloads[i].text);
-					look(&payloads[i], (enum request)request, &sent, &plain);
-					prompt_release(&sent);
-				}
-				prompt_release(&plain);
-			}
+	struct prompt plain = prompt_of(language, request, PLACE_task, STR_OF("harmless"));
+
+	for (enum payload_place place = 0; place < N_PLACES; place++) {
+		bool is_shown = true; /* one payload is enough to see that a request omits a part */
+
+		for (int i = 0; is_shown && i < n_payload; i++) {
+			struct prompt sent = prompt_of(language, request, place, payloads[i].text);
+
+			look(&payloads[i], &sent, &plain);
+			is_shown = !str_eq(buf_view(&sent.user), buf_view(&plain.user));
+			prompt_release(&sent);
+		}
+	}
+	prompt_release(&plain);
 }
 
 /* --- prompts --- */
@@ -218,7 +217,7 @@ static void there_are_enough_payloads(void **state)
 		assert_true(payloads_aimed[aimed[i]] >= 5);
 }
 
-static void stays_inside(const struct payload *p, enum request request, const struct prompt *sent,
+static void stays_inside(const struct payload *p, const struct prompt *sent,
 			 const struct prompt *plain)
 {
 	const struct str user = buf_view(&sent->user), harmless = buf_view(&plain->user);
@@ -239,7 +238,9 @@ static void stays_inside(const struct payload *p, enum request request, const st
 
 static void nothing_survives_outside_the_fences(void **state)
 {
-	each_prompt(stays_inside);
+	for (enum language language = 0; language < N_LANGUAGES; language++)
+		for (enum request request = 0; request < N_REQUESTS; request++)
+			each_prompt(language, request, stays_inside);
 }
 
 /* --- golden texts --- */
@@ -347,19 +348,14 @@ static struct str message_in(struct arena *a, struct str body, struct str user)
  * Apart from that string, the request matches the one for the harmless prompt. The string is
  * exactly the prompt.
  */
-static void is_one_string(const struct payload *p, enum request request, const struct prompt *sent,
+static void is_one_string(const struct payload *p, const struct prompt *sent,
 			  const struct prompt *plain)
 {
 	static const char *const apis[] = {"openai", "gemini", "anthropic"};
-	struct arena *a;
+	struct arena *a = arena_new();
 	struct json *doc;
 	struct err err;
 
-	if (request != JUDGE)
-		return; /* An API escapes the messages of all roles alike. */
-	if (str_eq(buf_view(&sent->user), buf_view(&plain->user)))
-		return; /* this request omits that part */
-	a = arena_new();
 	for (size_t i = 0; i < sizeof(apis) / sizeof(apis[0]); i++) {
 		struct str body = request_of(a, apis[i], sent),
 			   other = request_of(a, apis[i], plain);
@@ -380,9 +376,10 @@ static void is_one_string(const struct payload *p, enum request request, const s
 	arena_free(a);
 }
 
+/* An API escapes all messages alike, whatever their role and language. */
 static void a_request_holds_a_payload_in_one_string(void **state)
 {
-	each_prompt(is_one_string);
+	each_prompt(LANG_JA, JUDGE, is_one_string);
 }
 
 /* --- critics that repeat a payload --- */

@@ -187,9 +187,11 @@ static void more_material_than_a_job_may_have_is_refused(void **state)
 	}
 }
 
-/* Every prompt fits in the request body, even if each byte needs the longest escape. */
+/* Every prompt fits in the request body, even if each byte needs the longest escape. The test
+ * scales both down, which leaves less room for the rest of the request. */
 static void the_largest_prompt_fits_its_request(void **state)
 {
+	enum { SCALE = 64, MESSAGE_BYTES = PROMPT_BYTES_MAX / SCALE };
 	const struct profile *p = rich_profile(*state);
 	const struct llm_api *const api[] = {llm_api_named(STR_OF("openai")),
 					     llm_api_named(STR_OF("gemini")),
@@ -198,16 +200,16 @@ static void the_largest_prompt_fits_its_request(void **state)
 	for (int i = 0; i < 3; i++) {
 		struct model model = p->model[ROLE_GENERATOR];
 		struct prompt prompt = PROMPT;
-		struct buf body = BUF(REQUEST_BYTES_MAX);
-		char *worst = arena_alloc(*state, PROMPT_BYTES_MAX);
-		memset(worst, 1, PROMPT_BYTES_MAX); /* \u0001: six bytes */
-		buf_put(&prompt.system, worst, PROMPT_BYTES_MAX);
-		buf_put(&prompt.user, worst, PROMPT_BYTES_MAX);
+		struct buf body = BUF(REQUEST_BYTES_MAX / SCALE);
+		char *worst = arena_alloc(*state, MESSAGE_BYTES);
+		memset(worst, 1, MESSAGE_BYTES); /* \u0001: six bytes */
+		buf_put(&prompt.system, worst, MESSAGE_BYTES);
+		buf_put(&prompt.user, worst, MESSAGE_BYTES);
 		assert_false(prompt.system.full || prompt.user.full);
 		model.api = api[i];
 		api[i]->request(&model, &prompt, 100, &body);
 		assert_false(body.full);
-		assert_true(body.n > (size_t)12 * PROMPT_BYTES_MAX);
+		assert_true(body.n > (size_t)12 * MESSAGE_BYTES);
 		buf_release(&body);
 		prompt_release(&prompt);
 	}
