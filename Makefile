@@ -2,13 +2,19 @@
 #
 # There are two builds: build/ for production, and build/test/ with sanitizers and failpoints.
 # Sources and tests are found by wildcard, so new files need no entry here.
-# V=1 prints the commands, WERROR=1 turns warnings into errors, and CC selects the compiler.
+#
+# CC, CPPFLAGS, CFLAGS, LDFLAGS, LDLIBS, AR, PKG_CONFIG, PREFIX and DESTDIR have their usual
+# meanings, in the environment or on the command line. In addition:
+#   V=1          prints the commands
+#   WERROR=1     turns warnings into errors
+#   JEMALLOC=0   does not link jemalloc, and JEMALLOC=1 requires it; by default it is used if found
 
-VERSION := 0.1.0
-PREFIX  := /usr/local
-BUILD   := build
-CC      := gcc
-Q       := $(if $(V),,@)
+VERSION    := 0.1.0
+BUILD      := build
+PREFIX     ?= /usr/local
+CFLAGS     ?= -O2 -g
+PKG_CONFIG ?= pkg-config
+Q          := $(if $(V),,@)
 
 ifeq ($(MAKELEVEL),0)
 MAKEFLAGS := -j$(shell nproc) $(MAKEFLAGS)
@@ -19,8 +25,8 @@ once = $(eval $(1) := $$(shell $(2)))$($(1))
 # Only the simulators in tests/lib use json-c.
 PACKAGES = libuv rdkafka libcurl libmicrohttpd json-c libpq libpcre2-8 \
 	icu-uc icu-i18n libpsl libcmark yaml-0.1 libcrypto libseccomp zlib
-PKG_CFLAGS = $(call once,PKG_CFLAGS,pkg-config --cflags $(PACKAGES))
-PKG_LIBS   = $(call once,PKG_LIBS,pkg-config --libs $(PACKAGES))
+PKG_CFLAGS = $(call once,PKG_CFLAGS,$(PKG_CONFIG) --cflags $(PACKAGES))
+PKG_LIBS   = $(call once,PKG_LIBS,$(PKG_CONFIG) --libs $(PACKAGES))
 DESCRIBE   = $(call once,DESCRIBE,git describe --always --dirty --exclude '*' 2>/dev/null)
 
 # Only the files that use these two macros are recompiled after a commit or a change of PREFIX.
@@ -30,27 +36,50 @@ BUILD_INFO_C := $(shell grep -rlsE 'DRAFTMILL_(VERSION|DATADIR)' src tests --inc
 
 WARNINGS := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wwrite-strings \
 	-Wvla -Wno-unused-parameter $(if $(filter 1,$(WERROR)),-Werror)
-CFLAGS   := -O2 -g
-HARDEN   := -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fPIE
-LDFLAGS  := -pie -Wl,-z,relro,-z,now
 SANITIZE := -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=all
 
-CC_C11       = $(CC) -std=c11 -D_GNU_SOURCE $(PKG_CFLAGS) $(WARNINGS)
-COMPILE      = $(CC_C11) $(CFLAGS) $(HARDEN) -Iinclude -Isrc
-COMPILE_TEST = $(CC_C11) $(SANITIZE) -DDRAFTMILL_FAILPOINTS -Iinclude -Isrc
-COMPILE_TOOL = $(CC_C11) $(CFLAGS) -pthread
-LIBS         = -Wl,--as-needed $(PKG_LIBS) -pthread -lm
+# _FORTIFY_SOURCE needs optimization, and the user may have chosen a level already.
+OPTIMIZED := $(filter-out -O0,$(lastword $(filter -O%,$(CFLAGS))))
+FORTIFY   := $(if $(findstring _FORTIFY_SOURCE,$(CPPFLAGS) $(CFLAGS)),,-D_FORTIFY_SOURCE=2)
+HARDEN    := $(if $(OPTIMIZED),$(FORTIFY)) -fstack-protector-strong -fPIE
+HARDEN_LD := -pie -Wl,-z,relro,-z,now
+
+# scripts/coverage sets COVERAGE_DIR. With %c, the counters are mapped to a file there, so they
+# survive SIGKILL. With %m, all processes of a program share that file, hence the atomic updates.
+ifdef COVERAGE_DIR
+override CC     := clang
+override CFLAGS := -O1
+SANITIZE        := -O1
+COVER_LD        := -fprofile-instr-generate=$(COVERAGE_DIR)/%m%c.profraw
+COVER := $(COVER_LD) -fcoverage-mapping -fprofile-update=atomic -mllvm -runtime-counter-relocation
+endif
+
+# The user's flags come last, so they can override ours. The test build leaves out the ones that
+# would interfere with SANITIZE.
+C11          = -std=c11 -D_GNU_SOURCE $(PKG_CFLAGS) $(WARNINGS)
+INCLUDES     = -Iinclude -Isrc
+for_test     = $(filter-out -O% -g -D_FORTIFY_SOURCE%,$(1))
+COMPILE      = $(CC) $(C11) $(HARDEN) $(INCLUDES) $(CPPFLAGS) $(CFLAGS)
+COMPILE_TEST = $(CC) $(C11) $(SANITIZE) -DDRAFTMILL_FAILPOINTS $(INCLUDES) \
+	$(call for_test,$(CPPFLAGS) $(CFLAGS))
+COMPILE_TOOL = $(CC) $(C11) -pthread $(CPPFLAGS) $(CFLAGS)
+LINK         = $(CC) $(HARDEN_LD) $(COVER_LD) $(CFLAGS) $(LDFLAGS)
+LINK_TEST    = $(CC) $(SANITIZE) $(COVER_LD) $(call for_test,$(CFLAGS)) $(LDFLAGS)
+LIBS         = -Wl,--as-needed $(PKG_LIBS) -pthread -lm $(LDLIBS)
+
 # With 2,000 jobs in flight, glibc's malloc() took a fifth of the worker's time. The sanitizers of
 # the test build bring their own allocator.
-ALLOCATOR    = -ljemalloc
+FOUND_JEMALLOC = $(call once,FOUND_JEMALLOC,$(PKG_CONFIG) --silence-errors --libs jemalloc)
+ALLOCATOR = $(if $(filter 0,$(JEMALLOC)),,$(or $(FOUND_JEMALLOC),$(if $(JEMALLOC),-ljemalloc)))
 
 # Sources, objects and programs.
 MAIN_C := src/cmd/main.c
-MODULE_C := $(filter-out $(MAIN_C),$(wildcard src/*/*.c src/*/*/*.c)) $(BUILD)/queries.c \
-	$(BUILD)/ui_files.c
+SOURCE_C := $(wildcard src/*/*.c src/*/*/*.c)
+MODULE_C := $(filter-out $(MAIN_C),$(SOURCE_C)) $(BUILD)/queries.c $(BUILD)/ui_files.c
 TEST_C := $(wildcard tests/unit/*.c tests/trace/*.c tests/property/*.c tests/fuzz/*.c)
 UPGRADE_C := tests/upgrade/next_version.c
 TOOL_C := $(wildcard tests/lib/*.c)
+BENCH_C := $(wildcard tests/bench/*.c)
 
 T := $(BUILD)/test
 objects = $(patsubst %.c,$(1)/obj/%.o,$(2))
@@ -70,8 +99,8 @@ included  = $(shell sed -n 's/^\#include "\([a-z_]*\)\.h".*/\1/p' $(1))
 fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(call included,$(1))))
 
 .PHONY: all test test-all test-slow test-kafka test-model test-vendors test-debian check bench \
-	bench-quality demo format install deb test-package clean help lint tools unit trace \
-	property corpus smoke fuzz guided e2e crash kafka vendors debian FORCE
+	bench-quality coverage demo format install deb test-package clean help lint tools unit \
+	trace property corpus smoke fuzz guided e2e crash kafka vendors debian FORCE
 .DELETE_ON_ERROR:
 
 all: $(BUILD)/draftmill ## build the program, build/draftmill
@@ -114,6 +143,10 @@ check: ## check formatting, warnings, module layering, purity and the manuals
 	+$(MAKE) --no-print-directory lint
 	+scripts/check
 
+coverage: ## run the tests and report line coverage by module; KINDS="unit e2e"
+	scripts/install-packages
+	+BUILD=$(BUILD)/coverage scripts/coverage $(KINDS)
+
 bench: ## compare CPU time and throughput with the last results; CASE=name, RECORD=1
 	scripts/install-packages --test
 	+$(MAKE) all tools $(BUILD)/bench/bench_step $(BUILD)/bench/bench_check
@@ -154,10 +187,10 @@ deb: ## build the package for this Debian release in build/deb
 	config/package/pack $(BUILD)/package/root $(VERSION) $(BUILD)/deb
 
 clean: ## remove the build directory
-	rm -rf $(BUILD)
+	rm -rf $(BUILD) compile_commands.json
 
 help: ## show this list
-	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/make \1\t\2/p' Makefile | expand -t 19
+	@sed -n 's/^\([a-z_.-]*\):.*## \(.*\)/make \1\t\2/p' Makefile | expand -t 28
 
 # Prerequisites for each kind of test, built on behalf of tests/run.
 unit:     $(UNIT)
@@ -175,72 +208,75 @@ kafka: e2e # plus a second binary, linked with a newer librdkafka
 
 # Checks the formatting, clang's warnings, and that every header compiles on its own.
 # gcc's warnings come from the regular builds, which CI runs with WERROR=1.
-SYNTAX_CHECK = xargs -P $(shell nproc) -n 16 $(COMPILE) $(BUILD_INFO) -Werror -fsyntax-only
-lint: private CC := clang
+SYNTAX_CHECK = xargs -P $(shell nproc) -n 16 clang $(C11) $(INCLUDES) $(CPPFLAGS) $(BUILD_INFO) \
+	-Werror -fsyntax-only
 lint:
 	$(Q)find src include tests -name '*.[ch]' -exec clang-format --dry-run -Werror {} +
 	$(Q)find src tests -name '*.c' ! -path 'tests/data/*' | $(SYNTAX_CHECK)
 	$(Q)find src include -name '*.h' | $(SYNTAX_CHECK) -Wno-unused-function -x c
 
-say = @mkdir -p $(@D); echo "$(1) $@"
+say    = @mkdir -p $(@D); echo "$(1) $@"
+quote  = '$(subst ','\'',$(1))'
+INPUTS = $(filter %.c %.o %.a,$^)
 
-$(BUILD)/draftmill: $(OBJECTS)
+$(BUILD)/draftmill: $(OBJECTS) $(BUILD)/link-flags
 	$(call say,LD)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(ALLOCATOR) $(LIBS)
+	$(Q)$(LINK) -o $@ $(INPUTS) $(ALLOCATOR) $(LIBS)
 
 # The packaged program looks for its data under /usr.
-$(BUILD)/package/draftmill: private PREFIX := /usr
+$(BUILD)/package/draftmill: private override PREFIX := /usr
 $(BUILD)/package/draftmill: $(filter src/%,$(BUILD_INFO_C)) \
-		$(filter-out $(call objects,$(BUILD),$(BUILD_INFO_C)),$(OBJECTS))
+		$(filter-out $(call objects,$(BUILD),$(BUILD_INFO_C)),$(OBJECTS)) $(BUILD)/link-flags
 	$(call say,LD)
-	$(Q)$(COMPILE) $(BUILD_INFO) $(LDFLAGS) -o $@ $^ $(ALLOCATOR) $(LIBS)
+	$(Q)$(COMPILE) $(BUILD_INFO) $(HARDEN_LD) $(LDFLAGS) -o $@ $(INPUTS) $(ALLOCATOR) $(LIBS)
 
 $(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o $(BUILD)/modules.a
 	$(call say,LD)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(ALLOCATOR) $(LIBS)
+	$(Q)$(LINK) -o $@ $(INPUTS) $(ALLOCATOR) $(LIBS)
 
 $T/draftmill: $(call objects,$T,$(MAIN_C)) $T/modules.a
 	$(call say,LD)
-	$(Q)$(CC) $(SANITIZE) -o $@ $^ $(LIBS)
+	$(Q)$(LINK_TEST) -o $@ $(INPUTS) $(LIBS)
 
 # The next version, for tests/e2e/test_upgrade.py. A test file replaces a function F of the program
 # by defining __wrap_F.
 wraps = $(shell sed -n 's/^[a-z].* __wrap_\([a-z_]*\)[^a-z_;].*/-Wl,--wrap=\1/p' $(1))
 $T/draftmill-next: $(call objects,$T,$(MAIN_C) $(UPGRADE_C)) $T/modules.a
 	$(call say,LD)
-	$(Q)$(CC) $(SANITIZE) $(call wraps,$(UPGRADE_C)) -o $@ $^ $(LIBS)
+	$(Q)$(LINK_TEST) $(call wraps,$(UPGRADE_C)) -o $@ $(INPUTS) $(LIBS)
 
 # A thin archive, from which each test links only the objects that it needs.
 $(BUILD)/modules.a: $(call objects,$(BUILD),$(MODULE_C))
 $T/modules.a: $(call objects,$T,$(MODULE_C))
-$(BUILD)/modules.a $T/modules.a:
+$(BUILD)/modules.a $T/modules.a: $(BUILD)/link-flags
 	@rm -f $@
-	$(Q)ar rcsT $@ $^
+	$(Q)$(AR) rcsT $@ $(INPUTS)
 
 $(TRACE): $(call objects,$T,$(wildcard tests/trace/*.c)) $T/modules.a
 	$(call say,LD)
-	$(Q)$(CC) $(SANITIZE) $(call wraps,tests/trace/run_trace.c) -o $@ $^ $(LIBS)
+	$(Q)$(LINK_TEST) $(call wraps,tests/trace/run_trace.c) -o $@ $(INPUTS) $(LIBS)
 
 $(UNIT) $(PROPERTY) $(FUZZ): $T/%: $T/obj/tests/%.o $(FAKES) $T/modules.a
 	$(call say,LD)
-	$(Q)$(CC) $(SANITIZE) -o $@ $< $(call fakes_of,tests/$*.c) $(filter %.a,$^) \
+	$(Q)$(LINK_TEST) -o $@ $< $(call fakes_of,tests/$*.c) $(filter %.a,$^) \
 		$(call wraps,tests/$*.c) $(LIBS) -lcmocka $(FUZZ_ENGINE)
 
 # Its fakes replace single functions of the real modules.
 $T/property/test_run: private LIBS += -Wl,--allow-multiple-definition
 
 # Simulators of external services. Each is a single C file that uses no code from src/.
-$(TOOLS): $T/lib/%: tests/lib/%.c $T/flags
+$(TOOLS): $T/lib/%: tests/lib/%.c $(BUILD)/flags $(BUILD)/link-flags
 	$(call say,LD)
-	$(Q)$(COMPILE_TOOL) -MMD -MP -MF $@.d -o $@ $< $(LIBS)
+	$(Q)$(COMPILE_TOOL) $(LDFLAGS) -MMD -MP -MF $@.d -o $@ $< $(LIBS)
 
+flags_of = $(if $(filter $(1),$(BUILD_INFO_C)),$(BUILD_INFO)) $(if $(filter src/%,$(1)),$(COVER))
 $(BUILD)/obj/%.o: %.c $(BUILD)/flags
 	$(call say,CC)
-	$(Q)$(COMPILE) $(if $(filter $<,$(BUILD_INFO_C)),$(BUILD_INFO)) -MMD -MP -c -o $@ $<
+	$(Q)$(COMPILE) $(call flags_of,$<) -MMD -MP -c -o $@ $<
 
 $T/obj/%.o: %.c $T/flags
 	$(call say,CC)
-	$(Q)$(COMPILE_TEST) $(if $(filter $<,$(BUILD_INFO_C)),$(BUILD_INFO)) -MMD -MP -c -o $@ $<
+	$(Q)$(COMPILE_TEST) $(call flags_of,$<) -MMD -MP -c -o $@ $<
 
 $(BUILD)/queries.c: scripts/support/embed-queries $(wildcard sql/queries/*.sql)
 	$(call say,SQL)
@@ -252,6 +288,18 @@ $(BUILD)/ui_files.c: scripts/support/embed-files $(UI_FILES) $(sort $(dir $(UI_F
 	$(call say,GEN)
 	$(Q)$< $(UI_FILES) >$@
 
+# `entries` prints one JSON object for each of the sources $(2), which are compiled by $(1).
+json    = $(call quote,$(subst ",\",$(subst \,\\,$(strip $(1)))))
+entries = for file in $(2); do \
+	printf '{"directory": "%s", "file": "%s", "command": "%s -c %s"}\n' \
+		$(call json,$(CURDIR)) $$file $(call json,$(1) $(BUILD_INFO)) $$file; done
+compile_commands.json: FORCE ## write the compilation database for clangd and other tools
+	$(call say,GEN)
+	$(Q){ $(call entries,$(COMPILE),$(SOURCE_C) $(BENCH_C)); \
+		$(call entries,$(COMPILE_TEST),$(TEST_C) $(UPGRADE_C)); \
+		$(call entries,$(COMPILE_TOOL),$(TOOL_C)); \
+	} | sed '1s/^/[/; $$!s/$$/,/; $$s/$$/]/' >$@
+
 # Files that base/embed.h embeds into an object.
 embedder = $(call objects,$(BUILD),src/$(1)) $(call objects,$T,src/$(1))
 $(call embedder,check/text/language.c): src/check/text/language.data
@@ -259,10 +307,15 @@ $(call embedder,db/schema.c): sql/after_routines.sql $(wildcard sql/migrations/*
 $(call embedder,worker/sandbox/sandbox.c): src/worker/sandbox/sandbox.sh
 $(call embedder,db/snapshot.c): sql/invariants.sql
 
-# These files record the command lines, so that a change of flags rebuilds the objects.
-remember = @mkdir -p $(@D); echo '$(1)' | cmp -s - $@ || echo '$(1)' >$@
-$(BUILD)/flags $T/flags: FORCE
-	$(call remember,$(COMPILE) $(COMPILE_TEST) $(COMPILE_TOOL))
+# These files record the command lines, so that a change of flags recompiles or relinks.
+remember = @mkdir -p $(@D); line=$(call quote,$(strip $(1))); \
+	[ "$$line" = "$$(cat $@ 2>/dev/null)" ] || printf '%s\n' "$$line" >$@
+$(BUILD)/flags: FORCE
+	$(call remember,$(COMPILE) $(COVER))
+$T/flags: FORCE
+	$(call remember,$(COMPILE_TEST) $(COVER))
+$(BUILD)/link-flags: FORCE
+	$(call remember,$(AR) $(LINK) $(ALLOCATOR) $(LIBS))
 $(BUILD)/build-info: FORCE
 	$(call remember,$(BUILD_INFO))
 $(call objects,$(BUILD),$(BUILD_INFO_C)) $(call objects,$T,$(BUILD_INFO_C)): $(BUILD)/build-info

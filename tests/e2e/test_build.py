@@ -1,0 +1,85 @@
+"""The Makefile follows the GNU conventions. A script stands in for the compiler, so this is quick."""
+import glob
+import json
+import os
+import shlex
+import subprocess
+
+import pytest
+
+from stack import ROOT
+
+# Logs its arguments, and creates the output file.
+FAKE_CC = """#!/bin/sh
+printf '%s\\n' "$*" >>"$0.log"
+while [ "$1" != -o ]; do shift; done
+: >"$2"
+"""
+
+
+@pytest.fixture
+def make(tmp_path):
+    """Runs make in a tree that has the real Makefile and one source file."""
+    for name in ("Makefile", "scripts", "sql"):
+        (tmp_path / name).symlink_to(f"{ROOT}/{name}")
+    (tmp_path / "src/cmd").mkdir(parents=True)
+    (tmp_path / "src/cmd/main.c").touch()
+    (tmp_path / "fake-cc").write_text(FAKE_CC)
+    (tmp_path / "fake-cc").chmod(0o755)
+
+    def run(*words, **env):
+        """Returns the arguments that compiled main.c and those that linked, or None for each."""
+        log = tmp_path / "fake-cc.log"
+        log.write_text("")
+        subprocess.run(["make", "-s", *words], cwd=tmp_path, check=True,
+                       env={"PATH": os.environ["PATH"], "CC": "./fake-cc", **env})
+        calls = [line.split() for line in log.read_text().splitlines()]
+        return (next((call for call in calls if "src/cmd/main.c" in call), None),
+                next((call for call in calls if "-c" not in call), None))
+
+    return run
+
+
+@pytest.mark.parametrize("target", ["build/draftmill", "build/test/draftmill"])
+@pytest.mark.parametrize("is_environment", [True, False])
+def test_the_users_flags_are_added_to_ours(make, target, is_environment):
+    flags = {"CPPFLAGS": "-DCPP='a'", "CFLAGS": "-fmine", "LDFLAGS": "-L/mine", "LDLIBS": "-lmine"}
+    compiled, linked = (make(target, **flags) if is_environment
+                        else make(target, *map("=".join, flags.items())))
+    assert {"-DCPP=a", "-fmine", "-std=c11", "-Iinclude", "-Wall"} <= set(compiled)
+    assert {"-fmine", "-L/mine", "-lmine", "-luv"} <= set(linked)
+
+
+def test_changed_flags_recompile_or_relink(make):
+    assert all(make())
+    assert make() == (None, None)
+    compiled, linked = make(LDFLAGS="-s")
+    assert not compiled and "-pie" in linked
+    assert all(make(LDFLAGS="-s", CPPFLAGS="-DNDEBUG"))
+
+
+@pytest.mark.parametrize("flags, levels", [
+    ({}, ["2"]), ({"CFLAGS": "-O2 -O0"}, []), ({"CPPFLAGS": "-D_FORTIFY_SOURCE=3"}, ["3"])])
+def test_fortify_source_is_defined_at_most_once_and_only_when_optimizing(make, flags, levels):
+    compiled, _ = make(**flags)
+    assert [word[-1] for word in compiled if "_FORTIFY_SOURCE" in word] == levels
+
+
+def test_jemalloc_is_optional(make):
+    assert "-ljemalloc" in make()[1]
+    assert "-ljemalloc" not in make("JEMALLOC=0")[1]
+    assert "-ljemalloc" not in make(PKG_CONFIG="false")[1]
+    assert "-ljemalloc" in make("JEMALLOC=1", PKG_CONFIG="false")[1]
+
+
+def test_the_compilation_database_lists_every_source(tmp_path):
+    for name in ("Makefile", "include", "src", "tests"):
+        (tmp_path / name).symlink_to(f"{ROOT}/{name}")
+    subprocess.run(["make", "-s", "compile_commands.json"], cwd=tmp_path, check=True,
+                   env={"PATH": os.environ["PATH"], "CPPFLAGS": """-DNAME='"a b"'"""})
+    entries = json.loads((tmp_path / "compile_commands.json").read_text())
+    commands = {entry["file"]: shlex.split(entry["command"]) for entry in entries}
+    sources = glob.glob("src/**/*.c", root_dir=ROOT, recursive=True)
+    assert set(commands) == {*sources, *glob.glob("tests/*/*.c", root_dir=ROOT)}
+    assert '-DNAME="a b"' in commands["src/cmd/main.c"]
+    subprocess.run([*commands["src/cmd/main.c"], "-fsyntax-only"], cwd=tmp_path, check=True)
