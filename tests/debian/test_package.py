@@ -24,6 +24,8 @@ apt-get -qq update
 apt-get -qq install --no-install-recommends /tmp/draftmill.deb >/dev/null
 zgrep -q export /usr/share/man/man1/draftmill.1.gz
 grep -qx 'ExecStart=/usr/bin/draftmill worker' /usr/lib/systemd/system/draftmill.service
+grep -q langdetect /usr/share/doc/draftmill/copyright
+zgrep -q '^## Compatibility' /usr/share/doc/draftmill/changelog.gz
 test -e /usr/share/zoneinfo/Europe/Berlin
 test "$(stat -c %a /etc/draftmill/environment)" = 600
 
