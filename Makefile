@@ -22,7 +22,6 @@ endif
 
 # `once` defers a command until its first use, because install-packages may have to run first.
 once = $(eval $(1) := $$(shell $(2)))$($(1))
-# Only the simulators in tests/lib use json-c.
 PACKAGES = libuv rdkafka libcurl libmicrohttpd json-c libpq libpcre2-8 \
 	icu-uc icu-i18n libpsl libcmark yaml-0.1 libcrypto libseccomp zlib
 PKG_CFLAGS = $(call once,PKG_CFLAGS,$(PKG_CONFIG) --cflags $(PACKAGES))

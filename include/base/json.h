@@ -1,13 +1,12 @@
 /*
  * base/json.h - a strict parser and a writer for JSON (RFC 8259).
  *
- * We have our own parser because libraries are too lenient for a model's verdict. Even in its
- * strict mode, json-c accepts duplicate keys, NaN, single quotes, trailing bytes, NUL bytes and
- * overlong UTF-8. We reject all of these, and also \u0000, lone surrogates and more than 64 levels
- * of nesting. A byte order mark at the start is skipped (RFC 8259, section 8.1).
+ * We use json-c for values, but not for parsing. Even in its strict mode, json-c accepts duplicate
+ * keys, NaN, single quotes, trailing bytes, NUL bytes and overlong UTF-8. We reject all of these,
+ * and also \u0000, lone surrogates and more than 64 levels of nesting. A byte order mark at the
+ * start is skipped (RFC 8259, section 8.1).
  *
- * The root owns all values of a document, which remain valid until json_free(). Keys, strings and
- * the texts of numbers are NUL-terminated.
+ * The root owns all values and strings of a document, which remain valid until json_free().
  */
 #ifndef BASE_JSON_H
 #define BASE_JSON_H
@@ -68,7 +67,9 @@ bool json_bool(const struct json *);
 int64_t json_int(const struct json *);
 double json_double(const struct json *); /* also accepts JSON_INT */
 struct str json_str(const struct json *);
-struct str json_number(const struct json *); /* the text of a number, for decimal_read() */
+/* Returns the text of a number, for decimal_read(). A JSON_INT is written into @digits. */
+enum { JSON_INT_BYTES = 21 };
+struct str json_number(const struct json *, char digits[static JSON_INT_BYTES]);
 
 /* Counts the items of an array or the members of an object. Other kinds have 0. */
 size_t json_size(const struct json *);
@@ -131,5 +132,8 @@ void json_put_null(struct json_out *, const char *key);
 void json_put_members(struct json_out *, const struct json *object, const char *const *left_out);
 /* Copies @json, which must be one valid JSON value. */
 void json_put_raw(struct json_out *, const char *key, struct str json);
+
+/* Writes json-c's name and version, for `draftmill --version`. */
+void json_library(struct buf *out);
 
 #endif

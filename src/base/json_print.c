@@ -3,64 +3,116 @@
  * hashing or comparison.
  */
 #include "base/decimal.h"
-#include "json_scan.h"
+#include "base/json.h"
+#include "base/memory.h"
 
-enum style {
-	AS_READ,
-	SORTED_KEYS,
-	NORMAL, /* sorted keys, and numbers in normal form */
+/* The put functions return false for a double when the style is INTEGERS_ONLY. */
+struct style {
+	bool sort_keys;
+	enum { INTEGERS_ONLY, AS_READ, NORMAL } numbers;
 };
 
-/* @key is NULL in an array and for the outermost value. */
-static void put_value(struct json_out *o, const char *key, const struct json *j, enum style style)
+struct member {
+	struct str key; /* NUL-terminated, as json-c keeps it */
+	const struct json *value;
+};
+
+static bool put_value(struct json_out *o, const char *key, const struct json *j,
+		      const struct style *style);
+
+static bool put_object(struct json_out *o, const char *key, const struct json *j,
+		       const struct style *style)
 {
-	const enum json_kind kind = json_kind(j);
-	const bool is_object = kind == JSON_OBJECT;
-	struct decimal number;
+	size_t n = json_size(j);
+	struct member *member = mem_must(calloc(n + 1, sizeof(*member)));
+	bool ok = true;
 
-	if (is_object || kind == JSON_ARRAY) {
-		json_open(o, key, is_object ? '{' : '[');
-		for (size_t i = 0; i < j->n_children; i++) {
-			const struct json_child *child =
-				is_object && style != AS_READ ? j->by_key[i] : &j->child[i];
-
-			put_value(o, child->key.p, &child->value, style);
-		}
-		json_close(o, is_object ? '}' : ']');
-	} else if (kind == JSON_NULL) {
-		json_put_null(o, key);
-	} else if (kind == JSON_STRING) {
-		json_put_str(o, key, j->text);
-	} else if (kind != JSON_BOOL && style == NORMAL && decimal_read(j->text, &number)) {
-		json_put_raw(o, key, STR_OF(""));
-		decimal_put(&number, o->buf);
-	} else {
-		json_put_raw(o, key, j->text);
-	}
+	for (size_t i = 0; i < n; i++)
+		json_member(j, i, &member[i].key, &member[i].value);
+	if (style->sort_keys)
+		qsort(member, n, sizeof(*member), str_order);
+	json_open(o, key, '{');
+	for (size_t i = 0; i < n && ok; i++)
+		ok = put_value(o, member[i].key.p, member[i].value, style);
+	json_close(o, '}');
+	free(member);
+	return ok;
 }
 
-static bool has_double(const struct json *j)
+static bool put_array(struct json_out *o, const char *key, const struct json *j,
+		      const struct style *style)
 {
-	for (size_t i = 0; i < json_size(j); i++)
-		if (has_double(&j->child[i].value))
-			return true;
-	return json_kind(j) == JSON_DOUBLE;
+	bool ok = true;
+
+	json_open(o, key, '[');
+	for (size_t i = 0; i < json_size(j) && ok; i++)
+		ok = put_value(o, NULL, json_item(j, i), style);
+	json_close(o, ']');
+	return ok;
+}
+
+static bool put_number(struct json_out *o, const char *key, const struct json *j,
+		       const struct style *style)
+{
+	char digits[JSON_INT_BYTES];
+	struct str text = json_number(j, digits);
+	struct decimal decimal;
+
+	if (style->numbers == NORMAL && decimal_read(text, &decimal)) {
+		json_put_raw(o, key, STR_OF(""));
+		decimal_put(&decimal, o->buf);
+		return true;
+	}
+	json_put_raw(o, key, text);
+	return style->numbers != INTEGERS_ONLY || json_kind(j) == JSON_INT;
+}
+
+static bool put_value(struct json_out *o, const char *key, const struct json *j,
+		      const struct style *style)
+{
+	switch (json_kind(j)) {
+	case JSON_NULL:
+		json_put_null(o, key);
+		return true;
+	case JSON_BOOL:
+		json_put_bool(o, key, json_bool(j));
+		return true;
+	case JSON_INT:
+	case JSON_DOUBLE:
+		return put_number(o, key, j, style);
+	case JSON_STRING:
+		json_put_str(o, key, json_str(j));
+		return true;
+	case JSON_ARRAY:
+		return put_array(o, key, j, style);
+	case JSON_OBJECT:
+		return put_object(o, key, j, style);
+	}
+	BUG("unknown kind of JSON");
 }
 
 enum status json_canonical(const struct json *j, struct buf *out)
 {
-	put_value(&(struct json_out){.buf = out}, NULL, j, SORTED_KEYS);
-	return has_double(j) ? ST_INVALID : ST_OK;
+	static const struct style canonical = {.sort_keys = true, .numbers = INTEGERS_ONLY};
+	struct json_out o = {.buf = out};
+
+	return put_value(&o, NULL, j, &canonical) ? ST_OK : ST_INVALID;
 }
 
 void json_print(const struct json *j, struct buf *out)
 {
-	put_value(&(struct json_out){.buf = out}, NULL, j, AS_READ);
+	static const struct style plain = {.sort_keys = false, .numbers = AS_READ};
+	struct json_out o = {.buf = out};
+
+	(void)put_value(&o, NULL, j, &plain);
 }
 
 void json_normal(const struct json *j, struct buf *out)
 {
-	put_value(&(struct json_out){.buf = out}, NULL, j, NORMAL);
+	static const struct style normal = {.sort_keys = true, .numbers = NORMAL};
+	struct json_out o = {.buf = out};
+
+	(void)put_value(&o, NULL, j, &normal);
 }
 
 void json_put_members(struct json_out *o, const struct json *object, const char *const *left_out)
@@ -68,7 +120,10 @@ void json_put_members(struct json_out *o, const struct json *object, const char 
 	const struct json *value;
 	struct str key;
 
-	for (size_t i = 0; json_member(object, i, &key, &value); i++)
-		if (str_among(key, left_out) < 0)
-			put_value(o, key.p, value, AS_READ);
+	for (size_t i = 0; json_member(object, i, &key, &value); i++) {
+		if (str_among(key, left_out) >= 0)
+			continue;
+		json_put_raw(o, key.p, STR_OF(""));
+		json_print(value, o->buf);
+	}
 }

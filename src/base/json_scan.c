@@ -1,47 +1,44 @@
 /*
- * base/json_scan.c - a recursive-descent parser for RFC 8259.
+ * base/json_scan.c - a recursive-descent parser for RFC 8259 that builds json-c's values.
  *
  * The whole input is validated as UTF-8 first. Each scan_ function then parses one production of
- * the grammar. On error it records the reason and returns false.
- *
- * The children of an array or object wait on a stack until it closes and their number is known. An
- * object's keys are then sorted, which serves lookups and reveals duplicates.
+ * the grammar. On error it records the reason and returns false, and scan_value() frees the partial
+ * result. Duplicate keys are detected by sorting an object's keys when it closes.
  */
 #include "json_scan.h"
 #include "base/decimal.h"
 #include "base/memory.h"
-#include "base/text.h"
 #include "utf8.h"
 
 #include <endian.h>
 #include <limits.h>
 #include <math.h>
 
-enum { MAX_NUMBER_BYTES = 255, MAX_DEPTH = 64 };
+enum { MAX_NUMBER_BYTES = 255, ARRAY_ITEMS = 4 /* initial capacity of an array */ };
 /* UTF-16 encodes code points from U+10000 up as a high and a low surrogate of 10 bits each. */
 enum { HIGH_FIRST = 0xD800, LOW_FIRST = 0xDC00, LOW_LAST = 0xDFFF, PAIR_FIRST = 0x10000 };
 
 static const uint64_t EACH_BYTE = 0x0101010101010101;
 
-_Static_assert(JSON_VALUES_MAX == 10000 && MAX_DEPTH == 64, "messages name these limits");
+struct key {
+	struct str name; /* unescaped */
+	size_t at;	 /* offset of its opening quote */
+};
+
+_Static_assert(JSON_VALUES_MAX == 10000 && JSON_MAX_DEPTH == 64, "messages name these limits");
 
 struct scan {
 	struct str text;
 	size_t at; /* the next byte */
 	int depth;
-	size_t n_values, max_values;
-	bool any_number; /* accept numbers that fit neither 64 bits nor a double */
-
-	struct arena *arena;
-	struct buf strings;	  /* all keys, strings and numbers, each followed by a NUL */
-	struct json_child *stack; /* the children of all open containers, the innermost last */
-	size_t n_stack, cap_stack;
-
+	struct key *key; /* of all objects that are open, the innermost last */
+	size_t n_key, cap_key;
+	int n_value, max_values;
+	bool any_number;       /* accept numbers that fit neither 64 bits nor a double */
+	struct arena *strings; /* keys and unescaped strings */
 	enum json_error error;
 	struct err *err;
 };
-
-/* ---- bytes ---- */
 
 /* Sets the top bit of the lowest byte of @word that is less than @limit, because that byte borrows
  * in the subtraction. No lower bit is set. @limit is at most 128. */
@@ -115,38 +112,34 @@ static size_t skip_digits(struct scan *s)
 	return s->at - from;
 }
 
-/* Terminates and returns what was added to the strings from offset @from on. */
-static struct str end_string(struct scan *s, size_t from)
+static bool scan_word(struct scan *s, const char *word)
 {
-	const struct str string = {s->strings.p + from, s->strings.n - from};
-
-	buf_putc(&s->strings, '\0');
-	return string;
+	if (!str_starts(str_sub(s->text, s->at, s->text.n), word))
+		return fail(s, "no JSON value");
+	s->at += strlen(word);
+	return true;
 }
 
-/* ---- numbers ---- */
-
-/* Returns false if the number is out of range. */
-static bool set_number(struct scan *s, struct str number, bool is_int, struct json *out)
+/* Returns NULL if the number is out of range. A double keeps its text, for json_number(). */
+static struct json_object *number_of(struct scan *s, struct str number, bool is_int)
 {
-	const size_t from = s->strings.n;
-	struct decimal decimal;
-	int64_t integer;
+	struct decimal unused;
+	int64_t value = 0;
+	double real = INFINITY;
 
-	buf_str(&s->strings, str_is(number, "-0") ? STR_OF("0") : number);
-	out->text = end_string(s, from);
-	if (is_int && str_to_int(out->text, INT64_MIN, INT64_MAX, &integer)) {
-		out->kind = JSON_INT;
-		return true;
-	}
-	out->kind = JSON_DOUBLE;
-	if (!decimal_read(number, &decimal))
-		return false;
-	return s->any_number ||
-	       (!is_int && number.n <= MAX_NUMBER_BYTES && isfinite(strtod(out->text.p, NULL)));
+	if (is_int && (str_is(number, "-0") || str_to_int(number, INT64_MIN, INT64_MAX, &value)))
+		return mem_must(json_object_new_int64(value));
+	if (!decimal_read(number, &unused))
+		return NULL;
+	struct str text = arena_str(s->strings, number);
+	if (!is_int && number.n <= MAX_NUMBER_BYTES)
+		real = strtod(text.p, NULL);
+	if (!isfinite(real) && !s->any_number)
+		return NULL;
+	return mem_must(json_object_new_double_s(real, text.p));
 }
 
-static bool scan_number(struct scan *s, struct json *out)
+static bool scan_number(struct scan *s, struct json_object **out)
 {
 	size_t from = s->at;
 	bool is_int = true;
@@ -166,12 +159,11 @@ static bool scan_number(struct scan *s, struct json *out)
 		if (skip_digits(s) == 0)
 			return fail(s, "no digit in the exponent");
 	}
-	if (!set_number(s, str_sub(s->text, from, s->at - from), is_int, out))
+	*out = number_of(s, str_sub(s->text, from, s->at - from), is_int);
+	if (!*out)
 		return fail_at(s, JSON_NOT_JSON, from, "number out of range");
 	return true;
 }
-
-/* ---- strings ---- */
 
 /* Consumes the four digits after "\u". */
 static bool take_hex4(struct scan *s, uint32_t *unit)
@@ -185,8 +177,19 @@ static bool take_hex4(struct scan *s, uint32_t *unit)
 	return true;
 }
 
-/* Consumes what follows "\u", and the second escape of a surrogate pair. */
-static bool scan_unicode(struct scan *s)
+static size_t encode_utf8(uint32_t c, char out[4])
+{
+	size_t n = c < 0x80 ? 1 : c < 0x800 ? 2 : c < 0x10000 ? 3 : 4;
+	static const unsigned char lead[] = {0, 0, 0xC0, 0xE0, 0xF0};
+
+	for (size_t i = n; i-- > 1; c >>= 6)
+		out[i] = (char)(0x80 | (c & 0x3F));
+	out[0] = (char)(lead[n] | c);
+	return n;
+}
+
+/* Consumes what follows "\u", and the second escape of a surrogate pair. Writes it as UTF-8. */
+static bool take_unicode(struct scan *s, char out[4], size_t *n)
 {
 	size_t from = s->at - 2;
 	uint32_t c, low;
@@ -206,164 +209,203 @@ static bool scan_unicode(struct scan *s)
 	} else if (c >= LOW_FIRST && c <= LOW_LAST) {
 		return fail_at(s, JSON_NOT_JSON, from, "lone surrogate");
 	}
-	text_put(&s->strings, (int32_t)c);
+	*n = encode_utf8(c, out);
 	return true;
 }
 
-/* Consumes what follows a backslash. */
-static bool scan_escape(struct scan *s)
+/* Consumes what follows a backslash, and writes the *n bytes that it represents. */
+static bool take_escape(struct scan *s, char out[4], size_t *n)
 {
-	static const char byte_of[UCHAR_MAX + 1] = {
-		['"'] = '"',  ['\\'] = '\\', ['/'] = '/',  ['b'] = '\b',
-		['f'] = '\f', ['n'] = '\n',  ['r'] = '\r', ['t'] = '\t'};
-	const char byte = byte_of[(unsigned char)peek(s)];
+	static const char byte_of[] = {
+		['"'] = '"',  ['\\'] = '\\', ['/'] = '/',  ['b'] = '\b', ['f'] = '\f',
+		['n'] = '\n', ['r'] = '\r',  ['t'] = '\t', ['u'] = 'u'};
+	unsigned char c = (unsigned char)peek(s);
+	char byte = c < sizeof(byte_of) ? byte_of[c] : '\0';
 
-	if (take(s, 'u'))
-		return scan_unicode(s);
 	if (!byte)
 		return fail(s, "unknown escape");
 	s->at++;
-	buf_putc(&s->strings, byte);
+	if (c == 'u')
+		return take_unicode(s, out, n);
+	out[0] = byte;
+	*n = 1;
 	return true;
+}
+
+/* Validates a string and moves past its closing quote. Sets *escaped if it has an escape. */
+static bool walk_string(struct scan *s, bool *escaped)
+{
+	char unused[4];
+	size_t n;
+
+	*escaped = false;
+	for (s->at++; !take(s, '"');) {
+		s->at += json_literal_bytes(str_sub(s->text, s->at, s->text.n));
+		if (take(s, '\\')) {
+			*escaped = true;
+			if (!take_escape(s, unused, &n))
+				return false;
+		} else if ((unsigned char)peek(s) < 0x20) {
+			return fail(s, "control character in a string");
+		}
+	}
+	return true;
+}
+
+/* @inside has passed walk_string(). The result is never longer than the input. */
+static struct str unescape(struct scan *s, struct str inside)
+{
+	struct scan in = {.text = inside};
+	char *p = arena_alloc(s->strings, inside.n + 4), *end = p;
+
+	while (in.at < inside.n) {
+		size_t n;
+		if (!take(&in, '\\')) {
+			n = json_literal_bytes(str_sub(inside, in.at, inside.n));
+			memcpy(end, inside.p + in.at, n);
+			in.at += n;
+		} else if (!take_escape(&in, end, &n)) {
+			BUG("invalid escape in a validated string");
+		}
+		end += n;
+	}
+	return (struct str){p, (size_t)(end - p)};
 }
 
 static bool scan_string(struct scan *s, struct str *out)
 {
-	const size_t from = s->strings.n;
+	size_t from = s->at + 1;
+	bool escaped;
 
-	s->at++; /* the opening quote */
-	for (;;) {
-		const size_t n = json_literal_bytes(str_sub(s->text, s->at, s->text.n));
-
-		buf_put(&s->strings, s->text.p + s->at, n);
-		s->at += n;
-		if (take(s, '"'))
-			break;
-		if (!take(s, '\\'))
-			return fail(s, "control character in a string");
-		if (!scan_escape(s))
-			return false;
-	}
-	*out = end_string(s, from);
+	if (!walk_string(s, &escaped))
+		return false;
+	*out = str_sub(s->text, from, s->at - from - 1);
+	if (escaped)
+		*out = unescape(s, *out);
 	return true;
 }
 
-/* ---- arrays and objects ---- */
-
-static bool scan_key(struct scan *s, struct json_child *member)
+static bool scan_key(struct scan *s, struct str *name)
 {
-	skip_space(s);
-	member->key_at = s->at;
+	size_t from = s->at;
+
 	if (peek(s) != '"')
 		return fail(s, "no key in quotes");
-	if (!scan_string(s, &member->key))
+	if (!scan_string(s, name))
 		return false;
-	skip_space(s);
-	return take(s, ':') || fail(s, "no ':' after a key");
+	*name = arena_str(s->strings, *name); /* json-c needs a C string */
+	mem_grow(s->key, s->n_key, s->cap_key);
+	s->key[s->n_key++] = (struct key){*name, from};
+	return true;
 }
 
-static int by_key_and_offset(const void *a, const void *b)
+static int by_name(const void *a, const void *b)
 {
-	const struct json_child *x = *(const struct json_child *const *)a;
-	const struct json_child *y = *(const struct json_child *const *)b;
-	const int order = str_cmp(x->key, y->key);
+	const struct key *x = a, *y = b;
+	int order = str_cmp(x->name, y->name);
 
-	return order ? order : (x->key_at > y->key_at) - (x->key_at < y->key_at);
+	return order ? order : (x->at > y->at) - (x->at < y->at);
 }
 
-/* Returns false if two keys are equal. */
-static bool sort_keys(struct scan *s, struct json *object)
+/* Checks the keys of the closing object, which start at @first, for duplicates and pops them. */
+static bool keys_differ(struct scan *s, size_t first)
 {
-	const size_t n = object->n_children;
-	const struct json_child **sorted = arena_array(s->arena, const struct json_child *, n);
+	size_t n = s->n_key - first;
 
-	for (size_t i = 0; i < n; i++)
-		sorted[i] = &object->child[i];
-	qsort(sorted, n, sizeof(*sorted), by_key_and_offset);
-	object->by_key = sorted;
+	s->n_key = first;
+	if (n < 2)
+		return true;
+	struct key *key = s->key + first;
+	qsort(key, n, sizeof(*key), by_name);
 	for (size_t i = 1; i < n; i++) {
-		if (!str_eq(sorted[i - 1]->key, sorted[i]->key))
+		if (!str_eq(key[i - 1].name, key[i].name))
 			continue;
 		s->error = JSON_DUPLICATE_KEY;
 		return ERR_SET(s->err, false,
 			       "at byte %zu a second key of one object has the name '%.*s'",
-			       sorted[i]->key_at, STR_ARG(sorted[i]->key));
+			       key[i].at, STR_ARG(key[i].name));
 	}
 	return true;
 }
 
-static bool scan_value(struct scan *s, struct json *out);
+static bool scan_value(struct scan *s, struct json_object **out);
 
-/* Pushes the children onto the stack, and consumes the closing bracket. */
-static bool scan_children(struct scan *s, bool is_object)
+static bool scan_member(struct scan *s, struct json_object *object)
 {
-	const char bracket = is_object ? '}' : ']';
+	struct json_object *value;
+	struct str name;
 
 	skip_space(s);
-	if (take(s, bracket))
-		return true;
-	do {
-		struct json_child child = {.key_at = 0};
-
-		if ((is_object && !scan_key(s, &child)) || !scan_value(s, &child.value))
-			return false;
-		mem_grow(s->stack, s->n_stack, s->cap_stack);
-		s->stack[s->n_stack++] = child;
-	} while (take(s, ','));
-	return take(s, bracket) || fail(s, is_object ? "no ',' or '}'" : "no ',' or ']'");
-}
-
-static bool scan_container(struct scan *s, enum json_kind kind, struct json *out)
-{
-	const size_t first = s->n_stack;
-
-	if (s->depth == MAX_DEPTH)
-		return fail(s, "more than 64 levels");
-	s->at++; /* the opening bracket */
-	s->depth++;
-	if (!scan_children(s, kind == JSON_OBJECT))
+	if (!scan_key(s, &name))
 		return false;
-	s->depth--;
-
-	out->kind = kind;
-	out->n_children = s->n_stack - first;
-	out->child = arena_array(s->arena, struct json_child, out->n_children);
-	for (size_t i = 0; i < out->n_children; i++)
-		out->child[i] = s->stack[first + i];
-	s->n_stack = first;
-	return kind == JSON_ARRAY || sort_keys(s, out);
-}
-
-/* ---- values ---- */
-
-static bool scan_word(struct scan *s, const char *word, enum json_kind kind, struct json *out)
-{
-	if (!str_starts(str_sub(s->text, s->at, s->text.n), word))
-		return fail(s, "no JSON value");
-	s->at += strlen(word);
-	out->kind = kind;
-	out->text = str_c(word);
+	skip_space(s);
+	if (!take(s, ':'))
+		return fail(s, "no ':' after a key");
+	if (!scan_value(s, &value))
+		return false;
+	/* json-c need not look for the key, because keys_differ() will find a duplicate. */
+	if (json_object_object_add_ex(object, name.p, value, JSON_C_OBJECT_ADD_KEY_IS_NEW))
+		BUG("out of memory");
 	return true;
 }
 
-static bool scan_by_first_byte(struct scan *s, struct json *out)
+static bool scan_item(struct scan *s, struct json_object *array)
+{
+	struct json_object *value;
+
+	if (!scan_value(s, &value))
+		return false;
+	if (json_object_array_add(array, value))
+		BUG("out of memory");
+	return true;
+}
+
+/* Scans an array or an object. @bracket is the one that closes it. */
+static bool scan_nest(struct scan *s, char bracket, struct json_object *into)
+{
+	size_t first_key = s->n_key;
+
+	if (s->depth == JSON_MAX_DEPTH)
+		return fail(s, "more than 64 levels");
+	s->depth++;
+	s->at++;
+	skip_space(s);
+	if (!take(s, bracket)) {
+		do {
+			if (bracket == '}' ? !scan_member(s, into) : !scan_item(s, into))
+				return false;
+		} while (take(s, ','));
+		if (!take(s, bracket))
+			return fail(s, bracket == '}' ? "no ',' or '}'" : "no ',' or ']'");
+	}
+	s->depth--;
+	return keys_differ(s, first_key);
+}
+
+/* The first byte determines the kind. The caller must free *out even after a failure. */
+static bool scan_kind(struct scan *s, struct json_object **out)
 {
 	const char c = peek(s);
+	struct str string;
 
 	switch (c) {
 	case '{':
-		return scan_container(s, JSON_OBJECT, out);
+		*out = mem_must(json_object_new_object());
+		return scan_nest(s, '}', *out);
 	case '[':
-		return scan_container(s, JSON_ARRAY, out);
+		*out = mem_must(json_object_new_array_ext(ARRAY_ITEMS));
+		return scan_nest(s, ']', *out);
 	case '"':
-		out->kind = JSON_STRING;
-		return scan_string(s, &out->text);
+		if (!scan_string(s, &string))
+			return false;
+		*out = mem_must(json_object_new_string_len(string.p, (int)string.n));
+		return true;
 	case 't':
-		return scan_word(s, "true", JSON_BOOL, out);
 	case 'f':
-		return scan_word(s, "false", JSON_BOOL, out);
+		*out = mem_must(json_object_new_boolean(c == 't'));
+		return scan_word(s, c == 't' ? "true" : "false");
 	case 'n':
-		return scan_word(s, "null", JSON_NULL, out);
+		return scan_word(s, "null");
 	default:
 		if (c == '-' || (c >= '0' && c <= '9'))
 			return scan_number(s, out);
@@ -372,19 +414,21 @@ static bool scan_by_first_byte(struct scan *s, struct json *out)
 }
 
 /* Parses a value and the whitespace around it. */
-static bool scan_value(struct scan *s, struct json *out)
+static bool scan_value(struct scan *s, struct json_object **out)
 {
-	*out = (struct json){.kind = JSON_NULL};
+	*out = NULL;
 	skip_space(s);
-	if (s->n_values++ == s->max_values)
+	if (s->n_value++ == s->max_values)
 		return fail(s, "more than 10000 values");
-	if (!scan_by_first_byte(s, out))
+	if (!scan_kind(s, out)) {
+		json_object_put(*out);
 		return false;
+	}
 	skip_space(s);
 	return true;
 }
 
-static bool scan_text(struct scan *s, struct json *out, size_t *n)
+static bool scan_text(struct scan *s, struct json_object **out, size_t *n)
 {
 	size_t valid = utf8_valid_prefix(s->text);
 
@@ -399,24 +443,24 @@ static bool scan_text(struct scan *s, struct json *out, size_t *n)
 		return false;
 	if (n)
 		*n = s->at;
-	return n || s->at == s->text.n || fail(s, "more after the value");
+	if (n || s->at == s->text.n)
+		return true;
+	json_object_put(*out);
+	return fail(s, "more after the value");
 }
 
-enum json_error json_scan(struct arena *a, struct str text, size_t max_values, bool any_number,
-			  struct json *out, size_t *n, struct err *err)
+enum json_error json_scan(struct str text, int max_values, bool any_number,
+			  struct json_object **out, size_t *n, struct err *err)
 {
-	/* Escapes only shrink, and each NUL takes the place of the quote or delimiter after the
-	 * text. Only a number at the very end needs one more byte. So the buffer never moves. */
-	const size_t max = text.n + 1;
 	struct scan s = {.text = text,
 			 .max_values = max_values,
 			 .any_number = any_number,
-			 .arena = a,
-			 .strings = {.p = arena_alloc(a, max + 1), .cap = max + 1, .max = max},
-			 .error = JSON_OK,
-			 .err = err};
+			 .strings = arena_new(),
+			 .err = err,
+			 .error = JSON_OK};
 
 	(void)scan_text(&s, out, n);
-	free(s.stack);
+	arena_free(s.strings);
+	free(s.key);
 	return s.error;
 }

@@ -89,6 +89,7 @@ void node_put_location(const struct node *node, struct buf *out)
 
 struct node *node_of_json(struct arena *a, const struct json *json)
 {
+	char digits[JSON_INT_BYTES];
 	const struct json *value;
 	struct node *node;
 	struct str key;
@@ -100,7 +101,7 @@ struct node *node_of_json(struct arena *a, const struct json *json)
 		return node_new(a, NODE_LITERAL, str_c(json_bool(json) ? "true" : "false"));
 	case JSON_INT:
 	case JSON_DOUBLE:
-		return node_new(a, NODE_LITERAL, json_number(json));
+		return node_new(a, NODE_LITERAL, json_number(json, digits));
 	case JSON_STRING:
 		return node_new(a, NODE_STRING, json_str(json));
 	case JSON_ARRAY:

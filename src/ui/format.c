@@ -135,12 +135,13 @@ static const struct {
 
 struct str format_value(struct ui_request *req, const char *format, const struct json *value)
 {
+	char digits[JSON_INT_BYTES];
 	const bool is_number = json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE;
 	struct str text = STR(""), plural = str_c(format), singular;
 	struct tm time;
 
 	if (is_number)
-		text = arena_str(req->a, json_number(value));
+		text = arena_str(req->a, json_number(value, digits));
 	else if (json_kind(value) == JSON_STRING)
 		text = json_str(value);
 	if (!*format || !text.n)

@@ -74,7 +74,7 @@ def test_help_explains_a_command(alone, command):
 def test_version_names_the_libraries(alone):
     told = alone.draftmill("--version").stdout
     assert told.startswith("draftmill ")
-    for library in ("librdkafka", "libcurl", "libmicrohttpd", "libpq", "libuv", "PCRE2", "OpenSSL", "ICU", "yaml"):
+    for library in ("librdkafka", "libcurl", "libmicrohttpd", "libpq", "libuv", "PCRE2", "json-c", "OpenSSL", "ICU", "yaml"):
         assert library in told
 
 

@@ -172,7 +172,8 @@ static void a_passed_job_has_one_event_with_its_text(void **state)
 	assert_int_equal(number(f->event[0], "n_calls"), 2);
 	assert_int_equal(number(json_get(f->event[0], "usage"), "input_tokens"), 200);
 	assert_int_equal(number(json_get(f->event[0], "usage"), "output_tokens"), 100);
-	assert_true(str_is(json_number(json_get(f->event[0], "cost_usd")), "0.00045"));
+	char digits[JSON_INT_BYTES];
+	assert_true(str_is(json_number(json_get(f->event[0], "cost_usd"), digits), "0.00045"));
 }
 
 static void an_event_names_the_arm(void **state)

@@ -226,6 +226,7 @@ static void add_variable(struct job_spec *spec, struct variable *variable, struc
 {
 	const struct json *members = json_get(declaration, "items"), *member;
 	struct value_spec declared = {0};
+	char digits[JSON_INT_BYTES];
 	struct str type = {0}, key;
 	struct err err;
 
@@ -244,8 +245,9 @@ static void add_variable(struct job_spec *spec, struct variable *variable, struc
 	assert_true(spec->n_variable < ITEMS_MAX);
 	variable += spec->n_variable++;
 	if (!value_read(arena, &declared,
-			json_kind(value) == JSON_STRING ? json_str(value)
-							: arena_str(arena, json_number(value)),
+			json_kind(value) == JSON_STRING
+				? json_str(value)
+				: arena_str(arena, json_number(value, digits)),
 			&(struct value_context){.locale = spec->locale}, variable, &err))
 		fail_msg("%.*s: %s", STR_ARG(name), err.text);
 	variable->name = name;

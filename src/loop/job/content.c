@@ -31,12 +31,14 @@ static const char *const nulls[] = {
 
 struct str content_text(struct arena *a, const struct json *value)
 {
+	char digits[JSON_INT_BYTES];
+
 	switch (json_kind(value)) {
 	case JSON_STRING:
 		return arena_str(a, json_str(value));
 	case JSON_INT:
 	case JSON_DOUBLE:
-		return arena_str(a, json_number(value));
+		return arena_str(a, json_number(value, digits));
 	case JSON_BOOL:
 		return str_c(json_bool(value) ? "true" : "false");
 	default:

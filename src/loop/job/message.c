@@ -193,6 +193,7 @@ static bool has_huge_number(const struct json *json)
 	enum { NUMBER_BYTES_MAX = 255, EXPONENT_MAX = 324 /* of a double */ };
 	const enum json_kind kind = json_kind(json);
 	const struct json *member;
+	char digits[JSON_INT_BYTES];
 	struct str key;
 
 	for (size_t i = 0; kind == JSON_ARRAY && i < json_size(json); i++)
@@ -203,7 +204,7 @@ static bool has_huge_number(const struct json *json)
 			return true;
 	if (kind != JSON_DOUBLE)
 		return false;
-	const struct str number = json_number(json);
+	const struct str number = json_number(json, digits);
 	const char *letter_e = strpbrk(number.p, "eE");
 	const double exponent = letter_e ? strtod(letter_e + 1, NULL) : 0;
 	return number.n > NUMBER_BYTES_MAX || exponent > EXPONENT_MAX || exponent < -EXPONENT_MAX;
