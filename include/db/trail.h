@@ -32,7 +32,7 @@ struct stored_detail {
 	int64_t first_job_no;	      /* CONFLICT, DUPLICATE: the job that has the identity */
 	uint8_t first_sha[SHA_BYTES]; /* CONFLICT: the hash of that job's content */
 	struct str canceled_in;	      /* the batch in which that job was canceled, or absent */
-	const char *sqlstate, *text;  /* REFUSED: the server's error */
+	const char *sqlstate, *text;  /* REJECTED: the server's error */
 	struct str profile_json;      /* from trail_find_profile(); absent if not found */
 	int64_t profile_stored_ms;    /* Unix time */
 	struct str batch;	      /* from trail_open_batch(); absent if it was rejected */
@@ -49,7 +49,7 @@ struct trail_events {
 	void (*offset_stored)(void *owner, struct str topic, int32_t partition,
 			      int64_t next_offset);
 	/* A commit has succeeded, @ms after it was sent. May be NULL. */
-	void (*committed)(void *owner, int n_writes, int64_t ms);
+	void (*committed)(void *owner, int64_t ms);
 };
 
 /* With a NULL @conninfo, as in `draftmill try`, each write is acknowledged and nothing is kept. */

@@ -631,7 +631,7 @@ static void on_committed(struct trail *t)
 	t->retry_ms = RETRY_MIN_MS;
 	t->n_new_profile = 0;
 	if (t->events.committed)
-		t->events.committed(t->owner, n_awaited, clock_mono_ms() - t->sent_mono_ms);
+		t->events.committed(t->owner, clock_mono_ms() - t->sent_mono_ms);
 	if (t->grants_stored)
 		t->grants_stored(t->grants_owner);
 	end_commit(t);

@@ -325,11 +325,10 @@ static void on_offset_stored(void *owner, struct str topic, int32_t partition, i
 	consumer_store(((struct worker *)owner)->consumer, topic, partition, next_offset);
 }
 
-static void on_committed(void *owner, int n_writes, int64_t ms)
+static void on_committed(void *owner, int64_t ms)
 {
 	struct worker *w = owner;
 
-	metrics_observe(w->metrics, commit_writes, n_writes, 0);
 	metrics_observe(w->metrics, stage_seconds, ms, STAGE_commit);
 }
 

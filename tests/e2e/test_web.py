@@ -92,7 +92,7 @@ def port(stack):
     stack.produce("draftmill.jobs", b"no job")
     wait_until(lambda: len(without_zeros(metrics(port)["messages_total"])) == 3)
     wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.queue") == [(0,)])
-    wait_until(lambda: metrics(port)["db_pending_bytes"] == {(): 0}, what="the answer to the last commit")
+    wait_until(lambda: metrics(port)["jobs_in_flight"] == {(): 0}, what="the answer to the last commit")
     return port
 
 
@@ -157,27 +157,24 @@ def test_quality_counters_agree_with_the_audit_trail_and_the_report(stack, port)
 
 def test_all_is_idle_afterwards(stack, port):
     told = metrics(port)
-    for name in ("jobs_in_flight", "jobs_parked", "events_unpublished", "db_pending_bytes", "jobs_orphaned"):
+    for name in ("jobs_in_flight", "jobs_parked", "events_unpublished"):
         assert told[name] == {(): 0}, name
-    assert told["consumer_lag_records"] == {("draftmill.jobs",): 0} and told["partitions_assigned"] == {("draftmill.jobs",): 8}
-    assert told["workers_alive"] == {(): 1} and set(told["ready"].values()) == {1}
+    assert told["consumer_lag_records"] == {("draftmill.jobs",): 0}
+    assert set(told["ready"].values()) == {1}
     assert not any([*told["calls_in_flight"].values(), *told["model_unavailable"].values()])
     n_events = stack.sql("SELECT count(*) FROM draftmill.outbox_sent")[0][0]
     assert told["stage_seconds_count"]["publish",] == n_events
-    assert told["commit_writes_count"][()] == told["stage_seconds_count"]["commit",] > 10
-    n_writes = stack.sql("SELECT (SELECT count(*) FROM draftmill.step) + (SELECT count(*) FROM draftmill.attempt) + 1 + 1")[0][0]
-    assert told["commit_writes_sum"][()] == n_writes  # and the duplicate and the dead letter
+    assert told["stage_seconds_count"]["commit",] > 10
 
 
 def test_histograms_are_cumulative(port):
-    for name in ("stage_seconds", "commit_writes"):
-        told = metrics(port)
-        rows = collections.defaultdict(list)
-        for (*labels, bound), n in told[f"{name}_bucket"].items():
-            rows[tuple(labels)].append((Decimal(bound.replace("+Inf", "Infinity")), n))
-        for labels, buckets in rows.items():
-            assert buckets == sorted(buckets) and [n for _, n in buckets] == sorted(n for _, n in buckets)
-            assert buckets[-1] == (Decimal("Infinity"), told[f"{name}_count"][labels])
+    told = metrics(port)
+    rows = collections.defaultdict(list)
+    for (stage, bound), n in told["stage_seconds_bucket"].items():
+        rows[stage].append((Decimal(bound.replace("+Inf", "Infinity")), n))
+    for stage, buckets in rows.items():
+        assert buckets == sorted(buckets) and [n for _, n in buckets] == sorted(n for _, n in buckets)
+        assert buckets[-1] == (Decimal("Infinity"), told["stage_seconds_count"][stage,])
 
 
 def test_promtool_accepts(port):
@@ -284,7 +281,6 @@ def test_an_unavailable_model_and_parked_jobs(stack, port):
         stack.model.control("none")
     wait_ended(stack, *(f"web-parked-{i}" for i in range(6)))
     wait_until(lambda: not any(metrics(port)["model_unavailable"].values()))
-    assert sum(metrics(port)["probes_total"].values()) >= 2
     assert sum(metrics(port)["probe_cost_usd_total"].values()) > 0
 
 
@@ -297,11 +293,10 @@ def test_a_port_in_use_does_not_stop_the_worker(stack, port):
     wait_ready(port)
     second = stack.start_worker(env=taken)
     wait_until(lambda: events(second, "metrics_not_listening") and events(second, "worker_ready"))
-    wait_until(lambda: metrics(port)["workers_alive"] == {(): 2})
     first.kill()
     stack.bury(first)
     assert port_of(second) == port and len(events(second, "metrics_not_listening")) == 1
-    wait_until(lambda: metrics(port)["fences_total"] == {(): 1}, what="the dead worker is ended")
+    wait_until(lambda: events(second, "worker_ended"), what="the dead worker is ended")
     wait_ready(port)
     assert second.terminate() == 0
 

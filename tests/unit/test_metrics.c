@@ -160,71 +160,30 @@ static void models_beyond_200_share_the_empty_name(void **state)
 							   "\"complete\"} 2\n"));
 }
 
-/*
- * 1, 2 and 200000 are bucket bounds. 3, 501 and 200001 are just above one. Their sum is 400,508.
- */
-static void bucket_bounds_are_inclusive(void **state)
+/* 1, 2 and 200000 ms are bucket bounds. 3, 501 and 200001 are just above one. */
+static void durations_are_in_seconds_and_bucket_bounds_are_inclusive(void **state)
 {
-	static const int64_t writes[] = {1, 2, 3, 501, 200000, 200001};
+	static const int64_t ms[] = {1, 2, 3, 501, 200000, 200001};
+	static const char *const buckets[] = {
+		"{stage=\"critic\",le=\"0.001\"} 1\n", "{stage=\"critic\",le=\"0.002\"} 2\n",
+		"{stage=\"critic\",le=\"0.005\"} 3\n", "{stage=\"critic\",le=\"0.5\"} 3\n",
+		"{stage=\"critic\",le=\"0.7\"} 4\n",   "{stage=\"critic\",le=\"100\"} 4\n",
+		"{stage=\"critic\",le=\"200\"} 5\n",   "{stage=\"critic\",le=\"+Inf\"} 6\n",
+		"{stage=\"slot\",le=\"+Inf\"} 0\n"};
 	struct fixture *w = *state;
 
-	for (int i = 0; i < 6; i++)
-		metrics_observe(w->metrics, commit_writes, writes[i], 0);
-	assert_string_equal(lines_of(w, "commit_writes_bucket"),
-			    "draftmill_commit_writes_bucket{le=\"1\"} 1\n"
-			    "draftmill_commit_writes_bucket{le=\"2\"} 2\n"
-			    "draftmill_commit_writes_bucket{le=\"5\"} 3\n"
-			    "draftmill_commit_writes_bucket{le=\"10\"} 3\n"
-			    "draftmill_commit_writes_bucket{le=\"20\"} 3\n"
-			    "draftmill_commit_writes_bucket{le=\"50\"} 3\n"
-			    "draftmill_commit_writes_bucket{le=\"100\"} 3\n"
-			    "draftmill_commit_writes_bucket{le=\"200\"} 3\n"
-			    "draftmill_commit_writes_bucket{le=\"500\"} 3\n"
-			    "draftmill_commit_writes_bucket{le=\"700\"} 4\n"
-			    "draftmill_commit_writes_bucket{le=\"1000\"} 4\n"
-			    "draftmill_commit_writes_bucket{le=\"1500\"} 4\n"
-			    "draftmill_commit_writes_bucket{le=\"2000\"} 4\n"
-			    "draftmill_commit_writes_bucket{le=\"3000\"} 4\n"
-			    "draftmill_commit_writes_bucket{le=\"5000\"} 4\n"
-			    "draftmill_commit_writes_bucket{le=\"7000\"} 4\n"
-			    "draftmill_commit_writes_bucket{le=\"10000\"} 4\n"
-			    "draftmill_commit_writes_bucket{le=\"15000\"} 4\n"
-			    "draftmill_commit_writes_bucket{le=\"20000\"} 4\n"
-			    "draftmill_commit_writes_bucket{le=\"30000\"} 4\n"
-			    "draftmill_commit_writes_bucket{le=\"50000\"} 4\n"
-			    "draftmill_commit_writes_bucket{le=\"70000\"} 4\n"
-			    "draftmill_commit_writes_bucket{le=\"100000\"} 4\n"
-			    "draftmill_commit_writes_bucket{le=\"200000\"} 5\n"
-			    "draftmill_commit_writes_bucket{le=\"+Inf\"} 6\n");
-	assert_string_equal(lines_of(w, "commit_writes_sum"),
-			    "draftmill_commit_writes_sum 400508\n");
-	assert_string_equal(lines_of(w, "commit_writes_count"),
-			    "draftmill_commit_writes_count 6\n");
-}
-
-static void durations_are_rendered_in_seconds(void **state)
-{
-	struct fixture *w = *state;
-
-	metrics_observe(w->metrics, stage_seconds, 0, STAGE_slot);
-	metrics_observe(w->metrics, stage_seconds, 1500, STAGE_critic);
-	metrics_observe(w->metrics, stage_seconds, 20, STAGE_critic);
-	const char *text = lines_of(w, "stage_seconds_bucket");
-	assert_non_null(strstr(text, "{stage=\"slot\",le=\"0.001\"} 1\n"));
-	assert_non_null(strstr(text, "{stage=\"critic\",le=\"0.01\"} 0\n"));
-	assert_non_null(strstr(text, "{stage=\"critic\",le=\"0.02\"} 1\n"));
-	assert_non_null(strstr(text, "{stage=\"critic\",le=\"1\"} 1\n"));
-	assert_non_null(strstr(text, "{stage=\"critic\",le=\"2\"} 2\n"));
-	assert_non_null(strstr(lines_of(w, "stage_seconds_sum"),
-			       "draftmill_stage_seconds_sum{stage=\"critic\"} 1.52\n"));
-	assert_non_null(strstr(lines_of(w, "stage_seconds_count"),
-			       "draftmill_stage_seconds_count{stage=\"slot\"} 1\n"));
+	for (size_t i = 0; i < sizeof(ms) / sizeof(*ms); i++)
+		metrics_observe(w->metrics, stage_seconds, ms[i], STAGE_critic);
+	for (size_t i = 0; i < sizeof(buckets) / sizeof(*buckets); i++)
+		assert_non_null(strstr(lines_of(w, "stage_seconds_bucket"), buckets[i]));
+	assert_non_null(strstr(lines_of(w, "stage_seconds_sum"), "{stage=\"critic\"} 400.508\n"));
+	assert_non_null(strstr(lines_of(w, "stage_seconds_count"), "{stage=\"critic\"} 6\n"));
 }
 
 static void null_metrics_are_ignored(void **state)
 {
 	metrics_add(NULL, messages_total, 1, 0);
-	metrics_observe(NULL, commit_writes, 1, 0);
+	metrics_observe(NULL, stage_seconds, 1, 0);
 	assert_int_equal(metrics_model(NULL, &models[1]), 0);
 	metrics_free(NULL);
 }
@@ -239,8 +198,7 @@ int main(void)
 		TEST(with_several_labels_only_counted_series_are_listed),
 		TEST(money_is_exact_to_the_micro_dollar),
 		TEST(models_beyond_200_share_the_empty_name),
-		TEST(bucket_bounds_are_inclusive),
-		TEST(durations_are_rendered_in_seconds),
+		TEST(durations_are_in_seconds_and_bucket_bounds_are_inclusive),
 		TEST(null_metrics_are_ignored),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -114,7 +114,6 @@ struct fleet *fleet_open(struct reactor *, const struct fleet_config *, const st
 			 void *owner);
 int64_t fleet_worker_id(const struct fleet *); /* 0: not registered yet */
 int fleet_n_alive(const struct fleet *);       /* workers with a lease, this one included */
-int64_t fleet_n_ended(const struct fleet *);   /* dead workers whose jobs this one has freed */
 /* Whether partitions are known to exist for the month following @unix_ms. */
 bool fleet_has_next_month(const struct fleet *, int64_t unix_ms);
 

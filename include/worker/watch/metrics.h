@@ -31,18 +31,12 @@
 #define METRICS(X) \
 	X(build_info, gauge, 1, (VERSION), \
 	  "always 1; the label has the program's version") \
-	X(start_time_seconds, gauge, 1000, (NONE), \
-	  "Unix time at which the worker started") \
-	X(cpu_seconds_total, counter, 1000000, (NONE), \
-	  "CPU time used by all threads of the process") \
 	X(ready, gauge, 1, (PART), \
 	  "1 for each component that is ready: database, broker, months, worker") \
 	X(messages_total, counter, 1, (RESULT), \
 	  "job and decision messages consumed and committed to the database") \
 	X(mapped_events_total, counter, 1, (MAPPED_TOPIC, RESULT), \
 	  "events consumed from mapped topics; they count as messages too") \
-	X(jobs_taken_over_total, counter, 1, (NONE), \
-	  "orphaned or parked jobs that this worker resumed") \
 	X(jobs_ended_total, counter, 1, (OUTCOME_AND_STOP_REASON), \
 	  "jobs whose outcome this worker has committed") \
 	X(first_drafts_failed_checks_total, counter, 1, (NONE), \
@@ -61,8 +55,6 @@
 	  "issues raised by the critic") \
 	X(jobs_in_flight, gauge, 1, (NONE), \
 	  "jobs and messages in memory") \
-	X(jobs_waiting, gauge, 1, (NONE), \
-	  "jobs in memory that wait for a slot, a retry or a probe") \
 	X(jobs_parked, gauge, 1, (NONE), \
 	  "parked jobs, except routine waits for capacity or a batch API; estimated above 10,000") \
 	X(reviews_ended_total, counter, 1, (REASON), \
@@ -77,8 +69,6 @@
 	  "Unix time at which the provider retires the model; 0 if no date is set") \
 	X(profile_errors, gauge, 1, (NONE), \
 	  "errors that keep changed profile files from taking effect") \
-	X(probes_total, counter, 1, (MODEL, CLASS), \
-	  "completed probes") \
 	X(probe_cost_usd_total, counter, 1000000, (MODEL), \
 	  "dollars spent on probes, which are not charged to any job") \
 	X(tokens_total, counter, 1, (MODEL, KIND), \
@@ -89,24 +79,12 @@
 	  "batch budgets or daily caps that are causing this worker to park jobs") \
 	X(stage_seconds, histogram, 1000, (STAGE), \
 	  "latency of a slot wait, an attempt, a commit, a delivery, or all calls of a job") \
-	X(commit_writes, histogram, 1, (NONE), \
-	  "writes per audit trail commit") \
-	X(db_pending_bytes, gauge, 1, (NONE), \
-	  "approximate size of the writes queued for PostgreSQL") \
 	X(events_unpublished, gauge, 1, (NONE), \
 	  "events committed but not yet delivered to Kafka") \
-	X(partitions_assigned, gauge, 1, (TOPIC), \
-	  "partitions assigned to this worker") \
 	X(consumer_lag_records, gauge, 1, (TOPIC), \
 	  "unread records in the assigned partitions; not updated while the worker is full") \
 	X(offsets_lost_total, counter, 1, (TOPIC, PARTITION), \
-	  "offsets that the broker deleted before a worker read them") \
-	X(workers_alive, gauge, 1, (NONE), \
-	  "workers with a lease, as of the last heartbeat") \
-	X(jobs_orphaned, gauge, 1, (NONE), \
-	  "jobs waiting for a worker to take them over") \
-	X(fences_total, counter, 1, (NONE), \
-	  "workers that this worker fenced because their lease had expired")
+	  "offsets that the broker deleted before a worker read them")
 /* clang-format on */
 
 #define X(name, ...) METRIC_##name,

@@ -454,11 +454,6 @@ int fleet_n_alive(const struct fleet *f)
 	return (int)f->n_alive;
 }
 
-int64_t fleet_n_ended(const struct fleet *f)
-{
-	return f->n_ended;
-}
-
 bool fleet_has_next_month(const struct fleet *f, int64_t unix_ms)
 {
 	return unix_ms < f->last_month_ms;

@@ -133,7 +133,7 @@ struct fleet {
 	/* The first and last of a run of uninterrupted heartbeats. Last is 0 after an outage. */
 	int64_t first_heartbeat_mono_ms, last_heartbeat_mono_ms;
 	bool is_counting_orphans;
-	int64_t n_alive, n_orphans, n_ended;
+	int64_t n_alive, n_orphans;
 	bool orphan_events; /* or parked jobs that must end; neither takes memory for long */
 
 	int64_t months_mono_ms; /* when to create future partitions next */

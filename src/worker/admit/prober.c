@@ -47,7 +47,6 @@ static void replied(void *owner, const struct reply *reply)
 	const struct response response = permit_read(&p->permit, p->arena, reply);
 	const int64_t cost = permit_close(&p->permit, &response);
 
-	metrics_add(metrics, probes_total, 1, metrics_model(metrics, call->model), response.class);
 	metrics_add(metrics, probe_cost_usd_total, cost, metrics_model(metrics, call->model));
 	log_info("probe", L_STRN("model", call->model->name), L_STR("role", role_names[call->role]),
 		 L_STR("class", response_class_names[response.class]),

@@ -22,7 +22,6 @@ void runs_orphan(struct runs *runs, struct orphan_job *o)
 {
 	struct run *r = run_new(runs);
 
-	metrics_add(runs->config.metrics, jobs_taken_over_total, !o->was_in_lane, 0);
 	run_move(r, resume_begin(r, o));
 }
 

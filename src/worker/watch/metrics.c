@@ -75,7 +75,7 @@ static const struct family {
 } families[] = {METRICS(X)};
 #undef X
 
-/* The bucket bounds of all histograms, in milliseconds or writes. They are denser in the range of
+/* The bucket bounds of all histograms, in milliseconds. They are denser in the range of
  * LLM latencies, so that an alert can detect whether a p95 has doubled. */
 static const int64_t bounds[] = {1,	2,     5,     10,    20,    50,	   100,	   200,
 				 500,	700,   1000,  1500,  2000,  3000,  5000,   7000,

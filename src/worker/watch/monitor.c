@@ -9,8 +9,6 @@
 #include "base/os/log.h"
 #include "base/server/web.h"
 
-#include <sys/resource.h>
-
 enum { LISTEN_RETRY_MS = 5000 };
 enum { WINDOW_MS = 100, RENDERS_PER_WINDOW = 5 };
 enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404, STATUS_ERROR = 500, STATUS_UNAVAILABLE = 503 };
@@ -81,37 +79,20 @@ static int serve_readyz(const struct monitor *m, struct buf *body)
 
 /* ---- /metrics ---- */
 
-static int64_t cpu_us(void)
-{
-	struct rusage use;
-
-	getrusage(RUSAGE_SELF, &use);
-	return (use.ru_utime.tv_sec + use.ru_stime.tv_sec) * INT64_C(1000000) +
-	       use.ru_utime.tv_usec + use.ru_stime.tv_usec;
-}
-
 static void set_gauges(const struct monitor *m)
 {
 	const struct monitored *of = &m->of;
-	const int n_in_flight = runs_count(of->runs);
 
-	metrics_set(of->metrics, cpu_seconds_total, cpu_us(), 0);
-	metrics_set(of->metrics, jobs_in_flight, n_in_flight, 0);
+	metrics_set(of->metrics, jobs_in_flight, runs_count(of->runs), 0);
 	metrics_set(of->metrics, jobs_parked, fleet_n_parked(of->fleet), 0);
-	metrics_set(of->metrics, jobs_waiting, n_in_flight - runs_busy(of->runs), 0);
-	metrics_set(of->metrics, db_pending_bytes, (int64_t)trail_bytes(of->trail), 0);
 	metrics_set(of->metrics, events_unpublished, publisher_count(of->publisher), 0);
-	metrics_set(of->metrics, workers_alive, fleet_n_alive(of->fleet), 0);
-	metrics_set(of->metrics, jobs_orphaned, fleet_n_orphans(of->fleet), 0);
-	metrics_set(of->metrics, fences_total, fleet_n_ended(of->fleet), 0);
 	for (int i = 0; i < N_READY_PARTS; i++)
 		metrics_set(of->metrics, ready, !not_ready_reason(m, (enum ready_part)i), i);
 	runs_measure_models(of->runs);
 	for (int i = 0; i < of->settings->n_job_topic + of->settings->n_mapping; i++) {
 		int64_t n_behind;
-		const int n = consumer_lag(of->consumer, of->settings->job_topic[i], &n_behind);
 
-		metrics_set(of->metrics, partitions_assigned, n, i);
+		consumer_lag(of->consumer, of->settings->job_topic[i], &n_behind);
 		metrics_set(of->metrics, consumer_lag_records, n_behind, i);
 	}
 }
@@ -179,7 +160,6 @@ struct monitor *monitor_new(const struct monitored *of)
 
 	m->of = *of;
 	m->retry_timer = timer_new(of->reactor, try_listen, m);
-	metrics_set(of->metrics, start_time_seconds, clock_unix_ms(), 0);
 	if (of->settings->metrics_listen)
 		try_listen(m);
 	return m;
