@@ -1,5 +1,5 @@
 /*
- * db/statements.c - the SQL of a commit, and how collected rows become its parameters.
+ * db/trail/statements.c - the SQL of a commit, and how collected rows become its parameters.
  *
  * Worker sessions disable nested loops (see pg/async.c), so each lookup filters with `= any($1)`,
  * which uses the index, and then does a hash join.
@@ -7,7 +7,6 @@
 #include "statements.h"
 
 #include "base/memory.h"
-
 #include "db/pg/row.h"
 #include "db/trail.h"
 
@@ -37,9 +36,9 @@ static const struct table revision_table = TABLE("replacement",
 	COLUMN(BIGINT, struct revision_row, revision),
 	COLUMN(BIGINT, struct revision_row, replaces));
 static const struct table offset_table = TABLE("intake_offset",
-	COLUMN(TEXT, struct offset_row, cluster), COLUMN(TEXT, struct offset_row, topic),
-	COLUMN(INTEGER, struct offset_row, partition),
-	COLUMN(BIGINT, struct offset_row, next_offset));
+	COLUMN(TEXT, struct intake_offset, cluster), COLUMN(TEXT, struct intake_offset, topic),
+	COLUMN(INTEGER, struct intake_offset, partition),
+	COLUMN(BIGINT, struct intake_offset, next_offset));
 static const struct table step_hash_table = TABLE("step",
 	COLUMN(BIGINT, struct step_row, job_no), COLUMN(INTEGER, struct step_row, step_no),
 	COLUMN(SHA, struct step_row, hash));

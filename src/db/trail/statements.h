@@ -1,15 +1,16 @@
 /*
- * db/statements.h - the SQL statements of one audit trail transaction.
+ * db/trail/statements.h - the SQL statements of one audit trail transaction.
  *
  * The caller collects rows for each statement. Each statement then runs once, in the order below,
  * with its rows passed as arrays. Workers cannot deadlock, because they all take locks in this
  * order, and in row order within a statement. No statement may wait for a lock that a person can
  * hold; see "Open transactions" in sql/README.md.
  */
-#ifndef DB_STATEMENTS_H
-#define DB_STATEMENTS_H
+#ifndef DB_TRAIL_STATEMENTS_H
+#define DB_TRAIL_STATEMENTS_H
 
 #include "db/pg/pg.h"
+#include "db/startup.h"
 #include "loop/row.h"
 
 /* The comments name the struct of each statement's rows, unless it is the row of its table. */
@@ -57,7 +58,7 @@ enum statement {
 	STEP_DIFFERS, /* step_row; on a retry it returns those stored with another hash */
 	SENT,
 	SENT_GONE,     /* sent_row; it deletes the event's row from queue */
-	INTAKE_OFFSET, /* offset_row; a lower offset changes nothing */
+	INTAKE_OFFSET, /* intake_offset; a lower offset changes nothing */
 
 	/* These come last, because they may take the global budget lock. */
 	GRANT,	     /* grant_row */
@@ -80,11 +81,6 @@ struct queue_row {
 	int64_t job_no;
 	struct str kind;
 	int64_t worker_id;
-};
-
-struct offset_row {
-	struct str cluster, topic;
-	int64_t partition, next_offset;
 };
 
 struct statements;

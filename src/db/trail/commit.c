@@ -1,0 +1,363 @@
+/*
+ * db/trail/commit.c - adds the rows of each kind of write to a commit, and reads its result.
+ *
+ * Whether a job or a dead letter is new is decided inside the transaction. All its rows are sent,
+ * the statements skip those of a duplicate, and a lookup tells which case it was.
+ */
+#include "commit.h"
+
+#include "base/digest.h"
+#include "base/memory.h"
+#include "loop/profile.h"
+
+/* ---- profile versions ---- */
+
+static bool versions_have(const struct profile_versions *versions, const uint8_t sha[SHA_BYTES])
+{
+	for (int i = 0; i < versions->n; i++)
+		if (memcmp(versions->sha[i], sha, SHA_BYTES) == 0)
+			return true;
+	return false;
+}
+
+static void versions_add(struct profile_versions *versions, const uint8_t sha[SHA_BYTES])
+{
+	mem_grow(versions->sha, versions->n, versions->cap);
+	memcpy(versions->sha[versions->n++], sha, SHA_BYTES);
+}
+
+void commit_profile_locked(struct commit *c, const char *version)
+{
+	char sha[2 * SHA_BYTES + 1];
+
+	for (int i = 0; i < c->n_intake; i++) {
+		hex_text(c->intake[i]->intake.profile->sha, SHA_BYTES, sha);
+		c->intake[i]->is_locked_out |= strcmp(sha, version) == 0;
+	}
+}
+
+void commit_profile_retired(struct commit *c, const char *version)
+{
+	uint8_t sha[SHA_BYTES];
+
+	if (!hex_read(str_c(version), sha, SHA_BYTES))
+		BUG("not a profile version: %s", version);
+	versions_add(&c->retired, sha);
+}
+
+/* ---- rows ---- */
+
+static void add_profile(struct commit *c, const struct profile *p)
+{
+	if (versions_have(&c->stored, p->sha))
+		return;
+	versions_add(&c->stored, p->sha);
+	c->n_new_profile++;
+
+	struct profile_row *row = arena_array(c->arena, struct profile_row, 1);
+	memcpy(row->profile_sha, p->sha, SHA_BYTES);
+	row->name = p->name;
+	row->body = p->json;
+	statements_add(c->sql, PROFILE, row);
+}
+
+static void add_profile_sha(struct commit *c, enum statement which, const uint8_t sha[SHA_BYTES])
+{
+	struct profile_row *row = arena_array(c->arena, struct profile_row, 1);
+
+	memcpy(row->profile_sha, sha, SHA_BYTES);
+	statements_add(c->sql, which, row);
+}
+
+static void add_daily_batch(struct commit *c, const struct daily_batch *daily)
+{
+	for (int i = 0; i < c->n_daily; i++) {
+		if (str_eq(c->daily[i]->mapping, daily->mapping))
+			return;
+	}
+	c->daily[c->n_daily++] = daily;
+	statements_add(c->sql, DAILY_BATCH, daily);
+}
+
+static void add_queue_row(struct commit *c, enum statement which, int64_t job_no, struct str kind)
+{
+	struct queue_row *row = arena_array(c->arena, struct queue_row, 1);
+
+	*row = (struct queue_row){job_no, kind, c->worker_id};
+	statements_add(c->sql, which, row);
+}
+
+static void add_events(struct commit *c, const struct outbox_row *event, int n,
+		       enum statement outbox, enum statement queue)
+{
+	for (int i = 0; i < n; i++) {
+		statements_add(c->sql, outbox, &event[i]);
+		add_queue_row(c, queue, event[i].job_no, event[i].kind);
+	}
+}
+
+static void add_revision(struct commit *c, const struct write *w)
+{
+	struct revision_row *row = arena_array(c->arena, struct revision_row, 1);
+
+	row->job_no = w->job_no;
+	row->revision = w->key.revision;
+	row->replaces = w->intake.replaces ? w->intake.replaces : ROW_NULL;
+	memcpy(row->first_key, w->key.first_key, UUID_BYTES);
+	statements_add(c->sql, REPLACE, row);
+}
+
+static void add_intake(struct commit *c, struct write *w)
+{
+	const struct job_row *job = w->intake.job;
+	const struct step_rows *first = w->intake.first;
+
+	if (first->critique || first->n_issue)
+		BUG("a first step that makes a critique");
+	w->key = key_row_of(job, w->intake.key);
+	statements_add(c->sql, KEY_FOUND, &w->key);
+	c->intake[c->n_intake++] = w;
+	/* The key is still looked up, because a job that was accepted earlier is a duplicate. */
+	if (versions_have(&c->retired, job->profile_sha)) {
+		w->stored = STORED_RETIRED;
+		return;
+	}
+	w->stored = STORED_DUPLICATE; /* until KEY_FOUND says otherwise */
+	add_profile_sha(c, RETIRED, job->profile_sha);
+	if (job->revision > 0)
+		add_revision(c, w);
+	statements_add(c->sql, w->intake.replaces ? KEY_REPLACING : KEY, &w->key);
+	add_profile(c, w->intake.profile);
+	statements_add(c->sql, NEW_JOB, job);
+	statements_add(c->sql, NEW_STEP, &first->step);
+	if (first->draft)
+		statements_add(c->sql, NEW_DRAFT, first->draft);
+	if (first->output)
+		statements_add(c->sql, NEW_OUTPUT, &first->output->row);
+	if (first->outcome)
+		statements_add(c->sql, NEW_OUTCOME, first->outcome);
+	else
+		add_queue_row(c, NEW_QUEUE, job->job_no, STR_OF("run"));
+	add_events(c, first->event, first->n_event, NEW_OUTBOX, NEW_QUEUE);
+}
+
+static void add_step(struct commit *c, const struct step_rows *rows)
+{
+	statements_add(c->sql, STEP, &rows->step);
+	statements_add(c->sql, STEP_DIFFERS, &rows->step);
+	if (rows->ends_batch_call)
+		statements_add(c->sql, BATCH_CALL_GONE, &rows->step);
+	if (rows->draft)
+		statements_add(c->sql, DRAFT, rows->draft);
+	if (rows->critique)
+		statements_add(c->sql, CRITIQUE, rows->critique);
+	for (int i = 0; i < rows->n_issue; i++)
+		statements_add(c->sql, ISSUE, &rows->issue[i]);
+	if (rows->output)
+		statements_add(c->sql, OUTPUT, &rows->output->row);
+	if (rows->outcome) {
+		statements_add(c->sql, OUTCOME, rows->outcome);
+		statements_add(c->sql, RUN_GONE, rows->outcome);
+	}
+	add_events(c, rows->event, rows->n_event, OUTBOX, EVENT_QUEUE);
+}
+
+static void add_dead_letter(struct commit *c, struct write *w)
+{
+	w->stored = STORED_DUPLICATE; /* until DEAD_LETTER_FOUND says otherwise */
+	statements_add(c->sql, DEAD_LETTER, w->dead_letter);
+	statements_add(c->sql, DEAD_LETTER_FOUND, w->dead_letter);
+	c->dead_letter[c->n_dead_letter++] = w;
+	add_events(c, w->event, 1, DEAD_LETTER_OUTBOX, DEAD_LETTER_QUEUE);
+}
+
+static void add_write(struct commit *c, struct write *w)
+{
+	/* The lock may have belonged to our own earlier attempt, on a connection that broke. */
+	c->is_retry |= w->was_postponed;
+	w->is_locked_out = false;
+	w->stored = STORED;
+	w->why = (struct stored_detail){.first_job_no = ROW_NULL};
+	switch (w->kind) {
+	case WRITE_INTAKE:
+		add_intake(c, w);
+		break;
+	case WRITE_STEP:
+		add_step(c, w->step);
+		break;
+	case WRITE_ATTEMPT:
+		statements_add(c->sql, ATTEMPT, w->attempt);
+		break;
+	case WRITE_PARK:
+		statements_add(c->sql, PARK, &w->parking);
+		if (str_is(w->parking.reason, park_reason_names[PARK_batch_api]))
+			statements_add(c->sql, BATCH_CALL, &w->parking);
+		break;
+	case WRITE_DEAD_LETTER:
+		add_dead_letter(c, w);
+		break;
+	case WRITE_FIND_PROFILE:
+		add_profile_sha(c, PROFILE_FOUND, w->profile_sha);
+		break;
+	case WRITE_OPEN_BATCH:
+		add_daily_batch(c, &w->daily);
+		break;
+	case WRITE_SENT:
+		statements_add(c->sql, SENT, &w->sent);
+		statements_add(c->sql, SENT_GONE, &w->sent);
+		break;
+	case WRITE_OFFSET:
+		statements_add(c->sql, INTAKE_OFFSET, &w->offset);
+	}
+}
+
+void commit_build(struct commit *c)
+{
+	arena_free(c->arena);
+	c->arena = arena_new();
+	statements_clear(c->sql);
+	c->n_intake = c->n_dead_letter = c->n_daily = c->n_grant = 0;
+	c->stored.n -= c->n_new_profile; /* those of an attempt that did not succeed */
+	c->n_new_profile = 0;
+	c->step_differs = false;
+	for (int i = 0; i < c->n_write; i++)
+		add_write(c, c->write[i]);
+}
+
+void commit_add_grant(struct commit *c, struct grant_row *row)
+{
+	mem_grow(c->grant, c->n_grant, c->cap_grant);
+	c->grant[c->n_grant++] = row;
+	statements_add(c->sql, GRANT, row);
+}
+
+void commit_send(struct commit *c, struct pg *pg, int64_t n_commits)
+{
+	statements_send(c->sql, pg, c->worker_id, n_commits, c->is_retry);
+}
+
+/* ---- results ---- */
+
+static void read_replace(struct commit *c, const struct pg_rows *rows, int i)
+{
+	enum { JOB_NO, IS_DONE };
+
+	if (pg_bool(rows, i, IS_DONE))
+		return;
+	const int64_t job_no = pg_int(rows, i, JOB_NO);
+	for (int k = 0; k < c->n_intake; k++)
+		c->intake[k]->is_locked_out |= c->intake[k]->job_no == job_no;
+}
+
+/* Reads which job has the key: this one, or an earlier one. */
+static void read_key(struct commit *c, const struct pg_rows *rows, int i)
+{
+	enum { POSITION, JOB_NO, SHA, CANCELED_IN };
+	struct write *w = c->intake[pg_int(rows, i, POSITION) - 1];
+	const int64_t first_job_no = pg_int(rows, i, JOB_NO);
+
+	if (first_job_no == w->job_no) {
+		w->stored = STORED;
+		return;
+	}
+	const struct str sha = pg_bytes(rows, c->arena, i, SHA);
+	w->why.first_job_no = first_job_no;
+	w->stored = STORED_DUPLICATE;
+	w->why.canceled_in = arena_str(c->arena, pg_text(rows, i, CANCELED_IN));
+	/* An erased job has no hash. Reporting a conflict would store the erased data again. */
+	if (!w->intake.replaces && sha.n == SHA_BYTES &&
+	    memcmp(sha.p, w->key.sha, SHA_BYTES) != 0) {
+		w->stored = STORED_CONFLICT;
+		memcpy(w->why.first_sha, sha.p, SHA_BYTES);
+	}
+}
+
+static void read_profile(struct commit *c, const struct pg_rows *rows, int i)
+{
+	enum { SHA, BODY, STORED_MS };
+	const struct str sha = pg_bytes(rows, c->arena, i, SHA);
+
+	for (int k = 0; k < c->n_write; k++) {
+		struct write *w = c->write[k];
+
+		if (w->kind != WRITE_FIND_PROFILE || memcmp(w->profile_sha, sha.p, SHA_BYTES) != 0)
+			continue;
+		w->why.profile_json = arena_str(c->arena, pg_text(rows, i, BODY));
+		w->why.profile_stored_ms = pg_int(rows, i, STORED_MS);
+	}
+}
+
+static void read_daily_batch(struct commit *c, const struct pg_rows *rows, int i)
+{
+	enum { POSITION, NAME, IS_HELD };
+	const struct str mapping = c->daily[pg_int(rows, i, POSITION) - 1]->mapping;
+	const struct str name = arena_str(c->arena, pg_text(rows, i, NAME));
+
+	for (int k = 0; k < c->n_write; k++) {
+		struct write *w = c->write[k];
+
+		if (w->kind != WRITE_OPEN_BATCH || !str_eq(w->daily.mapping, mapping))
+			continue;
+		w->why.batch = name;
+		w->why.is_batch_held = name.p && pg_bool(rows, i, IS_HELD);
+		w->is_locked_out = !name.p;
+	}
+}
+
+static void read_grant(struct commit *c, const struct pg_rows *rows, int i)
+{
+	enum { POSITION, GRANTED, HAS_DRAWN, CAP, CEILING, UNSPENT, IS_CANCELED };
+	struct grant_row *row = c->grant[pg_int(rows, i, POSITION) - 1];
+
+	row->granted = pg_int(rows, i, GRANTED);
+	row->has_drawn = pg_bool(rows, i, HAS_DRAWN);
+	row->draw = (struct draw){.cap = pg_int(rows, i, CAP),
+				  .ceiling = pg_int(rows, i, CEILING),
+				  .unspent = pg_int(rows, i, UNSPENT),
+				  .is_canceled = pg_bool(rows, i, IS_CANCELED)};
+}
+
+void commit_read_result(struct commit *c, const struct pg_rows *rows)
+{
+	const enum statement which = statements_answered(c->sql);
+
+	for (int i = 0; i < pg_n(rows); i++) {
+		if (which == REPLACE)
+			read_replace(c, rows, i);
+		else if (which == KEY_FOUND)
+			read_key(c, rows, i);
+		else if (which == PROFILE_FOUND)
+			read_profile(c, rows, i);
+		else if (which == DEAD_LETTER_FOUND)
+			c->dead_letter[pg_int(rows, i, 0) - 1]->stored = STORED;
+		else if (which == GRANT)
+			read_grant(c, rows, i);
+		else if (which == DAILY_BATCH)
+			read_daily_batch(c, rows, i);
+		else if (which == STEP_DIFFERS)
+			c->step_differs = true;
+	}
+}
+
+void commit_succeeded(struct commit *c)
+{
+	c->n_new_profile = 0;
+}
+
+/* ---- lifecycle ---- */
+
+void commit_init(struct commit *c)
+{
+	c->sql = statements_new();
+}
+
+void commit_release(struct commit *c)
+{
+	for (int i = 0; i < c->n_write; i++)
+		free(c->write[i]);
+	statements_free(c->sql);
+	arena_free(c->arena);
+	free(c->stored.sha);
+	free(c->retired.sha);
+	free(c->grant);
+}

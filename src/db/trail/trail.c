@@ -1,0 +1,555 @@
+/*
+ * db/trail/trail.c - queues a worker's writes, and commits them in groups.
+ *
+ * The happy path: at the end of a turn of the event loop, the waiting writes become one transaction
+ * (commit.h). Their callbacks run when it is acknowledged, and the next commit follows within
+ * 15 ms. Sent events and offsets are deferred: nothing waits for them, so they trigger a commit
+ * only after 100 ms.
+ *
+ * A commit can fail in three ways:
+ *
+ *   The connection breaks, or the server reports a transient error. The commit may have succeeded,
+ *   so it is retried with statements that skip existing rows.
+ *   The server rejects the data. Each write is resent on its own, and only the bad one fails.
+ *   The fence finds that the worker was declared dead, or that there was a failover or a restore.
+ *   Nothing more is written.
+ *
+ * A commit never waits for a person's open transaction. A write that needs one of its rows is
+ * postponed and sent again later, while the others are stored. Any other delay is reported by
+ * fleet/stall.c.
+ */
+#include "db/trail.h"
+
+#include "base/memory.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
+#include "commit.h"
+
+#include <stdio.h>
+#include <sys/param.h>
+
+enum { COMMIT_BYTES = 16 << 20 };
+enum { GATHER_WRITES = 256, GATHER_MS_MAX = 15 }; /* wait until either limit */
+enum { RETRY_MIN_MS = 50, RETRY_MAX_MS = 2000, FLUSH_MS = 100, POSTPONE_MS = 250 };
+enum { STALL_MS = 3000 };    /* less than lock_timeout, so that the first wait can be observed */
+enum { WRITE_BYTES = 1000 }; /* approximate size of a write without its strings */
+
+STAILQ_HEAD(queue, write);
+
+struct trail {
+	struct reactor *reactor;
+	char *conninfo; /* NULL: nothing is kept */
+	struct trail_events events;
+	void *owner;
+	struct pg *pg;	   /* NULL until trail_start() */
+	int64_t n_commits; /* acknowledged */
+	bool fenced;
+
+	/* A write is in one of these queues, or in the commit. */
+	struct queue waiting, deferred;
+	struct queue alone;	/* writes of a rejected commit, to be resent one by one */
+	struct queue postponed; /* they return to `waiting` after POSTPONE_MS */
+	size_t waiting_bytes;
+	int n_waiting;
+	struct timer *flush_timer, *pause_timer, *postpone_timer;
+	bool flush_due; /* commit even if no write is waiting */
+	bool paused;	/* before a retry, or to let writes gather */
+	int64_t retry_ms;
+
+	reactor_fn *add_grants, *grants_stored; /* may be NULL */
+	void *grants_owner;
+
+	struct commit commit;
+	bool is_in_flight;
+	int64_t sent_mono_ms;
+	int64_t pending_mono_ms; /* when it was first sent; 0: it has ended */
+};
+
+/* ---- queueing ---- */
+
+static struct write *queue_take(struct queue *q)
+{
+	struct write *w = STAILQ_FIRST(q);
+
+	STAILQ_REMOVE_HEAD(q, link);
+	return w;
+}
+
+static void add_waiting(struct trail *t, struct write *w)
+{
+	t->waiting_bytes += w->bytes;
+	t->n_waiting++;
+	STAILQ_INSERT_TAIL(&t->waiting, w, link);
+	reactor_wake(t->reactor);
+}
+
+void trail_queue(struct trail *t, const struct write *given, stored_fn *fn, void *owner)
+{
+	struct write *w = mem_must(malloc(sizeof *w));
+
+	*w = *given;
+	w->fn = fn;
+	w->owner = owner;
+	w->bytes += WRITE_BYTES;
+	add_waiting(t, w);
+}
+
+/* Queues a deferred write, followed by @text_bytes of space for its strings. */
+static struct write *queue_deferred(struct trail *t, enum write_kind kind, int64_t job_no,
+				    size_t text_bytes)
+{
+	struct write *w = mem_must(calloc(1, sizeof *w + text_bytes));
+
+	w->kind = kind;
+	w->job_no = job_no;
+	if (STAILQ_EMPTY(&t->deferred))
+		timer_start(t->flush_timer, FLUSH_MS, 0);
+	STAILQ_INSERT_TAIL(&t->deferred, w, link);
+	return w;
+}
+
+void trail_sent(struct trail *t, const struct sent_row *row)
+{
+	struct write *w = queue_deferred(t, WRITE_SENT, row->job_no, row->kind.n);
+
+	w->sent = *row;
+	w->sent.kind.p = memcpy(w->text, row->kind.p, row->kind.n);
+}
+
+/* Keeps only a partition's latest offset, because one statement cannot update a row twice. */
+void trail_offset(struct trail *t, const char *cluster, struct str topic, int32_t partition,
+		  int64_t next_offset)
+{
+	const size_t n = strlen(cluster);
+	struct write *w;
+
+	STAILQ_FOREACH(w, &t->deferred, link) {
+		if (w->kind == WRITE_OFFSET && w->offset.partition == partition &&
+		    str_eq(w->offset.topic, topic) && str_is(w->offset.cluster, cluster))
+			break;
+	}
+	if (!w) {
+		w = queue_deferred(t, WRITE_OFFSET, INT64_MAX, n + topic.n);
+		w->offset.cluster = (struct str){memcpy(w->text, cluster, n), n};
+		w->offset.topic = (struct str){memcpy(w->text + n, topic.p, topic.n), topic.n};
+		w->offset.partition = partition;
+	}
+	w->offset.next_offset = next_offset;
+}
+
+static void on_flush_due(void *owner)
+{
+	struct trail *t = owner;
+
+	t->flush_due = true;
+}
+
+/* ---- postponing ---- */
+
+/* Takes the writes that met another transaction's lock out of the current commit. */
+static void postpone_locked_out(struct trail *t)
+{
+	struct commit *c = &t->commit;
+	int n_kept = 0;
+
+	for (int i = 0; i < c->n_write; i++) {
+		struct write *w = c->write[i];
+
+		if (!w->is_locked_out) {
+			c->write[n_kept++] = w;
+			continue;
+		}
+		if (!w->was_postponed)
+			log_info("intake_postponed", L_INT("job_no", w->job_no),
+				 L_STR("reason",
+				       "an open transaction has locked the job that it "
+				       "replaces, its profile version or its daily batch"));
+		w->was_postponed = true;
+		if (STAILQ_EMPTY(&t->postponed))
+			timer_start(t->postpone_timer, POSTPONE_MS, 0);
+		STAILQ_INSERT_TAIL(&t->postponed, w, link);
+	}
+	c->n_write = n_kept;
+}
+
+static void on_postponed_due(void *owner)
+{
+	struct trail *t = owner;
+
+	while (!STAILQ_EMPTY(&t->postponed))
+		add_waiting(t, queue_take(&t->postponed));
+}
+
+/* ---- grants ---- */
+
+void trail_carry_grants(struct trail *t, reactor_fn *add, reactor_fn *stored, void *owner)
+{
+	t->add_grants = add;
+	t->grants_stored = stored;
+	t->grants_owner = owner;
+}
+
+void trail_grant(struct trail *t, struct grant_row *row)
+{
+	commit_add_grant(&t->commit, row);
+}
+
+void trail_commit_soon(struct trail *t)
+{
+	t->flush_due = true;
+	reactor_wake(t->reactor);
+}
+
+/* ---- sending a commit ---- */
+
+static int by_job(const void *a, const void *b)
+{
+	const struct write *x = *(struct write *const *)a, *y = *(struct write *const *)b;
+
+	if (x->job_no != y->job_no)
+		return x->job_no < y->job_no ? -1 : 1;
+	return (x->call_no > y->call_no) - (x->call_no < y->call_no);
+}
+
+static void fill_from(struct trail *t, struct queue *q)
+{
+	struct commit *c = &t->commit;
+	size_t bytes = 0;
+
+	while (!STAILQ_EMPTY(q) && c->n_write < COMMIT_WRITES && bytes < COMMIT_BYTES) {
+		struct write *w = c->write[c->n_write++] = queue_take(q);
+
+		bytes += w->bytes;
+		t->waiting_bytes -= w->bytes;
+		if (q == &t->waiting)
+			t->n_waiting--;
+	}
+}
+
+static void fill(struct trail *t)
+{
+	struct commit *c = &t->commit;
+
+	if (!STAILQ_EMPTY(&t->alone)) {
+		c->write[c->n_write++] = queue_take(&t->alone);
+		return;
+	}
+	fill_from(t, &t->deferred);
+	fill_from(t, &t->waiting);
+	qsort(c->write, (size_t)c->n_write, sizeof(*c->write), by_job);
+	t->flush_due = !STAILQ_EMPTY(&t->deferred);
+	if (!t->flush_due)
+		timer_stop(t->flush_timer);
+}
+
+static bool has_work(const struct trail *t)
+{
+	return t->commit.n_write || t->flush_due || !STAILQ_EMPTY(&t->alone) ||
+	       !STAILQ_EMPTY(&t->waiting);
+}
+
+static void pause_for(struct trail *t, int64_t ms)
+{
+	t->paused = true;
+	timer_start(t->pause_timer, ms, 0);
+}
+
+static void send_commit(struct trail *t)
+{
+	if (!t->commit.n_write)
+		fill(t);
+	commit_build(&t->commit);
+	if (t->add_grants)
+		t->add_grants(t->grants_owner);
+	t->is_in_flight = true;
+	t->sent_mono_ms = clock_mono_ms();
+	if (!t->pending_mono_ms)
+		t->pending_mono_ms = t->sent_mono_ms;
+	commit_send(&t->commit, t->pg, t->n_commits);
+}
+
+/* ---- commit results ---- */
+
+static void end_write(struct trail *t, struct write *w)
+{
+	if (w->fn)
+		w->fn(w->owner, w->stored, &w->why);
+	else if (w->stored == STORED_REJECTED)
+		log_error("trail_deferred_write_dropped",
+			  L_INT("job_no", w->kind == WRITE_SENT ? w->job_no : 0));
+	else if (w->kind == WRITE_OFFSET)
+		t->events.offset_stored(t->owner, w->offset.topic, (int32_t)w->offset.partition,
+					w->offset.next_offset);
+	free(w);
+}
+
+/* The callbacks may call any function of this file, so the commit is cleared before they run. */
+static void end_commit(struct trail *t)
+{
+	struct commit *c = &t->commit;
+	struct write *ended[COMMIT_WRITES];
+	const int n = c->n_write;
+
+	memcpy(ended, c->write, (size_t)n * sizeof(*ended));
+	c->n_write = 0;
+	c->is_retry = false;
+	for (int i = 0; i < n; i++)
+		end_write(t, ended[i]);
+}
+
+static void on_committed(struct trail *t)
+{
+	int n_awaited = 0;
+
+	t->n_commits++;
+	t->pending_mono_ms = 0;
+	postpone_locked_out(t);
+	for (int i = 0; i < t->commit.n_write; i++)
+		n_awaited += t->commit.write[i]->fn != NULL;
+	/* A commit costs the server as much as dozens of writes, so a busy worker delays the next
+	 * one by a millisecond for each write in this one. A single job never waits. */
+	if (t->pg && n_awaited > 1)
+		pause_for(t, MIN(n_awaited, GATHER_MS_MAX));
+	t->retry_ms = RETRY_MIN_MS;
+	commit_succeeded(&t->commit);
+	if (t->events.committed)
+		t->events.committed(t->owner, clock_mono_ms() - t->sent_mono_ms);
+	if (t->grants_stored)
+		t->grants_stored(t->grants_owner);
+	end_commit(t);
+}
+
+static void fence(struct trail *t, const char *why)
+{
+	log_error("trail_fenced", L_INT("worker_id", t->commit.worker_id), L_STR("reason", why));
+	t->fenced = true;
+	t->events.fenced(t->owner, why);
+}
+
+static void on_data_error(struct trail *t, const struct pg_error *error)
+{
+	struct commit *c = &t->commit;
+
+	t->pending_mono_ms = 0;
+	log_warn("trail_data_error", L_STR("sqlstate", error->sqlstate),
+		 L_STR("message", error->text), L_INT("n_writes", c->n_write));
+	if (c->n_write == 1) {
+		c->write[0]->stored = STORED_REJECTED;
+		c->write[0]->why.sqlstate = error->sqlstate;
+		c->write[0]->why.text = error->text;
+		end_commit(t);
+		return;
+	}
+	for (int i = 0; i < c->n_write; i++)
+		STAILQ_INSERT_TAIL(&t->alone, c->write[i], link);
+	c->n_write = 0;
+	c->is_retry = false;
+}
+
+/* The commit was rolled back. Its other writes are sent again immediately. */
+static void on_profile_locked(struct trail *t, const char *version)
+{
+	t->pending_mono_ms = 0;
+	commit_profile_locked(&t->commit, version);
+	postpone_locked_out(t);
+}
+
+/* The commit was rolled back. It is sent again immediately, without the jobs of that version. */
+static void on_profile_retired(struct trail *t, const char *version)
+{
+	t->pending_mono_ms = 0;
+	commit_profile_retired(&t->commit, version);
+}
+
+static void on_transient_error(struct trail *t, const struct pg_error *error)
+{
+	log_warn("trail_error", L_STR("sqlstate", error->sqlstate), L_STR("message", error->text),
+		 L_INT("retry_in_ms", t->retry_ms));
+	t->commit.is_retry = true;
+	pause_for(t, t->retry_ms);
+	t->retry_ms = MIN(2 * t->retry_ms, RETRY_MAX_MS);
+}
+
+static void on_pause_over(void *owner)
+{
+	struct trail *t = owner;
+
+	t->paused = false;
+}
+
+/* The classes are data exception (22), constraint violation (23) and limit exceeded (54). The trail
+ * has no check constraints, so 23514 means that a month's partition is missing. */
+static bool is_data_error(const char *sqlstate)
+{
+	return strcmp(sqlstate, "23514") != 0 &&
+	       (strncmp(sqlstate, "22", 2) == 0 || strncmp(sqlstate, "23", 2) == 0 ||
+		strncmp(sqlstate, "54", 2) == 0);
+}
+
+static void on_synced(void *owner, const struct pg_error *error)
+{
+	struct trail *t = owner;
+
+	t->is_in_flight = false;
+	if (!error && t->commit.step_differs)
+		fence(t, "a step is stored with another hash");
+	else if (!error)
+		on_committed(t);
+	else if (strcmp(error->sqlstate, PG_FENCED) == 0)
+		fence(t, error->text);
+	else if (strcmp(error->sqlstate, PG_PROFILE_LOCKED) == 0)
+		on_profile_locked(t, error->text);
+	else if (strcmp(error->sqlstate, PG_PROFILE_RETIRED) == 0)
+		on_profile_retired(t, error->text);
+	else if (is_data_error(error->sqlstate))
+		on_data_error(t, error);
+	else
+		on_transient_error(t, error);
+}
+
+static void on_answer(void *owner, struct pg_rows *rows)
+{
+	struct trail *t = owner;
+
+	commit_read_result(&t->commit, rows);
+	pg_rows_free(rows);
+}
+
+static void on_up(void *owner)
+{
+	struct trail *t = owner;
+
+	log_info("trail_up", L_INT("worker_id", t->commit.worker_id));
+}
+
+static void on_down(void *owner, const char *why)
+{
+	struct trail *t = owner;
+
+	log_warn("trail_down", L_STR("reason", why));
+	if (t->is_in_flight)
+		t->commit.is_retry = true; /* It may have been committed. */
+	t->is_in_flight = false;
+}
+
+/* ---- the trail ---- */
+
+/* Without a database, the waiting writes are acknowledged without being stored. */
+static void acknowledge(struct trail *t)
+{
+	fill(t);
+	for (int i = 0; i < t->commit.n_write; i++)
+		t->commit.write[i]->stored = STORED;
+	on_committed(t);
+	if (!STAILQ_EMPTY(&t->waiting))
+		reactor_wake(t->reactor);
+}
+
+static void on_turn(void *owner)
+{
+	struct trail *t = owner;
+	const bool has_gathered = !t->commit.is_retry && t->n_waiting >= GATHER_WRITES;
+
+	if (!has_work(t) || t->fenced)
+		return;
+	if (!t->conninfo)
+		acknowledge(t);
+	else if (trail_is_up(t) && !t->is_in_flight && (!t->paused || has_gathered))
+		send_commit(t);
+}
+
+struct trail *trail_open(struct reactor *reactor, const char *conninfo,
+			 const struct trail_events *events, void *owner)
+{
+	struct trail *t = mem_new(struct trail);
+
+	t->reactor = reactor;
+	t->conninfo = conninfo ? mem_must(strdup(conninfo)) : NULL;
+	t->events = *events;
+	t->owner = owner;
+	commit_init(&t->commit);
+	STAILQ_INIT(&t->waiting);
+	STAILQ_INIT(&t->deferred);
+	STAILQ_INIT(&t->alone);
+	STAILQ_INIT(&t->postponed);
+	t->postpone_timer = timer_new(reactor, on_postponed_due, t);
+	t->retry_ms = RETRY_MIN_MS;
+	t->flush_timer = timer_new(reactor, on_flush_due, t);
+	t->pause_timer = timer_new(reactor, on_pause_over, t);
+	reactor_turn(reactor, on_turn, t);
+	return t;
+}
+
+void trail_start(struct trail *t, int64_t worker_id)
+{
+	static const struct pg_events events = {on_up, on_down, on_answer, on_synced};
+	char name[64];
+
+	t->commit.worker_id = worker_id;
+	/* Other workers use this name to terminate the session if the lease expires. */
+	snprintf(name, sizeof name, "draftmill-trail/%lld", (long long)worker_id);
+	if (t->conninfo)
+		t->pg = pg_open(t->reactor, t->conninfo, name, &events, t);
+}
+
+int64_t trail_worker_id(const struct trail *t)
+{
+	return t->commit.worker_id;
+}
+
+int64_t trail_n_commits(const struct trail *t)
+{
+	return t->n_commits;
+}
+
+bool trail_is_up(const struct trail *t)
+{
+	return !t->fenced && (!t->conninfo || (t->pg && pg_is_up(t->pg)));
+}
+
+void trail_reconnect(struct trail *t, const char *why)
+{
+	pg_reconnect(t->pg, why);
+}
+
+int64_t trail_stalled_ms(const struct trail *t)
+{
+	const int64_t ms = t->pending_mono_ms ? clock_mono_ms() - t->pending_mono_ms : 0;
+
+	return ms >= STALL_MS ? ms : 0;
+}
+
+bool trail_is_idle(const struct trail *t)
+{
+	return !has_work(t) && !t->is_in_flight && STAILQ_EMPTY(&t->deferred) &&
+	       STAILQ_EMPTY(&t->postponed);
+}
+
+size_t trail_bytes(const struct trail *t)
+{
+	return t->waiting_bytes;
+}
+
+static void free_writes(struct queue *q)
+{
+	while (!STAILQ_EMPTY(q))
+		free(queue_take(q));
+}
+
+void trail_free(struct trail *t)
+{
+	if (!t)
+		return;
+	reactor_turn_end(t->reactor, t);
+	pg_free(t->pg);
+	timer_close(t->flush_timer);
+	timer_close(t->pause_timer);
+	timer_close(t->postpone_timer);
+	commit_release(&t->commit);
+	free_writes(&t->waiting);
+	free_writes(&t->deferred);
+	free_writes(&t->alone);
+	free_writes(&t->postponed);
+	free(t->conninfo);
+	free(t);
+}

@@ -1,0 +1,61 @@
+/*
+ * db/trail/write.h - one write, from the time it is queued until its callback has run.
+ */
+#ifndef DB_TRAIL_WRITE_H
+#define DB_TRAIL_WRITE_H
+
+#include "db/startup.h"
+#include "db/trail.h"
+
+#include <sys/queue.h>
+
+enum write_kind {
+	WRITE_INTAKE,
+	WRITE_STEP,
+	WRITE_ATTEMPT,
+	WRITE_PARK,
+	WRITE_DEAD_LETTER,
+	WRITE_FIND_PROFILE,
+	WRITE_OPEN_BATCH,
+	WRITE_SENT, /* the last two are deferred */
+	WRITE_OFFSET,
+};
+
+struct write {
+	STAILQ_ENTRY(write) link;
+	enum write_kind kind;
+	int64_t job_no, call_no; /* they order the rows of a commit */
+	size_t bytes;		 /* approximate */
+	union {
+		struct {
+			struct intake intake;
+			struct key_row key;
+		};
+		const struct step_rows *step;
+		const struct attempt_row *attempt;
+		struct park_row parking;
+		struct {
+			const struct dead_letter_row *dead_letter;
+			const struct outbox_row *event;
+		};
+		const uint8_t *profile_sha;
+		struct daily_batch daily;
+		struct sent_row sent;
+		struct intake_offset offset;
+	};
+	stored_fn *fn; /* NULL: the write is deferred */
+	void *owner;
+
+	/* The result. commit.c sets it each time the write is sent. */
+	enum stored stored;
+	struct stored_detail why;
+	bool is_locked_out; /* an open transaction has locked a row that it needs */
+
+	bool was_postponed;
+	char text[]; /* the strings of `sent` or `offset` */
+};
+
+/* Queues a copy of the write for the next commit. */
+void trail_queue(struct trail *, const struct write *, stored_fn *, void *owner);
+
+#endif
