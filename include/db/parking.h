@@ -75,8 +75,8 @@ struct park_row {
 struct park_row park_row_of(const struct parking *); /* borrows the strings */
 
 struct park_keys {
-	struct arena *arena; /* holds the rows */
-	const void **row;    /* each is a struct park_row; free() the array */
+	struct arena *arena;  /* holds the strings */
+	struct park_row *row; /* free() it */
 	int n, cap;
 };
 

@@ -28,11 +28,8 @@ struct park_row park_row_of(const struct parking *parking)
 
 void park_keys_add(struct park_keys *keys, struct park_key key)
 {
-	struct park_row *row = arena_alloc(keys->arena, sizeof(*row));
-
 	key.batch = arena_str(keys->arena, key.batch);
 	key.name = arena_str(keys->arena, key.name);
-	*row = park_row_of(&(struct parking){.key = key});
 	mem_grow(keys->row, keys->n, keys->cap);
-	keys->row[keys->n++] = row;
+	keys->row[keys->n++] = park_row_of(&(struct parking){.key = key});
 }

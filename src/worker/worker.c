@@ -96,7 +96,7 @@ struct worker {
 	const char *cluster, *decisions_topic;
 
 	/* For --drain. `end` has the end offsets of the partitions at startup. */
-	bool drain, is_checking_drained;
+	bool drain;
 	struct partition_end *end;
 	int n_end;
 
@@ -570,11 +570,8 @@ static void on_hangup(void *owner, int signal_no)
 
 static void on_drained(void *owner, bool drained)
 {
-	struct worker *w = owner;
-
-	w->is_checking_drained = false;
 	if (drained)
-		stop(w, "drained");
+		stop(owner, "drained");
 }
 
 /* ---- turn and tick ---- */
@@ -684,10 +681,8 @@ static void tick(void *owner)
 		/* A drain at another worker may have lowered a stored offset. */
 		offsets_report_again(w->offsets);
 	}
-	if (w->drain && w->state == WORKING && !w->is_checking_drained) {
-		w->is_checking_drained = true; /* one query at a time: heartbeats queue behind it */
+	if (w->drain && w->state == WORKING)
 		fleet_drained(w->fleet, w->cluster, w->end, w->n_end, on_drained, w);
-	}
 }
 
 /* ---- startup ---- */

@@ -59,7 +59,7 @@ static bool is_blocked(const struct park_row *parking)
 
 	runs_blocked_keys(worker.runs, &keys);
 	for (int i = 0; i < keys.n; i++) {
-		const struct park_row *key = keys.row[i];
+		const struct park_row *key = &keys.row[i];
 
 		is_listed |= str_eq(key->reason, parking->reason) &&
 			     str_eq(key->batch, parking->batch) &&

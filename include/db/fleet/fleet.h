@@ -135,7 +135,7 @@ void fleet_adopt(struct fleet *, int n_jobs);
  * worker's rows twice a minute and after a reconnect. If a row is unknown twice, 5 s apart, the
  * acknowledgment of its commit was lost, and the row is delivered like an orphan.
  */
-typedef bool fleet_known_fn(void *owner, int64_t job_no, struct str what);
+typedef bool fleet_known_fn(void *owner, int64_t job_no, struct str kind);
 void fleet_set_known_fn(struct fleet *, fleet_known_fn *, void *owner);
 /* Approximate number of jobs awaiting takeover or loading. Intake leaves memory for them. */
 int64_t fleet_n_orphans(const struct fleet *);
@@ -187,7 +187,8 @@ void fleet_add_crash(struct fleet *, const struct crash *, const char *incident,
 		     void *owner);
 
 /* Checks whether all work up to the @n end offsets is done: every record is processed, none of
- * their jobs or events is queued, no review is due, and no provider batch awaits its deletion. */
+ * their jobs or events is queued, no review is due, and no provider batch awaits its deletion.
+ * Does nothing while an earlier check is running. */
 typedef void drained_fn(void *owner, bool drained);
 void fleet_drained(struct fleet *, const char *cluster, const struct partition_end *, int n,
 		   drained_fn *, void *owner);

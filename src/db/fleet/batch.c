@@ -3,7 +3,7 @@
  * stop for an erasure, four times a second. It also reports the jobs that have ended, so that a
  * batch can pause itself.
  */
-#include "op.h"
+#include "private.h"
 
 #include "base/os/clock.h"
 #include "base/os/log.h"
@@ -14,7 +14,6 @@ static void maintain_finish(struct fleet *f, struct op *op)
 {
 	const struct pg_rows *paused = op->rows[0];
 
-	f->batches.is_updating = false;
 	f->orphan_events |= pg_int(op->rows[1], 0, 0) > 0;
 	for (int i = 0; i < pg_n(paused); i++)
 		log_warn("batch_auto_paused", L_STRN("batch", pg_text(paused, i, 0)),
@@ -69,7 +68,6 @@ static void read_finish(struct fleet *f, struct op *op)
 	struct batch_watch *w = &f->batches;
 	const struct pg_rows *rows = op->rows[0];
 
-	w->is_reading = false;
 	w->known_until_mono_ms = op->sent_mono_ms + BATCHES_KNOWN_MS;
 	for (int i = 0; i < pg_n(op->rows[1]) && !f->leaving; i++)
 		w->must_erase(f->owner, pg_int(op->rows[1], i, 0));
@@ -106,12 +104,11 @@ void fleet_update_batches(struct fleet *f)
 {
 	struct batch_watch *w = &f->batches;
 
-	if (w->is_updating || (w->ended.n == 0 && !w->has_canceled))
+	if (runner_has(&f->control, &maintain) || (w->ended.n == 0 && !w->has_canceled))
 		return;
 	struct op *op = op_new(&maintain);
 	op_text(op, buf_view(&w->ended));
 	buf_clear(&w->ended);
-	w->is_updating = true;
 	fleet_queue(f, op);
 }
 
@@ -119,10 +116,9 @@ static void poll_batches(void *owner)
 {
 	struct fleet *f = owner;
 
-	if (f->leaving || f->fenced || f->batches.is_reading)
+	if (f->leaving || f->fenced || runner_has(&f->control, &read_states))
 		return;
 	fleet_update_batches(f);
-	f->batches.is_reading = true;
 	fleet_queue(f, op_new(&read_states));
 }
 

@@ -4,7 +4,7 @@
  * An operation that the server rejects is not retried. The claim then ends, and the next one starts
  * again from the stored state.
  */
-#include "op.h"
+#include "private.h"
 
 void fleet_watch_provider_batches(struct fleet *f, const struct collect_events *events, void *owner)
 {
@@ -148,12 +148,8 @@ void fleet_store_batch_results(struct fleet *f, const struct provider_batch *p,
 		"store_batch_rows",
 		"select draftmill.store_batch_rows($2, $3, $4, $5, $6, $7, $8, $9)", on_changed);
 	struct op *op = op_new(&store, f->worker_id, p->no, p->claim_no);
-	const void **row = arena_array(op->arena, const void *, n);
 
-	for (int i = 0; i < n; i++)
-		row[i] = &result[i];
-	for (int i = 0; i < result_table.n_column; i++)
-		op_array(op, &result_table.column[i], row, n);
+	op_rows(op, &result_table, result, n);
 	runner_add(&f->reviews, op);
 }
 

@@ -15,7 +15,7 @@
  *
  * Only the last transaction deletes the lease. So if this worker dies halfway, another starts over.
  */
-#include "op.h"
+#include "private.h"
 
 #include "base/os/log.h"
 
@@ -130,7 +130,7 @@ void fleet_reap(struct fleet *f, struct str expired_by)
 
 /* ---- leaving ---- */
 
-static void left(void *owner)
+static void end_leave(void *owner)
 {
 	struct fleet *f = owner;
 	reactor_fn *fn = f->left;
@@ -140,20 +140,20 @@ static void left(void *owner)
 		fn(f->left_owner);
 }
 
-static void let_go_finish(struct fleet *f, struct op *op)
+static void orphan_own_finish(struct fleet *f, struct op *op)
 {
-	left(f);
+	end_leave(f);
 }
 
-static const struct op_kind let_go = {
-	.name = "let_go",
+static const struct op_kind orphan_own = {
+	.name = "orphan_own",
 	.statement = {{.name = "fleet_orphan", .sql = orphan_sql}},
-	.finish = let_go_finish,
+	.finish = orphan_own_finish,
 };
 
 static void stop_finish(struct fleet *f, struct op *op)
 {
-	fleet_queue(f, op_new(&let_go));
+	fleet_queue(f, op_new(&orphan_own));
 }
 
 /* $1: this worker. */
@@ -177,7 +177,7 @@ void fleet_leave(struct fleet *f, reactor_fn *done, void *owner)
 	f->leaving = true;
 	f->left = done;
 	f->left_owner = owner;
-	f->leave_limit = timer_new(f->reactor, left, f);
+	f->leave_limit = timer_new(f->reactor, end_leave, f);
 	bool has_rows = f->worker_id && !f->fenced;
 	timer_start(f->leave_limit, has_rows ? LEAVE_MS : 0, 0);
 	if (has_rows)

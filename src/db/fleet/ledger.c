@@ -2,7 +2,7 @@
  * db/fleet/ledger.c - caches the intake offsets and crash counts, refreshed with each heartbeat. It
  * also checks whether all work up to given offsets is done.
  */
-#include "op.h"
+#include "private.h"
 
 /* ---- reading ---- */
 
@@ -36,7 +36,6 @@ static void ledger_finish(struct fleet *f, struct op *op)
 	f->ledger.arena = arena_new();
 	read_offsets(&f->ledger, op->rows[0]);
 	read_crashes(&f->ledger, op->rows[1]);
-	f->reading_ledger = false;
 	fleet_get_ready(f);
 	if (op->done)
 		op->done(op->owner);
@@ -61,9 +60,8 @@ static const struct op_kind read_all = {
 
 void fleet_read_ledger(struct fleet *f)
 {
-	if (!f->reading_ledger)
+	if (!runner_has(&f->control, &read_all))
 		fleet_queue(f, op_new(&read_all));
-	f->reading_ledger = true;
 }
 
 void ledger_release(struct ledger *l)
@@ -186,13 +184,12 @@ static const struct table end_table = TABLE("e",
 void fleet_drained(struct fleet *f, const char *cluster, const struct partition_end *end, int n,
 		   drained_fn *fn, void *owner)
 {
+	if (runner_has(&f->control, &ask_drained))
+		return;
 	struct op *op = op_new(&ask_drained);
-	const void **row = arena_array(op->arena, const void *, n);
-	for (int i = 0; i < n; i++)
-		row[i] = &end[i];
+
 	op_text(op, str_c(cluster));
-	for (int i = 0; i < end_table.n_column; i++)
-		op_array(op, &end_table.column[i], row, n);
+	op_rows(op, &end_table, end, n);
 	op->drained = fn;
 	op->owner = owner;
 	fleet_queue(f, op);

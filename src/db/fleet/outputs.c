@@ -6,7 +6,7 @@
  * claim_outputs() locks the jobs and releases their outputs, so an output is released if and only
  * if its event is stored.
  */
-#include "op.h"
+#include "private.h"
 
 #include "base/os/clock.h"
 #include "base/os/log.h"
@@ -47,7 +47,7 @@ static void read_output(struct arena *a, const struct pg_rows *rows, struct clai
 	out->note = arena_str(a, pg_text(rows, 0, after + NOTE));
 }
 
-/* If the commit's result is lost, take.c finds the events in this worker's queue rows. */
+/* If the commit's result is lost, lost_rows.c finds the events in this worker's queue rows. */
 static void on_settled(struct fleet *f, struct op *op)
 {
 	const struct output_work *w = &f->output_work;

@@ -6,7 +6,7 @@
  *
  * The first SQL function locks the jobs, so nothing changes between loading and the commit.
  */
-#include "op.h"
+#include "private.h"
 
 #include "base/os/clock.h"
 #include "base/os/log.h"
@@ -134,7 +134,7 @@ static void store_ending(struct fleet *f, struct op *op, const struct review *r)
 		op_add_event(f, op, &r->event[i]);
 }
 
-/* If the commit's result is lost, take.c finds the events in this worker's queue rows. */
+/* If the commit's result is lost, lost_rows.c finds the events in this worker's queue rows. */
 static void on_settled(struct fleet *f, struct op *op)
 {
 	struct review_work *w = &f->review_work;

@@ -2,7 +2,7 @@
  * db/fleet/rollups.c - maintains the daily rollups that keep reports fast. A failure loses nothing,
  * because the jobs stay queued.
  */
-#include "op.h"
+#include "private.h"
 
 #include "base/os/clock.h"
 

@@ -1,7 +1,7 @@
 /*
  * db/fleet/runner.c - sends a queue of operations, matches results to them, and retries them.
  */
-#include "op.h"
+#include "private.h"
 
 #include "base/memory.h"
 #include "base/os/clock.h"
@@ -45,9 +45,15 @@ static struct pg_param array_param(struct op *op, const struct column *column,
 	return (struct pg_param){row_array_oid(column), arena_take(op->arena, &array)};
 }
 
-void op_array(struct op *op, const struct column *column, const void *const *row, int n)
+void op_rows_of(struct op *op, const struct table *table, const void *array, size_t row_bytes,
+		int n)
 {
-	add_param(op, array_param(op, column, row, n));
+	const void **row = arena_array(op->arena, const void *, n);
+
+	for (int i = 0; i < n; i++)
+		row[i] = (const char *)array + (size_t)i * row_bytes;
+	for (int i = 0; i < table->n_column; i++)
+		add_param(op, array_param(op, &table->column[i], row, n));
 }
 
 void op_send_with(struct op *op, const struct op_statement *s, const struct pg_param *param, int n)
@@ -221,6 +227,16 @@ void runner_add(struct runner *r, struct op *op)
 	op->added_mono_ms = clock_mono_ms();
 	STAILQ_INSERT_TAIL(&r->queue, op, link);
 	runner_send(r);
+}
+
+bool runner_has(const struct runner *r, const struct op_kind *kind)
+{
+	const struct op *op;
+
+	STAILQ_FOREACH(op, &r->queue, link)
+		if (op->kind == kind)
+			return true;
+	return false;
 }
 
 int64_t runner_waited_ms(const struct runner *r)

@@ -24,7 +24,8 @@ struct op;
 typedef void op_fn(struct fleet *, struct op *);
 
 struct op_statement {
-	const char *name; /* it is prepared under this name; NULL ends a list */
+	/* It is prepared under this name, with the types of the parameters. NULL ends a list. */
+	const char *name;
 	const char *sql;
 	const struct table *table; /* its columns replace the '@' in @sql; may be NULL */
 };
@@ -75,9 +76,11 @@ struct runner {
 #define op_new(kind, ...)                                                                          \
 	op_of((kind), sizeof((int64_t[]){__VA_ARGS__}) / sizeof(int64_t), (int64_t[]){__VA_ARGS__})
 struct op *op_of(const struct op_kind *, size_t n, const int64_t *param);
-/* These two add the next parameter, and copy it. */
+/* Copies the text as the next parameter. */
 void op_text(struct op *, struct str);
-void op_array(struct op *, const struct column *, const void *const *row, int n);
+/* Copies an array of @n of the table's structs as the next parameters, one for each column. */
+#define op_rows(op, table, array, n) op_rows_of((op), (table), (array), sizeof(*(array)), (n))
+void op_rows_of(struct op *, const struct table *, const void *array, size_t row_bytes, int n);
 
 /* ---- continuing an interactive operation, from one of its callbacks ---- */
 
@@ -97,6 +100,8 @@ void op_commit(struct op *, op_fn *next);
 void runner_init(struct runner *, struct fleet *, const char *name, void (*lost)(struct fleet *));
 void runner_release(struct runner *);	       /* disconnects, and drops the operations */
 void runner_add(struct runner *, struct op *); /* takes ownership; sends it if connected */
+/* Whether an operation of this kind is queued, in flight, or in its callback. */
+bool runner_has(const struct runner *, const struct op_kind *);
 /* Sends the operations that the server has rejected, and any others that wait. */
 void runner_send(struct runner *);
 /* The age of its oldest operation, including retries; 0 if it has none or is not connected. */

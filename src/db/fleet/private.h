@@ -1,8 +1,8 @@
 /*
- * db/fleet/op.h - the state and the functions that the fleet's operations share.
+ * db/fleet/private.h - the state and the functions that the fleet's operations share.
  */
-#ifndef DB_FLEET_OP_H
-#define DB_FLEET_OP_H
+#ifndef DB_FLEET_PRIVATE_H
+#define DB_FLEET_PRIVATE_H
 
 #include "db/fleet/collect.h"
 #include "db/fleet/outputs.h"
@@ -11,8 +11,6 @@
 #include "runner.h"
 
 /* ---- fleet state, grouped by the file that owns it ---- */
-
-enum { NUMBER_BLOCK = 4096 }; /* per allocate_job_numbers() call */
 
 struct queue_ref { /* a queue row's key */
 	int64_t job_no;
@@ -25,26 +23,23 @@ struct queue_list {
 	int n;
 };
 
-/* take.c */
-struct take {
-	bool busy; /* it is reading a list, or loading the list's rows */
+/* load.c */
+struct loader {
+	bool is_busy; /* a list is being read, or its rows are being loaded */
 	bool waits_for_memory;
-	bool wants_jobs; /* the last fleet_adopt() asked for jobs */
-
 	struct queue_list list; /* the rows to load */
 	int next;		/* index of the first row not yet requested */
 	int n_loading;		/* requested, and not yet freed by the receiver */
 	int n_asked;		/* of those, the jobs not yet delivered */
 	bool last_was_small;	/* the job that was loaded last */
+};
 
-	fleet_known_fn *knows;
-	void *knows_owner;
+/* lost_rows.c */
+struct lost_rows {
+	fleet_known_fn *is_known;
+	void *owner;
 	struct queue_list suspect; /* owned but not in memory at the last scan */
-	int64_t last_scan_mono_ms; /* the last scan */
-	int64_t next_scan_mono_ms; /* the next scan */
-
-	int64_t n_parked;
-	int64_t count_mono_ms; /* when to recount n_parked */
+	int64_t last_scan_mono_ms, next_scan_mono_ms;
 };
 
 struct crash_count {
@@ -68,7 +63,7 @@ struct batch_watch {
 	struct timer *timer;
 	int64_t known_until_mono_ms;
 	struct buf ended; /* job numbers, each followed by a space */
-	bool is_reading, is_updating, has_canceled;
+	bool has_canceled;
 };
 
 /* reviews.c */
@@ -102,7 +97,6 @@ struct number_block {
 	int64_t next, end;
 };
 
-/* fleet.c */
 /* stall.c */
 struct stall {
 	struct runner runner;
@@ -124,25 +118,30 @@ struct fleet {
 	struct timer *tick;
 
 	int64_t worker_id; /* 0: not registered */
-	bool ready, fenced, leaving, is_checking_epoch;
-	bool is_heartbeat_pending, reaping, reading_ledger; /* that operation is in flight */
+	bool ready, fenced, leaving;
 
+	/* heartbeat.c */
 	int64_t lease_timeout_ms, reconnect_ms;
 	int64_t n_heartbeats;	     /* acknowledged */
 	int64_t lease_until_mono_ms; /* 0 until a heartbeat succeeds */
 	/* The first and last of a run of uninterrupted heartbeats. Last is 0 after an outage. */
 	int64_t first_heartbeat_mono_ms, last_heartbeat_mono_ms;
-	bool is_counting_orphans;
-	int64_t n_alive, n_orphans;
-	bool orphan_events; /* or parked jobs that must end; neither takes memory for long */
+	int64_t n_alive;
 
+	/* adopt.c */
+	int64_t n_orphans, n_parked;
+	bool orphan_events;    /* or parked jobs that must end; neither takes memory for long */
+	bool is_adopting_jobs; /* the last fleet_adopt() asked for some */
+	int64_t count_parked_mono_ms; /* when to count them next */
+
+	/* numbers.c */
+	struct number_block block[2]; /* one in use, one spare */
+	int n_allocating;
 	int64_t months_mono_ms; /* when to create future partitions next */
 	int64_t last_month_ms;	/* start of the latest partition, Unix time; or 0 */
 
-	struct number_block block[2]; /* one in use, one spare */
-	int n_allocating;
-
-	struct take take;
+	struct loader loader;
+	struct lost_rows lost_rows;
 	struct ledger ledger;
 	struct batch_watch batches;
 	struct stall stall;
@@ -152,6 +151,7 @@ struct fleet {
 	int64_t rollups_mono_ms; /* rollups.c: do not update them before this time */
 
 	/* end.c */
+	bool reaping; /* one of its three transactions is in flight */
 	struct timer *leave_limit;
 	reactor_fn *left;
 	void *left_owner;
@@ -162,18 +162,34 @@ void fleet_queue(struct fleet *, struct op *); /* adds it to the control runner 
 void fleet_get_ready(struct fleet *);	       /* calls `ready` once startup is complete */
 void fleet_fence(struct fleet *, const char *why);
 
+/* ---- heartbeat.c ---- */
+void fleet_send_heartbeat(struct fleet *); /* unless one is in flight */
+void fleet_heartbeat_lost(struct fleet *); /* its connection broke */
+
+/* ---- numbers.c ---- */
+void fleet_allocate_numbers(struct fleet *);  /* up to two blocks */
+void fleet_create_partitions(struct fleet *); /* once a day */
+
 /* ---- end.c ---- */
 /* Ends the workers whose lease ended at or before @expired_by, a timestamptz as text. */
 void fleet_reap(struct fleet *, struct str expired_by);
 
-/* ---- take.c ---- */
-void fleet_find_lost_rows(struct fleet *); /* scans for lost rows when due */
-void fleet_find_lost_rows_soon(
-	struct fleet *);		 /* scans early, because results may have been lost */
+/* ---- adopt.c ---- */
+void fleet_count_orphans(struct fleet *);
 void fleet_count_parked(struct fleet *); /* only when due */
-/* Adds the worker's blocked keys as the next four parameters, and returns the operation. */
-struct op *op_with_blocked_keys(struct fleet *, struct op *);
-void take_release(struct take *);
+
+/* ---- lost_rows.c ---- */
+void fleet_find_lost_rows(struct fleet *); /* only when due */
+/* Moves the next scan forward, because acknowledgments may have been lost. */
+void fleet_find_lost_rows_soon(struct fleet *);
+
+/* ---- load.c ---- */
+void queue_list_init(struct queue_list *, int n_max); /* frees what it had */
+/* Adds row @i of a result with the columns job_no, kind and is_in_lane. */
+void queue_list_add(struct queue_list *, const struct pg_rows *, int i);
+void queue_list_release(struct queue_list *);
+/* Requests as many rows of loader.list as may load now. After the last, the loader is not busy. */
+void load_next(struct fleet *);
 
 /* ---- batch.c ---- */
 /* Reports the ended jobs and wakes those of canceled batches, if there are any. */
