@@ -1,75 +1,46 @@
 /*
- * worker/admit/health.c - keeps the routes and the error rate of each model, and raises its alert.
+ * worker/admit/health.c - decides from routes, streaks and errors whether a model is available.
+ *
+ * The happy path: a call finds no route that is down and no long streak, and passes. Routes are
+ * created only for calls that need a probe.
+ *
+ * Failure modes:
+ *
+ *  - The model is down. A failed call asks for a probe, the probes fail, and the route goes down.
+ *    The alert is raised, and the route's jobs are parked until a probe is answered.
+ *  - One request is bad. Its probe is answered, so the failure is held against the request.
+ *  - Many requests fail although probes are answered. Their streak becomes long, and only trials
+ *    are sent. judge_streak() then raises the alert, or has the batch paused.
  */
 #include "health.h"
 
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "base/os/speedup.h"
+#include "error_rate.h"
 #include "llm/retry.h"
-#include "loop/cap.h"
 
 #include <sys/param.h>
-#include <sys/queue.h>
 
 enum {
-	PROBE_BURST = 10,	  /* probes that a route may send back to back */
-	PROBE_EVERY_MS = 10000,	  /* the probe interval after a burst */
-	POSTPONED_MS = 500,	  /* until a probe that could not be sent is tried again */
-	PAUSE_MAX_MS = 60 * 1000, /* between probes */
-	RETRY_AFTER_MAX_MS = 60 * 60 * 1000,
-	IDLE_MS = 60 * 1000, /* a healthy route is freed after this idle time */
-	BATCH_BYTES_MAX = 4096,
-	/* Consecutive probe failures that mark a route as down. See n_probes_until_down(). */
-	BILLED_PROBES = 2,
-	UNBILLED_PROBES = 3,
-	RATE_LIMITED_PROBES = 6,
 	FAILED_TRIALS_MAX = 3, /* of a batch, while other batches are served */
 	/* How long errors are remembered. A call's first failure is unconfirmed, because the
 	 * request may have caused it. */
 	UNCONFIRMED_ERROR_MS = 60 * 1000,
 	CONFIRMED_ERROR_MS = 5 * 60 * 1000,
-	RECENT_CALLS = 256, /* the error rate gives earlier ones less weight */
 };
 
 /* The health of one configured model. */
 struct circuit {
 	struct health *health;
 	struct service *service;
-	LIST_HEAD(, route) routes;
+	struct routes routes;
 	struct streaks streaks[N_ROLES];
-	/* Its results since its errors began. They count until errors_until_mono_ms. */
-	double n_errors, n_results;
-	int64_t errors_until_mono_ms;
+	struct error_rate errors;
 	int64_t busy_until_mono_ms; /* it has recently applied a rate limit that passed */
 	int64_t most_tokens;	    /* reserved by the largest call that it has answered */
 	bool is_unavailable;	    /* its alert is raised */
 	struct err alert;	    /* its line in health_alerts() */
-};
-
-struct route {
-	LIST_ENTRY(route) link;
-	struct circuit *circuit;
-	struct arena *arena;
-	struct route_parameters {
-		uint8_t profile_sha[SHA_BYTES];
-		int64_t role, want, cap_class, tier;
-	} parameters;
-	int64_t hash; /* of the parameters, for parking keys */
-	struct probe probe;
-	struct model model;  /* the probe's; a job's `batch_api` can change the configured tier */
-	struct timer *timer; /* until the next probe */
-
-	/* Probes are numbered from 1. A failure is diagnosed by a probe that was sent after it. */
-	int64_t sent_no, wanted_no, answered_no, failed_no;
-	int n_failed; /* in a row */
-	bool is_down;
-	int64_t paced_mono_ms, used_mono_ms;
-
-	/* The batch of the last job that needed a probe. It is empty if that job had none. */
-	struct buf payer;
-	/* That batch has reached its budget, so the probe waits for another job. */
-	bool lacks_payer;
 };
 
 struct health {
@@ -91,40 +62,11 @@ static struct streaks *streaks_of(const struct health *health, const struct serv
 	return &circuit_of(health, service)->streaks[request->call->role];
 }
 
-/* ---- the error rate ---- */
-
-static void count_results(struct circuit *circuit, int n)
-{
-	circuit->n_results += n;
-	if (circuit->n_results < RECENT_CALLS)
-		return;
-	circuit->n_errors /= 2;
-	circuit->n_results /= 2;
-}
-
-static void count_errors(struct circuit *circuit, int n, int64_t remember_ms)
-{
-	const int64_t now_ms = clock_mono_ms();
-
-	if (now_ms >= circuit->errors_until_mono_ms)
-		circuit->n_errors = circuit->n_results = 0;
-	circuit->errors_until_mono_ms =
-		MAX(circuit->errors_until_mono_ms, now_ms + speedup_ms(remember_ms));
-	circuit->n_errors += n;
-	count_results(circuit, n);
-}
-
-/* One error is left out, because it may be that of the job that asks. */
-static double error_rate(const struct circuit *circuit)
-{
-	if (clock_mono_ms() >= circuit->errors_until_mono_ms || circuit->n_errors <= 1)
-		return 0;
-	return (circuit->n_errors - 1) / circuit->n_results;
-}
+/* ---- errors and rate limits ---- */
 
 double health_error_rate(const struct health *health, const struct service *service)
 {
-	return error_rate(circuit_of(health, service));
+	return error_rate_of(&circuit_of(health, service)->errors);
 }
 
 static void note_rate_limit(struct circuit *circuit)
@@ -144,52 +86,6 @@ bool health_explains_rate_limit(const struct health *health, const struct servic
 
 /* ---- routes ---- */
 
-/* Output token caps differ between jobs. Caps that round up to the same power of two share a route,
- * whose probe uses the highest cap that failed. A cap above the usual one never shares its route,
- * so a server that rejects one long call does not block the other jobs. */
-static int64_t cap_class_of(const struct request *request)
-{
-	const struct call *call = request->call;
-	const int64_t usual = cap_first(request->profile, call->role, call->model);
-	int64_t tokens = 1;
-
-	while (tokens < call->max_output_tokens)
-		tokens *= 2;
-	return call->max_output_tokens <= usual && usual < tokens ? usual : tokens;
-}
-
-static struct route_parameters parameters_of(const struct request *request)
-{
-	struct route_parameters parameters = {.role = request->call->role,
-					      .want = request->call->want,
-					      .cap_class = cap_class_of(request),
-					      .tier = request->call->model->tier};
-
-	memcpy(parameters.profile_sha, request->profile->sha, SHA_BYTES);
-	return parameters;
-}
-
-static void write_probe(struct route *route, const struct request *request)
-{
-	route->probe = probe_of(route->arena, request->profile, request->call);
-	route->model = *route->circuit->service->model; /* it outlives the job */
-	route->model.tier = request->call->model->tier;
-	route->probe.call.model = &route->model;
-}
-
-static struct route *route_find(const struct circuit *circuit, const struct request *request)
-{
-	struct route *route;
-
-	if (LIST_EMPTY(&circuit->routes))
-		return NULL;
-	const struct route_parameters parameters = parameters_of(request);
-	LIST_FOREACH(route, &circuit->routes, link)
-		if (memcmp(&route->parameters, &parameters, sizeof(parameters)) == 0)
-			return route;
-	return NULL;
-}
-
 static void probe_due(void *owner)
 {
 	struct route *route = owner;
@@ -201,44 +97,14 @@ static void probe_due(void *owner)
 /* Creates the route if it does not exist. The request's batch pays for its next probe. */
 static struct route *route_of(struct circuit *circuit, const struct request *request)
 {
-	struct route *route = route_find(circuit, request);
+	struct route *route = routes_find(&circuit->routes, request);
 
 	if (!route) {
-		struct arena *a = arena_new();
-		uint8_t sha[SHA_BYTES];
-
-		route = arena_alloc(a, sizeof(*route));
-		*route = (struct route){
-			.circuit = circuit,
-			.arena = a,
-			.parameters = parameters_of(request),
-			.payer = BUF(BATCH_BYTES_MAX),
-			.timer = timer_new(circuit->health->services->reactor, probe_due, route)};
-		sha256((struct str){(const char *)&route->parameters, sizeof(route->parameters)},
-		       sha);
-		memcpy(&route->hash, sha, sizeof(route->hash));
-		write_probe(route, request);
-		LIST_INSERT_HEAD(&circuit->routes, route, link);
+		route = routes_add(&circuit->routes, circuit->service, request, probe_due);
+		route->circuit = circuit;
 	}
-	buf_clear(&route->payer);
-	buf_str(&route->payer, request->batch);
-	if (route->lacks_payer)
-		timer_start(route->timer, 0, 0);
-	route->lacks_payer = false;
+	route_set_payer(route, request->batch);
 	return route;
-}
-
-static void route_free(struct route *route)
-{
-	timer_close(route->timer);
-	buf_release(&route->payer);
-	LIST_REMOVE(route, link);
-	arena_free(route->arena);
-}
-
-static bool is_probing(const struct route *route)
-{
-	return route->wanted_no > route->answered_no;
 }
 
 /* ---- alerts: one per model, however many of its routes fail ---- */
@@ -303,48 +169,6 @@ void health_alerts(const struct health *health, struct buf *lines)
 
 /* ---- probes ---- */
 
-/* Sends the next probe after @delay_ms, or later if the route has used up its burst. */
-static void schedule_probe(struct route *route, int64_t delay_ms)
-{
-	const int64_t now_ms = clock_mono_ms(), every_ms = speedup_ms(PROBE_EVERY_MS);
-
-	if (route->paced_mono_ms < now_ms)
-		route->paced_mono_ms = now_ms;
-	route->paced_mono_ms += every_ms;
-	const int64_t paced_ms = route->paced_mono_ms - PROBE_BURST * every_ms - now_ms;
-	timer_start(route->timer, MAX(paced_ms, delay_ms), 0);
-}
-
-static int64_t request_probe(struct route *route, int64_t delay_ms)
-{
-	if (!is_probing(route))
-		schedule_probe(route, delay_ms);
-	route->wanted_no = route->sent_no + 1;
-	return route->wanted_no;
-}
-
-const struct probe *route_probe(const struct route *route)
-{
-	return &route->probe;
-}
-
-struct str route_payer(const struct route *route)
-{
-	return route->payer.n ? buf_view(&route->payer) : str_c(NULL);
-}
-
-void route_probe_postponed(struct route *route, bool lacks_payer)
-{
-	route->lacks_payer = lacks_payer;
-	if (!lacks_payer)
-		timer_start(route->timer, POSTPONED_MS, 0);
-}
-
-void route_probe_sent(struct route *route)
-{
-	route->sent_no++;
-}
-
 /* The streak's trial has failed, and yet a probe was answered. If the model serves other batches
  * reliably, the cause is the batch. */
 static void judge_streak(const struct route *route, struct streaks *streaks, struct streak *streak)
@@ -359,7 +183,7 @@ static void judge_streak(const struct route *route, struct streaks *streaks, str
 				"ten jobs failed in a row; `draftmill show --full JOB` has each "
 				"response",
 				f->class, f->http_status, str_c(NULL));
-	} else if (retry_rate_is_outage(error_rate(route->circuit))) {
+	} else if (retry_rate_is_outage(error_rate_of(&route->circuit->errors))) {
 		f->n_failed_trials = 0;
 	} else if (f->n_failed_trials >= FAILED_TRIALS_MAX) {
 		if (streak->batch.n)
@@ -374,10 +198,7 @@ static void probe_answered(struct route *route)
 	struct streaks *streaks = &route->circuit->streaks[route->parameters.role];
 	struct streak *streak;
 
-	route->answered_no = route->sent_no;
-	route->used_mono_ms = clock_mono_ms();
-	route->n_failed = 0;
-	count_results(route->circuit, 1);
+	error_rate_add_success(&route->circuit->errors);
 	LIST_FOREACH(streak, &streaks->all, link) {
 		if (route->is_down) /* the outage explains those failures */
 			streak->failures = (struct failures){0};
@@ -385,44 +206,23 @@ static void probe_answered(struct route *route)
 			judge_streak(route, streaks, streak);
 		streak->failures.awaits_probe = false;
 	}
-	route->is_down = false;
+	route_probe_answered(route);
 	clear_alert_if_healthy(route->circuit);
-	if (is_probing(route))
-		schedule_probe(route, 0);
-}
-
-/* Even a healthy model drops the occasional request, and a busy one applies rate limits. */
-static int n_probes_until_down(const struct response *response)
-{
-	if (response->class == RESPONSE_rejected || response->class == RESPONSE_too_large ||
-	    response->class == RESPONSE_credentials || response->retry_after_ms > LONG_WAIT_MS)
-		return 1;
-	if (response->class == RESPONSE_rate_limited)
-		return RATE_LIMITED_PROBES;
-	return response_maybe_billed(response->class) ? BILLED_PROBES : UNBILLED_PROBES;
 }
 
 static void probe_failed(struct route *route, const struct response *response, int http_status)
 {
-	int64_t pause_ms = retry_pause_ms(++route->n_failed, response->class, PAUSE_MAX_MS);
-
-	if (response->class == RESPONSE_rate_limited) {
+	if (response->class == RESPONSE_rate_limited)
 		note_rate_limit(route->circuit);
-	} else {
-		route->failed_no = route->sent_no;
-		count_errors(route->circuit, 1, CONFIRMED_ERROR_MS);
-	}
-	if (route->n_failed >= n_probes_until_down(response)) {
-		route->is_down = true;
+	else
+		error_rate_add_errors(&route->circuit->errors, 1, CONFIRMED_ERROR_MS);
+	if (route_probe_failed(route, response))
 		raise_alert(route, "probes are failing", response->class, http_status,
 			    response->detail);
-	}
-	pause_ms = MAX(pause_ms, response->retry_after_ms);
-	schedule_probe(route, MIN(pause_ms, RETRY_AFTER_MAX_MS));
 }
 
-void route_probe_ended(struct route *route, const struct response *response, int http_status,
-		       bool has_new_key)
+void health_probe_ended(struct route *route, const struct response *response, int http_status,
+			bool has_new_key)
 {
 	/* A full flex tier is not an outage, nor evidence that the request is bad. */
 	const bool has_no_capacity = llm_api_flex_is_full(route->probe.call.model, response->class);
@@ -432,7 +232,7 @@ void route_probe_ended(struct route *route, const struct response *response, int
 	if (response_is_answer(response->class) || has_no_capacity)
 		probe_answered(route);
 	else if (has_new_key)
-		schedule_probe(route, 0);
+		route_schedule_probe(route, 0);
 	else
 		probe_failed(route, response, http_status);
 }
@@ -442,9 +242,8 @@ int64_t health_request_probe(struct health *health, struct service *service,
 {
 	struct route *route = route_of(circuit_of(health, service), request);
 
-	if (request->call->max_output_tokens > route->probe.call.max_output_tokens)
-		write_probe(route, request);
-	return request_probe(route, delay_ms);
+	route_cover(route, request);
+	return route_request_probe(route, delay_ms);
 }
 
 enum failure_cause health_failure_cause(struct health *health, struct service *service,
@@ -474,7 +273,8 @@ void health_failed(struct health *health, struct service *service, struct reques
 	/* Retries are not counted, or a few bad jobs would keep the error rate high. */
 	if (!own->suspect_since_ms && retry_is_server_error(response->class) && !is_out_of_time &&
 	    !streaks_holding(streaks, request->batch))
-		count_errors(circuit_of(health, service), 1, UNCONFIRMED_ERROR_MS);
+		error_rate_add_errors(&circuit_of(health, service)->errors, 1,
+				      UNCONFIRMED_ERROR_MS);
 	if (!own->suspect_since_ms)
 		own->suspect_since_ms = clock_unix_ms();
 	own->n_suspect++;
@@ -484,20 +284,19 @@ void health_failed(struct health *health, struct service *service, struct reques
 void health_answered(struct health *health, struct service *service, const struct request *request)
 {
 	struct circuit *circuit = circuit_of(health, service);
-	struct route *route = route_find(circuit, request);
+	struct route *route = routes_find(&circuit->routes, request);
 
 	/* The same request has now succeeded, so the model caused its failures. */
 	if (request->health.n_suspect)
-		count_errors(circuit, request->health.n_suspect, CONFIRMED_ERROR_MS);
+		error_rate_add_errors(&circuit->errors, request->health.n_suspect,
+				      CONFIRMED_ERROR_MS);
 	if (request->health.n_rate_limits)
 		note_rate_limit(circuit);
-	count_results(circuit, 1);
+	error_rate_add_success(&circuit->errors);
 	circuit->most_tokens = MAX(circuit->most_tokens, request->call->reserve_tokens);
 	streaks_answered(streaks_of(health, service, request), request->batch);
-	if (route && !route->is_down) {
-		route->n_failed = 0;
-		route->used_mono_ms = clock_mono_ms();
-	}
+	if (route)
+		route_call_answered(route);
 	clear_alert_if_healthy(circuit);
 }
 
@@ -512,18 +311,6 @@ void health_forget_batch(struct health *health, struct str batch)
 
 /* ---- admission ---- */
 
-static bool route_blocks(const struct route *route)
-{
-	return route->is_down || !route->answered_no;
-}
-
-static struct park_key route_key(const struct route *route)
-{
-	return (struct park_key){.reason = PARK_model,
-				 .name = route->circuit->service->model->name,
-				 .variant = route->hash};
-}
-
 /* The next trial waits for the probe that follows the last one. */
 static bool streak_blocks(const struct circuit *circuit, int role, const struct streak *streak,
 			  enum trial_kind kind)
@@ -532,7 +319,7 @@ static bool streak_blocks(const struct circuit *circuit, int role, const struct 
 
 	LIST_FOREACH(route, &circuit->routes, link)
 		if (streak->failures.awaits_probe && route->parameters.role == role &&
-		    is_probing(route) && !route->is_down && !route->lacks_payer)
+		    route_is_probing(route) && !route->is_down && !route->lacks_payer)
 			return true;
 	return !streak_trial_is_due(streak, kind);
 }
@@ -550,7 +337,7 @@ static struct park_key streak_key(const struct circuit *circuit, int role,
 
 bool health_is_ok(struct health *health, struct service *service, const struct request *request)
 {
-	const struct route *route = route_find(circuit_of(health, service), request);
+	const struct route *route = routes_find(&circuit_of(health, service)->routes, request);
 
 	return service->credential && !request->health.needs_probe && !(route && route->is_down) &&
 	       (request->health.is_trial ||
@@ -569,7 +356,7 @@ bool health_refuses(struct health *health, struct service *service, struct reque
 	const int role = (int)request->call->role;
 
 	if (!route->wanted_no)
-		request_probe(route, 0);
+		route_request_probe(route, 0);
 	if (route_blocks(route)) {
 		*key = route_key(route);
 		return true;
@@ -633,12 +420,7 @@ struct health *health_new(struct services *services, const struct health_events 
 
 static void sweep(struct circuit *circuit, bool is_final)
 {
-	for (struct route *route = LIST_FIRST(&circuit->routes), *next; route; route = next) {
-		next = LIST_NEXT(route, link);
-		if (is_final ||
-		    (!is_probing(route) && clock_mono_ms() - route->used_mono_ms > IDLE_MS))
-			route_free(route);
-	}
+	routes_sweep(&circuit->routes, is_final);
 	for (int role = 0; role < N_ROLES; role++)
 		streaks_sweep(&circuit->streaks[role], is_final);
 }

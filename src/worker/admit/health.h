@@ -4,27 +4,25 @@
  *
  * It weighs three kinds of evidence:
  *
- *  - Probes. All calls with the same parameters share one `struct route` and its probes. A failed
+ *  - Probes. All calls with the same parameters share one route and its probes (route.h). A failed
  *    probe is repeated until it succeeds, and no job is charged for it.
  *  - Streaks of jobs that fail although probes succeed (streak.h). If the model serves other
  *    batches meanwhile, the batch is paused. Otherwise the model counts as unavailable.
- *  - The error rate over all jobs. While it is high, a failure says little about a request.
+ *  - The error rate over all jobs (error_rate.h). While it is high, a failure says little about a
+ *    request.
  *
  * This file only decides. prober.c sends the probes. Every request here is a job's call to a model.
  */
 #ifndef WORKER_ADMIT_HEALTH_H
 #define WORKER_ADMIT_HEALTH_H
 
-#include "db/parking.h"
-#include "llm/probe.h"
+#include "route.h"
 #include "streak.h"
-#include "worker/admit/service.h"
 
 struct health;
-struct route;
 
 struct health_events {
-	/* The route's probe must be sent. One of the three route_probe_ calls below follows. */
+	/* The route's probe must be sent. */
 	void (*probe_due)(void *owner, struct route *);
 	/* Replaces the log line about an unavailable model if it returns true. */
 	bool (*unavailable)(void *owner, const struct model *, enum response_class,
@@ -76,15 +74,8 @@ bool health_explains_rate_limit(const struct health *, const struct service *,
 
 /* ---- for the prober ---- */
 
-/* What to send, and the batch that pays. The probe's body lives as long as the route; the rest is
- * valid until the next turn. */
-const struct probe *route_probe(const struct route *);
-struct str route_payer(const struct route *);
-/* The probe was not sent. With @lacks_payer, the next one waits for a job of another batch. */
-void route_probe_postponed(struct route *, bool lacks_payer);
-void route_probe_sent(struct route *);
 /* With @has_new_key, the probe is repeated and decides nothing. */
-void route_probe_ended(struct route *, const struct response *, int http_status, bool has_new_key);
+void health_probe_ended(struct route *, const struct response *, int http_status, bool has_new_key);
 
 /* ---- for monitoring ---- */
 

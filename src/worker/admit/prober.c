@@ -52,8 +52,8 @@ static void replied(void *owner, const struct reply *reply)
 		 L_STR("class", response_class_names[response.class]),
 		 L_INT("http_status", reply->http.status),
 		 L_STRN("provider_message", response.detail), L_USD("cost_usd", cost));
-	route_probe_ended(p->route, &response, reply->http.status,
-			  permit_renew_key(&p->permit, reply));
+	health_probe_ended(p->route, &response, reply->http.status,
+			   permit_renew_key(&p->permit, reply));
 	probing_free(p);
 	prober->ended(prober->owner);
 }
@@ -63,7 +63,7 @@ static void send_probe(void *owner)
 	struct probing *p = owner;
 	/* A call with a higher cap has failed meanwhile, and this probe could not vouch for it. */
 	const bool is_outdated =
-		route_probe(p->route)->call.max_output_tokens > p->probe.call.max_output_tokens;
+		p->route->probe.call.max_output_tokens > p->probe.call.max_output_tokens;
 	struct buf body = BUF(REQUEST_BYTES_MAX);
 
 	if (is_outdated || !permit_confirm(&p->permit)) {
@@ -97,7 +97,7 @@ void prober_start(struct prober *prober, struct route *route)
 		.prober = prober,
 		.arena = a,
 		.route = route,
-		.probe = *route_probe(route),
+		.probe = route->probe,
 		.request = {.call = &p->probe.call, .batch = arena_str(a, route_payer(route))}};
 	LIST_INSERT_HEAD(&prober->all, p, link);
 	permit_init(&p->permit, prober->gates, &p->request, &events, p);
