@@ -72,11 +72,9 @@ static struct str files_text(struct arena *a, const struct batch_info *info)
 /* Takes the next word from *text. It is absent at the end, or if it is "-". */
 static struct str take_word(struct str *text)
 {
-	const char *space = text->n ? memchr(text->p, ' ', text->n) : NULL;
-	const struct str word = {text->p, space ? (size_t)(space - text->p) : text->n};
+	struct str word;
 
-	*text = space ? (struct str){space + 1, text->n - word.n - 1} : str_c(NULL);
-	return word.n && !str_is(word, "-") ? word : str_c(NULL);
+	return str_part(text, " ", &word) && word.n && !str_is(word, "-") ? word : str_c(NULL);
 }
 
 static void report(struct collector *c, const char *event, int64_t count, struct str detail)

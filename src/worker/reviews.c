@@ -65,10 +65,11 @@ static void publish(struct reviews *reviews, const struct outbox_row *event)
 
 /* Returns NULL and sets *refusal if the decision must not take effect. */
 static const struct output *make_output(struct reviews *reviews, struct arena *a,
-					const struct review *t, struct decision_refusal *refusal)
+					const struct review *review,
+					struct decision_refusal *refusal)
 {
 	/* An approval runs no checks, so it is still possible after edits have caused crashes. */
-	const int crashes_max = t->decision.body.p ? CRASHES_MAX : 2 * CRASHES_MAX;
+	const int crashes_max = review->decision.body.p ? CRASHES_MAX : 2 * CRASHES_MAX;
 	struct profiles *profiles = reviews->config.profiles;
 	const struct profile *profile;
 	struct job job;
@@ -76,60 +77,59 @@ static const struct output *make_output(struct reviews *reviews, struct arena *a
 
 	*refusal = (struct decision_refusal){STR("unchecked"),
 					     STR("the job has crashed workers too often")};
-	if (t->n_crash >= crashes_max)
+	if (review->n_crash >= crashes_max)
 		return NULL;
-	if (t->decision.body.p)
-		failpoint("edit", t->decision.body);
-	if (profiles_pinned(profiles, t->job.profile_sha, t->profile_json, &profile, &err) != ST_OK)
+	if (review->decision.body.p)
+		failpoint("edit", review->decision.body);
+	if (profiles_pinned(profiles, review->job.profile_sha, review->profile_json, &profile,
+			    &err) != ST_OK)
 		refusal->detail = arena_str(a, str_c(err.text));
-	else if (!job_load(a, &t->job, profile, &job, &err))
+	else if (!job_load(a, &review->job, profile, &job, &err))
 		refusal->detail = STR_OF(JOB_UNREADABLE);
 	else
-		return decision_output(a, profile, &job, &t->ending, refusal);
+		return decision_output(a, profile, &job, &review->ending, refusal);
 	return NULL;
 }
 
 /* Sets the output of a pending approval or edit, or else its refusal. */
-static void render(void *owner, struct arena *a, struct review *t)
+static void render(void *owner, struct arena *a, struct review *review)
 {
 	struct reviews *reviews = owner;
 	struct decision_refusal refusal;
 
-	crash_note_set(reviews->config.crash_note, NULL, t->job.job_no);
-	t->ending.output = make_output(reviews, a, t, &refusal);
+	crash_note_set(reviews->config.crash_note, NULL, review->job.job_no);
+	review->ending.output = make_output(reviews, a, review, &refusal);
 	crash_note_set(reviews->config.crash_note, NULL, 0);
-	if (t->ending.output)
+	if (review->ending.output)
 		return;
-	log_warn("decision_refused", L_INT("job_no", t->job.job_no),
+	log_warn("decision_refused", L_INT("job_no", review->job.job_no),
 		 L_STRN("reason", refusal.reason), L_STRN("detail", refusal.detail));
-	t->refusal = refusal;
+	review->refusal = refusal;
 }
 
 /* ---- reviews that are due ---- */
 
-static void settle(void *owner, struct arena *a, struct review *t)
+static void settle(void *owner, struct arena *a, struct review *review)
 {
 	struct reviews *reviews = owner;
-	const bool is_decided = !t->ending.closed_reason.p;
+	const bool is_decided = !review->ending.closed_reason.p;
 
-	if (is_decided && verdict_has_output(t->decision.verdict))
-		render(reviews, a, t);
-	if (t->refusal.reason.p)
+	if (is_decided && verdict_has_output(review->decision.verdict))
+		render(reviews, a, review);
+	if (review->refusal.reason.p)
 		return;
-	if (is_decided && str_is(t->decision.verdict, "revise")) {
-		const struct sent_back back = {.job = &t->job,
-					       .text = t->ending.text,
-					       .note = t->decision.note,
-					       .round_no = t->round_no,
-					       .at_ms = t->ending.at_ms};
-		struct round *next = arena_alloc(a, sizeof(*next));
+	if (is_decided && str_is(review->decision.verdict, "revise")) {
+		const struct sent_back back = {.job = &review->job,
+					       .text = review->ending.text,
+					       .note = review->decision.note,
+					       .round_no = review->round_no,
+					       .at_ms = review->ending.at_ms};
 
-		*next = round_after(a, &back, fleet_worker_id(reviews->config.fleet));
-		t->round_job = &next->job;
-		t->round_key = &next->key;
+		review->round = round_after(a, &back, fleet_worker_id(reviews->config.fleet));
 	}
-	t->n_event = decision_events(a, &t->ending,
-				     str_c(reviews->config.settings->kafka_topic_prefix), t->event);
+	review->n_event =
+		decision_events(a, &review->ending,
+				str_c(reviews->config.settings->kafka_topic_prefix), review->event);
 }
 
 static void on_settled(void *owner, const struct review *settled, int n, bool may_be_more)
@@ -137,18 +137,20 @@ static void on_settled(void *owner, const struct review *settled, int n, bool ma
 	struct reviews *reviews = owner;
 
 	for (int k = 0; k < n; k++) {
-		const struct review *t = &settled[k];
-		const struct str reason =
-			t->ending.closed_reason.p ? t->ending.closed_reason : t->decision.verdict;
+		const struct review *review = &settled[k];
+		const struct str reason = review->ending.closed_reason.p
+						  ? review->ending.closed_reason
+						  : review->decision.verdict;
 
-		if (!t->n_event)
+		if (!review->n_event)
 			continue;
-		log_info("review_ended", L_INT("job_no", t->job.job_no), L_STRN("reason", reason));
+		log_info("review_ended", L_INT("job_no", review->job.job_no),
+			 L_STRN("reason", reason));
 		for (int i = 0; i < N_REVIEW_ENDS; i++)
 			metrics_add(reviews->config.metrics, reviews_ended_total,
 				    str_is(reason, review_end_names[i]), i);
-		for (int i = 0; i < t->n_event; i++)
-			publish(reviews, &t->event[i]);
+		for (int i = 0; i < review->n_event; i++)
+			publish(reviews, &review->event[i]);
 	}
 	reviews->has_due_reviews |= may_be_more;
 	reviews->is_running = false;
@@ -173,11 +175,8 @@ static void settle_output(void *owner, struct arena *a, struct claimed_output *o
 				       .failed_spot_check = true,
 				       .round_no = output->round_no,
 				       .at_ms = output->change.at_ms};
-	struct round *next = arena_alloc(a, sizeof(*next));
 
-	*next = round_after(a, &back, fleet_worker_id(reviews->config.fleet));
-	output->round_job = &next->job;
-	output->round_key = &next->key;
+	output->round = round_after(a, &back, fleet_worker_id(reviews->config.fleet));
 }
 
 static void on_outputs_settled(void *owner, const struct claimed_output *output, int n,
@@ -186,7 +185,7 @@ static void on_outputs_settled(void *owner, const struct claimed_output *output,
 	struct reviews *reviews = owner;
 
 	for (int i = 0; i < n; i++)
-		if (!output[i].round_job)
+		if (!output[i].round)
 			publish(reviews, &output[i].event);
 	reviews->has_due_outputs |= may_be_more;
 	reviews->is_running = false;

@@ -49,12 +49,13 @@ static struct str issues_json(struct arena *a, struct str message, struct str no
 	return arena_take(a, &json);
 }
 
-struct round round_after(struct arena *a, const struct sent_back *back, int64_t worker_id)
+const struct round *round_after(struct arena *a, const struct sent_back *back, int64_t worker_id)
 {
 	static const char *const members[] = {"draft", "issues", NULL};
 	const struct job_row *parent = back->job;
 	const struct str values[] = {draft_json(a, &back->text),
 				     issues_json(a, parent->payload, back->note)};
+	struct round *round = arena_alloc(a, sizeof(*round));
 	struct job_row job = *parent;
 	uint8_t key[UUID_BYTES];
 
@@ -74,5 +75,6 @@ struct round round_after(struct arena *a, const struct sent_back *back, int64_t 
 			      .revision = job.revision,
 			      .round = (int)job.round},
 		key);
-	return (struct round){.job = job, .key = key_row_of(&job, key)};
+	*round = (struct round){.job = job, .key = key_row_of(&job, key)};
+	return round;
 }

@@ -9,6 +9,7 @@
 #ifndef WORKER_ROUND_H
 #define WORKER_ROUND_H
 
+#include "db/fleet/fleet.h"
 #include "loop/decision.h"
 
 /* A text that a person has sent back. Everything is borrowed. */
@@ -21,13 +22,8 @@ struct sent_back {
 	int64_t at_ms;		/* Unix time */
 };
 
-struct round {
-	struct job_row job;
-	struct key_row key;
-};
-
 /* Returns the rows of the next round. They are allocated in @a and borrow from the argument. If the
  * message gets too large, the round ends in a review without a draft; decide() prevents that. */
-struct round round_after(struct arena *a, const struct sent_back *, int64_t worker_id);
+const struct round *round_after(struct arena *a, const struct sent_back *, int64_t worker_id);
 
 #endif

@@ -79,6 +79,12 @@ struct orphan_event {
 	const struct dead_letter_row *dead_letter; /* NULL: it is not a dead letter */
 };
 
+/* The rows of a job's next round, which a person's decision has made necessary. */
+struct round {
+	struct job_row job;
+	struct key_row key;
+};
+
 struct fleet_events {
 	/* The worker is registered and has numbers, offsets and crash counts. It runs once. */
 	void (*ready)(void *owner, int64_t worker_id);

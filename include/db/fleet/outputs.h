@@ -21,8 +21,7 @@ struct claimed_output {
 
 	/* The owner sets either the event or the round. */
 	struct outbox_row event;
-	const struct job_row *round_job;
-	const struct key_row *round_key;
+	const struct round *round;
 };
 
 struct output_events {

@@ -22,8 +22,7 @@ struct review {
 
 	/* The owner sets the rest, and ending.output. */
 	struct decision_refusal refusal; /* with a reason, it revokes the decision */
-	const struct job_row *round_job; /* NULL: no round follows */
-	const struct key_row *round_key;
+	const struct round *round;	 /* NULL: none follows */
 	struct outbox_row event[REVIEW_EVENTS_MAX];
 	int n_event;
 };

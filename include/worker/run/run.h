@@ -43,8 +43,8 @@ enum settled {
 struct bad_message {
 	const struct record *message;
 	struct str reason, detail;
-	const struct job
-		*job; /* as far as it was read; its payload replaces the value. May be NULL */
+	/* As far as it was read; its payload replaces the value. May be NULL. */
+	const struct job *job;
 	const struct stored_detail *first; /* the job that it conflicts with, or NULL */
 };
 

@@ -66,8 +66,8 @@ static void on_loaded(struct fleet *f, struct op *op)
 
 		read_output(op->arena, op->rows[i], output);
 		w->events->settle(w->owner, op->arena, output);
-		if (output->round_job)
-			op_add_round(op, output->round_job, output->round_key);
+		if (output->round)
+			op_add_round(op, output->round);
 		else
 			op_add_event(f, op, &output->event);
 	}

@@ -199,7 +199,7 @@ void fleet_update_batches(struct fleet *);
 /* These two add statements to an interactive operation. The event is queued for this worker. The
  * round is an orphan, so any worker with free capacity begins it. */
 void op_add_event(struct fleet *, struct op *, const struct outbox_row *);
-void op_add_round(struct op *, const struct job_row *, const struct key_row *);
+void op_add_round(struct op *, const struct round *);
 
 /* ---- rollups.c ---- */
 /* Adds queued jobs to the rollups until few are left. Does nothing if it is already running. */

@@ -113,12 +113,12 @@ void op_add_event(struct fleet *f, struct op *op, const struct outbox_row *event
 	     OP_INT(event->job_no), pg_param_text(event->kind), OP_INT(f->worker_id));
 }
 
-void op_add_round(struct op *op, const struct job_row *job, const struct key_row *key)
+void op_add_round(struct op *op, const struct round *round)
 {
-	op_insert(op, &key_table, key);
-	op_insert(op, &job_table, job);
+	op_insert(op, &key_table, &round->key);
+	op_insert(op, &job_table, &round->job);
 	SEND(op, "queue_round", "insert into draftmill.queue (job_no, kind) values ($1, 'run')",
-	     OP_INT(job->job_no));
+	     OP_INT(round->job.job_no));
 }
 
 static void store_ending(struct fleet *f, struct op *op, const struct review *r)
@@ -128,8 +128,8 @@ static void store_ending(struct fleet *f, struct op *op, const struct review *r)
 	if (!r->ending.closed_reason.p)
 		SEND(op, "settle", "select draftmill.settle_decision($1, $2::int)",
 		     OP_INT(r->job.job_no), OP_INT(r->decision.n));
-	if (r->round_job)
-		op_add_round(op, r->round_job, r->round_key);
+	if (r->round)
+		op_add_round(op, r->round);
 	for (int i = 0; i < r->n_event; i++)
 		op_add_event(f, op, &r->event[i]);
 }

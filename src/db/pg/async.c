@@ -9,6 +9,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/memory.h"
 #include "conn.h"
@@ -57,7 +58,7 @@ static void lose(struct pg *pg, const char *message)
 	pg->state = PG_WAITING;
 	int64_t half = pg->delay_ms / 2;
 	timer_start(pg->timer, half + arc4random_uniform((uint32_t)half), 0);
-	pg->delay_ms = pg->delay_ms * 2 > DELAY_MAX_MS ? DELAY_MAX_MS : pg->delay_ms * 2;
+	pg->delay_ms = MIN(2 * pg->delay_ms, DELAY_MAX_MS);
 	pg->events.down(pg->owner, why);
 }
 
@@ -193,10 +194,10 @@ static struct prepared *prepared_as(const struct pg *pg, const char *name)
 	return NULL;
 }
 
-static void on_prepared(struct pg *pg, const char *name, bool fine)
+static void on_prepared(struct pg *pg, const char *name, bool is_ok)
 {
 	struct prepared *p = prepared_as(pg, name);
-	if (fine)
+	if (is_ok)
 		p->is_confirmed = true;
 	else
 		*p = pg->prepared[--pg->n_prepared];
@@ -237,13 +238,13 @@ void pg_send(struct pg *pg, const char *name, const char *sql, const struct pg_p
 		binary[i] = 1;
 		type[i] = param[i].oid;
 	}
-	bool fine;
+	bool is_ok;
 	if (can_name(pg, name))
-		fine = prepare(pg, name, sql, type, n) &&
-		       PQsendQueryPrepared(pg->conn, name, n, value, length, binary, 0);
+		is_ok = prepare(pg, name, sql, type, n) &&
+			PQsendQueryPrepared(pg->conn, name, n, value, length, binary, 0);
 	else
-		fine = PQsendQueryParams(pg->conn, sql, n, type, value, length, binary, 0);
-	if (fine)
+		is_ok = PQsendQueryParams(pg->conn, sql, n, type, value, length, binary, 0);
+	if (is_ok)
 		expect(pg, (struct expected){EXPECT_ANSWER, NULL});
 	else
 		lose_later(pg);
@@ -292,7 +293,7 @@ static bool take_result(struct pg *pg, PGresult *r)
 {
 	struct expected e = pg->expected[pg->first];
 	ExecStatusType status = PQresultStatus(r);
-	bool fine = status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK;
+	bool is_ok = status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK;
 	if (e.what == EXPECT_SYNC && status != PGRES_PIPELINE_SYNC) {
 		note_error(pg, r); /* the commit itself failed; the sync result follows */
 		return false;
@@ -308,14 +309,14 @@ static bool take_result(struct pg *pg, PGresult *r)
 		pg->events.synced(pg->owner, error.text[0] ? &error : NULL);
 		return false;
 	}
-	if (!fine)
+	if (!is_ok)
 		note_error(pg, r);
 	if (e.what == EXPECT_PREPARED) {
-		on_prepared(pg, e.name, fine);
+		on_prepared(pg, e.name, is_ok);
 		return false;
 	}
-	pg->events.answer(pg->owner, fine ? (struct pg_rows *)(void *)r : NULL);
-	return fine;
+	pg->events.answer(pg->owner, is_ok ? (struct pg_rows *)(void *)r : NULL);
+	return is_ok;
 }
 
 static void read_results(struct pg *pg)

@@ -58,14 +58,22 @@ static int by_name(const void *a, const void *b)
 	return str_cmp(x->name, y->name);
 }
 
-static struct batch *batch_named(struct lanes *all, struct str name)
+static struct batch *find_batch(const struct lanes *all, struct str name)
 {
 	struct batch *const *found = tfind(&(struct batch){.name = name}, &all->by_name, by_name);
 
-	if (found)
-		return *found;
+	return found ? *found : NULL;
+}
+
+/* Creates the batch if it does not exist. */
+static struct batch *batch_named(struct lanes *all, struct str name)
+{
+	struct batch *batch = find_batch(all, name);
+
+	if (batch)
+		return batch;
 	struct arena *a = arena_new();
-	struct batch *batch = arena_alloc(a, sizeof(*batch));
+	batch = arena_alloc(a, sizeof(*batch));
 	*batch = (struct batch){.name = arena_str(a, name), .arena = a};
 	LIST_INSERT_HEAD(&all->batches, batch, link);
 	mem_must(tsearch(batch, &all->by_name, by_name));
@@ -99,17 +107,16 @@ void lanes_set_batches(struct lanes *all, const struct watched_batch *watched, i
 
 enum batch_hold lanes_hold(const struct lanes *all, struct str name)
 {
-	struct batch *const *found =
-		name.p ? tfind(&(struct batch){.name = name}, &all->by_name, by_name) : NULL;
+	const struct batch *batch = name.p ? find_batch(all, name) : NULL;
 
-	return found ? (*found)->hold : HOLD_NONE;
+	return batch ? batch->hold : HOLD_NONE;
 }
 
 bool lanes_is_closed(const struct lanes *all, struct str name)
 {
-	struct batch *const *found = tfind(&(struct batch){.name = name}, &all->by_name, by_name);
+	const struct batch *batch = find_batch(all, name);
 
-	return found && ((*found)->hold == HOLD_RELEASED || (*found)->state == BATCH_CANCELED);
+	return batch && (batch->hold == HOLD_RELEASED || batch->state == BATCH_CANCELED);
 }
 
 struct lanes *lanes_new(const struct settings *settings)
