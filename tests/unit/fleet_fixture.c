@@ -81,6 +81,11 @@ bool first_ready(struct fixture *w)
 	return w->worker[0].n_ready;
 }
 
+bool first_has_job(struct fixture *w)
+{
+	return w->worker[0].n_job > 0;
+}
+
 bool is_done(struct fixture *w)
 {
 	return w->worker[0].n_done >= w->n;

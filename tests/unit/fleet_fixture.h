@@ -50,6 +50,7 @@ bool happens(struct fixture *, bool (*what)(struct fixture *), int64_t within_ms
 bool never(struct fixture *);
 bool both_ready(struct fixture *);
 bool first_ready(struct fixture *);
+bool first_has_job(struct fixture *);
 bool is_done(struct fixture *); /* at least w->n times */
 void on_done(void *worker);
 

@@ -253,7 +253,7 @@ static void test_an_expired_worker_is_ended_and_its_rows_are_orphans(void **stat
 		0);
 	assert_int_equal(w->worker[0].n_job, 0);
 	fleet_adopt(w->worker[0].fleet, 10);
-	assert_false(happens(w, never, 300));
+	assert_true(happens(w, first_has_job, SOON_MS));
 	assert_int_equal(w->worker[0].n_job, 1);
 	assert_int_equal(w->worker[0].job_no[0], job_no);
 	assert_int_equal(fleet_n_orphans(w->worker[0].fleet), 0);

@@ -56,7 +56,7 @@ static void test_a_job_is_adopted_with_its_crash_count(void **state)
 	crash(w, &job, "crash 2");
 	crash(w, &other, "crash 3");
 	fleet_adopt(w->worker[0].fleet, 1);
-	assert_false(happens(w, never, 200));
+	assert_true(happens(w, first_has_job, SOON_MS));
 	assert_int_equal(w->worker[0].n_job, 1);
 	assert_int_equal(w->worker[0].n_crash, 2);
 	assert_int_equal(w->worker[0].n_step, 0);
@@ -352,11 +352,6 @@ static bool knows_first(void *owner, int64_t job_no, struct str what)
 	return job_no == w->n;
 }
 
-static bool first_has_job(struct fixture *w)
-{
-	return w->worker[0].n_job > 0;
-}
-
 static void test_an_owned_row_that_is_unknown_twice_is_reported_lost(void **state)
 {
 	struct fixture *w = *state;
@@ -368,11 +363,6 @@ static void test_an_owned_row_that_is_unknown_twice_is_reported_lost(void **stat
 	assert_true(happens(w, first_has_job, SOON_MS));
 	assert_int_equal(w->worker[0].n_job, 1);
 	assert_int_equal(w->worker[0].job_no[0], lost);
-}
-
-static bool lost_is(struct fixture *w)
-{
-	return w->worker[0].n_job == 1;
 }
 
 static bool knows_none(void *owner, int64_t job_no, struct str what)
@@ -391,8 +381,9 @@ static void test_a_lost_answer_to_an_adoption_loses_no_job(void **state)
 	relay_lose_answers(relay, 1);
 	fleet_adopt(w->worker[0].fleet, 1);
 	fleet_set_known_fn(w->worker[0].fleet, knows_none, NULL);
-	assert_true(happens(w, lost_is, SOON_MS));
+	assert_true(happens(w, first_has_job, SOON_MS));
 	assert_int_equal(relay_n_lost(relay), 1);
+	assert_int_equal(w->worker[0].n_job, 1);
 	assert_int_equal(w->worker[0].job_no[0], job_no);
 	assert_int_equal(w->worker[0].n_ready, 1);
 	fleet_free(w->worker[0].fleet);

@@ -137,16 +137,26 @@ static void too_long(void *owner)
 	fail_msg("nothing more happened after: %s", w->story);
 }
 
-static void run(struct fixture *w, const char *conninfo)
+static void open_fixture(struct fixture *w, const char *conninfo)
 {
 	w->reactor = reactor_new();
 	w->limit = timer_new(w->reactor, too_long, w);
 	timer_start(w->limit, 60000, 0);
 	w->pg = pg_open(w->reactor, conninfo, "test_loop", &events, w);
-	reactor_run(w->reactor);
+}
+
+static void close_fixture(struct fixture *w)
+{
 	pg_free(w->pg);
 	timer_close(w->limit);
 	reactor_free(w->reactor);
+}
+
+static void run(struct fixture *w, const char *conninfo)
+{
+	open_fixture(w, conninfo);
+	reactor_run(w->reactor);
+	close_fixture(w);
 }
 
 static void send(struct fixture *w, const char *name, const char *sql)
@@ -198,19 +208,14 @@ static void prepare_again(struct fixture *w)
 static void test_a_name_skipped_by_an_error_is_prepared_later(void **state)
 {
 	struct fixture w = {.on_up = prepare_again, .stop_after_syncs = 1};
-	w.reactor = reactor_new();
-	w.limit = timer_new(w.reactor, too_long, &w);
-	timer_start(w.limit, 60000, 0);
-	w.pg = pg_open(w.reactor, database_conninfo(), "test_loop", &events, &w);
+	open_fixture(&w, database_conninfo());
 	reactor_run(w.reactor);
 	w.stop_after_syncs = 2;
 	send(&w, "three", "select 3");
 	pg_sync(w.pg);
 	reactor_run(w.reactor);
 	assert_string_equal(w.story, "u e e S22012 a3 s ");
-	pg_free(w.pg);
-	timer_close(w.limit);
-	reactor_free(w.reactor);
+	close_fixture(&w);
 }
 
 static void die_once(struct fixture *w)
@@ -303,18 +308,13 @@ static void test_connecting_is_retried_with_backoff(void **state)
 {
 	struct fixture w = {.stop_after_downs = 4};
 	int64_t begin_ms = clock_mono_ms();
-	w.reactor = reactor_new();
-	w.limit = timer_new(w.reactor, too_long, &w);
-	timer_start(w.limit, 60000, 0);
-	w.pg = pg_open(w.reactor, "host=127.0.0.1 port=1", "test_loop", &events, &w);
+	open_fixture(&w, "host=127.0.0.1 port=1");
 	reactor_run(w.reactor);
 	assert_true(clock_mono_ms() - begin_ms >= 340); /* at 0, 50, 150, 350 ms at the earliest */
 	assert_false(pg_is_up(w.pg));
 	pg_send(w.pg, NULL, "select 1", NULL, 0); /* does nothing */
 	pg_sync(w.pg);
-	pg_free(w.pg);
-	timer_close(w.limit);
-	reactor_free(w.reactor);
+	close_fixture(&w);
 }
 
 static void test_large_batches_flow_both_ways(void **state)
