@@ -22,6 +22,7 @@ import collections
 import contextlib
 import ctypes
 import glob
+import itertools
 import json
 import os
 import queue
@@ -295,6 +296,7 @@ class Stack:
         self.broker = self.model = self.proxy = self.brokers = self.conninfo = None
         self.workers = []
         self._processes = []
+        self._idle = collections.defaultdict(list)  # the owner's connections, by conninfo
 
     def __enter__(self):
         return self
@@ -305,6 +307,8 @@ class Stack:
                 worker.wait()  # prints why
         for process in reversed(self._processes):
             process.end()
+        for connection in itertools.chain(*self._idle.values()):
+            connection.close()
         if os.path.isdir(f"{self.folder}/pg"):
             self.stop_pg()
         if os.environ.get("KEEP"):
@@ -363,17 +367,35 @@ class Stack:
         connection.autocommit = True
         return connection
 
+    def _reconnect(self):
+        """Returns an idle connection of the owner with a clean session, or else a new one. Tests
+        poll, and a new server process costs many times as much as the query."""
+        while True:
+            try:
+                connection = self._idle[self.conninfo].pop()
+            except IndexError:
+                return self.connect()
+            try:
+                connection.cursor().execute("DISCARD ALL")
+                return connection
+            except psycopg2.Error:  # the test has stopped the server or ended the session
+                connection.close()
+
     def sql(self, query, parameters=None, role=None):
         """Runs SQL as the owner or as `role`. Returns the rows, or None if there is no result
         set."""
-        connection = self.connect(role)
+        idle = self._idle[self.conninfo]
+        connection = self.connect(role) if role else self._reconnect()
         try:
             with connection.cursor() as cursor:
                 cursor.execute(query, parameters)
                 # A result without columns has the description ().
                 return cursor.fetchall() if cursor.description is not None else None
         finally:
-            connection.close()
+            if role or connection.info.transaction_status != psycopg2.extensions.TRANSACTION_STATUS_IDLE:
+                connection.close()
+            else:
+                idle.append(connection)
 
     # --- the broker
 

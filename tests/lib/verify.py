@@ -8,6 +8,7 @@ event IDs. It compares the audit trail with sql/invariants.sql, with the records
 schemas in config/schema, and with the simulated model's ledger.
 """
 import collections
+import functools
 import hashlib
 import json
 import re
@@ -252,9 +253,19 @@ def check_trail(stack, trail, errors):
 # --- Kafka
 
 
+@functools.cache
 def schema(name):
     with open(f"{ROOT}/config/schema/{name}.schema.json") as file:
         return jsonschema.Draft202012Validator(json.load(file), format_checker=jsonschema.FormatChecker())
+
+
+EVENT_SCHEMAS = {"opened": "review-opened", "closed": "review-closed", "draft": "early", "edits": "early"}
+
+
+@functools.cache
+def schema_errors(name, text):
+    """Validation is slow, and the tests of a file verify the same events again and again."""
+    return [f"{error.json_path}: {error.message[:200]}" for error in schema(name).iter_errors(json.loads(text))]
 
 
 def headers_of(record):
@@ -356,7 +367,7 @@ def check_early(drafts, event, what, errors):
     errors.expect(shown == texts[event["draft_no"]], f"{what}: does not reproduce its draft")
 
 
-def check_event(trail, record, job, row, schemas, errors):
+def check_event(trail, record, job, row, errors):
     what = f"{row['job_no']}/{row['kind']}"
     headers = headers_of(record)
     identity = (job["source"], job["id"], job["revision"])
@@ -367,19 +378,19 @@ def check_event(trail, record, job, row, schemas, errors):
     errors.expect((headers.get("ce_specversion"), headers.get("ce_type")) == ("1.0", f"draftmill.{kind}"), f"{what}: headers {headers}")
     errors.expect(headers.get("traceparent") == job["traceparent"], f"{what}: traceparent")
     event = json.loads(record.value)
-    errors += [f"{what}: {error.json_path}: {error.message[:200]}" for error in schemas[kind].iter_errors(event)]
+    errors += [f"{what}: {error}" for error in schema_errors(EVENT_SCHEMAS.get(kind, kind), record.value)]
     if kind in ("draft", "edits"):
         check_early(trail.drafts[job["job_no"]], event, what, errors)
     else:
         check_event_content(trail, event, job, row, errors)
 
 
-def check_dead_letter(record, dead_letter, row, schemas, errors):
+def check_dead_letter(record, dead_letter, row, errors):
     """Checks that a dead letter is published as received, with our headers appended."""
     what, headers = f"dead letter {dead_letter['dead_letter_no']}", headers_of(record)
     location = (dead_letter["cluster"], dead_letter["topic"], dead_letter["partition"], dead_letter["offset"], dead_letter["value_sha"])
     errors.expect(row["event_id"] == event_uuid("draftmill/dead_letter/1", *location), f"{what}: event ID does not match its location")
-    errors += [f"{what}: {error.json_path}: {error.message[:200]}" for error in schemas["dead_letter"].iter_errors(headers)]
+    errors += [f"{what}: {error}" for error in schema_errors("dead-letter", json.dumps(headers))]
     errors.expect(headers.get("reason") == dead_letter["reason"], f"{what}: reason {headers.get('reason')}")
     received = [[name, None if value is None else value.hex()] for name, value in record.headers]
     kept = json.loads(dead_letter["headers"]) if dead_letter["headers"] else []
@@ -392,11 +403,7 @@ def check_dead_letter(record, dead_letter, row, schemas, errors):
 def check_topics(stack, trail, errors):
     """Checks that the topics have exactly the events in outbox_sent, and duplicates are
     identical."""
-    schemas = {"outcome": schema("outcome"), "opened": schema("review-opened"), "dead_letter": schema("dead-letter")}
-    schemas["draft"] = schemas["edits"] = schema("early")
     jobs, dead_letters = {job["job_no"]: job for job in trail.jobs}, {dead_letter["dead_letter_no"]: dead_letter for dead_letter in trail.dead_letters}
-    schemas.update(reviewed=schema("reviewed"), closed=schema("review-closed"), released=schema("released"),
-                   withdrawn=schema("withdrawn"))
     by_id = collections.defaultdict(list)
     for topic in ("draftmill.results", "draftmill.review", "draftmill.jobs.dlq"):
         for record in stack.consume(topic):
@@ -408,9 +415,9 @@ def check_topics(stack, trail, errors):
         errors.expect(sent and any(record[1:3] == (sent["partition"], sent["offset"]) for record in records), f"{what}: not at the offset in outbox_sent")
         for record in records:
             if row["kind"] == "dead_letter":
-                check_dead_letter(record, dead_letters[row["job_no"]], row, schemas, errors)
+                check_dead_letter(record, dead_letters[row["job_no"]], row, errors)
             else:
-                check_event(trail, record, jobs[row["job_no"]], row, schemas, errors)
+                check_event(trail, record, jobs[row["job_no"]], row, errors)
     errors += [f"{records[0][:3]}: event {event_id} is not in the outbox" for event_id, records in by_id.items()]
 
 
