@@ -1019,7 +1019,7 @@ alter table rollup_queue alter jobs set storage external;
 -- partitions of the audit trail.
 create table daily_rollup (
 	batch       text collate "C", -- '': all jobs, with or without a batch
-	measure     text collate "C", -- job_rollups() defines measure, kind and item
+	measure     text collate "C", -- routines/measures.sql defines measure, kind and item
 	kind        text collate "C",
 	item        text collate "C",
 	day         date,             -- UTC; when the job or the review ended
@@ -1033,6 +1033,46 @@ create table daily_rollup (
 	largest     bigint,           -- for durations; a job number for `top_issue`
 	primary key (measure, batch, kind, day, profile_sha, bin, item, profile, arm)
 ) with (fillfactor = 90);
+
+-- The input of the functions in routines/measures.sql: a job with its outcome.
+create type finished_job as (
+	group_no          bigint,  -- the same for jobs that agree in the five columns from `batch`
+	job_no            bigint,
+	batch             text,
+	profile           text,
+	profile_sha       bytea,
+	arm               text,
+	day               date,    -- on which it ended, UTC
+	round             smallint,
+	language          text,
+	has_initial_draft boolean,
+	received_at       timestamptz,
+	outcome           text,
+	stop_reason       text,
+	is_excluded       boolean, -- from quality metrics: it was canceled or superseded
+	draft_no          smallint,
+	n_calls           smallint,
+	input_tokens      bigint,
+	cached_tokens     bigint,
+	output_tokens     bigint,
+	cost              bigint,  -- micro-USD
+	active_ms         bigint,
+	elapsed_ms        bigint,
+	one_shot_passes   boolean,
+	one_shot_cost     bigint
+);
+
+-- Their output: a row of daily_rollup for one group of jobs.
+create type measurement as (
+	group_no bigint,
+	kind     text,
+	item     text,
+	bin      int,
+	n        bigint,
+	total    numeric,
+	squares  float8,
+	largest  bigint
+);
 
 -- ---- alerts ----
 

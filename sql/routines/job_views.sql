@@ -175,7 +175,8 @@ select profile_sha, name, body::json ->> 'mode' as mode,
 	(body::json ->> 'severity_threshold')::int as severity_threshold,
 	array(select json_array_elements_text(body::json -> 'categories')
 		union select json_array_elements(body::json -> 'checks') ->> 'name'
-		union values ('figure'), ('text')) as issue_names
+		union values ('figure'), ('text')) as issue_names,
+	array(select json_array_elements_text(body::json -> 'categories')) as categories
 from profile;
 
 -- The failed checks and the issues of all drafts of the jobs numbered @low to @high, unless they

@@ -37,6 +37,7 @@ enum { ROUTINES_VERSION = 1 };
 	X(routines, search) \
 	X(routines, ui) \
 	X(routines, reviewer_views) \
+	X(routines, measures) \
 	X(routines, rollups) \
 	X(routines, retention) \
 	X(routines, dashboard) \
