@@ -362,12 +362,11 @@ create table profile_retirement (
 	at          timestamptz not null default clock_timestamp()
 );
 
--- The critic's input size in the first 20 calls of a profile version. v_critic_input measures
+-- The critic's input size in the first 20 calls of a profile version. critic_input() measures
 -- growth against it. The row is kept when the partitions with those calls are dropped.
 create table critic_input_baseline (
 	profile_sha  bytea primary key,
-	n_call       smallint not null, -- always 20
-	input_tokens bigint not null,   -- the mean of those calls
+	input_tokens bigint not null, -- the mean of those calls
 	at           timestamptz not null default clock_timestamp()
 );
 
@@ -877,7 +876,6 @@ create table review_end (
 	at     timestamptz(3) not null,
 	hash   bytea not null
 ) partition by range (job_no);
-create index review_end_undecided on review_end (at) where n is null;
 create index review_end_unapproved on review_end (job_no) where reason not in ('approve', 'edit');
 
 -- Decisions that decide() refused, so that the caller can look them up. The job need not exist.
@@ -1130,7 +1128,7 @@ grant select on worker_lease, crash, intake_offset to draftmill_worker, draftmil
 grant insert on job_key, job, step, attempt, draft, critique, issue, outcome, output, outbox,
 	outbox_sent, dead_letter to draftmill_worker;
 grant insert (profile_sha, name, body) on profile to draftmill_worker;
-grant insert (profile_sha, n_call, input_tokens) on critic_input_baseline to draftmill_worker;
+grant insert (profile_sha, input_tokens) on critic_input_baseline to draftmill_worker;
 grant insert (host, pid, version, topics, epoch_no), update (ended_at, end_reason) on worker
 	to draftmill_worker;
 grant insert, update (lease_until, unavailable_models, demand, n_heartbeats), delete on worker_lease

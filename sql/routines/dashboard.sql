@@ -292,8 +292,6 @@ language sql stable set search_path = draftmill set jit = off as $$
 		wilson_interval(n_failed_after, n_drafted) r
 $$;
 
-create or replace view v_arm as select * from arms(null);
-
 -- The critic's input tokens per call, by profile version, for a batch or (if null) all jobs.
 --   baseline         the mean of the version's first 20 calls, or of all if there are fewer
 --   first, later     a job's first critique, and its subsequent ones
@@ -320,8 +318,6 @@ language sql stable set search_path = draftmill set jit = off as $$
 			(first_critic_input(profile_sha)).input_tokens) as baseline
 $$;
 
-create or replace view v_critic_input as select * from critic_input(null);
-
 -- ---- privileges ----
 
 grant execute on routine arms, critic_input
@@ -330,6 +326,5 @@ grant execute on routine margin_below, proportions_differ, variance_of_mean, per
 	panel_outcomes, panel_checks, panel_wins, panel_latency, panel_cost, loop_comparison,
 	dashboard to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on routine top_issues to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_arm, v_critic_input to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_panel_outcomes, v_panel_checks, v_panel_wins, v_panel_latency, v_panel_cost
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -6,10 +6,8 @@
 create or replace view v_call as
 select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no, s.input, s.role,
 	s.requested_model, s.model, s.class, s.finish_reason, s.http_status, s.request_id,
-		s.latency_ms,
-	s.input_tokens, s.cached_tokens, s.output_tokens,
-	trim_scale(s.cost_micro_usd / 1e6) as cost_usd, s.n_maybe_billed,
-		s.worker_id,
+	s.latency_ms, s.input_tokens, s.cached_tokens, s.output_tokens,
+	trim_scale(s.cost_micro_usd / 1e6) as cost_usd, s.n_maybe_billed, s.worker_id,
 	s.at, s.n_spans, s.n_edits, s.rejected, s.better, s.chosen_draft_no, s.chosen_by,
 	s.provider_batch, trim_scale(s.saved_micro_usd / 1e6) as saved_usd
 from step s join job j using (job_no)
@@ -46,41 +44,18 @@ union all
 select a.job_no, null, a.call_no, a.attempt_no, null, a.worker_id, a.at
 from attempt a where a.reason = 'intent';
 
--- One row for each valid critique. Two kinds of issue indicate an unreliable critic: unanchored
--- issues quote words that are not in the draft, and invalid citations name an unknown source.
-create or replace view v_critique as
-select c.job_no, j.batch, j.profile, c.step_no, c.draft_no, s.model, c.verdict, c.score, c.n_issue,
-	(select count(*)::int from issue i where i.job_no = c.job_no and i.step_no = c.step_no
-		and i.at is null and not i.is_ambiguous and i.snippet ~ '\S') as n_unanchored,
-	(select count(i.invalid_citation)::int from issue i
-		where i.job_no = c.job_no and i.step_no = c.step_no) as n_invalid_citations
-from critique c join job j using (job_no) join step s using (job_no, step_no)
-where c.valid;
-
--- One row for each job that may have sent more requests than it has responses. The causes are
--- retries and calls that were lost in a crash.
-create or replace view v_unanswered as
-select i.job_no, i.n_intent, coalesce(r.n_response, 0) as n_response,
-	i.n_intent - coalesce(r.n_response, 0) as n_unanswered
-from (select job_no, count(*) as n_intent from v_intent group by job_no) i
-left join (select job_no, count(*) as n_response from step
-	where input = 'responded' group by job_no) r
-	using (job_no)
-where i.n_intent > coalesce(r.n_response, 0);
-
 -- One row for each job, with its outcome if it has one. elapsed_ms is the time from intake to the
 -- outcome, model_ms is the part spent in model calls, and overhead_ms is the rest: rate limiting,
 -- retry backoff, the database and the worker itself.
 create or replace view v_job as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.tenant, j.data_subject, j.profile,
-	j.profile_sha,
-	j.arm, case when o.stakes_rule is null then j.stakes else 'high' end as stakes,
+	j.profile_sha, j.arm,
+	case when o.stakes_rule is null then j.stakes else 'high' end as stakes,
 	coalesce(o.stakes_rule, j.stakes_source) as stakes_source,
 	j.at as received_at, o.at as ended_at, o.outcome, o.stop_reason,
 	o.draft_no, o.score, o.n_iterations, o.n_calls, o.input_tokens, o.cached_tokens,
-		o.output_tokens,
-	trim_scale(o.cost_micro_usd / 1e6) as cost_usd, o.active_ms, c.model_ms, e.elapsed_ms,
-	greatest(e.elapsed_ms - c.model_ms, 0) as overhead_ms, j.baseline_no
+	o.output_tokens, trim_scale(o.cost_micro_usd / 1e6) as cost_usd, o.active_ms, c.model_ms,
+	e.elapsed_ms, greatest(e.elapsed_ms - c.model_ms, 0) as overhead_ms, j.baseline_no
 from job j
 left join outcome o using (job_no)
 cross join lateral (select (extract(epoch from o.at - j.at) * 1000)::bigint as elapsed_ms) e
@@ -106,23 +81,6 @@ set enable_seqscan = off set jit = off rows 10 as $$
 	union select job_no from draftmill.job where contacts is not null and name <> ''
 		and string_to_array(lower(contacts), E'\n') @> array[lower(name)]
 $$;
-
--- One row for each job with a draft: the failed checks of its first and last draft. With two
--- candidates, the chosen one counts as the first. The last is the outcome's draft, if there is one.
-create or replace view v_violation as
-select j.job_no, j.batch, j.profile,
-	first.n_failed as first_n_failed, first.n_hard_failed as first_n_hard_failed,
-	last.draft_no as last_draft_no,
-	last.n_failed as last_n_failed, last.n_hard_failed as last_n_hard_failed
-from job j
-join draft first on first.job_no = j.job_no
-	and first.draft_no = coalesce((select s.chosen_draft_no from step s
-		where s.job_no = j.job_no and s.chosen_draft_no is not null), 0)
-left join outcome o on o.job_no = j.job_no
-cross join lateral (
-	select d.draft_no, d.n_failed, d.n_hard_failed from draft d
-	where d.job_no = j.job_no and d.draft_no = coalesce(o.draft_no, d.draft_no)
-	order by d.draft_no desc limit 1) last;
 
 -- One row for each figure in a draft; `at` and `length` are bytes. A copied figure has a source. A
 -- derived one has a number, which equal figures share, and the critic's account once there is one.
@@ -157,13 +115,6 @@ create or replace function wilson_interval(k bigint, n bigint, out low int, out 
 language sql immutable parallel safe as $$
 	select round(1000 * low)::int, round(1000 * high)::int from draftmill.wilson_bounds(k, n)
 $$;
-
--- One row for each finished job with a draft: the size of its longest draft in bytes, and how many
--- bytes the edits changed. An edit is measured from its first to its last differing byte.
-create or replace view v_edit_ratio as
-select job_no, max(n_bytes) as n_bytes, least(sum(n_changed), max(n_bytes)) as n_changed
-from draft join outcome using (job_no) join job using (job_no)
-where round = 0 group by job_no;
 
 -- One row for each profile version. Versions with the same checks_sha run the same checks on the
 -- same fields, so their results are comparable. issue_names are its checks and its critic's
@@ -209,5 +160,5 @@ grant execute on routine job_issues, jobs_named
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_profile
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on v_call, v_critique, v_edit_ratio, v_failure, v_figure, v_intent, v_job, v_job_label,
-	v_unanswered, v_violation to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_call, v_failure, v_figure, v_intent, v_job, v_job_label
+	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -103,8 +103,8 @@ exception when lock_not_available then
 	raise sqlstate 'DM002' using message = encode(sha, 'hex');
 end $$;
 
--- The mean input tokens of a version's first critic calls. n_call is their number, at most 20.
-create or replace function first_critic_input(version bytea, out n_call int,
+-- The mean input tokens of a version's first critic calls. n_calls is their number, at most 20.
+create or replace function first_critic_input(version bytea, out n_calls int,
 	out input_tokens bigint)
 language sql stable as $$
 	select count(*)::int, round(avg(c.input_tokens))::bigint from (
@@ -120,10 +120,10 @@ $$;
 -- Workers call it daily, so it runs before the partitions with those calls can be dropped.
 create or replace function record_baselines() returns bigint language sql volatile as $$
 	with noted as (
-		insert into draftmill.critic_input_baseline (profile_sha, n_call, input_tokens)
-		select p.profile_sha, f.n_call, f.input_tokens
+		insert into draftmill.critic_input_baseline (profile_sha, input_tokens)
+		select p.profile_sha, f.input_tokens
 		from draftmill.profile p, draftmill.first_critic_input(p.profile_sha) f
-		where f.n_call = 20 and not exists (select from draftmill.critic_input_baseline b
+		where f.n_calls = 20 and not exists (select from draftmill.critic_input_baseline b
 			where b.profile_sha = p.profile_sha)
 		on conflict do nothing returning 1)
 	select count(*) from noted

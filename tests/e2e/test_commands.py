@@ -504,8 +504,8 @@ def test_report_agrees_with_the_audit_trail(run, stack, shown):
     assert {row["stop_reason"]: row["n"] for row in told["outcomes"]} == {
         "no_issues": 4, "max_iterations": 1, "checks_failed": 1, "critique_invalid": 1}
     assert told["violations"] == {"n_jobs": 7, "n_refined": 2, "n_before": 2, "n_after": 1}
-    assert stack.sql("SELECT left(id, 6) FROM draftmill.v_violation JOIN draftmill.job USING (job_no, batch) "
-                     "WHERE batch = 'shown' AND last_n_failed > 0") == [("r-evil",)]
+    assert stack.sql("SELECT left(id, 6) FROM draftmill.v_job JOIN draftmill.draft USING (job_no, draft_no) "
+                     "WHERE batch = 'shown' AND n_failed > 0") == [("r-evil",)]
     cost, tokens = stack.sql("SELECT sum(cost_micro_usd)::int, sum(input_tokens)::int FROM draftmill.outcome JOIN draftmill.job USING (job_no) "
                              "WHERE batch = 'shown'")[0]
     assert (round(told["spent"]["cost_usd"] * 1e6), told["spent"]["input_tokens"]) == (cost, tokens)

@@ -67,7 +67,7 @@ def test_an_issue_cites_a_source_of_the_job_or_counts_against_its_critic(stack):
     reader = ("--database.conninfo", stack.conninfo_of("draftmill_reader"))
     assert ", source house-rules\n      \"You should have" in stack.draftmill("show", "citing-house-rules", *reader).stdout
     assert ", cites unknown source style-guide\n" in stack.draftmill("show", "citing-style-guide", *reader).stdout
-    n, = stack.sql("SELECT sum(n_invalid_citations)::int FROM draftmill.v_critique WHERE profile = 'citing'")
+    n, = stack.sql("SELECT count(invalid_citation) FROM draftmill.issue")
     report = json.loads(stack.draftmill("report", "--json", *reader).stdout)
     assert report["critiques"]["n_invalid_citations"] == n[0] > 0
     assert "Issues that cite an unknown source" in stack.draftmill("report", "--full", *reader).stdout

@@ -50,8 +50,8 @@ def test_the_edits_turn_the_draft_into_the_text(stack):
 
 
 def test_the_share_counts_what_differs(stack):
-    share = dict(stack.sql("SELECT id, array[n_changed, n_bytes] "
-                           "FROM draftmill.v_edit_ratio JOIN draftmill.job USING (job_no)"))
+    share = dict(stack.sql("SELECT id, array[sum(n_changed), max(n_bytes)] "
+                           "FROM draftmill.draft JOIN draftmill.job USING (job_no) GROUP BY id"))
     assert share["poor"] == [0, len("Dear Baker")] and share["clean"][0] == 0
     assert share["two"][0] == len("You should have read our last message before asking again")
     assert 0 < share["whole"][0] < share["whole"][1] / 4

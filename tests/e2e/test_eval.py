@@ -82,7 +82,7 @@ def effects(stack):
         seen[words] = command(stack, *words).stdout
     seen["jan"] = stack.sql("SELECT * FROM draftmill.v_batch WHERE batch = 'jan'")
     seen["judge"] = stack.sql("SELECT * FROM draftmill.draw_judge_sample('passed', null, 100)")
-    seen["critic"] = stack.sql("SELECT sum(n_call) FROM draftmill.profile, draftmill.first_critic_input(profile_sha)")
+    seen["critic"] = stack.sql("SELECT sum(n_calls) FROM draftmill.profile, draftmill.first_critic_input(profile_sha)")
     return seen
 
 

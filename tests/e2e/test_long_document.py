@@ -150,7 +150,7 @@ def test_the_audit_trail_and_the_web_ui_claim_no_position(stack, server):
     drain(stack)
     assert ends(stack) == {"open": ("escalated", "max_iterations")}
     assert stack.sql("SELECT at, length, is_ambiguous FROM draftmill.issue") == [(None, None, True)]
-    assert stack.sql("SELECT n_unanchored FROM draftmill.v_critique") == [(0,)]
+    assert stack.sql("SELECT FROM draftmill.rollups('issue', null, null) WHERE kind = 'unanchored'") == []
     assert '"no change" (occurs more than once)' in stack.draftmill("show", "--full", "open").stdout
     stack.draftmill("verify")
     with WebUI(stack) as ui:

@@ -109,7 +109,7 @@ def test_a_slow_growth_of_the_critics_input_shows_against_its_first_calls(stack)
         plant(stack, 100, days_ago, profile="creeping", critic_tokens=tokens)
     stack.sql("select draftmill.record_baselines()")
     assert alerts(stack)["creeping"] == {"critic_input_up"}
-    (growth,), = stack.sql("select growth_permille from draftmill.v_critic_input "
+    (growth,), = stack.sql("select growth_permille from draftmill.critic_input(null) "
                            "where profile = 'creeping'")
     assert growth == pytest.approx(1650, rel=0.08)
 

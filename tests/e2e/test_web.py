@@ -137,8 +137,9 @@ def test_tokens_and_cost_agree_with_the_audit_trail(stack, port):
 
 def test_quality_counters_agree_with_the_audit_trail_and_the_report(stack, port):
     told = metrics(port)
-    failed, = stack.sql("SELECT sum((first_n_failed > 0)::int), sum((last_n_failed > 0)::int) "
-                     "FROM draftmill.v_violation")
+    failed, = stack.sql("SELECT count(*) FILTER (WHERE d.draft_no = 0), "
+                        "count(*) FILTER (WHERE d.draft_no = o.draft_no) "
+                        "FROM draftmill.draft d JOIN draftmill.outcome o USING (job_no) WHERE n_failed > 0")
     assert (told["first_drafts_failed_checks_total"][()], told["final_drafts_failed_checks_total"][()]) == failed != (0, 0)
     assert stack.sql("SELECT sum(n_before), sum(n_after) FROM draftmill.v_panel_checks") == [failed]
     first = told["first_critiques_total"][()], told["first_critiques_passed_total"][()]

@@ -76,27 +76,20 @@ static void test_the_views_count_what_was_written(void **state)
 	assert_int_equal(database_int("select count(*) from v_intent"), 5);
 	assert_int_equal(database_int("select count(*) from v_intent where call_no = 2"), 2);
 	assert_int_equal(database_int("select count(*) from v_intent where role = 'critic'"), 2);
-	assert_int_equal(database_int("select n_unanswered from v_unanswered"), 1);
-	assert_int_equal(
-		database_int("select first_n_failed * 10 + last_n_failed from v_violation"), 21);
-	assert_int_equal(database_int("select last_draft_no from v_violation"), 1);
-	database_run("begin; update draft set n_hard_failed = 1 where draft_no = 0");
-	assert_int_equal(database_int("select first_n_hard_failed from v_violation"), 1);
-	database_run("rollback");
 }
 
-static void test_v_arm_compares_the_arms(void **state)
+static void test_the_arms_are_compared(void **state)
 {
-	assert_int_equal(database_int("select count(*) from v_arm where profile = 'p' and "
+	assert_int_equal(database_int("select count(*) from arms(null) where profile = 'p' and "
 				      "arm = 'arm' and profile_sha = '\\x01'"),
 			 1);
-	assert_int_equal(database_int("select n_jobs * 100 + n_passed * 10 + n_open from v_arm"),
+	assert_int_equal(database_int("select n_jobs * 100 + n_passed * 10 + n_open from arms(null)"),
 			 110);
-	assert_int_equal(database_int("select n_failed_before * 10 + n_failed_after from v_arm"),
+	assert_int_equal(database_int("select n_failed_before * 10 + n_failed_after from arms(null)"),
 			 11);
-	assert_int_equal(database_int("select (cost_usd_per_job * 1000000)::bigint from v_arm"),
+	assert_int_equal(database_int("select (cost_usd_per_job * 1000000)::bigint from arms(null)"),
 			 30);
-	assert_int_equal(database_int("select p95_ms from v_arm"), 10000);
+	assert_int_equal(database_int("select p95_ms from arms(null)"), 10000);
 	assert_int_equal(database_int("select count(*) from arms('b')"), 1);
 	assert_int_equal(database_int("select count(*) from arms('c')"), 0);
 }
@@ -106,12 +99,12 @@ static void test_the_critics_input_is_compared_with_its_baseline(void **state)
 {
 	database_run("begin; update step set input_tokens = 100 where step_no = 2;"
 		     "update step set input_tokens = 130 where step_no = 4");
-	assert_int_equal(database_int("select baseline from v_critic_input"), 115);
+	assert_int_equal(database_int("select baseline from critic_input(null)"), 115);
 	assert_int_equal(database_int("select record_baselines()"), 0); /* too few */
-	assert_int_equal(database_int("select first_mean * 1000 + later_mean from v_critic_input"),
+	assert_int_equal(database_int("select first_mean * 1000 + later_mean from critic_input(null)"),
 			 100130);
-	assert_int_equal(database_int("select last_day_mean from v_critic_input"), 115);
-	assert_int_equal(database_int("select growth_permille from v_critic_input"), 1000);
+	assert_int_equal(database_int("select last_day_mean from critic_input(null)"), 115);
+	assert_int_equal(database_int("select growth_permille from critic_input(null)"), 1000);
 	database_run(
 		"insert into step (job_no, step_no, input, call_no, worker_id, at, active_ms, role, input_tokens,"
 		" cost_micro_usd, action, seal, draft_sha, hash, profile_sha) select j, i, 'responded', i, 1, now(), 0,"
@@ -119,10 +112,10 @@ static void test_the_critics_input_is_compared_with_its_baseline(void **state)
 	assert_int_equal(database_int("select record_baselines()"), 1);
 	assert_int_equal(database_int("select record_baselines()"), 0); /* once */
 	assert_int_equal(
-		database_int("select n_call * 1000 + input_tokens from critic_input_baseline"),
-		20000 + (100 + 130 + 18 * 200) / 20 + 1);
+		database_int("select input_tokens from critic_input_baseline"),
+		(100 + 130 + 18 * 200) / 20 + 1);
 	database_run("delete from step where step_no < 10"); /* the baseline outlives old steps */
-	assert_int_equal(database_int("select baseline from v_critic_input"), 192);
+	assert_int_equal(database_int("select baseline from critic_input(null)"), 192);
 	assert_int_equal(database_int("select growth_permille from critic_input('b')"), 1042);
 	assert_int_equal(database_int("select count(*) from critic_input('c')"), 0);
 	database_run("rollback");
@@ -346,7 +339,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_the_views_count_what_was_written),
-		cmocka_unit_test(test_v_arm_compares_the_arms),
+		cmocka_unit_test(test_the_arms_are_compared),
 		cmocka_unit_test(test_the_interval_of_a_share_is_wilsons),
 		cmocka_unit_test(test_the_critics_input_is_compared_with_its_baseline),
 		cmocka_unit_test(test_two_calls_of_one_action_have_an_intent_each),
