@@ -29,7 +29,7 @@ real_outcome as not materialized (
 -- I2: a job has an outcome or waits in the queue. Erasure drops an unfinished evaluation job.
 select 'I2' as invariant, job_no, null::int as step_no, 'queue' as "table",
 	'the job has no outcome and is not in the queue; draftmill.requeue() rebuilds the queue'
-		as breach
+		as violation
 from job j
 where not exists (select from outcome o where o.job_no = j.job_no)
 	and not exists (select from queue t where t.job_no = j.job_no and t.kind = 'run')

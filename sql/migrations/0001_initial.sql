@@ -9,6 +9,9 @@
 --   audit trail  Append-only, except for erase(). No login may update these rows.
 --   bookkeeping  Updated in place. Losing these rows does not lose a job.
 -- Prefer a new column to a new table, unless privileges, lifetime or cardinality differ.
+--
+-- A column named `at` is when its row was written, except in `issue`. `actor` and `reviewer` are
+-- names that the caller supplied, and `login` is the role that the database authenticated.
 
 -- ---- roles ----
 -- draftmill_owner     owns everything and cannot log in
@@ -93,6 +96,7 @@ create domain personal_uuid as uuid;
 create sequence job_no_block as bigint increment 4096 cache 1;
 
 -- ---- bookkeeping ----
+-- The files of sql/migrations that `migrate` has run.
 create table migration (
 	version int primary key,
 	at      timestamptz not null default clock_timestamp(),
@@ -161,7 +165,7 @@ create table budget_grant (
 	grant_no      bigint,
 	commit_no     bigint not null,
 	batch         text,                      -- null: a grant of the daily cap
-	day           date not null,             -- of the last commit, UTC
+	day           date not null,             -- local_day() of the last commit
 	spent         bigint not null,
 	spent_earlier bigint not null default 0, -- the part spent before that day
 	reserved      bigint not null,           -- worst-case cost of the open calls
@@ -227,10 +231,11 @@ create table provider_batch (
 	n_rows        int not null,
 	is_full       boolean not null default false, -- more calls were waiting than it could hold
 	is_limited    boolean not null default false, -- to fewer rows than the provider allows
-	day           date not null,               -- on which it counts against the daily cap, UTC
+	day           date not null,               -- local_day() whose cap it counts against
 	reserved      bigint not null,             -- worst-case cost of the unsettled rows
 	spent         bigint not null default 0,
-	state         text not null default 'gathered',
+	state         text not null default 'gathered'
+		check (state in ('gathered', 'creating', 'running', 'collected', 'closed')),
 	id            text,                        -- the provider's
 	is_validated  boolean not null default false, -- the provider will not reject it anymore
 	is_guess      boolean not null default false, -- that id matches only in time and size
@@ -271,7 +276,7 @@ create table batch_call (
 	live_at           timestamptz,     -- from then on, a provider batch might miss not_after
 	queued_at         timestamptz not null default now(),
 	provider_batch_no bigint,          -- null: it waits to be gathered
-	result            text,            -- response, not_run or lost; null: none yet
+	result            text check (result in ('response', 'not_run', 'lost')), -- null: none yet
 	provider_batch    text,            -- the id or name of the one that had this result
 	ended_at          timestamptz,
 	detail            text,            -- why there is no response
@@ -309,13 +314,13 @@ create table intake_offset (
 -- The latest batch_change of each batch. A batch without a row is running and has no budget.
 create table batch (
 	batch      text primary key,
-	state      text not null default 'running', -- running paused canceled
-	reason     text,                            -- if not running; see pause_batch()
-	detail     text,                            -- a stop reason or a response class
-	budget     bigint,                          -- micro-USD
+	state      text not null default 'running' check (state in ('running', 'paused', 'canceled')),
+	reason     text,                       -- if not running; see pause_batch()
+	detail     text,                       -- a stop reason or a response class
+	budget     bigint check (budget >= 0), -- micro-USD
 	changed_at timestamptz not null default clock_timestamp(),
-	sweep_at   timestamptz,                     -- when wake_canceled() checks it next
-	hold       text                             -- held released; see hold_of()
+	sweep_at   timestamptz,                -- when wake_canceled() checks it next
+	hold       text check (hold in ('held', 'released')) -- see hold_of()
 );
 create index batch_watched on batch (batch) where state <> 'running' or hold is not null;
 create index batch_sweep on batch (sweep_at) where sweep_at is not null;
@@ -869,6 +874,7 @@ create table revocation (
 	primary key (job_no, n)
 ) partition by range (job_no);
 
+-- How a review ended.
 create table review_end (
 	job_no bigint primary key,
 	reason text not null, -- a verdict, a review_blocker(), or `rerun`
@@ -892,7 +898,7 @@ create index refusal_job on refusal (job_no);
 -- The review queue. refresh_review() maintains a row until the `closed` event is created.
 create table open_review (
 	job_no               bigint primary key,
-	state                text not null,        -- open pending closing
+	state                text not null check (state in ('open', 'pending', 'closing')),
 	wake_at              timestamptz not null, -- when a worker next checks it
 	batch                text,
 	language             text not null,
@@ -904,6 +910,13 @@ create table open_review (
 ) with (autovacuum_vacuum_scale_factor = 0.02);
 create index open_review_wake on open_review (state, wake_at);
 create index open_review_batch on open_review (batch);
+-- These three serve the web UI. The first expression must match lane_of() in routines/ui.sql.
+create index open_review_lane on open_review
+	((hashint8(job_no) & 255), coalesce(not_after, 'infinity'), language, coalesce(batch, ''))
+	where state = 'open';
+create index open_review_due on open_review (not_after) where not_after is not null;
+create index open_review_changes_requested on open_review (changes_requested_by)
+	where changes_requested_by is not null;
 
 -- A row here overrides `undo_seconds` in all profiles, including for reviews that are already open.
 create table undo_window (
@@ -911,7 +924,9 @@ create table undo_window (
 );
 create unique index undo_window_is_one_row on undo_window ((true));
 
--- Where each NAME of `export --since-last` stands.
+-- ---- exports ----
+
+-- How far each NAME of `export --since-last` has exported.
 create table export_cursor (
 	name           text primary key,
 	batch          text, -- null: all batches
@@ -929,17 +944,10 @@ create table day_zone (
 	name      text not null,
 	first_day date -- the day on which the zone was last changed
 );
+create unique index day_zone_is_one_row on day_zone ((true));
 insert into day_zone (name) values ('UTC');
 
--- ---- the web UI ----
-
--- The first expression must match lane_of() in routines/ui.sql.
-create index open_review_lane on open_review
-	((hashint8(job_no) & 255), coalesce(not_after, 'infinity'), language, coalesce(batch, ''))
-	where state = 'open';
-create index open_review_due on open_review (not_after) where not_after is not null;
-create index open_review_changes_requested on open_review (changes_requested_by)
-	where changes_requested_by is not null;
+-- ---- samples and spot checks ----
 
 -- An output that was drawn for scoring, either into the daily sample of passed outputs, which every
 -- reviewer is asked to score, or into a spot check.
@@ -948,6 +956,7 @@ create table sample (
 	day      date,   -- of the daily sample, UTC
 	draw_no  bigint, -- of a spot check
 	position int,    -- in its spot check, from 1
+	check (num_nonnulls(day, draw_no) = 1),
 	unique nulls not distinct (job_no, draw_no)
 );
 create index sample_day on sample (day);
@@ -996,11 +1005,14 @@ create table batch_release (
 	at            timestamptz(3) not null default clock_timestamp()
 );
 
+-- ---- the web UI ----
+
 -- The key that signs forms. It is stored here so that open forms survive a restart of the web UI
 -- and work across instances.
 create table ui_secret (
 	secret uuid not null
 );
+create unique index ui_secret_is_one_row on ui_secret ((true));
 insert into ui_secret values (gen_random_uuid());
 
 -- ---- rollups ----
@@ -1009,7 +1021,8 @@ insert into ui_secret values (gen_random_uuid());
 -- an insert, an index entry and a delete each.
 create table rollup_queue (
 	jobs  bigint[] not null,
-	ended text not null -- the table with the new rows: outcome, review_end or replacement
+	-- The table with the new rows.
+	ended text not null check (ended in ('outcome', 'review_end', 'replacement'))
 );
 alter table rollup_queue alter jobs set storage external;
 
@@ -1114,17 +1127,29 @@ grant usage on schema draftmill to draftmill_worker, draftmill_operator, draftmi
 
 -- `show` and `verify` need the salts. A salt reveals nothing to a role that can read the salted
 -- data, and it is erased together with that data.
-grant select on worker, job_key, queue, stop_reason, profile, critic_input_baseline, job, step,
-	attempt, draft, critique, issue, outcome, output, outbox, outbox_sent, erasure, dead_letter
+grant select on job, job_key, step, attempt, draft, critique, issue, outcome, output, release,
+	withdrawal, outbox, outbox_sent, dead_letter, decision, refusal, replacement, batch_change,
+	score, spot_check, judge_sample, judgment, evaluation, profile_retirement,
+	critic_input_baseline, erasure, dropped_month, chain_link,
+	queue, output_queue, rollup_queue, worker, epoch, pending_pause, provider_batch, batch_call,
+	intake_offset, export_cursor, quality_alert_rule
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on epoch, pending_pause to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on worker_commits to draftmill_reader;
-grant select on provider_batch, batch_call
-	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on erasure_request to draftmill_worker, draftmill_reader;
-grant select on worker_lease, crash, intake_offset to draftmill_worker, draftmill_reader;
+grant select on worker_lease, crash, erasure_request to draftmill_worker, draftmill_reader;
+grant select on worker_commits, batch_sample, budget_grant, budget_lock, day_zone
+	to draftmill_reader;
 
--- Only the worker appends to the audit trail and updates the bookkeeping.
+-- The reviewer reads these tables, but jobs only through routines/reviewer_views.sql.
+grant select on profile, stop_reason, batch, batch_release, open_review, revocation, review_end,
+	undo_window, sample, daily_rollup
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant usage on schema draftmill_reviewer to draftmill_reviewer;
+
+-- Every command checks the version of the schema.
+grant select on migration, routine_file to draftmill_worker, draftmill_operator, draftmill_reader,
+	draftmill_reviewer, draftmill_privacy;
+
+-- Only the worker appends to the audit trail and updates the bookkeeping. Everything else
+-- is written through functions.
 grant insert on job_key, job, step, attempt, draft, critique, issue, outcome, output, outbox,
 	outbox_sent, dead_letter to draftmill_worker;
 grant insert (profile_sha, name, body) on profile to draftmill_worker;
@@ -1138,33 +1163,3 @@ grant insert, update (worker_id, parked_for, parked_batch, parked_name, parked_v
 grant insert (incident, target) on crash to draftmill_worker;
 grant insert, update (next_offset) on intake_offset to draftmill_worker;
 grant usage on sequence job_no_block to draftmill_worker;
-
--- The reviewer reads jobs only through routines/reviewer_views.sql, and writes only through
--- functions such as decide().
-grant usage on schema draftmill_reviewer to draftmill_reviewer;
-grant select on profile, stop_reason to draftmill_reviewer;
-
--- The remaining tables are written only through functions.
-grant select on judge_sample, judgment to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on profile_retirement to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on chain_link, dropped_month to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on batch_sample to draftmill_reader;
-grant select on intake_offset to draftmill_operator; -- `rerun` and `submit` wait for intake
-grant select on evaluation to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on batch to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on batch_change, replacement to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on release, withdrawal, output_queue, export_cursor
-	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on revocation, review_end, open_review, undo_window
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on decision, refusal to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on budget_grant, budget_lock, day_zone to draftmill_reader;
-grant select on sample, batch_release
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on score, spot_check to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on migration, routine_file to draftmill_worker, draftmill_operator, draftmill_reader,
-	draftmill_reviewer, draftmill_privacy;
-grant select on daily_rollup
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on rollup_queue to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on quality_alert_rule to draftmill_worker, draftmill_operator, draftmill_reader;

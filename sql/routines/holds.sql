@@ -165,10 +165,7 @@ returns text language plpgsql security definer set search_path = draftmill, pg_t
 declare
 	number bigint;
 begin
-	if not is_name(coalesce(actor, session_user)) or length(note) > 10000 then
-		raise exception
-			'a name must be one line of 1 to 200 characters, and a note at most 10,000';
-	end if;
+	perform require_name_and_note(coalesce(actor, session_user), note);
 	loop -- until no round was added while it waited
 		number := last_round(withdraw.job_no);
 		perform lock_job(number);

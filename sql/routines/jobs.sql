@@ -1,4 +1,6 @@
--- Job numbers, batch names, profile versions, and the baseline of the critic's input size.
+-- Job numbers and messages, the names of batches and people, and profile versions.
+
+-- ---- jobs ----
 
 -- A job_no is the milliseconds since 2025-01-01 UTC, shifted left by 20 bits, plus a sequence
 -- number. It is also the partition key, so all rows of a job are in the same month's partitions,
@@ -16,6 +18,8 @@ $$ select to_timestamp(((n >> 20) + 1735689600000) / 1000.0) $$;
 create or replace function allocate_job_numbers() returns bigint language sql volatile as
 $$ select draftmill.job_no_at(clock_timestamp()) | (nextval('draftmill.job_no_block') & 1044480) $$;
 
+-- ---- names ----
+
 -- A batch's name as its jobs have it: without invisible characters, in NFC, and with each run of
 -- whitespace trimmed or reduced to one space. It must match content_clean_batch() in C.
 create or replace function clean_batch_name(name text) returns text
@@ -25,6 +29,26 @@ return btrim(regexp_replace(normalize(regexp_replace(name,
 	'\u200b-\u200f\u202a-\u202e\u2060-\u206f\u3164\ufe00-\ufe0f\ufeff\uffa0\ufff0-\ufffb'
 	'\U0001bca0-\U0001bca3\U0001d173-\U0001d17a\U000e0000-\U000e0fff]', '', 'g')),
 	'[\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]+', ' ', 'g'));
+
+-- \s depends on the database's locale, and may miss the no-break and ideographic spaces.
+create or replace function is_blank(text) returns boolean language sql immutable as
+$$ select coalesce($1, '') !~ '[^\s\u00a0\u3000]' $$;
+
+-- A name must not contain control characters or bidirectional overrides.
+create or replace function is_name(text) returns boolean language sql immutable as $$
+	select not draftmill.is_blank($1) and $1 ~ '^[^[:cntrl:]\u202a-\u202e\u2066-\u2069]{1,200}$'
+$$;
+
+create or replace function require_name_and_note(name text, note text) returns void
+language plpgsql as $$
+begin
+	if not draftmill.is_name(name) or length(note) > 10000 then
+		raise exception
+			'a name must be one line of 1 to 200 characters, and a note at most 10,000';
+	end if;
+end $$;
+
+-- ---- profile versions ----
 
 -- Raises an error for a person if the profile version is retired.
 create or replace function require_active_profile(version bytea) returns void

@@ -101,7 +101,7 @@ end $$;
 -- How much more provider batches may reserve of a batch's budget, or of today's cap if the batch is
 -- null. Returns null if there is no cap. They hold their money for hours, so together they leave a
 -- tenth of what is unspent to live calls. @first_call may use that tenth if nothing else is open.
-create or replace function batch_api_room(of_batch text, first_call bigint) returns numeric
+create or replace function batch_api_budget(of_batch text, first_call bigint) returns numeric
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
 	cap constant bigint := case when of_batch is null then daily_cap()
@@ -184,19 +184,20 @@ end $$;
 create or replace function gather(oldest batch_call, max_rows int, max_bytes bigint) returns bigint
 language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
 declare
-	room constant numeric := least(batch_api_room(oldest.batch, oldest.reserved),
-		batch_api_room(null, oldest.reserved));
+	available constant numeric := least(batch_api_budget(oldest.batch, oldest.reserved),
+		batch_api_budget(null, oldest.reserved));
 	n_rows_max constant int := row_limit(oldest.model_key, max_rows);
 	jobs bigint[];
 	is_full boolean;
 	number bigint;
 	total bigint;
 begin
-	if room < oldest.reserved then
+	if available < oldest.reserved then
 		perform pause_if_spent(oldest.batch, oldest.reserved);
 		return null;
 	end if;
-	select array_agg(job_no order by n) filter (where fits and (money > room) is not true),
+	select array_agg(job_no order by n)
+			filter (where fits and (money > available) is not true),
 		not bool_and(fits) into jobs, is_full
 	from (select job_no, row_number() over w as n, sum(reserved) over w as money,
 			row_number() over w <= n_rows_max and sum(bytes + 256) over w <= max_bytes
@@ -204,7 +205,7 @@ begin
 		from batch_call
 		where provider_batch_no is null and batch = oldest.batch
 			and model_key = oldest.model_key and (live_at <= now()) is not true
-			and (reserved > room) is not true
+			and (reserved > available) is not true
 		window w as (order by step_no desc, job_no rows unbounded preceding)) c;
 	jobs := array(select job_no from batch_call
 		where job_no = any(jobs) and provider_batch_no is null
@@ -540,8 +541,8 @@ from (select batch, n_rows - n_stored as n_jobs, 1 as n_provider_batches, create
 		l.rejection, case
 			when l.is_queue_full then 'queue_full'
 			when l.retry_at > now() then 'error'
-			when batch_api_room(g.batch, g.reserved) < g.reserved then 'budget'
-			when batch_api_room(null, g.reserved) < g.reserved then 'daily_cap'
+			when batch_api_budget(g.batch, g.reserved) < g.reserved then 'budget'
+			when batch_api_budget(null, g.reserved) < g.reserved then 'daily_cap'
 			else 'gathering' end
 	from waiting_groups() g, last_provider_batch(g.model_key) l) w
 group by batch, waiting_for;
@@ -551,7 +552,7 @@ group by batch, waiting_for;
 grant execute on routine add_batch_calls, take_batch_call, end_batch_calls, provider_batch_is_due,
 	claim_provider_batch, must_cancel, other_provider_batches, batch_requests, store_batch_rows,
 	report_provider_batch, provider_batch_is_closing to draftmill_worker;
-grant execute on routine waiting_groups, last_provider_batch, batch_api_room
+grant execute on routine waiting_groups, last_provider_batch, batch_api_budget
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_provider_wait
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

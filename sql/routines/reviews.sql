@@ -243,15 +243,6 @@ begin
 	return answer;
 end $$;
 
--- \s depends on the database's locale, and may miss the no-break and ideographic spaces.
-create or replace function is_blank(text) returns boolean language sql immutable as
-$$ select coalesce($1, '') !~ '[^\s\u00a0\u3000]' $$;
-
--- A name must not contain control characters or bidirectional overrides.
-create or replace function is_name(text) returns boolean language sql immutable as $$
-	select not draftmill.is_blank($1) and $1 ~ '^[^[:cntrl:]\u202a-\u202e\u2066-\u2069]{1,200}$'
-$$;
-
 -- Joins the fields of an edit as the loop joins those of a draft. @names are the profile's fields.
 -- `body` is null unless the edit has exactly those (or @whole, if there are none), none blank.
 create or replace function join_edit(names text[], whole text, parts jsonb, out body text,

@@ -44,33 +44,33 @@ from (select distinct on (job_no, reviewer) * from score order by job_no, review
 join job j using (job_no)
 where s.score is not null;
 
--- Scores an output of the daily sample or of a spot check. Null @points retracts the reviewer's
+-- Scores an output of the daily sample or of a spot check. A null @score retracts the reviewer's
 -- score. A score of 1 or 2 is a defect, which withdraws the output and is therefore final. Returns
 -- false if the output is in no current sample, was erased, has a defect that this reviewer
 -- reported, or was scored under this name by another login.
--- Repeating a call with the same @id changes nothing.
-create or replace function add_score(number bigint, id uuid, person text, points int, remark text)
+-- Repeating a call with the same @score_id changes nothing.
+create or replace function add_score(job_no bigint, score_id uuid, reviewer text, score int,
+	note text)
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
+#variable_conflict use_variable
 begin
-	if not is_name(person) or length(remark) > 10000 then
-		raise exception
-			'a name must be one line of 1 to 200 characters, and a note at most 10,000';
-	end if;
-	perform lock_job(number);
-	perform from job join sample using (job_no) where job_no = number and salt is not null
-		and (draw_no is not null or day >= (now() at time zone 'UTC')::date - 1);
+	perform require_name_and_note(reviewer, note);
+	perform lock_job(job_no);
+	perform from job j join sample s on s.job_no = j.job_no
+	where j.job_no = job_no and j.salt is not null
+		and (s.draw_no is not null or s.day >= (now() at time zone 'UTC')::date - 1);
 	if not found then
 		return false;
-	elsif exists (select from score where job_no = number and score_id = id) then
+	elsif exists (select from score s where s.job_no = job_no and s.score_id = score_id) then
 		return true;
-	elsif exists (select from score where job_no = number and reviewer = person
-			and (score <= 2 or login <> session_user)) then
+	elsif exists (select from score s where s.job_no = job_no and s.reviewer = reviewer
+			and (s.score <= 2 or s.login <> session_user)) then
 		return false;
 	end if;
 	insert into score (job_no, score_id, reviewer, score, note)
-		values (number, id, person, points, remark);
-	if points <= 2 then
-		perform add_withdrawal(number, 'defect', person, remark);
+		values (job_no, score_id, reviewer, score, note);
+	if score <= 2 then
+		perform add_withdrawal(job_no, 'defect', reviewer, note);
 	end if;
 	return true;
 end $$;

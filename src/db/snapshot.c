@@ -125,7 +125,7 @@ enum status cursor_open_violations(struct cursor *c, struct pg *pg, const struct
 
 	buf_printf(&sql,
 		   "select job_no, (select min(id) from job j where j.job_no = b.job_no), step_no,"
-		   " \"table\", concat(breach, ' (', invariant, ')') from (%s) b",
+		   " \"table\", concat(violation, ' (', invariant, ')') from (%s) b",
 		   invariants_sql);
 	return open_range(c, pg, "invariants", &sql, "job_no", "step_no", range, err);
 }
