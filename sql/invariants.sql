@@ -90,10 +90,9 @@ from critique c where valid
 union all
 select 'I4', job_no, step_no, 'issue', 'the issue cites a source that the job does not have'
 from issue i join job j using (job_no)
-cross join lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m
 where i.source is not null and j.payload is not null
 	and (i.invalid_citation is not null or not exists (
-	select from json_array_elements(coalesce(message -> 'data', message) -> 'sources') s
+	select from json_array_elements(message_of(j.payload) -> 'sources') s
 	where s ->> 'id' = i.source))
 union all
 select 'I4', job_no, null, 'critique', 'the job had more iterations than its profile allows'

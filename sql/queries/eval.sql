@@ -1,8 +1,5 @@
 -- The queries of `draftmill eval`. The rules are in sql/routines/evaluations.sql.
 
--- name: eval_begin
-begin isolation level read committed;
-
 -- name: eval_start
 -- $1 is the baseline, $2 the profile, $3 the sample size, $4 the budget in micro-USD and $5 the
 -- actor.
@@ -15,12 +12,6 @@ select draftmill.add_evaluation_job(json_populate_record(null::draftmill.job, $1
 
 -- name: eval_note_rejected
 select draftmill.note_rejected_jobs($1, $2);
-
--- name: eval_commit
-commit;
-
--- name: eval_rollback
-rollback;
 
 -- name: eval_progress
 -- The number of unfinished jobs of evaluation $1, and a word for what keeps all of them waiting.

@@ -100,9 +100,7 @@ select json_build_object(
 		encode(profile_sha, 'hex') as profile_sha, arm, stakes, stakes_source,
 		not_after, topic, partition, "offset", at
 	from draftmill.job where job_no = $1::bigint) x),
-'request', (select case when p -> 'specversion' is null then p else p -> 'data' end
-	from (select ltrim(convert_from(payload, 'UTF8'), chr(65279))::json as p
-		from draftmill.job where job_no = $1::bigint) x),
+'request', (select draftmill.message_of(payload) from draftmill.job where job_no = $1::bigint),
 'input', $3::json,
 'drafts', (select coalesce(json_agg(x order by draft_no), '[]') from (
 	select draft_no, step_no, from_draft_no, origin, body as text, confidence_permille,

@@ -52,12 +52,6 @@ from draftmill.v_spend_today;
 -- Registers batch $1, and sets its budget unless $2 is null. $3 is the actor.
 select draftmill.change_batch($1, null, $2, $3);
 
--- name: submit_begin
-begin;
-
--- name: submit_rollback
-rollback;
-
 -- name: submit_hold
 -- $1 maps batches to `explicit`, `profile` or `none`, and $2 is the actor. Returns those that are
 -- on hold. A profile's hold does not apply to a released batch, but an explicit one is an error.

@@ -100,14 +100,6 @@ begin
 		or exists (select from draftmill.pending_pause where batch = name);
 end $$;
 
--- The number of the last round of job @number, which may be that job itself.
-create or replace function last_round(number bigint) returns bigint language plpgsql stable as $$
-declare
-	next_no constant bigint := (select job_no from draftmill.job where parent_no = number);
-begin
-	return case when next_no is null then number else draftmill.last_round(next_no) end;
-end $$;
-
 -- Whether the job is held in a batch that was canceled before it was released. No round of such a
 -- job can ever be released. An output that a person withdrew does not count, because it must not be
 -- written again.
@@ -341,6 +333,5 @@ end $$;
 grant execute on routine pause_batch, pause_failing_batch, sample_batches, wake_canceled,
 	replace_job, next_revision, canceled_in, changed_batches to draftmill_worker;
 grant execute on routine has_lost_commits to draftmill_worker, draftmill_operator;
-grant execute on routine last_round to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine change_batch, missing_output_reason, is_canceled_on_hold
 	to draftmill_worker, draftmill_operator;

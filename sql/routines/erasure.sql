@@ -46,16 +46,6 @@ returns setof bigint language sql stable as $$
 				or encode(value, 'escape') ~ t.has_id)))
 $$;
 
--- All rounds of these jobs. Each round contains a copy of the previous round's draft.
-create or replace function rounds_of(jobs bigint[]) returns setof bigint language sql stable as $$
-	select r.job_no from draftmill.job_key own, lateral (
-		select job_no, revision from draftmill.job_key where key = own.first_key
-		union all
-		select job_no, revision from draftmill.job_key
-		where first_key = own.first_key and (revision > 0 or round > 0) offset 0) r
-	where own.job_no = any(jobs) and r.revision = own.revision
-$$;
-
 -- What job_key keeps of the data subject of a pruned job, so that an erasure still finds the job.
 create or replace function pruned_subject(data_subject text) returns text language sql immutable
 	return 'sha256:' || encode(sha256(convert_to(data_subject, 'UTF8')), 'hex');

@@ -18,6 +18,38 @@ $$ select to_timestamp(((n >> 20) + 1735689600000) / 1000.0) $$;
 create or replace function allocate_job_numbers() returns bigint language sql volatile as
 $$ select draftmill.job_no_at(clock_timestamp()) | (nextval('draftmill.job_no_block') & 1044480) $$;
 
+-- The job in a stored message, without a byte order mark or a CloudEvents envelope.
+create or replace function message_of(payload bytea) returns json language sql stable strict as $$
+	select coalesce(message -> 'data', message)
+	from cast(ltrim(convert_from(payload, 'UTF8'), chr(65279)) as json) message
+$$;
+
+-- The variables in a job's message, or null if it has none.
+create or replace function variables_of(payload bytea) returns json
+language sql stable strict as $$
+	select variables
+	from json_extract_path(draftmill.message_of(payload), 'variables') as variables
+	where json_typeof(variables) = 'object'
+$$;
+
+-- All rounds of these jobs. Each round contains a copy of the previous round's draft.
+create or replace function rounds_of(jobs bigint[]) returns setof bigint language sql stable as $$
+	select r.job_no from draftmill.job_key own, lateral (
+		select job_no, revision from draftmill.job_key where key = own.first_key
+		union all
+		select job_no, revision from draftmill.job_key
+		where first_key = own.first_key and (revision > 0 or round > 0) offset 0) r
+	where own.job_no = any(jobs) and r.revision = own.revision
+$$;
+
+-- The number of the last round of job @number, which may be that job itself.
+create or replace function last_round(number bigint) returns bigint language plpgsql stable as $$
+declare
+	next_no constant bigint := (select job_no from draftmill.job where parent_no = number);
+begin
+	return case when next_no is null then number else draftmill.last_round(next_no) end;
+end $$;
+
 -- ---- names ----
 
 -- A batch's name as its jobs have it: without invisible characters, in NFC, and with each run of
@@ -159,5 +191,7 @@ grant execute on routine allocate_job_numbers, store_profile_nowait, refuse_reti
 	record_baselines to draftmill_worker;
 grant execute on routine store_profile, require_active_profile, retire_profile
 	to draftmill_worker, draftmill_operator;
-grant execute on routine job_no_at, job_time, clean_batch_name, first_critic_input
+grant execute on routine message_of, variables_of
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine job_no_at, job_time, last_round, clean_batch_name, first_critic_input
 	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -125,15 +125,6 @@ returns json language sql stable strict as $$
 	from json_each(offsets::json)
 $$;
 
--- The variables in a job's message, or null if it has none.
-create or replace function variables_of(payload bytea) returns json
-language sql stable strict as $$
-	select variables
-	from cast(ltrim(convert_from(payload, 'UTF8'), chr(65279)) as json) message,
-		json_extract_path(coalesce(message -> 'data', message), 'variables') as variables
-	where json_typeof(variables) = 'object'
-$$;
-
 -- The key on which senders deduplicate. It equals the `delivery_key` of the output's event, also if
 -- the job ran again after lost commits. The encoding is that of job_key() in include/loop/job.h.
 create or replace function delivery_key(source text, id text, revision bigint) returns uuid
@@ -200,7 +191,7 @@ where not exists (select from job n where n.parent_no = j.job_no) and j.baseline
 grant execute on routine output_horizon to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine lock_export_cursor, advance_export_cursor
 	to draftmill_worker, draftmill_operator;
-grant execute on routine split_fields, variables_of
+grant execute on routine split_fields
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on routine delivery_key to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_job_status, v_output to draftmill_worker, draftmill_operator, draftmill_reader;

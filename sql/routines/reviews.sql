@@ -278,8 +278,7 @@ language sql stable as $$
 	select c ->> 'name'
 	from job j join profile p using (profile_sha) join outcome o using (job_no)
 	left join draft d using (job_no, draft_no),
-	lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m,
-	unnest(array[p.body::json -> 'checks', coalesce(message -> 'data', message) -> 'checks',
+	unnest(array[p.body::json -> 'checks', message_of(j.payload) -> 'checks',
 		d.checks::json]) as list,
 	json_array_elements(case when json_typeof(list) = 'array' then list end) c
 	where job_no = number and c ->> 'overridable' = 'false'

@@ -142,15 +142,15 @@ enum status evaluation_start(struct arena *a, struct pg *pg, struct profiles *pr
 	struct err unused;
 
 	*out = (struct evaluation){.batch = NULL};
-	enum status status = pg_query(pg, SQL(eval_begin), NULL, 0, NULL, err);
+	enum status status = pg_query(pg, SQL(begin), NULL, 0, NULL, err);
 
 	if (status == ST_OK)
 		status = add_sample(&s, a, err);
 	if (status == ST_OK && out->n_jobs > 0)
-		return pg_query(pg, SQL(eval_commit), NULL, 0, NULL, err);
+		return pg_query(pg, SQL(commit), NULL, 0, NULL, err);
 	out->batch = NULL;
 	out->is_refused = status != ST_OK && pg_was_refused(pg);
-	if (pg_query(pg, SQL(eval_rollback), NULL, 0, NULL, status == ST_OK ? err : &unused) !=
+	if (pg_query(pg, SQL(rollback), NULL, 0, NULL, status == ST_OK ? err : &unused) !=
 	    ST_OK)
 		return ST_DOWN;
 	return status;

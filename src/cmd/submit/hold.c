@@ -84,9 +84,9 @@ enum status hold_batches(struct submit *s, struct err *err)
 
 	if (!s->targets)
 		return ST_OK;
-	if ((is_dry_run && pg_script(s->pg, SQL(submit_begin), err) != ST_OK) ||
+	if ((is_dry_run && pg_script(s->pg, SQL(begin), err) != ST_OK) ||
 	    query_holds(s, &rows, err) != ST_OK ||
-	    (is_dry_run && pg_script(s->pg, SQL(submit_rollback), err) != ST_OK)) {
+	    (is_dry_run && pg_script(s->pg, SQL(rollback), err) != ST_OK)) {
 		pg_rows_free(rows);
 		s->counts->is_refused = pg_was_refused(s->pg);
 		return ST_DOWN;
