@@ -314,7 +314,8 @@ create table intake_offset (
 -- The latest batch_change of each batch. A batch without a row is running and has no budget.
 create table batch (
 	batch      text primary key,
-	state      text not null default 'running' check (state in ('running', 'paused', 'canceled')),
+	state      text not null default 'running'
+		check (state in ('running', 'paused', 'canceled')),
 	reason     text,                       -- if not running; see pause_batch()
 	detail     text,                       -- a stop reason or a response class
 	budget     bigint check (budget >= 0), -- micro-USD

@@ -172,7 +172,7 @@ select json_build_object(
 'own', (select json_build_object('n', n_ended, 'p50_ms', max(p50_ms), 'p95_ms', max(p95_ms))
 	from s where (measure, kind) = ('wall_time', 'own')),
 'top_issues', array(select to_json(x) from draftmill.top_issues($1) x),
-'panels', draftmill.dashboard($1, null, $2::bigint / 1e6))
+'panels', draftmill.report_panels($1, null, $2::bigint / 1e6))
 from jobs, kept_back;
 
 -- name: report_is_slow

@@ -45,18 +45,6 @@ returns setof judge_sample language sql security definer set search_path = draft
 	select * from drawn
 $$;
 
--- The 95% interval of the difference between two proportions of the same n pairs, of which
--- @n_gained count only for the second proportion and @n_lost only for the first (Agresti and Min
--- 2005, "Simple improved confidence intervals for comparing matched proportions").
-create or replace function agresti_min_bounds(n_gained bigint, n_lost bigint, n bigint,
-	out low float8, out high float8)
-language sql immutable parallel safe as $$
-	select greatest(-1, (net - spread) / (n + 2)), least(1, (net + spread) / (n + 2))
-	from (select (n_gained - n_lost)::float8 as net) d, lateral (
-		select 1.959964 * sqrt(n_gained + n_lost + 1 - net * net / (n + 2)) as spread) s
-	where n > 0
-$$;
-
 -- The 2,000 resamples of an evaluation's pairs, with the cost per passed output on each side. It is
 -- null if none passed. Pairs are dealt into at most 1,000 groups, which are resampled whole, so the
 -- work does not grow with the evaluation. The draws come from the MINSTD generator (Park, Miller
@@ -93,15 +81,6 @@ set search_path = draftmill, pg_temp set jit = off as $$
 			sum(c_cost[drawn]) / nullif(sum(c_passed[drawn]), 0) / 1e6
 		from (select (seed * multiplier % 2147483647 % n)::int + 1 as drawn
 			from multipliers offset 0) draws) r
-$$;
-
--- The 95% percentile interval of a statistic, from its value in each resample. There is none if the
--- statistic is undefined in more resamples than one tail of the interval holds.
-create or replace function percentile_bounds(resampled float8[], out low float8, out high float8)
-language sql immutable parallel safe as $$
-	select percentile_cont(0.025) within group (order by value),
-		percentile_cont(0.975) within group (order by value)
-	from unnest(resampled) value having count(value) >= 0.975 * count(*)
 $$;
 
 -- One row for each metric, in display order. Rates and differences are fractions, and costs are
@@ -210,6 +189,5 @@ $$;
 
 grant execute on routine draw_evaluation_pairs to draftmill_worker, draftmill_operator;
 grant select on v_evaluation_pair to draftmill_worker, draftmill_operator, draftmill_reader;
-grant execute on routine agresti_min_bounds, resample_costs, percentile_bounds,
-	compare_evaluation, profile_lines, profile_changes
+grant execute on routine resample_costs, compare_evaluation, profile_lines, profile_changes
 	to draftmill_worker, draftmill_operator, draftmill_reader;

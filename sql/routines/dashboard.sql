@@ -1,330 +1,318 @@
--- The metrics that `draftmill report` shows, computed from the daily rollups.
---
--- Each panel is a function of a batch and a profile (null means all), plus a view over all jobs.
--- It returns rows for each week that has jobs. Weeks begin on Monday, UTC. `changed` is true if a
--- week differs significantly, at the 95% level, from the most recent earlier week with data.
+-- The web UI's dashboard. "The dashboard" in sql/README.md defines its metrics. Reviewers may call
+-- ui_dashboard(), so it must return only totals, and never the text or identity of a job.
 
--- ---- statistics: @z is the width of an interval in standard deviations ----
+-- ---- presentation ----
 
--- The distance from the proportion k / n to the lower bound of its Wilson interval.
-create or replace function margin_below(k float8, n float8, z float8) returns float8
-language sql immutable parallel safe as $$
-	select case when n > 0
-		then k / n
-			- (k + z * z / 2 - z * sqrt(k * (n - k) / n + z * z / 4)) / (n + z * z) end
+-- A y-axis from 0 to `top`, which is at least @largest. It has @n_steps round steps of at least
+-- @min_step each. `y` is a tick's distance from the top, in percent.
+create or replace function chart_axis(largest numeric, n_steps int, min_step numeric, unit text)
+returns json language sql immutable as $$
+	select json_build_object('top', trim_scale(step * n_steps)::text, 'unit', unit,
+		'ticks', array(select json_build_object('y', 100 - 100.0 * i / n_steps,
+				'value', step * i, 'label', trim_scale(step * i)::text)
+			from generate_series(0, n_steps) i))
+	from greatest(largest / n_steps, min_step) as exact,
+		power(10, floor(log(exact))) as magnitude,
+		lateral (select ceil(exact / magnitude) * magnitude as step) rounded
 $$;
 
--- Whether the confidence interval for the difference of two proportions excludes zero (Newcombe
--- 1998, method 10). Null if either sample is smaller than 10.
-create or replace function proportions_differ(k1 float8, n1 float8, k2 float8, n2 float8,
-	z float8 default 1.96)
-returns boolean language sql immutable parallel safe set search_path = draftmill as $$
-	select case when n1 >= 10 and n2 >= 10 then
-		k1 / n1 - k2 / n2
-			> sqrt(margin_below(k1, n1, z) ^ 2 + margin_below(n2 - k2, n2, z) ^ 2)
-		or k2 / n2 - k1 / n1
-			> sqrt(margin_below(k2, n2, z) ^ 2 + margin_below(n1 - k1, n1, z) ^ 2) end
+-- How a metric has changed, or null if a value is missing. The change of a rate is in percentage
+-- points, and any other is in percent. @better is 1 if more is better, -1 if less is, or else 0.
+create or replace function metric_change(before numeric, after numeric, is_rate boolean, better int)
+returns json language sql immutable as $$
+	select json_build_object('size', abs(change)::text, 'is_rate', is_rate,
+		'direction', sign(change)::int, 'tone', (sign(change) * better)::int)
+	from (select case when is_rate then round(100 * (after - before), 1)
+		else round(100 * (after / nullif(before, 0) - 1)) end as change) c
+	where change is not null
 $$;
 
--- The squared standard error of a mean. Null for fewer than 30 values, where it is unreliable.
-create or replace function variance_of_mean(n float8, total float8, squares float8) returns float8
-language sql immutable parallel safe as
-$$ select case when n >= 30 then greatest(squares - total * total / n, 0) / (n - 1) / n end $$;
+-- ---- the cards. A null profile means all, and a card without data is null. ----
 
--- A percentile of binned durations: the largest value in the bin that contains it, which is at most
--- 2% above the exact percentile. With @z, returns a bound of its confidence interval instead, or
--- null if the sample is too small.
-create or replace function percentile(share numeric, counts numeric[], largest bigint[],
-	z numeric default 0)
-returns bigint language sql immutable parallel safe as $$
-	select min(ms) from (
-		select ms, sum(n) over (order by ms) as n_within, sum(n) over () as n_all
-		from unnest(counts, largest) as bins (n, ms)) b
-	where n_within >= share * n_all + z * sqrt(share * (1 - share) * n_all)
-$$;
-
--- ---- the five panels ----
-
--- Outcomes by week. n_automatic of the week's n_jobs released an output without review, and
--- `changed` refers to that proportion.
-create or replace function panel_outcomes(of_batch text default null, of_profile text default null)
-returns table (week date, outcome text, stop_reason text, n bigint, percent float8, n_jobs bigint,
-	n_automatic bigint, automatic_percent float8, changed boolean) language sql stable as $$
-	with ends as (
-		select draftmill.week_of(day) as week, kind as outcome, item as stop_reason,
-			sum(n) as n
-		from draftmill.rollups('end', of_batch, of_profile)
-		where not draftmill.is_canceled_or_superseded(item) group by 1, 2, 3),
-	weeks as (
-		select week, sum(n) as n_jobs,
-			sum(n * (outcome in ('passed', 'direct'))::int) as n_automatic
-		from ends group by 1)
-	select week, outcome, stop_reason, n, 100 * n / n_jobs, n_jobs, n_automatic,
-		100 * n_automatic / n_jobs, changed
-	from ends join (
-		select *, draftmill.proportions_differ(n_automatic, n_jobs,
-			lag(n_automatic) over w, lag(n_jobs) over w)
-			as changed
-		from weeks window w as (order by week)) compared using (week)
-$$;
-
--- Drafts with a failed check before and after the loop. `changed` refers to either proportion; 2.24
--- standard deviations give 95% confidence for the two tests together.
-create or replace function panel_checks(of_batch text default null, of_profile text default null)
-returns table (week date, n_outputs bigint, n_before bigint, n_after bigint, before_percent float8,
-	after_percent float8, changed boolean) language sql stable as $$
-	select *, 100 * n_before / n, 100 * n_after / n,
-		draftmill.proportions_differ(n_before, n, lag(n_before) over w, lag(n) over w, 2.24)
-		or draftmill.proportions_differ(n_after, n, lag(n_after) over w, lag(n) over w,
-			2.24)
-	from (select draftmill.week_of(day) as week, sum(n) as n,
-			sum(n * (kind = 'failing')::int) as n_before,
-			sum(n * (item = 'failing')::int) as n_after
-		from draftmill.rollups('checks', of_batch, of_profile) group by 1) weeks
-	window w as (order by week)
-$$;
-
--- The judge's verdicts on final versus first drafts, by the week in which the job was received. See
--- win_rate() for the rate and n_more.
-create or replace function panel_wins(of_batch text default null, of_profile text default null)
-returns table (week date, n_win bigint, n_tie bigint, n_loss bigint, win_percent float8,
-	low_percent float8, high_percent float8, n_more bigint, changed boolean)
-language sql stable security definer set search_path = draftmill, pg_temp as $$
-	select weeks.*, r.rate / 10.0, r.low / 10.0, r.high / 10.0, r.n_more,
-		draftmill.proportions_differ(n_win, n_win + n_loss, lag(n_win) over w,
-			lag(n_win + n_loss) over w)
-	from (select draftmill.week_of((at at time zone 'UTC')::date) as week,
-			count(*) filter (where result = 'win') as n_win,
-			count(*) filter (where result = 'tie') as n_tie,
-			count(*) filter (where result = 'loss') as n_loss
-		from draftmill.v_judged
-		where kind = 'loop' and (of_batch is null or batch = of_batch)
-			and (of_profile is null or profile = of_profile)
-		group by 1) weeks, draftmill.win_rate(n_win, n_tie, n_loss) r
-	window w as (order by week)
-$$;
-
--- The p95 latency of a call, by role. The stage `job` is a job's active time, which excludes pauses
--- and queue time. `changed` requires a difference of 10% and disjoint confidence intervals.
-create or replace function panel_latency(of_batch text default null, of_profile text default null)
-returns table (week date, stage text, n bigint, p95_ms bigint, changed boolean)
+-- The counts of @first_day and of each later day up to today.
+create or replace function dashboard_days(of_profile text, first_day date)
+returns table (day date, n_jobs numeric, n_first numeric, n_refined numeric, n_review numeric,
+	n_failed numeric, n_outputs numeric, n_held numeric, cost_usd numeric, n_checked numeric,
+	n_failed_before numeric, n_failed_after numeric, n_open numeric)
 language sql stable as $$
-	select week, stage, n, p95, case when n >= 30 and lag(n) over w >= 30 then
-		abs(p95 - lag(p95) over w) >= lag(p95) over w / 10.0
-		and (low > lag(high) over w or high < lag(low) over w) end
-	from (select week, stage, sum(n) as n,
-			draftmill.percentile(0.95, array_agg(n), array_agg(largest)) as p95,
-			draftmill.percentile(0.95, array_agg(n), array_agg(largest), -1.96) as low,
-			draftmill.percentile(0.95, array_agg(n), array_agg(largest), 1.96) as high
-		from (select day as week, kind as stage, sum(n) as n, max(largest) as largest
-			from draftmill.rollups('time', of_batch, of_profile)
-			group by 1, 2, bin) bins
-		group by 1, 2) weeks
-	window w as (partition by stage order by week)
-$$;
-
--- The mean cost of a job including all rounds, and of its first draft alone. Jobs that came with a
--- draft are excluded. `changed` requires a difference of 10%.
-create or replace function panel_cost(of_batch text default null, of_profile text default null)
-returns table (week date, n_jobs bigint, job_usd float8, one_shot_usd float8,
-	changed boolean) language sql stable as $$
-	select week, n, job / 1e6, one_shot / 1e6, case when n >= 30 and lag(n) over w >= 30 then
-		abs(job - lag(job) over w) >= lag(job) over w / 10
-		and abs(job - lag(job) over w) > 1.96 * sqrt(variance + lag(variance) over w) end
-	from (select draftmill.week_of(day) as week, sum(n) filter (where kind = 'job') as n,
-			sum(total) filter (where kind <> 'one_shot')
-				/ sum(n) filter (where kind = 'job') as job,
-			sum(total) filter (where kind = 'one_shot')
-				/ sum(n) filter (where kind = 'job') as one_shot,
-			draftmill.variance_of_mean(sum(n) filter (where kind = 'job'),
-				sum(total) filter (where kind = 'job'),
-				sum(squares) filter (where kind <> 'one_shot')) as variance
-		from draftmill.rollups('cost', of_batch, of_profile) group by 1) weeks
-	where n > 0
-	window w as (order by week)
-$$;
-
-create or replace view v_panel_outcomes as select * from panel_outcomes();
-
-create or replace view v_panel_checks as select * from panel_checks();
-
-create or replace view v_panel_wins as select * from panel_wins();
-
-create or replace view v_panel_latency as select * from panel_latency();
-
-create or replace view v_panel_cost as select * from panel_cost();
-
--- ---- is the loop worth it? ----
-
--- Two rows for the same jobs: what one-shot mode would have made of their first drafts, and what
--- the loop did. A review costs @review_price_usd. It covers the jobs that ended on or after
--- @since, or all if that is null, and has no rows if there are none. sql/README.md defines the
--- columns.
-create or replace function loop_comparison(review_price_usd numeric, of_batch text default null,
-	of_profile text default null, since date default null)
-returns table (mode text, n_released bigint, n_reviews bigint, n_defects bigint,
-	model_usd numeric, review_usd numeric, total_usd numeric)
-language sql stable set search_path = draftmill set jit = off as $$
-	select *, trim_scale(n_reviews * review_price_usd),
-		trim_scale(model_usd + n_reviews * review_price_usd)
-	from (select kind, sum(n * (item = 'released')::int),
-			sum(n * (item = 'review')::int) as n_reviews,
-			sum(total * (item <> 'cost')::int),
-			trim_scale(sum(total * (item = 'cost')::int) / 1e6) as model_usd
-		from rollups('loop', of_batch, of_profile)
-		where day >= coalesce(since, '-infinity') and profile_sha not in
-			(select profile_sha from v_profile where mode = 'oneshot')
-		group by kind) modes
-	order by kind desc
-$$;
-
--- All of the above from one snapshot, newest week first, for src/cmd/report/panels.c.
-create or replace function dashboard(of_batch text, of_profile text, review_price_usd numeric)
-returns json
-language plpgsql stable set search_path = draftmill set jit = off set work_mem = '32MB'
-set plan_cache_mode = force_custom_plan as $$
-begin
-	return (select json_build_object('this_week', week_of((now() at time zone 'UTC')::date),
-		'ends', array(select p from panel_outcomes(of_batch, of_profile) p
-			order by week desc, n desc, stop_reason),
-		'checks', array(select p from panel_checks(of_batch, of_profile) p
-			order by week desc),
-		'wins', array(select p from panel_wins(of_batch, of_profile) p order by week desc),
-		'times', array(select p from panel_latency(of_batch, of_profile) p
-			order by week desc, stage),
-		'cost', array(select p from panel_cost(of_batch, of_profile) p order by week desc),
-		'review_price_usd', trim_scale(review_price_usd),
-		'comparison', (select json_object_agg(mode, c)
-			from loop_comparison(review_price_usd, of_batch, of_profile) c),
-		'n_ended', coalesce(sum(n), 0),
-		'n_needs_review', coalesce(sum(n) filter (where kind = 'escalated'), 0) - (
-			select coalesce(sum(n), 0) from rollups('review', of_batch, of_profile)
-			where kind = 'replaced' and bin = 0), -- a later round was not counted
-		'cost_usd', (select trim_scale(coalesce(sum(total), 0) / 1e6)
-			from rollups('usage', of_batch, of_profile)
-			where kind = 'cost'))
-	from rollups('end', of_batch, of_profile) where not is_canceled_or_superseded(item));
-end $$;
-
--- ---- top issues ----
-
--- The @n_wanted issues that most jobs had in any draft, for a batch and a profile (null means all).
--- The example is a flagged passage of a recent job, with the check's message or the suggested fix
--- as its note. Either may be null, and both are untrusted text. The counts come from the rollups,
--- which also point to the examples, so the time does not depend on the number of jobs.
-create or replace function top_issues(of_batch text default null, of_profile text default null,
-	n_wanted int default 10)
-returns table (source text, name text, n_jobs bigint, n_reviews bigint, job_no bigint,
-	draft_no smallint, at int, length int, passage text, note text)
-language sql stable set search_path = draftmill set jit = off as $$
-	select kind, item, n_jobs, n_reviews, example.*
-	from (select kind, item, sum(n) as n_jobs, sum(total) as n_reviews,
-			(array_agg(distinct largest order by largest desc))[:16] as recent
-		from rollups('top_issue', of_batch, of_profile)
-		group by 1, 2 having sum(n) > 0 order by 3 desc, 4 desc, 1, 2 limit n_wanted) top
-	left join lateral (
-		select i.job_no, i.draft_no, i.at, i.length,
-			(select convert_from(substr(convert_to(body, 'UTF8'), i.at + 1,
-					nullif(i.length, 0)), 'UTF8')
-				from draft d where d.job_no = number and d.draft_no = i.draft_no),
-			note
-		from unnest(recent) as number,
-			lateral (select issue_names from v_profile where profile_sha =
-				(select profile_sha from job where job_no = number) offset 0) p,
-			lateral (select * from job_issues(number, number) offset 0) i
-		where source = kind
-			and item = case when name = any(issue_names) then name else generic_name end
-		order by exists (select from replacement where job_no = number),
-			(i.at >= 0 and i.length > 0) is not true, number desc, i.draft_no, i.at
-		limit 1) example on true
-	order by 3 desc, 4 desc, 1, 2
-$$;
-
--- ---- comparing profile versions ----
-
--- The arms of A/B tests for a batch, or for all jobs if null, with one row per profile version.
--- Proportions are in permille of finished jobs, with intervals. "Delivered" is passed or direct.
-create or replace function arms(of_batch text)
-returns table (profile text, arm text, profile_sha bytea,
-	n_jobs bigint, n_open bigint, n_passed bigint, n_direct bigint, n_escalated bigint,
-	n_failed bigint, delivered_permille int, delivered_low int, delivered_high int,
-	n_drafted bigint, n_failed_before bigint, n_failed_after bigint, failed_after_permille int,
-	failed_after_low int, failed_after_high int, input_tokens bigint, output_tokens bigint,
-	cost_usd numeric, cost_usd_per_job numeric, p95_ms bigint)
-language sql stable set search_path = draftmill set jit = off as $$
-	with bins as (
-		select profile, arm, profile_sha, measure, kind, item, sum(n) as n,
-			sum(total) as total, max(largest) as largest
-		from (select * from rollups('end', of_batch, null)
-			union all select * from rollups('checks', of_batch, null)
-			union all select * from rollups('usage', of_batch, null)
-			union all select * from rollups('wall_time', of_batch, null)
-				where kind = 'elapsed') s
-		where arm <> '' group by 1, 2, 3, 4, 5, 6, bin
+	with counts (day, name, n) as (
+		select day, kind, sum(n) from rollups('result', null, of_profile) group by 1, 2
 		union all
-		select profile, arm, profile_sha, 'open', '', '', count(*), 0, 0 from v_running
-		where arm is not null and round = 0 and (of_batch is null or batch = of_batch)
-		group by 1, 2, 3),
-	counted as (
-		select profile, arm, profile_sha,
-			sum(n * (measure = 'end')::int)::bigint as n_ended,
-			sum(n * (measure = 'open')::int)::bigint as n_open,
-			sum(n * (kind = 'passed')::int)::bigint as n_passed,
-			sum(n * (kind = 'direct')::int)::bigint as n_direct,
-			sum(n * (kind = 'escalated')::int)::bigint as n_escalated,
-			sum(n * (kind = 'failed')::int)::bigint as n_failed,
-			sum(n * (measure = 'checks')::int)::bigint as n_drafted,
-			sum(n * (kind = 'failing')::int)::bigint as n_failed_before,
-			sum(n * (item = 'failing')::int)::bigint as n_failed_after,
-			sum(total * (kind = 'input_tokens')::int)::bigint as input_tokens,
-			sum(total * (kind = 'output_tokens')::int)::bigint as output_tokens,
-			sum(total * (kind = 'cost')::int)::bigint as cost,
-			percentile(0.95, array_agg(n) filter (where kind = 'elapsed'),
-				array_agg(largest) filter (where kind = 'elapsed')) as p95_ms
-		from bins group by 1, 2, 3)
-	select profile, arm, profile_sha, n_ended + n_open, n_open, n_passed, n_direct, n_escalated,
-		n_failed, 1000 * (n_passed + n_direct) / nullif(n_ended, 0), d.low, d.high,
-		n_drafted, n_failed_before, n_failed_after,
-		1000 * n_failed_after / nullif(n_drafted, 0),
-		r.low, r.high, input_tokens, output_tokens, trim_scale(cost / 1e6),
-		round(cost / 1e6 / nullif(n_ended, 0), 6), p95_ms
-	from counted, wilson_interval(n_passed + n_direct, n_ended) d,
-		wilson_interval(n_failed_after, n_drafted) r
+		select day, case when item in ('approve', 'edit') then 'approved' else 'closed' end,
+			sum(n)
+		from rollups('review', null, of_profile) group by 1, 2
+		union all
+		select day, 'cost', sum(total) from rollups('usage', null, of_profile)
+		where kind = 'cost' group by 1
+		union all
+		select day, v.* from rollups('checks', null, of_profile),
+			lateral (values ('checked', n), ('before', n * (kind = 'failing')::int),
+				('after', n * (item = 'failing')::int)) v
+		union all
+		-- The outputs that are not out, by the day on which they were counted.
+		select day, 'withdrawn', count(*) from withdrawal
+		where day >= first_day and (of_profile is null or profile = of_profile) group by 1
+		union all
+		select day, 'withdrawn', n from rollups('withdrawal', null, of_profile) -- dropped
+		union all
+		select day, 'held', count(*) from output_queue
+		where day >= first_day and (of_profile is null or profile = of_profile) group by 1
+		union all
+		select first_day + i, '', 0 from generate_series(0, current_date - first_day) i)
+	select * from (
+		select day,
+			sum(n * (name in ('first', 'refined', 'review', 'failed'))::int),
+			sum(n * (name = 'first')::int), sum(n * (name = 'refined')::int),
+			sum(n * (name = 'review')::int), sum(n * (name = 'failed')::int),
+			sum(n * (name in ('first', 'refined', 'approved'))::int)
+				- sum(n * (name = 'withdrawn')::int),
+			sum(n * (name = 'held')::int), sum(n * (name = 'cost')::int) / 1e6,
+			sum(n * (name = 'checked')::int), sum(n * (name = 'before')::int),
+			sum(n * (name = 'after')::int),
+			sum(sum(n * (name in ('review', 'later_review'))::int)
+				- sum(n * (name in ('approved', 'closed'))::int))
+				over (order by day)
+		from counts group by day) history
+	where day between first_day and current_date
 $$;
 
--- The critic's input tokens per call, by profile version, for a batch or (if null) all jobs.
---   baseline         the mean of the version's first 20 calls, or of all if there are fewer
---   first, later     a job's first critique, and its subsequent ones
---   growth_permille  the mean of the last day with jobs, relative to the baseline
-create or replace function critic_input(of_batch text) returns table (profile text, arm text,
-	profile_sha bytea, n_calls bigint, baseline bigint, mean bigint, first_mean bigint,
-	later_mean bigint, last_day date, last_day_mean bigint, growth_permille bigint)
-language sql stable set search_path = draftmill set jit = off as $$
-	select profile, nullif(arm, ''), profile_sha, n_calls, baseline, mean, first_mean,
-		later_mean, last_day, last_day_mean, 1000 * last_day_mean / nullif(baseline, 0)
-	from (select profile, arm, profile_sha, last_day, sum(n) as n_calls,
-			sum(total) / sum(n) as mean,
-			sum(total) filter (where kind = 'first')
-				/ sum(n) filter (where kind = 'first') as first_mean,
-			sum(total) filter (where kind = 'later')
-				/ sum(n) filter (where kind = 'later') as later_mean,
-			round(sum(total) filter (where day = last_day)
-				/ sum(n) filter (where day = last_day)) as last_day_mean
-		from (select *, max(day) over (partition by profile_sha, arm) as last_day
-			from rollups('critic_input', of_batch, null)) days
-		group by 1, 2, 3, 4) versions
-	left join critic_input_baseline stored using (profile_sha),
-		coalesce(stored.input_tokens,
-			(first_critic_input(profile_sha)).input_tokens) as baseline
+-- The six most frequent stop reasons. If there are more, the sixth row is the rest, without a name.
+create or replace function dashboard_stop_reasons(of_profile text, first_day date)
+returns json language sql stable as $$
+	with ends as (
+		select day, kind, item, sum(n) as n, sum(sum(n)) over (partition by day) as n_day
+		from rollups('end', null, of_profile)
+		where day >= first_day and not is_canceled_or_superseded(item) group by 1, 2, 3),
+	ranked as (
+		select item, case when row_number() over (order by sum(n) desc, item) <= 5
+			or count(*) over () = 6 then item else '' end as reason
+		from ends group by item),
+	daily as (
+		select reason, d.day, coalesce(sum(n), 0) as n, d.n_day,
+			bool_and(kind in ('passed', 'direct')) as is_pass
+		from ranked cross join (select distinct day, n_day from ends) d
+		left join ends using (day, item) group by reason, d.day, d.n_day)
+	select json_agg(r order by reason = '', n desc, reason)
+	from (select reason, sum(n) as n, sum(n) / sum(n_day) as share,
+			bool_and(is_pass) as is_pass, round(max(n / n_day), 6)::text as top,
+			string_agg(format('%s,-%s', day - first_day, round(n / n_day, 6)), ' '
+				order by day) as points
+		from daily group by reason) r
 $$;
+
+-- The judge's win rate in percent, overall and for the 7 days up to each day.
+create or replace function dashboard_wins(of_profile text, first_day date, has_trend boolean)
+returns json language sql stable as $$
+	with judged as (
+		select at::date as day, count(*) filter (where result = 'win') as n_win,
+			count(*) as n
+		from v_judged
+		where kind = 'loop' and result <> 'tie' and at >= first_day - 6
+			and (of_profile is null or profile = of_profile)
+		group by 1),
+	weeks as (
+		select x, round(100 * sum(n_win) / sum(n), 1) as rate,
+			(wilson_interval(sum(n_win)::bigint, sum(n)::bigint)).*
+		from generate_series(0, current_date - first_day) x
+		join judged on first_day + x - day between 0 and 6 group by x)
+	select json_build_object('n', n, 'n_win', n_win, 'rate', round(100.0 * n_win / n),
+		'low', round(low / 10.0), 'high', round(high / 10.0),
+		'axis', chart_axis(100, 2, 1, 'percent'),
+		'line', case when has_trend and n_points > 1 then line end, 'band', band)
+	from (select sum(n_win)::bigint as n_win, sum(n)::bigint as n
+			from judged where day >= first_day) total,
+		wilson_interval(n_win, n),
+		(select string_agg(format('%s,-%s', x, rate), ' ' order by x) as line,
+			string_agg(format('%s,-%s', x, round(low / 10.0)), ' ' order by x) || ' ' ||
+			string_agg(format('%s,-%s', x, round(high / 10.0)), ' ' order by x desc)
+				as band, count(*) as n_points
+			from weeks) chart
+	where n > 0
+$$;
+
+-- The p95 latency of a call in seconds, for each role, overall and by day.
+create or replace function dashboard_latency(of_profile text, first_day date)
+returns json language sql stable as $$
+	with p95 as (
+		select kind, day,
+			round(percentile(0.95, array_agg(n), array_agg(largest)) / 1e3, 3) as p95
+		from (select kind, day, sum(n) as n, max(largest) as largest
+			from rollups('day_time', null, of_profile)
+			where day >= first_day
+				and kind in ('generator', 'refiner', 'critic')
+			group by grouping sets ((kind, bin, day), (kind, bin))) bins
+		group by 1, 2),
+	stages as (
+		select kind as stage, max(p95) filter (where day is null) as p95, max(p95) as peak,
+			string_agg(format('%s,-%s', day - first_day, p95), ' ' order by day)
+				filter (where day is not null) as points
+		from p95 group by 1)
+	select json_build_object('axis', chart_axis(max(peak), 2, 0.01, 'seconds'),
+		'stages', json_agg(s order by position),
+		'first', json_agg(s order by position) -> 0)
+	from (select *, p95 / greatest(max(p95) over (), 0.001) as share
+		from stages join (values (1, 'generator', 's1'), (2, 'refiner', 's3'),
+			(3, 'critic', 's4')) shown (position, stage, series) using (stage)) s
+	having count(*) > 0
+$$;
+
+-- The reviews that are open now, and the batches in which some have waited for over 24 hours.
+create or replace function dashboard_open_reviews(of_profile text)
+returns json language sql stable as $$
+	with waiting as materialized (
+		select batch, date_part('epoch', now() - opened_at) as age_s from v_review
+		where of_profile is null or profile = of_profile)
+	select json_build_object('n', count(*), 'oldest_s', max(age_s),
+		'median_s', percentile_cont(0.5) within group (order by age_s),
+		'ages', array(select json_build_object('band', band, 'n', count(age_s),
+				'share', count(age_s) / sum(count(age_s)) over ())
+			from generate_series(0, 3) band
+			left join waiting on band = width_bucket(age_s / 3600, '{1,8,24}'::float8[])
+			group by band order by band),
+		'overdue', array(select json_build_object('batch', batch, 'n', count(*))
+			from waiting where age_s >= 24 * 3600
+			group by batch order by max(age_s) desc, batch limit 3))
+	from waiting having count(*) > 0
+$$;
+
+-- Each sampled output counts once, with its lowest score.
+create or replace function dashboard_scores(of_profile text, first_day date)
+returns json language sql stable as $$
+	with outputs as (
+		select min(score) as score from v_score
+		where at >= first_day and (of_profile is null or profile = of_profile)
+		group by job_no)
+	select json_build_object('n', n, 'mean', mean::text, 'n_defects', n_defects,
+		'bound', ceil(1000 * defect_bound(n_defects, n)) / 1000,
+		'counts', array(select json_build_object('score', score, 'n', count(o.score),
+				'share', count(o.score)::float8 / n, 'is_defect', score <= 2)
+			from generate_series(1, 5) score left join outputs o using (score)
+			group by score order by score desc))
+	from (select count(*) as n, round(avg(score), 1) as mean,
+		count(*) filter (where score <= 2) as n_defects from outputs) total
+	where n > 0
+$$;
+
+-- loop_comparison(), with one row for each measure.
+create or replace function dashboard_worth(of_profile text, first_day date, price_usd numeric)
+returns json language sql stable as $$
+	with modes as (select * from loop_comparison(price_usd, null, of_profile, first_day))
+	select json_build_object('price_usd', price_usd, 'n_defects', b.n_defects,
+		'extra', sign(extra_usd)::int, 'amount_usd', abs(extra_usd),
+		'per_defect_usd', extra_usd / nullif(b.n_defects, 0),
+		'rows', array(select json_build_object('measure', measure, 'is_usd', is_usd,
+				'oneshot', oneshot, 'loop', loop, 'difference', loop - oneshot,
+				'is_more', loop > oneshot)
+			from (values ('released', false, a.n_released, b.n_released),
+				('reviews', false, a.n_reviews, b.n_reviews),
+				('defects', false, a.n_defects, b.n_defects),
+				('model_cost', true, a.model_usd, b.model_usd),
+				('review_cost', true, a.review_usd, b.review_usd))
+				v (measure, is_usd, oneshot, loop)),
+		'oneshot_usd', a.total_usd, 'loop_usd', b.total_usd, 'extra_usd', extra_usd)
+	from modes a, modes b, lateral (select b.total_usd - a.total_usd as extra_usd) e
+	where (a.mode, b.mode) = ('oneshot', 'loop')
+$$;
+
+-- What replaces the charts while there are fewer than three days of data.
+create or replace function dashboard_first_days(of_profile text, first_day date)
+returns json language sql stable as $$
+	select json_build_object(
+		'languages', array(select l from (
+			select item as language, sum(n) as n_jobs,
+				sum(n * (kind = 'first')::int) as n_first,
+				sum(n * (kind = 'refined')::int) as n_refined,
+				sum(n * (kind = 'review')::int) as n_review
+			from rollups('result', null, of_profile)
+			where day >= first_day and kind <> 'later_review'
+			group by 1 order by 2 desc, 1) l),
+		'first_batch', (select min(batch) from batch_rollups('end')
+			having min(batch) = max(batch) and min(day) = current_date),
+		'n_approved', coalesce(sum(n) filter (where item in ('approve', 'edit')), 0),
+		'n_rejected', coalesce(sum(n) filter (where item = 'reject'), 0))
+	from rollups('review', null, of_profile) where day >= first_day
+$$;
+
+-- ---- the page ----
+
+-- Everything that the page shows, from one snapshot. In a chart, x is a day from 0 to 29.
+create or replace function ui_dashboard(of_profile text, review_price_usd numeric)
+returns json language plpgsql stable security definer
+set search_path = draftmill, pg_temp set timezone = 'UTC' set jit = off set work_mem = '32MB'
+set plan_cache_mode = force_custom_plan as $$
+declare
+	first_day constant date := current_date - 29;
+	open_reviews constant json := dashboard_open_reviews(of_profile);
+	paused constant json := (select json_agg(p order by age_s desc) from (
+		select batch, count(*) as n, date_part('epoch', now() - changed_at) as age_s
+		from batch b, lateral (select profile, baseline_no from v_running
+			where batch = b.batch offset 0) r
+		where state = 'paused' and reason = 'budget' and baseline_no is null
+			and (of_profile is null or profile = of_profile)
+		group by batch) p);
+	alerts constant json := (select json_agg(a order by profile, alert) from v_quality_alert a
+		where of_profile is null or profile = of_profile);
+begin
+	return (
+	with history as materialized (
+		select day - first_day as x, * from dashboard_days(of_profile, first_day - 30)),
+	days as (
+		select *, n_first + n_refined as n_passed, n_jobs - n_failed as n_not_failed,
+			round(100 * n_failed_before / nullif(n_checked, 0), 2) as before_percent,
+			round(100 * n_failed_after / nullif(n_checked, 0), 2) as after_percent,
+			round(cost_usd / nullif(greatest(n_outputs, 0), 0), 6) as output_usd
+		from history where x >= 0),
+	periods as (
+		select *, n_first / n_jobs as first_rate, n_review / n_jobs as review_rate,
+			(n_first + n_refined) / n_jobs as pass_rate,
+			1 - n_failed / n_jobs as not_failed_rate,
+			n_failed_before / nullif(n_checked, 0) as before_rate,
+			n_failed_after / nullif(n_checked, 0) as after_rate,
+			cost_usd / nullif(n_released + n_held, 0) as output_usd
+		from (select x >= 0 as is_current, count(*) filter (where n_jobs > 0) as n_days,
+				sum(n_jobs) as n_jobs, sum(n_first) as n_first,
+				sum(n_refined) as n_refined, sum(n_review) as n_review,
+				sum(n_failed) as n_failed, sum(n_held) as n_held,
+				sum(n_outputs - n_held) as n_released, sum(cost_usd) as cost_usd,
+				sum(n_checked) as n_checked, sum(n_failed_after) as n_failed_after,
+				sum(n_failed_before) as n_failed_before
+			from history group by 1) sums
+		where n_jobs > 0)
+	select json_build_object(
+		'first_day', first_day, 'middle_day', first_day + 14, 'last_day', current_date,
+		'profiles', array(select json_build_object('name', name,
+				'is_chosen', name = of_profile)
+			from (select profile from rollups('end', null, null)
+				union select of_profile where of_profile is not null) p (name)
+			order by name),
+		'paused', paused, 'alerts', alerts, 'open', open_reviews,
+		'has_notices', coalesce(paused, alerts, open_reviews -> 'overdue' -> 0) is not null,
+		'totals', to_json(a),
+		'early', case when a.n_days < 3
+			then dashboard_first_days(of_profile, first_day) end,
+		'trends', case when a.n_days >= 3 then (select json_build_object(
+			'days', json_agg(days order by x),
+			'jobs_axis', chart_axis(max(n_jobs), 3, 1, 'count'),
+			'checks_axis', chart_axis(max(greatest(before_percent, after_percent)), 2,
+				1, 'percent'),
+			'cost_axis', chart_axis(max(output_usd), 2, 0.0001, 'usd'),
+			'queue_axis', chart_axis(max(n_open), 2, 1, 'count'),
+			'has_reviews', max(n_open + n_review) > 0) from days) end,
+		'changes', case when a.n_days >= 3 and b.n_jobs > 0 then json_build_object(
+			'released', metric_change(b.n_released, a.n_released, false, 0),
+			'first_rate', metric_change(b.first_rate, a.first_rate, true, 1),
+			'review_rate', metric_change(b.review_rate, a.review_rate, true, -1),
+			'cost', metric_change(b.cost_usd, a.cost_usd, false, 0),
+			'output_cost', metric_change(b.output_usd, a.output_usd, false, -1)) end,
+		'stop_reasons', dashboard_stop_reasons(of_profile, first_day),
+		'wins', dashboard_wins(of_profile, first_day, a.n_days >= 3),
+		'latency', dashboard_latency(of_profile, first_day),
+		'worth', dashboard_worth(of_profile, first_day, review_price_usd),
+		'scores', dashboard_scores(of_profile, first_day))
+	from (select) always
+	left join periods a on a.is_current left join periods b on not b.is_current);
+end $$;
 
 -- ---- privileges ----
 
-grant execute on routine arms, critic_input
-	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant execute on routine margin_below, proportions_differ, variance_of_mean, percentile,
-	panel_outcomes, panel_checks, panel_wins, panel_latency, panel_cost, loop_comparison,
-	dashboard to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on routine top_issues to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_panel_outcomes, v_panel_checks, v_panel_wins, v_panel_latency, v_panel_cost
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine ui_dashboard to draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -98,24 +98,6 @@ left join lateral (
 		as a (figure int, derivation text, supported boolean)
 ) a using (figure);
 
--- The 95% Wilson score interval of the proportion k / n (Wilson 1927).
-create or replace function wilson_bounds(k bigint, n bigint, out low float8, out high float8)
-language sql immutable parallel safe as $$
-	select greatest(0, (center - spread) / (1 + z * z / n)),
-		least(1, (center + spread) / (1 + z * z / n))
-	from (select 1.959964::float8 as z) c
-	cross join lateral (select k / n::float8 + z * z / (2 * n) as center,
-		z * sqrt(k / n::float8 * (1 - k / n::float8) / n + z * z / (4::float8 * n * n))
-			as spread) s
-	where n > 0
-$$;
-
--- The same interval, rounded to permille.
-create or replace function wilson_interval(k bigint, n bigint, out low int, out high int)
-language sql immutable parallel safe as $$
-	select round(1000 * low)::int, round(1000 * high)::int from draftmill.wilson_bounds(k, n)
-$$;
-
 -- One row for each profile version. Versions with the same checks_sha run the same checks on the
 -- same fields, so their results are comparable. issue_names are its checks and its critic's
 -- categories, including the two that the program assigns.
@@ -154,8 +136,6 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine wilson_bounds, wilson_interval
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on routine job_issues, jobs_named
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_profile

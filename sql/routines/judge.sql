@@ -1,4 +1,4 @@
--- Draws samples for `draftmill judge`, records its requests, and computes win rates.
+-- Draws samples for `draftmill judge`, and records its requests and verdicts.
 
 -- Samples up to @max_rows jobs of a batch or, if the batch is null, of today and the previous 7
 -- days. Jobs are ordered by a hash of their number, so the sample is repeatable and a larger one
@@ -98,27 +98,8 @@ join judgment one on one.counts
 join judgment other on other.counts
 	and (other.job_no, other.first_no, other.second_no) = (s.job_no, s.earlier_no, s.later_no);
 
--- The win rate is the proportion of wins among untied pairs, in permille, with its 95% confidence
--- interval. It is significant when the interval excludes one half, that is, when
---   (wins - losses)^2 > z^2 (wins + losses).
--- n_more is the number of additional pairs needed for significance at the current proportions: 0 if
--- the rate is significant, and null if wins and losses are equal. At least 6 untied pairs are
--- required, because five coin tosses all land on the same side one time in 16.
-create or replace function win_rate(n_win bigint, n_tie bigint, n_loss bigint,
-	out rate int, out low int, out high int, out n_more bigint)
-language sql immutable parallel safe as $$
-	select round(1000.0 * n_win / nullif(n_win + n_loss, 0))::int, i.low, i.high,
-		case when n_win <> n_loss then greatest(0, ceil(6.0 * n / (n_win + n_loss)) - n,
-			floor(n * 1.959964 ^ 2 * (n_win + n_loss) / (n_win - n_loss) ^ 2)
-				+ 1 - n)::bigint end
-	from draftmill.wilson_interval(n_win, n_win + n_loss) i,
-		(select n_win + n_tie + n_loss as n) pairs
-$$;
-
 -- ---- privileges ----
 
 grant execute on routine draw_judge_sample, begin_judgment, confirm_judgment, end_judgment
 	to draftmill_worker, draftmill_operator;
-grant execute on routine win_rate
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_judged to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -3,39 +3,6 @@
 -- sample or decide when to stop. So the size follows from the target, no output can be skipped, a
 -- defect is final, and a check that has not met its target stands as long as its outputs do.
 
--- ---- statistics ----
-
--- The one-sided 95% upper confidence bound of a proportion, given @k defects among @n outputs
--- (Clopper and Pearson 1934). It is the rate at which k or fewer defects have a probability of 5%,
--- and is found by bisection. The terms are computed as logarithms, because they would overflow.
-create or replace function defect_bound(k bigint, n bigint) returns float8
-language plpgsql immutable strict as $$
-declare
-	low float8 := 0;
-	high float8 := 1;
-	p float8;
-	ln_choose constant float8[] := array(
-		select coalesce(sum(ln((n - i + 1)::float8 / nullif(i, 0))) over (order by i), 0)
-		from generate_series(0, k) i order by i);
-begin
-	for step in 1..40 loop
-		p := (low + high) / 2;
-		if 0.05 < (select sum(exp(greatest(-700,
-					ln_choose[i + 1] + i * ln(p) + (n - i) * ln(1 - p))))
-				from generate_series(0, k) i) then
-			low := p;
-		else
-			high := p;
-		end if;
-	end loop;
-	return high;
-end $$;
-
--- The smallest sample that meets a target if it has no defect: 59 for 5%, 149 for 2%, 299 for 1%.
-create or replace function spot_check_size(target_percent numeric) returns int
-language sql immutable
-	return ceil(ln(0.05) / ln(1 - target_percent / 100));
-
 -- ---- scores ----
 
 create or replace view v_score as
@@ -283,7 +250,7 @@ end $$;
 
 grant execute on routine start_spot_check to draftmill_worker, draftmill_operator;
 grant execute on routine add_score to draftmill_worker, draftmill_operator, draftmill_reviewer;
-grant execute on routine defect_bound, spot_check_size, is_outdated, stricter_spot_check
+grant execute on routine is_outdated, stricter_spot_check
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_spot_check, v_spot_check_sample
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -27,9 +27,11 @@ enum { ROUTINES_VERSION = 1 };
 	X(routines, provider_batches) \
 	X(routines, outputs) \
 	X(routines, reviews) \
+	X(routines, decisions) \
 	X(routines, holds) \
 	X(routines, evaluations) \
 	X(routines, erasure) \
+	X(routines, statistics) \
 	X(routines, job_views) \
 	X(routines, judge) \
 	X(routines, comparison) \
@@ -40,9 +42,9 @@ enum { ROUTINES_VERSION = 1 };
 	X(routines, measures) \
 	X(routines, rollups) \
 	X(routines, retention) \
-	X(routines, dashboard) \
+	X(routines, reports) \
 	X(routines, alerts) \
-	X(routines, ui_dashboard) \
+	X(routines, dashboard) \
 	X(routines, triggers)
 
 #define EMBED_FILE(folder, name) EMBED(sql_##name, "sql/" #folder "/" #name ".sql");

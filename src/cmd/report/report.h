@@ -20,7 +20,7 @@ void report_full_text(const struct json *report, struct terminal *);
 
 void report_overview(struct terminal *, struct arena *, const struct json *report,
 		     size_t n_issues_max);
-/* For these two, @dashboard is the result of the SQL function dashboard(). */
+/* For these two, @dashboard is the result of the SQL function report_panels(). */
 void report_trends(struct terminal *, struct arena *, const struct json *dashboard);
 /* Compares the loop with one-shot mode, if any job has gone through the loop. */
 void report_worth(struct terminal *, struct arena *, const struct json *dashboard);

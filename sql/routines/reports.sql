@@ -1,0 +1,290 @@
+-- The metrics that `draftmill report` shows, computed from the daily rollups.
+--
+-- Each panel is a function of a batch and a profile (null means all), plus a view over all jobs.
+-- It returns rows for each week that has jobs. Weeks begin on Monday, UTC. `changed` is true if a
+-- week differs significantly, at the 95% level, from the most recent earlier week with data.
+
+-- ---- the five panels ----
+
+-- Outcomes by week. n_automatic of the week's n_jobs released an output without review, and
+-- `changed` refers to that proportion.
+create or replace function panel_outcomes(of_batch text default null, of_profile text default null)
+returns table (week date, outcome text, stop_reason text, n bigint, percent float8, n_jobs bigint,
+	n_automatic bigint, automatic_percent float8, changed boolean) language sql stable as $$
+	with ends as (
+		select draftmill.week_of(day) as week, kind as outcome, item as stop_reason,
+			sum(n) as n
+		from draftmill.rollups('end', of_batch, of_profile)
+		where not draftmill.is_canceled_or_superseded(item) group by 1, 2, 3),
+	weeks as (
+		select week, sum(n) as n_jobs,
+			sum(n * (outcome in ('passed', 'direct'))::int) as n_automatic
+		from ends group by 1)
+	select week, outcome, stop_reason, n, 100 * n / n_jobs, n_jobs, n_automatic,
+		100 * n_automatic / n_jobs, changed
+	from ends join (
+		select *, draftmill.proportions_differ(n_automatic, n_jobs,
+			lag(n_automatic) over w, lag(n_jobs) over w)
+			as changed
+		from weeks window w as (order by week)) compared using (week)
+$$;
+
+-- Drafts with a failed check before and after the loop. `changed` refers to either proportion; 2.24
+-- standard deviations give 95% confidence for the two tests together.
+create or replace function panel_checks(of_batch text default null, of_profile text default null)
+returns table (week date, n_outputs bigint, n_before bigint, n_after bigint, before_percent float8,
+	after_percent float8, changed boolean) language sql stable as $$
+	select *, 100 * n_before / n, 100 * n_after / n,
+		draftmill.proportions_differ(n_before, n, lag(n_before) over w, lag(n) over w, 2.24)
+		or draftmill.proportions_differ(n_after, n, lag(n_after) over w, lag(n) over w,
+			2.24)
+	from (select draftmill.week_of(day) as week, sum(n) as n,
+			sum(n * (kind = 'failing')::int) as n_before,
+			sum(n * (item = 'failing')::int) as n_after
+		from draftmill.rollups('checks', of_batch, of_profile) group by 1) weeks
+	window w as (order by week)
+$$;
+
+-- The judge's verdicts on final versus first drafts, by the week in which the job was received. See
+-- win_rate() for the rate and n_more.
+create or replace function panel_wins(of_batch text default null, of_profile text default null)
+returns table (week date, n_win bigint, n_tie bigint, n_loss bigint, win_percent float8,
+	low_percent float8, high_percent float8, n_more bigint, changed boolean)
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select weeks.*, r.rate / 10.0, r.low / 10.0, r.high / 10.0, r.n_more,
+		draftmill.proportions_differ(n_win, n_win + n_loss, lag(n_win) over w,
+			lag(n_win + n_loss) over w)
+	from (select draftmill.week_of((at at time zone 'UTC')::date) as week,
+			count(*) filter (where result = 'win') as n_win,
+			count(*) filter (where result = 'tie') as n_tie,
+			count(*) filter (where result = 'loss') as n_loss
+		from draftmill.v_judged
+		where kind = 'loop' and (of_batch is null or batch = of_batch)
+			and (of_profile is null or profile = of_profile)
+		group by 1) weeks, draftmill.win_rate(n_win, n_tie, n_loss) r
+	window w as (order by week)
+$$;
+
+-- The p95 latency of a call, by role. The stage `job` is a job's active time, which excludes pauses
+-- and queue time. `changed` requires a difference of 10% and disjoint confidence intervals.
+create or replace function panel_latency(of_batch text default null, of_profile text default null)
+returns table (week date, stage text, n bigint, p95_ms bigint, changed boolean)
+language sql stable as $$
+	select week, stage, n, p95, case when n >= 30 and lag(n) over w >= 30 then
+		abs(p95 - lag(p95) over w) >= lag(p95) over w / 10.0
+		and (low > lag(high) over w or high < lag(low) over w) end
+	from (select week, stage, sum(n) as n,
+			draftmill.percentile(0.95, array_agg(n), array_agg(largest)) as p95,
+			draftmill.percentile(0.95, array_agg(n), array_agg(largest), -1.96) as low,
+			draftmill.percentile(0.95, array_agg(n), array_agg(largest), 1.96) as high
+		from (select day as week, kind as stage, sum(n) as n, max(largest) as largest
+			from draftmill.rollups('time', of_batch, of_profile)
+			group by 1, 2, bin) bins
+		group by 1, 2) weeks
+	window w as (partition by stage order by week)
+$$;
+
+-- The mean cost of a job including all rounds, and of its first draft alone. Jobs that came with a
+-- draft are excluded. `changed` requires a difference of 10%.
+create or replace function panel_cost(of_batch text default null, of_profile text default null)
+returns table (week date, n_jobs bigint, job_usd float8, one_shot_usd float8,
+	changed boolean) language sql stable as $$
+	select week, n, job / 1e6, one_shot / 1e6, case when n >= 30 and lag(n) over w >= 30 then
+		abs(job - lag(job) over w) >= lag(job) over w / 10
+		and abs(job - lag(job) over w) > 1.96 * sqrt(variance + lag(variance) over w) end
+	from (select draftmill.week_of(day) as week, sum(n) filter (where kind = 'job') as n,
+			sum(total) filter (where kind <> 'one_shot')
+				/ sum(n) filter (where kind = 'job') as job,
+			sum(total) filter (where kind = 'one_shot')
+				/ sum(n) filter (where kind = 'job') as one_shot,
+			draftmill.variance_of_mean(sum(n) filter (where kind = 'job'),
+				sum(total) filter (where kind = 'job'),
+				sum(squares) filter (where kind <> 'one_shot')) as variance
+		from draftmill.rollups('cost', of_batch, of_profile) group by 1) weeks
+	where n > 0
+	window w as (order by week)
+$$;
+
+create or replace view v_panel_outcomes as select * from panel_outcomes();
+
+create or replace view v_panel_checks as select * from panel_checks();
+
+create or replace view v_panel_wins as select * from panel_wins();
+
+create or replace view v_panel_latency as select * from panel_latency();
+
+create or replace view v_panel_cost as select * from panel_cost();
+
+-- ---- is the loop worth it? ----
+
+-- Two rows for the same jobs: what one-shot mode would have made of their first drafts, and what
+-- the loop did. A review costs @review_price_usd. It covers the jobs that ended on or after
+-- @since, or all if that is null, and has no rows if there are none. sql/README.md defines the
+-- columns.
+create or replace function loop_comparison(review_price_usd numeric, of_batch text default null,
+	of_profile text default null, since date default null)
+returns table (mode text, n_released bigint, n_reviews bigint, n_defects bigint,
+	model_usd numeric, review_usd numeric, total_usd numeric)
+language sql stable set search_path = draftmill set jit = off as $$
+	select *, trim_scale(n_reviews * review_price_usd),
+		trim_scale(model_usd + n_reviews * review_price_usd)
+	from (select kind, sum(n * (item = 'released')::int),
+			sum(n * (item = 'review')::int) as n_reviews,
+			sum(total * (item <> 'cost')::int),
+			trim_scale(sum(total * (item = 'cost')::int) / 1e6) as model_usd
+		from rollups('loop', of_batch, of_profile)
+		where day >= coalesce(since, '-infinity') and profile_sha not in
+			(select profile_sha from v_profile where mode = 'oneshot')
+		group by kind) modes
+	order by kind desc
+$$;
+
+-- All of the above from one snapshot, newest week first, for src/cmd/report/panels.c.
+create or replace function report_panels(of_batch text, of_profile text, review_price_usd numeric)
+returns json
+language plpgsql stable set search_path = draftmill set jit = off set work_mem = '32MB'
+set plan_cache_mode = force_custom_plan as $$
+begin
+	return (select json_build_object('this_week', week_of((now() at time zone 'UTC')::date),
+		'ends', array(select p from panel_outcomes(of_batch, of_profile) p
+			order by week desc, n desc, stop_reason),
+		'checks', array(select p from panel_checks(of_batch, of_profile) p
+			order by week desc),
+		'wins', array(select p from panel_wins(of_batch, of_profile) p order by week desc),
+		'times', array(select p from panel_latency(of_batch, of_profile) p
+			order by week desc, stage),
+		'cost', array(select p from panel_cost(of_batch, of_profile) p order by week desc),
+		'review_price_usd', trim_scale(review_price_usd),
+		'comparison', (select json_object_agg(mode, c)
+			from loop_comparison(review_price_usd, of_batch, of_profile) c),
+		'n_ended', coalesce(sum(n), 0),
+		'n_needs_review', coalesce(sum(n) filter (where kind = 'escalated'), 0) - (
+			select coalesce(sum(n), 0) from rollups('review', of_batch, of_profile)
+			where kind = 'replaced' and bin = 0), -- a later round was not counted
+		'cost_usd', (select trim_scale(coalesce(sum(total), 0) / 1e6)
+			from rollups('usage', of_batch, of_profile)
+			where kind = 'cost'))
+	from rollups('end', of_batch, of_profile) where not is_canceled_or_superseded(item));
+end $$;
+
+-- ---- top issues ----
+
+-- The @n_wanted issues that most jobs had in any draft, for a batch and a profile (null means all).
+-- The example is a flagged passage of a recent job, with the check's message or the suggested fix
+-- as its note. Either may be null, and both are untrusted text. The counts come from the rollups,
+-- which also point to the examples, so the time does not depend on the number of jobs.
+create or replace function top_issues(of_batch text default null, of_profile text default null,
+	n_wanted int default 10)
+returns table (source text, name text, n_jobs bigint, n_reviews bigint, job_no bigint,
+	draft_no smallint, at int, length int, passage text, note text)
+language sql stable set search_path = draftmill set jit = off as $$
+	select kind, item, n_jobs, n_reviews, example.*
+	from (select kind, item, sum(n) as n_jobs, sum(total) as n_reviews,
+			(array_agg(distinct largest order by largest desc))[:16] as recent
+		from rollups('top_issue', of_batch, of_profile)
+		group by 1, 2 having sum(n) > 0 order by 3 desc, 4 desc, 1, 2 limit n_wanted) top
+	left join lateral (
+		select i.job_no, i.draft_no, i.at, i.length,
+			(select convert_from(substr(convert_to(body, 'UTF8'), i.at + 1,
+					nullif(i.length, 0)), 'UTF8')
+				from draft d where d.job_no = number and d.draft_no = i.draft_no),
+			note
+		from unnest(recent) as number,
+			lateral (select issue_names from v_profile where profile_sha =
+				(select profile_sha from job where job_no = number) offset 0) p,
+			lateral (select * from job_issues(number, number) offset 0) i
+		where source = kind
+			and item = case when name = any(issue_names) then name else generic_name end
+		order by exists (select from replacement where job_no = number),
+			(i.at >= 0 and i.length > 0) is not true, number desc, i.draft_no, i.at
+		limit 1) example on true
+	order by 3 desc, 4 desc, 1, 2
+$$;
+
+-- ---- comparing profile versions ----
+
+-- The arms of A/B tests for a batch, or for all jobs if null, with one row per profile version.
+-- Proportions are in permille of finished jobs, with intervals. "Delivered" is passed or direct.
+create or replace function arms(of_batch text)
+returns table (profile text, arm text, profile_sha bytea,
+	n_jobs bigint, n_open bigint, n_passed bigint, n_direct bigint, n_escalated bigint,
+	n_failed bigint, delivered_permille int, delivered_low int, delivered_high int,
+	n_drafted bigint, n_failed_before bigint, n_failed_after bigint, failed_after_permille int,
+	failed_after_low int, failed_after_high int, input_tokens bigint, output_tokens bigint,
+	cost_usd numeric, cost_usd_per_job numeric, p95_ms bigint)
+language sql stable set search_path = draftmill set jit = off as $$
+	with bins as (
+		select profile, arm, profile_sha, measure, kind, item, sum(n) as n,
+			sum(total) as total, max(largest) as largest
+		from (select * from rollups('end', of_batch, null)
+			union all select * from rollups('checks', of_batch, null)
+			union all select * from rollups('usage', of_batch, null)
+			union all select * from rollups('wall_time', of_batch, null)
+				where kind = 'elapsed') s
+		where arm <> '' group by 1, 2, 3, 4, 5, 6, bin
+		union all
+		select profile, arm, profile_sha, 'open', '', '', count(*), 0, 0 from v_running
+		where arm is not null and round = 0 and (of_batch is null or batch = of_batch)
+		group by 1, 2, 3),
+	counted as (
+		select profile, arm, profile_sha,
+			sum(n * (measure = 'end')::int)::bigint as n_ended,
+			sum(n * (measure = 'open')::int)::bigint as n_open,
+			sum(n * (kind = 'passed')::int)::bigint as n_passed,
+			sum(n * (kind = 'direct')::int)::bigint as n_direct,
+			sum(n * (kind = 'escalated')::int)::bigint as n_escalated,
+			sum(n * (kind = 'failed')::int)::bigint as n_failed,
+			sum(n * (measure = 'checks')::int)::bigint as n_drafted,
+			sum(n * (kind = 'failing')::int)::bigint as n_failed_before,
+			sum(n * (item = 'failing')::int)::bigint as n_failed_after,
+			sum(total * (kind = 'input_tokens')::int)::bigint as input_tokens,
+			sum(total * (kind = 'output_tokens')::int)::bigint as output_tokens,
+			sum(total * (kind = 'cost')::int)::bigint as cost,
+			percentile(0.95, array_agg(n) filter (where kind = 'elapsed'),
+				array_agg(largest) filter (where kind = 'elapsed')) as p95_ms
+		from bins group by 1, 2, 3)
+	select profile, arm, profile_sha, n_ended + n_open, n_open, n_passed, n_direct, n_escalated,
+		n_failed, 1000 * (n_passed + n_direct) / nullif(n_ended, 0), d.low, d.high,
+		n_drafted, n_failed_before, n_failed_after,
+		1000 * n_failed_after / nullif(n_drafted, 0),
+		r.low, r.high, input_tokens, output_tokens, trim_scale(cost / 1e6),
+		round(cost / 1e6 / nullif(n_ended, 0), 6), p95_ms
+	from counted, wilson_interval(n_passed + n_direct, n_ended) d,
+		wilson_interval(n_failed_after, n_drafted) r
+$$;
+
+-- The critic's input tokens per call, by profile version, for a batch or (if null) all jobs.
+--   baseline         the mean of the version's first 20 calls, or of all if there are fewer
+--   first, later     a job's first critique, and its subsequent ones
+--   growth_permille  the mean of the last day with jobs, relative to the baseline
+create or replace function critic_input(of_batch text) returns table (profile text, arm text,
+	profile_sha bytea, n_calls bigint, baseline bigint, mean bigint, first_mean bigint,
+	later_mean bigint, last_day date, last_day_mean bigint, growth_permille bigint)
+language sql stable set search_path = draftmill set jit = off as $$
+	select profile, nullif(arm, ''), profile_sha, n_calls, baseline, mean, first_mean,
+		later_mean, last_day, last_day_mean, 1000 * last_day_mean / nullif(baseline, 0)
+	from (select profile, arm, profile_sha, last_day, sum(n) as n_calls,
+			sum(total) / sum(n) as mean,
+			sum(total) filter (where kind = 'first')
+				/ sum(n) filter (where kind = 'first') as first_mean,
+			sum(total) filter (where kind = 'later')
+				/ sum(n) filter (where kind = 'later') as later_mean,
+			round(sum(total) filter (where day = last_day)
+				/ sum(n) filter (where day = last_day)) as last_day_mean
+		from (select *, max(day) over (partition by profile_sha, arm) as last_day
+			from rollups('critic_input', of_batch, null)) days
+		group by 1, 2, 3, 4) versions
+	left join critic_input_baseline stored using (profile_sha),
+		coalesce(stored.input_tokens,
+			(first_critic_input(profile_sha)).input_tokens) as baseline
+$$;
+
+-- ---- privileges ----
+
+grant execute on routine report_panels, top_issues, arms, critic_input
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine panel_outcomes, panel_checks, panel_wins, panel_latency, panel_cost,
+	loop_comparison
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_panel_outcomes, v_panel_checks, v_panel_wins, v_panel_latency, v_panel_cost
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
