@@ -179,28 +179,17 @@ begin
 	end if;
 end $$;
 
--- Makes a provider batch from the group of the waiting call @oldest, and returns its number, or
--- null if no call fits the budgets. Later steps go first, so that money buys finished outputs.
-create or replace function gather(oldest batch_call, max_rows int, max_bytes bigint) returns bigint
+-- Chooses and locks calls from the group of the waiting call @oldest. They reserve at most
+-- @available, unless that is null. Later steps go first, so that money buys finished outputs.
+create or replace function lock_waiting_calls(oldest batch_call, max_rows int, max_bytes bigint,
+	available numeric, out jobs bigint[], out is_full boolean)
 language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
-declare
-	available constant numeric := least(batch_api_budget(oldest.batch, oldest.reserved),
-		batch_api_budget(null, oldest.reserved));
-	n_rows_max constant int := row_limit(oldest.model_key, max_rows);
-	jobs bigint[];
-	is_full boolean;
-	number bigint;
-	total bigint;
 begin
-	if available < oldest.reserved then
-		perform pause_if_spent(oldest.batch, oldest.reserved);
-		return null;
-	end if;
 	select array_agg(job_no order by n)
 			filter (where fits and (money > available) is not true),
 		not bool_and(fits) into jobs, is_full
 	from (select job_no, row_number() over w as n, sum(reserved) over w as money,
-			row_number() over w <= n_rows_max and sum(bytes + 256) over w <= max_bytes
+			row_number() over w <= max_rows and sum(bytes + 256) over w <= max_bytes
 				as fits
 		from batch_call
 		where provider_batch_no is null and batch = oldest.batch
@@ -217,6 +206,27 @@ begin
 	loop
 		jobs := trim_array(jobs, 1);
 	end loop;
+end $$;
+
+-- Makes a provider batch from the group of the waiting call @oldest, and returns its number, or
+-- null if no call fits the budgets.
+create or replace function gather(oldest batch_call, max_rows int, max_bytes bigint) returns bigint
+language plpgsql set search_path = draftmill, pg_temp set plan_cache_mode = force_custom_plan as $$
+declare
+	available constant numeric := least(batch_api_budget(oldest.batch, oldest.reserved),
+		batch_api_budget(null, oldest.reserved));
+	n_rows_max constant int := row_limit(oldest.model_key, max_rows);
+	jobs bigint[];
+	is_full boolean;
+	number bigint;
+	total bigint;
+begin
+	if available < oldest.reserved then
+		perform pause_if_spent(oldest.batch, oldest.reserved);
+		return null;
+	end if;
+	select * into jobs, is_full
+	from lock_waiting_calls(oldest, n_rows_max, max_bytes, available);
 	if cardinality(jobs) = 0 then
 		return null;
 	end if;
@@ -360,6 +370,9 @@ begin
 	return true;
 end $$;
 
+-- ---- the collector's reports ----
+-- The functions with `inout p` change only that copy of the locked row. release_claim() stores it.
+
 -- Ends the calls that a provider batch has left, and settles the rest of its reservation.
 --   not_run  They cost nothing. Their jobs record the attempt, and ask again.
 --   lost     The same, but they are charged in full, unless they are marked as not run.
@@ -394,11 +407,142 @@ begin
 	end if;
 end $$;
 
--- When to try again after the provider has run nothing @n_failures times in a row.
-create or replace function batch_api_backoff(n_failures int) returns timestamptz
-language sql stable as $$
-	select now() + least(2 ^ least(n_failures - 1, 10), 600) * interval '1 second'
+-- Records that the provider has run nothing, which delays the model's next provider batch.
+create or replace function count_failure(inout p provider_batch, why text)
+language plpgsql stable as $$
+begin
+	p.retry_at := now() + least(2 ^ least(p.n_failures, 10), 600) * interval '1 second';
+	p.n_failures := p.n_failures + 1;
+	p.rejection := why;
+end $$;
+
+-- The provider will run no row. If it names one, counting from 0, that request goes live, where its
+-- error can be diagnosed. Otherwise @row_no is -1.
+create or replace function reject_provider_batch(inout p provider_batch, row_no bigint, why text)
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	perform store_batch_rows(p.provider_batch_no, p.claim_no, array[job_no], '{400}', '{""}',
+		'{""}', '{t}', '{0}')
+	from (select job_no from batch_call
+		where provider_batch_no = p.provider_batch_no and result is null and row_no >= 0
+		order by job_no offset greatest(row_no, 0) limit 1) named;
+	p := count_failure(end_provider_batch(p, null, null), why);
+end $$;
+
+-- All results are stored. @cost is that of all rows, or null if it is unknown.
+create or replace function finish_provider_batch(inout p provider_batch, cost bigint, why text)
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	settled constant bigint := p.spent;
+begin
+	p := end_provider_batch(p, 'not_run',
+		format('provider batch %s ended without running this request%s', p.id,
+			': ' || why));
+	if cost >= 0 then -- jobs that have stopped left their whole reservation
+		p.spent := least(p.spent, greatest(settled, cost));
+	end if;
+	if p.n_stored = 0 then
+		p := count_failure(p, concat('the provider ran no request', ': ' || why));
+	end if;
+end $$;
+
+-- Gives up on a provider batch that cannot be found, and charges it in full.
+create or replace function abandon_provider_batch(p provider_batch, why text) returns provider_batch
+language sql set search_path = draftmill, pg_temp as $$
+	select end_provider_batch(p, 'lost', case p.state
+		when 'creating' then format('the response to the creation of provider batch %s was '
+			'lost, and the batch was not found; it may have been billed, so it is '
+			'charged', p.name)
+		else format('provider batch %s may have been billed, so it is charged: %s', p.id,
+			coalesce(why, 'the provider no longer has it')) end)
 $$;
+
+-- The guessed id is someone else's batch, so the search starts again without it.
+create or replace function discard_guess(inout p provider_batch) language plpgsql stable as $$
+begin
+	p.wrong_guesses := p.wrong_guesses || p.id;
+	p.state := 'creating';
+	p.id := null;
+	p.is_guess := false;
+	p.missing_since := null;
+	p.due_at := now();
+end $$;
+
+-- Whether the stored results of a provider batch that has ended lack some of the @n_billed rows.
+-- A guess is not confirmed until a row is stored.
+create or replace function lacks_results(p provider_batch, n_billed bigint) returns boolean
+language sql stable set search_path = draftmill, pg_temp as $$
+	select p.is_guess or (n_billed > p.n_succeeded and exists (select from batch_call
+		where provider_batch_no = p.provider_batch_no and result is null
+			and http_status is null))
+$$;
+
+-- Whether to stop asking for a provider batch after this @event. Providers deny knowing batches and
+-- results that are minutes old, so absence takes time.
+create or replace function is_gone(p provider_batch, event text) returns boolean
+language sql stable as $$
+	select p.state in ('creating', 'running') and case event
+		when 'missing' then p.missing_since < now()
+			- interval '1 minute' * case p.state when 'creating' then 5 else 10 end
+		when 'error' then p.sent_at < now() - interval '7 days' end
+$$;
+
+-- Stores the new state of a provider batch, and ends the claim on it.
+create or replace function release_claim(p provider_batch) returns void
+language sql set search_path = draftmill, pg_temp as $$
+	update provider_batch set (worker_id, claim_no, state, id, is_guess, wrong_guesses, files,
+			reserved, spent, due_at, missing_since, error, is_queue_full, n_failures,
+			retry_at, rejection, is_validated)
+		= (null, p.claim_no + 1, p.state, p.id, p.is_guess, p.wrong_guesses, p.files,
+			p.reserved, p.spent, p.due_at, p.missing_since, p.error, p.is_queue_full,
+			p.n_failures, p.retry_at, p.rejection, p.is_validated)
+	where provider_batch_no = p.provider_batch_no
+$$;
+
+-- The state of a provider batch after an event that ends the claim.
+create or replace function apply_report(inout p provider_batch, event text, count bigint,
+	cost bigint, new_id text, why text)
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	gives_up boolean;
+begin
+	if event = 'foreign' and not p.is_guess then
+		event := 'ended';
+	end if;
+	if event = 'ended' and lacks_results(p, count) then
+		event := 'missing';
+		why := 'its results lack responses that the provider has counted';
+	end if;
+	p.missing_since := case event when 'missing' then coalesce(p.missing_since, now())
+		when 'error' then p.missing_since end;
+	gives_up := is_gone(p, event);
+	if gives_up and count between 1 and p.n_succeeded then -- only the errors are missing
+		event := 'ended';
+	end if;
+	p.is_validated := p.is_validated or (event = 'pending' and count > 0);
+	p.error := case when event in ('error', 'rejected') then why end;
+	p.due_at := now() + least(interval '1 minute',
+		greatest(interval '1 second', (now() - p.created_at) / 10));
+
+	if p.is_guess and (event = 'foreign' or gives_up) then
+		p := discard_guess(p);
+	elsif event in ('created', 'guessed') then
+		p.state := 'running';
+		p.id := new_id;
+		p.is_guess := event = 'guessed';
+	elsif event = 'sending' then -- which was not allowed
+		p := end_provider_batch(p, null, null);
+	elsif event in ('rejected', 'queue_full') then
+		p := reject_provider_batch(p, count, why);
+		p.is_queue_full := event = 'queue_full';
+	elsif event = 'ended' then
+		p := finish_provider_batch(p, cost, why);
+	elsif gives_up then
+		p := abandon_provider_batch(p, why);
+	elsif event = 'deleted' then
+		p.state := 'closed';
+	end if;
+end $$;
 
 -- Applies what a collector has seen; `struct provider_batch_report` in include/db/fleet/collect.h
 -- describes the events. Each one ends the claim, except a `sending` that is allowed. Returns
@@ -408,9 +552,6 @@ create or replace function report_provider_batch(number bigint, claim bigint, co
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	p provider_batch;
-	settled bigint;
-	is_open boolean;
-	is_gone boolean;
 begin
 	select * into p from provider_batch
 		where provider_batch_no = number and claim_no = claim for update;
@@ -426,84 +567,8 @@ begin
 			n_rows = count, files = p.files where provider_batch_no = number;
 		return true;
 	end if;
-
-	-- Providers deny knowing batches and results that are minutes old, so absence takes time.
-	if event = 'foreign' and not p.is_guess then
-		event := 'ended';
-	end if;
-	is_open := exists (select from batch_call
-		where provider_batch_no = number and result is null and http_status is null);
-	if event = 'ended' and (p.is_guess or (is_open and count > p.n_succeeded)) then
-		event := 'missing';
-		why := 'its results lack responses that the provider has counted';
-	end if;
-	p.missing_since := case event when 'missing' then coalesce(p.missing_since, now())
-		when 'error' then p.missing_since end;
-	is_gone := p.state in ('creating', 'running') and case event
-		when 'missing' then p.missing_since < now() - interval '1 minute'
-			* case p.state when 'creating' then 5 else 10 end
-		when 'error' then p.sent_at < now() - interval '7 days' end;
-	if is_gone and count between 1 and p.n_succeeded then -- only the errors are missing
-		event := 'ended';
-	end if;
-	p.is_validated := p.is_validated or (event = 'pending' and count > 0);
-	p.error := case when event in ('error', 'rejected') then why end;
-	p.due_at := now() + least(interval '1 minute',
-		greatest(interval '1 second', (now() - p.created_at) / 10));
-
-	if p.is_guess and (event = 'foreign' or is_gone) then
-		p.wrong_guesses := p.wrong_guesses || p.id;
-		p.state := 'creating';
-		p.id := null;
-		p.is_guess := false;
-		p.missing_since := null;
-		p.due_at := now();
-	elsif event in ('created', 'guessed') then
-		p.state := 'running';
-		p.id := new_id;
-		p.is_guess := event = 'guessed';
-	elsif event = 'sending' then
-		p := end_provider_batch(p, null, null);
-	elsif event in ('rejected', 'queue_full') then
-		-- A request that the provider names goes live, where its error can be diagnosed.
-		perform store_batch_rows(number, claim, array[job_no], '{400}', '{""}', '{""}',
-			'{t}', '{0}')
-		from (select job_no from batch_call where provider_batch_no = number
-			and result is null and count >= 0 order by job_no
-			offset greatest(count, 0) limit 1) named;
-		p := end_provider_batch(p, null, null);
-		p.is_queue_full := event = 'queue_full';
-		p.n_failures := p.n_failures + 1;
-		p.retry_at := batch_api_backoff(p.n_failures);
-		p.rejection := why;
-	elsif event = 'ended' then
-		settled := p.spent;
-		p := end_provider_batch(p, 'not_run', format('provider batch %s ended without '
-			'running this request%s', p.id, ': ' || why));
-		if cost >= 0 then -- jobs that have stopped left their whole reservation
-			p.spent := least(p.spent, greatest(settled, cost));
-		end if;
-		if p.n_stored = 0 then
-			p.n_failures := p.n_failures + 1;
-			p.retry_at := batch_api_backoff(p.n_failures);
-			p.rejection := concat('the provider ran no request', ': ' || why);
-		end if;
-	elsif is_gone then
-		p := end_provider_batch(p, 'lost', case p.state when 'creating' then format(
-			'the response to the creation of provider batch %s was lost, and the '
-			'batch was not found; it may have been billed, so it is charged', p.name)
-			else format('provider batch %s may have been billed, so it is charged: %s',
-				p.id, coalesce(why, 'the provider no longer has it')) end);
-	elsif event = 'deleted' then
-		p.state := 'closed';
-	end if;
-	update provider_batch set (worker_id, claim_no, state, id, is_guess, wrong_guesses, files,
-			reserved, spent, due_at, missing_since, error, is_queue_full, n_failures,
-			retry_at, rejection, is_validated)
-		= (null, claim + 1, p.state, p.id, p.is_guess, p.wrong_guesses, p.files, p.reserved,
-			p.spent, p.due_at, p.missing_since, p.error, p.is_queue_full, p.n_failures,
-			p.retry_at, p.rejection, p.is_validated)
-	where provider_batch_no = number;
+	p := apply_report(p, event, count, cost, new_id, why);
+	perform release_claim(p);
 	return false;
 end $$;
 
