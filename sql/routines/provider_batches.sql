@@ -581,6 +581,22 @@ $$;
 
 -- ---- what people see ----
 
+-- The jobs that wait for a provider batch and need an operator, because the provider keeps failing
+-- or their batch is paused. They count as parked, for the alert on that metric. Unlike
+-- v_provider_wait, this reads a bounded number of calls, and stays above 0 during a retry.
+create or replace function count_blocked_batch_calls() returns bigint
+language sql stable security definer set search_path = draftmill, pg_temp as $$
+	select (select coalesce(sum(n_rows - n_stored), 0) from provider_batch
+			where state in ('gathered', 'creating', 'running')
+				and (error is not null or (n_failures > 0 and state <> 'running')))
+		+ (select count(*) from waiting_groups() g, last_provider_batch(g.model_key) l,
+			lateral (select from batch_call c where c.provider_batch_no is null
+				and c.batch = g.batch and c.model_key = g.model_key
+				order by c.queued_at limit 10000) waiting
+			where not batch_is_running(g.batch)
+				or (l.rejection is not null and not l.is_queue_full))
+$$;
+
 -- What the batch calls of each batch are waiting for. Jobs without a batch have a null batch.
 --   gathering   more calls, so that the provider batch is large; or a worker to create it
 --   budget      open provider batches to return the unused part of their reservations
@@ -616,7 +632,8 @@ group by batch, waiting_for;
 
 grant execute on routine add_batch_calls, take_batch_call, end_batch_calls, provider_batch_is_due,
 	claim_provider_batch, must_cancel, other_provider_batches, batch_requests, store_batch_rows,
-	report_provider_batch, provider_batch_is_closing to draftmill_worker;
+	report_provider_batch, provider_batch_is_closing, count_blocked_batch_calls
+	to draftmill_worker;
 grant execute on routine waiting_groups, last_provider_batch, batch_api_budget
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_provider_wait
