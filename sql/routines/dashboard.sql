@@ -233,6 +233,26 @@ returns json language sql stable as $$
 	from rollups('review', null, of_profile) where day >= first_day
 $$;
 
+-- The batches that are paused for their budget, with the number of jobs that wait.
+create or replace function dashboard_paused(of_profile text) returns json language sql stable as $$
+	select json_agg(p order by age_s desc) from (
+		select batch, count(*) as n, date_part('epoch', now() - changed_at) as age_s
+		from batch b, lateral (select profile, baseline_no from v_running
+			where batch = b.batch offset 0) r
+		where state = 'paused' and reason = 'budget' and baseline_no is null
+			and (of_profile is null or profile = of_profile)
+		group by batch) p
+$$;
+
+-- The options of the profile menu. The chosen one is always among them.
+create or replace function dashboard_profiles(of_profile text) returns json[]
+language sql stable as $$
+	select array(select json_build_object('name', name, 'is_chosen', name = of_profile)
+		from (select profile from rollups('end', null, null)
+			union select of_profile where of_profile is not null) p (name)
+		order by name)
+$$;
+
 -- ---- the page ----
 
 -- Everything that the page shows, from one snapshot. In a chart, x is a day from 0 to 29.
@@ -243,13 +263,7 @@ set plan_cache_mode = force_custom_plan as $$
 declare
 	first_day constant date := current_date - 29;
 	open_reviews constant json := dashboard_open_reviews(of_profile);
-	paused constant json := (select json_agg(p order by age_s desc) from (
-		select batch, count(*) as n, date_part('epoch', now() - changed_at) as age_s
-		from batch b, lateral (select profile, baseline_no from v_running
-			where batch = b.batch offset 0) r
-		where state = 'paused' and reason = 'budget' and baseline_no is null
-			and (of_profile is null or profile = of_profile)
-		group by batch) p);
+	paused constant json := dashboard_paused(of_profile);
 	alerts constant json := (select json_agg(a order by profile, alert) from v_quality_alert a
 		where of_profile is null or profile = of_profile);
 begin
@@ -280,11 +294,7 @@ begin
 		where n_jobs > 0)
 	select json_build_object(
 		'first_day', first_day, 'middle_day', first_day + 14, 'last_day', current_date,
-		'profiles', array(select json_build_object('name', name,
-				'is_chosen', name = of_profile)
-			from (select profile from rollups('end', null, null)
-				union select of_profile where of_profile is not null) p (name)
-			order by name),
+		'profiles', dashboard_profiles(of_profile),
 		'paused', paused, 'alerts', alerts, 'open', open_reviews,
 		'has_notices', coalesce(paused, alerts, open_reviews -> 'overdue' -> 0) is not null,
 		'totals', to_json(a),

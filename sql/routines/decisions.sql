@@ -74,35 +74,36 @@ language sql stable as $$
 	where job_no = number and c ->> 'overridable' = 'false'
 $$;
 
--- Returns {reason, message} if @d must be refused, or null if it is valid.
-create or replace function validate_decision(d decision, has_edit boolean, field_names text[])
-returns text[] language plpgsql as $$
+-- The names of the hard checks that a draft fails and that @override does not name, or null.
+create or replace function failed_hard_checks(reviewed draft, override text) returns text
+language sql stable as $$
+	select string_agg(c ->> 'name', ', ') from json_array_elements(reviewed.checks::json) c
+	where c ->> 'hard' = 'true' and c ->> 'status' = 'failed'
+		and not coalesce(override, '[]')::jsonb ? (c ->> 'name')
+$$;
+
+create or replace function failed_checks_message(checks text) returns text
+language sql immutable as $$
+	select 'These hard checks fail: ' || checks
+		|| '. Fix the text, or name them in `override` if they allow it.'
+$$;
+
+-- The next two functions return {reason, message} if decision @d must be refused, or else null.
+-- This one checks that it is the first decision on an open review, and about the right draft.
+create or replace function validate_review(d decision, reviewed draft) returns text[]
+language plpgsql as $$
 declare
 	first constant decision := current_decision(d.job_no);
-	closed constant text :=
-		coalesce((select reason from review_end where job_no = d.job_no),
-			review_blocker(d.job_no));
-	ended outcome;
-	reviewed draft;
-	failed text;
-	forbidden text;
+	closed constant text := coalesce((select reason from review_end where job_no = d.job_no),
+		review_blocker(d.job_no));
 begin
-	select * into ended from outcome where job_no = d.job_no;
-	select * into reviewed from draft where job_no = d.job_no and draft_no = ended.draft_no;
-	select string_agg(c ->> 'name', ', ') into failed
-	from json_array_elements(reviewed.checks::json) c
-	where c ->> 'hard' = 'true' and c ->> 'status' = 'failed'
-		and not coalesce(d.override, '[]')::jsonb ? (c ->> 'name');
-	if d.override is not null then
-		select string_agg(distinct name, ', ') into forbidden
-		from checks_without_override(d.job_no) as name where d.override::jsonb ? name;
-	end if;
 	return case
 	when coalesce(d.verdict, '') not in ('approve', 'edit', 'reject', 'revise') then
 		array['no_verdict', 'The verdict must be approve, edit, reject or revise.']
 	when not is_name(d.reviewer) then
 		array['invalid', 'The reviewer must be a name of 1 to 200 characters on one line.']
-	when ended.outcome is distinct from 'escalated' or closed = 'evaluation' then
+	when (select outcome from outcome where job_no = d.job_no) is distinct from 'escalated'
+		or closed = 'evaluation' then
 		array['no_review', 'This job_no is not the number of an escalated job.']
 	when first.n is not null then
 		array['already_decided',
@@ -111,6 +112,22 @@ begin
 	when d.draft_sha is distinct from sha256(hash_field(coalesce(reviewed.body::text, ''))) then
 		array['text_mismatch',
 			'`draft_sha256` does not match the draft. Load the review again.']
+	end;
+end $$;
+
+-- This one checks that the decision has what its verdict needs.
+create or replace function validate_verdict(d decision, reviewed draft, has_edit boolean,
+	field_names text[])
+returns text[] language plpgsql as $$
+declare
+	failed constant text := failed_hard_checks(reviewed, d.override);
+	forbidden text;
+begin
+	if d.override is not null then
+		select string_agg(distinct name, ', ') into forbidden
+		from checks_without_override(d.job_no) as name where d.override::jsonb ? name;
+	end if;
+	return case
 	when d.verdict <> 'edit' and has_edit then
 		array['text_mismatch', 'Only the verdict edit brings a text.']
 	when d.verdict = 'edit' and d.body is null and field_names = '{}' then
@@ -144,12 +161,6 @@ begin
 	end;
 end $$;
 
-create or replace function failed_checks_message(checks text) returns text
-language sql immutable as $$
-	select 'These hard checks fail: ' || checks
-		|| '. Fix the text, or name them in `override` if they allow it.'
-$$;
-
 -- Records a decision from the web UI, Kafka or SQL. A refusal is returned, not raised.
 -- @draft_sha256 is v_review.draft_sha256. The call is idempotent: repeating a @decision_id returns
 -- the current state of that decision.
@@ -165,7 +176,8 @@ declare
 	job_salt bytea;
 	rules json;
 	field_names text[];
-	fault text[];
+	reviewed draft;
+	problem text[];
 begin
 	d.job_no := job_no;
 	d.decision_id := coalesce(decision_id, gen_random_uuid());
@@ -199,9 +211,12 @@ begin
 		return decision_by_id(d.decision_id);
 	end if;
 
-	fault := validate_decision(d, num_nonnulls(decide.text, fields) > 0, field_names);
-	if fault is not null then
-		insert into refusal values (d.decision_id, d.job_no, fault[1], fault[2])
+	select t.* into reviewed from draft t join outcome using (job_no, draft_no)
+		where job_no = d.job_no;
+	problem := coalesce(validate_review(d, reviewed),
+		validate_verdict(d, reviewed, num_nonnulls(decide.text, fields) > 0, field_names));
+	if problem is not null then
+		insert into refusal values (d.decision_id, d.job_no, problem[1], problem[2])
 			on conflict do nothing;
 		perform refresh_review(d.job_no); -- a blocked review may still be listed as open
 		return decision_by_id(d.decision_id);

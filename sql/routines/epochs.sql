@@ -137,6 +137,42 @@ language sql set search_path = draftmill, pg_temp as $$
 		where why_lost is not null;
 $$;
 
+-- The proof that commits were lost, or null if there is none or epoch @e already records it.
+-- @own_epoch is that of worker @id, or null if it has no row. The rest is as for check_epoch().
+create or replace function proven_loss(e epoch, id bigint, own_epoch int, n_acknowledged bigint,
+	n_beats bigint, is_behind_kafka boolean) returns text
+language plpgsql stable set search_path = draftmill, pg_temp as $$
+declare
+	started_at constant timestamptz := pg_postmaster_start_time();
+begin
+	return case
+		when epoch_break(e) = 'dump' then 'the database was restored from a dump'
+		when is_behind_kafka and e.kafka_checked_for <> started_at
+			then 'the database lacks records that it had acknowledged to Kafka'
+		when e.loss is not null and e.unconfirmed is null
+			and e.server_started_at = started_at
+			and own_epoch is distinct from e.epoch_no then null -- already recorded
+		when id is not null and own_epoch is null or n_acknowledged
+			> coalesce((select n_commits from worker_commits where worker_id = id), 0)
+			or n_beats > (select n_heartbeats from worker_lease where worker_id = id)
+			then 'commits that a worker made are missing' end;
+end $$;
+
+-- Stores what epoch_break() and was_standby() need to know about this server, at most twice a
+-- second. It does not wait for another worker that is doing the same.
+create or replace function record_server(number int) returns void
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	started_at constant timestamptz := pg_postmaster_start_time();
+begin
+	update epoch set table_oid = 'epoch'::regclass, server_started_at = started_at,
+		timeline = timeline(), replication = replication(), seen_at = clock_timestamp()
+	where epoch_no = (select epoch_no from epoch where epoch_no = number
+		and (server_started_at is distinct from started_at
+			or seen_at < clock_timestamp() - interval '500 ms')
+		for update skip locked);
+end $$;
+
 -- Records the state of the server, and begins a new epoch if the latest one has ended. Workers call
 -- it at startup (without an @id), every second, and when they are fenced. Returns null if worker
 -- @id may continue, and otherwise the reason. @n_acknowledged is as for fence(), and @n_beats is
@@ -151,17 +187,7 @@ declare
 	why_lost text;
 	awaited bigint[];
 begin
-	why_lost := case
-		when epoch_break(e) = 'dump' then 'the database was restored from a dump'
-		when is_behind_kafka and e.kafka_checked_for <> started_at
-			then 'the database lacks records that it had acknowledged to Kafka'
-		when e.loss is not null and e.unconfirmed is null
-			and e.server_started_at = started_at
-			and own_epoch is distinct from e.epoch_no then null -- already recorded
-		when id is not null and own_epoch is null or n_acknowledged
-			> coalesce((select n_commits from worker_commits where worker_id = id), 0)
-			or n_beats > (select n_heartbeats from worker_lease where worker_id = id)
-			then 'commits that a worker made are missing' end;
+	why_lost := proven_loss(e, id, own_epoch, n_acknowledged, n_beats, is_behind_kafka);
 	if why_lost is null and epoch_break(e) is not null then
 		why_lost := case
 			when not was_standby(e)
@@ -187,12 +213,7 @@ begin
 	elsif id is null and e.kafka_checked_for is distinct from started_at then
 		update epoch set kafka_checked_for = started_at where epoch_no = e.epoch_no;
 	end if;
-	update epoch set table_oid = 'epoch'::regclass, server_started_at = started_at,
-		timeline = timeline(), replication = replication(), seen_at = clock_timestamp()
-	where epoch_no = (select epoch_no from epoch where epoch_no = e.epoch_no
-		and (server_started_at is distinct from started_at
-			or seen_at < clock_timestamp() - interval '500 ms')
-		for update skip locked);
+	perform record_server(e.epoch_no);
 	perform apply_pending_pauses();
 	return case when own_epoch is distinct from e.epoch_no then
 		coalesce(e.loss, 'a standby was promoted') end;
