@@ -191,7 +191,7 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 		{"delete from draftmill.step where step_no = 0", "I15 "},
 		{"update draftmill.step set profile_sha = '\\x07' where step_no = 3", "I3 "},
 		{"delete from draftmill.profile", "I3 "},
-		{"insert into draftmill.critic_input_baseline values ('\\x07', 20, 900)", "I3 "},
+		{"insert into draftmill.critic_input_baseline values ('\\x07', 900)", "I3 "},
 		{"delete from draftmill.critique where step_no = 2; update draftmill.draft set n_failed = 0",
 		 "I4 "},
 		{"delete from draftmill.issue", "I4 "},
