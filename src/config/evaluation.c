@@ -150,8 +150,7 @@ enum status evaluation_start(struct arena *a, struct pg *pg, struct profiles *pr
 		return pg_query(pg, SQL(commit), NULL, 0, NULL, err);
 	out->batch = NULL;
 	out->is_refused = status != ST_OK && pg_was_refused(pg);
-	if (pg_query(pg, SQL(rollback), NULL, 0, NULL, status == ST_OK ? err : &unused) !=
-	    ST_OK)
+	if (pg_query(pg, SQL(rollback), NULL, 0, NULL, status == ST_OK ? err : &unused) != ST_OK)
 		return ST_DOWN;
 	return status;
 }

@@ -83,12 +83,12 @@ static void test_the_arms_are_compared(void **state)
 	assert_int_equal(database_int("select count(*) from arms(null) where profile = 'p' and "
 				      "arm = 'arm' and profile_sha = '\\x01'"),
 			 1);
-	assert_int_equal(database_int("select n_jobs * 100 + n_passed * 10 + n_open from arms(null)"),
-			 110);
-	assert_int_equal(database_int("select n_failed_before * 10 + n_failed_after from arms(null)"),
-			 11);
-	assert_int_equal(database_int("select (cost_usd_per_job * 1000000)::bigint from arms(null)"),
-			 30);
+	assert_int_equal(
+		database_int("select n_jobs * 100 + n_passed * 10 + n_open from arms(null)"), 110);
+	assert_int_equal(
+		database_int("select n_failed_before * 10 + n_failed_after from arms(null)"), 11);
+	assert_int_equal(
+		database_int("select (cost_usd_per_job * 1000000)::bigint from arms(null)"), 30);
 	assert_int_equal(database_int("select p95_ms from arms(null)"), 10000);
 	assert_int_equal(database_int("select count(*) from arms('b')"), 1);
 	assert_int_equal(database_int("select count(*) from arms('c')"), 0);
@@ -101,8 +101,9 @@ static void test_the_critics_input_is_compared_with_its_baseline(void **state)
 		     "update step set input_tokens = 130 where step_no = 4");
 	assert_int_equal(database_int("select baseline from critic_input(null)"), 115);
 	assert_int_equal(database_int("select record_baselines()"), 0); /* too few */
-	assert_int_equal(database_int("select first_mean * 1000 + later_mean from critic_input(null)"),
-			 100130);
+	assert_int_equal(
+		database_int("select first_mean * 1000 + later_mean from critic_input(null)"),
+		100130);
 	assert_int_equal(database_int("select last_day_mean from critic_input(null)"), 115);
 	assert_int_equal(database_int("select growth_permille from critic_input(null)"), 1000);
 	database_run(
@@ -111,9 +112,8 @@ static void test_the_critics_input_is_compared_with_its_baseline(void **state)
 		" 'critic', 200, 0, 'wait', '', '', '', '\\x01' from n, generate_series(10, 29) i");
 	assert_int_equal(database_int("select record_baselines()"), 1);
 	assert_int_equal(database_int("select record_baselines()"), 0); /* once */
-	assert_int_equal(
-		database_int("select input_tokens from critic_input_baseline"),
-		(100 + 130 + 18 * 200) / 20 + 1);
+	assert_int_equal(database_int("select input_tokens from critic_input_baseline"),
+			 (100 + 130 + 18 * 200) / 20 + 1);
 	database_run("delete from step where step_no < 10"); /* the baseline outlives old steps */
 	assert_int_equal(database_int("select baseline from critic_input(null)"), 192);
 	assert_int_equal(database_int("select growth_permille from critic_input('b')"), 1042);

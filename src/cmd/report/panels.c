@@ -1,7 +1,8 @@
 /*
  * cmd/report/panels.c - the five weekly panels, and the comparison with one-shot mode.
  *
- * The SQL function report_panels() computes every number, so the terminal and the views always agree.
+ * The SQL function report_panels() computes every number, so the terminal and the views always
+ * agree.
  */
 #include "report.h"
 
