@@ -19,6 +19,11 @@ typedef void read_answer(struct arena *, const struct json *root, struct respons
 void response_read(read_usage *, read_answer *, const struct http_response *, int64_t received_ms,
 		   struct arena *, struct response *out);
 
+/* Sets the class and detail of an error, and the retry delay if only the body has one. @root is
+ * NULL if the body is not JSON; @message is then its HTML title, or absent. */
+void response_read_error(struct arena *, const struct json *root, const struct http_response *,
+			 struct str message, struct response *out);
+
 /* Maps a finish reason or error code to a response class. A NULL word terminates a table. */
 struct class_mapping {
 	const char *word;

@@ -1,0 +1,215 @@
+/*
+ * llm/api/error.c - classifies a provider's error, by a known code or message in the body, or else
+ * by the HTTP status. Gateways mix the error shapes of different formats, so one table lists the
+ * codes of all of them.
+ */
+#include "parts.h"
+
+enum { HTTP_FIRST_ERROR = 400, HTTP_FIRST_SERVER_ERROR = 500, HTTP_LAST_ERROR = 599 };
+
+/* Codes that are more specific than the HTTP status, from the three APIs and from gateways. */
+static const struct class_mapping error_codes[] = {
+	{"rate_limit_exceeded", RESPONSE_rate_limited},
+	{"slow_down", RESPONSE_overloaded},
+	{"resource_unavailable", RESPONSE_overloaded},
+	{"flex_unavailable", RESPONSE_overloaded},
+	{"capacity_exceeded", RESPONSE_overloaded}, /* Groq, with 498 */
+	{"overloaded_error", RESPONSE_overloaded},
+	{"UNAVAILABLE", RESPONSE_overloaded},
+	{"DEADLINE_EXCEEDED", RESPONSE_broken_off},
+	{"timeout_error", RESPONSE_broken_off},
+	{"stream_interrupted", RESPONSE_broken_off}, /* from stream.c */
+	/* These come with 429, but mean that the account is out of credit. */
+	{"insufficient_quota", RESPONSE_credentials},
+	{"credit_balance_exhausted", RESPONSE_credentials},
+	{"billing_hard_limit_reached", RESPONSE_credentials},
+	{"enforced_spend_limit_reached", RESPONSE_credentials},
+	{"request_too_large", RESPONSE_too_large},
+	{"context_length_exceeded", RESPONSE_too_large},
+	{"string_above_max_length", RESPONSE_too_large},
+	{"exceed_context_size_error", RESPONSE_too_large}, /* llama.cpp */
+	{"content_filter", RESPONSE_blocked},
+	{"invalid_prompt", RESPONSE_blocked},
+	{"content_policy_violation", RESPONSE_blocked},
+	{0},
+};
+
+/* Errors without a code of their own, matched by the start of their message or HTML title. */
+static const struct class_mapping error_messages[] = {
+	{"Content violates usage guidelines", RESPONSE_blocked}, /* xAI, with 403 */
+	{"Request too large", RESPONSE_too_large},  /* OpenAI and Groq, as rate_limit_exceeded */
+	{"prompt is too long", RESPONSE_too_large}, /* Anthropic */
+	{"input length and `max_tokens` exceed", RESPONSE_too_large}, /* Anthropic */
+	{"The input token count", RESPONSE_too_large},		      /* Gemini */
+	{"This model's maximum context length", RESPONSE_too_large},  /* vLLM */
+	{0},
+};
+
+/* Sets *class if the member @key is one of the error codes. */
+static bool class_of_code(const struct json *object, const char *key, enum response_class *class)
+{
+	struct str code;
+
+	if (!json_get_str(object, key, &code))
+		return false;
+	for (const struct class_mapping *known = error_codes; known->word; known++) {
+		if (str_is(code, known->word)) {
+			*class = known->class;
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Finds the object that describes the error. Some servers wrap it in an array, and some put its
+ * members at the top level. Returns NULL if the error is only a string. */
+static const struct json *error_object(const struct json *root)
+{
+	if (response_first(root))
+		root = response_first(root);
+	const struct json *error = json_get(root, "error");
+	if (json_kind(error) == JSON_STRING)
+		return NULL;
+	return json_kind(error) == JSON_OBJECT ? error : root;
+}
+
+/* Item @i of an error's details, which are a list or a single object; NULL past the end. */
+static const struct json *detail_at(const struct json *error, size_t i)
+{
+	const struct json *details = json_get(error, "details");
+
+	if (json_kind(details) == JSON_ARRAY)
+		return i < json_size(details) ? json_item(details, i) : NULL;
+	return i == 0 ? details : NULL;
+}
+
+/* A daily quota is not a rate limit: a retry on the same day fails too. */
+static bool is_daily_quota(const struct json *detail)
+{
+	const struct json *violations = json_get(detail, "violations");
+	struct str id;
+
+	for (size_t i = 0; json_kind(violations) == JSON_ARRAY && i < json_size(violations); i++) {
+		if (json_get_str(json_item(violations, i), "quotaId", &id) &&
+		    str_find(id, STR_OF("PerDay"), 0) >= 0)
+			return true;
+	}
+	return false;
+}
+
+/* Sets *class and returns true if the body identifies the kind of error. */
+static bool class_of_body(const struct json *error, struct str message, enum response_class *class)
+{
+	const struct json *detail;
+
+	for (size_t i = 0; (detail = detail_at(error, i)); i++) {
+		if (class_of_code(detail, "reason", class) ||
+		    class_of_code(detail, "error_code", class))
+			return true;
+		if (is_daily_quota(detail)) {
+			*class = RESPONSE_credentials;
+			return true;
+		}
+	}
+	for (const struct class_mapping *known = error_messages; known->word; known++) {
+		if (str_starts(message, known->word)) {
+			*class = known->class;
+			return true;
+		}
+	}
+	if (json_get(json_get(error, "metadata"), "flagged_input")) { /* OpenRouter */
+		*class = RESPONSE_blocked;
+		return true;
+	}
+	return class_of_code(error, "code", class) || class_of_code(error, "type", class) ||
+	       class_of_code(error, "status", class);
+}
+
+static enum response_class class_of_status(int64_t status)
+{
+	switch (status) {
+	case HTTP_TOO_MANY_REQUESTS:
+		return RESPONSE_rate_limited;
+	case 413: /* Content Too Large */
+		return RESPONSE_too_large;
+	case 503: /* Service Unavailable */
+	case 529: /* Anthropic: overloaded */
+		return RESPONSE_overloaded;
+	/* The request timed out or was cut off, but the model may still have processed it. */
+	case 0:
+	case 408: /* Request Timeout */
+	case 499: /* nginx: Client Closed Request */
+	case 504: /* Gateway Timeout */
+	case 524: /* Cloudflare's 504 */
+		return RESPONSE_broken_off;
+	case 409: /* Conflict */
+		return RESPONSE_server_error;
+	case HTTP_UNAUTHORIZED:
+	case HTTP_PAYMENT_REQUIRED:
+	case 405: /* Method Not Allowed: wrong URL */
+	case 412: /* Fireworks: account problem */
+		return RESPONSE_credentials;
+	}
+	if (status >= HTTP_FIRST_SERVER_ERROR)
+		return RESPONSE_server_error;
+	if (status >= HTTP_FIRST_REDIRECT && status < HTTP_FIRST_ERROR)
+		return RESPONSE_credentials; /* wrong URL, or a redirect to a login page */
+	return RESPONSE_rejected;
+}
+
+/* Returns "CODE: MESSAGE" of an error object, or the plain string that some servers send. */
+static struct str error_text(struct arena *a, const struct json *root, const struct json *error)
+{
+	struct str code = {NULL, 0}, message = {NULL, 0};
+
+	if (json_get_str(root, "error", &message))
+		return message;
+	if (!json_get_str(error, "code", &code) && !json_get_str(error, "type", &code))
+		(void)json_get_str(error, "status", &code);
+	if (!json_get_str(error, "message", &message)) /* Mistral and FastAPI use "detail" */
+		(void)json_get_str(error, "detail", &message);
+	if (!message.p || !code.p)
+		return message.p ? message : code;
+	return arena_printf(a, "%.*s: %.*s", STR_ARG(code), STR_ARG(message));
+}
+
+/* Gemini puts the retry delay in the body: a google.rpc.RetryInfo with "retryDelay":"34.07s". */
+static int64_t retry_delay_ms(const struct json *error)
+{
+	const struct json *detail;
+	struct str delay;
+
+	for (size_t i = 0; (detail = detail_at(error, i)); i++) {
+		if (json_get_str(detail, "retryDelay", &delay))
+			return duration_read_ms(delay);
+	}
+	return -1;
+}
+
+/* Some gateways send an error with status 200 and put the original status in its code. */
+void response_read_error(struct arena *a, const struct json *root, const struct http_response *http,
+			 struct str message, struct response *out)
+{
+	const struct json *error = error_object(root);
+	int64_t status = http->status;
+	const bool has_error_status =
+		status != HTTP_OK ||
+		json_get_int(error, "code", HTTP_FIRST_ERROR, HTTP_LAST_ERROR, &status);
+	struct str location = http_header(http->headers, "location");
+	enum response_class class;
+
+	if (!json_get_str(root, "error", &message))
+		(void)json_get_str(error, "message", &message);
+	if (!class_of_body(error, message, &class))
+		class = has_error_status ? class_of_status(status) : RESPONSE_unreadable;
+	if (location.p)
+		message = arena_printf(a, "redirects to %.*s", STR_ARG(location));
+	else if (root)
+		message = error_text(a, root, error);
+	/* An error that interrupts a stream comes after tokens that may be billed. */
+	if (http->status == HTTP_OK && !http->whole && !response_maybe_billed(class))
+		class = RESPONSE_broken_off;
+	response_fail(a, class, message, out);
+	if (out->retry_after_ms < 0)
+		out->retry_after_ms = retry_delay_ms(error);
+}
