@@ -8,12 +8,12 @@
  */
 #include "llm/api/stream.h"
 
-#include "base/memory.h"
 #include "parts.h"
 
 enum { KEPT_MAX = 10, KEPT_BYTES_MAX = 16 << 10 };
 
 struct stream {
+	struct arena *arena; /* holds only this struct; pure code cannot call malloc() */
 	const struct llm_api *api;
 
 	struct buf line, data; /* the incomplete line and event */
@@ -235,9 +235,11 @@ void stream_end(struct stream *s, struct http_response *http)
 
 struct stream *stream_new(const struct llm_api *api, size_t max_bytes)
 {
-	struct stream *s = mem_new(struct stream);
+	struct arena *arena = arena_new();
+	struct stream *s = arena_alloc(arena, sizeof(*s));
 	const struct buf empty = BUF(max_bytes);
 
+	s->arena = arena;
 	s->api = api;
 	s->line = s->data = s->other = s->finish_reason = s->body = empty;
 	s->text[STREAM_ANSWER] = s->text[STREAM_REFUSAL] = empty;
@@ -259,5 +261,5 @@ void stream_free(struct stream *s)
 		buf_release(&s->text[i]);
 	for (int i = 0; i < KEPT_MAX; i++)
 		buf_release(&s->kept[i].json);
-	free(s);
+	arena_free(s->arena);
 }
