@@ -116,8 +116,8 @@ struct check_type {
 	size_t args_bytes;
 
 	/* Optional. Called after all arguments have parsed successfully, to validate them together
-	 * and to prepare what run() needs, such as compiled patterns. */
-	void (*settle)(struct field_reader *, const struct node *spec, void *args);
+	 * and to build what run() needs, such as compiled patterns. */
+	void (*prepare)(struct field_reader *, const struct node *spec, void *args);
 
 	/* Optional. Returns a short reason if the type cannot judge the job's language, or NULL.
 	 * run() is still called, and may report what is wrong in any language. */

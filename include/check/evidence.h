@@ -32,8 +32,9 @@ struct evidence {
 
 	const struct known_link *link; /* sorted by key; NULL until the first lookup */
 	size_t n_link;
-	const struct vocabulary *vocabulary; /* these two belong to figure/known.c */
+	const struct vocabulary *vocabulary; /* these three belong to figure/known.h */
 	struct known_figures *figures;
+	struct known_spellings *spellings;
 };
 
 /* Collects the job's variables, task, sources, constraints and the values of its checks. Of these,

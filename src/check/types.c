@@ -9,38 +9,23 @@
 
 enum { SEVERITY_MIN = 1, SEVERITY_MAX = 5, NAME_BYTES_MAX = 40 };
 
-/* Each file in types/ defines a table check_NAME_types, whose last row is {0}.
- * The manuals list the types in this order. */
-#define TABLES(X)                                                                                  \
-	X(length) /* characters, words */                                                          \
-	X(terms)  /* must_include, forbidden */                                                    \
-	X(regex)                                                                                   \
-	X(json)                                                                                    \
-	X(register)                                                                                \
-	X(glyphs)                                                                                  \
-	X(markdown)                                                                                \
-	X(urls)                                                                                    \
-	X(no_placeholders)                                                                         \
-	X(grounding) /* grounding, dates */                                                        \
-	X(citations)                                                                               \
-	X(plain_text)                                                                              \
-	X(language)
+extern const struct check_type check_type_characters, check_type_words, check_type_must_include,
+	check_type_forbidden, check_type_regex, check_type_json, check_type_register,
+	check_type_glyphs, check_type_markdown, check_type_urls, check_type_no_placeholders,
+	check_type_grounding, check_type_citations, check_type_plain_text, check_type_language;
 
-#define DECLARE(name) extern const struct check_type check_##name##_types[];
-#define POINT_TO(name) check_##name##_types,
-
-TABLES(DECLARE)
-static const struct check_type *const tables[] = {TABLES(POINT_TO)};
+/* The manuals list the types in this order. */
+static const struct check_type *const types[] = {
+	&check_type_characters, &check_type_words,	     &check_type_must_include,
+	&check_type_forbidden,	&check_type_regex,	     &check_type_json,
+	&check_type_register,	&check_type_glyphs,	     &check_type_markdown,
+	&check_type_urls,	&check_type_no_placeholders, &check_type_grounding,
+	&check_type_citations,	&check_type_plain_text,	     &check_type_language,
+};
 
 const struct check_type *check_type_at(size_t i)
 {
-	for (size_t k = 0; k < sizeof(tables) / sizeof(*tables); k++) {
-		for (const struct check_type *type = tables[k]; type->name; type++) {
-			if (i-- == 0)
-				return type;
-		}
-	}
-	return NULL;
+	return i < sizeof(types) / sizeof(*types) ? types[i] : NULL;
 }
 
 /* ---- reading and writing ---- */
@@ -56,9 +41,8 @@ static bool read_type(struct field_reader *r, const struct field_row *row, const
 			*(const struct check_type **)member = type;
 			return true;
 		}
-	}
-	for (size_t i = 0; (type = check_type_at(i)); i++)
 		suggest_offer(&meant, str_c(type->name));
+	}
 	if (meant.best.p)
 		field_reject(r, node, NULL, "\"%s\" is unknown; did you mean %s", node->text.p,
 			     meant.best.p);
@@ -168,8 +152,8 @@ static bool read_check(struct field_reader *r, const struct field_row *row, cons
 	if (type->defaults)
 		memcpy(args, type->defaults, type->args_bytes);
 	field_reject_unknown(r, check_rows, type->arg, spec);
-	if (field_read_known(r, type->arg, spec, args) && type->settle)
-		type->settle(r, spec, args);
+	if (field_read_known(r, type->arg, spec, args) && type->prepare)
+		type->prepare(r, spec, args);
 	return true;
 }
 

@@ -29,8 +29,7 @@ struct texts texts_fold(struct field_reader *, const struct node *list, struct t
 /* clang-format off */
 /* For a field row: a struct texts member, which must be a non-empty list. */
 #define TEXTS(type, member) LIST(type, member.text, member.n), .min_items = 1
-/* For a check type: its argument rows, and the initial value of its argument struct. */
-#define ARGS(...) .arg = (const struct field_row[]){__VA_ARGS__, {0}}
+/* For a check type: the initial value of its argument struct. */
 #define DEFAULTS(type, ...) .defaults = &(const type){__VA_ARGS__}, .args_bytes = sizeof(type)
 /* clang-format on */
 
@@ -89,7 +88,7 @@ void result_instruct(struct arena *scratch, struct check_result *, const struct 
 /* Distances. A wrong or missing passage outweighs the few characters that fixing it may add. */
 enum { WORD_CHARACTERS = 6, PASSAGE_CHARACTERS = 40 };
 
-/* Sets the first span that makes the result fail. check_spans() finds the others. */
+/* Sets the first span that makes the result fail. check_find_spans() finds the others. */
 void result_set_span(struct check_result *, struct span);
 
 /* Adds a span, for types that report all of them. Spans are kept sorted; overlaps are merged. */

@@ -2,44 +2,7 @@
  * tests/unit/test_check_work.c - the checks of one text share a work limit. A check that runs out
  * of work fails.
  */
-#include "check/check.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdio.h>
-
-#include <cmocka.h>
-
-static struct arena *arena;
-static struct variable variable[1];
-static struct job_spec job_spec = {.variable = variable, .n_variable = 1};
-
-static int new_arena(void **state)
-{
-	arena = arena_new();
-	return 0;
-}
-
-static int free_arena(void **state)
-{
-	arena_free(arena);
-	return 0;
-}
-
-/* @arguments contains the check's JSON members, except its name. */
-static struct check check_of(const char *arguments)
-{
-	struct json *spec;
-	struct check check;
-	struct err err = {""};
-
-	assert_int_equal(
-		json_read(arena_printf(arena, "{\"name\": \"c\", %s}", arguments), &spec, &err),
-		JSON_OK);
-	assert_int_equal(check_read(arena, spec, &check, &err), ST_OK);
-	json_free(spec);
-	return check;
-}
+#include "check_fixture.h"
 
 static bool is_undecided(const struct check_result *r)
 {
@@ -99,12 +62,12 @@ static void a_text_too_slow_to_fold_meets_no_check_of_terms(void **state)
 	}
 	check_run(arena, &absent, &job_spec, &quick, &result);
 	assert_int_equal(result.status, CHECK_PASSED);
-	variable[0] = (struct variable){
-		STR("heap"), .value = buf_view(&heap)}; /* in the job, not in the draft */
+	/* The same text in the job instead of the draft */
+	job_spec.variable = &(struct variable){STR("heap"), .value = buf_view(&heap)};
+	job_spec.n_variable = 1;
 	struct check present = check_of("\"type\": \"must_include\", \"variables\": [\"heap\"]");
 	check_run(arena, &present, &job_spec, &small, &result);
 	assert_true(is_undecided(&result));
-	variable[0] = (struct variable){0};
 	buf_release(&heap);
 	buf_release(&letters);
 }
@@ -221,7 +184,6 @@ static void a_document_of_4000_words_fits_the_budget(void **state)
 
 int main(void)
 {
-#define T(f) cmocka_unit_test_setup_teardown(f, new_arena, free_arena)
 	const struct CMUnitTest tests[] = {
 		T(checks_of_a_text_share_their_work),
 		T(a_text_too_slow_to_fold_meets_no_check_of_terms),

@@ -1,12 +1,21 @@
 /*
- * check/figure/date.c - reads dates, and the weekdays beside them.
+ * check/figure/date.c - reads dates, in digits and with the names of months.
+ *
+ * scan_date() starts at a date's first digit, and tries these forms in order:
+ *
+ *	2027-03-04, 4.3.2027	scan_numeric()
+ *	2027年3月4日		scan_year_first()
+ *	4 March 2027		scan_day_first()
+ *	March 4, 2027		scan_month_first(), which looks back for the month
+ *
+ * "4.3." and "3/2027" could also be numbers, so scan.c asks for them separately. A day that does
+ * not exist, such as February 30, is still read as a date, so that `grounding` can report it.
  */
 #include "scan.h"
 
 #include "base/text.h"
-#include "base/zone.h"
 
-enum { MONTHS = 12, DAYS_MAX = 31, ORDINAL_BYTES_MAX = 6, ARTICLE_LETTERS = 3 };
+enum { MONTHS = 12, DAYS_MAX = 31, ORDINAL_BYTES_MAX = 6 };
 enum { FIRST_UNCASED = 0x590 }; /* Hebrew; the alphabets before it have capitals */
 enum { YEAR_MIN = 1000, BUDDHIST_YEAR_MIN = 2400, BUDDHIST_OFFSET = -543, YEAR_MAX = 2700 };
 
@@ -15,15 +24,6 @@ struct part {
 	int value;
 	size_t at, end;
 };
-
-int day_weekday(struct day d)
-{
-	int64_t wall_s;
-
-	if (!civil_to_wall((struct civil_time){d.year, d.month, .day = d.day}, &wall_s))
-		return 0;
-	return 1 << civil_weekday(wall_s / DAY_S);
-}
 
 static bool is_day(struct digits d)
 {
@@ -40,7 +40,7 @@ static int year_of(const struct scanner *s, struct digits d)
 {
 	if (d.n == 2 && s->vocabulary->era_offset == BUDDHIST_OFFSET && d.value >= 50)
 		return 2500 + d.value + BUDDHIST_OFFSET;
-	if (d.n == 2)
+	if (d.n == 2) /* as in strptime() */
 		return d.value + (d.value < 69 ? 2000 : 1900);
 	if (d.n != 4 || d.value < YEAR_MIN || d.value > YEAR_MAX)
 		return 0;
@@ -57,6 +57,11 @@ static bool is_other_number(const struct scanner *s, size_t end)
 	       (currency.word && !digit_at(s, skip_over(s, currency.end, " ")));
 }
 
+static void add_date(struct scanned *f, int year, int month, int day)
+{
+	scanned_add(f, (struct reading){READING_DATE, .date = {year, month, day}});
+}
+
 /* ---- dates in digits ---- */
 
 static void add_day_and_month(const struct scanner *s, struct scanned *f, struct digits first,
@@ -66,15 +71,13 @@ static void add_day_and_month(const struct scanner *s, struct scanned *f, struct
 	const enum date_order order = s->vocabulary->order;
 	/* Where the year usually comes first, a date that ends with it is written the other way. */
 	const bool prefers_month = order == ORDER_MDY || (!s->vocabulary->day_is_first && !year);
-	const bool month_is_first = !is_month(second) || (is_month(first) && prefers_month);
+	struct reading r = {READING_DATE, .date = {year, second.value, first.value}};
 
-	scanned_add(
-		f, (struct reading){READING_DATE,
-				    .date = month_is_first
-						    ? (struct day){year, first.value, second.value}
-						    : (struct day){year, second.value, first.value},
-				    .order_is_assumed = is_month(first) && is_month(second) &&
-							first.value != second.value && !is_dotted});
+	if (!is_month(second) || (is_month(first) && prefers_month))
+		r.date = (struct day){year, first.value, second.value};
+	r.order_is_assumed =
+		is_month(first) && is_month(second) && first.value != second.value && !is_dotted;
+	scanned_add(f, r);
 }
 
 static bool is_day_and_month(struct digits a, struct digits b)
@@ -101,8 +104,7 @@ static bool scan_numeric(const struct scanner *s, size_t at, struct scanned *f)
 	if (!b.n || !c.n || (peek(s, c.end) == separator && digit_at(s, c.end + 1)))
 		return false;
 	if (year_is_first && year_of(s, a) && is_month(b) && is_day(c))
-		scanned_add(f, (struct reading){READING_DATE,
-						.date = {year_of(s, a), b.value, c.value}});
+		add_date(f, year_of(s, a), b.value, c.value);
 	else if (year_of(s, c) && is_day_and_month(a, b) &&
 		 (c.n == 4 || (digit_at(s, b.end + 1) && !is_other_number(s, c.end))))
 		add_day_and_month(s, f, a, b, year_of(s, c));
@@ -124,18 +126,19 @@ bool scan_short_date(const struct scanner *s, size_t at, struct scanned *f)
 	f->at = at;
 	f->end = b.end;
 	if (separator != '-' && is_month(a) && b.n == 4 && year_of(s, b))
-		scanned_add(f, (struct reading){READING_DATE, .date = {year_of(s, b), a.value, 0}});
+		add_date(f, year_of(s, b), a.value, 0);
 	else if (separator != '.' && a.n == 4 && year_of(s, a) && b.n == 2 && is_month(b))
-		scanned_add(f, (struct reading){READING_DATE, .date = {year_of(s, a), b.value, 0}});
+		add_date(f, year_of(s, a), b.value, 0);
 	else if (is_day_and_month(a, b) && (digit_at(s, a.end + 1) || has_period))
 		add_day_and_month(s, f, a, b, 0);
 	if (f->n_reading == 0)
 		return false;
+
 	/* "3-5" is more often a range, and in English "9.06" a number. */
-	f->reading[0].is_guess =
-		f->reading[0].date.day &&
-		(separator == '-' || (separator == '.' && s->vocabulary->decimal_mark == '.' &&
-				      !(has_period && s->vocabulary->order == ORDER_YMD)));
+	const bool is_decimal = separator == '.' && s->vocabulary->decimal_mark == '.' &&
+				!(has_period && s->vocabulary->order == ORDER_YMD);
+
+	f->reading[0].is_guess = f->reading[0].date.day && (separator == '-' || is_decimal);
 	return true;
 }
 
@@ -153,9 +156,9 @@ static size_t mark_end(const struct scanner *s, size_t at, int field)
 {
 	const struct word_match m = word_after(s, WORD_DATE_LITERAL, at);
 
-	return m.word && m.word->value == field && !locale_is_spaced_letter(text_at(s->plain, m.at))
-		       ? m.end
-		       : at;
+	if (!m.word || m.word->value != field || locale_is_spaced_letter(text_at(s->plain, m.at)))
+		return at;
+	return m.end;
 }
 
 /* Returns the end of an ordinal's ending ("1st", "1.º", "2:a", "16-го"), or @at. */
@@ -165,10 +168,9 @@ static size_t ordinal_end(const struct scanner *s, size_t at)
 
 	if (str_starts(plain_between(s, from, s->plain.n), "°"))
 		return from + strlen("°");
-	return end > from && end - from <= ORDINAL_BYTES_MAX &&
-			       !word_after(s, WORD_MONTH, from).word
-		       ? end
-		       : at;
+	if (end == from || end - from > ORDINAL_BYTES_MAX || word_after(s, WORD_MONTH, from).word)
+		return at;
+	return end;
 }
 
 /* Reads "March", "3月" or "tháng 3". */
@@ -224,10 +226,12 @@ static bool scan_year_first(const struct scanner *s, size_t at, struct scanned *
 	const size_t marked = mark_end(s, d.end, 'y');
 	const struct word_match era =
 		marked > d.end ? word_before(s, WORD_ERA, at) : (struct word_match){NULL, at, at};
-	const int year = era.word		      ? d.value + era.word->value
-			 : d.n == 4 || marked > d.end ? year_of(s, d)
-						      : 0;
+	int year = 0;
 
+	if (era.word)
+		year = d.value + era.word->value;
+	else if (d.n == 4 || marked > d.end)
+		year = year_of(s, d);
 	if (year < YEAR_MIN || year > YEAR_MAX ||
 	    (s->vocabulary->order != ORDER_YMD && marked == d.end))
 		return false;
@@ -288,10 +292,10 @@ static bool scan_month_first(const struct scanner *s, size_t at, struct scanned 
 	const struct word_match name = word_before(s, WORD_MONTH, literal.at);
 	struct part month = month_at(s, word_before(s, WORD_MONTH_PREFIX, at).at);
 
-	if (month.end <= at || digit_at(s, month.end))
-		month.value = word_after(s, WORD_MONTH_SUFFIX, digits_at(s, at).end).word
-				      ? month.value
-				      : 0;
+	/* A month in digits must be the number at @at. */
+	if ((month.end <= at || digit_at(s, month.end)) &&
+	    !word_after(s, WORD_MONTH_SUFFIX, digits_at(s, at).end).word)
+		month.value = 0;
 	if (!month.value && name.word)
 		month = (struct part){name.word->value, name.at, name.end};
 	if (!month.value)
@@ -312,113 +316,4 @@ bool scan_date(const struct scanner *s, size_t at, struct scanned *f)
 {
 	return scan_numeric(s, at, f) || scan_year_first(s, at, f) || scan_day_first(s, at, f) ||
 	       scan_month_first(s, at, f);
-}
-
-/* ---- weekdays ---- */
-
-/* Whether another weekday stands at most one word away, as in "Monday to Friday". */
-static bool is_in_range(const struct scanner *s, struct word_match day)
-{
-	const char *const joints = BLANKS ".,-~/&";
-	const size_t before = skip_back(s, day.at, joints), after = skip_over(s, day.end, joints);
-	const size_t far = skip_back(s, letters_start(s, before), joints);
-
-	return word_before(s, WORD_WEEKDAY, before).word ||
-	       word_after(s, WORD_WEEKDAY, after).word ||
-	       word_after(s, WORD_WEEKDAY, letters_end(s, after)).word ||
-	       word_before(s, WORD_WEEKDAY, far).word;
-}
-
-/* An abbreviation may be a month ("mar"), a word (Czech "po") or a name ("The Sun"). */
-static bool is_surely_weekday(const struct scanner *s, struct word_match day)
-{
-	const size_t gap = skip_back(s, day.at, " "), name = letters_start(s, gap);
-
-	if (day.word->form != FORM_ABBREVIATED)
-		return true;
-	if (word_after(s, WORD_MONTH, day.at).end == day.end)
-		return false;
-	if (day.word->n_capital)
-		return gap == day.at || count_capitals(s, name, gap) == 0;
-	return among_at(s, day.end, ".,");
-}
-
-static void set_weekday(const struct scanner *s, struct scanned *f, struct word_match day,
-			bool is_certain)
-{
-	struct scanner outside = *s; /* the 日 that ends a date is not Sunday */
-
-	if (day.at >= f->end)
-		outside.floor = f->end;
-	if (is_in_range(&outside, day))
-		return;
-	f->weekdays = day.word->value;
-	f->weekday_is_certain = is_certain;
-	f->with_weekday = original_span(s, day.at < f->at ? day.at : f->at,
-					day.end > f->end ? day.end : f->end);
-}
-
-static void scan_weekday_after(const struct scanner *s, struct scanned *f)
-{
-	const size_t at =
-		skip_over(s, f->end, peek(s, f->end + 1) == '(' ? BLANKS "." : BLANKS ",'");
-	const bool is_enclosed = peek(s, at) == '(';
-	struct word_match day = word_after(s, WORD_WEEKDAY, at + is_enclosed);
-
-	if (!day.word)
-		return;
-	const bool is_unspaced = !locale_is_spaced_letter(text_at(s->plain, day.at));
-	const size_t close = skip_over(s, day.end, ".");
-	const size_t note = close + strlen("・");
-	const bool has_note = str_is(plain_between(s, close, note), "・") &&
-			      !word_after(s, WORD_WEEKDAY, note).word; /* (火・祝) */
-
-	if (is_enclosed && (peek(s, close) == ')' || has_note)) {
-		day.end = close + !has_note;
-		set_weekday(s, f, day, true);
-	} else if (day.word->n_letter > 1 && (s->vocabulary->weekday_follows || is_unspaced)) {
-		set_weekday(s, f, day, is_unspaced || is_surely_weekday(s, day));
-	} else if (day.word->n_letter > 1 && among_at(s, day.end, ".)\n")) {
-		set_weekday(s, f, day, false); /* otherwise it begins the next phrase */
-	}
-}
-
-/* Whether the word that ends at @end is an article, as in "Montag, den 5." and "Monday the 5th".
- * It could also be "or" or "until", but those rarely have its length and stand in these places. */
-static bool has_article(const struct scanner *s, struct word_match day, size_t end,
-			const struct scanned *f)
-{
-	const struct digits d = digits_at(s, f->at);
-
-	return text_code_points(plain_between(s, letters_start(s, end), end)) == ARTICLE_LETTERS &&
-	       d.n > 0 &&
-	       (peek(s, day.end) == ',' || letters_end(s, d.end) > d.end ||
-		day.word->form == FORM_STEM);
-}
-
-/* Whether the weekday fits the date if its day and month are swapped. */
-static bool fits_other_order(const struct scanned *f)
-{
-	const struct day d = f->reading[0].date;
-
-	return f->reading[0].order_is_assumed && d.year &&
-	       f->weekdays & day_weekday((struct day){d.year, d.day, d.month});
-}
-
-void scan_weekday(const struct scanner *s, struct scanned *f)
-{
-	const size_t joint =
-		skip_back(s, word_before(s, WORD_DATE_LITERAL, f->at).at, BLANKS ",'(");
-	const struct word_match next_to = word_before(s, WORD_WEEKDAY, joint);
-	const struct word_match near =
-		word_before(s, WORD_WEEKDAY, skip_back(s, letters_start(s, joint), BLANKS ","));
-
-	if (next_to.word && next_to.word->n_letter > 1)
-		set_weekday(s, f, next_to, is_surely_weekday(s, next_to));
-	else if (near.word && near.word->n_letter > 1)
-		set_weekday(s, f, near,
-			    is_surely_weekday(s, near) && has_article(s, near, joint, f));
-	if (!f->weekday_is_certain)
-		scan_weekday_after(s, f);
-	f->weekday_is_certain &= !fits_other_order(f);
 }

@@ -1,8 +1,13 @@
 /*
  * check/figure/known.c - indexes the figures of a job, and looks up those of a draft.
  *
- * A typed variable gives its exact value, and every other text is read by the scanner. The index is
- * a sorted array. Its size is limited, and a figure that is left out counts as derived.
+ * Building: a typed variable gives its exact value, and every other text is read by the scanner.
+ * Each reading is entered under the keys from keys_of(), and the entries are sorted by key.
+ *
+ * Looking up: a draft's reading has keys in the same way. A key only narrows the search, as March 4
+ * does for any year, so is_copy() decides on the rest: the year, the currency or the time zone.
+ *
+ * The size of the index is limited. A figure that is left out counts as derived, never as copied.
  */
 #include "known.h"
 
@@ -12,8 +17,7 @@
 #include <stdlib.h>
 
 enum { ENTRIES_MAX = 50000, SAME_KEY_MAX = 32 };
-enum { PHONE_TAIL = 7, COUNTRY_DIGITS_MAX = 3, SERIES_DIGITS_MIN = 3 };
-enum { LEAP_YEAR = 2000, SEARCHED_BYTES_PER_WORK = 8, OCCURRENCE_WORK = 40 };
+enum { SERIES_DIGITS_MIN = 3, LEAP_YEAR = 2000 };
 
 enum key_kind {
 	KEY_AMOUNT, /* by value */
@@ -34,7 +38,7 @@ struct key {
 
 struct entry {
 	struct key key;
-	size_t order;
+	size_t order; /* of insertion, so that the first text with a value is its source */
 	struct reading reading;
 	int weekdays; /* written beside a date */
 	const struct evidence_text *text;
@@ -43,95 +47,11 @@ struct entry {
 struct known_figures {
 	const struct entry *entry;
 	size_t n;
-
-	/* The letters and digits of all texts, and which of them begin a token. Made on demand. */
-	struct str joined;
-	bool *is_boundary;
 };
-
-/* ---- comparing ---- */
-
-bool currencies_overlap(struct str a, struct str b)
-{
-	const struct str fewer = a.n < b.n ? a : b, more = a.n < b.n ? b : a;
-
-	for (size_t at = 0; at < fewer.n; at += strlen("EUR "))
-		if (str_find(more, str_sub(fewer, at, strlen("EUR")), 0) >= 0)
-			return true;
-	return false;
-}
-
-static struct str without_plus(struct str digits, bool *is_international)
-{
-	const size_t n = str_starts(digits, "+") ? 1 : str_starts(digits, "00") ? 2 : 0;
-
-	*is_international = n > 0;
-	return str_sub(digits, n, digits.n);
-}
-
-bool digits_are_same(struct str a, struct str b)
-{
-	static const char *const trunk_prefixes[] = {"", "0", "1", "8", NULL};
-	bool a_is_long, b_is_long;
-
-	if (a.n < PHONE_TAIL || b.n < PHONE_TAIL)
-		return str_eq(a, b);
-	a = without_plus(a, &a_is_long);
-	b = without_plus(b, &b_is_long);
-	if (str_eq(a, b) || a_is_long == b_is_long)
-		return str_eq(a, b);
-
-	const size_t n = str_common_tail(a, b);
-	const struct str national = a_is_long ? b : a;
-
-	return n >= PHONE_TAIL && (a_is_long ? a : b).n - n <= COUNTRY_DIGITS_MAX &&
-	       str_among(str_sub(national, 0, national.n - n), trunk_prefixes) >= 0;
-}
 
 static bool is_typed(const struct entry *e)
 {
 	return e->text->variable && e->text->variable->exact.p;
-}
-
-static bool has_same_zone(struct arena *a, const struct reading *r, const struct entry *e)
-{
-	const struct reading *known = &e->reading;
-
-	if (r->has_offset)
-		return known->has_offset && known->offset_minutes == r->offset_minutes;
-	if (!is_typed(e)) /* a timestamp in a text is not the reader's time */
-		return r->zone.n ? str_eq(r->zone, known->zone) : !known->has_offset;
-	return !r->zone.n ||
-	       str_has(r->zone,
-		       arena_printf(a, "%.*s ", STR_ARG(locale_metazone(a, known->zone))).p);
-}
-
-/* Whether a reading is certainly a copy of an entry with the same key. */
-static bool is_copy(struct arena *a, const struct reading *r, int weekdays, const struct entry *e)
-{
-	const struct reading *known = &e->reading;
-
-	switch (r->kind) {
-	case READING_NUMBER:
-		return known->kind == READING_NUMBER ||
-		       (known->kind == READING_MONEY && !reading_is_small(r));
-	case READING_PERCENT:
-		return known->kind == READING_PERCENT;
-	case READING_MONEY:
-		return known->kind == READING_MONEY &&
-		       (!r->currencies.n || currencies_overlap(r->currencies, known->currencies));
-	case READING_DATE:
-		return (!r->date.year || r->date.year == known->date.year) &&
-		       (!known->order_is_assumed || r->order_is_assumed) &&
-		       (!weekdays || weekdays & e->weekdays);
-	case READING_TIME:
-		return has_same_zone(a, r, e);
-	case READING_DIGITS:
-		return e->key.kind != KEY_PHONE || digits_are_same(r->value, known->value);
-	case READING_CODE:
-		break;
-	}
-	return true;
 }
 
 /* ---- keys ---- */
@@ -180,8 +100,10 @@ static int keys_of(const struct reading *r, struct key key[KEYS_MAX])
 
 static int key_order(const struct key *a, const struct key *b)
 {
-	if (a->kind != b->kind || a->number != b->number)
-		return a->kind != b->kind ? (int)a->kind - (int)b->kind : a->number - b->number;
+	if (a->kind != b->kind)
+		return (int)a->kind - (int)b->kind;
+	if (a->number != b->number)
+		return a->number - b->number;
 	return str_eq(a->text, b->text) ? str_cmp(a->word, b->word) : str_cmp(a->text, b->text);
 }
 
@@ -194,44 +116,6 @@ static int entry_order(const void *a, const void *b)
 }
 
 /* ---- building the index ---- */
-
-static int number_at(struct str exact, size_t at, size_t n)
-{
-	int value = 0;
-
-	for (size_t i = at; i < at + n && i < exact.n; i++)
-		value = 10 * value + exact.p[i] - '0';
-	return value;
-}
-
-int variable_readings(const struct variable *v, struct reading out[2])
-{
-	const struct str exact = v->exact;
-
-	if (!exact.p)
-		return 0;
-	if (v->type != VARIABLE_DATE && v->type != VARIABLE_DATETIME) {
-		out[0] = (struct reading){v->type == VARIABLE_MONEY	? READING_MONEY
-					  : v->type == VARIABLE_PERCENT ? READING_PERCENT
-									: READING_NUMBER,
-					  .value = exact, .currencies = v->currency};
-		return 1;
-	}
-	/* 2027-01-17T01:00:00-05:00 */
-	out[0] = (struct reading){
-		READING_DATE,
-		.date = {number_at(exact, 0, 4), number_at(exact, 5, 2), number_at(exact, 8, 2)}};
-	if (v->type == VARIABLE_DATE)
-		return 1;
-
-	const int offset = 60 * number_at(exact, 20, 2) + number_at(exact, 23, 2);
-
-	out[1] = (struct reading){
-		READING_TIME, .minute = 60 * number_at(exact, 11, 2) + number_at(exact, 14, 2),
-		.zone = v->zone, .has_offset = true,
-		.offset_minutes = str_has(str_sub(exact, 19, 1), "-") ? -offset : offset};
-	return 2;
-}
 
 static void put(struct buf *all, struct entry *e, struct key key)
 {
@@ -351,7 +235,7 @@ static struct entry copy_of(struct arena *a, struct entry e)
 	return e;
 }
 
-static struct known_figures *index_of(struct evidence *e)
+static const struct known_figures *index_of(struct evidence *e)
 {
 	if (e->figures)
 		return e->figures;
@@ -373,7 +257,7 @@ static struct known_figures *index_of(struct evidence *e)
 	for (size_t i = 0; i < n; i++)
 		kept[i] = copy_of(e->arena, sorted[i]);
 	e->figures = arena_array(e->arena, struct known_figures, 1);
-	*e->figures = (struct known_figures){kept, .n = n};
+	*e->figures = (struct known_figures){kept, n};
 	buf_release(&all);
 	arena_free(scratch);
 	return e->figures;
@@ -398,6 +282,47 @@ static const struct entry *find(struct evidence *e, struct key key, size_t *n)
 	for (*n = 0; low + *n < index->n && key_order(&index->entry[low + *n].key, &key) == 0;)
 		++*n;
 	return index->entry + low;
+}
+
+static bool has_same_zone(struct arena *a, const struct reading *r, const struct entry *e)
+{
+	const struct reading *known = &e->reading;
+
+	if (r->has_offset)
+		return known->has_offset && known->offset_minutes == r->offset_minutes;
+	if (!is_typed(e)) /* a timestamp in a text is not the reader's time */
+		return r->zone.n ? str_eq(r->zone, known->zone) : !known->has_offset;
+	return !r->zone.n ||
+	       str_has(r->zone,
+		       arena_printf(a, "%.*s ", STR_ARG(locale_metazone(a, known->zone))).p);
+}
+
+/* Whether a reading is certainly a copy of an entry with the same key. */
+static bool is_copy(struct arena *a, const struct reading *r, int weekdays, const struct entry *e)
+{
+	const struct reading *known = &e->reading;
+
+	switch (r->kind) {
+	case READING_NUMBER:
+		return known->kind == READING_NUMBER ||
+		       (known->kind == READING_MONEY && !reading_is_small(r));
+	case READING_PERCENT:
+		return known->kind == READING_PERCENT;
+	case READING_MONEY:
+		return known->kind == READING_MONEY &&
+		       (!r->currencies.n || currencies_overlap(r->currencies, known->currencies));
+	case READING_DATE:
+		return (!r->date.year || r->date.year == known->date.year) &&
+		       (!known->order_is_assumed || r->order_is_assumed) &&
+		       (!weekdays || weekdays & e->weekdays);
+	case READING_TIME:
+		return has_same_zone(a, r, e);
+	case READING_DIGITS:
+		return e->key.kind != KEY_PHONE || digits_are_same(r->value, known->value);
+	case READING_CODE:
+		break;
+	}
+	return true;
 }
 
 struct str known_source(struct arena *a, struct evidence *e, const struct scanned *f)
@@ -443,61 +368,10 @@ bool known_has_series(struct evidence *e, const struct reading *code)
 	return n > 0;
 }
 
-/* ---- other spellings ---- */
-
-static void join_texts(struct evidence *e, struct known_figures *index)
-{
-	struct arena *scratch = arena_new();
-	size_t size = 1, n = 0;
-
-	for (const struct evidence_text *text = e->first; text; text = text->next)
-		size += text->text.n;
-
-	char *joined = arena_alloc(e->arena, size);
-	bool *is_boundary = arena_array(e->arena, bool, size);
-
-	is_boundary[0] = true;
-	for (const struct evidence_text *text = e->first; text; text = text->next) {
-		const struct str plain = locale_plain(scratch, text->text, NULL);
-
-		for (size_t i = 0; i < plain.n; i++) {
-			if (isalnum((unsigned char)plain.p[i]))
-				joined[n++] = plain.p[i];
-			else
-				is_boundary[n] = true;
-		}
-		is_boundary[n] = true;
-	}
-	index->joined = (struct str){joined, n};
-	index->is_boundary = is_boundary;
-	arena_free(scratch);
-}
-
-static bool has_tokens(struct evidence *e, struct str value, bool are_whole, int64_t *work)
-{
-	struct known_figures *index = index_of(e);
-	char wanted[64];
-	struct str needle = {wanted, 0};
-
-	if (!index->joined.p)
-		join_texts(e, index);
-	for (size_t i = 0; i < value.n && needle.n < sizeof(wanted); i++)
-		if (isalnum((unsigned char)value.p[i]))
-			wanted[needle.n++] = value.p[i];
-	*work += (int64_t)index->joined.n / SEARCHED_BYTES_PER_WORK;
-	for (int64_t at = 0; (at = str_find(index->joined, needle, (size_t)at)) >= 0; at++) {
-		*work += OCCURRENCE_WORK;
-		if (!are_whole ||
-		    (index->is_boundary[at] && index->is_boundary[(size_t)at + needle.n]))
-			return true;
-	}
-	return false;
-}
-
 bool known_resembles(struct evidence *e, const struct reading *r, int64_t *work)
 {
 	if (r->kind == READING_CODE)
-		return has_tokens(e, r->value, true, work);
+		return known_has_spelling(e, r->value, true, work);
 
 	/* The row may have run on into the next number, and may have another prefix. */
 	for (struct str row = r->value; row.n > PHONE_TAIL; row.n--) {
@@ -507,5 +381,5 @@ bool known_resembles(struct evidence *e, const struct reading *r, int64_t *work)
 		if (n > 0)
 			return true;
 	}
-	return has_tokens(e, phone_key(r->value).text, false, work);
+	return known_has_spelling(e, phone_key(r->value).text, false, work);
 }

@@ -1,13 +1,12 @@
 /*
  * check/figure/known.h - the figures that a job states, and whether a text has copied one of them.
+ * Each function builds what it needs at its first use, and keeps it in the evidence.
  */
 #ifndef CHECK_FIGURE_KNOWN_H
 #define CHECK_FIGURE_KNOWN_H
 
 #include "check/evidence.h"
 #include "scan.h"
-
-/* ---- known.c: each function builds the job's index at its first use ---- */
 
 const struct vocabulary *known_vocabulary(struct evidence *);
 
@@ -27,14 +26,8 @@ bool known_resembles(struct evidence *, const struct reading *, int64_t *work);
 /* Whether a variable has a code of this length and with these first letters, so this is one too. */
 bool known_has_series(struct evidence *, const struct reading *code);
 
-/* Writes the readings of a typed variable's exact value, and returns their count, which is 0 if it
- * has none. A datetime has a date and a time. */
-int variable_readings(const struct variable *, struct reading out[2]);
-
-/* Whether two rows of digits are equal, or are national and international forms of one number. */
-bool digits_are_same(struct str a, struct str b);
-
-/* Whether two amounts have a currency in common. */
-bool currencies_overlap(struct str a, struct str b);
+/* For known.c, in spelling.c. Whether the letters and digits of @value occur in a text of the job,
+ * whatever separates them there. With @are_whole, they must not be part of a longer token. */
+bool known_has_spelling(struct evidence *, struct str value, bool are_whole, int64_t *work);
 
 #endif

@@ -2,15 +2,11 @@
  * check/figure/mention.c - looks for a value in a text, for `must_include` and figures_lost().
  */
 #include "mention.h"
-#include "known.h"
 
 #include "base/text.h"
-#include "check/check.h"
-
-#include <stdlib.h>
 
 enum { READING_WORK = 10, WORD_SEARCH_WORK = 40 /* a byte */ };
-enum { VALUE_BYTES_MAX = 200, NOON = 12 * 60, LAST_MINUTE = 24 * 60 - 1 };
+enum { NOON = 12 * 60, LAST_MINUTE = 24 * 60 - 1 };
 
 struct mentions mentions_of(struct arena *a, const struct vocabulary *vocabulary, struct str text,
 			    int64_t work_max)
@@ -19,7 +15,7 @@ struct mentions mentions_of(struct arena *a, const struct vocabulary *vocabulary
 				 .work = SCAN_BYTE_WORK * (int64_t)text.n, .work_max = work_max};
 }
 
-static bool afford(struct mentions *m, int64_t work)
+bool mentions_afford(struct mentions *m, int64_t work)
 {
 	m->work += work;
 	return m->work <= m->work_max;
@@ -29,7 +25,7 @@ static void scan_all(struct mentions *m)
 {
 	struct buf all = BUF(INT32_MAX); /* the work budget is the real limit */
 
-	for (struct scanned f; afford(m, FIGURE_WORK) && scan_next(&m->scanner, &f);)
+	for (struct scanned f; mentions_afford(m, FIGURE_WORK) && scan_next(&m->scanner, &f);)
 		buf_put(&all, f.reading, (size_t)f.n_reading * sizeof(*f.reading));
 	m->n_reading = all.n / sizeof(*m->reading);
 	m->reading = (const void *)arena_take(m->scanner.arena, &all).p;
@@ -88,7 +84,7 @@ static bool has_figure(struct mentions *m, const struct reading *wanted)
 {
 	if (!m->reading)
 		scan_all(m);
-	if (!afford(m, READING_WORK * (int64_t)m->n_reading))
+	if (!mentions_afford(m, READING_WORK * (int64_t)m->n_reading))
 		return false;
 	for (size_t i = 0; i < m->n_reading; i++)
 		if (may_be(&m->reading[i], wanted))
@@ -101,7 +97,7 @@ static bool has_word(struct mentions *m, enum word_kind kind, int value)
 {
 	const struct scanner *s = &m->scanner;
 
-	if (!afford(m, WORD_SEARCH_WORK * (int64_t)s->plain.n))
+	if (!mentions_afford(m, WORD_SEARCH_WORK * (int64_t)s->plain.n))
 		return false;
 	for (size_t at = 0; at < s->plain.n;) {
 		const struct word_match match = word_after(s, kind, at);
@@ -118,8 +114,7 @@ static bool has_word(struct mentions *m, enum word_kind kind, int value)
 	return false;
 }
 
-/* Looks for the value in digits, and then in words: "three", "noon". */
-static bool has_value(struct mentions *m, const struct reading *r)
+bool mentions_have(struct mentions *m, const struct reading *r)
 {
 	int64_t number;
 
@@ -136,8 +131,8 @@ static bool has_value(struct mentions *m, const struct reading *r)
 static bool has_datetime(struct mentions *m, const struct reading *date, const struct reading *time)
 {
 	if (has_figure(m, date))
-		return time->minute == 0 || time->minute == LAST_MINUTE || has_value(m, time);
-	return has_value(m, time) && has_word(m, WORD_WEEKDAY, day_weekday(date->date));
+		return time->minute == 0 || time->minute == LAST_MINUTE || mentions_have(m, time);
+	return mentions_have(m, time) && has_word(m, WORD_WEEKDAY, day_weekday(date->date));
 }
 
 static bool has_typed(struct mentions *m, const struct variable *v)
@@ -145,13 +140,13 @@ static bool has_typed(struct mentions *m, const struct variable *v)
 	struct reading wanted[2];
 
 	return variable_readings(v, wanted) == 2 ? has_datetime(m, &wanted[0], &wanted[1])
-						 : has_value(m, &wanted[0]);
+						 : mentions_have(m, &wanted[0]);
 }
 
 /* Whether a number without a unit has @whole before its decimal mark. */
 static bool has_whole_part(struct mentions *m, struct str whole)
 {
-	for (size_t i = 0; afford(m, READING_WORK) && i < m->n_reading; i++) {
+	for (size_t i = 0; mentions_afford(m, READING_WORK) && i < m->n_reading; i++) {
 		struct str rest = magnitude(m->reading[i].value), own;
 
 		if (m->reading[i].kind == READING_NUMBER && str_part(&rest, ".", &own) &&
@@ -173,14 +168,14 @@ static bool has_trace(struct mentions *m, const struct reading *r)
 	struct str fraction = magnitude(r->value), whole = {0};
 	struct reading month = *r;
 
-	if (has_value(m, r))
+	if (mentions_have(m, r))
 		return true;
 	if (r->kind == READING_TIME)
 		return has_bare_integer(m, r->minute / 60) ||
 		       has_bare_integer(m, r->minute / 60 % 12);
 	if (r->kind == READING_DATE) {
 		month.date.day = 0;
-		for (size_t i = 0; afford(m, READING_WORK) && i < m->n_reading; i++)
+		for (size_t i = 0; mentions_afford(m, READING_WORK) && i < m->n_reading; i++)
 			if (!m->reading[i].date.day && may_be(&m->reading[i], &month))
 				return true;
 		return has_bare_integer(m, r->date.day);
@@ -203,8 +198,8 @@ static bool has_traces(struct mentions *m, const struct variable *v)
 /* A string that is nothing but a figure, such as "1249.00" or "2026-12-09", has that value. */
 static bool has_string(struct mentions *m, struct str value)
 {
-	if (value.n > VALUE_BYTES_MAX ||
-	    !afford(m, FIGURE_WORK + SCAN_BYTE_WORK * (int64_t)value.n))
+	if (value.n > MENTION_BYTES_MAX ||
+	    !mentions_afford(m, FIGURE_WORK + SCAN_BYTE_WORK * (int64_t)value.n))
 		return false;
 
 	struct scanner s = scanner_of(m->scanner.arena, m->scanner.vocabulary, text_trim(value));
@@ -214,7 +209,7 @@ static bool has_string(struct mentions *m, struct str value)
 	if (!scan_next(&s, &f) || f.at > 0 || f.end < s.plain.n)
 		return false;
 	for (int i = 0; i < f.n_reading; i++)
-		if (!f.reading[i].is_guess && has_value(m, &f.reading[i]))
+		if (!f.reading[i].is_guess && mentions_have(m, &f.reading[i]))
 			return true;
 	return false;
 }
@@ -222,7 +217,7 @@ static bool has_string(struct mentions *m, struct str value)
 enum mention mention_of(struct mentions *m, const struct variable *v)
 {
 	if (v->type == VARIABLE_NAME)
-		return afford(m, 0) && name_is_mentioned(&m->scanner, v->value, &m->work)
+		return mentions_afford(m, 0) && name_is_mentioned(&m->scanner, v->value, &m->work)
 			       ? MENTIONED
 			       : ONLY_VERBATIM;
 	if (!v->exact.p)
@@ -240,99 +235,4 @@ enum mention mention_of(struct mentions *m, const struct variable *v)
 	if (!is_readable)
 		return ONLY_VERBATIM;
 	return has_traces(m, v) ? PERHAPS_MENTIONED : NOT_MENTIONED;
-}
-
-/* ---- figures_lost() ---- */
-
-struct losses {
-	struct mentions before, after;
-	struct str *lost;
-	int n;
-};
-
-enum { LOSSES_MAX = 100 };
-
-static void add_loss(struct losses *l, struct str written)
-{
-	if (l->n < LOSSES_MAX && l->after.work <= l->after.work_max &&
-	    !str_row(written, l->lost, l->n))
-		l->lost[l->n++] = written;
-}
-
-/* Returns where the text has @value as it is, apart from case and accents, or an absent string. */
-static struct str find_verbatim(struct mentions *m, struct str value)
-{
-	const struct scanner *s = &m->scanner;
-
-	if (!afford(m, (int64_t)s->plain.n + SCAN_BYTE_WORK * (int64_t)value.n))
-		return str_c(NULL);
-	value = locale_plain(s->arena, value, NULL);
-	for (int64_t at = 0; (at = str_find(s->plain, value, (size_t)at)) >= 0;
-	     at += (int64_t)value.n) {
-		const size_t end = (size_t)at + value.n;
-
-		if (!is_inside_word(s, (size_t)at) && !is_inside_word(s, end))
-			return span_text(s->text, original_span(s, (size_t)at, end));
-	}
-	return str_c(NULL);
-}
-
-static void find_lost_links(struct losses *l, struct arena *a)
-{
-	struct link_finder finder = {a, l->before.scanner.text, .work_max = CHECK_WORK_MAX};
-
-	for (struct link link; link_next(&finder, &link);) {
-		const struct str written = span_text(finder.text, link.span);
-
-		scanner_hide(&l->before.scanner, link.span);
-		if (!find_verbatim(&l->after, written).p)
-			add_loss(l, written);
-	}
-}
-
-static void find_lost_figures(struct losses *l)
-{
-	struct scanner *s = &l->before.scanner;
-
-	for (struct scanned f; afford(&l->before, FIGURE_WORK) && scan_next(s, &f);) {
-		bool is_kept = false;
-
-		for (int i = 0; i < f.n_reading && !is_kept; i++)
-			is_kept = (i == 0 || !f.reading[i].is_guess) &&
-				  has_value(&l->after, &f.reading[i]);
-		if (!is_kept)
-			add_loss(l, span_text(s->text, f.span));
-	}
-}
-
-/* Typed values are figures, and have been dealt with. */
-static void find_lost_value(struct losses *l, const struct variable *v)
-{
-	if (v->exact.p || v->value.n > VALUE_BYTES_MAX)
-		return;
-
-	const struct str written = find_verbatim(&l->before, v->value);
-
-	if ((written.p || mention_of(&l->before, v) == MENTIONED) &&
-	    !find_verbatim(&l->after, v->value).p && mention_of(&l->after, v) != MENTIONED &&
-	    (written.p || v->type == VARIABLE_NAME))
-		add_loss(l, written.p ? written : v->value);
-}
-
-const struct str *figures_lost(struct arena *a, const struct job_spec *spec, struct str before,
-			       struct str after, int *n)
-{
-	struct arena *scratch = arena_new();
-	const struct vocabulary *vocabulary = locale_vocabulary(spec->locale);
-	struct losses l = {mentions_of(scratch, vocabulary, before, CHECK_WORK_MAX),
-			   mentions_of(scratch, vocabulary, after, CHECK_WORK_MAX),
-			   .lost = arena_array(a, struct str, LOSSES_MAX)};
-
-	find_lost_links(&l, scratch);
-	find_lost_figures(&l);
-	for (int i = 0; i < spec->n_variable; i++)
-		find_lost_value(&l, &spec->variable[i]);
-	arena_free(scratch);
-	*n = l.n;
-	return l.lost;
 }

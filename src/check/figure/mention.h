@@ -23,6 +23,14 @@ struct mentions {
 struct mentions mentions_of(struct arena *, const struct vocabulary *, struct str text,
 			    int64_t work_max);
 
+/* Adds to the work, and returns whether it is still within the limit. */
+bool mentions_afford(struct mentions *, int64_t work);
+
+/* Whether the text has this value, in digits or in words: "three", "noon". */
+bool mentions_have(struct mentions *, const struct reading *);
+
+enum { MENTION_BYTES_MAX = 200 }; /* a longer string is a text rather than a value */
+
 enum mention {
 	MENTIONED,
 	NOT_MENTIONED,

@@ -39,11 +39,6 @@ void scanned_add(struct scanned *f, struct reading r)
 		f->reading[f->n_reading++] = r;
 }
 
-bool reading_is_small(const struct reading *r)
-{
-	return r->kind == READING_NUMBER && r->value.n <= 2 + (size_t)str_starts(r->value, "-");
-}
-
 struct str scanned_value(const struct scanner *s, const struct scanned *f)
 {
 	struct arena *a = s->arena;

@@ -9,39 +9,7 @@
 #define CHECK_FIGURE_SCAN_H
 
 #include "base/locale_words.h"
-
-enum reading_kind {
-	READING_NUMBER,
-	READING_PERCENT,
-	READING_MONEY,
-	READING_DATE,
-	READING_TIME,
-	READING_CODE,	/* any token with digits that is none of the others */
-	READING_DIGITS, /* a long row of digits, such as a phone or account number */
-};
-
-struct day {
-	int year, month, day; /* each is 0 if it is not given */
-};
-
-struct reading {
-	enum reading_kind kind;
-	bool is_guess; /* possible, but too uncertain to call the figure copied */
-
-	/* Of the first three kinds, a decimal as in struct variable. Of the last two, the token in
-	 * lower case and without spaces and hyphens; it keeps a leading '+'. */
-	struct str value;
-	struct str currencies;	/* as in struct word */
-	struct str unit, label; /* the start of the word after a number, and the name before it */
-
-	struct day date;
-	bool order_is_assumed; /* day and month could be swapped, as in 3/4/2027 */
-
-	int minute;	 /* of the day */
-	struct str zone; /* metazones as in struct word, or the text of an unknown zone */
-	bool has_offset; /* the zone is UTC, or an offset from it */
-	int offset_minutes;
-};
+#include "reading.h"
 
 enum { READINGS_MAX = 6 };
 
@@ -86,16 +54,13 @@ void scanner_hide(struct scanner *, struct span);
 /* Finds the next figure, or returns false. Each takes constant time, besides skipping text. */
 bool scan_next(struct scanner *, struct scanned *out);
 
-/* Whether a reading is an integer under 100, which could match another by chance. */
-bool reading_is_small(const struct reading *);
-
 /* Returns the normal form of a figure's first reading, as in struct figure. */
 struct str scanned_value(const struct scanner *, const struct scanned *);
 
 /* Adds a reading to a figure, unless it has READINGS_MAX. */
 void scanned_add(struct scanned *, struct reading);
 
-/* ---- amount.c, date.c, time.c, code.c ---- */
+/* ---- amount.c, date.c, weekday.c, time.c, code.c ---- */
 
 /* Each reads a figure whose first digit is at @at, and returns false if there is none. They set
  * f->at and f->end, and add readings. */
@@ -110,9 +75,6 @@ bool scan_short_date(const struct scanner *, size_t at, struct scanned *f);
 
 /* Looks for a weekday beside a date. */
 void scan_weekday(const struct scanner *, struct scanned *date);
-
-/* Returns the bit of the date's weekday, or 0 if there is no such day. It must have a year. */
-int day_weekday(struct day);
 
 /* ---- words.c: positions are in the plain text ---- */
 

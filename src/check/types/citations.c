@@ -446,18 +446,26 @@ static void phrase_citations(const void *args, const struct job_spec *spec, bool
 				   "example input, in a code block that opens with ```suggestion.");
 }
 
-const struct check_type check_citations_types[] = {
-	{"citations", BYTE_WORK, run_citations, phrase_citations,
-	 ARGS({"code", &as_bool,
-	       "Also treat code spans and code blocks as quotations, except for plain names and "
-	       "`suggestion` blocks.",
-	       MEMBER(struct citations, code), .fallback = "false"}),
-	 DEFAULTS(struct citations, .code = false), .needs_data = true,
-	 .remedy = {"Copy the id or the quotation from a source. Remove it if no source has it, "
-		    "and do not mark your own words or code as a quotation.",
-		    "資料IDや引用は資料から写してください。資料になければ削除し、"
-		    "自分の言葉やコードを引用の形にしないでください。"},
-	 .about = "Requires every source id cited in brackets to exist, and every quotation of "
-		  "three or more words to be in a source or elsewhere in the job."},
+static const struct field_row citations_rows[] = {
+	{"code", &as_bool,
+	 "Also treat code spans and code blocks as quotations, except for plain names and "
+	 "`suggestion` blocks.",
+	 MEMBER(struct citations, code), .fallback = "false"},
 	{0},
+};
+
+const struct check_type check_type_citations = {
+	.name = "citations",
+	.about = "Requires every source id cited in brackets to exist, and every quotation of "
+		 "three or more words to be in a source or elsewhere in the job.",
+	.arg = citations_rows,
+	DEFAULTS(struct citations, .code = false),
+	.byte_work = BYTE_WORK,
+	.run = run_citations,
+	.phrase = phrase_citations,
+	.needs_data = true,
+	.remedy = {"Copy the id or the quotation from a source. Remove it if no source has it, "
+		   "and do not mark your own words or code as a quotation.",
+		   "資料IDや引用は資料から写してください。資料になければ削除し、"
+		   "自分の言葉やコードを引用の形にしないでください。"},
 };

@@ -164,15 +164,19 @@ static const struct field_row glyphs_rows[] = {
 	{0},
 };
 
-const struct check_type check_glyphs_types[] = {
-	{"glyphs", 0, run_glyphs, phrase_glyphs, .rule = rule_glyphs, .arg = glyphs_rows,
-	 DEFAULTS(struct glyphs, .allow = {0}), .skip_reason = skip_glyphs,
-	 .remedy = {"Replace the foreign characters.", "使えない文字を置き換えてください。"},
-	 .failure_message = {"These characters are foreign to the language",
-			     "この言語では使わない文字があります"},
-	 .about = "Rejects characters that are foreign to the language. Latin letters, digits, "
-		  "punctuation, symbols, emoji and characters in the job's variables are always "
-		  "allowed. In languages other than en and ja it is skipped, unless it finds "
-		  "corrupt characters or stray East Asian ones."},
-	{0},
+const struct check_type check_type_glyphs = {
+	.name = "glyphs",
+	.about = "Rejects characters that are foreign to the language. Latin letters, digits, "
+		 "punctuation, symbols, emoji and characters in the job's variables are always "
+		 "allowed. In languages other than en and ja it is skipped, unless it finds "
+		 "corrupt characters or stray East Asian ones.",
+	.arg = glyphs_rows,
+	DEFAULTS(struct glyphs, .allow = {0}),
+	.run = run_glyphs,
+	.skip_reason = skip_glyphs,
+	.phrase = phrase_glyphs,
+	.rule = rule_glyphs,
+	.remedy = {"Replace the foreign characters.", "使えない文字を置き換えてください。"},
+	.failure_message = {"These characters are foreign to the language",
+			    "この言語では使わない文字があります"},
 };

@@ -367,19 +367,28 @@ static void rule_grounding(const void *args, const struct rule_context *context,
 			 sentences[may_derive ? RULE_CRITIC : RULE_NEVER][context->spec->language]);
 }
 
-const struct check_type check_grounding_types[] = {
-	{"grounding", SCAN_BYTE_WORK, run_grounding, phrase_grounding, .rule = rule_grounding,
-	 ARGS({"derived", &as_choice,
-	       "What happens to a number, date or time that is not in the job: the critic must "
-	       "account for it, or it fails the check.",
-	       MEMBER(struct grounding, derived), .choices = derived_rules, .fallback = "critic"},
-	      {"allow", &as_text, "Terms whose figures need no support.",
-	       TEXTS(struct grounding, allow), .max_items = ALLOW_MAX}),
-	 DEFAULTS(struct grounding, .derived = RULE_CRITIC), .needs_data = true,
-	 .remedy = {"Use the value that is provided, or else remove the claim.",
-		    "与えられた値に直し、値がなければその記述を削除してください。"},
-	 .about = "Requires every link, email address, code and phone number to be in the job, and "
-		  "every date to exist and to match its weekday. A number, amount, date or time "
-		  "must be copied from the job's data, or be derived from it."},
+static const struct field_row grounding_rows[] = {
+	{"derived", &as_choice,
+	 "What happens to a number, date or time that is not in the job: the critic must "
+	 "account for it, or it fails the check.",
+	 MEMBER(struct grounding, derived), .choices = derived_rules, .fallback = "critic"},
+	{"allow", &as_text, "Terms whose figures need no support.", TEXTS(struct grounding, allow),
+	 .max_items = ALLOW_MAX},
 	{0},
+};
+
+const struct check_type check_type_grounding = {
+	.name = "grounding",
+	.about = "Requires every link, email address, code and phone number to be in the job, and "
+		 "every date to exist and to match its weekday. A number, amount, date or time "
+		 "must be copied from the job's data, or be derived from it.",
+	.arg = grounding_rows,
+	DEFAULTS(struct grounding, .derived = RULE_CRITIC),
+	.byte_work = SCAN_BYTE_WORK,
+	.run = run_grounding,
+	.phrase = phrase_grounding,
+	.rule = rule_grounding,
+	.needs_data = true,
+	.remedy = {"Use the value that is provided, or else remove the claim.",
+		   "与えられた値に直し、値がなければその記述を削除してください。"},
 };

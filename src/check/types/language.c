@@ -157,15 +157,14 @@ static void rule_language(const void *args, const struct rule_context *context, 
 {
 }
 
-const struct check_type check_language_types[] = {
-	{.name = "language",
-	 .byte_work = PROSE_WORK,
-	 .run = run_language,
-	 .skip_reason = skip_language,
-	 .rule = rule_language,
-	 .says = {"Write the entire text in the requested language.",
-		  "全文を指定の言語で書くこと。"},
-	 .about = "Requires the text to be in the job's language. Skipped if the text is too "
-		  "short or the language cannot be detected."},
-	{0},
+const struct check_type check_type_language = {
+	.name = "language",
+	.about = "Requires the text to be in the job's language. Skipped if the text is too "
+		 "short or the language cannot be detected.",
+	.byte_work = PROSE_WORK,
+	.run = run_language,
+	.skip_reason = skip_language,
+	.says = {"Write the entire text in the requested language.",
+		 "全文を指定の言語で書くこと。"},
+	.rule = rule_language,
 };

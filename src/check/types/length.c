@@ -24,7 +24,7 @@ struct length {
 	int64_t min, max; /* inclusive; max is INT64_MAX if not set */
 };
 
-static void settle_length(struct field_reader *r, const struct node *spec, void *args)
+static void prepare_length(struct field_reader *r, const struct node *spec, void *args)
 {
 	struct length *length = args;
 
@@ -231,16 +231,28 @@ static const struct field_row length_rows[] = {
 	{0},
 };
 
-const struct check_type check_length_types[] = {
-	{"characters", BYTE_WORK, run_length, phrase_length, .rule = rule_length,
-	 .arg = length_rows, .settle = settle_length,
-	 DEFAULTS(struct length, .unit = &graphemes, .min = -1, .max = INT64_MAX),
-	 .about = "Limits the length in user-perceived characters (UAX #29), ignoring leading "
-		  "and trailing whitespace."},
-	{"words", BYTE_WORK, run_length, phrase_length, .rule = rule_length, .arg = length_rows,
-	 .settle = settle_length,
-	 DEFAULTS(struct length, .unit = &words, .min = -1, .max = INT64_MAX),
-	 .about = "Limits the length in words. Japanese, Chinese and Thai are split into words "
-		  "with a dictionary."},
-	{0},
+const struct check_type check_type_characters = {
+	.name = "characters",
+	.about = "Limits the length in user-perceived characters (UAX #29), ignoring leading "
+		 "and trailing whitespace.",
+	.arg = length_rows,
+	DEFAULTS(struct length, .unit = &graphemes, .min = -1, .max = INT64_MAX),
+	.prepare = prepare_length,
+	.byte_work = BYTE_WORK,
+	.run = run_length,
+	.phrase = phrase_length,
+	.rule = rule_length,
+};
+
+const struct check_type check_type_words = {
+	.name = "words",
+	.about = "Limits the length in words. Japanese, Chinese and Thai are split into words "
+		 "with a dictionary.",
+	.arg = length_rows,
+	DEFAULTS(struct length, .unit = &words, .min = -1, .max = INT64_MAX),
+	.prepare = prepare_length,
+	.byte_work = BYTE_WORK,
+	.run = run_length,
+	.phrase = phrase_length,
+	.rule = rule_length,
 };

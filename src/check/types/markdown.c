@@ -291,15 +291,16 @@ static void run_markdown(struct arena *scratch, const void *args, const struct j
 	result_take_detail(scratch, &d.detail, out);
 }
 
-const struct check_type check_markdown_types[] = {
-	{"markdown", BYTE_WORK, run_markdown,
-	 .says = {"Must be valid Markdown: close all code and emphasis markers, write complete "
-		  "links, and do not skip heading levels.",
-		  "正しいMarkdownであること(閉じていないコードや強調、壊れたリンク、見出しの段飛ばしは不可)。"},
-	 .remedy = {"Correct the Markdown.", "Markdownの誤りを直してください。"},
-	 .about = "Rejects broken Markdown: unclosed code or emphasis, incomplete links, "
-		  "skipped heading levels, and table rows that do not match the header."},
-	{0},
+const struct check_type check_type_markdown = {
+	.name = "markdown",
+	.about = "Rejects broken Markdown: unclosed code or emphasis, incomplete links, "
+		 "skipped heading levels, and table rows that do not match the header.",
+	.byte_work = BYTE_WORK,
+	.run = run_markdown,
+	.says = {"Must be valid Markdown: close all code and emphasis markers, write complete "
+		 "links, and do not skip heading levels.",
+		 "正しいMarkdownであること(閉じていないコードや強調、壊れたリンク、見出しの段飛ばしは不可)。"},
+	.remedy = {"Correct the Markdown.", "Markdownの誤りを直してください。"},
 };
 
 void markdown_library(struct buf *out)

@@ -227,7 +227,7 @@ static const struct regex *compile(struct arena *a, const char *pattern)
 	return pattern ? regex_builtin(a, pattern) : NULL;
 }
 
-static void settle_no_placeholders(struct field_reader *r, const struct node *spec, void *args)
+static void prepare_no_placeholders(struct field_reader *r, const struct node *spec, void *args)
 {
 	struct placeholders *placeholders = args;
 
@@ -366,16 +366,24 @@ static void run_no_placeholders(struct arena *scratch, const void *args,
 	result_take_detail(scratch, &detail, out);
 }
 
-const struct check_type check_no_placeholders_types[] = {
-	{"no_placeholders", BYTE_WORK, run_no_placeholders, .prohibits = "a placeholder",
-	 .says = {"Leave no placeholders or blanks to fill in.",
-		  "仮の名前や未記入の箇所を残さないこと。"},
-	 ARGS({"allow", &as_text, "Placeholders to allow, exactly as they appear in the text.",
-	       TEXTS(struct placeholders, allow)}),
-	 DEFAULTS(struct placeholders, .allow = {0}), .settle = settle_no_placeholders,
-	 .failure_message = {"A placeholder is not filled in", "未記入の箇所があります"},
-	 .about = "Rejects unfilled placeholders such as `{{name}}`, `[Your Name]`, `%NAME%`, "
-		  "`〇〇様`, `TBD` and the merge fields of email systems, and masks such as "
-		  "`[REDACTED]`."},
+static const struct field_row no_placeholders_rows[] = {
+	{"allow", &as_text, "Placeholders to allow, exactly as they appear in the text.",
+	 TEXTS(struct placeholders, allow)},
 	{0},
+};
+
+const struct check_type check_type_no_placeholders = {
+	.name = "no_placeholders",
+	.about = "Rejects unfilled placeholders such as `{{name}}`, `[Your Name]`, `%NAME%`, "
+		 "`〇〇様`, `TBD` and the merge fields of email systems, and masks such as "
+		 "`[REDACTED]`.",
+	.arg = no_placeholders_rows,
+	DEFAULTS(struct placeholders, .allow = {0}),
+	.prepare = prepare_no_placeholders,
+	.byte_work = BYTE_WORK,
+	.run = run_no_placeholders,
+	.says = {"Leave no placeholders or blanks to fill in.",
+		 "仮の名前や未記入の箇所を残さないこと。"},
+	.prohibits = "a placeholder",
+	.failure_message = {"A placeholder is not filled in", "未記入の箇所があります"},
 };

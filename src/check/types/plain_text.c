@@ -78,7 +78,7 @@ struct plain {
 	bool may_begin[0x80]; /* lets other ASCII characters skip the table */
 };
 
-static void settle_plain_text(struct field_reader *r, const struct node *spec, void *args)
+static void prepare_plain_text(struct field_reader *r, const struct node *spec, void *args)
 {
 	struct plain *plain = args;
 
@@ -372,16 +372,15 @@ static void run_plain_text(struct arena *scratch, const void *args, const struct
 	result_fail(out, out->for_reader[LANG_EN].p);
 }
 
-const struct check_type check_plain_text_types[] = {
-	{.name = "plain_text",
-	 .byte_work = BYTE_WORK,
-	 .run = run_plain_text,
-	 DEFAULTS(struct plain, .markup = {NULL}),
-	 .settle = settle_plain_text,
-	 .remedy = {"Rewrite this as plain text.", "装飾や特殊な文字のない文章に直してください。"},
-	 .prohibits = "markup, an HTML entity or a hidden character",
-	 .says = {"Write plain text, without Markdown or HTML.", "MarkdownやHTMLを使わないこと。"},
-	 .about = "Rejects Markdown, HTML, invisible characters, look-alike characters in "
-		  "codes, and line breaks or encoded words (RFC 2047) in the `subject` field."},
-	{0},
+const struct check_type check_type_plain_text = {
+	.name = "plain_text",
+	.about = "Rejects Markdown, HTML, invisible characters, look-alike characters in "
+		 "codes, and line breaks or encoded words (RFC 2047) in the `subject` field.",
+	DEFAULTS(struct plain, .markup = {NULL}),
+	.prepare = prepare_plain_text,
+	.byte_work = BYTE_WORK,
+	.run = run_plain_text,
+	.says = {"Write plain text, without Markdown or HTML.", "MarkdownやHTMLを使わないこと。"},
+	.remedy = {"Rewrite this as plain text.", "装飾や特殊な文字のない文章に直してください。"},
+	.prohibits = "markup, an HTML entity or a hidden character",
 };

@@ -91,11 +91,15 @@ static const struct field_row regex_rows[] = {
 	{0},
 };
 
-const struct check_type check_regex_types[] = {
-	{"regex", 0, run_regex, phrase_regex, .rule = rule_regex, .arg = regex_rows,
-	 DEFAULTS(struct wanted, .match = true), .needs_data = true,
-	 .failure_message = {"The wording is not as required", "決められた書き方になっていません"},
-	 .about = "Requires the pattern to match somewhere in the text. The check fails if "
-		  "matching exceeds the work budget."},
-	{0},
+const struct check_type check_type_regex = {
+	.name = "regex",
+	.about = "Requires the pattern to match somewhere in the text. The check fails if "
+		 "matching exceeds the work budget.",
+	.arg = regex_rows,
+	DEFAULTS(struct wanted, .match = true),
+	.run = run_regex,
+	.phrase = phrase_regex,
+	.rule = rule_regex,
+	.needs_data = true,
+	.failure_message = {"The wording is not as required", "決められた書き方になっていません"},
 };

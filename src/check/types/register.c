@@ -82,7 +82,7 @@ struct reading {
 	struct span first[N_ENDINGS][NAMED_MAX];
 };
 
-static void settle_register(struct field_reader *r, const struct node *spec, void *args)
+static void prepare_register(struct field_reader *r, const struct node *spec, void *args)
 {
 	struct register_args *own = args;
 
@@ -310,17 +310,26 @@ static void rule_register(const void *args, const struct rule_context *context, 
 		phrase_register(args, context->spec, true, out);
 }
 
-const struct check_type check_register_types[] = {
-	{"register", BYTE_WORK, run_register, phrase_register, .rule = rule_register,
-	 ARGS({"style", &as_choice,
-	       "The required style. `either` allows one or the other, but not a mix.",
-	       MEMBER(struct register_args, style), .choices = style_names, .fallback = "either"}),
-	 DEFAULTS(struct register_args, .style = STYLE_EITHER), .settle = settle_register,
-	 .skip_reason = skip_register,
-	 .remedy = {"Use one register throughout.",
-		    "次の文の文体を、指定の文体にそろえてください。"},
-	 .about = "Requires Japanese sentences to be consistently polite (敬体) or plain (常体). "
-		  "Quotations, headings, tables, code and sentences that end in a noun are "
-		  "ignored. Skipped in other languages."},
+static const struct field_row register_rows[] = {
+	{"style", &as_choice,
+	 "The required style. `either` allows one or the other, but not a mix.",
+	 MEMBER(struct register_args, style), .choices = style_names, .fallback = "either"},
 	{0},
+};
+
+const struct check_type check_type_register = {
+	.name = "register",
+	.about = "Requires Japanese sentences to be consistently polite (敬体) or plain (常体). "
+		 "Quotations, headings, tables, code and sentences that end in a noun are "
+		 "ignored. Skipped in other languages.",
+	.arg = register_rows,
+	DEFAULTS(struct register_args, .style = STYLE_EITHER),
+	.prepare = prepare_register,
+	.byte_work = BYTE_WORK,
+	.run = run_register,
+	.skip_reason = skip_register,
+	.phrase = phrase_register,
+	.rule = rule_register,
+	.remedy = {"Use one register throughout.",
+		   "次の文の文体を、指定の文体にそろえてください。"},
 };

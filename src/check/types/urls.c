@@ -122,7 +122,7 @@ static bool is_host_name(struct arena *a, struct str host)
 	       !str_starts(host, ".") && !str_has(host, "%") && !str_has(host, ":");
 }
 
-static void settle_urls(struct field_reader *r, const struct node *spec, void *args)
+static void prepare_urls(struct field_reader *r, const struct node *spec, void *args)
 {
 	const struct node *list = node_get(spec, STR_OF("hosts"));
 	struct urls *urls = args;
@@ -178,14 +178,20 @@ static const struct field_row urls_rows[] = {
 	{0},
 };
 
-const struct check_type check_urls_types[] = {
-	{"urls", BYTE_WORK, run_urls, phrase_urls, .arg = urls_rows, .settle = settle_urls,
-	 .prohibits = "a link that is not allowed", DEFAULTS(struct urls, .email = false),
-	 .wanted = allowed_host, .remedy = {"Remove the link.", "リンクを削除してください。"},
-	 .failure_message = {"A link leads to a site that is not allowed",
-			     "許可されていないリンク先があります"},
-	 .about = "Requires every URL to point to an allowed host. A bare host under any "
-		  "top-level domain counts as a URL. Links to javascript: or data:, and URLs "
-		  "with a user name before the host, always fail."},
-	{0},
+const struct check_type check_type_urls = {
+	.name = "urls",
+	.about = "Requires every URL to point to an allowed host. A bare host under any "
+		 "top-level domain counts as a URL. Links to javascript: or data:, and URLs "
+		 "with a user name before the host, always fail.",
+	.arg = urls_rows,
+	DEFAULTS(struct urls, .email = false),
+	.prepare = prepare_urls,
+	.byte_work = BYTE_WORK,
+	.run = run_urls,
+	.phrase = phrase_urls,
+	.prohibits = "a link that is not allowed",
+	.wanted = allowed_host,
+	.remedy = {"Remove the link.", "リンクを削除してください。"},
+	.failure_message = {"A link leads to a site that is not allowed",
+			    "許可されていないリンク先があります"},
 };

@@ -1,5 +1,5 @@
 /*
- * check/text/similarity_diff.c - finds the changes between two texts, in bounded time.
+ * check/text/diff.c - finds the changes between two texts, in bounded time.
  *
  * Skips the common prefix and suffix, tokenizes the rest, and keeps a longest common subsequence of
  * the non-blank tokens. Three granularities are tried in turn:

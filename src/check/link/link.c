@@ -1,20 +1,22 @@
 /*
- * check/link.c - finds the links and email addresses in a text.
+ * check/link/link.c - finds the links and email addresses in a text.
  *
- * link_next() walks the text word by word. Only a word that touches punctuation can begin a link,
- * and each take_x() function tries one form of link there. Functions that return an offset return
- * the one that they were given if they find nothing.
+ * link_next() skips to the next word that touches a dot, colon, slash or at sign. take_word() then
+ * tries the forms of a link in this order, and the first that matches wins:
+ *
+ *	javascript:alert(1)	take_script(), only where Markdown or HTML expects an address
+ *	https://example.com/a	take_url()
+ *	name@example.com	take_email()
+ *	www.example.com		take_url()
+ *	例え.jp/a		take_native_host()
+ *	example.com		take_bare_host()
+ *
+ * A function named x_end() returns the offset that it was given if there is no x. A failed search
+ * records how far it read in the finder, so that a hostile text cannot make it read there again.
  */
-#include "check/link.h"
-#include "link_char.h"
+#include "host.h"
 
-#include "base/text.h"
-
-#include <libpsl.h>
-#include <stdio.h>
-
-enum { PROSE_WORK = 3, BYTE_WORK = 20, WORD_WORK = 150, LOOKUP_WORK = 400, LINK_WORK = 400 };
-enum { LABEL_BYTES_MAX = 63, SHORT_WORD_MAX = 3 };
+enum { PROSE_WORK = 3, BYTE_WORK = 20, WORD_WORK = 150, LINK_WORK = 400 };
 enum { BRACKET_DEPTH_MAX = 2 }; /* limits how often text after an unclosed bracket is read */
 
 /* Browsers need no slashes after these schemes. */
@@ -22,223 +24,7 @@ static const char *const web_schemes[] = {"http", "https", "ftp", "ws", "wss", N
 static const char *const script_schemes[] = {"javascript", "vbscript", "data",
 					     "file",	   "blob",     NULL};
 
-/* RFC 2606. The public suffix list omits them. */
-static const char *const reserved_domains[] = {"example", "test", "invalid", "localhost", NULL};
-/* Hosts that are nearly always words. */
-static const char *const words[] = {"asp.net", "vb.net", "dr.med", "gent.ma", "gent.mo", NULL};
-
-/* ---- characters and labels ---- */
-
-static struct link_char peek(const struct link_finder *f, size_t at)
-{
-	return link_char_at(f->text, at);
-}
-
-static bool is_among(struct link_char ch, const char *ascii)
-{
-	return ch.c > 0 && ch.c < 0x80 && strchr(ascii, ch.c);
-}
-
-static bool is_letter(struct link_char ch)
-{
-	return ch.class == CHAR_ALPHABET || ch.class == CHAR_SCRIPT;
-}
-
-static bool is_ideographic_period(struct link_char ch)
-{
-	return ch.c == U'。' || ch.c == U'｡';
-}
-
-static struct str folded(struct link_finder *f, size_t from, size_t to)
-{
-	return text_fold(f->arena, str_sub(f->text, from, to - from));
-}
-
-/* Returns the end of the letters of one class at @at, which the characters of @joiners may join. */
-static size_t word_end(const struct link_finder *f, size_t at, const char *joiners)
-{
-	struct link_char ch = peek(f, at);
-	const enum char_class class = ch.class;
-
-	if (!is_letter(ch))
-		return at;
-	for (; ch.class == class || is_among(ch, joiners); ch = peek(f, ch.end)) {
-		if (ch.class == class)
-			at = ch.end;
-	}
-	return at;
-}
-
-/* Returns the offset after @lowercase if the text has it at @at, in either case. */
-static size_t skip(const struct link_finder *f, size_t at, const char *lowercase)
-{
-	size_t end = at;
-
-	for (; *lowercase; lowercase++) {
-		const struct link_char ch = peek(f, end);
-
-		if (ch.c >= 0x80 || tolower(ch.c) != *lowercase)
-			return at;
-		end = ch.end;
-	}
-	return end;
-}
-
-static bool is_top_level_domain(struct link_finder *f, size_t from, size_t to)
-{
-	const int listed = PSL_TYPE_ICANN | PSL_TYPE_NO_STAR_RULE;
-	const struct str label = folded(f, from, to);
-	char name[sizeof("co.") + LABEL_BYTES_MAX];
-
-	f->work += LOOKUP_WORK;
-	if (label.n < 2 || label.n > LABEL_BYTES_MAX)
-		return false;
-	/* For domains such as .za and .ck, the list has only the second level or a wildcard. */
-	snprintf(name, sizeof(name), "co.%.*s", STR_ARG(label));
-	return psl_is_public_suffix2(psl_builtin(), name + strlen("co."), listed) ||
-	       psl_is_public_suffix2(psl_builtin(), name, listed) ||
-	       str_among(label, reserved_domains) >= 0;
-}
-
-/* Whether the word at @at begins with a capital and continues in lowercase. */
-static bool is_capitalized(const struct link_finder *f, size_t at)
-{
-	const struct link_char first = peek(f, at);
-
-	return text_is_upper(first.c) && !text_is_upper(peek(f, first.end).c);
-}
-
-/* ---- hosts ---- */
-
-struct host {
-	size_t at, end;
-	size_t last_label; /* equal to `at` if there is only one */
-};
-
-static bool has_path(const struct link_finder *f, size_t host_end)
-{
-	const struct link_char slash = peek(f, host_end);
-
-	return slash.c == '/' && is_letter(peek(f, slash.end));
-}
-
-/* Whether an ideographic period, which browsers read as a dot, is one in "evil。com/pay". */
-static bool hides_dot(const struct link_finder *f, struct link_char period)
-{
-	const struct link_char next = peek(f, period.end);
-
-	return is_ideographic_period(period) && next.c >= 'a' && next.c <= 'z' &&
-	       has_path(f, word_end(f, period.end, ""));
-}
-
-/* Whether a dot is followed by a new sentence without a space, rather than by another label. */
-static bool ends_sentence(struct link_finder *f, struct host host, size_t next)
-{
-	const size_t end = word_end(f, next, "-");
-
-	return (is_capitalized(f, next) || peek(f, next).class == CHAR_SCRIPT) &&
-	       host.last_label > host.at && is_top_level_domain(f, host.last_label, host.end) &&
-	       !is_top_level_domain(f, next, end) &&
-	       !(peek(f, end).c == '.' && is_letter(peek(f, peek(f, end).end)));
-}
-
-/* Reads the labels that dots join at @at. A host @in_url can have more kinds of characters. */
-static struct host read_host(struct link_finder *f, size_t at, bool in_url)
-{
-	const char *joiners = in_url ? "-_%" : "-";
-	struct host host = {at, word_end(f, at, joiners), at};
-
-	while (host.end > at) {
-		const struct link_char dot = peek(f, host.end);
-
-		if ((dot.c != '.' && !hides_dot(f, dot)) || !is_letter(peek(f, dot.end)) ||
-		    (!in_url && ends_sentence(f, host, dot.end)))
-			break;
-		host.last_label = dot.end;
-		host.end = word_end(f, dot.end, joiners);
-	}
-
-	/* Many languages attach a word or an ending with a hyphen: "example.de-Konto". */
-	const size_t stem_end = word_end(f, host.last_label, "");
-
-	if (host.last_label > at && stem_end < host.end && peek(f, stem_end).c == '-' &&
-	    is_top_level_domain(f, host.last_label, stem_end))
-		host.end = stem_end;
-	return host;
-}
-
-/* A browser reads on where a person sees the end of a host, as in "https://a.com語.evil.com". This
- * extends @host to the last top-level domain that a browser would reach. */
-static void extend_host(struct link_finder *f, struct host *host)
-{
-	bool in_sentence = host->last_label > host->at; /* one that a 。 may end here */
-
-	for (struct link_char ch = peek(f, host->end), next;; ch = next) {
-		const bool is_dot = ch.c == '.' || is_ideographic_period(ch);
-
-		if (!is_dot && ch.class == CHAR_BREAK && !is_among(ch, "-_%+~&=$"))
-			return;
-		if (ch.class != CHAR_ALPHABET && skip(f, ch.end, "www.") > ch.end)
-			return; /* a link of its own */
-		next = peek(f, ch.end);
-		in_sentence = in_sentence || ch.class == CHAR_SCRIPT;
-		if (!is_dot || !is_letter(next))
-			continue;
-
-		const size_t end = word_end(f, ch.end, "");
-		const bool is_new_sentence = in_sentence && ch.c != '.' && !has_path(f, end);
-
-		if (!is_new_sentence && is_top_level_domain(f, ch.end, end))
-			*host = (struct host){host->at, end, ch.end};
-		in_sentence = false;
-	}
-}
-
-static struct host read_url_host(struct link_finder *f, size_t at)
-{
-	struct link_char ch = peek(f, at);
-
-	/* An IPv6 address */
-	if (ch.c == '[') {
-		do
-			ch = peek(f, ch.end);
-		while (is_among(ch, "0123456789abcdefABCDEF:."));
-		if (ch.c == ']')
-			return (struct host){at, ch.end, at};
-	}
-
-	struct host host = read_host(f, peek(f, at).c == '%' ? peek(f, at).end : at, true);
-
-	host.at = at;
-	extend_host(f, &host);
-	return host;
-}
-
-/* Whether a bare host without a path is more likely an abbreviation. */
-static bool is_prose(struct link_finder *f, struct host host)
-{
-	const struct str name = folded(f, host.at, host.end);
-	int longest = 0, letters = 0;
-	bool is_lowercase = true;
-
-	if (str_among(name, words) >= 0)
-		return true;
-	if (skip(f, host.last_label, "com") == host.end)
-		return false;
-	for (struct link_char ch = peek(f, host.at); ch.end < host.last_label;
-	     ch = peek(f, ch.end)) {
-		letters = ch.c == '.' ? 0 : letters + 1;
-		longest = letters > longest ? letters : longest;
-		is_lowercase = is_lowercase && ch.c < 0x80 && !isupper(ch.c);
-	}
-	if (longest == 1 && (!is_lowercase || peek(f, host.end).c == '.'))
-		return true;		    /* "S.A.de C.V.", "m.in." */
-	return longest <= SHORT_WORD_MAX && /* "Co.Ltd", "1.Open" */
-	       (is_capitalized(f, host.last_label) ||
-		peek(f, host.last_label).class == CHAR_SCRIPT);
-}
-
-/* ---- the other parts of a URL ---- */
+/* ---- the parts around a host ---- */
 
 /* If a scheme such as "https://" is at @at, returns the offset of what follows it. */
 static size_t scheme_end(struct link_finder *f, size_t at)
@@ -370,7 +156,7 @@ static bool take_url(struct link_finder *f, size_t at, struct link *out)
 		return found(f, LINK_WITH_USER, (struct host){at, end, at}, end, out);
 	}
 
-	const struct host host = read_url_host(f, at);
+	const struct host host = host_read_in_url(f, at);
 
 	return host.end > at && found(f, LINK_URL, host, url_end(f, host.end), out);
 }
@@ -396,7 +182,7 @@ static bool take_email(struct link_finder *f, struct link *out)
 	if (sign.c != '@')
 		return false;
 
-	const struct host host = read_host(f, sign.end, false);
+	const struct host host = host_read(f, sign.end);
 
 	/* "3@4.50" is a quantity and a price. */
 	return host.last_label > host.at && !text_is_digit(peek(f, host.last_label).c) &&
@@ -419,13 +205,13 @@ static bool take_bare_host(struct link_finder *f, struct link *out)
 	if (f->at < f->no_host_end)
 		return false;
 
-	const struct host host = read_host(f, f->at, false);
+	const struct host host = host_read(f, f->at);
 
 	f->no_host_end = host.end;
-	if (has_path(f, host.end) && is_ipv4(str_sub(f->text, host.at, host.end - host.at)))
+	if (host_has_path(f, host.end) && is_ipv4(str_sub(f->text, host.at, host.end - host.at)))
 		return found(f, LINK_URL, host, url_end(f, host.end), out);
 	return host.last_label > host.at && is_top_level_domain(f, host.last_label, host.end) &&
-	       (has_path(f, host.end) || !is_prose(f, host)) &&
+	       (host_has_path(f, host.end) || !host_is_prose(f, host)) &&
 	       found(f, LINK_URL, host, url_end(f, host.end), out);
 }
 
@@ -435,7 +221,7 @@ static bool take_native_host(struct link_finder *f, size_t label, struct link *o
 {
 	const struct host host = {f->at, word_end(f, label, ""), label};
 
-	return has_path(f, host.end) && !text_is_upper(peek(f, label).c) &&
+	return host_has_path(f, host.end) && !text_is_upper(peek(f, label).c) &&
 	       is_top_level_domain(f, label, host.end) &&
 	       found(f, LINK_URL, host, url_end(f, host.end), out);
 }

@@ -1,9 +1,7 @@
 /*
- * check/link_char.c - classifies the characters beyond ASCII for the link finder.
+ * check/link/chars.c - classifies the characters beyond ASCII for the link finder.
  */
-#include "link_char.h"
-
-#include "base/text.h"
+#include "chars.h"
 
 enum { WIDE_FIRST = 0xFF01, WIDE_LAST = 0xFF5E }; /* the full-width forms of '!' to '~' */
 

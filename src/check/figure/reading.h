@@ -1,0 +1,60 @@
+/*
+ * check/figure/reading.h - one way to understand a figure, independent of how it is written.
+ */
+#ifndef CHECK_FIGURE_READING_H
+#define CHECK_FIGURE_READING_H
+
+#include "check/job_spec.h"
+
+enum reading_kind {
+	READING_NUMBER,
+	READING_PERCENT,
+	READING_MONEY,
+	READING_DATE,
+	READING_TIME,
+	READING_CODE,	/* any token with digits that is none of the others */
+	READING_DIGITS, /* a long row of digits, such as a phone or account number */
+};
+
+struct day {
+	int year, month, day; /* each is 0 if it is not given */
+};
+
+struct reading {
+	enum reading_kind kind;
+	bool is_guess; /* possible, but too uncertain to call the figure copied */
+
+	/* Of the first three kinds, a decimal as in struct variable. Of the last two, the token in
+	 * lower case and without spaces and hyphens; it keeps a leading '+'. */
+	struct str value;
+	struct str currencies;	/* as in struct word */
+	struct str unit, label; /* the start of the word after a number, and the name before it */
+
+	struct day date;
+	bool order_is_assumed; /* day and month could be swapped, as in 3/4/2027 */
+
+	int minute;	 /* of the day */
+	struct str zone; /* metazones as in struct word, or the text of an unknown zone */
+	bool has_offset; /* the zone is UTC, or an offset from it */
+	int offset_minutes;
+};
+
+enum { PHONE_TAIL = 7 }; /* the last digits, which all forms of a phone number share */
+
+/* Whether a reading is an integer under 100, which could match another by chance. */
+bool reading_is_small(const struct reading *);
+
+/* Writes the readings of a typed variable's exact value, and returns their count, which is 0 if it
+ * has none. A datetime has a date and a time. */
+int variable_readings(const struct variable *, struct reading out[2]);
+
+/* Whether two rows of digits are equal, or are national and international forms of one number. */
+bool digits_are_same(struct str a, struct str b);
+
+/* Whether two amounts have a currency in common. */
+bool currencies_overlap(struct str a, struct str b);
+
+/* Returns the bit of the date's weekday, or 0 if there is no such day. It must have a year. */
+int day_weekday(struct day);
+
+#endif
