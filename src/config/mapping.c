@@ -1,6 +1,6 @@
 /*
  * config/mapping.c - reads the entries of `kafka.mappings`, and checks them against their profiles.
- * settings.c compares them with each other.
+ * settings_rules.c compares them with each other.
  */
 #include "config/mapping.h"
 
@@ -10,6 +10,7 @@
 #include "config/profiles.h"
 #include "config/settings_types.h"
 #include "loop/content.h"
+#include "loop/job.h"
 #include "loop/variables.h"
 
 enum { IDS_MAX = 8, CONDITIONS_MAX = 20, SOURCE_BYTES_MAX = 200 };
@@ -122,6 +123,50 @@ static bool read_mapping(struct field_reader *r, const struct field_row *row,
 }
 
 const struct field_type as_mapping = {"map", NODE_MAP, read_mapping, NULL, NULL};
+
+/* ---- lookups ---- */
+
+const struct mapping *settings_mapping(const struct settings *s, struct str topic)
+{
+	for (int i = 0; i < s->n_mapping; i++)
+		if (str_is(topic, s->mapping[i].topic))
+			return &s->mapping[i];
+	return NULL;
+}
+
+/* Whether @batch is NAME-YYYY-MM-DD or NAME-YYYY-MM-DD.N; see sql/routines/daily_batches.sql. */
+static bool is_daily_batch(const struct mapping *mapping, struct str batch)
+{
+	static const char form[] = "-0000-00-00.";
+	const size_t n_date = strlen(form) - 1;
+
+	if (batch.n < mapping->name.n + n_date || !str_starts(batch, mapping->name.p))
+		return false;
+	for (size_t i = 0; i < batch.n - mapping->name.n; i++) {
+		const char c = batch.p[mapping->name.n + i], wanted = i <= n_date ? form[i] : '0';
+
+		if (wanted == '0' ? c < '0' || c > '9' : c != wanted)
+			return false;
+	}
+	return true;
+}
+
+bool settings_reserve(const struct settings *s, const struct job *job, struct err *err)
+{
+	for (int i = 0; i < s->n_mapping && !job->replaces; i++) {
+		const struct mapping *mapping = &s->mapping[i];
+		const char *member = str_eq(job->source, mapping->source)  ? "source"
+				     : is_daily_batch(mapping, job->batch) ? "batch"
+									   : NULL;
+
+		if (member)
+			return ERR_SET(err, true,
+				       "%s: is reserved for the events of topic %s "
+				       "(kafka.mappings.%s); choose another",
+				       member, mapping->topic, mapping->name.p);
+	}
+	return false;
+}
 
 /* ---- the profile ---- */
 

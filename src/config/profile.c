@@ -366,8 +366,8 @@ struct profile_keys *profile_read_keys(struct field_reader *r, const struct node
 	return keys;
 }
 
-bool profile_name_version(struct field_reader *r, const struct node *root,
-			  struct profile_keys *keys)
+bool profile_write_version(struct field_reader *r, const struct node *root,
+			   struct profile_keys *keys)
 {
 	struct profile *profile = &keys->profile;
 	struct arena *scratch = arena_new();

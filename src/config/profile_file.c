@@ -89,8 +89,8 @@ static struct str read_named_prompt(struct loader *l, const struct node *root, c
 	return STR_OF("");
 }
 
-static void put_in_prompts(struct loader *l, const struct node *root, struct profile_keys *keys,
-			   enum language language)
+static void resolve_prompts(struct loader *l, const struct node *root, struct profile_keys *keys,
+			    enum language language)
 {
 	static const char *const approach_keys[CANDIDATES_MAX] = {"approach_1", "approach_2"};
 	struct profile *profile = &keys->profile;
@@ -120,8 +120,8 @@ static void put_in_prompts(struct loader *l, const struct node *root, struct pro
 /* ---- models ---- */
 
 /* Replaces a model that has only its name with the settings' model of that name. */
-static void put_in_model(struct loader *l, const struct node *root, enum role role,
-			 struct model *model)
+static void resolve_model(struct loader *l, const struct node *root, enum role role,
+			  struct model *model)
 {
 	const char *key = arena_printf(l->reader.a, "models.%s", role_names[role]).p;
 	const struct model *known = settings_model(l->settings, model->name);
@@ -175,7 +175,7 @@ static struct profile_keys *load(struct loader *l, const struct node *root)
 
 	for (enum role role = 0; role < N_ROLES; role++)
 		if (model[role].name.n)
-			put_in_model(l, root, role, &model[role]);
+			resolve_model(l, root, role, &model[role]);
 	if (!model[ROLE_REFINER].name.n)
 		model[ROLE_REFINER] = model[ROLE_GENERATOR];
 	if (!model[ROLE_CRITIC].name.n && profile->mode == MODE_REFLECT)
@@ -184,12 +184,12 @@ static struct profile_keys *load(struct loader *l, const struct node *root)
 		return NULL;
 
 	for (enum language language = 0; language < N_LANGUAGES; language++)
-		put_in_prompts(l, root, keys, language);
+		resolve_prompts(l, root, keys, language);
 	if (r->errors->n > n_before || !profile_check_rules(r, root, profile))
 		return NULL;
 	if (profile->mode == MODE_CRITIC_REFINER)
 		check_fallbacks(l, root, profile);
-	return r->errors->n == n_before && profile_name_version(r, root, keys) ? keys : NULL;
+	return r->errors->n == n_before && profile_write_version(r, root, keys) ? keys : NULL;
 }
 
 /* Returns the tree of an arm's profile: the file's keys, overridden by the arm's. */

@@ -26,7 +26,7 @@ struct profile_keys *profile_read_keys(struct field_reader *, const struct node 
 bool profile_check_rules(struct field_reader *, const struct node *root, const struct profile *);
 
 /* Writes the stored JSON and its hash into the profile. Returns false on error. */
-bool profile_name_version(struct field_reader *, const struct node *root, struct profile_keys *);
+bool profile_write_version(struct field_reader *, const struct node *root, struct profile_keys *);
 
 /* ---- profile_variables.c ---- */
 

@@ -13,34 +13,9 @@
 #include "db/pg/pg.h"
 #include "llm/api/api.h"
 
-#include <ctype.h>
-
 enum { NAME_BYTES_MAX = 40, LOCATION_BYTES_MAX = 4096 };
 
-#define OPTIONS "kafka.options."
 #define LOWER_CASE_AND_DIGITS "abcdefghijklmnopqrstuvwxyz0123456789"
-
-struct str settings_variable(struct arena *a, struct str key)
-{
-	char *name = arena_alloc(a, key.n + 1);
-
-	for (size_t i = 0; i < key.n; i++)
-		name[i] = strchr(".-", key.p[i]) ? '_' : (char)toupper((unsigned char)key.p[i]);
-	return arena_printf(a, VARIABLE_PREFIX "%s", name);
-}
-
-/* librdkafka property names contain no underscores, so each underscore maps to a dot. */
-struct str settings_option_key(struct arena *a, struct str variable)
-{
-	if (!str_starts(variable, settings_variable(a, STR_OF(OPTIONS)).p))
-		return str_c(NULL);
-
-	const struct str name = str_sub(variable, strlen(VARIABLE_PREFIX), variable.n);
-	char *key = arena_alloc(a, name.n + 1);
-	for (size_t i = 0; i < name.n; i++)
-		key[i] = name.p[i] == '_' ? '.' : (char)tolower((unsigned char)name.p[i]);
-	return str_c(key);
-}
 
 const char *settings_location(struct arena *a, const struct node *map, const char *key)
 {
@@ -172,7 +147,7 @@ static bool read_key_source(struct field_reader *r, const struct field_row *row,
 static bool read_kafka_option(struct field_reader *r, const struct field_row *row,
 			      const struct node *node, void *member)
 {
-	const struct str key = arena_printf(r->a, OPTIONS "%s", node->key.p);
+	const struct str key = arena_printf(r->a, KAFKA_OPTIONS "%s", node->key.p);
 	struct kafka_option *option = member;
 	struct suggest meant = {.wanted = node->key};
 	struct err err;
@@ -220,7 +195,7 @@ bool settings_read_name(struct field_reader *r, const struct node *node, struct 
 }
 
 /* @err has the form "KEY: reason". Reports it at the line of that key. */
-static bool refuse_key(struct field_reader *r, const struct node *node, const struct err *err)
+static bool reject_key(struct field_reader *r, const struct node *node, const struct err *err)
 {
 	struct str why = str_c(err->text), key;
 
@@ -249,7 +224,7 @@ static bool read_provider(struct field_reader *r, const struct field_row *row,
 		return false;
 	provider->ca_file_location = settings_location(r->a, node, "ca_file");
 	provider->client_cert_location = settings_location(r->a, node, "client_cert");
-	return provider_check(provider, &err) == ST_OK || refuse_key(r, node, &err);
+	return provider_check(provider, &err) == ST_OK || reject_key(r, node, &err);
 }
 
 static bool read_named_model(struct field_reader *r, const struct field_row *row,
@@ -265,7 +240,7 @@ static bool read_named_model(struct field_reader *r, const struct field_row *row
 		return field_reject(r, node, "max_tokens_field",
 				    "the %s API has no alternative parameter name; remove this key",
 				    model->api->name);
-	return llm_api_check(model, &err) == ST_OK || refuse_key(r, node, &err);
+	return llm_api_check(model, &err) == ST_OK || reject_key(r, node, &err);
 }
 
 const struct field_type as_provider = {"map", NODE_MAP, read_provider, NULL, NULL};

@@ -1,12 +1,15 @@
 /*
- * config/settings_types.h - setting types in addition to those in base/field.h.
+ * config/settings_types.h - the special types of settings, and the steps that read the settings.
  */
 #ifndef CONFIG_SETTINGS_TYPES_H
 #define CONFIG_SETTINGS_TYPES_H
 
-#include "base/field.h"
+#include "config/settings.h"
 
-#define VARIABLE_PREFIX "DRAFTMILL_"
+#define KAFKA_OPTIONS "kafka.options."
+#define DEFAULT_JUDGE_MODEL "drafting-anthropic"
+
+/* ---- settings_types.c ---- */
 
 extern const struct field_type as_path;		/* const char *, relative to its file */
 extern const struct field_type as_url;		/* const char *, without a trailing slash */
@@ -22,14 +25,23 @@ extern const struct field_type as_named_model;	/* struct model */
 /* Reads the key of @node as the name of a provider, a model or a mapping. */
 bool settings_read_name(struct field_reader *, const struct node *node, struct str *name);
 
-/* Returns the variable that sets @key: DRAFTMILL_KAFKA_TOPIC_PREFIX for kafka.topic_prefix. */
-struct str settings_variable(struct arena *, struct str key);
-
-/* Returns the key below kafka.options that @variable sets, or the absent string. */
-struct str settings_option_key(struct arena *, struct str variable);
-
 /* Returns where @key of @map was given, as "FILE:LINE", for errors that are detected later.
  * NULL: the key is absent, or its source has no name. */
 const char *settings_location(struct arena *a, const struct node *map, const char *key);
+
+/* ---- settings_override.c ---- */
+
+/* Applies the environment variables and then the flags to the file's tree. May report errors. */
+void settings_override(struct field_reader *, struct node *root, const struct flag *, int n_flag);
+
+/* Returns the variable that sets @key: DRAFTMILL_KAFKA_TOPIC_PREFIX for kafka.topic_prefix. */
+struct str settings_variable(struct arena *, struct str key);
+
+/* ---- settings_rules.c: these report errors across keys ---- */
+
+/* Accepts settings in which other keys were invalid. */
+void settings_check_models(struct field_reader *, const struct node *root, const struct settings *);
+/* Checks the judge, the topics and the mappings of settings that are otherwise valid. */
+void settings_check_rules(struct field_reader *, const struct node *root, const struct settings *);
 
 #endif

@@ -1,0 +1,133 @@
+/*
+ * config/settings_file.c - finds the settings file, and reads the settings.
+ *
+ * The file is parsed into a tree whose nodes record their source. Environment variables and flags
+ * override nodes, base/field.h reads the result, and finally the keys are checked against each
+ * other. Every error names the line, variable or flag that the value came from.
+ */
+#include "config/settings_types.h"
+
+#include "base/os/file.h"
+#include "base/yaml.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+static const char local_path[] = "config/draftmill.yaml";
+static const char system_path[] = "/etc/draftmill/draftmill.yaml";
+static const char installed_path[] = DRAFTMILL_DATADIR "/config/draftmill.yaml";
+
+/* Returns the settings file of the source tree, for a program that runs from its build/. */
+static const char *source_tree_path(struct arena *a)
+{
+	char program[PATH_MAX];
+
+	if (!realpath("/proc/self/exe", program))
+		return local_path;
+	return file_path(a, dirname(dirname(program)), local_path);
+}
+
+/* Returns NULL if there is no file. */
+static const char *find_file(struct arena *a, const char *path)
+{
+	const char *const defaults[] = {local_path, source_tree_path(a), system_path,
+					installed_path};
+
+	if (!path)
+		path = getenv("DRAFTMILL_CONFIG");
+	for (size_t i = 0; !path && i < sizeof(defaults) / sizeof(*defaults); i++)
+		if (access(defaults[i], F_OK) == 0)
+			path = defaults[i];
+	return path;
+}
+
+/* Returns NULL if the user can add profiles to the settings' own directory. */
+static const char *user_profiles_of(struct arena *a, const char *directory)
+{
+	const char *config_home = getenv("XDG_CONFIG_HOME");
+
+	if (access(file_path(a, directory, "profiles"), W_OK) == 0 || errno == ENOENT)
+		return NULL;
+	if (!config_home || config_home[0] != '/')
+		config_home = file_path(a, file_home(), ".config");
+	return file_path(a, config_home, "draftmill/profiles");
+}
+
+const char *settings_profile_path(struct arena *a, const struct settings *s, struct str name)
+{
+	if (s->user_profiles &&
+	    access(arena_printf(a, "%s/%.*s.yaml", s->user_profiles, STR_ARG(name)).p, F_OK) == 0)
+		return arena_printf(a, "%s/%.*s", s->user_profiles, STR_ARG(name)).p;
+	return arena_printf(a, "%s/profiles/%.*s", s->directory, STR_ARG(name)).p;
+}
+
+/* Returns the file's directory or, if there is no file, the default parent of profiles/. */
+static const char *folder_of(struct arena *a, const char *path)
+{
+	if (!path)
+		path = access("config", F_OK) == 0 ? local_path : installed_path;
+	const char *slash = strrchr(path, '/');
+	return slash ? arena_str(a, (struct str){path, (size_t)(slash - path)}).p : ".";
+}
+
+struct node *settings_read_yaml(struct arena *a, const char *path, struct diagnostics *errors)
+{
+	struct node_source *source = arena_alloc(a, sizeof(*source));
+	struct node *root;
+	struct str text;
+	struct err err;
+
+	*source = (struct node_source){.name = path, .folder = folder_of(a, path)};
+	if (file_read(a, path, &text, &err) == ST_OK &&
+	    yaml_read(a, source, text, &root, &err) == ST_OK)
+		return root;
+	diagnostics_add(errors, NULL, "%s", err.text);
+	return NULL;
+}
+
+/* Adds the prefix to the job topics, and appends the mapped topics. */
+static void complete_topics(struct settings *s)
+{
+	const char **topic = arena_array(s->arena, const char *, s->n_job_topic + s->n_mapping);
+
+	for (int i = 0; i < s->n_job_topic; i++)
+		topic[i] = arena_printf(s->arena, "%s%s", s->kafka_topic_prefix, s->job_topic[i]).p;
+	for (int i = 0; i < s->n_mapping; i++)
+		topic[s->n_job_topic + i] = s->mapping[i].topic;
+	s->job_topic = topic;
+	s->mapped_topic = topic + s->n_job_topic;
+}
+
+bool settings_read(struct arena *a, const char *path, const struct flag *flag, int n_flag,
+		   struct settings *out, struct diagnostics *errors)
+{
+	struct field_reader r = {.a = a, .errors = errors};
+	const int n_before = errors->n;
+
+	path = find_file(a, path);
+	*out = (struct settings){.arena = a,
+				 .path = path,
+				 .retention_days = -1,
+				 .directory = folder_of(a, path),
+				 .modified_ms = path ? file_modified_ms(path) : 0};
+	out->user_profiles = user_profiles_of(a, out->directory);
+
+	struct node *root =
+		path ? settings_read_yaml(a, path, errors) : node_new(a, NODE_MAP, str_c(NULL));
+
+	if (!root)
+		return false;
+	if (root->kind != NODE_MAP)
+		return field_reject(&r, root, NULL, "expected a map with keys such as `kafka:`");
+	settings_override(&r, root, flag, n_flag);
+	field_read(&r, settings_rows, root, out);
+	settings_check_models(&r, root, out);
+	if (errors->n > n_before)
+		return false;
+	complete_topics(out);
+	settings_check_rules(&r, root, out);
+	return errors->n == n_before;
+}

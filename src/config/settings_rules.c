@@ -1,0 +1,130 @@
+/*
+ * config/settings_rules.c - validates that the models, topics and mappings of the settings are
+ * consistent with each other.
+ */
+#include "config/settings_types.h"
+
+#include "base/suggest.h"
+
+static void check_model(struct field_reader *r, const struct settings *s, const struct model *model,
+			const struct node *node)
+{
+	const struct model *fallback = settings_model(s, model->fallback);
+	struct suggest meant = {.wanted = model->provider};
+
+	if (model->fallback.p && model->tier != TIER_FLEX)
+		field_reject(r, node, "fallback",
+			     "only a model with `tier: flex` falls back; leave it out");
+	else if (model->fallback.p && (!fallback || fallback->tier != TIER_STANDARD))
+		field_reject(r, node, "fallback", "expected a model whose tier is standard");
+
+	if (model->batch_id.p && !model->batch_api)
+		field_reject(r, node, "batch_id", "has no effect without `batch_api: true`");
+
+	if (!model->provider.n || settings_provider(s, model->provider))
+		return;
+	for (int i = 0; i < s->n_provider; i++)
+		suggest_offer(&meant, s->provider[i].name);
+	field_reject(r, node, "provider", "there is no provider \"%.*s\"; %s%.*s",
+		     STR_ARG(model->provider),
+		     meant.best.p ? "did you mean " : "name one of `providers`",
+		     STR_ARG(meant.best));
+}
+
+void settings_check_models(struct field_reader *r, const struct node *root,
+			   const struct settings *s)
+{
+	for (int i = 0; i < s->n_model; i++)
+		check_model(r, s, &s->model[i], node_item(node_get(root, STR_OF("models")), i));
+}
+
+/* The default model may be undefined, because only `draftmill judge` needs it. */
+static void check_judge(struct field_reader *r, const struct settings *s, const struct node *root)
+{
+	struct suggest meant = {.wanted = s->judge_model};
+
+	if (!s->judge_model.n || str_is(s->judge_model, DEFAULT_JUDGE_MODEL) ||
+	    settings_model(s, s->judge_model))
+		return;
+	for (int i = 0; i < s->n_model; i++)
+		suggest_offer(&meant, s->model[i].name);
+	field_reject(r, root, "judge.model", "there is no model \"%.*s\"; %s%.*s",
+		     STR_ARG(s->judge_model),
+		     meant.best.p ? "did you mean " : "name one of `models`", STR_ARG(meant.best));
+}
+
+static void check_topic_name(struct field_reader *r, const struct node *root, const char *key,
+			     const char *name)
+{
+	static const char legal[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+
+	if (name[strspn(name, legal)])
+		field_reject(r, root, key, "invalid topic name; use only a-z A-Z 0-9 . _ -");
+}
+
+/* A worker that consumed its own dead letters would dead-letter them again, forever. */
+static void check_topics(struct field_reader *r, const struct settings *s, const struct node *root)
+{
+	int n_topic;
+	const struct topic_need *topic = topics_needed(settings_topics(s), &n_topic);
+
+	/* The job topics come first, and the decisions topic comes last. */
+	for (int i = 0; i < s->n_job_topic; i++) {
+		const char *why = "is written by the workers themselves; leave it out, and send "
+				  "what is to be read again to a topic of jobs";
+		int same = i + 1;
+
+		while (same < n_topic &&
+		       (topic[same].is_mapped || strcmp(topic[i].name, topic[same].name) != 0))
+			same++;
+		if (same < s->n_job_topic)
+			why = "is listed twice; remove one";
+		else if (same == n_topic - 1)
+			why = "is the topic of decisions; leave it out";
+		if (same < n_topic)
+			field_reject(r, root, "kafka.job_topics", "%s %s", topic[i].name, why);
+	}
+}
+
+/* Two mappings with one source would take each other's ids for duplicates. */
+static void check_mapping(struct field_reader *r, const struct settings *s,
+			  const struct mapping *mapping, const struct node *node)
+{
+	int n_own;
+	const struct topic_need *topic = topics_needed(settings_topics(s), &n_own);
+
+	check_topic_name(r, node, "topic", mapping->topic);
+	for (int i = 0; i < n_own; i++)
+		if (!topic[i].is_mapped && strcmp(topic[i].name, mapping->topic) == 0)
+			field_reject(r, node, "topic",
+				     "%s is one of draftmill's own topics; name the topic of your "
+				     "events",
+				     mapping->topic);
+	for (const struct mapping *other = s->mapping; other < mapping; other++) {
+		if (strcmp(other->topic, mapping->topic) == 0)
+			field_reject(r, node, "topic",
+				     "the mapping %s reads it too; a topic can have only one",
+				     other->name.p);
+		if (str_eq(other->source, mapping->source))
+			field_reject(
+				r, node, "source",
+				"the mapping %s has it too, so their ids would collide; choose "
+				"another",
+				other->name.p);
+	}
+}
+
+void settings_check_rules(struct field_reader *r, const struct node *root, const struct settings *s)
+{
+	const struct node *mappings = node_get(node_get(root, STR_OF("kafka")), STR_OF("mappings"));
+
+	check_judge(r, s, root);
+	check_topic_name(r, root, "kafka.topic_prefix", s->kafka_topic_prefix);
+	for (int i = 0; i < s->n_job_topic; i++)
+		check_topic_name(r, root, "kafka.job_topics",
+				 s->job_topic[i] + strlen(s->kafka_topic_prefix));
+	check_topics(r, s, root);
+	for (int i = 0; i < s->n_mapping; i++)
+		check_mapping(r, s, &s->mapping[i], node_item(mappings, i));
+}
