@@ -43,8 +43,16 @@ def finish(db, key, state, why=""):
         print(key, state, why, flush=True)
 
 
+def require_recipient(event):
+    """A wrong RECIPIENT would fail every email, so stop while they are all still queued."""
+    if RECIPIENT not in (variables := event.get("variables", {})):
+        sys.exit(f"Job {event['job']['id']} has no variable {RECIPIENT!r}, only {list(variables)}. "
+                 f"Set RECIPIENT in {sys.argv[0]} to the one with the address, or skip the job "
+                 "with `draftmill withdraw`. Then start again.")
+
+
 def compose(key, event, sender):
-    recipient = event.get("variables", {}).get(RECIPIENT)
+    recipient = event["variables"][RECIPIENT]
     if not re.fullmatch(r"[^\s@,;:<>()\"]+@[^\s@,;:<>()\"]+", str(recipient)):
         raise ValueError("not exactly one address")
     fields, message = event.get("fields", {}), email.message.EmailMessage()
@@ -72,13 +80,15 @@ def connect(url):
 def send(db, smtp, sender, key, event, n_tries):
     """Records the attempt first, so that no email can block the others or be sent without limit.
     Raises OSError if the connection is unusable. Replies may quote the address and are not logged."""
+    event = json.loads(event)
+    require_recipient(event)
     db.execute("UPDATE email SET n_tries = n_tries + 1, due = ? WHERE key = ?",
                (time.time() + 2 ** n_tries, key))
     db.commit()
     if n_tries >= TRIES_MAX:
         return finish(db, key, "failed", "too many attempts")
     try:
-        message = compose(key, json.loads(event), sender)
+        message = compose(key, event, sender)
     except Exception:  # Python's header parser raises many kinds
         return finish(db, key, "failed", "invalid address or subject")
     try:
@@ -94,7 +104,12 @@ def send(db, smtp, sender, key, event, n_tries):
 
 def main(brokers, smtp_url, sender, path):
     os.umask(0o077)
-    fcntl.flock(os.open(f"{path}.lock", os.O_CREAT), fcntl.LOCK_EX | fcntl.LOCK_NB)
+    try:
+        fcntl.flock(os.open(f"{path}.lock", os.O_CREAT), fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        sys.exit(f"Another instance is using {path}.")
+    except OSError as error:
+        sys.exit(f"{path}: {error.strerror}. Its directory must exist and be writable.")
     db = sqlite3.connect(path)
     db.executescript("""PRAGMA secure_delete = on;
         CREATE TABLE IF NOT EXISTS email (key PRIMARY KEY, event, state DEFAULT 'queued',
@@ -108,19 +123,20 @@ def main(brokers, smtp_url, sender, path):
     kafka.assign([TopicPartition(TOPIC, partition) for partition in behind])
     smtp, is_idle, paused_until = None, True, 0
     while True:
-        records = kafka.consume(1000, 0.5 if is_idle else 0)
-        for record in records:
+        stored = {}  # the next offset of each partition
+        for record in kafka.consume(1000, 0.5 if is_idle else 0):
             behind.discard(record.partition())
             if not record.error():
                 store(db, json.loads(record.value()))
-                partition = TopicPartition(TOPIC, record.partition())
-                if record.offset() + 1 < kafka.get_watermark_offsets(partition, cached=True)[1]:
+                partition = TopicPartition(TOPIC, record.partition(), record.offset() + 1)
+                stored[record.partition()] = partition
+                if partition.offset < kafka.get_watermark_offsets(partition, cached=True)[1]:
                     behind.add(record.partition())
             elif record.error().code() != KafkaError._PARTITION_EOF:
                 raise KafkaException(record.error())
         db.commit()
-        if records:
-            kafka.commit()
+        if stored:  # A bare commit() can count the end of a partition as a record, and skip one.
+            kafka.commit(offsets=list(stored.values()), asynchronous=False)
         # A withdrawal follows its output, so nothing is sent while there is more to read.
         due = db.execute("SELECT key, event, n_tries FROM email WHERE state = 'queued' AND due <= ? "
                          "ORDER BY due LIMIT 1", (time.time(),)).fetchone()

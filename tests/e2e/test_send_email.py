@@ -1,12 +1,13 @@
 """config/recipes/send_email.py, from a worker's events to a real SMTP server."""
 import json
 import pathlib
+import subprocess
 
 import confluent_kafka
 import pytest
 from jobs import drain
 from mailbox_server import Mailbox
-from stack import PATIENCE_S, wait_until
+from stack import PATIENCE_S, ROOT, wait_until
 
 
 @pytest.fixture(scope="module")
@@ -98,3 +99,35 @@ def test_a_kill_loses_nothing_and_repeats_only_the_email_in_flight(stack, mailbo
     first, *rest = mailbox.messages[n_before:]
     assert sorted(message["To"] for message in rest) == sorted(f"{name}@example.com" for name in names)
     assert [message["Message-ID"] for message in mailbox.to(first["To"])] == [first["Message-ID"]] * 2
+
+
+def test_a_restart_after_catching_up_skips_nothing(stack, mailbox):
+    publish(stack, output("before"))
+    mailbox.start_sender()
+    wait_logged(mailbox, "before sent")
+    mailbox.kill_sender()
+    group = confluent_kafka.Consumer({"bootstrap.servers": stack.brokers, "group.id": "send-email"})
+    partitions = group.list_topics("draftmill.results", PATIENCE_S).topics["draftmill.results"].partitions
+    for at in group.committed([confluent_kafka.TopicPartition("draftmill.results", n) for n in partitions], PATIENCE_S):
+        assert max(at.offset, 0) == group.get_watermark_offsets(at, PATIENCE_S)[1]
+    group.close()
+    publish(stack, output("next1"), output("next2"))
+    mailbox.start_sender()
+    wait_logged(mailbox, "next1 sent", "next2 sent")
+
+
+def test_a_job_without_the_recipient_variable_stops_the_script_and_fails_nothing(stack, mailbox):
+    publish(stack, {**output("misnamed"), "variables": {"E-Mail": "misnamed@example.com"}}, output("behind"))
+    mailbox.start_sender()
+    assert mailbox.sender.wait(PATIENCE_S) == 1
+    assert "Job misnamed has no variable 'email', only ['E-Mail']. Set RECIPIENT in" in mailbox.log()
+    publish(stack, {"job": {"id": "misnamed"}, "withdrawn_key": "misnamed"})
+    mailbox.start_sender()
+    wait_logged(mailbox, "misnamed withdrawn", "behind sent")
+    assert "misnamed failed" not in mailbox.log()
+
+
+def test_a_missing_directory_is_explained(tmp_path):
+    done = subprocess.run([f"{ROOT}/config/recipes/send_email.py", "kafka", "smtp://localhost", "a@example.com",
+                           tmp_path / "missing/emails.db"], capture_output=True, text=True)
+    assert done.returncode == 1 and done.stderr.endswith("Its directory must exist and be writable.\n")
