@@ -206,10 +206,23 @@ static void a_pattern_is_strict(void **state)
 	assert_exact(day_first, "04/03/2027", "2027-03-04");
 	assert_exact(SPEC(DATE, .format = STR("d/M/y")), "04/03/2027|4/3/2027|4/3/27",
 		     "2027-03-04");
-	assert_rejected(day_first, "03/25/2027|31/04/2027|04/03/2027 x|2027-03-04|", "dd/MM/yyyy");
+	assert_rejected(day_first, "03/25/2027|31/04/2027|04/03/2027 x|20270304|", "dd/MM/yyyy");
 	assert_exact(SPEC(DATE, .format = STR("MMMM d, yyyy")), "March 4, 2027", "2027-03-04");
 	assert_exact(with_offset, "5 Jul 27 1:00 PM +05:30|5 Jul 27 7:30 AM Z",
 		     "2027-07-05T07:30:00+00:00");
+}
+
+static void iso_8601_is_accepted_unless_the_pattern_reads_it_differently(void **state)
+{
+	const struct value_spec day_second = SPEC(DATE, .format = STR("yyyy-dd-MM"));
+
+	assert_exact(SPEC(DATE, .format = STR("d/M/yyyy")), "2027-03-04|2027-03-04 00:00:00",
+		     "2027-03-04");
+	assert_exact(SPEC(DATE, .format = STR("d-M-y")), "2027-03-04", "2027-03-04");
+	assert_exact(DATETIME("UTC", .format = STR("d/M/yyyy HH:mm")), "2027-07-05 09:30:00+02",
+		     "2027-07-05T07:30:00+00:00");
+	assert_exact(day_second, "2027-03-04", "2027-04-03");
+	assert_rejected(day_second, "2027-03-25", "yyyy-dd-MM");
 }
 
 static void a_datetime_is_shown_in_the_readers_zone(void **state)
@@ -330,6 +343,7 @@ int main(void)
 		cmocka_unit_test(numbers_are_formatted_for_the_locale),
 		cmocka_unit_test(dates_in_the_forms_of_exports),
 		cmocka_unit_test(a_pattern_is_strict),
+		cmocka_unit_test(iso_8601_is_accepted_unless_the_pattern_reads_it_differently),
 		cmocka_unit_test(a_datetime_is_shown_in_the_readers_zone),
 		cmocka_unit_test(a_time_without_an_offset_needs_an_input_zone),
 		cmocka_unit_test(offsets_come_from_the_systems_tzdata),

@@ -146,17 +146,22 @@ static bool read_unix(struct str s, struct moment *out)
 
 /* ---- ICU patterns ---- */
 
-/* Whether @pattern has one of @letters outside quotes. */
-static bool has_field(struct str pattern, const char *letters)
+/* Returns where @pattern first has one of @letters outside quotes, or -1. */
+static int64_t find_field(struct str pattern, const char *letters)
 {
 	bool is_quoted = false;
 
 	for (size_t i = 0; i < pattern.n; i++) {
 		is_quoted ^= pattern.p[i] == '\'';
 		if (!is_quoted && pattern.p[i] && strchr(letters, pattern.p[i]))
-			return true;
+			return (int64_t)i;
 	}
-	return false;
+	return -1;
+}
+
+static bool has_field(struct str pattern, const char *letters)
+{
+	return find_field(pattern, letters) >= 0;
 }
 
 /* ICU accepts many patterns that silently give a wrong date: Y is the year of the week, D the day
@@ -185,13 +190,35 @@ bool validate_time_format(const struct value_spec *spec, struct err *err)
 	return true;
 }
 
-static bool read_moment(const struct parse *p, struct moment *out)
+/* Whether @s begins with yyyy-MM-dd, and @pattern cannot mean anything else by that. A pattern can
+ * if its day comes between its year and its month, as in yyyy-dd-MM. */
+static bool is_unambiguous_iso(struct str s, struct str pattern)
+{
+	const int64_t day_at = find_field(pattern, "d");
+
+	return count_digits(s) == 4 && str_starts(str_sub(s, 4, s.n), "-") &&
+	       !(find_field(pattern, "y") < day_at && day_at < find_field(pattern, "M"));
+}
+
+/* Databases export ISO 8601, whatever format the file had that the profile was written for. */
+static bool read_formatted(const struct parse *p, struct moment *out)
 {
 	const struct str pattern = p->spec->format;
 
 	*out = (struct moment){.has_time = has_field(pattern, "Hh"),
 			       .has_offset = has_field(pattern, "XxZ")};
-	if (pattern.p && !locale_parse_time(p->a, pattern, p->text, &out->wall_s, &out->offset_s))
+	if (locale_parse_time(p->a, pattern, p->text, &out->wall_s, &out->offset_s))
+		return true;
+	*out = (struct moment){0};
+	return is_unambiguous_iso(p->text, pattern) && read_iso(p->text, out);
+}
+
+static bool read_moment(const struct parse *p, struct moment *out)
+{
+	const struct str pattern = p->spec->format;
+
+	*out = (struct moment){0};
+	if (pattern.p && !read_formatted(p, out))
 		return REJECT(p, "is not a valid %s in the format \"%.*s\"",
 			      variable_type_names[p->spec->type], STR_ARG(pattern));
 	if (!pattern.p && !read_unix(p->text, out) && !read_iso(p->text, out))
