@@ -137,7 +137,7 @@ test-vendors: ## test requests against the vendors' SDKs, and batches against th
 	scripts/install-packages --test
 	+tests/run vendors
 
-check: ## check formatting, warnings, module layering, purity and the manuals
+check: ## check formatting, clang-tidy, module layering, purity and the manuals
 	scripts/install-packages
 	+$(MAKE) --no-print-directory lint
 	+scripts/check
@@ -205,13 +205,18 @@ kafka: e2e # plus a second binary, linked with a newer librdkafka
 	scripts/build-librdkafka $(BUILD)/librdkafka
 	+PKG_CONFIG_PATH=$(abspath $(BUILD)/librdkafka/lib/pkgconfig) $(MAKE) BUILD=$(BUILD)/newer
 
-# Checks the formatting, clang's warnings, and that every header compiles on its own.
-# gcc's warnings come from the regular builds, which CI runs with WERROR=1.
-SYNTAX_CHECK = xargs -P $(shell nproc) -n 16 clang $(C11) $(INCLUDES) $(CPPFLAGS) $(BUILD_INFO) \
-	-Werror -fsyntax-only
+# Checks the formatting, runs clang-tidy on the program, which includes clang's warnings, and checks
+# that clang compiles the tests and each header on its own. gcc's warnings come from the regular
+# builds, which CI runs with WERROR=1. clang-tidy gets one file at a time, because its va_list check
+# goes wrong from the second file on.
+LINT_FLAGS   = $(C11) $(INCLUDES) $(CPPFLAGS) $(BUILD_INFO)
+IN_PARALLEL  = xargs -P $(shell nproc)
+SYNTAX_CHECK = $(IN_PARALLEL) -n 16 clang $(LINT_FLAGS) -Werror -fsyntax-only
 lint:
 	$(Q)find src include tests -name '*.[ch]' -exec clang-format --dry-run -Werror {} +
-	$(Q)find src tests -name '*.c' ! -path 'tests/data/*' | $(SYNTAX_CHECK)
+	$(Q)printf '%s\n' $(SOURCE_C) | \
+		$(IN_PARALLEL) -I {} clang-tidy --quiet {} -- $(LINT_FLAGS) -fno-caret-diagnostics
+	$(Q)find tests -name '*.c' ! -path 'tests/data/*' | $(SYNTAX_CHECK)
 	$(Q)find src include -name '*.h' | $(SYNTAX_CHECK) -Wno-unused-function -x c
 
 say    = @mkdir -p $(@D); echo "$(1) $@"

@@ -85,7 +85,7 @@ struct str locale_plain(struct arena *a, struct str text, uint32_t **origin)
 		c = !bytes ? DROPPED : c < TABLE_SIZE ? plain_table[c] : plain_of(c);
 		if (c != DROPPED)
 			U8_APPEND_UNSAFE(plain, n, c);
-		while (offset && from < n)
+		while (origin && from < n)
 			offset[from++] = (uint32_t)at;
 	}
 	if (origin) {

@@ -183,7 +183,8 @@ void loader_add_eras(struct loader *l)
 					 : open_dates(l, l->id, calendar, UDAT_SHORT);
 		if (!f)
 			continue;
-		const int offset = SAMPLE_YEAR - atoi(format_date(l, f, u"y", SAMPLE_MS).p);
+		const struct str year = format_date(l, f, u"y", SAMPLE_MS);
+		const int offset = SAMPLE_YEAR - (int)strtol(year.p, NULL, 10);
 
 		loader_add(l, WORD_ERA, format_date(l, f, u"G", SAMPLE_MS),
 			   (struct word){.value = offset});

@@ -96,7 +96,7 @@ void *str_row_of(struct str s, const void *array, size_t n, size_t row_bytes)
 {
 	for (const char *row = array; n > 0; n--, row += row_bytes)
 		if (str_eq(s, *(const struct str *)(const void *)row))
-			return (void *)(uintptr_t)row;
+			return (void *)row;
 	return NULL;
 }
 

@@ -108,7 +108,7 @@ static struct str normalize(struct arena *a, struct str s, enum form form)
  * place, so @s must be a writable copy. */
 static struct str replace_space(struct str s, const char *space)
 {
-	char *const begin = (char *)(uintptr_t)s.p, *end = begin;
+	char *const begin = (char *)s.p, *end = begin;
 	bool after_space = false;
 
 	for (size_t at = 0; at < s.n;) {

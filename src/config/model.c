@@ -124,7 +124,7 @@ const struct field_row model_rows[] = {
 	{0},
 };
 
-#define ROLE(role) .offset = role * sizeof(struct model), .rows = model_rows
+#define ROLE(role) .offset = (role) * sizeof(struct model), .rows = model_rows
 
 const struct field_row role_model_rows[] = {
 	{"generator", &as_model, ROLE(ROLE_GENERATOR), .required = true},

@@ -177,7 +177,7 @@ enum status producer_send(struct producer *p, struct str topic, struct str key, 
 	rd_kafka_headers_t *all = copy_headers(header, n_header);
 	rd_kafka_resp_err_t code =
 		rd_kafka_producev(p->rk, RD_KAFKA_V_TOPIC(name), RD_KAFKA_V_KEY(key.p, key.n),
-				  RD_KAFKA_V_VALUE((void *)(uintptr_t)value.p, value.n),
+				  RD_KAFKA_V_VALUE((void *)value.p, value.n),
 				  RD_KAFKA_V_HEADERS(all), RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY),
 				  RD_KAFKA_V_OPAQUE(cookie), RD_KAFKA_V_END);
 	if (!code) {

@@ -273,13 +273,16 @@ static void resolve(uv_work_t *work)
 	if (getaddrinfo(g->host, NULL, &hints, &found) != 0)
 		return;
 	for (const struct addrinfo *a = found; a; a = a->ai_next) {
-		const size_t n = strlen(g->addresses);
+		size_t n = strlen(g->addresses);
 		char one[NI_MAXHOST];
 
 		if (getnameinfo(a->ai_addr, a->ai_addrlen, one, sizeof(one), NULL, 0,
 				NI_NUMERICHOST) == 0 &&
-		    n + 1 + strlen(one) < sizeof(g->addresses))
-			strcat(strcat(g->addresses, n ? "," : ""), one);
+		    n + 1 + strlen(one) < sizeof(g->addresses)) {
+			if (n > 0)
+				g->addresses[n++] = ',';
+			memcpy(g->addresses + n, one, strlen(one) + 1);
+		}
 	}
 	freeaddrinfo(found);
 }

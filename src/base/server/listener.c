@@ -114,7 +114,7 @@ enum status listener_on_path(const char *path, int *fd, struct buf *url, struct 
 	if (!*path || strlen(path) >= sizeof(address.local.sun_path))
 		return err_set(err, ST_INVALID, "a socket path must be 1 to %zu bytes long",
 			       sizeof(address.local.sun_path) - 1);
-	strcpy(address.local.sun_path, path);
+	memcpy(address.local.sun_path, path, strlen(path) + 1);
 	if (is_stale(&address))
 		unlink(path);
 	const mode_t mask = umask(0117); /* gives the socket mode 0660 */
@@ -150,6 +150,7 @@ static int64_t find_user(const union address *peer, const union address *own, bo
 		char from[ENDPOINT_BYTES], to[ENDPOINT_BYTES];
 		unsigned long user, inode;
 
+		/* NOLINTNEXTLINE(cert-err34-c): the kernel's numbers are in range. */
 		if (sscanf(line, "%*s %39s %39s %*s %*s %*s %*s %lu %*s %lu", from, to, &user,
 			   &inode) != 4)
 			continue;
@@ -163,7 +164,7 @@ static int64_t find_user(const union address *peer, const union address *own, bo
 
 int64_t listener_peer_user(int connection)
 {
-	union address own, peer;
+	union address own = {0}, peer = {0};
 	struct ucred who;
 	int64_t user = -1;
 

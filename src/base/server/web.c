@@ -63,7 +63,8 @@ static void log_address(int fd)
 	if (getsockname(fd, (struct sockaddr *)&own, &n) == 0 &&
 	    getnameinfo((struct sockaddr *)&own, n, host, sizeof(host), port, sizeof(port),
 			NI_NUMERICHOST | NI_NUMERICSERV) == 0)
-		log_info("metrics_listening", L_STR("ip", host), L_INT("port", atoi(port)));
+		log_info("metrics_listening", L_STR("ip", host),
+			 L_INT("port", strtol(port, NULL, 10)));
 }
 
 /* ---- requests ---- */

@@ -28,8 +28,9 @@ static bool reappears(struct str rest, struct str ending)
 	for (size_t at = 0; at < rest.n;) {
 		const int32_t c = text_next(rest, &at);
 		size_t i = 0;
+		const int32_t first = text_next(ending, &i);
 
-		if (c == text_next(ending, &i) || c == text_next(ending, &i))
+		if (c == first || c == text_next(ending, &i))
 			return true;
 	}
 	return false;

@@ -119,7 +119,7 @@ static bool propose_money(struct table *table, struct column *column)
 		column->todo =
 			"No amount has decimals. If 4900 means 49.00, add minor_units: true.";
 	}
-	if (column->spec.currency_from.p)
+	if (currency && column->spec.currency_from.p)
 		currency->use = IMPLIED;
 	return true;
 }

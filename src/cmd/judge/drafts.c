@@ -163,12 +163,13 @@ enum status drafts_load(const struct pg_rows *rows, struct profiles *profiles,
 			struct err *err)
 {
 	struct arena *a = history->arena;
+	const int n = pg_n(rows);
 	struct side side[DRAFTS_MAX];
 	struct side *baseline = NULL, *candidate = NULL;
 
-	if (pg_n(rows) < 1 || pg_n(rows) > DRAFTS_MAX)
-		BUG("the judge was asked about %d drafts", pg_n(rows));
-	for (int i = 0; i < pg_n(rows); i++) {
+	if (n < 1 || n > DRAFTS_MAX)
+		BUG("the judge was asked about %d drafts", n);
+	for (int i = 0; i < n; i++) {
 		if (!read_side(a, rows, i, profiles, &side[i], err))
 			return ST_INVALID;
 		if (pg_bool(rows, i, COLUMN_IS_BASELINE)) {

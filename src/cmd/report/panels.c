@@ -234,8 +234,9 @@ static struct str verdict(struct arena *a, const struct json *one_shot, const st
 		member_double(loop, "total_usd") - member_double(one_shot, "total_usd");
 	const double n_defects = member_double(loop, "n_defects");
 	const char *amount = rounded_usd(a, fabs(extra));
-	const struct str defects = arena_printf(
-		a, "%s defect%s", format_value(a, UNIT_COUNT, n_defects), plural(n_defects));
+	const struct str defects =
+		arena_printf(a, "%s defect%s", format_value(a, UNIT_COUNT, n_defects),
+			     plural((int64_t)n_defects));
 
 	if (n_defects == 0 && extra == 0)
 		return STR_OF("No. It saved nothing and caught no defects.");

@@ -57,7 +57,7 @@ void progress_show(struct progress *p, int64_t part, int64_t whole, const char *
 	va_end(args);
 	if (!p->is_terminal && strcmp(text, p->last_text) == 0)
 		return;
-	strcpy(p->last_text, text);
+	memcpy(p->last_text, text, strlen(text) + 1);
 	p->last_part = part;
 
 	progress_clear(p);

@@ -103,6 +103,7 @@ static struct target read_target(struct arena *a, const char *conninfo)
 				     (const char *[]){conninfo, "-", "-", NULL}, 1);
 	PQconninfoOption *o = mem_must(PQconninfo(probe));
 	const char *attrs = value_of(o, "target_session_attrs");
+	/* NOLINTNEXTLINE(cert-err34-c): anything but a positive number selects the default. */
 	const int timeout_s = atoi(value_of(o, "connect_timeout"));
 	struct target t = {
 		.host = split(a, value_of(o, "host")),

@@ -181,7 +181,10 @@ static void put_id(struct mapper *m)
 	for (int i = 0; i < m->mapping->n_id; i++) {
 		const struct str part = find_text(m, "id", m->mapping->id[i], true);
 
-		is_complete &= part.p != NULL;
+		if (!part.p) {
+			is_complete = false;
+			continue;
+		}
 		if (i > 0)
 			buf_putc(&id, ':');
 		for (size_t k = 0; k < part.n; k++) {

@@ -150,18 +150,18 @@ static void mask_instructions(struct arena *a, struct secrets *s, struct job *jo
 void privacy_apply(struct arena *a, struct job *job)
 {
 	struct secrets s = secrets_of(job);
-	struct variable *public = arena_array(a, struct variable, job->n_variable);
+	struct variable *visible = arena_array(a, struct variable, job->n_variable);
 	int n = 0;
 
 	for (int i = 0; i < job->n_variable; i++) {
 		if (variable_is_private(&job->variable[i]))
 			continue;
-		public[n] = job->variable[i].typed;
-		if (s.n && public[n].type == VARIABLE_STRING)
-		public[n].value = masked(a, &s, public[n].value);
+		visible[n] = job->variable[i].typed;
+		if (s.n && visible[n].type == VARIABLE_STRING)
+			visible[n].value = masked(a, &s, visible[n].value);
 		n++;
 	}
-	job->spec.variable = public;
+	job->spec.variable = visible;
 	job->spec.n_variable = n;
 	if (s.n)
 		mask_instructions(a, &s, job);

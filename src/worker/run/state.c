@@ -70,6 +70,7 @@ static const char *const state_names[] = {RUN_STATES(NAME) NULL};
 #define AFTER_GATES (TO(STORING_INTENT) | TO(ADMITTING) | TO(PARKING) | TO(STEPPING))
 #define AFTER_INTENT (TO(CALLING) | TO(WITHDRAWING) | TO(STEPPING))
 
+/* NOLINTBEGIN(misc-redundant-expression): the sets AFTER_* overlap. */
 /* clang-format off */
 static const struct state states[N_RUN_STATES] = {
 	/* A message or an orphan has just arrived. */
@@ -142,6 +143,7 @@ static const struct state states[N_RUN_STATES] = {
 	[RUN_GONE] = {FOR_NOTHING, .next = 0},
 };
 /* clang-format on */
+/* NOLINTEND(misc-redundant-expression) */
 
 bool run_state_is_busy(enum run_state state)
 {
