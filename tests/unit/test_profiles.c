@@ -181,7 +181,7 @@ static void a_stored_version_is_read_back_exactly(void **state)
 		assert_memory_equal(stored->sha, of_file->sha, SHA_BYTES);
 		assert_int_equal(stored->n_check, of_file->n_check);
 		struct profile_keys again = {.profile = *stored, .version = 1};
-		assert_true(profile_name_version(&r, NULL, &again));
+		assert_true(profile_write_version(&r, NULL, &again));
 		assert_string_equal(again.profile.json.p, of_file->json.p);
 	}
 	profiles_free(profiles);
