@@ -53,7 +53,7 @@ static const char *declare(const char *yaml)
 	memcpy(keys->profile.repair_prompt, base->repair_prompt, sizeof(base->repair_prompt));
 	memcpy(keys->profile.rubric, base->rubric, sizeof(base->rubric));
 	if (!errors.n && profile_check_rules(&r, root, &keys->profile) &&
-	    profile_name_version(&r, root, keys))
+	    profile_write_version(&r, root, keys))
 		profile = profile_read(a, keys->profile.json, &errors);
 	return errors.n ? arena_str(a, str_c(errors.first.text)).p : "";
 }
