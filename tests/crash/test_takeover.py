@@ -9,7 +9,7 @@ from stack import HELD_MS, TOPICS, wait_until
 
 # Before the Sync nothing is committed. After it, the worker has not yet learned of the commit.
 EDGES = ("before_sync", "after_sync")
-SYNCS = range(6, 18)  # earlier Syncs belong to registration; see test_cut.py
+SYNCS = range(6, 18)  # earlier Syncs belong to registration; see test_cut_connection.py
 N_LANES = 4
 CASES = ("clean", "forbidden", "stubborn")
 

@@ -10,7 +10,7 @@ import pytest
 import verify
 from jobs import ENDS, QUICK_GROUP, QUICK_MODEL, drain, job, send
 from stack import Stack, own_config
-from test_ground import FAILS, NO_SANDBOX, TONE
+from test_check_tools import FAILS, NO_SANDBOX, TONE
 
 PROFILE = """
 limits: {max_cost_usd: 1.00, max_total_tokens: 200000}
