@@ -114,13 +114,6 @@ static const char *has_newer_routines(struct plan *plan, const struct db_schema 
 		    schema->routines_version);
 }
 
-static void reject_prerelease_layout(struct plan *plan)
-{
-	fail_if(plan, HAS_TABLE("migration") "\n\tand not " HAS_TABLE("routine_file"),
-		"this database was created by a development version and cannot be upgraded; "
-		"recreate the database and run `draftmill migrate`");
-}
-
 static void reject_modified(struct plan *plan, const struct sql_file *file, int version)
 {
 	fail_if(plan,
@@ -223,7 +216,6 @@ static struct plan plan_update(const struct db_schema *schema)
 
 	add_sql(&plan, begin_sql);
 	require_owner(&plan);
-	reject_prerelease_layout(&plan);
 	plan_migration(&plan, &schema->migrations[0], 1); /* the checks below read its tables */
 	add_sql(&plan, "set local role draftmill_owner;\nset local search_path = draftmill;\n");
 	for (; schema->migrations[n].name; n++)
@@ -250,7 +242,6 @@ static struct plan plan_check(const struct db_schema *schema)
 {
 	struct plan plan = plan_new();
 
-	reject_prerelease_layout(&plan);
 	for (int i = 0; schema->migrations[i].name; i++) {
 		const struct sql_file *file = &schema->migrations[i];
 

@@ -205,14 +205,6 @@ static void a_newer_program_needs_migrate(void **state)
 	assert_invalid(check(), "0003.sql has not been applied");
 }
 
-static void a_database_without_routine_files_must_be_recreated(void **state)
-{
-	assert_applies(ALL_FILES);
-	database_run("drop table draftmill.routine_file");
-	assert_invalid(migrate(), "cannot be upgraded; recreate the database");
-	assert_invalid(check(), "cannot be upgraded; recreate the database");
-}
-
 static void a_users_view_is_named_and_kept(void **state)
 {
 	assert_applies(ALL_FILES);
@@ -301,7 +293,6 @@ int main(void)
 		TEST(a_failing_file_is_named_and_rolls_everything_back),
 		TEST(an_older_program_runs_but_does_not_downgrade),
 		TEST(a_newer_program_needs_migrate),
-		TEST(a_database_without_routine_files_must_be_recreated),
 		TEST(a_users_view_is_named_and_kept),
 		TEST(a_timeout_names_the_blocker_and_not_an_older_bystander),
 		TEST(a_deadlock_is_retried),
