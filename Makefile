@@ -117,7 +117,7 @@ test-slow: ## run the remaining end-to-end tests, the crash tests and the fuzzer
 	+tests/run guided fuzz e2e crash
 
 test-kafka: ## run the tests that need a real Apache Kafka broker
-	scripts/install-packages --kafka
+	scripts/install-packages --all
 	+KAFKA=4.4.0 tests/run kafka
 
 test-package: deb ## install and try the package on a fresh system of this Debian release
@@ -147,7 +147,7 @@ coverage: ## run the tests and report line coverage by module; KINDS="unit e2e"
 	+BUILD=$(BUILD)/coverage scripts/coverage $(KINDS)
 
 bench: ## compare CPU time and throughput with the last results; CASE=name, RECORD=1
-	scripts/install-packages --test
+	scripts/install-packages --bench
 	+$(MAKE) all tools $(BUILD)/bench/bench_step $(BUILD)/bench/bench_check
 	BUILD=$(BUILD) tests/bench/run $(if $(RECORD),--record) $(CASE)
 
@@ -201,9 +201,10 @@ tools debian: $(TOOLS)
 vendors: $T/draftmill $(TOOLS)
 smoke e2e crash: $(BUILD)/draftmill $T/draftmill $(TOOLS)
 e2e: $T/draftmill-next
-kafka: e2e # plus a second binary, linked with a newer librdkafka
-	scripts/build-librdkafka $(BUILD)/librdkafka
-	+PKG_CONFIG_PATH=$(abspath $(BUILD)/librdkafka/lib/pkgconfig) $(MAKE) BUILD=$(BUILD)/newer
+kafka: e2e # plus a second binary with a newer librdkafka; they compile faster without optimization
+	OPTIMIZE=0 scripts/build-librdkafka $(BUILD)/librdkafka
+	+PKG_CONFIG_PATH=$(abspath $(BUILD)/librdkafka/lib/pkgconfig) $(MAKE) BUILD=$(BUILD)/newer \
+		CFLAGS=-O0
 
 # Checks the formatting, runs clang-tidy on the program, which includes clang's warnings, and checks
 # that clang compiles the tests and each header on its own. gcc's warnings come from the regular
