@@ -332,6 +332,13 @@ static struct http_response response_of(struct transfer *t, CURLcode result)
 	return response;
 }
 
+static const char *reason_of(const struct transfer *t, CURLcode result)
+{
+	if (t->n_send_attempts > 1) /* libcurl only reports that on_send() aborted. */
+		return "the server closed the connection without a response";
+	return t->why[0] || result == CURLE_OK ? t->why : curl_easy_strerror(result);
+}
+
 static void on_finished(CURL *easy, CURLcode result)
 {
 	struct http_response response = {0};
@@ -339,7 +346,7 @@ static void on_finished(CURL *easy, CURLcode result)
 
 	curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&t);
 	const enum sent sent = progress_of(t);
-	const char *why = t->why[0] || result == CURLE_OK ? t->why : curl_easy_strerror(result);
+	const char *why = reason_of(t, result);
 
 	if (sent == SENT_WHOLE)
 		response = response_of(t, result);

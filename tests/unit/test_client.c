@@ -222,6 +222,7 @@ static void a_request_is_not_resent_when_a_kept_connection_dies(void **state)
 	post_and_wait(w, 5000);
 	assert_int_equal(w->sent, SENT_MAYBE);
 	assert_int_equal(w->status, 0);
+	assert_string_equal(w->why, "the server closed the connection without a response");
 	assert_int_equal(w->server.n_requests, 2);
 	post_and_wait(w, 5000);
 	assert_int_equal(w->sent, SENT_WHOLE);
