@@ -134,10 +134,12 @@ static enum status check_login(const struct json *rights, bool is_for_operators,
 	if (!member_bool(rights, "too_strong") && is_operator == is_for_operators &&
 	    (is_operator || member_bool(rights, "reviewer")))
 		return ST_OK;
-	return err_set(err, ST_INVALID, "%s: the web UI cannot use the login %s; set user=%s",
+	return err_set(err, ST_INVALID,
+		       "%s: the web UI cannot use the login %s here; pass --database.conninfo with "
+		       "user=draftmill_reviewer and, for the names in --ui.operators, "
+		       "--ui.operator_conninfo with user=draftmill_operator",
 		       is_for_operators ? "ui.operator_conninfo" : "database.conninfo",
-		       member_str(rights, "login").p,
-		       is_for_operators ? "draftmill_operator" : "draftmill_reviewer");
+		       member_str(rights, "login").p);
 }
 
 /* Each login has its own key, so a reviewer who can read theirs cannot forge an operator's form. */

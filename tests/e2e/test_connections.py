@@ -206,7 +206,10 @@ def test_the_password_file_is_reread(stack):
     change(SECRETS[0])
     server.let_in("scram-sha-256")
     server.reload()
-    assert "no password supplied" in problems(stack, server.conninfo("passfile=/nowhere"))[0]
+    assert "no password supplied; add the password to ~/.pgpass" in problems(
+        stack, server.conninfo("passfile=/nowhere"))[0]
+    assert "PGPASSWORD, which overrides ~/.pgpass" in problems(
+        stack, server.conninfo(f"passfile={path}"), PGPASSWORD="of-another-login")[0]
     assert problems(stack, server.conninfo(), PGPASSWORD=SECRETS[0]) == []
     with working(stack, DRAFTMILL_DATABASE_CONNINFO=server.conninfo(f"passfile={path}")) as worker:
         change_under_way(stack, worker, "file", lambda: change(SECRETS[1]))

@@ -48,6 +48,7 @@ def status_of(address, *headers):
 
 @pytest.mark.parametrize("role, words, advice", [
     ("draftmill_worker", [], "user=draftmill_reviewer"),
+    ("draftmill_operator", [], "--ui.operator_conninfo with user=draftmill_operator"),
     ("draftmill_reader", [], "user=draftmill_reviewer"),
     ("postgres", [], "user=draftmill_reviewer"),
     ("draftmill_reviewer", ["--listen", "0.0.0.0:0"], "not a loopback"),

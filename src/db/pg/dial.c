@@ -16,6 +16,7 @@
 #include <arpa/inet.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/memory.h"
 #include "base/os/child.h"
@@ -52,6 +53,7 @@ struct dial {
 	struct target target;
 	char *password;
 	struct buf why;
+	const char *advice; /* follows the errors of all addresses; may be NULL */
 
 	int first_host, n_tried;
 	const char *host, *port, *session_attrs; /* of the host that is being tried */
@@ -181,6 +183,8 @@ static void finish(struct dial *d)
 	const struct dial done = *d;
 	char why[PG_MESSAGE_BYTES];
 
+	if (!d->conn && d->advice)
+		buf_printf(&d->why, "; %s", d->advice);
 	conn_copy_line(why, sizeof(why), d->why.n ? d->why.p : "");
 	d->conn = NULL;
 	dial_cancel(d);
@@ -197,6 +201,18 @@ static void fail(struct dial *d, const char *message)
 	try_next(d);
 }
 
+/* libpq's errors do not say where it looks for a password. */
+static void advise_on_password(struct dial *d)
+{
+	const char *exported = getenv("PGPASSWORD");
+
+	if (PQconnectionNeedsPassword(d->conn))
+		d->advice = "add the password to ~/.pgpass (mode 600), or set PGPASSWORD";
+	else if (exported && strcmp(exported, PQpass(d->conn)) == 0 &&
+		 strstr(PQerrorMessage(d->conn), "password authentication failed"))
+		d->advice = "the password came from PGPASSWORD, which overrides ~/.pgpass";
+}
+
 static void on_socket(void *owner, int events)
 {
 	struct dial *d = owner;
@@ -208,6 +224,7 @@ static void on_socket(void *owner, int events)
 		last_good_host = (d->first_host + d->n_tried - 1) % d->target.n_host;
 		finish(d);
 	} else if (status == PGRES_POLLING_FAILED) {
+		advise_on_password(d);
 		fail(d, PQerrorMessage(d->conn));
 	} else {
 		d->watch = watch_new(d->reactor, PQsocket(d->conn), on_socket, d);
