@@ -58,7 +58,8 @@ static void add_row(struct table *table, const struct jobfile_line *line)
 		for (size_t i = 0; json_member(variables, i, &name, &value); i++)
 			add_cell(table, name, value, line->line_no);
 		table->has_language |= json_get(job, "language") != NULL;
-		table->n_row++;
+		table->has_id |= json_get(job, "id") != NULL;
+		table->line_no[table->n_row++] = line->line_no;
 	}
 	json_free(job);
 }
@@ -157,6 +158,16 @@ static void put_next_command(struct terminal *term, const struct invocation *cmd
 	terminal_printf(term, "\n");
 }
 
+static void put_map_hint(struct terminal *term, struct arena *a, const char *member,
+			 const struct column *column)
+{
+	if (!column)
+		return;
+	terminal_say(term, "If {} is each job's {}, add --map", column->name, str_c(member));
+	put_shell_word(term, arena_printf(a, "%s=%s", member, column->name.p).p);
+	terminal_printf(term, " to try and submit.\n");
+}
+
 static void print_result(const struct invocation *cmd, const struct table *table, const char *path)
 {
 	const struct column *const end = table->column + table->n_column;
@@ -176,8 +187,10 @@ static void print_result(const struct invocation *cmd, const struct table *table
 		if (c->todo)
 			terminal_say(&term, n_todo++ ? "  {}: {}\n" : "To do:\n  {}: {}\n", c->name,
 				     str_c(c->todo));
-	terminal_printf(&term, "%sEdit the task, review the variables, and then run:\n\n",
-			n_todo ? "\n" : "");
+	terminal_printf(&term, "%s", n_todo ? "\n" : "");
+	put_map_hint(&term, table->a, "id", propose_id(table));
+	put_map_hint(&term, table->a, "language", propose_language(table));
+	terminal_printf(&term, "Edit the task, review the variables, and then run:\n\n");
 	put_next_command(&term, cmd);
 	terminal_print(&term);
 }
@@ -235,7 +248,7 @@ static enum status check_arguments(const struct invocation *cmd,
 static int run(struct invocation *cmd)
 {
 	struct jobfile_options options = jobfile_options_of(cmd);
-	struct table table = {.a = cmd->a};
+	struct table table = {.a = cmd->a, .line_no = arena_array(cmd->a, int64_t, ROWS_MAX)};
 	int exit_status = EXIT_DATA;
 	struct err err;
 

@@ -205,6 +205,7 @@ static enum status choose_profile(struct tryout *tryout, const char *arm, struct
 			err_at(err, "%s: ", tryout->mapping ? "--mapping" : "--profile");
 			return ST_INVALID;
 		}
+		tryout->input.profile = profile;
 		tryout->input.has_declarations = profile->n_variable > 0;
 	}
 	if (arm && profiles_select_arm(tryout->profiles, str_c(arm), err) != ST_OK) {

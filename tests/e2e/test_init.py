@@ -114,6 +114,20 @@ def test_nothing_ambiguous_is_guessed(stack):
     assert "04/03/2027" in run_next_command(stack, init, 2)
 
 
+def test_an_export_with_a_key_a_language_notes_and_a_footer(stack, tmp_path):
+    rows = "".join(f"P-{i},a{i}@example.com,de,{i + 13}/3/2027,bites,call first\n" for i in range(12))
+    (tmp_path / "vet.csv").write_text(f"Patient No.,E-Mail,Lang,Due Date,Internal Notes,Remarks\n{rows}Total: 12,,,,,\n")
+    init = stack.draftmill("init", "vet", "--from", f"{tmp_path}/vet.csv")
+    assert "--map 'id=Patient No.'" in init.stdout and "--map language=Lang" in init.stdout
+    assert "# TODO: Optional only because of line 14." in profile_text(stack, "vet")
+    assert re.search("^  Remarks: .*add private: true", init.stdout, re.M)
+    assert "private: true" in declarations(stack, "vet")["Internal Notes"]
+
+    init.stdout = init.stdout.rstrip() + " --map 'id=Patient No.' --map language=Lang"
+    sent = run_next_command(stack, init, 5)
+    assert "P-0" in sent and "13. März 2027" in sent and "bites" not in sent
+
+
 def test_card_numbers_are_private(stack):
     stack.draftmill("init", "cards", "--from", "-", "--format", "csv",
                     input="card,parcel_no\n4111 1111 1111 1111,4111111111111112\n"

@@ -30,10 +30,16 @@ struct table {
 	struct arena *a;
 	struct column *column; /* from malloc() */
 	int n_column, columns_cap, n_row;
-	bool has_language;
+	int64_t *line_no; /* of each row */
+	bool has_id, has_language;
 };
 
 void propose_variables(struct table *);
+
+/* Return the column that could be the job's id or language, or NULL. They follow
+ * propose_variables(). */
+const struct column *propose_id(const struct table *);
+const struct column *propose_language(const struct table *);
 
 /* Whether the column's name has one of @words, which are separated by spaces. A word that ends in
  * '*' also matches as part of a longer word. */

@@ -18,7 +18,11 @@ enum { CARD_DIGITS_MIN = 14, CARD_DIGITS_MAX = 19 };
 static const char private_words[] =
 	"email* mail phone* tel mobile cell fax address* addr street* city zip zipcode postcode "
 	"postal* iban ssn password token secret dob birthdate birth ip url link telefon* adress* "
-	"strasse* plz anschrift dirección* teléfono* téléphone* 住所* 電話* 郵便番号* メール*";
+	"strasse* plz anschrift dirección* teléfono* téléphone* 住所* 電話* 郵便番号* メール* "
+	"internal intern confidential";
+static const char remark_words[] = "note notes comment* remark* memo notiz* bemerkung* 備考*";
+static const char id_words[] = "id no nr number ref reference key uuid nummer* 番号*";
+static const char language_words[] = "lang language locale sprache* idioma langue 言語*";
 static const char person_words[] =
 	"name customer client recipient contact company member patient guest employee first last "
 	"full given family firstname lastname fullname surname";
@@ -212,6 +216,31 @@ static void note_invalid_cells(struct arena *a, struct column *column)
 					       .p;
 }
 
+static void add_todo(struct arena *a, struct column *column, const char *todo)
+{
+	column->todo = column->todo ? arena_printf(a, "%s %s", column->todo, todo).p : todo;
+}
+
+/* A footer such as "Total: 40" is enough to make a column optional, which the user should know. */
+static void note_rare_gaps(const struct table *table, struct column *column)
+{
+	const int n_empty = table->n_row - column->n_cell;
+	int i = 0;
+
+	if (n_empty <= 0 || (n_empty > 1 && n_empty > table->n_row / TOLERANCE))
+		return;
+	while (i < column->n_cell && column->cell[i].line_no == table->line_no[i])
+		i++;
+	const struct str more =
+		n_empty > 1 ? arena_printf(table->a, " and %d more", n_empty - 1) : STR_OF("");
+	const struct str todo = arena_printf(
+		table->a,
+		"Optional only because of line %lld%s. If that is a footer, remove optional.",
+		(long long)table->line_no[i], more.p);
+
+	add_todo(table->a, column, todo.p);
+}
+
 /* Requires the first column of one kind that has one of @preferred in its name, or else the first
  * of that kind. Requiring every amount and date would force bookkeeping into the email. */
 static void require_one(struct table *table, enum variable_type type, enum variable_type or_type,
@@ -251,7 +280,40 @@ void propose_variables(struct table *table)
 		propose_type(table, c);
 		c->spec.is_optional = c->n_cell < table->n_row;
 		note_invalid_cells(table->a, c);
+		note_rare_gaps(table, c);
+		if (!c->spec.is_private && column_is_called(c, remark_words))
+			add_todo(table->a, c,
+				 "The model may quote it. If it is not meant for the recipient, "
+				 "add private: true.");
 	}
 	require_one(table, VARIABLE_MONEY, VARIABLE_MONEY, "due total balance");
 	require_one(table, VARIABLE_DATE, VARIABLE_DATETIME, "due deadline start* expir* renew*");
+}
+
+/* ---- job members ---- */
+
+static bool is_unique(const struct column *column)
+{
+	for (int i = 0; i < column->n_cell; i++)
+		for (int k = 0; k < i; k++)
+			if (str_eq(column->cell[i].text, column->cell[k].text))
+				return false;
+	return true;
+}
+
+const struct column *propose_id(const struct table *table)
+{
+	for (const struct column *c = table->column; c < table->column + table->n_column; c++)
+		if (!table->has_id && !c->spec.is_private && column_is_called(c, id_words) &&
+		    c->n_cell >= table->n_row - table->n_row / TOLERANCE && is_unique(c))
+			return c;
+	return NULL;
+}
+
+const struct column *propose_language(const struct table *table)
+{
+	for (const struct column *c = table->column; c < table->column + table->n_column; c++)
+		if (!table->has_language && c->n_cell && column_is_called(c, language_words))
+			return c;
+	return NULL;
 }

@@ -7,6 +7,8 @@
 #include "base/suggest.h"
 #include "base/text.h"
 #include "loop/content.h"
+#include "loop/profile.h"
+#include "loop/variables.h"
 
 /* A cell can fill these members of a job. */
 static const char *const members[] = {"id",    "source",   "revision",	   "profile",
@@ -115,7 +117,23 @@ static bool becomes_draft(struct arena *a, const struct columns *c, struct str c
 	return !is_mapped && is_draft(name_of(a, c, column));
 }
 
-/* A column gets the names that --map gives it, or else keeps its own. */
+/* Whether the profile declares the variable @column, and no --map fills it. */
+static bool is_still_needed(struct arena *a, const struct jobfile_options *options,
+			    struct str column)
+{
+	const struct str lower = text_lower(a, column);
+	bool is_declared = false;
+
+	for (int i = 0; options->profile && i < options->profile->n_variable; i++)
+		is_declared |= str_eq(text_lower(a, options->profile->variable[i].name), lower);
+	for (int i = 0; i < options->n_map; i++)
+		if (str_eq(text_lower(a, map_name(options->map[i])), lower))
+			return false;
+	return is_declared;
+}
+
+/* A column gets the names that --map gives it. It keeps its own if it gets none, or if the profile
+ * needs it. */
 static enum status add_column(struct arena *a, struct columns *c, int field, struct err *err)
 {
 	const struct str own = c->field[field], name = name_of(a, c, own);
@@ -125,10 +143,11 @@ static enum status add_column(struct arena *a, struct columns *c, int field, str
 		if (str_eq(map_column(c->options->map[i]), own) &&
 		    add_target(c, field, map_name(c->options->map[i]), true, err) != ST_OK)
 			return ST_INVALID;
-	if (c->n_target > n_before)
+	const bool is_own = is_job_member(c, name) && str_among(name, by_map_only) < 0;
+
+	if (c->n_target > n_before && (is_own || !is_still_needed(a, c->options, own)))
 		return ST_OK;
 	/* --columns never drops job members such as the id or the language. */
-	const bool is_own = is_job_member(c, name) && str_among(name, by_map_only) < 0;
 	if (!is_own && !is_chosen(c->options, own))
 		return ST_OK;
 	if (own.n == 0)

@@ -33,6 +33,8 @@
 	"Input may be compressed with gzip. See config/batches.md for details."
 /* clang-format on */
 
+struct profile;
+
 /* Input format options. A NULL member selects the default. */
 struct jobfile_options {
 	const char *format;	/* "csv" or "jsonl"; by default csv for .csv and .tsv */
@@ -45,6 +47,7 @@ struct jobfile_options {
 	int n_literal;
 	bool is_one_job;       /* the whole file is one job, which may span many lines */
 	bool has_declarations; /* the profile selects the variables, and ignores other columns */
+	const struct profile *profile; /* --map keeps the variables that it declares; may be NULL */
 };
 
 /* Reads JOBFILE_OPTIONS. The result borrows its strings. */

@@ -208,6 +208,7 @@ void submit_read(struct submit *s)
 
 	r->submit = s;
 	r->input = s->config->input;
+	r->input.profile = profile;
 	r->input.has_declarations = profile->n_variable > 0;
 	r->end = &s->first;
 	r->chunk.submit = s;
