@@ -92,9 +92,10 @@ select to_json(x) from (
 			as can_rerun,
 		status = 'held' or exists (select from spot_check where batch = $1)
 			as has_panel_actions,
-		array(select json_build_object('target', target,
-				'n', least(spot_check_size(target), n_held))
-			from unnest(array[5, 2, 1]) target) as targets,
+		array(select json_build_object('target', max(target), 'n', n)
+			from unnest(array[5, 2, 1]) target, least(spot_check_size(target), n_held) n
+			group by n order by n) as targets,
+		n_held <= spot_check_size(5) as is_too_small_to_sample,
 		status in ('running', 'empty', 'paused', 'held', 'releasing') as is_open,
 		round(greatest(1, 1.5 * budget_usd, 1.2 * spent_usd,
 			1.1 * (budget_usd + shortfall_usd)), 2)::text as suggested_budget,
@@ -121,7 +122,15 @@ passed as (
 	select sum(n) as n_ended, sum(n * (kind = 'first')::int) as n_first,
 		sum(n * (kind in ('first', 'refined'))::int) as n_passed
 	from results),
-counts (place, outcome, series, filter, n) as (
+-- An output that went to review for a defect counts as that review, and not as how it had ended.
+reopened (outcome) as (
+	select case when exists (select from review_end e where e.job_no = w.job_no) then 'approved'
+		when o.draft_no = (select coalesce(max(chosen_draft_no), 0) from step s
+			where s.job_no = w.job_no) then 'first_draft' else 'refined' end
+	from withdrawal w, lateral (select batch from job where parent_no = w.job_no limit 1) later,
+		lateral (select draft_no from outcome where job_no = w.job_no limit 1) o
+	where w.reason = 'defect' and later.batch = $1),
+endings (place, outcome, series, filter, n) as (
 	select 1, 'first_draft', 's1', 'passed=first', n_first from passed
 	union all
 	select 2, 'refined', 's2', 'passed=refined', n_passed - n_first from passed
@@ -139,7 +148,11 @@ counts (place, outcome, series, filter, n) as (
 	select 7, outcome, 's5', 'status=' || outcome, sum(n) from (
 		select case item when 'canceled' then item else 'failed' end as outcome, n
 		from rollups('end', $1, null) where kind = 'failed' and item <> 'superseded') e
-	group by outcome)
+	group by outcome),
+counts as (
+	select place, outcome, series, filter,
+		n - (select count(*) from reopened r where r.outcome = e.outcome) as n
+	from endings e)
 select json_build_object('has_rates', n_ended > 0, 'first_rate', n_first / nullif(n_ended, 0),
 	'final_rate', n_passed / nullif(n_ended, 0),
 	'has_parts', exists (select from counts where n > 0),

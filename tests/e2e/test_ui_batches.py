@@ -183,6 +183,10 @@ def test_a_missed_target_cannot_be_extended_and_needs_an_override(stack, ui, olg
 
 def test_added_jobs_call_for_a_new_spot_check(stack, olga):
     plant_held(stack, "grown", 3)
+    page = olga.get(link("grown"))
+    assert "covers every output" in page.text and "If 59" not in page.text
+    assert page.text.count("defects: read 3") == 1
+    assert re.search("without releasing anything. New evaluation .* not released yet. Rerun", page.text)
     olga.post("/batch/spot-check", olga.get(link("grown")))
     score_sample(stack, "grown")
     assert_says(olga.get(link("grown")), "All 3 checked, 0 defects")
@@ -234,6 +238,19 @@ def test_outcomes_and_top_issues_link_to_their_jobs(stack, worker, olga):
     for path, n in counts:
         listed = olga.get(path.replace("&amp;", "&"))
         assert len(set(re.findall(r"/job\?no=\d+", listed.html))) == int(n), path
+
+
+def test_a_defect_counts_once_among_the_outcomes(stack, worker, olga):
+    run_jobs(stack, "defective", *[{"hold": True}] * 3, {"hold": True, "scenario": "stubborn"})
+    stack.sql("SELECT draftmill.start_spot_check('defective', 5, 'Ana')")
+    score_sample(stack, "defective", defects=1)
+    wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.open_review WHERE batch = 'defective'") == [(2,)])
+    assert_says(olga.get(link("defective")), "Passed on the first draft 2 Needs review 2")
+
+
+def test_a_category_has_the_name_that_it_has_in_a_review(stack, worker, ui):
+    run_jobs(stack, "rude", {"hold": True, "scenario": "tone"})
+    assert_says(ui.person("佐藤", "ja").get(link("rude")), "トーン 批評のカテゴリ")
 
 
 def test_an_evaluation_is_compared_with_its_baseline(stack, worker, olga):

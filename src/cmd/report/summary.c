@@ -42,7 +42,8 @@ static void put_review_reasons(struct terminal *term, struct arena *a, const str
 		if (reason == STOP_NONE || stop_reason_outcome(reason) != OUTCOME_escalated)
 			continue;
 		if (n_shown++ == 0)
-			report_heading(term, "Top reasons for review");
+			report_heading(term,
+				       "Top reasons for escalation, including decided reviews");
 
 		const char *count = terminal_filled(a, row, "  {n,:5}  ");
 
