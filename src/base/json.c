@@ -26,7 +26,7 @@ static const struct json *wrap(const struct json_object *o)
 
 static struct json_object *unwrap(const struct json *j)
 {
-	return (const char *)j == &null_value ? NULL : (struct json_object *)(uintptr_t)j;
+	return (const char *)j == &null_value ? NULL : (struct json_object *)j;
 }
 
 static struct json_object *unwrap_as(const struct json *j, enum json_kind kind)
@@ -45,7 +45,7 @@ static enum json_error read_upto(struct str text, int max_values, bool any_numbe
 		return ERR_SET(err, JSON_NOT_JSON, "longer than %d bytes", INT32_MAX);
 	enum json_error error = json_scan(text, max_values, any_number, &o, n, err);
 	if (error == JSON_OK)
-		*out = (struct json *)(uintptr_t)wrap(o);
+		*out = (struct json *)wrap(o);
 	return error;
 }
 
