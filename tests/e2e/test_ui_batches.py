@@ -120,7 +120,8 @@ def test_a_change_that_fails_gets_the_error_page(stack, olga):
 
 def test_a_profile_without_variables_or_samples_has_a_sample_file(stack, olga):
     profile = pathlib.Path(stack.config).parent / "profiles/bare.yaml"
-    profile.write_text("models: {generator: drafting, critic: critiquing}\n")
+    profile.write_text("models: {generator: drafting, critic: critiquing}\n"
+                       "limits: {max_cost_usd: 0.10}\n")
     sample = olga.get("/new-batch/sample.csv?profile=bare")
     profile.unlink()
     assert "id,language,task" in sample.html
