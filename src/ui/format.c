@@ -32,7 +32,7 @@ static const char *usd_of(struct ui_request *req, double usd)
 {
 	const char *sign = usd < 0 ? MINUS : "";
 
-	if (usd != 0 && llround(fabs(usd) * 100) < 10)
+	if (usd != 0 && fabs(usd) < 0.1)
 		return arena_printf(req->a, "%s$%.4f", sign, fabs(usd)).p;
 	return arena_printf(req->a, "%s%s", sign, short_usd_of(req, fabs(usd))).p;
 }

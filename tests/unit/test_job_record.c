@@ -146,63 +146,44 @@ static void changes_that_only_spaces_separate_are_joined(void **state)
 	json_free(record);
 }
 
+static void distant_changes_are_on_separate_lines(void **state)
+{
+	const char *between =
+		"\\nThis paragraph does not change, and it is long enough for the diff to "
+		"leave it out, even with the context of both changes.\\n";
+	const struct str json =
+		arena_printf(a,
+			     "{\"job\":{},\"status\":{\"state\":\"running\"},\"drafts\":["
+			     "{\"text\":\"Dear Bob,%s%sPay 5 now.\"},"
+			     "{\"text\":\"Dear Ann,%s%sPay 6 now.\",\"from_draft_no\":0}]}",
+			     between, between, between, between);
+	struct terminal term = TERMINAL(false);
+	struct json *record;
+	struct err err;
+
+	assert_int_equal(json_read(json, &record, &err), JSON_OK);
+	job_record_text(record, &term);
+	assert_non_null(strstr(term.text.p, "| Dear [-Bob-]{+Ann+},\n"));
+	assert_non_null(strstr(term.text.p, "| Pay [-5-]{+6+} now.\n"));
+	buf_release(&term.text);
+	json_free(record);
+}
+
 /* ---- from the database ---- */
-
-#define JOB(no, source, id, payload)                                                                                              \
-	"insert into draftmill.job (job_no, source, id, revision, profile, profile_sha, stakes, salt, cluster, topic, partition," \
-	" \"offset\", worker_id, at, payload, seal) values (" no ", '" source "', '" id                                           \
-	"', 0, 'p', '\\x00', 'normal', '\\x01', 'c', 'jobs', 3, 8, 1, '2026-11-30 12:00:00.123Z', " payload                       \
-	", '\\x02');"
-#define STEP(job, no, input, columns, values)                                                                                        \
-	"insert into draftmill.step (job_no, step_no, input, worker_id, at, active_ms, seal, draft_sha, hash, profile_sha, " columns \
-	")"                                                                                                                          \
-	" values (" job ", " no ", '" input                                                                                          \
-	"', 1, '2026-11-30 12:00:01Z', 0, '', '', '', '', " values ");"
-
-static const char rows[] =
-	"create table draftmill.months partition of draftmill.job default;"
-	"create table draftmill.months_s partition of draftmill.step default;"
-	"create table draftmill.months_a partition of draftmill.attempt default;"
-	"create table draftmill.months_d partition of draftmill.draft default;"
-	"create table draftmill.months_c partition of draftmill.critique default;"
-	"create table draftmill.months_i partition of draftmill.issue default;"
-	"create table draftmill.months_o partition of draftmill.outcome default;"
-	"create table draftmill.months_r partition of draftmill.release default;"
-	"create table draftmill.months_b partition of draftmill.outbox default;"
-	"create table draftmill.months_t partition of draftmill.outbox_sent default;"
-	/* Job 5 is done. It was taken over after its draft. */
-	JOB("5", "crm", "a", "convert_to(e'\\uFEFF{\"id\":\"a\",\"task\":\"Write.\"}', 'UTF8')") STEP(
-		"5", "0", "started", "action, intents",
-		"'call generator 0', 1") STEP("5", "1", "responded",
-					      "call_no, role, class, latency_ms, cost_micro_usd, action, intents",
-					      "0, 'generator', 'complete', 40, 7, 'call critic 1, refiner 2', 1")
-		STEP("5", "2", "resumed", "lost, cost_micro_usd, action, intents",
-		     "257, 9, 'call critic 1, refiner 2', 2")
-			STEP("5", "3", "responded", "call_no, role, class, action",
-			     "1, 'critic', 'complete', 'finish escalated budget'") "insert into draftmill.attempt values (5, 1, 1, 1, now(), 'intent', null, null, null);"
-										   "insert into draftmill.draft values (5, 0, 1, null, 'Text', '[{\"name\":\"length\",\"status\":\"passed\"}]', null, '', 0, 0, 0, null);"
-										   "insert into draftmill.critique values (5, 3, 0, true, null, 70, 'fail', null, null, '', 1, 0);"
-										   "insert into draftmill.issue values (5, 3, 0, 'tone', 2, 0, 4, 'Text', 'Better', '');"
-										   "insert into draftmill.outcome values (5, 'escalated', 'budget', 0, 70, 1, 3, 1, 2, 3, 16, 5, 1, now(), '\\xabcd');"
-										   "insert into draftmill.outbox values (5, 'outcome', gen_random_uuid(), 'results', 'a', '{}', '', null),"
-										   " (5, 'opened', gen_random_uuid(), 'review', 'a', '{}', '', null);"
-										   "insert into draftmill.outbox_sent values (5, 'outcome', 1, 2, now());"
-	/* Job 6 is running, and its message is a CloudEvent. Job 7 has job 5's ID. */
-	JOB("6", "", "b", "'{\"specversion\":\"1.0\",\"data\":{\"task\":\"Inner.\"}}'") STEP(
-		"6", "0", "started", "action, intents",
-		"'call generator 0', 0") "insert into draftmill.worker (host, pid, version) values ('host-a', 1, 'v');"
-					 "insert into draftmill.queue values (6, 'run', 1);" JOB(
-						 "7", "web", "a",
-						 "null") "insert into draftmill.dead_letter (dead_letter_no, cluster, topic, partition, \"offset\", value_sha, reason, source, id, first_job_no,"
-							 " value, key, worker_id, at) values (11, 'c', 'jobs', 1, 2, '\\xaa', 'conflict', 'crm', 'c', 5, 'abc', null, 1, now()),"
-							 " (12, 'c', 'jobs', 1, 3, '\\xbb', 'not_json', null, null, null, null, 'by-key', 1, now());";
 
 static int start_with_rows(void **state)
 {
-	if (database_start(state))
-		return 1;
-	database_run(rows);
-	return 0;
+	struct arena *scratch = arena_new();
+	struct str rows;
+	struct err err = {""};
+	const bool has_failed =
+		file_read(scratch, "tests/data/job_record/rows.sql", &rows, &err) != ST_OK ||
+		database_start(state);
+
+	if (!has_failed)
+		database_run(rows.p);
+	arena_free(scratch);
+	return has_failed;
 }
 
 /* Loads with the reader's role, which may not see salts. */
@@ -344,6 +325,7 @@ int main(void)
 		TEST(several_jobs_with_one_id_are_listed),
 		TEST(fields_of_a_draft_are_shown_separately),
 		TEST(changes_that_only_spaces_separate_are_joined),
+		TEST(distant_changes_are_on_separate_lines),
 		TEST(a_job_cannot_control_the_terminal),
 		TEST(with_colors_changes_are_red_and_green_without_brackets),
 	};

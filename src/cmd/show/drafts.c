@@ -32,7 +32,8 @@ static void put_context(struct terminal *term, struct str text, bool follows_edi
 	}
 	terminal_text(term, head);
 	if (follows_edit && text.p[head.n] != '\n')
-		terminal_block(term, str_c(" ..."));
+		terminal_text(term, str_c(" ..."));
+	terminal_text_end(term);
 	if (precedes_edit && text.p[text.n - tail.n - 1] != '\n')
 		terminal_text(term, str_c("... "));
 	terminal_text(term, tail);
