@@ -2,6 +2,7 @@
  * base/digest.c - hashes bytes and lists of fields with OpenSSL, and derives name-based UUIDs.
  */
 #include "base/digest.h"
+#include "base/array.h"
 #include "base/memory.h"
 
 #include <openssl/crypto.h>
@@ -137,7 +138,7 @@ void uuid_text(const uint8_t uuid[UUID_BYTES], char out[UUID_TEXT + 1])
 {
 	static const size_t group_bytes[] = {4, 2, 2, 2, 6};
 
-	for (size_t i = 0; i < sizeof(group_bytes) / sizeof(group_bytes[0]); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(group_bytes); i++) {
 		if (i > 0)
 			*out++ = '-';
 		hex_text(uuid, group_bytes[i], out);

@@ -7,6 +7,7 @@
  */
 #include "base/locale.h"
 
+#include "base/array.h"
 #include "base/locale_icu.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -115,8 +116,7 @@ static void list_languages(void)
 
 static const struct language *language_of(struct str code)
 {
-	const struct alias *other =
-		str_row(code, other_codes, sizeof(other_codes) / sizeof(*other_codes));
+	const struct alias *other = str_row(code, other_codes, ARRAY_LEN(other_codes));
 
 	if (other)
 		code = str_c(other->tag);
@@ -238,7 +238,7 @@ static void index_names(void)
 	struct arena *scratch = arena_new();
 	int n_unique = 0;
 
-	for (size_t i = 0; i < sizeof(other_names) / sizeof(*other_names); i++)
+	for (size_t i = 0; i < ARRAY_LEN(other_names); i++)
 		add_name(scratch, str_c(other_names[i][0]), other_names[i][1]);
 	for (int i = 0; i < n_language; i++)
 		add_name(scratch, languages[i].english, languages[i].code.p);

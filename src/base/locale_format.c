@@ -6,6 +6,7 @@
  */
 #include "base/locale.h"
 
+#include "base/array.h"
 #include "base/locale_icu.h"
 #include "base/memory.h"
 #include "base/zone.h"
@@ -186,8 +187,8 @@ bool locale_is_currency_sign(struct arena *a, struct str tag, struct str currenc
 
 	if (!utf16_of(sign, &given))
 		return false;
-	for (size_t i = 0; i < sizeof(ids) / sizeof(*ids); i++) {
-		for (size_t k = 0; k < sizeof(styles) / sizeof(*styles); k++) {
+	for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
+		for (size_t k = 0; k < ARRAY_LEN(styles); k++) {
 			UErrorCode status = U_ZERO_ERROR;
 			int32_t n = 0;
 			const UChar *symbol =

@@ -4,6 +4,7 @@
 #include "locale_words_load.h"
 #include "utf8.h"
 
+#include "base/array.h"
 #include "base/text.h"
 
 #include <pthread.h>
@@ -34,7 +35,7 @@ static int32_t without_accents(int32_t c)
 	UChar parts[8];
 
 	if (c >= TABLE_SIZE || U_FAILURE(error) ||
-	    unorm2_getDecomposition(nfd, c, parts, sizeof(parts) / sizeof(*parts), &error) <= 0)
+	    unorm2_getDecomposition(nfd, c, parts, ARRAY_LEN(parts), &error) <= 0)
 		return c;
 	return parts[0];
 }
@@ -45,7 +46,7 @@ static int32_t plain_of(int32_t c)
 
 	if (category == U_OTHER_LETTER && c >= TABLE_SIZE)
 		return c;
-	for (size_t i = 0; i < sizeof(replacements) / sizeof(*replacements); i++)
+	for (size_t i = 0; i < ARRAY_LEN(replacements); i++)
 		if (c && text_is_among(c, replacements[i]))
 			return text_at(str_c(replacements[i]), 0);
 	if (category == U_DECIMAL_DIGIT_NUMBER)

@@ -7,6 +7,7 @@
  */
 #include "locale_words_load.h"
 
+#include "base/array.h"
 #include "base/text.h"
 
 #include <ctype.h>
@@ -79,7 +80,7 @@ static void add_affixes(struct loader *l, enum word_kind kind, const char *skele
 	int64_t scale = 1;
 
 	for (int exponent = 0; exponent <= exponent_max; exponent++, scale *= 10) {
-		for (size_t i = 0; i < COUNT(counts); i++) {
+		for (size_t i = 0; i < ARRAY_LEN(counts); i++) {
 			struct word word = {form, .value = exponent};
 			struct str before, after;
 
@@ -118,7 +119,7 @@ static void add_numerals(struct loader *l)
 			loader_add(l, WORD_MULTIPLIER, str_sub(all, digit.n, all.n),
 				   (struct word){.value = exponent});
 	}
-	unum_getTextAttribute(f, UNUM_PUBLIC_RULESETS, rule_sets, COUNT(rule_sets) - 1,
+	unum_getTextAttribute(f, UNUM_PUBLIC_RULESETS, rule_sets, ARRAY_LEN(rule_sets) - 1,
 			      IGNORE_ERROR);
 	for (UChar *set = u_strtok_r(rule_sets, u";", &rest); set;
 	     set = u_strtok_r(NULL, u";", &rest)) {
@@ -191,7 +192,7 @@ static void add_currency_names(struct loader *l, const struct currency *c, bool 
 	static const char *const plurals[] = {"one", "two", "few", "many", "other"};
 	struct str previous = {0};
 
-	for (size_t i = 0; i < COUNT(plurals); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(plurals); i++) {
 		const struct str name = currency_name(l, c->code, l->id, plurals[i]);
 
 		if (str_eq(name, previous) || str_is(name, c->code)) /* ICU has no name */
@@ -300,7 +301,7 @@ static void load_shared_words(struct loader *l)
 		{"號", WORD_DATE_LITERAL, 'd'},
 	};
 
-	for (size_t i = 0; i < COUNT(missing); i++)
+	for (size_t i = 0; i < ARRAY_LEN(missing); i++)
 		loader_add(l, missing[i].kind, str_c(missing[i].spelling),
 			   (struct word){.value = missing[i].value});
 	loader_add_zone_cities(l);

@@ -9,7 +9,6 @@
 
 #include <unicode/ures.h>
 
-#define COUNT(array) (sizeof(array) / sizeof(*(array)))
 #define IGNORE_ERROR (&(UErrorCode){U_ZERO_ERROR})
 
 struct loader {

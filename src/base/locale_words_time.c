@@ -3,6 +3,7 @@
  */
 #include "locale_words_load.h"
 
+#include "base/array.h"
 #include "base/text.h"
 
 #include <ctype.h>
@@ -35,7 +36,7 @@ static void add_months(struct loader *l, const UDateFormat *f)
 						      UDAT_SHORT_MONTHS,
 						      UDAT_STANDALONE_SHORT_MONTHS};
 
-	for (size_t t = 0; f && t < COUNT(types); t++) {
+	for (size_t t = 0; f && t < ARRAY_LEN(types); t++) {
 		for (int i = 0; i < udat_countSymbols(f, types[t]); i++) {
 			const struct word word = {t < 2 ? FORM_FULL : FORM_ABBREVIATED,
 						  .value = i + 1};
@@ -76,7 +77,7 @@ static void add_weekdays(struct loader *l, const UDateFormat *f)
 		UDAT_WEEKDAYS,	       UDAT_STANDALONE_WEEKDAYS,       UDAT_SHORT_WEEKDAYS,
 		UDAT_SHORTER_WEEKDAYS, UDAT_STANDALONE_SHORT_WEEKDAYS, UDAT_NARROW_WEEKDAYS};
 
-	for (size_t t = 0; t < COUNT(types); t++) {
+	for (size_t t = 0; t < ARRAY_LEN(types); t++) {
 		for (int day = UCAL_SUNDAY; day <= UCAL_SATURDAY; day++) {
 			struct str name =
 				loader_result(l, udat_getSymbols(f, types[t], day, l->text,
@@ -95,7 +96,7 @@ static void add_day_periods(struct loader *l, UDateFormat *f)
 {
 	static const UChar *const patterns[] = {u"a", u"aaaa", u"B", u"BBBB"};
 
-	for (size_t i = 0; i < COUNT(patterns); i++)
+	for (size_t i = 0; i < ARRAY_LEN(patterns); i++)
 		for (int hour = 0; hour < 24; hour++)
 			loader_add(l, WORD_DAY_PERIOD,
 				   format_date(l, f, patterns[i], SAMPLE_MS + hour * HOUR_MS),
@@ -154,7 +155,7 @@ void loader_add_patterns(struct loader *l)
 	UDateTimePatternGenerator *g = udatpg_open(l->id, IGNORE_ERROR);
 	struct vocabulary *v = l->vocabulary;
 
-	for (size_t i = 0; g && i < COUNT(skeletons); i++) {
+	for (size_t i = 0; g && i < ARRAY_LEN(skeletons); i++) {
 		const char *fields = add_literals(
 			l, loader_result(l, udatpg_getBestPattern(g, skeletons[i], -1, l->text,
 								  UTF16_MAX, IGNORE_ERROR)));

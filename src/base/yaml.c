@@ -5,6 +5,8 @@
  */
 #include "base/yaml.h"
 
+#include "base/array.h"
+
 #include <ctype.h>
 #include <yaml.h>
 
@@ -90,7 +92,7 @@ static enum status fail_syntax(struct reader *r)
 	if (parser->error == YAML_SCANNER_ERROR && begins_with_tab(line_at(r, line)))
 		return fail(r, line, "the line is indented with a tab; use spaces");
 
-	for (size_t i = 0; i < sizeof(fixes) / sizeof(*fixes); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(fixes); i++) {
 		if (!strstr(what, fixes[i].problem))
 			continue;
 		what = arena_printf(r->arena, "%s; %s", what, fixes[i].fix).p;

@@ -3,6 +3,7 @@
  */
 #include "types.h"
 
+#include "base/array.h"
 #include "base/locale.h"
 #include "base/suggest.h"
 #include "base/text.h"
@@ -25,7 +26,7 @@ static const struct check_type *const types[] = {
 
 const struct check_type *check_type_at(size_t i)
 {
-	return i < sizeof(types) / sizeof(*types) ? types[i] : NULL;
+	return i < ARRAY_LEN(types) ? types[i] : NULL;
 }
 
 /* ---- reading and writing ---- */

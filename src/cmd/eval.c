@@ -6,6 +6,7 @@
  */
 #include "cmd/eval/comparison.h"
 
+#include "base/array.h"
 #include "base/decimal.h"
 #include "cmd/shared/progress.h"
 #include "config/evaluation.h"
@@ -49,7 +50,7 @@ static void print_obstacle(const struct obstacle *obstacle, const char *batch)
 static enum status await_jobs(struct pg *pg, const struct evaluation *evaluation, bool *is_stopped,
 			      struct err *err)
 {
-	const int n_obstacle = sizeof(obstacles) / sizeof(*obstacles);
+	const int n_obstacle = ARRAY_LEN(obstacles);
 	const struct obstacle *reported = NULL;
 	struct progress progress = progress_start();
 	struct pg_rows *rows;

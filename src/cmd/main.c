@@ -3,6 +3,7 @@
  */
 #include "cmd/shared/command.h"
 
+#include "base/array.h"
 #include "base/digest.h"
 #include "base/json.h"
 #include "base/os/reactor.h"
@@ -56,7 +57,7 @@ COMMANDS(X)
 static const struct command *const commands[] = {COMMANDS(X)};
 #undef X
 
-enum { N_COMMANDS = sizeof(commands) / sizeof(*commands) };
+enum { N_COMMANDS = ARRAY_LEN(commands) };
 enum { NAME_BYTES_MAX = 100, VERSION_BYTES_MAX = 1000 };
 
 const struct command *command_at(int i)
@@ -108,7 +109,7 @@ static void print_version(void)
 	};
 
 	printf("draftmill %s\n", DRAFTMILL_VERSION);
-	for (size_t i = 0; i < sizeof(libraries) / sizeof(*libraries); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(libraries); i++) {
 		struct buf line = BUF(VERSION_BYTES_MAX);
 		libraries[i](&line);
 		printf("%s\n", buf_view(&line).p);

@@ -4,6 +4,7 @@
  */
 #include "config/job_line.h"
 
+#include "base/array.h"
 #include "loop/content.h"
 #include "loop/variables.h"
 
@@ -38,7 +39,7 @@ static struct str with_defaults(struct arena *a, const struct job_defaults *d,
 		      {"batch", d->batch},
 		      {"source", message_has(body, "source") ? str_c(NULL) : d->source},
 		      {"id", made_id}};
-	enum { N_MEMBERS = sizeof(member) / sizeof(*member) };
+	enum { N_MEMBERS = ARRAY_LEN(member) };
 	const char *replaced[N_MEMBERS + 1] = {NULL};
 	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
 	struct json_out o = {.buf = &text};

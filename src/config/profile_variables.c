@@ -6,6 +6,7 @@
  */
 #include "config/profile_keys.h"
 
+#include "base/array.h"
 #include "loop/format.h"
 #include "loop/stakes.h"
 
@@ -22,7 +23,7 @@ static const char *const job_members[] = {"id",		  "profile",   "task",	"languag
 enum { TYPE_LIST = N_VARIABLE_TYPES };
 static const char *const type_names[] = {"string",   "name",  "number", "percent", "money", "date",
 					 "datetime", "email", "url",	"list",	   NULL};
-_Static_assert(sizeof(type_names) / sizeof(*type_names) == TYPE_LIST + 2, "a type has no name");
+_Static_assert(ARRAY_LEN(type_names) == TYPE_LIST + 2, "a type has no name");
 
 static const struct field_type as_items;
 

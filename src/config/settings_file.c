@@ -7,6 +7,7 @@
  */
 #include "config/settings_types.h"
 
+#include "base/array.h"
 #include "base/os/file.h"
 #include "base/yaml.h"
 
@@ -38,7 +39,7 @@ static const char *find_file(struct arena *a, const char *path)
 
 	if (!path)
 		path = getenv("DRAFTMILL_CONFIG");
-	for (size_t i = 0; !path && i < sizeof(defaults) / sizeof(*defaults); i++)
+	for (size_t i = 0; !path && i < ARRAY_LEN(defaults); i++)
 		if (access(defaults[i], F_OK) == 0)
 			path = defaults[i];
 	return path;

@@ -3,6 +3,7 @@
  */
 #include "db/startup.h"
 
+#include "base/array.h"
 #include "loop/row.h"
 
 #include <stdio.h>
@@ -27,7 +28,7 @@ enum status startup_check_privileges(struct pg *pg, struct err *err)
 	struct buf names = BUF(TABLE_NAMES_BYTES_MAX);
 	struct pg_rows *rows;
 
-	for (size_t i = 0; i < sizeof(trail) / sizeof(*trail); i++)
+	for (size_t i = 0; i < ARRAY_LEN(trail); i++)
 		buf_printf(&names, "%s%s", i ? " " : "", trail[i]->name);
 	enum status status = pg_query(pg, privileges_sql, (const char *const[]){buf_view(&names).p},
 				      1, &rows, err);
@@ -80,7 +81,7 @@ enum status startup_lower_offset(struct pg *pg, const struct intake_offset *offs
 	snprintf(partition, sizeof(partition), "%lld", (long long)offset->partition);
 	snprintf(old, sizeof(old), "%lld", (long long)offset->next_offset);
 	snprintf(new, sizeof(new), "%lld", (long long)to);
-	return pg_query(pg, sql, param, sizeof(param) / sizeof(*param), NULL, err);
+	return pg_query(pg, sql, param, ARRAY_LEN(param), NULL, err);
 }
 
 enum status startup_daily_batch(struct pg *pg, const char *mapping, bool holds, struct arena *a,

@@ -4,6 +4,7 @@
  */
 #include "client.h"
 
+#include "base/array.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "login.h"
@@ -24,7 +25,7 @@ static bool is_noise(const char *facility)
 		"AUTOCREATE",  /* the mock, or a broker before 0.11; repeated at each refresh */
 	};
 
-	for (size_t i = 0; i < sizeof(noise) / sizeof(*noise); i++)
+	for (size_t i = 0; i < ARRAY_LEN(noise); i++)
 		if (!strcmp(facility, noise[i]))
 			return true;
 	return false;
@@ -73,9 +74,9 @@ enum status kafka_conf(const char *brokers, const struct kafka_option *own, int 
 	rd_kafka_conf_t *conf = rd_kafka_conf_new();
 
 	rd_kafka_conf_set_log_cb(conf, on_log);
-	set_all(conf, common, sizeof(common) / sizeof(*common));
+	set_all(conf, common, ARRAY_LEN(common));
 	if (login_has_command())
-		set_all(conf, with_token, sizeof(with_token) / sizeof(*with_token));
+		set_all(conf, with_token, ARRAY_LEN(with_token));
 	set_all(conf, own, n_own);
 	set_all(conf, option, n_option);
 	*out = conf;

@@ -3,6 +3,7 @@
  */
 #include "kafka/cluster.h"
 
+#include "base/array.h"
 #include "base/buf.h"
 #include "base/memory.h"
 #include "base/os/clock.h"
@@ -121,8 +122,7 @@ enum status cluster_open(const char *brokers, const struct kafka_option *option,
 		{"auto.offset.reset", "earliest"},
 	};
 	rd_kafka_conf_t *conf;
-	enum status status =
-		kafka_conf(brokers, own, sizeof(own) / sizeof(*own), option, n_option, &conf, err);
+	enum status status = kafka_conf(brokers, own, ARRAY_LEN(own), option, n_option, &conf, err);
 
 	if (status != ST_OK)
 		return status;

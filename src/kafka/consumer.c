@@ -18,6 +18,7 @@
  *  - Two workers read one record during a rebalance. PostgreSQL deduplicates it.
  *  - Retention has deleted unread records. report_loss() logs how many.
  */
+#include "base/array.h"
 #include "base/memory.h"
 #include "base/os/log.h"
 #include "login.h"
@@ -338,8 +339,8 @@ static enum status new_conf(const struct consumer_config *config, rd_kafka_conf_
 		{"topic.metadata.refresh.interval.ms", "10000"},
 	};
 
-	return kafka_conf(config->brokers, own, sizeof(own) / sizeof(*own), config->option,
-			  config->n_option, out, err);
+	return kafka_conf(config->brokers, own, ARRAY_LEN(own), config->option, config->n_option,
+			  out, err);
 }
 
 static enum status open_member(struct consumer *c, struct reactor *r,

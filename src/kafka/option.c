@@ -4,6 +4,7 @@
  */
 #include "kafka/option.h"
 
+#include "base/array.h"
 #include "client.h"
 #include "login.h"
 
@@ -45,7 +46,7 @@ static const struct kafka_bug bugs[] = {
 
 const struct kafka_bug *kafka_bug_of(const struct kafka_option *option, int version)
 {
-	for (size_t i = 0; i < sizeof(bugs) / sizeof(*bugs); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(bugs); i++) {
 		if (version < bugs[i].fixed_in && !strcmp(bugs[i].key, option->key) &&
 		    strcasestr(option->value, bugs[i].part))
 			return &bugs[i];
@@ -71,7 +72,7 @@ enum status kafka_option_check(const struct kafka_option *option, struct err *er
 	rd_kafka_conf_t *conf;
 	char why[KAFKA_ERROR_BYTES];
 
-	for (size_t i = 0; i < sizeof(owned) / sizeof(*owned); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(owned); i++) {
 		if (!strcmp(owned[i].key, option->key))
 			return err_set(
 				err, ST_INVALID,
@@ -104,7 +105,7 @@ bool kafka_option_is_secret(const char *key)
 		"ssl.key.password", "ssl.keystore.password",
 	};
 
-	for (size_t i = 0; i < sizeof(secret) / sizeof(*secret); i++)
+	for (size_t i = 0; i < ARRAY_LEN(secret); i++)
 		if (!strcmp(key, secret[i]))
 			return true;
 	return false;
@@ -172,7 +173,7 @@ const char *kafka_error_hint(const char *text)
 	if (login_has_command() && strstr(text, "SASL authentication error"))
 		return "the broker rejected the token; check the identity that kafka.token_command "
 		       "uses, and the system clock";
-	for (size_t i = 0; i < sizeof(fixes) / sizeof(*fixes); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(fixes); i++) {
 		if (strstr(text, fixes[i].part) &&
 		    (!fixes[i].before || rd_kafka_version() < fixes[i].before))
 			return fixes[i].fix;

@@ -3,6 +3,7 @@
  */
 #include "kafka/producer.h"
 
+#include "base/array.h"
 #include "base/memory.h"
 #include "base/os/log.h"
 #include "client.h"
@@ -134,8 +135,7 @@ enum status producer_open(struct reactor *r, const char *brokers, const struct k
 		{"message.max.bytes", "10485760"},
 	};
 	rd_kafka_conf_t *conf;
-	enum status status =
-		kafka_conf(brokers, own, sizeof(own) / sizeof(*own), option, n_option, &conf, err);
+	enum status status = kafka_conf(brokers, own, ARRAY_LEN(own), option, n_option, &conf, err);
 
 	if (status != ST_OK)
 		return status;

@@ -4,6 +4,7 @@
  */
 #include "kafka/topics.h"
 
+#include "base/array.h"
 #include "loop/decision.h"
 #include "loop/event.h"
 
@@ -28,7 +29,7 @@ static const struct {
 static struct topic_need need_of(const struct topics *topics, const char *suffix,
 				 const char *operation)
 {
-	size_t i = sizeof(recommended) / sizeof(*recommended) - 1;
+	size_t i = ARRAY_LEN(recommended) - 1;
 
 	while (i > 0 && strcmp(recommended[i].suffix, suffix) != 0)
 		i--;

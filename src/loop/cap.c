@@ -4,6 +4,7 @@
  */
 #include "loop/cap.h"
 
+#include "base/array.h"
 #include "base/decimal.h"
 #include "loop/cost.h"
 #include "loop/prompt.h"
@@ -32,7 +33,7 @@ static int64_t configured_allowance(const struct model *model)
 {
 	const int64_t tokens = model_thinking_tokens(model);
 
-	for (size_t i = 0; i < sizeof(allowances) / sizeof(*allowances); i++)
+	for (size_t i = 0; i < ARRAY_LEN(allowances); i++)
 		if (str_is(model->thinking, allowances[i].level))
 			return allowances[i].tokens;
 	return tokens >= 0 ? tokens : DEFAULT_ALLOWANCE_TOKENS;

@@ -4,6 +4,7 @@
  */
 #include "loop/compare.h"
 
+#include "base/array.h"
 #include "loop/refine/repair.h"
 #include "loop/unwrap.h"
 
@@ -110,7 +111,7 @@ bool compare_choose(const struct history *history, bool may_compare, struct choi
 
 const char *compare_explain(struct str reason)
 {
-	for (size_t i = 0; i < sizeof(choices) / sizeof(*choices); i++)
+	for (size_t i = 0; i < ARRAY_LEN(choices); i++)
 		if (str_is(reason, choices[i].reason))
 			return choices[i].sentence;
 	return NULL;

@@ -3,6 +3,7 @@
  */
 #include "format.h"
 
+#include "base/array.h"
 #include "base/decimal.h"
 #include "base/locale.h"
 #include "base/text.h"
@@ -148,7 +149,7 @@ struct str format_value(struct ui_request *req, const char *format, const struct
 		return text;
 	if (str_has(plural, "/") && str_part(&plural, "/", &singular))
 		return str_is(text, "1") ? singular : plural;
-	for (size_t i = 0; i < sizeof(formats) / sizeof(*formats); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(formats); i++) {
 		if (strcmp(formats[i].name, format) != 0)
 			continue;
 		if (formats[i].of_text)

@@ -8,6 +8,7 @@
 #include "ui/ui.h"
 
 #include "access.h"
+#include "base/array.h"
 #include "config/profiles.h"
 #include "db/migrate.h"
 #include "files.h"
@@ -26,7 +27,7 @@ static const struct {
 	{.path = "/style.css", .type = "text/css; charset=utf-8"},
 	{.path = "/ui.js", .type = "text/javascript; charset=utf-8"},
 };
-enum { N_ASSETS = sizeof(assets) / sizeof(*assets) };
+enum { N_ASSETS = ARRAY_LEN(assets) };
 
 static const struct site_pair headers[] = {
 	{"Content-Security-Policy",

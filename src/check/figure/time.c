@@ -3,6 +3,7 @@
  */
 #include "scan.h"
 
+#include "base/array.h"
 #include "base/text.h"
 
 enum { HOUR = 60, HALF_DAY = 12 * HOUR, DAY = 24 * HOUR };
@@ -46,7 +47,7 @@ static void read_minutes(const struct scanner *s, struct clock *c)
 	const struct digits d = digits_at(s, at);
 	const struct word_match unit = word_after(s, WORD_MINUTE, d.end);
 
-	for (size_t i = 0; i < sizeof(halves) / sizeof(*halves); i++)
+	for (size_t i = 0; i < ARRAY_LEN(halves); i++)
 		if (str_starts(plain_between(s, at, s->plain.n), halves[i]))
 			*c = (struct clock){c->minute + HOUR / 2, at + strlen(halves[i]), true,
 					    .is_marked = true};

@@ -3,6 +3,8 @@
  */
 #include "chars.h"
 
+#include "base/array.h"
+
 enum { WIDE_FIRST = 0xFF01, WIDE_LAST = 0xFF5E }; /* the full-width forms of '!' to '~' */
 
 /* Sorted. A character that is not listed is a symbol, or a break if it is whitespace. */
@@ -74,7 +76,7 @@ static const struct range {
 
 static struct range range_of(int32_t c)
 {
-	size_t low = 0, high = sizeof(ranges) / sizeof(ranges[0]);
+	size_t low = 0, high = ARRAY_LEN(ranges);
 
 	if (c < 0x80 || (c >= WIDE_FIRST && c <= WIDE_LAST)) {
 		const char ascii = (char)(c < 0x80 ? c : c - WIDE_FIRST + '!');

@@ -10,6 +10,7 @@
  */
 #include "language.h"
 
+#include "base/array.h"
 #include "base/embed.h"
 #include "base/text.h"
 
@@ -239,7 +240,7 @@ static int32_t representative(const struct table *t, int32_t c)
 
 	if (c < 0x80)
 		return is_letter(c) ? c : ' ';
-	for (size_t i = 0; i < sizeof(range) / sizeof(range[0]) && c >= range[i].first; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(range) && c >= range[i].first; i++) {
 		if (c <= range[i].last)
 			return range[i].as;
 	}

@@ -9,6 +9,7 @@
 #include "check/text/quotation.h"
 #include "check/types.h"
 
+#include "base/array.h"
 #include "base/text.h"
 
 #include <ctype.h>
@@ -254,7 +255,7 @@ static const char *closers_of(int32_t c)
 
 	if (c < 0x80 && c != '"' && c != '\'')
 		return NULL;
-	for (size_t i = 0; i < sizeof(marks) / sizeof(*marks); i++)
+	for (size_t i = 0; i < ARRAY_LEN(marks); i++)
 		if (text_is_among(c, marks[i][0]))
 			return marks[i][1];
 	return NULL;
@@ -306,7 +307,7 @@ static struct str without_attribution(struct str line)
 	static const char *const signs[] = {"—", " – ", " -- ", " ("};
 	const size_t from = line.n > ATTRIBUTION_BYTES_MAX ? line.n - ATTRIBUTION_BYTES_MAX : 0;
 
-	for (size_t i = 0; i < sizeof(signs) / sizeof(*signs); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(signs); i++) {
 		const int64_t at = str_find(line, str_c(signs[i]), from);
 
 		if (at >= 0)
@@ -390,7 +391,7 @@ static void say(struct buf *out, const struct search *s, bool japanese)
 		{"No source contains the quotation ", "資料にない引用です: "}};
 	const struct findings *findings[] = {&s->ids, &s->quotations};
 
-	for (size_t i = 0; i < sizeof(labels) / sizeof(*labels); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(labels); i++) {
 		if (findings[i]->n == 0)
 			continue;
 		buf_puts(out, out->n && !japanese ? " " : "");

@@ -6,6 +6,7 @@
  */
 #include "terms.h"
 
+#include "base/array.h"
 #include "base/locale.h"
 #include "base/text.h"
 #include "check/text/look_alike.h"
@@ -27,7 +28,7 @@ static const struct label {
 	{"", " segment| customer segment|セグメント|区分|に分類"},
 	{"[[:ascii:]]", "[ぁ-鿿]"}, /* a Latin word in Japanese text */
 };
-enum { N_LABELS = sizeof(labels) / sizeof(*labels) };
+enum { N_LABELS = ARRAY_LEN(labels) };
 
 struct forbidden {
 	struct terms terms; /* first, so that the arguments can be read as a struct terms */
@@ -113,7 +114,7 @@ static struct span find_secret(const struct term_search *s, struct str value)
 	const struct str spellings[] = {term, with_joiner(s->scratch, term, ' '),
 					with_joiner(s->scratch, term, '-')};
 
-	for (size_t i = 0; i < sizeof(spellings) / sizeof(*spellings); i++)
+	for (size_t i = 0; i < ARRAY_LEN(spellings); i++)
 		first = earlier(first, find_forbidden(s, spellings[i],
 						      is_everyday ? is_label : term_is_whole_word));
 	return first;

@@ -8,6 +8,7 @@
  */
 #include "check/types.h"
 
+#include "base/array.h"
 #include "base/text.h"
 
 #include "glyphs.data"
@@ -38,8 +39,7 @@ static bool is_japanese_han(int32_t c)
 	if (c >= HAN_FIRST && c <= HAN_LAST)
 		return has_bit(han_block, c - HAN_FIRST);
 	return text_is_among(c, "々〇〻") ||
-	       bsearch(&c, han_others, sizeof(han_others) / sizeof(han_others[0]),
-		       sizeof(han_others[0]), by_number);
+	       bsearch(&c, han_others, ARRAY_LEN(han_others), sizeof(han_others[0]), by_number);
 }
 
 static bool is_corrupt(int32_t c)

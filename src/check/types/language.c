@@ -7,6 +7,7 @@
 #include "check/text/language.h"
 #include "check/types.h"
 
+#include "base/array.h"
 #include "base/text.h"
 
 enum { PROSE_WORK = 16 };
@@ -24,7 +25,7 @@ static bool is_language(const char *guessed, struct str wanted)
 						   {"bg", "mk"},
 						   {"zh", "zh-cn", "zh-tw", "yue"}};
 
-	for (size_t i = 0; i < sizeof(relatives) / sizeof(*relatives); i++)
+	for (size_t i = 0; i < ARRAY_LEN(relatives); i++)
 		if (str_among(wanted, relatives[i]) >= 0)
 			return str_among(str_c(guessed), relatives[i]) >= 0;
 	return str_is(wanted, guessed);

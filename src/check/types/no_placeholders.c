@@ -9,6 +9,7 @@
  */
 #include "check/types.h"
 
+#include "base/array.h"
 #include "base/text.h"
 
 #include <ctype.h>
@@ -200,9 +201,9 @@ static const struct word {
 /* ---- the check ---- */
 
 enum {
-	N_PAIRS = sizeof(pairs) / sizeof(*pairs),
-	N_RULES = sizeof(rules) / sizeof(*rules),
-	N_WORDS = sizeof(words) / sizeof(*words),
+	N_PAIRS = ARRAY_LEN(pairs),
+	N_RULES = ARRAY_LEN(rules),
+	N_WORDS = ARRAY_LEN(words),
 };
 
 struct placeholders {

@@ -7,6 +7,7 @@
  */
 #include "check/types.h"
 
+#include "base/array.h"
 #include "base/text.h"
 
 #include <ctype.h>
@@ -71,7 +72,7 @@ static const struct markup {
 	/* A character reference */
 	{HTML, ANYWHERE, "&", "&(?!.[A-Z])[/#!]?[[:alnum:]]{2,};"},
 };
-enum { N_MARKUPS = sizeof(markups) / sizeof(*markups) };
+enum { N_MARKUPS = ARRAY_LEN(markups) };
 
 struct plain {
 	const struct regex *markup[N_MARKUPS];

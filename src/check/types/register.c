@@ -8,6 +8,7 @@
  */
 #include "check/types.h"
 
+#include "base/array.h"
 #include "base/text.h"
 
 enum { BYTE_WORK = 40, SENTENCE_WORK = 400, PARTICLES_MAX = 4 };
@@ -50,7 +51,7 @@ static const struct ending_row {
 			     "|" KANJI "(?<![全暫漸如]|" ADJECTIVE ")く"
 			     "|" KANJI "(?<![一二三四五六七八九幾])つ"},
 };
-enum { N_ROWS = sizeof(endings) / sizeof(*endings) };
+enum { N_ROWS = ARRAY_LEN(endings) };
 
 /* These may follow an ending: ですよね is です, and 行くから is 行く. */
 static const char *const particles[] = {

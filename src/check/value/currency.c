@@ -7,6 +7,8 @@
  */
 #include "check/value/parsers.h"
 
+#include "base/array.h"
+
 #include <strings.h>
 
 enum { CODE_BYTES = 3 };
@@ -30,7 +32,7 @@ bool currency_find(struct str code, struct currency *out)
 {
 	if (code.n != CODE_BYTES)
 		return false;
-	for (int exponent = 0; exponent < (int)(sizeof(codes) / sizeof(*codes)); exponent++) {
+	for (int exponent = 0; exponent < (int)ARRAY_LEN(codes); exponent++) {
 		for (size_t at = 0; at < codes[exponent].n; at += CODE_BYTES + 1) {
 			if (strncasecmp(codes[exponent].p + at, code.p, CODE_BYTES) != 0)
 				continue;

@@ -6,6 +6,7 @@
  */
 #include "check/value/parsers.h"
 
+#include "base/array.h"
 #include "base/locale.h"
 #include "base/text.h"
 
@@ -43,7 +44,7 @@ struct number {
 
 static const struct separators *separators_named(struct str format)
 {
-	return str_row(format, formats, sizeof(formats) / sizeof(*formats));
+	return str_row(format, formats, ARRAY_LEN(formats));
 }
 
 bool validate_number_format(const struct value_spec *spec, struct err *err)

@@ -3,6 +3,7 @@
  */
 #include "check/value.h"
 
+#include "base/array.h"
 #include "base/text.h"
 #include "base/zone.h"
 #include "check/value/parsers.h"
@@ -46,7 +47,7 @@ static const char *unsuitable_key(const struct value_spec *spec)
 		{"format", spec->format.p, types[spec->type].validate_format},
 	};
 
-	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
+	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
 		if (keys[i].is_set && !keys[i].is_suitable)
 			return keys[i].name;
 	return NULL;

@@ -3,6 +3,8 @@
  */
 #include "report.h"
 
+#include "base/array.h"
+
 enum { EDITS_PERMILLE_MAX = 100 }; /* above this, early drafts mislead their readers */
 
 #define VERSION "{profile}[ {arm}] {version.6}"
@@ -126,7 +128,7 @@ void report_full_text(const struct json *report, struct terminal *term)
 	struct arena *a = arena_new();
 
 	report_overview(term, a, report, SIZE_MAX);
-	for (size_t i = 0; i < sizeof(tables) / sizeof(*tables); i++)
+	for (size_t i = 0; i < ARRAY_LEN(tables); i++)
 		put_table(term, a, report, &tables[i]);
 	put_early_draft_warnings(term, json_get(report, "early_drafts"));
 	put_counters(term, a, report);

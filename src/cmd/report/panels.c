@@ -6,6 +6,7 @@
  */
 #include "report.h"
 
+#include "base/array.h"
 #include "base/decimal.h"
 #include "base/zone.h"
 
@@ -216,7 +217,7 @@ static void put_panel(struct terminal *term, struct arena *a, const struct json 
 void report_trends(struct terminal *term, struct arena *a, const struct json *dashboard)
 {
 	put_stop_reasons(term, a, dashboard);
-	for (size_t i = 0; i < sizeof(panels) / sizeof(*panels); i++)
+	for (size_t i = 0; i < ARRAY_LEN(panels); i++)
 		put_panel(term, a, dashboard, &panels[i]);
 }
 

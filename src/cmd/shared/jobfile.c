@@ -3,6 +3,7 @@
  */
 #include "columns.h"
 
+#include "base/array.h"
 #include "base/memory.h"
 #include "base/os/gzip.h"
 #include "loop/message.h"
@@ -224,7 +225,7 @@ static enum status open_binary(struct jobfile *jobs)
 	const int first = ungetc(getc(jobs->file), jobs->file);
 	char head[MAGIC_BYTES_MAX];
 
-	for (size_t i = 0; i < sizeof(formats) / sizeof(*formats); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(formats); i++) {
 		/* JSON lines stop here, so they are read from a pipe as they arrive. */
 		if (first != (unsigned char)formats[i].magic[0])
 			continue;

@@ -3,6 +3,7 @@
  */
 #include "page.h"
 
+#include "base/array.h"
 #include "check/check.h"
 #include "loop/compare.h"
 #include "loop/refinement.h"
@@ -155,7 +156,7 @@ static void put_steps(const struct page *p)
 		struct list *first = NULL;
 		int64_t first_step = INT64_MAX;
 
-		for (struct list *l = lists; l < lists + sizeof(lists) / sizeof(*lists); l++) {
+		for (struct list *l = lists; l < lists + ARRAY_LEN(lists); l++) {
 			if (l->next == json_size(l->rows))
 				continue;
 

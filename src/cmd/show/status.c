@@ -3,6 +3,7 @@
  */
 #include "page.h"
 
+#include "base/array.h"
 #include "cmd/shared/provider_wait.h"
 #include "db/parking.h"
 
@@ -106,7 +107,7 @@ static const struct state *state_of(const struct page *p)
 {
 	const struct str name = member_str(json_get(p->record, "status"), "state");
 
-	for (size_t i = 0; i < sizeof(states) / sizeof(*states); i++)
+	for (size_t i = 0; i < ARRAY_LEN(states); i++)
 		if (str_is(name, states[i].name))
 			return &states[i];
 	BUG("a job record has the unknown state '%.*s'", STR_ARG(name));

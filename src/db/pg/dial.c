@@ -18,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/memory.h"
 #include "base/os/child.h"
 #include "base/os/clock.h"
@@ -267,7 +268,7 @@ static PGconn *start_libpq(struct dial *d, const char *address)
 		{"keepalives_interval", worker ? "1" : NULL},
 		{"tcp_user_timeout", worker ? silence.p : NULL},
 	};
-	enum { N = sizeof(option) / sizeof(*option) };
+	enum { N = ARRAY_LEN(option) };
 	const char *key[N + 1] = {NULL}, *value[N + 1] = {NULL};
 
 	for (int i = 0; i < N; i++) {

@@ -4,6 +4,8 @@
  */
 #include "batch_format.h"
 
+#include "base/array.h"
+
 #include <stdlib.h>
 
 enum { ID_BYTES_MAX = 2048, CODE_BYTES_MAX = 64 }; /* gateways encode their routing in ids */
@@ -65,7 +67,7 @@ int batch_status_of_code(struct str code)
 		{STR("rate_limit_error"), 429},	     {STR("timeout_error"), 504},
 		{STR("overloaded_error"), 529},
 	};
-	const struct known *known = str_row(code, codes, sizeof(codes) / sizeof(*codes));
+	const struct known *known = str_row(code, codes, ARRAY_LEN(codes));
 
 	return known ? known->status : HTTP_SERVER_ERROR;
 }

@@ -13,6 +13,7 @@
  */
 #include "parts.h"
 
+#include "base/array.h"
 #include "base/timestamp.h"
 
 #include <ctype.h>
@@ -89,7 +90,7 @@ static int64_t unit_ms(struct str unit)
 		int64_t ms;
 	} units[] = {{"ms", 1}, {"s", SECOND_MS}, {"m", 60 * SECOND_MS}, {"h", 3600 * SECOND_MS}};
 
-	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
+	for (size_t i = 0; i < ARRAY_LEN(units); i++)
 		if (str_is(unit, units[i].name))
 			return units[i].ms;
 	return -1;

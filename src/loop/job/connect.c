@@ -7,6 +7,7 @@
  */
 #include "connect.h"
 
+#include "base/array.h"
 #include "base/zone.h"
 
 #include <inttypes.h>
@@ -291,7 +292,7 @@ bool connect_put(struct json_out *o, const char *key, struct typed_json typed, s
 	const enum json_kind kind = json_kind(typed.value);
 	const struct str name = kind == JSON_NULL ? str_c(NULL) : text_member(typed.schema, "name");
 	const struct temporal_type *temporal =
-		str_row(name, temporal_types, sizeof(temporal_types) / sizeof(*temporal_types));
+		str_row(name, temporal_types, ARRAY_LEN(temporal_types));
 	int64_t scale = INT64_MAX;
 
 	if (temporal)

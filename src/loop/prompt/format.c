@@ -4,7 +4,8 @@
  */
 #include "loop/format.h"
 
-#define COUNT(array) ((int)(sizeof(array) / sizeof(*(array))))
+#include "base/array.h"
+
 #define HEX_DIGITS "0123456789abcdef"
 
 struct nonce format_nonce(const struct job *job, int call_no)
@@ -173,10 +174,10 @@ static void put_edits(struct writer w)
 	static const struct str member[] = {STR("nonce"), STR("edits")};
 	static const struct str edit[] = {STR("span"), STR("text")};
 
-	open_object(w, NULL, member, COUNT(member));
+	open_object(w, NULL, member, ARRAY_LEN(member));
 	json_put_raw(w.o, "nonce", STRING);
 	open_array(w, "edits");
-	open_object(w, "items", edit, COUNT(edit));
+	open_object(w, "items", edit, ARRAY_LEN(edit));
 	json_put_raw(w.o, "span", INTEGER);
 	json_put_raw(w.o, "text", STRING);
 	close_object(w);
@@ -189,7 +190,8 @@ static void put_issue(struct writer w, const struct profile *profile)
 	static const struct str member[] = {STR("category"), STR("snippet"), STR("suggestion"),
 					    STR("severity"), STR("source")};
 
-	open_object(w, "items", member, profile->cite_sources ? COUNT(member) : COUNT(member) - 1);
+	open_object(w, "items", member,
+		    profile->cite_sources ? ARRAY_LEN(member) : ARRAY_LEN(member) - 1);
 	put_enum(w, "category", profile->category, profile->n_category);
 	json_put_raw(w.o, "snippet", STRING);
 	if (profile->cite_sources)
@@ -205,7 +207,7 @@ static void put_accounts(struct writer w)
 	static const struct str member[] = {STR("figure"), STR("derivation"), STR("supported")};
 
 	open_array(w, "figures");
-	open_object(w, "items", member, COUNT(member));
+	open_object(w, "items", member, ARRAY_LEN(member));
 	json_put_raw(w.o, "figure", INTEGER);
 	json_put_raw(w.o, "derivation", STRING);
 	json_put_raw(w.o, "supported", BOOLEAN);
@@ -221,7 +223,7 @@ static void put_critique(struct writer w, const struct profile *profile, bool wi
 					    STR("figures")};
 	static const struct str verdict[] = {STR("pass"), STR("fail")};
 
-	open_object(w, NULL, member, with_figures ? COUNT(member) : COUNT(member) - 1);
+	open_object(w, NULL, member, with_figures ? ARRAY_LEN(member) : ARRAY_LEN(member) - 1);
 	json_put_raw(w.o, "nonce", STRING);
 	if (with_figures)
 		put_accounts(w);
@@ -238,7 +240,7 @@ static void put_critique(struct writer w, const struct profile *profile, bool wi
 	json_close(w.o, '}');
 	json_put_raw(w.o, "reasons", STRING);
 	json_put_raw(w.o, "score", NUMBER);
-	put_enum(w, "verdict", verdict, COUNT(verdict));
+	put_enum(w, "verdict", verdict, ARRAY_LEN(verdict));
 	close_object(w);
 }
 
@@ -247,10 +249,10 @@ static void put_comparison(struct writer w)
 	static const struct str member[] = {STR("nonce"), STR("reasons"), STR("better")};
 	static const struct str better[] = {STR("first"), STR("second"), STR("tie")};
 
-	open_object(w, NULL, member, COUNT(member));
+	open_object(w, NULL, member, ARRAY_LEN(member));
 	json_put_raw(w.o, "nonce", STRING);
 	json_put_raw(w.o, "reasons", STRING);
-	put_enum(w, "better", better, COUNT(better));
+	put_enum(w, "better", better, ARRAY_LEN(better));
 	close_object(w);
 }
 

@@ -4,6 +4,7 @@
  */
 #include "loop/decision.h"
 
+#include "base/array.h"
 #include "loop/failed_checks.h"
 
 #include <ctype.h>
@@ -64,7 +65,7 @@ static const struct field_row decision_rows[] = {
 /* Leaves out the optional members that have no value, which decide() would take for one. */
 static struct str without_empty_members(struct arena *a, const struct json *body)
 {
-	const char *empty[sizeof(decision_rows) / sizeof(*decision_rows)] = {NULL};
+	const char *empty[ARRAY_LEN(decision_rows)] = {NULL};
 	struct buf text = BUF(SIZE_MAX / 2);
 	struct json_out o = {.buf = &text};
 	int n = 0;

@@ -3,6 +3,8 @@
  */
 #include "loop/response/reasoning.h"
 
+#include "base/array.h"
+
 #include <string.h>
 #include <strings.h>
 
@@ -30,7 +32,7 @@ static const struct block {
 	{{NULL, 0}, STR("assistantfinal"), true},
 };
 
-enum { N_BLOCKS = sizeof(blocks) / sizeof(blocks[0]) };
+enum { N_BLOCKS = ARRAY_LEN(blocks) };
 
 static bool has_tag_at(struct str s, size_t at, struct str tag)
 {

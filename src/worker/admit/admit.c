@@ -7,6 +7,7 @@
  */
 #include "worker/admit/admit.h"
 
+#include "base/array.h"
 #include "base/os/clock.h"
 #include "health.h"
 #include "loop/cost.h"
@@ -230,7 +231,7 @@ static const struct gate all_gates[] = {
 	{fits_budget, wait_for_budget},
 	{take_slot, wait_for_slot},
 };
-enum { N_SCREENING_GATES = 6, N_GATES = sizeof(all_gates) / sizeof(all_gates[0]) };
+enum { N_SCREENING_GATES = 6, N_GATES = ARRAY_LEN(all_gates) };
 
 static void look_up(struct permit *p)
 {

@@ -4,6 +4,7 @@
  */
 #include "sandbox.h"
 
+#include "base/array.h"
 #include "base/embed.h"
 #include "base/os/file.h"
 #include "syscalls.h"
@@ -42,7 +43,7 @@ void sandbox_child_options(struct arena *a, const struct settings *s, const stru
 		/* The script needs namespaces to mount in. */
 		"unshare", "--map-root-user", "--mount", "bash", "-c", sandbox_script, "sandbox",
 		worker, seconds, has_tools ? "." : ""};
-	const int n_before = sizeof(before) / sizeof(*before);
+	const int n_before = ARRAY_LEN(before);
 	const char **argv = arena_array(a, const char *, n_before + tool->n_command + 1);
 	int n = 0;
 
@@ -91,7 +92,7 @@ enum status sandbox_self_test(const struct settings *s, const struct tool *tool,
 	if (run_on_empty_input(s, tool, err) == ST_OK)
 		return ST_OK;
 	probe.command = echo;
-	probe.n_command = sizeof(echo) / sizeof(*echo);
+	probe.n_command = ARRAY_LEN(echo);
 	if (run_on_empty_input(s, &probe, &(struct err){""}) == ST_OK)
 		err_at(err,
 		       "tool %.*s fails on empty input; fix its command: ", STR_ARG(tool->name));

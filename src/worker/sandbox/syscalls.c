@@ -4,6 +4,7 @@
  */
 #include "syscalls.h"
 
+#include "base/array.h"
 #include "base/memory.h"
 
 #include <errno.h>
@@ -63,9 +64,9 @@ static bool add_rules(scmp_filter_ctx filter)
 
 		failed |= seccomp_rule_add(filter, SCMP_ACT_ALLOW, call, 0);
 	}
-	for (size_t i = 0; i < sizeof(fcntls) / sizeof(*fcntls); i++)
+	for (size_t i = 0; i < ARRAY_LEN(fcntls); i++)
 		failed |= allow_if(filter, SCMP_SYS(fcntl), 1, UINT32_MAX, fcntls[i]);
-	for (size_t i = 0; i < sizeof(ioctls) / sizeof(*ioctls); i++)
+	for (size_t i = 0; i < ARRAY_LEN(ioctls); i++)
 		failed |= allow_if(filter, SCMP_SYS(ioctl), 1, UINT32_MAX, ioctls[i]);
 	failed |= allow_if(filter, SCMP_SYS(clone), 0, namespaces, 0);
 	failed |= allow_if(filter, SCMP_SYS(prlimit64), 0, UINT32_MAX, 0); /* the caller only */

@@ -4,6 +4,7 @@
  */
 #include "worker/watch/metrics.h"
 
+#include "base/array.h"
 #include "base/memory.h"
 #include "loop/decision.h"
 #include "loop/stop_reason.h"
@@ -39,7 +40,7 @@ static const char *const results[] = {"job", "duplicate", "dead_letter", "decisi
 static const char *const kinds[] = {"input", "cached", "output"};
 static const char *const caps[] = {"budget", "day"};
 
-#define VALUES(array) (array), sizeof(array) / sizeof(*(array))
+#define VALUES(array) (array), ARRAY_LEN(array)
 static const struct label {
 	const char *name;
 	const char *const *value;
@@ -81,7 +82,7 @@ static const int64_t bounds[] = {1,	2,     5,     10,    20,    50,	   100,	   2
 				 500,	700,   1000,  1500,  2000,  3000,  5000,   7000,
 				 10000, 15000, 20000, 30000, 50000, 70000, 100000, 200000};
 /* A histogram has a cell for each bound, one for the larger values, and one for the sum. */
-enum { N_BOUNDS = sizeof(bounds) / sizeof(*bounds), SUM_CELL = N_BOUNDS + 1, N_CELLS };
+enum { N_BOUNDS = ARRAY_LEN(bounds), SUM_CELL = N_BOUNDS + 1, N_CELLS };
 
 enum { NAMES_MAX = 201 };
 
