@@ -9,8 +9,6 @@
 
 #include "base/str.h"
 
-enum { MINUTE_S = 60, HOUR_S = 3600, DAY_S = 86400 };
-
 struct civil_time {
 	int year, month, day; /* month and day count from 1 */
 	int hour, minute, second;

@@ -8,7 +8,6 @@
 #include "loop/profile.h"
 
 /* Upper bounds for key ranges. */
-#define ONE_DAY_MS INT64_C(86400000)
 #define MODEL_TOKENS_MAX INT64_C(1000000000)
 
 extern const struct field_row model_rows[];	 /* fill a struct model */

@@ -7,6 +7,7 @@
 #include "base/locale.h"
 
 #include "base/array.h"
+#include "base/duration.h"
 #include "base/locale_icu.h"
 #include "base/memory.h"
 #include "base/zone.h"

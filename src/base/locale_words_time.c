@@ -4,6 +4,7 @@
 #include "locale_words_load.h"
 
 #include "base/array.h"
+#include "base/duration.h"
 #include "base/text.h"
 
 #include <ctype.h>
@@ -11,7 +12,7 @@
 #include <unicode/udat.h>
 #include <unicode/udatpg.h>
 
-enum { SAMPLE_YEAR = 2020, HOUR_MS = 60 * 60 * 1000 };
+enum { SAMPLE_YEAR = 2020 };
 #define SAMPLE_MS 1593561600000.0 /* midnight on July 1 of that year */
 
 /* ---- dates and times ---- */

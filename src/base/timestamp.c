@@ -3,6 +3,7 @@
  */
 #include "base/timestamp.h"
 
+#include "base/duration.h"
 #include "base/zone.h"
 
 static const int64_t LAST_MS = 253402300799999; /* 9999-12-31T23:59:59.999Z */

@@ -7,6 +7,7 @@
  */
 #include "base/zone.h"
 
+#include "base/duration.h"
 #include "base/memory.h"
 
 #include <ctype.h>
@@ -18,7 +19,7 @@
 
 enum { NAME_BYTES_MAX = 64, FILE_BYTES_MAX = 16384 };
 enum { HEADER_BYTES = 44, COUNTS_AT = 20, TIME_BYTES = 8, TYPE_BYTES = 6 };
-enum { WEEK_DAYS = 7, THURSDAY = 3 /* the weekday of 1970-01-01 */ };
+enum { THURSDAY = 3 /* the weekday of 1970-01-01 */ };
 
 /* A yearly change of the clocks, such as "M3.5.0/2": the last Sunday in March at 2:00. */
 struct change {

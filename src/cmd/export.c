@@ -10,6 +10,7 @@
  */
 #include "cmd/shared/command.h"
 
+#include "base/duration.h"
 #include "base/timestamp.h"
 #include "base/zone.h"
 #include "db/snapshot.h"

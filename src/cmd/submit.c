@@ -5,6 +5,7 @@
 #include "cmd/submit/submit.h"
 
 #include "base/decimal.h"
+#include "base/duration.h"
 #include "db/query.h"
 
 #include <errno.h>
@@ -12,7 +13,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { WAIT_SECONDS_MAX = 30 * 24 * 3600, COUNTS_BYTES_MAX = 128 << 20 };
+enum { WAIT_SECONDS_MAX = 30 * DAY_S, COUNTS_BYTES_MAX = 128 << 20 };
 
 /* ---- what the steps share ---- */
 

@@ -7,6 +7,7 @@
 #include "config/model.h"
 
 #include "base/decimal.h"
+#include "base/duration.h"
 #include "llm/api/api.h"
 #include "loop/cost.h"
 
@@ -61,7 +62,7 @@ const struct field_row model_rows[] = {
 	 MODEL(max_output_tokens), .fallback = "16384", RANGE(1, MODEL_TOKENS_MAX),
 	 .unit = "tokens"},
 	{"timeout_ms", &as_integer, "Timeout for a single call.",
-	 MODEL(timeout_ms), .fallback = "300000", RANGE(1, ONE_DAY_MS), .unit = "ms"},
+	 MODEL(timeout_ms), .fallback = "300000", RANGE(1, DAY_MS), .unit = "ms"},
 	{"stream", &as_bool,
 	 "Whether to read responses as server-sent events, so that a proxy does not close a long "
 	 "call as idle.",

@@ -8,6 +8,7 @@
 #include "config/profile.h"
 
 #include "base/decimal.h"
+#include "base/duration.h"
 #include "base/text.h"
 #include "config/model.h"
 #include "config/profile_keys.h"
@@ -63,7 +64,7 @@ static const struct field_row limits_rows[] = {
 	 .form = FIELD_STORED},
 	{"max_active_ms", &as_integer,
 	 "Maximum total time with a call in flight, excluding queue time.",
-	 PROFILE(limits.max_active_ms), .fallback = "240000", RANGE(1, ONE_DAY_MS), .unit = "ms"},
+	 PROFILE(limits.max_active_ms), .fallback = "240000", RANGE(1, DAY_MS), .unit = "ms"},
 	{0},
 };
 
@@ -248,7 +249,7 @@ const struct field_row profile_rows[] = {
 	 PROFILE(batch_api)},
 	{"undo_seconds", &as_integer,
 	 "Time during which a reviewer can undo a decision. Defaults to 30.",
-	 PROFILE(undo_seconds), RANGE(0, ONE_DAY_MS / 1000), .unit = "seconds"},
+	 PROFILE(undo_seconds), RANGE(0, DAY_S), .unit = "seconds"},
 	{"labels", &as_map, "Display names of variables and fields in the web UI.",
 	 PROFILE_LIST(label), .rows = label_rows},
 	{"arms", &as_arm,

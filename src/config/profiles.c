@@ -4,6 +4,7 @@
  */
 #include "config/profiles.h"
 
+#include "base/duration.h"
 #include "base/os/clock.h"
 #include "base/os/file.h"
 #include "base/os/log.h"
@@ -211,11 +212,10 @@ static void warn_of_retirements(const struct profiles *p)
 
 	for (int i = 0; i < settings->n_model; i++) {
 		const struct model *m = &settings->model[i];
-		if (m->retirement_ms &&
-		    m->retirement_ms - now < RETIREMENT_WARN_DAYS * ONE_DAY_MS &&
+		if (m->retirement_ms && m->retirement_ms - now < RETIREMENT_WARN_DAYS * DAY_MS &&
 		    profiles_use(p, m))
 			log_warn("model_retiring", L_STRN("model", m->name),
-				 L_INT("days_left", (m->retirement_ms - now) / ONE_DAY_MS));
+				 L_INT("days_left", (m->retirement_ms - now) / DAY_MS));
 	}
 }
 

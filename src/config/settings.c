@@ -7,6 +7,7 @@
 #include "config/settings.h"
 
 #include "base/decimal.h"
+#include "base/duration.h"
 #include "config/mapping.h"
 #include "config/model.h"
 #include "config/settings_types.h"
@@ -68,7 +69,7 @@ static const struct field_row worker_rows[] = {
 	 "A worker that misses its heartbeats for this long is considered dead.",
 	 SETTING(lease_timeout_ms), .fallback = "10000", RANGE(1000, 600000), .unit = "ms"},
 	{"drain_timeout_ms", &as_integer, "Maximum time to wait for calls in flight after SIGTERM.",
-	 SETTING(drain_timeout_ms), .fallback = "30000", RANGE(0, ONE_DAY_MS), .unit = "ms"},
+	 SETTING(drain_timeout_ms), .fallback = "30000", RANGE(0, DAY_MS), .unit = "ms"},
 	{"state_dir", &as_path, "Private directory for crash notes.",
 	 SETTING(state_dir), .fallback = "~/.local/state/draftmill"},
 	{0},

@@ -5,10 +5,10 @@
 #include "kafka/topics.h"
 
 #include "base/array.h"
+#include "base/duration.h"
 #include "loop/decision.h"
 #include "loop/event.h"
 
-#define DAY_MS (24LL * 3600 * 1000)
 #define ANY_JOB_TOPIC ""
 
 /*

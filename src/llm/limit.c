@@ -9,6 +9,7 @@
  */
 #include "llm/limit.h"
 
+#include "base/duration.h"
 #include "base/memory.h"
 #include "base/os/clock.h"
 #include "share.h"
@@ -20,9 +21,6 @@ enum {
 	RAMP_FIRST = 2,	  /* concurrent calls when a slow start begins */
 	RAMP_LAST = 1000, /* and when it ends */
 	MICRO = 1000000,
-	SECOND_MS = 1000,
-	MINUTE_S = 60,
-	MINUTE_MS = MINUTE_S * SECOND_MS,
 	HEADROOM_PERCENT = 150, /* demand exceeds usage, so that a share can grow */
 	/* A later reset is not that of a per-minute limit. Probes find out whether it is true. */
 	HOLD_MAX_MS = 90 * SECOND_MS,

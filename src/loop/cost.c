@@ -4,11 +4,12 @@
  */
 #include "loop/cost.h"
 
+#include "base/duration.h"
 #include "loop/model.h"
 
 #include <sys/param.h>
 
-enum { TOKENS_PER_PRICE = 1000000, BYTES_PER_KB = 1000, DAY_MS = 24 * 60 * 60 * 1000 };
+enum { TOKENS_PER_PRICE = 1000000, BYTES_PER_KB = 1000 };
 enum { PERCENT = 100, BATCH_PRICE_DIVISOR = 2 };
 enum { FRAMING_TOKENS = 1024 }; /* provider overhead: roles and schema instructions */
 

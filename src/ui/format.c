@@ -5,6 +5,7 @@
 
 #include "base/array.h"
 #include "base/decimal.h"
+#include "base/duration.h"
 #include "base/locale.h"
 #include "base/text.h"
 #include "base/timestamp.h"

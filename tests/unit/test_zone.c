@@ -3,6 +3,8 @@
  */
 #include "base/zone.h"
 
+#include "base/duration.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

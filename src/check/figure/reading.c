@@ -3,6 +3,7 @@
  */
 #include "reading.h"
 
+#include "base/duration.h"
 #include "base/zone.h"
 
 enum { COUNTRY_DIGITS_MAX = 3 };

@@ -6,6 +6,7 @@
  */
 #include "check/value/parsers.h"
 
+#include "base/duration.h"
 #include "base/locale.h"
 #include "base/text.h"
 #include "base/zone.h"

@@ -8,12 +8,13 @@
 
 #include "base/array.h"
 #include "base/decimal.h"
+#include "base/duration.h"
 #include "base/zone.h"
 
 #include <math.h>
 #include <time.h>
 
-enum { NUMBER_BYTES_MAX = 64, WEEK_DAYS = 7, WEEKS_MAX = 4, SECOND_MS = 1000 };
+enum { NUMBER_BYTES_MAX = 64, WEEKS_MAX = 4 };
 enum { WHOLE_USD_MIN = 10 }; /* in a sentence, larger amounts have no cents */
 
 enum unit { UNIT_COUNT, UNIT_PERCENT, UNIT_MS, UNIT_USD };

@@ -4,10 +4,10 @@
  */
 #include "private.h"
 
+#include "base/duration.h"
 #include "base/os/clock.h"
 
 enum { NUMBER_BLOCK = 4096 }; /* per allocate_job_numbers() call */
-enum { DAY_MS = 24 * 3600 * 1000 };
 
 /* ---- numbers ---- */
 

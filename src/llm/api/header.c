@@ -14,6 +14,7 @@
 #include "parts.h"
 
 #include "base/array.h"
+#include "base/duration.h"
 #include "base/timestamp.h"
 
 #include <ctype.h>
@@ -21,7 +22,6 @@
 #include <sys/param.h>
 
 enum {
-	SECOND_MS = 1000,
 	NAME_BYTES_MAX = 128,
 	LOW_TOKENS_DIVISOR = 4, /* with less than a quarter left, a request may not have fit */
 };
@@ -31,7 +31,7 @@ static const int64_t UNIX_S_MIN = INT64_C(1000000000), UNIX_MS_MIN = INT64_C(100
 static const int64_t NUMBER_MAX = INT64_C(100000000000000);
 
 /* A delay of more than a week is treated as invalid. */
-static const int64_t WAIT_MAX_MS = INT64_C(7) * 24 * 60 * 60 * SECOND_MS;
+static const int64_t WAIT_MAX_MS = 7 * DAY_MS;
 
 struct str http_header(struct str headers, const char *name)
 {
@@ -88,7 +88,7 @@ static int64_t unit_ms(struct str unit)
 	static const struct {
 		const char *name;
 		int64_t ms;
-	} units[] = {{"ms", 1}, {"s", SECOND_MS}, {"m", 60 * SECOND_MS}, {"h", 3600 * SECOND_MS}};
+	} units[] = {{"ms", 1}, {"s", SECOND_MS}, {"m", MINUTE_MS}, {"h", HOUR_MS}};
 
 	for (size_t i = 0; i < ARRAY_LEN(units); i++)
 		if (str_is(unit, units[i].name))

@@ -4,10 +4,12 @@
  */
 #include "batch_format.h"
 
+#include "base/duration.h"
+
 #include <sys/param.h>
 
 /* Files that we fail to delete expire after 14 days, the shortest time that Azure accepts. */
-enum { FILE_LIFETIME_S = 14 * 24 * 3600 };
+enum { FILE_LIFETIME_S = 14 * DAY_S };
 
 /* The file cannot contain the boundary, because each of its lines starts with a brace. */
 #define BOUNDARY "draftmill-batch-boundary"

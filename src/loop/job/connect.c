@@ -8,6 +8,7 @@
 #include "connect.h"
 
 #include "base/array.h"
+#include "base/duration.h"
 #include "base/zone.h"
 
 #include <inttypes.h>
@@ -143,7 +144,7 @@ struct temporal_type {
 	const char *offset;
 };
 
-#define MILLIS (DAY_S * INT64_C(1000))
+#define MILLIS DAY_MS
 #define MICROS (MILLIS * 1000)
 #define NANOS (MICROS * 1000)
 

@@ -5,6 +5,7 @@
 #include "bind.h"
 
 #include "base/decimal.h"
+#include "base/duration.h"
 #include "base/text.h"
 #include "loop/job/given.h"
 #include "loop/output.h"
@@ -13,7 +14,7 @@
 #include <inttypes.h>
 
 enum { TAGS_JSON_BYTES_MAX = 64 << 10 };
-enum { FLEX_WAIT_MS = 3600 * 1000, BATCH_WAIT_MS = 26 * 3600 * 1000 };
+enum { FLEX_WAIT_MS = HOUR_MS, BATCH_WAIT_MS = 26 * HOUR_MS };
 
 /* A job may lower a limit but not raise it. The stored value is multiplied by @scale, and is @unset
  * if the job uses the profile's limit. */
