@@ -124,6 +124,10 @@ size_t str_common_tail(struct str a, struct str b);
 
 /* Returns whether all bytes of @s are in @set. True for the empty string. */
 bool str_only(struct str s, const char *set);
+/* Returns whether any byte of @s is in @set. */
+bool str_has_any(struct str s, const char *set);
+/* Returns how often @byte occurs in @s. */
+size_t str_count(struct str s, char byte);
 
 /* Returns the index of @s in the NULL-terminated array @names, or -1. */
 int str_among(struct str s, const char *const *names);

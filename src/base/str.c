@@ -3,6 +3,8 @@
  */
 #include "base/str.h"
 
+#include <sys/param.h>
+
 int64_t str_find(struct str s, struct str needle, size_t from)
 {
 	if (needle.n == 0 || from >= s.n)
@@ -83,6 +85,24 @@ bool str_only(struct str s, const char *set)
 	return true;
 }
 
+bool str_has_any(struct str s, const char *set)
+{
+	for (size_t i = 0; i < s.n; i++) {
+		if (memchr(set, s.p[i], strlen(set)))
+			return true;
+	}
+	return false;
+}
+
+size_t str_count(struct str s, char byte)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < s.n; i++)
+		n += s.p[i] == byte;
+	return n;
+}
+
 int str_among(struct str s, const char *const *names)
 {
 	for (int i = 0; names[i]; i++) {
@@ -102,7 +122,7 @@ void *str_row_of(struct str s, const void *array, size_t n, size_t row_bytes)
 
 int str_cmp(struct str a, struct str b)
 {
-	size_t n = a.n < b.n ? a.n : b.n;
+	size_t n = MIN(a.n, b.n);
 	int order = n ? memcmp(a.p, b.p, n) : 0;
 
 	return order ? order : (a.n > b.n) - (a.n < b.n);

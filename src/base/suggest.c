@@ -3,14 +3,9 @@
  */
 #include "base/suggest.h"
 
+#include <sys/param.h>
+
 enum { WORD_BYTES_MAX = 100, CASE_BIT = 0x20, BYTES_PER_EDIT = 3 };
-
-static size_t min3(size_t a, size_t b, size_t c)
-{
-	size_t least = a < b ? a : b;
-
-	return least < c ? least : c;
-}
 
 /* Computes the optimal string alignment distance. It costs 1 to insert, delete or replace a byte,
  * or to swap two adjacent bytes. A change of ASCII case is free. */
@@ -26,9 +21,9 @@ static size_t distance(struct str a, struct str b)
 		for (size_t j = 1; j <= b.n; j++) {
 			const bool differs = (a.p[i - 1] ^ b.p[j - 1]) & ~CASE_BIT;
 			const size_t change = above[j - 1] + differs;
-			row[j] = min3(change, above[j] + 1, row[j - 1] + 1);
+			row[j] = MIN(MIN(change, above[j] + 1), row[j - 1] + 1);
 			if (i > 1 && j > 1 && a.p[i - 1] == b.p[j - 2] && a.p[i - 2] == b.p[j - 1])
-				row[j] = min3(row[j], above2[j - 2] + 1, row[j]);
+				row[j] = MIN(MIN(row[j], above2[j - 2] + 1), row[j]);
 		}
 	}
 	return rows[a.n % 3][b.n];

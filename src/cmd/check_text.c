@@ -166,14 +166,6 @@ static enum status read_fields(struct arena *a, const struct profile *profile, s
 	return status;
 }
 
-/* Returns the field that @check looks at, or else the whole text. */
-static struct str checked_text(const struct check *check, const struct answer *answer)
-{
-	const struct field *f = str_row(check->field, answer->field, answer->n_field);
-
-	return f ? field_text(f, answer->text) : answer->text;
-}
-
 struct position {
 	int64_t line, column;
 };
@@ -238,12 +230,13 @@ static void print_result(struct terminal *term, const struct answer *answer,
 	if (r->detail.p)
 		terminal_say(term, ": {}", r->detail);
 	if (r->at >= 0) {
-		const struct position position = position_of(checked_text(r->check, answer), r->at);
+		const struct position position =
+			position_of(answer_part(answer, r->check->field), r->at);
 		terminal_printf(term, ", at %lld:%lld", (long long)position.line,
 				(long long)position.column);
 	}
 	terminal_printf(term, "\n");
-	print_figures(term, checked_text(r->check, answer), r->figures);
+	print_figures(term, answer_part(answer, r->check->field), r->figures);
 }
 
 static void put_result(struct json_out *o, const struct answer *answer,
@@ -252,14 +245,15 @@ static void put_result(struct json_out *o, const struct answer *answer,
 	json_open(o, NULL, '{');
 	check_put(r, true, o);
 	if (r->at >= 0) {
-		const struct position position = position_of(checked_text(r->check, answer), r->at);
+		const struct position position =
+			position_of(answer_part(answer, r->check->field), r->at);
 		json_put_int(o, "line", position.line);
 		json_put_int(o, "column", position.column);
 		json_put_int(o, "at", r->at);
 		json_put_int(o, "bytes", r->n);
 	}
 	if (r->figures.n > 0)
-		put_figures(o, checked_text(r->check, answer), r->figures);
+		put_figures(o, answer_part(answer, r->check->field), r->figures);
 	json_close(o, '}');
 }
 

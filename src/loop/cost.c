@@ -36,7 +36,7 @@ static int64_t divide_up(int64_t a, int64_t b)
 
 static int64_t saturate(int64_t n)
 {
-	return n < COST_MAX ? n : COST_MAX;
+	return MIN(n, COST_MAX);
 }
 
 bool price_follows(const struct price *before, const struct price *row)

@@ -8,6 +8,8 @@
 #include "check/text/similarity.h"
 #include "loop/anchor.h"
 
+#include <sys/param.h>
+
 enum {
 	SUGGESTION_BYTES_MAX = 1 << 10, /* longer ones are not searched */
 	ADJACENT_BYTES = 2,		/* a quote this close to a deletion refers to it */
@@ -206,7 +208,7 @@ static bool has_fewer_matches(const struct critique *before, const struct critiq
 /* Returns the reason that comes first in STOP_REASONS. STOP_NONE sorts last. */
 static enum stop_reason higher_priority(enum stop_reason a, enum stop_reason b)
 {
-	return a < b ? a : b;
+	return MIN(a, b);
 }
 
 /* Compares @now with the critique that led to the draft @refined: as a whole, and by issue. */

@@ -10,6 +10,7 @@
 #include "loop/content.h"
 
 #include <pthread.h>
+#include <sys/param.h>
 
 #define FILTER_COOKIE "draftmill_review"
 
@@ -219,7 +220,7 @@ const char *queue_position(struct ui_request *req, const char *job_no)
 	const int64_t total = size.n_decided_today + size.n_open;
 
 	return tr(req, "{n} of {total}", "n", format_count(req, n), "total",
-		  format_count(req, total > n ? total : n), NULL);
+		  format_count(req, MAX(total, n)), NULL);
 }
 
 static const char *with_filter(struct ui_request *req, const char *link)

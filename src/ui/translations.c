@@ -11,6 +11,7 @@
 
 #include <ctype.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum { LANGUAGES_MAX = 32 };
 
@@ -122,7 +123,7 @@ const char *format_count(struct ui_request *req, int64_t n)
 {
 	struct buf out = BUF(PAGE_BYTES_MAX);
 
-	buf_number(&out, n > 0 ? n : 0);
+	buf_number(&out, MAX(n, 0));
 	return arena_take(req->a, &out).p;
 }
 

@@ -9,6 +9,7 @@
 
 #include <libpsl.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 enum { LOOKUP_WORK = 400, LABEL_BYTES_MAX = 63, SHORT_WORD_MAX = 3 };
 
@@ -158,7 +159,7 @@ bool host_is_prose(struct link_finder *f, struct host host)
 	for (struct link_char ch = peek(f, host.at); ch.end < host.last_label;
 	     ch = peek(f, ch.end)) {
 		letters = ch.c == '.' ? 0 : letters + 1;
-		longest = letters > longest ? letters : longest;
+		longest = MAX(letters, longest);
 		is_lowercase = is_lowercase && ch.c < 0x80 && !isupper(ch.c);
 	}
 	if (longest == 1 && (!is_lowercase || peek(f, host.end).c == '.'))

@@ -12,6 +12,7 @@
 #include "check/text/similarity.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum {
 	TOKENS_MAX = 4000,	     /* of each text; the tables take about 3 * TOKENS_MAX^2 bits */
@@ -67,9 +68,8 @@ static size_t word_end(struct str s, size_t at)
 static bool cut(struct arena *scratch, struct str text, size_t (*token_end)(struct str, size_t),
 		size_t max, struct tokens *t)
 {
-	*t = (struct tokens){
-		.text = text,
-		.begin = arena_array(scratch, size_t, (text.n < max ? text.n : max) + 1)};
+	*t = (struct tokens){.text = text,
+			     .begin = arena_array(scratch, size_t, (MIN(text.n, max)) + 1)};
 	for (size_t at = 0; at < text.n && t->n < max; t->begin[++t->n] = at)
 		at = token_end(text, at);
 	t->kept = arena_array(scratch, bool, t->n);
@@ -347,7 +347,7 @@ static bool diff_by(struct runs *r, struct str before, struct str after,
 	const size_t head = common_head(before, after);
 	const struct str old = str_sub(before, head, before.n), new = str_sub(after, head, after.n);
 	const size_t tail = common_tail(old, new);
-	const size_t longest = (old.n > new.n ? old.n : new.n) - tail;
+	const size_t longest = (MAX(old.n, new.n)) - tail;
 	struct tokens x, y;
 	const bool ok = (token_end != word_end || longest <= WORDS_BYTES_MAX) &&
 			cut(scratch, str_cut(old, old.n - tail), token_end, *n_left, &x) &&
@@ -361,7 +361,7 @@ static bool diff_by(struct runs *r, struct str before, struct str after,
 		put_run(r, DIFF_KEPT, str_sub(before, 0, head));
 		put_middle(r, &x, &y, left_between);
 		put_run(r, DIFF_KEPT, str_sub(old, old.n - tail, tail));
-		*n_left -= x.n > y.n ? x.n : y.n;
+		*n_left -= MAX(x.n, y.n);
 	}
 	arena_free(scratch);
 	return ok;
@@ -371,7 +371,7 @@ const struct diff *diff_words(struct arena *a, struct str before, struct str aft
 {
 	struct arena *scratch = arena_new();
 	const size_t bytes = 2 * (before.n + after.n) + 1;
-	struct runs r = {arena_array(scratch, struct diff, bytes < RUNS_MAX ? bytes : RUNS_MAX), 0};
+	struct runs r = {arena_array(scratch, struct diff, MIN(bytes, RUNS_MAX)), 0};
 	size_t words = TOKENS_MAX, lines = TOKENS_MAX, between = TOKENS_MAX, all = 1;
 
 	if (!diff_by(&r, before, after, word_end, &words, NULL) &&

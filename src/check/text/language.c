@@ -14,6 +14,8 @@
 #include "base/embed.h"
 #include "base/text.h"
 
+#include <sys/param.h>
+
 enum { EMAIL_NAME_MAX = 64, LANGUAGES_MAX = 64, GRAM_MAX = 3 };
 
 enum {
@@ -296,7 +298,7 @@ static int32_t highest(const int32_t *score)
 	int32_t high = score[0];
 
 	for (int i = 1; i < LANGUAGES_MAX; i++)
-		high = score[i] > high ? score[i] : high;
+		high = MAX(score[i], high);
 	return high;
 }
 
@@ -361,14 +363,14 @@ const char *language_at(size_t i)
 int64_t language_work(struct str s)
 {
 	const int64_t n = (int64_t)s.n;
-	const int64_t read = n < LANGUAGE_CHARACTERS_MAX ? n : LANGUAGE_CHARACTERS_MAX;
+	const int64_t read = MIN(n, LANGUAGE_CHARACTERS_MAX);
 
 	return BYTE_WORK * n + CHARACTER_WORK * read + DRAW_WORK * DRAWS_ALL_MAX;
 }
 
 const char *language_of(struct arena *scratch, struct str s)
 {
-	const size_t n_most = s.n < LANGUAGE_CHARACTERS_MAX ? s.n : LANGUAGE_CHARACTERS_MAX;
+	const size_t n_most = MIN(s.n, LANGUAGE_CHARACTERS_MAX);
 	int32_t *text = arena_array(scratch, int32_t, n_most);
 	int n = drop_latin(text, read_text(s, text));
 	int32_t *node = arena_array(scratch, int32_t, GRAM_MAX * n);

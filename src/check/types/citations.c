@@ -73,19 +73,6 @@ static void report(struct search *s, struct findings *findings, struct str part)
 
 /* ---- source ids ---- */
 
-static bool has_any(struct str text, const char *bytes)
-{
-	for (size_t i = 0; i < text.n; i++)
-		if (text.p[i] && strchr(bytes, text.p[i]))
-			return true;
-	return false;
-}
-
-static bool has_digit(struct str text)
-{
-	return has_any(text, "0123456789");
-}
-
 static bool is_number(struct str text)
 {
 	return str_only(text, "0123456789");
@@ -168,8 +155,8 @@ static bool is_cited_name(const struct search *s, struct str name, size_t end)
 	bool has_names = s->spec->n_source == 0;
 
 	for (int i = 0; i < s->spec->n_source; i++)
-		has_names |= !has_digit(s->spec->sources[i].id);
-	return has_names && name.n > 1 && isalpha(byte_at(name, 0)) && !has_any(name, " ,;(") &&
+		has_names |= !str_has_any(s->spec->sources[i].id, "0123456789");
+	return has_names && name.n > 1 && isalpha(byte_at(name, 0)) && !str_has_any(name, " ,;(") &&
 	       !str_is(name, "sic") &&
 	       (next < 0 || text_is_stop(next) || text_is_among(next, ",;|\n"));
 }
@@ -181,7 +168,7 @@ static size_t read_bracket(struct search *s, size_t at, size_t from, struct str 
 	const size_t to = find(s, closer, from, limit), end = to + closer.n;
 	const struct str content = text_trim(between(s, from, to));
 
-	if (to == limit || has_any(content, "[\n\"`"))
+	if (to == limit || str_has_any(content, "[\n\"`"))
 		return from;
 	if (byte_at(s->text, end) == '(') /* a link */
 		return find(s, STR_OF(")"), end, paragraph_end(s, end));
@@ -242,7 +229,7 @@ static void check_code(struct search *s, struct str code)
 
 	if (str_ends(name, STR_OF("()")))
 		name.n -= strlen("()");
-	if (s->args->code && has_any(name, " \n([=+"))
+	if (s->args->code && str_has_any(name, " \n([=+"))
 		check_quotation(s, code, QUOTATION_CODE);
 }
 
@@ -297,7 +284,7 @@ static void read_quotation(struct search *s, size_t at, size_t from)
 		return;
 	if (has_enough_words(quotation))
 		check_prose(s, quotation);
-	else if (has_any(quotation, "(["))
+	else if (str_has_any(quotation, "(["))
 		check_code(s, quotation);
 }
 

@@ -11,6 +11,7 @@
 #include "base/text.h"
 
 #include <ctype.h>
+#include <sys/param.h>
 
 enum { CELL_BYTES_MAX = 100, WHOLE_DIGITS_MAX = 24, DECIMALS_MAX = 15, MONEY_DECIMALS_MAX = 6 };
 enum { GROUP_DIGITS = 3, EXPONENT_DIGITS_MAX = 3 };
@@ -196,7 +197,7 @@ static void trim_zeros(struct number *number)
 static void round_float_noise(struct number *number)
 {
 	const int certain = number->point + KEPT_DECIMALS;
-	const int n_kept = certain > DOUBLE_DIGITS ? certain : DOUBLE_DIGITS;
+	const int n_kept = MAX(certain, DOUBLE_DIGITS);
 
 	if (number->n <= n_kept)
 		return;

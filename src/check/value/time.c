@@ -13,6 +13,7 @@
 
 #include <ctype.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* The range excludes 0001-01-01 and 9999-12-31, which databases use for "no date". */
 enum { YEAR_MIN = 1800, YEAR_MAX = 2999, OFFSET_HOURS_MAX = 15, PATTERN_BYTES_MAX = 100 };
@@ -141,8 +142,7 @@ static bool read_unix(struct str s, struct moment *out)
 	if (rest.n || (n != SECONDS_DIGITS - 1 && n != SECONDS_DIGITS && n != MILLISECONDS_DIGITS))
 		return false;
 	*out = (struct moment){.has_time = true, .has_offset = true};
-	return str_to_int(str_sub(s, 0, n < SECONDS_DIGITS ? n : SECONDS_DIGITS), 0, INT64_MAX,
-			  &out->wall_s);
+	return str_to_int(str_sub(s, 0, MIN(n, SECONDS_DIGITS)), 0, INT64_MAX, &out->wall_s);
 }
 
 /* ---- ICU patterns ---- */

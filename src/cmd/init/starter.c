@@ -7,6 +7,7 @@
 #include "base/text.h"
 
 #include <ctype.h>
+#include <sys/param.h>
 
 enum { COMMENT_COLUMNS = 100, ALIGNED_NAME_MAX = 24 };
 
@@ -100,7 +101,7 @@ static void put_variable(struct arena *a, struct buf *out, const struct column *
 		return;
 	if (column->todo)
 		put_comment(out, arena_printf(a, "TODO: %s", column->todo));
-	buf_printf(out, "  %s:%*s %s\n", name, padding > 0 ? padding : 0, "",
+	buf_printf(out, "  %s:%*s %s\n", name, MAX(padding, 0), "",
 		   declaration_of(a, &column->spec));
 }
 

@@ -3,6 +3,8 @@
  */
 #include "report.h"
 
+#include <sys/param.h>
+
 void report_note(struct terminal *term, const char *text)
 {
 	terminal_printf(term, "  ");
@@ -19,7 +21,7 @@ void report_grid(struct terminal *term, const struct grid_row *row, size_t n_row
 		for (size_t r = 0; r < n_row; r++) {
 			const int n = (int)strlen(row[r].cell[c]);
 
-			width[c] = n > width[c] ? n : width[c];
+			width[c] = MAX(n, width[c]);
 			has_value |= r > 0 && n > 0 && strcmp(row[r].cell[c], "-") != 0;
 		}
 		if (!has_value)

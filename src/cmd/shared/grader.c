@@ -193,7 +193,7 @@ static void request_ended(void *owner, const struct reply *reply)
 	} else if ((wait_ms = plan_retry(slot, &response)) < 0) {
 		give_up(slot, response.class, error);
 	}
-	timer_start(slot->timer, wait_ms > 0 ? wait_ms : 0, 0);
+	timer_start(slot->timer, MAX(wait_ms, 0), 0);
 }
 
 /* Has the owner reserve the money first. Returns false if nothing was sent. */

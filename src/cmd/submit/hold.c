@@ -17,21 +17,16 @@ enum { LIST_BYTES_MAX = 512 << 20 };
 enum request { REQUEST_NONE, REQUEST_PROFILE, REQUEST_EXPLICIT };
 
 struct target {
-	struct str batch;
+	struct str batch; /* first, for str_order() */
 	enum request request;
 	bool is_held;
 	struct target *next;
 };
 
-static int by_batch(const void *a, const void *b)
-{
-	return str_cmp(((const struct target *)a)->batch, ((const struct target *)b)->batch);
-}
-
 static struct target *find_target(const struct submit *s, struct str batch)
 {
 	struct target *const *found =
-		batch.p ? tfind(&(struct target){.batch = batch}, &s->by_batch, by_batch) : NULL;
+		batch.p ? tfind(&(struct target){.batch = batch}, &s->by_batch, str_order) : NULL;
 
 	return found ? *found : NULL;
 }
@@ -52,7 +47,7 @@ void hold_add(struct submit *s, const struct item *item, const struct job_line *
 		target = arena_alloc(s->arena, sizeof(*target));
 		*target = (struct target){.batch = item->batch, .next = s->targets};
 		s->targets = target;
-		mem_must(tsearch(target, &s->by_batch, by_batch));
+		mem_must(tsearch(target, &s->by_batch, str_order));
 	}
 	if (request > target->request)
 		target->request = request;

@@ -17,6 +17,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/array.h"
 #include "base/memory.h"
@@ -140,7 +141,7 @@ static int n_passes(const struct target *t)
 /* After this long without an acknowledgment, a worker's connection counts as lost. */
 static int64_t silence_ms(const struct target *t)
 {
-	return t->timeout_ms > SILENCE_MS ? t->timeout_ms : SILENCE_MS;
+	return MAX(t->timeout_ms, SILENCE_MS);
 }
 
 int64_t dial_round_ms(const char *conninfo)

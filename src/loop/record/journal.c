@@ -9,6 +9,8 @@
 #include "base/json.h"
 #include "loop/event.h"
 
+#include <sys/param.h>
+
 static const char *const capped_by_names[] = {"profile", "model", "tokens", "money", NULL};
 
 static struct str sha_of(struct arena *a, struct str text)
@@ -176,7 +178,7 @@ static int read_name(struct reader *r, const struct json *object, const char *ke
 	const int i = name.p ? str_among(name, names) : 0;
 
 	r->is_valid &= i >= 0;
-	return i < 0 ? 0 : i;
+	return MAX(i, 0);
 }
 
 static struct span read_span(struct reader *r, const struct json *object)

@@ -13,6 +13,8 @@
 #include "loop/record/journal.h"
 #include "loop/stakes.h"
 
+#include <sys/param.h>
+
 #define X(name) #name,
 static const char *const input_names[] = {INPUTS(X) NULL};
 #undef X
@@ -90,7 +92,7 @@ static int64_t changed_bytes(const struct history *history, const struct draft *
 		const size_t tail =
 			str_common_tail(str_sub(old, head, old.n), str_sub(new, head, new.n));
 
-		n += (old.n > new.n ? old.n : new.n) - head - tail;
+		n += (MAX(old.n, new.n)) - head - tail;
 	}
 	return (int64_t)n;
 }

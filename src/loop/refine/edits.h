@@ -15,13 +15,4 @@ struct str edit_fit(struct arena *a, const struct draft *, const struct edit_spa
  * draft has not been checked. */
 struct draft edits_splice(struct arena *a, const struct refinement *, const struct str *edit);
 
-static inline int line_breaks(struct str text)
-{
-	int n = 0;
-
-	for (size_t i = 0; i < text.n; i++)
-		n += text.p[i] == '\n';
-	return n;
-}
-
 #endif

@@ -24,7 +24,7 @@ enum { DOCUMENT_WORDS_MIN = 100 };
 /* Spacing and Unicode normalization do not count as a change, but a new line break does. */
 static bool changes_nothing(struct arena *a, struct str old, struct str edit)
 {
-	return line_breaks(old) == line_breaks(edit) &&
+	return str_count(old, '\n') == str_count(edit, '\n') &&
 	       str_eq(text_normalize(a, old), text_normalize(a, edit));
 }
 

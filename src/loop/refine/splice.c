@@ -50,7 +50,7 @@ static struct span deleted_words(const struct refinement *refinement, const stru
 		const struct str gap =
 			span_text(text, span_between(to, refinement->span[*i + 1].range.at));
 
-		if (str_trim(gap).n > 0 || line_breaks(gap) > 0)
+		if (str_trim(gap).n > 0 || str_has(gap, "\n"))
 			break;
 		to = span_end(refinement->span[++*i].range);
 	}
@@ -94,8 +94,8 @@ static struct span with_adjacent_space(struct str text, struct span part, int64_
 		left--;
 	while (right < span_end(part) && strchr(" \t\r\n", text.p[right]))
 		right++;
-	const int breaks_left = line_breaks(span_text(text, span_between(left, from)));
-	const int breaks_right = line_breaks(span_text(text, span_between(to, right)));
+	const size_t breaks_left = str_count(span_text(text, span_between(left, from)), '\n');
+	const size_t breaks_right = str_count(span_text(text, span_between(to, right)), '\n');
 
 	/* At the start of a part, line or parenthesis, take the following space instead. */
 	if (from == part.at || text.p[from - 1] == '(' ||

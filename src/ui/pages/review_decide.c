@@ -89,15 +89,6 @@ static void put_verdict(struct ui_request *req, const struct job_view *view,
 	json_close(&req->data, '}');
 }
 
-static size_t count_line_breaks(struct str s)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < s.n; i++)
-		n += s.p[i] == '\n';
-	return n;
-}
-
 /* Of the whitespace before and after @cut, the one with more line breaks remains. */
 static struct str without(struct arena *a, struct str text, struct span cut)
 {
@@ -107,7 +98,7 @@ static struct str without(struct arena *a, struct str text, struct span cut)
 	struct str gap = str_sub(head, (size_t)span_end(span_of(head, before)), head.n);
 	const struct str other = str_sub(tail, 0, (size_t)span_of(tail, after).at);
 
-	if (count_line_breaks(other) > count_line_breaks(gap))
+	if (str_count(other, '\n') > str_count(gap, '\n'))
 		gap = other;
 	return arena_printf(a, "%.*s%.*s%.*s", STR_ARG(before), STR_ARG(gap), STR_ARG(after));
 }
