@@ -29,12 +29,12 @@ enum status regex_compile(struct arena *a, struct str pattern, struct regex *out
 			  struct err *err) MUST_CHECK;
 
 /*
- * Finds the first match at or after byte @from of @text, which must be valid UTF-8. Adds the cost
+ * Finds the first match in @text, which must be valid UTF-8. Adds the cost
  * to *work. REGEX_UNDECIDED: *work exceeded @work_max, or PCRE2 hit a limit; see @why.
  * REGEX_FOUND: *match is the span of the match.
  */
-enum regex_result regex_find(const struct regex *, struct str text, size_t from, int64_t *work,
-			     int64_t work_max, struct span *match, struct err *why) MUST_CHECK;
+enum regex_result regex_find(const struct regex *, struct str text, int64_t *work, int64_t work_max,
+			     struct span *match, struct err *why) MUST_CHECK;
 
 /*
  * Compiles a hard-coded pattern into @a; a syntax error is a bug. The pattern is anchored at the

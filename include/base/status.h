@@ -13,7 +13,6 @@ enum status {
 	ST_OK,
 	ST_AGAIN,    /* a buffer is full or a limit is reached; retry later */
 	ST_DOWN,     /* a dependency is unavailable; reconnect, then retry */
-	ST_FENCED,   /* this worker has lost its lease; exit with EXIT_TEMPORARY */
 	ST_DIVERGED, /* replay disagrees with a stored step */
 	ST_INVALID,  /* invalid input or configuration; struct err has the details */
 };

@@ -71,9 +71,8 @@ void consumer_store(struct consumer *, struct str topic, int32_t partition, int6
 /* Whether the member has received its assignment, which is empty if there are too few
  * partitions. */
 bool consumer_is_assigned(const struct consumer *);
-/* Returns the number of assigned partitions of @topic. *n_behind is set to their total lag in
- * records, as of the last fetch. */
-int consumer_lag(struct consumer *, const char *topic, int64_t *n_behind);
+/* Returns the total lag of @topic's assigned partitions in records, as of the last fetch. */
+int64_t consumer_lag(struct consumer *, const char *topic);
 
 /* Commits the stored offsets and leaves the group in the background. @done runs once. Call
  * consumer_free() afterward. */

@@ -20,7 +20,6 @@ enum mode {
 	MODE_REPAIR,  /* the same, with repairs while a hard check fails */
 	MODE_CRITIC_REFINER,
 	MODE_REFLECT, /* the generator's model is critic and refiner too */
-	N_MODES
 };
 
 /* The first N_ROLES are LLMs. Running a tool also counts as a call, so tools have a role. */

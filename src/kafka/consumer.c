@@ -286,22 +286,19 @@ static int64_t lag_of(struct consumer *c, const rd_kafka_topic_partition_t *p, i
 	return end > position ? end - position : 0;
 }
 
-int consumer_lag(struct consumer *c, const char *topic, int64_t *n_behind)
+int64_t consumer_lag(struct consumer *c, const char *topic)
 {
 	const rd_kafka_topic_partition_list_t *list = c->reading;
 	rd_kafka_topic_partition_list_t *position = rd_kafka_topic_partition_list_copy(list);
-	int n = 0;
+	int64_t n_behind = 0;
 
-	*n_behind = 0;
 	rd_kafka_position(c->reader, position);
 	for (int i = 0; i < list->cnt; i++) {
-		if (strcmp(list->elems[i].topic, topic) != 0)
-			continue;
-		*n_behind += lag_of(c, &list->elems[i], position->elems[i].offset);
-		n++;
+		if (strcmp(list->elems[i].topic, topic) == 0)
+			n_behind += lag_of(c, &list->elems[i], position->elems[i].offset);
 	}
 	rd_kafka_topic_partition_list_destroy(position);
-	return n;
+	return n_behind;
 }
 
 /* ---- opening and closing ---- */

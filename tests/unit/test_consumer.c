@@ -253,14 +253,6 @@ static bool all_at_end(struct fixture *w)
 	return true;
 }
 
-static void assert_lag(struct fixture *w, const char *topic, int n_partitions, int64_t n_behind)
-{
-	int64_t n = -1;
-
-	assert_int_equal(consumer_lag(w->consumer, topic, &n), n_partitions);
-	assert_int_equal(n, n_behind);
-}
-
 static void stored_records_return_only_for_a_lower_intake_offset(void **state)
 {
 	struct fixture *w = *state;
@@ -270,8 +262,8 @@ static void stored_records_return_only_for_a_lower_intake_offset(void **state)
 	assert_false(consumer_is_assigned(w->consumer));
 	run_until(w, all_at_end);
 	assert_true(consumer_is_assigned(w->consumer));
-	assert_lag(w, "jobs", N_PARTITIONS, 0);
-	assert_lag(w, "other", 0, 0);
+	assert_int_equal(consumer_lag(w->consumer, "jobs"), 0);
+	assert_int_equal(consumer_lag(w->consumer, "other"), 0);
 	assert_int_equal(w->n_records, N_RECORDS);
 	for (int i = 0; i < N_PARTITIONS; i++) {
 		assert_int_equal(w->seen[i].first, 0);
@@ -341,7 +333,7 @@ static void a_pause_loses_nothing_and_gives_nothing_twice(void **state)
 	run_until(w, n_want_is_0);
 	assert_int_equal(w->n_records, 37);
 	want_nothing_for_a_while(w);
-	assert_lag(w, "jobs", N_PARTITIONS, N_RECORDS - 37);
+	assert_int_equal(consumer_lag(w->consumer, "jobs"), N_RECORDS - 37);
 	w->n_want = 1;
 	run_until(w, n_want_is_0);
 	w->n_want = N_RECORDS;

@@ -237,7 +237,7 @@ static struct str negated(struct arena *a, struct str value)
 	return value.p && !str_is(value, "0") ? arena_printf(a, "-%s", value.p) : value;
 }
 
-bool scan_amount(const struct scanner *s, size_t at, struct scanned *f)
+void scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 {
 	const struct number bare = number_at(s, at);
 	struct number number = multiplied(s, bare);
@@ -277,5 +277,4 @@ bool scan_amount(const struct scanner *s, size_t at, struct scanned *f)
 	/* One letter may not be a multiplier at all: "4K", "48 B". */
 	if (number.end > bare.end && number.end - bare.end <= strlen(" M"))
 		scanned_add(f, (struct reading){READING_NUMBER, true, .value = bare.value});
-	return true;
 }

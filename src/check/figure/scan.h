@@ -62,9 +62,10 @@ void scanned_add(struct scanned *, struct reading);
 
 /* ---- amount.c, date.c, weekday.c, time.c, code.c ---- */
 
+/* Reads the number or amount whose first digit is at @at, which always succeeds. */
+void scan_amount(const struct scanner *, size_t at, struct scanned *f);
 /* Each reads a figure whose first digit is at @at, and returns false if there is none. They set
  * f->at and f->end, and add readings. */
-bool scan_amount(const struct scanner *, size_t at, struct scanned *f);
 bool scan_date(const struct scanner *, size_t at, struct scanned *f);
 bool scan_time(const struct scanner *, size_t at, struct scanned *f);
 bool scan_code(const struct scanner *, size_t at, struct scanned *f);

@@ -38,9 +38,8 @@ static void run_regex(struct arena *scratch, const void *args, const struct job_
 	const struct wanted *wanted = args;
 	struct span match;
 	struct err why;
-	const enum regex_result result =
-		regex_find(&wanted->regex, checked->text, 0, &checked->work,
-			   check_work_max(checked), &match, &why);
+	const enum regex_result result = regex_find(&wanted->regex, checked->text, &checked->work,
+						    check_work_max(checked), &match, &why);
 
 	if (result == REGEX_UNDECIDED) {
 		const struct str what = arena_printf(

@@ -90,9 +90,8 @@ static void set_gauges(const struct monitor *m)
 		metrics_set(of->metrics, ready, !not_ready_reason(m, (enum ready_part)i), i);
 	runs_measure_models(of->runs);
 	for (int i = 0; i < of->settings->n_job_topic + of->settings->n_mapping; i++) {
-		int64_t n_behind;
+		const int64_t n_behind = consumer_lag(of->consumer, of->settings->job_topic[i]);
 
-		consumer_lag(of->consumer, of->settings->job_topic[i], &n_behind);
 		metrics_set(of->metrics, consumer_lag_records, n_behind, i);
 	}
 }
