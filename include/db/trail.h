@@ -107,7 +107,7 @@ void trail_attempt(struct trail *, const struct attempt_row *, stored_fn *, void
 void trail_park(struct trail *, const struct parking *, stored_fn *, void *owner);
 
 /* The state of a cap when a worker acquired a grant, in micro-USD. */
-struct draw {
+struct cap_state {
 	int64_t cap;	  /* ROW_NULL: no cap; the next two are undefined */
 	int64_t ceiling;  /* the largest possible grant */
 	int64_t unspent;  /* across all workers; ignores reservations */
@@ -127,7 +127,7 @@ struct grant_row {
 	/* The result, valid once the commit is acknowledged. */
 	int64_t granted;
 	bool has_drawn;
-	struct draw draw;
+	struct cap_state cap_state;
 };
 /* @add runs before each commit is sent or retried, and calls trail_grant(). @stored runs after
  * the commit, before the callbacks of its writes. */

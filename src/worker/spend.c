@@ -35,8 +35,8 @@ struct budget_grant {
 	int n_waiting;
 	int64_t offered; /* to waiting calls, within wake_waiting() */
 	int64_t granted;
-	struct draw draw; /* the last result from the database */
-	bool is_reached;  /* cap_reached has been logged */
+	struct cap_state cap_state; /* the last result from the database */
+	bool is_reached;	    /* cap_reached has been logged */
 
 	bool has_changed;  /* since its row was built */
 	bool is_in_commit; /* its row is not known to be stored */
@@ -73,7 +73,7 @@ static struct budget_grant *grant_new(struct spend *spend, struct str batch)
 	*grant = (struct budget_grant){.arena = a,
 				       .no = ++spend->n_created,
 				       .batch = arena_str(a, batch),
-				       .draw = {.cap = ROW_NULL}};
+				       .cap_state = {.cap = ROW_NULL}};
 	LIST_INSERT_HEAD(&spend->grants, grant, link);
 	if (batch.p)
 		mem_must(tsearch(grant, &spend->by_batch, by_batch));
@@ -90,23 +90,23 @@ static void grant_free(struct spend *spend, struct budget_grant *grant)
 
 static bool is_capped(const struct budget_grant *grant)
 {
-	return grant->draw.cap != ROW_NULL;
+	return grant->cap_state.cap != ROW_NULL;
 }
 
 static bool can_reserve(const struct budget_grant *grant, int64_t micro_usd)
 {
 	return !is_capped(grant) ||
-	       grant->spent + grant->reserved + micro_usd <= grant->draw.ceiling;
+	       grant->spent + grant->reserved + micro_usd <= grant->cap_state.ceiling;
 }
 
 static bool exceeds_unspent(const struct budget_grant *grant, int64_t micro_usd)
 {
-	return is_capped(grant) && micro_usd > grant->draw.unspent;
+	return is_capped(grant) && micro_usd > grant->cap_state.unspent;
 }
 
 static bool exceeds_daily_cap(const struct budget_grant *grant, int64_t micro_usd)
 {
-	return !grant->batch.p && micro_usd > grant->draw.cap;
+	return !grant->batch.p && micro_usd > grant->cap_state.cap;
 }
 
 /* ---- reservations ---- */
@@ -375,8 +375,8 @@ static void set_reached(struct spend *spend, struct budget_grant *grant, bool is
 		    grant->batch.p ? CAP_BATCH : CAP_DAY);
 	if (is_reached)
 		log_warn("cap_reached", L_STR("cap", cap), L_STRN("batch", grant->batch),
-			 L_USD("cap_usd", grant->draw.cap),
-			 L_USD("unspent_usd", grant->draw.unspent),
+			 L_USD("cap_usd", grant->cap_state.cap),
+			 L_USD("unspent_usd", grant->cap_state.unspent),
 			 L_USD("next_call_usd", grant->refused), L_STR("hint", hint));
 	else
 		log_info("cap_lifted", L_STR("cap", cap), L_STRN("batch", grant->batch));
@@ -388,9 +388,9 @@ static void apply_stored_row(struct spend *spend, struct budget_grant *grant)
 	grant->granted = grant->row.granted;
 	if (!grant->row.has_drawn)
 		return;
-	grant->draw = grant->row.draw;
+	grant->cap_state = grant->row.cap_state;
 	grant->drawn_mono_ms = clock_mono_ms();
-	if (grant->draw.is_canceled || !exceeds_unspent(grant, grant->refused))
+	if (grant->cap_state.is_canceled || !exceeds_unspent(grant, grant->refused))
 		grant->refused = 0;
 	set_reached(spend, grant, grant->refused > 0);
 }

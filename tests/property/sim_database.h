@@ -324,15 +324,16 @@ static void store_grant(struct grant_row *row)
 	}
 	row->has_drawn = !cap->limit || row->draws || needed > cap->grant.granted;
 	row->granted = cap->limit ? cap->grant.granted : needed;
-	row->draw = (struct draw){.cap = ROW_NULL};
+	row->cap_state = (struct cap_state){.cap = ROW_NULL};
 	if (cap->limit && row->has_drawn) {
 		const int64_t left = cap->limit - cap->other_spent;
 		const int64_t ahead = row->draws_ahead ? row->reserved : 0;
 
-		row->draw = (struct draw){.cap = cap->limit,
-					  .ceiling = MAX(left - cap->other_reserved, 0),
-					  .unspent = MAX(left - row->spent, 0)};
-		row->granted = MAX(MIN(row->draw.ceiling, needed + ahead), row->spent + row->sent);
+		row->cap_state = (struct cap_state){.cap = cap->limit,
+						    .ceiling = MAX(left - cap->other_reserved, 0),
+						    .unspent = MAX(left - row->spent, 0)};
+		row->granted =
+			MAX(MIN(row->cap_state.ceiling, needed + ahead), row->spent + row->sent);
 	}
 	cap->grant = *row;
 }

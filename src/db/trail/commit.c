@@ -311,10 +311,10 @@ static void read_grant(struct commit *c, const struct pg_rows *rows, int i)
 
 	row->granted = pg_int(rows, i, GRANTED);
 	row->has_drawn = pg_bool(rows, i, HAS_DRAWN);
-	row->draw = (struct draw){.cap = pg_int(rows, i, CAP),
-				  .ceiling = pg_int(rows, i, CEILING),
-				  .unspent = pg_int(rows, i, UNSPENT),
-				  .is_canceled = pg_bool(rows, i, IS_CANCELED)};
+	row->cap_state = (struct cap_state){.cap = pg_int(rows, i, CAP),
+					    .ceiling = pg_int(rows, i, CEILING),
+					    .unspent = pg_int(rows, i, UNSPENT),
+					    .is_canceled = pg_bool(rows, i, IS_CANCELED)};
 }
 
 void commit_read_result(struct commit *c, const struct pg_rows *rows)
