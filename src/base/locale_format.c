@@ -20,10 +20,10 @@
 #include <unicode/udatpg.h>
 #include <unicode/unumberformatter.h>
 
-enum { CACHE_SETS = 64, CACHE_WAYS = 4, KEY_BYTES_MAX = 3 * UTF16_MAX + 32, MS_PER_S = 1000 };
+enum { CACHE_SETS = 64, CACHE_WAYS = 4, KEY_BYTES_MAX = 3 * UTF16_MAX + 32 };
 enum { NO_BREAK_SPACE = 0xA0 };
 
-#define START_OF_1969_MS (-365.0 * DAY_S * MS_PER_S)
+#define START_OF_1969_MS (-365.0 * DAY_S * SECOND_MS)
 
 enum kind { NUMBER_SKELETON, DATE_SKELETON, DATE_PATTERN };
 
@@ -209,7 +209,7 @@ static int offset_of(const UCalendar *calendar, UErrorCode *status)
 {
 	return (ucal_get(calendar, UCAL_ZONE_OFFSET, status) +
 		ucal_get(calendar, UCAL_DST_OFFSET, status)) /
-	       MS_PER_S;
+	       SECOND_MS;
 }
 
 /* Returns the offset that ICU has for the zone at the calendar's time. */
@@ -232,7 +232,7 @@ static struct str format_time(struct arena *a, struct str tag, const char *skele
 	UErrorCode status = U_ZERO_ERROR;
 	struct utf16 text;
 
-	ucal_setMillis(f->calendar, (double)(wall_s - offset_s) * MS_PER_S, &status);
+	ucal_setMillis(f->calendar, (double)(wall_s - offset_s) * SECOND_MS, &status);
 	if (zone.p && set_zone(f->calendar, zone, &status) != offset_s)
 		set_zone(f->calendar,
 			 arena_printf(a, "GMT%c%02d:%02d:%02d", offset_s < 0 ? '-' : '+',
@@ -273,6 +273,6 @@ bool locale_parse_time(struct arena *a, struct str pattern, struct str text, int
 
 	*offset_s = offset_of(f->calendar, &status);
 	pthread_mutex_unlock(&mutex);
-	*wall_s = (int64_t)floor(unix_ms / MS_PER_S) + *offset_s;
+	*wall_s = (int64_t)floor(unix_ms / SECOND_MS) + *offset_s;
 	return U_SUCCESS(status) && end == given.n;
 }

@@ -23,7 +23,7 @@ static size_t distance(struct str a, struct str b)
 			const size_t change = above[j - 1] + differs;
 			row[j] = MIN(MIN(change, above[j] + 1), row[j - 1] + 1);
 			if (i > 1 && j > 1 && a.p[i - 1] == b.p[j - 2] && a.p[i - 2] == b.p[j - 1])
-				row[j] = MIN(MIN(row[j], above2[j - 2] + 1), row[j]);
+				row[j] = MIN(row[j], above2[j - 2] + 1);
 		}
 	}
 	return rows[a.n % 3][b.n];

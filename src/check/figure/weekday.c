@@ -51,7 +51,7 @@ static void set_weekday(const struct scanner *s, struct scanned *f, struct word_
 		return;
 	f->weekdays = day.word->value;
 	f->weekday_is_certain = is_certain;
-	f->with_weekday = original_span(s, MIN(day.at, f->at), day.end > f->end ? day.end : f->end);
+	f->with_weekday = original_span(s, MIN(day.at, f->at), MAX(day.end, f->end));
 }
 
 static void scan_weekday_after(const struct scanner *s, struct scanned *f)

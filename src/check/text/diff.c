@@ -69,7 +69,7 @@ static bool cut(struct arena *scratch, struct str text, size_t (*token_end)(stru
 		size_t max, struct tokens *t)
 {
 	*t = (struct tokens){.text = text,
-			     .begin = arena_array(scratch, size_t, (MIN(text.n, max)) + 1)};
+			     .begin = arena_array(scratch, size_t, MIN(text.n, max) + 1)};
 	for (size_t at = 0; at < text.n && t->n < max; t->begin[++t->n] = at)
 		at = token_end(text, at);
 	t->kept = arena_array(scratch, bool, t->n);
@@ -347,7 +347,7 @@ static bool diff_by(struct runs *r, struct str before, struct str after,
 	const size_t head = common_head(before, after);
 	const struct str old = str_sub(before, head, before.n), new = str_sub(after, head, after.n);
 	const size_t tail = common_tail(old, new);
-	const size_t longest = (MAX(old.n, new.n)) - tail;
+	const size_t longest = MAX(old.n, new.n) - tail;
 	struct tokens x, y;
 	const bool ok = (token_end != word_end || longest <= WORDS_BYTES_MAX) &&
 			cut(scratch, str_cut(old, old.n - tail), token_end, *n_left, &x) &&

@@ -92,7 +92,7 @@ static int64_t changed_bytes(const struct history *history, const struct draft *
 		const size_t tail =
 			str_common_tail(str_sub(old, head, old.n), str_sub(new, head, new.n));
 
-		n += (MAX(old.n, new.n)) - head - tail;
+		n += MAX(old.n, new.n) - head - tail;
 	}
 	return (int64_t)n;
 }
