@@ -211,7 +211,7 @@ static void test_the_same_record_makes_one_dead_letter(void **state)
 							  .first_job_no = ROW_NULL,
 							  .worker_id = w.worker_id,
 							  .at_ms = 1796000000000};
-		event[i] = event_row(w.base + i, "dead_letter");
+		event[i] = outbox_row_of(w.base + i, "dead_letter");
 	}
 	trail_dead_letter(w.trail, &dead_letter[0], &event[0], stored, &slot[0]);
 	trail_dead_letter(w.trail, &dead_letter[1], &event[1], stored, &slot[1]);
@@ -255,7 +255,7 @@ static void test_large_keys_do_not_make_a_large_batch(void **state)
 							  .first_job_no = ROW_NULL,
 							  .worker_id = w.worker_id,
 							  .at_ms = 1796000000000};
-		event[i] = event_row(w.base + i, "dead_letter");
+		event[i] = outbox_row_of(w.base + i, "dead_letter");
 		event[i].key = dead_letter[i].key;
 		trail_dead_letter(w.trail, &dead_letter[i], &event[i], stored, &slot[i]);
 	}

@@ -153,7 +153,7 @@ void make_job(struct job_rows *j, const struct fixture *w, int64_t job_no, int k
 	memcpy(j->intake.key + 8, &key, sizeof key);
 }
 
-struct outbox_row event_row(int64_t job_no, const char *kind)
+struct outbox_row outbox_row_of(int64_t job_no, const char *kind)
 {
 	return (struct outbox_row){.job_no = job_no,
 				   .kind = str_c(kind),
@@ -180,7 +180,7 @@ void make_ending(struct ending_rows *e, const struct fixture *w, int64_t job_no,
 			    .score = 70,
 			    .worker_id = w->worker_id,
 			    .at_ms = 1796000000456},
-		.event = {event_row(job_no, "outcome"), event_row(job_no, "opened")},
+		.event = {outbox_row_of(job_no, "outcome"), outbox_row_of(job_no, "opened")},
 	};
 	for (int i = 0; i < 2; i++)
 		e->issue[i] = (struct issue_row){.job_no = job_no,

@@ -61,7 +61,7 @@ struct ending_rows {
 };
 /* A final step with everything a step can produce, and its two events. */
 void make_ending(struct ending_rows *, const struct fixture *, int64_t job_no, int64_t step_no);
-struct outbox_row event_row(int64_t job_no, const char *kind);
+struct outbox_row outbox_row_of(int64_t job_no, const char *kind);
 
 /* Ingests jobs base .. base + n - 1. */
 void take_in(struct fixture *, struct job_rows *, int n);
