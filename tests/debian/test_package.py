@@ -1,4 +1,5 @@
-"""The package from `make deb` installs on a fresh Debian system and generates an email there.
+"""The package from `make deb` installs on a fresh Debian system and generates an email there,
+with the steps of config/operations.md.
 
 The database, broker and model run on the host, so the fresh system gets only what the package
 depends on. `make test-debian` already runs in a temporary system, and sets DISPOSABLE_SYSTEM to
@@ -12,16 +13,20 @@ import platform
 import subprocess
 
 from jobs import QUICK_GROUP, QUICK_MODEL, job
+from manuals import runs
 from stack import BUILD, ROOT, Stack
 
 RELEASE = platform.freedesktop_os_release()
 ENTER = ([] if os.environ.get("DISPOSABLE_SYSTEM") else
          [f"{ROOT}/scripts/support/try-other-debian", "--release", RELEASE["VERSION_CODENAME"]])
-SCRIPT = """
-cd /
-cat >/tmp/draftmill.deb
-apt-get -qq update
-apt-get -qq install --no-install-recommends /tmp/draftmill.deb >/dev/null
+BEFORE_INSTALL = """
+mkdir -p /tmp/clone/build/deb /tmp/clone/config/profiles
+cd /tmp/clone
+cat >build/deb/draftmill_built.deb
+echo 'APT { Get::Assume-Yes true; Install-Recommends false; }; quiet 2;' >/etc/apt/apt.conf.d/unattended
+apt-get update
+"""
+AFTER_INSTALL = """
 zgrep -q export /usr/share/man/man1/draftmill.1.gz
 grep -qx 'ExecStart=/usr/bin/draftmill worker' /usr/lib/systemd/system/draftmill.service
 grep -q langdetect /usr/share/doc/draftmill/copyright
@@ -31,36 +36,55 @@ test "$(stat -c %a /etc/draftmill/environment)" = 600
 
 useradd --create-home mailer
 draftmill() { runuser -u mailer -- draftmill "$@"; }
-draftmill migrate --database.conninfo "$SUPERUSER"
 draftmill check config --offline | grep '^/etc/draftmill/draftmill.yaml: 0 problems'
 draftmill profile test customer-email
 echo "$CSV" >/tmp/invoices.csv
 draftmill init reminders --from /tmp/invoices.csv
-test -f /home/mailer/.config/draftmill/profiles/reminders.yaml
+cp /home/mailer/.config/draftmill/profiles/reminders.yaml config/profiles
 draftmill try --profile reminders --first 5 /tmp/invoices.csv | grep '^3 tried: .* 0 invalid'
+unset -f draftmill
+
+apt-get install postgresql-client >/dev/null
+id postgres || useradd postgres
+exec < <(yes secret) # for the prompts of psql
+"""
+AS_OPERATOR = """
 echo "$JOB" | draftmill submit --profile customer-letter -
-draftmill worker --drain
+(set -a; . /etc/draftmill/environment; runuser -u mailer -- draftmill worker --drain)
 draftmill export | grep '^packaged,.*Baker'
 
 echo '# mine' >>/etc/draftmill/draftmill.yaml
-dpkg --install /tmp/draftmill.deb
+dpkg --install build/deb/*.deb
 grep -qx '# mine' /etc/draftmill/draftmill.yaml
+rm /etc/draftmill/profiles/reminders.yaml
 dpkg --purge draftmill
 test ! -e /etc/draftmill
 """
 
 
-def test_the_package_installs_and_runs():
+@runs("config/operations.md", "Run as a service", "(set -a; . /etc/draftmill/environment")
+def test_the_package_installs_and_runs(page):
     (path,) = glob.glob(f"{BUILD}/deb/draftmill_*+deb{RELEASE['VERSION_ID']}_*.deb")
     with Stack() as stack, open(path, "rb") as package:
         stack.start_pg()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
-        del stack.settings["DRAFTMILL_WORKER_STATE_DIR"]
-        stack.settings["DRAFTMILL_DATABASE_CONNINFO"] += " host=127.0.0.1"
-        env = {**stack.settings, **QUICK_GROUP, "DEBIAN_FRONTEND": "noninteractive",
-               "SUPERUSER": f"{stack.conninfo} host=127.0.0.1", "JOB": json.dumps(job("packaged")),
-               "CSV": pathlib.Path(ROOT, "tests/data/exports/psql.csv").read_text()}
+
+        script = [BEFORE_INSTALL]
+        page.run(script.append, "apt install", {"make deb && ": ""})
+        script.append(AFTER_INSTALL)
+        page.run(script.append, replace={
+            "host:9092": stack.brokers, "PGPASSWORD=...": "PGPASSWORD=secret", ":PASSWORD": ":secret",
+            "OPENAI_API_KEY=...": "OPENAI_API_KEY=test-key", "systemctl": ": systemctl"})
+        script.append(AS_OPERATOR)
+
+        env = {name: stack.settings[name] for name in
+               ("DRAFTMILL_PROVIDERS_OPENAI_BASE_URL", "DRAFTMILL_METRICS_LISTEN", "OPENAI_API_KEY")}
+        env |= {**QUICK_GROUP, "DEBIAN_FRONTEND": "noninteractive", "JOB": json.dumps(job("packaged")),
+                "PGHOST": "127.0.0.1", "PGPORT": stack.sql("SHOW port")[0][0],
+                "CSV": pathlib.Path(ROOT, "tests/data/exports/psql.csv").read_text()}
         assignments = [f"{name}={value}" for name, value in env.items()]
-        subprocess.run([*ENTER, "env", *assignments, "bash", "-exc", SCRIPT],
+        # Without a controlling terminal, psql reads passwords from standard input.
+        subprocess.run([*ENTER, "env", *assignments, "setsid", "--wait", "bash", "-exc", "\n".join(script)],
                        stdin=package, check=True)
+        assert stack.sql("SELECT count(rolpassword) FROM pg_authid WHERE rolname LIKE 'draftmill%'") == [(3,)]

@@ -1,6 +1,7 @@
 """Each test module gets one stack: a migrated database, a broker and a simulated model."""
 import pytest
 from jobs import QUICK_GROUP, QUICK_MODEL
+from shell import Shell
 from stack import Stack
 
 
@@ -11,4 +12,10 @@ def stack():
         started.create_database()
         started.start_broker()
         started.start_model(**QUICK_MODEL)
+        yield started
+
+
+@pytest.fixture(scope="module")
+def shell(stack):
+    with Shell(stack) as started:
         yield started

@@ -6,6 +6,7 @@ import subprocess
 import pytest
 from jobs import drain, ends, events, job, send, wait_ended
 from jsonschema import Draft202012Validator
+from manuals import runs
 from stack import BUILD, ROOT, own_config, wait_until
 
 NO_SANDBOX = subprocess.run(["bwrap", "--unshare-all", "--ro-bind", "/", "/", "true"], capture_output=True, text=True)
@@ -213,3 +214,17 @@ def test_the_json_schema_tool_explains_bad_schemas_and_drafts(tmp_path, schema, 
     done = subprocess.run(["/usr/bin/python3", "-B", f"{ROOT}/config/tools/json_schema.py", tmp_path / "schema.json"],
                           input=text, capture_output=True, text=True)
     assert done.returncode == status and said in (done.stderr if status else done.stdout)
+
+
+@needs_bubblewrap
+@runs("config/tools/README.md", "Run code from a draft")
+def test_the_manuals_tool_runs_a_draft(page, stack, tmp_path):
+    script, config = [], own_config(tmp_path)
+    page.run(script.append)
+    (tmp_path / "config/profiles/program.yaml").write_text(json.dumps({
+        "mode": "oneshot", "models": {"generator": "drafting"}, "limits": {"max_cost_usd": 1},
+        "tools": [{"name": "run", "command": ["/bin/sh", "-c", "\n".join(script)], "timeout_ms": 60000}]}))
+    for number, status in ((42, 0), (41, 1)):
+        done = stack.draftmill("try", "--config", config, "--profile", "program", check=False,
+                               input=json.dumps({"id": "program", "task": "Print 42.", "draft": f"print({number})"}))
+        assert (done.returncode, "must print 42" in done.stdout) == (status, status == 1), done.stdout + done.stderr

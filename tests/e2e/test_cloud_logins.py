@@ -7,9 +7,9 @@ import re
 import shutil
 import subprocess
 import sys
-import textwrap
 
 import pytest
+from manuals import blocks
 from stack import DRAFTMILL, ROOT
 
 KEYS = {name: "test-key" for name in ("OPENAI_API_KEY", "AZURE_OPENAI_KEY", "AWS_BEARER_TOKEN_BEDROCK")}
@@ -19,13 +19,6 @@ def run(folder, settings, *words, **env):
     (folder / "draftmill.yaml").write_text(settings)
     return subprocess.run([DRAFTMILL, *words, "--config", folder / "draftmill.yaml"], text=True, capture_output=True,
                           env={"PATH": os.environ["PATH"], "HOME": str(folder), **KEYS, **env})
-
-
-def blocks(manual, heading):
-    """Returns the indented blocks under a heading."""
-    with open(f"{ROOT}/config/{manual}") as file:
-        section = file.read().split(f"\n### {heading}\n")[1].split("\n#")[0]
-    return [textwrap.dedent(block) for block in re.findall(r"(?:^    .*\n)+", section, re.M)]
 
 
 @pytest.mark.parametrize("script, said", [
@@ -43,7 +36,7 @@ def test_a_bad_token_command_is_reported_without_its_output(tmp_path, script, sa
 
 def test_the_msk_script_prints_a_usable_token_and_other_mechanisms_are_refused(tmp_path):
     """The signer is a stand-in. Options are checked only after a token has been accepted."""
-    (tmp_path / "msk.py").write_text(blocks("operations.md", "Amazon MSK with IAM")[0])
+    (tmp_path / "msk.py").write_text(blocks("config/operations.md", "Amazon MSK with IAM")[0].text)
     (tmp_path / "aws_msk_iam_sasl_signer.py").write_text(
         "class MSKAuthTokenProvider:\n    generate_auth_token = lambda region: ('aHR0cHM6Ly9r', 4102444800000)\n")
     kafka = {"token_command": [sys.executable, f"{tmp_path}/msk.py"], "options": {"security.protocol": "ssl"}}
@@ -56,7 +49,7 @@ def test_the_msk_script_prints_a_usable_token_and_other_mechanisms_are_refused(t
 def test_a_recipe_passes_check_config(tmp_path, manual, heading):
     shutil.copytree(f"{ROOT}/config", tmp_path, dirs_exist_ok=True)
     shipped = (tmp_path / "draftmill.yaml").read_text()
-    recipes = [block for block in blocks(manual, heading) if block.startswith(("kafka:", "providers:"))]
+    recipes = [block.text for block in blocks(f"config/{manual}", heading) if block.text.startswith(("kafka:", "providers:"))]
     assert recipes
     for recipe in recipes:
         settings = re.sub(r"^  brokers: .*\n", "", shipped, flags=re.M) if manual == "operations.md" else shipped

@@ -4,12 +4,12 @@ import contextlib
 import json
 import os
 import pwd
-import re
 import subprocess
 
 import psycopg2
 import pytest
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, events, job, send, wait_ended
+from manuals import runs
 from stack import Process, Stack, free_port, wait_until
 
 CONFIG = ["--config", "config/draftmill.yaml"]
@@ -268,14 +268,13 @@ def test_a_password_on_the_command_line_or_in_the_file_is_refused(stack, conninf
 
 # ---- no superuser
 
-def test_an_unprivileged_user_can_migrate_once_the_roles_exist():
+@runs("sql/README.md", "create role draftmill_owner")
+def test_an_unprivileged_user_can_migrate_once_the_roles_exist(page):
     """A DBA runs the SQL of the README. Then a plain user runs `migrate`, or its script."""
-    with open("sql/README.md") as readme:
-        (sql,) = re.findall(r"```sql\n(create role draftmill_owner.*?)```", readme.read(), re.S)
     with started_stack() as stack:
         for statement in ("ROLE deployer LOGIN", "DATABASE draftmill", "DATABASE printed"):
             stack.sql(f"CREATE {statement}")
-        stack.sql(sql)
+        page.run(stack.sql)
         stack.sql("GRANT CREATE ON DATABASE printed TO deployer")
         stack.conninfo += " dbname=draftmill"
         stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = stack.conninfo_of("draftmill_worker")

@@ -10,11 +10,12 @@ import re
 
 import pytest
 import verify
+from manuals import runs
 from ui import WebUI
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
 from patience import avoid_midnight
 from planted import end_reviews, judge, plant, sum_all, today
-from stack import ROOT, Stack, own_config, wait_until
+from stack import Stack, own_config, wait_until
 
 PANELS = ["outcomes", "checks", "wins", "latency", "cost"]
 
@@ -129,13 +130,11 @@ def test_the_report_shows_the_views_cell_by_cell(stack):
             for table in tables] == cells_of_views(stack)
 
 
-def test_the_queries_for_grafana_run(stack):
-    with open(f"{ROOT}/sql/README.md", encoding="utf-8") as manual:
-        queries = re.findall(r"^select week::.*?;", manual.read(), re.M | re.S)
-    assert [re.search(r"v_panel_(\w+)", query)[1] for query in queries] == PANELS
+@runs("sql/README.md", "The five panels")
+def test_the_queries_for_grafana_run(page, stack):
     between = f"week BETWEEN '{mondays()[1]}T00:00:00Z' AND '{today()}T23:00:00Z'"  # as in Grafana
-    for query in queries:
-        found = stack.sql(query.replace("$__timeFilter(week)", between), role="draftmill_reader")
+    for panel in PANELS:
+        found = page.run(stack.sql, f"v_panel_{panel}", {"$__timeFilter(week)": between}, role="draftmill_reader")
         assert {row[0].date() for row in found} == set(mondays()[1:])
         assert all(row[-1] > 0 for row in found)
 

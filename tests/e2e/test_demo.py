@@ -5,11 +5,11 @@ import pathlib
 import pty
 import re
 import subprocess
-import textwrap
 import urllib.request
 
 import pytest
 from jobs import QUICK_MODEL
+from manuals import blocks
 from stack import BUILD, ROOT, Stack
 
 DEMO = f"{ROOT}/scripts/demo"
@@ -52,8 +52,7 @@ def test_it_shows_one_edited_email_and_the_totals(environment):
     assert rows["Flagged"].strip('"') not in rows["Body"] and rows["Critic"]
     assert rows["Edit"].strip('"') in rows["Body"]
 
-    readme = pathlib.Path(ROOT, "README.md").read_text()
-    quoted = rows_of(textwrap.dedent(re.search(r"The demo prints.*\n\n((?:    .*\n|\n)+)", readme)[1]))
+    quoted = rows_of(blocks("README.md", "Quick start")[1].text)
     del quoted["Outputs"], quoted["Cost"]  # These vary with the directory and the prompts.
     assert "Body" in quoted and quoted.items() <= rows.items()
 

@@ -1,14 +1,12 @@
 """Managed PostgreSQL, such as Amazon RDS: everything works without a superuser."""
-import re
-
 import reviews
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, job, send
-from stack import ROOT, Stack
+from manuals import runs
+from stack import Stack
 
 
-def test_the_master_user_can_install_upgrade_and_operate():
-    with open(f"{ROOT}/sql/README.md") as readme:
-        (create_login,) = re.findall(r"```sql\n(create role ana .*?)```", readme.read(), re.S)
+@runs("sql/README.md", "create role ana")
+def test_the_master_user_can_install_upgrade_and_operate(page):
     with Stack() as stack:
         stack.settings.update(QUICK_GROUP)
         stack.start_pg()
@@ -25,7 +23,7 @@ def test_the_master_user_can_install_upgrade_and_operate():
         assert "routines/triggers.sql" in stack.migrate().stdout
 
         stack.sql("ALTER ROLE draftmill_worker PASSWORD 'secret'")
-        stack.sql(create_login)
+        page.run(stack.sql)
         stack.sql("CREATE ROLE grafana LOGIN IN ROLE draftmill_reader")
         for role in ("ana", "grafana", "draftmill_operator"):
             assert stack.sql("SHOW idle_in_transaction_session_timeout", role=role) == [("1min",)]

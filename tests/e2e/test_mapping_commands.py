@@ -1,14 +1,14 @@
 """The example of config/mappings.md in `try` and `check config`, and Connect's envelope on a job topic."""
 import json
-import re
 from pathlib import Path
 
 import pytest
 import verify
 from jobs import drain, ends, job
+from manuals import blocks
 from stack import ROOT, own_config, replace_in
 
-EXAMPLE = re.search(r"```yaml\n(.*?)```", Path(f"{ROOT}/config/mappings.md").read_text(), re.S)[1]
+EXAMPLE = blocks("config/mappings.md")[0].text
 EVENT = Path(f"{ROOT}/config/examples/invoice-overdue.json").read_text()
 
 

@@ -9,10 +9,13 @@ import subprocess
 import pytest
 import yaml
 from jobs import ends, job, send, wait_ended
+from manuals import runs
 from stack import DRAFTMILL, PATIENCE_S, ROOT, wait_until
 
 RECIPES = pathlib.Path(ROOT, "config/recipes")
 PATH = f"{os.path.dirname(DRAFTMILL)}:{RECIPES}:{os.environ['PATH']}"
+MANUAL = "config/recipes/README.md"
+INSTALLED = {"/usr/share/draftmill/config/recipes": RECIPES}
 NIGHTLY = f"nightly customer-email {RECIPES}/renewals.sql"
 
 
@@ -37,6 +40,10 @@ def run(stack, command, **more):
                           timeout=PATIENCE_S).returncode
 
 
+def succeed(stack, command):
+    assert run(stack, command) == 0
+
+
 def assert_emails_a_new_customer_once(stack, command, **more):
     stack.sql("INSERT INTO subscription (name) VALUES ('Baker')")
     assert run(stack, command, **more) == 0
@@ -45,6 +52,13 @@ def assert_emails_a_new_customer_once(stack, command, **more):
 
 def test_a_night_without_rows_is_done(stack):
     assert run(stack, NIGHTLY) == 0
+
+
+@runs(MANUAL, "Run a nightly batch")
+def test_by_hand(page, stack):
+    commands = []
+    page.run(commands.append, replace={**INSTALLED, "/etc/draftmill/operator": "/dev/null", "/etc/draftmill": RECIPES})
+    assert_emails_a_new_customer_once(stack, " && ".join(commands))
 
 
 def test_cron(stack):
@@ -87,16 +101,15 @@ def test_the_exit_status_says_whether_to_run_again(stack):
     assert run(stack, f"{NIGHTLY} --batch poor --budget 5") == 0
 
 
-def test_dead_letters_are_sent_again_once(stack):
+@runs(MANUAL, "Resubmit dead letters")
+def test_dead_letters_are_sent_again_once(page, stack):
     binary = job("dead-2", profile="renewal")
     del binary["id"]
     send(stack, job("dead-1", profile="renewal"))
     send(stack, binary, headers=[("ce_specversion", "1.0"), ("ce_id", "dead-2"),
                                  ("ce_source", "crm"), ("ce_type", "job")])
     wait_until(lambda: len(stack.sql("SELECT FROM draftmill.dead_letter")) == 2)
-    command = re.search(r"^    psql .*reason=.*\n(    .*\n)+", recipe("README.md"), re.M)[0]
-    for _ in range(2):
-        assert run(stack, f"set -o pipefail; {command}") == 0
+    page.run(lambda command: succeed(stack, f"set -o pipefail; {command} && {command}"), replace=INSTALLED)
     assert stack.sql("SELECT source, id FROM draftmill.v_output WHERE id NOT LIKE 'renewal-%' "
                      "AND text IS NOT NULL ORDER BY id") == [("", "dead-1"), ("crm", "dead-2")]
 
@@ -121,3 +134,14 @@ def test_an_export_that_is_killed_at_any_step_has_each_text_once(stack, tmp_path
         send_and_remove_the_files()
     ready = stack.sql("SELECT id FROM draftmill.v_output WHERE text IS NOT NULL")
     assert sorted(sent) == sorted(id for id, in ready)
+
+
+@runs(MANUAL, "Export outputs incrementally")
+def test_an_export_can_skip_the_earlier_outputs(page, stack, tmp_path):
+    page.run(lambda command: succeed(stack, command), "--since now", {"mailer": "latecomer"})
+    send(stack, job("later"))
+    wait_ended(stack, "later")
+    page.run(lambda command: succeed(stack, command), replace={"mailer": "latecomer", "~": tmp_path})
+    (path,) = tmp_path.glob("outputs/outputs-*.csv")
+    with open(path, encoding="utf-8-sig", newline="") as file:
+        assert [row["id"] for row in csv.DictReader(file)] == ["later"]

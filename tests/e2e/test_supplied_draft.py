@@ -1,12 +1,10 @@
 """A job supplies its own draft and issues: in a message, from CSV, and through the recipe."""
 import json
-import pathlib
-import re
 
 import pytest
 import verify
 from jobs import drain, ends, job, send
-from stack import ROOT
+from manuals import runs
 
 BODY = ("Dear Baker,\n\nWelcome to the Team plan. Everything has been prepared, and we have filed "
         "it under the reference R-{id}. Please write to us if anything is unclear.\n\n"
@@ -38,11 +36,11 @@ def test_a_draft_is_content_and_is_stored_once(stack):
     verify.everything(stack)
 
 
-def test_the_recipe_works_as_documented(stack):
-    recipe = pathlib.Path(ROOT, "config/recipes/proofread.md").read_text()
+@runs("config/recipes/proofread.md", "Proofread existing text")
+def test_the_recipe_works_as_documented(page, stack):
     worker = stack.start_worker()
-    told = {line.split()[0]: stack.draftmill(*line.split()).stdout
-            for line in re.findall(r"^    draftmill (.*)", recipe, re.M)}
+    told = {name: page.run(lambda command: stack.draftmill(*command.split()[1:]).stdout, f"draftmill {name}")
+            for name in ("try", "submit", "show", "export")}
     assert worker.terminate() == 0
     assert "3 passed" in told["try"]
     assert "Draft 0, supplied\n" in told["show"] and "[-You should" in told["show"]

@@ -73,7 +73,8 @@ static const struct reminder *find_reminder(const char *system, const char *user
 {
 	const struct reminder *r = reminders;
 
-	if (!strstr(user, "\ninvoice_no: "))
+	/* The profile in README.md has this task, but no invoice number. */
+	if (!strstr(user, "\ninvoice_no: ") && !strstr(user, "invoice. Be firm but friendly."))
 		return NULL;
 	while (!strstr(system, r->language) && !strstr(user, r->language))
 		r++;

@@ -1,0 +1,100 @@
+"""The statements and commands of sql/README.md, each with the login that the manual names."""
+import json
+import time
+
+import pytest
+from jobs import job, send, wait_ended
+from manuals import runs
+from patience import avoid_midnight
+from reviews import REVIEWER, review_of, wait_settled
+from stack import wait_until
+
+MANUAL = "sql/README.md"
+JOB_NO = "64841163864104965"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def worker(stack, shell):
+    avoid_midnight()
+    return stack.start_worker()
+
+
+def job_no(stack, id):
+    return stack.sql("SELECT job_no FROM draftmill.job WHERE id = %s", [id])[0][0]
+
+
+@runs(MANUAL, "Deciding")
+def test_deciding(page, stack, shell):
+    stack.sql("INSERT INTO draftmill.undo_window VALUES (600)")
+    send(stack, *(job(id, profile="customer-email", stakes="high") for id in ("approved", "edited")))
+    wait_ended(stack, "approved", "edited")
+    approved, edited = review_of(stack, "approved"), review_of(stack, "edited")
+    assert len(page.run(shell.sql, "v_review", role=REVIEWER)) == 2
+    page.run(shell.sql, "'edit'", role=REVIEWER, replace={
+        JOB_NO: approved.job_no, "9f86d081...": approved.draft_sha256,
+        "64841163864104966": edited.job_no, "60303ae2...": edited.draft_sha256})
+    decisions = stack.sql("SELECT decision_id, state FROM draftmill.v_decision ORDER BY job_no = %s", [edited.job_no])
+    assert [state for _, state in decisions] == ["pending"] * 2
+    assert page.run(shell.sql, replace={"0b6c1f0e-...": decisions[0][0]}, role=REVIEWER)[0][0] == "undone"
+    stack.sql("SELECT draftmill.undo(%s)", [decisions[1][0]], role=REVIEWER)
+
+
+@runs(MANUAL, "Holding, releasing and withdrawing")
+def test_holding(page, stack, shell):
+    page.run(shell.sql, "hold_batch")
+    jobs = job("m-1", data_subject="customer-4711"), job("m-2"), job("m-3")
+    shell("draftmill submit --profile customer-letter --batch may --wait -", input="\n".join(map(json.dumps, jobs)))
+    assert page.run(shell.sql, "count_held_outputs") == [["3"]]
+    page.run(shell.sql, "release_batch")
+    wait_settled(stack)
+    page.run(shell.sql, replace={JOB_NO: job_no(stack, "m-3")})
+    assert stack.sql("SELECT id FROM draftmill.v_output WHERE text IS NOT NULL ORDER BY 1") == [("m-1",), ("m-2",)]
+
+
+@runs(MANUAL, "Spot checks")
+def test_spot_checks(page, stack, shell):
+    page.run(shell.sql, "start_spot_check")
+    first, _ = page.run(shell.sql, "v_spot_check_sample", role=REVIEWER)
+    assert page.run(shell.sql, "add_score", {JOB_NO: first[0]}, role=REVIEWER) == [["t"]]
+    assert page.run(shell.sql, role=REVIEWER)[0][:5] == ["1", "scoring", "2", "1", "1"]
+
+
+@runs(MANUAL, "Queries")
+def test_the_example_of_a_query(page, shell):
+    page.run(shell.sql, replace={"$1": "'may'"})
+
+
+@runs(MANUAL, "Alerts")
+def test_cron_has_nothing_to_email(page, shell):
+    assert page.run(shell.cron) == ""
+
+
+@runs(MANUAL, "Daily rollups")
+def test_recomputing_the_rollups(page, stack, shell):
+    page.run(shell.sql, role="postgres")
+    assert stack.sql("SELECT FROM draftmill.daily_rollup")
+
+
+@runs("config/mappings.md", "Dead letters")
+def test_finding_a_mapped_topics_dead_letters(page, stack, shell):
+    send(stack, {"id": "dead"}, partition=0)
+    found = wait_until(lambda: stack.sql('SELECT partition::text, "offset"::text FROM draftmill.dead_letter'))
+    assert page.run(shell.sql, replace={"billing.public.invoices": "draftmill.jobs"}) == [list(found[0])]
+
+
+@runs(MANUAL, "Verifying the audit trail")
+def test_verifying(page, stack, shell):
+    wait_settled(stack)
+    page.run(shell, "--results", {"2026-12": time.strftime("%Y-%m", time.gmtime())})
+    stack.sql("SET session_replication_role = replica; UPDATE draftmill.draft SET body = 'Changed' WHERE job_no = %s",
+              [job_no(stack, "m-1")])
+    assert "table draft: the row's content was changed" in page.run(shell, status=1)
+
+
+@runs(MANUAL, "Erasing a person", "Data retention")
+def test_erasing_and_pruning(page, stack, shell):
+    page.run(shell, "--job", {"dbname=draftmill": stack.conninfo, JOB_NO: job_no(stack, "m-2")})
+    assert stack.sql("SELECT DISTINCT id FROM draftmill.job JOIN draftmill.draft USING (job_no) "
+                     "WHERE body IS NULL ORDER BY 1") == [("m-1",), ("m-2",)]
+    shell.export(DRAFTMILL_RETENTION_DAYS=90)
+    page.run(shell)

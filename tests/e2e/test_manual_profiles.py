@@ -1,0 +1,85 @@
+"""The commands of the manuals on profiles, mappings, models and monitoring."""
+import re
+
+import pytest
+from manuals import blocks, runs
+from stack import free_port, replace_in
+
+MANUAL = "config/profiles/README.md"
+N_ROWS = 8
+METRICS = f"127.0.0.1:{free_port()}"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def worker(stack, shell):
+    vendors = {}
+    for vendor in ("ANTHROPIC", "GEMINI"):
+        vendors |= {f"DRAFTMILL_PROVIDERS_{vendor}_BASE_URL": f"{stack.model.url}/v1", f"{vendor}_API_KEY": "test-key"}
+    shell.export(**vendors)
+    shell(f"head -{N_ROWS + 1} config/profiles/payment-reminder/invoices.csv >invoices.csv")
+    return stack.start_worker(env={**vendors, "DRAFTMILL_METRICS_LISTEN": METRICS})
+
+
+def evaluations(stack):
+    return [batch for batch, in stack.sql("SELECT batch FROM draftmill.job WHERE starts_with(batch, 'eval:') "
+                                          "GROUP BY 1 ORDER BY min(job_no)")]
+
+
+@runs(MANUAL, "Create a profile")
+def test_create_a_profile(page, shell):
+    assert "5 tried" in page.run(shell, "try --profile reminders")
+    assert "3 tried" in page.run(shell)
+
+
+@runs(MANUAL, "Profile versions")
+def test_retire_a_version(page, shell):
+    shell("head -1 config/profiles/customer-email/jobs.jsonl | draftmill submit --profile customer-email --wait -")
+    version = re.search(r"\b[0-9a-f]{12}\b", page.run(shell, "list"))[0]
+    page.run(shell, replace={"3f9a1c07be52": version})
+    assert "retired" in shell("draftmill profile list customer-email")
+
+
+@runs(MANUAL, "Evaluate a change", "Is a light generator with a strong refiner good enough?")
+def test_evaluate_a_change(page, stack, shell):
+    shell("draftmill submit --profile reminders --batch may --wait invoices.csv")
+    profile = shell.read("config/profiles/reminders.yaml")
+    (light,) = (block.text for block in blocks(MANUAL) if block.text.startswith("models: {"))
+    shell.write("config/profiles/reminders-next.yaml", profile)
+    shell.write("config/profiles/reminders-light.yaml", re.sub(r"^models:.*\n(  .*\n)*", light, profile, flags=re.M))
+
+    assert "reminders-next" in page.run(shell, "reminders-next")
+    assert "reminders-light" in page.run(shell, "reminders-light")
+    assert f"{N_ROWS} pairs" in page.run(shell, replace={"eval:3": evaluations(stack)[1]})
+
+
+@runs(MANUAL, "Test the critic", "Measure quality with a judge")
+def test_the_critic_and_the_judge(page, shell):
+    assert "recall" in page.run(shell, "--live")
+    assert "win rate" in page.run(shell, "--batch may")
+    assert "real issues" in page.run(shell)
+
+
+@runs("config/prometheus/README.md", "Monitoring", "Alerts")
+def test_monitoring(page, shell):
+    assert "database" in page.run(shell, "curl", {"127.0.0.1:9464": METRICS})
+    page.run(shell, "LOGIN=", {"/etc/draftmill/operator": "/dev/null"})
+    assert "Judged by" in page.run(shell.cron, "judge")
+    assert "recall" in page.run(shell.cron, "--live")
+    page.run(shell.cron)
+
+
+@runs("config/mappings.md", "Mapping your own events")
+def test_try_a_mapping(page, stack, shell):
+    mapping = blocks("config/mappings.md")[0].text
+    replace_in(stack.config, "\nkafka:\n", f"\n{mapping}")
+    assert "INV-4105" in page.run(shell, "invoice-overdue.json")
+    event = shell.read("config/examples/invoice-overdue.json")
+    stack.produce("billing.public.invoices", event)
+    assert "INV-4105" in page.run(shell, replace={"kafka:9092": stack.brokers})
+
+
+@runs("config/models.md", "Choose models")
+def test_switch_to_gemini(page, shell):
+    page.run(shell)
+    shell("unset OPENAI_API_KEY")
+    assert "1 passed" in shell("draftmill try --profile payment-reminder --first 1 invoices.csv")

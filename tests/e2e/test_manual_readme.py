@@ -1,0 +1,63 @@
+"""The commands of README.md, from the first batch to an evaluation, and of the settings."""
+import csv
+import io
+import re
+
+from batch_sim import KEY, BatchSim
+from jobs import ends, job, send, wait_ended
+from manuals import blocks, runs
+
+N_ROWS = 8
+# Calls are old enough for a provider batch as soon as they are stored.
+GATHER_AT_ONCE = """
+    CREATE FUNCTION public.age() RETURNS trigger LANGUAGE plpgsql AS
+    $$ BEGIN new.queued_at = now() - interval '1 hour'; RETURN new; END $$;
+    CREATE TRIGGER age BEFORE INSERT ON draftmill.batch_call FOR EACH ROW EXECUTE FUNCTION public.age()"""
+
+
+@runs("README.md", "Your first batch")
+def test_your_first_batch(page, shell):
+    assert re.search(r"^5 tried: .* 0 invalid", page.run(shell, replace={"...": "test-key"}), re.M)
+
+    (profile,) = (block.text for block in blocks("README.md") if block.language == "yaml")
+    shell.write("config/profiles/reminders.yaml", profile)
+    assert "Pay online: https://" in shell("draftmill try --profile reminders --first 1 invoices.csv")
+
+
+@runs("README.md", "Running in production")
+def test_running_in_production(page, stack, shell):
+    shell(f"sed -i '{N_ROWS + 2},$d' invoices.csv; cp config/profiles/reminders{{,-v2}}.yaml")
+    shell.write("overdue.sql", "SELECT 'night-1' AS id, 'Dana Miller' AS customer, 58800 AS amount_cents, 'usd' AS currency, "
+                "'2026-11-16' AS due_date, 'dana@example.net' AS email, 'https://pay.example.com/i/1' AS pay_url")
+    stack.sql(GATHER_AT_ONCE)
+
+    with BatchSim(stack.model.url) as provider:
+        shell.log_in("postgres")
+        assert "up to date" in page.run(shell, "migrate")
+        shell.log_in("draftmill_worker")
+        page.run(shell, "topics")
+        worker = page.run(shell.start, "worker", DRAFTMILL_PROVIDERS_OPENAI_BASE_URL=f"{provider.url}/v1",
+                          OPENAI_API_KEY=KEY, TEST_SPEEDUP="100")
+
+        shell.log_in("draftmill_operator")
+        page.run(shell, "batch release", input="5\n" * N_ROWS)
+        page.run(shell, "export")
+        passed = {id for id, (outcome, _) in ends(stack).items() if outcome == "passed"}
+        assert {row["id"] for row in csv.DictReader(io.StringIO(shell.read("may.csv")))} == passed != set()
+
+        page.run(shell, "--batch-api")
+        assert list(ends(stack, "night-")) == ["night-1"] and provider.batches
+
+        assert "reminders-v2" in page.run(shell)
+        assert stack.sql("SELECT count(*) FROM draftmill.job WHERE starts_with(batch, 'eval:')") == [(N_ROWS,)]
+        assert worker.terminate() == 0
+
+
+@runs("config/settings.md", "Settings")
+def test_a_flag_and_a_variable_override_the_file(page, stack, shell):
+    shell.log_in("draftmill_worker")
+    for id, command in (("flag", "--kafka.brokers"), ("variable", "DRAFTMILL_KAFKA_BROKERS")):
+        worker = page.run(shell.start, command, {"kafka:9092": stack.brokers}, DRAFTMILL_KAFKA_BROKERS="nowhere:1")
+        send(stack, job(id))
+        wait_ended(stack, id)
+        assert worker.terminate() == 0

@@ -1,0 +1,115 @@
+"""manuals - extracts the code blocks of the manuals, so that tests run what people will paste.
+
+    @runs("config/batches.md", "Withdraw an output")
+    def test_withdraw(page, shell):
+        page.run(shell, replace={"order-1042": "email-1"})
+
+scripts/checks/manual reads these decorators from the sources. It reports each block of commands
+that no decorator claims, unless the paragraph after the block begins with MARK.
+"""
+import collections
+import functools
+import inspect
+import pathlib
+import re
+import subprocess
+import textwrap
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+MARK = "Not run by our tests"
+
+Block = collections.namedtuple("Block", "line heading language text is_marked")
+
+PART = re.compile(r"""
+      ^\#+\ (?P<heading>.*)
+    | ^\ *```(?P<language>\w*)\n (?P<fenced>(?s:.*?)) ^\ *```\n
+    | (?<=\n\n) (?P<indented>\ {4}.*\n (?:\n*\ {4}.*\n)*)""", re.M | re.X)
+# A block without a language is taken for commands, unless it begins like one of these.
+NOT_COMMANDS = re.compile(r"""
+      [{\["] | -\  | [\w.]+:\s       # JSON and YAML
+    | import\  | def\  | \w+\ =\     # Python
+    | location\                      # nginx
+    | \w+\ {2,}\w | .*\ -->\         # a table or a diagram
+    | (\w+=[^\s$]*\n)+\Z             # a file of environment variables""", re.X)
+
+
+def blocks(manual, heading=None):
+    """Returns the code blocks of a manual, or those directly under one of its headings."""
+    text, found, current = (ROOT / manual).read_text(encoding="utf-8"), [], None
+    for part in PART.finditer(text):
+        if part["heading"]:
+            current = part["heading"]
+        elif heading in (None, current):
+            is_marked = text[part.end():].lstrip().startswith(MARK)
+            found.append(Block(text.count("\n", 0, part.start()) + 1, current, part["language"],
+                               textwrap.dedent(part["fenced"] or part["indented"]), is_marked))
+    return found
+
+
+def has_commands(block):
+    return block.language in ("sh", "sql") if block.language else not NOT_COMMANDS.match(block.text)
+
+
+def commands(block):
+    """Splits a block into shell commands or SQL statements. Drops the output after a `$ ` prompt."""
+    text = block.text
+    if text.startswith("$ "):
+        text = "".join(re.findall(r"^\$ (.*\n)", text, re.M))
+    if block.language == "sql" or text.startswith("select "):
+        return [found.strip() for found in re.findall(r".*?;(?: *--[^\n]*)?$", text, re.M | re.S)]
+    found, command = [], ""
+    for line in text.splitlines(keepends=True):
+        command += line
+        syntax = subprocess.run(["bash", "-n"], input=command, text=True, capture_output=True)
+        if command.strip() and not syntax.stderr and not line.endswith("\\\n"):
+            found.append(command.strip())
+            command = ""
+    assert not command, f"line {block.line}: bash cannot parse {command}"
+    return found
+
+
+def claimed(manual, *places):
+    """Returns blocks of commands, in the order of the manual. A place is a heading, which stands
+    for the unmarked blocks directly under it, or else the beginning of a block."""
+    found = set()
+    for place in places:
+        here = [block for block in blocks(manual) if has_commands(block) and
+                (block.text.startswith(place) or block.heading == place and not block.is_marked)]
+        if not here:
+            raise LookupError(f'{manual} has no commands at "{place}"')
+        found.update(here)
+    return sorted(found)
+
+
+class Page:
+    """The commands that a test has yet to run, in the order of the manual."""
+
+    def __init__(self, manual, *places):
+        self.left = [command for block in claimed(manual, *places) for command in commands(block)]
+
+    def run(self, execute, through=None, replace=None, **options):
+        """Passes each command to `execute`, through the first that contains `through`, or else to
+        the end. `replace` maps placeholders to values. Returns the last command's result."""
+        ends = [n for n, command in enumerate(self.left, 1) if through is None or through in command]
+        assert ends, f"no command is left that contains {through}"
+        n = ends[0] if through else ends[-1]
+        now, self.left = self.left[:n], self.left[n:]
+        for placeholder, value in (replace or {}).items():
+            assert placeholder in "\n".join(now), f"{placeholder} is not in {now}"
+            now = [command.replace(placeholder, str(value)) for command in now]
+        return [execute(command, **options) for command in now][-1]
+
+
+def runs(manual, *places):
+    """Gives a test a Page as its first argument, and fails the test unless it runs all of it."""
+    def decorate(test):
+        @functools.wraps(test)
+        def checked(**fixtures):
+            page = Page(manual, *places)
+            test(page, **fixtures)
+            assert not page.left, f"the test did not run these commands of {manual}: {page.left}"
+
+        _, *fixtures = inspect.signature(test).parameters.values()
+        checked.__signature__ = inspect.Signature(fixtures)
+        return checked
+    return decorate
