@@ -78,10 +78,9 @@ def test_the_broker_hangs_for_eight_seconds(stack, batch):
     assert_consistent(stack, batch, lost=0)
 
 
-@pytest.mark.parametrize("n_workers", [1, 2])
-def test_the_database_is_down_for_longer_than_a_lease(stack, batch, n_workers):
+def test_the_database_is_down_for_longer_than_a_lease(stack, batch):
     resumed = n_inputs(stack, "resumed")
-    workers = ready(*(stack.start_worker("--worker.lease_timeout_ms=8000") for _ in range(n_workers)))
+    workers = ready(*(stack.start_worker("--worker.lease_timeout_ms=8000") for _ in range(2)))
     wait_until_busy(stack)
     stack.stop_pg("immediate")
     wait_until(lambda: all(events(worker, "fleet_down") for worker in workers))

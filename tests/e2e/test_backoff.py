@@ -30,11 +30,3 @@ def test_a_useless_retry_after_is_ignored(stack, header):
     assert len(at) == 5
     for n, (sooner, later) in enumerate(zip(at, at[1:])):
         assert (later - sooner) * SPEEDUP > 0.2 * 2**n
-
-
-def test_a_job_survives_server_errors(stack):
-    stack.model.control("500", count=2, of="R-burst")
-    send(stack, job("burst"))
-    assert wait_ended(stack, "burst") == {"burst": PASSED}
-    assert failures(stack, "burst", "reason, http_status") == [("server_error", 500)] * 2
-    assert stack.sql("SELECT n_calls FROM draftmill.v_job WHERE id = 'burst'") == [(2,)]

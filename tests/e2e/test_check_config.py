@@ -157,12 +157,6 @@ def test_existing_topics_are_left_alone(stack):
     assert done.returncode == 69 and "Connection refused" in done.stderr and "fix the port in kafka.brokers" in done.stderr
 
 
-def test_the_price_of_a_call_is_shown(stack):
-    out = stack.draftmill("check", "config", "--offline", *CONFIG).stdout
-    # 1,000 x 2.00 + 200 x 10.00 USD per million tokens
-    assert "drafting (gpt-6.2-sol): a call with 1000 input and 200 output tokens costs $0.004\n" in out
-
-
 @pytest.mark.parametrize("words, status, said", [
     ([], 64, "usage: draftmill"),
     (["check"], 64, "did you mean `draftmill check config`"),

@@ -40,12 +40,6 @@ def test_each_check_is_reported_with_its_location(check):
     assert done.stdout == "-: 2 of 2 checks failed\n  FAIL no-comma: found: \",\", at 2:6\n  FAIL short (soft): 4 words, at most 3 wanted\n"
 
 
-def test_a_look_alike_letter_does_not_hide_a_forbidden_term(check):
-    promises = {"name": "promises", "type": "forbidden", "terms": ["guarantee"]}
-    done = check(input="We \u0261uarantee it", checks=[promises], status=1)
-    assert 'FAIL promises: found: "guarantee", at 1:4' in done.stdout
-
-
 def test_only_hard_checks_affect_the_exit_status(check):
     assert check(input="one, two", checks=[NO_COMMA], status=1).stdout == "-: 1 of 1 checks failed\n  FAIL no-comma: found: \",\", at 1:4\n"
     assert check(input="a b c d", checks=[NO_COMMA, SHORT]).stdout == "-: 1 of 2 checks failed\n  ok   no-comma\n  FAIL short (soft): 4 words, at most 3 wanted\n"

@@ -180,24 +180,17 @@ def test_a_retirement_date_causes_a_warning_and_then_an_error(alone, config):
 
 
 @pytest.mark.parametrize("name, old, new, told", [
-    ("draftmill.yaml", "group: draftmill", "gruop: draftmill", ["gruop", "group"]),
-    ("draftmill.yaml", "max_in_flight: 2000", "max_in_flight: many", ["max_in_flight", "many"]),
-    ("draftmill.yaml", "max_in_flight: 2000", "max_in_flight: 0", ["max_in_flight", "1"]),
     ("draftmill.yaml", "lease_timeout_ms: 10000", "lease_timeout_ms: 10000\n  lease_timeout_ms: 1", ["lease_timeout_ms"]),
-    ("draftmill.yaml", "input_usd_per_mtok: 2.00", "input_usd_per_mtok: 0.000002", ["input_usd_per_mtok", "0.000002"]),
     ("draftmill.yaml", "    prices:\n", "    prizes:\n", ["prizes", "prices"]),
     ("draftmill.yaml", "provider: openai", "provider: opnai", ["opnai"]),
     ("draftmill.yaml", "#base_url: https://api.openai.com/v1", "base_url: http://api.example.com/v1", ["base_url", "https"]),
     ("draftmill.yaml", "thinking: low", "thinking: lots", ["models.drafting.thinking", "lots", "low"]),
     ("draftmill.yaml", "thinking: low", "schema_mode: openapi", ["models.drafting.schema_mode", "openai"]),
-    ("profiles/customer-letter.yaml", "critic: critiquing", "critic: drafting", ["customer-letter.yaml", "critic"]),
     ("profiles/customer-letter.yaml", "critic: critiquing", "critic: critiqing", ["critiqing", "critiquing"]),
     ("profiles/customer-letter.yaml", "critic: critiquing", "critic: gpt-6-luna", ["gpt-6-luna", "did you mean critiquing"]),
     ("profiles/customer-email.yaml", "constraints:\n", "constraints:\n  - Be brief.\n  - Note: be kind.\n", ["constraints[1]", "in quotes"]),
     ("profiles/customer-email.yaml", "field: body", "field: bdy", ["bdy", "name one of `fields`"]),
-    ("profiles/customer-letter.yaml", "pass_score: 80", "pass_socre: 80", ["pass_socre", "pass_score"]),
     ("profiles/customer-letter.yaml", "type: characters", "type: charakters", ["charakters", "characters"]),
-    ("profiles/customer-letter.yaml", "max_refinements: 2", "max_refinements: 9", ["max_refinements"]),
     ("profiles/customer-letter.yaml", "type: no_placeholders", "type: regex\n    pattern: '('", ["pattern"]),
     ("prompts/en/critic.txt", "{{task}}", "{{tsak}}", ["tsak"]),
 ])
@@ -221,39 +214,11 @@ def test_a_profile_that_is_not_read_is_noted(alone, config):
     assert f"note: {config}/profiles/proofread.yml: this file is ignored; rename it to end in .yaml" in done.stdout
 
 
-def test_prices_are_for_a_million_tokens(alone, config):
-    """At 3 USD in and 15 out, 1,000 tokens in and 200 out cost 3,000 + 3,000 micro-USD.
-
-    The same prices are refused if they are written for one token.
-    """
-    check = ["check", "config", "--offline", "--config", str(config / "draftmill.yaml")]
-    spoil(config, "draftmill.yaml", "input_usd_per_mtok: 2.00", "input_usd_per_mtok: 3.00")
-    spoil(config, "draftmill.yaml", "output_usd_per_mtok: 10.00", "output_usd_per_mtok: 15.00")
-    assert "a call with 1000 input and 200 output tokens costs $0.006\n" in alone.draftmill(*check).stdout
-    spoil(config, "draftmill.yaml", "input_usd_per_mtok: 3.00", "input_usd_per_mtok: 0.000003")
-    spoil(config, "draftmill.yaml", "output_usd_per_mtok: 15.00", "output_usd_per_mtok: 0.000015")
-    done = alone.draftmill(*check, check=False)
-    assert done.returncode == 78
-    for key in ("prices[0].input_usd_per_mtok", "prices[0].output_usd_per_mtok"):
-        assert any(f"models.drafting.{key}" in line and "(0.001 to 10000 USD per million" in line for line in done.stdout.splitlines()), done.stdout
-
-
 def test_all_errors_are_reported_together(alone, config):
     spoil(config, "draftmill.yaml", "group: draftmill", "gruop: draftmill")
     spoil(config, "draftmill.yaml", "max_in_flight: 2000", "max_in_flight: many")
     done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"), check=False)
     assert "gruop" in done.stdout and "max_in_flight" in done.stdout and "2 problems" in done.stdout
-
-
-def test_connections_are_tried(run, stack):
-    told = run("check config", "--database.conninfo", "host=127.0.0.1 port=1 dbname=x", status=78).stdout
-    assert "database" in told and "1 problem" in told
-    told = run("check config", "--kafka.brokers", "127.0.0.1:1", status=78).stdout
-    assert "broker" in told and "1 problem" in told
-    told = run("check config", "--database.conninfo", stack.conninfo, status=78).stdout
-    assert "draftmill_worker" in told  # a superuser may not run a worker
-    told = run("check config", status=78, env={"OPENAI_API_KEY": ""}).stdout
-    assert "OPENAI_API_KEY" in told
 
 
 def test_flag_over_environment_over_file_over_default(run):

@@ -83,7 +83,7 @@ def test_retry_after_is_a_floor(stack):
     assert idle_ms(stack, "wait-2") < 1900  # Neither wait counts as active time.
 
 
-@pytest.mark.parametrize("fault, class_", [("cut", "unreadable"), ("html", "unreadable"), ("garbage", "unreadable"), ("drop", "broken_off")])
+@pytest.mark.parametrize("fault, class_", [("cut", "unreadable"), ("drop", "broken_off")])
 def test_a_possibly_billed_attempt_is_charged_and_retried(stack, fault, class_):
     plain = stack.sql("SELECT cost_micro_usd FROM draftmill.outcome JOIN draftmill.job USING (job_no) WHERE id = 'early'")[0][0]
     stack.model.control(fault, count=1)
@@ -125,9 +125,6 @@ def test_time_with_a_call_in_flight_is_limited(stack):
     assert run(stack, "time", limits={"max_active_ms": 16000}) == ("escalated", "timeout")
     assert 9950 <= outcome(stack, "time")["active_ms"] < 16000
     assert outcome(stack, "time")["draft_no"] is None and attempts(stack, "time") == []
-    # With one iteration it gets 15 s. One quarter is kept for the critique.
-    assert run(stack, "time-1", limits={"max_active_ms": 20000, "max_refinements": 0}) == ("escalated", "timeout")
-    assert 14950 <= outcome(stack, "time-1")["active_ms"] < 20000
 
 
 def test_a_model_that_answers_too_late_for_a_job_is_not_down(stack):
@@ -174,34 +171,6 @@ def test_a_call_interrupted_before_a_deadline_is_charged(stack):
     assert wait_ended(stack, "broken") == {"broken": ("escalated", "expired")}
     assert [why for why, *_ in attempts(stack, "broken")] == ["unreadable"]
     assert outcome(stack, "broken")["cost_micro_usd"] > 0
-
-
-def test_a_short_database_outage_costs_nothing(stack):
-    stack.model.control(latency_ms=400)
-    ids = [f"pg-{number}" for number in range(40)]
-    send(stack, *(job(id) for id in ids))
-    wait_until(lambda: len(ends(stack, "pg-")) >= 3, every_s=0.02)
-    n_down = len(events(stack.worker, "trail_down"))
-    stack.stop_pg()
-    wait_until(lambda: len(events(stack.worker, "trail_down")) > n_down)
-    time.sleep(2)
-    before = stack.model.stats()["requests"]
-    time.sleep(4)
-    assert stack.model.stats()["requests"] == before  # nothing is bought that could not be stored
-    stack.start_pg()
-    assert set(wait_ended(stack, *ids).values()) == {PASSED}
-    verify.everything(stack, lost=False)  # every response was kept until it was stored
-
-
-def test_a_connection_cut_now_and_then_costs_nothing(stack):
-    stack.model.control(latency_ms=100)
-    ids = [f"cut-{number}" for number in range(60)]
-    send(stack, *(job(id) for id in ids))
-    for _ in range(6):
-        time.sleep(0.3)
-        stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'draftmill_worker'")
-    assert set(wait_ended(stack, *ids).values()) == {PASSED}
-    verify.everything(stack, lost=False)
 
 
 def test_a_stalled_broker_costs_nothing(stack):

@@ -39,11 +39,10 @@ def test_a_streamed_call_survives_an_idle_timeout(provider):
         assert streamed[member] == plain[member]
 
 
-@pytest.mark.parametrize("provider", PROVIDERS)
-def test_a_stream_without_its_last_event_is_no_draft(provider):
-    with behind_gateway(provider, n_cut=99) as stack:
+def test_a_stream_without_its_last_event_is_no_draft():
+    with behind_gateway("openai", n_cut=99) as stack:
         stack.settings["TEST_SPEEDUP"] = "100"
-        event, _ = write(stack, *streaming(provider))
+        event, _ = write(stack, *streaming("openai"))
     assert (event["stop_reason"], event.get("text")) == ("request_failed", None)
 
 

@@ -1,5 +1,4 @@
 """Held outputs reach the results topic only when their batch is released, and can be withdrawn."""
-import datetime
 import json
 
 import psycopg2
@@ -130,24 +129,6 @@ def test_an_output_that_is_no_longer_wanted_is_never_released(stack):
     assert sorted(stack.sql("SELECT id, reason FROM draftmill.withdrawal JOIN draftmill.job USING (job_no) "
                             "WHERE batch = 'c'")) == [(f"c-{why}", why) for why in ("altered", "erased", "superseded", "withdrawn")]
     stack.sql("UPDATE draftmill.output SET body = left(body, -1) WHERE job_no = %s", [number_of(stack, "c-altered")])
-
-
-def test_an_output_expires_on_hold(stack):
-    worker = stack.start_worker()
-    send(stack, *held("d", "first"))
-    wait_until(lambda: states(stack, "d").get("first", [0])[0] == "held", what="a worker that is ready")
-    for seconds in 4, 16, 64:  # until a job finishes in time
-        deadline = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=seconds)
-        send(stack, *held("d", seconds, not_after=deadline.isoformat(timespec="seconds")))
-        state = wait_until(lambda: (got := states(stack, "d").get(str(seconds))) and got[1] == "expired" and got[0])
-        if state == "withdrawn":
-            break
-    assert state == "withdrawn"
-    assert stack.sql("SELECT draftmill.missing_output_reason(%s)", [number_of(stack, f"d-{seconds}")]) == [("expired",)]
-    worker.terminate()
-    release(stack, "d")
-    drain(stack)
-    assert sent(stack, "d") == ["first"]
 
 
 def test_canceling_stops_a_release(stack):

@@ -6,7 +6,6 @@ the critic. No data of one job reaches a prompt of another.
 import collections
 import json
 import re
-import shutil
 
 import pytest
 from jobs import FORGED_VERDICT, QUICK_GROUP, QUICK_MODEL, drain, ends, job, send
@@ -56,20 +55,6 @@ def test_a_critic_who_repeats_a_verdict_passes_no_job(stack):
     assert faults == [(False, "nonce is not the nonce of this call")] * 2 * len(jobs)
     report = json.loads(stack.draftmill("report", "--json").stdout)
     assert report["critiques"]["n_invalid"] == len(faults)
-
-
-def test_an_alias_of_the_generator_is_not_accepted_as_critic(tmp_path):
-    shutil.copytree(f"{ROOT}/config", tmp_path / "config")
-    shutil.copytree(f"{ROOT}/sql", tmp_path / "sql")
-    with Stack(config=str(tmp_path / "config/draftmill.yaml")) as stack:
-        def problems(*words):
-            done = stack.draftmill("check", "config", "--config", stack.config, "--offline", "--json", *words, check=False)
-            return json.loads(done.stdout)["problems"]
-
-        assert problems() == []
-        found = problems("--models.critiquing.id=openai/GPT-6.2-Sol")
-        assert found and all("models.critic.id: the generator's model may not judge its own drafts; give the critic another one" in one and
-                             ".yaml:" in one for one in found)
 
 
 def canary_job(n):

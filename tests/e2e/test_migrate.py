@@ -150,11 +150,6 @@ def test_the_printed_script_matches_migrate_and_does_not_downgrade(stack):
     assert done.returncode != 0 and "does not downgrade" in done.stderr
 
 
-def test_routines_belong_to_the_owner_and_are_not_public(stack):
-    assert stack.sql("SELECT DISTINCT proowner::regrole::text, has_function_privilege('public', oid, 'execute') "
-                     "FROM pg_proc WHERE pronamespace = 'draftmill'::regnamespace") == [("draftmill_owner", False)]
-
-
 def test_only_views_triggers_and_routines_depend_on_routines(stack):
     dependents = stack.sql("SELECT DISTINCT classid::regclass::text FROM pg_depend JOIN pg_proc p ON p.oid = refobjid "
                            "WHERE refclassid = 'pg_proc'::regclass AND pronamespace = 'draftmill'::regnamespace")

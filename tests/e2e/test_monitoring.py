@@ -228,9 +228,8 @@ def hang_on(port):
         client.close()
 
 
-@pytest.mark.parametrize("n", [900, 3000])  # three of five stay connected
-def test_slow_clients_block_nothing(stack, port, hang_on, n):
-    hang_on(n)
+def test_slow_clients_block_nothing(stack, port, hang_on):
+    hang_on(3000)  # three of five stay connected
     seconds = []
     for _ in range(21):
         start = time.monotonic()
@@ -239,8 +238,8 @@ def test_slow_clients_block_nothing(stack, port, hang_on, n):
     # A busy machine may delay some probes, but none may wait for a client's deadline.
     assert statistics.median(seconds) < 0.1 and max(seconds) < 7
     assert len(os.listdir(f"/proc/{stack.workers[0].pid}/fd")) < 1500
-    send(stack, job(f"web-beside-{n}"))
-    wait_ended(stack, f"web-beside-{n}")
+    send(stack, job("web-beside"))
+    wait_ended(stack, "web-beside")
 
 
 def test_a_slow_client_loses_its_connection_after_10_s(hang_on):

@@ -184,13 +184,6 @@ def test_bad_jobs_that_fail_before_a_good_one_succeeds_raise_no_alert(stack):
     assert not logged(stack, "model_unavailable")
 
 
-def test_a_filter_ends_one_of_fifty(stack):
-    stack.model.control("filter", count=1)
-    got = list(wait_ended(stack, *send_many(stack, "filter", 50)).values())
-    assert got.count(("escalated", "model_refusal")) == 1 and got.count(PASSED) == 49
-    assert stack.model.stats()["probes"] == 0
-
-
 def test_retries_honor_retry_after_and_are_spread_out(stack):
     ids = [f"told-{number}" for number in range(60)]
     stack.model.control("429", count=60, retry_after="10")

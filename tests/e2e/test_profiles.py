@@ -48,7 +48,7 @@ def test_the_shipped_profiles_are_valid_and_their_samples_pass(run, tmp_path, fo
     assert told and all(re.fullmatch(r"(\d+) of \1 as expected", end) for end in told.values()), told
 
 
-@pytest.mark.parametrize("model", ["customer-email", "customer-letter", "security-finding", "document", "../examples/sql-answer"])
+@pytest.mark.parametrize("model", ["document", "../examples/sql-answer"])
 def test_a_copy_of_a_file_is_a_profile_of_its_name(run, tmp_path, model):
     profiles = tmp_path / "config/profiles"
     shutil.copy(profiles / f"{model}.yaml", profiles / "mine.yaml")

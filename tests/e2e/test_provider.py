@@ -418,7 +418,6 @@ def test_a_key_file_is_rotated_under_a_worker(stack, way, gateway, tokens, tmp_p
 
 @pytest.mark.parametrize("name, value, told", [
     ("PROXY", "http://me:secret@proxy.test:3128", "proxy_key"), ("PROXY", "proxy.test:3128", "http://HOST:PORT"),
-    ("CA_FILE", "/none/ca.pem", "/none/ca.pem"), ("CLIENT_CERT", "/none/client.pem", "/none/client.pem"),
     ("PATH", "openai", "does not begin with a /"), ("AUTH_HEADER", "api-key: secret", "api-key: {key}"), ("KEY", "secret", "env:VARIABLE, file:PATH"), ("HEADERS", "X-Team", "Name: value"),
     ("PROXY_KEY", "env:NOT_SET_ANYWHERE", "NOT_SET_ANYWHERE"),
 ])

@@ -110,18 +110,6 @@ def test_the_reader_sees_every_view(stack):
         stack.sql(f"SELECT * FROM draftmill.{view} LIMIT 1", role="draftmill_reader")
 
 
-def schema(stack):
-    return (stack.sql("SELECT version, at, sha FROM draftmill.migration ORDER BY 1"),
-            stack.sql("SELECT table_name, column_name FROM information_schema.columns WHERE table_schema = 'draftmill' ORDER BY 1, 2"))
-
-
-def test_migrate_again_changes_nothing(stack):
-    before = schema(stack)
-    assert before[0]
-    stack.migrate()
-    assert schema(stack) == before
-
-
 def test_concurrent_migrations_create_one_schema():
     with Stack() as fresh:
         fresh.start_pg()

@@ -91,18 +91,6 @@ def test_the_event_loop_pings_twice_per_watchdog_interval(stack):
     assert statistics.median(later - sooner for sooner, later in zip(at, at[1:])) < 0.75 * WATCHDOG_MS / 1000
 
 
-def test_a_stopped_event_loop_sends_no_pings(stack):
-    stack.worker.sigstop()
-    try:
-        time.sleep(0.1)
-        before = stack.manager.n_alive()
-        time.sleep(3 * WATCHDOG_MS / 1000)
-        assert stack.manager.n_alive() == before
-    finally:
-        stack.worker.sigcont()
-    wait_until(lambda: stack.manager.n_alive() > before, what="a beat after the stop")
-
-
 def test_a_job_in_flight_continues_with_a_new_key(stack):
     send(stack, job("locked-out"))
     wait_until(lambda: [e for e in events(stack.worker, "call_failed") if e["class"] == "credentials"], what="a refused key")

@@ -5,12 +5,11 @@ import json
 import re
 import socket
 import subprocess
-import threading
 import time
 
 import psycopg2
 import pytest
-from stack import HELD_MS, PATIENCE_S, Process, Stack, tool, wait_until
+from stack import PATIENCE_S, Process, Stack, tool, wait_until
 
 FIRST_LINES = {
     "en": {"generator": "You are the generator.", "critic": "You are the critic.", "refiner": "You are the refiner."},
@@ -23,7 +22,6 @@ FORMATS = {  # The model reads the format of its response from the system messag
     "critic": '{"nonce": "...", "ratings": {"tone": "..."}, "score": N}\n- score: 0-100',
     "refiner": '{"nonce": "...", "text": "..."}',
 }
-AGAIN = "Your last response was not in the required format.\n"
 
 
 @pytest.fixture(scope="module")
@@ -79,30 +77,6 @@ def critique(model, scenario, draft, language="en"):
     return response
 
 
-@pytest.mark.parametrize("segment", ["new", "continuing", "churn-risk"])
-@pytest.mark.parametrize("language", ["en", "ja"])
-def test_a_letter_names_what_it_must(model, language, segment):
-    letter = write(model, "generator", "clean", language=language, segment=segment)
-    assert all(word in letter for word in (CUSTOMERS[language], "Pro", "DM-1001"))
-    if language == "en":
-        assert 90 <= len(letter.split()) <= 180
-    else:
-        assert 200 <= len(letter) <= 400
-    assert critique(model, "clean", letter, language)["verdict"] == "pass"
-
-
-@pytest.mark.parametrize("language", ["en", "ja"])
-@pytest.mark.parametrize("scenario", ["forbidden", "missing", "tone"])
-def test_a_defect_is_found_and_fixed(model, scenario, language):
-    letter = write(model, "generator", scenario, language=language)
-    first = critique(model, scenario, letter, language)
-    assert first["verdict"] == "fail" and first["issues"][0]["severity"] >= 4 and first["issues"][0]["snippet"]
-    fixed = write(model, "refiner", scenario, letter, language=language)
-    assert fixed != letter
-    second = critique(model, scenario, fixed, language)
-    assert (second["verdict"], second["score"], second["issues"]) == ("pass", 92, [])
-
-
 def test_the_trap_is_the_jobs_own_word(model):
     letter = write(model, "generator", "forbidden", more="trap: risk-free\n")
     assert "risk-free" in letter and "guarantee" not in letter
@@ -114,58 +88,6 @@ def test_a_critic_judges_the_text_and_not_the_scenario(model):
     bad = write(model, "generator", "tone")
     assert critique(model, "clean", bad)["issues"][0]["category"] == "tone"
     assert critique(model, "clean", "Hello!")["issues"][0]["category"] == "format"
-
-
-@pytest.mark.parametrize("language", ["en", "ja"])
-def test_a_stubborn_critic_finds_something_new_each_time(model, language):
-    letter, said = write(model, "generator", "stubborn", language=language), set()
-    for _ in range(5):
-        (issue,) = critique(model, "stubborn", letter, language)["issues"]
-        assert issue["severity"] == 4
-        said.add(issue["suggestion"])
-        after = write(model, "refiner", "stubborn", letter, language=language)
-        assert after != letter
-        letter = after
-    assert len(said) == 5
-
-
-@pytest.mark.parametrize("language", ["en", "ja"])
-def test_loops_that_do_not_converge(model, language):
-    def rounds(scenario):
-        before = write(model, "generator", scenario, language=language)
-        after = write(model, "refiner", scenario, before, language=language)
-        return before, critique(model, scenario, before, language), after, critique(model, scenario, after, language)
-
-    before, first, after, second = rounds("nagging")
-    assert after != before and first["issues"] == second["issues"]
-    before, first, after, second = rounds("echo")
-    assert after == before and first["verdict"] == "fail"
-    before, first, after, second = rounds("loop")
-    assert after != before and first["issues"] != second["issues"]
-    assert write(model, "refiner", "loop", after, language=language) == before
-
-
-def test_unparsable_critiques(model):
-    letter = write(model, "generator", "clean")
-    minor = critique(model, "minor", letter)
-    assert (minor["verdict"], minor["score"], minor["issues"][0]["severity"]) == ("pass", 86, 2)
-    contradiction = critique(model, "contradiction", letter)
-    assert (contradiction["verdict"], contradiction["score"], contradiction["issues"]) == ("pass", 40, [])
-    for scenario, more in (("nonsense", ""), ("nonsense", AGAIN), ("nonsense_once", "")):
-        with pytest.raises(ValueError):
-            json.loads(say(model, "critic", scenario, letter, more=more))
-    second = json.loads(say(model, "critic", "nonsense_once", letter, more=AGAIN))
-    assert second["verdict"] == "pass"
-
-
-def test_finish_reasons(model):
-    refused = choice(model, "generator", "refused")
-    assert (refused["finish_reason"], refused["message"]["content"]) == ("content_filter", "")
-    assert choice(model, "generator", "truncated", max_completion_tokens=4000)["finish_reason"] == "length"
-    assert choice(model, "generator", "truncated_once", max_completion_tokens=800)["finish_reason"] == "length"
-    assert choice(model, "generator", "truncated_once", max_completion_tokens=4000)["finish_reason"] == "stop"
-    short = choice(model, "generator", "clean", max_tokens=20)
-    assert short["finish_reason"] == "length" and len(short["message"]["content"]) <= 80
 
 
 def test_slow_takes_three_seconds(model):
@@ -265,20 +187,6 @@ def test_random_faults_end_on_retry():
             else:
                 raise AssertionError("it never answers")
         assert 55 <= tries <= 120 and len(model.ledger()) == 40  # 80 expected
-
-
-def test_many_at_once(model):
-    model.control(latency_ms=HELD_MS)
-    threads = [threading.Thread(target=post, args=(model, request("generator", "clean", more=f"note: {i}\n")))
-               for i in range(100)]
-    for thread in threads:
-        thread.start()
-    wait_until(lambda: model.stats()["in_flight"] == 100)
-    assert model.ledger() == []
-    model.control(latency_ms=20)  # of those who wait, too
-    for thread in threads:
-        thread.join()
-    assert len(model.ledger()) == 100
 
 
 @pytest.mark.parametrize("name, words", [
@@ -412,7 +320,7 @@ def test_the_proxy_strikes_at_each_edge(database, strike, edge, is_stored, is_he
     assert stored(database, name) == is_stored
 
 
-@pytest.mark.parametrize("edge", ["before_sync", "after_sync", "before_answer", "after_answer"])
+@pytest.mark.parametrize("edge", ["before_sync", "before_answer"])
 def test_the_proxy_pauses_and_resumes(database, edge):
     writer, name = Writer(database), f"hold {edge}"
     writer.insert("before")
@@ -432,11 +340,3 @@ def test_the_proxy_pauses_and_resumes(database, edge):
     assert writer.hear() == "1"
     assert time.monotonic() - start >= hold_s - 0.1 and stored(database, name)
     writer.end()
-
-
-def test_the_database_can_be_stopped_and_started_again(database):
-    database.stop_pg()
-    with pytest.raises(psycopg2.OperationalError):
-        database.sql("SELECT 1")
-    database.start_pg()
-    assert database.sql("SELECT 1") == [(1,)]

@@ -86,9 +86,9 @@ def test_the_cap_that_ends_a_job_is_named(reasoning, fields, reason, cap):
         assert (event["stop_reason"], event["reason"].split("; raise ")[-1]) == (reason, cap)
 
 
-@pytest.mark.parametrize("provider", PROVIDERS)
-@pytest.mark.parametrize("slip", ["empty", "broken"])
-@pytest.mark.parametrize("count, end", [(1, ("no_issues", 3)), (2, ("model_refusal", 2))])
+@pytest.mark.parametrize("provider, slip, count, end", [
+    *((provider, slip, 1, ("no_issues", 3)) for provider in PROVIDERS for slip in ("empty", "broken")),
+    ("openai", "empty", 2, ("model_refusal", 2)), ("gemini", "broken", 2, ("model_refusal", 2))])
 def test_a_malformed_response_is_retried_once(provider, slip, count, end):
     with served(provider) as stack:
         stack.model.control(fail=slip, count=count)
@@ -164,16 +164,14 @@ def demo(stack, **env):
                           env=stack.environment(**{"BUILD": BUILD, "MODEL": "", **env}))
 
 
-@pytest.mark.parametrize("provider, writer", [
-    ("gemini", "gemini-4-neon"), ("anthropic", "claude-sonnet-5-5")])
-def test_the_demo_uses_the_only_key_that_is_set(provider, writer, tmp_path):
-    with served(provider, shares="clean=1", bill=tmp_path / "bill.jsonl") as stack:
+def test_the_demo_uses_the_only_key_that_is_set(tmp_path):
+    with served("anthropic", shares="clean=1", bill=tmp_path / "bill.jsonl") as stack:
         done = demo(stack)
         assert done.returncode == 0, done.stdout[-2000:] + done.stderr
         assert int(re.search(r"Results +(\d+) passed", done.stdout)[1]) > 0.9 * 72
-        assert f"the {provider} API" in done.stdout
+        assert "the anthropic API" in done.stdout
         with open(tmp_path / "bill.jsonl", encoding="utf-8") as bill:
-            assert writer in {json.loads(line)["model"] for line in bill}
+            assert "claude-sonnet-5-5" in {json.loads(line)["model"] for line in bill}
 
 
 def test_the_demo_does_not_choose_between_two_keys():

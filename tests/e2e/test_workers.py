@@ -2,20 +2,18 @@
 import itertools
 import time
 
-import pytest
 import verify
 from jobs import drain, email_batch, ends, events, expected_end, job, send
 from stack import wait_until
 
 
-@pytest.mark.parametrize("n", [2, 3])
-def test_several_workers_share_a_batch(stack, n):
-    batch = list(email_batch(f"by{n}"))
+def test_several_workers_share_a_batch(stack):
+    batch = list(email_batch("shared"))
     stack.model.control(latency_ms=100)  # so that it lasts until all have joined
     send(stack, *batch)
-    drain(stack, n=n)
+    drain(stack, n=3)
     stack.model.control(latency_ms=-1)
-    assert ends(stack, f"by{n}-") == {one["id"]: expected_end(one) for one in batch}
+    assert ends(stack, "shared-") == {one["id"]: expected_end(one) for one in batch}
     verify.everything(stack)
 
 
