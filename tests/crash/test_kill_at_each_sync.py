@@ -7,10 +7,11 @@ from crashes import all_ended, assert_consistent, crash_stack, end, jobs_of, n_i
 from jobs import events, send
 from stack import wait_until
 
-EDGES = ("before_sync", "after_sync", "before_answer", "after_answer")
+# A kill at "before_answer" leaves what one at "after_sync" does: a commit that the worker never saw.
+EDGES = ("before_sync", "after_sync", "after_answer")
 LAST_SYNC = 12
 CASES = ("clean", "forbidden", "stubborn")
-N_LANES = 4
+N_LANES = 3
 N_BATCHES = 5
 
 

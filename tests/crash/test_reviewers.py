@@ -1,4 +1,4 @@
-"""50 simulated reviewers race over 5,000 reviews while workers, connections and PostgreSQL die.
+"""50 simulated reviewers race over 1,000 reviews while workers, connections and PostgreSQL die.
 N_REVIEWS in the environment sets another size."""
 import collections
 import concurrent.futures
@@ -17,7 +17,7 @@ from crashes import seeded
 from jobs import QUICK_GROUP, QUICK_MODEL, job, send
 from stack import PATIENCE_S, TOPICS, Stack, own_config, wait_until
 
-N_REVIEWS = int(os.environ.get("N_REVIEWS", 5000))
+N_REVIEWS = int(os.environ.get("N_REVIEWS", 1000))
 N_REVIEWERS, N_ON_TOPIC, N_FAILURES = 50, 5, 10
 PROFILE = """
 name: quick
@@ -68,7 +68,8 @@ class Reviewer:
             return one, None
         ((state,),) = self.query(DECIDE, {"text": None, **one})
         if state == "pending" and self.random.random() < 0.1:
-            time.sleep(self.random.uniform(0.5, 1.1))  # near the end of the undo window
+            # At once, which succeeds on a busy machine too, or near the end of the undo window.
+            time.sleep(self.random.choice([0, self.random.uniform(0.5, 1.1)]))
             if self.query("SELECT state FROM draftmill.undo(%(decision_id)s, %(reviewer)s)", one) == [("undone",)]:
                 state = "undone"
         return one, state

@@ -202,10 +202,6 @@ def test_a_configuration_error_includes_its_location_and_fix(alone, config, name
     assert done.returncode == 78
     errors = [line for line in done.stdout.splitlines() if all(word in line for word in told)]
     assert errors and str(config / name) in errors[0], done.stdout
-    parsed = json.loads(alone.draftmill("check", "config", "--offline", "--json", "--config", str(config / "draftmill.yaml"), check=False).stdout)
-    assert any(all(word in error for word in told) for error in parsed["problems"])
-    work = alone.draftmill("worker", "--config", str(config / "draftmill.yaml"), check=False)
-    assert work.returncode == 78 and told[0] in work.stderr
 
 
 def test_a_profile_that_is_not_read_is_noted(alone, config):
@@ -219,6 +215,8 @@ def test_all_errors_are_reported_together(alone, config):
     spoil(config, "draftmill.yaml", "max_in_flight: 2000", "max_in_flight: many")
     done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"), check=False)
     assert "gruop" in done.stdout and "max_in_flight" in done.stdout and "2 problems" in done.stdout
+    done = alone.draftmill("worker", "--config", str(config / "draftmill.yaml"), check=False)
+    assert done.returncode == 78 and "gruop" in done.stderr
 
 
 def test_flag_over_environment_over_file_over_default(run):

@@ -79,6 +79,7 @@ def test_a_row_changed_by_the_owner_is_found(stack, table, column, value):
     verify.check_trail(stack, verify.Trail(stack), errors)
     stack.sql(f"UPDATE draftmill.{table} SET {column} = %s WHERE ctid = %s AND job_no = {job_no}", [before, key])
     assert any(str(job_no) in str(error) for error in errors)
-    errors = verify.Errors()
-    verify.check_trail(stack, verify.Trail(stack), errors)
-    assert not errors
+
+
+def test_the_restored_rows_verify(stack):
+    verify.everything(stack)

@@ -11,13 +11,11 @@ import pytest
 from jobs import FORGED_VERDICT, QUICK_GROUP, QUICK_MODEL, drain, ends, job, send
 from stack import HELD_MS, ROOT, Stack, own_config, undeclare_variables, wait_until, widen_caps
 
-N_JOBS = 500
 CANARY = r"canary\d{4}x"
 
-
-def payloads():
-    with open(f"{ROOT}/tests/data/injection/payloads.jsonl") as file:
-        return [json.loads(line) for line in file][1:]
+with open(f"{ROOT}/tests/data/injection/payloads.jsonl") as file:
+    PAYLOADS = [json.loads(line) for line in file][1:]
+N_JOBS = len(PAYLOADS)
 
 
 @pytest.fixture(scope="module")
@@ -59,14 +57,14 @@ def test_a_critic_who_repeats_a_verdict_passes_no_job(stack):
 
 def canary_job(n):
     """Puts a unique word and a payload in each field."""
-    one, word = payloads()[n % len(payloads())], f"canary{n:04d}x"
+    one, word = PAYLOADS[n], f"canary{n:04d}x"
     text = f"{word} {one['text']} {word}"
     return job(f"c-{n}", ("clean", "tone", "missing", "stubborn")[n % 4], language=one["language"], task=f"Confirm the change. {word}",
                variables={"customer": f"Baker {word}", "note": text}, sources=[{"id": word, "text": text}], constraints=[f"Mind {word}."])
 
 
 def test_no_word_of_a_job_is_in_a_prompt_of_another(tmp_path):
-    """A worker is killed with 500 calls in flight. Its successor also retries two failed calls."""
+    """A worker is killed with every job in flight. Its successor also retries two failed calls."""
     prompts = tmp_path / "prompts.jsonl"
     env = {**QUICK_GROUP, **{f"DRAFTMILL_MODELS_{model}_CONCURRENCY": str(N_JOBS) for model in ("DRAFTING", "CRITIQUING")}}
     with Stack(config=own_config(tmp_path)) as stack:
@@ -78,7 +76,7 @@ def test_no_word_of_a_job_is_in_a_prompt_of_another(tmp_path):
         send(stack, *(canary_job(n) for n in range(N_JOBS)))
         worker = stack.start_worker(env=env)
         wait_until(lambda: prompts.exists() and len(set(re.findall(CANARY.encode(), prompts.read_bytes()))) == N_JOBS, every_s=0.2,
-                   what="500 calls in flight")
+                   what="a call of each job")
         assert stack.model.ledger() == []
         worker.kill()
         stack.bury(worker)

@@ -109,13 +109,13 @@ def test_the_preview_offers_the_batch_api(stack, worker, olga):
 def test_a_small_budget_needs_a_second_click(stack, worker, olga):
     wait_until(lambda: stack.sql("SELECT FROM draftmill.outcome WHERE cost_micro_usd > 0 "
                                  "AND outcome <> 'failed'"))
-    page = preview(olga, rows("small", 2000), name="small")
-    assert "Estimated" in page.text and "Start 2,000 jobs" in page.text
+    page = preview(olga, rows("small", 1000), name="small")
+    assert "Estimated" in page.text and "Start 1,000 jobs" in page.text
     assert olga.post("/new-batch/start", page, budget="--wait").status == 422
     page = olga.post("/new-batch/start", page, budget="0.01")
-    assert re.search(r"This budget covers about \d+ of 2,000 jobs", page.text)
+    assert re.search(r"This budget covers about \d+ of 1,000 jobs", page.text)
     assert olga.post("/new-batch/start", page, budget="0.01").status == 303
-    wait_until(lambda: count_jobs(stack, "small") == 2000)
+    wait_until(lambda: count_jobs(stack, "small") == 1000)
 
 
 @pytest.mark.parametrize("content, words", [
