@@ -6,7 +6,7 @@ import time
 
 import pytest
 from crashes import assert_consistent, crash_stack, end, jobs_of, n_inputs, ready, wait_all_ended
-from jobs import events, send
+from jobs import count, events, send
 from stack import HELD_MS, wait_until
 
 LEASE_S = 8  # A worker that is stalled for this long exits.
@@ -17,10 +17,6 @@ LEASE = f"--worker.lease_timeout_ms={1000 * LEASE_S}"
 def stack():
     with crash_stack() as started:
         yield started
-
-
-def count(stack, rows):
-    return stack.sql(f"SELECT count(*) FROM draftmill.{rows}")[0][0]
 
 
 def hold_calls(stack):

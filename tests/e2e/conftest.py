@@ -19,3 +19,10 @@ def stack():
 def shell(stack):
     with Shell(stack) as started:
         yield started
+
+
+@pytest.fixture(scope="module")
+def alone():
+    """A stack without any server, for commands that need none."""
+    with Stack() as nothing:
+        yield nothing

@@ -1,12 +1,11 @@
 """Which jobs `batch_api` applies to, what `submit` says about it, and Gemini's flex tier."""
-import datetime
 import json
 import pathlib
 import re
 
 import pytest
 import verify
-from jobs import events, job, send
+from jobs import events, from_now, job, send
 from money import submit
 from reviews import decide, review_of, set_undo_seconds
 from stack import own_config, wait_until
@@ -32,10 +31,6 @@ def slow_profile(stack):
     with open(config.parent / "profiles/customer-letter.yaml", "a") as profile:
         profile.write("batch_api: true\n")
     return f"--config={config}"
-
-
-def hours_from_now(n):
-    return (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=n)).isoformat()
 
 
 def discounted(stack, id, where="true"):
@@ -73,7 +68,7 @@ def test_an_invalid_setting_is_rejected(stack, words, error):
 
 def test_submit_warns_of_rounds_and_of_deadlines(stack):
     def forecast(*words):
-        jobs = [job(f"many-{i:03}") for i in range(120)] + [job("soon", not_after=hours_from_now(20))]
+        jobs = [job(f"many-{i:03}") for i in range(120)] + [job("soon", not_after=from_now(hours=20))]
         said = submit(stack, "many", jobs, "--batch-api", "--dry-run", *OPENAI, *words).stdout
         print(said)
         return said
@@ -93,7 +88,7 @@ def test_submit_warns_of_rounds_and_of_deadlines(stack):
 
 def test_only_the_generator_and_the_refiner_use_the_flex_tier(stack):
     jobs = [job("cheap", "tone"), job("declined", batch_api=False),
-            job("urgent", not_after=hours_from_now(0.5))]
+            job("urgent", not_after=from_now(hours=0.5))]
     done = submit(stack, "flex", jobs, "--batch-api", "--wait")
     assert done.returncode == 0 and "flex tier" in done.stderr and "1 job will run live" in done.stderr
     assert discounted(stack, "cheap") == ["generator", "refiner"]

@@ -3,19 +3,12 @@ import json
 import os
 
 import pytest
-from stack import Stack
 
 CONFIG = ["--config", "config/draftmill.yaml"]
 LETTER = """Dear Baker,
 
 the price of your plan Team stays as it is until May. You need not do anything. Your reference is R-2001. Write to us if you have a question.
 """
-
-
-@pytest.fixture(scope="module")
-def alone():
-    with Stack() as nothing:
-        yield nothing
 
 
 @pytest.fixture

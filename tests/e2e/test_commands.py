@@ -50,13 +50,6 @@ def counts(done):
 # --- without servers
 
 
-@pytest.fixture(scope="module")
-def alone():
-    """Nothing is started."""
-    with Stack() as nothing:
-        yield nothing
-
-
 @pytest.mark.parametrize("command", ["", "check", "profile", *COMMANDS])
 def test_help_is_everywhere(alone, command):
     done = alone.draftmill(*command.split(), "--help")

@@ -8,7 +8,7 @@ import threading
 import pytest
 from batch_api import Rig
 from batch_sim import BatchSim
-from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, events, job, n_left, send, wait_ended
+from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, events, job, n_left, number_of, send, wait_ended
 from reviews import decide, review_of, set_undo_seconds
 from stack import HELD_MS, Stack, own_config, wait_until
 
@@ -32,10 +32,6 @@ def traces(stack):
     forms = [form for word in (MARKER, KEY) for form in (word, word.encode().hex())]
     lines = "\n".join([dump, *(worker.log() for worker in stack.workers)]).split("\n")
     return [line[:200] for line in lines if any(form in line for form in forms)]
-
-
-def number_of(stack, id):
-    return stack.sql("SELECT min(job_no) FROM draftmill.job WHERE id = %s", [id])[0][0]
 
 
 @pytest.fixture

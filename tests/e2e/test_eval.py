@@ -5,7 +5,7 @@ import signal
 import psycopg2
 import pytest
 import verify
-from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
+from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, job, send
 from patience import avoid_midnight
 from stack import DRAFTMILL, Process, Stack, own_config, wait_until
 
@@ -65,10 +65,6 @@ def start_and_interrupt(stack, *words):
     process.send(signal.SIGINT)
     process.end()
     return stack.sql("SELECT batch FROM draftmill.evaluation ORDER BY at DESC")[0][0]
-
-
-def count(stack, rows):
-    return stack.sql(f"SELECT count(*) FROM draftmill.{rows}")[0][0]
 
 
 def effects(stack):

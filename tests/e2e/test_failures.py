@@ -1,10 +1,9 @@
 """The model, the database and the broker fail. One worker lives through most of these tests."""
-import datetime
 import time
 
 import pytest
 import verify
-from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, events, job, send, wait_ended
+from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, events, from_now, job, send, wait_ended
 from stack import HELD_MS, Stack, free_port, wait_until
 
 PASSED = ("passed", "no_issues")
@@ -135,26 +134,22 @@ def test_a_model_that_answers_too_late_for_a_job_is_not_down(stack):
     assert attempts(stack, "late") == [] and len(events(stack.worker, "model_unavailable")) == n_alerts
 
 
-def moment(seconds):
-    return (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=seconds)).isoformat()
-
-
 def test_an_expired_job_makes_no_calls(stack):
     before = stack.model.stats()["requests"]
-    assert run(stack, "past", not_after=moment(-60)) == ("escalated", "expired")
+    assert run(stack, "past", not_after=from_now(seconds=-60)) == ("escalated", "expired")
     assert stack.model.stats()["requests"] == before
 
 
 def test_a_deadline_ends_a_job_that_waits(stack):
     stack.model.control("429", retry_after="600")
-    assert run(stack, "deadline", not_after=moment(2)) == ("escalated", "expired")
+    assert run(stack, "deadline", not_after=from_now(seconds=2)) == ("escalated", "expired")
     assert outcome(stack, "deadline")["draft_no"] is None
 
 
 def test_responses_that_arrive_while_their_jobs_are_stopped(stack):
     """Many jobs expire together, so some get a response before the worker has ended them."""
     stack.model.control(latency_ms=1000)
-    end, ids = moment(2), [f"late-{number}" for number in range(400)]
+    end, ids = from_now(seconds=2), [f"late-{number}" for number in range(400)]
     for first in range(0, len(ids), 100):
         send(stack, *(job(id, not_after=end) for id in ids[first:first + 100]))
     wait_until(lambda: not stack.worker.alive or len(ends(stack, "late-")) == len(ids), every_s=0.2, what="the end of all")
@@ -165,7 +160,7 @@ def test_responses_that_arrive_while_their_jobs_are_stopped(stack):
 def test_a_call_interrupted_before_a_deadline_is_charged(stack):
     before = stack.model.stats()["requests"]
     stack.model.control("cut", count=1, latency_ms=HELD_MS)
-    send(stack, job("broken", not_after=moment(300)))
+    send(stack, job("broken", not_after=from_now(seconds=300)))
     wait_until(lambda: stack.model.stats()["requests"] == before + 1)
     stack.model.control("429", of="R-broken", retry_after="600", latency_ms=5)
     assert wait_ended(stack, "broken") == {"broken": ("escalated", "expired")}

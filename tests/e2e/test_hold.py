@@ -4,7 +4,7 @@ import json
 import psycopg2
 import pytest
 import verify
-from jobs import drain, job, send
+from jobs import drain, job, number_of, send
 from reviews import decide, review_of, set_undo_seconds
 from stack import own_config, wait_until
 
@@ -48,10 +48,6 @@ def exported(stack, batch):
 def states(stack, batch):
     return {id.removeprefix(f"{batch}-"): (state, reason) for id, state, reason in stack.sql(
         "SELECT id, state, reason FROM draftmill.v_job_status WHERE batch = %s ORDER BY revision", [batch])}
-
-
-def number_of(stack, id):
-    return stack.sql("SELECT min(job_no) FROM draftmill.job WHERE id = %s", [id])[0][0]
 
 
 def release(stack, batch):

@@ -1,11 +1,10 @@
 """How failures are classified, and how jobs wait for an unavailable model. Waits are sped up."""
-import datetime
 import json
 import time
 
 import pytest
 import verify
-from jobs import QUICK_MODEL, drain, ends, events, job, send, wait_ended
+from jobs import QUICK_MODEL, drain, ends, events, from_now, job, send, wait_ended
 from stack import HELD_MS, wait_until
 
 PASSED, FAILED = ("passed", "no_issues"), ("escalated", "request_failed")
@@ -34,11 +33,6 @@ def undisturbed(stack, request):
 def logged(stack, name):
     """Since the test began."""
     return [line for line in events(stack.worker)[stack.n_logged:] if line["event"] == name]
-
-
-def moment(seconds):
-    now = datetime.datetime.now(datetime.timezone.utc)
-    return (now + datetime.timedelta(seconds=seconds)).isoformat()
 
 
 def send_many(stack, prefix, n, **fields):
@@ -198,7 +192,7 @@ def test_retries_honor_retry_after_and_are_spread_out(stack):
 
 def test_a_job_told_to_wait_past_its_deadline_ends_at_once(stack):
     stack.model.control("429", retry_after="6000")
-    send(stack, job("told-6000", not_after=moment(3000)))
+    send(stack, job("told-6000", not_after=from_now(seconds=3000)))
     assert wait_ended(stack, "told-6000") == {"told-6000": ("escalated", "expired")}
 
 
@@ -216,7 +210,7 @@ def test_a_parked_job_ends_at_its_deadline(stack):
     stack.model.control("401")
     ids = send_many(stack, "patient", 1)
     wait_parked(stack, 1)
-    send(stack, job("hurried", not_after=moment(2)))
+    send(stack, job("hurried", not_after=from_now(seconds=2)))
     assert wait_until(lambda: ends(stack, "hurried")) == {"hurried": ("escalated", "expired")}
     assert select(stack, "cost_micro_usd", "outcome", "hurried") == [(0,)]
     stack.model.control("none")

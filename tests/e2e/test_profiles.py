@@ -6,13 +6,7 @@ import subprocess
 
 import pytest
 import yaml
-from stack import ROOT, Stack, own_config
-
-
-@pytest.fixture(scope="module")
-def alone():
-    with Stack() as nothing:
-        yield nothing
+from stack import ROOT, own_config
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ import re
 
 import pytest
 import reviews
-from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
+from jobs import QUICK_GROUP, QUICK_MODEL, count, drain, job, send
 from patience import wait_until
 from stack import Stack
 from ui import WebUI
@@ -135,10 +135,6 @@ def scans(node):
         yield node
     for child in node.get("Plans", []):
         yield from scans(child)
-
-
-def count(stack, rows):
-    return stack.sql(f"SELECT count(*) FROM draftmill.{rows}")[0][0]
 
 
 def test_a_worker_reads_neither_the_backlog_nor_the_history(stack):

@@ -1,7 +1,6 @@
 """The web UI over HTTP: decisions, the order of reviews and the sample."""
 import concurrent.futures
 import contextlib
-import datetime
 import collections
 import glob
 import json
@@ -9,6 +8,7 @@ import re
 import urllib.parse
 
 import pytest
+from jobs import from_now
 from reviews import set_undo_seconds
 from ui import BODY, FAILING_BODY, WebUI, decisions, email, run_jobs
 from patience import avoid_midnight
@@ -28,11 +28,6 @@ def ana(stack, ui, request):
     """A new person for each test."""
     set_undo_seconds(stack, 3600)
     return ui.person(f"ana {request.node.name}")
-
-
-def in_hours(hours):
-    later = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=hours)
-    return later.isoformat()
 
 
 def skip_through(person, batch, n_decided=0):
@@ -185,15 +180,15 @@ def test_one_person_cannot_decide_twice_within_half_a_second(stack, ana):
 
 
 def test_what_is_due_comes_first_and_each_person_has_an_order(stack, ui, ana):
-    due, *rest = run_jobs(stack, "order", email(not_after=in_hours(23)), email(language="ja"),
-                          email(not_after=in_hours(25)), *[email()] * 10)
+    due, *rest = run_jobs(stack, "order", email(not_after=from_now(hours=23)), email(language="ja"),
+                          email(not_after=from_now(hours=25)), *[email()] * 10)
     hers, his = skip_through(ana, "order"), skip_through(ui.person("ben"), "order")
     assert hers[0] == his[0] == due and hers != his
     assert sorted(hers[1:]) == sorted(his[1:]) == sorted(rest)
 
     page = ana.follow(ana.decide(ana.get(f"/review?batch=order&after={due}"), "reject"))
     assert page.job_no == hers[2], "what was skipped comes at the end of the round"
-    (new,) = run_jobs(stack, "order", email(not_after=in_hours(1)))
+    (new,) = run_jobs(stack, "order", email(not_after=from_now(hours=1)))
     assert ana.follow(ana.decide(page, "reject")).job_no in (due, new)
 
 

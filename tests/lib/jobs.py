@@ -1,5 +1,6 @@
 """jobs - builds and sends test jobs, and starts workers to run them."""
 import collections
+import datetime
 import json
 import zlib
 
@@ -73,6 +74,11 @@ def job(id, scenario="clean", variables=None, constraints=(), **fields):
             "constraints": [f"scenario: {scenario}", *constraints], **fields}
 
 
+def from_now(**delta):
+    """Returns a deadline for `not_after`, such as from_now(hours=2)."""
+    return (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(**delta)).isoformat()
+
+
 def email_batch(prefix):
     """Yields 72 emails in English and Japanese, with a mix of scenarios, and with unique IDs and
     references that are short enough to fit in an email."""
@@ -113,6 +119,16 @@ def ends(stack, prefix=""):
     by_id = {id: (outcome, reason) for id, outcome, reason in found}
     assert len(by_id) == len(found), "a job has two outcomes, or two jobs have one id"
     return by_id
+
+
+def number_of(stack, id):
+    """Returns the number of the first job with this ID."""
+    return stack.sql("SELECT min(job_no) FROM draftmill.job WHERE id = %s", [id])[0][0]
+
+
+def count(stack, rows):
+    """Counts the rows of a table or view, which may be followed by joins and conditions."""
+    return stack.sql(f"SELECT count(*) FROM draftmill.{rows}")[0][0]
 
 
 def n_left(stack):

@@ -1,14 +1,18 @@
-"""Events of a producer that knows nothing of draftmill end up as emails in a mailbox."""
+"""Outside programs on a real broker: a producer of events, the email sender and a review tool."""
 import json
+import subprocess
+import sys
 import time
 
 import confluent_kafka
 import verify
-from jobs import drain, events
+from jobs import drain, events, job, send
 from mailbox_server import Mailbox
 from patience import avoid_midnight
-from stack import PATIENCE_S, RECORD_BYTES_MAX, own_config, replace_in, wait_until
+from reviews import set_undo_seconds
+from stack import PATIENCE_S, RECORD_BYTES_MAX, ROOT, Process, own_config, replace_in, wait_until
 
+RECIPE = f"{ROOT}/config/recipes/reviewer.py"
 TOPIC = "billing.public.invoices"
 MAPPING = """
 kafka:
@@ -62,4 +66,31 @@ def test_an_overdue_invoice_becomes_one_email(stack):
     for id, name in (2, "ana"), (4, "ben"):
         message, = mailbox.to(f"{name}@example.com")
         assert f"INV-{id}" in message.get_content() and "$588.00" in message.get_content()
+    verify.everything(stack)
+
+
+def test_thirty_lines_of_python_decide_reviews(stack):
+    with open(RECIPE) as file:
+        assert len(file.readlines()) <= 30
+    set_undo_seconds(stack, 0)
+    send(stack, *(job(f"outside-{i}", stakes="high") for i in range(3)))
+    drain(stack)
+    tool = Process([sys.executable, RECIPE, stack.brokers, "Ana"], f"{stack.folder}/tool.log",
+                   stdin=subprocess.PIPE)
+    try:
+        tool.child.stdin.write(b"approve\nreject too cold\nperhaps\n")
+        tool.child.stdin.flush()
+        wait_until(lambda: not tool.alive or len(stack.consume("draftmill.decisions")) == 3, every_s=0.5)
+        drain(stack)
+        assert tool.alive, tool.log()
+    finally:
+        tool.end()
+
+    results = [json.loads(record.value) for record in stack.consume("draftmill.results")]
+    reviewed = {event["verdict"]: event for event in results if event["kind"] == "reviewed"}
+    assert reviewed.keys() == {"approve", "reject"}
+    assert reviewed["approve"]["text"] in tool.log() and reviewed["approve"]["reviewer"] == "Ana"
+    assert reviewed["reject"]["note"] == "too cold"
+    (letter,) = stack.consume("draftmill.jobs.dlq")
+    assert verify.headers_of(letter)["reason"] == "no_verdict"
     verify.everything(stack)
