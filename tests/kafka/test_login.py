@@ -21,7 +21,8 @@ def stack(request):
 
 
 @pytest.mark.parametrize("stack, program, mechanism", [
-    ("3.9.2", SYSTEM, "SCRAM-SHA-256"), ("4.4.0", SYSTEM, "PLAIN"), ("4.4.0", NEWER, "SCRAM-SHA-256"),
+    ("3.9.2", SYSTEM, "PLAIN"), ("3.9.2", SYSTEM, "SCRAM-SHA-256"), ("4.4.0", SYSTEM, "PLAIN"),
+    ("4.4.0", NEWER, "SCRAM-SHA-256"),
 ], indirect=["stack"], ids=shown, scope="module")  # one broker per version
 def test_a_batch_with_only_the_rights_of_the_readme(stack, monkeypatch, program, mechanism):
     monkeypatch.setattr(stacks, "DRAFTMILL", program)
