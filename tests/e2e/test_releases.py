@@ -1,0 +1,92 @@
+"""Every release's promises hold: its interface is still there, and its database can be upgraded."""
+import gzip
+import json
+import re
+import subprocess
+
+import pytest
+import released
+import verify
+from batch_sim import BatchSim
+from jobs import QUICK_GROUP, QUICK_MODEL, n_left
+from reviews import decide, review_of, set_undo_seconds
+from stack import ROOT, Stack, wait_until
+
+EACH_RELEASE = pytest.mark.parametrize("release", released.RELEASES, ids=lambda path: path.name)
+HASHES = ("SELECT job_no, step_no, hash::text FROM draftmill.step "
+          "UNION SELECT job_no, -1, head::text FROM draftmill.outcome")
+# The simulator has never heard of the recorded provider batch, so it is given up and sent again.
+END_ALL_WAITS = """
+    UPDATE draftmill.queue SET parked_until = now() WHERE job_no IN (SELECT job_no FROM draftmill.queue
+        WHERE parked_for = 'retry' AND parked_until > now() FOR UPDATE SKIP LOCKED);
+    UPDATE draftmill.batch_call SET queued_at = now() - interval '1 hour' WHERE job_no IN
+        (SELECT job_no FROM draftmill.batch_call FOR UPDATE SKIP LOCKED);
+    UPDATE draftmill.provider_batch SET due_at = now(), missing_since = missing_since - interval '1 day'
+        WHERE provider_batch_no IN (SELECT provider_batch_no FROM draftmill.provider_batch
+                                    WHERE state <> 'closed' FOR UPDATE SKIP LOCKED)"""
+
+
+def test_the_latest_release_in_the_changelog_is_recorded():
+    with open(f"{ROOT}/CHANGELOG.md", encoding="utf-8") as file:
+        latest = re.search(r"^## \[?(\d+\.\d+\.\d+)", file.read(), re.M)[1]
+    assert latest in [path.name for path in released.RELEASES], f"run tests/upgrade/record {latest}"
+
+
+@EACH_RELEASE
+def test_nothing_was_removed_from_the_interface(release):
+    assert not set((release / "interface.txt").read_text().splitlines()) - set(released.interface())
+
+
+@EACH_RELEASE
+def test_its_database_is_migrated_and_its_jobs_finish(release):
+    with Stack() as stack:
+        stack.start_pg()
+        stack.start_broker()
+        stack.start_model(**QUICK_MODEL)
+        subprocess.run(["psql", stack.conninfo, "-Xq", "-v", "ON_ERROR_STOP=1"], check=True, stdout=subprocess.DEVNULL,
+                       input=gzip.decompress((release / "database.sql.gz").read_bytes()))
+        hashes = set(stack.sql(HASHES))
+        stack.migrate()
+        stack.draftmill("verify")
+        assert released.states(stack) == {id: row[:2] for id, row in released.JOBS.items()}
+
+        with BatchSim(stack.model.url) as sim:
+            stack.settings.update(QUICK_GROUP, TEST_SPEEDUP="20")
+            released.use_simulators(stack, sim)
+            finish(stack)
+
+        assert set(stack.sql(HASHES)) > hashes
+        trail, errors = verify.Trail(stack), verify.Errors()
+        for job in trail.jobs:
+            verify.check_chain(trail, job, errors)
+        errors.raise_any()
+        stack.draftmill("verify")
+        assert stack.sql("SELECT FROM draftmill.outcome WHERE stop_reason = 'diverged'") == []
+
+        # Exactly the outputs that had not been published before are published now.
+        sent = {event["job"]["id"] for record in stack.consume("draftmill.results")
+                if "delivery_key" in (event := json.loads(record.value))}
+        assert sent == {id for id, (state, waiting_for, (end, _)) in released.JOBS.items()
+                        if end == "released" and (state != "released" or waiting_for)}
+
+
+def finish(stack):
+    """Follows "Failover and restore" in config/operations.md, and does what people were to do."""
+    stack.sql("UPDATE draftmill.worker_lease SET lease_until = '-infinity'")
+    stack.start_worker()
+    paused = wait_until(lambda: stack.sql("SELECT batch FROM draftmill.batch WHERE reason = 'lost_commits'"))
+    for name in {"paused", *(name for name, in paused)}:
+        stack.draftmill("batch", "resume", name)
+    stack.draftmill("batch", "budget", "over-budget", "10")
+    stack.draftmill("batch", "resume", "over-budget")
+    for name in ("held", "replaced"):
+        stack.sql("SELECT draftmill.release_batch(%s, 'Maya')", [name])
+    set_undo_seconds(stack, 0)
+    decide(stack, review_of(stack, "in-review"), "approve", reviewer="Ana")
+
+    def differences():
+        stack.sql(END_ALL_WAITS)
+        found = {id: (state, reason) for id, state, reason in stack.sql("SELECT id, state, reason FROM draftmill.v_job_status")}
+        return {id: found[id] for id, (*_, end) in released.JOBS.items() if found[id] != end}
+
+    wait_until(lambda: not differences() and not n_left(stack), every_s=0.2, what=lambda: f"{differences()}\n{stack.describe()}")

@@ -1,0 +1,94 @@
+"""released - what a release has promised. tests/upgrade/VERSION/ has the record of each release.
+
+    database.sql.gz   pg_dumpall's roles and pg_dump of a database with the jobs in JOBS
+    interface.txt     the lines of interface(), each of which a later version must still have
+"""
+import json
+import pathlib
+import re
+
+from batch_sim import KEY
+from stack import ROOT
+
+RELEASES = sorted(path.parent for path in pathlib.Path(ROOT, "tests/upgrade").glob("*/database.sql.gz"))
+
+# For each job ID: its state in v_job_status when the database was dumped, what its row in the queue
+# was waiting for, and its state and reason once everything is finished. None means no such row.
+JOBS = {
+    # finished
+    "passed":        ("released",     None,        ("released", "no_issues")),
+    "refined":       ("released",     None,        ("released", "no_issues")),
+    "direct":        ("released",     None,        ("released", "oneshot")),
+    "approved":      ("released",     None,        ("released", "approve")),
+    "edited":        ("released",     None,        ("released", "edit")),
+    "erased":        ("released",     None,        ("released", "no_issues")),
+    "rejected":      ("rejected",     None,        ("rejected", "reject")),
+    "withdrawn":     ("withdrawn",    None,        ("withdrawn", "withdrawn")),
+    "review-closed": ("closed",       None,        ("closed", "canceled")),
+    "canceled":      ("failed",       None,        ("failed", "canceled")),
+    "expired":       ("closed",       None,        ("closed", "expired")),
+    "replaced":      ("held",         None,        ("released", "no_issues")),  # by a second revision
+    # waiting for a person, or for a worker to act on what a person did
+    "held":          ("held",         None,        ("released", "no_issues")),
+    "releasing":     ("held",         None,        ("released", "no_issues")),
+    "in-review":     ("needs_review", None,        ("released", "approve")),
+    "decided":       ("needs_review", None,        ("released", "approve")),
+    # with a worker that was killed
+    "unpublished":   ("released",     "outcome",   ("released", "oneshot")),
+    "generating":    ("running",      "run",       ("released", "no_issues")),
+    "critiquing":    ("running",      "run",       ("released", "no_issues")),
+    "refining":      ("running",      "run",       ("released", "no_issues")),
+    "sent-back":     ("running",      "run",       ("needs_review", "changes_requested")),
+    # parked
+    "paused":        ("running",      "pause",     ("released", "no_issues")),
+    "over-budget":   ("running",      "budget",    ("released", "no_issues")),
+    "retrying":      ("running",      "retry",     ("released", "no_issues")),
+    "model-down":    ("running",      "model",     ("released", "no_issues")),
+    "gathering":     ("running",      "batch_api", ("released", "no_issues")),
+    "at-provider":   ("running",      "batch_api", ("released", "no_issues")),
+}
+
+
+def use_simulators(stack, sim):
+    """Only the jobs of the batch API use Anthropic's models, and only `model-down` uses Gemini."""
+    stack.settings.update(DRAFTMILL_PROVIDERS_ANTHROPIC_BASE_URL=f"{sim.url}/v1", ANTHROPIC_API_KEY=KEY,
+                          DRAFTMILL_PROVIDERS_GEMINI_BASE_URL=f"{stack.model.url}/v1beta", GEMINI_API_KEY=KEY)
+
+
+def states(stack):
+    """Returns the first two columns of JOBS, as they are now."""
+    return {id: (state, waiting_for) for id, state, waiting_for in stack.sql(
+        "SELECT id, state, coalesce(parked_for, kind) FROM draftmill.v_job_status "
+        "LEFT JOIN draftmill.queue USING (job_no)")}
+
+
+def members(schema, path, is_output):
+    """Yields the members of a JSON schema with their types and values. An output also promises
+    that its required members are present."""
+    yield path
+    types = schema.get("type", [])
+    yield from (f"{path} is {name}" for name in ([types] if isinstance(types, str) else types))
+    yield from (f"{path} = {value}" for value in schema.get("enum", []))
+    if is_output:
+        yield from (f"{path}.{name} is always present" for name in schema.get("required", []))
+    for name, member in {**schema.get("$defs", {}), **schema.get("properties", {})}.items():
+        if isinstance(member, dict):
+            yield from members(member, f"{path}.{name}", is_output)
+    if isinstance(schema.get("items"), dict):
+        yield from members(schema["items"], f"{path}[]", is_output)
+
+
+def interface():
+    """Returns the names that users depend on. Other tests compare these sources with the program."""
+    def read(path):
+        return pathlib.Path(ROOT, "config", path).read_text(encoding="utf-8")
+
+    lines = [f"exit status {status}" for status in re.findall(r"^\| (\d+) \|", read("operations.md"), re.M)]
+    for topic, table in re.findall(r"<!-- draftmill help (\S+) --markdown -->(.*?)<!-- end -->", read("settings.md"), re.S):
+        for key, value in re.findall(r"^\| \**`(\S+)`\** \|.*\|(.*)\|.*\|$", table, re.M):
+            choices = re.search(r"one of: ([\w, -]+)", value)
+            lines += [f"{topic} {key}", *(f"{topic} {key} = {one.strip()}" for one in (choices[1].split(",") if choices else []))]
+    for path in sorted(pathlib.Path(ROOT, "config/schema").glob("*.schema.json")):
+        name = path.name.removesuffix(".schema.json")
+        lines += members(json.loads(read(path)), f"schema {name}", is_output=name not in ("job", "decision"))
+    return lines
