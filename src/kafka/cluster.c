@@ -390,47 +390,63 @@ enum status cluster_ends(struct cluster *c, const char *const *name, int n_name,
 
 /* ---- records ---- */
 
-enum status cluster_read(struct cluster *c, const struct partition_end *end, int n,
-			 void (*take)(void *owner, const struct record *), void *owner,
-			 struct err *err)
+/* Lists the partitions that have records, each at its first offset, with its end as `opaque`. */
+static rd_kafka_topic_partition_list_t *nonempty_partitions(const struct partition_end *end, int n)
 {
-	rd_kafka_topic_partition_list_t *unread = rd_kafka_topic_partition_list_new(n);
-	int64_t last_message_mono_ms = clock_mono_ms();
+	rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(n);
 
 	for (int i = 0; i < n; i++) {
 		if (end[i].low == end[i].end)
 			continue;
 		rd_kafka_topic_partition_t *p =
-			rd_kafka_topic_partition_list_add(unread, end[i].topic.p, end[i].partition);
+			rd_kafka_topic_partition_list_add(list, end[i].topic.p, end[i].partition);
 		p->offset = end[i].low;
 		p->opaque = (void *)&end[i];
 	}
+	return list;
+}
+
+/* Returns the partition of @m if it is in @unread, and otherwise NULL. @m may be NULL. */
+static const struct partition_end *partition_of(const rd_kafka_topic_partition_list_t *unread,
+						const rd_kafka_message_t *m)
+{
+	/* A message without a topic concerns the group, so the reader ignores it. */
+	if (!m || !m->rkt)
+		return NULL;
+
+	const rd_kafka_topic_partition_t *p = rd_kafka_topic_partition_list_find(
+		unread, rd_kafka_topic_name(m->rkt), m->partition);
+
+	return p ? p->opaque : NULL;
+}
+
+enum status cluster_read(struct cluster *c, const struct partition_end *end, int n,
+			 void (*take)(void *owner, const struct record *), void *owner,
+			 struct err *err)
+{
+	rd_kafka_topic_partition_list_t *unread = nonempty_partitions(end, n);
+	int64_t deadline_mono_ms = clock_mono_ms() + c->timeout_ms;
 	rd_kafka_resp_err_t code = rd_kafka_assign(c->rk, unread);
+
 	while (!code && unread->cnt) {
 		rd_kafka_message_t *m = rd_kafka_consumer_poll(c->rk, RETRY_MS);
-		const rd_kafka_topic_partition_t *p = NULL;
+		const struct partition_end *of = partition_of(unread, m);
 
-		/* A message without a topic concerns the group, so the reader ignores it. */
-		if (m && m->rkt)
-			p = rd_kafka_topic_partition_list_find(unread, rd_kafka_topic_name(m->rkt),
-							       m->partition);
-		if (p) {
-			const struct partition_end *of = p->opaque;
-			last_message_mono_ms = clock_mono_ms();
-			if (!m->err && m->offset < of->end)
-				take(owner, &(struct record){.topic = of->topic,
-							     .partition = m->partition,
-							     .offset = m->offset,
-							     .key = {m->key, m->key_len},
-							     .value = {m->payload, m->len}});
-			else if (!m->err || m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF)
-				rd_kafka_topic_partition_list_del(unread, of->topic.p,
-								  of->partition);
-			else
-				code = m->err;
-		} else if (clock_mono_ms() - last_message_mono_ms > c->timeout_ms) {
-			code = RD_KAFKA_RESP_ERR__TIMED_OUT;
-		}
+		if (!of)
+			code = clock_mono_ms() > deadline_mono_ms ? RD_KAFKA_RESP_ERR__TIMED_OUT
+								  : 0;
+		else if (!m->err && m->offset < of->end)
+			take(owner, &(struct record){.topic = of->topic,
+						     .partition = m->partition,
+						     .offset = m->offset,
+						     .key = {m->key, m->key_len},
+						     .value = {m->payload, m->len}});
+		else if (!m->err || m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF)
+			rd_kafka_topic_partition_list_del(unread, of->topic.p, of->partition);
+		else
+			code = m->err;
+		if (of)
+			deadline_mono_ms = clock_mono_ms() + c->timeout_ms;
 		if (m)
 			rd_kafka_message_destroy(m);
 	}

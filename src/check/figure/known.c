@@ -325,19 +325,30 @@ static bool is_copy(struct arena *a, const struct reading *r, int weekdays, cons
 	return true;
 }
 
+/* Returns the first entry of the evidence that @r is a copy of, or NULL. */
+static const struct entry *original_of(struct arena *a, struct evidence *e, const struct scanned *f,
+				       const struct reading *r)
+{
+	struct key key[KEYS_MAX];
+	const int n_key = keys_of(r, key);
+
+	for (int k = 0; k < n_key; k++) {
+		size_t n;
+
+		for (const struct entry *entry = find(e, key[k], &n); n-- > 0; entry++)
+			if (is_copy(a, r, f->weekdays, entry))
+				return entry;
+	}
+	return NULL;
+}
+
 struct str known_source(struct arena *a, struct evidence *e, const struct scanned *f)
 {
 	for (const struct reading *r = f->reading; r < f->reading + f->n_reading; r++) {
-		struct key key[KEYS_MAX];
-		const int n_key = r->is_guess ? 0 : keys_of(r, key);
+		const struct entry *original = r->is_guess ? NULL : original_of(a, e, f, r);
 
-		for (int k = 0; k < n_key; k++) {
-			size_t n;
-
-			for (const struct entry *entry = find(e, key[k], &n); n-- > 0; entry++)
-				if (is_copy(a, r, f->weekdays, entry))
-					return entry->text->source;
-		}
+		if (original)
+			return original->text->source;
 	}
 	return str_c(NULL);
 }

@@ -314,16 +314,58 @@ static bool is_given(const struct job_spec *spec, struct str word, struct checke
 	return false;
 }
 
+/* What does not change while the text is scanned. */
+struct scan {
+	const struct plain *plain;
+	const struct job_spec *spec;
+	struct checked *checked;
+	struct span subject;
+	bool allows_marks;
+};
+
+/* Reports the flaw that begins at byte @at, if there is one. The character there is @c, and ends
+ * at @end. Returns where the scan continues. */
+static size_t scan_at(const struct scan *s, struct findings *f, size_t at, size_t end, int32_t c,
+		      bool begins_line)
+{
+	const struct token token = token_at(f->text, at);
+	const bool in_subject = (int64_t)at >= s->subject.at && (int64_t)at < span_end(s->subject);
+
+	if (token.end > at) {
+		const struct str word = str_sub(f->text, at, token.end - at);
+		const int32_t odd = look_alike_in(&token, word);
+
+		if (odd && !is_given(s->spec, word, s->checked, f->out))
+			report(f, LOOK_ALIKE, at, token.end, odd);
+		return token.end;
+	}
+	if ((c == '\n' || c == '\r') && in_subject) {
+		end = (size_t)span_end(s->subject);
+		report(f, LINE_BREAK, (size_t)s->subject.at, end, -1);
+	} else if (is_blank(c) && !is_needed(f->text, at, end, c, s->allows_marks)) {
+		/* Include the preceding character so that the span is visible. */
+		if (!begins_line)
+			text_before(f->text, &at);
+		report(f, HIDDEN, at, end, c);
+	} else if (c < 0x80 && s->plain->may_begin[c]) {
+		const struct markup *markup =
+			markup_at(s->plain, s->checked, at, begins_line, &end, f->out);
+
+		if (markup)
+			report(f, markup->flaw, at, end, -1);
+	}
+	return end;
+}
+
 static void run_plain_text(struct arena *scratch, const void *args, const struct job_spec *spec,
 			   struct checked *checked, struct check_result *out)
 {
-	const struct plain *plain = args;
 	const struct str text = checked->text;
 	const struct span subject =
 		str_is(out->check->field, "subject") ? span_of(text, text) : checked->subject;
-	struct findings f = {.scratch = scratch, .text = text, .out = out};
+	const struct scan scan = {args, spec, checked, subject, needs_direction_marks(text)};
 	const struct span encoded = text_encoded_word(span_text(text, subject));
-	const bool allows_marks = needs_direction_marks(text);
+	struct findings f = {.scratch = scratch, .text = text, .out = out};
 	bool begins_line = true;
 
 	if (encoded.n > 0)
@@ -334,37 +376,8 @@ static void run_plain_text(struct arena *scratch, const void *args, const struct
 	     at = end) {
 		const int32_t c = text_next(text, &end);
 
-		if (c >= 0x80 && text_script(c) & (SCRIPT_HAN | SCRIPT_KANA)) { /* a shortcut */
-			begins_line = false;
-			continue;
-		}
-		const struct token token = token_at(text, at);
-
-		if (token.end > at) {
-			const struct str word = str_sub(text, at, token.end - at);
-			const int32_t odd = look_alike_in(&token, word);
-
-			end = token.end;
-			if (odd && !is_given(spec, word, checked, out))
-				report(&f, LOOK_ALIKE, at, end, odd);
-		} else if ((c == '\n' || c == '\r') && (int64_t)at >= subject.at &&
-			   (int64_t)at < span_end(subject)) {
-			end = (size_t)span_end(subject);
-			report(&f, LINE_BREAK, (size_t)subject.at, end, -1);
-		} else if (is_blank(c) && !is_needed(text, at, end, c, allows_marks)) {
-			/* Include the preceding character so that the span is visible. */
-			size_t from = at;
-
-			if (!begins_line)
-				text_before(text, &from);
-			report(&f, HIDDEN, from, end, c);
-		} else if (c < 0x80 && plain->may_begin[c]) {
-			const struct markup *markup =
-				markup_at(plain, checked, at, begins_line, &end, out);
-
-			if (markup)
-				report(&f, markup->flaw, at, end, -1);
-		}
+		if (c < 0x80 || !(text_script(c) & (SCRIPT_HAN | SCRIPT_KANA))) /* a shortcut */
+			end = scan_at(&scan, &f, at, end, c, begins_line);
 		begins_line = c == '\n' || (begins_line && c == ' ');
 	}
 	if (out->n_span == 0)

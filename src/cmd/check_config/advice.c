@@ -58,19 +58,28 @@ static void note_variables(const struct profiles *profiles, const struct profile
 	arena_free(a);
 }
 
+static bool prints_variable(const struct field_template *t, struct str name)
+{
+	for (int i = 0; i < t->text.n; i++) {
+		struct str rest = t->text.translation[i].text;
+
+		for (struct placeholder found; placeholder_next(&rest, &found);)
+			if (variable_is_named(found.name, name))
+				return true;
+	}
+	return false;
+}
+
 /* Returns a template of @field, or of any field if it is absent, that prints @name; or NULL. */
 static const struct field_template *template_with(const struct profile *p, struct str field,
 						  struct str name)
 {
-	for (const struct field_template *t = p->template; t && t < p->template + p->n_template;
-	     t++)
-		for (int i = 0; i < t->text.n && (!field.p || str_eq(field, t->field)); i++) {
-			struct str rest = t->text.translation[i].text;
+	for (int i = 0; i < p->n_template; i++) {
+		const struct field_template *t = &p->template[i];
 
-			for (struct placeholder found; placeholder_next(&rest, &found);)
-				if (variable_is_named(found.name, name))
-					return t;
-		}
+		if ((!field.p || str_eq(field, t->field)) && prints_variable(t, name))
+			return t;
+	}
 	return NULL;
 }
 

@@ -213,6 +213,25 @@ static void reject_form(struct ui_request *req, int status, struct job_view *vie
 	review_show(req, status, view, edit ? &edit->text : NULL, why);
 }
 
+/* Moves on to the next review if @stored, the result of store(), is a decision that stands. */
+static void respond(struct ui_request *req, struct job_view *view, const struct proposal *edit,
+		    const struct json *stored)
+{
+	const char *reason = member_str(stored, "reason").p;
+
+	if (!stored)
+		reject_form(req, HTTP_TOO_MANY_REQUESTS, view, edit,
+			    translate_name(req, "refusals", "double_submit"));
+	else if (reason)
+		reject_form(req, HTTP_UNPROCESSABLE, view, edit,
+			    translate_name(req, "refusals", reason));
+	else if (str_is(member_str(stored, "state"), "undone"))
+		reject_form(req, HTTP_CONFLICT, view, edit,
+			    translate_name(req, "refusals", "id_in_use"));
+	else
+		request_redirect(req, queue_link_after(req, queue_resume(req, view->job_no)));
+}
+
 void review_decide_post(struct ui_request *req)
 {
 	enum { APPROVE, EDIT, CHECK };
@@ -254,21 +273,7 @@ void review_decide_post(struct ui_request *req)
 			    refusal ? refusal : translate_name(req, "refusals", "failed_check"));
 		return;
 	}
-
-	const struct json *stored = store(req, &view, &p, verdict == EDIT);
-	const char *reason = member_str(stored, "reason").p;
-
-	if (!stored)
-		reject_form(req, HTTP_TOO_MANY_REQUESTS, &view, edit,
-			    translate_name(req, "refusals", "double_submit"));
-	else if (reason)
-		reject_form(req, HTTP_UNPROCESSABLE, &view, edit,
-			    translate_name(req, "refusals", reason));
-	else if (str_is(member_str(stored, "state"), "undone"))
-		reject_form(req, HTTP_CONFLICT, &view, edit,
-			    translate_name(req, "refusals", "id_in_use"));
-	else
-		request_redirect(req, queue_link_after(req, queue_resume(req, view.job_no)));
+	respond(req, &view, edit, store(req, &view, &p, verdict == EDIT));
 }
 
 void review_undo_post(struct ui_request *req)

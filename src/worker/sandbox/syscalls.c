@@ -25,7 +25,8 @@ static int allow_if(scmp_filter_ctx filter, int call, unsigned arg, uint32_t mas
 				SCMP_CMP(arg, SCMP_CMP_MASKED_EQ, mask, value));
 }
 
-static bool add_rules(scmp_filter_ctx filter)
+/* Allows the system calls that are safe with any arguments. */
+static bool allow_any_arguments(scmp_filter_ctx filter)
 {
 	char names[] =
 		/* files */
@@ -52,11 +53,6 @@ static bool add_rules(scmp_filter_ctx filter)
 		"alarm clock_getres clock_gettime clock_nanosleep eventfd2 futex getitimer "
 		"gettimeofday nanosleep pause poll ppoll pselect6 select setitimer time "
 		"timer_create timer_delete timer_settime times";
-	static const uint32_t fcntls[] = {F_DUPFD, F_DUPFD_CLOEXEC, F_GETFD, F_SETFD, F_GETFL,
-					  F_SETFL, F_GETLK,	    F_SETLK, F_SETLKW};
-	static const uint32_t ioctls[] = {TCGETS, FIOCLEX, FIONCLEX, FIONBIO, FIONREAD};
-	const uint32_t namespaces = CLONE_NEWCGROUP | CLONE_NEWIPC | CLONE_NEWNET | CLONE_NEWNS |
-				    CLONE_NEWPID | CLONE_NEWUSER | CLONE_NEWUTS;
 	int failed = 0;
 
 	for (char *rest = names; rest;) {
@@ -64,6 +60,19 @@ static bool add_rules(scmp_filter_ctx filter)
 
 		failed |= seccomp_rule_add(filter, SCMP_ACT_ALLOW, call, 0);
 	}
+	return !failed;
+}
+
+/* Allows the system calls that are safe only with certain arguments. */
+static bool allow_some_arguments(scmp_filter_ctx filter)
+{
+	static const uint32_t fcntls[] = {F_DUPFD, F_DUPFD_CLOEXEC, F_GETFD, F_SETFD, F_GETFL,
+					  F_SETFL, F_GETLK,	    F_SETLK, F_SETLKW};
+	static const uint32_t ioctls[] = {TCGETS, FIOCLEX, FIONCLEX, FIONBIO, FIONREAD};
+	const uint32_t namespaces = CLONE_NEWCGROUP | CLONE_NEWIPC | CLONE_NEWNET | CLONE_NEWNS |
+				    CLONE_NEWPID | CLONE_NEWUSER | CLONE_NEWUTS;
+	int failed = 0;
+
 	for (size_t i = 0; i < ARRAY_LEN(fcntls); i++)
 		failed |= allow_if(filter, SCMP_SYS(fcntl), 1, UINT32_MAX, fcntls[i]);
 	for (size_t i = 0; i < ARRAY_LEN(ioctls); i++)
@@ -92,7 +101,8 @@ struct str syscalls_filter(void)
 		const int fd = memfd_create("filter", MFD_CLOEXEC);
 
 		if (fd >= 0) {
-			if (add_rules(filter) && seccomp_export_bpf(filter, fd) == 0)
+			if (allow_any_arguments(filter) && allow_some_arguments(filter) &&
+			    seccomp_export_bpf(filter, fd) == 0)
 				n = pread(fd, program, sizeof(program), 0);
 			close(fd);
 		}
