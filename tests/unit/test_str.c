@@ -104,6 +104,9 @@ static void a_word_is_looked_up_whole(void **state)
 	assert_true(str_only(str_c("cab"), "abc") && str_only(str_c(""), "abc"));
 	assert_false(str_only(str_c("cabd"), "abc"));
 	assert_false(str_only(STR_OF("a\0"), "abc"));
+	assert_true(str_has_any(str_c("xyb"), "abc"));
+	assert_false(str_has_any(STR_OF("x\0"), "abc"));
+	assert_int_equal(str_count(STR_OF("\na\0\n"), '\n'), 2);
 }
 
 static void a_row_is_found_by_the_string_it_begins_with(void **state)
