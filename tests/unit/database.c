@@ -1,5 +1,6 @@
 /* tests/unit/database.c - gives a test program a fresh database, and a server if it needs one. */
 #include "database.h"
+#include "patience.h"
 
 #include <fcntl.h>
 #include <setjmp.h>
@@ -25,7 +26,7 @@ static const char SERVER[] =
 	"rm -rf $d\n";
 
 static char admin[500]; /* conninfo of the server, for a database other than the test's */
-static char conninfo[600], worker[700];
+static char conninfo[620], worker[700];
 static struct pg *own;
 
 static void start_server(void)
@@ -83,7 +84,8 @@ static void create_database(const char *template)
 	snprintf(sql, sizeof sql, "create database %s template %s", name, template);
 	run(server, sql);
 	pg_free(server);
-	snprintf(conninfo, sizeof conninfo, "%s dbname=%s", admin, name);
+	snprintf(conninfo, sizeof conninfo, "%s dbname=%s connect_timeout=%d", admin, name,
+		 PATIENCE_MS / 1000);
 	snprintf(worker, sizeof worker, "%s user=draftmill_worker", conninfo);
 	own = connect_to(conninfo);
 }

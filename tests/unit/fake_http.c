@@ -53,6 +53,7 @@ static void serve(struct fake_http *s, int fd)
 			a.response += n;
 			a.n_response -= (size_t)n;
 		}
+		s->n_responses++;
 		if (a.then == CLOSE)
 			return;
 		while (a.then == HANG && read(fd, &c, 1) > 0)
@@ -68,6 +69,7 @@ static void *server_main(void *arg)
 		s->n_connections++;
 		serve(s, fd);
 		close(fd);
+		s->n_closed++;
 	}
 	return NULL;
 }

@@ -6,6 +6,7 @@
 #define FAKE_HTTP_H
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stddef.h>
 
 enum fake_then { KEEP, CLOSE, HANG, DEAF }; /* DEAF: closes before it reads a request */
@@ -22,7 +23,8 @@ struct fake_http {
 	pthread_t thread;
 	const struct fake_act *act; /* NULL: not started */
 	size_t n_act;
-	int n_requests, n_connections;
+	atomic_int n_requests, n_responses; /* an empty response counts too */
+	atomic_int n_connections, n_closed;
 	char request[2 << 20]; /* the last one, NUL-terminated */
 };
 

@@ -1,5 +1,6 @@
 /* tests/unit/fake_kafka.c - runs librdkafka's mock cluster, and writes and reads its records. */
 #include "fake_kafka.h"
+#include "patience.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,7 +12,7 @@
 #include <librdkafka/rdkafka.h>
 #include <librdkafka/rdkafka_mock.h>
 
-enum { TIMEOUT_MS = 5000, BROKER = 1 };
+enum { BROKER = 1 };
 
 struct fake_kafka {
 	rd_kafka_t *rk; /* owns the cluster and produces the records */
@@ -72,7 +73,7 @@ void fake_kafka_topic(struct fake_kafka *k, const char *topic, int n_partitions)
 
 	assert_int_equal(rd_kafka_mock_topic_create(k->cluster, topic, n_partitions, 1), 0);
 	rd_kafka_topic_t *t = rd_kafka_topic_new(k->rk, topic, NULL);
-	assert_int_equal(rd_kafka_metadata(k->rk, 0, t, &metadata, TIMEOUT_MS), 0);
+	assert_int_equal(rd_kafka_metadata(k->rk, 0, t, &metadata, PATIENCE_MS), 0);
 	rd_kafka_metadata_destroy(metadata);
 	rd_kafka_topic_destroy(t);
 }
@@ -98,7 +99,7 @@ void fake_kafka_put(struct fake_kafka *k, const char *topic, int32_t partition, 
 {
 	for (int i = 0; i < n_times; i++)
 		put(k, topic, partition, value, n_value, header_value);
-	assert_int_equal(rd_kafka_flush(k->rk, TIMEOUT_MS), 0);
+	assert_int_equal(rd_kafka_flush(k->rk, PATIENCE_MS), 0);
 }
 
 void fake_kafka_commit(struct fake_kafka *k, const char *group, const char *topic,
@@ -111,6 +112,20 @@ void fake_kafka_commit(struct fake_kafka *k, const char *group, const char *topi
 	assert_int_equal(rd_kafka_commit(member, list, 0), 0);
 	rd_kafka_topic_partition_list_destroy(list);
 	rd_kafka_destroy(member);
+}
+
+int64_t fake_kafka_committed(struct fake_kafka *k, const char *group, const char *topic,
+			     int32_t partition)
+{
+	rd_kafka_t *member = client(RD_KAFKA_CONSUMER, fake_kafka_brokers(k), group);
+	rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(1);
+
+	rd_kafka_topic_partition_list_add(list, topic, partition);
+	assert_int_equal(rd_kafka_committed(member, list, PATIENCE_MS), 0);
+	const int64_t offset = list->elems[0].offset;
+	rd_kafka_topic_partition_list_destroy(list);
+	rd_kafka_destroy(member);
+	return offset < 0 ? -1 : offset;
 }
 
 /* Copies as much of @p as fits, or "-" for NULL. */
@@ -142,7 +157,7 @@ void fake_kafka_get(struct fake_kafka *k, const char *topic, int32_t partition, 
 	rd_kafka_topic_t *t = rd_kafka_topic_new(k->reader, topic, NULL);
 
 	assert_int_equal(rd_kafka_consume_start(t, partition, offset), 0);
-	rd_kafka_message_t *m = rd_kafka_consume(t, partition, TIMEOUT_MS);
+	rd_kafka_message_t *m = rd_kafka_consume(t, partition, PATIENCE_MS);
 	if (!m || m->err || m->offset != offset)
 		fail_msg("no record at %s/%d/%d", topic, (int)partition, (int)offset);
 	copy(m, out);
@@ -156,6 +171,14 @@ void fake_kafka_fail(struct fake_kafka *k, enum fake_request request, int n, int
 	for (int i = 0; i < n; i++)
 		rd_kafka_mock_broker_push_request_error_rtts(k->cluster, BROKER, request, 1, code,
 							     after_ms);
+}
+
+int fake_kafka_n_failures_left(struct fake_kafka *k, enum fake_request request)
+{
+	size_t n;
+
+	assert_int_equal(rd_kafka_mock_broker_error_stack_cnt(k->cluster, BROKER, request, &n), 0);
+	return (int)n;
 }
 
 void fake_kafka_topic_fails(struct fake_kafka *k, const char *topic, int code)

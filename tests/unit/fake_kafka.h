@@ -30,12 +30,16 @@ void fake_kafka_put(struct fake_kafka *, const char *topic, int32_t partition, c
 void fake_kafka_commit(struct fake_kafka *, const char *group, const char *topic, int32_t partition,
 		       int64_t next_offset);
 
+/* Returns the committed offset of @group, or -1. */
+int64_t fake_kafka_committed(struct fake_kafka *, const char *group, const char *topic,
+			     int32_t partition);
+
 struct fake_record { /* strings are truncated; "-" means null */
 	char key[64], value[64];
 	char header[64];	   /* value of the header "h"; "" if there is none */
 	ssize_t n_value, n_header; /* value length; header count */
 };
-/* Fetches the record at @offset. Fails the test if it does not arrive within 5 s. */
+/* Fetches the record at @offset. Fails the test if it does not arrive. */
 void fake_kafka_get(struct fake_kafka *, const char *topic, int32_t partition, int64_t offset,
 		    struct fake_record *out);
 
@@ -50,5 +54,8 @@ enum fake_request {
 	HEARTBEAT = 12
 }; /* the API keys of the Kafka protocol */
 void fake_kafka_fail(struct fake_kafka *, enum fake_request, int n, int code, int after_ms);
+
+/* How many of those failures no request has met yet. */
+int fake_kafka_n_failures_left(struct fake_kafka *, enum fake_request);
 
 #endif

@@ -5,11 +5,36 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <time.h>
 
 #include <cmocka.h>
 
 #include "base/os/clock.h"
+#include "db/fleet/private.h"
 #include "database.h"
+#include "patience.h"
+
+enum { POLL_MS = 5, TICK_MS = 50, LINGER_MS = 4 * TICK_MS };
+
+/* ---- replaces base/os/clock.c ---- */
+
+static int64_t now_mono_ms = LEASE_MS;
+
+int64_t clock_mono_ms(void)
+{
+	return now_mono_ms;
+}
+
+int64_t clock_unix_ms(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+/* ---- workers ---- */
 
 static void on_ready(void *owner, int64_t worker_id)
 {
@@ -54,21 +79,61 @@ void on_done(void *owner)
 static void on_poll(void *owner)
 {
 	struct fixture *w = owner;
-	if (w->until(w) || clock_mono_ms() > w->give_up_ms)
+	if (w->until(w) || clock_unix_ms() > w->give_up_unix_ms)
 		reactor_stop(w->reactor);
 }
 
-bool happens(struct fixture *w, bool (*what)(struct fixture *), int64_t within_ms)
+static bool run(struct fixture *w, bool (*until)(struct fixture *), int64_t limit_ms)
 {
-	w->until = what;
-	w->give_up_ms = clock_mono_ms() + within_ms;
+	w->until = until;
+	w->give_up_unix_ms = clock_unix_ms() + limit_ms;
 	reactor_run(w->reactor);
-	return what(w);
+	return until(w);
 }
 
-bool never(struct fixture *w)
+bool happens(struct fixture *w, bool (*what)(struct fixture *))
+{
+	return run(w, what, PATIENCE_MS);
+}
+
+static bool never(struct fixture *w)
 {
 	return false;
+}
+
+void linger(struct fixture *w)
+{
+	run(w, never, LINGER_MS);
+}
+
+void skip_time(int64_t ms)
+{
+	now_mono_ms += ms;
+}
+
+static bool has_whole_lease(struct fixture *w)
+{
+	return fleet_lease_until_mono_ms(w->worker[0].fleet) == now_mono_ms + LEASE_MS;
+}
+
+bool pass_time(struct fixture *w, int64_t ms)
+{
+	for (; ms > 0; ms -= LEASE_MS / 3) {
+		skip_time(MIN(ms, LEASE_MS / 3));
+		if (!happens(w, has_whole_lease))
+			return false;
+	}
+	return true;
+}
+
+void leave_without_limit(struct worker *k)
+{
+	timer_stop(k->fleet->leave_limit);
+}
+
+bool first_is_idle(struct fixture *w)
+{
+	return STAILQ_EMPTY(&w->worker[0].fleet->control.queue);
 }
 
 bool both_ready(struct fixture *w)
@@ -102,13 +167,14 @@ void open_worker(struct fixture *w, int i, const char *conninfo)
 				      .topics = "",
 				      .lease_timeout_ms = LEASE_MS};
 	w->worker[i].fleet = fleet_open(w->reactor, &config, &events, &w->worker[i]);
+	timer_start(w->worker[i].fleet->tick, TICK_MS, TICK_MS);
 }
 
 void start(struct fixture *w, int n_workers)
 {
 	for (int i = 0; i < n_workers; i++)
 		open_worker(w, i, database_conninfo_worker());
-	assert_true(happens(w, n_workers == 2 ? both_ready : first_ready, SOON_MS));
+	assert_true(happens(w, n_workers == 2 ? both_ready : first_ready));
 }
 
 int fleet_setup(void **state)
@@ -116,7 +182,7 @@ int fleet_setup(void **state)
 	struct fixture *w = calloc(1, sizeof *w);
 	w->reactor = reactor_new();
 	w->poll = timer_new(w->reactor, on_poll, w);
-	timer_start(w->poll, 5, 5);
+	timer_start(w->poll, POLL_MS, POLL_MS);
 	*state = w;
 	return 0;
 }
@@ -182,6 +248,6 @@ int64_t n_owned(int64_t worker_id)
 
 void cut_connections(void)
 {
-	database_run("select pg_terminate_backend(pid) from pg_stat_activity"
+	database_run("select pg_terminate_backend(pid, 180000) from pg_stat_activity"
 		     " where application_name ~ '^draftmill-(control|heartbeat)/'");
 }

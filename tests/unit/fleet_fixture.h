@@ -1,6 +1,9 @@
 /*
  * tests/unit/fleet_fixture.h - workers that share one event loop and the test's PostgreSQL. The
  * test simulates all other workers with plain SQL.
+ *
+ * The workers send heartbeats in quick succession, but their monotonic clock stands still until the
+ * test advances it. So a lease expires only when the test wants it to.
  */
 #ifndef TESTS_FLEET_FIXTURE_H
 #define TESTS_FLEET_FIXTURE_H
@@ -8,12 +11,7 @@
 #include "db/fleet/fleet.h"
 #include "db/pg/pg.h"
 
-enum {
-	LEASE_MS = 3000, /* outlasts a stall on a busy machine */
-	SOON_MS = 60000, /* timeout for expected events */
-	WORKERS = 2,
-	TAKEN = 400
-};
+enum { LEASE_MS = 600000, WORKERS = 2, TAKEN = 400 };
 
 struct worker { /* and its callbacks' results */
 	struct fleet *fleet;
@@ -30,7 +28,7 @@ struct worker { /* and its callbacks' results */
 struct fixture {
 	struct reactor *reactor;
 	struct timer *poll;
-	int64_t give_up_ms;
+	int64_t give_up_unix_ms;
 	bool (*until)(struct fixture *);
 	struct worker worker[WORKERS];
 	int64_t n; /* argument of the wait condition */
@@ -46,8 +44,21 @@ void open_worker(struct fixture *, int i, const char *conninfo);
 void start(struct fixture *, int n_workers);
 
 /* Runs the loop until @what is true. Returns false on a timeout. @what may read w->n. */
-bool happens(struct fixture *, bool (*what)(struct fixture *), int64_t within_ms);
-bool never(struct fixture *);
+bool happens(struct fixture *, bool (*what)(struct fixture *));
+
+/* Runs the loop for a few ticks, so that something that must not happen has its chance. */
+void linger(struct fixture *);
+
+/* Advances the clock at once, without heartbeats. */
+void skip_time(int64_t ms);
+
+/* Advances the clock in steps, and waits for a heartbeat of the first worker after each. */
+bool pass_time(struct fixture *, int64_t ms);
+
+/* Disables the time limit of fleet_leave(), which the worker must have called. */
+void leave_without_limit(struct worker *);
+
+bool first_is_idle(struct fixture *); /* its control connection has no operation */
 bool both_ready(struct fixture *);
 bool first_ready(struct fixture *);
 bool first_has_job(struct fixture *);

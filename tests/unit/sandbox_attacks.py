@@ -52,12 +52,12 @@ def processes():
     with contextlib.suppress(BlockingIOError):
         while n < 20:
             if os.fork() == 0:
-                time.sleep(50)
+                time.sleep(170)
                 os._exit(0)
             n += 1
     print(n, flush=True)
     if sys.argv[2:]:
-        time.sleep(50)
+        time.sleep(170)
 
 
 def careless_tool():

@@ -3,7 +3,8 @@
  * command can block the event loop.
  */
 #include "base/os/child.h"
-#include "base/os/clock.h"
+#include "fake_clock.h"
+#include "patience.h"
 
 #include <fcntl.h>
 #include <setjmp.h>
@@ -14,8 +15,6 @@
 #include <unistd.h>
 
 #include <cmocka.h>
-
-enum { LIMIT_MS = 60000 };
 
 struct fixture {
 	struct reactor *reactor;
@@ -66,7 +65,7 @@ static struct fixture shell(const char *script, int64_t limit_ms)
 static void test_output(void **state)
 {
 	struct fixture w = run((const char *const[]){"printf", "%s\\n", "two words", "*", NULL},
-			       LIMIT_MS); /* no shell: nothing is split or expanded */
+			       PATIENCE_MS); /* no shell: nothing is split or expanded */
 
 	assert_string_equal(w.output, "two words\n*\n");
 	assert_string_equal(w.why, "");
@@ -74,7 +73,7 @@ static void test_output(void **state)
 
 static void test_no_output_is_no_failure(void **state)
 {
-	struct fixture w = run((const char *const[]){"true", NULL}, LIMIT_MS);
+	struct fixture w = run((const char *const[]){"true", NULL}, PATIENCE_MS);
 
 	assert_string_equal(w.why, "");
 	assert_string_equal(w.output, "");
@@ -82,14 +81,15 @@ static void test_no_output_is_no_failure(void **state)
 
 static void test_failures_are_named(void **state)
 {
-	struct fixture w = shell("echo half; echo no login >&2; echo more >&2; exit 3", LIMIT_MS);
+	struct fixture w =
+		shell("echo half; echo no login >&2; echo more >&2; exit 3", PATIENCE_MS);
 
 	assert_string_equal(w.why, "the command sh ended with status 3: no login");
 	assert_string_equal(w.output, "");
 	assert_int_equal(w.status, ST_INVALID);
-	w = shell("kill -15 $$", LIMIT_MS);
+	w = shell("kill -15 $$", PATIENCE_MS);
 	assert_string_equal(w.why, "the command sh was ended by signal 15");
-	w = run((const char *const[]){"/nowhere/at-all", NULL}, LIMIT_MS);
+	w = run((const char *const[]){"/nowhere/at-all", NULL}, PATIENCE_MS);
 	assert_string_equal(w.why,
 			    "the command /nowhere/at-all cannot be run: No such file or directory");
 	assert_int_equal(w.status, ST_DOWN); /* a retry may find the command */
@@ -100,7 +100,7 @@ static void test_input(void **state)
 	static char draft[256 << 10]; /* four times the capacity of a pipe */
 	struct child_options how = {.argv = (const char *const[]){"wc", "-c", NULL},
 				    .input = {draft, sizeof(draft)},
-				    .limit_ms = LIMIT_MS};
+				    .limit_ms = PATIENCE_MS};
 
 	assert_string_equal(run_how(&how).output, "262144\n");
 	how.argv = (const char *const[]){"cat", NULL};
@@ -115,23 +115,23 @@ static void test_environment(void **state)
 {
 	struct child_options how = {.argv = (const char *const[]){"env", NULL},
 				    .environment = (const char *const[]){"LANG=C.UTF-8", NULL},
-				    .limit_ms = LIMIT_MS};
+				    .limit_ms = PATIENCE_MS};
 
 	setenv("KEY_OF_A_PROVIDER", "secret", 1);
 	assert_string_equal(run_how(&how).output, "LANG=C.UTF-8\n");
-	assert_string_equal(shell("echo $KEY_OF_A_PROVIDER", LIMIT_MS).output, "secret\n");
+	assert_string_equal(shell("echo $KEY_OF_A_PROVIDER", PATIENCE_MS).output, "secret\n");
 }
 
 static void test_too_much_output(void **state)
 {
-	struct fixture w = run((const char *const[]){"yes", NULL}, LIMIT_MS);
+	struct fixture w = run((const char *const[]){"yes", NULL}, PATIENCE_MS);
 
 	assert_string_equal(w.why, "the command yes printed more than 65536 bytes; fix it");
-	w = shell("head -c 65536 /dev/zero", LIMIT_MS);
+	w = shell("head -c 65536 /dev/zero", PATIENCE_MS);
 	assert_string_equal(w.why, "");
-	w = shell("head -c 65537 /dev/zero", LIMIT_MS);
+	w = shell("head -c 65537 /dev/zero", PATIENCE_MS);
 	assert_string_equal(w.why, "the command sh printed more than 65536 bytes; fix it");
-	w = shell("yes | head -c 1000000 >&2; echo fine", LIMIT_MS);
+	w = shell("yes | head -c 1000000 >&2; echo fine", PATIENCE_MS);
 	assert_string_equal(w.output, "fine\n");
 }
 
@@ -143,21 +143,32 @@ static bool is_there(const char *pid_path)
 	assert_non_null(file);
 	assert_int_equal(fscanf(file, "%d", &pid), 1);
 	fclose(file);
-	for (int i = 0; i < 100 && kill(pid, 0) == 0; i++) /* init may be slow to reap it */
+	for (int i = 0; i < PATIENCE_MS / 20 && kill(pid, 0) == 0;
+	     i++) /* init may be slow to reap it */
 		usleep(20000);
 	return kill(pid, 0) == 0;
+}
+
+static void skip_to_the_limit(void *owner, int signal_no)
+{
+	fake_clock_skip(PATIENCE_MS);
 }
 
 static void test_time_limit_kills_all_descendants(void **state)
 {
 	char path[] = "/tmp/draftmill-child-XXXXXX", script[200];
 	int fd = mkstemp(path);
+	struct fixture w = {.reactor = reactor_new()};
+	const struct child_options how = {.argv = (const char *const[]){"sh", "-c", script, NULL},
+					  .limit_ms = PATIENCE_MS};
 
-	snprintf(script, sizeof(script), "sleep 1000 & echo $! >%s; wait", path);
-	int64_t start_ms = clock_mono_ms();
-	struct fixture w = shell(script, 2000);
-	assert_string_equal(w.why, "the command sh did not end within 2 s");
-	assert_true(clock_mono_ms() - start_ms < LIMIT_MS);
+	snprintf(script, sizeof(script), "sleep 1000 & echo $! >%s; kill -USR1 %d; wait", path,
+		 getpid());
+	reactor_signal(w.reactor, SIGUSR1, skip_to_the_limit, NULL);
+	child_start(w.reactor, &how, on_done, &w);
+	reactor_run(w.reactor);
+	reactor_free(w.reactor);
+	assert_string_equal(w.why, "the command sh did not end within 180 s");
 	assert_false(is_there(path));
 	unlink(path);
 	close(fd);
@@ -165,7 +176,7 @@ static void test_time_limit_kills_all_descendants(void **state)
 
 static void test_a_grandchild_does_not_delay_the_result(void **state)
 {
-	struct fixture w = shell("sleep 5 & echo ready", LIMIT_MS);
+	struct fixture w = shell("sleep 200 & echo ready", PATIENCE_MS);
 
 	assert_string_equal(w.output, "ready\n");
 }
@@ -173,7 +184,7 @@ static void test_a_grandchild_does_not_delay_the_result(void **state)
 static void test_canceled(void **state)
 {
 	struct fixture w = {.reactor = reactor_new()};
-	struct child_options how = {.limit_ms = LIMIT_MS};
+	struct child_options how = {.limit_ms = PATIENCE_MS};
 	struct timer *timer = timer_new(w.reactor, stop, &w);
 
 	child_cancel(NULL);
@@ -195,9 +206,9 @@ static void test_inherits_no_file_and_no_signal(void **state)
 
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGCHLD, SIG_IGN);
-	struct fixture w = shell("ls /proc/$$/fd; cat", LIMIT_MS);
+	struct fixture w = shell("ls /proc/$$/fd; cat", PATIENCE_MS);
 	assert_string_equal(w.output, "0\n1\n2\n");
-	w = shell("kill -PIPE $$", LIMIT_MS);
+	w = shell("kill -PIPE $$", PATIENCE_MS);
 	assert_string_equal(w.why, "the command sh was ended by signal 13");
 	signal(SIGPIPE, SIG_DFL);
 	close(fd);
@@ -206,7 +217,7 @@ static void test_inherits_no_file_and_no_signal(void **state)
 static void test_blocking_run(void **state)
 {
 	struct child_options how = {.argv = (const char *const[]){"echo", "secret", NULL},
-				    .limit_ms = LIMIT_MS};
+				    .limit_ms = PATIENCE_MS};
 	struct buf out = BUF(100);
 	struct err err;
 

@@ -2,12 +2,12 @@
  * tests/unit/test_consumer.c - which records the consumer delivers, and from which offset. Pausing
  * never loses or repeats a record.
  *
- * A group's first join takes 3 s on the mock cluster, so all tests that need one start their
- * consumers together, before the first test runs.
+ * A group's first join takes 3 s on the mock cluster, so the tests' consumers join together, before
+ * the first test runs.
  */
-#include "base/os/clock.h"
 #include "fake_kafka.h"
 #include "kafka/consumer.h"
+#include "patience.h"
 #include "stall_detector.h"
 
 #include <setjmp.h>
@@ -18,7 +18,7 @@
 #include <cmocka.h>
 
 enum { COORDINATOR_LOAD_IN_PROGRESS = 14 };
-enum { N_PARTITIONS = 4, N_RECORDS = 100, LIMIT_MS = 60000 };
+enum { N_PARTITIONS = 4, N_RECORDS = 100 };
 
 struct seen { /* what one partition has delivered */
 	int n_records, n_assigned, n_revoked;
@@ -36,7 +36,6 @@ struct fixture {
 	int n_want; /* how many more records the test accepts */
 	int n_records;
 	bool (*enough)(struct fixture *);
-	int64_t until_ms;
 	bool closed;
 	/* The last record. */
 	struct arena *arena;
@@ -46,7 +45,7 @@ struct fixture {
 
 static void out_of_time(void *owner)
 {
-	fail_msg("nothing more came in %d ms", LIMIT_MS);
+	fail_msg("nothing more came in %d ms", PATIENCE_MS);
 }
 
 static void on_record(void *owner, const struct record *r)
@@ -123,16 +122,10 @@ static void turn(void *owner)
 static void run_until(struct fixture *w, bool (*enough)(struct fixture *))
 {
 	w->enough = enough;
-	timer_start(w->limit, LIMIT_MS, 0);
+	timer_start(w->limit, PATIENCE_MS, 0);
 	reactor_wake(w->reactor); /* n_want has changed */
 	reactor_run(w->reactor);
 }
-
-static const struct kafka_option quick[] = {
-	{"session.timeout.ms", "3000"},
-	{"heartbeat.interval.ms", "500"},
-	{"fetch.wait.max.ms", "50"},
-};
 
 static enum status try_open(struct fixture *w, const struct kafka_option *option, int n_option,
 			    struct err *err)
@@ -151,15 +144,22 @@ static enum status try_open(struct fixture *w, const struct kafka_option *option
 	return consumer_open(w->reactor, &config, &events, w, &w->consumer, err);
 }
 
-static void open_again(struct fixture *w, int n_want)
+/*
+ * A long session outlasts any stall, so the partitions are assigned exactly once. But on the mock
+ * cluster, a rebalance takes almost a whole session. If a short one expires during a join, the join
+ * gets no response, and the client repeats it after max.poll.interval.ms.
+ */
+static void open_consumer(struct fixture *w, bool rebalances)
 {
+	const struct kafka_option option[] = {
+		{"session.timeout.ms", rebalances ? "3000" : "280000"},
+		{"max.poll.interval.ms", rebalances ? "15000" : "300000"},
+		{"heartbeat.interval.ms", "500"},
+		{"fetch.wait.max.ms", "50"},
+	};
 	struct err err = {""};
 
-	w->n_want = n_want;
-	w->n_records = 0;
-	w->closed = false;
-	memset(w->seen, 0, sizeof(w->seen));
-	if (try_open(w, quick, 3, &err) != ST_OK)
+	if (try_open(w, option, 4, &err) != ST_OK)
 		fail_msg("%s", err.text);
 }
 
@@ -198,18 +198,23 @@ static int setup(void **state)
 	return 0;
 }
 
-/* Each has its own group. other_member is in the first one's group. */
-static struct fixture *joining[4], other_member;
+enum { N_JOINING = 6, N_COMMITTED = 2 };
+
+static struct fixture *joining[N_JOINING];
 static int n_taken;
 
 static int group_setup(void **state)
 {
-	for (int i = 0; i < 4; i++) {
-		joining[i] = fixture_new();
-		open_again(joining[i], 0);
+	for (int i = 0; i < N_JOINING; i++) {
+		struct fixture *w = joining[i] = fixture_new();
+
+		/* The groups of the first tests have stored the records of three partitions. */
+		for (int32_t partition = 0; i < N_COMMITTED && partition < N_PARTITIONS - 1;
+		     partition++)
+			fake_kafka_commit(w->kafka, "g", "jobs", partition, 25);
+		open_consumer(w, false);
+		consumer_poll(w->consumer, 0); /* subscribes */
 	}
-	other_member = *joining[0];
-	open_again(&other_member, 0);
 	return 0;
 }
 
@@ -253,7 +258,7 @@ static bool all_at_end(struct fixture *w)
 	return true;
 }
 
-static void stored_records_return_only_for_a_lower_intake_offset(void **state)
+static void stored_offsets_are_committed_on_closing(void **state)
 {
 	struct fixture *w = *state;
 
@@ -274,15 +279,23 @@ static void stored_records_return_only_for_a_lower_intake_offset(void **state)
 	consumer_store(w->consumer, STR_OF("jobs"), N_PARTITIONS + 5, 7); /* not assigned */
 	consumer_store(w->consumer, STR_OF("other"), 0, 7);
 	close_it(w);
-	for (int i = 0; i < N_PARTITIONS; i++)
+	for (int i = 0; i < N_PARTITIONS; i++) {
 		assert_int_equal(w->seen[i].n_revoked, 1);
+		assert_int_equal(fake_kafka_committed(w->kafka, "g", "jobs", i), i < 3 ? 25 : -1);
+	}
+}
+
+static void stored_records_return_only_for_a_lower_intake_offset(void **state)
+{
+	struct fixture *w = *state;
 
 	w->intake_offset[0] =
 		-1; /* unknown: the database was restored to before its first offset */
 	w->intake_offset[1] = 15;     /* the database was restored from a backup */
 	w->intake_offset[2] = 999999; /* never skips ahead: the topic may have been recreated */
 	w->intake_offset[3] = 20;     /* nothing committed: from the beginning */
-	open_again(w, N_RECORDS + 1);
+	put_all(w);
+	w->n_want = N_RECORDS + 1;
 	run_until(w, all_at_end);
 	assert_int_equal(w->seen[0].n_records, 25);
 	assert_int_equal(w->seen[1].n_records, 10);
@@ -306,19 +319,10 @@ static bool any_assigned(struct fixture *w)
 	return false;
 }
 
-static bool time_is_over(struct fixture *w)
+/* The lag of a partition is unknown until it has been fetched. */
+static bool lag_is_what_is_unread(struct fixture *w)
 {
-	return clock_mono_ms() >= w->until_ms;
-}
-
-static void want_nothing_for_a_while(struct fixture *w)
-{
-	int n_before = w->n_records;
-
-	w->n_want = 0;
-	w->until_ms = clock_mono_ms() + 600; /* time for one turn of the consumer */
-	run_until(w, time_is_over);
-	assert_int_equal(w->n_records, n_before);
+	return consumer_lag(w->consumer, "jobs") == N_RECORDS - w->n_records;
 }
 
 static void a_pause_loses_nothing_and_gives_nothing_twice(void **state)
@@ -332,8 +336,8 @@ static void a_pause_loses_nothing_and_gives_nothing_twice(void **state)
 	w->n_want = 37;
 	run_until(w, n_want_is_0);
 	assert_int_equal(w->n_records, 37);
-	want_nothing_for_a_while(w);
-	assert_int_equal(consumer_lag(w->consumer, "jobs"), N_RECORDS - 37);
+	run_until(w, lag_is_what_is_unread);
+	assert_int_equal(w->n_records, 37);
 	w->n_want = 1;
 	run_until(w, n_want_is_0);
 	w->n_want = N_RECORDS;
@@ -372,8 +376,10 @@ static bool never(struct fixture *w)
 /* The two members get their partitions at different times. */
 static void a_member_that_wants_nothing_follows_a_rebalance(void **state)
 {
-	struct fixture *w = *state, *other = &other_member;
+	struct fixture *w = *state, other_member = *w, *other = &other_member;
 
+	open_consumer(w, true);
+	open_consumer(other, true);
 	put_all(w);
 	run_until(w, any_assigned);
 	w->enough = never;
@@ -395,39 +401,41 @@ static void a_member_that_wants_nothing_follows_a_rebalance(void **state)
 	consumer_free(other->consumer);
 }
 
-/* The request for committed offsets first times out, then gets an error, and then succeeds. */
-static void a_silent_broker_at_a_rebalance_does_not_hold_up_the_loop(void **state)
+/* The first request for the committed offsets is slow and then fails. */
+static void a_slow_broker_at_a_rebalance_does_not_hold_up_the_loop(void **state)
 {
 	struct fixture *w = *state;
 	struct stall_detector stalls;
 
-	open_again(w, 0);
 	put_all(w);
-	w->n_want = N_RECORDS + 1;
-	run_until(w, all_at_end);
-	for (int i = 0; i < N_PARTITIONS; i++) {
-		consumer_store(w->consumer, STR_OF("jobs"), i, 25);
+	for (int i = 0; i < N_PARTITIONS; i++)
 		w->intake_offset[i] = 20;
-	}
-	close_it(w);
-
 	fake_kafka_fail(w->kafka, OFFSET_FETCH, 1, COORDINATOR_LOAD_IN_PROGRESS, 3500);
-	open_again(w, N_RECORDS + 1);
+	w->n_want = N_RECORDS + 1;
 	stall_detector_start(&stalls, w->reactor);
 	run_until(w, all_at_end);
 	stall_detector_end(&stalls);
 	for (int i = 0; i < N_PARTITIONS; i++) {
 		assert_int_equal(w->seen[i].n_assigned, 1);
-		assert_int_equal(w->seen[i].first, 20); /* not the beginning */
+		assert_int_equal(w->seen[i].first, i < 3 ? 20 : 0);
 	}
-	close_it(w);
+}
 
-	fake_kafka_fail(w->kafka, OFFSET_FETCH, 1, 0, 30000);
-	open_again(w, N_RECORDS + 1);
-	w->until_ms = clock_mono_ms() + 4000; /* by then it has joined and requested offsets */
-	run_until(w, time_is_over);
-	assert_false(any_assigned(w));
+static bool has_requested_offsets(struct fixture *w)
+{
+	return fake_kafka_n_failures_left(w->kafka, OFFSET_FETCH) == 0;
+}
+
+static void closing_does_not_wait_for_the_committed_offsets(void **state)
+{
+	struct fixture *w = *state;
+
+	put_all(w);
+	fake_kafka_fail(w->kafka, OFFSET_FETCH, 1, 0, 2 * PATIENCE_MS);
+	w->n_want = N_RECORDS + 1;
+	run_until(w, has_requested_offsets);
 	close_it(w);
+	assert_false(any_assigned(w));
 	assert_int_equal(w->n_records, 0);
 }
 
@@ -468,7 +476,7 @@ static void a_consumer_that_never_joined_closes_too(void **state)
 {
 	struct fixture *w = *state;
 
-	open_again(w, 1);
+	open_consumer(w, false);
 	close_it(w);
 	assert_int_equal(w->seen[0].n_assigned, 0);
 }
@@ -489,9 +497,11 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(an_option_that_would_lose_records_is_refused),
 		TEST(a_consumer_that_never_joined_closes_too),
-		STORY(a_member_that_wants_nothing_follows_a_rebalance),
+		TEST(a_member_that_wants_nothing_follows_a_rebalance),
 		STORY(stored_records_return_only_for_a_lower_intake_offset),
-		TEST(a_silent_broker_at_a_rebalance_does_not_hold_up_the_loop),
+		STORY(a_slow_broker_at_a_rebalance_does_not_hold_up_the_loop),
+		STORY(stored_offsets_are_committed_on_closing),
+		STORY(closing_does_not_wait_for_the_committed_offsets),
 		STORY(a_record_comes_as_it_is),
 		STORY(a_pause_loses_nothing_and_gives_nothing_twice),
 	};

@@ -6,6 +6,8 @@
 
 #include "base/os/clock.h"
 #include "base/os/log.h"
+#include "fake_clock.h"
+#include "patience.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -27,13 +29,17 @@ static struct credential *c;
 static struct endpoint e;
 static struct err err;
 
+/* Replaces the file, because two writes in quick succession can have the same modification time. */
 static void write_to(const char *path, const char *text)
 {
-	FILE *f = fopen(path, "w");
+	char draft[128];
 
+	snprintf(draft, sizeof(draft), "%s.new", path);
+	FILE *f = fopen(draft, "w");
 	assert_non_null(f);
 	assert_true(fputs(text, f) >= 0);
 	assert_int_equal(fclose(f), 0);
+	assert_int_equal(rename(draft, path), 0);
 }
 
 static int set_up(void **state)
@@ -106,7 +112,7 @@ static void let_pass(int64_t ms)
 /* Waits until the key is @want. */
 static int wait_key(const char *want)
 {
-	const int64_t end = clock_mono_ms() + 60000;
+	const int64_t end = clock_mono_ms() + PATIENCE_MS;
 	int no;
 
 	while (no = credential_apply(c, &e), !str_is(e.key, want)) {
@@ -191,15 +197,17 @@ static void a_file_that_changes_is_read_again(void **state)
 	assert_int_not_equal(second, first);
 	assert_false(credential_rejected(c, second));
 	write_to(file, "k-3\n");
-	wait_key("k-3");
+	fake_clock_skip(1000);
+	expect_key("k-3");
 	write_to(file, "");
-	let_pass(1100);
+	fake_clock_skip(1000);
 	expect_key("k-3"); /* a half-written file leaves the old key */
 	unlink(file);
-	let_pass(1100);
+	fake_clock_skip(1000);
 	expect_key("k-3");
 	write_to(file, "k-4");
-	wait_key("k-4");
+	fake_clock_skip(1000);
+	expect_key("k-4");
 }
 
 /* --- a command --- */
@@ -256,13 +264,14 @@ static void a_malformed_token_is_a_failure_and_not_shown(void **state)
 
 static void a_token_is_renewed_before_it_expires(void **state)
 {
-	command("echo '{\"token\": \"k-1\", \"expires_in\": 10}'\n");
+	command("echo '{\"token\": \"k-1\", \"expires_in\": 10000}'\n");
 	open_fine();
-	const int64_t begin_ms = clock_mono_ms();
-	expect_key("k-1");
 	write_to(script, "echo k-2\n");
+	fake_clock_skip(7000 * 1000);
+	let_pass(100);
+	expect_key("k-1");
+	fake_clock_skip(1000 * 1000); /* four fifths of its lifetime are over */
 	wait_key("k-2");
-	assert_in_range(clock_mono_ms() - begin_ms, 6000, 10000); /* four fifths of 10 s */
 }
 
 static void a_refused_token_is_renewed_once(void **state)
@@ -327,7 +336,7 @@ static void calls_wait_for_a_command_that_runs_on_the_loop(void **state)
 	credential_close(c);
 	write_to(script, "exit 1\n");
 	assert_int_equal(credential_open(reactor, &provider, false, &c, &err), ST_OK);
-	let_pass(500);
+	let_pass(100);
 	assert_false(credential_ready(c)); /* nothing is sent without a key */
 }
 

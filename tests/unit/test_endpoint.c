@@ -3,6 +3,7 @@
  */
 #include "fake_http.h"
 #include "llm/client.h"
+#include "patience.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -56,7 +57,7 @@ static int set_up(void **state)
 	e = (struct endpoint){.url = "https://models.test/v1",
 			      .proxy = proxy_url,
 			      .proxy_login = STR_OF("me:p%40 \xC3\xA9:x"),
-			      .connect_timeout_ms = 5000};
+			      .connect_timeout_ms = PATIENCE_MS};
 	return 0;
 }
 
@@ -89,7 +90,7 @@ static struct end post(void)
 	struct buf body = BUF(100);
 
 	buf_puts(&body, "{}");
-	client_post(m, &e, &body, 5000, done, &end);
+	client_post(m, &e, &body, PATIENCE_MS, done, &end);
 	reactor_run(end.reactor);
 	client_free(m);
 	reactor_free(end.reactor);

@@ -23,6 +23,12 @@ static bool two_alive(struct fixture *w)
 	return fleet_n_alive(w->worker[0].fleet) == 2 && fleet_n_alive(w->worker[1].fleet) == 2;
 }
 
+static bool two_leases_are_valid(struct fixture *w)
+{
+	return sql_int("select count(*) from draftmill.worker_lease where lease_until > now()") ==
+	       2;
+}
+
 static void test_workers_register_and_see_each_other(void **state)
 {
 	struct fixture *w = *state;
@@ -32,7 +38,7 @@ static void test_workers_register_and_see_each_other(void **state)
 	assert_false(fleet_may_act(w->worker[0].fleet));
 	assert_false(fleet_has_next_month(w->worker[0].fleet, clock_unix_ms()));
 	open_worker(w, 1, database_conninfo_worker());
-	assert_true(happens(w, both_ready, SOON_MS));
+	assert_true(happens(w, both_ready));
 	int64_t id = w->worker[0].worker_id;
 	assert_true(id != w->worker[1].worker_id);
 	assert_int_equal(fleet_worker_id(w->worker[0].fleet), id);
@@ -41,17 +47,17 @@ static void test_workers_register_and_see_each_other(void **state)
 	/* Partitions exist two months ahead, so 62 days from now the next month has none. */
 	assert_false(
 		fleet_has_next_month(w->worker[0].fleet, clock_unix_ms() + 62 * INT64_C(86400000)));
-	int64_t left_ms = fleet_lease_until_mono_ms(w->worker[0].fleet) - clock_mono_ms();
-	assert_true(left_ms > 0 && left_ms <= LEASE_MS);
+	assert_int_equal(fleet_lease_until_mono_ms(w->worker[0].fleet), clock_mono_ms() + LEASE_MS);
 	assert_int_equal(sql_int("select count(*) from draftmill.worker where worker_id = %lld and"
 				 " host = 'host-a' and version = '1.2.3' and pid = %d"
 				 " and ended_at is null",
 				 (long long)id, (int)getpid()),
 			 1);
-	assert_true(happens(w, two_alive, SOON_MS));
-	/* The workers stay alive for much longer than one lease. */
-	assert_false(happens(w, never, 2 * LEASE_MS));
-	assert_true(two_alive(w) && fleet_may_act(w->worker[0].fleet));
+	assert_true(happens(w, two_alive));
+	database_run("update draftmill.worker_lease set lease_until = now()");
+	assert_true(happens(w, two_leases_are_valid));
+	assert_true(pass_time(w, 2 * LEASE_MS));
+	assert_true(fleet_may_act(w->worker[0].fleet));
 	assert_int_equal(w->worker[0].n_ready, 1);
 	assert_int_equal(sql_int("select count(*) from pg_stat_activity where application_name"
 				 " = 'draftmill-control/%lld'",
@@ -88,7 +94,7 @@ static void test_numbers_rise_and_never_repeat(void **state)
 		}
 		assert_int_equal(fleet_n_numbers(w->worker[0].fleet), 0);
 		w->n = 8192;
-		assert_true(happens(w, has_numbers, SOON_MS));
+		assert_true(happens(w, has_numbers));
 	}
 	qsort(number, (size_t)n, sizeof *number, by_value);
 	for (int i = 1; i < n; i++)
@@ -107,10 +113,10 @@ static void test_a_worker_marked_dead_is_fenced(void **state)
 	sql_int("update draftmill.worker set ended_at = now(), end_reason = 'test' where worker_id = %lld"
 		" returning 1",
 		(long long)w->worker[0].worker_id);
-	assert_true(happens(w, is_fenced, SOON_MS));
+	assert_true(happens(w, is_fenced));
 	assert_false(fleet_may_act(w->worker[0].fleet));
 	fleet_adopt(w->worker[0].fleet, 1);
-	assert_false(happens(w, never, LEASE_MS));
+	linger(w);
 	assert_int_equal(w->worker[0].n_fenced, 1);
 }
 
@@ -120,16 +126,11 @@ static void test_another_timeline_fences(void **state)
 	start(w, 1);
 	database_run("update draftmill.epoch"
 		     " set timeline = '1/1', server_started_at = '2000-01-01'");
-	bool fenced = happens(w, is_fenced, SOON_MS);
+	bool fenced = happens(w, is_fenced);
 	database_run("delete from draftmill.epoch where epoch_no > 1;"
 		     "update draftmill.epoch set server_started_at = null");
 	assert_true(fenced);
 	assert_false(fleet_may_act(w->worker[0].fleet));
-}
-
-static bool may_not_act(struct fixture *w)
-{
-	return !fleet_may_act(w->worker[0].fleet);
 }
 
 static bool may_act(struct fixture *w)
@@ -137,9 +138,9 @@ static bool may_act(struct fixture *w)
 	return fleet_may_act(w->worker[0].fleet);
 }
 
-static bool has_lease_until(struct fixture *w)
+static bool a_query_is_blocked(struct fixture *w)
 {
-	return fleet_lease_until_mono_ms(w->worker[0].fleet) >= w->n;
+	return sql_int("select count(*) from pg_locks where not granted") > 0;
 }
 
 static bool other_is_dead(struct fixture *w)
@@ -160,21 +161,24 @@ static void test_one_fleet_has_one_set_of_topics(void **state)
 	sql_int("update draftmill.worker set topics = 'staging.*' where worker_id = %lld returning 1",
 		(long long)fellow);
 	open_worker(w, 0, database_conninfo_worker());
-	assert_true(happens(w, is_fenced, SOON_MS));
+	assert_true(happens(w, is_fenced));
 	assert_int_equal(w->worker[0].n_ready, 0);
 	sql_int("update draftmill.worker_lease set lease_until = '-infinity' where worker_id = %lld returning 1",
 		(long long)fellow);
 	open_worker(w, 1, database_conninfo_worker());
-	assert_true(happens(w, second_ready, SOON_MS));
+	assert_true(happens(w, second_ready));
 }
 
 static void test_without_a_database_the_lease_runs_out_and_comes_back(void **state)
 {
 	struct fixture *w = *state;
 	start(w, 1);
+	assert_true(pass_time(w, 2 * LEASE_MS));
 	database_run("alter role draftmill_worker connection limit 0");
 	cut_connections();
-	bool ran_out = happens(w, may_not_act, SOON_MS);
+	skip_time(LEASE_MS);
+	linger(w);
+	const bool ran_out = !may_act(w);
 	int64_t fellow = other_worker(false);
 	database_run("update draftmill.worker_lease set lease_until = now()");
 	struct crash message = {STR("jobs"), 1, 7};
@@ -182,15 +186,17 @@ static void test_without_a_database_the_lease_runs_out_and_comes_back(void **sta
 	database_run("alter role draftmill_worker connection limit -1");
 	assert_true(ran_out);
 	w->n = 1;
-	assert_true(happens(w, is_done, SOON_MS));
-	assert_true(happens(w, may_act, SOON_MS));
+	assert_true(happens(w, is_done));
+	assert_true(happens(w, may_act));
 	assert_int_equal(w->worker[0].n_ready, 1);
 	assert_int_equal(w->worker[0].n_fenced, 0);
 	assert_true(fleet_number(w->worker[0].fleet) > 0);
-	assert_false(happens(w, never, pg_reconnect_ms(database_conninfo_worker())));
+	assert_true(pass_time(w, LEASE_MS));
+	linger(w);
 	assert_false(is_dead(fellow)); /* the same outage may have hit it */
+	assert_true(pass_time(w, pg_reconnect_ms(database_conninfo_worker())));
 	w->n = fellow;
-	assert_true(happens(w, other_is_dead, SOON_MS));
+	assert_true(happens(w, other_is_dead));
 }
 
 /* The fleet's other queries wait for these locks until they time out, and are then retried. */
@@ -204,12 +210,11 @@ static void test_the_lease_is_renewed_while_other_queries_are_blocked(void **sta
 		     " draftmill.batch_change, draftmill.rollup_queue nowait; exit;"
 		     " exception when lock_not_available then perform pg_sleep(0.01);"
 		     " end; end loop; end $$");
-	w->n = fleet_lease_until_mono_ms(w->worker[0].fleet) + 2 * LEASE_MS;
-	const bool was_renewed = happens(w, has_lease_until, SOON_MS);
-	const int64_t n_blocked = database_int("select count(*) from pg_locks where not granted");
+	const bool was_blocked = happens(w, a_query_is_blocked);
+	const bool was_renewed = pass_time(w, 2 * LEASE_MS);
 	database_run("rollback");
 	assert_true(was_renewed);
-	assert_true(n_blocked > 0);
+	assert_true(was_blocked);
 	assert_int_equal(w->worker[0].n_fenced, 0);
 }
 
@@ -220,7 +225,7 @@ static void test_registration_survives_a_lost_answer(void **state)
 	struct relay *relay = relay_start(database_conninfo_worker());
 	relay_lose_answers(relay, 1);
 	open_worker(w, 0, relay_conninfo(relay));
-	assert_true(happens(w, first_ready, SOON_MS));
+	assert_true(happens(w, first_ready));
 	assert_int_equal(relay_n_lost(relay), 1);
 	assert_int_equal(database_int("select count(*) from draftmill.worker") - before, 2);
 	fleet_free(w->worker[0].fleet);
@@ -243,7 +248,7 @@ static void test_an_expired_worker_is_ended_and_its_rows_are_orphans(void **stat
 	plain_job(alive, 1);
 	start(w, 1);
 	w->n = 1;
-	assert_true(happens(w, first_has_orphans, SOON_MS));
+	assert_true(happens(w, first_has_orphans));
 	assert_int_equal(is_dead(dead), 1);
 	assert_int_equal(is_dead(alive), 0);
 	assert_int_equal(n_owned(alive), 1);
@@ -253,7 +258,7 @@ static void test_an_expired_worker_is_ended_and_its_rows_are_orphans(void **stat
 		0);
 	assert_int_equal(w->worker[0].n_job, 0);
 	fleet_adopt(w->worker[0].fleet, 10);
-	assert_true(happens(w, first_has_job, SOON_MS));
+	assert_true(happens(w, first_has_job));
 	assert_int_equal(w->worker[0].n_job, 1);
 	assert_int_equal(w->worker[0].job_no[0], job_no);
 	assert_int_equal(fleet_n_orphans(w->worker[0].fleet), 0);
@@ -281,7 +286,7 @@ static void test_connections_of_an_expired_worker_are_terminated(void **state)
 	snprintf(name, sizeof name, "draftmill-trail/%lld", (long long)w->n);
 	struct pg *stopped = hold_fence(w->n, name);
 	start(w, 1);
-	assert_true(happens(w, other_is_dead, SOON_MS));
+	assert_true(happens(w, other_is_dead));
 	assert_int_equal(pg_script(stopped, "commit", &err), ST_DOWN);
 	pg_free(stopped);
 }
@@ -290,14 +295,17 @@ static void test_a_commit_in_flight_delays_only_its_own_workers_removal(void **s
 {
 	struct fixture *w = *state;
 	struct err err;
+	const int64_t committing = other_worker(true);
+	struct pg *busy = hold_fence(committing, "by another name");
 	w->n = other_worker(true);
-	struct pg *busy = hold_fence(w->n, "by another name");
 	start(w, 1);
-	assert_false(happens(w, other_is_dead, 2 * LEASE_MS));
+	assert_true(happens(w, other_is_dead));
+	assert_false(is_dead(committing));
 	assert_true(fleet_may_act(w->worker[0].fleet));
 	assert_int_equal(pg_script(busy, "commit", &err), ST_OK);
 	pg_free(busy);
-	assert_true(happens(w, other_is_dead, SOON_MS));
+	w->n = committing;
+	assert_true(happens(w, other_is_dead));
 }
 
 static void test_leaving_orphans_what_is_left(void **state)
@@ -307,10 +315,11 @@ static void test_leaving_orphans_what_is_left(void **state)
 	int64_t id = w->worker[0].worker_id;
 	plain_job(id, 0);
 	fleet_leave(w->worker[0].fleet, on_done, &w->worker[0]);
+	leave_without_limit(&w->worker[0]);
 	assert_false(fleet_may_act(w->worker[0].fleet));
 	assert_int_equal(w->worker[0].n_done, 0);
 	w->n = 1;
-	assert_true(happens(w, is_done, SOON_MS));
+	assert_true(happens(w, is_done));
 	assert_int_equal(sql_int("select count(*) from draftmill.worker where worker_id = %lld"
 				 " and end_reason = 'stopped'",
 				 (long long)id),
@@ -318,7 +327,7 @@ static void test_leaving_orphans_what_is_left(void **state)
 	assert_int_equal(
 		database_int("select count(*) from draftmill.queue where worker_id is null"), 1);
 	assert_int_equal(database_int("select count(*) from draftmill.worker_lease"), 0);
-	assert_false(happens(w, never, LEASE_MS));
+	linger(w);
 	assert_int_equal(w->worker[0].n_done, 1);
 	assert_int_equal(w->worker[0].n_fenced, 0);
 }
@@ -329,11 +338,11 @@ static void test_leaving_without_a_database_takes_two_seconds(void **state)
 	start(w, 1);
 	database_run("alter role draftmill_worker connection limit 0");
 	cut_connections();
+	int64_t began_ms = clock_unix_ms();
 	fleet_leave(w->worker[0].fleet, on_done, &w->worker[0]);
-	int64_t began_ms = clock_mono_ms();
 	w->n = 1;
-	bool done = happens(w, is_done, SOON_MS);
-	int64_t took_ms = clock_mono_ms() - began_ms;
+	bool done = happens(w, is_done);
+	int64_t took_ms = clock_unix_ms() - began_ms;
 	database_run("alter role draftmill_worker connection limit -1");
 	assert_true(done);
 	assert_true(took_ms >= 1900);
@@ -345,7 +354,7 @@ static void test_leaving_before_registration_is_quick(void **state)
 	open_worker(w, 0, "host=/nowhere");
 	fleet_leave(w->worker[0].fleet, on_done, &w->worker[0]);
 	w->n = 1;
-	assert_true(happens(w, is_done, SOON_MS));
+	assert_true(happens(w, is_done));
 }
 
 int main(void)

@@ -26,7 +26,7 @@ static void crash(struct fixture *w, const struct crash *what, const char *incid
 {
 	w->n = w->worker[0].n_done + 1;
 	fleet_add_crash(w->worker[0].fleet, what, incident, on_done, &w->worker[0]);
-	assert_true(happens(w, is_done, SOON_MS));
+	assert_true(happens(w, is_done));
 }
 
 static void test_a_crash_counts_once(void **state)
@@ -40,7 +40,7 @@ static void test_a_crash_counts_once(void **state)
 	crash(w, &neighbour, "crash 2");
 	crash(w, &message, "crash 3");
 	w->n = 2;
-	assert_true(happens(w, crashes_are, SOON_MS));
+	assert_true(happens(w, crashes_are));
 	assert_int_equal(fleet_n_crashes(w->worker[0].fleet, STR_OF("jobs"), 1, 8), 1);
 	assert_int_equal(fleet_n_crashes(w->worker[0].fleet, STR_OF("jobs"), 17, 7), 0);
 	assert_int_equal(fleet_n_crashes(w->worker[0].fleet, STR_OF("job"), 1, 7), 0);
@@ -56,7 +56,7 @@ static void test_a_job_is_adopted_with_its_crash_count(void **state)
 	crash(w, &job, "crash 2");
 	crash(w, &other, "crash 3");
 	fleet_adopt(w->worker[0].fleet, 1);
-	assert_true(happens(w, first_has_job, SOON_MS));
+	assert_true(happens(w, first_has_job));
 	assert_int_equal(w->worker[0].n_job, 1);
 	assert_int_equal(w->worker[0].n_crash, 2);
 	assert_int_equal(w->worker[0].n_step, 0);
@@ -77,7 +77,7 @@ static void test_offsets_are_read_with_each_heartbeat(void **state)
 	assert_int_equal(fleet_offset(w->worker[0].fleet, "d", STR_OF("jobs"), 2), -1);
 	database_run("update draftmill.intake_offset set next_offset = 18");
 	w->n = 18;
-	assert_true(happens(w, offset_is, SOON_MS));
+	assert_true(happens(w, offset_is));
 }
 
 static void on_drained(void *owner, bool drained)
@@ -99,7 +99,7 @@ static bool drained(struct fixture *w)
 						   {STR("jobs"), 1, 3, 3, -1}};
 	w->worker[0].n_drained = 0;
 	fleet_drained(w->worker[0].fleet, "c", end, 2, on_drained, &w->worker[0]);
-	assert_true(happens(w, is_drained_told, SOON_MS));
+	assert_true(happens(w, is_drained_told));
 	return w->worker[0].drained;
 }
 
@@ -236,7 +236,7 @@ static void test_an_orphan_job_is_loaded_with_all_its_rows(void **state)
 	w->worker[0].check_job = is_whole_job;
 	fleet_adopt(w->worker[0].fleet, 1);
 	w->n = 1;
-	assert_true(happens(w, all_taken, SOON_MS));
+	assert_true(happens(w, all_taken));
 }
 
 static struct fleet *loading;
@@ -257,7 +257,7 @@ static void test_intake_leaves_room_for_what_is_being_loaded(void **state)
 	w->worker[0].check_job = rest_waits;
 	fleet_adopt(loading, 3);
 	w->n = 3;
-	assert_true(happens(w, all_taken, SOON_MS));
+	assert_true(happens(w, all_taken));
 	assert_int_equal(fleet_n_orphans(loading), 2);
 }
 
@@ -285,7 +285,7 @@ static void test_an_orphan_event_comes_with_its_payload(void **state)
 	w->worker[0].check_event = is_outcome;
 	fleet_adopt(w->worker[0].fleet, 0);
 	w->n = 1;
-	assert_true(happens(w, all_taken, SOON_MS));
+	assert_true(happens(w, all_taken));
 	assert_int_equal(n_owned(w->worker[0].worker_id), 1);
 }
 
@@ -315,7 +315,7 @@ static void test_an_orphan_dead_letter_comes_with_what_was_received(void **state
 	w->worker[0].check_event = is_dead_letter;
 	fleet_adopt(w->worker[0].fleet, 0);
 	w->n = 1;
-	assert_true(happens(w, all_taken, SOON_MS));
+	assert_true(happens(w, all_taken));
 }
 
 static void test_two_workers_split_the_orphans(void **state)
@@ -330,7 +330,7 @@ static void test_two_workers_split_the_orphans(void **state)
 	fleet_adopt(k[0].fleet, 3); /* ignored while the first adoption runs */
 	fleet_adopt(k[1].fleet, 6);
 	w->n = 9;
-	assert_true(happens(w, all_taken, SOON_MS));
+	assert_true(happens(w, all_taken));
 	assert_int_equal(k[0].n_job, 3);
 	assert_int_equal(k[1].n_job, 6);
 	for (int i = 0; i < 9; i++) {
@@ -346,10 +346,19 @@ static void test_two_workers_split_the_orphans(void **state)
 
 /* ---- lost responses ---- */
 
+static bool was_scanned;
+
 static bool knows_first(void *owner, int64_t job_no, struct str what)
 {
 	struct fixture *w = owner;
+
+	was_scanned = true;
 	return job_no == w->n;
+}
+
+static bool has_scanned(struct fixture *w)
+{
+	return was_scanned;
 }
 
 static void test_an_owned_row_that_is_unknown_twice_is_reported_lost(void **state)
@@ -359,8 +368,12 @@ static void test_an_owned_row_that_is_unknown_twice_is_reported_lost(void **stat
 	w->n = plain_job(w->worker[0].worker_id, 0); /* in memory */
 	int64_t lost = plain_job(w->worker[0].worker_id, 1);
 	fleet_set_known_fn(w->worker[0].fleet, knows_first, w);
-	assert_false(happens(w, first_has_job, 4900));
-	assert_true(happens(w, first_has_job, SOON_MS));
+	assert_true(happens(w, has_scanned));
+	assert_true(pass_time(w, 4999));
+	linger(w);
+	assert_false(first_has_job(w));
+	skip_time(1);
+	assert_true(happens(w, first_has_job));
 	assert_int_equal(w->worker[0].n_job, 1);
 	assert_int_equal(w->worker[0].job_no[0], lost);
 }
@@ -370,6 +383,12 @@ static bool knows_none(void *owner, int64_t job_no, struct str what)
 	return false;
 }
 
+static bool has_job_as_time_passes(struct fixture *w)
+{
+	skip_time(100);
+	return first_has_job(w);
+}
+
 /* The server assigned the job to the worker, but the response is lost. */
 static void test_a_lost_answer_to_an_adoption_loses_no_job(void **state)
 {
@@ -377,11 +396,12 @@ static void test_a_lost_answer_to_an_adoption_loses_no_job(void **state)
 	struct relay *relay = relay_start(database_conninfo_worker());
 	int64_t job_no = plain_job(0, 0);
 	open_worker(w, 0, relay_conninfo(relay));
-	assert_true(happens(w, first_ready, SOON_MS));
+	assert_true(happens(w, first_ready));
+	assert_true(happens(w, first_is_idle));
 	relay_lose_answers(relay, 1);
 	fleet_adopt(w->worker[0].fleet, 1);
 	fleet_set_known_fn(w->worker[0].fleet, knows_none, NULL);
-	assert_true(happens(w, first_has_job, SOON_MS));
+	assert_true(happens(w, has_job_as_time_passes));
 	assert_int_equal(relay_n_lost(relay), 1);
 	assert_int_equal(w->worker[0].n_job, 1);
 	assert_int_equal(w->worker[0].job_no[0], job_no);

@@ -3,6 +3,7 @@
  * polls. No broker is needed for that; tests/kafka/test_token.py logs in to one.
  */
 #include "kafka/cluster.h"
+#include "patience.h"
 
 #include <poll.h>
 #include <setjmp.h>
@@ -13,7 +14,7 @@
 
 #include <cmocka.h>
 
-enum { TICK_MS = 20, PATIENCE_MS = 180000 };
+enum { TICK_MS = 20 };
 
 /* The first two runs print a token, and the third hangs for almost as long as it may. */
 static const char script[] = "if [ -e second ]; then touch third; sleep 9; touch awaited; fi\n"

@@ -6,6 +6,7 @@
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "base/timestamp.h"
+#include "patience.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -54,7 +55,7 @@ static const char *said_after_time(void)
 
 	assert_true(str_starts(str_c(line), "{\"at\":\""));
 	assert_true(timestamp_read(str_sub(str_c(line), 7, 24), &at_ms));
-	assert_in_range(clock_unix_ms() - at_ms, 0, 5000);
+	assert_in_range(clock_unix_ms() - at_ms, 0, PATIENCE_MS);
 	return line + 7 + 24;
 }
 

@@ -16,6 +16,7 @@
 #include "db/pg/pg.h"
 #include "db/pg/row.h"
 #include "loop/row.h"
+#include "patience.h"
 
 /* ---- blocking ---- */
 
@@ -141,7 +142,7 @@ static void open_fixture(struct fixture *w, const char *conninfo)
 {
 	w->reactor = reactor_new();
 	w->limit = timer_new(w->reactor, too_long, w);
-	timer_start(w->limit, 60000, 0);
+	timer_start(w->limit, PATIENCE_MS, 0);
 	w->pg = pg_open(w->reactor, conninfo, "test_loop", &events, w);
 }
 
@@ -256,7 +257,7 @@ static void end_session(struct fixture *w)
 	struct err err;
 	assert_int_equal(pg_connect(database_conninfo(), "test", &other, &err), ST_OK);
 	assert_int_equal(pg_script(other,
-				   "select pg_terminate_backend(pid, 5000) from pg_stat_activity"
+				   "select pg_terminate_backend(pid, 180000) from pg_stat_activity"
 				   " where application_name = 'test_loop'",
 				   &err),
 			 ST_OK);

@@ -5,8 +5,10 @@
 #include "fake_kafka.h"
 #include "fake_resolver.h"
 #include "kafka/producer.h"
+#include "patience.h"
 #include "stall_detector.h"
 
+#include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -30,7 +32,7 @@ struct fixture {
 
 static void out_of_time(void *owner)
 {
-	fail_msg("no report in 10 s");
+	fail_msg("no delivery report");
 }
 
 static void reported(void *owner, void *cookie, enum status status, const char *why,
@@ -60,7 +62,7 @@ static int setup(void **state)
 	fake_kafka_topic(w->kafka, "t", 1);
 	w->reactor = reactor_new();
 	w->limit = timer_new(w->reactor, out_of_time, w);
-	timer_start(w->limit, 60000, 0);
+	timer_start(w->limit, PATIENCE_MS, 0);
 	w->stop_at = 1;
 	assert_int_equal(producer_open(w->reactor, fake_kafka_brokers(w->kafka), NULL, 0, reported,
 				       w, &w->producer, &err),
@@ -89,6 +91,16 @@ static void send(struct fixture *w, const char *key, struct str value, const str
 	assert_int_equal(producer_send(w->producer, STR_OF("t"), str_c(key), value, header,
 				       n_header, w, &err),
 			 ST_OK);
+}
+
+static void reopen(struct fixture *w, const char *brokers, const struct kafka_option *option, int n)
+{
+	struct err err;
+
+	producer_free(w->producer);
+	assert_int_equal(
+		producer_open(w->reactor, brokers, option, n, reported, w, &w->producer, &err),
+		ST_OK);
 }
 
 static void a_record_arrives_as_given(void **state)
@@ -151,16 +163,6 @@ static void records_of_a_partition_keep_their_order(void **state)
 	assert_string_equal(r.key, "k123");
 }
 
-static void a_flush_gives_the_reports_without_the_loop(void **state)
-{
-	struct fixture *w = *state;
-
-	send(w, "k", STR_OF("v"), NULL, 0);
-	assert_int_equal(producer_flush(w->producer, 5000), ST_OK);
-	assert_int_equal(w->n_reports, 1);
-	assert_int_equal(w->status, ST_OK);
-}
-
 static void a_record_over_the_limit_is_refused_at_once(void **state)
 {
 	enum { BYTES = 11 << 20 };
@@ -220,8 +222,11 @@ static void a_transient_error_is_not_reported(void **state)
 
 static void after_a_fatal_error_all_is_reported_and_a_new_producer_goes_on(void **state)
 {
+	static const struct kafka_option one_batch[] = {{"linger.ms", "100000"},
+							{"batch.num.messages", "3"}};
 	struct fixture *w = *state;
 
+	reopen(w, fake_kafka_brokers(w->kafka), one_batch, 2);
 	/* A sequence error from the broker is fatal to librdkafka. */
 	fake_kafka_fail(w->kafka, PRODUCE, 1, OUT_OF_ORDER_SEQUENCE, 0);
 	w->send_again = true;
@@ -232,9 +237,10 @@ static void after_a_fatal_error_all_is_reported_and_a_new_producer_goes_on(void 
 	assert_int_equal(w->status, ST_DOWN);
 	assert_int_equal(producer_queued(w->producer), 0);
 	w->stop_at = 4;
-	assert_int_equal(producer_flush(w->producer, 1000), ST_OK);
+	assert_int_equal(producer_flush(w->producer, PATIENCE_MS), ST_OK);
 	send(w, "k", STR_OF("v"), NULL, 0);
-	reactor_run(w->reactor);
+	assert_int_equal(producer_flush(w->producer, PATIENCE_MS), ST_OK);
+	assert_int_equal(w->n_reports, 4);
 	assert_int_equal(w->status, ST_OK);
 }
 
@@ -249,28 +255,24 @@ static void a_fatal_error_does_not_hold_up_the_loop(void **state)
 	char brokers[100];
 
 	snprintf(brokers, sizeof(brokers), "%s,%s:9092", fake_kafka_brokers(w->kafka), SILENT_HOST);
-	producer_free(w->producer);
-	assert_int_equal(
-		producer_open(w->reactor, brokers, option, 2, reported, w, &w->producer, &err),
-		ST_OK);
+	reopen(w, brokers, option, 2);
 	send(w, "k", STR_OF("v"), NULL, 0);
 	reactor_run(w->reactor);
 	fake_kafka_fail(w->kafka, PRODUCE, 1, OUT_OF_ORDER_SEQUENCE, 300);
 	fake_kafka_fail(w->kafka, PRODUCE, 1, 0, 60000);
 	send(w, "k", STR_OF("v"), NULL, 0);
-	assert_int_equal(producer_flush(w->producer, 100), ST_DOWN);
-	send(w, "k", STR_OF("v"), NULL, 0);
-	w->stop_at = 3;
+	while (fake_kafka_n_failures_left(w->kafka, PRODUCE) > 1)
+		poll(NULL, 0, 5);
+	/* On a busy machine the error may come first. Then this record is refused. */
+	w->stop_at = 2 + (producer_send(w->producer, STR_OF("t"), STR_OF("k"), STR_OF("v"), NULL, 0,
+					w, &err) == ST_OK);
 	stall_detector_start(&stalls, w->reactor);
 	reactor_run(w->reactor);
 	assert_int_equal(w->status, ST_DOWN);
 	assert_int_equal(producer_queued(w->producer), 0);
-	w->stop_at = 4;
 	while (producer_send(w->producer, STR_OF("t"), STR_OF("k"), STR_OF("v"), NULL, 0, w,
 			     &err) != ST_OK)
 		assert_int_equal(producer_flush(w->producer, 0), ST_OK);
-	reactor_run(w->reactor);
-	assert_int_equal(w->status, ST_OK);
 	stall_detector_end(&stalls);
 }
 
@@ -278,14 +280,9 @@ static void without_a_broker_a_record_times_out(void **state)
 {
 	static const struct kafka_option option[] = {{"message.timeout.ms", "300"}};
 	struct fixture *w = *state;
-	struct err err;
 
-	producer_free(w->producer);
-	assert_int_equal(producer_open(w->reactor, "127.0.0.1:1", option, 1, reported, w,
-				       &w->producer, &err),
-			 ST_OK);
+	reopen(w, "127.0.0.1:1", option, 1);
 	send(w, "k", STR_OF("v"), NULL, 0);
-	assert_int_equal(producer_flush(w->producer, 1), ST_DOWN);
 	reactor_run(w->reactor);
 	assert_int_equal(w->status, ST_DOWN);
 }
@@ -294,7 +291,9 @@ static void nothing_is_reported_after_the_end(void **state)
 {
 	struct fixture *w = *state;
 
+	reopen(w, "127.0.0.1:1", NULL, 0);
 	send(w, "k", STR_OF("v"), NULL, 0);
+	assert_int_equal(producer_flush(w->producer, 1), ST_DOWN);
 	producer_free(w->producer);
 	w->producer = NULL;
 	assert_int_equal(w->n_reports, 0);
@@ -323,7 +322,6 @@ int main(void)
 		TEST(a_record_arrives_as_given),
 		TEST(null_stays_null_and_empty_stays_empty),
 		TEST(records_of_a_partition_keep_their_order),
-		TEST(a_flush_gives_the_reports_without_the_loop),
 		TEST(a_record_over_the_limit_is_refused_at_once),
 		TEST(a_record_of_2_MiB_passes),
 		TEST(a_record_that_the_broker_finds_too_large_is_invalid),

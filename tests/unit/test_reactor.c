@@ -4,6 +4,7 @@
  */
 #include "base/os/clock.h"
 #include "base/os/reactor.h"
+#include "patience.h"
 
 #include <netinet/in.h>
 #include <setjmp.h>
@@ -115,10 +116,10 @@ static void a_turn_follows_a_timer_without_sleep(void **state)
 
 	reactor_turn(w->reactor, turn_b_stops, w);
 	w->timer = timer_new(w->reactor, tell_timer, w);
-	timer_start(w->timer, 10, 5000);
+	timer_start(w->timer, 10, PATIENCE_MS);
 	reactor_run(w->reactor);
 	assert_non_null(strstr(w->story, "tb"));
-	assert_true(clock_mono_ms() - begin_ms < 4900);
+	assert_true(clock_mono_ms() - begin_ms < PATIENCE_MS);
 	assert_true(clock_mono_ms() - begin_ms >= 9);
 }
 
@@ -178,6 +179,7 @@ static void close_in_callback(void *owner, int events)
 	w->n++;
 	watch_close(w->watch);
 	w->watch = NULL;
+	timer_start(w->timer, 20, 0);
 }
 
 static void stop_now(void *owner)
@@ -194,7 +196,6 @@ static void no_callback_follows_a_close(void **state)
 	watch_set(w->watch, WATCH_READ);
 	assert_int_equal(write(w->pipe[1], "x", 1), 1); /* never read: it would fire forever */
 	w->timer = timer_new(w->reactor, stop_now, w);
-	timer_start(w->timer, 20, 0);
 	reactor_run(w->reactor);
 	assert_int_equal(w->n, 1);
 }

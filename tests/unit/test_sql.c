@@ -291,7 +291,7 @@ static void test_requeue_waits_for_the_end_of_all_workers(void **state)
 	assert_int_equal(pg_connect(database_conninfo(), "test", &pg, &err), ST_OK);
 	assert_int_equal(
 		pg_script(pg,
-			  "insert into draftmill.worker_lease values (1, now() + interval '10 s')",
+			  "insert into draftmill.worker_lease values (1, now() + interval '1 h')",
 			  &err),
 		ST_OK);
 	assert_int_equal(pg_script(pg, "select draftmill.requeue()", &err), ST_INVALID);

@@ -9,6 +9,7 @@
 
 #include "database.h"
 #include "loop/profile.h"
+#include "patience.h"
 
 struct slot slot[WRITES];
 
@@ -76,7 +77,7 @@ void close_fixture(struct fixture *w)
 void run(struct fixture *w, int n)
 {
 	w->wait_for = n;
-	timer_start(w->limit, 60000, 0);
+	timer_start(w->limit, PATIENCE_MS, 0);
 	if (w->n_done < n || n == 0)
 		reactor_run(w->reactor);
 	timer_stop(w->limit);
