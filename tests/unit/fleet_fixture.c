@@ -11,8 +11,8 @@
 #include <cmocka.h>
 
 #include "base/os/clock.h"
-#include "db/fleet/private.h"
 #include "database.h"
+#include "db/fleet/private.h"
 #include "patience.h"
 
 enum { POLL_MS = 5, TICK_MS = 50, LINGER_MS = 4 * TICK_MS };

@@ -1,4 +1,5 @@
 /* tests/unit/test_api.c - code shared by all API formats, and OpenAI requests and responses. */
+#include "common.h"
 #include "llm/api/api.h"
 #include "llm/retry.h"
 #include "loop/prompt.h"
@@ -12,27 +13,9 @@
 
 static const int64_t RECEIVED_MS = 1000000000000; /* Sun, 09 Sep 2001 01:46:40 GMT */
 
-static int new_arena(void **state)
-{
-	*state = arena_new();
-	return 0;
-}
-
-static int free_arena(void **state)
-{
-	arena_free(*state);
-	return 0;
-}
-
 static const struct llm_api *openai(void)
 {
 	return llm_api_named(STR_OF("openai"));
-}
-
-static void assert_str(struct str got, const char *want)
-{
-	if (!str_is(got, want))
-		fail_msg("'%.*s', not '%s'", STR_ARG(got), want);
 }
 
 /* --- format lookup and shared code --- */
@@ -609,8 +592,6 @@ static void arbitrary_bytes_do_not_crash_the_parser(void **state)
 	assert_in_range(n_complete, 1, 3999);
 }
 
-#define WITH_ARENA(test) cmocka_unit_test_setup_teardown(test, new_arena, free_arena)
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -623,20 +604,20 @@ int main(void)
 		cmocka_unit_test(an_invalid_reset_is_ignored),
 		cmocka_unit_test(the_smallest_request_has_no_sampling_and_no_format),
 		cmocka_unit_test(the_models_capabilities_decide_what_is_sent),
-		WITH_ARENA(a_schema_goes_out_strict_and_named),
-		WITH_ARENA(a_temperature_is_printed_exactly),
-		WITH_ARENA(a_whole_good_response_is_complete),
-		WITH_ARENA(without_a_header_the_body_names_the_request),
-		WITH_ARENA(the_finish_reason_decides),
-		WITH_ARENA(no_text_has_the_class_of_its_finish_reason),
-		WITH_ARENA(a_refusal_keeps_the_models_message),
-		WITH_ARENA(a_200_of_another_shape_is_unreadable),
-		WITH_ARENA(a_truncated_body_is_unreadable_even_if_it_parses),
-		WITH_ARENA(a_429_waits_for_retry_after_or_else_the_reset),
-		WITH_ARENA(the_status_determines_the_error_class),
-		WITH_ARENA(an_error_keeps_the_providers_message),
-		WITH_ARENA(long_words_are_cut_between_characters),
-		WITH_ARENA(invalid_usage_is_unknown),
+		ARENA_TEST(a_schema_goes_out_strict_and_named),
+		ARENA_TEST(a_temperature_is_printed_exactly),
+		ARENA_TEST(a_whole_good_response_is_complete),
+		ARENA_TEST(without_a_header_the_body_names_the_request),
+		ARENA_TEST(the_finish_reason_decides),
+		ARENA_TEST(no_text_has_the_class_of_its_finish_reason),
+		ARENA_TEST(a_refusal_keeps_the_models_message),
+		ARENA_TEST(a_200_of_another_shape_is_unreadable),
+		ARENA_TEST(a_truncated_body_is_unreadable_even_if_it_parses),
+		ARENA_TEST(a_429_waits_for_retry_after_or_else_the_reset),
+		ARENA_TEST(the_status_determines_the_error_class),
+		ARENA_TEST(an_error_keeps_the_providers_message),
+		ARENA_TEST(long_words_are_cut_between_characters),
+		ARENA_TEST(invalid_usage_is_unknown),
 		cmocka_unit_test(arbitrary_bytes_do_not_crash_the_parser),
 	};
 

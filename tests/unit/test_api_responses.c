@@ -2,6 +2,7 @@
  * tests/unit/test_api_responses.c - parses the sample responses in tests/data/api, in all API
  * formats. One table lists the expected result for each.
  */
+#include "common.h"
 #include "llm/api/api.h"
 #include "llm/retry.h"
 
@@ -14,18 +15,6 @@
 #include <cmocka.h>
 
 static const int64_t RECEIVED_MS = 1000000000000; /* Sun, 09 Sep 2001 01:46:40 GMT */
-
-static int new_arena(void **state)
-{
-	*state = arena_new();
-	return 0;
-}
-
-static int free_arena(void **state)
-{
-	arena_free(*state);
-	return 0;
-}
 
 struct expected {
 	const char *file; /* API/NAME */
@@ -371,15 +360,13 @@ static void a_prompt_is_blocked_for_whatever_reason(void **state)
 				 RESPONSE_blocked);
 }
 
-#define WITH_ARENA(test) cmocka_unit_test_setup_teardown(test, new_arena, free_arena)
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		WITH_ARENA(each_stored_response_is_read_as_the_table_says),
-		WITH_ARENA(no_stored_response_is_without_a_row),
-		WITH_ARENA(only_a_stop_of_gemini_is_complete),
-		WITH_ARENA(a_prompt_is_blocked_for_whatever_reason),
+		ARENA_TEST(each_stored_response_is_read_as_the_table_says),
+		ARENA_TEST(no_stored_response_is_without_a_row),
+		ARENA_TEST(only_a_stop_of_gemini_is_complete),
+		ARENA_TEST(a_prompt_is_blocked_for_whatever_reason),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,6 +3,7 @@
  * responses: what it sends, and what it concludes from each kind of response.
  */
 #include "base/os/clock.h"
+#include "common.h"
 #include "fake_http.h"
 #include "llm/batch.h"
 #include "llm/credential.h"
@@ -74,16 +75,6 @@ static int teardown(void **state)
 	return 0;
 }
 
-/* The tests write JSON with single quotes. */
-static const char *quoted(struct fixture *f, const char *text)
-{
-	char *copy = strcpy(arena_alloc(f->a, strlen(text) + 1), text);
-
-	for (char *p = copy; (p = strchr(p, '\''));)
-		*p = '"';
-	return copy;
-}
-
 /* Starts a session with a new server. Each response is "STATUS BODY", where the body ends with the
  * connection, or "STATUS\nHEADERS BODY", or "" for none. */
 #define SERVE(f, api, ...) serve((f), (api), (const char *[]){__VA_ARGS__, NULL})
@@ -100,7 +91,7 @@ static void serve(struct fixture *f, const char *api, const char *const *respons
 		if (*response[n])
 			text = arena_printf(f->a, "HTTP/1.1 %.3s X\r\n%s%s", response[n],
 					    response[n][3] == ' ' ? "\r\n" : "",
-					    quoted(f, response[n] + 4));
+					    with_double_quotes(f->a, response[n] + 4));
 		f->act[n] = (struct fake_act){text.p, text.n, CLOSE};
 	}
 	fake_http_start(&f->server, f->act, n);
@@ -117,7 +108,7 @@ static enum batch_status await(struct fixture *f)
 
 static void assert_sent(struct fixture *f, const char *part)
 {
-	if (!strstr(f->server.request, quoted(f, part)))
+	if (!strstr(f->server.request, with_double_quotes(f->a, part)))
 		fail_msg("%s is not in %s", part, f->server.request);
 }
 

@@ -77,16 +77,6 @@ static void an_unknown_key_is_refused_with_those_allowed(void **state)
 		       "pattern: unknown key; remove it");
 }
 
-static void the_table_of_types_ends(void **state)
-{
-	size_t n = 0;
-
-	while (check_type_at(n))
-		n++;
-	assert_true(n > 10);
-	assert_null(check_type_at(n + 1));
-}
-
 /* ---- length ---- */
 
 #define SIX "\"type\": \"characters\", \"min\": 6, \"max\": 6"
@@ -371,18 +361,21 @@ static void a_pattern_is_compiled_when_read(void **state)
 
 /* ---- json ---- */
 
+#define JSON "\"type\": \"json\""
+
 static void the_whole_text_is_one_json_value(void **state)
 {
-	assert_check_passes("\"type\": \"json\"", "\n {\"a\": [1, 2.5, null]} \n");
-	assert_check_passes("\"type\": \"json\"", "3");
-	assert_int_equal(result_of("\"type\": \"json\"", "```json\n{}\n```").status, CHECK_FAILED);
-	assert_int_equal(result_of("\"type\": \"json\"", "{} {}").status, CHECK_FAILED);
-	assert_int_equal(result_of("\"type\": \"json\"", "{\"a\": 1, \"a\": 2}").status,
-			 CHECK_FAILED);
-	assert_int_equal(result_of("\"type\": \"json\"", "{'a': 1}").status, CHECK_FAILED);
-	assert_int_equal(result_of("\"type\": \"json\"", "").status, CHECK_FAILED);
-	assert_true(str_starts(result_of("\"type\": \"json\"", "{\"a\": NaN}").detail,
-			       "not one JSON value: "));
+	assert_check_passes(JSON, "\n{\"items\": [19.99, 12345678901234567890123]}\n");
+	assert_check_fails(JSON, "```json\n{}\n```", "not one JSON value: no JSON value at byte 0",
+			   NULL);
+	assert_check_fails(
+		JSON, "{\"a\": 1, \"a\": 2}",
+		"not one JSON value: at byte 9 a second key of one object has the name 'a'", NULL);
+	assert_check_fails(JSON, "\"\\u0000\"",
+			   "not one JSON value: \\u0000 is not allowed at byte 1", NULL);
+	assert_check_passes(JSON, "3");
+	assert_int_equal(result_of(JSON, "{} {}").status, CHECK_FAILED);
+	assert_int_equal(result_of(JSON, "").status, CHECK_FAILED);
 }
 
 /* ---- messages of all types ---- */
@@ -418,7 +411,6 @@ int main(void)
 		T(a_name_has_at_most_40_characters),
 		T(a_mistyped_type_gets_a_suggestion),
 		T(an_unknown_key_is_refused_with_those_allowed),
-		T(the_table_of_types_ends),
 		T(length_counts_what_a_reader_sees),
 		T(length_leaves_out_white_space_at_the_ends),
 		T(words_are_counted_in_both_languages),

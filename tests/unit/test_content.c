@@ -3,6 +3,7 @@
  * differences between two messages change their content hash.
  */
 #include "base/locale.h"
+#include "common.h"
 #include "loop/content.h"
 
 #include <setjmp.h>
@@ -15,12 +16,9 @@ static struct arena *a;
 /* Takes JSON with ' for ". */
 static const char *hash_of(const char *json)
 {
-	char *text = strcpy(arena_alloc(a, strlen(json) + 1), json);
 	uint8_t sha[SHA_BYTES];
 
-	for (char *quote = text; (quote = strchr(quote, '\''));)
-		*quote = '"';
-	content_sha(str_c(text), sha);
+	content_sha(str_c(with_double_quotes(a, json)), sha);
 	return arena_hex(a, sha, SHA_BYTES).p;
 }
 

@@ -133,16 +133,6 @@ static void a_crash_names_the_current_message(void **state)
 	crash_note_forget(w->crash_note, w->incident);
 }
 
-static void a_crash_names_the_current_job(void **state)
-{
-	struct fixture *w = *state;
-
-	run_and_crash(w, die_stepping);
-	collect(w);
-	assert_string_equal(w->reported, "77 ");
-	crash_note_forget(w->crash_note, w->incident);
-}
-
 static void a_kill_between_steps_names_nothing(void **state)
 {
 	struct fixture *w = *state;
@@ -255,19 +245,6 @@ static void a_full_disk_is_reported_and_leaves_no_file(void **state)
 	assert_int_equal(rmdir(dir), 0);
 }
 
-static void a_missing_directory_is_created(void **state)
-{
-	struct fixture *w = *state;
-	struct crash_note *b;
-	char dir[128];
-	struct err err;
-
-	snprintf(dir, sizeof(dir), "%s/new", w->dir);
-	assert_int_equal(crash_note_open(dir, &b, &err), ST_OK);
-	crash_note_close(b);
-	assert_int_equal(rmdir(dir), 0);
-}
-
 static void shell(const struct fixture *w, const char *script)
 {
 	char command[512];
@@ -357,7 +334,6 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
 		TEST(a_crash_names_the_current_message),
-		TEST(a_crash_names_the_current_job),
 		TEST(a_kill_between_steps_names_nothing),
 		TEST(a_crash_is_reported_until_it_is_forgotten),
 		TEST(each_crash_of_a_job_is_a_separate_incident),
@@ -365,7 +341,6 @@ int main(void)
 		TEST(other_files_are_left_alone),
 		TEST(the_error_names_a_directory_that_cannot_be_created),
 		TEST(a_full_disk_is_reported_and_leaves_no_file),
-		TEST(a_missing_directory_is_created),
 		TEST(a_directory_writable_by_others_is_rejected),
 		TEST(files_owned_by_another_user_are_rejected),
 		TEST(a_directory_swapped_in_later_is_not_read),

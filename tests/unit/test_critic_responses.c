@@ -6,6 +6,7 @@
 #include "loop/step.h"
 
 #include "../lib/loop_case.h"
+#include "common.h"
 
 #include <math.h>
 #include <setjmp.h>
@@ -23,18 +24,6 @@ static const struct profile profile = {.score_max = 100,
 				       .severity_threshold = 3,
 				       .category = categories,
 				       .n_category = 2};
-
-static int new_arena(void **state)
-{
-	*state = arena_new();
-	return 0;
-}
-
-static int free_arena(void **state)
-{
-	arena_free(*state);
-	return 0;
-}
 
 static struct str text_of(const struct json *o, const char *key)
 {
@@ -160,11 +149,10 @@ static void bytes_that_are_no_text(void **state)
 
 int main(void)
 {
-#define T(name) cmocka_unit_test_setup_teardown(name, new_arena, free_arena)
 	const struct CMUnitTest tests[] = {
-		T(observed_responses),
-		T(invented_responses),
-		T(bytes_that_are_no_text),
+		ARENA_TEST(observed_responses),
+		ARENA_TEST(invented_responses),
+		ARENA_TEST(bytes_that_are_no_text),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -51,17 +51,17 @@ static void an_exponent_has_at_most_nine_digits(void **state)
 
 static void integers_are_recognized_by_their_value(void **state)
 {
-	const char *const integers[] = {"0", "-0.0", "1.0", "1e2", "12.50e2"};
-	const char *const others[] = {"0.5", "1e-1", "12.50e1", "100e-3"};
+	const char *const integers[] = {"0", "-0.0", "1.0", "1e2", "12.50e1"};
+	const char *const others[] = {"0.5", "1e-1", "12.55e1", "100e-3"};
 	struct decimal d;
 
 	for (size_t i = 0; i < sizeof(integers) / sizeof(integers[0]); i++) {
 		d = read_one(integers[i]);
 		assert_true(decimal_is_integer(&d));
 	}
-	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]) - 1; i++) {
+	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
 		d = read_one(others[i]);
-		assert_int_equal(decimal_is_integer(&d), i == 2);
+		assert_false(decimal_is_integer(&d));
 	}
 }
 

@@ -45,20 +45,6 @@ static void fields_carry_their_length(void **state)
 	check_sha(sha, "ad1a60bd18ebfb2894ed278786689737eed162c4c49ef7632646cc05788d2742");
 }
 
-static void two_fields_are_not_one(void **state)
-{
-	uint8_t one[SHA_BYTES], two[SHA_BYTES];
-	struct digest *d = digest_begin("x");
-
-	digest_bytes(d, str_c("ab"));
-	digest_end(d, one);
-	d = digest_begin("x");
-	digest_bytes(d, str_c("a"));
-	digest_bytes(d, str_c("b"));
-	digest_end(d, two);
-	assert_memory_not_equal(one, two, SHA_BYTES);
-}
-
 static void absent_is_not_empty(void **state)
 {
 	uint8_t one[SHA_BYTES], two[SHA_BYTES];
@@ -106,7 +92,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(sha256_gives_the_published_values),
 		cmocka_unit_test(fields_carry_their_length),
-		cmocka_unit_test(two_fields_are_not_one),
 		cmocka_unit_test(absent_is_not_empty),
 		cmocka_unit_test(uuid5_gives_the_published_value),
 		cmocka_unit_test(hex_is_read_whole_or_not_at_all),

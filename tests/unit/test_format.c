@@ -2,6 +2,7 @@
  * tests/unit/test_format.c - the nonce of a call, the schema of each response, and the instructions
  * that explain it.
  */
+#include "common.h"
 #include "loop/format.h"
 
 #include <setjmp.h>
@@ -13,18 +14,6 @@ static const struct str categories[] = {STR("fact"), STR("敬体"), STR("a \"b\"
 
 static const enum schema_mode modes[] = {SCHEMA_MODE_JSON_SCHEMA, SCHEMA_MODE_OPENAPI};
 enum { N_MODES_WITH_SCHEMA = sizeof(modes) / sizeof(modes[0]) };
-
-static int new_arena(void **state)
-{
-	*state = arena_new();
-	return 0;
-}
-
-static int free_arena(void **state)
-{
-	arena_free(*state);
-	return 0;
-}
 
 static struct profile profile_of(struct arena *a, enum critique_kind kind)
 {
@@ -274,17 +263,16 @@ static void a_source_is_asked_for_by_its_profile_alone(void **state)
 
 int main(void)
 {
-#define T(name) cmocka_unit_test_setup_teardown(name, new_arena, free_arena)
 	const struct CMUnitTest tests[] = {
-		T(schemas_are_strict_and_put_evidence_first),
-		T(a_rating_is_required_for_each_category),
-		T(a_figure_is_derived_before_it_is_judged),
-		T(no_schema_has_bounds),
-		T(a_draft_has_a_member_for_each_field),
-		T(the_nonce_depends_on_salt_and_call),
-		T(plain_issues_are_asked_for_as_texts),
-		T(the_words_name_each_part_of_the_response_and_no_other),
-		T(a_source_is_asked_for_by_its_profile_alone),
+		ARENA_TEST(schemas_are_strict_and_put_evidence_first),
+		ARENA_TEST(a_rating_is_required_for_each_category),
+		ARENA_TEST(a_figure_is_derived_before_it_is_judged),
+		ARENA_TEST(no_schema_has_bounds),
+		ARENA_TEST(a_draft_has_a_member_for_each_field),
+		ARENA_TEST(the_nonce_depends_on_salt_and_call),
+		ARENA_TEST(plain_issues_are_asked_for_as_texts),
+		ARENA_TEST(the_words_name_each_part_of_the_response_and_no_other),
+		ARENA_TEST(a_source_is_asked_for_by_its_profile_alone),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

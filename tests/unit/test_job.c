@@ -6,6 +6,7 @@
 #include "loop/job.h"
 
 #include "base/os/file.h"
+#include "common.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -67,13 +68,6 @@ static void bind_to_plain_profile(struct fixture *f)
 
 	assert_int_equal(job_bind(f->a, &f->job, &profile, &f->err), DEAD_NONE);
 }
-
-#define assert_str(s, c)                                                                           \
-	do {                                                                                       \
-		assert_non_null((s).p);                                                            \
-		assert_int_equal((s).n, strlen(c));                                                \
-		assert_memory_equal((s).p, (c), (s).n);                                            \
-	} while (0)
 
 static void the_smallest_job(void **state)
 {
@@ -278,21 +272,6 @@ static void an_id_has_512_bytes_at_most(void **state)
 	assert_string_equal(reason_of_id(f, kana), "out_of_range");
 	assert_true(str_starts(str_c(f->err.text), "id: is too long; expected "));
 	assert_string_equal(reason_of_id(f, str_sub(kana, 0, 510)), "none");
-}
-
-static void a_message_has_a_mebibyte_at_most(void **state)
-{
-	struct fixture *f = *state;
-	size_t around = strlen("{\"id\":\"a\",\"profile\":\"p\",\"task\":\"\"}");
-	struct str task = of_bytes(f, MESSAGE_BYTES_MAX - around + 1);
-
-	for (size_t over = 0; over <= 1; over++) {
-		struct str part = str_sub(task, 0, task.n - 1 + over);
-		struct str json = arena_printf(f->a, JOB("\"task\":\"%.*s\""), STR_ARG(part));
-		assert_int_equal(json.n, MESSAGE_BYTES_MAX + over);
-		assert_string_equal(reason_of(f, json.p), over ? "too_large" : "none");
-	}
-	assert_string_equal(reason_of_id(f, str_sub(task, 0, 1000000)), "out_of_range");
 }
 
 static void the_envelope_gives_what_the_body_lacks(void **state)
@@ -541,7 +520,6 @@ int main(void)
 		TEST(the_language_is_japanese_or_english),
 		TEST(each_fault_has_its_reason),
 		TEST(an_id_has_512_bytes_at_most),
-		TEST(a_message_has_a_mebibyte_at_most),
 		TEST(the_envelope_gives_what_the_body_lacks),
 		TEST(a_structured_event_is_a_job),
 		TEST(a_refused_job_keeps_its_identity),

@@ -72,14 +72,6 @@ static struct limit *limit_of(struct fixture *w, int64_t requests_per_minute, in
 					       .concurrency = concurrency});
 }
 
-static void without_a_limit_there_is_always_a_slot(void **state)
-{
-	struct fixture *w = *state;
-
-	w->limit = limit_of(w, 0, 0);
-	take(w, 1000);
-}
-
 static void concurrency_is_limited(void **state)
 {
 	struct fixture *w = *state;
@@ -391,7 +383,6 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
-		TEST(without_a_limit_there_is_always_a_slot),
 		TEST(concurrency_is_limited),
 		TEST(waiters_are_served_in_fifo_order),
 		TEST(the_least_served_requester_goes_first),

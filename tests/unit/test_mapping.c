@@ -1,4 +1,5 @@
 /* tests/unit/test_mapping.c - unwrapping events, decoding Debezium's values, and mapping them. */
+#include "common.h"
 #include "loop/mapping.h"
 #include "loop/variables.h"
 
@@ -40,15 +41,6 @@ static int tear_down(void **state)
 	return 0;
 }
 
-static const char *double_quoted(const char *text)
-{
-	char *copy = memcpy(arena_alloc(a, strlen(text) + 1), text, strlen(text));
-
-	for (char *quote = copy; (quote = strchr(quote, '\''));)
-		*quote = '"';
-	return copy;
-}
-
 /* Returns the job, "skip: WHY" or "REASON: WHY". */
 static const char *map_bytes(struct str value)
 {
@@ -65,12 +57,12 @@ static const char *map_bytes(struct str value)
 /* Both functions take ' for ". */
 static const char *map(const char *event)
 {
-	return map_bytes(str_c(double_quoted(event)));
+	return map_bytes(str_c(with_double_quotes(a, event)));
 }
 
 static void assert_has(const char *text, const char *part)
 {
-	if (!strstr(text, double_quoted(part)))
+	if (!strstr(text, with_double_quotes(a, part)))
 		fail_msg("%s lacks %s", text, part);
 }
 
@@ -82,7 +74,8 @@ static void only_mapped_members_reach_the_job(void **state)
 	input.batch = STR_OF("b");
 	assert_string_equal(
 		map("{'id':18446744073709551616,'a/b':['de'],'~':7,'v':12.50,'profile':'x','n':1e999}"),
-		double_quoted(
+		with_double_quotes(
+			a,
 			"{'id':'18446744073709551616','source':'s','profile':'p','batch':'b',"
 			"'hold':true,'language':'de','data_subject':'7','variables':{'v':12.50}}"));
 }
@@ -212,16 +205,17 @@ static void a_declaration_reveals_encoded_values(void **state)
 static void an_ordinary_job_is_decoded_too(void **state)
 {
 	const struct record record = {
-		.value = str_c(double_quoted(
-			"{'schema':{'type':'struct','fields':[{'field':'not_after','name':"
-			"'org.apache.kafka.connect.data.Timestamp'}]},"
-			"'payload':{'id':'1','profile':'p','not_after':86400000}}"))};
+		.value = str_c(with_double_quotes(
+			a, "{'schema':{'type':'struct','fields':[{'field':'not_after','name':"
+			   "'org.apache.kafka.connect.data.Timestamp'}]},"
+			   "'payload':{'id':'1','profile':'p','not_after':86400000}}"))};
 	struct job job;
 
 	assert_int_equal(job_read(a, &record, &job, &err), DEAD_NONE);
 	assert_string_equal(
 		job.payload.p,
-		double_quoted("{'id':'1','profile':'p','not_after':'1970-01-02T00:00:00Z'}"));
+		with_double_quotes(a,
+				   "{'id':'1','profile':'p','not_after':'1970-01-02T00:00:00Z'}"));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)

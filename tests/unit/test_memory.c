@@ -1,6 +1,7 @@
 /* tests/unit/test_memory.c - arenas and bounded buffers. */
 #include "base/arena.h"
 #include "base/buf.h"
+#include "common.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,18 +10,6 @@
 #include <cmocka.h>
 
 static const struct str absent;
-
-static int new_arena(void **state)
-{
-	*state = arena_new();
-	return 0;
-}
-
-static int free_arena(void **state)
-{
-	arena_free(*state);
-	return 0;
-}
 
 static void memory_is_zeroed_aligned_and_apart(void **state)
 {
@@ -157,8 +146,6 @@ static void a_write_over_the_ceiling_is_dropped_whole(void **state)
 	assert_int_equal(b.max, 4);
 	assert_null(b.p);
 }
-
-#define ARENA_TEST(f) cmocka_unit_test_setup_teardown(f, new_arena, free_arena)
 
 int main(void)
 {

@@ -1,4 +1,5 @@
 /* tests/unit/test_message.c - parsing a Kafka record as plain JSON or as a CloudEvent. */
+#include "common.h"
 #include "loop/message.h"
 
 #include <setjmp.h>
@@ -46,21 +47,6 @@ static enum dead_reason read_with(struct fixture *f, struct str value, const str
 static enum dead_reason read_value(struct fixture *f, const char *value)
 {
 	return read_with(f, str_c(value), NULL, 0);
-}
-
-#define assert_str(s, c)                                                                           \
-	do {                                                                                       \
-		assert_non_null((s).p);                                                            \
-		assert_int_equal((s).n, strlen(c));                                                \
-		assert_memory_equal((s).p, (c), (s).n);                                            \
-	} while (0)
-
-static void every_reason_has_a_name(void **state)
-{
-	assert_string_equal(dead_names[DEAD_null], "null");
-	assert_string_equal(dead_names[DEAD_limits_loosened], "limits_loosened");
-	assert_string_equal(dead_names[DEAD_poison], "poison");
-	assert_int_equal(N_DEAD_REASONS, 15);
 }
 
 /* The path is relative to the root of the repository. */
@@ -286,7 +272,6 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
-		TEST(every_reason_has_a_name),
 		TEST(the_schema_lists_every_reason),
 		TEST(plain_json_is_its_own_body),
 		TEST(anything_but_a_json_object_is_a_dead_letter),

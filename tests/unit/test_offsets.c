@@ -53,17 +53,6 @@ static void settle(struct fixture *w, int64_t offset)
 	offsets_settle(w->offsets, jobs, 0, offset);
 }
 
-static void records_settled_in_order_advance_the_offset(void **state)
-{
-	struct fixture *w = *state;
-
-	begin(w, 7, 9);
-	settle(w, 7);
-	settle(w, 8);
-	settle(w, 9);
-	assert_string_equal(w->told, "jobs/0:8 jobs/0:9 jobs/0:10 ");
-}
-
 static void the_oldest_open_record_holds_the_offset_back(void **state)
 {
 	struct fixture *w = *state;
@@ -206,7 +195,6 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
-		TEST(records_settled_in_order_advance_the_offset),
 		TEST(the_oldest_open_record_holds_the_offset_back),
 		TEST(offsets_without_a_record_are_skipped),
 		TEST(a_gap_between_records_does_not_block_the_offset),

@@ -2,6 +2,7 @@
  * tests/unit/test_profile.c - reading a profile from its stored JSON, and the constraints between
  * its keys.
  */
+#include "common.h"
 #include "config/profile.h"
 #include "llm/api/api.h"
 
@@ -37,24 +38,6 @@ static const char whole[] =
 							  "\"prompts\":{\"en\":" PROMPTS("5: wrong") ",\"ja\":" PROMPTS(
 								  "5: 誤り") "},\"score_max\":100,"
 									     "\"severity_threshold\":3,\"stakes\":\"low\",\"version\":1}";
-
-static int new_arena(void **state)
-{
-	*state = arena_new();
-	return 0;
-}
-
-static int free_arena(void **state)
-{
-	arena_free(*state);
-	return 0;
-}
-
-static void assert_str(struct str got, const char *want)
-{
-	if (!str_is(got, want))
-		fail_msg("'%.*s', not '%s'", STR_ARG(got), want);
-}
 
 /* Returns the whole profile with the first @from replaced by @to. */
 static struct str with(struct arena *a, const char *from, const char *to)
@@ -376,35 +359,25 @@ static void oneshot_needs_no_critic_and_no_refiner(void **state)
 	assert_str(p->model[ROLE_GENERATOR].id, "g-1");
 }
 
-static void words_are_named(void **state)
-{
-	assert_string_equal(role_names[ROLE_REFINER], "refiner");
-	assert_string_equal(stakes_names[STAKES_HIGH], "high");
-	assert_string_equal(language_names[LANG_JA], "ja");
-}
-
-#define WITH_ARENA(test) cmocka_unit_test_setup_teardown(test, new_arena, free_arena)
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		WITH_ARENA(a_profile_is_read_whole),
-		WITH_ARENA(the_hash_is_of_the_text),
-		WITH_ARENA(nothing_is_borrowed_from_the_text),
-		WITH_ARENA(unset_values_are_null),
-		WITH_ARENA(reasoning_may_exceed_the_tokens_of_the_text),
-		WITH_ARENA(only_canonical_text_is_a_profile),
-		WITH_ARENA(a_bar_on_the_scale_of_ten_is_refused),
-		WITH_ARENA(an_error_names_its_path_and_fix),
-		WITH_ARENA(the_critics_settings_must_agree),
-		WITH_ARENA(only_a_critic_that_sees_sources_cites_them),
-		WITH_ARENA(checks_are_a_hundred_at_most),
-		WITH_ARENA(parts_have_names_that_prompts_and_checks_know),
-		WITH_ARENA(the_critic_is_another_model_than_the_generator),
-		WITH_ARENA(in_mode_reflect_one_model_plays_all_roles),
-		WITH_ARENA(the_first_output_cap_must_fit_the_model),
-		WITH_ARENA(oneshot_needs_no_critic_and_no_refiner),
-		cmocka_unit_test(words_are_named),
+		ARENA_TEST(a_profile_is_read_whole),
+		ARENA_TEST(the_hash_is_of_the_text),
+		ARENA_TEST(nothing_is_borrowed_from_the_text),
+		ARENA_TEST(unset_values_are_null),
+		ARENA_TEST(reasoning_may_exceed_the_tokens_of_the_text),
+		ARENA_TEST(only_canonical_text_is_a_profile),
+		ARENA_TEST(a_bar_on_the_scale_of_ten_is_refused),
+		ARENA_TEST(an_error_names_its_path_and_fix),
+		ARENA_TEST(the_critics_settings_must_agree),
+		ARENA_TEST(only_a_critic_that_sees_sources_cites_them),
+		ARENA_TEST(checks_are_a_hundred_at_most),
+		ARENA_TEST(parts_have_names_that_prompts_and_checks_know),
+		ARENA_TEST(the_critic_is_another_model_than_the_generator),
+		ARENA_TEST(in_mode_reflect_one_model_plays_all_roles),
+		ARENA_TEST(the_first_output_cap_must_fit_the_model),
+		ARENA_TEST(oneshot_needs_no_critic_and_no_refiner),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,24 +7,13 @@
 #include "loop/prompt.h"
 
 #include "../lib/loop_case.h"
+#include "common.h"
 
 #include <setjmp.h>
 
 #include <cmocka.h>
 
 enum { QUOTES = 100 };
-
-static int new_arena(void **state)
-{
-	*state = arena_new();
-	return 0;
-}
-
-static int free_arena(void **state)
-{
-	arena_free(*state);
-	return 0;
-}
 
 static void put_filled(struct json_out *o, const char *key, int64_t n)
 {
@@ -217,12 +206,11 @@ static void the_largest_prompt_fits_its_request(void **state)
 
 int main(void)
 {
-#define T(name) cmocka_unit_test_setup_teardown(name, new_arena, free_arena)
 	const struct CMUnitTest tests[] = {
-		T(a_prompt_over_eight_mebibytes_ends_its_job),
-		T(a_prompt_over_the_tokens_of_its_job_ends_it),
-		T(more_material_than_a_job_may_have_is_refused),
-		T(the_largest_prompt_fits_its_request),
+		ARENA_TEST(a_prompt_over_eight_mebibytes_ends_its_job),
+		ARENA_TEST(a_prompt_over_the_tokens_of_its_job_ends_it),
+		ARENA_TEST(more_material_than_a_job_may_have_is_refused),
+		ARENA_TEST(the_largest_prompt_fits_its_request),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

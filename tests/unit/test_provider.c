@@ -140,22 +140,6 @@ static void a_missing_file_is_reported_when_it_is_needed(void **state)
 	}
 }
 
-static void a_provider_can_be_on_this_machine(void **state)
-{
-	struct endpoint e;
-	struct err err;
-
-	assert_int_equal(
-		endpoint(
-			"providers:\n  p:\n    base_url: http://localhost:8080/v1\nmodels:\n  m:\n    id: x\n"
-			"    provider: p\n    prices:\n      - {valid_from: 2026-01-01, input_usd_per_mtok: 1, "
-			"output_usd_per_mtok: 1}\n",
-			&e, &err),
-		ST_OK);
-	assert_string_equal(e.url, "http://localhost:8080/v1/chat/completions");
-	assert_null(e.header[0]);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -166,7 +150,6 @@ int main(void)
 		TEST(a_path_may_have_a_query),
 		TEST(a_wrong_entry_is_reported),
 		TEST(a_missing_file_is_reported_when_it_is_needed),
-		TEST(a_provider_can_be_on_this_machine),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

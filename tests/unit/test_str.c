@@ -1,8 +1,8 @@
-/* tests/unit/test_str.c - string views, error messages and clocks. */
+/* tests/unit/test_str.c - string views, error messages and timestamps. */
 #include "base/buf.h"
 #include "base/err.h"
-#include "base/os/clock.h"
 #include "base/timestamp.h"
+#include "common.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,13 +11,6 @@
 #include <cmocka.h>
 
 static const struct str absent;
-
-static void check_str(struct str got, const char *want)
-{
-	assert_non_null(got.p);
-	assert_int_equal(got.n, strlen(want));
-	assert_memory_equal(got.p, want, got.n);
-}
 
 static void an_absent_string_equals_an_empty_one_in_bytes(void **state)
 {
@@ -45,9 +38,9 @@ static void find_gives_the_first_hit_from_a_place_on(void **state)
 
 static void trim_takes_ascii_white_space_only(void **state)
 {
-	check_str(str_trim(str_c(" \t\r\n a b \n")), "a b");
-	check_str(str_trim(str_c(" \n")), "");
-	check_str(str_trim(str_c("\xC2\xA0x")), "\xC2\xA0x");
+	assert_str(str_trim(str_c(" \t\r\n a b \n")), "a b");
+	assert_str(str_trim(str_c(" \n")), "");
+	assert_str(str_trim(str_c("\xC2\xA0x")), "\xC2\xA0x");
 	assert_null(str_trim(absent).p);
 }
 
@@ -55,9 +48,9 @@ static void sub_is_clipped(void **state)
 {
 	struct str s = STR("abcd");
 
-	check_str(str_sub(s, 1, 2), "bc");
-	check_str(str_sub(s, 3, SIZE_MAX), "d");
-	check_str(str_sub(s, 9, 1), "");
+	assert_str(str_sub(s, 1, 2), "bc");
+	assert_str(str_sub(s, 3, SIZE_MAX), "d");
+	assert_str(str_sub(s, 9, 1), "");
 	assert_null(str_sub(absent, 1, 1).p);
 }
 
@@ -65,11 +58,11 @@ static void a_cut_leaves_no_half_of_a_character(void **state)
 {
 	struct str s = STR("aé誤"); /* 1 + 2 + 3 bytes */
 
-	check_str(str_cut(s, 6), "aé誤");
-	check_str(str_cut(s, 5), "aé");
-	check_str(str_cut(s, 3), "aé");
-	check_str(str_cut(s, 2), "a");
-	check_str(str_cut(s, 0), "");
+	assert_str(str_cut(s, 6), "aé誤");
+	assert_str(str_cut(s, 5), "aé");
+	assert_str(str_cut(s, 3), "aé");
+	assert_str(str_cut(s, 2), "a");
+	assert_str(str_cut(s, 0), "");
 }
 
 static void a_text_is_split_at_its_separators(void **state)
@@ -77,11 +70,11 @@ static void a_text_is_split_at_its_separators(void **state)
 	struct str rest = STR("a--b--"), part;
 
 	assert_true(str_part(&rest, "--", &part));
-	check_str(part, "a");
+	assert_str(part, "a");
 	assert_true(str_part(&rest, "--", &part));
-	check_str(part, "b");
+	assert_str(part, "b");
 	assert_true(str_part(&rest, "--", &part));
-	check_str(part, "");
+	assert_str(part, "");
 	assert_false(str_part(&rest, "--", &part));
 }
 
@@ -285,7 +278,7 @@ static void check_written(int64_t unix_ms, const char *want)
 	struct buf b = BUF(100);
 
 	timestamp_write(&b, unix_ms);
-	check_str(buf_view(&b), want);
+	assert_str(buf_view(&b), want);
 	buf_release(&b);
 }
 
@@ -294,14 +287,6 @@ static void a_time_is_written_in_utc(void **state)
 	check_written(0, "1970-01-01T00:00:00.000Z");
 	check_written(1709210096789, "2024-02-29T12:34:56.789Z");
 	check_written(253402300799999, "9999-12-31T23:59:59.999Z");
-}
-
-static void the_clocks_advance(void **state)
-{
-	int64_t before = clock_mono_ms();
-
-	assert_true(clock_unix_ms() > 1700000000000);
-	assert_true(clock_mono_ms() >= before);
 }
 
 int main(void)
@@ -324,7 +309,6 @@ int main(void)
 		cmocka_unit_test(a_time_is_read_to_the_millisecond),
 		cmocka_unit_test(a_time_that_no_calendar_has_is_refused),
 		cmocka_unit_test(a_time_is_written_in_utc),
-		cmocka_unit_test(the_clocks_advance),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,6 @@
 /* tests/unit/test_text.c - Unicode text: UTF-8, graphemes, words, folding and whitespace. */
 #include "base/text.h"
+#include "common.h"
 
 #include <pthread.h>
 #include <setjmp.h>
@@ -13,24 +14,6 @@
 #include <unicode/uchar.h>
 #include <unicode/unorm2.h>
 #include <unicode/ustring.h>
-
-static int new_arena(void **state)
-{
-	*state = arena_new();
-	return 0;
-}
-
-static int free_arena(void **state)
-{
-	arena_free(*state);
-	return 0;
-}
-
-static void check_str(struct str got, const char *want)
-{
-	if (!str_is(got, want))
-		fail_msg("'%.*s' is not '%s'", STR_ARG(got), want);
-}
 
 /* The boundary cases of table 3-7 of the Unicode standard. */
 static void utf8_is_strict(void **state)
@@ -87,20 +70,20 @@ static void ill_formed_bytes_are_replaced_one_by_one(void **state)
 	struct str fine = STR("敬具");
 
 	assert_ptr_equal(text_to_utf8(*state, fine).p, fine.p);
-	check_str(text_to_utf8(*state, str_c("a\xFF\xFE"
-					     "b")),
-		  "a\xEF\xBF\xBD\xEF\xBF\xBD"
-		  "b");
-	check_str(text_to_utf8(*state, str_c("敬\xE6\x95")), "敬\xEF\xBF\xBD\xEF\xBF\xBD");
-	check_str(text_to_utf8(*state, str_c("\xED\xA0\x80")),
-		  "\xEF\xBF\xBD\xEF\xBF\xBD\xEF\xBF\xBD");
+	assert_str(text_to_utf8(*state, str_c("a\xFF\xFE"
+					      "b")),
+		   "a\xEF\xBF\xBD\xEF\xBF\xBD"
+		   "b");
+	assert_str(text_to_utf8(*state, str_c("敬\xE6\x95")), "敬\xEF\xBF\xBD\xEF\xBF\xBD");
+	assert_str(text_to_utf8(*state, str_c("\xED\xA0\x80")),
+		   "\xEF\xBF\xBD\xEF\xBF\xBD\xEF\xBF\xBD");
 }
 
 static void only_unreserved_bytes_escape_percent_encoding(void **state)
 {
-	check_str(text_percent_encode(*state, STR_OF("aZ9-._~ /:%é\0"), ":"),
-		  "aZ9-._~%20%2F:%25%C3%A9%00");
-	check_str(text_percent_encode(*state, STR_OF(""), ""), "");
+	assert_str(text_percent_encode(*state, STR_OF("aZ9-._~ /:%é\0"), ":"),
+		   "aZ9-._~%20%2F:%25%C3%A9%00");
+	assert_str(text_percent_encode(*state, STR_OF(""), ""), "");
 }
 
 static void code_points_come_one_after_another(void **state)
@@ -224,28 +207,28 @@ static void folding_makes_spellings_of_a_term_equal(void **state)
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct str once = text_fold(*state, str_c(cases[i].text));
-		check_str(once, cases[i].folded);
-		check_str(text_fold(*state, once), cases[i].folded);
+		assert_str(once, cases[i].folded);
+		assert_str(text_fold(*state, once), cases[i].folded);
 	}
 	assert_null(text_fold(*state, str_c(NULL)).p);
 }
 
 static void normalizing_changes_only_white_space_and_composition(void **state)
 {
-	check_str(text_normalize(*state, str_c(" \n a \t\r\n b  ")), "a b");
-	check_str(
+	assert_str(text_normalize(*state, str_c(" \n a \t\r\n b  ")), "a b");
+	assert_str(
 		text_normalize(*state, str_c("\xE3\x80\x80拝啓\xE3\x80\x80\xC2\xA0様\xE2\x80\xA8")),
 		"拝啓 様");
-	check_str(text_normalize(*state, str_c("e\xCC\x81")), "\xC3\xA9");
-	check_str(text_normalize(*state, str_c("Ａ ﬁ \xE2\x80\x8B")), "Ａ ﬁ \xE2\x80\x8B");
-	check_str(text_normalize(*state, str_c(" \n")), "");
+	assert_str(text_normalize(*state, str_c("e\xCC\x81")), "\xC3\xA9");
+	assert_str(text_normalize(*state, str_c("Ａ ﬁ \xE2\x80\x8B")), "Ａ ﬁ \xE2\x80\x8B");
+	assert_str(text_normalize(*state, str_c(" \n")), "");
 	assert_null(text_normalize(*state, str_c(NULL)).p);
 }
 
 static void compact_text_has_no_white_space(void **state)
 {
-	check_str(text_fold_compact(*state, str_c(" Ａ B\n\xE3\x80\x80ｃ ")), "abc");
-	check_str(text_fold_compact(*state, str_c("")), "");
+	assert_str(text_fold_compact(*state, str_c(" Ａ B\n\xE3\x80\x80ｃ ")), "abc");
+	assert_str(text_fold_compact(*state, str_c("")), "");
 }
 
 static void white_space_inside_japanese_is_closed(void **state)
@@ -265,14 +248,14 @@ static void white_space_inside_japanese_is_closed(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-		check_str(text_remove_cjk_spaces(*state, str_c(cases[i][0])), cases[i][1]);
+		assert_str(text_remove_cjk_spaces(*state, str_c(cases[i][0])), cases[i][1]);
 }
 
 static void trimming_knows_all_white_space(void **state)
 {
-	check_str(text_trim(str_c(" \n\xE3\x80\x80拝啓 様\xC2\xA0\t")), "拝啓 様");
-	check_str(text_trim(str_c("a")), "a");
-	check_str(text_trim(str_c("\xE3\x80\x80 ")), "");
+	assert_str(text_trim(str_c(" \n\xE3\x80\x80拝啓 様\xC2\xA0\t")), "拝啓 様");
+	assert_str(text_trim(str_c("a")), "a");
+	assert_str(text_trim(str_c("\xE3\x80\x80 ")), "");
 	assert_null(text_trim(str_c(NULL)).p);
 }
 
@@ -322,7 +305,7 @@ static void invisible_characters_do_not_keep_a_mark_from_its_letter(void **state
 	for (int i = 0; i < 100; i++)
 		buf_puts(&text, "\u200B\uFFF9");
 	buf_puts(&text, "\u0301");
-	check_str(text_fold(*state, buf_view(&text)), "é");
+	assert_str(text_fold(*state, buf_view(&text)), "é");
 	buf_release(&text);
 }
 
@@ -361,7 +344,7 @@ static void encoded_words_are_found(void **state)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		const struct str text = str_c(cases[i][0]);
 
-		check_str(span_text(text, text_encoded_word(text)), cases[i][1]);
+		assert_str(span_text(text, text_encoded_word(text)), cases[i][1]);
 	}
 }
 
@@ -397,7 +380,7 @@ static void assert_mapped(struct str s, struct str got, bool folds)
 		normal[i] = fold_unit(normal[i]);
 	u_strToUTF8(want, sizeof(want), NULL, normal, n, &error);
 	assert_true(U_SUCCESS(error));
-	check_str(got, want);
+	assert_str(got, want);
 }
 
 static void assert_graphemes(UBreakIterator *graphemes, struct str s)
@@ -486,12 +469,10 @@ static void a_code_point_has_a_class(void **state)
 
 static void case_is_forgotten_code_point_by_code_point(void **state)
 {
-	check_str(text_lower(*state, STR_OF("AbÜ\u0130\u0131\u212AΣ日\u2C62")),
-		  "abüi\u0131kσ日\u026B");
-	check_str(text_lower(*state, STR_OF("")), "");
+	assert_str(text_lower(*state, STR_OF("AbÜ\u0130\u0131\u212AΣ日\u2C62")),
+		   "abüi\u0131kσ日\u026B");
+	assert_str(text_lower(*state, STR_OF("")), "");
 }
-
-#define ARENA_TEST(f) cmocka_unit_test_setup_teardown(f, new_arena, free_arena)
 
 int main(void)
 {
@@ -505,8 +486,7 @@ int main(void)
 		ARENA_TEST(folding_makes_spellings_of_a_term_equal),
 		ARENA_TEST(normalizing_changes_only_white_space_and_composition),
 		ARENA_TEST(compact_text_has_no_white_space),
-		cmocka_unit_test_setup_teardown(white_space_inside_japanese_is_closed, new_arena,
-						free_arena),
+		ARENA_TEST(white_space_inside_japanese_is_closed),
 		cmocka_unit_test(trimming_knows_all_white_space),
 		cmocka_unit_test(a_text_is_walked_backwards_too),
 		ARENA_TEST(invisible_characters_do_not_keep_a_mark_from_its_letter),

@@ -3,6 +3,7 @@
  */
 #include "../lib/loop_case.h"
 #include "base/yaml.h"
+#include "common.h"
 #include "config/profile_keys.h"
 #include "loop/content.h"
 #include "loop/output.h"
@@ -24,11 +25,7 @@ static struct err err;
 
 static struct str double_quoted(const char *text)
 {
-	char *copy = memcpy(arena_alloc(a, strlen(text) + 1), text, strlen(text));
-
-	for (char *quote = copy; (quote = strchr(quote, '\''));)
-		*quote = '"';
-	return str_c(copy);
+	return str_c(with_double_quotes(a, text));
 }
 
 /* Reads the keys of a profile file, and then the stored form that they produce, as a worker would.

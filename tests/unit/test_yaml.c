@@ -1,5 +1,6 @@
 /* tests/unit/test_yaml.c - the reader for the subset of YAML that the configuration uses. */
 #include "base/yaml.h"
+#include "common.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,18 +14,6 @@ static const struct node_source file = {.name = "f.yaml"};
 static const struct node *get(const struct node *map, const char *key)
 {
 	return node_get(map, str_c(key));
-}
-
-static int new_arena(void **state)
-{
-	*state = arena_new();
-	return 0;
-}
-
-static int free_arena(void **state)
-{
-	arena_free(*state);
-	return 0;
 }
 
 static const struct node *read_fine(struct arena *a, const char *text)
@@ -201,8 +190,6 @@ static void nesting_is_limited(void **state)
 	read_fine(*state, text);
 }
 
-#define YAML_TEST(f) cmocka_unit_test_setup_teardown(f, new_arena, free_arena)
-
 static void one_map_is_merged_into_another(void **state)
 {
 	const struct node *base = read_fine(*state, "a: 1\nb: {c: 2, d: 3}\ne: [1, 2]\n");
@@ -227,18 +214,18 @@ static void one_map_is_merged_into_another(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		YAML_TEST(maps_lists_and_scalars_are_read_with_their_lines),
-		YAML_TEST(a_key_that_is_not_there_gives_nothing),
-		YAML_TEST(only_a_plain_scalar_can_be_null),
-		YAML_TEST(text_is_utf8),
-		YAML_TEST(an_empty_text_is_an_empty_map),
-		YAML_TEST(unsupported_yaml_is_refused_with_its_line),
-		YAML_TEST(a_key_stands_once_in_a_map),
-		YAML_TEST(invalid_yaml_is_refused_with_its_line),
-		YAML_TEST(a_slip_comes_with_its_fix),
-		YAML_TEST(a_comment_does_not_cut_a_sentence_silently),
-		YAML_TEST(nesting_is_limited),
-		YAML_TEST(one_map_is_merged_into_another),
+		ARENA_TEST(maps_lists_and_scalars_are_read_with_their_lines),
+		ARENA_TEST(a_key_that_is_not_there_gives_nothing),
+		ARENA_TEST(only_a_plain_scalar_can_be_null),
+		ARENA_TEST(text_is_utf8),
+		ARENA_TEST(an_empty_text_is_an_empty_map),
+		ARENA_TEST(unsupported_yaml_is_refused_with_its_line),
+		ARENA_TEST(a_key_stands_once_in_a_map),
+		ARENA_TEST(invalid_yaml_is_refused_with_its_line),
+		ARENA_TEST(a_slip_comes_with_its_fix),
+		ARENA_TEST(a_comment_does_not_cut_a_sentence_silently),
+		ARENA_TEST(nesting_is_limited),
+		ARENA_TEST(one_map_is_merged_into_another),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
