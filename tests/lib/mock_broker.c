@@ -1,10 +1,10 @@
 /*
  * tests/lib/mock_broker.c - runs librdkafka's mock cluster as a separate process.
  *
- *   mock_broker [--port-file FILE] TOPIC:PARTITIONS ...
+ *   mock_broker TOPIC:PARTITIONS ...
  *
- * It prints the bootstrap servers on one line, and writes them to FILE atomically. It serves until
- * SIGTERM, SIGINT or the death of its parent. It differs from a real broker:
+ * It prints the bootstrap servers on one line. It serves until SIGTERM, SIGINT or the death of its
+ * parent. It differs from a real broker:
  * - A partition keeps only its newest 5 MiB or 100,000 batches, and silently drops the rest.
  * - A record over 5 MiB vanishes, although its delivery report shows success.
  * - An unknown topic is created on demand, with 4 partitions.
@@ -39,33 +39,16 @@ static void make_topic(rd_kafka_mock_cluster_t *cluster, char *spec)
 		die(spec, rd_kafka_err2str(error));
 }
 
-/* Writes to a temporary file and renames it, so that readers never see a partial file. */
-static void write_port_file(const char *path, const char *servers)
-{
-	char draft[4096];
-	FILE *file;
-
-	snprintf(draft, sizeof draft, "%s.new", path);
-	file = fopen(draft, "w");
-	if (!file || fprintf(file, "%s\n", servers) < 0 || fclose(file) || rename(draft, path))
-		die(path, "cannot be written");
-}
-
 int main(int argc, char **argv)
 {
 	pid_t parent = getppid();
-	const char *port_file = NULL, *servers;
-	int first = 1, number;
+	int number;
 	char error[512];
 	sigset_t ends;
 
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
 	if (getppid() != parent)
 		return 0;
-	if (argc > 2 && !strcmp(argv[1], "--port-file")) {
-		port_file = argv[2];
-		first = 3;
-	}
 	/* Block the signals before librdkafka starts its threads, which inherit the mask. */
 	sigemptyset(&ends);
 	sigaddset(&ends, SIGTERM);
@@ -78,12 +61,9 @@ int main(int argc, char **argv)
 	rd_kafka_mock_cluster_t *cluster = rd_kafka_mock_cluster_new(handle, 1);
 	if (!cluster)
 		die("mock cluster", "cannot be created");
-	for (int i = first; i < argc; i++)
+	for (int i = 1; i < argc; i++)
 		make_topic(cluster, argv[i]);
-	servers = rd_kafka_mock_cluster_bootstraps(cluster);
-	if (port_file)
-		write_port_file(port_file, servers);
-	puts(servers);
+	puts(rd_kafka_mock_cluster_bootstraps(cluster));
 	fflush(stdout);
 	sigwait(&ends, &number);
 	rd_kafka_mock_cluster_destroy(cluster);

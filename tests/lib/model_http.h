@@ -38,8 +38,7 @@ struct client {
 };
 
 static struct {
-	long n_connections, n_open, n_in_flight, max_in_flight, n_abandoned;
-	long by_status[600];
+	long n_in_flight, max_in_flight, n_abandoned;
 } http_stats;
 
 /* Must call client_prepare(), and then client_send() or client_send_after(). */
@@ -81,7 +80,6 @@ static void client_close(struct client *c)
 	if (c->ended)
 		return;
 	c->ended = true;
-	http_stats.n_open--;
 	http_stats.n_in_flight -= c->answering;
 	uv_close((uv_handle_t *)&c->tcp, on_closed);
 	uv_close((uv_handle_t *)&c->timer, on_closed);
@@ -108,7 +106,6 @@ static void on_written(uv_write_t *write, int status)
 /* @extra contains additional header lines, each ending in CRLF. */
 static void client_prepare(struct client *c, int status, const char *extra, const char *body)
 {
-	http_stats.by_status[status]++;
 	c->out = format("HTTP/1.1 %d -\r\nContent-Type: %s\r\nContent-Length: %zu\r\n%s%s\r\n%s",
 			status, *body == '<' ? "text/html" : "application/json", strlen(body),
 			extra, c->keep_alive ? "" : "Connection: close\r\n", body);
@@ -279,8 +276,6 @@ static void on_connection(uv_stream_t *listener, int status)
 	uv_timer_init(listener->loop, &c->timer);
 	c->tcp.data = c->timer.data = c->write.data = c;
 	c->n_handles = 2;
-	http_stats.n_connections++;
-	http_stats.n_open++;
 	if (uv_accept(listener, (uv_stream_t *)&c->tcp)) {
 		client_close(c);
 		return;

@@ -151,7 +151,6 @@ static struct note *note_for(uint64_t request, json_object *response, const stru
 		json_object_get_int64(json_object_object_get(usage, "prompt_tokens")));
 	add_int(line, "completion_tokens",
 		json_object_get_int64(json_object_object_get(usage, "completion_tokens")));
-	add_int(line, "body_bytes", (int64_t)strlen(json_text(response)));
 	*note = (struct note){.request = request, .line = line};
 	return note;
 }

@@ -2,11 +2,11 @@
  * tests/lib/model_sim.c - a single-threaded simulated model server on 127.0.0.1. It implements
  * OpenAI's chat completions, Gemini's generateContent and Anthropic's Messages.
  *
- *   model_sim [--port N] [--seed N] [--key KEY] [--keep 1] [--shares SCENARIO=N,SCENARIO=N,..]
+ *   model_sim [--port N] [--key KEY] [--shares SCENARIO=N,SCENARIO=N,..]
  *             [--ledger FILE] [--prompts FILE] [--bill FILE] [--models ID,ID,..]
  *             [--generator-ms N] [--critic-ms N] [--refiner-ms N] [--scale F]
- *             [--fail-429 P] [--fail-500 P] [--cut P] [--drop P] [--hang P] [--html P]
- *             [--garbage P] [--retry-after TEXT] [--reasoning TOKENS] [--inline 1] [--flex 0]
+ *             [--fail-429 P] [--fail-500 P] [--cut P] [--drop P]
+ *             [--reasoning TOKENS] [--inline 1] [--flex 0]
  *
  *   --ledger     logs each complete response as a JSON line, before it is sent
  *   --prompts    logs the role and both prompts of each request on arrival
@@ -17,8 +17,8 @@
  *   --flex 0     serves flex requests on the standard tier
  *   --key ""     requires no API key
  *
- * It prints {"port":N} once it is listening. It exits on SIGTERM and SIGINT, and without
- * --keep 1 also when its parent dies.
+ * It prints {"port":N} once it is listening. It exits on SIGTERM and SIGINT, and when its
+ * parent dies.
  *
  *   POST .../chat/completions, .../models/MODEL:generateContent, .../messages
  *       Responds using model_script.h, and rejects unknown fields. Model alias-X responds as X.
@@ -33,8 +33,8 @@
  *   GET  /stats       Returns the counters.
  *   POST /reset       Clears the ledger, the counters and the control state.
  *
- * Faults with probability P are injected based on a hash of the seed, the request body and the
- * attempt number, so a retry can succeed and runs are reproducible.
+ * Faults with probability P are injected based on a hash of the request body and the attempt
+ * number, so a retry can succeed and runs are reproducible.
  */
 #include <signal.h>
 #include <sys/prctl.h>
@@ -103,10 +103,10 @@ static const struct {
 /* clang-format on */
 
 static struct {
-	double port, seed, keep, scale, role_ms[N_ROLES], share[N_FAULTS];
+	double port, scale, role_ms[N_ROLES], share[N_FAULTS];
 	double reasoning, is_inline, flex;
-	const char *key, *bill, *ledger, *prompts, *shares, *retry_after, *models;
-} options = {.seed = 1, .flex = 1, .scale = 1, .role_ms = {60, 25, 40, 1}};
+	const char *key, *bill, *ledger, *prompts, *shares, *models;
+} options = {.flex = 1, .scale = 1, .role_ms = {60, 25, 40, 1}};
 
 static struct {
 	enum fault fault;
@@ -114,6 +114,8 @@ static struct {
 	long latency_ms; /* -1 = the role's default */
 	char retry_after[64], of[64];
 } control = {.latency_ms = -1};
+
+enum { SEED = 1 }; /* of the hashes that choose scenarios, wording and faults */
 
 static enum dialect dialect; /* of the current request */
 static struct {
@@ -156,8 +158,8 @@ static void prepare_error(struct client *c, int status, const char *type, const 
 			  const char *param, const char *message)
 {
 	json_object *root = json_object_new_object(), *error = add_object(root, "error");
-	const char *wait = *control.retry_after ? control.retry_after : options.retry_after;
-	bool has_retry_after = wait && (status == 429 || status == 503 || status == 529);
+	const char *wait = control.retry_after;
+	bool has_retry_after = *wait && (status == 429 || status == 503 || status == 529);
 	char *extra = format("x-request-id: req_sim_e%ld\r\n%s%s%s%s", stats.n_requests,
 			     window.headers, has_retry_after ? "Retry-After: " : "",
 			     has_retry_after ? wait : "", has_retry_after ? "\r\n" : "");
@@ -213,8 +215,7 @@ static double unit(uint64_t hash)
 
 static enum fault choose_fault(uint64_t request, const char *body)
 {
-	double u = unit(request + (uint64_t)options.seed +
-			0x9e3779b97f4a7c15u * ++seen_row(request)->n_tries);
+	double u = unit(request + SEED + 0x9e3779b97f4a7c15u * ++seen_row(request)->n_tries);
 
 	if (control.count && strstr(body, control.of)) {
 		control.count -= control.count > 0;
@@ -319,7 +320,7 @@ static bool read_request(struct client *c, json_object *root, struct sim_request
 	else {
 		json_object *cap = json_object_object_get(root, "max_completion_tokens");
 
-		q->seed = (uint64_t)options.seed;
+		q->seed = SEED;
 		q->schema = schema_wanted(format_wanted);
 		q->max_tokens = (long)json_object_get_int64(
 			cap ? cap : json_object_object_get(root, "max_tokens"));
@@ -560,9 +561,7 @@ static void send_stats(struct client *c)
 	add_int(root, "probes", stats.n_probes); /* a subset of the requests */
 	add_int(root, "answers", ledger.n_answers);
 	add_int(root, "answered_again", ledger.n_again);
-	add_int(root, "abandoned", http_stats.n_abandoned); /* the client disconnected first */
-	add_int(root, "connections", http_stats.n_connections);
-	add_int(root, "open", http_stats.n_open);
+	add_int(root, "abandoned", http_stats.n_abandoned);	/* the client disconnected first */
 	add_int(root, "in_flight", http_stats.n_in_flight - 1); /* excluding this request */
 	add_int(root, "max_in_flight", http_stats.max_in_flight);
 	part = add_object(root, "roles");
@@ -571,13 +570,6 @@ static void send_stats(struct client *c)
 	part = add_object(root, "faults");
 	for (int i = NO_FAULT + 1; i < N_FAULTS; i++)
 		add_int(part, faults[i].name, stats.by_fault[i]);
-	part = add_object(root, "statuses"); /* including control requests */
-	for (int i = 0; i < 600; i++) {
-		char name[4];
-		snprintf(name, sizeof name, "%d", i % 1000);
-		if (http_stats.by_status[i])
-			add_int(part, name, http_stats.by_status[i]);
-	}
 	client_answer(c, 200, json_text(root));
 	json_object_put(root);
 }
@@ -603,14 +595,11 @@ static void send_models(struct client *c)
 
 static void reset(void)
 {
-	long n_connections = http_stats.n_connections, n_open = http_stats.n_open,
-	     n_in_flight = http_stats.n_in_flight;
+	const long n_in_flight = http_stats.n_in_flight;
 
 	memset(&stats, 0, sizeof stats);
 	memset(&window, 0, sizeof window);
 	memset(&http_stats, 0, sizeof http_stats);
-	http_stats.n_connections = n_connections;
-	http_stats.n_open = n_open;
 	http_stats.n_in_flight = n_in_flight;
 	ledger_reset();
 	control.count = 0;
@@ -681,8 +670,6 @@ static void read_options(int argc, char **argv)
 		const char **text;
 	} known[] = {
 		{"--port", &options.port, NULL},
-		{"--seed", &options.seed, NULL},
-		{"--keep", &options.keep, NULL},
 		{"--reasoning", &options.reasoning, NULL},
 		{"--inline", &options.is_inline, NULL},
 		{"--scale", &options.scale, NULL},
@@ -693,10 +680,6 @@ static void read_options(int argc, char **argv)
 		{"--fail-500", &options.share[F500], NULL},
 		{"--cut", &options.share[CUT], NULL},
 		{"--drop", &options.share[DROP], NULL},
-		{"--hang", &options.share[HANG], NULL},
-		{"--html", &options.share[HTML], NULL},
-		{"--garbage", &options.share[GARBAGE], NULL},
-		{"--retry-after", NULL, &options.retry_after},
 		{"--key", NULL, &options.key},
 		{"--bill", NULL, &options.bill},
 		{"--flex", &options.flex, NULL},
@@ -748,8 +731,7 @@ int main(int argc, char **argv)
 	read_options(argc, argv);
 	if (options.shares)
 		read_shares(options.shares);
-	if (options.keep == 0)
-		end_with_parent();
+	end_with_parent();
 	signal(SIGPIPE, SIG_IGN);
 	getrlimit(RLIMIT_NOFILE, &files);
 	files.rlim_cur = files.rlim_max;
