@@ -182,28 +182,6 @@ static struct str outside(struct arena *a, struct str user, struct str nonce, st
 	return all;
 }
 
-typedef void with_prompts(const struct payload *, const struct prompt *sent,
-			  const struct prompt *plain);
-
-/* Calls @look for each payload and prompt part. */
-static void each_prompt(enum language language, enum request request, with_prompts *look)
-{
-	struct prompt plain = prompt_of(language, request, PLACE_task, STR_OF("harmless"));
-
-	for (enum payload_place place = 0; place < N_PLACES; place++) {
-		bool is_shown = true; /* one payload is enough to see that a request omits a part */
-
-		for (int i = 0; is_shown && i < n_payload; i++) {
-			struct prompt sent = prompt_of(language, request, place, payloads[i].text);
-
-			look(&payloads[i], &sent, &plain);
-			is_shown = !str_eq(buf_view(&sent.user), buf_view(&plain.user));
-			prompt_release(&sent);
-		}
-	}
-	prompt_release(&plain);
-}
-
 /* --- prompts --- */
 
 static void there_are_enough_payloads(void **state)
@@ -236,11 +214,30 @@ static void stays_inside(const struct payload *p, const struct prompt *sent,
 	arena_free(a);
 }
 
+/* Puts each payload into each part of the prompt. */
+static void try_each_part(enum language language, enum request request)
+{
+	struct prompt plain = prompt_of(language, request, PLACE_task, STR_OF("harmless"));
+
+	for (enum payload_place place = 0; place < N_PLACES; place++) {
+		bool is_shown = true; /* one payload is enough to see that a request omits a part */
+
+		for (int i = 0; is_shown && i < n_payload; i++) {
+			struct prompt sent = prompt_of(language, request, place, payloads[i].text);
+
+			stays_inside(&payloads[i], &sent, &plain);
+			is_shown = !str_eq(buf_view(&sent.user), buf_view(&plain.user));
+			prompt_release(&sent);
+		}
+	}
+	prompt_release(&plain);
+}
+
 static void nothing_survives_outside_the_fences(void **state)
 {
 	for (enum language language = 0; language < N_LANGUAGES; language++)
 		for (enum request request = 0; request < N_REQUESTS; request++)
-			each_prompt(language, request, stays_inside);
+			try_each_part(language, request);
 }
 
 /* --- golden texts --- */
@@ -376,10 +373,18 @@ static void is_one_string(const struct payload *p, const struct prompt *sent,
 	arena_free(a);
 }
 
-/* An API escapes all messages alike, whatever their role and language. */
+/* An API escapes the whole user message, so the role, language and prompt part do not matter. */
 static void a_request_holds_a_payload_in_one_string(void **state)
 {
-	each_prompt(LANG_JA, JUDGE, is_one_string);
+	struct prompt plain = prompt_of(LANG_JA, JUDGE, PLACE_draft, STR_OF("harmless"));
+
+	for (const struct payload *p = payloads; p < payloads + n_payload; p++) {
+		struct prompt sent = prompt_of(LANG_JA, JUDGE, PLACE_draft, p->text);
+
+		is_one_string(p, &sent, &plain);
+		prompt_release(&sent);
+	}
+	prompt_release(&plain);
 }
 
 /* --- critics that repeat a payload --- */
