@@ -44,9 +44,17 @@ static void print_events(void)
 	fflush(stdout);
 }
 
+#pragma weak __sanitizer_set_death_callback /* `make coverage` builds without sanitizers */
+
+static void call_on_death(void (*callback)(void))
+{
+	if (__sanitizer_set_death_callback)
+		__sanitizer_set_death_callback(callback);
+}
+
 static void process_begin(uint64_t seed)
 {
-	__sanitizer_set_death_callback(print_events);
+	call_on_death(print_events);
 	process = (struct process){.seed = seed,
 				   .random = seed,
 				   .arena = arena_new(),
@@ -57,7 +65,7 @@ static void process_begin(uint64_t seed)
 
 static void process_end(void)
 {
-	__sanitizer_set_death_callback(NULL);
+	call_on_death(NULL);
 	buf_release(&process.events);
 	arena_free(process.arena);
 }
