@@ -126,6 +126,13 @@ static void reject_modified(struct plan *plan, const struct sql_file *file, int 
 		     file->name));
 }
 
+static void require_utf8(struct plan *plan)
+{
+	fail_if(plan, "getdatabaseencoding() <> 'UTF8'",
+		"the database has the encoding ' || getdatabaseencoding() || ', but draftmill "
+		"needs UTF8; create it with `createdb -E UTF8 --locale C.UTF-8 -T template0`");
+}
+
 /* The first migration creates draftmill_owner, so it checks the user's privileges itself. */
 static void require_owner(struct plan *plan)
 {
@@ -215,6 +222,7 @@ static struct plan plan_update(const struct db_schema *schema)
 	int n = 0;
 
 	add_sql(&plan, begin_sql);
+	require_utf8(&plan);
 	require_owner(&plan);
 	plan_migration(&plan, &schema->migrations[0], 1); /* the checks below read its tables */
 	add_sql(&plan, "set local role draftmill_owner;\nset local search_path = draftmill;\n");
@@ -242,6 +250,7 @@ static struct plan plan_check(const struct db_schema *schema)
 {
 	struct plan plan = plan_new();
 
+	require_utf8(&plan);
 	for (int i = 0; schema->migrations[i].name; i++) {
 		const struct sql_file *file = &schema->migrations[i];
 

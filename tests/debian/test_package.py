@@ -53,6 +53,7 @@ echo "$JOB" | draftmill submit --profile customer-letter -
 (set -a; . /etc/draftmill/environment; runuser -u mailer -- draftmill worker --drain)
 draftmill export | grep '^packaged,.*Baker'
 
+cd /tmp/clone
 echo '# mine' >>/etc/draftmill/draftmill.yaml
 dpkg --install build/deb/*.deb
 grep -qx '# mine' /etc/draftmill/draftmill.yaml

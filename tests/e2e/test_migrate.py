@@ -163,6 +163,15 @@ def test_migrations_neither_define_nor_need_routines(stack):
     assert created == {"SCHEMA", "DOMAIN", "SEQUENCE", "TABLE", "INDEX", "UNIQUE"}
 
 
+def test_a_database_with_another_encoding_is_refused(stack):
+    stack.sql("CREATE DATABASE ascii ENCODING SQL_ASCII LOCALE 'C' TEMPLATE template0")
+    conninfo = f"{stack.conninfo} dbname=ascii"
+    for command in (["migrate"], ["check", "config"]):
+        done = stack.draftmill(*command, "--database.conninfo", conninfo, check=False)
+        assert done.returncode == 78 and "encoding SQL_ASCII" in done.stdout + done.stderr
+    assert not [line for line in dump(conninfo) if line.startswith("CREATE ")]
+
+
 def test_routine_files_can_be_applied_again_safely():
     for path in ROUTINES:
         definitions, _, grants = path.read_text().partition("\n-- ---- privileges ----\n")
