@@ -174,11 +174,16 @@ static const struct op_kind ask_drained = {
 	.finish = drained_finish,
 };
 
+/* Unlike in struct partition_end, all integers have 64 bits, as a column requires. */
+struct end_row {
+	struct str topic;
+	int64_t partition, low, end;
+};
+
 /* clang-format off */
 static const struct table end_table = TABLE("e",
-	COLUMN(TEXT, struct partition_end, topic),
-	COLUMN(INTEGER, struct partition_end, partition),
-	COLUMN(BIGINT, struct partition_end, low), COLUMN(BIGINT, struct partition_end, end));
+	COLUMN(TEXT, struct end_row, topic), COLUMN(INTEGER, struct end_row, partition),
+	COLUMN(BIGINT, struct end_row, low), COLUMN(BIGINT, struct end_row, end));
 /* clang-format on */
 
 void fleet_drained(struct fleet *f, const char *cluster, const struct partition_end *end, int n,
@@ -187,9 +192,12 @@ void fleet_drained(struct fleet *f, const char *cluster, const struct partition_
 	if (runner_has(&f->control, &ask_drained))
 		return;
 	struct op *op = op_new(&ask_drained);
+	struct end_row *row = arena_array(op->arena, struct end_row, n);
 
+	for (int i = 0; i < n; i++)
+		row[i] = (struct end_row){end[i].topic, end[i].partition, end[i].low, end[i].end};
 	op_text(op, str_c(cluster));
-	op_rows(op, &end_table, end, n);
+	op_rows(op, &end_table, row, n);
 	op->drained = fn;
 	op->owner = owner;
 	fleet_queue(f, op);
