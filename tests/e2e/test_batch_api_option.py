@@ -145,6 +145,7 @@ def test_the_flex_tier_has_its_own_probes(stack, worker):
     stack.model.control(fail="none")
     wait_outcomes(stack, "blocked", 1)
     assert discounted(stack, "blocked") == ["generator"]
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"), what="the events to be published")
     verify.everything(stack)
 
 

@@ -160,7 +160,7 @@ def test_migrations_neither_define_nor_need_routines(stack):
     conninfo = new_database(stack, "tables")
     psql(conninfo, "BEGIN;" + "".join(path.read_text() for path in MIGRATIONS) + "COMMIT")
     created = {line.split()[1] for line in dump(conninfo) if line.startswith("CREATE ")}
-    assert created == {"SCHEMA", "DOMAIN", "SEQUENCE", "TABLE", "INDEX", "UNIQUE"}
+    assert created == {"SCHEMA", "DOMAIN", "TYPE", "SEQUENCE", "TABLE", "INDEX", "UNIQUE"}
 
 
 def test_a_database_with_another_encoding_is_refused(stack):

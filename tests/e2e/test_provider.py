@@ -263,18 +263,13 @@ def test_a_proxy_can_be_reached_by_tls(ask, gateway, pki):
     by_tls.shutdown()
 
 
-def test_a_host_without_proxy_is_reached_directly(ask, gateway, proxy):
-    # Such a name resolves to localhost without DNS.
-    done = ask(BASE_URL=f"https://models.localhost:{gateway.server_port}", NO_PROXY="example.com,localhost")
-    assert done.returncode == 0 and len(gateway.asked) == 2 and not proxy.asked
-
-
 def test_the_environments_proxy_counts_where_the_settings_name_none(ask, gateway, proxy, monkeypatch):
     monkeypatch.setenv("https_proxy", f"http://127.0.0.1:{proxy.server_port}")
     done = ask(["PROXY"])
     assert done.returncode == 0 and len(gateway.asked) == 2 and proxy.asked
     proxy.asked.clear()
-    assert ask(["PROXY"], BASE_URL=f"https://models.localhost:{gateway.server_port}", NO_PROXY="*").returncode == 0
+    monkeypatch.setenv("no_proxy", "*")  # The next name resolves to localhost without DNS.
+    assert ask(["PROXY"], BASE_URL=f"https://models.localhost:{gateway.server_port}").returncode == 0
     assert len(gateway.asked) == 4 and not proxy.asked
 
 
@@ -291,7 +286,7 @@ def test_check_config_tests_the_whole_route(stack, way, gateway, proxy):
 
 
 @pytest.mark.parametrize("without, env, told", [
-    ([], {"BASE_URL": "https://none.invalid/v1", "NO_PROXY": "none.invalid"}, "resolve host"),
+    (["PROXY"], {"BASE_URL": "https://none.invalid/v1"}, "resolve host"),
     ([], {"PROXY": "http://127.0.0.1:1"}, "127.0.0.1 port 1"),
     (["CA_FILE"], {}, "certificate"),
     ([], {"CA_FILE": "client.key"}, "client.key"),
@@ -301,7 +296,8 @@ def test_check_config_tests_the_whole_route(stack, way, gateway, proxy):
     ([], {"KEY": "file:/none/key"}, "/none/key"),
     ([], {"PROXY": "http://me:test-key@proxy.test:3128"}, "proxy_key"),
 ])
-def test_check_config_reports_what_blocks_the_route(stack, way, pki, gateway, without, env, told):
+def test_check_config_reports_what_blocks_the_route(stack, way, pki, gateway, without, env, told, monkeypatch):
+    monkeypatch.setenv("no_proxy", "*")  # applies only if the settings name no proxy
     (pki / "mixed.pem").write_text((pki / "server.key").read_text() + (pki / "client.crt").read_text())
     env = {name: str(pki / value) if value.startswith(("client.", "mixed.")) else value for name, value in env.items()}
     problems = found(stack, way(without, **env))

@@ -134,4 +134,4 @@ def test_concurrent_migrations_create_one_schema():
 def test_stop_reasons_are_in_the_database(stack):
     found = dict(stack.sql("SELECT name, outcome FROM draftmill.stop_reason"))
     assert found["no_issues"] == "passed" and found["max_iterations"] == "escalated" and found["poison"] == "failed"
-    assert len(found) == 28
+    assert len(found) == 27
