@@ -102,6 +102,7 @@ class Plans:
     def set(self, *settings):
         (name,), = self.stack.sql("SELECT current_database()")
         self.stack.sql(";".join(f"ALTER DATABASE {name} SET {one}" for one in settings))
+        self.stack.close_idle()
 
     def read(self):
         self.text += self.log.read()

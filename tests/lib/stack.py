@@ -307,8 +307,7 @@ class Stack:
                 worker.wait()  # prints why
         for process in reversed(self._processes):
             process.end()
-        for connection in itertools.chain(*self._idle.values()):
-            connection.close()
+        self.close_idle()
         if os.path.isdir(f"{self.folder}/pg"):
             self.stop_pg()
         if os.environ.get("KEEP"):
@@ -366,6 +365,12 @@ class Stack:
         connection = psycopg2.connect(self.conninfo_of(role) if role else self.conninfo)
         connection.autocommit = True
         return connection
+
+    def close_idle(self):
+        """Makes the next sql() start a new session, for settings that apply only to those."""
+        for connection in itertools.chain(*self._idle.values()):
+            connection.close()
+        self._idle.clear()
 
     def _reconnect(self):
         """Returns an idle connection of the owner with a clean session, or else a new one. Tests
