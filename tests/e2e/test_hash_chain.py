@@ -118,6 +118,7 @@ def test_each_table_is_chained_or_hashed_or_bookkeeping(stack):
 
 
 def test_a_change_of_any_column_is_detected(stack):
+    stack.sql("ALTER TABLE draftmill.sample DROP CONSTRAINT sample_check")  # as an intruder could
     for table in sorted(chained_tables(stack) | {"release", "chain_link"}):
         row, scopes = rows_of(stack, table)
         for i, (column, kind) in enumerate(columns_of(stack, table).items()):
