@@ -59,7 +59,11 @@ struct table {
 #define TABLE(name, ...) \
 	{name, (const struct column[]){__VA_ARGS__}, \
 	 sizeof((struct column[]){__VA_ARGS__}) / sizeof(struct column)}
-#define COLUMN(type, row, name) {#name, COL_##type, USE_UNHASHED, offsetof(row, name)}
+/* The member @name of @row as a column. It does not compile unless the member has the C type of the
+ * column: ROW_BIGINT((*)), for example, is the type `int64_t (*)`. */
+#define COLUMN(type, row, name) \
+	{#name, COL_##type, USE_UNHASHED, \
+	 _Generic(&((row *)0)->name, ROW_##type((*)): offsetof(row, name))}
 
 /*
  * The columns of each table, in the order in which they are hashed. sql/ explains each of them.
@@ -216,19 +220,22 @@ struct table {
 #define ERASURE_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, login) T(at) H(BOOLEAN, is_pruned)
 
-/* Each column becomes a member of its row's struct. */
-#define ROW_FIELD(type, name) ROW_##type(name);
+/* The C type of each column type, as a declaration of @name. */
 #define ROW_BIGINT(name) int64_t name
 #define ROW_INTEGER(name) int64_t name
 #define ROW_SMALLINT(name) int64_t name
-#define ROW_TIME(name) int64_t name##_ms;
+#define ROW_TIME(name) int64_t name
 #define ROW_BOOLEAN(name) bool name
 #define ROW_TEXT(name) struct str name
 #define ROW_BYTES(name) struct str name
 #define ROW_SHA(name) uint8_t name[SHA_BYTES]
 #define ROW_SALT(name) uint8_t name[SALT_BYTES]
 #define ROW_UUID(name) uint8_t name[UUID_BYTES]
-#define ROW(LIST) {LIST(ROW_FIELD, ROW_FIELD, ROW_FIELD, ROW_FIELD, ROW_TIME)}
+
+/* Each column becomes a member of its row's struct. */
+#define ROW_FIELD(type, name) ROW_##type(name);
+#define ROW_TIME_FIELD(name) ROW_TIME(name##_ms);
+#define ROW(LIST) {LIST(ROW_FIELD, ROW_FIELD, ROW_FIELD, ROW_FIELD, ROW_TIME_FIELD)}
 
 struct job_row ROW(JOB_ROW);
 struct key_row ROW(KEY_ROW);
