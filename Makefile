@@ -274,7 +274,11 @@ $(TOOLS): $T/lib/%: tests/lib/%.c $(BUILD)/flags $(BUILD)/link-flags
 	$(call say,LD)
 	$(Q)$(COMPILE_TOOL) $(LDFLAGS) -MMD -MP -MF $@.d -o $@ $< $(LIBS)
 
-flags_of = $(if $(filter $(1),$(BUILD_INFO_C)),$(BUILD_INFO)) $(if $(filter src/%,$(1)),$(COVER))
+# Tests are instrumented too, only to give each program its own %m. Otherwise programs that link the
+# same objects in another order share a file, and all but the first lose their counts. Fakes are
+# left out, because their functions would count as the real ones.
+cover_of = $(if $(filter $(FAKE_C) tests/property/test_run.c,$(1)),,$(COVER))
+flags_of = $(if $(filter $(1),$(BUILD_INFO_C)),$(BUILD_INFO)) $(call cover_of,$(1))
 $(BUILD)/obj/%.o: %.c $(BUILD)/flags
 	$(call say,CC)
 	$(Q)$(COMPILE) $(call flags_of,$<) -MMD -MP -c -o $@ $<
