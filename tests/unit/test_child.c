@@ -229,6 +229,25 @@ static void test_blocking_run(void **state)
 	buf_release(&out);
 }
 
+static void assert_filter_fails(const char *script, int64_t limit_ms, const char *why)
+{
+	const struct child_options how = {.argv = (const char *const[]){"sh", "-c", script, NULL},
+					  .limit_ms = limit_ms};
+	struct buf out = BUF(100);
+	struct err err;
+
+	assert_int_equal(child_filter(&how, -1, &out, &err), ST_DOWN);
+	assert_string_equal(err.text, why);
+	buf_release(&out);
+}
+
+static void test_a_filter_names_the_limit_that_it_exceeded(void **state)
+{
+	assert_filter_fails("yes", PATIENCE_MS, "the command sh printed more than 100 bytes");
+	assert_filter_fails("sleep 1000", 0, "the command sh did not end within 0 s");
+	assert_filter_fails("echo first >&2; echo last >&2", PATIENCE_MS, "last");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -243,6 +262,7 @@ int main(void)
 		cmocka_unit_test(test_canceled),
 		cmocka_unit_test(test_inherits_no_file_and_no_signal),
 		cmocka_unit_test(test_blocking_run),
+		cmocka_unit_test(test_a_filter_names_the_limit_that_it_exceeded),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

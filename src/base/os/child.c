@@ -347,16 +347,20 @@ static enum status collect(struct child *c, int64_t limit_ms, struct buf *out, s
 					 {.fd = c->error.fd, .events = POLLIN}};
 		const int64_t left_ms = until_mono_ms - clock_mono_ms();
 
-		if (left_ms <= 0 || out->full)
-			status = err_set(err, ST_DOWN, "the command %s exceeded its limits",
-					 c->name);
+		if (left_ms <= 0)
+			status = err_set(err, ST_DOWN,
+					 "the command %s did not end within %" PRId64 " s", c->name,
+					 limit_ms / 1000);
 		else
 			poll(ready, 2, (int)left_ms);
 		stream_take(&c->out, out);
 		stream_take(&c->error, &error);
 		keep_last_line(&error);
+		if (out->full)
+			status = err_set(err, ST_DOWN, "the command %s printed more than %zu bytes",
+					 c->name, out->max);
 	}
-	if (status == ST_OK && (out->n == 0 || out->full))
+	if (status == ST_OK && out->n == 0)
 		status =
 			error.n ? err_set(err, ST_DOWN, "%.*s", STR_ARG(str_trim(buf_view(&error))))
 				: err_set(err, ST_DOWN, "the command %s has failed", c->name);
