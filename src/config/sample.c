@@ -143,7 +143,8 @@ bool samples_read(struct arena *a, const struct profiles *profiles, const struct
 	for (int i = 0; i < samples.n && errors->n == n_before; i++)
 		if (!samples.item[i].job.p)
 			diagnostics_add(errors, samples.item[i].location,
-					SAMPLE_JOBS " has no job \"%s\"", samples.item[i].id.p);
+					SAMPLE_JOBS " has no job \"%s\"; add it there",
+					samples.item[i].id.p);
 	*out = samples.item;
 	*n = samples.n;
 	return errors->n == n_before;

@@ -88,6 +88,18 @@ def test_differences_are_reported(run, edit, old, new, words):
     assert words in run("profile", "test", "customer-email", status=1)
 
 
+def test_a_difference_comes_with_what_the_author_needs_to_fix_it(run, edit):
+    file, passes = "customer-email/expected.yaml", """    - critic: '{"issues": [], "score": 92, "verdict": "pass"}'\n"""
+    edit(file, passes, passes * 2)
+    edit(file, '"span": 1, "text": "Its price', '"span": 9, "text": "Its price')
+    told = run("profile", "test", "customer-email", status=1)
+    assert "en-new: 1 of 3 responses are not asked for" in told
+    assert re.search(r'en-wrong-date: .*; refiner: .*; span 1 is "until June"', told), told
+    edit(file, "\\n\\nWelcome to the Team plan.", "\\n\\nWelcome to the Team plan, which costs $17.")
+    told = run("profile", "test", "customer-email", status=1)
+    assert re.search(r'en-new: .*; draft 0, derived figure 1 is "\$17"; critique: ', told), told
+
+
 def test_a_critic_without_sources_is_not_asked_to_cite_them(run, edit):
     edit("en/critic-sources.txt", "{{sources}}\n", "", folder="prompts")
     told = run("check", "config", "--offline", status=78)
@@ -116,6 +128,8 @@ def test_another_citation_and_other_stakes_are_named(run, edit, old, new, words)
     ("expected.yaml", "- id: en-new", "- id: en-old", 'expects nothing of the job "en-new"'),
     ("jobs.jsonl", '"id": "en-short"', '"id": "en-new"', 'the id "en-new" is used by another job'),
     ("jobs.jsonl", '"language": "en"', '"language": 7', "jobs.jsonl:1: "),
+    ("expected.yaml", "- id: en-new", "- {id: extra, outcome: passed, stop_reason: no_issues, responses: []}\n- id: en-new",
+     'jobs.jsonl has no job "extra"; add it there'),
 ])
 def test_invalid_samples_are_reported_with_their_line(run, edit, file, old, new, words):
     edit(f"customer-email/{file}", old, new)
@@ -138,6 +152,8 @@ def test_naming_a_profile_ignores_other_invalid_profiles(run, edit):
 
 
 def test_a_profile_that_was_named_has_to_have_samples(run, tmp_path):
+    (tmp_path / "config/profiles/customer-letter/jobs.jsonl").unlink()
+    assert "customer-letter/jobs.jsonl: cannot be opened" in run("profile", "test", "customer-letter", status=65)
     shutil.rmtree(tmp_path / "config/profiles/customer-letter")
     assert "customer-letter: has no samples" in run("profile", "test")
     assert "has no samples; to get started, copy" in run("profile", "test", "customer-letter", status=65)

@@ -53,6 +53,8 @@ def status_of(address, *headers):
     ("postgres", [], "user=draftmill_reviewer"),
     ("draftmill_reviewer", ["--listen", "0.0.0.0:0"], "not a loopback"),
     ("draftmill_reviewer", ["--listen", "[::]:0"], "not a loopback"),
+    ("draftmill_reviewer", ["--listen", "localhost:0"], "is not an address; expected IP:PORT"),
+    ("draftmill_reviewer", ["--socket", "/" + "x" * 200, "--name-header", "X-User"], "1 to 107 bytes"),
     ("draftmill_reviewer", ["--name-header", "X-User"], "--secret-file"),
     ("draftmill_reviewer", ["--secret-file", "/etc/passwd"], "chmod"),
     ("draftmill_reviewer", ["--as", " "], "expected a name"),

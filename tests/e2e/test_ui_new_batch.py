@@ -195,9 +195,12 @@ def test_huge_endless_and_truncated_bodies_are_refused(ui, olga):
             for _ in range(400):
                 connection.sendall(b"100000\r\n" + b"x" * (1 << 20) + b"\r\n")
     part = b'--part\r\nContent-Disposition: form-data; name="file"; filename="a"\r\n\r\nid\n1\n2\n3'
-    for body in (part, part + b"\r\n" + part + b"\r\n--part--\r\n"):
+    nameless = part.replace(b' name="file";', b"") + b"\r\n--part--\r\n"
+    for body in (part, part + b"\r\n" + part + b"\r\n--part--\r\n", nameless):
         assert olga.request("POST", "/new-batch", body,
                             {"Content-Type": "multipart/form-data; boundary=part"}).status == 400
+    answer = exchange(ui.port, head(ui, "Content-Length: 5").replace(b"multipart/form-data", b"text/plain"))
+    assert answer.startswith(b"HTTP/1.1 400") and b"Send the form as multipart/form-data." in answer
 
 
 @pytest.mark.parametrize("lengths", [

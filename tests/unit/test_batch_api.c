@@ -245,7 +245,8 @@ static void a_lookup_pages_until_it_is_certain(void **state)
 	SERVE(f, "openai", "200 {'data':[{'id':'a','created_at':1795990000}],'has_more':true}", "");
 	assert_int_equal(find(f), BATCH_NOT_FOUND);
 
-	static const char *const failures[] = {"404 {}", "200 {}", "200 {'data':[", NEW_PAGE, ""};
+	static const char *const failures[] = {
+		"404 {}", "200 {}", "200 {'data':[", "200 {'data':[{}]}", NEW_PAGE, ""};
 	for (size_t i = 0; i < sizeof(failures) / sizeof(*failures); i++) {
 		SERVE(f, "openai", NEW_PAGE, failures[i]);
 		assert_int_equal(find(f), BATCH_FAILED);
@@ -290,6 +291,7 @@ static void a_poll_tells_the_phase(void **state)
 	struct batch_info info;
 
 	assert_int_equal(poll_once(f, "openai", "'status':'new'").phase, BATCH_IN_PROGRESS);
+	assert_int_equal(poll_once(f, "openai", "'status':'validating'").phase, BATCH_VALIDATING);
 	assert_int_equal(poll_once(f, "openai", "'status':'cancelling'").phase, BATCH_CANCELING);
 	info = poll_once(f, "openai", "'status':'expired','output_file_id':'','error_file_id':'e'");
 	assert_true(info.phase == BATCH_ENDED && !info.result_file[0].p && info.result_file[1].p);
@@ -441,6 +443,27 @@ static void what_is_gone_counts_as_deleted(void **state)
 	assert_int_equal(await(f), BATCH_FAILED);
 }
 
+static void an_upload_that_is_too_large_counts_as_a_full_queue(void **state)
+{
+	struct fixture *f = *state;
+
+	SERVE(f, "openai", "413 <html>");
+	add_two(f);
+	batch_upload(f->session, STR_OF("n"));
+	assert_int_equal(await(f), BATCH_QUEUE_FULL);
+}
+
+static void a_session_needs_the_providers_files(void **state)
+{
+	struct fixture *f = *state;
+	struct err err;
+
+	f->provider.ca_file = "/nonexistent.pem";
+	f->config.api = llm_api_named(STR_OF("openai"));
+	assert_int_equal(batch_session_new(&f->config, &f->session, &err), ST_INVALID);
+	assert_non_null(strstr(err.text, "/nonexistent.pem cannot be read"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -458,6 +481,8 @@ int main(void)
 		TEST(a_huge_or_broken_line_keeps_its_id),
 		TEST(a_cut_download_fails),
 		TEST(what_is_gone_counts_as_deleted),
+		TEST(an_upload_that_is_too_large_counts_as_a_full_queue),
+		TEST(a_session_needs_the_providers_files),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,6 +10,7 @@
 #define BASQUE                                                                                     \
 	"Eskerrik asko zure mezuagatik. Eskatu bezala aldatu dugu tarifa, eta faktura berria "     \
 	"postaz bidaliko dizugu datozen egunetan."
+#define CHEROKEE "ᏂᎦᏓ ᎠᏂᏴᏫ ᏂᎨᎫᏓᎸᎾ ᎠᎴ ᎤᏂᏠᏱ ᎤᎾᏕᎿ ᏚᏳᎧᏛ ᎨᏒᎢ. "
 
 static const struct {
 	const char *type, *language, *text;
@@ -28,6 +29,7 @@ static const struct {
 	{"language", "de", GERMAN, CHECK_PASSED, false},
 	{"language", "de", ENGLISH, CHECK_FAILED, false},
 	{"language", "de", "Thank you.", CHECK_SKIPPED, false},
+	{"language", "de", CHEROKEE CHEROKEE CHEROKEE CHEROKEE, CHECK_SKIPPED, false},
 	{"language", "eu", BASQUE, CHECK_SKIPPED, true},
 	{"language", "eu", ENGLISH, CHECK_FAILED, true},
 	{"no_placeholders", "eu", BASQUE, CHECK_PASSED, false},

@@ -160,12 +160,17 @@ static void a_key_comes_from_the_environment_a_file_or_a_command(void **state)
 
 static void a_malformed_key_is_refused_and_not_shown(void **state)
 {
+	static char long_key[20000];
+
+	memset(long_key, 'k', sizeof(long_key) - 1);
 	provider.key = by_file;
 	open_fails("cannot be opened");
 	write_to(file, "secret\nX-Other: secret\n");
 	open_fails("white space or a control character; fix /tmp/");
 	write_to(file, "\n");
 	open_fails("is empty");
+	write_to(file, long_key);
+	open_fails("is longer than 16384 bytes");
 }
 
 static void a_proxys_login_is_user_and_password(void **state)
@@ -247,6 +252,8 @@ static void a_malformed_token_is_a_failure_and_not_shown(void **state)
 		{"echo '{\"token\": \"secret\", \"expires_at\": \"tomorrow\"}'",
 		 "a valid expires_at"},
 		{"echo '{\"token\": \"secret\", \"expires_in\": -1}'", "a valid expires_at"},
+		{"echo '{\"token\": \"secret\", \"expires_at\": true}'", "a valid expires_at"},
+		{"echo '{\"token\": \"secret\", \"expires_at\": 1e300}'", "a valid expires_at"},
 		{"echo '{\"token\": \"secret\", \"expires_at\": 1700000000}'", "has expired"},
 		{"echo '{\"token\": \"secret\", \"expires_at\": 1700000000000}'", "has expired"},
 		{"echo '{\"token\": \"secret\", \"expires_in\": 0}'", "has expired"},

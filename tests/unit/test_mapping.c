@@ -92,6 +92,8 @@ static void an_invalid_event_keeps_what_erasure_needs(void **state)
 	assert_null(strstr(map("{'secret':1,'secret':2}"), "secret"));
 	assert_null(result.message.p);
 	assert_has(map("[1]"), "wrong_type: the event is array");
+	mapping.id = &STR_OF("/ids/1");
+	assert_has(map("{'ids':[7],'who':'k'}"), "missing_field: id (/ids/1)");
 }
 
 static void the_parts_of_an_id_stay_apart(void **state)
@@ -114,6 +116,8 @@ static void unwanted_events_are_skipped(void **state)
 	assert_has(map("{'n':2}"), "skip: filter: /n is not '1'");
 	assert_has(map("{'n':1,'old':0}"), "skip: filter: /old is not null");
 	assert_has(map("{'n':1}"), "skip: filter: the event has no /old");
+	assert_has(map("{'id':1,'n':1,'old':'__debezium_unavailable_value'}"),
+		   "out_of_range: filter (/old): Debezium left out");
 	assert_has(map_bytes(str_c(NULL)), "skip: ");
 	assert_has(map("{'schema':null,'payload':null}"), "skip: ");
 	mapping.id = &STR_OF("/after/id");
@@ -130,6 +134,7 @@ static void wrappers_are_removed(void **state)
 	assert_has(map_bytes(STR_OF(FRAME "{\"schema\":null,\"payload\":{\"id\":1}}")), "'id':'1'");
 	assert_has(map("{'schema':{'type':'string'},'payload':'{\\'id\\':1}'}"), "'id':'1'");
 	assert_has(map("{'schema':null,'payload':{'id':2},'id':1}"), "'id':'1'");
+	assert_has(map("{'schema':{'type':'string'},'payload':'id=1'}"), "not_json: payload: ");
 	assert_has(map_bytes(STR_OF(FRAME "{\"id\":")), "not_json: the text ends too soon");
 	assert_has(map_bytes(STR_OF(FRAME "42")), "is Avro or Protobuf (Schema Registry id 300)");
 	assert_has(map_bytes(STR_OF(FRAME "{\xff")), "is Avro or Protobuf");
@@ -168,6 +173,8 @@ static void a_schema_decodes_values(void **state)
 		{DECIMAL(2), "12.50", "'v':12.50}"},
 		{DECIMAL(2), "'1.5'", "decimal.handling.mode=string"},
 		{DECIMAL(x), "'MDk='", "decimal.handling.mode=string"},
+		{DECIMAL(0), "'ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff'",
+		 "decimal.handling.mode=string"}, /* 108 digits */
 		{"'name':'io.debezium.data.VariableScaleDecimal'", "{'scale':2,'value':'AJw='}",
 		 "'v':1.56}"},
 		{"'type':'bytes'", "'MDk='", "binary.handling.mode"},
@@ -218,6 +225,38 @@ static void an_ordinary_job_is_decoded_too(void **state)
 				   "{'id':'1','profile':'p','not_after':'1970-01-02T00:00:00Z'}"));
 }
 
+/* Returns an event whose /v decodes to 510 kB and @n_pad more bytes. */
+static const char *inflating_event(int n_pad)
+{
+	struct buf decimals = BUF(MESSAGE_BYTES_MAX);
+
+	for (int i = 0; i < 5000; i++)
+		buf_puts(&decimals, "'AA==',");
+	const struct str event = arena_printf(
+		a,
+		"{'schema':{'type':'struct','values':{'items':{%s}}},'payload':{'id':1,'v':[%s{'pad':'%*s'}]}}",
+		DECIMAL(99), arena_take(a, &decimals).p, n_pad, "");
+
+	return with_double_quotes(a, event.p);
+}
+
+static void decoding_cannot_exceed_the_size_of_a_message(void **state)
+{
+	const char *large = inflating_event(600000);
+	struct job job;
+
+	assert_has(map(large), "out_of_range: variables.v (/v): the value is too large for a job");
+	assert_int_equal(job_read(a, &(struct record){.value = str_c(large)}, &job, &err),
+			 DEAD_too_large);
+	assert_string_equal(err.text, "the decoded payload exceeds 1048576 bytes");
+
+	mapping.variable =
+		(const struct mapped_variable[]){{STR("a"), STR("/v")}, {STR("b"), STR("/v")}};
+	mapping.n_variable = 2;
+	assert_has(map(inflating_event(100000)),
+		   "too_large: the mapped members exceed 1048576 bytes");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -231,6 +270,7 @@ int main(void)
 		TEST(a_schema_decodes_values),
 		TEST(a_declaration_reveals_encoded_values),
 		TEST(an_ordinary_job_is_decoded_too),
+		TEST(decoding_cannot_exceed_the_size_of_a_message),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -91,6 +91,10 @@ static void anything_but_a_json_object_is_a_dead_letter(void **state)
 	assert_int_equal(read_value(f, "hello"), DEAD_not_json);
 	assert_int_equal(read_value(f, "{} {}"), DEAD_not_json);
 	assert_int_equal(read_value(f, "{\"a\":1,\"a\":1}"), DEAD_duplicate_key);
+	assert_int_equal(
+		read_value(f, "{\"schema\":{\"type\":\"struct\",\"values\":{\"type\":\"bytes\"}},"
+			      "\"payload\":{\"a\":\"AA==\"}}"),
+		DEAD_out_of_range);
 	assert_int_equal(read_value(f, "[]"), DEAD_wrong_type);
 	assert_string_equal(f->err.text, "the message is array, must be an object");
 	assert_int_equal(read_value(f, "null"), DEAD_wrong_type);

@@ -606,6 +606,31 @@ static void no_key_of_a_profile_replaces_the_rubric(void **state)
 	assert_non_null(strstr(errors, "prompts.ja.critic: {{rubric}} is not shown"));
 }
 
+static void a_damaged_prompt_file_is_named(void **state)
+{
+	static const char *const cases[][2] = {
+		{"printf '\\351' >>en/critic.txt",
+		 "/en/critic.txt: the file is not UTF-8; convert it"},
+		{"printf '\\0' >>en/critic.txt",
+		 "/en/critic.txt: the file is not UTF-8; convert it"},
+		{"sed -i 2d ja/rubric.txt",
+		 "/ja/rubric.txt: line 2: the rubric must have five lines"},
+		{": >en/approach-1.txt",
+		 "candidates: an approach or the comparison in en is empty"},
+	};
+
+	write_note("candidates: 2\n");
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		run(arena_printf(
+			    a,
+			    "rm -r prompts && cp -r $OLDPWD/config/prompts . && cd prompts && %s",
+			    cases[i][0])
+			    .p);
+		if (count_errors() != 1 || !strstr(errors, cases[i][1]))
+			fail_msg("%s: %s", cases[i][0], errors);
+	}
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
 int main(void)
@@ -637,6 +662,7 @@ int main(void)
 		TEST(a_job_has_the_arm_of_its_id_each_time),
 		TEST(errors_of_arms_have_line_and_fix),
 		TEST(no_key_of_a_profile_replaces_the_rubric),
+		TEST(a_damaged_prompt_file_is_named),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

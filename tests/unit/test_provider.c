@@ -140,6 +140,18 @@ static void a_missing_file_is_reported_when_it_is_needed(void **state)
 	}
 }
 
+/* A stored job keeps its models, so it can outlive their provider. */
+static void a_removed_provider_is_named(void **state)
+{
+	const struct model model = {.name = STR("drafting"), .provider = STR("old")};
+	struct endpoint e;
+	struct err err;
+
+	assert_int_equal(provider_endpoint(NULL, a, &model, &e, &err), ST_INVALID);
+	assert_string_equal(err.text,
+			    "models.drafting: the settings have no provider \"old\"; add it");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -150,6 +162,7 @@ int main(void)
 		TEST(a_path_may_have_a_query),
 		TEST(a_wrong_entry_is_reported),
 		TEST(a_missing_file_is_reported_when_it_is_needed),
+		TEST(a_removed_provider_is_named),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

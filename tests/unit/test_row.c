@@ -1,6 +1,8 @@
 /* tests/unit/test_row.c - the column tables of audit trail rows, and the digest over them. */
 #include "loop/row.h"
 
+#include "loop/audit.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -166,6 +168,45 @@ static void only_salts_and_hashes_are_unhashed(void **state)
 	}
 }
 
+static void keep_error(void *errors, int64_t step_no, const char *table, const char *what)
+{
+	buf_printf(errors, "%s: %s\n", table, what);
+}
+
+/* tests/e2e/test_verify.py covers the changes that the tables' keys allow. These rows have no valid
+ * hashes, so the audit reports other errors too. */
+static void the_audit_reports_surplus_and_missing_rows(void **state)
+{
+	static const struct job_row job[2] = {{.baseline_no = ROW_NULL}};
+	static const struct outcome_row outcome[2];
+	static const struct dead_letter_row dead_letter;
+	static const struct step_row twice[2];
+	static const struct step_row late[] = {{.action = STR("finish failed budget")},
+					       {.step_no = 1}};
+	static const struct {
+		struct audit_rows rows;
+		const char *error;
+	} cases[] = {
+		{{.job = job, .n_job = 2}, "job: the row was added\n"},
+		{{.job = job, .n_job = 1, .outcome = outcome, .n_outcome = 2},
+		 "outcome: the row was added\n"},
+		{{.job = job, .n_job = 1, .step = twice, .n_step = 2}, "step: the row was added\n"},
+		{{.job = job, .n_job = 1, .step = late, .n_step = 2}, "step: the row was added\n"},
+		{{.job = job, .n_job = 1}, "step: the row was deleted\n"},
+		{{.dead_letter = &dead_letter, .n_dead_letter = 1},
+		 "outbox: the row was deleted\n"},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		struct buf errors = BUF(4096);
+
+		audit_job(&cases[i].rows, keep_error, &errors);
+		if (!str_has(buf_view(&errors), cases[i].error))
+			fail_msg("case %zu: %s", i, errors.p);
+		buf_release(&errors);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -174,6 +215,7 @@ int main(void)
 		cmocka_unit_test(the_digest_is_over_the_canonical_fields),
 		cmocka_unit_test(the_digest_moves_with_each_hashed_column_and_no_other),
 		cmocka_unit_test(only_salts_and_hashes_are_unhashed),
+		cmocka_unit_test(the_audit_reports_surplus_and_missing_rows),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

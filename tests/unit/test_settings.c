@@ -216,6 +216,9 @@ static void a_topic_has_one_use(void **state)
 	assert_string_equal(
 		errors,
 		"flag --kafka.job_topics: kafka.job_topics: draftmill.jobs is listed twice; remove one\n");
+	assert_error(
+		"kafka:\n  job_topics: [decisions]\n", 2,
+		"kafka.job_topics: draftmill.decisions is the topic of decisions; leave it out");
 }
 
 static void a_topic_has_a_name_that_kafka_takes(void **state)
@@ -526,6 +529,37 @@ static void an_empty_variable_lifts_no_cap(void **state)
 	setenv("DRAFTMILL_SPEND_DAILY_CAP_USD", "", 1);
 	assert_int_equal(read_text("spend: {daily_cap_usd: 2.5}\n"), 1);
 	unsetenv("DRAFTMILL_SPEND_DAILY_CAP_USD");
+	setenv("DRAFTMILL_PROVIDERS_P_PROXY", "", 1);
+	assert_int_equal(read_text("providers: {p: {proxy: 'http://p:3128'}}\n"), 0);
+	assert_string_equal(settings.provider[0].proxy, "http://p:3128");
+	unsetenv("DRAFTMILL_PROVIDERS_P_PROXY");
+}
+
+#define CONTROL ": contains a line break or another control character; remove it"
+#define MAPPING(keys) "kafka: {mappings: {m: {topic: t, profile: p, " keys "}}}"
+#define RESERVED                                                                                   \
+	"kafka.mappings.m.source: is blank or begins with \"eval:\", which is reserved; choose another"
+
+static void a_malformed_value_is_reported_with_its_fix(void **state)
+{
+	static const char *const cases[][2] = {
+		{"worker: {state_dir: \"a\\nb\"}", "worker.state_dir" CONTROL},
+		{"providers: {p: {base_url: \"https://x\\n\"}}", "providers.p.base_url" CONTROL},
+		{"providers: {p: {key: \"env:K\\n\"}}", "providers.p.key" CONTROL},
+		{"providers: {p: {base_url: 'https://x/v1?v=1'}}",
+		 "providers.p.base_url: the API's path follows this URL; leave out ? and #, or put "
+		 "them in `path`"},
+		{"time_zone: JST",
+		 "time_zone: unknown time zone; use an IANA name, such as Asia/Tokyo or UTC"},
+		{MAPPING("id: /id, source: 'eval:1'"), RESERVED},
+		{MAPPING("id: /id, source: ' '"), RESERVED},
+		{MAPPING("id: /a~b"),
+		 "kafka.mappings.m.id[0]: \"/a~b\" is not a JSON Pointer; write ~ as "
+		 "~0, and a / in a name as ~1"},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
+		assert_error(cases[i][0], 1, cases[i][1]);
 }
 
 int main(void)
@@ -564,6 +598,7 @@ int main(void)
 		TEST(the_daily_cap_is_on_until_it_is_turned_off),
 		TEST(an_empty_variable_lifts_no_cap),
 		TEST(every_setting_says_what_it_is_for),
+		TEST(a_malformed_value_is_reported_with_its_fix),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

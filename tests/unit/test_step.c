@@ -129,6 +129,8 @@ static void stored_results_apply_only_to_their_text(void **state)
 	write_draft(a, job, profile, &rows);
 	assert_int_equal(replay_draft(a, job, profile, &rows.step, "Dear Ms Tanaka"), ST_OK);
 	assert_int_equal(replay_draft(a, job, profile, &rows.step, "Dear Mr Tanaka"), ST_DIVERGED);
+	rows.step.chosen_draft_no = 1;
+	assert_int_equal(replay_draft(a, job, profile, &rows.step, "Dear Ms Tanaka"), ST_DIVERGED);
 	for (size_t i = 0; i < sizeof(malformed) / sizeof(*malformed); i++) {
 		struct loop_output out;
 
@@ -142,11 +144,61 @@ static void stored_results_apply_only_to_their_text(void **state)
 	arena_free(a);
 }
 
+static void a_damaged_step_is_not_replayed(void **state)
+{
+	static const struct model model;
+	static const struct {
+		struct step_row row;
+		const struct model *open;
+		const char *why;
+	} cases[] = {
+		{{.input = STR("paused")}, &model, "step 0: unknown input \"paused\""},
+		{{.input = STR("stopped"), .stop = STR("bored")},
+		 &model,
+		 "or stop reason \"bored\""},
+		{{.input = STR("responded"), .call_no = 3}, NULL, "step 0: call 3 is not open"},
+		{{.input = STR("responded"), .class = STR("odd")},
+		 &model,
+		 "unknown response class \"odd\""},
+	};
+	struct loop_input input;
+	struct err err;
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		assert_int_equal(step_input(NULL, &cases[i].row, cases[i].open, &input, &err),
+				 ST_DIVERGED);
+		if (!strstr(err.text, cases[i].why))
+			fail_msg("case %zu: %s", i, err.text);
+	}
+}
+
+static void an_input_out_of_turn_changes_nothing(void **state)
+{
+	static const struct loop_input start = {.type = INPUT_started, .call_no = -1},
+				       first = {.type = INPUT_responded, .call_no = 0},
+				       second = {.type = INPUT_responded, .call_no = 1};
+	struct arena *a = arena_new();
+	const struct profile *profile = case_profile(a, case_file(a, "tests/data/profile.json"));
+	const struct job *job = case_job(
+		a, profile, STR_OF("{\"id\":\"a\",\"profile\":\"letter\",\"task\":\"t\"}"));
+	struct loop *loop = loop_new(a, job, profile);
+	struct loop_output out;
+
+	assert_int_equal(loop_step(loop, &first, &out), ST_DIVERGED);
+	assert_int_equal(loop_step(loop, &start, &out), ST_OK);
+	assert_int_equal(loop_step(loop, &start, &out), ST_DIVERGED);
+	assert_int_equal(loop_step(loop, &second, &out), ST_DIVERGED);
+	assert_int_equal(loop_open(loop)->no, 0);
+	arena_free(a);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_results_of_all_checks_are_stored_whole),
 		cmocka_unit_test(stored_results_apply_only_to_their_text),
+		cmocka_unit_test(a_damaged_step_is_not_replayed),
+		cmocka_unit_test(an_input_out_of_turn_changes_nothing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -68,12 +68,14 @@ static const struct { const char *api; int status; const char *events; enum resp
 	{"openai", 200, DEAR STOP DATA("{'error':{'code':502,'message':'Lost'}}") DONE, RESPONSE_broken_off, "Lost"},
 	{"openai", 200, DEAR DATA("{'error':{'code':'content_filter'}}"), RESPONSE_blocked, "content_filter"},
 	{"openai", 200, DEAR "event: error\n" DATA("gone") STOP DONE, RESPONSE_broken_off, "error event"},
+	{"openai", 200, DEAR "event: error\n\n" STOP DONE, RESPONSE_broken_off, "error event"},
 	{"openai", 200, DEAR DATA("{'choices':") STOP DONE, RESPONSE_unreadable, "not a JSON object"},
 	{"openai", 200, "{'choices':[{'message':{'content':'x'},\n'finish_reason':'stop'}]}", RESPONSE_complete, ""},
 	{"openai", 429, "{'error':{'code':'insufficient_quota'}}", RESPONSE_credentials, "insufficient_quota"},
 	{"openai", 524, "<html>\n<title>Timeout</title>", RESPONSE_broken_off, "Timeout"},
 	{"openai", 401, "", RESPONSE_credentials, ""},
 	{"gemini", 200, DATA("{'promptFeedback':{'blockReason':'OTHER'}}"), RESPONSE_blocked, "prompt was blocked: OTHER"},
+	{"gemini", 200, "{'candidates':[{'content':{'parts':'x'},'finishReason':'STOP'}]}", RESPONSE_unreadable, "parts is not a list"},
 	{"gemini", 200, PARTS("", ",'finishReason':'STOP'}]}") PARTS("{'text':'De'}", "}]}"), RESPONSE_broken_off, "ended before"},
 	{"gemini", 200, PARTS("{'text':'De'}", ",'finishReason':'STOP'}]}") "{\n'error':{'code':500,'message':'Lost'}}", RESPONSE_broken_off, "Lost"},
 	{"anthropic", 200, START EVENT("message_delta", ",'delta':{'stop_reason':'refusal','stop_details':{'explanation':'No.'}}")
@@ -142,6 +144,7 @@ static void the_limit_applies_to_the_text_and_not_to_the_stream(void **state)
 	assert_int_equal(fold_repeated(DEAR, 100).text.n, 500);
 	assert_int_equal(fold_repeated(": wait\n\n", MAX_BYTES).class, RESPONSE_complete);
 	assert_true(str_has(fold_repeated(DEAR, MAX_BYTES).detail, "too long"));
+	assert_true(str_has(fold_repeated(DEAR, 195).detail, "too long")); /* only with its JSON */
 	assert_true(str_has(fold_repeated("x", MAX_BYTES).detail, "too long"));
 	assert_true(str_has(fold_repeated("data: x\n", MAX_BYTES).detail, "too long"));
 }

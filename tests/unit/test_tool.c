@@ -69,6 +69,8 @@ static void a_wrong_tool_is_named(void **state)
 		 "tools[0].command: this map is not valid; expected list of strings (1 to 64 items)"},
 		{"[{\"name\":\"a\",\"command\":[\"a\",1]}]",
 		 "tools[0].command[1]: 1 is not valid; expected string"},
+		{"[{\"name\":\"a\",\"command\":[\"\"]}]",
+		 "tools[0].command: the first item is empty; expected a program"},
 		{"[{\"name\":\"a\",\"command\":[\"a\"],\"timeout_ms\":0}]",
 		 "tools[0].timeout_ms: 0 is not valid; expected integer (1 to 600000 ms)"},
 		{"[{\"name\":\"a\",\"command\":[\"a\"],\"shell\":true}]",

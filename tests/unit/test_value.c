@@ -125,6 +125,7 @@ static void a_percent_below_one_needs_a_sign_or_a_format(void **state)
 	assert_exact(PLAIN(PERCENT), "0.2%", "0.2");
 	assert_exact(PLAIN(PERCENT), "0", "0");
 	assert_rejected(PLAIN(PERCENT), "0.2|-0.999", "fraction (0.2 is 20%)");
+	assert_rejected(PLAIN(PERCENT), "1e24", "too large");
 	assert_exact(SPEC(PERCENT, .format = STR("fraction")), "0.2|20%", "20");
 	assert_exact(SPEC(PERCENT, .format = STR("percent")), "0.2", "0.2");
 }
@@ -238,6 +239,8 @@ static void a_datetime_is_shown_in_the_readers_zone(void **state)
 	assert_rejected(berlin, "2027-07-05 07:30:00 EST|2027-07-05T24:00Z|2027-07-05T07:30+25",
 			"is not a valid datetime");
 	assert_rejected(berlin, "2027-07-05", "no time of day");
+	assert_rejected(berlin, "2027-07-05T:30Z|2027-07-05T07:3Z|2027-07-05T07:30:0Z",
+			"is not a valid datetime");
 	assert_string_equal(formatted(berlin, "1814772600", "de"),
 			    "Montag, 5. Juli 2027 um 09:30 MESZ");
 	assert_string_equal(formatted(DATETIME("America/New_York"), "2027-01-17T06:00:00Z", NULL),
@@ -281,6 +284,7 @@ static void a_name_is_plain_text(void **state)
 			"Baker, pay at bit.ly/pay|www.evil.example|Al al@evil.com|ｅｖｉｌ．ｃｏｍ",
 			"a link");
 	assert_rejected(name, "Al\nBcc: x|Al\u202Eecila|A\u200Bl|Al\tB", "invisible character");
+	assert_rejected(name, arena_printf(a, "A%0200d", 0).p, "the maximum is 200 characters");
 }
 
 static void email_addresses_and_urls_are_validated(void **state)
@@ -296,6 +300,8 @@ static void email_addresses_and_urls_are_validated(void **state)
 			"encode");
 	assert_rejected(PLAIN(URL), "https://bank.example@evil.example/", "user name");
 	assert_rejected(PLAIN(URL), "https://|https:///x|https://a.b:x", "no valid host");
+	assert_rejected(PLAIN(URL), arena_printf(a, "https://a.b/%04096d", 0).p,
+			"the maximum is 4096 bytes");
 }
 
 static void invalid_declarations_name_their_key(void **state)
@@ -313,6 +319,7 @@ static void invalid_declarations_name_their_key(void **state)
 		{PLAIN(DATETIME), "type", "time zone"},
 		{SPEC(DATE, .input_zone = STR("UTC")), "input_zone", "reader's time zone"},
 		{DATETIME("EST"), "zone", "IANA"},
+		{DATETIME("UTC", .zone_from = STR("z")), "zone_from", "conflicts with zone"},
 		{DATETIME("UTC", .input_zone = STR("Berlin")), "input_zone", "or local"},
 		{DATETIME("UTC", .format = STR("dd/MM/yyyy")), "format", "needs an hour"},
 		{DATETIME("UTC", .format = STR("dd/MM/yyyy hh:mm")), "format", "h and a"},
@@ -329,6 +336,20 @@ static void invalid_declarations_name_their_key(void **state)
 		assert_has(err.text, cases[i].reason);
 		assert_string_equal(key, cases[i].key);
 	}
+}
+
+static void a_zone_from_another_variable_must_be_known(void **state)
+{
+	const struct value_spec spec = SPEC(DATE, .zone_from = STR("tz"));
+	const struct str instant = STR("2027-03-04T23:00:00Z");
+	struct variable v = {0};
+	struct err err;
+
+	assert_false(value_read(a, &spec, instant, &(struct value_context){0}, &v, &err));
+	assert_has(err.text, "has no time zone, because tz has no value");
+	assert_false(value_read(a, &spec, instant, &(struct value_context){.zone = STR("JST")}, &v,
+				&err));
+	assert_has(err.text, "has an unknown time zone; tz must be an IANA name");
 }
 
 int main(void)
@@ -350,6 +371,7 @@ int main(void)
 		cmocka_unit_test(a_name_is_plain_text),
 		cmocka_unit_test(email_addresses_and_urls_are_validated),
 		cmocka_unit_test(invalid_declarations_name_their_key),
+		cmocka_unit_test(a_zone_from_another_variable_must_be_known),
 	};
 
 	a = arena_new();

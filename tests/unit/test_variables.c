@@ -258,6 +258,32 @@ static void an_invalid_value_is_rejected_with_its_name(void **state)
 	/* Stored as an array, this number would make the payload unreadable. */
 	assert_rejected("'variables':{'items':'[{\\'name\\':1e999}]'}", DEAD_not_json,
 			"with its lists unpacked");
+
+	use("data_subject: who, variables: {who: {type: string}}");
+	assert_rejected(arena_printf(a, "'variables':{'who':'%0257d'}", 0).p, DEAD_out_of_range,
+			"variables.who: is too long for a data subject; the maximum is 256");
+	assert_rejected("'variables':{'who':'x'},'checks':[{'type':'json','field':'body'}]",
+			DEAD_out_of_range, "checks[0].field: the profile has no such field");
+}
+
+static void the_number_of_variables_is_limited(void **state)
+{
+	struct buf text = BUF(CASE_BYTES_MAX);
+
+	use("variables: {sizes: {type: list, items: {type: number}}}");
+	for (int i = 0; i < JOB_VARIABLES_MAX; i++)
+		buf_puts(&text, "1,");
+	assert_rejected(arena_printf(a, "'variables':{'sizes':[%s1]}", text.p).p, DEAD_out_of_range,
+			"variables.sizes: has 201 items; the maximum is 200");
+
+	buf_clear(&text);
+	for (int i = 0; i <= DECLARATIONS_MAX / 2; i++)
+		buf_printf(&text, "a%d: {type: money, currency_from: c%d},", i, i);
+	assert_string_equal(
+		declare(arena_printf(a, "variables: {%s}", text.p).p),
+		"p.yaml:1: variables: there are 202 with the currency and zone columns; "
+		"the maximum is 200");
+	buf_release(&text);
 }
 
 static void undeclared_variables_leave_the_payload(void **state)
@@ -444,6 +470,26 @@ static void another_profile_may_expose_a_private_value(void **state)
 	}
 }
 
+static void a_value_is_exposed_wherever_it_was_masked(void **state)
+{
+	static const char *const places[] = {"'constraints':['Not a@b.co']",
+					     "'sources':[{'id':'s','text':'From a@b.co'}]",
+					     "'draft':'Hi.','issues':['Say a@b.co']"};
+
+	for (size_t i = 0; i < sizeof(places) / sizeof(*places); i++) {
+		const char *members =
+			arena_printf(a, "%s,'variables':{" PRIVATE_VALUES "}", places[i]).p;
+
+		use(PRIVATE_PROFILE);
+		assert_bound(members, "");
+		const struct job before = job;
+
+		use("variables: {tier: {type: string, private: true}}");
+		assert_bound(members, "");
+		assert_str(variables_exposed(&before, &job), "email");
+	}
+}
+
 /* ---- stored jobs ---- */
 
 static void a_stored_job_keeps_its_formatting(void **state)
@@ -475,6 +521,8 @@ static void a_stored_job_keeps_its_formatting(void **state)
 	assert_string_equal(public_values(&loaded), "amount=US$ 49|at=then");
 	row.formatted_values = str_c(NULL);
 	assert_false(job_load(a, &row, profile, &loaded, &err));
+	row.formatted_values = STR_OF("{");
+	assert_false(job_load(a, &row, profile, &loaded, &err));
 }
 
 static int set_up(void **state)
@@ -500,6 +548,7 @@ int main(void)
 		TEST(declared_values_are_formatted_in_the_declared_order),
 		TEST(a_list_is_an_array_or_json_text),
 		TEST(an_invalid_value_is_rejected_with_its_name),
+		TEST(the_number_of_variables_is_limited),
 		TEST(undeclared_variables_leave_the_payload),
 		TEST(stakes_rules_match_original_and_private_values),
 		TEST(none_of_matches_an_item_without_the_member),
@@ -511,6 +560,7 @@ int main(void)
 		TEST(a_private_value_that_cannot_be_masked_is_rejected),
 		TEST(the_search_for_private_values_is_bounded),
 		TEST(another_profile_may_expose_a_private_value),
+		TEST(a_value_is_exposed_wherever_it_was_masked),
 		TEST(a_stored_job_keeps_its_formatting),
 	};
 

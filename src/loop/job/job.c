@@ -52,7 +52,8 @@ static bool is_own_check_valid(const struct check *check, const struct profile *
 		return ERR_SET(err, false,
 			       "name: the profile has a check with this name; choose another");
 	if (check->field.p && !str_row(check->field, profile->field, profile->n_field))
-		return ERR_SET(err, false, "field: the profile has no such field");
+		return ERR_SET(err, false,
+			       "field: the profile has no such field; name one of its fields");
 	for (int i = 0; (name = check_variable(check, i)).p; i++)
 		if (!declarations_allow(profile, name, USE_IN_CHECK, err)) {
 			err_at(err, "variables: ");
