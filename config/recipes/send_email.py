@@ -52,8 +52,8 @@ def require_recipient(event):
 
 
 def compose(key, event, sender):
-    recipient = event["variables"][RECIPIENT]
-    if not re.fullmatch(r"[^\s@,;:<>()\"]+@[^\s@,;:<>()\"]+", str(recipient)):
+    recipient = str(event["variables"][RECIPIENT]).strip()
+    if not re.fullmatch(r"[^\s@,;:<>()\"]+@[^\s@,;:<>()\"]+", recipient):
         raise ValueError("not exactly one address")
     fields, message = event.get("fields", {}), email.message.EmailMessage()
     message["From"], message["To"] = sender, recipient
@@ -79,18 +79,19 @@ def connect(url):
 
 def send(db, smtp, sender, key, event, n_tries):
     """Records the attempt first, so that no email can block the others or be sent without limit.
-    Raises OSError if the connection is unusable. Replies may quote the address and are not logged."""
+    Raises OSError if the connection is unusable. Replies may quote the address: log only codes."""
     event = json.loads(event)
     require_recipient(event)
+    job = f"(job {event['job']['id']})"
     db.execute("UPDATE email SET n_tries = n_tries + 1, due = ? WHERE key = ?",
                (time.time() + 2 ** n_tries, key))
     db.commit()
     if n_tries >= TRIES_MAX:
-        return finish(db, key, "failed", "too many attempts")
+        return finish(db, key, "failed", f"too many attempts {job}")
     try:
         message = compose(key, event, sender)
     except Exception:  # Python's header parser raises many kinds
-        return finish(db, key, "failed", "invalid address or subject")
+        return finish(db, key, "failed", f"invalid address or subject {job}")
     try:
         smtp.send_message(message)
         return finish(db, key, "sent")
@@ -98,8 +99,12 @@ def send(db, smtp, sender, key, event, n_tries):
         ((code, reply),) = error.recipients.values()
     except smtplib.SMTPDataError as error:
         code, reply = error.smtp_code, error.smtp_error
-    if code >= 500 and code != 530 and not reply.startswith(b"5.7."):  # those concern our login
-        finish(db, key, "failed", code)
+    status = re.match(rb"(\d\.\d+\.\d+)?", reply)[0].decode()  # RFC 3463, such as 5.7.1
+    why = f"{code} {status}".strip()
+    if code >= 500 and code != 530 and not status.startswith("5.7."):  # those concern our login
+        finish(db, key, "failed", f"{why} {job}")
+    else:
+        print(key, "deferred", why, job, flush=True)
 
 
 def main(brokers, smtp_url, sender, path):
@@ -149,8 +154,8 @@ def main(brokers, smtp_url, sender, path):
             elif smtp and not due:
                 smtp.close()
                 smtp = None
-        except OSError as error:
-            print("SMTP failed:", type(error).__name__, getattr(error, "smtp_code", ""), flush=True)
+        except OSError as error:  # send() handles the replies that can quote a recipient
+            print(f"SMTP failed: {type(error).__name__}: {error}", flush=True)
             smtp, paused_until = None, time.time() + 5
 
 

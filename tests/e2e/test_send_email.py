@@ -78,9 +78,12 @@ def test_only_temporary_errors_are_retried(stack, mailbox):
     mailbox.refusals = {"busy@example.com": ["451 later"], "gone@example.com": ["550 gone@example.com", "250 OK"],
                         "full@example.com": ["452 later"] * 100, "relay@example.com": ["554 5.7.1 Relay access denied"]}
     publish(stack, *map(output, ["full", "busy", "gone", "relay"]), output("two", "a@example.com, b@example.com"),
-            output("header", "a@example.com\r\nBcc: b@example.com"))
+            output("header", "a@example.com\r\nBcc: b@example.com"), output("padded", " Padded@example.com "))
     mailbox.start_sender()
-    wait_logged(mailbox, "busy sent", "gone failed 550", "relay sent", "two failed", "header failed")
+    wait_logged(mailbox, "busy sent", "gone failed 550 (job gone)", "relay sent", "padded sent",
+                "busy deferred 451 (job busy)", "relay deferred 554 5.7.1 (job relay)",
+                "two failed invalid address or subject (job two)", "header failed")
+    assert mailbox.to("Padded@example.com")
     publish(stack, {"job": {"id": "full"}, "withdrawn_key": "full"})
     wait_logged(mailbox, "full withdrawn")
     assert len(mailbox.to("busy@example.com")) == 1 and "example.com" not in mailbox.log()
@@ -125,6 +128,16 @@ def test_a_job_without_the_recipient_variable_stops_the_script_and_fails_nothing
     mailbox.start_sender()
     wait_logged(mailbox, "misnamed withdrawn", "behind sent")
     assert "misnamed failed" not in mailbox.log()
+
+
+def test_a_failed_login_is_logged_with_its_cause(stack, mailbox, tmp_path):
+    publish(stack, output("login"))
+    url = f"smtp://billing@127.0.0.1:{mailbox.server.sockets[0].getsockname()[1]}"
+    with open(f"{mailbox.state_file}.log", "a") as log:
+        mailbox.sender = subprocess.Popen(
+            [f"{ROOT}/config/recipes/send_email.py", stack.brokers, url, "a@acme.example", tmp_path / "emails.db"],
+            stdout=log, stderr=log, env={"SMTP_PASSWORD": "secret"})
+    wait_logged(mailbox, "SMTP failed: SMTPNotSupportedError: SMTP AUTH extension not supported")
 
 
 def test_a_missing_directory_is_explained(tmp_path):
