@@ -26,6 +26,7 @@ struct preview {
 	struct list missing, examples, invalid;
 	struct str language[LANGUAGES_MAX];
 	int n_language;
+	bool has_rows_without_id;
 };
 
 static void list_init(struct list *list)
@@ -110,6 +111,7 @@ void preview_valid(struct preview *p, int64_t line_no, const struct job_line *li
 	const struct str language = line->job.spec.language_code;
 	struct json_out *o = &p->examples.out;
 
+	p->has_rows_without_id |= line->is_id_made;
 	if (language.p && p->n_language < LANGUAGES_MAX &&
 	    !str_row(language, p->language, p->n_language))
 		p->language[p->n_language++] = arena_str(p->arena, language);
@@ -139,16 +141,19 @@ void preview_valid(struct preview *p, int64_t line_no, const struct job_line *li
 
 /* ---- invalid rows ---- */
 
-/* An error about one value reads "NAME: problem" or "variables.NAME: problem". */
+/* An error about one value reads "NAME: problem" or "variables.NAME: problem". Only the name of a
+ * variable can have spaces. */
 static void put_problem(struct preview *p, struct json_out *o, struct str why)
 {
+	const bool is_variable = str_starts(why, "variables.");
 	struct str problem = why, name;
 
-	if (!str_part(&problem, ": ", &name) || !problem.p || str_has(name, " ")) {
+	if (!str_part(&problem, ": ", &name) || !problem.p ||
+	    (!is_variable && str_has(name, " "))) {
 		json_put_str(o, "problem", why);
 		return;
 	}
-	if (str_starts(name, "variables."))
+	if (is_variable)
 		name = str_sub(name, strlen("variables."), name.n);
 	json_put_str(o, "column", name);
 	json_put_str(o, "problem", problem);
@@ -199,6 +204,7 @@ void preview_put(const struct preview *p, struct json_out *o)
 	json_put_str(o, "profile_version", p->version);
 	json_put_str(o, "file_error", p->error);
 	json_put_strs(o, "languages", p->language, p->n_language);
+	json_put_bool(o, "has_rows_without_id", p->has_rows_without_id);
 	put_list(o, "missing_columns", &p->missing);
 	put_list(o, "examples", &p->examples);
 	put_list(o, "invalid_rows", &p->invalid);
