@@ -19,7 +19,7 @@ enum { ROWS_MAX = 2000, SAMPLE_BYTES_MAX = 16 << 20, COLUMNS_MAX = 200 };
 /* ---- the sample ---- */
 
 static void add_cell(struct table *table, struct str name, const struct json *value,
-		     int64_t line_no)
+		     const struct sampled_row *row)
 {
 	struct column *column = str_row(name, table->column, table->n_column);
 
@@ -39,8 +39,7 @@ static void add_cell(struct table *table, struct str name, const struct json *va
 	if (content_is_null(text))
 		return;
 	mem_grow(column->cell, column->n_cell, column->cells_cap);
-	column->cell[column->n_cell++] =
-		(struct cell){arena_str(table->a, text_trim(text)), line_no};
+	column->cell[column->n_cell++] = (struct cell){arena_str(table->a, text_trim(text)), row};
 }
 
 static void add_row(struct table *table, const struct jobfile_line *line)
@@ -55,11 +54,14 @@ static void add_row(struct table *table, const struct jobfile_line *line)
 	const struct json *variables = json_get(job, "variables");
 
 	if (json_kind(variables) == JSON_OBJECT) {
+		struct sampled_row *row = &table->row[table->n_row++];
+
+		row->line_no = line->line_no;
+		sha256(line->text, row->sha);
 		for (size_t i = 0; json_member(variables, i, &name, &value); i++)
-			add_cell(table, name, value, line->line_no);
+			add_cell(table, name, value, row);
 		table->has_language |= json_get(job, "language") != NULL;
 		table->has_id |= json_get(job, "id") != NULL;
-		table->line_no[table->n_row++] = line->line_no;
 	}
 	json_free(job);
 }
@@ -168,6 +170,21 @@ static void put_map_hint(struct terminal *term, struct arena *a, const char *mem
 	terminal_printf(term, " to try and submit.\n");
 }
 
+static void put_id_advice(struct terminal *term, const struct table *table)
+{
+	const struct column *candidate = propose_id(table);
+
+	if (table->has_id)
+		return;
+	terminal_printf(term, "The file has no id column, so a row that you correct and submit "
+			      "again is emailed twice.\n");
+	if (candidate)
+		put_map_hint(term, table->a, "id", candidate);
+	else
+		terminal_printf(term, "Add a column named id with a unique value, such as the "
+				      "order number.\n");
+}
+
 static void print_result(const struct invocation *cmd, const struct table *table, const char *path)
 {
 	const struct column *const end = table->column + table->n_column;
@@ -188,7 +205,7 @@ static void print_result(const struct invocation *cmd, const struct table *table
 			terminal_say(&term, n_todo++ ? "  {}: {}\n" : "To do:\n  {}: {}\n", c->name,
 				     str_c(c->todo));
 	terminal_printf(&term, "%s", n_todo ? "\n" : "");
-	put_map_hint(&term, table->a, "id", propose_id(table));
+	put_id_advice(&term, table);
 	put_map_hint(&term, table->a, "language", propose_language(table));
 	terminal_printf(&term, "Edit the task, review the variables, and then run:\n\n");
 	put_next_command(&term, cmd);
@@ -248,7 +265,8 @@ static enum status check_arguments(const struct invocation *cmd,
 static int run(struct invocation *cmd)
 {
 	struct jobfile_options options = jobfile_options_of(cmd);
-	struct table table = {.a = cmd->a, .line_no = arena_array(cmd->a, int64_t, ROWS_MAX)};
+	struct table table = {.a = cmd->a,
+			      .row = arena_array(cmd->a, struct sampled_row, ROWS_MAX)};
 	int exit_status = EXIT_DATA;
 	struct err err;
 

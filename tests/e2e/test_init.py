@@ -128,6 +128,24 @@ def test_an_export_with_a_key_a_language_notes_and_a_footer(stack, tmp_path):
     assert "P-0" in sent and "13. März 2027" in sent and "bites" not in sent
 
 
+@pytest.mark.parametrize("name, last, is_id", [("repeat", "Ana,A-1", True), ("other", "Cy,A-1", False)])
+def test_an_id_may_repeat_only_with_its_whole_row(stack, name, last, is_id):
+    init = stack.draftmill("init", name, "--from", "-", "--format", "csv",
+                           input=f"Name,Order No.\nAna,A-1\nBen,A-2\n{last}\nTotal: 3,\n")
+    assert ("--map 'id=Order No.'" in init.stdout) == is_id
+    assert ("Add a column named id" in init.stdout) != is_id and "is emailed twice" in init.stdout
+
+
+def test_the_preview_finds_a_column_whose_name_has_spaces(stack):
+    rows = "Item,New Date\nDesk,2027-01-14\n"
+    stack.draftmill("init", "spaces", "--from", "-", "--format", "csv", input=rows)
+    stack.create_database()
+    done = stack.draftmill("submit", "--profile", "spaces", "--format", "csv", "--dry-run", "--preview",
+                           "--json", "-", input=f"{rows}Lamp,TBD\n", check=False)
+    (invalid,) = json.loads(done.stdout)["invalid_rows"]
+    assert (invalid["column"], invalid["cell"]) == ("New Date", "TBD")
+
+
 def test_card_numbers_are_private(stack):
     stack.draftmill("init", "cards", "--from", "-", "--format", "csv",
                     input="card,parcel_no\n4111 1111 1111 1111,4111111111111112\n"

@@ -4,11 +4,17 @@
 #ifndef CMD_INIT_INIT_H
 #define CMD_INIT_INIT_H
 
+#include "base/digest.h"
 #include "check/value.h"
+
+struct sampled_row {
+	int64_t line_no;
+	uint8_t sha[SHA_BYTES]; /* of the whole job */
+};
 
 struct cell {
 	struct str text;
-	int64_t line_no;
+	const struct sampled_row *row;
 };
 
 /* A variable of the sampled jobs. */
@@ -30,7 +36,7 @@ struct table {
 	struct arena *a;
 	struct column *column; /* from malloc() */
 	int n_column, columns_cap, n_row;
-	int64_t *line_no; /* of each row */
+	struct sampled_row *row;
 	bool has_id, has_language;
 };
 

@@ -211,14 +211,23 @@ static void note_invalid_cells(struct arena *a, struct column *column)
 
 	for (int i = 0; i < column->n_cell && !column->todo; i++)
 		if (!is_valid(&column->spec, column->cell[i].text, &err))
-			column->todo = arena_printf(a, "The value in line %lld %s.",
-						    (long long)column->cell[i].line_no, err.text)
-					       .p;
+			column->todo =
+				arena_printf(a, "The value in line %lld %s.",
+					     (long long)column->cell[i].row->line_no, err.text)
+					.p;
 }
 
 static void add_todo(struct arena *a, struct column *column, const char *todo)
 {
 	column->todo = column->todo ? arena_printf(a, "%s %s", column->todo, todo).p : todo;
+}
+
+/* Whether so few rows lack a value that they may be a footer, even in a short file. */
+static bool is_nearly_full(const struct table *table, const struct column *column)
+{
+	const int n_empty = table->n_row - column->n_cell;
+
+	return column->n_cell > 0 && (n_empty <= 1 || n_empty <= table->n_row / TOLERANCE);
 }
 
 /* A footer such as "Total: 40" is enough to make a column optional, which the user should know. */
@@ -227,16 +236,16 @@ static void note_rare_gaps(const struct table *table, struct column *column)
 	const int n_empty = table->n_row - column->n_cell;
 	int i = 0;
 
-	if (n_empty <= 0 || (n_empty > 1 && n_empty > table->n_row / TOLERANCE))
+	if (n_empty <= 0 || !is_nearly_full(table, column))
 		return;
-	while (i < column->n_cell && column->cell[i].line_no == table->line_no[i])
+	while (i < column->n_cell && column->cell[i].row == &table->row[i])
 		i++;
 	const struct str more =
 		n_empty > 1 ? arena_printf(table->a, " and %d more", n_empty - 1) : STR_OF("");
 	const struct str todo = arena_printf(
 		table->a,
 		"Optional only because of line %lld%s. If that is a footer, remove optional.",
-		(long long)table->line_no[i], more.p);
+		(long long)table->row[i].line_no, more.p);
 
 	add_todo(table->a, column, todo.p);
 }
@@ -292,11 +301,13 @@ void propose_variables(struct table *table)
 
 /* ---- job members ---- */
 
+/* A value may repeat if its whole row does, because `submit` skips such a row as a duplicate. */
 static bool is_unique(const struct column *column)
 {
-	for (int i = 0; i < column->n_cell; i++)
-		for (int k = 0; k < i; k++)
-			if (str_eq(column->cell[i].text, column->cell[k].text))
+	for (const struct cell *c = column->cell; c < column->cell + column->n_cell; c++)
+		for (const struct cell *earlier = column->cell; earlier < c; earlier++)
+			if (str_eq(c->text, earlier->text) &&
+			    memcmp(c->row->sha, earlier->row->sha, SHA_BYTES) != 0)
 				return false;
 	return true;
 }
@@ -305,7 +316,7 @@ const struct column *propose_id(const struct table *table)
 {
 	for (const struct column *c = table->column; c < table->column + table->n_column; c++)
 		if (!table->has_id && !c->spec.is_private && column_is_called(c, id_words) &&
-		    c->n_cell >= table->n_row - table->n_row / TOLERANCE && is_unique(c))
+		    is_nearly_full(table, c) && is_unique(c))
 			return c;
 	return NULL;
 }
