@@ -82,6 +82,8 @@ select to_json(x) from (
 		spent_usd / nullif(n_finished, 0) as job_usd,
 		(select sum(total) / 1e6 from rollups('call', $1, null) where item = 'saved')
 			as saved_usd,
+		(select count(*) from open_review where batch = $1 and state = 'pending')
+			as n_pending,
 		provider_waits -> 0 as provider_wait,
 		least(200, n_finished) as n_sample,
 		least(200, n_finished) * spent_usd / nullif(n_finished, 0) as sample_usd,
@@ -143,7 +145,10 @@ endings (place, outcome, series, filter, n) as (
 	group by 1, 2, 3, 4
 	union all
 	select 4, 'needs_review', 's3', 'status=needs_review', count(*) from open_review
-	where batch = $1 and state <> 'closing'
+	where batch = $1 and state = 'open'
+	union all
+	select 3, 'pending', 's4', 'status=needs_review', count(*) from open_review
+	where batch = $1 and state = 'pending'
 	union all
 	select 7, outcome, 's5', 'status=' || outcome, sum(n) from (
 		select case item when 'canceled' then item else 'failed' end as outcome, n

@@ -195,6 +195,17 @@ def test_added_jobs_call_for_a_new_spot_check(stack, olga):
     assert_says(olga.get(link("grown")), "Outdated", "Start spot check")
 
 
+def test_pending_decisions_are_mentioned(stack, olga):
+    first = plant_held(stack, "deciding", 3)
+    assert "not final" not in olga.get(link("deciding")).text
+    stack.sql("INSERT INTO draftmill.open_review (job_no, state, wake_at, batch, language, opened_at) "
+              "VALUES (%s, 'pending', 'infinity', 'deciding', 'en', now())", [first])
+    page = olga.get(link("deciding"))
+    stack.sql("DELETE FROM draftmill.open_review WHERE batch = 'deciding'")
+    assert_says(page, "1 decided, not final yet", "Decided, not final yet 1", "excludes 1 pending review decision.")
+    assert not re.search("Needs review ?1", page.text)
+
+
 def test_outputs_that_will_never_be_released_are_not_counted(stack, olga):
     first = plant_held(stack, "blocked", 10)
     stack.sql("""SELECT draftmill.withdraw(%(n)s);
