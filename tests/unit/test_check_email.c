@@ -125,6 +125,7 @@ static void plain_finds_markup_and_odd_characters(void **state)
 		"👩\u200d💻 ❤\ufe0f 葛\U000E0100 می\u200cروم");
 	assert_non_null(
 		check_email(TYPE("plain_text"), &english, "Plan\r\nBcc: a@b.example", "Hi").failed);
+	assert_non_null(check_email(TYPE("plain_text"), &english, "Plan", "Use 𝐒𝐀𝐕𝐄20.").failed);
 	assert_non_null(
 		check_email(TYPE("plain_text") ", \"field\": \"subject\"", &english, "a\nb", "Hi")
 			.failed);

@@ -37,6 +37,7 @@ static void only_allowed_hosts_pass(void **state)
 		"http:// is a scheme",
 		"rate 1:2, at 10:30, note:this",
 		"tel:+81-3-0000-0000",
+		"https://good.example or write to someone@evil.com",
 	};
 
 	for (size_t i = 0; i < sizeof(passed) / sizeof(passed[0]); i++)
@@ -163,12 +164,31 @@ static void a_listed_host_must_be_a_host_name(void **state)
 		      "URLに使えるホスト(サブドメインを含む): 「a.example」、「b.example」。");
 }
 
+/* The CJK character ends the URL for a reader, but a browser takes it as part of a user name. */
+static void an_address_that_continues_a_url_always_counts(void **state)
+{
+	assert_int_equal(result_of(URLS, "https://good.example語x@evil.com").status, CHECK_FAILED);
+}
+
+static void a_link_that_the_job_lacks_gets_no_advice_about_variables(void **state)
+{
+	const struct check_result r = result_of(URLS ", \"from_job\": true", "https://evil.com");
+
+	assert_int_equal(r.status, CHECK_FAILED);
+	assert_null(r.for_reader[LANG_EN].p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(only_allowed_hosts_pass),	    T(all_others_fail),
-		T(all_are_named_up_to_five),	    T(email_addresses_count_on_request),
-		T(without_hosts_no_url_is_allowed), T(a_listed_host_must_be_a_host_name),
+		T(only_allowed_hosts_pass),
+		T(all_others_fail),
+		T(all_are_named_up_to_five),
+		T(email_addresses_count_on_request),
+		T(without_hosts_no_url_is_allowed),
+		T(a_listed_host_must_be_a_host_name),
+		T(an_address_that_continues_a_url_always_counts),
+		T(a_link_that_the_job_lacks_gets_no_advice_about_variables),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -182,6 +182,36 @@ static void a_document_of_4000_words_fits_the_budget(void **state)
 	}
 }
 
+/* Each check is run with every amount of work left, so it gives up at each of its charges. */
+static void a_check_that_runs_out_of_work_never_passes_a_bad_text(void **state)
+{
+	static const char *const cases[][2] = {
+		{"\"type\": \"forbidden\", \"terms\": [\"free\"]", "freedom is not free"},
+		{"\"type\": \"forbidden\", \"terms\": [\"free\"]", "It is frее."}, /* Cyrillic */
+		{"\"type\": \"forbidden\", \"terms\": [\"株式会社\"]", "㍿㍿㍿"},
+		{"\"type\": \"words\", \"max\": 1", "お問い合わせありがとうございます"},
+		{"\"type\": \"must_include\", \"variables\": [\"plan\"]", "Golden Goldfish"},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const struct check check = check_of(cases[i][0]);
+		struct check_result result;
+		int64_t left = 0;
+
+		do {
+			struct checked checked = {.scratch = arena,
+						  .text = str_c(cases[i][1]),
+						  .work = CHECK_WORK_MAX - left};
+
+			check_run(arena, &check, &job_spec, &checked, &result);
+			if (result.status != CHECK_FAILED)
+				fail_msg("case %zu passes with %d left", i, (int)left);
+			left += 8;
+		} while (is_undecided(&result));
+		assert_true(left > 8);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -191,6 +221,7 @@ int main(void)
 		T(a_span_far_away_is_the_whole_text),
 		T(built_in_patterns_pay_for_their_tries),
 		T(a_check_that_gives_up_pays_for_its_scan),
+		T(a_check_that_runs_out_of_work_never_passes_a_bad_text),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -66,6 +66,21 @@ static void defaults_are_put_in_front_of_a_line(void **state)
 		"{\"batch\":\"b1\",\"source\":\"crm\",\"id\":\"1\",\"profile\":\"customer-letter\"}");
 }
 
+/* Otherwise the worker would reject what `submit` has accepted. */
+static void a_line_must_leave_space_for_its_profile_version(void **state)
+{
+	struct job_line line;
+	struct err err;
+	const struct str text =
+		arena_printf(a, "{\"id\":1,\"profile\":\"customer-letter\",\"task\":\"%0*d\"}",
+			     MESSAGE_BYTES_MAX - 60, 0);
+
+	assert_int_equal(job_line_read(a, profiles, &(struct job_defaults){0}, text, &line, &err),
+			 DEAD_too_large);
+	assert_string_equal(err.text,
+			    "with its profile version, the job is over 1048576 bytes; shorten it");
+}
+
 static void a_cloudevent_gets_only_its_profile_version(void **state)
 {
 	static const char event[] =
@@ -412,6 +427,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(defaults_are_put_in_front_of_a_line),
 		cmocka_unit_test(a_line_without_id_gets_one_from_its_content),
+		cmocka_unit_test(a_line_must_leave_space_for_its_profile_version),
 		cmocka_unit_test(a_cloudevent_gets_only_its_profile_version),
 		cmocka_unit_test(an_unknown_profile_in_a_line_is_rejected),
 		cmocka_unit_test(a_line_is_validated_like_in_the_worker),
