@@ -104,9 +104,9 @@ struct check_type {
 		    struct checked *, struct check_result *out);
 
 	/* Writes the rule as a sentence, without a trailing newline. A type whose
-	 * sentence is constant leaves this NULL and sets `says`. */
+	 * sentence is constant leaves this NULL and sets `sentence`. */
 	void (*phrase)(const void *args, const struct job_spec *, bool japanese, struct buf *out);
-	const char *says[N_LANGUAGES];
+	const char *sentence[N_LANGUAGES];
 	/* Optional. Writes what a prompt says instead of that sentence, which may be nothing. */
 	void (*rule)(const void *args, const struct rule_context *, struct buf *out);
 

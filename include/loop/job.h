@@ -34,7 +34,7 @@ struct job {
 	bool has_batch_api;    /* set by the message; otherwise binding takes the profile's */
 
 	/* No message can set these three. */
-	int round;		/* times a person sent its text back */
+	int round;		/* times a reviewer requested changes */
 	bool failed_spot_check; /* this round only takes its draft to review */
 	bool is_evaluation;	/* it only measures a profile */
 

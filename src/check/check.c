@@ -181,7 +181,7 @@ void check_phrase(const struct check *check, const struct job_spec *spec, bool j
 	if (check->type->phrase)
 		check->type->phrase(check->args, spec, japanese, out);
 	else
-		buf_puts(out, check->type->says[japanese]);
+		buf_puts(out, check->type->sentence[japanese]);
 }
 
 void check_rule(const struct check *check, const struct rule_context *context, struct buf *out)

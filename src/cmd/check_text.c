@@ -212,17 +212,17 @@ static void print_result(struct terminal *term, const struct answer *answer,
 			 const struct check_result *r)
 {
 	static const struct {
-		enum ink ink;
+		enum terminal_style style;
 		const char *label;
-	} looks[] = {[CHECK_PASSED] = {INK_GREEN, "ok"},
-		     [CHECK_FAILED] = {INK_RED, "FAIL"},
-		     [CHECK_SKIPPED] = {INK_PLAIN, "skip"}};
+	} looks[] = {[CHECK_PASSED] = {TERMINAL_GREEN, "ok"},
+		     [CHECK_FAILED] = {TERMINAL_RED, "FAIL"},
+		     [CHECK_SKIPPED] = {TERMINAL_PLAIN, "skip"}};
 	const char *label = looks[r->status].label;
 
 	terminal_printf(term, "  ");
-	terminal_ink(term, looks[r->status].ink);
+	terminal_style(term, looks[r->status].style);
 	terminal_printf(term, "%s", label);
-	terminal_ink(term, INK_PLAIN);
+	terminal_style(term, TERMINAL_PLAIN);
 	terminal_printf(term, "%*s", (int)(sizeof("FAIL") - strlen(label)), "");
 	if (answer->n_field && r->check->field.p)
 		terminal_say(term, "{}: ", r->check->field);

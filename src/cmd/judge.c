@@ -206,7 +206,7 @@ static enum status read_templates(struct judge *judge, struct err *err)
 }
 
 /* Draws the sample and takes the single-judge advisory lock, which is held until disconnect. */
-static enum status draw(struct judge *judge, struct err *err)
+static enum status draw_sample(struct judge *judge, struct err *err)
 {
 	const char *param[] = {
 		judge->batch,
@@ -286,7 +286,7 @@ static int judge_and_print(struct invocation *cmd, struct judge *judge)
 	if (status == ST_OK)
 		status = read_templates(judge, &err);
 	if (status == ST_OK)
-		status = draw(judge, &err);
+		status = draw_sample(judge, &err);
 	if (status == ST_OK)
 		status = check_generators(judge, &err);
 	if (status == ST_OK)

@@ -1,5 +1,5 @@
 /*
- * cmd/profile_retire.c - `draftmill profile retire` bars new jobs from a profile version.
+ * cmd/profile_retire.c - `draftmill profile retire` closes a profile version to new jobs.
  */
 #include "cmd/shared/command.h"
 

@@ -31,9 +31,9 @@ static int print_record(struct invocation *cmd)
 
 static void put_warning(const struct json *result, struct terminal *term)
 {
-	terminal_ink(term, INK_RED);
+	terminal_style(term, TERMINAL_RED);
 	terminal_printf(term, "THIS JOB FAILS VERIFICATION. Do not trust what follows.\n");
-	terminal_ink(term, INK_PLAIN);
+	terminal_style(term, TERMINAL_PLAIN);
 	verify_put_errors(result, term);
 	terminal_printf(term, "\n");
 }

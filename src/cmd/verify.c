@@ -61,11 +61,11 @@ static void put_result(const struct json *result, struct terminal *term)
 			      "[; {n_expired} more have expired].\n");
 	if (!has_errors && why_empty(result))
 		return;
-	terminal_ink(term, has_errors ? INK_RED : INK_GREEN);
+	terminal_style(term, has_errors ? TERMINAL_RED : TERMINAL_GREEN);
 	terminal_fill(term, result,
 		      has_errors ? "The audit trail fails verification: {n_errors#error}.\n"
 				 : "The audit trail is intact.\n");
-	terminal_ink(term, INK_PLAIN);
+	terminal_style(term, TERMINAL_PLAIN);
 }
 
 static int verify_and_print(struct invocation *cmd, const struct verify_scope *scope)

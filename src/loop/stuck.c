@@ -194,7 +194,7 @@ static bool is_not_converging(const struct history *history, int draft_no)
 }
 
 /* Whether @now quotes an ambiguous snippet of @before again, but it occurs less often. The critic's
- * words may be the same, yet they are about the places that the refiner has not edited. */
+ * words may be the same, yet they are about the matches that the refiner has not edited. */
 static bool has_fewer_matches(const struct critique *before, const struct critique *now)
 {
 	for (const struct issue *a = before->issue; a < before->issue + before->n_issue; a++)

@@ -71,8 +71,8 @@ void passages_put_changes(struct ui_request *req, const char *key, struct str be
 		if (run[i].kind == DIFF_KEPT)
 			put_context(&q, run[i].text, i > 0, i < n - 1);
 		else
-			put_run(&q, run[i].kind == DIFF_CUT ? "deleted" : "inserted", run[i].text,
-				NULL);
+			put_run(&q, run[i].kind == DIFF_DELETED ? "deleted" : "inserted",
+				run[i].text, NULL);
 	}
 	close_quote(&q);
 }

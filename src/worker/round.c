@@ -1,5 +1,5 @@
 /*
- * worker/round.c - builds the next round of a job after a person has sent its text back. The round
+ * worker/round.c - builds the next round of a job after a reviewer has requested changes. The round
  * is stored in the transaction that settles their decision, so it is never lost or duplicated.
  */
 #include "round.h"
@@ -25,8 +25,8 @@ static struct str draft_json(struct arena *a, const struct answer *shown)
 	return arena_take(a, &json);
 }
 
-/* Builds the member `issues`. Earlier issues are kept, because the draft may rely on their
- * facts. */
+/* Builds the member `issues`. Earlier issues are kept, because the draft may rely on what
+ * they state. */
 static struct str issues_json(struct arena *a, struct str message, struct str note)
 {
 	struct buf json = BUF(MESSAGE_BYTES_MAX);

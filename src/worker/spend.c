@@ -15,7 +15,7 @@
 
 enum {
 	TICK_MS = 200,
-	REDRAW_MS = 1000, /* so that cap changes apply soon and unused budget is returned */
+	RESIZE_MS = 1000, /* so that cap changes apply soon and unused budget is returned */
 	IDLE_MS = 30000,  /* an unused grant is freed after this time */
 };
 
@@ -41,7 +41,7 @@ struct budget_grant {
 	bool has_changed;  /* since its row was built */
 	bool is_in_commit; /* its row is not known to be stored */
 	struct grant_row row;
-	int64_t drawn_mono_ms, used_mono_ms;
+	int64_t resized_mono_ms, used_mono_ms;
 };
 
 struct spend {
@@ -320,7 +320,7 @@ void spend_blocked_keys(const struct spend *spend, struct park_keys *keys)
 
 static bool is_stale(const struct budget_grant *grant, int64_t now_ms)
 {
-	return now_ms - grant->drawn_mono_ms >= (grant->n_waiting ? TICK_MS : REDRAW_MS);
+	return now_ms - grant->resized_mono_ms >= (grant->n_waiting ? TICK_MS : RESIZE_MS);
 }
 
 static bool needs_commit(const struct budget_grant *grant, int64_t now_ms)
@@ -342,17 +342,18 @@ static void add_rows(void *owner)
 	LIST_FOREACH(grant, &spend->grants, link) {
 		if (!needs_commit(grant, now_ms))
 			continue;
-		grant->row = (struct grant_row){.worker_id = trail_worker_id(spend->trail),
-						.grant_no = grant->no,
-						.commit_no = spend->sent_no,
-						.batch = grant->batch,
-						.spent = grant->spent,
-						.reserved = grant->reserved,
-						.sent = grant->sent,
-						.refused = grant->refused,
-						.draws_ahead = grant->has_changed,
-						.draws = !is_capped(grant) || !grant->reserved ||
-							 is_stale(grant, now_ms)};
+		grant->row =
+			(struct grant_row){.worker_id = trail_worker_id(spend->trail),
+					   .grant_no = grant->no,
+					   .commit_no = spend->sent_no,
+					   .batch = grant->batch,
+					   .spent = grant->spent,
+					   .reserved = grant->reserved,
+					   .sent = grant->sent,
+					   .refused = grant->refused,
+					   .prefetches = grant->has_changed,
+					   .must_resize = !is_capped(grant) || !grant->reserved ||
+							  is_stale(grant, now_ms)};
 		grant->has_changed = false;
 		grant->is_in_commit = true;
 		grant->used_mono_ms = now_ms;
@@ -386,10 +387,10 @@ static void apply_stored_row(struct spend *spend, struct budget_grant *grant)
 {
 	grant->is_in_commit = false;
 	grant->granted = grant->row.granted;
-	if (!grant->row.has_drawn)
+	if (!grant->row.was_resized)
 		return;
 	grant->cap_state = grant->row.cap_state;
-	grant->drawn_mono_ms = clock_mono_ms();
+	grant->resized_mono_ms = clock_mono_ms();
 	if (grant->cap_state.is_canceled || !exceeds_unspent(grant, grant->refused))
 		grant->refused = 0;
 	set_reached(spend, grant, grant->refused > 0);

@@ -22,7 +22,7 @@ def erase(stack, person):
     return stack.sql("SET ROLE draftmill_owner; SELECT draftmill.erase(%s)", [person])[0][0]
 
 
-def holders(stack, *needles):
+def tables_with(stack, *needles):
     """Returns the tables, including planner statistics, that contain one of these values."""
     forms = [form for needle in needles for form in (needle, needle.encode().hex())]
     tables = stack.sql("SELECT oid::regclass::text FROM pg_class WHERE relkind IN ('r', 'p') "
@@ -73,10 +73,10 @@ def test_it_erases_nothing_from_an_old_snapshot(stack):
 
 
 def test_no_text_and_no_hash_is_left(stack, hashes):
-    assert holders(stack, NAME) == set("job step attempt draft critique issue output outbox decision dead_letter".split())
-    assert holders(stack, *hashes) == {"job", "job_key", "outbox", "dead_letter"}
+    assert tables_with(stack, NAME) == set("job step attempt draft critique issue output outbox decision dead_letter".split())
+    assert tables_with(stack, *hashes) == {"job", "job_key", "outbox", "dead_letter"}
     assert [erase(stack, "nobody"), erase(stack, ""), erase(stack, PERSON), erase(stack, PERSON)] == [0, 0, 9, 0]
-    assert not holders(stack, NAME, *hashes)
+    assert not tables_with(stack, NAME, *hashes)
 
 
 def test_other_data_subjects_keep_their_data(stack):
@@ -96,7 +96,7 @@ def test_a_job_that_is_sent_again_stays_erased(stack):
     stack.draftmill("submit", "--profile", "customer-letter", "--wait", "-", input=json.dumps(theirs("second")))
     send(stack, theirs("first", "minor"), theirs("second", profile="renamed"))
     drain(stack)
-    assert not holders(stack, NAME)
+    assert not tables_with(stack, NAME)
 
 
 @pytest.mark.parametrize("person, message, n_erased", [
@@ -116,7 +116,7 @@ def test_a_job_without_a_data_subject_is_erased_by_number_with_its_conflict(stac
     send(stack, *(job("twice", scenario, {"customer": NAME}) for scenario in ("clean", "tone")), partition=0)
     drain(stack)
     assert stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = 'twice'") == [(2,)]
-    assert not holders(stack, NAME)
+    assert not tables_with(stack, NAME)
 
 
 def test_a_key_is_erased_after_its_month_is_dropped(stack):
@@ -128,5 +128,5 @@ def test_a_key_is_erased_after_its_month_is_dropped(stack):
     assert stack.draftmill("erase", "--data-subject", f"{PERSON}11", env={"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of(
         "draftmill_privacy")}).stdout.startswith("Erased 1 job, 1 dead letter.")
     assert stack.sql("SELECT count(sha) FROM draftmill.job_key") == [(0,)]
-    assert not holders(stack, PERSON)
+    assert not tables_with(stack, PERSON)
     stack.draftmill("verify")

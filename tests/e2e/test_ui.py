@@ -99,8 +99,8 @@ def test_a_released_edit_cannot_be_undone(stack, ana):
 
 
 def test_an_override_covers_only_the_failures_that_it_was_given_for(stack, ana):
-    (number,) = run_jobs(stack, "red", email(FAILING_BODY))
-    page = ana.get("/review?batch=red")
+    (number,) = run_jobs(stack, "failing-check", email(FAILING_BODY))
+    page = ana.get("/review?batch=failing-check")
     assert 'class="bad">guaranteed</mark>' in page.html and "a" not in page.links
     for blind in ("", "1", "promises"):
         assert ana.decide(page, "approve", override=blind).status == 422

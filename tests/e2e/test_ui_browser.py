@@ -288,7 +288,7 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
     path = subprocess.check_output([f"{ROOT}/scripts/support/fetch-axe", f"{BUILD}/axe"], text=True)
     with open(path.strip(), encoding="utf-8") as file:
         axe = file.read()
-    red, empty, flagged, japanese, *_ = run_jobs(
+    failing, empty, flagged, japanese, *_ = run_jobs(
         stack, "axe", email(FAILING_BODY), {"scenario": "refused"},
         {"scenario": "stubborn", "sources": [{"id": "S1", "text": "The plan is Team."}]},
         {**JAPANESE, "scenario": "stubborn"}, {}, JAPANESE)
@@ -318,17 +318,17 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
     tab.press("Shift+A")
     audit("approve")
     tab.submit("Ctrl+Enter")
-    audit("red", f"/review/{red}")
+    audit("failing", f"/review/{failing}")
     tab.press("e")
     tab.submit("Ctrl+Enter")
     audit("edit")
     ben = ui.person("ben")
-    ben.decide(ben.get(f"/review/{red}"), "reject", note="Too bold.")
+    ben.decide(ben.get(f"/review/{failing}"), "reject", note="Too bold.")
     tab.submit("Ctrl+Enter")
     audit("too-late", unfold=True)
     pages = {"sample": "/sample", "spot-checks": "/spot-check",
              "dashboard": "/dashboard", "batches": "/batches"}
-    for state, path in {**pages, "decided": f"/review/{red}", "no-text": f"/review/{empty}",
+    for state, path in {**pages, "decided": f"/review/{failing}", "no-text": f"/review/{empty}",
                         "done": "/review?batch=none", "trouble": "/none"}.items():
         audit(state, path, unfold=True)
 

@@ -259,15 +259,15 @@ static void response(struct fuzz *f, const struct profile *p, const struct loop 
 enum { CALLS_MAX = 4 * ITERATIONS_MAX + 2 * REPAIRS_MAX + 6 + LOOP_TOOL_RESULTS };
 
 /* A second loop, which loads each step's journal, must arrive at the same row. */
-static void check_replay(struct fuzz *f, struct loop *twin, struct loop_input input,
+static void check_replay(struct fuzz *f, struct loop *replay, struct loop_input input,
 			 const struct chain *chain, const struct step_row *stored)
 {
 	struct loop_output out;
 	struct step_rows rows;
 
 	input.stored = stored;
-	FUZZ_TRUE(f, loop_step(twin, &input, &out) == ST_OK);
-	step_rows(loop_history(twin), &input, &out, 1, 1, 0, chain, &rows);
+	FUZZ_TRUE(f, loop_step(replay, &input, &out) == ST_OK);
+	step_rows(loop_history(replay), &input, &out, 1, 1, 0, chain, &rows);
 	FUZZ_TRUE(f, memcmp(rows.step.hash, stored->hash, SHA_BYTES) == 0);
 }
 
@@ -275,7 +275,7 @@ static void any_responses_end(struct fuzz *f)
 {
 	const int i = fuzz_draw(f, PROFILES);
 	const struct profile *p = profiles[i];
-	struct loop *l = loop_new(f->a, jobs[i], p), *twin = loop_new(f->a, jobs[i], p);
+	struct loop *l = loop_new(f->a, jobs[i], p), *replay = loop_new(f->a, jobs[i], p);
 	struct loop_input input = {.type = INPUT_started, .at_ms = 1700000000000, .call_no = -1};
 	struct loop_output out = {.finished = false};
 	struct chain chain = {0};
@@ -285,7 +285,7 @@ static void any_responses_end(struct fuzz *f)
 		FUZZ_TRUE(f, n <= CALLS_MAX);
 		FUZZ_TRUE(f, loop_step(l, &input, &out) == ST_OK);
 		step_rows(loop_history(l), &input, &out, 1, 1, 0, &chain, &rows);
-		check_replay(f, twin, input, &chain, &rows.step);
+		check_replay(f, replay, input, &chain, &rows.step);
 		chain = chain_from(rows.step.hash);
 		check_step(f, p, &out, loop_history(l));
 		if (!out.finished)

@@ -226,8 +226,8 @@ static void a_diff_holds_both_texts(struct fuzz *f)
 
 	f->input = before;
 	const struct diff *run = diff_words(f->a, before, after, &n_run);
-	FUZZ_TRUE(f, str_eq(joined(f, run, n_run, DIFF_PUT), before));
-	FUZZ_TRUE(f, str_eq(joined(f, run, n_run, DIFF_CUT), after));
+	FUZZ_TRUE(f, str_eq(joined(f, run, n_run, DIFF_INSERTED), before));
+	FUZZ_TRUE(f, str_eq(joined(f, run, n_run, DIFF_DELETED), after));
 }
 
 static void likeness_has_bounds_and_no_order(struct fuzz *f)

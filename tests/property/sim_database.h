@@ -322,12 +322,12 @@ static void store_grant(struct grant_row *row)
 		cap->other_spent += cap->grant.spent;
 		cap->grant = (struct grant_row){0};
 	}
-	row->has_drawn = !cap->limit || row->draws || needed > cap->grant.granted;
+	row->was_resized = !cap->limit || row->must_resize || needed > cap->grant.granted;
 	row->granted = cap->limit ? cap->grant.granted : needed;
 	row->cap_state = (struct cap_state){.cap = ROW_NULL};
-	if (cap->limit && row->has_drawn) {
+	if (cap->limit && row->was_resized) {
 		const int64_t left = cap->limit - cap->other_spent;
-		const int64_t ahead = row->draws_ahead ? row->reserved : 0;
+		const int64_t ahead = row->prefetches ? row->reserved : 0;
 
 		row->cap_state = (struct cap_state){.cap = cap->limit,
 						    .ceiling = MAX(left - cap->other_reserved, 0),

@@ -5,7 +5,7 @@
 
 #define MARKDOWN "\"type\": \"markdown\""
 
-static void sound_markdown_passes(void **state)
+static void valid_markdown_passes(void **state)
 {
 	static const char *const passed[] = {
 		"",
@@ -113,7 +113,7 @@ static void markdown_is_phrased(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(sound_markdown_passes),
+		T(valid_markdown_passes),
 		T(what_a_reader_would_see_as_broken_fails),
 		T(up_to_five_errors_are_reported),
 		T(a_slow_text_is_not_parsed),

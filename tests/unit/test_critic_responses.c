@@ -68,13 +68,13 @@ static bool may_pass(const struct critique *c)
 }
 
 /* Only cases marked as such may fail on the nonce or ratings. */
-static bool has_its_own_fault(const struct json *shape, struct str fault)
+static bool has_its_own_error(const struct json *shape, struct str error)
 {
 	const struct str wanted = text_of(shape, "invalid_reason");
 
 	if (wanted.p)
-		return str_starts(fault, wanted.p);
-	return fault.n > 0 && !str_starts(fault, "nonce") && !str_starts(fault, "ratings");
+		return str_starts(error, wanted.p);
+	return error.n > 0 && !str_starts(error, "nonce") && !str_starts(error, "ratings");
 }
 
 /* Whether the response has the expected class: valid as is, repaired, or invalid. */
@@ -85,7 +85,7 @@ static bool is_as_expected(const struct json *shape, const struct critique *c)
 
 	if (str_is(expected, "reject"))
 		return !c->valid && !c->pass && c->score == -1 && c->n_issue == 0 &&
-		       has_its_own_fault(shape, c->invalid_reason) && !may_pass(c);
+		       has_its_own_error(shape, c->invalid_reason) && !may_pass(c);
 	(void)json_get_bool(shape, "may_pass", &pass);
 	return c->valid && !c->invalid_reason.p && may_pass(c) == pass &&
 	       str_is(expected, c->shape == SHAPE_whole ? "accept_as_is" : "accept_by_repair") &&
@@ -108,7 +108,7 @@ static int check_shapes(struct arena *a, const char *path)
 			      &(struct draft){.text = STR_OF(DRAFT)}, &c);
 		if (n >= 0 && !is_as_expected(shape, &c)) {
 			struct str id = text_of(shape, "id");
-			print_error("%.*s: valid %d, shape %d, fault \"%.*s\"\n", STR_ARG(id),
+			print_error("%.*s: valid %d, shape %d, error \"%.*s\"\n", STR_ARG(id),
 				    c.valid, c.shape, STR_ARG(c.invalid_reason));
 			n_wrong++;
 		}

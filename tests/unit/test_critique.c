@@ -67,14 +67,14 @@ static struct critique read_response(const char *response)
 	return read_of_scale(response, 100);
 }
 
-static void assert_invalid(const char *response, const char *fault)
+static void assert_invalid(const char *response, const char *error)
 {
 	struct critique c = read_response(response);
 
 	if (c.valid)
 		fail_msg("valid: %s", response);
-	if (!str_starts(c.invalid_reason, fault))
-		fail_msg("\"%.*s\" does not begin with \"%s\"", STR_ARG(c.invalid_reason), fault);
+	if (!str_starts(c.invalid_reason, error))
+		fail_msg("\"%.*s\" does not begin with \"%s\"", STR_ARG(c.invalid_reason), error);
 	assert_int_equal(c.score, -1);
 	assert_false(c.pass);
 	assert_int_equal(c.n_issue, 0);
@@ -256,11 +256,11 @@ static void reasons_are_a_string_if_there(void **state)
 		"reasons is array, must be a string or absent");
 }
 
-static void assert_invalid_issues(const char *issues, const char *fault)
+static void assert_invalid_issues(const char *issues, const char *error)
 {
 	struct str response = arena_printf(
 		arena, "{\"issues\": %s, \"score\": 93, \"verdict\": \"fail\"}", issues);
-	assert_invalid(response.p, fault);
+	assert_invalid(response.p, error);
 }
 
 static void every_issue_is_whole(void **state)

@@ -171,11 +171,11 @@ static void assert_members(const struct profile *p, enum role role, const char *
 static void a_draft_has_a_member_for_each_field(void **state)
 {
 	static const struct str field[] = {STR("subject"), STR("body")};
-	static const struct profile plain, mail = {.gate = true, .field = field, .n_field = 2};
+	static const struct profile plain, email = {.gate = true, .field = field, .n_field = 2};
 
 	assert_members(&plain, ROLE_GENERATOR, (const char *[]){"nonce", "text", NULL});
-	assert_members(&mail, ROLE_REFINER, (const char *[]){"nonce", "subject", "body", NULL});
-	assert_members(&mail, ROLE_GENERATOR,
+	assert_members(&email, ROLE_REFINER, (const char *[]){"nonce", "subject", "body", NULL});
+	assert_members(&email, ROLE_GENERATOR,
 		       (const char *[]){"nonce", "subject", "body", "confidence", NULL});
 }
 

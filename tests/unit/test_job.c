@@ -176,7 +176,7 @@ static void the_language_is_japanese_or_english(void **state)
 	}
 }
 
-static void each_fault_has_its_reason(void **state)
+static void each_error_has_its_reason(void **state)
 {
 	static const struct {
 		const char *json, *reason, *place;
@@ -524,7 +524,7 @@ int main(void)
 		TEST(a_job_with_everything),
 		TEST(values_are_text_or_absent),
 		TEST(the_language_is_japanese_or_english),
-		TEST(each_fault_has_its_reason),
+		TEST(each_error_has_its_reason),
 		TEST(an_id_has_512_bytes_at_most),
 		TEST(the_envelope_gives_what_the_body_lacks),
 		TEST(a_structured_event_is_a_job),

@@ -23,7 +23,7 @@ static int free_arena(void **state)
 	return 0;
 }
 
-static const char *told(struct str text)
+static const char *detected(struct str text)
 {
 	const char *code = language_of(arena, text);
 	return code ? code : "-";
@@ -37,7 +37,7 @@ static void put_times(struct buf *out, const char *unit, size_t n)
 }
 
 /*
- * Each line of tests/data/language/told.tsv has a language and a text. langdetect 1.0.9 detects
+ * Each line of tests/data/language/detected.tsv has a language and a text. langdetect 1.0.9 detects
  * that language with each of 40 seeds. "-" marks a text without letters.
  */
 static void detection_agrees_with_langdetect(void **state)
@@ -46,15 +46,15 @@ static void detection_agrees_with_langdetect(void **state)
 	struct err err;
 	int n_text = 0;
 
-	if (file_read(arena, "tests/data/language/told.tsv", &all, &err) != ST_OK)
+	if (file_read(arena, "tests/data/language/detected.tsv", &all, &err) != ST_OK)
 		fail_msg("%s", err.text);
 	for (size_t at = 0; at < all.n; n_text++) {
 		size_t tab = (size_t)str_find(all, STR_OF("\t"), at);
 		size_t end = (size_t)str_find(all, STR_OF("\n"), at);
 		struct str text = str_sub(all, tab + 1, end - tab - 1);
-		if (!str_is(str_sub(all, at, tab - at), told(text)))
+		if (!str_is(str_sub(all, at, tab - at), detected(text)))
 			fail_msg("%.*s, not %s: %.*s", STR_ARG(str_sub(all, at, tab - at)),
-				 told(text), STR_ARG(text));
+				 detected(text), STR_ARG(text));
 		at = end + 1;
 	}
 	assert_true(n_text > 90);
@@ -78,7 +78,7 @@ static void only_the_first_characters_count(void **state)
 
 	put_times(&text, "ü und der ", LANGUAGE_CHARACTERS_MAX + LANGUAGE_CHARACTERS_MAX / 10);
 	put_times(&text, "and the next one ", 80000);
-	assert_string_equal(told(buf_view(&text)), "de");
+	assert_string_equal(detected(buf_view(&text)), "de");
 	buf_release(&text);
 }
 
@@ -89,15 +89,15 @@ static void an_address_does_not_count(void **state)
 	put_times(&text, "https://example.org/und/der/die/das ", 40000);
 	put_times(&text, "der.und.die@example.org ", 40000);
 	buf_puts(&text, "Where is the next one?");
-	assert_string_equal(told(buf_view(&text)), "en");
+	assert_string_equal(detected(buf_view(&text)), "en");
 	buf_release(&text);
 }
 
 static void ill_formed_bytes_do_no_harm(void **state)
 {
-	assert_string_equal(told(STR_OF("")), "-");
-	assert_string_equal(told(STR_OF("\0\0")), "-");
-	assert_string_equal(told(STR_OF("\xFFthe next\0 one is \xF0\x9Fthere@")), "en");
+	assert_string_equal(detected(STR_OF("")), "-");
+	assert_string_equal(detected(STR_OF("\0\0")), "-");
+	assert_string_equal(detected(STR_OF("\xFFthe next\0 one is \xF0\x9Fthere@")), "en");
 }
 
 /* Even a long draft leaves some of the work limit to other checks. */

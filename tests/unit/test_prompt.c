@@ -329,7 +329,7 @@ static void inserted_text_is_not_expanded(void **state)
 static void a_template_that_cannot_be_filled_in_is_refused(void **state)
 {
 	static const struct {
-		const char *text, *fault;
+		const char *text, *error;
 	} cases[] = {
 		{"no separator", "missing line \"--- user ---\""},
 		{"a --- user ---\nb", "missing line \"--- user ---\""},
@@ -346,8 +346,8 @@ static void a_template_that_cannot_be_filled_in_is_refused(void **state)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct err err = {""};
 		assert_int_equal(prompt_check(str_c(cases[i].text), &err), ST_INVALID);
-		if (!str_starts(str_c(err.text), cases[i].fault))
-			fail_msg("'%s', not '%s'", err.text, cases[i].fault);
+		if (!str_starts(str_c(err.text), cases[i].error))
+			fail_msg("'%s', not '%s'", err.text, cases[i].error);
 	}
 	assert_int_equal(
 		prompt_check(STR_OF("{{rubric}}{{rubric}}\n--- user ---\n{{task}} } {x}"), NULL),

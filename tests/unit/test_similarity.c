@@ -145,9 +145,9 @@ static size_t assert_whole(struct str before, struct str after)
 	for (int i = 0; i < n; i++) {
 		assert_true(run[i].text.n > 0);
 		assert_true(i == 0 || run[i].kind != run[i - 1].kind);
-		if (run[i].kind != DIFF_PUT)
+		if (run[i].kind != DIFF_INSERTED)
 			buf_str(&old, run[i].text);
-		if (run[i].kind != DIFF_CUT)
+		if (run[i].kind != DIFF_DELETED)
 			buf_str(&new, run[i].text);
 		n_kept += run[i].kind == DIFF_KEPT ? run[i].text.n : 0;
 	}

@@ -11,9 +11,9 @@
 int64_t similarity_permille(struct str x, struct str y);
 
 enum diff_kind {
-	DIFF_KEPT, /* in both texts */
-	DIFF_CUT,  /* only in the old one */
-	DIFF_PUT   /* only in the new one */
+	DIFF_KEPT,    /* in both texts */
+	DIFF_DELETED, /* only in the old one */
+	DIFF_INSERTED /* only in the new one */
 };
 
 struct diff {

@@ -80,7 +80,7 @@ static void scan_weekday_after(const struct scanner *s, struct scanned *f)
 }
 
 /* Whether the word that ends at @end is an article, as in "Montag, den 5." and "Monday the 5th".
- * It could also be "or" or "until", but those rarely have its length and stand in these places. */
+ * It could also be "or" or "until", but those rarely have its length and occur in this position. */
 static bool has_article(const struct scanner *s, struct word_match day, size_t end,
 			const struct scanned *f)
 {

@@ -65,8 +65,8 @@ static size_t word_end(struct str s, size_t at)
 }
 
 /* Splits @text into tokens. Fails if there are more than @max. */
-static bool cut(struct arena *scratch, struct str text, size_t (*token_end)(struct str, size_t),
-		size_t max, struct tokens *t)
+static bool tokenize(struct arena *scratch, struct str text,
+		     size_t (*token_end)(struct str, size_t), size_t max, struct tokens *t)
 {
 	*t = (struct tokens){.text = text,
 			     .begin = arena_array(scratch, size_t, MIN(text.n, max) + 1)};
@@ -324,15 +324,15 @@ static void put_middle(struct runs *r, const struct tokens *before, const struct
 		       size_t *left_between)
 {
 	for (size_t i = 0, j = 0; i < before->n || j < after->n;) {
-		const struct str cut = take_run(before, &i, false),
-				 put = take_run(after, &j, false);
+		const struct str deleted = take_run(before, &i, false),
+				 inserted = take_run(after, &j, false);
 		/* Both texts keep the same tokens, but their runs may break in other places. */
 		const size_t first = i;
 		while (i < before->n && j < after->n && before->kept[i] && after->kept[j])
 			i++, j++;
-		if (!left_between || !diff_by(r, cut, put, word_end, left_between, NULL)) {
-			put_run(r, DIFF_CUT, cut);
-			put_run(r, DIFF_PUT, put);
+		if (!left_between || !diff_by(r, deleted, inserted, word_end, left_between, NULL)) {
+			put_run(r, DIFF_DELETED, deleted);
+			put_run(r, DIFF_INSERTED, inserted);
 		}
 		put_run(r, DIFF_KEPT, part(before, first, i));
 	}
@@ -350,8 +350,8 @@ static bool diff_by(struct runs *r, struct str before, struct str after,
 	const size_t longest = MAX(old.n, new.n) - tail;
 	struct tokens x, y;
 	const bool ok = (token_end != word_end || longest <= WORDS_BYTES_MAX) &&
-			cut(scratch, str_cut(old, old.n - tail), token_end, *n_left, &x) &&
-			cut(scratch, str_cut(new, new.n - tail), token_end, *n_left, &y);
+			tokenize(scratch, str_cut(old, old.n - tail), token_end, *n_left, &x) &&
+			tokenize(scratch, str_cut(new, new.n - tail), token_end, *n_left, &y);
 
 	if (ok) {
 		struct middle in_x = {&x, 0, x.n}, in_y = {&y, 0, y.n};

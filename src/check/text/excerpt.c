@@ -40,20 +40,22 @@ const struct diff *diff_phrases(struct arena *a, struct str before, struct str a
 
 	*n = 0;
 	for (int i = 0; i < n_word;) {
-		size_t n_cut = 0, n_put = 0;
+		size_t n_deleted = 0, n_inserted = 0;
 
 		for (; i < n_word && !is_context(word, i, n_word); i++) {
-			n_cut += word[i].kind == DIFF_PUT ? 0 : word[i].text.n;
-			n_put += word[i].kind == DIFF_CUT ? 0 : word[i].text.n;
+			n_deleted += word[i].kind == DIFF_INSERTED ? 0 : word[i].text.n;
+			n_inserted += word[i].kind == DIFF_DELETED ? 0 : word[i].text.n;
 		}
-		if (n_cut)
-			run[(*n)++] = (struct diff){DIFF_CUT, str_sub(before, before_at, n_cut)};
-		if (n_put)
-			run[(*n)++] = (struct diff){DIFF_PUT, str_sub(after, after_at, n_put)};
+		if (n_deleted)
+			run[(*n)++] =
+				(struct diff){DIFF_DELETED, str_sub(before, before_at, n_deleted)};
+		if (n_inserted)
+			run[(*n)++] =
+				(struct diff){DIFF_INSERTED, str_sub(after, after_at, n_inserted)};
 		if (i == n_word)
 			break;
-		before_at += n_cut + word[i].text.n;
-		after_at += n_put + word[i].text.n;
+		before_at += n_deleted + word[i].text.n;
+		after_at += n_inserted + word[i].text.n;
 		run[(*n)++] = word[i++];
 	}
 	return run;

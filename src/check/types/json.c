@@ -23,9 +23,9 @@ const struct check_type check_type_json = {
 	.about = "Requires the whole text to be a single JSON value.",
 	.byte_work = BYTE_WORK,
 	.run = run_json,
-	.says = {"The whole text must be one valid JSON value, with no code fence or other "
-		 "text around it.",
-		 "全文が一つの正しいJSON値であること(コードフェンスや前置きは不可)。"},
+	.sentence = {"The whole text must be one valid JSON value, with no code fence or other "
+		     "text around it.",
+		     "全文が一つの正しいJSON値であること(コードフェンスや前置きは不可)。"},
 	.remedy = {"Make the text one valid JSON value.",
 		   "全文を一つの正しいJSON値にしてください。"},
 };

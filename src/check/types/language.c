@@ -165,7 +165,7 @@ const struct check_type check_type_language = {
 	.byte_work = PROSE_WORK,
 	.run = run_language,
 	.skip_reason = skip_language,
-	.says = {"Write the entire text in the requested language.",
-		 "全文を指定の言語で書くこと。"},
+	.sentence = {"Write the entire text in the requested language.",
+		     "全文を指定の言語で書くこと。"},
 	.rule = rule_language,
 };

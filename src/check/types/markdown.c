@@ -297,7 +297,8 @@ const struct check_type check_type_markdown = {
 		 "skipped heading levels, and table rows that do not match the header.",
 	.byte_work = BYTE_WORK,
 	.run = run_markdown,
-	.says = {"Must be valid Markdown: close all code and emphasis markers, write complete "
+	.sentence =
+		{"Must be valid Markdown: close all code and emphasis markers, write complete "
 		 "links, and do not skip heading levels.",
 		 "正しいMarkdownであること(閉じていないコードや強調、壊れたリンク、見出しの段飛ばしは不可)。"},
 	.remedy = {"Correct the Markdown.", "Markdownの誤りを直してください。"},

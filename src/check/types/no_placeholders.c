@@ -383,8 +383,8 @@ const struct check_type check_type_no_placeholders = {
 	.prepare = prepare_no_placeholders,
 	.byte_work = BYTE_WORK,
 	.run = run_no_placeholders,
-	.says = {"Leave no placeholders or blanks to fill in.",
-		 "仮の名前や未記入の箇所を残さないこと。"},
+	.sentence = {"Leave no placeholders or blanks to fill in.",
+		     "仮の名前や未記入の箇所を残さないこと。"},
 	.prohibits = "a placeholder",
 	.failure_message = {"A placeholder is not filled in", "未記入の箇所があります"},
 };

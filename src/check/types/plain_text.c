@@ -394,7 +394,8 @@ const struct check_type check_type_plain_text = {
 	.prepare = prepare_plain_text,
 	.byte_work = BYTE_WORK,
 	.run = run_plain_text,
-	.says = {"Write plain text, without Markdown or HTML.", "MarkdownやHTMLを使わないこと。"},
+	.sentence = {"Write plain text, without Markdown or HTML.",
+		     "MarkdownやHTMLを使わないこと。"},
 	.remedy = {"Rewrite this as plain text.", "装飾や特殊な文字のない文章に直してください。"},
 	.prohibits = "markup, an HTML entity or a hidden character",
 };

@@ -80,9 +80,9 @@ static void put_conclusion(struct terminal *term, const struct json *comparison)
 	else
 		buf_printf(&text, ". The other difference%s could be chance.",
 			   n_undecided > 1 ? "s" : "");
-	terminal_ink(term, INK_BOLD);
+	terminal_style(term, TERMINAL_BOLD);
 	terminal_wrap(term, 0, SCREEN_COLUMNS, text.p);
-	terminal_ink(term, INK_PLAIN);
+	terminal_style(term, TERMINAL_PLAIN);
 	buf_release(&text);
 }
 
@@ -113,13 +113,13 @@ static void put_change(struct terminal *term, struct arena *a, const struct json
 		const struct str line = json_str(json_item(lines, i));
 		const struct str shown = str_cut(line, CHANGE_BYTES);
 
-		terminal_ink(term, is_added ? INK_GREEN : INK_RED);
+		terminal_style(term, is_added ? TERMINAL_GREEN : TERMINAL_RED);
 		terminal_printf(term, is_added ? "  + " : "  - ");
 		terminal_wrap(term, 4, SCREEN_COLUMNS,
 			      arena_printf(a, "%.*s: %.*s%s", STR_ARG(member_str(change, "key")),
 					   STR_ARG(shown), shown.n < line.n ? "..." : "")
 				      .p);
-		terminal_ink(term, INK_PLAIN);
+		terminal_style(term, TERMINAL_PLAIN);
 	}
 }
 
@@ -199,12 +199,12 @@ static void put_metric(struct terminal *term, struct arena *a, const struct json
 	const bool is_better = has_result(row, "better"), is_worse = has_result(row, "worse");
 
 	put_row(term, metrics[metric].name, baseline.value, candidate.value, difference.value);
-	terminal_ink(term, is_better ? INK_GREEN : is_worse ? INK_RED : INK_PLAIN);
+	terminal_style(term, is_better ? TERMINAL_GREEN : is_worse ? TERMINAL_RED : TERMINAL_PLAIN);
 	if (is_better || is_worse)
 		terminal_printf(term, "  Significantly %s", is_better ? "better" : "worse");
 	else if (*difference.interval)
 		terminal_printf(term, "  Not significant");
-	terminal_ink(term, INK_PLAIN);
+	terminal_style(term, TERMINAL_PLAIN);
 	put_row(term, terminal_filled(a, row, metrics[metric].counts), baseline.interval,
 		candidate.interval, difference.interval);
 }
@@ -213,10 +213,10 @@ static void put_table(struct terminal *term, struct arena *a, const struct json 
 {
 	const int64_t n_judged = member_int(comparison, "n_judged");
 
-	terminal_ink(term, INK_BOLD);
+	terminal_style(term, TERMINAL_BOLD);
 	put_row(term, "Metric", "Baseline", "Candidate", "Difference");
 	terminal_printf(term, "  Result");
-	terminal_ink(term, INK_PLAIN);
+	terminal_style(term, TERMINAL_PLAIN);
 	for (int m = 0; m < N_METRICS; m++)
 		if (member_int(metric_row(comparison, m), "n") > 0)
 			put_metric(term, a, metric_row(comparison, m), m);

@@ -39,8 +39,8 @@ void report_grid(struct terminal *term, const struct grid_row *row, size_t n_row
 void report_heading(struct terminal *term, const char *heading)
 {
 	terminal_printf(term, "\n");
-	terminal_ink(term, INK_BOLD);
+	terminal_style(term, TERMINAL_BOLD);
 	terminal_printf(term, "%s", heading);
-	terminal_ink(term, INK_PLAIN);
+	terminal_style(term, TERMINAL_PLAIN);
 	terminal_printf(term, "\n");
 }

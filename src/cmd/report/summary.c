@@ -15,9 +15,9 @@ static void put_jobs(struct terminal *term, struct arena *a, const struct json *
 	const struct str batch = str_c(terminal_filled(a, report, "[Batch {batch}]"));
 	const struct str name = batch.n ? str_cut(batch, BATCH_NAME_BYTES) : str_c("All batches");
 
-	terminal_ink(term, INK_BOLD);
+	terminal_style(term, TERMINAL_BOLD);
 	terminal_say(term, "{}{}: ", name, str_c(name.n < batch.n ? "..." : ""));
-	terminal_ink(term, INK_PLAIN);
+	terminal_style(term, TERMINAL_PLAIN);
 	terminal_fill(term, report,
 		      "*{n_jobs,#job}*\n"
 		      "[  Released      {n_released,:11}]");

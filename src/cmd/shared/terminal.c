@@ -43,17 +43,17 @@ void terminal_count(struct terminal *term, int64_t n, const char *word)
 	put_word(&term->text, n, str_c(word));
 }
 
-void terminal_ink(struct terminal *term, enum ink ink)
+void terminal_style(struct terminal *term, enum terminal_style style)
 {
 	static const char *const code[] = {
-		[INK_PLAIN] = "\033[0m",
-		[INK_BOLD] = "\033[1m",
-		[INK_RED] = "\033[31m",
-		[INK_GREEN] = "\033[32m",
+		[TERMINAL_PLAIN] = "\033[0m",
+		[TERMINAL_BOLD] = "\033[1m",
+		[TERMINAL_RED] = "\033[31m",
+		[TERMINAL_GREEN] = "\033[32m",
 	};
 
 	if (term->color)
-		buf_puts(&term->text, code[ink]);
+		buf_puts(&term->text, code[style]);
 }
 
 static bool needs_escape(int32_t c)
@@ -148,7 +148,7 @@ void terminal_block(struct terminal *term, struct str s)
 struct slot {
 	const char *end; /* just past the closing } */
 	const struct json *value;
-	char style; /* one of "@$,%~", or 0 */
+	char format; /* one of "@$,%~", or 0 */
 	int width, max_bytes, n_decimals;
 	struct str word;    /* what the integer counts */
 	struct str instead; /* printed for a missing value */
@@ -174,7 +174,7 @@ static struct slot read_slot(const struct json *object, const char *at)
 		const int number = (int)strtol(at, NULL, 10);
 
 		if (strchr("@$,%~", sign))
-			slot.style = sign;
+			slot.format = sign;
 		else if (sign == '#')
 			slot.word = text;
 		else if (sign == '|')
@@ -205,7 +205,7 @@ static void put_integer(struct buf *out, int64_t n, const struct slot *slot)
 
 	for (int i = 0; i < slot->n_decimals; i++)
 		unit *= 10;
-	if (slot->style == ',')
+	if (slot->format == ',')
 		buf_number(out, n / unit);
 	else
 		buf_printf(out, "%" PRId64, n / unit);
@@ -232,17 +232,17 @@ static void put_slot(struct terminal *term, const struct slot *slot)
 	struct terminal cell = TERMINAL(false);
 	int64_t unix_ms;
 
-	if (is_number && slot->style == '$')
+	if (is_number && slot->format == '$')
 		buf_puts(&cell.text, usd_format(llround(number * 1e6)).text);
-	else if (is_number && slot->style == '%')
+	else if (is_number && slot->format == '%')
 		buf_printf(&cell.text, "%.1f%%", number / 10);
-	else if (is_number && slot->style == '~')
+	else if (is_number && slot->format == '~')
 		buf_printf(&cell.text, "%.*f s", number < 10000 ? 2 : 1, number / 1000);
 	else if (kind == JSON_INT)
 		put_integer(&cell.text, json_int(slot->value), slot);
 	else if (kind != JSON_STRING)
 		buf_str(&cell.text, slot->instead);
-	else if (slot->style == '@' && timestamp_read(json_str(slot->value), &unix_ms))
+	else if (slot->format == '@' && timestamp_read(json_str(slot->value), &unix_ms))
 		put_time(&cell.text, unix_ms);
 	else
 		terminal_line(&cell, slot->max_bytes ? str_cut(json_str(slot->value),
@@ -273,7 +273,7 @@ void terminal_fill(struct terminal *term, const struct json *object, const char 
 			at = slot.end - 1;
 		} else if (*at == '*') {
 			is_bold = !is_bold;
-			terminal_ink(term, is_bold ? INK_BOLD : INK_PLAIN);
+			terminal_style(term, is_bold ? TERMINAL_BOLD : TERMINAL_PLAIN);
 		} else if (*at == '[' && lacks_value(object, at)) {
 			at = strchr(at, ']');
 		} else if (*at != '[' && *at != ']') {

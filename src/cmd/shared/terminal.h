@@ -9,12 +9,12 @@
 
 #include "base/json.h"
 
-enum ink { INK_PLAIN, INK_BOLD, INK_RED, INK_GREEN };
+enum terminal_style { TERMINAL_PLAIN, TERMINAL_BOLD, TERMINAL_RED, TERMINAL_GREEN };
 
 /* Initialize with TERMINAL(). terminal_print() frees the text, and so does buf_release(). */
 struct terminal {
 	struct buf text;
-	bool color;	 /* without it, terminal_ink() writes nothing */
+	bool color;	 /* without it, terminal_style() writes nothing */
 	bool is_in_line; /* terminal_text() has begun a line and not ended it */
 	int indent;	 /* extra spaces before the bar of terminal_text() */
 };
@@ -39,7 +39,7 @@ void terminal_error(const char *file, int64_t line_no, const char *what, const c
 void terminal_printf(struct terminal *, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Writes "1 call" or "2 calls". */
 void terminal_count(struct terminal *, int64_t n, const char *word);
-void terminal_ink(struct terminal *, enum ink);
+void terminal_style(struct terminal *, enum terminal_style);
 
 /* The ending of a regular noun after the number @n. */
 static inline const char *plural(int64_t n)

@@ -7,13 +7,13 @@
 
 enum { CONTEXT_BYTES = 30 }; /* of unchanged text on each side of an edit */
 
-static void put_marked(struct terminal *term, struct str text, enum ink ink, const char *before,
-		       const char *after)
+static void put_marked(struct terminal *term, struct str text, enum terminal_style style,
+		       const char *before, const char *after)
 {
 	terminal_text(term, str_c(term->color ? "" : before));
-	terminal_ink(term, ink);
+	terminal_style(term, style);
 	terminal_text(term, text);
-	terminal_ink(term, INK_PLAIN);
+	terminal_style(term, TERMINAL_PLAIN);
 	terminal_text(term, str_c(term->color ? "" : after));
 }
 
@@ -52,10 +52,10 @@ static void put_diff(const struct page *p, struct str before, struct str after)
 	const struct diff *run = diff_phrases(a, before, after, &n);
 
 	for (int i = 0; i < n; i++) {
-		if (run[i].kind == DIFF_CUT)
-			put_marked(p->term, run[i].text, INK_RED, "[-", "-]");
-		else if (run[i].kind == DIFF_PUT)
-			put_marked(p->term, run[i].text, INK_GREEN, "{+", "+}");
+		if (run[i].kind == DIFF_DELETED)
+			put_marked(p->term, run[i].text, TERMINAL_RED, "[-", "-]");
+		else if (run[i].kind == DIFF_INSERTED)
+			put_marked(p->term, run[i].text, TERMINAL_GREEN, "{+", "+}");
 		else if (p->is_full)
 			terminal_text(p->term, run[i].text);
 		else

@@ -306,11 +306,11 @@ static void read_daily_batch(struct commit *c, const struct pg_rows *rows, int i
 
 static void read_grant(struct commit *c, const struct pg_rows *rows, int i)
 {
-	enum { POSITION, GRANTED, HAS_DRAWN, CAP, CEILING, UNSPENT, IS_CANCELED };
+	enum { POSITION, GRANTED, WAS_RESIZED, CAP, CEILING, UNSPENT, IS_CANCELED };
 	struct grant_row *row = c->grant[pg_int(rows, i, POSITION) - 1];
 
 	row->granted = pg_int(rows, i, GRANTED);
-	row->has_drawn = pg_bool(rows, i, HAS_DRAWN);
+	row->was_resized = pg_bool(rows, i, WAS_RESIZED);
 	row->cap_state = (struct cap_state){.cap = pg_int(rows, i, CAP),
 					    .ceiling = pg_int(rows, i, CEILING),
 					    .unspent = pg_int(rows, i, UNSPENT),

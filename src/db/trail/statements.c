@@ -51,7 +51,8 @@ static const struct table grant_table = TABLE("budget_grant",
 	COLUMN(BIGINT, struct grant_row, commit_no), COLUMN(TEXT, struct grant_row, batch),
 	COLUMN(BIGINT, struct grant_row, spent), COLUMN(BIGINT, struct grant_row, reserved),
 	COLUMN(BIGINT, struct grant_row, sent), COLUMN(BIGINT, struct grant_row, refused),
-	COLUMN(BOOLEAN, struct grant_row, draws), COLUMN(BOOLEAN, struct grant_row, draws_ahead));
+	COLUMN(BOOLEAN, struct grant_row, must_resize),
+	COLUMN(BOOLEAN, struct grant_row, prefetches));
 /* clang-format on */
 
 static const char has_key[] =

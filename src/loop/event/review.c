@@ -162,7 +162,7 @@ static void put_comparisons(struct json_out *o, const struct history *history, b
 static void put_diff(struct json_out *o, const struct history *history, const struct draft *best)
 {
 	static const char *const op[] = {
-		[DIFF_KEPT] = "equal", [DIFF_CUT] = "delete", [DIFF_PUT] = "insert"};
+		[DIFF_KEPT] = "equal", [DIFF_DELETED] = "delete", [DIFF_INSERTED] = "insert"};
 	const struct draft *first =
 		&history->draft[history->choice ? history->choice->draft_no : 0];
 	int n;

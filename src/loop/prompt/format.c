@@ -39,8 +39,8 @@ static void drop_last(struct str *s, const char *set)
 		s->n--;
 }
 
-/* The place matters, because the last group of a UUID looks like a nonce too. */
-static bool is_place_of_nonce(struct str before, struct str after)
+/* The position matters, because the last group of a UUID looks like a nonce too. */
+static bool is_nonce_position(struct str before, struct str after)
 {
 	if (str_starts(after, "\"")) {
 		drop_last(&before, "\": \t\r\n");
@@ -58,7 +58,7 @@ bool format_has_any_nonce(struct str text)
 {
 	for (size_t at = 0; at + NONCE_DIGITS <= text.n; at++)
 		if (text.p[at] >= 'c' && str_only(str_sub(text, at, NONCE_DIGITS), HEX_DIGITS) &&
-		    is_place_of_nonce(str_sub(text, 0, at),
+		    is_nonce_position(str_sub(text, 0, at),
 				      str_sub(text, at + NONCE_DIGITS, text.n)))
 			return true;
 	return false;

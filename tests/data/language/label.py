@@ -1,14 +1,15 @@
-"""mark.py - writes told.tsv anew: before each text the code that langdetect tells with all of 40 seeds, "-" if it finds no letters.
-A text that the seeds do not agree about is left out. Run by hand; no test needs it.
+"""label.py - relabels each text in detected.tsv with the language that langdetect reports with all
+of 40 seeds, or "-" if it has no letters. Texts on which the seeds disagree are dropped. No test
+runs this script:
 
-    python3 -m venv V && V/bin/pip install langdetect==1.0.9 && V/bin/python tests/data/language/mark.py
+    python3 -m venv V && V/bin/pip install langdetect==1.0.9 && V/bin/python tests/data/language/label.py
 """
 import langdetect
 
-PATH = "tests/data/language/told.tsv"
+PATH = "tests/data/language/detected.tsv"
 
 
-def told(text, seed):
+def detected(text, seed):
     langdetect.DetectorFactory.seed = seed
     try:
         return langdetect.detect(text)
@@ -19,7 +20,7 @@ def told(text, seed):
 lines = []
 with open(PATH, encoding="utf-8") as file:
     for text in (line.rstrip("\n").split("\t")[1] for line in file):
-        codes = {told(text, seed) for seed in range(40)}
+        codes = {detected(text, seed) for seed in range(40)}
         if len(codes) == 1:
             lines.append(f"{codes.pop()}\t{text}\n")
         else:
