@@ -10,6 +10,8 @@
 #include "base/arena.h"
 #include "base/buf.h"
 
+#define UTF8_BOM "\xEF\xBB\xBF" /* the byte order mark, U+FEFF */
+
 /* ---- untrusted bytes ---- */
 
 /* Rejects overlong forms, surrogates and values above U+10FFFF (Unicode 15, table 3-7). */

@@ -3,7 +3,7 @@
  */
 #include "base/decode.h"
 #include "base/memory.h"
-#include "utf8.h"
+#include "base/text.h"
 
 #include <errno.h>
 #include <strings.h>

@@ -8,6 +8,7 @@
 #include "json_scan.h"
 #include "base/decimal.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "utf8.h"
 
 #include <endian.h>

@@ -6,8 +6,6 @@
 
 #include "base/str.h"
 
-#define UTF8_BOM "\xEF\xBB\xBF" /* the byte order mark, U+FEFF */
-
 /* Decodes the sequence at the front of @s and returns its length. Returns 0 if the sequence is
  * ill-formed (Unicode 15, table 3-7). Inline because it is on the hot path of most text scans. */
 static inline size_t utf8_decode(struct str s, int32_t *code_point)

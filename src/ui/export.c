@@ -7,6 +7,7 @@
 #include "base/csv.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "loop/content.h"
 
 #include <errno.h>
@@ -196,7 +197,7 @@ enum status export_write_header(struct export *export, FILE *out, struct err *er
 	if (export->error.text[0])
 		return err_set(err, ST_DOWN, "%s", export->error.text);
 	if (export->format == EXPORT_CSV) {
-		fputs("\xEF\xBB\xBF", out);
+		fputs(UTF8_BOM, out);
 		put_record(export, NULL, out);
 	}
 	return ST_OK;

@@ -1,8 +1,7 @@
-/* tests/unit/test_api.c - code shared by all API formats, and OpenAI requests and responses. */
+/* tests/unit/test_api.c - code shared by all API formats, and OpenAI responses. */
 #include "common.h"
 #include "llm/api/api.h"
 #include "llm/retry.h"
-#include "loop/prompt.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -192,102 +191,6 @@ static void an_invalid_reset_is_ignored(void **state)
 
 	for (size_t i = 0; i < sizeof(nothing) / sizeof(nothing[0]); i++)
 		assert_int_equal(http_reset_ms(str_c(nothing[i]), RECEIVED_MS, true), -1);
-}
-
-/* --- OpenAI requests --- */
-
-static void check_request(const struct model *model, enum want want, const char *expected)
-{
-	struct prompt prompt = {BUF(100), BUF(100), want, BUF(100)};
-	struct buf body = BUF(4000);
-
-	buf_puts(&prompt.system, "Judge.");
-	buf_puts(&prompt.user, "Say \"hi\"");
-	buf_puts(&prompt.schema,
-		 model->schema_mode == SCHEMA_MODE_NONE ? "" : "{\"type\":\"object\"}");
-	openai()->request(model, &prompt, 64, &body);
-	assert_str(buf_view(&body), expected);
-	prompt_release(&prompt);
-	buf_release(&body);
-}
-
-/* Checks the request for a model that has no JSON mode. */
-static void check_plain_request(const struct model *model, const char *expected)
-{
-	struct model plain = *model;
-
-	plain.schema_mode = SCHEMA_MODE_NONE;
-	check_request(&plain, WANT_DRAFT, expected);
-}
-
-#define MESSAGES                                                                                   \
-	"\"messages\":[{\"role\":\"system\",\"content\":\"Judge.\"},"                              \
-	"{\"role\":\"user\",\"content\":\"Say \\\"hi\\\"\"}],"
-
-static void the_smallest_request_has_no_sampling_and_no_format(void **state)
-{
-	struct model model = {.id = STR("m-1"),
-			      .max_tokens_field = STR("max_tokens"),
-			      .temperature_milli = TEMPERATURE_UNSET,
-			      .schema_mode = SCHEMA_MODE_NONE};
-	const char *smallest = "{\"model\":\"m-1\"," MESSAGES "\"max_tokens\":64}";
-
-	check_request(&model, WANT_CRITIQUE, smallest);
-}
-
-static void the_models_capabilities_decide_what_is_sent(void **state)
-{
-	const struct model model = {.id = STR("m-1"),
-				    .max_tokens_field = STR("max_completion_tokens"),
-				    .temperature_milli = 250,
-				    .thinking = STR("low"),
-				    .schema_mode = SCHEMA_MODE_JSON_OBJECT};
-
-	check_request(&model, WANT_CRITIQUE,
-		      "{\"model\":\"m-1\"," MESSAGES "\"max_completion_tokens\":64,"
-		      "\"temperature\":0.25,\"reasoning_effort\":\"low\","
-		      "\"response_format\":{\"type\":\"json_object\"}}");
-}
-
-static void a_schema_goes_out_strict_and_named(void **state)
-{
-	static const struct {
-		enum want want;
-		const char *name;
-	} cases[] = {{WANT_CRITIQUE, "critique"}, {WANT_DRAFT, "draft"}};
-	const struct model model = {.id = STR("m-1"),
-				    .max_tokens_field = STR("max_tokens"),
-				    .temperature_milli = TEMPERATURE_UNSET,
-				    .schema_mode = SCHEMA_MODE_JSON_SCHEMA};
-
-	for (int i = 0; i < 2; i++) {
-		struct str request = arena_printf(
-			*state,
-			"{\"model\":\"m-1\"," MESSAGES "\"max_tokens\":64,"
-			"\"response_format\":{\"type\":\"json_schema\",\"json_schema\":"
-			"{\"name\":\"%s\",\"strict\":true,\"schema\":{\"type\":\"object\"}}}}",
-			cases[i].name);
-		check_request(&model, cases[i].want, request.p);
-	}
-}
-
-static void a_temperature_is_printed_exactly(void **state)
-{
-	static const struct {
-		int64_t milli;
-		const char *text;
-	} cases[] = {{0, "0.0"},   {1, "0.001"},  {70, "0.07"},
-		     {700, "0.7"}, {1000, "1.0"}, {2000, "2.0"}};
-	struct model model = {.id = STR("m"), .max_tokens_field = STR("max_tokens")};
-
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		model.temperature_milli = cases[i].milli;
-		struct str request = arena_printf(*state,
-						  "{\"model\":\"m\"," MESSAGES
-						  "\"max_tokens\":64,\"temperature\":%s}",
-						  cases[i].text);
-		check_plain_request(&model, request.p);
-	}
 }
 
 /* --- OpenAI responses --- */
@@ -602,10 +505,6 @@ int main(void)
 		cmocka_unit_test(an_invalid_retry_after_is_ignored),
 		cmocka_unit_test(the_reset_is_that_of_the_exhausted_limit),
 		cmocka_unit_test(an_invalid_reset_is_ignored),
-		cmocka_unit_test(the_smallest_request_has_no_sampling_and_no_format),
-		cmocka_unit_test(the_models_capabilities_decide_what_is_sent),
-		ARENA_TEST(a_schema_goes_out_strict_and_named),
-		ARENA_TEST(a_temperature_is_printed_exactly),
 		ARENA_TEST(a_whole_good_response_is_complete),
 		ARENA_TEST(without_a_header_the_body_names_the_request),
 		ARENA_TEST(the_finish_reason_decides),

@@ -1,7 +1,8 @@
 /*
- * tests/unit/test_api_requests.c - requests to Gemini and Anthropic, and the model settings that
- * each format supports. test_api.c has the requests to OpenAI.
+ * tests/unit/test_api_requests.c - the request of each API format, and the model settings that the
+ * format supports.
  */
+#include "common.h"
 #include "llm/api/api.h"
 
 #include <setjmp.h>
@@ -50,6 +51,83 @@ static void check_plain_request(const struct model *model, const char *expected)
 
 	plain.schema_mode = SCHEMA_MODE_NONE;
 	check_request(&plain, WANT_DRAFT, expected);
+}
+
+/* --- openai --- */
+
+#define OPENAI_MESSAGES                                                                            \
+	"\"messages\":[{\"role\":\"system\",\"content\":\"Judge.\"},"                              \
+	"{\"role\":\"user\",\"content\":\"Say \\\"hi\\\"\"}],"
+
+static void the_smallest_request_has_no_sampling_and_no_format(void **state)
+{
+	struct model model = {.id = STR("m-1"),
+			      .api = llm_api_named(STR_OF("openai")),
+			      .max_tokens_field = STR("max_tokens"),
+			      .temperature_milli = TEMPERATURE_UNSET,
+			      .schema_mode = SCHEMA_MODE_NONE};
+	const char *smallest = "{\"model\":\"m-1\"," OPENAI_MESSAGES "\"max_tokens\":64}";
+
+	check_request(&model, WANT_CRITIQUE, smallest);
+}
+
+static void the_models_capabilities_decide_what_is_sent(void **state)
+{
+	const struct model model = {.id = STR("m-1"),
+				    .api = llm_api_named(STR_OF("openai")),
+				    .max_tokens_field = STR("max_completion_tokens"),
+				    .temperature_milli = 250,
+				    .thinking = STR("low"),
+				    .schema_mode = SCHEMA_MODE_JSON_OBJECT};
+
+	check_request(&model, WANT_CRITIQUE,
+		      "{\"model\":\"m-1\"," OPENAI_MESSAGES "\"max_completion_tokens\":64,"
+		      "\"temperature\":0.25,\"reasoning_effort\":\"low\","
+		      "\"response_format\":{\"type\":\"json_object\"}}");
+}
+
+static void a_schema_goes_out_strict_and_named(void **state)
+{
+	static const struct {
+		enum want want;
+		const char *name;
+	} cases[] = {{WANT_CRITIQUE, "critique"}, {WANT_DRAFT, "draft"}};
+	const struct model model = {.id = STR("m-1"),
+				    .api = llm_api_named(STR_OF("openai")),
+				    .max_tokens_field = STR("max_tokens"),
+				    .temperature_milli = TEMPERATURE_UNSET,
+				    .schema_mode = SCHEMA_MODE_JSON_SCHEMA};
+
+	for (int i = 0; i < 2; i++) {
+		struct str request = arena_printf(
+			*state,
+			"{\"model\":\"m-1\"," OPENAI_MESSAGES "\"max_tokens\":64,"
+			"\"response_format\":{\"type\":\"json_schema\",\"json_schema\":"
+			"{\"name\":\"%s\",\"strict\":true,\"schema\":{\"type\":\"object\"}}}}",
+			cases[i].name);
+		check_request(&model, cases[i].want, request.p);
+	}
+}
+
+static void a_temperature_is_printed_exactly(void **state)
+{
+	static const struct {
+		int64_t milli;
+		const char *text;
+	} cases[] = {{0, "0.0"},   {1, "0.001"},  {70, "0.07"},
+		     {700, "0.7"}, {1000, "1.0"}, {2000, "2.0"}};
+	struct model model = {.id = STR("m"),
+			      .api = llm_api_named(STR_OF("openai")),
+			      .max_tokens_field = STR("max_tokens")};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		model.temperature_milli = cases[i].milli;
+		struct str request = arena_printf(*state,
+						  "{\"model\":\"m\"," OPENAI_MESSAGES
+						  "\"max_tokens\":64,\"temperature\":%s}",
+						  cases[i].text);
+		check_plain_request(&model, request.p);
+	}
 }
 
 /* --- gemini --- */
@@ -205,6 +283,10 @@ static void an_unsupported_setting_is_refused_by_name(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_smallest_request_has_no_sampling_and_no_format),
+		cmocka_unit_test(the_models_capabilities_decide_what_is_sent),
+		ARENA_TEST(a_schema_goes_out_strict_and_named),
+		ARENA_TEST(a_temperature_is_printed_exactly),
 		cmocka_unit_test(gemini_omits_the_model_id_and_sends_the_models_settings),
 		cmocka_unit_test(gemini_takes_a_schema_in_two_dialects_or_none),
 		cmocka_unit_test(anthropic_has_system_text_at_the_top),

@@ -9,6 +9,7 @@
 #include "loop/refinement.h"
 
 #include "../lib/loop_case.h"
+#include "golden.h"
 #include "payloads.h"
 
 #include <setjmp.h>
@@ -278,21 +279,6 @@ static struct str payload_named(const char *id)
 	return (struct str){NULL, 0};
 }
 
-/* After an intended change, run this with GOLDEN=write and review the diff. */
-static void compare(const char *path, struct str user)
-{
-	const char *mode = getenv("GOLDEN");
-
-	if (mode && !strcmp(mode, "write")) {
-		FILE *file = fopen(path, "w");
-		assert_non_null(file);
-		fwrite(user.p, 1, user.n, file);
-		fclose(file);
-	}
-	if (!str_eq(case_file(kept, path), user))
-		fail_msg("%s is not what is sent:\n%.*s", path, STR_ARG(user));
-}
-
 /* A repair has the layout of the refiner's prompts, so it needs no golden text of its own. */
 static void payloads_are_sent_as_the_golden_texts_show(void **state)
 {
@@ -307,7 +293,7 @@ static void payloads_are_sent_as_the_golden_texts_show(void **state)
 				prompt_with((enum language)lang, (enum request)request, at);
 			snprintf(path, sizeof(path), "tests/data/prompts/injected-%s-%s.txt",
 				 language_names[lang], requests[request].name);
-			compare(path, buf_view(&p.user));
+			assert_golden_file(kept, path, buf_view(&p.user));
 			prompt_release(&p);
 		}
 	}

@@ -15,6 +15,7 @@
 #include "base/os/file.h"
 #include "database.h"
 #include "db/query.h"
+#include "golden.h"
 #include "loop/row.h"
 
 static struct arena *a;
@@ -52,18 +53,9 @@ static void assert_golden(const char *name, const char *suffix,
 	const char *path = arena_printf(a, "tests/data/job_record/%s%s", name, suffix).p;
 	struct terminal term = TERMINAL(false);
 	struct json *record = record_of(name);
-	struct str want;
-	struct err err = {""};
 
 	put(record, &term);
-	if (getenv("GOLDEN")) {
-		FILE *f = fopen(path, "w");
-		assert_non_null(f);
-		fwrite(term.text.p, 1, term.text.n, f);
-		fclose(f);
-	}
-	assert_int_equal(file_read(a, path, &want, &err), ST_OK);
-	assert_string_equal(term.text.p, want.p);
+	assert_golden_file(a, path, buf_view(&term.text));
 	buf_release(&term.text);
 	json_free(record);
 }

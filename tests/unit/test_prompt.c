@@ -1,11 +1,12 @@
 /*
  * tests/unit/test_prompt.c - the prompts as they are sent. tests/data/prompts holds their golden
- * texts. After you change a template, run this with GOLDEN=write and review the diff.
+ * texts. After you change a template, run this with GOLDEN=1 and review the diff.
  */
 #include "loop/prompt.h"
 #include "loop/refine/repair.h"
 
 #include "../lib/loop_case.h"
+#include "golden.h"
 #include "history_fixture.h"
 
 #define LAST_LINE "nonce: " NONCE "\n"
@@ -74,16 +75,8 @@ static void check_golden(const char *path, struct messages sent)
 {
 	const struct str got =
 		arena_printf(arena, "%s--- user ---\n%s", sent.system.p, sent.user.p);
-	const char *mode = getenv("GOLDEN");
 
-	if (mode && !strcmp(mode, "write")) {
-		FILE *file = fopen(path, "w");
-		assert_non_null(file);
-		fwrite(got.p, 1, got.n, file);
-		fclose(file);
-	}
-	if (!str_eq(case_file(arena, path), got))
-		fail_msg("%s is not what is sent:\n%s", path, got.p);
+	assert_golden_file(arena, path, got);
 }
 
 static void each_shipped_prompt_is_sent_as_its_golden_text(void **state)

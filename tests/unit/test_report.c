@@ -15,6 +15,7 @@
 #include "base/os/file.h"
 #include "database.h"
 #include "db/query.h"
+#include "golden.h"
 #include "loop/row.h"
 #include "loop/stop_reason.h"
 
@@ -36,18 +37,12 @@ static void assert_golden(const char *name, const char *suffix, command_text_fn 
 	struct terminal term = TERMINAL(false);
 	struct json *figures;
 	struct err err;
-	const char *txt = arena_printf(a, "%s%s", name, suffix).p;
+	const char *path = arena_printf(a, "tests/data/report/%s%s", name, suffix).p;
 
 	assert_int_equal(json_read(file_of(a, arena_printf(a, "%s.json", name).p), &figures, &err),
 			 JSON_OK);
 	put(figures, &term);
-	if (getenv("GOLDEN")) {
-		FILE *f = fopen(arena_printf(a, "tests/data/report/%s", txt).p, "w");
-		assert_non_null(f);
-		fwrite(term.text.p, 1, term.text.n, f);
-		fclose(f);
-	}
-	assert_string_equal(term.text.p, file_of(a, txt).p);
+	assert_golden_file(a, path, buf_view(&term.text));
 	buf_release(&term.text);
 	json_free(figures);
 	arena_free(a);

@@ -6,12 +6,11 @@
 #include "base/array.h"
 #include "base/memory.h"
 #include "base/os/gzip.h"
+#include "base/text.h"
 #include "loop/message.h"
 
 #include <errno.h>
 #include <strings.h>
-
-#define BYTE_ORDER_MARK "\xEF\xBB\xBF"
 
 #define INFLATED_BYTES_MAX (INT64_C(4) << 30) /* protects the temporary directory */
 
@@ -255,8 +254,8 @@ static enum jobfile_result next_line(struct jobfile *jobs, struct jobfile_line *
 		while ((c = getc_unlocked(jobs->file)) != EOF && (c != '\n' || jobs->is_one_job))
 			buf_putc(&jobs->text, (char)c);
 		text = buf_view(&jobs->text);
-		if (++jobs->line_no == 1 && str_starts(text, BYTE_ORDER_MARK))
-			text = str_sub(text, strlen(BYTE_ORDER_MARK), text.n);
+		if (++jobs->line_no == 1 && str_starts(text, UTF8_BOM))
+			text = str_sub(text, strlen(UTF8_BOM), text.n);
 		text = str_trim(text);
 	} while (c != EOF && text.n == 0 && !jobs->text.full);
 	line->line_no = jobs->line_no;

@@ -7,8 +7,6 @@
 #include "base/text.h"
 #include "loop/response/reasoning.h"
 
-#define BYTE_ORDER_MARK "\xEF\xBB\xBF"
-
 enum { EXAMPLE_BYTES_MAX = 60 }; /* how far before an object to look for "example" */
 
 #define X(name) #name,
@@ -35,8 +33,8 @@ static enum shape shape_of(struct str before, struct str after, bool has_reasoni
 		return SHAPE_thinking;
 	if (str_has(before, "```") || str_has(before, "~~~"))
 		return SHAPE_fence;
-	if (str_starts(before, BYTE_ORDER_MARK))
-		before = str_sub(before, strlen(BYTE_ORDER_MARK), before.n);
+	if (str_starts(before, UTF8_BOM))
+		before = str_sub(before, strlen(UTF8_BOM), before.n);
 	return str_trim(before).n || str_trim(after).n ? SHAPE_prose : SHAPE_whole;
 }
 

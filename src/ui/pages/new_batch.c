@@ -303,7 +303,7 @@ void new_batch_download(struct ui_request *req, struct buf *csv)
 	req->exchange->status = HTTP_OK;
 	req->exchange->type = "text/csv; charset=utf-8";
 	/* Excel needs the byte order mark to read UTF-8. */
-	req->exchange->body = arena_printf(req->a, "\xEF\xBB\xBF%s", arena_take(req->a, csv).p);
+	req->exchange->body = arena_printf(req->a, UTF8_BOM "%s", arena_take(req->a, csv).p);
 }
 
 const struct page new_batch_page = {
