@@ -147,12 +147,12 @@ int64_t queue_waiting(struct ui_request *req)
 	return sum_counts(load_counts(req), NO_FILTER).n_open;
 }
 
-static void put_option(struct ui_request *req, const char *value, int64_t n, bool is_selected)
+static void put_option(struct ui_request *req, const char *value, int64_t n, bool is_chosen)
 {
 	json_open(&req->data, NULL, '{');
 	request_put(req, "value", value);
 	json_put_int(&req->data, "n", n);
-	json_put_bool(&req->data, "is_selected", is_selected);
+	json_put_bool(&req->data, "is_chosen", is_chosen);
 	json_close(&req->data, '}');
 }
 
@@ -165,10 +165,10 @@ static void put_options(struct ui_request *req, const char *name, const char *se
 	json_open(&req->data, name, '[');
 	for (size_t i = 0; i < json_size(options); i++) {
 		const struct str value = member_str(json_item(options, i), "value");
-		const bool is_selected = selected && str_is(value, selected);
+		const bool is_chosen = selected && str_is(value, selected);
 
-		put_option(req, value.p, member_int(json_item(options, i), "n"), is_selected);
-		is_missing &= !is_selected;
+		put_option(req, value.p, member_int(json_item(options, i), "n"), is_chosen);
+		is_missing &= !is_chosen;
 	}
 	if (is_missing)
 		put_option(req, selected, 0, true);

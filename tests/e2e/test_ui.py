@@ -204,6 +204,7 @@ def test_a_revised_output_returns_to_its_reviewer_first_and_at_most_twice(stack,
             "SELECT job_no FROM draftmill.v_review WHERE changes_requested_by IS NOT NULL"))
         page = ana.get("/review?batch=revise")
         assert page.job_no == number and note in page.text
+        assert "Changes since the first draft" in page.text and "<ins>" in page.html
         assert skip_through(ui.person("ben"), "revise", n_decided)[-1] == number
     assert "c" not in page.links
     assert "only twice" in ana.decide(page, "revise", note="Once more.").text
@@ -309,8 +310,7 @@ def test_every_sentence_has_a_japanese_translation(stack):
     words = collections.defaultdict(dict)
     for path in glob.glob(f"{ROOT}/src/ui/translations/*.json"):
         for table, entries in json.loads(read(path.removeprefix(f"{ROOT}/src/ui/"))).items():
-            assert all(words[table].get(key, entry) == entry for key, entry in entries.items()), \
-                f"{path} contradicts another file: {[key for key in entries if words[table].get(key, entries[key]) != entries[key]]}"
+            assert not words[table].keys() & entries, f"{path} repeats an entry of another file"
             words[table].update(entries)
     said = re.findall(r'\btr\(\s*req,\s*"(.*?)",', re.sub(r'"\s+"', "", read("*.c") + read("*/*.c")))
     assert len(said) > 20

@@ -130,7 +130,7 @@ static void put_output(struct ui_request *req, const struct job_view *view,
 static void put_changes(struct ui_request *req, const struct job_view *view)
 {
 	static const char *const kind[] = {
-		[DIFF_KEPT] = "keep", [DIFF_DELETED] = "cut", [DIFF_INSERTED] = "put"};
+		[DIFF_KEPT] = "kept", [DIFF_DELETED] = "deleted", [DIFF_INSERTED] = "inserted"};
 	const struct json *first = request_query(req, SQL(review_first_draft), view->job_no,
 						 member_str(view->row, "draft_no").p);
 	int n;
