@@ -3,6 +3,7 @@
  */
 #include "base/os/file.h"
 
+#include "base/buf.h"
 #include "base/memory.h"
 
 #include <dirent.h>
@@ -13,24 +14,25 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Returns the number of bytes read, or -1 with errno set. @fd starts non-blocking, so that a pipe
- * without a writer reads as empty. EAGAIN means that there is a writer, so we wait for it. */
-static ssize_t read_up_to(int fd, char *to, size_t max)
+/* Reads until the file ends or @text is full, or else returns false with errno set. @fd starts
+ * non-blocking, so that a pipe without a writer reads as empty. EAGAIN means that there is a
+ * writer, so we wait for it. */
+static bool read_into(struct buf *text, int fd)
 {
-	size_t n = 0;
+	char block[BUFSIZ];
 
-	while (n < max) {
-		const ssize_t got = read(fd, to + n, max - n);
+	while (!text->full) {
+		const ssize_t got = read(fd, block, sizeof(block));
 		if (got == 0)
 			break;
 		if (got > 0)
-			n += (size_t)got;
+			buf_put(text, block, (size_t)got);
 		else if (errno == EAGAIN)
 			(void)fcntl(fd, F_SETFL, 0);
 		else if (errno != EINTR)
-			return -1;
+			return false;
 	}
-	return (ssize_t)n;
+	return true;
 }
 
 static bool is_pipe(int fd)
@@ -47,22 +49,21 @@ enum status file_read(struct arena *a, const char *path, struct str *out, struct
 	if (fd < 0)
 		return err_set(err, ST_INVALID, "%s: cannot be opened (%s); fix its path", path,
 			       strerror(errno));
-	char *text = mem_must(malloc(FILE_BYTES_MAX + 1));
-	const ssize_t n = read_up_to(fd, text, FILE_BYTES_MAX + 1);
+	struct buf text = BUF(FILE_BYTES_MAX);
 	enum status status = ST_OK;
-	if (n < 0)
+	if (!read_into(&text, fd))
 		status = err_set(err, ST_INVALID, "%s: cannot be read (%s); fix its path", path,
 				 strerror(errno));
-	else if (n > FILE_BYTES_MAX)
+	else if (text.full)
 		status = err_set(err, ST_INVALID,
 				 "%s: larger than the limit of 1 MiB; check the path", path);
-	else if (n == 0 && is_pipe(fd))
+	else if (text.n == 0 && is_pipe(fd))
 		status = err_set(err, ST_INVALID,
 				 "%s: is a pipe with no writer; use a regular file", path);
 	else
-		*out = arena_str(a, (struct str){text, (size_t)n});
+		*out = arena_str(a, buf_view(&text));
 	(void)close(fd);
-	free(text);
+	buf_release(&text);
 	return status;
 }
 
