@@ -42,8 +42,9 @@ static struct str option_key(struct arena *a, struct str variable)
 struct search {
 	struct arena *a;
 	const struct node *root;
-	struct suggest variable;
-	struct str key; /* absent if no key matches */
+	struct str variable;
+	struct suggest *meant; /* if not NULL, is offered the variable of every key */
+	struct str key;	       /* absent if no key matches */
 	const struct field_row *row;
 };
 
@@ -51,8 +52,9 @@ static void try_key(struct search *s, struct str key, const struct field_row *ro
 {
 	const struct str variable = settings_variable(s->a, key);
 
-	suggest_offer(&s->variable, variable);
-	if (str_eq(variable, s->variable.wanted)) {
+	if (s->meant)
+		suggest_offer(s->meant, variable);
+	if (str_eq(variable, s->variable)) {
 		s->key = key;
 		s->row = row;
 	}
@@ -81,10 +83,23 @@ static void try_row(void *owner, const char *key, const struct field_row *row)
 
 static struct search search_key(struct arena *a, const struct node *root, struct str variable)
 {
-	struct search s = {.a = a, .root = root, .variable = {.wanted = variable}};
+	struct search s = {.a = a, .root = root, .variable = variable};
 
 	field_walk(settings_rows, "", try_row, &s);
 	return s;
+}
+
+static void reject_variable(struct field_reader *r, const struct node *root, struct str variable,
+			    const char *location)
+{
+	struct suggest meant = {.wanted = variable};
+	struct search s = {.a = r->a, .root = root, .variable = variable, .meant = &meant};
+
+	field_walk(settings_rows, "", try_row, &s);
+	if (meant.best.p)
+		diagnostics_add(r->errors, location, "unknown; did you mean %s", meant.best.p);
+	else
+		diagnostics_add(r->errors, location, "unknown; unset it");
 }
 
 /* A value that is overridden must still be valid. Otherwise a password could stay in the file. */
@@ -166,11 +181,8 @@ static void read_environment(struct field_reader *r, struct node *root)
 		if (key.p)
 			set_key(r, root, key, value.p,
 				(struct node_source){.name = location, .is_private = true});
-		else if (found.variable.best.p)
-			diagnostics_add(r->errors, location, "unknown; did you mean %s",
-					found.variable.best.p);
 		else
-			diagnostics_add(r->errors, location, "unknown; unset it");
+			reject_variable(r, root, variable, location);
 	}
 }
 
