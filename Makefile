@@ -16,6 +16,8 @@ CFLAGS     ?= -O2 -g
 PKG_CONFIG ?= pkg-config
 Q          := $(if $(V),,@)
 
+# Searching the built-in rules for each source and header takes seconds.
+MAKEFLAGS += --no-builtin-rules
 ifeq ($(MAKELEVEL),0)
 MAKEFLAGS := -j$(shell nproc) $(MAKEFLAGS)
 endif
