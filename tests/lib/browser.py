@@ -18,6 +18,7 @@ import subprocess
 
 from patience import PATIENCE_S, wait_until
 
+PROGRAM = "chromium-headless-shell"  # has no windows to draw, so it needs far less CPU time
 MODIFIERS = {"Alt": 1, "Ctrl": 2, "Shift": 8}
 KEY_CODES = {"Backspace": 8, "Tab": 9, "Enter": 13, "Escape": 27, "End": 35, "Home": 36}
 GUARD_MS = 550  # the web UI ignores input for this long after a page loads
@@ -29,11 +30,11 @@ class DevToolsError(Exception):
 
 class Browser:
     def __init__(self, folder):
-        assert shutil.which("chromium"), "Chromium is missing; run scripts/install-packages"
+        assert shutil.which(PROGRAM), "Chromium is missing; run scripts/install-packages"
         # Chromium reads commands from fd 3 and responds on fd 4. Its sandbox cannot run as root.
-        command = ["sh", "-c", 'exec chromium "$@" 3<&0 4>&1 >&2', "sh", "--headless",
+        command = ["sh", "-c", 'exec "$@" 3<&0 4>&1 >&2', "sh", PROGRAM,
                    "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-proxy-server",
-                   "--disable-background-networking", "--hide-scrollbars", "--no-startup-window",
+                   "--disable-background-networking", "--hide-scrollbars",
                    "--blink-settings=primaryHoverType=2,availableHoverTypes=2",  # as with a mouse
                    "--remote-debugging-pipe", f"--user-data-dir={folder}/chromium"]
         with open(f"{folder}/chromium.log", "ab") as log:
