@@ -101,7 +101,7 @@ fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(call included
 
 .PHONY: all test test-all test-slow test-kafka test-model test-vendors test-debian check bench \
 	bench-quality coverage demo format install deb test-package clean help lint tools unit \
-	trace property corpus smoke fuzz guided e2e crash kafka vendors debian FORCE
+	trace property corpus smoke fuzz e2e crash kafka vendors debian FORCE
 .DELETE_ON_ERROR:
 
 all: $(BUILD)/draftmill ## build the program, build/draftmill
@@ -111,12 +111,13 @@ test: ## run the quick suite: unit, trace, property, fuzz corpus and main end-to
 	+tests/run
 
 test-all: ## run make test and all the test targets below
-	+scripts/support/run-stages test test-slow test-kafka test-model test-vendors \
-		test-package test-debian
+	scripts/install-packages --all
+	+scripts/support/run-stages test test-kafka test-vendors test-package test-slow test-model \
+		--meanwhile test-debian
 
 test-slow: ## run the remaining end-to-end tests, the crash tests and the fuzzers
 	scripts/install-packages
-	+tests/run guided fuzz e2e crash
+	+tests/run fuzz e2e crash
 
 test-kafka: ## run the tests that need a real Apache Kafka broker
 	scripts/install-packages --all
@@ -128,7 +129,7 @@ test-package: deb ## install and try the package on a fresh system of this Debia
 
 test-debian: ## run make demo, test and test-package on the other Debian release (12 or 13)
 	scripts/install-packages --all
-	timeout --foreground 25m scripts/support/try-other-debian
+	timeout --foreground 45m scripts/support/try-other-debian
 
 test-model: ## test the calls to a real llama.cpp server, with a tiny model
 	scripts/install-packages --test
@@ -198,7 +199,6 @@ unit:     $(UNIT)
 trace:    $(TRACE)
 property: $(PROPERTY)
 corpus fuzz: $(FUZZ)
-guided: # built by scripts/fuzz, with clang
 tools debian: $(TOOLS)
 vendors: $T/draftmill $(TOOLS)
 smoke e2e crash: $(BUILD)/draftmill $T/draftmill $(TOOLS)

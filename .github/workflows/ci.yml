@@ -5,6 +5,8 @@ on:
     branches: [main]
   pull_request:
   workflow_dispatch:
+  schedule:
+    - cron: "17 3 * * 0"
 
 permissions:
   contents: read
@@ -42,3 +44,7 @@ jobs:
 
       - name: Run all checks and tests
         run: .ci/run
+
+      - name: Fuzz with libFuzzer
+        if: github.event_name == 'schedule'
+        run: scripts/fuzz --seconds 60
