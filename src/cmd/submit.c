@@ -153,6 +153,8 @@ static void put_text(const struct json *counts, struct terminal *term)
 		      "{failed}, "
 		      "dead letters {dead_letters}");
 	terminal_fill(term, counts, "; still open {open}\n");
+	if (!json_get(counts, "ready"))
+		return;
 	if (member_int(counts, "ready") || !json_get(counts, "held"))
 		terminal_fill(term, counts, "released outputs: {ready}\n");
 	if (json_get(counts, "held")) {
@@ -205,8 +207,9 @@ static struct str counts_json(struct arena *a, const struct submit_config *confi
 		json_put_int(&o, "dead_letters", counts->n_dead);
 		json_close(&o, '}');
 		json_put_int(&o, "open", counts->n_open);
-		json_put_int(&o, "ready", counts->n_released);
-		if (counts->n_held)
+		if (!counts->is_uncounted)
+			json_put_int(&o, "ready", counts->n_released);
+		if (!counts->is_uncounted && counts->n_held)
 			json_put_int(&o, "held", counts->n_held);
 	}
 	json_close(&o, '}');
@@ -216,7 +219,7 @@ static struct str counts_json(struct arena *a, const struct submit_config *confi
 /* A temporary failure takes precedence over invalid input, so that a scheduler retries. */
 static int exit_status_of(const struct submit_counts *counts)
 {
-	if (counts->n_undelivered || counts->n_unread)
+	if (counts->n_undelivered || counts->n_unread || counts->is_uncounted)
 		return EXIT_TEMPORARY;
 	if (counts->n_open)
 		return counts->is_paused ? EXIT_PAUSED : EXIT_TEMPORARY;
@@ -287,6 +290,10 @@ static int submit_and_print(struct invocation *cmd, const struct submit_config *
 		return command_fail(cmd, status == ST_INVALID ? EXIT_CONFIG : EXIT_TEMPORARY,
 				    err.text);
 	if (config->is_dry_run && !command_value(cmd, "json")) {
+		if (exit_status_of(&counts) == EXIT_TEMPORARY)
+			return command_fail(cmd, EXIT_TEMPORARY,
+					    "no estimate, because some rows could not be checked; "
+					    "run this command again");
 		plan_print_forecast(&counts.forecast, stdout);
 		if (counts.forecast.is_held)
 			puts("hold: outputs would be held until `draftmill batch release`");

@@ -86,6 +86,7 @@ struct submit_counts {
 	int64_t n_dead, n_outcome[N_OUTCOMES];
 	int64_t n_canceled;	    /* failed jobs whose batch was canceled */
 	int64_t n_released, n_held; /* outputs, including those that a reviewer approved */
+	bool is_uncounted;	    /* those two are unknown, because a query failed */
 	bool is_paused;		    /* all open jobs belong to paused batches */
 };
 

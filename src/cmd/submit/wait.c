@@ -187,7 +187,9 @@ static void count_outputs(struct submit *s)
 			pg_query(s->pg, SQL(submit_count_outputs), &param, 1, &rows, &err) == ST_OK;
 		buf_release(&keys);
 		if (!is_answered) {
-			submit_log(s, NULL, "cannot count the outputs", err.text);
+			s->counts->is_uncounted = true;
+			submit_log(s, NULL, "cannot count the outputs; run this command again",
+				   err.text);
 			return;
 		}
 		s->counts->n_released += pg_int(rows, 0, 0);
