@@ -215,7 +215,7 @@ static enum status choose_profile(struct tryout *tryout, const char *arm, struct
 	return ST_OK;
 }
 
-static int open_and_try(struct invocation *cmd, struct tryout *tryout, const char *out_path)
+static int open_and_try(struct tryout *tryout, const char *out_path)
 {
 	if (strcmp(tryout->file_name, "-") == 0) {
 		tryout->file_name = "stdin";
@@ -231,9 +231,10 @@ static int open_and_try(struct invocation *cmd, struct tryout *tryout, const cha
 	}
 
 	const int exit_status = try_jobs(tryout);
-	if (!results_close(&tryout->results))
-		return command_fail(cmd, EXIT_IO, "--out: could not write the whole file");
-	return exit_status;
+	if (results_close(&tryout->results) || exit_status == EXIT_IO)
+		return exit_status;
+	terminal_error(NULL, 0, out_path, strerror(errno));
+	return EXIT_IO;
 }
 
 static int run(struct invocation *cmd)
@@ -249,7 +250,7 @@ static int run(struct invocation *cmd)
 	tryout.profiles = cmd->profiles;
 	if (choose_profile(&tryout, command_value(cmd, "arm"), &err) != ST_OK)
 		return command_fail(cmd, EXIT_USAGE, err.text);
-	return open_and_try(cmd, &tryout, command_value(cmd, "out"));
+	return open_and_try(&tryout, command_value(cmd, "out"));
 }
 
 static const struct option options[] = {

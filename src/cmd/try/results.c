@@ -5,6 +5,7 @@
 
 #include "ui/export.h"
 
+#include <errno.h>
 #include <strings.h>
 #include <unistd.h>
 
@@ -23,11 +24,14 @@ bool results_open(struct results *results, const char *path)
 }
 
 /* The file is truncated at the first result, so a run that fails early leaves it intact. */
-static void write_event(FILE *file, struct str event)
+static bool write_event(FILE *file, struct str event)
 {
 	if (ftello(file) == 0)
 		(void)!ftruncate(fileno(file), 0);
-	fprintf(file, "%.*s\n", STR_ARG(event));
+	if (fprintf(file, "%.*s\n", STR_ARG(event)) >= 0 && fflush(file) == 0)
+		return true;
+	terminal_error(NULL, 0, "--out: the output is incomplete", strerror(errno));
+	return false;
 }
 
 /* As in `export`, a row has text only if the output is released. */
@@ -74,14 +78,12 @@ bool results_add(struct results *results, const struct step_rows *last, const st
 	}
 	for (int i = 0; results->file && i < last->n_event; i++)
 		if (str_is(last->event[i].kind, "outcome"))
-			write_event(results->file, last->event[i].payload);
+			return write_event(results->file, last->event[i].payload);
 	return true;
 }
 
 bool results_close(struct results *results)
 {
-	const bool has_failed = ferror(results->file);
-
 	export_free(results->export);
-	return fclose(results->file) == 0 && !has_failed;
+	return fclose(results->file) == 0;
 }

@@ -43,7 +43,7 @@ void try_print_step(struct terminal *, const struct step_rows *, const struct lo
 bool results_open(struct results *, const char *path);
 /* Saves a job that has ended. On failure, it prints the error and returns false. */
 bool results_add(struct results *, const struct step_rows *last, const struct history *);
-/* Returns whether the whole file was written. */
+/* Sets errno on failure. */
 bool results_close(struct results *);
 
 #endif
