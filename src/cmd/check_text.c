@@ -125,7 +125,7 @@ static enum status read_text(const char *name, struct buf *text, struct err *err
 		return err_set(err, ST_INVALID, "cannot be opened (%s); check the path",
 			       strerror(errno));
 	struct decode *decode = decode_new(file, "UTF-8");
-	while ((status = decode_next(decode, &piece, err)) == ST_OK && piece.n > 0)
+	while (!text->full && (status = decode_next(decode, &piece, err)) == ST_OK && piece.n > 0)
 		buf_str(text, piece);
 	decode_free(decode);
 	if (!is_stdin)
