@@ -26,7 +26,7 @@ struct consumer;
 
 struct consumer_config {
 	const char *brokers, *group;
-	const char *const *topic; /* in priority order */
+	const char *const *topic; /* each once, in priority order */
 	int n_topic;
 	/* The last so many topics had other readers first, so what the broker deleted before a
 	 * partition's first record was read is no loss. */

@@ -381,21 +381,6 @@ static enum status open_reader(struct consumer *c, const struct consumer_config 
 	return ST_OK;
 }
 
-static enum status set_topics(struct consumer *c, const struct consumer_config *config,
-			      struct err *err)
-{
-	c->topics = rd_kafka_topic_partition_list_new(config->n_topic);
-	for (int i = 0; i < config->n_topic; i++) {
-		if (rd_kafka_topic_partition_list_find(c->topics, config->topic[i],
-						       RD_KAFKA_PARTITION_UA))
-			return err_set(err, ST_INVALID, "kafka: topic %s is listed twice",
-				       config->topic[i]);
-		rd_kafka_topic_partition_list_add(c->topics, config->topic[i],
-						  RD_KAFKA_PARTITION_UA);
-	}
-	return ST_OK;
-}
-
 enum status consumer_open(struct reactor *r, const struct consumer_config *config,
 			  const struct consumer_events *events, void *owner, struct consumer **out,
 			  struct err *err)
@@ -408,10 +393,13 @@ enum status consumer_open(struct reactor *r, const struct consumer_config *confi
 	c->reading = rd_kafka_topic_partition_list_new(0);
 	c->unread = rd_kafka_topic_partition_list_new(0);
 	wakeup_open(&c->wakeup, r, on_wakeup, c);
-	enum status status = set_topics(c, config, err);
+	c->topics = rd_kafka_topic_partition_list_new(config->n_topic);
+	for (int i = 0; i < config->n_topic; i++)
+		rd_kafka_topic_partition_list_add(c->topics, config->topic[i],
+						  RD_KAFKA_PARTITION_UA);
 
-	if (status == ST_OK)
-		status = open_member(c, r, config, err);
+	enum status status = open_member(c, r, config, err);
+
 	if (status == ST_OK)
 		status = open_reader(c, config, err);
 	if (status != ST_OK) {
