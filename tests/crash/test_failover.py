@@ -6,12 +6,14 @@ import json
 import os
 import signal
 import subprocess
+import time
 
 import pytest
 import verify
 from crashes import assert_consistent, crash_stack, end, ready, wait_all_ended
-from jobs import ends, events, job, send
-from stack import HELD_MS, ROOT, wait_until
+from jobs import count, ends, events, job, send
+from patience import avoid_midnight
+from stack import HELD_MS, ROOT, replace_in, wait_until
 
 WAL_FUNCTIONS = "wal|xlog|lsn|pg_control_"
 TEMPORARY = 75
@@ -370,6 +372,23 @@ def test_a_restore_on_the_same_timeline(stack, evidence):
     worker = replace_worker(stack, worker)
     assert paused(stack) == {"may": "lost_commits"}
     assert evidence in events(worker, "commits_lost")[0]["reason"]
+
+
+def test_a_mapped_topic_is_evidence_of_a_restore_and_its_batch_pauses(stack):
+    avoid_midnight()
+    replace_in(stack.config, "\nkafka:\n", "\nkafka:\n  mappings:\n    own: {topic: events, profile: security-finding, id: /id, "
+                                           "variables: {rule: /rule, location: /at}}\n")
+    stack.produce("events", "before")
+    (worker,) = ready(stack.start_worker())
+    wait_until(lambda: count(stack, "dead_letter") == 1)
+    backup = Copy(stack, "backup")
+    stack.produce("events", "after")
+    wait_until(lambda: count(stack, "dead_letter") == 2)
+    end(worker)
+    restore(stack, backup)
+    worker = replace_worker(stack, worker)
+    assert paused(stack) == {f"own-{time.strftime('%F', time.gmtime())}": "lost_commits"}
+    assert "Kafka" in events(worker, "commits_lost")[0]["reason"]
 
 
 def test_a_dump_is_restored(stack):

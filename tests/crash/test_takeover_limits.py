@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 from crashes import crash_stack, end, jobs_of, wait_all_ended
-from jobs import ends, events, send
+from jobs import ends, events, job, number_of, send
 from stack import HELD_MS, ROOT, wait_until
 
 
@@ -82,6 +82,34 @@ def test_a_job_whose_model_has_no_successor_is_escalated(stack, tmp_path):
     assert set(ends(stack).values()) == {("escalated", "diverged")}
     (told,) = events(worker, "job_diverged")
     assert "drafting" in told["reason"]
+
+
+DAMAGE = {  # a part of the logged reason, and its cause
+    "cannot read the stored job": "job SET payload = 'no JSON'",
+    "unknown input": "step SET input = 'unheard of'",
+    "its models cannot be read": "step SET models = '[4]'",
+    "matches no open call": "step SET input = 'resumed'",
+}
+
+
+def test_a_job_whose_rows_are_damaged_is_escalated_alone(stack):
+    worker, batch = start(stack), [job(f"damaged-{i}") for i in range(len(DAMAGE))] + [job("intact")]
+    stack.model.control(latency_ms=HELD_MS)
+    send(stack, *batch)
+    wait_until(lambda: stack.model.stats()["roles"]["generator"] == len(batch))
+    worker.kill()
+    for one, change in zip(batch, DAMAGE.values()):
+        stack.sql(f"SET session_replication_role = replica; UPDATE draftmill.{change} WHERE job_no = %s", [number_of(stack, one["id"])])
+    stack.bury(worker)
+    stack.model.control(latency_ms=20)
+    worker = start(stack)
+    wait_all_ended(stack, batch)
+    end(worker)
+    assert set(ends(stack, "damaged").values()) == {("escalated", "diverged")}
+    assert ends(stack)["intact"] == ("passed", "no_issues")
+    reasons = {int(line["job_no"]): line["reason"] for line in events(worker, "job_diverged")}
+    for one, reason in zip(batch, DAMAGE):
+        assert reason in reasons[number_of(stack, one["id"])], reasons
 
 
 def test_a_job_waits_for_a_key_that_only_its_old_profile_needs(stack, tmp_path):

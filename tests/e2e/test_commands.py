@@ -1,10 +1,12 @@
 """The commands, run the way a user runs them."""
 import datetime
 import http.server
+import itertools
 import json
 import os
 import pathlib
 import re
+import resource
 import shutil
 import signal
 import subprocess
@@ -132,6 +134,42 @@ def test_a_misspelled_word_gets_a_suggestion(alone, words, hint):
     assert done.returncode in (64, 78) and hint in done.stderr and not done.stdout
 
 
+SUBMIT = "submit --profile customer-letter"
+ONE_JOB = "config/examples/invoice-overdue.json"
+
+
+@pytest.mark.parametrize("line, status, message", [
+    ("show --json=yes x", 64, "--json: takes no value"),
+    ("help setings", 64, "settings"),
+    ("try --first 0 jobs.csv", 64, "--first: expected 1 to"),
+    ("try --mapping m --profile p", 64, "--profile: the mapping names it"),
+    ("try /none/job.json", 65, "/none/job.json: No such file"),
+    (f"try --out /none/out.csv {ONE_JOB}", 74, "/none/out.csv: No such file"),
+    (f"{SUBMIT} --literal NA -", 64, "--literal: expected NAME=VALUE"),
+    (f"{SUBMIT} --changed keep -", 64, "--changed: expected skip or rewrite"),
+    (f"{SUBMIT} --budget 5 -", 64, "--budget requires --batch"),
+    (f"{SUBMIT} --timeout 5 -", 64, "--timeout requires --wait"),
+    (f"{SUBMIT} --preview -", 64, "--preview requires --dry-run"),
+    ("eval --profile p", 64, "--baseline is required"),
+    ("judge --sample 0", 64, "--sample: expected an integer"),
+    ("erase --job 1 --timeout 1h", 64, "--timeout: expected 0 to 86400 seconds"),
+    ("prune --drop-before 2026-13", 64, "--drop-before: expected YYYY-MM"),
+    ("prune --drop-before 2999-01", 64, "only months that are over"),
+    ("profile retire abc", 64, "expected at least 7 hex digits"),
+    ("ui --listen 127.0.0.1:0 --socket s", 78, "either --listen or --socket"),
+    ("ui --secret-file /none/secret", 78, "/none/secret"),
+    ("check text --checks README.md README.md", 64, "README.md: "),
+])
+def test_a_wrong_command_line_names_the_mistake(alone, line, status, message):
+    done = alone.draftmill(*line.split(), input="", check=False)
+    assert (done.returncode, done.stdout) == (status, "") and message in done.stderr, done.stderr
+
+
+def test_check_text_stops_reading_at_its_limit(alone):
+    done = alone.draftmill("check", "text", *PROFILE, "/dev/zero", check=False)
+    assert done.returncode == 65 and "check it in parts" in done.stderr
+
+
 # --- check config
 
 
@@ -201,6 +239,12 @@ def test_a_profile_that_is_not_read_is_noted(alone, config):
     (config / "profiles/proofread.yaml").rename(config / "profiles/proofread.yml")
     done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"))
     assert f"note: {config}/profiles/proofread.yml: this file is ignored; rename it to end in .yaml" in done.stdout
+
+
+def test_a_critic_that_is_also_the_refiner_is_noted(alone, config):
+    spoil(config, "profiles/customer-letter.yaml", "critic: critiquing", "critic: critiquing\n  refiner: critiquing")
+    done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"))
+    assert "customer-letter: models.refiner: the critic would review its own edits" in done.stdout
 
 
 def test_all_errors_are_reported_together(alone, config):
@@ -275,6 +319,12 @@ def test_submit_reports_usage_errors(run):
     assert "customer-emial" in run("submit", "--profile", "customer-emial", "-", input="", status=64).stderr
     assert "/none/at/all" in run("submit", *PROFILE, "/none/at/all", status=64).stderr
     assert counts(run("submit", *PROFILE, "-", input="")) == [0, 0, 0, 0]
+
+
+def test_a_budget_rejects_an_event_of_another_batch(run):
+    event = {"specversion": "1.0", "id": "other", "source": "crm", "type": "job", "data": job("other", batch="june")}
+    done = run("submit", *PROFILE, "--batch", "may", "--budget", "5", "--dry-run", "-", input=lines(event), status=65)
+    assert ":1: conflict: --budget would not cover this event" in done.stderr
 
 
 def test_closed_standard_streams_are_harmless(stack):
@@ -388,6 +438,15 @@ def test_try_of_a_csv_is_a_pilot_of_its_first_rows(only_model, tmp_path):
     assert [f"Dear Baker {n}," in event["text"] for n, event in enumerate(kept)] == [True] * 3
 
 
+@pytest.mark.parametrize("name", ["out.csv", "out.jsonl"])
+def test_try_stops_at_the_first_result_that_it_cannot_save(only_model, tmp_path, name):
+    (tmp_path / name).symlink_to("/dev/full")
+    done = only_model.draftmill("try", *PROFILE, "--format", "jsonl", "--out", str(tmp_path / name),
+                                input=lines(bare("t-6"), bare("t-7")), check=False)
+    assert done.returncode == 74 and "--- line 2" not in done.stdout
+    assert done.stderr == "--out: the output is incomplete: No space left on device\n"
+
+
 def test_try_continues_after_an_invalid_row(only_model, tmp_path):
     path = tmp_path / "emails.csv"
     path.write_text("task,customer,plan,reference\na,b\nTell.,Baker,,R-1\nTell.,Baker,Team,R-2\n")
@@ -480,3 +539,83 @@ def test_read_only_commands_need_only_read_access(run, stack, shown):
     reader = stack.conninfo_of("draftmill_reader")
     for words in (["show", "r-tone"], ["report"]):
         assert run(*words, "--database.conninfo", reader, env={"OPENAI_API_KEY": ""}).stdout
+
+
+# --- failures that need a database
+
+
+@pytest.mark.parametrize("line, status, message", [
+    ("profile list none", 65, "no version has this profile name"),
+    ("export --until noon", 64, "--until: expected yesterday"),
+    ("eval --baseline shown --profile payment-reminder", 65, "--profile: no job is left to run"),
+    ("judge --batch none", 65, "--batch: no batch has this name"),
+    ("prune --retention_days 9", 78, "set user=draftmill_privacy"),
+])
+def test_a_request_that_cannot_be_met_says_why(run, shown, line, status, message):
+    assert message in run(line, status=status).stderr
+
+
+@pytest.mark.parametrize("line, status, message", [
+    (f"{SUBMIT} -", 75, "nothing was sent: /tmp has no space"),
+    ("export", 74, "cannot write the rows to a temporary file in /tmp"),
+])
+def test_a_full_temporary_directory_is_an_error(stack, shown, line, status, message):
+    def allow_no_files():
+        signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
+        resource.setrlimit(resource.RLIMIT_FSIZE, (0, 0))
+
+    done = subprocess.run([DRAFTMILL, *line.split()], input=lines(bare("no-space")), env=stack.environment(), cwd=ROOT,
+                          capture_output=True, text=True, preexec_fn=allow_no_files)
+    assert (done.returncode, done.stdout) == (status, "") and message in done.stderr, done.stderr
+
+
+@pytest.fixture(scope="module")
+def proxy(stack, shown):
+    """Only a command that asks for it connects through it. The batch `cut` is on hold."""
+    stack.sql("SELECT draftmill.hold_batch('cut', 'Maya')")
+    settings = dict(stack.settings)
+    stack.start_proxy(app="draftmill")
+    stack.settings = settings
+    return stack.proxy
+
+
+@pytest.mark.parametrize("role, line", [
+    ("operator", f"{SUBMIT} --batch cut --budget 5 --hold --dry-run -"),
+    ("operator", f"{SUBMIT} --batch shown --source crm --wait -"),
+    ("operator", "show r-tone"),
+    ("operator", "export --batch shown --since-last cut"),
+    ("operator", "batch release cut"),
+    ("operator", "withdraw r-minor"),
+    ("privacy", "prune --drop-before 2020-01"),
+])
+def test_a_lost_connection_is_reported_at_any_statement(stack, proxy, role, line):
+    """A command may also reconnect, but then it must print what an undisturbed one does."""
+    recovered = []
+    for n in itertools.count(1, 8 if line.startswith("show") else 1):  # It runs 40 similar ones.
+        proxy.arm("cut", "before_sync", n)
+        done = stack.draftmill(*line.split(), "--database.conninfo", stack.conninfo_of(f"draftmill_{role}", through_proxy=True),
+                               input=lines(bare("r-tone", "tone", tags=["t"])), check=False)
+        proxy.arm("none")
+        if not proxy.has_fired():
+            break
+        proxy.wait_fired()
+        if done.returncode == 0:
+            recovered.append(done.stdout)
+        else:
+            assert done.returncode in (69, 75) and "lost the connection to PostgreSQL" in done.stderr, (n, done.stderr)
+            assert "cost: at most" not in done.stdout
+        assert "Sanitizer" not in done.stderr
+    assert n > 1 and done.returncode == 0, done.stderr
+    assert set(recovered) <= {done.stdout}
+
+
+def test_rerun_gives_up_when_no_worker_reads_the_backlog(run, stack, shown):
+    stack.produce("draftmill.jobs", json.dumps(job("unread")))
+    done = run("rerun --batch shown", env={"TEST_SPEEDUP": "100"}, status=75)
+    assert "no worker is consuming the job topics; start one" in done.stderr
+
+
+@pytest.mark.parametrize("line", ["verify", "erase --job 1", "ui --listen 127.0.0.1:0"])
+def test_an_unreachable_database_is_reported(only_model, line):
+    done = only_model.draftmill(*line.split(), check=False)
+    assert (done.returncode, done.stdout) == (69, "") and "Connection refused" in done.stderr, done.stderr

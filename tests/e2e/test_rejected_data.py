@@ -34,3 +34,12 @@ def test_intake_waits_for_events_that_the_broker_does_not_accept(stack):
     drain(stack, env=in_flight)
     assert len(ends(stack, "late-")) == len(batch)
     verify.everything(stack, lost=True)
+
+
+def test_a_dead_letter_whose_key_is_too_large_is_sent_without_it(stack):
+    stack.produce("draftmill.jobs", "no job", key=b"k" * 30_000, headers=[("trace", b"t")])
+    drain(stack, env={"DRAFTMILL_KAFKA_OPTIONS_MESSAGE_MAX_BYTES": "20000"})
+    (record,) = stack.consume("draftmill.jobs.dlq")
+    headers = dict(record.headers)
+    assert (record.key, record.value, headers["reason"]) == (None, None, b"not_json") and "trace" not in headers
+    assert stack.sql("SELECT length(key), length(value) FROM draftmill.dead_letter") == [(30_000, 6)]

@@ -58,11 +58,19 @@ def status_of(address, *headers):
     ("draftmill_reviewer", ["--name-header", "X-User"], "--secret-file"),
     ("draftmill_reviewer", ["--secret-file", "/etc/passwd"], "chmod"),
     ("draftmill_reviewer", ["--as", " "], "expected a name"),
+    ("draftmill_reviewer", ["--as", "ana", "--origin", "https://ui.example/"], "--origin: expected a URL"),
 ])
 def test_an_unsafe_setup_does_not_start(stack, role, words, advice):
     done = stack.draftmill("ui", "--database.conninfo", stack.conninfo_of(role), *words,
                            check=False)
     assert done.returncode == 78 and advice in done.stderr
+
+
+def test_a_short_secret_does_not_start(stack, tmp_path):
+    (secret := tmp_path / "secret").touch(0o600)
+    secret.write_text("short\n")
+    done = stack.draftmill("ui", "--secret-file", str(secret), check=False)
+    assert done.returncode == 78 and "openssl rand" in done.stderr
 
 
 def test_a_name_counts_only_with_the_secret(ui):
@@ -83,6 +91,8 @@ def test_every_post_needs_our_origin_and_the_persons_token(ui, path):
     for origin in (None, "null", "http://evil.example", f"{ui.url}.evil.example",
                    "http://127.0.0.1"):
         assert "another address" in ana.post(path, page, {"Origin": origin}, verdict="reject").text
+    for relation in ("cross-site", "same-site"):
+        assert "another address" in ana.post(path, page, {"Sec-Fetch-Site": relation}, verdict="reject").text
     for token in ("", "0" * 64, ui.person("ben").get("/review").form["token"]):
         answer = ana.post(path, page, token=token, verdict="reject", note="my words")
         assert answer.status == 403 and "too old" in answer.text and "my words" in answer.text
@@ -107,8 +117,11 @@ def test_a_ui_for_one_person_serves_nobody_else(stack):
         boss = own.person("boss")
         assert ">ana<" in boss.get("/review").html
         for headers in ({"Host": "evil.example"}, {"Host": "127.0.0.1.evil.example"},
-                        {"X-Forwarded-For": "192.0.2.1"}):
+                        {"Host": "localhost:1.evil.example"}, {"X-Forwarded-For": "192.0.2.1"}):
             assert boss.get("/review", headers).status == 403
+        assert boss.get("/review", {"Host": "[::1]:8640"}).status == 200
+        secure = {"Origin": own.url.replace("http", "https")}
+        assert "another address" in boss.post("/check", boss.get("/review"), secure).text
         ask = (f"import http.client as h; c = h.HTTPConnection('127.0.0.1', {own.port}); "
                "c.request('GET', '/'); print(c.getresponse().read())")
         become = ["sudo", "-n"] if os.geteuid() else []
@@ -152,6 +165,10 @@ def test_broken_requests_are_refused_without_an_error(stack, ui):
         assert ana.get("/review", {"Accept-Language": language}).status == 200
     for form in ("a=1&a=2", "&".join(map(str, range(99)))):
         assert ana.request("POST", "/decide", form).status == 400
+    olga = ui.person("olga")
+    token = {"token": olga.get("/review").form["token"]}
+    for path in ("/withdraw", "/rerun", "/evaluate"):
+        assert olga.request("POST", path, urllib.parse.urlencode(token)).status == 400
     assert ana.request("POST", "/decide", None, {"Content-Length": 9 << 20}).status == 413
     with pytest.raises(ConnectionError):
         ana.request("POST", "/decide", iter([b"x" * (1 << 20)] * 20))
@@ -174,6 +191,8 @@ def test_without_the_database_the_text_is_kept_and_the_same_form_works_later(sta
     stack.stop_pg("fast")
     answer = ana.decide(page, "edit", body=BODY)
     assert answer.status == 503 and BODY in answer.html and "PostgreSQL" not in answer.html
+    answer = ana.get("/review?batch=a%22b")
+    assert answer.status == 503 and 'href="?batch=a%22b"' in answer.html
     stack.start_pg()
     assert ana.decide(page, "edit", body=BODY).status == 303
     assert decisions(stack, page.job_no) == [("edit",)]

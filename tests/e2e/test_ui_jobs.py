@@ -215,3 +215,10 @@ def test_a_download_that_fails_midway_is_broken(stack, olga, planted):
         with pytest.raises(http.client.IncompleteRead) as broken:
             olga.get("/jobs.csv?batch=large&status=released")
         assert broken.value.partial.endswith(b"This file is incomplete. Download it again.\r\n")
+
+
+def test_a_download_that_cannot_start_gets_the_error_page(stack, olga, planted):
+    stack.sql("DROP FUNCTION draftmill.output_is_intact")
+    for _ in range(5):  # as above
+        page = olga.get("/jobs.csv?batch=large&status=released")
+        assert page.status == 503 and "Too many downloads" not in page.text

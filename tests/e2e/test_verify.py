@@ -166,6 +166,21 @@ def test_a_reopened_review_is_detected_against_the_topic(stack):
 def test_a_result_that_never_reached_the_topic(stack):
     stack.produce("other.results", "no event")
     assert named(stack, "--results", "--kafka.topic_prefix=other.", "victim") == {("victim", None, "outbox_sent")}
+    errors = run(stack, "--results", "--kafka.topic_prefix=other.", status=1)["errors"]
+    assert "at offset 0 of other.results is not a job event" in json.dumps(errors)
+
+
+def test_a_changed_event_is_detected_against_the_topic(stack):
+    with tampered(stack, f"UPDATE outbox SET payload = payload || ' ' WHERE job_no = {VICTIM}"):
+        assert "differs from the one on the topic" in json.dumps(run(stack, "--results", "victim", status=1))
+
+
+def test_errors_are_listed_even_if_the_invariants_cannot_be_checked(stack):
+    with tampered(stack, "INSERT INTO profile (profile_sha, name, body) VALUES (sha256('no JSON'), 'forged', 'no JSON'); "
+                         "UPDATE draft SET body = 'Free.'"):
+        result = run(stack, status=1)
+        assert "draft" in {error["table"] for error in result["errors"]}
+        assert "the invariants could not be checked" in json.dumps(result)
 
 
 @pytest.mark.parametrize("change", ["draft SET body = 'Free.', from_draft_no = 9", "job SET payload = 'no JSON'"])

@@ -13,6 +13,7 @@
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "database.h"
+#include "db/fleet/private.h"
 #include "fleet_fixture.h"
 #include "relay.h"
 
@@ -99,6 +100,23 @@ static void test_numbers_rise_and_never_repeat(void **state)
 	qsort(number, (size_t)n, sizeof *number, by_value);
 	for (int i = 1; i < n; i++)
 		assert_true(number[i - 1] < number[i]);
+}
+
+static bool has_new_numbers(struct fixture *w)
+{
+	return fleet_n_numbers(w->worker[0].fleet) == 8192;
+}
+
+/* Old numbers would put new jobs into a month that may have been dropped. */
+static void test_unused_numbers_are_replaced_daily(void **state)
+{
+	struct fixture *w = *state;
+	start(w, 1);
+	const int64_t old = fleet_number(w->worker[0].fleet);
+	assert_false(has_new_numbers(w));
+	w->worker[0].fleet->months_mono_ms = 0; /* a day has passed */
+	assert_true(happens(w, has_new_numbers));
+	assert_true(fleet_number(w->worker[0].fleet) >= old + 8192);
 }
 
 static bool is_fenced(struct fixture *w)
@@ -362,6 +380,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		FLEET_TEST(test_workers_register_and_see_each_other),
 		FLEET_TEST(test_numbers_rise_and_never_repeat),
+		FLEET_TEST(test_unused_numbers_are_replaced_daily),
 		FLEET_TEST(test_a_worker_marked_dead_is_fenced),
 		FLEET_TEST(test_another_timeline_fences),
 		FLEET_TEST(test_one_fleet_has_one_set_of_topics),

@@ -174,6 +174,10 @@ static void a_record_over_the_limit_is_refused_at_once(void **state)
 				       (struct str){big, BYTES}, NULL, 0, NULL, &err),
 			 ST_INVALID);
 	assert_non_null(strstr(err.text, "message.max.bytes"));
+	assert_int_equal(producer_send(w->producer, (struct str){big, 300}, STR_OF("k"),
+				       STR_OF("v"), NULL, 0, NULL, &err),
+			 ST_INVALID);
+	assert_non_null(strstr(err.text, "a topic name of 300 bytes is too long"));
 	assert_int_equal(producer_queued(w->producer), 0);
 	free(big);
 }

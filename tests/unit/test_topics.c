@@ -61,6 +61,9 @@ static void a_missing_topic_or_right_comes_with_its_command(void **state)
 	assert_true(topics_error(&s, need, TOPIC_MISSING, &err));
 	assert_string_equal(err.text,
 			    "topic t.urgent does not exist; run `draftmill topics --create`");
+	assert_true(topics_error(&s, &(struct topic_need){.name = "own", .is_mapped = true},
+				 TOPIC_MISSING, &err));
+	assert_non_null(strstr(err.text, "own does not exist; check its name in kafka.mappings"));
 	assert_true(topics_error(&s, &need[2], TOPIC_DENIED, &err));
 	assert_non_null(strstr(
 		err.text, "`kafka-acls --bootstrap-server b:1 --add --allow-principal User:NAME "
