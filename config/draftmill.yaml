@@ -48,7 +48,8 @@ worker:
   # Maximum time to wait for calls in flight after SIGTERM. Type: integer (0 to 86400000 ms).
   # Default: `30000`.
   drain_timeout_ms: 30000
-  # Private directory for crash notes. Type: path. Default: `~/.local/state/draftmill`.
+  # Private directory in which a worker records the job that it was running when it crashed. Type:
+  # path. Default: `~/.local/state/draftmill`.
   state_dir: ~/.local/state/draftmill
 
 # Spending limits.
@@ -57,7 +58,7 @@ spend:
   # USD). Default: `100`.
   daily_cap_usd: 100
 
-# Age at which `draftmill prune` erases a job's texts and variables. Nothing is erased unless you
+# Age at which `draftmill prune` erases a job's drafts and variables. Nothing is erased unless you
 # run that command. Type: integer (0 to 36500 days).
 #retention_days:
 
@@ -130,8 +131,9 @@ judge:
 #     API format of requests and responses. Type: string (one of: openai, gemini, anthropic).
 #     Default: `openai`.
 # models.NAME.tokens_per_kb
-#     Upper estimate of input tokens per 1,000 bytes, used to reserve budget before a call. Type:
-#     integer (1 to 100000 tokens). Default: `600`.
+#     Upper estimate of input tokens per 1,000 bytes, used to fit a call into the job's limits.
+#     Batch and daily budgets reserve at least one token per byte. Type: integer (1 to 100000
+#     tokens). Default: `600`.
 # models.NAME.max_output_tokens
 #     Maximum number of tokens that the model can generate per response, including reasoning. Type:
 #     integer (1 to 1000000000 tokens). Default: `16384`.

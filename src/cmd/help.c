@@ -320,8 +320,7 @@ static int put_table(struct invocation *cmd)
 	if (!table->name)
 		return command_fail(cmd, EXIT_USAGE, cmd->command->operands);
 	if (command_value(cmd, "markdown")) {
-		printf("| key | %s | value | default |\n|---|---|---|---|\n",
-		       table->rows ? "what it does" : "passes when");
+		puts("| key | description | value | default |\n|---|---|---|---|");
 		walk(table, put_markdown_row, cmd->a);
 	} else {
 		puts(table->title);

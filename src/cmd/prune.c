@@ -120,10 +120,10 @@ static void put_text(const struct json *result, struct terminal *term)
 
 	if (member_int(result, "n_jobs") + member_int(result, "n_dead_letters") > 0)
 		terminal_fill(term, result,
-			      "Erased the texts and variables of *{n_jobs#job}*"
+			      "Erased the drafts and variables of *{n_jobs#job}*"
 			      "[ and {n_dead_letters#dead letter}].\n");
 	else if (json_size(months) + member_int(result, "n_kept") == 0)
-		terminal_printf(term, "Nothing is old enough to prune.\n");
+		terminal_printf(term, "Nothing was pruned.\n");
 	terminal_fill(term, result,
 		      "[Kept {n_kept#old job}: open, held, under review or recently released.\n]");
 	terminal_fill_each(term, months, "Dropped *{month}*: {n_jobs#job}[, {megabytes,} MB].\n");
@@ -194,7 +194,7 @@ static const struct option options[] = {
 const struct command prune_command = {
 	.name = "prune",
 	.usage = "[--drop-before YYYY-MM] [--json]",
-	.summary = "Erase texts older than retention_days, and drop old months",
+	.summary = "Erase job data older than retention_days, and drop old months",
 	.option = options,
 	.run = run,
 	.notes = "Log in as draftmill_privacy. Jobs that are open, held or under review are kept,\n"

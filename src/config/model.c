@@ -55,7 +55,8 @@ const struct field_row model_rows[] = {
 	{"api", &as_api, "API format of requests and responses.",
 	 MODEL(api), .fallback = "openai"},
 	{"tokens_per_kb", &as_integer,
-	 "Upper estimate of input tokens per 1,000 bytes, used to reserve budget before a call.",
+	 "Upper estimate of input tokens per 1,000 bytes, used to fit a call into the job's "
+	 "limits. Batch and daily budgets reserve at least one token per byte.",
 	 MODEL(tokens_per_kb), .fallback = "600", RANGE(1, 100000), .unit = "tokens"},
 	{"max_output_tokens", &as_integer,
 	 "Maximum number of tokens that the model can generate per response, including reasoning.",

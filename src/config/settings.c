@@ -70,7 +70,8 @@ static const struct field_row worker_rows[] = {
 	 SETTING(lease_timeout_ms), .fallback = "10000", RANGE(1000, 600000), .unit = "ms"},
 	{"drain_timeout_ms", &as_integer, "Maximum time to wait for calls in flight after SIGTERM.",
 	 SETTING(drain_timeout_ms), .fallback = "30000", RANGE(0, DAY_MS), .unit = "ms"},
-	{"state_dir", &as_path, "Private directory for crash notes.",
+	{"state_dir", &as_path, "Private directory in which a worker records the job that it was running "
+	 "when it crashed.",
 	 SETTING(state_dir), .fallback = "~/.local/state/draftmill"},
 	{0},
 };
@@ -175,7 +176,7 @@ const struct field_row settings_rows[] = {
 	{"spend", &as_map, "Spending limits.",
 	 .rows = spend_rows},
 	{"retention_days", &as_integer,
-	 "Age at which `draftmill prune` erases a job's texts and variables. Nothing is erased "
+	 "Age at which `draftmill prune` erases a job's drafts and variables. Nothing is erased "
 	 "unless you run that command.",
 	 SETTING(retention_days), RANGE(0, 36500), .unit = "days"},
 	{"reviews", &as_map, "Human reviews.",

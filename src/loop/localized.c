@@ -72,7 +72,7 @@ static struct node *write_localized(struct arena *a, const struct field_row *row
 	return text->n ? map : NULL;
 }
 
-const struct field_type as_localized = {"text", FIELD_TEXT_KINDS | NODE_MAP, read_localized,
+const struct field_type as_localized = {"string", FIELD_TEXT_KINDS | NODE_MAP, read_localized,
 					write_localized, "a string, or a map by language"};
 
 const struct node *localized_node(const struct node *node, struct str tag)

@@ -113,7 +113,6 @@ def test_the_web_ui_for_one_user_and_for_a_team(page, stack, shell):
     assert ">may<" in shell(f"curl -sf {url}/batches")
     assert ui.terminate() == 0
 
-    shell.log_in("draftmill_reviewer")
-    ui = page.run(shell.start_ui, replace={"/run/draftmill-ui": stack.folder})
+    ui = page.run(shell.start_ui, replace={"/run/draftmill-ui": stack.folder, "host=localhost dbname=draftmill": stack.conninfo})
     assert "review-1" in shell(f"curl -sfL --unix-socket {stack.folder}/socket -H 'X-Reviewer: ana' http://ui.example.com/review")
     assert ui.terminate() == 0

@@ -80,7 +80,7 @@ def test_pruning_needs_a_retention_period_and_the_privacy_role(stack):
     assert "retention_days is not set" in prune(stack, check=False).stderr
     assert "user=draftmill_privacy" in stack.draftmill("prune", "--retention_days", "0", check=False).stderr
     assert prune(stack, "--drop-before", "2999-01", check=False).returncode == 64
-    assert prune(stack, "--retention_days", "1").stdout == "Nothing is old enough to prune.\n"
+    assert prune(stack, "--retention_days", "1").stdout == "Nothing was pruned.\n"
     assert "within retention_days" in prune(stack, "--retention_days", "1", "--drop-before", NEXT_MONTH, check=False).stderr
     assert len(unpruned(stack)) == 6
 
@@ -88,7 +88,7 @@ def test_pruning_needs_a_retention_period_and_the_privacy_role(stack):
 def test_texts_are_erased_unless_their_job_is_in_use(stack, records):
     before = totals(stack)
     assert prune(stack, "--retention_days", "0").stdout == (
-        "Erased the texts and variables of 3 jobs and 1 dead letter.\n"
+        "Erased the drafts and variables of 3 jobs and 1 dead letter.\n"
         "Kept 3 old jobs: open, held, under review or recently released.\n")
     assert unpruned(stack) == ["held", "review", "review"]  # the second round keeps the first
     for (table,) in stack.sql("SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' "

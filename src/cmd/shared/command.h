@@ -26,8 +26,8 @@
 	  "a spot check missed its target (`batch spot-check`), " \
 	  "the audit trail fails verification (`verify`, `show`, `export`), or access to a " \
 	  "topic is denied (`topics`).") \
-	X(PAUSED, 3, "The batch is paused (`submit --wait`, `eval`), or a spending cap was " \
-	  "reached (`judge`, `eval`).") \
+	X(PAUSED, 3, "The batch is paused (`submit --wait`, `eval`, `batch release`), or a " \
+	  "spending cap was reached (`judge`, `eval`).") \
 	X(USAGE, 64, "Invalid command line.") \
 	X(DATA, 65, "Some input was invalid or became a dead letter, and the rest was processed; " \
 	  "or a name matches no job, batch or profile, or matches several jobs.") \
