@@ -84,6 +84,11 @@ static bool is_setting(struct str name)
 	return str_has(name, ".");
 }
 
+static bool is_long_option(const char *word)
+{
+	return strncmp(word, "--", 2) == 0;
+}
+
 /* Reads "--name", "--name=value" or "--name value". Leaves *argv at the last word that it used. */
 static bool read_option(struct invocation *cmd, char ***argv)
 {
@@ -102,7 +107,8 @@ static bool read_option(struct invocation *cmd, char ***argv)
 			return reject_option(command, name, "takes no value", str_c(NULL));
 	} else {
 		value = equals ? equals + 1 : *++*argv;
-		if (!value)
+		/* With $B unset, `--batch $B --hold` must not lose the hold. */
+		if (!value || (!equals && is_long_option(value)))
 			return reject_option(command, name, "requires a value", str_c(NULL));
 	}
 
@@ -117,11 +123,23 @@ static bool read_option(struct invocation *cmd, char ***argv)
 	return true;
 }
 
-static bool asks_for_help(char **argv)
+static bool takes_value(const struct command *command, const char *word)
 {
-	for (; *argv && strcmp(*argv, "--") != 0; argv++) {
-		if (strcmp(*argv, "--help") == 0 || strcmp(*argv, "-h") == 0)
+	if (!is_long_option(word))
+		return false;
+	struct suggest name = {.wanted = str_c(word + strlen("--"))};
+	const struct option *option = option_named(command->option, &name);
+
+	return option && option->value;
+}
+
+/* Help exits with 0, so `erase --data-subject -h` must not be taken for it. */
+static bool asks_for_help(const struct command *command, char **argv)
+{
+	for (bool is_value = false; *argv && strcmp(*argv, "--") != 0; argv++) {
+		if (strcmp(*argv, "--help") == 0 || (strcmp(*argv, "-h") == 0 && !is_value))
 			return true;
+		is_value = takes_value(command, *argv);
 	}
 	return false;
 }
@@ -134,7 +152,7 @@ static bool read_line(struct invocation *cmd, int argc, char **argv)
 	cmd->flag = arena_array(cmd->a, struct flag, argc);
 	cmd->operand = arena_array(cmd->a, char *, argc + 1);
 	for (; *argv; argv++) {
-		if (saw_double_dash || strncmp(*argv, "--", 2) != 0)
+		if (saw_double_dash || !is_long_option(*argv))
 			cmd->operand[cmd->n_operand++] = *argv;
 		else if (strcmp(*argv, "--") == 0)
 			saw_double_dash = true;
@@ -320,7 +338,7 @@ static int run(struct invocation *cmd, int argc, char **argv)
 
 int command_run(const struct command *command, int argc, char **argv)
 {
-	if (asks_for_help(argv)) {
+	if (asks_for_help(command, argv)) {
 		print_help(command);
 		return EXIT_DONE;
 	}
