@@ -103,6 +103,9 @@ fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(call included
 	bench-quality coverage demo format install deb test-package clean help lint tools unit \
 	trace property corpus smoke fuzz e2e crash kafka vendors debian FORCE
 .DELETE_ON_ERROR:
+ifneq ($(filter clean,$(MAKECMDGOALS)),)
+.NOTPARALLEL: # for `make clean all`
+endif
 
 all: $(BUILD)/draftmill ## build the program, build/draftmill
 
@@ -168,6 +171,8 @@ demo: ## run a batch of emails end to end; scripts/demo lists the options
 format: ## format the C files with clang-format
 	find src include tests -name '*.[ch]' -exec clang-format -i {} +
 
+# .gitignore lists the files in which config/deploy/README.md has users put their passwords.
+SECRETS = $(or $(shell grep '^config/' .gitignore),$(error .gitignore is missing))
 PROGRAM := $(BUILD)/draftmill
 install: all ## install into PREFIX (/usr/local), under DESTDIR if set
 	install -D -m 755 $(PROGRAM) $(DESTDIR)$(PREFIX)/bin/draftmill
@@ -177,6 +182,7 @@ install: all ## install into PREFIX (/usr/local), under DESTDIR if set
 	$(PROGRAM) help --man >$(DESTDIR)$(PREFIX)/share/man/man1/draftmill.1
 	$(PROGRAM) help --bash >$(DESTDIR)$(PREFIX)/share/bash-completion/completions/draftmill
 	cp -R config sql $(DESTDIR)$(PREFIX)/share/draftmill/
+	cd $(DESTDIR)$(PREFIX)/share/draftmill && rm -f $(SECRETS)
 	sed 's,/usr/local,$(PREFIX),' config/systemd/draftmill.service \
 		>$(DESTDIR)$(PREFIX)/lib/systemd/system/draftmill.service
 

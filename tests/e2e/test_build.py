@@ -3,6 +3,7 @@ import glob
 import json
 import os
 import shlex
+import shutil
 import subprocess
 
 import pytest
@@ -70,6 +71,16 @@ def test_jemalloc_is_optional(make):
     assert "-ljemalloc" not in make("JEMALLOC=0")[1]
     assert "-ljemalloc" not in make(PKG_CONFIG="false")[1]
     assert "-ljemalloc" in make("JEMALLOC=1", PKG_CONFIG="false")[1]
+
+
+def test_install_leaves_out_the_passwords_of_a_deployment(make, tmp_path):
+    (tmp_path / ".gitignore").symlink_to(f"{ROOT}/.gitignore")
+    shutil.copytree(f"{ROOT}/config", tmp_path / "config")
+    for name in (".env", "users", "worker.env"):
+        (tmp_path / "config/deploy" / name).write_text("secret")
+    make("-o", "all", "install", "PROGRAM=/bin/true", "DESTDIR=root")
+    installed = list((tmp_path / "root/usr/local/share/draftmill/config/deploy").iterdir())
+    assert installed and not [path for path in installed if path.read_text() == "secret"]
 
 
 def test_the_compilation_database_lists_every_source(tmp_path):
