@@ -48,8 +48,8 @@ worker:
   # Maximum time to wait for calls in flight after SIGTERM. Type: integer (0 to 86400000 ms).
   # Default: `30000`.
   drain_timeout_ms: 30000
-  # Private directory in which a worker records the job that it was running when it crashed. Type:
-  # path. Default: `~/.local/state/draftmill`.
+  # Private directory in which a worker records the job that it ran when it crashed. Type: path.
+  # Default: `~/.local/state/draftmill`.
   state_dir: ~/.local/state/draftmill
 
 # Spending limits.

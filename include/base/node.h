@@ -20,9 +20,9 @@ enum node_kind {
 };
 
 struct node_source {
-	const char *name;   /* a file's path, "flag --x" or "environment variable X" */
-	const char *folder; /* base for relative paths; NULL: the working directory */
-	bool is_private;    /* not readable by other users, so it may contain secrets */
+	const char *name;      /* a file's path, "flag --x" or "environment variable X" */
+	const char *directory; /* base for relative paths; NULL: the working directory */
+	bool is_private;       /* not readable by other users, so it may contain secrets */
 };
 
 struct node {

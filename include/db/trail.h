@@ -121,12 +121,12 @@ struct grant_row {
 	int64_t spent, reserved;
 	int64_t sent;	  /* the part of `reserved` that is in flight */
 	int64_t refused;  /* the cheapest call that was parked for this cap; 0: none */
-	bool must_resize; /* even if the grant is large enough; `draws` in SQL */
-	bool prefetches;  /* acquire more than is needed now; `draws_ahead` in SQL */
+	bool must_resize; /* even if the grant is large enough */
+	bool prefetches;  /* acquire more than is needed now */
 
 	/* The result, valid once the commit is acknowledged. */
 	int64_t granted;
-	bool was_resized; /* `has_drawn` in SQL */
+	bool was_resized;
 	struct cap_state cap_state;
 };
 /* @add runs before each commit is sent or retried, and calls trail_grant(). @stored runs after

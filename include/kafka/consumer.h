@@ -29,7 +29,7 @@ struct consumer_config {
 	const char *const *topic; /* each once, in priority order */
 	int n_topic;
 	/* The last so many topics had other readers first, so what the broker deleted before a
-	 * partition's first record was read is no loss. */
+	 * partition's first record was read is not a loss. */
 	int n_foreign;
 	const struct kafka_option *option;
 	int n_option;

@@ -9,7 +9,8 @@ select draftmill.count_expired($1, $2);
 select last_no, n_examined, n_jobs, n_dead_letters from draftmill.prune_jobs($1, $2, $3);
 
 -- name: prune_roll_up
-select draftmill.process_rollup_queue();
+-- Returns whether the queue may have more.
+select draftmill.process_rollup_queue(10000) >= 10000;
 
 -- name: prune_drop_month
 select month, n_jobs, n_bytes, blocker from draftmill.drop_month($1);

@@ -105,8 +105,8 @@ $$;
 -- on request or if it is too small. See `struct grant_row` in include/db/trail.h for the arguments
 -- and results. Totals are absolute, so retrying a commit is idempotent.
 create or replace function acquire_budget_grant(worker bigint, number bigint, commit_no bigint,
-	name text, spent bigint, reserved bigint, sent bigint, refused bigint, draws boolean,
-	draws_ahead boolean, out granted bigint, out has_drawn boolean, out cap bigint,
+	name text, spent bigint, reserved bigint, sent bigint, refused bigint, must_resize boolean,
+	prefetches boolean, out granted bigint, out was_resized boolean, out cap bigint,
 	out ceiling bigint, out unspent bigint, out is_canceled boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 #variable_conflict use_variable
@@ -124,15 +124,16 @@ begin
 	end if;
 	is_canceled := state is not distinct from 'canceled';
 	granted := needed;
-	has_drawn := true;
+	was_resized := true;
 
 	if cap is not null then
 		select * into mine from budget_grant s where s.worker_id = worker
 			and s.grant_no = number for update;
-		has_drawn := not found or draws or needed > mine.granted or mine.day < today;
+		was_resized := not found or must_resize or needed > mine.granted
+			or mine.day < today;
 		granted := mine.granted;
 	end if;
-	if cap is not null and has_drawn then
+	if cap is not null and was_resized then
 		perform lock_budgets();
 		today := local_day();
 		if mine.day is null and name is not null then
@@ -145,7 +146,7 @@ begin
 		unspent := greatest(ceiling - rest.spent - rest.durable - spent, 0);
 		ceiling := greatest(ceiling - rest.committed, 0);
 		-- Acquire enough for one more round of calls, but leave most of the cap to others.
-		granted := least(ceiling, needed + case when draws_ahead
+		granted := least(ceiling, needed + case when prefetches
 			then least(reserved, greatest(ceiling - needed, 0) / 4) else 0 end);
 		granted := greatest(granted, spent + sent); -- even if the cap was lowered
 

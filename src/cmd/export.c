@@ -32,7 +32,7 @@ struct outputs_query {
 /* ---- the database ---- */
 
 /* The columns of export_missing. */
-enum { ID, STATE, REASON, DETAIL, SOURCE, REVISION, BATCH, VARIABLES, HAS_EARLIER_TEXT };
+enum { ID, STATE, REASON, DETAIL, SOURCE, REVISION, BATCH, VARIABLES, HAS_EARLIER_OUTPUT };
 
 static struct str missing_reason(struct arena *a, const struct pg_rows *rows, int i)
 {
@@ -60,7 +60,7 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 	struct arena *a = arena_new();
 	struct str why = missing_reason(a, rows, i);
 
-	if (pg_bool(rows, i, HAS_EARLIER_TEXT))
+	if (pg_bool(rows, i, HAS_EARLIER_OUTPUT))
 		why = arena_printf(a, "%s; an earlier revision has an output", why.p);
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "id", pg_text(rows, i, ID));
@@ -138,17 +138,22 @@ static enum status mention_pruned(struct pg *pg, const char *const *param, struc
 	return status;
 }
 
+static const char *time_text(struct arena *a, int64_t ms)
+{
+	struct buf text = BUF(TIME_BYTES_MAX);
+
+	timestamp_write(&text, ms);
+	return arena_take(a, &text).p;
+}
+
 /* Adds the rows, oldest first. Runs in a transaction. */
-static enum status read_rows(struct pg *pg, const struct outputs_query *query,
+static enum status read_rows(struct pg *pg, struct arena *a, const struct outputs_query *query,
 			     struct export *export, int64_t *n_altered, struct err *err)
 {
 	const char *sql = query->wants_missing ? SQL(export_missing) : SQL(export_outputs);
-	struct buf since = BUF(TIME_BYTES_MAX), until = BUF(TIME_BYTES_MAX);
+	const char *param[] = {query->batch, time_text(a, query->since_ms),
+			       time_text(a, query->until_ms)};
 	struct cursor c = {0};
-
-	timestamp_write(&since, query->since_ms);
-	timestamp_write(&until, query->until_ms);
-	const char *param[] = {query->batch, since.p, until.p};
 	enum status status = cursor_open(&c, pg, "export", sql, param, 3, err);
 
 	for (; status == ST_OK && cursor_has_row(&c); status = cursor_next(&c, err)) {
@@ -160,8 +165,6 @@ static enum status read_rows(struct pg *pg, const struct outputs_query *query,
 	cursor_release(&c);
 	if (status == ST_OK && !query->wants_missing)
 		status = mention_pruned(pg, param, err);
-	buf_release(&since);
-	buf_release(&until);
 	return status == ST_OK ? cursor_close_all(pg, err) : status;
 }
 
@@ -209,14 +212,6 @@ static bool read_time(const struct invocation *cmd, const char *text, int64_t no
 	else
 		return timestamp_read(str_c(text), ms);
 	return true;
-}
-
-static const char *time_text(struct arena *a, int64_t ms)
-{
-	struct buf text = BUF(TIME_BYTES_MAX);
-
-	timestamp_write(&text, ms);
-	return arena_take(a, &text).p;
 }
 
 /* If `--since yesterday` ran until now, two nightly exports would both include this morning's
@@ -344,7 +339,7 @@ static int write_outputs(const struct invocation *cmd, struct pg *pg, struct exp
 		return EXIT_UNAVAILABLE;
 	if (query.cursor && (exit_status = lock_cursor(cmd, pg, &query, err)) != EXIT_DONE)
 		return exit_status;
-	if (read_rows(pg, &query, export, &n_altered, err) != ST_OK)
+	if (read_rows(pg, cmd->a, &query, export, &n_altered, err) != ST_OK)
 		return EXIT_UNAVAILABLE;
 	if (query.batch && export_count(export) == 0 && is_unknown_batch(pg, query.batch))
 		return ERR_SET(err, EXIT_DATA,

@@ -216,15 +216,16 @@ static int write_profile(struct invocation *cmd, const struct table *table)
 {
 	const struct settings *settings = &cmd->settings;
 	const char *name = cmd->operand[0];
-	const char *folder = settings->user_profiles
-				     ? settings->user_profiles
-				     : file_path(cmd->a, settings->directory, "profiles");
-	const char *path = arena_printf(cmd->a, "%s/%s.yaml", folder, name).p;
+	const char *directory = settings->user_profiles
+					? settings->user_profiles
+					: file_path(cmd->a, settings->directory, "profiles");
+	const char *path = arena_printf(cmd->a, "%s/%s.yaml", directory, name).p;
 	const struct str text = starter_profile(table, choose_model(settings, "drafting"),
 						choose_model(settings, "critiquing"));
 	struct err err;
 
-	if (file_make_folder(folder, &err) != ST_OK || file_write(path, "wxe", text, &err) != ST_OK)
+	if (file_make_directory(directory, &err) != ST_OK ||
+	    file_write(path, "wxe", text, &err) != ST_OK)
 		return command_fail(cmd, EXIT_IO, err.text);
 	if (!command_profiles(cmd, name))
 		return command_fail(cmd, EXIT_CONFIG,

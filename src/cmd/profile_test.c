@@ -48,15 +48,15 @@ static int play_samples(struct arena *a, const struct profiles *profiles,
 static int test_profile(const struct invocation *cmd, const struct profile *profile,
 			struct str name)
 {
-	const char *folder = settings_profile_path(cmd->a, &cmd->settings, profile->name);
+	const char *directory = settings_profile_path(cmd->a, &cmd->settings, profile->name);
 	struct terminal term = TERMINAL(false);
 	int exit_status;
 
-	if (access(folder, F_OK) != 0) {
+	if (access(directory, F_OK) != 0) {
 		terminal_say(&term,
 			     "{}: has no samples; to get started, copy another profile's "
 			     "samples to {}\n",
-			     name, str_c(folder));
+			     name, str_c(directory));
 		/* This is an error only if the user named this profile. */
 		exit_status = cmd->n_operand ? EXIT_DATA : EXIT_DONE;
 	} else if (command_value(cmd, "live")) {

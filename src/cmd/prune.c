@@ -12,8 +12,7 @@
 
 #include <stdio.h>
 
-enum { DROP_ATTEMPTS_MAX = 60 };  /* each waits for about 5 s */
-enum { ROLLUP_JOBS_MAX = 10000 }; /* per call of process_rollup_queue() */
+enum { DROP_ATTEMPTS_MAX = 60 }; /* each waits for about 5 s */
 enum { RESULT_BYTES_MAX = 1 << 20 };
 
 struct prune {
@@ -33,7 +32,7 @@ static enum status roll_up(struct prune *p, struct err *err)
 
 		if (status != ST_OK)
 			return status;
-		has_more = pg_int(rows, 0, 0) >= ROLLUP_JOBS_MAX;
+		has_more = pg_bool(rows, 0, 0);
 		pg_rows_free(rows);
 	}
 	return ST_OK;

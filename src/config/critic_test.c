@@ -143,9 +143,10 @@ bool critic_test_read(struct arena *a, const struct profiles *profiles,
 	static const struct field_row file = {"texts", &as_map,
 					      LIST(struct critic_test, item, n_item),
 					      .min_items = 1, .rows = critic_test_rows};
-	const char *folder = settings_profile_path(a, profiles_settings(profiles), profile->name);
+	const char *directory =
+		settings_profile_path(a, profiles_settings(profiles), profile->name);
 	const struct node *root =
-		settings_read_yaml(a, file_path(a, folder, CRITIC_TEST_FILE), errors);
+		settings_read_yaml(a, file_path(a, directory, CRITIC_TEST_FILE), errors);
 	struct critic_test test = {
 		.reader = {.a = a, .errors = errors}, .profiles = profiles, .profile = profile};
 	const int n_before = errors->n;

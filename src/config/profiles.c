@@ -126,10 +126,10 @@ enum status profiles_pinned(struct profiles *p, const uint8_t sha[SHA_BYTES], st
 /* Adds the user's own profiles to the *n file names in *name. */
 static void add_user_profiles(struct profiles *p, const char *const **name, int *n)
 {
-	const char *folder = p->settings->user_profiles, *const * own;
+	const char *directory = p->settings->user_profiles, *const * own;
 	int n_own;
 
-	if (!folder || file_list(p->a, folder, ".yaml", &own, &n_own, NULL) != ST_OK)
+	if (!directory || file_list(p->a, directory, ".yaml", &own, &n_own, NULL) != ST_OK)
 		return;
 	const char **all = arena_array(p->a, const char *, *n + n_own + 1);
 
@@ -143,20 +143,20 @@ static void add_user_profiles(struct profiles *p, const char *const **name, int 
 /* If @only is NULL, the errors of all profiles are added. */
 static void read_profiles(struct profiles *p, const char *only, struct diagnostics *errors)
 {
-	const char *folder = file_path(p->a, p->settings->directory, "profiles");
+	const char *directory = file_path(p->a, p->settings->directory, "profiles");
 	const char *wanted = arena_printf(p->a, "%s.yaml", only ? only : "").p;
 	const char *const *name;
 	struct prompt_texts texts;
 	struct err err;
 
 	prompt_texts_read(p->a, p->settings, errors, &texts);
-	if (file_list(p->a, folder, ".yaml", &name, &p->n_file, &err) != ST_OK) {
+	if (file_list(p->a, directory, ".yaml", &name, &p->n_file, &err) != ST_OK) {
 		diagnostics_add(errors, NULL, "%s", err.text);
 		return;
 	}
 	add_user_profiles(p, &name, &p->n_file);
 	if (p->n_file == 0)
-		diagnostics_add(errors, folder, "there is no profile here; add one, NAME.yaml");
+		diagnostics_add(errors, directory, "there is no profile here; add one, NAME.yaml");
 	p->file = arena_array(p->a, struct profile_file, p->n_file);
 	for (int i = 0; i < p->n_file; i++) {
 		struct diagnostics other = {.report = NULL};
@@ -219,16 +219,17 @@ static void warn_of_retirements(const struct profiles *p)
 	}
 }
 
-static void digest_folder(struct digest *d, struct arena *a, const char *folder, const char *suffix)
+static void digest_directory(struct digest *d, struct arena *a, const char *directory,
+			     const char *suffix)
 {
 	const char *const *name;
 	struct str text;
 	int n;
 
-	if (file_list(a, folder, suffix, &name, &n, NULL) != ST_OK)
+	if (file_list(a, directory, suffix, &name, &n, NULL) != ST_OK)
 		return;
 	for (int i = 0; i < n; i++) {
-		const char *path = file_path(a, folder, name[i]);
+		const char *path = file_path(a, directory, name[i]);
 
 		digest_bytes(d, str_c(path));
 		digest_bytes(d, file_read(a, path, &text, NULL) == ST_OK ? text : str_c(NULL));
@@ -242,11 +243,11 @@ static void digest_files(const struct settings *settings, uint8_t out[SHA_BYTES]
 	struct arena *a = arena_new();
 	const char *prompts = file_path(a, settings->directory, "prompts");
 
-	digest_folder(d, a, file_path(a, settings->directory, "profiles"), ".yaml");
+	digest_directory(d, a, file_path(a, settings->directory, "profiles"), ".yaml");
 	if (settings->user_profiles)
-		digest_folder(d, a, settings->user_profiles, ".yaml");
+		digest_directory(d, a, settings->user_profiles, ".yaml");
 	for (int i = 0; i < N_LANGUAGES; i++)
-		digest_folder(d, a, file_path(a, prompts, language_names[i]), ".txt");
+		digest_directory(d, a, file_path(a, prompts, language_names[i]), ".txt");
 	digest_end(d, out);
 	arena_free(a);
 }

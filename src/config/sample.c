@@ -118,10 +118,11 @@ bool samples_read(struct arena *a, const struct profiles *profiles, const struct
 					      .min_items = 1,
 					      .max_items = SAMPLES_MAX,
 					      .is_unique = true};
-	const char *folder = settings_profile_path(a, profiles_settings(profiles), profile->name);
-	const char *jobs_path = file_path(a, folder, SAMPLE_JOBS);
+	const char *directory =
+		settings_profile_path(a, profiles_settings(profiles), profile->name);
+	const char *jobs_path = file_path(a, directory, SAMPLE_JOBS);
 	const struct node *root =
-		settings_read_yaml(a, file_path(a, folder, SAMPLE_EXPECTED), errors);
+		settings_read_yaml(a, file_path(a, directory, SAMPLE_EXPECTED), errors);
 	struct field_reader r = {.a = a, .errors = errors};
 	const int n_before = errors->n;
 	struct samples samples = {0};

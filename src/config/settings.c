@@ -70,8 +70,8 @@ static const struct field_row worker_rows[] = {
 	 SETTING(lease_timeout_ms), .fallback = "10000", RANGE(1000, 600000), .unit = "ms"},
 	{"drain_timeout_ms", &as_integer, "Maximum time to wait for calls in flight after SIGTERM.",
 	 SETTING(drain_timeout_ms), .fallback = "30000", RANGE(0, DAY_MS), .unit = "ms"},
-	{"state_dir", &as_path, "Private directory in which a worker records the job that it was running "
-	 "when it crashed.",
+	{"state_dir", &as_path,
+	 "Private directory in which a worker records the job that it ran when it crashed.",
 	 SETTING(state_dir), .fallback = "~/.local/state/draftmill"},
 	{0},
 };

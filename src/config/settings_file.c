@@ -66,7 +66,7 @@ const char *settings_profile_path(struct arena *a, const struct settings *s, str
 }
 
 /* Returns the file's directory or, if there is no file, the default parent of profiles/. */
-static const char *folder_of(struct arena *a, const char *path)
+static const char *directory_of(struct arena *a, const char *path)
 {
 	if (!path)
 		path = access("config", F_OK) == 0 ? local_path : installed_path;
@@ -81,7 +81,7 @@ struct node *settings_read_yaml(struct arena *a, const char *path, struct diagno
 	struct str text;
 	struct err err;
 
-	*source = (struct node_source){.name = path, .folder = folder_of(a, path)};
+	*source = (struct node_source){.name = path, .directory = directory_of(a, path)};
 	if (file_read(a, path, &text, &err) == ST_OK &&
 	    yaml_read(a, source, text, &root, &err) == ST_OK)
 		return root;
@@ -112,7 +112,7 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 	*out = (struct settings){.arena = a,
 				 .path = path,
 				 .retention_days = -1,
-				 .directory = folder_of(a, path),
+				 .directory = directory_of(a, path),
 				 .modified_ms = path ? file_modified_ms(path) : 0};
 	out->user_profiles = user_profiles_of(a, out->directory);
 

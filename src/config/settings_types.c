@@ -32,7 +32,7 @@ const char *settings_location(struct arena *a, const struct node *map, const cha
 
 static const char *path_from(struct arena *a, const struct node_source *source, const char *path)
 {
-	return source && source->folder ? file_path(a, source->folder, path) : path;
+	return source && source->directory ? file_path(a, source->directory, path) : path;
 }
 
 static bool read_path(struct field_reader *r, const struct field_row *row, const struct node *node,

@@ -47,12 +47,12 @@ enum { ROUTINES_VERSION = 1 };
 	X(routines, dashboard) \
 	X(routines, triggers)
 
-#define EMBED_FILE(folder, name) EMBED(sql_##name, "sql/" #folder "/" #name ".sql");
+#define EMBED_FILE(directory, name) EMBED(sql_##name, "sql/" #directory "/" #name ".sql");
 MIGRATIONS(EMBED_FILE)
 ROUTINES(EMBED_FILE)
 EMBED(sql_after_routines, "sql/after_routines.sql");
 
-#define LIST_FILE(folder, name) {#folder "/" #name ".sql", sql_##name},
+#define LIST_FILE(directory, name) {#directory "/" #name ".sql", sql_##name},
 static const struct sql_file migrations[] = {MIGRATIONS(LIST_FILE) {.name = NULL}};
 static const struct sql_file routines[] = {ROUTINES(LIST_FILE) {.name = NULL}};
 /* clang-format on */

@@ -50,7 +50,7 @@ struct batch_session {
 	} op;
 };
 
-/* --- operations and their requests --- */
+/* ---- operations and their requests ---- */
 
 static void fail(struct batch_session *s, struct str detail)
 {
@@ -195,7 +195,7 @@ static struct str created_id(struct batch_session *s, const struct http_response
 	return id;
 }
 
-/* --- creating --- */
+/* ---- creating ---- */
 
 void batch_begin(struct batch_session *s)
 {
@@ -253,7 +253,7 @@ void batch_create(struct batch_session *s, struct str name, struct str input_fil
 	     s->format->create(s->op.arena, s->config.provider->batch_endpoint, name, input_file));
 }
 
-/* --- finding what was created, after a lost response --- */
+/* ---- finding what was created, after a lost response ---- */
 
 static void on_files(struct batch_session *s, const struct http_response *http)
 {
@@ -322,7 +322,7 @@ void batch_find(struct batch_session *s, const struct batch_search *search)
 	request_page(s);
 }
 
-/* --- collecting --- */
+/* ---- collecting ---- */
 
 static void on_batch(struct batch_session *s, const struct http_response *http)
 {
@@ -397,7 +397,7 @@ bool batch_next_row(struct batch_session *s, struct arena *a, struct batch_row *
 	return false;
 }
 
-/* --- deleting --- */
+/* ---- deleting ---- */
 
 static void delete_next(struct batch_session *s)
 {
@@ -427,7 +427,7 @@ void batch_delete(struct batch_session *s, const struct batch_info *info)
 	delete_next(s);
 }
 
-/* --- the session --- */
+/* ---- the session ---- */
 
 enum status batch_session_new(const struct batch_session_config *config, struct batch_session **out,
 			      struct err *err)

@@ -19,7 +19,7 @@ struct bulk_request {
 	FILE *sink; /* receives the body of a response with status 200; NULL: the callback does */
 };
 
-/* --- in client.c, for batch.c --- */
+/* ---- in client.c, for batch.c ---- */
 
 /*
  * Like client_post(), but it times out when the transfer stalls, and accepts a response of several
@@ -31,7 +31,7 @@ struct transfer *client_send(struct client *, const struct endpoint *,
 
 struct reactor *client_reactor(const struct client *);
 
-/* --- in bulk.c, for client.c --- */
+/* ---- in bulk.c, for client.c ---- */
 
 struct bulk {
 	struct bulk_request request;

@@ -71,7 +71,7 @@ struct client {
 	int n_spare;
 };
 
-/* --- libcurl's callbacks --- */
+/* ---- libcurl's callbacks ---- */
 
 static int status_of(const struct transfer *t)
 {
@@ -111,7 +111,7 @@ static size_t on_body(char *p, size_t size, size_t n, void *owner)
 	return t->body.full ? 0 : size * n;
 }
 
-/* --- easy handles --- */
+/* ---- easy handles ---- */
 
 static void add_header(struct handle *h, const char *line)
 {
@@ -174,7 +174,7 @@ static void handle_return(struct client *client, struct handle *h, bool has_succ
 		handle_free(h);
 }
 
-/* --- starting a transfer --- */
+/* ---- starting a transfer ---- */
 
 static void set_headers(struct transfer *t, const struct endpoint *e)
 {
@@ -246,7 +246,7 @@ struct transfer *client_send(struct client *client, const struct endpoint *e,
 	return attach(t);
 }
 
-/* --- ending a transfer --- */
+/* ---- ending a transfer ---- */
 
 static void detach(struct transfer *t)
 {
@@ -381,7 +381,7 @@ struct response client_read_response(struct arena *a, const struct model *model,
 	return response;
 }
 
-/* --- the client --- */
+/* ---- the client ---- */
 
 struct client *client_open(struct reactor *r, int n_connections)
 {

@@ -50,7 +50,7 @@ struct credential {
 	int64_t refused_mono_ms;
 };
 
-/* --- values, variables and files --- */
+/* ---- values, variables and files ---- */
 
 static void wipe(struct buf *b)
 {
@@ -158,7 +158,7 @@ static void reread_if_changed(struct credential *credential, struct secret *s)
 	s->is_failure_logged = failed;
 }
 
-/* --- the command --- */
+/* ---- the command ---- */
 
 /* Sets *expires_ms to Unix time, or to 0 if there is no expiry. */
 static enum status read_token(struct credential *credential, struct str output, int64_t *expires_ms,
@@ -235,7 +235,7 @@ static enum status run_first(struct credential *credential, struct err *err)
 	return ST_OK;
 }
 
-/* --- the credential --- */
+/* ---- the credential ---- */
 
 static enum status start_command(struct credential *credential, bool waits, struct err *err)
 {

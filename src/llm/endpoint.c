@@ -19,7 +19,7 @@ enum { IDLE_MAX_S = 3 };
 
 enum { HTTP_PROXY_LOGIN_REQUIRED = 407 };
 
-/* --- the URL --- */
+/* ---- the URL ---- */
 
 static bool is_loopback(const char *host)
 {
@@ -68,7 +68,7 @@ enum status endpoint_check(const struct endpoint *endpoint, struct err *err)
 	return ST_OK;
 }
 
-/* --- libcurl's options --- */
+/* ---- libcurl's options ---- */
 
 void endpoint_must(CURLcode rc)
 {
@@ -145,7 +145,7 @@ void endpoint_apply(const struct endpoint *endpoint, CURL *easy, CURLU *url)
 	EASY_SET(easy, CURLOPT_QUICK_EXIT, 1L); /* do not wait for a stuck getaddrinfo() */
 }
 
-/* --- proxy and TLS rejections --- */
+/* ---- proxy and TLS rejections ---- */
 
 /* Under TLS 1.3 the server rejects our certificate only after we have started sending. It has not
  * read the request, so nothing is billed. */

@@ -55,7 +55,7 @@ struct http_pool {
 	CURLSH *sessions; /* lets a new transfer resume an earlier TLS session */
 };
 
-/* --- sockets and timers --- */
+/* ---- sockets and timers ---- */
 
 static struct sock *sock_at(struct http_pool *pool, int fd)
 {
@@ -161,7 +161,7 @@ static int on_timer_change(CURLM *multi, long timeout_ms, void *owner)
 	return 0;
 }
 
-/* --- transfers --- */
+/* ---- transfers ---- */
 
 void http_pool_prepare(struct http_pool *pool, CURL *easy)
 {
@@ -220,7 +220,7 @@ static void on_turn(void *owner)
 	}
 }
 
-/* --- the pool --- */
+/* ---- the pool ---- */
 
 static void shard_open(struct http_pool *pool, struct shard *s)
 {

@@ -80,7 +80,7 @@ struct limit {
 	int64_t ramp; /* concurrency limit during a slow start; otherwise 0 */
 };
 
-/* --- rates: a full bucket holds one second's worth, but at least 1 --- */
+/* ---- rates: a full bucket holds one second's worth, but at least 1 ---- */
 
 static int64_t rate_micro_per_s(const struct bucket *bucket, int64_t share)
 {
@@ -146,7 +146,7 @@ static struct bucket bucket_of(int64_t per_minute)
 	return bucket;
 }
 
-/* --- the provider's own limits --- */
+/* ---- the provider's own limits ---- */
 
 /* Holds calls back if the response reports an exhausted limit. Only a 429 proves such a report, so
  * a server that adds it to every answer causes just one hold. */
@@ -176,7 +176,7 @@ static void hold_pace(struct hold *hold)
 	hold->calls_per_s += RESUME_STEP_PER_S;
 }
 
-/* --- slots --- */
+/* ---- slots ---- */
 
 static int64_t max_acquired(const struct limit *limit)
 {
@@ -348,7 +348,7 @@ int64_t limit_n_acquired(const struct limit *limit)
 	return limit->n_acquired;
 }
 
-/* --- sharing the rates with other workers --- */
+/* ---- sharing the rates with other workers ---- */
 
 /* Falls by at most half each time, because the calls of a few jobs come in bursts. */
 static void measure_demand(struct limit *limit)
@@ -409,7 +409,7 @@ void limit_share(struct limit *limit, const struct model *model, struct str othe
 	serve_soon(limit);
 }
 
-/* --- the limiter --- */
+/* ---- the limiter ---- */
 
 struct limit *limit_new(struct reactor *reactor, const struct rates *most)
 {

@@ -27,8 +27,8 @@
  *   - The worker dies. Another replays the stored steps, and on_resumed() resends the open call.
  *     A replay takes check results and estimates from the step's journal (record/journal.h).
  *
- * A job that cannot continue ends in give_up(), which escalates its best draft for review. Only
- * accept() can release an output, so an error is never mistaken for a pass.
+ * A job that cannot continue usually ends in give_up(), which escalates its best draft for review.
+ * Only accept_draft() can release an output, so an error is never mistaken for a pass.
  */
 #include "loop/loop.h"
 
@@ -67,7 +67,7 @@ static void add_refined_draft(struct loop *loop);
 static void next_candidate(struct loop *loop, const struct call *call, enum stop_reason reason);
 static void skip_or_give_up(struct loop *loop, const struct call *call, enum stop_reason reason);
 
-/* --- ending a job --- */
+/* ---- ending a job ---- */
 
 static void finish(struct loop *loop, enum stop_reason reason, int draft_no)
 {
@@ -95,7 +95,7 @@ static enum stakes stakes_of(const struct history *history, const struct draft *
 
 /* Releases a good draft, unless it needs review because of a change request or high stakes. This is
  * the last guard against a figure that is neither copied nor supported, whatever the settings. */
-static void accept(struct loop *loop, enum stop_reason reason, const struct draft *draft)
+static void accept_draft(struct loop *loop, enum stop_reason reason, const struct draft *draft)
 {
 	const struct job *job = loop->history.job;
 
@@ -108,7 +108,7 @@ static void accept(struct loop *loop, enum stop_reason reason, const struct draf
 	finish(loop, reason, draft->no);
 }
 
-/* --- calls --- */
+/* ---- calls ---- */
 
 /* Returns STOP_NONE if the job stays within its limits even if @n_attempts cost their reserve. */
 static enum stop_reason check_limits(const struct loop *loop, const struct call *call,
@@ -203,7 +203,7 @@ static void repeat_critic_call(struct loop *loop, const struct call *call,
 	repeat_call(loop, call, defects, STOP_critique_invalid);
 }
 
-/* --- the happy path, in order --- */
+/* ---- the happy path, in order ---- */
 
 static const struct draft *add_first_draft(struct loop *loop, struct draft draft)
 {
@@ -329,14 +329,14 @@ static void assess_draft(struct loop *loop, const struct draft *draft)
 		if (draft->n_hard_failed > 0 || has_findings)
 			give_up(loop, STOP_checks_failed);
 		else
-			accept(loop, STOP_oneshot, draft);
+			accept_draft(loop, STOP_oneshot, draft);
 	} else if (profile->mode == MODE_REPAIR) {
 		if (has_findings)
 			refine_if_allowed(loop, draft);
 		else
-			accept(loop, STOP_checks_passed, draft);
+			accept_draft(loop, STOP_checks_passed, draft);
 	} else if (passes_gate(history, draft)) {
-		accept(loop, STOP_confidence_gate, draft);
+		accept_draft(loop, STOP_confidence_gate, draft);
 	} else {
 		call_or_give_up(loop, (struct call){.role = ROLE_CRITIC,
 						    .want = WANT_CRITIQUE,
@@ -388,7 +388,7 @@ static void on_critique(struct loop *loop, const struct call *call)
 	}
 	history->n_iterations++;
 	if (passes) {
-		accept(loop, STOP_no_issues, draft);
+		accept_draft(loop, STOP_no_issues, draft);
 		return;
 	}
 
@@ -458,7 +458,7 @@ static void on_refinement(struct loop *loop, const struct call *call)
 	repeat_call(loop, call, defects, is_only_format ? STOP_model_refusal : STOP_no_progress);
 }
 
-/* --- two candidates for the first draft --- */
+/* ---- two candidates for the first draft ---- */
 
 /* Continues with the better candidate, or calls the critic to compare them. */
 static void choose_candidate(struct loop *loop)
@@ -517,7 +517,7 @@ static void on_comparison(struct loop *loop, const struct call *call)
 	choose_candidate(loop);
 }
 
-/* --- failures --- */
+/* ---- failures ---- */
 
 /* Handles a call that produced nothing usable: ends the job, unless the call was optional. */
 static void skip_or_give_up(struct loop *loop, const struct call *call, enum stop_reason reason)
@@ -601,7 +601,7 @@ static void on_stopped(struct loop *loop)
 		give_up(loop, input->stop);
 }
 
-/* --- one step --- */
+/* ---- one step ---- */
 
 /* Charges the open call, and dispatches its response to the matching handler. */
 static void on_call_ended(struct loop *loop)

@@ -35,7 +35,7 @@ static void a_failed_write_names_its_path(void **state)
 {
 	assert_int_equal(file_write("/dev/full", "w", STR_OF("x"), &err), ST_DOWN);
 	assert_string_equal(err.text, "/dev/full: cannot be written (No space left on device)");
-	assert_int_equal(file_make_folder("/dev/null/a/b", &err), ST_DOWN);
+	assert_int_equal(file_make_directory("/dev/null/a/b", &err), ST_DOWN);
 	assert_string_equal(err.text, "/dev/null/a: cannot be created (Not a directory)");
 }
 

@@ -19,18 +19,18 @@ enum status file_write(const char *path, const char *mode, struct str text,
 		       struct err *err) MUST_CHECK;
 
 /* Creates a directory and its missing parents. ST_DOWN: @err is "PATH: reason". */
-enum status file_make_folder(const char *path, struct err *err) MUST_CHECK;
+enum status file_make_directory(const char *path, struct err *err) MUST_CHECK;
 
-/* Lists the file names in @folder that end in @suffix, sorted, and skipping hidden files. The names
- * are allocated in @a. ST_INVALID: the directory cannot be read. */
-enum status file_list(struct arena *a, const char *folder, const char *suffix,
+/* Lists the file names in @directory that end in @suffix, sorted, and skipping hidden files. The
+ * names are allocated in @a. ST_INVALID: the directory cannot be read. */
+enum status file_list(struct arena *a, const char *directory, const char *suffix,
 		      const char *const **name, int *n, struct err *err) MUST_CHECK;
 
 /* Returns the modification time in Unix milliseconds, or 0 if there is no such file. */
 int64_t file_modified_ms(const char *path);
 
-/* Returns "folder/name", or @name itself if it is absolute. */
-const char *file_path(struct arena *a, const char *folder, const char *name);
+/* Returns "directory/name", or @name itself if it is absolute. */
+const char *file_path(struct arena *a, const char *directory, const char *name);
 
 /* Returns $HOME, or else the current user's home directory. Valid until the next call. */
 const char *file_home(void);

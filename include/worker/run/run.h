@@ -62,7 +62,7 @@ struct run_hooks {
 	void (*settled)(void *owner, const struct record *, enum settled);
 	/* The job has ended, and its last rows are committed. They are borrowed. */
 	void (*ended)(void *owner, const struct step_rows *last);
-	/* The message is no job, and the owner must store it as a dead letter. */
+	/* The message is not a job, and the owner must store it as a dead letter. */
 	void (*bad_message)(void *owner, const struct bad_message *);
 	/* A step is committed, and the owner must publish its events. Borrowed. May be NULL. */
 	void (*stepped)(void *owner, const struct step_rows *, const struct loop_output *,
@@ -112,7 +112,8 @@ void runs_set_batches(struct runs *, const struct watched_batch *, int n);
 size_t runs_bytes(const struct runs *);
 /* Stops starting calls. Calls in flight finish and are stored; other workers do the rest. */
 void runs_stop(struct runs *);
-/* Counts the jobs with a request or write in flight. A worker waits for them after runs_stop(). */
+/* Counts the jobs that have a request or write in flight, or that wait for their turn. A worker
+ * waits for them after runs_stop(). */
 int runs_busy(const struct runs *);
 bool runs_has(const struct runs *, int64_t job_no);
 /* Cancels the job if it is in memory, at the next runs_sweep() at the latest. */

@@ -91,7 +91,7 @@
 enum metric { METRICS(X) N_METRICS };
 #undef X
 #define X(name) STAGE_##name,
-enum stage { STAGES(X) N_STAGES };
+enum stage { STAGES(X) };
 #undef X
 #define X(name) READY_##name,
 enum ready_part { READY_PARTS(X) N_READY_PARTS };

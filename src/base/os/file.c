@@ -78,7 +78,7 @@ enum status file_write(const char *path, const char *mode, struct str text, stru
 		     : err_set(err, ST_DOWN, "%s: cannot be written (%s)", path, strerror(errno));
 }
 
-enum status file_make_folder(const char *path, struct err *err)
+enum status file_make_directory(const char *path, struct err *err)
 {
 	for (size_t n = 1; n <= strlen(path); n++) {
 		if (path[n] && path[n] != '/')
@@ -101,15 +101,15 @@ static bool is_wanted(const char *name, const char *suffix)
 	return name[0] != '.' && n > n_suffix && strcmp(name + n - n_suffix, suffix) == 0;
 }
 
-enum status file_list(struct arena *a, const char *folder, const char *suffix,
+enum status file_list(struct arena *a, const char *directory, const char *suffix,
 		      const char *const **name, int *n, struct err *err)
 {
 	struct dirent **entry;
-	int n_entry = scandir(folder, &entry, NULL, alphasort);
+	int n_entry = scandir(directory, &entry, NULL, alphasort);
 
 	if (n_entry < 0)
-		return err_set(err, ST_INVALID, "%s: cannot be listed (%s); fix its path", folder,
-			       strerror(errno));
+		return err_set(err, ST_INVALID, "%s: cannot be listed (%s); fix its path",
+			       directory, strerror(errno));
 	const char **names = arena_array(a, const char *, n_entry);
 	*n = 0;
 	for (int i = 0; i < n_entry; i++) {
@@ -141,9 +141,9 @@ const char *file_home(void)
 	return user ? user->pw_dir : "/nonexistent";
 }
 
-const char *file_path(struct arena *a, const char *folder, const char *name)
+const char *file_path(struct arena *a, const char *directory, const char *name)
 {
 	if (name[0] == '/')
 		return name;
-	return arena_printf(a, "%s/%s", folder, name).p;
+	return arena_printf(a, "%s/%s", directory, name).p;
 }

@@ -106,14 +106,14 @@ static void note_repeated_variables(const struct profile *profile, const struct 
 static void note_unread_files(const struct settings *settings, struct diagnostics *notes)
 {
 	struct arena *a = arena_new();
-	const char *folder = file_path(a, settings->directory, "profiles");
+	const char *directory = file_path(a, settings->directory, "profiles");
 	const char *const *name;
 	struct err err;
 	int n;
 
-	if (file_list(a, folder, ".yml", &name, &n, &err) == ST_OK)
+	if (file_list(a, directory, ".yml", &name, &n, &err) == ST_OK)
 		for (int i = 0; i < n; i++)
-			diagnostics_add(notes, file_path(a, folder, name[i]),
+			diagnostics_add(notes, file_path(a, directory, name[i]),
 					"this file is ignored; rename it to end in .yaml");
 	arena_free(a);
 }

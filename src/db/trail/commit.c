@@ -157,7 +157,7 @@ static void add_step(struct commit *c, const struct step_rows *rows)
 		statements_add(c->sql, OUTPUT, &rows->output->row);
 	if (rows->outcome) {
 		statements_add(c->sql, OUTCOME, rows->outcome);
-		statements_add(c->sql, RUN_GONE, rows->outcome);
+		statements_add(c->sql, RUN_DEQUEUE, rows->outcome);
 	}
 	add_events(c, rows->event, rows->n_event, OUTBOX, EVENT_QUEUE);
 }

@@ -111,7 +111,7 @@ static const char dead_letter_found_sql[] =
 	" where t.number in (select l.dead_letter_no from draftmill.dead_letter l"
 	"                    where l.dead_letter_no = any($1))";
 
-static const char run_gone_sql[] =
+static const char run_dequeue_sql[] =
 	"delete from draftmill.queue where job_no = any($1::bigint[]) and kind = 'run'";
 
 /* A retry must not take the job from a worker that has resumed it meanwhile. That may be this
@@ -141,13 +141,13 @@ static const char sent_gone_sql[] =
 	" where d.job_no = any($1) and d.job_no = t.job_no and d.kind = t.kind";
 
 static const char grant_sql[] =
-	"select t.n, d.granted, d.has_drawn, d.cap, d.ceiling, d.unspent, d.is_canceled"
+	"select t.n, d.granted, d.was_resized, d.cap, d.ceiling, d.unspent, d.is_canceled"
 	" from unnest($1::bigint[], $2::bigint[], $3::bigint[], $4::text[], $5::bigint[],"
 	"             $6::bigint[], $7::bigint[], $8::bigint[], $9::boolean[], $10::boolean[])"
 	"      with ordinality as t (worker, grant_no, commit_no, batch, spent,"
-	"                            reserved, sent, refused, draws, ahead, n),"
+	"                            reserved, sent, refused, must_resize, prefetches, n),"
 	"      draftmill.acquire_budget_grant(worker, grant_no, commit_no, batch, spent,"
-	"                           reserved, sent, refused, draws, ahead) d";
+	"                           reserved, sent, refused, must_resize, prefetches) d";
 
 static const char daily_batch_sql[] = "select n, d.name, d.is_held"
 				      " from unnest($1::text[], $2::bigint[], $3::boolean[])"
@@ -211,8 +211,8 @@ static const struct spec specs[N_STATEMENTS] = {
 	[OUTPUT] = {.name = "output", .table = &output_table},
 	[OUTCOME] = {.name = "outcome", .table = &outcome_table},
 	[OUTBOX] = {.name = "outbox", .table = &outbox_table},
-	[RUN_GONE] = {.name = "run_gone", .table = &outcome_table,
-		.sql = run_gone_sql, .n_param = 1},
+	[RUN_DEQUEUE] = {.name = "run_dequeue", .table = &outcome_table,
+		.sql = run_dequeue_sql, .n_param = 1},
 	[PARK] = {.name = "park", .table = &park_table, .sql = park_sql, .n_param = 9},
 	[BATCH_CALL] = {.name = "batch_call", .table = &batch_call_table, .n_param = 10,
 		.sql = "select draftmill.add_batch_calls($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)"},

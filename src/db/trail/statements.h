@@ -50,7 +50,7 @@ enum statement {
 	OUTPUT,
 	OUTCOME,
 	OUTBOX,
-	RUN_GONE,	 /* outcome_row; it deletes the job's `run` queue row */
+	RUN_DEQUEUE,	 /* outcome_row; it deletes the job's `run` queue row */
 	PARK,		 /* park_row */
 	BATCH_CALL,	 /* park_row of a job that PARK has parked for the batch API */
 	BATCH_CALL_GONE, /* step_row; it deletes the batch call that the step has ended */

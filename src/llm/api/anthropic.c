@@ -139,7 +139,7 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 	response_read(usage_of, answer_of, http, received_ms, a, out);
 }
 
-/* --- streaming --- */
+/* ---- streaming ---- */
 
 static const char *const root_keys[] = {"id", "model", "stop_details", NULL};
 static const char *const input_keys[] = {"input_tokens", "cache_read_input_tokens",

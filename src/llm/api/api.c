@@ -20,7 +20,7 @@ const struct llm_api *llm_api_named(struct str name)
 	return *format;
 }
 
-/* --- validating a model's settings --- */
+/* ---- validating a model's settings ---- */
 
 static enum status check_thinking(const struct model *model, struct err *err)
 {

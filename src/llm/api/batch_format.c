@@ -39,7 +39,7 @@ struct str batch_request_id(struct arena *a, struct str object)
 	return id.p ? arena_printf(a, "x-request-id: %s\n", id.p) : STR_OF("");
 }
 
-/* --- errors --- */
+/* ---- errors ---- */
 
 struct str batch_error_code(struct arena *a, struct str body)
 {
@@ -85,7 +85,7 @@ enum batch_status batch_creation_error(struct arena *a, const struct http_respon
 	return BATCH_FAILED;
 }
 
-/* --- results --- */
+/* ---- results ---- */
 
 /* Finds the id in a line whose structure is broken. A model's text cannot forge it, because quotes
  * in a string are escaped. */
@@ -118,7 +118,7 @@ bool batch_read_row(const struct batch_format *format, struct arena *a, struct s
 	return true;
 }
 
-/* --- listings --- */
+/* ---- listings ---- */
 
 static bool is_named(const struct batch_search *search, const struct batch_object *batch)
 {

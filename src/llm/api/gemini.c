@@ -147,7 +147,7 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 	response_read(usage_of, answer_of, http, received_ms, a, out);
 }
 
-/* --- streaming --- */
+/* ---- streaming ---- */
 
 static const char *const root_keys[] = {"responseId", "modelVersion", "usageMetadata",
 					"promptFeedback", NULL};

@@ -44,7 +44,7 @@ struct str http_header(struct str headers, const char *name)
 	return (struct str){NULL, 0};
 }
 
-/* --- delays and times --- */
+/* ---- delays and times ---- */
 
 static int64_t valid_wait_ms(int64_t ms)
 {
@@ -159,7 +159,7 @@ int64_t http_retry_after_ms(struct str headers, int64_t received_ms)
 	return valid_wait_ms(read_thousandths(retry_after));
 }
 
-/* --- rate limits --- */
+/* ---- rate limits ---- */
 
 /* One of the provider's limits. A member is -1 if it is missing or invalid. */
 struct quota {

@@ -118,7 +118,7 @@ static void read_response(const struct http_response *http, int64_t received_ms,
 	response_read(usage_of, answer_of, http, received_ms, a, out);
 }
 
-/* --- streaming --- */
+/* ---- streaming ---- */
 
 static const char *const root_keys[] = {"id", "model", "service_tier", "usage", NULL};
 

@@ -58,7 +58,7 @@ bool response_part_is_text(const struct json *part);
 /* The first item of a list; NULL if it is empty or not a list. */
 const struct json *response_first(const struct json *list);
 
-/* --- for api.stream.fold() and api.stream.write() --- */
+/* ---- for api.stream.fold() and api.stream.write() ---- */
 
 enum stream_text { STREAM_ANSWER, STREAM_REFUSAL, N_STREAM_TEXTS };
 

@@ -93,7 +93,7 @@ void response_end(struct arena *a, const struct class_mapping *ending, struct st
 					   STR_ARG(why.p ? why : STR_OF("absent")));
 }
 
-/* --- any response --- */
+/* ---- any response ---- */
 
 /* Proxies respond with HTML, whose title is the best available message. Absent if there is none. */
 static struct str html_title(struct str html)

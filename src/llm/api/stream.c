@@ -32,7 +32,7 @@ struct stream {
 	struct buf body; /* before stream_end(), not empty only if the stream has failed */
 };
 
-/* --- for the formats --- */
+/* ---- for the formats ---- */
 
 static struct buf *kept_json(struct stream *s, const char *key)
 {
@@ -111,7 +111,7 @@ void stream_finish(struct stream *s, const struct json *object, const char *key)
 	buf_str(&s->finish_reason, reason);
 }
 
-/* --- events --- */
+/* ---- events ---- */
 
 #define ERROR_BODY(code, message) "{\"error\":{\"code\":\"" code "\",\"message\":\"" message "\"}}"
 #define TOO_LONG ERROR_BODY("stream_invalid", "the response is too long")
@@ -231,7 +231,7 @@ void stream_end(struct stream *s, struct http_response *http)
 	http->body = buf_view(&s->body);
 }
 
-/* --- lifetime --- */
+/* ---- lifetime ---- */
 
 struct stream *stream_new(const struct llm_api *api, size_t max_bytes)
 {

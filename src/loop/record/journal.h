@@ -14,7 +14,7 @@
 struct journal {
 	bool is_replay;		     /* the findings were loaded, and must not be computed */
 	bool was_prompt_truncated;   /* by the server; see prompt_was_truncated() */
-	struct str defect;	     /* why the response's text is no draft, or absent */
+	struct str defect;	     /* why the response's text is not a draft, or absent */
 	const struct draft *checked; /* the draft that was checked, even if discarded; or NULL */
 	int n_denied;		     /* calls that a limit has prevented in this step */
 

@@ -239,12 +239,12 @@ static void receive(struct ui_request *req)
 
 static const struct json *first_sample(struct ui_request *req, struct str profile)
 {
-	const char *folder = settings_profile_path(req->a, req->ui->setup.settings, profile);
+	const char *directory = settings_profile_path(req->a, req->ui->setup.settings, profile);
 	struct str jobs, line;
 	struct json *job;
 	struct err err;
 
-	if (file_read(req->a, file_path(req->a, folder, SAMPLE_JOBS), &jobs, &err) != ST_OK ||
+	if (file_read(req->a, file_path(req->a, directory, SAMPLE_JOBS), &jobs, &err) != ST_OK ||
 	    !str_part(&jobs, "\n", &line) || json_read(line, &job, &err) != JSON_OK)
 		return NULL;
 	json_free(job);

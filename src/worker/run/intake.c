@@ -26,7 +26,7 @@
 
 enum { SKIPS_TO_WARN = 1000 }; /* a typo in a filter would skip every event silently */
 
-/* ---- messages that are no jobs ---- */
+/* ---- messages that are not jobs ---- */
 
 static enum run_state reject(const struct run *r, enum dead_reason reason, struct str detail,
 			     const struct stored_detail *first)

@@ -139,7 +139,7 @@ static const struct state states[N_RUN_STATES] = {
 	/* The job faces a long wait (db/parking.h), and its queue row is released. */
 	[RUN_PARKING] = {FOR_COMMIT, write_parking, parked, .next = 0},
 
-	/* The job has ended or is parked, the message is no job, or the worker is exiting. */
+	/* The job has ended or is parked, the message is not a job, or the worker is exiting. */
 	[RUN_GONE] = {FOR_NOTHING, .next = 0},
 };
 /* clang-format on */
