@@ -40,6 +40,8 @@ struct value_context {
 	/* The raw values of the variables that currency_from and zone_from name; absent if they
 	 * have none. They are ignored if the declaration has a fixed currency or zone. */
 	struct str currency, zone;
+	/* The value was a JSON number, so a point in it is a decimal point under every format. */
+	bool is_json_number;
 };
 
 /* Parses @raw, which is valid UTF-8, for a valid declaration. Sets every member of @out except its

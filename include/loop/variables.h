@@ -30,6 +30,7 @@ struct declaration {
 struct job_variable {
 	struct variable typed; /* named "amount", "items[0].price" or "tags[0]" */
 	struct str original;   /* the text in the message */
+	bool is_json_number;
 	/* NULL if the profile declares no variables. For a value in a list, it is the member. */
 	const struct declaration *declaration;
 	int item; /* the position in its list, from 0; otherwise -1 */

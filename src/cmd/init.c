@@ -39,7 +39,11 @@ static void add_cell(struct table *table, struct str name, const struct json *va
 	if (content_is_null(text))
 		return;
 	mem_grow(column->cell, column->n_cell, column->cells_cap);
-	column->cell[column->n_cell++] = (struct cell){arena_str(table->a, text_trim(text)), row};
+	column->cell[column->n_cell++] = (struct cell){
+		.text = arena_str(table->a, text_trim(text)),
+		.row = row,
+		.is_json_number = json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE,
+	};
 }
 
 static void add_row(struct table *table, const struct jobfile_line *line)
@@ -72,7 +76,7 @@ static bool read_sample(const char *path, const struct jobfile_options *options,
 {
 	FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
 	struct jobfile_line line, invalid = {0};
-	enum jobfile_result result;
+	enum jobfile_result result = JOBFILE_JOB;
 
 	if (!file) {
 		terminal_error(NULL, 0, path, strerror(errno));
@@ -91,6 +95,8 @@ static bool read_sample(const char *path, const struct jobfile_options *options,
 	}
 	jobfile_close(jobs);
 	(void)fclose(file);
+	if (result == JOBFILE_END)
+		table_drop_footer(table);
 	if (table->n_column)
 		return true;
 	if (invalid.why.text[0])
@@ -167,7 +173,10 @@ static void put_map_hint(struct terminal *term, struct arena *a, const char *mem
 		return;
 	terminal_say(term, "If {} is each job's {}, add --map", column->name, str_c(member));
 	put_shell_word(term, arena_printf(a, "%s=%s", member, column->name.p).p);
-	terminal_printf(term, " to try and submit.\n");
+	terminal_printf(term,
+			" to try and submit.\n"
+			"Renaming the column to %s works too, and the web UI needs that.\n",
+			member);
 }
 
 static void put_id_advice(struct terminal *term, const struct table *table)
@@ -185,26 +194,42 @@ static void put_id_advice(struct terminal *term, const struct table *table)
 				      "order number.\n");
 }
 
+static void put_todos(struct terminal *term, const struct table *table)
+{
+	int n = 0;
+
+	if (language_todo(table)) {
+		terminal_printf(term, "To do:\n  language: %s\n", language_todo(table));
+		n++;
+	}
+	for (const struct column *c = table->column; c < table->column + table->n_column; c++)
+		if (c->todo)
+			terminal_say(term, n++ ? "  {}: {}\n" : "To do:\n  {}: {}\n", c->name,
+				     str_c(c->todo));
+	terminal_printf(term, "%s", n ? "\n" : "");
+}
+
 static void print_result(const struct invocation *cmd, const struct table *table, const char *path)
 {
 	const struct column *const end = table->column + table->n_column;
 	struct terminal term = TERMINAL(false);
-	int n_private = 0, n_todo = 0;
+	int n_private = 0;
 
 	terminal_say(&term, "Wrote {}, based on ", str_c(path));
 	terminal_count(&term, table->n_row, "row");
 	terminal_printf(&term, ".\n");
+	if (table->footer_line_no)
+		terminal_printf(&term,
+				"Line %lld looks like a footer and was left out. "
+				"Delete it, or submit reports it as invalid.\n",
+				(long long)table->footer_line_no);
 	for (const struct column *c = table->column; c < end; c++)
 		if (c->spec.is_private)
 			terminal_say(&term,
 				     n_private++ ? ", {}" : "Private, so never sent to a model: {}",
 				     c->name);
 	terminal_printf(&term, "%s\n", n_private ? "\n" : "");
-	for (const struct column *c = table->column; c < end; c++)
-		if (c->todo)
-			terminal_say(&term, n_todo++ ? "  {}: {}\n" : "To do:\n  {}: {}\n", c->name,
-				     str_c(c->todo));
-	terminal_printf(&term, "%s", n_todo ? "\n" : "");
+	put_todos(&term, table);
 	put_id_advice(&term, table);
 	put_map_hint(&term, table->a, "language", propose_language(table));
 	terminal_printf(&term, "Edit the task, review the variables, and then run:\n\n");
@@ -301,7 +326,7 @@ const struct command init_command = {
 	.run = run,
 	.notes = "A type is proposed for each column, from its name and the first 2,000 rows.\n"
 		 "Email addresses, links, phone numbers and postal addresses are marked private.\n"
-		 "If the values can be read in two ways, the column stays a string, with a TODO.\n"
+		 "If the values can be read in two ways, the column gets a TODO.\n"
 		 "\n"
 		 "The profile is written to profiles/NAME.yaml next to the settings file or, if\n"
 		 "that directory is read-only, to ~/.config/draftmill/profiles. An existing\n"

@@ -76,7 +76,9 @@ def test_an_export_from_german_excel(stack):
         "Telefon": "string, private: true",
         "Betrag": 'money, currency_from: Währung, format: "1.234,56"',
         "Fällig am": 'date, format: "d.M.yyyy"',
-        "Rabatt": "percent, optional: true"}
+        "Rabatt": 'percent, format: "1.234,56", optional: true'}
+    assert "  language: The emails will be in English" in init.stdout
+    assert re.search("^# TODO: .*\nlanguage: en-US", profile_text(stack, "mahnung"), re.M)
     sent = run_next_command(stack, init, 3)
     assert "€12,000.00" in sent and "April 1, 2027" in sent and "Lindenallee" not in sent
 
@@ -104,14 +106,33 @@ def test_times_are_shown_in_each_readers_zone(stack):
 def test_nothing_ambiguous_is_guessed(stack):
     init = stack.draftmill("init", "crm", "--from", f"{EXPORTS}/crm.csv")
     undecided = {"Renewal": "day or the month first", "Last Call": "input_zone",
-                 "Price": "Which currency", "Weight": "point or a comma", "Discount %": "fraction"}
+                 "Price": "Which currency", "Discount %": "fraction"}
     assert declarations(stack, "crm") == {
         "First Name": "name", "Product Name": "string", "Signed": "date, format: M/d/yyyy",
-        "Seats": "number", **dict.fromkeys(undecided, "string")}
-    for column, question in {**undecided, "subject": "--map"}.items():
+        "Weight": 'number, format: "1,234.56"', "Seats": "number", **dict.fromkeys(undecided, "string")}
+    for column, question in {**undecided, "Weight": "Going by the column Price", "subject": "--map"}.items():
         assert re.search(rf"^  {column}: .*{question}", init.stdout, re.M)
         assert question in profile_text(stack, "crm").replace("\n  #", "")
     assert "04/03/2027" in run_next_command(stack, init, 2)
+
+
+@pytest.mark.parametrize("name, rows, declared, todo", [
+    ("other-column", "km;preis\n45.000;1.100,50 €\n", 'number, format: "1.234,56"', "Going by the column preis"),
+    ("own-column", "km;preis\n1.249;1,50 €\n0.125;2,50 €\n", 'number, format: "1,234.56"', "Going by this column"),
+    ("no-evidence", "km\n45.000\n900\n", "string", "Is the decimal separator"),
+    ("disagreement", "a;km;b\n1,5;45.000;1.5\n", "string", "Is the decimal separator"),
+    ("percent", "km;b\n3.875%;1.5\n", 'percent, format: "1,234.56"', "Going by the column b"),
+])
+def test_a_number_with_two_readings_has_a_todo(stack, name, rows, declared, todo):
+    init = stack.draftmill("init", name, "--from", "-", "--format", "csv", "--delimiter", ";", input=rows)
+    assert declarations(stack, name)["km"] == declared
+    assert f"  km: {todo}" in init.stdout and f"# TODO: {todo}" in profile_text(stack, name)
+
+
+def test_a_json_number_has_one_reading(stack):
+    init = stack.draftmill("init", "json", "--from", "-", "--format", "jsonl",
+                           input='{"id": "1", "variables": {"Vorname": "Jörg", "kg": 1.249}}\n')
+    assert declarations(stack, "json") == {"Vorname": "name", "kg": "number"} and "kg:" not in init.stdout
 
 
 def test_an_export_with_a_key_a_language_notes_and_a_footer(stack, tmp_path):
@@ -119,7 +140,8 @@ def test_an_export_with_a_key_a_language_notes_and_a_footer(stack, tmp_path):
     (tmp_path / "vet.csv").write_text(f"Patient No.,E-Mail,Lang,Due Date,Internal Notes,Remarks\n{rows}Total: 12,,,,,\n")
     init = stack.draftmill("init", "vet", "--from", f"{tmp_path}/vet.csv")
     assert "--map 'id=Patient No.'" in init.stdout and "--map language=Lang" in init.stdout
-    assert "# TODO: Optional only because of line 14." in profile_text(stack, "vet")
+    assert "Renaming the column to id works too" in init.stdout
+    assert "Line 14 looks like a footer" in init.stdout and "optional" not in profile_text(stack, "vet")
     assert re.search("^  Remarks: .*add private: true", init.stdout, re.M)
     assert "private: true" in declarations(stack, "vet")["Internal Notes"]
 
@@ -134,6 +156,7 @@ def test_an_id_may_repeat_only_with_its_whole_row(stack, name, last, is_id):
                            input=f"Name,Order No.\nAna,A-1\nBen,A-2\n{last}\nTotal: 3,\n")
     assert ("--map 'id=Order No.'" in init.stdout) == is_id
     assert ("Add a column named id" in init.stdout) != is_id and "is emailed twice" in init.stdout
+    assert "Order No.: Optional only because of line 5." in init.stdout
 
 
 def test_the_preview_finds_a_column_whose_name_has_spaces(stack):

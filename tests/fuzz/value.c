@@ -43,8 +43,9 @@ static void check_value(struct fuzz *f, struct value_spec spec, struct str cell)
 		return;
 	spec.is_minor_units = false;
 	spec.format = spec.type == VARIABLE_PERCENT ? STR_OF("percent")
-		      : spec.type == VARIABLE_MONEY ? STR_OF("1234.56")
-						    : str_c(NULL);
+		      : spec.type == VARIABLE_MONEY || spec.type == VARIABLE_NUMBER
+			      ? STR_OF("1234.56")
+			      : str_c(NULL);
 	/* A zone can move a date out of the range, and old offsets have seconds. */
 	if (first.zone.p || spec.zone.p)
 		if (str_cmp(first.exact, STR_OF("1900")) < 0 || str_starts(first.exact, "3"))

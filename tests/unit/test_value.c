@@ -108,9 +108,13 @@ static void float_noise_is_rounded_off(void **state)
 
 static void ambiguous_separators_need_a_format(void **state)
 {
-	assert_rejected(PLAIN(NUMBER), "1,249|-249,000", "is ambiguous");
+	assert_rejected(PLAIN(NUMBER), "1,249|-249,000|1.249|45.000", "is ambiguous");
+	assert_rejected(PLAIN(PERCENT), "1,249|1.249 %", "is ambiguous");
 	assert_rejected(MONEY("IDR"), "400.000|Rp400.000|400,000", "is ambiguous");
-	assert_exact(PLAIN(NUMBER), "3.142", "3.142");
+	assert_exact(PLAIN(NUMBER), "1234.567", "1234.567");
+	assert_exact(SPEC(NUMBER, .format = STR("1234.56")), "3.142", "3.142");
+	assert_exact(SPEC(NUMBER, .format = STR("1.234,56")), "45.000", "45000");
+	assert_exact(SPEC(PERCENT, .format = STR("fraction")), "1.125", "112.5");
 	assert_exact(MONEY("KWD"), "1.249", "1.249");
 	assert_exact(SPEC(NUMBER, .format = STR("1,234.56")), "1,249|1249", "1249");
 	assert_exact(SPEC(NUMBER, .format = STR("1.234,56")), "1,249", "1.249");
@@ -208,6 +212,9 @@ static void a_pattern_is_strict(void **state)
 	assert_exact(SPEC(DATE, .format = STR("d/M/y")), "04/03/2027|4/3/2027|4/3/27",
 		     "2027-03-04");
 	assert_rejected(day_first, "03/25/2027|31/04/2027|04/03/2027 x|20270304|", "dd/MM/yyyy");
+	assert_rejected(SPEC(DATE, .format = STR("d.M.yyyy")), "5.2.27|01.01.27",
+			"a year with four digits");
+	assert_rejected(day_first, "01/01/0001", "leave a missing date empty");
 	assert_exact(SPEC(DATE, .format = STR("MMMM d, yyyy")), "March 4, 2027", "2027-03-04");
 	assert_exact(with_offset, "5 Jul 27 1:00 PM +05:30|5 Jul 27 7:30 AM Z",
 		     "2027-07-05T07:30:00+00:00");

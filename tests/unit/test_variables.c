@@ -266,6 +266,16 @@ static void an_invalid_value_is_rejected_with_its_name(void **state)
 			DEAD_out_of_range, "checks[0].field: the profile has no such field");
 }
 
+static void a_json_number_has_a_decimal_point_under_every_format(void **state)
+{
+	use("variables: {plain: {type: number}, german: {type: number, format: '1.234,56'}}");
+	assert_int_equal(bind_members("'variables':{'plain':1.249,'german':1.249}"), DEAD_NONE);
+	assert_string_equal(job.variable[0].typed.exact.p, "1.249");
+	assert_string_equal(job.variable[1].typed.exact.p, "1.249");
+	assert_rejected("'variables':{'plain':'1.249','german':1}", DEAD_out_of_range,
+			"variables.plain: is ambiguous");
+}
+
 static void the_number_of_variables_is_limited(void **state)
 {
 	struct buf text = BUF(CASE_BYTES_MAX);
@@ -548,6 +558,7 @@ int main(void)
 		TEST(declared_values_are_formatted_in_the_declared_order),
 		TEST(a_list_is_an_array_or_json_text),
 		TEST(an_invalid_value_is_rejected_with_its_name),
+		TEST(a_json_number_has_a_decimal_point_under_every_format),
 		TEST(the_number_of_variables_is_limited),
 		TEST(undeclared_variables_leave_the_payload),
 		TEST(stakes_rules_match_original_and_private_values),

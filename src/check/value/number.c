@@ -227,15 +227,17 @@ static bool reject_syntax(const struct parse *p)
 	return REJECT(p, "is not a number; expected digits, such as 1234.56");
 }
 
-/* A lone comma before three digits is ambiguous. A lone point is ambiguous only if the caller says
- * so, because that is how every program writes decimals. */
-static bool read_number(const struct parse *p, const struct cell *cell, bool is_point_ambiguous,
+/* Without stated separators, a lone comma or point before three digits is ambiguous: a German
+ * spreadsheet means 1249 by "1.249", and psql does not. The caller may know that it is a decimal
+ * point. */
+static bool read_number(const struct parse *p, const struct cell *cell, bool is_point_decimal,
 			struct number *out)
 {
-	const struct separators *stated = separators_named(p->spec->format);
+	const struct separators *stated =
+		separators_named(p->context->is_json_number ? STR_OF("1234.56") : p->spec->format);
 
 	*out = (struct number){.is_negative = cell->is_negative};
-	if (!stated && (may_group(cell, ',') || (is_point_ambiguous && may_group(cell, '.'))))
+	if (!stated && (may_group(cell, ',') || (!is_point_decimal && may_group(cell, '.'))))
 		return REJECT(p, "is ambiguous, because its separator may mark either thousands or "
 				 "decimals; set the variable's format to \"1,234.56\" or "
 				 "\"1.234,56\"");
@@ -291,7 +293,8 @@ bool parse_percent(const struct parse *p)
 
 	if (!split_cell(p->text, &cell) || (cell.unit.n && !str_is(cell.unit, "%")))
 		return reject_syntax(p);
-	if (!read_number(p, &cell, false, &number))
+	/* The formats "fraction" and "percent" leave no way to state the separators. */
+	if (!read_number(p, &cell, p->spec->format.p != NULL, &number))
 		return false;
 	if (!cell.unit.n && str_is(p->spec->format, "fraction"))
 		number.point += 2;
@@ -350,7 +353,7 @@ bool parse_money(const struct parse *p)
 	if (cell.unit.n && !is_unit_of(p, cell.unit, currency.code))
 		return REJECT(p, "has a sign or a word that is not its currency; correct the "
 				 "currency, or export only the number");
-	if (!read_number(p, &cell, currency.exponent < GROUP_DIGITS, &number))
+	if (!read_number(p, &cell, currency.exponent >= GROUP_DIGITS, &number))
 		return false;
 	if (p->spec->is_minor_units && !is_plain_integer(&cell, &number))
 		return REJECT(p, "is not a plain integer, as minor_units requires; export 4900 for "

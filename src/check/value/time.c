@@ -214,6 +214,14 @@ static bool read_formatted(const struct parse *p, struct moment *out)
 	return is_unambiguous_iso(p->text, pattern) && read_iso(p->text, out);
 }
 
+static bool has_four_digits(struct str s)
+{
+	for (size_t at = 0; at < s.n; at++)
+		if (count_digits(str_sub(s, at, s.n)) >= 4)
+			return true;
+	return false;
+}
+
 static bool read_moment(const struct parse *p, struct moment *out)
 {
 	const struct str pattern = p->spec->format;
@@ -233,6 +241,10 @@ static bool read_moment(const struct parse *p, struct moment *out)
 							     : "\"dd/MM/yyyy HH:mm\"");
 	const int year = civil_of_wall(out->wall_s).year;
 
+	if (year < YEAR_MIN && pattern.p && !has_four_digits(p->text))
+		return REJECT(p,
+			      "needs a year with four digits, such as 2027, in the format \"%.*s\"",
+			      STR_ARG(pattern));
 	if (year < YEAR_MIN || year > YEAR_MAX)
 		return REJECT(p, "is outside the years %d to %d; leave a missing date empty",
 			      YEAR_MIN, YEAR_MAX);

@@ -15,6 +15,7 @@ struct sampled_row {
 struct cell {
 	struct str text;
 	const struct sampled_row *row;
+	bool is_json_number;
 };
 
 /* A variable of the sampled jobs. */
@@ -30,6 +31,7 @@ struct column {
 	struct value_spec spec;
 	const char *todo; /* what the user must decide, or NULL; never quotes a cell */
 	bool must_include;
+	bool has_two_readings; /* its own cells do not tell which is the decimal separator */
 };
 
 struct table {
@@ -37,8 +39,15 @@ struct table {
 	struct column *column; /* from malloc() */
 	int n_column, columns_cap, n_row;
 	struct sampled_row *row;
+	int64_t footer_line_no; /* of a last row that is not in the sample, or 0 */
 	bool has_id, has_language;
+	/* The first columns whose numbers can only have a decimal point, or a decimal comma. */
+	const struct column *point_column, *comma_column;
 };
+
+/* Removes the last row if most columns that are otherwise full are empty in it, as in a line of
+ * totals. The table must end where the file does. */
+void table_drop_footer(struct table *);
 
 void propose_variables(struct table *);
 
@@ -46,6 +55,9 @@ void propose_variables(struct table *);
  * propose_variables(). */
 const struct column *propose_id(const struct table *);
 const struct column *propose_language(const struct table *);
+
+/* Returns a note that asks for the language of the emails, or NULL if a column may have it. */
+const char *language_todo(const struct table *);
 
 /* Whether the column's name has one of @words, which are separated by spaces. A word that ends in
  * '*' also matches as part of a longer word. */

@@ -3,7 +3,8 @@
  *
  * A type is tested with the parser that jobs will go through. It may reject a tenth of the cells,
  * so that one malformed address does not turn a private column into a public string. If the cells
- * allow two readings, the column stays a string, and a note asks the user to choose.
+ * allow two readings, the column stays a string, and a note asks the user to choose. Only the
+ * decimal separator is taken from other columns, and a note says so.
  */
 #include "cmd/init/init.h"
 
@@ -13,7 +14,7 @@
 #include <ctype.h>
 
 enum { TOLERANCE = 10, NAME_BYTES_MAX = 100, PHONE_DIGITS_MIN = 9, PHONE_DIGITS_MAX = 15 };
-enum { CARD_DIGITS_MIN = 14, CARD_DIGITS_MAX = 19 };
+enum { CARD_DIGITS_MIN = 14, CARD_DIGITS_MAX = 19, ROWS_ABOVE_FOOTER_MIN = 2 };
 
 static const char private_words[] =
 	"email* mail phone* tel mobile cell fax address* addr street* city zip zipcode postcode "
@@ -25,7 +26,8 @@ static const char id_words[] = "id no nr number ref reference key uuid nummer* �
 static const char language_words[] = "lang language locale sprache* idioma langue 言語*";
 static const char person_words[] =
 	"name customer client recipient contact company member patient guest employee first last "
-	"full given family firstname lastname fullname surname";
+	"full given family firstname lastname fullname surname vorname nachname familienname "
+	"kunde kundenname firma ansprechpartner nombre apellido apellidos cliente nom prénom 氏名";
 
 /* ---- names ---- */
 
@@ -97,11 +99,13 @@ static bool is_nearly_all(const struct column *column, int n)
 	return n > 0 && n >= column->n_cell - column->n_cell / TOLERANCE;
 }
 
-static bool is_valid(const struct value_spec *spec, struct str text, struct err *err)
+static bool is_valid(const struct value_spec *spec, const struct cell *cell, struct err *err)
 {
-	const struct value_context context = {.currency = STR("USD"), .zone = STR("UTC")};
+	const struct value_context context = {
+		.currency = STR("USD"), .zone = STR("UTC"), .is_json_number = cell->is_json_number};
 	struct arena *scratch = arena_new();
-	const bool result = value_read(scratch, spec, text, &context, &(struct variable){0}, err);
+	const bool result =
+		value_read(scratch, spec, cell->text, &context, &(struct variable){0}, err);
 
 	arena_free(scratch);
 	return result;
@@ -112,7 +116,7 @@ int column_count_valid(const struct column *column, struct value_spec spec)
 	int n = column->n_cell;
 
 	for (int i = 0; i < column->n_cell && is_nearly_all(column, n); i++)
-		n -= !is_valid(&spec, column->cell[i].text, NULL);
+		n -= !is_valid(&spec, &column->cell[i], NULL);
 	return is_nearly_all(column, n) ? n : 0;
 }
 
@@ -178,6 +182,36 @@ static bool has_digit(struct str text)
 	return strpbrk(text.p, "0123456789");
 }
 
+/* ---- the footer ---- */
+
+static bool has_cell_in(const struct column *column, const struct sampled_row *last)
+{
+	return column->n_cell > 0 && column->cell[column->n_cell - 1].row == last;
+}
+
+void table_drop_footer(struct table *table)
+{
+	struct column *const end = table->column + table->n_column;
+	int n_full = 0, n_empty = 0;
+
+	if (table->n_row <= ROWS_ABOVE_FOOTER_MIN)
+		return;
+	const struct sampled_row *last = &table->row[table->n_row - 1];
+
+	for (const struct column *c = table->column; c < end; c++) {
+		const bool is_full_above = c->n_cell - has_cell_in(c, last) == table->n_row - 1;
+
+		n_full += is_full_above;
+		n_empty += is_full_above && !has_cell_in(c, last);
+	}
+	if (2 * n_empty <= n_full)
+		return;
+	for (struct column *c = table->column; c < end; c++)
+		c->n_cell -= has_cell_in(c, last);
+	table->footer_line_no = last->line_no;
+	table->n_row--;
+}
+
 /* ---- the proposal ---- */
 
 static bool propose_as(struct column *column, enum variable_type type)
@@ -204,25 +238,28 @@ static void propose_type(struct table *table, struct column *column)
 		column->spec.type = VARIABLE_NAME;
 }
 
-/* Tells the user now about rows that `submit` would reject. */
-static void note_invalid_cells(struct arena *a, struct column *column)
-{
-	struct err err;
-
-	for (int i = 0; i < column->n_cell && !column->todo; i++)
-		if (!is_valid(&column->spec, column->cell[i].text, &err))
-			column->todo =
-				arena_printf(a, "The value in line %lld %s.",
-					     (long long)column->cell[i].row->line_no, err.text)
-					.p;
-}
-
 static void add_todo(struct arena *a, struct column *column, const char *todo)
 {
 	column->todo = column->todo ? arena_printf(a, "%s %s", column->todo, todo).p : todo;
 }
 
-/* Whether so few rows lack a value that they may be a footer, even in a short file. */
+/* Tells the user now about the first row that `submit` would reject. */
+static void note_invalid_cell(struct arena *a, struct column *column)
+{
+	struct err err;
+
+	for (const struct cell *c = column->cell; c < column->cell + column->n_cell; c++) {
+		if (is_valid(&column->spec, c, &err))
+			continue;
+		const struct str todo = arena_printf(a, "The value in line %lld %s.",
+						     (long long)c->row->line_no, err.text);
+
+		add_todo(a, column, todo.p);
+		return;
+	}
+}
+
+/* Whether so few rows lack a value that they may not be jobs, even in a short file. */
 static bool is_nearly_full(const struct table *table, const struct column *column)
 {
 	const int n_empty = table->n_row - column->n_cell;
@@ -230,7 +267,7 @@ static bool is_nearly_full(const struct table *table, const struct column *colum
 	return column->n_cell > 0 && (n_empty <= 1 || n_empty <= table->n_row / TOLERANCE);
 }
 
-/* A footer such as "Total: 40" is enough to make a column optional, which the user should know. */
+/* A subtotal or a stray line is enough to make a column optional, which the user should know. */
 static void note_rare_gaps(const struct table *table, struct column *column)
 {
 	const int n_empty = table->n_row - column->n_cell;
@@ -243,8 +280,7 @@ static void note_rare_gaps(const struct table *table, struct column *column)
 	const struct str more =
 		n_empty > 1 ? arena_printf(table->a, " and %d more", n_empty - 1) : STR_OF("");
 	const struct str todo = arena_printf(
-		table->a,
-		"Optional only because of line %lld%s. If that is a footer, remove optional.",
+		table->a, "Optional only because of line %lld%s. If jobs need it, remove optional.",
 		(long long)table->row[i].line_no, more.p);
 
 	add_todo(table->a, column, todo.p);
@@ -283,12 +319,16 @@ void propose_variables(struct table *table)
 				  "--map NAME=COLUMN.";
 		c->use = c->todo ? OMITTED : DECLARED;
 	}
+	for (struct column *c = table->column; c < end; c++)
+		if (c->use == DECLARED)
+			propose_type(table, c);
 	for (struct column *c = table->column; c < end; c++) {
 		if (c->use != DECLARED)
 			continue;
-		propose_type(table, c);
+		if (c->has_two_readings) /* Every column has now shown its decimal separator. */
+			propose_numeric(table, c);
 		c->spec.is_optional = c->n_cell < table->n_row;
-		note_invalid_cells(table->a, c);
+		note_invalid_cell(table->a, c);
 		note_rare_gaps(table, c);
 		if (!c->spec.is_private && column_is_called(c, remark_words))
 			add_todo(table->a, c,
@@ -327,4 +367,11 @@ const struct column *propose_language(const struct table *table)
 		if (!table->has_language && c->n_cell && column_is_called(c, language_words))
 			return c;
 	return NULL;
+}
+
+const char *language_todo(const struct table *table)
+{
+	if (table->has_language || propose_language(table))
+		return NULL;
+	return "The emails will be in English. For another language, set its code, such as de.";
 }

@@ -6,6 +6,10 @@
 #include "base/text.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
+
+#define POINT_FORMAT "1,234.56"
+#define COMMA_FORMAT "1.234,56"
 
 enum { UNGROUPED_DIGITS_MAX = 4 };
 
@@ -44,28 +48,82 @@ static bool has_leading_zero(const struct column *column)
 	return false;
 }
 
-/* Gives @spec a format if some cells need one and the others decide which. Returns false if the
- * cells are not of this type. Otherwise, it sets the column's declaration or its note. */
-static bool propose_separators(struct arena *a, struct column *column, struct value_spec spec)
+/* How many cells are valid without a format, with a decimal point, and with a decimal comma. */
+struct readings {
+	int n_plain, n_point, n_comma;
+};
+
+static struct value_spec with_format(struct value_spec spec, const char *format)
 {
-	struct value_spec point = spec, comma = spec;
+	spec.format = str_c(format);
+	return spec;
+}
 
-	point.format = STR_OF("1,234.56");
-	comma.format = STR_OF("1.234,56");
-	const int n_plain = column_count_valid(column, spec);
-	const int n_point = column_count_valid(column, point);
-	const int n_comma = column_count_valid(column, comma);
+static struct readings count_readings(const struct column *column, struct value_spec spec)
+{
+	return (struct readings){column_count_valid(column, spec),
+				 column_count_valid(column, with_format(spec, POINT_FORMAT)),
+				 column_count_valid(column, with_format(spec, COMMA_FORMAT))};
+}
 
-	if (n_point == n_comma && n_point > n_plain)
-		column->todo = todo_with(a, "Is the decimal separator a point or a comma?", &spec,
-					 "format: \"1,234.56\" or \"1.234,56\"");
-	else if (n_comma > n_point && n_comma >= n_plain)
-		column->spec = comma;
-	else if (n_point > n_plain)
-		column->spec = point;
-	else if (n_plain)
-		column->spec = spec;
-	return n_plain || n_point || n_comma;
+static int best_of(struct readings readings)
+{
+	return MAX(readings.n_plain, MAX(readings.n_point, readings.n_comma));
+}
+
+/* Declares a column in which some cells, such as 1.249, have two readings. @witness is the column
+ * that shows which is meant, and may be the column itself. */
+static void settle_separators(struct arena *a, struct column *column, struct value_spec spec,
+			      bool is_comma, const struct column *witness)
+{
+	const struct str like =
+		witness == column ? STR_OF("this column's other values")
+				  : arena_printf(a, "the column %s", yaml_scalar(a, witness->name));
+
+	column->spec = with_format(spec, is_comma ? COMMA_FORMAT : POINT_FORMAT);
+	column->todo =
+		arena_printf(a, "Going by %s, %s. If that is wrong, use format: \"%s\".", like.p,
+			     is_comma ? "a point separates thousands, and a comma decimals"
+				      : "a comma separates thousands, and a point decimals",
+			     is_comma ? POINT_FORMAT : COMMA_FORMAT)
+			.p;
+}
+
+/* The column's own cells do not decide, so the other columns do, if they agree. */
+static void borrow_separators(struct table *table, struct column *column, struct value_spec spec)
+{
+	const struct column *point = table->point_column, *comma = table->comma_column;
+
+	column->has_two_readings = true;
+	if (!point != !comma) {
+		settle_separators(table->a, column, spec, comma != NULL, comma ? comma : point);
+		return;
+	}
+	column->spec = (struct value_spec){.type = VARIABLE_STRING};
+	column->todo = todo_with(table->a, "Is the decimal separator a point or a comma?", &spec,
+				 "format: \"" POINT_FORMAT "\" or \"" COMMA_FORMAT "\"");
+}
+
+/* Returns false if the cells are not of this type. Otherwise, it sets the column's declaration,
+ * its note, or both. */
+static bool propose_separators(struct table *table, struct column *column, struct value_spec spec)
+{
+	const struct readings r = count_readings(column, spec);
+	const bool is_comma = r.n_comma > r.n_point;
+	const struct column **first = is_comma ? &table->comma_column : &table->point_column;
+
+	if (!best_of(r))
+		return false;
+	if (r.n_point != r.n_comma && !*first)
+		*first = column;
+	if (r.n_plain == best_of(r))
+		column->spec =
+			is_comma && r.n_comma == r.n_plain ? with_format(spec, COMMA_FORMAT) : spec;
+	else if (r.n_point != r.n_comma)
+		settle_separators(table->a, column, spec, is_comma, column);
+	else
+		borrow_separators(table, column, spec);
+	return true;
 }
 
 /* Returns the currency that the column's name states, as in "total_usd", or the only one that its
@@ -76,14 +134,13 @@ static struct str fixed_currency(struct arena *a, const struct column *column)
 	int n_found = 0;
 
 	for (struct str rest = STR(common_currencies), code; str_part(&rest, " ", &code);) {
+		const struct value_spec spec = {.type = VARIABLE_MONEY, .currency = code};
 		struct column trial = *column;
 
 		if (column_is_called(column, arena_str(a, text_lower(a, code)).p))
 			return code;
 		trial.n_cell = 1;
-		if (propose_separators(
-			    a, &trial,
-			    (struct value_spec){.type = VARIABLE_MONEY, .currency = code})) {
+		if (best_of(count_readings(&trial, spec))) {
 			found = code;
 			n_found++;
 		}
@@ -108,7 +165,7 @@ static bool propose_money(struct table *table, struct column *column)
 		return false;
 	if (!spec.currency.p && currency)
 		spec.currency_from = currency->name;
-	if (!propose_separators(table->a, column, spec))
+	if (!propose_separators(table, column, spec))
 		return false;
 	if (!spec.currency.p && !currency) {
 		spec.format = column->spec.format;
@@ -124,20 +181,18 @@ static bool propose_money(struct table *table, struct column *column)
 	return true;
 }
 
-static bool propose_percent(struct arena *a, struct column *column)
+static bool propose_percent(struct table *table, struct column *column)
 {
 	const struct value_spec plain = {.type = VARIABLE_PERCENT};
-	const struct value_spec stated = {.type = VARIABLE_PERCENT, .format = STR("percent")};
-	const int n_valid = column_count_valid(column, stated);
 
-	if (!n_valid || (!str_has(column->cell[0].text, "%") && !str_has(column->name, "%") &&
-			 !column_is_called(column, "percent* pct")))
+	if (!str_has(column->cell[0].text, "%") && !str_has(column->name, "%") &&
+	    !column_is_called(column, "percent* pct"))
 		return false;
-	if (column_count_valid(column, plain) == n_valid)
-		column->spec = plain;
-	else
-		column->todo = todo_with(a, "Does 0.2 mean 20% or 0.2%?", &plain,
-					 "format: fraction or percent");
+	if (column_count_valid(column, with_format(plain, "percent")) <=
+	    best_of(count_readings(column, plain)))
+		return propose_separators(table, column, plain);
+	column->todo = todo_with(table->a, "Does 0.2 mean 20% or 0.2%?", &plain,
+				 "format: fraction or percent");
 	return true;
 }
 
@@ -145,12 +200,12 @@ bool propose_numeric(struct table *table, struct column *column)
 {
 	if (column_is_called(column, id_words) || has_leading_zero(column))
 		return false;
-	if (propose_percent(table->a, column) || propose_money(table, column))
+	if (propose_percent(table, column) || propose_money(table, column))
 		return true;
 	/* Long integers are usually identifiers, which must not get thousands separators. */
 	if (all_cells(column, "0123456789 ", SIZE_MAX) &&
 	    !all_cells(column, "0123456789", UNGROUPED_DIGITS_MAX) &&
 	    !column_is_called(column, count_words))
 		return false;
-	return propose_separators(table->a, column, (struct value_spec){.type = VARIABLE_NUMBER});
+	return propose_separators(table, column, (struct value_spec){.type = VARIABLE_NUMBER});
 }

@@ -112,7 +112,8 @@ bool propose_time(struct table *table, struct column *column)
 
 	if (str_only(column->cell[0].text, "0123456789.") &&
 	    !column_is_called(column, time_words) &&
-	    column_count_valid(column, (struct value_spec){.type = VARIABLE_NUMBER}))
+	    column_count_valid(
+		    column, (struct value_spec){.type = VARIABLE_NUMBER, .format = STR("1234.56")}))
 		return false;
 	if (!count_times(column, format) && !find_pattern(table->a, column, &format, &rival))
 		return false;

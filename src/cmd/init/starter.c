@@ -166,19 +166,19 @@ struct str starter_profile(const struct table *table, struct str generator, stru
 {
 	struct buf out = BUF(FILE_BYTES_MAX);
 
-	buf_printf(
-		&out,
-		"# A starter profile from `draftmill init`. `draftmill help profile` lists all "
-		"keys.\n\n"
-		"# Say what the email is for. A job's own task replaces this one.\n"
-		"task: Write a short, friendly email that tells the recipient what the variables "
-		"say.\n"
-		"%s"
-		"models: {generator: %s, critic: %s}\n",
-		table->has_language
-			? ""
-			: "language: en-US  # of the emails, and of their numbers and dates\n",
-		yaml_scalar(table->a, generator), yaml_scalar(table->a, critic));
+	buf_puts(&out,
+		 "# A starter profile from `draftmill init`. `draftmill help profile` lists all "
+		 "keys.\n\n"
+		 "# Say what the email is for. A job's own task replaces this one.\n"
+		 "task: Write a short, friendly email that tells the recipient what the variables "
+		 "say.\n");
+	if (language_todo(table))
+		buf_printf(&out, "# TODO: %s\n", language_todo(table));
+	if (!table->has_language)
+		buf_puts(&out,
+			 "language: en-US  # of the emails, and of their numbers and dates\n");
+	buf_printf(&out, "models: {generator: %s, critic: %s}\n", yaml_scalar(table->a, generator),
+		   yaml_scalar(table->a, critic));
 	put_variables(&out, table);
 	buf_printf(&out,
 		   "\nfields: [subject, body]\n"

@@ -61,16 +61,9 @@ static bool has_value(struct collector *c, struct str name, struct str text)
 	return false;
 }
 
-static void add_value(struct collector *c, struct str name, struct str text,
-		      const struct declaration *declaration, int item)
+static void add_value(struct collector *c, struct str name, struct job_variable variable)
 {
-	const struct job_variable variable = {
-		.typed = {.name = name, .value = text},
-		.original = text,
-		.declaration = declaration,
-		.item = item,
-	};
-
+	variable.typed = (struct variable){.name = name, .value = variable.original};
 	buf_put(&c->values, &variable, sizeof(variable));
 	c->n_value++;
 }
@@ -78,7 +71,7 @@ static void add_value(struct collector *c, struct str name, struct str text,
 static void add_undeclared(void *owner, struct str name, struct str text)
 {
 	if (has_value(owner, name, text))
-		add_value(owner, name, text, NULL, -1);
+		add_value(owner, name, (struct job_variable){.original = text, .item = -1});
 }
 
 static void note_missing(struct collector *c, struct str name,
@@ -96,15 +89,20 @@ static bool is_scalar(const struct json *value)
 static enum dead_reason add_scalar(struct collector *c, struct str name, const struct json *value,
 				   const struct declaration *declaration, int item)
 {
-	const struct str text = content_text(c->a, value);
+	const struct job_variable variable = {
+		.original = content_text(c->a, value),
+		.is_json_number = json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE,
+		.declaration = declaration,
+		.item = item,
+	};
 
 	if (!is_scalar(value))
 		return ERR_SET(c->err, DEAD_wrong_type,
 			       "variables.%.*s: is %s; expected a single value of type %s",
 			       STR_ARG(name), json_kind(value) == JSON_ARRAY ? "a list" : "a map",
 			       variable_type_names[declaration->value.type]);
-	if (has_value(c, name, text))
-		add_value(c, name, text, declaration, item);
+	if (has_value(c, name, variable.original))
+		add_value(c, name, variable);
 	else
 		note_missing(c, name, declaration);
 	return DEAD_NONE;
@@ -243,7 +241,8 @@ static enum dead_reason parse_value(struct arena *a, const struct job *job,
 {
 	const struct value_spec *spec = &variable->declaration->value;
 	const struct str name = variable->typed.name;
-	struct value_context context = {.locale = job->spec.locale};
+	struct value_context context = {.locale = job->spec.locale,
+					.is_json_number = variable->is_json_number};
 	enum dead_reason reason =
 		find_reference(a, job, variable, spec->currency_from, &context.currency, err);
 
