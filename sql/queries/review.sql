@@ -50,14 +50,34 @@ select count(*) from v_decision
 where reviewer = $1 and at >= current_date and state in ('pending', 'final');
 
 -- name: review_issues
--- The issues of job $1's draft $2, from its last critique and from each tool's last run.
+-- The issues of job $1's draft $2, from its last critique and from each tool's last run. Issues
+-- belong to a text, so any draft with the same text counts, in this round or an earlier one.
+with recursive rounds (job_no, age) as (select $1::bigint, 0
+	union all
+	select (select parent_no from job where job_no = r.job_no), age + 1
+	from rounds r where job_no is not null),
+latest as (select distinct on (tool) job_no, step_no, age from rounds r, lateral (
+		select c.step_no, case when role = 'tool' then requested_model end as tool
+		from critique c join step s using (job_no, step_no)
+			join draft d using (job_no, draft_no)
+		where job_no = r.job_no and valid
+			and body = (select body from draft where job_no = $1 and draft_no = $2)
+		offset 0) c
+	order by tool, age, step_no desc)
 select json_agg(json_build_object('at', i.at, 'length', length, 'category', category,
 		'severity', severity, 'ambiguous', case when is_ambiguous then snippet end,
-		'advice', suggestion) order by severity desc, step_no, n)
-from issue i where job_no = $1 and step_no in (
-	select max(step_no) from critique join step using (job_no, step_no)
-	where job_no = $1 and draft_no = $2 and valid
-	group by case when role = 'tool' then requested_model end);
+		'advice', suggestion) order by severity desc, age, l.step_no, n)
+from latest l, lateral (
+	select * from issue where job_no = l.job_no and step_no = l.step_no offset 0) i;
+
+-- name: review_requester
+-- Who asked for job $1's last refinement. Returns no row if a tool or the job's sender did.
+select to_json(requester) from (select case
+	when exists (select from critique join step using (job_no, step_no)
+		where job_no = $1 and role = 'critic') then 'critic'
+	when round > 0 and not exists (select from critique where job_no = $1) then 'reviewer'
+	end as requester from job where job_no = $1) t
+where requester is not null;
 
 -- name: review_first_draft
 -- The draft that the loop of job $1 began with, unless it is draft $2.

@@ -125,6 +125,24 @@ def test_a_serious_issue_needs_an_override_too(stack, ana):
     assert decisions(stack, serious, columns="override") == [('["serious-issues"]',)]
 
 
+def test_an_unchanged_text_keeps_its_issues_in_later_rounds(stack, ui, ana):
+    (number,) = run_jobs(stack, "unchanged", {"scenario": "echo"})
+    set_undo_seconds(stack, 0)
+    page = ana.get(f"/review/{number}")
+    marks = re.findall(r'class="bad">(.*?)</mark>', page.html)
+    assert marks and "that the critic asked for" in page.text
+    for _ in range(2):
+        assert ana.decide(page, "revise", note="Remove that sentence.").status == 303
+        ((number,),) = wait_until(lambda: stack.sql(
+            "SELECT job_no FROM draftmill.v_review JOIN draftmill.job USING (job_no) WHERE parent_no = %s", [number]))
+        page = ana.get(f"/review/{number}")
+        assert re.findall(r'class="bad">(.*?)</mark>', page.html) == marks
+        assert "that the reviewer asked for" in page.text and 'data-key="a"' not in page.html
+    assert "レビュー担当者が求めた修正" in ui.person("佐藤", "ja").get(f"/review/{number}").text
+    assert ana.decide(page, "approve").status == 422
+    assert ana.decide(page, "reject").status == 303
+
+
 @pytest.mark.parametrize("body, rest", [
     ("Dear Baker,\n\nOne. It is guaranteed. Two.", "Dear Baker,\n\nOne. Two."),
     ("One. It is guaranteed.\n\nTwo.", "One.\n\nTwo."),
@@ -203,7 +221,7 @@ def test_a_revised_output_returns_to_its_reviewer_first_and_at_most_twice(stack,
         ((number,),) = wait_until(lambda: stack.sql(
             "SELECT job_no FROM draftmill.v_review WHERE changes_requested_by IS NOT NULL"))
         page = ana.get("/review?batch=revise")
-        assert page.job_no == number and note in page.text
+        assert page.job_no == number and note in page.text and 'data-key="a"' in page.html
         assert "Changes since the first draft" in page.text and "<ins>" in page.html
         assert skip_through(ui.person("ben"), "revise", n_decided)[-1] == number
     assert "c" not in page.links

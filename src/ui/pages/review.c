@@ -149,15 +149,27 @@ static void put_changes(struct ui_request *req, const struct job_view *view)
 	json_close(&req->data, ']');
 }
 
+static const char *reason_text(struct ui_request *req, const struct job_view *view)
+{
+	const char *field = member_str(view->row, "stakes_field").p;
+	const struct str reason = member_str(view->row, "stop_reason");
+
+	if (field)
+		return tr(req, "It passed, but the value of “{field}” requires a review.", "field",
+			  field, NULL);
+	if (str_is(reason, "no_progress")) {
+		const struct json *who = request_query(req, SQL(review_requester), view->job_no);
+
+		if (who)
+			return translate_name(req, "no_progress_for", json_str(who).p);
+	}
+	return translate_stop_reason(req, reason);
+}
+
 /* Adds why the job was escalated, and for a later round also who started it. */
 static void put_reason(struct ui_request *req, const struct job_view *view)
 {
-	const char *field = member_str(view->row, "stakes_field").p;
-
-	request_put(req, "reason",
-		    field ? tr(req, "It passed, but the value of “{field}” requires a review.",
-			       "field", field, NULL)
-			  : translate_stop_reason(req, member_str(view->row, "stop_reason")));
+	request_put(req, "reason", reason_text(req, view));
 	if (view->job.round > 0)
 		request_put_json(req, "request",
 				 request_query(req, SQL(review_change_request), view->job_no));
