@@ -20,7 +20,8 @@ import urllib.parse
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, TopicPartition
 
-TOPIC, RECIPIENT, DEFAULT_SUBJECT = "draftmill.results", "email", "A message for you"
+TOPIC, DEFAULT_SUBJECT = "draftmill.results", "A message for you"
+RECIPIENT = os.environ.get("RECIPIENT_VARIABLE", "email")  # the job's variable with the address
 KAFKA = {"group.id": "send-email", "auto.offset.reset": "earliest"}  # add your login here
 TRIES_MAX = 18  # the waits double from one second, so this is about three days
 
@@ -44,11 +45,11 @@ def finish(db, key, state, why=""):
 
 
 def require_recipient(event):
-    """A wrong RECIPIENT would fail every email, so stop while they are all still queued."""
+    """A wrong RECIPIENT_VARIABLE would fail every email, so stop while they are all still queued."""
     if RECIPIENT not in (variables := event.get("variables", {})):
         sys.exit(f"Job {event['job']['id']} has no variable {RECIPIENT!r}, only {list(variables)}. "
-                 f"Set RECIPIENT in {sys.argv[0]} to the one with the address, or skip the job "
-                 "with `draftmill withdraw`. Then start again.")
+                 "Set the environment variable RECIPIENT_VARIABLE to the one with the address, or "
+                 "skip the job with `draftmill withdraw`. Then start again.")
 
 
 def compose(key, event, sender):

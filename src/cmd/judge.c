@@ -109,6 +109,18 @@ static enum status check_generators(const struct judge *judge, struct err *err)
 	return status;
 }
 
+/* The judge's provider is often one that no profile uses, so the error says why it is needed. */
+static void explain_provider_error(const struct judge *judge, struct err *err)
+{
+	const struct err cause = *err;
+
+	err_set(err, ST_INVALID,
+		"%s. This is the provider of judge.model (%.*s). To use another model, pass "
+		"--judge.model NAME; its family must differ from that of the models that wrote the "
+		"drafts",
+		cause.text, STR_ARG(judge->model->name));
+}
+
 /* ---- one question ---- */
 
 static enum status prepare(void *owner, struct question *q, struct err *err)
@@ -238,6 +250,8 @@ static enum status request_verdicts(struct judge *judge, struct json **summary, 
 		judge->spent_micro_usd = pg_int(judge->missing, 0, MISSING_SPENT);
 		status = grader_run(&grader, pg_n(judge->missing), err);
 	}
+	if (grader.is_misconfigured)
+		explain_provider_error(judge, err);
 	const char *param[] = {judge->sample, grader.is_out_of_money ? "true" : "false",
 			       judge->batch};
 	const enum status summed = query_json(judge->pg, SQL(judge_summary), param, 3, summary,

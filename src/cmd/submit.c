@@ -295,6 +295,9 @@ static int submit_and_print(struct invocation *cmd, const struct submit_config *
 					    "no estimate, because some rows could not be checked; "
 					    "run this command again");
 		plan_print_forecast(&counts.forecast, stdout);
+		if (counts.n_duplicate)
+			printf("duplicates: %lld would be skipped\n",
+			       (long long)counts.n_duplicate);
 		if (counts.forecast.is_held)
 			puts("hold: outputs would be held until `draftmill batch release`");
 	} else {

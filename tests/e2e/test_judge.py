@@ -102,6 +102,12 @@ def test_a_judge_from_the_generators_family_is_rejected(stack, server):
     assert not server.asked
 
 
+def test_a_missing_credential_is_traced_to_the_setting_that_needs_it(stack, server):
+    said = judge(stack, "wins", "--judge.model", "drafting-anthropic", "--providers.anthropic.key", "env:UNSET_KEY",
+                 status=78)
+    assert "UNSET_KEY is not set" in said and "the provider of judge.model (drafting-anthropic)" in said
+
+
 def test_both_orders_are_judged_once_and_without_scores(stack, server):
     assert "about 3 more pairs would" in judge(stack, "wins", "--sample", "3")
     assert len(server.asked) == 6

@@ -123,11 +123,20 @@ def test_a_job_without_the_recipient_variable_stops_the_script_and_fails_nothing
     publish(stack, {**output("misnamed"), "variables": {"E-Mail": "misnamed@example.com"}}, output("behind"))
     mailbox.start_sender()
     assert mailbox.sender.wait(PATIENCE_S) == 1
-    assert "Job misnamed has no variable 'email', only ['E-Mail']. Set RECIPIENT in" in mailbox.log()
+    assert "Job misnamed has no variable 'email', only ['E-Mail']." in mailbox.log()
+    assert "Set the environment variable RECIPIENT_VARIABLE" in mailbox.log()
     publish(stack, {"job": {"id": "misnamed"}, "withdrawn_key": "misnamed"})
     mailbox.start_sender()
     wait_logged(mailbox, "misnamed withdrawn", "behind sent")
     assert "misnamed failed" not in mailbox.log()
+
+
+def test_the_environment_can_name_the_recipient_variable(stack, mailbox, monkeypatch):
+    monkeypatch.setenv("RECIPIENT_VARIABLE", "E-Mail")
+    publish(stack, {**output("renamed"), "variables": {"E-Mail": "renamed@example.com"}})
+    mailbox.start_sender()
+    wait_logged(mailbox, "renamed sent")
+    assert len(mailbox.to("renamed@example.com")) == 1
 
 
 def test_a_failed_login_is_logged_with_its_cause(stack, mailbox, tmp_path):

@@ -275,6 +275,7 @@ enum status grader_run(struct grader *grader, int n, struct err *err)
 
 	s.gates.services = services_new(s.reactor, grader->settings, N_SLOTS);
 	s.status = service_connect(service_of(s.gates.services, grader->model), true, err);
+	grader->is_misconfigured = s.status == ST_INVALID;
 	for (int i = 0; s.status == ST_OK && i < N_SLOTS; i++) {
 		slot[i] = (struct slot){.session = &s,
 					.timer = timer_new(s.reactor, advance, &slot[i]),

@@ -35,7 +35,9 @@ struct grader {
 	const struct model *model;
 	const struct grader_hooks *hooks;
 	void *owner;
-	bool is_out_of_money; /* set by grader_run() */
+	/* Set by grader_run(). */
+	bool is_misconfigured; /* the provider's URL or credential is unusable; nothing was sent */
+	bool is_out_of_money;
 };
 
 /* Asks @n questions, a few at a time, and returns when none is in flight. Some may remain
