@@ -113,10 +113,9 @@ test: ## run the quick suite: unit, trace, property, fuzz corpus and main end-to
 	scripts/install-packages --test
 	+tests/run
 
-test-all: ## run make test and all the test targets below
+test-all: ## run make test and the test targets below, except test-debian
 	scripts/install-packages --all
-	+scripts/support/run-stages test test-kafka test-vendors test-package test-slow test-model \
-		--meanwhile test-debian
+	+scripts/support/run-stages test test-kafka test-vendors test-package test-slow test-model
 
 test-slow: ## run the remaining end-to-end tests, the crash tests and the fuzzers
 	scripts/install-packages

@@ -19,6 +19,10 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        command: [.ci/run, make test-debian] # on Debian 12, and on a fresh Debian 13
     container:
       image: debian:12
       # --privileged: the tool sandbox needs user namespaces, and the tests on a fresh Debian mount
@@ -42,9 +46,9 @@ jobs:
         with:
           persist-credentials: false
 
-      - name: Run all checks and tests
-        run: .ci/run
+      - name: Run the checks and tests
+        run: ${{ matrix.command }}
 
       - name: Fuzz with libFuzzer
-        if: github.event_name == 'schedule'
+        if: github.event_name == 'schedule' && matrix.command == '.ci/run'
         run: scripts/fuzz --seconds 60
