@@ -18,7 +18,7 @@ HASHES = ("SELECT job_no, step_no, hash::text FROM draftmill.step "
 # The simulator has never heard of the recorded provider batch, so it is given up and sent again.
 END_ALL_WAITS = """
     UPDATE draftmill.queue SET parked_until = now() WHERE job_no IN (SELECT job_no FROM draftmill.queue
-        WHERE parked_for = 'retry' AND parked_until > now() FOR UPDATE SKIP LOCKED);
+        WHERE parked_for IN ('retry', 'flex') AND parked_until > now() FOR UPDATE SKIP LOCKED);
     UPDATE draftmill.batch_call SET queued_at = now() - interval '1 hour' WHERE job_no IN
         (SELECT job_no FROM draftmill.batch_call FOR UPDATE SKIP LOCKED);
     UPDATE draftmill.provider_batch SET due_at = now(), missing_since = missing_since - interval '1 day'

@@ -42,6 +42,10 @@ JOBS = {
     # parked
     "paused":        ("running",      "pause",     ("released", "no_issues")),
     "over-budget":   ("running",      "budget",    ("released", "no_issues")),
+    "over-cap":      ("running",      "day",       ("released", "no_issues")),
+    "no-room":       ("running",      "turn",      ("released", "no_issues")),
+    "unknown-model": ("running",      "settings",  ("released", "no_issues")),
+    "flex-full":     ("running",      "flex",      ("released", "no_issues")),
     "retrying":      ("running",      "retry",     ("released", "no_issues")),
     "model-down":    ("running",      "model",     ("released", "no_issues")),
     "gathering":     ("running",      "batch_api", ("released", "no_issues")),
@@ -50,7 +54,7 @@ JOBS = {
 
 
 def use_simulators(stack, sim):
-    """Only the jobs of the batch API use Anthropic's models, and only `model-down` uses Gemini."""
+    """Most jobs use OpenAI's models, so that a fault of another provider affects few."""
     stack.settings.update(DRAFTMILL_PROVIDERS_ANTHROPIC_BASE_URL=f"{sim.url}/v1", ANTHROPIC_API_KEY=KEY,
                           DRAFTMILL_PROVIDERS_GEMINI_BASE_URL=f"{stack.model.url}/v1beta", GEMINI_API_KEY=KEY)
 
