@@ -174,8 +174,7 @@ static void put_map_hint(struct terminal *term, struct arena *a, const char *mem
 	terminal_say(term, "If {} is each job's {}, add --map", column->name, str_c(member));
 	put_shell_word(term, arena_printf(a, "%s=%s", member, column->name.p).p);
 	terminal_printf(term,
-			" to try and submit.\n"
-			"Renaming the column to %s works too, and the web UI needs that.\n",
+			" to try and submit.\nFor the web UI, copy it to a column named %s.\n",
 			member);
 }
 
@@ -191,7 +190,7 @@ static void put_id_advice(struct terminal *term, const struct table *table)
 		put_map_hint(term, table->a, "id", candidate);
 	else
 		terminal_printf(term, "Add a column named id with a unique value, such as the "
-				      "order number.\n");
+				      "order number,\nor choose one with --map id=COLUMN.\n");
 }
 
 static void put_todos(struct terminal *term, const struct table *table)
@@ -209,11 +208,22 @@ static void put_todos(struct terminal *term, const struct table *table)
 	terminal_printf(term, "%s", n ? "\n" : "");
 }
 
+/* No list of names knows every sensitive column, so the user must also see the public ones. */
+static void put_variables(struct terminal *term, const struct table *table, bool is_private)
+{
+	const char *first =
+		is_private ? "Private, so never sent to a model: {}" : "Sent to the model: {}";
+	int n = 0;
+
+	for (const struct column *c = table->column; c < table->column + table->n_column; c++)
+		if (c->use == DECLARED && c->spec.is_private == is_private)
+			terminal_say(term, n++ ? ", {}" : first, c->name);
+	terminal_printf(term, "%s", n ? "\n" : "");
+}
+
 static void print_result(const struct invocation *cmd, const struct table *table, const char *path)
 {
-	const struct column *const end = table->column + table->n_column;
 	struct terminal term = TERMINAL(false);
-	int n_private = 0;
 
 	terminal_say(&term, "Wrote {}, based on ", str_c(path));
 	terminal_count(&term, table->n_row, "row");
@@ -223,12 +233,9 @@ static void print_result(const struct invocation *cmd, const struct table *table
 				"Line %lld looks like a footer and was left out. "
 				"Delete it, or submit reports it as invalid.\n",
 				(long long)table->footer_line_no);
-	for (const struct column *c = table->column; c < end; c++)
-		if (c->spec.is_private)
-			terminal_say(&term,
-				     n_private++ ? ", {}" : "Private, so never sent to a model: {}",
-				     c->name);
-	terminal_printf(&term, "%s\n", n_private ? "\n" : "");
+	put_variables(&term, table, false);
+	put_variables(&term, table, true);
+	terminal_printf(&term, "\n");
 	put_todos(&term, table);
 	put_id_advice(&term, table);
 	put_map_hint(&term, table->a, "language", propose_language(table));

@@ -140,7 +140,7 @@ def test_an_export_with_a_key_a_language_notes_and_a_footer(stack, tmp_path):
     (tmp_path / "vet.csv").write_text(f"Patient No.,E-Mail,Lang,Due Date,Internal Notes,Remarks\n{rows}Total: 12,,,,,\n")
     init = stack.draftmill("init", "vet", "--from", f"{tmp_path}/vet.csv")
     assert "--map 'id=Patient No.'" in init.stdout and "--map language=Lang" in init.stdout
-    assert "Renaming the column to id works too" in init.stdout
+    assert "copy it to a column named id" in init.stdout
     assert "Line 14 looks like a footer" in init.stdout and "optional" not in profile_text(stack, "vet")
     assert re.search("^  Remarks: .*add private: true", init.stdout, re.M)
     assert "private: true" in declarations(stack, "vet")["Internal Notes"]
@@ -167,6 +167,14 @@ def test_the_preview_finds_a_column_whose_name_has_spaces(stack):
                            "--json", "-", input=f"{rows}Lamp,TBD\n", check=False)
     (invalid,) = json.loads(done.stdout)["invalid_rows"]
     assert (invalid["column"], invalid["cell"]) == ("New Date", "TBD")
+
+
+def test_doubtful_columns_are_pointed_out_in_any_language(stack):
+    init = stack.draftmill("init", "gym", "--from", "-", "--format", "csv",
+                           input="Plano,CPF,Obs.,E-mail\nAnual Plus,410.456.789-00,lesão no joelho,a@example.com\n"
+                                 "Mensal Plus,528.113.907-41,,b@example.com\nAnual,307.662.148-05,,c@example.com\n")
+    assert "Sent to the model: Plano, CPF, Obs.\nPrivate, so never sent to a model: E-mail\n" in init.stdout
+    assert re.findall(r"^  (\S+): .*add private: true", init.stdout, re.M) == ["CPF", "Obs."]
 
 
 def test_card_numbers_are_private(stack):

@@ -14,7 +14,8 @@
 #include <ctype.h>
 
 enum { TOLERANCE = 10, NAME_BYTES_MAX = 100, PHONE_DIGITS_MIN = 9, PHONE_DIGITS_MAX = 15 };
-enum { CARD_DIGITS_MIN = 14, CARD_DIGITS_MAX = 19, ROWS_ABOVE_FOOTER_MIN = 2 };
+enum { CARD_DIGITS_MIN = 14, CARD_DIGITS_MAX = 19, NATIONAL_ID_DIGITS_MIN = 9 };
+enum { ROWS_ABOVE_FOOTER_MIN = 2 };
 
 static const char private_words[] =
 	"email* mail phone* tel mobile cell fax address* addr street* city zip zipcode postcode "
@@ -147,16 +148,23 @@ struct column *table_find(struct table *table, const struct column *near,
 	return NULL;
 }
 
-/* "+14155550100", "030 1234567" or "(415) 555-0100" */
-static bool is_phone_number(struct str text)
+static size_t count_digits(struct str text)
 {
-	int n = 0;
+	size_t n = 0;
 
 	for (size_t i = 0; i < text.n; i++)
 		n += isdigit((unsigned char)text.p[i]) != 0;
+	return n;
+}
+
+/* "+14155550100", "030 1234567" or "(415) 555-0100" */
+static bool is_phone_number(struct str text)
+{
+	const size_t n = count_digits(text);
+
 	return n >= PHONE_DIGITS_MIN && n <= PHONE_DIGITS_MAX &&
 	       str_only(text, "0123456789+-/() ") &&
-	       (text.p[0] == '+' || (strchr("0(", text.p[0]) && (size_t)n < text.n));
+	       (text.p[0] == '+' || (strchr("0(", text.p[0]) && n < text.n));
 }
 
 /* A payment card number ends with a Luhn check digit. */
@@ -180,6 +188,17 @@ static bool is_sensitive(struct str text)
 static bool has_digit(struct str text)
 {
 	return strpbrk(text.p, "0123456789");
+}
+
+static bool has_space(struct str text)
+{
+	return str_has(text, " ");
+}
+
+/* "410.456.789-00" or "123-45-6789". An order number can look the same. */
+static bool may_be_national_id(struct str text)
+{
+	return count_digits(text) >= NATIONAL_ID_DIGITS_MIN && str_only(text, "0123456789.-/ ");
 }
 
 /* ---- the footer ---- */
@@ -286,6 +305,25 @@ static void note_rare_gaps(const struct table *table, struct column *column)
 	add_todo(table->a, column, todo.p);
 }
 
+/* Column names cover only a few languages, so this also goes by the cells: phrases in only some
+ * rows are usually remarks. */
+static void note_if_confidential(const struct table *table, struct column *column)
+{
+	const bool is_string = column->spec.type == VARIABLE_STRING;
+	const bool is_sparse_text = is_string && !is_nearly_full(table, column) &&
+				    count(column, has_space) * 2 > column->n_cell;
+
+	if (column->spec.is_private)
+		return;
+	if (is_sparse_text || column_is_called(column, remark_words))
+		add_todo(table->a, column,
+			 "The model may quote it. If it is not meant for the recipient, "
+			 "add private: true.");
+	else if (is_string && is_nearly_all(column, count(column, may_be_national_id)))
+		add_todo(table->a, column,
+			 "If this is a national ID or a bank account, add private: true.");
+}
+
 /* Requires the first column of one kind that has one of @preferred in its name, or else the first
  * of that kind. Requiring every amount and date would force bookkeeping into the email. */
 static void require_one(struct table *table, enum variable_type type, enum variable_type or_type,
@@ -330,10 +368,7 @@ void propose_variables(struct table *table)
 		c->spec.is_optional = c->n_cell < table->n_row;
 		note_invalid_cell(table->a, c);
 		note_rare_gaps(table, c);
-		if (!c->spec.is_private && column_is_called(c, remark_words))
-			add_todo(table->a, c,
-				 "The model may quote it. If it is not meant for the recipient, "
-				 "add private: true.");
+		note_if_confidential(table, c);
 	}
 	require_one(table, VARIABLE_MONEY, VARIABLE_MONEY, "due total balance");
 	require_one(table, VARIABLE_DATE, VARIABLE_DATETIME, "due deadline start* expir* renew*");
