@@ -4,7 +4,7 @@
 -- $1 is a batch, or null for all. The newest batch is listed last, next to the prompt. `actor` and
 -- `since` describe the last state change, which excludes budget changes.
 select coalesce(json_agg(b order by started_at, batch), '[]') from (
-	select batch, state, reason, detail as commonest_reason, n_jobs, n_done, n_needs_review,
+	select batch, state, reason, detail as commonest_reason, n_jobs, n_done, n_escalated,
 		spent_usd, budget_usd, started_at, c.actor, c.since,
 		draftmill.hold_of(batch) as hold,
 		(select to_json(s) from (select state, target_percent::text, n_checked, n_planned

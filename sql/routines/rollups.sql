@@ -160,7 +160,7 @@ from queue join job using (job_no) where kind = 'run';
 -- One row for each batch that has a job or was changed. A replaced job does not count.
 -- spent_usd is what counts against the budget.
 create or replace view v_batch as
-with parts (batch, n_running, n_done, n_needs_review, cost, started_at) as (
+with parts (batch, n_running, n_done, n_escalated, cost, started_at) as (
 	select batch, count(*), 0, 0, 0, min(at) from v_running r
 	where batch is not null and round = 0
 		and not exists (select from replacement where job_no = r.job_no)
@@ -183,13 +183,13 @@ with parts (batch, n_running, n_done, n_needs_review, cost, started_at) as (
 	union all
 	select batch, 0, 0, 0, 0, null from batch)
 select batch, coalesce(b.state, 'running') as state, b.reason, b.detail, n_jobs, n_done,
-	n_needs_review,
+	n_escalated,
 	trim_scale(greatest(cost / 1e6, s.spent_usd)) as spent_usd,
 	trim_scale(b.budget / 1e6) as budget_usd,
 	coalesce(started_at, b.changed_at) as started_at,
 	b.changed_at
 from (select batch collate "default" as batch, sum(n_running + n_done)::bigint as n_jobs,
-		sum(n_done)::bigint as n_done, sum(n_needs_review)::bigint as n_needs_review,
+		sum(n_done)::bigint as n_done, sum(n_escalated)::bigint as n_escalated,
 		sum(cost)::bigint as cost, min(started_at) as started_at
 	from parts group by 1) summed
 left join batch b using (batch) left join v_spend s using (batch);

@@ -37,11 +37,10 @@ static void put_row(struct terminal *term, const struct json *batch)
 	terminal_printf(term, "%-9s", shown_state(batch));
 	terminal_fill(term, batch, " {n_done:8} {n_jobs:8}");
 	if (n_done > 0)
-		terminal_printf(term, " %12.1f%%",
-				100.0 * (double)member_int(batch, "n_needs_review") /
-					(double)n_done);
+		terminal_printf(term, " %9.1f%%",
+				100.0 * (double)member_int(batch, "n_escalated") / (double)n_done);
 	else
-		terminal_printf(term, " %13s", "-");
+		terminal_printf(term, " %10s", "-");
 	terminal_fill(term, batch, " {spent_usd$:10} {budget_usd$:10}  {batch}\n");
 }
 
@@ -143,7 +142,7 @@ static void put_text(const struct json *list, struct terminal *term)
 		return;
 	}
 	terminal_fill(term, list,
-		      "*state         done     jobs  needs review      spent     budget  batch*\n");
+		      "*state         done     jobs  escalated      spent     budget  batch*\n");
 	for (size_t i = 0; i < json_size(list); i++)
 		put_row(term, json_item(list, i));
 	for (size_t i = 0; i < json_size(list); i++) {

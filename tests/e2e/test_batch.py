@@ -248,7 +248,7 @@ def test_rerun_replaces_only_undecided_and_unstarted_jobs(stack):
     assert stack.sql("SELECT source, attributes FROM draftmill.job WHERE id = 'a-event'") == [
         ("crm", '{"region":"eu"}')] * 2
     batch = listed(stack, "fix")
-    assert (batch["n_jobs"], batch["n_done"], batch["n_needs_review"]) == (36, 36, 3)
+    assert (batch["n_jobs"], batch["n_done"], batch["n_escalated"]) == (36, 36, 3)
     assert submit(stack, "next-night", rows)["duplicates"] == len(rows)
 
 

@@ -285,7 +285,7 @@ def test_the_report_covers_reviewers_the_judge_and_edits(stack):
 
 def test_the_list_of_batches_agrees_with_the_tables(stack):
     plant(stack, 10, batch="nightly")
-    assert stack.sql("select batch, n_jobs, n_done, n_needs_review, spent_usd * 1e6, started_at "
+    assert stack.sql("select batch, n_jobs, n_done, n_escalated, spent_usd * 1e6, started_at "
                      "from draftmill.v_batch order by 1", role="draftmill_reviewer") == stack.sql("""
         select batch, count(*), count(outcome), count(*) filter (where outcome = 'escalated'),
             sum(cost_micro_usd), min(job.at)

@@ -104,7 +104,7 @@ def test_an_evaluation_has_no_effect_although_its_worker_is_killed(stack):
     stack.sql("SELECT draftmill.reset_rollups()")
     assert effects(stack) == before
     assert json.loads(command(stack, "report", "--batch", name, "--json").stdout)["n_pairs"] == N
-    assert stack.sql("SELECT n_jobs, n_done, n_needs_review, budget_usd FROM draftmill.v_batch WHERE batch = %s", [name]) == [(N, N, 0, 5)]
+    assert stack.sql("SELECT n_jobs, n_done, n_escalated, budget_usd FROM draftmill.v_batch WHERE batch = %s", [name]) == [(N, N, 0, 5)]
     verify.everything(stack, lost=True)
 
     [(escalated, sha)] = stack.sql(

@@ -168,7 +168,7 @@ def test_rerun_rewrites_held_outputs_in_any_round(stack):
 
     def sizes():
         batch = listed(stack, "d")
-        return [batch["n_jobs"], batch["n_done"], batch["n_needs_review"]]
+        return [batch["n_jobs"], batch["n_done"], batch["n_escalated"]]
 
     assert rerun() == (0, 0, 0) and sizes() == [6, 6, 2]
     (old,), = stack.sql("SELECT job_no FROM draftmill.job WHERE id = 'd-passed'")
