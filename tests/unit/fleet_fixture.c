@@ -83,12 +83,17 @@ static void on_poll(void *owner)
 		reactor_stop(w->reactor);
 }
 
+/* The loop finishes its iteration after a stop, and that can make the condition false again. */
 static bool run(struct fixture *w, bool (*until)(struct fixture *), int64_t limit_ms)
 {
 	w->until = until;
 	w->give_up_unix_ms = clock_unix_ms() + limit_ms;
-	reactor_run(w->reactor);
-	return until(w);
+	do {
+		reactor_run(w->reactor);
+		if (until(w))
+			return true;
+	} while (clock_unix_ms() <= w->give_up_unix_ms);
+	return false;
 }
 
 bool happens(struct fixture *w, bool (*what)(struct fixture *))
