@@ -41,7 +41,8 @@ struct str locale_percent(struct arena *a, struct str tag, struct str exact);
  * currency. If @exact has more than those, shows them all, and at least @min_decimals. */
 struct str locale_money(struct arena *a, struct str tag, struct str exact, struct str currency,
 			int min_decimals);
-/* Whether @sign, such as "$" or "zł", is a symbol of @currency in English or in the locale. */
+/* Whether @sign, such as "$", "zł" or "円", is a symbol or the name of @currency in English, in the
+ * locale, or in the language of the currency's country. */
 bool locale_is_currency_sign(struct arena *a, struct str tag, struct str currency, struct str sign);
 
 /* ---- dates: @wall_s is a time on the reader's clock, as defined in base/zone.h ---- */

@@ -18,6 +18,7 @@
 #include <unicode/ucurr.h>
 #include <unicode/udat.h>
 #include <unicode/udatpg.h>
+#include <unicode/uloc.h>
 #include <unicode/unumberformatter.h>
 
 enum { CACHE_SETS = 64, CACHE_WAYS = 4, KEY_BYTES_MAX = 3 * UTF16_MAX + 32 };
@@ -179,28 +180,46 @@ struct str locale_money(struct arena *a, struct str tag, struct str exact, struc
 	return format_number(a, tag, skeleton, exact);
 }
 
+static bool is_name_in(const char *id, const UChar *code, const struct utf16 *given)
+{
+	UErrorCode status = U_ZERO_ERROR;
+	int32_t n[3] = {0};
+	const UChar *const names[] = {
+		ucurr_getName(code, id, UCURR_SYMBOL_NAME, NULL, &n[0], &status),
+		ucurr_getName(code, id, UCURR_NARROW_SYMBOL_NAME, NULL, &n[1], &status),
+		ucurr_getPluralName(code, id, &(UBool){0}, "other", &n[2], &status),
+	};
+
+	for (size_t i = 0; U_SUCCESS(status) && i < ARRAY_LEN(names); i++)
+		if (n[i] == given->n && u_memcmp(names[i], given->unit, n[i]) == 0)
+			return true;
+	return false;
+}
+
+/* Returns the main language of the country whose code begins @currency, as in "JP" for JPY. */
+static struct str home_language(struct arena *a, struct str currency)
+{
+	char likely[ULOC_FULLNAME_CAPACITY] = "";
+	UErrorCode status = U_ZERO_ERROR;
+
+	uloc_addLikelySubtags(arena_printf(a, "und_%.2s", currency.p).p, likely, sizeof(likely) - 1,
+			      &status);
+	return arena_str(a, (struct str){likely, strcspn(likely, "_")});
+}
+
 bool locale_is_currency_sign(struct arena *a, struct str tag, struct str currency, struct str sign)
 {
-	static const UCurrNameStyle styles[] = {UCURR_SYMBOL_NAME, UCURR_NARROW_SYMBOL_NAME};
-	const char *const ids[] = {"en", "en_001" /* has "US$" */, locale_id(a, tag)};
 	const struct utf16 code = currency_code(currency);
 	struct utf16 given;
 
-	if (!utf16_of(sign, &given))
-		return false;
-	for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
-		for (size_t k = 0; k < ARRAY_LEN(styles); k++) {
-			UErrorCode status = U_ZERO_ERROR;
-			int32_t n = 0;
-			const UChar *symbol =
-				ucurr_getName(code.unit, ids[i], styles[k], NULL, &n, &status);
-
-			if (U_SUCCESS(status) && n == given.n &&
-			    u_memcmp(symbol, given.unit, n) == 0)
-				return true;
-		}
-	}
-	return false;
+	/* Japanese and Korean Windows write their currency signs with the code of the backslash. */
+	if (str_is(sign, "\\"))
+		return str_is(currency, "JPY") || str_is(currency, "KRW");
+	return utf16_of(sign, &given) &&
+	       (is_name_in("en", code.unit, &given) ||
+		is_name_in("en_001" /* has "US$" */, code.unit, &given) ||
+		is_name_in(locale_id(a, tag), code.unit, &given) ||
+		is_name_in(locale_id(a, home_language(a, currency)), code.unit, &given));
 }
 
 /* ---- dates ---- */

@@ -177,6 +177,14 @@ def test_doubtful_columns_are_pointed_out_in_any_language(stack):
     assert re.findall(r"^  (\S+): .*add private: true", init.stdout, re.M) == ["CPF", "Obs."]
 
 
+def test_a_currency_sign_makes_an_amount_whatever_the_column_is_called(stack):
+    init = stack.draftmill("init", "rent", "--from", "-", "--format", "csv",
+                           input="家賃,Deposit,社内メモ\n68000円,$900,a\n72500円,$950,b\n")
+    assert declarations(stack, "rent") == {"家賃": "money, currency: JPY", "Deposit": "string",
+                                           "社内メモ": "string, private: true"}
+    assert "Deposit: Which currency?" in init.stdout
+
+
 def test_card_numbers_are_private(stack):
     stack.draftmill("init", "cards", "--from", "-", "--format", "csv",
                     input="card,parcel_no\n4111 1111 1111 1111,4111111111111112\n"

@@ -142,7 +142,8 @@ static void money_has_a_currency(void **state)
 
 	assert_exact(MONEY("usd"), "-$5|$-5|($5.00)|$(5)|-5 usd|USD -5|-US$5", "-5");
 	assert_exact(MONEY("PLN"), "2 032,52 zł", "2032.52");
-	assert_rejected(MONEY("USD"), "€5|5 EUR|5k|CA$5", "not its currency");
+	assert_exact(MONEY("JPY"), "680円|¥680|￥680|\\680", "680");
+	assert_rejected(MONEY("USD"), "€5|5 EUR|5k|CA$5|5円|\\5", "not its currency");
 
 	assert_true(value_read(a, &spec, STR_OF("5"),
 			       &(struct value_context){.currency = STR(" eur")}, &v, &err));

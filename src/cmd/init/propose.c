@@ -21,8 +21,8 @@ static const char private_words[] =
 	"email* mail phone* tel mobile cell fax address* addr street* city zip zipcode postcode "
 	"postal* iban ssn password token secret dob birthdate birth ip url link telefon* adress* "
 	"strasse* plz anschrift dirección* teléfono* téléphone* 住所* 電話* 郵便番号* メール* "
-	"internal intern confidential";
-static const char remark_words[] = "note notes comment* remark* memo notiz* bemerkung* 備考*";
+	"internal intern confidential 社内* 内部*";
+static const char remark_words[] = "note notes comment* remark* memo notiz* bemerkung* 備考* メモ*";
 static const char id_words[] = "id no nr number ref reference key uuid nummer* 番号*";
 static const char language_words[] = "lang language locale sprache* idioma langue 言語*";
 static const char person_words[] =

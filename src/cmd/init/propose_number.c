@@ -127,11 +127,11 @@ static bool propose_separators(struct table *table, struct column *column, struc
 }
 
 /* Returns the currency that the column's name states, as in "total_usd", or the only one that its
- * signs allow: "€" decides, and "$" does not. */
-static struct str fixed_currency(struct arena *a, const struct column *column)
+ * signs allow: "€" decides, and "$" does not. Sets *has_sign if it has a currency's sign. */
+static struct str fixed_currency(struct arena *a, const struct column *column, bool *has_sign)
 {
 	struct str found = {0};
-	int n_found = 0;
+	int n_found = 0, n_refused = 0;
 
 	for (struct str rest = STR(common_currencies), code; str_part(&rest, " ", &code);) {
 		const struct value_spec spec = {.type = VARIABLE_MONEY, .currency = code};
@@ -143,8 +143,11 @@ static struct str fixed_currency(struct arena *a, const struct column *column)
 		if (best_of(count_readings(&trial, spec))) {
 			found = code;
 			n_found++;
+		} else {
+			n_refused++;
 		}
 	}
+	*has_sign = n_found && n_refused;
 	return n_found == 1 ? found : str_c(NULL);
 }
 
@@ -152,8 +155,9 @@ static bool propose_money(struct table *table, struct column *column)
 {
 	struct column *currency = table_find(table, column, is_currency);
 	const bool is_integer = all_cells(column, "-0123456789", SIZE_MAX);
+	bool has_sign = false;
 	struct value_spec spec = {.type = VARIABLE_MONEY,
-				  .currency = fixed_currency(table->a, column),
+				  .currency = fixed_currency(table->a, column, &has_sign),
 				  .is_minor_units = column_is_called(column, "cents minor")};
 	const bool is_amount = column_is_called(column, money_words) &&
 			       !column_is_called(column, count_words) &&
@@ -161,7 +165,7 @@ static bool propose_money(struct table *table, struct column *column)
 	/* In any language, decimals next to a currency are an amount. */
 	const bool is_adjacent = !is_integer && currency && labs(currency - column) == 1;
 
-	if (!spec.currency.p && !is_amount && !is_adjacent)
+	if (!spec.currency.p && !has_sign && !is_amount && !is_adjacent)
 		return false;
 	if (!spec.currency.p && currency)
 		spec.currency_from = currency->name;
