@@ -21,6 +21,7 @@ struct csv;
 /* A row is valid until the next call to csv_next(). */
 struct csv_row {
 	int64_t line_no;  /* 1-based line of the row's start, or of the error */
+	int64_t row_no;	  /* as a spreadsheet numbers it: line breaks in fields do not count */
 	struct str text;  /* the fields in order, each followed by a NUL */
 	int n_field;	  /* 0 at the end of the file */
 	bool is_too_long; /* the row exceeded the limit and was truncated */

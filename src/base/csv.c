@@ -11,7 +11,8 @@ struct csv {
 	struct decode *decode;
 	struct str ahead; /* decoded but not yet consumed */
 	char delimiter;
-	int64_t line_no;    /* of the next byte */
+	int64_t line_no; /* of the next byte */
+	int64_t n_lines_in_fields;
 	enum status status; /* once it is not ST_OK, nothing more is read */
 	int64_t error_line_no;
 	struct err why;
@@ -112,6 +113,7 @@ static void read_quoted(struct csv *c)
 
 	while ((byte = take(c)) != END && (byte != '"' || take_if(c, '"')))
 		buf_putc(&c->text, (char)byte);
+	c->n_lines_in_fields += c->line_no - opened;
 	if (byte == END)
 		give_up(c, ST_INVALID, opened, "the quote that opens here is never closed");
 }
@@ -146,7 +148,7 @@ enum status csv_next(struct csv *c, struct csv_row *row, struct err *err)
 {
 	while (take_line_end(c)) /* skip empty lines */
 		;
-	*row = (struct csv_row){.line_no = c->line_no};
+	*row = (struct csv_row){.line_no = c->line_no, .row_no = c->line_no - c->n_lines_in_fields};
 	buf_clear(&c->text);
 	c->has_stray_quote = false;
 	if (peek(c) != END) {

@@ -108,7 +108,7 @@ const char *translate(const struct ui_request *, const char *english);
 /* Returns the entry for @name in a table of translations/, such as "reasons", or else @name. */
 const char *translate_name(const struct ui_request *, const char *table, const char *name);
 /* Turns a routine's refusal into a sentence: the entry in "refusals" whose name is part of
- * @message, or else the message itself. */
+ * @message and whose text is not empty, or else the message itself. */
 const char *translate_refusal(struct ui_request *, const char *message);
 /* Explains an escalation: the entry in "reasons", or else the stop reason's description. */
 const char *translate_stop_reason(const struct ui_request *, struct str name);

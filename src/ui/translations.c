@@ -78,9 +78,12 @@ const char *translate_refusal(struct ui_request *req, const char *message)
 		const struct json *entry;
 		struct str name;
 
-		for (size_t k = 0; table && json_member(table, k, &name, &entry); k++)
-			if (str_has(str_c(message), name.p))
-				return json_str(json_item(entry, req->language)).p;
+		for (size_t k = 0; table && json_member(table, k, &name, &entry); k++) {
+			const struct str text = json_str(json_item(entry, req->language));
+
+			if (text.n && str_has(str_c(message), name.p))
+				return text.p;
+		}
 	}
 	if (!*message)
 		return message;

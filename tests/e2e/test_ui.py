@@ -269,7 +269,7 @@ def test_a_defect_withdraws_the_output_and_cannot_be_undone(stack, ui):
     assert "withdraw the output" in page.text and "不良" in cy.get("/sample").text
     assert cy.get("/sample").job_no == page.job_no
     after = bo.follow(bo.post("/score", page, score=2, note="Wrong amount"))
-    assert "Withdrawn" in after.text and 'name="undo"' not in after.html
+    assert "Scored as a defect" in after.text and 'name="undo"' not in after.html
     assert stack.sql("SELECT job_no, reason, actor, note FROM draftmill.withdrawal") == [
         (page.job_no, "defect", "bo", "Wrong amount")]
     assert bo.post("/score", after, undo=page.job_no).status == 409

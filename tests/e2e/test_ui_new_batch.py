@@ -68,7 +68,13 @@ def test_the_preview_warns_of_rows_without_an_id(olga):
 def test_the_preview_explains_repeated_rows_and_null_markers(olga):
     page = preview(olga, rows("twice", 1) + row("twice-0") + row("none", address="n/a"))
     assert re.search(r"Duplicates1\s*Skipped: submitted before, or repeated in this file", page.text)
-    assert re.search(r"Line 4\s*email\s*The value is required, but “n/a” counts as empty", page.text)
+    assert re.search(r"Row 4\s*email\s*The value is required, but “n/a” counts as empty", page.text)
+
+
+def test_rows_are_numbered_as_in_a_spreadsheet(olga):
+    first = row("long").replace("Okafor", '"Okafor\nand Lee"')
+    page = preview(olga, f"{HEADER}{first}\n{row('bad', amount='many')}")
+    assert re.search(r"Row 4\s*amount_cents", page.text)
 
 
 def test_a_file_becomes_a_held_batch(stack, worker, olga):
@@ -78,11 +84,11 @@ def test_a_file_becomes_a_held_batch(stack, worker, olga):
     for words in ("Preview may", "Rows in the file6 German", "Ready to run3", "1.249,00 €",
                   "1. Dezember 2026", "The To address", "Inserted by the template",
                   "=1+cmd is not a plain number", "Not in the profile", "3 invalid rows",
-                  "the cell is empty", "Line 2 has the same ID", "Maximum$0.90", "Start 3 jobs"):
+                  "the cell is empty", "Row 2 has the same ID", "Maximum$0.90", "Start 3 jobs"):
         assert words in page.text, page.text
     assert 'value="on" checked' in page.html and "emailed twice" not in page.text
     link = f"?upload={page.form['upload']}"
-    assert "Example: line 3" in olga.get(f"/new-batch/preview{link}&example=1").text
+    assert "Example: row 3" in olga.get(f"/new-batch/preview{link}&example=1").text
     invalid = list(csv.reader(io.StringIO(olga.get(f"/new-batch/invalid.csv{link}").html)))
     assert [cells[:3] for cells in invalid[1:]] == [
         ["5", "amount_cents", "'=1+cmd"], ["6", "email", ""], ["7", "id", ""]]

@@ -258,7 +258,7 @@ static enum jobfile_result next_line(struct jobfile *jobs, struct jobfile_line *
 			text = str_sub(text, strlen(UTF8_BOM), text.n);
 		text = str_trim(text);
 	} while (c != EOF && text.n == 0 && !jobs->text.full);
-	line->line_no = jobs->line_no;
+	line->line_no = line->row_no = jobs->line_no;
 	if (ferror(jobs->file)) {
 		(void)err_set(&line->why, ST_DOWN, "%s", strerror(errno));
 		return JOBFILE_IO_ERROR;
@@ -326,6 +326,7 @@ static enum jobfile_result next_row(struct jobfile *jobs, struct jobfile_line *l
 			jobs->status = csv_next(jobs->csv, &row, &jobs->error.why);
 	} while (jobs->status == ST_OK && row.n_field && row.text.n == (size_t)row.n_field);
 	line->line_no = row.line_no;
+	line->row_no = jobs->status == ST_OK ? row.row_no : row.line_no;
 	if (jobs->status != ST_OK) {
 		jobs->is_finished = true;
 		line->why = jobs->error.why;

@@ -69,6 +69,7 @@ enum jobfile_result {
 
 struct jobfile_line {
 	int64_t line_no;   /* where it begins, from 1 */
+	int64_t row_no;	   /* of a CSV row, as in a spreadsheet; otherwise the same as line_no */
 	struct str text;   /* JOBFILE_JOB: the job; valid until the next call */
 	const char *error; /* JOBFILE_INVALID: the error in one word */
 	struct err why;	   /* JOBFILE_INVALID and JOBFILE_IO_ERROR: the error in a sentence */

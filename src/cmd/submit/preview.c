@@ -106,7 +106,7 @@ static void put_variable(struct json_out *o, const struct job_line *line, struct
 		     value ? str_cut(value->typed.value, CELL_BYTES_MAX) : str_c(NULL));
 }
 
-void preview_valid(struct preview *p, int64_t line_no, const struct job_line *line)
+void preview_valid(struct preview *p, int64_t row_no, const struct job_line *line)
 {
 	const struct str language = line->job.spec.language_code;
 	struct json_out *o = &p->examples.out;
@@ -118,7 +118,7 @@ void preview_valid(struct preview *p, int64_t line_no, const struct job_line *li
 	if (!p->columns || p->examples.n++ >= EXAMPLES_MAX)
 		return;
 	json_open(o, NULL, '{');
-	json_put_int(o, "row", line_no);
+	json_put_int(o, "row", row_no);
 	json_put_str(o, "language", language);
 	json_open(o, "columns", '[');
 	for (int i = 0; i < p->columns->n_target && i < EXAMPLE_COLUMNS_MAX; i++) {
@@ -165,7 +165,7 @@ static void put_problem(struct preview *p, struct json_out *o, struct str why)
 	}
 }
 
-void preview_invalid(struct preview *p, int64_t line_no, const char *why, int64_t same_id_line_no)
+void preview_invalid(struct preview *p, int64_t row_no, const char *why, int64_t same_id_row_no)
 {
 	struct json_out *o = &p->invalid.out;
 
@@ -174,16 +174,16 @@ void preview_invalid(struct preview *p, int64_t line_no, const char *why, int64_
 
 		if (str_starts(reason, "the whole file"))
 			str_part(&reason, ": ", &prefix);
-		p->error = arena_printf(p->arena, "line %lld: %s", (long long)line_no, reason.p);
+		p->error = arena_printf(p->arena, "line %lld: %s", (long long)row_no, reason.p);
 		return;
 	}
 	if (p->invalid.n++ >= INVALID_MAX)
 		return;
 	json_open(o, NULL, '{');
-	json_put_int(o, "row", line_no);
-	if (same_id_line_no) {
+	json_put_int(o, "row", row_no);
+	if (same_id_row_no) {
 		json_put_str(o, "column", STR_OF("id"));
-		json_put_int(o, "same_id_row", same_id_line_no);
+		json_put_int(o, "same_id_row", same_id_row_no);
 	} else {
 		put_problem(p, o, str_c(why));
 	}

@@ -47,7 +47,7 @@ static void reject(struct submit *s, const struct item *item, const char *reason
 	s->counts->n_invalid++;
 	submit_log(s, item, reason, why);
 	if (s->config->preview)
-		preview_invalid(s->config->preview, item->line_no, why, 0);
+		preview_invalid(s->config->preview, item->row_no, why, 0);
 }
 
 /* Counts an item whose identity came earlier in the input, as @first. */
@@ -65,8 +65,7 @@ static void count_repeat(struct submit *s, const struct item *first, const struc
 		s->counts->n_invalid++;
 		submit_log(s, item, dead_names[DEAD_conflict], why.text);
 		if (s->config->preview)
-			preview_invalid(s->config->preview, item->line_no, why.text,
-					first->line_no);
+			preview_invalid(s->config->preview, item->row_no, why.text, first->row_no);
 		return;
 	}
 	s->counts->n_duplicate++;
@@ -137,7 +136,7 @@ static void process_line(struct reader *r, struct item *item, struct str text)
 		return;
 	}
 	if (config->preview)
-		preview_valid(config->preview, item->line_no, &line);
+		preview_valid(config->preview, item->row_no, &line);
 	r->chunk.item[r->chunk.n] = add_item(r, item);
 	r->chunk.line[r->chunk.n++] = line;
 }
@@ -161,6 +160,7 @@ static void read_file(struct reader *r, int file_no, FILE *file)
 	while ((got = jobfile_next(jobs, &line)) == JOBFILE_JOB || got == JOBFILE_INVALID) {
 		s->counts->n_read++;
 		item.line_no = line.line_no;
+		item.row_no = line.row_no;
 		if (got == JOBFILE_JOB)
 			process_line(r, &item, line.text);
 		else

@@ -105,8 +105,8 @@ struct item {
 	uint8_t sha[SHA_BYTES];	      /* of the content */
 	uint8_t value_sha[SHA_BYTES]; /* of the message that was sent */
 	struct str batch;
-	int file; /* an index of submit_config.file */
-	int64_t line_no;
+	int file;		 /* an index of submit_config.file */
+	int64_t line_no, row_no; /* see struct jobfile_line */
 	enum item_state state;
 	bool has_outcome;
 	bool has_made_job;	   /* the job came from the record that this run sent */
@@ -211,9 +211,9 @@ struct preview *preview_new(struct arena *);
 void preview_release(struct preview *);
 /* Call this for the file, and then one of the next two for each row. */
 void preview_header(struct preview *, const struct jobfile *, const struct profile *);
-void preview_valid(struct preview *, int64_t line_no, const struct job_line *);
-/* @same_id_line_no is 0, or the earlier row that makes this one invalid. */
-void preview_invalid(struct preview *, int64_t line_no, const char *why, int64_t same_id_line_no);
+void preview_valid(struct preview *, int64_t row_no, const struct job_line *);
+/* @same_id_row_no is 0, or the earlier row that makes this one invalid. */
+void preview_invalid(struct preview *, int64_t row_no, const char *why, int64_t same_id_row_no);
 void preview_put(const struct preview *, struct json_out *);
 
 /* Opens submit.spool, which the caller closes. */

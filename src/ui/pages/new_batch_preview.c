@@ -46,7 +46,7 @@ static const char *problem_of(struct ui_request *req, const struct json *row, bo
 
 	*follows_cell = false;
 	if (!problem.p)
-		return tr(req, "Line {line} has the same ID.", "line",
+		return tr(req, "Row {row} has the same ID.", "row",
 			  format_count(req, member_int(row, "same_id_row")), NULL);
 	if (str_starts(problem, "has no value") && !cell.p)
 		return tr(req, "The value is required, but the file has no such column.", NULL);
@@ -167,7 +167,7 @@ static void download_invalid(struct ui_request *req)
 	uploads_return(req, UPLOAD_VIEWED);
 	const struct json *rows = json_get(request_parse(req, upload.preview), "invalid_rows");
 
-	buf_puts(&csv, "line,column,value,problem\r\n");
+	buf_puts(&csv, "row,column,value,problem\r\n");
 	for (size_t i = 0; i < json_size(rows); i++) {
 		const struct json *row = json_item(rows, i);
 
