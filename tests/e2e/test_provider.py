@@ -1,5 +1,6 @@
 """Provider connections: a gateway with a private CA, authenticated proxies, and key rotation."""
 import base64
+import contextlib
 import http.server
 import json
 import socket
@@ -79,20 +80,21 @@ class Gateway(http.server.ThreadingHTTPServer):
         self.socket = context.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
+    def close_request(self, request):
+        """Reads to the end first, because closing with unread data sends a reset, which can overtake a TLS alert."""
+        with request, contextlib.suppress(OSError):
+            while request.recv(65536):
+                pass
+
 
 def join(here, there):
-    """Copies both ways until one end closes."""
+    """Copies both ways until both ends have closed."""
     def copy(source, target):
-        try:
+        with contextlib.suppress(OSError):
             while data := source.recv(65536):
                 target.sendall(data)
-        except OSError:
-            pass
-        for end in (source, target):
-            try:
-                end.shutdown(socket.SHUT_RDWR)
-            except OSError:
-                pass
+        with contextlib.suppress(OSError):
+            target.shutdown(socket.SHUT_WR)
 
     back = threading.Thread(target=copy, args=(there, here), daemon=True)
     back.start()
