@@ -99,9 +99,9 @@ FAKES    := $(call objects,$T,$(FAKE_C))
 included  = $(shell sed -n 's/^\#include "\([a-z_]*\)\.h".*/\1/p' $(1))
 fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(call included,$(1))))
 
-.PHONY: all test test-all test-slow test-kafka test-model test-vendors test-debian check bench \
-	bench-quality coverage demo format install deb test-package clean help lint tools unit \
-	trace property corpus smoke fuzz e2e crash kafka vendors debian FORCE
+.PHONY: all test test-all test-external test-slow test-kafka test-model test-vendors test-debian \
+	check bench bench-quality coverage demo format install deb test-package clean help lint \
+	tools unit trace property corpus smoke fuzz e2e crash kafka vendors debian FORCE
 .DELETE_ON_ERROR:
 ifneq ($(filter clean,$(MAKECMDGOALS)),)
 .NOTPARALLEL: # for `make clean all`
@@ -115,7 +115,11 @@ test: ## run the quick suite: unit, trace, property, fuzz corpus and main end-to
 
 test-all: ## run make test and the test targets below, except test-debian
 	scripts/install-packages --all
-	+scripts/support/run-stages test test-kafka test-vendors test-package test-slow test-model
+	+scripts/support/run-stages test test-external test-slow
+
+# The tests against other software mostly wait. `smoke` builds the files that they share.
+test-external: smoke
+	+scripts/support/run-stages test-vendors test-package test-model --meanwhile test-kafka
 
 test-slow: ## run the remaining end-to-end tests, the crash tests and the fuzzers
 	scripts/install-packages
