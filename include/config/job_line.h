@@ -2,13 +2,13 @@
  * config/job_line.h - converts an input line to a job message pinned to a profile version.
  *
  * The profile, batch and source from the command line apply, unless the line is a CloudEvent.
- * A line without an id gets the hash of its content as its id (loop/content.h).
+ * A line without an id gets the hash of its content as its id (job/content.h).
  */
 #ifndef CONFIG_JOB_LINE_H
 #define CONFIG_JOB_LINE_H
 
 #include "config/profiles.h"
-#include "loop/job.h"
+#include "job/job.h"
 
 /* Values from the command line, applied to each line. Absent members are ignored. */
 struct job_defaults {

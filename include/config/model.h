@@ -5,7 +5,7 @@
 #define CONFIG_MODEL_H
 
 #include "base/field.h"
-#include "loop/profile.h"
+#include "job/profile.h"
 
 /* Upper bounds for key ranges. */
 #define MODEL_TOKENS_MAX INT64_C(1000000000)

@@ -8,7 +8,7 @@
 #define CONFIG_PROFILE_H
 
 #include "base/field.h"
-#include "loop/profile.h"
+#include "job/profile.h"
 
 extern const struct field_row profile_rows[];
 

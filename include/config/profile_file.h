@@ -6,7 +6,7 @@
 #define CONFIG_PROFILE_FILE_H
 
 #include "config/settings.h"
-#include "loop/arm.h"
+#include "job/arm.h"
 
 /* The prompts that all profiles share: prompts/LANGUAGE/ROLE.txt and rubric.txt. */
 struct prompt_texts {
@@ -24,7 +24,7 @@ struct str template_read(struct arena *a, const struct settings *, enum language
 
 struct profile_arm {
 	struct str name;
-	int64_t share;		       /* 1..ARM_SHARE_MAX; see loop/arm.h */
+	int64_t share;		       /* 1..ARM_SHARE_MAX; see job/arm.h */
 	const struct profile *profile; /* the file's keys, with those of the arm merged in */
 };
 

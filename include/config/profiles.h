@@ -29,7 +29,7 @@ bool profiles_refresh(struct profiles *, struct diagnostics *);
 /* Returns a profile without its arms. If it is unknown or invalid, sets *err and returns NULL. */
 const struct profile *profiles_named(const struct profiles *, struct str name, struct err *err);
 
-/* Like profiles_named(), but returns the job's arm if the profile has arms (loop/arm.h). *arm is
+/* Like profiles_named(), but returns the job's arm if the profile has arms (job/arm.h). *arm is
  * set to the arm's name, or to the absent string. */
 const struct profile *profiles_of_job(const struct profiles *, struct str name, struct str job_id,
 				      struct str *arm, struct err *err);

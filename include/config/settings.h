@@ -13,8 +13,8 @@
 #include "kafka/consumer.h"
 #include "kafka/topics.h"
 #include "llm/provider.h"
-#include "loop/mapping.h"
-#include "loop/profile.h"
+#include "job/mapping.h"
+#include "job/profile.h"
 
 struct job;
 

@@ -8,7 +8,7 @@
 #define DB_SNAPSHOT_H
 
 #include "db/pg/pg.h"
-#include "loop/row.h"
+#include "record/row.h"
 
 /* Begins a read-only transaction, in UTC and with search_path set to draftmill. */
 enum status snapshot_begin(struct pg *, struct err *err) MUST_CHECK;

@@ -13,7 +13,7 @@
 
 #include "base/arena.h"
 #include "kafka/option.h"
-#include "loop/message.h"
+#include "job/message.h"
 
 struct cluster;
 

@@ -20,7 +20,7 @@
 #include "base/err.h"
 #include "base/os/reactor.h"
 #include "kafka/option.h"
-#include "loop/message.h"
+#include "job/message.h"
 
 struct consumer;
 

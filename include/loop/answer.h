@@ -12,7 +12,7 @@
 #ifndef LOOP_ANSWER_H
 #define LOOP_ANSWER_H
 
-#include "loop/profile.h"
+#include "job/profile.h"
 
 struct call;	/* loop/step.h */
 struct history; /* loop/history.h */

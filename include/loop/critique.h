@@ -34,7 +34,7 @@
 
 #include "loop/figures.h"
 #include "loop/format.h"
-#include "loop/job.h"
+#include "job/job.h"
 #include "loop/unwrap.h"
 
 enum { ISSUE_SEVERITY_MIN = 1, ISSUE_SEVERITY_MAX = 5, INVALID_CITATION_BYTES_MAX = 200 };
@@ -44,7 +44,7 @@ struct draft;
 struct issue {
 	struct str category, snippet, suggestion;
 	int64_t severity;
-	/* The snippet's bytes in the draft (loop/anchor.h). `at` is -1 if it has no span there. */
+	/* The snippet's bytes in the draft (job/anchor.h). `at` is -1 if it has no span there. */
 	int64_t at, n;
 	/* A snippet that occurs more than once has no span. Its matches are listed instead, in
 	 * reading order; none are if there are more than ANCHOR_MATCHES_MAX. */

@@ -8,7 +8,7 @@
 
 #include "loop/answer.h"
 #include "loop/figures.h"
-#include "loop/job.h"
+#include "job/job.h"
 
 struct failed_check {
 	const struct check *check; /* its name and its field */

@@ -18,7 +18,7 @@
 #ifndef LOOP_FORMAT_H
 #define LOOP_FORMAT_H
 
-#include "loop/job.h"
+#include "job/job.h"
 
 enum { FORMAT_ISSUES_MAX = 5, NONCE_DIGITS = 12 };
 enum { SCORE_SCALE = 100 }; /* scores are stored as 0..100, whatever the critic's scale */

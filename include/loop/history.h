@@ -24,7 +24,7 @@ struct writer {
 	const struct writer *next;
 };
 
-struct journal; /* loop/record/journal.h */
+struct journal; /* loop/journal.h */
 
 struct history {
 	struct arena *arena;
@@ -127,7 +127,7 @@ bool history_is_accounted(const struct history *, const struct draft *);
 /*
  * Returns the *n issues that the refiner must fix in a draft: those supplied with the
  * job, then the failed checks, tool findings and critic's issues at or above the threshold. Any of
- * them keeps the draft from passing. So do unanchored issues (loop/anchor.h), which are not
+ * them keeps the draft from passing. So do unanchored issues (job/anchor.h), which are not
  * included.
  */
 const struct issue *history_actionable(const struct history *, int draft_no, int *n);

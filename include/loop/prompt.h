@@ -6,7 +6,7 @@
  * ---". Substituted values are never expanded again. A section whose variable is empty is omitted.
  *
  *	system   {{rubric}} {{categories}} {{pass_score}} {{score_max}} {{severity_threshold}}
- *	         Followed by the profile's rules, its output templates (loop/output.h), and the
+ *	         Followed by the profile's rules, its output templates (job/output.h), and the
  *	         response format (loop/format.h).
  *	user     {{task}} {{variables}} {{constraints}} {{sources}} {{draft}} {{other}} {{checks}}
  *	         {{issues}} {{approach}}

@@ -6,7 +6,7 @@
  * the whole text, and the spans are the affected fields. Bytes outside the spans never change,
  * except that deleting a span also removes its list bullet and the whitespace on one side.
  *
- * Each match of an ambiguous snippet (loop/anchor.h) is an optional span, shared by all issues with
+ * Each match of an ambiguous snippet (job/anchor.h) is an optional span, shared by all issues with
  * that snippet. The refiner edits those that the issues mean, and must edit at least one.
  *
  * A span stays open if its edit is missing or changes nothing, unless it is optional and another

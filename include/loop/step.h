@@ -10,10 +10,10 @@
 
 #include "loop/answer.h"
 #include "loop/critique.h"
-#include "loop/job.h"
-#include "loop/llm_api.h"
-#include "loop/output.h"
-#include "loop/row.h"
+#include "job/job.h"
+#include "job/llm_api.h"
+#include "job/output.h"
+#include "record/row.h"
 #include "loop/stop_reason.h"
 
 #define INPUTS(X)                                                                                  \
@@ -214,7 +214,7 @@ struct step_rows {
 	int n_issue;
 	const struct output *output; /* if the job passed */
 	const struct outcome_row *outcome;
-	const struct outbox_row *event; /* loop/event.h builds them */
+	const struct outbox_row *event; /* record/event.h builds them */
 	int n_event;
 	bool ends_batch_call; /* the worker sets this; see struct batch_call */
 };

@@ -10,7 +10,7 @@
  *	snippet                optional: the text, copied exactly from the draft
  *	category               optional
  *
- * An unanchored finding (loop/anchor.h) applies to the whole text. Other members are ignored.
+ * An unanchored finding (job/anchor.h) applies to the whole text. Other members are ignored.
  *
  * The loop treats a run as a call to a free model with the role `tool`, so it is stored and
  * replayed like any other call.
@@ -19,7 +19,7 @@
 #define LOOP_TOOL_H
 
 #include "loop/critique.h"
-#include "loop/profile.h"
+#include "job/profile.h"
 
 enum {
 	TOOLS_MAX = 4,		/* per profile */

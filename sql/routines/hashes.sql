@@ -1,6 +1,6 @@
 -- The hashes of the audit trail that the database computes or checks itself.
 
--- ---- hashes, as include/loop/row.h defines them ----
+-- ---- hashes, as include/record/row.h defines them ----
 -- Each function is a single expression, so the planner inlines it.
 
 create or replace function hash_field(text) returns bytea language sql stable

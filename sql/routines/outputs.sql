@@ -126,7 +126,7 @@ returns json language sql stable strict as $$
 $$;
 
 -- The key on which senders deduplicate. It equals the `delivery_key` of the output's event, also if
--- the job ran again after lost commits. The encoding is that of job_key() in include/loop/job.h.
+-- the job ran again after lost commits. The encoding is that of job_key() in include/job/job.h.
 create or replace function delivery_key(source text, id text, revision bigint) returns uuid
 language sql stable strict as $$
 	select left(encode(sha256(string_agg(int4send(length(field)) || field, '' order by n)),

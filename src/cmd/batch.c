@@ -6,7 +6,7 @@
 #include "cmd/shared/provider_wait.h"
 
 #include "base/decimal.h"
-#include "loop/row.h"
+#include "record/row.h"
 #include "loop/stop_reason.h"
 
 /* Nothing of a canceled batch can be released, so its hold no longer matters. */

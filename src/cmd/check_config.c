@@ -8,7 +8,7 @@
 #include "base/os/clock.h"
 #include "cmd/check_config/check_config.h"
 #include "db/pg/pg.h"
-#include "loop/cost.h"
+#include "job/cost.h"
 #include "worker/preflight.h"
 #include "worker/state_dir.h"
 

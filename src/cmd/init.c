@@ -9,7 +9,7 @@
 #include "cmd/init/init.h"
 #include "cmd/shared/jobfile.h"
 #include "llm/credential.h"
-#include "loop/content.h"
+#include "job/content.h"
 
 #include <errno.h>
 #include <unistd.h>

@@ -16,8 +16,8 @@
 #include "cmd/judge/summary.h"
 #include "cmd/shared/grader.h"
 #include "config/profile_file.h"
-#include "loop/anchor.h"
-#include "loop/row.h"
+#include "job/anchor.h"
+#include "record/row.h"
 
 #include <inttypes.h>
 

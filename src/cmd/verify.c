@@ -7,7 +7,7 @@
 #include "base/timestamp.h"
 #include "cmd/verify/errors.h"
 #include "db/verify.h"
-#include "loop/event.h"
+#include "record/event.h"
 
 enum { BROKER_TIMEOUT_MS = 10000 };
 

@@ -6,8 +6,8 @@
 
 #include "base/array.h"
 #include "base/os/clock.h"
-#include "loop/content.h"
-#include "loop/variables.h"
+#include "job/content.h"
+#include "job/variables.h"
 
 #include <stdlib.h>
 

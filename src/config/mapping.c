@@ -9,9 +9,9 @@
 #include "base/timestamp.h"
 #include "config/profiles.h"
 #include "config/settings_types.h"
-#include "loop/content.h"
-#include "loop/job.h"
-#include "loop/variables.h"
+#include "job/content.h"
+#include "job/job.h"
+#include "job/variables.h"
 
 enum { IDS_MAX = 8, CONDITIONS_MAX = 20, SOURCE_BYTES_MAX = 200 };
 

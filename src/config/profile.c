@@ -14,7 +14,7 @@
 #include "config/profile_keys.h"
 #include "config/profiles.h"
 #include "config/settings_types.h"
-#include "loop/stakes.h"
+#include "job/stakes.h"
 #include "loop/tool.h"
 
 enum { VERSION = 1, JSON_BYTES_MAX = 4 << 20 };

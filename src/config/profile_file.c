@@ -12,7 +12,7 @@
 #include "base/suggest.h"
 #include "base/text.h"
 #include "config/profile_keys.h"
-#include "loop/model.h"
+#include "job/model.h"
 #include "loop/prompt.h"
 
 #include <unistd.h>

@@ -6,7 +6,7 @@
 
 #include "config/profile.h"
 #include "config/profile_file.h"
-#include "loop/variables.h"
+#include "job/variables.h"
 
 /* A profile, and the keys that matter only while it is read. */
 struct profile_keys {

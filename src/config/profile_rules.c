@@ -4,9 +4,9 @@
  */
 #include "config/profile_keys.h"
 
-#include "loop/model.h"
+#include "job/model.h"
 #include "loop/prompt.h"
-#include "loop/stakes.h"
+#include "job/stakes.h"
 
 #include <stdio.h>
 

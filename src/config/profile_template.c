@@ -1,13 +1,13 @@
 /*
  * config/profile_template.c - reads, stores and validates the key `template` of a profile.
  *
- * The rules guarantee that rendering (loop/output.h) puts each field of the draft into the output
+ * The rules guarantee that rendering (job/output.h) puts each field of the draft into the output
  * exactly once, whatever values a job has.
  */
 #include "config/profile_keys.h"
 
 #include "loop/format.h"
-#include "loop/output.h"
+#include "job/output.h"
 
 #include <stdlib.h>
 

@@ -8,7 +8,7 @@
 
 #include "base/array.h"
 #include "loop/format.h"
-#include "loop/stakes.h"
+#include "job/stakes.h"
 
 #include <ctype.h>
 

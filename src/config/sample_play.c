@@ -7,7 +7,7 @@
 #include "base/os/clock.h"
 #include "loop/loop.h"
 #include "loop/refinement.h"
-#include "loop/stakes.h"
+#include "job/stakes.h"
 
 enum { PLAYED_IN_TOKENS = 1000, PLAYED_OUT_TOKENS = 200 };
 enum { TEXT_BYTES_MAX = 16 << 20 };

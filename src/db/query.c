@@ -4,7 +4,7 @@
 #include "db/query.h"
 
 #include "db/pg/row.h"
-#include "loop/message.h"
+#include "job/message.h"
 
 #include <math.h>
 

@@ -4,7 +4,7 @@
 #include "db/startup.h"
 
 #include "base/array.h"
-#include "loop/row.h"
+#include "record/row.h"
 
 #include <stdio.h>
 

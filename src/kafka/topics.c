@@ -6,8 +6,8 @@
 
 #include "base/array.h"
 #include "base/duration.h"
-#include "loop/decision.h"
-#include "loop/event.h"
+#include "record/decision.h"
+#include "record/event.h"
 
 #define ANY_JOB_TOPIC ""
 

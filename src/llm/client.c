@@ -16,7 +16,7 @@
 #include "http_pool.h"
 #include "llm/api/stream.h"
 #include "llm/credential.h"
-#include "loop/cost.h"
+#include "job/cost.h"
 #include "loop/step.h"
 
 #include <ctype.h>

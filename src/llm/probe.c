@@ -5,7 +5,7 @@
 #include "llm/probe.h"
 
 #include "base/json.h"
-#include "loop/cost.h"
+#include "job/cost.h"
 #include "loop/format.h"
 #include "loop/prompt.h"
 

@@ -3,7 +3,7 @@
  */
 #include "spool.h"
 
-#include "api/raw.h"
+#include "llm/api/raw.h"
 #include "base/memory.h"
 #include "llm/client.h"
 

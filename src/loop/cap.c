@@ -6,7 +6,7 @@
 
 #include "base/array.h"
 #include "base/decimal.h"
-#include "loop/cost.h"
+#include "job/cost.h"
 #include "loop/prompt.h"
 
 #include <sys/param.h>

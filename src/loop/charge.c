@@ -5,7 +5,7 @@
 #include "charge.h"
 
 #include "loop/cap.h"
-#include "loop/cost.h"
+#include "job/cost.h"
 #include "loop/prompt.h"
 
 #include <sys/param.h>

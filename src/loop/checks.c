@@ -7,7 +7,7 @@
 #include "loop/failed_checks.h"
 
 #include "base/text.h"
-#include "loop/record/journal.h"
+#include "loop/journal.h"
 
 #include <sys/param.h>
 

@@ -5,9 +5,9 @@
 #include "loop/history.h"
 
 #include "base/text.h"
-#include "loop/anchor.h"
-#include "loop/job/given.h"
-#include "loop/record/journal.h"
+#include "job/anchor.h"
+#include "job/given.h"
+#include "loop/journal.h"
 
 /* ---- drafts ---- */
 

@@ -33,15 +33,15 @@
 #include "loop/loop.h"
 
 #include "charge.h"
-#include "loop/anchor.h"
+#include "job/anchor.h"
 #include "loop/cap.h"
 #include "loop/compare.h"
-#include "loop/job/given.h"
+#include "job/given.h"
 #include "loop/one_shot.h"
 #include "loop/prompt.h"
-#include "loop/record/journal.h"
+#include "loop/journal.h"
 #include "loop/refine/repair.h"
-#include "loop/stakes.h"
+#include "job/stakes.h"
 #include "stuck.h"
 
 #include <sys/param.h>

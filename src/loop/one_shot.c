@@ -4,7 +4,7 @@
 #include "loop/one_shot.h"
 
 #include "loop/compare.h"
-#include "loop/stakes.h"
+#include "job/stakes.h"
 
 void one_shot_end(struct history *history, const struct draft *draft)
 {

@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 #include "check/text/similarity.h"
-#include "loop/anchor.h"
+#include "job/anchor.h"
 
 #include <sys/param.h>
 

@@ -4,8 +4,8 @@
  */
 #include "loop/tool.h"
 
-#include "loop/anchor.h"
-#include "loop/llm_api.h"
+#include "job/anchor.h"
+#include "job/llm_api.h"
 
 /* ---- a run as a call ---- */
 

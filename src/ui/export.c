@@ -8,7 +8,7 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "loop/content.h"
+#include "job/content.h"
 
 #include <errno.h>
 

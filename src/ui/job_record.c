@@ -6,7 +6,7 @@
 #include "config/profile.h"
 #include "db/query.h"
 #include "loop/stop_reason.h"
-#include "loop/variables.h"
+#include "job/variables.h"
 
 enum { SENTENCES_BYTES_MAX = 16 << 10 };
 enum { INPUT_BYTES_MAX = 8 * MESSAGE_BYTES_MAX };

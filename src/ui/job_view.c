@@ -5,7 +5,7 @@
 
 #include "base/os/log.h"
 #include "config/profile.h"
-#include "loop/variables.h"
+#include "job/variables.h"
 
 static void read_text(struct ui_request *req, struct job_view *view)
 {

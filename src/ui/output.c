@@ -5,9 +5,9 @@
  */
 #include "job_view.h"
 
-#include "loop/anchor.h"
+#include "job/anchor.h"
 #include "loop/format.h"
-#include "loop/output.h"
+#include "job/output.h"
 
 #include <stdlib.h>
 

@@ -7,7 +7,7 @@
 #include "base/memory.h"
 #include "base/os/clock.h"
 #include "base/text.h"
-#include "loop/content.h"
+#include "job/content.h"
 
 #include <pthread.h>
 #include <sys/param.h>

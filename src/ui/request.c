@@ -6,7 +6,7 @@
 #include "access.h"
 #include "base/os/log.h"
 #include "format.h"
-#include "loop/content.h"
+#include "job/content.h"
 #include "pages.h"
 #include "pool.h"
 #include "template.h"

@@ -12,7 +12,7 @@
 #include "base/http_status.h"
 #include "base/server/site.h"
 #include "db/query.h"
-#include "loop/job.h"
+#include "job/job.h"
 #include "ui/ui.h"
 
 struct page; /* these two are in pages.h */

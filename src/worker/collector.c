@@ -28,7 +28,7 @@
 #include "llm/batch.h"
 #include "llm/probe.h"
 #include "llm/redact.h"
-#include "loop/cost.h"
+#include "job/cost.h"
 #include "loop/format.h"
 
 #include <stdlib.h>

@@ -16,7 +16,7 @@
 
 #include "base/err.h"
 #include "db/fleet/fleet.h"
-#include "loop/message.h"
+#include "job/message.h"
 
 struct crash_note;
 

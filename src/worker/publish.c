@@ -18,7 +18,7 @@
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "kafka/producer.h"
-#include "loop/event.h"
+#include "record/event.h"
 
 #include <search.h>
 #include <sys/queue.h>

@@ -8,7 +8,7 @@
 #define WORKER_PUBLISH_H
 
 #include "db/trail.h"
-#include "loop/row.h"
+#include "record/row.h"
 #include "worker/watch/metrics.h"
 
 struct publisher;

@@ -13,8 +13,8 @@
 #include "db/query.h"
 #include "db/startup.h"
 #include "lease_guard.h"
-#include "loop/content.h"
-#include "loop/job.h"
+#include "job/content.h"
+#include "job/job.h"
 
 #include <search.h>
 #include <signal.h>

@@ -4,7 +4,7 @@
  */
 #include "round.h"
 
-#include "loop/message.h"
+#include "job/message.h"
 
 #include <stdlib.h>
 

@@ -3,14 +3,14 @@
  *
  * A round is a row in the job table with its own job number, hash chain and limits. It shares its
  * parent's identity, batch and profile version. Its message is the parent's, with the reviewed text
- * as `draft` and the reviewer's note appended to `issues` (loop/job/given.h). It is stored without
+ * as `draft` and the reviewer's note appended to `issues` (job/given.h). It is stored without
  * a step; the worker that adopts it computes the first one.
  */
 #ifndef WORKER_ROUND_H
 #define WORKER_ROUND_H
 
 #include "db/fleet/fleet.h"
-#include "loop/decision.h"
+#include "record/decision.h"
 
 /* A draft on which a reviewer has requested changes. Everything is borrowed. */
 struct sent_back {

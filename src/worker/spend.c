@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
-#include "loop/cost.h"
+#include "job/cost.h"
 
 #include <search.h>
 #include <sys/param.h>

@@ -17,7 +17,7 @@
 
 #include "base/text.h"
 #include "check/text/similarity.h"
-#include "loop/event.h"
+#include "record/event.h"
 #include "loop/loop.h"
 
 #include <time.h>

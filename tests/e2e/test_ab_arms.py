@@ -20,7 +20,7 @@ IDS = [f"mail-{i}" for i in range(24)]
 
 
 def arm_of(id):
-    """An independent implementation of the rule in include/loop/arm.h."""
+    """An independent implementation of the rule in include/job/arm.h."""
     fields = b"".join(len(text).to_bytes(4, "big") + text for text in (b"draftmill/arm/1", b"customer-letter", id.encode()))
     return ("plain", "strict")[int.from_bytes(hashlib.sha256(fields).digest()[:8], "big") % 100 >= 50]
 

@@ -10,7 +10,7 @@
 
 #include "llm/api/batch_format.h"
 #include "llm/api/stream.h"
-#include "loop/cost.h"
+#include "job/cost.h"
 
 static const struct str openai[] = {
 	STR("{\"id\":\"c-1\",\"model\":\"m-1\",\"choices\":[{\"index\":0,\"finish_reason\":\"stop\",\"message\":"

@@ -4,7 +4,7 @@
  */
 #include "../lib/edit_rules.h"
 
-#include "loop/anchor.h"
+#include "job/anchor.h"
 
 enum { ISSUES = 4 };
 

@@ -5,7 +5,7 @@
 #include "../lib/agreed.h"
 #include "../lib/fuzz.h"
 
-#include "loop/event.h"
+#include "record/event.h"
 #include "loop/loop.h"
 #include "loop/refine/repair.h"
 

@@ -3,7 +3,7 @@
  * binds must load again unchanged, without undeclared variables, and with no private value in
  * reach of a model.
  */
-#include "loop/variables.h"
+#include "job/variables.h"
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
 

@@ -7,7 +7,7 @@
 
 #include "config/profile.h"
 #include "llm/api/api.h"
-#include "loop/job.h"
+#include "job/job.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -17,7 +17,7 @@
  * A step is one line: the input, `=>`, and the action that step_action() writes. The inputs are:
  *
  *	started | resumed | stopped REASON
- *	call_failed CALL CLASS      a class of loop/response.h; for a tool, rejected or unsent
+ *	call_failed CALL CLASS      a class of job/response.h; for a tool, rejected or unsent
  *	responded CALL TEXT         a draft, a verdict, or a tool's output
  *	responded CALL edit 1 TEXT  an edit for span 1; more edits may follow
  *	responded CALL rewrite TEXT   the refiner's whole text

@@ -2,7 +2,7 @@
  * tests/unit/history_fixture.c - builds the history of one job for the tests of prompts, responses
  * and edits.
  */
-#include "loop/anchor.h"
+#include "job/anchor.h"
 #include "loop/prompt.h"
 #include "loop/refinement.h"
 

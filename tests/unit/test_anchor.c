@@ -2,7 +2,7 @@
  * tests/unit/test_anchor.c - finding the snippet of an issue in its draft. tests/fuzz/edit.c checks
  * the same code with arbitrary texts.
  */
-#include "loop/anchor.h"
+#include "job/anchor.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

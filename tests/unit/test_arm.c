@@ -1,5 +1,5 @@
 /* tests/unit/test_arm.c - how jobs are divided among the arms of an A/B comparison. */
-#include "loop/arm.h"
+#include "job/arm.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
  * tests/unit/test_check_instruction.c - what a failed check tells the model that repairs the draft,
  * and how far the draft is from passing.
  */
-#include "loop/profile.h"
+#include "job/profile.h"
 
 #include "check_fixture.h"
 

@@ -4,7 +4,7 @@
  */
 #include "base/locale.h"
 #include "common.h"
-#include "loop/content.h"
+#include "job/content.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

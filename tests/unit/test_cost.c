@@ -1,5 +1,5 @@
 /* tests/unit/test_cost.c - the cost of a call, and the amount reserved for its worst case. */
-#include "loop/cost.h"
+#include "job/cost.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* tests/unit/test_event.c - the events a finished job publishes: their content, size and IDs. */
-#include "loop/event.h"
+#include "record/event.h"
 
 #include "../lib/loop_case.h"
 

@@ -3,7 +3,7 @@
  * reasons.
  */
 #include "base/decimal.h"
-#include "loop/job.h"
+#include "job/job.h"
 
 #include "base/os/file.h"
 #include "common.h"

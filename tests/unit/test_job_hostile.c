@@ -4,7 +4,7 @@
  * Each job here is close to the limits of a message (1 MiB and 10,000 values). The tests measure
  * CPU time, so they also pass on a busy machine.
  */
-#include "loop/job.h"
+#include "job/job.h"
 
 #include "check_fixture.h"
 

@@ -1,7 +1,7 @@
 /* tests/unit/test_mapping.c - unwrapping events, decoding Debezium's values, and mapping them. */
 #include "common.h"
-#include "loop/mapping.h"
-#include "loop/variables.h"
+#include "job/mapping.h"
+#include "job/variables.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* tests/unit/test_message.c - parsing a Kafka record as plain JSON or as a CloudEvent. */
 #include "common.h"
-#include "loop/message.h"
+#include "job/message.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -6,7 +6,7 @@
 #include "history_fixture.h"
 
 #include "loop/refinement.h"
-#include "loop/variables.h"
+#include "job/variables.h"
 
 #define FIELDS "'fields': ['subject', 'body'], "
 #define DECLARED                                                                                   \

@@ -15,7 +15,7 @@
 #include "database.h"
 #include "db/pg/pg.h"
 #include "db/pg/row.h"
-#include "loop/row.h"
+#include "record/row.h"
 #include "patience.h"
 
 /* ---- blocking ---- */

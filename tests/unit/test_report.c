@@ -16,7 +16,7 @@
 #include "database.h"
 #include "db/query.h"
 #include "golden.h"
-#include "loop/row.h"
+#include "record/row.h"
 #include "loop/stop_reason.h"
 
 /* ---- as text ---- */

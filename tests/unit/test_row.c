@@ -1,7 +1,7 @@
 /* tests/unit/test_row.c - the column tables of audit trail rows, and the digest over them. */
-#include "loop/row.h"
+#include "record/row.h"
 
-#include "loop/audit.h"
+#include "record/audit.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -13,7 +13,7 @@
 #include "base/text.h"
 #include "database.h"
 #include "db/pg/pg.h"
-#include "loop/content.h"
+#include "job/content.h"
 
 /*
  * The job runs from 12:00:00 to 12:00:10. Its calls take 1, 2, 1 and 1 s, and a lost attempt takes

@@ -3,8 +3,8 @@
  * stakes of job, profile and rules combine.
  */
 #include "../lib/profile_key.h"
-#include "loop/stakes.h"
-#include "loop/variables.h"
+#include "job/stakes.h"
+#include "job/variables.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -16,8 +16,8 @@
 #include "base/os/clock.h"
 #include "database.h"
 #include "fake_producer.h"
-#include "loop/content.h"
-#include "loop/job.h"
+#include "job/content.h"
+#include "job/job.h"
 
 #define BOM "\xEF\xBB\xBF"
 #define TOPIC "draftmill.jobs"

@@ -3,7 +3,7 @@
 #include "loop/tool.h"
 
 #include "base/json.h"
-#include "loop/cost.h"
+#include "job/cost.h"
 
 #include <setjmp.h>
 #include <stdio.h>

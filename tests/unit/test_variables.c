@@ -5,8 +5,8 @@
 #include "base/yaml.h"
 #include "common.h"
 #include "config/profile_keys.h"
-#include "loop/content.h"
-#include "loop/output.h"
+#include "job/content.h"
+#include "job/output.h"
 
 #include <setjmp.h>
 

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "database.h"
-#include "loop/profile.h"
+#include "job/profile.h"
 #include "patience.h"
 
 struct slot slot[WRITES];

@@ -2,7 +2,7 @@
  * tests/upgrade/next_version.c - turns the test build into build/test/draftmill-next, a version
  * that judges, words and prices things differently. The Makefile has the linker wrap each function.
  */
-#include "loop/cost.h"
+#include "job/cost.h"
 #include "loop/critique.h"
 
 __typeof__(check_run) __real_check_run, __wrap_check_run;

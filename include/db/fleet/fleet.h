@@ -20,8 +20,8 @@
 #include "base/os/reactor.h"
 #include "db/parking.h"
 #include "kafka/cluster.h"
-#include "loop/response.h"
-#include "loop/row.h"
+#include "job/response.h"
+#include "record/row.h"
 
 struct fleet;
 

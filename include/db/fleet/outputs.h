@@ -9,7 +9,7 @@
 #define DB_FLEET_OUTPUTS_H
 
 #include "db/fleet/fleet.h"
-#include "loop/release.h"
+#include "record/release.h"
 
 /* An output that the transaction has locked. It needs either an event or a review. */
 struct claimed_output {

@@ -9,7 +9,7 @@
 #define DB_FLEET_REVIEWS_H
 
 #include "db/fleet/fleet.h"
-#include "loop/decision.h"
+#include "record/decision.h"
 
 /* A review that the transaction has locked. */
 struct review {

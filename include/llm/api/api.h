@@ -2,7 +2,7 @@
  * llm/api/api.h - looks up an API format by name and validates a model's settings against it.
  *
  * The formats are openai (Chat Completions; also llama.cpp, vLLM, Ollama and LiteLLM), gemini
- * (generateContent) and anthropic (Messages). loop/llm_api.h defines their interface. No function
+ * (generateContent) and anthropic (Messages). job/llm_api.h defines their interface. No function
  * here does I/O.
  */
 #ifndef LLM_API_API_H
@@ -10,8 +10,8 @@
 
 #include "base/http_status.h"
 #include "base/json.h"
-#include "loop/llm_api.h"
-#include "loop/model.h"
+#include "job/llm_api.h"
+#include "job/model.h"
 
 /* Returns NULL if no format has this name. */
 const struct llm_api *llm_api_named(struct str name);

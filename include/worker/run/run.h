@@ -19,7 +19,7 @@
 #include "config/settings.h"
 #include "db/fleet/fleet.h"
 #include "db/trail.h"
-#include "loop/event.h"
+#include "record/event.h"
 #include "worker/admit/admit.h"
 #include "worker/admit/lane.h"
 #include "worker/watch/metrics.h"

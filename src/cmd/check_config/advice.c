@@ -6,9 +6,9 @@
 #include "base/os/file.h"
 #include "base/suggest.h"
 #include "config/sample.h"
-#include "loop/output.h"
-#include "loop/stakes.h"
-#include "loop/variables.h"
+#include "job/output.h"
+#include "job/stakes.h"
+#include "job/variables.h"
 
 /* Whether any sample job has the wanted variable. @near collects the most similar name. */
 static bool samples_have_variable(struct arena *a, const struct profile *profile,

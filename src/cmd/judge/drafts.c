@@ -7,7 +7,7 @@
  */
 #include "drafts.h"
 
-#include "loop/variables.h"
+#include "job/variables.h"
 
 enum { DRAFTS_MAX = 2, TEXT_BYTES_MAX = 4 * MESSAGE_BYTES_MAX };
 

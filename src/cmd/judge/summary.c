@@ -4,7 +4,7 @@
 #include "summary.h"
 
 #include "db/query.h"
-#include "loop/row.h"
+#include "record/row.h"
 
 /* Ties alone give no win rate, but they do show that an iteration rarely helps. */
 enum { SELDOM_PERMILLE = 100 };

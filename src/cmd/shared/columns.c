@@ -6,9 +6,9 @@
 #include "base/json.h"
 #include "base/suggest.h"
 #include "base/text.h"
-#include "loop/content.h"
-#include "loop/profile.h"
-#include "loop/variables.h"
+#include "job/content.h"
+#include "job/profile.h"
+#include "job/variables.h"
 
 /* A cell can fill these members of a job. */
 static const char *const members[] = {"id",    "source",   "revision",	   "profile",

@@ -5,8 +5,8 @@
 
 #include "base/os/log.h"
 #include "base/suggest.h"
-#include "loop/content.h"
-#include "loop/job.h"
+#include "job/content.h"
+#include "job/job.h"
 
 #include <pwd.h>
 #include <stdio.h>

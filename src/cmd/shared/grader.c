@@ -8,7 +8,7 @@
 #include "llm/retry.h"
 #include "loop/cap.h"
 #include "loop/compare.h"
-#include "loop/cost.h"
+#include "job/cost.h"
 #include "loop/prompt.h"
 #include "worker/admit/admit.h"
 

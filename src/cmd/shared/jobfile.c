@@ -7,7 +7,7 @@
 #include "base/memory.h"
 #include "base/os/gzip.h"
 #include "base/text.h"
-#include "loop/message.h"
+#include "job/message.h"
 
 #include <errno.h>
 #include <strings.h>

@@ -4,7 +4,7 @@
 #include "page.h"
 
 #include "llm/api/api.h"
-#include "loop/event.h"
+#include "record/event.h"
 
 void show_job(const struct page *p)
 {

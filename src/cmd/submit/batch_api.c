@@ -10,7 +10,7 @@
 #include "base/decimal.h"
 #include "base/os/clock.h"
 #include "db/query.h"
-#include "loop/cost.h"
+#include "job/cost.h"
 #include "loop/loop.h"
 
 #include <math.h>

@@ -6,7 +6,7 @@
 
 #include "base/decimal.h"
 #include "db/query.h"
-#include "loop/cost.h"
+#include "job/cost.h"
 
 #include <errno.h>
 #include <sys/mman.h>

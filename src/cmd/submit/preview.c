@@ -5,8 +5,8 @@
 #include "submit.h"
 
 #include "cmd/shared/columns.h"
-#include "loop/output.h"
-#include "loop/variables.h"
+#include "job/output.h"
+#include "job/variables.h"
 
 enum { EXAMPLES_MAX = 20, EXAMPLE_COLUMNS_MAX = 250, INVALID_MAX = 10000, LANGUAGES_MAX = 20 };
 enum { SHORT_SHA_DIGITS = 7, CELL_BYTES_MAX = 200, LIST_BYTES_MAX = 32 << 20 };

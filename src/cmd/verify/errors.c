@@ -4,7 +4,7 @@
 #include "errors.h"
 
 #include "db/query.h"
-#include "loop/row.h"
+#include "record/row.h"
 
 void verify_put_errors(const struct json *result, struct terminal *term)
 {

@@ -10,7 +10,7 @@
 #include "base/memory.h"
 #include "conn.h"
 #include "dial.h"
-#include "loop/row.h"
+#include "record/row.h"
 
 enum { OID_INT8 = 20, OID_TEXT = 25 }; /* as in PostgreSQL's pg_type.dat */
 enum { POOLER_QUERIES = 24 };	       /* enough that a busy pool does not pass by chance */

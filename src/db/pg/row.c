@@ -3,7 +3,7 @@
  */
 #include "db/pg/row.h"
 
-#include "loop/event.h"
+#include "record/event.h"
 
 #include <endian.h>
 #include <limits.h>

@@ -8,7 +8,7 @@
 
 #include "base/digest.h"
 #include "base/memory.h"
-#include "loop/profile.h"
+#include "job/profile.h"
 
 /* ---- profile versions ---- */
 

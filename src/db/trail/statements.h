@@ -11,7 +11,7 @@
 
 #include "db/pg/pg.h"
 #include "db/startup.h"
-#include "loop/row.h"
+#include "record/row.h"
 
 /* The comments name the struct of each statement's rows, unless it is the row of its table. */
 enum statement {

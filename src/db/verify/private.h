@@ -7,7 +7,7 @@
 #include "db/epoch.h"
 #include "db/snapshot.h"
 #include "db/verify.h"
-#include "loop/audit.h"
+#include "record/audit.h"
 
 /* The events on the results topic that are in the scope. */
 struct results {

@@ -12,9 +12,9 @@
 
 #include "base/memory.h"
 #include "db/query.h"
-#include "loop/decision.h"
-#include "loop/event.h"
-#include "loop/release.h"
+#include "record/decision.h"
+#include "record/event.h"
+#include "record/release.h"
 
 /* The events of the results topic that carry a chain head. Early events have none. */
 enum kind { EARLY = -1, OUTCOME, REVIEWED, RELEASED, WITHDRAWN, N_KINDS };

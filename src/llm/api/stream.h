@@ -8,7 +8,7 @@
 #ifndef LLM_API_STREAM_H
 #define LLM_API_STREAM_H
 
-#include "loop/llm_api.h"
+#include "job/llm_api.h"
 
 /* @max_bytes limits each line, each event and the folded body. */
 struct stream *stream_new(const struct llm_api *, size_t max_bytes);

@@ -7,7 +7,7 @@
  */
 #include "rendering.h"
 
-#include "loop/anchor.h"
+#include "job/anchor.h"
 
 #include <inttypes.h>
 

@@ -8,7 +8,7 @@
 #include "edits.h"
 
 #include "base/text.h"
-#include "loop/anchor.h"
+#include "job/anchor.h"
 
 #include <sys/param.h>
 

@@ -7,7 +7,7 @@
  */
 #include "loop/refinement.h"
 
-#include "loop/anchor.h"
+#include "job/anchor.h"
 
 #include <stdlib.h>
 

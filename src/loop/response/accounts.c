@@ -5,7 +5,7 @@
 #include "accounts.h"
 
 #include "base/text.h"
-#include "loop/anchor.h"
+#include "job/anchor.h"
 #include "loop/refinement.h"
 
 enum { SEARCHED_BYTES_MAX = 1000 }; /* of a plain issue, for the figure that it quotes */

@@ -6,7 +6,7 @@
 
 #include "accounts.h"
 #include "base/text.h"
-#include "loop/anchor.h"
+#include "job/anchor.h"
 #include "loop/response/reasoning.h"
 
 #include <math.h>

@@ -8,8 +8,8 @@
 #include "base/os/gzip.h"
 #include "base/text.h"
 #include "config/sample.h"
-#include "loop/content.h"
-#include "loop/variables.h"
+#include "job/content.h"
+#include "job/variables.h"
 #include "ui/commands.h"
 
 #include <errno.h>

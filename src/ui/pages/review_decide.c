@@ -8,9 +8,9 @@
 #include "review.h"
 
 #include "base/text.h"
-#include "loop/anchor.h"
+#include "job/anchor.h"
 #include "loop/format.h"
-#include "loop/output.h"
+#include "job/output.h"
 #include "ui/pages.h"
 #include "ui/queue.h"
 

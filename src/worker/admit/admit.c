@@ -10,7 +10,7 @@
 #include "base/array.h"
 #include "base/os/clock.h"
 #include "health.h"
-#include "loop/cost.h"
+#include "job/cost.h"
 #include "worker/admit/lane.h"
 
 /* A request that waits for the process is checked again after this delay. */

@@ -5,7 +5,7 @@
 #include "private.h"
 
 #include "base/os/log.h"
-#include "loop/anchor.h"
+#include "job/anchor.h"
 
 /* Later critiques mostly pass because the draft was refined, so only the first shows leniency. */
 static void count_first_critique(struct metrics *m, const struct history *h,

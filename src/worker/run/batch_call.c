@@ -14,7 +14,7 @@
 #include "base/os/clock.h"
 #include "config/model.h"
 #include "llm/redact.h"
-#include "loop/cost.h"
+#include "job/cost.h"
 
 enum { FAILURES_MAX = 3 };
 

@@ -23,7 +23,7 @@
 
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
-#include "loop/variables.h"
+#include "job/variables.h"
 
 #include <stdlib.h>
 

@@ -20,7 +20,7 @@
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
 #include "config/model.h"
-#include "loop/stakes.h"
+#include "job/stakes.h"
 
 /* ---- without the loop ---- */
 

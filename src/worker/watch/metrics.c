@@ -6,7 +6,7 @@
 
 #include "base/array.h"
 #include "base/memory.h"
-#include "loop/decision.h"
+#include "record/decision.h"
 #include "loop/stop_reason.h"
 
 /* The kinds of labels. The outcome follows from the stop reason, so the two are one dimension. */

@@ -1,0 +1,45 @@
+/*
+ * job/anchor.h - finds the span in a draft that an issue's snippet quotes.
+ *
+ * Models do not always quote exactly. The matches of a snippet are
+ *
+ *  1. its exact matches of whole words, so that "5 EUR" does not match the end of "15 EUR";
+ *  2. otherwise, its other exact matches;
+ *  3. otherwise, for a snippet of at most 4,000 bytes, its loose matches. A loose match ignores
+ *     whitespace and Unicode normalization, treats all quotation marks, apostrophes and dashes as
+ *     equal, and allows quotation marks around the snippet that are not in the draft.
+ *
+ * A single match is the issue's span. An issue with several is ambiguous: no match is preferred,
+ * and the refiner chooses among them (loop/refinement.h). An issue with a blank snippet applies to
+ * the whole text. An issue whose snippet has no match, or too many to offer, is unanchored: it
+ * keeps the draft from passing, but is not sent to the refiner.
+ */
+#ifndef JOB_ANCHOR_H
+#define JOB_ANCHOR_H
+
+#include "loop/critique.h"
+
+enum { ANCHOR_MATCHES_MAX = 64 };
+
+/* Sets the span or the matches of each issue. The matches are allocated in @a. */
+void anchor_issues(struct arena *a, struct str draft, struct issue *issue, int n);
+
+bool issue_is_unanchored(const struct issue *);
+
+/* Whether @text contains @words, and not only inside longer words. */
+bool anchor_has_words(struct str text, struct str words);
+
+/* Widens a span by 500 bytes on each side. The next two functions stay within the result. */
+struct span anchor_surroundings(struct str text, struct span span);
+
+/* Widens a span to its line, such as a table row, or to its sentence if the line is long. */
+struct span anchor_context(struct str text, struct span span);
+
+/* Widens a span to whole sentences, and trims whitespace. A check flags a single word, but the
+ * refiner may have to rewrite the sentence around it. */
+struct span anchor_sentence(struct str text, struct span span);
+
+/* Counts the unanchored issues whose severity is at least @severity. */
+int anchor_missing(const struct critique *, int64_t severity);
+
+#endif

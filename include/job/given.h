@@ -1,0 +1,33 @@
+/*
+ * job/given.h - the draft and issues supplied with a job.
+ *
+ * A supplied draft replaces the generator's. It is checked and critiqued like any other, and is not
+ * used for grounding. Its issues are fixed before the critic is called. They remain in the prompts
+ * as constraints, so that the critic can verify the fixes and does not ask to undo them.
+ *
+ * After a `revise` verdict, only the last issue, the reviewer's note, is open.
+ */
+#ifndef JOB_GIVEN_H
+#define JOB_GIVEN_H
+
+#include "loop/step.h"
+
+enum { GIVEN_ISSUES_MAX = 20 }; /* from the sender; each later round adds one */
+
+/* Parses the member `draft` (may be NULL) into @a, and checks that the job's issues have a draft to
+ * refer to. Parse the issues first. Errors are as for job_read(). */
+enum dead_reason given_read(struct arena *a, const struct node *draft, struct job *,
+			    struct err *err) MUST_CHECK;
+
+/* Checks that the draft has the profile's fields and no defect (job/output.h), and that each open
+ * issue quotes it correctly. Errors are as for job_bind(). */
+enum dead_reason given_bind(const struct job *, const struct profile *, struct err *err) MUST_CHECK;
+
+/* Returns the supplied draft of a bound job, in @a. The checks have not been run on it. */
+struct draft given_draft(struct arena *a, const struct job *, const struct profile *);
+
+/* Writes the open issues with their spans in @draft to @out, and returns their number. @out must
+ * have space for all of the job's issues. They borrow from the job and from @a. */
+int given_issues(struct arena *a, const struct job *, struct str draft, struct issue *out);
+
+#endif

@@ -1,0 +1,99 @@
+/*
+ * job/output.h - the output: a draft inside the templates of its profile.
+ *
+ * A field's template has the placeholder of that field exactly once, and may name variables,
+ * including private ones. A line is repeated for each item of the list that it names, and left out
+ * if a variable in it has no value. Neither the draft nor a value is searched for placeholders.
+ *
+ * Checks, spans, edits and the judge work on the draft. It is rendered once, when it is released.
+ * That cannot fail, because the profile, the job and the draft have each been validated before.
+ */
+#ifndef JOB_OUTPUT_H
+#define JOB_OUTPUT_H
+
+#include "loop/answer.h"
+#include "job/job.h"
+#include "job/localized.h"
+
+enum { TEMPLATE_BYTES_MAX = 32 << 10 }; /* of one field in one language */
+enum { FRAME_BYTES_MAX = 64 << 10 };	/* the same with the values filled in */
+
+struct field_template {
+	struct str field; /* "text" if the profile has no fields */
+	struct localized text;
+};
+
+struct placeholder {
+	struct str whole; /* "{{ name }}"; the rest of the text if the braces are never closed */
+	struct str name;  /* absent if the braces are never closed */
+};
+
+/* Finds the next placeholder, and moves *rest past it. Returns false if there is none. */
+bool placeholder_next(struct str *rest, struct placeholder *out);
+
+/* Returns the template of @field in the job's language, or an absent string. */
+struct str output_template(const struct profile *, const struct job *, struct str field);
+
+/* Whether @template has a placeholder for this value of the job. */
+bool template_prints(struct str template, const struct job *, const struct job_variable *);
+
+/* For a system message: writes the job's templates with their placeholders unfilled, and what they
+ * mean for @role. Writes nothing if the profile has none. */
+void output_explain(const struct profile *, const struct job *, enum role, struct buf *out);
+
+/* The text that a template puts around one field of a draft. */
+struct frame {
+	struct str before, after;
+};
+
+/* Fills in the template of @field, in @a. Both strings are empty if the field has no template. They
+ * are absent if they would exceed FRAME_BYTES_MAX, which does not happen for a bound job. */
+struct frame output_frame(struct arena *a, const struct profile *, const struct job *,
+			  struct str field);
+
+/* Returns the output for a draft of a bound job. It is allocated in @a, or borrows from @draft. */
+struct answer output_render(struct arena *a, const struct profile *, const struct job *,
+			    const struct answer *draft);
+
+/* An output as it is stored and published. */
+struct output {
+	struct answer text;
+	struct output_row row;
+};
+
+struct output_source {
+	int64_t job_no;
+	struct answer draft;	 /* that passed or was approved, or a reviewer's edit */
+	struct str figures;	 /* the column of that name; absent unless it is an edit */
+	const uint8_t *previous; /* the hash that the row follows */
+};
+
+/* Renders and seals an output in @a. It may borrow the strings of the source. */
+const struct output *output_new(struct arena *a, const struct profile *, const struct job *,
+				const struct output_source *);
+
+/* Checks that the templates can be filled in safely with the job's values. Errors are as for
+ * job_bind(), which calls it. */
+enum dead_reason output_validate_job(const struct profile *, const struct job *,
+				     struct err *err) MUST_CHECK;
+
+/* Checks the job's values again, now around @draft. This stops a draft that completes a link with a
+ * value, and a job that an earlier version accepted. *err names the variable but not its value. */
+bool output_may_release(const struct profile *, const struct job *, const struct answer *draft,
+			struct err *err) MUST_CHECK;
+
+/* Whether @text has a line break of any kind, or an encoded word (RFC 2047). */
+bool is_bad_subject(struct str text);
+
+/* Why a draft can never be released, whichever checks the profile has or a reviewer overrides. */
+struct draft_defect {
+	struct str field;		  /* absent if the draft has no such defect */
+	struct str sentence[N_LANGUAGES]; /* for models and reviewers; quotes only the profile */
+};
+
+/* Finds a placeholder of the job's templates in @draft, the mask of a private value, or a subject
+ * that is not one plain line. The sentences are allocated in @a. */
+struct draft_defect output_find_defect(struct arena *a, const struct profile *, const struct job *,
+				       const struct answer *draft);
+
+#endif

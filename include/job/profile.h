@@ -1,0 +1,154 @@
+/*
+ * job/profile.h - a profile: everything other than the job that the loop's decisions depend on.
+ *
+ * The `config` module builds it. Its canonical JSON includes the prompts, models and prices, and
+ * the SHA-256 of that JSON identifies the version. The hash therefore records exactly what a job
+ * ran with, and the `profile` table has everything needed to replay it. Profiles are immutable.
+ */
+#ifndef JOB_PROFILE_H
+#define JOB_PROFILE_H
+
+#include "base/diagnostics.h"
+#include "base/digest.h"
+#include "base/locale.h"
+#include "check/check.h"
+#include "job/localized.h"
+#include "job/model.h"
+
+enum mode {
+	MODE_ONESHOT, /* a draft and its checks, but no critic */
+	MODE_REPAIR,  /* the same, with repairs while a hard check fails */
+	MODE_CRITIC_REFINER,
+	MODE_REFLECT, /* the generator's model is critic and refiner too */
+};
+
+/* The first N_ROLES are LLMs. Running a tool also counts as a call, so tools have a role. */
+enum role { ROLE_GENERATOR, ROLE_CRITIC, ROLE_REFINER, N_ROLES, ROLE_TOOL = N_ROLES, ROLE_NONE };
+
+enum stakes { STAKES_LOW, STAKES_NORMAL, STAKES_HIGH, N_STAKES };
+
+/* The kind of response that a call expects; see loop/format.h. */
+enum want { WANT_DRAFT, WANT_EDITS, WANT_CRITIQUE, WANT_COMPARISON };
+
+/* A critic's issues are objects, plain strings about the whole draft, or text without JSON. */
+enum critique_kind { CRITIQUE_JSON, CRITIQUE_PLAIN_ISSUES, CRITIQUE_TEXT };
+
+/* The results topic carries only a job's outcome, or also its drafts before that. */
+enum events { EVENTS_OUTCOME, EVENTS_DRAFTS };
+
+/* NULL-terminated lists of the names of the enum values. */
+extern const char *const role_names[], *const stakes_names[], *const want_names[];
+extern const char *const language_names[];
+
+struct declaration;    /* job/variables.h */
+struct field_template; /* job/output.h */
+struct tool;	       /* loop/tool.h */
+struct stakes_rule;    /* job/stakes.h */
+
+enum { COUNT_UNSET = -1 };
+
+/* The limits of one job. Until job_bind(), an omitted one is 0 or COUNT_UNSET. */
+struct limits {
+	int64_t max_repairs;	  /* 0 to REPAIRS_MAX; for failed hard checks */
+	int64_t max_refinements;  /* 0 to REFINEMENTS_MAX; requested by the critic or a tool */
+	int64_t max_total_tokens; /* input and output of all calls */
+	int64_t max_cost_micro_usd;
+	int64_t max_active_ms;
+};
+
+/* The maximum number of counted critiques: one for the first draft and one per refinement. */
+static inline int64_t limits_max_iterations(const struct limits *limits)
+{
+	return limits->max_refinements + 1;
+}
+
+enum { REPAIRS_MAX = 4, REFINEMENTS_MAX = 4, ITERATIONS_MAX = REFINEMENTS_MAX + 1 };
+enum { FIELDS_MAX = 8, CANDIDATES_MAX = 2 };
+
+/* The prompts for two candidates, in one language. */
+struct candidate_texts {
+	struct str approach[CANDIDATES_MAX]; /* writing instructions for each */
+	struct str compare;		     /* template, see loop/prompt.h */
+};
+
+/* The display name of a variable or field in the web UI. */
+struct name_label {
+	struct str name;
+	struct str text[N_LANGUAGES]; /* absent: the name itself */
+};
+
+struct profile {
+	struct str name;
+	struct str json;	/* the canonical text */
+	uint8_t sha[SHA_BYTES]; /* of that text */
+	enum mode mode;
+	struct limits limits;
+	enum events events;
+	bool hold;
+	bool batch_api;	      /* the default of its jobs */
+	int64_t undo_seconds; /* not used in C: decide() in SQL reads it from the JSON */
+
+	/* The data of a job. */
+	struct str task;	 /* for jobs that have none; may be absent */
+	struct str language;	 /* for jobs that have none, as written; may be absent */
+	struct locale locale;	 /* of that language */
+	struct str data_subject; /* the name of a variable; may be absent */
+	const struct declaration *variable;
+	int n_variable; /* 0: every variable of a job is a public string */
+
+	/* Generation. */
+	struct model model[N_ROLES];
+	int64_t max_output_tokens[N_ROLES];	 /* for the text of a response, see loop/cap.h */
+	struct str prompt[N_LANGUAGES][N_ROLES]; /* templates, see loop/prompt.h */
+	struct str repair_prompt[N_LANGUAGES];
+	const struct localized *constraint; /* sentences that every role sees */
+	int n_constraint;
+	const struct str *field; /* names of the draft's fields; may be empty */
+	int n_field;
+	const struct field_template *template; /* only of the fields that have one */
+	int n_template;
+	int64_t candidates; /* first drafts, 1 or 2; see loop/compare.h */
+	struct candidate_texts candidate[N_LANGUAGES];
+
+	/* Checks and critique. */
+	const struct check *check;
+	int n_check;
+	const struct tool *tool; /* they run in this order */
+	int n_tool;
+	enum critique_kind critique;
+	struct str rubric[N_LANGUAGES];
+	const struct str *category;
+	int n_category;
+	bool cite_sources;	    /* an issue may cite the source that supports it */
+	int64_t severity_threshold; /* 1..5; an issue that reaches it must be fixed */
+	int64_t pass_score;	    /* 0..100 */
+	int64_t score_max;	    /* the critic's own scale is 0..score_max: 10 or 100 */
+	bool gate;		    /* the generator must report its confidence */
+	int64_t gate_permille;	    /* at or above this, low-stakes drafts skip the critic */
+
+	/* Human review. */
+	enum stakes stakes; /* the job or a rule may raise it */
+	const struct stakes_rule *stakes_rule;
+	int n_stakes_rule;
+	const struct name_label *label;
+	int n_label;
+};
+
+/* Whether the profile's mode calls the model of this role. */
+bool profile_has_role(const struct profile *, enum role);
+
+/* Returns a role's model. In oneshot mode, the generator's model also fixes supplied issues. */
+const struct model *profile_model(const struct profile *, enum role);
+
+/* Derived figures go to the critic only where a structured critique follows every draft. Anywhere
+ * else they fail, because nothing would verify them. */
+enum derived_policy profile_derived_policy(const struct profile *);
+
+/* Whether any role that the profile uses has a model with this name. */
+bool profile_uses(const struct profile *, struct str model_name);
+
+/* Whether the generator and the refiner each have a batch API or a flex tier. If not, *err names
+ * the model and its setting. The profile must come from a file; see model_discount(). */
+bool profile_offers_batch_api(const struct profile *, struct err *err);
+
+#endif

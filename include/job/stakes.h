@@ -1,0 +1,49 @@
+/*
+ * job/stakes.h - determines a job's stakes, which decide how much review it needs.
+ *
+ * The effective stakes are the maximum of the job's, the profile's, and those of every matching
+ * rule, so none of these can lower what another has raised.
+ *
+ * A rule tests a variable of the job or a field of the draft, after trimming and text_fold(). It
+ * matches a value that is in `one_of`, or any value, even a missing one, that is not in `none_of`.
+ * A value that is too long to compare always matches, because an unnecessary review costs less than
+ * a missed one. Rules see the original values, including private ones, and a rule about
+ * "items.kind" matches if any item does.
+ *
+ * A job's stakes are determined when it arrives, and stored with it. job.stakes_source is "job",
+ * "profile", or the first rule that set them, as "stakes_rules[0] audience". For a value that is
+ * too long it is "stakes_rules[0] audience, not judged". Each draft may raise them further.
+ */
+#ifndef JOB_STAKES_H
+#define JOB_STAKES_H
+
+#include "loop/answer.h"
+#include "job/job.h"
+
+enum { STAKES_RULES_MAX = 20, STAKES_VALUE_BYTES_MAX = 1000 };
+
+struct stakes_rule {
+	struct str variable, field;	    /* exactly one is present */
+	const struct str *one_of, *none_of; /* as written; exactly one has items */
+	int n_one_of, n_none_of;
+	const struct str *value; /* that list, trimmed and folded */
+	int n_value;
+	enum stakes stakes;
+	struct str by, by_doubt; /* stakes_source for a match, and for an overlong value */
+};
+
+/* Sets stakes and stakes_source of a newly parsed job. */
+void stakes_settle(struct job *, const struct profile *);
+
+/* Restores both from the job's row. Unknown stakes are treated as high. */
+void stakes_stored(struct arena *, struct job *, const struct job_row *);
+
+/* Returns the rule by which a field of @draft raises the stakes above the job's, or NULL. Of
+ * several, it is the first with the highest stakes. */
+const struct stakes_rule *stakes_raised_by(const struct job *, const struct profile *,
+					   const struct answer *draft);
+
+/* Returns the job's stakes, as raised by the fields of @draft. */
+enum stakes stakes_of_draft(const struct job *, const struct profile *, const struct answer *draft);
+
+#endif

@@ -1,0 +1,92 @@
+/*
+ * job/variables.h - the variables that a profile declares, and their values in a job.
+ *
+ * A profile that declares variables keeps only those. Each value is parsed and formatted once, at
+ * intake, and the result is stored with the job. If a profile declares none, every scalar in the
+ * message's `variables` is a public string.
+ *
+ * job->variable has all values, for templates, reviewers and stakes rules. job->spec.variable has
+ * only the public ones, and is all that prompts, checks and tools can reach.
+ */
+#ifndef JOB_VARIABLES_H
+#define JOB_VARIABLES_H
+
+#include "check/value.h"
+#include "job/job.h"
+
+enum { DECLARATIONS_MAX = JOB_VARIABLES_MAX, LIST_MEMBERS_MAX = 40 };
+
+/* One entry of a profile's `variables`, or one member of a list's items. */
+struct declaration {
+	struct str name;	 /* empty for the items of a list of scalars */
+	struct value_spec value; /* a list has only is_optional and is_private */
+	/* Not written by the user, but named by a currency_from or zone_from. It is private. */
+	bool is_implied;
+	const struct declaration *member; /* inherits is_private from the list */
+	int n_member;			  /* 0 unless this is a list */
+};
+
+/* One value of a job. A list has one for each member of each item, unless that has no value. */
+struct job_variable {
+	struct variable typed; /* named "amount", "items[0].price" or "tags[0]" */
+	struct str original;   /* the text in the message */
+	bool is_json_number;
+	/* NULL if the profile declares no variables. For a value in a list, it is the member. */
+	const struct declaration *declaration;
+	int item; /* the position in its list, from 0; otherwise -1 */
+};
+
+static inline bool variable_is_private(const struct job_variable *variable)
+{
+	return variable->declaration && variable->declaration->value.is_private;
+}
+
+static inline bool variable_is_implied(const struct job_variable *variable)
+{
+	return variable->declaration && variable->declaration->is_implied;
+}
+
+/* Whether the value called @name is meant by @wanted. Case is ignored, and "items.price" means
+ * every "items[N].price". */
+bool variable_is_named(struct str name, struct str wanted);
+
+/* Returns the value that a template means by @name, or NULL. @item selects among the values of a
+ * list, and is ignored for other variables. */
+const struct job_variable *variables_find(const struct job *, struct str name, int item);
+
+/* Finds a variable, or a member of a list by a name such as "items.price"; or returns NULL. *list
+ * is set to the list that the name refers to or lies in, or to NULL. */
+const struct declaration *declarations_find(const struct profile *, struct str name,
+					    const struct declaration **list);
+
+enum variable_use { USE_IN_CHECK, USE_IN_STAKES_RULE, USE_IN_TEMPLATE, USE_AS_DATA_SUBJECT };
+
+/* Whether the profile's declarations allow this use of the variable @name. If not, sets *err. */
+bool declarations_allow(const struct profile *, struct str name, enum variable_use,
+			struct err *err) MUST_CHECK;
+
+/*
+ * Removes what the profile does not declare from job->originals and job->payload, lists it in
+ * job->ignored, and sets the job's data subject. job_bind() does this too. It cannot fail, and
+ * accepts a job that job_read() has rejected, so that it also serves dead letters.
+ *
+ * What remains is in the declared form: a name has the profile's spelling, {"a": {"b": 1}} becomes
+ * {"a.b": 1}, and a list that came as JSON text becomes an array. Values keep their exact text.
+ */
+void variables_select(struct arena *a, struct job *, const struct profile *);
+
+/* Returns the column job.formatted_values of a bound job, in @a; absent if it would be empty. */
+struct str variables_formatted_json(struct arena *a, const struct job *);
+
+/* Returns the column job.contacts of a bound job, in @a: its first name, its first email address
+ * and then all other values of those two types, one per line. Absent if it has none. */
+struct str variables_contacts(struct arena *a, const struct job *);
+
+/* Returns the name of a private variable of @before that models would see in @after, or else the
+ * absent string. Both jobs are bound, usually to two versions of a profile. */
+struct str variables_exposed(const struct job *before, const struct job *after);
+
+/* Returns @text with the job's private values masked. The result is in @a, or is @text itself. */
+struct str variables_mask(struct arena *a, const struct job *, struct str text);
+
+#endif

@@ -1,0 +1,62 @@
+/*
+ * record/decision.h - a reviewer's decision: parsing it, checking edited text, and building events.
+ *
+ * The SQL function decide() accepts or rejects a decision. The JSON formats are defined in
+ * config/schema: decision, reviewed and review-closed.
+ */
+#ifndef RECORD_DECISION_H
+#define RECORD_DECISION_H
+
+#include "loop/answer.h"
+#include "job/output.h"
+
+#define DECISIONS_TOPIC "decisions" /* after the topic prefix */
+#define REVIEWED_KIND "reviewed"
+#define CLOSED_KIND "closed"
+
+/* The values of review_end.reason; NULL at the end. */
+enum { N_REVIEW_ENDS = 9 };
+extern const char *const review_end_names[N_REVIEW_ENDS + 1];
+
+/* Whether this verdict, or reason for the end of a review, is `approve` or `edit`. */
+bool verdict_has_output(struct str verdict);
+
+/* Parses a record from the decisions topic, and sets *json to the decision as a JSON object in @a
+ * and *job_no to its member "job_no". Errors are as for job_read(). */
+enum dead_reason decision_read(struct arena *a, const struct record *, struct str *json,
+			       struct str *job_no, struct err *err) MUST_CHECK;
+
+/* Rebuilds an answer from the columns `body` and `fields`. It borrows @body and is allocated in
+ * @a. */
+struct answer decision_stored_text(struct arena *a, struct str body, struct str fields);
+
+/* How a review ends. Everything is borrowed. */
+struct review_ending {
+	const struct job_row *job;
+	const uint8_t *outcome_head;
+	struct str closed_reason; /* if the review ends undecided; otherwise absent */
+	/* With @closed_reason: the decision that was pending then, or NULL. */
+	const struct decision_row *decision;
+	struct answer text;	     /* the edit, or else the draft that was shown */
+	const struct output *output; /* NULL unless an approval or an edit takes effect */
+	int64_t at_ms;		     /* Unix time */
+};
+
+/* The arguments of refuse_decision() in SQL. */
+struct decision_refusal {
+	struct str reason, detail;
+};
+
+/* Renders the output of an approval or an edit in @a. Returns NULL and sets *refusal if an edit has
+ * a defect (job/output.h), or fails a hard check that it does not or may not override. */
+const struct output *decision_output(struct arena *a, const struct profile *, const struct job *,
+				     const struct review_ending *,
+				     struct decision_refusal *refusal);
+
+enum { REVIEW_EVENTS_MAX = 2 };
+
+/* Builds `reviewed` if a decision took effect, and always `closed`, in @a. Returns the count. */
+int decision_events(struct arena *a, const struct review_ending *, struct str topic_prefix,
+		    struct outbox_row out[REVIEW_EVENTS_MAX]);
+
+#endif

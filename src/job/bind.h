@@ -1,0 +1,66 @@
+/*
+ * job/bind.h - the steps of job_bind() and job_load(). Errors are as for those functions.
+ */
+#ifndef JOB_BIND_H
+#define JOB_BIND_H
+
+#include "base/locale.h"
+#include "job/variables.h"
+
+/* Other values are an address, or are written by this program. */
+static inline bool is_free_text(const struct variable *variable)
+{
+	return variable->type == VARIABLE_STRING || variable->type == VARIABLE_NAME;
+}
+
+static inline bool is_address(const struct variable *variable)
+{
+	return variable->type == VARIABLE_EMAIL || variable->type == VARIABLE_URL;
+}
+
+/* ---- read.c ---- */
+
+/* Like job_read(), with the identity, the salt and the values of Kafka headers from the row. */
+enum dead_reason job_read_row(struct arena *a, const struct job_row *, struct job *out,
+			      struct err *err) MUST_CHECK;
+
+void job_set_locale(struct job *, const struct locale *);
+
+/* Whether @text means "no value" for the variable or member @name of this job. */
+bool job_is_null(const struct job *, struct str name, struct str text);
+
+/* ---- variables.c: the first two set job->variable, after variables_select() ---- */
+
+/* Parses and formats the values of a new job. */
+enum dead_reason variables_parse(struct arena *a, struct job *, const struct profile *,
+				 struct err *err) MUST_CHECK;
+
+/* Takes the values of a stored job from @formatted, see variables_formatted_json(). */
+enum dead_reason variables_restore(struct arena *a, struct job *, const struct profile *,
+				   struct str formatted, struct err *err) MUST_CHECK;
+
+/* Whether the names and addresses of a stored job would be accepted today. If not, sets *err. */
+bool variables_recheck(const struct job *, struct err *err) MUST_CHECK;
+
+/* Reports that @name has no value, although @who requires it, with a hint at the likely cause. */
+enum dead_reason variables_missing(const struct job *, struct str name, const char *who,
+				   struct err *err) MUST_CHECK;
+
+/* ---- privacy.c ---- */
+
+#define PRIVACY_MASK "[redacted]"
+
+/* Rejects a job that repeats a private value in a place where it cannot be masked. */
+enum dead_reason privacy_validate(const struct job *, struct err *err) MUST_CHECK;
+
+/* Fills job->spec.variable, and masks the private values in the job's text for the models. */
+void privacy_apply(struct arena *a, struct job *);
+
+/* ---- feasible.c ---- */
+
+/* Rejects a job if a value that its output must include is missing or fails a hard check, or if its
+ * sources do not fit its limits. */
+enum dead_reason feasible_validate(const struct job *, const struct profile *,
+				   struct err *err) MUST_CHECK;
+
+#endif

@@ -1,0 +1,145 @@
+/*
+ * job/feasible.c - rejects a job whose own values keep every draft from passing.
+ *
+ * If a hard check requires a variable, the variable needs a value, and no other hard check may
+ * prohibit that value. Without this test, such a job would be paid for and then escalated.
+ * Likewise, the job's limits must leave room for its sources in each of its prompts.
+ */
+#include "bind.h"
+
+#include "base/decimal.h"
+#include "job/cost.h"
+#include "screening.h"
+
+#include <sys/param.h>
+
+/* A value that is undecided here is checked with the draft. */
+static bool can_be_included(struct screening *s, const struct check *check,
+			    const struct variable *variable)
+{
+	if (variable->value.p != job_spec_variable(&s->job->spec, variable->name).p) /* masked */
+		return ERR_SET(s->err, false,
+			       "variables.%.*s: contains a private value, but the check \"%s\" "
+			       "requires it in the draft; remove the private value from it",
+			       STR_ARG(variable->name), check->name.p);
+	return screening_run(s, variable, check->field) != SCREENED_FAILED;
+}
+
+static enum dead_reason validate_required(struct screening *s, const struct check *check,
+					  struct str name)
+{
+	const struct job *job = s->job;
+	/* The case must be exact, because the profile's constraints use the name too. */
+	const struct str root = str_sub(name, 0, strcspn(name.p, ".["));
+	bool is_given = false;
+
+	for (int i = 0; i < job->n_variable; i++) {
+		const struct variable *leaf = &job->variable[i].typed;
+
+		if (variable_is_private(&job->variable[i]) ||
+		    !variable_is_under(leaf->name, name) ||
+		    !str_eq(str_sub(leaf->name, 0, root.n), root))
+			continue;
+		if (!can_be_included(s, check, leaf))
+			return DEAD_out_of_range;
+		is_given = true;
+	}
+	if (is_given)
+		return DEAD_NONE;
+	return variables_missing(
+		job, name, arena_printf(s->scratch, "the check \"%s\"", check->name.p).p, s->err);
+}
+
+/* ---- sources ---- */
+
+enum {
+	USUAL_BYTES_PER_TOKEN = 4,
+	/* The rest of a prompt, and its response, are each taken to be at most a quarter of the
+	 * sources, so that short sources are never blamed for low limits. */
+	QUARTER = 4,
+	REST_OF_PROMPT_BYTES = 8000,
+	CALLS_MAX = 4,
+};
+
+/* Lists the calls that take a job through one refinement, or one repair if it has no critic. */
+static int planned_calls(const struct job *job, const struct profile *profile,
+			 enum role role[CALLS_MAX])
+{
+	const bool has_critic = profile_has_role(profile, ROLE_CRITIC);
+	int n = 0;
+
+	if (job->n_draft_part == 0)
+		role[n++] = ROLE_GENERATOR;
+	if (has_critic && job->n_issue == 0)
+		role[n++] = ROLE_CRITIC;
+	if (has_critic && (job->n_issue > 0 || job->limits.max_refinements > 0)) {
+		role[n++] = ROLE_REFINER;
+		role[n++] = ROLE_CRITIC;
+	} else if (profile->mode == MODE_REPAIR && job->limits.max_repairs > 0) {
+		role[n++] = ROLE_REFINER;
+	}
+	return n;
+}
+
+/* Counts as the loop does: each call must fit with its reserve, after the usual usage of the calls
+ * before it. The date is unknown here, so the lower of the first and the last price applies. */
+static enum dead_reason validate_sources(const struct job *job, const struct profile *profile,
+					 struct err *err)
+{
+	enum role role[CALLS_MAX];
+	const int n_calls = planned_calls(job, profile, role);
+	int64_t source_bytes = 0, tokens = 0, micro_usd = 0, peak_tokens = 0, peak_micro_usd = 0;
+
+	for (int i = 0; i < job->spec.n_source; i++)
+		source_bytes += (int64_t)job->spec.sources[i].text.n;
+	const int64_t bytes = source_bytes + MIN(source_bytes / QUARTER, REST_OF_PROMPT_BYTES);
+
+	for (int i = 0; bytes > 0 && profile->model->n_price > 0 && i < n_calls; i++) {
+		const struct model *model = profile_model(profile, role[i]);
+		const int64_t in =
+			MIN(bytes / USUAL_BYTES_PER_TOKEN, cost_estimate_tokens(model, bytes));
+		const int64_t out = MIN(in / QUARTER, profile->max_output_tokens[role[i]]);
+		const struct usage usual = {.in = in, .out = out};
+		const int64_t reserve = MIN(cost_reserve_micro_usd(model, bytes, out, 0),
+					    cost_reserve_micro_usd(model, bytes, out, INT64_MAX));
+
+		peak_tokens = MAX(peak_tokens, tokens + cost_reserve_tokens(model, bytes, out));
+		peak_micro_usd = MAX(peak_micro_usd, micro_usd + reserve);
+		tokens += in + out;
+		micro_usd += MIN(cost_micro_usd(model, usual, 0),
+				 cost_micro_usd(model, usual, INT64_MAX));
+	}
+	const bool is_tokens = peak_tokens > job->limits.max_total_tokens;
+
+	if (!is_tokens && peak_micro_usd <= job->limits.max_cost_micro_usd)
+		return DEAD_NONE;
+	return ERR_SET(err, DEAD_out_of_range,
+		       "sources: %lld bytes in each of %d prompts do not fit the job's limits; "
+		       "shorten them, or raise limits.%s above %s",
+		       (long long)source_bytes, n_calls,
+		       is_tokens ? "max_total_tokens" : "max_cost_usd",
+		       (is_tokens ? decimal_format(peak_tokens, 1)
+				  : decimal_format(peak_micro_usd, ONE_USD))
+			       .text);
+}
+
+enum dead_reason feasible_validate(const struct job *job, const struct profile *profile,
+				   struct err *err)
+{
+	struct screening s = screening_new(job, profile, err);
+	enum dead_reason reason = DEAD_NONE;
+	const struct check *check;
+
+	for (int i = 0; reason == DEAD_NONE && (check = screening_check(&s, i)); i++) {
+		struct str name;
+
+		if (!check->hard || !check->type->requires_variables ||
+		    !check_applies(check, &job->spec))
+			continue;
+		for (int k = 0; reason == DEAD_NONE && (name = check_variable(check, k)).p; k++)
+			reason = validate_required(&s, check, name);
+	}
+	arena_free(s.scratch);
+	/* A later round has the sources of a job that was accepted. */
+	return reason == DEAD_NONE && !job->round ? validate_sources(job, profile, err) : reason;
+}

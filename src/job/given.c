@@ -1,0 +1,132 @@
+/*
+ * job/given.c - parses the draft and issues supplied with a job, and converts them to what the
+ * loop would otherwise get from the generator and the critic.
+ */
+#include "job/given.h"
+
+#include "job/anchor.h"
+#include "job/content.h"
+
+static void add_part(struct arena *a, struct str name, struct str text, struct variable *part,
+		     struct job *job)
+{
+	/* A draft returned by a reviewer is not export data, so it is kept exactly as shown. */
+	const struct str value = job->round ? text : str_trim(text);
+
+	if (job->round || !content_is_null(value))
+		part[job->n_draft_part++] =
+			(struct variable){.name = arena_str(a, name), .value = arena_str(a, value)};
+}
+
+static void read_draft(struct arena *a, const struct node *draft, struct job *job)
+{
+	struct variable *part = arena_array(a, struct variable, draft->n_child + 1);
+
+	job->draft = part;
+	if (draft->kind == NODE_STRING)
+		add_part(a, STR_OF("text"), draft->text, part, job);
+	for (const struct node *field = draft->child; field; field = field->next)
+		add_part(a, field->key, field->text, part, job);
+}
+
+enum dead_reason given_read(struct arena *a, const struct node *draft, struct job *job,
+			    struct err *err)
+{
+	if (draft)
+		read_draft(a, draft, job);
+	if (job->round) /* a reviewer may request changes even if there is no draft */
+		return DEAD_NONE;
+	if (job->n_issue > GIVEN_ISSUES_MAX)
+		return ERR_SET(err, DEAD_out_of_range, "issues: has %d items; the maximum is %d",
+			       job->n_issue, GIVEN_ISSUES_MAX);
+	if (!job->n_draft_part && job->n_issue)
+		return ERR_SET(err, DEAD_missing_field,
+			       "draft: has no value; set it to the text that the issues refer to");
+	return DEAD_NONE;
+}
+
+static enum dead_reason check_parts(const struct job *job, const struct profile *profile,
+				    struct err *err)
+{
+	int n;
+	const struct str *name = format_parts(profile, &n);
+
+	for (int i = 0; i < profile->n_field; i++)
+		if (!str_row(name[i], job->draft, job->n_draft_part))
+			return ERR_SET(err, DEAD_missing_field,
+				       "draft.%s: has no value; draft must be an object with "
+				       "each field of the profile (CSV: a column draft.%s)",
+				       name[i].p, name[i].p);
+	for (int i = 0; i < job->n_draft_part; i++)
+		if (!str_row(job->draft[i].name, name, n))
+			return ERR_SET(err, DEAD_unknown_field,
+				       "draft.%.*s: the profile has no such field; %s",
+				       STR_ARG(job->draft[i].name),
+				       profile->n_field ? "remove it"
+							: "draft must be a single string");
+	return DEAD_NONE;
+}
+
+enum dead_reason given_bind(const struct job *job, const struct profile *profile, struct err *err)
+{
+	if (!job->n_draft_part)
+		return DEAD_NONE;
+	enum dead_reason reason = check_parts(job, profile, err);
+	if (reason != DEAD_NONE)
+		return reason;
+
+	struct arena *a = arena_new();
+	struct issue *issue = arena_array(a, struct issue, job->n_issue);
+	const struct draft draft = given_draft(a, job, profile);
+	const struct answer text = answer_of_draft(&draft);
+	const struct draft_defect defect = output_find_defect(a, profile, job, &text);
+	const int n = given_issues(a, job, draft.text, issue);
+
+	if (defect.field.p)
+		reason = ERR_SET(
+			err, DEAD_out_of_range, "draft%s%s: %s", profile->n_field ? "." : "",
+			profile->n_field ? defect.field.p : "", defect.sentence[LANG_EN].p);
+	for (int i = 0; i < n && reason == DEAD_NONE; i++)
+		if (issue_is_unanchored(&issue[i]))
+			reason = ERR_SET(err, DEAD_out_of_range,
+					 "issues[%d].snippet: %s, or omit the snippet", i,
+					 issue[i].is_ambiguous
+						 ? "occurs too often in the draft; quote more words"
+						 : "is not in the draft; quote the draft exactly");
+	arena_free(a);
+	return reason;
+}
+
+struct draft given_draft(struct arena *a, const struct job *job, const struct profile *profile)
+{
+	struct str text[FIELDS_MAX] = {{NULL, 0}};
+	struct answer joined;
+	int n;
+	const struct str *name = format_parts(profile, &n);
+
+	for (int i = 0; i < n; i++) {
+		const struct variable *part = str_row(name[i], job->draft, job->n_draft_part);
+
+		text[i] = part->value;
+	}
+	answer_join(a, profile, text, &joined);
+
+	struct draft draft = draft_of_answer(&joined);
+
+	draft.origin = ORIGIN_supplied;
+	return draft;
+}
+
+int given_issues(struct arena *a, const struct job *job, struct str draft, struct issue *out)
+{
+	int n = 0;
+
+	for (int i = 0; i < job->n_issue; i++)
+		if (!job->round || i == job->n_issue - 1)
+			out[n++] = (struct issue){.category = STR_OF("request"),
+						  .snippet = job->issue[i].snippet,
+						  .suggestion = job->issue[i].suggestion,
+						  .severity = ISSUE_SEVERITY_MAX};
+	anchor_issues(a, draft, out, n);
+	return n;
+}

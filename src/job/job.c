@@ -1,0 +1,247 @@
+/*
+ * job/job.c - binds a job to its profile, and derives its key, its tags and the data that its
+ * checks rely on.
+ */
+#include "bind.h"
+
+#include "base/decimal.h"
+#include "base/duration.h"
+#include "base/text.h"
+#include "job/given.h"
+#include "job/output.h"
+#include "job/stakes.h"
+
+#include <inttypes.h>
+
+enum { TAGS_JSON_BYTES_MAX = 64 << 10 };
+enum { FLEX_WAIT_MS = HOUR_MS, BATCH_WAIT_MS = 26 * HOUR_MS };
+
+/* A job may lower a limit but not raise it. The stored value is multiplied by @scale, and is @unset
+ * if the job uses the profile's limit. */
+static bool bind_limit(const char *name, int64_t *own, int64_t allowed, int64_t unset,
+		       int64_t scale, struct err *err)
+{
+	if (*own > allowed)
+		return ERR_SET(err, false, "limits.%s: is %s, the profile allows at most %s", name,
+			       decimal_format(*own, scale).text,
+			       decimal_format(allowed, scale).text);
+	if (*own == unset)
+		*own = allowed;
+	return true;
+}
+
+static bool bind_limits(struct limits *own, const struct limits *allowed, struct err *err)
+{
+	return bind_limit("max_repairs", &own->max_repairs, allowed->max_repairs, COUNT_UNSET, 1,
+			  err) &&
+	       bind_limit("max_refinements", &own->max_refinements, allowed->max_refinements,
+			  COUNT_UNSET, 1, err) &&
+	       bind_limit("max_total_tokens", &own->max_total_tokens, allowed->max_total_tokens, 0,
+			  1, err) &&
+	       bind_limit("max_cost_usd", &own->max_cost_micro_usd, allowed->max_cost_micro_usd, 0,
+			  ONE_USD, err) &&
+	       bind_limit("max_active_ms", &own->max_active_ms, allowed->max_active_ms, 0, 1, err);
+}
+
+static bool is_own_check_valid(const struct check *check, const struct profile *profile,
+			       struct err *err)
+{
+	struct str name;
+
+	if (str_row(check->name, profile->check, profile->n_check))
+		return ERR_SET(err, false,
+			       "name: the profile has a check with this name; choose another");
+	if (check->field.p && !str_row(check->field, profile->field, profile->n_field))
+		return ERR_SET(err, false,
+			       "field: the profile has no such field; name one of its fields");
+	for (int i = 0; (name = check_variable(check, i)).p; i++)
+		if (!declarations_allow(profile, name, USE_IN_CHECK, err)) {
+			err_at(err, "variables: ");
+			return false;
+		}
+	return true;
+}
+
+/* Unpacking a list from its JSON text can take a message beyond the limits of job_load(). */
+static enum dead_reason validate_payload(const struct job *job, struct err *err)
+{
+	struct arena *scratch = arena_new();
+	struct message message;
+	const enum dead_reason reason =
+		message_read(scratch, &(struct record){.value = job->payload}, &message, err);
+
+	if (reason != DEAD_NONE)
+		err_at(err, "variables: with its lists unpacked, the job is not valid: ");
+	json_free(message.doc);
+	arena_free(scratch);
+	return reason;
+}
+
+static enum dead_reason validate_members(const struct job *job, const struct profile *profile,
+					 struct err *err)
+{
+	for (int i = 0; i < job->spec.n_check; i++)
+		if (!is_own_check_valid(&job->spec.check[i], profile, err)) {
+			err_at(err, "checks[%d].", i);
+			return DEAD_out_of_range;
+		}
+	if (text_code_points(job->data_subject) > JOB_LABEL_CHARACTERS_MAX)
+		return ERR_SET(err, DEAD_out_of_range,
+			       "variables.%.*s: is too long for a data subject; the maximum is %d "
+			       "characters",
+			       STR_ARG(profile->data_subject), JOB_LABEL_CHARACTERS_MAX);
+	if (!job->spec.task.p && !profile->task.p && !job->n_draft_part)
+		return ERR_SET(err, DEAD_missing_field,
+			       "task: has no value; set a task in the job or in its profile, or "
+			       "supply a draft");
+	return job->is_payload_rewritten ? validate_payload(job, err) : DEAD_NONE;
+}
+
+/* The steps before the variables are read, which new and stored jobs share. */
+static bool begin_binding(struct arena *a, struct job *job, const struct profile *profile,
+			  struct err *err)
+{
+	variables_select(a, job, profile);
+	if (!job->spec.language_code.p)
+		job_set_locale(job, &profile->locale);
+	if (job->round || job->is_evaluation) /* a person is waiting for it */
+		job->batch_api = false;
+	else if (!job->has_batch_api)
+		job->batch_api = profile->batch_api;
+	return bind_limits(&job->limits, &profile->limits, err);
+}
+
+/* The profile's task is the same for all jobs, so nothing in it is masked. */
+static void end_binding(struct arena *a, struct job *job, const struct profile *profile)
+{
+	privacy_apply(a, job);
+	if (!job->spec.task.p)
+		job->spec.task = profile->task;
+}
+
+enum dead_reason job_bind(struct arena *a, struct job *job, const struct profile *profile,
+			  struct err *err)
+{
+	if (!begin_binding(a, job, profile, err))
+		return DEAD_limits_loosened;
+	enum dead_reason reason = validate_members(job, profile, err);
+
+	if (reason == DEAD_NONE)
+		reason = variables_parse(a, job, profile, err);
+	if (reason == DEAD_NONE)
+		reason = privacy_validate(job, err);
+	if (reason != DEAD_NONE)
+		return reason;
+	end_binding(a, job, profile);
+	stakes_settle(job, profile);
+	reason = output_validate_job(profile, job, err);
+	if (reason == DEAD_NONE)
+		reason = feasible_validate(job, profile, err);
+	return reason == DEAD_NONE ? given_bind(job, profile, err) : reason;
+}
+
+enum dead_reason job_settle_hold(struct job *job, const struct profile *profile, struct err *err)
+{
+	job->is_held |= profile->hold;
+	if (job->is_held && !job->batch.p)
+		return ERR_SET(
+			err, DEAD_missing_field,
+			"batch: missing; %s holds the output until its batch is released, so "
+			"name a batch",
+			profile->hold ? "the profile" : "the job");
+	return DEAD_NONE;
+}
+
+int64_t job_waits_until_ms(const struct job *job, enum discount discount)
+{
+	return job->not_after_ms - (discount == DISCOUNT_BATCH ? BATCH_WAIT_MS : FLEX_WAIT_MS);
+}
+
+bool job_can_wait(const struct job *job, enum discount discount, int64_t now_ms)
+{
+	return !job->not_after_ms || now_ms < job_waits_until_ms(job, discount);
+}
+
+bool job_load(struct arena *a, const struct job_row *row, const struct profile *profile,
+	      struct job *out, struct err *err)
+{
+	if (job_read_row(a, row, out, err) != DEAD_NONE || !begin_binding(a, out, profile, err) ||
+	    variables_restore(a, out, profile, row->formatted_values, err) != DEAD_NONE)
+		return false;
+	end_binding(a, out, profile);
+	stakes_stored(a, out, row);
+	out->payload = str_c(NULL); /* the job may outlive the row */
+	return true;
+}
+
+struct job_row job_row_of(struct arena *a, const struct job *job, const struct profile *profile)
+{
+	struct job_row row = {.source = job->source,
+			      .id = job->id,
+			      .revision = job->revision,
+			      .parent_no = ROW_NULL,
+			      .baseline_no = ROW_NULL,
+			      .has_initial_draft = job->n_draft_part > 0,
+			      .held = job->is_held,
+			      .batch = job->batch,
+			      .tenant = job->tenant,
+			      .data_subject = job->data_subject,
+			      .tags = job_tags_json(a, job),
+			      .attributes = job->attributes,
+			      .traceparent = job->traceparent,
+			      .profile = profile->name,
+			      .stakes = str_c(stakes_names[job->stakes]),
+			      .stakes_source = job->stakes_source,
+			      .language = job->spec.language_code,
+			      .not_after_ms = job->not_after_ms ? job->not_after_ms : ROW_NULL,
+			      .payload = job->payload,
+			      .formatted_values = variables_formatted_json(a, job),
+			      .contacts = variables_contacts(a, job)};
+
+	memcpy(row.profile_sha, profile->sha, SHA_BYTES);
+	memcpy(row.salt, job->salt, SALT_BYTES);
+	return row;
+}
+
+struct evidence *job_evidence(struct arena *a, const struct job *job, const struct profile *profile)
+{
+	struct evidence *e = evidence_new(a, &job->spec);
+
+	/* The issues of a job's first round may quote the errors of its draft. Later ones are a
+	 * reviewer's. */
+	for (int i = 0; job->round > 0 && i < job->n_issue; i++)
+		evidence_add(e, job->issue[i].suggestion, STR_OF("issues"), UNTRUSTED);
+	for (int i = 0; i < profile->n_constraint; i++)
+		evidence_add(e, localized_text(&profile->constraint[i], job->spec.locale),
+			     STR_OF("profile"), TRUSTED);
+	for (int i = 0; i < profile->n_template; i++)
+		evidence_add(e, output_template(profile, job, profile->template[i].field),
+			     STR_OF("profile"), TRUSTED);
+	evidence_add_checks(e, profile->check, profile->n_check, STR_OF("profile"), TRUSTED);
+	return e;
+}
+
+struct str job_tags_json(struct arena *a, const struct job *job)
+{
+	struct buf text = BUF(TAGS_JSON_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+
+	if (!job->n_tag)
+		return str_c(NULL);
+	json_put_strs(&o, NULL, job->tag, job->n_tag);
+	return arena_take(a, &text);
+}
+
+void job_key(const struct job *job, uint8_t out[UUID_BYTES])
+{
+	struct digest *d = digest_begin("draftmill/job_key/1");
+	uint8_t sha[SHA_BYTES];
+
+	digest_bytes(d, job->source);
+	digest_bytes(d, job->id);
+	digest_int(d, job->revision);
+	if (job->round)
+		digest_int(d, job->round);
+	digest_end(d, sha);
+	memcpy(out, sha, UUID_BYTES);
+}

@@ -1,0 +1,16 @@
+/*
+ * job/output/printed.h - the rule for the values that a template prints.
+ */
+#ifndef JOB_OUTPUT_PRINTED_H
+#define JOB_OUTPUT_PRINTED_H
+
+#include "job/screening.h"
+#include "render.h"
+
+bool is_line_break(int32_t c);
+
+/* Whether each value in the field does no more than fill its place. If not, sets s->err, which
+ * names the variable but does not quote it. */
+bool printed_validate(struct screening *s, const struct rendered *) MUST_CHECK;
+
+#endif

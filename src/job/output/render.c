@@ -1,0 +1,207 @@
+/*
+ * job/output/render.c - fills in a profile's templates with a job's values, and puts them around
+ * a draft.
+ *
+ * A template is rendered line by line into the text before its field and the text after it. The
+ * draft is only placed between the two, so nothing in it can be expanded.
+ */
+#include "render.h"
+
+#include "loop/format.h"
+#include "job/variables.h"
+
+enum { NO_ITEM = -1 };
+
+bool placeholder_next(struct str *rest, struct placeholder *out)
+{
+	const size_t n_brace = strlen("{{");
+	const int64_t open = str_find(*rest, STR_OF("{{"), 0);
+
+	if (open < 0)
+		return false;
+	const struct str from = str_sub(*rest, (size_t)open, rest->n);
+	const int64_t close = str_find(from, STR_OF("}}"), n_brace);
+
+	*out = (struct placeholder){.whole = from};
+	if (close >= 0) {
+		out->whole.n = (size_t)close + n_brace;
+		out->name = str_trim(str_sub(from, n_brace, (size_t)close - n_brace));
+	}
+	*rest = str_sub(from, out->whole.n, from.n);
+	return true;
+}
+
+struct str output_template(const struct profile *profile, const struct job *job, struct str field)
+{
+	const struct field_template *t = str_row(field, profile->template, profile->n_template);
+
+	return t ? localized_text(&t->text, job->spec.locale) : str_c(NULL);
+}
+
+/* ---- one template ---- */
+
+struct renderer {
+	const struct job *job;
+	struct str field;
+	struct buf out;
+	size_t field_at;    /* where in `out` the draft belongs */
+	struct buf printed; /* of struct printed, with spans in `out` */
+};
+
+/* Returns the last item of the list that @line names, or NO_ITEM. */
+static int last_item(const struct job *job, struct str line)
+{
+	int last = NO_ITEM;
+
+	for (struct placeholder p; placeholder_next(&line, &p);)
+		for (int i = 0; i < job->n_variable; i++)
+			if (job->variable[i].item > last &&
+			    variable_is_named(job->variable[i].typed.name, p.name))
+				last = job->variable[i].item;
+	return last;
+}
+
+static bool has_all_values(const struct renderer *r, struct str line, int item)
+{
+	for (struct placeholder p; placeholder_next(&line, &p);)
+		if (!str_eq(p.name, r->field) && !variables_find(r->job, p.name, item))
+			return false;
+	return true;
+}
+
+static void put_value(struct renderer *r, const struct job_variable *variable)
+{
+	const struct str value = variable->typed.value;
+	const struct printed printed = {variable, {(int64_t)r->out.n, (int64_t)value.n}};
+
+	buf_str(&r->out, value);
+	buf_put(&r->printed, &printed, sizeof(printed));
+}
+
+static void put_line(struct renderer *r, struct str line, int item)
+{
+	struct str rest = line;
+
+	for (struct placeholder p; placeholder_next(&rest, &p); line = rest) {
+		buf_put(&r->out, line.p, (size_t)(p.whole.p - line.p));
+		if (str_eq(p.name, r->field))
+			r->field_at = r->out.n;
+		else
+			put_value(r, variables_find(r->job, p.name, item));
+	}
+	buf_str(&r->out, line);
+	buf_putc(&r->out, '\n');
+}
+
+/* Writes @line once, or once for each item of its list. Returns false if it is left out. */
+static bool put_lines(struct renderer *r, struct str line)
+{
+	const int last = last_item(r->job, line);
+	bool is_written = false;
+
+	for (int item = last == NO_ITEM ? NO_ITEM : 0; item <= last && !r->out.full; item++)
+		if (has_all_values(r, line, item)) {
+			put_line(r, line, item);
+			is_written = true;
+		}
+	return is_written;
+}
+
+/* A paragraph that is left out entirely takes the blank line after it along. */
+static void put_template(struct renderer *r, struct str template)
+{
+	bool is_paragraph_written = false, is_line_left_out = false;
+
+	for (struct str line; str_part(&template, "\n", &line);) {
+		if (str_trim(line).n > 0) {
+			is_line_left_out = !put_lines(r, line);
+			is_paragraph_written |= !is_line_left_out;
+			continue;
+		}
+		if (is_paragraph_written || !is_line_left_out)
+			buf_putc(&r->out, '\n');
+		is_paragraph_written = is_line_left_out = false;
+	}
+}
+
+/* The caller releases r->printed. */
+static struct frame fill_frame(struct arena *a, const struct profile *profile, struct renderer *r)
+{
+	buf_init(&r->out, FRAME_BYTES_MAX);
+	buf_init(&r->printed, SIZE_MAX / 2);
+	put_template(r, output_template(profile, r->job, r->field));
+	const bool is_too_large = r->out.full;
+	struct str text = arena_take(a, &r->out);
+
+	if (is_too_large)
+		return (struct frame){{0}, {0}};
+	/* Like a draft, an output does not end with a line break. */
+	while (text.n > r->field_at && text.p[text.n - 1] == '\n')
+		text.n--;
+	return (struct frame){str_sub(text, 0, r->field_at), str_sub(text, r->field_at, text.n)};
+}
+
+struct frame output_frame(struct arena *a, const struct profile *profile, const struct job *job,
+			  struct str field)
+{
+	struct renderer r = {.job = job, .field = field};
+	const struct frame frame = fill_frame(a, profile, &r);
+
+	buf_release(&r.printed);
+	return frame;
+}
+
+struct rendered render_field(struct arena *a, const struct profile *profile, const struct job *job,
+			     struct str field, struct str draft)
+{
+	struct renderer r = {.job = job, .field = field};
+	const struct frame frame = fill_frame(a, profile, &r);
+	const int n = (int)(r.printed.n / sizeof(struct printed));
+	struct printed *printed = (void *)arena_take(a, &r.printed).p;
+	struct buf whole = BUF(SIZE_MAX / 2);
+
+	if (!frame.before.p)
+		return (struct rendered){.field = field};
+	for (int i = 0; i < n; i++)
+		if (printed[i].span.at >= (int64_t)r.field_at)
+			printed[i].span.at += (int64_t)draft.n;
+	buf_str(&whole, frame.before);
+	buf_str(&whole, draft);
+	buf_str(&whole, frame.after);
+	return (struct rendered){field, arena_take(a, &whole), printed, n};
+}
+
+/* ---- the output ---- */
+
+struct answer output_render(struct arena *a, const struct profile *profile, const struct job *job,
+			    const struct answer *draft)
+{
+	struct str text[FIELDS_MAX];
+	struct answer output;
+	int n;
+	const struct str *field = format_parts(profile, &n);
+
+	if (!profile->n_template)
+		return *draft;
+	for (int i = 0; i < n; i++)
+		text[i] =
+			render_field(a, profile, job, field[i], answer_part(draft, field[i])).text;
+	answer_join(a, profile, text, &output);
+	return output;
+}
+
+const struct output *output_new(struct arena *a, const struct profile *profile,
+				const struct job *job, const struct output_source *source)
+{
+	struct output *output = arena_alloc(a, sizeof(*output));
+
+	output->text = output_render(a, profile, job, &source->draft);
+	output->row = (struct output_row){
+		.job_no = source->job_no,
+		.body = output->text.text,
+		.fields = answer_spans_json(a, output->text.field, output->text.n_field),
+		.figures = source->figures};
+	row_seal(&output_table, &output->row, job->salt, output->row.seal);
+	row_digest(&output_table, &output->row, source->previous, output->row.hash);
+	return output;
+}

@@ -1,0 +1,171 @@
+/*
+ * job/output/validate.c - rejects the jobs and drafts from which no safe output can be rendered.
+ *
+ * The values that a template prints are validated twice, by the rule in printed.c: at intake,
+ * before a model is paid, and with the draft that is about to be released. A subject becomes an
+ * email header, so it must stay one plain line.
+ */
+#include "printed.h"
+
+#include "base/text.h"
+#include "loop/format.h"
+
+/* Stands for the draft at intake. Its spaces keep it from joining a value. */
+#define ANY_DRAFT " x "
+
+static const struct str SUBJECT = STR("subject");
+
+bool is_bad_subject(struct str text)
+{
+	int32_t c;
+
+	for (size_t at = 0; (c = text_next(text, &at)) >= 0;)
+		if (is_line_break(c))
+			return true;
+	return text_encoded_word(text).n > 0;
+}
+
+/* ---- jobs ---- */
+
+bool template_prints(struct str template, const struct job *job, const struct job_variable *v)
+{
+	for (struct placeholder p; placeholder_next(&template, &p);)
+		if (variable_is_named(v->typed.name, p.name) &&
+		    variables_find(job, p.name, v->item) == v)
+			return true;
+	return false;
+}
+
+static enum dead_reason validate_field(struct screening *s, struct str field, struct str draft)
+{
+	const struct job *job = s->job;
+	struct str template = output_template(s->profile, job, field);
+
+	if (!template.p)
+		return ERR_SET(s->err, DEAD_out_of_range,
+			       "language: the profile has no template for %s in %s; add "
+			       "template.%s.%s or template.%s.default",
+			       field.p, job->spec.locale.p ? job->spec.locale.p : "en", field.p,
+			       job->spec.language_code.p ? job->spec.language_code.p : "en",
+			       field.p);
+	/* If variables are declared, only optional ones can be missing at this point. */
+	for (struct placeholder p; !s->profile->n_variable && placeholder_next(&template, &p);)
+		if (!str_eq(p.name, field) && !variables_find(job, p.name, -1))
+			return variables_missing(job, p.name, "the profile's template", s->err);
+
+	const struct rendered rendered = render_field(s->scratch, s->profile, job, field, draft);
+
+	if (!rendered.text.p)
+		return ERR_SET(s->err, DEAD_too_large,
+			       "variables: with these values, the template for %s exceeds %d KiB; "
+			       "shorten them",
+			       field.p, FRAME_BYTES_MAX >> 10);
+	return printed_validate(s, &rendered) ? DEAD_NONE : DEAD_out_of_range;
+}
+
+/* @draft is NULL at intake. */
+static enum dead_reason validate_fields(const struct profile *profile, const struct job *job,
+					const struct answer *draft, struct err *err)
+{
+	enum dead_reason reason = DEAD_NONE;
+
+	if (!profile->n_template)
+		return DEAD_NONE;
+	struct screening s = screening_new(job, profile, err);
+
+	for (int i = 0; i < profile->n_template && reason == DEAD_NONE; i++) {
+		const struct str field = profile->template[i].field;
+
+		reason = validate_field(&s, field,
+					draft ? answer_part(draft, field) : STR_OF(ANY_DRAFT));
+	}
+	arena_free(s.scratch);
+	return reason;
+}
+
+enum dead_reason output_validate_job(const struct profile *profile, const struct job *job,
+				     struct err *err)
+{
+	return validate_fields(profile, job, NULL, err);
+}
+
+bool output_may_release(const struct profile *profile, const struct job *job,
+			const struct answer *draft, struct err *err)
+{
+	return variables_recheck(job, err) &&
+	       validate_fields(profile, job, draft, err) == DEAD_NONE;
+}
+
+/* ---- drafts ---- */
+
+static const struct str mask_english =
+	STR("Do not write " PRIVACY_MASK ". It stands for a private value, so leave it out.");
+static const struct str mask_japanese =
+	STR(PRIVACY_MASK " は書かないでください。非公開の値を表すため、省いてください。");
+
+/* Unlike placeholder_next(), this is not misled by stray braces. */
+static bool has_placeholder(struct str text, struct str name)
+{
+	for (int64_t at = 0; (at = str_find(text, STR_OF("{{"), (size_t)at)) >= 0; at++) {
+		size_t end = (size_t)at + strlen("{{");
+
+		while (end < text.n && text.p[end] == ' ')
+			end++;
+		if (!str_eq(str_sub(text, end, name.n), name))
+			continue;
+		for (end += name.n; end < text.n && text.p[end] == ' ';)
+			end++;
+		if (str_starts(str_sub(text, end, text.n), "}}"))
+			return true;
+	}
+	return false;
+}
+
+static struct draft_defect placeholder_defect(struct arena *a, struct str field, struct str name)
+{
+	const struct str english =
+		arena_printf(a, "Do not write {{%.*s}}. Only the template can have placeholders.",
+			     STR_ARG(name));
+	const struct str japanese = arena_printf(
+		a, "{{%.*s}} は書かないでください。差し込み項目は定型文でのみ使えます。",
+		STR_ARG(name));
+
+	return (struct draft_defect){field, {english, japanese}};
+}
+
+/* Searches one field of a draft for the placeholders of all templates. */
+static struct draft_defect find_placeholder(struct arena *a, const struct profile *profile,
+					    const struct job *job, struct str field,
+					    struct str text)
+{
+	for (int i = 0; i < profile->n_template; i++) {
+		struct str template = output_template(profile, job, profile->template[i].field);
+
+		for (struct placeholder p; placeholder_next(&template, &p);)
+			if (has_placeholder(text, p.name))
+				return placeholder_defect(a, field, p.name);
+	}
+	return (struct draft_defect){0};
+}
+
+struct draft_defect output_find_defect(struct arena *a, const struct profile *profile,
+				       const struct job *job, const struct answer *draft)
+{
+	struct draft_defect defect = {0};
+	int n_field;
+	const struct str *field = format_parts(profile, &n_field);
+
+	if (is_bad_subject(span_text(draft->text, subject_of(draft->field, draft->n_field))))
+		return (struct draft_defect){
+			SUBJECT,
+			{STR("The subject must be one line of plain text."),
+			 STR("件名は、改行やエンコードのない一行にしてください。")}};
+	for (int i = 0; i < n_field && job->is_masked; i++)
+		if (str_has(answer_part(draft, field[i]), PRIVACY_MASK))
+			return (struct draft_defect){field[i], {mask_english, mask_japanese}};
+	for (int i = 0; i < n_field && profile->n_template && !defect.field.p; i++)
+		if (str_has(answer_part(draft, field[i]), "{{"))
+			defect = find_placeholder(a, profile, job, field[i],
+						  answer_part(draft, field[i]));
+	return defect;
+}

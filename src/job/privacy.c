@@ -1,0 +1,306 @@
+/*
+ * job/privacy.c - keeps the values of private variables away from the models.
+ *
+ * Leaving the variables out of job->spec is not enough, because a task, a source or a reviewer's
+ * note may repeat a value. There it is masked. Where masking would damage the output, as in a
+ * supplied draft or a link, the job is rejected instead.
+ *
+ * A value is recognized in its original and its formatted spelling, after text_fold(). An
+ * address is also recognized percent-encoded, and a link without its scheme. Short values such as
+ * "gold" or "42" occur in ordinary text by chance, so they are not searched for.
+ */
+#include "bind.h"
+
+#include "base/text.h"
+
+#include <ctype.h>
+
+enum { SPELLINGS_MAX = 4, SECRET_BYTES_MIN = 8, TEXT_BYTES_MAX = 4 * MESSAGE_BYTES_MAX };
+enum { SEARCH_BYTES_MAX = 16 << 20 }; /* the number of secrets times the size of the message */
+
+/* The spellings to search for. Free `scratch` afterward. */
+struct secrets {
+	struct arena *scratch;
+	struct secret {
+		struct str folded, variable;
+	} * secret;
+	int n;
+	bool is_found; /* masked() has replaced one */
+};
+
+static void add_secret(struct secrets *s, const struct variable *variable, struct str text)
+{
+	const struct str folded = text_trim(text_fold(s->scratch, text));
+	const bool is_short = text.n < SECRET_BYTES_MIN && folded.n < SECRET_BYTES_MIN;
+
+	if (folded.n > 0 && (!is_short || is_address(variable)) &&
+	    !str_row(folded, s->secret, s->n))
+		s->secret[s->n++] = (struct secret){folded, variable->name};
+}
+
+/* A URL without a path is left whole, because its host also occurs in public addresses. */
+static struct str without_scheme(struct str url)
+{
+	struct str rest = str_sub(url, (size_t)str_find(url, STR_OF("//"), 0) + 2, url.n);
+
+	rest.n -= str_ends(rest, STR_OF("/"));
+	return str_has(rest, "/") || str_has(rest, "?") ? rest : url;
+}
+
+/* A currency or zone that is only implied is no secret: the formatted values show it. */
+static struct secrets secrets_of(const struct job *job)
+{
+	struct secrets s = {.scratch = arena_new()};
+
+	s.secret = arena_array(s.scratch, struct secret, SPELLINGS_MAX * job->n_variable);
+	for (int i = 0; i < job->n_variable; i++) {
+		const struct job_variable *v = &job->variable[i];
+
+		if (!variable_is_private(v) || variable_is_implied(v))
+			continue;
+		add_secret(&s, &v->typed, text_trim(v->original));
+		add_secret(&s, &v->typed, text_trim(v->typed.value));
+		if (is_address(&v->typed)) /* as in the query string of an unsubscribe link */
+			add_secret(&s, &v->typed,
+				   text_percent_encode(s.scratch, v->typed.value, ""));
+		if (v->typed.type == VARIABLE_URL)
+			add_secret(&s, &v->typed, without_scheme(v->typed.value));
+	}
+	return s;
+}
+
+/* Returns the name of a private variable whose value is in @text, or else the absent string. */
+static struct str find_secret(const struct secrets *s, struct str text)
+{
+	const struct str folded = text_fold(s->scratch, text);
+
+	for (int i = 0; i < s->n; i++)
+		if (str_find(folded, s->secret[i].folded, 0) >= 0)
+			return s->secret[i].variable;
+	return str_c(NULL);
+}
+
+/* ---- masking ---- */
+
+/* Returns whether each byte of @folded is part of a secret, or NULL if none is. All secrets are
+ * found before any is replaced, because one may contain or overlap another. */
+static const bool *mark_secrets(const struct secrets *s, struct str folded)
+{
+	bool *is_secret = NULL;
+
+	for (int i = 0; i < s->n; i++) {
+		const struct str secret = s->secret[i].folded;
+
+		for (int64_t at = 0; (at = str_find(folded, secret, (size_t)at)) >= 0;
+		     at += (int64_t)secret.n) {
+			if (!is_secret)
+				is_secret = arena_array(s->scratch, bool, folded.n);
+			memset(is_secret + at, true, secret.n);
+		}
+	}
+	return is_secret;
+}
+
+/* Returns how many bytes at the start of @folded came from @grapheme, or -1 if it folds differently
+ * by itself, which takes a text that was made for it. */
+static int64_t folded_bytes(struct arena *scratch, struct str grapheme, struct str folded)
+{
+	if (grapheme.n == 1 && folded.n > 0 && isascii(folded.p[0]))
+		return 1;
+
+	const struct str own = text_fold(scratch, grapheme);
+
+	return str_eq(own, str_sub(folded, 0, own.n)) ? (int64_t)own.n : -1;
+}
+
+/* Walks through the text and its folded form together. If they part, the rest is masked. */
+static struct str masked(struct arena *a, struct secrets *s, struct str text)
+{
+	const struct str folded = text_fold(s->scratch, text);
+	const bool *is_secret = mark_secrets(s, folded);
+	struct buf out = BUF(TEXT_BYTES_MAX);
+	bool was_secret = false;
+
+	if (!is_secret)
+		return text;
+	s->is_found = true;
+	for (size_t at = 0, folded_at = 0; at < text.n;) {
+		const struct str grapheme = str_sub(text, at, text_grapheme_end(text, at) - at);
+		const int64_t n =
+			folded_bytes(s->scratch, grapheme, str_sub(folded, folded_at, folded.n));
+		const bool is_masked = n < 0 || (n == 0 && was_secret) ||
+				       memchr(is_secret + folded_at, true, (size_t)n);
+
+		if (!is_masked)
+			buf_str(&out, grapheme);
+		else if (!was_secret)
+			buf_puts(&out, PRIVACY_MASK);
+		if (n < 0)
+			break;
+		was_secret = is_masked;
+		at += grapheme.n;
+		folded_at += (size_t)n;
+	}
+	return arena_take(a, &out);
+}
+
+static void mask_instructions(struct arena *a, struct secrets *s, struct job *job)
+{
+	struct job_spec *spec = &job->spec;
+	struct str *constraint = arena_array(a, struct str, spec->n_constraint);
+	struct source *source = arena_array(a, struct source, spec->n_source);
+	struct given_issue *issue = arena_array(a, struct given_issue, job->n_issue);
+
+	spec->task = masked(a, s, spec->task);
+	for (int i = 0; i < spec->n_constraint; i++)
+		constraint[i] = masked(a, s, spec->constraint[i]);
+	for (int i = 0; i < spec->n_source; i++)
+		source[i] =
+			(struct source){spec->sources[i].id, masked(a, s, spec->sources[i].text)};
+	for (int i = 0; i < job->n_issue; i++)
+		issue[i] = (struct given_issue){masked(a, s, job->issue[i].snippet),
+						masked(a, s, job->issue[i].suggestion)};
+	spec->constraint = constraint;
+	spec->sources = source;
+	job->issue = issue;
+}
+
+void privacy_apply(struct arena *a, struct job *job)
+{
+	struct secrets s = secrets_of(job);
+	struct variable *visible = arena_array(a, struct variable, job->n_variable);
+	int n = 0;
+
+	for (int i = 0; i < job->n_variable; i++) {
+		if (variable_is_private(&job->variable[i]))
+			continue;
+		visible[n] = job->variable[i].typed;
+		if (s.n && visible[n].type == VARIABLE_STRING)
+			visible[n].value = masked(a, &s, visible[n].value);
+		n++;
+	}
+	job->spec.variable = visible;
+	job->spec.n_variable = n;
+	if (s.n)
+		mask_instructions(a, &s, job);
+	job->is_masked = s.is_found;
+	arena_free(s.scratch);
+}
+
+struct str variables_mask(struct arena *a, const struct job *job, struct str text)
+{
+	struct secrets s = secrets_of(job);
+
+	text = masked(a, &s, text);
+	arena_free(s.scratch);
+	return text;
+}
+
+/* ---- what cannot be masked ---- */
+
+/* Returns false if @text has a secret. The error then lacks its location. */
+static bool is_clean(const struct secrets *s, struct str text, const char *fix, struct err *err)
+{
+	const struct str name = find_secret(s, text);
+
+	return !name.p ||
+	       ERR_SET(err, false, "contains the value of the private variable \"%s\"; %s", name.p,
+		       fix);
+}
+
+/* The rule is phrased without variables, so only the check's own arguments are searched. */
+static bool is_check_clean(const struct secrets *s, const struct check *check, struct err *err)
+{
+	struct buf rule = BUF(TEXT_BYTES_MAX);
+
+	buf_printf(&rule, "%.*s\n", STR_ARG(check->name));
+	check_phrase(check, &(struct job_spec){0}, false, &rule);
+	return is_clean(s, arena_take(s->scratch, &rule), "models see every check, so remove it",
+			err);
+}
+
+#define FAIL_AT(err, ...) (err_at((err), __VA_ARGS__), false)
+
+static bool is_job_clean(const struct secrets *s, const struct job *job, struct err *err)
+{
+	for (int i = 0; i < job->n_draft_part; i++)
+		if (!is_clean(s, job->draft[i].value, "remove it, and let the template add it",
+			      err))
+			return FAIL_AT(err, "draft: ");
+	for (int i = 0; i < job->n_variable; i++) {
+		const struct variable *v = &job->variable[i].typed;
+
+		if (is_address(v) && !variable_is_private(&job->variable[i]) &&
+		    !is_clean(s, v->value, "make both private, or neither", err))
+			return FAIL_AT(err, "variables.%s: ", v->name.p);
+	}
+	for (int i = 0; i < job->spec.n_source; i++)
+		if (!is_clean(s, job->spec.sources[i].id, "choose another id", err))
+			return FAIL_AT(err, "sources[%d].id: ", i);
+	for (int i = 0; i < job->spec.n_check; i++)
+		if (!is_check_clean(s, &job->spec.check[i], err))
+			return FAIL_AT(err, "checks[%d]: ", i);
+	return true;
+}
+
+enum dead_reason privacy_validate(const struct job *job, struct err *err)
+{
+	const struct secrets s = secrets_of(job);
+	enum dead_reason reason = DEAD_NONE;
+
+	if ((size_t)s.n * job->payload.n > SEARCH_BYTES_MAX)
+		reason = ERR_SET(err, DEAD_too_large,
+				 "variables: too many private values for a message of %zu bytes; "
+				 "send fewer of them, or less text",
+				 job->payload.n);
+	else if (s.n && !is_job_clean(&s, job, err))
+		reason = DEAD_out_of_range;
+	arena_free(s.scratch);
+	return reason;
+}
+
+/* ---- moving a job to another profile ---- */
+
+/* Returns a private variable of @before that is a public one of @after. */
+static struct str find_declassified(const struct job *before, const struct job *after)
+{
+	for (int i = 0; i < before->n_variable; i++) {
+		const struct job_variable *v = &before->variable[i];
+
+		if (variable_is_private(v) && !variable_is_implied(v) &&
+		    job_spec_variable(&after->spec, v->typed.name).p)
+			return v->typed.name;
+	}
+	return str_c(NULL);
+}
+
+/* Joins the texts that privacy_apply() masks. */
+static struct str maskable_text(struct arena *a, const struct job *job)
+{
+	const struct job_spec *spec = &job->spec;
+	struct buf text = BUF(TEXT_BYTES_MAX);
+
+	buf_printf(&text, "%.*s\n", STR_ARG(spec->task));
+	for (int i = 0; i < spec->n_variable; i++)
+		if (spec->variable[i].type == VARIABLE_STRING)
+			buf_printf(&text, "%.*s\n", STR_ARG(spec->variable[i].value));
+	for (int i = 0; i < spec->n_constraint; i++)
+		buf_printf(&text, "%.*s\n", STR_ARG(spec->constraint[i]));
+	for (int i = 0; i < spec->n_source; i++)
+		buf_printf(&text, "%.*s\n", STR_ARG(spec->sources[i].text));
+	for (int i = 0; i < job->n_issue; i++)
+		buf_printf(&text, "%.*s\n", STR_ARG(job->issue[i].suggestion));
+	return arena_take(a, &text);
+}
+
+/* A variable that is no longer declared is dropped, but then nothing masks its value either. */
+struct str variables_exposed(const struct job *before, const struct job *after)
+{
+	const struct secrets s = secrets_of(before);
+	struct str name = find_declassified(before, after);
+
+	if (!name.p && s.n)
+		name = find_secret(&s, maskable_text(s.scratch, after));
+	arena_free(s.scratch);
+	return name;
+}

@@ -1,0 +1,56 @@
+/*
+ * job/profile.c - the names of a profile's enum values, and lookup of its models by role.
+ */
+#include "job/profile.h"
+
+const char *const role_names[] = {"generator", "critic", "refiner", "tool", NULL};
+const char *const stakes_names[] = {"low", "normal", "high", NULL};
+const char *const language_names[] = {"en", "ja", NULL};
+const char *const want_names[] = {"draft", "edits", "critique", "comparison", NULL};
+
+bool profile_has_role(const struct profile *profile, enum role role)
+{
+	if (profile->mode == MODE_ONESHOT)
+		return role == ROLE_GENERATOR;
+	return profile->mode != MODE_REPAIR || role != ROLE_CRITIC;
+}
+
+const struct model *profile_model(const struct profile *profile, enum role role)
+{
+	return &profile->model[profile_has_role(profile, role) ? role : ROLE_GENERATOR];
+}
+
+enum derived_policy profile_derived_policy(const struct profile *profile)
+{
+	const bool has_structured_critique =
+		(profile->mode == MODE_CRITIC_REFINER || profile->mode == MODE_REFLECT) &&
+		profile->critique != CRITIQUE_TEXT;
+
+	return has_structured_critique ? DERIVED_TO_CRITIC : DERIVED_FAILS;
+}
+
+bool profile_uses(const struct profile *profile, struct str model_name)
+{
+	for (int role = 0; role < N_ROLES; role++)
+		if (profile_has_role(profile, role) &&
+		    str_eq(profile->model[role].name, model_name))
+			return true;
+	return false;
+}
+
+bool profile_offers_batch_api(const struct profile *profile, struct err *err)
+{
+	for (int role = 0; role < N_ROLES; role++) {
+		const struct model *model = profile_model(profile, role);
+
+		if (role != ROLE_CRITIC && model_discount(model) == DISCOUNT_NONE)
+			return ERR_SET(
+				err, false,
+				"the %s of profile %.*s, %.*s, has neither a batch API nor a "
+				"flex tier; if its provider offers one, set "
+				"models.%.*s.batch_api to true",
+				role_names[role], STR_ARG(profile->name), STR_ARG(model->id),
+				STR_ARG(model->name));
+	}
+	return true;
+}

@@ -1,0 +1,93 @@
+/*
+ * job/screening.c - runs the hard checks that prohibit something on one value of a job.
+ */
+#include "screening.h"
+
+/* The word on each side keeps "1. FC Köln" from looking like the start of a list. */
+#define BEFORE_VALUE "x "
+#define AFTER_VALUE " x"
+
+enum { RUN_WORK = 1000 }; /* charged for starting a check, which may be all that it does */
+
+struct screening screening_new(const struct job *job, const struct profile *profile,
+			       struct err *err)
+{
+	struct screening s = {arena_new(), job, profile, .err = err};
+
+	/* Unlike in a draft, a private address vouches for itself as a public one does. */
+	s.evidence = job_evidence(s.scratch, job, profile);
+	for (const struct job_variable *v = job->variable; v < job->variable + job->n_variable; v++)
+		if (variable_is_private(v) && is_address(&v->typed))
+			evidence_add(s.evidence, v->typed.value, v->typed.name,
+				     v->typed.type == VARIABLE_URL ? TRUSTED : UNTRUSTED);
+	return s;
+}
+
+const struct check *screening_check(const struct screening *s, int i)
+{
+	const int own = i - s->profile->n_check;
+
+	if (own < 0)
+		return &s->profile->check[i];
+	return own < s->job->spec.n_check ? &s->job->spec.check[own] : NULL;
+}
+
+/* An absent @field means anywhere in the draft, so a check of one field can be avoided. */
+static bool prohibits_in(const struct screening *s, const struct check *check, struct str field)
+{
+	return check->hard && check->type->prohibits && check_applies(check, &s->job->spec) &&
+	       (!check->field.p || str_eq(check->field, field) || s->profile->n_field == 1);
+}
+
+/* Nobody chooses the words and signs in an address, so only its host is judged. */
+static bool can_judge(const struct check *check, const struct variable *variable)
+{
+	return is_free_text(variable) ||
+	       (is_address(variable) && strcmp(check->type->name, "urls") == 0);
+}
+
+static enum screened run_check(struct screening *s, const struct check *check,
+			       const struct variable *variable, struct checked *checked)
+{
+	struct check_result result;
+
+	checked->work = s->work + RUN_WORK;
+	if (checked->work > CHECK_WORK_MAX)
+		return SCREENED_UNDECIDED;
+	if (!checked->text.p) {
+		checked->text = arena_printf(s->scratch, BEFORE_VALUE "%.*s" AFTER_VALUE,
+					     STR_ARG(variable->value));
+		checked->work += (int64_t)checked->text.n;
+	}
+	check_run(s->scratch, check, &s->job->spec, checked, &result);
+	s->work = checked->work;
+	if (result.status != CHECK_FAILED || !check_is_hard(&result))
+		return SCREENED_PASSED;
+	return result.at >= 0 ? SCREENED_FAILED : SCREENED_UNDECIDED; /* it has found nothing */
+}
+
+enum screened screening_run(struct screening *s, const struct variable *variable, struct str field)
+{
+	struct checked checked = {.scratch = s->scratch, .evidence = s->evidence};
+	const struct check *check;
+
+	for (int i = 0; (check = screening_check(s, i)); i++) {
+		if (!prohibits_in(s, check, field) || !can_judge(check, variable))
+			continue;
+
+		const enum screened result = run_check(s, check, variable, &checked);
+
+		if (result == SCREENED_FAILED)
+			return ERR_SET(s->err, result,
+				       "variables.%.*s: contains %s, which fails the check \"%s\"; "
+				       "correct the value, because the output must include it",
+				       STR_ARG(variable->name), check->type->prohibits,
+				       check->name.p);
+		if (result == SCREENED_UNDECIDED)
+			return ERR_SET(s->err, result,
+				       "variables.%.*s: the values are too long for the check "
+				       "\"%s\"; shorten them",
+				       STR_ARG(variable->name), check->name.p);
+	}
+	return SCREENED_PASSED;
+}

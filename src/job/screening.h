@@ -1,0 +1,34 @@
+/*
+ * job/screening.h - runs the hard checks that prohibit something on a job's values, instead of
+ * on a draft.
+ */
+#ifndef JOB_SCREENING_H
+#define JOB_SCREENING_H
+
+#include "bind.h"
+
+struct screening {
+	struct arena *scratch; /* the caller frees it */
+	const struct job *job;
+	const struct profile *profile;
+	struct evidence *evidence;
+	int64_t work; /* all values share the budget of one draft */
+	struct err *err;
+};
+
+struct screening screening_new(const struct job *, const struct profile *, struct err *err);
+
+/* Iterates over the checks of the profile, then those of the job. Returns NULL past the end. */
+const struct check *screening_check(const struct screening *, int i);
+
+enum screened {
+	SCREENED_PASSED,
+	SCREENED_FAILED,
+	SCREENED_UNDECIDED, /* the budget ran out */
+};
+
+/* Screens a value for @field, or for any place in the draft if that is absent. Only `urls` applies
+ * to an address. Unless it passes, sets s->err, which does not quote the value. */
+enum screened screening_run(struct screening *s, const struct variable *, struct str field);
+
+#endif

@@ -1,0 +1,141 @@
+/*
+ * job/stakes.c - determines the stakes of a job and of its drafts.
+ */
+#include "job/stakes.h"
+
+#include "base/text.h"
+#include "job/variables.h"
+
+static void raise_to(struct job *job, enum stakes stakes, struct str by)
+{
+	if (stakes <= job->stakes)
+		return;
+	job->stakes = stakes;
+	job->stakes_source = by;
+}
+
+static bool is_too_long(struct str value)
+{
+	return text_trim(value).n > STAKES_VALUE_BYTES_MAX;
+}
+
+static bool matches(struct arena *scratch, const struct stakes_rule *rule, struct str value)
+{
+	if (is_too_long(value))
+		return true;
+
+	const bool is_listed =
+		str_row(text_fold(scratch, text_trim(value)), rule->value, rule->n_value);
+
+	return rule->n_none_of ? !is_listed : is_listed;
+}
+
+/* Applies the rule to one variable. Returns false if the rule is about another. */
+static bool apply_to(struct arena *scratch, const struct stakes_rule *rule, struct str name,
+		     struct str value, struct job *job)
+{
+	if (!variable_is_named(name, rule->variable))
+		return false;
+	if (matches(scratch, rule, value))
+		raise_to(job, rule->stakes, is_too_long(value) ? rule->by_doubt : rule->by);
+	return true;
+}
+
+static bool is_in_item(struct str name, struct str item, struct str wanted)
+{
+	return str_common_head(name, item) == item.n && variable_is_named(name, wanted);
+}
+
+/* Whether @item, such as "items[1]", has a value or a null marker for @wanted. */
+static bool item_has(const struct job *job, struct str item, struct str wanted)
+{
+	for (int i = 0; i < job->n_variable; i++)
+		if (is_in_item(job->variable[i].typed.name, item, wanted))
+			return true;
+	for (int i = 0; i < job->n_null; i++)
+		if (is_in_item(job->null[i].name, item, wanted))
+			return true;
+	return false;
+}
+
+/* Whether an item of a list lacks the member @wanted, such as "items.kind". */
+static bool is_missing_from_an_item(const struct job *job, struct str wanted)
+{
+	for (int i = 0; i < job->n_variable; i++) {
+		const struct str name = job->variable[i].typed.name; /* "items[1].price" */
+		const struct str list = str_sub(name, 0, strcspn(name.p, "["));
+		const struct str item = str_sub(name, 0, strcspn(name.p, "]") + 1);
+		const bool is_about_list = list.n < name.n &&
+					   variable_is_named(list, str_sub(wanted, 0, list.n)) &&
+					   str_starts(str_sub(wanted, list.n, wanted.n), ".");
+
+		if (is_about_list && !item_has(job, item, wanted))
+			return true;
+	}
+	return false;
+}
+
+static void apply(struct arena *scratch, const struct stakes_rule *rule, struct job *job)
+{
+	bool is_present = false;
+
+	for (int i = 0; i < job->n_variable; i++)
+		is_present |= apply_to(scratch, rule, job->variable[i].typed.name,
+				       job->variable[i].original, job);
+	/* A word such as "NA" counts as a missing value, but a rule may list it. */
+	for (int i = 0; i < job->n_null; i++)
+		is_present |= apply_to(scratch, rule, job->null[i].name, job->null[i].value, job);
+	if (rule->n_none_of && (!is_present || is_missing_from_an_item(job, rule->variable)))
+		raise_to(job, rule->stakes, rule->by);
+}
+
+void stakes_settle(struct job *job, const struct profile *profile)
+{
+	struct arena *scratch = arena_new();
+	const bool by_job = job->has_stakes && job->stakes >= profile->stakes;
+
+	job->stakes_source = by_job ? STR_OF("job") : STR_OF("profile");
+	if (!by_job)
+		job->stakes = profile->stakes;
+	for (int i = 0; i < profile->n_stakes_rule; i++)
+		if (profile->stakes_rule[i].variable.p)
+			apply(scratch, &profile->stakes_rule[i], job);
+	arena_free(scratch);
+}
+
+void stakes_stored(struct arena *a, struct job *job, const struct job_row *row)
+{
+	const int stakes = str_among(row->stakes, stakes_names);
+
+	job->stakes = stakes < 0 ? STAKES_HIGH : (enum stakes)stakes;
+	job->stakes_source = arena_str(a, row->stakes_source);
+}
+
+const struct stakes_rule *stakes_raised_by(const struct job *job, const struct profile *profile,
+					   const struct answer *draft)
+{
+	struct arena *scratch = arena_new();
+	const struct stakes_rule *highest = NULL;
+
+	for (int i = 0; i < profile->n_stakes_rule; i++) {
+		const struct stakes_rule *rule = &profile->stakes_rule[i];
+
+		if (!rule->field.p || rule->stakes <= (highest ? highest->stakes : job->stakes))
+			continue;
+
+		const struct field *field = str_row(rule->field, draft->field, draft->n_field);
+
+		if (!field || matches(scratch, rule, field_text(field, draft->text)))
+			highest = rule;
+	}
+	arena_free(scratch);
+	return highest;
+}
+
+enum stakes stakes_of_draft(const struct job *job, const struct profile *profile,
+			    const struct answer *draft)
+{
+	const struct stakes_rule *rule = stakes_raised_by(job, profile, draft);
+
+	return rule ? rule->stakes : job->stakes;
+}

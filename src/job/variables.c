@@ -1,0 +1,380 @@
+/*
+ * job/variables.c - turns the variables of a message into typed and formatted values.
+ *
+ * The first pass collects each value with its declaration, and rejects missing values and wrong
+ * shapes. For a new job, the second pass parses and formats the values. For a stored job it takes
+ * that result from the job's row, because ICU's data and the time zone rules change over time.
+ */
+#include "bind.h"
+
+#include "base/suggest.h"
+#include "base/text.h"
+#include "job/content.h"
+
+struct collector {
+	struct arena *a;
+	struct job *job;
+	struct buf values; /* of struct job_variable */
+	struct buf nulls;  /* of struct variable; becomes job->null */
+	int n_value;
+	struct str missing; /* the first required variable without a value */
+	struct err *err;
+};
+
+enum dead_reason variables_missing(const struct job *job, struct str name, const char *who,
+				   struct err *err)
+{
+	const struct variable *null = str_row(name, job->null, job->n_null);
+	struct suggest near = {.wanted = name};
+	struct err hint = {""};
+
+	for (int i = 0; i < job->n_ignored; i++)
+		suggest_offer(&near, job->ignored[i]);
+	for (int i = 0; i < job->n_variable; i++)
+		if (!job->variable[i].declaration)
+			suggest_offer(&near, job->variable[i].typed.name);
+	if (null)
+		(void)err_set(&hint, ST_INVALID, "; \"%.*s\" is treated as a missing value",
+			      STR_ARG(null->value));
+	else if (near.best.p && near.distance < name.n && str_has(name, "["))
+		(void)err_set(&hint, ST_INVALID, "; if you meant \"%.*s\", rename it",
+			      STR_ARG(near.best));
+	else if (near.best.p && near.distance < name.n)
+		(void)err_set(&hint, ST_INVALID,
+			      "; if you meant \"%.*s\", rename it (CSV: --map '%.*s=%.*s')",
+			      STR_ARG(near.best), STR_ARG(name), STR_ARG(near.best));
+	return ERR_SET(err, DEAD_missing_field,
+		       "variables.%.*s: has no value, but %s requires it%s", STR_ARG(name), who,
+		       hint.text);
+}
+
+/* ---- the first pass: collecting ---- */
+
+/* Whether @text is a value. A null marker such as NULL is recorded for later messages. */
+static bool has_value(struct collector *c, struct str name, struct str text)
+{
+	if (!job_is_null(c->job, name, text))
+		return true;
+	if (text.n && text_trim(text).n)
+		buf_put(&c->nulls, &(struct variable){.name = name, .value = text},
+			sizeof(struct variable));
+	return false;
+}
+
+static void add_value(struct collector *c, struct str name, struct job_variable variable)
+{
+	variable.typed = (struct variable){.name = name, .value = variable.original};
+	buf_put(&c->values, &variable, sizeof(variable));
+	c->n_value++;
+}
+
+static void add_undeclared(void *owner, struct str name, struct str text)
+{
+	if (has_value(owner, name, text))
+		add_value(owner, name, (struct job_variable){.original = text, .item = -1});
+}
+
+static void note_missing(struct collector *c, struct str name,
+			 const struct declaration *declaration)
+{
+	if (!declaration->value.is_optional && !c->missing.p)
+		c->missing = name;
+}
+
+static bool is_scalar(const struct json *value)
+{
+	return json_kind(value) != JSON_ARRAY && json_kind(value) != JSON_OBJECT;
+}
+
+static enum dead_reason add_scalar(struct collector *c, struct str name, const struct json *value,
+				   const struct declaration *declaration, int item)
+{
+	const struct job_variable variable = {
+		.original = content_text(c->a, value),
+		.is_json_number = json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE,
+		.declaration = declaration,
+		.item = item,
+	};
+
+	if (!is_scalar(value))
+		return ERR_SET(c->err, DEAD_wrong_type,
+			       "variables.%.*s: is %s; expected a single value of type %s",
+			       STR_ARG(name), json_kind(value) == JSON_ARRAY ? "a list" : "a map",
+			       variable_type_names[declaration->value.type]);
+	if (has_value(c, name, variable.original))
+		add_value(c, name, variable);
+	else
+		note_missing(c, name, declaration);
+	return DEAD_NONE;
+}
+
+static enum dead_reason add_item(struct collector *c, const struct declaration *list, int i,
+				 const struct json *item)
+{
+	const struct str path = arena_printf(c->a, "%s[%d]", list->name.p, i);
+	enum dead_reason reason = DEAD_NONE;
+
+	if (!list->member[0].name.n)
+		return add_scalar(c, path, item, list->member, i);
+	if (json_kind(item) != JSON_OBJECT)
+		return ERR_SET(c->err, DEAD_wrong_type,
+			       "variables.%s: is not a map; expected {\"%s\": ...}", path.p,
+			       list->member[0].name.p);
+	for (int k = 0; k < list->n_member && reason == DEAD_NONE; k++) {
+		const struct declaration *member = &list->member[k];
+
+		reason = add_scalar(c, content_path(c->a, path, member->name),
+				    json_get(item, member->name.p), member, i);
+	}
+	return reason;
+}
+
+static enum dead_reason add_list(struct collector *c, const struct declaration *list,
+				 const struct json *value)
+{
+	enum dead_reason reason = DEAD_NONE;
+
+	if (json_kind(value) != JSON_ARRAY &&
+	    (!is_scalar(value) || has_value(c, list->name, content_text(c->a, value))))
+		return ERR_SET(c->err, DEAD_wrong_type,
+			       "variables.%s: is not a list; expected a JSON array, such as %s",
+			       list->name.p,
+			       list->member[0].name.n ? "[{...}, {...}]" : "[\"a\", \"b\"]");
+	if (json_size(value) > JOB_VARIABLES_MAX)
+		return ERR_SET(c->err, DEAD_out_of_range,
+			       "variables.%s: has %zu items; the maximum is %d", list->name.p,
+			       json_size(value), JOB_VARIABLES_MAX);
+	if (json_size(value) == 0)
+		note_missing(c, list->name, list);
+	for (size_t i = 0; i < json_size(value) && reason == DEAD_NONE; i++)
+		reason = add_item(c, list, (int)i, json_item(value, i));
+	return reason;
+}
+
+static enum dead_reason add_all(struct collector *c, const struct profile *profile,
+				const struct json *variables)
+{
+	enum dead_reason reason = DEAD_NONE;
+
+	if (!profile->n_variable && !content_leaves(c->a, variables, add_undeclared, c))
+		return ERR_SET(c->err, DEAD_out_of_range,
+			       "variables: a value is nested more than %d levels deep, or its path "
+			       "is over %d bytes; flatten it",
+			       CONTENT_DEPTH_MAX, CONTENT_PATH_BYTES_MAX);
+	for (int i = 0; i < profile->n_variable && reason == DEAD_NONE; i++) {
+		const struct declaration *declaration = &profile->variable[i];
+		const struct json *value = json_get(variables, declaration->name.p);
+
+		reason = declaration->n_member
+				 ? add_list(c, declaration, value)
+				 : add_scalar(c, declaration->name, value, declaration, -1);
+	}
+	if (reason == DEAD_NONE && c->n_value > JOB_VARIABLES_MAX)
+		return ERR_SET(c->err, DEAD_out_of_range,
+			       "variables: %d have a value; the maximum is %d, so %s", c->n_value,
+			       JOB_VARIABLES_MAX,
+			       profile->n_variable
+				       ? "shorten the lists"
+				       : "declare the ones that you need in the profile");
+	return reason;
+}
+
+/* Moves the array that was built in @items to @a. */
+static void *take_array(struct arena *a, struct buf *items)
+{
+	void *array = memcpy(arena_alloc(a, items->n), buf_view(items).p, items->n);
+
+	buf_release(items);
+	return array;
+}
+
+/* Sets job->variable, with each value as it is in the message. */
+static enum dead_reason collect(struct arena *a, struct job *job, const struct profile *profile,
+				struct err *err)
+{
+	struct collector c = {a, job, BUF(MESSAGE_BYTES_MAX), BUF(MESSAGE_BYTES_MAX), .err = err};
+	struct json *variables = NULL;
+
+	if (job->originals.p && json_read_exact(job->originals, &variables, err) != JSON_OK)
+		return DEAD_not_json;
+	buf_put(&c.nulls, job->null, (size_t)job->n_null * sizeof(*job->null));
+	const enum dead_reason reason = add_all(&c, profile, variables);
+
+	json_free(variables);
+	job->n_variable = (int)(c.values.n / sizeof(*job->variable));
+	job->variable = take_array(a, &c.values);
+	job->n_null = (int)(c.nulls.n / sizeof(*job->null));
+	job->null = take_array(a, &c.nulls);
+	if (reason == DEAD_NONE && c.missing.p)
+		return variables_missing(job, c.missing, "the profile", err);
+	return reason;
+}
+
+/* ---- the second pass for a new job: parsing ---- */
+
+/* Sets *out to the value that a currency_from or zone_from names. In a list, a member of the same
+ * item comes before a variable of the job. */
+static enum dead_reason find_reference(struct arena *a, const struct job *job,
+				       const struct job_variable *user, struct str name,
+				       struct str *out, struct err *err)
+{
+	const struct str own = user->typed.name;
+	const struct job_variable *found = NULL;
+
+	if (!name.p)
+		return DEAD_NONE;
+	if (user->item >= 0) {
+		const struct str item = str_sub(own, 0, (size_t)str_find(own, STR_OF("]"), 0) + 1);
+
+		found = str_row(content_path(a, item, name), job->variable, job->n_variable);
+	}
+	if (!found)
+		found = str_row(name, job->variable, job->n_variable);
+	if (!found)
+		return variables_missing(job, name, own.p, err);
+	*out = found->original;
+	return DEAD_NONE;
+}
+
+static enum dead_reason parse_value(struct arena *a, const struct job *job,
+				    struct job_variable *variable, struct err *err)
+{
+	const struct value_spec *spec = &variable->declaration->value;
+	const struct str name = variable->typed.name;
+	struct value_context context = {.locale = job->spec.locale,
+					.is_json_number = variable->is_json_number};
+	enum dead_reason reason =
+		find_reference(a, job, variable, spec->currency_from, &context.currency, err);
+
+	if (reason == DEAD_NONE)
+		reason = find_reference(a, job, variable, spec->zone_from, &context.zone, err);
+	if (reason != DEAD_NONE)
+		return reason;
+	if (!value_read(a, spec, variable->original, &context, &variable->typed, err)) {
+		err_at(err, "variables.%s: ", name.p);
+		return DEAD_out_of_range;
+	}
+	variable->typed.name = name;
+	return DEAD_NONE;
+}
+
+enum dead_reason variables_parse(struct arena *a, struct job *job, const struct profile *profile,
+				 struct err *err)
+{
+	enum dead_reason reason = collect(a, job, profile, err);
+
+	for (int i = 0; profile->n_variable && i < job->n_variable && reason == DEAD_NONE; i++)
+		reason = parse_value(a, job, &job->variable[i], err);
+	return reason;
+}
+
+/* ---- the second pass for a stored job ---- */
+
+/* The column maps a name to [value, exact, currency or zone]. It omits what parsing left as it
+ * was, because the payload has that. */
+enum { STORED_VALUE, STORED_EXACT, STORED_UNIT };
+
+struct str variables_formatted_json(struct arena *a, const struct job *job)
+{
+	struct buf text = BUF(4 * MESSAGE_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+
+	for (int i = 0; i < job->n_variable; i++) {
+		const struct variable *v = &job->variable[i].typed;
+		const struct str parts[] = {v->value, v->exact, v->zone.p ? v->zone : v->currency};
+
+		if (!v->exact.p && str_eq(v->value, job->variable[i].original))
+			continue;
+		if (!text.n)
+			json_open(&o, NULL, '{');
+		json_put_strs(&o, v->name.p, parts,
+			      1 + (v->exact.p != NULL) + (parts[STORED_UNIT].p != NULL));
+	}
+	if (!text.n)
+		return str_c(NULL);
+	json_close(&o, '}');
+	return arena_take(a, &text);
+}
+
+struct str variables_contacts(struct arena *a, const struct job *job)
+{
+	struct buf others = BUF(4 * MESSAGE_BYTES_MAX);
+	struct str name = STR(""), email = STR("");
+
+	for (int i = 0; i < job->n_variable; i++) {
+		const struct declaration *declared = job->variable[i].declaration;
+		const struct str value = job->variable[i].typed.value;
+
+		if (!declared || !value.n ||
+		    (declared->value.type != VARIABLE_NAME &&
+		     declared->value.type != VARIABLE_EMAIL))
+			continue;
+		struct str *first = declared->value.type == VARIABLE_NAME ? &name : &email;
+
+		if (first->n)
+			buf_printf(&others, "\n%.*s", STR_ARG(value));
+		else
+			*first = value;
+	}
+	if (!name.n && !email.n)
+		return str_c(NULL);
+	return arena_printf(a, "%.*s\n%.*s%s", STR_ARG(name), STR_ARG(email),
+			    arena_take(a, &others).p);
+}
+
+static struct str stored_part(struct arena *a, const struct json *parts, size_t i)
+{
+	return json_kind(parts) == JSON_ARRAY && i < json_size(parts)
+		       ? content_text(a, json_item(parts, i))
+		       : str_c(NULL);
+}
+
+static bool restore_value(struct arena *a, struct job_variable *variable, const struct json *parts)
+{
+	struct variable *v = &variable->typed;
+
+	v->type = variable->declaration->value.type;
+	if (parts)
+		v->value = stored_part(a, parts, STORED_VALUE);
+	v->exact = stored_part(a, parts, STORED_EXACT);
+	if (v->type == VARIABLE_MONEY)
+		v->currency = stored_part(a, parts, STORED_UNIT);
+	else
+		v->zone = stored_part(a, parts, STORED_UNIT);
+	return v->value.p &&
+	       (v->exact.p || v->type < VARIABLE_NUMBER || v->type > VARIABLE_DATETIME);
+}
+
+enum dead_reason variables_restore(struct arena *a, struct job *job, const struct profile *profile,
+				   struct str formatted, struct err *err)
+{
+	enum dead_reason reason = collect(a, job, profile, err);
+	struct json *stored = NULL;
+
+	if (reason == DEAD_NONE && formatted.p && json_read(formatted, &stored, err) != JSON_OK)
+		return DEAD_not_json;
+	for (int i = 0; profile->n_variable && i < job->n_variable && reason == DEAD_NONE; i++) {
+		const char *name = job->variable[i].typed.name.p;
+
+		if (!restore_value(a, &job->variable[i], json_get(stored, name)))
+			reason = ERR_SET(err, DEAD_missing_field,
+					 "variables.%s: its formatted value is not stored", name);
+	}
+	json_free(stored);
+	return reason;
+}
+
+bool variables_recheck(const struct job *job, struct err *err)
+{
+	struct arena *scratch = arena_new();
+	enum dead_reason reason = DEAD_NONE;
+
+	for (int i = 0; i < job->n_variable && reason == DEAD_NONE; i++) {
+		struct job_variable copy = job->variable[i];
+
+		if (copy.typed.type == VARIABLE_NAME || is_address(&copy.typed))
+			reason = parse_value(scratch, job, &copy, err);
+	}
+	arena_free(scratch);
+	return reason == DEAD_NONE;
+}

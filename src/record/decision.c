@@ -1,0 +1,188 @@
+/*
+ * record/decision.c - parses a reviewer's decision, checks the text of an edit, and builds the
+ * output that an approval or an edit releases.
+ */
+#include "record/decision.h"
+
+#include "base/array.h"
+#include "loop/failed_checks.h"
+
+#include <ctype.h>
+
+const char *const review_end_names[N_REVIEW_ENDS + 1] = {"approve",  "edit",	"reject",
+							 "revise",   "expired", "superseded",
+							 "canceled", "erased",	"rerun"};
+
+bool verdict_has_output(struct str verdict)
+{
+	return str_is(verdict, "approve") || str_is(verdict, "edit");
+}
+
+/* ---- the message ---- */
+
+/* Only the types are checked here. decide() in the database validates the values. */
+struct decision_message {
+	struct str decision_id, job_no, verdict, reviewer, draft_sha256, text, note;
+	struct str *field, *override;
+	int n_field, n_override;
+};
+
+/* Each hyphen of a UUID is optional. */
+static bool read_uuid(struct field_reader *r, const struct field_row *row, const struct node *node,
+		      void *member)
+{
+	const char *next = node->text.p;
+
+	for (const char *form = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"; *form; form++) {
+		if (*form == '-')
+			next += *next == '-';
+		else if (!isxdigit((unsigned char)*next++))
+			return false;
+	}
+	return !*next && as_text.read(r, row, node, member);
+}
+
+static const struct field_type as_uuid = {"UUID", NODE_STRING, .read = read_uuid};
+
+#define STRING(member) &as_text, MEMBER(struct decision_message, member), .may_be_empty = true
+
+/* config/schema/decision.schema.json documents these members. */
+static const struct field_row decision_rows[] = {
+	{"decision_id", &as_uuid, MEMBER(struct decision_message, decision_id), .required = true},
+	{"job_no", &as_job_no, MEMBER(struct decision_message, job_no), .required = true},
+	{"verdict", STRING(verdict), .required = true},
+	{"reviewer", STRING(reviewer), .required = true},
+	{"draft_sha256", STRING(draft_sha256)},
+	{"text", STRING(text)},
+	{"fields", &as_text, LIST(struct decision_message, field, n_field), .is_named = true,
+	 .may_be_empty = true},
+	{"note", STRING(note)},
+	{"override", &as_text, LIST(struct decision_message, override, n_override),
+	 .may_be_empty = true},
+	{0},
+};
+
+/* Leaves out the optional members that have no value, which decide() would take for one. */
+static struct str without_empty_members(struct arena *a, const struct json *body)
+{
+	const char *empty[ARRAY_LEN(decision_rows)] = {NULL};
+	struct buf text = BUF(SIZE_MAX / 2);
+	struct json_out o = {.buf = &text};
+	int n = 0;
+
+	for (const struct field_row *row = decision_rows; row->key; row++)
+		if (!row->required && !message_has(body, row->key))
+			empty[n++] = row->key;
+	json_open(&o, NULL, '{');
+	json_put_members(&o, body, empty);
+	json_close(&o, '}');
+	return arena_take(a, &text);
+}
+
+enum dead_reason decision_read(struct arena *a, const struct record *record, struct str *json,
+			       struct str *job_no, struct err *err)
+{
+	struct decision_message decision = {0};
+	struct message message;
+	enum dead_reason reason = message_read(a, record, &message, err);
+
+	if (reason != DEAD_NONE)
+		return reason;
+	struct arena *scratch = arena_new();
+	reason = message_read_members(scratch, decision_rows, node_of_json(scratch, message.body),
+				      &decision, err);
+	*json = without_empty_members(a, message.body);
+	*job_no = arena_str(a, decision.job_no);
+	arena_free(scratch);
+	json_free(message.doc);
+	return reason;
+}
+
+/* ---- edited text ---- */
+
+/* NULL if the column is NULL or not JSON. */
+static struct json *column_json(struct str column)
+{
+	struct json *doc;
+	struct err err;
+
+	return column.p && json_read(column, &doc, &err) == JSON_OK ? doc : NULL;
+}
+
+struct answer decision_stored_text(struct arena *a, struct str body, struct str fields)
+{
+	struct json *doc = column_json(fields);
+	struct field *field = arena_array(a, struct field, json_size(doc));
+	const struct json *span;
+	struct str name;
+	int n = 0;
+
+	for (; body.p && doc && json_member(doc, (size_t)n, &name, &span); n++)
+		field[n] = (struct field){.name = arena_str(a, name),
+					  .at = json_int(json_item(span, 0)),
+					  .n = json_int(json_item(span, 1))};
+	json_free(doc);
+	return (struct answer){
+		.text = body, .field = field, .n_field = n, .confidence_permille = -1};
+}
+
+static bool is_named(const struct json *names, struct str name)
+{
+	for (size_t i = 0; i < json_size(names); i++)
+		if (str_eq(json_str(json_item(names, i)), name))
+			return true;
+	return false;
+}
+
+/* Returns the names of the hard checks that an edit fails without a valid override, as "a, b". */
+static struct str blocking_checks(struct arena *a, struct failed_checks all,
+				  const struct decision_row *edit)
+{
+	struct json *override = column_json(edit->override);
+	struct str names = STR("");
+
+	for (const struct failed_check *failed = all.failed; failed < all.failed + all.n; failed++)
+		if (failed->hard &&
+		    !(failed->check->overridable && is_named(override, failed->check->name)))
+			names = arena_printf(a, "%s%s%.*s", names.p, names.n ? ", " : "",
+					     STR_ARG(failed->check->name));
+	json_free(override);
+	return names;
+}
+
+/* Records the figures of an edit. Returns false and sets *refusal if it must not be released. */
+static bool check_edit(struct arena *a, const struct profile *profile, const struct job *job,
+		       const struct decision_row *edit, struct output_source *source,
+		       struct decision_refusal *refusal)
+{
+	const struct draft_defect defect = output_find_defect(a, profile, job, &source->draft);
+
+	if (defect.field.p) {
+		*refusal = (struct decision_refusal){STR("invalid"), defect.sentence[LANG_EN]};
+		return false;
+	}
+	const struct failed_checks all = failed_checks_of_edit(a, profile, job, &source->draft);
+
+	source->figures = figures_json(a, &all.figures, source->draft.text);
+	*refusal = (struct decision_refusal){STR("failed_check"), blocking_checks(a, all, edit)};
+	return refusal->detail.n == 0;
+}
+
+/* decide() has validated an approval against the stored check results of its draft. */
+const struct output *decision_output(struct arena *a, const struct profile *profile,
+				     const struct job *job, const struct review_ending *ending,
+				     struct decision_refusal *refusal)
+{
+	const struct decision_row *decision = ending->decision;
+	struct output_source source = {
+		.job_no = decision->job_no, .draft = ending->text, .previous = decision->hash};
+	struct err err;
+
+	if (decision->body.p && !check_edit(a, profile, job, decision, &source, refusal))
+		return NULL;
+	if (!output_may_release(profile, job, &source.draft, &err)) {
+		*refusal = (struct decision_refusal){STR("invalid"), arena_str(a, str_c(err.text))};
+		return NULL;
+	}
+	return output_new(a, profile, job, &source);
+}

@@ -1,0 +1,94 @@
+/*
+ * record/event/early.c - the events of a profile with `events: drafts`: the first draft, and then the
+ * edits that produce each later one.
+ */
+#include "private.h"
+
+const char *const early_kinds[] = {"draft",   "edits.1", "edits.2", "edits.3", "edits.4", "edits.5",
+				   "edits.6", "edits.7", "edits.8", "edits.9", NULL};
+_Static_assert(LOOP_DRAFTS == 10, "one early kind for each draft");
+
+bool event_is_early(struct str kind)
+{
+	return str_among(kind, early_kinds) >= 0;
+}
+
+/* Offsets are bytes in the previous draft, relative to the start of their field. */
+static void put_edits(struct json_out *o, const struct draft *before, const struct draft *after)
+{
+	int part = 0;
+
+	json_open(o, "edits", '[');
+	for (const struct change *c = after->change; c < after->change + after->n_change; c++) {
+		while (c->before.at > span_end(draft_part(before, part)))
+			part++;
+		json_open(o, NULL, '{');
+		if (before->n_field)
+			json_put_str(o, "field", before->field[part].name);
+		json_put_int(o, "at", c->before.at - draft_part(before, part).at);
+		json_put_int(o, "length", c->before.n);
+		json_put_str(o, "old", span_text(before->text, c->before));
+		json_put_str(o, "new", span_text(after->text, c->after));
+		json_close(o, '}');
+	}
+	json_close(o, ']');
+}
+
+struct early {
+	const struct history *history;
+	const struct draft *draft;
+};
+
+/* An early event has no `text` or `fields` member, so that no consumer sends it by mistake. */
+static void put_early(struct arena *a, struct json_out *o, const void *source, bool with_content)
+{
+	const struct early *early = source;
+	const struct draft *draft = early->draft;
+
+	json_put_int(o, "draft_no", draft->no);
+	event_put_optional_int(o, "from", draft->from);
+	json_put_int(o, "n_hard_failed", draft->n_hard_failed);
+	if (!with_content)
+		return;
+	if (draft->from < 0)
+		event_put_draft(o, "draft", "draft_fields", draft);
+	else
+		put_edits(o, &early->history->draft[draft->from], draft);
+}
+
+/* Returns the draft to publish early after this step, or NULL. With two candidates, only the chosen
+ * one is published. Later rounds are visible only to the reviewer, and held jobs to nobody. */
+static const struct draft *early_draft(const struct history *history, const struct loop_output *out)
+{
+	if (history->profile->events != EVENTS_DRAFTS || history->job->round ||
+	    history->job->is_held)
+		return NULL;
+	if (out->choice)
+		return &history->draft[out->choice->draft_no];
+	if (out->draft && out->draft->origin == ORIGIN_generated &&
+	    history->profile->candidates > 1)
+		return NULL;
+	return out->draft;
+}
+
+void event_add_early(const struct history *history, const struct loop_output *out,
+		     struct str topic_prefix, struct step_rows *rows)
+{
+	const struct draft *draft = early_draft(history, out);
+
+	if (!draft)
+		return;
+	const struct job_row job = event_job_row(history, rows->step.job_no, false);
+	const struct event event = {.job = &job,
+				    .kind = early_kinds[draft->from < 0 ? 0 : draft->no],
+				    .topic = RESULTS_TOPIC,
+				    .put_members = put_early,
+				    .source = &(struct early){history, draft}};
+	struct outbox_row *row = arena_array(history->arena, struct outbox_row, 1 + rows->n_event);
+
+	row[0] = event_row(history->arena, &event, topic_prefix);
+	for (int i = 0; i < rows->n_event; i++)
+		row[1 + i] = rows->event[i];
+	rows->event = row;
+	rows->n_event++;
+}

@@ -1,0 +1,49 @@
+/*
+ * record/event/private.h - what the files that write events share.
+ */
+#ifndef RECORD_EVENT_PRIVATE_H
+#define RECORD_EVENT_PRIVATE_H
+
+#include "record/event.h"
+
+/* An event that is about to be written. Everything is borrowed. */
+struct event {
+	const struct job_row *job; /* only its number, identity, labels, traceparent and salt */
+	const char *kind;
+	const char *topic;	 /* without the topic prefix */
+	const uint8_t *previous; /* the hash that the row follows; NULL: it is not chained */
+	bool omits_content;	 /* even if it would fit */
+
+	/* Writes the members after event_id, kind, job and job_no, from @source. */
+	void (*put_members)(struct arena *, struct json_out *, const void *source,
+			    bool with_content);
+	const void *source;
+};
+
+/* Writes and seals the event in @a. It omits its content if it would exceed EVENT_BYTES_MAX. */
+struct outbox_row event_row(struct arena *a, const struct event *, struct str topic_prefix);
+
+/* Returns the columns that struct event needs, for a job in memory. They are borrowed or in the
+ * history's arena. If @is_erased, the personal ones are left out. */
+struct job_row event_job_row(const struct history *, int64_t job_no, bool is_erased);
+
+/* Omits the member if @n is ROW_NULL or -1. */
+void event_put_optional_int(struct json_out *, const char *key, int64_t n);
+
+void event_put_uuid(struct json_out *, const char *key, const uint8_t uuid[UUID_BYTES]);
+
+void event_put_draft(struct json_out *, const char *text_key, const char *fields_key,
+		     const struct draft *);
+
+/* Writes the delivery key of a job, on which senders deduplicate. It is the job_key() of round 0.
+ * delivery_key() in sql/routines/outputs.sql computes the same key for exports. */
+void event_put_key(struct json_out *, const char *key, struct str source, struct str id,
+		   int64_t revision);
+
+/* Returns the outcome's draft, or NULL if it has none. */
+const struct draft *ending_draft(const struct ending *);
+
+/* Writes the members of `opened` that `outcome` lacks: what a reviewer needs to decide. */
+void event_put_review(struct json_out *, const struct ending *, bool with_content);
+
+#endif

@@ -1,0 +1,222 @@
+/*
+ * record/event/review.c - the part of the event `opened` that a reviewer decides by: the request,
+ * every draft and critique, and the output that an approval would release.
+ */
+#include "private.h"
+
+#include "check/text/similarity.h"
+#include "job/variables.h"
+
+static void put_optional_json(struct json_out *o, const char *key, struct str json)
+{
+	if (json.p)
+		json_put_raw(o, key, json);
+}
+
+static void put_given_issues(struct json_out *o, const struct job *job)
+{
+	json_open(o, "issues", '[');
+	for (int i = 0; i < job->n_issue; i++) {
+		json_open(o, NULL, '{');
+		json_put_str(o, "snippet", job->issue[i].snippet);
+		json_put_str(o, "suggestion", job->issue[i].suggestion);
+		json_close(o, '}');
+	}
+	json_close(o, ']');
+}
+
+static void put_sources(struct json_out *o, const struct job_spec *spec)
+{
+	json_open(o, "sources", '[');
+	for (int i = 0; i < spec->n_source; i++) {
+		json_open(o, NULL, '{');
+		json_put_str(o, "id", spec->sources[i].id);
+		json_put_str(o, "text", spec->sources[i].text);
+		json_close(o, '}');
+	}
+	json_close(o, ']');
+}
+
+static void put_request(struct json_out *o, const struct job *job, const struct profile *profile)
+{
+	event_put_optional(o, "task", job->spec.task);
+	event_put_variables(o, job->originals);
+	json_open(o, "formatted_variables", '{');
+	for (int i = 0; i < job->n_variable; i++)
+		if (!variable_is_implied(&job->variable[i]))
+			json_put_pair(o, job->variable[i].typed.name, job->variable[i].typed.value);
+	json_close(o, '}');
+
+	json_open(o, "constraints", '[');
+	for (int i = 0; i < profile->n_constraint; i++)
+		event_put_optional(o, NULL,
+				   localized_text(&profile->constraint[i], job->spec.locale));
+	for (int i = 0; i < job->spec.n_constraint; i++)
+		json_put_str(o, NULL, job->spec.constraint[i]);
+	json_close(o, ']');
+
+	if (job->n_issue)
+		put_given_issues(o, job);
+	if (job->spec.n_source)
+		put_sources(o, &job->spec);
+}
+
+static void put_drafts(struct json_out *o, const struct history *history, bool with_content)
+{
+	json_open(o, "drafts", '[');
+	for (int i = 0; i < history->n_draft; i++) {
+		const struct draft *d = &history->draft[i];
+
+		json_open(o, NULL, '{');
+		json_put_int(o, "draft_no", d->no);
+		json_put_str(o, "origin", str_c(origin_names[d->origin]));
+		if (d->from >= 0)
+			json_put_int(o, "from", d->from);
+		if (with_content) {
+			event_put_draft(o, "text", "fields", d);
+			put_optional_json(o, "figures",
+					  figures_json(history->arena, &d->figures, d->text));
+		}
+		event_put_optional_int(o, "score", d->score);
+		json_open(o, "checks", '[');
+		for (int j = 0; j < d->n_result; j++) {
+			json_open(o, NULL, '{');
+			check_put(&d->result[j], with_content, o);
+			json_close(o, '}');
+		}
+		json_close(o, ']');
+		json_close(o, '}');
+	}
+	json_close(o, ']');
+}
+
+static void put_issue(struct json_out *o, const struct issue *issue)
+{
+	json_open(o, NULL, '{');
+	json_put_str(o, "category", issue->category);
+	json_put_int(o, "severity", issue->severity);
+	json_put_str(o, "snippet", issue->snippet);
+	json_put_str(o, "suggestion", issue->suggestion);
+	event_put_optional(o, "source", issue->source);
+	event_put_optional(o, "invalid_citation", issue->invalid_citation);
+	json_put_bool(o, "anchored", issue->at >= 0 || issue->is_ambiguous);
+	json_close(o, '}');
+}
+
+static void put_critique(struct arena *a, struct json_out *o, const struct critique *c,
+			 bool with_content)
+{
+	json_open(o, NULL, '{');
+	event_put_optional(o, "tool", c->tool);
+	json_put_int(o, "draft_no", c->draft_no);
+	json_put_bool(o, "valid", c->valid);
+	event_put_optional(o, "invalid_reason", c->invalid_reason);
+	if (c->valid && !c->tool.p) {
+		json_put_str(o, "verdict", str_c(c->pass ? "pass" : "fail"));
+		event_put_optional_int(o, "score", c->score);
+	}
+	if (with_content) {
+		event_put_optional(o, "reasons", c->reasons);
+		put_optional_json(o, "figures", accounts_json(a, c->account, c->n_account));
+	}
+	json_open(o, "issues", '[');
+	for (int i = 0; with_content && i < c->n_issue; i++)
+		put_issue(o, &c->issue[i]);
+	json_close(o, ']');
+	json_close(o, '}');
+}
+
+static void put_critiques(struct arena *a, struct json_out *o, const char *key,
+			  const struct critique *c, int n, bool with_content)
+{
+	json_open(o, key, '[');
+	for (int i = 0; i < n; i++)
+		put_critique(a, o, &c[i], with_content);
+	json_close(o, ']');
+}
+
+static void put_comparisons(struct json_out *o, const struct history *history, bool with_content)
+{
+	json_open(o, "candidates", '{');
+	json_open(o, "comparisons", '[');
+	for (int i = 0; i < history->n_comparison; i++) {
+		const struct comparison *c = &history->comparison[i];
+
+		json_open(o, NULL, '{');
+		json_put_int(o, "first_draft_no", c->first_no);
+		json_put_str(o, "better", str_c(better_names[c->better]));
+		event_put_optional(o, "invalid_reason", c->invalid_reason);
+		if (with_content)
+			event_put_optional(o, "reasons", c->reasons);
+		json_close(o, '}');
+	}
+	json_close(o, ']');
+	if (history->choice) {
+		json_put_int(o, "chosen_draft_no", history->choice->draft_no);
+		json_put_str(o, "chosen_by", history->choice->reason);
+	}
+	json_close(o, '}');
+}
+
+/* The changes from the first draft, or the chosen candidate, to @best. */
+static void put_diff(struct json_out *o, const struct history *history, const struct draft *best)
+{
+	static const char *const op[] = {
+		[DIFF_KEPT] = "equal", [DIFF_DELETED] = "delete", [DIFF_INSERTED] = "insert"};
+	const struct draft *first =
+		&history->draft[history->choice ? history->choice->draft_no : 0];
+	int n;
+	const struct diff *run = diff_words(history->arena, first->text, best->text, &n);
+
+	json_open(o, "diff", '[');
+	for (int i = 0; i < n; i++) {
+		json_open(o, NULL, '{');
+		json_put_str(o, "op", str_c(op[run[i].kind]));
+		json_put_str(o, "text", run[i].text);
+		json_close(o, '}');
+	}
+	json_close(o, ']');
+}
+
+/* The output that an approval would release. */
+static void put_preview(struct json_out *o, const struct history *history, const struct draft *best)
+{
+	const struct answer draft = answer_of_draft(best);
+	const struct answer preview =
+		output_render(history->arena, history->profile, history->job, &draft);
+
+	answer_put(o, "preview", "preview_fields", &preview);
+}
+
+void event_put_review(struct json_out *o, const struct ending *ending, bool with_content)
+{
+	const struct history *history = ending->history;
+	const struct job *job = history->job;
+	const struct draft *best = ending_draft(ending);
+	const struct str rule = ending->outcome->stakes_rule;
+	uint8_t sha[SHA_BYTES];
+
+	json_put_str(o, "stakes", str_c(stakes_names[rule.p ? STAKES_HIGH : job->stakes]));
+	event_put_optional(o, "stakes_source", rule.p ? rule : job->stakes_source);
+	if (with_content)
+		put_request(o, job, history->profile);
+
+	put_drafts(o, history, with_content);
+	if (history->profile->candidates > 1)
+		put_comparisons(o, history, with_content);
+	put_critiques(history->arena, o, "critiques", history->critique, history->n_critique,
+		      with_content);
+	if (history->n_rejected)
+		json_put_strs(o, "rejected_refinements", history->rejected, history->n_rejected);
+	if (history->n_tool_result)
+		put_critiques(history->arena, o, "tools", history->tool_result,
+			      history->n_tool_result, with_content);
+
+	if (with_content && best && best->from >= 0)
+		put_diff(o, history, best);
+	if (with_content && best)
+		put_preview(o, history, best);
+	event_put_optional_int(o, "best_draft_no", ending->outcome->draft_no);
+	sha256(best ? best->text : STR_OF(""), sha);
+	json_put_str(o, "draft_sha256", arena_hex(history->arena, sha, SHA_BYTES));
+}

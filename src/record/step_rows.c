@@ -1,0 +1,438 @@
+/*
+ * record/step_rows.c - converts a step to audit trail rows, and a stored row back to its input.
+ *
+ * A step's row has digests of the draft, critique and issues that the step produced, which puts
+ * them into the hash chain. A replay does not compare them, because they cover wording.
+ */
+#include "loop/step.h"
+
+#include "base/json.h"
+#include "job/cost.h"
+#include "loop/loop.h"
+#include "loop/one_shot.h"
+#include "loop/journal.h"
+#include "job/stakes.h"
+
+#include <sys/param.h>
+
+#define X(name) #name,
+static const char *const input_names[] = {INPUTS(X) NULL};
+#undef X
+
+enum input_type input_read(struct str name)
+{
+	const int type = str_among(name, input_names);
+
+	return type < 0 ? N_INPUT_TYPES : (enum input_type)type;
+}
+
+const char *const better_names[] = {"invalid", "first", "second", "tie", NULL};
+
+const char *const origin_names[] = {"generated",   "supplied", "repaired",
+				    "regenerated", "refined",  NULL};
+
+struct str step_action(struct arena *a, const struct loop_output *out)
+{
+	if (out->call)
+		return arena_printf(a, "call %s %d", role_names[out->call->role], out->call->no);
+	return arena_printf(a, "finish %s %s",
+			    outcome_names[stop_reason_outcome(out->finish.reason)],
+			    stop_reason_names[out->finish.reason]);
+}
+
+/* ---- drafts, critiques and issues ---- */
+
+enum {
+	ESCAPE_BYTES = 6,	  /* JSON may write one byte as \u00xx */
+	RESULT_FRAME_BYTES = 300, /* a check's result without its detail */
+	RESULT_BYTES_MAX = ESCAPE_BYTES * CHECK_DETAIL_BYTES_MAX + RESULT_FRAME_BYTES,
+	CHECKS_JSON_BYTES_MAX = 4 << 20,
+};
+_Static_assert(2 * CHECKS_MAX * RESULT_BYTES_MAX < CHECKS_JSON_BYTES_MAX,
+	       "the checks of a profile and of a job must fit");
+
+static struct str checks_json(struct arena *a, const struct draft *draft)
+{
+	struct buf text = BUF(CHECKS_JSON_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+
+	json_open(&o, NULL, '[');
+	for (int i = 0; i < draft->n_result; i++) {
+		const struct check_result *result = &draft->result[i];
+
+		json_open(&o, NULL, '{');
+		check_put(result, true, &o);
+		if (result->status == CHECK_FAILED) {
+			json_put_int(&o, "at", result->at);
+			json_put_int(&o, "n", result->n);
+		}
+		json_close(&o, '}');
+	}
+	json_close(&o, ']');
+	if (text.full)
+		BUG("%d check results over %d bytes", draft->n_result, CHECKS_JSON_BYTES_MAX);
+	return arena_take(a, &text);
+}
+
+static int64_t or_null(int64_t n)
+{
+	return n < 0 ? ROW_NULL : n;
+}
+
+/* Each edit counts from its first to its last difference, on the longer side. */
+static int64_t changed_bytes(const struct history *history, const struct draft *draft)
+{
+	size_t n = 0;
+
+	for (int i = 0; i < draft->n_change; i++) {
+		const struct str old =
+			span_text(history->draft[draft->from].text, draft->change[i].before);
+		const struct str new = span_text(draft->text, draft->change[i].after);
+		const size_t head = str_common_head(old, new);
+		const size_t tail =
+			str_common_tail(str_sub(old, head, old.n), str_sub(new, head, new.n));
+
+		n += MAX(old.n, new.n) - head - tail;
+	}
+	return (int64_t)n;
+}
+
+static const struct draft_row *make_draft_row(const struct history *history, int64_t job_no,
+					      const struct loop_output *out)
+{
+	const struct draft *draft = out->draft;
+	struct draft_row *row = arena_alloc(history->arena, sizeof(*row));
+
+	*row = (struct draft_row){
+		.job_no = job_no,
+		.draft_no = draft->no,
+		.step_no = out->step_no,
+		.from_draft_no = or_null(draft->from),
+		.origin = str_c(origin_names[draft->origin]),
+		.body = draft->text,
+		.n_bytes = (int64_t)draft->text.n,
+		.n_changed = changed_bytes(history, draft),
+		.fields = answer_spans_json(history->arena, draft->field, draft->n_field),
+		.checks = checks_json(history->arena, draft),
+		.figures = figures_json(history->arena, &draft->figures, draft->text),
+		.n_hard_failed = draft->n_hard_failed,
+		.n_failed = draft->n_failed,
+		.confidence_permille = or_null(draft->confidence_permille)};
+	row_seal(&draft_table, row, history->job->salt, row->seal);
+	return row;
+}
+
+static const struct critique_row *make_critique_row(const struct history *history, int64_t job_no,
+						    const struct loop_output *out)
+{
+	const struct critique *critique = out->critique;
+	struct critique_row *row = arena_alloc(history->arena, sizeof(*row));
+
+	*row = (struct critique_row){
+		.job_no = job_no,
+		.step_no = out->step_no,
+		.draft_no = critique->draft_no,
+		.valid = critique->valid,
+		.invalid_reason = critique->invalid_reason,
+		.score = or_null(critique->score),
+		.reasons = critique->reasons,
+		.figures = accounts_json(history->arena, critique->account, critique->n_account),
+		.n_issue = critique->n_issue,
+		.shape = str_c(critique->valid ? shape_names[critique->shape] : NULL),
+		.n_cut = critique->n_cut,
+		.n_unlisted = critique->n_unlisted};
+	if (critique->valid && !critique->tool.p)
+		row->verdict = str_c(critique->pass ? "pass" : "fail");
+	row_seal(&critique_table, row, history->job->salt, row->seal);
+	return row;
+}
+
+static const struct issue_row *make_issue_rows(const struct history *history, int64_t job_no,
+					       const struct loop_output *out)
+{
+	const struct critique *critique = out->critique;
+	struct issue_row *row = arena_array(history->arena, struct issue_row, critique->n_issue);
+
+	for (int n = 0; n < critique->n_issue; n++) {
+		const struct issue *issue = &critique->issue[n];
+
+		row[n] = (struct issue_row){.job_no = job_no,
+					    .step_no = out->step_no,
+					    .n = n,
+					    .category = issue->category,
+					    .severity = issue->severity,
+					    .at = or_null(issue->at),
+					    .length = issue->at < 0 ? ROW_NULL : issue->n,
+					    .snippet = issue->snippet,
+					    .suggestion = issue->suggestion,
+					    .source = issue->source,
+					    .invalid_citation = issue->invalid_citation,
+					    .is_ambiguous = issue->is_ambiguous};
+		row_seal(&issue_table, &row[n], history->job->salt, row[n].seal);
+	}
+	return row;
+}
+
+/* Builds the step's child rows, and their digests in its own row. */
+static struct step_rows make_rows(const struct history *history, int64_t job_no,
+				  const struct loop_output *out)
+{
+	struct step_rows rows = {0};
+	struct fold drafts = {0}, critiques = {0}, issues = {0};
+
+	if (out->draft) {
+		rows.draft = make_draft_row(history, job_no, out);
+		fold_add(&drafts, &draft_table, rows.draft);
+	}
+	if (out->critique) {
+		rows.critique = make_critique_row(history, job_no, out);
+		fold_add(&critiques, &critique_table, rows.critique);
+		rows.issue = make_issue_rows(history, job_no, out);
+		rows.n_issue = out->critique->n_issue;
+	}
+	for (int i = 0; i < rows.n_issue; i++)
+		fold_add(&issues, &issue_table, &rows.issue[i]);
+	rows.step.draft_sha = arena_str(history->arena, fold_view(&drafts));
+	rows.step.critique_sha = arena_str(history->arena, fold_view(&critiques));
+	rows.step.issue_sha = arena_str(history->arena, fold_view(&issues));
+	return rows;
+}
+
+/* ---- rows ---- */
+
+static struct str better_of(const struct loop_output *out)
+{
+	return str_c(out->comparison ? better_names[out->comparison->better] : NULL);
+}
+
+static int64_t chosen_draft_no(const struct loop_output *out)
+{
+	return out->choice ? out->choice->draft_no : ROW_NULL;
+}
+
+static void fill_input(const struct loop_input *input, struct step_row *row)
+{
+	row->input = str_c(input_names[input->type]);
+	row->at_ms = input->at_ms;
+	row->active_ms = input->active_ms;
+	row->stop =
+		input->type == INPUT_stopped ? str_c(stop_reason_names[input->stop]) : str_c(NULL);
+	row->lost = ROW_NULL;
+	if (input->type == INPUT_resumed || input->type == INPUT_stopped)
+		row->lost = input->n_lost;
+}
+
+static int64_t saved_micro_usd(const struct history *history, const struct loop_input *input,
+			       const struct loop_output *out)
+{
+	if (input->type != INPUT_responded)
+		return ROW_NULL;
+	const int64_t saved =
+		cost_saved_micro_usd(history->profile, out->model, &input->response, input->at_ms);
+	return saved > 0 ? saved : ROW_NULL;
+}
+
+static void fill_response(const struct loop_input *input, const struct loop_output *out,
+			  struct step_row *row)
+{
+	const bool about_call = input->type == INPUT_responded || input->type == INPUT_call_failed;
+	const bool has_http = about_call && (input->http.status > 0 || input->http.body.p);
+
+	row->call_no = about_call ? input->call_no : ROW_NULL;
+	row->n_maybe_billed = about_call ? input->n_maybe_billed : 0;
+	row->latency_ms = about_call ? input->latency_ms : ROW_NULL;
+	row->http_status = about_call && input->http.status > 0 ? input->http.status : ROW_NULL;
+	row->input_tokens = row->cached_tokens = row->output_tokens = ROW_NULL;
+	if (about_call) {
+		row->role = str_c(role_names[out->role]);
+		row->requested_model = out->model->id;
+		row->class = str_c(response_class_names[input->response.class]);
+	}
+	if (has_http) {
+		row->headers = input->http.headers;
+		row->whole = input->http.whole;
+		row->response = input->http.body;
+		row->model = input->response.model;
+		row->request_id = input->response.request_id;
+		row->provider_batch = input->response.provider_batch;
+		row->finish_reason = input->response.finish_reason;
+		row->input_tokens = or_null(input->response.usage.in);
+		row->cached_tokens = or_null(input->response.usage.cached);
+		row->output_tokens = or_null(input->response.usage.out);
+	}
+	row->cost_micro_usd = out->cost_micro_usd;
+	row->n_spans = out->refinement ? out->refinement->n_spans : ROW_NULL;
+	row->n_edits = out->refinement ? out->refinement->n_edits : ROW_NULL;
+	row->rejected = out->refinement ? out->refinement->rejected : str_c(NULL);
+	row->better = better_of(out);
+	if (out->comparison)
+		row->better_reasons = out->comparison->invalid_reason.p
+					      ? out->comparison->invalid_reason
+					      : out->comparison->reasons;
+	row->chosen_draft_no = chosen_draft_no(out);
+	row->chosen_by = out->choice ? out->choice->reason : str_c(NULL);
+}
+
+/* Returns NULL unless the job ends with a draft that needs no review. */
+static const struct output *make_output(const struct history *history, const struct finish *finish,
+					const struct step_row *last)
+{
+	const enum outcome outcome = stop_reason_outcome(finish->reason);
+
+	if (outcome != OUTCOME_passed && outcome != OUTCOME_direct)
+		return NULL;
+	const struct output_source source = {
+		.job_no = last->job_no,
+		.draft = answer_of_draft(&history->draft[finish->draft_no]),
+		.previous = last->hash};
+
+	return output_new(history->arena, history->profile, history->job, &source);
+}
+
+/* Names the rule by which a field of the draft escalated the job, if one did. */
+static struct str escalating_rule(const struct history *history, const struct finish *finish)
+{
+	if (finish->reason != STOP_high_stakes)
+		return str_c(NULL);
+
+	const struct answer draft = answer_of_draft(&history->draft[finish->draft_no]);
+	const struct stakes_rule *rule = stakes_raised_by(history->job, history->profile, &draft);
+
+	return rule ? rule->by : str_c(NULL);
+}
+
+static const struct outcome_row *make_outcome_row(const struct history *history,
+						  const struct loop_output *out,
+						  const struct step_rows *rows)
+{
+	struct outcome_row *row = arena_alloc(history->arena, sizeof(*row));
+	const struct step_row *last = &rows->step;
+	const int no = out->finish.draft_no;
+
+	*row = (struct outcome_row){
+		.job_no = last->job_no,
+		.outcome = str_c(outcome_names[stop_reason_outcome(out->finish.reason)]),
+		.stop_reason = str_c(stop_reason_names[out->finish.reason]),
+		.cap = out->finish.cap,
+		.stakes_rule = escalating_rule(history, &out->finish),
+		.self_critiqued = history->is_self_critiqued,
+		.one_shot_passes = one_shot_passes(history),
+		.one_shot_micro_usd = history->cost_micro_usd - history->one_shot.extra_micro_usd,
+		.draft_no = or_null(no),
+		.score = no >= 0 && no < history->n_draft ? or_null(history->draft[no].score)
+							  : ROW_NULL,
+		.n_iterations = history->n_iterations,
+		.n_calls = history->n_calls,
+		.input_tokens = history->input_tokens,
+		.cached_tokens = history->cached_tokens,
+		.output_tokens = history->output_tokens,
+		.cost_micro_usd = history->cost_micro_usd,
+		.active_ms = history->active_ms,
+		.worker_id = last->worker_id,
+		.at_ms = last->at_ms};
+	row_digest(&outcome_table, row, rows->output ? rows->output->row.hash : last->hash,
+		   row->head);
+	return row;
+}
+
+struct chain chain_from(const uint8_t hash[SHA_BYTES])
+{
+	struct chain chain = {0};
+
+	memcpy(chain.hash, hash, SHA_BYTES);
+	return chain;
+}
+
+void step_rows(const struct history *history, const struct loop_input *input,
+	       const struct loop_output *out, int64_t job_no, int64_t worker_id, bool intent,
+	       const struct chain *chain, struct step_rows *rows)
+{
+	struct step_row *row = &rows->step;
+
+	*rows = make_rows(history, job_no, out);
+	row->job_no = job_no;
+	row->step_no = out->step_no;
+	memcpy(row->profile_sha, history->profile->sha, SHA_BYTES);
+	row->worker_id = worker_id;
+	row->intents = intent;
+	row->action = out->action;
+	fill_input(input, row);
+	fill_response(input, out, row);
+	row->saved_micro_usd = saved_micro_usd(history, input, out);
+	if (input->models)
+		row->models = arena_str(history->arena, input->models_json);
+	if (input->models && out->call && out->call->role != ROLE_TOOL)
+		row->requested_model = out->call->model->id;
+	if (out->call)
+		row->journal = journal_write(history->arena, history->journal, out);
+	row->attempt_sha = arena_str(history->arena, fold_view(&chain->attempts));
+	row_seal(&step_table, row, history->job->salt, row->seal);
+	row_digest(&step_table, row, chain->hash, row->hash);
+	if (!out->finished)
+		return;
+	rows->output = make_output(history, &out->finish, row);
+	rows->outcome = make_outcome_row(history, out, rows);
+}
+
+/* ---- replay ---- */
+
+enum status step_compare(const struct history *history, const struct loop_output *out,
+			 const struct step_row *stored, struct err *err)
+{
+	const struct journal *journal = history->journal;
+	const char *what = NULL;
+
+	if (!str_eq(out->action, stored->action))
+		return err_set(err, ST_DIVERGED, "step %d: stored \"%.*s\", replayed \"%.*s\"",
+			       out->step_no, STR_ARG(stored->action), STR_ARG(out->action));
+	if (journal->has_other_text || (out->draft != NULL) != (stored->draft_sha.p != NULL))
+		what = "draft";
+	else if (journal->is_replay &&
+		 !str_eq(journal_summarize(history->arena, out->critique), journal->critique))
+		what = "score or list of issues";
+	else if (!str_eq(better_of(out), stored->better) ||
+		 chosen_draft_no(out) != stored->chosen_draft_no)
+		what = "choice between the candidates";
+	if (what)
+		return err_set(err, ST_DIVERGED,
+			       "step %d: the stored response now yields another %s", out->step_no,
+			       what);
+	return ST_OK;
+}
+
+enum status step_input(struct arena *a, const struct step_row *row, const struct model *model,
+		       struct loop_input *input, struct err *err)
+{
+	*input = (struct loop_input){.type = input_read(row->input),
+				     .at_ms = row->at_ms,
+				     .active_ms = row->active_ms,
+				     .call_no = row->call_no == ROW_NULL ? -1 : (int)row->call_no,
+				     .n_maybe_billed = (int)row->n_maybe_billed,
+				     .n_lost = row->lost == ROW_NULL ? 0 : (int)row->lost,
+				     .stop = stop_reason_read(row->stop),
+				     .stored = row};
+	if (input->type == N_INPUT_TYPES ||
+	    (input->type == INPUT_stopped && input->stop == STOP_NONE))
+		return err_set(err, ST_DIVERGED,
+			       "step %d: unknown input \"%.*s\" or stop reason \"%.*s\"",
+			       (int)row->step_no, STR_ARG(row->input), STR_ARG(row->stop));
+	input->models_json = row->models;
+	if (input->call_no < 0)
+		return ST_OK;
+	if (!model)
+		return err_set(err, ST_DIVERGED, "step %d: call %d is not open", (int)row->step_no,
+			       input->call_no);
+	input->latency_ms = row->latency_ms == ROW_NULL ? 0 : row->latency_ms;
+	input->response.class = response_class_read(row->class);
+	if (input->response.class == N_RESPONSE_CLASSES)
+		return err_set(err, ST_DIVERGED, "step %d: unknown response class \"%.*s\"",
+			       (int)row->step_no, STR_ARG(row->class));
+	if (row->http_status != ROW_NULL || row->response.p) {
+		const int status = row->http_status == ROW_NULL ? 0 : (int)row->http_status;
+		input->http =
+			(struct http_response){status, row->headers, row->response, row->whole};
+		model->api->response(&input->http, input->at_ms, a, &input->response);
+		input->response.provider_batch = arena_str(a, row->provider_batch);
+	}
+	return ST_OK;
+}
