@@ -119,6 +119,8 @@ void json_open(struct json_out *, const char *key, char bracket); /* '{' or '[' 
 void json_close(struct json_out *, char bracket);		  /* '}' or ']' */
 /* Writes the absent string as null. */
 void json_put_str(struct json_out *, const char *key, struct str);
+/* Omits the member if the string is absent. */
+void json_put_optional(struct json_out *, const char *key, struct str);
 /* Like json_put_str(), for a key that is not a C string. */
 void json_put_pair(struct json_out *, struct str key, struct str value);
 /* Writes an array of @n strings. */

@@ -9,6 +9,7 @@
 
 #include "config/profiles.h"
 #include "job/job.h"
+#include "record/row.h"
 
 /* Values from the command line, applied to each line. Absent members are ignored. */
 struct job_defaults {

@@ -10,11 +10,11 @@
 #define CONFIG_SETTINGS_H
 
 #include "base/field.h"
+#include "job/mapping.h"
+#include "job/profile.h"
 #include "kafka/consumer.h"
 #include "kafka/topics.h"
 #include "llm/provider.h"
-#include "job/mapping.h"
-#include "job/profile.h"
 
 struct job;
 

@@ -15,7 +15,7 @@
 #include "base/err.h"
 #include "base/os/reactor.h"
 #include "db/parking.h"
-#include "loop/step.h"
+#include "record/step_rows.h"
 
 struct trail;
 

@@ -17,9 +17,27 @@
 #ifndef JOB_ANCHOR_H
 #define JOB_ANCHOR_H
 
-#include "loop/critique.h"
+#include "base/arena.h"
 
+enum { ISSUE_SEVERITY_MIN = 1, ISSUE_SEVERITY_MAX = 5, INVALID_CITATION_BYTES_MAX = 200 };
 enum { ANCHOR_MATCHES_MAX = 64 };
+
+/* Something to fix in a draft, raised by the job, a check, a tool or the critic. */
+struct issue {
+	struct str category, snippet, suggestion;
+	int64_t severity;
+	/* The snippet's bytes in the draft. `at` is -1 if it has no span there. */
+	int64_t at, n;
+	/* A snippet that occurs more than once has no span. Its matches are listed instead, in
+	 * reading order; none are if there are more than ANCHOR_MATCHES_MAX. */
+	bool is_ambiguous;
+	const struct span *match;
+	int n_match;
+	struct str source;		   /* id of the cited source, or absent */
+	struct str invalid_citation;	   /* prefix of an unknown source id, or absent */
+	const struct check_result *failed; /* the failed check behind this issue, or NULL */
+	bool is_about_figure;		   /* it quotes an unsupported figure */
+};
 
 /* Sets the span or the matches of each issue. The matches are allocated in @a. */
 void anchor_issues(struct arena *a, struct str draft, struct issue *issue, int n);
@@ -38,8 +56,5 @@ struct span anchor_context(struct str text, struct span span);
 /* Widens a span to whole sentences, and trims whitespace. A check flags a single word, but the
  * refiner may have to rewrite the sentence around it. */
 struct span anchor_sentence(struct str text, struct span span);
-
-/* Counts the unanchored issues whose severity is at least @severity. */
-int anchor_missing(const struct critique *, int64_t severity);
 
 #endif

@@ -10,7 +10,9 @@
 #ifndef JOB_GIVEN_H
 #define JOB_GIVEN_H
 
-#include "loop/step.h"
+#include "job/anchor.h"
+#include "job/fields.h"
+#include "job/job.h"
 
 enum { GIVEN_ISSUES_MAX = 20 }; /* from the sender; each later round adds one */
 
@@ -23,8 +25,8 @@ enum dead_reason given_read(struct arena *a, const struct node *draft, struct jo
  * issue quotes it correctly. Errors are as for job_bind(). */
 enum dead_reason given_bind(const struct job *, const struct profile *, struct err *err) MUST_CHECK;
 
-/* Returns the supplied draft of a bound job, in @a. The checks have not been run on it. */
-struct draft given_draft(struct arena *a, const struct job *, const struct profile *);
+/* Returns the supplied draft of a bound job, in @a. */
+struct answer given_draft(struct arena *a, const struct job *, const struct profile *);
 
 /* Writes the open issues with their spans in @draft to @out, and returns their number. @out must
  * have space for all of the job's issues. They borrow from the job and from @a. */

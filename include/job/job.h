@@ -3,14 +3,14 @@
  *
  * config/schema/job.schema.json describes its JSON. Source, id and revision together identify it.
  * job_read() parses a Kafka record into a job, and job_bind() binds the job to its profile. Once
- * the job is stored, job_load() replaces both.
+ * the job is stored, job_restore() replaces both.
  */
 #ifndef JOB_JOB_H
 #define JOB_JOB_H
 
+#include "base/digest.h"
 #include "job/message.h"
 #include "job/profile.h"
-#include "record/row.h"
 
 enum { JOB_TAGS_MAX = 8, JOB_ID_BYTES_MAX = 512, JOB_SALT_BYTES = SALT_BYTES };
 enum { JOB_VARIABLES_MAX = 200 };	 /* values, including each one in a list */
@@ -118,17 +118,24 @@ bool job_can_wait(const struct job *, enum discount, int64_t now_ms);
 /* The Unix time from which it does not. The job must have a not_after. */
 int64_t job_waits_until_ms(const struct job *, enum discount);
 
-/* Rebuilds a bound job in @a from its row and its profile version. Values are not formatted again,
- * so the job looks as it did at intake. Its payload is absent. Returns false if the row cannot be
- * read. */
-bool job_load(struct arena *a, const struct job_row *, const struct profile *, struct job *out,
-	      struct err *err) MUST_CHECK;
+/* What the audit trail keeps of a bound job. The members are columns of record/row.h. */
+struct stored_job {
+	struct str payload, formatted_values;
+	struct str source, id, attributes, traceparent;
+	int64_t revision;
+	int round;
+	bool is_held, failed_spot_check;
+	struct str evaluation_batch; /* absent unless it is an evaluation job */
+	struct str stakes, stakes_source;
+	const uint8_t *salt; /* JOB_SALT_BYTES */
+};
+
+/* Rebuilds a bound job in @a, given its profile version. Values are not formatted again, so the job
+ * looks as it did at intake. Its payload is absent. Returns false if it cannot be read. */
+bool job_restore(struct arena *a, const struct stored_job *, const struct profile *,
+		 struct job *out, struct err *err) MUST_CHECK;
 /* What a log says instead of that error, which may quote personal data. */
 #define JOB_UNREADABLE "this version of draftmill cannot read the stored job"
-
-/* The reverse: the columns that follow from a bound job, borrowed or in @a. The caller adds where
- * and when the job arrived, and then calls job_row_seal(). */
-struct job_row job_row_of(struct arena *a, const struct job *, const struct profile *);
 
 /* Collects the job's and profile's data for the checks (check/evidence.h), in @a. */
 struct evidence *job_evidence(struct arena *a, const struct job *, const struct profile *);

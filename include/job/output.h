@@ -11,7 +11,7 @@
 #ifndef JOB_OUTPUT_H
 #define JOB_OUTPUT_H
 
-#include "loop/answer.h"
+#include "job/fields.h"
 #include "job/job.h"
 #include "job/localized.h"
 
@@ -54,23 +54,6 @@ struct frame output_frame(struct arena *a, const struct profile *, const struct 
 /* Returns the output for a draft of a bound job. It is allocated in @a, or borrows from @draft. */
 struct answer output_render(struct arena *a, const struct profile *, const struct job *,
 			    const struct answer *draft);
-
-/* An output as it is stored and published. */
-struct output {
-	struct answer text;
-	struct output_row row;
-};
-
-struct output_source {
-	int64_t job_no;
-	struct answer draft;	 /* that passed or was approved, or a reviewer's edit */
-	struct str figures;	 /* the column of that name; absent unless it is an edit */
-	const uint8_t *previous; /* the hash that the row follows */
-};
-
-/* Renders and seals an output in @a. It may borrow the strings of the source. */
-const struct output *output_new(struct arena *a, const struct profile *, const struct job *,
-				const struct output_source *);
 
 /* Checks that the templates can be filled in safely with the job's values. Errors are as for
  * job_bind(), which calls it. */

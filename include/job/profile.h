@@ -144,6 +144,9 @@ const struct model *profile_model(const struct profile *, enum role);
  * else they fail, because nothing would verify them. */
 enum derived_policy profile_derived_policy(const struct profile *);
 
+/* The names of the parts of a draft: the profile's fields, or "text". Borrowed. */
+const struct str *profile_parts(const struct profile *, int *n);
+
 /* Whether any role that the profile uses has a model with this name. */
 bool profile_uses(const struct profile *, struct str model_name);
 

@@ -17,7 +17,7 @@
 #ifndef JOB_STAKES_H
 #define JOB_STAKES_H
 
-#include "loop/answer.h"
+#include "job/fields.h"
 #include "job/job.h"
 
 enum { STAKES_RULES_MAX = 20, STAKES_VALUE_BYTES_MAX = 1000 };
@@ -35,8 +35,8 @@ struct stakes_rule {
 /* Sets stakes and stakes_source of a newly parsed job. */
 void stakes_settle(struct job *, const struct profile *);
 
-/* Restores both from the job's row. Unknown stakes are treated as high. */
-void stakes_stored(struct arena *, struct job *, const struct job_row *);
+/* Restores both from their stored values. Unknown stakes are treated as high. */
+void stakes_stored(struct arena *, struct job *, struct str name, struct str source);
 
 /* Returns the rule by which a field of @draft raises the stakes above the job's, or NULL. Of
  * several, it is the first with the highest stakes. */

@@ -12,8 +12,8 @@
 #define KAFKA_CLUSTER_H
 
 #include "base/arena.h"
-#include "kafka/option.h"
 #include "job/message.h"
+#include "kafka/option.h"
 
 struct cluster;
 

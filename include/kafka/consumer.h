@@ -19,8 +19,8 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/os/reactor.h"
-#include "kafka/option.h"
 #include "job/message.h"
+#include "kafka/option.h"
 
 struct consumer;
 

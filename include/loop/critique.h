@@ -32,30 +32,13 @@
 #ifndef LOOP_CRITIQUE_H
 #define LOOP_CRITIQUE_H
 
+#include "job/anchor.h"
+#include "job/job.h"
 #include "loop/figures.h"
 #include "loop/format.h"
-#include "job/job.h"
 #include "loop/unwrap.h"
 
-enum { ISSUE_SEVERITY_MIN = 1, ISSUE_SEVERITY_MAX = 5, INVALID_CITATION_BYTES_MAX = 200 };
-
 struct draft;
-
-struct issue {
-	struct str category, snippet, suggestion;
-	int64_t severity;
-	/* The snippet's bytes in the draft (job/anchor.h). `at` is -1 if it has no span there. */
-	int64_t at, n;
-	/* A snippet that occurs more than once has no span. Its matches are listed instead, in
-	 * reading order; none are if there are more than ANCHOR_MATCHES_MAX. */
-	bool is_ambiguous;
-	const struct span *match;
-	int n_match;
-	struct str source;		   /* id of the cited source, or absent */
-	struct str invalid_citation;	   /* prefix of an unknown source id, or absent */
-	const struct check_result *failed; /* the failed check behind this issue, or NULL */
-	bool is_about_figure;		   /* it quotes an unsupported figure */
-};
 
 /* A critic's verdict on a draft, or a tool's findings in it. */
 struct critique {
@@ -93,5 +76,8 @@ bool critique_passes(const struct profile *, const struct critique *);
  * The category is allocated in @a. The snippet is the sentence of @draft that fails the check. */
 struct issue issue_of_check(struct arena *a, const struct check_result *, struct str draft,
 			    int64_t threshold);
+
+/* Counts the unanchored issues whose severity is at least @severity. */
+int critique_unanchored(const struct critique *, int64_t severity);
 
 #endif

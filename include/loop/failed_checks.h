@@ -6,9 +6,9 @@
 #ifndef LOOP_FAILED_CHECKS_H
 #define LOOP_FAILED_CHECKS_H
 
+#include "job/job.h"
 #include "loop/answer.h"
 #include "loop/figures.h"
-#include "job/job.h"
 
 struct failed_check {
 	const struct check *check; /* its name and its field */

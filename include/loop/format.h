@@ -57,9 +57,6 @@ enum want format_want(enum role);
 /* Whether this model returns this kind of response between delimiters rather than as JSON. */
 bool format_uses_delimiters(enum want, const struct model *);
 
-/* The names of the parts of a draft: the profile's fields, or "text". Borrowed. */
-const struct str *format_parts(const struct profile *, int *n);
-
 /* Whether the role's draft has an additional part, "confidence". */
 bool format_has_confidence(const struct profile *, enum role);
 

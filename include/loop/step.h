@@ -2,18 +2,17 @@
  * loop/step.h - one step of a job: an input, its parsed result, and the loop's decision.
  *
  * A step is the unit of storage, of replay and of the hash chain. A struct loop_input goes into
- * loop_step(), and a struct loop_output comes out. step_rows() turns both into audit trail rows,
- * and step_input() turns a stored row back into its input.
+ * loop_step(), and a struct loop_output comes out. record/step_rows.h converts between
+ * them and the rows of the audit trail.
  */
 #ifndef LOOP_STEP_H
 #define LOOP_STEP_H
 
-#include "loop/answer.h"
-#include "loop/critique.h"
 #include "job/job.h"
 #include "job/llm_api.h"
 #include "job/output.h"
-#include "record/row.h"
+#include "loop/answer.h"
+#include "loop/critique.h"
 #include "loop/stop_reason.h"
 
 #define INPUTS(X)                                                                                  \
@@ -25,6 +24,7 @@
 #define X(name) INPUT_##name,
 enum input_type { INPUTS(X) N_INPUT_TYPES };
 #undef X
+extern const char *const input_names[];	     /* NULL at the end */
 enum input_type input_read(struct str name); /* N_INPUT_TYPES if unknown */
 
 struct loop_input {
@@ -52,8 +52,10 @@ struct loop_input {
 	/* `models` in stored form. step_input() sets only this; its caller parses it. */
 	struct str models_json;
 
-	/* In a replay, the row of this step, borrowed until step_compare(); else NULL. */
-	const struct step_row *stored;
+	/* In a replay, what the step's row has stored. The journal is borrowed until step_compare(). */
+	bool is_stored;
+	struct str journal;
+	int64_t stored_micro_usd;
 
 	/* If not NULL, a live step that opens a call leaves the call's prompt here. The step has to
 	 * render it for the cost estimate, so this saves the caller a loop_prompt(). */
@@ -80,7 +82,7 @@ struct draft {
 	enum origin origin;
 	int from; /* the draft before it; -1 for a first draft */
 	struct str text;
-	const struct field *field; /* parts of the text, see loop/answer.h */
+	const struct field *field; /* parts of the text, see job/fields.h */
 	int n_field;
 	bool is_edit; /* a reviewer wrote it, so its derived figures are only recorded */
 	const struct check_result *result; /* of the profile's checks, then of the job's */
@@ -205,49 +207,7 @@ struct loop_output {
 	struct str action; /* `call ROLE CALLNO` | `finish OUTCOME REASON` */
 };
 
-/* The rows of one step, in the job's arena. A pointer is NULL if the step has no such row. */
-struct step_rows {
-	struct step_row step;
-	const struct draft_row *draft;
-	const struct critique_row *critique;
-	const struct issue_row *issue;
-	int n_issue;
-	const struct output *output; /* if the job passed */
-	const struct outcome_row *outcome;
-	const struct outbox_row *event; /* record/event.h builds them */
-	int n_event;
-	bool ends_batch_call; /* the worker sets this; see struct batch_call */
-};
-
-struct history;
-
 /* The action of @out as one line, in @a. */
 struct str step_action(struct arena *a, const struct loop_output *out);
-
-/* The current state of a job's hash chain. */
-struct chain {
-	uint8_t hash[SHA_BYTES]; /* of the last step; before the first step, of the job's row */
-	struct fold attempts;	 /* the attempt rows since then */
-};
-struct chain chain_from(const uint8_t hash[SHA_BYTES]);
-
-/* Fills *rows from input and output, in the history's arena. The rows are sealed and continue the
- * chain. A finish also produces the outcome, and a pass the output. If @intent is set, out->call
- * may be sent once the step is stored. */
-void step_rows(const struct history *, const struct loop_input *, const struct loop_output *,
-	       int64_t job_no, int64_t worker_id, bool intent, const struct chain *,
-	       struct step_rows *rows);
-
-/* During replay, verifies that the loop decided as it did in the stored step: the same action,
- * text, candidate, score and severities. Wording is never compared. On ST_DIVERGED, *err describes
- * the difference. */
-enum status step_compare(const struct history *, const struct loop_output *,
-			 const struct step_row *stored, struct err *err) MUST_CHECK;
-
-/* Converts a stored row back to its input, parsing the response again with the API adapter of
- * @model, which is NULL if no call is involved. Returns ST_DIVERGED if the row has an unknown
- * value. */
-enum status step_input(struct arena *, const struct step_row *, const struct model *,
-		       struct loop_input *out, struct err *) MUST_CHECK;
 
 #endif

@@ -18,8 +18,8 @@
 #ifndef LOOP_TOOL_H
 #define LOOP_TOOL_H
 
-#include "loop/critique.h"
 #include "job/profile.h"
+#include "loop/critique.h"
 
 enum {
 	TOOLS_MAX = 4,		/* per profile */

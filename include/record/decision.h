@@ -7,8 +7,8 @@
 #ifndef RECORD_DECISION_H
 #define RECORD_DECISION_H
 
-#include "loop/answer.h"
-#include "job/output.h"
+#include "job/fields.h"
+#include "record/output.h"
 
 #define DECISIONS_TOPIC "decisions" /* after the topic prefix */
 #define REVIEWED_KIND "reviewed"

@@ -8,6 +8,7 @@
 #define RECORD_EVENT_H
 
 #include "loop/loop.h"
+#include "record/step_rows.h"
 
 /* Kafka brokers reject records over 1 MB by default. An event that would exceed this size is
  * published without its content, and with "content_omitted": true. */
@@ -38,8 +39,7 @@ struct ending {
 	bool is_erased;		     /* or about to be, so its events omit their content */
 };
 
-/* Shared member writers. An absent string is omitted, and times are RFC 3339 in UTC. */
-void event_put_optional(struct json_out *, const char *key, struct str);
+/* Writes a time in RFC 3339, in UTC. */
 void event_put_time(struct json_out *, const char *key, int64_t unix_ms);
 /* Writes the member `variables` from job.originals. */
 void event_put_variables(struct json_out *, struct str originals);

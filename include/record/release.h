@@ -7,7 +7,7 @@
 #ifndef RECORD_RELEASE_H
 #define RECORD_RELEASE_H
 
-#include "loop/answer.h"
+#include "job/fields.h"
 #include "record/row.h"
 
 #define RELEASED_KIND "released"

@@ -14,7 +14,7 @@
 #ifndef RECORD_ROW_H
 #define RECORD_ROW_H
 
-#include "base/digest.h"
+#include "job/job.h"
 
 #define ROW_NULL INT64_MIN
 
@@ -259,6 +259,14 @@ struct erasure_row ROW(ERASURE_ROW);
 extern const struct table job_table, key_table, step_table, attempt_table, draft_table,
 	critique_table, issue_table, outcome_table, output_table, outbox_table, sent_table,
 	dead_letter_table, decision_table, revocation_table, review_end_table, erasure_table;
+
+/* Calls job_restore() with the columns of a row. */
+bool job_load(struct arena *a, const struct job_row *, const struct profile *, struct job *out,
+	      struct err *err) MUST_CHECK;
+
+/* The reverse: the columns that follow from a bound job, borrowed or in @a. The caller adds where
+ * and when the job arrived, and then calls job_row_seal(). */
+struct job_row job_row_of(struct arena *a, const struct job *, const struct profile *);
 
 /* Sets the seal and the hash of a row whose other columns are final. */
 void job_row_seal(struct job_row *);

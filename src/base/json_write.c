@@ -70,6 +70,12 @@ void json_close(struct json_out *o, char bracket)
 	o->comma = true;
 }
 
+void json_put_optional(struct json_out *o, const char *key, struct str s)
+{
+	if (s.p)
+		json_put_str(o, key, s);
+}
+
 void json_put_pair(struct json_out *o, struct str key, struct str value)
 {
 	begin_value(o, key);

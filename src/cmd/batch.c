@@ -6,8 +6,8 @@
 #include "cmd/shared/provider_wait.h"
 
 #include "base/decimal.h"
-#include "record/row.h"
 #include "loop/stop_reason.h"
+#include "record/row.h"
 
 /* Nothing of a canceled batch can be released, so its hold no longer matters. */
 static bool is_on_hold(const struct json *batch)

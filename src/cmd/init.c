@@ -8,8 +8,8 @@
 #include "base/text.h"
 #include "cmd/init/init.h"
 #include "cmd/shared/jobfile.h"
-#include "llm/credential.h"
 #include "job/content.h"
+#include "llm/credential.h"
 
 #include <errno.h>
 #include <unistd.h>

@@ -183,7 +183,7 @@ static const char *verdict_of(const struct question *q)
 	if (q->history.n_draft > 1)
 		return better_names[q->comparison.better];
 	const int n_misquoted =
-		anchor_missing(&q->critique, q->history.profile->severity_threshold);
+		critique_unanchored(&q->critique, q->history.profile->severity_threshold);
 	return grader_serious_issues(q) > n_misquoted ? "flawed" : "acceptable";
 }
 

@@ -120,7 +120,7 @@ static void add_item(struct critic_test *test, const struct item *item)
 		field_reject(&test->reader, item->clean->parent, "job", "%s", err.text);
 		return;
 	}
-	const struct str *name = format_parts(test->profile, &n_part);
+	const struct str *name = profile_parts(test->profile, &n_part);
 	for (int i = 0; i < n_part; i++) {
 		const struct node *given = node_get(item->clean, name[i]);
 

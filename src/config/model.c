@@ -8,8 +8,8 @@
 
 #include "base/decimal.h"
 #include "base/duration.h"
-#include "llm/api/api.h"
 #include "job/cost.h"
+#include "llm/api/api.h"
 
 enum { MODELS_JSON_BYTES_MAX = 16 << 20 };
 /* The default cache write price is 1.25 times the input price, and must also be in range. */

@@ -5,8 +5,8 @@
 #include "config/profile_keys.h"
 
 #include "job/model.h"
-#include "loop/prompt.h"
 #include "job/stakes.h"
+#include "loop/prompt.h"
 
 #include <stdio.h>
 

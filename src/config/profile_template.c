@@ -6,8 +6,8 @@
  */
 #include "config/profile_keys.h"
 
-#include "loop/format.h"
 #include "job/output.h"
+#include "loop/format.h"
 
 #include <stdlib.h>
 
@@ -64,7 +64,7 @@ static bool add_placeholder(const struct profile *profile, struct str field,
 			    const struct placeholder *p, struct line *line, struct err *err)
 {
 	int n_field;
-	const struct str *fields = format_parts(profile, &n_field);
+	const struct str *fields = profile_parts(profile, &n_field);
 	const struct declaration *list, *found = declarations_find(profile, p->name, &list);
 
 	if (!p->name.n || str_has(p->name, "{") || str_has(p->name, "}"))
@@ -136,7 +136,7 @@ void profile_check_templates(struct field_reader *r, const struct node *root,
 			     const struct profile *p)
 {
 	int n_field;
-	const struct str *fields = format_parts(p, &n_field);
+	const struct str *fields = profile_parts(p, &n_field);
 	struct err err;
 
 	for (const struct field_template *t = p->template; t && t < p->template + p->n_template;

@@ -5,9 +5,9 @@
 #include "config/sample.h"
 
 #include "base/os/clock.h"
+#include "job/stakes.h"
 #include "loop/loop.h"
 #include "loop/refinement.h"
-#include "job/stakes.h"
 
 enum { PLAYED_IN_TOKENS = 1000, PLAYED_OUT_TOKENS = 200 };
 enum { TEXT_BYTES_MAX = 16 << 20 };

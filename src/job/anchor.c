@@ -188,12 +188,3 @@ struct span anchor_context(struct str text, struct span span)
 		return anchor_sentence(text, span);
 	return span_of(text, str_trim(span_text(text, span_between(from, to))));
 }
-
-int anchor_missing(const struct critique *c, int64_t severity)
-{
-	int n = 0;
-
-	for (int i = 0; i < c->n_issue; i++)
-		n += c->issue[i].severity >= severity && issue_is_unanchored(&c->issue[i]);
-	return n;
-}

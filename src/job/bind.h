@@ -1,5 +1,5 @@
 /*
- * job/bind.h - the steps of job_bind() and job_load(). Errors are as for those functions.
+ * job/bind.h - the steps of job_bind() and job_restore(). Errors are as for those functions.
  */
 #ifndef JOB_BIND_H
 #define JOB_BIND_H
@@ -20,9 +20,9 @@ static inline bool is_address(const struct variable *variable)
 
 /* ---- read.c ---- */
 
-/* Like job_read(), with the identity, the salt and the values of Kafka headers from the row. */
-enum dead_reason job_read_row(struct arena *a, const struct job_row *, struct job *out,
-			      struct err *err) MUST_CHECK;
+/* Like job_read(), with the identity, the salt and the values of Kafka headers as stored. */
+enum dead_reason job_read_stored(struct arena *a, const struct stored_job *, struct job *out,
+				 struct err *err) MUST_CHECK;
 
 void job_set_locale(struct job *, const struct locale *);
 

@@ -4,8 +4,8 @@
  */
 #include "job/given.h"
 
-#include "job/anchor.h"
 #include "job/content.h"
+#include "job/output.h"
 
 static void add_part(struct arena *a, struct str name, struct str text, struct variable *part,
 		     struct job *job)
@@ -49,7 +49,7 @@ static enum dead_reason check_parts(const struct job *job, const struct profile 
 				    struct err *err)
 {
 	int n;
-	const struct str *name = format_parts(profile, &n);
+	const struct str *name = profile_parts(profile, &n);
 
 	for (int i = 0; i < profile->n_field; i++)
 		if (!str_row(name[i], job->draft, job->n_draft_part))
@@ -77,9 +77,8 @@ enum dead_reason given_bind(const struct job *job, const struct profile *profile
 
 	struct arena *a = arena_new();
 	struct issue *issue = arena_array(a, struct issue, job->n_issue);
-	const struct draft draft = given_draft(a, job, profile);
-	const struct answer text = answer_of_draft(&draft);
-	const struct draft_defect defect = output_find_defect(a, profile, job, &text);
+	const struct answer draft = given_draft(a, job, profile);
+	const struct draft_defect defect = output_find_defect(a, profile, job, &draft);
 	const int n = given_issues(a, job, draft.text, issue);
 
 	if (defect.field.p)
@@ -97,12 +96,12 @@ enum dead_reason given_bind(const struct job *job, const struct profile *profile
 	return reason;
 }
 
-struct draft given_draft(struct arena *a, const struct job *job, const struct profile *profile)
+struct answer given_draft(struct arena *a, const struct job *job, const struct profile *profile)
 {
 	struct str text[FIELDS_MAX] = {{NULL, 0}};
 	struct answer joined;
 	int n;
-	const struct str *name = format_parts(profile, &n);
+	const struct str *name = profile_parts(profile, &n);
 
 	for (int i = 0; i < n; i++) {
 		const struct variable *part = str_row(name[i], job->draft, job->n_draft_part);
@@ -110,11 +109,7 @@ struct draft given_draft(struct arena *a, const struct job *job, const struct pr
 		text[i] = part->value;
 	}
 	answer_join(a, profile, text, &joined);
-
-	struct draft draft = draft_of_answer(&joined);
-
-	draft.origin = ORIGIN_supplied;
-	return draft;
+	return joined;
 }
 
 int given_issues(struct arena *a, const struct job *job, struct str draft, struct issue *out)

@@ -62,7 +62,7 @@ static bool is_own_check_valid(const struct check *check, const struct profile *
 	return true;
 }
 
-/* Unpacking a list from its JSON text can take a message beyond the limits of job_load(). */
+/* Unpacking a list from its JSON text can take a message beyond the limits of job_restore(). */
 static enum dead_reason validate_payload(const struct job *job, struct err *err)
 {
 	struct arena *scratch = arena_new();
@@ -162,45 +162,17 @@ bool job_can_wait(const struct job *job, enum discount discount, int64_t now_ms)
 	return !job->not_after_ms || now_ms < job_waits_until_ms(job, discount);
 }
 
-bool job_load(struct arena *a, const struct job_row *row, const struct profile *profile,
-	      struct job *out, struct err *err)
+bool job_restore(struct arena *a, const struct stored_job *stored, const struct profile *profile,
+		 struct job *out, struct err *err)
 {
-	if (job_read_row(a, row, out, err) != DEAD_NONE || !begin_binding(a, out, profile, err) ||
-	    variables_restore(a, out, profile, row->formatted_values, err) != DEAD_NONE)
+	if (job_read_stored(a, stored, out, err) != DEAD_NONE ||
+	    !begin_binding(a, out, profile, err) ||
+	    variables_restore(a, out, profile, stored->formatted_values, err) != DEAD_NONE)
 		return false;
 	end_binding(a, out, profile);
-	stakes_stored(a, out, row);
+	stakes_stored(a, out, stored->stakes, stored->stakes_source);
 	out->payload = str_c(NULL); /* the job may outlive the row */
 	return true;
-}
-
-struct job_row job_row_of(struct arena *a, const struct job *job, const struct profile *profile)
-{
-	struct job_row row = {.source = job->source,
-			      .id = job->id,
-			      .revision = job->revision,
-			      .parent_no = ROW_NULL,
-			      .baseline_no = ROW_NULL,
-			      .has_initial_draft = job->n_draft_part > 0,
-			      .held = job->is_held,
-			      .batch = job->batch,
-			      .tenant = job->tenant,
-			      .data_subject = job->data_subject,
-			      .tags = job_tags_json(a, job),
-			      .attributes = job->attributes,
-			      .traceparent = job->traceparent,
-			      .profile = profile->name,
-			      .stakes = str_c(stakes_names[job->stakes]),
-			      .stakes_source = job->stakes_source,
-			      .language = job->spec.language_code,
-			      .not_after_ms = job->not_after_ms ? job->not_after_ms : ROW_NULL,
-			      .payload = job->payload,
-			      .formatted_values = variables_formatted_json(a, job),
-			      .contacts = variables_contacts(a, job)};
-
-	memcpy(row.profile_sha, profile->sha, SHA_BYTES);
-	memcpy(row.salt, job->salt, SALT_BYTES);
-	return row;
 }
 
 struct evidence *job_evidence(struct arena *a, const struct job *job, const struct profile *profile)

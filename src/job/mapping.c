@@ -7,9 +7,9 @@
  */
 #include "job/mapping.h"
 
-#include "kafka_connect.h"
 #include "job/content.h"
 #include "job/variables.h"
+#include "kafka_connect.h"
 
 enum { RECORD_BYTES_MAX = 8 * MESSAGE_BYTES_MAX }; /* it may hold a row twice, and a schema */
 

@@ -54,3 +54,11 @@ bool profile_offers_batch_api(const struct profile *profile, struct err *err)
 	}
 	return true;
 }
+
+const struct str *profile_parts(const struct profile *profile, int *n)
+{
+	static const struct str text = STR("text");
+
+	*n = profile->n_field ? profile->n_field : 1;
+	return profile->n_field ? profile->field : &text;
+}

@@ -347,12 +347,13 @@ static enum dead_reason finish_job(struct arena *a, const struct message *messag
 	return reason == DEAD_NONE ? given_read(a, body->draft, job, err) : reason;
 }
 
-/* @row is the job's stored row, or NULL if the record is new. */
+/* @stored is NULL if the record is new. */
 static enum dead_reason read_record(struct arena *a, const struct record *record,
-				    const struct job_row *row, struct job *out, struct err *err)
+				    const struct stored_job *stored, struct job *out,
+				    struct err *err)
 {
 	struct body body = {
-		.job.round = row ? (int)row->round : 0,
+		.job.round = stored ? stored->round : 0,
 		.job.payload = record->value,
 		.job.limits = {.max_repairs = COUNT_UNSET, .max_refinements = COUNT_UNSET}};
 	struct message message;
@@ -362,10 +363,10 @@ static enum dead_reason read_record(struct arena *a, const struct record *record
 	if (reason != DEAD_NONE)
 		return reason;
 	body.job.payload = message.value;
-	if (row) {
-		message.id = row->id;
-		message.attributes = row->attributes;
-		message.traceparent = row->traceparent;
+	if (stored) {
+		message.id = stored->id;
+		message.attributes = stored->attributes;
+		message.traceparent = stored->traceparent;
 	}
 	body.job.originals = object_text(a, json_get(message.body, "variables"));
 	struct arena *scratch = arena_new();
@@ -377,7 +378,7 @@ static enum dead_reason read_record(struct arena *a, const struct record *record
 	if (reason == DEAD_NONE)
 		reason = finish_job(a, &message, &body, err);
 	/* The jobs that `rerun` made in 0.1.0 have this member, and must still load. */
-	if (reason == DEAD_NONE && body.replaces.p && !row)
+	if (reason == DEAD_NONE && body.replaces.p && !stored)
 		reason = ERR_SET(err, DEAD_out_of_range,
 				 "replaces: a message cannot replace another job; omit this field, "
 				 "or use `draftmill rerun`");
@@ -393,20 +394,20 @@ enum dead_reason job_read(struct arena *a, const struct record *record, struct j
 	return read_record(a, record, NULL, out, err);
 }
 
-enum dead_reason job_read_row(struct arena *a, const struct job_row *row, struct job *out,
-			      struct err *err)
+enum dead_reason job_read_stored(struct arena *a, const struct stored_job *stored, struct job *out,
+				 struct err *err)
 {
-	const struct record record = {.value = row->payload};
-	enum dead_reason reason = read_record(a, &record, row, out, err);
+	const struct record record = {.value = stored->payload};
+	enum dead_reason reason = read_record(a, &record, stored, out, err);
 
-	out->source = arena_str(a, row->source);
-	out->id = arena_str(a, row->id);
-	out->revision = row->revision;
-	out->is_held = row->held;
-	out->failed_spot_check = row->failed_spot_check;
-	out->is_evaluation = row->baseline_no > 0;
+	out->source = arena_str(a, stored->source);
+	out->id = arena_str(a, stored->id);
+	out->revision = stored->revision;
+	out->is_held = stored->is_held;
+	out->failed_spot_check = stored->failed_spot_check;
+	out->is_evaluation = stored->evaluation_batch.p != NULL;
 	if (out->is_evaluation) /* its message names the baseline */
-		out->batch = arena_str(a, row->batch);
-	memcpy(out->salt, row->salt, SALT_BYTES);
+		out->batch = arena_str(a, stored->evaluation_batch);
+	memcpy(out->salt, stored->salt, SALT_BYTES);
 	return reason;
 }

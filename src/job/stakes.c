@@ -103,12 +103,12 @@ void stakes_settle(struct job *job, const struct profile *profile)
 	arena_free(scratch);
 }
 
-void stakes_stored(struct arena *a, struct job *job, const struct job_row *row)
+void stakes_stored(struct arena *a, struct job *job, struct str name, struct str source)
 {
-	const int stakes = str_among(row->stakes, stakes_names);
+	const int stakes = str_among(name, stakes_names);
 
 	job->stakes = stakes < 0 ? STAKES_HIGH : (enum stakes)stakes;
-	job->stakes_source = arena_str(a, row->stakes_source);
+	job->stakes_source = arena_str(a, source);
 }
 
 const struct stakes_rule *stakes_raised_by(const struct job *job, const struct profile *profile,

@@ -14,9 +14,9 @@
 #include "bulk.h"
 #include "endpoint.h"
 #include "http_pool.h"
+#include "job/cost.h"
 #include "llm/api/stream.h"
 #include "llm/credential.h"
-#include "job/cost.h"
 #include "loop/step.h"
 
 #include <ctype.h>

@@ -3,8 +3,8 @@
  */
 #include "spool.h"
 
-#include "llm/api/raw.h"
 #include "base/memory.h"
+#include "llm/api/raw.h"
 #include "llm/client.h"
 
 #include <errno.h>

@@ -4,8 +4,8 @@
  */
 #include "charge.h"
 
-#include "loop/cap.h"
 #include "job/cost.h"
+#include "loop/cap.h"
 #include "loop/prompt.h"
 
 #include <sys/param.h>

@@ -7,7 +7,6 @@
 #include "loop/journal.h"
 
 #include "base/json.h"
-#include "record/event.h"
 
 #include <sys/param.h>
 
@@ -62,7 +61,7 @@ static void put_failure(struct json_out *o, const struct check_result *result)
 	put_flag(o, "unsure", result->unsure);
 	put_flag(o, "local", result->local);
 	put_flag(o, "needs_data", result->needs_data);
-	event_put_optional(o, "instruction", result->instruction);
+	json_put_optional(o, "instruction", result->instruction);
 	put_count(o, "distance", result->distance);
 	put_count(o, "cut_permille", result->cut_permille);
 	if (result->at >= 0)
@@ -89,7 +88,7 @@ static void put_draft(struct arena *a, struct json_out *o, const struct draft *d
 		json_open(o, r->check->name.p, '{');
 		if (r->status != CHECK_PASSED)
 			json_put_str(o, "status", str_c(check_status_names[r->status]));
-		event_put_optional(o, "detail", r->detail);
+		json_put_optional(o, "detail", r->detail);
 		if (r->status == CHECK_FAILED)
 			put_failure(o, r);
 		json_close(o, '}');
@@ -99,7 +98,7 @@ static void put_draft(struct arena *a, struct json_out *o, const struct draft *d
 	for (int i = 0; i < figures->n; i++) {
 		json_open(o, NULL, '{');
 		put_span(o, figures->figure[i].span);
-		event_put_optional(o, "source", figures->figure[i].source);
+		json_put_optional(o, "source", figures->figure[i].source);
 		put_count(o, "no", figures->figure[i].no);
 		json_close(o, '}');
 	}
@@ -117,10 +116,10 @@ struct str journal_write(struct arena *a, const struct journal *journal,
 
 	json_open(&o, NULL, '{');
 	put_flag(&o, "prompt_truncated", journal->was_prompt_truncated);
-	event_put_optional(&o, "defect", journal->defect);
+	json_put_optional(&o, "defect", journal->defect);
 	if (journal->checked)
 		put_draft(a, &o, journal->checked);
-	event_put_optional(&o, "critique", journal_summarize(a, out->critique));
+	json_put_optional(&o, "critique", journal_summarize(a, out->critique));
 	put_count(&o, "denied", journal->n_denied);
 	put_count(&o, "prompt_bytes", out->call->prompt_bytes);
 	put_count(&o, "cap", out->call->max_output_tokens);

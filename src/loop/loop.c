@@ -25,7 +25,7 @@
  *   - The repeat fails too. skip_or_give_up() continues only if the call was optional.
  *   - Refinement makes no progress (stuck.c), or max_repairs or max_refinements is reached.
  *   - The worker dies. Another replays the stored steps, and on_resumed() resends the open call.
- *     A replay takes check results and estimates from the step's journal (record/journal.h).
+ *     A replay takes check results and estimates from the step's journal (journal.h).
  *
  * A job that cannot continue usually ends in give_up(), which escalates its best draft for review.
  * Only accept_draft() can release an output, so an error is never mistaken for a pass.
@@ -34,14 +34,14 @@
 
 #include "charge.h"
 #include "job/anchor.h"
+#include "job/given.h"
+#include "job/stakes.h"
 #include "loop/cap.h"
 #include "loop/compare.h"
-#include "job/given.h"
+#include "loop/journal.h"
 #include "loop/one_shot.h"
 #include "loop/prompt.h"
-#include "loop/journal.h"
 #include "loop/refine/repair.h"
-#include "job/stakes.h"
 #include "stuck.h"
 
 #include <sys/param.h>
@@ -209,8 +209,12 @@ static void repeat_critic_call(struct loop *loop, const struct call *call,
 
 /* ---- the happy path, in order ---- */
 
-static const struct draft *add_first_draft(struct loop *loop, struct draft draft)
+static const struct draft *add_first_draft(struct loop *loop, const struct answer *answer,
+					   enum origin origin)
 {
+	struct draft draft = draft_of_answer(answer);
+
+	draft.origin = origin;
 	history_check_draft(&loop->history, &draft);
 	loop->out->draft = loop->journal.checked = history_add_draft(&loop->history, &draft);
 	return loop->out->draft;
@@ -227,8 +231,8 @@ static void on_started(struct loop *loop)
 		return;
 	}
 
-	const struct draft *draft =
-		add_first_draft(loop, given_draft(history->arena, history->job, history->profile));
+	const struct answer given = given_draft(history->arena, history->job, history->profile);
+	const struct draft *draft = add_first_draft(loop, &given, ORIGIN_supplied);
 
 	if (history->job->failed_spot_check)
 		finish(loop, STOP_spot_check_failed, draft->no);
@@ -254,7 +258,7 @@ static void on_draft(struct loop *loop, const struct call *call)
 		return;
 	}
 
-	const struct draft *draft = add_first_draft(loop, draft_of_answer(&answer));
+	const struct draft *draft = add_first_draft(loop, &answer, ORIGIN_generated);
 
 	if (loop->history.profile->candidates > 1)
 		next_candidate(loop, call, STOP_NONE);
@@ -386,7 +390,7 @@ static void on_critique(struct loop *loop, const struct call *call)
 	history_actionable(history, draft->no, &n_issue);
 
 	const bool passes = n_issue == 0 && critique_passes(profile, critique) &&
-			    anchor_missing(critique, profile->severity_threshold) == 0;
+			    critique_unanchored(critique, profile->severity_threshold) == 0;
 
 	if (!passes && n_issue == 0) {
 		/* A rejection with nothing to fix. Only the repeat counts as an iteration. */
@@ -680,8 +684,7 @@ enum status loop_step(struct loop *loop, const struct loop_input *input, struct 
 	if (!is_possible(loop, input))
 		return ST_DIVERGED;
 	loop->journal = (struct journal){0};
-	if (input->stored && input->stored->journal.p &&
-	    !journal_read(history, input->stored->journal, &loop->journal))
+	if (input->journal.p && !journal_read(history, input->journal, &loop->journal))
 		return ST_DIVERGED;
 	loop->input = input;
 	loop->out = out;
@@ -696,8 +699,8 @@ enum status loop_step(struct loop *loop, const struct loop_input *input, struct 
 	else
 		on_call_ended(loop);
 
-	if (input->stored) /* at the prices of that time */
-		history->cost_micro_usd = spent_before + input->stored->cost_micro_usd;
+	if (input->is_stored) /* at the prices of that time */
+		history->cost_micro_usd = spent_before + input->stored_micro_usd;
 	out->cost_micro_usd = history->cost_micro_usd - spent_before;
 	if (is_extra)
 		history->one_shot.extra_micro_usd += out->cost_micro_usd;

@@ -3,8 +3,8 @@
  */
 #include "loop/one_shot.h"
 
-#include "loop/compare.h"
 #include "job/stakes.h"
+#include "loop/compare.h"
 
 void one_shot_end(struct history *history, const struct draft *draft)
 {

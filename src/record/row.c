@@ -5,7 +5,7 @@
 #include "record/row.h"
 
 #include "job/content.h"
-#include "job/job.h"
+#include "job/variables.h"
 
 #include <stdio.h>
 
@@ -129,6 +129,58 @@ static bool id_is_of_content(struct str id)
 
 	return str_starts(id, CONTENT_ID_PREFIX) && hex.n == 2 * UUID_BYTES &&
 	       str_only(hex, "0123456789abcdef");
+}
+
+bool job_load(struct arena *a, const struct job_row *row, const struct profile *profile,
+	      struct job *out, struct err *err)
+{
+	const struct stored_job stored = {
+		.payload = row->payload,
+		.formatted_values = row->formatted_values,
+		.source = row->source,
+		.id = row->id,
+		.attributes = row->attributes,
+		.traceparent = row->traceparent,
+		.revision = row->revision,
+		.round = (int)row->round,
+		.is_held = row->held,
+		.failed_spot_check = row->failed_spot_check,
+		.evaluation_batch = row->baseline_no > 0 ? row->batch : str_c(NULL),
+		.stakes = row->stakes,
+		.stakes_source = row->stakes_source,
+		.salt = row->salt,
+	};
+
+	return job_restore(a, &stored, profile, out, err);
+}
+
+struct job_row job_row_of(struct arena *a, const struct job *job, const struct profile *profile)
+{
+	struct job_row row = {.source = job->source,
+			      .id = job->id,
+			      .revision = job->revision,
+			      .parent_no = ROW_NULL,
+			      .baseline_no = ROW_NULL,
+			      .has_initial_draft = job->n_draft_part > 0,
+			      .held = job->is_held,
+			      .batch = job->batch,
+			      .tenant = job->tenant,
+			      .data_subject = job->data_subject,
+			      .tags = job_tags_json(a, job),
+			      .attributes = job->attributes,
+			      .traceparent = job->traceparent,
+			      .profile = profile->name,
+			      .stakes = str_c(stakes_names[job->stakes]),
+			      .stakes_source = job->stakes_source,
+			      .language = job->spec.language_code,
+			      .not_after_ms = job->not_after_ms ? job->not_after_ms : ROW_NULL,
+			      .payload = job->payload,
+			      .formatted_values = variables_formatted_json(a, job),
+			      .contacts = variables_contacts(a, job)};
+
+	memcpy(row.profile_sha, profile->sha, SHA_BYTES);
+	memcpy(row.salt, job->salt, SALT_BYTES);
+	return row;
 }
 
 void job_row_seal(struct job_row *job)

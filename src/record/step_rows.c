@@ -4,41 +4,16 @@
  * A step's row has digests of the draft, critique and issues that the step produced, which puts
  * them into the hash chain. A replay does not compare them, because they cover wording.
  */
-#include "loop/step.h"
+#include "record/step_rows.h"
 
 #include "base/json.h"
 #include "job/cost.h"
+#include "job/stakes.h"
+#include "loop/journal.h"
 #include "loop/loop.h"
 #include "loop/one_shot.h"
-#include "loop/journal.h"
-#include "job/stakes.h"
 
 #include <sys/param.h>
-
-#define X(name) #name,
-static const char *const input_names[] = {INPUTS(X) NULL};
-#undef X
-
-enum input_type input_read(struct str name)
-{
-	const int type = str_among(name, input_names);
-
-	return type < 0 ? N_INPUT_TYPES : (enum input_type)type;
-}
-
-const char *const better_names[] = {"invalid", "first", "second", "tie", NULL};
-
-const char *const origin_names[] = {"generated",   "supplied", "repaired",
-				    "regenerated", "refined",  NULL};
-
-struct str step_action(struct arena *a, const struct loop_output *out)
-{
-	if (out->call)
-		return arena_printf(a, "call %s %d", role_names[out->call->role], out->call->no);
-	return arena_printf(a, "finish %s %s",
-			    outcome_names[stop_reason_outcome(out->finish.reason)],
-			    stop_reason_names[out->finish.reason]);
-}
 
 /* ---- drafts, critiques and issues ---- */
 
@@ -410,7 +385,9 @@ enum status step_input(struct arena *a, const struct step_row *row, const struct
 				     .n_maybe_billed = (int)row->n_maybe_billed,
 				     .n_lost = row->lost == ROW_NULL ? 0 : (int)row->lost,
 				     .stop = stop_reason_read(row->stop),
-				     .stored = row};
+				     .is_stored = true,
+				     .journal = row->journal,
+				     .stored_micro_usd = row->cost_micro_usd};
 	if (input->type == N_INPUT_TYPES ||
 	    (input->type == INPUT_stopped && input->stop == STOP_NONE))
 		return err_set(err, ST_DIVERGED,

@@ -5,8 +5,9 @@
 
 #include "config/profile.h"
 #include "db/query.h"
-#include "loop/stop_reason.h"
 #include "job/variables.h"
+#include "loop/stop_reason.h"
+#include "record/row.h"
 
 enum { SENTENCES_BYTES_MAX = 16 << 10 };
 enum { INPUT_BYTES_MAX = 8 * MESSAGE_BYTES_MAX };

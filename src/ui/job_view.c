@@ -6,6 +6,7 @@
 #include "base/os/log.h"
 #include "config/profile.h"
 #include "job/variables.h"
+#include "record/row.h"
 
 static void read_text(struct ui_request *req, struct job_view *view)
 {

@@ -21,7 +21,7 @@ struct job_view {
 /* Returns false if the job does not exist, was erased or is unreadable. @job_no may be NULL. */
 bool job_view_load(struct ui_request *, const char *job_no, struct job_view *out);
 
-/* Returns the byte range of part @i, in the order of format_parts(). */
+/* Returns the byte range of part @i, in the order of profile_parts(). */
 struct span job_view_part(const struct answer *, int i);
 const char *job_view_label(struct ui_request *, const struct job_view *, struct str name);
 /* Returns the message of a failed check, prefixed with the label of its field. */

@@ -6,8 +6,8 @@
 #include "job_view.h"
 
 #include "job/anchor.h"
-#include "loop/format.h"
 #include "job/output.h"
+#include "loop/format.h"
 
 #include <stdlib.h>
 
@@ -100,7 +100,7 @@ static void put_deletion(struct layout *l, struct span span)
 {
 	struct json_out *out = &l->req->data;
 	int n_part;
-	const struct str *name = format_parts(l->view->profile, &n_part);
+	const struct str *name = profile_parts(l->view->profile, &n_part);
 	const struct span sentence = anchor_sentence(l->view->text.text, span);
 
 	for (int i = 0; i < n_part; i++) {
@@ -351,7 +351,7 @@ static bool put_part(struct layout *l, int i, const struct answer *typed)
 	struct json_out *out = &l->req->data;
 	const struct job_view *view = l->view;
 	int n_part;
-	const struct str name = format_parts(view->profile, &n_part)[i];
+	const struct str name = profile_parts(view->profile, &n_part)[i];
 	const struct span span = job_view_part(&view->text, i);
 	const struct str value = span_text(typed->text, job_view_part(typed, i));
 	const struct frame frame = output_frame(l->req->a, view->profile, &view->job, name);
@@ -386,7 +386,7 @@ void job_view_put_output(struct ui_request *req, const struct job_view *view,
 	bool has_header = email.p || name.p;
 	int n_part;
 
-	format_parts(view->profile, &n_part);
+	profile_parts(view->profile, &n_part);
 	find_remarks(&l, checks, issues);
 	json_open(&req->data, "output", '{');
 	json_put_str(&req->data, "to_name", name);

@@ -25,10 +25,10 @@
 #include "base/os/log.h"
 #include "config/model.h"
 #include "db/fleet/collect.h"
+#include "job/cost.h"
 #include "llm/batch.h"
 #include "llm/probe.h"
 #include "llm/redact.h"
-#include "job/cost.h"
 #include "loop/format.h"
 
 #include <stdlib.h>

@@ -12,9 +12,9 @@
 #include "db/epoch.h"
 #include "db/query.h"
 #include "db/startup.h"
-#include "lease_guard.h"
 #include "job/content.h"
 #include "job/job.h"
+#include "lease_guard.h"
 
 #include <search.h>
 #include <signal.h>

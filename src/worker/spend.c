@@ -9,6 +9,7 @@
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "job/cost.h"
+#include "record/row.h"
 
 #include <search.h>
 #include <sys/param.h>

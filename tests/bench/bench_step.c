@@ -17,8 +17,8 @@
 
 #include "base/text.h"
 #include "check/text/similarity.h"
-#include "record/event.h"
 #include "loop/loop.h"
+#include "record/event.h"
 
 #include <time.h>
 

@@ -8,9 +8,9 @@
 #include "llm/api/api.h"
 #include "../lib/fuzz.h"
 
+#include "job/cost.h"
 #include "llm/api/batch_format.h"
 #include "llm/api/stream.h"
-#include "job/cost.h"
 
 static const struct str openai[] = {
 	STR("{\"id\":\"c-1\",\"model\":\"m-1\",\"choices\":[{\"index\":0,\"finish_reason\":\"stop\",\"message\":"

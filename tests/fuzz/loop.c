@@ -5,9 +5,9 @@
 #include "../lib/agreed.h"
 #include "../lib/fuzz.h"
 
-#include "record/event.h"
 #include "loop/loop.h"
 #include "loop/refine/repair.h"
+#include "record/event.h"
 
 enum { PROFILES = 6, SOFT_PROFILE = 2 };
 
@@ -265,7 +265,9 @@ static void check_replay(struct fuzz *f, struct loop *replay, struct loop_input 
 	struct loop_output out;
 	struct step_rows rows;
 
-	input.stored = stored;
+	input.is_stored = true;
+	input.journal = stored->journal;
+	input.stored_micro_usd = stored->cost_micro_usd;
 	FUZZ_TRUE(f, loop_step(replay, &input, &out) == ST_OK);
 	step_rows(loop_history(replay), &input, &out, 1, 1, 0, chain, &rows);
 	FUZZ_TRUE(f, memcmp(rows.step.hash, stored->hash, SHA_BYTES) == 0);

@@ -6,6 +6,7 @@
 #include "job/variables.h"
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
+#include "record/row.h"
 
 static const struct str corpus[] = {
 	STR("{\"note\":\"cc a@b.com\",\"email\":\"a@b.com\",\"ssn\":1,\"address\":{\"city\":\"Ulm\"}}"),

@@ -6,8 +6,8 @@
 #define TESTS_LIB_LOOP_CASE_H
 
 #include "config/profile.h"
-#include "llm/api/api.h"
 #include "job/job.h"
+#include "llm/api/api.h"
 
 #include <stdarg.h>
 #include <stdio.h>

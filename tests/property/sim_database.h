@@ -19,7 +19,7 @@ enum { JOBS_MAX = 200, ROWS_MAX = 200, WRITES_MAX = 200, N_BATCHES = 3 };
 
 static const char *const batch_names[N_BATCHES] = {"a", "b", "c"};
 
-struct stored_job {
+struct sim_job {
 	struct job_row row;
 	struct key_row key;
 	const struct profile *profile;
@@ -57,7 +57,7 @@ struct write {
 };
 
 static struct database {
-	struct stored_job *job[JOBS_MAX];
+	struct sim_job *job[JOBS_MAX];
 	int n_jobs;
 	const struct profile *const *versions; /* that `submit` has stored; NULL at the end */
 	struct cap cap[N_BATCHES + 1];	       /* the last one is the day's */
@@ -89,7 +89,7 @@ static int batch_no(struct str name)
 	return no;
 }
 
-static struct stored_job *stored_job(int64_t job_no)
+static struct sim_job *stored_job(int64_t job_no)
 {
 	for (int i = 0; i < db.n_jobs; i++)
 		if (db.job[i]->row.job_no == job_no)
@@ -194,9 +194,9 @@ static void keep_strings(const struct table *table, void *row)
 }
 
 /* Only the worker that holds a job may add to it. */
-static struct stored_job *held_job(int64_t job_no)
+static struct sim_job *held_job(int64_t job_no)
 {
-	struct stored_job *job = stored_job(job_no);
+	struct sim_job *job = stored_job(job_no);
 
 	REQUIRE(!job->has_ended && !job->is_parked);
 	REQUIRE(job->n_step < ROWS_MAX && job->n_attempt < ROWS_MAX);
@@ -205,7 +205,7 @@ static struct stored_job *held_job(int64_t job_no)
 
 static void store_step(const struct step_rows *rows)
 {
-	struct stored_job *job = held_job(rows->step.job_no);
+	struct sim_job *job = held_job(rows->step.job_no);
 
 	REQUIRE(rows->step.step_no == job->n_step);
 	job->step[job->n_step] = rows->step;
@@ -227,7 +227,7 @@ static void store_step(const struct step_rows *rows)
 
 static void store_attempt(const struct attempt_row *row)
 {
-	struct stored_job *job = held_job(row->job_no);
+	struct sim_job *job = held_job(row->job_no);
 
 	for (int i = 0; i < job->n_attempt; i++) /* the primary key */
 		REQUIRE(job->attempt[i].call_no != row->call_no ||
@@ -243,13 +243,13 @@ static void store_attempt(const struct attempt_row *row)
 static struct http_response answer(const struct request *);
 
 /* Follows wake_batch_calls() in sql/routines/provider_batches.sql. */
-static void wake_for_batch_call(struct stored_job *job)
+static void wake_for_batch_call(struct sim_job *job)
 {
 	if (job->batch_state == CALL_HAS_ENDED && str_is(job->parking.reason, "batch_api"))
 		job->parking.until_ms = 0;
 }
 
-static void store_batch_call(struct stored_job *job, const struct run *r)
+static void store_batch_call(struct sim_job *job, const struct run *r)
 {
 	const struct batch_request *request = &r->parking.call;
 
@@ -266,7 +266,7 @@ static void store_batch_call(struct stored_job *job, const struct run *r)
 
 static void store_parking(const struct parking *parking, const struct run *r)
 {
-	struct stored_job *job = held_job(parking->job_no);
+	struct sim_job *job = held_job(parking->job_no);
 
 	job->is_parked = true;
 	job->parking = park_row_of(parking);
@@ -283,7 +283,7 @@ static void store_job(struct write *w)
 	const struct key_row key = key_row_of(w->intake.job, w->intake.key);
 
 	for (int i = 0; i < db.n_jobs; i++) {
-		const struct stored_job *first = db.job[i];
+		const struct sim_job *first = db.job[i];
 
 		if (memcmp(first->key.key, key.key, UUID_BYTES) != 0)
 			continue;
@@ -293,7 +293,7 @@ static void store_job(struct write *w)
 		w->detail.canceled_in = first->was_canceled ? first->row.batch : str_c(NULL);
 		return;
 	}
-	struct stored_job *job = arena_alloc(process.arena, sizeof(*job));
+	struct sim_job *job = arena_alloc(process.arena, sizeof(*job));
 
 	REQUIRE(db.n_jobs < JOBS_MAX);
 	db.job[db.n_jobs++] = job;
@@ -404,7 +404,7 @@ static void commit_reject(void)
 /* ---- loading ---- */
 
 /* Takes the job over. The orphan borrows its rows. */
-static struct orphan_job *take_over(struct stored_job *job)
+static struct orphan_job *take_over(struct sim_job *job)
 {
 	struct arena *a = arena_new();
 	struct orphan_job *o = arena_alloc(a, sizeof(*o));

@@ -39,7 +39,7 @@ static bool submit_job(void)
 /* `submit` sends a canceled job again, in a batch that may be another. */
 static bool resubmit_job(void)
 {
-	const struct stored_job *job = db.n_jobs ? db.job[draw(db.n_jobs)] : NULL;
+	const struct sim_job *job = db.n_jobs ? db.job[draw(db.n_jobs)] : NULL;
 	struct arena *a = process.arena;
 
 	if (!job || !job->was_canceled || world.n_messages == MESSAGES_MAX)
@@ -70,12 +70,12 @@ static bool is_blocked(const struct park_row *parking)
 	return is_listed;
 }
 
-static bool is_free(const struct stored_job *job)
+static bool is_free(const struct sim_job *job)
 {
 	return !job->has_ended && !runs_has(worker.runs, job->row.job_no) && !worker.is_stopping;
 }
 
-static bool is_due(const struct stored_job *job)
+static bool is_due(const struct sim_job *job)
 {
 	return !job->is_parked ||
 	       (job->parking.until_ms <= clock_unix_ms() && !is_blocked(&job->parking) &&
@@ -87,7 +87,7 @@ static bool resume_job(void)
 	const int first = db.n_jobs ? draw(db.n_jobs) : 0;
 
 	for (int i = 0; i < db.n_jobs; i++) {
-		struct stored_job *job = db.job[(first + i) % db.n_jobs];
+		struct sim_job *job = db.job[(first + i) % db.n_jobs];
 
 		if (is_free(job) && is_due(job)) {
 			note("job %lld is taken over", (long long)job->row.job_no);
@@ -101,7 +101,7 @@ static bool resume_job(void)
 /* A job comes back whatever it waits for, and perhaps with a reason to end. */
 static bool resume_odd_job(void)
 {
-	struct stored_job *job = db.n_jobs ? db.job[draw(db.n_jobs)] : NULL;
+	struct sim_job *job = db.n_jobs ? db.job[draw(db.n_jobs)] : NULL;
 
 	if (!job || !is_free(job))
 		return false;
@@ -167,7 +167,7 @@ static bool fail_request(void)
 /* A collector takes a job's batch call, or stores its result. */
 static bool advance_batch_call(const struct failure *failure)
 {
-	struct stored_job *job = db.n_jobs ? db.job[draw(db.n_jobs)] : NULL;
+	struct sim_job *job = db.n_jobs ? db.job[draw(db.n_jobs)] : NULL;
 
 	if (!job || (job->batch_state != CALL_WAITS && job->batch_state != CALL_IS_SENT))
 		return false;

@@ -199,7 +199,7 @@ static void check_request(const struct permit *p)
 		return;
 	}
 	const struct run *r = p->owner;
-	struct stored_job *job = held_job(r->job_no);
+	struct sim_job *job = held_job(r->job_no);
 
 	REQUIRE(job->has_intent && !n_writes_of(r));
 	REQUIRE(job->batch_state == NO_CALL || job->batch_state == CALL_HAS_ENDED);

@@ -6,6 +6,7 @@
  * after every step; the results must be identical. Every stop reason must be covered by a trace.
  */
 #include "loop/loop.h"
+#include "record/step_rows.h"
 #include "trace.h"
 
 #include <glob.h>
@@ -182,7 +183,7 @@ static bool run_step(struct play *p, const struct loop_input *f, int line)
 
 	input.prompt = &prompt;
 	const enum status status = loop_step(p->loop, &input, &p->out);
-	const bool is_stale = p->out.call && !f->stored && !is_prompt_of_call(p, &prompt);
+	const bool is_stale = p->out.call && !f->is_stored && !is_prompt_of_call(p, &prompt);
 
 	prompt_release(&prompt);
 	if (status != ST_OK)

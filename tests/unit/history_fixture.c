@@ -90,7 +90,7 @@ const struct critique *add_critique(const struct remark remark[REMARKS_MAX])
 			.severity = r->severity ? r->severity : profile.severity_threshold + 1};
 	anchor_issues(arena, last->text, issue, n);
 	*c = (struct critique){.valid = true, .issue = issue, .n_issue = n, .draft_no = last->no};
-	assert_int_equal(anchor_missing(c, 1), 0);
+	assert_int_equal(critique_unanchored(c, 1), 0);
 	return c;
 }
 
@@ -111,7 +111,7 @@ struct defects answer_refinement(const char *edits, struct refinement_result *ou
 	struct buf response = BUF(CASE_BYTES_MAX);
 	struct str rest = str_c(edits), edit;
 	int n_part;
-	const struct str *part = format_parts(&profile, &n_part);
+	const struct str *part = profile_parts(&profile, &n_part);
 
 	for (int i = 0; str_part(&rest, "|", &edit); i++) {
 		assert_true(i < (whole ? n_part : history.refinement->n_span));

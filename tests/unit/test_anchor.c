@@ -3,6 +3,7 @@
  * the same code with arbitrary texts.
  */
 #include "job/anchor.h"
+#include "loop/critique.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -139,8 +140,8 @@ static void unanchored_ones_are_counted_by_their_severity(void **state)
 	struct critique critique = {.valid = true, .issue = issue, .n_issue = 3};
 
 	anchor_issues(arena, STR_OF("any"), issue, 3);
-	assert_int_equal(anchor_missing(&critique, 3), 1);
-	assert_int_equal(anchor_missing(&critique, 2), 2);
+	assert_int_equal(critique_unanchored(&critique, 3), 1);
+	assert_int_equal(critique_unanchored(&critique, 2), 2);
 }
 
 static void the_fix_of_a_word_is_about_its_sentence(void **state)

@@ -7,6 +7,7 @@
 
 #include "base/os/file.h"
 #include "common.h"
+#include "record/row.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

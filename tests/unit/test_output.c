@@ -5,8 +5,8 @@
 #include "../lib/loop_case.h"
 #include "history_fixture.h"
 
-#include "loop/refinement.h"
 #include "job/variables.h"
+#include "loop/refinement.h"
 
 #define FIELDS "'fields': ['subject', 'body'], "
 #define DECLARED                                                                                   \

@@ -15,8 +15,8 @@
 #include "database.h"
 #include "db/pg/pg.h"
 #include "db/pg/row.h"
-#include "record/row.h"
 #include "patience.h"
+#include "record/row.h"
 
 /* ---- blocking ---- */
 

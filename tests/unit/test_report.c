@@ -16,8 +16,8 @@
 #include "database.h"
 #include "db/query.h"
 #include "golden.h"
-#include "record/row.h"
 #include "loop/stop_reason.h"
+#include "record/row.h"
 
 /* ---- as text ---- */
 

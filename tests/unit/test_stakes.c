@@ -5,6 +5,7 @@
 #include "../lib/profile_key.h"
 #include "job/stakes.h"
 #include "job/variables.h"
+#include "record/row.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -245,11 +246,11 @@ static void stored_stakes_are_not_computed_again(void **state)
 	struct job_row row = {.stakes = STR_OF("low"), .stakes_source = STR_OF("job")};
 	struct job job = {.stakes = STAKES_HIGH, .stakes_source = STR_OF("stakes_rules[0] v")};
 
-	stakes_stored(arena, &job, &row);
+	stakes_stored(arena, &job, row.stakes, row.stakes_source);
 	assert_int_equal(job.stakes, STAKES_LOW);
 	assert_true(str_is(job.stakes_source, "job"));
 	row = (struct job_row){.stakes = STR_OF("grave")};
-	stakes_stored(arena, &job, &row);
+	stakes_stored(arena, &job, row.stakes, row.stakes_source);
 	assert_int_equal(job.stakes, STAKES_HIGH);
 	assert_null(job.stakes_source.p);
 }

@@ -1,5 +1,6 @@
 /* tests/unit/test_step.c - a step stores the results of all checks, and a replay loads them. */
 #include "loop/loop.h"
+#include "record/step_rows.h"
 
 #include "../lib/agreed.h"
 
@@ -106,7 +107,9 @@ static enum status replay_draft(struct arena *a, const struct job *job,
 	input = (struct loop_input){.type = INPUT_responded,
 				    .response = {.class = RESPONSE_complete,
 						 .text = agreed_text(a, out.call, str_c(text))},
-				    .stored = stored};
+				    .is_stored = stored != NULL,
+				    .journal = stored ? stored->journal : str_c(NULL),
+				    .stored_micro_usd = stored ? stored->cost_micro_usd : 0};
 	if (loop_step(loop, &input, &out) != ST_OK)
 		return ST_DIVERGED;
 	return step_compare(loop_history(loop), &out, stored, &err);
@@ -135,11 +138,12 @@ static void stored_results_apply_only_to_their_text(void **state)
 		struct loop_output out;
 
 		rows.step.journal = str_c(malformed[i]);
-		assert_int_equal(
-			loop_step(loop_new(a, job, profile),
-				  &(struct loop_input){.type = INPUT_started, .stored = &rows.step},
-				  &out),
-			ST_DIVERGED);
+		assert_int_equal(loop_step(loop_new(a, job, profile),
+					   &(struct loop_input){.type = INPUT_started,
+								.is_stored = true,
+								.journal = rows.step.journal},
+					   &out),
+				 ST_DIVERGED);
 	}
 	arena_free(a);
 }

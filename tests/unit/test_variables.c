@@ -7,6 +7,7 @@
 #include "config/profile_keys.h"
 #include "job/content.h"
 #include "job/output.h"
+#include "record/row.h"
 
 #include <setjmp.h>
 

@@ -19,8 +19,8 @@
 #include "base/err.h"
 #include "base/os/reactor.h"
 #include "db/parking.h"
-#include "kafka/cluster.h"
 #include "job/response.h"
+#include "kafka/cluster.h"
 #include "record/row.h"
 
 struct fleet;

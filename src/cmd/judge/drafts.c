@@ -9,6 +9,8 @@
 
 #include "job/variables.h"
 
+#include "record/row.h"
+
 enum { DRAFTS_MAX = 2, TEXT_BYTES_MAX = 4 * MESSAGE_BYTES_MAX };
 
 /* The columns of judge_drafts. */

@@ -5,10 +5,10 @@
 #include "grader.h"
 
 #include "base/os/speedup.h"
+#include "job/cost.h"
 #include "llm/retry.h"
 #include "loop/cap.h"
 #include "loop/compare.h"
-#include "job/cost.h"
 #include "loop/prompt.h"
 #include "worker/admit/admit.h"
 

@@ -6,8 +6,6 @@
  */
 #include "job/output.h"
 
-#include "loop/format.h"
-
 static const char *const introduction[N_LANGUAGES] = {
 	"Template\n"
 	"Before the text is sent, the program puts it into the fixed template below and fills in "
@@ -41,7 +39,7 @@ void output_explain(const struct profile *profile, const struct job *job, enum r
 	const enum language language = job->spec.language;
 	const char *const *sentence = (role == ROLE_CRITIC ? for_critic : for_writer)[language];
 	int n;
-	const struct str *field = format_parts(profile, &n);
+	const struct str *field = profile_parts(profile, &n);
 
 	if (!profile->n_template)
 		return;

@@ -7,7 +7,6 @@
  */
 #include "render.h"
 
-#include "loop/format.h"
 #include "job/variables.h"
 
 enum { NO_ITEM = -1 };
@@ -179,7 +178,7 @@ struct answer output_render(struct arena *a, const struct profile *profile, cons
 	struct str text[FIELDS_MAX];
 	struct answer output;
 	int n;
-	const struct str *field = format_parts(profile, &n);
+	const struct str *field = profile_parts(profile, &n);
 
 	if (!profile->n_template)
 		return *draft;
@@ -187,21 +186,5 @@ struct answer output_render(struct arena *a, const struct profile *profile, cons
 		text[i] =
 			render_field(a, profile, job, field[i], answer_part(draft, field[i])).text;
 	answer_join(a, profile, text, &output);
-	return output;
-}
-
-const struct output *output_new(struct arena *a, const struct profile *profile,
-				const struct job *job, const struct output_source *source)
-{
-	struct output *output = arena_alloc(a, sizeof(*output));
-
-	output->text = output_render(a, profile, job, &source->draft);
-	output->row = (struct output_row){
-		.job_no = source->job_no,
-		.body = output->text.text,
-		.fields = answer_spans_json(a, output->text.field, output->text.n_field),
-		.figures = source->figures};
-	row_seal(&output_table, &output->row, job->salt, output->row.seal);
-	row_digest(&output_table, &output->row, source->previous, output->row.hash);
 	return output;
 }

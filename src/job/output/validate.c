@@ -8,7 +8,6 @@
 #include "printed.h"
 
 #include "base/text.h"
-#include "loop/format.h"
 
 /* Stands for the draft at intake. Its spaces keep it from joining a value. */
 #define ANY_DRAFT " x "
@@ -153,7 +152,7 @@ struct draft_defect output_find_defect(struct arena *a, const struct profile *pr
 {
 	struct draft_defect defect = {0};
 	int n_field;
-	const struct str *field = format_parts(profile, &n_field);
+	const struct str *field = profile_parts(profile, &n_field);
 
 	if (is_bad_subject(span_text(draft->text, subject_of(draft->field, draft->n_field))))
 		return (struct draft_defect){

@@ -112,14 +112,6 @@ bool format_uses_delimiters(enum want want, const struct model *model)
 	return (want == WANT_DRAFT || want == WANT_EDITS) && model->schema_mode == SCHEMA_MODE_NONE;
 }
 
-const struct str *format_parts(const struct profile *profile, int *n)
-{
-	static const struct str text = STR("text");
-
-	*n = profile->n_field ? profile->n_field : 1;
-	return profile->n_field ? profile->field : &text;
-}
-
 bool format_has_confidence(const struct profile *profile, enum role role)
 {
 	return profile->gate && role == ROLE_GENERATOR;
@@ -173,7 +165,7 @@ static void put_draft(struct writer w, const struct profile *profile, enum role 
 	const bool confidence = format_has_confidence(profile, role);
 	struct str member[1 + FIELDS_MAX + 1] = {STR("nonce")};
 	int n;
-	const struct str *part = format_parts(profile, &n);
+	const struct str *part = profile_parts(profile, &n);
 
 	memcpy(member + 1, part, (size_t)n * sizeof(*part));
 	member[1 + n] = STR_OF("confidence");

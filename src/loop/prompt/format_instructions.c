@@ -32,7 +32,7 @@ static void say_draft(const struct profile *profile, enum role role, bool delimi
 {
 	const bool confidence = format_has_confidence(profile, role);
 	int n;
-	const struct str *part = format_parts(profile, &n);
+	const struct str *part = profile_parts(profile, &n);
 
 	if (role == ROLE_REFINER)
 		SAY("Return the complete corrected text.\n", "修正後の全文を返すこと。\n");

@@ -109,7 +109,7 @@ static void put_delimiters(struct rendering *r)
 	const struct refinement *refinement = r->history->refinement;
 	const char *nonce = r->call->nonce.text;
 	int n;
-	const struct str *part = format_parts(r->profile, &n);
+	const struct str *part = profile_parts(r->profile, &n);
 
 	say(r, "Respond in this format:\n", "次の形で返答してください。\n");
 	if (r->call->want == WANT_EDITS) {

@@ -192,7 +192,7 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 	const struct str shortened = arena_printf(r.a, ANSWER_SHORTENED "%s", r.nonce);
 	bool is_whole = true;
 	int n;
-	const struct str *part = format_parts(history->profile, &n);
+	const struct str *part = profile_parts(history->profile, &n);
 
 	for (int i = 0; i < n; i++) {
 		r.name = part[i];

@@ -352,3 +352,12 @@ struct issue issue_of_check(struct arena *a, const struct check_result *r, struc
 	}
 	return issue;
 }
+
+int critique_unanchored(const struct critique *c, int64_t severity)
+{
+	int n = 0;
+
+	for (int i = 0; i < c->n_issue; i++)
+		n += c->issue[i].severity >= severity && issue_is_unanchored(&c->issue[i]);
+	return n;
+}

@@ -17,12 +17,6 @@ static const uint8_t id_namespace[UUID_BYTES] = {0x5b, 0x0c, 0x1e, 0x7a, 0x93, 0
 
 /* ---- members ---- */
 
-void event_put_optional(struct json_out *o, const char *key, struct str s)
-{
-	if (s.p)
-		json_put_str(o, key, s);
-}
-
 void event_put_optional_int(struct json_out *o, const char *key, int64_t n)
 {
 	if (n >= 0)
@@ -72,13 +66,13 @@ static void put_job(struct json_out *o, const struct job_row *job)
 {
 	json_open(o, "job", '{');
 	json_put_str(o, "source", job->source);
-	event_put_optional(o, "id", job->id);
+	json_put_optional(o, "id", job->id);
 	json_put_int(o, "revision", job->revision);
 	if (job->round)
 		json_put_int(o, "round", job->round);
-	event_put_optional(o, "batch", job->batch);
-	event_put_optional(o, "tenant", job->tenant);
-	event_put_optional(o, "data_subject", job->data_subject);
+	json_put_optional(o, "batch", job->batch);
+	json_put_optional(o, "tenant", job->tenant);
+	json_put_optional(o, "data_subject", job->data_subject);
 	if (job->tags.p)
 		json_put_raw(o, "tags", job->tags);
 	if (job->attributes.p)

@@ -29,7 +29,7 @@ static void put_result(struct json_out *o, const struct ending *ending)
 	}
 	json_open(o, "profile", '{');
 	json_put_str(o, "name", profile->name);
-	event_put_optional(o, "arm", ending->arm);
+	json_put_optional(o, "arm", ending->arm);
 	json_put_str(o, "sha256", arena_hex(a, profile->sha, SHA_BYTES));
 	json_close(o, '}');
 	json_put_str(o, "outcome", end->outcome);

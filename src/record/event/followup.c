@@ -55,7 +55,7 @@ static void put_reviewed(struct arena *a, struct json_out *o, const void *source
 	put_decision(o, ending);
 	json_put_str(o, "verdict", decision->verdict);
 	json_put_str(o, "login", decision->login);
-	event_put_optional(o, "note", decision->note);
+	json_put_optional(o, "note", decision->note);
 	if (decision->override.p)
 		json_put_raw(o, "override", decision->override);
 	if (ending->job->held)

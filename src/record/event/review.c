@@ -39,7 +39,7 @@ static void put_sources(struct json_out *o, const struct job_spec *spec)
 
 static void put_request(struct json_out *o, const struct job *job, const struct profile *profile)
 {
-	event_put_optional(o, "task", job->spec.task);
+	json_put_optional(o, "task", job->spec.task);
 	event_put_variables(o, job->originals);
 	json_open(o, "formatted_variables", '{');
 	for (int i = 0; i < job->n_variable; i++)
@@ -49,8 +49,8 @@ static void put_request(struct json_out *o, const struct job *job, const struct 
 
 	json_open(o, "constraints", '[');
 	for (int i = 0; i < profile->n_constraint; i++)
-		event_put_optional(o, NULL,
-				   localized_text(&profile->constraint[i], job->spec.locale));
+		json_put_optional(o, NULL,
+				  localized_text(&profile->constraint[i], job->spec.locale));
 	for (int i = 0; i < job->spec.n_constraint; i++)
 		json_put_str(o, NULL, job->spec.constraint[i]);
 	json_close(o, ']');
@@ -97,8 +97,8 @@ static void put_issue(struct json_out *o, const struct issue *issue)
 	json_put_int(o, "severity", issue->severity);
 	json_put_str(o, "snippet", issue->snippet);
 	json_put_str(o, "suggestion", issue->suggestion);
-	event_put_optional(o, "source", issue->source);
-	event_put_optional(o, "invalid_citation", issue->invalid_citation);
+	json_put_optional(o, "source", issue->source);
+	json_put_optional(o, "invalid_citation", issue->invalid_citation);
 	json_put_bool(o, "anchored", issue->at >= 0 || issue->is_ambiguous);
 	json_close(o, '}');
 }
@@ -107,16 +107,16 @@ static void put_critique(struct arena *a, struct json_out *o, const struct criti
 			 bool with_content)
 {
 	json_open(o, NULL, '{');
-	event_put_optional(o, "tool", c->tool);
+	json_put_optional(o, "tool", c->tool);
 	json_put_int(o, "draft_no", c->draft_no);
 	json_put_bool(o, "valid", c->valid);
-	event_put_optional(o, "invalid_reason", c->invalid_reason);
+	json_put_optional(o, "invalid_reason", c->invalid_reason);
 	if (c->valid && !c->tool.p) {
 		json_put_str(o, "verdict", str_c(c->pass ? "pass" : "fail"));
 		event_put_optional_int(o, "score", c->score);
 	}
 	if (with_content) {
-		event_put_optional(o, "reasons", c->reasons);
+		json_put_optional(o, "reasons", c->reasons);
 		put_optional_json(o, "figures", accounts_json(a, c->account, c->n_account));
 	}
 	json_open(o, "issues", '[');
@@ -145,9 +145,9 @@ static void put_comparisons(struct json_out *o, const struct history *history, b
 		json_open(o, NULL, '{');
 		json_put_int(o, "first_draft_no", c->first_no);
 		json_put_str(o, "better", str_c(better_names[c->better]));
-		event_put_optional(o, "invalid_reason", c->invalid_reason);
+		json_put_optional(o, "invalid_reason", c->invalid_reason);
 		if (with_content)
-			event_put_optional(o, "reasons", c->reasons);
+			json_put_optional(o, "reasons", c->reasons);
 		json_close(o, '}');
 	}
 	json_close(o, ']');
@@ -197,7 +197,7 @@ void event_put_review(struct json_out *o, const struct ending *ending, bool with
 	uint8_t sha[SHA_BYTES];
 
 	json_put_str(o, "stakes", str_c(stakes_names[rule.p ? STAKES_HIGH : job->stakes]));
-	event_put_optional(o, "stakes_source", rule.p ? rule : job->stakes_source);
+	json_put_optional(o, "stakes_source", rule.p ? rule : job->stakes_source);
 	if (with_content)
 		put_request(o, job, history->profile);
 

@@ -9,8 +9,8 @@
 
 #include "base/text.h"
 #include "job/anchor.h"
-#include "loop/format.h"
 #include "job/output.h"
+#include "loop/format.h"
 #include "ui/pages.h"
 #include "ui/queue.h"
 
@@ -30,7 +30,7 @@ static struct proposal check_edit(struct ui_request *req, const struct job_view 
 {
 	struct proposal edit = {.fatal_error = NULL};
 	int n;
-	const struct str *name = format_parts(view->profile, &n);
+	const struct str *name = profile_parts(view->profile, &n);
 
 	for (int i = 0; i < n; i++) {
 		value[i] = str_trim(value[i]);
@@ -58,7 +58,7 @@ static struct proposal read_edit(struct ui_request *req, const struct job_view *
 {
 	struct str value[FIELDS_MAX];
 	int n;
-	const struct str *name = format_parts(view->profile, &n);
+	const struct str *name = profile_parts(view->profile, &n);
 
 	for (int i = 0; i < n; i++) {
 		const char *typed =
@@ -109,7 +109,7 @@ void review_delete_sentence(struct ui_request *req, const struct job_view *view,
 	struct str value[FIELDS_MAX];
 	int n;
 
-	format_parts(view->profile, &n);
+	profile_parts(view->profile, &n);
 	for (int i = 0; i < n; i++) {
 		const struct span part = job_view_part(&view->text, i);
 		const struct span cut = span_overlap(sentence, part);

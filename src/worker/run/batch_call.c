@@ -13,8 +13,8 @@
 
 #include "base/os/clock.h"
 #include "config/model.h"
-#include "llm/redact.h"
 #include "job/cost.h"
+#include "llm/redact.h"
 
 enum { FAILURES_MAX = 3 };
 

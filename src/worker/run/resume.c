@@ -43,7 +43,7 @@ static void job_of_row(struct run *r, const struct job_row *row)
 	job->data_subject = arena_str(r->arena, row->data_subject);
 	job->traceparent = arena_str(r->arena, row->traceparent);
 	memcpy(job->salt, row->salt, SALT_BYTES);
-	stakes_stored(r->arena, job, row);
+	stakes_stored(r->arena, job, row->stakes, row->stakes_source);
 	r->profile = p;
 	r->arm = arena_str(r->arena, row->arm);
 	r->job = job;

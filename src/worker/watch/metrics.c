@@ -6,8 +6,8 @@
 
 #include "base/array.h"
 #include "base/memory.h"
-#include "record/decision.h"
 #include "loop/stop_reason.h"
+#include "record/decision.h"
 
 /* The kinds of labels. The outcome follows from the stop reason, so the two are one dimension. */
 enum dimension {

@@ -1,0 +1,43 @@
+/*
+ * job/fields.h - the text of a draft or an output, and its fields.
+ *
+ * A text with several fields is stored as one string, with a blank line between fields, so that
+ * the checks, the critic and the refiner all use the same byte offsets.
+ */
+#ifndef JOB_FIELDS_H
+#define JOB_FIELDS_H
+
+#include "job/profile.h"
+
+/* The byte range of a named field within a draft. */
+struct field {
+	struct str name;
+	int64_t at, n;
+};
+
+struct answer {
+	struct str text;
+	const struct field *field; /* the profile's fields; it may have none */
+	int n_field;
+	int64_t confidence_permille; /* -1: the response has no number from 0 to 1 */
+	bool is_shortened;	     /* the response has ANSWER_SHORTENED and the nonce */
+};
+
+struct str field_text(const struct field *, struct str whole);
+/* Returns the field @name, or the whole text if there are no fields. */
+struct str answer_part(const struct answer *, struct str name);
+/* Returns the span of the field "subject"; n is 0 if there is no such field. */
+struct span subject_of(const struct field *, int n_field);
+
+/* Joins one string per entry of profile_parts() into a draft, allocated in @a. */
+void answer_join(struct arena *a, const struct profile *, const struct str *text,
+		 struct answer *out);
+
+/* Returns the column `fields` of a draft or an output, in @a; absent if there are no fields. */
+struct str answer_spans_json(struct arena *a, const struct field *, int n_field);
+
+/* Writes the text as the member @text_key and, if it has fields, these as @fields_key. */
+void answer_put(struct json_out *, const char *text_key, const char *fields_key,
+		const struct answer *);
+
+#endif

@@ -1,0 +1,74 @@
+/*
+ * job/fields.c - joins the fields of a text into one string, and finds them in it.
+ */
+#include "job/fields.h"
+
+struct str field_text(const struct field *f, struct str whole)
+{
+	return str_sub(whole, (size_t)f->at, (size_t)f->n);
+}
+
+struct str answer_part(const struct answer *answer, struct str name)
+{
+	const struct field *f = str_row(name, answer->field, answer->n_field);
+
+	return f ? field_text(f, answer->text) : answer->text;
+}
+
+struct span subject_of(const struct field *field, int n_field)
+{
+	const struct field *f = str_row(STR_OF("subject"), field, n_field);
+
+	return f ? (struct span){f->at, f->n} : (struct span){0, 0};
+}
+
+void answer_join(struct arena *a, const struct profile *profile, const struct str *text,
+		 struct answer *out)
+{
+	struct field *field = arena_array(a, struct field, profile->n_field);
+	struct buf all = BUF(SIZE_MAX / 2);
+
+	if (!profile->n_field)
+		buf_str(&all, text[0]);
+	for (int i = 0; i < profile->n_field; i++) {
+		buf_puts(&all, i ? "\n\n" : "");
+		field[i] = (struct field){profile->field[i], (int64_t)all.n, (int64_t)text[i].n};
+		buf_str(&all, text[i]);
+	}
+	*out = (struct answer){.text = arena_take(a, &all),
+			       .field = field,
+			       .n_field = profile->n_field,
+			       .confidence_permille = -1};
+}
+
+struct str answer_spans_json(struct arena *a, const struct field *field, int n_field)
+{
+	enum { FIELD_JSON_BYTES_MAX = 100 };
+	struct buf text = BUF(FIELDS_MAX * FIELD_JSON_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+
+	if (!n_field)
+		return str_c(NULL);
+	json_open(&o, NULL, '{');
+	for (int i = 0; i < n_field; i++) {
+		json_open(&o, field[i].name.p, '[');
+		json_put_int(&o, NULL, field[i].at);
+		json_put_int(&o, NULL, field[i].n);
+		json_close(&o, ']');
+	}
+	json_close(&o, '}');
+	return arena_take(a, &text);
+}
+
+void answer_put(struct json_out *o, const char *text_key, const char *fields_key,
+		const struct answer *answer)
+{
+	json_put_str(o, text_key, answer->text);
+	if (!answer->n_field)
+		return;
+	json_open(o, fields_key, '{');
+	for (int i = 0; i < answer->n_field; i++)
+		json_put_pair(o, answer->field[i].name,
+			      field_text(&answer->field[i], answer->text));
+	json_close(o, '}');
+}
