@@ -1,4 +1,4 @@
--- Calls that go through a provider's batch API. src/worker/collector.c makes the HTTP requests and
+-- Calls that go through a provider's batch API. src/worker/batch/collector.c makes the HTTP requests and
 -- reports what happened; every decision and every timer is here. Amounts are in micro-USD.
 --
 -- A provider batch goes through these states:

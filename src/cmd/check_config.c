@@ -9,8 +9,8 @@
 #include "cmd/check_config/check_config.h"
 #include "db/pg/pg.h"
 #include "job/cost.h"
-#include "worker/preflight.h"
-#include "worker/state_dir.h"
+#include "worker/process/preflight.h"
+#include "worker/process/state_dir.h"
 
 #include <inttypes.h>
 #include <stdio.h>

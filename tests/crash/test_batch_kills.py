@@ -12,7 +12,7 @@ EDGES = [(form, operation, when) for form in (OPENAI, ANTHROPIC)
          for operation in ("upload", "create", "list", "poll", "download", "delete", "cancel")
          for when in ((AFTER,) if operation in ("list", "poll", "download") else (BEFORE, AFTER))
          if (form, operation) != (ANTHROPIC, "upload")]
-PAGE_ROWS = 200  # as in src/worker/collector.c
+PAGE_ROWS = 200  # as in src/worker/batch/collector.c
 
 
 @pytest.fixture(scope="module")

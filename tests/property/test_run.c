@@ -13,7 +13,7 @@
 /* These are included for their private data, which the invariants read. */
 #include "worker/admit/lane.c"
 #include "worker/admit/prober.c"
-#include "worker/spend.c"
+#include "worker/admit/spend.c"
 
 #include "worker/run/state.c"
 

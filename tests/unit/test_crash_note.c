@@ -2,7 +2,7 @@
  * tests/unit/test_crash_note.c - a crash records which message or job was being processed. A clean
  * shutdown or a kill between two steps does not.
  */
-#include "worker/crash_note.h"
+#include "worker/process/crash_note.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -2,7 +2,7 @@
  * tests/unit/test_intake.c - a message from the consumer becomes a job or a dead letter. The test
  * needs no broker, database or model.
  */
-#include "worker/dead_letter.h"
+#include "worker/message/dead_letter.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

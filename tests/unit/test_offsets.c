@@ -1,5 +1,5 @@
 /* tests/unit/test_offsets.c - an intake offset advances only over settled records. */
-#include "worker/offsets.h"
+#include "worker/message/offsets.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -14,7 +14,7 @@
 #include "db/parking.h"
 #include "worker/admit/request.h"
 #include "worker/admit/service.h"
-#include "worker/spend.h"
+#include "worker/admit/spend.h"
 
 /* These limits apply to an estimate of the resident memory of jobs and their requests. Keep
  * MemoryMax in config/systemd/draftmill.service in sync. */

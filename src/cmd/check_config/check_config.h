@@ -1,6 +1,6 @@
 /*
  * cmd/check_config/check_config.h - the checks that `draftmill check config` adds to the worker's
- * startup checks in worker/preflight.h.
+ * startup checks in worker/process/preflight.h.
  */
 #ifndef CMD_CHECK_CONFIG_CHECK_CONFIG_H
 #define CMD_CHECK_CONFIG_CHECK_CONFIG_H

@@ -5,9 +5,9 @@
 #ifndef WORKER_PROCESS_PRIVATE_H
 #define WORKER_PROCESS_PRIVATE_H
 
-#include "worker/capacity.h"
-#include "worker/collector.h"
-#include "worker/offsets.h"
+#include "worker/admit/capacity.h"
+#include "worker/batch/collector.h"
+#include "worker/message/offsets.h"
 #include "worker/watch/monitor.h"
 
 /* worker/worker.h describes them. */

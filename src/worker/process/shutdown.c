@@ -12,7 +12,7 @@
 
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
-#include "worker/lease_guard.h"
+#include "worker/process/lease_guard.h"
 #include "worker/watch/notify.h"
 
 enum {

@@ -31,7 +31,7 @@
 
 #include "base/os/log.h"
 #include "private.h"
-#include "worker/lease_guard.h"
+#include "worker/process/lease_guard.h"
 #include "worker/watch/notify.h"
 
 #include <signal.h>

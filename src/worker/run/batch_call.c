@@ -1,7 +1,7 @@
 /*
  * worker/run/batch_call.c - a job's side of a call that goes through a provider's batch API.
  *
- * The job stores its request and is parked, in one commit. worker/collector.c sends the request
+ * The job stores its request and is parked, in one commit. worker/batch/collector.c sends the request
  * with many others, stores the result and makes the job due. The worker that adopts the job then
  * treats the result as the reply to an attempt that it has just made.
  *

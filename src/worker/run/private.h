@@ -142,7 +142,7 @@ void run_set_number(struct run *, int64_t job_no); /* call it once */
 void run_forget_number(struct run *);
 /* Adds the job, which arrived on @topic, to its lane, and describes it to the gates. */
 void run_join_lane(struct run *, struct str topic, const struct capacity *);
-/* Put these around code that a bad message or job could crash. See worker/crash_note.h. */
+/* Put these around code that a bad message or job could crash. See worker/process/crash_note.h. */
 void run_begin_processing(const struct run *);
 void run_end_processing(const struct run *);
 /* Loads the data of the job's locale, which takes as long as dozens of steps. Call it before the

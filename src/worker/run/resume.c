@@ -308,7 +308,7 @@ static enum run_state continue_call(struct run *r)
 	return set_resumed(r, &err) == ST_OK ? resume(r) : diverged(r, &err);
 }
 
-/* A round (worker/round.h), a rerun or an evaluation job has no step when it is adopted. */
+/* A round (worker/review/round.h), a rerun or an evaluation job has no step when it is adopted. */
 static enum run_state start(struct run *r)
 {
 	const enum stop_reason stop = admit_stop_reason(&r->request);

@@ -8,7 +8,7 @@
 #ifndef WORKER_WATCH_MONITOR_H
 #define WORKER_WATCH_MONITOR_H
 
-#include "worker/publish.h"
+#include "worker/message/publish.h"
 #include "worker/run/run.h"
 #include "worker/watch/metrics.h"
 

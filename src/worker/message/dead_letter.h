@@ -1,9 +1,9 @@
 /*
- * worker/dead_letter.h - stores a message that cannot be used, with all its bytes and the reason,
+ * worker/message/dead_letter.h - stores a message that cannot be used, with all its bytes and the reason,
  * and has it published to the dead-letter topic.
  */
-#ifndef WORKER_DEAD_LETTER_H
-#define WORKER_DEAD_LETTER_H
+#ifndef WORKER_MESSAGE_DEAD_LETTER_H
+#define WORKER_MESSAGE_DEAD_LETTER_H
 
 #include "worker/run/run.h"
 

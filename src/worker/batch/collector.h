@@ -1,9 +1,9 @@
 /*
- * worker/collector.h - creates provider batches from the calls that all workers have parked, and
+ * worker/batch/collector.h - creates provider batches from the calls that all workers have parked, and
  * collects their results. Any worker can take any step of any provider batch.
  */
-#ifndef WORKER_COLLECTOR_H
-#define WORKER_COLLECTOR_H
+#ifndef WORKER_BATCH_COLLECTOR_H
+#define WORKER_BATCH_COLLECTOR_H
 
 #include "db/fleet/fleet.h"
 #include "worker/admit/service.h"

@@ -1,5 +1,5 @@
 /*
- * worker/round.c - builds the next round of a job after a reviewer has requested changes. The round
+ * worker/review/round.c - builds the next round of a job after a reviewer has requested changes. The round
  * is stored in the transaction that settles their decision, so it is never lost or duplicated.
  */
 #include "round.h"

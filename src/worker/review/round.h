@@ -1,13 +1,13 @@
 /*
- * worker/round.h - the round that follows the verdict `revise`, or a defect in a held output.
+ * worker/review/round.h - the round that follows the verdict `revise`, or a defect in a held output.
  *
  * A round is a row in the job table with its own job number, hash chain and limits. It shares its
  * parent's identity, batch and profile version. Its message is the parent's, with the reviewed text
  * as `draft` and the reviewer's note appended to `issues` (job/given.h). It is stored without
  * a step; the worker that adopts it computes the first one.
  */
-#ifndef WORKER_ROUND_H
-#define WORKER_ROUND_H
+#ifndef WORKER_REVIEW_ROUND_H
+#define WORKER_REVIEW_ROUND_H
 
 #include "db/fleet/fleet.h"
 #include "record/decision.h"

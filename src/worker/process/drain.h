@@ -1,9 +1,9 @@
 /*
- * worker/drain.h - determines what `worker --drain` must finish: all records that are on the topics
+ * worker/process/drain.h - determines what `worker --drain` must finish: all records that are on the topics
  * at startup.
  */
-#ifndef WORKER_DRAIN_H
-#define WORKER_DRAIN_H
+#ifndef WORKER_PROCESS_DRAIN_H
+#define WORKER_PROCESS_DRAIN_H
 
 #include "config/settings.h"
 #include "kafka/cluster.h"

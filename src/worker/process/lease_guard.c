@@ -1,5 +1,5 @@
 /*
- * worker/lease_guard.c - watches the lease from signal handlers, which cannot log.
+ * worker/process/lease_guard.c - watches the lease from signal handlers, which cannot log.
  *
  * A timer on the event loop's CPU clock samples the crash note, as a profiler would. So a step
  * costs no system call, and a paused virtual machine adds at most one sample.

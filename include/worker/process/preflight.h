@@ -1,9 +1,9 @@
 /*
- * worker/preflight.h - checks that the database, the broker and the tools are usable with these
+ * worker/process/preflight.h - checks that the database, the broker and the tools are usable with these
  * settings. The checks change nothing and call no model. Every function blocks.
  */
-#ifndef WORKER_PREFLIGHT_H
-#define WORKER_PREFLIGHT_H
+#ifndef WORKER_PROCESS_PREFLIGHT_H
+#define WORKER_PROCESS_PREFLIGHT_H
 
 #include "config/profiles.h"
 

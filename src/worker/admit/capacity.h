@@ -1,12 +1,12 @@
 /*
- * worker/capacity.h - computes how many more jobs fit into a worker's memory, by count and by
+ * worker/admit/capacity.h - computes how many more jobs fit into a worker's memory, by count and by
  * bytes.
  */
-#ifndef WORKER_CAPACITY_H
-#define WORKER_CAPACITY_H
+#ifndef WORKER_ADMIT_CAPACITY_H
+#define WORKER_ADMIT_CAPACITY_H
 
-#include "publish.h"
-#include "reviews.h"
+#include "worker/message/publish.h"
+#include "worker/review/reviews.h"
 #include "worker/run/run.h"
 
 /* The parts of a worker that use memory. All are borrowed. */

@@ -1,5 +1,5 @@
 /*
- * worker/offsets.c - keeps the open offsets of each partition in a sorted array, and reports when
+ * worker/message/offsets.c - keeps the open offsets of each partition in a sorted array, and reports when
  * the lowest one advances.
  */
 #include "offsets.h"

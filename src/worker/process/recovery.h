@@ -1,9 +1,9 @@
 /*
- * worker/recovery.h - what a worker does about a database that may have lost commits. Both
+ * worker/process/recovery.h - what a worker does about a database that may have lost commits. Both
  * functions block, so they run before the event loop starts or after it has been abandoned.
  */
-#ifndef WORKER_RECOVERY_H
-#define WORKER_RECOVERY_H
+#ifndef WORKER_PROCESS_RECOVERY_H
+#define WORKER_PROCESS_RECOVERY_H
 
 #include "config/settings.h"
 #include "db/epoch.h"

@@ -1,5 +1,5 @@
 /*
- * worker/spend.h - keeps a worker's requests within the fleet's caps: a batch's budget and
+ * worker/admit/spend.h - keeps a worker's requests within the fleet's caps: a batch's budget and
  * spend.daily_cap_usd. Money is in micro-USD.
  *
  *	spend_reserve() --> database commit --> spend_start() --> request --> spend_settle()
@@ -10,8 +10,8 @@
  *
  * Every function accepts a NULL `struct spend`, which means no caps, as in `draftmill try`.
  */
-#ifndef WORKER_SPEND_H
-#define WORKER_SPEND_H
+#ifndef WORKER_ADMIT_SPEND_H
+#define WORKER_ADMIT_SPEND_H
 
 #include "db/trail.h"
 #include "worker/watch/metrics.h"

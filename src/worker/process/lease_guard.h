@@ -1,12 +1,12 @@
 /*
- * worker/lease_guard.h - ends a worker that has lost its lease, and blames a job only if the job
+ * worker/process/lease_guard.h - ends a worker that has lost its lease, and blames a job only if the job
  * stalled the worker.
  *
  * A stall is measured in CPU time, which does not pass while the process is frozen from outside.
  * The guard uses signal handlers, because it must also work while the event loop is stuck.
  */
-#ifndef WORKER_LEASE_GUARD_H
-#define WORKER_LEASE_GUARD_H
+#ifndef WORKER_PROCESS_LEASE_GUARD_H
+#define WORKER_PROCESS_LEASE_GUARD_H
 
 #include "crash_note.h"
 

@@ -1,5 +1,5 @@
 /*
- * worker/process/connect.c - opens the parts of a worker, and connects each part's callbacks to the
+ * worker/process/wiring.c - opens the parts of a worker, and connects each part's callbacks to the
  * others. Almost no decision is made here.
  */
 #include "private.h"
@@ -7,9 +7,9 @@
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "kafka/topics.h"
-#include "worker/drain.h"
-#include "worker/preflight.h"
-#include "worker/recovery.h"
+#include "worker/process/drain.h"
+#include "worker/process/preflight.h"
+#include "worker/process/recovery.h"
 #include "worker/watch/notify.h"
 
 #include <limits.h>

@@ -1,9 +1,9 @@
 /*
- * worker/spend.c - a worker's budget grants, and the calls that wait for budget. The SQL function
+ * worker/admit/spend.c - a worker's budget grants, and the calls that wait for budget. The SQL function
  * acquire_budget_grant() keeps the sum of all grants within a cap; this file keeps the worker's
  * spending within its grant.
  */
-#include "worker/spend.h"
+#include "worker/admit/spend.h"
 
 #include "base/memory.h"
 #include "base/os/clock.h"

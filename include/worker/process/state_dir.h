@@ -1,5 +1,5 @@
 /*
- * worker/state_dir.h - opens worker.state_dir if no other user can change it.
+ * worker/process/state_dir.h - opens worker.state_dir if no other user can change it.
  *
  * The worker's user must own the directory and its entries, and nobody else may have write access
  * to them. Every directory and symbolic link in the path must be owned by that user or by root. An
@@ -7,8 +7,8 @@
  *
  * Errors are ST_INVALID. *err names the offending file and the fix.
  */
-#ifndef WORKER_STATE_DIR_H
-#define WORKER_STATE_DIR_H
+#ifndef WORKER_PROCESS_STATE_DIR_H
+#define WORKER_PROCESS_STATE_DIR_H
 
 #include "base/err.h"
 

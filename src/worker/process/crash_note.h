@@ -1,5 +1,5 @@
 /*
- * worker/crash_note.h - identifies the message or job that crashed or stalled a worker.
+ * worker/process/crash_note.h - identifies the message or job that crashed or stalled a worker.
  *
  * Before the worker parses a message or computes a step, it writes the identity of the message or
  * job to a memory-mapped file, and it clears the file afterward. A crash in between leaves the
@@ -11,8 +11,8 @@
  * Each worker keeps a lock on its own file, "crash.PID.START", in the state directory. A file that
  * can be locked therefore belongs to a dead worker.
  */
-#ifndef WORKER_CRASH_NOTE_H
-#define WORKER_CRASH_NOTE_H
+#ifndef WORKER_PROCESS_CRASH_NOTE_H
+#define WORKER_PROCESS_CRASH_NOTE_H
 
 #include "base/err.h"
 #include "db/fleet/fleet.h"

@@ -1,5 +1,5 @@
 /*
- * worker/capacity.c - computes a worker's free capacity. When memory is full, a small reserve
+ * worker/admit/capacity.c - computes a worker's free capacity. When memory is full, a small reserve
  * remains for small batches, and a second one for jobs that are only read and parked.
  */
 #include "capacity.h"

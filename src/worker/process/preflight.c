@@ -1,8 +1,8 @@
 /*
- * worker/preflight.c - checks the database, the broker and the tools, at worker startup and for
+ * worker/process/preflight.c - checks the database, the broker and the tools, at worker startup and for
  * `draftmill check config`.
  */
-#include "worker/preflight.h"
+#include "worker/process/preflight.h"
 
 #include "base/os/log.h"
 #include "db/epoch.h"

@@ -1,5 +1,5 @@
 /*
- * worker/drain.c - reads the partitions' end offsets for `worker --drain`, and resets the intake
+ * worker/process/drain.c - reads the partitions' end offsets for `worker --drain`, and resets the intake
  * offsets of recreated topics.
  */
 #include "drain.h"

@@ -1,5 +1,5 @@
 /*
- * worker/collector.c - takes the next step of one provider batch at a time: it claims one, does
+ * worker/batch/collector.c - takes the next step of one provider batch at a time: it claims one, does
  * what its state calls for, and reports the result. The database decides what follows, and when;
  * see sql/routines/provider_batches.sql.
  *

@@ -1,5 +1,5 @@
 /*
- * worker/recovery.c - gathers the evidence about lost commits that is outside the database.
+ * worker/process/recovery.c - gathers the evidence about lost commits that is outside the database.
  *
  * A failover or a restore fences all workers, so each of them passes through recovery_start()
  * before it works again. The first to do so after a loss pauses the batches. It finds their names

@@ -1,12 +1,12 @@
 /*
- * worker/crash_note.c - records the current message or job in a memory-mapped file, and reads the
+ * worker/process/crash_note.c - records the current message or job in a memory-mapped file, and reads the
  * notes of dead workers. All access goes through the descriptor of the validated state directory.
  */
 #include "crash_note.h"
 
 #include "base/memory.h"
 #include "base/os/clock.h"
-#include "worker/state_dir.h"
+#include "worker/process/state_dir.h"
 
 #include <dirent.h>
 #include <errno.h>

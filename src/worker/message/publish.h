@@ -1,11 +1,11 @@
 /*
- * worker/publish.h - publishes committed outbox rows to Kafka, retrying until they are delivered.
+ * worker/message/publish.h - publishes committed outbox rows to Kafka, retrying until they are delivered.
  *
  * Delivery is at least once. After a crash, the worker that takes over a row sends it again with
  * the same event id.
  */
-#ifndef WORKER_PUBLISH_H
-#define WORKER_PUBLISH_H
+#ifndef WORKER_MESSAGE_PUBLISH_H
+#define WORKER_MESSAGE_PUBLISH_H
 
 #include "db/trail.h"
 #include "record/row.h"

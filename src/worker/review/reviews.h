@@ -1,14 +1,14 @@
 /*
- * worker/reviews.h - the worker's part in a review. It stores the decisions from the decisions
+ * worker/review/reviews.h - the worker's part in a review. It stores the decisions from the decisions
  * topic, settles them when their undo window has passed, and creates the events of each finished
  * review.
  */
-#ifndef WORKER_REVIEWS_H
-#define WORKER_REVIEWS_H
+#ifndef WORKER_REVIEW_REVIEWS_H
+#define WORKER_REVIEW_REVIEWS_H
 
-#include "crash_note.h"
-#include "dead_letter.h"
-#include "publish.h"
+#include "worker/message/dead_letter.h"
+#include "worker/message/publish.h"
+#include "worker/process/crash_note.h"
 
 struct reviews;
 

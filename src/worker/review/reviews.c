@@ -1,5 +1,5 @@
 /*
- * worker/reviews.c - stores the decisions that arrive via Kafka, settles reviews that are due, and
+ * worker/review/reviews.c - stores the decisions that arrive via Kafka, settles reviews that are due, and
  * releases held outputs.
  *
  * It runs the transactions of db/fleet/reviews.h and outputs.h in turn, and renders their outputs
